@@ -77,9 +77,9 @@ func TestApprovalsThroughAnotherNode(t *testing.T) {
 		waits("assistant", 5)
 		id := waits("ana", 40)
 		_, err := as("ana-phone", 1-n).Approve(ctx, id, 2, "")
-		refused(err, ledger.PermissionDenied, "asked for it, or changed it")
+		refused(err, ledger.PermissionDenied, "submitted or changed this request")
 		_, err = as("ben", 1-n).Approve(ctx, id, 1, "")
-		refused(err, ledger.ApprovalChanged, "it was changed since")
+		refused(err, ledger.ApprovalChanged, "is out of date")
 		for i, through := range []int{n, 1 - n} {
 			res, err := as("ben", through).Approve(ctx, id, 2, "")
 			if err != nil || res.GetReplayed() != (i > 0) || res.GetOutcome().GetReversedMinor() != 40 || !slices.Equal(res.GetApproval().GetProposers(), []string{"assistant", "ana"}) {

@@ -102,7 +102,7 @@ func TestValidateNamesEveryFault(t *testing.T) {
 func TestLimitsAreOneTenants(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.Executor.Tenants = "acme=1/2,*=100/10"
-	want := `executor.tenants has "*=100/10", which names no tenant; tenant_limit and tenant_rate are those of all others (allowed: NAME=LIMIT/RATE,… such as acme=2000/500; 0 is no limit)`
+	want := `executor.tenants has "*=100/10", which is not a tenant name; use tenant_limit and tenant_rate for the defaults (allowed: NAME=LIMIT/RATE,… such as acme=2000/500; 0 is no limit)`
 	if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %s", err, want)
 	}

@@ -139,7 +139,7 @@ func TestScenarioWhoeverChangedItCannotApprove(t *testing.T) {
 		}
 		for _, who := range []string{"ana-phone", "ben"} {
 			_, err := o.approve(who, changed)
-			if d := o.refused(err, ledger.PermissionDenied); !strings.Contains(d.GetMessage(), "asked for it, or changed it") {
+			if d := o.refused(err, ledger.PermissionDenied); !strings.Contains(d.GetMessage(), "submitted or changed this request") {
 				t.Errorf("%s is refused because he %s", who, d.GetMessage())
 			}
 		}
@@ -348,7 +348,7 @@ func TestScenarioPolicyNeedsApproval(t *testing.T) {
 		_, err := w.client.SetApprovalPolicy(context.Background(), &cofferv1.ApprovalPolicy{Rules: []*cofferv1.ApprovalRule{
 			{Operation: cofferv1.ApprovalOperation_APPROVAL_OPERATION_CLOSE, Valid: durationpb.New(time.Hour)},
 		}})
-		if d := w.refused(err, ledger.PermissionDenied); !strings.Contains(d.GetMessage(), "asks for no tokens") {
+		if d := w.refused(err, ledger.PermissionDenied); !strings.Contains(d.GetMessage(), "does not require tokens") {
 			t.Errorf("%v", d)
 		}
 	})

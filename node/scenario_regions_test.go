@@ -399,7 +399,7 @@ func TestOrdersNameTheirHome(t *testing.T) {
 		t.Errorf("without a home: %v", d)
 	}
 	d = eu.refused(lastError(eu.client.Reserve(ctx, reserveFor("SPRING", "o1", 1, "home", "mars"))), ledger.WrongRegion)
-	if d.GetAddress() != "" || !strings.Contains(d.GetNext(), "no such region is known") {
+	if d.GetAddress() != "" || !strings.Contains(d.GetNext(), "no such region is registered") {
 		t.Errorf("with an unknown home: %v", d)
 	}
 	// Neither rejection is permanent: the order is accepted once it names its home region.

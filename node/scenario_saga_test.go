@@ -114,7 +114,7 @@ func TestSagaOutOfTimeWaitsForTheAnswer(t *testing.T) {
 			t.Errorf("%v", s)
 		}
 		close(answer)
-		if s := w.becomes("o", is(compensated)); stepOf(s, "payment") != "CANCELLED" || len(to.Standing()) != 0 || s.GetReason() != "it was not done within 1m0s" {
+		if s := w.becomes("o", is(compensated)); stepOf(s, "payment") != "CANCELLED" || len(to.Standing()) != 0 || s.GetReason() != "it did not finish within 1m0s" {
 			t.Errorf("%v, %v", s, to.Standing())
 		}
 	})

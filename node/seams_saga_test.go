@@ -30,8 +30,8 @@ func answersTry(id string, status int) *participanttest.Service {
 func TestSagaStepThatWasUndoneIsRefused(t *testing.T) {
 	t.Parallel()
 	for step, want := range map[string]string{
-		chargeStep:  "this charge was made before and is now REVERSED; use another job_id",
-		reserveStep: "this reservation was made before and is now RELEASED; use another attempt",
+		chargeStep:  "this charge already exists and is now REVERSED; use another job_id",
+		reserveStep: "this reservation already exists and is now RELEASED; use another attempt",
 	} {
 		onEngine(t, func(w *world) {
 			w.createWallet(nil)
@@ -107,7 +107,7 @@ func TestStoryNamesFinalStepsThatStay(t *testing.T) {
 	onEngine(t, func(w *world) {
 		w.begin("o", w.service(&participanttest.Service{}), `{"name":"mail",URL,"final":true},`+chargeStep) // there is no wallet
 		story := w.becomes("o", is(compensated)).GetStory()
-		if got := story[len(story)-1].GetText(); got != "all is undone, except for final steps (mail)" {
+		if got := story[len(story)-1].GetText(); got != "all steps are undone, except for final steps (mail)" {
 			w.Errorf("the story ends with %q", got)
 		}
 	})

@@ -172,7 +172,7 @@ func TestCallsLeavePlacesToOthers(t *testing.T) {
 	refused := func(err error, unit, value, limit string) {
 		t.Helper()
 		e := toClientError(err)
-		want := "OVERLOADED: open " + value + " " + unit + ` of tenant "hot" are more than its part of this node: keep fewer open at once (allowed: ` + limit + ")"
+		want := "OVERLOADED: open " + value + " " + unit + ` of tenant "hot" exceed its share of this node: reduce concurrency (allowed: ` + limit + ")"
 		if e.Code != connect.CodeUnavailable || !strings.HasPrefix(e.Error(), want) || e.Detail.GetRetryAfterMs() == 0 {
 			t.Errorf("got  %v\nwant %s", e, want)
 		}
@@ -256,7 +256,7 @@ func TestOperatorsCallsAreNoTenants(t *testing.T) {
 	}
 	open(audit)
 	e := toClientError(audit())
-	want := "OVERLOADED: open 2 replays, verifications and audits of no single tenant are more than their part of this node: keep fewer open at once (allowed: 1)"
+	want := "OVERLOADED: open 2 replays, verifications and audits of cross-tenant calls exceed their share of this node: reduce concurrency (allowed: 1)"
 	if !strings.HasPrefix(e.Error(), want) {
 		t.Errorf("got  %v\nwant %s", e, want)
 	}

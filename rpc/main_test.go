@@ -146,7 +146,7 @@ func (f *fakeStore) Budgets(_ context.Context, tenant string, p db.Page) ([]view
 	}
 	if p.Token != "" {
 		return nil, "", &ledger.Rejection{
-			Code: ledger.BadPageToken, Field: "page_token", Value: p.Token, Limit: "a token of the same list", Message: "was not given by this list",
+			Code: ledger.BadPageToken, Field: "page_token", Value: p.Token, Limit: "a token from the same list", Message: "was not issued by this list",
 		}
 	}
 	return nil, "more", nil

@@ -79,19 +79,19 @@ func (c Config) tenants() (map[string]admission.TenantLimits, error) {
 		eq := strings.LastIndexByte(part, '=')
 		name := strings.TrimSpace(part[:max(eq, 0)])
 		if name == ledger.EveryTenant {
-			return nil, bad("which names no tenant; tenant_limit and tenant_rate are those of all others")
+			return nil, bad("which is not a tenant name; use tenant_limit and tenant_rate for the defaults")
 		}
 		if r := ledger.CheckID("tenant", name); r != nil {
-			return nil, bad("which names no tenant")
+			return nil, bad("which is not a tenant name")
 		}
 		if _, duplicate := overrides[name]; duplicate {
-			return nil, bad("a second time")
+			return nil, bad("which repeats a tenant")
 		}
 		open, rate, _ := strings.Cut(part[eq+1:], "/")
 		o, openErr := strconv.ParseUint(strings.TrimSpace(open), 10, 24)
 		r, rateErr := strconv.ParseUint(strings.TrimSpace(rate), 10, 24)
 		if openErr != nil || rateErr != nil {
-			return nil, bad("which has no two whole numbers up to 16777215")
+			return nil, bad("whose limit and rate must be integers up to 16777215")
 		}
 		overrides[name] = admission.TenantLimits{Open: int64(o), Rate: int64(r)}
 	}

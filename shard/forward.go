@@ -107,7 +107,7 @@ func (p *peerQueue) add(c *chain) error {
 	if n, ok := p.chains.Add(tenant, c, limit); !ok {
 		return &ledger.Rejection{
 			Code: ledger.Overloaded, Field: "queue", Value: fmt.Sprint(n), Limit: fmt.Sprint(limit),
-			Message: fmt.Sprintf("commands of tenant %q are waiting for the node that has their buckets", tenant), RetryAfter: 50 * time.Millisecond,
+			Message: fmt.Sprintf("commands of tenant %q are waiting for the node that owns their buckets", tenant), RetryAfter: 50 * time.Millisecond,
 		}
 	}
 	c.markQueued()

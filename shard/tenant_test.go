@@ -350,14 +350,14 @@ func TestLimitsOfSingleTenants(t *testing.T) {
 		t.Errorf("got %v, %v, want %v", got, err, want)
 	}
 	for text, want := range map[string]string{
-		"acme":            `tenants has "acme", which names no tenant (allowed: NAME=LIMIT/RATE,… such as acme=2000/500; 0 is no limit)`,
-		"a=1/2,*=3/4":     `tenants has "*=3/4", which names no tenant; tenant_limit and tenant_rate are those of all others (allowed: NAME=LIMIT/RATE,…`,
-		"=1/2":            `tenants has "=1/2", which names no tenant`,
-		"acme=1":          `tenants has "acme=1", which has no two whole numbers up to 16777215`,
-		"acme=1/-1":       `which has no two whole numbers`,
-		"acme=1/16777216": `which has no two whole numbers`,
-		"acme=1/2,":       `tenants has "", which names no tenant`,
-		"a=1/2,a=1/2":     `tenants has "a=1/2", a second time`,
+		"acme":            `tenants has "acme", which is not a tenant name (allowed: NAME=LIMIT/RATE,… such as acme=2000/500; 0 is no limit)`,
+		"a=1/2,*=3/4":     `tenants has "*=3/4", which is not a tenant name; use tenant_limit and tenant_rate for the defaults (allowed: NAME=LIMIT/RATE,…`,
+		"=1/2":            `tenants has "=1/2", which is not a tenant name`,
+		"acme=1":          `tenants has "acme=1", whose limit and rate must be integers up to 16777215`,
+		"acme=1/-1":       `whose limit and rate must be integers`,
+		"acme=1/16777216": `whose limit and rate must be integers`,
+		"acme=1/2,":       `tenants has "", which is not a tenant name`,
+		"a=1/2,a=1/2":     `tenants has "a=1/2", which repeats a tenant`,
 	} {
 		cfg.Tenants = text
 		if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), want) {

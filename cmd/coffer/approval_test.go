@@ -30,7 +30,7 @@ func TestApprovals(t *testing.T) {
 	_, _, errs := s.as(t, assistant, refund...)
 	_, id, _ := strings.Cut(errs, "coffer approval get ")
 	id, _, _ = strings.Cut(id, ")")
-	contains(t, errs, "APPROVAL_REQUIRED: request "+id+" waits until", "for the approval of another person; have another person approve it")
+	contains(t, errs, "APPROVAL_REQUIRED: request "+id+" is pending until", "and requires the approval of another person; have another person approve it")
 	contains(t, s.may(t, ben, "approval", "list"), id, "refund coupon of order o-1", "12.50 BRL", "assistant", "0 of 1", "OPEN")
 	contains(t, s.may(t, ben, "approval", "get", id), "r-1", "asked by assistant: 12.50 BRL", "coffer approval approve "+id+" --seen 1")
 	s.mayNot(t, assistant, "PERMISSION_DENIED", "approval", "approve", id, "--seen", "1")
@@ -43,7 +43,7 @@ func TestApprovals(t *testing.T) {
 	_, _, errs = s.as(t, ana, refund...)
 	_, id, _ = strings.Cut(errs, "coffer approval get ")
 	id, _, _ = strings.Cut(id, ")")
-	s.mayNot(t, phone, "PERMISSION_DENIED: person ana asked for it, or changed it, with this token or another one (allowed: another person than ana)", "approval", "approve", id, "--seen", "1")
+	s.mayNot(t, phone, "PERMISSION_DENIED: person ana submitted or changed this request and cannot approve it (allowed: a person other than ana)", "approval", "approve", id, "--seen", "1")
 	contains(t, s.may(t, ben, "approval", "get", id), "cumulative amount", "212.50 BRL")
 	contains(t, s.may(t, ben, "approval", "list", "--state", "done", "--json"), `"state":"APPROVAL_STATE_DONE"`)
 }

@@ -123,7 +123,7 @@ func TestFactCommands(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	code, out, _ := coffer(t, "fact", "submit", "shop", "e-1", "payment-failed", "o-1", "--json", "--server", s.url)
-	if e := decode[cliError](t, out).Error; code != exitFailed || e.Detail.Reason != "IDEMPOTENCY_CONFLICT" || len(e.Detail.DifferingFields) != 2 || !strings.Contains(e.Message, "said something else of kind, reference_id when it came first; send") {
+	if e := decode[cliError](t, out).Error; code != exitFailed || e.Detail.Reason != "IDEMPOTENCY_CONFLICT" || len(e.Detail.DifferingFields) != 2 || !strings.Contains(e.Message, "was first submitted with different values for kind, reference_id; send") {
 		t.Errorf("exit code %d, %s", code, out)
 	}
 	contains(t, s.cli(t, refund...), "already submitted; showing the current fact", "APPLIED", "REVERSE", "3.00 BRL")
@@ -144,7 +144,7 @@ func TestFactCommands(t *testing.T) {
 	s.cli(t, "wallet", "grant", "w", "--amount", "10.00", "--key", "k")
 	s.cli(t, "job", "charge", "j", "--wallet", "w", "--amount", "4.00")
 	contains(t, s.cli(t, "fact", "submit", "renderer", "e-1", "job-failed", "j"), "APPLIED", "REFUND")
-	contains(t, s.cli(t, "fact", "submit", "renderer", "e-1b", "job-failed", "j"), "APPLIED", "REFUND had been done before this fact came, at 20", "before this fact\n")
+	contains(t, s.cli(t, "fact", "submit", "renderer", "e-1b", "job-failed", "j"), "APPLIED", "REFUND was already applied at 20", "before this fact\n")
 	contains(t, s.cli(t, "fact", "submit", "renderer", "e-2", "job-succeeded", "j"), "APPLIED", "RECLAIM_CHARGE", "by this fact")
 	contains(t, s.cli(t, "job", "get", "j"), "DELIVERED", "4.00")
 	contains(t, s.cli(t, "order", "explain", "o-1"), "r-1")

@@ -136,7 +136,7 @@ func TestRegions(t *testing.T) {
 	until(t, "region us to answer", func() bool {
 		return strings.Contains(strings.Join(strings.Fields(all["eu"].cli("region", "list")), " "), "us reachable")
 	})
-	fails(t, exitFailed, "no such region is known here", "order", "reserve", "o", "b", "--budget", "SPRING", "--minor", "1", "--attribute", "home=mars", "--server", us.url, "--token-file", filepath.Join(secrets, "ops.token"))
+	fails(t, exitFailed, "no such region is registered", "order", "reserve", "o", "b", "--budget", "SPRING", "--minor", "1", "--attribute", "home=mars", "--server", us.url, "--token-file", filepath.Join(secrets, "ops.token"))
 }
 
 func (a *regionProcess) available() int64 {

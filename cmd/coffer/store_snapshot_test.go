@@ -125,7 +125,7 @@ func TestSnapshotWithoutAFile(t *testing.T) {
 	must(t, "store", "snapshot", "--store", dir, "--to", backups)
 	contains(t, must(t, "store", "snapshots", backups, "--verify"), " complete ", first)
 	checkAudit(t, must(t, "audit", "--store", first))
-	fails(t, exitFailed, "restore it to a directory of its own", "serve", "--store", first, "--listen", "127.0.0.1:0", "--log-level", "error")
+	fails(t, exitFailed, "restore it to a separate directory", "serve", "--store", first, "--listen", "127.0.0.1:0", "--log-level", "error")
 
 	tables, err := filepath.Glob(filepath.Join(first, "data", "*.sst"))
 	if err != nil || len(tables) == 0 {

@@ -156,12 +156,12 @@ func TestStoreCheckExplains(t *testing.T) {
 		next    string
 		place   func(t *testing.T) string
 	}{
-		{"NOT_A_STORE", "there is no store to read", "name the directory of a store", func(t *testing.T) string { return filepath.Join(t.TempDir(), "none") }},
+		{"NOT_A_STORE", "there is no store to read", "specify a store directory", func(t *testing.T) string { return filepath.Join(t.TempDir(), "none") }},
 		{"NOT_A_STORE", `it holds "letter"`, "choose an empty or absent directory", func(t *testing.T) string {
 			dir := t.TempDir()
 			return dir + with(t, filepath.Join(dir, "letter"), "hello")
 		}},
-		{"OTHER", "is a file; name the directory of a store", "name the directory", func(t *testing.T) string {
+		{"OTHER", "is a file; specify a store directory", "specify a store directory", func(t *testing.T) string {
 			file := filepath.Join(t.TempDir(), "f")
 			return file + with(t, file, "")
 		}},
@@ -180,7 +180,7 @@ func TestStoreCheckExplains(t *testing.T) {
 			put(t, dir, map[string]string{"coffer\x02M\x00\x02format\x00": "\x00\x00\x00\x00\x00\x00\x00\x09"})
 			return dir
 		}},
-		{"FORMAT", "format 7, this build knows up to 1", "use the version that wrote it", func(t *testing.T) string {
+		{"FORMAT", "format 7, this build supports up to 1", "use the version that wrote it", func(t *testing.T) string {
 			dir := newLedger(t)
 			return dir + with(t, filepath.Join(dir, "STORE"), "coffer store\nformat 7\n")
 		}},
@@ -317,8 +317,8 @@ func TestCutLog(t *testing.T) {
 	}
 	for _, args := range [][]string{{"store", "check"}, {"audit"}, {"serve", "--listen", "127.0.0.1:0", "--log-level", "error"}} {
 		fails(t, exitFailed, "coffer: DAMAGED: ", append(args, "--store", dir)...)
-		fails(t, exitFailed, newest+" is cut short, or a log after it is gone", append(args, "--store", dir)...)
-		fails(t, exitFailed, "restore "+dir+" from a backup; to go on without what is missing, remove "+dir+"/SYNCED", append(args, "--store", dir)...)
+		fails(t, exitFailed, newest+" is truncated, or a later log is missing", append(args, "--store", dir)...)
+		fails(t, exitFailed, "restore "+dir+" from a backup; to continue without the missing commits, remove "+dir+"/SYNCED", append(args, "--store", dir)...)
 	}
 	with(t, newest, string(whole))
 	checkAudit(t, must(t, "audit", "--store", dir))

@@ -158,15 +158,15 @@ func TestRecentForgetsNothing(t *testing.T) {
 // An invalid rule is rejected with the name of the field.
 func TestFaultsOfPolicies(t *testing.T) {
 	for want, r := range map[string]Rule{
-		"rules[0].operation RESERVE":      {Op: ledger.OpReserve},
-		"rules[0].above_minor -1":         {Op: ledger.OpFund, Above: -1},
-		"rules[0].above_minor 5":          {Op: ledger.OpClose, Above: 5},
-		"rules[0].people 9":               {Op: ledger.OpFund, People: 9},
-		"rules[0].valid 1s":               {Op: ledger.OpFund, Valid: time.Second},
-		`rules[0].roles "boss"`:           {Op: ledger.OpFund, Roles: []string{"boss"}},
-		`rules[0].currency "reais`:        {Op: ledger.OpFund, Currency: "reais"},
-		"rules 65 are too many":           {},
-		"person \"\" is nobody: this ser": {Op: ledger.OpFund},
+		"rules[0].operation RESERVE":         {Op: ledger.OpReserve},
+		"rules[0].above_minor -1":            {Op: ledger.OpFund, Above: -1},
+		"rules[0].above_minor 5":             {Op: ledger.OpClose, Above: 5},
+		"rules[0].people 9":                  {Op: ledger.OpFund, People: 9},
+		"rules[0].valid 1s":                  {Op: ledger.OpFund, Valid: time.Second},
+		`rules[0].roles "boss"`:              {Op: ledger.OpFund, Roles: []string{"boss"}},
+		`rules[0].currency "reais`:           {Op: ledger.OpFund, Currency: "reais"},
+		"rules 65 exceeds the maximum count": {},
+		"person \"\" is anonymous: this ser": {Op: ledger.OpFund},
 	} {
 		p, by := Policy{Rules: []Rule{r}}, ledger.Caller{Person: "ana"}
 		if strings.HasPrefix(want, "person") {

@@ -52,7 +52,7 @@ func (r *Request) submit(now time.Time, cur *Request) (*Request, *ledger.Rejecti
 		if len(r.Proposers) == MaxProposers {
 			return nil, &ledger.Rejection{
 				Code: ledger.ApprovalIllegalState, Field: "approval_id", Value: r.ID, Limit: fmt.Sprintf("%d people", MaxProposers), State: Open.String(),
-				Message: "was changed by too many people", Approval: r.ID, Instead: "send the command under another id",
+				Message: "has the maximum number of proposers", Approval: r.ID, Instead: "send the command with a different id",
 			}
 		}
 		r.Proposers = append(r.Proposers, person)
@@ -104,7 +104,7 @@ func (r *Request) approvalRequired() *ledger.Rejection {
 	}
 	return &ledger.Rejection{
 		Code: ledger.ApprovalRequired, Approval: r.ID,
-		Message: fmt.Sprintf("request %s waits until %s for the approval of %s", r.ID, r.Expires.UTC().Format(time.RFC3339), people),
+		Message: fmt.Sprintf("request %s is pending until %s and requires the approval of %s", r.ID, r.Expires.UTC().Format(time.RFC3339), people),
 		Instead: fmt.Sprintf("have %s approve it (coffer approval get %s); it then takes effect immediately", people, r.ID),
 	}
 }
@@ -150,10 +150,10 @@ func (r *Request) Vote(now time.Time, v *Vote) (next *Request, rejection *ledger
 	case v.Version != r.Version:
 		return nil, &ledger.Rejection{
 			Code: ledger.ApprovalChanged, Field: "version", Value: fmt.Sprint(v.Version), Limit: fmt.Sprint(r.Version), Approval: r.ID,
-			Message: fmt.Sprintf("is not the current one of request %s: it was changed since", r.ID),
+			Message: fmt.Sprintf("is out of date: request %s has changed", r.ID),
 		}
 	case isProposer && !v.Rejects:
-		self := denied(v, "another person than "+strings.Join(r.Proposers, ", "), "asked for it, or changed it, with this token or another one")
+		self := denied(v, "a person other than "+strings.Join(r.Proposers, ", "), "submitted or changed this request and cannot approve it")
 		self.Instead = "ask someone else to approve it"
 		return nil, self
 	case !isProposer && !r.Rule.May(v.Roles):
@@ -194,7 +194,7 @@ func denied(v *Vote, limit, message string) *ledger.Rejection {
 func Unknown() *ledger.Rejection {
 	return &ledger.Rejection{
 		Code: ledger.PermissionDenied, Field: "person", Value: `""`, Limit: "a server with tokens that identify users",
-		Message: "is nobody: this server asks for no tokens, so that nobody could tell who approves", Instead: "make tokens (coffer token new), and start the server with --tokens",
+		Message: "is anonymous: this server does not require tokens, so it cannot identify approvers", Instead: "create tokens (coffer token new), and start the server with --tokens",
 	}
 }
 

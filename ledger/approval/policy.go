@@ -78,7 +78,7 @@ func (p Policy) Normalize() Policy {
 // Check validates the policy's rules.
 func (p *Policy) Check() *ledger.Rejection {
 	if len(p.Rules) > MaxRules {
-		return invalid("rules", len(p.Rules), fmt.Sprint(MaxRules), "are too many")
+		return invalid("rules", len(p.Rules), fmt.Sprint(MaxRules), "exceeds the maximum count")
 	}
 	for i := range p.Rules {
 		if r := p.Rules[i].check(); r != nil {

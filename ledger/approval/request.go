@@ -191,7 +191,7 @@ func (r *Request) Cases() []casefile.Case {
 	}
 	return []casefile.Case{{
 		Tenant: r.Tenant, Kind: casefile.ApprovalAsked, Subject: r.ID, Order: r.Command.Key.Order, Budget: r.Budget, Amount: r.Amount, Currency: r.Currency,
-		Evidence: ledger.Cut(fmt.Sprintf("%s asks for %s, which other people have to approve (%d)", who, what, r.Needs()), casefile.MaxText),
+		Evidence: ledger.Cut(fmt.Sprintf("%s requested %s (approvals required: %d)", who, what, r.Needs()), casefile.MaxText),
 	}}
 }
 
@@ -207,7 +207,7 @@ func (r *Request) Check() error {
 	case r.Policy == nil && r.ID != IDOf(&r.Command), r.Policy != nil && r.ID != PolicyID:
 		return fmt.Errorf("its id does not match its command")
 	case r.Digest != r.digest():
-		return fmt.Errorf("what it asks for is not what people were shown")
+		return fmt.Errorf("its content does not match the digest shown to approvers")
 	case slices.ContainsFunc(r.Approvers(), func(p string) bool { return slices.Contains(r.Proposers, p) }):
 		return fmt.Errorf("one of %s has approved their own request", strings.Join(r.Proposers, ", "))
 	}

@@ -31,7 +31,7 @@ func OfAttempt(k ledger.OrderKey, a *ledger.Attempt) []Case {
 	}
 	text := "the order was paid after its hold of %s had expired, and the budget requires manual review"
 	if k.IsJob() {
-		c.Kind, text = UnpaidWork, "work was delivered, and its cost of %s is more than the wallet may owe"
+		c.Kind, text = UnpaidWork, "work was delivered, and its cost of %s exceeds the wallet's debt limit"
 		switch a.State {
 		case ledger.StateReversed:
 			c.Amount = a.Leg.Reversed

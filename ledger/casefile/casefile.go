@@ -274,7 +274,7 @@ func (c *Case) Digest() string {
 func (c *Case) Seen(digest string) *ledger.Rejection {
 	r := &ledger.Rejection{
 		Code: ledger.CaseIllegalState, Field: "digest", Value: fmt.Sprintf("%.40q", digest), Limit: c.Digest(), State: c.State.String(),
-		Message: "does not match the case, which now says: " + c.Evidence, Instead: "review the case again (coffer case get), and pass its digest",
+		Message: "does not match the case, whose evidence is now: " + c.Evidence, Instead: "review the case again (coffer case get), and pass its digest",
 	}
 	if digest == c.Digest() {
 		return nil
@@ -283,7 +283,7 @@ func (c *Case) Seen(digest string) *ledger.Rejection {
 		if !needed {
 			return nil
 		}
-		r.Limit, r.Message = "the digest of the case as you have seen it", "is required, because closing this case does not repair the ledger"
+		r.Limit, r.Message = "the digest of the case that you reviewed", "is required, because closing this case does not repair the ledger"
 	}
 	return r
 }

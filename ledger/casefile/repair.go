@@ -30,7 +30,7 @@ func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, te
 	switch c.Kind {
 	case HeldTwice, OrphanHold:
 		if a.Leg.Held > 0 {
-			cmd, text, ok = do(ledger.OpRelease, a.Leg.Held, "give back the hold of")
+			cmd, text, ok = do(ledger.OpRelease, a.Leg.Held, "release the hold of")
 			cmd.Amount = 0 // a release takes no amount
 			return cmd, text, ok
 		}
@@ -42,9 +42,9 @@ func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, te
 			cmd.Partial = c.Amount < a.Leg.Held
 			return do(ledger.OpCommit, min(c.Amount, a.Leg.Held), "spend")
 		}
-		return do(ledger.OpReclaim, min(c.Amount, a.Returned()), "take again, and spend,")
+		return do(ledger.OpReclaim, min(c.Amount, a.Returned()), "reclaim")
 	case LateCommit:
-		return do(ledger.OpReclaim, min(c.Amount, a.Returned()), "take again, and spend,")
+		return do(ledger.OpReclaim, min(c.Amount, a.Returned()), "reclaim")
 	case ReversedNotRefunded:
 		if r := lastRefund(a); r != nil {
 			cmd, text, ok = do(ledger.OpReinstate, r.Outcome.Amount, "undo the refund of")

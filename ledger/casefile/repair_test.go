@@ -18,15 +18,15 @@ func TestRepairs(t *testing.T) {
 		want   string
 		left   ledger.Leg
 	}{
-		{HeldTwice, 30, []ledger.Op{hold}, "give back the hold of 0.30 BRL for a of order o", ledger.Leg{}},
+		{HeldTwice, 30, []ledger.Op{hold}, "release the hold of 0.30 BRL for a of order o", ledger.Leg{}},
 		{HeldTwice, 30, []ledger.Op{hold, commit}, "refund 0.30 BRL for a of order o", ledger.Leg{Committed: 30, Reversed: 30}},
-		{OrphanHold, 30, []ledger.Op{hold}, "give back the hold of 0.30 BRL for a of order o", ledger.Leg{}},
+		{OrphanHold, 30, []ledger.Op{hold}, "release the hold of 0.30 BRL for a of order o", ledger.Leg{}},
 		{CommittedNotPaid, 10, []ledger.Op{hold, commit}, "refund 0.10 BRL for a of order o", ledger.Leg{Committed: 30, Reversed: 10}},
 		{RefundNotReversed, 30, []ledger.Op{hold, commit}, "refund 0.30 BRL for a of order o", ledger.Leg{Committed: 30, Reversed: 30}},
 		{PaidNotCommitted, 30, []ledger.Op{hold}, "spend 0.30 BRL for a of order o", ledger.Leg{Committed: 30}},
 		{PaidNotCommitted, 10, []ledger.Op{hold}, "spend 0.10 BRL for a of order o", ledger.Leg{Held: 20, Committed: 10}},
-		{PaidNotCommitted, 30, []ledger.Op{hold, release}, "take again, and spend, 0.30 BRL for a of order o", ledger.Leg{Committed: 30}},
-		{LateCommit, 30, []ledger.Op{hold, expire}, "take again, and spend, 0.30 BRL for a of order o", ledger.Leg{Committed: 30}},
+		{PaidNotCommitted, 30, []ledger.Op{hold, release}, "reclaim 0.30 BRL for a of order o", ledger.Leg{Committed: 30}},
+		{LateCommit, 30, []ledger.Op{hold, expire}, "reclaim 0.30 BRL for a of order o", ledger.Leg{Committed: 30}},
 		{ReversedNotRefunded, 5, []ledger.Op{hold, commit, refund}, "undo the refund of 0.05 BRL for a of order o", ledger.Leg{Committed: 30}},
 	} {
 		o := order{t: t, row: ledger.Reservation{Key: ledger.OrderKey{Tenant: "t", Order: "o", Benefit: "a"}}}

@@ -128,7 +128,7 @@ func (b *benefit) describe() string {
 	case b.spent() > 0:
 		return fmt.Sprintf("%s of budget %s is spent", money.Text(b.spent(), cur), b.Leg.Bucket.Budget)
 	case b.Leg.Reversed > 0:
-		return fmt.Sprintf("%s went back to budget %s", money.Text(b.Leg.Reversed, cur), b.Leg.Bucket.Budget)
+		return fmt.Sprintf("%s was returned to budget %s", money.Text(b.Leg.Reversed, cur), b.Leg.Bucket.Budget)
 	case !at.IsZero():
 		return fmt.Sprintf("its hold on budget %s ended unspent on %s", b.Leg.Bucket.Budget, formatTime(at))
 	}

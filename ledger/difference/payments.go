@@ -41,7 +41,7 @@ func (f *finder) checkPayments() {
 		return
 	}
 	order := &benefit{Attempt: &ledger.Attempt{Leg: ledger.Leg{Currency: fileCurrency}}}
-	f.add(casefile.PaymentDiffers, order, discrepancy, "the order file says that %s was paid and not refunded, and the registered payments come to %s",
+	f.add(casefile.PaymentDiffers, order, discrepancy, "the order file says that %s was paid and not refunded, but the registered payments total %s",
 		money.Text(want, fileCurrency), money.Text(netPaid, currency))
 }
 

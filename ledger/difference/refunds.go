@@ -17,7 +17,7 @@ func (f *finder) checkRefunds(b *benefit) {
 	spent, cur := b.spent(), b.Leg.Currency
 	switch {
 	case refunded > b.Leg.Reversed && spent > 0:
-		f.add(casefile.RefundNotReversed, b, min(refunded-b.Leg.Reversed, spent), "%s gave %s of it back to the customer, and %s", by, money.Text(refunded, cur), b.describe())
+		f.add(casefile.RefundNotReversed, b, min(refunded-b.Leg.Reversed, spent), "%s refunded %s of it to the customer, and %s", by, money.Text(refunded, cur), b.describe())
 	case all && spent > 0:
 		f.add(casefile.RefundNotReversed, b, spent, "the order was fully refunded to the customer, and %s", b.describe())
 	case none && refunded == 0 && b.Leg.Reversed > 0:

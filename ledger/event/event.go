@@ -35,7 +35,7 @@ func CheckSource(s string) error {
 	u, err := url.Parse(s)
 	plain := strings.IndexFunc(s, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune("\"<>\\^`{|}?#", r) }) < 0
 	if err != nil || !plain || s == "" || len(s) > maxSource || strings.HasSuffix(s, "/") || strings.HasSuffix(s, ":") || u.Path+u.Opaque+u.Host == "" {
-		return fmt.Errorf("source is %.80q (allowed: a URI such as https://ledger.example.com/eu or %s, up to %d bytes, without query, fragment and a slash at the end)",
+		return fmt.Errorf("source is %.80q (allowed: a URI such as https://ledger.example.com/eu or %s, up to %d bytes, without a query, fragment or trailing slash)",
 			s, DefaultSource, maxSource)
 	}
 	return nil

@@ -30,10 +30,10 @@ func (f *Filter) Validate() *ledger.Rejection {
 		return &ledger.Rejection{Code: ledger.InvalidArgument, Field: field, Value: value, Limit: limit, Message: msg}
 	}
 	if len(f.Budgets) > MaxFilterBudgets {
-		return invalid("budgets", fmt.Sprint(len(f.Budgets)), fmt.Sprint(MaxFilterBudgets), "are too many")
+		return invalid("budgets", fmt.Sprint(len(f.Budgets)), fmt.Sprint(MaxFilterBudgets), "exceeds the maximum count")
 	}
 	if len(f.Types) > MaxFilterTypes {
-		return invalid("types", fmt.Sprint(len(f.Types)), fmt.Sprint(MaxFilterTypes), "are too many")
+		return invalid("types", fmt.Sprint(len(f.Types)), fmt.Sprint(MaxFilterTypes), "exceeds the maximum count")
 	}
 	for i, b := range f.Budgets {
 		field := fmt.Sprintf("budgets[%d]", i)

@@ -254,11 +254,11 @@ func (f *Fact) Validate() *ledger.Rejection {
 func (f *Fact) validateLines(rule *rule) *ledger.Rejection {
 	switch n := len(f.Lines); {
 	case n > MaxLines:
-		return invalid("lines", fmt.Sprint(n), fmt.Sprintf("0 to %d", MaxLines), "are too many")
+		return invalid("lines", fmt.Sprint(n), fmt.Sprintf("0 to %d", MaxLines), "exceeds the maximum count")
 	case n > 0 && f.Kind.isJob():
-		return invalid("lines", fmt.Sprint(n), "none for a job", "have no meaning for "+f.Kind.String())
+		return invalid("lines", fmt.Sprint(n), "none for a job", "is not valid for "+f.Kind.String())
 	case n == 0 && rule.amount == amountRequired:
-		return invalid("lines", "0", "the benefits that the refund is for, each with its amount", "are missing")
+		return invalid("lines", "0", "the benefits that the refund is for, each with its amount", "must not be empty")
 	}
 	seen := map[Line]bool{}
 	for i, l := range f.Lines {
@@ -267,7 +267,7 @@ func (f *Fact) validateLines(rule *rule) *ledger.Rejection {
 			return r
 		}
 		if l.Benefit == ledger.JobBenefit {
-			return invalid(at+"benefit_key", clip(l.Benefit), "another key", "is reserved for jobs, which "+f.Kind.String()+" does not concern")
+			return invalid(at+"benefit_key", clip(l.Benefit), "another key", "is reserved for jobs, which "+f.Kind.String()+" does not apply to")
 		}
 		if l.Attempt > ledger.MaxAttempts {
 			return attemptOutOfRange(at+"attempt", l.Attempt)
@@ -276,11 +276,11 @@ func (f *Fact) validateLines(rule *rule) *ledger.Rejection {
 		case l.Amount < 0, l.Amount == 0 && rule.amount == amountRequired:
 			return invalid(at+"amount_minor", fmt.Sprint(l.Amount), "1 to 9223372036854775807 minor units", "must be positive")
 		case l.Amount != 0 && rule.amount == amountNone:
-			return invalid(at+"amount_minor", fmt.Sprint(l.Amount), "0", "has no meaning for "+f.Kind.String())
+			return invalid(at+"amount_minor", fmt.Sprint(l.Amount), "0", "is not valid for "+f.Kind.String())
 		}
 		k := Line{Benefit: l.Benefit, Attempt: l.Attempt}
 		if seen[k] {
-			return invalid(at+"benefit_key", fmt.Sprintf("%.40q", l.Benefit), "one line for each benefit and attempt", "is named twice")
+			return invalid(at+"benefit_key", fmt.Sprintf("%.40q", l.Benefit), "one line for each benefit and attempt", "is repeated")
 		}
 		seen[k] = true
 	}

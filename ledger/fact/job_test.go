@@ -33,15 +33,15 @@ func TestJobFactsTogether(t *testing.T) {
 		change           func(*View)
 		succeeded, fails string // the expected command or state, and part of the reason
 	}{
-		"charged":            {jobView(ledger.StateCommitted), nil, "RECLAIM_CHARGE", "PENDING its delivery is not noted yet"},
+		"charged":            {jobView(ledger.StateCommitted), nil, "RECLAIM_CHARGE", "PENDING its delivery is not recorded yet"},
 		"refunded":           {jobView(ledger.StateReversed, rc(ledger.OpRefund, "")), nil, "RECLAIM_CHARGE", "APPLIED"},
-		"delivered":          {jobView(ledger.StateCommitted, rc(ledger.OpReclaimCharge, "")), nil, "APPLIED", "APPLIED the job was delivered, nothing is refunded"},
+		"delivered":          {jobView(ledger.StateCommitted, rc(ledger.OpReclaimCharge, "")), nil, "APPLIED", "APPLIED the job was delivered, so nothing is refunded"},
 		"refund taken back":  {jobView(ledger.StateCommitted, rc(ledger.OpRefund, ""), rc(ledger.OpReclaimCharge, "")), nil, "APPLIED", "APPLIED"},
-		"settled":            {jobView(ledger.StateCommitted, rc(ledger.OpSettle, "s1")), nil, "APPLIED", "APPLIED the job was delivered, nothing is refunded"},
+		"settled":            {jobView(ledger.StateCommitted, rc(ledger.OpSettle, "s1")), nil, "APPLIED", "APPLIED the job was delivered, so nothing is refunded"},
 		"held":               {jobView(ledger.StateReserved), nil, "PENDING its hold is not settled yet", "PENDING its hold is not settled yet"},
 		"settled in part":    {jobView(ledger.StateReserved, rc(ledger.OpSettle, "s1")), nil, "PENDING its hold is not settled yet", "PENDING its hold is not settled yet"},
 		"released":           {jobView(ledger.StateReleased), nil, "RECLAIM_CHARGE", "APPLIED"},
-		"delivery ruled out": {jobView(ledger.StateCommitted, void), nil, "RECLAIM_CHARGE", "PENDING its delivery is not noted yet"},
+		"delivery ruled out": {jobView(ledger.StateCommitted, void), nil, "RECLAIM_CHARGE", "PENDING its delivery is not recorded yet"},
 		"success resolved":   {jobView(ledger.StateCommitted), func(v *View) { v.Facts[1].State = Resolved }, "", "REFUND"},
 		"held, success resolved": {
 			jobView(ledger.StateReserved), func(v *View) { v.Facts[1].State = Resolved }, "", "RELEASE",

@@ -196,7 +196,7 @@ func (p *planner) plan(f *Row) Verdict {
 		v.State, v.Reason, v.Code = Pending, summarizeReasons(wait), wait[0].code
 		if !p.view.Now.Before(f.Deadline) && !slices.ContainsFunc(wait, ignoresDeadline) {
 			v.State = Exception
-			v.Reason = fmt.Sprintf("waited until %s in vain: %s", f.Deadline.UTC().Format("2006-01-02T15:04:05.000Z"), v.Reason)
+			v.Reason = fmt.Sprintf("still not applicable at its deadline, %s: %s", f.Deadline.UTC().Format("2006-01-02T15:04:05.000Z"), v.Reason)
 		}
 	default:
 		v.Reason = summarizeReasons(done)

@@ -60,14 +60,14 @@ func (s Schedule) next(now time.Time, r *Row) time.Time {
 // nil.
 func Submit(now time.Time, cur *Row, f Fact, s Schedule) (Row, bool, *ledger.Rejection) {
 	if cur == nil {
-		r := Row{Fact: f, State: Pending, Version: 1, Reason: "not looked at yet", Received: now, Deadline: now.Add(s.Deadline)}
+		r := Row{Fact: f, State: Pending, Version: 1, Reason: "not processed yet", Received: now, Deadline: now.Add(s.Deadline)}
 		r.Due = s.next(now, &r)
 		return r, false, nil
 	}
 	if fields := Differing(&cur.Fact, &f); fields != nil {
 		return Row{}, false, &ledger.Rejection{
 			Code: ledger.IdempotencyConflict, Fields: fields, State: cur.State.String(),
-			Message: fmt.Sprintf("fact %s said something else of %s when it came first", clip(f.ID.String()), strings.Join(fields, ", ")),
+			Message: fmt.Sprintf("fact %s was first submitted with different values for %s", clip(f.ID.String()), strings.Join(fields, ", ")),
 		}
 	}
 	return *cur, true, nil
@@ -112,7 +112,7 @@ func Resolve(now time.Time, r Row, reason string) (Row, bool, *ledger.Rejection)
 	case r.State == Resolved:
 		return r, false, &ledger.Rejection{
 			Code: ledger.IdempotencyConflict, Fields: []string{"reason"}, State: r.State.String(),
-			Message: fmt.Sprintf("fact %s was resolved for another reason", clip(r.ID.String())),
+			Message: fmt.Sprintf("fact %s was resolved with a different reason", clip(r.ID.String())),
 		}
 	default:
 		return r, false, &ledger.Rejection{

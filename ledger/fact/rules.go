@@ -199,7 +199,7 @@ func send(op ledger.Op) action {
 }
 
 // needsRefund is the reason why a cancellation waits while part of the order is spent.
-const needsRefund = "it is paid for: a cancelled order needs a refund of all that was paid"
+const needsRefund = "it is paid for: a cancelled order requires a full refund"
 
 // payRemainder handles a payment when nothing is held. An expired or released remainder is treated like any late payment.
 // Otherwise the benefit is fully paid: a payment without an amount is a no-op, and one with an amount must be covered
@@ -234,7 +234,7 @@ func reclaim(s *subject) step {
 func releaseUnpaid(s *subject) step {
 	switch {
 	case s.attempt.Leg.Committed > 0:
-		return step{reason: s.name() + ": another payment has paid a part of it, the rest stays held"}
+		return step{reason: s.name() + ": another payment paid part of it, so the remainder stays held"}
 	case s.attempt.Created.After(s.fact.Received):
 		return step{reason: s.name() + " was reserved later and stays held"}
 	case s.coveredBy != "":
@@ -273,7 +273,7 @@ func refundOfRefunded(s *subject) step {
 	if s.cancelled {
 		return step{send: s.void(ledger.OpReverse)}
 	}
-	return step{wait: true, reason: s.name() + ": all of it is refunded already"}
+	return step{wait: true, reason: s.name() + ": it is already fully refunded"}
 }
 
 // jobRefund refunds a charge unless it was delivered. If a success is known but not yet in the ledger, it waits: the
@@ -281,9 +281,9 @@ func refundOfRefunded(s *subject) step {
 func jobRefund(s *subject) step {
 	switch {
 	case s.attempt.Delivered():
-		return step{reason: s.name() + ": the job was delivered, nothing is refunded"}
+		return step{reason: s.name() + ": the job was delivered, so nothing is refunded"}
 	case s.succeeded:
-		return step{wait: true, reason: s.name() + ": the job is known to have succeeded, its delivery is not noted yet"}
+		return step{wait: true, reason: s.name() + ": the job succeeded, but its delivery is not recorded yet"}
 	}
 	return step{send: s.command(ledger.OpRefund)}
 }
@@ -291,7 +291,7 @@ func jobRefund(s *subject) step {
 // jobRelease releases the hold of a failed charge. Partial settlements stay spent.
 func jobRelease(s *subject) step {
 	if s.succeeded {
-		return step{wait: true, reason: s.name() + ": the job is known to have succeeded, its hold is not settled yet"}
+		return step{wait: true, reason: s.name() + ": the job succeeded, but its hold is not settled yet"}
 	}
 	return step{send: s.command(ledger.OpRelease)}
 }
@@ -307,7 +307,7 @@ func findPayment(s *subject) (step, bool) {
 	}
 	if paid := st.effects[0].Outcome.Amount; s.line.Amount != 0 && paid != s.line.Amount {
 		return step{final: true, code: ledger.IdempotencyConflict, effects: st.effects, reason: fmt.Sprintf(
-			"%s: payment %.40q was counted with %s and is now said to be %s", s.name(), s.fact.Ref, s.money(paid), s.money(s.line.Amount))}, true
+			"%s: payment %.40q was applied as %s but is now reported as %s", s.name(), s.fact.Ref, s.money(paid), s.money(s.line.Amount))}, true
 	}
 	if s.orderCancelled && s.attempt.State.HoldsMoney() {
 		st.wait, st.reason = true, s.name()+" was paid for after its order had been cancelled: it needs a refund"
@@ -328,7 +328,7 @@ func (s *subject) findCommit() (step, bool) {
 // EXCEPTION, unless the payment is registered and so opens its own case.
 func findPaymentFailure(s *subject) (step, bool) {
 	if _, paid := s.findCommit(); paid && s.fact.Ref != "" && s.fact.Source != SourcePayment {
-		return step{final: true, reason: fmt.Sprintf("%s was paid for by payment %.40q, which is now said to have failed", s.name(), s.fact.Ref)}, true
+		return step{final: true, reason: fmt.Sprintf("%s was paid for by payment %.40q, which is now reported as failed", s.name(), s.fact.Ref)}, true
 	}
 	return findRelease(s)
 }
@@ -353,7 +353,7 @@ func findRefund(s *subject) (step, bool) {
 	st, ok := s.doneStep(ledger.OpReverse, s.fact.Ref)
 	if ok && st.effects[0].Outcome.Amount != s.line.Amount {
 		return step{final: true, code: ledger.IdempotencyConflict, reason: fmt.Sprintf(
-			"%s: refund %.40q was made with %s and is now said to be %s", s.name(), s.fact.Ref, s.money(st.effects[0].Outcome.Amount), s.money(s.line.Amount))}, true
+			"%s: refund %.40q was applied as %s but is now reported as %s", s.name(), s.fact.Ref, s.money(st.effects[0].Outcome.Amount), s.money(s.line.Amount))}, true
 	}
 	return st, ok
 }

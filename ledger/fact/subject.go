@@ -118,7 +118,7 @@ func (p *planner) step(s *subject, r *rule) step {
 	}
 	if s.attempt != nil && s.fact.Currency != "" && s.attempt.Leg.Currency != "" && s.fact.Currency != s.attempt.Leg.Currency {
 		return step{final: true, code: ledger.CurrencyMismatch, reason: fmt.Sprintf(
-			"%s is in %s, the fact says %s", s.name(), s.attempt.Leg.Currency, s.fact.Currency)}
+			"%s is in %s, but the fact is in %s", s.name(), s.attempt.Leg.Currency, s.fact.Currency)}
 	}
 	rej := p.view.Refused[KeyOf(st.send)]
 	switch {
@@ -233,7 +233,7 @@ func (s *subject) doneStep(op ledger.Op, id string) (step, bool) {
 	e := Effect{Op: op, Benefit: s.line.Benefit, Attempt: s.line.Attempt, Outcome: rc.Outcome}
 	st := step{effects: []Effect{e}}
 	if s.fact.FoundDone(&e) {
-		st.reason = fmt.Sprintf("%s: %s had been done before this fact came, at %s; nothing moved again",
+		st.reason = fmt.Sprintf("%s: %s was already applied at %s, before this fact arrived; no money moved",
 			s.name(), op, rc.Outcome.At.UTC().Format("2006-01-02T15:04:05.000Z"))
 	}
 	return st, true

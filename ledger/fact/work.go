@@ -47,7 +47,7 @@ func (f *Fact) checkSource() *ledger.Rejection {
 	switch f.Source {
 	case SourceWork:
 		if workEvent.MatchString(f.Event) {
-			return invalid("event_id", clip(f.Event), "another event id or source", "has the form of the queues' own facts")
+			return invalid("event_id", clip(f.Event), "another event id or source", "has a format reserved for queue facts")
 		}
 	case SourcePayment:
 		return invalid("source", clip(f.Source), "another source", "is reserved for payments")

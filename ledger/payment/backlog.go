@@ -119,7 +119,7 @@ func (l *Backlog) Cases() []casefile.Case {
 		c.Evidence = fmt.Sprintf("these notices cannot be applied to payment %s yet", clip(l.Payment))
 	}
 	if l.Overflow {
-		c.Evidence = fmt.Sprintf("more than %d notices waited and the rest was not stored: check the payment with its channel; %s", MaxNotices, c.Evidence)
+		c.Evidence = fmt.Sprintf("more than %d notices were deferred and the rest were dropped: check the payment with its channel; %s", MaxNotices, c.Evidence)
 	}
 	for i, n := range l.Notices {
 		c.Evidence += map[bool]string{true: ": ", false: ", "}[i == 0] + n.String()

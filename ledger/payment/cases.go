@@ -66,9 +66,9 @@ func (f *caseFinder) checkDoubt(refund string, amount int64, t *Transfer) {
 		f.add(casefile.AmountDiffers, refund, d.Amount, "channel %s reported at %s an amount of %s, but the amount is %s", clip(f.Channel), at, money.Text(d.Amount, currency), f.money(amount))
 		f.out[len(f.out)-1].Currency = currency
 	case d.Result == SaysSucceeded:
-		f.add(casefile.PaidAfterAll, refund, amount, "channel %s said at %s that it succeeded, and it was %s", clip(f.Channel), at, t.State)
+		f.add(casefile.PaidAfterAll, refund, amount, "channel %s reported at %s that it succeeded, but it was %s", clip(f.Channel), at, t.State)
 	default:
-		f.add(casefile.StateDiffers, refund, amount, "channel %s said at %s that it %s, and it had been %s", clip(f.Channel), at, d.Result, t.State)
+		f.add(casefile.StateDiffers, refund, amount, "channel %s reported at %s that it %s, but it was %s", clip(f.Channel), at, d.Result, t.State)
 	}
 }
 
@@ -78,7 +78,7 @@ func (f *caseFinder) checkBookings() {
 		f.addUnlessAccepted(casefile.OverRefunded, -sum, "channel %s has booked a debit of %s, but the payment is %s", clip(f.Channel), f.money(-sum), f.State)
 		return
 	} else if sum > 0 && !f.State.open() && f.State != Succeeded {
-		f.addUnlessAccepted(casefile.PaidAfterAll, sum, "channel %s has booked %s, and it is %s", clip(f.Channel), f.money(sum), f.State)
+		f.addUnlessAccepted(casefile.PaidAfterAll, sum, "channel %s has booked %s, but it is %s", clip(f.Channel), f.money(sum), f.State)
 		return
 	}
 	others := int64(0)

@@ -25,10 +25,10 @@ func (r *Return) validate(attempt uint32) *ledger.Rejection {
 		return rej
 	}
 	if len(r.Lines) > MaxRefundLines {
-		return invalid("lines", fmt.Sprint(len(r.Lines)), fmt.Sprintf("up to %d", MaxRefundLines), "are too many")
+		return invalid("lines", fmt.Sprint(len(r.Lines)), fmt.Sprintf("up to %d", MaxRefundLines), "exceeds the maximum count")
 	}
 	if r.Amount < 0 {
-		return invalid("amount_minor", fmt.Sprint(r.Amount), "0 for all that is left, or more", "is negative")
+		return invalid("amount_minor", fmt.Sprint(r.Amount), "a positive amount, or 0 for the full remainder", "is negative")
 	}
 	if r.Taken && r.Amount > ledger.MaxSum {
 		return invalid("amount_minor", fmt.Sprint(r.Amount), fmt.Sprintf("up to %d minor units", int64(ledger.MaxSum)), "is out of range")
@@ -101,7 +101,7 @@ func (p *Payment) checkRefund(r *Return) *ledger.Rejection {
 	if r.Amount == 0 || r.Amount > p.Rest() {
 		return &ledger.Rejection{
 			Code: ledger.RefundExceedsPaid, Field: "amount_minor", Value: fmt.Sprint(r.Amount), Limit: fmt.Sprintf("up to %d", p.Rest()), State: p.Status().String(),
-			Message: "is more than is paid and not yet refunded",
+			Message: "exceeds the paid amount not yet refunded",
 		}
 	}
 	return nil

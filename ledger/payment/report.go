@@ -88,7 +88,7 @@ func (b *Book) Report(p *Payment, r Report) (Change, *ledger.Rejection) {
 	next.recordReport(b.Now, r)
 	b.apply(&next, refund, e, &r)
 	next.Version++
-	why := "the payments agree again with what is said of them"
+	why := "the payments now match their reports"
 	switch {
 	case r.Source == ByPerson:
 		if why = r.Text; refund == nil {

@@ -52,7 +52,7 @@ func diffFields(a, b *Request) []string {
 
 // Conflict returns the rejection for an ID that was first used with different values.
 func Conflict(id string, fields ...string) *ledger.Rejection {
-	return &ledger.Rejection{Code: ledger.IdempotencyConflict, Fields: fields, Message: fmt.Sprintf("%s was first sent with other values", clip(id))}
+	return &ledger.Rejection{Code: ledger.IdempotencyConflict, Fields: fields, Message: fmt.Sprintf("%s was first sent with different values", clip(id))}
 }
 
 // Start registers a payment. A duplicate request returns the payment's current state.
@@ -82,7 +82,7 @@ func (b *Book) Start(r Request) (Change, *ledger.Rejection) {
 // checkPart rejects a payment for a part that is already paid or may still be paid.
 func (b *Book) checkPart(r *Request) *ledger.Rejection {
 	if old := b.Find(r.Supersedes); r.Supersedes != "" && (old == nil || old.Part != r.Part) {
-		return invalid("supersedes", clip(r.Supersedes), "an earlier payment of the same part of the order", "is none")
+		return invalid("supersedes", clip(r.Supersedes), "an earlier payment of the same part of the order", "does not name such a payment")
 	}
 	superseded := map[string]bool{r.Supersedes: true}
 	for i := range b.All {
@@ -97,7 +97,7 @@ func (b *Book) checkPart(r *Request) *ledger.Rejection {
 		parts[p.Part] = true
 		switch {
 		case p.Parts != r.Parts:
-			return invalid("parts", fmt.Sprint(r.Parts), fmt.Sprint(p.Parts), "is not what payment "+clip(p.ID)+" of the order says")
+			return invalid("parts", fmt.Sprint(r.Parts), fmt.Sprint(p.Parts), "differs from the value in payment "+clip(p.ID)+" of the same order")
 		case p.Part != r.Part || superseded[p.ID] && p.State != Succeeded:
 		case p.State == Succeeded:
 			return &ledger.Rejection{
@@ -110,7 +110,7 @@ func (b *Book) checkPart(r *Request) *ledger.Rejection {
 		}
 	}
 	if len(parts) > int(r.Parts) {
-		return invalid("part", clip(r.Part), fmt.Sprintf("the names of %d parts", r.Parts), "is one part more than the order has")
+		return invalid("part", clip(r.Part), fmt.Sprintf("the names of %d parts", r.Parts), "exceeds the order's number of parts")
 	}
 	return nil
 }

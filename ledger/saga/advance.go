@@ -22,7 +22,7 @@ func (s *Saga) Advance(now time.Time) (calls []Call) {
 		p := &s.Steps[i]
 		if d := &s.Definition.Steps[i]; p.Sent && d.Queue == "" && !p.Due.After(now) {
 			s.Answer(now, Reply{
-				Step: d.Name, Message: transitions[p.State].message, Attempt: p.Tries, Answer: Silence, Text: "no answer within " + time.Duration(d.Timeout).String(),
+				Step: d.Name, Message: transitions[p.State].message, Attempt: p.Tries, Answer: Silence, Text: "no response within " + time.Duration(d.Timeout).String(),
 			})
 		}
 	}
@@ -45,7 +45,7 @@ func (s *Saga) advancePhase(now time.Time) bool {
 	case s.Phase == Forward && failed >= 0:
 		s.startCompensation(now, "step "+s.Definition.Steps[failed].Name+" failed", "")
 	case s.Phase == Forward && s.Definition.Timeout > 0 && !now.Before(s.deadline()):
-		s.startCompensation(now, fmt.Sprintf("it was not done within %s", time.Duration(s.Definition.Timeout)), "")
+		s.startCompensation(now, fmt.Sprintf("it did not finish within %s", time.Duration(s.Definition.Timeout)), "")
 	case s.Phase == Forward && s.all(func(i int) bool { return s.Steps[i].State == Done }):
 		s.Phase = Settling
 	case s.Phase == Settling && s.all(func(i int) bool { return s.Steps[i].State == Confirmed || !s.Definition.Steps[i].Confirm }):

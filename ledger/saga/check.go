@@ -64,11 +64,11 @@ func (d *Definition) checkStep(i int) *ledger.Rejection {
 	case !stepName.MatchString(s.Name) || s.Name == "id" || s.Name == "input":
 		return invalid("name", quote(s.Name), "up to 32 lower-case letters, digits, - and _, beginning with a letter; not id, and not input", "is not a valid step name")
 	case d.Index(s.Name) != i:
-		return invalid("name", quote(s.Name), "each name once", "comes twice")
+		return invalid("name", quote(s.Name), "each name once", "is repeated")
 	}
 	for j, name := range s.After {
 		if at := d.Index(name); at < 0 || at >= i || slices.Index(s.After, name) != j {
-			return invalid("after", quote(name), "earlier steps, each once", "does not stand before step "+s.Name+", or comes twice")
+			return invalid("after", quote(name), "earlier steps, each once", "does not precede step "+s.Name+", or is repeated")
 		}
 	}
 	if r := s.checkKind(); r != nil {
@@ -92,17 +92,17 @@ func (s *Step) checkKind() *ledger.Rejection {
 	u, err := url.Parse(s.URL)
 	switch {
 	case kinds != 1:
-		return invalid("command", fmt.Sprintf("%d of three", kinds), "one of command, url and queue", "does not say who does the step")
+		return invalid("command", fmt.Sprintf("%d of three", kinds), "one of command, url and queue", "must specify exactly one participant")
 	case s.Command != "" && !known:
 		return invalid("command", quote(s.Command), commandNames(), "is unknown")
 	case s.Command != "" && s.Confirm && c.confirm == 0:
-		return invalid("confirm", "true", "with reserve, a url or a queue", "means nothing to "+s.Command)
+		return invalid("confirm", "true", "with reserve, a url or a queue", "is not supported by "+s.Command)
 	case s.Queue != "":
 		return ledger.CheckID("queue", s.Queue)
 	case s.URL == "":
 		return nil
 	case err != nil || len(s.URL) > 2048 || u.Host == "" || u.User != nil || u.Fragment != "":
-		return invalid("url", quote(s.URL), "https://host/path, without user and fragment", "cannot be called")
+		return invalid("url", quote(s.URL), "https://host/path, without user info or a fragment", "is not a valid endpoint")
 	case u.Scheme != "https" && (u.Scheme != "http" || !s.Insecure):
 		return invalid("url", quote(s.URL), "https, or http with insecure: true", "is not encrypted")
 	}
@@ -122,7 +122,7 @@ func (s *Step) checkTimes() *ledger.Rejection {
 	case p.MaxAttempts > work.LimitMaxAttempts:
 		return invalid("retry.attempts", fmt.Sprint(p.MaxAttempts), fmt.Sprintf("1 to %d", work.LimitMaxAttempts), "is out of range")
 	case p.Base < work.MinBackoff || p.Base > p.Max || p.Max > work.LimitBackoff:
-		return invalid("retry", p.Base.String()+" to "+p.Max.String(), "first at most longest, and longest at most "+work.LimitBackoff.String(), "is out of range")
+		return invalid("retry", p.Base.String()+" to "+p.Max.String(), "first <= longest <= "+work.LimitBackoff.String(), "is out of range")
 	}
 	return nil
 }
@@ -130,12 +130,12 @@ func (s *Step) checkTimes() *ledger.Rejection {
 // checkWith checks that a step's references name known sources. Their values are checked later.
 func (d *Definition) checkWith(s *Step) *ledger.Rejection {
 	if len(s.With) > 0 && json.Unmarshal(s.With, &map[string]any{}) != nil {
-		return invalid("with", "given", "an object", "is none")
+		return invalid("with", "given", "an object", "is not a JSON object")
 	}
 	earlier := d.predecessors(s)
 	for _, ref := range references(s.With) {
 		if name, field, _ := strings.Cut(ref, "."); ref != "id" && (name != "input" || field == "") && !slices.Contains(earlier, name) {
-			return invalid("with", quote("${"+ref+"}"), "id, input.NAME, or STEP.FIELD of a step that is done before", "refers to a value that step "+s.Name+" does not know")
+			return invalid("with", quote("${"+ref+"}"), "id, input.NAME, or STEP.FIELD of a preceding step", "refers to a value that step "+s.Name+" cannot access")
 		}
 	}
 	return nil

@@ -115,13 +115,13 @@ func Parse(text string) (*Definition, *ledger.Rejection) {
 	}
 	encoded, err := json.Marshal(d)
 	if err != nil {
-		return nil, invalid("definition", "given", "JSON", "cannot be written: "+err.Error())
+		return nil, invalid("definition", "given", "JSON", "cannot be encoded: "+err.Error())
 	}
 	if len(encoded) > MaxDefinition { // defaults and escaping add bytes
 		return nil, tooLarge("definition", len(encoded), MaxDefinition)
 	}
 	if d, err = Stored(string(encoded)); err != nil {
-		return nil, invalid("definition", "given", "JSON", "cannot be read again: "+err.Error())
+		return nil, invalid("definition", "given", "JSON", "cannot be decoded after encoding: "+err.Error())
 	}
 	cache.put(text, d)
 	return d, nil

@@ -33,7 +33,7 @@ func (e Effect) Check(c *Call) error {
 	})
 	switch {
 	case !e.Attempt.State.HoldsMoney() || refunded:
-		return fmt.Errorf("this %s was made before and is now %s; use another %s", what, e.Attempt.State, field)
+		return fmt.Errorf("this %s already exists and is now %s; use another %s", what, e.Attempt.State, field)
 	case e.Foreign(c) && e.Opener.Status() != Completed:
 		return fmt.Errorf("this %s belongs to saga %.40q, which is %s; use another %s", what, e.Opener.ID, e.Opener.Status(), field)
 	}

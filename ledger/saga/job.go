@@ -41,7 +41,7 @@ func (s *Saga) SeeJob(now time.Time, i int, j *work.Job) (remove bool) {
 	late := !p.Due.IsZero() && !p.Due.After(now) || s.Phase == Back && r.Message == Try
 	switch {
 	case j == nil:
-		r.Text = "its job is not there any more"
+		r.Text = "its job no longer exists"
 	case j.State == work.Done:
 		r.Answer = Yes
 	case j.State == work.Dead:
@@ -57,7 +57,7 @@ func (s *Saga) SeeJob(now time.Time, i int, j *work.Job) (remove bool) {
 	default:
 		remove, r.Text = true, "no worker completed it in time"
 		if j.Leases == 0 {
-			r.Answer, r.Text = NotSent, "no worker had begun it by then"
+			r.Answer, r.Text = NotSent, "no worker started it in time"
 		}
 	}
 	s.Answer(now, r)

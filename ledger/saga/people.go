@@ -62,7 +62,7 @@ func (s *Saga) checkStart(d *Step) *ledger.Rejection {
 	}
 	with, err := s.expand(d.With)
 	if err != nil {
-		return invalid("definition.step "+d.Name+".with", "given", "a valid message", "cannot be filled in: "+err.Error())
+		return invalid("definition.step "+d.Name+".with", "given", "a valid message", "cannot be expanded: "+err.Error())
 	}
 	if d.Command == "" {
 		return nil
@@ -123,7 +123,7 @@ func (s *Saga) Retry(now time.Time) *ledger.Rejection {
 		p := &s.Steps[i]
 		switch _, awaits := transitions[p.State]; {
 		case s.outcomeUnknown(i):
-			rejection = s.illegalState("be tried again: final step " + s.Definition.Steps[i].Name + " has an unknown outcome")
+			rejection = s.illegalState("be retried: final step " + s.Definition.Steps[i].Name + " has an unknown outcome")
 			rejection.Instead = "check whether the step took effect, then settle it (coffer saga settle)"
 		case p.State == Stuck && s.Phase == Back:
 			s.setState(now, i, Cancelling)
@@ -146,7 +146,7 @@ func (s *Saga) Retry(now time.Time) *ledger.Rejection {
 func (s *Saga) Settle(now time.Time, step, reason string) *ledger.Rejection {
 	i := s.Definition.Index(step)
 	if i < 0 {
-		return invalid("step", quote(step), "a step of the saga's definition", "is none")
+		return invalid("step", quote(step), "a step of the saga's definition", "is not a JSON object")
 	}
 	p, to := &s.Steps[i], Confirmed
 	if s.Phase == Back {
@@ -156,7 +156,7 @@ func (s *Saga) Settle(now time.Time, step, reason string) *ledger.Rejection {
 		return nil
 	}
 	if p.State != Stuck {
-		return s.illegalState(fmt.Sprintf("have step %s settled by hand: it is %s, and did not give up", step, p.State))
+		return s.illegalState(fmt.Sprintf("have step %s settled manually: it is %s, not STUCK", step, p.State))
 	}
 	p.Error = ledger.Cut(reason, maxText)
 	s.setState(now, i, to)
@@ -179,7 +179,7 @@ func (s *Saga) Stop(now time.Time, reason string) *ledger.Rejection {
 func (s *Saga) Resume(now time.Time) *ledger.Rejection {
 	if s.Stopped {
 		s.Stopped = false
-		s.appendHistory(now, Line{Text: "the saga goes on"})
+		s.appendHistory(now, Line{Text: "the saga was resumed"})
 	}
 	return nil
 }

@@ -164,7 +164,7 @@ func (s *Saga) Check() error {
 		case !p.State.Valid():
 			return fmt.Errorf("step %s has the state %d", name, p.State)
 		case p.Sent && !awaits:
-			return fmt.Errorf("step %s is %s and awaits an answer", name, p.State)
+			return fmt.Errorf("step %s is %s and awaits a response", name, p.State)
 		case s.Over() && (awaits || p.State == Waiting || p.State == Stuck):
 			return fmt.Errorf("it has finished, but step %s is %s", name, p.State)
 		case s.Phase != Back && (p.State == Cancelling || p.State == Cancelled || p.State == Skipped),

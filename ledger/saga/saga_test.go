@@ -121,19 +121,19 @@ func TestDefinitionsThatCannotRun(t *testing.T) {
 		{`{"name":"x","stepz":[]}`, "definition", `unknown field "stepz"`},
 		{`{"name":"x","steps":[]}`, "definition.steps", "1 to 16"},
 		{step(`"name":"A","queue":"q"`), "definition.steps[1].name", "lower-case letters"},
-		{step(`"name":"a","queue":"q"`), "definition.steps[1].name", "comes twice"},
-		{step(`"name":"b","queue":"q","after":["c"]`), "definition.steps[1].after", "does not stand before"},
-		{step(`"name":"b"`), "definition.steps[1].command", "who does the step"},
+		{step(`"name":"a","queue":"q"`), "definition.steps[1].name", "is repeated"},
+		{step(`"name":"b","queue":"q","after":["c"]`), "definition.steps[1].after", "does not precede"},
+		{step(`"name":"b"`), "definition.steps[1].command", "exactly one participant"},
 		{step(`"name":"b","queue":"q","url":"https://a.example"`), "definition.steps[1].command", "2 of three"},
 		{step(`"name":"b","command":"fund"`), "definition.steps[1].command", "charge, commit, reserve"},
-		{step(`"name":"b","command":"commit","confirm":true`), "definition.steps[1].confirm", "means nothing"},
+		{step(`"name":"b","command":"commit","confirm":true`), "definition.steps[1].confirm", "is not supported"},
 		{step(`"name":"b","url":"http://a.example"`), "definition.steps[1].url", "insecure"},
-		{step(`"name":"b","queue":"q","with":{"x":"${c.id}"}`), "definition.steps[1].with", "does not know"},
-		{step(`"name":"b","after":[],"queue":"q","with":{"x":"${a.id}"}`), "definition.steps[1].with", "does not know"},
-		{step(`"name":"b","queue":"q","with":{"x":"\u0024{c.id}"}`), "definition.steps[1].with", "does not know"},
-		{step(`"name":"b","queue":"q","with":{"x":"${id.x}"}`), "definition.steps[1].with", "does not know"},
-		{step(`"name":"b","queue":"q","with":{"x":"${input}"}`), "definition.steps[1].with", "does not know"},
-		{step(`"name":"b","queue":"q","after":["a","a"]`), "definition.steps[1].after", "comes twice"},
+		{step(`"name":"b","queue":"q","with":{"x":"${c.id}"}`), "definition.steps[1].with", "cannot access"},
+		{step(`"name":"b","after":[],"queue":"q","with":{"x":"${a.id}"}`), "definition.steps[1].with", "cannot access"},
+		{step(`"name":"b","queue":"q","with":{"x":"\u0024{c.id}"}`), "definition.steps[1].with", "cannot access"},
+		{step(`"name":"b","queue":"q","with":{"x":"${id.x}"}`), "definition.steps[1].with", "cannot access"},
+		{step(`"name":"b","queue":"q","with":{"x":"${input}"}`), "definition.steps[1].with", "cannot access"},
+		{step(`"name":"b","queue":"q","after":["a","a"]`), "definition.steps[1].after", "is repeated"},
 		{step(`"name":"b","url":"https://a.example","timeout":"1h"`), "definition.steps[1].timeout", "2m0s"},
 	} {
 		_, r := Parse(tc.definition)
@@ -241,9 +241,9 @@ func TestValuesInMessages(t *testing.T) {
 		t.Errorf("%s, want %s", got, want)
 	}
 	for result, words := range map[string]string{
-		"":        "step a gave no result",
+		"":        "step a returned no result",
 		`{"n":1}`: "the result of step a has no of",
-		`"` + strings.Repeat("r", MaxResult) + `"`: "step a gave no result: its answer was longer than 2048 bytes",
+		`"` + strings.Repeat("r", MaxResult) + `"`: "step a returned no result: its response exceeded 2048 bytes",
 	} {
 		s := started(t, `{"name":"x","steps":[{"name":"a","url":"https://a.example"},{"name":"b","url":"https://a.example","with":{"in":"of ${a.of}"}}]}`, nil)
 		answered(s, t0, s.Advance(t0)[0], Yes, result)

@@ -130,7 +130,7 @@ func (s *Saga) Answer(now time.Time, r Reply) {
 		if r.Message == Try && len(r.Result) <= MaxResult {
 			p.Result = r.Result
 		} else if r.Message == Try {
-			p.Error = fmt.Sprintf("its answer was longer than %d bytes and is not kept", MaxResult)
+			p.Error = fmt.Sprintf("its response exceeded %d bytes and was not stored", MaxResult)
 		}
 		s.setState(now, i, m.yes)
 	case r.Answer == No && !(p.Doubt && r.Message == Try):

@@ -41,7 +41,7 @@ func (s *Saga) LastStep() string {
 func (s *Saga) Cases() (all []casefile.Case) {
 	for i := range s.Steps {
 		if p := &s.Steps[i]; p.State == Stuck {
-			what := fmt.Sprintf("the %s was given up", s.stuckMessage())
+			what := fmt.Sprintf("the %s was abandoned", s.stuckMessage())
 			if s.outcomeUnknown(i) {
 				what = "the final step may have taken effect and cannot be undone; check it, then run coffer saga settle"
 			}
@@ -68,13 +68,13 @@ func (s *Saga) stuckMessage() Message {
 }
 
 var stepDescriptions = [...]string{
-	Trying: " begins", Done: " is done", Refused: " has no effect", Uncertain: " gave no answer, and may have taken effect",
+	Trying: " begins", Done: " is done", Refused: " has no effect", Uncertain: " did not respond and may have taken effect",
 	Confirming: " is being confirmed", Confirmed: " is confirmed", Cancelling: " is being undone", Cancelled: " is undone",
-	Skipped: " had not begun, and leaves nothing to undo", Stuck: " is stuck and needs manual review",
+	Skipped: " had not started, so there is nothing to undo", Stuck: " is stuck and needs manual review",
 }
 
 var statusDescriptions = [...]string{
-	Running: "the saga begins", Compensating: "compensation begins", Stopped: "the saga was stopped", Completed: "all is done", Compensated: "all is undone",
+	Running: "the saga begins", Compensating: "compensation begins", Stopped: "the saga was stopped", Completed: "all steps are done", Compensated: "all steps are undone",
 }
 
 // Words returns a human-readable description of the line.

@@ -40,7 +40,7 @@ func (s *Saga) expand(with json.RawMessage) (json.RawMessage, error) {
 	return out, err
 }
 
-var errTooLong = fmt.Errorf("with all its values the message is too long (allowed: %d bytes)", MaxWith)
+var errTooLong = fmt.Errorf("the expanded message is too long (allowed: %d bytes)", MaxWith)
 
 // decode decodes JSON without rounding numbers.
 func decode(raw []byte) (v any, err error) {
@@ -118,7 +118,7 @@ func (f *expander) value(ref string) (text string, isJSON bool, err error) {
 func (s *Saga) result(step, field string) (text string, isJSON bool, err error) {
 	p := &s.Steps[s.Definition.Index(step)]
 	if len(p.Result) == 0 {
-		return "", false, errors.New(strings.TrimSuffix("step "+step+" gave no result: "+p.Error, ": "))
+		return "", false, errors.New(strings.TrimSuffix("step "+step+" returned no result: "+p.Error, ": "))
 	}
 	v, err := decode(p.Result)
 	if field != "" {

@@ -274,7 +274,7 @@ func TestApprovalCodec(t *testing.T) {
 func TestAuditOfApprovals(t *testing.T) {
 	t.Parallel()
 	for words, change := range map[string]func(q *approval.Request){
-		"not what people were shown":                         func(q *approval.Request) { q.Command.Amount = 900 },
+		"does not match the digest shown to approvers":       func(q *approval.Request) { q.Command.Amount = 900 },
 		"is DONE, and the ledger has no":                     func(q *approval.Request) { q.State = approval.Done },
 		"has approved their own request":                     func(q *approval.Request) { q.Proposers = append(q.Proposers, "ben") },
 		"its id does not match its command":                  func(q *approval.Request) { q.Command.ID = "other" },
@@ -313,7 +313,7 @@ func TestCasesOfApprovals(t *testing.T) {
 	}
 	refund := byPerson(on(ledger.OpReverse, "a", "r", 100), "ana")
 	b.Refused(ledger.ApprovalRequired, refund)
-	asks := approval.IDOf(&refund) + " 100: ana asks for REVERSE, which other people have to approve (1)"
+	asks := approval.IDOf(&refund) + " 100: ana requested REVERSE (approvals required: 1)"
 	if got := waiting(); !slices.Equal(got, []string{asks}) {
 		t.Errorf("%q", got)
 	}

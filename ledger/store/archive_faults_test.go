@@ -56,7 +56,7 @@ func TestArchiveLeavesEvidence(t *testing.T) {
 			}
 		}
 		_, err := s.begin("spring", time.Minute)
-		if !schema.IsCorrupt(err) || !strings.Contains(storetest.Causes(err), "nothing of it goes to the archive") {
+		if !schema.IsCorrupt(err) || !strings.Contains(storetest.Causes(err), "cannot be archived") {
 			t.Errorf("with another %s order the archive begins: %s", changed, storetest.Causes(err))
 		}
 		s.Leave("summer", time.Minute)

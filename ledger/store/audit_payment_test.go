@@ -87,7 +87,7 @@ func TestAuditFindsPlantedFaultsOfPayments(t *testing.T) {
 		{"payments", "a payment without its past", "payment paid of tenant t1 is REVOKED and missing from the channel history", func(b *bench) { b.Drop(b.Keys.PaymentPast(row(b, "paid"))) }},
 		{"payments", "a payment that statements would not miss", "payment paid of tenant t1 is REVOKED and missing from the channel index", func(b *bench) { b.Drop(b.Keys.PaymentVia(row(b, "paid"))) }},
 		{"cases_match", "a statement whose unknown bookings nobody hears of", "has no open case MISSING_HERE, though 2 of 3 bookings", func(b *bench) { b.Drop(b.Keys.CaseName("t1", "MISSING_HERE/acme/s-1")) }},
-		{"payments", "a refund that was not told", "payment paid of tenant t1 has reported REFUND_SUCCEEDED, and there is no such fact", func(b *bench) { b.Drop(b.Keys.Inbox(row(b, "paid").Facts()[0].ID)) }},
+		{"payments", "a refund that was not told", "payment paid of tenant t1 has reported REFUND_SUCCEEDED, but the fact is missing", func(b *bench) { b.Drop(b.Keys.Inbox(row(b, "paid").Facts()[0].ID)) }},
 		{"payments", "a payment that is gone", "the status index refers to payment open of tenant t1, which does not exist", func(b *bench) { b.Drop(b.Keys.Payment("t1", "o", "open")) }},
 		{"payments", "a payment that succeeded by itself", "payment open of tenant t1 is SUCCEEDED and has a stale row in the status index", func(b *bench) {
 			edit(b, "open", func(p *payment.Payment) { p.State = payment.Succeeded })
@@ -100,15 +100,15 @@ func TestAuditFindsPlantedFaultsOfPayments(t *testing.T) {
 			c := file(b, "late").Close(storetest.Start, "so")
 			b.Set(b.Keys.CaseFile(&c), schema.EncodeCaseFile(&c))
 		}},
-		{"cases_match", "a case about nothing", "case PAID_AFTER_ALL/closed of tenant t1 is open, and what it is about is gone", func(b *bench) {
+		{"cases_match", "a case about nothing", "case PAID_AFTER_ALL/closed of tenant t1 is open, but its subject no longer exists", func(b *bench) {
 			c := file(b, "closed")
 			c, _, _ = c.Find(storetest.Start, &c)
 			b.Set(b.Keys.CaseFile(&c), schema.EncodeCaseFile(&c))
 		}},
-		{"cases_match", "a case about a statement that is gone", "case MISSING_HERE/acme/s-1 of tenant t1 is open, and what it is about is gone", func(b *bench) {
+		{"cases_match", "a case about a statement that is gone", "case MISSING_HERE/acme/s-1 of tenant t1 is open, but its subject no longer exists", func(b *bench) {
 			b.Drop(b.Keys.Statement(&payment.Statement{Tenant: "t1", Channel: "acme", ID: "s-1", From: storetest.Start}))
 		}},
-		{"work_counters", "a payment that was counted twice", "of payments is 2, and there are 1", func(b *bench) {
+		{"work_counters", "a payment that was counted twice", "of payments is 2, but the actual count is 1", func(b *bench) {
 			b.Set(b.Keys.PaymentGauge(row(b, "open")), schema.Plus(2))
 		}},
 		{"rows_readable", "a payment of another form", "payment paid of tenant t1 cannot be read", func(b *bench) { b.Set(b.Keys.Payment("t1", "o", "paid"), []byte{9}) }},

@@ -132,22 +132,22 @@ func TestAuditFindsPlantedFaultsOfWork(t *testing.T) {
 		{"queue_jobs", "more attempts than the policy has", `it is READY after 10 of 10 attempts`, func(b *bench) {
 			editJob(b, "ready", func(j *work.Job) { j.Attempt, j.Leases = 10, 10 })
 		}},
-		{"queue_jobs", "a replay that nobody asked for", `it is DEAD after 1 deaths and 1 replays`, func(b *bench) {
+		{"queue_jobs", "a replay that nobody asked for", `it is DEAD after 1 dead-letterings and 1 replays`, func(b *bench) {
 			editJob(b, "dead", func(j *work.Job) { j.Replays++ })
 		}},
 		{"queue_jobs", "a discard without a reason", `it is DISCARDED for the reason ""`, func(b *bench) {
 			editJob(b, "gone", func(j *work.Job) { j.Reason = "" })
 		}},
 		{"rows_readable", "a job of another form", `job mail/ready of tenant t1 cannot be read`, func(b *bench) { b.Set(b.Keys.Job(jobKey("ready")), []byte{9}) }},
-		{"work_counters", "a queue that counts too many", `queue mail of tenant t1 counts 2 jobs that are READY, its index has 1`, func(b *bench) {
+		{"work_counters", "a queue that counts too many", `queue mail of tenant t1 counts 2 jobs that are READY, but its index has 1`, func(b *bench) {
 			b.Tamper(func(tx kv.Tx) { tx.Add(b.Keys.JobCount(mail, work.Ready), schema.One) })
 		}},
 		{"work_counters", "a queue that forgot its leases", `queue mail of tenant t1 counts 0 jobs that are LEASED`, func(b *bench) { b.Drop(b.Keys.JobCount(mail, work.Leased)) }},
 		{"work_counters", "a queue without counters", `queue mail of tenant t1 counts 0 jobs that are DEAD and has at least one`, func(b *bench) {
 			b.Tamper(func(tx kv.Tx) { tx.ClearRange(b.Keys.JobCountsOf("t1").All()) })
 		}},
-		{"work_counters", "a tenant that counts too few", `tenant t2 counts 0 open jobs, its queues 1`, func(b *bench) { b.Drop(b.Keys.OpenJobs("t2")) }},
-		{"work_counters", "a gauge of facts", `2 facts are counted as PENDING, the lists have 1`, func(b *bench) {
+		{"work_counters", "a tenant that counts too few", `tenant t2 counts 0 open jobs, but its queues total 1`, func(b *bench) { b.Drop(b.Keys.OpenJobs("t2")) }},
+		{"work_counters", "a gauge of facts", `2 facts are counted as PENDING, but the indexes have 1`, func(b *bench) {
 			b.Tamper(func(tx kv.Tx) { tx.Add(b.Keys.FactGauge(fact.Pending), schema.One) })
 		}},
 		{"facts_kept", "a fact that was dropped", `the inbox refers to fact shop/wrong of tenant t1, which does not exist`, func(b *bench) {
@@ -176,10 +176,10 @@ func TestAuditFindsPlantedFaultsOfWork(t *testing.T) {
 		{"facts_kept", "a fact that waits for nothing", `fact shop/waits of tenant t1: it is PENDING without a reason`, func(b *bench) {
 			edit(b, "waits", func(r *fact.Row) { r.Reason = "" })
 		}},
-		{"fact_effects", "a commit that never was", `fact shop/paid of tenant t1 says that it did COMMIT of o/coupon, attempt 1`, func(b *bench) {
+		{"fact_effects", "a commit that never was", `fact shop/paid of tenant t1 records a COMMIT of o/coupon, attempt 1`, func(b *bench) {
 			edit(b, "paid", func(r *fact.Row) { r.Effects[0].Outcome.Amount++ })
 		}},
-		{"fact_effects", "a reservation that never was", `fact shop/paid of tenant t1 says that it did COMMIT of o/gift, attempt 1`, func(b *bench) {
+		{"fact_effects", "a reservation that never was", `fact shop/paid of tenant t1 records a COMMIT of o/gift, attempt 1`, func(b *bench) {
 			edit(b, "paid", func(r *fact.Row) { r.Effects[0].Benefit = "gift" })
 		}},
 		{"rows_readable", "a fact of another form", `fact shop/paid of tenant t1 cannot be read`, func(b *bench) { b.Set(b.Keys.Fact("o", factID("paid")), []byte{9}) }},

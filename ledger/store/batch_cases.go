@@ -17,7 +17,7 @@ func (b *batch) changeCases(row *rowState, d *ledger.Decision) error {
 		return err
 	}
 	before, after := casefile.OfAttempt(row.Key, row.Attempt(d.Attempt.Number)), casefile.OfAttempt(row.Key, d.Attempt)
-	return b.s.Cases.Change(b.tx, b.now, before, after, "the money was taken after all")
+	return b.s.Cases.Change(b.tx, b.now, before, after, "the amount was later committed")
 }
 
 // prefetchCases reads all cases that the batch's commands may change, when the first of them changes one. Cases are

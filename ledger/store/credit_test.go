@@ -305,8 +305,8 @@ func TestReclaimAboveTheDebtCap(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	ex, err := b.Explain(context.Background(), "t1", "j", ledger.JobBenefit)
-	if err != nil || len(ex.Timeline) != 5 || !strings.HasSuffix(ex.Timeline[2].Text, "was opened: work was delivered, and its cost of 0.80 BRL is more than the wallet may owe") ||
-		!strings.HasSuffix(ex.Timeline[4].Text, "was closed: the money was taken after all") {
+	if err != nil || len(ex.Timeline) != 5 || !strings.HasSuffix(ex.Timeline[2].Text, "was opened: work was delivered, and its cost of 0.80 BRL exceeds the wallet's debt limit") ||
+		!strings.HasSuffix(ex.Timeline[4].Text, "was closed: the amount was later committed") {
 		t.Errorf("%+v, %v", ex, err)
 	}
 	b.Audit()

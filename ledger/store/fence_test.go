@@ -62,15 +62,15 @@ func TestFenceSaysWhoLeads(t *testing.T) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
-	says(b.Cluster.Claim(ctx, 0, "n1"), `FENCED: term 0 is not above the current one, in which nobody leads (allowed: above 0)`)
+	says(b.Cluster.Claim(ctx, 0, "n1"), `FENCED: term 0 is not greater than the current term, in which nobody leads (allowed: above 0)`)
 	says(b.Cluster.Beat(db.WithTerm(ctx, 1)), `FENCED: term 1 is not the current one, in which nobody leads (allowed: 0)`)
 	if err := b.Cluster.Claim(ctx, 3, "solo"); err != nil {
 		t.Fatal(err)
 	}
 	// An elected node and a standalone node claim the same term.
-	says(b.Cluster.Claim(ctx, 3, "n1"), `FENCED: term 3 is not above the current one, in which "solo" leads (allowed: above 3)`)
-	says(b.Cluster.Claim(ctx, 2, "n1"), `FENCED: term 2 is not above the current one, in which "solo" leads (allowed: above 3)`)
-	says(b.Cluster.Claim(ctx, 2, "solo"), `FENCED: term 2 is not above the current one, in which "solo" leads (allowed: above 3)`)
+	says(b.Cluster.Claim(ctx, 3, "n1"), `FENCED: term 3 is not greater than the current term, in which "solo" leads (allowed: above 3)`)
+	says(b.Cluster.Claim(ctx, 2, "n1"), `FENCED: term 2 is not greater than the current term, in which "solo" leads (allowed: above 3)`)
+	says(b.Cluster.Claim(ctx, 2, "solo"), `FENCED: term 2 is not greater than the current term, in which "solo" leads (allowed: above 3)`)
 	says(b.Cluster.Beat(db.WithTerm(ctx, 2)), `FENCED: term 2 is not the current one, in which "solo" leads (allowed: 3)`)
 	r := b.Refused(ledger.Fenced, ledger.Command{Op: ledger.OpExpire, Key: orderKey("1"), Budget: budgetID("hot"), Term: 2})
 	says(r, `FENCED: term 2 is not the current one, in which "solo" leads (allowed: 3)`)

@@ -101,7 +101,7 @@ func TestExplainTellsEverything(t *testing.T) {
 		{"over", []string{"reserved 1.00 BRL", "committed 1.10 BRL (payment p1), which is 0.10 BRL above what was reserved"}},
 		{"held", []string{"reserved 5.00 BRL", "extended (operation e1), now held until 2026-03-01 12:30:00.000 UTC"}},
 		{"late", []string{"reserved 0.60 BRL", "expired: 0.60 BRL returned to the budget", "committed 0.60 BRL (payment p9) after expiry: a late commit, taken from available again"}},
-		{"gone", []string{"reserved 0.70 BRL", "released 0.70 BRL back to the budget", "reclaimed 0.70 BRL from available: the order was paid after all"}},
+		{"gone", []string{"reserved 0.70 BRL", "released 0.70 BRL back to the budget", "reclaimed 0.70 BRL from available: the order was paid late"}},
 		{"never", []string{"cancelled before any reserve arrived", "reserved 0.25 BRL"}},
 		{"lost", []string{"RESERVE voided after a caller lost the response"}},
 		{"big", []string{"refused: INSUFFICIENT_BUDGET, 1000.00 BRL requested from budget spring, "}},

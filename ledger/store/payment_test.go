@@ -103,7 +103,7 @@ func TestStoryOfPayments(t *testing.T) {
 		"payment p has an unknown outcome, reported by the caller (TIMEOUT)",
 		"payment p failed, reported by the caller (TIMEOUT)",
 		"payment p succeeded, according to a channel query (ch-1); not applied: it contradicts the known state",
-		`case PAID_AFTER_ALL/p was opened: channel "acme" said at 2026-03-01 12:00:03 UTC that it succeeded, and it was FAILED`,
+		`case PAID_AFTER_ALL/p was opened: channel "acme" reported at 2026-03-01 12:00:03 UTC that it succeeded, but it was FAILED`,
 		"payment p succeeded, settled manually (seen in the bank)",
 		"case PAID_AFTER_ALL/p was closed: seen in the bank",
 		"refund r of 30.00 BRL was sent to acme, for payment p",

@@ -174,12 +174,12 @@ func TestCutoffOfThisSecondIsTooRecent(t *testing.T) {
 		return []*ledger.Rejection{wantCode(t, ledger.CutoffTooRecent, err), wantCode(t, ledger.CutoffTooRecent, serr)}
 	}
 	for _, r := range refused(-200 * time.Millisecond) {
-		if r.Field != "cutoff_time" || r.RetryAfter != 700*time.Millisecond || r.Message != "is final from 2026-03-01T12:00:02Z on" || r.Limit != "up to 2026-03-01T12:00:01Z" {
+		if r.Field != "cutoff_time" || r.RetryAfter != 700*time.Millisecond || r.Message != "is not final until 2026-03-01T12:00:02Z" || r.Limit != "up to 2026-03-01T12:00:01Z" {
 			t.Errorf("%+v", r)
 		}
 	}
 	for _, r := range refused(time.Second) { // a caller whose clock is ahead
-		if r.RetryAfter != 1700*time.Millisecond || r.Message != "is final from 2026-03-01T12:00:03Z on" {
+		if r.RetryAfter != 1700*time.Millisecond || r.Message != "is not final until 2026-03-01T12:00:03Z" {
 			t.Errorf("%+v", r)
 		}
 	}

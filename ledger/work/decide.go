@@ -65,7 +65,7 @@ func Lapse(now time.Time, j Job) (Job, bool) {
 	if j.State != Leased || j.Due.After(now) {
 		return j, false
 	}
-	j.LastError = fmt.Sprintf("the lease of worker %s ran out at %s", clip(j.Worker), j.Due.UTC().Format("2006-01-02T15:04:05.000Z"))
+	j.LastError = fmt.Sprintf("the lease of worker %s expired at %s", clip(j.Worker), j.Due.UTC().Format("2006-01-02T15:04:05.000Z"))
 	return countFailure(now, endLease(j, Lapsed), now, false), true
 }
 
@@ -138,7 +138,7 @@ func Discard(now time.Time, j Job, reason string) (Decision, *ledger.Rejection) 
 	case j.State == Discarded:
 		return Decision{}, &ledger.Rejection{
 			Code: ledger.IdempotencyConflict, Fields: []string{"reason"}, State: j.State.String(),
-			Message: fmt.Sprintf("job %s was discarded for another reason", clip(j.Key.ID)),
+			Message: fmt.Sprintf("job %s was discarded with a different reason", clip(j.Key.ID)),
 		}
 	default:
 		return Decision{}, illegalState(&j, "discarded")
@@ -193,7 +193,7 @@ func checkToken(j *Job, token string, how End) (d Decision, r *ledger.Rejection,
 func leaseLost(j *Job, token string) *ledger.Rejection {
 	msg := "is not the job's current lease"
 	if token != "" && token == j.LastToken {
-		msg = "names a lease that is over: it " + j.LastEnd.String()
+		msg = "refers to a lease that has ended: it " + j.LastEnd.String()
 	}
 	return &ledger.Rejection{Code: ledger.LeaseLost, Field: "lease_token", Value: clip(token), State: j.State.String(), Message: msg}
 }

@@ -116,7 +116,7 @@ const (
 	Lapsed // the lease expired
 )
 
-var endNames = [...]string{"", "was completed", "failed", "was returned", "ran out"}
+var endNames = [...]string{"", "was completed", "failed", "was returned", "expired"}
 
 func (e End) String() string {
 	if int(e) < len(endNames) {
@@ -215,7 +215,7 @@ func (r *Request) Validate() *ledger.Rejection {
 func (c *Charge) validate() *ledger.Rejection {
 	switch {
 	case c.Job == "" && c.Attempt != 0:
-		return invalid("charge_attempt", fmt.Sprint(c.Attempt), "0 without a charge_job_id", "belongs to no job")
+		return invalid("charge_attempt", fmt.Sprint(c.Attempt), "0 without a charge_job_id", "requires a charge_job_id")
 	case c.Attempt > ledger.MaxAttempts:
 		return invalid("charge_attempt", fmt.Sprint(c.Attempt), fmt.Sprintf("1 to %d", ledger.MaxAttempts), "is out of range")
 	}
@@ -271,7 +271,7 @@ func (j *Job) Check() error {
 	case j.Attempt > j.Leases:
 		return fmt.Errorf("it had %d attempts and %d leases", j.Attempt, j.Leases)
 	case j.Deaths != j.Replays+dead:
-		return fmt.Errorf("it is %s after %d deaths and %d replays", j.State, j.Deaths, j.Replays)
+		return fmt.Errorf("it is %s after %d dead-letterings and %d replays", j.State, j.Deaths, j.Replays)
 	case (j.State == Done) != (j.LastEnd == Completed):
 		return fmt.Errorf("it is %s, but the outcome of its last lease is %q", j.State, j.LastEnd)
 	case (j.State == Discarded) != (j.Reason != ""):

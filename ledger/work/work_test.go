@@ -156,7 +156,7 @@ func TestLapse(t *testing.T) {
 		"complete": second(Complete(late, back, "a")), "fail": second(Fail(late, back, "a", "x", false)),
 		"return": second(Return(late, back, "a")), "extend": second(Extend(late, back, "a", time.Minute)),
 	} {
-		if r := refused(t, rej, ledger.LeaseLost); !strings.Contains(r.Message, "names a lease that is over: it ran out") {
+		if r := refused(t, rej, ledger.LeaseLost); !strings.Contains(r.Message, "refers to a lease that has ended: it ran out") {
 			t.Errorf("%s: %v", name, r)
 		}
 	}

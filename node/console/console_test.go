@@ -202,7 +202,7 @@ func TestApprovals(t *testing.T) {
 		t.Errorf("before the approval the budget has %+v", got)
 	}
 	id := "?id=" + p.url.Query().Get("id")
-	approvalSummary.fill(approvalSummary.open("approve"+id+"&seen=1")).has(t, "Permission denied", "another person than operator")
+	approvalSummary.fill(approvalSummary.open("approve"+id+"&seen=1")).has(t, "Permission denied", "a person other than operator")
 	agrees.open("approvals").has(t, "Refund coupon of order o-1", "5.00")
 	agrees.open("approve"+id+"&seen=1").has(t, "Refunded", "0.00 BRL", "5.00 BRL", "Approve 5.00 BRL")
 	agrees.fill(agrees.open("approve"+id+"&seen=1"), "reason", "I saw it").has(t, "You have approved it.", "done", "Approved by approver: 5.00 BRL", "I saw it")
@@ -219,7 +219,7 @@ func TestLatePayment(t *testing.T) {
 	w.Must(storetest.On(ledger.OpExpire, "o-1", "", 0))
 	w.Refused(ledger.LateCommitCase, storetest.On(ledger.OpCommit, "o-1", "p-1", 0))
 	b.open("cases").has(t, "The order was paid after its hold of 12.50 BRL had expired", `href="case?id=LATE_COMMIT%2Fo-1%2Fcoupon"`)
-	b.open("case?id=LATE_COMMIT/o-1/coupon").has(t, "Take again, and spend, 12.50 BRL", "repair-case?")
+	b.open("case?id=LATE_COMMIT/o-1/coupon").has(t, "Reclaim 12.50 BRL", "repair-case?")
 	b.fill(b.open("repair-case?id=LATE_COMMIT/o-1/coupon")).has(t, "The entry is written.", "Reclaimed 12.50 BRL")
 	b.open("cases").has(t, "Nothing waits for a person.")
 }
@@ -233,7 +233,7 @@ func TestPreviews(t *testing.T) {
 	before := len(w.rows())
 	version := b.open("update?id=SPRING").field("version")
 	for ask, says := range map[string][]string{
-		"repair-case?id=ORPHAN_HOLD%2Fo-4%2Fcoupon":                 {"Held", "12.50 BRL", "0.00 BRL", "965.00 BRL", "Give back the hold of 12.50 BRL for coupon of order o-4"},
+		"repair-case?id=ORPHAN_HOLD%2Fo-4%2Fcoupon":                 {"Held", "12.50 BRL", "0.00 BRL", "965.00 BRL", "Release the hold of 12.50 BRL for coupon of order o-4"},
 		"fund?id=SPRING&amount=5&reason=r":                          {"Available in SPRING", "952.50 BRL", "957.50 BRL", "Funded", "1,005.00 BRL", "Add 5.00 BRL"},
 		"grant?id=acme&amount=5&reason=r":                           {"Available in acme", "450 CREDIT", "455 CREDIT"},
 		"grant?id=acme&amount=5&days=soon&reason=r":                 {"They expire after \"soon\" days", ">Check<"},

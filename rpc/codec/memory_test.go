@@ -38,7 +38,7 @@ func TestMessagesShareMemory(t *testing.T) {
 		t.Errorf("a message of 300 KiB counts for %d bytes", got)
 	}
 	n, err := read("hot", second)
-	if n >= 300<<10 || err == nil || !strings.Contains(err.Error(), `bytes of messages of tenant "hot" are more than its part of this node`) {
+	if n >= 300<<10 || err == nil || !strings.Contains(err.Error(), `bytes of messages of tenant "hot" exceed its share of this node`) {
 		t.Errorf("above its part a tenant got %d bytes in: %v", n, err)
 	}
 	second.End()

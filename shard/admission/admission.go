@@ -94,9 +94,9 @@ func (p *Limit) TakeMore(tenant string, held, n int) (*Share, *ledger.Rejection)
 	switch result {
 	case poolFull:
 		p.full.Add(uint64(n))
-		message := p.cfg.Things + " are more than this node takes at once"
+		message := p.cfg.Things + " exceed this node's concurrency limit"
 		if int64(n) > limit {
-			message = p.cfg.Things + " in one call are more than this node takes at all: send fewer in one call"
+			message = p.cfg.Things + " in one call exceed this node's capacity: send fewer per call"
 		}
 		return nil, &ledger.Rejection{
 			Code: ledger.Overloaded, Field: p.cfg.Name, Value: fmt.Sprint(value), Limit: fmt.Sprint(limit), RetryAfter: wait, Message: message,
@@ -105,13 +105,13 @@ func (p *Limit) TakeMore(tenant string, held, n int) (*Share, *ledger.Rejection)
 		p.throttled.Add(uint64(n))
 		return nil, &ledger.Rejection{
 			Code: ledger.Overloaded, Field: p.cfg.Name, Value: fmt.Sprint(value), Limit: fmt.Sprint(limit), RetryAfter: wait,
-			Message: p.cfg.Things + " of " + quotaOwner(tenant) + " part of this node: keep fewer open at once",
+			Message: p.cfg.Things + " of " + quotaOwner(tenant) + " share of this node: reduce concurrency",
 		}
 	case overRate:
 		p.throttled.Add(uint64(n))
 		return nil, &ledger.Rejection{
 			Code: ledger.Overloaded, Field: "rate", Value: fmt.Sprintf("above %d", limit), Limit: fmt.Sprint(limit), RetryAfter: wait,
-			Message: fmt.Sprintf("%s a second is more than tenant %q may send: spread them over time", p.cfg.Things, tenant),
+			Message: fmt.Sprintf("%s per second exceeds the rate limit of tenant %q: reduce the request rate", p.cfg.Things, tenant),
 		}
 	}
 	return s, nil
@@ -120,9 +120,9 @@ func (p *Limit) TakeMore(tenant string, held, n int) (*Share, *ledger.Rejection)
 // quotaOwner returns the part of the over-quota error message that identifies the tenant.
 func quotaOwner(tenant string) string {
 	if tenant == "" {
-		return "no single tenant are more than their"
+		return "cross-tenant calls exceed their"
 	}
-	return fmt.Sprintf("tenant %q are more than its", tenant)
+	return fmt.Sprintf("tenant %q exceed its", tenant)
 }
 
 // TakeOwn acquires n slots that count against no tenant, even if none are free. Release them by calling Give with a

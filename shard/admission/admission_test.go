@@ -65,7 +65,7 @@ func TestRefusalSaysWhoAndWhat(t *testing.T) {
 	if n != 50 {
 		t.Errorf("a tenant alone has %d slots, want 50", n)
 	}
-	want := `OVERLOADED: pending 51 commands of tenant "acme" are more than its part of this node: keep fewer open at once (allowed: 50)`
+	want := `OVERLOADED: pending 51 commands of tenant "acme" exceed its share of this node: reduce concurrency (allowed: 50)`
 	if got := r.Error(); !strings.HasPrefix(got, want) {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -150,7 +150,7 @@ func TestPartComesBeforeRoom(t *testing.T) {
 func TestCallAboveAllPlaces(t *testing.T) {
 	p := New(commands(100))
 	_, r := p.Take("acme", 101)
-	if r == nil || r.Value != "101" || r.Limit != "100" || !strings.Contains(r.Message, "send fewer in one call") {
+	if r == nil || r.Value != "101" || r.Limit != "100" || !strings.Contains(r.Message, "send fewer per call") {
 		t.Errorf("got %v", r)
 	}
 	if st := p.Stats(); st != (Stats{Full: 101}) {

@@ -144,7 +144,7 @@ func TestDeadline(t *testing.T) {
 	if err := b.Settle(ctx, "t", "o"); err != nil {
 		t.Fatal(err)
 	}
-	row := b.wantState(refund, fact.Exception, "waited until 2026-03-02T12:00:00.000Z in vain: benefit \"coupon\" attempt 1: nothing is reserved yet")
+	row := b.wantState(refund, fact.Exception, "still not applicable at its deadline, 2026-03-02T12:00:00.000Z: benefit \"coupon\" attempt 1: nothing is reserved yet")
 	if !row.Due.IsZero() {
 		t.Errorf("an exception is still due: %s", row.Due)
 	}
@@ -250,7 +250,7 @@ func TestPaymentOfAnotherAmount(t *testing.T) {
 	same.Event, same.Lines = "same", []fact.Line{line("coupon", 60)}
 	unsaid.Event, unsaid.Lines = "unsaid", nil
 	b.submit(more, same, unsaid)
-	row := b.wantState(more, fact.Exception, `payment "p1" was counted with 0.60 BRL and is now said to be 1.00 BRL`)
+	row := b.wantState(more, fact.Exception, `payment "p1" was applied as 0.60 BRL but is now reported as 1.00 BRL`)
 	if row.Code != ledger.IdempotencyConflict {
 		t.Errorf("code %s", row.Code)
 	}
@@ -302,11 +302,11 @@ func TestRefundsAreBounded(t *testing.T) {
 	other := makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 50))
 	other.Event = "another event"
 	b.submit(other)
-	b.wantState(other, fact.Exception, `refund "r1" was made with 0.60 BRL and is now said to be 0.50 BRL`)
+	b.wantState(other, fact.Exception, `refund "r1" was applied as 0.60 BRL but is now reported as 0.50 BRL`)
 	wrong := makeFact(fact.RefundSucceeded, "o", "r3", line("coupon", 1))
 	wrong.Currency = "USD"
 	b.submit(wrong)
-	if row := b.wantState(wrong, fact.Exception, "is in BRL, the fact says USD"); row.Code != ledger.CurrencyMismatch {
+	if row := b.wantState(wrong, fact.Exception, "is in BRL, but the fact is in USD"); row.Code != ledger.CurrencyMismatch {
 		t.Errorf("code %s", row.Code)
 	}
 	b.money(960, 0, 100, 60)

@@ -81,7 +81,7 @@ func TestJobRefundAfterSuccess(t *testing.T) {
 	}
 	late := makeFact(fact.JobFailed, "j2", "")
 	b.submit(late)
-	if row := b.wantState(late, fact.Applied, "the job was delivered, nothing is refunded"); len(row.Effects) != 0 {
+	if row := b.wantState(late, fact.Applied, "the job was delivered, so nothing is refunded"); len(row.Effects) != 0 {
 		t.Errorf("a late failure did %+v", row.Effects)
 	}
 	b.credits(1000, 140)
@@ -124,7 +124,7 @@ func TestLostJobRefund(t *testing.T) {
 		} else {
 			rows = 1
 			b.submit(succeeded)
-			b.wantState(failed, fact.Applied, "the job was delivered, nothing is refunded")
+			b.wantState(failed, fact.Applied, "the job was delivered, so nothing is refunded")
 			close(release)
 			if err := <-done; !errors.Is(err, kv.ErrConflict) {
 				t.Errorf("the lost refund lands: %v", err)
@@ -175,7 +175,7 @@ func TestRefundRacesWithDelivery(t *testing.T) {
 	}
 	failed := makeFact(fact.JobFailed, "j", "")
 	b.submit(failed)
-	b.wantState(failed, fact.Applied, "the job was delivered, nothing is refunded")
+	b.wantState(failed, fact.Applied, "the job was delivered, so nothing is refunded")
 	if len(r.refused) != 1 || r.refused[0] != ledger.JobDelivered {
 		t.Errorf("refused: %v", r.refused)
 	}
@@ -212,7 +212,7 @@ func TestDebtCap(t *testing.T) {
 			if err := b.Settle(ctx, "t", "j"); err != nil {
 				t.Fatal(err)
 			}
-			b.wantState(done, fact.Exception, "in vain")
+			b.wantState(done, fact.Exception, "still not applicable at its deadline")
 		}
 		b.grant("more", 79)
 		if row, err := b.Retry(ctx, done.ID); err != nil || row.State == fact.Applied {
@@ -266,7 +266,7 @@ func TestHoldsByFacts(t *testing.T) {
 	if row := b.wantState(done, fact.Applied, ""); len(row.Effects) != 1 || row.Effects[0].Op != ledger.OpSettle || row.Effects[0].Outcome.Amount != 20 {
 		t.Errorf("%+v", row.Effects)
 	}
-	b.wantState(failed, fact.Applied, "the job was delivered, nothing is refunded")
+	b.wantState(failed, fact.Applied, "the job was delivered, so nothing is refunded")
 	b.credits(1000, 150)
 
 	b.must(job(ledger.OpHold, "expired", 100))

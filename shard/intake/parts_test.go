@@ -50,7 +50,7 @@ func TestFailureOfPaymentThatPaidPart(t *testing.T) {
 	b.must(ledger.Command{Op: ledger.OpCommit, Key: key("o", "coupon"), ID: "p1", Amount: 15, Partial: true})
 	failed := makeFact(fact.PaymentFailed, "o", "p1")
 	b.submit(failed)
-	b.wantState(failed, fact.Exception, `was paid for by payment "p1", which is now said to have failed`)
+	b.wantState(failed, fact.Exception, `was paid for by payment "p1", which is now reported as failed`)
 	b.money(60, 25, 15, 0)
 	b.st.Audit()
 }

@@ -51,7 +51,7 @@ func TestRefundOfQuotedBenefit(t *testing.T) {
 	refunded([2][2]int64{{45, 15}, {30, 10}})
 	above := makeFact(fact.RefundSucceeded, "o", "r3", line("coupon", 1))
 	b.submit(above)
-	b.wantState(above, fact.Pending, "all of it is refunded already")
+	b.wantState(above, fact.Pending, "it is already fully refunded")
 	b.submit(makeFact(fact.RefundCancelled, "o", "r1"))
 	b.wantState(above, fact.Applied, "")
 	b.money(951, 0, 100, 51)

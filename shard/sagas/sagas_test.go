@@ -153,7 +153,7 @@ func TestCancellationsThatFail(t *testing.T) {
 	if s.Status() != saga.NeedsHelp || len(to.Standing()) != 1 || st.Totals(storetest.Budget("SPRING")).Reserved != 0 {
 		t.Errorf("%s, %v\n%s", s.Status(), to.Standing(), story(s))
 	}
-	if got, want := cases(t, st), []string{"SAGA_STUCK/stuck/payment OPEN: the cancel was given up: Conflict"}; !slices.Equal(got, want) {
+	if got, want := cases(t, st), []string{"SAGA_STUCK/stuck/payment OPEN: the cancel was abandoned: Conflict"}; !slices.Equal(got, want) {
 		t.Errorf("cases %q, want %q", got, want)
 	}
 	if g, err := st.Jobs.SagaGauges(t.Context()); err != nil || g.Count[saga.NeedsHelp] != 1 || g.Count[saga.Compensated] != 1 || !g.OldestStuck.Equal(s.Created) {

@@ -36,21 +36,21 @@ var advice = []struct {
 	text   string
 }{
 	{ErrLocked, "stop that process, or choose another directory"},
-	{ErrSnapshot, "restore it to a directory of its own (coffer store restore DIR NEW), or open it read-only"}, // this and ErrNoStore wrap ErrNotAStore, so they come first
-	{ErrNoStore, "name the directory of a store"},
+	{ErrSnapshot, "restore it to a separate directory (coffer store restore DIR NEW), or open it read-only"}, // this and ErrNoStore wrap ErrNotAStore, so they come first
+	{ErrNoStore, "specify a store directory"},
 	{ErrNotAStore, "choose an empty or absent directory for a new store; nothing was changed here"},
 	{syscall.ENOSPC, adviceNoSpace},
 	{syscall.EDQUOT, adviceNoSpace},
 	{ErrReadOnly, "make the directory writable, or open the store read-only"},
 	{ErrNewerFormat, "use the version that wrote it or a later one; nothing was changed"},
 	{ErrDataMissing, "restore DIR/data from a backup or mount; to start over, remove DIR"},
-	{ErrLost, "put the whole log back, or restore DIR from a backup; to go on without what is missing, remove DIR/" + syncedName},
+	{ErrLost, "restore the complete log, or restore DIR from a backup; to continue without the missing commits, remove DIR/" + syncedName},
 	{ErrCorrupt, "restore DIR from a backup"},
 	{syscall.EIO, "check the disk of DIR, then try again; if the error persists, restore DIR from a backup on another disk"},
 	{os.ErrPermission, "run as a user who may read all files in DIR"},
 }
 
-const adviceNoSpace = "make room on the disk of DIR; nothing is lost"
+const adviceNoSpace = "free disk space for DIR; nothing is lost"
 
 // OpenError describes why a store cannot be opened and how to fix it.
 type OpenError struct {

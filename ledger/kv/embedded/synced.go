@@ -112,7 +112,7 @@ func (s *Store) checkSynced(data string) error {
 	if err != nil {
 		return err
 	}
-	return fmt.Errorf("%w: %s is cut short, or a log after it is gone: it ends at version %d of %d", ErrLost, newest, last[0], synced)
+	return fmt.Errorf("%w: %s is truncated, or a later log is missing: it ends at version %d of %d", ErrLost, newest, last[0], synced)
 }
 
 // newestLog returns the path of the most recent WAL file.

@@ -34,7 +34,7 @@ func readClusterFile(path string) (coordinators []string, err error) {
 	name, addrs, ok := strings.Cut(line, "@")
 	desc, id, okName := strings.Cut(name, ":")
 	if !ok || !okName || desc == "" || id == "" {
-		return nil, fmt.Errorf("%w: %s holds %.60q, not description:id@host:port", ErrClusterFile, path, line)
+		return nil, fmt.Errorf("%w: %s contains %.60q, not description:id@host:port", ErrClusterFile, path, line)
 	}
 	for _, a := range strings.Split(addrs, ",") {
 		host, port, err := net.SplitHostPort(strings.TrimSuffix(a, ":tls"))

@@ -58,20 +58,20 @@ func (d diagnosis) explain() error {
 			versions = fmt.Sprintf("the cluster speaks %s, this process %s; ", releaseOf(cl.ProtocolVersion), strings.Join(ours, ", "))
 		}
 		return fmt.Errorf("%w: %sinstall the client library of the cluster's version, "+
-			"or put it into a folder that FDB_NETWORK_OPTION_EXTERNAL_CLIENT_DIRECTORY names", ErrProtocol, versions)
+			"or add it to the directory in FDB_NETWORK_OPTION_EXTERNAL_CLIENT_DIRECTORY", ErrProtocol, versions)
 	}
 	var st clusterStatus
 	haveCluster := json.Unmarshal(d.cluster, &st) == nil
 	if up := d.countReachable(); 2*up <= len(d.coordinators) || (haveCluster && !st.Client.Coordinators.Reachable) {
-		return fmt.Errorf("%w: %s of %s; more than half must answer: check that fdbserver runs there, that this machine reaches it, "+
-			"and that the file is the one that the cluster's own machines have now", ErrUnreachable, d.list(), d.file)
+		return fmt.Errorf("%w: %s of %s; a majority must respond: check that fdbserver runs there, that this machine reaches it, "+
+			"and that the file matches the cluster's current cluster file", ErrUnreachable, d.list(), d.file)
 	}
 	if r := st.Cluster.Recovery; r.Name == "configuration_never_created" {
 		return fmt.Errorf(`%w: it was never configured; on a cluster without data run: fdbcli -C %s --exec "configure new double ssd"`, ErrUnavailable, d.file)
 	} else if r.Name != "" && r.Name != "fully_recovered" && r.Name != "all_logs_recruited" && r.Name != "accepting_commits" {
 		return fmt.Errorf("%w: its recovery is in state %s (%s); see fdbcli -C %s --exec status", ErrUnavailable, r.Name, strings.Join(strings.Fields(r.Description), " "), d.file)
 	}
-	why := "it takes connections but gives no read version"
+	why := "it accepts connections but returns no read version"
 	for _, m := range st.Cluster.Messages {
 		why += fmt.Sprintf("; %s: %s", m.Name, m.Description)
 	}
@@ -102,13 +102,13 @@ func describeDial(err error) string {
 	var dns *net.DNSError
 	switch {
 	case err == nil:
-		return "takes connections"
+		return "accepts connections"
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "refuses connections"
 	case errors.As(err, &dns):
 		return "has no address"
 	case errors.Is(err, os.ErrDeadlineExceeded), strings.Contains(err.Error(), "timeout"):
-		return "does not answer"
+		return "does not respond"
 	}
 	var op *net.OpError
 	if errors.As(err, &op) {

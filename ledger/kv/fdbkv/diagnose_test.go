@@ -29,17 +29,17 @@ func TestDiagnosis(t *testing.T) {
 		},
 		"nobody there": {
 			client: initializing, dials: []error{refused, refused, &net.DNSError{Err: "no such host", Name: "fdb-3", IsNotFound: true}},
-			want: ErrUnreachable, text: []string{"h0:1 refuses connections, h1:1 refuses connections, h2:1 has no address", "/etc/f.cluster", "more than half must answer"},
+			want: ErrUnreachable, text: []string{"h0:1 refuses connections, h1:1 refuses connections, h2:1 has no address", "/etc/f.cluster", "a majority must respond"},
 		},
 		"half there": {
-			client: initializing, dials: []error{nil, refused}, want: ErrUnreachable, text: []string{"h0:1 takes connections, h1:1 refuses"},
+			client: initializing, dials: []error{nil, refused}, want: ErrUnreachable, text: []string{"h0:1 accepts connections, h1:1 refuses"},
 		},
 		"something else listens": {
-			client: initializing, dials: []error{nil}, want: ErrUnavailable, text: []string{"gives no read version"},
+			client: initializing, dials: []error{nil}, want: ErrUnavailable, text: []string{"returns no read version"},
 		},
 		"wrong cluster": {
 			client: created, dials: []error{nil}, cluster: `{"client":{"coordinators":{"quorum_reachable":false}}}`,
-			want: ErrUnreachable, text: []string{"the file is the one that the cluster's own machines have now"},
+			want: ErrUnreachable, text: []string{"the file matches the cluster's current cluster file"},
 		},
 		"never configured": {
 			client: created, dials: []error{nil, nil, refused},

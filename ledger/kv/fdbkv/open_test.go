@@ -85,8 +85,8 @@ func TestOpenExplains(t *testing.T) {
 		text string
 	}{
 		"nobody listens":      {clusterFile(t, closedPort(t)), ErrUnreachable, "refuses connections"},
-		"one of three":        {clusterFile(t, listen(t, silent), closedPort(t), closedPort(t)), ErrUnreachable, "more than half must answer"},
-		"not foundationdb":    {clusterFile(t, listen(t, silent)), ErrUnavailable, "gives no read version"},
+		"one of three":        {clusterFile(t, listen(t, silent), closedPort(t), closedPort(t)), ErrUnreachable, "a majority must respond"},
+		"not foundationdb":    {clusterFile(t, listen(t, silent)), ErrUnavailable, "returns no read version"},
 		"another release":     {clusterFile(t, listen(t, oldServer)), ErrProtocol, "install the client library of the cluster's version"},
 		"unreadable file":     {t.TempDir(), ErrClusterFile, "cannot be read"},
 		"malformed file":      {malformed(t), ErrClusterFile, "not description:id@host:port"},

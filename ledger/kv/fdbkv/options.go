@@ -41,7 +41,7 @@ var (
 	// ErrProtocol means that no installed client library supports the cluster's version.
 	ErrProtocol = errors.New("the FoundationDB client library and the cluster have different protocol versions")
 	// ErrUnreachable means that a quorum of coordinators cannot be reached.
-	ErrUnreachable = errors.New("the FoundationDB coordinators do not answer")
+	ErrUnreachable = errors.New("the FoundationDB coordinators do not respond")
 	// ErrUnavailable means that the coordinators respond but the database does not.
 	ErrUnavailable = errors.New("the FoundationDB database is unavailable")
 	// ErrLocked means that the database is locked, for example during a restore.

@@ -317,7 +317,7 @@ func (a *Archiver) Start(ctx context.Context, p *Plan) (f *schema.ArchiveFile, e
 		id := ledger.BucketID{Budget: p.Budget, Index: p.Cuts[i].Bucket}
 		v, err := a.audit.VerifyUpTo(ctx, id, p.Cuts[i].To, def.Policy.Floor())
 		if err == nil && v.Problem != "" {
-			err = schema.Corrupt("ledger of "+id.String(), fmt.Errorf("nothing of it goes to the archive: %s", v.Problem))
+			err = schema.Corrupt("ledger of "+id.String(), fmt.Errorf("cannot be archived: %s", v.Problem))
 		}
 		if err != nil {
 			return nil, err

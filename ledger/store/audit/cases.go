@@ -68,7 +68,7 @@ func (a *audit) visitCase(r kv.Reader, c *casefile.Case, f *findings) error {
 	}
 	exists, err := a.subjectExists(r, c)
 	if !exists {
-		f.add(checkCases, "%s is open, and what it is about is gone", describe(schema.Cases, c))
+		f.add(checkCases, "%s is open, but its subject no longer exists", describe(schema.Cases, c))
 	}
 	return err
 }

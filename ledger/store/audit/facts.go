@@ -83,7 +83,7 @@ func (a *audit) checkFactEffects(r kv.Reader, row *fact.Row, f *findings) error 
 			at = p.res.Attempt(e.Attempt)
 		}
 		if at == nil || !slices.ContainsFunc(at.Receipts, func(rc ledger.Receipt) bool { return rc.Op == e.Op && rc.Outcome == e.Outcome }) {
-			f.add(checkEffects, "fact %s of tenant %s says that it did %s of %s/%s, attempt %d; the ledger has no such receipt",
+			f.add(checkEffects, "fact %s of tenant %s records a %s of %s/%s, attempt %d; the ledger has no such receipt",
 				row.ID, row.Tenant, e.Op, row.Order, e.Benefit, e.Attempt)
 		}
 	}
@@ -105,7 +105,7 @@ func (a *audit) countFacts(ctx context.Context) error {
 			st := fact.Pending + fact.State(i)
 			v, _, err := r.Get(a.s.keys.FactGauge(st)).Wait()
 			if f.checked(checkCounters); schema.DecodeCount(v) != counts[st] {
-				f.add(checkCounters, "%d facts are counted as %s, the lists have %d", schema.DecodeCount(v), st, counts[st])
+				f.add(checkCounters, "%d facts are counted as %s, but the indexes have %d", schema.DecodeCount(v), st, counts[st])
 			}
 			return err
 		})

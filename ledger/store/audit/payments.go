@@ -26,7 +26,7 @@ func (a *audit) readPayments(ctx context.Context) error {
 	return recountSmall(ctx, a, schema.Payments, func(c *recount, f *findings) {
 		for _, k := range c.counters() {
 			if f.checked(checkCounters); c.stored[k] != c.actual[k] {
-				f.add(checkCounters, "counter %q of payments is %d, and there are %d", k, c.stored[k], c.actual[k])
+				f.add(checkCounters, "counter %q of payments is %d, but the actual count is %d", k, c.stored[k], c.actual[k])
 			}
 		}
 	})
@@ -38,7 +38,7 @@ func (a *audit) visitPayment(r kv.Reader, p *payment.Payment, f *findings) error
 	err := db.Interleave(r, len(generated), func(r kv.Reader, i int) error {
 		_, ok, err := r.Get(a.s.keys.Inbox(generated[i].ID)).Wait()
 		if !ok {
-			f.add(checkPayments, "%s has reported %s, and there is no such fact", describe(schema.Payments, p), generated[i].Kind)
+			f.add(checkPayments, "%s has reported %s, but the fact is missing", describe(schema.Payments, p), generated[i].Kind)
 		}
 		return err
 	})

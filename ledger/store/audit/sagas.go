@@ -25,7 +25,7 @@ func (a *audit) readSagas(ctx context.Context) error {
 			k := a.s.keys.SagaGauge(st)
 			stored, actual := c.stored[string(k)], c.actual[string(k)]
 			if f.checked(checkCounters); stored != actual {
-				f.add(checkCounters, "%d sagas are counted as %s, there are %d", stored, st, actual)
+				f.add(checkCounters, "%d sagas are counted as %s, but the actual count is %d", stored, st, actual)
 			}
 		}
 	})

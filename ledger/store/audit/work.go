@@ -115,7 +115,7 @@ func (a *audit) countTenant(r kv.Reader, tenant string, f *findings) error {
 	}
 	f.checked(checkCounters)
 	if n := schema.DecodeCount(v); n != sum {
-		f.add(checkCounters, "tenant %s counts %d open jobs, its queues %d", tenant, n, sum)
+		f.add(checkCounters, "tenant %s counts %d open jobs, but its queues total %d", tenant, n, sum)
 	}
 	return nil
 }
@@ -146,7 +146,7 @@ func (a *audit) countQueue(r kv.Reader, p work.Place, f *findings) error {
 		}
 		f.checked(checkCounters)
 		if int64(len(rows)) != c.count {
-			f.add(checkCounters, "queue %s of tenant %s counts %d jobs that are %s, its index has %d", p.Queue, p.Tenant, c.count, c.what, len(rows))
+			f.add(checkCounters, "queue %s of tenant %s counts %d jobs that are %s, but its index has %d", p.Queue, p.Tenant, c.count, c.what, len(rows))
 		}
 	}
 	return nil

@@ -24,7 +24,7 @@ func New(d *db.DB) *Cluster { return &Cluster{db: d, keys: &d.Keys} }
 func (s *Cluster) Claim(ctx context.Context, term uint64, node string) error {
 	return s.claim(ctx, node, func(cur schema.Leader) (uint64, error) {
 		if term == 0 || term < cur.Term || (term == cur.Term && node != cur.Node) {
-			return 0, cur.Refuse(term, "is not above the current one", fmt.Sprint("above ", cur.Term))
+			return 0, cur.Refuse(term, "is not greater than the current term", fmt.Sprint("above ", cur.Term))
 		}
 		return term, nil
 	})
@@ -43,7 +43,7 @@ func (s *Cluster) claim(ctx context.Context, node string, next func(schema.Leade
 	if node == "" || len(node) > ledger.MaxIDBytes {
 		return &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: "node", Value: fmt.Sprintf("%.40q", node),
-			Limit: fmt.Sprintf("1 to %d bytes", ledger.MaxIDBytes), Message: "cannot lead",
+			Limit: fmt.Sprintf("1 to %d bytes", ledger.MaxIDBytes), Message: "is not a valid node id",
 		}
 	}
 	now := s.db.Now()

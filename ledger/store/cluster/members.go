@@ -19,7 +19,7 @@ func (s *Cluster) Heartbeat(ctx context.Context, m, dead schema.Member) (stored 
 		return schema.Member{}, &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: "node", Value: fmt.Sprintf("%.40q", m.Node),
 			Limit:   fmt.Sprintf("an id of 1 to %d bytes and an address of up to %d", ledger.MaxIDBytes, schema.MaxAddress),
-			Message: "cannot be a member",
+			Message: "has an invalid id or address",
 		}
 	}
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
@@ -39,7 +39,7 @@ func (s *Cluster) Heartbeat(ctx context.Context, m, dead schema.Member) (stored 
 			if len(rows) >= schema.MaxMembers {
 				return &ledger.Rejection{
 					Code: ledger.OperationLimit, Field: "node", Value: fmt.Sprintf("%.40q", m.Node), Limit: fmt.Sprintf("%d nodes", schema.MaxMembers),
-					Message: "cannot join",
+					Message: "cannot join: the cluster is full",
 				}
 			}
 		}

@@ -120,7 +120,7 @@ func (s *Cluster) raiseIncarnation(ctx context.Context, to func(prev uint64) uin
 			return err
 		}
 		if prev, cur = info.Incarnation, to(info.Incarnation); cur < prev {
-			return fmt.Errorf("incarnation is %d (allowed: more than %d, which the store has; it never goes back)", cur, prev)
+			return fmt.Errorf("incarnation is %d (allowed: more than %d, which the store has; it never decreases)", cur, prev)
 		}
 		if _, err := s.readOrInitMeta(tx, schema.MetaLive, binary.BigEndian.AppendUint64(nil, prev)); err != nil {
 			return err

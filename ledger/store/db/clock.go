@@ -59,7 +59,7 @@ func (s ClockStatus) Err() error {
 	if s.Off < 0 {
 		direction = "back"
 	}
-	return fmt.Errorf("the clock of this machine jumped %s by %s, which its monotonic clock contradicts; the ledger's time goes on without it, and follows once it has stayed there for %s",
+	return fmt.Errorf("the clock of this machine jumped %s by %s, which its monotonic clock contradicts; the ledger ignores the jump until it has persisted for %s",
 		direction, s.Off.Abs().Round(time.Millisecond), ClockPatience)
 }
 

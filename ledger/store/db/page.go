@@ -75,6 +75,6 @@ func (s *DB) PageBefore(p Page, list string, rng kv.Range) (last []byte, size in
 func BadToken(t string) *ledger.Rejection {
 	return &ledger.Rejection{
 		Code: ledger.BadPageToken, Field: "page_token", Value: fmt.Sprintf("%.40q", t),
-		Limit: "a token of the same list", Message: "was not given by this list",
+		Limit: "a token from the same list", Message: "was not issued by this list",
 	}
 }

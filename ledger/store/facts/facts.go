@@ -127,7 +127,7 @@ func (s *Store) putFact(tx kv.Tx, old, next *fact.Row) error {
 	if old != nil {
 		before = old.Cases()
 	}
-	return s.cases.Change(tx, s.db.Now(), before, next.Cases(), cmp.Or(next.Resolution, "the message was applied after all"))
+	return s.cases.Change(tx, s.db.Now(), before, next.Cases(), cmp.Or(next.Resolution, "the fact was later applied"))
 }
 
 // putFacts replaces each fact of old by the one at the same index of next. It reads their cases together.

@@ -99,7 +99,7 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 		next.Created, next.Version = created.Created, created.Version
 		if string(schema.EncodeLimit(&next)) != string(raw) {
 			return nil, nil, &ledger.Rejection{
-				Code: ledger.IdempotencyConflict, Field: "limit", Value: l.Name, Message: "exists with other values",
+				Code: ledger.IdempotencyConflict, Field: "limit", Value: l.Name, Message: "exists with different values",
 				Instead: "change it (coffer limit update), or use another name",
 			}
 		}

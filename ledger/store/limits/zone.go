@@ -13,7 +13,7 @@ func checkPortableZone(zone string) *ledger.Rejection {
 	switch first {
 	case "Local", "localtime", "posixrules", "posix", "right", ".":
 		return &ledger.Rejection{
-			Code: ledger.InvalidArgument, Field: "time_zone", Value: zone, Limit: "a name of the time zone database, such as America/Sao_Paulo",
+			Code: ledger.InvalidArgument, Field: "time_zone", Value: zone, Limit: "an IANA time zone name, such as America/Sao_Paulo",
 			Message: "depends on the host, so nodes could disagree on when a period begins",
 		}
 	}

@@ -116,7 +116,7 @@ func (q *Query) validate() *ledger.Rejection {
 	if q.State != ledger.StateNone && !slices.Contains(States, q.State) {
 		return &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: "state", Value: q.State.String(), Limit: "a state in which money was held",
-			Message: "is not a state by which orders can be listed",
+			Message: "is not a supported state filter",
 		}
 	}
 	if q.OlderThan < 0 || q.NewerThan < 0 || q.NewerThan > 0 && q.OlderThan >= q.NewerThan {

@@ -104,7 +104,7 @@ func (s *Outbox) checkCursor(tx kv.Tx, r kv.Reader, p event.Position) (current u
 			return 0, p, err
 		}
 		if kv.Stamp(p.Stamp).Version() > v {
-			return 0, p, badCursor(p, "is ahead of everything in the store; was an older copy restored without raising the incarnation?")
+			return 0, p, badCursor(p, "is ahead of the newest event; was an older copy restored without raising the incarnation?")
 		}
 	}
 	to, err := s.keys.PositionIn(mark, p.Partition)

@@ -120,7 +120,7 @@ func (s *Outbox) checkSinkLimits(tx kv.Tx, tenant string) error {
 		prefix schema.Key
 		limit  int
 		scope  string
-	}{{s.keys.SinksOf(tenant), MaxSinks, "of one tenant"}, {s.keys.Table(schema.TableSink).Uint(schema.SinkRows), MaxAllSinks, "in all"}} {
+	}{{s.keys.SinksOf(tenant), MaxSinks, "per tenant"}, {s.keys.Table(schema.TableSink).Uint(schema.SinkRows), MaxAllSinks, "in total"}} {
 		rows, _, err := tx.Range(c.prefix.All(), kv.RangeOptions{Limit: c.limit}).Wait()
 		if err != nil {
 			return err

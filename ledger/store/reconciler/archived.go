@@ -152,7 +152,7 @@ func (o *order) adjustForArchive(found []casefile.Case) []casefile.Case {
 	}
 	for i := range found {
 		if !o.isUnarchived(&found[i]) {
-			found[i].Evidence += "; the order is archived, so correct the budget by hand (coffer budget fund) and close this case"
+			found[i].Evidence += "; the order is archived, so correct the budget manually (coffer budget fund) and close this case"
 		}
 	}
 	return found

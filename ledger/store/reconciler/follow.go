@@ -189,7 +189,7 @@ func (r *Reconciler) gapCase(tx kv.Reader, g gap) ([]casefile.Case, error) {
 	}
 	c := casefile.Case{
 		Tenant: id.Budget.Tenant, Kind: casefile.EventGap, Subject: fmt.Sprintf("%s/%d", id, from), Budget: id.Budget, Amount: moved, Currency: budget.Currency,
-		Evidence: fmt.Sprintf("entries %d to %d of bucket %s have no event: nobody was told of them", from, to, id),
+		Evidence: fmt.Sprintf("entries %d to %d of bucket %s have no event, so no consumer received them", from, to, id),
 	}
 	return []casefile.Case{c}, nil
 }

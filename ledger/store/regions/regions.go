@@ -40,7 +40,7 @@ func New(d *db.DB, c *cases.Cases, v *views.Views, l *limits.Limits) *Regions {
 
 // Missing returns the REGION_NOT_FOUND error for name.
 func Missing(name string) *ledger.Rejection {
-	return &ledger.Rejection{Code: ledger.RegionNotFound, Field: "region", Value: fmt.Sprintf("%.40q", name), Message: "is not known here"}
+	return &ledger.Rejection{Code: ledger.RegionNotFound, Field: "region", Value: fmt.Sprintf("%.40q", name), Message: "is not registered"}
 }
 
 // Set adds a region or changes its address. Passing the redacted form of the current address leaves it unchanged.
@@ -140,7 +140,7 @@ func (s *Regions) Direct(r kv.Reader, rej *ledger.Rejection) (*ledger.Rejection,
 	}
 	redirect := *rej
 	if !ok {
-		redirect.Instead = "check the name: no such region is known here (coffer region list)"
+		redirect.Instead = "check the name: no such region is registered (coffer region list)"
 		return &redirect, nil
 	}
 	target, err := s.keys.DecodeRegion(kv.KeyValue{Key: s.keys.Region(rej.Value), Value: raw})

@@ -263,7 +263,7 @@ func (a *Reading) restore(ctx context.Context, ex *Explanation, tenant string) e
 		var r *ledger.Rejection
 		switch {
 		case errors.As(err, &r) && r.Code == ledger.Gone:
-			ex.Timeline = append(ex.Timeline, TimelineEvent{Benefit: res.Key.Benefit, Text: "was settled long ago, and " + r.Message, About: "archive", AboutID: fmt.Sprint(res.Archive)})
+			ex.Timeline = append(ex.Timeline, TimelineEvent{Benefit: res.Key.Benefit, Text: "was archived, and " + r.Message, About: "archive", AboutID: fmt.Sprint(res.Archive)})
 		case err != nil:
 			return err
 		}

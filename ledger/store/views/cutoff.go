@@ -59,7 +59,7 @@ func (s *Views) checkCutoff(cutoff, final time.Time) *ledger.Rejection {
 		return nil
 	case wait <= 2*cutoffGrain: // also allows for a client clock that is slightly ahead
 		r.Code, r.RetryAfter = ledger.CutoffTooRecent, wait
-		r.Message = "is final from " + final.Format(time.RFC3339) + " on"
+		r.Message = "is not final until " + final.Format(time.RFC3339)
 	default:
 		r.Code, r.Message = ledger.CutoffInFuture, "is in the future"
 	}

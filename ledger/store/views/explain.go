@@ -242,7 +242,7 @@ func describeReceipt(a *ledger.Attempt, rc *ledger.Receipt) string {
 	case ledger.OpExpire:
 		return fmt.Sprintf("expired: %s returned to the budget%s", amount, committedSuffix(o, cur))
 	case ledger.OpReclaim:
-		return fmt.Sprintf("reclaimed %s%s from available: the order was paid after all", amount, WithID(rc))
+		return fmt.Sprintf("reclaimed %s%s from available: the order was paid late", amount, WithID(rc))
 	case ledger.OpReverse:
 		if rc.Sink != nil {
 			return fmt.Sprintf("refunded %s%s to bucket %s, because the budget is closed; %s of %s refunded",

@@ -20,7 +20,7 @@ func (f *Folder) Settle(copied func() error) error {
 	name := f.fs.PathJoin(f.dir, placeName)
 	storedID, err := readPlace(f.fs, name)
 	if err != nil {
-		return fmt.Errorf("settle store %s: %w", f.dir, err)
+		return fmt.Errorf("check the identity of store %s: %w", f.dir, err)
 	}
 	if storedID != "" && storedID != fileID(name) {
 		if err := copied(); err != nil {
@@ -28,7 +28,7 @@ func (f *Folder) Settle(copied func() error) error {
 		}
 	}
 	if err := writePlace(f.fs, f.dir, name); err != nil {
-		return fmt.Errorf("settle store %s: %w", f.dir, err)
+		return fmt.Errorf("check the identity of store %s: %w", f.dir, err)
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ var (
 	ErrReadOnly    = errors.New("store is read-only")
 	ErrNewerFormat = errors.New("store was written by a newer version")
 	ErrDataMissing = errors.New("the store's data is missing")
-	ErrSnapshot    = fmt.Errorf("%w: it is a snapshot of one", ErrNotAStore)
+	ErrSnapshot    = fmt.Errorf("%w: it is a snapshot", ErrNotAStore)
 )
 
 // Folder is a store's directory, locked for this process until Close.
@@ -52,7 +52,7 @@ func Open(fs vfs.FS, dir string, readOnly bool) (*Folder, error) {
 		return nil, err
 	}
 	if format > formatVersion {
-		return nil, fmt.Errorf("%w: format %d, this build knows up to %d", ErrNewerFormat, format, formatVersion)
+		return nil, fmt.Errorf("%w: format %d, this build supports up to %d", ErrNewerFormat, format, formatVersion)
 	}
 	if exists {
 		if _, err := fs.Stat(f.Data()); errors.Is(err, os.ErrNotExist) {

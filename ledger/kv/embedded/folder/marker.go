@@ -69,7 +69,7 @@ func readMarker(fs vfs.FS, dir string) (format int, exists, dataCreated bool, er
 		unexpected = dataName
 	}
 	if unexpected != "" {
-		return 0, false, false, fmt.Errorf("%w: it holds %q and no %s file", ErrNotAStore, unexpected, markerName)
+		return 0, false, false, fmt.Errorf("%w: it contains %q and no %s file", ErrNotAStore, unexpected, markerName)
 	}
 	if dataCreated {
 		format, err = parseMarker(fs, fs.PathJoin(dir, markerTemp), ErrNotAStore)

@@ -71,7 +71,7 @@ func BeginSnapshot(fsys vfs.FS, dir string, now time.Time) (*Snapshot, error) {
 		return nil, WriteFault(err)
 	}
 	if len(names) >= maxSnapshots {
-		return nil, fmt.Errorf("%w: %s holds %d, at most %d are allowed; remove old ones", ErrSnapshots, dir, len(names), maxSnapshots)
+		return nil, fmt.Errorf("%w: %s contains %d, at most %d are allowed; remove old ones", ErrSnapshots, dir, len(names), maxSnapshots)
 	}
 	now = now.UTC()
 	s := &Snapshot{Path: fsys.PathJoin(dir, now.Format("2006-01-02T15-04-05.000Z")), Taken: now, fs: fsys}
@@ -167,7 +167,7 @@ func (s *Snapshot) computeSize() error {
 	for _, f := range s.files {
 		info, err := s.fs.Stat(s.at(f.name))
 		if errors.Is(err, os.ErrNotExist) {
-			return fmt.Errorf("%s: %w: %s is missing; put it back, or use another snapshot", s.Path, ErrIncomplete, f.name)
+			return fmt.Errorf("%s: %w: %s is missing; restore it, or use another snapshot", s.Path, ErrIncomplete, f.name)
 		}
 		if err != nil {
 			return err
@@ -181,7 +181,7 @@ func (s *Snapshot) computeSize() error {
 func (s *Snapshot) Verify(ctx context.Context, progress func(done, total int64)) error {
 	return s.hashFiles(ctx, progress, func(f *fileSum, sum string) error {
 		if sum != f.sum {
-			return fmt.Errorf("%s: %w: the SHA-256 of %s is %s, and was %s; use another snapshot", s.Path, ErrChanged, f.name, sum, f.sum)
+			return fmt.Errorf("%s: %w: the SHA-256 of %s is %s, want %s; use another snapshot", s.Path, ErrChanged, f.name, sum, f.sum)
 		}
 		return nil
 	})
