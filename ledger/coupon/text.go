@@ -58,24 +58,27 @@ func fold(text string) string {
 
 // Mask returns the form of a bearer code for logs, events and read-only roles: an ellipsis and the last four
 // characters, but never more than half of the code.
-func Mask(text string) string {
-	runes := []rune(fold(text))
-	return "…" + string(runes[len(runes)-min(visibleRunes, len(runes)/2):])
+func Mask(text string) string { return "…" + tail(fold(text)) }
+
+func tail(canonical string) string {
+	runes := []rune(canonical)
+	return string(runes[len(runes)-min(visibleRunes, len(runes)/2):])
 }
 
 // Secret is a store's key for deriving code IDs. Codes are short, so an unkeyed hash would let anyone who sees an ID
 // find the code by trying all candidates.
 type Secret [32]byte
 
-// ID returns the ID of a tenant's code, given its canonical form.
+// ID returns the ID of a tenant's code, given its canonical form. The ID ends in the characters that [Mask] shows.
 func (s *Secret) ID(tenant, canonical string) string {
 	mac := hmac.New(sha256.New, s[:])
 	mac.Write([]byte(tenant + "\x00" + canonical))
-	return idPrefix + hex.EncodeToString(mac.Sum(nil)[:idBytes])
+	return idPrefix + hex.EncodeToString(mac.Sum(nil)[:idBytes]) + "_" + tail(canonical)
 }
 
 // IsID reports whether s has the form of a code ID.
 func IsID(s string) bool {
-	digits, ok := strings.CutPrefix(s, idPrefix)
-	return ok && len(digits) == 2*idBytes && strings.Trim(digits, "0123456789abcdef") == ""
+	rest, prefixed := strings.CutPrefix(s, idPrefix)
+	digits, _, suffixed := strings.Cut(rest, "_")
+	return prefixed && suffixed && len(digits) == 2*idBytes && strings.Trim(digits, "0123456789abcdef") == ""
 }
