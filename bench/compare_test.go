@@ -127,7 +127,7 @@ func TestCompareIsVoid(t *testing.T) {
 	}}}
 	_, err := b.Audit(context.Background())
 	var void *VoidError
-	if !errors.As(err, &void) || !strings.Contains(err.Error(), "figures do not count") {
+	if !errors.As(err, &void) || !strings.Contains(err.Error(), "its results are discarded") {
 		t.Errorf("audit says %v", err)
 	}
 }

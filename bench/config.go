@@ -129,7 +129,7 @@ func (c Config) Validate() error {
 		bounds.Check("distance", c.Distance, 0, maxDistance),
 		bounds.Check("warmup", c.Warmup, 0, maxDuration),
 		bounds.Must(c.Duration > 0 && c.Duration <= maxDuration, "duration", c.Duration, "more than 0, up to "+maxDuration.String()),
-		bounds.Must((c.Workload == "file") == (c.File != ""), "file", strconv.Quote(c.File), "a CSV file with the workload file, and only there"),
+		bounds.Must((c.Workload == "file") == (c.File != ""), "file", strconv.Quote(c.File), "a CSV file for the file workload, and empty for other workloads"),
 		bounds.Must(c.Target != "server" || c.URL != "", "url", `""`, "the server's base URL"),
 	}, c.combinationErrors()...)...)
 }
@@ -140,7 +140,7 @@ var storeTargets = []string{"node", "executor", "raw", "rmw"}
 // combinationErrors returns an error for each invalid combination of settings.
 func (c Config) combinationErrors() (errs []error) {
 	if c.Distance > 0 && !slices.Contains(storeTargets, c.Target) {
-		errs = append(errs, fmt.Errorf("target %s takes no distance (allowed: %s)", c.Target, strings.Join(storeTargets, ", ")))
+		errs = append(errs, fmt.Errorf("target %s does not support --distance (allowed: %s)", c.Target, strings.Join(storeTargets, ", ")))
 	}
 	if c.Binary != "" && c.Target != "node" {
 		errs = append(errs, fmt.Errorf("target %s cannot run in another binary (allowed: node)", c.Target))
@@ -166,7 +166,7 @@ func (c Config) combinationErrors() (errs []error) {
 		errs = append(errs, errors.New("workload limits does not run on postgres: its schema has no limits"))
 	}
 	if c.PeakShare > 0 && (c.Workload == "exhaust" || c.Workload == "expiry-storm") {
-		errs = append(errs, fmt.Errorf("workload %s takes no share of the peak as its rate (allowed: max, or a number)", c.Workload))
+		errs = append(errs, fmt.Errorf("workload %s does not support a percentage as its rate (allowed: max, or a number)", c.Workload))
 	}
 	return errs
 }

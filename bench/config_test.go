@@ -31,13 +31,13 @@ func TestConfigNamesEveryFault(t *testing.T) {
 
 func TestCombinationsAreRefused(t *testing.T) {
 	for want, change := range map[string]func(*Config){
-		"does not run on the raw engine":     func(c *Config) { c.Target, c.Workload = "raw", "exhaust" },
-		"runs at --rate max only":            func(c *Config) { c.Target, c.Rate = "raw", 10 },
-		"does not run on the target noop":    func(c *Config) { c.Target, c.Workload = "noop", "lifecycle" },
-		"does not run on postgres":           func(c *Config) { c.Target, c.Workload = "postgres", "expiry-storm" },
-		"takes no share of the peak":         func(c *Config) { c.Workload, c.PeakShare = "exhaust", 0.5 },
-		"the server's base URL":              func(c *Config) { c.Target = "server" },
-		"a CSV file with the workload file,": func(c *Config) { c.Workload = "file" },
+		"does not run on the raw engine":            func(c *Config) { c.Target, c.Workload = "raw", "exhaust" },
+		"runs at --rate max only":                   func(c *Config) { c.Target, c.Rate = "raw", 10 },
+		"does not run on the target noop":           func(c *Config) { c.Target, c.Workload = "noop", "lifecycle" },
+		"does not run on postgres":                  func(c *Config) { c.Target, c.Workload = "postgres", "expiry-storm" },
+		"does not support a percentage as its rate": func(c *Config) { c.Workload, c.PeakShare = "exhaust", 0.5 },
+		"the server's base URL":                     func(c *Config) { c.Target = "server" },
+		"a CSV file for the file workload,":         func(c *Config) { c.Workload = "file" },
 	} {
 		c := DefaultConfig()
 		change(&c)

@@ -145,7 +145,7 @@ type VoidError struct {
 
 // Error lists the problems.
 func (e *VoidError) Error() string {
-	return fmt.Sprintf("workload %s on %s is void, its figures do not count: %s", e.Workload, e.Target, strings.Join(e.Faults, "; "))
+	return fmt.Sprintf("workload %s on %s is void and its results are discarded: %s", e.Workload, e.Target, strings.Join(e.Faults, "; "))
 }
 
 // errNoResults indicates that no command completed in the measured window.

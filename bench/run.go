@@ -162,7 +162,7 @@ func (b *Bench) prepare(ctx context.Context, w workload) error {
 	g, gctx := errgroup.WithContext(ctx)
 	g.SetLimit(prepareCallers)
 	for i, s := range specs {
-		b.deps.progress(Progress{What: "make budgets", Done: uint64(i), Of: uint64(len(specs))})
+		b.deps.progress(Progress{What: "create budgets", Done: uint64(i), Of: uint64(len(specs))})
 		g.Go(func() error { return b.target.Make(gctx, s) })
 	}
 	if err := g.Wait(); err != nil {

@@ -232,7 +232,7 @@ func (r *runner) recordResponses(rec *recorder, s *step, responses [][]Reply, do
 	ok := true
 	for _, replies := range responses {
 		if len(replies) != len(s.commands) {
-			rec.addProblem(fmt.Sprintf("%s: %d commands got %d replies", s.op, len(s.commands), len(replies)))
+			rec.addProblem(fmt.Sprintf("%s: %d commands returned %d replies", s.op, len(s.commands), len(replies)))
 			return false
 		}
 		ok = true

@@ -109,7 +109,7 @@ type Deps struct {
 
 // Progress is a progress update.
 type Progress struct {
-	// What is the current phase, such as "make budgets", "preload", "warm up", "run" or "audit".
+	// What is the current phase, such as "create budgets", "preload", "warm up", "run" or "audit".
 	What string
 	// Done is the completed amount, and Of the total, or 0 if unknown.
 	Done, Of uint64

@@ -29,15 +29,15 @@ type executor struct {
 func tempDir(cfg Config) (dir string, remove func() error, err error) {
 	if cfg.Dir == "" {
 		if dir, err = os.MkdirTemp("", "coffer-bench-"); err != nil {
-			return "", nil, fmt.Errorf("make temporary store: %w", err)
+			return "", nil, fmt.Errorf("create temporary store: %w", err)
 		}
 		return dir, func() error { return os.RemoveAll(dir) }, nil
 	}
 	if err := os.MkdirAll(cfg.Dir, 0o755); err != nil {
-		return "", nil, fmt.Errorf("make store directory: %w", err)
+		return "", nil, fmt.Errorf("create store directory: %w", err)
 	}
 	if dir, err = os.MkdirTemp(cfg.Dir, "coffer-bench-"); err != nil {
-		return "", nil, fmt.Errorf("make store directory: %w", err)
+		return "", nil, fmt.Errorf("create store directory: %w", err)
 	}
 	return dir, func() error { return os.RemoveAll(dir) }, nil
 }

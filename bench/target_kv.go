@@ -190,7 +190,7 @@ func clearAll(engine kv.Store, prefix []byte) error {
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("remove what the run wrote: %w", err)
+		return fmt.Errorf("delete the run's data: %w", err)
 	}
 	return nil
 }

@@ -91,7 +91,7 @@ func openPostgres(ctx context.Context, cfg Config, _ Deps) (_ Target, err error)
 	var version, sync, fsync string
 	err = p.pool.QueryRow(ctx, "SELECT current_setting('server_version'), current_setting('synchronous_commit'), current_setting('fsync')").Scan(&version, &sync, &fsync)
 	if err != nil {
-		return nil, fmt.Errorf("connect: %w; start PostgreSQL, or leave --pg-dsn out to get a private one", err)
+		return nil, fmt.Errorf("connect: %w; start PostgreSQL, or omit --pg-dsn to start a private server", err)
 	}
 	p.engine = fmt.Sprintf("PostgreSQL %s, fsync %s, synchronous_commit %s, over loopback", version, fsync, sync)
 	return p, p.reset(ctx)
@@ -112,7 +112,7 @@ func (p *postgres) reset(ctx context.Context) error {
 	_, err = conn.Conn().PgConn().Exec(ctx, postgresSchema).ReadAll()
 	conn.Release()
 	if err != nil {
-		return fmt.Errorf("make schema: %w", err)
+		return fmt.Errorf("create schema: %w", err)
 	}
 	p.pool.Reset() // prepared statements refer to the dropped tables
 	p.mu.Lock()

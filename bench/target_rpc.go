@@ -61,7 +61,7 @@ func openServer(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 	s, err := r.client.GetStatus(ctx)
 	if err != nil {
 		_ = r.Close()
-		return nil, fmt.Errorf("%s does not answer: %w", cfg.URL, err)
+		return nil, fmt.Errorf("%s is not responding: %w", cfg.URL, err)
 	}
 	r.engine = s.GetStore() + ", version " + s.GetVersion()
 	return r, nil
@@ -132,7 +132,7 @@ func (r *remote) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 		case i < len(results) && results[i].GetOutcome() != nil:
 			out[i] = outcomeOf(results[i].GetOutcome())
 		default:
-			out[i] = Reply{Code: ledger.Internal, Err: errors.Join(errors.New("a command of a batch got no result"), err)}
+			out[i] = Reply{Code: ledger.Internal, Err: errors.Join(errors.New("a command in a batch has no result"), err)}
 		}
 	}
 	return out

@@ -180,7 +180,7 @@ func TestTargetsThatAreNotThere(t *testing.T) {
 	cfg.URL = "http://127.0.0.1:1"
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	if _, err := Run(ctx, cfg, Deps{}); err == nil || !strings.Contains(err.Error(), "does not answer") {
+	if _, err := Run(ctx, cfg, Deps{}); err == nil || !strings.Contains(err.Error(), "is not responding") {
 		t.Errorf("no server: %v", err)
 	}
 	for _, target := range []string{"node", "executor"} {

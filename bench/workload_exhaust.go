@@ -97,15 +97,15 @@ func (e *exhaust) check(ctx context.Context, t Target, tally *tally) ([]Check, e
 		out = append(out,
 			checkf(name+": never oversold", b.Available >= 0 && taken <= s.funded && b.Funded == s.funded,
 				"%d of %d minor units are held or spent, %d are left", taken, s.funded, b.Available),
-			checkf(name+": callers were told what is stored", g.accepted == e.left-b.Available,
+			checkf(name+": responses match the stored balance", g.accepted == e.left-b.Available,
 				"callers were granted %d, the budget went from %d to %d", g.accepted, e.left, b.Available),
-			checkf(name+": orders were refused", g.refused > 0, "%d orders taken, %d refused", g.taken, g.refused))
+			checkf(name+": orders were refused", g.refused > 0, "%d orders accepted, %d refused", g.taken, g.refused))
 		if s.policy.Exhaustion != ledger.Exact {
 			continue
 		}
 		out = append(out,
 			checkf(name+": less than the smallest order is left", b.Available < exhaustMin, "%d left, the smallest order is %d", b.Available, exhaustMin),
-			checkf(name+": no order was refused while the budget had its amount", g.spurious == 0 && (g.refused == 0 || g.minRejected > b.Available),
+			checkf(name+": no order was refused while funds were sufficient", g.spurious == 0 && (g.refused == 0 || g.minRejected > b.Available),
 				"%d rejections reported enough funds; the smallest rejected amount is %d, %d are left", g.spurious, g.minRejected, b.Available))
 	}
 	return out, nil

@@ -148,11 +148,11 @@ func TestExhaustFindsFaults(t *testing.T) {
 		reply  Reply
 		amount int64
 	}{
-		"EXACT: never oversold":                                         {left: -1},
-		"EXACT: less than the smallest order is left":                   {left: exhaustMin},
-		"EXACT: callers were told what is stored":                       {left: 3, reply: Reply{}, amount: e.left},
-		"EXACT: no order was refused while the budget had its amount":   {left: 2, reply: Reply{Code: ledger.InsufficientBudget, Requested: 5, Available: 7}, amount: 5},
-		"EXACT: no order was refused while the budget had its amount: ": {left: 4, reply: Reply{Code: ledger.InsufficientBudget, Requested: 3, Available: 1}, amount: 3},
+		"EXACT: never oversold":                                     {left: -1},
+		"EXACT: less than the smallest order is left":               {left: exhaustMin},
+		"EXACT: responses match the stored balance":                 {left: 3, reply: Reply{}, amount: e.left},
+		"EXACT: no order was refused while funds were sufficient":   {left: 2, reply: Reply{Code: ledger.InsufficientBudget, Requested: 5, Available: 7}, amount: 5},
+		"EXACT: no order was refused while funds were sufficient: ": {left: 4, reply: Reply{Code: ledger.InsufficientBudget, Requested: 3, Available: 1}, amount: 3},
 	} {
 		f := &fake{budgets: map[ledger.BudgetID]ledger.Balances{}}
 		for _, s := range e.specs {

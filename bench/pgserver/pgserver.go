@@ -24,7 +24,7 @@ import (
 var binDirs = []string{"/usr/lib/postgresql/15/bin", "/usr/lib/postgresql/*/bin", "/usr/pgsql-*/bin", "/usr/local/pgsql/bin", "/opt/homebrew/opt/postgresql*/bin"}
 
 // ErrMissing indicates that PostgreSQL is not installed.
-var ErrMissing = errors.New("PostgreSQL is not on this machine; install it (Debian: postgresql-15), or name a running one with --pg-dsn")
+var ErrMissing = errors.New("PostgreSQL is not installed; install it (Debian: postgresql-15), or specify a running server with --pg-dsn")
 
 // startStopTimeout bounds starting and stopping PostgreSQL.
 const startStopTimeout = 60 * time.Second

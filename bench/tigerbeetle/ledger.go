@@ -70,7 +70,7 @@ func (b *tbLedger) send(transfers []tb.Transfer) []bench.Reply {
 	replies := make([]bench.Reply, len(transfers))
 	results, err := b.client.CreateTransfers(transfers)
 	if err == nil && len(results) != len(transfers) {
-		err = fmt.Errorf("%d transfers got %d results", len(transfers), len(results))
+		err = fmt.Errorf("%d transfers returned %d results", len(transfers), len(results))
 	}
 	for i := range replies {
 		r := &replies[i]
