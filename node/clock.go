@@ -22,10 +22,10 @@ func watchClock(ctx context.Context, log zerolog.Logger, c *db.Clock) {
 	for {
 		now := c.Status()
 		if now.Jumps != prev.Jumps {
-			log.Warn().Err(now.Err()).Msg("the machine's clock jumped")
+			log.Warn().Err(now.Err()).Msg("the system clock jumped")
 		}
 		if now.Followed != prev.Followed {
-			log.Warn().Msg("the machine's clock has kept its new time; the ledger now follows it")
+			log.Warn().Msg("the system clock is stable after a jump; ledger time now follows it")
 		}
 		prev = now
 		select {

@@ -31,7 +31,7 @@ func TestClusterConfig(t *testing.T) {
 		want   string // error substring; empty for success
 	}{
 		"loopback":       {func(c *Config) { c.Cluster.Peers = "test=127.0.0.1:1,n2=127.0.0.1:2" }, ""},
-		"not a member":   {func(c *Config) { c.Cluster.Peers = "n1=127.0.0.1:1" }, `cluster.peers do not name this node, "test"`},
+		"not a member":   {func(c *Config) { c.Cluster.Peers = "n1=127.0.0.1:1" }, `cluster.peers does not include this node, "test"`},
 		"malformed":      {func(c *Config) { c.Cluster.Peers = "test" }, `cluster.peers: peer "test" is not ID=HOST:PORT`},
 		"plain text":     {func(c *Config) { c.Cluster.Peers = "test=10.0.0.1:1" }, `cluster.raft_listen is "10.0.0.1:1" (allowed: a loopback address`},
 		"behind another": {func(c *Config) { c.Cluster.Peers, c.Insecure = "test=10.0.0.1:1", true }, ""},
@@ -126,7 +126,7 @@ func TestElected(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := n.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "it holds no certificate") {
+	if err := n.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "the file contains no certificate") {
 		t.Errorf("without an authority: %v", err)
 	}
 }
@@ -159,7 +159,7 @@ func TestNobodyLeads(t *testing.T) {
 	r := start(t, n, nil)
 	select {
 	case l := <-log:
-		if !strings.Contains(l, `"silent_peers":["n2=127.0.0.1:2","n3=127.0.0.1:3"]`) || !strings.Contains(l, "this node finds no leader") {
+		if !strings.Contains(l, `"silent_peers":["n2=127.0.0.1:2","n3=127.0.0.1:3"]`) || !strings.Contains(l, "no leader found") {
 			t.Errorf("the node warns: %s", l)
 		}
 	case <-time.After(waitTimeout):

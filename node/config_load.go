@@ -32,7 +32,7 @@ const maxConfigBytes = 1 << 20
 func (c *Config) LoadFile(path string) error {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("read config: %w; coffer serve --print-config prints one", err)
+		return fmt.Errorf("read config: %w; generate a file with coffer serve --print-config", err)
 	}
 	if err != nil {
 		return fmt.Errorf("read config: %w", err)

@@ -24,7 +24,7 @@ func (c *Config) LoadYAML(raw []byte) error {
 		return paste.Explain(yamlError(err), raw)
 	}
 	if err := d.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
-		return errors.New("holds more than one document; keep one")
+		return errors.New("contains multiple YAML documents; only one is allowed")
 	}
 	if len(doc.Content) == 0 { // empty, or comments only
 		return nil

@@ -88,7 +88,7 @@ func newLimitListener(address string, limit int, reg prometheus.Registerer) *lim
 		Name: "coffer_connections_closed_total", Help: "Connections closed because the limit was reached.", ConstLabels: label,
 	})
 	f.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "coffer_connections_open", Help: "Connections open now.", ConstLabels: label,
+		Name: "coffer_connections_open", Help: "Open connections.", ConstLabels: label,
 	}, func() float64 {
 		c.mu.Lock()
 		defer c.mu.Unlock()

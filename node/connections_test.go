@@ -125,7 +125,7 @@ coffer_connections_closed_total{address="listen"} 9
 # HELP coffer_connections_limit Maximum open connections.
 # TYPE coffer_connections_limit gauge
 coffer_connections_limit{address="listen"} 3
-# HELP coffer_connections_open Connections open now.
+# HELP coffer_connections_open Open connections.
 # TYPE coffer_connections_open gauge
 coffer_connections_open{address="listen"} 3
 `

@@ -192,11 +192,11 @@ func (n *Node) ready(ctx context.Context, p *components) error {
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	if _, _, err := p.ledger.Budgets(ctx, "readyz", db.Page{Size: 1}); err != nil {
-		n.log.Warn().Err(err).Msg("store does not answer")
+		n.log.Warn().Err(err).Msg("store is not responding")
 		if reason := kv.Summary(err); reason != "" {
-			return errors.New("the store does not answer: " + reason)
+			return errors.New("the store is not responding: " + reason)
 		}
-		return errors.New("the store does not answer")
+		return errors.New("the store is not responding")
 	}
 	return nil
 }

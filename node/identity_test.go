@@ -55,7 +55,7 @@ func TestTwoProcessesWithOneID(t *testing.T) {
 			var used *members.InUseError
 			if err := create().Run(t.Context()); !errors.As(err, &used) || used.Node != "test" || used.Address != first.url || used.Lost {
 				t.Errorf("second node: %v", err)
-			} else if !strings.Contains(err.Error(), `node_id "test" is in use by another process over this store, at `+first.url) {
+			} else if !strings.Contains(err.Error(), `node_id "test" is in use by another process using this store, at `+first.url) {
 				t.Errorf("second node says: %v", err)
 			}
 			first.stop()

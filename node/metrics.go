@@ -132,12 +132,12 @@ func gauge[T any](name, help string, get func(*T) float64) stat[T] {
 
 var shardStats = stats[shard.Stats]{
 	gauge("coffer_queue_depth", "Commands accepted and not yet completed.", func(s *shard.Stats) float64 { return float64(s.Pending) }),
-	gauge("coffer_queues", "Budgets with queued commands. A tenant's orders without a budget count as one more.", func(s *shard.Stats) float64 { return float64(s.Queues) }),
+	gauge("coffer_queues", "Budgets with queued commands. A tenant's commands that specify no budget count as one additional budget.", func(s *shard.Stats) float64 { return float64(s.Queues) }),
 	counter("coffer_batch_splits_total", "Batches that were split in half.", func(s *shard.Stats) float64 { return float64(s.Splits) }),
 	counter("coffer_reroutes_total", "Commands that moved to another bucket's queue.", func(s *shard.Stats) float64 { return float64(s.Reroutes) }),
 	counter("coffer_batch_conflicts_total", "Batches that conflicted with another writer.", func(s *shard.Stats) float64 { return float64(s.Conflicts) }),
 	counter("coffer_batch_retries_total", "Batch retries after a conflict or a retryable store error.", func(s *shard.Stats) float64 { return float64(s.Retries) }),
-	gauge("coffer_buckets_active", "Buckets that this node worked on in the last minute or so.", func(s *shard.Stats) float64 { return float64(s.Active) }),
+	gauge("coffer_buckets_active", "Buckets that this node processed in about the last minute.", func(s *shard.Stats) float64 { return float64(s.Active) }),
 	counter("coffer_forwards_total", "Calls that forwarded commands to other nodes.", func(s *shard.Stats) float64 { return float64(s.Forwards) }),
 	counter("coffer_forwards_failed_total", "Forwarding calls that got no response.", func(s *shard.Stats) float64 { return float64(s.ForwardFailed) }),
 	counter("coffer_forwarded_commands_total", "Commands that other nodes executed.", func(s *shard.Stats) float64 { return float64(s.Forwarded) }),
@@ -205,14 +205,14 @@ var listsStats = stats[scan.ListsStatus]{
 }
 
 var leaderStats = stats[election.Status]{
-	gauge("coffer_leader", "1 while this node leads and runs the scanners, else 0.", func(s *election.Status) float64 {
+	gauge("coffer_leader", "1 while this node is the leader and runs the scanners, else 0.", func(s *election.Status) float64 {
 		if s.Leading {
 			return 1
 		}
 		return 0
 	}),
 	gauge("coffer_leader_term", "Latest leader term known to this node.", func(s *election.Status) float64 { return float64(s.Term) }),
-	counter("coffer_leader_gained_total", "Terms in which this node led.", func(s *election.Status) float64 { return float64(s.Gained) }),
+	counter("coffer_leader_gained_total", "Terms in which this node was the leader.", func(s *election.Status) float64 { return float64(s.Gained) }),
 	counter("coffer_leader_lost_total", "Times this node lost leadership while running.", func(s *election.Status) float64 { return float64(s.Lost) }),
 }
 

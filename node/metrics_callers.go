@@ -9,7 +9,7 @@ import (
 
 var (
 	duplicateCalls = prometheus.NewDesc("coffer_calls_again_total", "Duplicate commands by kind: a key reused with different values, a recent retry, or a retry after more than an hour.", []string{"kind"}, nil)
-	callersUnusual = prometheus.NewDesc("coffer_callers_unusual", "Tenants and customers that sent unusually many duplicate commands in the last five minutes.", []string{"kind"}, nil)
+	callersUnusual = prometheus.NewDesc("coffer_callers_unusual", "Tenants and customers that sent an unusually high number of duplicate commands in the last five minutes.", []string{"kind"}, nil)
 )
 
 // callersCollector exports metrics about duplicate requests.

@@ -193,7 +193,7 @@ func listen(ctx context.Context, address, setting string) (net.Listener, error) 
 	case err == nil:
 		return ln, nil
 	case addressInUse(err):
-		return nil, fmt.Errorf("listen %s: %w; stop the process that has it, or choose another address with %s", address, ErrAddressInUse, setting)
+		return nil, fmt.Errorf("listen %s: %w; stop the process that is using it, or choose another address with %s", address, ErrAddressInUse, setting)
 	}
 	return nil, fmt.Errorf("listen %s: %w; choose another address with %s", address, err, setting)
 }
@@ -405,7 +405,7 @@ func (n *Node) drain(ctx context.Context, stopScan, stopMembers context.CancelFu
 	g.Go(func() error { return p.http.Shutdown(ctx) })
 	err := g.Wait()
 	if err != nil {
-		err = errors.Join(fmt.Errorf("drain cut off after %s: %w", n.cfg.Shutdown.Timeout, err), p.http.Close())
+		err = errors.Join(fmt.Errorf("drain timed out after %s: %w", n.cfg.Shutdown.Timeout, err), p.http.Close())
 	}
 	stopMembers()
 	n.leave(ctx, p)

@@ -71,7 +71,7 @@ func loadCertPool(setting, file string) (*x509.CertPool, error) {
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(raw) {
-		return nil, fmt.Errorf("load %s %s: %w", setting, file, errors.New("it holds no certificate"))
+		return nil, fmt.Errorf("load %s %s: %w", setting, file, errors.New("the file contains no certificate"))
 	}
 	return pool, nil
 }

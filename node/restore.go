@@ -35,7 +35,7 @@ func (n *Node) snapshot(engine kv.Store) rpc.Snapshot {
 			return err
 		})
 		if err == nil {
-			n.log.Info().Str("path", path).Int64("size_bytes", size).Msg("a snapshot of the store was taken")
+			n.log.Info().Str("path", path).Int64("size_bytes", size).Msg("store snapshot created")
 		}
 		return path, size, err
 	}

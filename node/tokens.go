@@ -49,11 +49,11 @@ func loadTokens(path string, log zerolog.Logger) (*tokenWatcher, error) {
 // shutdown.
 func (t *tokenWatcher) read() ([]byte, error) {
 	if info, err := os.Stat(t.path); err == nil && !info.Mode().IsRegular() && !info.IsDir() {
-		return nil, fmt.Errorf("read tokens %s: it is no regular file (allowed: a regular file or a link to one)", t.path)
+		return nil, fmt.Errorf("read tokens %s: not a regular file (allowed: a regular file or a link to one)", t.path)
 	}
 	f, err := os.Open(t.path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("read tokens: %w; coffer token new --file makes the file", err)
+		return nil, fmt.Errorf("read tokens: %w; create the file with coffer token new --file", err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read tokens: %w", err)
@@ -74,7 +74,7 @@ func (t *tokenWatcher) load(raw []byte) error {
 	}
 	t.set.Store(set)
 	t.loaded, t.lastRead = raw, raw
-	t.log.Info().Str("file", t.path).Int("tokens", len(set.Entries())).Msg("tokens read")
+	t.log.Info().Str("file", t.path).Int("tokens", len(set.Entries())).Msg("tokens loaded")
 	return nil
 }
 
@@ -113,7 +113,7 @@ func (t *tokenWatcher) poll() {
 		msg = err.Error()
 	}
 	if msg != "" && msg != t.lastLogged {
-		t.log.Error().Err(err).Msg("the tokens stay as they were")
+		t.log.Error().Err(err).Msg("could not reload the tokens; keeping the previous ones")
 	}
 	t.lastLogged = msg
 }

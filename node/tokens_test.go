@@ -70,7 +70,9 @@ func TestTokensAreReadAgain(t *testing.T) {
 	if has(old) || !has(next) {
 		t.Fatal("the new file was not taken")
 	}
-	faults := func() int { return strings.Count(log.String(), "the tokens stay as they were") }
+	faults := func() int {
+		return strings.Count(log.String(), "could not reload the tokens; keeping the previous ones")
+	}
 	bad := append(bytes.Clone(raw), "more: 1\n"...)
 	for i, change := range []func(){
 		func() { write(t, file, bad) },
@@ -94,7 +96,7 @@ func TestTokensAreReadAgain(t *testing.T) {
 	if has(next) {
 		t.Error("a list of nobody was not taken")
 	}
-	const makes = "coffer token new --file makes the file"
+	const makes = "create the file with coffer token new --file"
 	for name, want := range map[string]string{file + "x": makes, filepath.Dir(file): "is a directory", filepath.Join(file, "x"): "not a directory"} {
 		if _, err := loadTokens(name, zerolog.Nop()); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), makes) != (want == makes) {
 			t.Errorf("%s: %v", name, err)
@@ -115,7 +117,7 @@ func TestTokensSeenBetween(t *testing.T) {
 		tk.poll()
 		write(t, file, tk.loaded)
 		tk.poll()
-		if tk.set.Load().Find(token) == nil || strings.Contains(log.String(), "the tokens stay as they were") {
+		if tk.set.Load().Find(token) == nil || strings.Contains(log.String(), "could not reload the tokens; keeping the previous ones") {
 			t.Fatalf("%q was taken at the first look:\n%s", half, &log)
 		}
 	}

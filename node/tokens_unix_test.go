@@ -26,11 +26,11 @@ func TestTokensOfAPipe(t *testing.T) {
 	if err := errors.Join(os.Remove(file), syscall.Mkfifo(file, 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := loadTokens(file, zerolog.Nop()); err == nil || !strings.Contains(err.Error(), "it is no regular file") {
+	if _, err := loadTokens(file, zerolog.Nop()); err == nil || !strings.Contains(err.Error(), "not a regular file") {
 		t.Errorf("at the start: %v", err)
 	}
 	tk.poll()
-	if !strings.Contains(log.String(), "it is no regular file") {
+	if !strings.Contains(log.String(), "not a regular file") {
 		t.Errorf("log:\n%s", &log)
 	}
 }

@@ -10,9 +10,9 @@ import (
 const maxWarnInterval = 10 * time.Minute
 
 const (
-	noLeaderMessage = "this node finds no leader; until one is elected, holds do not expire, ledgers are not verified, and facts and queues are not " +
+	noLeaderMessage = "no leader found; until one is elected, holds do not expire, ledgers are not verified, and facts and queues are not " +
 		"processed; commands are still accepted; check that more than half of cluster.peers are running and can reach each other"
-	leaderFoundMessage = "there is a leader again"
+	leaderFoundMessage = "a leader was elected"
 )
 
 // absence tracks a period without a leader and schedules warnings about it.

@@ -78,7 +78,7 @@ func (a *Alone) standBy(ctx context.Context) {
 			a.set(func(s *Status) { s.Term, s.Leader = l.Term, l.Node })
 		}
 		if time.Since(since) >= takeoverAfter {
-			a.log.Warn().Str("leader", l.Node).Uint64("term", l.Term).Msg("leader is silent")
+			a.log.Warn().Str("leader", l.Node).Uint64("term", l.Term).Msg("leader heartbeat timed out")
 			return
 		}
 	}

@@ -73,7 +73,7 @@ type Config struct {
 func (c Config) Validate() error {
 	errs := []error{bounds.Check("election_timeout", c.ElectionTimeout, 50*time.Millisecond, time.Minute)}
 	if c.self().ID == "" {
-		errs = append(errs, fmt.Errorf("peers do not name this node, %q (allowed: a list of all nodes)", c.Node))
+		errs = append(errs, fmt.Errorf("peers does not include this node, %q (allowed: a list of all nodes)", c.Node))
 	}
 	if n := len(c.Peers); n > MaxPeers {
 		errs = append(errs, fmt.Errorf("peers has %d nodes (allowed: up to %d)", n, MaxPeers))
@@ -104,11 +104,11 @@ func (c Config) raft(log io.Writer) *raft.Config {
 // open opens the Raft log and starts the listener.
 func (c Config) open() (Parts, error) {
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
-		return Parts{}, fmt.Errorf("create raft's directory: %w", err)
+		return Parts{}, fmt.Errorf("create raft directory: %w", err)
 	}
 	db, err := raftboltdb.New(raftboltdb.Options{Path: filepath.Join(c.Dir, "raft.db"), BoltOptions: boltOptions})
 	if err != nil {
-		return Parts{}, fmt.Errorf("open raft's log in %s: %w; is another process using it?", c.Dir, err)
+		return Parts{}, fmt.Errorf("open raft log in %s: %w; is another process using it?", c.Dir, err)
 	}
 	layer, err := c.listen()
 	if err != nil {

@@ -34,7 +34,7 @@ func TestParsePeers(t *testing.T) {
 		}
 	}
 	err = Config{Node: "n3", Peers: got, ElectionTimeout: time.Hour}.Validate()
-	if err == nil || !strings.Contains(err.Error(), `do not name this node, "n3"`) || !strings.Contains(err.Error(), "election_timeout is 1h0m0s (allowed: 50ms to 1m0s)") {
+	if err == nil || !strings.Contains(err.Error(), `does not include this node, "n3"`) || !strings.Contains(err.Error(), "election_timeout is 1h0m0s (allowed: 50ms to 1m0s)") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -29,7 +29,7 @@ const (
 )
 
 // externalLeaderMessage is logged when Raft and the store disagree about the leader.
-const externalLeaderMessage = "the lead was claimed outside of this cluster's elections; a node that is configured without these cluster.peers may be " +
+const externalLeaderMessage = "leadership was claimed outside this cluster's elections; a node that is configured without these cluster.peers may be " +
 	"running on the same store"
 
 // Parts holds Raft's transport and storage.
@@ -119,7 +119,7 @@ func (r *Raft) start(ctx context.Context, p Parts) (*raft.Raft, error) {
 	snaps := raft.NewDiscardSnapshotStore()
 	hasState, err := raft.HasExistingState(p.Logs, p.Stable, snaps)
 	if err != nil {
-		return nil, fmt.Errorf("read raft's data: %w", err)
+		return nil, fmt.Errorf("read raft state: %w", err)
 	}
 	if !hasState {
 		servers := raft.Configuration{}
@@ -132,11 +132,11 @@ func (r *Raft) start(ctx context.Context, p Parts) (*raft.Raft, error) {
 	}
 	term, err := p.Stable.GetUint64(raftTerm)
 	if err != nil {
-		return nil, fmt.Errorf("read raft's term: %w", err)
+		return nil, fmt.Errorf("read raft term: %w", err)
 	}
 	if term < cur.Term {
 		if err := p.Stable.SetUint64(raftTerm, cur.Term); err != nil {
-			return nil, fmt.Errorf("raise raft's term to the store's: %w", err)
+			return nil, fmt.Errorf("raise the raft term to the store's term: %w", err)
 		}
 	}
 	node, err := raft.NewRaft(conf, noState{}, p.Logs, p.Stable, snaps, p.Transport)
@@ -301,13 +301,13 @@ func (r *Raft) syncPeers(node *raft.Raft) {
 		want[id] = true
 		if current[id] != addr {
 			err := node.AddVoter(id, addr, 0, changeTimeout).Error()
-			r.log.Info().Err(err).Str("peer", p.ID).Msg("peer joins")
+			r.log.Info().Err(err).Str("peer", p.ID).Msg("adding peer")
 		}
 	}
 	for id := range current {
 		if !want[id] {
 			err := node.RemoveServer(id, 0, changeTimeout).Error()
-			r.log.Info().Err(err).Str("peer", string(id)).Msg("peer leaves")
+			r.log.Info().Err(err).Str("peer", string(id)).Msg("removing peer")
 		}
 	}
 }
@@ -326,6 +326,8 @@ type noState struct{}
 
 func (noState) Apply(*raft.Log) any { return nil }
 
-func (noState) Snapshot() (raft.FSMSnapshot, error) { return nil, errors.New("there is no state") }
+func (noState) Snapshot() (raft.FSMSnapshot, error) {
+	return nil, errors.New("the state machine is empty")
+}
 
 func (noState) Restore(r io.ReadCloser) error { return r.Close() }

@@ -30,7 +30,7 @@ type bucket struct {
 func newBucket(location string, getenv func(string) string) (*bucket, error) {
 	name, prefix, _ := strings.Cut(location, "/")
 	if name == "" {
-		return nil, errors.New("it names no bucket (allowed: s3://BUCKET/PREFIX)")
+		return nil, errors.New("the bucket name is missing (allowed: s3://BUCKET/PREFIX)")
 	}
 	id, secret := getenv("AWS_ACCESS_KEY_ID"), getenv("AWS_SECRET_ACCESS_KEY")
 	if id == "" || secret == "" {

@@ -126,7 +126,7 @@ func (p *verifier) block(l *line) error {
 		return nil
 	}
 	if p.seq > c.To || !p.at.Equal(&c.After) {
-		return fmt.Errorf("the blocks of bucket %s do not end where the header says", b.Bucket)
+		return fmt.Errorf("the last block of bucket %s does not match the header", b.Bucket)
 	}
 	p.cut, p.seq = p.cut+1, 0
 	return nil

@@ -68,15 +68,15 @@ func (f *Files) CheckAll(ctx context.Context, progress func(name string)) ([]See
 // checkLinks returns an error if the file is inconsistent with the others.
 func (s *Seen) checkLinks(k *chainIndex) error {
 	if sum, ok := k.digests[ledger.Cut(s.Header.Name(), ledger.MaxIDBytes)]; ok && sum != s.Digest {
-		return fmt.Errorf("%s: %w: its SHA-256 is %x, and the ledger says %x", s.Name, ErrChanged, s.Digest, sum)
+		return fmt.Errorf("%s: %w: its SHA-256 is %x, but the ledger records %x", s.Name, ErrChanged, s.Digest, sum)
 	}
 	for _, c := range s.Cuts {
 		begin := boundary{ledger.BucketID{Budget: s.Budget, Index: c.Bucket}, c.From - 1, c.Before.Hash}
 		if c.From > 1 && !k.ends[begin] {
-			return fmt.Errorf("%s begins with entry %d of bucket %s: the file with the one before is missing", s.Name, c.From, begin.bucket)
+			return fmt.Errorf("%s begins with entry %d of bucket %s: the file with the preceding entry is missing", s.Name, c.From, begin.bucket)
 		}
 		if other := k.begins[begin]; other != s {
-			return fmt.Errorf("%s has entries that %s has, too, since a restored store wrote them again: move the older file away", s.Name, other.Name)
+			return fmt.Errorf("%s overlaps %s because a restored store archived the same entries again: move the older file out of the archive", s.Name, other.Name)
 		}
 	}
 	return nil

@@ -45,7 +45,7 @@ func New(location string, getenv func(string) string) (*Files, error) {
 		return &Files{b}, nil
 	}
 	if location == "" || strings.Contains(location, "://") {
-		return nil, fmt.Errorf("archive %q names no place (allowed: a folder, or s3://BUCKET/PREFIX)", location)
+		return nil, fmt.Errorf("archive %q has no location (allowed: a directory, or s3://BUCKET/PREFIX)", location)
 	}
 	return &Files{folder(location)}, nil
 }

@@ -375,24 +375,24 @@ func TestTogether(t *testing.T) {
 	if err := os.Remove(filepath.Join(dir, filepath.FromSlash(names[0])+extension)); err != nil {
 		t.Fatal(err)
 	}
-	check("the file with the one before is missing")
+	check("the file with the preceding entry is missing")
 	if _, err := f.Write(t.Context(), names[0], given{File: first, orders: 1}); err != nil {
 		t.Fatal(err)
 	}
-	check("and the ledger says", "")
+	check("but the ledger records", "")
 	later := *first.Header()
 	later.Incarnation++ // as written by a store restored from before the archiving
 	if _, err := f.Write(t.Context(), later.Name(), given{File: headed{first, &later}}); err != nil {
 		t.Fatal(err)
 	}
-	check("and the ledger says", "", "")
+	check("but the ledger records", "", "")
 	if err := os.Remove(filepath.Join(dir, filepath.FromSlash(names[0])+extension)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := f.Write(t.Context(), names[0], given{File: first}); err != nil {
 		t.Fatal(err)
 	}
-	check("has entries that t1/spring/00000001-2 has, too", "", "")
+	check("overlaps t1/spring/00000001-2 because", "", "")
 }
 
 // headed is a file with a different header.
@@ -406,7 +406,7 @@ func (h headed) Header() *archive.Header { return h.header }
 func TestNew(t *testing.T) {
 	env := func(set map[string]string) func(string) string { return func(name string) string { return set[name] } }
 	for location, want := range map[string]string{
-		"": "names no place", "gs://b": "names no place", "s3:///x": "names no bucket", "s3://b/x": "AWS_ACCESS_KEY_ID or AWS_SECRET_ACCESS_KEY is not set",
+		"": "has no location", "gs://b": "has no location", "s3:///x": "the bucket name is missing", "s3://b/x": "AWS_ACCESS_KEY_ID or AWS_SECRET_ACCESS_KEY is not set",
 	} {
 		if _, err := New(location, env(nil)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", location, err, want)

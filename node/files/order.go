@@ -16,7 +16,7 @@ import (
 )
 
 // ErrNoOrder means that no archive file contains the order.
-var ErrNoOrder = errors.New("no file has this order")
+var ErrNoOrder = errors.New("not found in the archive")
 
 // archivedBenefit is one benefit of an order, with the header of its file.
 type archivedBenefit struct {

@@ -31,10 +31,10 @@ func (e *InUseError) Error() string {
 		at = "at " + e.Address
 	}
 	if e.Lost {
-		return fmt.Sprintf("node_id %q was taken by another process over this store, %s, while this one sent no heartbeat for cluster.dead_after; "+
-			"unless that process is a restart of this node, give each node a node_id of its own (node_id, COFFER_NODE_ID or --node-id)", e.Node, at)
+		return fmt.Sprintf("node_id %q was taken by another process using this store, %s, while this one sent no heartbeat for cluster.dead_after; "+
+			"unless that process is a restart of this node, give each node a unique node_id (node_id, COFFER_NODE_ID or --node-id)", e.Node, at)
 	}
-	return fmt.Sprintf("node_id %q is in use by another process over this store, %s; "+
+	return fmt.Sprintf("node_id %q is in use by another process using this store, %s; "+
 		"give this node another node_id (node_id, COFFER_NODE_ID or --node-id), or stop the other one first", e.Node, at)
 }
 

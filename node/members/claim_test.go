@@ -44,7 +44,7 @@ func TestIDInUse(t *testing.T) {
 			if *e != (InUseError{Node: "n1", Address: "http://n1"}) || time.Since(began) > 4*time.Second {
 				t.Errorf("%+v after %s", e, time.Since(began))
 			}
-			want := `node_id "n1" is in use by another process over this store, at http://n1; ` +
+			want := `node_id "n1" is in use by another process using this store, at http://n1; ` +
 				`give this node another node_id (node_id, COFFER_NODE_ID or --node-id), or stop the other one first`
 			if e.Error() != want {
 				t.Errorf("it says %q", e)
@@ -202,7 +202,7 @@ func TestIDTaken(t *testing.T) {
 		var e *InUseError
 		if err := <-done; !errors.As(err, &e) || *e != (InUseError{Node: "n1", Address: "http://n1", Lost: true}) {
 			t.Errorf("ended with %v", err)
-		} else if !strings.Contains(e.Error(), `node_id "n1" was taken by another process over this store, at http://n1, while this one sent no heartbeat for cluster.dead_after`) {
+		} else if !strings.Contains(e.Error(), `node_id "n1" was taken by another process using this store, at http://n1, while this one sent no heartbeat for cluster.dead_after`) {
 			t.Errorf("it says %q", e)
 		}
 		if err := old.Leave(t.Context()); err != nil {

@@ -242,7 +242,7 @@ func (m *Members) rebuildView() {
 	}
 	slices.Sort(v.nodes)
 	if old := m.view.Swap(v); !slices.Equal(old.nodes, v.nodes) {
-		m.log.Info().Strs("nodes", v.nodes).Msg("nodes that accept commands changed")
+		m.log.Info().Strs("nodes", v.nodes).Msg("the set of live nodes changed")
 		m.wake() // publish the change
 	}
 }
@@ -324,7 +324,7 @@ func (m *Members) Drain(ctx context.Context) error {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return fmt.Errorf("hand buckets over: %w", ctx.Err())
+			return fmt.Errorf("hand over buckets: %w", ctx.Err())
 		}
 		if m.handedOver() {
 			return nil

@@ -24,7 +24,7 @@ func (f *flow) checkAdvance(a *outbox.Advance) {
 	if !invariant.Enabled {
 		return
 	}
-	invariant.Check(!a.To.Before(f.cursor.At), "the cursor goes back from %s to %s", f.cursor.At, a.To)
+	invariant.Check(!a.To.Before(f.cursor.At), "the cursor moves backwards from %s to %s", f.cursor.At, a.To)
 	invariant.Check(!f.readPos.Before(a.To), "cursor advances to %s, past the read position %s", a.To, f.readPos)
 	parks := a.Park
 	for _, en := range f.window {

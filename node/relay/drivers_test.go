@@ -38,7 +38,7 @@ func TestPingOfATenantsStream(t *testing.T) {
 	if err := d.Ping(t.Context(), &schema.Sink{SinkID: schema.SinkID{Tenant: "shop", Name: "bus"}, Config: stored}); err != nil {
 		t.Errorf("ping: %v", err)
 	}
-	const want = "nats: no stream takes the subject coffer.other.sink.ping.v1; make one, or correct nats.subject: nats: API error: code=404 err_code=10059 description=stream not found"
+	const want = "nats: no stream matches the subject coffer.other.sink.ping.v1; create one, or correct nats.subject: nats: API error: code=404 err_code=10059 description=stream not found"
 	if err := d.Ping(t.Context(), &schema.Sink{SinkID: schema.SinkID{Tenant: "other", Name: "bus"}, Config: stored}); err == nil || err.Error() != want {
 		t.Errorf("ping of another tenant's sink: %v", err)
 	}

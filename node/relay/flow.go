@@ -245,7 +245,7 @@ func (f *flow) park(k *key, to keyState, cause error) {
 }
 
 // errLate is the reason for parking a key whose delivery has stalled.
-var errLate = errors.New("no answer yet, while the receiver takes other events")
+var errLate = errors.New("no response yet, although the receiver is accepting other events")
 
 // popDelivered removes the delivered events from the head of the window.
 func (f *flow) popDelivered() {

@@ -64,7 +64,7 @@ var predecessors = [...][]keyState{
 // setState moves the key to state next.
 func (k *key) setState(next keyState) {
 	if invariant.Enabled {
-		invariant.Check(slices.Contains(predecessors[next], k.state), "key %s goes from state %d to %d", k.name, k.state, next)
+		invariant.Check(slices.Contains(predecessors[next], k.state), "key %s: invalid transition from state %d to %d", k.name, k.state, next)
 	}
 	k.state = next
 }

@@ -16,7 +16,7 @@ import (
 )
 
 // errSinkDeleted means that the sink has no cursor because it was deleted.
-var errSinkDeleted = errors.New("the sink is gone")
+var errSinkDeleted = errors.New("the sink was deleted")
 
 // pump delivers one partition's events to one sink, in sessions. A session starts from the stored cursor and parked
 // keys, and ends when someone else changes them.

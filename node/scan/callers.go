@@ -152,7 +152,7 @@ func (c *Callers) closeWindow() (notes []ledger.Noted) {
 				text += ": customer " + s.customer
 			}
 			c.log.Warn().Str("tenant", s.tenant).Str("customer", s.customer).Str("kind", s.kind.String()).Int("count", h.count).Int("usual", h.baseline.Most()).
-				Float64("mean", h.baseline.Mean).Dur("span_ms", window).Msg("unusually many duplicate requests")
+				Float64("mean", h.baseline.Mean).Dur("span_ms", window).Msg("unusually high number of duplicate requests")
 			if !h.budget.IsZero() {
 				notes = append(notes, ledger.Noted{Budget: h.budget, What: noteCallers, About: text, At: now})
 			}

@@ -49,5 +49,5 @@ func (c Config) Validate() error {
 	if err != nil {
 		return err
 	}
-	return bounds.Must(c.StallAfter > c.Interval, "stall_after", c.StallAfter, fmt.Sprintf("more than interval, %s", c.Interval))
+	return bounds.Must(c.StallAfter > c.Interval, "stall_after", c.StallAfter, fmt.Sprintf("more than interval (%s)", c.Interval))
 }

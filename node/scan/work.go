@@ -42,9 +42,9 @@ func (c WorkConfig) Validate() error {
 	return errors.Join(
 		bounds.Check("interval", c.Interval, 10*time.Millisecond, time.Hour),
 		bounds.Check("owners", c.Owners, 1, 1024),
-		bounds.Must(c.Owners <= c.PassLimit && c.PassLimit <= 1<<16, "pass_limit", c.PassLimit, fmt.Sprintf("owners, %d, to %d", c.Owners, 1<<16)),
+		bounds.Must(c.Owners <= c.PassLimit && c.PassLimit <= 1<<16, "pass_limit", c.PassLimit, fmt.Sprintf("from owners (%d) to %d", c.Owners, 1<<16)),
 		bounds.Must(c.Interval < c.StallAfter && c.StallAfter <= 24*time.Hour, "stall_after", c.StallAfter,
-			fmt.Sprintf("more than interval, %s, to 24h0m0s", c.Interval)),
+			fmt.Sprintf("more than interval (%s), up to 24h0m0s", c.Interval)),
 	)
 }
 

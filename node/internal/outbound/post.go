@@ -115,7 +115,7 @@ func (c *Caller) Call(ctx context.Context, to string, key receiver.Key, id strin
 	case err == nil && a.readErr != nil:
 		return "", fmt.Errorf("the response was truncated: %w", a.readErr)
 	case errors.As(err, &refused) && a.status != http.StatusConflict && a.status != http.StatusUnprocessableEntity:
-		return "", &Trouble{Err: errors.New("the service answered with " + refused.Reason), After: a.after}
+		return "", &Trouble{Err: errors.New("the service returned " + refused.Reason), After: a.after}
 	}
 	return a.body, err
 }

@@ -142,7 +142,7 @@ func connect(conn net.Conn, user *url.Userinfo, target string) error {
 		return err
 	}
 	if res.StatusCode/100 != 2 {
-		return errors.New("CONNECT " + target + " was answered with " + QuoteReason(strings.TrimSpace(res.Status)))
+		return errors.New("CONNECT " + target + " returned " + QuoteReason(strings.TrimSpace(res.Status)))
 	}
 	return nil
 }

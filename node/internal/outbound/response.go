@@ -89,9 +89,9 @@ func (a *response) err() error {
 	case a.refused():
 		return &Refused{Reason: msg}
 	case a.status >= 300 && a.status < 400:
-		return &Trouble{Err: fmt.Errorf("the receiver redirects (status %d), which is not followed: set the new URL", a.status), After: a.after}
+		return &Trouble{Err: fmt.Errorf("the receiver returned a redirect (status %d), which is not followed: configure the new URL", a.status), After: a.after}
 	default:
-		return &Trouble{Err: errors.New("the receiver answered with " + msg), After: a.after}
+		return &Trouble{Err: errors.New("the receiver returned " + msg), After: a.after}
 	}
 }
 

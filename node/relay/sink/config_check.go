@@ -120,7 +120,7 @@ func (n *NATS) check(f *fieldErrors) {
 		}
 	}
 	if authMethods > 1 {
-		f.add("nats", "user, token and nkey_seed at once", "one of the three, or none")
+		f.add("nats", "configured with multiple credentials", "at most one of user, token and nkey_seed")
 	}
 	f.between("nats.timeout", n.Timeout, MinTimeout, MaxTimeout)
 	n.TLS.check("nats.tls", f)
@@ -171,7 +171,7 @@ func (t *TLS) config() (*tls.Config, error) {
 	if t.CA != "" {
 		c.RootCAs = x509.NewCertPool()
 		if !c.RootCAs.AppendCertsFromPEM([]byte(t.CA)) {
-			return nil, errors.New("ca holds no PEM certificate")
+			return nil, errors.New("ca contains no PEM certificate")
 		}
 	}
 	if t.Cert != "" || t.Key != "" {

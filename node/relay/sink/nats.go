@@ -202,7 +202,7 @@ func natsError(err error, subject string) error {
 // noStream returns the error for a subject without a stream. Sinks never create streams, because retention is the
 // owner's decision.
 func noStream(subject string, err error) error {
-	return fmt.Errorf("nats: no stream takes the subject %s; make one, or correct nats.subject: %w", subject, err)
+	return fmt.Errorf("nats: no stream matches the subject %s; create one, or correct nats.subject: %w", subject, err)
 }
 
 func (s *natsSink) message(e *event.Event) (*nats.Msg, error) {

@@ -79,7 +79,7 @@ func TestWebhookThroughAProxy(t *testing.T) {
 		"the name, without the guard":     {private: true, want: []string{toProxy, "CONNECT example.com:443" + login, "POST example.com"}},
 		"the proxy refuses": {
 			resolves: "203.0.113.9", status: "403 Forbidden", want: []string{toProxy, "CONNECT 203.0.113.9:443" + login},
-			problem: `proxy proxy.internal:3128: CONNECT 203.0.113.9:443 was answered with "403 Forbidden"`,
+			problem: `proxy proxy.internal:3128: CONNECT 203.0.113.9:443 returned "403 Forbidden"`,
 		},
 		"an exempt host is direct": {exempt: true, want: []string{"dial example.com:443"}, problem: "no route"},
 		"plain HTTP is direct":     {url: "http://example.com/hook", want: []string{"dial example.com:80"}, problem: "no route"},

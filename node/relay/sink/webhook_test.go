@@ -98,7 +98,7 @@ func TestWebhookAnswers(t *testing.T) {
 	}{
 		{status: 200, want: "ok ok"},
 		{status: 204, want: "ok ok"},
-		{status: 302, want: "trouble held", message: "redirects (status 302), which is not followed"},
+		{status: 302, want: "trouble held", message: "returned a redirect (status 302), which is not followed"},
 		{status: 400, want: "refused held", message: "refused by the receiver: status 400: \"because\""},
 		{status: 401, want: "trouble held", message: "status 401"},
 		{status: 403, want: "trouble held"},
