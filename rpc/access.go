@@ -34,14 +34,14 @@ func (t Tokens) authenticate(values []string) (*access.Entry, *ledger.Rejection)
 	case len(values) == 0:
 		return reject(`""`, "must be sent as a header")
 	case len(values) > 1:
-		return reject(fmt.Sprint(len(values), " times"), "is given more than once")
+		return reject(fmt.Sprint(len(values), " times"), "is repeated")
 	}
 	e := t().Find(bearerToken(values[0]))
 	switch {
 	case e == nil:
-		return reject("as sent", "has no token that this server knows")
+		return reject("as sent", "does not contain a known token")
 	case e.Expired(time.Now()):
-		return reject("of token "+e.ID, "has expired at "+e.NotAfter.Format(time.RFC3339))
+		return reject("of token "+e.ID, "expired at "+e.NotAfter.Format(time.RFC3339))
 	}
 	return e, nil
 }
@@ -68,7 +68,7 @@ func (p permission) check(e *access.Entry, procedure string) *ledger.Rejection {
 		}
 	case p.allTenants && !e.Everywhere():
 		return &ledger.Rejection{
-			Code: ledger.PermissionDenied, Field: "tenant", Value: fmt.Sprintf("%q", e.Tenant), Limit: `a token for every tenant, "*"`,
+			Code: ledger.PermissionDenied, Field: "tenant", Value: fmt.Sprintf("%q", e.Tenant), Limit: `a token for all tenants, "*"`,
 			Message: fmt.Sprintf("of token %s is not sufficient: %s covers all tenants", e.ID, procedure),
 		}
 	}

@@ -91,17 +91,17 @@ func TestUnauthenticated(t *testing.T) {
 		words  string
 	}{
 		"none":           {nil, `Authorization "" must be sent as a header (allowed: Bearer coffer_ID_SECRET); send a token`},
-		"two":            {[]string{"Bearer " + good, "Bearer " + good}, "Authorization 2 times is given more than once"},
-		"empty":          {[]string{""}, "has no token that this server knows"},
-		"no scheme":      {[]string{good}, "has no token that this server knows"},
-		"another scheme": {[]string{"Basic " + good}, "has no token that this server knows"},
-		"no token":       {[]string{"Bearer "}, "has no token that this server knows"},
-		"a space more":   {[]string{"Bearer  " + good}, "has no token that this server knows"},
-		"cut":            {[]string{"Bearer " + good[:len(good)-1]}, "has no token that this server knows"},
-		"another secret": {[]string{"Bearer coffer_checkout_" + strings.Repeat("x", 43)}, "has no token that this server knows"},
-		"another id":     {[]string{"Bearer coffer_old_" + secret}, "has no token that this server knows"},
-		"unknown id":     {[]string{"Bearer coffer_nobody_" + secret}, "has no token that this server knows"},
-		"expired":        {[]string{"Bearer " + gone}, "Authorization of token old has expired at 20"},
+		"two":            {[]string{"Bearer " + good, "Bearer " + good}, "Authorization 2 times is repeated"},
+		"empty":          {[]string{""}, "does not contain a known token"},
+		"no scheme":      {[]string{good}, "does not contain a known token"},
+		"another scheme": {[]string{"Basic " + good}, "does not contain a known token"},
+		"no token":       {[]string{"Bearer "}, "does not contain a known token"},
+		"a space more":   {[]string{"Bearer  " + good}, "does not contain a known token"},
+		"cut":            {[]string{"Bearer " + good[:len(good)-1]}, "does not contain a known token"},
+		"another secret": {[]string{"Bearer coffer_checkout_" + strings.Repeat("x", 43)}, "does not contain a known token"},
+		"another id":     {[]string{"Bearer coffer_old_" + secret}, "does not contain a known token"},
+		"unknown id":     {[]string{"Bearer coffer_nobody_" + secret}, "does not contain a known token"},
+		"expired":        {[]string{"Bearer " + gone}, "Authorization of token old expired at 20"},
 	} {
 		h := http.Header{"Authorization": c.values}
 		status, answer := post(t, w.url+cofferv1connect.ReservationServiceReserveProcedure, `{"nonsense`, h)
@@ -174,7 +174,7 @@ func TestTenantOfToken(t *testing.T) {
 		t.Errorf("another role: %v", e)
 	}
 	_, err = w.client(t, client.WithToken(r.add("boss", "shop", access.Operator, time.Time{}))).GetStatus(t.Context())
-	if e := refusal(t, err); e.Reason() != ledger.PermissionDenied || e.Detail.GetField() != "tenant" || e.Detail.GetLimit() != `a token for every tenant, "*"` {
+	if e := refusal(t, err); e.Reason() != ledger.PermissionDenied || e.Detail.GetField() != "tenant" || e.Detail.GetLimit() != `a token for all tenants, "*"` {
 		t.Errorf("all tenants: %v", e)
 	}
 }

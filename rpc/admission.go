@@ -63,7 +63,7 @@ func newCallLimits(cfg Config, reg prometheus.Registerer) *callLimits {
 		p := admission.New(admission.Config{Name: "open", Things: unit, Slots: int64(n), Retry: retry})
 		label := prometheus.Labels{"kind": kind}
 		f.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "coffer_rpc_open_calls", Help: "Calls open now, by kind.", ConstLabels: label,
+			Name: "coffer_rpc_open_calls", Help: "Open calls, by kind.", ConstLabels: label,
 		}, func() float64 { return float64(p.Taken()) })
 		registerDeprecatedOpenCalls(f, label, p)
 		f.NewCounterFunc(prometheus.CounterOpts{

@@ -193,7 +193,7 @@ func TestCallsLeavePlacesToOthers(t *testing.T) {
 		}
 	}
 	want := `
-# HELP coffer_rpc_open_calls Calls open now, by kind.
+# HELP coffer_rpc_open_calls Open calls, by kind.
 # TYPE coffer_rpc_open_calls gauge
 coffer_rpc_open_calls{kind="command"} 3
 coffer_rpc_open_calls{kind="event_stream"} 3
@@ -292,7 +292,7 @@ func TestPanicsTakeNoPlaces(t *testing.T) {
 		}
 	}
 	want := strings.NewReader(`
-# HELP coffer_rpc_open_calls Calls open now, by kind.
+# HELP coffer_rpc_open_calls Open calls, by kind.
 # TYPE coffer_rpc_open_calls gauge
 coffer_rpc_open_calls{kind="command"} 0
 coffer_rpc_open_calls{kind="event_stream"} 0

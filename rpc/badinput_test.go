@@ -380,7 +380,7 @@ func TestThousandAndOneCommands(t *testing.T) {
 	}
 	e := refusal(t, send(t.Context(), &cofferv1.ExecuteRequest{Commands: batch}))
 	d := e.Detail
-	if d.GetField() != "commands" || d.GetValue() != "1001" || d.GetLimit() != "1000" || d.GetMessage() != "are too many" {
+	if d.GetField() != "commands" || d.GetValue() != "1001" || d.GetLimit() != "1000" || d.GetMessage() != "exceeds the maximum count" {
 		t.Errorf("detail is %v", d)
 	}
 	e = refusal(t, send(t.Context(), &cofferv1.ExecuteRequest{}))

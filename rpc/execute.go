@@ -63,7 +63,7 @@ func (s *reservationService) Execute(ctx context.Context, m *cofferv1.ExecuteReq
 	}
 	replies := s.exec.DoAll(ctx, cmds)
 	if len(replies) != len(cmds) {
-		return nil, fmt.Errorf("%d commands got %d replies", len(cmds), len(replies))
+		return nil, fmt.Errorf("%d commands returned %d replies", len(cmds), len(replies))
 	}
 	for j := range replies {
 		res.Results[index[j]] = s.commandResult(index[j], &cmds[j], &replies[j])
@@ -84,7 +84,7 @@ func checkDuplicate(seen map[commandKey]int, c *ledger.Command, i int) *ledger.R
 		return nil
 	}
 	return &ledger.Rejection{
-		Code: ledger.DuplicateInBatch, Field: commandField(i), Value: k.String(), Limit: "one use of a key",
+		Code: ledger.DuplicateInBatch, Field: commandField(i), Value: k.String(), Limit: "each key once per batch",
 		Message: "has the same key as " + commandField(first),
 	}
 }

@@ -21,9 +21,9 @@ func TestContentTypeThatIsNotTaken(t *testing.T) {
 		status            int
 		text              string
 	}{
-		{reservePath, "", 415, "the request has no Content-Type" + unary},
+		{reservePath, "", 415, "the Content-Type header is missing" + unary},
 		{reservePath, "application/x-www-form-urlencoded", 415, `Content-Type "application/x-www-form-urlencoded" is not supported by this call` + unary},
-		{cofferv1connect.QueueServiceWorkProcedure, "", 415, "the request has no Content-Type" + multi},
+		{cofferv1connect.QueueServiceWorkProcedure, "", 415, "the Content-Type header is missing" + multi},
 		{cofferv1connect.QueueServiceWorkProcedure, "application/json", 415, `Content-Type "application/json" is not supported by this call` + multi},
 		{cofferv1connect.OperatorServiceGetStatusProcedure, "Application/JSON; charset=utf-8", 200, "{"},
 		{"/", "", 404, "404 page not found\n"},

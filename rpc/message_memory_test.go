@@ -58,7 +58,7 @@ func TestPartsAreCountedBeforeTheyAreMade(t *testing.T) {
 		answer, err := io.ReadAll(res.Body)
 		_ = res.Body.Close()
 		runtime.ReadMemStats(&after)
-		if err != nil || res.StatusCode != http.StatusBadRequest || !strings.Contains(string(answer), "has too many parts") {
+		if err != nil || res.StatusCode != http.StatusBadRequest || !strings.Contains(string(answer), "exceeds the maximum size; split the request") {
 			t.Errorf("%s: %d %s, %v", contentType, res.StatusCode, answer, err)
 		}
 		if took := after.TotalAlloc - before.TotalAlloc; took > 64<<20 {

@@ -119,7 +119,7 @@ func logCall(ctx context.Context, log zerolog.Logger, procedure, code string, to
 			ev = ev.Bytes("stack", p.stack)
 		}
 	}
-	ev.Msg("rpc answered")
+	ev.Msg("rpc completed")
 }
 
 func isInternalError(err error) bool {

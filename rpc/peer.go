@@ -45,7 +45,7 @@ func mountPeers(mux connecthttp.ServeMux, s *connect.Server, allow func(*http.Re
 	connecthttp.Mount(inner, s, connecthttp.WithReadMaxBytes(maxForwardBytes), connecthttp.WithCompressMinBytes(compressMinBytes))
 	mux.Handle("/"+cofferv1connect.ClusterServiceName+"/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if allow != nil && !allow(r) {
-			http.Error(w, "this service is for the nodes of the cluster", http.StatusForbidden)
+			http.Error(w, "this service is restricted to cluster nodes", http.StatusForbidden)
 			return
 		}
 		inner.ServeHTTP(w, r)
@@ -61,12 +61,12 @@ type clusterService struct {
 func (s *clusterService) ForwardCommands(ctx context.Context, m *cofferv1.ForwardCommandsRequest) (*cofferv1.ForwardCommandsResponse, error) {
 	if m.GetToRun() == 0 || m.GetToRun() != s.run {
 		return nil, &ledger.Rejection{
-			Code: ledger.NodeNotFound, Field: "to_run", Value: fmt.Sprint(m.GetToRun()), Limit: fmt.Sprint(s.run), Message: "is not the node at this address",
+			Code: ledger.NodeNotFound, Field: "to_run", Value: fmt.Sprint(m.GetToRun()), Limit: fmt.Sprint(s.run), Message: "does not identify the node at this address",
 		}
 	}
 	if n := len(m.GetCommands()); n > maxForwarded {
 		return nil, &ledger.Rejection{
-			Code: ledger.InvalidArgument, Field: "commands", Value: fmt.Sprint(n), Limit: fmt.Sprint(maxForwarded), Message: "are too many for one call",
+			Code: ledger.InvalidArgument, Field: "commands", Value: fmt.Sprint(n), Limit: fmt.Sprint(maxForwarded), Message: "exceeds the maximum count for one call",
 		}
 	}
 	cmds := make([]ledger.Command, len(m.GetCommands()))
@@ -136,7 +136,7 @@ func (p *PeerClient) Forward(ctx context.Context, address string, run uint64, cm
 		return nil, err
 	}
 	if n := len(res.GetResults()); n != len(cmds) {
-		return nil, fmt.Errorf("%d commands got %d replies", len(cmds), n)
+		return nil, fmt.Errorf("%d commands returned %d replies", len(cmds), n)
 	}
 	out := make([]ledger.Reply, len(cmds))
 	for i, r := range res.GetResults() {

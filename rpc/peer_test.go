@@ -52,7 +52,7 @@ func TestPeerClient(t *testing.T) {
 	allowed = true
 	// The node at an address may use another store, where the commands would be applied to the wrong ledger.
 	for _, run := range []uint64{0, 6} {
-		if _, err := p.Forward(t.Context(), url, run, cmds); err == nil || !strings.Contains(err.Error(), "is not the node at this address") || len(exec.commands()) != 0 {
+		if _, err := p.Forward(t.Context(), url, run, cmds); err == nil || !strings.Contains(err.Error(), "does not identify the node at this address") || len(exec.commands()) != 0 {
 			t.Errorf("commands for another node, %d: %v, %d ran", run, err, len(exec.commands()))
 		}
 	}

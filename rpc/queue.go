@@ -81,7 +81,7 @@ func (s *queueService) Enqueue(ctx context.Context, m *cofferv1.EnqueueRequest) 
 	if payloadBytes > work.MaxBatchBytes {
 		return nil, &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: "jobs", Value: fmt.Sprintf("%d bytes of payload", payloadBytes),
-			Limit: fmt.Sprintf("%d bytes in one call", work.MaxBatchBytes), Message: "are too large together",
+			Limit: fmt.Sprintf("%d bytes in one call", work.MaxBatchBytes), Message: "exceeds the maximum total size",
 		}
 	}
 	if len(reqs) == 0 {

@@ -115,6 +115,6 @@ func (g repairGuard) check(ctx context.Context, c *ledger.Command) error {
 	}
 	return &ledger.Rejection{
 		Code: ledger.CaseIllegalState, Message: "this repair no longer applies to the order: the cause of case " + c.Correlation + " has changed or is gone",
-		Instead: "look at the case again (coffer case get)",
+		Instead: "review the case again (coffer case get)",
 	}
 }

@@ -144,8 +144,8 @@ func (s *reservationService) commandToPreview(ctx context.Context, m *cofferv1.P
 		}
 		if r.Policy != nil || r.Command.Op.Beside() {
 			return r.Command, &ledger.Rejection{
-				Code: ledger.InvalidArgument, Field: "approval_id", Value: id, Limit: "a request for a command of the ledger",
-				Message: "changes no balance", Instead: "look at what it asks for (coffer approval get)",
+				Code: ledger.InvalidArgument, Field: "approval_id", Value: id, Limit: "an approval request for a ledger command",
+				Message: "does not change a balance", Instead: "review the request (coffer approval get)",
 			}
 		}
 		return r.Command, nil

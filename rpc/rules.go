@@ -248,7 +248,7 @@ func (f *fieldRule) countViolation(n int) (message, limit string) {
 	case int64(n) < f.lower:
 		return "must not be empty", fmt.Sprintf("%d to %d", f.lower, f.upper)
 	case int64(n) > f.upper:
-		return "are too many", fmt.Sprint(f.upper)
+		return "exceeds the maximum count", fmt.Sprint(f.upper)
 	}
 	return "", ""
 }

@@ -32,8 +32,8 @@ func TestRulesNameThePlace(t *testing.T) {
 		tooMany.Attributes[strings.Repeat("a", i+1)] = "x"
 	}
 	for want, m := range map[string]proto.Message{
-		"attributes 9 are too many (allowed: 8)": tooMany,
-		"":                                       reserveRequest(),
+		"attributes 9 exceeds the maximum count (allowed: 8)": tooMany,
+		"": reserveRequest(),
 		"config unset is required (allowed: must be set)":                                                            sink(nil),
 		"config.receiver unset is required (allowed: webhook, nats, kafka)":                                          sink(&cofferv1.SinkConfig{}),
 		`config.kafka.brokers[1] "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"… (2049 bytes) is too long (allowed: 2048 bytes)`: sink(&cofferv1.SinkConfig{Receiver: &cofferv1.SinkConfig_Kafka{Kafka: brokers}}),

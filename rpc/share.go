@@ -189,7 +189,7 @@ func (s *budgetService) RecoverShare(ctx context.Context, m *cofferv1.RecoverSha
 	if from.Error == "" {
 		return nil, &ledger.Rejection{
 			Code: ledger.WrongRegion, Field: "from_region", Value: from.Name, Message: "is reachable and still spends its share",
-			Instead: "wait until it has sent its share (coffer region status); if it stops responding, that shows within seconds (coffer region list)",
+			Instead: "wait until it has sent its share (coffer region status); an unreachable region is detected within seconds (coffer region list)",
 		}
 	}
 	if successor := region.Heir(shares); successor != shares[0].Region {
@@ -204,7 +204,7 @@ func (s *budgetService) RecoverShare(ctx context.Context, m *cofferv1.RecoverSha
 	}
 	amount := region.Add(shares).Left(from.Name)
 	if amount <= 0 {
-		return nil, &ledger.Rejection{Code: ledger.InsufficientBudget, Field: "from_region", Value: from.Name, Message: "has nothing left, as far as is known", Instead: "look at the shares (coffer region status)"}
+		return nil, &ledger.Rejection{Code: ledger.InsufficientBudget, Field: "from_region", Value: from.Name, Message: "had no funds left at its last report", Instead: "check the shares (coffer region status)"}
 	}
 	t := ledger.Recovery(id, from.Name, shares[0].Region, shares[0].Received[from.Name])
 	b, _, err := s.run(ctx, ledger.Command{Op: ledger.OpFund, Budget: id, ID: t.Key(), Amount: amount, Currency: shares[0].Currency})

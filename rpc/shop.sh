@@ -79,6 +79,6 @@ for b in 0 1; do
   ledger="reserved $(field reserved_minor), committed $(field committed_minor), refunded $(field reversed_minor)"
   books="reserved ${reserved[b]}, committed ${committed[b]}, refunded ${refunded[b]}"
   echo "${budgets[b]}: $ledger"
-  [[ $books == "$ledger" ]] || { echo "  but the books have $books" && differ=1; }
+  [[ $books == "$ledger" ]] || { echo "  but the shop's records show $books" && differ=1; }
 done
 exit $differ

@@ -331,7 +331,7 @@ func (s *sinkService) skipEvent(ctx context.Context, id schema.SinkID, m *coffer
 	case err != nil:
 		return nil, &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: "event_id", Value: fmt.Sprintf("%.80q", m.GetEventId()),
-			Limit: "an event's id, such as 1-03-000000000000000700000000-2", Message: "is not an event ID",
+			Limit: "an event ID, such as 1-03-000000000000000700000000-2", Message: "is not an event ID",
 		}
 	case m.GetAll():
 		return nil, &ledger.Rejection{Code: ledger.InvalidArgument, Field: "all", Value: "true", Limit: "false with event_id", Message: "conflicts with event_id"}

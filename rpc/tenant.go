@@ -72,7 +72,7 @@ func tenantFrom(values []string, fallback string) (string, *ledger.Rejection) {
 	case len(values) > 1:
 		return "", &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: client.TenantHeader, Value: fmt.Sprintf("%.80q", values),
-			Limit: "one tenant", Message: "is given more than once",
+			Limit: "one tenant", Message: "is repeated",
 		}
 	case len(values) == 1:
 		if r := ledger.CheckID(client.TenantHeader, values[0]); r != nil {

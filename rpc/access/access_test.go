@@ -111,7 +111,7 @@ func TestFaults(t *testing.T) {
 		"tokens:\n":                      {"line 1: tokens is not a list"},
 		"just text\n":                    {`line 1: the file is not a mapping`},
 		"tokens:\n" + good + "more: 1":   {`line 3: unknown key "more"; remove it or correct its spelling`},
-		"tokens:\n" + good + "---\na: 1": {"holds more than one document"},
+		"tokens:\n" + good + "---\na: 1": {"contains multiple YAML documents"},
 		"tokens: [\n":                    {"line "},
 		"tokens:\n  - a\n":               {"line 2: the token is not a mapping"},
 		"tokens:\n" + good + good:        {`line 3: id "a" is already used on line 2`},
@@ -185,7 +185,7 @@ func TestAppend(t *testing.T) {
 	}
 	for before, want := range map[string]string{
 		string(raw) + b.YAML(2): "id \"b\" is already used on line",
-		"tokens: [{id: a, tenant: x, roles: [auditor], sha256: \"" + strings.Repeat("0a", 32) + "\"}]\n": "written in brackets",
+		"tokens: [{id: a, tenant: x, roles: [auditor], sha256: \"" + strings.Repeat("0a", 32) + "\"}]\n": "uses YAML flow style",
 		"tokens:\n  - nonsense\n": "is not a mapping",
 	} {
 		if out, err := Append([]byte(before), b); err == nil || !strings.Contains(err.Error(), want) {

@@ -38,7 +38,7 @@ func Parse(raw []byte) (*Set, error) {
 		return nil, paste.Explain(errors.New(strings.TrimPrefix(err.Error(), "yaml: ")), raw)
 	}
 	if err := d.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
-		return nil, errors.New("holds more than one document; keep one")
+		return nil, errors.New("contains multiple YAML documents; only one is allowed")
 	}
 	r := reader{set: &Set{byID: map[string]*Entry{}}}
 	if len(doc.Content) == 0 {
@@ -180,7 +180,7 @@ func (r *reader) entry(n *yaml.Node) (e Entry, ok bool) {
 
 func (r *reader) roles(n *yaml.Node) (roles Roles) {
 	if n.Kind != yaml.SequenceNode || len(n.Content) == 0 {
-		r.errorf(n, "roles is not a list of roles (allowed: some of %s)", strings.Join(roleNames, ", "))
+		r.errorf(n, "roles is not a list of roles (allowed: one or more of %s)", strings.Join(roleNames, ", "))
 		return 0
 	}
 	for _, item := range n.Content {
@@ -266,7 +266,7 @@ func Append(raw []byte, e Entry) ([]byte, error) {
 		return nil, err
 	}
 	if len(after.entries) != len(before.entries)+1 || after.entries[len(before.entries)] != e {
-		return nil, errors.New("the token cannot be appended to the file; add it to the list by hand")
+		return nil, errors.New("the token cannot be appended to the file; add it to the list manually")
 	}
 	return out, nil
 }
@@ -280,5 +280,5 @@ func indentOf(raw []byte) (int, error) {
 	if n := doc.Tokens; n.Style&yaml.FlowStyle == 0 {
 		return n.Column - 1, nil
 	}
-	return 0, errors.New("the list is written in brackets; put the token into it by hand")
+	return 0, errors.New("the list uses YAML flow style ([…]); add the token manually")
 }

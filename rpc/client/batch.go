@@ -180,7 +180,7 @@ func (b *batcher) check() {
 	invariant.Locked(&b.mu, "batcher.check")
 	invariant.Check(b.batches >= 0 && b.batches <= b.limit, "%d batches are in flight (allowed: 0 to %d)", b.batches, b.limit)
 	invariant.Check(b.inFlight >= 0 && (b.batches > 0 || b.inFlight == 0), "%d commands are in %d batches in flight", b.inFlight, b.batches)
-	invariant.Check(b.waiting >= len(b.queue) && (len(b.queue) > 0 || b.waiting == 0), "%d commands wait in %d calls", b.waiting, len(b.queue))
+	invariant.Check(b.waiting >= len(b.queue) && (len(b.queue) > 0 || b.waiting == 0), "%d commands are queued in %d calls", b.waiting, len(b.queue))
 }
 
 // run sends one batch. It yields first, because the callers of the previous batch probably have more commands to

@@ -82,7 +82,7 @@ func TestErrorKeepsWhatWentBeforeTheDeadline(t *testing.T) {
 		if !errors.As(err, &op) || op != refused {
 			t.Errorf("the refused connection is lost: %v", err)
 		}
-		if want := "context deadline exceeded; before that: dial tcp: connection refused (sent 2 times)"; err.Error() != want {
+		if want := "context deadline exceeded; previous error: dial tcp: connection refused (sent 2 times)"; err.Error() != want {
 			t.Errorf("error reads %q, want %q", err, want)
 		}
 	})

@@ -47,7 +47,7 @@ func (e *Error) Error() string {
 		b.WriteString(e.Code.String())
 	}
 	if e.Before != nil {
-		b.WriteString("; before that: ")
+		b.WriteString("; previous error: ")
 		b.WriteString(message(e.Before))
 	}
 	if e.Attempts > 1 {

@@ -63,7 +63,7 @@ func (c *Client) executeBatch(ctx context.Context, commands []*cofferv1.Command,
 		if err == nil && len(res.GetResults()) != len(index) {
 			err = &Error{
 				Code: connect.CodeInternal, Attempts: attempts, Unknown: true,
-				Cause: fmt.Errorf("%d commands got %d results", len(index), len(res.GetResults())),
+				Cause: fmt.Errorf("%d commands returned %d results", len(index), len(res.GetResults())),
 			}
 		}
 		if err != nil {

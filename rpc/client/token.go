@@ -13,7 +13,7 @@ import (
 )
 
 // ErrPlainToken indicates that a call was not sent because its token would have left the machine unencrypted.
-var ErrPlainToken = errors.New("the token is not sent in plain text to another machine: use https://, or allow it where something else encrypts")
+var ErrPlainToken = errors.New("refusing to send the token unencrypted to a remote host: use https://, or allow plain text if the connection is otherwise encrypted")
 
 // WithToken sends a bearer token with every call. Surrounding whitespace, as in a token file, is trimmed. With a
 // token, the client does not follow redirects, and it uses http:// only for loopback addresses unless

@@ -27,7 +27,7 @@ type Handler func(ctx context.Context, job *cofferv1.QueueJob) error
 
 // Cancellation causes of a handler's context.
 var (
-	ErrLeaseLost = errors.New("the lease is lost: another worker may have the task")
+	ErrLeaseLost = errors.New("the lease was lost: another worker may have the task")
 	ErrStopping  = errors.New("the worker is stopping")
 	ErrJobTime   = errors.New("the task exceeded its time limit")
 )

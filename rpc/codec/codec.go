@@ -105,7 +105,7 @@ func checkMemory(ctx context.Context, b []byte, count func() int) *ledger.Reject
 	if n > maxMessages {
 		return &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: "message", Value: fmt.Sprintf("%d parts", n), Limit: fmt.Sprintf("%d parts; %d commands", maxMessages, client.MaxBatch),
-			Message: "has too many parts: send fewer in one call",
+			Message: "exceeds the maximum size; split the request",
 		}
 	}
 	return MemoryOf(ctx).setActualSize(len(b), n)

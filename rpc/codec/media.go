@@ -61,7 +61,7 @@ func (w *mediaWriter) WriteHeader(status int) {
 			types = append(types, t)
 		}
 	}
-	msg := "the request has no Content-Type"
+	msg := "the Content-Type header is missing"
 	if w.contentType != "" {
 		msg = fmt.Sprintf("Content-Type %.80q is not supported by this call", w.contentType)
 	}

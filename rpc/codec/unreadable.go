@@ -12,8 +12,8 @@ import (
 
 // allowed describes the valid values for each field kind that protojson names in its errors.
 var allowed = map[string]string{
-	"int32": "a whole number", "int64": "a whole number up to 9223372036854775807; amounts are in minor units", "uint32": "a whole number from 0",
-	"uint64": "a whole number from 0", "string": "a string in quotes", "bool": "true or false", "enum": "one of its names", "bytes": "base64 in quotes",
+	"int32": "a whole number", "int64": "a whole number up to 9223372036854775807; amounts are in minor units", "uint32": "a non-negative whole number",
+	"uint64": "a non-negative whole number", "string": "a string in quotes", "bool": "true or false", "enum": "an enum value name", "bytes": "base64 in quotes",
 	"Duration": `seconds, such as "900s"`, "Timestamp": `RFC 3339, such as "2026-05-31T12:00:00Z"`,
 }
 

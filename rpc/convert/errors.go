@@ -73,7 +73,7 @@ func RejectionOf(err error) *ledger.Rejection {
 	if errors.As(err, &r) {
 		return r
 	}
-	return &ledger.Rejection{Code: ledger.Internal, Message: "the server failed", Cause: err}
+	return &ledger.Rejection{Code: ledger.Internal, Message: "internal server error", Cause: err}
 }
 
 // WireError converts a handler's error to the error that the caller receives. Rejections keep their reason and

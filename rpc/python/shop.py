@@ -67,6 +67,6 @@ for budget, own in books.items():
     ledger = {"reserved": balances["reserved_minor"], "committed": balances["committed_minor"], "refunded": balances["reversed_minor"]}
     print(f"{budget}: " + ", ".join(f"{name} {amount}" for name, amount in ledger.items()))
     if any(own[name] != ledger[name] for name in ledger):
-        print(f"  but the books have {dict(own)}")
+        print(f"  but the shop's records show {dict(own)}")
         differ = True
 sys.exit(differ)

@@ -72,7 +72,7 @@ for (const { budget, reserved, committed, refunded } of books) {
   const ledger = (await budgets.getBudget({ budget })).budget!.balances!;
   console.log(`${budget}: reserved ${ledger.reservedMinor}, committed ${ledger.committedMinor}, refunded ${ledger.reversedMinor}`);
   if (reserved !== ledger.reservedMinor || committed !== ledger.committedMinor || refunded !== ledger.reversedMinor) {
-    console.log(`  but the books have reserved ${reserved}, committed ${committed}, refunded ${refunded}`);
+    console.log(`  but the shop's records show reserved ${reserved}, committed ${committed}, refunded ${refunded}`);
     process.exitCode = 1;
   }
 }

@@ -52,7 +52,7 @@ func main() {
 		ledger := account{acct.budget, balances.GetReservedMinor(), balances.GetCommittedMinor(), balances.GetReversedMinor()}
 		fmt.Printf("%s: reserved %d, committed %d, refunded %d\n", ledger.budget, ledger.reserved, ledger.committed, ledger.refunded)
 		if *acct != ledger {
-			check(fmt.Errorf("  but the books have reserved %d, committed %d, refunded %d", acct.reserved, acct.committed, acct.refunded))
+			check(fmt.Errorf("  but the shop's records show reserved %d, committed %d, refunded %d", acct.reserved, acct.committed, acct.refunded))
 		}
 	}
 }
