@@ -43,7 +43,7 @@ func TestArchiveCommands(t *testing.T) {
 	}
 	contains(t, must(t, append([]string{"archive", "verify", name, "--digest", got[0].Digest}, at...)...), "\narchive: ok\n")
 	contains(t, must(t, append([]string{"archive", "read", "o1", "--tenant", "t1"}, at...)...), "order o1\n", "PARTLY_REVERSED", "committed 12.50 BRL", "refunded 5.00 BRL (refund r-1) to the budget", "spring#0/5")
-	fails(t, exitFailed, "no file has this order", append([]string{"archive", "read", "o2", "--tenant", "t1"}, at...)...)
+	fails(t, exitFailed, "not found in the archive", append([]string{"archive", "read", "o2", "--tenant", "t1"}, at...)...)
 
 	path := filepath.Join(dir, filepath.FromSlash(name)+".parquet")
 	raw, err := os.ReadFile(path)

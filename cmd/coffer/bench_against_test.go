@@ -36,13 +36,13 @@ func TestBenchAgainstAnotherBinary(t *testing.T) {
 
 func TestBenchDistanceAndAgainstUsage(t *testing.T) {
 	for words, args := range map[string]string{
-		"distance is -1s":                   "--distance=-1s",
-		"distance is 2s":                    "compare node node,distance=2s",
-		"target postgres takes no distance": "compare --distance 10ms --vs postgres",
-		"a distance requires --store fdb":   "--distance 10ms --store fdb:cluster",
-		"--against must name a coffer":      "compare --against ./absent",
-		"--against requires a separate":     "compare --against true --store fdb:cluster",
-		"executor cannot run in another":    "compare executor --against true",
+		"distance is -1s": "--distance=-1s",
+		"distance is 2s":  "compare node node,distance=2s",
+		"target postgres does not support --distance": "compare --distance 10ms --vs postgres",
+		"a distance requires --store fdb":             "--distance 10ms --store fdb:cluster",
+		"--against must name a coffer":                "compare --against ./absent",
+		"--against requires a separate":               "compare --against true --store fdb:cluster",
+		"executor cannot run in another":              "compare executor --against true",
 	} {
 		fails(t, exitUsage, words, append([]string{"bench"}, strings.Fields(args)...)...)
 	}

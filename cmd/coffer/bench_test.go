@@ -37,7 +37,7 @@ func TestBench(t *testing.T) {
 func TestBenchExhaust(t *testing.T) {
 	t.Parallel()
 	out := must(t, "bench", "--workload", "exhaust", "--orders", "400", "--duration", "1m")
-	contains(t, out, "ok: EXACT: less than the smallest order is left", "ok: EXACT: no order was refused while the budget had its amount",
+	contains(t, out, "ok: EXACT: less than the smallest order is left", "ok: EXACT: no order was refused while funds were sufficient",
 		"ok: STRICT: never oversold", "audit: ok")
 }
 
@@ -88,19 +88,19 @@ func TestBenchModel(t *testing.T) {
 func TestBenchFaults(t *testing.T) {
 	t.Parallel()
 	for words, args := range map[string]string{
-		`workload is "none"`:                "--workload none",
-		"rate is \"fast\"":                  "--rate fast",
-		"callers is -1":                     "--callers=-1",
-		"--store is \"here\"":               "--store here",
-		"only 1 side to compare":            "compare node",
-		"between is -1s":                    "model --between=-1s",
-		"target is \"nowhere\"":             "compare --vs nowhere",
-		"does not run on the raw engine":    "--target raw --workload lifecycle",
-		"a CSV file with the workload file": "--workload file",
+		`workload is "none"`:               "--workload none",
+		"rate is \"fast\"":                 "--rate fast",
+		"callers is -1":                    "--callers=-1",
+		"--store is \"here\"":              "--store here",
+		"only 1 side to compare":           "compare node",
+		"between is -1s":                   "model --between=-1s",
+		"target is \"nowhere\"":            "compare --vs nowhere",
+		"does not run on the raw engine":   "--target raw --workload lifecycle",
+		"a CSV file for the file workload": "--workload file",
 	} {
 		fails(t, exitUsage, words, append([]string{"bench"}, strings.Fields(args)...)...)
 	}
-	fails(t, exitFailed, "does not answer", "bench", "--target", "server", "--server", "http://"+nowhere())
+	fails(t, exitFailed, "is not responding", "bench", "--target", "server", "--server", "http://"+nowhere())
 }
 
 // An invalid run prints the reason and no results.

@@ -17,7 +17,7 @@ func TestBudgetUpdate(t *testing.T) {
 	fails(t, exitFailed, "BUDGET_ENDED: budget SPRING has ended (allowed: before 2026-01-01T00:00:00.000Z)",
 		"order", "reserve", "o", "b", "--budget", "SPRING", "--amount", "1", "--server", s.url)
 	fails(t, exitFailed, "BUDGET_CHANGED: version 1 is not the current version of budget SPRING (allowed: 2)", "budget", "update", "SPRING", "--version", "1", "--ends", "1970-01-01T00:00:00Z", "--server", s.url)
-	fails(t, exitUsage, `--over-amount is "5,00" (allowed: 0 or more, in digits with at most one point, such as 12.34)`, "budget", "update", "SPRING", "--over-amount", "5,00")
+	fails(t, exitUsage, `--over-amount is "5,00" (allowed: 0 or more, as a decimal number, such as 12.34)`, "budget", "update", "SPRING", "--over-amount", "5,00")
 	fails(t, exitUsage, "--starts is \"soon\"", "budget", "update", "SPRING", "--starts", "soon", "--server", s.url)
 	s.cli(t, "budget", "update", "SPRING", "--ends", "1970-01-01T00:00:00Z")
 	out := s.cli(t, "budget", "history", "SPRING")

@@ -13,21 +13,21 @@ func TestUsage(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ args, words string }{
 		{"nonsense", `nonsense is not a command of coffer`},
-		{"budget", "coffer budget needs a command (allowed: create, fund, "},
+		{"budget", "coffer budget requires a subcommand (allowed: create, fund, "},
 		{"--server http://x budget list", "unknown flag --server; put flags after the command"},
-		{"order reserve o b --budget X --amount 1 --ttl 10x", `--ttl is "10x" (allowed: 1ms to 9600h, in numbers with units, such as 500ms, 15m, 24h or 7d)`},
+		{"order reserve o b --budget X --amount 1 --ttl 10x", `--ttl is "10x" (allowed: 1ms to 9600h, as a number with a unit, such as 500ms, 15m, 24h or 7d)`},
 		{"budget get", "missing arguments: <budget>"},
 		{"budget create X", "missing flags: --currency"},
 		{"budget create X --currency BRL --late-commit maybe", `--late-commit is "maybe" (allowed: reject, reclaim, case)`},
 		{"budget create X --currency BRL --buckets 0", "--buckets is 0 (allowed: 1 to 256)"},
 		{"budget create X --currency BRL --buckets 257", "--buckets is 257 (allowed: 1 to 256)"},
-		{"budget fund X", "no amount; give --amount 12.34 or --minor 1234"},
+		{"budget fund X", "a positive amount is required; pass --amount 12.34 or --minor 1234"},
 		{"budget fund X --amount 1 --minor 2", "can't be used together"},
 		{"budget fund X --minor=-5", "--minor is -5 (allowed: 1 to"},
 		{"budget fund X --minor 99999999999999999999", "--minor"},
 		{"budget fund X --amount 1.234 --currency BRL", `--amount "1.234" has 3 decimals (allowed: BRL with up to 2 decimals`},
 		{"budget fund X --amount 0.00 --currency BRL", "--amount is 0.00 (allowed: more than 0)"},
-		{"order reserve o b --budget X --amount 1e3 --currency BRL", `--amount is "1e3" (allowed: more than 0, in digits with at most one point, such as 12.34)`},
+		{"order reserve o b --budget X --amount 1e3 --currency BRL", `--amount is "1e3" (allowed: more than 0, as a decimal number, such as 12.34)`},
 		{"order reserve o b --amount 1", "missing flags: --budget"},
 		{"order commit o b --partial", "no amount"},
 		{"order resolve o b --op expire", `--op is "expire" (allowed: reserve, commit, `},
@@ -38,10 +38,10 @@ func TestUsage(t *testing.T) {
 		{"demo --orders 5", "--orders is 5 (allowed: 200 to 1000000)"},
 		{"demo --orders 200 --callers 0", "--callers is 0 (allowed: 1 to 1024)"},
 		{"audit --store redis:x", `store "redis:x" has an unknown engine "redis" (allowed: embedded:DIR, DIR, fdb:FILE or fdb:FILE?prefix=NAME)`},
-		{"audit --store fdb:x?prefix=", `has the prefix "" (allowed: 1 to 64 of letters`},
+		{"audit --store fdb:x?prefix=", `has the prefix "" (allowed: 1 to 64 letters`},
 		{"audit --store fdb:x?prefixes=y", `has the option "prefixes" (allowed: prefix, datacenter, threads)`},
 		{"audit --store fdb:x?threads=0", `has "0" threads (allowed: 1 to 32)`},
-		{"audit --store fdb:x?prefix=y&datacenter=", `has the datacenter "" (allowed: 1 to 64 of letters`},
+		{"audit --store fdb:x?prefix=y&datacenter=", `has the datacenter "" (allowed: 1 to 64 letters`},
 		{"store check --timeout 0s", "--timeout is 0s (allowed: more than 0s)"},
 		{"store incarnation --set 9999999999", "--set is 9999999999 (allowed: 1 to 4294967296)"},
 		{"dev --temp --store x", "can't be used together"},
@@ -90,8 +90,8 @@ func TestNoServer(t *testing.T) {
 	if code != exitFailed {
 		t.Errorf("exit code %d", code)
 	}
-	contains(t, errs, "no server answers at http://"+nowhere(), `start one with "coffer dev"`, "--server")
-	fails(t, exitFailed, "coffer: no server answers at", strings.Fields("budget fund B --amount 1 --timeout 1m --server http://"+nowhere())...)
+	contains(t, errs, "no server responds at http://"+nowhere(), `start one with "coffer dev"`, "--server")
+	fails(t, exitFailed, "coffer: no server responds at", strings.Fields("budget fund B --amount 1 --timeout 1m --server http://"+nowhere())...)
 }
 
 // If the server dies with a command in flight, the error must report an unknown outcome, not just a failed
@@ -130,7 +130,7 @@ func TestServerThatDiesWithACommand(t *testing.T) {
 func TestNoTLS(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	fails(t, exitFailed, "name it with http://", "budget", "list", "--server", strings.Replace(s.url, "http:", "https:", 1))
+	fails(t, exitFailed, "use http://", "budget", "list", "--server", strings.Replace(s.url, "http:", "https:", 1))
 }
 
 // If a preliminary lookup times out, the error says that the command was not sent. If the command itself times out,
@@ -159,7 +159,7 @@ func TestServerThatDoesNotAnswer(t *testing.T) {
 		if code != exitFailed || strings.Contains(errs, "unknown") {
 			t.Errorf("%s: exit code %d, %s", tc.args, code, errs)
 		}
-		contains(t, errs, "coffer: the command was not sent, since "+tc.read+" could not be read: http://", "no response in 100ms; try a longer --timeout: ", "context deadline exceeded")
+		contains(t, errs, "coffer: the command was not sent because "+tc.read+" could not be read: http://", "no response in 100ms; try a longer --timeout: ", "context deadline exceeded")
 	}
 	for _, args := range []string{
 		"order reserve o b --budget B --amount 1 --currency BRL", "budget fund B --amount 1 --currency BRL", "wallet grant W --amount 1 --currency BRL",
@@ -206,7 +206,7 @@ func TestOrderLife(t *testing.T) {
 	fails(t, exitFailed, "BUDGET_FROZEN", "order", "reserve", "o-4", "b", "--budget", "SPRING", "--minor", "100", "--server", s.url)
 	contains(t, s.cli(t, "budget", "unfreeze", "SPRING"), "OPEN")
 	contains(t, s.cli(t, "budget", "get", "SPRING"), "late commit RECLAIM, exhaustion EXACT", "bucket", "900.00")
-	contains(t, s.cli(t, "budget", "close", "SPRING"), "CLOSED", "stays in the budget; take it out with: coffer budget defund SPRING --minor 88650")
+	contains(t, s.cli(t, "budget", "close", "SPRING"), "CLOSED", "stays in the budget; withdraw it with: coffer budget defund SPRING --minor 88650")
 	fails(t, exitFailed, "RESERVATION_NOT_FOUND", "order", "get", "o-9", "b", "--server", s.url)
 	// Another tenant's budget is indistinguishable from an unknown one.
 	_, _, own := coffer(t, "budget", "get", "NOPE", "--server", s.url)
@@ -247,7 +247,7 @@ func TestExtendNeverShortens(t *testing.T) {
 	s.cli(t, "budget", "create", "B", "--currency", "BRL")
 	s.cli(t, "budget", "fund", "B", "--amount", "10.00")
 	s.cli(t, "order", "reserve", "o", "b", "--budget", "B", "--amount", "1.00", "--ttl", "15m")
-	const words = "the hold lasts longer than 10m already, and is never shortened\n"
+	const words = "the hold already lasts longer than 10m and is never shortened\n"
 	contains(t, s.cli(t, "order", "extend", "o", "b", "--ttl", "10m", "--operation", "e-1"), words, "RESERVED")
 	if out := s.cli(t, "order", "extend", "o", "b", "--ttl", "30m", "--operation", "e-2"); strings.Contains(out, "longer") {
 		t.Errorf("a longer hold: %s", out)
@@ -307,7 +307,7 @@ func TestSeveralWithoutIDs(t *testing.T) {
 	s.cli(t, "order", "reserve", "o", "b", "--budget", "B", "--amount", "20.00")
 	part := []string{"order", "commit", "o", "b", "--amount", "4.00", "--partial"}
 	first := s.cli(t, part...)
-	const again = "this is the same commit again, and had no effect; for another one, give each its own --payment\nalready done"
+	const again = "this is a duplicate commit and had no effect; for another one, give each its own --payment\nalready done"
 	if strings.Contains(first, "again") {
 		t.Errorf("the first commit says:\n%s", first)
 	}

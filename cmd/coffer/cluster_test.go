@@ -18,7 +18,7 @@ func TestClusterCommands(t *testing.T) {
 	})
 	until(t, "the node to be live", func() bool { return strings.Contains(s.cli(t, "cluster", "status"), "live") })
 	contains(t, s.cli(t, "cluster", "status"), "n1, in term 1", "overdue  0s", s.url)
-	contains(t, s.cli(t, "cluster", "drain", "n1"), "node n1 gives its buckets to the others")
+	contains(t, s.cli(t, "cluster", "drain", "n1"), "node n1 is handing over its buckets")
 	type status struct {
 		NodeID, Leader, Term string
 		Nodes                []struct {
@@ -33,7 +33,7 @@ func TestClusterCommands(t *testing.T) {
 	contains(t, s.cli(t, "cluster", "status"), "draining")
 	// A drained node keeps serving if it is the only one.
 	s.cli(t, "budget", "create", "B", "--currency", "BRL")
-	contains(t, s.cli(t, "cluster", "drain", "n1", "--undo"), "gets its buckets back")
+	contains(t, s.cli(t, "cluster", "drain", "n1", "--undo"), "can own buckets again")
 	until(t, "the drain to end", func() bool {
 		return !decode[status](t, s.cli(t, "cluster", "status", "--json")).Nodes[0].Draining
 	})

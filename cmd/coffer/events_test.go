@@ -44,7 +44,7 @@ func TestEventCommands(t *testing.T) {
 	defer hook.Close()
 	s := serveEnv(t, t.TempDir(), []string{"COFFER_RELAY_PRIVATE_WEBHOOKS=true", "COFFER_RELAY_TRIES=1"})
 	contains(t, s.cli(t, "events", "sinks", "list"), "no sinks")
-	fails(t, exitUsage, "no configuration; give --webhook URL or --config FILE", "events", "sinks", "create", "shop", "--server", s.url)
+	fails(t, exitUsage, "a configuration is required; pass --webhook URL or --config FILE", "events", "sinks", "create", "shop", "--server", s.url)
 	contains(t, s.cli(t, "events", "sinks", "create", "shop", "--webhook", hook.URL, "--beginning", "--type", "coffer.reservation.*"), "shop", "webhook", "RUNNING", "coffer.reservation.*")
 	contains(t, s.cli(t, "events", "sinks", "ping", "shop"), "the receiver of sink shop is reachable")
 	s.cli(t, "budget", "create", "A", "--currency", "BRL")
@@ -85,7 +85,7 @@ func TestEventCommands(t *testing.T) {
 	contains(t, shown, `"secret":"***"`)
 	contains(t, s.cli(t, "events", "sinks", "pause", "shop", "--reason", "maintenance"), "PAUSED", "maintenance")
 	contains(t, s.cli(t, "events", "sinks", "resume", "shop"), "RUNNING")
-	fails(t, exitUsage, "give one of --beginning, --since, --after and --now", "events", "sinks", "rewind", "shop", "--server", s.url)
+	fails(t, exitUsage, "specify one of --beginning, --since, --after and --now", "events", "sinks", "rewind", "shop", "--server", s.url)
 	contains(t, s.cli(t, "events", "sinks", "rewind", "shop", "--since", "1h"), "sink shop was moved")
 	file := filepath.Join(t.TempDir(), "config.json")
 	config := `{"webhook":{"url":"` + hook.URL + `","insecure":true,"keys":[{"id":"1","secret":"***"}],"timeout":"3s"}}`
@@ -105,7 +105,7 @@ func TestEventCommands(t *testing.T) {
 func TestWebhookSecret(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	shown := regexp.MustCompile(`key id 1, secret (whsec_[A-Za-z0-9+/=]+): the receiver needs both`)
+	shown := regexp.MustCompile(`key id 1, secret (whsec_[A-Za-z0-9+/=]+): the receiver requires both`)
 	secret := func(private bool, args ...string) string {
 		t.Helper()
 		code, _, errs := coffer(t, append(args, "--server", s.url)...)
@@ -118,8 +118,8 @@ func TestWebhookSecret(t *testing.T) {
 	hook := "http://" + nowhere() + "/hook"
 	first := secret(true, "events", "sinks", "create", "shop", "--webhook", hook)
 	again := []string{"events", "sinks", "create", "shop", "--webhook", hook, "--server", s.url}
-	fails(t, exitFailed, `IDEMPOTENCY_CONFLICT: sink shop exists; "coffer events sinks update shop --webhook `+hook+`" gives it this URL and a new secret`, again...)
-	fails(t, exitFailed, `sink shop exists, with other values of types, which an update does not change; "coffer events sinks update`, append(again, "--type", "coffer.job.*")...)
+	fails(t, exitFailed, `IDEMPOTENCY_CONFLICT: sink shop exists; "coffer events sinks update shop --webhook `+hook+`" sets this URL and generates a new secret`, again...)
+	fails(t, exitFailed, `sink shop exists with different values for types, which an update cannot change; "coffer events sinks update`, append(again, "--type", "coffer.job.*")...)
 	_, out, _ := coffer(t, append(again, "--json")...)
 	if e := decode[cliError](t, out).Error; e.Detail.Reason != "IDEMPOTENCY_CONFLICT" || !slices.Equal(e.Detail.DifferingFields, []string{"config"}) {
 		t.Errorf("%s", out)
@@ -169,8 +169,8 @@ func TestRetryAllThatIsParked(t *testing.T) {
 	s := serveEnv(t, t.TempDir(), []string{"COFFER_RELAY_PRIVATE_WEBHOOKS=true", "COFFER_RELAY_TRIES=1"})
 	s.cli(t, "events", "sinks", "create", "shop", "--webhook", hook.URL, "--type", "coffer.reservation.*")
 	contains(t, s.cli(t, "events", "parked", "retry", "shop", "--all"), "the events of 0 keys will be redelivered")
-	fails(t, exitUsage, "give one of <key> and --all", "events", "parked", "retry", "shop", "--server", s.url)
-	fails(t, exitUsage, "give one of <key> and --all", "events", "parked", "retry", "shop", "a/key", "--all", "--server", s.url)
+	fails(t, exitUsage, "specify one of <key> and --all", "events", "parked", "retry", "shop", "--server", s.url)
+	fails(t, exitUsage, "specify one of <key> and --all", "events", "parked", "retry", "shop", "a/key", "--all", "--server", s.url)
 	fails(t, exitFailed, "SINK_NOT_FOUND", "events", "parked", "retry", "nobody", "--all", "--server", s.url)
 	s.cli(t, "budget", "create", "A", "--currency", "BRL")
 	s.cli(t, "budget", "fund", "A", "--amount", "10", "--key", "f")

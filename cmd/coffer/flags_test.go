@@ -20,9 +20,9 @@ func TestEmptyFlags(t *testing.T) {
 		words string
 		args  []string
 	}{
-		{"--store is empty; name a directory, or leave the flag out to use the server", []string{"audit", "--store", ""}},
-		{"--store is empty; name a directory, or leave the flag out to use the server", []string{"audit", "--store="}},
-		{"--store is empty; name a directory, or leave the flag out to use the server", []string{"expiry", "rebuild", "--store", ""}},
+		{"--store is empty; name a directory, or omit the flag to use the server", []string{"audit", "--store", ""}},
+		{"--store is empty; name a directory, or omit the flag to use the server", []string{"audit", "--store="}},
+		{"--store is empty; name a directory, or omit the flag to use the server", []string{"expiry", "rebuild", "--store", ""}},
 		{"--store is empty", []string{"serve", "--store", ""}},
 		{"--store is empty", []string{"demo", "--store", ""}},
 		{"--listen is empty", []string{"serve", "--listen", ""}},
@@ -51,7 +51,7 @@ func TestEmptyFlags(t *testing.T) {
 		t.Errorf("empty variables: exit code %d, %s", code, &said)
 	}
 	// COFFER_CONFIG does not apply to a sink's --config.
-	if _, _, errs := cofferEnv(t, []string{"COFFER_CONFIG=coffer.yaml", "COFFER_SERVER=http://" + nowhere()}, "events", "sinks", "create", "s", "--webhook", "https://example.com", "--timeout", "100ms"); !strings.Contains(errs, "no server answers") {
+	if _, _, errs := cofferEnv(t, []string{"COFFER_CONFIG=coffer.yaml", "COFFER_SERVER=http://" + nowhere()}, "events", "sinks", "create", "s", "--webhook", "https://example.com", "--timeout", "100ms"); !strings.Contains(errs, "no server responds") {
 		t.Errorf("a sink where COFFER_CONFIG is set: %s", errs)
 	}
 }
@@ -63,7 +63,7 @@ func TestUnknownCommands(t *testing.T) {
 		"queue inspect mail j":         "inspect is not a command of coffer queue (allowed: enqueue, stats, list, get, lease, complete, fail, return, dead)",
 		"queue dead inspect mail j":    "inspect is not a command of coffer queue dead (allowed: list, get, replay, discard)",
 		"events parked show shop k":    "show is not a command of coffer events parked (allowed: list, get, retry, skip, skipped)",
-		"queue dead":                   "coffer queue dead needs a command (allowed: list, get, replay, discard)",
+		"queue dead":                   "coffer queue dead requires a subcommand (allowed: list, get, replay, discard)",
 		"queue gett mail j":            "gett is not a command of coffer queue; did you mean coffer queue get?\ntry: coffer queue get mail j\n",
 		"token get x":                  "get is not a command of coffer token (allowed: ",
 		"order status o":               "status is not a command of coffer order; did you mean coffer order explain?\ntry: coffer order explain o\n",
@@ -73,13 +73,13 @@ func TestUnknownCommands(t *testing.T) {
 		"foo":                          "foo is not a command of coffer",
 		"nothing list":                 "(allowed: serve, dev, demo, health, budget, limit, order, wallet, job, queue, saga, fact, payment, statement, approval, events, import, case, ledger, reconcile, audit, token, cluster, archive, region, expiry, store, bench, version, completion)",
 		"budget get":                   "coffer: missing arguments: <budget>\ntry: coffer budget get --help",
-		"order list":                   "name a budget or wallet, or give --attribute",
+		"order list":                   "specify a budget or wallet, or pass --attribute",
 		"order get":                    "missing arguments: <order> <benefit>",
 		"budget get A B":               "unexpected argument B",
 		"budget reshard A many":        `<buckets> is "many" (allowed: 1 to 256)`,
 		"order commit o b --minor 1.5": "--minor is 1.5 (allowed: 1 to 9223372036854775807)",
 		"order commit o b --minor 9223372036854775808": "--minor is 9223372036854775808 (allowed: 1 to 9223372036854775807)",
-		"budget list --timeout 10":                     "coffer: --timeout is 10 (allowed: more than 0s, in numbers with units, such as 500ms, 15m, 24h or 7d)",
+		"budget list --timeout 10":                     "coffer: --timeout is 10 (allowed: more than 0s, as a number with a unit, such as 500ms, 15m, 24h or 7d)",
 	} {
 		fails(t, exitUsage, words, strings.Fields(args)...)
 	}
@@ -99,7 +99,7 @@ func TestUsageInJSON(t *testing.T) {
 		"budget list --json --nope":                      "unknown flag --nope",
 		"budget fund B --amount x --currency BRL --json": `--amount is "x" (allowed: `,
 		"budget list --json --tenant=":                   "--tenant is empty",
-		"dev --temp --dir x --json":                      "--dir would do nothing",
+		"dev --temp --dir x --json":                      "--dir has no effect here",
 	} {
 		code, out, errs := coffer(t, strings.Fields(args)...)
 		e := decode[map[string]map[string]any](t, out)["error"]
@@ -210,20 +210,20 @@ func TestNoIgnoredFlags(t *testing.T) {
 func TestFlagsThatOthersMakeIdle(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ args, words string }{
-		{"bench run --duration 2s --server http://x", "--server would do nothing (allowed: with the target server)"},
-		{"bench --server http://x", "--server would do nothing"},
-		{"bench compare node noop --server http://x", "--server would do nothing"},
-		{"bench --pg-dsn x", "--pg-dsn would do nothing (allowed: with the target postgres)"},
-		{"bench --target executor --unary", "--unary would do nothing (allowed: with the targets node, server, noop)"},
-		{"bench --target noop --store fdb:x", "--store would do nothing (allowed: with the targets node, executor, raw, rmw)"},
-		{"bench --workload hot --batch 5", "--batch would do nothing (allowed: with the workload batch, or the target raw)"},
-		{"bench --workload hot --exponent 1.5", "--exponent would do nothing (allowed: with the workload zipf)"},
-		{"bench --workload spread --preload 5", "--preload would do nothing (allowed: with the workloads grown, expiry-storm)"},
-		{"bench --workload hot --apart", "--apart would do nothing (allowed: with the workloads spread, grown, file)"},
-		{"bench model --report x --store 1ms", "--store would do nothing (allowed: without --report)"},
-		{"bench --arrivals constant", "--arrivals would do nothing (allowed: with a --rate other than max)"},
-		{"dev --temp --dir foo", "--dir would do nothing (allowed: without --temp and --store)"},
-		{"dev --store x --dir foo", "--dir would do nothing (allowed: without --temp and --store)"},
+		{"bench run --duration 2s --server http://x", "--server has no effect here (allowed: with the target server)"},
+		{"bench --server http://x", "--server has no effect here"},
+		{"bench compare node noop --server http://x", "--server has no effect here"},
+		{"bench --pg-dsn x", "--pg-dsn has no effect here (allowed: with the target postgres)"},
+		{"bench --target executor --unary", "--unary has no effect here (allowed: with the targets node, server, noop)"},
+		{"bench --target noop --store fdb:x", "--store has no effect here (allowed: with the targets node, executor, raw, rmw)"},
+		{"bench --workload hot --batch 5", "--batch has no effect here (allowed: with the workload batch, or the target raw)"},
+		{"bench --workload hot --exponent 1.5", "--exponent has no effect here (allowed: with the workload zipf)"},
+		{"bench --workload spread --preload 5", "--preload has no effect here (allowed: with the workloads grown, expiry-storm)"},
+		{"bench --workload hot --apart", "--apart has no effect here (allowed: with the workloads spread, grown, file)"},
+		{"bench model --report x --store 1ms", "--store has no effect here (allowed: without --report)"},
+		{"bench --arrivals constant", "--arrivals has no effect here (allowed: with a --rate other than max)"},
+		{"dev --temp --dir foo", "--dir has no effect here (allowed: without --temp and --store)"},
+		{"dev --store x --dir foo", "--dir has no effect here (allowed: without --temp and --store)"},
 	} {
 		fails(t, exitUsage, tc.words, strings.Fields(tc.args)...)
 	}
@@ -263,7 +263,7 @@ func TestServeChecksStoreFirst(t *testing.T) {
 	}
 	serve := []string{"serve", "--listen", ln.Addr().String(), "--store"}
 	fails(t, exitFailed, noEngine, append(serve, "fdb:x")...)
-	const words = "is a file; name the directory of a store"
+	const words = "is a file; specify a store directory"
 	fails(t, exitFailed, words, append(serve, file)...)
 	fails(t, exitFailed, words, "audit", "--store", file)
 	fails(t, exitFailed, words, "expiry", "rebuild", "--store", file)

@@ -33,7 +33,7 @@ func TestImportRejectsAgain(t *testing.T) {
 	fails(t, exitFailed, "BROKEN_ROW", "import", file, "--budget", "B", "--rejects", rejects, "--batch", "1", "--server", s.url)
 	const want = "note,Order_ID,benefit_key,amount_minor,currency,line,code,reason\n" +
 		"two,o2,b,x,BRL,3,INVALID_ARGUMENT,\"amount_minor \"\"x\"\" is not a whole number of minor units (allowed: 1 to 9223372036854775807)\"\n" +
-		",,,,,4,BROKEN_ROW,\"row has 6 fields (allowed: 5, as the header): three,o3,b,500,BRL,extra\"\n" +
+		",,,,,4,BROKEN_ROW,\"row has 6 fields (allowed: 5, as in the header): three,o3,b,500,BRL,extra\"\n" +
 		"four,o4,b,500,USD,5,CURRENCY_MISMATCH,currency USD is not the currency of budget B (allowed: BRL)\n"
 	got := readFile(t, rejects)
 	if got != want {
@@ -70,7 +70,7 @@ func TestImportNextAttempt(t *testing.T) {
 	if sum.Rows != 1 || sum.Committed != 1 || sum.Rejected != 0 {
 		t.Errorf("second attempt: %+v", sum)
 	}
-	fails(t, exitUsage, "--rejects is - (allowed: the name of a file)", "import", file, "--budget", "B", "--rejects", "-")
+	fails(t, exitUsage, "--rejects is - (allowed: a file name)", "import", file, "--budget", "B", "--rejects", "-")
 	fails(t, exitUsage, "--attempt is 17 (allowed: 1 to 16)", "import", file, "--budget", "B", "--attempt", "17")
 }
 

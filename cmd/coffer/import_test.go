@@ -107,7 +107,7 @@ func TestImportRepeatedKeys(t *testing.T) {
 		}
 	}
 	contains(t, must(t, "import", file, "--budget", "B", "--commit", "--allow-rejects", "--server", s.url), "6.00 BRL",
-		"2 rows are in the file a second time; total counts a benefit once")
+		"2 rows are duplicated in the file; the total counts each benefit once")
 	contains(t, s.cli(t, "budget", "get", "B"), "6.00") // 5.00 and 1.00, once each
 }
 
@@ -118,7 +118,7 @@ func TestImportConflictCommitsNothing(t *testing.T) {
 	s.cli(t, "order", "reserve", "o1", "b", "--budget", "B", "--amount", "9.00", "--ttl", "15m")
 	file := csvFile(t, "order_id,benefit_key,amount_minor,currency\no1,b,500,BRL\n")
 	fails(t, exitFailed, "IDEMPOTENCY_CONFLICT", "import", file, "--budget", "B", "--commit", "--server", s.url)
-	fails(t, exitFailed, "1 row was sent before with other values", "import", file, "--budget", "B", "--commit", "--server", s.url)
+	fails(t, exitFailed, "1 row was already sent with different values", "import", file, "--budget", "B", "--commit", "--server", s.url)
 	contains(t, s.cli(t, "order", "get", "o1", "b"), "RESERVED", "9.00")
 }
 
@@ -129,7 +129,7 @@ func TestImportFaults(t *testing.T) {
 	const header = "order_id,benefit_key,amount_minor,currency\n"
 	good := csvFile(t, header+"o1,b,500,BRL\n")
 	for _, tc := range []struct{ text, words string }{
-		{"", "file is empty; its first line must name the columns"},
+		{"", "file is empty; its first line must be a header with the columns"},
 		{"order_id,benefit_key,currency\no1,b,BRL\n", "line 1: column amount_minor is missing"},
 		{"order_id,\"benefit_key,amount_minor,currency\n", "line 1: header cannot be read"},
 	} {
@@ -139,7 +139,7 @@ func TestImportFaults(t *testing.T) {
 	fails(t, exitFailed, "BUDGET_NOT_FOUND", "import", good, "--budget", "B", "--tenant", "other", "--server", s.url)
 	fails(t, exitFailed, "no such file", "import", "nowhere.csv", "--budget", "B", "--server", s.url)
 	fails(t, exitFailed, "is a directory", "import", t.TempDir(), "--budget", "B", "--server", s.url)
-	fails(t, exitFailed, "no server answers", "import", good, "--budget", "B", "--server", "http://"+nowhere(), "--timeout", "1m")
+	fails(t, exitFailed, "no server responds", "import", good, "--budget", "B", "--server", "http://"+nowhere(), "--timeout", "1m")
 	if after, _ := s.entries(t); after != before {
 		t.Errorf("a refused file was written: %s entries became %s", before, after)
 	}
@@ -168,7 +168,7 @@ func TestImportBrokenRows(t *testing.T) {
 		t.Errorf("exit code %d", code)
 	}
 	contains(t, out,
-		"BROKEN_ROW", "row has 3 fields (allowed: 4, as the header)", "a quoted field does not end",
+		"BROKEN_ROW", "row has 3 fields (allowed: 4, as in the header)", "a quoted field is unterminated",
 		`order_id "" must not be empty (allowed: 1 to 128 bytes)`, "(129 bytes) is too long (allowed: 128 bytes)",
 		"contains a control character", "is not valid UTF-8", "amount_minor -5 must be positive", `amount_minor "5.00" is not a whole number of minor units`,
 		"currency", "XXQ", " 11         2          0         0        0         9  10.00 BRL")

@@ -63,7 +63,7 @@ var inputCases = map[string]string{
 	"35": strings.ReplaceAll(inputCommitted, "o-1", "#1001") + `reconcile --orders FILE --grace 0s --layout shopify => "orders":1, & "differences":{}`,
 	"36": inputBudget + `import FILE --budget B => "reserved":1, & "totals_minor":{"EUR":500}`,
 	"38": "serve --config FILE --print-config => retention: 12000h",
-	"39": "budget list --token-file FILE => !holds no token",
+	"39": "budget list --token-file FILE => !contains no token",
 	"40": inputUnknown + inputImport + inputSettled,
 	"41": inputImport + " => SWIFT MT940",
 	"43": inputColumns + ` => currency "EURO"`,
@@ -144,7 +144,7 @@ func TestValuesMeanWhatWasWritten(t *testing.T) {
 	s.script(t, "lines", inputCommitted+inputPaid+
 		"payment refund p-1 --refund r-1 --amount 10.00 --line c:S=3.00 => \"amount_minor\":\"300\" & !note\n"+
 		"payment refund p-1 --refund r-2 --amount 10.00 --line c:S=3 => \"amount_minor\":\"3\" & means 0.03 EUR & write c:S=3.00\n"+
-		"fact submit shop e-1 refund-succeeded o-1 --reference r --line c:S=1.00 => needs --currency")
+		"fact submit shop e-1 refund-succeeded o-1 --reference r --line c:S=1.00 => requires --currency")
 	s.script(t, "config", fmt.Sprintf("serve --print-config --config %s => page_rows: 10\nserve --print-config --config %s => expiry.page_rows is \"1.5\"",
 		csvFile(t, "expiry: {<<: {page_rows: 010}}\n"), csvFile(t, "expiry: {page_rows: 1.5}\n")))
 	s.script(t, "saga", inputBudget+"saga start "+csvFile(t, "name: n\ntimeout: 1d\nsteps:\n- {name: a, command: reserve, with: {benefit_key: b, budget: B, amount_minor: 5, currency: EUR, ttl: 2d}}\n")+

@@ -115,9 +115,9 @@ func TestReverseAll(t *testing.T) {
 		fails(t, exitFailed, "coffer: order o has no attempt 2 of benefit b; list its attempts with: coffer order get o b\n", at("r-1", "--attempt", "2", amount)...)
 	}
 	s.cli(t, "order", "release", "gone", "b")
-	fails(t, exitFailed, "attempt 1 of benefit b of order gone is CANCELLED and has no currency; give the amount with --minor", "order", "commit", "gone", "b", "--amount", "1", "--server", s.url)
+	fails(t, exitFailed, "attempt 1 of benefit b of order gone is CANCELLED and has no currency; pass the amount with --minor", "order", "commit", "gone", "b", "--amount", "1", "--server", s.url)
 	s.cli(t, "order", "commit", "o", "b")
-	fails(t, exitUsage, "a refund needs an amount; give --amount 12.34 or --minor 1234, or --all", at("r-1")...)
+	fails(t, exitUsage, "a refund requires an amount; pass --amount 12.34 or --minor 1234, or --all", at("r-1")...)
 	fails(t, exitUsage, "can't be used together", at("r-1", "--all", "--amount", "1")...)
 	for _, amount := range [][]string{{"--amount", "20.00"}, {"--minor", "2000"}} {
 		fails(t, exitFailed, "amount 20.00 BRL exceeds the committed amount not yet refunded (allowed: 12.50 BRL)", at(append([]string{"r-1"}, amount...)...)...)

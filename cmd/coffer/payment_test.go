@@ -38,8 +38,8 @@ func TestPaymentsByCommand(t *testing.T) {
 func TestEarlyChargeback(t *testing.T) {
 	t.Parallel()
 	const chargeback = "payment refund p-1 --chargeback --refund "
-	serve(t, t.TempDir()).script(t, "shop", chargeback+"d-1 --amount 10.00 => PAYMENT_NOT_FOUND & give --minor, or --amount with --currency\n"+
-		chargeback+"d-1 --currency EUR => --currency would do nothing\n"+
+	serve(t, t.TempDir()).script(t, "shop", chargeback+"d-1 --amount 10.00 => PAYMENT_NOT_FOUND & pass --minor, or --amount with --currency\n"+
+		chargeback+"d-1 --currency EUR => --currency has no effect here\n"+
 		chargeback+"d-1 --amount 10.00 --currency EUR => \"deferred\":true\n"+
 		chargeback+"d-2 --minor 500 => \"deferred\":true\n"+inputPaid+
 		"payment get p-1 => \"rest_minor\":\"3500\"\n"+

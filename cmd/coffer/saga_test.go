@@ -51,5 +51,5 @@ steps:
 	defer srv.Close()
 	contains(t, must(t, "saga", "verify", srv.URL, "--confirm", "--key-id", "k1", "--secret-file", secret), "ok    a cancel without a try is accepted")
 	fails(t, exitFailed, "", "saga", "verify", srv.URL, "--secret-file", secret) // the service has no key 1
-	fails(t, exitUsage, "--secret-file is missing", "saga", "verify", srv.URL)
+	fails(t, exitUsage, "--secret-file is required", "saga", "verify", srv.URL)
 }

@@ -30,7 +30,7 @@ func TestServeConfig(t *testing.T) {
 		{"colour: red\n", `line 1: unknown key "colour"`},
 		{"expiry: {interval: soon}\n", `line 1: expiry.interval is "soon" (allowed: a duration such as 500ms, 10s or 5m)`},
 		{"listen: [\n", "line "},
-		{"listen: 127.0.0.1:0\n---\nlisten: 127.0.0.1:1\n", "more than one document"},
+		{"listen: 127.0.0.1:0\n---\nlisten: 127.0.0.1:1\n", "multiple YAML documents"},
 		{
 			"listen: nowhere\nlog: {level: loud}\nexecutor: {batch_limit: 0}\nexpiry: {interval: 1ms}\napi: {max_message_bytes: 1}\n",
 			"listen is \"nowhere\" (allowed: host:port, such as 127.0.0.1:7420)\nexecutor.batch_limit is 0 (allowed: 1 to 1024)\nexpiry.interval is 1ms (allowed: 10ms to 1h0m0s)\napi.max_message_bytes is 1 (allowed: 1024 to 67108864)\nlog.level is \"loud\" (allowed: debug, info, warn or error)",
@@ -79,7 +79,7 @@ func TestServeFaults(t *testing.T) {
 	dir := t.TempDir()
 	s := serve(t, dir)
 	addr := strings.TrimPrefix(s.url, "http://")
-	fails(t, exitFailed, "listen "+addr+": address is in use; stop the process that has it, or choose another address with --listen",
+	fails(t, exitFailed, "listen "+addr+": address is in use; stop the process that is using it, or choose another address with --listen",
 		"serve", "--listen", addr, "--store", t.TempDir(), "--log-format", "json")
 	locked := "open in another process"
 	fails(t, exitFailed, locked, "serve", "--listen", "127.0.0.1:0", "--store", dir, "--log-format", "json")
@@ -136,7 +136,7 @@ func dev(t *testing.T, out io.Writer, args ...string) *served {
 	}()
 	t.Cleanup(func() { s.end(t) })
 	until(t, "the welcome", func() bool { return strings.Contains(s.log.String(), "coffer audit --server") })
-	_, rest, _ := strings.Cut(s.log.String(), "coffer listens at ")
+	_, rest, _ := strings.Cut(s.log.String(), "coffer is listening at ")
 	s.url, _, _ = strings.Cut(rest, ",")
 	return s
 }
@@ -146,7 +146,7 @@ func TestDevWelcome(t *testing.T) {
 	t.Parallel()
 	s := dev(t, io.Discard, "--dir", t.TempDir())
 	text := s.log.String()
-	contains(t, text, "coffer listens at http://127.0.0.1:", "Ctrl-C ends it", "budget create SPRING --currency BRL", "curl -s -H 'Content-Type: application/json'")
+	contains(t, text, "coffer is listening at http://127.0.0.1:", "press Ctrl-C to stop", "budget create SPRING --currency BRL", "curl -s -H 'Content-Type: application/json'")
 	_, rest, _ := strings.Cut(text, "-d '")
 	body, _, _ := strings.Cut(rest, "'")
 	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")

@@ -27,7 +27,7 @@ func TestStatementImport(t *testing.T) {
 		"p-3;99,90;BRL;2026-03-01\np-4;9.990,00;BRL;2026-03-01\nelse;1,00;BRL;2026-03-01\n"
 	write(lines)
 	args := strings.Fields("statement import " + file + " --channel bank --column payment=Zweck --column amount=Betrag --column currency=Waehrung --column date=Datum --server " + s.url)
-	fails(t, exitFailed, "if the file has decimal commas, say so with --decimal-comma; nothing was booked", append(args, "--decimal-point")...)
+	fails(t, exitFailed, "if the file uses decimal commas, pass --decimal-comma; nothing was booked", append(args, "--decimal-point")...)
 	args = append(args, "--decimal-comma", "--json")
 	type result struct {
 		Bookings, Agree, Settled, Differ, Unknownpayment, Takenbefore, Missinginstatements, Refused int
@@ -106,7 +106,7 @@ func TestDaysWithoutAStatement(t *testing.T) {
 			}
 			continue
 		}
-		contains(t, out, recent("no statement covers the days from 2026-03-07 on up to this one; if nothing was booked on them, import it again with --from 2026-03-07"))
+		contains(t, out, recent("no statement covers the days from 2026-03-07 until this statement; if nothing was booked on them, import it again with --from 2026-03-07"))
 		if out = s.cli(t, append(load, "--from", recent("2026-03-07"))...); strings.Contains(out, "no statement covers") {
 			t.Errorf("%s", out)
 		}

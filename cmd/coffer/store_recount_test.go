@@ -24,7 +24,7 @@ func TestStoreRecount(t *testing.T) {
 		contains(t, must(t, "store", "recount", "--store", dir), want)
 	}
 	checkAudit(t, must(t, "audit", "--store", dir))
-	fails(t, exitUsage, "a cluster's counters need no repair", "store", "recount", "--store", "fdb:/etc/fdb.cluster")
+	fails(t, exitUsage, "a cluster's counters do not require repair", "store", "recount", "--store", "fdb:/etc/fdb.cluster")
 }
 
 // corruptCounters corrupts all task counters.

@@ -65,10 +65,10 @@ func TestTokensEndToEnd(t *testing.T) {
 	s.mayNot(t, checkout, `PERMISSION_DENIED: Coffer-Tenant "other" is not the tenant of token checkout (allowed: "shop", or no such header)`, "budget", "list", "--tenant", "other")
 	s.mayNot(t, "", "UNAUTHENTICATED: Authorization \"\" must be sent as a header", "budget", "list")
 
-	contains(t, s.may(t, other, "budget", "list"), "the token's tenant (default, if it is for all) has no budgets")
+	contains(t, s.may(t, other, "budget", "list"), "the token's tenant (default, if the token covers all tenants) has no budgets")
 	s.mayNot(t, other, "BUDGET_NOT_FOUND", "budget", "get", "SPRING")
 	s.mayNot(t, other, "RESERVATION_NOT_FOUND", "order", "get", "o-1", "coupon")
-	s.mayNot(t, other, `a token for every tenant, "*"`, "audit")
+	s.mayNot(t, other, `a token for all tenants, "*"`, "audit")
 	// A page token gives no access to another tenant.
 	s.may(t, ops, "budget", "create", "WINTER", "--currency", "BRL", "--tenant", "shop")
 	page := decode[struct{ NextPageToken string }](t, s.may(t, checkout, "budget", "list", "--rows", "1", "--json")).NextPageToken
@@ -100,7 +100,7 @@ func TestTokensEndToEnd(t *testing.T) {
 	}
 	until(t, "the token to be revoked", func() bool {
 		_, _, errs := s.as(t, checkout, "budget", "list")
-		return strings.Contains(errs, "UNAUTHENTICATED: Authorization as sent has no token that this server knows")
+		return strings.Contains(errs, "UNAUTHENTICATED: Authorization as sent does not contain a known token")
 	})
 	s.may(t, ops, "budget", "list")
 	s.end(t)
@@ -156,7 +156,7 @@ func TestTokenNew(t *testing.T) {
 	for _, c := range []struct{ words, args string }{
 		{"--id is \"A\" (allowed: 1 to 64 lowercase letters, digits and hyphens)", "--id A --tenant x --role service"},
 		{"--role is \"boss\" (allowed: service, operator, auditor, monitor, approver, proposer, region)", "--id a --tenant x --role boss"},
-		{`--expires is "1y" (allowed: 1s or more, in numbers with units`, "--id a --tenant x --role service --expires 1y"},
+		{`--expires is "1y" (allowed: 1s or more, as a number with a unit`, "--id a --tenant x --role service --expires 1y"},
 		{"--expires is 0s (allowed: 1s or more)", "--id a --tenant x --role service --expires 0d"},
 		{"missing flags: --id=ID", "--tenant x --role service"},
 		{"tenant is a string of 129 bytes (allowed: ", "--id a --role service --tenant " + strings.Repeat("t", 129)},
@@ -188,9 +188,9 @@ func TestTokenOfCaller(t *testing.T) {
 		env   []string
 		args  string
 	}{
-		{`--server is "` + remote + `" and there is a token, which would be sent in plain text (allowed: https://, this machine, or --insecure`, []string{"COFFER_TOKEN=" + token}, "budget list --server " + remote},
-		{"COFFER_TOKEN holds no token (allowed: coffer_ID_SECRET", []string{"COFFER_TOKEN=" + token[:30]}, "budget list"},
-		{"--insecure would do nothing (allowed: with a token)", nil, "budget list --insecure"},
+		{`--server is "` + remote + `" and the token would be sent in plain text (allowed: https://, this machine, or --insecure`, []string{"COFFER_TOKEN=" + token}, "budget list --server " + remote},
+		{"COFFER_TOKEN contains no token (allowed: coffer_ID_SECRET", []string{"COFFER_TOKEN=" + token[:30]}, "budget list"},
+		{"--insecure has no effect here (allowed: with a token)", nil, "budget list --insecure"},
 		{"--token-file is empty", nil, "budget list --token-file="},
 	} {
 		code, out, errs := cofferEnv(t, append(c.env, "COFFER_SERVER="+srv.URL), strings.Fields(c.args)...)

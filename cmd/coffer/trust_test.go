@@ -67,10 +67,10 @@ func TestCA(t *testing.T) {
 	if code, _, errs := cofferEnv(t, []string{"COFFER_CA=nowhere.pem", "COFFER_SERVER=" + s.url}, "budget", "list"); code != exitOK {
 		t.Errorf("COFFER_CA without TLS: exit code %d\n%s", code, errs)
 	}
-	fails(t, exitUsage, "--ca would do nothing (allowed: with a --server of https://)", "budget", "list", "--server", s.url, "--ca", ca)
+	fails(t, exitUsage, "--ca has no effect here (allowed: with an https:// URL in --server)", "budget", "list", "--server", s.url, "--ca", ca)
 
 	must(t, "bench", "--target", "server", "--server", base, "--ca", ca, "--workload", "hot", "--tasks", "50", "--warmup", "0s", "--callers", "4")
-	fails(t, exitUsage, "--ca would do nothing (allowed: with the target server)", "bench", "--ca", ca)
+	fails(t, exitUsage, "--ca has no effect here (allowed: with the target server)", "bench", "--ca", ca)
 }
 
 func TestServerNotBelieved(t *testing.T) {
@@ -81,14 +81,14 @@ func TestServerNotBelieved(t *testing.T) {
 		return append([]string{"budget", "create", "B", "--currency", "BRL"}, more...)
 	}
 	code, _, errs := coffer(t, create("--server", base)...)
-	contains(t, errs, base+": nothing was sent: tls: failed to verify certificate", "name the file with its authority's certificate with --ca, or COFFER_CA")
+	contains(t, errs, base+": nothing was sent: tls: failed to verify certificate", "specify the CA's certificate file with --ca or COFFER_CA")
 	if code != exitFailed || strings.Contains(errs, "sent 8 times") || strings.Contains(errs, "unknown:") {
 		t.Errorf("exit code %d, %s", code, errs)
 	}
-	fails(t, exitFailed, "no certificate of "+other+" has signed it", create("--server", base, "--ca", other)...)
+	fails(t, exitFailed, "it is not signed by any certificate in "+other, create("--server", base, "--ca", other)...)
 	byName := strings.Replace(base, "127.0.0.1", "localhost", 1)
-	fails(t, exitFailed, "name the server by a name its certificate has", create("--server", byName, "--ca", ca)...)
-	fails(t, exitFailed, "if that server uses TLS, name it with https://", "budget", "list", "--server", strings.Replace(base, "https:", "http:", 1))
+	fails(t, exitFailed, "use a host name that is listed in the server's certificate", create("--server", byName, "--ca", ca)...)
+	fails(t, exitFailed, "if that server uses TLS, use https://", "budget", "list", "--server", strings.Replace(base, "https:", "http:", 1))
 }
 
 func TestBadCA(t *testing.T) {
@@ -98,10 +98,10 @@ func TestBadCA(t *testing.T) {
 		t.Fatal(err)
 	}
 	for path, words := range map[string]string{
-		"nowhere.pem":                           "--ca: open nowhere.pem: no such file or directory; name the PEM file",
+		"nowhere.pem":                           "--ca: open nowhere.pem: no such file or directory; specify the PEM file",
 		t.TempDir():                             "is a directory",
-		empty:                                   empty + " holds no certificate (allowed: PEM, which begins with -----BEGIN CERTIFICATE-----)",
-		pemFile(t, "EC PRIVATE KEY", []byte{1}): `holds a block "EC PRIVATE KEY" (allowed: certificates)`,
+		empty:                                   empty + " contains no certificate (allowed: PEM, which begins with -----BEGIN CERTIFICATE-----)",
+		pemFile(t, "EC PRIVATE KEY", []byte{1}): `contains a PEM block of type "EC PRIVATE KEY" (allowed: certificates)`,
 		pemFile(t, "CERTIFICATE", []byte("broken")): "certificate 1 of ",
 	} {
 		fails(t, exitUsage, words, "budget", "list", "--server", "https://"+nowhere(), "--ca", path)
@@ -114,7 +114,7 @@ func TestBadCA(t *testing.T) {
 		if err := os.WriteFile(file, bytes.Join(parts, nil), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		fails(t, exitUsage, "holds 2 certificates, of which 1 can be read", "budget", "list", "--server", "https://"+nowhere(), "--ca", file)
+		fails(t, exitUsage, "contains 2 certificates, but only 1 can be read", "budget", "list", "--server", "https://"+nowhere(), "--ca", file)
 	}
-	fails(t, exitUsage, "--ca is empty; name a file, or leave the flag out", "budget", "list", "--ca", "")
+	fails(t, exitUsage, "--ca is empty; specify a file, or omit the flag", "budget", "list", "--ca", "")
 }

@@ -23,7 +23,7 @@ func (l *line) check(k *kong.Context) {
 		}
 	}
 	if len(l.node.Children) > 0 {
-		l.addMistake("%s needs a command%s", l.fullName(l.node), describeCommands(l.node))
+		l.addMistake("%s requires a subcommand%s", l.fullName(l.node), describeCommands(l.node))
 		return
 	}
 	l.checkRequired(k)

@@ -72,12 +72,12 @@ func TestMistakes(t *testing.T) {
 		all               []string
 	}{
 		{"order reserve --ttl x --amount 0", "order reserve --help", []string{
-			`--ttl is "x" (allowed: 1ms to 24h, in numbers with units, such as 500ms, 15m, 24h or 7d)`,
+			`--ttl is "x" (allowed: 1ms to 24h, as a number with a unit, such as 500ms, 15m, 24h or 7d)`,
 			"missing arguments: <order>", "missing flags: --budget=BUDGET", "--amount is 0 (allowed: more than 0)",
 		}},
 		{"order reserve o", "order reserve --help", []string{"missing flags: --budget=BUDGET", "no amount", "no money"}},
 		{"order reserve o --budget= --minor 1 --amount 1 --policy loose --server=", "order reserve --help", []string{
-			"--budget is empty; give it a value, or leave the flag out", `--policy is "loose" (allowed: exact, strict)`, "--server is empty; name a URL", "--amount and --minor can't be used together",
+			"--budget is empty; specify a value, or omit the flag", `--policy is "loose" (allowed: exact, strict)`, "--server is empty; name a URL", "--amount and --minor can't be used together",
 		}},
 		{"order reserve o --budget B --minor", "order reserve --help", []string{"--minor has no value (allowed: 1 or more)"}},
 		{"order reserve o --minor --json --budget B", "order reserve --help", []string{"--minor has no value (allowed: 1 or more)"}},
@@ -87,7 +87,7 @@ func TestMistakes(t *testing.T) {
 		{"order reserve o --budget B --minor 7 --watch 5s", "order reserve o --budget B --minor 7 --watch=5s", []string{"--watch requires an equals sign before its value: --watch=5s"}},
 		{"--server http://x order release o", "order release o --server http://x", []string{"unknown flag --server; put flags after the command"}},
 		{"--server http://x --amount 5", "--help", []string{
-			"unknown flag --server; put flags after the command", "unknown flag --amount; put flags after the command", "./coffer needs a command (allowed: order, fund)",
+			"unknown flag --server; put flags after the command", "unknown flag --amount; put flags after the command", "./coffer requires a subcommand (allowed: order, fund)",
 		}},
 		{"order release o -- --json", "order release --help", []string{"unexpected argument --json; ./coffer order release takes <order>"}},
 		{"order cancel o", "order release o", []string{"cancel is not a command of ./coffer order; did you mean ./coffer order release?"}},
@@ -96,7 +96,7 @@ func TestMistakes(t *testing.T) {
 		{"order top-up 5", "order --help", []string{"top-up is not a command of ./coffer order; did you mean ./coffer fund?"}},
 		{"order relaese o", "order release o", []string{"relaese is not a command of ./coffer order; did you mean ./coffer order release?"}},
 		{"order frobnicate o", "order --help", []string{"frobnicate is not a command of ./coffer order (allowed: reserve, release, resolve)"}},
-		{"order", "order --help", []string{"./coffer order needs a command (allowed: reserve, release, resolve)"}},
+		{"order", "order --help", []string{"./coffer order requires a subcommand (allowed: reserve, release, resolve)"}},
 		{"fund many", "fund --help", []string{`<buckets> is "many" (allowed: 1 to 256)`}},
 		{"fund 0", "fund --help", []string{"<buckets> is 0 (allowed: 1 to 256)"}},
 	} {

@@ -48,7 +48,7 @@ func allowed(v *kong.Value) string {
 
 // emptyHint returns the hint for a flag whose value is empty.
 func emptyHint(v *kong.Value) string {
-	return cmp.Or(v.Tag.Get(emptyTag), "give it a value, or leave the flag out")
+	return cmp.Or(v.Tag.Get(emptyTag), "specify a value, or omit the flag")
 }
 
 // joinNegative rewrites "--flag -5" as "--flag=-5". Otherwise -5 would be reported as an unknown flag instead of an
@@ -134,7 +134,7 @@ func compare(v reflect.Value, bound string) int {
 		b, err = strconv.ParseFloat(bound, 64)
 		order = sign(v.Float() > b, v.Float() < b)
 	default:
-		err = fmt.Errorf("a %s has no order", v.Type())
+		err = fmt.Errorf("values of type %s are not ordered", v.Type())
 	}
 	if err != nil {
 		panic(err) // programming error in a struct tag
@@ -185,7 +185,7 @@ func Values() kong.Option {
 			kong.TypeMapper(reflect.TypeFor[time.Time](), newMapper(parseTimestamp, "RFC 3339, such as 2026-05-01T00:00:00Z")),
 			kong.NamedMapper("day", newMapper(parseDate, "a day, such as 2026-05-01")),
 			kong.NamedMapper("interval", interval{}),
-			kong.NamedMapper("decimal", newMapper(parseDecimal, "in digits with at most one point, such as 12.34")),
+			kong.NamedMapper("decimal", newMapper(parseDecimal, "as a decimal number, such as 12.34")),
 		} {
 			if err := o.Apply(k); err != nil {
 				return err
@@ -215,7 +215,7 @@ func newMapper[T any](parse func(string) (T, error), form string) kong.Mapper {
 	})
 }
 
-var durations = newMapper(bounds.ParseDuration, "in numbers with units, such as 500ms, 15m, 24h or 7d")
+var durations = newMapper(bounds.ParseDuration, "as a number with a unit, such as 500ms, 15m, 24h or 7d")
 
 // interval is the mapper for an optional duration, as in --watch or --watch=5s.
 type interval struct{}

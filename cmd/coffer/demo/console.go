@@ -93,7 +93,7 @@ func startShop(ctx context.Context) (address string, err error) {
 		}
 		body, _ := io.ReadAll(io.LimitReader(r.Body, 1<<20))
 		if strings.Contains(string(body), `"visit-000004"`) {
-			http.Error(w, `{"error":"no such order","hint":"it was removed from the shop by hand"}`, http.StatusUnprocessableEntity)
+			http.Error(w, `{"error":"no such order","hint":"it was deleted from the shop manually"}`, http.StatusUnprocessableEntity)
 		}
 	})}
 	go func() { _ = s.Serve(ln) }()

@@ -92,11 +92,11 @@ func handleSagaMessage(w http.ResponseWriter, r *http.Request) {
 	shipmentFails := strings.HasSuffix(b.Saga, "4") || strings.HasSuffix(b.Saga, "8") || strings.HasSuffix(b.Saga, "12")
 	switch {
 	case b.Message == saga.Try && strings.Contains(string(b.With), `"refused"`):
-		http.Error(w, "the card is refused", http.StatusConflict)
+		http.Error(w, "the card was declined", http.StatusConflict)
 	case b.Step == "shipment" && b.Message == saga.Try && shipmentFails:
 		http.Error(w, "no delivery capacity today", http.StatusConflict)
 	case b.Saga == "checkout-08" && b.Step == "payment" && b.Message == saga.Cancel:
-		http.Error(w, "the card has expired: pay the customer back by hand", http.StatusConflict)
+		http.Error(w, "the card has expired: refund the customer manually", http.StatusConflict)
 	default:
 		_, _ = fmt.Fprintf(w, `{"ref": "%s-%s"}`, b.Step, strings.TrimPrefix(b.Saga, "checkout-"))
 	}

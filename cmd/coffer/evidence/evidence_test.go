@@ -104,7 +104,7 @@ func TestForgedFolders(t *testing.T) {
 	s := book(t)
 	for _, tc := range []struct{ file, old, forged, want string }{
 		{caseFile, `"committed_minor": "3000"`, `"committed_minor": "2000"`, "case.json was changed: entry 5 of bucket"},
-		{caseFile, `"seq": "4"`, `"seq": "7"`, "case.json names entry 7 of bucket spring#0, which none of the ledgers has"},
+		{caseFile, `"seq": "4"`, `"seq": "7"`, "case.json refers to entry 7 of bucket spring#0, which is not in the exported ledgers"},
 	} {
 		folder, _ := export(t, s)
 		raw, err := os.ReadFile(filepath.Join(folder, tc.file))

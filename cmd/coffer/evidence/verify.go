@@ -73,12 +73,12 @@ func Verify(folder string) (*Report, error) {
 	}
 	r := &Report{Case: &cofferv1.GetCaseResponse{}, Fingerprint: sha256Hex(sums)}
 	if !strings.Contains(string(sums), "  "+caseFile+"\n") {
-		return nil, fmt.Errorf("%s was changed: it does not name %s", sumsFile, caseFile)
+		return nil, fmt.Errorf("%s was changed: it does not list %s", sumsFile, caseFile)
 	}
 	for line := range strings.Lines(string(sums)) {
 		sum, name, ok := strings.Cut(strings.TrimSuffix(line, "\n"), "  ")
 		if !ok || name != filepath.Base(name) {
-			return nil, fmt.Errorf("%s was changed: it has the line %.80q", sumsFile, line)
+			return nil, fmt.Errorf("%s was changed: it has the unexpected line %.80q", sumsFile, line)
 		}
 		if err := verifyChecksum(filepath.Join(folder, name), sum); err != nil {
 			return nil, err
@@ -157,7 +157,7 @@ func (r *Report) replay(folder string) error {
 		}
 	}
 	for id := range expected {
-		return fmt.Errorf("%s names entry %d of bucket %s#%d, which none of the ledgers has", caseFile, id.seq, id.budget, id.bucket)
+		return fmt.Errorf("%s refers to entry %d of bucket %s#%d, which is not in the exported ledgers", caseFile, id.seq, id.budget, id.bucket)
 	}
 	return nil
 }

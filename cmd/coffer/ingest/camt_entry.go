@@ -255,9 +255,9 @@ func (c *camt) book(e *camtEntry, p *camtTx, minor int64) error {
 	case c.unclear[e.number] || e.status != "":
 		return nil
 	case e.day.IsZero():
-		return fmt.Errorf("line %d: entry %.40q has no date on which it was booked", e.line, e.ref)
+		return fmt.Errorf("line %d: entry %.40q has no booking date", e.line, e.ref)
 	case !e.hasSide || e.amount.Currency == "":
-		return fmt.Errorf("line %d: entry %.40q needs an amount (Amt) and CRDT or DBIT (CdtDbtInd)", e.line, e.ref)
+		return fmt.Errorf("line %d: entry %.40q requires an amount (Amt) and CRDT or DBIT (CdtDbtInd)", e.line, e.ref)
 	case minor == 0, id == "" && e.family != "":
 		c.sum.ignore(cmp.Or(e.family, "zero amount"))
 		c.sum.extendPeriod(e.day, e.day)

@@ -41,12 +41,12 @@ func (l *Layout) check() error {
 	has := func(kind string) bool { return l.Columns[kind] != "" }
 	for _, kind := range []string{"payment", "date"} {
 		if !has(kind) {
-			return fmt.Errorf("no %s column is configured; name it with --column %s=NAME, or use --layout", kind, kind)
+			return fmt.Errorf("no %s column is configured; specify it with --column %s=NAME, or use --layout", kind, kind)
 		}
 	}
 	switch {
 	case !has("currency") && l.Currency == "":
-		return errors.New("no currency column is configured; name it with --column currency=NAME, or pass --currency")
+		return errors.New("no currency column is configured; specify it with --column currency=NAME, or pass --currency")
 	case has("amount") == (has("credit") && has("debit")):
 		return errors.New("configure either one amount column (--column amount=NAME) or both a credit and a debit column")
 	}
@@ -161,7 +161,7 @@ func (r *bookingRows) booked(row *table.Row) bool {
 		case class == rowUnknown:
 			r.unknown[column].add(value)
 		case class == rowReview && row.Get("payment") != "":
-			r.sum.unclear(Reject{Line: row.Line, Order: strings.Clone(row.Get("payment")), Reason: fmt.Sprintf("a row of type %.60q names the payment and is not booked", name)})
+			r.sum.unclear(Reject{Line: row.Line, Order: strings.Clone(row.Get("payment")), Reason: fmt.Sprintf("a row of type %.60q refers to the payment but was not booked", name)})
 		case class >= rowReview:
 			r.skip(row, name)
 		default:
@@ -256,7 +256,7 @@ func (r *bookingRows) checkTruncation(row *table.Row) error {
 		n := utf8.RuneCountInString(text)
 		if shortest, ok := r.shortest[kind]; !ok || n < shortest {
 			if r.shortest[kind] = n; ok && row.EndsFile(kind) {
-				return row.At(kind, fmt.Errorf("its last line is unterminated, and %.40q may be cut off; if the file is complete, end it with a line break", row.Get(kind)))
+				return row.At(kind, fmt.Errorf("its last line is unterminated, and %.40q may be truncated; if the file is complete, end it with a line break", row.Get(kind)))
 			}
 		}
 	}

@@ -83,7 +83,7 @@ func (l FileLayout) Open(r io.Reader) (*File, error) {
 	var missing *table.MissingError
 	switch {
 	case errors.Is(err, table.ErrEmpty):
-		return nil, fmt.Errorf("file is empty; its first line must name the columns %s", strings.Join(importColumns[:4], ","))
+		return nil, fmt.Errorf("file is empty; its first line must be a header with the columns %s", strings.Join(importColumns[:4], ","))
 	case errors.As(err, &missing):
 		var names []string
 		for _, c := range missing.Missing {
@@ -113,7 +113,7 @@ func (l FileLayout) options() (table.Options, error) {
 	amount := table.Column{Key: "amount_minor", Names: heading("amount_minor")}
 	switch {
 	case l.Columns["amount"] != "" && l.Columns["amount_minor"] != "":
-		return opt, errors.New("--column names both amount and amount_minor; keep one")
+		return opt, errors.New("--column maps both amount and amount_minor; keep one")
 	case l.Columns["amount"] != "":
 		amount = table.Column{Key: "amount", Names: heading("amount")}
 	case l.Columns["amount_minor"] == "": // either column is accepted; amount_minor takes precedence

@@ -48,14 +48,14 @@ func TestRows(t *testing.T) {
 		"quoted lines":  {"note,order_id,benefit_key,amount_minor,currency\n\"two\nlines\",o1,b1,5,BRL\n,o2,b2,6,BRL\n", []string{"2 o1 b1 5 BRL", "4 o2 b2 6 BRL"}},
 		"blank lines":   {header + "\no1,b1,5,BRL\n\n\no2,b2,6,BRL\n\n", []string{"3 o1 b1 5 BRL", "6 o2 b2 6 BRL"}},
 		"broken rows": {header + "o1,b1,5\no2,b2,6,BRL,x\no3,b\"3,7,BRL\n\"o4\"x,b4,8,BRL\no5,b5,9,BRL\n", []string{
-			"2 BROKEN_ROW : row has 3 fields (allowed: 4, as the header)",
-			"3 BROKEN_ROW : row has 5 fields (allowed: 4, as the header)",
+			"2 BROKEN_ROW : row has 3 fields (allowed: 4, as in the header)",
+			"3 BROKEN_ROW : row has 5 fields (allowed: 4, as in the header)",
 			"4 BROKEN_ROW : an unquoted field contains a quote; quote the field and double the quote",
 			"5 BROKEN_ROW : text follows a closing quote; double quotes inside a quoted field",
 			"6 o5 b5 9 BRL",
 		}},
 		"open quote costs one line": {header + "\"o1,b1,5,BRL\no2,b2,6,BRL\no3,b3,7,BRL\n", []string{
-			"2 BROKEN_ROW : a quoted field does not end; close its quote", "3 o2 b2 6 BRL", "4 o3 b3 7 BRL",
+			"2 BROKEN_ROW : a quoted field is unterminated; add the closing quote", "3 o2 b2 6 BRL", "4 o3 b3 7 BRL",
 		}},
 		"amounts": {header + "o1,b1,1.5,BRL\no2,b2,,BRL\no3,b3,99999999999999999999,BRL\no4,b4,0,BRL\n", []string{
 			`2 INVALID_ARGUMENT amount_minor: amount_minor "1.5" is not a whole number of minor units (allowed: 1 to 9223372036854775807)`,
@@ -78,12 +78,12 @@ func TestRows(t *testing.T) {
 
 func TestBadFiles(t *testing.T) {
 	for name, tc := range map[string]struct{ in, want string }{
-		"empty":          {"", "file is empty; its first line must name the columns order_id,benefit_key,amount_minor,currency"},
+		"empty":          {"", "file is empty; its first line must be a header with the columns order_id,benefit_key,amount_minor,currency"},
 		"blank":          {"\n\n", "file is empty"},
 		"missing column": {"order_id,amount_minor,currency\no1,5,BRL\n", `line 1: column benefit_key is missing (found: "order_id,amount_minor,currency"); nothing was sent`},
 		"no header":      {"o1,b1,5,BRL\n", "line 1: column order_id, benefit_key, amount_minor, currency is missing"},
 		"twice":          {"order_id,benefit_key,amount_minor,currency,order_id\n", "line 1: column order_id appears twice"},
-		"bad header":     {"order_id,\"benefit_key,amount_minor,currency\n", "line 1: header cannot be read: a quoted field does not end"},
+		"bad header":     {"order_id,\"benefit_key,amount_minor,currency\n", "line 1: header cannot be read: a quoted field is unterminated"},
 		"utf-16":         {"\xff\xfeo\x00r\x00", `is missing (found: "or")`},
 		"long line":      {"order_id,benefit_key,amount_minor,currency\n" + strings.Repeat("x", 2<<20), "line 2 is longer than 1048576 bytes"},
 	} {

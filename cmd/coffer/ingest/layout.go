@@ -184,7 +184,7 @@ func plainYAMLError(err error) error {
 	}
 	text := typed.Errors[0]
 	if field, _, unknown := strings.Cut(text, " not found in type "); unknown {
-		text = field + " is not known"
+		text = field + " is unknown"
 	} else if value, _, mistyped := strings.Cut(text, " into "); mistyped {
 		text = strings.Replace(value, "cannot unmarshal !!", "unexpected ", 1)
 	}

@@ -49,9 +49,9 @@ func TestPayPal(t *testing.T) {
 		t.Errorf("%+v", sum)
 	}
 	for words, content := range map[string]string{
-		`unknown types: "Gift" (1)`:                                     strings.Replace(file, "Payment Refund", "Gift", 1),
-		`unknown statuses: "Stuck" (1)`:                                 strings.Replace(file, "Denied", "Stuck", 1),
-		"line 2, column 1: date \"03/04/2026\" can be read in two ways": strings.Replace(file, "13/04", "12/04", 1),
+		`unknown types: "Gift" (1)`:                          strings.Replace(file, "Payment Refund", "Gift", 1),
+		`unknown statuses: "Stuck" (1)`:                      strings.Replace(file, "Denied", "Stuck", 1),
+		"line 2, column 1: date \"03/04/2026\" is ambiguous": strings.Replace(file, "13/04", "12/04", 1),
 	} {
 		if _, _, err := read(t, content, Layouts["paypal"]); err == nil || !strings.Contains(err.Error(), words) {
 			t.Errorf("%v, want %s", err, words)
@@ -88,7 +88,7 @@ func TestLayoutFile(t *testing.T) {
 	if sum, _, err := read(t, "Tag;Code;Zweck;Betrag\n03/04/2026;805;;-1\n", l); err != nil || sum.Bookings != 0 || sum.To.Format("01-02") != "04-03" {
 		t.Errorf("fees alone: %+v, %v", sum, err)
 	}
-	if _, err := load(layout + "colour: red\n"); err == nil || !strings.Contains(err.Error(), "line 7: field colour is not known") {
+	if _, err := load(layout + "colour: red\n"); err == nil || !strings.Contains(err.Error(), "line 7: field colour is unknown") {
 		t.Errorf("%v", err)
 	}
 }

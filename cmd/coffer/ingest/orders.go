@@ -94,11 +94,11 @@ func (f *Orders) open(in io.Reader) (*table.Reader, error) {
 	case err != nil:
 		return nil, err
 	case t.Has("paid") != t.Has("refunded"):
-		return nil, errors.New("the file has only one of the columns paid and refunded, but both are required; name the other with --column")
+		return nil, errors.New("the file has only one of the columns paid and refunded, but both are required; specify the other with --column")
 	case t.Has("benefit") && !t.Has("amount"):
-		return nil, errors.New("the file has a benefit key column but no amount column; name it with --column amount=NAME")
+		return nil, errors.New("the file has a benefit key column but no amount column; specify it with --column amount=NAME")
 	case (t.Has("paid") || t.Has("amount")) && !t.Has("currency") && f.Currency == "":
-		return nil, errors.New("the file has amounts and no column for the currency; name it with --column currency=NAME, or say with --currency what it is")
+		return nil, errors.New("the file has amounts but no currency column; specify it with --column currency=NAME, or pass --currency")
 	}
 	return t, nil
 }

@@ -69,11 +69,11 @@ func TestOrdersRefuses(t *testing.T) {
 		words string
 	}{
 		"no state":          {"order_id,paid\no,1\n", Orders{}, `there is no column "state"`},
-		"keys, no amounts":  {"order_id,state,benefit_key,Amount\no,paid,c,1\n", Orders{}, "name it with --column amount=NAME"},
+		"keys, no amounts":  {"order_id,state,benefit_key,Amount\no,paid,c,1\n", Orders{}, "specify it with --column amount=NAME"},
 		"a column by name":  {"order_id,state\no,paid\n", Orders{Columns: map[string]string{"paid": "Total"}}, `there is no column "Total"`},
 		"a kind of column":  {"order_id,state\no,paid\n", Orders{Columns: map[string]string{"sum": "x"}}, `unknown column key "sum" (allowed: order, state, paid`},
 		"half of the money": {"order_id,state,paid,currency\no,paid,1,BRL\n", Orders{}, "one of the columns paid and refunded"},
-		"no currency":       {"order_id,state,benefit\no,paid,1\n", Orders{}, "no column for the currency"},
+		"no currency":       {"order_id,state,benefit\no,paid,1\n", Orders{}, "no currency column"},
 		"an amount":         {"order_id,state,benefit,currency\no,paid,\"1,500\",BRL\n", Orders{}, "line 2, column 8: amount"},
 		"no order":          {"order_id,state\n,paid\n", Orders{}, "line 2, column 1: "},
 		"not sorted":        {"order_id,state\no,paid\np,paid\no,paid\n", Orders{}, `line 4, column 1: order "o" appears on non-adjacent lines; sort the file by order`},

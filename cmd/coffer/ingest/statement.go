@@ -171,7 +171,7 @@ func (f *Statement) read(progress io.Writer, visit func(Booking) error) (*Statem
 	}
 	switch {
 	case errors.Is(err, io.ErrUnexpectedEOF) || err != nil && strings.Contains(err.Error(), "unexpected EOF"):
-		return nil, fmt.Errorf("it is cut off: %w", err)
+		return nil, fmt.Errorf("it is truncated: %w", err)
 	case err != nil:
 		return nil, err
 	case sum.Unclear == 0 && (sum.From.IsZero() || sum.To.IsZero()):

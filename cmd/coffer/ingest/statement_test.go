@@ -158,7 +158,7 @@ func TestDaysSinceTheLastStatement(t *testing.T) {
 		t.Errorf("%+v, %v", sum, err)
 	}
 	undated := strings.Replace(content, "<BookgDt><Dt>2026-03-01</Dt></BookgDt>", "", 1)
-	if _, _, err := read(t, undated, Layout{}); err == nil || !strings.Contains(err.Error(), `line 6: entry "p1" has no date`) {
+	if _, _, err := read(t, undated, Layout{}); err == nil || !strings.Contains(err.Error(), `line 6: entry "p1" has no booking date`) {
 		t.Errorf("%v", err)
 	}
 	valued := strings.Replace(content, "BookgDt", "ValDt", 2)

@@ -75,7 +75,7 @@ func (l *Location) parseOptions(s string) error {
 			return fmt.Errorf("store %q has the option %q (allowed: prefix, datacenter, threads)", s, name)
 		}
 		if !namePattern.MatchString(value) {
-			return fmt.Errorf("store %q has the %s %q (allowed: 1 to 64 of letters, digits, and . _ / -)", s, name, value)
+			return fmt.Errorf("store %q has the %s %q (allowed: 1 to 64 letters, digits and . _ / -)", s, name, value)
 		}
 	}
 	return nil
@@ -126,7 +126,7 @@ func (l Location) Open(ctx context.Context, readOnly bool) (kv.Store, error) {
 		return st, nil
 	}
 	if st, err := os.Stat(l.Path); err == nil && !st.IsDir() {
-		return nil, fmt.Errorf("store %s is a file; name the directory of a store", l.Path)
+		return nil, fmt.Errorf("store %s is a file; specify a store directory", l.Path)
 	}
 	st, err := embedded.Open(embedded.Options{Dir: l.Path, ReadOnly: readOnly})
 	if err != nil {

@@ -24,7 +24,7 @@ func kvStat(kind prometheus.ValueType, name, help string) *engineStat {
 const kvCounter, kvGauge = prometheus.CounterValue, prometheus.GaugeValue
 
 var (
-	kvCommits      = kvStat(kvCounter, "commits_total", "Acknowledged writing transactions.")
+	kvCommits      = kvStat(kvCounter, "commits_total", "Acknowledged write transactions.")
 	kvConflicts    = kvStat(kvCounter, "conflicts_total", "Transactions rejected because another transaction changed the data they read.")
 	kvTooOld       = kvStat(kvCounter, "too_old_total", "Transactions rejected for being too old.")
 	kvUnknown      = kvStat(kvCounter, "unknown_total", "Commits with an unknown outcome.")
@@ -32,10 +32,10 @@ var (
 	kvThrottled    = kvStat(kvCounter, "throttled_total", "Throttling responses from the engine.")
 	kvGroups       = kvStat(kvCounter, "groups_total", "Batches written and synced to disk.")
 	kvWrittenBytes = kvStat(kvCounter, "written_bytes_total", "Bytes written to disk in batches.")
-	kvInFlight     = kvStat(kvGauge, "transactions", "Transactions open.")
+	kvInFlight     = kvStat(kvGauge, "transactions", "Open transactions.")
 	kvLive         = kvStat(kvGauge, "live_versions", "Read versions kept for transactions.")
 	kvRecent       = kvStat(kvGauge, "recent_writes", "Keys tracked for conflict detection.")
-	kvWatches      = kvStat(kvGauge, "watches", "Watches open.")
+	kvWatches      = kvStat(kvGauge, "watches", "Open watches.")
 	kvDiskBytes    = kvStat(kvGauge, "disk_bytes", "Size of the store's files.")
 )
 

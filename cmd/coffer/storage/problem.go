@@ -47,7 +47,7 @@ var storeProblems = []problem{
 	{"DISK", syscall.EIO, hintDisk},
 	{"READ_ONLY", embedded.ErrReadOnly, ""},
 	{"PERMISSION", fs.ErrPermission, "run as a user who may read all files in DIR"},
-	{"NO_LEDGER", schema.ErrNoLedger, "start a node with --store STORE, which creates it, or name another store"},
+	{"NO_LEDGER", schema.ErrNoLedger, "start a node with --store STORE, which creates it, or specify another store"},
 	{"FORMAT", schema.ErrFormat, "use the version of coffer that wrote it, or a newer one"},
 	{"TIMEOUT", kv.ErrTimedOut, hintTimeout},
 	{"TIMEOUT", context.DeadlineExceeded, hintTimeout},

@@ -33,7 +33,7 @@ func (f *Frame) Show(text string) {
 	for i, l := range lines {
 		rows := max(1, (widest([]string{strings.TrimSuffix(l, "\n")})+columns-1)/columns)
 		if f.rows+rows > height-2 { // reserve one row for the notice and one for the cursor
-			lines = append(lines[:i:i], fmt.Sprintf("… and %s more, for which the terminal has no room", Count(int64(len(lines)-i), "line")))
+			lines = append(lines[:i:i], fmt.Sprintf("… and %s more that do not fit in the terminal", Count(int64(len(lines)-i), "line")))
 			f.rows++
 			break
 		}

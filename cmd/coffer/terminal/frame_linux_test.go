@@ -17,7 +17,7 @@ func TestFrameOnTerminal(t *testing.T) {
 		{[]string{"a\n", "c\n" + long + "\n", "d\n"}, []string{"before", "d", ""}},
 		{
 			[]string{strings.Repeat("x\n", 30), strings.Repeat("y\n", 30)},
-			append(append([]string{"before"}, slices.Repeat([]string{"y"}, 22)...), "… and 8 lines more, for which the terminal has no room", ""),
+			append(append([]string{"before"}, slices.Repeat([]string{"y"}, 22)...), "… and 8 lines more that do not fit in the terminal", ""),
 		},
 	} {
 		got := terminaltest.Run(t, func(tty *os.File) {

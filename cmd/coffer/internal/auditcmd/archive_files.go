@@ -16,7 +16,7 @@ import (
 
 // archiveFlag holds the location of an archive.
 type archiveFlag struct {
-	Files string `help:"Archive location: a directory or s3://BUCKET/PREFIX (env COFFER_ARCHIVE_FILES)." required:"" placeholder:"PLACE" empty:"name the location that archive.files is set to"`
+	Files string `help:"Archive location: a directory or s3://BUCKET/PREFIX (env COFFER_ARCHIVE_FILES)." required:"" placeholder:"PLACE" empty:"specify the location that archive.files is set to"`
 }
 
 func (f *archiveFlag) open(c *cli.Context) (*files.Files, error) {
@@ -172,7 +172,7 @@ func printVerified(c *cli.Context, all []files.Seen) error {
 
 type archiveRead struct {
 	Order       string `arg:"" help:"Order ID."`
-	Tenant      string `help:"Tenant (default: ${default}, env COFFER_TENANT)." default:"default" placeholder:"NAME" empty:"name a tenant, or leave the flag out to use COFFER_TENANT or the default"`
+	Tenant      string `help:"Tenant (default: ${default}, env COFFER_TENANT)." default:"default" placeholder:"NAME" empty:"specify a tenant, or omit the flag to use COFFER_TENANT or the default"`
 	archiveFlag `embed:""`
 }
 

@@ -18,7 +18,7 @@ import (
 type Audit struct {
 	cli.ServerFlags `embed:""`
 
-	Store   string `help:"Audit this store directly instead of through a server. No server may have it open." placeholder:"STORE" empty:"name a directory, or leave the flag out to use the server"`
+	Store   string `help:"Audit this store directly instead of through a server. No server may have it open." placeholder:"STORE" empty:"specify a directory, or omit the flag to use the server"`
 	Verbose bool   `help:"Print the invariant of every check, not only of failed ones."`
 }
 

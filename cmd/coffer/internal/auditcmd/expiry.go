@@ -15,7 +15,7 @@ type Expiry struct {
 }
 
 type expiryRebuild struct {
-	Store string `help:"Rebuild in this store directly instead of through a server. No server may have it open." placeholder:"STORE" empty:"name a directory, or leave the flag out to use the server"`
+	Store string `help:"Rebuild in this store directly instead of through a server. No server may have it open." placeholder:"STORE" empty:"specify a directory, or omit the flag to use the server"`
 }
 
 // Help returns the extended help text.

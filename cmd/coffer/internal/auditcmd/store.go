@@ -26,7 +26,7 @@ type Store struct {
 
 // StoreFlags holds the flags of commands that open a store directly.
 type StoreFlags struct {
-	Store   string        `help:"The store: embedded:DIR, DIR, fdb:FILE or fdb:FILE?prefix=NAME (default: ${default}, as for serve)." default:"embedded:coffer-data" placeholder:"STORE" empty:"name a store, or leave the flag out to use the default"`
+	Store   string        `help:"The store: embedded:DIR, DIR, fdb:FILE or fdb:FILE?prefix=NAME (default: ${default}, as for serve)." default:"embedded:coffer-data" placeholder:"STORE" empty:"specify a store, or omit the flag to use the default"`
 	Timeout time.Duration `help:"Timeout for store operations (default: ${default})." default:"10s" range:"more than 0s"`
 }
 
@@ -52,7 +52,7 @@ a cluster may be in use. On success the last line is "store: ok". Otherwise the 
   NOT_A_STORE       the directory is not a store
   NO_LEDGER         there is no ledger under the prefix
   FORMAT            a newer version of coffer wrote it
-  DAMAGED           a file is damaged, cut short or missing
+  DAMAGED           a file is damaged, truncated or missing
   DISK_FULL         the disk is full
   DISK              a file cannot be read from the disk
   READ_ONLY         the directory cannot be written

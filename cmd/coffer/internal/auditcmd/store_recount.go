@@ -10,7 +10,7 @@ import (
 )
 
 type storeRecount struct {
-	Store string `help:"The store: embedded:DIR or DIR (default: ${default}, as for serve). No server may have it open." default:"embedded:coffer-data" placeholder:"STORE" empty:"name a store, or leave the flag out to use the default"`
+	Store string `help:"The store: embedded:DIR or DIR (default: ${default}, as for serve). No server may have it open." default:"embedded:coffer-data" placeholder:"STORE" empty:"specify a store, or omit the flag to use the default"`
 }
 
 // Help returns the extended help text.
@@ -36,7 +36,7 @@ func (s *storeRecount) Run(c *cli.Context) error {
 		return err
 	}
 	if loc.Kind != "embedded" {
-		return cli.Usagef("--store is %s (allowed: an embedded store; a cluster's counters need no repair)", loc)
+		return cli.Usagef("--store is %s (allowed: an embedded store; a cluster's counters do not require repair)", loc)
 	}
 	out, err := recount(c, loc)
 	if err != nil {

@@ -33,8 +33,8 @@ func checksumProgress(c *cli.Context) (progress func(done, total int64), end fun
 type storeSnapshot struct {
 	cli.ServerFlags `embed:""`
 
-	Store string `help:"Snapshot this embedded store directly instead of through a server. No server may have it open." placeholder:"STORE" empty:"name a directory, or leave the flag out to use the server"`
-	To    string `help:"Destination directory with --store (default: the store's path plus -snapshots)." placeholder:"DIR" empty:"name a directory, or leave the flag out to use the default"`
+	Store string `help:"Snapshot this embedded store directly instead of through a server. No server may have it open." placeholder:"STORE" empty:"specify a directory, or omit the flag to use the server"`
+	To    string `help:"Destination directory with --store (default: the store's path plus -snapshots)." placeholder:"DIR" empty:"specify a directory, or omit the flag to use the default"`
 }
 
 // Check rejects --to without --store, because a server uses its configured directory.

@@ -255,7 +255,7 @@ func (b *budgetClose) Run(c *cli.Context) error {
 		err = printBudgetChange(c, s, b.KeyFlag, "closed", res, err)
 		cur := res.GetBudget().GetCurrency()
 		if left := res.GetBudget().GetBalances().GetAvailableMinor(); err == nil && left > 0 && !c.JSON {
-			c.Sayf("\n%s was available and stays in the budget; take it out with: coffer budget defund %s --minor %d\n",
+			c.Sayf("\n%s was available and stays in the budget; withdraw it with: coffer budget defund %s --minor %d\n",
 				terminal.Money(left, cur), b.Budget, left)
 		}
 		return err

@@ -46,7 +46,7 @@ type budgetUpdate struct {
 	Risk           string         `help:"Which findings freeze the budget immediately: default or strict." enum:",default,strict" default:"" placeholder:"CLASS"`
 	OverPercent    *int32         `help:"Percent by which a commit may exceed what was reserved." placeholder:"10" range:"0 to 1000"`
 	OverAmount     string         `help:"Amount by which a commit may exceed what was reserved, in major units." type:"decimal" placeholder:"5.00" range:"0 or more"`
-	ReversalSink   string         `help:"Budget that receives refunds after this one is closed; name this budget to clear the setting." placeholder:"BUDGET"`
+	ReversalSink   string         `help:"Budget that receives refunds after this one is closed; specify this budget to clear the setting." placeholder:"BUDGET"`
 	MaxLifetime    time.Duration  `help:"Maximum lifetime of a reservation, including extensions." placeholder:"168h" range:"1s to 9600h"`
 	Retention      *time.Duration `help:"How long to keep entries and settled orders before archiving them; 0s uses the server's archive.retention." placeholder:"9600h" range:"0s to 876000h"`
 	Region         string         `help:"Name of this region, to share the budget with other regions. Cannot be changed later." placeholder:"REGION"`
@@ -157,7 +157,7 @@ func (b *budgetHistory) Run(c *cli.Context) error {
 			return c.PrintMessage(res)
 		}
 		if len(res.GetChanges()) == 0 {
-			c.Printf("budget %s was not changed since it was created\n", b.Budget)
+			c.Printf("budget %s has not changed since it was created\n", b.Budget)
 			return nil
 		}
 		cur := s.CurrencyOf(ctx, b.Budget)

@@ -41,7 +41,7 @@ func (m limitMax) value(currency string) (*int64, error) {
 		return m.Uses, nil
 	}
 	if currency == "" {
-		return nil, cli.Usagef("--amount %s is an amount, but the limit counts uses; give --uses", m.Amount)
+		return nil, cli.Usagef("--amount %s is an amount, but the limit counts uses; pass --uses", m.Amount)
 	}
 	v, err := terminal.ParseMajor("--amount", m.Amount, currency)
 	if err != nil {
@@ -75,9 +75,9 @@ Examples:
 func (l *limitCreate) Check(given map[string]bool) error {
 	switch {
 	case !given["uses"] && !given["amount"]:
-		return errors.New("the limit has no maximum: give --uses or --amount")
+		return errors.New("the limit has no maximum: pass --uses or --amount")
 	case given["amount"] && !given["currency"]:
-		return errors.New("--amount requires --currency; to limit the number of uses, give --uses")
+		return errors.New("--amount requires --currency; to limit the number of uses, pass --uses")
 	}
 	return nil
 }

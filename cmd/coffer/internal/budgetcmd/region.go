@@ -186,7 +186,7 @@ func printShares(c *cli.Context, name string, res *cofferv1.GetSharesResponse) {
 
 type regionSend struct {
 	Budget             string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
-	Region             string `arg:"" help:"Region that gets the money."`
+	Region             string `arg:"" help:"Destination region."`
 	cli.RequiredAmount `embed:""`
 	cli.KeyFlag        `embed:""`
 }
@@ -211,7 +211,7 @@ func (r *regionSend) Run(c *cli.Context) error {
 		}
 		res, err := s.SendShare(ctx, &cofferv1.SendShareRequest{Budget: r.Budget, ToRegion: r.Region, AmountMinor: amount, IdempotencyKey: r.Value()})
 		if transit := res.GetInTransitMinor(); res.GetReplayed() && transit > 0 && !c.JSON {
-			c.Sayf("this transfer was sent before, and nothing was sent twice; %s is still in transit to region %s (coffer region status %s)\n",
+			c.Sayf("this transfer was already sent and was not repeated; %s is still in transit to region %s (coffer region status %s)\n",
 				terminal.Money(transit, s.KnownCurrency), r.Region, r.Budget)
 			return nil
 		}
@@ -250,7 +250,7 @@ func (r *regionDrain) Run(c *cli.Context) error {
 	if r.Undo {
 		c.Printf("region %s can hold shares of budgets again\n", r.Region)
 	} else {
-		c.Sayf("region %s gets no more money; see what it has left with \"coffer region status\", undo it with --undo\n", r.Region)
+		c.Sayf("region %s no longer receives funds; check its remaining share with \"coffer region status\", or revert with --undo\n", r.Region)
 	}
 	return nil
 }
@@ -275,7 +275,7 @@ Example:
 // Run executes "coffer region recover".
 func (r *regionRecover) Run(c *cli.Context) error {
 	if !r.Yes {
-		return cli.Usage(errors.New("a region that still takes orders would spend the money again; if it is permanently lost, confirm with --yes"))
+		return cli.Usage(errors.New("a region that still accepts orders would spend the money again; if it is permanently lost, confirm with --yes"))
 	}
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		res, err := s.RecoverShare(ctx, r.Budget, r.Region)

@@ -24,7 +24,7 @@ type RequiredAmount struct {
 // Check requires --amount or --minor.
 func (RequiredAmount) Check(given map[string]bool) error {
 	if !given["amount"] && !given["minor"] {
-		return errors.New("no amount; give --amount 12.34 or --minor 1234, more than zero")
+		return errors.New("a positive amount is required; pass --amount 12.34 or --minor 1234")
 	}
 	return nil
 }
@@ -49,7 +49,7 @@ func (m AmountFlags) MinorUnits(currency string) (int64, error) {
 
 // KeyFlag holds the idempotency key of a command on a budget or wallet.
 type KeyFlag struct {
-	Key string `help:"Idempotency key. Each key takes effect once across all of the tenant's budgets (default: a random key)." placeholder:"KEY" empty:"name a key, or leave the flag out to make a new one"`
+	Key string `help:"Idempotency key. Each key takes effect once across all of the tenant's budgets (default: a random key)." placeholder:"KEY" empty:"specify a key, or omit the flag to generate one"`
 
 	generated bool // true if Key was generated
 }

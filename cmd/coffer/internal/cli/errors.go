@@ -30,7 +30,7 @@ func Usagef(format string, args ...any) error { return Usage(fmt.Errorf(format, 
 
 // UnusedFlagError returns the usage error for a flag that would have no effect.
 func UnusedFlagError(name, allowed string) error {
-	return Usagef("--%s would do nothing (allowed: %s)", name, allowed)
+	return Usagef("--%s has no effect here (allowed: %s)", name, allowed)
 }
 
 // ErrFailed sets exit code 1 for a command that has already printed the reason.

@@ -76,7 +76,7 @@ func (c *Context) AccessToken() (string, error) {
 	}
 	token = strings.TrimSpace(token)
 	if access.IDOf(token) == "" {
-		return "", Usagef("%s holds no token (allowed: coffer_ID_SECRET, as coffer token new prints it)", from)
+		return "", Usagef("%s contains no token (allowed: coffer_ID_SECRET, as printed by coffer token new)", from)
 	}
 	return token, nil
 }

@@ -11,8 +11,8 @@ import (
 
 // ServerFlags holds the flags of commands that call a server.
 type ServerFlags struct {
-	Server  string        `help:"Server's base URL (default: ${default}, env COFFER_SERVER)." default:"http://127.0.0.1:7420" placeholder:"URL" empty:"name a URL, or leave the flag out to use COFFER_SERVER or the default"`
-	Tenant  string        `help:"Tenant (default: the token's tenant, or default; env COFFER_TENANT)." placeholder:"NAME" empty:"name a tenant, or leave the flag out to use COFFER_TENANT or the default"`
+	Server  string        `help:"Server's base URL (default: ${default}, env COFFER_SERVER)." default:"http://127.0.0.1:7420" placeholder:"URL" empty:"specify a URL, or omit the flag to use COFFER_SERVER or the default"`
+	Tenant  string        `help:"Tenant (default: the token's tenant, or default; env COFFER_TENANT)." placeholder:"NAME" empty:"specify a tenant, or omit the flag to use COFFER_TENANT or the default"`
 	Timeout time.Duration `help:"Timeout per call, including retries." default:"30s" placeholder:"30s" range:"more than 0s"`
 
 	TokenFile string `help:"File that contains the access token (env COFFER_TOKEN_FILE; or set COFFER_TOKEN to the token itself)." name:"token-file" placeholder:"FILE"`

@@ -39,7 +39,7 @@ const defaultTenant = "default"
 // TenantName describes the tenant for messages. Call it after Dial, which sets the default.
 func (c *Context) TenantName() string {
 	if c.Tenant == "" {
-		return "the token's tenant (default, if it is for all)"
+		return "the token's tenant (default, if the token covers all tenants)"
 	}
 	return "tenant " + c.Tenant
 }
@@ -58,7 +58,7 @@ func (c *Context) Dial(opts ...client.Option) (*Server, error) {
 	case token == "" && c.Insecure:
 		return nil, UnusedFlagError("insecure", "with a token")
 	case token != "" && !c.Insecure && client.PlainToken(c.Server):
-		return nil, Usagef("--server is %.80q and there is a token, which would be sent in plain text (allowed: https://, this machine, or --insecure if the connection is otherwise encrypted)", c.Server)
+		return nil, Usagef("--server is %.80q and the token would be sent in plain text (allowed: https://, this machine, or --insecure if the connection is otherwise encrypted)", c.Server)
 	case token != "":
 		opts = append(opts, client.WithToken(token), client.WithPlainToken())
 	case c.Tenant == "":
@@ -87,11 +87,11 @@ func (s *Server) ExplainError(err error) error {
 	case e.Detail != nil:
 		return s.withFlagHint(s.inMajor(err, e.Detail), e.Detail)
 	case errors.Is(err, http.ErrSchemeMismatch):
-		return fmt.Errorf("the server at %s does not use TLS: %w; name it with http://", s.url, http.ErrSchemeMismatch)
+		return fmt.Errorf("the server at %s does not use TLS: %w; use http://", s.url, http.ErrSchemeMismatch)
 	case strings.HasPrefix(s.url, "http:") && strings.Contains(err.Error(), "400 Bad Request"): // a Go TLS server's response to plain HTTP
-		return fmt.Errorf("%s: %w; if that server uses TLS, name it with https://", s.url, err)
+		return fmt.Errorf("%s: %w; if that server uses TLS, use https://", s.url, err)
 	case errors.As(err, &op) && op.Op == "dial":
-		msg := fmt.Sprintf("no server answers at %s: %v; start one with \"coffer dev\" or \"coffer serve\", or name another with --server", s.url, op)
+		msg := fmt.Sprintf("no server responds at %s: %v; start one with \"coffer dev\" or \"coffer serve\", or specify another with --server", s.url, op)
 		if e.Unknown { // an earlier attempt reached the server
 			msg += "; " + client.ErrOutcomeUnknown.Error()
 		}
@@ -113,7 +113,7 @@ func (s *Server) ExplainUnsent(what string, err error) error {
 	if (errors.As(err, &e) && e.Detail != nil) || (errors.As(err, &op) && op.Op == "dial") {
 		return explained // a server error or a failed dial is already clear
 	}
-	return fmt.Errorf("the command was not sent, since %s could not be read: %w", what, explained)
+	return fmt.Errorf("the command was not sent because %s could not be read: %w", what, explained)
 }
 
 // CallContext returns a context that is limited by --timeout.

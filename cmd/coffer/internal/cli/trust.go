@@ -15,7 +15,7 @@ const maxCAFileBytes = 1 << 20
 
 // CAFlag holds the certificate authority that the client trusts.
 type CAFlag struct {
-	CA string `help:"PEM file of the CA that signed the server's certificate; replaces the system roots (env COFFER_CA)." name:"ca" placeholder:"FILE" empty:"name a file, or leave the flag out to use COFFER_CA or the system's list"`
+	CA string `help:"PEM file of the CA that signed the server's certificate; replaces the system roots (env COFFER_CA)." name:"ca" placeholder:"FILE" empty:"specify a file, or omit the flag to use COFFER_CA or the system's list"`
 }
 
 // TLSConfig returns the TLS configuration for the server at url, or nil for Go's defaults. For a non-TLS URL, COFFER_CA
@@ -26,13 +26,13 @@ func (t *CAFlag) TLSConfig(c *Context, url string) (*tls.Config, error) {
 	}
 	if !strings.HasPrefix(strings.ToLower(url), "https://") {
 		if env, _ := c.LookupEnv(FlagEnv["ca"]); env != t.CA {
-			return nil, UnusedFlagError("ca", "with a --server of https://")
+			return nil, UnusedFlagError("ca", "with an https:// URL in --server")
 		}
 		return nil, nil
 	}
 	pool, err := loadCertPool(t.CA)
 	if err != nil {
-		return nil, Usagef("--ca: %w; name the PEM file of the authority that signed the server's certificate", err)
+		return nil, Usagef("--ca: %w; specify the PEM file of the CA that signed the server's certificate", err)
 	}
 	return &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}, nil
 }
@@ -50,14 +50,14 @@ func loadCertPool(path string) (*x509.CertPool, error) {
 		if block, rest = pem.Decode(rest); block == nil {
 			switch {
 			case n == 0:
-				return nil, fmt.Errorf("%s holds no certificate (allowed: PEM, which begins with -----BEGIN CERTIFICATE-----)", path)
+				return nil, fmt.Errorf("%s contains no certificate (allowed: PEM, which begins with -----BEGIN CERTIFICATE-----)", path)
 			case n < numBlocks: // pem.Decode skips malformed blocks
-				return nil, fmt.Errorf("%s holds %d certificates, of which %d can be read", path, numBlocks, n)
+				return nil, fmt.Errorf("%s contains %d certificates, but only %d can be read", path, numBlocks, n)
 			}
 			return pool, nil
 		}
 		if block.Type != "CERTIFICATE" {
-			return nil, fmt.Errorf("%s holds a block %.40q (allowed: certificates)", path, block.Type)
+			return nil, fmt.Errorf("%s contains a PEM block of type %.40q (allowed: certificates)", path, block.Type)
 		}
 		cert, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
@@ -78,11 +78,11 @@ func (s *Server) explainCertError(err error) error {
 	next := "check the server's certificate (tls.cert_file)"
 	switch {
 	case errors.As(err, &unknown) && s.ca == "":
-		next = "name the file with its authority's certificate with --ca, or COFFER_CA"
+		next = "specify the CA's certificate file with --ca or COFFER_CA"
 	case errors.As(err, &unknown):
-		next = "no certificate of " + s.ca + " has signed it"
+		next = "it is not signed by any certificate in " + s.ca
 	case errors.As(err, &name):
-		next = "name the server by a name its certificate has"
+		next = "use a host name that is listed in the server's certificate"
 	}
 	return fmt.Errorf("%s: nothing was sent: %w; %s", s.url, cert, next)
 }

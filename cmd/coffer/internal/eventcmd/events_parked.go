@@ -117,7 +117,7 @@ Examples:
 // Check requires either a key or --all.
 func (p *parkedRetry) Check(map[string]bool) error {
 	if p.All == (p.Key != "") {
-		return errors.New("give one of <key> and --all")
+		return errors.New("specify one of <key> and --all")
 	}
 	return nil
 }
@@ -185,7 +185,7 @@ type parkedSkip struct {
 	parkedName `embed:""`
 	Reason     string `help:"Reason, stored with the skipped event." required:"" placeholder:"TEXT"`
 	All        bool   `help:"Skip all of the key's events, up to 256." xor:"which"`
-	Event      string `help:"Skip only if the first event has this ID." xor:"which" placeholder:"ID" empty:"name the event, or leave the flag out to skip the first one"`
+	Event      string `help:"Skip only if the first event has this ID." xor:"which" placeholder:"ID" empty:"specify the event, or omit the flag to skip the first one"`
 }
 
 // Help returns the extended help text.

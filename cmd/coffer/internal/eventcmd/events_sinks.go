@@ -46,7 +46,7 @@ type sinkSettings struct {
 // Check requires --webhook or --config.
 func (*sinkSettings) Check(given map[string]bool) error {
 	if !given["webhook"] && !given["config"] {
-		return errors.New("no configuration; give --webhook URL or --config FILE")
+		return errors.New("a configuration is required; pass --webhook URL or --config FILE")
 	}
 	return nil
 }
@@ -310,7 +310,7 @@ Examples:
 // Check requires either a start position or --now.
 func (k *sinkRewind) Check(given map[string]bool) error {
 	if (given["beginning"] || given["since"] || given["after"]) == k.Now {
-		return errors.New("give one of --beginning, --since, --after and --now")
+		return errors.New("specify one of --beginning, --since, --after and --now")
 	}
 	return nil
 }
@@ -321,7 +321,7 @@ func (k *sinkRewind) Run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return callAndConfirm(c, fmt.Sprintf("sink %s was moved", k.Sink), func(ctx context.Context, s *cli.Server) error { return s.RewindSink(ctx, k.Sink, start) })
+	return callAndConfirm(c, fmt.Sprintf("sink %s was repositioned", k.Sink), func(ctx context.Context, s *cli.Server) error { return s.RewindSink(ctx, k.Sink, start) })
 }
 
 // callAndConfirm makes a call that has no result and prints a confirmation.

@@ -32,7 +32,7 @@ func showSink(c *cli.Context, s *sinkSettings, resp proto.Message, sink *cofferv
 	if secret == "" {
 		return nil
 	}
-	c.Notef("key id %s, secret %s: the receiver needs both; the secret is shown only once\n", cli.WebhookKey, secret)
+	c.Notef("key id %s, secret %s: the receiver requires both; the secret is shown only once\n", cli.WebhookKey, secret)
 	if NotPublic(s.Webhook) {
 		c.Notef("the address is not public: the server delivers there only with relay.private_webhooks, as \"coffer dev\" does\n")
 	}
@@ -62,7 +62,7 @@ func (s *sinkSettings) explainConflict(sink string, err error) error {
 	}
 	others := ""
 	if fields := slices.DeleteFunc(slices.Clone(e.Detail.GetDifferingFields()), func(f string) bool { return f == "config" }); len(fields) > 0 {
-		others = fmt.Sprintf(", with other values of %s, which an update does not change", strings.Join(fields, ", "))
+		others = fmt.Sprintf(" with different values for %s, which an update cannot change", strings.Join(fields, ", "))
 	}
-	return cli.Reworded(err, fmt.Sprintf("%s: sink %s exists%s; \"coffer events sinks update %s --webhook %s\" gives it this URL and a new secret", ledger.IdempotencyConflict, sink, others, sink, s.Webhook))
+	return cli.Reworded(err, fmt.Sprintf("%s: sink %s exists%s; \"coffer events sinks update %s --webhook %s\" sets this URL and generates a new secret", ledger.IdempotencyConflict, sink, others, sink, s.Webhook))
 }

@@ -74,10 +74,10 @@ Examples:
 // Check requires --rejects to be a file other than the input.
 func (m *Import) Check(map[string]bool) error {
 	if m.Rejects == "-" {
-		return errors.New("--rejects is - (allowed: the name of a file)")
+		return errors.New("--rejects is - (allowed: a file name)")
 	}
 	if sameFile(m.File, m.Rejects) {
-		return errors.New("--rejects is the file to import, which it would overwrite; name another file")
+		return errors.New("--rejects is the file to import, which it would overwrite; specify another file")
 	}
 	return nil
 }
@@ -145,7 +145,7 @@ func openInput(path string) (io.ReadCloser, int64, error) {
 	if err != nil || st.IsDir() {
 		_ = f.Close()
 		if err == nil {
-			err = errors.New("is a directory; name a CSV file")
+			err = errors.New("is a directory; specify a CSV file")
 		}
 		return nil, 0, fmt.Errorf("import %s: %w", path, err)
 	}
@@ -190,7 +190,7 @@ func (m *Import) print(c *cli.Context, sum *ingest.Summary) {
 		}
 		t.Print()
 		if sum.Truncated {
-			where := "all of them go to --rejects FILE"
+			where := "write all of them to a file with --rejects FILE"
 			if m.Rejects != "" {
 				where = "all of them are in " + m.Rejects
 			}
@@ -211,10 +211,10 @@ func (m *Import) print(c *cli.Context, sum *ingest.Summary) {
 		}
 	}
 	if sum.Doubles > 0 {
-		c.Printf("\n%s in the file a second time; total counts a benefit once\n", rowsWithVerb(sum.Doubles, "is", "are"))
+		c.Printf("\n%s duplicated in the file; the total counts each benefit once\n", rowsWithVerb(sum.Doubles, "is", "are"))
 	}
 	if n := sum.RejectedFor(ledger.IdempotencyConflict); n > 0 {
-		c.Sayf("\n%s sent before with other values, such as another budget, and not paid again; to inspect an order:\n  coffer order explain ORDER\n", rowsWithVerb(n, "was", "were"))
+		c.Sayf("\n%s already sent with different values, such as another budget, and not paid again; to inspect an order:\n  coffer order explain ORDER\n", rowsWithVerb(n, "was", "were"))
 	}
 	m.printRetryHint(c, sum)
 }

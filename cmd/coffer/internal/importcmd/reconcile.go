@@ -91,7 +91,7 @@ const (
 // Check records which flags were set, because explicit flags override a layout's values and defaults do not.
 func (r *Reconcile) Check(given map[string]bool) error {
 	if r.given = given; given["layout"] && !given["orders"] {
-		return errors.New("--layout describes an order file; name it with --orders")
+		return errors.New("--layout describes an order file; specify the file with --orders")
 	}
 	return nil
 }
@@ -316,7 +316,7 @@ func forEachBudget(c *cli.Context, s *cli.Server, visit func(budget string) erro
 // reconcileTable prints the summary and the verdict.
 func reconcileTable(c *cli.Context, sum *reconcileSummary) {
 	if len(sum.First) > 0 {
-		t := c.Table([]string{"case", "amount", "currency", "what does not agree"}, "amount")
+		t := c.Table([]string{"case", "amount", "currency", "discrepancy"}, "amount")
 		for _, d := range sum.First {
 			t.Row(d.GetCaseId(), terminal.Major(d.GetAmountMinor(), d.GetCurrency()), d.GetCurrency(), d.GetEvidence())
 		}

@@ -103,7 +103,7 @@ func (p *statementImport) layout(name string) (l ingest.Layout, err error) {
 	l.Columns, l.DateOrder = withColumns(l.Columns, p.Column), cmp.Or(p.DateOrder, l.DateOrder)
 	p.override(&l.Dialect, &l.Currency, &l.DecimalComma)
 	if len(explicit) > 0 && len(l.Columns) > 0 && l.Columns["type"] == "" {
-		return l, cli.Usagef("--paid, --returned and --ignore name values of the type column; name it with --column type=NAME")
+		return l, cli.Usagef("--paid, --returned and --ignore refer to values of the type column; specify it with --column type=NAME")
 	}
 	return l, nil
 }
@@ -177,7 +177,7 @@ func (s *statementSum) count(all []ingest.Booking, res []*cofferv1.BookingResult
 			continue
 		case r.GetStanding() == cofferv1.PaymentStanding_PAYMENT_STANDING_CONTRARY:
 			s.Differ++
-			problem.Reason = "the payment is " + display.PaymentState(r.GetState()) + ", and this does not agree with it; the import opens a case"
+			problem.Reason = "the payment is " + display.PaymentState(r.GetState()) + ", which contradicts this booking; the import opens a case"
 		case r.GetStanding() == cofferv1.PaymentStanding_PAYMENT_STANDING_APPLIED:
 			s.Settled++
 			continue
@@ -264,11 +264,11 @@ func (p *statementImport) report(c *cli.Context, sum *statementSum) error {
 		case p.DryRun:
 			c.Printf("\ndry run: nothing was done\n")
 		case sum.Partial:
-			c.Printf("\npages of the statement are missing, so it does not cover its days; join all pages in their order into one file, and import that\n")
+			c.Printf("\npages of the statement are missing, so it does not cover its days; combine all pages in order into one file and import it\n")
 		case !sum.complete():
 			c.Printf("\nsome entries could not be booked, so the statement does not count as covering its days\n")
 		case sum.Since != "":
-			c.Printf("\nno statement covers the days from %s on up to this one; if nothing was booked on them, import it again with --from %s\n", sum.Since, sum.Since)
+			c.Printf("\nno statement covers the days from %s until this statement; if nothing was booked on them, import it again with --from %s\n", sum.Since, sum.Since)
 		}
 	}
 	if sum.Differ+sum.Unknown+sum.Refused+sum.Unclear+sum.Missing > 0 {

@@ -132,9 +132,9 @@ func (d *clusterDrain) Run(c *cli.Context) error {
 		return c.PrintMessage(res)
 	}
 	if d.Undo {
-		c.Printf("node %s gets its buckets back\n", d.Node)
+		c.Printf("node %s can own buckets again\n", d.Node)
 	} else {
-		c.Sayf("node %s gives its buckets to the others; see it with \"coffer cluster status\", undo it with --undo\n", d.Node)
+		c.Sayf("node %s is handing over its buckets; check with \"coffer cluster status\", or revert with --undo\n", d.Node)
 	}
 	return nil
 }

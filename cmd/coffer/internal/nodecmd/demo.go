@@ -17,7 +17,7 @@ type Demo struct {
 	Orders  int    `help:"Orders to send, 200 to 1000000." default:"6000" range:"200 to 1000000"`
 	Seed    uint64 `help:"Random seed. The same seed generates the same orders." default:"1"`
 	Callers int    `help:"Concurrent orders, 1 to 1024." default:"64" range:"1 to 1024"`
-	Store   string `help:"Use this store instead of a temporary one. The demo's orders remain in it." placeholder:"STORE" empty:"name a directory, or leave the flag out to use a temporary store"`
+	Store   string `help:"Use this store instead of a temporary one. The demo's orders remain in it." placeholder:"STORE" empty:"specify a directory, or omit the flag to use a temporary store"`
 	Console bool   `help:"Keep the nodes running until Ctrl-C, to explore the web console."`
 	Verbose bool   `help:"Print all counts, balances and checks, as a failed run does."`
 }
@@ -53,7 +53,7 @@ func (d *Demo) Run(c *cli.Context) error {
 	if d.Console {
 		opt.Visit = func(r *demo.Report, url string) {
 			err = d.print(c, r)
-			c.Notef("\nconsole: %s (Ctrl-C ends it)\n", url)
+			c.Notef("\nconsole: %s (press Ctrl-C to stop)\n", url)
 		}
 	}
 	r, runErr := demo.Run(c.Ctx, opt)
@@ -142,6 +142,6 @@ func (d *Demo) tables(c *cli.Context, r *demo.Report) {
 	c.Printf("\n")
 	display.AuditTable(c, r.Proof, d.Verbose)
 	if !r.OK && r.Proof.Ok {
-		c.Printf("demo: FAILED, the callers expected something else\n")
+		c.Printf("demo: FAILED, the results differ from what the callers expected\n")
 	}
 }

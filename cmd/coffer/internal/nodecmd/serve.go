@@ -159,7 +159,7 @@ func newLogger(w io.Writer, cfg node.Log) (zerolog.Logger, error) {
 // Dev is the command "coffer dev".
 type Dev struct {
 	Dir    string  `help:"Directory of the store (default: ${default})." default:"coffer-dev-data" placeholder:"DIR"`
-	Store  string  `help:"Store to use instead of --dir: embedded:DIR, DIR, or fdb:FILE." placeholder:"STORE" xor:"place" empty:"name a store, or leave the flag out to use --dir"`
+	Store  string  `help:"Store to use instead of --dir: embedded:DIR, DIR, or fdb:FILE." placeholder:"STORE" xor:"place" empty:"specify a store, or omit the flag to use --dir"`
 	Temp   bool    `xor:"place" help:"Use a temporary store that is removed on exit."`
 	Listen string  `help:"Loopback address to serve on (default: ${default})." default:"127.0.0.1:7420" placeholder:"HOST:PORT"`
 	Debug  bool    `help:"Log every call."`
@@ -268,7 +268,7 @@ func printWelcome(c *cli.Context, url, location string, seed *uint64) {
 		}
 	}
 	c.Notef("%s", strings.NewReplacer("$URL", url, "$AT", serverFlag, "$DIR", location).Replace(`
-coffer listens at $URL, its store is $DIR (Ctrl-C ends it)
+coffer is listening at $URL, its store is $DIR (press Ctrl-C to stop)
 open $URL in a browser for the console, and $URL/docs for the API
 
 try, in another terminal:

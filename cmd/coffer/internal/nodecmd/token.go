@@ -80,9 +80,9 @@ func (t *tokenNew) Run(c *cli.Context) error {
 	}
 	c.Printf("%s\n", token)
 	if t.File != "" {
-		c.Notef("token %s is in %s; this is the only time that it is shown\n", t.ID, t.File)
+		c.Notef("token %s is in %s; it is shown only once\n", t.ID, t.File)
 	} else {
-		c.Notef("this is the only time that it is shown; put its entry under \"tokens:\" in the server's file:\n\n%s", e.YAML(2))
+		c.Notef("it is shown only once; put its entry under \"tokens:\" in the server's file:\n\n%s", e.YAML(2))
 	}
 	return nil
 }

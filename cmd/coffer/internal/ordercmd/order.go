@@ -231,7 +231,7 @@ func (o *orderExtend) Run(c *cli.Context) error {
 		}
 		op.warnIfReplayed(c, res)
 		if until := res.GetTime().AsTime().Add(o.TTL); !c.JSON && res.GetExpireTime().AsTime().After(until) {
-			c.Printf("the hold lasts longer than %s already, and is never shortened\n", terminal.Span(o.TTL))
+			c.Printf("the hold already lasts longer than %s and is never shortened\n", terminal.Span(o.TTL))
 		}
 		return display.Outcome(ctx, c, s, res)
 	})

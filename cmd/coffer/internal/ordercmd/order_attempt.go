@@ -24,7 +24,7 @@ func amountInMinorUnits(ctx context.Context, s *cli.Server, b benefitArgs, in cl
 	case a == nil:
 		return 0, b.errNoAttempt()
 	case a.GetCurrency() == "":
-		return 0, fmt.Errorf("attempt %d of benefit %s of order %s is %s and has no currency; give the amount with --minor, or check the attempt",
+		return 0, fmt.Errorf("attempt %d of benefit %s of order %s is %s and has no currency; pass the amount with --minor, or check the attempt",
 			b.Attempt, b.Benefit, b.Order, display.StateName(a.GetState()))
 	}
 	return in.MinorUnits(a.GetCurrency())

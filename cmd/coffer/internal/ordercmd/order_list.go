@@ -38,7 +38,7 @@ Examples:
 // Check requires a budget or --attribute.
 func (o *orderList) Check(map[string]bool) error {
 	if o.Budget == "" && len(o.Attribute) == 0 {
-		return errors.New("name a budget or wallet, or give --attribute, such as --attribute customer=c-17")
+		return errors.New("specify a budget or wallet, or pass --attribute, such as --attribute customer=c-17")
 	}
 	return nil
 }

@@ -44,11 +44,11 @@ func (o *orderReverse) Check(given map[string]bool) error {
 	lines, amount := given["line"] || given["quantity"], given["amount"] || given["minor"] || given["all"]
 	switch {
 	case !lines && !amount:
-		return errors.New("a refund needs an amount; give --amount 12.34 or --minor 1234, or --all to refund what is committed and not yet refunded")
+		return errors.New("a refund requires an amount; pass --amount 12.34 or --minor 1234, or --all to refund what is committed and not yet refunded")
 	case lines && amount:
-		return errors.New("--line and an amount can't be used together; the lines have their amounts from the quote")
+		return errors.New("--line and an amount can't be used together; line amounts come from the quote")
 	case len(o.Quantity) > 0 && len(o.Quantity) != len(o.Line):
-		return fmt.Errorf("--quantity is given %d times for %d lines; give one for each --line, or none for one unit each", len(o.Quantity), len(o.Line))
+		return fmt.Errorf("--quantity is given %d times for %d lines; pass one for each --line, or none for one unit each", len(o.Quantity), len(o.Line))
 	}
 	return nil
 }
@@ -159,7 +159,7 @@ Example:
 // Check requires --id for operations that always have one.
 func (o *orderResolve) Check(given map[string]bool) error {
 	if slices.Contains([]string{"refund", "reverse", "reinstate"}, o.Op) && !given["id"] {
-		return fmt.Errorf("--op %s needs --id, the id of the refund", o.Op)
+		return fmt.Errorf("--op %s requires --id, the refund ID", o.Op)
 	}
 	return nil
 }

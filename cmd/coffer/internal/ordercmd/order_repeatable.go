@@ -16,7 +16,7 @@ type repeatableOp struct{ what, flag, id string }
 // warnIfReplayed prints a hint if a command without an ID was replayed, because the user may have meant a new one.
 func (m repeatableOp) warnIfReplayed(c *cli.Context, o *cofferv1.Outcome) {
 	if o.GetReplayed() && m.id == "" && !c.JSON {
-		c.Printf("this is the same %s again, and had no effect; for another one, give each its own --%s\n", m.what, m.flag)
+		c.Printf("this is a duplicate %s and had no effect; for another one, give each its own --%s\n", m.what, m.flag)
 	}
 }
 

@@ -32,7 +32,7 @@ func parseLines(c *cli.Context, in []string, currency string) ([]*cofferv1.FactL
 func lineAmount(c *cli.Context, line, amount, currency string) (int64, error) {
 	if strings.Contains(amount, ".") {
 		if currency == "" {
-			return 0, cli.Usagef("--line %.80q is in major units, which needs --currency", line)
+			return 0, cli.Usagef("--line %.80q is in major units, which requires --currency", line)
 		}
 		minor, err := terminal.ParseMajor("--line", amount, currency)
 		if err != nil {
@@ -45,7 +45,7 @@ func lineAmount(c *cli.Context, line, amount, currency string) (int64, error) {
 	case err != nil:
 		return 0, cli.Usagef("--line is %.80q (allowed: BENEFIT, or BENEFIT=AMOUNT with a whole number of minor units, or with major units such as 3.00)", line)
 	case currency == "":
-		c.Notef("note: --line %s means %s; for major units, write a decimal point and give --currency\n", line, terminal.Count(minor, "minor unit"))
+		c.Notef("note: --line %s means %s; for major units, write a decimal point and pass --currency\n", line, terminal.Count(minor, "minor unit"))
 	case ledger.Digits(currency) > 0:
 		c.Notef("note: --line %s means %s, in minor units; for %s %s, write %s.%s\n", line, terminal.Money(minor, currency), amount, currency, line, strings.Repeat("0", ledger.Digits(currency)))
 	}

@@ -183,7 +183,7 @@ func (p *paymentRefund) currency(ctx context.Context, s *cli.Server) (string, er
 		return p.Currency, nil
 	case unregistered:
 		return "", cli.Reworded(err, fmt.Sprintf("%s: payment %s is not registered, so its currency is unknown; "+
-			"to store the refund until it is, give --minor, or --amount with --currency", ledger.PaymentNotFound, p.Payment))
+			"to store the refund until it is registered, pass --minor, or --amount with --currency", ledger.PaymentNotFound, p.Payment))
 	case err != nil:
 		return "", s.ExplainUnsent("payment "+p.Payment, err)
 	case p.Currency != "" && p.Currency != actual:
@@ -300,9 +300,9 @@ func (p *paymentGet) Run(c *cli.Context) error {
 // adviceText summarizes the outcomes of similar payments.
 func adviceText(a *cofferv1.PaymentAdvice) string {
 	if a.GetCount() < 20 {
-		return fmt.Sprintf("too few similar payments for an estimate: %d ended so far", a.GetCount())
+		return fmt.Sprintf("too few similar payments for an estimate: %d completed so far", a.GetCount())
 	}
-	return fmt.Sprintf("of %d similar payments (%s), %.0f %% succeeded in the end; the rate is between %.0f and %.0f %%",
+	return fmt.Sprintf("of %d similar payments (%s), %.0f %% eventually succeeded; the rate is between %.0f and %.0f %%",
 		a.GetCount(), a.GetLike(), 100*a.GetRate(), 100*a.GetLow(), 100*a.GetHigh())
 }
 

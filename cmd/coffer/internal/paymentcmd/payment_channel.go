@@ -84,7 +84,7 @@ func (p *channelSet) Run(c *cli.Context) error {
 		if err := printChannels(c, got, []*cofferv1.Channel{got}, nil); err != nil || c.JSON || got.GetSecret() == "" {
 			return err
 		}
-		c.Printf("\nkey id %s, secret %s: the endpoint needs both, and they are not shown again\n", got.GetKeyId(), got.GetSecret())
+		c.Printf("\nkey id %s, secret %s: the endpoint requires both, and they are not shown again\n", got.GetKeyId(), got.GetSecret())
 		return nil
 	})
 }
@@ -155,7 +155,7 @@ func (p *channelGet) Run(c *cli.Context) error {
 		return err
 	}
 	if res.GetForetold() == 0 {
-		c.Printf("\nadvice: too few of its unknown payments have ended to make predictions\n")
+		c.Printf("\nadvice: too few of its unknown payments have been resolved to make predictions\n")
 		return nil
 	}
 	c.Printf("\nadvice: %d payments predicted, Brier score %.3f; with the base rate %.3f\n", res.GetForetold(), res.GetBrier(), res.GetPlainBrier())

@@ -147,7 +147,7 @@ func (s *sagaVerify) Run(c *cli.Context) error {
 	case err != nil:
 		return err
 	case k == nil:
-		return cli.Usagef("--secret-file is missing: the messages are signed with the key that the service knows")
+		return cli.Usagef("--secret-file is required to sign messages with the service's key")
 	case !json.Valid([]byte(s.With)):
 		return cli.Usagef("--with is %.80q (allowed: JSON)", s.With)
 	}

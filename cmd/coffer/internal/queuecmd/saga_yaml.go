@@ -41,7 +41,7 @@ func yamlToJSON(raw []byte) ([]byte, error) {
 		return nil, paste.Explain(err, raw)
 	}
 	if err := d.Decode(&second); !errors.Is(err, io.EOF) && (err != nil || second.Content[0].Tag != "!!null") {
-		return nil, errors.New("it holds more than one document; keep one")
+		return nil, errors.New("it contains multiple YAML documents; only one is allowed")
 	}
 	if err := doc.Decode(new(any)); err != nil { // rejects cyclic aliases and unbounded alias expansion
 		return nil, err

@@ -15,7 +15,7 @@ import (
 
 // ErrAmbiguous is wrapped by errors for values with two interpretations. Later rows of the file may resolve the
 // ambiguity.
-var ErrAmbiguous = errors.New("can be read in two ways")
+var ErrAmbiguous = errors.New("is ambiguous")
 
 // Numbers parses the amounts of one file. The zero value infers the decimal mark from unambiguous amounts and rejects
 // a file that uses both marks.
@@ -58,7 +58,7 @@ func (n *Numbers) Amount(field, s, currency string) (minor int64, negative bool,
 	case err != nil:
 		return 0, false, fmt.Errorf("%s %.40q %w", field, s, err)
 	case decimals != "" && len(currency) > 3:
-		return 0, false, fmt.Errorf("currency %q is not an ISO 4217 code such as EUR, and a custom unit has no decimals, as %.40q has", currency, s)
+		return 0, false, fmt.Errorf("currency %q is not an ISO 4217 code such as EUR, and custom units do not allow decimals, as in %.40q", currency, s)
 	}
 	if len(decimals) > digits && strings.Trim(decimals[digits:], "0") == "" {
 		decimals = decimals[:digits]
@@ -168,13 +168,13 @@ func (n *Numbers) markOf(text string, digits int) (byte, error) {
 		mark = other
 	case n.mark == mark && n.threeDecimals, digits >= 3 && (mark == '.' || n.mark == mark):
 	default:
-		return 0, fmt.Errorf("has 3 decimals or a thousands separator, and so %w; pass --decimal-point or --decimal-comma", ErrAmbiguous)
+		return 0, fmt.Errorf("has 3 decimals or a thousands separator, so it %w; pass --decimal-point or --decimal-comma", ErrAmbiguous)
 	}
 	switch {
 	case n.mark == '.' && mark == ',':
-		return 0, errors.New("is not an amount with a decimal point, like the file's others; if the file has decimal commas, say so with --decimal-comma")
+		return 0, errors.New("does not use a decimal point like the file's other amounts; if the file uses decimal commas, pass --decimal-comma")
 	case n.mark == ',' && mark == '.':
-		return 0, errors.New("is not an amount with a decimal comma, like the file's others (allowed: 1.355,90 or 1355,90)")
+		return 0, errors.New("does not use a decimal comma like the file's other amounts (allowed: 1.355,90 or 1355,90)")
 	}
 	return mark, nil
 }

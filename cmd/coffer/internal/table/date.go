@@ -82,7 +82,7 @@ func (d *Dates) choose(s, separator string, candidates [len(dateOrders)]time.Tim
 		}
 	}
 	if len(days) == 0 {
-		return time.Time{}, fmt.Errorf("date %.40q does not have day and month in the order of the file's other dates, or of --date-order", s)
+		return time.Time{}, fmt.Errorf("date %.40q does not match the day and month order of the file's other dates or of --date-order", s)
 	}
 	if d.excluded = excluded; len(days) > 1 {
 		return time.Time{}, fmt.Errorf("date %.40q %w; pass --date-order dmy (day first), mdy (month first) or ymd", s, ErrAmbiguous)

@@ -35,7 +35,7 @@ type MissingError struct {
 
 func (e *MissingError) Error() string {
 	c := e.Missing[0]
-	return fmt.Sprintf("line %d: there is no column %q, which should have the %s (found: %.300q); %s", e.Line, c.Names[0], c.Key, strings.Join(e.Found, ", "), e.Advice())
+	return fmt.Sprintf("line %d: there is no column %q for the %s (found: %.300q); %s", e.Line, c.Names[0], c.Key, strings.Join(e.Found, ", "), e.Advice())
 }
 
 // Advice returns a hint on how to fix the error.
@@ -43,7 +43,7 @@ func (e *MissingError) Advice() string {
 	if !utf8.ValidString(strings.Join(e.Found, "")) {
 		return "the file is not UTF-8: " + EncodingAdvice
 	}
-	return fmt.Sprintf("name it with --column %s=NAME", e.Missing[0].Key)
+	return fmt.Sprintf("specify it with --column %s=NAME", e.Missing[0].Key)
 }
 
 // otherFormats recognizes text files that are not tables.
@@ -51,9 +51,9 @@ var otherFormats = []struct {
 	pattern *regexp.Regexp
 	name    string
 }{
-	{regexp.MustCompile(`(?m)^:20:.*\n(?s:.*)^:(25|60[FM]):`), "a SWIFT MT940 statement, which is not read; ask the bank for camt.053 or CSV"},
-	{regexp.MustCompile(`^\s*OFXHEADER`), "an OFX statement, which is not read; ask the bank for camt.053 or CSV"},
-	{regexp.MustCompile(`^\s*!Type:`), "a QIF statement, which is not read; ask the bank for camt.053 or CSV"},
+	{regexp.MustCompile(`(?m)^:20:.*\n(?s:.*)^:(25|60[FM]):`), "a SWIFT MT940 statement, which is not supported; ask the bank for camt.053 or CSV"},
+	{regexp.MustCompile(`^\s*OFXHEADER`), "an OFX statement, which is not supported; ask the bank for camt.053 or CSV"},
+	{regexp.MustCompile(`^\s*!Type:`), "a QIF statement, which is not supported; ask the bank for camt.053 or CSV"},
 	{regexp.MustCompile(`^\s*<`), "XML or HTML, not a table; export it as CSV"},
 	{regexp.MustCompile(`^\s*(\[\s*)?\{\s*"`), "JSON, not a table; export it as CSV"},
 }

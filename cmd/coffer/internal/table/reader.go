@@ -100,7 +100,7 @@ func (r *Reader) Next() (*Row, error) {
 		if r.fits(rec.cells) {
 			row.Cells = rec.cells[:len(r.Header)]
 		} else {
-			row.Fault = fmt.Errorf("row has %d fields (allowed: %d, as the header)", len(rec.cells), len(r.Header))
+			row.Fault = fmt.Errorf("row has %d fields (allowed: %d, as in the header)", len(rec.cells), len(r.Header))
 		}
 		if kind := r.nonDataKind(row, rec.cells[first:]); kind != "" {
 			r.Skipped[kind]++

@@ -15,7 +15,7 @@ const maxRecordLines = 256
 
 // Syntax errors in a record, as defined by RFC 4180.
 var (
-	errOpenQuote  = errors.New("a quoted field does not end; close its quote")
+	errOpenQuote  = errors.New("a quoted field is unterminated; add the closing quote")
 	errBareQuote  = errors.New("an unquoted field contains a quote; quote the field and double the quote")
 	errAfterQuote = errors.New("text follows a closing quote; double quotes inside a quoted field")
 )

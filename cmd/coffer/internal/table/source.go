@@ -47,7 +47,7 @@ func Spool(name string) (regular string, remove func(), err error) {
 		case err != nil:
 			return "", nil, err
 		case info.IsDir():
-			return "", nil, errors.New("it is a directory; name a file")
+			return "", nil, errors.New("it is a directory; specify a file")
 		case info.Mode().IsRegular():
 			return name, func() {}, nil
 		}
@@ -58,7 +58,7 @@ func Spool(name string) (regular string, remove func(), err error) {
 	}
 	out, err := os.CreateTemp("", "coffer-input-")
 	if err != nil {
-		return "", nil, fmt.Errorf("copy piped input to a temporary file: %w; set TMPDIR, or name a regular file", err)
+		return "", nil, fmt.Errorf("copy piped input to a temporary file: %w; set TMPDIR, or specify a regular file", err)
 	}
 	remove = func() { _ = os.Remove(out.Name()) }
 	n, err := io.Copy(out, io.LimitReader(in, maxSpoolBytes+1))
@@ -82,7 +82,7 @@ var unsupported = []struct{ magic, advice string }{
 	{"7z\xbc\xaf", "it is a 7z archive; unpack it first"},
 	{"Rar!\x1a", "it is a rar archive; unpack it first"},
 	{"PAR1\x15", "it is a Parquet file; export it as CSV"},
-	{"PK\x03\x04", "it holds a zip archive or an Excel workbook (xlsx); unpack it, and save a workbook as CSV"},
+	{"PK\x03\x04", "it contains a zip archive or an Excel workbook (xlsx); unpack it, and save a workbook as CSV"},
 	{"\x1f\x8b", "it is compressed twice; unpack it first"},
 }
 
@@ -125,7 +125,7 @@ func peek(in *bufio.Reader, n int) ([]byte, error) {
 	head, err := in.Peek(n)
 	switch {
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return nil, fmt.Errorf("it is cut off: %w", err)
+		return nil, fmt.Errorf("it is truncated: %w", err)
 	case errors.Is(err, io.EOF):
 		return head, nil
 	}
@@ -161,7 +161,7 @@ func (f Format) unzip(in io.Reader) (io.Reader, error) {
 		}
 	}
 	if len(names) != 1 {
-		return nil, fmt.Errorf("the zip archive holds %d files (%.200q); unpack it and import each by itself", len(names), strings.Join(names, ", "))
+		return nil, fmt.Errorf("the zip archive contains %d files (%.200q); unpack it and import each file separately", len(names), strings.Join(names, ", "))
 	}
 	if only.Flags&1 != 0 {
 		return nil, errors.New("the zip archive is encrypted; unpack it first")
@@ -189,7 +189,7 @@ type bombGuard struct {
 
 func (e *bombGuard) Read(p []byte) (int, error) {
 	if e.n > ratioExemptBytes && e.n > maxRatio*e.packed.n {
-		return 0, fmt.Errorf("it unpacks to more than %d times its size; if that is right, unpack it first", maxRatio)
+		return 0, fmt.Errorf("it unpacks to more than %d times its size; if that is expected, unpack it first", maxRatio)
 	}
 	return e.counter.Read(p)
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // EncodingAdvice is the hint appended to errors about text that is not UTF-8.
-const EncodingAdvice = "name the file's character set with --encoding, such as windows-1252, gbk or shift_jis"
+const EncodingAdvice = "specify the file's character set with --encoding, such as windows-1252, gbk or shift_jis"
 
 var xmlEncoding = regexp.MustCompile(`^\s*<\?xml[^>]*\sencoding\s*=\s*["']([^"']+)`)
 
@@ -74,7 +74,7 @@ func (f Format) encodingOf(head []byte) (encoding.Encoding, error) {
 	enc, err := htmlindex.Get(strings.NewReplacer("latin-", "latin", "cp936", "gbk", "cp932", "shift_jis", "cp949", "euc-kr").Replace(strings.ToLower(name)))
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("encoding %.40q is not known; %s", name, EncodingAdvice)
+		return nil, fmt.Errorf("encoding %.40q is unknown; %s", name, EncodingAdvice)
 	case enc == unicode.UTF8:
 		return nil, nil
 	}

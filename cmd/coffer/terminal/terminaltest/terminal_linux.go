@@ -17,7 +17,7 @@ func Run(t *testing.T, work func(tty *os.File)) []string {
 	t.Helper()
 	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
 	if err != nil {
-		t.Skipf("no terminals here: %v", err)
+		t.Skipf("pseudo-terminals are unavailable: %v", err)
 	}
 	defer master.Close() //nolint:errcheck // it was only read
 	n, err := unix.IoctlGetInt(int(master.Fd()), unix.TIOCGPTN)
