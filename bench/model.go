@@ -60,8 +60,9 @@ const (
 // Forecast is the model's prediction for one deployment mode. Latencies are medians of a reserve; tails are not
 // modelled.
 type Forecast struct {
-	Regions int    `json:"regions"`
-	Way     string `json:"way"`
+	Regions int `json:"regions"`
+	// Way is the deployment mode: OneCluster or Shares.
+	Way string `json:"way"`
 	// Overloaded reports that the rate exceeds the buckets' capacity, so there are no latencies.
 	Overloaded bool `json:"overloaded,omitempty"`
 	// Home is the latency for a caller in the region that runs the command. Away is the latency for a caller in
@@ -102,21 +103,21 @@ type Forecast struct {
 // TestModelAgainstCluster in cmd/coffer checks Home against a cluster 10 and 30 ms away and a satellite 100 ms away.
 // The model predicts 2 to 15% less than the measured latency.
 func (f *Figures) Forecast(regions int) (cluster, shares Forecast) {
-	near, far := 3*f.Local, 2*f.Between
-	clusterTrips := near + 2*f.Satellite
+	localLatency, remoteLatency := 3*f.Local, 2*f.Between
+	clusterTrips := localLatency + 2*f.Satellite
 	cluster = Forecast{Regions: regions, Way: OneCluster, Elsewhere: 1 - 1/float64(regions)}
 	cluster.Home, cluster.Bucket = f.bucket(clusterTrips, f.Rate)
-	cluster.FarNode, _ = f.bucket(clusterTrips+far, f.Rate)
+	cluster.FarNode, _ = f.bucket(clusterTrips+remoteLatency, f.Rate)
 	cluster.Budget = cluster.Bucket * float64(f.Buckets)
 
 	shares = Forecast{Regions: regions, Way: Shares}
 	rate := f.Rate / float64(regions)
-	shares.Home, shares.Bucket = f.bucket(near, rate)
+	shares.Home, shares.Bucket = f.bucket(localLatency, rate)
 	shares.Budget = shares.Bucket * float64(f.Buckets*regions)
 	// The sender's poll and the transfer each take one round trip. Each of the transfer's two commands takes one
 	// batch.
 	if !math.IsInf(shares.Home, 1) {
-		shares.Arrival = (f.Transfer + far).Seconds() + 2*shares.Home
+		shares.Arrival = (f.Transfer + remoteLatency).Seconds() + 2*shares.Home
 		shares.Keep = int(math.Ceil(rate * shares.Arrival))
 	}
 	for _, w := range []*Forecast{&cluster, &shares} {

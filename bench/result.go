@@ -134,7 +134,8 @@ func (c Counters) since(before Counters) (*Batches, float64) {
 	return b, rate
 }
 
-// VoidError reports a run whose results are invalid because its stored data or responses were wrong.
+// VoidError reports a run whose results are invalid because its stored data or responses were wrong. Faults
+// describes the errors that were found.
 type VoidError struct {
 	Workload string   `json:"workload"`
 	Target   string   `json:"target"`

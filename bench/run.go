@@ -149,7 +149,7 @@ func (b *Bench) measure(ctx context.Context, w workload) (*Result, error) {
 	res.Checks, res.Conditions, res.Store = checks, b.cond, cost
 	if b.cond.SameMachine && b.cfg.Binary == "" && !slices.Contains([]string{"postgres", "tigerbeetle"}, b.cfg.Target) { // these run in other processes
 		res.ResidentBytes = residentBytes()
-		res.ProcessorMicros = float64(cpuTime.Microseconds()) / float64(r.answered.Load())
+		res.ProcessorMicros = float64(cpuTime.Microseconds()) / float64(r.completed.Load())
 	}
 	return res, nil
 }
@@ -192,7 +192,7 @@ func (b *Bench) watch(ctx context.Context, r *runner) (stop func()) {
 			if since < b.cfg.Warmup {
 				what = "warm up"
 			}
-			b.deps.progress(Progress{What: what, Done: uint64(since / time.Millisecond), Of: uint64(all / time.Millisecond), Commands: r.answered.Load()})
+			b.deps.progress(Progress{What: what, Done: uint64(since / time.Millisecond), Of: uint64(all / time.Millisecond), Commands: r.completed.Load()})
 		}
 	}()
 	return func() { cancel(); <-done }

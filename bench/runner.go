@@ -20,7 +20,7 @@ type runner struct {
 	tick       time.Duration
 	start      time.Time
 	recs       [recorders]*recorder
-	answered   atomic.Uint64
+	completed  atomic.Uint64
 }
 
 // lateAfter is the delay after which an arrival counts as late. It exceeds timer jitter.
@@ -48,7 +48,7 @@ func (r *runner) run(ctx context.Context) (*recorder, error) {
 	if limit > 0 { // no warm-up: every task is measured
 		r.begin = r.start
 	}
-	if p, ok := r.w.(phased); ok {
+	if p, ok := r.w.(phasedWorkload); ok {
 		r.end = p.until()
 	}
 	r.tick = timelineInterval(r.end.Sub(r.start))
@@ -161,7 +161,7 @@ func (r *runner) do(ctx context.Context, t task, due time.Time, rec *recorder) {
 	counted := !due.Before(r.begin)
 	late := time.Since(due) > lateAfter
 	phase := ""
-	if p, ok := r.w.(phased); ok {
+	if p, ok := r.w.(phasedWorkload); ok {
 		phase = p.phase(due)
 	}
 	from := due // later calls count from the previous response
@@ -192,7 +192,7 @@ func (r *runner) do(ctx context.Context, t task, due time.Time, rec *recorder) {
 			rec.tasksInWindow++
 		}
 		rec.mu.Unlock()
-		r.answered.Add(uint64(len(responses) * len(t[i].commands)))
+		r.completed.Add(uint64(len(responses) * len(t[i].commands)))
 		if last {
 			return
 		}
@@ -265,10 +265,10 @@ func (r *runner) recordReply(rec *recorder, s *step, c *ledger.Command, a *Reply
 	case a.Replayed:
 		outcome = "replayed"
 	}
-	answered := a.Code == "" || r.w.expect(a.Code)
+	completed := a.Code == "" || r.w.expect(a.Code)
 	if inWindow {
 		rec.counts[outcome]++
-		if answered {
+		if completed {
 			rec.commandsInWindow++
 		}
 		if a.Code == "" { // rejections have no bucket
@@ -279,7 +279,7 @@ func (r *runner) recordReply(rec *recorder, s *step, c *ledger.Command, a *Reply
 	case a.Code == "":
 		t.commands++
 		return true
-	case answered:
+	case completed:
 		t.refused++
 	default:
 		t.failed++

@@ -259,12 +259,12 @@ func countersOf(families map[string]*dto.MetricFamily) Counters {
 	}
 	h := f.GetMetric()[0].GetHistogram()
 	c.Commands, c.Batches = uint64(h.GetSampleSum()), map[int]uint64{}
-	var below uint64
+	var previous uint64
 	for _, b := range h.GetBucket() {
 		if up := b.GetUpperBound(); up < 1<<20 {
-			c.Batches[int(up)] = b.GetCumulativeCount() - below
+			c.Batches[int(up)] = b.GetCumulativeCount() - previous
 		}
-		below = b.GetCumulativeCount()
+		previous = b.GetCumulativeCount()
 	}
 	return c
 }

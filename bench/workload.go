@@ -63,8 +63,8 @@ type preloader interface {
 	preload(ctx context.Context, t Target, progress func(done, total int)) error
 }
 
-// phased is a workload whose phases are measured separately. phase is called with a task's intended start.
-type phased interface {
+// phasedWorkload is a workload whose phases are measured separately. phase is called with a task's intended start.
+type phasedWorkload interface {
 	phase(at time.Time) string
 	// until returns the end time of the load.
 	until() time.Time

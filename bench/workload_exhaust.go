@@ -11,10 +11,10 @@ import (
 // Order amounts of the exhaust workload, in minor units. Demand exceeds the balance, and the last orders use the
 // smallest amount, so the final balance is less than any order.
 const (
-	exhaustMin    = 5
-	exhaustMax    = 45
-	exhaustDemand = 2 // approximate ratio of demand to balance
-	sweepShare    = 4 // the last 1/sweepShare of the orders use the smallest amount
+	exhaustMin       = 5
+	exhaustMax       = 45
+	exhaustDemand    = 2 // approximate ratio of demand to balance
+	minAmountDivisor = 4 // the last 1/minAmountDivisor of the orders use the smallest amount
 	// holdsPerBucket is the number of preloaded holds that use up the first 99% of a bucket.
 	holdsPerBucket = 200
 )
@@ -49,7 +49,7 @@ func (e *exhaust) expect(code ledger.Code) bool { return code == ledger.Insuffic
 
 func (e *exhaust) task(i uint64) task {
 	minor := int64(exhaustMin)
-	if i < e.tasks()-e.tasks()/sweepShare {
+	if i < e.tasks()-e.tasks()/minAmountDivisor {
 		minor += e.rand(i).Int64N(exhaustMax - exhaustMin + 1)
 	}
 	b := e.specs[i%uint64(len(e.specs))].id

@@ -138,12 +138,12 @@ func (l *line) correctWord(k *kong.Context, at int) bool {
 		suggested[i] = l.Parser.Model.Name + " " + command
 	}
 	l.addMistake("%s is not a command of %s; did you mean %s?", Quote(word), l.fullName(l.node), strings.Join(suggested, " or "))
-	below, here := strings.CutPrefix(suggested[0], l.fullName(l.node)+" ")
-	if len(suggested) > 1 || !here {
+	subcommand, isSubcommand := strings.CutPrefix(suggested[0], l.fullName(l.node)+" ")
+	if len(suggested) > 1 || !isSubcommand {
 		return false
 	}
 	l.corrected++
-	l.args = slices.Replace(l.args, at, at+1, strings.Fields(below)...)
+	l.args = slices.Replace(l.args, at, at+1, strings.Fields(subcommand)...)
 	return true
 }
 

@@ -11,9 +11,9 @@ import (
 // maxEditDistance is the largest edit distance at which a word counts as a typo.
 const maxEditDistance = 2
 
-// maxForeignMatches limits the suggestions from other command groups. A word with more matches, such as "get", is too
+// maxGlobalMatches limits the suggestions from other command groups. A word with more matches, such as "get", is too
 // ambiguous to be useful.
-const maxForeignMatches = 2
+const maxGlobalMatches = 2
 
 // nearest returns the names with the smallest edit distance to word. A name that starts with word has a distance of
 // at most 1.
@@ -56,11 +56,11 @@ func (l *line) suggestFlag(flags []*kong.Flag, typed string) string {
 // suggestCommands returns the full paths of the commands that an unknown word probably refers to. It prefers exact or
 // synonym matches in the current group, then those in other groups, then similar spellings in the current group.
 func (l *line) suggestCommands(word string) []string {
-	var here, elsewhere []string
+	var local, global []string
 	add := func(command string) {
-		list := &elsewhere
+		list := &global
 		if strings.HasPrefix(command+" ", path(l.node)+" ") || l.node.Parent == nil {
-			list = &here
+			list = &local
 		}
 		if !slices.Contains(*list, command) {
 			*list = append(*list, command)
@@ -82,18 +82,18 @@ func (l *line) suggestCommands(word string) []string {
 			add(path(leaf))
 		}
 	}
-	if len(here) > 0 {
-		return here
+	if len(local) > 0 {
+		return local
 	}
-	if n := len(elsewhere); n > 0 && n <= maxForeignMatches {
-		return elsewhere
+	if n := len(global); n > 0 && n <= maxGlobalMatches {
+		return global
 	}
 	var names []string
 	for _, child := range l.node.Children {
 		names = append(names, child.Name)
 	}
 	for _, name := range nearest(word, names) {
-		here = append(here, strings.TrimSpace(path(l.node)+" "+name))
+		local = append(local, strings.TrimSpace(path(l.node)+" "+name))
 	}
-	return here
+	return local
 }

@@ -31,8 +31,8 @@ type cluster struct {
 	engine kv.Store
 	nodes  []*member
 	// byHost maps a host:port to its *member.
-	byHost sync.Map
-	turn   atomic.Uint64
+	byHost     sync.Map
+	roundRobin atomic.Uint64
 }
 
 type member struct {
@@ -300,7 +300,7 @@ func (b *balancer) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	var last error
 	for range 2 * nodeCount {
-		n := b.d.nodes[b.d.turn.Add(1)%nodeCount]
+		n := b.d.nodes[b.d.roundRobin.Add(1)%nodeCount]
 		if n.dead.Err() != nil {
 			continue
 		}

@@ -100,22 +100,24 @@ func newRunner(opt Options, nodes *cluster) *runner {
 
 // Report is the result of a run.
 type Report struct {
-	Orders   int            `json:"orders"`
-	Seed     uint64         `json:"seed"`
-	Seconds  float64        `json:"seconds"`
-	PerSec   float64        `json:"orders_per_second"`
-	Commands int64          `json:"commands"`
-	CmdsSec  float64        `json:"commands_per_second"`
-	Calls    int64          `json:"http_calls"`
+	Orders   int     `json:"orders"`
+	Seed     uint64  `json:"seed"`
+	Seconds  float64 `json:"seconds"`
+	PerSec   float64 `json:"orders_per_second"`
+	Commands int64   `json:"commands"`
+	CmdsSec  float64 `json:"commands_per_second"`
+	Calls    int64   `json:"http_calls"`
+	// Happened counts the outcomes of the scenarios by name.
 	Happened map[string]int `json:"happened"`
 	Budgets  []Budget       `json:"budgets"`
 	Checks   []Check        `json:"checks"`
 	Audit    string         `json:"audit"`
 	OK       bool           `json:"ok"`
-	Faults   []string       `json:"faults,omitempty"`
-	Entries  uint64         `json:"entries"`
-	Events   uint64         `json:"events"`
-	Cluster  *Trouble       `json:"cluster"`
+	// Faults describes the orders that did not behave as expected.
+	Faults  []string `json:"faults,omitempty"`
+	Entries uint64   `json:"entries"`
+	Events  uint64   `json:"events"`
+	Cluster *Trouble `json:"cluster"`
 	// Proof is the final audit report, and Server holds the budgets as the server returned them.
 	Proof  *cofferv1.AuditReport `json:"-"`
 	Server []*cofferv1.Budget    `json:"-"`

@@ -127,7 +127,7 @@ func TestStatementOfTheNextMorning(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for i, want := range map[int]cofferv1.PaymentState{silentPayment: cofferv1.PaymentState_PAYMENT_STATE_SUCCEEDED, deniedPayment: cofferv1.PaymentState_PAYMENT_STATE_FAILED} {
+	for i, want := range map[int]cofferv1.PaymentState{unansweredPayment: cofferv1.PaymentState_PAYMENT_STATE_SUCCEEDED, deniedPayment: cofferv1.PaymentState_PAYMENT_STATE_FAILED} {
 		if p, err := d.client.GetPayment(t.Context(), paymentID(i)); err != nil || p.GetPayment().GetState() != want {
 			t.Errorf("%v, %v", p, err)
 		}

@@ -21,15 +21,15 @@ const (
 	queryPath = "/payments"
 	// statementAfterOrders is the number of sample orders after which the channel's statement is imported.
 	statementAfterOrders = 60
-	// paymentCount is the number of payments. silentPayment and deniedPayment are the indexes of the two that go
+	// paymentCount is the number of payments. unansweredPayment and deniedPayment are the indexes of the two that go
 	// wrong.
-	paymentCount, silentPayment, deniedPayment = 9, 5, 9
+	paymentCount, unansweredPayment, deniedPayment = 9, 5, 9
 )
 
 func paymentID(i int) string { return fmt.Sprintf("payment-%d", i) }
 
 // payOnline pays orders through the channel. Every third response is lost and must be recovered by a status query.
-// Queries for silentPayment always fail, and deniedPayment is reported as declined although the customer paid.
+// Queries for unansweredPayment always fail, and deniedPayment is reported as declined although the customer paid.
 func (d *runner) payOnline(ctx context.Context) error {
 	key := shopKey()
 	if _, err := d.client.SetChannel(ctx, &cofferv1.Channel{
@@ -84,7 +84,7 @@ func handleStatusQuery(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusBadRequest)
 		return
 	}
-	if q.Payment == paymentID(silentPayment) {
+	if q.Payment == paymentID(unansweredPayment) {
 		http.Error(w, "in maintenance", http.StatusServiceUnavailable)
 		return
 	}

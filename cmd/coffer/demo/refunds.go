@@ -33,7 +33,7 @@ func (d *runner) awaitExpiries(ctx context.Context, due []*order) (expired []*or
 	before := d.transport.calls.Load()
 	var mu sync.Mutex
 	err = d.forEachOrder(ctx, "expiries", due, func(o *order) error {
-		if err := d.untilExpired(ctx, o, deadline); err != nil {
+		if err := d.awaitExpiry(ctx, o, deadline); err != nil {
 			return err
 		}
 		d.tally.move(o.budget, -o.amount, 0, 0)
@@ -47,8 +47,8 @@ func (d *runner) awaitExpiries(ctx context.Context, due []*order) (expired []*or
 	return expired, err
 }
 
-// untilExpired polls one hold until it has expired.
-func (d *runner) untilExpired(ctx context.Context, o *order, deadline time.Time) error {
+// awaitExpiry polls one hold until it has expired.
+func (d *runner) awaitExpiry(ctx context.Context, o *order, deadline time.Time) error {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	for {
@@ -72,8 +72,8 @@ func (d *runner) untilExpired(ctx context.Context, o *order, deadline time.Time)
 	}
 }
 
-// staysExpired checks that a duplicate Reserve does not revive an expired hold.
-func (d *runner) staysExpired(ctx context.Context, o *order) error {
+// checkStaysExpired checks that a duplicate Reserve does not revive an expired hold.
+func (d *runner) checkStaysExpired(ctx context.Context, o *order) error {
 	out, err := d.client.Reserve(ctx, o.reserve(1, shortTTL))
 	if err != nil {
 		return err
@@ -130,33 +130,33 @@ func (d *runner) refund(ctx context.Context, o *order) error {
 	d.tally.move(o.budget, 0, 0, part)
 	d.tally.inc("refunds")
 	d.tally.inc("refund_repeats_answered")
-	big := (o.amount-part)/2 + 1
+	overHalf := (o.amount-part)/2 + 1
 	var wg sync.WaitGroup
 	errs := make([]error, 2)
 	for i, id := range []string{"r-2", "r-3"} {
-		wg.Go(func() { _, errs[i] = d.unbatched.Reverse(ctx, o.reverse(id, big)) })
+		wg.Go(func() { _, errs[i] = d.unbatched.Reverse(ctx, o.reverse(id, overHalf)) })
 	}
 	wg.Wait()
-	taken := 0
+	accepted := 0
 	for _, err := range errs {
 		switch {
 		case err == nil:
-			taken++
+			accepted++
 		case client.ReasonOf(err) != ledger.RefundExceedsCommit:
 			return err
 		}
 	}
-	if taken != 1 {
-		return fmt.Errorf("%d of two refunds that together exceed the payment were accepted, want 1", taken)
+	if accepted != 1 {
+		return fmt.Errorf("%d of two refunds that together exceed the payment were accepted, want 1", accepted)
 	}
-	d.tally.move(o.budget, 0, 0, big)
+	d.tally.move(o.budget, 0, 0, overHalf)
 	d.tally.inc("refunds")
 	d.tally.inc("refunds_above_payment_refused")
 	return nil
 }
 
-// refundUndone refunds in two parts and then cancels the second refund.
-func (d *runner) refundUndone(ctx context.Context, o *order) error {
+// reinstatedRefund refunds in two parts and then cancels the second refund.
+func (d *runner) reinstatedRefund(ctx context.Context, o *order) error {
 	if err := d.plain(ctx, o); err != nil {
 		return err
 	}

@@ -94,8 +94,8 @@ var summaryLines = []struct{ key, text string }{
 	{"metered", "AI requests held against team, user and key, settled at their cost"},
 }
 
-// briefLines groups the counters for the short report.
-var briefLines = []struct {
+// condensedLines groups the counters for the short report.
+var condensedLines = []struct {
 	text string
 	keys []string
 }{
@@ -126,8 +126,8 @@ func (r *Report) Lines() []Line {
 
 // Summary returns the main event counts in a few lines.
 func (r *Report) Summary() []Line {
-	out := make([]Line, len(briefLines))
-	for i, l := range briefLines {
+	out := make([]Line, len(condensedLines))
+	for i, l := range condensedLines {
 		out[i].Text = l.text
 		for _, key := range l.keys {
 			out[i].Count += r.Happened[key]

@@ -34,11 +34,11 @@ type camt struct {
 	// net is the sum of the current statement's booked entries. balances holds its stated balances by code.
 	net      int64
 	balances map[string]int64
-	// stated is the period that the statements declare. carried starts on the day after the previous closing balance.
-	// closed spans the dates of the closing balances.
-	stated, carried, closed period
-	unstated                bool // some statement declares no period
-	messagePages, pages     pagination
+	// declaredPeriod is the period that the statements declare. openingPeriod starts on the day after the previous
+	// closing balance. closingPeriod spans the dates of the closing balances.
+	declaredPeriod, openingPeriod, closingPeriod period
+	hasUndeclaredPeriod                          bool // some statement declares no period
+	messagePages, pages                          pagination
 }
 
 // limitReader fails once more than left bytes have been read.
@@ -130,13 +130,13 @@ func readCAMT(text io.Reader, unclear map[int]bool, sum *StatementSum, emit func
 		return nil, err
 	}
 	switch {
-	case !c.unstated: // a booking with an earlier date does not extend the declared period
-		sum.From, sum.To = c.stated.from, c.stated.to
+	case !c.hasUndeclaredPeriod: // a booking with an earlier date does not extend the declared period
+		sum.From, sum.To = c.declaredPeriod.from, c.declaredPeriod.to
 	case sum.To.IsZero():
-		sum.extendPeriod(c.closed.from, c.closed.to)
+		sum.extendPeriod(c.closingPeriod.from, c.closingPeriod.to)
 	}
-	sum.extendPeriod(c.stated.from, c.stated.to)
-	sum.extendPeriod(c.carried.from, time.Time{})
+	sum.extendPeriod(c.declaredPeriod.from, c.declaredPeriod.to)
+	sum.extendPeriod(c.openingPeriod.from, time.Time{})
 	sum.Partial = c.messagePages.partial() || c.pages.partial()
 	return c.unclear, nil
 }
@@ -203,13 +203,13 @@ func (c *camt) children(visit func(e xml.StartElement) error) error {
 
 func (c *camt) statement() error {
 	c.net, c.balances, c.pages.split = 0, map[string]int64{}, false
-	stated := false
+	declaredPeriod := false
 	err := c.children(func(e xml.StartElement) error {
 		switch e.Name.Local {
 		case "StmtPgntn":
 			return c.pages.read(c.d, &e)
 		case "FrToDt":
-			stated = true
+			declaredPeriod = true
 			return c.period(&e)
 		case "Bal":
 			return c.balance(&e)
@@ -218,7 +218,7 @@ func (c *camt) statement() error {
 		}
 		return c.d.Skip()
 	})
-	c.unstated = c.unstated || !stated
+	c.hasUndeclaredPeriod = c.hasUndeclaredPeriod || !declaredPeriod
 	if err != nil || c.pages.split || c.messagePages.split { // a page may carry the balances of the whole statement
 		return err
 	}
@@ -226,9 +226,9 @@ func (c *camt) statement() error {
 	if !hasOpening {
 		opened, hasOpening = c.balances["PRCD"]
 	}
-	if closed, hasClosing := c.balances["CLBD"]; hasOpening && hasClosing && opened+c.net != closed {
+	if closingPeriod, hasClosing := c.balances["CLBD"]; hasOpening && hasClosing && opened+c.net != closingPeriod {
 		return fmt.Errorf("a statement that ends at line %d opens with %d and closes with %d minor units, and its entries add up to %d: some are missing",
-			c.line(), opened, closed, c.net)
+			c.line(), opened, closingPeriod, c.net)
 	}
 	return nil
 }
@@ -263,7 +263,7 @@ func (c *camt) period(e *xml.StartElement) error {
 	if strings.Contains(p.ToDtTm, "T00:00:00") && last.After(first) {
 		last = last.AddDate(0, 0, -1)
 	}
-	c.stated.add(first, last)
+	c.declaredPeriod.add(first, last)
 	return nil
 }
 
@@ -295,9 +295,9 @@ func (c *camt) balance(e *xml.StartElement) error {
 	}
 	day, err := c.day(b.Day.Dt + b.Day.DtTm)
 	if code == "CLBD" {
-		c.closed.add(day, day)
+		c.closingPeriod.add(day, day)
 	} else {
-		c.carried.add(day.AddDate(0, 0, 1), time.Time{})
+		c.openingPeriod.add(day.AddDate(0, 0, 1), time.Time{})
 	}
 	return err
 }

@@ -23,7 +23,7 @@ type camtTx struct {
 	Side     string     `xml:"CdtDbtInd"` // defaults to the entry's side
 	Servicer string     `xml:"Refs>AcctSvcrRef"`
 	Amount   camtAmount `xml:"Amt"`
-	Older    camtAmount `xml:"AmtDtls>TxAmt>Amt"`
+	Older    camtAmount `xml:"AmtDtls>TxAmt>Amt"` // the amount in older schema versions
 	// Creditor holds the structured references that the payee gave to the payer.
 	Creditor []string  `xml:"RmtInf>Strd>CdtrRefInf>Ref"`
 	Return   *struct{} `xml:"RtrInf"`

@@ -66,8 +66,8 @@ func (l *Layout) options() table.Options {
 	return opt
 }
 
-// notation holds the amount and date formats inferred for a file.
-type notation struct {
+// valueFormats holds the amount and date formats inferred for a file.
+type valueFormats struct {
 	numbers table.Numbers
 	dates   table.Dates
 }
@@ -75,7 +75,7 @@ type notation struct {
 // bookingRows converts the rows of a CSV statement to bookings.
 type bookingRows struct {
 	*Layout
-	*notation
+	*valueFormats
 	table           *table.Reader
 	sum             *StatementSum
 	types, statuses map[string]rowClass
@@ -86,13 +86,13 @@ type bookingRows struct {
 
 // readColumns parses a CSV statement. It continues after an ambiguous value so that the formats in n are inferred
 // from all rows.
-func readColumns(text io.Reader, l *Layout, n *notation, sum *StatementSum, emit func(booking) error) error {
+func readColumns(text io.Reader, l *Layout, n *valueFormats, sum *StatementSum, emit func(booking) error) error {
 	t, err := table.NewReader(text, l.options())
 	if err != nil {
 		return err
 	}
 	r := &bookingRows{
-		Layout: l, notation: n, table: t, sum: sum, unknown: map[string]tally{"type": {}, "status": {}}, shortest: map[string]int{},
+		Layout: l, valueFormats: n, table: t, sum: sum, unknown: map[string]tally{"type": {}, "status": {}}, shortest: map[string]int{},
 		types:    classify[rowClass](l.Paid, l.Returned, l.Reversed, l.Review, l.Ignored),
 		statuses: classify[rowClass](l.statuses.Booked, nil, nil, l.statuses.Review, l.statuses.Ignored),
 	}

@@ -20,7 +20,7 @@ import (
 // maxWaiting limits the rows that are deferred because their key is in flight.
 const maxWaiting = 10_000
 
-// maxKeys limits the keys in one wave (a group of rows with distinct keys).
+// maxKeys limits the keys in one sendGroup.
 const maxKeys = 1 << 20
 
 // Options configures how rows are converted to commands and sent.
@@ -89,7 +89,7 @@ func (imp *Importer) Sent() bool {
 
 // Run sends all rows of the file.
 func (imp *Importer) Run(ctx context.Context, src *File) error {
-	w := imp.wave(ctx)
+	w := imp.sendGroup(ctx)
 	var waiting []row
 	for {
 		r, rej, err := src.next()
@@ -118,17 +118,17 @@ func (imp *Importer) Run(ctx context.Context, src *File) error {
 			if waiting, err = imp.sendDeferred(ctx, waiting); err != nil {
 				return err
 			}
-			w = imp.wave(ctx)
+			w = imp.sendGroup(ctx)
 			w.blockKeys(waiting)
 		}
 		if w.failed() {
 			break
 		}
-		if len(w.keys) >= maxKeys { // start a new wave to bound memory
+		if len(w.keys) >= maxKeys { // start a new group to bound memory
 			if err := w.wait(); err != nil {
 				return err
 			}
-			w = imp.wave(ctx)
+			w = imp.sendGroup(ctx)
 			w.blockKeys(waiting)
 		}
 	}
@@ -150,9 +150,9 @@ func (imp *Importer) SkipRest(src *File) {
 	}
 }
 
-// sendDeferred sends deferred rows in a new wave and returns those that must be deferred again.
+// sendDeferred sends deferred rows in a new group and returns those that must be deferred again.
 func (imp *Importer) sendDeferred(ctx context.Context, rows []row) (waiting []row, err error) {
-	w := imp.wave(ctx)
+	w := imp.sendGroup(ctx)
 	for _, r := range rows {
 		if !w.add(r) {
 			waiting = append(waiting, r)
@@ -161,8 +161,8 @@ func (imp *Importer) sendDeferred(ctx context.Context, rows []row) (waiting []ro
 	return waiting, w.wait()
 }
 
-// wave is a group of rows with distinct keys, which can be sent concurrently.
-type wave struct {
+// sendGroup is a group of rows with distinct keys, which can be sent concurrently.
+type sendGroup struct {
 	imp   *Importer
 	ctx   context.Context
 	group *errgroup.Group
@@ -170,14 +170,14 @@ type wave struct {
 	batch []row
 }
 
-func (imp *Importer) wave(ctx context.Context) *wave {
+func (imp *Importer) sendGroup(ctx context.Context) *sendGroup {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(imp.opt.Concurrency)
-	return &wave{imp: imp, ctx: ctx, group: g, keys: map[uint64]struct{}{}}
+	return &sendGroup{imp: imp, ctx: ctx, group: g, keys: map[uint64]struct{}{}}
 }
 
-// add adds a row and returns true, unless its key is already in the wave. A hash collision only defers the row.
-func (w *wave) add(r row) bool {
+// add adds a row and returns true, unless its key is already in the group. A hash collision only defers the row.
+func (w *sendGroup) add(r row) bool {
 	k := w.imp.key(r)
 	if _, ok := w.keys[k]; ok {
 		return false
@@ -192,24 +192,24 @@ func (w *wave) add(r row) bool {
 
 func (imp *Importer) key(r row) uint64 { return maphash.String(imp.seed, r.order+"\x00"+r.benefit) }
 
-// blockKeys excludes the keys of deferred rows from the wave, so that no row overtakes an earlier row with the same
+// blockKeys excludes the keys of deferred rows from the group, so that no row overtakes an earlier row with the same
 // key.
-func (w *wave) blockKeys(rows []row) {
+func (w *sendGroup) blockKeys(rows []row) {
 	for _, r := range rows {
 		w.keys[w.imp.key(r)] = struct{}{}
 	}
 }
 
-func (w *wave) failed() bool { return w.ctx.Err() != nil }
+func (w *sendGroup) failed() bool { return w.ctx.Err() != nil }
 
-func (w *wave) flush() {
+func (w *sendGroup) flush() {
 	batch := w.batch
 	w.batch = nil
 	w.group.Go(func() error { return w.imp.send(w.ctx, batch) })
 }
 
 // wait flushes the last batch and waits for all responses.
-func (w *wave) wait() error {
+func (w *sendGroup) wait() error {
 	if len(w.batch) > 0 {
 		w.flush()
 	}
@@ -292,7 +292,7 @@ func (imp *Importer) seen() { imp.count(func(s *Summary) { s.Rows++ }) }
 func (imp *Importer) recordAccepted(r row, reserved, committed bool) {
 	key := imp.key(r)
 	imp.count(func(s *Summary) {
-		if _, twice := imp.acceptedKeys[key]; twice {
+		if _, duplicate := imp.acceptedKeys[key]; duplicate {
 			s.Doubles++
 		} else {
 			imp.acceptedKeys[key] = struct{}{}

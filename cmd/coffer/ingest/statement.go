@@ -31,9 +31,9 @@ type Statement struct {
 	// From and To, if set, override the period in the file.
 	From, To time.Time
 
-	checked  bool
-	notation notation
-	unclear  map[int]bool // numbers of the entries whose transactions do not add up
+	checked      bool
+	valueFormats valueFormats
+	unclear      map[int]bool // numbers of the entries whose transactions do not add up
 }
 
 // StatementSum summarizes a statement.
@@ -105,7 +105,7 @@ func (f *Statement) Check(progress io.Writer, payments map[uint64]uint32) (*Stat
 	if err != nil {
 		return nil, err
 	}
-	f.notation, f.unclear = notation{table.NewNumbers(f.Layout.DecimalComma, f.Layout.DecimalPoint), dates}, nil
+	f.valueFormats, f.unclear = valueFormats{table.NewNumbers(f.Layout.DecimalComma, f.Layout.DecimalPoint), dates}, nil
 	count := func(b Booking) error {
 		if payments != nil && b.PaymentId != "" {
 			payments[PaymentHash(b.PaymentId)]++
@@ -198,7 +198,7 @@ func (f *Statement) parse(text *bufio.Reader, sum *StatementSum, emit func(booki
 		}
 		return err
 	}
-	return readColumns(text, &f.Layout, &f.notation, sum, emit)
+	return readColumns(text, &f.Layout, &f.valueFormats, sum, emit)
 }
 
 // add adds a booking to the totals, assigns its occurrence number and passes it to visit.

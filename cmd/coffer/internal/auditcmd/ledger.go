@@ -53,14 +53,14 @@ func (l *ledgerEntries) Run(c *cli.Context) error {
 		t := c.Table([]string{"entry", "time", "type", "order", "benefit", "available", "reserved", "committed", "reversed", "refers to", "cause"},
 			"entry", "available", "reserved", "committed", "reversed", "refers to")
 		for _, e := range res.Entries {
-			refers := ""
+			reference := ""
 			if e.RefersTo > 0 {
-				refers = display.EntryName(e.Bucket, e.RefersTo)
+				reference = display.EntryName(e.Bucket, e.RefersTo)
 			}
 			d := e.GetDelta()
 			t.Row(display.EntryName(e.Bucket, e.Seq), terminal.Clock(e.Time), terminal.Enum(e.Type, "ENTRY_TYPE_"), e.OrderId, e.BenefitKey,
 				delta(d.GetAvailableMinor(), cur), delta(d.GetReservedMinor(), cur), delta(d.GetCommittedMinor(), cur), delta(d.GetReversedMinor(), cur),
-				refers, e.Cause)
+				reference, e.Cause)
 		}
 		t.Print()
 		c.PrintNextPage(res.NextPageToken)

@@ -172,12 +172,12 @@ func (s *StoreFlags) WithTimeout(c *cli.Context, work func(c *cli.Context, step 
 	lastStep.Store("open")
 	done := make(chan error, 1)
 	go func() { done <- work(&inner, func(step string) { lastStep.Store(step) }) }()
-	hang := time.NewTimer(s.Timeout + HangGrace)
-	defer hang.Stop()
+	watchdog := time.NewTimer(s.Timeout + HangGrace)
+	defer watchdog.Stop()
 	select {
 	case err := <-done:
 		return err
-	case <-hang.C:
+	case <-watchdog.C:
 		return fmt.Errorf("store %s did not respond within %s: stuck at step: %s: %w", s.Store, s.Timeout, lastStep.Load(), context.DeadlineExceeded)
 	}
 }

@@ -60,7 +60,7 @@ func (b *benchCompare) Run(c *cli.Context) (err error) {
 	}
 	cmp := bench.CompareConfig{Base: cfg, Sides: b.allSides(), Rounds: b.Rounds, Against: b.Against}
 	if b.Against != "" {
-		if cmp.Base.Binary, err = b.ownBinary(); err != nil {
+		if cmp.Base.Binary, err = b.currentBinary(); err != nil {
 			return err
 		}
 	}
@@ -84,8 +84,8 @@ func (b *benchCompare) Run(c *cli.Context) (err error) {
 	return nil
 }
 
-// ownBinary checks that --against can be used, and returns the path of this binary.
-func (b *benchCompare) ownBinary() (string, error) {
+// currentBinary checks that --against can be used, and returns the path of this binary.
+func (b *benchCompare) currentBinary() (string, error) {
 	if strings.HasPrefix(b.Store, "fdb:") {
 		return "", cli.Usagef("--against requires a separate store for each version (allowed: --store embedded, or --store fdb)")
 	}
@@ -97,7 +97,7 @@ func (b *benchCompare) ownBinary() (string, error) {
 
 func compareTables(c *cli.Context, res *bench.Comparison) {
 	t := c.Table([]string{"side", "commands/s", "lowest", "highest", "p50 ms", "p99 ms", "batch", "audit"}, "commands/s", "lowest", "highest", "p50 ms", "p99 ms", "batch")
-	whole := func(v float64) string { return strconv.FormatFloat(v, 'f', 0, 64) }
+	noDecimals := func(v float64) string { return strconv.FormatFloat(v, 'f', 0, 64) }
 	for i := range res.Sides {
 		s := &res.Sides[i]
 		low, high := s.Spread()
@@ -110,15 +110,15 @@ func compareTables(c *cli.Context, res *bench.Comparison) {
 		if s.Audit.None {
 			audit = "-"
 		}
-		t.Row(s.Name, whole(s.Median), whole(low), whole(high), strconv.FormatFloat(last.Latency.P50*1000, 'f', 2, 64),
+		t.Row(s.Name, noDecimals(s.Median), noDecimals(low), noDecimals(high), strconv.FormatFloat(last.Latency.P50*1000, 'f', 2, 64),
 			strconv.FormatFloat(last.Latency.P99*1000, 'f', 2, 64), batch, audit)
 	}
 	t.Print()
 	c.Printf("\n")
 	r := c.Table([]string{"commands/s of", "divided by", "ratio", "lowest", "highest", "p99 ratio"}, "ratio", "lowest", "highest", "p99 ratio")
-	two := func(v float64) string { return strconv.FormatFloat(v, 'f', 2, 64) }
+	twoDecimals := func(v float64) string { return strconv.FormatFloat(v, 'f', 2, 64) }
 	for _, q := range res.Ratios {
-		r.Row(q.Of, q.To, two(q.Median), two(q.Low), two(q.High), two(q.P99))
+		r.Row(q.Of, q.To, twoDecimals(q.Median), twoDecimals(q.Low), twoDecimals(q.High), twoDecimals(q.P99))
 	}
 	r.Print()
 	c.Printf("\nA higher ratio and a lower p99 ratio favor the first side.\n")

@@ -26,9 +26,9 @@ const privateCluster = "fdb"
 
 // sharedStore returns the FoundationDB cluster that the flags select, or nil if each target gets its own embedded
 // store. If the cluster is private, it also returns the running server.
-func sharedStore(c *cli.Context, l *benchLoad, distant bool) (*storage.Location, *fdbserver.Server, error) {
+func sharedStore(c *cli.Context, l *benchLoad, addsLatency bool) (*storage.Location, *fdbserver.Server, error) {
 	switch {
-	case distant || l.Store == privateCluster:
+	case addsLatency || l.Store == privateCluster:
 		// Fail before starting a server if this binary was built without FoundationDB.
 		if _, err := (storage.Location{Kind: "fdb"}).Open(c.Ctx, true); storage.Problem(err) == "NOT_BUILT" {
 			return nil, nil, errors.Unwrap(err)
@@ -50,12 +50,12 @@ func sharedStore(c *cli.Context, l *benchLoad, distant bool) (*storage.Location,
 
 // benchDeps returns the engine and node constructors for a benchmark. distant is true if any run simulates network
 // latency (--distance). stop shuts down the private cluster, if one was started.
-func benchDeps(c *cli.Context, l *benchLoad, distant bool) (deps bench.Deps, stop func() error, err error) {
+func benchDeps(c *cli.Context, l *benchLoad, addsLatency bool) (deps bench.Deps, stop func() error, err error) {
 	tlsConfig, err := l.CAFlag.TLSConfig(c, l.Server)
 	if err != nil {
 		return deps, nil, err
 	}
-	shared, server, err := sharedStore(c, l, distant)
+	shared, server, err := sharedStore(c, l, addsLatency)
 	if err != nil {
 		return deps, nil, err
 	}

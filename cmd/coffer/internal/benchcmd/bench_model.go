@@ -47,7 +47,7 @@ func (b *benchModel) Check(given map[string]bool) error {
 	return nil
 }
 
-func (b *benchModel) figures() (bench.Figures, error) {
+func (b *benchModel) modelInputs() (bench.Figures, error) {
 	cfg := node.DefaultConfig()
 	f := bench.Figures{
 		Local: b.Local, Satellite: b.Satellite, Between: b.Between, Store: b.Store, Command: b.Command, Conflicts: b.Conflicts,
@@ -75,7 +75,7 @@ func (b *benchModel) figures() (bench.Figures, error) {
 
 // Run executes "coffer bench model".
 func (b *benchModel) Run(c *cli.Context) error {
-	f, err := b.figures()
+	f, err := b.modelInputs()
 	if err != nil {
 		return err
 	}
@@ -97,17 +97,17 @@ func modelTable(c *cli.Context, all []bench.Forecast) {
 	t := c.Table(slices.Insert(slices.Clone(numbers), 1, "way"), numbers...)
 	for i := range all {
 		w := &all[i]
-		home, away, arrival, keep := twoDigits(w.Home*1000), twoDigits(w.Away*1000), "", ""
+		home, remote, refillTime, bufferOrders := twoDigits(w.Home*1000), twoDigits(w.Away*1000), "", ""
 		if w.Overloaded {
-			home, away = "too many", "too many"
+			home, remote = "too many", "too many"
 		}
 		if w.Arrival > 0 {
-			arrival = twoDigits(w.Arrival) + " s"
+			refillTime = twoDigits(w.Arrival) + " s"
 		}
 		if w.Keep > 0 {
-			keep = twoDigits(float64(w.Keep))
+			bufferOrders = twoDigits(float64(w.Keep))
 		}
-		t.Row(w.Regions, w.Way, home, away, fmt.Sprintf("%.0f %%", 100*w.Elsewhere), twoDigits(w.Bucket), twoDigits(w.Budget), arrival, keep)
+		t.Row(w.Regions, w.Way, home, remote, fmt.Sprintf("%.0f %%", 100*w.Elsewhere), twoDigits(w.Bucket), twoDigits(w.Budget), refillTime, bufferOrders)
 	}
 	t.Print()
 }
@@ -120,8 +120,8 @@ func modelNotes(c *cli.Context, f *bench.Figures, all []bench.Forecast) {
 	}
 	c.Printf("\nTimes are median reserve latencies, %s. Tail latency is not modeled.\n", load)
 	c.Printf("A single cluster runs all commands in its home region. Callers in other regions call it remotely.\n")
-	if far := all[0].FarNode; far > 0 {
-		c.Printf("Through a node in their own region they would wait %s ms.\n", twoDigits(far*1000))
+	if viaLocalNode := all[0].FarNode; viaLocalNode > 0 {
+		c.Printf("Through a node in their own region they would wait %s ms.\n", twoDigits(viaLocalNode*1000))
 	}
 	c.Printf("Commands/s is an upper bound set by round trips; busy CPUs reduce it.\n")
 	if all[1].Arrival > 0 {

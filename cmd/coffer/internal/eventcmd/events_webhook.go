@@ -60,9 +60,9 @@ func (s *sinkSettings) explainConflict(sink string, err error) error {
 	if s.Webhook == "" || !errors.As(err, &e) || e.Detail.GetReason() != string(ledger.IdempotencyConflict) {
 		return err
 	}
-	others := ""
+	difference := ""
 	if fields := slices.DeleteFunc(slices.Clone(e.Detail.GetDifferingFields()), func(f string) bool { return f == "config" }); len(fields) > 0 {
-		others = fmt.Sprintf(" with different values for %s, which an update cannot change", strings.Join(fields, ", "))
+		difference = fmt.Sprintf(" with different values for %s, which an update cannot change", strings.Join(fields, ", "))
 	}
-	return cli.Reworded(err, fmt.Sprintf("%s: sink %s exists%s; \"coffer events sinks update %s --webhook %s\" sets this URL and generates a new secret", ledger.IdempotencyConflict, sink, others, sink, s.Webhook))
+	return cli.Reworded(err, fmt.Sprintf("%s: sink %s exists%s; \"coffer events sinks update %s --webhook %s\" sets this URL and generates a new secret", ledger.IdempotencyConflict, sink, difference, sink, s.Webhook))
 }

@@ -247,9 +247,9 @@ func (m *Import) printRetryHint(c *cli.Context, sum *ingest.Summary) {
 	if rows == 0 || m.Attempt >= ledger.MaxAttempts {
 		return
 	}
-	file, how := m.Rejects, "fund the budget"
+	file, advice := m.Rejects, "fund the budget"
 	if file == "" {
-		file, how = "FILE", "write the rejects with --rejects FILE, fund the budget"
+		file, advice = "FILE", "write the rejects with --rejects FILE, fund the budget"
 	}
 	flags := append([]string{"--budget", m.Budget}, m.reimportFlags()...)
 	if m.Commit {
@@ -259,7 +259,7 @@ func (m *Import) printRetryHint(c *cli.Context, sum *ingest.Summary) {
 		flags = append(flags, "--column", key+"="+m.Column[key])
 	}
 	c.Sayf("\n%s rejected for insufficient funds, which is final for attempt %d; %s, and then:\n  coffer import %s %s --attempt %d\n",
-		terminal.Count(int64(rows), "row"), m.Attempt, how, file, commandline.Quote(flags...), m.Attempt+1)
+		terminal.Count(int64(rows), "row"), m.Attempt, advice, file, commandline.Quote(flags...), m.Attempt+1)
 }
 
 // sameFile reports whether a and b name the same existing file.

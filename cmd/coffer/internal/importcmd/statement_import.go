@@ -53,8 +53,8 @@ Examples:
     --column amount=Betrag --column currency=Waehrung --column date=Datum`
 }
 
-// statementSum is the result of a statement import.
-type statementSum struct {
+// statementSummary is the result of a statement import.
+type statementSummary struct {
 	Channel   string `json:"channel"`
 	Statement string `json:"statement_id"`
 	Bookings  int    `json:"bookings"`
@@ -139,7 +139,7 @@ func (p *statementImport) Run(c *cli.Context) error {
 		return err
 	}
 	defer s.Close()
-	sum := &statementSum{
+	sum := &statementSummary{
 		Channel: p.Channel, Statement: fileSum.ID, Bookings: fileSum.Bookings, Unclear: fileSum.Unclear, Came: fileSum.Came, Back: fileSum.WentBack, DryRun: p.DryRun,
 		Problems: fileSum.Problems, Skipped: fileSum.Skipped, Partial: fileSum.Partial, Layout: recognized, unknown: map[string]int64{},
 	}
@@ -156,10 +156,10 @@ func (p *statementImport) Run(c *cli.Context) error {
 
 // complete reports whether every entry was booked. An unbooked entry could hide a payment, so an incomplete import
 // cannot prove that one is missing.
-func (s *statementSum) complete() bool { return s.Unclear+s.Refused == 0 }
+func (s *statementSummary) complete() bool { return s.Unclear+s.Refused == 0 }
 
 // count adds the results of a batch of bookings to s.
-func (s *statementSum) count(all []ingest.Booking, res []*cofferv1.BookingResult) {
+func (s *statementSummary) count(all []ingest.Booking, res []*cofferv1.BookingResult) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i, r := range res {
@@ -192,14 +192,14 @@ func (s *statementSum) count(all []ingest.Booking, res []*cofferv1.BookingResult
 	}
 }
 
-func (s *statementSum) trimProblems() {
+func (s *statementSummary) trimProblems() {
 	slices.SortStableFunc(s.Problems, func(a, b ingest.Reject) int { return a.Line - b.Line })
 	s.Problems = s.Problems[:min(len(s.Problems), ingest.MaxShown)]
 }
 
 // closeStatement records the days that the statement covers, and adds the missing payments and any coverage gap to
 // sum.
-func (p *statementImport) closeStatement(c *cli.Context, s *cli.Server, fileSum *ingest.StatementSum, sum *statementSum) error {
+func (p *statementImport) closeStatement(c *cli.Context, s *cli.Server, fileSum *ingest.StatementSum, sum *statementSummary) error {
 	st := &cofferv1.Statement{
 		Channel: p.Channel, StatementId: fileSum.ID, Name: ledger.Cut(filepath.Base(p.File), ledger.MaxIDBytes), FromDate: fileSum.From.Format(time.DateOnly), ToDate: fileSum.To.Format(time.DateOnly),
 		Bookings: uint32(sum.Bookings), Unknown: uint32(sum.Unknown), //nolint:gosec // bounded by the line count
@@ -236,7 +236,7 @@ func gapStart(all []*cofferv1.Statement, day string) string {
 }
 
 // report prints the summary and returns ErrFailed if there are discrepancies.
-func (p *statementImport) report(c *cli.Context, sum *statementSum) error {
+func (p *statementImport) report(c *cli.Context, sum *statementSummary) error {
 	sum.trimProblems()
 	if c.JSON {
 		if err := c.PrintJSON(sum); err != nil {

@@ -22,7 +22,7 @@ const (
 // send sends the bookings in concurrent calls. All bookings of a payment go in one call, which the server applies as
 // a unit, so that a charge that is later reversed commits no benefits. perPayment holds the number of bookings per
 // payment hash.
-func (p *statementImport) send(c *cli.Context, s *cli.Server, file *ingest.Statement, sum *statementSum, perPayment map[uint64]uint32) error {
+func (p *statementImport) send(c *cli.Context, s *cli.Server, file *ingest.Statement, sum *statementSummary, perPayment map[uint64]uint32) error {
 	bar := c.CountBar(sum.Bookings, "book")
 	defer bar.Finish() //nolint:errcheck // only a progress bar
 	g, ctx := errgroup.WithContext(c.Ctx)

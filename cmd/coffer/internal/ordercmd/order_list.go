@@ -120,11 +120,11 @@ func (o *orderFind) Run(c *cli.Context) error {
 		if c.JSON {
 			return c.PrintMessage(res)
 		}
-		nothing := len(res.Reservations)+len(res.Jobs) == 0
-		if !nothing || len(res.RefusedOrderIds) == 0 {
+		empty := len(res.Reservations)+len(res.Jobs) == 0
+		if !empty || len(res.RefusedOrderIds) == 0 {
 			printMatches(c, res.Reservations, res.Jobs)
 		}
-		if nothing && strings.Contains(o.ID, "=") {
+		if empty && strings.Contains(o.ID, "=") {
 			c.Printf("if %s is an attribute: coffer order list --attribute %s\n", o.ID, o.ID)
 		}
 		if res.ArchiveOmitted {

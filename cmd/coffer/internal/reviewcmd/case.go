@@ -76,11 +76,11 @@ func (l *caseList) Run(c *cli.Context) error {
 	}
 	t := c.Table([]string{"case", "severity", "at stake", "currency", "opened", "closed", "reason"}, "at stake")
 	for _, k := range res.GetCases() {
-		why := k.GetEvidence()
+		detail := k.GetEvidence()
 		if k.GetCloseTime() != nil {
-			why = k.GetResolution()
+			detail = k.GetResolution()
 		}
-		t.Row(k.GetCaseId(), terminal.Enum(k.GetSeverity(), "CASE_SEVERITY_"), display.AtStake(k), k.GetCurrency(), terminal.Clock(k.GetOpenTime()), terminal.Clock(k.GetCloseTime()), cli.TruncateLine(why))
+		t.Row(k.GetCaseId(), terminal.Enum(k.GetSeverity(), "CASE_SEVERITY_"), display.AtStake(k), k.GetCurrency(), terminal.Clock(k.GetOpenTime()), terminal.Clock(k.GetCloseTime()), cli.TruncateLine(detail))
 	}
 	t.Print()
 	c.PrintNextPage(res.GetNextPageToken())

@@ -107,7 +107,7 @@ func (r *Reader) readHeader() error {
 	if err := Identify(text.String()); err != nil {
 		return err
 	}
-	if first, _ := (syntax{',', false}).read(&lineReader{ahead: lines}); errors.Is(first.err, errOpenQuote) {
+	if first, _ := (syntax{',', false}).read(&lineReader{lookahead: lines}); errors.Is(first.err, errOpenQuote) {
 		return fmt.Errorf("line %d: header cannot be read: %w", first.n, first.err)
 	}
 	return &MissingError{Line: best.n, Found: best.cells, Missing: best.missing}
@@ -122,7 +122,7 @@ func (c *candidate) betterThan(other *candidate) bool {
 
 // bestCandidate returns the line with the fewest missing columns when split with s, or nil if all lines are blank.
 func (r *Reader) bestCandidate(lines []line, s syntax) (best *candidate) {
-	in := &lineReader{ahead: lines}
+	in := &lineReader{lookahead: lines}
 	for titles := 0; best == nil || len(best.missing) > 0; {
 		rec, err := s.read(in)
 		if err != nil {
@@ -131,7 +131,7 @@ func (r *Reader) bestCandidate(lines []line, s syntax) (best *candidate) {
 		if rec.err == nil && len(nonEmpty(rec.cells)) == 0 {
 			continue
 		}
-		c := &candidate{record: rec, syntax: s, titles: titles, rest: in.ahead}
+		c := &candidate{record: rec, syntax: s, titles: titles, rest: in.lookahead}
 		for _, col := range r.opt.Columns {
 			if !col.Optional && len(col.find(rec.cells)) == 0 {
 				c.missing = append(c.missing, col)
@@ -175,7 +175,7 @@ func (r *Reader) useHeader(c *candidate) error {
 	// Trailing separators are accepted only if all of the first rows have them. In an isolated row, an extra
 	// separator may be an unquoted comma that shifts the columns.
 	r.padded = true
-	for in := (&lineReader{ahead: c.rest}); len(in.ahead) > 0; {
+	for in := (&lineReader{lookahead: c.rest}); len(in.lookahead) > 0; {
 		rec, _ := r.syntax.read(in)
 		r.padded = r.padded && len(rec.cells) != r.width
 	}

@@ -123,9 +123,9 @@ type line struct {
 
 // lineReader reads lines of bounded length that end with LF, CR LF or CR. It supports unreading lines.
 type lineReader struct {
-	in       *bufio.Scanner // if nil, only the lines in ahead are read
-	n, limit int
-	ahead    []line
+	in        *bufio.Scanner // if nil, only the lines in ahead are read
+	n, limit  int
+	lookahead []line
 }
 
 func newLineReader(in io.Reader, limit int) *lineReader {
@@ -149,12 +149,12 @@ func scanLine(data []byte, atEOF bool) (int, []byte, error) {
 	return end, data[:end], nil
 }
 
-func (r *lineReader) unread(lines []line) { r.ahead = slices.Concat(lines, r.ahead) }
+func (r *lineReader) unread(lines []line) { r.lookahead = slices.Concat(lines, r.lookahead) }
 
 func (r *lineReader) next() (line, error) {
-	if len(r.ahead) > 0 {
-		l := r.ahead[0]
-		r.ahead = r.ahead[1:]
+	if len(r.lookahead) > 0 {
+		l := r.lookahead[0]
+		r.lookahead = r.lookahead[1:]
 		return l, nil
 	}
 	if r.in == nil {

@@ -88,8 +88,8 @@ var unsupported = []struct{ magic, advice string }{
 
 // Unpack returns the content of a plain file, a gzip file, or a zip archive with one file.
 func (f Format) Unpack(r io.Reader) (io.Reader, error) {
-	packed := &counter{r: r}
-	in := bufio.NewReaderSize(packed, sniffBytes)
+	compressed := &counter{r: r}
+	in := bufio.NewReaderSize(compressed, sniffBytes)
 	head, err := peek(in, 4)
 	var content io.Reader
 	switch {
@@ -104,7 +104,7 @@ func (f Format) Unpack(r io.Reader) (io.Reader, error) {
 		return nil, err
 	}
 	if content != nil {
-		in = bufio.NewReaderSize(&bombGuard{counter{r: content}, packed}, sniffBytes)
+		in = bufio.NewReaderSize(&decompressionLimiter{counter{r: content}, compressed}, sniffBytes)
 	}
 	if head, err = peek(in, 264); err != nil {
 		return nil, err
@@ -181,14 +181,14 @@ func (c *counter) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// bombGuard is a reader that fails if the compression ratio suggests a decompression bomb.
-type bombGuard struct {
+// decompressionLimiter is a reader that fails if the compression ratio suggests a decompression bomb.
+type decompressionLimiter struct {
 	counter
-	packed *counter
+	compressed *counter
 }
 
-func (e *bombGuard) Read(p []byte) (int, error) {
-	if e.n > ratioExemptBytes && e.n > maxRatio*e.packed.n {
+func (e *decompressionLimiter) Read(p []byte) (int, error) {
+	if e.n > ratioExemptBytes && e.n > maxRatio*e.compressed.n {
 		return 0, fmt.Errorf("it unpacks to more than %d times its size; if that is expected, unpack it first", maxRatio)
 	}
 	return e.counter.Read(p)
