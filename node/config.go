@@ -299,8 +299,8 @@ func (f *configErrors) add(field, value, allowed string) {
 
 // addSection adds each error in err, prefixed with the section name.
 func (f *configErrors) addSection(part string, err error) {
-	if many, ok := err.(interface{ Unwrap() []error }); ok {
-		for _, e := range many.Unwrap() {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		for _, e := range joined.Unwrap() {
 			f.addSection(part, e)
 		}
 	} else if err != nil {

@@ -24,8 +24,8 @@ func (callersCollector) Describe(ch chan<- *prometheus.Desc) {
 // Collect implements prometheus.Collector.
 func (c callersCollector) Collect(ch chan<- prometheus.Metric) {
 	s := c.Status()
-	for _, how := range []ledger.Again{ledger.KeyReused, ledger.SentAgain, ledger.SentLate} {
-		ch <- prometheus.MustNewConstMetric(duplicateCalls, prometheus.CounterValue, float64(s.Total[how]), how.String())
-		ch <- prometheus.MustNewConstMetric(callersUnusual, prometheus.GaugeValue, float64(s.Unusual[how]), how.String())
+	for _, kind := range []ledger.Again{ledger.KeyReused, ledger.SentAgain, ledger.SentLate} {
+		ch <- prometheus.MustNewConstMetric(duplicateCalls, prometheus.CounterValue, float64(s.Total[kind]), kind.String())
+		ch <- prometheus.MustNewConstMetric(callersUnusual, prometheus.GaugeValue, float64(s.Unusual[kind]), kind.String())
 	}
 }

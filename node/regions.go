@@ -20,10 +20,12 @@ type Regions struct {
 	Tokens string `yaml:"tokens"`
 	// CAFile holds the CA certificates for other regions. If set, this node presents its own certificate to them.
 	CAFile string `yaml:"ca_file"`
-	// Interval, Floor and Slack are documented in scan.SharesConfig and region.Sizing.
+	// Interval is the time between polls of shared budgets and other regions.
 	Interval time.Duration `yaml:"interval"`
-	Floor    int           `yaml:"floor"`
-	Slack    int           `yaml:"slack"`
+	// Floor is the percentage of a budget's remaining funds that is divided evenly among regions.
+	Floor int `yaml:"floor"`
+	// Slack is how far, in percent, a region must fall below its target share before it receives funds.
+	Slack int `yaml:"slack"`
 }
 
 func defaultRegions() Regions {

@@ -180,8 +180,8 @@ func (s *approvalService) perform(ctx context.Context, r *approval.Request, res 
 // approved again.
 func explainRejection(err error) error {
 	r := *convert.RejectionOf(err)
-	if why := approval.Final(&r); why != "" {
-		r.Instead = "the request has ended: " + why
+	if reason := approval.Final(&r); reason != "" {
+		r.Instead = "the request has ended: " + reason
 	} else if r.Code.Info().Class == ledger.ClassState && r.Code != ledger.CaseIllegalState {
 		r.Instead = r.Next() + "; your approval remains valid, so approve the request again afterwards"
 	}

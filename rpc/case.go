@@ -53,7 +53,7 @@ func (s *caseService) GetCase(ctx context.Context, m *cofferv1.GetCaseRequest) (
 	if err != nil {
 		return nil, err
 	}
-	endings, err := s.cases.Endings(ctx, c.Tenant, c.Kind)
+	resolutions, err := s.cases.Endings(ctx, c.Tenant, c.Kind)
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func (s *caseService) GetCase(ctx context.Context, m *cofferv1.GetCaseRequest) (
 			return nil, err
 		}
 	}
-	for _, e := range endings {
+	for _, e := range resolutions {
 		res.Similar = append(res.Similar, &cofferv1.CaseEnding{Resolution: convert.Text(e.Resolution), Count: uint32(e.Count)}) //nolint:gosec // up to a hundred
 	}
 	return res, nil
@@ -82,8 +82,8 @@ func (s *caseService) order(ctx context.Context, c *casefile.Case, res *cofferv1
 	if cmd, description, ok := c.Repair(explanation.Reservations); ok {
 		res.Repair, res.RepairText = convert.MessageOf(&cmd), description
 	}
-	story := convert.ExplanationOf(s.reads.Now(), explanation)
-	res.Reservations, res.Timeline = story.GetReservations(), story.GetTimeline()
+	timeline := convert.ExplanationOf(s.reads.Now(), explanation)
+	res.Reservations, res.Timeline = timeline.GetReservations(), timeline.GetTimeline()
 	if s.paymentStore == nil {
 		return nil
 	}
@@ -116,8 +116,8 @@ func (s *caseService) CloseCase(ctx context.Context, m *cofferv1.CloseCaseReques
 
 // acknowledge records an operator's acknowledgement in the ledger if the case requires one. It may require approval.
 func (s *caseService) acknowledge(ctx context.Context, c *casefile.Case) error {
-	cmd, needed := c.Acknowledge()
-	if !needed {
+	cmd, required := c.Acknowledge()
+	if !required {
 		return nil
 	}
 	_, err := execute(ctx, s.exec, cmd)

@@ -38,9 +38,10 @@ type ClusterStatus struct {
 type ClusterNode struct {
 	NodeID, Address string
 	Live, Draining  bool
-	LeadsTerm       uint64
-	Buckets         uint64
-	LastSeen        time.Duration
+	// LeadsTerm is the term in which the node is the leader, or 0.
+	LeadsTerm uint64
+	Buckets   uint64
+	LastSeen  time.Duration
 	// Format is the highest store format that the node supports, or 0 if unknown.
 	Format uint64
 }

@@ -23,8 +23,8 @@ const (
 	heartbeat = 10 * time.Second
 	// streamBlocks bounds the blocks whose events a stream holds at once.
 	streamBlocks = 4
-	// eventsPerTurn bounds the events that a stream sends before yielding to the tenant's other streams.
-	eventsPerTurn = 32
+	// eventsPerSlot bounds the events that a stream sends before yielding to the tenant's other streams.
+	eventsPerSlot = 32
 )
 
 // Events reads the outbox. *outbox.Outbox implements it. Implementations must be safe for concurrent use.
@@ -193,8 +193,8 @@ func (s *subscription) deliver(ctx context.Context, partition int) error {
 		return err
 	}
 	defer s.feed.release(page)
-	for events := range slices.Chunk(page.Events, eventsPerTurn) {
-		end, err := s.feed.turn(ctx)
+	for events := range slices.Chunk(page.Events, eventsPerSlot) {
+		end, err := s.feed.acquireSlot(ctx)
 		if err != nil {
 			return err
 		}

@@ -16,9 +16,9 @@ import (
 const (
 	// eventBytes is the estimated memory of one event with its balances and typical names.
 	eventBytes = 1 << 10
-	// maxTurn is how long a stream may hold one of its tenant's slots (see feed.turn). After that, a stream with a
+	// maxSlotTime is how long a stream may hold one of its tenant's slots (see feed.acquireSlot). After that, a stream with a
 	// slow reader continues without the slot, so that it does not block the others.
-	maxTurn = 5 * time.Millisecond
+	maxSlotTime = 5 * time.Millisecond
 	// cacheTTL is how long a feed caches its latest page.
 	cacheTTL = time.Second
 )
@@ -41,7 +41,7 @@ type feed struct {
 	streams int // guarded by feeds.mu
 	stop    context.CancelFunc
 	ended   sync.WaitGroup
-	turns   chan struct{} // semaphore for actively sending or reading streams
+	slots   chan struct{} // semaphore for actively sending or reading streams
 
 	mu      sync.Mutex
 	ends    [schema.Partitions]feedPosition
@@ -76,7 +76,7 @@ func (fs *feeds) join(tenant string) *feed {
 	if f == nil {
 		ctx, stop := context.WithCancel(context.Background())
 		f = &feed{
-			feeds: fs, tenant: tenant, stop: stop, turns: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/4)),
+			feeds: fs, tenant: tenant, stop: stop, slots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/4)),
 			changed: make(chan struct{}), pages: map[event.Position]*page{},
 		}
 		for p := range uint64(schema.Partitions) {
@@ -234,7 +234,7 @@ func (f *feed) read(ctx context.Context, after event.Position) (*page, error) {
 
 // fill loads a page for streams that are catching up.
 func (f *feed) fill(ctx context.Context, p *page) error {
-	end, err := f.turn(ctx)
+	end, err := f.acquireSlot(ctx)
 	if err != nil {
 		return err
 	}
@@ -275,16 +275,16 @@ func (f *feed) release(p *page) {
 	}
 }
 
-// turn acquires one of the tenant's slots, which limit its CPU use. The slot is released by calling end, or after
-// maxTurn.
-func (f *feed) turn(ctx context.Context) (end func(), err error) {
+// acquireSlot acquires one of the tenant's slots, which limit its CPU use. The slot is released by calling end, or after
+// maxSlotTime.
+func (f *feed) acquireSlot(ctx context.Context) (end func(), err error) {
 	select {
-	case f.turns <- struct{}{}:
+	case f.slots <- struct{}{}:
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
-	free := sync.OnceFunc(func() { <-f.turns })
-	timer := time.AfterFunc(maxTurn, free)
+	free := sync.OnceFunc(func() { <-f.slots })
+	timer := time.AfterFunc(maxSlotTime, free)
 	return func() { timer.Stop(); free() }, nil
 }
 

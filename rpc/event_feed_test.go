@@ -206,12 +206,12 @@ func TestUnreadStreamsHoldOnePage(t *testing.T) {
 		begun := time.Now()
 		healthy := &reader{}
 		s.subscribe(ctx, outbox.From{}, healthy)
-		for len(s.service.feeds.of["acme"].turns) > 0 {
+		for len(s.service.feeds.of["acme"].slots) > 0 {
 			time.Sleep(time.Millisecond)
 			synctest.Wait()
 		}
 		healthy.has(t, "o-1", "o-2")
-		if took := time.Since(begun); took > 101*maxTurn {
+		if took := time.Since(begun); took > 101*maxSlotTime {
 			t.Errorf("it waited %s for 100 unread streams", took)
 		}
 		if n := s.service.feeds.memory.Taken(); n != 2*eventBytes {

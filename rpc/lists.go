@@ -40,8 +40,8 @@ func (s *reservationService) ListReservations(
 	}
 	res := &cofferv1.ListReservationsResponse{NextPageToken: page.Next, Incomplete: page.Incomplete, ArchiveOmitted: page.ArchiveOmitted}
 	for _, f := range page.Found {
-		one := ledger.Reservation{Key: f.Key, Attempts: []ledger.Attempt{*f.Reservation.Attempt(f.Attempt)}}
-		reservations, jobs := convert.ListedOf(s.reads.Now(), &one)
+		single := ledger.Reservation{Key: f.Key, Attempts: []ledger.Attempt{*f.Reservation.Attempt(f.Attempt)}}
+		reservations, jobs := convert.ListedOf(s.reads.Now(), &single)
 		res.Reservations, res.Jobs = append(res.Reservations, reservations...), append(res.Jobs, jobs...)
 	}
 	return res, nil

@@ -23,7 +23,7 @@ type Payments interface {
 	// Settle records an operator's decision, which may require approval. Redo applies it once approved.
 	Settle(ctx context.Context, k jobs.PaymentKey, r payment.Report, by ledger.Caller) (payment.Change, error)
 	Redo(ctx context.Context, r *approval.Request) error
-	BookAll(ctx context.Context, tenant, channel string, all []payment.Booking, dry bool) []payments.Booked
+	BookAll(ctx context.Context, tenant, channel string, all []payment.Booking, dryRun bool) []payments.Booked
 	CloseStatement(ctx context.Context, st payment.Statement, token string) (missing int, next string, err error)
 }
 

@@ -15,31 +15,31 @@ const (
 	leaderFoundMessage = "a leader was elected"
 )
 
-// absence tracks a period without a leader and schedules warnings about it.
-type absence struct {
+// leaderlessTracker tracks a period without a leader and schedules warnings about it.
+type leaderlessTracker struct {
 	after time.Duration // delay before the first warning; 0 disables warnings
 
-	since  time.Time // zero while there is a leader
-	due    time.Time // time of the next warning
-	pause  time.Duration
-	warned bool
+	since       time.Time // zero while there is a leader
+	nextWarning time.Time // time of the next warning
+	backoff     time.Duration
+	warned      bool
 }
 
 // observe records the current leader ("" for none) and reports whether to warn now. Warnings start after a.after and
 // back off exponentially.
-func (a *absence) observe(leader string, now time.Time) (warn bool) {
+func (a *leaderlessTracker) observe(leader string, now time.Time) (warn bool) {
 	switch {
 	case leader != "":
-		*a = absence{after: a.after}
+		*a = leaderlessTracker{after: a.after}
 		return false
 	case a.since.IsZero():
-		a.since, a.due, a.pause = now, now.Add(a.after), a.after
+		a.since, a.nextWarning, a.backoff = now, now.Add(a.after), a.after
 	}
-	if a.after <= 0 || now.Before(a.due) {
+	if a.after <= 0 || now.Before(a.nextWarning) {
 		return false
 	}
-	a.pause = min(2*a.pause, maxWarnInterval)
-	a.due = now.Add(a.pause)
+	a.backoff = min(2*a.backoff, maxWarnInterval)
+	a.nextWarning = now.Add(a.backoff)
 	return true
 }
 

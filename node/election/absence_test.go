@@ -52,7 +52,7 @@ func TestNoLeader(t *testing.T) {
 
 // Warnings back off, and the backoff resets after a leader is seen.
 func TestAbsence(t *testing.T) {
-	a := absence{after: time.Minute}
+	a := leaderlessTracker{after: time.Minute}
 	begin := time.Now()
 	for i, want := range []struct {
 		after        time.Duration
@@ -78,7 +78,7 @@ func TestAbsence(t *testing.T) {
 			t.Errorf("step %d: warn %v after %s, want %v", i, got, want.after, want.warnNoLeader)
 		}
 	}
-	never := absence{}
+	never := leaderlessTracker{}
 	if never.observe("", begin) || never.observe("", begin.Add(time.Hour)) {
 		t.Error("it warns although it shall not")
 	}

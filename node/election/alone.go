@@ -49,10 +49,10 @@ func (a *Alone) Run(ctx context.Context, lead Lead) error {
 			return err
 		})
 		if err == nil {
-			a.gain(term, a.node)
+			a.setLeading(term, a.node)
 			a.log.Info().Uint64("term", term).Msg("this node leads")
 			err = leadWithHeartbeats(db.WithTerm(ctx, term), a.fence, a.log, lead)
-			a.lose()
+			a.clearLeading()
 		}
 		if ctx.Err() != nil || !Fenced(err) {
 			return ignoreIfDone(ctx, err)

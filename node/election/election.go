@@ -73,14 +73,14 @@ func (s *status) set(change func(*Status)) {
 	change(&s.s)
 }
 
-func (s *status) gain(term uint64, node string) {
+func (s *status) setLeading(term uint64, node string) {
 	s.set(func(s *Status) {
 		s.Leading, s.Term, s.Leader = true, term, node
 		s.Gained++
 	})
 }
 
-func (s *status) lose() {
+func (s *status) clearLeading() {
 	s.set(func(s *Status) {
 		s.Leading, s.Leader = false, ""
 		s.Lost++

@@ -115,7 +115,7 @@ func (r *Raft) start(ctx context.Context, p Parts) (*raft.Raft, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the leader's term: %w", err)
 	}
-	conf := r.cfg.raft(writer{r.log})
+	conf := r.cfg.raft(logWriter{r.log})
 	snaps := raft.NewDiscardSnapshotStore()
 	hasState, err := raft.HasExistingState(p.Logs, p.Stable, snaps)
 	if err != nil {
@@ -148,9 +148,9 @@ func (r *Raft) start(ctx context.Context, p Parts) (*raft.Raft, error) {
 
 // watchLeadership runs lead whenever Raft elects this node, until ctx is done.
 func (r *Raft) watchLeadership(ctx context.Context, node *raft.Raft, t raft.Transport, lead Lead) error {
-	var cur *tenure
+	var cur *leaderTerm
 	defer func() { cur.end() }()
-	leaderless := absence{after: r.cfg.WarnAfter}
+	leaderless := leaderlessTracker{after: r.cfg.WarnAfter}
 	unreachable := make(chan []string, 1) // receives the result of probing the peers
 	var probes sync.WaitGroup
 	defer probes.Wait()
@@ -171,7 +171,7 @@ func (r *Raft) watchLeadership(ctx context.Context, node *raft.Raft, t raft.Tran
 			cur.end()
 			cur = nil
 			if leading {
-				cur = r.startTenure(ctx, node, lead)
+				cur = r.startTerm(ctx, node, lead)
 			}
 		case err := <-cur.result():
 			term := cur.term
@@ -196,7 +196,7 @@ func (r *Raft) watchLeadership(ctx context.Context, node *raft.Raft, t raft.Tran
 }
 
 // refreshStatus updates the known leader and reports whether to warn that there is none.
-func (r *Raft) refreshStatus(node *raft.Raft, leaderless *absence) (warn bool) {
+func (r *Raft) refreshStatus(node *raft.Raft, leaderless *leaderlessTracker) (warn bool) {
 	_, id := node.LeaderWithID()
 	r.set(func(s *Status) {
 		if !s.Leading {
@@ -211,7 +211,7 @@ func (r *Raft) refreshStatus(node *raft.Raft, leaderless *absence) (warn bool) {
 
 // warnNoLeader logs a warning unless a leader appeared while the peers were probed. Readiness is unaffected, because
 // rejecting all commands would be worse than expiring holds late.
-func (r *Raft) warnNoLeader(leaderless *absence, unreachable []string) {
+func (r *Raft) warnNoLeader(leaderless *leaderlessTracker, unreachable []string) {
 	if leaderless.since.IsZero() || time.Since(leaderless.since) < leaderless.after {
 		return
 	}
@@ -226,22 +226,22 @@ func isLeader(node *raft.Raft, term uint64) bool {
 		node.State() == raft.Leader && node.CurrentTerm() == term
 }
 
-// tenure is one term of this node's leadership. A nil *tenure has ended.
-type tenure struct {
+// leaderTerm is one term of this node's leadership. A nil *leaderTerm has ended.
+type leaderTerm struct {
 	term uint64
 	stop context.CancelFunc
-	done chan error // receives the result when the tenure ends
+	done chan error // receives the result when the term ends
 }
 
-func (g *tenure) result() <-chan error {
+func (g *leaderTerm) result() <-chan error {
 	if g == nil {
 		return nil
 	}
 	return g.done
 }
 
-// end cancels the tenure and waits for it.
-func (g *tenure) end() {
+// end cancels the term and waits for it.
+func (g *leaderTerm) end() {
 	if g == nil {
 		return
 	}
@@ -250,10 +250,10 @@ func (g *tenure) end() {
 	}
 }
 
-// startTenure starts leading in Raft's current term.
-func (r *Raft) startTenure(ctx context.Context, node *raft.Raft, lead Lead) *tenure {
+// startTerm starts leading in Raft's current term.
+func (r *Raft) startTerm(ctx context.Context, node *raft.Raft, lead Lead) *leaderTerm {
 	ctx, stop := context.WithCancel(ctx)
-	g := &tenure{term: node.CurrentTerm(), stop: stop, done: make(chan error, 1)}
+	g := &leaderTerm{term: node.CurrentTerm(), stop: stop, done: make(chan error, 1)}
 	go func() {
 		defer close(g.done)
 		err := r.claimAndLead(ctx, node, g.term, lead)
@@ -273,8 +273,8 @@ func (r *Raft) claimAndLead(ctx context.Context, node *raft.Raft, term uint64, l
 	if err := retry(ctx, func(ctx context.Context) error { return r.fence.Claim(ctx, term, r.cfg.Node) }); err != nil {
 		return err
 	}
-	r.gain(term, r.cfg.Node)
-	defer r.lose()
+	r.setLeading(term, r.cfg.Node)
+	defer r.clearLeading()
 	r.log.Info().Uint64("term", term).Msg("this node leads")
 	g, gctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return leadWithHeartbeats(db.WithTerm(gctx, term), r.fence, r.log, lead) })
@@ -312,10 +312,10 @@ func (r *Raft) syncPeers(node *raft.Raft) {
 	}
 }
 
-// writer forwards the Raft library's log output.
-type writer struct{ log zerolog.Logger }
+// logWriter forwards the Raft library's log output.
+type logWriter struct{ log zerolog.Logger }
 
-func (w writer) Write(p []byte) (int, error) {
+func (w logWriter) Write(p []byte) (int, error) {
 	w.log.Debug().Str("detail", strings.TrimSpace(string(p))).Msg("raft")
 	return len(p), nil
 }

@@ -194,14 +194,14 @@ func (s *sim) start(m *member) {
 	m.stop, m.done = cancel, make(chan error, 1)
 	go func() {
 		m.done <- m.raft.Run(ctx, func(ctx context.Context) error {
-			i := s.startTenure(m, db.TermOf(ctx))
+			i := s.startTerm(m, db.TermOf(ctx))
 			defer s.result(i)
 			return m.expiry.Run(ctx)
 		})
 	}()
 }
 
-func (s *sim) startTenure(m *member, term uint64) int {
+func (s *sim) startTerm(m *member, term uint64) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.leaderSpans = append(s.leaderSpans, leaderSpan{node: m.id, term: term, from: time.Now()})

@@ -18,27 +18,29 @@ const format = 1
 
 // header is the JSON form of archive.Header, which other tools also read.
 type header struct {
-	Format      int       `json:"format"`
-	Tenant      string    `json:"tenant"`
-	Funder      string    `json:"funder,omitempty"`
-	Budget      string    `json:"budget"`
-	Number      uint64    `json:"number"`
-	Incarnation uint64    `json:"incarnation"`
-	Currency    string    `json:"currency"`
-	Planned     time.Time `json:"planned"`
-	Until       time.Time `json:"until"`
-	Cuts        []cut     `json:"cuts"`
+	Format      int           `json:"format"`
+	Tenant      string        `json:"tenant"`
+	Funder      string        `json:"funder,omitempty"`
+	Budget      string        `json:"budget"`
+	Number      uint64        `json:"number"`
+	Incarnation uint64        `json:"incarnation"`
+	Currency    string        `json:"currency"`
+	Planned     time.Time     `json:"planned"`
+	Until       time.Time     `json:"until"`
+	Cuts        []bucketRange `json:"cuts"`
 }
 
-type cut struct {
-	Bucket uint16 `json:"bucket"`
-	From   uint64 `json:"from"`
-	To     uint64 `json:"to"`
-	Before point  `json:"before"`
-	After  point  `json:"after"`
+// bucketRange is the range of one bucket's entries in a file.
+type bucketRange struct {
+	Bucket uint16     `json:"bucket"`
+	From   uint64     `json:"from"`
+	To     uint64     `json:"to"`
+	Before chainState `json:"before"`
+	After  chainState `json:"after"`
 }
 
-type point struct {
+// chainState is a bucket's hash, time and balances at one end of a range.
+type chainState struct {
 	Hash     hash            `json:"hash"`
 	Time     time.Time       `json:"time"`
 	Balances ledger.Balances `json:"balances"`
@@ -62,18 +64,18 @@ func (h *hash) UnmarshalText(text []byte) error {
 func headerText(h *archive.Header) (string, error) {
 	out := header{
 		Format: format, Tenant: h.Budget.Tenant, Funder: h.Budget.Funder, Budget: h.Budget.Key, Number: h.Number, Incarnation: h.Incarnation,
-		Currency: h.Currency, Planned: h.Planned, Until: h.Until, Cuts: make([]cut, len(h.Cuts)),
+		Currency: h.Currency, Planned: h.Planned, Until: h.Until, Cuts: make([]bucketRange, len(h.Cuts)),
 	}
 	for i, c := range h.Cuts {
-		out.Cuts[i] = cut{c.Bucket, c.From, c.To, pointOf(c.Before), pointOf(c.After)}
+		out.Cuts[i] = bucketRange{c.Bucket, c.From, c.To, chainStateOf(c.Before), chainStateOf(c.After)}
 	}
 	text, err := json.Marshal(out)
 	return string(text), err
 }
 
-func pointOf(p archive.Point) point { return point{hash(p.Hash), p.Time, p.Balances} }
+func chainStateOf(p archive.Point) chainState { return chainState{hash(p.Hash), p.Time, p.Balances} }
 
-func (p point) point() archive.Point {
+func (p chainState) chainState() archive.Point {
 	return archive.Point{Hash: p.Hash, Time: p.Time, Balances: p.Balances}
 }
 
@@ -90,7 +92,7 @@ func parseHeader(text string) (*archive.Header, error) {
 		Currency: in.Currency, Planned: in.Planned, Until: in.Until, Cuts: make([]archive.Cut, len(in.Cuts)),
 	}
 	for i, c := range in.Cuts {
-		h.Cuts[i] = archive.Cut{Bucket: c.Bucket, From: c.From, To: c.To, Before: c.Before.point(), After: c.After.point()}
+		h.Cuts[i] = archive.Cut{Bucket: c.Bucket, From: c.From, To: c.To, Before: c.Before.chainState(), After: c.After.chainState()}
 	}
 	return h, nil
 }

@@ -46,14 +46,14 @@ func (e *InUseError) Error() string {
 // Permanent store errors, such as a full table, are only logged, and the node runs without having claimed its ID.
 func (m *Members) Claim(ctx context.Context, address string) error {
 	defer m.claimed.Store(true)
-	var other *watch
+	var other *claimObserver
 	for {
 		stored, err := m.claim(ctx, address, other.dead(m.cfg.DeadAfter))
 		switch {
 		case err == nil && stored.Run == m.run:
 			return nil
 		case err == nil && other == nil:
-			other = &watch{member: stored, since: time.Now()}
+			other = &claimObserver{member: stored, since: time.Now()}
 			m.log.Info().Str("address", stored.Address).Dur("patience_ms", m.cfg.DeadAfter).
 				Msg("the last heartbeat under this node_id is from another run; waiting to see whether that process is alive")
 		case err == nil:
@@ -72,15 +72,15 @@ func (m *Members) Claim(ctx context.Context, address string) error {
 	}
 }
 
-// watch tracks another process's heartbeat and how long it has been unchanged.
-type watch struct {
+// claimObserver tracks another process's heartbeat and how long it has been unchanged.
+type claimObserver struct {
 	member  schema.Member
 	since   time.Time
 	changes int
 }
 
 // observe records the currently stored heartbeat.
-func (w *watch) observe(stored schema.Member) {
+func (w *claimObserver) observe(stored schema.Member) {
 	if w.member.Run != stored.Run || w.member.Beat != stored.Beat {
 		w.member, w.since = stored, time.Now()
 		w.changes++
@@ -88,7 +88,7 @@ func (w *watch) observe(stored schema.Member) {
 }
 
 // dead returns the heartbeat if it has been unchanged for the given time, or else the zero value.
-func (w *watch) dead(after time.Duration) schema.Member {
+func (w *claimObserver) dead(after time.Duration) schema.Member {
 	if w == nil || time.Since(w.since) < after {
 		return schema.Member{}
 	}
@@ -96,7 +96,7 @@ func (w *watch) dead(after time.Duration) schema.Member {
 }
 
 // next returns the delay before the next poll.
-func (w *watch) next(c Config) time.Duration {
+func (w *claimObserver) next(c Config) time.Duration {
 	if w == nil {
 		return c.Interval
 	}

@@ -39,10 +39,10 @@ func TestIDInUse(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		expect(t, "two", []string{"n1", "n2"}, first, other)
 		for range 3 { // as a supervisor would
-			began := time.Now()
+			started := time.Now()
 			e := inUse(t, join(t, engine, "n1"))
-			if *e != (InUseError{Node: "n1", Address: "http://n1"}) || time.Since(began) > 4*time.Second {
-				t.Errorf("%+v after %s", e, time.Since(began))
+			if *e != (InUseError{Node: "n1", Address: "http://n1"}) || time.Since(started) > 4*time.Second {
+				t.Errorf("%+v after %s", e, time.Since(started))
 			}
 			want := `node_id "n1" is in use by another process using this store, at http://n1; ` +
 				`give this node another node_id (node_id, COFFER_NODE_ID or --node-id), or stop the other one first`
@@ -113,11 +113,11 @@ func TestRestart(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			began := time.Now()
+			started := time.Now()
 			if err := m.Claim(ctx, "http://next"); err != nil {
 				t.Fatal(err)
 			}
-			return m, time.Since(began)
+			return m, time.Since(started)
 		}
 		second, took := claim()
 		if c := DefaultConfig(); took < c.DeadAfter || took >= c.DeadAfter+c.Interval {
@@ -152,7 +152,7 @@ func TestLastSignComesLate(t *testing.T) {
 			}
 		}
 		beat(7)
-		late, began := join(t, engine, "n1"), time.Now()
+		late, started := join(t, engine, "n1"), time.Now()
 		time.Sleep(2500 * time.Millisecond)
 		beat(8)
 		for !late.claimed.Load() {
@@ -160,7 +160,7 @@ func TestLastSignComesLate(t *testing.T) {
 			synctest.Wait()
 		}
 		// The change was observed half a second after it was written.
-		if d, c := time.Since(began), DefaultConfig(); d < 3*time.Second+c.DeadAfter || d >= 3*time.Second+c.DeadAfter+c.Interval {
+		if d, c := time.Since(started), DefaultConfig(); d < 3*time.Second+c.DeadAfter || d >= 3*time.Second+c.DeadAfter+c.Interval {
 			t.Errorf("it waited %s", d)
 		}
 		late.end(t)

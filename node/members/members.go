@@ -84,18 +84,18 @@ type Members struct {
 	drainRequested atomic.Bool // set by an operator
 	wakeup         chan struct{}
 	claimed        atomic.Bool // Claim has returned
-	began          atomic.Bool
-	ended          chan struct{} // closed when Run returns
+	started        atomic.Bool
+	done           chan struct{} // closed when Run returns
 	view           atomic.Pointer[view]
 
 	mu      sync.Mutex
 	address string
 	beat    uint64
-	seen    map[string]*sighting
+	seen    map[string]*heartbeatState
 }
 
-// sighting is a node's latest heartbeat and the time at which it was first seen.
-type sighting struct {
+// heartbeatState is a node's latest heartbeat and the time at which it was first seen.
+type heartbeatState struct {
 	member  schema.Member
 	changed time.Time
 	// alive is set once the heartbeat has been seen to change.
@@ -116,7 +116,7 @@ func New(cfg Config, self string, table Table, call Caller, localInfo func() (in
 	}
 	m := &Members{
 		cfg: cfg, self: self, table: table, call: call, localInfo: localInfo, log: log,
-		run: rand.Uint64()>>1 | 1, wakeup: make(chan struct{}, 1), ended: make(chan struct{}), seen: map[string]*sighting{},
+		run: rand.Uint64()>>1 | 1, wakeup: make(chan struct{}, 1), done: make(chan struct{}), seen: map[string]*heartbeatState{},
 	}
 	m.view.Store(&view{nodes: []string{self}})
 	return m, nil
@@ -126,8 +126,8 @@ func New(cfg Config, self string, table Table, call Caller, localInfo func() (in
 // Claim if the caller has not, and returns an *InUseError if another process holds the ID. Run may be called only
 // once.
 func (m *Members) Run(ctx context.Context, address string) error {
-	m.began.Store(true)
-	defer close(m.ended)
+	m.started.Store(true)
+	defer close(m.done)
 	m.mu.Lock()
 	m.address = address
 	m.mu.Unlock()
@@ -150,8 +150,8 @@ func (m *Members) Run(ctx context.Context, address string) error {
 		case <-m.wakeup:
 		}
 		err := m.tick(ctx)
-		if taken := (*InUseError)(nil); errors.As(err, &taken) {
-			return taken
+		if inUse := (*InUseError)(nil); errors.As(err, &inUse) {
+			return inUse
 		}
 		if err != nil && ctx.Err() == nil {
 			m.log.Warn().Err(err).Msg("heartbeat failed")
@@ -215,7 +215,7 @@ func (m *Members) recordHeartbeats(rows []schema.Member) {
 		s := m.seen[row.Node]
 		switch {
 		case s == nil: // may be stale, so not live until it changes
-			m.seen[row.Node] = &sighting{member: row, changed: time.Now()}
+			m.seen[row.Node] = &heartbeatState{member: row, changed: time.Now()}
 		case s.member.Run != row.Run || s.member.Beat != row.Beat:
 			s.changed, s.alive = time.Now(), true
 			s.member = row
@@ -247,7 +247,7 @@ func (m *Members) rebuildView() {
 	}
 }
 
-func (m *Members) live(s *sighting) bool {
+func (m *Members) live(s *heartbeatState) bool {
 	return s.alive && time.Since(s.changed) < m.cfg.DeadAfter
 }
 
@@ -351,9 +351,9 @@ func (m *Members) handedOver() bool {
 // Leave deletes this process's heartbeat. It first waits for Run to return, because an in-flight heartbeat would
 // recreate the row.
 func (m *Members) Leave(ctx context.Context) error {
-	if m.began.Load() {
+	if m.started.Load() {
 		select {
-		case <-m.ended:
+		case <-m.done:
 		case <-ctx.Done():
 			return fmt.Errorf("leave: %w", ctx.Err())
 		}

@@ -178,12 +178,12 @@ func TestDrain(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		expect(t, "the mark is gone", []string{"n1", "n2", "n3"}, a, b, c)
 
-		began := time.Now()
+		started := time.Now()
 		if err := c.Drain(ctx); err != nil {
 			t.Fatal(err)
 		}
 		expect(t, "drained", []string{"n1", "n2"}, a, b, c)
-		t.Logf("buckets were handed over in %s", time.Since(began))
+		t.Logf("buckets were handed over in %s", time.Since(started))
 		c.end(t)
 		if err := c.Leave(ctx); err != nil {
 			t.Fatal(err)

@@ -92,8 +92,8 @@ const (
 	// idleSaveInterval applies while the cursor only passes filtered-out events.
 	saveInterval     = 50 * time.Millisecond
 	idleSaveInterval = time.Second
-	// troubleSaveInterval is how often a sink's error status is saved if only the message has changed.
-	troubleSaveInterval = 10 * time.Second
+	// errorSaveInterval is how often a sink's error status is saved if only the message has changed.
+	errorSaveInterval = 10 * time.Second
 	// syncInterval is the minimum time between checks for operator changes, such as a rewind or a retry request.
 	syncInterval = 100 * time.Millisecond
 	// trimInterval is how often the outbox is trimmed, by at most trimPages pages per partition.

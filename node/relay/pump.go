@@ -153,9 +153,9 @@ func (f *flow) wait(ctx context.Context, now time.Time) error {
 	if f.hasReady() && f.canSend(now) {
 		slots = f.sink.slots
 	}
-	kick := f.wakeup
+	wakeup := f.wakeup
 	if now.Sub(f.synced) < syncInterval {
-		kick = nil
+		wakeup = nil
 	}
 	wake := f.wakeAt(now)
 	if f.shouldRead() {
@@ -178,7 +178,7 @@ func (f *flow) wait(ctx context.Context, now time.Time) error {
 		f.sendNext(ctx, now)
 	case <-f.newEvents:
 		f.newEvents, f.moreToRead = nil, true
-	case <-kick:
+	case <-wakeup:
 		return f.sync(ctx)
 	case <-f.sinkHealth.recovered:
 	case <-t.C:

@@ -274,17 +274,17 @@ func (r *Relay) start(ctx context.Context) {
 
 // stop cancels the matching pumps and waits for them.
 func (r *Relay) stop(match func(*pump) bool) {
-	var ending []*pump
+	var stopping []*pump
 	r.mu.Lock()
 	for key, p := range r.pumps {
 		if match(p) {
 			p.cancel()
-			ending = append(ending, p)
+			stopping = append(stopping, p)
 			delete(r.pumps, key)
 		}
 	}
 	r.mu.Unlock()
-	for _, p := range ending {
+	for _, p := range stopping {
 		<-p.done
 	}
 }

@@ -12,18 +12,18 @@ import (
 // saveAfter reports whether the cursor needs writing, and how long after the last write. Deliveries are saved sooner
 // than filtered-out events, because after a crash they would be delivered again rather than merely read again.
 func (f *flow) saveAfter() (after time.Duration, needed bool) {
-	trouble := f.trouble()
+	blockedReason := f.blockedReason()
 	switch {
 	case f.unsaved >= f.r.cfg.Batch:
 		return 0, true
-	case f.unsaved > 0, f.headMustPark() && f.parkCapacity() > 0, (trouble == "") != (f.cursor.Trouble == ""):
+	case f.unsaved > 0, f.headMustPark() && f.parkCapacity() > 0, (blockedReason == "") != (f.cursor.Trouble == ""):
 		return saveInterval, true
 	case f.headMustPark():
 		return idleSaveInterval, true
 	case f.at != f.cursor.At:
 		return idleSaveInterval, true
-	case trouble != f.cursor.Trouble:
-		return troubleSaveInterval, true
+	case blockedReason != f.cursor.Trouble:
+		return errorSaveInterval, true
 	default:
 		return 0, false
 	}
@@ -37,8 +37,8 @@ func (f *flow) parkCapacity() int {
 	return max(0, f.r.cfg.MaxParked-int(min(f.cursor.Parked, outbox.MaxParked)))
 }
 
-// trouble returns the operator-facing reason why the sink is blocked, or "" if it is not.
-func (f *flow) trouble() string {
+// blockedReason returns the operator-facing reason why the sink is blocked, or "" if it is not.
+func (f *flow) blockedReason() string {
 	switch {
 	case len(f.window) == 0:
 		return ""
@@ -64,8 +64,8 @@ func (f *flow) save(ctx context.Context, now time.Time) error {
 		}
 	}
 	f.checkCounts()
-	n, parks := f.passable()
-	a := outbox.Advance{To: f.at, Park: parks, Room: uint64(f.r.cfg.MaxParked), Trouble: f.trouble()}
+	n, parks := f.advanceable()
+	a := outbox.Advance{To: f.at, Park: parks, Room: uint64(f.r.cfg.MaxParked), Trouble: f.blockedReason()}
 	if n > 0 {
 		a.To, a.Delivered = f.window[n-1].At, n-len(parks)
 	}
@@ -92,8 +92,8 @@ func (f *flow) save(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// passable returns the number of events that the cursor can pass, and those among them to park.
-func (f *flow) passable() (n int, parks []outbox.Park) {
+// advanceable returns the number of events that the cursor can pass, and those among them to park.
+func (f *flow) advanceable() (n int, parks []outbox.Park) {
 	limit := min(maxBatch, f.parkCapacity())
 	for _, en := range f.window {
 		if !en.done {

@@ -22,7 +22,7 @@ type Signals struct {
 
 	mu      sync.Mutex
 	waiters [schema.Partitions]chan struct{} // closed to wake waiters; nil if there are none
-	need    [schema.Partitions]chan struct{} // signals that there is a waiter
+	demand  [schema.Partitions]chan struct{} // signals that there is a waiter
 }
 
 // maxIdlePolls is the number of polls without a change after which waiters are woken anyway.
@@ -31,8 +31,8 @@ const maxIdlePolls = 30
 // NewSignals returns Signals that detect a change within poll.
 func NewSignals(st Waiter, poll time.Duration, watch bool) *Signals {
 	s := &Signals{st: st, poll: poll, watch: watch}
-	for p := range s.need {
-		s.need[p] = make(chan struct{}, 1)
+	for p := range s.demand {
+		s.demand[p] = make(chan struct{}, 1)
 	}
 	return s
 }
@@ -45,7 +45,7 @@ func (s *Signals) Wait(partition uint64) <-chan struct{} {
 	if s.waiters[partition] == nil {
 		s.waiters[partition] = make(chan struct{})
 		select {
-		case s.need[partition] <- struct{}{}:
+		case s.demand[partition] <- struct{}{}:
 		default:
 		}
 	}
@@ -78,7 +78,7 @@ func (s *Signals) run(ctx context.Context, partition uint64) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-s.need[partition]:
+		case <-s.demand[partition]:
 		}
 		last = s.waitForChange(ctx, partition, last)
 		s.broadcast(partition)

@@ -135,8 +135,8 @@ func (e *Expiry) refreshOldest(ctx context.Context) error {
 // Ready returns an error if the scanner is running but has stalled.
 func (e *Expiry) Ready() error { return e.loop.ready() }
 
-// anythingDue reports whether the oldest row is due, with one second of slack because the index stores whole seconds.
-func (e *Expiry) anythingDue() bool {
+// hasDueRows reports whether the oldest row is due, with one second of slack because the index stores whole seconds.
+func (e *Expiry) hasDueRows() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return !e.oldest.IsZero() && e.idx.Now().Sub(e.oldest) > -time.Second

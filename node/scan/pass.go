@@ -24,7 +24,7 @@ const batchesPerSecond = 100
 func (e *Expiry) pass(ctx context.Context) (more bool, err error) {
 	// Usually nothing is due, which a single read shows. If that read fails, scan the slots anyway: one corrupt row
 	// must not block the others.
-	if err := e.refreshOldest(ctx); err == nil && !e.anythingDue() {
+	if err := e.refreshOldest(ctx); err == nil && !e.hasDueRows() {
 		return false, nil
 	}
 	remaining := e.cfg.PassLimit

@@ -134,9 +134,9 @@ func (r *Rebalance) rebalanceBudget(ctx context.Context, v *views.Budget) (int, 
 	r.maxSkew = max(r.maxSkew, shard.Skew(active))
 	r.mu.Unlock()
 	if r.canReshard() {
-		rate, have := r.rate(v), v.Budget.Buckets()
-		if n := r.adapt.Wanted(have, r.nodes(), rate); n != have {
-			withBudget(r.log.Info(), v.ID, v).Int("buckets", have).Int("new_buckets", n).
+		rate, current := r.rate(v), v.Budget.Buckets()
+		if n := r.adapt.Wanted(current, r.nodes(), rate); n != current {
+			withBudget(r.log.Info(), v.ID, v).Int("buckets", current).Int("new_buckets", n).
 				Float64("entries_per_second", rate).Msg("resharding")
 			// Resharding also rebalances the budget.
 			return 1, r.send(ctx, []ledger.Command{shard.AdaptCommand(&v.Budget, n)}, &r.count.Resharded)

@@ -52,7 +52,7 @@ type Orders interface {
 	Entries(ctx context.Context, partition uint64, before time.Time) (reconciler.Part, error)
 	Changed(ctx context.Context, before time.Time) (reconciler.Part, error)
 	Open(ctx context.Context, after []byte) (orders []reconciler.Key, next []byte, err error)
-	Orders(ctx context.Context, orders []reconciler.Key, look reconciler.Look) ([]reconciler.Result, time.Time, error)
+	Orders(ctx context.Context, orders []reconciler.Key, opts reconciler.Look) ([]reconciler.Result, time.Time, error)
 	Done(ctx context.Context, p *reconciler.Part) error
 	Skip(ctx context.Context, before time.Time) error
 }

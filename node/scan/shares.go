@@ -173,14 +173,14 @@ func (s *Shares) runTransfers(ctx context.Context, cmds []ledger.Command) error 
 // collectInTransit credits funds that are still in transit to this region but were taken over by another region, so
 // their sender no longer delivers them. planSurrender can then give them up. It returns the updated shares.
 func (s *Shares) collectInTransit(ctx context.Context, id ledger.BudgetID, shares []region.Share) ([]region.Share, error) {
-	own := &shares[0]
-	shortfall := region.TakenOver(shares) - own.Balances.Available
+	local := &shares[0]
+	shortfall := region.TakenOver(shares) - local.Balances.Available
 	var cmds []ledger.Command
 	for i := range shares[1:] {
 		other := &shares[i+1]
-		if amount := min(shortfall, other.Sent[own.Region]-own.Received[other.Region]); amount > 0 {
-			t := ledger.Rest(id, other.Region, own.Region, own.Received[other.Region])
-			cmds = append(cmds, ledger.Command{Op: ledger.OpFund, Budget: id, ID: t.Key(), Amount: amount, Currency: own.Currency})
+		if amount := min(shortfall, other.Sent[local.Region]-local.Received[other.Region]); amount > 0 {
+			t := ledger.Rest(id, other.Region, local.Region, local.Received[other.Region])
+			cmds = append(cmds, ledger.Command{Op: ledger.OpFund, Budget: id, ID: t.Key(), Amount: amount, Currency: local.Currency})
 			shortfall -= amount
 		}
 	}
@@ -196,46 +196,46 @@ func (s *Shares) collectInTransit(ctx context.Context, id ledger.BudgetID, share
 }
 
 // publishRate stores this region's spend rate for other regions and for the next leader.
-func (s *Shares) publishRate(ctx context.Context, id ledger.BudgetID, own *region.Share) error {
+func (s *Shares) publishRate(ctx context.Context, id ledger.BudgetID, local *region.Share) error {
 	p := s.rates[id]
 	if p == nil {
 		if len(s.rates) >= maxCachedBudgets {
 			clear(s.rates)
 		}
 		p = &spendRate{}
-		if own.Rate > 0 {
-			p.rate, p.weight = float64(own.Rate)/time.Hour.Seconds(), 1
+		if local.Rate > 0 {
+			p.rate, p.weight = float64(local.Rate)/time.Hour.Seconds(), 1
 		}
 		s.rates[id] = p
 	}
-	p.observe(own.At, own.Balances.Funded-own.Balances.Available)
+	p.observe(local.At, local.Balances.Funded-local.Balances.Available)
 	rate := int64(p.perSecond() * time.Hour.Seconds())
-	if rate == own.Rate {
+	if rate == local.Rate {
 		return nil
 	}
-	own.Rate = rate
-	return s.store.Heard(ctx, id, *own)
+	local.Rate = rate
+	return s.store.Heard(ctx, id, *local)
 }
 
 // planSurrender returns commands that give up the funds another region took over while this region was presumed lost.
 // If some are already spent, the budget is overspent: it is frozen, and funds that return later are given up too.
 func (s *Shares) planSurrender(id ledger.BudgetID, shares []region.Share) (cmds []ledger.Command) {
-	own := &shares[0]
-	remaining := max(0, own.Balances.Available)
+	local := &shares[0]
+	remaining := max(0, local.Balances.Available)
 	for i := range shares[1:] {
 		other := &shares[i+1]
-		taken := other.Received[own.Region] - own.Sent[other.Region]
-		if taken <= 0 {
+		takenOver := other.Received[local.Region] - local.Sent[other.Region]
+		if takenOver <= 0 {
 			continue
 		}
-		t := ledger.Recovery(id, own.Region, other.Region, own.Sent[other.Region])
-		if taken > remaining && own.State == ledger.BudgetOpen {
-			s.log.Error().Str("tenant", id.Tenant).Str("budget", id.String()).Str("region", other.Region).Int64("missing_minor", taken-remaining).
+		t := ledger.Recovery(id, local.Region, other.Region, local.Sent[other.Region])
+		if takenOver > remaining && local.State == ledger.BudgetOpen {
+			s.log.Error().Str("tenant", id.Tenant).Str("budget", id.String()).Str("region", other.Region).Int64("missing_minor", takenOver-remaining).
 				Msg("another region has taken over funds that were already spent here; the budget is frozen until you fund it")
 			cmds = append(cmds, ledger.Command{Op: ledger.OpFreeze, Budget: id, ID: ledger.KeyGate + t.Key()})
 		}
-		if amount := min(taken, remaining); amount > 0 {
-			cmds = append(cmds, ledger.Command{Op: ledger.OpDefund, Budget: id, ID: t.Key(), Amount: amount, Currency: own.Currency})
+		if amount := min(takenOver, remaining); amount > 0 {
+			cmds = append(cmds, ledger.Command{Op: ledger.OpDefund, Budget: id, ID: t.Key(), Amount: amount, Currency: local.Currency})
 			remaining -= amount
 		}
 	}
@@ -249,29 +249,29 @@ func isRecovery(c *ledger.Command) bool {
 
 // planTransfers returns the commands that send funds to other regions.
 func (s *Shares) planTransfers(id ledger.BudgetID, shares []region.Share) (cmds []ledger.Command) {
-	own := &shares[0]
+	local := &shares[0]
 	for _, w := range s.plan(shares) {
-		if own.Balances.Available <= 0 {
+		if local.Balances.Available <= 0 {
 			break // the plan includes funds still in transit to this region
 		}
-		t := ledger.Levelling(id, w.From, w.To, own.Sent[w.To])
-		cmds = append(cmds, ledger.Command{Op: ledger.OpDefund, Budget: id, ID: t.Key(), Amount: min(w.Amount, own.Balances.Available), Currency: own.Currency})
+		t := ledger.Levelling(id, w.From, w.To, local.Sent[w.To])
+		cmds = append(cmds, ledger.Command{Op: ledger.OpDefund, Budget: id, ID: t.Key(), Amount: min(w.Amount, local.Balances.Available), Currency: local.Currency})
 	}
 	return cmds
 }
 
 // plan returns the moves of funds or limit capacity from shares[0] to the other regions.
 func (s *Shares) plan(shares []region.Share) []region.Move {
-	own, sum := &shares[0], region.Add(shares)
+	local, sum := &shares[0], region.Add(shares)
 	parts := make([]region.Part, len(shares))
 	for i := range shares {
 		v := &shares[i]
 		parts[i] = region.Part{
-			Region: v.Region, Left: sum.Left(v.Region), Rate: v.Rate, Away: own.At.Sub(v.At) > staleAfter || v.State != ledger.BudgetOpen,
+			Region: v.Region, Left: sum.Left(v.Region), Rate: v.Rate, Away: local.At.Sub(v.At) > staleAfter || v.State != ledger.BudgetOpen,
 			Drained: region.Drained(shares, v.Region),
 		}
 	}
-	return s.cfg.Sizing.Give(own.Region, parts)
+	return s.cfg.Sizing.Give(local.Region, parts)
 }
 
 // rebalanceLimits accepts the capacity of global limits that other regions have sent, and sends surplus capacity to
@@ -280,21 +280,21 @@ func (s *Shares) rebalanceLimits(ctx context.Context, id ledger.BudgetID, shares
 	var errs []error
 	for name := range shares[0].Limits {
 		all := region.Limit(shares, name)
-		own := &all[0]
+		local := &all[0]
 		changed := false
 		for i := range all[1:] {
 			other := &all[i+1]
-			if given := other.Sent[own.Region]; given > own.Received[other.Region] {
+			if sentToUs := other.Sent[local.Region]; sentToUs > local.Received[other.Region] {
 				changed = true
-				errs = append(errs, s.store.TakeLimit(ctx, id.Tenant, name, other.Region, given))
+				errs = append(errs, s.store.TakeLimit(ctx, id.Tenant, name, other.Region, sentToUs))
 			}
 			// A store restored from backup may have lost the record of what it sent.
-			if unrecorded := other.Received[own.Region] - own.Sent[other.Region]; unrecorded > 0 {
+			if unrecorded := other.Received[local.Region] - local.Sent[other.Region]; unrecorded > 0 {
 				changed = true
 				errs = append(errs, s.store.GiveLimit(ctx, id.Tenant, name, other.Region, unrecorded))
 			}
 		}
-		if changed || own.State != ledger.BudgetOpen {
+		if changed || local.State != ledger.BudgetOpen {
 			continue // plan in the next pass, from fresh values
 		}
 		for _, w := range s.plan(all) {

@@ -18,7 +18,7 @@ const confirmTimeout = 3 * time.Second
 // settingStore is the optional part of a RegionStore that stores the settings shared between regions and records
 // takeovers of a lost region's funds. *regions.Regions implements it.
 type settingStore interface {
-	Adopt(ctx context.Context, id ledger.BudgetID, answers []region.Share, complete bool) error
+	Adopt(ctx context.Context, id ledger.BudgetID, responses []region.Share, complete bool) error
 	Follow(ctx context.Context, id ledger.BudgetID) ([]ledger.Command, error)
 	SharedBudget(ctx context.Context, tenant, limit string) (ledger.BudgetID, error)
 	ReportOverspending(ctx context.Context, id ledger.BudgetID, shares []region.Share) error

@@ -76,8 +76,8 @@ type Work struct {
 	lanes   []jobs.Lane // built-in lanes
 	loop    loop
 
-	after map[jobs.Lane]work.Place
-	turn  int
+	after    map[jobs.Lane]work.Place
+	rotation int
 	// handlers serve the lanes registered with Handle.
 	handlers map[jobs.Lane]Handler
 
@@ -164,7 +164,7 @@ func (w *Work) pass(ctx context.Context) (more bool, err error) {
 		}
 		more = more || hasMore
 	}
-	w.turn++
+	w.rotation++
 	return more, errors.Join(errs...)
 }
 
@@ -194,7 +194,7 @@ func (w *Work) scanLane(ctx context.Context, lane jobs.Lane) (more bool, err err
 	for i := range want {
 		want[i] = w.cfg.PassLimit
 	}
-	parts := work.Share(want, w.cfg.PassLimit, w.turn)
+	parts := work.Share(want, w.cfg.PassLimit, w.rotation)
 	var errs []error
 	for i, o := range owners {
 		size := db.BatchSize(ctx, min(parts[i], work.MaxBatch))

@@ -22,16 +22,16 @@ const (
 	maxBatches = 3
 	// maxWaiting is the maximum number of queued commands.
 	maxWaiting = 1 << 14
-	// maxShared is the maximum number of commands in a call that shares a batch. Larger calls get their own request.
-	maxShared = 16
+	// maxSharedCommands is the maximum number of commands in a call that shares a batch. Larger calls get their own request.
+	maxSharedCommands = 16
 	// slowAfter is the time after which an in-flight batch counts as stuck and stops delaying queued commands.
 	slowAfter = 100 * time.Millisecond
 )
 
 // Compile-time assertions.
 const (
-	_ = uint(MaxBatch - maxShared)   // a shared call must fit in a batch
-	_ = uint(maxWaiting - maxShared) // a shared call must fit in the queue
+	_ = uint(MaxBatch - maxSharedCommands)   // a shared call must fit in a batch
+	_ = uint(maxWaiting - maxSharedCommands) // a shared call must fit in the queue
 )
 
 // errNotSent indicates that a call's commands never left the client.
@@ -60,7 +60,7 @@ type batcher struct {
 
 // sharedCall is a call that shares a batch with other calls.
 type sharedCall struct {
-	*packed
+	*encodedCommands
 	done    chan struct{} // closed once results and err are set
 	results []*cofferv1.CommandResult
 	err     error
@@ -96,8 +96,8 @@ func (t *batch) cancelIfAbandoned() {
 
 // send sends a call's commands in a batch, without retries, and returns one result per command. It fails if the batch
 // fails, ctx is done or the timeout expires.
-func (b *batcher) send(ctx context.Context, p *packed) ([]*cofferv1.CommandResult, error) {
-	c := &sharedCall{packed: p, done: make(chan struct{})}
+func (b *batcher) send(ctx context.Context, p *encodedCommands) ([]*cofferv1.CommandResult, error) {
+	c := &sharedCall{encodedCommands: p, done: make(chan struct{})}
 	b.mu.Lock()
 	if b.waiting+c.commands > maxWaiting {
 		b.mu.Unlock()
@@ -132,7 +132,7 @@ func (b *batcher) send(ctx context.Context, p *packed) ([]*cofferv1.CommandResul
 }
 
 // sendOne is like send for a single command. It returns a rejection as an error, as an unbatched request would.
-func (b *batcher) sendOne(ctx context.Context, p *packed) (*cofferv1.CommandResult, error) {
+func (b *batcher) sendOne(ctx context.Context, p *encodedCommands) (*cofferv1.CommandResult, error) {
 	results, err := b.send(ctx, p)
 	if err != nil {
 		return nil, err
@@ -163,13 +163,13 @@ func (b *batcher) abandon(c *sharedCall) (sent bool) {
 	return false
 }
 
-// due reports whether a batch should be sent now. The caller must hold mu.
-func (b *batcher) due() bool { return b.waiting > 0 && b.waiting >= b.inFlight }
+// shouldFlush reports whether a batch should be sent now. The caller must hold mu.
+func (b *batcher) shouldFlush() bool { return b.waiting > 0 && b.waiting >= b.inFlight }
 
 // start sends a batch if one is due. The caller must hold mu.
 func (b *batcher) start() {
 	b.check()
-	if b.batches < b.limit && b.due() {
+	if b.batches < b.limit && b.shouldFlush() {
 		b.batches++
 		go b.run()
 	}
@@ -214,7 +214,7 @@ func (b *batcher) release(sent *batch) {
 func (b *batcher) take(cancel context.CancelFunc) *batch {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if !b.due() {
+	if !b.shouldFlush() {
 		b.batches--
 		return nil
 	}

@@ -392,7 +392,7 @@ func TestLargeCallsGoAlone(t *testing.T) {
 		return echoResponse(r.GetCommands()), nil
 	}}
 	var many []*cofferv1.Command
-	for i := range maxShared + 1 {
+	for i := range maxSharedCommands + 1 {
 		many = append(many, orderCommandNamed(fmt.Sprint("o", i)))
 	}
 	for name, msgs := range map[string][]*cofferv1.Command{"many": many, "not UTF-8": {orderCommandNamed("\xff")}} {
@@ -400,7 +400,7 @@ func TestLargeCallsGoAlone(t *testing.T) {
 			t.Errorf("%s: %d results, %v", name, len(res), err)
 		}
 	}
-	if _, err := c.Execute(t.Context(), many[:maxShared]); err == nil {
+	if _, err := c.Execute(t.Context(), many[:maxSharedCommands]); err == nil {
 		t.Error("a small call shared no batch")
 	}
 }

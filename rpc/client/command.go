@@ -13,9 +13,9 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// packed holds the encoded commands of a call, ready to be concatenated with those of other calls. The caller may
+// encodedCommands holds the encoded commands of a call, ready to be concatenated with those of other calls. The caller may
 // modify its messages after packing them.
-type packed struct {
+type encodedCommands struct {
 	wire     []byte            // an encoded ExecuteRequest with only these commands
 	commands int               // number of commands
 	benefits []ledger.OrderKey // the benefit of each command
@@ -23,12 +23,12 @@ type packed struct {
 
 // pack encodes commands for a shared batch. It returns nil if a command is empty or cannot be encoded (for example,
 // invalid UTF-8), because that command would fail the whole batch.
-func pack(msgs ...*cofferv1.Command) *packed {
+func pack(msgs ...*cofferv1.Command) *encodedCommands {
 	wire, err := proto.Marshal(&cofferv1.ExecuteRequest{Commands: msgs})
 	if err != nil {
 		return nil
 	}
-	p := &packed{wire: wire, commands: len(msgs)}
+	p := &encodedCommands{wire: wire, commands: len(msgs)}
 	for _, m := range msgs {
 		if m.GetCommand() == nil {
 			return nil

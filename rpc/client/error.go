@@ -108,8 +108,8 @@ func ReasonOf(err error) ledger.Code {
 	return ""
 }
 
-// verdict classifies the error of one attempt.
-type verdict struct {
+// errorClass classifies the error of one attempt.
+type errorClass struct {
 	err *Error
 	// retry is set if a retry is safe and may succeed.
 	retry bool
@@ -121,7 +121,7 @@ type verdict struct {
 
 // classify classifies the error of one attempt. ctxLive means that the call's context is not done, so any expired
 // deadline was the attempt's.
-func classify(err error, ctxLive bool) verdict {
+func classify(err error, ctxLive bool) errorClass {
 	e := &Error{Code: connect.CodeOf(err), Cause: err}
 	var wire *connect.Error
 	if errors.As(err, &wire) {
@@ -142,31 +142,31 @@ func classify(err error, ctxLive bool) verdict {
 	}
 	var cert *tls.CertificateVerificationError
 	if errors.As(err, &cert) || errors.Is(err, http.ErrSchemeMismatch) || errors.Is(err, errRedirected) {
-		return verdict{err: e, accessErr: true} // nothing was applied, and a retry would fail the same way
+		return errorClass{err: e, accessErr: true} // nothing was applied, and a retry would fail the same way
 	}
 	switch e.Code {
 	case connect.CodeInvalidArgument, connect.CodeUnimplemented, connect.CodeNotFound, connect.CodePermissionDenied,
 		connect.CodeUnauthenticated, connect.CodeFailedPrecondition, connect.CodeAlreadyExists, connect.CodeOutOfRange,
 		connect.CodeResourceExhausted:
-		return verdict{err: e, accessErr: e.Code == connect.CodeUnauthenticated} // rejected by a proxy or before sending
+		return errorClass{err: e, accessErr: e.Code == connect.CodeUnauthenticated} // rejected by a proxy or before sending
 	default:
-		return verdict{err: e, retry: ctxLive, unknown: !neverSent(err)}
+		return errorClass{err: e, retry: ctxLive, unknown: !neverSent(err)}
 	}
 }
 
-func classifyReason(e *Error) verdict {
+func classifyReason(e *Error) errorClass {
 	switch e.Reason().Info().Class {
 	case ledger.ClassRetry:
-		return verdict{err: e, retry: true}
+		return errorClass{err: e, retry: true}
 	case ledger.ClassUnknown:
-		return verdict{err: e, retry: true, unknown: true}
+		return errorClass{err: e, retry: true, unknown: true}
 	case ledger.ClassDefect:
 		// Corruption is detected before any write; other internal errors may occur after the commit.
-		return verdict{err: e, unknown: e.Reason() != ledger.Corrupt}
+		return errorClass{err: e, unknown: e.Reason() != ledger.Corrupt}
 	case ledger.ClassStranger, ledger.ClassDenied:
-		return verdict{err: e, accessErr: true}
+		return errorClass{err: e, accessErr: true}
 	default:
-		return verdict{err: e}
+		return errorClass{err: e}
 	}
 }
 

@@ -127,7 +127,7 @@ func retryIndexes(msgs []*cofferv1.Command, got []*cofferv1.CommandResult, index
 // execute returns the function that sends msgs: the batcher for a small call, or a dedicated request if the call is
 // large or batching is disabled.
 func (c *Client) execute(ctx context.Context, msgs []*cofferv1.Command) func(context.Context, *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error) {
-	if len(msgs) <= maxShared && c.canBatch(ctx) {
+	if len(msgs) <= maxSharedCommands && c.canBatch(ctx) {
 		if p := pack(msgs...); p != nil {
 			return func(ctx context.Context, _ *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error) {
 				results, err := c.batcher.send(ctx, p)

@@ -90,7 +90,7 @@ func TestAnswerOfWrongLengthLeavesAllUnknown(t *testing.T) {
 	short := func(_ context.Context, msgs []*cofferv1.Command) (*cofferv1.ExecuteResponse, error) {
 		return &cofferv1.ExecuteResponse{Results: echoResponse(msgs).GetResults()[1:]}, nil
 	}
-	for name, n := range map[string]int{"shared": 3, "alone": maxShared + 1} {
+	for name, n := range map[string]int{"shared": 3, "alone": maxSharedCommands + 1} {
 		c := &Client{batcher: &batcher{limit: testBatchLimit, execute: unpacked(short)}, opt: clientOptions{maxAttempts: 1}}
 		c.reservations = fakeReservations{execute: func(ctx context.Context, r *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error) {
 			return short(ctx, r.GetCommands())
@@ -288,7 +288,7 @@ func TestNobodyIsToldLies(t *testing.T) {
 				if rnd.IntN(3) == 0 {
 					go leave()
 				}
-				msgs := make([]*cofferv1.Command, 1+rnd.IntN(maxShared))
+				msgs := make([]*cofferv1.Command, 1+rnd.IntN(maxSharedCommands))
 				for i := range msgs {
 					msgs[i] = orderCommandNamed(fmt.Sprint("o", rnd.IntN(orders)))
 					msgs[i].GetReserve().CorrelationId = fmt.Sprint(name, " #", i)
