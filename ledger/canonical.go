@@ -52,8 +52,15 @@ type addedField struct {
 }
 
 var canonicalAdded = map[Op][]addedField{
-	OpReserve: {{name: "quote.id"}, {name: "quote.rounding"}, {name: "quote.funders"}, {name: "quote.lines"}, {name: "attributes", omitTrailing: true}},
-	OpCommit:  {{name: "quote.id"}, {name: "quote.rounding"}, {name: "quote.funders"}, {name: "quote.lines"}},
+	OpReserve: {
+		{name: "quote.id"},
+		{name: "quote.rounding"},
+		{name: "quote.funders"},
+		{name: "quote.lines"},
+		{name: "attributes", omitTrailing: true},
+		{name: "up_to", omitTrailing: true},
+	},
+	OpCommit:  {{name: "quote.id"}, {name: "quote.rounding"}, {name: "quote.funders"}, {name: "quote.lines"}, {name: "increase", omitTrailing: true}},
 	OpCharge:  {{name: "attributes", omitTrailing: true}},
 	OpHold:    {{name: "attributes", omitTrailing: true}},
 	OpReclaim: {{name: "amount_minor", def: "0"}},
@@ -82,19 +89,19 @@ func (c *Command) addedValues() []string {
 	var values []string
 	switch c.Op {
 	case OpReserve:
-		if c.Quote == nil && len(c.Attributes) == 0 {
+		if c.Quote == nil && len(c.Attributes) == 0 && !c.UpTo {
 			return nil
 		}
 		values = []string{"", "", "", ""}
 		if c.Quote != nil {
 			values = c.Quote.canonical()
 		}
-		values = append(values, canonicalAttributes(c.Attributes))
+		values = append(values, canonicalAttributes(c.Attributes), flagValue(c.UpTo))
 	case OpCommit:
-		if c.Quote == nil {
+		if c.Quote == nil && !c.Increase {
 			return nil
 		}
-		values = c.Quote.canonical()
+		values = append(c.Quote.canonical(), flagValue(c.Increase))
 	case OpCharge, OpHold:
 		values = []string{canonicalAttributes(c.Attributes)}
 	case OpReclaim:

@@ -106,6 +106,15 @@ type Command struct {
 	Kinds    []string
 	// Partial keeps the remainder reserved after a Commit or Settle.
 	Partial bool
+	// UpTo makes Amount a maximum: Reserve holds as much of it as the budget and its limits allow.
+	UpTo bool
+	// ZeroCost marks a Reserve or Reverse of a benefit that costs nothing but counts as a use. Amount must be 0.
+	ZeroCost bool
+	// Wallet states that the Budget of a Reserve is a wallet. It is explicit so that a promotion code that a shopper
+	// typed can never name one. It is not part of the canonical request.
+	Wallet bool
+	// Increase makes Commit spend Amount in addition on a benefit that is already paid.
+	Increase bool
 	// Attributes, sorted by name, identify whose usage (such as a customer's) a new attempt counts toward in limits.
 	Attributes []Attribute
 	// Quote is the optional pricing of the benefit. A Commit's quote replaces the Reserve's.

@@ -5,8 +5,8 @@ import "fmt"
 // BudgetKind distinguishes promotion budgets from wallets.
 type BudgetKind uint8
 
-// Budget kinds. A wallet is a single-bucket budget that pays for charges. Its available balance is the sum of its
-// entries.
+// Budget kinds. A wallet is a single-bucket budget that pays for charges and orders. Its available balance is the
+// sum of its entries.
 const (
 	KindPromotion BudgetKind = iota // benefits of orders
 	KindWallet                      // a customer's credits
@@ -71,10 +71,10 @@ func (c *Command) checkKeyKind() *Rejection {
 	return Invalid("benefit_key", Excerpt(c.Key.Benefit), "another key", fmt.Sprintf("is reserved for jobs, which do not support %s", c.Op))
 }
 
-// checkKind requires a wallet for charges and a promotion budget for orders.
+// checkKind requires a wallet for charges and for orders that name one, and otherwise a promotion budget.
 func checkKind(b *Budget, c *Command) *Rejection {
 	want := KindPromotion
-	if c.Key.IsJob() {
+	if c.Key.IsJob() || c.Wallet {
 		want = KindWallet
 	}
 	if b.Kind == want {

@@ -184,7 +184,9 @@ func illegalState(c *Command, a *Attempt, want string) Decision {
 		r.Instead = "refund the job instead (coffer job refund)"
 	case c.Op == OpRelease && refundable && !c.Key.IsJob():
 		r.Instead = "refund the committed amount (coffer order refund)"
-	case c.Op == OpCommit && a.Returned() > 0:
+	case c.Increase && a.State == StateReserved:
+		r.Instead = "commit the hold first (coffer order commit)"
+	case c.Op == OpCommit && a.Reclaimable():
 		r.Instead = "if the order was paid, reclaim the released amount (coffer order reclaim)"
 	}
 	if rc := a.lastSpending(); rc != nil && a.State.spent() {
@@ -316,12 +318,9 @@ func accept(v *View, c *Command, ch change) Decision {
 // limitDeltas returns the change in the attempt's usage of each limit, or nil if there is none. increased reports
 // whether any usage grows.
 func limitDeltas(v *View, a *Attempt) (counts []int64, increased bool) {
-	var prev Leg
-	if old := v.Row.Attempt(a.Number); old != nil {
-		prev = old.Leg
-	}
+	prev := v.Row.Attempt(a.Number)
 	for i := range a.Uses {
-		if n := a.Uses[i].Count(&a.Leg) - a.Uses[i].Count(&prev); n != 0 {
+		if n := a.Usage(&a.Uses[i]) - prev.Usage(&a.Uses[i]); n != 0 {
 			if counts == nil {
 				counts = make([]int64, len(a.Uses))
 			}
@@ -356,7 +355,7 @@ func apply(b *Bucket, d Balances, floor int64) (Balances, *Rejection) {
 func checkReceiptLimit(row *Reservation, c *Command, a *Attempt) *Rejection {
 	limit, rowLimit := MaxReceipts, 2*MaxReceipts
 	switch {
-	case c.Op == OpExtend || ((c.Op == OpCommit || c.Op == OpSettle) && c.Partial) || (c.Op == OpReclaim && c.Amount != 0):
+	case c.Op == OpExtend || ((c.Op == OpCommit || c.Op == OpSettle) && (c.Partial || c.Increase)) || (c.Op == OpReclaim && c.Amount != 0):
 		limit, rowLimit = MaxRepeats, 2*MaxReceipts-MaxRepeats
 	case c.Op != OpResolve && (c.Op != OpReverse || a.Leg.Reversed == a.Leg.Committed):
 		limit, rowLimit = 2*MaxReceipts, MaxRowReceipts

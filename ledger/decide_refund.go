@@ -2,11 +2,14 @@ package ledger
 
 import "fmt"
 
-// reverse refunds part or all of the committed amount. If the budget is closed, the money goes to the sink in the
-// same transaction.
+// reverse refunds part or all of the committed amount. If a promotion budget is closed, the money goes to the sink
+// in the same transaction.
 func reverse(v *View, c *Command, a *Attempt) Decision {
 	if a.State != StateCommitted && a.State != StatePartlyReversed {
 		return illegalState(c, a, "COMMITTED or PARTLY_REVERSED")
+	}
+	if c.ZeroCost {
+		return reverseZeroCost(v, c, a)
 	}
 	n := *a
 	if left := n.Leg.Committed - n.Leg.Reversed; c.Amount > left {
@@ -48,7 +51,7 @@ func reverseAmount(v *View, c *Command, n *Attempt, amount int64) Decision {
 		attempt: *n, entry: EntryReverse, amount: amount, refers: n.CommitSeq,
 		delta: Balances{Available: amount, Reversed: amount},
 	}
-	if v.Budget.State != BudgetClosed || amount == 0 {
+	if v.Budget.State != BudgetClosed || v.Budget.Kind == KindWallet || amount == 0 {
 		return accept(v, c, ch)
 	}
 	if v.Sink == nil {
@@ -105,10 +108,14 @@ func reinstateAmount(v *View, c *Command, a *Attempt, rc *Receipt) Decision {
 		delta: Balances{Available: -amount, Reversed: -amount},
 	}
 	if rc.Sink == nil {
-		if amount > v.Bucket.Available {
-			return insufficientFunds(v, amount)
+		w, r := v.withLapsed(c, a, amount)
+		if r != nil {
+			return reject(r)
 		}
-		return accept(v, c, ch)
+		if d := checkFunds(w, amount, false); d != nil {
+			return *d
+		}
+		return accept(w, c, ch)
 	}
 	if v.Sink == nil {
 		return Decision{Need: NeedSink, SinkBucket: rc.Sink, Short: amount}

@@ -15,19 +15,21 @@ func reserve(v *View, c *Command) Decision {
 		return *done
 	}
 	n := newAttempt(v, c, a)
+	amount := v.openingAmount(c)
 	n.State = StateReserved
-	n.Leg.Held = c.Amount
+	n.Leg.Amount, n.Leg.Held = amount, amount
 	n.Expires = v.Now.Add(c.TTL)
 	entry := EntryReserve
 	if c.Op == OpHold {
 		entry = EntryHold
 	}
 	d := accept(v, c, change{
-		attempt: n, entry: entry, amount: c.Amount,
-		delta: Balances{Available: -c.Amount, Reserved: c.Amount},
+		attempt: n, entry: entry, amount: amount,
+		delta: Balances{Available: -amount, Reserved: amount},
 	})
 	if d.Rejection == nil && c.Quote != nil {
 		d.Allocation = allocate(c.Quote, c.Amount)
+		d.Allocation.resize(amount)
 	}
 	return d
 }
@@ -72,35 +74,34 @@ func checkOpening(v *View, c *Command) (*Attempt, *Decision) {
 		}))
 	case c.TTL > b.Policy.MaxLifetime:
 		return done(reject(ttlTooLong("ttl", c.TTL, b.Policy.MaxLifetime, "1ms")))
-	case b.State == BudgetFrozen:
-		return done(recordRejection(v, c, a, &Rejection{Code: BudgetFrozenCode, State: b.State.String(), Message: b.label() + " is frozen"}))
-	case b.State == BudgetClosed:
-		return done(recordRejection(v, c, a, &Rejection{Code: BudgetClosedCode, State: b.State.String(), Message: b.label() + " is closed"}))
 	}
-	if r := b.checkSchedule(v.Now); r != nil {
+	if r := b.checkOpen(v.Now); r != nil {
 		return done(recordRejection(v, c, a, r))
 	}
 	if len(b.Limits) > 0 && v.Limits == nil {
 		return done(Decision{Need: NeedLimits})
 	}
-	if r := checkLimits(v, c); r != nil {
+	amount := c.Amount
+	if c.UpTo {
+		amount = v.withinLimits(amount)
+	}
+	if r := checkLimits(v, c, amount); r != nil {
 		return done(recordRejection(v, c, a, r))
 	}
-	if c.Amount > v.spendable() {
-		d := insufficientFunds(v, c.Amount)
+	if d := checkFunds(v, amount, c.UpTo); d != nil {
 		if d.Need != NeedNothing {
-			return done(d)
+			return nil, d
 		}
 		return done(recordRejection(v, c, a, d.Rejection))
 	}
 	return a, nil
 }
 
-// checkLimits rejects a command that opens an attempt if it would exceed any of the budget's limits.
-func checkLimits(v *View, c *Command) *Rejection {
+// checkLimits rejects a command that opens an attempt with amount if it would exceed any of the budget's limits.
+func checkLimits(v *View, c *Command, amount int64) *Rejection {
 	wanted := make([]int64, len(v.Limits))
 	for i := range v.Limits {
-		wanted[i] = v.Limits[i].Use.Count(&Leg{Held: c.Amount})
+		wanted[i] = v.Limits[i].Use.Opening(amount)
 	}
 	return checkUsage(v.Limits, wanted, c.Attributes, v.Now)
 }

@@ -8,6 +8,9 @@ import (
 // commit moves an attempt from RESERVED to COMMITTED, or leaves it RESERVED while a remainder is held. It checks the
 // state, not the clock, so an overdue reservation can be committed until Expire runs.
 func commit(v *View, c *Command, a *Attempt) Decision {
+	if c.Increase {
+		return increase(v, c, a)
+	}
 	if a.State == StateExpired || (a.State.spent() && a.Leg.Lapsed > 0) {
 		return commitLate(v, c, a)
 	}
@@ -99,7 +102,7 @@ func commitLate(v *View, c *Command, a *Attempt) Decision {
 // commits are unaffected.
 func reclaim(v *View, c *Command, a *Attempt) Decision {
 	returned := a.Returned()
-	if returned == 0 {
+	if !a.Reclaimable() {
 		return illegalState(c, a, "RELEASED or EXPIRED, or an unpaid remainder that was released or expired")
 	}
 	amount := cmp.Or(c.Amount, returned)

@@ -138,9 +138,13 @@ func formatTime(t time.Time) string {
 	return t.UTC().Format("2006-01-02T15:04:05.000Z")
 }
 
-// checkSchedule rejects a new reservation before the budget's start or after its end.
-func (b *Budget) checkSchedule(now time.Time) *Rejection {
+// checkOpen rejects new spending if the budget is frozen, closed or outside its schedule.
+func (b *Budget) checkOpen(now time.Time) *Rejection {
 	switch p := &b.Policy; {
+	case b.State == BudgetFrozen:
+		return &Rejection{Code: BudgetFrozenCode, State: b.State.String(), Message: b.label() + " is frozen"}
+	case b.State == BudgetClosed:
+		return &Rejection{Code: BudgetClosedCode, State: b.State.String(), Message: b.label() + " is closed"}
 	case now.Before(p.Starts):
 		return &Rejection{Code: BudgetNotStarted, State: b.State.String(), Limit: "from " + formatTime(p.Starts) + " on", Message: b.label() + " has not started"}
 	case !p.Ends.IsZero() && !now.Before(p.Ends):

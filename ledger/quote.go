@@ -165,7 +165,7 @@ func requote(c *Command, d Decision) Decision {
 // validateReverse requires either an amount or lines.
 func (c *Command) validateReverse() *Rejection {
 	if len(c.Lines) == 0 {
-		return checkAmount("amount_minor", c.Amount)
+		return c.checkCost()
 	}
 	if c.Amount != 0 {
 		return Invalid("amount_minor", itoa(c.Amount), "0", "cannot be combined with lines, whose amounts come from the quote")

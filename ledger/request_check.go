@@ -22,7 +22,7 @@ func (r *Receipt) CheckRequest(a *Attempt) error {
 	case OpReserve, OpHold, OpCharge:
 		f.want("budget", string(f.next()) == a.Leg.Bucket.Budget.String())
 		amount := f.int()
-		f.want("amount_minor", amount == a.Leg.Amount && (r.Rejection != "" || amount == o.Amount))
+		f.want("amount_minor", (amount == a.Leg.Amount || amount > a.Leg.Amount && r.UpTo()) && (r.Rejection != "" || a.Leg.Amount == o.Amount))
 		f.want("currency", string(f.next()) == a.Leg.Currency)
 		if r.Op != OpCharge {
 			ttl := time.Duration(f.int()) * time.Millisecond

@@ -18,7 +18,8 @@ func Retrace(at *Attempt, q *Quote, stored map[string]*Split, legacyGrowth bool)
 	if rc.Op == OpCommit {
 		total = rc.Outcome.Committed
 	}
-	a, splits := allocate(q, total), map[string]*Split{}
+	a, splits := allocate(q, q.total()), map[string]*Split{}
+	a.resize(total)
 	a.legacyGrowth = legacyGrowth
 	for i := range at.Receipts {
 		rc := &at.Receipts[i]

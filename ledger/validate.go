@@ -32,7 +32,7 @@ func (c *Command) Validate() *Rejection {
 	}
 	if !c.Budget.IsZero() || c.Op.Opens() {
 		field := "budget"
-		if c.Key.IsJob() {
+		if c.Key.IsJob() || c.Wallet {
 			field = "wallet"
 		}
 		if r := c.Budget.check(field); r != nil {
@@ -62,6 +62,9 @@ func (c *Command) validateOrder() *Rejection {
 		check = checkID
 	}
 	if r := check(idField(c.Op), c.ID); r != nil {
+		return r
+	}
+	if r := c.checkOptions(); r != nil {
 		return r
 	}
 	switch c.Op {
@@ -96,7 +99,7 @@ func (c *Command) validateOrder() *Rejection {
 
 // validateOpening checks a command that opens an attempt.
 func (c *Command) validateOpening() *Rejection {
-	if r := checkAmount("amount_minor", c.Amount); r != nil {
+	if r := c.checkCost(); r != nil {
 		return r
 	}
 	if r := CheckUnit("currency", c.Currency); r != nil {

@@ -77,6 +77,14 @@ func (b *batch) allocationState(k ledger.OrderKey, attempt uint32) *allocState {
 	return st
 }
 
+// checkFeatureFormat rejects a command with an option that needs format 3 if the store's format is lower.
+func (b *batch) checkFeatureFormat(c *ledger.Command) error {
+	if feature := c.Format3Feature(); feature != "" && !b.format3 {
+		return b.s.db.RequireFormat3(b.tx, feature)
+	}
+	return nil
+}
+
 // checkQuoteFormat rejects a commit with a quote if the store's format is below 3, since older releases cannot audit
 // it.
 func (b *batch) checkQuoteFormat(c *ledger.Command, d *ledger.Decision) error {

@@ -214,8 +214,12 @@ func (b *batch) loadLimits(c *ledger.Command, bucket *bucketState, d *ledger.Dec
 		return r
 	}
 	for i := range views {
-		want := views[i].Use.Count(&ledger.Leg{Held: c.Amount})
-		if views[i].Left, err = b.remaining(&views[i], c.Attributes, bucket.ID, want, false); err != nil {
+		l, want := &views[i], views[i].Use.Opening(c.Amount)
+		l.Left, err = b.remaining(l, c.Attributes, bucket.ID, want, false)
+		if err == nil && c.UpTo && l.Left > 0 && l.Left < want { // a global limit allocates nothing unless it covers want
+			l.Left, err = b.remaining(l, c.Attributes, bucket.ID, l.Left, false)
+		}
+		if err != nil {
 			return err
 		}
 	}

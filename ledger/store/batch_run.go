@@ -16,6 +16,9 @@ func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
 		out.Reroute, out.Budget = first.Reroute, first.Budget
 		return nil
 	}
+	if err := b.checkFeatureFormat(c); err != nil {
+		return rejectOrAbort(err, out)
+	}
 	row := b.rows[c.Key]
 	v := ledger.View{Now: b.now, Row: &row.Reservation, Format3: b.format3}
 	bucket, reroute, err := b.findBucket(c, row, &v)
@@ -41,7 +44,7 @@ func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
 		case ledger.NeedLimits:
 			err = b.loadLimits(c, bucket, &d, &v)
 		case ledger.NeedPull:
-			err = b.pull(bucket, d.Short, &v)
+			err = b.pull(bucket, d.Short, c.UpTo, &v)
 		case ledger.NeedAllocation:
 			err = b.loadAllocation(c, &v)
 		case ledger.NeedSink:
@@ -133,20 +136,21 @@ func (b *batch) findBucket(c *ledger.Command, row *rowState, v *ledger.View) (st
 	return st, nil, nil
 }
 
-// pull moves the missing funds from the budget's other buckets into to, and updates v.
-func (b *batch) pull(to *bucketState, missing int64, v *ledger.View) (err error) {
+// pull moves the missing funds from the budget's other buckets into to, and updates v. If partial is set and they
+// have less, it moves all that they have.
+func (b *batch) pull(to *bucketState, missing int64, partial bool, v *ledger.View) (err error) {
 	v.Pulled = true
 	v.TotalAvailable = to.Available
 	if v.Budget.Made() == 1 && v.Budget.State != ledger.BudgetClosed {
 		return nil // there is no other bucket
 	}
-	v.TotalAvailable, err = b.coverShortfall(to, missing)
+	v.TotalAvailable, err = b.coverShortfall(to, missing, partial)
 	return err
 }
 
 // coverShortfall moves the missing amount into a bucket if the budget's other buckets can cover it, writing one MOVE_OUT and
 // one MOVE_IN entry per donor in this transaction. It returns the budget's total available amount.
-func (b *batch) coverShortfall(to *bucketState, missing int64) (total int64, err error) {
+func (b *batch) coverShortfall(to *bucketState, missing int64, partial bool) (total int64, err error) {
 	all, err := b.allBuckets(to.ID.Budget, true)
 	if err != nil {
 		return 0, err
@@ -158,6 +162,9 @@ func (b *batch) coverShortfall(to *bucketState, missing int64) (total int64, err
 			donors = append(donors, st.Bucket)
 			total += st.Available
 		}
+	}
+	if partial {
+		missing = min(missing, total-to.Available)
 	}
 	for _, p := range ledger.PlanPull(donors, missing) {
 		from := b.buckets[p.From]
@@ -184,7 +191,7 @@ func (b *batch) sink(v *ledger.View, d *ledger.Decision) (*bucketState, error) {
 		}
 		v.TotalAvailable = st.Available
 		if missing := d.Short - st.Available; missing > 0 {
-			v.TotalAvailable, err = b.coverShortfall(st, missing)
+			v.TotalAvailable, err = b.coverShortfall(st, missing, false)
 		}
 		return st, err
 	}

@@ -85,6 +85,13 @@ func optionalBudget(tenant, s string) ledger.BudgetID {
 // ReserveOf converts a Reserve request to a command.
 func ReserveOf(tenant string, m *cofferv1.ReserveRequest) (ledger.Command, *ledger.Rejection) {
 	c := orderCommand(ledger.OpReserve, tenant, m)
+	c.UpTo, c.ZeroCost, c.Wallet = m.GetUpTo(), m.GetZeroCost(), m.GetWallet() != ""
+	if c.Wallet {
+		if m.GetBudget() != "" {
+			return c, ledger.Invalid("wallet", ledger.Excerpt(m.GetWallet()), "either a budget or a wallet", "cannot be combined with budget")
+		}
+		c.Budget = optionalBudget(tenant, m.GetWallet())
+	}
 	c.Budget.Tenant = tenant // set even without a budget, so that validation reports the missing key
 	c.Amount, c.Currency, c.Correlation = m.GetAmountMinor(), m.GetCurrency(), m.GetCorrelationId()
 	c.Quote, c.Attributes = quoteOf(m.GetQuote()), AttributesOf(m.GetAttributes())
@@ -97,7 +104,7 @@ func ReserveOf(tenant string, m *cofferv1.ReserveRequest) (ledger.Command, *ledg
 func CommitOf(tenant string, m *cofferv1.CommitRequest) ledger.Command {
 	c := orderCommand(ledger.OpCommit, tenant, m)
 	c.ID, c.Amount, c.Partial, c.Correlation = m.GetPaymentId(), m.GetAmountMinor(), m.GetPartial(), m.GetCorrelationId()
-	c.Quote = quoteOf(m.GetQuote())
+	c.Quote, c.Increase = quoteOf(m.GetQuote()), m.GetIncrease()
 	return c
 }
 
@@ -128,7 +135,7 @@ func ReclaimOf(tenant string, m *cofferv1.ReclaimRequest) ledger.Command {
 func ReverseOf(tenant string, m *cofferv1.ReverseRequest) ledger.Command {
 	c := orderCommand(ledger.OpReverse, tenant, m)
 	c.ID, c.Amount, c.Correlation = m.GetRefundId(), m.GetAmountMinor(), m.GetCorrelationId()
-	c.Lines = refundLinesOf(m.GetLines())
+	c.Lines, c.ZeroCost = refundLinesOf(m.GetLines()), m.GetZeroCost()
 	return c
 }
 

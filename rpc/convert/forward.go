@@ -65,14 +65,19 @@ func MessageOf(c *ledger.Command) *cofferv1.Command {
 	order, benefit, budget := c.Key.Order, c.Key.Benefit, c.Budget.String()
 	switch c.Op {
 	case ledger.OpReserve:
+		wallet := ""
+		if c.Wallet {
+			budget, wallet = "", budget
+		}
 		return &cofferv1.Command{Command: &cofferv1.Command_Reserve{Reserve: &cofferv1.ReserveRequest{
 			OrderId: order, BenefitKey: benefit, Attempt: c.Attempt, Budget: budget, AmountMinor: c.Amount, Currency: c.Currency,
 			Ttl: durationpb.New(c.TTL), Quote: quoteMessage(c.Quote), Attributes: attributesMessage(c.Attributes), CorrelationId: c.Correlation,
+			UpTo: c.UpTo, ZeroCost: c.ZeroCost, Wallet: wallet,
 		}}}
 	case ledger.OpCommit:
 		return &cofferv1.Command{Command: &cofferv1.Command_Commit{Commit: &cofferv1.CommitRequest{
 			OrderId: order, BenefitKey: benefit, Attempt: c.Attempt, Budget: budget, AmountMinor: c.Amount, Partial: c.Partial,
-			PaymentId: c.ID, Quote: quoteMessage(c.Quote), CorrelationId: c.Correlation,
+			PaymentId: c.ID, Increase: c.Increase, Quote: quoteMessage(c.Quote), CorrelationId: c.Correlation,
 		}}}
 	case ledger.OpExtend:
 		return &cofferv1.Command{Command: &cofferv1.Command_Extend{Extend: &cofferv1.ExtendRequest{
@@ -89,7 +94,7 @@ func MessageOf(c *ledger.Command) *cofferv1.Command {
 	case ledger.OpReverse:
 		return &cofferv1.Command{Command: &cofferv1.Command_Reverse{Reverse: &cofferv1.ReverseRequest{
 			OrderId: order, BenefitKey: benefit, Attempt: c.Attempt, Budget: budget, AmountMinor: c.Amount, Lines: refundLineMessages(c.Lines),
-			RefundId: c.ID, CorrelationId: c.Correlation,
+			RefundId: c.ID, ZeroCost: c.ZeroCost, CorrelationId: c.Correlation,
 		}}}
 	case ledger.OpReinstate:
 		return &cofferv1.Command{Command: &cofferv1.Command_Reinstate{Reinstate: &cofferv1.ReinstateRequest{

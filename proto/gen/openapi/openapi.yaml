@@ -1069,6 +1069,9 @@ components:
           description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
+        increase:
+          description: If true, amount_minor is spent in addition on a benefit that is already committed, for an order that grew after it was paid. It counts no second use. The budget must be open, and it and its limits must cover the amount. payment_id is required.
+          type: boolean
         order_id:
           maxLength: 128
           type: string
@@ -4668,6 +4671,7 @@ components:
     ReserveRequest:
       properties:
         amount_minor:
+          description: The amount to hold. It must be positive unless zero_cost is set.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -4683,6 +4687,7 @@ components:
           maxLength: 128
           type: string
         budget:
+          description: The budget that pays. Required unless wallet is set.
           maxLength: 257
           type: string
         correlation_id:
@@ -4705,11 +4710,19 @@ components:
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
+        up_to:
+          description: 'If true, amount_minor is a maximum: the hold takes as much of it as the budget and its limits allow, and the outcome has the amount. It never overdraws a wallet, and is rejected if nothing is left. A quote is scaled to the amount.'
+          type: boolean
+        wallet:
+          description: The wallet that pays, such as store credit or a gift card, as an alternative to budget. Refunds return to the grants that paid. Later commands may name the wallet in their budget field.
+          maxLength: 257
+          type: string
+        zero_cost:
+          description: If true, the benefit costs nothing but counts as a use in limits. amount_minor must be 0.
+          type: boolean
       required:
         - order_id
         - benefit_key
-        - budget
-        - amount_minor
         - currency
         - ttl
       type: object
@@ -4980,6 +4993,9 @@ components:
         refund_id:
           maxLength: 128
           type: string
+        zero_cost:
+          description: If true, refunds a zero-cost benefit, which returns its use to the limits. amount_minor must be 0.
+          type: boolean
       required:
         - order_id
         - benefit_key

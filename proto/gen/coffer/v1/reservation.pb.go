@@ -84,9 +84,11 @@ type ReserveRequest struct {
 	OrderId    string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	BenefitKey string                 `protobuf:"bytes,2,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
 	// The attempt number for this benefit. Defaults to 1.
-	Attempt     uint32 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Budget      string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
-	AmountMinor int64  `protobuf:"varint,5,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	Attempt uint32 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// The budget that pays. Required unless wallet is set.
+	Budget string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
+	// The amount to hold. It must be positive unless zero_cost is set.
+	AmountMinor int64 `protobuf:"varint,5,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	// Must match the budget's currency.
 	Currency string `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
 	// How long the hold lasts, up to the budget's max_lifetime.
@@ -95,6 +97,14 @@ type ReserveRequest struct {
 	Quote *Quote `protobuf:"bytes,8,opt,name=quote,proto3" json:"quote,omitempty"`
 	// The attributes by which limits are counted, such as customer: c-17. A retry must send the same attributes.
 	Attributes map[string]string `protobuf:"bytes,9,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// If true, amount_minor is a maximum: the hold takes as much of it as the budget and its limits allow, and the outcome
+	// has the amount. It never overdraws a wallet, and is rejected if nothing is left. A quote is scaled to the amount.
+	UpTo bool `protobuf:"varint,10,opt,name=up_to,json=upTo,proto3" json:"up_to,omitempty"`
+	// If true, the benefit costs nothing but counts as a use in limits. amount_minor must be 0.
+	ZeroCost bool `protobuf:"varint,11,opt,name=zero_cost,json=zeroCost,proto3" json:"zero_cost,omitempty"`
+	// The wallet that pays, such as store credit or a gift card, as an alternative to budget. Refunds return to the
+	// grants that paid. Later commands may name the wallet in their budget field.
+	Wallet string `protobuf:"bytes,12,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -192,6 +202,27 @@ func (x *ReserveRequest) GetAttributes() map[string]string {
 		return x.Attributes
 	}
 	return nil
+}
+
+func (x *ReserveRequest) GetUpTo() bool {
+	if x != nil {
+		return x.UpTo
+	}
+	return false
+}
+
+func (x *ReserveRequest) GetZeroCost() bool {
+	if x != nil {
+		return x.ZeroCost
+	}
+	return false
+}
+
+func (x *ReserveRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
 }
 
 func (x *ReserveRequest) GetCorrelationId() string {
@@ -453,6 +484,10 @@ type CommitRequest struct {
 	// add up to the total committed, including this commit. A quote is rejected after the first refund. A retry must send
 	// the same quote.
 	Quote *Quote `protobuf:"bytes,8,opt,name=quote,proto3" json:"quote,omitempty"`
+	// If true, amount_minor is spent in addition on a benefit that is already committed, for an order that grew after it
+	// was paid. It counts no second use. The budget must be open, and it and its limits must cover the amount. payment_id
+	// is required.
+	Increase bool `protobuf:"varint,9,opt,name=increase,proto3" json:"increase,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -543,6 +578,13 @@ func (x *CommitRequest) GetQuote() *Quote {
 		return x.Quote
 	}
 	return nil
+}
+
+func (x *CommitRequest) GetIncrease() bool {
+	if x != nil {
+		return x.Increase
+	}
+	return false
 }
 
 func (x *CommitRequest) GetCorrelationId() string {
@@ -1026,6 +1068,8 @@ type ReverseRequest struct {
 	// The units of the quote's lines to refund, as an alternative to amount_minor. Each unit refunds the amount paid for
 	// it, up to the amount that earlier refunds by amount have left on its line.
 	Lines []*RefundLine `protobuf:"bytes,7,rep,name=lines,proto3" json:"lines,omitempty"`
+	// If true, refunds a zero-cost benefit, which returns its use to the limits. amount_minor must be 0.
+	ZeroCost bool `protobuf:"varint,8,opt,name=zero_cost,json=zeroCost,proto3" json:"zero_cost,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1109,6 +1153,13 @@ func (x *ReverseRequest) GetLines() []*RefundLine {
 		return x.Lines
 	}
 	return nil
+}
+
+func (x *ReverseRequest) GetZeroCost() bool {
+	if x != nil {
+		return x.ZeroCost
+	}
+	return false
 }
 
 func (x *ReverseRequest) GetCorrelationId() string {
@@ -2774,23 +2825,26 @@ var File_coffer_v1_reservation_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\n" +
-	"\x1bcoffer/v1/reservation.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x16coffer/v1/credit.proto\x1a\x15coffer/v1/event.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\"\x9c\x04\n" +
+	"\x1bcoffer/v1/reservation.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x16coffer/v1/credit.proto\x1a\x15coffer/v1/event.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\"\xee\x04\n" +
 	"\x0eReserveRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12+\n" +
 	"\vbenefit_key\x18\x02 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\n" +
 	"benefitKey\x12\x18\n" +
-	"\aattempt\x18\x03 \x01(\rR\aattempt\x12\"\n" +
-	"\x06budget\x18\x04 \x01(\tB\n" +
-	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\x12*\n" +
-	"\famount_minor\x18\x05 \x01(\x03B\a\xbaH\x04\"\x02 \x00R\vamountMinor\x12%\n" +
+	"\aattempt\x18\x03 \x01(\rR\aattempt\x12 \n" +
+	"\x06budget\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06budget\x12*\n" +
+	"\famount_minor\x18\x05 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12%\n" +
 	"\bcurrency\x18\x06 \x01(\tB\t\xbaH\x06r\x04\x10\x03(\fR\bcurrency\x128\n" +
 	"\x03ttl\x18\a \x01(\v2\x19.google.protobuf.DurationB\v\xbaH\b\xc8\x01\x01\xaa\x01\x02*\x00R\x03ttl\x12&\n" +
 	"\x05quote\x18\b \x01(\v2\x10.coffer.v1.QuoteR\x05quote\x12S\n" +
 	"\n" +
 	"attributes\x18\t \x03(\v2).coffer.v1.ReserveRequest.AttributesEntryB\b\xbaH\x05\x9a\x01\x02\x10\bR\n" +
-	"attributes\x12/\n" +
+	"attributes\x12\x13\n" +
+	"\x05up_to\x18\n" +
+	" \x01(\bR\x04upTo\x12\x1b\n" +
+	"\tzero_cost\x18\v \x01(\bR\bzeroCost\x12 \n" +
+	"\x06wallet\x18\f \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06wallet\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -2810,7 +2864,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\bfunderId\x12\x1f\n" +
 	"\x06weight\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02 \x00R\x06weight\"?\n" +
 	"\x0fReserveResponse\x12,\n" +
-	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xe7\x02\n" +
+	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\x83\x03\n" +
 	"\rCommitRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12+\n" +
@@ -2823,7 +2877,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\apartial\x18\x06 \x01(\bR\apartial\x12'\n" +
 	"\n" +
 	"payment_id\x18\a \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\tpaymentId\x12&\n" +
-	"\x05quote\x18\b \x01(\v2\x10.coffer.v1.QuoteR\x05quote\x12/\n" +
+	"\x05quote\x18\b \x01(\v2\x10.coffer.v1.QuoteR\x05quote\x12\x1a\n" +
+	"\bincrease\x18\t \x01(\bR\bincrease\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\">\n" +
 	"\x0eCommitResponse\x12,\n" +
 	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xb7\x02\n" +
@@ -2864,7 +2919,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\famount_minor\x18\x06 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\"?\n" +
 	"\x0fReclaimResponse\x12,\n" +
-	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xdd\x02\n" +
+	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xfa\x02\n" +
 	"\x0eReverseRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12+\n" +
@@ -2876,7 +2931,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\trefund_id\x18\x05 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\brefundId\x12*\n" +
 	"\famount_minor\x18\x06 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x125\n" +
-	"\x05lines\x18\a \x03(\v2\x15.coffer.v1.RefundLineB\b\xbaH\x05\x92\x01\x02\x102R\x05lines\x12/\n" +
+	"\x05lines\x18\a \x03(\v2\x15.coffer.v1.RefundLineB\b\xbaH\x05\x92\x01\x02\x102R\x05lines\x12\x1b\n" +
+	"\tzero_cost\x18\b \x01(\bR\bzeroCost\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\"V\n" +
 	"\n" +
 	"RefundLine\x12#\n" +

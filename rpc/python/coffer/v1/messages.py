@@ -1909,7 +1909,9 @@ class ReserveRequest(TypedDict, total=False):
     benefit_key: str
     #: The attempt number for this benefit. Defaults to 1.
     attempt: int
+    #: The budget that pays. Required unless wallet is set.
     budget: str
+    #: The amount to hold. It must be positive unless zero_cost is set.
     amount_minor: int
     #: Must match the budget's currency.
     currency: str
@@ -1920,6 +1922,15 @@ class ReserveRequest(TypedDict, total=False):
     quote: Quote
     #: The attributes by which limits are counted, such as customer: c-17. A retry must send the same attributes.
     attributes: Dict[str, str]
+    #: If true, amount_minor is a maximum: the hold takes as much of it as the budget and its limits allow, and the
+    #: outcome has the amount. It never overdraws a wallet, and is rejected if nothing is left. A quote is scaled to
+    #: the amount.
+    up_to: bool
+    #: If true, the benefit costs nothing but counts as a use in limits. amount_minor must be 0.
+    zero_cost: bool
+    #: The wallet that pays, such as store credit or a gift card, as an alternative to budget. Refunds return to the
+    #: grants that paid. Later commands may name the wallet in their budget field.
+    wallet: str
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
@@ -1943,6 +1954,10 @@ class CommitRequest(TypedDict, total=False):
     #: must add up to the total committed, including this commit. A quote is rejected after the first refund. A
     #: retry must send the same quote.
     quote: Quote
+    #: If true, amount_minor is spent in addition on a benefit that is already committed, for an order that grew
+    #: after it was paid. It counts no second use. The budget must be open, and it and its limits must cover the
+    #: amount. payment_id is required.
+    increase: bool
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
@@ -2006,6 +2021,8 @@ class ReverseRequest(TypedDict, total=False):
     #: The units of the quote's lines to refund, as an alternative to amount_minor. Each unit refunds the amount
     #: paid for it, up to the amount that earlier refunds by amount have left on its line.
     lines: List[RefundLine]
+    #: If true, refunds a zero-cost benefit, which returns its use to the limits. amount_minor must be 0.
+    zero_cost: bool
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 

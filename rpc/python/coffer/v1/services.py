@@ -1385,17 +1385,24 @@ class ReservationService(Service):
         order_id: str,
         benefit_key: str,
         attempt: int | None = None,
-        budget: str,
-        amount_minor: int,
+        budget: str | None = None,
+        amount_minor: int | None = None,
         currency: str,
         ttl: str,
         quote: messages.Quote | None = None,
         attributes: Dict[str, str] | None = None,
+        up_to: bool | None = None,
+        zero_cost: bool | None = None,
+        wallet: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.ReserveResponse:
         """Reserve holds an amount of a budget for one benefit of one order.
 
         attempt: The attempt number for this benefit. Defaults to 1.
+
+        budget: The budget that pays. Required unless wallet is set.
+
+        amount_minor: The amount to hold. It must be positive unless zero_cost is set.
 
         currency: Must match the budget's currency.
 
@@ -1406,6 +1413,15 @@ class ReservationService(Service):
 
         attributes: The attributes by which limits are counted, such as customer: c-17. A retry must send the same
         attributes.
+
+        up_to: If true, amount_minor is a maximum: the hold takes as much of it as the budget and its limits allow,
+        and the outcome has the amount. It never overdraws a wallet, and is rejected if nothing is left. A quote is
+        scaled to the amount.
+
+        zero_cost: If true, the benefit costs nothing but counts as a use in limits. amount_minor must be 0.
+
+        wallet: The wallet that pays, such as store credit or a gift card, as an alternative to budget. Refunds
+        return to the grants that paid. Later commands may name the wallet in their budget field.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -1419,6 +1435,9 @@ class ReservationService(Service):
             "ttl": ttl,
             "quote": quote,
             "attributes": attributes,
+            "up_to": up_to,
+            "zero_cost": zero_cost,
+            "wallet": wallet,
             "correlation_id": correlation_id,
         })
 
@@ -1433,6 +1452,7 @@ class ReservationService(Service):
         partial: bool | None = None,
         payment_id: str | None = None,
         quote: messages.Quote | None = None,
+        increase: bool | None = None,
         correlation_id: str | None = None,
     ) -> messages.CommitResponse:
         """Commit spends all or part of a hold.
@@ -1453,6 +1473,10 @@ class ReservationService(Service):
         lines must add up to the total committed, including this commit. A quote is rejected after the first refund.
         A retry must send the same quote.
 
+        increase: If true, amount_minor is spent in addition on a benefit that is already committed, for an order
+        that grew after it was paid. It counts no second use. The budget must be open, and it and its limits must
+        cover the amount. payment_id is required.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return self._unary("ReservationService/Commit", messages.CommitResponse, {
@@ -1464,6 +1488,7 @@ class ReservationService(Service):
             "partial": partial,
             "payment_id": payment_id,
             "quote": quote,
+            "increase": increase,
             "correlation_id": correlation_id,
         })
 
@@ -1574,6 +1599,7 @@ class ReservationService(Service):
         refund_id: str,
         amount_minor: int | None = None,
         lines: List[messages.RefundLine] | None = None,
+        zero_cost: bool | None = None,
         correlation_id: str | None = None,
     ) -> messages.ReverseResponse:
         """Reverse refunds all or part of the committed amount.
@@ -1588,6 +1614,9 @@ class ReservationService(Service):
         lines: The units of the quote's lines to refund, as an alternative to amount_minor. Each unit refunds the
         amount paid for it, up to the amount that earlier refunds by amount have left on its line.
 
+        zero_cost: If true, refunds a zero-cost benefit, which returns its use to the limits. amount_minor must be
+        0.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return self._unary("ReservationService/Reverse", messages.ReverseResponse, {
@@ -1598,6 +1627,7 @@ class ReservationService(Service):
             "refund_id": refund_id,
             "amount_minor": amount_minor,
             "lines": lines,
+            "zero_cost": zero_cost,
             "correlation_id": correlation_id,
         })
 
@@ -1611,6 +1641,7 @@ class ReservationService(Service):
         refund_id: str,
         amount_minor: int | None = None,
         lines: List[messages.RefundLine] | None = None,
+        zero_cost: bool | None = None,
         correlation_id: str | None = None,
     ) -> messages.ReverseResponse:
         """Refund is an alias for Reverse.
@@ -1625,6 +1656,9 @@ class ReservationService(Service):
         lines: The units of the quote's lines to refund, as an alternative to amount_minor. Each unit refunds the
         amount paid for it, up to the amount that earlier refunds by amount have left on its line.
 
+        zero_cost: If true, refunds a zero-cost benefit, which returns its use to the limits. amount_minor must be
+        0.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return self._unary("ReservationService/Refund", messages.ReverseResponse, {
@@ -1635,6 +1669,7 @@ class ReservationService(Service):
             "refund_id": refund_id,
             "amount_minor": amount_minor,
             "lines": lines,
+            "zero_cost": zero_cost,
             "correlation_id": correlation_id,
         })
 

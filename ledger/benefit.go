@@ -1,0 +1,172 @@
+package ledger
+
+// checkOptions validates UpTo, ZeroCost, Wallet and Increase.
+func (c *Command) checkOptions() *Rejection {
+	switch {
+	case c.ZeroCost && c.Amount != 0:
+		return Invalid("amount_minor", itoa(c.Amount), "0", "cannot be combined with zero_cost")
+	case c.ZeroCost && (c.UpTo || c.Quote != nil || len(c.Lines) > 0):
+		return Invalid("zero_cost", "true", "false", "cannot be combined with up_to, a quote or lines")
+	case !c.Increase:
+		return nil
+	case c.Partial:
+		return Invalid("increase", "true", "false", "cannot be combined with partial")
+	case c.By.Proposes:
+		return Invalid("increase", "true", "false in a proposal", "cannot be proposed")
+	}
+	if r := checkID("payment_id", c.ID); r != nil {
+		return r
+	}
+	return checkAmount("amount_minor", c.Amount)
+}
+
+// checkCost requires a positive amount, unless the benefit is explicitly free.
+func (c *Command) checkCost() *Rejection {
+	if c.ZeroCost {
+		return nil
+	}
+	return checkAmount("amount_minor", c.Amount)
+}
+
+// Format3Feature names the feature of an order command that requires store format 3, or returns "".
+func (c *Command) Format3Feature() string {
+	switch {
+	case c.Wallet:
+		return "an order paid from a wallet"
+	case c.UpTo:
+		return "a reserve of up to an amount"
+	case c.ZeroCost:
+		return "a zero-cost benefit"
+	case c.Increase:
+		return "an increase of a paid benefit"
+	}
+	return ""
+}
+
+// flagValue returns the canonical value of an optional flag.
+func flagValue(set bool) string {
+	if set {
+		return "true"
+	}
+	return ""
+}
+
+// UpTo reports whether the receipt's Reserve accepted less than its amount.
+func (r *Receipt) UpTo() bool { return r.hasFlag(OpReserve, "up_to") }
+
+// Increases reports whether the receipt's Commit added to a benefit that was already paid.
+func (r *Receipt) Increases() bool { return r.hasFlag(OpCommit, "increase") }
+
+func (r *Receipt) hasFlag(op Op, name string) bool {
+	return r.Op == op && len(r.Request) > 0 && r.Request[0] != canonicalVersion && requestField(op, r.Request, name) != ""
+}
+
+// ZeroCost reports whether the attempt is a use without money. It goes through the same states as any other, with
+// all amounts at zero.
+func (a *Attempt) ZeroCost() bool {
+	return a.State.HasLeg() && a.Leg.Amount == 0 && a.Leg.Committed == 0
+}
+
+// Paid reports whether any part of the attempt was committed, even at zero cost or if it was refunded later.
+func (a *Attempt) Paid() bool { return a.Leg.Committed > 0 || a.State.spent() }
+
+// Reclaimable reports whether Reclaim has a released or expired amount, or a zero-cost use, to take again.
+func (a *Attempt) Reclaimable() bool {
+	return a.Returned() > 0 || a.ZeroCost() && (a.State == StateReleased || a.State == StateExpired)
+}
+
+// Usage returns the attempt's usage of a limit. It is u.Count, except that a zero-cost attempt counts as a use while
+// it is held or committed. A nil attempt uses nothing.
+func (a *Attempt) Usage(u *Use) int64 {
+	switch {
+	case a == nil:
+		return 0
+	case !u.Money && a.ZeroCost() && a.State.HoldsMoney():
+		return 1
+	}
+	return u.Count(&a.Leg)
+}
+
+// Opening returns the usage of an attempt that opens with the given amount.
+func (u *Use) Opening(amount int64) int64 {
+	if u.Money {
+		return amount
+	}
+	return 1
+}
+
+// withinLimits lowers amount to what the active limits on money have left. It returns at least 1, so that an
+// exhausted limit is reported by the usual check.
+func (v *View) withinLimits(amount int64) int64 {
+	for i := range v.Limits {
+		if l := &v.Limits[i]; l.Use.Money && l.Limit != nil && l.Limit.Counts(v.Now) {
+			amount = min(amount, l.Left)
+		}
+	}
+	return max(1, amount)
+}
+
+// ownFunds returns the amount that the bucket can pay without overdrawing a wallet. Grants that are restricted to
+// kinds do not repay debt, so they count in full.
+func (v *View) ownFunds() int64 { return v.available() + max(0, -v.Bucket.unrestricted()) }
+
+// checkFunds returns a decision if the bucket cannot pay amount, or needs funds from the other buckets first. With
+// upTo, any positive part of amount is enough, but it must not overdraw a wallet.
+func checkFunds(v *View, amount int64, upTo bool) *Decision {
+	has := v.spendable()
+	if upTo {
+		has = v.ownFunds()
+	}
+	if amount == 0 || amount <= has {
+		return nil
+	}
+	d := insufficientFunds(v, amount)
+	if upTo && d.Rejection != nil {
+		if has > 0 {
+			return nil
+		}
+		d.Rejection.Available, d.Rejection.Limit = 0, "0"
+	}
+	return &d
+}
+
+// openingAmount returns the amount that an opening command takes once it has passed checkOpening.
+func (v *View) openingAmount(c *Command) int64 {
+	if !c.UpTo {
+		return c.Amount
+	}
+	return min(v.withinLimits(c.Amount), v.ownFunds())
+}
+
+// increase spends more on a benefit that is already paid. It is checked like a new reserve, except that it counts no
+// second use, and counts in the limit periods of the original reserve.
+func increase(v *View, c *Command, a *Attempt) Decision {
+	if a.State != StateCommitted && a.State != StatePartlyReversed {
+		return illegalState(c, a, "COMMITTED or PARTLY_REVERSED if it is an increase")
+	}
+	if r := v.Budget.checkOpen(v.Now); r != nil {
+		r.Attempt, r.Instead = a.Number, "keep the paid amount, or send the same command again once the budget is open"
+		return reject(r)
+	}
+	if d := checkFunds(v, c.Amount, false); d != nil {
+		if d.Rejection != nil {
+			d.Rejection.Instead = "take less, or send the same command again once the budget has the funds"
+		}
+		return *d
+	}
+	n := *a
+	n.Leg.Committed += c.Amount
+	n.State = refundState(&n.Leg)
+	n.CommitSeq = v.Bucket.Seq + 1
+	return accept(v, c, change{attempt: n, entry: EntryCommit, amount: c.Amount, delta: Balances{Available: -c.Amount, Committed: c.Amount}})
+}
+
+// reverseZeroCost refunds a zero-cost benefit, which returns its use to the limits.
+func reverseZeroCost(v *View, c *Command, a *Attempt) Decision {
+	if !a.ZeroCost() {
+		return reject(Invalid("zero_cost", "true", "false, with an amount or lines", "does not apply: "+itoa(a.Leg.Committed)+" minor units are committed"))
+	}
+	n := *a
+	n.State = StateReversed
+	return accept(v, c, change{attempt: n, entry: EntryReverse, refers: n.CommitSeq})
+}

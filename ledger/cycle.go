@@ -1,0 +1,101 @@
+package ledger
+
+import "time"
+
+// Cycle is a sequence of periods that repeat from an anchor, such as a billing cycle. Each boundary has the anchor's
+// local time of day. A boundary on a day that its month lacks falls on the month's last day, without affecting later
+// ones: 31 January is followed by 28 February and 31 March. Hourly periods are exactly one hour long.
+type Cycle struct {
+	// Per is the length of a period. It must not be Ever.
+	Per Period
+	// Anchor is the start of period 0. Earlier periods have negative numbers.
+	Anchor time.Time
+	// Zone is the IANA time zone of the boundaries. Empty means UTC.
+	Zone string
+}
+
+// Anchors lie in this range of years.
+const (
+	minAnchorYear = 1971
+	maxAnchorYear = 2200
+)
+
+// Check validates the cycle. The other methods require a valid one.
+func (c Cycle) Check() *Rejection {
+	if c.Per == Ever || !c.Per.Valid() {
+		return Invalid("per", c.Per.String(), "HOUR, DAY, WEEK, MONTH or YEAR", "is not a period that can repeat from an anchor")
+	}
+	if _, err := zone(c.Zone); err != nil {
+		return Invalid("time_zone", Excerpt(c.Zone), "a name of the time zone database, such as America/Sao_Paulo", "is unknown")
+	}
+	if y := c.Anchor.UTC().Year(); y < minAnchorYear || y > maxAnchorYear {
+		return Invalid("anchor_time", formatTime(c.Anchor), "a time in the years "+itoa(minAnchorYear)+" to "+itoa(maxAnchorYear), "is out of range")
+	}
+	return nil
+}
+
+// Start returns the start of period n, in UTC.
+func (c Cycle) Start(n int) time.Time {
+	if n == 0 || c.Per == PerHour {
+		return time.Unix(c.Anchor.Unix()+int64(n)*3600, int64(c.Anchor.Nanosecond())).UTC()
+	}
+	local := c.Anchor.In(location(c.Zone))
+	y, m, d := local.Date()
+	switch c.Per {
+	case PerDay:
+		d += n
+	case PerWeek:
+		d += 7 * n
+	case PerMonth:
+		m += time.Month(n)
+	default:
+		y += n
+	}
+	if c.Per >= PerMonth {
+		d = min(d, time.Date(y, m+1, 0, 0, 0, 0, 0, time.UTC).Day())
+	}
+	return firstInstant(time.Date(y, m, d, local.Hour(), local.Minute(), local.Second(), local.Nanosecond(), time.UTC), local.Location())
+}
+
+// meanSeconds holds the average length of each period.
+var meanSeconds = [...]int64{PerHour: 3600, PerDay: 86400, PerWeek: 7 * 86400, PerMonth: 2629746, PerYear: 31556952}
+
+// Index returns the number of the period that contains t. It takes constant time.
+func (c Cycle) Index(t time.Time) int {
+	n := int((t.Unix() - c.Anchor.Unix()) / meanSeconds[c.Per])
+	for c.Start(n).After(t) {
+		n--
+	}
+	for !c.Start(n + 1).After(t) {
+		n++
+	}
+	return n
+}
+
+// Window returns the bounds [start, end) of the period that contains t.
+func (c Cycle) Window(t time.Time) (start, end time.Time) {
+	n := c.Index(t)
+	return c.Start(n), c.Start(n + 1)
+}
+
+// firstInstant returns the first instant at which the clocks of loc show wall, which is given in UTC, or a later
+// time. That is the clock change if it skips wall, and the first occurrence if it repeats wall.
+func firstInstant(wall time.Time, loc *time.Location) time.Time {
+	for at := wall.Add(-24 * time.Hour).In(loc); ; { // no UTC offset reaches a day
+		_, offset := at.Zone()
+		_, end := at.ZoneBounds()
+		t := Later(wall.Add(-time.Duration(offset)*time.Second), at)
+		if end.IsZero() || t.Before(end) || !end.After(at) {
+			return t.UTC()
+		}
+		at = end
+	}
+}
+
+// location returns a time zone that was validated when it was stored.
+func location(name string) *time.Location {
+	if loc, err := zone(name); err == nil {
+		return loc
+	}
+	return time.UTC
+}
