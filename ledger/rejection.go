@@ -109,6 +109,17 @@ const (
 	SagaIllegalState Code = "SAGA_ILLEGAL_STATE"
 )
 
+// Codes for managing coupon codes.
+const (
+	CodeNotFound     Code = "CODE_NOT_FOUND"
+	CodeExists       Code = "CODE_EXISTS"
+	CodeIllegalState Code = "CODE_ILLEGAL_STATE"
+	OutOfStock       Code = "OUT_OF_STOCK"
+	ClaimLimit       Code = "CLAIM_LIMIT"
+	PatternExhausted Code = "PATTERN_EXHAUSTED"
+	BatchNotFound    Code = "BATCH_NOT_FOUND"
+)
+
 // Codes for approvals.
 const (
 	ApprovalRequired     Code = "APPROVAL_REQUIRED"
@@ -220,6 +231,13 @@ var codeTable = []CodeInfo{
 	{ParkedNotFound, ClassNotFound, false, "list the sink's parked keys again; it may have been retried or skipped"},
 	{NodeNotFound, ClassNotFound, false, "coffer cluster status lists the nodes"},
 	{UpgradeRequired, ClassState, false, "send the same request again once the store's format is raised (coffer cluster status)"},
+	{CodeNotFound, ClassNotFound, false, "check the code and the tenant (coffer code list)"},
+	{CodeExists, ClassConflict, false, "use another code; case, spaces and dashes are ignored"},
+	{CodeIllegalState, ClassState, false, "inspect the code (coffer code get)"},
+	{OutOfStock, ClassState, false, "continue without a code, or add codes (coffer code generate, coffer code import)"},
+	{ClaimLimit, ClassState, false, "use a code that the customer already holds (coffer code list --customer)"},
+	{PatternExhausted, ClassState, false, "add placeholders to the pattern, or change its fixed characters"},
+	{BatchNotFound, ClassNotFound, false, "check the batch's ID and the tenant (coffer code batch list)"},
 	{SagaNotFound, ClassNotFound, false, "check the saga's id and the tenant (coffer saga list); finished sagas are deleted after 30 days"},
 	{SagaIllegalState, ClassState, false, "check the saga's state (coffer saga get)"},
 	{ApprovalRequired, ClassState, false, "have another person review and approve the request (coffer approval list); it then takes effect immediately"},

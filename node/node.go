@@ -238,6 +238,8 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 	p.sagas = sagas.New(p.ledger.Jobs, exec, sink.NewCaller(n.outboundDeps(p)), n.log.With().Str("part", "sagas").Logger())
 	p.work.Handle(jobs.LaneSagas, p.sagas.Due)
 	p.notes = scan.NewNotes(p.ledger.Jobs, exec, n.log.With().Str("part", "notes").Logger())
+	p.work.Handle(jobs.LaneCodes, p.ledger.Coupons.Expire)
+	p.work.Handle(jobs.LaneCodeBatches, p.ledger.Coupons.Advance)
 	p.work.Handle(jobs.LaneNotes, p.notes.Handle)
 	p.work.Handle(jobs.LaneAsked, p.ledger.Approvals.Lapse)
 	if err = n.newScanners(p, exec); err != nil {
@@ -274,7 +276,7 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 func (n *Node) registry(p *components, m *meteredExecutor) *prometheus.Registry {
 	reg := newRegistry(n.deps.Version, n.deps.StoreKind, n.cfg.NodeID)
 	reg.MustRegister(
-		m, collector{p}, budgetCollector{p.spendingScanner}, shareCollector{p.shares}, reconcileCollector{p.reconciler}, archiveCollector{p.archive}, relayCollector{p.relay}, clockCollector{p.clock}, sagaCollector{p.sagas, p.ledger},
+		m, collector{p}, budgetCollector{p.spendingScanner}, shareCollector{p.shares}, reconcileCollector{p.reconciler}, archiveCollector{p.archive}, relayCollector{p.relay}, clockCollector{p.clock}, sagaCollector{p.sagas, p.ledger}, codeCollector{&p.ledger.Coupons.Totals},
 		scannerCollector{p}, paymentCollector{p.ledger}, callersCollector{p.callers}, caseCollector{p.ledger.Cases, p.notes, p.clock.Now},
 	)
 	if n.deps.Collector != nil {

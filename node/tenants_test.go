@@ -138,7 +138,7 @@ func TestTenantsAreApart(t *testing.T) {
 		for _, name := range []string{
 			"BudgetService.CreateBudget", "BudgetService.FundBudget", "ReservationService.Reserve", "CreditService.CreateWallet", "CreditService.Grant",
 			"CreditService.Charge", "QueueService.Enqueue", "QueueService.Lease", "FactService.SubmitFacts", "SinkService.CreateSink",
-			"LimitService.CreateLimit", "BudgetService.UpdateBudget", "SagaService.StartSaga", "PaymentService.StartPayment", "PaymentService.SetChannel", "PaymentService.CloseStatement",
+			"LimitService.CreateLimit", "CouponService.CreateCode", "BudgetService.UpdateBudget", "SagaService.StartSaga", "PaymentService.StartPayment", "PaymentService.SetChannel", "PaymentService.CloseStatement",
 		} {
 			answer, reason := ours.make(all[name], valuesOf(all[name], lease))
 			if reason != "" {
@@ -160,7 +160,7 @@ func TestTenantsAreApart(t *testing.T) {
 			for _, name := range []string{
 				"BudgetService.GetBudget", "ReservationService.GetReservation", "CreditService.GetWallet", "CreditService.GetJob", "QueueService.GetQueueJob",
 				"FactService.GetFact", "SinkService.ListSinks", "LedgerService.ListEntries", "LedgerService.ExplainOrder", "CreditService.Statement",
-				"LimitService.GetLimit", "ReservationService.ListReservations", "BudgetService.ListBudgetChanges", "SagaService.GetSaga", "ApprovalService.GetApproval", "PaymentService.GetPayment", "PaymentService.GetChannel", "PaymentService.ListStatements",
+				"LimitService.GetLimit", "CouponService.GetCode", "CouponService.ListCustomerCodes", "ReservationService.ListReservations", "BudgetService.ListBudgetChanges", "SagaService.GetSaga", "ApprovalService.GetApproval", "PaymentService.GetPayment", "PaymentService.GetChannel", "PaymentService.ListStatements",
 			} {
 				answer, reason := ours.make(all[name], valuesOf(all[name], lease))
 				if reason != "" {
@@ -210,7 +210,14 @@ func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 	if m.Parent().Name() == "SinkService" {
 		delete(out, "event_id") // here the field identifies an event, not a fact
 	}
+	if m.Parent().Name() == "CouponService" {
+		out["code"], out["customer"], out["batch_id"], out["count"], out["rows"] = "OURS-777123", "c-1", "b-1", 1, []any{map[string]any{"customer": "c-1"}}
+	}
 	switch m.Name() {
+	case "CreateCode":
+		delete(out, "idempotency_key") // it would generate the code
+	case "ImportCodes":
+		out["rows"] = []any{map[string]any{"code": "NEW"}}
 	case "GetSpending":
 		out["period"], out["points"] = "60s", 2
 	case "FindReservations":
@@ -229,7 +236,7 @@ func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 func emptyFor(name string) string {
 	_, call, _ := strings.Cut(name, ".")
 	switch {
-	case call == "ListEntries", call == "ListReservations", call == "ListBudgetChanges":
+	case call == "ListEntries", call == "ListCodes", call == "ListReservations", call == "ListBudgetChanges":
 		return ""
 	case call == "Reconcile":
 		return `{"cutoff_time":`

@@ -77,6 +77,14 @@ PaymentService CloseStatement service
 PaymentService ListStatements service auditor approver proposer
 PaymentService GetChannel service auditor approver proposer
 PaymentService ListChannels service auditor approver proposer
+CouponService CreateCode service
+CouponService GetCode service auditor approver proposer
+CouponService ListCodes service auditor approver proposer
+CouponService ListCustomerCodes service auditor approver proposer
+CouponService ClaimCode service
+CouponService GetCodeStock service auditor approver proposer
+CouponService GetCodeBatch service auditor approver proposer
+CouponService ListCodeBatches service auditor approver proposer
 SagaService StartSaga service
 SagaService GetSaga service auditor approver proposer
 SagaService ListSagas service auditor approver proposer

@@ -21,6 +21,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
+	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
@@ -108,6 +109,8 @@ type Deps struct {
 	// Sagas and SagaLists serve SagaService.
 	Sagas     Sagas
 	SagaLists SagaLists
+	// Coupons serves CouponService. Nil disables the service.
+	Coupons *coupons.Store
 	// Approvals serves ApprovalService.
 	Approvals Approvals
 	// Cluster serves GetCluster, DrainNode and GoLive. It is nil for a standalone node.
@@ -252,7 +255,7 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	return s, nil
 }
 
-// registerWorkServices registers the queue, fact, payment and saga services whose dependencies are set.
+// registerWorkServices registers the queue, fact, payment, coupon and saga services whose dependencies are set.
 func (s *Server) registerWorkServices(deps *Deps, m *metrics) {
 	if deps.Queue != nil {
 		cofferv1connect.RegisterQueueServiceHandler(s.rpc, &queueService{queue: deps.Queue, metrics: m, draining: deps.Leaving})
@@ -262,6 +265,9 @@ func (s *Server) registerWorkServices(deps *Deps, m *metrics) {
 	}
 	if deps.Payments != nil && deps.PaymentStore != nil {
 		cofferv1connect.RegisterPaymentServiceHandler(s.rpc, &paymentService{deps.Payments, deps.PaymentStore})
+	}
+	if deps.Coupons != nil {
+		cofferv1connect.RegisterCouponServiceHandler(s.rpc, &couponService{deps.Coupons})
 	}
 	if deps.Sagas != nil && deps.SagaLists != nil {
 		cofferv1connect.RegisterSagaServiceHandler(s.rpc, &sagaService{sagas: deps.Sagas, lists: deps.SagaLists})
@@ -328,7 +334,7 @@ var services = []string{
 	cofferv1connect.CreditServiceName, cofferv1connect.LedgerServiceName, cofferv1connect.CaseServiceName, cofferv1connect.OperatorServiceName,
 	cofferv1connect.QueueServiceName, cofferv1connect.FactServiceName, cofferv1connect.LimitServiceName,
 	cofferv1connect.PaymentServiceName, cofferv1connect.EventServiceName, cofferv1connect.SinkServiceName, cofferv1connect.SagaServiceName,
-	cofferv1connect.ApprovalServiceName,
+	cofferv1connect.ApprovalServiceName, cofferv1connect.CouponServiceName,
 }
 
 // healthChecker serves gRPC health checks for the process and each service.

@@ -24,12 +24,12 @@ cmd/coffer/commandline:
 cmd/coffer/demo: cmd/coffer/storage cmd/coffer/terminal ledger ledger/kv ledger/payment ledger/saga ledger/store/... node proto/gen rpc rpc/client rpc/receiver
 cmd/coffer/evidence: ledger ledger/store/audit ledger/store/schema ledger/store/views proto/gen rpc/client rpc/convert
 cmd/coffer/ingest: cmd/coffer/internal/table cmd/coffer/terminal ledger proto/gen
-cmd/coffer/internal: bench bench/fdbserver cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/event ledger/kv ledger/saga ledger/store/... ledger/work node node/faults node/files proto/gen rpc rpc/access rpc/client rpc/codec rpc/convert rpc/participant rpc/receiver shard
+cmd/coffer/internal: bench bench/fdbserver cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/coupon ledger/event ledger/kv ledger/saga ledger/store/... ledger/work node node/faults node/files proto/gen rpc rpc/access rpc/client rpc/codec rpc/convert rpc/participant rpc/receiver shard
 cmd/coffer/internal/app: cmd/coffer/commandline cmd/coffer/internal cmd/coffer/internal/cli cmd/coffer/terminal ledger/store/schema
 cmd/coffer/internal/cli: cmd/coffer/commandline cmd/coffer/internal/table cmd/coffer/storage cmd/coffer/terminal ledger node node/files proto/gen rpc/access rpc/client
 cmd/coffer/internal/display: cmd/coffer/internal/cli cmd/coffer/terminal ledger proto/gen rpc/client
 cmd/coffer/internal/heap:
-cmd/coffer/internal/reference: cmd/coffer/commandline cmd/coffer/internal/app cmd/coffer/internal/cli cmd/coffer/internal/table cmd/coffer/storage ledger ledger/approval ledger/event ledger/fact ledger/kv ledger/kv/fdbkv ledger/payment ledger/region ledger/saga ledger/store/... ledger/work node node/relay/sink proto/gen rpc rpc/access rpc/client rpc/convert rpc/receiver
+cmd/coffer/internal/reference: cmd/coffer/commandline cmd/coffer/internal/app cmd/coffer/internal/cli cmd/coffer/internal/table cmd/coffer/storage ledger ledger/approval ledger/coupon ledger/event ledger/fact ledger/kv ledger/kv/fdbkv ledger/payment ledger/region ledger/saga ledger/store/... ledger/work node node/relay/sink proto/gen rpc rpc/access rpc/client rpc/convert rpc/receiver
 cmd/coffer/internal/table: ledger ledger/money
 cmd/coffer/storage: ledger ledger/kv ledger/kv/embedded ledger/kv/embedded/folder ledger/kv/fdbkv ledger/store ledger/store/schema
 cmd/coffer/terminal: ledger ledger/money proto/gen rpc/client
@@ -38,6 +38,7 @@ ledger/approval: ledger ledger/casefile
 ledger/archive: ledger
 ledger/bounds:
 ledger/casefile: ledger ledger/money
+ledger/coupon: ledger
 ledger/difference: ledger ledger/casefile ledger/fact ledger/money ledger/payment
 ledger/event: ledger
 ledger/fact: ledger ledger/casefile ledger/money ledger/work
@@ -56,13 +57,14 @@ ledger/payment: ledger ledger/casefile ledger/fact ledger/money
 ledger/redact:
 ledger/region: ledger ledger/casefile ledger/money
 ledger/saga: ledger ledger/casefile ledger/work
-ledger/store: ledger ledger/approval ledger/archive ledger/casefile ledger/event ledger/fact ledger/kv ledger/store/approvals ledger/store/archiver ledger/store/audit ledger/store/calls ledger/store/cases ledger/store/cluster ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/lists ledger/store/outbox ledger/store/reconciler ledger/store/regions ledger/store/schema ledger/store/views ledger/work
+ledger/store: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/store/approvals ledger/store/archiver ledger/store/audit ledger/store/calls ledger/store/cases ledger/store/cluster ledger/store/coupons ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/lists ledger/store/outbox ledger/store/reconciler ledger/store/regions ledger/store/schema ledger/store/views ledger/work
 ledger/store/archiver: ledger ledger/archive ledger/casefile ledger/difference ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/audit ledger/store/db ledger/store/jobs ledger/store/lists ledger/store/outbox ledger/store/schema ledger/store/views ledger/work
 ledger/store/approvals: ledger ledger/approval ledger/casefile ledger/kv ledger/store/cases ledger/store/db ledger/store/schema ledger/work
-ledger/store/audit: ledger ledger/approval ledger/archive ledger/casefile ledger/event ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/outbox ledger/store/schema ledger/store/views ledger/work
+ledger/store/audit: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/outbox ledger/store/schema ledger/store/views ledger/work
 ledger/store/calls: ledger ledger/kv ledger/store/db ledger/store/schema
 ledger/store/cases: ledger ledger/casefile ledger/kv ledger/store/db ledger/store/schema
 ledger/store/cluster: ledger ledger/kv ledger/store/db ledger/store/schema
+ledger/store/coupons: ledger ledger/coupon ledger/kv ledger/store/db ledger/store/limits ledger/store/schema ledger/work
 ledger/store/db: ledger ledger/kv ledger/store/schema
 ledger/store/facts: ledger ledger/casefile ledger/fact ledger/kv ledger/payment ledger/store/cases ledger/store/db ledger/store/schema ledger/work
 ledger/store/jobs: ledger ledger/kv ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/facts ledger/store/payments ledger/store/queues ledger/store/sagas ledger/store/schema ledger/work
@@ -74,7 +76,7 @@ ledger/store/queues: ledger ledger/casefile ledger/fact ledger/kv ledger/saga le
 ledger/store/reconciler: ledger ledger/casefile ledger/difference ledger/event ledger/fact ledger/kv ledger/payment ledger/store/cases ledger/store/db ledger/store/outbox ledger/store/schema ledger/store/views
 ledger/store/regions: ledger ledger/casefile ledger/kv ledger/region ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/schema ledger/store/views ledger/work
 ledger/store/sagas: ledger ledger/casefile ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/queues ledger/store/schema ledger/work
-ledger/store/schema: ledger ledger/approval ledger/archive ledger/casefile ledger/difference ledger/event ledger/fact ledger/kv ledger/payment ledger/region ledger/saga ledger/work
+ledger/store/schema: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/payment ledger/region ledger/saga ledger/work
 ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/testengine ledger/store ledger/store/...
 ledger/store/views: ledger ledger/approval ledger/archive ledger/casefile ledger/kv ledger/money ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/schema
 ledger/work: ledger
@@ -90,13 +92,13 @@ node/relay/sink: ledger ledger/event node/internal/outbound rpc/receiver
 node/sagas: ledger/saga node/internal/outbound rpc/receiver shard/sagas
 proto/gen: proto/gen
 proto/openapi:
-rpc: ledger ledger/approval ledger/casefile ledger/difference ledger/event ledger/fact ledger/kv ledger/payment ledger/region ledger/saga ledger/store/... ledger/work proto/gen rpc/access rpc/client rpc/codec rpc/convert rpc/receiver shard shard/admission shard/payments
+rpc: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/payment ledger/region ledger/saga ledger/store/... ledger/work proto/gen rpc/access rpc/client rpc/codec rpc/convert rpc/receiver shard shard/admission shard/payments
 rpc/access: ledger
 rpc/client: ledger ledger/work proto/gen
 rpc/client/examples: ledger proto/gen rpc/client
 rpc/client/shop: ledger proto/gen rpc/client
 rpc/codec: ledger proto/gen rpc/client shard/admission
-rpc/convert: ledger ledger/approval ledger/casefile ledger/difference ledger/event ledger/fact ledger/payment ledger/region ledger/saga ledger/store/... ledger/work proto/gen
+rpc/convert: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/payment ledger/region ledger/saga ledger/store/... ledger/work proto/gen
 rpc/inbox:
 rpc/inbox/inboxtest:
 rpc/participant: ledger/saga rpc/receiver

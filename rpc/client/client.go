@@ -57,6 +57,7 @@ type Client struct {
 	payments     cofferv1connect.PaymentServiceClient
 	events       cofferv1connect.EventServiceClient
 	sinks        cofferv1connect.SinkServiceClient
+	coupons      cofferv1connect.CouponServiceClient
 	sagas        cofferv1connect.SagaServiceClient
 	approvals    cofferv1connect.ApprovalServiceClient
 
@@ -156,6 +157,7 @@ func newClient(baseURL string, o clientOptions) *Client {
 		payments:     cofferv1connect.NewPaymentServiceClient(c),
 		events:       cofferv1connect.NewEventServiceClient(c),
 		sinks:        cofferv1connect.NewSinkServiceClient(c),
+		coupons:      cofferv1connect.NewCouponServiceClient(c),
 		sagas:        cofferv1connect.NewSagaServiceClient(c),
 		approvals:    cofferv1connect.NewApprovalServiceClient(c),
 		opt:          o, base: baseURL,

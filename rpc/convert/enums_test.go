@@ -66,6 +66,10 @@ func TestEnumTablesAreComplete(t *testing.T) {
 			t.Errorf("operation %s, which may need approval: %v, is %s on the wire", o, o.Proposable(), w)
 		}
 	}
+	check("codeKinds", cofferv1.CodeKind(0).Descriptor(), len(codeKinds))
+	check("codeStates", cofferv1.CodeState(0).Descriptor(), len(codeStates)+1) // USED is derived from the uses
+	check("codeBatchKinds", cofferv1.CodeBatchKind(0).Descriptor(), len(codeBatchKinds))
+	check("codeBatchStates", cofferv1.CodeBatchState(0).Descriptor(), len(codeBatchStates))
 	check("sagaStates", cofferv1.SagaState(0).Descriptor(), len(SagaStates))
 	check("sagaStepStates", cofferv1.SagaStepState(0).Descriptor(), len(sagaStepStates))
 	for s := saga.Running; s.Valid(); s++ {

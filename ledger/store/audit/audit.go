@@ -58,6 +58,7 @@ const (
 	checkLimitCounts
 	checkArchive
 	checkRegions
+	checkCodes
 	checkCount
 )
 
@@ -95,9 +96,10 @@ var checkTable = [checkCount]struct{ name, statement string }{
 	checkPayments:       {"payments", "each payment is indexed by id, by status and, while it is open, by due time, has no stale index rows, and has a fact for each settled outcome"},
 	checkSagas:          {"sagas", "each saga is in a reachable state and is indexed by status and, while it has work left, by due time"},
 	checkApprovals:      {"approvals", "each approval request matches what its approvers saw, no requester approved their own request, and each completed request has a receipt"},
-	checkCounters:       {"work_counters", "the counters of queues, tenants, facts, sagas and payments match their rows (checked up to 10,000 rows; remedy: coffer store recount, while no server runs)"},
+	checkCounters:       {"work_counters", "the counters of queues, tenants, facts, sagas, payments, code stocks and claims match their rows (checked up to 10,000 rows, and for all codes of budgets whose codes are not changing; remedy: coffer store recount, while no server runs)"},
 	checkArchive:        {"archive_files", "each ledger continues in the store where its last archive file ends, each file follows the previous one, and a CHECKPOINT records each file's digest"},
 	checkRegions:        {"region_transfers", "a shared budget's totals sent to and received from each other region match its receipts (checked up to 10,000 transfers)"},
+	checkCodes:          {"coupon_codes", "each coupon code and batch has exactly the index rows that its state requires, and each claim key has one code"},
 	checkLimitCounts:    {"limit_counts", "limit counters match the usage of reservations, and the shares of each global limit add up to its allotted total"},
 }
 
@@ -207,7 +209,7 @@ func (s *Auditor) Audit(ctx context.Context, progress func(phase string, done ui
 	}()
 	ctx = kv.WithPriority(ctx, kv.PriorityBatch) // the pause keeps the caller's priority, so that it is renewed in time
 	for _, phase := range []func(context.Context) error{
-		a.readSnapshot, a.readArchive, a.readOrphans, a.readTrimmed, a.readLedger, a.readReservations, a.checkGrants, a.readLimits, a.checkHolds, a.readReceipts, a.readOutbox, a.readCases, a.readAllocations, a.readJobs, a.readFacts, a.readPayments, a.readSagas, a.readApprovals, a.readRegions, a.readChanged, a.checkAbove, a.readSinks, a.compare,
+		a.readSnapshot, a.readArchive, a.readOrphans, a.readTrimmed, a.readLedger, a.readReservations, a.checkGrants, a.readLimits, a.checkHolds, a.readReceipts, a.readOutbox, a.readCases, a.readAllocations, a.readJobs, a.readFacts, a.readPayments, a.readSagas, a.readCodes, a.readApprovals, a.readRegions, a.readChanged, a.checkAbove, a.readSinks, a.compare,
 	} {
 		if err := phase(ctx); err != nil {
 			return nil, err

@@ -29,8 +29,8 @@ type recount struct {
 }
 
 // Recount recomputes the counters that are maintained by atomic adds: tasks per queue and state, open tasks per
-// tenant, facts, sagas and payments per state, and sink changes. The store must have no other writers, because the
-// rows do not fit in one transaction.
+// tenant, facts, sagas, payments and codes per state, and sink changes. The store must have no other writers, because
+// the rows do not fit in one transaction.
 //
 // Unreadable rows are skipped, and the first such error is returned at the end.
 func (s *Auditor) Recount(ctx context.Context, progress func(rows uint64)) (Recounted, error) {
@@ -43,6 +43,7 @@ func (s *Auditor) Recount(ctx context.Context, progress func(rows uint64)) (Reco
 		{s.keys.Table(schema.TableFact).All(), counterOf(r, schema.Facts)},
 		{s.keys.Table(schema.TableSaga).All(), counterOf(r, schema.Sagas)},
 		{s.keys.Table(schema.TablePayment).All(), counterOf(r, schema.Payments)},
+		{s.keys.Table(schema.TableCode).All(), counterOf(r, schema.Codes)},
 		{kv.KeyRange(s.keys.SinkChanges()), r.changes},
 		{s.keys.Table(schema.TableCursor).All(), r.cursor},
 	} {

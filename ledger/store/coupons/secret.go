@@ -3,23 +3,11 @@ package coupons
 import (
 	"context"
 	"crypto/rand"
-	"sync/atomic"
 
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
-
-// Store stores codes and batches. It is safe for concurrent use.
-type Store struct {
-	db     *db.DB
-	keys   *schema.Keys
-	secret atomic.Pointer[coupon.Secret] // nil until read; a stored secret never changes
-}
-
-// New returns a Store backed by d.
-func New(d *db.DB) *Store { return &Store{db: d, keys: &d.Keys} }
 
 // ID returns the ID that a tenant's code with this text has or would have. It returns "" if the store has never had a
 // code, and a rejection if text is not a valid code. It reads the store only until it has seen the secret.

@@ -719,6 +719,24 @@ components:
             - RISK_CLASS_STRICT
           type: string
       type: object
+    CancelCodeBatchRequest:
+      properties:
+        batch_id:
+          maxLength: 128
+          type: string
+        reason:
+          maxLength: 256
+          type: string
+      required:
+        - batch_id
+      type: object
+    CancelCodeBatchResponse:
+      properties:
+        batch:
+          $ref: '#/components/schemas/CodeBatch'
+        replayed:
+          type: boolean
+      type: object
     Case:
       description: Case is a discrepancy or stalled operation that needs manual review.
       properties:
@@ -904,6 +922,32 @@ components:
         outcome:
           $ref: '#/components/schemas/Outcome'
       type: object
+    ClaimCodeRequest:
+      properties:
+        budget:
+          maxLength: 257
+          type: string
+        customer:
+          maxLength: 128
+          type: string
+        eligibility:
+          $ref: '#/components/schemas/Eligibility'
+        idempotency_key:
+          description: Scoped to budget and customer. A repeated key returns the same code.
+          maxLength: 128
+          type: string
+      required:
+        - budget
+        - customer
+        - idempotency_key
+      type: object
+    ClaimCodeResponse:
+      properties:
+        coupon:
+          $ref: '#/components/schemas/Coupon'
+        replayed:
+          type: boolean
+      type: object
     CloseBudgetRequest:
       properties:
         budget:
@@ -996,6 +1040,124 @@ components:
           description: True if the node sent a heartbeat recently.
           type: boolean
         node_id:
+          type: string
+      type: object
+    CodeBatch:
+      description: CodeBatch creates many unique codes in the background, and resumes after a crash.
+      properties:
+        batch_id:
+          type: string
+        budget:
+          type: string
+        count:
+          description: The number of codes in the completed batch.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        create_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        done:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        end_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        kind:
+          enum:
+            - CODE_BATCH_KIND_UNSPECIFIED
+            - CODE_BATCH_KIND_GENERATE
+            - CODE_BATCH_KIND_IMPORT
+            - CODE_BATCH_KIND_ISSUE
+          type: string
+        pattern:
+          type: string
+        reason:
+          description: Why the batch was cancelled or failed.
+          type: string
+        revoked:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        state:
+          enum:
+            - CODE_BATCH_STATE_UNSPECIFIED
+            - CODE_BATCH_STATE_UPLOADING
+            - CODE_BATCH_STATE_RUNNING
+            - CODE_BATCH_STATE_COMPLETED
+            - CODE_BATCH_STATE_CANCELLING
+            - CODE_BATCH_STATE_CANCELLED
+            - CODE_BATCH_STATE_FAILED
+          type: string
+        terms:
+          $ref: '#/components/schemas/CodeTerms'
+        uploaded:
+          description: The rows received, the codes made usable, and those revoked by a cancellation.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
+    CodeRow:
+      description: CodeRow is a row of an uploaded list.
+      properties:
+        code:
+          description: The code to import. Must be empty in IssueCodes.
+          maxLength: 4096
+          type: string
+        customer:
+          description: The code's holder. An imported code without one goes into the stock.
+          maxLength: 4096
+          type: string
+        line:
+          description: The row's line in its file, for errors. Defaults to its position in the list, counted from 1.
+          type: integer
+      type: object
+    CodeTerms:
+      description: CodeTerms are the conditions of a code.
+      properties:
+        claims_per_customer:
+          description: A customer who has claimed this many of the budget's codes cannot claim this one. Defaults to 1.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        end_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        events:
+          description: Publishes a note whenever a code of a batch is claimed, is issued or expires.
+          type: boolean
+        notice:
+          description: Publishes the note code.expiring this long before the end, unless the code is in stock or has no uses left.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        payload:
+          description: 'Opaque data for the pricing engine, such as {"percent": 20}.'
+          maxLength: 1024
+          type: string
+        start_time:
+          description: The code is valid from start_time until end_time. An unset time means no bound.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        uses:
+          description: The maximum number of uses, or -1 for unlimited. Defaults to 1 for a unique code, and otherwise to unlimited.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        uses_per_customer:
+          description: The maximum number of uses by each customer. 0 means no maximum.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        valid_for:
+          description: Ends the code this long after a customer gets it, unless end_time is earlier.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
       type: object
     Command:
@@ -1136,6 +1298,70 @@ components:
         replayed:
           type: boolean
       type: object
+    Coupon:
+      description: Coupon is a code with its terms and state.
+      properties:
+        assign_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        batch_id:
+          type: string
+        budget:
+          description: The budget or wallet that pays.
+          type: string
+        claim_key:
+          description: The idempotency key and the eligibility of the claim, if the code was claimed.
+          type: string
+        code:
+          description: The code as created or, if masked is true, its last characters.
+          type: string
+        code_id:
+          description: Identifies the code in reservations, entries and events without revealing it.
+          type: string
+        create_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        customer:
+          description: The only customer who may redeem the code, if any, and when they got it.
+          type: string
+        eligibility:
+          $ref: '#/components/schemas/Eligibility'
+        expire_time:
+          description: When the code ends, from end_time and valid_for.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        kind:
+          enum:
+            - CODE_KIND_UNSPECIFIED
+            - CODE_KIND_SHARED
+            - CODE_KIND_UNIQUE
+            - CODE_KIND_GIFT_CARD
+          type: string
+        masked:
+          type: boolean
+        reason:
+          description: Why the code was revoked.
+          type: string
+        state:
+          enum:
+            - CODE_STATE_UNSPECIFIED
+            - CODE_STATE_IN_STOCK
+            - CODE_STATE_ACTIVE
+            - CODE_STATE_USED
+            - CODE_STATE_EXPIRED
+            - CODE_STATE_REVOKED
+          type: string
+        terms:
+          $ref: '#/components/schemas/CodeTerms'
+        used:
+          description: The number of uses that are held or committed.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
     CreateBudgetRequest:
       properties:
         alerts:
@@ -1175,6 +1401,46 @@ components:
       properties:
         budget:
           $ref: '#/components/schemas/Budget'
+        replayed:
+          type: boolean
+      type: object
+    CreateCodeRequest:
+      properties:
+        budget:
+          maxLength: 257
+          type: string
+        code:
+          description: The code. Leave it empty to generate one.
+          maxLength: 128
+          type: string
+        customer:
+          description: The only customer who may redeem the code.
+          maxLength: 128
+          type: string
+        idempotency_key:
+          description: 'Required to generate a code: the same key, budget and pattern give the same code.'
+          maxLength: 128
+          type: string
+        kind:
+          enum:
+            - CODE_KIND_UNSPECIFIED
+            - CODE_KIND_SHARED
+            - CODE_KIND_UNIQUE
+            - CODE_KIND_GIFT_CARD
+          type: string
+        pattern:
+          description: 'The pattern of a generated code, with a # for each of at least 12 random characters. Defaults to ####-####-####.'
+          maxLength: 128
+          type: string
+        terms:
+          $ref: '#/components/schemas/CodeTerms'
+      required:
+        - budget
+      type: object
+    CreateCodeResponse:
+      properties:
+        coupon:
+          $ref: '#/components/schemas/Coupon'
         replayed:
           type: boolean
       type: object
@@ -1403,6 +1669,17 @@ components:
       properties:
         region:
           $ref: '#/components/schemas/Region'
+      type: object
+    Eligibility:
+      description: Eligibility is the caller's record of why a customer may claim a code. Coffer stores it and does not interpret it.
+      properties:
+        inputs:
+          description: The inputs of the decision, such as a JSON object.
+          maxLength: 2048
+          type: string
+        rule_version:
+          maxLength: 128
+          type: string
       type: object
     EnqueueRequest:
       properties:
@@ -2047,6 +2324,36 @@ components:
           pattern: ^-?[0-9]+$
           type: string
       type: object
+    GenerateCodesRequest:
+      properties:
+        batch_id:
+          description: Identifies the batch within the tenant, and is its idempotency key.
+          maxLength: 128
+          type: string
+        budget:
+          maxLength: 257
+          type: string
+        count:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        pattern:
+          description: 'Each # stands for one of 31 characters that do not look alike. Defaults to ####-####-####. A tenant''s codes may take up half of a pattern''s combinations.'
+          maxLength: 128
+          type: string
+        terms:
+          $ref: '#/components/schemas/CodeTerms'
+      required:
+        - budget
+        - batch_id
+      type: object
+    GenerateCodesResponse:
+      properties:
+        batch:
+          $ref: '#/components/schemas/CodeBatch'
+        replayed:
+          type: boolean
+      type: object
     GetApprovalPolicyRequest:
       type: object
     GetApprovalPolicyResponse:
@@ -2191,6 +2498,68 @@ components:
           description: The leader's term as recorded in the store, or 0 if there is no leader. The leader field is its node id.
           example: "42"
           pattern: ^[0-9]+$
+          type: string
+      type: object
+    GetCodeBatchRequest:
+      properties:
+        batch_id:
+          maxLength: 128
+          type: string
+      required:
+        - batch_id
+      type: object
+    GetCodeBatchResponse:
+      properties:
+        batch:
+          $ref: '#/components/schemas/CodeBatch'
+      type: object
+    GetCodeRequest:
+      properties:
+        code:
+          maxLength: 128
+          type: string
+        code_id:
+          description: Set either code_id or code.
+          maxLength: 128
+          type: string
+      type: object
+    GetCodeResponse:
+      properties:
+        coupon:
+          $ref: '#/components/schemas/Coupon'
+      type: object
+    GetCodeStockRequest:
+      properties:
+        budget:
+          maxLength: 257
+          type: string
+      required:
+        - budget
+      type: object
+    GetCodeStockResponse:
+      properties:
+        active:
+          description: The codes that are shared or have left the stock, whether used or not, and have not expired or been revoked.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        claimed:
+          description: The codes that were ever claimed, in any state.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        expired:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        in_stock:
+          description: The unclaimed codes. One that its bearer has used is counted until a claim skips it.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        revoked:
+          example: "1250"
+          pattern: ^-?[0-9]+$
           type: string
       type: object
     GetFactRequest:
@@ -2589,6 +2958,84 @@ components:
       properties:
         outcome:
           $ref: '#/components/schemas/Outcome'
+      type: object
+    ImportCodesRequest:
+      properties:
+        batch_id:
+          description: Identifies the batch within the tenant, and is its idempotency key.
+          maxLength: 128
+          type: string
+        budget:
+          maxLength: 257
+          type: string
+        count:
+          description: The number of rows in the whole list. Defaults to the number in this call.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        offset:
+          description: The number of rows that earlier calls have sent.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        rows:
+          items:
+            $ref: '#/components/schemas/CodeRow'
+          type: array
+        terms:
+          $ref: '#/components/schemas/CodeTerms'
+      required:
+        - budget
+        - batch_id
+        - rows
+      type: object
+    ImportCodesResponse:
+      properties:
+        batch:
+          $ref: '#/components/schemas/CodeBatch'
+        replayed:
+          type: boolean
+      type: object
+    IssueCodesRequest:
+      properties:
+        batch_id:
+          description: Identifies the batch within the tenant, and is its idempotency key.
+          maxLength: 128
+          type: string
+        budget:
+          maxLength: 257
+          type: string
+        count:
+          description: The number of rows in the whole list. Defaults to the number in this call.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        offset:
+          description: The number of rows that earlier calls have sent.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        pattern:
+          description: As in GenerateCodesRequest.
+          maxLength: 128
+          type: string
+        rows:
+          items:
+            $ref: '#/components/schemas/CodeRow'
+          type: array
+        terms:
+          $ref: '#/components/schemas/CodeTerms'
+      required:
+        - budget
+        - batch_id
+        - rows
+      type: object
+    IssueCodesResponse:
+      properties:
+        batch:
+          $ref: '#/components/schemas/CodeBatch'
+        replayed:
+          type: boolean
       type: object
     Job:
       description: Job is the billing state of one attempt of a job.
@@ -2993,6 +3440,101 @@ components:
         channels:
           items:
             $ref: '#/components/schemas/Channel'
+          type: array
+        next_page_token:
+          description: Empty on the last page.
+          type: string
+      type: object
+    ListCodeBatchesRequest:
+      properties:
+        budget:
+          description: If set, lists only the batches of this budget.
+          maxLength: 257
+          type: string
+        page_size:
+          description: Maximum number of results, up to 1000. Defaults to 100.
+          type: integer
+        page_token:
+          maxLength: 2048
+          type: string
+      type: object
+    ListCodeBatchesResponse:
+      properties:
+        batches:
+          items:
+            $ref: '#/components/schemas/CodeBatch'
+          type: array
+        next_page_token:
+          description: Empty on the last page.
+          type: string
+      type: object
+    ListCodesRequest:
+      properties:
+        batch_id:
+          description: If set, lists only the codes of this batch.
+          maxLength: 128
+          type: string
+        budget:
+          maxLength: 257
+          type: string
+        page_size:
+          description: Maximum number of results, up to 1000. Defaults to 100.
+          type: integer
+        page_token:
+          maxLength: 2048
+          type: string
+        state:
+          description: If set, lists only the codes in this state.
+          enum:
+            - CODE_STATE_UNSPECIFIED
+            - CODE_STATE_IN_STOCK
+            - CODE_STATE_ACTIVE
+            - CODE_STATE_USED
+            - CODE_STATE_EXPIRED
+            - CODE_STATE_REVOKED
+          type: string
+      required:
+        - budget
+      type: object
+    ListCodesResponse:
+      properties:
+        coupons:
+          items:
+            $ref: '#/components/schemas/Coupon'
+          type: array
+        next_page_token:
+          description: Empty on the last page.
+          type: string
+      type: object
+    ListCustomerCodesRequest:
+      properties:
+        customer:
+          maxLength: 128
+          type: string
+        page_size:
+          description: Maximum number of results, up to 1000. Defaults to 100.
+          type: integer
+        page_token:
+          maxLength: 2048
+          type: string
+        state:
+          description: If set, lists only the codes in this state.
+          enum:
+            - CODE_STATE_UNSPECIFIED
+            - CODE_STATE_IN_STOCK
+            - CODE_STATE_ACTIVE
+            - CODE_STATE_USED
+            - CODE_STATE_EXPIRED
+            - CODE_STATE_REVOKED
+          type: string
+      required:
+        - customer
+      type: object
+    ListCustomerCodesResponse:
+      properties:
+        coupons:
+          items:
+            $ref: '#/components/schemas/Coupon'
           type: array
         next_page_token:
           description: Empty on the last page.
@@ -5006,6 +5548,26 @@ components:
         outcome:
           $ref: '#/components/schemas/Outcome'
       type: object
+    RevokeCodeRequest:
+      properties:
+        code:
+          maxLength: 128
+          type: string
+        code_id:
+          description: Set either code_id or code.
+          maxLength: 128
+          type: string
+        reason:
+          maxLength: 256
+          type: string
+      type: object
+    RevokeCodeResponse:
+      properties:
+        coupon:
+          $ref: '#/components/schemas/Coupon'
+        replayed:
+          type: boolean
+      type: object
     RewindSinkRequest:
       properties:
         name:
@@ -6874,6 +7436,318 @@ paths:
       summary: RestoreEvents
       tags:
         - CaseService
+  /coffer.v1.CouponService/CancelCodeBatch:
+    post:
+      description: CancelCodeBatch stops a batch, even a completed one, and revokes its codes that have uses left, in the background. Uploaded codes that never became usable are deleted.
+      operationId: CouponCancelCodeBatch
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/CancelCodeBatchRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/CancelCodeBatchResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: CancelCodeBatch
+      tags:
+        - CouponService
+  /coffer.v1.CouponService/ClaimCode:
+    post:
+      description: ClaimCode takes one code from a budget's stock and assigns it to a customer. It reserves no money. A rejected claim is not recorded, so its key can be sent again.
+      operationId: CouponClaimCode
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ClaimCodeRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ClaimCodeResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: ClaimCode
+      tags:
+        - CouponService
+  /coffer.v1.CouponService/CreateCode:
+    post:
+      description: CreateCode creates one code. Repeating the call with the same values returns the same code. A service may create only gift cards with generated codes.
+      operationId: CouponCreateCode
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/CreateCodeRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/CreateCodeResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: CreateCode
+      tags:
+        - CouponService
+  /coffer.v1.CouponService/GenerateCodes:
+    post:
+      description: GenerateCodes starts a batch that adds random unique codes to a budget's stock.
+      operationId: CouponGenerateCodes
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/GenerateCodesRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/GenerateCodesResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: GenerateCodes
+      tags:
+        - CouponService
+  /coffer.v1.CouponService/GetCode:
+    post:
+      description: GetCode returns a code by its ID or, for operators and proposers, by its text.
+      operationId: CouponGetCode
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/GetCodeRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/GetCodeResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: GetCode
+      tags:
+        - CouponService
+  /coffer.v1.CouponService/GetCodeBatch:
+    post:
+      description: GetCodeBatch returns a batch and its progress.
+      operationId: CouponGetCodeBatch
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/GetCodeBatchRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/GetCodeBatchResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: GetCodeBatch
+      tags:
+        - CouponService
+  /coffer.v1.CouponService/GetCodeStock:
+    post:
+      description: GetCodeStock counts a budget's codes.
+      operationId: CouponGetCodeStock
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/GetCodeStockRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/GetCodeStockResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: GetCodeStock
+      tags:
+        - CouponService
+  /coffer.v1.CouponService/ImportCodes:
+    post:
+      description: ImportCodes uploads unique codes. Send a long list in several calls that differ only in offset and rows. A call with a bad or duplicate row is rejected whole, and no code is usable until all rows have arrived.
+      operationId: CouponImportCodes
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ImportCodesRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ImportCodesResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: ImportCodes
+      tags:
+        - CouponService
+  /coffer.v1.CouponService/IssueCodes:
+    post:
+      description: IssueCodes uploads a list of customers, each of whom gets one random unique code. Long lists are sent as for ImportCodes.
+      operationId: CouponIssueCodes
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/IssueCodesRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/IssueCodesResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: IssueCodes
+      tags:
+        - CouponService
+  /coffer.v1.CouponService/ListCodeBatches:
+    post:
+      description: ListCodeBatches lists batches by ID.
+      operationId: CouponListCodeBatches
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ListCodeBatchesRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ListCodeBatchesResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: ListCodeBatches
+      tags:
+        - CouponService
+  /coffer.v1.CouponService/ListCodes:
+    post:
+      description: ListCodes lists the codes of a budget or of one of its batches. A page may be short and still have a next token.
+      operationId: CouponListCodes
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ListCodesRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ListCodesResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: ListCodes
+      tags:
+        - CouponService
+  /coffer.v1.CouponService/ListCustomerCodes:
+    post:
+      description: ListCustomerCodes lists the codes that a customer has claimed or was issued.
+      operationId: CouponListCustomerCodes
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ListCustomerCodesRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ListCustomerCodesResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: ListCustomerCodes
+      tags:
+        - CouponService
+  /coffer.v1.CouponService/RevokeCode:
+    post:
+      description: RevokeCode ends a code. Orders that have used it are not affected. A unique code without uses left cannot be revoked.
+      operationId: CouponRevokeCode
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/RevokeCodeRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RevokeCodeResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: RevokeCode
+      tags:
+        - CouponService
   /coffer.v1.CreditService/Charge:
     post:
       description: Charge deducts the cost of a job. A rejection for insufficient credit is final for that attempt; use the next attempt number to try again.
@@ -9272,6 +10146,8 @@ tags:
     name: ReservationService
   - description: 'CaseService manages cases, which are problems that need manual review: discrepancies between the ledger, orders, payments and refunds, and work that could not be completed automatically. A case closes automatically once its cause is gone.'
     name: CaseService
+  - description: 'CouponService manages coupon codes and gift cards. A code belongs to one budget or wallet, and is redeemed by a reservation. Case, spaces and dashes in a code are ignored, and codes are unique within a tenant. Unique codes and gift cards are bearer secrets: operators see them in full, services only in CreateCode, ClaimCode and ListCustomerCodes, and other roles see their last four characters.'
+    name: CouponService
   - description: LedgerService reads and verifies the ledger.
     name: LedgerService
   - description: 'LimitService manages limits, which cap the number of uses or the amount spent in a period: per customer, per code, or globally. Each budget and wallet lists the limits that apply to it, and several can share one limit. A reservation, charge or hold counts immediately. Released, expired and refunded usage is credited back to the period in which it was counted.'

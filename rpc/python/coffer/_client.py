@@ -44,6 +44,7 @@ class Client:
         self.events: services.EventService = services.EventService(self._transport)
         self.facts: services.FactService = services.FactService(self._transport)
         self.ledger: services.LedgerService = services.LedgerService(self._transport)
+        self.coupons: services.CouponService = services.CouponService(self._transport)
         self.limits: services.LimitService = services.LimitService(self._transport)
         self.operator: services.OperatorService = services.OperatorService(self._transport)
         self.payments: services.PaymentService = services.PaymentService(self._transport)

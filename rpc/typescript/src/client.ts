@@ -4,6 +4,7 @@ import { createConnectTransport } from "@connectrpc/connect-node";
 import { ApprovalService } from "../gen/coffer/v1/approval_pb.js";
 import { BudgetService } from "../gen/coffer/v1/budget_pb.js";
 import { CaseService } from "../gen/coffer/v1/case_pb.js";
+import { CouponService } from "../gen/coffer/v1/coupon_pb.js";
 import { CreditService } from "../gen/coffer/v1/credit_pb.js";
 import { EventService, SinkService } from "../gen/coffer/v1/event_pb.js";
 import { FactService } from "../gen/coffer/v1/fact_pb.js";
@@ -40,6 +41,7 @@ export class Coffer {
   readonly events: Client<typeof EventService>;
   readonly facts: Client<typeof FactService>;
   readonly ledger: Client<typeof LedgerService>;
+  readonly coupons: Client<typeof CouponService>;
   readonly limits: Client<typeof LimitService>;
   readonly operator: Client<typeof OperatorService>;
   readonly payments: Client<typeof PaymentService>;
@@ -58,6 +60,7 @@ export class Coffer {
     this.events = createClient(EventService, transport);
     this.facts = createClient(FactService, transport);
     this.ledger = createClient(LedgerService, transport);
+    this.coupons = createClient(CouponService, transport);
     this.limits = createClient(LimitService, transport);
     this.operator = createClient(OperatorService, transport);
     this.payments = createClient(PaymentService, transport);

@@ -2346,6 +2346,217 @@ class RestoreEventsResponse(TypedDict):
     events: int
 
 
+#: CodeKind says who may know a code.
+CodeKind = Literal[
+    # A gift card for a wallet, unique if the code is generated or has a customer, and otherwise shared.
+    "CODE_KIND_UNSPECIFIED",
+    # A public code, such as SAVE20.
+    "CODE_KIND_SHARED",
+    # A secret code for one bearer.
+    "CODE_KIND_UNIQUE",
+    # A secret code that pays from a wallet.
+    "CODE_KIND_GIFT_CARD",
+]
+
+
+class CodeTerms(TypedDict, total=False):
+    """CodeTerms are the conditions of a code.
+    """
+    #: The maximum number of uses, or -1 for unlimited. Defaults to 1 for a unique code, and otherwise to unlimited.
+    uses: int
+    #: The maximum number of uses by each customer. 0 means no maximum.
+    uses_per_customer: int
+    #: The code is valid from start_time until end_time. An unset time means no bound.
+    start_time: str
+    end_time: str
+    #: Ends the code this long after a customer gets it, unless end_time is earlier.
+    valid_for: str
+    #: Publishes the note code.expiring this long before the end, unless the code is in stock or has no uses left.
+    notice: str
+    #: A customer who has claimed this many of the budget's codes cannot claim this one. Defaults to 1.
+    claims_per_customer: int
+    #: Publishes a note whenever a code of a batch is claimed, is issued or expires.
+    events: bool
+    #: Opaque data for the pricing engine, such as {"percent": 20}.
+    payload: str
+
+
+CodeState = Literal[
+    "CODE_STATE_UNSPECIFIED",
+    # The code can be claimed, or redeemed by anyone who knows it.
+    "CODE_STATE_IN_STOCK",
+    # The code can be redeemed from its start time on.
+    "CODE_STATE_ACTIVE",
+    # The code has no uses left. A release, an expired reservation or a full refund returns a use.
+    "CODE_STATE_USED",
+    "CODE_STATE_EXPIRED",
+    "CODE_STATE_REVOKED",
+]
+
+
+class Eligibility(TypedDict, total=False):
+    """Eligibility is the caller's record of why a customer may claim a code. Coffer stores it and does not
+    interpret it.
+    """
+    rule_version: str
+    #: The inputs of the decision, such as a JSON object.
+    inputs: str
+
+
+class Coupon(TypedDict):
+    """Coupon is a code with its terms and state.
+    """
+    #: Identifies the code in reservations, entries and events without revealing it.
+    code_id: str
+    #: The code as created or, if masked is true, its last characters.
+    code: str
+    masked: bool
+    #: The budget or wallet that pays.
+    budget: str
+    kind: CodeKind
+    state: CodeState
+    terms: NotRequired[CodeTerms]
+    #: The number of uses that are held or committed.
+    used: int
+    #: The only customer who may redeem the code, if any, and when they got it.
+    customer: str
+    assign_time: NotRequired[str]
+    #: The idempotency key and the eligibility of the claim, if the code was claimed.
+    claim_key: str
+    eligibility: NotRequired[Eligibility]
+    #: When the code ends, from end_time and valid_for.
+    expire_time: NotRequired[str]
+    batch_id: str
+    create_time: NotRequired[str]
+    #: Why the code was revoked.
+    reason: str
+
+
+class CreateCodeResponse(TypedDict):
+    coupon: NotRequired[Coupon]
+    replayed: bool
+
+
+class GetCodeResponse(TypedDict):
+    coupon: NotRequired[Coupon]
+
+
+class ListCodesResponse(TypedDict):
+    coupons: List[Coupon]
+    #: Empty on the last page.
+    next_page_token: str
+
+
+class ListCustomerCodesResponse(TypedDict):
+    coupons: List[Coupon]
+    #: Empty on the last page.
+    next_page_token: str
+
+
+class ClaimCodeResponse(TypedDict):
+    coupon: NotRequired[Coupon]
+    replayed: bool
+
+
+class GetCodeStockResponse(TypedDict):
+    #: The unclaimed codes. One that its bearer has used is counted until a claim skips it.
+    in_stock: int
+    #: The codes that are shared or have left the stock, whether used or not, and have not expired or been revoked.
+    active: int
+    expired: int
+    revoked: int
+    #: The codes that were ever claimed, in any state.
+    claimed: int
+
+
+class RevokeCodeResponse(TypedDict):
+    coupon: NotRequired[Coupon]
+    replayed: bool
+
+
+CodeBatchKind = Literal[
+    "CODE_BATCH_KIND_UNSPECIFIED",
+    "CODE_BATCH_KIND_GENERATE",
+    "CODE_BATCH_KIND_IMPORT",
+    "CODE_BATCH_KIND_ISSUE",
+]
+
+
+CodeBatchState = Literal[
+    "CODE_BATCH_STATE_UNSPECIFIED",
+    # Rows are missing. The batch is cancelled after 24 hours without a new row.
+    "CODE_BATCH_STATE_UPLOADING",
+    "CODE_BATCH_STATE_RUNNING",
+    "CODE_BATCH_STATE_COMPLETED",
+    "CODE_BATCH_STATE_CANCELLING",
+    "CODE_BATCH_STATE_CANCELLED",
+    # Codes created later have filled the pattern. The codes generated so far stay usable.
+    "CODE_BATCH_STATE_FAILED",
+]
+
+
+class CodeBatch(TypedDict):
+    """CodeBatch creates many unique codes in the background, and resumes after a crash.
+    """
+    batch_id: str
+    budget: str
+    kind: CodeBatchKind
+    state: CodeBatchState
+    #: The number of codes in the completed batch.
+    count: int
+    #: The rows received, the codes made usable, and those revoked by a cancellation.
+    uploaded: int
+    done: int
+    revoked: int
+    pattern: str
+    terms: NotRequired[CodeTerms]
+    create_time: NotRequired[str]
+    end_time: NotRequired[str]
+    #: Why the batch was cancelled or failed.
+    reason: str
+
+
+class GenerateCodesResponse(TypedDict):
+    batch: NotRequired[CodeBatch]
+    replayed: bool
+
+
+class CodeRow(TypedDict, total=False):
+    """CodeRow is a row of an uploaded list.
+    """
+    #: The code to import. Must be empty in IssueCodes.
+    code: str
+    #: The code's holder. An imported code without one goes into the stock.
+    customer: str
+    #: The row's line in its file, for errors. Defaults to its position in the list, counted from 1.
+    line: int
+
+
+class ImportCodesResponse(TypedDict):
+    batch: NotRequired[CodeBatch]
+    replayed: bool
+
+
+class IssueCodesResponse(TypedDict):
+    batch: NotRequired[CodeBatch]
+    replayed: bool
+
+
+class GetCodeBatchResponse(TypedDict):
+    batch: NotRequired[CodeBatch]
+
+
+class ListCodeBatchesResponse(TypedDict):
+    batches: List[CodeBatch]
+    #: Empty on the last page.
+    next_page_token: str
+
+
+class CancelCodeBatchResponse(TypedDict):
+    batch: NotRequired[CodeBatch]
+    replayed: bool
+
+
 class ListEntriesResponse(TypedDict):
     entries: List[Entry]
     next_page_token: str

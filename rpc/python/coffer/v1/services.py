@@ -42,6 +42,12 @@ READ_ONLY: frozenset[str] = frozenset({
     "CaseService/ListCases",
     "CaseService/GetCase",
     "CaseService/ExportCase",
+    "CouponService/GetCode",
+    "CouponService/ListCodes",
+    "CouponService/ListCustomerCodes",
+    "CouponService/GetCodeStock",
+    "CouponService/GetCodeBatch",
+    "CouponService/ListCodeBatches",
     "LedgerService/ListEntries",
     "LedgerService/Replay",
     "LedgerService/ExplainOrder",
@@ -1951,6 +1957,286 @@ class CaseService(Service):
         """
         return self._unary("CaseService/RestoreEvents", messages.RestoreEventsResponse, {
             "case_id": case_id,
+        })
+
+
+class CouponService(Service):
+    """CouponService manages coupon codes and gift cards. A code belongs to one budget or wallet, and is redeemed by
+    a reservation. Case, spaces and dashes in a code are ignored, and codes are unique within a tenant. Unique codes
+    and gift cards are bearer secrets: operators see them in full, services only in CreateCode, ClaimCode and
+    ListCustomerCodes, and other roles see their last four characters.
+    """
+
+    def create_code(
+        self,
+        *,
+        budget: str,
+        code: str | None = None,
+        idempotency_key: str | None = None,
+        pattern: str | None = None,
+        kind: messages.CodeKind | None = None,
+        customer: str | None = None,
+        terms: messages.CodeTerms | None = None,
+    ) -> messages.CreateCodeResponse:
+        """CreateCode creates one code. Repeating the call with the same values returns the same code. A service may
+        create only gift cards with generated codes.
+
+        code: The code. Leave it empty to generate one.
+
+        idempotency_key: Required to generate a code: the same key, budget and pattern give the same code.
+
+        pattern: The pattern of a generated code, with a # for each of at least 12 random characters. Defaults to
+        ####-####-####.
+
+        customer: The only customer who may redeem the code.
+        """
+        return self._unary("CouponService/CreateCode", messages.CreateCodeResponse, {
+            "budget": budget,
+            "code": code,
+            "idempotency_key": idempotency_key,
+            "pattern": pattern,
+            "kind": kind,
+            "customer": customer,
+            "terms": terms,
+        })
+
+    def get_code(
+        self,
+        *,
+        code_id: str | None = None,
+        code: str | None = None,
+    ) -> messages.GetCodeResponse:
+        """GetCode returns a code by its ID or, for operators and proposers, by its text.
+
+        code_id: Set either code_id or code.
+        """
+        return self._unary("CouponService/GetCode", messages.GetCodeResponse, {
+            "code_id": code_id,
+            "code": code,
+        })
+
+    def list_codes(
+        self,
+        *,
+        budget: str,
+        batch_id: str | None = None,
+        state: messages.CodeState | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListCodesResponse:
+        """ListCodes lists the codes of a budget or of one of its batches. A page may be short and still have a next
+        token.
+
+        batch_id: If set, lists only the codes of this batch.
+
+        state: If set, lists only the codes in this state.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return self._unary("CouponService/ListCodes", messages.ListCodesResponse, {
+            "budget": budget,
+            "batch_id": batch_id,
+            "state": state,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def list_customer_codes(
+        self,
+        *,
+        customer: str,
+        state: messages.CodeState | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListCustomerCodesResponse:
+        """ListCustomerCodes lists the codes that a customer has claimed or was issued.
+
+        state: If set, lists only the codes in this state.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return self._unary("CouponService/ListCustomerCodes", messages.ListCustomerCodesResponse, {
+            "customer": customer,
+            "state": state,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def claim_code(
+        self,
+        *,
+        budget: str,
+        customer: str,
+        idempotency_key: str,
+        eligibility: messages.Eligibility | None = None,
+    ) -> messages.ClaimCodeResponse:
+        """ClaimCode takes one code from a budget's stock and assigns it to a customer. It reserves no money. A
+        rejected claim is not recorded, so its key can be sent again.
+
+        idempotency_key: Scoped to budget and customer. A repeated key returns the same code.
+        """
+        return self._unary("CouponService/ClaimCode", messages.ClaimCodeResponse, {
+            "budget": budget,
+            "customer": customer,
+            "idempotency_key": idempotency_key,
+            "eligibility": eligibility,
+        })
+
+    def get_code_stock(
+        self,
+        *,
+        budget: str,
+    ) -> messages.GetCodeStockResponse:
+        """GetCodeStock counts a budget's codes.
+        """
+        return self._unary("CouponService/GetCodeStock", messages.GetCodeStockResponse, {
+            "budget": budget,
+        })
+
+    def revoke_code(
+        self,
+        *,
+        code_id: str | None = None,
+        code: str | None = None,
+        reason: str | None = None,
+    ) -> messages.RevokeCodeResponse:
+        """RevokeCode ends a code. Orders that have used it are not affected. A unique code without uses left cannot
+        be revoked.
+
+        code_id: Set either code_id or code.
+        """
+        return self._unary("CouponService/RevokeCode", messages.RevokeCodeResponse, {
+            "code_id": code_id,
+            "code": code,
+            "reason": reason,
+        })
+
+    def generate_codes(
+        self,
+        *,
+        budget: str,
+        batch_id: str,
+        count: int | None = None,
+        terms: messages.CodeTerms | None = None,
+        pattern: str | None = None,
+    ) -> messages.GenerateCodesResponse:
+        """GenerateCodes starts a batch that adds random unique codes to a budget's stock.
+
+        batch_id: Identifies the batch within the tenant, and is its idempotency key.
+
+        pattern: Each # stands for one of 31 characters that do not look alike. Defaults to ####-####-####. A
+        tenant's codes may take up half of a pattern's combinations.
+        """
+        return self._unary("CouponService/GenerateCodes", messages.GenerateCodesResponse, {
+            "budget": budget,
+            "batch_id": batch_id,
+            "count": count,
+            "terms": terms,
+            "pattern": pattern,
+        })
+
+    def import_codes(
+        self,
+        *,
+        budget: str,
+        batch_id: str,
+        count: int | None = None,
+        terms: messages.CodeTerms | None = None,
+        offset: int | None = None,
+        rows: List[messages.CodeRow],
+    ) -> messages.ImportCodesResponse:
+        """ImportCodes uploads unique codes. Send a long list in several calls that differ only in offset and rows.
+        A call with a bad or duplicate row is rejected whole, and no code is usable until all rows have arrived.
+
+        batch_id: Identifies the batch within the tenant, and is its idempotency key.
+
+        count: The number of rows in the whole list. Defaults to the number in this call.
+
+        offset: The number of rows that earlier calls have sent.
+        """
+        return self._unary("CouponService/ImportCodes", messages.ImportCodesResponse, {
+            "budget": budget,
+            "batch_id": batch_id,
+            "count": count,
+            "terms": terms,
+            "offset": offset,
+            "rows": rows,
+        })
+
+    def issue_codes(
+        self,
+        *,
+        budget: str,
+        batch_id: str,
+        count: int | None = None,
+        terms: messages.CodeTerms | None = None,
+        offset: int | None = None,
+        rows: List[messages.CodeRow],
+        pattern: str | None = None,
+    ) -> messages.IssueCodesResponse:
+        """IssueCodes uploads a list of customers, each of whom gets one random unique code. Long lists are sent as
+        for ImportCodes.
+
+        batch_id: Identifies the batch within the tenant, and is its idempotency key.
+
+        count: The number of rows in the whole list. Defaults to the number in this call.
+
+        offset: The number of rows that earlier calls have sent.
+
+        pattern: As in GenerateCodesRequest.
+        """
+        return self._unary("CouponService/IssueCodes", messages.IssueCodesResponse, {
+            "budget": budget,
+            "batch_id": batch_id,
+            "count": count,
+            "terms": terms,
+            "offset": offset,
+            "rows": rows,
+            "pattern": pattern,
+        })
+
+    def get_code_batch(
+        self,
+        *,
+        batch_id: str,
+    ) -> messages.GetCodeBatchResponse:
+        """GetCodeBatch returns a batch and its progress.
+        """
+        return self._unary("CouponService/GetCodeBatch", messages.GetCodeBatchResponse, {
+            "batch_id": batch_id,
+        })
+
+    def list_code_batches(
+        self,
+        *,
+        budget: str | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListCodeBatchesResponse:
+        """ListCodeBatches lists batches by ID.
+
+        budget: If set, lists only the batches of this budget.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return self._unary("CouponService/ListCodeBatches", messages.ListCodeBatchesResponse, {
+            "budget": budget,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def cancel_code_batch(
+        self,
+        *,
+        batch_id: str,
+        reason: str | None = None,
+    ) -> messages.CancelCodeBatchResponse:
+        """CancelCodeBatch stops a batch, even a completed one, and revokes its codes that have uses left, in the
+        background. Uploaded codes that never became usable are deleted.
+        """
+        return self._unary("CouponService/CancelCodeBatch", messages.CancelCodeBatchResponse, {
+            "batch_id": batch_id,
+            "reason": reason,
         })
 
 

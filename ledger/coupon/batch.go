@@ -1,0 +1,252 @@
+package coupon
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// Bounds of batches.
+const (
+	// MaxBatchCodes is the maximum number of codes in a batch, and MaxUploadRows of rows in one call.
+	MaxBatchCodes = 100_000_000
+	MaxUploadRows = 1000
+	// UploadTimeout is how long an incomplete upload may be idle before its batch is cancelled.
+	UploadTimeout = 24 * time.Hour
+)
+
+// BatchKind says where the codes of a batch come from.
+type BatchKind uint8
+
+// Kinds of batches.
+const (
+	Generate BatchKind = iota + 1 // random codes for the stock
+	Import                        // uploaded codes, for the stock or for their customers
+	Issue                         // a random code for each uploaded customer
+)
+
+// BatchState is the state of a batch.
+type BatchState uint8
+
+// Batch states. A batch can be cancelled in any state.
+const (
+	Uploading  BatchState = iota + 1 // rows are missing; its codes are pending
+	Running                          // codes are being generated or activated
+	Completed                        // all codes exist
+	Cancelling                       // unused codes are being taken back
+	Cancelled
+	Failed // other codes have filled the pattern; the codes generated so far stay
+)
+
+func (s BatchState) String() string {
+	return name(s, "UPLOADING", "RUNNING", "COMPLETED", "CANCELLING", "CANCELLED", "FAILED")
+}
+
+// BatchSpec defines a batch. Reusing its ID with other values is a conflict.
+type BatchSpec struct {
+	Budget ledger.BudgetID
+	ID     string
+	Kind   BatchKind
+	// Count is the number of codes.
+	Count int64
+	// Pattern is empty for an import.
+	Pattern string
+	Terms   Terms
+}
+
+// Batch is the stored state of a batch of unique codes.
+type Batch struct {
+	BatchSpec
+	State BatchState
+	// Uploaded counts the rows received, Done the codes that became usable, and Revoked those that were taken back.
+	Uploaded, Done, Revoked int64
+	// Cursor is the ID of the last code that the current pass over the batch has processed.
+	Cursor string
+	// Due is the time of the next step, or zero if there is none.
+	Created, Due, Ended time.Time
+	// Reason is why the batch was cancelled or failed.
+	Reason string
+}
+
+// Row is an uploaded row: a code for an import, a customer for an issue, or both for an import.
+type Row struct {
+	Text, Customer string
+	// Line identifies the row in errors.
+	Line uint32
+}
+
+// Normalize fills in defaults and validates the fields other than the budget.
+func (s *BatchSpec) Normalize() *ledger.Rejection {
+	s.Terms = s.Terms.withDefaults(Unique)
+	var rej *ledger.Rejection
+	if s.Kind != Import {
+		s.Pattern = cmp.Or(s.Pattern, DefaultPattern)
+		_, rej = ParsePattern(s.Pattern)
+	}
+	if s.Count < 1 || s.Count > MaxBatchCodes {
+		rej = ledger.Invalid("count", fmt.Sprint(s.Count), fmt.Sprintf("1 to %d", MaxBatchCodes), "is out of range")
+	}
+	return cmp.Or(ledger.CheckID("batch_id", s.ID), rej, s.Terms.check())
+}
+
+// ParsedPattern returns the pattern of a normalized spec. That of an import matches nothing.
+func (s *BatchSpec) ParsedPattern() Pattern {
+	p, _ := ParsePattern(s.Pattern)
+	return p
+}
+
+// CheckRows validates rows that follow offset earlier ones, and rejects a row that repeats another.
+func (s *BatchSpec) CheckRows(offset int64, rows []Row) *ledger.Rejection {
+	switch n := int64(len(rows)); {
+	case s.Kind == Generate:
+		return nil
+	case n < 1 || n > MaxUploadRows:
+		return ledger.Invalid("rows", fmt.Sprint(n), fmt.Sprintf("1 to %d per call", MaxUploadRows), "is out of range")
+	case offset < 0 || offset > s.Count-n:
+		return ledger.Invalid("offset", fmt.Sprint(offset), fmt.Sprintf("offset and rows that add up to at most count, %d", s.Count), "is out of range")
+	}
+	seen := Seen{}
+	for _, row := range rows {
+		if rej := seen.Add(s.Kind, row); rej != nil {
+			return rej
+		}
+	}
+	return nil
+}
+
+// Seen maps the canonical codes of an import, or the customers of an issue, to their lines.
+type Seen map[string]uint32
+
+// Add validates a row and rejects it if it repeats an earlier one.
+func (s Seen) Add(kind BatchKind, row Row) *ledger.Rejection {
+	identity, rej := row.Customer, ledger.CheckID("customer", row.Customer)
+	if kind == Import {
+		identity, rej = Canonical("code", row.Text)
+		rej = cmp.Or(rej, ledger.CheckOptionalID("customer", row.Customer))
+	} else if row.Text != "" {
+		rej = &ledger.Rejection{Code: ledger.InvalidArgument, Field: "code", Message: "cannot be given, because the batch generates its codes"}
+	}
+	if rej != nil {
+		return row.Reject(rej)
+	}
+	if line, ok := s[identity]; ok {
+		return row.Repeats(kind, line)
+	}
+	s[identity] = row.Line
+	return nil
+}
+
+// Reject adds the row's line to rej and returns it.
+func (r Row) Reject(rej *ledger.Rejection) *ledger.Rejection {
+	rej.Message += fmt.Sprintf(" (line %d)", r.Line)
+	return rej
+}
+
+// Repeats returns the rejection for a row that repeats the given line.
+func (r Row) Repeats(kind BatchKind, line uint32) *ledger.Rejection {
+	rej := &ledger.Rejection{Code: ledger.DuplicateInBatch, Field: "customer", Value: r.Customer, Instead: "remove one of the two rows"}
+	if kind == Import {
+		rej.Field, rej.Value = "code", Mask(r.Text)
+	}
+	rej.Message = fmt.Sprintf("on line %d repeats line %d", r.Line, line)
+	return rej
+}
+
+// Start returns the batch for a normalized spec: existing, if it is not nil, or else a new one.
+func Start(now time.Time, s *BatchSpec, b *ledger.Budget, existing *Batch) (*Batch, *ledger.Rejection) {
+	if existing == nil {
+		batch := &Batch{BatchSpec: *s, Created: now}
+		batch.Received(now, 0)
+		return batch, cmp.Or(s.Terms.checkNew(now), checkBudget(now, b, Unique))
+	}
+	var diff ledger.Diff
+	diff.Add("budget", s.Budget == existing.Budget)
+	diff.Add("kind", s.Kind == existing.Kind)
+	diff.Add("count", s.Count == existing.Count)
+	diff.Add("pattern", s.Pattern == existing.Pattern)
+	diff.Add("terms", s.Terms == existing.Terms)
+	if len(diff) > 0 {
+		return nil, existing.Conflict(diff...)
+	}
+	batch := *existing
+	return &batch, nil
+}
+
+// Conflict returns the rejection for a request that reuses the batch's ID with different values.
+func (b *Batch) Conflict(fields ...string) *ledger.Rejection {
+	return &ledger.Rejection{
+		Code: ledger.IdempotencyConflict, Field: "batch_id", Value: b.ID, Fields: fields, State: b.State.String(),
+		Message: "was used with different values for " + strings.Join(fields, ", "), Instead: "send the same values, or use another batch ID",
+	}
+}
+
+// CheckUpload reports whether n rows at offset were received before, and rejects them if they cannot be added either.
+func (b *Batch) CheckUpload(offset, n int64) (received bool, rej *ledger.Rejection) {
+	switch {
+	case b.State == Cancelling || b.State == Cancelled:
+		return false, &ledger.Rejection{
+			Code: ledger.CodeIllegalState, Field: "batch_id", Value: b.ID, State: b.State.String(), Message: "was cancelled", Instead: "use another batch ID",
+		}
+	case offset+n <= b.Uploaded:
+		return true, nil
+	case offset != b.Uploaded:
+		return false, ledger.Invalid("offset", fmt.Sprint(offset), fmt.Sprintf("%d, the number of rows received", b.Uploaded), "does not continue the upload")
+	}
+	return false, nil
+}
+
+// Received records n more rows, and starts the batch if none are missing.
+func (b *Batch) Received(now time.Time, n int64) {
+	b.State, b.Due = Running, now
+	if b.Uploaded += n; b.Kind != Generate && b.Uploaded < b.Count {
+		b.State, b.Due = Uploading, now.Add(UploadTimeout)
+	}
+}
+
+// Cancel starts taking back the batch's codes. It reports false if the batch was cancelled before.
+func (b *Batch) Cancel(now time.Time, reason string) bool {
+	if b.State == Cancelling || b.State == Cancelled {
+		return false
+	}
+	b.State, b.Cursor, b.Due, b.Ended, b.Reason = Cancelling, "", now, time.Time{}, reason
+	return true
+}
+
+// End moves the batch to a final state and returns the note that reports it.
+func (b *Batch) End(now time.Time, state BatchState) *ledger.Noted {
+	b.State, b.Cursor, b.Due, b.Ended = state, "", time.Time{}, now
+	what := map[BatchState]string{Completed: NoteBatchCompleted, Cancelled: NoteBatchCancelled, Failed: NoteBatchFailed}[state]
+	return &ledger.Noted{Budget: b.Budget, What: what, About: b.ID, At: now}
+}
+
+// Outstanding returns the number of random codes that the batch has yet to draw.
+func (b *Batch) Outstanding() int64 {
+	if b.Kind == Import || b.State != Uploading && b.State != Running {
+		return 0
+	}
+	return b.Count - max(b.Uploaded, b.Done)
+}
+
+// NewCode returns a pending code of the batch.
+func (b *Batch) NewCode(now time.Time, id string, row Row) *Code {
+	return &Code{Budget: b.Budget, ID: id, Text: row.Text, Kind: Unique, State: Pending, Terms: b.Terms, Holder: row.Customer, Batch: b.ID, Line: row.Line, Created: now, Version: 1}
+}
+
+// Activate returns a pending code as usable.
+func Activate(now time.Time, c Code) *Code {
+	if c.State = InStock; c.Holder != "" {
+		c.State, c.Assigned = Active, now
+	}
+	return &c
+}
+
+// Check returns an error if the stored batch violates an invariant.
+func (b *Batch) Check() error {
+	if b.Done > b.Count || b.Uploaded > b.Count || b.Revoked > b.Done || b.State == Completed && b.Done != b.Count {
+		return fmt.Errorf("it is %s with %d uploaded, %d done and %d revoked of %d codes", b.State, b.Uploaded, b.Done, b.Revoked, b.Count)
+	}
+	return nil
+}

@@ -1,0 +1,110 @@
+package coupon
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// Types of the notes that codes and batches add to their budget's ledger, which publishes them as events.
+const (
+	NoteCreated        = "code.created"
+	NoteClaimed        = "code.claimed"
+	NoteIssued         = "code.issued"
+	NoteRevoked        = "code.revoked"
+	NoteExpiring       = "code.expiring"
+	NoteExpired        = "code.expired"
+	NoteBatchCompleted = "code_batch.completed"
+	NoteBatchCancelled = "code_batch.cancelled"
+	NoteBatchFailed    = "code_batch.failed"
+)
+
+// Note returns a note about the code. Its subject is the code's ID and, after a space, its holder.
+func (c *Code) Note(now time.Time, what string) *ledger.Noted {
+	return &ledger.Noted{Budget: c.Budget, What: what, About: strings.TrimSpace(c.ID + " " + c.Holder), At: now}
+}
+
+// ClaimRequest asks for a code from a budget's stock.
+type ClaimRequest struct {
+	Budget   ledger.BudgetID
+	Customer string
+	Claim
+}
+
+// Check validates the request's fields other than the budget.
+func (r *ClaimRequest) Check() *ledger.Rejection {
+	return cmp.Or(ledger.CheckID("customer", r.Customer), ledger.CheckID("idempotency_key", r.Key),
+		ledger.CheckOptionalID("eligibility.rule_version", r.RuleVersion), checkSize("eligibility.inputs", r.Inputs, MaxInputsBytes))
+}
+
+// CheckClaimable rejects new claims on a budget that is frozen or can no longer pay. Claims may precede its start.
+func CheckClaimable(now time.Time, b *ledger.Budget) *ledger.Rejection {
+	if b.State == ledger.BudgetFrozen {
+		return &ledger.Rejection{
+			Code: ledger.BudgetFrozenCode, Field: "budget", Value: b.ID.String(), State: b.State.String(), Message: "is frozen", Instead: "claim again once it is unfrozen",
+		}
+	}
+	return checkBudget(now, b, Unique)
+}
+
+// Assign returns c, a code in stock, as held by the customer, who has made the given number of earlier claims on the
+// budget. c is nil if the stock is empty.
+func Assign(now time.Time, r *ClaimRequest, c *Code, earlier int) (*Code, *ledger.Rejection) {
+	if c == nil {
+		return nil, &ledger.Rejection{Code: ledger.OutOfStock, Field: "budget", Value: r.Budget.String(), Message: "has no codes in stock"}
+	}
+	if int64(earlier) >= c.ClaimLimit {
+		return nil, &ledger.Rejection{
+			Code: ledger.ClaimLimit, Field: "customer", Value: r.Customer, Limit: fmt.Sprintf("%d per customer", c.ClaimLimit),
+			Message: fmt.Sprintf("has already claimed %d of the codes of budget %s", earlier, r.Budget),
+		}
+	}
+	next := *c
+	next.State, next.Holder, next.Assigned, next.Claim = Active, r.Customer, now, r.Claim
+	return &next, nil
+}
+
+// Revoke returns c as revoked. used is its number of uses, which stand. A code without uses left cannot be revoked.
+func Revoke(now time.Time, c Code, used int64, reason string) (*Code, *ledger.Rejection) {
+	r := &ledger.Rejection{Code: ledger.CodeIllegalState, Field: "code", Value: c.Masked(), State: c.StateAt(now).String()}
+	switch {
+	case !c.StateAt(now).Live():
+		r.Message = "is " + strings.ToLower(r.State)
+	case c.Kind != Shared && c.Spent(used):
+		r.State, r.Message, r.Instead = "USED", "has been used", "release or refund its order first"
+	default:
+		c.State, c.Reason = Revoked, reason
+		return &c, nil
+	}
+	return nil, r
+}
+
+// Lapse returns c after its due notice or expiry, and the type of the note to publish, if any. A code without uses
+// left gets no note.
+func Lapse(now time.Time, c Code, used int64) (next *Code, note string) {
+	if c.StateAt(now) != Expired {
+		c.Noticed, note = true, NoteExpiring
+	} else if c.State = Expired; c.Events || c.Batch == "" {
+		note = NoteExpired
+	}
+	if c.Spent(used) {
+		note = ""
+	}
+	return &c, note
+}
+
+// Check returns an error if the stored code violates an invariant.
+func (c *Code) Check() error {
+	switch {
+	case c.Kind == 0 || c.State == 0:
+		return fmt.Errorf("it has kind %d and state %d", c.Kind, c.State)
+	case c.Holder == "" && c.Claim.Key != "":
+		return fmt.Errorf("it is %s and claimed, but has no holder", c.State)
+	case c.State == InStock && (c.Holder != "" || c.Kind != Unique):
+		return fmt.Errorf("it is in stock, but is %s and has holder %q", c.Kind, c.Holder)
+	}
+	return nil
+}

@@ -1,0 +1,121 @@
+package audit
+
+import (
+	"context"
+	"fmt"
+	"maps"
+
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// readCodes checks coupon codes and their batches against their indexes, and recounts stock and claims.
+func (a *audit) readCodes(ctx context.Context) error {
+	err := tableAudit[coupon.Code]{
+		Table: schema.Codes, phase: "codes", check: checkCodes, valid: (*coupon.Code).Check, related: a.visitCode,
+		state: func(c *coupon.Code) fmt.Stringer { return c.State },
+	}.run(ctx, a)
+	if err != nil {
+		return err
+	}
+	err = tableAudit[coupon.Batch]{
+		Table: schema.CodeBatches, phase: "codes", check: checkCodes, valid: (*coupon.Batch).Check,
+		state:   func(b *coupon.Batch) fmt.Stringer { return b.State },
+		related: func(kv.Reader, *coupon.Batch, *findings) error { return nil },
+	}.run(ctx, a)
+	if err != nil {
+		return err
+	}
+	tenants, err := a.tenantsIn(ctx, schema.TableCode)
+	for i := 0; i < len(tenants) && err == nil; i++ {
+		err = a.recountCodes(ctx, tenants[i])
+	}
+	return err
+}
+
+// visitCode checks that a code's budget exists and that its customer was within the limit on claims.
+func (a *audit) visitCode(r kv.Reader, c *coupon.Code, f *findings) error {
+	var claims kv.Rows
+	if b := c.Budget; c.Claim.Key != "" {
+		claims = r.Range(schema.CodesByHolder.Prefix(a.s.keys, b.Tenant, c.Holder, b.Funder, b.Key, c.Claim.Key).All(), kv.RangeOptions{Limit: 2})
+	}
+	if budget := a.s.keys.Budget(c.Budget); f.first(budget) {
+		if _, ok, err := r.Get(budget).Wait(); err != nil {
+			return err
+		} else if !ok {
+			f.add(checkBelongs, "%s belongs to budget %s, which does not exist", describe(schema.Codes, c), c.Budget)
+		}
+	}
+	if claims == nil {
+		return nil
+	}
+	same, _, err := claims.Wait()
+	if len(same) > 1 {
+		f.add(checkCodes, "%s is one of several codes that customer %s claimed with key %s", describe(schema.Codes, c), c.Holder, c.Claim.Key)
+	}
+	return err
+}
+
+// recountCodes compares a tenant's counters with its codes. The codes do not fit in one transaction, so it reads the
+// counters before and after them, and skips those that have changed meanwhile.
+func (a *audit) recountCodes(ctx context.Context, tenant string) error {
+	before, after := newRecount(a.s), newRecount(a.s)
+	damaged := false
+	scan := func(c *recount, prefixes ...schema.Key) error {
+		count := counterOf(c, schema.Codes)
+		for _, prefix := range prefixes {
+			err := a.s.db.Scan(ctx, prefix.All(), func(rows []kv.KeyValue) error {
+				for _, row := range rows {
+					damaged = count(row) != nil || damaged // reported by tableAudit
+				}
+				return nil
+			})
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	counters := []schema.Key{schema.CodesInState.Prefix(a.s.keys, tenant), schema.CodesClaimed.Prefix(a.s.keys, tenant)}
+	if err := scan(before, append(counters, schema.Codes.Prefix(a.s.keys, tenant))...); err != nil {
+		return err
+	}
+	if err := scan(after, counters...); err != nil || damaged {
+		return err
+	}
+	a.compareCodeCounters(before, after)
+	return nil
+}
+
+// compareCodeCounters reports the counters in before that differ from its rows, for each budget whose counters are the
+// same in after. A code never returns to an earlier state, so no code of such a budget has changed.
+func (a *audit) compareCodeCounters(before, after *recount) {
+	parse := func(key string) (*coupon.Code, *schema.Index[coupon.Code]) {
+		x := schema.Match(a.s.keys, []*schema.Index[coupon.Code]{schema.CodesInState, schema.CodesClaimed}, []byte(key))
+		if x == nil {
+			return nil, nil
+		}
+		c, _ := x.Parse(a.s.keys, []byte(key))
+		return c, x
+	}
+	changed := map[string]bool{}
+	for key := range maps.Keys(after.stored) {
+		if c, _ := parse(key); c != nil && before.stored[key] != after.stored[key] {
+			changed[c.Budget.String()] = true
+		}
+	}
+	for _, key := range before.counters() {
+		c, x := parse(key)
+		if c == nil || changed[c.Budget.String()] || c.State == coupon.Pending { // pending codes come and go
+			continue
+		}
+		what := "claimed"
+		if x == schema.CodesInState {
+			what = c.State.String()
+		}
+		if a.count(1, checkCounters); before.stored[key] != before.actual[key] {
+			a.report(checkCounters, "budget %s of tenant %s counts %d codes that are %s, and has %d", c.Budget, c.Budget.Tenant, before.stored[key], what, before.actual[key])
+		}
+	}
+}

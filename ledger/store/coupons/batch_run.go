@@ -1,0 +1,173 @@
+package coupons
+
+import (
+	"context"
+	"crypto/rand"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/work"
+)
+
+const (
+	// stepCodes is the maximum number of codes that one step of a batch writes. Other commits wait behind a step, so it
+	// is small.
+	stepCodes = 250
+	// drawRounds is the maximum number of rounds of reads in which a transaction looks for free codes.
+	drawRounds = 4
+)
+
+// Advance runs one step of the tenant's batch that has waited longest. It returns n if it ran a step, which tells the
+// scanner to call again at once, and otherwise 0.
+//
+// A step changes the batch's row and its codes in one transaction, so it needs no lease, and a crash loses nothing.
+func (s *Store) Advance(ctx context.Context, tenant string, n int) (int, error) {
+	var before, after coupon.Batch
+	err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		now := s.db.Now()
+		before, after = coupon.Batch{}, coupon.Batch{}
+		entries, _, err := tx.Snapshot().Range(s.keys.DueBy(schema.LaneCodeBatch, work.Place{Tenant: tenant}, now), kv.RangeOptions{Limit: 1}).Wait()
+		if err != nil || len(entries) == 0 {
+			return err
+		}
+		b, err := schema.CodeBatches.Resolve(s.keys, tx, entries[0])
+		if err != nil {
+			return err
+		}
+		before, b.Due = *b, now
+		switch size := db.BatchSize(ctx, stepCodes); {
+		case b.State == coupon.Uploading:
+			b.Cancel(now, "the upload was not completed")
+		case b.State == coupon.Cancelling:
+			err = s.takeBack(tx, now, b, size)
+		case b.Kind == coupon.Generate:
+			err = s.generate(tx, now, b, size)
+		default:
+			err = s.activate(tx, now, b, size)
+		}
+		after = *b
+		schema.CodeBatches.Put(s.keys, tx, &before, b)
+		return err
+	})
+	if err != nil || after.ID == "" {
+		return 0, err
+	}
+	s.Totals.Created.Add(after.Done - before.Done)
+	s.Totals.Revoked.Add(after.Revoked - before.Revoked)
+	return n, nil
+}
+
+// generate adds up to n random codes to the stock.
+func (s *Store) generate(tx kv.Tx, now time.Time, b *coupon.Batch, n int) error {
+	secret, err := s.secretForWriting(tx)
+	if err != nil {
+		return err
+	}
+	codes, err := s.draw(tx, now, secret, b, int(min(int64(n), b.Outstanding())))
+	if err != nil {
+		return err
+	}
+	for _, c := range codes {
+		schema.Codes.Put(s.keys, tx, nil, coupon.Activate(now, *c))
+	}
+	if b.Done += int64(len(codes)); b.Done == b.Count {
+		s.publish(tx, b.End(now, coupon.Completed))
+	} else if len(codes) == 0 {
+		b.Reason = "other codes have filled the pattern"
+		s.publish(tx, b.End(now, coupon.Failed))
+	}
+	return nil
+}
+
+// draw returns n pending codes of b's pattern that do not exist yet. It returns fewer only if the pattern is nearly
+// full.
+func (s *Store) draw(tx kv.Tx, now time.Time, secret *coupon.Secret, b *coupon.Batch, n int) ([]*coupon.Code, error) {
+	var seed [32]byte
+	rand.Read(seed[:])
+	next, seen, free := b.ParsedPattern().Generator(seed), make(map[string]bool, n), make([]*coupon.Code, 0, n)
+	for round, tries := 0, n; round < drawRounds && len(free) < n; round, tries = round+1, 4*(n-len(free))+64 {
+		candidates, rows := make([]*coupon.Code, 0, tries), make([]kv.Value, 0, tries)
+		for range tries {
+			text := next()
+			canonical, rej := coupon.Canonical("pattern", text)
+			if rej != nil || seen[canonical] {
+				continue
+			}
+			seen[canonical] = true
+			c := b.NewCode(now, secret.ID(b.Budget.Tenant, canonical), coupon.Row{Text: text})
+			candidates, rows = append(candidates, c), append(rows, tx.Get(s.keys.Code(b.Budget.Tenant, c.ID)))
+		}
+		for i, row := range rows {
+			if _, taken, err := row.Wait(); err != nil {
+				return nil, err
+			} else if !taken && len(free) < n {
+				free = append(free, candidates[i])
+			}
+		}
+	}
+	return free, nil
+}
+
+// activate makes up to n uploaded codes usable.
+func (s *Store) activate(tx kv.Tx, now time.Time, b *coupon.Batch, n int) error {
+	codes, more, err := s.nextCodes(tx, b, n)
+	if err != nil {
+		return err
+	}
+	for i := range codes {
+		c := coupon.Activate(now, codes[i])
+		schema.Codes.Put(s.keys, tx, &codes[i], c)
+		if c.Events && c.Holder != "" {
+			s.publish(tx, c.Note(now, coupon.NoteIssued))
+		}
+	}
+	if b.Done += int64(len(codes)); !more {
+		s.publish(tx, b.End(now, coupon.Completed))
+	}
+	return nil
+}
+
+// takeBack visits up to n codes. It deletes the pending ones and revokes those that can still be used.
+func (s *Store) takeBack(tx kv.Tx, now time.Time, b *coupon.Batch, n int) error {
+	codes, more, err := s.nextCodes(tx, b, n)
+	if err != nil {
+		return err
+	}
+	used, err := db.Gather(tx, codes, s.uses)
+	if err != nil {
+		return err
+	}
+	for i := range codes {
+		c := &codes[i]
+		if c.State == coupon.Pending {
+			schema.Codes.Put(s.keys, tx, c, nil)
+		} else if next, rej := coupon.Revoke(now, *c, used[i], b.Reason); rej == nil {
+			schema.Codes.Put(s.keys, tx, c, next)
+			if b.Revoked++; c.Events && c.Holder != "" {
+				s.publish(tx, c.Note(now, coupon.NoteRevoked))
+			}
+		}
+	}
+	if !more {
+		s.publish(tx, b.End(now, coupon.Cancelled))
+	}
+	return nil
+}
+
+// nextCodes reads up to n codes after b's cursor, and advances the cursor.
+func (s *Store) nextCodes(tx kv.Tx, b *coupon.Batch, n int) (codes []coupon.Code, more bool, err error) {
+	index := s.keys.CodesOf(b.Budget, coupon.Unique).Str(b.ID)
+	rest := index.All()
+	rest.Begin = kv.After(index.Str(b.Cursor))
+	entries, more, err := tx.Range(rest, kv.RangeOptions{Limit: n}).Wait()
+	if err != nil {
+		return nil, false, err
+	}
+	if codes, err = schema.Codes.ResolveAll(s.keys, tx, entries); len(codes) > 0 {
+		b.Cursor = codes[len(codes)-1].ID
+	}
+	return codes, more, err
+}

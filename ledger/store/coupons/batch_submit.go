@@ -1,0 +1,202 @@
+package coupons
+
+import (
+	"context"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// Submit creates a batch unless it exists, and adds the rows that follow offset earlier ones. A batch that generates
+// codes has no rows. The batch runs in the background once it has all rows. If the call changed nothing because it
+// was made before, replayed is true.
+func (s *Store) Submit(ctx context.Context, spec coupon.BatchSpec, offset int64, rows []coupon.Row) (b *coupon.Batch, replayed bool, err error) {
+	if rej := spec.Normalize(); rej != nil {
+		return nil, false, rej
+	}
+	if rej := spec.CheckRows(offset, rows); rej != nil {
+		return nil, false, rej
+	}
+	if spec.Kind != coupon.Import && offset == 0 {
+		if err := s.checkRoom(ctx, &spec); err != nil {
+			return nil, false, err
+		}
+	}
+	wrote := false
+	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
+		now, budgetRow := s.db.Now(), tx.Get(s.keys.Budget(spec.Budget))
+		old, err := schema.CodeBatches.Get(s.keys, tx, s.keys.CodeBatch(spec.Budget.Tenant, spec.ID))
+		if err != nil {
+			return err
+		}
+		secret, err := s.secretForWriting(tx)
+		if err != nil {
+			return err
+		}
+		budget, err := budgetIn(budgetRow, spec.Budget)
+		if err != nil {
+			return err
+		}
+		next, rej := coupon.Start(now, &spec, budget, old)
+		if rej != nil {
+			return rej
+		}
+		repeated := old != nil
+		if b = next; spec.Kind != coupon.Generate {
+			if repeated, err = s.upload(tx, now, secret, b, offset, rows); err != nil {
+				return err
+			}
+		}
+		if replayed = repeated && (!wrote || !a.MayHaveCommitted); !repeated {
+			schema.CodeBatches.Put(s.keys, tx, old, b)
+			wrote = true
+		}
+		return nil
+	})
+	return b, replayed, err
+}
+
+// upload stores rows as pending codes of b. If b has received them before, it only verifies them.
+func (s *Store) upload(tx kv.Tx, now time.Time, secret *coupon.Secret, b *coupon.Batch, offset int64, rows []coupon.Row) (repeated bool, err error) {
+	repeated, rej := b.CheckUpload(offset, int64(len(rows)))
+	if rej != nil {
+		return false, rej
+	}
+	codes := make([]*coupon.Code, len(rows))
+	for i, row := range rows {
+		id := ""
+		if b.Kind == coupon.Import {
+			canonical, _ := coupon.Canonical("code", row.Text) // checked by CheckRows
+			id = secret.ID(b.Budget.Tenant, canonical)
+		}
+		codes[i] = b.NewCode(now, id, row)
+	}
+	existing, err := db.Gather(tx, codes, s.duplicateOf)
+	if err != nil {
+		return false, err
+	}
+	for i, e := range existing {
+		switch row := rows[i]; {
+		case repeated && (e == nil || e.Batch != b.ID || e.Line != row.Line):
+			return false, row.Reject(b.Conflict("rows"))
+		case repeated || e == nil:
+		case e.Batch == b.ID:
+			return false, row.Repeats(b.Kind, e.Line)
+		default:
+			return false, row.Reject(coupon.Exists("code", e))
+		}
+	}
+	if repeated {
+		return true, nil
+	}
+	if b.Kind == coupon.Issue {
+		drawn, err := s.draw(tx, now, secret, b, len(codes))
+		if err != nil {
+			return false, err
+		}
+		if len(drawn) < len(codes) {
+			p := b.ParsedPattern()
+			return false, p.CheckRoom(p.Room(), b.Outstanding())
+		}
+		for i, c := range codes {
+			c.ID, c.Text = drawn[i].ID, drawn[i].Text
+		}
+	}
+	for _, c := range codes {
+		schema.Codes.Put(s.keys, tx, nil, c)
+	}
+	b.Received(now, int64(len(rows)))
+	return false, nil
+}
+
+// duplicateOf returns the stored code that has c's ID or, if c has no ID yet, c's batch and holder. It returns nil if
+// there is none.
+func (s *Store) duplicateOf(r kv.Reader, c *coupon.Code) (*coupon.Code, error) {
+	b := c.Budget
+	if c.ID != "" {
+		return schema.Codes.Get(s.keys, r, s.keys.Code(b.Tenant, c.ID))
+	}
+	issued := schema.CodesByHolder.Prefix(s.keys, b.Tenant, c.Holder, b.Funder, b.Key, "", c.Batch)
+	entries, _, err := r.Range(issued.All(), kv.RangeOptions{Limit: 1}).Wait()
+	if err != nil || len(entries) == 0 {
+		return nil, err
+	}
+	return schema.Codes.Resolve(s.keys, r, entries[0])
+}
+
+// checkRoom rejects a new batch whose pattern has too little room beside the tenant's codes and those that unfinished
+// batches will draw. Usually the count of all codes of the pattern's length settles it; otherwise it reads the codes.
+func (s *Store) checkRoom(ctx context.Context, spec *coupon.BatchSpec) error {
+	tenant, p := spec.Budget.Tenant, spec.ParsedPattern()
+	var exists bool
+	var sameLength, taken int64
+	err := s.db.Read(ctx, func(r kv.Reader) error {
+		row := r.Get(s.keys.CodeBatch(tenant, spec.ID))
+		due := r.Range(schema.CodeBatchesDue.Prefix(s.keys, tenant).All(), kv.RangeOptions{Limit: db.MaxPageSize})
+		var err error
+		if sameLength, err = count(r, schema.CodesOfLength.Prefix(s.keys, tenant, uint64(p.Len()))); err != nil { //nolint:gosec // a length
+			return err
+		}
+		if _, exists, err = row.Wait(); err != nil {
+			return err
+		}
+		entries, _, err := due.Wait()
+		if err != nil {
+			return err
+		}
+		unfinished, err := schema.CodeBatches.ResolveAll(s.keys, r, entries)
+		taken = 0
+		for i := range unfinished {
+			if b := &unfinished[i]; p.Overlaps(b.ParsedPattern()) {
+				taken += b.Outstanding()
+			}
+		}
+		return err
+	})
+	if err != nil || exists || p.CheckRoom(taken+sameLength, spec.Count) == nil {
+		return err
+	}
+	if sameLength > 0 {
+		err = s.db.Scan(ctx, schema.Codes.Prefix(s.keys, tenant).All(), func(rows []kv.KeyValue) error {
+			for _, row := range rows {
+				c, err := schema.Codes.Decode(s.keys, row)
+				if err != nil {
+					return err
+				}
+				if p.Matches(c.Text) {
+					taken++
+				}
+			}
+			return nil
+		})
+	}
+	if rej := p.CheckRoom(taken, spec.Count); err == nil && rej != nil {
+		return rej
+	}
+	return err
+}
+
+// Cancel stops a batch, in any state, and starts revoking its unused codes and deleting its pending ones. If the batch
+// was cancelled before, replayed is true.
+func (s *Store) Cancel(ctx context.Context, tenant, id, reason string) (b *coupon.Batch, replayed bool, err error) {
+	if rej := coupon.CheckReason(reason); rej != nil {
+		return nil, false, rej
+	}
+	wrote := false
+	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
+		if b, err = s.findBatch(tx, tenant, id); err != nil {
+			return err
+		}
+		old := *b
+		changed := b.Cancel(s.db.Now(), reason)
+		if replayed = !changed && (!wrote || !a.MayHaveCommitted); changed {
+			schema.CodeBatches.Put(s.keys, tx, &old, b)
+			wrote = true
+		}
+		return nil
+	})
+	return b, replayed, err
+}

@@ -1,0 +1,221 @@
+package coupons
+
+import (
+	"bytes"
+	"crypto/rand"
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// claimTx decides a group of claims on one budget in a transaction. It reads in two rounds: the budget, the stock index
+// and the customers' earlier claims, and then the codes and their uses.
+type claimTx struct {
+	s      *Store
+	budget ledger.BudgetID
+	claims []*claim
+	cursor []byte
+	spare  int
+
+	// The remaining fields belong to one attempt.
+	now time.Time
+	// stock holds the codes that can be assigned, in index order. more is set if the index may have others.
+	stock []*coupon.Code
+	more  bool
+	// last is the index key of the last code that left the stock, and skipped counts the used codes that left it.
+	last    []byte
+	skipped int
+	// held maps each customer to the codes claimed from the budget. Codes that were not read have only their key fields.
+	held map[string][]*View
+	// first is the first code that the attempt found in the index.
+	first *coupon.Code
+}
+
+func (t *claimTx) run(tx kv.Tx, a kv.Attempt) error {
+	if t.first != nil { // probably a conflict with another node, so move to a random part of the stock
+		var random coupon.Secret
+		rand.Read(random[:])
+		t.first.ID = random.ID("", "")
+		t.cursor = schema.CodeStock.Key(t.s.keys, t.first)
+	}
+	t.now, t.stock, t.last, t.skipped, t.first = t.s.db.Now(), nil, nil, 0, nil
+	budgetRow := tx.Get(t.s.keys.Budget(t.budget))
+	customers := t.startClaimReads(tx)
+	entries, err := t.readStock(tx.Snapshot())
+	if err != nil {
+		return err
+	}
+	budget, err := budgetIn(budgetRow, t.budget)
+	if err != nil {
+		return err
+	}
+	repeated, err := t.loadClaims(customers)
+	if err != nil {
+		return err
+	}
+	for _, v := range repeated {
+		db.Prefetch(tx, t.s.keys.Code(t.budget.Tenant, v.ID))
+	}
+	if err := t.loadStock(tx, entries); err != nil {
+		return err
+	}
+	err = db.Interleave(tx, len(repeated), func(r kv.Reader, i int) error {
+		c, err := t.s.find(r, t.budget.Tenant, repeated[i].ID)
+		if err != nil {
+			return err
+		}
+		v, err := t.s.view(r, t.now, c)
+		*repeated[i] = *v
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	closed := coupon.CheckClaimable(t.now, budget)
+	for _, c := range t.claims {
+		t.decide(tx, c, closed, a.MayHaveCommitted)
+	}
+	return nil
+}
+
+// startClaimReads issues a read of each customer's claims. Their conflict ranges enforce the limit across nodes.
+func (t *claimTx) startClaimReads(tx kv.Tx) map[string]kv.Rows {
+	reads := make(map[string]kv.Rows, len(t.claims))
+	for _, c := range t.claims {
+		if reads[c.Customer] == nil {
+			held := schema.CodesByHolder.Prefix(t.s.keys, t.budget.Tenant, c.Customer, t.budget.Funder, t.budget.Key)
+			claimed := held.All()
+			claimed.Begin = held.Str("").All().End // issued codes have no claim key
+			reads[c.Customer] = tx.Range(claimed, kv.RangeOptions{})
+		}
+	}
+	return reads
+}
+
+// loadClaims fills t.held and returns the codes whose claims are being repeated.
+func (t *claimTx) loadClaims(reads map[string]kv.Rows) (repeated []*View, err error) {
+	t.held = make(map[string][]*View, len(reads))
+	for customer, read := range reads {
+		entries, _, err := read.Wait()
+		if err != nil {
+			return nil, err
+		}
+		for _, e := range entries {
+			c, err := schema.CodesByHolder.Parse(t.s.keys, e.Key)
+			if err != nil {
+				return nil, schema.Corrupt("holder index key", err)
+			}
+			t.held[customer] = append(t.held[customer], &View{Code: *c})
+		}
+	}
+	for _, c := range t.claims {
+		if v := t.earlier(c); v != nil && !slices.Contains(repeated, v) {
+			repeated = append(repeated, v)
+		}
+	}
+	return repeated, nil
+}
+
+// earlier returns the code that was claimed with c's key, or nil.
+func (t *claimTx) earlier(c *claim) *View {
+	for _, v := range t.held[c.Customer] {
+		if v.Claim.Key == c.Key {
+			return v
+		}
+	}
+	return nil
+}
+
+// readStock returns an index entry for each claim, starting at the cursor and wrapping around. Starting there avoids
+// both other nodes' claims and the engine's tombstones of earlier ones.
+func (t *claimTx) readStock(r kv.Reader) ([]kv.KeyValue, error) {
+	after, n := t.s.keys.StockAt(t.budget, t.now), len(t.claims)+t.spare
+	before := kv.Range{Begin: after.Begin}
+	if bytes.Compare(t.cursor, after.Begin) > 0 {
+		after.Begin = kv.After(t.cursor)
+		before.End = after.Begin
+	}
+	entries, more, err := r.Range(after, kv.RangeOptions{Limit: n}).Wait()
+	if t.more = more; err != nil || len(entries) == n || before.End == nil {
+		return entries, err
+	}
+	wrapped, more, err := r.Range(before, kv.RangeOptions{Limit: n - len(entries)}).Wait()
+	t.more = more
+	return slices.Concat(entries, wrapped), err
+}
+
+// loadStock fills t.stock from index entries, and takes the codes that their bearers have used out of the stock.
+func (t *claimTx) loadStock(tx kv.Tx, entries []kv.KeyValue) error {
+	codes, rows := make([]coupon.Code, len(entries)), make([]kv.Value, len(entries))
+	for i, e := range entries {
+		c, err := schema.CodeStock.Parse(t.s.keys, e.Key)
+		if err != nil {
+			return schema.Corrupt("stock index key", err)
+		}
+		codes[i], rows[i] = *c, tx.Get(t.s.keys.Code(t.budget.Tenant, c.ID))
+	}
+	used, err := db.Gather(tx, codes, t.s.uses)
+	if err != nil {
+		return err
+	}
+	for i := range codes {
+		raw, err := db.Wanted(rows[i], "code in stock")
+		if err != nil {
+			return err
+		}
+		c, err := schema.DecodeCode(t.budget.Tenant, codes[i].ID, raw)
+		if err == nil && c.State != coupon.InStock {
+			err = schema.ErrValue
+		}
+		if err != nil {
+			return schema.Corrupt("code "+codes[i].ID, err)
+		}
+		if i == 0 {
+			t.first = &coupon.Code{Budget: c.Budget, Terms: c.Terms}
+		}
+		if used[i] == 0 {
+			t.stock = append(t.stock, c)
+			continue
+		}
+		next := *c
+		next.State = coupon.Active
+		schema.Codes.Put(t.s.keys, tx, c, &next)
+		t.skipped++
+	}
+	return nil
+}
+
+// decide sets a claim's result. closed, if not nil, rejects all new claims.
+func (t *claimTx) decide(tx kv.Tx, c *claim, closed *ledger.Rejection, mayHaveCommitted bool) {
+	c.view, c.replayed, c.err = t.earlier(c), false, nil
+	var code *coupon.Code
+	switch {
+	case c.view != nil:
+		c.replayed = !mayHaveCommitted || c.assigned != c.view.ID
+		return
+	case closed != nil:
+		c.err = closed
+		return
+	case len(t.stock) > 0:
+		code = t.stock[0]
+	case t.more:
+		return
+	}
+	next, rej := coupon.Assign(t.now, &c.ClaimRequest, code, len(t.held[c.Customer]))
+	if rej != nil {
+		c.err = rej
+		return
+	}
+	c.view, c.assigned = &View{Code: *next}, next.ID
+	t.held[c.Customer] = append(t.held[c.Customer], c.view)
+	t.stock, t.last = t.stock[1:], schema.CodeStock.Key(t.s.keys, code)
+	schema.Codes.Put(t.s.keys, tx, code, next)
+	if next.Events {
+		t.s.publish(tx, next.Note(t.now, coupon.NoteClaimed))
+	}
+}

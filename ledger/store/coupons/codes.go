@@ -1,0 +1,198 @@
+package coupons
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/limits"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/work"
+)
+
+// Store stores codes and batches. It is safe for concurrent use.
+type Store struct {
+	Totals Totals
+
+	db     *db.DB
+	keys   *schema.Keys
+	limits *limits.Limits
+	secret atomic.Pointer[coupon.Secret] // nil until read; a stored secret never changes
+
+	mu     sync.Mutex
+	queues map[ledger.BudgetID]*claimQueue
+}
+
+// New returns a Store backed by d.
+func New(d *db.DB, l *limits.Limits) *Store {
+	return &Store{db: d, keys: &d.Keys, limits: l, queues: map[ledger.BudgetID]*claimQueue{}}
+}
+
+// Totals counts the codes that this process has changed since it started.
+type Totals struct{ Created, Claimed, Revoked, Expired atomic.Int64 }
+
+// View is a code as callers see it. Its State includes an expiry that has not been recorded yet.
+type View struct {
+	coupon.Code
+	// Used is the number of uses that are held or committed.
+	Used int64
+}
+
+// Create creates a code. If the same request created it before, replayed is true.
+func (s *Store) Create(ctx context.Context, req coupon.Request) (v *View, replayed bool, err error) {
+	wrote := false
+	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
+		now, budgetRow := s.db.Now(), tx.Get(s.keys.Budget(req.Budget))
+		secret, err := s.secretForWriting(tx)
+		if err != nil {
+			return err
+		}
+		id, text, rej := req.Identify(secret)
+		if rej != nil {
+			return rej
+		}
+		existing, err := schema.Codes.Get(s.keys, tx, s.keys.Code(req.Budget.Tenant, id))
+		if err != nil {
+			return err
+		}
+		budget, err := budgetIn(budgetRow, req.Budget)
+		if err != nil {
+			return err
+		}
+		c, exists, rej := coupon.Create(now, &req, id, text, budget, existing)
+		if rej != nil {
+			return rej
+		}
+		if replayed = exists && (!wrote || !a.MayHaveCommitted); exists {
+			v, err = s.view(tx.Snapshot(), now, c)
+			return err
+		}
+		v, wrote = &View{Code: *c}, true
+		schema.Codes.Put(s.keys, tx, nil, c)
+		s.publish(tx, c.Note(now, coupon.NoteCreated))
+		return nil
+	})
+	if err == nil && !replayed {
+		s.Totals.Created.Add(1)
+	}
+	return v, replayed, err
+}
+
+// Revoke ends a code before its time. Orders that have used it are not affected. If the code was revoked before,
+// replayed is true.
+func (s *Store) Revoke(ctx context.Context, tenant, id, reason string) (v *View, replayed bool, err error) {
+	if rej := coupon.CheckReason(reason); rej != nil {
+		return nil, false, rej
+	}
+	wrote := false
+	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
+		now := s.db.Now()
+		c, err := s.find(tx, tenant, id)
+		if err != nil {
+			return err
+		}
+		uses := kv.Reader(tx)
+		if c.Kind != coupon.Unique {
+			uses = tx.Snapshot() // a busy shared code must not keep its own revocation from committing
+		}
+		if v, err = s.view(uses, now, c); err != nil {
+			return err
+		}
+		if replayed = c.State == coupon.Revoked && (!wrote || !a.MayHaveCommitted); c.State == coupon.Revoked {
+			return nil
+		}
+		next, rej := coupon.Revoke(now, *c, v.Used, reason)
+		if rej != nil {
+			return rej
+		}
+		v.Code, wrote = *next, true
+		schema.Codes.Put(s.keys, tx, c, next)
+		s.publish(tx, next.Note(now, coupon.NoteRevoked))
+		return nil
+	})
+	if err == nil && !replayed {
+		s.Totals.Revoked.Add(1)
+	}
+	return v, replayed, err
+}
+
+// Expire processes up to n of a tenant's due notices and expiries, and returns their number.
+func (s *Store) Expire(ctx context.Context, tenant string, n int) (int, error) {
+	var due []coupon.Code
+	var expired int64
+	err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		now := s.db.Now()
+		entries, _, err := tx.Snapshot().Range(s.keys.DueBy(schema.LaneCode, work.Place{Tenant: tenant}, now), kv.RangeOptions{Limit: n}).Wait()
+		if err != nil {
+			return err
+		}
+		if due, err = schema.Codes.ResolveAll(s.keys, tx, entries); err != nil {
+			return err
+		}
+		used, err := db.Gather(tx.Snapshot(), due, s.uses)
+		if err != nil {
+			return err
+		}
+		expired = 0
+		for i := range due {
+			next, note := coupon.Lapse(now, due[i], used[i])
+			schema.Codes.Put(s.keys, tx, &due[i], next)
+			if note != "" {
+				s.publish(tx, next.Note(now, note))
+			}
+			if next.State == coupon.Expired {
+				expired++
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return 0, err
+	}
+	s.Totals.Expired.Add(expired)
+	return len(due), nil
+}
+
+// publish queues a note for the budget's ledger, which turns it into an event.
+func (s *Store) publish(tx kv.Tx, n *ledger.Noted) { tx.Set(s.keys.Note(n), nil) }
+
+// find reads a code that callers can see.
+func (s *Store) find(r kv.Reader, tenant, id string) (*coupon.Code, error) {
+	c, err := schema.Codes.Get(s.keys, r, s.keys.Code(tenant, id))
+	if err == nil && (c == nil || c.State == coupon.Pending) {
+		return nil, &ledger.Rejection{Code: ledger.CodeNotFound, Field: "code", Message: "does not exist"}
+	}
+	return c, err
+}
+
+func (s *Store) view(r kv.Reader, now time.Time, c *coupon.Code) (v *View, err error) {
+	v = &View{Code: *c}
+	v.State = c.StateAt(now)
+	if v.Used, err = s.uses(r, *c); v.State == coupon.InStock && v.Used > 0 {
+		v.State = coupon.Active // no claim will get it
+	}
+	return v, err
+}
+
+// uses returns the number of uses of a code that are held or committed.
+func (s *Store) uses(r kv.Reader, c coupon.Code) (int64, error) {
+	return s.limits.CodeUses(r, c.Budget.Tenant, c.ID, c.Kind == coupon.Shared)
+}
+
+// budgetIn waits for a read of a budget or wallet, which must exist.
+func budgetIn(row kv.Value, id ledger.BudgetID) (*ledger.Budget, error) {
+	raw, ok, err := row.Wait()
+	if err != nil {
+		return nil, err
+	}
+	if !ok {
+		return nil, &ledger.Rejection{Code: ledger.BudgetNotFound, Field: "budget", Value: id.String(), Message: "does not exist"}
+	}
+	b, err := schema.DecodeBudget(id, raw)
+	return b, schema.CorruptIf("budget "+id.String(), err)
+}

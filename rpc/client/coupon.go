@@ -1,0 +1,93 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/pause"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// CreateCode creates a shared code, a unique code or a gift card.
+func (c *Client) CreateCode(ctx context.Context, req *cofferv1.CreateCodeRequest) (*cofferv1.CreateCodeResponse, error) {
+	return call(ctx, c, kindCommand, c.coupons.CreateCode, req)
+}
+
+// GetCode returns a code by its ID or text.
+func (c *Client) GetCode(ctx context.Context, req *cofferv1.GetCodeRequest) (*cofferv1.GetCodeResponse, error) {
+	return call(ctx, c, kindRead, c.coupons.GetCode, req)
+}
+
+// ListCodes returns one page of a budget's codes.
+func (c *Client) ListCodes(ctx context.Context, req *cofferv1.ListCodesRequest) (*cofferv1.ListCodesResponse, error) {
+	return call(ctx, c, kindRead, c.coupons.ListCodes, req)
+}
+
+// ListCustomerCodes returns one page of the codes that a customer holds.
+func (c *Client) ListCustomerCodes(ctx context.Context, req *cofferv1.ListCustomerCodesRequest) (*cofferv1.ListCustomerCodesResponse, error) {
+	return call(ctx, c, kindRead, c.coupons.ListCustomerCodes, req)
+}
+
+// ClaimCode assigns a code from a budget's stock to a customer. A repeated key returns the same code.
+func (c *Client) ClaimCode(ctx context.Context, req *cofferv1.ClaimCodeRequest) (*cofferv1.ClaimCodeResponse, error) {
+	return call(ctx, c, kindCommand, c.coupons.ClaimCode, req)
+}
+
+// GetCodeStock counts a budget's codes.
+func (c *Client) GetCodeStock(ctx context.Context, req *cofferv1.GetCodeStockRequest) (*cofferv1.GetCodeStockResponse, error) {
+	return call(ctx, c, kindRead, c.coupons.GetCodeStock, req)
+}
+
+// RevokeCode ends a code. Orders that have used it are not affected.
+func (c *Client) RevokeCode(ctx context.Context, req *cofferv1.RevokeCodeRequest) (*cofferv1.RevokeCodeResponse, error) {
+	return call(ctx, c, kindCommand, c.coupons.RevokeCode, req)
+}
+
+// GenerateCodes starts a batch that adds random codes to a budget's stock.
+func (c *Client) GenerateCodes(ctx context.Context, req *cofferv1.GenerateCodesRequest) (*cofferv1.GenerateCodesResponse, error) {
+	return call(ctx, c, kindCommand, c.coupons.GenerateCodes, req)
+}
+
+// ImportCodes uploads up to 1,000 codes of a batch, which starts once it has all of them.
+func (c *Client) ImportCodes(ctx context.Context, req *cofferv1.ImportCodesRequest) (*cofferv1.ImportCodesResponse, error) {
+	return call(ctx, c, kindCommand, c.coupons.ImportCodes, req)
+}
+
+// IssueCodes uploads up to 1,000 customers of a batch that gives each customer a random code.
+func (c *Client) IssueCodes(ctx context.Context, req *cofferv1.IssueCodesRequest) (*cofferv1.IssueCodesResponse, error) {
+	return call(ctx, c, kindCommand, c.coupons.IssueCodes, req)
+}
+
+// GetCodeBatch returns a batch of codes and its progress.
+func (c *Client) GetCodeBatch(ctx context.Context, req *cofferv1.GetCodeBatchRequest) (*cofferv1.GetCodeBatchResponse, error) {
+	return call(ctx, c, kindRead, c.coupons.GetCodeBatch, req)
+}
+
+// ListCodeBatches returns one page of batches of codes.
+func (c *Client) ListCodeBatches(ctx context.Context, req *cofferv1.ListCodeBatchesRequest) (*cofferv1.ListCodeBatchesResponse, error) {
+	return call(ctx, c, kindRead, c.coupons.ListCodeBatches, req)
+}
+
+// CancelCodeBatch stops a batch and starts revoking its unused codes.
+func (c *Client) CancelCodeBatch(ctx context.Context, req *cofferv1.CancelCodeBatchRequest) (*cofferv1.CancelCodeBatchResponse, error) {
+	return call(ctx, c, kindCommand, c.coupons.CancelCodeBatch, req)
+}
+
+// WaitCodeBatch polls a batch while it is running or being cancelled, and returns it in its next state. progress, if
+// not nil, is called after each poll.
+func (c *Client) WaitCodeBatch(ctx context.Context, batch string, progress func(*cofferv1.CodeBatch)) (*cofferv1.CodeBatch, error) {
+	for polls := 0; ; polls++ {
+		res, err := c.GetCodeBatch(ctx, &cofferv1.GetCodeBatchRequest{BatchId: batch})
+		if err != nil {
+			return nil, err
+		}
+		b := res.GetBatch()
+		if progress != nil {
+			progress(b)
+		}
+		if s := b.GetState(); s != cofferv1.CodeBatchState_CODE_BATCH_STATE_RUNNING && s != cofferv1.CodeBatchState_CODE_BATCH_STATE_CANCELLING {
+			return b, nil
+		}
+		pause.For(ctx, pause.Ceiling(10*time.Millisecond, 250*time.Millisecond, polls)) // if ctx ends, the next call fails
+	}
+}

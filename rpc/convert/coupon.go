@@ -1,0 +1,116 @@
+package convert
+
+import (
+	"cmp"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/store/coupons"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+var (
+	codeKinds = enumMap[cofferv1.CodeKind, coupon.Kind]{
+		{cofferv1.CodeKind_CODE_KIND_SHARED, coupon.Shared},
+		{cofferv1.CodeKind_CODE_KIND_UNIQUE, coupon.Unique},
+		{cofferv1.CodeKind_CODE_KIND_GIFT_CARD, coupon.GiftCard},
+	}
+	codeStates = enumMap[cofferv1.CodeState, coupon.State]{
+		{cofferv1.CodeState_CODE_STATE_IN_STOCK, coupon.InStock},
+		{cofferv1.CodeState_CODE_STATE_ACTIVE, coupon.Active},
+		{cofferv1.CodeState_CODE_STATE_EXPIRED, coupon.Expired},
+		{cofferv1.CodeState_CODE_STATE_REVOKED, coupon.Revoked},
+	}
+	codeBatchKinds = enumMap[cofferv1.CodeBatchKind, coupon.BatchKind]{
+		{cofferv1.CodeBatchKind_CODE_BATCH_KIND_GENERATE, coupon.Generate},
+		{cofferv1.CodeBatchKind_CODE_BATCH_KIND_IMPORT, coupon.Import},
+		{cofferv1.CodeBatchKind_CODE_BATCH_KIND_ISSUE, coupon.Issue},
+	}
+	codeBatchStates = enumMap[cofferv1.CodeBatchState, coupon.BatchState]{
+		{cofferv1.CodeBatchState_CODE_BATCH_STATE_UPLOADING, coupon.Uploading},
+		{cofferv1.CodeBatchState_CODE_BATCH_STATE_RUNNING, coupon.Running},
+		{cofferv1.CodeBatchState_CODE_BATCH_STATE_COMPLETED, coupon.Completed},
+		{cofferv1.CodeBatchState_CODE_BATCH_STATE_CANCELLING, coupon.Cancelling},
+		{cofferv1.CodeBatchState_CODE_BATCH_STATE_CANCELLED, coupon.Cancelled},
+		{cofferv1.CodeBatchState_CODE_BATCH_STATE_FAILED, coupon.Failed},
+	}
+)
+
+// CodeRequestOf converts a CreateCode request.
+func CodeRequestOf(tenant string, m *cofferv1.CreateCodeRequest) (coupon.Request, *ledger.Rejection) {
+	terms, r := CodeTermsOf(m.GetTerms())
+	return coupon.Request{
+		Budget: ledger.ParseBudget(tenant, m.GetBudget()), Text: m.GetCode(), Key: m.GetIdempotencyKey(), Pattern: m.GetPattern(),
+		Kind: codeKinds.From(m.GetKind()), Holder: m.GetCustomer(), Terms: terms,
+	}, r
+}
+
+// CodeTermsOf converts the terms of a code.
+func CodeTermsOf(m *cofferv1.CodeTerms) (coupon.Terms, *ledger.Rejection) {
+	t := coupon.Terms{Uses: m.GetUses(), PerCustomer: m.GetUsesPerCustomer(), ClaimLimit: m.GetClaimsPerCustomer(), Events: m.GetEvents(), Payload: m.GetPayload()}
+	var r [4]*ledger.Rejection
+	t.Starts, r[0] = TimeOf("terms.start_time", m.GetStartTime())
+	t.Ends, r[1] = TimeOf("terms.end_time", m.GetEndTime())
+	t.ValidFor, r[2] = DurationOf("terms.valid_for", m.GetValidFor())
+	t.Notice, r[3] = DurationOf("terms.notice", m.GetNotice())
+	return t, cmp.Or(r[:]...)
+}
+
+// CodeRowsOf converts uploaded rows that follow offset earlier ones.
+func CodeRowsOf(offset int64, all []*cofferv1.CodeRow) []coupon.Row {
+	rows := make([]coupon.Row, len(all))
+	for i, m := range all {
+		position := uint32(offset + int64(i) + 1) //nolint:gosec // an offset this large is rejected
+		rows[i] = coupon.Row{Text: m.GetCode(), Customer: m.GetCustomer(), Line: cmp.Or(m.GetLine(), position)}
+	}
+	return rows
+}
+
+func codeTermsMessage(t *coupon.Terms) *cofferv1.CodeTerms {
+	optional := func(d time.Duration) *durationpb.Duration {
+		if d == 0 {
+			return nil
+		}
+		return durationpb.New(d)
+	}
+	return &cofferv1.CodeTerms{
+		Uses: t.Uses, UsesPerCustomer: t.PerCustomer, StartTime: Timestamp(t.Starts), EndTime: Timestamp(t.Ends), ValidFor: optional(t.ValidFor),
+		Notice: optional(t.Notice), ClaimsPerCustomer: t.ClaimLimit, Events: t.Events, Payload: t.Payload,
+	}
+}
+
+// CodeState returns the state that the API reports for a code.
+func CodeState(v *coupons.View) cofferv1.CodeState {
+	if v.State != coupon.Revoked && v.Spent(v.Used) {
+		return cofferv1.CodeState_CODE_STATE_USED
+	}
+	return codeStates.To(v.State)
+}
+
+// CouponMessage converts a code to a message. It masks a bearer code unless reveal is set.
+func CouponMessage(v *coupons.View, reveal bool) *cofferv1.Coupon {
+	m := &cofferv1.Coupon{
+		CodeId: v.ID, Code: v.Text, Budget: v.Budget.String(), Kind: codeKinds.To(v.Kind), State: CodeState(v), Terms: codeTermsMessage(&v.Terms), Used: v.Used,
+		Customer: v.Holder, AssignTime: Timestamp(v.Assigned), ClaimKey: v.Claim.Key, ExpireTime: Timestamp(v.Expires()), BatchId: v.Batch,
+		CreateTime: Timestamp(v.Created), Reason: v.Reason,
+	}
+	if !reveal {
+		m.Code, m.Masked = v.Masked(), v.Kind != coupon.Shared
+	}
+	if v.Claim.RuleVersion != "" || v.Claim.Inputs != "" {
+		m.Eligibility = &cofferv1.Eligibility{RuleVersion: v.Claim.RuleVersion, Inputs: v.Claim.Inputs}
+	}
+	return m
+}
+
+// CodeBatchMessage converts a batch of codes to a message.
+func CodeBatchMessage(b *coupon.Batch) *cofferv1.CodeBatch {
+	return &cofferv1.CodeBatch{
+		BatchId: b.ID, Budget: b.Budget.String(), Kind: codeBatchKinds.To(b.Kind), State: codeBatchStates.To(b.State), Count: b.Count,
+		Uploaded: b.Uploaded, Done: b.Done, Revoked: b.Revoked, Pattern: b.Pattern, Terms: codeTermsMessage(&b.Terms),
+		CreateTime: Timestamp(b.Created), EndTime: Timestamp(b.Ended), Reason: b.Reason,
+	}
+}

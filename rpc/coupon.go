@@ -1,0 +1,148 @@
+package rpc
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/store/coupons"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/convert"
+)
+
+type couponService struct{ codes *coupons.Store }
+
+// operatorOr reports whether the caller is an operator or has one of roles. Without authentication, everyone is an
+// operator.
+func operatorOr(ctx context.Context, roles access.Roles) bool {
+	held := callerFrom(ctx).roles
+	return held == 0 || held&(access.Operator|roles) != 0
+}
+
+// budgetNamed parses and validates the name of one of the caller's budgets.
+func budgetNamed(ctx context.Context, name string) (ledger.BudgetID, *ledger.Rejection) {
+	id := ledger.ParseBudget(tenantOf(ctx), name)
+	return id, checkBudget(id)
+}
+
+func (s *couponService) CreateCode(ctx context.Context, m *cofferv1.CreateCodeRequest) (*cofferv1.CreateCodeResponse, error) {
+	req, r := convert.CodeRequestOf(tenantOf(ctx), m)
+	if r = cmp.Or(checkBudget(req.Budget), r); r != nil {
+		return nil, r
+	}
+	if !operatorOr(ctx, operatorOnly) {
+		// A service cannot choose the text, because CODE_EXISTS would tell it which codes exist.
+		if req.Kind = cmp.Or(req.Kind, coupon.GiftCard); req.Text != "" || req.Kind != coupon.GiftCard {
+			return nil, roleDenied(ctx, "may create only gift cards with generated codes", access.Operator)
+		}
+	}
+	v, replayed, err := s.codes.Create(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.CreateCodeResponse{Coupon: convert.CouponMessage(v, true), Replayed: replayed}, nil
+}
+
+func roleDenied(ctx context.Context, message string, allowed access.Roles) *ledger.Rejection {
+	return &ledger.Rejection{Code: ledger.PermissionDenied, Field: "role", Value: callerFrom(ctx).roles.String(), Limit: allowed.String(), Message: message}
+}
+
+// codeID returns the ID of the code that a request names by ID or by text. Lookups by text are not throttled, so roles
+// that could use them to guess codes are denied.
+func (s *couponService) codeID(ctx context.Context, id, text string) (string, error) {
+	switch {
+	case id != "" && text != "":
+		return "", &ledger.Rejection{Code: ledger.InvalidArgument, Field: "code", Message: "cannot be combined with code_id"}
+	case id != "":
+		return id, nil
+	case !operatorOr(ctx, proposerRole):
+		return "", roleDenied(ctx, "may look up a code only by its ID", access.Operator|proposerRole)
+	}
+	return s.codes.ID(ctx, tenantOf(ctx), text)
+}
+
+func (s *couponService) GetCode(ctx context.Context, m *cofferv1.GetCodeRequest) (*cofferv1.GetCodeResponse, error) {
+	id, err := s.codeID(ctx, m.GetCodeId(), m.GetCode())
+	if err != nil {
+		return nil, err
+	}
+	v, err := s.codes.Get(ctx, tenantOf(ctx), id)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.GetCodeResponse{Coupon: convert.CouponMessage(v, operatorOr(ctx, operatorOnly))}, nil
+}
+
+func (s *couponService) RevokeCode(ctx context.Context, m *cofferv1.RevokeCodeRequest) (*cofferv1.RevokeCodeResponse, error) {
+	id, err := s.codeID(ctx, m.GetCodeId(), m.GetCode())
+	if err != nil {
+		return nil, err
+	}
+	v, replayed, err := s.codes.Revoke(ctx, tenantOf(ctx), id, m.GetReason())
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.RevokeCodeResponse{Coupon: convert.CouponMessage(v, true), Replayed: replayed}, nil
+}
+
+func (s *couponService) ListCodes(ctx context.Context, m *cofferv1.ListCodesRequest) (*cofferv1.ListCodesResponse, error) {
+	budget, r := budgetNamed(ctx, m.GetBudget())
+	if r != nil {
+		return nil, r
+	}
+	all, next, err := s.codes.List(ctx, budget, m.GetBatchId(), inCodeState(m.GetState()), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.ListCodesResponse{Coupons: couponMessages(all, operatorOr(ctx, operatorOnly)), NextPageToken: next}, nil
+}
+
+func (s *couponService) ListCustomerCodes(ctx context.Context, m *cofferv1.ListCustomerCodesRequest) (*cofferv1.ListCustomerCodesResponse, error) {
+	all, next, err := s.codes.ListHeld(ctx, tenantOf(ctx), m.GetCustomer(), inCodeState(m.GetState()), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.ListCustomerCodesResponse{Coupons: couponMessages(all, operatorOr(ctx, serviceRole)), NextPageToken: next}, nil
+}
+
+func inCodeState(state cofferv1.CodeState) func(*coupons.View) bool {
+	return func(v *coupons.View) bool {
+		return state == cofferv1.CodeState_CODE_STATE_UNSPECIFIED || convert.CodeState(v) == state
+	}
+}
+
+func couponMessages(all []coupons.View, reveal bool) []*cofferv1.Coupon {
+	messages := make([]*cofferv1.Coupon, len(all))
+	for i := range all {
+		messages[i] = convert.CouponMessage(&all[i], reveal)
+	}
+	return messages
+}
+
+func (s *couponService) ClaimCode(ctx context.Context, m *cofferv1.ClaimCodeRequest) (*cofferv1.ClaimCodeResponse, error) {
+	budget, r := budgetNamed(ctx, m.GetBudget())
+	if r != nil {
+		return nil, r
+	}
+	claim := coupon.Claim{Key: m.GetIdempotencyKey(), RuleVersion: m.GetEligibility().GetRuleVersion(), Inputs: m.GetEligibility().GetInputs()}
+	v, replayed, err := s.codes.Claim(ctx, coupon.ClaimRequest{Budget: budget, Customer: m.GetCustomer(), Claim: claim})
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.ClaimCodeResponse{Coupon: convert.CouponMessage(v, true), Replayed: replayed}, nil
+}
+
+func (s *couponService) GetCodeStock(ctx context.Context, m *cofferv1.GetCodeStockRequest) (*cofferv1.GetCodeStockResponse, error) {
+	budget, r := budgetNamed(ctx, m.GetBudget())
+	if r != nil {
+		return nil, r
+	}
+	n, err := s.codes.Stock(ctx, budget)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.GetCodeStockResponse{InStock: n.InStock, Active: n.Active, Expired: n.Expired, Revoked: n.Revoked, Claimed: n.Claimed}, nil
+}
