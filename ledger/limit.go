@@ -37,12 +37,19 @@ type Limit struct {
 	Currency string
 	// By holds the sorted names of the attributes that identify a subject. If it is empty, the limit is global.
 	By []string
+	// Fold makes values that differ only in case, surrounding white space or Unicode form identify one subject.
+	Fold bool
+	// SkipMissing exempts commands that lack an attribute in By, such as the orders of guests, instead of rejecting
+	// them.
+	SkipMissing bool
 	// Max is the maximum per subject and period. Exceptions override it for individual subjects.
 	Max        int64
 	Exceptions []Exception
 	Per        Period
 	// Zone is the IANA time zone of the period boundaries.
 	Zone string
+	// Anchor, if not zero, is the start of one period; see [Cycle]. Otherwise periods follow the calendar.
+	Anchor time.Time
 	// Starts and Ends bound the time in which the limit is active; zero means unbounded. Paused deactivates it.
 	Starts, Ends time.Time
 	Paused       bool
@@ -85,6 +92,8 @@ type Use struct {
 	Of uint8
 	// Money is set if the limit counts amounts rather than uses.
 	Money bool
+	// Fold is set if the limit folds the subject's values.
+	Fold bool
 }
 
 // Count returns the leg's usage of the limit: its held and net committed amount, or 1 if the limit counts uses and
@@ -101,7 +110,11 @@ func (u *Use) Count(l *Leg) int64 {
 func (u *Use) Subject(attributes []Attribute) string {
 	values := make([]string, 0, MaxAttributes)
 	for i, a := range attributes {
-		if u.Of&(1<<i) != 0 {
+		switch {
+		case u.Of&(1<<i) == 0:
+		case u.Fold:
+			values = append(values, fold(a.Value))
+		default:
 			values = append(values, a.Value)
 		}
 	}
@@ -116,16 +129,15 @@ func ViewOf(limits []*Limit, attributes []Attribute, now time.Time) ([]LimitView
 		if !l.Counts(now) {
 			continue
 		}
-		start, _ := l.Window(now)
-		u := Use{Limit: l.Name, Created: l.Created, Window: start, Money: l.Currency != ""}
-		for _, name := range l.By {
-			at := slices.IndexFunc(attributes, func(a Attribute) bool { return a.Name == name })
-			if at < 0 {
-				return nil, Invalid("attributes."+name, "", fmt.Sprintf("an identifier of 1 to %d bytes", MaxIDBytes), "is missing: limit "+l.Name+" counts by it")
-			}
-			u.Of |= 1 << at
+		of, missing := l.subjectMask(attributes)
+		if missing != "" && l.SkipMissing {
+			continue
 		}
-		views = append(views, LimitView{Limit: l, Use: u})
+		if missing != "" {
+			return nil, Invalid("attributes."+missing, "", fmt.Sprintf("an identifier of 1 to %d bytes", MaxIDBytes), "is missing: limit "+l.Name+" counts by it")
+		}
+		start, _ := l.Window(now)
+		views = append(views, LimitView{Limit: l, Use: Use{Limit: l.Name, Created: l.Created, Window: start, Of: of, Money: l.Currency != "", Fold: l.Fold}})
 	}
 	return views, nil
 }
@@ -269,6 +281,9 @@ func (l *Limit) Check() *Rejection {
 	}
 	if _, err := zone(l.Zone); err != nil {
 		return Invalid("time_zone", Excerpt(l.Zone), "an IANA time zone name, such as America/Sao_Paulo", "is unknown")
+	}
+	if r := l.checkOptions(); r != nil {
+		return r
 	}
 	if !l.Ends.IsZero() && !l.Ends.After(l.Starts) {
 		return Invalid("ends", l.Ends.UTC().Format(time.RFC3339), "after the start time, "+l.Starts.UTC().Format(time.RFC3339), "is too early")

@@ -9,7 +9,7 @@ import (
 // Period is how often a limit resets.
 type Period uint8
 
-// Periods follow the calendar in the limit's time zone. Weeks start on Monday.
+// Without an anchor, periods follow the calendar in the limit's time zone, and weeks start on Monday.
 const (
 	Ever Period = iota
 	PerHour
@@ -36,10 +36,10 @@ func (l *Limit) Window(now time.Time) (start, end time.Time) {
 	if l.Per == Ever {
 		return start, end
 	}
-	loc, err := zone(l.Zone)
-	if err != nil {
-		loc = time.UTC // the zone was validated when the limit was created
+	if !l.Anchor.IsZero() {
+		return l.cycle().Window(now)
 	}
+	loc := location(l.Zone)
 	local := now.In(loc)
 	if l.Per == PerHour {
 		return hourWindow(local)

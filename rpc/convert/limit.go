@@ -49,7 +49,7 @@ func sortedNames(names []string) []string { return slices.Sorted(slices.Values(n
 func LimitOf(tenant string, m *cofferv1.Limit) (*ledger.Limit, *ledger.Rejection) {
 	l := &ledger.Limit{
 		Tenant: tenant, Name: m.GetLimit(), Currency: m.GetCurrency(), By: sortedNames(m.GetBy()), Max: m.GetMax(),
-		Per: periods.From(m.GetPer()), Zone: m.GetTimeZone(), Paused: m.GetPaused(),
+		Per: periods.From(m.GetPer()), Zone: m.GetTimeZone(), Paused: m.GetPaused(), Fold: m.GetFold(), SkipMissing: m.GetSkipMissing(),
 	}
 	var r *ledger.Rejection
 	if l.Exceptions = ExceptionsOf(m.GetExceptions()); m.GetPer() != periods.To(l.Per) {
@@ -57,6 +57,9 @@ func LimitOf(tenant string, m *cofferv1.Limit) (*ledger.Limit, *ledger.Rejection
 	}
 	if l.Starts, r = TimeOf("limit.start_time", m.GetStartTime()); r == nil {
 		l.Ends, r = TimeOf("limit.end_time", m.GetEndTime())
+	}
+	if r == nil {
+		l.Anchor, r = TimeOf("limit.anchor_time", m.GetAnchorTime())
 	}
 	return l, r
 }
@@ -75,6 +78,7 @@ func LimitMessage(l *ledger.Limit) *cofferv1.Limit {
 	m := &cofferv1.Limit{
 		Limit: l.Name, Currency: l.Currency, By: l.By, Max: l.Max, Per: periods.To(l.Per), TimeZone: l.Zone,
 		StartTime: Timestamp(l.Starts), EndTime: Timestamp(l.Ends), Paused: l.Paused, CreateTime: Timestamp(l.Created), Version: l.Version,
+		Fold: l.Fold, SkipMissing: l.SkipMissing, AnchorTime: Timestamp(l.Anchor),
 	}
 	for _, e := range l.Exceptions {
 		m.Exceptions = append(m.Exceptions, &cofferv1.LimitException{Attributes: attributesMessage(e.Subject), Max: e.Max})

@@ -66,6 +66,9 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 	if r := ledger.CheckTenant("tenant", l.Tenant); r != nil {
 		return nil, false, r
 	}
+	folded := *l
+	folded.Exceptions, folded.Anchor = l.Folded(l.Exceptions), l.Anchor.Truncate(time.Millisecond)
+	l = &folded
 	if r := l.Check(); r != nil {
 		return nil, false, r
 	}
@@ -73,6 +76,11 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 	wrote := false
 	err = s.approvals.Change(ctx, func(tx kv.Tx, a kv.Attempt) (*approval.Request, func() error, error) {
 		existing, deleted := tx.Get(k), tx.Get(s.keys.Deleted(l.Tenant, l.Name))
+		if feature := l.Format3Feature(); feature != "" {
+			if err := s.db.RequireFormat3(tx, feature); err != nil {
+				return nil, nil, err
+			}
+		}
 		raw, ok, err := existing.Wait()
 		if err != nil {
 			return nil, nil, err
@@ -191,7 +199,7 @@ func (c *Change) apply(l *ledger.Limit) *ledger.Rejection {
 	if c.Ends != nil {
 		l.Ends = *c.Ends
 	}
-	for _, e := range c.Exceptions {
+	for _, e := range l.Folded(c.Exceptions) {
 		if r := l.CheckSubject(e.Subject); r != nil {
 			return r
 		}
@@ -306,6 +314,7 @@ func (s *Limits) Usage(ctx context.Context, tenant, name string, attributes []le
 		}
 		unconditional := *l // report usage even if the limit is currently inactive
 		unconditional.Paused, unconditional.Starts, unconditional.Ends = false, time.Time{}, time.Time{}
+		unconditional.SkipMissing = false // a subject is required
 		views, rej := ledger.ViewOf([]*ledger.Limit{&unconditional}, attributes, at)
 		if rej != nil {
 			return rej

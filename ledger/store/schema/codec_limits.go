@@ -19,6 +19,22 @@ func (d *dec) strs(limit uint64) []string {
 	return out
 }
 
+// Flags of an encoded use. useFold requires format 3.
+const (
+	useMoney = 1 << iota
+	useFold
+)
+
+func useFlags(u *ledger.Use) (flags uint64) {
+	if u.Money {
+		flags |= useMoney
+	}
+	if u.Fold {
+		flags |= useFold
+	}
+	return flags
+}
+
 // uses writes an attempt's attributes and limit usage.
 func (e *enc) uses(a *ledger.Attempt) {
 	e.uvarint(uint64(len(a.Attributes)))
@@ -33,7 +49,7 @@ func (e *enc) uses(a *ledger.Attempt) {
 		e.timeFrom(a.Created, u.Created)
 		e.timeFrom(a.Created, u.Window)
 		e.uvarint(uint64(u.Of))
-		e.flag(u.Money)
+		e.uvarint(useFlags(u))
 	}
 }
 
@@ -44,7 +60,9 @@ func (d *dec) uses(a *ledger.Attempt) {
 	}
 	a.Uses = make([]ledger.Use, d.bounded(ledger.MaxUses))
 	for i := range a.Uses {
-		a.Uses[i] = ledger.Use{Limit: d.internedStr(), Created: d.timeFrom(a.Created), Window: d.timeFrom(a.Created), Of: uint8(d.bounded(255)), Money: d.flag()}
+		a.Uses[i] = ledger.Use{Limit: d.internedStr(), Created: d.timeFrom(a.Created), Window: d.timeFrom(a.Created), Of: uint8(d.bounded(255))}
+		flags := d.bounded(useMoney | useFold)
+		a.Uses[i].Money, a.Uses[i].Fold = flags&useMoney != 0, flags&useFold != 0
 	}
 }
 
@@ -79,10 +97,17 @@ func (d *dec) limitsReached() []ledger.LimitReached {
 	return all
 }
 
+// limitWithOptions is the version of a limit that folds, skips missing attributes or has an anchor (format 3).
+const limitWithOptions = 2
+
 // EncodeLimit encodes a limit.
 func EncodeLimit(l *ledger.Limit) []byte {
 	var e enc
-	e.uvarint(CodecVersion)
+	version := uint64(CodecVersion)
+	if l.Format3Feature() != "" {
+		version = limitWithOptions
+	}
+	e.uvarint(version)
 	e.time(l.Created)
 	e.uvarint(l.Version)
 	e.str(l.Currency)
@@ -101,12 +126,17 @@ func EncodeLimit(l *ledger.Limit) []byte {
 	e.time(l.Starts)
 	e.time(l.Ends)
 	e.flag(l.Paused)
+	if version == limitWithOptions {
+		e.flag(l.Fold)
+		e.flag(l.SkipMissing)
+		e.time(l.Anchor)
+	}
 	return e
 }
 
 // DecodeLimit decodes a limit.
 func DecodeLimit(tenant, name string, v []byte) (*ledger.Limit, error) {
-	d := newDec(v)
+	d, version := newDecUpTo(v, limitWithOptions)
 	l := &ledger.Limit{Tenant: tenant, Name: name, Created: d.time(), Version: d.uvarint(), Currency: d.str(), By: d.strs(ledger.MaxAttributes), Max: d.svarint()}
 	l.Exceptions = make([]ledger.Exception, d.bounded(ledger.MaxExceptions))
 	for i := range l.Exceptions {
@@ -118,6 +148,12 @@ func DecodeLimit(tenant, name string, v []byte) (*ledger.Limit, error) {
 	}
 	l.Per = ledger.Period(d.bounded(uint64(ledger.PerYear)))
 	l.Zone, l.Starts, l.Ends, l.Paused = d.str(), d.time(), d.time(), d.flag()
+	if version == limitWithOptions {
+		l.Fold, l.SkipMissing, l.Anchor = d.flag(), d.flag(), d.time()
+		if l.Format3Feature() == "" {
+			d.fail(ErrValue)
+		}
+	}
 	if err := d.end(); err != nil {
 		return nil, Corrupt("limit "+name, err)
 	}

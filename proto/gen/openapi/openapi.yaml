@@ -3178,6 +3178,11 @@ components:
       type: object
     Limit:
       properties:
+        anchor_time:
+          description: The start of one period. The others start on the same weekday or day of the month, at the same local time in time_zone, or on the last day of a shorter month. If unset, periods follow the calendar.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
         by:
           description: The attributes whose values identify a subject, such as "customer". Usage is counted per subject. If empty, the limit is global.
           items:
@@ -3198,6 +3203,9 @@ components:
           items:
             $ref: '#/components/schemas/LimitException'
           type: array
+        fold:
+          description: If true, attribute values that differ only in case, surrounding white space or Unicode form identify the same subject, and exceptions are stored in that folded form. Otherwise values are compared exactly.
+          type: boolean
         limit:
           type: string
         max:
@@ -3217,6 +3225,9 @@ components:
             - LIMIT_PERIOD_MONTH
             - LIMIT_PERIOD_YEAR
           type: string
+        skip_missing:
+          description: If true, the limit does not apply to orders that lack an attribute in "by", such as those of guests. Otherwise such orders are rejected.
+          type: boolean
         start_time:
           description: The limit applies from start_time until end_time. An unset time means no bound.
           example: "2026-05-31T12:00:00Z"

@@ -51,12 +51,15 @@ func (m limitMax) value(currency string) (*int64, error) {
 }
 
 type limitCreate struct {
-	Limit    string `arg:"" help:"Name of the limit."`
-	limitMax `embed:""`
-	Currency string   `help:"Currency of --amount." placeholder:"BRL"`
-	By       []string `help:"Attribute that identifies a subject, such as customer; repeatable. Without it, the limit is global." placeholder:"NAME"`
-	Per      string   `help:"Period after which usage resets: ${enum}." enum:"ever,hour,day,week,month,year" default:"ever"`
-	TimeZone string   `help:"Time zone in which periods begin (default: UTC)." placeholder:"America/Sao_Paulo"`
+	Limit       string `arg:"" help:"Name of the limit."`
+	limitMax    `embed:""`
+	Currency    string   `help:"Currency of --amount." placeholder:"BRL"`
+	By          []string `help:"Attribute that identifies a subject, such as customer; repeatable. Without it, the limit is global." placeholder:"NAME"`
+	Per         string   `help:"Period after which usage resets: ${enum}." enum:"ever,hour,day,week,month,year" default:"ever"`
+	TimeZone    string   `help:"Time zone in which periods begin (default: UTC)." placeholder:"America/Sao_Paulo"`
+	Anchor      string   `help:"Start of one period: a date or local time in --time-zone, or an RFC 3339 time (default: calendar periods)." placeholder:"2026-01-03"`
+	Fold        bool     `help:"Ignore case, surrounding white space and Unicode form when comparing attribute values."`
+	SkipMissing bool     `help:"Exempt orders that lack an attribute of --by, such as those of guests, instead of rejecting them."`
 }
 
 // Help returns the extended help text.
@@ -68,6 +71,8 @@ effect.
 Examples:
   coffer limit create once --by customer --uses 1
   coffer limit create monthly --by customer --amount 100.00 --currency BRL --per month --time-zone America/Sao_Paulo
+  coffer limit create welcome --by email --uses 1 --fold --skip-missing
+  coffer limit create plan --by customer --uses 100 --per month --anchor 2026-01-03 --time-zone Asia/Seoul
   coffer limit create first-10000 --uses 10000`
 }
 
@@ -78,6 +83,10 @@ func (l *limitCreate) Check(given map[string]bool) error {
 		return errors.New("the limit has no maximum: pass --uses or --amount")
 	case given["amount"] && !given["currency"]:
 		return errors.New("--amount requires --currency; to limit the number of uses, pass --uses")
+	case given["anchor"] && l.Per == "ever":
+		return errors.New("--anchor requires a period; pass --per month, for example")
+	case (l.Fold || l.SkipMissing) && len(l.By) == 0:
+		return errors.New("--fold and --skip-missing require an attribute; pass --by customer, for example")
 	}
 	return nil
 }
@@ -88,9 +97,16 @@ func (l *limitCreate) Run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	anchor, err := cli.LocalTime("--anchor", l.Anchor, l.TimeZone)
+	if err != nil {
+		return err
+	}
 	per := cofferv1.LimitPeriod(cofferv1.LimitPeriod_value["LIMIT_PERIOD_"+cli.EnumName(l.Per)])
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.CreateLimitResponse, error) {
-		return s.CreateLimit(ctx, &cofferv1.Limit{Limit: l.Limit, Currency: l.Currency, By: l.By, Max: *maxValue, Per: per, TimeZone: l.TimeZone})
+		return s.CreateLimit(ctx, &cofferv1.Limit{
+			Limit: l.Limit, Currency: l.Currency, By: l.By, Max: *maxValue, Per: per, TimeZone: l.TimeZone,
+			AnchorTime: cli.OptionalTime(anchor), Fold: l.Fold, SkipMissing: l.SkipMissing,
+		})
 	})
 	if err != nil {
 		return err
@@ -301,7 +317,17 @@ func limitTable(c *cli.Context, all []*cofferv1.Limit) {
 		if l.GetPer() == cofferv1.LimitPeriod_LIMIT_PERIOD_UNSPECIFIED {
 			per = "ever"
 		}
-		t.Row(l.GetLimit(), cmp.Or(strings.Join(l.GetBy(), ", "), "all"), display.LimitAmount(l.GetMax(), l.GetCurrency()), per, cmp.Or(l.GetTimeZone(), "UTC"), state)
+		if l.GetAnchorTime() != nil {
+			per += " from " + cli.LocalTimeText(l.GetAnchorTime().AsTime(), l.GetTimeZone())
+		}
+		by := cmp.Or(strings.Join(l.GetBy(), ", "), "all")
+		if l.GetFold() {
+			by += " (folded)"
+		}
+		if l.GetSkipMissing() {
+			by += " (if present)"
+		}
+		t.Row(l.GetLimit(), by, display.LimitAmount(l.GetMax(), l.GetCurrency()), per, cmp.Or(l.GetTimeZone(), "UTC"), state)
 		for _, e := range l.GetExceptions() {
 			t.Row("", display.AttributesText(e.GetAttributes()), display.LimitAmount(e.GetMax(), l.GetCurrency()), "", "", "")
 		}

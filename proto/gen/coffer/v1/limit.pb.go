@@ -105,7 +105,16 @@ type Limit struct {
 	Paused     bool                   `protobuf:"varint,10,opt,name=paused,proto3" json:"paused,omitempty"`
 	CreateTime *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
 	// Increases with every change.
-	Version       uint64 `protobuf:"varint,12,opt,name=version,proto3" json:"version,omitempty"`
+	Version uint64 `protobuf:"varint,12,opt,name=version,proto3" json:"version,omitempty"`
+	// If true, attribute values that differ only in case, surrounding white space or Unicode form identify the same
+	// subject, and exceptions are stored in that folded form. Otherwise values are compared exactly.
+	Fold bool `protobuf:"varint,13,opt,name=fold,proto3" json:"fold,omitempty"`
+	// If true, the limit does not apply to orders that lack an attribute in "by", such as those of guests. Otherwise such
+	// orders are rejected.
+	SkipMissing bool `protobuf:"varint,14,opt,name=skip_missing,json=skipMissing,proto3" json:"skip_missing,omitempty"`
+	// The start of one period. The others start on the same weekday or day of the month, at the same local time in
+	// time_zone, or on the last day of a shorter month. If unset, periods follow the calendar.
+	AnchorTime    *timestamppb.Timestamp `protobuf:"bytes,15,opt,name=anchor_time,json=anchorTime,proto3" json:"anchor_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -222,6 +231,27 @@ func (x *Limit) GetVersion() uint64 {
 		return x.Version
 	}
 	return 0
+}
+
+func (x *Limit) GetFold() bool {
+	if x != nil {
+		return x.Fold
+	}
+	return false
+}
+
+func (x *Limit) GetSkipMissing() bool {
+	if x != nil {
+		return x.SkipMissing
+	}
+	return false
+}
+
+func (x *Limit) GetAnchorTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.AnchorTime
+	}
+	return nil
 }
 
 // LimitException overrides the maximum for one subject.
@@ -898,7 +928,7 @@ var File_coffer_v1_limit_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_limit_proto_rawDesc = "" +
 	"\n" +
-	"\x15coffer/v1/limit.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xbe\x03\n" +
+	"\x15coffer/v1/limit.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb2\x04\n" +
 	"\x05Limit\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\tR\x05limit\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x0e\n" +
@@ -916,7 +946,11 @@ const file_coffer_v1_limit_proto_rawDesc = "" +
 	" \x01(\bR\x06paused\x12;\n" +
 	"\vcreate_time\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"createTime\x12\x18\n" +
-	"\aversion\x18\f \x01(\x04R\aversion\"\xac\x01\n" +
+	"\aversion\x18\f \x01(\x04R\aversion\x12\x12\n" +
+	"\x04fold\x18\r \x01(\bR\x04fold\x12!\n" +
+	"\fskip_missing\x18\x0e \x01(\bR\vskipMissing\x12;\n" +
+	"\vanchor_time\x18\x0f \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"anchorTime\"\xac\x01\n" +
 	"\x0eLimitException\x12I\n" +
 	"\n" +
 	"attributes\x18\x01 \x03(\v2).coffer.v1.LimitException.AttributesEntryR\n" +
@@ -1032,36 +1066,37 @@ var file_coffer_v1_limit_proto_depIdxs = []int32{
 	17, // 2: coffer.v1.Limit.start_time:type_name -> google.protobuf.Timestamp
 	17, // 3: coffer.v1.Limit.end_time:type_name -> google.protobuf.Timestamp
 	17, // 4: coffer.v1.Limit.create_time:type_name -> google.protobuf.Timestamp
-	15, // 5: coffer.v1.LimitException.attributes:type_name -> coffer.v1.LimitException.AttributesEntry
-	1,  // 6: coffer.v1.CreateLimitRequest.limit:type_name -> coffer.v1.Limit
-	1,  // 7: coffer.v1.CreateLimitResponse.limit:type_name -> coffer.v1.Limit
-	17, // 8: coffer.v1.UpdateLimitRequest.start_time:type_name -> google.protobuf.Timestamp
-	17, // 9: coffer.v1.UpdateLimitRequest.end_time:type_name -> google.protobuf.Timestamp
-	2,  // 10: coffer.v1.UpdateLimitRequest.exceptions:type_name -> coffer.v1.LimitException
-	1,  // 11: coffer.v1.UpdateLimitResponse.limit:type_name -> coffer.v1.Limit
-	18, // 12: coffer.v1.UpdateLimitResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	1,  // 13: coffer.v1.GetLimitResponse.limit:type_name -> coffer.v1.Limit
-	1,  // 14: coffer.v1.ListLimitsResponse.limits:type_name -> coffer.v1.Limit
-	16, // 15: coffer.v1.GetLimitUsageRequest.attributes:type_name -> coffer.v1.GetLimitUsageRequest.AttributesEntry
-	17, // 16: coffer.v1.GetLimitUsageRequest.time:type_name -> google.protobuf.Timestamp
-	19, // 17: coffer.v1.GetLimitUsageResponse.usage:type_name -> coffer.v1.LimitUsage
-	3,  // 18: coffer.v1.LimitService.CreateLimit:input_type -> coffer.v1.CreateLimitRequest
-	5,  // 19: coffer.v1.LimitService.UpdateLimit:input_type -> coffer.v1.UpdateLimitRequest
-	7,  // 20: coffer.v1.LimitService.DeleteLimit:input_type -> coffer.v1.DeleteLimitRequest
-	9,  // 21: coffer.v1.LimitService.GetLimit:input_type -> coffer.v1.GetLimitRequest
-	11, // 22: coffer.v1.LimitService.ListLimits:input_type -> coffer.v1.ListLimitsRequest
-	13, // 23: coffer.v1.LimitService.GetLimitUsage:input_type -> coffer.v1.GetLimitUsageRequest
-	4,  // 24: coffer.v1.LimitService.CreateLimit:output_type -> coffer.v1.CreateLimitResponse
-	6,  // 25: coffer.v1.LimitService.UpdateLimit:output_type -> coffer.v1.UpdateLimitResponse
-	8,  // 26: coffer.v1.LimitService.DeleteLimit:output_type -> coffer.v1.DeleteLimitResponse
-	10, // 27: coffer.v1.LimitService.GetLimit:output_type -> coffer.v1.GetLimitResponse
-	12, // 28: coffer.v1.LimitService.ListLimits:output_type -> coffer.v1.ListLimitsResponse
-	14, // 29: coffer.v1.LimitService.GetLimitUsage:output_type -> coffer.v1.GetLimitUsageResponse
-	24, // [24:30] is the sub-list for method output_type
-	18, // [18:24] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	17, // 5: coffer.v1.Limit.anchor_time:type_name -> google.protobuf.Timestamp
+	15, // 6: coffer.v1.LimitException.attributes:type_name -> coffer.v1.LimitException.AttributesEntry
+	1,  // 7: coffer.v1.CreateLimitRequest.limit:type_name -> coffer.v1.Limit
+	1,  // 8: coffer.v1.CreateLimitResponse.limit:type_name -> coffer.v1.Limit
+	17, // 9: coffer.v1.UpdateLimitRequest.start_time:type_name -> google.protobuf.Timestamp
+	17, // 10: coffer.v1.UpdateLimitRequest.end_time:type_name -> google.protobuf.Timestamp
+	2,  // 11: coffer.v1.UpdateLimitRequest.exceptions:type_name -> coffer.v1.LimitException
+	1,  // 12: coffer.v1.UpdateLimitResponse.limit:type_name -> coffer.v1.Limit
+	18, // 13: coffer.v1.UpdateLimitResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	1,  // 14: coffer.v1.GetLimitResponse.limit:type_name -> coffer.v1.Limit
+	1,  // 15: coffer.v1.ListLimitsResponse.limits:type_name -> coffer.v1.Limit
+	16, // 16: coffer.v1.GetLimitUsageRequest.attributes:type_name -> coffer.v1.GetLimitUsageRequest.AttributesEntry
+	17, // 17: coffer.v1.GetLimitUsageRequest.time:type_name -> google.protobuf.Timestamp
+	19, // 18: coffer.v1.GetLimitUsageResponse.usage:type_name -> coffer.v1.LimitUsage
+	3,  // 19: coffer.v1.LimitService.CreateLimit:input_type -> coffer.v1.CreateLimitRequest
+	5,  // 20: coffer.v1.LimitService.UpdateLimit:input_type -> coffer.v1.UpdateLimitRequest
+	7,  // 21: coffer.v1.LimitService.DeleteLimit:input_type -> coffer.v1.DeleteLimitRequest
+	9,  // 22: coffer.v1.LimitService.GetLimit:input_type -> coffer.v1.GetLimitRequest
+	11, // 23: coffer.v1.LimitService.ListLimits:input_type -> coffer.v1.ListLimitsRequest
+	13, // 24: coffer.v1.LimitService.GetLimitUsage:input_type -> coffer.v1.GetLimitUsageRequest
+	4,  // 25: coffer.v1.LimitService.CreateLimit:output_type -> coffer.v1.CreateLimitResponse
+	6,  // 26: coffer.v1.LimitService.UpdateLimit:output_type -> coffer.v1.UpdateLimitResponse
+	8,  // 27: coffer.v1.LimitService.DeleteLimit:output_type -> coffer.v1.DeleteLimitResponse
+	10, // 28: coffer.v1.LimitService.GetLimit:output_type -> coffer.v1.GetLimitResponse
+	12, // 29: coffer.v1.LimitService.ListLimits:output_type -> coffer.v1.ListLimitsResponse
+	14, // 30: coffer.v1.LimitService.GetLimitUsage:output_type -> coffer.v1.GetLimitUsageResponse
+	25, // [25:31] is the sub-list for method output_type
+	19, // [19:25] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_limit_proto_init() }

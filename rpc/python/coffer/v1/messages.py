@@ -2716,6 +2716,15 @@ class Limit(TypedDict, total=False):
     create_time: str
     #: Increases with every change.
     version: int
+    #: If true, attribute values that differ only in case, surrounding white space or Unicode form identify the same
+    #: subject, and exceptions are stored in that folded form. Otherwise values are compared exactly.
+    fold: bool
+    #: If true, the limit does not apply to orders that lack an attribute in "by", such as those of guests.
+    #: Otherwise such orders are rejected.
+    skip_missing: bool
+    #: The start of one period. The others start on the same weekday or day of the month, at the same local time in
+    #: time_zone, or on the last day of a shorter month. If unset, periods follow the calendar.
+    anchor_time: str
 
 
 class CreateLimitResponse(TypedDict):
