@@ -28,7 +28,7 @@ func (c *Command) checkCost() *Rejection {
 	return checkAmount("amount_minor", c.Amount)
 }
 
-// Format3Feature names the feature of an order command that requires store format 3, or returns "".
+// Format3Feature names the feature of a command that requires store format 3, or returns "".
 func (c *Command) Format3Feature() string {
 	switch {
 	case c.Wallet:
@@ -40,7 +40,7 @@ func (c *Command) Format3Feature() string {
 	case c.Increase:
 		return "an increase of a paid benefit"
 	}
-	return ""
+	return c.creditFeature()
 }
 
 // flagValue returns the canonical value of an optional flag.

@@ -27,7 +27,7 @@ func (o Op) Beside() bool { return o >= OpLimit && o <= OpSettlePayment }
 // commands such as a freeze never wait for approval.
 func (o Op) Approvable() bool {
 	switch o {
-	case OpReverse, OpReinstate, OpReclaim, OpRefund, OpFund, OpDefund, OpReshard, OpUpdate, OpClose, OpUnfreeze, OpNote:
+	case OpReverse, OpReinstate, OpReclaim, OpRefund, OpFund, OpDefund, OpReshard, OpUpdate, OpClose, OpUnfreeze, OpNote, OpVoidGrant, OpUpdateGrant, OpSetPlan:
 		return true
 	default:
 		return o.Beside()

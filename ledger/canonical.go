@@ -42,6 +42,14 @@ var canonicalFields = map[Op][]string{
 	OpCharge:     {"wallet", "amount_minor", "currency"},
 	OpHold:       {"wallet", "amount_minor", "currency", "ttl_ms"},
 	OpSettle:     {"amount_minor", "partial"},
+
+	OpVoidGrant:   {"operation", "budget", "grant", "keep_spent"},
+	OpUpdateGrant: {"operation", "budget", "grant", "expire_time"},
+	OpEndPlan:     {"operation", "budget", "plan"},
+	OpSetPlan: {
+		"operation", "budget", "plan", "amount_minor", "currency", "period", "anchor_time", "time_zone", "rollover_cap_minor",
+		"priority", "kinds", "end_time", "immediate",
+	},
 }
 
 // addedField is a field appended by version 2, with its default value. If omitTrailing is set, the field is omitted
@@ -65,6 +73,7 @@ var canonicalAdded = map[Op][]addedField{
 	OpHold:    {{name: "attributes", omitTrailing: true}},
 	OpReclaim: {{name: "amount_minor", def: "0"}},
 	OpReverse: {{name: "lines"}},
+	OpRefund:  {{name: "amount_minor", def: "0"}},
 	OpCreate: {
 		{name: "kind", def: "PROMOTION"},
 		{name: "policy.overdraft_minor", def: "0"},
@@ -80,8 +89,15 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "policy.retention_ms", def: "0", omitTrailing: true},
 		{name: "policy.region", omitTrailing: true},
 	},
-	OpUpdate: {{name: "policy.risk"}, {name: "policy.retention_ms", omitTrailing: true}, {name: "policy.region", omitTrailing: true}},
-	OpFund:   {{name: "expires_in_ms", def: "0"}, {name: "priority", def: "0"}, {name: "kinds"}},
+	OpUpdate: {
+		{name: "policy.risk"},
+		{name: "policy.retention_ms", omitTrailing: true},
+		{name: "policy.region", omitTrailing: true},
+		{name: "policy.overdraft_minor", omitTrailing: true},
+		{name: "policy.debt_cap_minor", omitTrailing: true},
+		{name: "policy.refund_grace_ms", omitTrailing: true},
+	},
+	OpFund: {{name: "expires_in_ms", def: "0"}, {name: "priority", def: "0"}, {name: "kinds"}, {name: "start_time", omitTrailing: true}, {name: "expire_time", omitTrailing: true}},
 }
 
 // addedValues returns the values of the version 2 fields, or nil if all have their defaults.
@@ -104,7 +120,7 @@ func (c *Command) addedValues() []string {
 		values = append(c.Quote.canonical(), flagValue(c.Increase))
 	case OpCharge, OpHold:
 		values = []string{canonicalAttributes(c.Attributes)}
-	case OpReclaim:
+	case OpReclaim, OpRefund:
 		values = []string{itoa(c.Amount)}
 	case OpReverse:
 		values = []string{canonicalLines(c.Lines)}
@@ -113,11 +129,11 @@ func (c *Command) addedValues() []string {
 		values = []string{
 			c.Kind.String(), itoa(c.Policy.Overdraft), itoa(c.Policy.DebtCap), texts[createFieldsV1], itoa(c.Policy.RefundGrace.Milliseconds()),
 		}
-		values = append(values, texts[createFieldsV1+1:]...)
+		values = append(values, texts[createFieldsV1+1:walletFieldsFrom]...)
 	case OpUpdate:
 		values = c.updateValues()[updateFieldsV1:]
 	case OpFund:
-		values = []string{itoa(c.TTL.Milliseconds()), itoa(int64(c.Priority)), strings.Join(c.Kinds, ",")}
+		values = []string{itoa(c.TTL.Milliseconds()), itoa(int64(c.Priority)), strings.Join(c.Kinds, ","), formatTime(c.terms().Starts), formatTime(c.terms().Ends)}
 	}
 	fields := canonicalAdded[c.Op]
 	for n := len(values); n > 0 && fields[n-1].omitTrailing && values[n-1] == fields[n-1].def; n-- {
@@ -197,6 +213,10 @@ func (c *Command) Canonical() []byte {
 		b = appendInt(b, c.Amount)
 		b = appendInt(b, int64(c.From))
 		b = appendInt(b, int64(c.To))
+	case OpVoidGrant, OpUpdateGrant, OpSetPlan, OpEndPlan:
+		for _, v := range c.termValues() {
+			b = appendField(b, v)
+		}
 	case OpFreeze, OpUnfreeze, OpClose, OpThreshold, OpNote, OpCheckpoint:
 		b = appendField(b, c.Op.String())
 		b = appendField(b, c.Budget.String())

@@ -41,12 +41,21 @@ const (
 	OpBreakage // internal: sent to a wallet by the expiry scanner
 )
 
+// Commands on a wallet's grants and plans; see [Terms].
+const (
+	OpVoidGrant Op = iota + 47
+	OpUpdateGrant
+	OpSetPlan
+	OpEndPlan
+)
+
 var opNames = [...]string{
 	OpReserve: "RESERVE", OpCommit: "COMMIT", OpExtend: "EXTEND", OpRelease: "RELEASE", OpExpire: "EXPIRE",
 	OpReclaim: "RECLAIM", OpReverse: "REVERSE", OpReinstate: "REINSTATE", OpResolve: "RESOLVE",
 	OpCreate: "CREATE", OpFund: "FUND", OpDefund: "DEFUND", OpFreeze: "FREEZE", OpUnfreeze: "UNFREEZE", OpClose: "CLOSE", OpReshard: "RESHARD", OpMove: "MOVE",
 	OpUpdate: "UPDATE", OpThreshold: "THRESHOLD", OpNote: "NOTE", OpCheckpoint: "CHECKPOINT", OpBreakage: "BREAKAGE",
 	OpCharge: "CHARGE", OpRefund: "REFUND", OpReclaimCharge: "RECLAIM_CHARGE", OpHold: "HOLD", OpSettle: "SETTLE",
+	OpVoidGrant: "VOID_GRANT", OpUpdateGrant: "UPDATE_GRANT", OpSetPlan: "SET_PLAN", OpEndPlan: "END_PLAN",
 	OpLimit: "LIMIT", OpChannel: "CHANNEL", OpSettlePayment: "SETTLE_PAYMENT",
 }
 
@@ -64,7 +73,9 @@ func (o Op) String() string {
 func (o Op) Valid() bool { return int(o) < len(opNames) && opNames[o] != "" && !o.Beside() }
 
 // OnBudget reports whether the command acts on a budget rather than an order.
-func (o Op) OnBudget() bool { return (o >= OpCreate && o <= OpCheckpoint) || o == OpBreakage }
+func (o Op) OnBudget() bool {
+	return (o >= OpCreate && o <= OpCheckpoint) || o == OpBreakage || o.onGrants()
+}
 
 // Opens reports whether the command starts an attempt, and so determines its budget and bucket.
 func (o Op) Opens() bool { return o == OpReserve || o == OpCharge || o == OpHold }
@@ -95,7 +106,7 @@ type Command struct {
 	// saves a read, and must match the reservation's budget.
 	Budget BudgetID
 	// Amount is in minor units. Zero means the whole hold for Commit, and the whole released or expired amount for
-	// Reclaim. Refund and ReclaimCharge always use the charged amount.
+	// Reclaim. Refund takes an amount, with an ID, only for a partial refund.
 	Amount   int64
 	Currency string
 	// TTL is the hold duration for Reserve, Hold and Extend, measured from the decision. For Fund it is the lifetime
@@ -104,6 +115,8 @@ type Command struct {
 	// Priority and Kinds (sorted) are the terms of a grant; see [Grant].
 	Priority uint16
 	Kinds    []string
+	// Terms is set for commands on grants and plans, and for a Fund with absolute times.
+	Terms *Terms
 	// Partial keeps the remainder reserved after a Commit or Settle.
 	Partial bool
 	// UpTo makes Amount a maximum: Reserve holds as much of it as the budget and its limits allow.
@@ -168,6 +181,8 @@ type Result struct {
 	Definition *Budget
 	Totals     Balances
 	Grants     []Grant
+	// Wallet holds a wallet's plans after a budget command. It may be nil if there are none.
+	Wallet *WalletState
 }
 
 // Normalize returns the command with defaults filled in and durations in
@@ -178,6 +193,11 @@ func (c Command) Normalize() Command {
 	p.MaxLifetime, p.AlertDry = p.MaxLifetime.Truncate(time.Millisecond), p.AlertDry.Truncate(time.Millisecond)
 	p.RefundGrace, p.Retention = p.RefundGrace.Truncate(time.Millisecond), p.Retention.Truncate(time.Millisecond)
 	p.Starts, p.Ends = p.Starts.Truncate(time.Millisecond), p.Ends.Truncate(time.Millisecond)
+	if c.Terms != nil {
+		t := *c.Terms
+		t.Starts, t.Ends = t.Starts.Truncate(time.Millisecond), t.Ends.Truncate(time.Millisecond)
+		c.Terms = &t
+	}
 	if c.Attempt == 0 && !c.Op.OnBudget() {
 		c.Attempt = 1
 	}

@@ -344,7 +344,7 @@ func apply(b *Bucket, d Balances, floor int64) (Balances, *Rejection) {
 			Limit: itoa(MaxSum) + " minor units per bucket balance", Message: "would make a balance of bucket " + b.ID.String() + " overflow",
 		}
 	}
-	if err := after.Check(floor); err != nil {
+	if err := after.Check(b.Floor(floor)); err != nil {
 		return after, &Rejection{Code: Corrupt, Message: "bucket " + b.ID.String() + " would break an invariant", Cause: err}
 	}
 	return after, nil
@@ -357,7 +357,7 @@ func checkReceiptLimit(row *Reservation, c *Command, a *Attempt) *Rejection {
 	switch {
 	case c.Op == OpExtend || ((c.Op == OpCommit || c.Op == OpSettle) && (c.Partial || c.Increase)) || (c.Op == OpReclaim && c.Amount != 0):
 		limit, rowLimit = MaxRepeats, 2*MaxReceipts-MaxRepeats
-	case c.Op != OpResolve && (c.Op != OpReverse || a.Leg.Reversed == a.Leg.Committed):
+	case c.Op != OpResolve && (c.Op != OpReverse && !c.partialRefund() || a.Leg.Reversed == a.Leg.Committed):
 		limit, rowLimit = 2*MaxReceipts, MaxRowReceipts
 	}
 	if len(a.Receipts) < limit && row.receipts() < rowLimit {

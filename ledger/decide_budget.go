@@ -19,6 +19,8 @@ type BudgetView struct {
 	Buckets []*Bucket
 	// Receipt is the receipt stored under the command's idempotency key, or nil.
 	Receipt *BudgetReceipt
+	// Grant is the receipt stored under [Command.NamedGrant], or nil.
+	Grant *BudgetReceipt
 	// Format3 reports whether the decision may write store format 3.
 	Format3 bool
 }
@@ -42,6 +44,11 @@ type BudgetReceipt struct {
 	// Previous is the key of the previous command that changed the budget. It is empty if this command was the first
 	// change or changed nothing.
 	Previous string
+	// Plans holds the wallet's plans after the command.
+	Plans []Plan
+	// Removed is the amount that a VOID_GRANT took. Voided is set on the receipt of a FUND once its grant is void.
+	Removed int64
+	Voided  bool
 }
 
 // BucketEntry is an entry and the bucket it goes to.
@@ -64,6 +71,10 @@ type BudgetDecision struct {
 	Grants []Grant
 	// Lapsed replaces the wallet's lapsed credits if Grants is not nil.
 	Lapsed []Grant
+	// Wallet, if not nil, replaces the wallet's state. Grants is then set too.
+	Wallet *WalletState
+	// Grant, if not nil, replaces BudgetView.Grant.
+	Grant *BudgetReceipt
 }
 
 // DecideBudget returns the effect of a normalized, valid budget command. It is a pure function.
@@ -80,11 +91,8 @@ func DecideBudget(v *BudgetView, c *Command) BudgetDecision {
 	}
 	switch c.Op {
 	case OpFund, OpDefund:
-		if c.Currency != b.Currency {
-			return BudgetDecision{Rejection: &Rejection{
-				Code: CurrencyMismatch, Field: "currency", Value: c.Currency, Limit: b.Currency,
-				Message: "is not the currency of " + b.label(),
-			}}
+		if r := b.checkCurrency(c); r != nil {
+			return BudgetDecision{Rejection: r}
 		}
 		if r := b.checkTransfer(c); r != nil {
 			return BudgetDecision{Rejection: r}
@@ -98,7 +106,7 @@ func DecideBudget(v *BudgetView, c *Command) BudgetDecision {
 	case OpUnfreeze:
 		return switchState(v, c, EntryUnfreeze, BudgetOpen, BudgetFrozen)
 	case OpClose:
-		return switchState(v, c, EntryClose, BudgetClosed, BudgetOpen, BudgetFrozen)
+		return closeWallet(v, c, switchState(v, c, EntryClose, BudgetClosed, BudgetOpen, BudgetFrozen))
 	case OpReshard:
 		return reshard(v, c)
 	case OpMove:
@@ -114,11 +122,21 @@ func DecideBudget(v *BudgetView, c *Command) BudgetDecision {
 		return appendMarker(v, c, EntryNote, b)
 	case OpCheckpoint:
 		return appendMarker(v, c, EntryCheckpoint, b)
+	case OpVoidGrant, OpUpdateGrant, OpSetPlan, OpEndPlan:
+		return decideOnGrants(v, c)
 	case OpBreakage:
 		return breakage(v, c)
 	default:
 		return BudgetDecision{Rejection: Invalid("operation", c.Op.String(), "a command on a budget", "is not a budget command")}
 	}
+}
+
+// checkCurrency rejects a command in another currency than the budget's.
+func (b *Budget) checkCurrency(c *Command) *Rejection {
+	if c.Currency == b.Currency {
+		return nil
+	}
+	return &Rejection{Code: CurrencyMismatch, Field: "currency", Value: c.Currency, Limit: b.Currency, Message: "is not the currency of " + b.label()}
 }
 
 func replayBudget(v *BudgetView, c *Command, rc *BudgetReceipt) BudgetDecision {
@@ -140,7 +158,11 @@ func replayBudget(v *BudgetView, c *Command, rc *BudgetReceipt) BudgetDecision {
 	if rc.Policy.MaxLifetime != 0 { // zero only in old receipts, which have no policy
 		def.Policy, def.Limits, def.Version = rc.Policy, rc.Limits, rc.Version
 	}
-	return BudgetDecision{Result: Result{Budget: rc.Budget, Definition: &def, Totals: rc.Totals, Grants: rc.Grants, Replayed: true}}
+	res := Result{Budget: rc.Budget, Definition: &def, Totals: rc.Totals, Grants: rc.Grants, Outcome: Outcome{Amount: rc.Removed}, Replayed: true}
+	if len(rc.Plans) > 0 {
+		res.Wallet = &WalletState{Plans: rc.Plans}
+	}
+	return BudgetDecision{Result: res}
 }
 
 func create(v *BudgetView, c *Command) BudgetDecision {
@@ -273,11 +295,11 @@ func (d *BudgetDecision) finish(v *BudgetView, c *Command, def *Budget, totals B
 		def.Version++
 		d.Budget = def
 	}
-	d.Result = Result{Budget: def.ID, Definition: def, Totals: totals, Grants: v.Buckets[0].Grants}
+	d.Result = Result{Budget: def.ID, Definition: def, Totals: totals, Grants: v.Buckets[0].Grants, Wallet: v.Buckets[0].Wallet}
 	d.Receipt = &BudgetReceipt{
 		Op: c.Op, Budget: def.ID, Request: c.Canonical(), At: v.Now,
 		State: def.State, Totals: totals, Epoch: def.Epoch, Policy: def.Policy, Limits: def.Limits, Version: def.Version, Previous: previous,
-		Grants: d.Result.Grants,
+		Grants: d.Result.Grants, Plans: v.Buckets[0].Plans(),
 	}
 }
 

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 )
@@ -38,22 +39,40 @@ func checkNotCharged(row *Reservation, c *Command) *Rejection {
 	return nil
 }
 
-// refund moves a charge from COMMITTED to REVERSED and returns its recorded cost. It rejects a delivered charge, so a
-// failure reported after a success has no effect.
+// partialRefund reports whether the command refunds a given amount of a charge rather than reporting its failure.
+func (c *Command) partialRefund() bool { return c.Op == OpRefund && (c.ID != "" || c.Amount != 0) }
+
+// checkRefund requires both an ID and an amount for a partial refund.
+func (c *Command) checkRefund() *Rejection {
+	if !c.partialRefund() {
+		return nil
+	}
+	return cmp.Or(checkID("refund_id", c.ID), checkAmount("amount_minor", c.Amount))
+}
+
+// refund returns what a failed charge still costs. It rejects a delivered charge, so a failure reported after a
+// success has no effect. A partial refund returns the given amount, even of a delivered charge.
 func refund(v *View, c *Command, a *Attempt) Decision {
+	amount := a.Leg.Committed - a.Leg.Reversed
 	switch {
-	case a.State == StateCommitted && a.Delivered():
+	case a.State != StateCommitted && a.State != StatePartlyReversed:
+		return illegalState(c, a, "COMMITTED")
+	case c.Amount > amount:
+		return reject(&Rejection{
+			Code: RefundExceedsCommit, Field: "amount_minor", Value: itoa(c.Amount), Limit: itoa(amount),
+			State: a.State.String(), Attempt: a.Number, Requested: c.Amount, Available: amount, Message: "exceeds the amount charged and not yet refunded",
+		})
+	case c.partialRefund():
+		amount = c.Amount
+	case a.Delivered():
 		return reject(&Rejection{
 			Code: JobDelivered, State: a.State.String(), Attempt: a.Number,
 			Message: fmt.Sprintf("attempt %d was delivered, so its charge cannot be refunded", a.Number),
 		})
-	case a.State != StateCommitted:
-		return illegalState(c, a, "COMMITTED")
 	}
 	n := *a
-	amount := n.Leg.Committed
-	n.Leg.Reversed = amount
-	n.State = StateReversed
+	n.Leg.Reversed += amount
+	n.State = refundState(&n.Leg)
 	return accept(v, c, change{
 		attempt: n, entry: EntryRefund, amount: amount, refers: n.CommitSeq,
 		delta: Balances{Available: amount, Reversed: amount},
@@ -64,10 +83,15 @@ func refund(v *View, c *Command, a *Attempt) Decision {
 // again, which may put the wallet in debt. If the charge is still committed, it writes only a receipt, which blocks
 // later refunds.
 func reclaimCharge(v *View, c *Command, a *Attempt) Decision {
+	failure := a.receipt(OpRefund, "")
 	switch a.State {
-	case StateCommitted:
+	case StateCommitted, StatePartlyReversed:
 		return acceptWithoutEntry(v, c, a)
-	case StateReversed, StateReleased, StateExpired:
+	case StateReversed:
+		if failure == nil || failure.Void { // partial refunds are final
+			return acceptWithoutEntry(v, c, a)
+		}
+	case StateReleased, StateExpired:
 	default:
 		return illegalState(c, a, "COMMITTED, REVERSED, RELEASED or EXPIRED")
 	}
@@ -79,7 +103,7 @@ func reclaimCharge(v *View, c *Command, a *Attempt) Decision {
 	if h := v.Row.holder(a.Number); h != nil {
 		return reject(holdsMoneyRejection(h))
 	}
-	amount := a.Leg.Reversed
+	amount := failure.Outcome.Amount
 	v, r := v.withLapsed(c, a, amount)
 	if r != nil {
 		return reject(r)
@@ -88,10 +112,10 @@ func reclaimCharge(v *View, c *Command, a *Attempt) Decision {
 		return *d
 	}
 	n := *a
-	n.Leg.Reversed = 0
-	n.State = StateCommitted
+	n.Leg.Reversed -= amount
+	n.State = refundState(&n.Leg)
 	return accept(v, c, change{
-		attempt: n, entry: EntryReclaim, amount: amount, refers: a.receipt(OpRefund, "").Outcome.Seq,
+		attempt: n, entry: EntryReclaim, amount: amount, refers: failure.Outcome.Seq,
 		delta: Balances{Available: -amount, Reversed: -amount},
 	})
 }
@@ -114,7 +138,7 @@ func acceptWithoutEntry(v *View, c *Command, a *Attempt) Decision {
 // that an operator sees the unpaid work. A retry succeeds once the wallet is funded.
 func checkDebtCap(v *View, a *Attempt, amount int64) *Decision {
 	left := v.available() + v.Budget.Policy.Debt()
-	if amount <= left {
+	if amount == 0 || amount <= left {
 		return nil
 	}
 	d := reject(&Rejection{

@@ -3,13 +3,14 @@ package ledger
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 )
 
 // hasGrantTerms reports whether a FUND creates a grant rather than adding unrestricted funds.
-func (c *Command) hasGrantTerms() bool { return c.TTL != 0 || c.Priority != 0 || len(c.Kinds) > 0 }
+func (c *Command) hasGrantTerms() bool {
+	return c.TTL != 0 || c.Priority != 0 || len(c.Kinds) > 0 || c.Terms != nil
+}
 
 // checkTerms validates the terms of a grant.
 func (c *Command) checkTerms() *Rejection {
@@ -30,7 +31,7 @@ func (c *Command) checkTerms() *Rejection {
 			return Invalid("kinds", Excerpt(k), fmt.Sprintf("kinds of up to %d bytes without commas, each once", MaxKindBytes), "is not a valid kind, or is repeated")
 		}
 	}
-	return nil
+	return c.checkGrantTimes()
 }
 
 // walletDecision builds a decision that credits or debits a wallet in one or more entries.
@@ -61,6 +62,7 @@ func (d *walletDecision) add(c *Command, t EntryType, amount int64, grant uint64
 func (d *walletDecision) end(v *BudgetView, c *Command, grants []Grant) BudgetDecision {
 	d.finish(v, c, v.Budget, d.wallet[0].Balances)
 	d.Grants, d.Result.Grants, d.Receipt.Grants = grants, grants, grants
+	d.Result.Wallet, d.Receipt.Plans = d.wallet[0].Wallet, d.wallet[0].Plans()
 	return d.BudgetDecision
 }
 
@@ -72,6 +74,13 @@ func grant(v *BudgetView, c *Command) BudgetDecision {
 			Code: BudgetKindMismatch, Field: "budget", Value: v.Budget.ID.String(), Limit: "a budget of kind WALLET",
 			Message: fmt.Sprintf("is of kind %s, which does not support grants", v.Budget.Kind),
 		}}
+	}
+	expires := grantExpiry(c.terms(), c.TTL, v.Now)
+	if r := checkFuture("expire_time", expires, v.Now); r != nil {
+		return BudgetDecision{Rejection: r}
+	}
+	if c.terms().Starts.After(v.Now) {
+		return scheduleGrant(v, c, expires)
 	}
 	b := v.Buckets[0]
 	grants, ok := evictExhausted(slices.Clone(b.Grants))
@@ -90,10 +99,7 @@ func grant(v *BudgetView, c *Command) BudgetDecision {
 		}
 	}
 	if left := c.Amount - owed; left > 0 {
-		g := Grant{Seq: d.wallet[0].Seq + 1, Key: c.ID, Priority: c.Priority, Kinds: c.Kinds, Amount: left}
-		if c.TTL > 0 {
-			g.Expires = v.Now.Add(c.TTL)
-		}
+		g := Grant{Seq: d.wallet[0].Seq + 1, Key: c.ID, Priority: c.Priority, Expires: expires, Kinds: c.Kinds, Amount: left}
 		if r := d.add(c, EntryFund, left, g.Seq, c.ID); r != nil {
 			return BudgetDecision{Rejection: r}
 		}
@@ -121,6 +127,9 @@ func withdraw(v *BudgetView, c *Command) BudgetDecision {
 			part := min(rest, g.Amount)
 			g.Amount -= part
 			r = take(part, g.Seq)
+			if v.Format3 && part > 0 { // so that a void does not take it again
+				d.Lapsed = recordLapse(d.Lapsed, &Grant{Seq: g.Seq}, part)
+			}
 		}
 	}
 	if r != nil {
@@ -129,12 +138,16 @@ func withdraw(v *BudgetView, c *Command) BudgetDecision {
 	return d.end(v, c, grants)
 }
 
-// breakage writes off expired grants, with one entry per grant for its unspent amount, even if that is zero. It needs
-// no receipt because a retry finds no expired grants.
+// breakage renews the plans that are due and writes off expired grants, with one entry per grant for its unspent
+// amount, even if that is zero. It needs no receipt because a retry finds nothing to do.
 func breakage(v *BudgetView, c *Command) BudgetDecision {
-	d, next := newWalletDecision(v), time.Time{}
+	d := newWalletDecision(v)
+	if v.Buckets[0].RenewalDue(v.Now) {
+		d, _ = renewed(v.Buckets[0], v.Now)
+	}
+	b := d.wallet[0]
 	var grants []Grant
-	for _, g := range v.Buckets[0].Grants {
+	for _, g := range b.Grants {
 		if g.Expired(v.Now) {
 			if r := d.add(c, EntryBreakage, -g.Amount, g.Seq, g.Key); r != nil {
 				return BudgetDecision{Rejection: r}
@@ -144,10 +157,13 @@ func breakage(v *BudgetView, c *Command) BudgetDecision {
 			}
 			continue
 		}
-		if !g.Expires.IsZero() && (next.IsZero() || g.Expires.Before(next)) {
-			next = g.Expires
-		}
 		grants = append(grants, g)
+	}
+	next := b.imminentRenewal(v.Now)
+	for _, due := range b.DueTimes() {
+		if due.Seq != 0 && (next.IsZero() || due.At.Before(next)) {
+			next = due.At
+		}
 	}
 	switch {
 	case len(d.Entries) > 0:
@@ -168,14 +184,7 @@ func breakage(v *BudgetView, c *Command) BudgetDecision {
 // extend a grant's expiry, so any expiry up to refundExpiry also matches. refundExpiry is the latest expiry set by a
 // refund to the grant, or zero if there was none.
 func (r *BudgetReceipt) Gave(g *Grant, refundExpiry time.Time) bool {
-	life, err := strconv.ParseInt(requestField(r.Op, r.Request, "expires_in_ms"), 10, 64)
-	if r.Op != OpFund || err != nil {
-		return false
-	}
-	until := time.Time{}
-	if life > 0 {
-		until = r.At.Add(time.Duration(life) * time.Millisecond)
-	}
-	return (g.Expires.Equal(until) || (until.Before(g.Expires) && !g.Expires.After(refundExpiry))) &&
+	until := r.GrantExpiry()
+	return r.Op == OpFund && (g.Expires.Equal(until) || (until.Before(g.Expires) && !g.Expires.After(refundExpiry))) &&
 		requestField(r.Op, r.Request, "priority") == itoa(int64(g.Priority)) && requestField(r.Op, r.Request, "kinds") == strings.Join(g.Kinds, ",")
 }

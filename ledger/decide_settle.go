@@ -19,7 +19,7 @@ func commit(v *View, c *Command, a *Attempt) Decision {
 	}
 	n := *a
 	amount := c.Amount
-	if amount == 0 {
+	if amount == 0 && c.Op == OpCommit {
 		amount = n.Leg.Held
 	}
 	taken := min(amount, n.Leg.Held)
@@ -61,7 +61,7 @@ func commit(v *View, c *Command, a *Attempt) Decision {
 // explicitly rejected.
 func commitLate(v *View, c *Command, a *Attempt) Decision {
 	amount := c.Amount
-	if amount == 0 {
+	if amount == 0 && c.Op == OpCommit {
 		amount = a.Leg.Lapsed
 	}
 	base := Rejection{

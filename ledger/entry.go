@@ -42,6 +42,10 @@ const (
 	EntryHold
 	EntrySettle
 	EntryBreakage // the unspent remainder of an expired grant
+	EntryIssue    // a plan or a scheduled grant added credits
+	EntryRollover // one of a pair that moves unspent credits to a plan's next grant
+	EntryVoid     // a grant was voided
+	EntrySchedule // a plan, a scheduled grant or a grant's expiry changed
 )
 
 var entryNames = [...]string{
@@ -50,6 +54,7 @@ var entryNames = [...]string{
 	EntryCreate: "CREATE", EntryFund: "FUND", EntryDefund: "DEFUND", EntryFreeze: "FREEZE", EntryUnfreeze: "UNFREEZE", EntryClose: "CLOSE",
 	EntryMoveOut: "MOVE_OUT", EntryMoveIn: "MOVE_IN", EntryReshard: "RESHARD", EntryUpdate: "UPDATE", EntryThreshold: "THRESHOLD", EntryNote: "NOTE", EntryCheckpoint: "CHECKPOINT",
 	EntryCharge: "CHARGE", EntryRefund: "REFUND", EntryHold: "HOLD", EntrySettle: "SETTLE", EntryBreakage: "BREAKAGE",
+	EntryIssue: "ISSUE", EntryRollover: "ROLLOVER", EntryVoid: "VOID", EntrySchedule: "SCHEDULE",
 }
 
 func (t EntryType) String() string {
@@ -70,7 +75,7 @@ func (t EntryType) Opens() bool { return t == EntryReserve || t == EntryCharge |
 
 // OfBudget reports whether the entry records a budget command rather than a command on an order or charge.
 func (t EntryType) OfBudget() bool {
-	return (t >= EntryCreate && t <= EntryClose) || (t >= EntryReshard && t <= EntryCheckpoint) || t == EntryBreakage
+	return (t >= EntryCreate && t <= EntryClose) || (t >= EntryReshard && t <= EntryCheckpoint) || (t >= EntryBreakage && t <= EntrySchedule)
 }
 
 // Entry is one immutable ledger row.
@@ -85,8 +90,8 @@ type Entry struct {
 	EventSeq uint32
 	// Delta is the change in the balances, and After is the result.
 	Delta, After Balances
-	// RefersTo is the Seq of the entry that this entry undoes, or 0. For a FUND, DEFUND or BREAKAGE of a grant, it is
-	// the Seq of the FUND that created the grant.
+	// RefersTo is the Seq of the entry that this entry undoes, or 0. For an entry that changes a grant, it is the Seq
+	// of the entry that created the grant.
 	RefersTo uint64
 	// Cause is the command's payment ID, refund ID or idempotency key, or the reason for an internal command.
 	Cause string

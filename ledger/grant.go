@@ -90,8 +90,13 @@ func (b *Bucket) Lost(now time.Time) (n int64) {
 }
 
 // Current returns a copy of the bucket without expired grants and their credits, which cannot be spent even before
-// the scanner writes their BREAKAGE.
+// the scanner writes their BREAKAGE. The copy includes the renewals that are due.
 func (b *Bucket) Current(now time.Time) Bucket {
+	if b.RenewalDue(now) {
+		_, after := renewed(b, now)
+		after.Seq = b.Seq // the entries are not written yet
+		b = after
+	}
 	k := *b
 	if lost := b.Lost(now); lost != 0 {
 		k.Funded, k.Available = k.Funded-lost, k.Available-lost
@@ -187,10 +192,19 @@ func (v *View) returnToGrants(a *Attempt, change int64, grants []Grant) (moved, 
 }
 
 // creditGrant returns g.Amount to its grant. If the grant has expired, the credit is valid for the policy's refund
-// grace period, if any. It returns false if the grant was evicted and there is no room for it; the money then becomes
-// unrestricted.
+// grace period, if any. It returns false if the grant was evicted and there is no room for it, or if it was voided and
+// the money was collected; the money then becomes unrestricted.
 func (v *View) creditGrant(grants []Grant, g *Grant) ([]Grant, bool) {
-	if grace := v.Budget.Policy.RefundGrace; g.Expired(v.Now) && grace > 0 {
+	grace := v.Budget.Policy.RefundGrace
+	if a := v.Bucket.Amendment(g.Seq); a != nil {
+		if a.Collected {
+			return grants, false
+		}
+		if g.Expires = a.expiry(g); a.Voided {
+			grace = 0
+		}
+	}
+	if g.Expired(v.Now) && grace > 0 {
 		g.Expires = v.Now.Add(grace)
 	}
 	for i := range grants {

@@ -26,6 +26,9 @@ func recordLapse(lapsed []Grant, g *Grant, amount int64) []Grant {
 func (a *Attempt) returnedToGrants() (returned []Grant, at time.Time) {
 	for i := range a.Receipts {
 		r := &a.Receipts[i]
+		if r.Op == OpRefund && r.ID != "" {
+			continue // a partial refund is final
+		}
 		for _, g := range r.Grants {
 			known := slices.IndexFunc(returned, func(o Grant) bool { return o.Seq == g.Seq })
 			switch {
@@ -52,6 +55,11 @@ func (v *View) withLapsed(c *Command, a *Attempt, amount int64) (*View, *Rejecti
 	w.Bucket, b.Grants, b.Lapsed = &b, slices.Clone(b.Grants), slices.Clone(b.Lapsed)
 	returned, at := a.returnedToGrants()
 	for _, g := range returned {
+		if amended := b.Amendment(g.Seq); amended != nil && amended.Collected {
+			continue
+		} else if amended != nil && !at.After(amended.At) {
+			g.Expires = amended.expiry(&g)
+		}
 		want := min(amount, g.Amount)
 		if want <= 0 || !g.Expired(v.Now) {
 			continue

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"math"
+	"strings"
 
 	"github.com/bojanz/currency"
 )
@@ -26,13 +27,20 @@ func checkAmount(field string, v int64) *Rejection {
 // upper-case letters, digits or underscores and starts with a letter, so it cannot be confused with a mistyped code.
 // Any three-letter code passes, because a budget keeps working after ISO 4217 withdraws its currency. That suffices
 // for commands and facts, whose currency is compared with the budget's.
+//
+// A code or unit followed by a slash and a digit, such as USD/6, is a custom unit with that many decimals. The
+// decimals are part of the name, so amounts of different scales are never compared.
 func CheckUnit(field, c string) *Rejection {
-	if len(c) < 3 || len(c) > 12 {
+	name, decimals, scaled := strings.Cut(c, "/")
+	if len(name) < 3 || len(c) > 12 {
 		return unknownCurrency(field, c)
 	}
-	for i := range len(c) {
+	if scaled && (len(decimals) != 1 || decimals[0] < '0' || decimals[0] > '9') {
+		return Invalid(field, Excerpt(c), "0 to 9 after the slash, such as USD/6", "has an invalid number of decimals")
+	}
+	for i := range len(name) {
 		letter := c[i] >= 'A' && c[i] <= 'Z'
-		if !letter && (i == 0 || len(c) == 3 || (c[i] != '_' && (c[i] < '0' || c[i] > '9'))) {
+		if !letter && (i == 0 || len(name) == 3 || (c[i] != '_' && (c[i] < '0' || c[i] > '9'))) {
 			return unknownCurrency(field, c)
 		}
 	}
@@ -52,9 +60,12 @@ func unknownCurrency(field, c string) *Rejection {
 	return Invalid(field, Excerpt(c), "an ISO 4217 code in use, such as BRL, or a custom unit of 4 to 12 characters A-Z, 0-9, _", "is not a known currency")
 }
 
-// Digits returns the number of decimal places of a currency under ISO 4217: 2 for BRL, 0 for JPY. It returns 0 for
-// custom units, and 2, the usual value, for withdrawn codes.
+// Digits returns the number of decimal places of a currency under ISO 4217: 2 for BRL, 0 for JPY. It returns 2, the
+// usual value, for withdrawn codes. A custom unit has the decimals that follow its slash, or none.
 func Digits(c string) int {
+	if n := len(c); n > 2 && c[n-2] == '/' && c[n-1] >= '0' && c[n-1] <= '9' {
+		return int(c[n-1] - '0')
+	}
 	if len(c) != 3 {
 		return 0
 	}

@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// Policy holds a budget's settings. All except Overdraft, DebtCap and RefundGrace can be updated while the budget is
-// in use.
+// Policy holds a budget's settings. All can be updated while the budget is in use.
 type Policy struct {
 	LateCommit    LateCommit
 	Exhaustion    Exhaustion
@@ -62,6 +61,9 @@ const (
 	ChangeRisk
 	ChangeRetention
 	ChangeRegion
+	ChangeOverdraft
+	ChangeDebtCap
+	ChangeRefundGrace
 
 	ChangeOverCommit = changeOverCommitPercent | changeOverCommitAmount
 )
@@ -97,6 +99,9 @@ var budgetFields = [...]budgetField{
 	fieldOf("policy.risk", func(b *Budget) *Risk { return &b.Policy.Risk }, Risk.String),
 	fieldOf("policy.retention_ms", func(b *Budget) *time.Duration { return &b.Policy.Retention }, milliseconds),
 	fieldOf("policy.region", func(b *Budget) *string { return &b.Policy.Region }, func(s string) string { return s }),
+	fieldOf("policy.overdraft_minor", func(b *Budget) *int64 { return &b.Policy.Overdraft }, itoa),
+	fieldOf("policy.debt_cap_minor", func(b *Budget) *int64 { return &b.Policy.DebtCap }, itoa),
+	fieldOf("policy.refund_grace_ms", func(b *Budget) *time.Duration { return &b.Policy.RefundGrace }, milliseconds),
 }
 
 // Number of budgetFields in version 1 of each canonical request.
@@ -104,6 +109,9 @@ const (
 	createFieldsV1 = 7  // CREATE
 	updateFieldsV1 = 13 // UPDATE
 )
+
+// walletFieldsFrom is the index of the first wallet field in budgetFields. CREATE lists those fields elsewhere.
+const walletFieldsFrom = 16
 
 func formatInt32(v int32) string { return itoa(int64(v)) }
 
@@ -183,6 +191,9 @@ func update(v *BudgetView, c *Command) BudgetDecision {
 	}
 	if r != nil {
 		return BudgetDecision{Rejection: r}
+	}
+	if c.Changes&walletChanges != 0 {
+		return updateWallet(v, c, &b)
 	}
 	return appendMarker(v, c, EntryUpdate, &b)
 }

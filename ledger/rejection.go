@@ -51,6 +51,8 @@ const (
 	JobDelivered           Code = "JOB_DELIVERED"
 	DebtCapReached         Code = "DEBT_CAP"
 	GrantLimit             Code = "GRANT_LIMIT"
+	GrantNotFound          Code = "GRANT_NOT_FOUND"
+	GrantIllegalState      Code = "GRANT_ILLEGAL_STATE"
 	NotDue                 Code = "NOT_DUE"
 	OperationLimit         Code = "OPERATION_LIMIT"
 	CutoffInFuture         Code = "CUTOFF_IN_FUTURE"
@@ -202,6 +204,8 @@ var codeTable = []CodeInfo{
 	{JobCharged, ClassState, false, "use reclaim to undo a refund, or a new job id for new work"},
 	{JobDelivered, ClassState, false, "to waive the charge, grant the customer credits"},
 	{DebtCapReached, ClassState, false, "fund the wallet, then send the same command again; a case was opened for review (coffer case list)"},
+	{GrantNotFound, ClassNotFound, false, "check the name of the grant or plan (coffer wallet grants)"},
+	{GrantIllegalState, ClassState, false, "check the wallet's grants (coffer wallet grants)"},
 	{GrantLimit, ClassState, false, "grant without an expiry, priority or kinds, or wait until another grant is used up or has expired (coffer wallet grants)"},
 	{NotDue, ClassState, false, "wait for the expiry"},
 	{OperationLimit, ClassState, false, "this reservation has used up its operations of this kind; settle it"},

@@ -38,8 +38,8 @@ func (r *Receipt) CheckRequest(a *Attempt) error {
 	case OpReverse:
 		amount := f.int()
 		f.want("amount_minor", amount == o.Amount || (amount == 0 && r.ByLines()))
-	case OpReclaim:
-		if amount := f.appended("amount_minor"); amount != "" { // a reclaim without an amount takes the whole released or expired amount
+	case OpReclaim, OpRefund:
+		if amount := f.appended("amount_minor"); amount != "" { // without an amount, the command moves all that it can
 			f.want("amount_minor", amount == itoa(o.Amount))
 		}
 	}

@@ -47,7 +47,7 @@ func idField(op Op) string {
 	switch op {
 	case OpCommit:
 		return "payment_id"
-	case OpReverse, OpReinstate:
+	case OpReverse, OpReinstate, OpRefund:
 		return "refund_id"
 	case OpResolve:
 		return "id"
@@ -70,10 +70,14 @@ func (c *Command) validateOrder() *Rejection {
 	switch c.Op {
 	case OpReserve, OpHold, OpCharge:
 		return c.validateOpening()
-	case OpRefund, OpReclaimCharge:
+	case OpRefund:
+		return c.checkRefund()
+	case OpReclaimCharge:
 		return c.checkNoID(c.Op)
 	case OpSettle:
-		// A cost of zero must be sent as a release. Treating 0 as the whole hold, as Commit does, would overcharge.
+		if c.Amount == 0 && !c.Partial { // unlike in a Commit, 0 is the actual cost
+			return nil
+		}
 		return checkAmount("amount_minor", c.Amount)
 	case OpExtend:
 		return checkTTL(c.TTL)
@@ -140,7 +144,7 @@ func (c *Command) validateResolve() *Rejection {
 	switch c.Target {
 	case OpReverse, OpReinstate:
 		return checkID("id", c.ID)
-	case OpReserve, OpHold, OpCharge, OpRefund, OpReclaimCharge:
+	case OpReserve, OpHold, OpCharge, OpReclaimCharge:
 		return c.checkNoID(c.Target)
 	default:
 		return nil
@@ -165,6 +169,8 @@ func (c *Command) validateBudget() *Rejection {
 			return r
 		}
 		return c.checkTerms()
+	case OpVoidGrant, OpUpdateGrant, OpSetPlan, OpEndPlan:
+		return c.checkGrantCommand()
 	case OpCreate:
 		return c.validateCreate()
 	case OpReshard:

@@ -162,6 +162,10 @@ components:
         - {const: coffer.budget.defunded.v1, description: "Funds were withdrawn. There is one event per bucket."}
         - {const: coffer.budget.frozen.v1, description: "The budget was frozen and accepts no reservations until it is unfrozen."}
         - {const: coffer.budget.funded.v1, description: "Funds were added. There is one event per bucket."}
+        - {const: coffer.budget.grant_issued.v1, description: "A plan or a scheduled grant added credits to a wallet. data.cause is the grant's name."}
+        - {const: coffer.budget.grant_rolled_over.v1, description: "Unspent credits passed to a plan's next period. One event debits the old grant, and the next credits the new one."}
+        - {const: coffer.budget.grant_scheduled.v1, description: "A plan was set or ended, a grant was scheduled, or a grant's expiry changed. No credits moved."}
+        - {const: coffer.budget.grant_voided.v1, description: "A grant was voided. There is one event for each grant, and for the general balance, from which credits were taken."}
         - {const: coffer.budget.noted.v1, description: "An event that moves no money was recorded, such as the opening of a case. data.note is its kind, and data.correlation_id its subject."}
         - {const: coffer.budget.resharded.v1, description: "The number of buckets for new reservations changed."}
         - {const: coffer.budget.threshold_reached.v1, description: "The budget reached the alert threshold in data.threshold."}

@@ -2,9 +2,11 @@ package rpc
 
 import (
 	"context"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
@@ -16,18 +18,31 @@ type creditService struct {
 	jobs  reservationService
 }
 
-// wallet runs a wallet command. It returns the updated wallet and whether the command was a duplicate.
-func (s *creditService) wallet(ctx context.Context, c ledger.Command) (*cofferv1.Wallet, bool, error) {
+// jobStatements is implemented by a [Reader] that can group a statement by job, as the store's does.
+type jobStatements interface {
+	StatementByJob(ctx context.Context, id ledger.BudgetID, from, cutoff time.Time, p db.Page) (v *views.Statement, next string, err error)
+}
+
+// wallet runs a wallet command. It returns the updated wallet and the command's result.
+func (s *creditService) wallet(ctx context.Context, c ledger.Command) (*cofferv1.Wallet, ledger.Result, error) {
 	res, err := execute(ctx, s.exec, c)
 	if err != nil {
-		return nil, false, err
+		return nil, res, err
 	}
 	if res.Definition == nil {
-		return nil, false, &ledger.Rejection{Code: ledger.Internal, Message: "the command returned no wallet"}
+		return nil, res, &ledger.Rejection{Code: ledger.Internal, Message: "the command returned no wallet"}
 	}
 	all := ledger.Bucket{Balances: res.Totals, Grants: res.Grants}
 	k := all.Current(s.reads.Now())
-	return convert.WalletOf(res.Definition, k.Balances, k.Grants), res.Replayed, nil
+	return convert.WithPlans(convert.WalletOf(res.Definition, k.Balances, k.Grants), &ledger.Bucket{Wallet: res.Wallet}), res, nil
+}
+
+func walletOf(v *views.Budget) *cofferv1.Wallet {
+	m := convert.WalletOf(&v.Budget, v.Total, v.Grants)
+	if len(v.Buckets) == 0 {
+		return m
+	}
+	return convert.WithPlans(m, &v.Buckets[0])
 }
 
 func (s *creditService) CreateWallet(ctx context.Context, m *cofferv1.CreateWalletRequest) (*cofferv1.CreateWalletResponse, error) {
@@ -35,33 +50,11 @@ func (s *creditService) CreateWallet(ctx context.Context, m *cofferv1.CreateWall
 	if r != nil {
 		return nil, r
 	}
-	w, replayed, err := s.wallet(ctx, c)
+	w, res, err := s.wallet(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.CreateWalletResponse{Wallet: w, Replayed: replayed}, nil
-}
-
-// Grant funds a wallet. Checking first that the budget is a wallet is safe, because a budget's kind never changes.
-func (s *creditService) Grant(ctx context.Context, m *cofferv1.GrantRequest) (*cofferv1.GrantResponse, error) {
-	c, r := convert.GrantOf(tenantOf(ctx), m)
-	if r == nil {
-		r = checkBudget(c.Budget)
-	}
-	if r != nil {
-		return nil, r
-	}
-	if r := c.AcceptCallerKey(); r != nil {
-		return nil, r
-	}
-	if _, err := s.reads.Wallet(ctx, c.Budget); err != nil {
-		return nil, err
-	}
-	w, replayed, err := s.wallet(ctx, c)
-	if err != nil {
-		return nil, err
-	}
-	return &cofferv1.GrantResponse{Wallet: w, Replayed: replayed}, nil
+	return &cofferv1.CreateWalletResponse{Wallet: w, Replayed: res.Replayed}, nil
 }
 
 func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequest) (*cofferv1.GetWalletResponse, error) {
@@ -73,17 +66,17 @@ func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequ
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.GetWalletResponse{Wallet: convert.WalletOf(&v.Budget, v.Total, v.Grants)}, nil
+	return &cofferv1.GetWalletResponse{Wallet: walletOf(v)}, nil
 }
 
 func (s *creditService) ListWallets(ctx context.Context, m *cofferv1.ListWalletsRequest) (*cofferv1.ListWalletsResponse, error) {
-	views, next, err := s.reads.Wallets(ctx, tenantOf(ctx), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	wallets, next, err := s.reads.Wallets(ctx, tenantOf(ctx), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}
-	res := &cofferv1.ListWalletsResponse{Wallets: make([]*cofferv1.Wallet, len(views)), NextPageToken: next}
-	for i := range views {
-		res.Wallets[i] = convert.WalletOf(&views[i].Budget, views[i].Total, views[i].Grants)
+	res := &cofferv1.ListWalletsResponse{Wallets: make([]*cofferv1.Wallet, len(wallets)), NextPageToken: next}
+	for i := range wallets {
+		res.Wallets[i] = walletOf(&wallets[i])
 	}
 	return res, nil
 }
@@ -102,9 +95,17 @@ func (s *creditService) Statement(ctx context.Context, m *cofferv1.StatementRequ
 		return nil, r
 	}
 	page := db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()}
-	v, next, err := s.reads.Statement(ctx, id, from, cutoff, page)
+	read := s.reads.Statement
+	if m.GetByJob() {
+		reader, ok := s.reads.(jobStatements)
+		if !ok {
+			return nil, ledger.Invalid("by_job", "true", "false", "is not supported by this server")
+		}
+		read = reader.StatementByJob
+	}
+	v, next, err := read(ctx, id, from, cutoff, page)
 	if awaitCutoff(ctx, err) {
-		v, next, err = s.reads.Statement(ctx, id, from, cutoff, page)
+		v, next, err = read(ctx, id, from, cutoff, page)
 	}
 	if err != nil {
 		return nil, err
@@ -121,7 +122,7 @@ func (s *creditService) Charge(ctx context.Context, m *cofferv1.ChargeRequest) (
 }
 
 func (s *creditService) Refund(ctx context.Context, m *cofferv1.RefundRequest) (*cofferv1.RefundResponse, error) {
-	o, err := s.jobs.do(ctx, convert.JobCommand(ledger.OpRefund, tenantOf(ctx), m))
+	o, err := s.jobs.do(ctx, convert.RefundOf(tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}

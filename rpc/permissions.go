@@ -95,6 +95,11 @@ var permissions = map[string]permission{
 
 	cofferv1connect.CreditServiceCreateWalletProcedure: {serviceRole, false},
 	cofferv1connect.CreditServiceGrantProcedure:        {serviceRole | proposerRole, false},
+	cofferv1connect.CreditServiceVoidGrantProcedure:    {serviceRole | proposerRole, false},
+	cofferv1connect.CreditServiceUpdateGrantProcedure:  {serviceRole | proposerRole, false},
+	cofferv1connect.CreditServiceSetPlanProcedure:      {serviceRole | proposerRole, false},
+	cofferv1connect.CreditServiceEndPlanProcedure:      {serviceRole, false},
+	cofferv1connect.CreditServiceUpdateWalletProcedure: {serviceRole | proposerRole, false},
 	cofferv1connect.CreditServiceGetWalletProcedure:    {readerRoles, false},
 	cofferv1connect.CreditServiceListWalletsProcedure:  {readerRoles, false},
 	cofferv1connect.CreditServiceStatementProcedure:    {readerRoles, false},

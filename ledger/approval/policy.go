@@ -116,7 +116,7 @@ func (r *Rule) check() *ledger.Rejection {
 // covers reports whether the rule requires approval for want.
 func (r *Rule) covers(want *Request) bool {
 	return want.Policy != nil ||
-		r.Op == want.Command.Op && (r.Currency == "" || r.Currency == want.Currency) && (want.Total > r.Above || !hasAmount(r.Op))
+		(r.Op == want.Command.Op || r.Op == want.Command.Op.ApprovedAs()) && (r.Currency == "" || r.Currency == want.Currency) && (want.Total > r.Above || !hasAmount(r.Op))
 }
 
 // ruleFor returns the combination of all rules that cover want, or nil if it needs no approval.

@@ -51,9 +51,9 @@ func TestTableOfJobs(t *testing.T) {
 		latePolicy ledger.LateCommit
 		want       string
 	}{
-		{JobSucceeded, ledger.LateReclaim, "w w d x d d d x x x"},
-		{JobSucceeded, ledger.LateReject, "w w d x d d d x x x"},
-		{JobFailed, ledger.LateReject, "w r f x a a a a a a"},
+		{JobSucceeded, ledger.LateReclaim, "w w d d d d d x x x"},
+		{JobSucceeded, ledger.LateReject, "w w d d d d d x x x"},
+		{JobFailed, ledger.LateReject, "w r f f a a a a a a"},
 	} {
 		var got []string
 		for _, st := range states {

@@ -112,7 +112,7 @@ func TestEveryCodePassesOrIsFinal(t *testing.T) {
 		ledger.LateCommitRejected, ledger.LateCommitCase, ledger.QuoteMissing, ledger.QuoteLineNotFound, ledger.JobCharged,
 		ledger.OperationLimit, ledger.Gone, ledger.WrongRegion, ledger.GrantLimit, ledger.ApprovalRejected, ledger.Corrupt,
 		// No command is rejected with these.
-		ledger.BudgetChanged, ledger.CutoffInFuture, ledger.CutoffTooRecent, ledger.BadPageToken, ledger.JobNotFound, ledger.JobIllegalState, ledger.LeaseLost, ledger.LeaseLimit,
+		ledger.BudgetChanged, ledger.GrantNotFound, ledger.GrantIllegalState, ledger.CutoffInFuture, ledger.CutoffTooRecent, ledger.BadPageToken, ledger.JobNotFound, ledger.JobIllegalState, ledger.LeaseLost, ledger.LeaseLimit,
 		ledger.QueueFull, ledger.FactNotFound, ledger.FactIllegalState, ledger.FactLimit,
 		ledger.PaymentNotFound, ledger.PaymentUnknown, ledger.PaymentIllegalState, ledger.PaymentLimit, ledger.RefundExceedsPaid, ledger.ChannelNotFound, ledger.StatementNotFound,
 		ledger.SagaNotFound, ledger.SagaIllegalState, ledger.CaseNotFound, ledger.CaseIllegalState, ledger.LimitNotFound, ledger.LimitInUse, ledger.BadCursor, ledger.EventsTrimmed, ledger.SinkNotFound, ledger.SinkChanged, ledger.SinkLimit, ledger.ParkedNotFound, ledger.NodeNotFound, ledger.RegionNotFound,

@@ -129,7 +129,7 @@ var rules = map[Kind]rule{
 			ledger.StateNone:           waits("nothing is charged yet"),
 			ledger.StateReserved:       waits("its hold is not settled yet"),
 			ledger.StateCommitted:      send(ledger.OpReclaimCharge), // records the delivery
-			ledger.StatePartlyReversed: fails("is partly refunded, which is not valid for a job"),
+			ledger.StatePartlyReversed: send(ledger.OpReclaimCharge),
 			ledger.StateReversed:       send(ledger.OpReclaimCharge),
 			ledger.StateReleased:       send(ledger.OpReclaimCharge),
 			ledger.StateExpired:        send(ledger.OpReclaimCharge),
@@ -144,7 +144,7 @@ var rules = map[Kind]rule{
 			ledger.StateNone:           waits("nothing is charged yet"),
 			ledger.StateReserved:       jobRelease,
 			ledger.StateCommitted:      jobRefund,
-			ledger.StatePartlyReversed: fails("is partly refunded, which is not valid for a job"),
+			ledger.StatePartlyReversed: jobRefund,
 			ledger.StateReversed:       noop,
 			ledger.StateReleased:       noop,
 			ledger.StateExpired:        noop,

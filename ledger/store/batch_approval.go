@@ -127,11 +127,11 @@ func (b *batch) closeApprovalRequest(c *ledger.Command, rej *ledger.Rejection, v
 // value to store once the command takes effect.
 func (b *batch) addRecentMovements(p *approval.Policy, proposed *approval.Request) (row schema.Key, recent approval.Recent, err error) {
 	c := &proposed.Command
-	window := p.Window(c.Op, proposed.Currency)
+	window := p.Window(c.Op.ApprovedAs(), proposed.Currency)
 	if window == 0 {
 		return nil, nil, nil
 	}
-	row = b.s.keys.Recent(c.Op, c.Budget, c.By.Person)
+	row = b.s.keys.Recent(c.Op.ApprovedAs(), c.Budget, c.By.Person)
 	raw, ok, err := b.approvalRow(row).Wait()
 	if err != nil {
 		return nil, nil, err

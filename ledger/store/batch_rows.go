@@ -32,6 +32,9 @@ func (b *batch) readRows(cmds []*ledger.Command) {
 		}
 		if c.Op.OnBudget() {
 			reads = b.appendReceipt(reads, c)
+			if grant := c.NamedGrant(); grant != "" {
+				reads = b.appendReceipt(reads, &ledger.Command{Budget: c.Budget, ID: grant})
+			}
 			continue
 		}
 		if b.rows[c.Key] != nil {

@@ -35,6 +35,7 @@ func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
 		return nil
 	}
 	if bucket != nil {
+		b.renew(bucket)
 		v.Bucket = &bucket.Bucket
 	}
 	var sink *bucketState
@@ -245,6 +246,9 @@ func (b *batch) write(c *ledger.Command, row *rowState, bucket, sink *bucketStat
 
 // runBudget decides and applies a budget command.
 func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
+	if err := b.checkFeatureFormat(c); err != nil {
+		return rejectOrAbort(err, out)
+	}
 	v := ledger.BudgetView{Now: b.now, Format3: b.format3}
 	st, err := b.budget(c.Budget)
 	if err != nil {
@@ -270,6 +274,7 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 			return rejectOrAbort(err, out)
 		}
 	}
+	grant := b.prepareWallet(c, &v)
 	d := ledger.DecideBudget(&v, c)
 	if d.Rejection != nil {
 		addCurrency(d.Rejection, st.budget)
@@ -282,11 +287,15 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 		}
 	}
 	if c.Approvable() && !d.Result.Replayed {
-		if err := b.checkApproval(c, st.budget, st.budget.Version, c.Amount, c.Amount); err != nil {
+		amount := max(c.Amount, d.Result.Outcome.Amount)
+		if err := b.checkApproval(c, st.budget, st.budget.Version, amount, amount); err != nil {
 			return rejectOrAbort(err, out)
 		}
 	}
 	b.applying = true
+	if d.Grant != nil {
+		grant.receipt, grant.dirty = d.Grant, true
+	}
 	if err := b.writeBudget(c, st, rs, &d, out); err != nil {
 		return err // partly applied, so the attempt must abort
 	}
@@ -355,7 +364,7 @@ func (b *batch) writeBudget(c *ledger.Command, st *budgetState, rs *receiptState
 		}
 		b.appendEntry(k, &en.Entry)
 		if i == len(d.Entries)-1 {
-			b.applyGrants(k, d.Grants, d.Lapsed)
+			b.applyWallet(k, d.Grants, d.Lapsed, d.Wallet)
 		}
 	}
 	if d.Receipt != nil {

@@ -7,19 +7,54 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// applyGrants replaces a wallet's grants with those of a decision, unless grants is nil. Each grant that is new or
-// has a new expiry time gets an expiry index row, keyed by the decision's entry. A grant therefore has an index row
-// until its BREAKAGE entry.
+// applyGrants replaces a wallet's grants with those of a decision, unless grants is nil.
 func (b *batch) applyGrants(st *bucketState, grants, lapsed []ledger.Grant) {
+	b.applyWallet(st, grants, lapsed, nil)
+}
+
+// applyWallet is like applyGrants, and also replaces the wallet's state unless that is nil. Each new due time gets an
+// expiry index row, keyed by the decision's last entry. A grant therefore has an index row until its BREAKAGE entry,
+// and a plan until it ends.
+func (b *batch) applyWallet(st *bucketState, grants, lapsed []ledger.Grant, state *ledger.WalletState) {
 	if grants == nil {
 		return
 	}
-	for i := range grants {
-		g := &grants[i]
-		known := slices.ContainsFunc(st.Grants, func(o ledger.Grant) bool { return o.Seq == g.Seq && o.Expires.Equal(g.Expires) })
-		if !known && !g.Expires.IsZero() {
-			b.tx.Set(b.s.keys.Expiry(schema.DueSecond(g.Expires), st.ID, st.Seq, 0), schema.EncodeExpiry([]schema.DueItem{schema.DueGrants}))
+	indexed := st.DueTimes()
+	if st.Grants, st.Lapsed = grants, lapsed; state != nil {
+		st.Wallet = state
+	}
+	for _, due := range st.DueTimes() {
+		if !slices.ContainsFunc(indexed, due.Equal) {
+			b.tx.Set(b.s.keys.Expiry(schema.DueSecond(due.At), st.ID, st.Seq, 0), schema.EncodeExpiry([]schema.DueItem{schema.DueGrants}))
 		}
 	}
-	st.Grants, st.Lapsed = grants, lapsed
+}
+
+// renew brings a wallet's plans up to date before a command is decided. It does nothing for other buckets.
+func (b *batch) renew(st *bucketState) {
+	if !st.RenewalDue(b.now) {
+		return
+	}
+	d := ledger.Renew(&st.Bucket, b.now)
+	b.applying = true
+	for i := range d.Entries {
+		b.appendEntry(st, &d.Entries[i].Entry)
+	}
+	b.applyWallet(st, d.Grants, d.Lapsed, d.Wallet)
+	b.applying = false
+}
+
+// prepareWallet renews the wallet of a budget command, and adds the receipt of the grant that the command names to v.
+// It returns that receipt's state, or nil. A BREAKAGE renews the wallet itself, so that it reports its effect.
+func (b *batch) prepareWallet(c *ledger.Command, v *ledger.BudgetView) *receiptState {
+	if len(v.Buckets) == 0 || v.Budget.Kind != ledger.KindWallet || c.Op == ledger.OpBreakage {
+		return nil
+	}
+	b.renew(b.buckets[v.Buckets[0].ID])
+	if c.NamedGrant() == "" {
+		return nil
+	}
+	named := b.receipts[receiptID{c.Budget.Tenant, c.NamedGrant()}]
+	v.Grant = named.receipt
+	return named
 }

@@ -20,6 +20,31 @@ func (c *Client) Grant(ctx context.Context, req *cofferv1.GrantRequest) (*coffer
 	return call(ctx, c, kindCommand, c.credits.Grant, req)
 }
 
+// VoidGrant takes back one grant. What was spent of it may become debt.
+func (c *Client) VoidGrant(ctx context.Context, req *cofferv1.VoidGrantRequest) (*cofferv1.VoidGrantResponse, error) {
+	return call(ctx, c, kindCommand, c.credits.VoidGrant, req)
+}
+
+// UpdateGrant changes a grant's expiry.
+func (c *Client) UpdateGrant(ctx context.Context, req *cofferv1.UpdateGrantRequest) (*cofferv1.UpdateGrantResponse, error) {
+	return call(ctx, c, kindCommand, c.credits.UpdateGrant, req)
+}
+
+// SetPlan creates or changes a recurring grant.
+func (c *Client) SetPlan(ctx context.Context, req *cofferv1.SetPlanRequest) (*cofferv1.SetPlanResponse, error) {
+	return call(ctx, c, kindCommand, c.credits.SetPlan, req)
+}
+
+// EndPlan stops a recurring grant at the end of its current period.
+func (c *Client) EndPlan(ctx context.Context, req *cofferv1.EndPlanRequest) (*cofferv1.EndPlanResponse, error) {
+	return call(ctx, c, kindCommand, c.credits.EndPlan, req)
+}
+
+// UpdateWallet changes a wallet's policy or limits.
+func (c *Client) UpdateWallet(ctx context.Context, req *cofferv1.UpdateWalletRequest) (*cofferv1.UpdateWalletResponse, error) {
+	return call(ctx, c, kindCommand, c.credits.UpdateWallet, req)
+}
+
 // GetWallet returns a wallet.
 func (c *Client) GetWallet(ctx context.Context, wallet string) (*cofferv1.Wallet, error) {
 	res, err := call(ctx, c, kindRead, c.credits.GetWallet, &cofferv1.GetWalletRequest{Wallet: wallet})
@@ -44,7 +69,8 @@ func (c *Client) Charge(ctx context.Context, req *cofferv1.ChargeRequest) (*coff
 	return command(ctx, c, c.credits.Charge, req)
 }
 
-// Refund returns a charge's credits to the wallet. Call it whenever the charged work fails.
+// Refund returns a charge's credits to the wallet. Call it whenever the charged work fails. With an amount and a
+// refund ID, it refunds part of the charge.
 func (c *Client) Refund(ctx context.Context, req *cofferv1.RefundRequest) (*cofferv1.Outcome, error) {
 	return command(ctx, c, c.credits.Refund, req)
 }

@@ -54,6 +54,9 @@ var approvalOperations = enumMap[cofferv1.ApprovalOperation, ledger.Op]{
 	{cofferv1.ApprovalOperation_APPROVAL_OPERATION_COMMIT, ledger.OpCommit},
 	{cofferv1.ApprovalOperation_APPROVAL_OPERATION_RELEASE, ledger.OpRelease},
 	{cofferv1.ApprovalOperation_APPROVAL_OPERATION_JOB_RECLAIM, ledger.OpReclaimCharge},
+	{cofferv1.ApprovalOperation_APPROVAL_OPERATION_VOID_GRANT, ledger.OpVoidGrant},
+	{cofferv1.ApprovalOperation_APPROVAL_OPERATION_UPDATE_GRANT, ledger.OpUpdateGrant},
+	{cofferv1.ApprovalOperation_APPROVAL_OPERATION_SET_PLAN, ledger.OpSetPlan},
 }
 
 // ApprovalPolicyOf converts a message to an approval policy.

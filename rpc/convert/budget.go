@@ -133,7 +133,7 @@ func PreviewOf(tenant string, m *cofferv1.PreviewRequest) (ledger.Command, *ledg
 	case *cofferv1.PreviewRequest_Update:
 		return UpdateOf(tenant, of.Update)
 	default:
-		return CommandOf(tenant, m.GetCommand())
+		return walletPreviewOf(tenant, m)
 	}
 }
 

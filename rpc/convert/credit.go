@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"cmp"
 	"math"
 	"time"
 
@@ -84,9 +85,14 @@ func GrantOf(tenant string, m *cofferv1.GrantRequest) (ledger.Command, *ledger.R
 		Op: ledger.OpFund, Budget: ledger.ParseBudget(tenant, m.GetWallet()), ID: m.GetIdempotencyKey(), Amount: m.GetAmountMinor(), Currency: m.GetCurrency(),
 		Priority: uint16(min(m.GetPriority(), math.MaxUint16)), Kinds: sortedNames(m.GetKinds()),
 	}
+	starts, badStart := TimeOf("start_time", m.GetStartTime())
+	expires, badExpiry := TimeOf("expire_time", m.GetExpireTime())
+	if !starts.IsZero() || !expires.IsZero() {
+		c.Terms = &ledger.Terms{Starts: starts, Ends: expires}
+	}
 	var r *ledger.Rejection
 	c.TTL, r = DurationOf("expires_in", m.GetExpiresIn())
-	return c, r
+	return c, cmp.Or(r, badStart, badExpiry)
 }
 
 // WalletOf converts a wallet and its balances to a message. grants must exclude expired grants.
@@ -166,10 +172,13 @@ func ListedOf(now time.Time, r *ledger.Reservation) (orders []*cofferv1.Reservat
 }
 
 func jobStateOf(a *ledger.Attempt) cofferv1.JobState {
-	if a.State == ledger.StateCommitted && a.Delivered() {
+	switch {
+	case a.State != ledger.StateCommitted && a.State != ledger.StatePartlyReversed:
+		return jobStates.To(a.State)
+	case a.Delivered():
 		return cofferv1.JobState_JOB_STATE_DELIVERED
 	}
-	return jobStates.To(a.State)
+	return cofferv1.JobState_JOB_STATE_CHARGED
 }
 
 // quoteOf converts a quote. It returns nil if m is nil.

@@ -153,6 +153,10 @@ var entryTypes = enumMap[cofferv1.EntryType, ledger.EntryType]{
 	{cofferv1.EntryType_ENTRY_TYPE_HOLD, ledger.EntryHold},
 	{cofferv1.EntryType_ENTRY_TYPE_SETTLE, ledger.EntrySettle},
 	{cofferv1.EntryType_ENTRY_TYPE_BREAKAGE, ledger.EntryBreakage},
+	{cofferv1.EntryType_ENTRY_TYPE_ISSUE, ledger.EntryIssue},
+	{cofferv1.EntryType_ENTRY_TYPE_ROLLOVER, ledger.EntryRollover},
+	{cofferv1.EntryType_ENTRY_TYPE_VOID, ledger.EntryVoid},
+	{cofferv1.EntryType_ENTRY_TYPE_SCHEDULE, ledger.EntrySchedule},
 }
 
 // SinkStates maps the states of sinks.

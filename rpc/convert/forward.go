@@ -127,7 +127,7 @@ func jobMessage(c *ledger.Command) *cofferv1.Command {
 		}}}
 	case ledger.OpRefund:
 		return &cofferv1.Command{Command: &cofferv1.Command_Refund{Refund: &cofferv1.RefundRequest{
-			JobId: job, Attempt: c.Attempt, Wallet: wallet, CorrelationId: c.Correlation,
+			JobId: job, Attempt: c.Attempt, Wallet: wallet, AmountMinor: c.Amount, RefundId: c.ID, CorrelationId: c.Correlation,
 		}}}
 	case ledger.OpReclaimCharge:
 		return &cofferv1.Command{Command: &cofferv1.Command_ReclaimCharge{ReclaimCharge: &cofferv1.CreditServiceReclaimRequest{

@@ -187,6 +187,8 @@ type bucketAudit struct {
 	// overdrawn holds the entries that exceed the overdraft and that no receipt has justified yet, by sequence
 	// number.
 	overdrawn map[uint64]overdrawn
+	// rolledOver is the sum of the ROLLOVER entries, which come in pairs that cancel out.
+	rolledOver int64
 	// lastPointer is the block referenced by the most recent outbox pointer. trimmed is the last block whose pointer
 	// was trimmed before the audit. Both are first sequence numbers.
 	lastPointer, trimmed uint64

@@ -17,10 +17,12 @@ import (
 // grantSum holds a grant's totals from the entries and receipts in the audit's snapshot.
 type grantSum struct {
 	remaining int64
-	// lost is the total expired amount (breakage), minus the amounts that late commits restored.
+	// lost is the total expired amount (breakage) and voided amount, minus the amounts that late commits restored.
 	lost int64
 	// refundExpiry is the latest expiry among refunds to the grant.
 	refundExpiry time.Time
+	// issued is set if a plan or schedule created the grant, so that no FUND receipt describes it.
+	issued bool
 }
 
 // overdrawn is a charge, hold or settlement that took a wallet past its overdraft.
@@ -33,7 +35,7 @@ type overdrawn struct {
 const maxOverdrawn = 1 << 18
 
 func (a *audit) reportOverdrawn(k *bucketAudit, seq uint64, o overdrawn) {
-	a.report(checkLegal, "after entry %d of bucket %s, a %s, available is %d; its overdraft is %d", seq, k.ID, o.kind, o.after, k.budget.Policy.Overdraft)
+	a.report(checkLegal, "after entry %d of bucket %s, a %s, available is %d; its overdraft is %d", seq, k.ID, o.kind, o.after, k.Overdraft(k.budget.Policy.Overdraft))
 }
 
 // grantTotals returns a grant's totals, creating them if needed.
@@ -49,16 +51,41 @@ func (k *bucketAudit) grantTotals(seq uint64) *grantSum {
 
 // visitGrantEntry records an entry that adds money to a grant or removes it.
 func (a *audit) visitGrantEntry(k *bucketAudit, e *schema.RawEntry) {
-	if e.Kind == ledger.EntryBreakage && (e.RefersTo == 0 || e.Delta != (ledger.Balances{Funded: e.Delta.Funded, Available: e.Delta.Funded})) {
+	if e.Kind != ledger.EntryFund && e.Kind != ledger.EntryDefund && !validGrantEntry(e) {
 		a.report(checkGrants, "entry %d of bucket %s is a %s of grant %d with a change of %s", e.Seq, k.ID, e.Kind, e.RefersTo, formatBalances(e.Delta))
 	}
 	if e.RefersTo != 0 && !a.exact {
 		sum := k.grantTotals(e.RefersTo)
 		sum.remaining += e.Delta.Funded
-		if e.Kind == ledger.EntryBreakage {
+		sum.issued = sum.issued || e.Kind == ledger.EntryIssue
+		if e.Kind == ledger.EntryBreakage || e.Kind == ledger.EntryVoid {
 			sum.lost -= e.Delta.Funded
 		}
 	}
+	if e.Kind == ledger.EntryRollover && !a.exact {
+		k.rolledOver += e.Delta.Funded
+	}
+}
+
+// isAutomatic reports whether the passage of time causes entries of type t, which then have no receipt.
+func isAutomatic(t ledger.EntryType) bool {
+	return t == ledger.EntryBreakage || t == ledger.EntryIssue || t == ledger.EntryRollover
+}
+
+// validGrantEntry reports whether an entry that only wallets have changes the balances as its type allows.
+func validGrantEntry(e *schema.RawEntry) bool {
+	n := e.Delta.Funded
+	switch {
+	case e.Delta != (ledger.Balances{Funded: n, Available: n}):
+		return false
+	case e.Kind == ledger.EntryIssue:
+		return n >= 0
+	case e.Kind == ledger.EntryVoid:
+		return n <= 0
+	case e.Kind == ledger.EntrySchedule:
+		return n == 0
+	}
+	return e.RefersTo != 0
 }
 
 // applyGrantUsage records the amounts that a receipt drew from or refunded to grants.
@@ -95,7 +122,9 @@ func (a *audit) checkGrants(ctx context.Context) error {
 			k.grantTotals(k.Grants[i].Seq)
 		}
 		for _, l := range k.Lapsed {
-			lapsed[l.Seq] += l.Amount
+			if !l.Expires.IsZero() { // otherwise it was defunded
+				lapsed[l.Seq] += l.Amount
+			}
 			k.grantTotals(l.Seq)
 		}
 		for seq, sum := range k.grants {
@@ -111,6 +140,9 @@ func (a *audit) checkGrants(ctx context.Context) error {
 		for i := range k.Grants {
 			held = append(held, heldGrant{k, &k.Grants[i]})
 		}
+	}
+	if err := a.checkPlans(ctx); err != nil {
+		return err
 	}
 	return a.checkTerms(ctx, held)
 }
@@ -141,38 +173,54 @@ func (a *audit) checkTerms(ctx context.Context, grants []heldGrant) error {
 
 func (a *audit) validateTerms(r kv.Reader, k *bucketAudit, g *ledger.Grant) (string, error) {
 	row, receipt := r.Get(a.s.keys.Bucket(k.ID)), r.Get(a.s.keys.Receipt(k.ID.Budget.Tenant, g.Key))
-	raw, ok, err := receipt.Wait()
-	if err != nil {
-		return "", err
-	}
-	if !ok {
-		return "has no receipt", nil
-	}
-	rc, err := schema.DecodeBudgetReceipt(k.ID.Budget.Tenant, raw)
-	if err != nil {
-		return "", schema.Corrupt("budget receipt", err)
-	}
-	if rc.Budget != k.ID.Budget || !rc.Gave(g, k.grantTotals(g.Seq).refundExpiry) {
-		return "has terms that differ from its receipt", nil
+	if sum := k.grants[g.Seq]; !sum.issued {
+		rc, err := receiptIn(receipt, k.ID.Budget.Tenant)
+		if err != nil || rc == nil {
+			return "has no receipt", err
+		}
+		original := *g
+		if amended := k.Amendment(g.Seq); amended != nil && (amended.Voided || amended.Expires.Equal(g.Expires) || !g.Expires.IsZero() && !g.Expires.After(sum.refundExpiry)) {
+			original.Expires = rc.GrantExpiry()
+		}
+		if rc.Budget != k.ID.Budget || !rc.Gave(&original, sum.refundExpiry) {
+			return "has terms that differ from its receipt", nil
+		}
 	}
 	if g.Expires.IsZero() {
 		return "", nil
 	}
-	if raw, err = db.Wanted(row, "bucket "+k.ID.String()); err != nil {
-		return "", err
-	}
-	current, err := schema.DecodeBucket(k.ID, raw)
-	if err != nil || !slices.ContainsFunc(current.Grants, func(o ledger.Grant) bool { return o.Seq == g.Seq && o.Expires.Equal(g.Expires) }) {
-		return "", nil //nolint:nilerr // readSnapshot reports unreadable rows, or the grant has ended
-	}
-	indexed, err := a.s.hasDueItem(r, k.ID, schema.DueSecond(g.Expires), schema.DueGrants)
+	indexed, err := a.isIndexed(r, row, k.ID, ledger.Due{Seq: g.Seq, At: g.Expires})
 	if err != nil || indexed {
 		return "", err
 	}
 	return fmt.Sprintf("expires at %s but is missing from the expiry index (remedy: coffer expiry rebuild)", formatMillis(schema.UnixMilli(g.Expires))), nil
 }
 
-// rebuildGrants writes the expiry index rows of all wallet grants.
+// receiptIn waits for the receipt of a budget command. It returns nil if there is none.
+func receiptIn(v kv.Value, tenant string) (*ledger.BudgetReceipt, error) {
+	raw, ok, err := v.Wait()
+	if err != nil || !ok {
+		return nil, err
+	}
+	rc, err := schema.DecodeBudgetReceipt(tenant, raw)
+	return rc, schema.CorruptIf("budget receipt", err)
+}
+
+// isIndexed reports whether a due time has a row in the expiry index, or no longer needs one according to the
+// wallet's current row.
+func (a *audit) isIndexed(r kv.Reader, row kv.Value, id ledger.BucketID, due ledger.Due) (bool, error) {
+	raw, err := db.Wanted(row, "bucket "+id.String())
+	if err != nil {
+		return false, err
+	}
+	current, err := schema.DecodeBucket(id, raw)
+	if err != nil || !slices.ContainsFunc(current.DueTimes(), due.Equal) {
+		return true, nil //nolint:nilerr // readSnapshot reports unreadable rows
+	}
+	return a.s.hasDueItem(r, id, schema.DueSecond(due.At), schema.DueGrants)
+}
+
+// rebuildGrants writes the expiry index rows of all wallet grants and plans.
 func (s *Auditor) rebuildGrants(ctx context.Context) error {
 	run := rand.Uint64()>>2 | 1
 	return s.db.Scan(ctx, s.keys.Table(schema.TableBucket).All(), func(rows []kv.KeyValue) error {
@@ -188,10 +236,8 @@ func (s *Auditor) rebuildGrants(ctx context.Context) error {
 			if err != nil || k.End() != nil {
 				continue // skip the unreadable row; an audit reports it
 			}
-			for i := range b.Grants {
-				if g := &b.Grants[i]; !g.Expires.IsZero() {
-					found[due{id, schema.DueSecond(g.Expires)}] = g.Seq
-				}
+			for _, d := range b.DueTimes() {
+				found[due{id, schema.DueSecond(d.At)}] = d.Seq
 			}
 		}
 		if len(found) == 0 {

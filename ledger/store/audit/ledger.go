@@ -19,7 +19,7 @@ func (a *audit) readLedger(ctx context.Context) error {
 			return err
 		}
 		w := a.s.newWalker(k.ID, report)
-		w.floor = k.budget.Policy.Floor()
+		w.floor = k.Floor(k.budget.Policy.Floor())
 		w.begin(&k.begin)
 		w.onEntry = func(e *schema.RawEntry) {
 			if !k.isDamaged(e.Seq) {
@@ -110,7 +110,7 @@ func (a *audit) visitEntry(k *bucketAudit, e *schema.RawEntry) {
 	switch {
 	case e.Kind == ledger.EntryMoveIn || e.Kind == ledger.EntryMoveOut:
 		a.visitMove(k, e)
-	case e.Kind == ledger.EntryBreakage:
+	case isAutomatic(e.Kind):
 		a.visitGrantEntry(k, e)
 	case e.Kind.OfBudget():
 		a.visitBudgetCommand(k, e)
@@ -155,7 +155,7 @@ func (a *audit) visitOverdraft(k *bucketAudit, e *schema.RawEntry) {
 	default:
 		return
 	}
-	if e.Delta.Available >= 0 || e.After.Available >= -k.budget.Policy.Overdraft {
+	if e.Delta.Available >= 0 || e.After.Available >= -k.Overdraft(k.budget.Policy.Overdraft) {
 		return
 	}
 	o := overdrawn{kind: e.Kind, amount: -e.Delta.Available, after: e.After.Available}
@@ -263,6 +263,10 @@ func (a *audit) visitBudgetCommand(k *bucketAudit, e *schema.RawEntry) {
 	if e.Kind != ledger.EntryCreate {
 		b.commandEntries.addTimes(a.commandFingerprint(e.Kind, string(e.Cause)), commandWeight(e))
 	}
+	if e.Kind == ledger.EntryVoid || e.Kind == ledger.EntrySchedule {
+		a.visitGrantEntry(k, e)
+		return
+	}
 	if e.Kind == ledger.EntryFund || e.Kind == ledger.EntryDefund {
 		a.visitGrantEntry(k, e)
 		if (e.Delta.Funded > 0) != (e.Kind == ledger.EntryFund) || e.Delta.Available != e.Delta.Funded {
@@ -325,7 +329,7 @@ func commandOfEntry(e *schema.RawEntry) (kind ledger.EntryType, key string, weig
 	switch {
 	case e.Kind == ledger.EntryMoveOut && len(e.Order) == 0:
 		key, ok = strings.CutPrefix(string(e.Cause), ledger.CauseMove)
-	case e.Kind.OfBudget() && e.Kind != ledger.EntryCreate && e.Kind != ledger.EntryBreakage: // these two have no receipt
+	case e.Kind.OfBudget() && e.Kind != ledger.EntryCreate && !isAutomatic(e.Kind): // these have no receipt
 		key, ok = string(e.Cause), true
 	}
 	return e.Kind, key, commandWeight(e), ok
@@ -341,7 +345,7 @@ func commandWeight(e *schema.RawEntry) int64 {
 	switch e.Kind {
 	case ledger.EntryFund:
 		return e.Delta.Funded
-	case ledger.EntryDefund, ledger.EntryMoveOut:
+	case ledger.EntryDefund, ledger.EntryMoveOut, ledger.EntryVoid:
 		return -e.Delta.Funded
 	case ledger.EntryReshard:
 		return int64(e.PeerIndex) + 1

@@ -111,7 +111,7 @@ func (s *Auditor) replayFrom(ctx context.Context, begin *schema.Begin, b *ledger
 	*out = BucketReplay{Bucket: b.ID}
 	cutoff := scope.cutoff
 	w := s.newWalker(b.ID, out.addProblem)
-	w.floor = floor
+	w.floor = b.Floor(floor)
 	head := b.Seq
 	if !cutoff.IsZero() && cutoff.Before(begin.Until) {
 		if err := s.replayArchive(ctx, w, cutoff); err != nil {

@@ -23,7 +23,8 @@ type trace struct {
 	released                          int64 // not yet reclaimed
 	commitSeq                         uint64
 	expires                           time.Time
-	delivered                         bool // the charged work was done
+	failed                            int64 // refunded because the work failed
+	delivered                         bool  // the charged work was done
 }
 
 // replayReceipts replays an attempt's receipts. It appends the expected entries to steps, which must be empty, and describes
@@ -72,7 +73,7 @@ func (t *trace) applyWithoutEntry(rc *ledger.Receipt) string {
 	case rc.Void && rc.Op.Opens() && t.state == ledger.StateNone:
 		t.state = ledger.StateVoid
 	case rc.Void:
-	case rc.Op == ledger.OpReclaimCharge && t.state == ledger.StateCommitted && rc.Outcome.Amount == 0:
+	case rc.Op == ledger.OpReclaimCharge && t.charged() && t.failed == 0 && rc.Outcome.Amount == 0:
 		t.delivered = true
 	case rc.Op.Opens() && rc.Rejection != "" && rc.Rejection.Info().Recorded && t.state == ledger.StateNone:
 		t.state = ledger.StateRejected
@@ -108,7 +109,7 @@ func (t *trace) apply(a *ledger.Attempt, rc *ledger.Receipt) (step, string) {
 		if o.Late {
 			st.entry.Cause = "late_commit"
 		}
-		if r := schema.ReceiptOf(a, ledger.OpRefund, ""); r != nil && rc.Op == ledger.OpReclaimCharge {
+		if r := schema.ReceiptOf(a, ledger.OpRefund, ""); r != nil && !r.Void && rc.Op == ledger.OpReclaimCharge {
 			st.entry.RefersTo = r.Outcome.Seq
 		} else {
 			t.commitSeq = o.Seq
@@ -147,10 +148,7 @@ func (t *trace) transition(a *ledger.Attempt, rc *ledger.Receipt) (kind ledger.E
 		violation = t.commit(rc)
 		t.delivered = true
 	case ledger.EntryRefund:
-		if t.state != ledger.StateCommitted || t.delivered || amount != t.committed || t.reversed != 0 {
-			violation = fmt.Sprintf("refunds %d of %d in state %s, delivered: %v", amount, t.committed, t.state, t.delivered)
-		}
-		t.refund(amount)
+		violation = t.refundCharge(rc)
 	case ledger.EntryExtend:
 		if t.state != ledger.StateReserved || rc.Outcome.Expires.Before(t.expires) {
 			violation = fmt.Sprintf("extends a hold in state %s until %s", t.state, views.Until(&rc.Outcome))
@@ -179,10 +177,14 @@ func (t *trace) transition(a *ledger.Attempt, rc *ledger.Receipt) (kind ledger.E
 	return kind, violation
 }
 
+func settlesAtZero(rc *ledger.Receipt) bool {
+	return rc.Op == ledger.OpSettle && rc.Outcome.Amount == 0 && !rc.Partial()
+}
+
 func (t *trace) commit(rc *ledger.Receipt) (violation string) {
 	o := &rc.Outcome
 	rest := t.held - min(o.Amount, t.held)
-	if t.state != ledger.StateReserved || o.Amount <= 0 || (o.Held != 0 && o.Held != rest) {
+	if t.state != ledger.StateReserved || (o.Amount <= 0 && !settlesAtZero(rc)) || (o.Held != 0 && o.Held != rest) {
 		violation = fmt.Sprintf("commits %d of %d in state %s and still holds %d", o.Amount, t.held, t.state, o.Held)
 	}
 	t.committed += o.Amount
@@ -190,6 +192,24 @@ func (t *trace) commit(rc *ledger.Receipt) (violation string) {
 	if t.held == 0 {
 		t.state = ledger.StateCommitted
 	}
+	return violation
+}
+
+// charged reports whether the attempt's state is that of a charge that was made, even if it was refunded since.
+func (t *trace) charged() bool {
+	return t.state == ledger.StateCommitted || t.state == ledger.StatePartlyReversed || t.state == ledger.StateReversed
+}
+
+// refundCharge applies a partial refund, which has an ID, or the refund of failed work, which returns the rest.
+func (t *trace) refundCharge(rc *ledger.Receipt) (violation string) {
+	amount, left := rc.Outcome.Amount, t.committed-t.reversed
+	if !t.charged() || amount <= 0 || amount > left || rc.ID == "" && (t.delivered || amount != left) {
+		violation = fmt.Sprintf("refunds %d of %d in state %s, delivered: %v", amount, left, t.state, t.delivered)
+	}
+	if rc.ID == "" {
+		t.failed = amount
+	}
+	t.refund(amount)
 	return violation
 }
 
@@ -219,14 +239,15 @@ func (t *trace) reclaim(rc *ledger.Receipt) (violation string) {
 	amount := rc.Outcome.Amount
 	t.delivered = t.delivered || rc.Op == ledger.OpReclaimCharge || rc.Op == ledger.OpSettle
 	if rc.Op == ledger.OpReclaimCharge && t.state == ledger.StateReversed {
-		if amount != t.reversed || amount <= 0 {
-			violation = fmt.Sprintf("reclaims %d of a refund of %d", amount, t.reversed)
+		if amount != t.failed || amount <= 0 {
+			violation = fmt.Sprintf("reclaims %d of a refund of %d", amount, t.failed)
 		}
+		t.failed = 0
 		t.refund(-amount)
 		return violation
 	}
 	if rc.Outcome.Late {
-		if !t.mayCommitAgain() || amount <= 0 || amount > t.lapsed {
+		if !t.mayCommitAgain() || (amount <= 0 && !settlesAtZero(rc)) || amount > t.lapsed {
 			violation = fmt.Sprintf("commits %d late, with %d expired, in state %s", amount, t.lapsed, t.state)
 		}
 		t.lapsed -= amount

@@ -164,7 +164,7 @@ func (a *audit) addBudget(b *ledger.Budget, buckets []ledger.Bucket, tails []uin
 
 func (a *audit) checkBalances(k *bucketAudit) {
 	a.count(1, checkReadable, checkBelongs, checkLegal, checkAddUp)
-	if violation := describeIllegal(&k.Balances, k.budget.Policy.Floor()); violation != "" {
+	if violation := describeIllegal(&k.Balances, k.Floor(k.budget.Policy.Floor())); violation != "" {
 		a.report(checkLegal, "in the row of bucket %s %s", k.ID, violation)
 	}
 	if violation := describeImbalance(&k.Balances); violation != "" {

@@ -78,8 +78,13 @@ func (s *Auditor) parseReceiptKey(k []byte) (tenant, id string, ok bool) {
 // commandOfReceipt returns the type and total weight of the entries that a budget command wrote. The weight is the
 // amount, the bucket count for a RESHARD, and otherwise 1.
 func commandOfReceipt(rc *ledger.BudgetReceipt) (kind ledger.EntryType, weight int64, err error) {
+	if rc.Scheduled() {
+		return ledger.EntrySchedule, 1, nil
+	}
 	weight = 1
 	switch rc.Op {
+	case ledger.OpVoidGrant:
+		return ledger.EntryVoid, rc.Removed, nil
 	case ledger.OpFund, ledger.OpDefund, ledger.OpMove:
 		kind = map[ledger.Op]ledger.EntryType{
 			ledger.OpFund: ledger.EntryFund, ledger.OpDefund: ledger.EntryDefund, ledger.OpMove: ledger.EntryMoveOut,

@@ -138,7 +138,7 @@ func (s *Auditor) verifyStep(r kv.Reader, row kv.Value, floor int64, v *schema.V
 		return nil
 	}
 	w := s.newWalker(id, problem)
-	w.floor = floor
+	w.floor = bucket.Floor(floor)
 	w.seq, w.hash, w.time, w.sum, w.after = v.Seq, v.Hash, v.Time, v.Sum, v.Sum
 	for i, b := range blocks {
 		if h, err := schema.ReadHeader(b.Value); i == 0 && err == nil {

@@ -57,7 +57,7 @@ func (d *dec) command(tenant string) ledger.Command {
 	c.Buckets = int(d.bounded(ledger.MaxBuckets)) //nolint:gosec // up to 256
 	d.policy(tenant, &c.Policy)
 	d.extendedPolicy(&c.Policy)
-	c.Limits, c.Changes, c.Version = d.strs(ledger.MaxLimits), ledger.Changes(d.bounded(1<<16-1)), d.uvarint()
+	c.Limits, c.Changes, c.Version = d.strs(ledger.MaxLimits), ledger.Changes(d.bounded(1<<32-1)), d.uvarint()
 	c.Correlation, c.By = d.str(), ledger.Caller{Person: d.str(), Proposes: d.flag()}
 	return c
 }
@@ -140,13 +140,17 @@ const (
 	approvalWithRegion = CodecVersion + 1
 	// approvalPartialCommit marks a commit that keeps the remainder reserved. It has the fields of version 1.
 	approvalPartialCommit = CodecVersion + 2
+	// approvalWithWallet adds a wallet's policy and the terms of a grant or plan to approvalWithRegion.
+	approvalWithWallet = CodecVersion + 3
 )
 
 // EncodeApproval encodes an approval request.
 func EncodeApproval(r *approval.Request) []byte {
 	e := enc(make([]byte, 0, 256+64*len(r.Story)))
 	p, version := &r.Command.Policy, uint64(CodecVersion)
-	if p.Retention != 0 || p.Region != "" {
+	if hasWalletFields(&r.Command) {
+		version = approvalWithWallet
+	} else if p.Retention != 0 || p.Region != "" {
 		version = approvalWithRegion
 	} else if r.Command.Partial {
 		version = approvalPartialCommit
@@ -184,16 +188,19 @@ func EncodeApproval(r *approval.Request) []byte {
 		e.svarint(l.Amount)
 		e.str(l.Text)
 	}
-	if version == approvalWithRegion {
+	if version == approvalWithRegion || version == approvalWithWallet {
 		e.duration(p.Retention)
 		e.str(p.Region)
+	}
+	if version == approvalWithWallet {
+		e.walletFields(&r.Command)
 	}
 	return e
 }
 
 // DecodeApproval decodes an approval request.
 func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
-	d, version := newDecUpTo(v, approvalPartialCommit)
+	d, version := newDecUpTo(v, approvalWithWallet)
 	r := &approval.Request{Tenant: tenant, ID: id}
 	if d.flag() {
 		r.Policy = d.rules(tenant)
@@ -220,8 +227,11 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 			break
 		}
 	}
-	if version == approvalWithRegion {
+	if version == approvalWithRegion || version == approvalWithWallet {
 		r.Command.Policy.Retention, r.Command.Policy.Region = d.duration(), d.str()
+	}
+	if version == approvalWithWallet {
+		d.walletFields(&r.Command)
 	}
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)

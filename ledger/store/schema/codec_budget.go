@@ -10,6 +10,7 @@ import (
 const (
 	bucketWithGrants = 2 // the wallet has, or had, grants
 	bucketWithLapsed = 3 // it also lists lapsed credits; store format 3
+	bucketWithState  = 4 // it also has a ledger.WalletState
 )
 
 // EncodeBucket encodes a bucket's balances.
@@ -17,6 +18,8 @@ func EncodeBucket(b *ledger.Bucket) []byte {
 	e := enc(make([]byte, 0, 96+32*len(b.Grants)))
 	version := uint64(CodecVersion)
 	switch {
+	case b.Wallet != nil:
+		version = bucketWithState
 	case len(b.Lapsed) > 0:
 		version = bucketWithLapsed
 	case b.Grants != nil:
@@ -33,18 +36,24 @@ func EncodeBucket(b *ledger.Bucket) []byte {
 	if version >= bucketWithLapsed {
 		e.grants(b.Lapsed)
 	}
+	if version >= bucketWithState {
+		e.walletState(b.Wallet)
+	}
 	return e
 }
 
 // DecodeBucket decodes a bucket's balances.
 func DecodeBucket(id ledger.BucketID, v []byte) (ledger.Bucket, error) {
-	d, version := newDecUpTo(v, bucketWithLapsed)
+	d, version := newDecUpTo(v, bucketWithState)
 	b := ledger.Bucket{ID: id, Balances: d.balances(), Seq: d.uvarint(), Hash: d.hash(), Time: d.time()}
 	if version >= bucketWithGrants {
 		b.Grants = d.grants()
 	}
 	if version >= bucketWithLapsed {
 		b.Lapsed = d.grants()
+	}
+	if version >= bucketWithState {
+		b.Wallet = d.walletState()
 	}
 	return b, d.end()
 }
@@ -217,13 +226,15 @@ func DecodeBudget(id ledger.BudgetID, v []byte) (*ledger.Budget, error) {
 }
 
 // Encoding versions of a budget receipt. In order, they add the epoch that a RESHARD started, the full response, a
-// wallet's grants, the budget's retention (before the grants) and a shared budget's region (after the grants).
+// wallet's grants, the budget's retention (before the grants), a shared budget's region (after the grants), and a
+// wallet's plans and voids.
 const (
 	receiptWithEpoch   = 2
 	receiptWithPolicy  = 3
 	receiptWithGrants  = 4
 	receiptWithArchive = 5
 	receiptWithRegion  = 6
+	receiptWithPlans   = 7
 )
 
 // EncodeBudgetReceipt encodes the receipt of a budget command.
@@ -231,6 +242,8 @@ func EncodeBudgetReceipt(r *ledger.BudgetReceipt) []byte {
 	var e enc
 	version := uint64(receiptWithPolicy)
 	switch {
+	case len(r.Plans) > 0 || r.Removed != 0 || r.Voided:
+		version = receiptWithPlans
 	case r.Policy.Region != "":
 		version = receiptWithRegion
 	case r.Policy.Retention != 0:
@@ -264,15 +277,20 @@ func EncodeBudgetReceipt(r *ledger.BudgetReceipt) []byte {
 	if r.Grants != nil {
 		e.grants(r.Grants)
 	}
-	if version == receiptWithRegion {
+	if version >= receiptWithRegion {
 		e.str(r.Policy.Region)
+	}
+	if version >= receiptWithPlans {
+		e.plans(r.Plans)
+		e.svarint(r.Removed)
+		e.flag(r.Voided)
 	}
 	return e
 }
 
 // DecodeBudgetReceipt decodes the receipt of a budget command.
 func DecodeBudgetReceipt(tenant string, v []byte) (*ledger.BudgetReceipt, error) {
-	d, version := newDecUpTo(v, receiptWithRegion)
+	d, version := newDecUpTo(v, receiptWithPlans)
 	r := &ledger.BudgetReceipt{Op: d.op()}
 	r.Budget = ledger.BudgetID{Tenant: tenant, Funder: d.str(), Key: d.str()}
 	r.Request = d.raw()
@@ -298,8 +316,11 @@ func DecodeBudgetReceipt(tenant string, v []byte) (*ledger.BudgetReceipt, error)
 	if hasGrants {
 		r.Grants = d.grants()
 	}
-	if version == receiptWithRegion {
+	if version >= receiptWithRegion {
 		r.Policy.Region = d.str()
+	}
+	if version >= receiptWithPlans {
+		r.Plans, r.Removed, r.Voided = d.plans(), d.svarint(), d.flag()
 	}
 	return r, d.end()
 }

@@ -31,12 +31,15 @@ func describeCharge(a *ledger.Attempt, rc *ledger.Receipt) string {
 		}
 		return fmt.Sprintf("held %s of wallet %s for %s, until %s", amount, o.Bucket.Budget, formatDuration(o.Expires.Sub(a.Created)), Until(o))
 	case ledger.OpRefund:
+		if rc.ID != "" {
+			return fmt.Sprintf("refunded %s as partial refund %s", amount, rc.ID)
+		}
 		return fmt.Sprintf("failed: refunded %s, the amount charged", amount)
 	case ledger.OpReclaimCharge:
 		switch {
 		case o.Seq == 0:
 			return "delivered: the charge stands, nothing moved; a later failure report refunds nothing"
-		case o.Reversed == 0 && schema.ReceiptOf(a, ledger.OpRefund, "") != nil:
+		case schema.ReceiptOf(a, ledger.OpRefund, "") != nil:
 			return fmt.Sprintf("delivered late: reversed the refund of %s", amount)
 		default:
 			return fmt.Sprintf("delivered late: charged the previously held %s from available", amount)

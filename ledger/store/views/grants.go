@@ -13,7 +13,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// excludeExpiredGrants removes the grants that have expired by now from a wallet's balances.
+// excludeExpiredGrants removes the grants that have expired by now from a wallet's balances, and adds the
+// renewals that are due.
 func (v *Budget) excludeExpiredGrants(now time.Time) {
 	if v.Kind != ledger.KindWallet || len(v.Buckets) == 0 {
 		return
@@ -22,7 +23,7 @@ func (v *Budget) excludeExpiredGrants(now time.Time) {
 	v.Total, v.Grants = v.Buckets[0].Balances, v.Buckets[0].Grants
 }
 
-// GrantsDue reports whether a wallet still holds grants that expired by the given time.
+// GrantsDue reports whether a wallet still has an expiry or a renewal that was due by the given time.
 func (s *Views) GrantsDue(ctx context.Context, wallet ledger.BudgetID, by time.Time) (due bool, err error) {
 	bucket := ledger.BucketID{Budget: wallet}
 	err = s.db.Read(ctx, func(r kv.Reader) error {
@@ -34,7 +35,7 @@ func (s *Views) GrantsDue(ctx context.Context, wallet ledger.BudgetID, by time.T
 		if err != nil {
 			return schema.Corrupt("bucket "+bucket.String(), err)
 		}
-		due = slices.ContainsFunc(b.Grants, func(g ledger.Grant) bool { return g.Expired(by) })
+		due = slices.ContainsFunc(b.DueTimes(), func(d ledger.Due) bool { return !d.At.After(by) })
 		return nil
 	})
 	return due, err

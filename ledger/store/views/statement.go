@@ -38,6 +38,10 @@ func notAWallet(b *ledger.Budget) *ledger.Rejection {
 // A statement with a cutoff is final, like a Replay. With a zero cutoff it is a snapshot: the first page fixes the
 // end, and the page token carries it to later pages.
 func (s *Views) Statement(ctx context.Context, id ledger.BudgetID, from, cutoff time.Time, p db.Page) (*Statement, string, error) {
+	return s.statement(ctx, id, from, cutoff, p, false)
+}
+
+func (s *Views) statement(ctx context.Context, id ledger.BudgetID, from, cutoff time.Time, p db.Page, byJob bool) (*Statement, string, error) {
 	now := s.db.Clock().UTC()
 	end := cutoff
 	if end.IsZero() {
@@ -56,6 +60,9 @@ func (s *Views) Statement(ctx context.Context, id ledger.BudgetID, from, cutoff 
 	}
 	bucket := ledger.BucketID{Budget: id}
 	list := fmt.Sprintf("statement/%s/%s/%d/%d", id.Tenant, id, schema.UnixMilli(from), schema.UnixMilli(cutoff))
+	if byJob {
+		list += "/jobs"
+	}
 	rest, size, err := s.db.OpenPage(p, list, s.keys.Table(schema.TableBlock).Bucket(bucket).All())
 	if err != nil {
 		return nil, "", err
@@ -63,21 +70,29 @@ func (s *Views) Statement(ctx context.Context, id ledger.BudgetID, from, cutoff 
 	var view *Statement
 	var next string
 	err = s.db.Read(ctx, func(r kv.Reader) (err error) {
-		st := &statementReader{s: s, r: r, list: list, size: size, view: &Statement{Grants: map[uint64][]ledger.Grant{}, From: from.UTC(), Cutoff: cutoff.UTC(), Snapshot: cutoff.IsZero()}}
+		st := &statementReader{s: s, r: r, list: list, size: size, byJob: byJob, view: &Statement{Grants: map[uint64][]ledger.Grant{}, From: from.UTC(), Cutoff: cutoff.UTC(), Snapshot: cutoff.IsZero()}}
 		if cutoff.IsZero() {
 			st.view.Cutoff = now.Truncate(time.Millisecond)
 		}
 		if p.Token != "" {
 			k := s.keys.Read(rest.Begin[:len(rest.Begin)-1], schema.TableBlock)
 			k.Bucket()
-			if st.next, st.last = k.Uint(), k.Uint(); k.End() != nil {
+			if st.next, st.last = k.Uint(), k.Uint(); byJob {
+				st.net = int64(k.Uint())
+			}
+			if k.End() != nil {
 				return db.BadToken(p.Token)
 			}
 		}
-		if next, err = st.run(bucket, from, cutoff); err == nil {
+		more, err := st.run(bucket, from, cutoff)
+		if err == nil && byJob {
+			err = st.groupByJob()
+		} else if err == nil {
 			err = st.loadGrants()
 		}
-		view = st.view
+		if view, next = st.view, ""; more {
+			next = st.token(bucket)
+		}
 		return err
 	})
 	return view, next, err
@@ -93,40 +108,45 @@ type statementReader struct {
 	next, last uint64
 	view       *Statement
 	hasGrants  bool // the wallet has or had grants
+	// byJob selects one row per charge. first is then the statement's first entry, and net the sum of the rows so far.
+	byJob bool
+	first uint64
+	net   int64
 }
 
-func (st *statementReader) run(bucket ledger.BucketID, from, cutoff time.Time) (next string, err error) {
+func (st *statementReader) run(bucket ledger.BucketID, from, cutoff time.Time) (more bool, err error) {
 	def, row := st.r.Get(st.s.keys.Budget(bucket.Budget)), st.r.Get(st.s.keys.Bucket(bucket))
 	b, err := BudgetIn(def, bucket.Budget)
 	if err != nil {
-		return "", err
+		return false, err
 	}
 	if st.view.Wallet = *b; b.Kind != ledger.KindWallet {
-		return "", notAWallet(b)
+		return false, notAWallet(b)
 	}
 	v, err := db.Wanted(row, "bucket "+bucket.String())
 	if err != nil {
-		return "", err
+		return false, err
 	}
 	head, err := schema.DecodeBucket(bucket, v)
 	if err != nil {
-		return "", schema.Corrupt("bucket "+bucket.String(), err)
+		return false, schema.Corrupt("bucket "+bucket.String(), err)
 	}
 	st.hasGrants = head.Grants != nil
 	search, err := st.s.newSearch(st.r, bucket, head.Seq)
 	if err != nil {
-		return "", err
+		return false, err
 	}
 	first, err := st.findBounds(search, from, cutoff)
 	if err != nil {
-		return "", err
+		return false, err
 	}
+	st.first = first
 	err = db.Steps(st.r,
 		func(r kv.Reader) (err error) { st.view.Opening, err = search.balancesAfter(r, first-1); return err },
 		func(r kv.Reader) (err error) { st.view.Closing, err = search.balancesAfter(r, st.last); return err },
-		func(r kv.Reader) (err error) { next, err = st.readRows(r, bucket); return err },
+		func(r kv.Reader) (err error) { more, err = st.readRows(r, bucket); return err },
 	)
-	return next, err
+	return more, err
 }
 
 // findBounds returns the statement's first entry. On the first page it also sets next and last.
@@ -181,46 +201,51 @@ func checkNotArchived(b *schema.Begin, from, cutoff time.Time) error {
 	return nil
 }
 
-// readRows reads the page's entries, omitting those that move no funds, such as extensions and freezes.
-func (st *statementReader) readRows(r kv.Reader, bucket ledger.BucketID) (next string, err error) {
+// readRows reads the page's entries, omitting those that move no funds, such as extensions and freezes. It
+// reports whether more entries follow.
+func (st *statementReader) readRows(r kv.Reader, bucket ledger.BucketID) (more bool, err error) {
 	if st.next > st.last {
-		return "", nil
+		return false, nil
 	}
 	first := st.s.LastBlock(r, bucket, st.next)
 	rest := kv.Range{Begin: kv.After(st.s.keys.Block(bucket, st.next)), End: kv.After(st.s.keys.Block(bucket, st.last))}
 	scanned := 0
 	for row, err := range blockRows(r, first, rest, st.size+1) {
 		if err != nil {
-			return "", err
+			return false, err
 		}
 		b, err := st.s.keys.ReadBlock(row.Key, row.Value)
 		if err != nil {
-			return "", schema.Corrupt("ledger block", err)
+			return false, schema.Corrupt("ledger block", err)
 		}
 		if st.next-b.First >= uint64(len(b.Entries)) {
 			break
 		}
 		for _, en := range b.Entries[st.next-b.First:] {
-			if en.Delta != (ledger.Balances{}) {
+			if st.isLine(&en) {
 				if len(st.view.Rows) == st.size {
-					return st.token(bucket), nil
+					return true, nil
 				}
 				st.view.Rows = append(st.view.Rows, Entry{Entry: en, Bucket: bucket, Time: b.Time})
 			}
 			scanned++
 			if st.next++; st.next > st.last {
-				return "", nil
+				return false, nil
 			}
 		}
 		if scanned >= maxListScan {
-			return st.token(bucket), nil
+			return true, nil
 		}
 	}
-	return "", missingEntry(bucket, st.next)
+	return false, missingEntry(bucket, st.next)
 }
 
 func (st *statementReader) token(bucket ledger.BucketID) string {
-	return st.s.db.PageToken(st.list, st.s.keys.Block(bucket, st.next).Uint(st.last))
+	k := st.s.keys.Block(bucket, st.next).Uint(st.last)
+	if st.byJob {
+		k = k.Uint(uint64(st.net))
+	}
+	return st.s.db.PageToken(st.list, k)
 }
 
 // Job returns the reservation of a wallet charge.

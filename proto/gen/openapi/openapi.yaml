@@ -155,6 +155,9 @@ components:
             - APPROVAL_OPERATION_COMMIT
             - APPROVAL_OPERATION_RELEASE
             - APPROVAL_OPERATION_JOB_RECLAIM
+            - APPROVAL_OPERATION_VOID_GRANT
+            - APPROVAL_OPERATION_UPDATE_GRANT
+            - APPROVAL_OPERATION_SET_PLAN
           type: string
         order_id:
           type: string
@@ -266,6 +269,9 @@ components:
             - APPROVAL_OPERATION_COMMIT
             - APPROVAL_OPERATION_RELEASE
             - APPROVAL_OPERATION_JOB_RECLAIM
+            - APPROVAL_OPERATION_VOID_GRANT
+            - APPROVAL_OPERATION_UPDATE_GRANT
+            - APPROVAL_OPERATION_SET_PLAN
           type: string
         people:
           description: The number of approvers required. Defaults to 1.
@@ -657,6 +663,10 @@ components:
             - ENTRY_TYPE_HOLD
             - ENTRY_TYPE_SETTLE
             - ENTRY_TYPE_BREAKAGE
+            - ENTRY_TYPE_ISSUE
+            - ENTRY_TYPE_ROLLOVER
+            - ENTRY_TYPE_VOID
+            - ENTRY_TYPE_SCHEDULE
           type: string
         version:
           description: The budget's version after the change.
@@ -1486,6 +1496,7 @@ components:
     CreateWalletRequest:
       properties:
         currency:
+          description: 'An ISO 4217 code or a custom unit, such as CREDIT. A custom unit can end in a slash and its number of decimals, from 0 to 9: the minor unit of USD/6 is a millionth of a dollar.'
           maxLength: 12
           type: string
         limits:
@@ -1681,6 +1692,30 @@ components:
           maxLength: 128
           type: string
       type: object
+    EndPlanRequest:
+      properties:
+        idempotency_key:
+          description: 'Makes retries safe: requests with the same key take effect only once.'
+          maxLength: 128
+          type: string
+        plan:
+          maxLength: 64
+          type: string
+        wallet:
+          maxLength: 257
+          type: string
+      required:
+        - wallet
+        - idempotency_key
+        - plan
+      type: object
+    EndPlanResponse:
+      properties:
+        replayed:
+          type: boolean
+        wallet:
+          $ref: '#/components/schemas/Wallet'
+      type: object
     EnqueueRequest:
       properties:
         jobs:
@@ -1785,6 +1820,10 @@ components:
             - ENTRY_TYPE_HOLD
             - ENTRY_TYPE_SETTLE
             - ENTRY_TYPE_BREAKAGE
+            - ENTRY_TYPE_ISSUE
+            - ENTRY_TYPE_ROLLOVER
+            - ENTRY_TYPE_VOID
+            - ENTRY_TYPE_SCHEDULE
           type: string
       type: object
     Error:
@@ -2870,6 +2909,11 @@ components:
         currency:
           maxLength: 12
           type: string
+        expire_time:
+          description: When the credits expire. It must be in the future, and excludes expires_in.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
         expires_in:
           description: How long the credits remain spendable, up to ten years. If unset or 0, they never expire.
           example: 900s
@@ -2887,6 +2931,11 @@ components:
         priority:
           description: Grants with lower values are spent first.
           type: integer
+        start_time:
+          description: When the credits join the balance. Defaults to now. If it is set, expires_in counts from it.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
         wallet:
           maxLength: 257
           type: string
@@ -4443,18 +4492,32 @@ components:
           description: A command on an order or job.
         defund:
           $ref: '#/components/schemas/DefundBudgetRequest'
+        end_plan:
+          $ref: '#/components/schemas/EndPlanRequest'
         freeze:
           $ref: '#/components/schemas/FreezeBudgetRequest'
         fund:
           allOf:
             - $ref: '#/components/schemas/FundBudgetRequest'
           description: The fields from fund to update are commands on a budget.
+        grant:
+          allOf:
+            - $ref: '#/components/schemas/GrantRequest'
+          description: The fields from grant to update_wallet are commands on a wallet.
         reshard:
           $ref: '#/components/schemas/ReshardBudgetRequest'
+        set_plan:
+          $ref: '#/components/schemas/SetPlanRequest'
         unfreeze:
           $ref: '#/components/schemas/UnfreezeBudgetRequest'
         update:
           $ref: '#/components/schemas/UpdateBudgetRequest'
+        update_grant:
+          $ref: '#/components/schemas/UpdateGrantRequest'
+        update_wallet:
+          $ref: '#/components/schemas/UpdateWalletRequest'
+        void_grant:
+          $ref: '#/components/schemas/VoidGrantRequest'
       type: object
     PreviewResponse:
       properties:
@@ -4869,6 +4932,11 @@ components:
       type: object
     RefundRequest:
       properties:
+        amount_minor:
+          description: The amount of a partial refund. It requires refund_id.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         attempt:
           type: integer
         correlation_id:
@@ -4876,6 +4944,10 @@ components:
           maxLength: 128
           type: string
         job_id:
+          maxLength: 128
+          type: string
+        refund_id:
+          description: Identifies a partial refund of the job. Each id refunds once.
           maxLength: 128
           type: string
         wallet:
@@ -5684,6 +5756,31 @@ components:
           description: The number of times the message for the current state was sent.
           type: integer
       type: object
+    ScheduledGrant:
+      properties:
+        amount_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        expire_time:
+          description: Unset if the grant never expires.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        grant:
+          description: The idempotency key of the request that created the grant.
+          type: string
+        kinds:
+          items:
+            type: string
+          type: array
+        priority:
+          type: integer
+        start_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+      type: object
     SendShareRequest:
       properties:
         amount_minor:
@@ -5744,6 +5841,79 @@ components:
         config:
           $ref: '#/components/schemas/Channel'
       type: object
+    SetPlanRequest:
+      properties:
+        amount_minor:
+          description: The credits granted each period.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        anchor_time:
+          description: The start of one period. All periods start at its local time of day, and on its day, or the last day of a shorter month. A new plan with an anchor in the future starts then. Defaults to the plan's current anchor, or to now.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        currency:
+          maxLength: 12
+          type: string
+        end_time:
+          description: No period starts at or after this time. If unset, the plan runs until EndPlan.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        idempotency_key:
+          description: 'Makes retries safe: requests with the same key take effect only once.'
+          maxLength: 128
+          type: string
+        immediate:
+          description: If true, an existing plan's current credits roll over or expire now, and the new amount is granted now.
+          type: boolean
+        kinds:
+          description: See GrantRequest.kinds.
+          items:
+            type: string
+          type: array
+        period:
+          enum:
+            - PLAN_PERIOD_UNSPECIFIED
+            - PLAN_PERIOD_DAY
+            - PLAN_PERIOD_WEEK
+            - PLAN_PERIOD_MONTH
+            - PLAN_PERIOD_YEAR
+          type: string
+        plan:
+          description: The plan's name, unique within the wallet.
+          maxLength: 64
+          type: string
+        priority:
+          description: See GrantRequest.priority.
+          type: integer
+        rollover_cap_minor:
+          description: The most unspent credits that pass from one period to the next. The rest expire.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        time_zone:
+          description: The IANA time zone of the periods, such as Asia/Seoul. Defaults to UTC.
+          maxLength: 64
+          type: string
+        wallet:
+          maxLength: 257
+          type: string
+      required:
+        - wallet
+        - idempotency_key
+        - plan
+        - amount_minor
+        - currency
+      type: object
+    SetPlanResponse:
+      properties:
+        replayed:
+          type: boolean
+        wallet:
+          $ref: '#/components/schemas/Wallet'
+      type: object
     SetRegionRequest:
       properties:
         address:
@@ -5798,7 +5968,7 @@ components:
     SettleRequest:
       properties:
         amount_minor:
-          description: The actual cost. If the job cost nothing, call ReleaseHold instead.
+          description: The actual cost. 0 releases the hold and records that the job was delivered at no cost.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -5824,7 +5994,6 @@ components:
           type: string
       required:
         - job_id
-        - amount_minor
       type: object
     SettleResponse:
       properties:
@@ -6234,6 +6403,9 @@ components:
       type: object
     StatementRequest:
       properties:
+        by_job:
+          description: 'If true, the statement is meant for the customer: each job or order has one row, of type CHARGE with its net cost in the period, or of type REFUND if more was refunded. Holds are left out, so the balances include held credits.'
+          type: boolean
         cutoff_time:
           description: 'The end of the period, inclusive. A statement with a cutoff is final: repeating the request returns the same result. If the cutoff is in the current second, the call waits for up to two seconds. If unset, the first page takes a snapshot, and later pages use the same snapshot.'
           example: "2026-05-31T12:00:00Z"
@@ -6356,6 +6528,10 @@ components:
             - ENTRY_TYPE_HOLD
             - ENTRY_TYPE_SETTLE
             - ENTRY_TYPE_BREAKAGE
+            - ENTRY_TYPE_ISSUE
+            - ENTRY_TYPE_ROLLOVER
+            - ENTRY_TYPE_VOID
+            - ENTRY_TYPE_SCHEDULE
           type: string
       type: object
     StopSagaRequest:
@@ -6535,6 +6711,38 @@ components:
         replayed:
           type: boolean
       type: object
+    UpdateGrantRequest:
+      properties:
+        expire_time:
+          description: The new expiry, in the future. Set either this field or never_expires.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        grant:
+          description: The idempotency key of the request that created the grant.
+          maxLength: 128
+          type: string
+        idempotency_key:
+          description: 'Makes retries safe: requests with the same key take effect only once.'
+          maxLength: 128
+          type: string
+        never_expires:
+          type: boolean
+        wallet:
+          maxLength: 257
+          type: string
+      required:
+        - wallet
+        - idempotency_key
+        - grant
+      type: object
+    UpdateGrantResponse:
+      properties:
+        replayed:
+          type: boolean
+        wallet:
+          $ref: '#/components/schemas/Wallet'
+      type: object
     UpdateLimitRequest:
       properties:
         end_time:
@@ -6598,6 +6806,58 @@ components:
         sink:
           $ref: '#/components/schemas/Sink'
       type: object
+    UpdateWalletRequest:
+      description: UpdateWalletRequest leaves unset fields unchanged. WalletPolicy describes the fields.
+      properties:
+        debt_cap_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        idempotency_key:
+          description: 'Makes retries safe: requests with the same key take effect only once.'
+          maxLength: 128
+          type: string
+        late_settle:
+          enum:
+            - LATE_COMMIT_UNSPECIFIED
+            - LATE_COMMIT_REJECT
+            - LATE_COMMIT_RECLAIM
+            - LATE_COMMIT_CASE
+          type: string
+        limits:
+          allOf:
+            - $ref: '#/components/schemas/BudgetLimits'
+          description: Replaces the whole list of limits.
+        max_lifetime:
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        over_commit:
+          allOf:
+            - $ref: '#/components/schemas/OverCommit'
+          description: Replaced as a whole.
+        overdraft_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        refund_grace:
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        wallet:
+          maxLength: 257
+          type: string
+      required:
+        - wallet
+        - idempotency_key
+      type: object
+    UpdateWalletResponse:
+      properties:
+        replayed:
+          type: boolean
+        wallet:
+          $ref: '#/components/schemas/Wallet'
+      type: object
     VerifyChainRequest:
       properties:
         budget:
@@ -6617,6 +6877,39 @@ components:
         ok:
           description: True if every entry was read and verified. False if verification failed or an archive file is missing.
           type: boolean
+      type: object
+    VoidGrantRequest:
+      properties:
+        grant:
+          description: The idempotency key of the request that created the grant, or WalletPlan.grant.
+          maxLength: 128
+          type: string
+        idempotency_key:
+          description: 'Makes retries safe: requests with the same key take effect only once.'
+          maxLength: 128
+          type: string
+        keep_spent:
+          description: If true, only the unspent credits are removed. The grant must have an expiry, a start, a priority or kinds.
+          type: boolean
+        wallet:
+          maxLength: 257
+          type: string
+      required:
+        - wallet
+        - idempotency_key
+        - grant
+      type: object
+    VoidGrantResponse:
+      properties:
+        removed_minor:
+          description: The amount by which the wallet's balance decreased.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        replayed:
+          type: boolean
+        wallet:
+          $ref: '#/components/schemas/Wallet'
       type: object
     Wallet:
       properties:
@@ -6655,8 +6948,17 @@ components:
           items:
             type: string
           type: array
+        plans:
+          items:
+            $ref: '#/components/schemas/WalletPlan'
+          type: array
         policy:
           $ref: '#/components/schemas/WalletPolicy'
+        scheduled_grants:
+          description: Grants that have not started. They are not part of the balance.
+          items:
+            $ref: '#/components/schemas/ScheduledGrant'
+          type: array
         spendable_minor:
           description: The most that a charge without a kind can spend now, including the overdraft.
           example: "1250"
@@ -6703,6 +7005,52 @@ components:
           type: string
         priority:
           type: integer
+      type: object
+    WalletPlan:
+      description: WalletPlan is a recurring grant. SetPlanRequest describes its terms.
+      properties:
+        amount_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        anchor_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        end_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        grant:
+          description: 'The grant of the current period: the plan''s name and the local date on which it was granted, such as "pro/2026-03-03". Empty before the first period.'
+          type: string
+        kinds:
+          items:
+            type: string
+          type: array
+        next_grant_time:
+          description: Unset if the plan grants nothing more.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        period:
+          enum:
+            - PLAN_PERIOD_UNSPECIFIED
+            - PLAN_PERIOD_DAY
+            - PLAN_PERIOD_WEEK
+            - PLAN_PERIOD_MONTH
+            - PLAN_PERIOD_YEAR
+          type: string
+        plan:
+          type: string
+        priority:
+          type: integer
+        rollover_cap_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        time_zone:
+          type: string
       type: object
     WalletPolicy:
       properties:
@@ -7807,6 +8155,30 @@ paths:
       summary: CreateWallet
       tags:
         - CreditService
+  /coffer.v1.CreditService/EndPlan:
+    post:
+      description: EndPlan stops a recurring grant. The credits of the current period remain spendable until it ends.
+      operationId: CreditEndPlan
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/EndPlanRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/EndPlanResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: EndPlan
+      tags:
+        - CreditService
   /coffer.v1.CreditService/GetJob:
     post:
       operationId: CreditGetJob
@@ -7950,7 +8322,7 @@ paths:
         - CreditService
   /coffer.v1.CreditService/Refund:
     post:
-      description: Refund returns a job's charge to the wallet, at most once. Call it on every failure. It is rejected with JOB_DELIVERED if the job's success was reported first.
+      description: Refund returns a job's charge to the wallet, at most once. Call it on every failure. It is rejected with JOB_DELIVERED if the job's success was reported first. With an amount and a refund_id, it is instead a partial refund, which is final and also applies to a delivered job.
       operationId: CreditRefund
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7994,6 +8366,30 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: ReleaseHold
+      tags:
+        - CreditService
+  /coffer.v1.CreditService/SetPlan:
+    post:
+      description: SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A change applies from the next period, unless it is immediate.
+      operationId: CreditSetPlan
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/SetPlanRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/SetPlanResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: SetPlan
       tags:
         - CreditService
   /coffer.v1.CreditService/Settle:
@@ -8042,6 +8438,78 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Statement
+      tags:
+        - CreditService
+  /coffer.v1.CreditService/UpdateGrant:
+    post:
+      description: UpdateGrant changes the expiry of a grant that has not expired.
+      operationId: CreditUpdateGrant
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/UpdateGrantRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/UpdateGrantResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: UpdateGrant
+      tags:
+        - CreditService
+  /coffer.v1.CreditService/UpdateWallet:
+    post:
+      description: UpdateWallet changes a wallet's policy or limits. Lowering the overdraft or debt cap does not affect existing debt.
+      operationId: CreditUpdateWallet
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/UpdateWalletRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/UpdateWalletResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: UpdateWallet
+      tags:
+        - CreditService
+  /coffer.v1.CreditService/VoidGrant:
+    post:
+      description: VoidGrant takes back one grant. What was spent of it is collected from the wallet's other credits, and the rest becomes debt, even beyond the debt cap. Credits that expired or were defunded are not taken again.
+      operationId: CreditVoidGrant
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/VoidGrantRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/VoidGrantResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: VoidGrant
       tags:
         - CreditService
   /coffer.v1.FactService/GetFact:

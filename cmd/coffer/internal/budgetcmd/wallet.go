@@ -2,11 +2,13 @@ package budgetcmd
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -17,6 +19,10 @@ type Wallet struct {
 
 	Create    walletCreate    `cmd:"" help:"Create an empty wallet."`
 	Grant     walletGrant     `cmd:"" help:"Add credits to a wallet."`
+	Void      walletVoid      `cmd:"" help:"Take back one grant."`
+	Extend    walletExtend    `cmd:"" help:"Change a grant's expiry."`
+	Plan      walletPlan      `cmd:"" help:"Manage recurring grants."`
+	Update    walletUpdate    `cmd:"" help:"Change a wallet's policy or limits."`
 	List      walletList      `cmd:"" help:"List the tenant's wallets."`
 	Get       walletGet       `cmd:"" help:"Show one wallet."`
 	Grants    walletGrants    `cmd:"" help:"List a wallet's grants and their expiry."`
@@ -25,7 +31,7 @@ type Wallet struct {
 
 type walletCreate struct {
 	Wallet      string        `arg:"" help:"Name: KEY or FUNDER/KEY."`
-	Currency    string        `help:"ISO 4217 code, or a custom unit such as CREDIT." required:"" placeholder:"CREDIT"`
+	Currency    string        `help:"ISO 4217 code, or a custom unit such as CREDIT. Append a slash and 0 to 9 for a unit with decimals, such as USD/6." required:"" placeholder:"CREDIT"`
 	Overdraft   string        `help:"How far below zero charges, holds and settlements may go, in major units (default: 0)." type:"decimal" placeholder:"10" range:"0 or more"`
 	DebtCap     string        `help:"How far below zero the cost of delivered work may go, in major units (default: 0)." type:"decimal" placeholder:"100" range:"0 or more"`
 	OverPercent int32         `help:"Percent by which a settlement may exceed its hold (default: 0)." placeholder:"10" range:"0 to 1000"`
@@ -94,6 +100,7 @@ type walletGrant struct {
 	Currency           string `help:"Currency; must match the wallet's (default: the wallet's)." placeholder:"CREDIT"`
 	grantTerms         `embed:""`
 	cli.KeyFlag        `embed:""`
+	cli.DryRunFlag     `embed:""`
 }
 
 // Help returns the extended help text.
@@ -124,7 +131,11 @@ func (w *walletGrant) Run(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		res, err := s.Grant(ctx, w.applyTo(&cofferv1.GrantRequest{Wallet: w.Wallet, AmountMinor: amount, Currency: w.Currency, IdempotencyKey: w.Value()}))
+		req := w.applyTo(&cofferv1.GrantRequest{Wallet: w.Wallet, AmountMinor: amount, Currency: w.Currency, IdempotencyKey: w.Value()})
+		if w.DryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+		res, err := s.Grant(ctx, req)
 		w.Warn(c, err)
 		if err != nil {
 			return w.Hint(s.ExplainError(err))
@@ -137,6 +148,9 @@ func (w *walletGrant) Run(c *cli.Context) error {
 		}
 		c.Printf("wallet %s granted %s\n\n", w.Wallet, terminal.Money(amount, w.Currency))
 		walletTable(c, res.Wallet)
+		if !w.Starts.IsZero() {
+			planTable(c, res.Wallet)
+		}
 		return nil
 	})
 }
@@ -187,18 +201,29 @@ func (w *walletGet) Run(c *cli.Context) error {
 	if c.JSON {
 		return c.PrintMessage(res)
 	}
-	walletTable(c, res)
-	if len(res.GetGrants()) > 0 {
+	printWallet(c, res)
+	c.Printf("\n%s\n", walletPolicyText(res))
+	return nil
+}
+
+// printWallet prints a wallet's balances, grants and plans.
+func printWallet(c *cli.Context, w *cofferv1.Wallet) {
+	walletTable(c, w)
+	if len(w.GetGrants()) > 0 {
 		c.Printf("\n")
-		grantTable(c, res)
+		grantTable(c, w)
 	}
-	p, cur := res.GetPolicy(), res.GetCurrency()
-	c.Printf("\noverdraft %s, debt cap %s, late settle %s, maximum hold lifetime %s\n", terminal.Money(p.GetOverdraftMinor(), cur), terminal.Money(p.GetDebtCapMinor(), cur),
+	planTable(c, w)
+}
+
+func walletPolicyText(w *cofferv1.Wallet) string {
+	p, cur := w.GetPolicy(), w.GetCurrency()
+	text := fmt.Sprintf("overdraft %s, debt cap %s, late settle %s, maximum hold lifetime %s", terminal.Money(p.GetOverdraftMinor(), cur), terminal.Money(p.GetDebtCapMinor(), cur),
 		terminal.Enum(p.GetLateSettle(), "LATE_COMMIT_"), terminal.Span(p.GetMaxLifetime().AsDuration()))
 	if grace := p.GetRefundGrace().AsDuration(); grace > 0 {
-		c.Printf("refunds to expired grants last %s\n", terminal.Span(grace))
+		text += "\nrefunds to expired grants last " + terminal.Span(grace)
 	}
-	return nil
+	return text
 }
 
 func walletTable(c *cli.Context, wallets ...*cofferv1.Wallet) {
@@ -219,6 +244,7 @@ type walletStatement struct {
 	Wallet        string    `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
 	From          time.Time `help:"Start of the period, RFC 3339 (default: the beginning)." placeholder:"TIME"`
 	Cutoff        time.Time `help:"End of the period, RFC 3339 (default: now)." placeholder:"TIME"`
+	ByJob         bool      `help:"Show one line per job with its net cost, and no holds, as for a customer."`
 	cli.PageFlags `embed:""`
 }
 
@@ -230,12 +256,13 @@ current snapshot.
 
 Examples:
   coffer wallet statement acme
+  coffer wallet statement acme --by-job
   coffer wallet statement acme --from 2026-05-01T00:00:00Z --cutoff 2026-05-31T23:59:59.999Z`
 }
 
 // Run executes "coffer wallet statement".
 func (w *walletStatement) Run(c *cli.Context) error {
-	req := &cofferv1.StatementRequest{Wallet: w.Wallet, FromTime: cli.OptionalTime(w.From), CutoffTime: cli.OptionalTime(w.Cutoff), PageSize: w.Rows, PageToken: w.Page}
+	req := &cofferv1.StatementRequest{Wallet: w.Wallet, FromTime: cli.OptionalTime(w.From), CutoffTime: cli.OptionalTime(w.Cutoff), PageSize: w.Rows, PageToken: w.Page, ByJob: w.ByJob}
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.StatementResponse, error) {
 		return s.Statement(ctx, req)
 	})
@@ -246,14 +273,19 @@ func (w *walletStatement) Run(c *cli.Context) error {
 		return c.PrintMessage(res)
 	}
 	cur := res.GetCurrency()
-	t := c.Table([]string{"time", "what", "job", "amount", "balance", "entry", "cause", "grants"}, "amount", "balance", "entry")
-	t.Row(terminal.Clock(res.GetFromTime()), "opening balance", "", "", terminal.Major(res.GetOpeningBalanceMinor(), cur), "", "", "")
+	columns := []string{"time", "what", "job", "amount", "balance", "entry", "cause", "grants"}
+	if w.ByJob {
+		columns = columns[:5]
+	}
+	t := c.Table(columns, "amount", "balance", "entry")
+	row := func(cells ...any) { t.Row(cells[:len(columns)]...) }
+	row(terminal.Clock(res.GetFromTime()), "opening balance", "", "", terminal.Major(res.GetOpeningBalanceMinor(), cur), "", "", "")
 	for _, r := range res.GetRows() {
 		sign := ""
 		if r.GetAmountMinor() > 0 {
 			sign = "+"
 		}
-		t.Row(terminal.Clock(r.GetTime()), terminal.Enum(r.GetType(), "ENTRY_TYPE_"), r.GetJobId(), sign+terminal.Major(r.GetAmountMinor(), cur),
+		row(terminal.Clock(r.GetTime()), terminal.Enum(r.GetType(), "ENTRY_TYPE_"), r.GetJobId(), sign+terminal.Major(r.GetAmountMinor(), cur),
 			terminal.Major(r.GetBalanceMinor(), cur), r.GetEntrySeq(), r.GetCause(), sharesText(r.GetGrants(), cur))
 	}
 	if res.GetNextPageToken() == "" {
@@ -261,7 +293,7 @@ func (w *walletStatement) Run(c *cli.Context) error {
 		if res.GetSnapshot() {
 			closing += " (snapshot)"
 		}
-		t.Row(terminal.Clock(res.GetCutoffTime()), closing, "", "", terminal.Major(res.GetClosingBalanceMinor(), cur), "", "", "")
+		row(terminal.Clock(res.GetCutoffTime()), closing, "", "", terminal.Major(res.GetClosingBalanceMinor(), cur), "", "", "")
 	}
 	c.Printf("wallet %s, %s\n\n", res.GetWallet(), cur)
 	t.Print()

@@ -14,7 +14,9 @@ import (
 
 // grantTerms holds the flags for a grant's expiry, priority and job kinds.
 type grantTerms struct {
-	ExpiresIn time.Duration `help:"How long the credits can be spent (default: no expiry)." placeholder:"720h" range:"1ms to 87840h"`
+	ExpiresIn time.Duration `help:"How long the credits can be spent (default: no expiry)." placeholder:"720h" range:"1ms to 87840h" xor:"expiry"`
+	Expires   time.Time     `help:"When the credits expire, RFC 3339." placeholder:"TIME" xor:"expiry"`
+	Starts    time.Time     `help:"When the credits join the balance, RFC 3339 (default: now)." placeholder:"TIME"`
 	Priority  uint32        `help:"Spending order. Lower values are spent first, and all grants before the wallet's general credits." placeholder:"10" range:"0 to 1000"`
 	For       []string      `help:"Only for jobs of this kind; repeatable." placeholder:"KIND"`
 }
@@ -24,7 +26,7 @@ func (t *grantTerms) applyTo(m *cofferv1.GrantRequest) *cofferv1.GrantRequest {
 	if t.ExpiresIn != 0 {
 		m.ExpiresIn = durationpb.New(t.ExpiresIn)
 	}
-	m.Priority, m.Kinds = t.Priority, t.For
+	m.Priority, m.Kinds, m.StartTime, m.ExpireTime = t.Priority, t.For, cli.OptionalTime(t.Starts), cli.OptionalTime(t.Expires)
 	return m
 }
 
@@ -54,9 +56,10 @@ func (w *walletGrants) Run(c *cli.Context) error {
 	}
 	if len(res.GetGrants()) == 0 {
 		c.Printf("wallet %s has no grants; its %s are its own\n", w.Wallet, terminal.Money(res.GetBalanceMinor(), res.GetCurrency()))
-		return nil
+	} else {
+		grantTable(c, res)
 	}
-	grantTable(c, res)
+	planTable(c, res)
 	return nil
 }
 

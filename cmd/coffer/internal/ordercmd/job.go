@@ -2,6 +2,7 @@ package ordercmd
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -18,7 +19,7 @@ type Job struct {
 	cli.ServerFlags `embed:""`
 
 	Charge  jobCharge  `cmd:"" help:"Charge a job's cost to a wallet."`
-	Refund  jobRefund  `cmd:"" help:"Refund the charge of a failed job."`
+	Refund  jobRefund  `cmd:"" help:"Refund the charge of a failed job, or part of any job."`
 	Reclaim jobReclaim `cmd:"" help:"Report that a job succeeded, reversing any earlier refund."`
 	Hold    jobHold    `cmd:"" help:"Hold an estimate of a job's cost."`
 	Settle  jobSettle  `cmd:"" help:"Charge a job's actual cost."`
@@ -32,6 +33,22 @@ type Job struct {
 type jobArgs struct {
 	Job     string `arg:"" help:"Job ID."`
 	Attempt uint32 `help:"Attempt number, 1 to 16. A new attempt requires all earlier ones to be rejected, released or expired." default:"1" range:"1 to 16"`
+}
+
+// amountOf returns the amount in minor units of the job's currency, which it fetches if necessary.
+func (j jobArgs) amountOf(ctx context.Context, s *cli.Server, f cli.AmountFlags) (int64, error) {
+	if f.Amount != "" {
+		got, err := s.GetJob(ctx, j.Job)
+		if err != nil {
+			return 0, s.ExplainUnsent("job "+j.Job, err)
+		}
+		for _, a := range got.GetAttempts() {
+			if a.GetAttempt() == j.Attempt {
+				s.KnownCurrency = a.GetCurrency()
+			}
+		}
+	}
+	return f.MinorUnits(s.KnownCurrency)
 }
 
 // chargeFlags holds the amount to charge and the wallet that pays.
@@ -92,6 +109,8 @@ func (j *jobCharge) Run(c *cli.Context) error {
 
 type jobRefund struct {
 	jobArgs             `embed:""`
+	cli.AmountFlags     `embed:""`
+	Refund              string `help:"ID of a partial refund. Each ID refunds once." placeholder:"ID"`
 	cli.CorrelationFlag `embed:""`
 	cli.DryRunFlag      `embed:""`
 }
@@ -101,14 +120,22 @@ func (jobRefund) Help() string {
 	return `Send this on every failure. The charge is refunded only once. The refund is rejected if the
 job's success was reported first.
 
-Example:
-  coffer job refund j-1`
+With an amount and --refund, this is instead a partial refund. It also applies to a delivered
+job, and a later success does not undo it.
+
+Examples:
+  coffer job refund j-1
+  coffer job refund j-1 --amount 5 --refund ticket-81`
 }
 
 // Run executes "coffer job refund".
 func (j *jobRefund) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		req := &cofferv1.RefundRequest{JobId: j.Job, Attempt: j.Attempt, CorrelationId: j.Correlation}
+		amount, err := j.amountOf(ctx, s, j.AmountFlags)
+		if err != nil {
+			return err
+		}
+		req := &cofferv1.RefundRequest{JobId: j.Job, Attempt: j.Attempt, AmountMinor: amount, RefundId: j.Refund, CorrelationId: j.Correlation}
 		if j.DryRun {
 			return display.Preview(ctx, c, s, req)
 		}
@@ -180,9 +207,23 @@ func (j *jobHold) Run(c *cli.Context) error {
 	})
 }
 
+// costFlags is cli.RequiredAmount for a cost that may be zero.
+type costFlags struct {
+	Amount string `help:"Amount in major units, such as 12.34." type:"decimal" xor:"amount" placeholder:"12.34" range:"0 or more"`
+	Minor  *int64 `help:"Amount in minor units, such as 1234." xor:"amount" placeholder:"1234" range:"0 to 9223372036854775807"`
+}
+
+// Check requires --amount or --minor.
+func (costFlags) Check(given map[string]bool) error {
+	if !given["amount"] && !given["minor"] {
+		return errors.New("no amount; give --amount 12.34 or --minor 1234")
+	}
+	return nil
+}
+
 type jobSettle struct {
 	jobArgs             `embed:""`
-	cli.RequiredAmount  `embed:""`
+	costFlags           `embed:""`
 	Partial             bool   `help:"Keep the rest held for further settlements."`
 	Operation           string `help:"Operation ID that distinguishes a job's settlements. Each ID settles once." placeholder:"ID"`
 	cli.CorrelationFlag `embed:""`
@@ -191,8 +232,7 @@ type jobSettle struct {
 
 // Help returns the extended help text.
 func (jobSettle) Help() string {
-	return `The unused part of the hold returns to the wallet. If the cost is zero, release the hold
-instead.
+	return `The unused part of the hold returns to the wallet. The cost may be zero.
 
 Repeating the command has no effect and returns the original response, so give each
 settlement its own --operation.
@@ -205,18 +245,7 @@ Examples:
 // Run executes "coffer job settle".
 func (j *jobSettle) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		if j.Amount != "" {
-			got, err := s.GetJob(ctx, j.Job)
-			if err != nil {
-				return s.ExplainUnsent("job "+j.Job, err)
-			}
-			for _, a := range got.GetAttempts() {
-				if a.GetAttempt() == j.Attempt {
-					s.KnownCurrency = a.GetCurrency()
-				}
-			}
-		}
-		amount, err := j.MinorUnits(s.KnownCurrency)
+		amount, err := j.amountOf(ctx, s, cli.AmountFlags(j.costFlags))
 		if err != nil {
 			return err
 		}
@@ -265,7 +294,7 @@ func (j *jobRelease) Run(c *cli.Context) error {
 type jobResolve struct {
 	jobArgs `embed:""`
 	Op      string `help:"Command whose response was lost: charge, refund, reclaim, hold, settle or release." required:"" enum:"charge,refund,reclaim,hold,settle,release" placeholder:"OP"`
-	ID      string `help:"Operation ID of the command, if it had one." name:"id" placeholder:"ID"`
+	ID      string `help:"Operation ID or refund ID of the command, if it had one." name:"id" placeholder:"ID"`
 }
 
 // Help returns the extended help text.

@@ -113,12 +113,18 @@ const (
 	ApprovalOperation_APPROVAL_OPERATION_CHANNEL ApprovalOperation = 13
 	// Record the outcome of a payment manually.
 	ApprovalOperation_APPROVAL_OPERATION_SETTLE_PAYMENT ApprovalOperation = 14
-	// Rules cannot apply to this operation or the ones after it. They require approval only when the caller is restricted
-	// to proposing commands.
+	// Rules cannot apply to COMMIT, RELEASE or JOB_RECLAIM. They require approval only when the caller is restricted to
+	// proposing commands.
 	ApprovalOperation_APPROVAL_OPERATION_COMMIT  ApprovalOperation = 15
 	ApprovalOperation_APPROVAL_OPERATION_RELEASE ApprovalOperation = 16
 	// Reclaim the charge for a job whose work was delivered.
 	ApprovalOperation_APPROVAL_OPERATION_JOB_RECLAIM ApprovalOperation = 17
+	// Void a grant. The rules for DEFUND also apply, to the amount removed.
+	ApprovalOperation_APPROVAL_OPERATION_VOID_GRANT ApprovalOperation = 18
+	// Change a grant's expiry. The rules for FUND also apply, to its unspent amount.
+	ApprovalOperation_APPROVAL_OPERATION_UPDATE_GRANT ApprovalOperation = 19
+	// Create or change a plan. The rules for FUND also apply, to the amount per period.
+	ApprovalOperation_APPROVAL_OPERATION_SET_PLAN ApprovalOperation = 20
 )
 
 // Enum value maps for ApprovalOperation.
@@ -142,6 +148,9 @@ var (
 		15: "APPROVAL_OPERATION_COMMIT",
 		16: "APPROVAL_OPERATION_RELEASE",
 		17: "APPROVAL_OPERATION_JOB_RECLAIM",
+		18: "APPROVAL_OPERATION_VOID_GRANT",
+		19: "APPROVAL_OPERATION_UPDATE_GRANT",
+		20: "APPROVAL_OPERATION_SET_PLAN",
 	}
 	ApprovalOperation_value = map[string]int32{
 		"APPROVAL_OPERATION_UNSPECIFIED":    0,
@@ -162,6 +171,9 @@ var (
 		"APPROVAL_OPERATION_COMMIT":         15,
 		"APPROVAL_OPERATION_RELEASE":        16,
 		"APPROVAL_OPERATION_JOB_RECLAIM":    17,
+		"APPROVAL_OPERATION_VOID_GRANT":     18,
+		"APPROVAL_OPERATION_UPDATE_GRANT":   19,
+		"APPROVAL_OPERATION_SET_PLAN":       20,
 	}
 )
 
@@ -1438,7 +1450,7 @@ const file_coffer_v1_approval_proto_rawDesc = "" +
 	"\x17APPROVAL_STATE_APPROVED\x10\x02\x12\x17\n" +
 	"\x13APPROVAL_STATE_DONE\x10\x03\x12\x1b\n" +
 	"\x17APPROVAL_STATE_REJECTED\x10\x04\x12\x1a\n" +
-	"\x16APPROVAL_STATE_EXPIRED\x10\x05*\xe3\x04\n" +
+	"\x16APPROVAL_STATE_EXPIRED\x10\x05*\xcc\x05\n" +
 	"\x11ApprovalOperation\x12\"\n" +
 	"\x1eAPPROVAL_OPERATION_UNSPECIFIED\x10\x00\x12\x1d\n" +
 	"\x19APPROVAL_OPERATION_REFUND\x10\x01\x12\x1e\n" +
@@ -1458,7 +1470,10 @@ const file_coffer_v1_approval_proto_rawDesc = "" +
 	"!APPROVAL_OPERATION_SETTLE_PAYMENT\x10\x0e\x12\x1d\n" +
 	"\x19APPROVAL_OPERATION_COMMIT\x10\x0f\x12\x1e\n" +
 	"\x1aAPPROVAL_OPERATION_RELEASE\x10\x10\x12\"\n" +
-	"\x1eAPPROVAL_OPERATION_JOB_RECLAIM\x10\x11*\xaa\x01\n" +
+	"\x1eAPPROVAL_OPERATION_JOB_RECLAIM\x10\x11\x12!\n" +
+	"\x1dAPPROVAL_OPERATION_VOID_GRANT\x10\x12\x12#\n" +
+	"\x1fAPPROVAL_OPERATION_UPDATE_GRANT\x10\x13\x12\x1f\n" +
+	"\x1bAPPROVAL_OPERATION_SET_PLAN\x10\x14*\xaa\x01\n" +
 	"\vApprovalAct\x12\x1c\n" +
 	"\x18APPROVAL_ACT_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12APPROVAL_ACT_ASKED\x10\x01\x12\x18\n" +

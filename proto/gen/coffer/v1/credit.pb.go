@@ -24,6 +24,61 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type PlanPeriod int32
+
+const (
+	PlanPeriod_PLAN_PERIOD_UNSPECIFIED PlanPeriod = 0
+	PlanPeriod_PLAN_PERIOD_DAY         PlanPeriod = 1
+	PlanPeriod_PLAN_PERIOD_WEEK        PlanPeriod = 2
+	PlanPeriod_PLAN_PERIOD_MONTH       PlanPeriod = 3
+	PlanPeriod_PLAN_PERIOD_YEAR        PlanPeriod = 4
+)
+
+// Enum value maps for PlanPeriod.
+var (
+	PlanPeriod_name = map[int32]string{
+		0: "PLAN_PERIOD_UNSPECIFIED",
+		1: "PLAN_PERIOD_DAY",
+		2: "PLAN_PERIOD_WEEK",
+		3: "PLAN_PERIOD_MONTH",
+		4: "PLAN_PERIOD_YEAR",
+	}
+	PlanPeriod_value = map[string]int32{
+		"PLAN_PERIOD_UNSPECIFIED": 0,
+		"PLAN_PERIOD_DAY":         1,
+		"PLAN_PERIOD_WEEK":        2,
+		"PLAN_PERIOD_MONTH":       3,
+		"PLAN_PERIOD_YEAR":        4,
+	}
+)
+
+func (x PlanPeriod) Enum() *PlanPeriod {
+	p := new(PlanPeriod)
+	*p = x
+	return p
+}
+
+func (x PlanPeriod) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (PlanPeriod) Descriptor() protoreflect.EnumDescriptor {
+	return file_coffer_v1_credit_proto_enumTypes[0].Descriptor()
+}
+
+func (PlanPeriod) Type() protoreflect.EnumType {
+	return &file_coffer_v1_credit_proto_enumTypes[0]
+}
+
+func (x PlanPeriod) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use PlanPeriod.Descriptor instead.
+func (PlanPeriod) EnumDescriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{0}
+}
+
 // JobState is the state of a job's charge.
 type JobState int32
 
@@ -90,11 +145,11 @@ func (x JobState) String() string {
 }
 
 func (JobState) Descriptor() protoreflect.EnumDescriptor {
-	return file_coffer_v1_credit_proto_enumTypes[0].Descriptor()
+	return file_coffer_v1_credit_proto_enumTypes[1].Descriptor()
 }
 
 func (JobState) Type() protoreflect.EnumType {
-	return &file_coffer_v1_credit_proto_enumTypes[0]
+	return &file_coffer_v1_credit_proto_enumTypes[1]
 }
 
 func (x JobState) Number() protoreflect.EnumNumber {
@@ -103,7 +158,7 @@ func (x JobState) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use JobState.Descriptor instead.
 func (JobState) EnumDescriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{0}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{1}
 }
 
 type WalletPolicy struct {
@@ -219,9 +274,12 @@ type Wallet struct {
 	// The names of the limits that apply to spending from this wallet.
 	Limits []string `protobuf:"bytes,12,rep,name=limits,proto3" json:"limits,omitempty"`
 	// The wallet's grants in spending order. Credits that belong to no grant are spent last.
-	Grants        []*WalletGrant `protobuf:"bytes,13,rep,name=grants,proto3" json:"grants,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Grants []*WalletGrant `protobuf:"bytes,13,rep,name=grants,proto3" json:"grants,omitempty"`
+	Plans  []*WalletPlan  `protobuf:"bytes,14,rep,name=plans,proto3" json:"plans,omitempty"`
+	// Grants that have not started. They are not part of the balance.
+	ScheduledGrants []*ScheduledGrant `protobuf:"bytes,15,rep,name=scheduled_grants,json=scheduledGrants,proto3" json:"scheduled_grants,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Wallet) Reset() {
@@ -345,6 +403,234 @@ func (x *Wallet) GetGrants() []*WalletGrant {
 	return nil
 }
 
+func (x *Wallet) GetPlans() []*WalletPlan {
+	if x != nil {
+		return x.Plans
+	}
+	return nil
+}
+
+func (x *Wallet) GetScheduledGrants() []*ScheduledGrant {
+	if x != nil {
+		return x.ScheduledGrants
+	}
+	return nil
+}
+
+// WalletPlan is a recurring grant. SetPlanRequest describes its terms.
+type WalletPlan struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Plan             string                 `protobuf:"bytes,1,opt,name=plan,proto3" json:"plan,omitempty"`
+	AmountMinor      int64                  `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	Period           PlanPeriod             `protobuf:"varint,3,opt,name=period,proto3,enum=coffer.v1.PlanPeriod" json:"period,omitempty"`
+	AnchorTime       *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=anchor_time,json=anchorTime,proto3" json:"anchor_time,omitempty"`
+	TimeZone         string                 `protobuf:"bytes,5,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	RolloverCapMinor int64                  `protobuf:"varint,6,opt,name=rollover_cap_minor,json=rolloverCapMinor,proto3" json:"rollover_cap_minor,omitempty"`
+	Priority         uint32                 `protobuf:"varint,7,opt,name=priority,proto3" json:"priority,omitempty"`
+	Kinds            []string               `protobuf:"bytes,8,rep,name=kinds,proto3" json:"kinds,omitempty"`
+	EndTime          *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	// Unset if the plan grants nothing more.
+	NextGrantTime *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=next_grant_time,json=nextGrantTime,proto3" json:"next_grant_time,omitempty"`
+	// The grant of the current period: the plan's name and the local date on which it was granted, such as
+	// "pro/2026-03-03". Empty before the first period.
+	Grant         string `protobuf:"bytes,11,opt,name=grant,proto3" json:"grant,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WalletPlan) Reset() {
+	*x = WalletPlan{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WalletPlan) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WalletPlan) ProtoMessage() {}
+
+func (x *WalletPlan) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WalletPlan.ProtoReflect.Descriptor instead.
+func (*WalletPlan) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *WalletPlan) GetPlan() string {
+	if x != nil {
+		return x.Plan
+	}
+	return ""
+}
+
+func (x *WalletPlan) GetAmountMinor() int64 {
+	if x != nil {
+		return x.AmountMinor
+	}
+	return 0
+}
+
+func (x *WalletPlan) GetPeriod() PlanPeriod {
+	if x != nil {
+		return x.Period
+	}
+	return PlanPeriod_PLAN_PERIOD_UNSPECIFIED
+}
+
+func (x *WalletPlan) GetAnchorTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.AnchorTime
+	}
+	return nil
+}
+
+func (x *WalletPlan) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
+}
+
+func (x *WalletPlan) GetRolloverCapMinor() int64 {
+	if x != nil {
+		return x.RolloverCapMinor
+	}
+	return 0
+}
+
+func (x *WalletPlan) GetPriority() uint32 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
+}
+
+func (x *WalletPlan) GetKinds() []string {
+	if x != nil {
+		return x.Kinds
+	}
+	return nil
+}
+
+func (x *WalletPlan) GetEndTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.EndTime
+	}
+	return nil
+}
+
+func (x *WalletPlan) GetNextGrantTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.NextGrantTime
+	}
+	return nil
+}
+
+func (x *WalletPlan) GetGrant() string {
+	if x != nil {
+		return x.Grant
+	}
+	return ""
+}
+
+type ScheduledGrant struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The idempotency key of the request that created the grant.
+	Grant       string                 `protobuf:"bytes,1,opt,name=grant,proto3" json:"grant,omitempty"`
+	AmountMinor int64                  `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	Priority    uint32                 `protobuf:"varint,3,opt,name=priority,proto3" json:"priority,omitempty"`
+	Kinds       []string               `protobuf:"bytes,4,rep,name=kinds,proto3" json:"kinds,omitempty"`
+	StartTime   *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
+	// Unset if the grant never expires.
+	ExpireTime    *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ScheduledGrant) Reset() {
+	*x = ScheduledGrant{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ScheduledGrant) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ScheduledGrant) ProtoMessage() {}
+
+func (x *ScheduledGrant) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ScheduledGrant.ProtoReflect.Descriptor instead.
+func (*ScheduledGrant) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ScheduledGrant) GetGrant() string {
+	if x != nil {
+		return x.Grant
+	}
+	return ""
+}
+
+func (x *ScheduledGrant) GetAmountMinor() int64 {
+	if x != nil {
+		return x.AmountMinor
+	}
+	return 0
+}
+
+func (x *ScheduledGrant) GetPriority() uint32 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
+}
+
+func (x *ScheduledGrant) GetKinds() []string {
+	if x != nil {
+		return x.Kinds
+	}
+	return nil
+}
+
+func (x *ScheduledGrant) GetStartTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.StartTime
+	}
+	return nil
+}
+
+func (x *ScheduledGrant) GetExpireTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ExpireTime
+	}
+	return nil
+}
+
 type WalletGrant struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The idempotency key of the request that created the grant.
@@ -363,7 +649,7 @@ type WalletGrant struct {
 
 func (x *WalletGrant) Reset() {
 	*x = WalletGrant{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[2]
+	mi := &file_coffer_v1_credit_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -375,7 +661,7 @@ func (x *WalletGrant) String() string {
 func (*WalletGrant) ProtoMessage() {}
 
 func (x *WalletGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[2]
+	mi := &file_coffer_v1_credit_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -388,7 +674,7 @@ func (x *WalletGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletGrant.ProtoReflect.Descriptor instead.
 func (*WalletGrant) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{2}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *WalletGrant) GetGrant() string {
@@ -434,10 +720,12 @@ func (x *WalletGrant) GetEntrySeq() uint64 {
 }
 
 type CreateWalletRequest struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	Wallet   string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	Currency string                 `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
-	Policy   *WalletPolicy          `protobuf:"bytes,3,opt,name=policy,proto3" json:"policy,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// An ISO 4217 code or a custom unit, such as CREDIT. A custom unit can end in a slash and its number of decimals,
+	// from 0 to 9: the minor unit of USD/6 is a millionth of a dollar.
+	Currency string        `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
+	Policy   *WalletPolicy `protobuf:"bytes,3,opt,name=policy,proto3" json:"policy,omitempty"`
 	// The names of the limits that apply to spending from this wallet.
 	Limits        []string `protobuf:"bytes,4,rep,name=limits,proto3" json:"limits,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -446,7 +734,7 @@ type CreateWalletRequest struct {
 
 func (x *CreateWalletRequest) Reset() {
 	*x = CreateWalletRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[3]
+	mi := &file_coffer_v1_credit_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -458,7 +746,7 @@ func (x *CreateWalletRequest) String() string {
 func (*CreateWalletRequest) ProtoMessage() {}
 
 func (x *CreateWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[3]
+	mi := &file_coffer_v1_credit_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -471,7 +759,7 @@ func (x *CreateWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateWalletRequest.ProtoReflect.Descriptor instead.
 func (*CreateWalletRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{3}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CreateWalletRequest) GetWallet() string {
@@ -512,7 +800,7 @@ type CreateWalletResponse struct {
 
 func (x *CreateWalletResponse) Reset() {
 	*x = CreateWalletResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[4]
+	mi := &file_coffer_v1_credit_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -524,7 +812,7 @@ func (x *CreateWalletResponse) String() string {
 func (*CreateWalletResponse) ProtoMessage() {}
 
 func (x *CreateWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[4]
+	mi := &file_coffer_v1_credit_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -537,7 +825,7 @@ func (x *CreateWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateWalletResponse.ProtoReflect.Descriptor instead.
 func (*CreateWalletResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{4}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *CreateWalletResponse) GetWallet() *Wallet {
@@ -567,14 +855,18 @@ type GrantRequest struct {
 	Priority uint32 `protobuf:"varint,6,opt,name=priority,proto3" json:"priority,omitempty"`
 	// Restricts the grant to jobs whose "kind" attribute is one of these values (up to 4). If empty, the grant pays for
 	// any job.
-	Kinds         []string `protobuf:"bytes,7,rep,name=kinds,proto3" json:"kinds,omitempty"`
+	Kinds []string `protobuf:"bytes,7,rep,name=kinds,proto3" json:"kinds,omitempty"`
+	// When the credits join the balance. Defaults to now. If it is set, expires_in counts from it.
+	StartTime *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
+	// When the credits expire. It must be in the future, and excludes expires_in.
+	ExpireTime    *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GrantRequest) Reset() {
 	*x = GrantRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[5]
+	mi := &file_coffer_v1_credit_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -586,7 +878,7 @@ func (x *GrantRequest) String() string {
 func (*GrantRequest) ProtoMessage() {}
 
 func (x *GrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[5]
+	mi := &file_coffer_v1_credit_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -599,7 +891,7 @@ func (x *GrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRequest.ProtoReflect.Descriptor instead.
 func (*GrantRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{5}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GrantRequest) GetWallet() string {
@@ -651,6 +943,20 @@ func (x *GrantRequest) GetKinds() []string {
 	return nil
 }
 
+func (x *GrantRequest) GetStartTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.StartTime
+	}
+	return nil
+}
+
+func (x *GrantRequest) GetExpireTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ExpireTime
+	}
+	return nil
+}
+
 type GrantResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Wallet        *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -661,7 +967,7 @@ type GrantResponse struct {
 
 func (x *GrantResponse) Reset() {
 	*x = GrantResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[6]
+	mi := &file_coffer_v1_credit_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -673,7 +979,7 @@ func (x *GrantResponse) String() string {
 func (*GrantResponse) ProtoMessage() {}
 
 func (x *GrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[6]
+	mi := &file_coffer_v1_credit_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -686,7 +992,7 @@ func (x *GrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantResponse.ProtoReflect.Descriptor instead.
 func (*GrantResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{6}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GrantResponse) GetWallet() *Wallet {
@@ -703,6 +1009,749 @@ func (x *GrantResponse) GetReplayed() bool {
 	return false
 }
 
+type VoidGrantRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// Makes retries safe: requests with the same key take effect only once.
+	IdempotencyKey string `protobuf:"bytes,2,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
+	// The idempotency key of the request that created the grant, or WalletPlan.grant.
+	Grant string `protobuf:"bytes,3,opt,name=grant,proto3" json:"grant,omitempty"`
+	// If true, only the unspent credits are removed. The grant must have an expiry, a start, a priority or kinds.
+	KeepSpent     bool `protobuf:"varint,4,opt,name=keep_spent,json=keepSpent,proto3" json:"keep_spent,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VoidGrantRequest) Reset() {
+	*x = VoidGrantRequest{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VoidGrantRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VoidGrantRequest) ProtoMessage() {}
+
+func (x *VoidGrantRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VoidGrantRequest.ProtoReflect.Descriptor instead.
+func (*VoidGrantRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *VoidGrantRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *VoidGrantRequest) GetIdempotencyKey() string {
+	if x != nil {
+		return x.IdempotencyKey
+	}
+	return ""
+}
+
+func (x *VoidGrantRequest) GetGrant() string {
+	if x != nil {
+		return x.Grant
+	}
+	return ""
+}
+
+func (x *VoidGrantRequest) GetKeepSpent() bool {
+	if x != nil {
+		return x.KeepSpent
+	}
+	return false
+}
+
+type VoidGrantResponse struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Wallet   *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Replayed bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	// The amount by which the wallet's balance decreased.
+	RemovedMinor  int64 `protobuf:"varint,3,opt,name=removed_minor,json=removedMinor,proto3" json:"removed_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VoidGrantResponse) Reset() {
+	*x = VoidGrantResponse{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VoidGrantResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VoidGrantResponse) ProtoMessage() {}
+
+func (x *VoidGrantResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VoidGrantResponse.ProtoReflect.Descriptor instead.
+func (*VoidGrantResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *VoidGrantResponse) GetWallet() *Wallet {
+	if x != nil {
+		return x.Wallet
+	}
+	return nil
+}
+
+func (x *VoidGrantResponse) GetReplayed() bool {
+	if x != nil {
+		return x.Replayed
+	}
+	return false
+}
+
+func (x *VoidGrantResponse) GetRemovedMinor() int64 {
+	if x != nil {
+		return x.RemovedMinor
+	}
+	return 0
+}
+
+type UpdateGrantRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// Makes retries safe: requests with the same key take effect only once.
+	IdempotencyKey string `protobuf:"bytes,2,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
+	// The idempotency key of the request that created the grant.
+	Grant string `protobuf:"bytes,3,opt,name=grant,proto3" json:"grant,omitempty"`
+	// The new expiry, in the future. Set either this field or never_expires.
+	ExpireTime    *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
+	NeverExpires  bool                   `protobuf:"varint,5,opt,name=never_expires,json=neverExpires,proto3" json:"never_expires,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateGrantRequest) Reset() {
+	*x = UpdateGrantRequest{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateGrantRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateGrantRequest) ProtoMessage() {}
+
+func (x *UpdateGrantRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateGrantRequest.ProtoReflect.Descriptor instead.
+func (*UpdateGrantRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *UpdateGrantRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *UpdateGrantRequest) GetIdempotencyKey() string {
+	if x != nil {
+		return x.IdempotencyKey
+	}
+	return ""
+}
+
+func (x *UpdateGrantRequest) GetGrant() string {
+	if x != nil {
+		return x.Grant
+	}
+	return ""
+}
+
+func (x *UpdateGrantRequest) GetExpireTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ExpireTime
+	}
+	return nil
+}
+
+func (x *UpdateGrantRequest) GetNeverExpires() bool {
+	if x != nil {
+		return x.NeverExpires
+	}
+	return false
+}
+
+type UpdateGrantResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Wallet        *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Replayed      bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateGrantResponse) Reset() {
+	*x = UpdateGrantResponse{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateGrantResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateGrantResponse) ProtoMessage() {}
+
+func (x *UpdateGrantResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateGrantResponse.ProtoReflect.Descriptor instead.
+func (*UpdateGrantResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *UpdateGrantResponse) GetWallet() *Wallet {
+	if x != nil {
+		return x.Wallet
+	}
+	return nil
+}
+
+func (x *UpdateGrantResponse) GetReplayed() bool {
+	if x != nil {
+		return x.Replayed
+	}
+	return false
+}
+
+type SetPlanRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// Makes retries safe: requests with the same key take effect only once.
+	IdempotencyKey string `protobuf:"bytes,2,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
+	// The plan's name, unique within the wallet.
+	Plan string `protobuf:"bytes,3,opt,name=plan,proto3" json:"plan,omitempty"`
+	// The credits granted each period.
+	AmountMinor int64      `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	Currency    string     `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
+	Period      PlanPeriod `protobuf:"varint,6,opt,name=period,proto3,enum=coffer.v1.PlanPeriod" json:"period,omitempty"`
+	// The start of one period. All periods start at its local time of day, and on its day, or the last day of a shorter
+	// month. A new plan with an anchor in the future starts then. Defaults to the plan's current anchor, or to now.
+	AnchorTime *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=anchor_time,json=anchorTime,proto3" json:"anchor_time,omitempty"`
+	// The IANA time zone of the periods, such as Asia/Seoul. Defaults to UTC.
+	TimeZone string `protobuf:"bytes,8,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	// The most unspent credits that pass from one period to the next. The rest expire.
+	RolloverCapMinor int64 `protobuf:"varint,9,opt,name=rollover_cap_minor,json=rolloverCapMinor,proto3" json:"rollover_cap_minor,omitempty"`
+	// See GrantRequest.priority.
+	Priority uint32 `protobuf:"varint,10,opt,name=priority,proto3" json:"priority,omitempty"`
+	// See GrantRequest.kinds.
+	Kinds []string `protobuf:"bytes,11,rep,name=kinds,proto3" json:"kinds,omitempty"`
+	// No period starts at or after this time. If unset, the plan runs until EndPlan.
+	EndTime *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	// If true, an existing plan's current credits roll over or expire now, and the new amount is granted now.
+	Immediate     bool `protobuf:"varint,13,opt,name=immediate,proto3" json:"immediate,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetPlanRequest) Reset() {
+	*x = SetPlanRequest{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetPlanRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetPlanRequest) ProtoMessage() {}
+
+func (x *SetPlanRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetPlanRequest.ProtoReflect.Descriptor instead.
+func (*SetPlanRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *SetPlanRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *SetPlanRequest) GetIdempotencyKey() string {
+	if x != nil {
+		return x.IdempotencyKey
+	}
+	return ""
+}
+
+func (x *SetPlanRequest) GetPlan() string {
+	if x != nil {
+		return x.Plan
+	}
+	return ""
+}
+
+func (x *SetPlanRequest) GetAmountMinor() int64 {
+	if x != nil {
+		return x.AmountMinor
+	}
+	return 0
+}
+
+func (x *SetPlanRequest) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *SetPlanRequest) GetPeriod() PlanPeriod {
+	if x != nil {
+		return x.Period
+	}
+	return PlanPeriod_PLAN_PERIOD_UNSPECIFIED
+}
+
+func (x *SetPlanRequest) GetAnchorTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.AnchorTime
+	}
+	return nil
+}
+
+func (x *SetPlanRequest) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
+}
+
+func (x *SetPlanRequest) GetRolloverCapMinor() int64 {
+	if x != nil {
+		return x.RolloverCapMinor
+	}
+	return 0
+}
+
+func (x *SetPlanRequest) GetPriority() uint32 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
+}
+
+func (x *SetPlanRequest) GetKinds() []string {
+	if x != nil {
+		return x.Kinds
+	}
+	return nil
+}
+
+func (x *SetPlanRequest) GetEndTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.EndTime
+	}
+	return nil
+}
+
+func (x *SetPlanRequest) GetImmediate() bool {
+	if x != nil {
+		return x.Immediate
+	}
+	return false
+}
+
+type SetPlanResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Wallet        *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Replayed      bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetPlanResponse) Reset() {
+	*x = SetPlanResponse{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetPlanResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetPlanResponse) ProtoMessage() {}
+
+func (x *SetPlanResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetPlanResponse.ProtoReflect.Descriptor instead.
+func (*SetPlanResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *SetPlanResponse) GetWallet() *Wallet {
+	if x != nil {
+		return x.Wallet
+	}
+	return nil
+}
+
+func (x *SetPlanResponse) GetReplayed() bool {
+	if x != nil {
+		return x.Replayed
+	}
+	return false
+}
+
+type EndPlanRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// Makes retries safe: requests with the same key take effect only once.
+	IdempotencyKey string `protobuf:"bytes,2,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
+	Plan           string `protobuf:"bytes,3,opt,name=plan,proto3" json:"plan,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *EndPlanRequest) Reset() {
+	*x = EndPlanRequest{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EndPlanRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EndPlanRequest) ProtoMessage() {}
+
+func (x *EndPlanRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EndPlanRequest.ProtoReflect.Descriptor instead.
+func (*EndPlanRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *EndPlanRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *EndPlanRequest) GetIdempotencyKey() string {
+	if x != nil {
+		return x.IdempotencyKey
+	}
+	return ""
+}
+
+func (x *EndPlanRequest) GetPlan() string {
+	if x != nil {
+		return x.Plan
+	}
+	return ""
+}
+
+type EndPlanResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Wallet        *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Replayed      bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EndPlanResponse) Reset() {
+	*x = EndPlanResponse{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EndPlanResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EndPlanResponse) ProtoMessage() {}
+
+func (x *EndPlanResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EndPlanResponse.ProtoReflect.Descriptor instead.
+func (*EndPlanResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *EndPlanResponse) GetWallet() *Wallet {
+	if x != nil {
+		return x.Wallet
+	}
+	return nil
+}
+
+func (x *EndPlanResponse) GetReplayed() bool {
+	if x != nil {
+		return x.Replayed
+	}
+	return false
+}
+
+// UpdateWalletRequest leaves unset fields unchanged. WalletPolicy describes the fields.
+type UpdateWalletRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// Makes retries safe: requests with the same key take effect only once.
+	IdempotencyKey string `protobuf:"bytes,2,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
+	OverdraftMinor *int64 `protobuf:"varint,3,opt,name=overdraft_minor,json=overdraftMinor,proto3,oneof" json:"overdraft_minor,omitempty"`
+	DebtCapMinor   *int64 `protobuf:"varint,4,opt,name=debt_cap_minor,json=debtCapMinor,proto3,oneof" json:"debt_cap_minor,omitempty"`
+	// Replaced as a whole.
+	OverCommit  *OverCommit          `protobuf:"bytes,5,opt,name=over_commit,json=overCommit,proto3" json:"over_commit,omitempty"`
+	LateSettle  LateCommit           `protobuf:"varint,6,opt,name=late_settle,json=lateSettle,proto3,enum=coffer.v1.LateCommit" json:"late_settle,omitempty"`
+	MaxLifetime *durationpb.Duration `protobuf:"bytes,7,opt,name=max_lifetime,json=maxLifetime,proto3" json:"max_lifetime,omitempty"`
+	RefundGrace *durationpb.Duration `protobuf:"bytes,8,opt,name=refund_grace,json=refundGrace,proto3" json:"refund_grace,omitempty"`
+	// Replaces the whole list of limits.
+	Limits        *BudgetLimits `protobuf:"bytes,9,opt,name=limits,proto3" json:"limits,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateWalletRequest) Reset() {
+	*x = UpdateWalletRequest{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateWalletRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateWalletRequest) ProtoMessage() {}
+
+func (x *UpdateWalletRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateWalletRequest.ProtoReflect.Descriptor instead.
+func (*UpdateWalletRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *UpdateWalletRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *UpdateWalletRequest) GetIdempotencyKey() string {
+	if x != nil {
+		return x.IdempotencyKey
+	}
+	return ""
+}
+
+func (x *UpdateWalletRequest) GetOverdraftMinor() int64 {
+	if x != nil && x.OverdraftMinor != nil {
+		return *x.OverdraftMinor
+	}
+	return 0
+}
+
+func (x *UpdateWalletRequest) GetDebtCapMinor() int64 {
+	if x != nil && x.DebtCapMinor != nil {
+		return *x.DebtCapMinor
+	}
+	return 0
+}
+
+func (x *UpdateWalletRequest) GetOverCommit() *OverCommit {
+	if x != nil {
+		return x.OverCommit
+	}
+	return nil
+}
+
+func (x *UpdateWalletRequest) GetLateSettle() LateCommit {
+	if x != nil {
+		return x.LateSettle
+	}
+	return LateCommit_LATE_COMMIT_UNSPECIFIED
+}
+
+func (x *UpdateWalletRequest) GetMaxLifetime() *durationpb.Duration {
+	if x != nil {
+		return x.MaxLifetime
+	}
+	return nil
+}
+
+func (x *UpdateWalletRequest) GetRefundGrace() *durationpb.Duration {
+	if x != nil {
+		return x.RefundGrace
+	}
+	return nil
+}
+
+func (x *UpdateWalletRequest) GetLimits() *BudgetLimits {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
+
+type UpdateWalletResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Wallet        *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Replayed      bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateWalletResponse) Reset() {
+	*x = UpdateWalletResponse{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateWalletResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateWalletResponse) ProtoMessage() {}
+
+func (x *UpdateWalletResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateWalletResponse.ProtoReflect.Descriptor instead.
+func (*UpdateWalletResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *UpdateWalletResponse) GetWallet() *Wallet {
+	if x != nil {
+		return x.Wallet
+	}
+	return nil
+}
+
+func (x *UpdateWalletResponse) GetReplayed() bool {
+	if x != nil {
+		return x.Replayed
+	}
+	return false
+}
+
 type GetWalletRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Wallet        string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -712,7 +1761,7 @@ type GetWalletRequest struct {
 
 func (x *GetWalletRequest) Reset() {
 	*x = GetWalletRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[7]
+	mi := &file_coffer_v1_credit_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -724,7 +1773,7 @@ func (x *GetWalletRequest) String() string {
 func (*GetWalletRequest) ProtoMessage() {}
 
 func (x *GetWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[7]
+	mi := &file_coffer_v1_credit_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -737,7 +1786,7 @@ func (x *GetWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetWalletRequest.ProtoReflect.Descriptor instead.
 func (*GetWalletRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{7}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GetWalletRequest) GetWallet() string {
@@ -756,7 +1805,7 @@ type GetWalletResponse struct {
 
 func (x *GetWalletResponse) Reset() {
 	*x = GetWalletResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[8]
+	mi := &file_coffer_v1_credit_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -768,7 +1817,7 @@ func (x *GetWalletResponse) String() string {
 func (*GetWalletResponse) ProtoMessage() {}
 
 func (x *GetWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[8]
+	mi := &file_coffer_v1_credit_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -781,7 +1830,7 @@ func (x *GetWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetWalletResponse.ProtoReflect.Descriptor instead.
 func (*GetWalletResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{8}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GetWalletResponse) GetWallet() *Wallet {
@@ -802,7 +1851,7 @@ type ListWalletsRequest struct {
 
 func (x *ListWalletsRequest) Reset() {
 	*x = ListWalletsRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[9]
+	mi := &file_coffer_v1_credit_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -814,7 +1863,7 @@ func (x *ListWalletsRequest) String() string {
 func (*ListWalletsRequest) ProtoMessage() {}
 
 func (x *ListWalletsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[9]
+	mi := &file_coffer_v1_credit_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -827,7 +1876,7 @@ func (x *ListWalletsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWalletsRequest.ProtoReflect.Descriptor instead.
 func (*ListWalletsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{9}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ListWalletsRequest) GetPageSize() uint32 {
@@ -854,7 +1903,7 @@ type ListWalletsResponse struct {
 
 func (x *ListWalletsResponse) Reset() {
 	*x = ListWalletsResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[10]
+	mi := &file_coffer_v1_credit_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -866,7 +1915,7 @@ func (x *ListWalletsResponse) String() string {
 func (*ListWalletsResponse) ProtoMessage() {}
 
 func (x *ListWalletsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[10]
+	mi := &file_coffer_v1_credit_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -879,7 +1928,7 @@ func (x *ListWalletsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWalletsResponse.ProtoReflect.Descriptor instead.
 func (*ListWalletsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{10}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ListWalletsResponse) GetWallets() []*Wallet {
@@ -906,15 +1955,18 @@ type StatementRequest struct {
 	// takes a snapshot, and later pages use the same snapshot.
 	CutoffTime *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=cutoff_time,json=cutoffTime,proto3" json:"cutoff_time,omitempty"`
 	// Maximum number of results, up to 1000. Defaults to 100.
-	PageSize      uint32 `protobuf:"varint,4,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	PageToken     string `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	PageSize  uint32 `protobuf:"varint,4,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken string `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// If true, the statement is meant for the customer: each job or order has one row, of type CHARGE with its net cost
+	// in the period, or of type REFUND if more was refunded. Holds are left out, so the balances include held credits.
+	ByJob         bool `protobuf:"varint,6,opt,name=by_job,json=byJob,proto3" json:"by_job,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatementRequest) Reset() {
 	*x = StatementRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[11]
+	mi := &file_coffer_v1_credit_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -926,7 +1978,7 @@ func (x *StatementRequest) String() string {
 func (*StatementRequest) ProtoMessage() {}
 
 func (x *StatementRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[11]
+	mi := &file_coffer_v1_credit_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -939,7 +1991,7 @@ func (x *StatementRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementRequest.ProtoReflect.Descriptor instead.
 func (*StatementRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{11}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *StatementRequest) GetWallet() string {
@@ -977,6 +2029,13 @@ func (x *StatementRequest) GetPageToken() string {
 	return ""
 }
 
+func (x *StatementRequest) GetByJob() bool {
+	if x != nil {
+		return x.ByJob
+	}
+	return false
+}
+
 type StatementResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Wallet     string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -997,7 +2056,7 @@ type StatementResponse struct {
 
 func (x *StatementResponse) Reset() {
 	*x = StatementResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[12]
+	mi := &file_coffer_v1_credit_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1009,7 +2068,7 @@ func (x *StatementResponse) String() string {
 func (*StatementResponse) ProtoMessage() {}
 
 func (x *StatementResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[12]
+	mi := &file_coffer_v1_credit_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1022,7 +2081,7 @@ func (x *StatementResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementResponse.ProtoReflect.Descriptor instead.
 func (*StatementResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{12}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *StatementResponse) GetWallet() string {
@@ -1112,7 +2171,7 @@ type StatementRow struct {
 
 func (x *StatementRow) Reset() {
 	*x = StatementRow{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[13]
+	mi := &file_coffer_v1_credit_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1124,7 +2183,7 @@ func (x *StatementRow) String() string {
 func (*StatementRow) ProtoMessage() {}
 
 func (x *StatementRow) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[13]
+	mi := &file_coffer_v1_credit_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1137,7 +2196,7 @@ func (x *StatementRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementRow.ProtoReflect.Descriptor instead.
 func (*StatementRow) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{13}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *StatementRow) GetTime() *timestamppb.Timestamp {
@@ -1231,7 +2290,7 @@ type ChargeRequest struct {
 
 func (x *ChargeRequest) Reset() {
 	*x = ChargeRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[14]
+	mi := &file_coffer_v1_credit_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1243,7 +2302,7 @@ func (x *ChargeRequest) String() string {
 func (*ChargeRequest) ProtoMessage() {}
 
 func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[14]
+	mi := &file_coffer_v1_credit_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1256,7 +2315,7 @@ func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeRequest.ProtoReflect.Descriptor instead.
 func (*ChargeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{14}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ChargeRequest) GetJobId() string {
@@ -1317,7 +2376,7 @@ type ChargeResponse struct {
 
 func (x *ChargeResponse) Reset() {
 	*x = ChargeResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[15]
+	mi := &file_coffer_v1_credit_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1329,7 +2388,7 @@ func (x *ChargeResponse) String() string {
 func (*ChargeResponse) ProtoMessage() {}
 
 func (x *ChargeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[15]
+	mi := &file_coffer_v1_credit_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1342,7 +2401,7 @@ func (x *ChargeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeResponse.ProtoReflect.Descriptor instead.
 func (*ChargeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{15}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ChargeResponse) GetOutcome() *Outcome {
@@ -1358,6 +2417,10 @@ type RefundRequest struct {
 	Attempt uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	// Optional. Saves the server a lookup. Must match the job's wallet.
 	Wallet string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// The amount of a partial refund. It requires refund_id.
+	AmountMinor int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// Identifies a partial refund of the job. Each id refunds once.
+	RefundId string `protobuf:"bytes,5,opt,name=refund_id,json=refundId,proto3" json:"refund_id,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1366,7 +2429,7 @@ type RefundRequest struct {
 
 func (x *RefundRequest) Reset() {
 	*x = RefundRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[16]
+	mi := &file_coffer_v1_credit_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1378,7 +2441,7 @@ func (x *RefundRequest) String() string {
 func (*RefundRequest) ProtoMessage() {}
 
 func (x *RefundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[16]
+	mi := &file_coffer_v1_credit_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1391,7 +2454,7 @@ func (x *RefundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundRequest.ProtoReflect.Descriptor instead.
 func (*RefundRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{16}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RefundRequest) GetJobId() string {
@@ -1415,6 +2478,20 @@ func (x *RefundRequest) GetWallet() string {
 	return ""
 }
 
+func (x *RefundRequest) GetAmountMinor() int64 {
+	if x != nil {
+		return x.AmountMinor
+	}
+	return 0
+}
+
+func (x *RefundRequest) GetRefundId() string {
+	if x != nil {
+		return x.RefundId
+	}
+	return ""
+}
+
 func (x *RefundRequest) GetCorrelationId() string {
 	if x != nil {
 		return x.CorrelationId
@@ -1431,7 +2508,7 @@ type RefundResponse struct {
 
 func (x *RefundResponse) Reset() {
 	*x = RefundResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[17]
+	mi := &file_coffer_v1_credit_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1443,7 +2520,7 @@ func (x *RefundResponse) String() string {
 func (*RefundResponse) ProtoMessage() {}
 
 func (x *RefundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[17]
+	mi := &file_coffer_v1_credit_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1456,7 +2533,7 @@ func (x *RefundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundResponse.ProtoReflect.Descriptor instead.
 func (*RefundResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{17}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RefundResponse) GetOutcome() *Outcome {
@@ -1480,7 +2557,7 @@ type CreditServiceReclaimRequest struct {
 
 func (x *CreditServiceReclaimRequest) Reset() {
 	*x = CreditServiceReclaimRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[18]
+	mi := &file_coffer_v1_credit_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1492,7 +2569,7 @@ func (x *CreditServiceReclaimRequest) String() string {
 func (*CreditServiceReclaimRequest) ProtoMessage() {}
 
 func (x *CreditServiceReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[18]
+	mi := &file_coffer_v1_credit_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1505,7 +2582,7 @@ func (x *CreditServiceReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditServiceReclaimRequest.ProtoReflect.Descriptor instead.
 func (*CreditServiceReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{18}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *CreditServiceReclaimRequest) GetJobId() string {
@@ -1546,7 +2623,7 @@ type CreditServiceReclaimResponse struct {
 
 func (x *CreditServiceReclaimResponse) Reset() {
 	*x = CreditServiceReclaimResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[19]
+	mi := &file_coffer_v1_credit_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1558,7 +2635,7 @@ func (x *CreditServiceReclaimResponse) String() string {
 func (*CreditServiceReclaimResponse) ProtoMessage() {}
 
 func (x *CreditServiceReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[19]
+	mi := &file_coffer_v1_credit_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1571,7 +2648,7 @@ func (x *CreditServiceReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditServiceReclaimResponse.ProtoReflect.Descriptor instead.
 func (*CreditServiceReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{19}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *CreditServiceReclaimResponse) GetOutcome() *Outcome {
@@ -1601,7 +2678,7 @@ type HoldRequest struct {
 
 func (x *HoldRequest) Reset() {
 	*x = HoldRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[20]
+	mi := &file_coffer_v1_credit_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1613,7 +2690,7 @@ func (x *HoldRequest) String() string {
 func (*HoldRequest) ProtoMessage() {}
 
 func (x *HoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[20]
+	mi := &file_coffer_v1_credit_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1626,7 +2703,7 @@ func (x *HoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldRequest.ProtoReflect.Descriptor instead.
 func (*HoldRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{20}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *HoldRequest) GetJobId() string {
@@ -1694,7 +2771,7 @@ type HoldResponse struct {
 
 func (x *HoldResponse) Reset() {
 	*x = HoldResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[21]
+	mi := &file_coffer_v1_credit_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1706,7 +2783,7 @@ func (x *HoldResponse) String() string {
 func (*HoldResponse) ProtoMessage() {}
 
 func (x *HoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[21]
+	mi := &file_coffer_v1_credit_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1719,7 +2796,7 @@ func (x *HoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldResponse.ProtoReflect.Descriptor instead.
 func (*HoldResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{21}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *HoldResponse) GetOutcome() *Outcome {
@@ -1735,7 +2812,7 @@ type SettleRequest struct {
 	Attempt uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	// Optional. Saves the server a lookup. Must match the job's wallet.
 	Wallet string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	// The actual cost. If the job cost nothing, call ReleaseHold instead.
+	// The actual cost. 0 releases the hold and records that the job was delivered at no cost.
 	AmountMinor int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	// If true, the remainder stays held for further settlements.
 	Partial bool `protobuf:"varint,5,opt,name=partial,proto3" json:"partial,omitempty"`
@@ -1750,7 +2827,7 @@ type SettleRequest struct {
 
 func (x *SettleRequest) Reset() {
 	*x = SettleRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[22]
+	mi := &file_coffer_v1_credit_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1762,7 +2839,7 @@ func (x *SettleRequest) String() string {
 func (*SettleRequest) ProtoMessage() {}
 
 func (x *SettleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[22]
+	mi := &file_coffer_v1_credit_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1775,7 +2852,7 @@ func (x *SettleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleRequest.ProtoReflect.Descriptor instead.
 func (*SettleRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{22}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SettleRequest) GetJobId() string {
@@ -1836,7 +2913,7 @@ type SettleResponse struct {
 
 func (x *SettleResponse) Reset() {
 	*x = SettleResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[23]
+	mi := &file_coffer_v1_credit_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1848,7 +2925,7 @@ func (x *SettleResponse) String() string {
 func (*SettleResponse) ProtoMessage() {}
 
 func (x *SettleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[23]
+	mi := &file_coffer_v1_credit_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1861,7 +2938,7 @@ func (x *SettleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleResponse.ProtoReflect.Descriptor instead.
 func (*SettleResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{23}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SettleResponse) GetOutcome() *Outcome {
@@ -1886,7 +2963,7 @@ type ReleaseHoldRequest struct {
 
 func (x *ReleaseHoldRequest) Reset() {
 	*x = ReleaseHoldRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[24]
+	mi := &file_coffer_v1_credit_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1898,7 +2975,7 @@ func (x *ReleaseHoldRequest) String() string {
 func (*ReleaseHoldRequest) ProtoMessage() {}
 
 func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[24]
+	mi := &file_coffer_v1_credit_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1911,7 +2988,7 @@ func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{24}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReleaseHoldRequest) GetJobId() string {
@@ -1958,7 +3035,7 @@ type ReleaseHoldResponse struct {
 
 func (x *ReleaseHoldResponse) Reset() {
 	*x = ReleaseHoldResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[25]
+	mi := &file_coffer_v1_credit_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1970,7 +3047,7 @@ func (x *ReleaseHoldResponse) String() string {
 func (*ReleaseHoldResponse) ProtoMessage() {}
 
 func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[25]
+	mi := &file_coffer_v1_credit_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1983,7 +3060,7 @@ func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{25}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ReleaseHoldResponse) GetOutcome() *Outcome {
@@ -2019,7 +3096,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[26]
+	mi := &file_coffer_v1_credit_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2031,7 +3108,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[26]
+	mi := &file_coffer_v1_credit_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2044,7 +3121,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{26}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Job) GetJobId() string {
@@ -2147,7 +3224,7 @@ type GetJobRequest struct {
 
 func (x *GetJobRequest) Reset() {
 	*x = GetJobRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[27]
+	mi := &file_coffer_v1_credit_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2159,7 +3236,7 @@ func (x *GetJobRequest) String() string {
 func (*GetJobRequest) ProtoMessage() {}
 
 func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[27]
+	mi := &file_coffer_v1_credit_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2172,7 +3249,7 @@ func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobRequest.ProtoReflect.Descriptor instead.
 func (*GetJobRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{27}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *GetJobRequest) GetJobId() string {
@@ -2194,7 +3271,7 @@ type GetJobResponse struct {
 
 func (x *GetJobResponse) Reset() {
 	*x = GetJobResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[28]
+	mi := &file_coffer_v1_credit_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2206,7 +3283,7 @@ func (x *GetJobResponse) String() string {
 func (*GetJobResponse) ProtoMessage() {}
 
 func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[28]
+	mi := &file_coffer_v1_credit_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2219,7 +3296,7 @@ func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobResponse.ProtoReflect.Descriptor instead.
 func (*GetJobResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{28}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *GetJobResponse) GetAttempts() []*Job {
@@ -2249,7 +3326,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\vlate_settle\x18\x04 \x01(\x0e2\x15.coffer.v1.LateCommitB\b\xbaH\x05\x82\x01\x02\x10\x01R\n" +
 	"lateSettle\x12O\n" +
 	"\fmax_lifetime\x18\x05 \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\xb0\xbd\x102\x02\b\x01R\vmaxLifetime\x12M\n" +
-	"\frefund_grace\x18\x06 \x01(\v2\x19.google.protobuf.DurationB\x0f\xbaH\f\xaa\x01\t\"\x05\b\x80\xb0\xbd\x102\x00R\vrefundGrace\"\xf2\x03\n" +
+	"\frefund_grace\x18\x06 \x01(\v2\x19.google.protobuf.DurationB\x0f\xbaH\f\xaa\x01\t\"\x05\b\x80\xb0\xbd\x102\x00R\vrefundGrace\"\xe5\x04\n" +
 	"\x06Wallet\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12,\n" +
@@ -2268,7 +3345,33 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"spentMinor\x12#\n" +
 	"\rgranted_minor\x18\v \x01(\x03R\fgrantedMinor\x12\x16\n" +
 	"\x06limits\x18\f \x03(\tR\x06limits\x12.\n" +
-	"\x06grants\x18\r \x03(\v2\x16.coffer.v1.WalletGrantR\x06grants\"\xce\x01\n" +
+	"\x06grants\x18\r \x03(\v2\x16.coffer.v1.WalletGrantR\x06grants\x12+\n" +
+	"\x05plans\x18\x0e \x03(\v2\x15.coffer.v1.WalletPlanR\x05plans\x12D\n" +
+	"\x10scheduled_grants\x18\x0f \x03(\v2\x19.coffer.v1.ScheduledGrantR\x0fscheduledGrants\"\xbd\x03\n" +
+	"\n" +
+	"WalletPlan\x12\x12\n" +
+	"\x04plan\x18\x01 \x01(\tR\x04plan\x12!\n" +
+	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\x12-\n" +
+	"\x06period\x18\x03 \x01(\x0e2\x15.coffer.v1.PlanPeriodR\x06period\x12;\n" +
+	"\vanchor_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"anchorTime\x12\x1b\n" +
+	"\ttime_zone\x18\x05 \x01(\tR\btimeZone\x12,\n" +
+	"\x12rollover_cap_minor\x18\x06 \x01(\x03R\x10rolloverCapMinor\x12\x1a\n" +
+	"\bpriority\x18\a \x01(\rR\bpriority\x12\x14\n" +
+	"\x05kinds\x18\b \x03(\tR\x05kinds\x125\n" +
+	"\bend_time\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12B\n" +
+	"\x0fnext_grant_time\x18\n" +
+	" \x01(\v2\x1a.google.protobuf.TimestampR\rnextGrantTime\x12\x14\n" +
+	"\x05grant\x18\v \x01(\tR\x05grant\"\xf3\x01\n" +
+	"\x0eScheduledGrant\x12\x14\n" +
+	"\x05grant\x18\x01 \x01(\tR\x05grant\x12!\n" +
+	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\x12\x1a\n" +
+	"\bpriority\x18\x03 \x01(\rR\bpriority\x12\x14\n" +
+	"\x05kinds\x18\x04 \x03(\tR\x05kinds\x129\n" +
+	"\n" +
+	"start_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12;\n" +
+	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"expireTime\"\xce\x01\n" +
 	"\vWalletGrant\x12\x14\n" +
 	"\x05grant\x18\x01 \x01(\tR\x05grant\x12\x1d\n" +
 	"\n" +
@@ -2286,7 +3389,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x06limits\x18\x04 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\bR\x06limits\"]\n" +
 	"\x14CreateWalletResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xba\x02\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xb2\x03\n" +
 	"\fGrantRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x12*\n" +
@@ -2297,8 +3400,87 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\n" +
 	"expires_in\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\texpiresIn\x12$\n" +
 	"\bpriority\x18\x06 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpriority\x12\x1e\n" +
-	"\x05kinds\x18\a \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x04R\x05kinds\"V\n" +
+	"\x05kinds\x18\a \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x04R\x05kinds\x129\n" +
+	"\n" +
+	"start_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12;\n" +
+	"\vexpire_time\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"expireTime\"V\n" +
 	"\rGrantResponse\x12)\n" +
+	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xac\x01\n" +
+	"\x10VoidGrantRequest\x12\"\n" +
+	"\x06wallet\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
+	"\x0fidempotency_key\x18\x02 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\x0eidempotencyKey\x12 \n" +
+	"\x05grant\x18\x03 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05grant\x12\x1d\n" +
+	"\n" +
+	"keep_spent\x18\x04 \x01(\bR\tkeepSpent\"\x7f\n" +
+	"\x11VoidGrantResponse\x12)\n" +
+	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\x12#\n" +
+	"\rremoved_minor\x18\x03 \x01(\x03R\fremovedMinor\"\xf1\x01\n" +
+	"\x12UpdateGrantRequest\x12\"\n" +
+	"\x06wallet\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
+	"\x0fidempotency_key\x18\x02 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\x0eidempotencyKey\x12 \n" +
+	"\x05grant\x18\x03 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05grant\x12;\n" +
+	"\vexpire_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"expireTime\x12#\n" +
+	"\rnever_expires\x18\x05 \x01(\bR\fneverExpires\"\\\n" +
+	"\x13UpdateGrantResponse\x12)\n" +
+	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xc9\x04\n" +
+	"\x0eSetPlanRequest\x12\"\n" +
+	"\x06wallet\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
+	"\x0fidempotency_key\x18\x02 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\x0eidempotencyKey\x12\x1d\n" +
+	"\x04plan\x18\x03 \x01(\tB\t\xbaH\x06r\x04\x10\x01(@R\x04plan\x12*\n" +
+	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02 \x00R\vamountMinor\x12%\n" +
+	"\bcurrency\x18\x05 \x01(\tB\t\xbaH\x06r\x04\x10\x03(\fR\bcurrency\x127\n" +
+	"\x06period\x18\x06 \x01(\x0e2\x15.coffer.v1.PlanPeriodB\b\xbaH\x05\x82\x01\x02\x10\x01R\x06period\x12;\n" +
+	"\vanchor_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"anchorTime\x12$\n" +
+	"\ttime_zone\x18\b \x01(\tB\a\xbaH\x04r\x02(@R\btimeZone\x125\n" +
+	"\x12rollover_cap_minor\x18\t \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x10rolloverCapMinor\x12$\n" +
+	"\bpriority\x18\n" +
+	" \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpriority\x12\x1e\n" +
+	"\x05kinds\x18\v \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x04R\x05kinds\x125\n" +
+	"\bend_time\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12\x1c\n" +
+	"\timmediate\x18\r \x01(\bR\timmediate\"X\n" +
+	"\x0fSetPlanResponse\x12)\n" +
+	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\x88\x01\n" +
+	"\x0eEndPlanRequest\x12\"\n" +
+	"\x06wallet\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
+	"\x0fidempotency_key\x18\x02 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\x0eidempotencyKey\x12\x1d\n" +
+	"\x04plan\x18\x03 \x01(\tB\t\xbaH\x06r\x04\x10\x01(@R\x04plan\"X\n" +
+	"\x0fEndPlanResponse\x12)\n" +
+	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xcb\x04\n" +
+	"\x13UpdateWalletRequest\x12\"\n" +
+	"\x06wallet\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
+	"\x0fidempotency_key\x18\x02 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\x0eidempotencyKey\x125\n" +
+	"\x0foverdraft_minor\x18\x03 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\x0eoverdraftMinor\x88\x01\x01\x122\n" +
+	"\x0edebt_cap_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x01R\fdebtCapMinor\x88\x01\x01\x126\n" +
+	"\vover_commit\x18\x05 \x01(\v2\x15.coffer.v1.OverCommitR\n" +
+	"overCommit\x12@\n" +
+	"\vlate_settle\x18\x06 \x01(\x0e2\x15.coffer.v1.LateCommitB\b\xbaH\x05\x82\x01\x02\x10\x01R\n" +
+	"lateSettle\x12O\n" +
+	"\fmax_lifetime\x18\a \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\xb0\xbd\x102\x02\b\x01R\vmaxLifetime\x12M\n" +
+	"\frefund_grace\x18\b \x01(\v2\x19.google.protobuf.DurationB\x0f\xbaH\f\xaa\x01\t\"\x05\b\x80\xb0\xbd\x102\x00R\vrefundGrace\x12/\n" +
+	"\x06limits\x18\t \x01(\v2\x17.coffer.v1.BudgetLimitsR\x06limitsB\x12\n" +
+	"\x10_overdraft_minorB\x11\n" +
+	"\x0f_debt_cap_minor\"]\n" +
+	"\x14UpdateWalletResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\"6\n" +
 	"\x10GetWalletRequest\x12\"\n" +
@@ -2312,7 +3494,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"page_token\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"j\n" +
 	"\x13ListWalletsResponse\x12+\n" +
 	"\awallets\x18\x01 \x03(\v2\x11.coffer.v1.WalletR\awallets\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xfc\x01\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x93\x02\n" +
 	"\x10StatementRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x127\n" +
@@ -2321,7 +3503,8 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"cutoffTime\x12%\n" +
 	"\tpage_size\x18\x04 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
-	"page_token\x18\x05 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"\x96\x03\n" +
+	"page_token\x18\x05 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\x12\x15\n" +
+	"\x06by_job\x18\x06 \x01(\bR\x05byJob\"\x96\x03\n" +
 	"\x11StatementResponse\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x127\n" +
@@ -2361,12 +3544,14 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\">\n" +
 	"\x0eChargeResponse\x12,\n" +
-	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\x9f\x01\n" +
+	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xf2\x01\n" +
 	"\rRefundRequest\x12!\n" +
 	"\x06job_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05jobId\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12 \n" +
-	"\x06wallet\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06wallet\x12/\n" +
+	"\x06wallet\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06wallet\x12*\n" +
+	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12%\n" +
+	"\trefund_id\x18\x05 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\brefundId\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\">\n" +
 	"\x0eRefundResponse\x12,\n" +
 	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xad\x01\n" +
@@ -2401,7 +3586,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05jobId\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12 \n" +
 	"\x06wallet\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06wallet\x12*\n" +
-	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02 \x00R\vamountMinor\x12\x18\n" +
+	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12\x18\n" +
 	"\apartial\x18\x05 \x01(\bR\apartial\x12+\n" +
 	"\foperation_id\x18\x06 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\voperationId\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\">\n" +
@@ -2439,7 +3624,14 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05jobId\"r\n" +
 	"\x0eGetJobResponse\x12*\n" +
 	"\battempts\x18\x01 \x03(\v2\x0e.coffer.v1.JobR\battempts\x124\n" +
-	"\btimeline\x18\x02 \x03(\v2\x18.coffer.v1.TimelineEventR\btimeline*\x89\x02\n" +
+	"\btimeline\x18\x02 \x03(\v2\x18.coffer.v1.TimelineEventR\btimeline*\x81\x01\n" +
+	"\n" +
+	"PlanPeriod\x12\x1b\n" +
+	"\x17PLAN_PERIOD_UNSPECIFIED\x10\x00\x12\x13\n" +
+	"\x0fPLAN_PERIOD_DAY\x10\x01\x12\x14\n" +
+	"\x10PLAN_PERIOD_WEEK\x10\x02\x12\x15\n" +
+	"\x11PLAN_PERIOD_MONTH\x10\x03\x12\x14\n" +
+	"\x10PLAN_PERIOD_YEAR\x10\x04*\x89\x02\n" +
 	"\bJobState\x12\x19\n" +
 	"\x15JOB_STATE_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eJOB_STATE_NONE\x10\x01\x12\x12\n" +
@@ -2452,10 +3644,15 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x12JOB_STATE_REJECTED\x10\b\x12\x17\n" +
 	"\x13JOB_STATE_CANCELLED\x10\t\x12\x12\n" +
 	"\x0eJOB_STATE_VOID\x10\n" +
-	"2\xed\x06\n" +
+	"2\xd8\t\n" +
 	"\rCreditService\x12O\n" +
 	"\fCreateWallet\x12\x1e.coffer.v1.CreateWalletRequest\x1a\x1f.coffer.v1.CreateWalletResponse\x12:\n" +
-	"\x05Grant\x12\x17.coffer.v1.GrantRequest\x1a\x18.coffer.v1.GrantResponse\x12K\n" +
+	"\x05Grant\x12\x17.coffer.v1.GrantRequest\x1a\x18.coffer.v1.GrantResponse\x12F\n" +
+	"\tVoidGrant\x12\x1b.coffer.v1.VoidGrantRequest\x1a\x1c.coffer.v1.VoidGrantResponse\x12L\n" +
+	"\vUpdateGrant\x12\x1d.coffer.v1.UpdateGrantRequest\x1a\x1e.coffer.v1.UpdateGrantResponse\x12@\n" +
+	"\aSetPlan\x12\x19.coffer.v1.SetPlanRequest\x1a\x1a.coffer.v1.SetPlanResponse\x12@\n" +
+	"\aEndPlan\x12\x19.coffer.v1.EndPlanRequest\x1a\x1a.coffer.v1.EndPlanResponse\x12O\n" +
+	"\fUpdateWallet\x12\x1e.coffer.v1.UpdateWalletRequest\x1a\x1f.coffer.v1.UpdateWalletResponse\x12K\n" +
 	"\tGetWallet\x12\x1b.coffer.v1.GetWalletRequest\x1a\x1c.coffer.v1.GetWalletResponse\"\x03\x90\x02\x01\x12Q\n" +
 	"\vListWallets\x12\x1d.coffer.v1.ListWalletsRequest\x1a\x1e.coffer.v1.ListWalletsResponse\"\x03\x90\x02\x01\x12K\n" +
 	"\tStatement\x12\x1b.coffer.v1.StatementRequest\x1a\x1c.coffer.v1.StatementResponse\"\x03\x90\x02\x01\x12=\n" +
@@ -2479,120 +3676,168 @@ func file_coffer_v1_credit_proto_rawDescGZIP() []byte {
 	return file_coffer_v1_credit_proto_rawDescData
 }
 
-var file_coffer_v1_credit_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_coffer_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_coffer_v1_credit_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_coffer_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_coffer_v1_credit_proto_goTypes = []any{
-	(JobState)(0),                        // 0: coffer.v1.JobState
-	(*WalletPolicy)(nil),                 // 1: coffer.v1.WalletPolicy
-	(*Wallet)(nil),                       // 2: coffer.v1.Wallet
-	(*WalletGrant)(nil),                  // 3: coffer.v1.WalletGrant
-	(*CreateWalletRequest)(nil),          // 4: coffer.v1.CreateWalletRequest
-	(*CreateWalletResponse)(nil),         // 5: coffer.v1.CreateWalletResponse
-	(*GrantRequest)(nil),                 // 6: coffer.v1.GrantRequest
-	(*GrantResponse)(nil),                // 7: coffer.v1.GrantResponse
-	(*GetWalletRequest)(nil),             // 8: coffer.v1.GetWalletRequest
-	(*GetWalletResponse)(nil),            // 9: coffer.v1.GetWalletResponse
-	(*ListWalletsRequest)(nil),           // 10: coffer.v1.ListWalletsRequest
-	(*ListWalletsResponse)(nil),          // 11: coffer.v1.ListWalletsResponse
-	(*StatementRequest)(nil),             // 12: coffer.v1.StatementRequest
-	(*StatementResponse)(nil),            // 13: coffer.v1.StatementResponse
-	(*StatementRow)(nil),                 // 14: coffer.v1.StatementRow
-	(*ChargeRequest)(nil),                // 15: coffer.v1.ChargeRequest
-	(*ChargeResponse)(nil),               // 16: coffer.v1.ChargeResponse
-	(*RefundRequest)(nil),                // 17: coffer.v1.RefundRequest
-	(*RefundResponse)(nil),               // 18: coffer.v1.RefundResponse
-	(*CreditServiceReclaimRequest)(nil),  // 19: coffer.v1.CreditServiceReclaimRequest
-	(*CreditServiceReclaimResponse)(nil), // 20: coffer.v1.CreditServiceReclaimResponse
-	(*HoldRequest)(nil),                  // 21: coffer.v1.HoldRequest
-	(*HoldResponse)(nil),                 // 22: coffer.v1.HoldResponse
-	(*SettleRequest)(nil),                // 23: coffer.v1.SettleRequest
-	(*SettleResponse)(nil),               // 24: coffer.v1.SettleResponse
-	(*ReleaseHoldRequest)(nil),           // 25: coffer.v1.ReleaseHoldRequest
-	(*ReleaseHoldResponse)(nil),          // 26: coffer.v1.ReleaseHoldResponse
-	(*Job)(nil),                          // 27: coffer.v1.Job
-	(*GetJobRequest)(nil),                // 28: coffer.v1.GetJobRequest
-	(*GetJobResponse)(nil),               // 29: coffer.v1.GetJobResponse
-	nil,                                  // 30: coffer.v1.ChargeRequest.AttributesEntry
-	nil,                                  // 31: coffer.v1.HoldRequest.AttributesEntry
-	(*OverCommit)(nil),                   // 32: coffer.v1.OverCommit
-	(LateCommit)(0),                      // 33: coffer.v1.LateCommit
-	(*durationpb.Duration)(nil),          // 34: google.protobuf.Duration
-	(BudgetState)(0),                     // 35: coffer.v1.BudgetState
-	(*timestamppb.Timestamp)(nil),        // 36: google.protobuf.Timestamp
-	(EntryType)(0),                       // 37: coffer.v1.EntryType
-	(*GrantShare)(nil),                   // 38: coffer.v1.GrantShare
-	(*Outcome)(nil),                      // 39: coffer.v1.Outcome
-	(*Receipt)(nil),                      // 40: coffer.v1.Receipt
-	(*TimelineEvent)(nil),                // 41: coffer.v1.TimelineEvent
+	(PlanPeriod)(0),                      // 0: coffer.v1.PlanPeriod
+	(JobState)(0),                        // 1: coffer.v1.JobState
+	(*WalletPolicy)(nil),                 // 2: coffer.v1.WalletPolicy
+	(*Wallet)(nil),                       // 3: coffer.v1.Wallet
+	(*WalletPlan)(nil),                   // 4: coffer.v1.WalletPlan
+	(*ScheduledGrant)(nil),               // 5: coffer.v1.ScheduledGrant
+	(*WalletGrant)(nil),                  // 6: coffer.v1.WalletGrant
+	(*CreateWalletRequest)(nil),          // 7: coffer.v1.CreateWalletRequest
+	(*CreateWalletResponse)(nil),         // 8: coffer.v1.CreateWalletResponse
+	(*GrantRequest)(nil),                 // 9: coffer.v1.GrantRequest
+	(*GrantResponse)(nil),                // 10: coffer.v1.GrantResponse
+	(*VoidGrantRequest)(nil),             // 11: coffer.v1.VoidGrantRequest
+	(*VoidGrantResponse)(nil),            // 12: coffer.v1.VoidGrantResponse
+	(*UpdateGrantRequest)(nil),           // 13: coffer.v1.UpdateGrantRequest
+	(*UpdateGrantResponse)(nil),          // 14: coffer.v1.UpdateGrantResponse
+	(*SetPlanRequest)(nil),               // 15: coffer.v1.SetPlanRequest
+	(*SetPlanResponse)(nil),              // 16: coffer.v1.SetPlanResponse
+	(*EndPlanRequest)(nil),               // 17: coffer.v1.EndPlanRequest
+	(*EndPlanResponse)(nil),              // 18: coffer.v1.EndPlanResponse
+	(*UpdateWalletRequest)(nil),          // 19: coffer.v1.UpdateWalletRequest
+	(*UpdateWalletResponse)(nil),         // 20: coffer.v1.UpdateWalletResponse
+	(*GetWalletRequest)(nil),             // 21: coffer.v1.GetWalletRequest
+	(*GetWalletResponse)(nil),            // 22: coffer.v1.GetWalletResponse
+	(*ListWalletsRequest)(nil),           // 23: coffer.v1.ListWalletsRequest
+	(*ListWalletsResponse)(nil),          // 24: coffer.v1.ListWalletsResponse
+	(*StatementRequest)(nil),             // 25: coffer.v1.StatementRequest
+	(*StatementResponse)(nil),            // 26: coffer.v1.StatementResponse
+	(*StatementRow)(nil),                 // 27: coffer.v1.StatementRow
+	(*ChargeRequest)(nil),                // 28: coffer.v1.ChargeRequest
+	(*ChargeResponse)(nil),               // 29: coffer.v1.ChargeResponse
+	(*RefundRequest)(nil),                // 30: coffer.v1.RefundRequest
+	(*RefundResponse)(nil),               // 31: coffer.v1.RefundResponse
+	(*CreditServiceReclaimRequest)(nil),  // 32: coffer.v1.CreditServiceReclaimRequest
+	(*CreditServiceReclaimResponse)(nil), // 33: coffer.v1.CreditServiceReclaimResponse
+	(*HoldRequest)(nil),                  // 34: coffer.v1.HoldRequest
+	(*HoldResponse)(nil),                 // 35: coffer.v1.HoldResponse
+	(*SettleRequest)(nil),                // 36: coffer.v1.SettleRequest
+	(*SettleResponse)(nil),               // 37: coffer.v1.SettleResponse
+	(*ReleaseHoldRequest)(nil),           // 38: coffer.v1.ReleaseHoldRequest
+	(*ReleaseHoldResponse)(nil),          // 39: coffer.v1.ReleaseHoldResponse
+	(*Job)(nil),                          // 40: coffer.v1.Job
+	(*GetJobRequest)(nil),                // 41: coffer.v1.GetJobRequest
+	(*GetJobResponse)(nil),               // 42: coffer.v1.GetJobResponse
+	nil,                                  // 43: coffer.v1.ChargeRequest.AttributesEntry
+	nil,                                  // 44: coffer.v1.HoldRequest.AttributesEntry
+	(*OverCommit)(nil),                   // 45: coffer.v1.OverCommit
+	(LateCommit)(0),                      // 46: coffer.v1.LateCommit
+	(*durationpb.Duration)(nil),          // 47: google.protobuf.Duration
+	(BudgetState)(0),                     // 48: coffer.v1.BudgetState
+	(*timestamppb.Timestamp)(nil),        // 49: google.protobuf.Timestamp
+	(*BudgetLimits)(nil),                 // 50: coffer.v1.BudgetLimits
+	(EntryType)(0),                       // 51: coffer.v1.EntryType
+	(*GrantShare)(nil),                   // 52: coffer.v1.GrantShare
+	(*Outcome)(nil),                      // 53: coffer.v1.Outcome
+	(*Receipt)(nil),                      // 54: coffer.v1.Receipt
+	(*TimelineEvent)(nil),                // 55: coffer.v1.TimelineEvent
 }
 var file_coffer_v1_credit_proto_depIdxs = []int32{
-	32, // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
-	33, // 1: coffer.v1.WalletPolicy.late_settle:type_name -> coffer.v1.LateCommit
-	34, // 2: coffer.v1.WalletPolicy.max_lifetime:type_name -> google.protobuf.Duration
-	34, // 3: coffer.v1.WalletPolicy.refund_grace:type_name -> google.protobuf.Duration
-	35, // 4: coffer.v1.Wallet.state:type_name -> coffer.v1.BudgetState
-	1,  // 5: coffer.v1.Wallet.policy:type_name -> coffer.v1.WalletPolicy
-	36, // 6: coffer.v1.Wallet.create_time:type_name -> google.protobuf.Timestamp
-	3,  // 7: coffer.v1.Wallet.grants:type_name -> coffer.v1.WalletGrant
-	36, // 8: coffer.v1.WalletGrant.expire_time:type_name -> google.protobuf.Timestamp
-	1,  // 9: coffer.v1.CreateWalletRequest.policy:type_name -> coffer.v1.WalletPolicy
-	2,  // 10: coffer.v1.CreateWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	34, // 11: coffer.v1.GrantRequest.expires_in:type_name -> google.protobuf.Duration
-	2,  // 12: coffer.v1.GrantResponse.wallet:type_name -> coffer.v1.Wallet
-	2,  // 13: coffer.v1.GetWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	2,  // 14: coffer.v1.ListWalletsResponse.wallets:type_name -> coffer.v1.Wallet
-	36, // 15: coffer.v1.StatementRequest.from_time:type_name -> google.protobuf.Timestamp
-	36, // 16: coffer.v1.StatementRequest.cutoff_time:type_name -> google.protobuf.Timestamp
-	36, // 17: coffer.v1.StatementResponse.from_time:type_name -> google.protobuf.Timestamp
-	36, // 18: coffer.v1.StatementResponse.cutoff_time:type_name -> google.protobuf.Timestamp
-	14, // 19: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
-	36, // 20: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
-	37, // 21: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
-	38, // 22: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
-	30, // 23: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
-	39, // 24: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
-	39, // 25: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
-	39, // 26: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	34, // 27: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
-	31, // 28: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
-	39, // 29: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
-	39, // 30: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
-	39, // 31: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
-	0,  // 32: coffer.v1.Job.state:type_name -> coffer.v1.JobState
-	36, // 33: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
-	36, // 34: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
-	40, // 35: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
-	27, // 36: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
-	41, // 37: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
-	4,  // 38: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
-	6,  // 39: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
-	8,  // 40: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
-	10, // 41: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
-	12, // 42: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
-	15, // 43: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
-	17, // 44: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
-	19, // 45: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
-	21, // 46: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
-	23, // 47: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
-	25, // 48: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
-	28, // 49: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
-	5,  // 50: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
-	7,  // 51: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
-	9,  // 52: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
-	11, // 53: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
-	13, // 54: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
-	16, // 55: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
-	18, // 56: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
-	20, // 57: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
-	22, // 58: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
-	24, // 59: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
-	26, // 60: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
-	29, // 61: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
-	50, // [50:62] is the sub-list for method output_type
-	38, // [38:50] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	45, // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
+	46, // 1: coffer.v1.WalletPolicy.late_settle:type_name -> coffer.v1.LateCommit
+	47, // 2: coffer.v1.WalletPolicy.max_lifetime:type_name -> google.protobuf.Duration
+	47, // 3: coffer.v1.WalletPolicy.refund_grace:type_name -> google.protobuf.Duration
+	48, // 4: coffer.v1.Wallet.state:type_name -> coffer.v1.BudgetState
+	2,  // 5: coffer.v1.Wallet.policy:type_name -> coffer.v1.WalletPolicy
+	49, // 6: coffer.v1.Wallet.create_time:type_name -> google.protobuf.Timestamp
+	6,  // 7: coffer.v1.Wallet.grants:type_name -> coffer.v1.WalletGrant
+	4,  // 8: coffer.v1.Wallet.plans:type_name -> coffer.v1.WalletPlan
+	5,  // 9: coffer.v1.Wallet.scheduled_grants:type_name -> coffer.v1.ScheduledGrant
+	0,  // 10: coffer.v1.WalletPlan.period:type_name -> coffer.v1.PlanPeriod
+	49, // 11: coffer.v1.WalletPlan.anchor_time:type_name -> google.protobuf.Timestamp
+	49, // 12: coffer.v1.WalletPlan.end_time:type_name -> google.protobuf.Timestamp
+	49, // 13: coffer.v1.WalletPlan.next_grant_time:type_name -> google.protobuf.Timestamp
+	49, // 14: coffer.v1.ScheduledGrant.start_time:type_name -> google.protobuf.Timestamp
+	49, // 15: coffer.v1.ScheduledGrant.expire_time:type_name -> google.protobuf.Timestamp
+	49, // 16: coffer.v1.WalletGrant.expire_time:type_name -> google.protobuf.Timestamp
+	2,  // 17: coffer.v1.CreateWalletRequest.policy:type_name -> coffer.v1.WalletPolicy
+	3,  // 18: coffer.v1.CreateWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	47, // 19: coffer.v1.GrantRequest.expires_in:type_name -> google.protobuf.Duration
+	49, // 20: coffer.v1.GrantRequest.start_time:type_name -> google.protobuf.Timestamp
+	49, // 21: coffer.v1.GrantRequest.expire_time:type_name -> google.protobuf.Timestamp
+	3,  // 22: coffer.v1.GrantResponse.wallet:type_name -> coffer.v1.Wallet
+	3,  // 23: coffer.v1.VoidGrantResponse.wallet:type_name -> coffer.v1.Wallet
+	49, // 24: coffer.v1.UpdateGrantRequest.expire_time:type_name -> google.protobuf.Timestamp
+	3,  // 25: coffer.v1.UpdateGrantResponse.wallet:type_name -> coffer.v1.Wallet
+	0,  // 26: coffer.v1.SetPlanRequest.period:type_name -> coffer.v1.PlanPeriod
+	49, // 27: coffer.v1.SetPlanRequest.anchor_time:type_name -> google.protobuf.Timestamp
+	49, // 28: coffer.v1.SetPlanRequest.end_time:type_name -> google.protobuf.Timestamp
+	3,  // 29: coffer.v1.SetPlanResponse.wallet:type_name -> coffer.v1.Wallet
+	3,  // 30: coffer.v1.EndPlanResponse.wallet:type_name -> coffer.v1.Wallet
+	45, // 31: coffer.v1.UpdateWalletRequest.over_commit:type_name -> coffer.v1.OverCommit
+	46, // 32: coffer.v1.UpdateWalletRequest.late_settle:type_name -> coffer.v1.LateCommit
+	47, // 33: coffer.v1.UpdateWalletRequest.max_lifetime:type_name -> google.protobuf.Duration
+	47, // 34: coffer.v1.UpdateWalletRequest.refund_grace:type_name -> google.protobuf.Duration
+	50, // 35: coffer.v1.UpdateWalletRequest.limits:type_name -> coffer.v1.BudgetLimits
+	3,  // 36: coffer.v1.UpdateWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	3,  // 37: coffer.v1.GetWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	3,  // 38: coffer.v1.ListWalletsResponse.wallets:type_name -> coffer.v1.Wallet
+	49, // 39: coffer.v1.StatementRequest.from_time:type_name -> google.protobuf.Timestamp
+	49, // 40: coffer.v1.StatementRequest.cutoff_time:type_name -> google.protobuf.Timestamp
+	49, // 41: coffer.v1.StatementResponse.from_time:type_name -> google.protobuf.Timestamp
+	49, // 42: coffer.v1.StatementResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	27, // 43: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
+	49, // 44: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
+	51, // 45: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
+	52, // 46: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
+	43, // 47: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
+	53, // 48: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
+	53, // 49: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
+	53, // 50: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	47, // 51: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
+	44, // 52: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
+	53, // 53: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
+	53, // 54: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
+	53, // 55: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
+	1,  // 56: coffer.v1.Job.state:type_name -> coffer.v1.JobState
+	49, // 57: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
+	49, // 58: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
+	54, // 59: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
+	40, // 60: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
+	55, // 61: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
+	7,  // 62: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
+	9,  // 63: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
+	11, // 64: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
+	13, // 65: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
+	15, // 66: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
+	17, // 67: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
+	19, // 68: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
+	21, // 69: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
+	23, // 70: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
+	25, // 71: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
+	28, // 72: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
+	30, // 73: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
+	32, // 74: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
+	34, // 75: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
+	36, // 76: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
+	38, // 77: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
+	41, // 78: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
+	8,  // 79: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
+	10, // 80: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
+	12, // 81: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
+	14, // 82: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
+	16, // 83: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
+	18, // 84: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
+	20, // 85: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
+	22, // 86: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
+	24, // 87: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
+	26, // 88: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
+	29, // 89: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
+	31, // 90: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
+	33, // 91: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
+	35, // 92: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
+	37, // 93: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
+	39, // 94: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
+	42, // 95: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
+	79, // [79:96] is the sub-list for method output_type
+	62, // [62:79] is the sub-list for method input_type
+	62, // [62:62] is the sub-list for extension type_name
+	62, // [62:62] is the sub-list for extension extendee
+	0,  // [0:62] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_credit_proto_init() }
@@ -2602,13 +3847,14 @@ func file_coffer_v1_credit_proto_init() {
 	}
 	file_coffer_v1_budget_proto_init()
 	file_coffer_v1_types_proto_init()
+	file_coffer_v1_credit_proto_msgTypes[17].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_credit_proto_rawDesc), len(file_coffer_v1_credit_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   31,
+			NumEnums:      2,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

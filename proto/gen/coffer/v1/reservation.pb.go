@@ -2502,6 +2502,12 @@ type PreviewRequest struct {
 	//	*PreviewRequest_Close
 	//	*PreviewRequest_Reshard
 	//	*PreviewRequest_Update
+	//	*PreviewRequest_Grant
+	//	*PreviewRequest_VoidGrant
+	//	*PreviewRequest_UpdateGrant
+	//	*PreviewRequest_SetPlan
+	//	*PreviewRequest_EndPlan
+	//	*PreviewRequest_UpdateWallet
 	//	*PreviewRequest_ApprovalId
 	Of            isPreviewRequest_Of `protobuf_oneof:"of"`
 	unknownFields protoimpl.UnknownFields
@@ -2617,6 +2623,60 @@ func (x *PreviewRequest) GetUpdate() *UpdateBudgetRequest {
 	return nil
 }
 
+func (x *PreviewRequest) GetGrant() *GrantRequest {
+	if x != nil {
+		if x, ok := x.Of.(*PreviewRequest_Grant); ok {
+			return x.Grant
+		}
+	}
+	return nil
+}
+
+func (x *PreviewRequest) GetVoidGrant() *VoidGrantRequest {
+	if x != nil {
+		if x, ok := x.Of.(*PreviewRequest_VoidGrant); ok {
+			return x.VoidGrant
+		}
+	}
+	return nil
+}
+
+func (x *PreviewRequest) GetUpdateGrant() *UpdateGrantRequest {
+	if x != nil {
+		if x, ok := x.Of.(*PreviewRequest_UpdateGrant); ok {
+			return x.UpdateGrant
+		}
+	}
+	return nil
+}
+
+func (x *PreviewRequest) GetSetPlan() *SetPlanRequest {
+	if x != nil {
+		if x, ok := x.Of.(*PreviewRequest_SetPlan); ok {
+			return x.SetPlan
+		}
+	}
+	return nil
+}
+
+func (x *PreviewRequest) GetEndPlan() *EndPlanRequest {
+	if x != nil {
+		if x, ok := x.Of.(*PreviewRequest_EndPlan); ok {
+			return x.EndPlan
+		}
+	}
+	return nil
+}
+
+func (x *PreviewRequest) GetUpdateWallet() *UpdateWalletRequest {
+	if x != nil {
+		if x, ok := x.Of.(*PreviewRequest_UpdateWallet); ok {
+			return x.UpdateWallet
+		}
+	}
+	return nil
+}
+
 func (x *PreviewRequest) GetApprovalId() string {
 	if x != nil {
 		if x, ok := x.Of.(*PreviewRequest_ApprovalId); ok {
@@ -2664,6 +2724,31 @@ type PreviewRequest_Update struct {
 	Update *UpdateBudgetRequest `protobuf:"bytes,8,opt,name=update,proto3,oneof"`
 }
 
+type PreviewRequest_Grant struct {
+	// The fields from grant to update_wallet are commands on a wallet.
+	Grant *GrantRequest `protobuf:"bytes,10,opt,name=grant,proto3,oneof"`
+}
+
+type PreviewRequest_VoidGrant struct {
+	VoidGrant *VoidGrantRequest `protobuf:"bytes,11,opt,name=void_grant,json=voidGrant,proto3,oneof"`
+}
+
+type PreviewRequest_UpdateGrant struct {
+	UpdateGrant *UpdateGrantRequest `protobuf:"bytes,12,opt,name=update_grant,json=updateGrant,proto3,oneof"`
+}
+
+type PreviewRequest_SetPlan struct {
+	SetPlan *SetPlanRequest `protobuf:"bytes,13,opt,name=set_plan,json=setPlan,proto3,oneof"`
+}
+
+type PreviewRequest_EndPlan struct {
+	EndPlan *EndPlanRequest `protobuf:"bytes,14,opt,name=end_plan,json=endPlan,proto3,oneof"`
+}
+
+type PreviewRequest_UpdateWallet struct {
+	UpdateWallet *UpdateWalletRequest `protobuf:"bytes,15,opt,name=update_wallet,json=updateWallet,proto3,oneof"`
+}
+
 type PreviewRequest_ApprovalId struct {
 	// Previews the command of this approval request.
 	ApprovalId string `protobuf:"bytes,9,opt,name=approval_id,json=approvalId,proto3,oneof"`
@@ -2684,6 +2769,18 @@ func (*PreviewRequest_Close) isPreviewRequest_Of() {}
 func (*PreviewRequest_Reshard) isPreviewRequest_Of() {}
 
 func (*PreviewRequest_Update) isPreviewRequest_Of() {}
+
+func (*PreviewRequest_Grant) isPreviewRequest_Of() {}
+
+func (*PreviewRequest_VoidGrant) isPreviewRequest_Of() {}
+
+func (*PreviewRequest_UpdateGrant) isPreviewRequest_Of() {}
+
+func (*PreviewRequest_SetPlan) isPreviewRequest_Of() {}
+
+func (*PreviewRequest_EndPlan) isPreviewRequest_Of() {}
+
+func (*PreviewRequest_UpdateWallet) isPreviewRequest_Of() {}
 
 func (*PreviewRequest_ApprovalId) isPreviewRequest_Of() {}
 
@@ -3045,7 +3142,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12.\n" +
 	"\x06detail\x18\x02 \x01(\v2\x16.coffer.v1.ErrorDetailR\x06detail\"E\n" +
 	"\x0fExecuteResponse\x122\n" +
-	"\aresults\x18\x01 \x03(\v2\x18.coffer.v1.CommandResultR\aresults\"\x8f\x04\n" +
+	"\aresults\x18\x01 \x03(\v2\x18.coffer.v1.CommandResultR\aresults\"\xf9\x06\n" +
 	"\x0ePreviewRequest\x12.\n" +
 	"\acommand\x18\x01 \x01(\v2\x12.coffer.v1.CommandH\x00R\acommand\x122\n" +
 	"\x04fund\x18\x02 \x01(\v2\x1c.coffer.v1.FundBudgetRequestH\x00R\x04fund\x128\n" +
@@ -3054,7 +3151,15 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\bunfreeze\x18\x05 \x01(\v2 .coffer.v1.UnfreezeBudgetRequestH\x00R\bunfreeze\x125\n" +
 	"\x05close\x18\x06 \x01(\v2\x1d.coffer.v1.CloseBudgetRequestH\x00R\x05close\x12;\n" +
 	"\areshard\x18\a \x01(\v2\x1f.coffer.v1.ReshardBudgetRequestH\x00R\areshard\x128\n" +
-	"\x06update\x18\b \x01(\v2\x1e.coffer.v1.UpdateBudgetRequestH\x00R\x06update\x12*\n" +
+	"\x06update\x18\b \x01(\v2\x1e.coffer.v1.UpdateBudgetRequestH\x00R\x06update\x12/\n" +
+	"\x05grant\x18\n" +
+	" \x01(\v2\x17.coffer.v1.GrantRequestH\x00R\x05grant\x12<\n" +
+	"\n" +
+	"void_grant\x18\v \x01(\v2\x1b.coffer.v1.VoidGrantRequestH\x00R\tvoidGrant\x12B\n" +
+	"\fupdate_grant\x18\f \x01(\v2\x1d.coffer.v1.UpdateGrantRequestH\x00R\vupdateGrant\x126\n" +
+	"\bset_plan\x18\r \x01(\v2\x19.coffer.v1.SetPlanRequestH\x00R\asetPlan\x126\n" +
+	"\bend_plan\x18\x0e \x01(\v2\x19.coffer.v1.EndPlanRequestH\x00R\aendPlan\x12E\n" +
+	"\rupdate_wallet\x18\x0f \x01(\v2\x1e.coffer.v1.UpdateWalletRequestH\x00R\fupdateWallet\x12*\n" +
 	"\vapproval_id\x18\t \x01(\tB\a\xbaH\x04r\x02(@H\x00R\n" +
 	"approvalIdB\v\n" +
 	"\x02of\x12\x05\xbaH\x02\b\x01\"\xf1\x01\n" +
@@ -3162,9 +3267,15 @@ var file_coffer_v1_reservation_proto_goTypes = []any{
 	(*CloseBudgetRequest)(nil),          // 55: coffer.v1.CloseBudgetRequest
 	(*ReshardBudgetRequest)(nil),        // 56: coffer.v1.ReshardBudgetRequest
 	(*UpdateBudgetRequest)(nil),         // 57: coffer.v1.UpdateBudgetRequest
-	(*Budget)(nil),                      // 58: coffer.v1.Budget
-	(*Event)(nil),                       // 59: coffer.v1.Event
-	(*LimitUsage)(nil),                  // 60: coffer.v1.LimitUsage
+	(*GrantRequest)(nil),                // 58: coffer.v1.GrantRequest
+	(*VoidGrantRequest)(nil),            // 59: coffer.v1.VoidGrantRequest
+	(*UpdateGrantRequest)(nil),          // 60: coffer.v1.UpdateGrantRequest
+	(*SetPlanRequest)(nil),              // 61: coffer.v1.SetPlanRequest
+	(*EndPlanRequest)(nil),              // 62: coffer.v1.EndPlanRequest
+	(*UpdateWalletRequest)(nil),         // 63: coffer.v1.UpdateWalletRequest
+	(*Budget)(nil),                      // 64: coffer.v1.Budget
+	(*Event)(nil),                       // 65: coffer.v1.Event
+	(*LimitUsage)(nil),                  // 66: coffer.v1.LimitUsage
 }
 var file_coffer_v1_reservation_proto_depIdxs = []int32{
 	37, // 0: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
@@ -3224,46 +3335,52 @@ var file_coffer_v1_reservation_proto_depIdxs = []int32{
 	55, // 54: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
 	56, // 55: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
 	57, // 56: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
-	29, // 57: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
-	58, // 58: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
-	58, // 59: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
-	34, // 60: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
-	59, // 61: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
-	60, // 62: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
-	60, // 63: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
-	1,  // 64: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
-	6,  // 65: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
-	8,  // 66: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
-	10, // 67: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
-	12, // 68: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
-	14, // 69: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
-	14, // 70: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
-	17, // 71: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
-	19, // 72: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
-	21, // 73: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
-	23, // 74: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
-	25, // 75: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
-	32, // 76: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
-	28, // 77: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
-	5,  // 78: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
-	7,  // 79: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
-	9,  // 80: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
-	11, // 81: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
-	13, // 82: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
-	16, // 83: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
-	16, // 84: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
-	18, // 85: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
-	20, // 86: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
-	22, // 87: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
-	24, // 88: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
-	26, // 89: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
-	33, // 90: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
-	31, // 91: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
-	78, // [78:92] is the sub-list for method output_type
-	64, // [64:78] is the sub-list for method input_type
-	64, // [64:64] is the sub-list for extension type_name
-	64, // [64:64] is the sub-list for extension extendee
-	0,  // [0:64] is the sub-list for field type_name
+	58, // 57: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
+	59, // 58: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
+	60, // 59: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
+	61, // 60: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
+	62, // 61: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
+	63, // 62: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
+	29, // 63: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
+	64, // 64: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
+	64, // 65: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
+	34, // 66: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
+	65, // 67: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
+	66, // 68: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
+	66, // 69: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
+	1,  // 70: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
+	6,  // 71: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
+	8,  // 72: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
+	10, // 73: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
+	12, // 74: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
+	14, // 75: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
+	14, // 76: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
+	17, // 77: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
+	19, // 78: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
+	21, // 79: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
+	23, // 80: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
+	25, // 81: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
+	32, // 82: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
+	28, // 83: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
+	5,  // 84: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
+	7,  // 85: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
+	9,  // 86: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
+	11, // 87: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
+	13, // 88: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
+	16, // 89: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
+	16, // 90: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
+	18, // 91: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
+	20, // 92: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
+	22, // 93: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
+	24, // 94: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
+	26, // 95: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
+	33, // 96: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
+	31, // 97: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
+	84, // [84:98] is the sub-list for method output_type
+	70, // [70:84] is the sub-list for method input_type
+	70, // [70:70] is the sub-list for extension type_name
+	70, // [70:70] is the sub-list for extension extendee
+	0,  // [0:70] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_reservation_proto_init() }
@@ -3305,6 +3422,12 @@ func file_coffer_v1_reservation_proto_init() {
 		(*PreviewRequest_Close)(nil),
 		(*PreviewRequest_Reshard)(nil),
 		(*PreviewRequest_Update)(nil),
+		(*PreviewRequest_Grant)(nil),
+		(*PreviewRequest_VoidGrant)(nil),
+		(*PreviewRequest_UpdateGrant)(nil),
+		(*PreviewRequest_SetPlan)(nil),
+		(*PreviewRequest_EndPlan)(nil),
+		(*PreviewRequest_UpdateWallet)(nil),
 		(*PreviewRequest_ApprovalId)(nil),
 	}
 	type x struct{}

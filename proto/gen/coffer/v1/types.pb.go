@@ -236,6 +236,14 @@ const (
 	// A wallet's grant expired. The entry removes the grant's remaining credits and is written even if none remained. A
 	// positive amount restores expired credits to pay for a job's late success.
 	EntryType_ENTRY_TYPE_BREAKAGE EntryType = 36
+	// A plan or a scheduled grant added credits to a wallet. The entry's cause is the grant's name.
+	EntryType_ENTRY_TYPE_ISSUE EntryType = 37
+	// Unspent credits passed to a plan's next period. One entry debits the old grant, and the next credits the new one.
+	EntryType_ENTRY_TYPE_ROLLOVER EntryType = 38
+	// A grant was voided. There is one entry for each grant, and for the general balance, from which credits were taken.
+	EntryType_ENTRY_TYPE_VOID EntryType = 39
+	// A plan was set or ended, a grant was scheduled, or a grant's expiry changed. No credits moved.
+	EntryType_ENTRY_TYPE_SCHEDULE EntryType = 40
 )
 
 // Enum value maps for EntryType.
@@ -268,6 +276,10 @@ var (
 		34: "ENTRY_TYPE_HOLD",
 		35: "ENTRY_TYPE_SETTLE",
 		36: "ENTRY_TYPE_BREAKAGE",
+		37: "ENTRY_TYPE_ISSUE",
+		38: "ENTRY_TYPE_ROLLOVER",
+		39: "ENTRY_TYPE_VOID",
+		40: "ENTRY_TYPE_SCHEDULE",
 	}
 	EntryType_value = map[string]int32{
 		"ENTRY_TYPE_UNSPECIFIED": 0,
@@ -297,6 +309,10 @@ var (
 		"ENTRY_TYPE_HOLD":        34,
 		"ENTRY_TYPE_SETTLE":      35,
 		"ENTRY_TYPE_BREAKAGE":    36,
+		"ENTRY_TYPE_ISSUE":       37,
+		"ENTRY_TYPE_ROLLOVER":    38,
+		"ENTRY_TYPE_VOID":        39,
+		"ENTRY_TYPE_SCHEDULE":    40,
 	}
 )
 
@@ -2221,7 +2237,7 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x10OPERATION_REFUND\x10!\x12\x1c\n" +
 	"\x18OPERATION_RECLAIM_CHARGE\x10\"\x12\x12\n" +
 	"\x0eOPERATION_HOLD\x10#\x12\x14\n" +
-	"\x10OPERATION_SETTLE\x10$*\x8c\x05\n" +
+	"\x10OPERATION_SETTLE\x10$*\xe9\x05\n" +
 	"\tEntryType\x12\x1a\n" +
 	"\x16ENTRY_TYPE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12ENTRY_TYPE_RESERVE\x10\x01\x12\x15\n" +
@@ -2250,7 +2266,11 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x11ENTRY_TYPE_REFUND\x10!\x12\x13\n" +
 	"\x0fENTRY_TYPE_HOLD\x10\"\x12\x15\n" +
 	"\x11ENTRY_TYPE_SETTLE\x10#\x12\x17\n" +
-	"\x13ENTRY_TYPE_BREAKAGE\x10$*v\n" +
+	"\x13ENTRY_TYPE_BREAKAGE\x10$\x12\x14\n" +
+	"\x10ENTRY_TYPE_ISSUE\x10%\x12\x17\n" +
+	"\x13ENTRY_TYPE_ROLLOVER\x10&\x12\x13\n" +
+	"\x0fENTRY_TYPE_VOID\x10'\x12\x17\n" +
+	"\x13ENTRY_TYPE_SCHEDULE\x10(*v\n" +
 	"\bRounding\x12\x18\n" +
 	"\x14ROUNDING_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10ROUNDING_HALF_UP\x10\x01\x12\x16\n" +

@@ -260,6 +260,16 @@ EntryType = Literal[
     # A wallet's grant expired. The entry removes the grant's remaining credits and is written even if none
     # remained. A positive amount restores expired credits to pay for a job's late success.
     "ENTRY_TYPE_BREAKAGE",
+    # A plan or a scheduled grant added credits to a wallet. The entry's cause is the grant's name.
+    "ENTRY_TYPE_ISSUE",
+    # Unspent credits passed to a plan's next period. One entry debits the old grant, and the next credits the new
+    # one.
+    "ENTRY_TYPE_ROLLOVER",
+    # A grant was voided. There is one entry for each grant, and for the general balance, from which credits were
+    # taken.
+    "ENTRY_TYPE_VOID",
+    # A plan was set or ended, a grant was scheduled, or a grant's expiry changed. No credits moved.
+    "ENTRY_TYPE_SCHEDULE",
 ]
 
 
@@ -442,12 +452,18 @@ ApprovalOperation = Literal[
     "APPROVAL_OPERATION_CHANNEL",
     # Record the outcome of a payment manually.
     "APPROVAL_OPERATION_SETTLE_PAYMENT",
-    # Rules cannot apply to this operation or the ones after it. They require approval only when the caller is
-    # restricted to proposing commands.
+    # Rules cannot apply to COMMIT, RELEASE or JOB_RECLAIM. They require approval only when the caller is restricted
+    # to proposing commands.
     "APPROVAL_OPERATION_COMMIT",
     "APPROVAL_OPERATION_RELEASE",
     # Reclaim the charge for a job whose work was delivered.
     "APPROVAL_OPERATION_JOB_RECLAIM",
+    # Void a grant. The rules for DEFUND also apply, to the amount removed.
+    "APPROVAL_OPERATION_VOID_GRANT",
+    # Change a grant's expiry. The rules for FUND also apply, to its unspent amount.
+    "APPROVAL_OPERATION_UPDATE_GRANT",
+    # Create or change a plan. The rules for FUND also apply, to the amount per period.
+    "APPROVAL_OPERATION_SET_PLAN",
 ]
 
 
@@ -1204,6 +1220,45 @@ class WalletGrant(TypedDict):
     entry_seq: int
 
 
+PlanPeriod = Literal[
+    "PLAN_PERIOD_UNSPECIFIED",
+    "PLAN_PERIOD_DAY",
+    "PLAN_PERIOD_WEEK",
+    "PLAN_PERIOD_MONTH",
+    "PLAN_PERIOD_YEAR",
+]
+
+
+class WalletPlan(TypedDict):
+    """WalletPlan is a recurring grant. SetPlanRequest describes its terms.
+    """
+    plan: str
+    amount_minor: int
+    period: PlanPeriod
+    anchor_time: NotRequired[str]
+    time_zone: str
+    rollover_cap_minor: int
+    priority: int
+    kinds: List[str]
+    end_time: NotRequired[str]
+    #: Unset if the plan grants nothing more.
+    next_grant_time: NotRequired[str]
+    #: The grant of the current period: the plan's name and the local date on which it was granted, such as
+    #: "pro/2026-03-03". Empty before the first period.
+    grant: str
+
+
+class ScheduledGrant(TypedDict):
+    #: The idempotency key of the request that created the grant.
+    grant: str
+    amount_minor: int
+    priority: int
+    kinds: List[str]
+    start_time: NotRequired[str]
+    #: Unset if the grant never expires.
+    expire_time: NotRequired[str]
+
+
 class Wallet(TypedDict):
     wallet: str
     currency: str
@@ -1226,6 +1281,9 @@ class Wallet(TypedDict):
     limits: List[str]
     #: The wallet's grants in spending order. Credits that belong to no grant are spent last.
     grants: List[WalletGrant]
+    plans: List[WalletPlan]
+    #: Grants that have not started. They are not part of the balance.
+    scheduled_grants: List[ScheduledGrant]
 
 
 class CreateWalletResponse(TypedDict):
@@ -1234,6 +1292,33 @@ class CreateWalletResponse(TypedDict):
 
 
 class GrantResponse(TypedDict):
+    wallet: NotRequired[Wallet]
+    replayed: bool
+
+
+class VoidGrantResponse(TypedDict):
+    wallet: NotRequired[Wallet]
+    replayed: bool
+    #: The amount by which the wallet's balance decreased.
+    removed_minor: int
+
+
+class UpdateGrantResponse(TypedDict):
+    wallet: NotRequired[Wallet]
+    replayed: bool
+
+
+class SetPlanResponse(TypedDict):
+    wallet: NotRequired[Wallet]
+    replayed: bool
+
+
+class EndPlanResponse(TypedDict):
+    wallet: NotRequired[Wallet]
+    replayed: bool
+
+
+class UpdateWalletResponse(TypedDict):
     wallet: NotRequired[Wallet]
     replayed: bool
 
@@ -2074,6 +2159,10 @@ class RefundRequest(TypedDict, total=False):
     attempt: int
     #: Optional. Saves the server a lookup. Must match the job's wallet.
     wallet: str
+    #: The amount of a partial refund. It requires refund_id.
+    amount_minor: int
+    #: Identifies a partial refund of the job. Each id refunds once.
+    refund_id: str
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
@@ -2107,7 +2196,7 @@ class SettleRequest(TypedDict, total=False):
     attempt: int
     #: Optional. Saves the server a lookup. Must match the job's wallet.
     wallet: str
-    #: The actual cost. If the job cost nothing, call ReleaseHold instead.
+    #: The actual cost. 0 releases the hold and records that the job was delivered at no cost.
     amount_minor: int
     #: If true, the remainder stays held for further settlements.
     partial: bool
@@ -2198,6 +2287,98 @@ class UpdateBudgetRequest(TypedDict, total=False):
     #: If set, replaces both alerts.
     alerts: BudgetAlerts
     #: If set, replaces the whole list of limits that apply to the budget.
+    limits: BudgetLimits
+
+
+class GrantRequest(TypedDict, total=False):
+    wallet: str
+    amount_minor: int
+    currency: str
+    #: Makes retries safe: requests with the same key grant credits only once.
+    idempotency_key: str
+    #: How long the credits remain spendable, up to ten years. If unset or 0, they never expire.
+    expires_in: str
+    #: Grants with lower values are spent first.
+    priority: int
+    #: Restricts the grant to jobs whose "kind" attribute is one of these values (up to 4). If empty, the grant pays
+    #: for any job.
+    kinds: List[str]
+    #: When the credits join the balance. Defaults to now. If it is set, expires_in counts from it.
+    start_time: str
+    #: When the credits expire. It must be in the future, and excludes expires_in.
+    expire_time: str
+
+
+class VoidGrantRequest(TypedDict, total=False):
+    wallet: str
+    #: Makes retries safe: requests with the same key take effect only once.
+    idempotency_key: str
+    #: The idempotency key of the request that created the grant, or WalletPlan.grant.
+    grant: str
+    #: If true, only the unspent credits are removed. The grant must have an expiry, a start, a priority or kinds.
+    keep_spent: bool
+
+
+class UpdateGrantRequest(TypedDict, total=False):
+    wallet: str
+    #: Makes retries safe: requests with the same key take effect only once.
+    idempotency_key: str
+    #: The idempotency key of the request that created the grant.
+    grant: str
+    #: The new expiry, in the future. Set either this field or never_expires.
+    expire_time: str
+    never_expires: bool
+
+
+class SetPlanRequest(TypedDict, total=False):
+    wallet: str
+    #: Makes retries safe: requests with the same key take effect only once.
+    idempotency_key: str
+    #: The plan's name, unique within the wallet.
+    plan: str
+    #: The credits granted each period.
+    amount_minor: int
+    currency: str
+    period: PlanPeriod
+    #: The start of one period. All periods start at its local time of day, and on its day, or the last day of a
+    #: shorter month. A new plan with an anchor in the future starts then. Defaults to the plan's current anchor, or
+    #: to now.
+    anchor_time: str
+    #: The IANA time zone of the periods, such as Asia/Seoul. Defaults to UTC.
+    time_zone: str
+    #: The most unspent credits that pass from one period to the next. The rest expire.
+    rollover_cap_minor: int
+    #: See GrantRequest.priority.
+    priority: int
+    #: See GrantRequest.kinds.
+    kinds: List[str]
+    #: No period starts at or after this time. If unset, the plan runs until EndPlan.
+    end_time: str
+    #: If true, an existing plan's current credits roll over or expire now, and the new amount is granted now.
+    immediate: bool
+
+
+class EndPlanRequest(TypedDict, total=False):
+    wallet: str
+    #: Makes retries safe: requests with the same key take effect only once.
+    idempotency_key: str
+    plan: str
+
+
+class UpdateWalletRequest(TypedDict, total=False):
+    """UpdateWalletRequest leaves unset fields unchanged. WalletPolicy describes the fields.
+    """
+    wallet: str
+    #: Makes retries safe: requests with the same key take effect only once.
+    idempotency_key: str
+    overdraft_minor: int
+    debt_cap_minor: int
+    #: Replaced as a whole.
+    over_commit: OverCommit
+    late_settle: LateCommit
+    max_lifetime: str
+    refund_grace: str
+    #: Replaces the whole list of limits.
     limits: BudgetLimits
 
 

@@ -877,6 +877,9 @@ class CreditService(Service):
         """CreateWallet creates an empty wallet. Repeating the call with the same definition is a replay; a
         different definition is a conflict.
 
+        currency: An ISO 4217 code or a custom unit, such as CREDIT. A custom unit can end in a slash and its number
+        of decimals, from 0 to 9: the minor unit of USD/6 is a millionth of a dollar.
+
         limits: The names of the limits that apply to spending from this wallet.
         """
         return self._unary("CreditService/CreateWallet", messages.CreateWalletResponse, {
@@ -896,6 +899,8 @@ class CreditService(Service):
         expires_in: str | None = None,
         priority: int | None = None,
         kinds: List[str] | None = None,
+        start_time: str | None = None,
+        expire_time: str | None = None,
     ) -> messages.GrantResponse:
         """Grant adds credits to a wallet. Credits with an expiry, a priority or kinds are tracked as a separate
         grant. Grants are spent before the wallet's general balance, by lowest priority value and then by earliest
@@ -910,6 +915,10 @@ class CreditService(Service):
 
         kinds: Restricts the grant to jobs whose "kind" attribute is one of these values (up to 4). If empty, the
         grant pays for any job.
+
+        start_time: When the credits join the balance. Defaults to now. If it is set, expires_in counts from it.
+
+        expire_time: When the credits expire. It must be in the future, and excludes expires_in.
         """
         return self._unary("CreditService/Grant", messages.GrantResponse, {
             "wallet": wallet,
@@ -919,6 +928,168 @@ class CreditService(Service):
             "expires_in": expires_in,
             "priority": priority,
             "kinds": kinds,
+            "start_time": start_time,
+            "expire_time": expire_time,
+        })
+
+    def void_grant(
+        self,
+        *,
+        wallet: str,
+        idempotency_key: str,
+        grant: str,
+        keep_spent: bool | None = None,
+    ) -> messages.VoidGrantResponse:
+        """VoidGrant takes back one grant. What was spent of it is collected from the wallet's other credits, and
+        the rest becomes debt, even beyond the debt cap. Credits that expired or were defunded are not taken again.
+
+        idempotency_key: Makes retries safe: requests with the same key take effect only once.
+
+        grant: The idempotency key of the request that created the grant, or WalletPlan.grant.
+
+        keep_spent: If true, only the unspent credits are removed. The grant must have an expiry, a start, a
+        priority or kinds.
+        """
+        return self._unary("CreditService/VoidGrant", messages.VoidGrantResponse, {
+            "wallet": wallet,
+            "idempotency_key": idempotency_key,
+            "grant": grant,
+            "keep_spent": keep_spent,
+        })
+
+    def update_grant(
+        self,
+        *,
+        wallet: str,
+        idempotency_key: str,
+        grant: str,
+        expire_time: str | None = None,
+        never_expires: bool | None = None,
+    ) -> messages.UpdateGrantResponse:
+        """UpdateGrant changes the expiry of a grant that has not expired.
+
+        idempotency_key: Makes retries safe: requests with the same key take effect only once.
+
+        grant: The idempotency key of the request that created the grant.
+
+        expire_time: The new expiry, in the future. Set either this field or never_expires.
+        """
+        return self._unary("CreditService/UpdateGrant", messages.UpdateGrantResponse, {
+            "wallet": wallet,
+            "idempotency_key": idempotency_key,
+            "grant": grant,
+            "expire_time": expire_time,
+            "never_expires": never_expires,
+        })
+
+    def set_plan(
+        self,
+        *,
+        wallet: str,
+        idempotency_key: str,
+        plan: str,
+        amount_minor: int,
+        currency: str,
+        period: messages.PlanPeriod | None = None,
+        anchor_time: str | None = None,
+        time_zone: str | None = None,
+        rollover_cap_minor: int | None = None,
+        priority: int | None = None,
+        kinds: List[str] | None = None,
+        end_time: str | None = None,
+        immediate: bool | None = None,
+    ) -> messages.SetPlanResponse:
+        """SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A
+        change applies from the next period, unless it is immediate.
+
+        idempotency_key: Makes retries safe: requests with the same key take effect only once.
+
+        plan: The plan's name, unique within the wallet.
+
+        amount_minor: The credits granted each period.
+
+        anchor_time: The start of one period. All periods start at its local time of day, and on its day, or the
+        last day of a shorter month. A new plan with an anchor in the future starts then. Defaults to the plan's
+        current anchor, or to now.
+
+        time_zone: The IANA time zone of the periods, such as Asia/Seoul. Defaults to UTC.
+
+        rollover_cap_minor: The most unspent credits that pass from one period to the next. The rest expire.
+
+        priority: See GrantRequest.priority.
+
+        kinds: See GrantRequest.kinds.
+
+        end_time: No period starts at or after this time. If unset, the plan runs until EndPlan.
+
+        immediate: If true, an existing plan's current credits roll over or expire now, and the new amount is
+        granted now.
+        """
+        return self._unary("CreditService/SetPlan", messages.SetPlanResponse, {
+            "wallet": wallet,
+            "idempotency_key": idempotency_key,
+            "plan": plan,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "period": period,
+            "anchor_time": anchor_time,
+            "time_zone": time_zone,
+            "rollover_cap_minor": rollover_cap_minor,
+            "priority": priority,
+            "kinds": kinds,
+            "end_time": end_time,
+            "immediate": immediate,
+        })
+
+    def end_plan(
+        self,
+        *,
+        wallet: str,
+        idempotency_key: str,
+        plan: str,
+    ) -> messages.EndPlanResponse:
+        """EndPlan stops a recurring grant. The credits of the current period remain spendable until it ends.
+
+        idempotency_key: Makes retries safe: requests with the same key take effect only once.
+        """
+        return self._unary("CreditService/EndPlan", messages.EndPlanResponse, {
+            "wallet": wallet,
+            "idempotency_key": idempotency_key,
+            "plan": plan,
+        })
+
+    def update_wallet(
+        self,
+        *,
+        wallet: str,
+        idempotency_key: str,
+        overdraft_minor: int | None = None,
+        debt_cap_minor: int | None = None,
+        over_commit: messages.OverCommit | None = None,
+        late_settle: messages.LateCommit | None = None,
+        max_lifetime: str | None = None,
+        refund_grace: str | None = None,
+        limits: messages.BudgetLimits | None = None,
+    ) -> messages.UpdateWalletResponse:
+        """UpdateWallet changes a wallet's policy or limits. Lowering the overdraft or debt cap does not affect
+        existing debt.
+
+        idempotency_key: Makes retries safe: requests with the same key take effect only once.
+
+        over_commit: Replaced as a whole.
+
+        limits: Replaces the whole list of limits.
+        """
+        return self._unary("CreditService/UpdateWallet", messages.UpdateWalletResponse, {
+            "wallet": wallet,
+            "idempotency_key": idempotency_key,
+            "overdraft_minor": overdraft_minor,
+            "debt_cap_minor": debt_cap_minor,
+            "over_commit": over_commit,
+            "late_settle": late_settle,
+            "max_lifetime": max_lifetime,
+            "refund_grace": refund_grace,
+            "limits": limits,
         })
 
     def get_wallet(
@@ -952,6 +1123,7 @@ class CreditService(Service):
         cutoff_time: str | None = None,
         page_size: int | None = None,
         page_token: str | None = None,
+        by_job: bool | None = None,
     ) -> messages.StatementResponse:
         """Statement returns a page of a wallet's account statement up to a cutoff.
 
@@ -962,6 +1134,10 @@ class CreditService(Service):
         unset, the first page takes a snapshot, and later pages use the same snapshot.
 
         page_size: Maximum number of results, up to 1000. Defaults to 100.
+
+        by_job: If true, the statement is meant for the customer: each job or order has one row, of type CHARGE with
+        its net cost in the period, or of type REFUND if more was refunded. Holds are left out, so the balances
+        include held credits.
         """
         return self._unary("CreditService/Statement", messages.StatementResponse, {
             "wallet": wallet,
@@ -969,6 +1145,7 @@ class CreditService(Service):
             "cutoff_time": cutoff_time,
             "page_size": page_size,
             "page_token": page_token,
+            "by_job": by_job,
         })
 
     def charge(
@@ -1011,12 +1188,19 @@ class CreditService(Service):
         job_id: str,
         attempt: int | None = None,
         wallet: str | None = None,
+        amount_minor: int | None = None,
+        refund_id: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.RefundResponse:
         """Refund returns a job's charge to the wallet, at most once. Call it on every failure. It is rejected with
-        JOB_DELIVERED if the job's success was reported first.
+        JOB_DELIVERED if the job's success was reported first. With an amount and a refund_id, it is instead a
+        partial refund, which is final and also applies to a delivered job.
 
         wallet: Optional. Saves the server a lookup. Must match the job's wallet.
+
+        amount_minor: The amount of a partial refund. It requires refund_id.
+
+        refund_id: Identifies a partial refund of the job. Each id refunds once.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -1024,6 +1208,8 @@ class CreditService(Service):
             "job_id": job_id,
             "attempt": attempt,
             "wallet": wallet,
+            "amount_minor": amount_minor,
+            "refund_id": refund_id,
             "correlation_id": correlation_id,
         })
 
@@ -1089,7 +1275,7 @@ class CreditService(Service):
         job_id: str,
         attempt: int | None = None,
         wallet: str | None = None,
-        amount_minor: int,
+        amount_minor: int | None = None,
         partial: bool | None = None,
         operation_id: str | None = None,
         correlation_id: str | None = None,
@@ -1098,7 +1284,7 @@ class CreditService(Service):
 
         wallet: Optional. Saves the server a lookup. Must match the job's wallet.
 
-        amount_minor: The actual cost. If the job cost nothing, call ReleaseHold instead.
+        amount_minor: The actual cost. 0 releases the hold and records that the job was delivered at no cost.
 
         partial: If true, the remainder stays held for further settlements.
 
@@ -1818,6 +2004,12 @@ class ReservationService(Service):
         close: messages.CloseBudgetRequest | None = None,
         reshard: messages.ReshardBudgetRequest | None = None,
         update: messages.UpdateBudgetRequest | None = None,
+        grant: messages.GrantRequest | None = None,
+        void_grant: messages.VoidGrantRequest | None = None,
+        update_grant: messages.UpdateGrantRequest | None = None,
+        set_plan: messages.SetPlanRequest | None = None,
+        end_plan: messages.EndPlanRequest | None = None,
+        update_wallet: messages.UpdateWalletRequest | None = None,
         approval_id: str | None = None,
     ) -> messages.PreviewResponse:
         """Preview returns the result that a command would have now, without writing anything. Use it for carts,
@@ -1826,6 +2018,8 @@ class ReservationService(Service):
         command: A command on an order or job.
 
         fund: The fields from fund to update are commands on a budget.
+
+        grant: The fields from grant to update_wallet are commands on a wallet.
 
         approval_id: Previews the command of this approval request.
         """
@@ -1838,6 +2032,12 @@ class ReservationService(Service):
             "close": close,
             "reshard": reshard,
             "update": update,
+            "grant": grant,
+            "void_grant": void_grant,
+            "update_grant": update_grant,
+            "set_plan": set_plan,
+            "end_plan": end_plan,
+            "update_wallet": update_wallet,
             "approval_id": approval_id,
         })
 

@@ -28,6 +28,16 @@ const (
 	CreditServiceCreateWalletProcedure = "/coffer.v1.CreditService/CreateWallet"
 	// CreditServiceGrantProcedure is the procedure name of the CreditService's Grant RPC.
 	CreditServiceGrantProcedure = "/coffer.v1.CreditService/Grant"
+	// CreditServiceVoidGrantProcedure is the procedure name of the CreditService's VoidGrant RPC.
+	CreditServiceVoidGrantProcedure = "/coffer.v1.CreditService/VoidGrant"
+	// CreditServiceUpdateGrantProcedure is the procedure name of the CreditService's UpdateGrant RPC.
+	CreditServiceUpdateGrantProcedure = "/coffer.v1.CreditService/UpdateGrant"
+	// CreditServiceSetPlanProcedure is the procedure name of the CreditService's SetPlan RPC.
+	CreditServiceSetPlanProcedure = "/coffer.v1.CreditService/SetPlan"
+	// CreditServiceEndPlanProcedure is the procedure name of the CreditService's EndPlan RPC.
+	CreditServiceEndPlanProcedure = "/coffer.v1.CreditService/EndPlan"
+	// CreditServiceUpdateWalletProcedure is the procedure name of the CreditService's UpdateWallet RPC.
+	CreditServiceUpdateWalletProcedure = "/coffer.v1.CreditService/UpdateWallet"
 	// CreditServiceGetWalletProcedure is the procedure name of the CreditService's GetWallet RPC.
 	CreditServiceGetWalletProcedure = "/coffer.v1.CreditService/GetWallet"
 	// CreditServiceListWalletsProcedure is the procedure name of the CreditService's ListWallets RPC.
@@ -63,6 +73,41 @@ var (
 			StreamType: connect.StreamTypeUnary,
 			Schema:     v1.File_coffer_v1_credit_proto.Services().ByName("CreditService").Methods().ByName("Grant"),
 			Procedure:  CreditServiceGrantProcedure,
+		}
+	})
+	creditServiceVoidGrantSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_coffer_v1_credit_proto.Services().ByName("CreditService").Methods().ByName("VoidGrant"),
+			Procedure:  CreditServiceVoidGrantProcedure,
+		}
+	})
+	creditServiceUpdateGrantSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_coffer_v1_credit_proto.Services().ByName("CreditService").Methods().ByName("UpdateGrant"),
+			Procedure:  CreditServiceUpdateGrantProcedure,
+		}
+	})
+	creditServiceSetPlanSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_coffer_v1_credit_proto.Services().ByName("CreditService").Methods().ByName("SetPlan"),
+			Procedure:  CreditServiceSetPlanProcedure,
+		}
+	})
+	creditServiceEndPlanSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_coffer_v1_credit_proto.Services().ByName("CreditService").Methods().ByName("EndPlan"),
+			Procedure:  CreditServiceEndPlanProcedure,
+		}
+	})
+	creditServiceUpdateWalletSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_coffer_v1_credit_proto.Services().ByName("CreditService").Methods().ByName("UpdateWallet"),
+			Procedure:  CreditServiceUpdateWalletProcedure,
 		}
 	})
 	creditServiceGetWalletSpec = sync.OnceValue(func() connect.Spec {
@@ -150,6 +195,18 @@ type CreditServiceClient interface {
 	// are spent before the wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return
 	// to the grant that paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
 	Grant(context.Context, *v1.GrantRequest) (*v1.GrantResponse, error)
+	// VoidGrant takes back one grant. What was spent of it is collected from the wallet's other credits, and the rest
+	// becomes debt, even beyond the debt cap. Credits that expired or were defunded are not taken again.
+	VoidGrant(context.Context, *v1.VoidGrantRequest) (*v1.VoidGrantResponse, error)
+	// UpdateGrant changes the expiry of a grant that has not expired.
+	UpdateGrant(context.Context, *v1.UpdateGrantRequest) (*v1.UpdateGrantResponse, error)
+	// SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A change
+	// applies from the next period, unless it is immediate.
+	SetPlan(context.Context, *v1.SetPlanRequest) (*v1.SetPlanResponse, error)
+	// EndPlan stops a recurring grant. The credits of the current period remain spendable until it ends.
+	EndPlan(context.Context, *v1.EndPlanRequest) (*v1.EndPlanResponse, error)
+	// UpdateWallet changes a wallet's policy or limits. Lowering the overdraft or debt cap does not affect existing debt.
+	UpdateWallet(context.Context, *v1.UpdateWalletRequest) (*v1.UpdateWalletResponse, error)
 	GetWallet(context.Context, *v1.GetWalletRequest) (*v1.GetWalletResponse, error)
 	ListWallets(context.Context, *v1.ListWalletsRequest) (*v1.ListWalletsResponse, error)
 	// Statement returns a page of a wallet's account statement up to a cutoff.
@@ -158,7 +215,8 @@ type CreditServiceClient interface {
 	// attempt number to try again.
 	Charge(context.Context, *v1.ChargeRequest) (*v1.ChargeResponse, error)
 	// Refund returns a job's charge to the wallet, at most once. Call it on every failure. It is rejected with
-	// JOB_DELIVERED if the job's success was reported first.
+	// JOB_DELIVERED if the job's success was reported first. With an amount and a refund_id, it is instead a partial
+	// refund, which is final and also applies to a delivered job.
 	Refund(context.Context, *v1.RefundRequest) (*v1.RefundResponse, error)
 	// Reclaim records that a job succeeded. Call it on every success. If the job was refunded, it is charged again, even
 	// if that puts the wallet into debt. Otherwise no credits move. In both cases, later failures are not refunded.
@@ -187,6 +245,18 @@ type CreditServiceHandler interface {
 	// are spent before the wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return
 	// to the grant that paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
 	Grant(context.Context, *v1.GrantRequest) (*v1.GrantResponse, error)
+	// VoidGrant takes back one grant. What was spent of it is collected from the wallet's other credits, and the rest
+	// becomes debt, even beyond the debt cap. Credits that expired or were defunded are not taken again.
+	VoidGrant(context.Context, *v1.VoidGrantRequest) (*v1.VoidGrantResponse, error)
+	// UpdateGrant changes the expiry of a grant that has not expired.
+	UpdateGrant(context.Context, *v1.UpdateGrantRequest) (*v1.UpdateGrantResponse, error)
+	// SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A change
+	// applies from the next period, unless it is immediate.
+	SetPlan(context.Context, *v1.SetPlanRequest) (*v1.SetPlanResponse, error)
+	// EndPlan stops a recurring grant. The credits of the current period remain spendable until it ends.
+	EndPlan(context.Context, *v1.EndPlanRequest) (*v1.EndPlanResponse, error)
+	// UpdateWallet changes a wallet's policy or limits. Lowering the overdraft or debt cap does not affect existing debt.
+	UpdateWallet(context.Context, *v1.UpdateWalletRequest) (*v1.UpdateWalletResponse, error)
 	GetWallet(context.Context, *v1.GetWalletRequest) (*v1.GetWalletResponse, error)
 	ListWallets(context.Context, *v1.ListWalletsRequest) (*v1.ListWalletsResponse, error)
 	// Statement returns a page of a wallet's account statement up to a cutoff.
@@ -195,7 +265,8 @@ type CreditServiceHandler interface {
 	// attempt number to try again.
 	Charge(context.Context, *v1.ChargeRequest) (*v1.ChargeResponse, error)
 	// Refund returns a job's charge to the wallet, at most once. Call it on every failure. It is rejected with
-	// JOB_DELIVERED if the job's success was reported first.
+	// JOB_DELIVERED if the job's success was reported first. With an amount and a refund_id, it is instead a partial
+	// refund, which is final and also applies to a delivered job.
 	Refund(context.Context, *v1.RefundRequest) (*v1.RefundResponse, error)
 	// Reclaim records that a job succeeded. Call it on every success. If the job was refunded, it is charged again, even
 	// if that puts the wallet into debt. Otherwise no credits move. In both cases, later failures are not refunded.
@@ -216,6 +287,11 @@ func RegisterCreditServiceHandler(server *connect.Server, svc CreditServiceHandl
 	server.Register(
 		connect.Method{Spec: creditServiceCreateWalletSpec(), Handler: adapter.createWallet},
 		connect.Method{Spec: creditServiceGrantSpec(), Handler: adapter.grant},
+		connect.Method{Spec: creditServiceVoidGrantSpec(), Handler: adapter.voidGrant},
+		connect.Method{Spec: creditServiceUpdateGrantSpec(), Handler: adapter.updateGrant},
+		connect.Method{Spec: creditServiceSetPlanSpec(), Handler: adapter.setPlan},
+		connect.Method{Spec: creditServiceEndPlanSpec(), Handler: adapter.endPlan},
+		connect.Method{Spec: creditServiceUpdateWalletSpec(), Handler: adapter.updateWallet},
 		connect.Method{Spec: creditServiceGetWalletSpec(), Handler: adapter.getWallet},
 		connect.Method{Spec: creditServiceListWalletsSpec(), Handler: adapter.listWallets},
 		connect.Method{Spec: creditServiceStatementSpec(), Handler: adapter.statement},
@@ -238,6 +314,26 @@ func (UnimplementedCreditServiceHandler) CreateWallet(context.Context, *v1.Creat
 
 func (UnimplementedCreditServiceHandler) Grant(context.Context, *v1.GrantRequest) (*v1.GrantResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.CreditService.Grant is not implemented")
+}
+
+func (UnimplementedCreditServiceHandler) VoidGrant(context.Context, *v1.VoidGrantRequest) (*v1.VoidGrantResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.CreditService.VoidGrant is not implemented")
+}
+
+func (UnimplementedCreditServiceHandler) UpdateGrant(context.Context, *v1.UpdateGrantRequest) (*v1.UpdateGrantResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.CreditService.UpdateGrant is not implemented")
+}
+
+func (UnimplementedCreditServiceHandler) SetPlan(context.Context, *v1.SetPlanRequest) (*v1.SetPlanResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.CreditService.SetPlan is not implemented")
+}
+
+func (UnimplementedCreditServiceHandler) EndPlan(context.Context, *v1.EndPlanRequest) (*v1.EndPlanResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.CreditService.EndPlan is not implemented")
+}
+
+func (UnimplementedCreditServiceHandler) UpdateWallet(context.Context, *v1.UpdateWalletRequest) (*v1.UpdateWalletResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.CreditService.UpdateWallet is not implemented")
 }
 
 func (UnimplementedCreditServiceHandler) GetWallet(context.Context, *v1.GetWalletRequest) (*v1.GetWalletResponse, error) {
@@ -295,6 +391,46 @@ func (c *creditServiceClient) CreateWallet(ctx context.Context, req *v1.CreateWa
 func (c *creditServiceClient) Grant(ctx context.Context, req *v1.GrantRequest) (*v1.GrantResponse, error) {
 	var res v1.GrantResponse
 	if err := c.client.CallUnary(ctx, creditServiceGrantSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *creditServiceClient) VoidGrant(ctx context.Context, req *v1.VoidGrantRequest) (*v1.VoidGrantResponse, error) {
+	var res v1.VoidGrantResponse
+	if err := c.client.CallUnary(ctx, creditServiceVoidGrantSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *creditServiceClient) UpdateGrant(ctx context.Context, req *v1.UpdateGrantRequest) (*v1.UpdateGrantResponse, error) {
+	var res v1.UpdateGrantResponse
+	if err := c.client.CallUnary(ctx, creditServiceUpdateGrantSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *creditServiceClient) SetPlan(ctx context.Context, req *v1.SetPlanRequest) (*v1.SetPlanResponse, error) {
+	var res v1.SetPlanResponse
+	if err := c.client.CallUnary(ctx, creditServiceSetPlanSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *creditServiceClient) EndPlan(ctx context.Context, req *v1.EndPlanRequest) (*v1.EndPlanResponse, error) {
+	var res v1.EndPlanResponse
+	if err := c.client.CallUnary(ctx, creditServiceEndPlanSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *creditServiceClient) UpdateWallet(ctx context.Context, req *v1.UpdateWalletRequest) (*v1.UpdateWalletResponse, error) {
+	var res v1.UpdateWalletResponse
+	if err := c.client.CallUnary(ctx, creditServiceUpdateWalletSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -400,6 +536,66 @@ func (h creditServiceHandler) grant(ctx context.Context, _ connect.Spec, stream 
 		return err
 	}
 	res, err := h.svc.Grant(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h creditServiceHandler) voidGrant(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.VoidGrantRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.VoidGrant(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h creditServiceHandler) updateGrant(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.UpdateGrantRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.UpdateGrant(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h creditServiceHandler) setPlan(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.SetPlanRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.SetPlan(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h creditServiceHandler) endPlan(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.EndPlanRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.EndPlan(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h creditServiceHandler) updateWallet(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.UpdateWalletRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.UpdateWallet(ctx, &req)
 	if err != nil {
 		return err
 	}

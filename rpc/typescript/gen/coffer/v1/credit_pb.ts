@@ -4,7 +4,7 @@
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
-import type { BudgetState, LateCommit, OverCommit } from "./budget_pb.js";
+import type { BudgetLimits, BudgetState, LateCommit, OverCommit } from "./budget_pb.js";
 import { file_coffer_v1_budget } from "./budget_pb.js";
 import type { EntryType, GrantShare, Outcome, Receipt, TimelineEvent } from "./types_pb.js";
 import { file_coffer_v1_types } from "./types_pb.js";
@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/credit.proto.
  */
 export const file_coffer_v1_credit: GenFile = /*@__PURE__*/
-  fileDesc("ChZjb2ZmZXIvdjEvY3JlZGl0LnByb3RvEgljb2ZmZXIudjEi+QEKDFdhbGxldFBvbGljeRIXCg9vdmVyZHJhZnRfbWlub3IYASABKAMSFgoOZGVidF9jYXBfbWlub3IYAiABKAMSKgoLb3Zlcl9jb21taXQYAyABKAsyFS5jb2ZmZXIudjEuT3ZlckNvbW1pdBIqCgtsYXRlX3NldHRsZRgEIAEoDjIVLmNvZmZlci52MS5MYXRlQ29tbWl0Ei8KDG1heF9saWZldGltZRgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIvCgxyZWZ1bmRfZ3JhY2UYBiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24i5wIKBldhbGxldBIOCgZ3YWxsZXQYASABKAkSEAoIY3VycmVuY3kYAiABKAkSJQoFc3RhdGUYAyABKA4yFi5jb2ZmZXIudjEuQnVkZ2V0U3RhdGUSJwoGcG9saWN5GAQgASgLMhcuY29mZmVyLnYxLldhbGxldFBvbGljeRIvCgtjcmVhdGVfdGltZRgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASFQoNYmFsYW5jZV9taW5vchgGIAEoAxISCgpkZWJ0X21pbm9yGAcgASgDEhcKD3NwZW5kYWJsZV9taW5vchgIIAEoAxISCgpoZWxkX21pbm9yGAkgASgDEhMKC3NwZW50X21pbm9yGAogASgDEhUKDWdyYW50ZWRfbWlub3IYCyABKAMSDgoGbGltaXRzGAwgAygJEiYKBmdyYW50cxgNIAMoCzIWLmNvZmZlci52MS5XYWxsZXRHcmFudCKVAQoLV2FsbGV0R3JhbnQSDQoFZ3JhbnQYASABKAkSEgoKbGVmdF9taW5vchgCIAEoAxIQCghwcmlvcml0eRgDIAEoDRIvCgtleHBpcmVfdGltZRgEIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDQoFa2luZHMYBSADKAkSEQoJZW50cnlfc2VxGAYgASgEInAKE0NyZWF0ZVdhbGxldFJlcXVlc3QSDgoGd2FsbGV0GAEgASgJEhAKCGN1cnJlbmN5GAIgASgJEicKBnBvbGljeRgDIAEoCzIXLmNvZmZlci52MS5XYWxsZXRQb2xpY3kSDgoGbGltaXRzGAQgAygJIksKFENyZWF0ZVdhbGxldFJlc3BvbnNlEiEKBndhbGxldBgBIAEoCzIRLmNvZmZlci52MS5XYWxsZXQSEAoIcmVwbGF5ZWQYAiABKAgirwEKDEdyYW50UmVxdWVzdBIOCgZ3YWxsZXQYASABKAkSFAoMYW1vdW50X21pbm9yGAIgASgDEhAKCGN1cnJlbmN5GAMgASgJEhcKD2lkZW1wb3RlbmN5X2tleRgEIAEoCRItCgpleHBpcmVzX2luGAUgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhAKCHByaW9yaXR5GAYgASgNEg0KBWtpbmRzGAcgAygJIkQKDUdyYW50UmVzcG9uc2USIQoGd2FsbGV0GAEgASgLMhEuY29mZmVyLnYxLldhbGxldBIQCghyZXBsYXllZBgCIAEoCCIiChBHZXRXYWxsZXRSZXF1ZXN0Eg4KBndhbGxldBgBIAEoCSI2ChFHZXRXYWxsZXRSZXNwb25zZRIhCgZ3YWxsZXQYASABKAsyES5jb2ZmZXIudjEuV2FsbGV0IjsKEkxpc3RXYWxsZXRzUmVxdWVzdBIRCglwYWdlX3NpemUYASABKA0SEgoKcGFnZV90b2tlbhgCIAEoCSJSChNMaXN0V2FsbGV0c1Jlc3BvbnNlEiIKB3dhbGxldHMYASADKAsyES5jb2ZmZXIudjEuV2FsbGV0EhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSKpAQoQU3RhdGVtZW50UmVxdWVzdBIOCgZ3YWxsZXQYASABKAkSLQoJZnJvbV90aW1lGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIvCgtjdXRvZmZfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASEQoJcGFnZV9zaXplGAQgASgNEhIKCnBhZ2VfdG9rZW4YBSABKAkipQIKEVN0YXRlbWVudFJlc3BvbnNlEg4KBndhbGxldBgBIAEoCRIQCghjdXJyZW5jeRgCIAEoCRItCglmcm9tX3RpbWUYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEi8KC2N1dG9mZl90aW1lGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIdChVvcGVuaW5nX2JhbGFuY2VfbWlub3IYBSABKAMSHQoVY2xvc2luZ19iYWxhbmNlX21pbm9yGAYgASgDEiUKBHJvd3MYByADKAsyFy5jb2ZmZXIudjEuU3RhdGVtZW50Um93EhcKD25leHRfcGFnZV90b2tlbhgIIAEoCRIQCghzbmFwc2hvdBgJIAEoCCKGAgoMU3RhdGVtZW50Um93EigKBHRpbWUYASABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiIKBHR5cGUYAiABKA4yFC5jb2ZmZXIudjEuRW50cnlUeXBlEg4KBmpvYl9pZBgDIAEoCRIPCgdhdHRlbXB0GAQgASgNEhQKDGFtb3VudF9taW5vchgFIAEoAxIVCg1iYWxhbmNlX21pbm9yGAYgASgDEhEKCWVudHJ5X3NlcRgHIAEoBBIRCglyZWZlcnNfdG8YCCABKAQSDQoFY2F1c2UYCSABKAkSJQoGZ3JhbnRzGAogAygLMhUuY29mZmVyLnYxLkdyYW50U2hhcmUi8QEKDUNoYXJnZVJlcXVlc3QSDgoGam9iX2lkGAEgASgJEg8KB2F0dGVtcHQYAiABKA0SDgoGd2FsbGV0GAMgASgJEhQKDGFtb3VudF9taW5vchgEIAEoAxIQCghjdXJyZW5jeRgFIAEoCRI8CgphdHRyaWJ1dGVzGAYgAygLMiguY29mZmVyLnYxLkNoYXJnZVJlcXVlc3QuQXR0cmlidXRlc0VudHJ5EhYKDmNvcnJlbGF0aW9uX2lkGA8gASgJGjEKD0F0dHJpYnV0ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIjUKDkNoYXJnZVJlc3BvbnNlEiMKB291dGNvbWUYASABKAsyEi5jb2ZmZXIudjEuT3V0Y29tZSJYCg1SZWZ1bmRSZXF1ZXN0Eg4KBmpvYl9pZBgBIAEoCRIPCgdhdHRlbXB0GAIgASgNEg4KBndhbGxldBgDIAEoCRIWCg5jb3JyZWxhdGlvbl9pZBgPIAEoCSI1Cg5SZWZ1bmRSZXNwb25zZRIjCgdvdXRjb21lGAEgASgLMhIuY29mZmVyLnYxLk91dGNvbWUiZgobQ3JlZGl0U2VydmljZVJlY2xhaW1SZXF1ZXN0Eg4KBmpvYl9pZBgBIAEoCRIPCgdhdHRlbXB0GAIgASgNEg4KBndhbGxldBgDIAEoCRIWCg5jb3JyZWxhdGlvbl9pZBgPIAEoCSJDChxDcmVkaXRTZXJ2aWNlUmVjbGFpbVJlc3BvbnNlEiMKB291dGNvbWUYASABKAsyEi5jb2ZmZXIudjEuT3V0Y29tZSKVAgoLSG9sZFJlcXVlc3QSDgoGam9iX2lkGAEgASgJEg8KB2F0dGVtcHQYAiABKA0SDgoGd2FsbGV0GAMgASgJEhQKDGFtb3VudF9taW5vchgEIAEoAxIQCghjdXJyZW5jeRgFIAEoCRImCgN0dGwYBiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SOgoKYXR0cmlidXRlcxgHIAMoCzImLmNvZmZlci52MS5Ib2xkUmVxdWVzdC5BdHRyaWJ1dGVzRW50cnkSFgoOY29ycmVsYXRpb25faWQYDyABKAkaMQoPQXR0cmlidXRlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiMwoMSG9sZFJlc3BvbnNlEiMKB291dGNvbWUYASABKAsyEi5jb2ZmZXIudjEuT3V0Y29tZSKVAQoNU2V0dGxlUmVxdWVzdBIOCgZqb2JfaWQYASABKAkSDwoHYXR0ZW1wdBgCIAEoDRIOCgZ3YWxsZXQYAyABKAkSFAoMYW1vdW50X21pbm9yGAQgASgDEg8KB3BhcnRpYWwYBSABKAgSFAoMb3BlcmF0aW9uX2lkGAYgASgJEhYKDmNvcnJlbGF0aW9uX2lkGA8gASgJIjUKDlNldHRsZVJlc3BvbnNlEiMKB291dGNvbWUYASABKAsyEi5jb2ZmZXIudjEuT3V0Y29tZSJzChJSZWxlYXNlSG9sZFJlcXVlc3QSDgoGam9iX2lkGAEgASgJEg8KB2F0dGVtcHQYAiABKA0SDgoGd2FsbGV0GAMgASgJEhQKDG9wZXJhdGlvbl9pZBgEIAEoCRIWCg5jb3JyZWxhdGlvbl9pZBgPIAEoCSI6ChNSZWxlYXNlSG9sZFJlc3BvbnNlEiMKB291dGNvbWUYASABKAsyEi5jb2ZmZXIudjEuT3V0Y29tZSLeAgoDSm9iEg4KBmpvYl9pZBgBIAEoCRIPCgdhdHRlbXB0GAIgASgNEg4KBndhbGxldBgDIAEoCRIQCghjdXJyZW5jeRgEIAEoCRIiCgVzdGF0ZRgFIAEoDjITLmNvZmZlci52MS5Kb2JTdGF0ZRIUCgxhbW91bnRfbWlub3IYBiABKAMSEgoKaGVsZF9taW5vchgHIAEoAxIVCg1jaGFyZ2VkX21pbm9yGAggASgDEhYKDnJlZnVuZGVkX21pbm9yGAkgASgDEi8KC2NyZWF0ZV90aW1lGAogASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIvCgtleHBpcmVfdGltZRgLIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASJAoIcmVjZWlwdHMYDCADKAsyEi5jb2ZmZXIudjEuUmVjZWlwdBIPCgdvdmVyZHVlGA0gASgIIh8KDUdldEpvYlJlcXVlc3QSDgoGam9iX2lkGAEgASgJIl4KDkdldEpvYlJlc3BvbnNlEiAKCGF0dGVtcHRzGAEgAygLMg4uY29mZmVyLnYxLkpvYhIqCgh0aW1lbGluZRgCIAMoCzIYLmNvZmZlci52MS5UaW1lbGluZUV2ZW50KokCCghKb2JTdGF0ZRIZChVKT0JfU1RBVEVfVU5TUEVDSUZJRUQQABISCg5KT0JfU1RBVEVfTk9ORRABEhIKDkpPQl9TVEFURV9IRUxEEAISFQoRSk9CX1NUQVRFX0NIQVJHRUQQAxIWChJKT0JfU1RBVEVfUkVGVU5ERUQQBBIXChNKT0JfU1RBVEVfREVMSVZFUkVEEAUSFgoSSk9CX1NUQVRFX1JFTEVBU0VEEAYSFQoRSk9CX1NUQVRFX0VYUElSRUQQBxIWChJKT0JfU1RBVEVfUkVKRUNURUQQCBIXChNKT0JfU1RBVEVfQ0FOQ0VMTEVEEAkSEgoOSk9CX1NUQVRFX1ZPSUQQCjLtBgoNQ3JlZGl0U2VydmljZRJPCgxDcmVhdGVXYWxsZXQSHi5jb2ZmZXIudjEuQ3JlYXRlV2FsbGV0UmVxdWVzdBofLmNvZmZlci52MS5DcmVhdGVXYWxsZXRSZXNwb25zZRI6CgVHcmFudBIXLmNvZmZlci52MS5HcmFudFJlcXVlc3QaGC5jb2ZmZXIudjEuR3JhbnRSZXNwb25zZRJLCglHZXRXYWxsZXQSGy5jb2ZmZXIudjEuR2V0V2FsbGV0UmVxdWVzdBocLmNvZmZlci52MS5HZXRXYWxsZXRSZXNwb25zZSIDkAIBElEKC0xpc3RXYWxsZXRzEh0uY29mZmVyLnYxLkxpc3RXYWxsZXRzUmVxdWVzdBoeLmNvZmZlci52MS5MaXN0V2FsbGV0c1Jlc3BvbnNlIgOQAgESSwoJU3RhdGVtZW50EhsuY29mZmVyLnYxLlN0YXRlbWVudFJlcXVlc3QaHC5jb2ZmZXIudjEuU3RhdGVtZW50UmVzcG9uc2UiA5ACARI9CgZDaGFyZ2USGC5jb2ZmZXIudjEuQ2hhcmdlUmVxdWVzdBoZLmNvZmZlci52MS5DaGFyZ2VSZXNwb25zZRI9CgZSZWZ1bmQSGC5jb2ZmZXIudjEuUmVmdW5kUmVxdWVzdBoZLmNvZmZlci52MS5SZWZ1bmRSZXNwb25zZRJaCgdSZWNsYWltEiYuY29mZmVyLnYxLkNyZWRpdFNlcnZpY2VSZWNsYWltUmVxdWVzdBonLmNvZmZlci52MS5DcmVkaXRTZXJ2aWNlUmVjbGFpbVJlc3BvbnNlEjcKBEhvbGQSFi5jb2ZmZXIudjEuSG9sZFJlcXVlc3QaFy5jb2ZmZXIudjEuSG9sZFJlc3BvbnNlEj0KBlNldHRsZRIYLmNvZmZlci52MS5TZXR0bGVSZXF1ZXN0GhkuY29mZmVyLnYxLlNldHRsZVJlc3BvbnNlEkwKC1JlbGVhc2VIb2xkEh0uY29mZmVyLnYxLlJlbGVhc2VIb2xkUmVxdWVzdBoeLmNvZmZlci52MS5SZWxlYXNlSG9sZFJlc3BvbnNlEkIKBkdldEpvYhIYLmNvZmZlci52MS5HZXRKb2JSZXF1ZXN0GhkuY29mZmVyLnYxLkdldEpvYlJlc3BvbnNlIgOQAgFCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM", [file_coffer_v1_budget, file_coffer_v1_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("ChZjb2ZmZXIvdjEvY3JlZGl0LnByb3RvEgljb2ZmZXIudjEi+QEKDFdhbGxldFBvbGljeRIXCg9vdmVyZHJhZnRfbWlub3IYASABKAMSFgoOZGVidF9jYXBfbWlub3IYAiABKAMSKgoLb3Zlcl9jb21taXQYAyABKAsyFS5jb2ZmZXIudjEuT3ZlckNvbW1pdBIqCgtsYXRlX3NldHRsZRgEIAEoDjIVLmNvZmZlci52MS5MYXRlQ29tbWl0Ei8KDG1heF9saWZldGltZRgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIvCgxyZWZ1bmRfZ3JhY2UYBiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iwgMKBldhbGxldBIOCgZ3YWxsZXQYASABKAkSEAoIY3VycmVuY3kYAiABKAkSJQoFc3RhdGUYAyABKA4yFi5jb2ZmZXIudjEuQnVkZ2V0U3RhdGUSJwoGcG9saWN5GAQgASgLMhcuY29mZmVyLnYxLldhbGxldFBvbGljeRIvCgtjcmVhdGVfdGltZRgFIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASFQoNYmFsYW5jZV9taW5vchgGIAEoAxISCgpkZWJ0X21pbm9yGAcgASgDEhcKD3NwZW5kYWJsZV9taW5vchgIIAEoAxISCgpoZWxkX21pbm9yGAkgASgDEhMKC3NwZW50X21pbm9yGAogASgDEhUKDWdyYW50ZWRfbWlub3IYCyABKAMSDgoGbGltaXRzGAwgAygJEiYKBmdyYW50cxgNIAMoCzIWLmNvZmZlci52MS5XYWxsZXRHcmFudBIkCgVwbGFucxgOIAMoCzIVLmNvZmZlci52MS5XYWxsZXRQbGFuEjMKEHNjaGVkdWxlZF9ncmFudHMYDyADKAsyGS5jb2ZmZXIudjEuU2NoZWR1bGVkR3JhbnQiygIKCldhbGxldFBsYW4SDAoEcGxhbhgBIAEoCRIUCgxhbW91bnRfbWlub3IYAiABKAMSJQoGcGVyaW9kGAMgASgOMhUuY29mZmVyLnYxLlBsYW5QZXJpb2QSLwoLYW5jaG9yX3RpbWUYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEhEKCXRpbWVfem9uZRgFIAEoCRIaChJyb2xsb3Zlcl9jYXBfbWlub3IYBiABKAMSEAoIcHJpb3JpdHkYByABKA0SDQoFa2luZHMYCCADKAkSLAoIZW5kX3RpbWUYCSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEjMKD25leHRfZ3JhbnRfdGltZRgKIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDQoFZ3JhbnQYCyABKAkitwEKDlNjaGVkdWxlZEdyYW50Eg0KBWdyYW50GAEgASgJEhQKDGFtb3VudF9taW5vchgCIAEoAxIQCghwcmlvcml0eRgDIAEoDRINCgVraW5kcxgEIAMoCRIuCgpzdGFydF90aW1lGAUgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIvCgtleHBpcmVfdGltZRgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAilQEKC1dhbGxldEdyYW50Eg0KBWdyYW50GAEgASgJEhIKCmxlZnRfbWlub3IYAiABKAMSEAoIcHJpb3JpdHkYAyABKA0SLwoLZXhwaXJlX3RpbWUYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg0KBWtpbmRzGAUgAygJEhEKCWVudHJ5X3NlcRgGIAEoBCJwChNDcmVhdGVXYWxsZXRSZXF1ZXN0Eg4KBndhbGxldBgBIAEoCRIQCghjdXJyZW5jeRgCIAEoCRInCgZwb2xpY3kYAyABKAsyFy5jb2ZmZXIudjEuV2FsbGV0UG9saWN5Eg4KBmxpbWl0cxgEIAMoCSJLChRDcmVhdGVXYWxsZXRSZXNwb25zZRIhCgZ3YWxsZXQYASABKAsyES5jb2ZmZXIudjEuV2FsbGV0EhAKCHJlcGxheWVkGAIgASgIIpACCgxHcmFudFJlcXVlc3QSDgoGd2FsbGV0GAEgASgJEhQKDGFtb3VudF9taW5vchgCIAEoAxIQCghjdXJyZW5jeRgDIAEoCRIXCg9pZGVtcG90ZW5jeV9rZXkYBCABKAkSLQoKZXhwaXJlc19pbhgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIQCghwcmlvcml0eRgGIAEoDRINCgVraW5kcxgHIAMoCRIuCgpzdGFydF90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIvCgtleHBpcmVfdGltZRgJIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAiRAoNR3JhbnRSZXNwb25zZRIhCgZ3YWxsZXQYASABKAsyES5jb2ZmZXIudjEuV2FsbGV0EhAKCHJlcGxheWVkGAIgASgIIl4KEFZvaWRHcmFudFJlcXVlc3QSDgoGd2FsbGV0GAEgASgJEhcKD2lkZW1wb3RlbmN5X2tleRgCIAEoCRINCgVncmFudBgDIAEoCRISCgprZWVwX3NwZW50GAQgASgIIl8KEVZvaWRHcmFudFJlc3BvbnNlEiEKBndhbGxldBgBIAEoCzIRLmNvZmZlci52MS5XYWxsZXQSEAoIcmVwbGF5ZWQYAiABKAgSFQoNcmVtb3ZlZF9taW5vchgDIAEoAyKUAQoSVXBkYXRlR3JhbnRSZXF1ZXN0Eg4KBndhbGxldBgBIAEoCRIXCg9pZGVtcG90ZW5jeV9rZXkYAiABKAkSDQoFZ3JhbnQYAyABKAkSLwoLZXhwaXJlX3RpbWUYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEhUKDW5ldmVyX2V4cGlyZXMYBSABKAgiSgoTVXBkYXRlR3JhbnRSZXNwb25zZRIhCgZ3YWxsZXQYASABKAsyES5jb2ZmZXIudjEuV2FsbGV0EhAKCHJlcGxheWVkGAIgASgIItgCCg5TZXRQbGFuUmVxdWVzdBIOCgZ3YWxsZXQYASABKAkSFwoPaWRlbXBvdGVuY3lfa2V5GAIgASgJEgwKBHBsYW4YAyABKAkSFAoMYW1vdW50X21pbm9yGAQgASgDEhAKCGN1cnJlbmN5GAUgASgJEiUKBnBlcmlvZBgGIAEoDjIVLmNvZmZlci52MS5QbGFuUGVyaW9kEi8KC2FuY2hvcl90aW1lGAcgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCgl0aW1lX3pvbmUYCCABKAkSGgoScm9sbG92ZXJfY2FwX21pbm9yGAkgASgDEhAKCHByaW9yaXR5GAogASgNEg0KBWtpbmRzGAsgAygJEiwKCGVuZF90aW1lGAwgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCglpbW1lZGlhdGUYDSABKAgiRgoPU2V0UGxhblJlc3BvbnNlEiEKBndhbGxldBgBIAEoCzIRLmNvZmZlci52MS5XYWxsZXQSEAoIcmVwbGF5ZWQYAiABKAgiRwoORW5kUGxhblJlcXVlc3QSDgoGd2FsbGV0GAEgASgJEhcKD2lkZW1wb3RlbmN5X2tleRgCIAEoCRIMCgRwbGFuGAMgASgJIkYKD0VuZFBsYW5SZXNwb25zZRIhCgZ3YWxsZXQYASABKAsyES5jb2ZmZXIudjEuV2FsbGV0EhAKCHJlcGxheWVkGAIgASgIIoMDChNVcGRhdGVXYWxsZXRSZXF1ZXN0Eg4KBndhbGxldBgBIAEoCRIXCg9pZGVtcG90ZW5jeV9rZXkYAiABKAkSHAoPb3ZlcmRyYWZ0X21pbm9yGAMgASgDSACIAQESGwoOZGVidF9jYXBfbWlub3IYBCABKANIAYgBARIqCgtvdmVyX2NvbW1pdBgFIAEoCzIVLmNvZmZlci52MS5PdmVyQ29tbWl0EioKC2xhdGVfc2V0dGxlGAYgASgOMhUuY29mZmVyLnYxLkxhdGVDb21taXQSLwoMbWF4X2xpZmV0aW1lGAcgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi8KDHJlZnVuZF9ncmFjZRgIIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhInCgZsaW1pdHMYCSABKAsyFy5jb2ZmZXIudjEuQnVkZ2V0TGltaXRzQhIKEF9vdmVyZHJhZnRfbWlub3JCEQoPX2RlYnRfY2FwX21pbm9yIksKFFVwZGF0ZVdhbGxldFJlc3BvbnNlEiEKBndhbGxldBgBIAEoCzIRLmNvZmZlci52MS5XYWxsZXQSEAoIcmVwbGF5ZWQYAiABKAgiIgoQR2V0V2FsbGV0UmVxdWVzdBIOCgZ3YWxsZXQYASABKAkiNgoRR2V0V2FsbGV0UmVzcG9uc2USIQoGd2FsbGV0GAEgASgLMhEuY29mZmVyLnYxLldhbGxldCI7ChJMaXN0V2FsbGV0c1JlcXVlc3QSEQoJcGFnZV9zaXplGAEgASgNEhIKCnBhZ2VfdG9rZW4YAiABKAkiUgoTTGlzdFdhbGxldHNSZXNwb25zZRIiCgd3YWxsZXRzGAEgAygLMhEuY29mZmVyLnYxLldhbGxldBIXCg9uZXh0X3BhZ2VfdG9rZW4YAiABKAkiuQEKEFN0YXRlbWVudFJlcXVlc3QSDgoGd2FsbGV0GAEgASgJEi0KCWZyb21fdGltZRgCIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASLwoLY3V0b2ZmX3RpbWUYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEhEKCXBhZ2Vfc2l6ZRgEIAEoDRISCgpwYWdlX3Rva2VuGAUgASgJEg4KBmJ5X2pvYhgGIAEoCCKlAgoRU3RhdGVtZW50UmVzcG9uc2USDgoGd2FsbGV0GAEgASgJEhAKCGN1cnJlbmN5GAIgASgJEi0KCWZyb21fdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASLwoLY3V0b2ZmX3RpbWUYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEh0KFW9wZW5pbmdfYmFsYW5jZV9taW5vchgFIAEoAxIdChVjbG9zaW5nX2JhbGFuY2VfbWlub3IYBiABKAMSJQoEcm93cxgHIAMoCzIXLmNvZmZlci52MS5TdGF0ZW1lbnRSb3cSFwoPbmV4dF9wYWdlX3Rva2VuGAggASgJEhAKCHNuYXBzaG90GAkgASgIIoYCCgxTdGF0ZW1lbnRSb3cSKAoEdGltZRgBIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASIgoEdHlwZRgCIAEoDjIULmNvZmZlci52MS5FbnRyeVR5cGUSDgoGam9iX2lkGAMgASgJEg8KB2F0dGVtcHQYBCABKA0SFAoMYW1vdW50X21pbm9yGAUgASgDEhUKDWJhbGFuY2VfbWlub3IYBiABKAMSEQoJZW50cnlfc2VxGAcgASgEEhEKCXJlZmVyc190bxgIIAEoBBINCgVjYXVzZRgJIAEoCRIlCgZncmFudHMYCiADKAsyFS5jb2ZmZXIudjEuR3JhbnRTaGFyZSLxAQoNQ2hhcmdlUmVxdWVzdBIOCgZqb2JfaWQYASABKAkSDwoHYXR0ZW1wdBgCIAEoDRIOCgZ3YWxsZXQYAyABKAkSFAoMYW1vdW50X21pbm9yGAQgASgDEhAKCGN1cnJlbmN5GAUgASgJEjwKCmF0dHJpYnV0ZXMYBiADKAsyKC5jb2ZmZXIudjEuQ2hhcmdlUmVxdWVzdC5BdHRyaWJ1dGVzRW50cnkSFgoOY29ycmVsYXRpb25faWQYDyABKAkaMQoPQXR0cmlidXRlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiNQoOQ2hhcmdlUmVzcG9uc2USIwoHb3V0Y29tZRgBIAEoCzISLmNvZmZlci52MS5PdXRjb21lIoEBCg1SZWZ1bmRSZXF1ZXN0Eg4KBmpvYl9pZBgBIAEoCRIPCgdhdHRlbXB0GAIgASgNEg4KBndhbGxldBgDIAEoCRIUCgxhbW91bnRfbWlub3IYBCABKAMSEQoJcmVmdW5kX2lkGAUgASgJEhYKDmNvcnJlbGF0aW9uX2lkGA8gASgJIjUKDlJlZnVuZFJlc3BvbnNlEiMKB291dGNvbWUYASABKAsyEi5jb2ZmZXIudjEuT3V0Y29tZSJmChtDcmVkaXRTZXJ2aWNlUmVjbGFpbVJlcXVlc3QSDgoGam9iX2lkGAEgASgJEg8KB2F0dGVtcHQYAiABKA0SDgoGd2FsbGV0GAMgASgJEhYKDmNvcnJlbGF0aW9uX2lkGA8gASgJIkMKHENyZWRpdFNlcnZpY2VSZWNsYWltUmVzcG9uc2USIwoHb3V0Y29tZRgBIAEoCzISLmNvZmZlci52MS5PdXRjb21lIpUCCgtIb2xkUmVxdWVzdBIOCgZqb2JfaWQYASABKAkSDwoHYXR0ZW1wdBgCIAEoDRIOCgZ3YWxsZXQYAyABKAkSFAoMYW1vdW50X21pbm9yGAQgASgDEhAKCGN1cnJlbmN5GAUgASgJEiYKA3R0bBgGIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhI6CgphdHRyaWJ1dGVzGAcgAygLMiYuY29mZmVyLnYxLkhvbGRSZXF1ZXN0LkF0dHJpYnV0ZXNFbnRyeRIWCg5jb3JyZWxhdGlvbl9pZBgPIAEoCRoxCg9BdHRyaWJ1dGVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASIzCgxIb2xkUmVzcG9uc2USIwoHb3V0Y29tZRgBIAEoCzISLmNvZmZlci52MS5PdXRjb21lIpUBCg1TZXR0bGVSZXF1ZXN0Eg4KBmpvYl9pZBgBIAEoCRIPCgdhdHRlbXB0GAIgASgNEg4KBndhbGxldBgDIAEoCRIUCgxhbW91bnRfbWlub3IYBCABKAMSDwoHcGFydGlhbBgFIAEoCBIUCgxvcGVyYXRpb25faWQYBiABKAkSFgoOY29ycmVsYXRpb25faWQYDyABKAkiNQoOU2V0dGxlUmVzcG9uc2USIwoHb3V0Y29tZRgBIAEoCzISLmNvZmZlci52MS5PdXRjb21lInMKElJlbGVhc2VIb2xkUmVxdWVzdBIOCgZqb2JfaWQYASABKAkSDwoHYXR0ZW1wdBgCIAEoDRIOCgZ3YWxsZXQYAyABKAkSFAoMb3BlcmF0aW9uX2lkGAQgASgJEhYKDmNvcnJlbGF0aW9uX2lkGA8gASgJIjoKE1JlbGVhc2VIb2xkUmVzcG9uc2USIwoHb3V0Y29tZRgBIAEoCzISLmNvZmZlci52MS5PdXRjb21lIt4CCgNKb2ISDgoGam9iX2lkGAEgASgJEg8KB2F0dGVtcHQYAiABKA0SDgoGd2FsbGV0GAMgASgJEhAKCGN1cnJlbmN5GAQgASgJEiIKBXN0YXRlGAUgASgOMhMuY29mZmVyLnYxLkpvYlN0YXRlEhQKDGFtb3VudF9taW5vchgGIAEoAxISCgpoZWxkX21pbm9yGAcgASgDEhUKDWNoYXJnZWRfbWlub3IYCCABKAMSFgoOcmVmdW5kZWRfbWlub3IYCSABKAMSLwoLY3JlYXRlX3RpbWUYCiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEi8KC2V4cGlyZV90aW1lGAsgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIkCghyZWNlaXB0cxgMIAMoCzISLmNvZmZlci52MS5SZWNlaXB0Eg8KB292ZXJkdWUYDSABKAgiHwoNR2V0Sm9iUmVxdWVzdBIOCgZqb2JfaWQYASABKAkiXgoOR2V0Sm9iUmVzcG9uc2USIAoIYXR0ZW1wdHMYASADKAsyDi5jb2ZmZXIudjEuSm9iEioKCHRpbWVsaW5lGAIgAygLMhguY29mZmVyLnYxLlRpbWVsaW5lRXZlbnQqgQEKClBsYW5QZXJpb2QSGwoXUExBTl9QRVJJT0RfVU5TUEVDSUZJRUQQABITCg9QTEFOX1BFUklPRF9EQVkQARIUChBQTEFOX1BFUklPRF9XRUVLEAISFQoRUExBTl9QRVJJT0RfTU9OVEgQAxIUChBQTEFOX1BFUklPRF9ZRUFSEAQqiQIKCEpvYlN0YXRlEhkKFUpPQl9TVEFURV9VTlNQRUNJRklFRBAAEhIKDkpPQl9TVEFURV9OT05FEAESEgoOSk9CX1NUQVRFX0hFTEQQAhIVChFKT0JfU1RBVEVfQ0hBUkdFRBADEhYKEkpPQl9TVEFURV9SRUZVTkRFRBAEEhcKE0pPQl9TVEFURV9ERUxJVkVSRUQQBRIWChJKT0JfU1RBVEVfUkVMRUFTRUQQBhIVChFKT0JfU1RBVEVfRVhQSVJFRBAHEhYKEkpPQl9TVEFURV9SRUpFQ1RFRBAIEhcKE0pPQl9TVEFURV9DQU5DRUxMRUQQCRISCg5KT0JfU1RBVEVfVk9JRBAKMtgJCg1DcmVkaXRTZXJ2aWNlEk8KDENyZWF0ZVdhbGxldBIeLmNvZmZlci52MS5DcmVhdGVXYWxsZXRSZXF1ZXN0Gh8uY29mZmVyLnYxLkNyZWF0ZVdhbGxldFJlc3BvbnNlEjoKBUdyYW50EhcuY29mZmVyLnYxLkdyYW50UmVxdWVzdBoYLmNvZmZlci52MS5HcmFudFJlc3BvbnNlEkYKCVZvaWRHcmFudBIbLmNvZmZlci52MS5Wb2lkR3JhbnRSZXF1ZXN0GhwuY29mZmVyLnYxLlZvaWRHcmFudFJlc3BvbnNlEkwKC1VwZGF0ZUdyYW50Eh0uY29mZmVyLnYxLlVwZGF0ZUdyYW50UmVxdWVzdBoeLmNvZmZlci52MS5VcGRhdGVHcmFudFJlc3BvbnNlEkAKB1NldFBsYW4SGS5jb2ZmZXIudjEuU2V0UGxhblJlcXVlc3QaGi5jb2ZmZXIudjEuU2V0UGxhblJlc3BvbnNlEkAKB0VuZFBsYW4SGS5jb2ZmZXIudjEuRW5kUGxhblJlcXVlc3QaGi5jb2ZmZXIudjEuRW5kUGxhblJlc3BvbnNlEk8KDFVwZGF0ZVdhbGxldBIeLmNvZmZlci52MS5VcGRhdGVXYWxsZXRSZXF1ZXN0Gh8uY29mZmVyLnYxLlVwZGF0ZVdhbGxldFJlc3BvbnNlEksKCUdldFdhbGxldBIbLmNvZmZlci52MS5HZXRXYWxsZXRSZXF1ZXN0GhwuY29mZmVyLnYxLkdldFdhbGxldFJlc3BvbnNlIgOQAgESUQoLTGlzdFdhbGxldHMSHS5jb2ZmZXIudjEuTGlzdFdhbGxldHNSZXF1ZXN0Gh4uY29mZmVyLnYxLkxpc3RXYWxsZXRzUmVzcG9uc2UiA5ACARJLCglTdGF0ZW1lbnQSGy5jb2ZmZXIudjEuU3RhdGVtZW50UmVxdWVzdBocLmNvZmZlci52MS5TdGF0ZW1lbnRSZXNwb25zZSIDkAIBEj0KBkNoYXJnZRIYLmNvZmZlci52MS5DaGFyZ2VSZXF1ZXN0GhkuY29mZmVyLnYxLkNoYXJnZVJlc3BvbnNlEj0KBlJlZnVuZBIYLmNvZmZlci52MS5SZWZ1bmRSZXF1ZXN0GhkuY29mZmVyLnYxLlJlZnVuZFJlc3BvbnNlEloKB1JlY2xhaW0SJi5jb2ZmZXIudjEuQ3JlZGl0U2VydmljZVJlY2xhaW1SZXF1ZXN0GicuY29mZmVyLnYxLkNyZWRpdFNlcnZpY2VSZWNsYWltUmVzcG9uc2USNwoESG9sZBIWLmNvZmZlci52MS5Ib2xkUmVxdWVzdBoXLmNvZmZlci52MS5Ib2xkUmVzcG9uc2USPQoGU2V0dGxlEhguY29mZmVyLnYxLlNldHRsZVJlcXVlc3QaGS5jb2ZmZXIudjEuU2V0dGxlUmVzcG9uc2USTAoLUmVsZWFzZUhvbGQSHS5jb2ZmZXIudjEuUmVsZWFzZUhvbGRSZXF1ZXN0Gh4uY29mZmVyLnYxLlJlbGVhc2VIb2xkUmVzcG9uc2USQgoGR2V0Sm9iEhguY29mZmVyLnYxLkdldEpvYlJlcXVlc3QaGS5jb2ZmZXIudjEuR2V0Sm9iUmVzcG9uc2UiA5ACAUI+WjxnaXRodWIuY29tL2NvZmZlci1sZWRnZXIvY29mZmVyL3Byb3RvL2dlbi9jb2ZmZXIvdjE7Y29mZmVydjFiBnByb3RvMw", [file_coffer_v1_budget, file_coffer_v1_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * @generated from message coffer.v1.WalletPolicy
@@ -156,6 +156,18 @@ export type Wallet = Message<"coffer.v1.Wallet"> & {
    * @generated from field: repeated coffer.v1.WalletGrant grants = 13;
    */
   grants: WalletGrant[];
+
+  /**
+   * @generated from field: repeated coffer.v1.WalletPlan plans = 14;
+   */
+  plans: WalletPlan[];
+
+  /**
+   * Grants that have not started. They are not part of the balance.
+   *
+   * @generated from field: repeated coffer.v1.ScheduledGrant scheduled_grants = 15;
+   */
+  scheduledGrants: ScheduledGrant[];
 };
 
 /**
@@ -164,6 +176,126 @@ export type Wallet = Message<"coffer.v1.Wallet"> & {
  */
 export const WalletSchema: GenMessage<Wallet> = /*@__PURE__*/
   messageDesc(file_coffer_v1_credit, 1);
+
+/**
+ * WalletPlan is a recurring grant. SetPlanRequest describes its terms.
+ *
+ * @generated from message coffer.v1.WalletPlan
+ */
+export type WalletPlan = Message<"coffer.v1.WalletPlan"> & {
+  /**
+   * @generated from field: string plan = 1;
+   */
+  plan: string;
+
+  /**
+   * @generated from field: int64 amount_minor = 2;
+   */
+  amountMinor: bigint;
+
+  /**
+   * @generated from field: coffer.v1.PlanPeriod period = 3;
+   */
+  period: PlanPeriod;
+
+  /**
+   * @generated from field: google.protobuf.Timestamp anchor_time = 4;
+   */
+  anchorTime?: Timestamp | undefined;
+
+  /**
+   * @generated from field: string time_zone = 5;
+   */
+  timeZone: string;
+
+  /**
+   * @generated from field: int64 rollover_cap_minor = 6;
+   */
+  rolloverCapMinor: bigint;
+
+  /**
+   * @generated from field: uint32 priority = 7;
+   */
+  priority: number;
+
+  /**
+   * @generated from field: repeated string kinds = 8;
+   */
+  kinds: string[];
+
+  /**
+   * @generated from field: google.protobuf.Timestamp end_time = 9;
+   */
+  endTime?: Timestamp | undefined;
+
+  /**
+   * Unset if the plan grants nothing more.
+   *
+   * @generated from field: google.protobuf.Timestamp next_grant_time = 10;
+   */
+  nextGrantTime?: Timestamp | undefined;
+
+  /**
+   * The grant of the current period: the plan's name and the local date on which it was granted, such as
+   * "pro/2026-03-03". Empty before the first period.
+   *
+   * @generated from field: string grant = 11;
+   */
+  grant: string;
+};
+
+/**
+ * Describes the message coffer.v1.WalletPlan.
+ * Use `create(WalletPlanSchema)` to create a new message.
+ */
+export const WalletPlanSchema: GenMessage<WalletPlan> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_credit, 2);
+
+/**
+ * @generated from message coffer.v1.ScheduledGrant
+ */
+export type ScheduledGrant = Message<"coffer.v1.ScheduledGrant"> & {
+  /**
+   * The idempotency key of the request that created the grant.
+   *
+   * @generated from field: string grant = 1;
+   */
+  grant: string;
+
+  /**
+   * @generated from field: int64 amount_minor = 2;
+   */
+  amountMinor: bigint;
+
+  /**
+   * @generated from field: uint32 priority = 3;
+   */
+  priority: number;
+
+  /**
+   * @generated from field: repeated string kinds = 4;
+   */
+  kinds: string[];
+
+  /**
+   * @generated from field: google.protobuf.Timestamp start_time = 5;
+   */
+  startTime?: Timestamp | undefined;
+
+  /**
+   * Unset if the grant never expires.
+   *
+   * @generated from field: google.protobuf.Timestamp expire_time = 6;
+   */
+  expireTime?: Timestamp | undefined;
+};
+
+/**
+ * Describes the message coffer.v1.ScheduledGrant.
+ * Use `create(ScheduledGrantSchema)` to create a new message.
+ */
+export const ScheduledGrantSchema: GenMessage<ScheduledGrant> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_credit, 3);
 
 /**
  * @generated from message coffer.v1.WalletGrant
@@ -213,7 +345,7 @@ export type WalletGrant = Message<"coffer.v1.WalletGrant"> & {
  * Use `create(WalletGrantSchema)` to create a new message.
  */
 export const WalletGrantSchema: GenMessage<WalletGrant> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 2);
+  messageDesc(file_coffer_v1_credit, 4);
 
 /**
  * @generated from message coffer.v1.CreateWalletRequest
@@ -225,6 +357,9 @@ export type CreateWalletRequest = Message<"coffer.v1.CreateWalletRequest"> & {
   wallet: string;
 
   /**
+   * An ISO 4217 code or a custom unit, such as CREDIT. A custom unit can end in a slash and its number of decimals,
+   * from 0 to 9: the minor unit of USD/6 is a millionth of a dollar.
+   *
    * @generated from field: string currency = 2;
    */
   currency: string;
@@ -247,7 +382,7 @@ export type CreateWalletRequest = Message<"coffer.v1.CreateWalletRequest"> & {
  * Use `create(CreateWalletRequestSchema)` to create a new message.
  */
 export const CreateWalletRequestSchema: GenMessage<CreateWalletRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 3);
+  messageDesc(file_coffer_v1_credit, 5);
 
 /**
  * @generated from message coffer.v1.CreateWalletResponse
@@ -269,7 +404,7 @@ export type CreateWalletResponse = Message<"coffer.v1.CreateWalletResponse"> & {
  * Use `create(CreateWalletResponseSchema)` to create a new message.
  */
 export const CreateWalletResponseSchema: GenMessage<CreateWalletResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 4);
+  messageDesc(file_coffer_v1_credit, 6);
 
 /**
  * @generated from message coffer.v1.GrantRequest
@@ -318,6 +453,20 @@ export type GrantRequest = Message<"coffer.v1.GrantRequest"> & {
    * @generated from field: repeated string kinds = 7;
    */
   kinds: string[];
+
+  /**
+   * When the credits join the balance. Defaults to now. If it is set, expires_in counts from it.
+   *
+   * @generated from field: google.protobuf.Timestamp start_time = 8;
+   */
+  startTime?: Timestamp | undefined;
+
+  /**
+   * When the credits expire. It must be in the future, and excludes expires_in.
+   *
+   * @generated from field: google.protobuf.Timestamp expire_time = 9;
+   */
+  expireTime?: Timestamp | undefined;
 };
 
 /**
@@ -325,7 +474,7 @@ export type GrantRequest = Message<"coffer.v1.GrantRequest"> & {
  * Use `create(GrantRequestSchema)` to create a new message.
  */
 export const GrantRequestSchema: GenMessage<GrantRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 5);
+  messageDesc(file_coffer_v1_credit, 7);
 
 /**
  * @generated from message coffer.v1.GrantResponse
@@ -347,7 +496,397 @@ export type GrantResponse = Message<"coffer.v1.GrantResponse"> & {
  * Use `create(GrantResponseSchema)` to create a new message.
  */
 export const GrantResponseSchema: GenMessage<GrantResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 6);
+  messageDesc(file_coffer_v1_credit, 8);
+
+/**
+ * @generated from message coffer.v1.VoidGrantRequest
+ */
+export type VoidGrantRequest = Message<"coffer.v1.VoidGrantRequest"> & {
+  /**
+   * @generated from field: string wallet = 1;
+   */
+  wallet: string;
+
+  /**
+   * Makes retries safe: requests with the same key take effect only once.
+   *
+   * @generated from field: string idempotency_key = 2;
+   */
+  idempotencyKey: string;
+
+  /**
+   * The idempotency key of the request that created the grant, or WalletPlan.grant.
+   *
+   * @generated from field: string grant = 3;
+   */
+  grant: string;
+
+  /**
+   * If true, only the unspent credits are removed. The grant must have an expiry, a start, a priority or kinds.
+   *
+   * @generated from field: bool keep_spent = 4;
+   */
+  keepSpent: boolean;
+};
+
+/**
+ * Describes the message coffer.v1.VoidGrantRequest.
+ * Use `create(VoidGrantRequestSchema)` to create a new message.
+ */
+export const VoidGrantRequestSchema: GenMessage<VoidGrantRequest> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_credit, 9);
+
+/**
+ * @generated from message coffer.v1.VoidGrantResponse
+ */
+export type VoidGrantResponse = Message<"coffer.v1.VoidGrantResponse"> & {
+  /**
+   * @generated from field: coffer.v1.Wallet wallet = 1;
+   */
+  wallet?: Wallet | undefined;
+
+  /**
+   * @generated from field: bool replayed = 2;
+   */
+  replayed: boolean;
+
+  /**
+   * The amount by which the wallet's balance decreased.
+   *
+   * @generated from field: int64 removed_minor = 3;
+   */
+  removedMinor: bigint;
+};
+
+/**
+ * Describes the message coffer.v1.VoidGrantResponse.
+ * Use `create(VoidGrantResponseSchema)` to create a new message.
+ */
+export const VoidGrantResponseSchema: GenMessage<VoidGrantResponse> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_credit, 10);
+
+/**
+ * @generated from message coffer.v1.UpdateGrantRequest
+ */
+export type UpdateGrantRequest = Message<"coffer.v1.UpdateGrantRequest"> & {
+  /**
+   * @generated from field: string wallet = 1;
+   */
+  wallet: string;
+
+  /**
+   * Makes retries safe: requests with the same key take effect only once.
+   *
+   * @generated from field: string idempotency_key = 2;
+   */
+  idempotencyKey: string;
+
+  /**
+   * The idempotency key of the request that created the grant.
+   *
+   * @generated from field: string grant = 3;
+   */
+  grant: string;
+
+  /**
+   * The new expiry, in the future. Set either this field or never_expires.
+   *
+   * @generated from field: google.protobuf.Timestamp expire_time = 4;
+   */
+  expireTime?: Timestamp | undefined;
+
+  /**
+   * @generated from field: bool never_expires = 5;
+   */
+  neverExpires: boolean;
+};
+
+/**
+ * Describes the message coffer.v1.UpdateGrantRequest.
+ * Use `create(UpdateGrantRequestSchema)` to create a new message.
+ */
+export const UpdateGrantRequestSchema: GenMessage<UpdateGrantRequest> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_credit, 11);
+
+/**
+ * @generated from message coffer.v1.UpdateGrantResponse
+ */
+export type UpdateGrantResponse = Message<"coffer.v1.UpdateGrantResponse"> & {
+  /**
+   * @generated from field: coffer.v1.Wallet wallet = 1;
+   */
+  wallet?: Wallet | undefined;
+
+  /**
+   * @generated from field: bool replayed = 2;
+   */
+  replayed: boolean;
+};
+
+/**
+ * Describes the message coffer.v1.UpdateGrantResponse.
+ * Use `create(UpdateGrantResponseSchema)` to create a new message.
+ */
+export const UpdateGrantResponseSchema: GenMessage<UpdateGrantResponse> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_credit, 12);
+
+/**
+ * @generated from message coffer.v1.SetPlanRequest
+ */
+export type SetPlanRequest = Message<"coffer.v1.SetPlanRequest"> & {
+  /**
+   * @generated from field: string wallet = 1;
+   */
+  wallet: string;
+
+  /**
+   * Makes retries safe: requests with the same key take effect only once.
+   *
+   * @generated from field: string idempotency_key = 2;
+   */
+  idempotencyKey: string;
+
+  /**
+   * The plan's name, unique within the wallet.
+   *
+   * @generated from field: string plan = 3;
+   */
+  plan: string;
+
+  /**
+   * The credits granted each period.
+   *
+   * @generated from field: int64 amount_minor = 4;
+   */
+  amountMinor: bigint;
+
+  /**
+   * @generated from field: string currency = 5;
+   */
+  currency: string;
+
+  /**
+   * @generated from field: coffer.v1.PlanPeriod period = 6;
+   */
+  period: PlanPeriod;
+
+  /**
+   * The start of one period. All periods start at its local time of day, and on its day, or the last day of a shorter
+   * month. A new plan with an anchor in the future starts then. Defaults to the plan's current anchor, or to now.
+   *
+   * @generated from field: google.protobuf.Timestamp anchor_time = 7;
+   */
+  anchorTime?: Timestamp | undefined;
+
+  /**
+   * The IANA time zone of the periods, such as Asia/Seoul. Defaults to UTC.
+   *
+   * @generated from field: string time_zone = 8;
+   */
+  timeZone: string;
+
+  /**
+   * The most unspent credits that pass from one period to the next. The rest expire.
+   *
+   * @generated from field: int64 rollover_cap_minor = 9;
+   */
+  rolloverCapMinor: bigint;
+
+  /**
+   * See GrantRequest.priority.
+   *
+   * @generated from field: uint32 priority = 10;
+   */
+  priority: number;
+
+  /**
+   * See GrantRequest.kinds.
+   *
+   * @generated from field: repeated string kinds = 11;
+   */
+  kinds: string[];
+
+  /**
+   * No period starts at or after this time. If unset, the plan runs until EndPlan.
+   *
+   * @generated from field: google.protobuf.Timestamp end_time = 12;
+   */
+  endTime?: Timestamp | undefined;
+
+  /**
+   * If true, an existing plan's current credits roll over or expire now, and the new amount is granted now.
+   *
+   * @generated from field: bool immediate = 13;
+   */
+  immediate: boolean;
+};
+
+/**
+ * Describes the message coffer.v1.SetPlanRequest.
+ * Use `create(SetPlanRequestSchema)` to create a new message.
+ */
+export const SetPlanRequestSchema: GenMessage<SetPlanRequest> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_credit, 13);
+
+/**
+ * @generated from message coffer.v1.SetPlanResponse
+ */
+export type SetPlanResponse = Message<"coffer.v1.SetPlanResponse"> & {
+  /**
+   * @generated from field: coffer.v1.Wallet wallet = 1;
+   */
+  wallet?: Wallet | undefined;
+
+  /**
+   * @generated from field: bool replayed = 2;
+   */
+  replayed: boolean;
+};
+
+/**
+ * Describes the message coffer.v1.SetPlanResponse.
+ * Use `create(SetPlanResponseSchema)` to create a new message.
+ */
+export const SetPlanResponseSchema: GenMessage<SetPlanResponse> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_credit, 14);
+
+/**
+ * @generated from message coffer.v1.EndPlanRequest
+ */
+export type EndPlanRequest = Message<"coffer.v1.EndPlanRequest"> & {
+  /**
+   * @generated from field: string wallet = 1;
+   */
+  wallet: string;
+
+  /**
+   * Makes retries safe: requests with the same key take effect only once.
+   *
+   * @generated from field: string idempotency_key = 2;
+   */
+  idempotencyKey: string;
+
+  /**
+   * @generated from field: string plan = 3;
+   */
+  plan: string;
+};
+
+/**
+ * Describes the message coffer.v1.EndPlanRequest.
+ * Use `create(EndPlanRequestSchema)` to create a new message.
+ */
+export const EndPlanRequestSchema: GenMessage<EndPlanRequest> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_credit, 15);
+
+/**
+ * @generated from message coffer.v1.EndPlanResponse
+ */
+export type EndPlanResponse = Message<"coffer.v1.EndPlanResponse"> & {
+  /**
+   * @generated from field: coffer.v1.Wallet wallet = 1;
+   */
+  wallet?: Wallet | undefined;
+
+  /**
+   * @generated from field: bool replayed = 2;
+   */
+  replayed: boolean;
+};
+
+/**
+ * Describes the message coffer.v1.EndPlanResponse.
+ * Use `create(EndPlanResponseSchema)` to create a new message.
+ */
+export const EndPlanResponseSchema: GenMessage<EndPlanResponse> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_credit, 16);
+
+/**
+ * UpdateWalletRequest leaves unset fields unchanged. WalletPolicy describes the fields.
+ *
+ * @generated from message coffer.v1.UpdateWalletRequest
+ */
+export type UpdateWalletRequest = Message<"coffer.v1.UpdateWalletRequest"> & {
+  /**
+   * @generated from field: string wallet = 1;
+   */
+  wallet: string;
+
+  /**
+   * Makes retries safe: requests with the same key take effect only once.
+   *
+   * @generated from field: string idempotency_key = 2;
+   */
+  idempotencyKey: string;
+
+  /**
+   * @generated from field: optional int64 overdraft_minor = 3;
+   */
+  overdraftMinor?: bigint | undefined;
+
+  /**
+   * @generated from field: optional int64 debt_cap_minor = 4;
+   */
+  debtCapMinor?: bigint | undefined;
+
+  /**
+   * Replaced as a whole.
+   *
+   * @generated from field: coffer.v1.OverCommit over_commit = 5;
+   */
+  overCommit?: OverCommit | undefined;
+
+  /**
+   * @generated from field: coffer.v1.LateCommit late_settle = 6;
+   */
+  lateSettle: LateCommit;
+
+  /**
+   * @generated from field: google.protobuf.Duration max_lifetime = 7;
+   */
+  maxLifetime?: Duration | undefined;
+
+  /**
+   * @generated from field: google.protobuf.Duration refund_grace = 8;
+   */
+  refundGrace?: Duration | undefined;
+
+  /**
+   * Replaces the whole list of limits.
+   *
+   * @generated from field: coffer.v1.BudgetLimits limits = 9;
+   */
+  limits?: BudgetLimits | undefined;
+};
+
+/**
+ * Describes the message coffer.v1.UpdateWalletRequest.
+ * Use `create(UpdateWalletRequestSchema)` to create a new message.
+ */
+export const UpdateWalletRequestSchema: GenMessage<UpdateWalletRequest> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_credit, 17);
+
+/**
+ * @generated from message coffer.v1.UpdateWalletResponse
+ */
+export type UpdateWalletResponse = Message<"coffer.v1.UpdateWalletResponse"> & {
+  /**
+   * @generated from field: coffer.v1.Wallet wallet = 1;
+   */
+  wallet?: Wallet | undefined;
+
+  /**
+   * @generated from field: bool replayed = 2;
+   */
+  replayed: boolean;
+};
+
+/**
+ * Describes the message coffer.v1.UpdateWalletResponse.
+ * Use `create(UpdateWalletResponseSchema)` to create a new message.
+ */
+export const UpdateWalletResponseSchema: GenMessage<UpdateWalletResponse> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_credit, 18);
 
 /**
  * @generated from message coffer.v1.GetWalletRequest
@@ -364,7 +903,7 @@ export type GetWalletRequest = Message<"coffer.v1.GetWalletRequest"> & {
  * Use `create(GetWalletRequestSchema)` to create a new message.
  */
 export const GetWalletRequestSchema: GenMessage<GetWalletRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 7);
+  messageDesc(file_coffer_v1_credit, 19);
 
 /**
  * @generated from message coffer.v1.GetWalletResponse
@@ -381,7 +920,7 @@ export type GetWalletResponse = Message<"coffer.v1.GetWalletResponse"> & {
  * Use `create(GetWalletResponseSchema)` to create a new message.
  */
 export const GetWalletResponseSchema: GenMessage<GetWalletResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 8);
+  messageDesc(file_coffer_v1_credit, 20);
 
 /**
  * @generated from message coffer.v1.ListWalletsRequest
@@ -405,7 +944,7 @@ export type ListWalletsRequest = Message<"coffer.v1.ListWalletsRequest"> & {
  * Use `create(ListWalletsRequestSchema)` to create a new message.
  */
 export const ListWalletsRequestSchema: GenMessage<ListWalletsRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 9);
+  messageDesc(file_coffer_v1_credit, 21);
 
 /**
  * @generated from message coffer.v1.ListWalletsResponse
@@ -427,7 +966,7 @@ export type ListWalletsResponse = Message<"coffer.v1.ListWalletsResponse"> & {
  * Use `create(ListWalletsResponseSchema)` to create a new message.
  */
 export const ListWalletsResponseSchema: GenMessage<ListWalletsResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 10);
+  messageDesc(file_coffer_v1_credit, 22);
 
 /**
  * @generated from message coffer.v1.StatementRequest
@@ -465,6 +1004,14 @@ export type StatementRequest = Message<"coffer.v1.StatementRequest"> & {
    * @generated from field: string page_token = 5;
    */
   pageToken: string;
+
+  /**
+   * If true, the statement is meant for the customer: each job or order has one row, of type CHARGE with its net cost
+   * in the period, or of type REFUND if more was refunded. Holds are left out, so the balances include held credits.
+   *
+   * @generated from field: bool by_job = 6;
+   */
+  byJob: boolean;
 };
 
 /**
@@ -472,7 +1019,7 @@ export type StatementRequest = Message<"coffer.v1.StatementRequest"> & {
  * Use `create(StatementRequestSchema)` to create a new message.
  */
 export const StatementRequestSchema: GenMessage<StatementRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 11);
+  messageDesc(file_coffer_v1_credit, 23);
 
 /**
  * @generated from message coffer.v1.StatementResponse
@@ -534,7 +1081,7 @@ export type StatementResponse = Message<"coffer.v1.StatementResponse"> & {
  * Use `create(StatementResponseSchema)` to create a new message.
  */
 export const StatementResponseSchema: GenMessage<StatementResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 12);
+  messageDesc(file_coffer_v1_credit, 24);
 
 /**
  * @generated from message coffer.v1.StatementRow
@@ -608,7 +1155,7 @@ export type StatementRow = Message<"coffer.v1.StatementRow"> & {
  * Use `create(StatementRowSchema)` to create a new message.
  */
 export const StatementRowSchema: GenMessage<StatementRow> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 13);
+  messageDesc(file_coffer_v1_credit, 25);
 
 /**
  * @generated from message coffer.v1.ChargeRequest
@@ -665,7 +1212,7 @@ export type ChargeRequest = Message<"coffer.v1.ChargeRequest"> & {
  * Use `create(ChargeRequestSchema)` to create a new message.
  */
 export const ChargeRequestSchema: GenMessage<ChargeRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 14);
+  messageDesc(file_coffer_v1_credit, 26);
 
 /**
  * @generated from message coffer.v1.ChargeResponse
@@ -682,7 +1229,7 @@ export type ChargeResponse = Message<"coffer.v1.ChargeResponse"> & {
  * Use `create(ChargeResponseSchema)` to create a new message.
  */
 export const ChargeResponseSchema: GenMessage<ChargeResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 15);
+  messageDesc(file_coffer_v1_credit, 27);
 
 /**
  * @generated from message coffer.v1.RefundRequest
@@ -706,6 +1253,20 @@ export type RefundRequest = Message<"coffer.v1.RefundRequest"> & {
   wallet: string;
 
   /**
+   * The amount of a partial refund. It requires refund_id.
+   *
+   * @generated from field: int64 amount_minor = 4;
+   */
+  amountMinor: bigint;
+
+  /**
+   * Identifies a partial refund of the job. Each id refunds once.
+   *
+   * @generated from field: string refund_id = 5;
+   */
+  refundId: string;
+
+  /**
    * An id for tracing. It does not affect the result.
    *
    * @generated from field: string correlation_id = 15;
@@ -718,7 +1279,7 @@ export type RefundRequest = Message<"coffer.v1.RefundRequest"> & {
  * Use `create(RefundRequestSchema)` to create a new message.
  */
 export const RefundRequestSchema: GenMessage<RefundRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 16);
+  messageDesc(file_coffer_v1_credit, 28);
 
 /**
  * @generated from message coffer.v1.RefundResponse
@@ -735,7 +1296,7 @@ export type RefundResponse = Message<"coffer.v1.RefundResponse"> & {
  * Use `create(RefundResponseSchema)` to create a new message.
  */
 export const RefundResponseSchema: GenMessage<RefundResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 17);
+  messageDesc(file_coffer_v1_credit, 29);
 
 /**
  * @generated from message coffer.v1.CreditServiceReclaimRequest
@@ -771,7 +1332,7 @@ export type CreditServiceReclaimRequest = Message<"coffer.v1.CreditServiceReclai
  * Use `create(CreditServiceReclaimRequestSchema)` to create a new message.
  */
 export const CreditServiceReclaimRequestSchema: GenMessage<CreditServiceReclaimRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 18);
+  messageDesc(file_coffer_v1_credit, 30);
 
 /**
  * @generated from message coffer.v1.CreditServiceReclaimResponse
@@ -790,7 +1351,7 @@ export type CreditServiceReclaimResponse = Message<"coffer.v1.CreditServiceRecla
  * Use `create(CreditServiceReclaimResponseSchema)` to create a new message.
  */
 export const CreditServiceReclaimResponseSchema: GenMessage<CreditServiceReclaimResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 19);
+  messageDesc(file_coffer_v1_credit, 31);
 
 /**
  * @generated from message coffer.v1.HoldRequest
@@ -850,7 +1411,7 @@ export type HoldRequest = Message<"coffer.v1.HoldRequest"> & {
  * Use `create(HoldRequestSchema)` to create a new message.
  */
 export const HoldRequestSchema: GenMessage<HoldRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 20);
+  messageDesc(file_coffer_v1_credit, 32);
 
 /**
  * @generated from message coffer.v1.HoldResponse
@@ -867,7 +1428,7 @@ export type HoldResponse = Message<"coffer.v1.HoldResponse"> & {
  * Use `create(HoldResponseSchema)` to create a new message.
  */
 export const HoldResponseSchema: GenMessage<HoldResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 21);
+  messageDesc(file_coffer_v1_credit, 33);
 
 /**
  * @generated from message coffer.v1.SettleRequest
@@ -891,7 +1452,7 @@ export type SettleRequest = Message<"coffer.v1.SettleRequest"> & {
   wallet: string;
 
   /**
-   * The actual cost. If the job cost nothing, call ReleaseHold instead.
+   * The actual cost. 0 releases the hold and records that the job was delivered at no cost.
    *
    * @generated from field: int64 amount_minor = 4;
    */
@@ -925,7 +1486,7 @@ export type SettleRequest = Message<"coffer.v1.SettleRequest"> & {
  * Use `create(SettleRequestSchema)` to create a new message.
  */
 export const SettleRequestSchema: GenMessage<SettleRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 22);
+  messageDesc(file_coffer_v1_credit, 34);
 
 /**
  * @generated from message coffer.v1.SettleResponse
@@ -942,7 +1503,7 @@ export type SettleResponse = Message<"coffer.v1.SettleResponse"> & {
  * Use `create(SettleResponseSchema)` to create a new message.
  */
 export const SettleResponseSchema: GenMessage<SettleResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 23);
+  messageDesc(file_coffer_v1_credit, 35);
 
 /**
  * @generated from message coffer.v1.ReleaseHoldRequest
@@ -983,7 +1544,7 @@ export type ReleaseHoldRequest = Message<"coffer.v1.ReleaseHoldRequest"> & {
  * Use `create(ReleaseHoldRequestSchema)` to create a new message.
  */
 export const ReleaseHoldRequestSchema: GenMessage<ReleaseHoldRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 24);
+  messageDesc(file_coffer_v1_credit, 36);
 
 /**
  * @generated from message coffer.v1.ReleaseHoldResponse
@@ -1000,7 +1561,7 @@ export type ReleaseHoldResponse = Message<"coffer.v1.ReleaseHoldResponse"> & {
  * Use `create(ReleaseHoldResponseSchema)` to create a new message.
  */
 export const ReleaseHoldResponseSchema: GenMessage<ReleaseHoldResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 25);
+  messageDesc(file_coffer_v1_credit, 37);
 
 /**
  * Job is the billing state of one attempt of a job.
@@ -1086,7 +1647,7 @@ export type Job = Message<"coffer.v1.Job"> & {
  * Use `create(JobSchema)` to create a new message.
  */
 export const JobSchema: GenMessage<Job> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 26);
+  messageDesc(file_coffer_v1_credit, 38);
 
 /**
  * @generated from message coffer.v1.GetJobRequest
@@ -1103,7 +1664,7 @@ export type GetJobRequest = Message<"coffer.v1.GetJobRequest"> & {
  * Use `create(GetJobRequestSchema)` to create a new message.
  */
 export const GetJobRequestSchema: GenMessage<GetJobRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 27);
+  messageDesc(file_coffer_v1_credit, 39);
 
 /**
  * @generated from message coffer.v1.GetJobResponse
@@ -1129,7 +1690,43 @@ export type GetJobResponse = Message<"coffer.v1.GetJobResponse"> & {
  * Use `create(GetJobResponseSchema)` to create a new message.
  */
 export const GetJobResponseSchema: GenMessage<GetJobResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_credit, 28);
+  messageDesc(file_coffer_v1_credit, 40);
+
+/**
+ * @generated from enum coffer.v1.PlanPeriod
+ */
+export enum PlanPeriod {
+  /**
+   * @generated from enum value: PLAN_PERIOD_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * @generated from enum value: PLAN_PERIOD_DAY = 1;
+   */
+  DAY = 1,
+
+  /**
+   * @generated from enum value: PLAN_PERIOD_WEEK = 2;
+   */
+  WEEK = 2,
+
+  /**
+   * @generated from enum value: PLAN_PERIOD_MONTH = 3;
+   */
+  MONTH = 3,
+
+  /**
+   * @generated from enum value: PLAN_PERIOD_YEAR = 4;
+   */
+  YEAR = 4,
+}
+
+/**
+ * Describes the enum coffer.v1.PlanPeriod.
+ */
+export const PlanPeriodSchema: GenEnum<PlanPeriod> = /*@__PURE__*/
+  enumDesc(file_coffer_v1_credit, 0);
 
 /**
  * JobState is the state of a job's charge.
@@ -1213,7 +1810,7 @@ export enum JobState {
  * Describes the enum coffer.v1.JobState.
  */
 export const JobStateSchema: GenEnum<JobState> = /*@__PURE__*/
-  enumDesc(file_coffer_v1_credit, 0);
+  enumDesc(file_coffer_v1_credit, 1);
 
 /**
  * CreditService bills usage against wallets. A job is a unit of billable work. It is charged before the work starts,
@@ -1251,6 +1848,58 @@ export const CreditService: GenService<{
     methodKind: "unary";
     input: typeof GrantRequestSchema;
     output: typeof GrantResponseSchema;
+  },
+  /**
+   * VoidGrant takes back one grant. What was spent of it is collected from the wallet's other credits, and the rest
+   * becomes debt, even beyond the debt cap. Credits that expired or were defunded are not taken again.
+   *
+   * @generated from rpc coffer.v1.CreditService.VoidGrant
+   */
+  voidGrant: {
+    methodKind: "unary";
+    input: typeof VoidGrantRequestSchema;
+    output: typeof VoidGrantResponseSchema;
+  },
+  /**
+   * UpdateGrant changes the expiry of a grant that has not expired.
+   *
+   * @generated from rpc coffer.v1.CreditService.UpdateGrant
+   */
+  updateGrant: {
+    methodKind: "unary";
+    input: typeof UpdateGrantRequestSchema;
+    output: typeof UpdateGrantResponseSchema;
+  },
+  /**
+   * SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A change
+   * applies from the next period, unless it is immediate.
+   *
+   * @generated from rpc coffer.v1.CreditService.SetPlan
+   */
+  setPlan: {
+    methodKind: "unary";
+    input: typeof SetPlanRequestSchema;
+    output: typeof SetPlanResponseSchema;
+  },
+  /**
+   * EndPlan stops a recurring grant. The credits of the current period remain spendable until it ends.
+   *
+   * @generated from rpc coffer.v1.CreditService.EndPlan
+   */
+  endPlan: {
+    methodKind: "unary";
+    input: typeof EndPlanRequestSchema;
+    output: typeof EndPlanResponseSchema;
+  },
+  /**
+   * UpdateWallet changes a wallet's policy or limits. Lowering the overdraft or debt cap does not affect existing debt.
+   *
+   * @generated from rpc coffer.v1.CreditService.UpdateWallet
+   */
+  updateWallet: {
+    methodKind: "unary";
+    input: typeof UpdateWalletRequestSchema;
+    output: typeof UpdateWalletResponseSchema;
   },
   /**
    * @generated from rpc coffer.v1.CreditService.GetWallet
@@ -1291,7 +1940,8 @@ export const CreditService: GenService<{
   },
   /**
    * Refund returns a job's charge to the wallet, at most once. Call it on every failure. It is rejected with
-   * JOB_DELIVERED if the job's success was reported first.
+   * JOB_DELIVERED if the job's success was reported first. With an amount and a refund_id, it is instead a partial
+   * refund, which is final and also applies to a delivered job.
    *
    * @generated from rpc coffer.v1.CreditService.Refund
    */

@@ -1,0 +1,192 @@
+package budgetcmd
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// changeFlags holds the flags of every command that changes a wallet.
+type changeFlags struct {
+	cli.KeyFlag    `embed:""`
+	cli.DryRunFlag `embed:""`
+}
+
+// walletResponse is implemented by the responses of commands that change a wallet.
+type walletResponse interface {
+	proto.Message
+	GetWallet() *cofferv1.Wallet
+	GetReplayed() bool
+}
+
+// sendChange previews req, or sends it and prints the wallet under the heading that done returns.
+func sendChange[Req proto.Message, Res walletResponse](ctx context.Context, c *cli.Context, s *cli.Server, f *changeFlags, send func(context.Context, Req) (Res, error), req Req, done func(Res) string) error {
+	if f.DryRun {
+		return display.Preview(ctx, c, s, req)
+	}
+	res, err := send(ctx, req)
+	if err != nil {
+		return f.Hint(s.ExplainError(err))
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	if res.GetReplayed() {
+		c.Printf("already done; this is the original response\n")
+	}
+	c.Printf("%s\n\n", done(res))
+	printWallet(c, res.GetWallet())
+	return nil
+}
+
+// currentWallet fetches a wallet, so that amounts can be parsed in its currency.
+func currentWallet(ctx context.Context, s *cli.Server, name string) (*cofferv1.Wallet, error) {
+	w, err := s.GetWallet(ctx, name)
+	if err != nil {
+		return nil, s.ExplainUnsent("wallet "+name, err)
+	}
+	s.KnownCurrency = w.GetCurrency()
+	return w, nil
+}
+
+// optionalAmount parses a flag in major units. It returns nil if the flag is not set.
+func optionalAmount(flag, text, currency string) (*int64, error) {
+	if text == "" {
+		return nil, nil
+	}
+	v, err := terminal.ParseMajor(flag, text, currency)
+	if err != nil {
+		return nil, cli.Usage(err)
+	}
+	return &v, nil
+}
+
+type walletVoid struct {
+	Wallet      string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
+	Grant       string `arg:"" help:"The grant's --key, or its name in: coffer wallet grants."`
+	KeepSpent   bool   `help:"Remove only the unspent credits."`
+	changeFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (walletVoid) Help() string {
+	return `What was spent of the grant is taken from the wallet's other credits, and the rest becomes
+debt, even beyond the debt cap. A grant can be voided only once.
+
+Examples:
+  coffer wallet void acme invoice-2026-05
+  coffer wallet void acme welcome --keep-spent`
+}
+
+// Run executes "coffer wallet void".
+func (w *walletVoid) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		req := &cofferv1.VoidGrantRequest{Wallet: w.Wallet, IdempotencyKey: w.Value(), Grant: w.Grant, KeepSpent: w.KeepSpent}
+		return sendChange(ctx, c, s, &w.changeFlags, s.VoidGrant, req, func(res *cofferv1.VoidGrantResponse) string {
+			return "grant " + w.Grant + " voided, " + terminal.Money(res.GetRemovedMinor(), res.GetWallet().GetCurrency()) + " removed"
+		})
+	})
+}
+
+type walletExtend struct {
+	Wallet      string    `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
+	Grant       string    `arg:"" help:"The grant's --key."`
+	Expires     time.Time `help:"New expiry, RFC 3339. It may be earlier than the current one." placeholder:"TIME" xor:"expiry" required:""`
+	Forever     bool      `help:"Remove the expiry." xor:"expiry" required:""`
+	changeFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (walletExtend) Help() string {
+	return `The grant must not have expired.
+
+Example:
+  coffer wallet extend acme welcome --expires 2030-01-01T00:00:00Z`
+}
+
+// Run executes "coffer wallet extend".
+func (w *walletExtend) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		req := &cofferv1.UpdateGrantRequest{Wallet: w.Wallet, IdempotencyKey: w.Value(), Grant: w.Grant, ExpireTime: cli.OptionalTime(w.Expires), NeverExpires: w.Forever}
+		return sendChange(ctx, c, s, &w.changeFlags, s.UpdateGrant, req, func(*cofferv1.UpdateGrantResponse) string { return "grant " + w.Grant + " updated" })
+	})
+}
+
+type walletUpdate struct {
+	Wallet      string         `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
+	Overdraft   string         `help:"How far below zero charges, holds and settlements may go, in major units." type:"decimal" placeholder:"10" range:"0 or more"`
+	DebtCap     string         `help:"How far below zero the cost of delivered work may go, in major units." type:"decimal" placeholder:"100" range:"0 or more"`
+	OverPercent *int32         `help:"Percent by which a settlement may exceed its hold." placeholder:"10" range:"0 to 1000"`
+	OverAmount  string         `help:"Amount by which a settlement may exceed its hold, in major units." type:"decimal" placeholder:"5" range:"0 or more"`
+	LateSettle  string         `help:"How to handle a settlement after the hold expires: reject, reclaim or case." enum:",reject,reclaim,case" default:"" placeholder:"POLICY"`
+	Limit       []string       `help:"Limit that applies to the wallet's spending from now on; repeatable. Replaces the current list." placeholder:"NAME" xor:"limits"`
+	NoLimits    bool           `help:"Remove all limits from the wallet." xor:"limits"`
+	MaxLifetime time.Duration  `help:"Maximum lifetime of a hold, including extensions." placeholder:"168h" range:"1s to 9600h"`
+	RefundGrace *time.Duration `help:"How long credits refunded to an expired grant remain spendable." placeholder:"72h" range:"0s to 9600h"`
+	changeFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (walletUpdate) Help() string {
+	return `Only the specified settings change. A lower overdraft or debt cap does not affect existing
+debt.
+
+Example:
+  coffer wallet update acme --overdraft 20 --debt-cap 200`
+}
+
+// Run executes "coffer wallet update".
+func (w *walletUpdate) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		current, err := currentWallet(ctx, s, w.Wallet)
+		if err != nil {
+			return err
+		}
+		req, err := w.request(current)
+		if err != nil {
+			return err
+		}
+		return sendChange(ctx, c, s, &w.changeFlags, s.UpdateWallet, req, func(res *cofferv1.UpdateWalletResponse) string {
+			return "wallet " + w.Wallet + " updated: " + walletPolicyText(res.GetWallet())
+		})
+	})
+}
+
+func (w *walletUpdate) request(current *cofferv1.Wallet) (req *cofferv1.UpdateWalletRequest, err error) {
+	req = &cofferv1.UpdateWalletRequest{
+		Wallet: w.Wallet, IdempotencyKey: w.Value(), LateSettle: cofferv1.LateCommit(cofferv1.LateCommit_value["LATE_COMMIT_"+cli.EnumName(w.LateSettle)]),
+	}
+	var overAmount *int64
+	for _, f := range []struct {
+		flag, text string
+		to         **int64
+	}{{"--overdraft", w.Overdraft, &req.OverdraftMinor}, {"--debt-cap", w.DebtCap, &req.DebtCapMinor}, {"--over-amount", w.OverAmount, &overAmount}} {
+		if *f.to, err = optionalAmount(f.flag, f.text, current.GetCurrency()); err != nil {
+			return nil, err
+		}
+	}
+	over := current.GetPolicy().GetOverCommit() // the API replaces it as a whole
+	if w.OverPercent != nil {
+		over.Percent, req.OverCommit = *w.OverPercent, over
+	}
+	if overAmount != nil {
+		over.AmountMinor, req.OverCommit = *overAmount, over
+	}
+	if w.NoLimits || len(w.Limit) > 0 {
+		req.Limits = &cofferv1.BudgetLimits{Names: w.Limit}
+	}
+	if w.MaxLifetime != 0 {
+		req.MaxLifetime = durationpb.New(w.MaxLifetime)
+	}
+	if w.RefundGrace != nil {
+		req.RefundGrace = durationpb.New(*w.RefundGrace)
+	}
+	return req, nil
+}

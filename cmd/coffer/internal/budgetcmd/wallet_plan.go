@@ -1,0 +1,128 @@
+package budgetcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+type walletPlan struct {
+	Set planSet `cmd:"" help:"Create or change a recurring grant."`
+	End planEnd `cmd:"" help:"Stop a recurring grant at the end of its period."`
+}
+
+type planSet struct {
+	Wallet             string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
+	Plan               string `arg:"" help:"Name of the plan."`
+	cli.RequiredAmount `embed:""`
+	Every              string    `help:"Length of a period: day, week, month or year." enum:"day,week,month,year" required:"" placeholder:"PERIOD"`
+	Anchor             string    `help:"Start of one period: a date, meaning midnight in --zone, or an RFC 3339 time (default: the plan's current anchor, or now)." placeholder:"DATE"`
+	Zone               string    `help:"Time zone of the periods (default: UTC)." placeholder:"Asia/Seoul"`
+	Rollover           string    `help:"The most unspent credits that pass to the next period, in major units (default: 0)." type:"decimal" placeholder:"500" range:"0 or more"`
+	Priority           uint32    `help:"Spending order. Lower values are spent first, and all grants before the wallet's general credits." placeholder:"10" range:"0 to 1000"`
+	For                []string  `help:"Only for jobs of this kind; repeatable." placeholder:"KIND"`
+	Ends               time.Time `help:"Start no period at or after this time, RFC 3339 (default: never)." placeholder:"TIME"`
+	Immediate          bool      `help:"Roll over or expire the plan's current credits now, and grant the new amount now."`
+	changeFlags        `embed:""`
+}
+
+// Help returns the extended help text.
+func (planSet) Help() string {
+	return `A new plan grants the current period in full, or starts at its anchor if that is in the
+future. For an existing plan, the flags replace all of its terms from the next period on.
+
+A monthly plan anchored on 31 January renews on 28 February and 31 March.
+
+Example:
+  coffer wallet plan set acme pro --amount 1000 --every month --anchor 2026-01-03 --rollover 500`
+}
+
+// Run executes "coffer wallet plan set".
+func (p *planSet) Run(c *cli.Context) error {
+	anchor, err := p.anchor()
+	if err != nil {
+		return cli.Usage(err)
+	}
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		w, err := currentWallet(ctx, s, p.Wallet)
+		if err != nil {
+			return err
+		}
+		req := &cofferv1.SetPlanRequest{
+			Wallet: p.Wallet, IdempotencyKey: p.Value(), Plan: p.Plan, Currency: w.GetCurrency(), AnchorTime: cli.OptionalTime(anchor), TimeZone: p.Zone,
+			Period:   cofferv1.PlanPeriod(cofferv1.PlanPeriod_value["PLAN_PERIOD_"+cli.EnumName(p.Every)]),
+			Priority: p.Priority, Kinds: p.For, EndTime: cli.OptionalTime(p.Ends), Immediate: p.Immediate,
+		}
+		if req.AmountMinor, err = p.MinorUnits(req.Currency); err != nil {
+			return err
+		}
+		if req.RolloverCapMinor, err = terminal.ParseMajor("--rollover", cmp.Or(p.Rollover, "0"), req.Currency); err != nil {
+			return cli.Usage(err)
+		}
+		return sendChange(ctx, c, s, &p.changeFlags, s.SetPlan, req, func(*cofferv1.SetPlanResponse) string { return "plan " + p.Plan + " set" })
+	})
+}
+
+// anchor returns the time that --anchor names, or zero if the flag is not set.
+func (p *planSet) anchor() (time.Time, error) {
+	zone, err := time.LoadLocation(p.Zone)
+	if err != nil {
+		return time.Time{}, fmt.Errorf("--zone %.40q is unknown (allowed: a name of the time zone database, such as Asia/Seoul)", p.Zone)
+	}
+	if p.Anchor == "" {
+		return time.Time{}, nil
+	}
+	for _, layout := range []string{time.DateOnly, time.RFC3339} {
+		if t, err := time.ParseInLocation(layout, p.Anchor, zone); err == nil {
+			return t, nil
+		}
+	}
+	return time.Time{}, fmt.Errorf("--anchor %.40q is not a valid day (allowed: a date such as 2026-01-31, or an RFC 3339 time)", p.Anchor)
+}
+
+type planEnd struct {
+	Wallet      string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
+	Plan        string `arg:"" help:"Name of the plan."`
+	changeFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (planEnd) Help() string {
+	return `The credits of the current period remain spendable until it ends. To remove them sooner,
+void their grant. To resume the plan, set it again.
+
+Example:
+  coffer wallet plan end acme pro`
+}
+
+// Run executes "coffer wallet plan end".
+func (p *planEnd) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		req := &cofferv1.EndPlanRequest{Wallet: p.Wallet, IdempotencyKey: p.Value(), Plan: p.Plan}
+		return sendChange(ctx, c, s, &p.changeFlags, s.EndPlan, req, func(*cofferv1.EndPlanResponse) string { return "plan " + p.Plan + " ended" })
+	})
+}
+
+// planTable prints a wallet's recurring and scheduled grants, if it has any.
+func planTable(c *cli.Context, w *cofferv1.Wallet) {
+	if len(w.GetPlans())+len(w.GetScheduledGrants()) == 0 {
+		return
+	}
+	cur := w.GetCurrency()
+	t := c.Table([]string{"plan", "amount", "every", "zone", "rollover", "next grant", "ends", "for jobs of kind"}, "amount", "rollover")
+	for _, p := range w.GetPlans() {
+		t.Row(p.GetPlan(), terminal.Major(p.GetAmountMinor(), cur), strings.ToLower(terminal.Enum(p.GetPeriod(), "PLAN_PERIOD_")), cmp.Or(p.GetTimeZone(), "UTC"),
+			terminal.Major(p.GetRolloverCapMinor(), cur), terminal.Clock(p.GetNextGrantTime()), terminal.Clock(p.GetEndTime()), strings.Join(p.GetKinds(), ", "))
+	}
+	for _, g := range w.GetScheduledGrants() {
+		t.Row(g.GetGrant(), terminal.Major(g.GetAmountMinor(), cur), "once", "", "", terminal.Clock(g.GetStartTime()), terminal.Clock(g.GetExpireTime()), strings.Join(g.GetKinds(), ", "))
+	}
+	c.Printf("\n")
+	t.Print()
+}

@@ -1,0 +1,161 @@
+package ledger
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// MaxPlans is the maximum number of recurring and scheduled grants in a wallet.
+const MaxPlans = 16
+
+// Plan is a recurring grant, or a single grant that starts in the future.
+type Plan struct {
+	// Name is the plan's name, or the key of a single grant. Key is the idempotency key of the last command that
+	// changed the plan.
+	Name, Key string
+	// Cycle defines the periods. Its Per is Ever for a single grant.
+	Cycle Cycle
+	// Amount is granted each period, with Priority and Kinds. Up to Rollover unspent credits pass to the next period.
+	Amount, Rollover int64
+	Priority         uint16
+	Kinds            []string
+	// Ends is the time from which no period starts, or the expiry of a single grant. Zero means never.
+	Ends time.Time
+	// Next is the end of the current period, or the start of the first.
+	Next time.Time
+	// Current identifies the grant of the current period by Seq and Key. Its Amount is what the grant started with. It
+	// is zero before the first period, except that a single grant already has its Seq.
+	Current Grant
+}
+
+// Recurring reports whether the plan repeats.
+func (p *Plan) Recurring() bool { return p.Cycle.Per != Ever }
+
+// Renews reports whether the plan grants credits at Next.
+func (p *Plan) Renews() bool { return !p.Recurring() || p.Ends.IsZero() || p.Next.Before(p.Ends) }
+
+// SameTerms reports whether two plans differ at most in their progress.
+func (p *Plan) SameTerms(o *Plan) bool {
+	return p.Name == o.Name && p.Cycle.Per == o.Cycle.Per && p.Cycle.Zone == o.Cycle.Zone && p.Cycle.Anchor.Equal(o.Cycle.Anchor) &&
+		p.Amount == o.Amount && p.Rollover == o.Rollover && p.Priority == o.Priority && slices.Equal(p.Kinds, o.Kinds) && p.Ends.Equal(o.Ends)
+}
+
+// findPlan returns the index of the recurring plan or single grant with the given name, or -1.
+func findPlan(plans []Plan, name string, recurring bool) int {
+	return slices.IndexFunc(plans, func(p Plan) bool { return p.Name == name && p.Recurring() == recurring })
+}
+
+// decideOnGrants decides a command on a wallet's grant or plan.
+func decideOnGrants(v *BudgetView, c *Command) BudgetDecision {
+	switch {
+	case v.Budget.Kind != KindWallet:
+		return BudgetDecision{Rejection: notAWallet(v.Budget)}
+	case c.Op == OpVoidGrant:
+		return voidGrant(v, c)
+	case v.Budget.State == BudgetClosed:
+		return illegalBudgetState(v.Budget, c, "OPEN or FROZEN")
+	case c.Op == OpUpdateGrant:
+		return updateGrant(v, c)
+	case c.Op == OpEndPlan:
+		return endPlan(v, c)
+	}
+	return setPlan(v, c)
+}
+
+// addPlan adds a plan to a working copy.
+func (b *Bucket) addPlan(p Plan) *Rejection {
+	if len(b.Wallet.Plans) == MaxPlans {
+		return &Rejection{
+			Code: GrantLimit, Field: "wallet", Value: b.ID.Budget.String(), Limit: fmt.Sprintf("%d at once", MaxPlans),
+			Message: "has the maximum number of plans and scheduled grants", Instead: "end a plan or void a scheduled grant first (coffer wallet get)",
+		}
+	}
+	b.Wallet.Plans = append(b.Wallet.Plans, p)
+	return nil
+}
+
+// scheduleGrant records a grant that starts in the future. It is not part of the balance until then.
+func scheduleGrant(v *BudgetView, c *Command, expires time.Time) BudgetDecision {
+	d, b := editWallet(v)
+	p := Plan{
+		Name: c.ID, Key: c.ID, Amount: c.Amount, Priority: c.Priority, Kinds: c.Kinds,
+		Next: c.Terms.Starts, Ends: expires, Current: Grant{Seq: b.Seq + 1, Key: c.ID},
+	}
+	_, overflow := apply(b, Balances{Funded: c.Amount, Available: c.Amount}, d.floor)
+	if r := cmp.Or(overflow, b.addPlan(p)); r != nil {
+		return BudgetDecision{Rejection: r}
+	}
+	d.record(c, EntrySchedule, 0, p.Current.Seq, c.ID)
+	return d.save(v, c)
+}
+
+// setPlan creates a plan or replaces its terms. A new plan grants the current period in full, but no earlier ones. A
+// change applies from the next period, or starts a new period now if it is immediate.
+func setPlan(v *BudgetView, c *Command) BudgetDecision {
+	t := c.Terms
+	if r := cmp.Or(v.Budget.checkCurrency(c), checkFuture("end_time", t.Ends, v.Now)); r != nil {
+		return BudgetDecision{Rejection: r}
+	}
+	d, b := editWallet(v)
+	i := findPlan(b.Wallet.Plans, t.Name, true)
+	if i < 0 {
+		i = len(b.Wallet.Plans)
+		if r := b.addPlan(Plan{Name: t.Name, Cycle: Cycle{Anchor: v.Now}}); r != nil {
+			return BudgetDecision{Rejection: r}
+		}
+	}
+	p := &b.Wallet.Plans[i]
+	p.Key, p.Amount, p.Rollover, p.Priority, p.Kinds, p.Ends = c.ID, c.Amount, t.Rollover, c.Priority, c.Kinds, t.Ends
+	p.Cycle = Cycle{Per: t.Per, Anchor: cmp.Or(t.Starts, p.Cycle.Anchor), Zone: t.Zone}
+	switch {
+	case p.Current.Seq == 0:
+		if p.Next = Later(v.Now, p.Cycle.Anchor); !p.Renews() {
+			return BudgetDecision{Rejection: Invalid("end_time", formatTime(p.Ends), "after "+formatTime(p.Next), "is not after the anchor")}
+		}
+	case t.Immediate:
+		p.Next = v.Now
+		if b.Amendment(p.Current.Seq) == nil { // otherwise it is already void
+			b.setExpiry(p.Current.Seq, v.Now, v.Now)
+		}
+	}
+	d.record(c, EntrySchedule, 0, 0, c.ID)
+	d.renew(v.Now)
+	return d.save(v, c)
+}
+
+// endPlan stops a plan's renewals. The credits of the current period last until it ends.
+func endPlan(v *BudgetView, c *Command) BudgetDecision {
+	d, b := editWallet(v)
+	if findPlan(b.Wallet.Plans, c.Terms.Name, true) < 0 {
+		return BudgetDecision{Rejection: &Rejection{
+			Code: GrantNotFound, Field: "plan", Value: Excerpt(c.Terms.Name), Message: "is not a plan of " + v.Budget.label(),
+		}}
+	}
+	b.endPlans(c, v.Now, func(p *Plan) bool { return p.Name == c.Terms.Name })
+	d.record(c, EntrySchedule, 0, 0, c.ID)
+	return d.save(v, c)
+}
+
+// endPlans ends the selected recurring plans of a working copy, and removes those that have not started.
+func (b *Bucket) endPlans(c *Command, now time.Time, selected func(*Plan) bool) {
+	for i := range b.Wallet.Plans {
+		if p := &b.Wallet.Plans[i]; p.Recurring() && selected(p) {
+			p.Key, p.Ends = c.ID, now
+		}
+	}
+	b.Wallet.Plans = slices.DeleteFunc(b.Wallet.Plans, func(p Plan) bool { return !p.Renews() && p.Current.Seq == 0 })
+}
+
+// closeWallet completes the decision of a CLOSE: it ends the wallet's recurring plans, if any.
+func closeWallet(v *BudgetView, c *Command, d BudgetDecision) BudgetDecision {
+	if d.Rejection != nil || len(v.Buckets[0].Plans()) == 0 {
+		return d
+	}
+	edit, b := editWallet(v)
+	b.endPlans(c, v.Now, func(*Plan) bool { return true })
+	d.Wallet, d.Grants, d.Lapsed = b.Wallet, b.Grants, edit.Lapsed
+	d.Result.Wallet, d.Receipt.Plans = b.Wallet, b.Plans()
+	return d
+}

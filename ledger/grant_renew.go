@@ -1,0 +1,167 @@
+package ledger
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	// RenewalSpread is the longest delay between a plan's boundary and the scanner's visit. Commands and reads apply
+	// due renewals themselves, so the scanner can spread the wallets that share a boundary over this interval.
+	RenewalSpread = 15 * time.Minute
+	// maxCatchUp bounds the periods that one renewal grants, and so the size of its transaction. Further missed periods
+	// are skipped.
+	maxCatchUp = 1000
+)
+
+// Due is a time at which the expiry scanner must visit a wallet.
+type Due struct {
+	// Seq identifies the grant that expires. It is 0 for a plan.
+	Seq uint64
+	At  time.Time
+}
+
+// Equal reports whether d and o are the same visit.
+func (d Due) Equal(o Due) bool { return d.Seq == o.Seq && d.At.Equal(o.At) }
+
+// DueTimes returns the times at which the expiry scanner must visit the wallet. The grant of a plan's current period
+// is covered by its plan.
+func (b *Bucket) DueTimes() (due []Due) {
+	plans := b.Plans()
+	for i := range b.Grants {
+		g := &b.Grants[i]
+		if !g.Expires.IsZero() && !slices.ContainsFunc(plans, func(p Plan) bool { return p.Current.Seq == g.Seq && p.Next.Equal(g.Expires) }) {
+			due = append(due, Due{Seq: g.Seq, At: g.Expires})
+		}
+	}
+	for i := range plans {
+		due = append(due, b.RenewalTime(i))
+	}
+	return due
+}
+
+// RenewalTime returns the time at which the expiry scanner must visit the wallet for plan i.
+func (b *Bucket) RenewalTime(i int) Due {
+	id := b.ID.Budget
+	delay := time.Duration(Hash64(0, id.Tenant, id.Funder, id.Key)%uint64(RenewalSpread/time.Second)) * time.Second
+	return Due{At: b.Wallet.Plans[i].Next.Add(delay)}
+}
+
+// duePlan returns the index of the plan with the earliest boundary up to now, or -1.
+func (b *Bucket) duePlan(now time.Time) int {
+	due, plans := -1, b.Plans()
+	for i := range plans {
+		if next := plans[i].Next; !next.After(now) && (due < 0 || next.Before(plans[due].Next)) {
+			due = i
+		}
+	}
+	return due
+}
+
+// RenewalDue reports whether one of the wallet's plans has reached a boundary.
+func (b *Bucket) RenewalDue(now time.Time) bool { return b.Wallet != nil && b.duePlan(now) >= 0 }
+
+// Renew returns the entries and state that bring a wallet's plans up to now. The store applies them before it decides
+// any command on the wallet, so no command sees a stale balance. The decision has no result or receipt.
+func Renew(b *Bucket, now time.Time) BudgetDecision {
+	d, _ := renewed(b, now)
+	return d.BudgetDecision
+}
+
+// renewed returns the decision of [Renew] and the resulting bucket.
+func renewed(b *Bucket, now time.Time) (*walletDecision, *Bucket) {
+	d, after := editWallet(&BudgetView{Budget: &Budget{}, Buckets: []*Bucket{b}})
+	d.renew(now)
+	d.Grants = after.Grants
+	return d, after
+}
+
+// renew processes the boundaries of all plans up to now, in order.
+func (d *walletDecision) renew(now time.Time) {
+	b := d.wallet[0]
+	for n, i := 1, b.duePlan(now); i >= 0; n, i = n+1, b.duePlan(now) {
+		p := &b.Wallet.Plans[i]
+		previous, carried := p.Current.Seq, d.endPeriod(p)
+		if !p.Renews() {
+			b.Wallet.Plans = slices.Delete(b.Wallet.Plans, i, i+1)
+			continue
+		}
+		g := Grant{Seq: p.Current.Seq, Key: p.Name, Priority: p.Priority, Expires: p.Ends, Kinds: p.Kinds}
+		if !p.Recurring() {
+			d.issue(g, p.Amount, 0, 0)
+			b.Wallet.Plans = slices.Delete(b.Wallet.Plans, i, i+1)
+			continue
+		}
+		start := p.Next
+		if n > maxCatchUp {
+			start = now
+		}
+		_, p.Next = p.Cycle.Window(start)
+		g.Seq, g.Expires, g.Key = 0, p.Next, p.Name+"/"+start.In(location(p.Cycle.Zone)).Format(time.DateOnly)
+		p.Current = d.issue(g, p.Amount, carried, previous)
+	}
+	slices.SortFunc(b.Grants, compareGrants)
+}
+
+// endPeriod removes the grant of a plan's current period and writes off what does not roll over. It returns the rest,
+// which is still part of the balance.
+func (d *walletDecision) endPeriod(p *Plan) (carried int64) {
+	if !p.Recurring() || p.Current.Seq == 0 {
+		return 0
+	}
+	b, old := d.wallet[0], Grant{Seq: p.Current.Seq, Expires: p.Next}
+	b.Grants = slices.DeleteFunc(b.Grants, func(g Grant) bool {
+		if g.Seq != old.Seq || !g.Expires.Equal(p.Next) {
+			return false
+		}
+		old.Amount += g.Amount
+		return true
+	})
+	if a := b.Amendment(old.Seq); p.Renews() && (a == nil || !a.Voided) {
+		carried = min(old.Amount, p.Rollover)
+	}
+	lost := old.Amount - carried
+	if lost > 0 {
+		d.Lapsed = recordLapse(d.Lapsed, &old, lost)
+	}
+	if lost > 0 || !p.Renews() { // a plan's removal needs an entry even if nothing is left
+		d.record(&Command{}, EntryBreakage, -lost, old.Seq, p.Current.Key)
+	}
+	return carried
+}
+
+// issue adds grant g with the given amount, plus the credits carried over from the grant with Seq previous. As with
+// a FUND, the amount first repays debt. It is reduced if the wallet's sums would overflow. issue returns the grant's
+// Seq, Key and total.
+func (d *walletDecision) issue(g Grant, amount, carried int64, previous uint64) Grant {
+	b, c, owed := d.wallet[0], &Command{}, int64(0)
+	amount = min(amount, MaxSum-b.Funded)
+	if len(g.Kinds) == 0 {
+		owed = min(amount, max(0, carried-b.unrestricted()))
+	}
+	if owed > 0 {
+		d.record(c, EntryIssue, owed, 0, g.Key)
+	}
+	if g.Seq == 0 {
+		g.Seq = b.Seq + 1
+	}
+	d.record(c, EntryIssue, amount-owed, g.Seq, g.Key)
+	if carried > 0 {
+		d.record(c, EntryRollover, -carried, previous, g.Key)
+		d.record(c, EntryRollover, carried, g.Seq, g.Key)
+	}
+	g.Amount = amount - owed + carried
+	b.Grants, _ = evictExhausted(b.Grants) // a plan's grant is added even to a full list
+	b.Grants = append(b.Grants, g)
+	return Grant{Seq: g.Seq, Key: g.Key, Amount: amount + carried}
+}
+
+// imminentRenewal returns the earliest boundary of a plan if it is near, and otherwise zero. A scanner that visits
+// just before a boundary has seen its clock step back, and must try again. If the boundary is far, a command has
+// already renewed the plan.
+func (b *Bucket) imminentRenewal(now time.Time) time.Time {
+	if i := b.duePlan(now.Add(time.Hour)); i >= 0 {
+		return b.Wallet.Plans[i].Next
+	}
+	return time.Time{}
+}

@@ -1,0 +1,181 @@
+package ledger
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// MaxPlanBytes is the maximum length of a plan's name.
+const MaxPlanBytes = 64
+
+// Terms holds the fields of commands on grants and plans, and the absolute times of a FUND.
+type Terms struct {
+	// Name is the key of the grant, or the name of the plan, that the command acts on.
+	Name string
+	// Starts is the start of a grant, or the anchor of a plan. Ends is the expiry of a grant, or the time from which a
+	// plan starts no more periods.
+	Starts, Ends time.Time
+	// Per and Zone define a plan's periods, and Rollover is the most that one period passes on to the next.
+	Per      Period
+	Zone     string
+	Rollover int64
+	// Immediate ends the plan's current period, so that changed terms apply now.
+	Immediate bool
+	// KeepSpent voids only the unspent part of a grant.
+	KeepSpent bool
+}
+
+// terms returns the command's terms, which are zero if it has none.
+func (c *Command) terms() Terms {
+	if c.Terms == nil {
+		return Terms{}
+	}
+	return *c.Terms
+}
+
+// onGrants reports whether o acts on one of a wallet's grants or plans.
+func (o Op) onGrants() bool { return o >= OpVoidGrant && o <= OpEndPlan }
+
+// ApprovedAs returns the operation whose approval rules also cover o: FUND for commands that add or prolong credits,
+// and DEFUND for a void. For other commands it returns o.
+func (o Op) ApprovedAs() Op {
+	switch o {
+	case OpSetPlan, OpUpdateGrant:
+		return OpFund
+	case OpVoidGrant:
+		return OpDefund
+	}
+	return o
+}
+
+// NamedGrant returns the key of the grant whose receipt the command needs, or "".
+func (c *Command) NamedGrant() string {
+	if c.Op == OpVoidGrant {
+		return c.terms().Name
+	}
+	return ""
+}
+
+// creditFeature names the credit feature of the command that requires store format 3, or returns "".
+func (c *Command) creditFeature() string {
+	switch {
+	case c.Op.onGrants():
+		return "a change to a grant or plan"
+	case c.Terms != nil:
+		return "a grant with a start or expiry time"
+	case c.Op == OpUpdate && c.Changes&walletChanges != 0:
+		return "an update of a wallet's overdraft, debt cap or refund grace"
+	case c.Op == OpCreate && strings.Contains(c.Currency, "/"):
+		return "a custom unit with decimals"
+	case c.partialRefund(), c.Op == OpResolve && c.Target == OpRefund && c.ID != "":
+		return "a partial refund of a job"
+	case c.Op == OpSettle && c.Amount == 0:
+		return "a settlement at zero"
+	}
+	return ""
+}
+
+// termValues returns the canonical values of a command on a grant or plan, in the order of canonicalFields.
+func (c *Command) termValues() []string {
+	t := c.terms()
+	values := []string{c.Op.String(), c.Budget.String(), t.Name}
+	switch c.Op {
+	case OpVoidGrant:
+		return append(values, strconv.FormatBool(t.KeepSpent))
+	case OpUpdateGrant:
+		return append(values, cmp.Or(formatTime(t.Ends), "never"))
+	case OpSetPlan:
+		return append(values, itoa(c.Amount), c.Currency, t.Per.String(), formatTime(t.Starts), t.Zone, itoa(t.Rollover),
+			itoa(int64(c.Priority)), strings.Join(c.Kinds, ","), formatTime(t.Ends), strconv.FormatBool(t.Immediate))
+	}
+	return values
+}
+
+// checkGrantCommand validates a command on a grant or plan.
+func (c *Command) checkGrantCommand() *Rejection {
+	t := c.terms()
+	if c.Op == OpVoidGrant || c.Op == OpUpdateGrant {
+		return cmp.Or(checkID("grant", t.Name), checkGrantTime("expire_time", t.Ends))
+	}
+	if r := checkID("plan", t.Name); r != nil || c.Op == OpEndPlan {
+		return r
+	}
+	switch {
+	case len(t.Name) > MaxPlanBytes:
+		return Invalid("plan", Excerpt(t.Name), fmt.Sprintf("up to %d bytes", MaxPlanBytes), "is too long")
+	case t.Per < PerDay || t.Per > PerYear:
+		return Invalid("period", t.Per.String(), "DAY, WEEK, MONTH or YEAR", "is not a period of a plan")
+	case c.Amount > MaxSum:
+		return Invalid("amount_minor", itoa(c.Amount), "1 to "+itoa(MaxSum)+" minor units", "is out of range")
+	case t.Rollover < 0 || t.Rollover > MaxSum:
+		return Invalid("rollover_cap_minor", itoa(t.Rollover), "0 to "+itoa(MaxSum)+" minor units", "is out of range")
+	case !t.Ends.IsZero() && !t.Ends.After(t.Starts):
+		return Invalid("end_time", formatTime(t.Ends), "after "+formatTime(t.Starts), "is not after the anchor")
+	}
+	cycle := Cycle{Per: t.Per, Anchor: t.Starts, Zone: t.Zone}
+	if t.Starts.IsZero() { // the decision chooses the anchor
+		cycle.Anchor = time.Date(minAnchorYear, 1, 1, 0, 0, 0, 0, time.UTC)
+	}
+	return cmp.Or(checkAmount("amount_minor", c.Amount), CheckUnit("currency", c.Currency), cycle.Check(), checkGrantTime("end_time", t.Ends), c.checkTerms())
+}
+
+// checkGrantTimes validates the absolute times of a FUND.
+func (c *Command) checkGrantTimes() *Rejection {
+	t := c.terms()
+	switch {
+	case c.Op != OpFund:
+		return nil
+	case !t.Ends.IsZero() && c.TTL != 0:
+		return Invalid("expire_time", formatTime(t.Ends), "either expire_time or expires_in", "cannot be combined with expires_in")
+	case !t.Ends.IsZero() && !t.Ends.After(t.Starts):
+		return Invalid("expire_time", formatTime(t.Ends), "after "+formatTime(t.Starts), "is not after the start")
+	}
+	return cmp.Or(checkGrantTime("start_time", t.Starts), checkGrantTime("expire_time", t.Ends))
+}
+
+func checkGrantTime(field string, t time.Time) *Rejection {
+	if y := t.UTC().Year(); !t.IsZero() && (y < minAnchorYear || y > maxAnchorYear) {
+		return Invalid(field, formatTime(t), fmt.Sprintf("a time in the years %d to %d", minAnchorYear, maxAnchorYear), "is out of range")
+	}
+	return nil
+}
+
+// checkFuture rejects a time that has passed. The zero time means never and is accepted.
+func checkFuture(field string, t, now time.Time) *Rejection {
+	if t.IsZero() || t.After(now) {
+		return nil
+	}
+	return Invalid(field, formatTime(t), "after "+formatTime(now), "is in the past")
+}
+
+// grantExpiry returns the expiry of a grant with the given terms that is created at now, or zero if it has none. A
+// lifetime counts from the start.
+func grantExpiry(t Terms, life time.Duration, now time.Time) time.Time {
+	switch {
+	case life == 0:
+		return t.Ends
+	case t.Starts.IsZero():
+		return now.Add(life)
+	}
+	return t.Starts.Add(life)
+}
+
+// requestTime returns a time of the receipt's request, or zero if it has none.
+func (r *BudgetReceipt) requestTime(field string) time.Time {
+	t, _ := time.Parse(time.RFC3339, requestField(r.Op, r.Request, field)) //nolint:errcheck // an absent field gives the zero time
+	return t
+}
+
+// GrantExpiry returns the expiry that the receipt's FUND gave its grant, or zero if there is none.
+func (r *BudgetReceipt) GrantExpiry() time.Time {
+	life, _ := requestInt(r.Op, r.Request, "expires_in_ms")
+	return grantExpiry(Terms{Starts: r.requestTime("start_time"), Ends: r.requestTime("expire_time")}, time.Duration(life)*time.Millisecond, r.At)
+}
+
+// Scheduled reports whether the receipt's command wrote a SCHEDULE entry and moved no money.
+func (r *BudgetReceipt) Scheduled() bool {
+	return r.Op.onGrants() && r.Op != OpVoidGrant || r.Op == OpFund && r.requestTime("start_time").After(r.At)
+}

@@ -1,0 +1,61 @@
+package audit
+
+import (
+	"context"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// heldPlan is a plan in a wallet's snapshot, with the time at which the scanner must visit it.
+type heldPlan struct {
+	wallet *bucketAudit
+	*ledger.Plan
+	due ledger.Due
+}
+
+// checkPlans compares each plan with the receipt of the command that last changed it, and checks that its next
+// boundary is indexed and that rollovers created no credits.
+func (a *audit) checkPlans(ctx context.Context) error {
+	var plans []heldPlan
+	for _, k := range a.order {
+		if id := k.ID.Budget; k.rolledOver != 0 && k.begin.Seq == 0 && len(k.damaged) == 0 {
+			a.report(checkGrants, "the rollovers of wallet %s of tenant %s add up to %d", id, id.Tenant, k.rolledOver)
+		}
+		for i := range k.Plans() {
+			plans = append(plans, heldPlan{k, &k.Wallet.Plans[i], k.RenewalTime(i)})
+		}
+	}
+	violations, err := db.ReadEach(ctx, a.s.db, plans, rowsPerTx, func(r kv.Reader, p heldPlan) (string, error) {
+		violation, err := a.validatePlan(r, p)
+		if schema.IsCorrupt(err) {
+			return schema.Unwrapped(err).Error(), nil
+		}
+		return violation, err
+	})
+	for i, violation := range violations {
+		if p, id := plans[i], plans[i].wallet.ID.Budget; violation != "" {
+			a.report(checkGrants, "plan %s of wallet %s of tenant %s %s", p.Name, id, id.Tenant, violation)
+		}
+	}
+	return err
+}
+
+func (a *audit) validatePlan(r kv.Reader, p heldPlan) (string, error) {
+	id := p.wallet.ID
+	row := r.Get(a.s.keys.Bucket(id))
+	rc, err := receiptIn(r.Get(a.s.keys.Receipt(id.Budget.Tenant, p.Key)), id.Budget.Tenant)
+	if err != nil || rc == nil {
+		return "has no receipt", err
+	}
+	if rc.Budget != id.Budget || !slices.ContainsFunc(rc.Plans, func(o ledger.Plan) bool { return p.SameTerms(&o) }) {
+		return "has terms that differ from its receipt", nil
+	}
+	if indexed, err := a.isIndexed(r, row, id, p.due); err != nil || indexed {
+		return "", err
+	}
+	return "is missing from the expiry index (remedy: coffer expiry rebuild)", nil
+}

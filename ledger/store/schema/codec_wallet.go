@@ -1,0 +1,92 @@
+package schema
+
+import "github.com/coffer-ledger/coffer/ledger"
+
+// walletState writes a wallet's plans, amendments and past limits.
+func (e *enc) walletState(w *ledger.WalletState) {
+	e.plans(w.Plans)
+	e.uvarint(uint64(len(w.Amendments)))
+	for _, a := range w.Amendments {
+		e.uvarint(a.Seq)
+		e.time(a.At)
+		e.time(a.Expires)
+		e.flag(a.Voided)
+		e.flag(a.Collected)
+	}
+	e.svarint(w.MaxDebt)
+	e.svarint(w.MaxOverdraft)
+}
+
+func (d *dec) walletState() *ledger.WalletState {
+	w := &ledger.WalletState{Plans: d.plans()}
+	for n := d.bounded(ledger.MaxAmendments); n > 0 && d.err == nil; n-- {
+		w.Amendments = append(w.Amendments, ledger.Amendment{Seq: d.uvarint(), At: d.time(), Expires: d.time(), Voided: d.flag(), Collected: d.flag()})
+	}
+	w.MaxDebt, w.MaxOverdraft = d.svarint(), d.svarint()
+	return w
+}
+
+func (e *enc) plans(plans []ledger.Plan) {
+	e.uvarint(uint64(len(plans)))
+	for i := range plans {
+		p := &plans[i]
+		e.str(p.Name)
+		e.str(p.Key)
+		e.uvarint(uint64(p.Cycle.Per))
+		e.time(p.Cycle.Anchor)
+		e.str(p.Cycle.Zone)
+		e.svarint(p.Amount)
+		e.svarint(p.Rollover)
+		e.uvarint(uint64(p.Priority))
+		e.strs(p.Kinds)
+		e.time(p.Ends)
+		e.time(p.Next)
+		e.uvarint(p.Current.Seq)
+		e.str(p.Current.Key)
+		e.svarint(p.Current.Amount)
+	}
+}
+
+func (d *dec) plans() (plans []ledger.Plan) {
+	for n := d.bounded(ledger.MaxPlans); n > 0 && d.err == nil; n-- {
+		plans = append(plans, ledger.Plan{
+			Name: d.str(), Key: d.str(), Cycle: ledger.Cycle{Per: ledger.Period(d.bounded(uint64(ledger.PerYear))), Anchor: d.time(), Zone: d.str()},
+			Amount: d.svarint(), Rollover: d.svarint(), Priority: uint16(d.bounded(ledger.MaxPriority)), Kinds: d.strs(ledger.MaxKinds),
+			Ends: d.time(), Next: d.time(), Current: ledger.Grant{Seq: d.uvarint(), Key: d.str(), Amount: d.svarint()},
+		})
+	}
+	return plans
+}
+
+// hasWalletFields reports whether a command has fields that walletFields writes.
+func hasWalletFields(c *ledger.Command) bool {
+	return c.Terms != nil || c.Policy.Overdraft != 0 || c.Policy.DebtCap != 0 || c.Policy.RefundGrace != 0
+}
+
+// walletFields writes the terms and the wallet policy of a command in an approval request.
+func (e *enc) walletFields(c *ledger.Command) {
+	e.svarint(c.Policy.Overdraft)
+	e.svarint(c.Policy.DebtCap)
+	e.duration(c.Policy.RefundGrace)
+	e.flag(c.Terms != nil)
+	if t := c.Terms; t != nil {
+		e.str(t.Name)
+		e.time(t.Starts)
+		e.time(t.Ends)
+		e.uvarint(uint64(t.Per))
+		e.str(t.Zone)
+		e.svarint(t.Rollover)
+		e.flag(t.Immediate)
+		e.flag(t.KeepSpent)
+	}
+}
+
+func (d *dec) walletFields(c *ledger.Command) {
+	c.Policy.Overdraft, c.Policy.DebtCap, c.Policy.RefundGrace = d.svarint(), d.svarint(), d.duration()
+	if d.flag() {
+		c.Terms = &ledger.Terms{
+			Name: d.str(), Starts: d.time(), Ends: d.time(), Per: ledger.Period(d.bounded(uint64(ledger.PerYear))), Zone: d.str(),
+			Rollover: d.svarint(), Immediate: d.flag(), KeepSpent: d.flag(),
+		}
+	}
+}

@@ -1,0 +1,92 @@
+package views
+
+import (
+	"context"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+)
+
+// StatementByJob is like [Views.Statement], but has one row for each charge or order, with its net cost in the
+// period. Holds are not costs, so the Available amount of every balance includes held credits.
+func (s *Views) StatementByJob(ctx context.Context, id ledger.BudgetID, from, cutoff time.Time, p db.Page) (*Statement, string, error) {
+	return s.statement(ctx, id, from, cutoff, p, true)
+}
+
+// isLine reports whether an entry can start a row of the statement.
+func (st *statementReader) isLine(en *ledger.Entry) bool {
+	switch {
+	case !st.byJob:
+		return en.Delta != (ledger.Balances{})
+	case en.Order == "":
+		return en.Delta.Available != 0 && en.Type != ledger.EntryRollover
+	}
+	return en.Delta.Committed != 0 || en.Delta.Reversed != 0 || en.Type == ledger.EntrySettle
+}
+
+// groupByJob merges the rows of each charge into the first one in the statement, which may be on an earlier page, and
+// sets the running balances. The charge's receipts supply the entries of other pages.
+func (st *statementReader) groupByJob() error {
+	v := st.view
+	for _, b := range []*ledger.Balances{&v.Opening, &v.Closing} {
+		b.Available, b.Reserved = b.Available+b.Reserved, 0
+	}
+	var keys []ledger.OrderKey
+	for i := range v.Rows {
+		if en := &v.Rows[i]; en.Order != "" {
+			keys = append(keys, ledger.OrderKey{Tenant: v.Wallet.ID.Tenant, Order: en.Order, Benefit: en.Benefit})
+		}
+	}
+	charges, err := st.s.ReservationsIn(st.r, keys)
+	if err != nil {
+		return err
+	}
+	rows := v.Rows[:0]
+	for _, en := range v.Rows {
+		amount := en.Delta.Available
+		if en.Order != "" {
+			first, cost := netCost(charges[0].Attempt(en.Attempt), st.first, st.last)
+			if charges = charges[1:]; first == 0 { // the receipts are archived
+				first, cost = en.Seq, en.Delta.Committed-en.Delta.Reversed
+			}
+			if first != en.Seq {
+				continue
+			}
+			if amount, en.Type = -cost, ledger.EntryCharge; cost < 0 {
+				en.Type = ledger.EntryRefund
+			}
+			en.Cause, en.RefersTo = "", 0
+		}
+		st.net += amount
+		en.Delta, en.After = ledger.Balances{Available: amount}, ledger.Balances{Available: v.Opening.Available + st.net}
+		rows = append(rows, en)
+	}
+	v.Rows = rows
+	return nil
+}
+
+// netCost returns the amount that an attempt spent, less refunds, in the entries from..to. first is the earliest of
+// those entries that isLine accepts, or 0 if there is none. a may be nil.
+func netCost(a *ledger.Attempt, from, to uint64) (first uint64, cost int64) {
+	if a == nil {
+		return 0, 0
+	}
+	before := int64(0)
+	for i := range a.Receipts {
+		rc := &a.Receipts[i]
+		o := &rc.Outcome
+		if o.Seq == 0 {
+			continue
+		}
+		change := o.Committed - o.Reversed - before
+		before += change
+		if o.Seq < from || o.Seq > to {
+			continue
+		}
+		if cost += change; first == 0 && (change != 0 || rc.Op == ledger.OpSettle && !o.Late) {
+			first = o.Seq
+		}
+	}
+	return first, cost
+}

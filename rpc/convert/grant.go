@@ -1,0 +1,131 @@
+package convert
+
+import (
+	"cmp"
+	"math"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+var planPeriods = enumMap[cofferv1.PlanPeriod, ledger.Period]{
+	{cofferv1.PlanPeriod_PLAN_PERIOD_DAY, ledger.PerDay},
+	{cofferv1.PlanPeriod_PLAN_PERIOD_WEEK, ledger.PerWeek},
+	{cofferv1.PlanPeriod_PLAN_PERIOD_MONTH, ledger.PerMonth},
+	{cofferv1.PlanPeriod_PLAN_PERIOD_YEAR, ledger.PerYear},
+}
+
+// walletRequest is implemented by the requests that change a wallet.
+type walletRequest interface {
+	GetWallet() string
+	GetIdempotencyKey() string
+}
+
+func walletCommand(op ledger.Op, tenant string, m walletRequest, terms *ledger.Terms) ledger.Command {
+	return ledger.Command{Op: op, Budget: ledger.ParseBudget(tenant, m.GetWallet()), ID: m.GetIdempotencyKey(), Terms: terms}
+}
+
+// grantKey returns the key under which the grant with the caller's key is stored.
+func grantKey(key string) string {
+	c := ledger.Command{ID: key}
+	_ = c.AcceptCallerKey() // a rejected key is unchanged, and names no grant
+	return c.ID
+}
+
+// VoidGrantOf converts a VoidGrant request to a command.
+func VoidGrantOf(tenant string, m *cofferv1.VoidGrantRequest) (ledger.Command, *ledger.Rejection) {
+	return walletCommand(ledger.OpVoidGrant, tenant, m, &ledger.Terms{Name: grantKey(m.GetGrant()), KeepSpent: m.GetKeepSpent()}), nil
+}
+
+// UpdateGrantOf converts an UpdateGrant request to a command.
+func UpdateGrantOf(tenant string, m *cofferv1.UpdateGrantRequest) (ledger.Command, *ledger.Rejection) {
+	expires, r := TimeOf("expire_time", m.GetExpireTime())
+	if r == nil && (m.GetExpireTime() == nil) != m.GetNeverExpires() {
+		r = ledger.Invalid("expire_time", "", "either expire_time or never_expires", "is required unless never_expires is set, and excludes it")
+	}
+	return walletCommand(ledger.OpUpdateGrant, tenant, m, &ledger.Terms{Name: grantKey(m.GetGrant()), Ends: expires}), r
+}
+
+// SetPlanOf converts a SetPlan request to a command.
+func SetPlanOf(tenant string, m *cofferv1.SetPlanRequest) (ledger.Command, *ledger.Rejection) {
+	anchor, badAnchor := TimeOf("anchor_time", m.GetAnchorTime())
+	ends, badEnd := TimeOf("end_time", m.GetEndTime())
+	c := walletCommand(ledger.OpSetPlan, tenant, m, &ledger.Terms{
+		Name: m.GetPlan(), Starts: anchor, Ends: ends, Per: planPeriods.From(m.GetPeriod()), Zone: m.GetTimeZone(),
+		Rollover: m.GetRolloverCapMinor(), Immediate: m.GetImmediate(),
+	})
+	c.Amount, c.Currency, c.Priority, c.Kinds = m.GetAmountMinor(), m.GetCurrency(), uint16(min(m.GetPriority(), math.MaxUint16)), sortedNames(m.GetKinds())
+	return c, cmp.Or(badAnchor, badEnd)
+}
+
+// EndPlanOf converts an EndPlan request to a command.
+func EndPlanOf(tenant string, m *cofferv1.EndPlanRequest) (ledger.Command, *ledger.Rejection) {
+	return walletCommand(ledger.OpEndPlan, tenant, m, &ledger.Terms{Name: m.GetPlan()}), nil
+}
+
+// UpdateWalletOf converts an UpdateWallet request to a command.
+func UpdateWalletOf(tenant string, m *cofferv1.UpdateWalletRequest) (ledger.Command, *ledger.Rejection) {
+	c, r := UpdateOf(tenant, &cofferv1.UpdateBudgetRequest{
+		Budget: m.GetWallet(), IdempotencyKey: m.GetIdempotencyKey(), Limits: m.GetLimits(),
+		Policy: &cofferv1.BudgetPolicy{OverCommit: m.GetOverCommit(), LateCommit: m.GetLateSettle(), MaxLifetime: m.GetMaxLifetime()},
+	})
+	grace, badGrace := DurationOf("refund_grace", m.GetRefundGrace())
+	c.Policy.Overdraft, c.Policy.DebtCap, c.Policy.RefundGrace = m.GetOverdraftMinor(), m.GetDebtCapMinor(), grace
+	for field, isSet := range map[ledger.Changes]bool{
+		ledger.ChangeOverdraft: m.OverdraftMinor != nil, ledger.ChangeDebtCap: m.DebtCapMinor != nil, ledger.ChangeRefundGrace: m.GetRefundGrace() != nil,
+	} {
+		if isSet {
+			c.Changes |= field
+		}
+	}
+	return c, cmp.Or(r, badGrace)
+}
+
+// walletPreviewOf returns the wallet command to preview, or else the order or job command.
+func walletPreviewOf(tenant string, m *cofferv1.PreviewRequest) (ledger.Command, *ledger.Rejection) {
+	switch of := m.GetOf().(type) {
+	case *cofferv1.PreviewRequest_Grant:
+		return GrantOf(tenant, of.Grant)
+	case *cofferv1.PreviewRequest_VoidGrant:
+		return VoidGrantOf(tenant, of.VoidGrant)
+	case *cofferv1.PreviewRequest_UpdateGrant:
+		return UpdateGrantOf(tenant, of.UpdateGrant)
+	case *cofferv1.PreviewRequest_SetPlan:
+		return SetPlanOf(tenant, of.SetPlan)
+	case *cofferv1.PreviewRequest_EndPlan:
+		return EndPlanOf(tenant, of.EndPlan)
+	case *cofferv1.PreviewRequest_UpdateWallet:
+		return UpdateWalletOf(tenant, of.UpdateWallet)
+	default:
+		return CommandOf(tenant, m.GetCommand())
+	}
+}
+
+// RefundOf converts a Refund request to a command.
+func RefundOf(tenant string, m *cofferv1.RefundRequest) ledger.Command {
+	c := JobCommand(ledger.OpRefund, tenant, m)
+	c.ID, c.Amount = m.GetRefundId(), m.GetAmountMinor()
+	return c
+}
+
+// WithPlans adds the recurring and scheduled grants of a wallet's bucket to m.
+func WithPlans(m *cofferv1.Wallet, b *ledger.Bucket) *cofferv1.Wallet {
+	for _, p := range b.Plans() {
+		if !p.Recurring() {
+			m.ScheduledGrants = append(m.ScheduledGrants, &cofferv1.ScheduledGrant{
+				Grant: p.Name, AmountMinor: p.Amount, Priority: uint32(p.Priority), Kinds: p.Kinds, StartTime: Timestamp(p.Next), ExpireTime: Timestamp(p.Ends),
+			})
+			continue
+		}
+		next := time.Time{}
+		if p.Renews() {
+			next = p.Next
+		}
+		m.Plans = append(m.Plans, &cofferv1.WalletPlan{
+			Plan: p.Name, AmountMinor: p.Amount, Period: planPeriods.To(p.Cycle.Per), AnchorTime: Timestamp(p.Cycle.Anchor), TimeZone: p.Cycle.Zone,
+			RolloverCapMinor: p.Rollover, Priority: uint32(p.Priority), Kinds: p.Kinds, EndTime: Timestamp(p.Ends), NextGrantTime: Timestamp(next), Grant: p.Current.Key,
+		})
+	}
+	return m
+}

@@ -1,0 +1,76 @@
+package rpc
+
+import (
+	"context"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/convert"
+)
+
+// changeWallet converts m to a command and runs it on a wallet. Checking first that the budget is a wallet is safe,
+// because a budget's kind never changes.
+func changeWallet[M any](ctx context.Context, s *creditService, m M, commandOf func(string, M) (ledger.Command, *ledger.Rejection)) (*cofferv1.Wallet, ledger.Result, error) {
+	c, r := commandOf(tenantOf(ctx), m)
+	if r == nil {
+		r = checkBudget(c.Budget)
+	}
+	if r == nil {
+		r = c.AcceptCallerKey()
+	}
+	if r != nil {
+		return nil, ledger.Result{}, r
+	}
+	if _, err := s.reads.Wallet(ctx, c.Budget); err != nil {
+		return nil, ledger.Result{}, err
+	}
+	return s.wallet(ctx, c)
+}
+
+func (s *creditService) Grant(ctx context.Context, m *cofferv1.GrantRequest) (*cofferv1.GrantResponse, error) {
+	w, res, err := changeWallet(ctx, s, m, convert.GrantOf)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.GrantResponse{Wallet: w, Replayed: res.Replayed}, nil
+}
+
+func (s *creditService) VoidGrant(ctx context.Context, m *cofferv1.VoidGrantRequest) (*cofferv1.VoidGrantResponse, error) {
+	w, res, err := changeWallet(ctx, s, m, convert.VoidGrantOf)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.VoidGrantResponse{Wallet: w, Replayed: res.Replayed, RemovedMinor: res.Outcome.Amount}, nil
+}
+
+func (s *creditService) UpdateGrant(ctx context.Context, m *cofferv1.UpdateGrantRequest) (*cofferv1.UpdateGrantResponse, error) {
+	w, res, err := changeWallet(ctx, s, m, convert.UpdateGrantOf)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.UpdateGrantResponse{Wallet: w, Replayed: res.Replayed}, nil
+}
+
+func (s *creditService) SetPlan(ctx context.Context, m *cofferv1.SetPlanRequest) (*cofferv1.SetPlanResponse, error) {
+	w, res, err := changeWallet(ctx, s, m, convert.SetPlanOf)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.SetPlanResponse{Wallet: w, Replayed: res.Replayed}, nil
+}
+
+func (s *creditService) EndPlan(ctx context.Context, m *cofferv1.EndPlanRequest) (*cofferv1.EndPlanResponse, error) {
+	w, res, err := changeWallet(ctx, s, m, convert.EndPlanOf)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.EndPlanResponse{Wallet: w, Replayed: res.Replayed}, nil
+}
+
+func (s *creditService) UpdateWallet(ctx context.Context, m *cofferv1.UpdateWalletRequest) (*cofferv1.UpdateWalletResponse, error) {
+	w, res, err := changeWallet(ctx, s, m, convert.UpdateWalletOf)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.UpdateWalletResponse{Wallet: w, Replayed: res.Replayed}, nil
+}
