@@ -155,7 +155,7 @@ func TestYearsOfOrders(t *testing.T) {
 		callers.Wait()
 
 		_, err = w.client.Commit(ctx, commit("o7"))
-		if d := w.refused(err, ledger.Gone); !strings.Contains(d.GetMessage(), "file 1 of the archive") {
+		if d := w.refused(err, ledger.Gone); !strings.Contains(d.GetMessage(), "archive file 1") {
 			t.Errorf("refused with %v", d)
 		}
 		for _, order := range []string{"o7", "big"} {

@@ -130,7 +130,7 @@ func TestArchive(t *testing.T) {
 		withAttempt(reserve("spring", "released", 100), 2),
 		{Op: ledger.OpResolve, Key: orderKey("paid"), Target: ledger.OpCommit, ID: "p-1"},
 	} {
-		if r := s.Refused(ledger.Gone, c); !strings.Contains(r.Message, "file 1 of the archive") {
+		if r := s.Refused(ledger.Gone, c); !strings.Contains(r.Message, "archive file 1") {
 			t.Errorf("%s is refused with %v", c.Op, r)
 		}
 	}

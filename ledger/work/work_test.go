@@ -149,14 +149,14 @@ func TestLapse(t *testing.T) {
 		t.Errorf("completing late: %v", r)
 	}
 	back, ok := Lapse(late, j)
-	if !ok || back.State != Ready || back.Attempt != 1 || !back.Due.Equal(late) || !strings.Contains(back.LastError, `the lease of worker "w" ran out at 2026-03-01T12:00:30.000Z`) {
+	if !ok || back.State != Ready || back.Attempt != 1 || !back.Due.Equal(late) || !strings.Contains(back.LastError, `the lease of worker "w" expired at 2026-03-01T12:00:30.000Z`) {
 		t.Errorf("lapsed: %v %+v", ok, back)
 	}
 	for name, rej := range map[string]*ledger.Rejection{
 		"complete": second(Complete(late, back, "a")), "fail": second(Fail(late, back, "a", "x", false)),
 		"return": second(Return(late, back, "a")), "extend": second(Extend(late, back, "a", time.Minute)),
 	} {
-		if r := refused(t, rej, ledger.LeaseLost); !strings.Contains(r.Message, "refers to a lease that has ended: it ran out") {
+		if r := refused(t, rej, ledger.LeaseLost); !strings.Contains(r.Message, "refers to a lease that has ended: it expired") {
 			t.Errorf("%s: %v", name, r)
 		}
 	}
