@@ -206,6 +206,9 @@ func (r *runner) counts(at time.Time) bool { return !at.Before(r.begin) && at.Be
 // send sends a step's call, duplicating or retrying it as the step specifies. It returns all responses; the caller
 // acts on the last one.
 func (r *runner) send(ctx context.Context, s *step) (responses [][]Reply) {
+	if t, ok := r.target.(stockTarget); ok && s.op == claimStep {
+		return [][]Reply{{t.claim(ctx, &s.commands[0])}}
+	}
 	if s.duplicate {
 		var duplicate []Reply
 		var wg sync.WaitGroup

@@ -156,6 +156,11 @@ func (r *remote) single(ctx context.Context, c *ledger.Command) Reply {
 	if err == nil {
 		return outcomeOf(o)
 	}
+	return failureOf(err)
+}
+
+// failureOf converts the error of a call.
+func failureOf(err error) Reply {
 	var e *client.Error
 	if errors.As(err, &e) {
 		if e.Detail == nil && e.Unknown {

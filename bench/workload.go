@@ -77,6 +77,7 @@ var workloadTable = []struct {
 }{
 	{"hot", "one budget, one bucket: reserves", newHot},
 	{"limits", "like hot, with three limits: per customer, per customer and code, and global", newLimited},
+	{"claims", "one stock of --preload coupon codes: claims", newClaims},
 	{"spread", "one budget of 16 buckets: reserve and commit", newSpread},
 	{"zipf", "many budgets, few of them popular: reserves", newZipf},
 	{"lifecycle", "reserve, then commit, release or expiry, then refunds; with duplicates and lost responses", newLifecycle},

@@ -216,6 +216,8 @@ func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 	switch m.Name() {
 	case "CreateCode":
 		delete(out, "idempotency_key") // it would generate the code
+	case "ClaimCodes":
+		out["claims"] = []any{map[string]any{"budget": "B", "customer": "c-1", "idempotency_key": "k"}}
 	case "ImportCodes":
 		out["rows"] = []any{map[string]any{"code": "NEW"}}
 	case "GetSpending":
@@ -240,7 +242,7 @@ func emptyFor(name string) string {
 		return ""
 	case call == "Reconcile":
 		return `{"cutoff_time":`
-	case call == "Preview":
+	case call == "Preview", call == "ClaimCodes":
 		return "BUDGET_NOT_FOUND"
 	case strings.HasPrefix(call, "List") && call != "ListParked", call == "FindReservations", call == "Lease", call == "GetApprovalPolicy":
 		return "{}"

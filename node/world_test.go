@@ -81,6 +81,8 @@ func newWorld(t *testing.T, st *storetest.Store, change ...func(*rpc.Deps)) *wor
 	}
 	w.sagas = w.runner()
 	w.work.Handle(jobs.LaneSagas, w.sagas.Due)
+	w.work.Handle(jobs.LaneCodes, w.store.Coupons.Expire)
+	w.work.Handle(jobs.LaneCodeBatches, w.store.Coupons.Advance)
 	leaving := make(chan struct{})
 	w.leave = sync.OnceFunc(func() { close(leaving) })
 	w.signals = relay.NewSignals(w.store.Outbox, time.Second, true)
@@ -88,7 +90,7 @@ func newWorld(t *testing.T, st *storetest.Store, change ...func(*rpc.Deps)) *wor
 	deps := rpc.Deps{
 		Executor: w.facts.Wrap(w.exec), Reader: w.store.Auditor(), Lists: w.store.Lists, Orders: w.store.Reconciler, Previewer: w.store, Limits: w.store.Limits, Cases: w.store.Cases, Regions: w.store.Regions, Maintainer: w.store.Auditor(), Log: zerolog.Nop(),
 		Queue: w.store.Jobs, Facts: w.facts, FactLists: w.store.Jobs, Sagas: w.sagas, SagaLists: w.store.Jobs, Approvals: w.store.Approvals,
-		Payments: pays, PaymentStore: w.store.Jobs, Leaving: leaving,
+		Coupons: w.store.Coupons, Payments: pays, PaymentStore: w.store.Jobs, Leaving: leaving,
 		Events: w.store.Outbox, EventSignals: w.signals, Sinks: w.store.Outbox, SinkDrivers: w.drivers,
 		Status: func(context.Context) rpc.Status { return rpc.Status{} },
 	}

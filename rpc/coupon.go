@@ -13,7 +13,10 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-type couponService struct{ codes *coupons.Store }
+type couponService struct {
+	codes   *coupons.Store
+	metrics *metrics
+}
 
 // operatorOr reports whether the caller is an operator or has one of roles. Without authentication, everyone is an
 // operator.
@@ -123,16 +126,32 @@ func couponMessages(all []coupons.View, reveal bool) []*cofferv1.Coupon {
 }
 
 func (s *couponService) ClaimCode(ctx context.Context, m *cofferv1.ClaimCodeRequest) (*cofferv1.ClaimCodeResponse, error) {
-	budget, r := budgetNamed(ctx, m.GetBudget())
-	if r != nil {
-		return nil, r
+	return claimResponse(s.codes.Claim(ctx, convert.ClaimOf(tenantOf(ctx), m))[0])
+}
+
+func (s *couponService) ClaimCodes(ctx context.Context, m *cofferv1.ClaimCodesRequest) (*cofferv1.ClaimCodesResponse, error) {
+	tenant, reqs := tenantOf(ctx), make([]coupon.ClaimRequest, len(m.GetClaims()))
+	for i, claim := range m.GetClaims() {
+		reqs[i] = convert.ClaimOf(tenant, claim)
 	}
-	claim := coupon.Claim{Key: m.GetIdempotencyKey(), RuleVersion: m.GetEligibility().GetRuleVersion(), Inputs: m.GetEligibility().GetInputs()}
-	v, replayed, err := s.codes.Claim(ctx, coupon.ClaimRequest{Budget: budget, Customer: m.GetCustomer(), Claim: claim})
-	if err != nil {
-		return nil, err
+	results := make([]*cofferv1.ClaimResult, len(reqs))
+	for i, claimed := range s.codes.Claim(ctx, reqs...) {
+		res, err := claimResponse(claimed)
+		results[i] = &cofferv1.ClaimResult{Result: &cofferv1.ClaimResult_Claim{Claim: res}}
+		if err != nil {
+			r := convert.RejectionOf(err)
+			s.metrics.rejected(r)
+			results[i].Result = &cofferv1.ClaimResult_Error{Error: convert.CommandError(r)}
+		}
 	}
-	return &cofferv1.ClaimCodeResponse{Coupon: convert.CouponMessage(v, true), Replayed: replayed}, nil
+	return &cofferv1.ClaimCodesResponse{Results: results}, nil
+}
+
+func claimResponse(c coupons.Claimed) (*cofferv1.ClaimCodeResponse, error) {
+	if c.Err != nil {
+		return nil, c.Err
+	}
+	return &cofferv1.ClaimCodeResponse{Coupon: convert.CouponMessage(c.View, true), Replayed: c.Replayed}, nil
 }
 
 func (s *couponService) GetCodeStock(ctx context.Context, m *cofferv1.GetCodeStockRequest) (*cofferv1.GetCodeStockResponse, error) {

@@ -84,6 +84,7 @@ var permissions = map[string]permission{
 	cofferv1connect.CouponServiceListCodesProcedure:         {readerRoles, false},
 	cofferv1connect.CouponServiceListCustomerCodesProcedure: {readerRoles, false},
 	cofferv1connect.CouponServiceClaimCodeProcedure:         {serviceRole, false},
+	cofferv1connect.CouponServiceClaimCodesProcedure:        {serviceRole, false},
 	cofferv1connect.CouponServiceGetCodeStockProcedure:      {readerRoles, false},
 	cofferv1connect.CouponServiceRevokeCodeProcedure:        {operatorOnly, false},
 	cofferv1connect.CouponServiceGenerateCodesProcedure:     {operatorOnly, false},

@@ -82,6 +82,7 @@ CouponService GetCode service auditor approver proposer
 CouponService ListCodes service auditor approver proposer
 CouponService ListCustomerCodes service auditor approver proposer
 CouponService ClaimCode service
+CouponService ClaimCodes service
 CouponService GetCodeStock service auditor approver proposer
 CouponService GetCodeBatch service auditor approver proposer
 CouponService ListCodeBatches service auditor approver proposer

@@ -267,7 +267,7 @@ func (s *Server) registerWorkServices(deps *Deps, m *metrics) {
 		cofferv1connect.RegisterPaymentServiceHandler(s.rpc, &paymentService{deps.Payments, deps.PaymentStore})
 	}
 	if deps.Coupons != nil {
-		cofferv1connect.RegisterCouponServiceHandler(s.rpc, &couponService{deps.Coupons})
+		cofferv1connect.RegisterCouponServiceHandler(s.rpc, &couponService{metrics: m, codes: deps.Coupons})
 	}
 	if deps.Sagas != nil && deps.SagaLists != nil {
 		cofferv1connect.RegisterSagaServiceHandler(s.rpc, &sagaService{sagas: deps.Sagas, lists: deps.SagaLists})

@@ -188,7 +188,8 @@ func (b *Batch) CheckUpload(offset, n int64) (received bool, rej *ledger.Rejecti
 	switch {
 	case b.State == Cancelling || b.State == Cancelled:
 		return false, &ledger.Rejection{
-			Code: ledger.CodeIllegalState, Field: "batch_id", Value: b.ID, State: b.State.String(), Message: "was cancelled", Instead: "use another batch ID",
+			Code: ledger.CodeIllegalState, Field: "batch_id", Value: b.ID, State: b.State.String(), Message: strings.TrimSuffix("was cancelled: "+b.Reason, ": "),
+			Instead: "use another batch ID",
 		}
 	case offset+n <= b.Uploaded:
 		return true, nil

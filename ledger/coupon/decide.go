@@ -34,9 +34,10 @@ type ClaimRequest struct {
 	Claim
 }
 
-// Check validates the request's fields other than the budget.
+// Check validates the request's fields.
 func (r *ClaimRequest) Check() *ledger.Rejection {
-	return cmp.Or(ledger.CheckID("customer", r.Customer), ledger.CheckID("idempotency_key", r.Key),
+	onBudget := ledger.Command{Op: ledger.OpFreeze, Budget: r.Budget, ID: "-"} // checks the name as commands do
+	return cmp.Or(onBudget.Validate(), ledger.CheckID("customer", r.Customer), ledger.CheckID("idempotency_key", r.Key),
 		ledger.CheckOptionalID("eligibility.rule_version", r.RuleVersion), checkSize("eligibility.inputs", r.Inputs, MaxInputsBytes))
 }
 

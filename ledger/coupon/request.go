@@ -25,9 +25,14 @@ const (
 	minDerivedPlaceholders = 12
 )
 
+// NoUses is the value of Terms.Uses that requests a shared code with 0 uses, because 0 requests the default.
+const NoUses = -2
+
 // withDefaults returns the terms as they are stored for a code of the given kind.
 func (t Terms) withDefaults(kind Kind) Terms {
 	switch {
+	case t.Uses == NoUses && kind == Shared:
+		t.Uses = 0
 	case t.Uses != 0:
 	case kind == Unique:
 		t.Uses = 1
@@ -46,6 +51,8 @@ func (t *Terms) check() *ledger.Rejection {
 		return ledger.Invalid("terms."+field, fmt.Sprint(value), fmt.Sprintf(allowed, args...), "is out of range")
 	}
 	switch {
+	case t.Uses == NoUses:
+		return outOfRange("uses", 0, "1 or more, or -1 for unlimited; 0 only for a shared code")
 	case t.Uses < Unlimited || t.Uses > ledger.MaxSum:
 		return outOfRange("uses", t.Uses, "1 to %d, or -1 for unlimited", int64(ledger.MaxSum))
 	case t.PerCustomer < 0 || t.PerCustomer > ledger.MaxSum:
@@ -166,7 +173,7 @@ func Create(now time.Time, r *Request, id, text string, b *ledger.Budget, existi
 	case r.Holder == "" && c.ValidFor > 0:
 		return nil, false, ledger.Invalid("terms.valid_for", c.ValidFor.String(), "end_time, or valid_for with a customer", "is set for a code that never gets a holder")
 	case e == nil:
-	case e.Batch == "" && e.Budget == c.Budget && e.Text == text && e.Kind == kind && e.Holder == c.Holder && e.Terms == c.Terms:
+	case e.Batch == "" && e.Budget == c.Budget && e.Text == text && e.Kind == kind && e.Holder == c.Holder && e.createdWith(c.Terms):
 		return e, true, nil
 	default:
 		return nil, false, Exists("code", e)
@@ -175,6 +182,14 @@ func Create(now time.Time, r *Request, id, text string, b *ledger.Budget, existi
 		c.Assigned = now
 	}
 	return c, false, cmp.Or(c.checkNew(now), checkBudget(now, b, kind))
+}
+
+// createdWith reports whether c has the terms t, ignoring uses that have since moved between regions.
+func (c *Code) createdWith(t Terms) bool {
+	if c.Version > 1 {
+		t.Uses = c.Uses
+	}
+	return c.Terms == t
 }
 
 // Exists returns the rejection for a code that equals owner in canonical form.

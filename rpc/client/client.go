@@ -61,6 +61,7 @@ type Client struct {
 	sagas        cofferv1connect.SagaServiceClient
 	approvals    cofferv1connect.ApprovalServiceClient
 
+	claims  claimQueue
 	batcher *batcher // nil if batching is disabled
 	opt     clientOptions
 	base    string

@@ -28,11 +28,6 @@ func (c *Client) ListCustomerCodes(ctx context.Context, req *cofferv1.ListCustom
 	return call(ctx, c, kindRead, c.coupons.ListCustomerCodes, req)
 }
 
-// ClaimCode assigns a code from a budget's stock to a customer. A repeated key returns the same code.
-func (c *Client) ClaimCode(ctx context.Context, req *cofferv1.ClaimCodeRequest) (*cofferv1.ClaimCodeResponse, error) {
-	return call(ctx, c, kindCommand, c.coupons.ClaimCode, req)
-}
-
 // GetCodeStock counts a budget's codes.
 func (c *Client) GetCodeStock(ctx context.Context, req *cofferv1.GetCodeStockRequest) (*cofferv1.GetCodeStockResponse, error) {
 	return call(ctx, c, kindRead, c.coupons.GetCodeStock, req)

@@ -48,9 +48,20 @@ func CodeRequestOf(tenant string, m *cofferv1.CreateCodeRequest) (coupon.Request
 	}, r
 }
 
+// ClaimOf converts a ClaimCode request.
+func ClaimOf(tenant string, m *cofferv1.ClaimCodeRequest) coupon.ClaimRequest {
+	return coupon.ClaimRequest{
+		Budget: ledger.ParseBudget(tenant, m.GetBudget()), Customer: m.GetCustomer(),
+		Claim: coupon.Claim{Key: m.GetIdempotencyKey(), RuleVersion: m.GetEligibility().GetRuleVersion(), Inputs: m.GetEligibility().GetInputs()},
+	}
+}
+
 // CodeTermsOf converts the terms of a code.
 func CodeTermsOf(m *cofferv1.CodeTerms) (coupon.Terms, *ledger.Rejection) {
 	t := coupon.Terms{Uses: m.GetUses(), PerCustomer: m.GetUsesPerCustomer(), ClaimLimit: m.GetClaimsPerCustomer(), Events: m.GetEvents(), Payload: m.GetPayload()}
+	if m != nil && m.Uses != nil && t.Uses == 0 {
+		t.Uses = coupon.NoUses
+	}
 	var r [4]*ledger.Rejection
 	t.Starts, r[0] = TimeOf("terms.start_time", m.GetStartTime())
 	t.Ends, r[1] = TimeOf("terms.end_time", m.GetEndTime())
@@ -77,7 +88,7 @@ func codeTermsMessage(t *coupon.Terms) *cofferv1.CodeTerms {
 		return durationpb.New(d)
 	}
 	return &cofferv1.CodeTerms{
-		Uses: t.Uses, UsesPerCustomer: t.PerCustomer, StartTime: Timestamp(t.Starts), EndTime: Timestamp(t.Ends), ValidFor: optional(t.ValidFor),
+		Uses: new(t.Uses), UsesPerCustomer: t.PerCustomer, StartTime: Timestamp(t.Starts), EndTime: Timestamp(t.Ends), ValidFor: optional(t.ValidFor),
 		Notice: optional(t.Notice), ClaimsPerCustomer: t.ClaimLimit, Events: t.Events, Payload: t.Payload,
 	}
 }

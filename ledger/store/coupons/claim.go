@@ -192,14 +192,14 @@ func (t *claimTx) loadStock(tx kv.Tx, entries []kv.KeyValue) error {
 
 // decide sets a claim's result. closed, if not nil, rejects all new claims.
 func (t *claimTx) decide(tx kv.Tx, c *claim, closed *ledger.Rejection, mayHaveCommitted bool) {
-	c.view, c.replayed, c.err = t.earlier(c), false, nil
+	c.Claimed = Claimed{View: t.earlier(c)}
 	var code *coupon.Code
 	switch {
-	case c.view != nil:
-		c.replayed = !mayHaveCommitted || c.assigned != c.view.ID
+	case c.View != nil:
+		c.Replayed = !mayHaveCommitted || c.assigned != c.View.ID
 		return
 	case closed != nil:
-		c.err = closed
+		c.Err = closed
 		return
 	case len(t.stock) > 0:
 		code = t.stock[0]
@@ -208,11 +208,11 @@ func (t *claimTx) decide(tx kv.Tx, c *claim, closed *ledger.Rejection, mayHaveCo
 	}
 	next, rej := coupon.Assign(t.now, &c.ClaimRequest, code, len(t.held[c.Customer]))
 	if rej != nil {
-		c.err = rej
+		c.Err = rej
 		return
 	}
-	c.view, c.assigned = &View{Code: *next}, next.ID
-	t.held[c.Customer] = append(t.held[c.Customer], c.view)
+	c.View, c.assigned = &View{Code: *next}, next.ID
+	t.held[c.Customer] = append(t.held[c.Customer], c.View)
 	t.stock, t.last = t.stock[1:], schema.CodeStock.Key(t.s.keys, code)
 	schema.Codes.Put(t.s.keys, tx, code, next)
 	if next.Events {

@@ -2,10 +2,14 @@ package coupons
 
 import (
 	"context"
+	"fmt"
 	"slices"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 )
 
 // maxClaims is the maximum number of claims, and of spare codes, that one transaction handles.
@@ -25,49 +29,93 @@ type claimQueue struct {
 	spare int
 }
 
-// claim is one call of Claim.
+// Claimed is the result of a claim: a code, or an error.
+type Claimed struct {
+	View *View
+	// Replayed is set if the customer got the code from an earlier claim with the same key.
+	Replayed bool
+	Err      error
+}
+
+// claim is a claim in progress.
 type claim struct {
 	coupon.ClaimRequest
-	abandoned func() error
+	// Claimed is final once done is closed. If a transaction leaves it empty, the claim needs another one.
+	Claimed
 	done      chan struct{}
-	// The result is view and replayed, or err. With neither, the claim needs another transaction.
-	view     *View
-	replayed bool
-	err      error
+	abandoned func() error
+	// index is the claim's position in its call.
+	index int
 	// assigned is the code that an attempt of the current transaction gave to this claim.
 	assigned string
 }
 
-// Claim assigns a code from a budget's stock to a customer. If the customer has used the key on this budget before,
-// Claim returns the same code with replayed set.
-func (s *Store) Claim(ctx context.Context, req coupon.ClaimRequest) (v *View, replayed bool, err error) {
-	if rej := req.Check(); rej != nil {
-		return nil, false, rej
+// Claim assigns a code from a budget's stock to the customer of each request, and returns the results in order.
+func (s *Store) Claim(ctx context.Context, reqs ...coupon.ClaimRequest) []Claimed {
+	results, byBudget, abandoned := make([]Claimed, len(reqs)), map[ledger.BudgetID][]*claim{}, ctx.Err
+	for i, req := range reqs {
+		if rej := req.Check(); rej != nil {
+			results[i].Err = rej
+			continue
+		}
+		byBudget[req.Budget] = append(byBudget[req.Budget], &claim{ClaimRequest: req, done: make(chan struct{}), abandoned: abandoned, index: i})
 	}
-	c := &claim{ClaimRequest: req, abandoned: ctx.Err, done: make(chan struct{})}
-	q := s.join(c)
-	defer s.leave(req.Budget, q)
-	for {
+	var g errgroup.Group
+	g.SetLimit(db.MaxParallel)
+	for budget, claims := range byBudget {
+		run := func() error {
+			q := s.join(budget, claims)
+			defer s.leave(budget, q)
+			for _, c := range claims {
+				results[c.index] = s.await(ctx, q, c)
+			}
+			return nil
+		}
+		if len(byBudget) == 1 || !g.TryGo(run) {
+			_ = run() // results has the errors
+		}
+	}
+	_ = g.Wait()
+	return results
+}
+
+// await returns the result of c, and runs the queue's transactions while no other caller does.
+func (s *Store) await(ctx context.Context, q *claimQueue, c *claim) Claimed {
+	for !c.finished() {
 		select {
 		case <-c.done:
-			return c.view, c.replayed, c.err
 		case <-ctx.Done():
-			return nil, false, &ledger.Rejection{Code: ledger.OutcomeUnknown, Message: "the call ended before its claim was confirmed", Instead: "send the same request again", Cause: ctx.Err()}
+			return Claimed{Err: &ledger.Rejection{
+				Code: ledger.OutcomeUnknown, Message: "the call ended before its claim was confirmed", Instead: "send the same request again", Cause: ctx.Err(),
+			}}
 		case q.turn <- struct{}{}:
-			s.serve(context.WithoutCancel(ctx), q, c)
+			if !c.finished() {
+				s.serve(context.WithoutCancel(ctx), q, c.Budget)
+			}
+			<-q.turn
 		}
+	}
+	return c.Claimed
+}
+
+func (c *claim) finished() bool {
+	select {
+	case <-c.done:
+		return true
+	default:
+		return false
 	}
 }
 
-func (s *Store) join(c *claim) *claimQueue {
+func (s *Store) join(b ledger.BudgetID, claims []*claim) *claimQueue {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	q := s.queues[c.Budget]
+	q := s.queues[b]
 	if q == nil {
 		q = &claimQueue{turn: make(chan struct{}, 1)}
-		s.queues[c.Budget] = q
+		s.queues[b] = q
 	}
-	q.waiting = append(q.waiting, c)
+	q.waiting = append(q.waiting, claims...)
 	q.callers++
 	return q
 }
@@ -83,14 +131,8 @@ func (s *Store) leave(b ledger.BudgetID, q *claimQueue) {
 	}
 }
 
-// serve runs one transaction for the waiting claims, unless the caller's own is done, and releases the turn.
-func (s *Store) serve(ctx context.Context, q *claimQueue, own *claim) {
-	defer func() { <-q.turn }()
-	select {
-	case <-own.done:
-		return
-	default:
-	}
+// serve runs one transaction for the waiting claims. The caller must hold the turn.
+func (s *Store) serve(ctx context.Context, q *claimQueue, b ledger.BudgetID) {
 	s.mu.Lock()
 	n := min(len(q.waiting), maxClaims)
 	claims := slices.DeleteFunc(slices.Clone(q.waiting[:n]), func(c *claim) bool { return c.abandoned() != nil })
@@ -99,9 +141,14 @@ func (s *Store) serve(ctx context.Context, q *claimQueue, own *claim) {
 	if len(claims) == 0 {
 		return
 	}
-	var err error = &ledger.Rejection{Code: ledger.Internal, Message: "the claim could not be decided"}
-	defer func() { s.finish(q, claims, err) }() // also after a panic, which would leave the other callers waiting
-	t := claimTx{s: s, budget: own.Budget, claims: claims, cursor: q.cursor, spare: q.spare}
+	var err error
+	defer func() {
+		if p := recover(); p != nil { // the other callers must not be left waiting
+			err = &ledger.Rejection{Code: ledger.Internal, Message: "the claim could not be decided", Cause: fmt.Errorf("panic: %v", p)}
+		}
+		s.finish(q, claims, err)
+	}()
+	t := claimTx{s: s, budget: b, claims: claims, cursor: q.cursor, spare: q.spare}
 	if err = s.db.TransactRecent(ctx, t.run); err != nil {
 		return
 	}
@@ -116,11 +163,11 @@ func (s *Store) finish(q *claimQueue, claims []*claim, err error) {
 	for _, c := range claims {
 		switch {
 		case err != nil:
-			c.view, c.replayed, c.err = nil, false, err
-		case c.view == nil && c.err == nil:
+			c.Claimed = Claimed{Err: err}
+		case c.View == nil && c.Err == nil:
 			undecided = append(undecided, c)
 			continue
-		case c.view != nil && !c.replayed:
+		case c.View != nil && !c.Replayed:
 			s.Totals.Claimed.Add(1)
 		}
 		close(c.done)

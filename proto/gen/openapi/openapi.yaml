@@ -958,6 +958,30 @@ components:
         replayed:
           type: boolean
       type: object
+    ClaimCodesRequest:
+      properties:
+        claims:
+          items:
+            $ref: '#/components/schemas/ClaimCodeRequest'
+          type: array
+      required:
+        - claims
+      type: object
+    ClaimCodesResponse:
+      properties:
+        results:
+          description: One result for each claim, in order.
+          items:
+            $ref: '#/components/schemas/ClaimResult'
+          type: array
+      type: object
+    ClaimResult:
+      properties:
+        claim:
+          $ref: '#/components/schemas/ClaimCodeResponse'
+        error:
+          $ref: '#/components/schemas/CommandError'
+      type: object
     CloseBudgetRequest:
       properties:
         budget:
@@ -1155,7 +1179,7 @@ components:
           format: date-time
           type: string
         uses:
-          description: The maximum number of uses, or -1 for unlimited. Defaults to 1 for a unique code, and otherwise to unlimited.
+          description: The maximum number of uses, or -1 for unlimited. Defaults to 1 for a unique code, and otherwise to unlimited. A shared code may start with 0 in a region that is to receive its uses from other regions.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -7843,6 +7867,30 @@ paths:
       summary: ClaimCode
       tags:
         - CouponService
+  /coffer.v1.CouponService/ClaimCodes:
+    post:
+      description: ClaimCodes makes several claims in one call. Each succeeds or is rejected on its own.
+      operationId: CouponClaimCodes
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ClaimCodesRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ClaimCodesResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: ClaimCodes
+      tags:
+        - CouponService
   /coffer.v1.CouponService/CreateCode:
     post:
       description: CreateCode creates one code. Repeating the call with the same values returns the same code. A service may create only gift cards with generated codes.
@@ -10625,7 +10673,7 @@ tags:
     name: ReservationService
   - description: 'CaseService manages cases, which are problems that need manual review: discrepancies between the ledger, orders, payments and refunds, and work that could not be completed automatically. A case closes automatically once its cause is gone.'
     name: CaseService
-  - description: 'CouponService manages coupon codes and gift cards. A code belongs to one budget or wallet, and is redeemed by a reservation. Case, spaces and dashes in a code are ignored, and codes are unique within a tenant. Unique codes and gift cards are bearer secrets: operators see them in full, services only in CreateCode, ClaimCode and ListCustomerCodes, and other roles see their last four characters.'
+  - description: 'CouponService manages coupon codes and gift cards. A code belongs to one budget or wallet, and is redeemed by a reservation. Case, spaces and dashes in a code are ignored, and codes are unique within a tenant. Unique codes and gift cards are bearer secrets: operators see them in full, services only when they create or claim them and in ListCustomerCodes, and other roles see their last four characters.'
     name: CouponService
   - description: LedgerService reads and verifies the ledger.
     name: LedgerService

@@ -4,6 +4,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/auditcmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/benchcmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/budgetcmd"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/codecmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/eventcmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/importcmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/nodecmd"
@@ -29,6 +30,7 @@ func commands() []command {
 		{"health", "Server", new(nodecmd.Health), "Check whether the local node is ready."},
 		{"budget", "Operations", new(budgetcmd.Budget), "Create, fund and inspect budgets."},
 		{"limit", "Operations", new(budgetcmd.Limit), "Limit usage per customer, per code or globally."},
+		{"code", "Operations", new(codecmd.Code), "Create, hand out and revoke coupon codes and gift cards."},
 		{"order", "Operations", new(ordercmd.Order), "Reserve, commit, release and refund benefits of orders."},
 		{"wallet", "Operations", new(budgetcmd.Wallet), "Create wallets, grant credits and read statements."},
 		{"job", "Operations", new(ordercmd.Job), "Charge, refund and settle jobs: usage billing with wallets."},

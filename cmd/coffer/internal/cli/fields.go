@@ -17,6 +17,7 @@ var FieldFlags = map[string][]string{
 	"operation_id": {"operation", "id"}, "reference_id": {"reference"}, "max_jobs": {"max"}, "lease": {"for"}, "lease_token": {"token"},
 	"lines": {"line"}, "types": {"type"}, "budgets": {"budget"}, "cursors": {"after"}, "amount_minor": {"amount"}, "line_id": {"line"},
 	"in_statements_within": {"within"}, "channel_reference": {"reference"}, "questions_per_second": {"rate"},
+	"uses_per_customer": {"per-customer"}, "batch_id": {"batch", "id"}, "start_time": {"starts"}, "end_time": {"ends"},
 	"kinds": {"for"}, "charge_job_id": {"charge"},
 }
 

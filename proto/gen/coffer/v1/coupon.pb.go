@@ -260,8 +260,9 @@ func (CodeBatchState) EnumDescriptor() ([]byte, []int) {
 // CodeTerms are the conditions of a code.
 type CodeTerms struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The maximum number of uses, or -1 for unlimited. Defaults to 1 for a unique code, and otherwise to unlimited.
-	Uses int64 `protobuf:"varint,1,opt,name=uses,proto3" json:"uses,omitempty"`
+	// The maximum number of uses, or -1 for unlimited. Defaults to 1 for a unique code, and otherwise to unlimited. A
+	// shared code may start with 0 in a region that is to receive its uses from other regions.
+	Uses *int64 `protobuf:"varint,1,opt,name=uses,proto3,oneof" json:"uses,omitempty"`
 	// The maximum number of uses by each customer. 0 means no maximum.
 	UsesPerCustomer int64 `protobuf:"varint,2,opt,name=uses_per_customer,json=usesPerCustomer,proto3" json:"uses_per_customer,omitempty"`
 	// The code is valid from start_time until end_time. An unset time means no bound.
@@ -312,8 +313,8 @@ func (*CodeTerms) Descriptor() ([]byte, []int) {
 }
 
 func (x *CodeTerms) GetUses() int64 {
-	if x != nil {
-		return x.Uses
+	if x != nil && x.Uses != nil {
+		return *x.Uses
 	}
 	return 0
 }
@@ -1430,6 +1431,177 @@ func (x *ClaimCodeResponse) GetReplayed() bool {
 	return false
 }
 
+type ClaimCodesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Claims        []*ClaimCodeRequest    `protobuf:"bytes,1,rep,name=claims,proto3" json:"claims,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClaimCodesRequest) Reset() {
+	*x = ClaimCodesRequest{}
+	mi := &file_coffer_v1_coupon_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClaimCodesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClaimCodesRequest) ProtoMessage() {}
+
+func (x *ClaimCodesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_coupon_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClaimCodesRequest.ProtoReflect.Descriptor instead.
+func (*ClaimCodesRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *ClaimCodesRequest) GetClaims() []*ClaimCodeRequest {
+	if x != nil {
+		return x.Claims
+	}
+	return nil
+}
+
+type ClaimResult struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Types that are valid to be assigned to Result:
+	//
+	//	*ClaimResult_Claim
+	//	*ClaimResult_Error
+	Result        isClaimResult_Result `protobuf_oneof:"result"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClaimResult) Reset() {
+	*x = ClaimResult{}
+	mi := &file_coffer_v1_coupon_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClaimResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClaimResult) ProtoMessage() {}
+
+func (x *ClaimResult) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_coupon_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClaimResult.ProtoReflect.Descriptor instead.
+func (*ClaimResult) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *ClaimResult) GetResult() isClaimResult_Result {
+	if x != nil {
+		return x.Result
+	}
+	return nil
+}
+
+func (x *ClaimResult) GetClaim() *ClaimCodeResponse {
+	if x != nil {
+		if x, ok := x.Result.(*ClaimResult_Claim); ok {
+			return x.Claim
+		}
+	}
+	return nil
+}
+
+func (x *ClaimResult) GetError() *CommandError {
+	if x != nil {
+		if x, ok := x.Result.(*ClaimResult_Error); ok {
+			return x.Error
+		}
+	}
+	return nil
+}
+
+type isClaimResult_Result interface {
+	isClaimResult_Result()
+}
+
+type ClaimResult_Claim struct {
+	Claim *ClaimCodeResponse `protobuf:"bytes,1,opt,name=claim,proto3,oneof"`
+}
+
+type ClaimResult_Error struct {
+	Error *CommandError `protobuf:"bytes,2,opt,name=error,proto3,oneof"`
+}
+
+func (*ClaimResult_Claim) isClaimResult_Result() {}
+
+func (*ClaimResult_Error) isClaimResult_Result() {}
+
+type ClaimCodesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One result for each claim, in order.
+	Results       []*ClaimResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClaimCodesResponse) Reset() {
+	*x = ClaimCodesResponse{}
+	mi := &file_coffer_v1_coupon_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClaimCodesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClaimCodesResponse) ProtoMessage() {}
+
+func (x *ClaimCodesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_coupon_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClaimCodesResponse.ProtoReflect.Descriptor instead.
+func (*ClaimCodesResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *ClaimCodesResponse) GetResults() []*ClaimResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
 type GetCodeStockRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Budget        string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
@@ -1439,7 +1611,7 @@ type GetCodeStockRequest struct {
 
 func (x *GetCodeStockRequest) Reset() {
 	*x = GetCodeStockRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[15]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1451,7 +1623,7 @@ func (x *GetCodeStockRequest) String() string {
 func (*GetCodeStockRequest) ProtoMessage() {}
 
 func (x *GetCodeStockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[15]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1464,7 +1636,7 @@ func (x *GetCodeStockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeStockRequest.ProtoReflect.Descriptor instead.
 func (*GetCodeStockRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{15}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *GetCodeStockRequest) GetBudget() string {
@@ -1490,7 +1662,7 @@ type GetCodeStockResponse struct {
 
 func (x *GetCodeStockResponse) Reset() {
 	*x = GetCodeStockResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[16]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1502,7 +1674,7 @@ func (x *GetCodeStockResponse) String() string {
 func (*GetCodeStockResponse) ProtoMessage() {}
 
 func (x *GetCodeStockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[16]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1515,7 +1687,7 @@ func (x *GetCodeStockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeStockResponse.ProtoReflect.Descriptor instead.
 func (*GetCodeStockResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{16}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GetCodeStockResponse) GetInStock() int64 {
@@ -1565,7 +1737,7 @@ type RevokeCodeRequest struct {
 
 func (x *RevokeCodeRequest) Reset() {
 	*x = RevokeCodeRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[17]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1577,7 +1749,7 @@ func (x *RevokeCodeRequest) String() string {
 func (*RevokeCodeRequest) ProtoMessage() {}
 
 func (x *RevokeCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[17]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1590,7 +1762,7 @@ func (x *RevokeCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCodeRequest.ProtoReflect.Descriptor instead.
 func (*RevokeCodeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{17}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RevokeCodeRequest) GetCodeId() string {
@@ -1624,7 +1796,7 @@ type RevokeCodeResponse struct {
 
 func (x *RevokeCodeResponse) Reset() {
 	*x = RevokeCodeResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[18]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1636,7 +1808,7 @@ func (x *RevokeCodeResponse) String() string {
 func (*RevokeCodeResponse) ProtoMessage() {}
 
 func (x *RevokeCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[18]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1649,7 +1821,7 @@ func (x *RevokeCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCodeResponse.ProtoReflect.Descriptor instead.
 func (*RevokeCodeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{18}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RevokeCodeResponse) GetCoupon() *Coupon {
@@ -1682,7 +1854,7 @@ type GenerateCodesRequest struct {
 
 func (x *GenerateCodesRequest) Reset() {
 	*x = GenerateCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[19]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1694,7 +1866,7 @@ func (x *GenerateCodesRequest) String() string {
 func (*GenerateCodesRequest) ProtoMessage() {}
 
 func (x *GenerateCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[19]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1707,7 +1879,7 @@ func (x *GenerateCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GenerateCodesRequest.ProtoReflect.Descriptor instead.
 func (*GenerateCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{19}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *GenerateCodesRequest) GetBudget() string {
@@ -1755,7 +1927,7 @@ type GenerateCodesResponse struct {
 
 func (x *GenerateCodesResponse) Reset() {
 	*x = GenerateCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[20]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1767,7 +1939,7 @@ func (x *GenerateCodesResponse) String() string {
 func (*GenerateCodesResponse) ProtoMessage() {}
 
 func (x *GenerateCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[20]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1780,7 +1952,7 @@ func (x *GenerateCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GenerateCodesResponse.ProtoReflect.Descriptor instead.
 func (*GenerateCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{20}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GenerateCodesResponse) GetBatch() *CodeBatch {
@@ -1814,7 +1986,7 @@ type ImportCodesRequest struct {
 
 func (x *ImportCodesRequest) Reset() {
 	*x = ImportCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[21]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1826,7 +1998,7 @@ func (x *ImportCodesRequest) String() string {
 func (*ImportCodesRequest) ProtoMessage() {}
 
 func (x *ImportCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[21]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1839,7 +2011,7 @@ func (x *ImportCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCodesRequest.ProtoReflect.Descriptor instead.
 func (*ImportCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{21}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ImportCodesRequest) GetBudget() string {
@@ -1894,7 +2066,7 @@ type ImportCodesResponse struct {
 
 func (x *ImportCodesResponse) Reset() {
 	*x = ImportCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[22]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1906,7 +2078,7 @@ func (x *ImportCodesResponse) String() string {
 func (*ImportCodesResponse) ProtoMessage() {}
 
 func (x *ImportCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[22]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1919,7 +2091,7 @@ func (x *ImportCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCodesResponse.ProtoReflect.Descriptor instead.
 func (*ImportCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{22}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ImportCodesResponse) GetBatch() *CodeBatch {
@@ -1955,7 +2127,7 @@ type IssueCodesRequest struct {
 
 func (x *IssueCodesRequest) Reset() {
 	*x = IssueCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[23]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1967,7 +2139,7 @@ func (x *IssueCodesRequest) String() string {
 func (*IssueCodesRequest) ProtoMessage() {}
 
 func (x *IssueCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[23]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1980,7 +2152,7 @@ func (x *IssueCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueCodesRequest.ProtoReflect.Descriptor instead.
 func (*IssueCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{23}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *IssueCodesRequest) GetBudget() string {
@@ -2042,7 +2214,7 @@ type IssueCodesResponse struct {
 
 func (x *IssueCodesResponse) Reset() {
 	*x = IssueCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[24]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2054,7 +2226,7 @@ func (x *IssueCodesResponse) String() string {
 func (*IssueCodesResponse) ProtoMessage() {}
 
 func (x *IssueCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[24]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2067,7 +2239,7 @@ func (x *IssueCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueCodesResponse.ProtoReflect.Descriptor instead.
 func (*IssueCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{24}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *IssueCodesResponse) GetBatch() *CodeBatch {
@@ -2093,7 +2265,7 @@ type GetCodeBatchRequest struct {
 
 func (x *GetCodeBatchRequest) Reset() {
 	*x = GetCodeBatchRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[25]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2105,7 +2277,7 @@ func (x *GetCodeBatchRequest) String() string {
 func (*GetCodeBatchRequest) ProtoMessage() {}
 
 func (x *GetCodeBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[25]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2118,7 +2290,7 @@ func (x *GetCodeBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeBatchRequest.ProtoReflect.Descriptor instead.
 func (*GetCodeBatchRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{25}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *GetCodeBatchRequest) GetBatchId() string {
@@ -2137,7 +2309,7 @@ type GetCodeBatchResponse struct {
 
 func (x *GetCodeBatchResponse) Reset() {
 	*x = GetCodeBatchResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[26]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2149,7 +2321,7 @@ func (x *GetCodeBatchResponse) String() string {
 func (*GetCodeBatchResponse) ProtoMessage() {}
 
 func (x *GetCodeBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[26]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2162,7 +2334,7 @@ func (x *GetCodeBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeBatchResponse.ProtoReflect.Descriptor instead.
 func (*GetCodeBatchResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{26}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *GetCodeBatchResponse) GetBatch() *CodeBatch {
@@ -2185,7 +2357,7 @@ type ListCodeBatchesRequest struct {
 
 func (x *ListCodeBatchesRequest) Reset() {
 	*x = ListCodeBatchesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[27]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2197,7 +2369,7 @@ func (x *ListCodeBatchesRequest) String() string {
 func (*ListCodeBatchesRequest) ProtoMessage() {}
 
 func (x *ListCodeBatchesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[27]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2210,7 +2382,7 @@ func (x *ListCodeBatchesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCodeBatchesRequest.ProtoReflect.Descriptor instead.
 func (*ListCodeBatchesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{27}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ListCodeBatchesRequest) GetBudget() string {
@@ -2245,7 +2417,7 @@ type ListCodeBatchesResponse struct {
 
 func (x *ListCodeBatchesResponse) Reset() {
 	*x = ListCodeBatchesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[28]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2257,7 +2429,7 @@ func (x *ListCodeBatchesResponse) String() string {
 func (*ListCodeBatchesResponse) ProtoMessage() {}
 
 func (x *ListCodeBatchesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[28]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2270,7 +2442,7 @@ func (x *ListCodeBatchesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCodeBatchesResponse.ProtoReflect.Descriptor instead.
 func (*ListCodeBatchesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{28}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ListCodeBatchesResponse) GetBatches() []*CodeBatch {
@@ -2297,7 +2469,7 @@ type CancelCodeBatchRequest struct {
 
 func (x *CancelCodeBatchRequest) Reset() {
 	*x = CancelCodeBatchRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[29]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2309,7 +2481,7 @@ func (x *CancelCodeBatchRequest) String() string {
 func (*CancelCodeBatchRequest) ProtoMessage() {}
 
 func (x *CancelCodeBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[29]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2322,7 +2494,7 @@ func (x *CancelCodeBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCodeBatchRequest.ProtoReflect.Descriptor instead.
 func (*CancelCodeBatchRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{29}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CancelCodeBatchRequest) GetBatchId() string {
@@ -2349,7 +2521,7 @@ type CancelCodeBatchResponse struct {
 
 func (x *CancelCodeBatchResponse) Reset() {
 	*x = CancelCodeBatchResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[30]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2361,7 +2533,7 @@ func (x *CancelCodeBatchResponse) String() string {
 func (*CancelCodeBatchResponse) ProtoMessage() {}
 
 func (x *CancelCodeBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[30]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2374,7 +2546,7 @@ func (x *CancelCodeBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCodeBatchResponse.ProtoReflect.Descriptor instead.
 func (*CancelCodeBatchResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{30}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CancelCodeBatchResponse) GetBatch() *CodeBatch {
@@ -2395,9 +2567,9 @@ var File_coffer_v1_coupon_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\n" +
-	"\x16coffer/v1/coupon.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xba\x03\n" +
-	"\tCodeTerms\x12$\n" +
-	"\x04uses\x18\x01 \x01(\x03B\x10\xbaH\r\"\v(\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01R\x04uses\x123\n" +
+	"\x16coffer/v1/coupon.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1bcoffer/v1/reservation.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc8\x03\n" +
+	"\tCodeTerms\x12)\n" +
+	"\x04uses\x18\x01 \x01(\x03B\x10\xbaH\r\"\v(\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01H\x00R\x04uses\x88\x01\x01\x123\n" +
 	"\x11uses_per_customer\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x0fusesPerCustomer\x129\n" +
 	"\n" +
 	"start_time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x125\n" +
@@ -2406,7 +2578,8 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\x06notice\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\x06notice\x129\n" +
 	"\x13claims_per_customer\x18\a \x01(\x03B\t\xbaH\x06\"\x04\x18d(\x00R\x11claimsPerCustomer\x12\x16\n" +
 	"\x06events\x18\b \x01(\bR\x06events\x12\"\n" +
-	"\apayload\x18\t \x01(\tB\b\xbaH\x05r\x03(\x80\bR\apayload\"\\\n" +
+	"\apayload\x18\t \x01(\tB\b\xbaH\x05r\x03(\x80\bR\apayloadB\a\n" +
+	"\x05_uses\"\\\n" +
 	"\vEligibility\x12+\n" +
 	"\frule_version\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\vruleVersion\x12 \n" +
 	"\x06inputs\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\x06inputs\"\xd7\x04\n" +
@@ -2499,7 +2672,16 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\veligibility\x18\x04 \x01(\v2\x16.coffer.v1.EligibilityR\veligibility\"Z\n" +
 	"\x11ClaimCodeResponse\x12)\n" +
 	"\x06coupon\x18\x01 \x01(\v2\x11.coffer.v1.CouponR\x06coupon\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"9\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"Z\n" +
+	"\x11ClaimCodesRequest\x12E\n" +
+	"\x06claims\x18\x01 \x03(\v2\x1b.coffer.v1.ClaimCodeRequestB\x10\xbaH\r\x92\x01\n" +
+	"\b\x01\x10\x80\x02\"\x03\xd8\x01\x03R\x06claims\"~\n" +
+	"\vClaimResult\x124\n" +
+	"\x05claim\x18\x01 \x01(\v2\x1c.coffer.v1.ClaimCodeResponseH\x00R\x05claim\x12/\n" +
+	"\x05error\x18\x02 \x01(\v2\x17.coffer.v1.CommandErrorH\x00R\x05errorB\b\n" +
+	"\x06result\"F\n" +
+	"\x12ClaimCodesResponse\x120\n" +
+	"\aresults\x18\x01 \x03(\v2\x16.coffer.v1.ClaimResultR\aresults\"9\n" +
 	"\x13GetCodeStockRequest\x12\"\n" +
 	"\x06budget\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\"\x97\x01\n" +
@@ -2596,14 +2778,16 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\x1aCODE_BATCH_STATE_COMPLETED\x10\x03\x12\x1f\n" +
 	"\x1bCODE_BATCH_STATE_CANCELLING\x10\x04\x12\x1e\n" +
 	"\x1aCODE_BATCH_STATE_CANCELLED\x10\x05\x12\x1b\n" +
-	"\x17CODE_BATCH_STATE_FAILED\x10\x062\xb8\b\n" +
+	"\x17CODE_BATCH_STATE_FAILED\x10\x062\x83\t\n" +
 	"\rCouponService\x12I\n" +
 	"\n" +
 	"CreateCode\x12\x1c.coffer.v1.CreateCodeRequest\x1a\x1d.coffer.v1.CreateCodeResponse\x12E\n" +
 	"\aGetCode\x12\x19.coffer.v1.GetCodeRequest\x1a\x1a.coffer.v1.GetCodeResponse\"\x03\x90\x02\x01\x12K\n" +
 	"\tListCodes\x12\x1b.coffer.v1.ListCodesRequest\x1a\x1c.coffer.v1.ListCodesResponse\"\x03\x90\x02\x01\x12c\n" +
 	"\x11ListCustomerCodes\x12#.coffer.v1.ListCustomerCodesRequest\x1a$.coffer.v1.ListCustomerCodesResponse\"\x03\x90\x02\x01\x12F\n" +
-	"\tClaimCode\x12\x1b.coffer.v1.ClaimCodeRequest\x1a\x1c.coffer.v1.ClaimCodeResponse\x12T\n" +
+	"\tClaimCode\x12\x1b.coffer.v1.ClaimCodeRequest\x1a\x1c.coffer.v1.ClaimCodeResponse\x12I\n" +
+	"\n" +
+	"ClaimCodes\x12\x1c.coffer.v1.ClaimCodesRequest\x1a\x1d.coffer.v1.ClaimCodesResponse\x12T\n" +
 	"\fGetCodeStock\x12\x1e.coffer.v1.GetCodeStockRequest\x1a\x1f.coffer.v1.GetCodeStockResponse\"\x03\x90\x02\x01\x12I\n" +
 	"\n" +
 	"RevokeCode\x12\x1c.coffer.v1.RevokeCodeRequest\x1a\x1d.coffer.v1.RevokeCodeResponse\x12R\n" +
@@ -2628,7 +2812,7 @@ func file_coffer_v1_coupon_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_coupon_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_coffer_v1_coupon_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_coffer_v1_coupon_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_coffer_v1_coupon_proto_goTypes = []any{
 	(CodeKind)(0),                     // 0: coffer.v1.CodeKind
 	(CodeState)(0),                    // 1: coffer.v1.CodeState
@@ -2649,42 +2833,46 @@ var file_coffer_v1_coupon_proto_goTypes = []any{
 	(*ListCustomerCodesResponse)(nil), // 16: coffer.v1.ListCustomerCodesResponse
 	(*ClaimCodeRequest)(nil),          // 17: coffer.v1.ClaimCodeRequest
 	(*ClaimCodeResponse)(nil),         // 18: coffer.v1.ClaimCodeResponse
-	(*GetCodeStockRequest)(nil),       // 19: coffer.v1.GetCodeStockRequest
-	(*GetCodeStockResponse)(nil),      // 20: coffer.v1.GetCodeStockResponse
-	(*RevokeCodeRequest)(nil),         // 21: coffer.v1.RevokeCodeRequest
-	(*RevokeCodeResponse)(nil),        // 22: coffer.v1.RevokeCodeResponse
-	(*GenerateCodesRequest)(nil),      // 23: coffer.v1.GenerateCodesRequest
-	(*GenerateCodesResponse)(nil),     // 24: coffer.v1.GenerateCodesResponse
-	(*ImportCodesRequest)(nil),        // 25: coffer.v1.ImportCodesRequest
-	(*ImportCodesResponse)(nil),       // 26: coffer.v1.ImportCodesResponse
-	(*IssueCodesRequest)(nil),         // 27: coffer.v1.IssueCodesRequest
-	(*IssueCodesResponse)(nil),        // 28: coffer.v1.IssueCodesResponse
-	(*GetCodeBatchRequest)(nil),       // 29: coffer.v1.GetCodeBatchRequest
-	(*GetCodeBatchResponse)(nil),      // 30: coffer.v1.GetCodeBatchResponse
-	(*ListCodeBatchesRequest)(nil),    // 31: coffer.v1.ListCodeBatchesRequest
-	(*ListCodeBatchesResponse)(nil),   // 32: coffer.v1.ListCodeBatchesResponse
-	(*CancelCodeBatchRequest)(nil),    // 33: coffer.v1.CancelCodeBatchRequest
-	(*CancelCodeBatchResponse)(nil),   // 34: coffer.v1.CancelCodeBatchResponse
-	(*timestamppb.Timestamp)(nil),     // 35: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),       // 36: google.protobuf.Duration
+	(*ClaimCodesRequest)(nil),         // 19: coffer.v1.ClaimCodesRequest
+	(*ClaimResult)(nil),               // 20: coffer.v1.ClaimResult
+	(*ClaimCodesResponse)(nil),        // 21: coffer.v1.ClaimCodesResponse
+	(*GetCodeStockRequest)(nil),       // 22: coffer.v1.GetCodeStockRequest
+	(*GetCodeStockResponse)(nil),      // 23: coffer.v1.GetCodeStockResponse
+	(*RevokeCodeRequest)(nil),         // 24: coffer.v1.RevokeCodeRequest
+	(*RevokeCodeResponse)(nil),        // 25: coffer.v1.RevokeCodeResponse
+	(*GenerateCodesRequest)(nil),      // 26: coffer.v1.GenerateCodesRequest
+	(*GenerateCodesResponse)(nil),     // 27: coffer.v1.GenerateCodesResponse
+	(*ImportCodesRequest)(nil),        // 28: coffer.v1.ImportCodesRequest
+	(*ImportCodesResponse)(nil),       // 29: coffer.v1.ImportCodesResponse
+	(*IssueCodesRequest)(nil),         // 30: coffer.v1.IssueCodesRequest
+	(*IssueCodesResponse)(nil),        // 31: coffer.v1.IssueCodesResponse
+	(*GetCodeBatchRequest)(nil),       // 32: coffer.v1.GetCodeBatchRequest
+	(*GetCodeBatchResponse)(nil),      // 33: coffer.v1.GetCodeBatchResponse
+	(*ListCodeBatchesRequest)(nil),    // 34: coffer.v1.ListCodeBatchesRequest
+	(*ListCodeBatchesResponse)(nil),   // 35: coffer.v1.ListCodeBatchesResponse
+	(*CancelCodeBatchRequest)(nil),    // 36: coffer.v1.CancelCodeBatchRequest
+	(*CancelCodeBatchResponse)(nil),   // 37: coffer.v1.CancelCodeBatchResponse
+	(*timestamppb.Timestamp)(nil),     // 38: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),       // 39: google.protobuf.Duration
+	(*CommandError)(nil),              // 40: coffer.v1.CommandError
 }
 var file_coffer_v1_coupon_proto_depIdxs = []int32{
-	35, // 0: coffer.v1.CodeTerms.start_time:type_name -> google.protobuf.Timestamp
-	35, // 1: coffer.v1.CodeTerms.end_time:type_name -> google.protobuf.Timestamp
-	36, // 2: coffer.v1.CodeTerms.valid_for:type_name -> google.protobuf.Duration
-	36, // 3: coffer.v1.CodeTerms.notice:type_name -> google.protobuf.Duration
+	38, // 0: coffer.v1.CodeTerms.start_time:type_name -> google.protobuf.Timestamp
+	38, // 1: coffer.v1.CodeTerms.end_time:type_name -> google.protobuf.Timestamp
+	39, // 2: coffer.v1.CodeTerms.valid_for:type_name -> google.protobuf.Duration
+	39, // 3: coffer.v1.CodeTerms.notice:type_name -> google.protobuf.Duration
 	0,  // 4: coffer.v1.Coupon.kind:type_name -> coffer.v1.CodeKind
 	1,  // 5: coffer.v1.Coupon.state:type_name -> coffer.v1.CodeState
 	4,  // 6: coffer.v1.Coupon.terms:type_name -> coffer.v1.CodeTerms
-	35, // 7: coffer.v1.Coupon.assign_time:type_name -> google.protobuf.Timestamp
+	38, // 7: coffer.v1.Coupon.assign_time:type_name -> google.protobuf.Timestamp
 	5,  // 8: coffer.v1.Coupon.eligibility:type_name -> coffer.v1.Eligibility
-	35, // 9: coffer.v1.Coupon.expire_time:type_name -> google.protobuf.Timestamp
-	35, // 10: coffer.v1.Coupon.create_time:type_name -> google.protobuf.Timestamp
+	38, // 9: coffer.v1.Coupon.expire_time:type_name -> google.protobuf.Timestamp
+	38, // 10: coffer.v1.Coupon.create_time:type_name -> google.protobuf.Timestamp
 	2,  // 11: coffer.v1.CodeBatch.kind:type_name -> coffer.v1.CodeBatchKind
 	3,  // 12: coffer.v1.CodeBatch.state:type_name -> coffer.v1.CodeBatchState
 	4,  // 13: coffer.v1.CodeBatch.terms:type_name -> coffer.v1.CodeTerms
-	35, // 14: coffer.v1.CodeBatch.create_time:type_name -> google.protobuf.Timestamp
-	35, // 15: coffer.v1.CodeBatch.end_time:type_name -> google.protobuf.Timestamp
+	38, // 14: coffer.v1.CodeBatch.create_time:type_name -> google.protobuf.Timestamp
+	38, // 15: coffer.v1.CodeBatch.end_time:type_name -> google.protobuf.Timestamp
 	0,  // 16: coffer.v1.CreateCodeRequest.kind:type_name -> coffer.v1.CodeKind
 	4,  // 17: coffer.v1.CreateCodeRequest.terms:type_name -> coffer.v1.CodeTerms
 	6,  // 18: coffer.v1.CreateCodeResponse.coupon:type_name -> coffer.v1.Coupon
@@ -2695,49 +2883,55 @@ var file_coffer_v1_coupon_proto_depIdxs = []int32{
 	6,  // 23: coffer.v1.ListCustomerCodesResponse.coupons:type_name -> coffer.v1.Coupon
 	5,  // 24: coffer.v1.ClaimCodeRequest.eligibility:type_name -> coffer.v1.Eligibility
 	6,  // 25: coffer.v1.ClaimCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	6,  // 26: coffer.v1.RevokeCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	4,  // 27: coffer.v1.GenerateCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	7,  // 28: coffer.v1.GenerateCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	4,  // 29: coffer.v1.ImportCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	8,  // 30: coffer.v1.ImportCodesRequest.rows:type_name -> coffer.v1.CodeRow
-	7,  // 31: coffer.v1.ImportCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	4,  // 32: coffer.v1.IssueCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	8,  // 33: coffer.v1.IssueCodesRequest.rows:type_name -> coffer.v1.CodeRow
-	7,  // 34: coffer.v1.IssueCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	7,  // 35: coffer.v1.GetCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	7,  // 36: coffer.v1.ListCodeBatchesResponse.batches:type_name -> coffer.v1.CodeBatch
-	7,  // 37: coffer.v1.CancelCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	9,  // 38: coffer.v1.CouponService.CreateCode:input_type -> coffer.v1.CreateCodeRequest
-	11, // 39: coffer.v1.CouponService.GetCode:input_type -> coffer.v1.GetCodeRequest
-	13, // 40: coffer.v1.CouponService.ListCodes:input_type -> coffer.v1.ListCodesRequest
-	15, // 41: coffer.v1.CouponService.ListCustomerCodes:input_type -> coffer.v1.ListCustomerCodesRequest
-	17, // 42: coffer.v1.CouponService.ClaimCode:input_type -> coffer.v1.ClaimCodeRequest
-	19, // 43: coffer.v1.CouponService.GetCodeStock:input_type -> coffer.v1.GetCodeStockRequest
-	21, // 44: coffer.v1.CouponService.RevokeCode:input_type -> coffer.v1.RevokeCodeRequest
-	23, // 45: coffer.v1.CouponService.GenerateCodes:input_type -> coffer.v1.GenerateCodesRequest
-	25, // 46: coffer.v1.CouponService.ImportCodes:input_type -> coffer.v1.ImportCodesRequest
-	27, // 47: coffer.v1.CouponService.IssueCodes:input_type -> coffer.v1.IssueCodesRequest
-	29, // 48: coffer.v1.CouponService.GetCodeBatch:input_type -> coffer.v1.GetCodeBatchRequest
-	31, // 49: coffer.v1.CouponService.ListCodeBatches:input_type -> coffer.v1.ListCodeBatchesRequest
-	33, // 50: coffer.v1.CouponService.CancelCodeBatch:input_type -> coffer.v1.CancelCodeBatchRequest
-	10, // 51: coffer.v1.CouponService.CreateCode:output_type -> coffer.v1.CreateCodeResponse
-	12, // 52: coffer.v1.CouponService.GetCode:output_type -> coffer.v1.GetCodeResponse
-	14, // 53: coffer.v1.CouponService.ListCodes:output_type -> coffer.v1.ListCodesResponse
-	16, // 54: coffer.v1.CouponService.ListCustomerCodes:output_type -> coffer.v1.ListCustomerCodesResponse
-	18, // 55: coffer.v1.CouponService.ClaimCode:output_type -> coffer.v1.ClaimCodeResponse
-	20, // 56: coffer.v1.CouponService.GetCodeStock:output_type -> coffer.v1.GetCodeStockResponse
-	22, // 57: coffer.v1.CouponService.RevokeCode:output_type -> coffer.v1.RevokeCodeResponse
-	24, // 58: coffer.v1.CouponService.GenerateCodes:output_type -> coffer.v1.GenerateCodesResponse
-	26, // 59: coffer.v1.CouponService.ImportCodes:output_type -> coffer.v1.ImportCodesResponse
-	28, // 60: coffer.v1.CouponService.IssueCodes:output_type -> coffer.v1.IssueCodesResponse
-	30, // 61: coffer.v1.CouponService.GetCodeBatch:output_type -> coffer.v1.GetCodeBatchResponse
-	32, // 62: coffer.v1.CouponService.ListCodeBatches:output_type -> coffer.v1.ListCodeBatchesResponse
-	34, // 63: coffer.v1.CouponService.CancelCodeBatch:output_type -> coffer.v1.CancelCodeBatchResponse
-	51, // [51:64] is the sub-list for method output_type
-	38, // [38:51] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	17, // 26: coffer.v1.ClaimCodesRequest.claims:type_name -> coffer.v1.ClaimCodeRequest
+	18, // 27: coffer.v1.ClaimResult.claim:type_name -> coffer.v1.ClaimCodeResponse
+	40, // 28: coffer.v1.ClaimResult.error:type_name -> coffer.v1.CommandError
+	20, // 29: coffer.v1.ClaimCodesResponse.results:type_name -> coffer.v1.ClaimResult
+	6,  // 30: coffer.v1.RevokeCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	4,  // 31: coffer.v1.GenerateCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	7,  // 32: coffer.v1.GenerateCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	4,  // 33: coffer.v1.ImportCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	8,  // 34: coffer.v1.ImportCodesRequest.rows:type_name -> coffer.v1.CodeRow
+	7,  // 35: coffer.v1.ImportCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	4,  // 36: coffer.v1.IssueCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	8,  // 37: coffer.v1.IssueCodesRequest.rows:type_name -> coffer.v1.CodeRow
+	7,  // 38: coffer.v1.IssueCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	7,  // 39: coffer.v1.GetCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	7,  // 40: coffer.v1.ListCodeBatchesResponse.batches:type_name -> coffer.v1.CodeBatch
+	7,  // 41: coffer.v1.CancelCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	9,  // 42: coffer.v1.CouponService.CreateCode:input_type -> coffer.v1.CreateCodeRequest
+	11, // 43: coffer.v1.CouponService.GetCode:input_type -> coffer.v1.GetCodeRequest
+	13, // 44: coffer.v1.CouponService.ListCodes:input_type -> coffer.v1.ListCodesRequest
+	15, // 45: coffer.v1.CouponService.ListCustomerCodes:input_type -> coffer.v1.ListCustomerCodesRequest
+	17, // 46: coffer.v1.CouponService.ClaimCode:input_type -> coffer.v1.ClaimCodeRequest
+	19, // 47: coffer.v1.CouponService.ClaimCodes:input_type -> coffer.v1.ClaimCodesRequest
+	22, // 48: coffer.v1.CouponService.GetCodeStock:input_type -> coffer.v1.GetCodeStockRequest
+	24, // 49: coffer.v1.CouponService.RevokeCode:input_type -> coffer.v1.RevokeCodeRequest
+	26, // 50: coffer.v1.CouponService.GenerateCodes:input_type -> coffer.v1.GenerateCodesRequest
+	28, // 51: coffer.v1.CouponService.ImportCodes:input_type -> coffer.v1.ImportCodesRequest
+	30, // 52: coffer.v1.CouponService.IssueCodes:input_type -> coffer.v1.IssueCodesRequest
+	32, // 53: coffer.v1.CouponService.GetCodeBatch:input_type -> coffer.v1.GetCodeBatchRequest
+	34, // 54: coffer.v1.CouponService.ListCodeBatches:input_type -> coffer.v1.ListCodeBatchesRequest
+	36, // 55: coffer.v1.CouponService.CancelCodeBatch:input_type -> coffer.v1.CancelCodeBatchRequest
+	10, // 56: coffer.v1.CouponService.CreateCode:output_type -> coffer.v1.CreateCodeResponse
+	12, // 57: coffer.v1.CouponService.GetCode:output_type -> coffer.v1.GetCodeResponse
+	14, // 58: coffer.v1.CouponService.ListCodes:output_type -> coffer.v1.ListCodesResponse
+	16, // 59: coffer.v1.CouponService.ListCustomerCodes:output_type -> coffer.v1.ListCustomerCodesResponse
+	18, // 60: coffer.v1.CouponService.ClaimCode:output_type -> coffer.v1.ClaimCodeResponse
+	21, // 61: coffer.v1.CouponService.ClaimCodes:output_type -> coffer.v1.ClaimCodesResponse
+	23, // 62: coffer.v1.CouponService.GetCodeStock:output_type -> coffer.v1.GetCodeStockResponse
+	25, // 63: coffer.v1.CouponService.RevokeCode:output_type -> coffer.v1.RevokeCodeResponse
+	27, // 64: coffer.v1.CouponService.GenerateCodes:output_type -> coffer.v1.GenerateCodesResponse
+	29, // 65: coffer.v1.CouponService.ImportCodes:output_type -> coffer.v1.ImportCodesResponse
+	31, // 66: coffer.v1.CouponService.IssueCodes:output_type -> coffer.v1.IssueCodesResponse
+	33, // 67: coffer.v1.CouponService.GetCodeBatch:output_type -> coffer.v1.GetCodeBatchResponse
+	35, // 68: coffer.v1.CouponService.ListCodeBatches:output_type -> coffer.v1.ListCodeBatchesResponse
+	37, // 69: coffer.v1.CouponService.CancelCodeBatch:output_type -> coffer.v1.CancelCodeBatchResponse
+	56, // [56:70] is the sub-list for method output_type
+	42, // [42:56] is the sub-list for method input_type
+	42, // [42:42] is the sub-list for extension type_name
+	42, // [42:42] is the sub-list for extension extendee
+	0,  // [0:42] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_coupon_proto_init() }
@@ -2745,13 +2939,19 @@ func file_coffer_v1_coupon_proto_init() {
 	if File_coffer_v1_coupon_proto != nil {
 		return
 	}
+	file_coffer_v1_reservation_proto_init()
+	file_coffer_v1_coupon_proto_msgTypes[0].OneofWrappers = []any{}
+	file_coffer_v1_coupon_proto_msgTypes[16].OneofWrappers = []any{
+		(*ClaimResult_Claim)(nil),
+		(*ClaimResult_Error)(nil),
+	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_coupon_proto_rawDesc), len(file_coffer_v1_coupon_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   31,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -2544,6 +2544,7 @@ class CodeTerms(TypedDict, total=False):
     """CodeTerms are the conditions of a code.
     """
     #: The maximum number of uses, or -1 for unlimited. Defaults to 1 for a unique code, and otherwise to unlimited.
+    #: A shared code may start with 0 in a region that is to receive its uses from other regions.
     uses: int
     #: The maximum number of uses by each customer. 0 means no maximum.
     uses_per_customer: int
@@ -2637,6 +2638,24 @@ class ListCustomerCodesResponse(TypedDict):
 class ClaimCodeResponse(TypedDict):
     coupon: NotRequired[Coupon]
     replayed: bool
+
+
+class ClaimCodeRequest(TypedDict, total=False):
+    budget: str
+    customer: str
+    #: Scoped to budget and customer. A repeated key returns the same code.
+    idempotency_key: str
+    eligibility: Eligibility
+
+
+class ClaimResult(TypedDict):
+    claim: NotRequired[ClaimCodeResponse]
+    error: NotRequired[CommandError]
+
+
+class ClaimCodesResponse(TypedDict):
+    #: One result for each claim, in order.
+    results: List[ClaimResult]
 
 
 class GetCodeStockResponse(TypedDict):

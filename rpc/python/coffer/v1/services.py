@@ -2163,8 +2163,8 @@ class CaseService(Service):
 class CouponService(Service):
     """CouponService manages coupon codes and gift cards. A code belongs to one budget or wallet, and is redeemed by
     a reservation. Case, spaces and dashes in a code are ignored, and codes are unique within a tenant. Unique codes
-    and gift cards are bearer secrets: operators see them in full, services only in CreateCode, ClaimCode and
-    ListCustomerCodes, and other roles see their last four characters.
+    and gift cards are bearer secrets: operators see them in full, services only when they create or claim them and
+    in ListCustomerCodes, and other roles see their last four characters.
     """
 
     def create_code(
@@ -2280,6 +2280,17 @@ class CouponService(Service):
             "customer": customer,
             "idempotency_key": idempotency_key,
             "eligibility": eligibility,
+        })
+
+    def claim_codes(
+        self,
+        *,
+        claims: List[messages.ClaimCodeRequest],
+    ) -> messages.ClaimCodesResponse:
+        """ClaimCodes makes several claims in one call. Each succeeds or is rejected on its own.
+        """
+        return self._unary("CouponService/ClaimCodes", messages.ClaimCodesResponse, {
+            "claims": claims,
         })
 
     def get_code_stock(

@@ -35,6 +35,8 @@ const (
 	CouponServiceListCustomerCodesProcedure = "/coffer.v1.CouponService/ListCustomerCodes"
 	// CouponServiceClaimCodeProcedure is the procedure name of the CouponService's ClaimCode RPC.
 	CouponServiceClaimCodeProcedure = "/coffer.v1.CouponService/ClaimCode"
+	// CouponServiceClaimCodesProcedure is the procedure name of the CouponService's ClaimCodes RPC.
+	CouponServiceClaimCodesProcedure = "/coffer.v1.CouponService/ClaimCodes"
 	// CouponServiceGetCodeStockProcedure is the procedure name of the CouponService's GetCodeStock RPC.
 	CouponServiceGetCodeStockProcedure = "/coffer.v1.CouponService/GetCodeStock"
 	// CouponServiceRevokeCodeProcedure is the procedure name of the CouponService's RevokeCode RPC.
@@ -93,6 +95,13 @@ var (
 			StreamType: connect.StreamTypeUnary,
 			Schema:     v1.File_coffer_v1_coupon_proto.Services().ByName("CouponService").Methods().ByName("ClaimCode"),
 			Procedure:  CouponServiceClaimCodeProcedure,
+		}
+	})
+	couponServiceClaimCodesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_coffer_v1_coupon_proto.Services().ByName("CouponService").Methods().ByName("ClaimCodes"),
+			Procedure:  CouponServiceClaimCodesProcedure,
 		}
 	})
 	couponServiceGetCodeStockSpec = sync.OnceValue(func() connect.Spec {
@@ -170,6 +179,8 @@ type CouponServiceClient interface {
 	// ClaimCode takes one code from a budget's stock and assigns it to a customer. It reserves no money. A rejected claim
 	// is not recorded, so its key can be sent again.
 	ClaimCode(context.Context, *v1.ClaimCodeRequest) (*v1.ClaimCodeResponse, error)
+	// ClaimCodes makes several claims in one call. Each succeeds or is rejected on its own.
+	ClaimCodes(context.Context, *v1.ClaimCodesRequest) (*v1.ClaimCodesResponse, error)
 	// GetCodeStock counts a budget's codes.
 	GetCodeStock(context.Context, *v1.GetCodeStockRequest) (*v1.GetCodeStockResponse, error)
 	// RevokeCode ends a code. Orders that have used it are not affected. A unique code without uses left cannot be
@@ -212,6 +223,8 @@ type CouponServiceHandler interface {
 	// ClaimCode takes one code from a budget's stock and assigns it to a customer. It reserves no money. A rejected claim
 	// is not recorded, so its key can be sent again.
 	ClaimCode(context.Context, *v1.ClaimCodeRequest) (*v1.ClaimCodeResponse, error)
+	// ClaimCodes makes several claims in one call. Each succeeds or is rejected on its own.
+	ClaimCodes(context.Context, *v1.ClaimCodesRequest) (*v1.ClaimCodesResponse, error)
 	// GetCodeStock counts a budget's codes.
 	GetCodeStock(context.Context, *v1.GetCodeStockRequest) (*v1.GetCodeStockResponse, error)
 	// RevokeCode ends a code. Orders that have used it are not affected. A unique code without uses left cannot be
@@ -244,6 +257,7 @@ func RegisterCouponServiceHandler(server *connect.Server, svc CouponServiceHandl
 		connect.Method{Spec: couponServiceListCodesSpec(), Handler: adapter.listCodes},
 		connect.Method{Spec: couponServiceListCustomerCodesSpec(), Handler: adapter.listCustomerCodes},
 		connect.Method{Spec: couponServiceClaimCodeSpec(), Handler: adapter.claimCode},
+		connect.Method{Spec: couponServiceClaimCodesSpec(), Handler: adapter.claimCodes},
 		connect.Method{Spec: couponServiceGetCodeStockSpec(), Handler: adapter.getCodeStock},
 		connect.Method{Spec: couponServiceRevokeCodeSpec(), Handler: adapter.revokeCode},
 		connect.Method{Spec: couponServiceGenerateCodesSpec(), Handler: adapter.generateCodes},
@@ -276,6 +290,10 @@ func (UnimplementedCouponServiceHandler) ListCustomerCodes(context.Context, *v1.
 
 func (UnimplementedCouponServiceHandler) ClaimCode(context.Context, *v1.ClaimCodeRequest) (*v1.ClaimCodeResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.CouponService.ClaimCode is not implemented")
+}
+
+func (UnimplementedCouponServiceHandler) ClaimCodes(context.Context, *v1.ClaimCodesRequest) (*v1.ClaimCodesResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.CouponService.ClaimCodes is not implemented")
 }
 
 func (UnimplementedCouponServiceHandler) GetCodeStock(context.Context, *v1.GetCodeStockRequest) (*v1.GetCodeStockResponse, error) {
@@ -349,6 +367,14 @@ func (c *couponServiceClient) ListCustomerCodes(ctx context.Context, req *v1.Lis
 func (c *couponServiceClient) ClaimCode(ctx context.Context, req *v1.ClaimCodeRequest) (*v1.ClaimCodeResponse, error) {
 	var res v1.ClaimCodeResponse
 	if err := c.client.CallUnary(ctx, couponServiceClaimCodeSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *couponServiceClient) ClaimCodes(ctx context.Context, req *v1.ClaimCodesRequest) (*v1.ClaimCodesResponse, error) {
+	var res v1.ClaimCodesResponse
+	if err := c.client.CallUnary(ctx, couponServiceClaimCodesSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -474,6 +500,18 @@ func (h couponServiceHandler) claimCode(ctx context.Context, _ connect.Spec, str
 		return err
 	}
 	res, err := h.svc.ClaimCode(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h couponServiceHandler) claimCodes(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ClaimCodesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ClaimCodes(ctx, &req)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,193 @@
+package codecmd
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// waitFlag holds the flag of commands whose batch continues in the background.
+type waitFlag struct {
+	NoWait bool `help:"Return once the server has accepted the batch, instead of waiting for it."`
+}
+
+// batchFlags holds the terms of a batch's codes.
+type batchFlags struct {
+	termFlags `embed:""`
+	Events    bool `help:"Publish an event whenever one of the codes is claimed, is issued or expires."`
+	waitFlag  `embed:""`
+}
+
+// stockFlag holds the term that applies only to codes in stock.
+type stockFlag struct {
+	ClaimsPerCustomer int64 `help:"Maximum codes that one customer may claim from the budget." default:"1" placeholder:"N" range:"1 to 100"`
+}
+
+func (f *batchFlags) batchTerms(claims int64) *cofferv1.CodeTerms {
+	t := f.terms()
+	t.Events, t.ClaimsPerCustomer = f.Events, claims
+	return t
+}
+
+type codeGenerate struct {
+	Budget     string `arg:"" help:"Budget that pays."`
+	Count      int64  `help:"Number of codes." required:"" placeholder:"N" range:"1 to 100000000"`
+	Pattern    string `help:"Pattern with a # for each random character (default: ####-####-####)." placeholder:"PATTERN"`
+	ID         string `help:"ID of the batch, which is its idempotency key (default: a random ID)." placeholder:"ID"`
+	stockFlag  `embed:""`
+	batchFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (codeGenerate) Help() string {
+	return `Each # is one of 31 characters that do not look alike. A pattern is rejected if the tenant's
+codes would take up more than half of its combinations. The batch runs on the server, and
+continues if this command or the server is interrupted.
+
+Example:
+  coffer code generate SPRING --count 1000000 --pattern 'SP-####-####' --id flyers`
+}
+
+// Run executes "coffer code generate".
+func (l *codeGenerate) Run(c *cli.Context) error {
+	return l.run(c, func(s *cli.Server) (*cofferv1.CodeBatch, error) {
+		res, err := callOn(c, s, s.GenerateCodes, &cofferv1.GenerateCodesRequest{
+			Budget: l.Budget, BatchId: orRandom(c, "--id", l.ID), Count: l.Count, Pattern: l.Pattern, Terms: l.batchTerms(l.ClaimsPerCustomer),
+		})
+		return res.GetBatch(), err
+	}, cofferv1.CodeBatchState_CODE_BATCH_STATE_COMPLETED)
+}
+
+// run starts a batch and prints it. Unless --no-wait is set, it waits for the batch, which must end in the state want.
+func (f waitFlag) run(c *cli.Context, start func(*cli.Server) (*cofferv1.CodeBatch, error), want cofferv1.CodeBatchState) error {
+	s, err := c.Dial()
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	b, err := start(s)
+	if err == nil && !f.NoWait {
+		b, err = await(c, s, b)
+	}
+	if err != nil {
+		return err
+	}
+	if err := showBatch(c, b); err != nil || f.NoWait || b.GetState() == want {
+		return err
+	}
+	return cli.ErrFailed
+}
+
+// await shows a batch's progress until it stops.
+func await(c *cli.Context, s *cli.Server, b *cofferv1.CodeBatch) (*cofferv1.CodeBatch, error) {
+	bar := c.CountBar(int(b.GetCount()), "codes")
+	defer bar.Finish() //nolint:errcheck // only clears the line
+	ended, err := s.WaitCodeBatch(c.Ctx, b.GetBatchId(), func(now *cofferv1.CodeBatch) {
+		done := now.GetDone()
+		if now.GetState() == cofferv1.CodeBatchState_CODE_BATCH_STATE_CANCELLING {
+			done = now.GetRevoked()
+		}
+		_ = bar.Set64(done)
+	})
+	if err != nil {
+		return nil, fmt.Errorf("%w; the batch continues on the server (coffer code batch get %s)", s.ExplainError(err), b.GetBatchId())
+	}
+	return ended, nil
+}
+
+func showBatch(c *cli.Context, b *cofferv1.CodeBatch) error {
+	if c.JSON {
+		return c.PrintMessage(&cofferv1.GetCodeBatchResponse{Batch: b})
+	}
+	batchTable(c, b)
+	return nil
+}
+
+func batchTable(c *cli.Context, all ...*cofferv1.CodeBatch) {
+	t := c.Table([]string{"batch", "budget", "kind", "state", "codes", "uploaded", "revoked", "reason"}, "codes", "uploaded", "revoked")
+	for _, b := range all {
+		uploaded := 0
+		if b.GetState() == cofferv1.CodeBatchState_CODE_BATCH_STATE_UPLOADING {
+			uploaded = int(b.GetUploaded())
+		}
+		t.Row(b.GetBatchId(), b.GetBudget(), terminal.Enum(b.GetKind(), "CODE_BATCH_KIND_"), terminal.Enum(b.GetState(), "CODE_BATCH_STATE_"),
+			fmt.Sprintf("%d of %d", b.GetDone(), b.GetCount()), cli.OrEmpty(uploaded), cli.OrEmpty(int(b.GetRevoked())), cli.TruncateLine(b.GetReason()))
+	}
+	t.Print()
+}
+
+type codeBatch struct {
+	List   batchList   `cmd:"" help:"List batches."`
+	Get    batchGet    `cmd:"" help:"Show a batch's progress."`
+	Cancel batchCancel `cmd:"" help:"Stop a batch and revoke its unused codes."`
+}
+
+type batchList struct {
+	Budget        string `help:"Only the batches of this budget." placeholder:"NAME"`
+	cli.PageFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (batchList) Help() string { return "Example:\n  coffer code batch list --budget SPRING" }
+
+// Run executes "coffer code batch list".
+func (l *batchList) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListCodeBatchesResponse, error) {
+		return s.ListCodeBatches(ctx, &cofferv1.ListCodeBatchesRequest{Budget: l.Budget, PageSize: l.Rows, PageToken: l.Page})
+	})
+	if err != nil || c.JSON {
+		return cli.OrPrint(c, res, err)
+	}
+	if len(res.GetBatches()) == 0 {
+		c.Sayf("no matching batches\n")
+	} else {
+		batchTable(c, res.GetBatches()...)
+	}
+	c.PrintNextPage(res.GetNextPageToken())
+	return nil
+}
+
+type batchGet struct {
+	Batch         string `arg:"" help:"ID of the batch."`
+	cli.WatchFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (batchGet) Help() string { return "Example:\n  coffer code batch get flyers" }
+
+// Run executes "coffer code batch get".
+func (l *batchGet) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetCodeBatchResponse, error) {
+		return s.GetCodeBatch(ctx, &cofferv1.GetCodeBatchRequest{BatchId: l.Batch})
+	})
+	if err != nil {
+		return err
+	}
+	return showBatch(c, res.GetBatch())
+}
+
+type batchCancel struct {
+	Batch    string `arg:"" help:"ID of the batch."`
+	Reason   string `help:"Why the batch is cancelled." placeholder:"TEXT"`
+	waitFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (batchCancel) Help() string {
+	return `A completed batch can be cancelled too. Its codes that have uses left are revoked, including
+those that customers hold. Orders that have used a code are not affected.
+
+Example:
+  coffer code batch cancel flyers --reason misprint`
+}
+
+// Run executes "coffer code batch cancel".
+func (l *batchCancel) Run(c *cli.Context) error {
+	return l.run(c, func(s *cli.Server) (*cofferv1.CodeBatch, error) {
+		res, err := callOn(c, s, s.CancelCodeBatch, &cofferv1.CancelCodeBatchRequest{BatchId: l.Batch, Reason: l.Reason})
+		return res.GetBatch(), err
+	}, cofferv1.CodeBatchState_CODE_BATCH_STATE_CANCELLED)
+}

@@ -1,0 +1,188 @@
+package codecmd
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// Code is the command "coffer code".
+type Code struct {
+	cli.ServerFlags `embed:""`
+
+	Create   codeCreate   `cmd:"" help:"Create a shared code, a unique code or a gift card."`
+	Generate codeGenerate `cmd:"" help:"Add random unique codes to a budget's stock."`
+	Import   codeImport   `cmd:"" help:"Import unique codes from a CSV file."`
+	Issue    codeIssue    `cmd:"" help:"Give a random unique code to each customer in a CSV file."`
+	Claim    codeClaim    `cmd:"" help:"Give a customer one code from a budget's stock."`
+	Get      codeGet      `cmd:"" help:"Show a code."`
+	List     codeList     `cmd:"" help:"List the codes of a budget or a customer."`
+	Stock    codeStock    `cmd:"" help:"Count a budget's codes."`
+	Export   codeExport   `cmd:"" help:"Write a budget's codes to standard output as CSV."`
+	Revoke   codeRevoke   `cmd:"" help:"End a code."`
+	Batch    codeBatch    `cmd:"" help:"Inspect and cancel batches of codes."`
+}
+
+// termFlags holds the terms that every code can have.
+type termFlags struct {
+	Uses        *int64        `help:"Maximum uses of each code (default: 1 for a unique code, otherwise unlimited)." placeholder:"N" range:"0 or more" xor:"uses"`
+	Unlimited   bool          `help:"Allow any number of uses." xor:"uses"`
+	PerCustomer int64         `help:"Maximum uses of each code by one customer." placeholder:"N" range:"1 or more"`
+	Starts      time.Time     `help:"When a code becomes valid (RFC 3339)." placeholder:"TIME"`
+	Ends        time.Time     `help:"When a code expires (RFC 3339)." placeholder:"TIME"`
+	ValidFor    time.Duration `help:"Expire a code this long after a customer gets it." placeholder:"7d" range:"more than 0s"`
+	Notice      time.Duration `help:"Publish an event this long before a code expires." placeholder:"24h" range:"more than 0s"`
+	Payload     string        `help:"Opaque data for your pricing engine, up to 1 KiB." placeholder:"TEXT"`
+}
+
+func (f *termFlags) terms() *cofferv1.CodeTerms {
+	t := &cofferv1.CodeTerms{
+		Uses: f.Uses, UsesPerCustomer: f.PerCustomer, StartTime: cli.OptionalTime(f.Starts), EndTime: cli.OptionalTime(f.Ends),
+		ValidFor: durationpb.New(f.ValidFor), Notice: durationpb.New(f.Notice), Payload: f.Payload,
+	}
+	if f.Unlimited {
+		t.Uses = new(int64(coupon.Unlimited))
+	}
+	return t
+}
+
+// orRandom returns id or, if it is empty, a random one. A random ID is printed, so that the command can be repeated.
+func orRandom(c *cli.Context, flag, id string) string {
+	if id == "" {
+		id = rand.Text()[:16]
+		c.Notef("to repeat this command safely, add %s %s\n", flag, id)
+	}
+	return id
+}
+
+type codeCreate struct {
+	Budget    string `arg:"" help:"Budget that pays, or the wallet of a gift card."`
+	Code      string `arg:"" optional:"" help:"The code. Leave it out to generate one."`
+	Unique    bool   `help:"Treat the code as a secret with one use. Implied by --customer and by generating the code."`
+	Customer  string `help:"The only customer who may redeem the code." placeholder:"ID"`
+	Pattern   string `help:"Pattern of a generated code, with a # for each of at least 12 random characters (default: ####-####-####)." placeholder:"PATTERN"`
+	Key       string `help:"Idempotency key of a generated code (default: a random key)." placeholder:"KEY"`
+	termFlags `embed:""`
+
+	generate bool
+}
+
+// Help returns the extended help text.
+func (codeCreate) Help() string {
+	return `Case, spaces and dashes in a code are ignored, and a tenant has each code once. Creating a
+code again with the same values has no effect.
+
+Examples:
+  coffer code create SPRING SAVE20 --uses 500 --per-customer 1
+  coffer code create SPRING --customer c-17 --valid-for 30d --key apology-17
+  coffer code create card-81 --pattern 'GIFT-####-####-####' --key card-81`
+}
+
+// Run executes "coffer code create".
+func (l *codeCreate) Run(c *cli.Context) error {
+	req := &cofferv1.CreateCodeRequest{Budget: l.Budget, Code: l.Code, Pattern: l.Pattern, IdempotencyKey: l.Key, Customer: l.Customer, Terms: l.terms()}
+	if l.generate {
+		req.IdempotencyKey = orRandom(c, "--key", l.Key)
+	}
+	if l.Unique {
+		req.Kind = cofferv1.CodeKind_CODE_KIND_UNIQUE
+	}
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.CreateCodeResponse, error) {
+		return s.CreateCode(ctx, req)
+	})
+	return showCoupon(c, res, err)
+}
+
+// Check rejects the flags of a generated code beside a given one. An empty argument is a given code, because it often
+// comes from an unset shell variable.
+func (l *codeCreate) Check(given map[string]bool) error {
+	if l.generate = !given["<code>"]; !l.generate && (given["pattern"] || given["key"]) {
+		return errors.New("--pattern and --key apply only to a generated code; leave out <code>")
+	}
+	return nil
+}
+
+type codeClaim struct {
+	Budget      string `arg:"" help:"Budget whose stock has the code."`
+	Customer    string `help:"Customer who gets the code." required:"" placeholder:"ID"`
+	Key         string `help:"Idempotency key, scoped to budget and customer. The same key returns the same code (default: a random key)." placeholder:"KEY"`
+	RuleVersion string `help:"Version of the rule that found the customer eligible; stored with the claim." placeholder:"VERSION"`
+	Inputs      string `help:"Inputs of that rule, up to 2 KiB; stored with the claim." placeholder:"TEXT"`
+}
+
+// Help returns the extended help text.
+func (codeClaim) Help() string {
+	return `A claim reserves no money; the order that redeems the code does.
+
+Example:
+  coffer code claim SPRING --customer c-17 --key app-banner --rule-version v3 --inputs '{"orders":0}'`
+}
+
+// Run executes "coffer code claim".
+func (l *codeClaim) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ClaimCodeResponse, error) {
+		return s.ClaimCode(ctx, &cofferv1.ClaimCodeRequest{
+			Budget: l.Budget, Customer: l.Customer, IdempotencyKey: orRandom(c, "--key", l.Key),
+			Eligibility: &cofferv1.Eligibility{RuleVersion: l.RuleVersion, Inputs: l.Inputs},
+		})
+	})
+	return showCoupon(c, res, err)
+}
+
+// codeArg names a code.
+type codeArg struct {
+	Code string `arg:"" help:"The code, or its ID."`
+}
+
+func (a codeArg) split() (id, text string) {
+	if coupon.IsID(a.Code) {
+		return a.Code, ""
+	}
+	return "", a.Code
+}
+
+type codeGet struct {
+	codeArg `embed:""`
+}
+
+// Help returns the extended help text.
+func (codeGet) Help() string { return "Example:\n  coffer code get save-20" }
+
+// Run executes "coffer code get".
+func (l *codeGet) Run(c *cli.Context) error {
+	id, text := l.split()
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetCodeResponse, error) {
+		return s.GetCode(ctx, &cofferv1.GetCodeRequest{CodeId: id, Code: text})
+	})
+	return showCoupon(c, res, err)
+}
+
+type codeRevoke struct {
+	codeArg `embed:""`
+	Reason  string `help:"Why the code is revoked." placeholder:"TEXT"`
+}
+
+// Help returns the extended help text.
+func (codeRevoke) Help() string {
+	return `Orders that have used the code are not affected, and a unique code without uses left cannot
+be revoked. To revoke all unused codes of a batch, cancel the batch.
+
+Example:
+  coffer code revoke SAVE20 --reason "posted on a deals site"`
+}
+
+// Run executes "coffer code revoke".
+func (l *codeRevoke) Run(c *cli.Context) error {
+	id, text := l.split()
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.RevokeCodeResponse, error) {
+		return s.RevokeCode(ctx, &cofferv1.RevokeCodeRequest{CodeId: id, Code: text, Reason: l.Reason})
+	})
+	return showCoupon(c, res, err)
+}

@@ -1,0 +1,2 @@
+// Package codecmd implements "coffer code".
+package codecmd

@@ -1,0 +1,218 @@
+package codecmd
+
+import (
+	"context"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/table"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// filterFlags selects codes.
+type filterFlags struct {
+	Batch string `help:"Only the codes of this batch." placeholder:"ID"`
+	State string `help:"Only the codes in this state: ${enum}." enum:"any,in-stock,active,used,expired,revoked" default:"any"`
+}
+
+func (f filterFlags) state() cofferv1.CodeState {
+	return cofferv1.CodeState(cofferv1.CodeState_value["CODE_STATE_"+cli.EnumName(f.State)])
+}
+
+type codeList struct {
+	Budget        string `arg:"" optional:"" help:"Budget or wallet whose codes to list."`
+	Customer      string `help:"List the codes that this customer holds." placeholder:"ID"`
+	filterFlags   `embed:""`
+	cli.PageFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (codeList) Help() string {
+	return "Examples:\n  coffer code list SPRING --state in-stock\n  coffer code list --customer c-17"
+}
+
+// Check requires either a budget or a customer.
+func (l *codeList) Check(given map[string]bool) error {
+	if given["<budget>"] == given["customer"] || given["customer"] && given["batch"] {
+		return errors.New("give either <budget>, optionally with --batch, or --customer")
+	}
+	return nil
+}
+
+// couponPage is a page of either list of codes.
+type couponPage interface {
+	proto.Message
+	GetCoupons() []*cofferv1.Coupon
+	GetNextPageToken() string
+}
+
+// Run executes "coffer code list".
+func (l *codeList) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (couponPage, error) {
+		if l.Customer != "" {
+			return s.ListCustomerCodes(ctx, &cofferv1.ListCustomerCodesRequest{Customer: l.Customer, State: l.state(), PageSize: l.Rows, PageToken: l.Page})
+		}
+		return s.ListCodes(ctx, &cofferv1.ListCodesRequest{Budget: l.Budget, BatchId: l.Batch, State: l.state(), PageSize: l.Rows, PageToken: l.Page})
+	})
+	if err != nil || c.JSON {
+		return cli.OrPrint(c, res, err)
+	}
+	if len(res.GetCoupons()) == 0 {
+		c.Sayf("no matching codes\n")
+	} else {
+		t := c.Table([]string{"code", "budget", "kind", "state", "used", "customer", "expires", "batch", "id"}, "used")
+		for _, m := range res.GetCoupons() {
+			id := ""
+			if m.GetMasked() { // the only way to name the code
+				id = m.GetCodeId()
+			}
+			t.Row(m.GetCode(), m.GetBudget(), kindOf(m), stateOf(m), usedOf(m), m.GetCustomer(), terminal.Clock(m.GetExpireTime()), m.GetBatchId(), id)
+		}
+		t.Print()
+	}
+	c.PrintNextPage(res.GetNextPageToken())
+	return nil
+}
+
+func kindOf(m *cofferv1.Coupon) string  { return terminal.Enum(m.GetKind(), "CODE_KIND_") }
+func stateOf(m *cofferv1.Coupon) string { return terminal.Enum(m.GetState(), "CODE_STATE_") }
+
+func usedOf(m *cofferv1.Coupon) string {
+	if m.GetTerms().GetUses() == coupon.Unlimited {
+		return strconv.FormatInt(m.GetUsed(), 10)
+	}
+	return fmt.Sprintf("%d of %d", m.GetUsed(), m.GetTerms().GetUses())
+}
+
+// showCoupon prints the response of a call that returns one code, unless the call failed.
+func showCoupon(c *cli.Context, res interface {
+	proto.Message
+	GetCoupon() *cofferv1.Coupon
+}, err error,
+) error {
+	if err != nil || c.JSON {
+		return cli.OrPrint(c, res, err)
+	}
+	m := res.GetCoupon()
+	perCustomer := ""
+	if n := m.GetTerms().GetUsesPerCustomer(); n > 0 {
+		perCustomer = terminal.Count(n, "use")
+	}
+	t := c.Table([]string{"code", m.GetCode()})
+	for _, row := range [][2]string{
+		{"id", m.GetCodeId()},
+		{"budget", m.GetBudget()},
+		{"kind", kindOf(m)},
+		{"state", stateOf(m)},
+		{"reason", m.GetReason()},
+		{"used", usedOf(m)},
+		{"per customer", perCustomer},
+		{"customer", m.GetCustomer()},
+		{"claim key", m.GetClaimKey()},
+		{"rule version", m.GetEligibility().GetRuleVersion()},
+		{"inputs", m.GetEligibility().GetInputs()},
+		{"starts", terminal.Clock(m.GetTerms().GetStartTime())},
+		{"expires", terminal.Clock(m.GetExpireTime())},
+		{"payload", m.GetTerms().GetPayload()},
+		{"batch", m.GetBatchId()},
+	} {
+		if row[1] != "" {
+			t.Row(row[0], row[1])
+		}
+	}
+	t.Print()
+	return nil
+}
+
+type codeStock struct {
+	Budget        string `arg:"" help:"Budget whose codes to count."`
+	cli.WatchFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (codeStock) Help() string {
+	return `Active codes are shared or have left the stock, whether used or not. An unclaimed code that its
+bearer has used counts as in stock until a claim skips it.
+
+Example:
+  coffer code stock SPRING`
+}
+
+// Run executes "coffer code stock".
+func (l *codeStock) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetCodeStockResponse, error) {
+		return s.GetCodeStock(ctx, &cofferv1.GetCodeStockRequest{Budget: l.Budget})
+	})
+	if err != nil || c.JSON {
+		return cli.OrPrint(c, res, err)
+	}
+	header := []string{"budget", "in stock", "active", "expired", "revoked", "ever claimed"}
+	t := c.Table(header, header[1:]...)
+	t.Row(l.Budget, res.GetInStock(), res.GetActive(), res.GetExpired(), res.GetRevoked(), res.GetClaimed())
+	t.Print()
+	return nil
+}
+
+type codeExport struct {
+	Budget      string `arg:"" help:"Budget or wallet whose codes to export."`
+	filterFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (codeExport) Help() string {
+	return `Only operators get unique codes in full. With --json, each line is one code as a JSON object.
+
+Example:
+  coffer code export SPRING --state in-stock`
+}
+
+// Run executes "coffer code export".
+func (l *codeExport) Run(c *cli.Context) error {
+	s, err := c.Dial()
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	out, masked := csv.NewWriter(c.Out), false
+	records := [][]string{{"code", "customer", "state", "used", "expire_time", "batch_id", "code_id"}}
+	for req := (&cofferv1.ListCodesRequest{Budget: l.Budget, BatchId: l.Batch, State: l.state(), PageSize: db.MaxPageSize}); ; records = records[:0] {
+		res, err := callOn(c, s, s.ListCodes, req)
+		if err != nil {
+			return err
+		}
+		for _, m := range res.GetCoupons() {
+			if masked = masked || m.GetMasked(); c.JSON {
+				err = errors.Join(err, c.PrintMessage(m))
+			}
+			records = append(records, []string{
+				table.Escape(m.GetCode()), table.Escape(m.GetCustomer()), stateOf(m), strconv.FormatInt(m.GetUsed(), 10),
+				terminal.Clock(m.GetExpireTime()), table.Escape(m.GetBatchId()), m.GetCodeId(),
+			})
+		}
+		if !c.JSON {
+			err = out.WriteAll(records)
+		}
+		if req.PageToken = res.GetNextPageToken(); err != nil || req.PageToken == "" {
+			if masked {
+				c.Notef("unique codes are masked; export them with an operator's token\n")
+			}
+			return err
+		}
+	}
+}
+
+// callOn makes one of a command's many calls, with its own timeout.
+func callOn[Req, Res any](c *cli.Context, s *cli.Server, call func(context.Context, Req) (Res, error), req Req) (Res, error) {
+	ctx, cancel := c.CallContext()
+	defer cancel()
+	res, err := call(ctx, req)
+	return res, s.ExplainError(err)
+}

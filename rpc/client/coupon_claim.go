@@ -1,0 +1,102 @@
+package client
+
+import (
+	"context"
+	"runtime"
+	"slices"
+	"sync"
+
+	"google.golang.org/protobuf/proto"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// MaxClaims is the maximum number of claims in one ClaimCodes request.
+const MaxClaims = 256
+
+// ClaimCode assigns a code from a budget's stock to a customer. A repeated key returns the same code. Concurrent calls
+// share a request, as commands do; see [WithoutBatching].
+func (c *Client) ClaimCode(ctx context.Context, req *cofferv1.ClaimCodeRequest) (*cofferv1.ClaimCodeResponse, error) {
+	if !c.canBatch(ctx) || c.opt.attemptTimeout <= 0 { // nothing else would end a shared request that hangs
+		return call(ctx, c, kindCommand, c.coupons.ClaimCode, req)
+	}
+	return call(ctx, c, kindCommand, c.queueClaim, req)
+}
+
+// maxClaimSenders is the number of shared requests with claims that a client may have in flight.
+const maxClaimSenders = 2
+
+// claimQueue holds the claims that wait for a shared request.
+type claimQueue struct {
+	mu      sync.Mutex
+	waiting []*queuedClaim
+	senders int
+}
+
+type queuedClaim struct {
+	req       *cofferv1.ClaimCodeRequest
+	abandoned func() error
+	done      chan struct{} // closed once result or err is set
+	result    *cofferv1.ClaimResult
+	err       error
+}
+
+// queueClaim sends a claim in a shared request, without retries.
+func (c *Client) queueClaim(ctx context.Context, req *cofferv1.ClaimCodeRequest) (*cofferv1.ClaimCodeResponse, error) {
+	q, claim := &c.claims, &queuedClaim{req: proto.CloneOf(req), abandoned: ctx.Err, done: make(chan struct{})}
+	q.mu.Lock()
+	if q.waiting = append(q.waiting, claim); q.senders < maxClaimSenders {
+		q.senders++
+		go c.sendClaims()
+	}
+	q.mu.Unlock()
+	select {
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case <-claim.done:
+	}
+	switch {
+	case claim.err != nil && !shouldSplit(claim.err):
+		return nil, claim.err
+	case claim.result.GetError() != nil:
+		return nil, rejectionError(claim.result.GetError())
+	case claim.result.GetClaim() != nil:
+		return claim.result.GetClaim(), nil
+	}
+	return c.coupons.ClaimCode(ctx, req) // another claim may have spoiled the shared request
+}
+
+// sendClaims sends requests until no claims wait.
+func (c *Client) sendClaims() {
+	send := withTimeout(c.opt.attemptTimeout, c.coupons.ClaimCodes)
+	for {
+		runtime.Gosched() // the callers of the previous request probably have more claims
+		claims := c.claims.take()
+		if len(claims) == 0 {
+			return
+		}
+		req := &cofferv1.ClaimCodesRequest{Claims: make([]*cofferv1.ClaimCodeRequest, len(claims))}
+		for i, claim := range claims {
+			req.Claims[i] = claim.req
+		}
+		res, err := send(context.Background(), req)
+		for i, claim := range claims {
+			if claim.err = err; len(res.GetResults()) == len(claims) {
+				claim.result = res.GetResults()[i]
+			}
+			close(claim.done)
+		}
+	}
+}
+
+// take returns the claims for the next request. If there are none, it counts the calling sender as ended.
+func (q *claimQueue) take() []*queuedClaim {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.waiting = slices.DeleteFunc(q.waiting, func(c *queuedClaim) bool { return c.abandoned() != nil })
+	claims := slices.Clone(q.waiting[:min(len(q.waiting), MaxClaims)])
+	if q.waiting = slices.Delete(q.waiting, 0, len(claims)); len(claims) == 0 {
+		q.senders--
+	}
+	return claims
+}
