@@ -11,6 +11,7 @@ type Period uint8
 
 // Without an anchor, periods follow the calendar in the limit's time zone, and weeks start on Monday.
 const (
+	// Ever is a single period that never resets.
 	Ever Period = iota
 	PerHour
 	PerDay

@@ -16,9 +16,9 @@ const (
 	SentLate                   // duplicate of a command older than retryHorizon
 )
 
-var againNames = [...]string{"", "key_reused", "sent_again", "sent_late"}
+var duplicateKindNames = [...]string{"", "key_reused", "sent_again", "sent_late"}
 
-func (a Again) String() string { return againNames[a] }
+func (a Again) String() string { return duplicateKindNames[a] }
 
 // retryHorizon is the age beyond which a duplicate is unlikely to be a normal retry.
 const retryHorizon = time.Hour

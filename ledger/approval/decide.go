@@ -89,10 +89,10 @@ func Final(r *ledger.Rejection) string {
 
 // End returns a copy of the request, closed automatically because its command can never take effect. It is stored as
 // rejected, with no user.
-func (r *Request) End(now time.Time, why string) *Request {
+func (r *Request) End(now time.Time, reason string) *Request {
 	next := *r
 	next.State, next.Expires = Rejected, now
-	next.appendHistory(now, Refused, "", why)
+	next.appendHistory(now, Refused, "", reason)
 	return &next
 }
 
@@ -153,9 +153,9 @@ func (r *Request) Vote(now time.Time, v *Vote) (next *Request, rejection *ledger
 			Message: fmt.Sprintf("is out of date: request %s has changed", r.ID),
 		}
 	case isProposer && !v.Rejects:
-		self := denied(v, "a person other than "+strings.Join(r.Proposers, ", "), "submitted or changed this request and cannot approve it")
-		self.Instead = "ask someone else to approve it"
-		return nil, self
+		rej := denied(v, "a person other than "+strings.Join(r.Proposers, ", "), "submitted or changed this request and cannot approve it")
+		rej.Instead = "ask someone else to approve it"
+		return nil, rej
 	case !isProposer && !r.Rule.May(v.Roles):
 		return nil, denied(v, "a token with role "+strings.Join(r.Rule.Approvers(), " or "), "has none of the roles that the policy requires")
 	case !v.Rejects && (status == Approved || slices.Contains(r.Approvers(), v.Person)):

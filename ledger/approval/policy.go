@@ -155,12 +155,12 @@ func (r *Rule) merge(other *Rule) *Rule {
 	if other == nil {
 		return r
 	}
-	both := *r
-	both.People, both.Valid = max(r.People, other.People), min(r.Valid, other.Valid)
+	merged := *r
+	merged.People, merged.Valid = max(r.People, other.People), min(r.Valid, other.Valid)
 	if len(r.Roles) != 1 || slices.Equal(other.Roles, []string{"operator"}) {
-		both.Roles = other.Roles
+		merged.Roles = other.Roles
 	}
-	return &both
+	return &merged
 }
 
 // canonical returns a canonical encoding of the rules.

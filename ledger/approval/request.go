@@ -73,7 +73,8 @@ type Request struct {
 	Proposers []string
 	State     State
 	Expires   time.Time
-	Story     []Line
+	// Story is the request's history, oldest first.
+	Story []Line
 }
 
 // Act is an action on a request.
@@ -179,19 +180,19 @@ func (r *Request) Cases() []casefile.Case {
 	if r == nil || r.State != Open {
 		return nil
 	}
-	who, what := strings.Join(r.Proposers, ", "), r.Command.Op.String()
-	if who == "" {
-		who = "somebody"
+	proposers, action := strings.Join(r.Proposers, ", "), r.Command.Op.String()
+	if proposers == "" {
+		proposers = "somebody"
 	}
 	switch {
 	case r.Policy != nil:
-		what = "a change of the approval policy"
+		action = "a change of the approval policy"
 	case r.Command.Op.Beside():
-		what += " " + r.Command.ID
+		action += " " + r.Command.ID
 	}
 	return []casefile.Case{{
 		Tenant: r.Tenant, Kind: casefile.ApprovalAsked, Subject: r.ID, Order: r.Command.Key.Order, Budget: r.Budget, Amount: r.Amount, Currency: r.Currency,
-		Evidence: ledger.Cut(fmt.Sprintf("%s requested %s (approvals required: %d)", who, what, r.Needs()), casefile.MaxText),
+		Evidence: ledger.Cut(fmt.Sprintf("%s requested %s (approvals required: %d)", proposers, action, r.Needs()), casefile.MaxText),
 	}}
 }
 

@@ -289,8 +289,8 @@ func (c *Case) Seen(digest string) *ledger.Rejection {
 }
 
 // Close returns the case closed with the given resolution.
-func (c Case) Close(now time.Time, why string) Case {
-	c.State, c.Closed, c.Resolution, c.Dismissed = Closed, now, ledger.Cut(why, MaxText), false
+func (c Case) Close(now time.Time, resolution string) Case {
+	c.State, c.Closed, c.Resolution, c.Dismissed = Closed, now, ledger.Cut(resolution, MaxText), false
 	return c
 }
 

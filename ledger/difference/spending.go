@@ -17,8 +17,8 @@ func (f *finder) checkSpending(b *benefit) {
 		f.add(casefile.PaidNotCommitted, b, owed, "%s says that the order is paid, and %s", by.source, b.describe())
 		return
 	}
-	if unpaid, why := f.unpaid(b); unpaid > 0 {
-		f.add(casefile.CommittedNotPaid, b, unpaid, "%s of budget %s is spent, and %s", money.Text(b.spent(), b.Leg.Currency), b.Leg.Bucket.Budget, why)
+	if unpaid, reason := f.unpaid(b); unpaid > 0 {
+		f.add(casefile.CommittedNotPaid, b, unpaid, "%s of budget %s is spent, and %s", money.Text(b.spent(), b.Leg.Currency), b.Leg.Bucket.Budget, reason)
 	}
 	if s := f.closingClaim(b); s != nil && b.Leg.Held > 0 {
 		f.add(casefile.OrphanHold, b, b.Leg.Held, "%s says %s, and %s", s.source, s.Kind, b.describe())
@@ -75,8 +75,8 @@ func (s *claim) unspent(b *benefit) (sum int64) {
 }
 
 // unpaid returns the amount of a benefit that is spent although the order was not paid, and the evidence.
-func (f *finder) unpaid(b *benefit) (amount int64, why string) {
-	spent, why := b.spent(), ""
+func (f *finder) unpaid(b *benefit) (amount int64, reason string) {
+	spent, reason := b.spent(), ""
 	if spent <= 0 {
 		return 0, ""
 	}
@@ -90,17 +90,17 @@ func (f *finder) unpaid(b *benefit) (amount int64, why string) {
 			return min(spent, b.Leg.Committed-named), s.source + " has " + money.Text(named, b.Leg.Currency) + " of it"
 		case s.Kind == fact.PaymentSucceeded && applies:
 			return 0, ""
-		case why != "":
+		case reason != "":
 		case s.Kind == fact.OrderCancelled && s.fromFile && f.File.Paid == 0:
-			why = s.source + " says that the order was cancelled and not paid"
+			reason = s.source + " says that the order was cancelled and not paid"
 		case s.Kind == fact.PaymentFailed && (applies || len(s.Lines) == 0 && b.current) && f.spentOnFailedPayment(b, s):
-			why = s.source + " has failed, and no other payment is known"
+			reason = s.source + " has failed, and no other payment is known"
 		}
 	}
-	if why == "" {
+	if reason == "" {
 		return 0, ""
 	}
-	return spent, why
+	return spent, reason
 }
 
 // spentOnFailedPayment reports whether all of b's commits belong to failed payments: the payment in claim s or, for

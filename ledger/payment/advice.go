@@ -45,21 +45,21 @@ type Advice struct {
 	Like string
 }
 
-// Advise estimates the success rate of the payment described by like, from past payments that were unknown for at
+// Advise estimates the success rate of the payment described by target, from past payments that were unknown for at
 // least as long. It uses the most specific group that has EnoughPast samples.
-func Advise(past []Past, like Past) Advice {
+func Advise(past []Past, target Past) Advice {
 	var a Advice
 	for _, l := range []struct {
-		words string
+		label string
 		same  func(Past) bool
 	}{
-		{"channel, code and amount", func(p Past) bool { return p.Code == like.Code && p.Band == like.Band }},
-		{"channel and code", func(p Past) bool { return p.Code == like.Code }},
+		{"channel, code and amount", func(p Past) bool { return p.Code == target.Code && p.Band == target.Band }},
+		{"channel and code", func(p Past) bool { return p.Code == target.Code }},
 		{"channel", func(Past) bool { return true }},
 	} {
 		n, succeeded := 0, 0
 		for _, p := range past {
-			if p.Age >= like.Age && l.same(p) {
+			if p.Age >= target.Age && l.same(p) {
 				n++
 				if p.Succeeded {
 					succeeded++
@@ -67,7 +67,7 @@ func Advise(past []Past, like Past) Advice {
 			}
 		}
 		if a = wilsonInterval(succeeded, n); n >= EnoughPast {
-			a.Like = l.words
+			a.Like = l.label
 			return a
 		}
 	}
@@ -102,9 +102,9 @@ func Calibrate(past []Past) Calibration {
 	succeeded := 0
 	for i := range past {
 		if i >= EnoughPast {
-			like := past[i]
-			like.Age = 0 // predict at the moment it became unknown
-			adviceErr, baselineErr := Advise(past[:i], like).Rate, float64(succeeded)/float64(i)
+			target := past[i]
+			target.Age = 0 // predict at the moment it became unknown
+			adviceErr, baselineErr := Advise(past[:i], target).Rate, float64(succeeded)/float64(i)
 			if past[i].Succeeded {
 				adviceErr, baselineErr = 1-adviceErr, 1-baselineErr
 			}

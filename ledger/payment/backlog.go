@@ -114,9 +114,9 @@ func (l *Backlog) Cases() []casefile.Case {
 		return nil
 	}
 	c := casefile.Case{Tenant: l.Tenant, Kind: casefile.UnappliedReport, Subject: l.Payment, Order: l.Order, Currency: l.Currency}
-	c.Evidence = fmt.Sprintf("payment %s is not registered, and these notices are waiting for it", clip(l.Payment))
+	c.Evidence = fmt.Sprintf("payment %s is not registered, and these notices are waiting for it", excerpt(l.Payment))
 	if l.Order != "" {
-		c.Evidence = fmt.Sprintf("these notices cannot be applied to payment %s yet", clip(l.Payment))
+		c.Evidence = fmt.Sprintf("these notices cannot be applied to payment %s yet", excerpt(l.Payment))
 	}
 	if l.Overflow {
 		c.Evidence = fmt.Sprintf("more than %d notices were deferred and the rest were dropped: check the payment with its channel; %s", MaxNotices, c.Evidence)
@@ -133,11 +133,11 @@ func (l *Backlog) Cases() []casefile.Case {
 func (n Notice) String() string {
 	switch {
 	case n.Report != nil && n.Report.Refund != "":
-		return fmt.Sprintf("report %q of refund %s", n.Report.Result, clip(n.Report.Refund))
+		return fmt.Sprintf("report %q of refund %s", n.Report.Result, excerpt(n.Report.Refund))
 	case n.Report != nil:
 		return fmt.Sprintf("report %q", n.Report.Result)
 	case n.Return.Taken:
-		return "chargeback " + clip(n.Return.ID)
+		return "chargeback " + excerpt(n.Return.ID)
 	}
-	return "refund " + clip(n.Return.ID)
+	return "refund " + excerpt(n.Return.ID)
 }

@@ -55,9 +55,9 @@ func (b *Book) Bookings(p *Payment, channel string, all []Booking) (changes []Ch
 		next.Told = p.Told
 		b.updateFacts(next)
 	}
-	agreed := b.standing(p, &total.Payment) != Contrary
+	consistent := b.standing(p, &total.Payment) != Contrary
 	for i := range changes {
-		if changes[i].Payment = total.Payment; agreed && changes[i].Standing == Contrary {
+		if changes[i].Payment = total.Payment; consistent && changes[i].Standing == Contrary {
 			changes[i].Standing = Agrees
 		}
 	}
@@ -82,7 +82,7 @@ func (p *Payment) bookingOrder(all []Booking) []int {
 // final result does not depend on the order of the bookings.
 func (b *Book) Booking(p *Payment, channel string, k Booking) (Change, *ledger.Rejection) {
 	if channel != p.Channel {
-		return Change{}, invalid("channel", clip(channel), clip(p.Channel), "is not the channel of payment "+clip(p.ID))
+		return Change{}, invalid("channel", excerpt(channel), excerpt(p.Channel), "is not the channel of payment "+excerpt(p.ID))
 	}
 	if p.hasBooking(k) {
 		return Change{Payment: *p, Replayed: true, Standing: Agrees}, nil
@@ -99,14 +99,14 @@ func (b *Book) Booking(p *Payment, channel string, k Booking) (Change, *ledger.R
 		next.recordReport(b.Now, report)
 	case len(p.Booked) >= MaxBooked:
 		report.Text += fmt.Sprintf(", and a payment holds up to %d bookings", MaxBooked)
-		next.setAside(b.Now, k.Amount, report)
+		next.recordUnapplied(b.Now, k.Amount, report)
 	case k.Currency != p.Currency:
 		next.Booked, next.Absent = append(next.Booked, booked), false
 		next.Doubt = Doubt{Result: SaysSucceeded, Amount: k.Amount, Currency: k.Currency, At: b.Now}
 	case k.Day.Before(Day(p.Started).Add(-b.Channel.maxBackdating())):
 		report.Text += ", long before the payment began on " + p.Started.UTC().Format(time.DateOnly)
 		next.Booked = append(next.Booked, booked)
-		next.setAside(b.Now, k.Amount, report)
+		next.recordUnapplied(b.Now, k.Amount, report)
 	default:
 		if booked.Amount = k.Amount; k.Back {
 			booked.Amount = -k.Amount
@@ -198,9 +198,9 @@ func (p *Payment) findUnreferenced(k Booking) int {
 	return -1
 }
 
-// setAside records a reported amount that cannot be applied. Its case stays open until an operator settles the
+// recordUnapplied records a reported amount that cannot be applied. Its case stays open until an operator settles the
 // payment.
-func (p *Payment) setAside(now time.Time, amount int64, r Report) {
+func (p *Payment) recordUnapplied(now time.Time, amount int64, r Report) {
 	r.Amount, r.Standing = amount, Contrary
 	p.recordReport(now, r)
 	p.Doubt = Doubt{Result: SaysSucceeded, Amount: amount, Currency: p.Currency, At: now}

@@ -15,9 +15,9 @@ func Cases(all []Payment) []casefile.Case {
 	var out []casefile.Case
 	for i := range all {
 		f := caseFinder{Payment: &all[i]}
-		f.checkDoubt("", f.Amount, &f.Transfer)
+		f.checkContradiction("", f.Amount, &f.Transfer)
 		for j := range f.Refunds {
-			f.checkDoubt(f.Refunds[j].ID, f.Refunds[j].Amount, &f.Refunds[j].Transfer)
+			f.checkContradiction(f.Refunds[j].ID, f.Refunds[j].Amount, &f.Refunds[j].Transfer)
 		}
 		if f.Stuck {
 			f.add(casefile.StuckUnknown, "", f.Amount, "it is %s, and no scheduled status query returned a result", f.Status())
@@ -47,8 +47,8 @@ func (f *caseFinder) add(kind casefile.Kind, refund string, amount int64, format
 
 func (p *Payment) money(minor int64) string { return money.Text(minor, p.Currency) }
 
-// checkDoubt adds a case for a contradicting report about the payment or one of its refunds.
-func (f *caseFinder) checkDoubt(refund string, amount int64, t *Transfer) {
+// checkContradiction adds a case for a contradicting report about the payment or one of its refunds.
+func (f *caseFinder) checkContradiction(refund string, amount int64, t *Transfer) {
 	d := &t.Doubt
 	at := d.At.UTC().Format("2006-01-02 15:04:05 UTC")
 	switch {
@@ -60,25 +60,25 @@ func (f *caseFinder) checkDoubt(refund string, amount int64, t *Transfer) {
 				why = r.Text
 			}
 		}
-		f.add(casefile.AmountDiffers, refund, d.Amount, "channel %s reported %s at %s, which was not applied: %s", clip(f.Channel), f.money(d.Amount), at, why)
+		f.add(casefile.AmountDiffers, refund, d.Amount, "channel %s reported %s at %s, which was not applied: %s", excerpt(f.Channel), f.money(d.Amount), at, why)
 	case d.Currency != "" || d.Amount != 0 && d.Amount != amount:
 		currency := cmp.Or(d.Currency, f.Currency)
-		f.add(casefile.AmountDiffers, refund, d.Amount, "channel %s reported at %s an amount of %s, but the amount is %s", clip(f.Channel), at, money.Text(d.Amount, currency), f.money(amount))
+		f.add(casefile.AmountDiffers, refund, d.Amount, "channel %s reported at %s an amount of %s, but the amount is %s", excerpt(f.Channel), at, money.Text(d.Amount, currency), f.money(amount))
 		f.out[len(f.out)-1].Currency = currency
 	case d.Result == SaysSucceeded:
-		f.add(casefile.PaidAfterAll, refund, amount, "channel %s reported at %s that it succeeded, but it was %s", clip(f.Channel), at, t.State)
+		f.add(casefile.PaidAfterAll, refund, amount, "channel %s reported at %s that it succeeded, but it was %s", excerpt(f.Channel), at, t.State)
 	default:
-		f.add(casefile.StateDiffers, refund, amount, "channel %s reported at %s that it %s, but it was %s", clip(f.Channel), at, d.Result, t.State)
+		f.add(casefile.StateDiffers, refund, amount, "channel %s reported at %s that it %s, but it was %s", excerpt(f.Channel), at, d.Result, t.State)
 	}
 }
 
 // checkBookings adds cases for statement bookings that do not match the payment.
 func (f *caseFinder) checkBookings() {
 	if sum := f.netBooked(); f.State != Succeeded && sum < 0 {
-		f.addUnlessAccepted(casefile.OverRefunded, -sum, "channel %s has booked a debit of %s, but the payment is %s", clip(f.Channel), f.money(-sum), f.State)
+		f.addUnlessAccepted(casefile.OverRefunded, -sum, "channel %s has booked a debit of %s, but the payment is %s", excerpt(f.Channel), f.money(-sum), f.State)
 		return
 	} else if sum > 0 && !f.State.open() && f.State != Succeeded {
-		f.addUnlessAccepted(casefile.PaidAfterAll, sum, "channel %s has booked %s, but it is %s", clip(f.Channel), f.money(sum), f.State)
+		f.addUnlessAccepted(casefile.PaidAfterAll, sum, "channel %s has booked %s, but it is %s", excerpt(f.Channel), f.money(sum), f.State)
 		return
 	}
 	others := int64(0)
@@ -88,10 +88,10 @@ func (f *caseFinder) checkBookings() {
 		}
 	}
 	if others > 0 {
-		f.addUnlessAccepted(casefile.AmountDiffers, others, "channel %s has booked %s, but the amount is %s", clip(f.Channel), f.money(others), f.money(f.Amount))
+		f.addUnlessAccepted(casefile.AmountDiffers, others, "channel %s has booked %s, but the amount is %s", excerpt(f.Channel), f.money(others), f.money(f.Amount))
 	}
 	if excess := f.Amount * int64(max(0, f.extraCredits(f.Amount)-f.countBooked(-f.Amount))); excess > 0 {
-		f.addUnlessAccepted(casefile.BookedTwice, excess, "channel %s has booked it %d times, which is %s too much", clip(f.Channel), f.countBooked(f.Amount), f.money(excess))
+		f.addUnlessAccepted(casefile.BookedTwice, excess, "channel %s has booked it %d times, which is %s too much", excerpt(f.Channel), f.countBooked(f.Amount), f.money(excess))
 	}
 }
 
@@ -101,14 +101,14 @@ func (f *caseFinder) checkConsistency(all []Payment) {
 		f.addUnlessAccepted(casefile.OverRefunded, refunded-f.Amount, "%s was refunded, but only %s was paid", f.money(refunded), f.money(f.Amount))
 	}
 	if f.Absent && f.Rest() > 0 {
-		f.addUnlessAccepted(casefile.MissingThere, f.Rest(), "it is missing from the statements of channel %s that cover its date", clip(f.Channel))
+		f.addUnlessAccepted(casefile.MissingThere, f.Rest(), "it is missing from the statements of channel %s that cover its date", excerpt(f.Channel))
 	}
 	if first := earlierDuplicate(all, f.Payment); first != nil {
-		f.addUnlessAccepted(casefile.PartPaidTwice, f.Rest(), "payment %s has paid the same part of the order", clip(first.ID))
+		f.addUnlessAccepted(casefile.PartPaidTwice, f.Rest(), "payment %s has paid the same part of the order", excerpt(first.ID))
 	}
 }
 
-// addUnlessAccepted adds a case unless an operator has accepted it or checkDoubt has already added it.
+// addUnlessAccepted adds a case unless an operator has accepted it or checkContradiction has already added it.
 func (f *caseFinder) addUnlessAccepted(kind casefile.Kind, amount int64, format string, args ...any) {
 	known := slices.ContainsFunc(f.out, func(c casefile.Case) bool { return c.Kind == kind && c.Subject == f.ID })
 	if !known && !slices.Contains(f.Accepted, Accepted{kind, amount}) {

@@ -10,6 +10,7 @@ import (
 
 // Bounds and defaults of channels.
 const (
+	// MaxRungs is the maximum length of a status query schedule (Channel.Ladder).
 	MaxRungs  = 16
 	MaxURL    = 2048
 	MaxSecret = 512
@@ -34,7 +35,8 @@ type Channel struct {
 	Idempotent bool
 	// Statements is set if the channel sends statements.
 	Statements bool
-	Ladder     []time.Duration
+	// Ladder is the status query schedule, as increasing offsets from its start.
+	Ladder []time.Duration
 	// Window is how long after a payment's start a "not found" response is inconclusive. With 0 it always is.
 	Window time.Duration
 	// NotPaidAfter is the age at which an unknown payment is shown to customers as not paid. Zero means never.
@@ -69,7 +71,7 @@ func (c Channel) Normalize() Channel {
 	return c
 }
 
-func (c *Channel) ladder() []time.Duration {
+func (c *Channel) querySchedule() []time.Duration {
 	if len(c.Ladder) == 0 {
 		return DefaultLadder()
 	}
@@ -77,12 +79,12 @@ func (c *Channel) ladder() []time.Duration {
 }
 
 // due returns the time of the query with the given index, from 0. Queries past the end of the ladder are daily.
-func (c *Channel) due(since time.Time, rung uint32) time.Time {
-	l := c.ladder()
-	if int(rung) < len(l) {
-		return since.Add(l[rung])
+func (c *Channel) due(since time.Time, step uint32) time.Time {
+	l := c.querySchedule()
+	if int(step) < len(l) {
+		return since.Add(l[step])
 	}
-	return since.Add(l[len(l)-1] + time.Duration(int(rung)-len(l)+1)*oneDay)
+	return since.Add(l[len(l)-1] + time.Duration(int(step)-len(l)+1)*oneDay)
 }
 
 // Validate checks the settings of a normalized channel.
@@ -126,17 +128,17 @@ func (c *Channel) validateLadder() *ledger.Rejection {
 func (c *Channel) validateEndpoint() *ledger.Rejection {
 	if c.URL == "" {
 		if c.KeyID != "" || c.Secret != "" {
-			return invalid("key_id", clip(c.KeyID), "a key with a url", "requires a url")
+			return invalid("key_id", excerpt(c.KeyID), "a key with a url", "requires a url")
 		}
 		return nil
 	}
 	if c.Queue != "" {
-		return invalid("queue", clip(c.Queue), "a url or a queue", "cannot be combined with url")
+		return invalid("queue", excerpt(c.Queue), "a url or a queue", "cannot be combined with url")
 	}
 	u, err := url.Parse(c.URL)
 	switch {
 	case err != nil || u.Host == "" || len(c.URL) > MaxURL || u.Scheme != "https" && (u.Scheme != "http" || !c.Insecure):
-		return invalid("url", clip(c.URL), "https://…, or with insecure also http://…", "is not a valid endpoint")
+		return invalid("url", excerpt(c.URL), "https://…, or with insecure also http://…", "is not a valid endpoint")
 	case c.KeyID == "" || c.Secret == "" || len(c.Secret) > MaxSecret:
 		return invalid("secret", "***", "a key_id and a secret, which sign status queries", "is missing or too long")
 	}

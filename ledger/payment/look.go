@@ -54,12 +54,12 @@ func (p *Payment) schedule(b *Book, restart bool) {
 	case restart:
 		p.Since, p.Due, p.Rung = b.Now, b.Channel.due(b.Now, 0), 0
 	}
-	p.Stuck = p.Stuck && p.ladderExhausted(b)
+	p.Stuck = p.Stuck && p.scheduleExhausted(b)
 }
 
-// ladderExhausted reports whether the payment or one of its refunds is still open after its last scheduled query.
-func (p *Payment) ladderExhausted(b *Book) bool {
-	l := b.Channel.ladder()
+// scheduleExhausted reports whether the payment or one of its refunds is still open after its last scheduled query.
+func (p *Payment) scheduleExhausted(b *Book) bool {
+	l := b.Channel.querySchedule()
 	overdue := func(t *Transfer) bool { return t.State.open() && !b.Now.Before(t.Started.Add(l[len(l)-1])) }
 	return overdue(&p.Transfer) || slices.ContainsFunc(p.Refunds, func(r Refund) bool { return overdue(&r.Transfer) })
 }
@@ -75,7 +75,7 @@ func (b *Book) Look(p *Payment) Change {
 		next.Rung++
 		next.Due = b.Channel.due(next.Since, next.Rung)
 	}
-	next.Stuck = next.ladderExhausted(b)
+	next.Stuck = next.scheduleExhausted(b)
 	next.Version++
 	c := Change{Why: "a result was received"}
 	if next.State.open() {

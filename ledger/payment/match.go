@@ -139,7 +139,7 @@ func (b *Book) debit(p *Payment, amount int64, report *Report) {
 // addPlaceholder adds a refund for a debit that the merchant has not reported.
 func (b *Book) addPlaceholder(p *Payment, amount int64, report *Report) {
 	if !p.hasRoom(0) {
-		p.setAside(b.Now, amount, Report{Refund: placeholderPrefix + "excess", Result: SaysSucceeded, Source: ByStatement, Ref: report.Ref, Text: refundsFull})
+		p.recordUnapplied(b.Now, amount, Report{Refund: placeholderPrefix + "excess", Result: SaysSucceeded, Source: ByStatement, Ref: report.Ref, Text: refundsFull})
 		return
 	}
 	id := p.namedPlaceholderID(report.Refund)

@@ -118,7 +118,8 @@ type Report struct {
 	// Ref, Code and Text are the channel's reference, reason code and message.
 	Ref, Code, Text string
 	// Amount is the reported amount, or 0 if none was given.
-	Amount   int64
+	Amount int64
+	// Standing is the report's effect on the payment's state.
 	Standing Standing
 	// At and Last are the first and last arrival times, and Count is the number of arrivals.
 	At, Last time.Time
@@ -271,11 +272,11 @@ const (
 	ShownNotPaid
 )
 
-var shownNames = [...]string{"", "PENDING", "PAID", "NOT_PAID"}
+var displayStatusNames = [...]string{"", "PENDING", "PAID", "NOT_PAID"}
 
 func (s Shown) String() string {
-	if int(s) < len(shownNames) {
-		return shownNames[s]
+	if int(s) < len(displayStatusNames) {
+		return displayStatusNames[s]
 	}
 	return "INVALID"
 }
@@ -315,9 +316,9 @@ func (p *Payment) Check() error {
 	return nil
 }
 
-var invalid, clip = ledger.Invalid, ledger.Excerpt
+var invalid, excerpt = ledger.Invalid, ledger.Excerpt
 
 // NotFound returns the rejection for a payment that does not exist or belongs to another tenant.
 func NotFound(id string) *ledger.Rejection {
-	return &ledger.Rejection{Code: ledger.PaymentNotFound, Field: "payment_id", Value: clip(id), Message: "does not exist"}
+	return &ledger.Rejection{Code: ledger.PaymentNotFound, Field: "payment_id", Value: excerpt(id), Message: "does not exist"}
 }

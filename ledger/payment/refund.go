@@ -95,7 +95,7 @@ func (p *Payment) checkRefund(r *Return) *ledger.Rejection {
 	}
 	if refunds >= MaxRefunds || !p.hasRoom(len(r.Lines)) {
 		return &ledger.Rejection{
-			Code: ledger.PaymentLimit, Field: "payment_id", Value: clip(p.ID), Limit: fmt.Sprintf("%d refunds of a payment", MaxRefunds), Message: "has the maximum number of refunds",
+			Code: ledger.PaymentLimit, Field: "payment_id", Value: excerpt(p.ID), Limit: fmt.Sprintf("%d refunds of a payment", MaxRefunds), Message: "has the maximum number of refunds",
 		}
 	}
 	if r.Amount == 0 || r.Amount > p.Rest() {
@@ -115,7 +115,7 @@ func (b *Book) chargeback(p *Payment, next Payment, r Return) Change {
 		if slices.ContainsFunc(p.Reports, func(o Report) bool { return o.Refund == r.ID && o.Text == refundsFull }) {
 			return Change{Payment: *p, Replayed: true}
 		}
-		next.setAside(b.Now, r.Amount, Report{Refund: r.ID, Result: SaysSucceeded, Source: ByCaller, Text: refundsFull})
+		next.recordUnapplied(b.Now, r.Amount, Report{Refund: r.ID, Result: SaysSucceeded, Source: ByCaller, Text: refundsFull})
 		return Change{Payment: next, Standing: Contrary, Why: "a chargeback could not be applied"}
 	}
 	next.Refunds = append(next.Refunds, Refund{Transfer: Transfer{State: Succeeded, Started: b.Now, Settled: b.Now}, ID: r.ID, Amount: r.Amount, Taken: true, Lines: r.Lines})

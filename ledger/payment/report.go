@@ -73,7 +73,7 @@ func (b *Book) Report(p *Payment, r Report) (Change, *ledger.Rejection) {
 	var refund *Refund
 	if r.Refund != "" {
 		if refund = next.refund(r.Refund); refund == nil {
-			return Change{}, &ledger.Rejection{Code: ledger.RefundNotFound, Field: "refund_id", Value: clip(r.Refund), Message: "is not a refund of payment " + clip(p.ID)}
+			return Change{}, &ledger.Rejection{Code: ledger.RefundNotFound, Field: "refund_id", Value: excerpt(r.Refund), Message: "is not a refund of payment " + excerpt(p.ID)}
 		}
 		b.rematch(&next, refund, &r)
 		refund = next.refund(r.Refund)
@@ -88,16 +88,16 @@ func (b *Book) Report(p *Payment, r Report) (Change, *ledger.Rejection) {
 	next.recordReport(b.Now, r)
 	b.apply(&next, refund, e, &r)
 	next.Version++
-	why := "the payments now match their reports"
+	resolution := "the payments now match their reports"
 	switch {
 	case r.Source == ByPerson:
-		if why = r.Text; refund == nil {
+		if resolution = r.Text; refund == nil {
 			next.accept(b)
 		}
 	case e.standing == Contrary:
-		why = "a different conflicting report was received"
+		resolution = "a different conflicting report was received"
 	}
-	return Change{Payment: next, Standing: e.standing, Why: why}, nil
+	return Change{Payment: next, Standing: e.standing, Why: resolution}, nil
 }
 
 // evaluate looks up a report's effect in the transition table, and adjusts it for the amount, the channel's policy

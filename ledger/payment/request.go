@@ -52,7 +52,7 @@ func diffFields(a, b *Request) []string {
 
 // Conflict returns the rejection for an ID that was first used with different values.
 func Conflict(id string, fields ...string) *ledger.Rejection {
-	return &ledger.Rejection{Code: ledger.IdempotencyConflict, Fields: fields, Message: fmt.Sprintf("%s was first sent with different values", clip(id))}
+	return &ledger.Rejection{Code: ledger.IdempotencyConflict, Fields: fields, Message: fmt.Sprintf("%s was first sent with different values", excerpt(id))}
 }
 
 // Start registers a payment. A duplicate request returns the payment's current state.
@@ -65,7 +65,7 @@ func (b *Book) Start(r Request) (Change, *ledger.Rejection) {
 	}
 	if len(b.All) >= MaxPerOrder {
 		return Change{}, &ledger.Rejection{
-			Code: ledger.PaymentLimit, Field: "order_id", Value: clip(r.Order), Limit: fmt.Sprintf("%d payments of an order", MaxPerOrder), Message: "has the maximum number of payments",
+			Code: ledger.PaymentLimit, Field: "order_id", Value: excerpt(r.Order), Limit: fmt.Sprintf("%d payments of an order", MaxPerOrder), Message: "has the maximum number of payments",
 		}
 	}
 	if rej := b.checkPart(&r); rej != nil {
@@ -82,7 +82,7 @@ func (b *Book) Start(r Request) (Change, *ledger.Rejection) {
 // checkPart rejects a payment for a part that is already paid or may still be paid.
 func (b *Book) checkPart(r *Request) *ledger.Rejection {
 	if old := b.Find(r.Supersedes); r.Supersedes != "" && (old == nil || old.Part != r.Part) {
-		return invalid("supersedes", clip(r.Supersedes), "an earlier payment of the same part of the order", "does not name such a payment")
+		return invalid("supersedes", excerpt(r.Supersedes), "an earlier payment of the same part of the order", "does not name such a payment")
 	}
 	superseded := map[string]bool{r.Supersedes: true}
 	for i := range b.All {
@@ -97,20 +97,20 @@ func (b *Book) checkPart(r *Request) *ledger.Rejection {
 		parts[p.Part] = true
 		switch {
 		case p.Parts != r.Parts:
-			return invalid("parts", fmt.Sprint(r.Parts), fmt.Sprint(p.Parts), "differs from the value in payment "+clip(p.ID)+" of the same order")
+			return invalid("parts", fmt.Sprint(r.Parts), fmt.Sprint(p.Parts), "differs from the value in payment "+excerpt(p.ID)+" of the same order")
 		case p.Part != r.Part || superseded[p.ID] && p.State != Succeeded:
 		case p.State == Succeeded:
 			return &ledger.Rejection{
-				Code: ledger.PaymentIllegalState, State: p.Status().String(), Message: fmt.Sprintf("this part of the order is paid by payment %s", clip(p.ID)),
+				Code: ledger.PaymentIllegalState, State: p.Status().String(), Message: fmt.Sprintf("this part of the order is paid by payment %s", excerpt(p.ID)),
 			}
 		default:
 			return &ledger.Rejection{
-				Code: ledger.PaymentUnknown, State: p.State.String(), Message: fmt.Sprintf("payment %s of the same part may still succeed", clip(p.ID)),
+				Code: ledger.PaymentUnknown, State: p.State.String(), Message: fmt.Sprintf("payment %s of the same part may still succeed", excerpt(p.ID)),
 			}
 		}
 	}
 	if len(parts) > int(r.Parts) {
-		return invalid("part", clip(r.Part), fmt.Sprintf("the names of %d parts", r.Parts), "exceeds the order's number of parts")
+		return invalid("part", excerpt(r.Part), fmt.Sprintf("the names of %d parts", r.Parts), "exceeds the order's number of parts")
 	}
 	return nil
 }

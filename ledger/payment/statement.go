@@ -30,7 +30,8 @@ type Statement struct {
 	Unknown       uint32
 	UnknownAmount int64
 	Currency      string
-	Taken         time.Time
+	// Taken is the time of the import.
+	Taken time.Time
 	// Resolution is an operator's explanation of the unmatched bookings.
 	Resolution string
 }
@@ -55,7 +56,7 @@ func (s *Statement) Cases() []casefile.Case {
 	}
 	return []casefile.Case{{
 		Tenant: s.Tenant, Kind: casefile.MissingHere, Subject: s.Channel + "/" + s.ID, Amount: s.UnknownAmount, Currency: s.Currency,
-		Evidence: fmt.Sprintf("%d of %d bookings in statement %s of channel %s match no registered payment", s.Unknown, s.Bookings, clip(s.Name), clip(s.Channel)),
+		Evidence: fmt.Sprintf("%d of %d bookings in statement %s of channel %s match no registered payment", s.Unknown, s.Bookings, excerpt(s.Name), excerpt(s.Channel)),
 	}}
 }
 

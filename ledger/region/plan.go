@@ -54,8 +54,8 @@ func (z Sizing) Give(from string, parts []Part) (moves []Move) {
 		case rate == 0:
 			return left / active
 		}
-		even := float64(z.Floor) / 100
-		return left * (even/active + (1-even)*float64(p.Rate)/rate)
+		evenFraction := float64(z.Floor) / 100
+		return left * (evenFraction/active + (1-evenFraction)*float64(p.Rate)/rate)
 	}
 	for i := range parts {
 		if p := &parts[i]; !p.Away {

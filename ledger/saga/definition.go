@@ -91,8 +91,8 @@ const (
 	defaultTimeout      = 10 * time.Second
 	defaultQueueTimeout = 24 * time.Hour
 	defaultAttempts     = 5
-	defaultFirst        = time.Second
-	defaultLongest      = time.Minute
+	defaultFirstBackoff = time.Second
+	defaultMaxBackoff   = time.Minute
 )
 
 // Parse decodes a JSON definition, fills in defaults and validates it. The result is shared and must not be modified.
@@ -183,8 +183,8 @@ func (s *Step) normalize(before []Step) {
 		fill(&s.Timeout, defaultQueueTimeout)
 	}
 	fill(&s.Timeout, defaultTimeout)
-	fill(&s.Retry.First, defaultFirst)
-	fill(&s.Retry.Longest, max(defaultLongest, time.Duration(s.Retry.First)))
+	fill(&s.Retry.First, defaultFirstBackoff)
+	fill(&s.Retry.Longest, max(defaultMaxBackoff, time.Duration(s.Retry.First)))
 	if s.Retry.Attempts == 0 {
 		s.Retry.Attempts = defaultAttempts
 	}

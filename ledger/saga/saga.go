@@ -39,7 +39,8 @@ type Saga struct {
 	Ended   time.Time
 	// Due is when the saga next needs processing, or zero if it waits for an event. For a finished saga it is the
 	// deletion time.
-	Due   time.Time
+	Due time.Time
+	// Story is the saga's history, oldest first.
 	Story []Line
 }
 

@@ -82,15 +82,15 @@ func (l *Line) Words() string {
 	if l.Step == "" && l.Status == 0 {
 		return l.Text
 	}
-	words := statusDescriptions[min(int(l.Status), len(statusDescriptions)-1)]
+	text := statusDescriptions[min(int(l.Status), len(statusDescriptions)-1)]
 	if l.Step != "" {
-		words = l.Step + stepDescriptions[min(int(l.State), len(stepDescriptions)-1)]
+		text = l.Step + stepDescriptions[min(int(l.State), len(stepDescriptions)-1)]
 	}
 	switch {
 	case l.Text == "":
-		return words
+		return text
 	case l.Status == Compensated:
-		return words + ", " + l.Text
+		return text + ", " + l.Text
 	}
-	return words + ": " + l.Text
+	return text + ": " + l.Text
 }

@@ -28,7 +28,7 @@ func Enqueue(now time.Time, cur *Job, r Request) (Decision, *ledger.Rejection) {
 	if fields := diffFields(&cur.Request, &r); fields != nil {
 		return Decision{}, &ledger.Rejection{
 			Code: ledger.IdempotencyConflict, Fields: fields, State: cur.State.String(),
-			Message: fmt.Sprintf("job %s was first enqueued with different values for %s", clip(r.Key.ID), strings.Join(fields, ", ")),
+			Message: fmt.Sprintf("job %s was first enqueued with different values for %s", excerpt(r.Key.ID), strings.Join(fields, ", ")),
 		}
 	}
 	return Decision{Job: *cur, Replayed: true}, nil
@@ -65,7 +65,7 @@ func Lapse(now time.Time, j Job) (Job, bool) {
 	if j.State != Leased || j.Due.After(now) {
 		return j, false
 	}
-	j.LastError = fmt.Sprintf("the lease of worker %s expired at %s", clip(j.Worker), j.Due.UTC().Format("2006-01-02T15:04:05.000Z"))
+	j.LastError = fmt.Sprintf("the lease of worker %s expired at %s", excerpt(j.Worker), j.Due.UTC().Format("2006-01-02T15:04:05.000Z"))
 	return countFailure(now, endLease(j, Lapsed), now, false), true
 }
 
@@ -138,7 +138,7 @@ func Discard(now time.Time, j Job, reason string) (Decision, *ledger.Rejection) 
 	case j.State == Discarded:
 		return Decision{}, &ledger.Rejection{
 			Code: ledger.IdempotencyConflict, Fields: []string{"reason"}, State: j.State.String(),
-			Message: fmt.Sprintf("job %s was discarded with a different reason", clip(j.Key.ID)),
+			Message: fmt.Sprintf("job %s was discarded with a different reason", excerpt(j.Key.ID)),
 		}
 	default:
 		return Decision{}, illegalState(&j, "discarded")
@@ -172,19 +172,19 @@ func countFailure(now time.Time, j Job, next time.Time, last bool) Job {
 	return j
 }
 
-func endLease(j Job, how End) Job {
-	j.LastToken, j.LastEnd = j.Token, how
+func endLease(j Job, outcome End) Job {
+	j.LastToken, j.LastEnd = j.Token, outcome
 	j.Token, j.Worker = "", ""
 	return j
 }
 
 // checkToken returns done == false if token holds the lease. Otherwise it returns a replay if token already ended its
 // lease in the same way, or else a rejection.
-func checkToken(j *Job, token string, how End) (d Decision, r *ledger.Rejection, done bool) {
+func checkToken(j *Job, token string, outcome End) (d Decision, r *ledger.Rejection, done bool) {
 	switch {
 	case j.State == Leased && j.Token == token:
 		return d, nil, false
-	case token != "" && j.LastToken == token && j.LastEnd == how:
+	case token != "" && j.LastToken == token && j.LastEnd == outcome:
 		return Decision{Job: *j, Replayed: true}, nil, true
 	}
 	return d, leaseLost(j, token), true
@@ -195,17 +195,17 @@ func leaseLost(j *Job, token string) *ledger.Rejection {
 	if token != "" && token == j.LastToken {
 		msg = "refers to a lease that has ended: it " + j.LastEnd.String()
 	}
-	return &ledger.Rejection{Code: ledger.LeaseLost, Field: "lease_token", Value: clip(token), State: j.State.String(), Message: msg}
+	return &ledger.Rejection{Code: ledger.LeaseLost, Field: "lease_token", Value: excerpt(token), State: j.State.String(), Message: msg}
 }
 
 func illegalState(j *Job, what string) *ledger.Rejection {
 	return &ledger.Rejection{
 		Code: ledger.JobIllegalState, State: j.State.String(),
-		Message: fmt.Sprintf("only a dead letter can be %s; job %s is %s", what, clip(j.Key.ID), j.State),
+		Message: fmt.Sprintf("only a dead letter can be %s; job %s is %s", what, excerpt(j.Key.ID), j.State),
 	}
 }
 
 // Missing returns the rejection for a task that does not exist or belongs to another tenant.
 func Missing(k Key) *ledger.Rejection {
-	return &ledger.Rejection{Code: ledger.JobNotFound, Field: "job_id", Value: clip(k.ID), Message: "is not in queue " + clip(k.Queue)}
+	return &ledger.Rejection{Code: ledger.JobNotFound, Field: "job_id", Value: excerpt(k.ID), Message: "is not in queue " + excerpt(k.Queue)}
 }

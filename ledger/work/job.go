@@ -185,7 +185,7 @@ func (r *Request) Validate() *ledger.Rejection {
 		return rej
 	}
 	if strings.HasPrefix(r.Key.ID, SagaPrefix) {
-		return invalid("job_id", clip(r.Key.ID), "an id that does not start with "+SagaPrefix, "is reserved for sagas")
+		return invalid("job_id", excerpt(r.Key.ID), "an id that does not start with "+SagaPrefix, "is reserved for sagas")
 	}
 	if rej := ledger.CheckOptionalID("correlation_id", r.Correlation); rej != nil {
 		return rej
@@ -280,7 +280,7 @@ func (j *Job) Check() error {
 	return nil
 }
 
-var invalid, clip = ledger.Invalid, ledger.Excerpt
+var invalid, excerpt = ledger.Invalid, ledger.Excerpt
 
 func outOfRange(field string, d, low, high time.Duration) *ledger.Rejection {
 	return invalid(field, d.String(), low.String()+" to "+high.String(), "is out of range")

@@ -51,7 +51,7 @@ func (t *tx) scan(r kv.Range, opt kv.RangeOptions, snapshot bool, out *rows) (er
 	if err != nil {
 		return t.store.ioError("range", err)
 	}
-	m := &merge{t: t, reverse: opt.Reverse, it: it, own: t.ownBetween(r)}
+	m := &merge{t: t, reverse: opt.Reverse, it: it, own: t.writesInRange(r)}
 	more, err := m.run(opt.Limit)
 	if cerr := it.Close(); err == nil && cerr != nil {
 		err = t.store.ioError("range", cerr)
@@ -66,8 +66,8 @@ func (t *tx) scan(r kv.Range, opt kv.RangeOptions, snapshot bool, out *rows) (er
 	return nil
 }
 
-// ownBetween returns the transaction's own keys in r, in order.
-func (t *tx) ownBetween(r kv.Range) []int32 {
+// writesInRange returns the transaction's own keys in r, in order.
+func (t *tx) writesInRange(r kv.Range) []int32 {
 	w := t.writes
 	if w == nil || len(w.own) == 0 {
 		return nil
@@ -158,7 +158,7 @@ func (m *merge) step(own *writtenKey) error {
 		m.nextStored()
 		return nil
 	}
-	if err := m.takeOwn(own, side == 0); err != nil {
+	if err := m.takeBuffered(own, side == 0); err != nil {
 		return err
 	}
 	if side == 0 {
@@ -167,8 +167,8 @@ func (m *merge) step(own *writtenKey) error {
 	return nil
 }
 
-// takeOwn emits a key written by the transaction. hasStored reports whether the next stored row has the same key.
-func (m *merge) takeOwn(own *writtenKey, hasStored bool) error {
+// takeBuffered emits a key written by the transaction. hasStored reports whether the next stored row has the same key.
+func (m *merge) takeBuffered(own *writtenKey, hasStored bool) error {
 	if m.reverse {
 		m.own = m.own[:len(m.own)-1]
 	} else {
@@ -230,7 +230,7 @@ func (t *tx) addRangeRead(r kv.Range, reverse, more bool, got []kv.KeyValue) {
 		rs.addRange(begin, end)
 		return
 	}
-	own := t.ownBetween(kv.Range{Begin: begin, End: end})
+	own := t.writesInRange(kv.Range{Begin: begin, End: end})
 	clears := w.clears[w.clears.find(begin):]
 	for bytes.Compare(begin, end) < 0 {
 		for len(own) > 0 && (bytes.Compare(w.own[own[0]].key, begin) < 0 || w.own[own[0]].state == stateAdds) {

@@ -51,11 +51,11 @@ func (d diagnosis) explain() error {
 	if d.incompatible || haveClient && cl.State == "incompatible" {
 		var versions string
 		if haveClient {
-			var ours []string
+			var clientVersions []string
 			for _, c := range cl.AvailableClients {
-				ours = append(ours, fmt.Sprintf("%s (FoundationDB %s)", releaseOf(c.ProtocolVersion), c.ReleaseVersion))
+				clientVersions = append(clientVersions, fmt.Sprintf("%s (FoundationDB %s)", releaseOf(c.ProtocolVersion), c.ReleaseVersion))
 			}
-			versions = fmt.Sprintf("the cluster speaks %s, this process %s; ", releaseOf(cl.ProtocolVersion), strings.Join(ours, ", "))
+			versions = fmt.Sprintf("the cluster speaks %s, this process %s; ", releaseOf(cl.ProtocolVersion), strings.Join(clientVersions, ", "))
 		}
 		return fmt.Errorf("%w: %sinstall the client library of the cluster's version, "+
 			"or add it to the directory in FDB_NETWORK_OPTION_EXTERNAL_CLIENT_DIRECTORY", ErrProtocol, versions)
@@ -71,11 +71,11 @@ func (d diagnosis) explain() error {
 	} else if r.Name != "" && r.Name != "fully_recovered" && r.Name != "all_logs_recruited" && r.Name != "accepting_commits" {
 		return fmt.Errorf("%w: its recovery is in state %s (%s); see fdbcli -C %s --exec status", ErrUnavailable, r.Name, strings.Join(strings.Fields(r.Description), " "), d.file)
 	}
-	why := "it accepts connections but returns no read version"
+	reason := "it accepts connections but returns no read version"
 	for _, m := range st.Cluster.Messages {
-		why += fmt.Sprintf("; %s: %s", m.Name, m.Description)
+		reason += fmt.Sprintf("; %s: %s", m.Name, m.Description)
 	}
-	return fmt.Errorf("%w: %s; see fdbcli -C %s --exec status", ErrUnavailable, why, d.file)
+	return fmt.Errorf("%w: %s; see fdbcli -C %s --exec status", ErrUnavailable, reason, d.file)
 }
 
 // countReachable returns the number of coordinators that accept connections.

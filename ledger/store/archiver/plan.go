@@ -185,7 +185,7 @@ func (a *Archiver) excludeUnread(r kv.Reader, b *bucket, trimmedOnly bool, parke
 // precede all newer ones.
 func (a *Archiver) chooseCutoff(r kv.Reader, all []bucket, p *Plan) error {
 	for {
-		p.Until = cleanCutoff(all, p.Until)
+		p.Until = cutoffBeforeRewinds(all, p.Until)
 		err := db.Interleave(r, len(all), func(r kv.Reader, i int) error {
 			b := &all[i]
 			next, err := a.FirstSince(r, b.ID, b.Seq, p.Until.UnixMilli())
@@ -222,8 +222,8 @@ func (a *Archiver) chooseCutoff(r kv.Reader, all []bucket, p *Plan) error {
 	}
 }
 
-// cleanCutoff moves until earlier so that it does not fall within any bucket's backward clock step.
-func cleanCutoff(all []bucket, until time.Time) time.Time {
+// cutoffBeforeRewinds moves until earlier so that it does not fall within any bucket's backward clock step.
+func cutoffBeforeRewinds(all []bucket, until time.Time) time.Time {
 	for moved := true; moved; {
 		moved = false
 		for i := range all {

@@ -16,10 +16,10 @@ import (
 )
 
 // An audit pauses the archiver's deletions and renews the pause periodically. If the audit crashes, the pause expires
-// after pauseFor.
+// after archiverPause.
 const (
-	pauseFor   = time.Minute
-	pauseEvery = pauseFor / 3
+	archiverPause = time.Minute
+	pauseRenewal  = archiverPause / 3
 )
 
 // pauseArchiver suspends the archiver's deletions until done is called. If done fails, the pause expires by itself.
@@ -30,7 +30,7 @@ func (s *Auditor) pauseArchiver(ctx context.Context) (done func() error, err err
 	k := s.keys.ArchivePause(rand.Uint64())
 	renew := func(ctx context.Context) error {
 		return s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-			tx.Set(k, schema.EncodePause(s.db.Now().Add(pauseFor)))
+			tx.Set(k, schema.EncodePause(s.db.Now().Add(archiverPause)))
 			return nil
 		})
 	}
@@ -40,7 +40,7 @@ func (s *Auditor) pauseArchiver(ctx context.Context) (done func() error, err err
 	renewCtx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		t := time.NewTicker(pauseEvery)
+		t := time.NewTicker(pauseRenewal)
 		defer t.Stop()
 		for {
 			select {
@@ -61,8 +61,8 @@ func (s *Auditor) pauseArchiver(ctx context.Context) (done func() error, err err
 	}, nil
 }
 
-// decodeBegins waits for a budget's Begin rows and returns them by bucket index.
-func (s *Auditor) decodeBegins(rows kv.Rows) (map[uint16]schema.Begin, error) {
+// decodeLedgerStarts waits for a budget's Begin rows and returns them by bucket index.
+func (s *Auditor) decodeLedgerStarts(rows kv.Rows) (map[uint16]schema.Begin, error) {
 	all, _, err := rows.Wait()
 	if err != nil || len(all) == 0 {
 		return nil, err
@@ -155,9 +155,9 @@ func (a *audit) visitFile(ctx context.Context, f *schema.ArchiveFile) error {
 func (s *Auditor) replayArchive(ctx context.Context, w *walker, cutoff time.Time) error {
 	reader := s.ReadArchive()
 	defer reader.Close()
-	bare := &schema.Keys{} // keys in archive files have no store prefix
+	unprefixed := &schema.Keys{} // keys in archive files have no store prefix
 	prefix := w.prefix
-	w.s, w.prefix = &Auditor{keys: bare}, bare.Table(schema.TableBlock).Bucket(w.bucket)
+	w.s, w.prefix = &Auditor{keys: unprefixed}, unprefixed.Table(schema.TableBlock).Bucket(w.bucket)
 	defer func() { w.s, w.prefix = s, prefix }()
 	return reader.Blocks(ctx, w.bucket, 1, func(b *archive.Block) bool {
 		if h, err := schema.ReadHeader(b.Value); err == nil && !cutoff.IsZero() && h.At().After(cutoff) {

@@ -75,8 +75,8 @@ func (a *audit) changesOf(ctx context.Context, b *ledger.Budget) (all []views.Ch
 // changesMatch reports whether the changes linked from the budget's row match its entries. Releases without UPDATE
 // did not link changes.
 func (b *budgetAudit) changesMatch() bool {
-	if gone := len(b.changeKeys) - len(b.changes); !b.until.IsZero() && gone > 0 {
-		return slices.EqualFunc(b.changes, b.changeKeys[gone:], func(c change, key string) bool { return c.key == key })
+	if archived := len(b.changeKeys) - len(b.changes); !b.until.IsZero() && archived > 0 {
+		return slices.EqualFunc(b.changes, b.changeKeys[archived:], func(c change, key string) bool { return c.key == key })
 	}
 	unnamed := len(b.changes) - len(b.changeKeys)
 	if unnamed < 0 || slices.ContainsFunc(b.changes[:unnamed], func(c change) bool { return c.kind == ledger.EntryUpdate }) {

@@ -129,9 +129,9 @@ func (r *recount) cursor(row kv.KeyValue) error {
 
 // correct overwrites the wrong counters.
 func (r *recount) correct(ctx context.Context) error {
-	wrong := slices.DeleteFunc(r.counters(), func(k string) bool { return r.stored[k] == r.actual[k] })
+	mismatched := slices.DeleteFunc(r.counters(), func(k string) bool { return r.stored[k] == r.actual[k] })
 	r.out.Counters = uint64(len(r.actual))
-	for part := range slices.Chunk(wrong, db.MaxClears) {
+	for part := range slices.Chunk(mismatched, db.MaxClears) {
 		err := r.s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 			for _, k := range part {
 				tx.Set([]byte(k), schema.Plus(r.actual[k]))

@@ -81,13 +81,13 @@ func (s *Auditor) replay(ctx context.Context, id ledger.BudgetID, scope replaySc
 
 // replayBucket replays a bucket. It restarts if entries are archived during the replay.
 func (s *Auditor) replayBucket(ctx context.Context, b *ledger.Bucket, floor int64, tail uint64, scope replayScope, out *BucketReplay) error {
-	begin, err := s.beginOf(ctx, b.ID)
+	begin, err := s.ledgerStartOf(ctx, b.ID)
 	for err == nil {
 		if err = s.replayFrom(ctx, &begin, b, floor, tail, scope, out); err != nil {
 			return err
 		}
 		prev := begin.Seq
-		if begin, err = s.beginOf(ctx, b.ID); begin.Seq == prev {
+		if begin, err = s.ledgerStartOf(ctx, b.ID); begin.Seq == prev {
 			return err
 		}
 	}
@@ -99,7 +99,7 @@ func (s *Auditor) replayBucket(ctx context.Context, b *ledger.Bucket, floor int6
 	return err
 }
 
-func (s *Auditor) beginOf(ctx context.Context, id ledger.BucketID) (begin schema.Begin, err error) {
+func (s *Auditor) ledgerStartOf(ctx context.Context, id ledger.BucketID) (begin schema.Begin, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		begin, err = s.Begin(r, id)
 		return err

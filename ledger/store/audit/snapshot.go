@@ -84,7 +84,7 @@ func (s *Auditor) readSnapshotPage(r kv.Reader, rng kv.Range) (p snapshotPage, e
 			return p, err
 		}
 		p.buckets = append(p.buckets, s.bucketRows(rows, &p))
-		begin, err := s.decodeBegins(begins[i])
+		begin, err := s.decodeLedgerStarts(begins[i])
 		if schema.IsCorrupt(err) {
 			p.addProblem("%v: %v", err, schema.Unwrapped(err))
 		} else if err != nil {
@@ -221,9 +221,9 @@ func (a *audit) readOrphans(ctx context.Context) error {
 		gaps[len(gaps)-1].End = own.Begin
 		gaps = append(gaps, kv.Range{Begin: own.End, End: table.End})
 	}
-	firsts, err := db.ReadEach(ctx, a.s.db, gaps, rowsPerTx, firstKey)
+	firstKeys, err := db.ReadEach(ctx, a.s.db, gaps, rowsPerTx, firstKey)
 	for i := 0; err == nil && i < len(gaps); i++ {
-		if firsts[i] != nil {
+		if firstKeys[i] != nil {
 			err = a.checkGap(ctx, gaps[i])
 		}
 	}

@@ -74,7 +74,7 @@ func NewClock() *Clock {
 
 // NewClockOf returns a Clock that gets the wall time and a monotonic reading from read.
 func NewClockOf(read func() (wall time.Time, mono time.Duration)) *Clock {
-	return ClockOver(read, machineSlept)
+	return ClockOver(read, systemSuspendTime)
 }
 
 // ClockOver is like NewClockOf but also takes a function that returns the total suspend time since boot.

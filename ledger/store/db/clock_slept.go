@@ -9,9 +9,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// machineSlept returns the total suspend time since boot: the difference between a clock that runs during suspend and
+// systemSuspendTime returns the total suspend time since boot: the difference between a clock that runs during suspend and
 // the runtime's monotonic clock.
-func machineSlept() time.Duration {
+func systemSuspendTime() time.Duration {
 	boot, awake := int32(7), int32(1) // CLOCK_BOOTTIME, CLOCK_MONOTONIC
 	if runtime.GOOS == "darwin" {
 		boot, awake = 6, 8 // CLOCK_MONOTONIC, CLOCK_UPTIME_RAW

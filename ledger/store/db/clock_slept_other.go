@@ -4,5 +4,5 @@ package db
 
 import "time"
 
-// machineSlept returns 0 on this platform, so resuming from suspend counts as a clock jump.
-func machineSlept() time.Duration { return 0 }
+// systemSuspendTime returns 0 on this platform, so resuming from suspend counts as a clock jump.
+func systemSuspendTime() time.Duration { return 0 }

@@ -10,18 +10,18 @@ import (
 )
 
 // MarkOrder reads an order, runs fact.Plan and stores the new states of its facts in one transaction (two round
-// trips). It is the usual last step after an order's commands have run; refused holds their rejections.
+// trips). It is the usual last step after an order's commands have run; rejected holds their rejections.
 //
 // If the order is then settled, MarkOrder returns its final view. It returns nil if more work remains, such as
 // further commands; the caller must then continue with OrderFacts and MarkFacts.
-func (s *Store) MarkOrder(ctx context.Context, tenant, order string, refused map[fact.CommandKey]*ledger.Rejection, schedule fact.Schedule) (settled *fact.View, err error) {
+func (s *Store) MarkOrder(ctx context.Context, tenant, order string, rejected map[fact.CommandKey]*ledger.Rejection, schedule fact.Schedule) (settled *fact.View, err error) {
 	err = s.db.TransactRecent(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		settled = nil
 		v, err := s.orderFactsIn(tx, tenant, order)
 		if err != nil || slices.ContainsFunc(v.Reservations, func(r ledger.Reservation) bool { return r.Archive != 0 }) {
 			return err // archived rows cannot be read in a transaction
 		}
-		v.Refused = refused
+		v.Refused = rejected
 		marked, ok := planMarks(v, schedule)
 		if !ok || len(marked) > markBatchSize {
 			return nil

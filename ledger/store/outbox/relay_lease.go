@@ -163,14 +163,14 @@ func (s *Outbox) writeHeartbeat(tx kv.Tx, b *RelayBeat) error {
 		if err != nil {
 			return err
 		}
-		self := schema.RelayMember{Node: b.Node}
+		member := schema.RelayMember{Node: b.Node}
 		if ok {
-			if self, err = schema.DecodeRelayMember(b.Token, raw); err != nil {
+			if member, err = schema.DecodeRelayMember(b.Token, raw); err != nil {
 				return schema.Corrupt("relay", err)
 			}
 		}
-		self.Beat++
-		tx.Set(k, schema.EncodeRelayMember(&self))
+		member.Beat++
+		tx.Set(k, schema.EncodeRelayMember(&member))
 	}
 	for _, m := range b.Forget {
 		k := s.keys.RelayMember(m.Token)

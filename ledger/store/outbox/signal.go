@@ -22,12 +22,12 @@ func (s *Outbox) WaitSinks(ctx context.Context, since uint64, limit time.Duratio
 
 // Quiet reports whether delivery is suspended because the store is a restored copy in standby; see [db.DB.Quiet].
 // WaitSinks returns when standby ends.
-func (s *Outbox) Quiet(ctx context.Context) (quiet bool, err error) {
+func (s *Outbox) Quiet(ctx context.Context) (standby bool, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		quiet, err = s.db.Quiet(r)
+		standby, err = s.db.Quiet(r)
 		return err
 	})
-	return quiet, err
+	return standby, err
 }
 
 // waitChange sets the watch before reading, so that it misses no change.

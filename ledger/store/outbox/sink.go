@@ -302,17 +302,17 @@ func (s *Outbox) RewindSink(ctx context.Context, id schema.SinkID, from From) er
 	if err != nil {
 		return err
 	}
-	only := map[uint64]bool{}
+	selected := map[uint64]bool{}
 	if len(from.Cursors) > 0 && !from.Now && from.Time.IsZero() {
 		for _, c := range from.Cursors {
-			only[c.Partition] = true
+			selected[c.Partition] = true
 		}
 	}
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		tx.Add(s.keys.SinkChanges(), schema.One)
 		return db.Interleave(tx, schema.Partitions, func(r kv.Reader, i int) error {
 			p := uint64(i)
-			if len(only) > 0 && !only[p] {
+			if len(selected) > 0 && !selected[p] {
 				return nil
 			}
 			c, ok, err := s.cursorIn(id, p, r.Get(s.keys.Cursor(id, p)))

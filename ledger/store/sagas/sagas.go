@@ -117,7 +117,7 @@ func (s *Store) advance(tx kv.Tx, now time.Time, g *saga.Saga) (calls []saga.Cal
 		g.Due = now
 		return nil, err
 	}
-	for again := true; again; {
+	for repeat := true; repeat; {
 		if err := s.observeJobs(tx, now, g); err != nil {
 			return nil, err
 		}
@@ -127,7 +127,7 @@ func (s *Store) advance(tx kv.Tx, now time.Time, g *saga.Saga) (calls []saga.Cal
 			return nil, err
 		}
 		calls = append(calls, more...)
-		again = done || phase != g.Phase // a rollback may make pending tasks obsolete
+		repeat = done || phase != g.Phase // a rollback may make pending tasks obsolete
 	}
 	return calls, nil
 }

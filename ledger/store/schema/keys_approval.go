@@ -20,6 +20,7 @@ const (
 	approvalByState = 1
 	approvalPolicy  = 2
 	approvalByOrder = 3
+	// ApprovalRecents holds the amounts that each user recently moved.
 	ApprovalRecents = 4
 )
 

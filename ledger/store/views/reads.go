@@ -57,13 +57,13 @@ func (s *Views) View(b *ledger.Budget, rows kv.Rows) (*Budget, error) {
 	view := &Budget{Budget: *b}
 	for _, row := range kvs {
 		r := s.keys.Read(row.Key, schema.TableBucket)
-		bid := r.Bucket()
+		bucketID := r.Bucket()
 		if err := r.End(); err != nil {
 			return nil, schema.Corrupt("bucket key", err)
 		}
-		k, err := schema.DecodeBucket(bid, row.Value)
+		k, err := schema.DecodeBucket(bucketID, row.Value)
 		if err != nil {
-			return nil, schema.Corrupt("bucket "+bid.String(), err)
+			return nil, schema.Corrupt("bucket "+bucketID.String(), err)
 		}
 		view.Buckets = append(view.Buckets, k)
 		total, ok := view.Total.Add(k.Balances)

@@ -9,16 +9,16 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// placeName is the name of a file that contains its own file ID. In a copy of the directory, the stored and actual
+// identityName is the name of a file that contains its own file ID. In a copy of the directory, the stored and actual
 // IDs differ.
-const placeName = "PLACE"
+const identityName = "PLACE"
 
 // Settle detects whether the store is a copy, such as a restored backup, and if so calls copied. Once copied returns
 // nil, the store is no longer considered a copy. A renamed directory is not a copy, but one moved to another file
 // system is. Block-level copies are not detected, and on some platforms no copies are.
 func (f *Folder) Settle(copied func() error) error {
-	name := f.fs.PathJoin(f.dir, placeName)
-	storedID, err := readPlace(f.fs, name)
+	name := f.fs.PathJoin(f.dir, identityName)
+	storedID, err := readIdentity(f.fs, name)
 	if err != nil {
 		return fmt.Errorf("check the identity of store %s: %w", f.dir, err)
 	}
@@ -27,24 +27,24 @@ func (f *Folder) Settle(copied func() error) error {
 			return err
 		}
 	}
-	if err := writePlace(f.fs, f.dir, name); err != nil {
+	if err := writeIdentity(f.fs, f.dir, name); err != nil {
 		return fmt.Errorf("check the identity of store %s: %w", f.dir, err)
 	}
 	return nil
 }
 
-// readPlace returns the stored file ID, or "" if the file does not exist.
-func readPlace(fs vfs.FS, name string) (string, error) {
-	place, err := readFile(fs, name, 256)
+// readIdentity returns the stored file ID, or "" if the file does not exist.
+func readIdentity(fs vfs.FS, name string) (string, error) {
+	identity, err := readFile(fs, name, 256)
 	if errors.Is(err, os.ErrNotExist) {
 		return "", nil
 	}
-	return place, err
+	return identity, err
 }
 
-// writePlace recreates the file every time. Otherwise an incremental restore would skip it as unchanged, and the copy
+// writeIdentity recreates the file every time. Otherwise an incremental restore would skip it as unchanged, and the copy
 // would go undetected.
-func writePlace(fs vfs.FS, dir, name string) error {
+func writeIdentity(fs vfs.FS, dir, name string) error {
 	// Create the file first, because its content is its own ID.
 	f, err := fs.Create(name+".new", vfs.WriteCategoryUnspecified)
 	if err != nil {

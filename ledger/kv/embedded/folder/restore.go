@@ -44,7 +44,7 @@ func (s *Snapshot) Restore(ctx context.Context, dir string, progress func(done, 
 		}
 	}
 	// This text never matches a real file ID, so the copy is detected on every platform.
-	if err := writeFile(s.fs, s.fs.PathJoin(dir, placeName), "restored from a snapshot\n"); err != nil {
+	if err := writeFile(s.fs, s.fs.PathJoin(dir, identityName), "restored from a snapshot\n"); err != nil {
 		return err
 	}
 	if err := errors.Join(Sync(s.fs, data), Sync(s.fs, dir)); err != nil {
