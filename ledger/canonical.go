@@ -71,6 +71,7 @@ var canonicalAdded = map[Op][]addedField{
 	OpCommit:  {{name: "quote.id"}, {name: "quote.rounding"}, {name: "quote.funders"}, {name: "quote.lines"}, {name: "increase", omitTrailing: true}},
 	OpCharge:  {{name: "attributes", omitTrailing: true}},
 	OpHold:    {{name: "attributes", omitTrailing: true}},
+	OpAdjust:  {{name: "quote.id"}, {name: "quote.rounding"}, {name: "quote.funders"}, {name: "quote.lines"}},
 	OpReclaim: {{name: "amount_minor", def: "0"}},
 	OpReverse: {{name: "lines"}},
 	OpRefund:  {{name: "amount_minor", def: "0"}},
@@ -118,6 +119,11 @@ func (c *Command) addedValues() []string {
 			return nil
 		}
 		values = append(c.Quote.canonical(), flagValue(c.Increase))
+	case OpAdjust: // the amount is in the outcome, and a step is never compared with its receipt
+		if c.Quote == nil {
+			return nil
+		}
+		values = c.Quote.canonical()
 	case OpCharge, OpHold:
 		values = []string{canonicalAttributes(c.Attributes)}
 	case OpReclaim, OpRefund:

@@ -56,6 +56,7 @@ var opNames = [...]string{
 	OpUpdate: "UPDATE", OpThreshold: "THRESHOLD", OpNote: "NOTE", OpCheckpoint: "CHECKPOINT", OpBreakage: "BREAKAGE",
 	OpCharge: "CHARGE", OpRefund: "REFUND", OpReclaimCharge: "RECLAIM_CHARGE", OpHold: "HOLD", OpSettle: "SETTLE",
 	OpVoidGrant: "VOID_GRANT", OpUpdateGrant: "UPDATE_GRANT", OpSetPlan: "SET_PLAN", OpEndPlan: "END_PLAN",
+	OpHoldOrder: "HOLD_ORDER", OpCommitOrder: "COMMIT_ORDER", OpReleaseOrder: "RELEASE_ORDER", OpAdjust: "ADJUST",
 	OpLimit: "LIMIT", OpChannel: "CHANNEL", OpSettlePayment: "SETTLE_PAYMENT",
 }
 
@@ -149,6 +150,9 @@ type Command struct {
 	Version uint64
 	// From and To are the buckets of Move.
 	From, To uint16
+	// Cart is set for commands on a whole order, and Step for the commands that they consist of.
+	Cart *Cart
+	Step *Step
 	// Correlation is a tracing ID. It does not affect the decision.
 	Correlation string
 	// CallerKey is the original idempotency key if AcceptCallerKey escaped it. It is not part of the canonical
@@ -177,6 +181,8 @@ type Result struct {
 	Skipped bool
 	// Refusal is the recorded rejection of Resolve's target command, if there is one.
 	Refusal *Rejection
+	// Order is set by commands on a whole order.
+	Order *Order
 	// Definition and Totals are set by budget commands. Grants is set if the command read a wallet's grants.
 	Definition *Budget
 	Totals     Balances
@@ -200,6 +206,9 @@ func (c Command) Normalize() Command {
 	}
 	if c.Attempt == 0 && !c.Op.OnBudget() {
 		c.Attempt = 1
+	}
+	if c.Op.OnOrder() {
+		c.normalizeCart()
 	}
 	if c.Op == OpCreate {
 		if c.Buckets == 0 {

@@ -34,6 +34,8 @@ type View struct {
 	// Format3 reports whether the decision may write store format 3.
 	Format3 bool
 
+	// swap is Step.Swap.
+	swap bool
 	// kind is the charge's kind attribute, and ineligible is the grant balance that cannot pay for it.
 	kind       string
 	ineligible int64
@@ -96,6 +98,11 @@ func Decide(v *View, c *Command) Decision {
 		return reject(v.Row.Archived())
 	}
 	v = v.withEligibility(c)
+	if v.Row.InCart || c.Step != nil {
+		if d, ok := decideInCart(v, c); ok {
+			return d
+		}
+	}
 	switch c.Op {
 	case OpReserve, OpHold:
 		return reserve(v, c)
@@ -360,7 +367,7 @@ func checkReceiptLimit(row *Reservation, c *Command, a *Attempt) *Rejection {
 	case c.Op != OpResolve && (c.Op != OpReverse && !c.partialRefund() || a.Leg.Reversed == a.Leg.Committed):
 		limit, rowLimit = 2*MaxReceipts, MaxRowReceipts
 	}
-	if len(a.Receipts) < limit && row.receipts() < rowLimit {
+	if len(a.Receipts) < limit && row.receipts() < rowLimit || c.Op == OpAdjust { // consecutive adjustments share a receipt
 		return nil
 	}
 	return &Rejection{
@@ -374,7 +381,7 @@ func checkReceiptLimit(row *Reservation, c *Command, a *Attempt) *Rejection {
 // that and it has not been tried yet. Otherwise it rejects the command.
 func insufficientFunds(v *View, want int64) Decision {
 	missing := want - v.spendable()
-	if v.Budget.Policy.Exhaustion == Exact && !v.Pulled {
+	if (v.Budget.Policy.Exhaustion == Exact || v.swap) && !v.Pulled {
 		return Decision{Need: NeedPull, Short: missing}
 	}
 	available := v.available()

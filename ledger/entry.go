@@ -33,6 +33,7 @@ const (
 	EntryThreshold
 	EntryNote       // records something that happened to the budget, such as a case opening
 	EntryCheckpoint // older entries are in the archive file named by the cause
+	EntryAdjust     // a revision of an order changed a hold
 )
 
 // Entry types of charges, which also use RECLAIM. The gap in the numbering is reserved for new types.
@@ -53,6 +54,7 @@ var entryNames = [...]string{
 	EntryReclaim: "RECLAIM", EntryReverse: "REVERSE", EntryReinstate: "REINSTATE",
 	EntryCreate: "CREATE", EntryFund: "FUND", EntryDefund: "DEFUND", EntryFreeze: "FREEZE", EntryUnfreeze: "UNFREEZE", EntryClose: "CLOSE",
 	EntryMoveOut: "MOVE_OUT", EntryMoveIn: "MOVE_IN", EntryReshard: "RESHARD", EntryUpdate: "UPDATE", EntryThreshold: "THRESHOLD", EntryNote: "NOTE", EntryCheckpoint: "CHECKPOINT",
+	EntryAdjust: "ADJUST",
 	EntryCharge: "CHARGE", EntryRefund: "REFUND", EntryHold: "HOLD", EntrySettle: "SETTLE", EntryBreakage: "BREAKAGE",
 	EntryIssue: "ISSUE", EntryRollover: "ROLLOVER", EntryVoid: "VOID", EntrySchedule: "SCHEDULE",
 }
@@ -92,6 +94,7 @@ type Entry struct {
 	Delta, After Balances
 	// RefersTo is the Seq of the entry that this entry undoes, or 0. For an entry that changes a grant, it is the Seq
 	// of the entry that created the grant.
+	// For an ADJUST, it is the ADJUST that directly precedes it, if any.
 	RefersTo uint64
 	// Cause is the command's payment ID, refund ID or idempotency key, or the reason for an internal command.
 	Cause string

@@ -243,6 +243,12 @@ func (a *Attempt) payers() (paid []Grant) {
 		}
 		taken := r.Outcome.Held + r.Outcome.Committed - r.Outcome.Reversed - net
 		net += taken
+		if r.Adjustment != nil { // it stands for several changes, whose order is not recorded
+			if paid = slices.Clone(r.Adjustment.Payers); len(paid) == 0 && net > 0 {
+				paid = []Grant{{Amount: net}}
+			}
+			continue
+		}
 		for _, g := range r.Grants {
 			if g.Amount > 0 {
 				paid = append(paid, g)

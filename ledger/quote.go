@@ -225,11 +225,11 @@ func digest(b []byte) string {
 // Quoted reports whether the attempt was reserved or committed with a quote, and so has a stored Allocation.
 func (a *Attempt) Quoted() bool { return a.QuotedBy() != nil }
 
-// QuotedBy returns the receipt of the Reserve or Commit that supplied the attempt's current quote, or nil.
+// QuotedBy returns the receipt of the Reserve, Adjust or Commit that supplied the attempt's current quote, or nil.
 func (a *Attempt) QuotedBy() *Receipt {
 	for i := len(a.Receipts) - 1; i >= 0; i-- {
 		rc := &a.Receipts[i]
-		if rc.Op != OpReserve && rc.Op != OpCommit || rc.Void || rc.Rejection != "" || len(rc.Request) == 0 || rc.Request[0] == canonicalVersion {
+		if rc.Op != OpReserve && rc.Op != OpCommit && rc.Op != OpAdjust || rc.Void || rc.Rejection != "" || len(rc.Request) == 0 || rc.Request[0] == canonicalVersion {
 			continue
 		}
 		if requestField(rc.Op, rc.Request, "quote.lines") != "" {

@@ -105,6 +105,12 @@ const (
 	PermissionDenied Code = "PERMISSION_DENIED"
 )
 
+// Codes for commands on a whole order.
+const (
+	StaleRevision Code = "STALE_REVISION"
+	OrderPending  Code = "ORDER_PENDING"
+)
+
 // Codes for sagas.
 const (
 	SagaNotFound     Code = "SAGA_NOT_FOUND"
@@ -193,6 +199,8 @@ var codeTable = []CodeInfo{
 	{Voided, ClassState, false, "use the next attempt or a new id"},
 	{AttemptHoldsMoney, ClassState, false, "settle the attempt that holds the benefit first"},
 	{AttemptSuperseded, ClassState, false, "use an attempt number above every earlier one"},
+	{StaleRevision, ClassState, false, "ignore it if a newer cart was sent since; otherwise send a higher revision"},
+	{OrderPending, ClassRetry, false, "wait for the retry delay, then send the same request"},
 	{OverCommitRefused, ClassState, false, "commit at most the limit"},
 	{LateCommitRejected, ClassState, false, "reclaim it if the order was paid"},
 	{LateCommitCase, ClassState, false, "a case was opened for manual review (coffer case list)"},
@@ -319,6 +327,8 @@ type Rejection struct {
 	Currency string
 	// Limits lists the exceeded limits (LIMIT_REACHED).
 	Limits []LimitReached
+	// Refusals lists the benefits that caused the rejection of a command on a whole order.
+	Refusals []Refusal
 	// Approval is the ID of the pending (APPROVAL_REQUIRED) or rejected approval request.
 	Approval string
 	// Address is the base URL of the order's home region, if known (WRONG_REGION).

@@ -78,7 +78,11 @@ type Reservation struct {
 	// EventSeq is the number of entries of this reservation so far.
 	EventSeq uint32
 	// Archive is the number of the archive file that holds the row, or 0. An archived row is a stub without attempts.
-	Archive  uint64
+	Archive uint64
+	// InCart is set once a command on the whole order has used the row. Fence is not 0 while such a command is
+	// pending, and admits only its steps; see package ledger/order.
+	InCart   bool
+	Fence    uint64
 	Attempts []Attempt
 }
 
@@ -161,6 +165,8 @@ type Receipt struct {
 	Sink *BucketID
 	// Grants lists the amount that each grant paid or got back.
 	Grants []Grant
+	// Adjustment is set on the receipt of an Adjust.
+	Adjustment *Adjustment
 }
 
 // Outcome is the state of a reservation right after a command.
@@ -217,6 +223,10 @@ func (a *Attempt) Returned() int64 {
 	for i := range a.Receipts {
 		switch r := &a.Receipts[i]; {
 		case r.Void || r.Rejection != "":
+		case r.Op == OpAdjust:
+			if returned, released = a.Leg.Lapsed, r.Outcome.State == StateReleased; released {
+				returned = r.Outcome.Amount
+			}
 		case r.Op == OpRelease:
 			returned, released = r.Outcome.Amount, true
 		case released && (r.Op == OpReclaim || r.Op == OpReclaimCharge):

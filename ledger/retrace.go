@@ -14,9 +14,12 @@ func Retrace(at *Attempt, q *Quote, stored map[string]*Split, legacyGrowth bool)
 	if rc == nil || !rc.hasAddedValues(q.canonical()...) {
 		return nil, nil, errors.New("it was reserved or committed with another quote")
 	}
-	total := at.Leg.Amount
-	if rc.Op == OpCommit {
+	total := rc.Outcome.Amount
+	switch rc.Op {
+	case OpCommit:
 		total = rc.Outcome.Committed
+	case OpAdjust:
+		total = q.total()
 	}
 	a, splits := allocate(q, q.total()), map[string]*Split{}
 	a.resize(total)

@@ -21,6 +21,12 @@ func (c *Command) Validate() *Rejection {
 	if c.Op.OnBudget() {
 		return c.validateBudget()
 	}
+	if c.Op.OnOrder() {
+		return c.validateCart()
+	}
+	if c.Op == OpAdjust && c.Step == nil {
+		return Invalid("operation", c.Op.String(), "HOLD_ORDER", "is internal")
+	}
 	if r := c.Key.check(); r != nil {
 		return r
 	}
@@ -138,7 +144,7 @@ func (c *Command) validateResolve() *Rejection {
 		limit = jobs
 	}
 	job, both := c.Target.appliesToCharges()
-	if c.Target == OpExpire || c.Target == OpResolve || !c.Target.Valid() || c.Target.OnBudget() || (!both && job != c.Key.IsJob()) {
+	if c.Target == OpExpire || c.Target == OpResolve || !c.Target.Valid() || c.Target.OnBudget() || c.Target.OnOrder() || c.Target == OpAdjust || (!both && job != c.Key.IsJob()) {
 		return Invalid("operation", c.Target.String(), limit, "cannot be resolved")
 	}
 	switch c.Target {

@@ -22,13 +22,19 @@ func (a *Attempt) Withdrawal() *Receipt {
 	return nil
 }
 
+// byFact reports whether a command's ID is that of a fact.
+func byFact(id string) bool { return strings.HasPrefix(id, "fact:") }
+
+// Lapsed reports whether the hold ended without the caller asking for it: it expired, or a fact released it.
+func (a *Attempt) Lapsed() bool {
+	releasedByFact := func(r Receipt) bool { return r.Op == OpRelease && !r.Void && byFact(r.ID) }
+	return a.State == StateExpired || a.State == StateReleased && slices.ContainsFunc(a.Receipts, releasedByFact)
+}
+
 // recordLateRelease adds a withdrawal receipt to a rejected release if the hold had already expired or been released
 // by a fact.
 func recordLateRelease(v *View, c *Command, a *Attempt, rejection Decision) Decision {
-	byFact := func(id string) bool { return strings.HasPrefix(id, "fact:") }
-	releasedByFact := slices.ContainsFunc(a.Receipts, func(r Receipt) bool { return r.Op == OpRelease && !r.Void && byFact(r.ID) })
-	ended := a.State == StateExpired || a.State == StateReleased && releasedByFact
-	if !ended || c.Key.IsJob() || byFact(c.ID) || a.receipt(OpRelease, withdrawalID) != nil || checkReceiptLimit(v.Row, c, a) != nil {
+	if !a.Lapsed() || c.Key.IsJob() || byFact(c.ID) || a.receipt(OpRelease, withdrawalID) != nil || checkReceiptLimit(v.Row, c, a) != nil {
 		return rejection
 	}
 	n := *a

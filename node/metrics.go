@@ -31,7 +31,7 @@ func newMeteredExecutor(next rpc.Executor) *meteredExecutor {
 		next: next,
 		commands: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "coffer_commands_total",
-			Help: "Completed commands by operation and outcome: applied, replayed, skipped, void, or the rejection code.",
+			Help: "Completed commands by operation and outcome: applied, replayed, skipped, void, pending (a phase of a command on a whole order), or the rejection code.",
 		}, []string{"op", "outcome"}),
 		seconds: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name:    "coffer_execute_seconds",
@@ -71,6 +71,8 @@ func outcome(r *ledger.Reply) string {
 	switch {
 	case r.Err != nil:
 		return rejectionLabel(r.Err)
+	case r.Result.Order != nil && r.Result.Order.Pending != nil:
+		return "pending"
 	case r.Result.Replayed:
 		return "replayed"
 	case r.Result.Skipped:

@@ -31,6 +31,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc"
 	"github.com/coffer-ledger/coffer/shard"
 	"github.com/coffer-ledger/coffer/shard/intake"
+	"github.com/coffer-ledger/coffer/shard/orders"
 	"github.com/coffer-ledger/coffer/shard/payments"
 	"github.com/coffer-ledger/coffer/shard/record"
 )
@@ -224,10 +225,11 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 		return nil, err
 	}
 	m := newMeteredExecutor(p.exec)
-	if p.facts, err = intake.New(n.cfg.Facts, p.ledger.Jobs, m, n.log.With().Str("part", "facts").Logger()); err != nil {
+	carts := orders.New(m, p.ledger)
+	if p.facts, err = intake.New(n.cfg.Facts, p.ledger.Jobs, carts, n.log.With().Str("part", "facts").Logger()); err != nil {
 		return nil, err
 	}
-	exec := p.facts.Wrap(m)
+	exec := p.facts.Wrap(carts)
 	p.record = record.New(p.ledger.Calls, p.ledger.Now, n.log.With().Str("part", "record").Logger())
 	if p.expiry, err = scan.New(n.cfg.Expiry, p.ledger, exec, n.log.With().Str("part", "expiry").Logger()); err != nil {
 		return nil, err
@@ -237,6 +239,7 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 	}
 	p.sagas = sagas.New(p.ledger.Jobs, exec, sink.NewCaller(n.outboundDeps(p)), n.log.With().Str("part", "sagas").Logger())
 	p.work.Handle(jobs.LaneSagas, p.sagas.Due)
+	p.work.Handle(jobs.LaneOrders, carts.Due)
 	p.notes = scan.NewNotes(p.ledger.Jobs, exec, n.log.With().Str("part", "notes").Logger())
 	p.work.Handle(jobs.LaneCodes, p.ledger.Coupons.Expire)
 	p.work.Handle(jobs.LaneCodeBatches, p.ledger.Coupons.Advance)

@@ -171,7 +171,7 @@ func (e *Executor) Drain(ctx context.Context) error {
 // maybeSkipBenefit replaces the rejection of a Reserve that definitely did not run with a "no benefit" result, if the
 // budget's policy asks for it.
 func (e *Executor) maybeSkipBenefit(c *ledger.Command, r *ledger.Reply) {
-	if c.Op != ledger.OpReserve || r.Err == nil {
+	if c.Op != ledger.OpReserve || r.Err == nil || c.Step != nil {
 		return
 	}
 	rej, ok := r.Err.(*ledger.Rejection) //nolint:errorlint // replies hold rejections as they are

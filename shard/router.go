@@ -47,7 +47,7 @@ func (r *router) route(ctx context.Context, chains []chain) {
 			case def == nil:
 				t.at = unroutedQueue(c.Key)
 			default:
-				t.at = def.Route(c.Key)
+				t.at = def.Route(c.RouteKey())
 			}
 		}
 	}
@@ -65,6 +65,9 @@ func (r *router) route(ctx context.Context, chains []chain) {
 // there is none.
 func budgetOf(tasks []*task) ledger.BudgetID {
 	attempt := tasks[len(tasks)-1].cmd.Attempt
+	if last := &tasks[len(tasks)-1].cmd; last.Op.OnOrder() {
+		return last.Budget
+	}
 	for _, t := range slices.Backward(tasks) {
 		if t.cmd.Attempt == attempt && !t.cmd.Budget.IsZero() {
 			return t.cmd.Budget

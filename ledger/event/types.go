@@ -17,6 +17,7 @@ var (
 		ledger.EntryReserve:    prefix + "reservation.reserved.v1",
 		ledger.EntryCommit:     prefix + "reservation.committed.v1",
 		ledger.EntryExtend:     prefix + "reservation.extended.v1",
+		ledger.EntryAdjust:     prefix + "reservation.adjusted.v1",
 		ledger.EntryRelease:    prefix + "reservation.released.v1",
 		ledger.EntryExpire:     prefix + "reservation.expired.v1",
 		ledger.EntryReclaim:    prefix + "reservation.reclaimed.v1",

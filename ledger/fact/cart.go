@@ -21,6 +21,14 @@ func (c Cart) attempt(benefit string) uint32 {
 	return 0
 }
 
+// amount returns the amount of a benefit that is in the cart, or 0.
+func (c Cart) amount(benefit string) int64 {
+	if i := slices.IndexFunc(c, func(l Line) bool { return l.Benefit == benefit }); i >= 0 {
+		return c[i].Amount
+	}
+	return 0
+}
+
 // Outcome is the state of a registered payment, as far as it matters to benefits.
 type Outcome uint8
 
@@ -55,6 +63,28 @@ func (v *View) Cart() Cart {
 		}
 	}
 	return cart
+}
+
+// Revising reports whether a command on the whole order is pending. The reservations then show no valid cart.
+func (v *View) Revising() bool {
+	return slices.ContainsFunc(v.Reservations, func(r ledger.Reservation) bool { return r.Fence != 0 })
+}
+
+// awaitRevision plans a fact of an order that is being revised: it completes the revision first.
+func (p *planner) awaitRevision(f *Row) Verdict {
+	v := Verdict{ID: f.ID, Version: f.Version, State: Pending, Reason: "the order is being changed", Code: ledger.OrderPending}
+	if resume := ledger.ResumeOrder(f.Tenant, f.Order); p.view.Refused[KeyOf(&resume)] == nil {
+		if v.Blocked = p.busy[""]; !v.Blocked {
+			v.Send, p.busy[""] = []ledger.Command{resume}, true
+		}
+	}
+	return v
+}
+
+// repriced reports whether a revision has changed the amount of a hold since the cart was recorded, and nobody has
+// settled the hold since.
+func (c Cart) repriced(benefit string, a *ledger.Attempt) bool {
+	return a.LastAdjustment() != nil && (a.State == ledger.StateReserved || !a.Paid()) && c.amount(benefit) != a.Leg.Amount
 }
 
 // RefundedInFull reports whether the order was paid by registered payments and all of them were fully refunded.
@@ -151,7 +181,7 @@ func (v *View) current(res *ledger.Reservation) *ledger.Attempt {
 // removedByCaller reports whether the caller, rather than a failed payment, released an attempt before any of it was
 // paid. A later reclaim does not change the result.
 func (v *View) removedByCaller(a *ledger.Attempt) bool {
-	if a.Withdrawal() != nil {
+	if a.Withdrawal() != nil || a.Removed() {
 		return true
 	}
 	rc := firstAccepted(a, ledger.OpRelease)
@@ -168,7 +198,7 @@ func latest(res *ledger.Reservation, match func(*ledger.Attempt) bool) (last *le
 		if a.State.HoldsMoney() {
 			return a
 		}
-		if match(a) && (last == nil || a.Number > last.Number) {
+		if match(a) && !a.Discarded() && (last == nil || a.Number > last.Number) {
 			last = a
 		}
 	}

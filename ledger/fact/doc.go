@@ -70,6 +70,8 @@
 //     a hold that an open or succeeded payment covers.
 //   - A refund applies to the attempt that was paid.
 //   - An attempt number above 1 selects that attempt of the benefits that have it.
+//   - A hold whose amount a revision of the order changed counts as replaced. A pending revision is completed before
+//     any fact is planned.
 //   - A fully refunded payment commits nothing further.
 //
 // Facts also come from settled payments (package payment), and from finished queue tasks that a wallet charge paid

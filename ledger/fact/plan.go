@@ -72,13 +72,17 @@ func Plan(v *View) []Verdict {
 	})
 	p := newPlanner(v)
 	p.facts = rows
+	plan := p.plan
+	if v.Revising() {
+		plan = p.awaitRevision
+	}
 	var out []Verdict
 	for i := range rows {
 		f := &rows[i]
 		if !f.State.Open() {
 			continue
 		}
-		verdict := p.plan(f)
+		verdict := plan(f)
 		if len(verdict.Send) == 0 && !verdict.Blocked {
 			f.State = verdict.State // later facts see the new state
 		}

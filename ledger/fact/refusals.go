@@ -17,6 +17,7 @@ var transientCodes = map[ledger.Code]bool{
 	ledger.JobDelivered: true, ledger.DebtCapReached: true,
 	ledger.InsufficientBudget: true, ledger.LimitReachedCode: true, ledger.RefundExceedsCommit: true, ledger.AttemptHoldsMoney: true, ledger.BudgetFrozenCode: true, ledger.BudgetNotStarted: true,
 	ledger.ApprovalRequired: true, // waits without a deadline; see ignoresDeadline
+	ledger.OrderPending:     true,
 	ledger.Fenced:           true, // the new leader will process the fact
 	ledger.UpgradeRequired:  true, // until the store's format is raised
 	ledger.Overloaded:       true, ledger.Draining: true, ledger.Unavailable: true, ledger.OutcomeUnknown: true, ledger.Internal: true,

@@ -235,7 +235,7 @@ func releaseUnpaid(s *subject) step {
 	switch {
 	case s.attempt.Leg.Committed > 0:
 		return step{reason: s.name() + ": another payment paid part of it, so the remainder stays held"}
-	case s.attempt.Created.After(s.fact.Received):
+	case s.attempt.Revised().After(s.fact.Received):
 		return step{reason: s.name() + " was reserved later and stays held"}
 	case s.coveredBy != "":
 		return step{reason: fmt.Sprintf("%s stays held for payment %s", s.name(), clip(s.coveredBy))}

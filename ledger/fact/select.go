@@ -49,7 +49,7 @@ func (v *View) Select(f *Row) Selection {
 	case len(f.Lines) > 0 && rules[f.Kind].ref:
 		return Selection{Lines: v.refundLines(f)}
 	case len(f.Lines) > 0:
-		return Selection{Lines: f.Lines}
+		return Selection{Lines: v.cartLines(f.Lines)}
 	case f.Kind == RefundCancelled:
 		return v.selectRefund(f)
 	}
@@ -126,6 +126,8 @@ func (v *View) selectCart(f *Row, cart Cart) Selection {
 		case covered == nil:
 			added.add(res, cur)
 			undecided = undecided || cur != nil && cur.Leg.Committed == 0
+		case cur == covered && cart.repriced(res.Key.Benefit, cur):
+			replaced = true
 		case cur == nil || cur == covered:
 			if v.removedByCaller(covered) || cur == nil {
 				removed.add(res, covered)
@@ -133,7 +135,7 @@ func (v *View) selectCart(f *Row, cart Cart) Selection {
 				sel.add(res, covered)
 			}
 		case cur.Leg.Committed > 0, cur.Number == f.Attempt,
-			cur.Leg.Amount == covered.Leg.Amount && cur.Leg.Bucket.Budget == covered.Leg.Bucket.Budget:
+			cur.Leg.Amount == cart.amount(res.Key.Benefit) && cur.Leg.Bucket.Budget == covered.Leg.Bucket.Budget:
 			sel.add(res, cur) // already committed, named by the fact, or same amount and budget
 		default:
 			replaced = true
@@ -239,6 +241,19 @@ func (v *View) selectLatest(f *Row) (sel Selection) {
 		sel.add(res, a)
 	}
 	return sel
+}
+
+// cartLines resolves the lines that name no attempt, for benefits that were held with HoldOrder.
+func (v *View) cartLines(lines []Line) []Line {
+	lines = slices.Clone(lines)
+	for i, l := range lines {
+		if res := v.reservation(l.Benefit); res != nil && res.InCart && l.Attempt == 1 {
+			if a := latest(res, tookEffect); a != nil {
+				lines[i].Attempt = a.Number
+			}
+		}
+	}
+	return lines
 }
 
 // refundLines resolves the lines of a refund, or of its cancellation, to the attempts that were paid. Lines that name

@@ -22,6 +22,7 @@ type subject struct {
 	orderCancelled bool // an applied ORDER_CANCELLED covers the line
 	refunded       bool // the payment was fully refunded before anything was committed
 	skipped        bool // the fact cancels a refund that was applied without a command
+	inCart         bool // the benefit was held with HoldOrder
 	// coveredBy is another payment, open or succeeded, that covers the hold.
 	coveredBy string
 	// unattributed is the amount committed without a payment ID, less the part already matched to other payments.
@@ -41,6 +42,7 @@ func (p *planner) subject(f *Row, l Line) *subject {
 		return r.Kind == RefundSucceeded && r.Source == SourcePayment && r.Ref == f.Ref && r.State == Applied
 	})
 	if s.attempt != nil {
+		s.inCart = p.benefits[l.Benefit].InCart
 		if end := firstAccepted(s.attempt, ledger.OpRelease, ledger.OpExpire); end != nil && !end.Outcome.At.After(p.orderCancelledAt) {
 			s.orderCancelled = true
 		}
@@ -191,6 +193,9 @@ func (s *subject) command(op ledger.Op) *ledger.Command {
 	if op == ledger.OpReverse || op == ledger.OpCommit || op == ledger.OpReclaim {
 		c.Amount = s.line.Amount
 		c.Partial = op == ledger.OpCommit && c.Amount > 0 // keep the remainder for further payments
+	}
+	if op == ledger.OpCommit && c.Amount == 0 && s.inCart {
+		c.Amount = s.attempt.Leg.Held // a revision may change the hold before the commit runs
 	}
 	if s.attempt != nil {
 		c.Budget = s.attempt.Leg.Bucket.Budget

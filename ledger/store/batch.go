@@ -23,8 +23,9 @@ type batch struct {
 	buckets  map[ledger.BucketID]*bucketState
 	rows     map[ledger.OrderKey]*rowState
 	receipts map[receiptID]*receiptState
-	read     []pendingRead            // rows and receipts in key order, which flush follows
-	allocs   map[allocKey]*allocState // allocated on first use
+	read     []pendingRead                   // rows and receipts in key order, which flush follows
+	allocs   map[allocKey]*allocState        // allocated on first use
+	orders   map[ledger.OrderKey]*orderState // allocated on first use
 	limits   limitsState
 	order    []*bucketState // modified buckets, in order of first modification
 	due      []dueGroup
@@ -157,6 +158,9 @@ func (b *batch) load(bucketIDs []ledger.BucketID, cmds []*ledger.Command) error 
 		st.inBatch = true
 	}
 	if err := decodeRows(b.read); err != nil {
+		return err
+	}
+	if err := b.decodeOrders(cmds); err != nil {
 		return err
 	}
 	return b.prefetchLimits(cmds)
@@ -299,7 +303,10 @@ func (b *batch) run(c *ledger.Command, out *Applied) (err error) {
 	if c.Op.OnBudget() {
 		return b.runBudget(c, out)
 	}
-	return b.runOrder(c, out)
+	if c.Op.OnOrder() {
+		return b.runWholeOrder(c, out)
+	}
+	return b.runOrder(b.rows[c.Key].Retarget(c), out)
 }
 
 // loadIncarnation decodes the store's incarnation and format from v, the batch's first read, which was issued at

@@ -70,12 +70,19 @@ func (b *batch) flush() attemptMark {
 		if r == nil || !r.dirty {
 			continue
 		}
+		if r.InCart && r.Fence == 0 && len(r.Attempts) == 0 { // it was stored only to hold the fence
+			b.tx.Clear(r.key)
+			continue
+		}
 		v = schema.AppendReservation(v[:0], &r.Reservation)
 		b.tx.Set(r.key, v)
 		if len(b.order) == 0 {
 			mark.rows = append(mark.rows, kv.KeyValue{Key: r.key, Value: v})
 			v = nil // the mark retains the buffer
 		}
+	}
+	if b.flushOrders() {
+		mark.rows = nil // another change could have written the same reservations
 	}
 	for id, st := range b.budgets {
 		if st.dirty {

@@ -58,7 +58,7 @@ func (b *batch) predictLimits(id ledger.BudgetID, cmds []*ledger.Command) {
 		return
 	}
 	for _, c := range cmds {
-		if !c.Op.Opens() || c.Budget != id {
+		if !c.Op.Opens() && !c.HoldsInOneBudget() || c.Budget != id {
 			continue
 		}
 		for _, l := range h.limits {
@@ -74,7 +74,8 @@ func (b *batch) predictLimits(id ledger.BudgetID, cmds []*ledger.Command) {
 func (b *batch) prefetchLimits(cmds []*ledger.Command) error {
 	var limited []*ledger.Command
 	for _, c := range cmds {
-		if !c.Op.Opens() {
+		b.prefetchRaises(c)
+		if !c.Op.Opens() && !c.HoldsInOneBudget() {
 			continue
 		}
 		if st := b.budgets[c.Budget]; st != nil && st.budget != nil && st.budget.State == ledger.BudgetOpen && len(st.budget.Limits) > 0 {
@@ -85,7 +86,7 @@ func (b *batch) prefetchLimits(cmds []*ledger.Command) error {
 		}
 	}
 	for _, c := range limited {
-		if b.rows[c.Key].Attempt(c.Attempt) != nil {
+		if a := b.rows[c.RouteKey()].Attempt(c.Attempt); a != nil && !a.Removed() {
 			continue
 		}
 		bg := b.budgets[c.Budget].budget
@@ -106,7 +107,7 @@ func (b *batch) prefetchCounters(bg *ledger.Budget, c *ledger.Command, views []l
 		case u.Of != 0:
 			b.count(u, u.Subject(c.Attributes), bg.ID.Tenant).prefetch(b.tx, false)
 		case b.s.remoteHints.remote() || len(b.buckets) > 1:
-			b.share(b.pool(u, bg.ID.Tenant), schema.ShareOf(bg.Route(c.Key))).prefetch(b.tx)
+			b.share(b.pool(u, bg.ID.Tenant), schema.ShareOf(bg.Route(c.RouteKey()))).prefetch(b.tx)
 		}
 	}
 }
@@ -215,9 +216,9 @@ func (b *batch) loadLimits(c *ledger.Command, bucket *bucketState, d *ledger.Dec
 	}
 	for i := range views {
 		l, want := &views[i], views[i].Use.Opening(c.Amount)
-		l.Left, err = b.remaining(l, c.Attributes, bucket.ID, want, false)
+		l.Left, err = b.remaining(c, l, c.Attributes, bucket.ID, want, false)
 		if err == nil && c.UpTo && l.Left > 0 && l.Left < want { // a global limit allocates nothing unless it covers want
-			l.Left, err = b.remaining(l, c.Attributes, bucket.ID, l.Left, false)
+			l.Left, err = b.remaining(c, l, c.Attributes, bucket.ID, l.Left, false)
 		}
 		if err != nil {
 			return err
@@ -246,7 +247,11 @@ func (b *batch) loadRetakenLimits(c *ledger.Command, bucket *bucketState, d *led
 		}
 		views[i].Limit = l
 		force := c.Op == ledger.OpReclaimCharge || !l.Counts(b.now) // the limit cannot reject this command
-		if views[i].Left, err = b.remaining(&views[i], a.Attributes, bucket.ID, d.Counts[i], force); err != nil {
+		views[i].Left, err = b.remaining(c, &views[i], a.Attributes, bucket.ID, d.Counts[i], force)
+		if left := views[i].Left; err == nil && c.UpTo && left > 0 && left < d.Counts[i] { // as in loadLimits
+			views[i].Left, err = b.remaining(c, &views[i], a.Attributes, bucket.ID, left, force)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -256,13 +261,17 @@ func (b *batch) loadRetakenLimits(c *ledger.Command, bucket *bucketState, d *led
 
 // remaining returns how much of a limit the command's subject may still use. want is the requested amount; if force
 // is set, it is granted even above the limit.
-func (b *batch) remaining(v *ledger.LimitView, attributes []ledger.Attribute, bucket ledger.BucketID, want int64, force bool) (int64, error) {
+func (b *batch) remaining(c *ledger.Command, v *ledger.LimitView, attributes []ledger.Attribute, bucket ledger.BucketID, want int64, force bool) (int64, error) {
+	credit := c.Step.Credit(&v.Use, attributes)
+	if v.Use.Of == 0 && credit > 0 && !force {
+		return b.remainingWithCredit(v, bucket, want, credit)
+	}
 	if v.Use.Of == 0 {
 		return b.remainingGlobal(v, bucket, want, force)
 	}
 	subject := v.Use.Subject(attributes)
 	used, err := b.count(&v.Use, subject, bucket.Budget.Tenant).wait(b.tx, false)
-	return v.Limit.MaxOf(subject) - used, err
+	return v.Limit.MaxOf(subject) - used + credit, err
 }
 
 // addUsage adds a command's usage to the limit counters. Negative counts return usage.

@@ -37,6 +37,10 @@ func (b *batch) readRows(cmds []*ledger.Command) {
 			}
 			continue
 		}
+		if c.Op.OnOrder() {
+			b.readOrder(c.Key)
+			continue
+		}
 		if b.rows[c.Key] != nil {
 			continue
 		}

@@ -223,13 +223,13 @@ func (b *batch) write(c *ledger.Command, row *rowState, bucket, sink *bucketStat
 		row.EventSeq++
 	}
 	if d.Attempt != nil {
-		row.dirty = true
+		row.dirty, row.InCart = true, row.InCart || c.Step != nil
 		if a := row.Attempt(d.Attempt.Number); a != nil {
 			*a = *d.Attempt
 		} else {
 			row.Attempts = append(row.Attempts, *d.Attempt)
 		}
-		if d.Entry != nil && d.Attempt.State == ledger.StateReserved && (c.Op.Opens() || c.Op == ledger.OpExtend) {
+		if d.Entry != nil && d.Attempt.State == ledger.StateReserved && (c.Op.Opens() || c.Op == ledger.OpExtend || c.Op == ledger.OpAdjust) {
 			b.addDue(d.Attempt, c.Key, d.Entry.Seq)
 		}
 	}

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -149,13 +150,14 @@ func (s *Store) Routes(ctx context.Context, cmds []*ledger.Command) ([]ledger.Bu
 		keys[i] = c.Key
 	}
 	read := func(r kv.Reader) error {
+		wholeOrders := s.routeOrders(r, cmds, routes)
 		rows, err := s.ReservationsIn(r, keys)
 		for i, row := range rows {
 			if a := row.Attempt(cmds[i].Attempt); a != nil && a.State.HasLeg() {
 				routes[i] = a.Leg.Bucket
 			}
 		}
-		return err
+		return cmp.Or(err, wholeOrders())
 	}
 	stale, err := s.db.Peek(ctx, read)
 	if stale && slices.Contains(routes, ledger.BucketID{}) { // another node may just have made the reservation

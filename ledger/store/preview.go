@@ -59,6 +59,12 @@ func (b *batch) preview(c *ledger.Command) (p Preview, err error) {
 	if err := b.load(nil, []*ledger.Command{c}); err != nil {
 		return p, err
 	}
+	if c.Op.OnOrder() {
+		return b.previewWholeOrder(c)
+	}
+	if !c.Op.OnBudget() {
+		c = b.rows[c.Key].Retarget(c)
+	}
 	id, out := c.Budget, Applied{}
 	if !c.Op.OnBudget() { // the batch has no buckets yet, so the first run only finds the command's bucket
 		if err := b.run(c, &out); err != nil || out.Reroute == nil {
@@ -85,11 +91,11 @@ func (b *batch) preview(c *ledger.Command) (p Preview, err error) {
 			return p, err
 		}
 	}
-	p.Events, err = b.events(p.After.Currency)
+	p.Events, err = b.events()
 	return p, err
 }
 
-// limitChanges returns the batch's changes to the limits of attempt a, which may be nil. It must be called before
+// limitChanges returns the batch's changes to the limits of an attempt, which may be nil. It must be called before
 // flush.
 func (b *batch) limitChanges(tenant string, a *ledger.Attempt) (changes []LimitChange, err error) {
 	if a == nil {
@@ -113,7 +119,7 @@ func (b *batch) limitChanges(tenant string, a *ledger.Attempt) (changes []LimitC
 			return nil, err
 		}
 		after := *before
-		after.Taken += count.change
+		after.Taken, count.change = after.Taken+count.change, 0 // report a counter that two benefits share once
 		changes = append(changes, LimitChange{Before: *before, After: after, Attributes: a.Attributes})
 	}
 	return changes, nil
@@ -121,7 +127,7 @@ func (b *batch) limitChanges(tenant string, a *ledger.Attempt) (changes []LimitC
 
 // events seals the batch's blocks and returns the events that the outbox would read from them. The batch cannot be
 // flushed afterwards.
-func (b *batch) events(currency string) (all []event.Event, err error) {
+func (b *batch) events() (all []event.Event, err error) {
 	for _, st := range b.order {
 		for _, row := range b.seal(st) {
 			block, err := b.s.keys.ReadBlock(row.key, row.value)
@@ -129,7 +135,7 @@ func (b *batch) events(currency string) (all []event.Event, err error) {
 				return nil, schema.Corrupt("block of a preview", err)
 			}
 			for i := range block.Entries {
-				e := event.Event{Bucket: st.ID, Currency: currency, Time: block.Time, Writer: block.Writer, Entry: block.Entries[i]}
+				e := event.Event{Bucket: st.ID, Currency: b.budgets[st.ID.Budget].budget.Currency, Time: block.Time, Writer: block.Writer, Entry: block.Entries[i]}
 				if !e.Internal() {
 					all = append(all, e)
 				}

@@ -98,7 +98,13 @@ func (p *Payments) Start(ctx context.Context, r payment.Request) (payment.Change
 	if rej := r.Validate(); rej != nil {
 		return payment.Change{}, rej
 	}
-	return p.settleAfter(ctx)(p.store.StartPayment(ctx, r))
+	c, err := p.store.StartPayment(ctx, r)
+	if errors.Is(err, &ledger.Rejection{Code: ledger.OrderPending}) { // a payment covers a whole cart, never half a revision
+		if p.exec.DoAll(ctx, []ledger.Command{ledger.ResumeOrder(r.Tenant, r.Order)})[0].Err == nil {
+			c, err = p.store.StartPayment(ctx, r)
+		}
+	}
+	return p.settleAfter(ctx)(c, err)
 }
 
 // Report records a status report for a payment or one of its refunds.

@@ -120,7 +120,7 @@ func (r *Record) record(c *ledger.Command, err error) {
 
 // hasValidIDs reports whether a command's identifiers are well formed, which may not be true of a rejected command.
 func hasValidIDs(c *ledger.Command) bool {
-	return ledger.CheckID("tenant", c.Key.Tenant) == nil && ledger.CheckID("order_id", c.Key.Order) == nil && ledger.CheckID("benefit_key", c.Key.Benefit) == nil &&
+	return ledger.CheckID("tenant", c.Key.Tenant) == nil && ledger.CheckID("order_id", c.Key.Order) == nil && (c.Op.OnOrder() || ledger.CheckID("benefit_key", c.Key.Benefit) == nil) &&
 		ledger.CheckOptionalID("id", c.ID) == nil && ledger.CheckOptionalID("correlation_id", c.Correlation) == nil
 }
 

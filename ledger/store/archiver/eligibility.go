@@ -41,6 +41,9 @@ type candidate struct {
 	facts []fact.Row
 }
 
+// sharesRows reports whether the candidate's order has rows that are deleted with its last benefit.
+func (c *candidate) sharesRows() bool { return len(c.facts) > 0 || c.Reservation != nil && c.InCart }
+
 // readCandidates reads reservations and decides which can be archived with f.
 func (a *Archiver) readCandidates(r kv.Reader, f *fileScope, keys []ledger.OrderKey) ([]candidate, error) {
 	stored := make([]kv.Value, len(keys))
@@ -133,6 +136,9 @@ func ledgerEligibility(f *fileScope, res *ledger.Reservation) eligibility {
 		return ineligible
 	}
 	v := eligible
+	if res.Fence != 0 { // its order is being changed
+		v = deferred
+	}
 	for i := range res.Attempts {
 		at := &res.Attempts[i]
 		if at.State == ledger.StateReserved || at.Leg.Held != 0 {

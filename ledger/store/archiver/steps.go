@@ -315,12 +315,12 @@ func (a *Archiver) clearBatch(ctx context.Context, f *fileScope, orders *orderSe
 	})
 }
 
-// deleteFacts deletes the facts of fully archived orders.
+// deleteFacts deletes the facts and the order rows of fully archived orders.
 func (a *Archiver) deleteFacts(tx kv.Tx, all []candidate) error {
 	benefits := make([]kv.Rows, len(all))
 	for i := range all {
 		cand := &all[i]
-		if len(cand.facts) == 0 || i > 0 && len(all[i-1].facts) > 0 && all[i-1].Reservation.Key.Order == cand.Reservation.Key.Order {
+		if !cand.sharesRows() || i > 0 && all[i-1].sharesRows() && all[i-1].Reservation.Key.Order == cand.Reservation.Key.Order {
 			continue // all benefits of an order share its facts
 		}
 		benefits[i] = tx.Range(a.keys.OrderPrefix(cand.Reservation.Key.Tenant, cand.Reservation.Key.Order).All(), kv.RangeOptions{})
@@ -339,6 +339,9 @@ func (a *Archiver) deleteFacts(tx kv.Tx, all []candidate) error {
 			return err != nil || res.Archive == 0
 		}) {
 			continue
+		}
+		if k := cand.Reservation.Key; cand.InCart {
+			tx.Clear(a.keys.Order(k.Tenant, k.Order)) // nothing is pending, so the row has no index entry
 		}
 		for j := range cand.facts {
 			a.jobs.ForgetFact(tx, &cand.facts[j])

@@ -59,6 +59,7 @@ const (
 	checkArchive
 	checkRegions
 	checkCodes
+	checkOrders
 	checkCount
 )
 
@@ -100,6 +101,7 @@ var checkTable = [checkCount]struct{ name, statement string }{
 	checkArchive:        {"archive_files", "each ledger continues in the store where its last archive file ends, each file follows the previous one, and a CHECKPOINT records each file's digest"},
 	checkRegions:        {"region_transfers", "a shared budget's totals sent to and received from each other region match its receipts (checked up to 10,000 transfers)"},
 	checkCodes:          {"coupon_codes", "each coupon code and batch has exactly the index rows that its state requires, and each claim key has one code"},
+	checkOrders:         {"orders", "each order with a pending change is indexed by due time, and no reservation waits for a change that is not pending"},
 	checkLimitCounts:    {"limit_counts", "limit counters match the usage of reservations, and the shares of each global limit add up to its allotted total"},
 }
 
@@ -182,6 +184,10 @@ type bucketAudit struct {
 	blockTime int64 // timestamp of the block being replayed
 	// legs sums the amounts of the bucket's reservations as of the snapshot.
 	legs ledger.Balances
+	// adjusted is the sum that compareAdjustments checks. grantsUnknown is set if a cart that changed during the audit
+	// drew on the wallet's grants, whose totals at the cut are then unknown.
+	adjusted      fingerprint
+	grantsUnknown bool
 	// grants holds a wallet's grant totals as of the cut, by sequence number.
 	grants map[uint64]*grantSum
 	// overdrawn holds the entries that exceed the overdraft and that no receipt has justified yet, by sequence
@@ -211,7 +217,7 @@ func (s *Auditor) Audit(ctx context.Context, progress func(phase string, done ui
 	}()
 	ctx = kv.WithPriority(ctx, kv.PriorityBatch) // the pause keeps the caller's priority, so that it is renewed in time
 	for _, phase := range []func(context.Context) error{
-		a.readSnapshot, a.readArchive, a.readOrphans, a.readTrimmed, a.readLedger, a.readReservations, a.checkGrants, a.readLimits, a.checkHolds, a.readReceipts, a.readOutbox, a.readCases, a.readAllocations, a.readJobs, a.readFacts, a.readPayments, a.readSagas, a.readCodes, a.readApprovals, a.readRegions, a.readChanged, a.checkAbove, a.readSinks, a.compare,
+		a.readSnapshot, a.readArchive, a.readOrphans, a.readTrimmed, a.readLedger, a.readReservations, a.checkGrants, a.readLimits, a.checkHolds, a.readReceipts, a.readOutbox, a.readCases, a.readAllocations, a.readJobs, a.readFacts, a.readPayments, a.readSagas, a.readOrders, a.readCodes, a.readApprovals, a.readRegions, a.readChanged, a.checkAbove, a.readSinks, a.compare,
 	} {
 		if err := phase(ctx); err != nil {
 			return nil, err

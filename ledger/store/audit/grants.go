@@ -112,7 +112,7 @@ func (a *audit) checkGrants(ctx context.Context) error {
 		for _, seq := range slices.Sorted(maps.Keys(k.overdrawn)) {
 			a.reportOverdrawn(k, seq, k.overdrawn[seq])
 		}
-		if k.Grants == nil && k.grants == nil || k.begin.Seq > 0 || len(k.damaged) > 0 { // usage may be archived or damaged
+		if k.Grants == nil && k.grants == nil || k.begin.Seq > 0 || len(k.damaged) > 0 || k.grantsUnknown { // usage may be archived or damaged
 			continue
 		}
 		a.count(uint64(len(k.grants)), checkGrants)

@@ -116,6 +116,8 @@ func (a *audit) visitEntry(k *bucketAudit, e *schema.RawEntry) {
 		a.visitBudgetCommand(k, e)
 	case len(e.Order) == 0:
 		a.report(checkTransition, "entry %d of bucket %s is a %s without an order", e.Seq, k.ID, e.Kind)
+	case e.Kind == ledger.EntryAdjust:
+		a.visitAdjustEntry(k, e)
 	default:
 		a.visitTransition(k, e)
 	}

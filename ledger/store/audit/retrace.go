@@ -13,6 +13,8 @@ import (
 type step struct {
 	receipt *ledger.Receipt
 	entry   ledger.Entry
+	// later is the number of the receipt's entries that rewindAdjustments took off.
+	later uint32
 }
 
 // trace is an attempt's state while its receipts are replayed. It reimplements the state machine independently of
@@ -23,6 +25,8 @@ type trace struct {
 	released                          int64 // not yet reclaimed
 	commitSeq                         uint64
 	expires                           time.Time
+	removed                           bool  // an adjustment took the hold out of the cart
+	amount                            int64 // as of the last adjustment
 	failed                            int64 // refunded because the work failed
 	delivered                         bool  // the charged work was done
 }
@@ -32,6 +36,7 @@ type trace struct {
 // entries look wrong.
 func replayReceipts(a *ledger.Attempt, steps []step) (_ []step, problem string) {
 	var t trace
+	opened := a.AsOpened()
 	recordProblem := func(format string, args ...any) {
 		if problem == "" {
 			problem = fmt.Sprintf(format, args...)
@@ -40,7 +45,7 @@ func replayReceipts(a *ledger.Attempt, steps []step) (_ []step, problem string) 
 	for i := range a.Receipts {
 		rc := &a.Receipts[i]
 		o := &rc.Outcome
-		if err := rc.CheckRequest(a); err != nil {
+		if err := rc.CheckRequest(opened); err != nil {
 			recordProblem("its receipt of %s%s %v", rc.Op, views.WithID(rc), err)
 		}
 		if o.Seq == 0 {
@@ -55,7 +60,7 @@ func replayReceipts(a *ledger.Attempt, steps []step) (_ []step, problem string) 
 		if n := len(steps); n > 0 && o.Seq <= steps[n-1].entry.Seq {
 			recordProblem("its receipt of %s%s refers to entry %d, but the previous receipt refers to entry %d", rc.Op, views.WithID(rc), o.Seq, steps[n-1].entry.Seq)
 		}
-		st, violation := t.apply(a, rc)
+		st, violation := t.apply(opened, rc)
 		if violation != "" {
 			recordProblem("its receipt of %s%s %s", rc.Op, views.WithID(rc), violation)
 		}
@@ -149,6 +154,8 @@ func (t *trace) transition(a *ledger.Attempt, rc *ledger.Receipt) (kind ledger.E
 		t.delivered = true
 	case ledger.EntryRefund:
 		violation = t.refundCharge(rc)
+	case ledger.EntryAdjust:
+		violation = t.adjust(rc)
 	case ledger.EntryExtend:
 		if t.state != ledger.StateReserved || rc.Outcome.Expires.Before(t.expires) {
 			violation = fmt.Sprintf("extends a hold in state %s until %s", t.state, views.Until(&rc.Outcome))
@@ -287,6 +294,8 @@ func (t *trace) compareFinal(a *ledger.Attempt) string {
 	case t.held != l.Held || t.lapsed != l.Lapsed || t.committed != l.Committed || t.reversed != l.Reversed:
 		return fmt.Sprintf("its receipts lead to held %d, lapsed %d, committed %d, reversed %d, but its row has %d, %d, %d, %d",
 			t.held, t.lapsed, t.committed, t.reversed, l.Held, l.Lapsed, l.Committed, l.Reversed)
+	case a.LastAdjustment() != nil && t.amount != l.Amount:
+		return fmt.Sprintf("its receipts lead to an amount of %d, but its row has %d", t.amount, l.Amount)
 	case t.commitSeq != a.CommitSeq:
 		return fmt.Sprintf("its last commit is entry %d, but its row has %d", t.commitSeq, a.CommitSeq)
 	case !t.expires.Equal(a.Expires):
@@ -316,6 +325,8 @@ func entryTypeOf(rc *ledger.Receipt) ledger.EntryType {
 		return ledger.EntryRefund
 	case ledger.OpReclaimCharge:
 		return ledger.EntryReclaim
+	case ledger.OpAdjust:
+		return ledger.EntryAdjust
 	case ledger.OpExtend:
 		return ledger.EntryExtend
 	case ledger.OpRelease:

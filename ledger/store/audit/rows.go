@@ -53,6 +53,7 @@ func (a *audit) readReservations(ctx context.Context) error {
 func (a *audit) compareLegs() {
 	for _, k := range a.order {
 		a.count(1, checkLegSums)
+		a.compareAdjustments(k)
 		if k.legs.Reserved != k.Reserved || k.legs.Committed != k.Committed || k.legs.Reversed != k.Reversed {
 			a.report(checkLegSums, "the reservations of bucket %s hold %d, committed %d, reversed %d, but its row has %d, %d, %d",
 				k.ID, k.legs.Reserved, k.legs.Committed, k.legs.Reversed, k.Reserved, k.Committed, k.Reversed)
@@ -63,10 +64,11 @@ func (a *audit) compareLegs() {
 // rowCut classifies a reservation's entries as older or newer than the audit's snapshot.
 type rowCut struct {
 	events, newer   uint32
-	page            int        // snapshot page of its budgets; -1 if created later, -2 if unset
-	spread, damaged bool       // spread: its budgets span several snapshot pages; damaged: it has damaged entries
-	archived        uint32     // number of archived entries
-	old             []oldEntry // unarchived entries in the snapshot
+	page            int                  // snapshot page of its budgets; -1 if created later, -2 if unset
+	spread, damaged bool                 // spread: its budgets span several snapshot pages; damaged: it has damaged entries
+	archived        uint32               // number of archived entries
+	old             []oldEntry           // unarchived entries in the snapshot
+	adjusted        []*ledger.Adjustment // adjustments in the snapshot
 }
 
 type oldEntry struct {
@@ -94,6 +96,9 @@ func (a *audit) visitReservation(ctx context.Context, res *ledger.Reservation) e
 		}
 		if !ok {
 			a.report(checkBelongs, "reservation %s of tenant %s, attempt %d is in bucket %s, which does not exist", res.Key, res.Key.Tenant, at.Number, at.Leg.Bucket)
+		}
+		if err := a.rewindAdjustments(ctx, k, steps); err != nil {
+			return err
 		}
 		newer := cut.newer
 		a.visitSteps(res, k, steps, &cut)
@@ -123,6 +128,8 @@ func (a *audit) visitSteps(res *ledger.Reservation, k *bucketAudit, steps []step
 		n := uint32(1)
 		if st.entry.Peer != nil {
 			n = 2
+		} else if adj := st.receipt.Adjustment; adj != nil {
+			n = adj.Entries
 		}
 		cut.events += n
 		if st.entry.Seq > head {
@@ -132,6 +139,10 @@ func (a *audit) visitSteps(res *ledger.Reservation, k *bucketAudit, steps []step
 		last = &st.receipt.Outcome
 		if !a.exact {
 			k.applyGrantUsage(st.receipt)
+		}
+		if st.receipt.Adjustment != nil {
+			a.visitAdjustStep(res, k, st, cut)
+			continue
 		}
 		if st.entry.Seq <= k.begin.Seq {
 			cut.archived += n
@@ -213,7 +224,7 @@ func (a *audit) checkRow(res *ledger.Reservation, cut *rowCut) {
 		}
 		for j := range at.Receipts {
 			rc := &at.Receipts[j]
-			if schema.ReceiptOf(at, rc.Op, rc.ID) != rc {
+			if schema.ReceiptOf(at, rc.Op, rc.ID) != rc && rc.Adjustment == nil {
 				a.report(checkUnique, "reservation %s of tenant %s, attempt %d has two receipts of %s%s", res.Key, res.Key.Tenant, at.Number, rc.Op, views.WithID(rc))
 			}
 		}
@@ -232,7 +243,9 @@ func (a *audit) checkRow(res *ledger.Reservation, cut *rowCut) {
 func (a *audit) visitEvents(ctx context.Context, res *ledger.Reservation, cut *rowCut) error {
 	if cut.archived == 0 && !cut.damaged && (!cut.spread || cut.newer == 0) {
 		for n := uint32(1); n <= cut.events-cut.newer; n++ {
-			a.visitEventNumber(res, n)
+			if !cut.isAdjustment(n) {
+				a.visitEventNumber(res, n)
+			}
 		}
 		return nil
 	}

@@ -46,7 +46,9 @@ func (c *Calls) Add(ctx context.Context, calls []schema.Calls) error {
 			if err != nil {
 				return err
 			}
-			c.put(tx, &ring, prev, &calls[i], a.MayHaveCommitted)
+			if !calls[i].Op.OnOrder() || c.db.KnownFormat3() {
+				c.put(tx, &ring, prev, &calls[i], a.MayHaveCommitted)
+			}
 		}
 		tx.Set(c.keys.CallRing(), schema.EncodeCallRing(ring))
 		return nil

@@ -27,6 +27,8 @@ const (
 	LanePayments Lane = schema.LanePayment
 	// LaneSagas holds sagas, by next wake-up.
 	LaneSagas Lane = schema.LaneSaga
+	// LaneOrders holds orders with a pending change, by when to complete it.
+	LaneOrders Lane = schema.LaneOrder
 )
 
 // resumePoint records that a DueOwners call that started at after found no due work up to last.

@@ -111,10 +111,15 @@ func (x *Lists) putState(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, isNew
 		return
 	}
 	seen := map[ledger.State]bool{a.State: true}
-	for i := range a.Receipts {
-		if s := a.Receipts[i].Outcome.State; !seen[s] {
+	forget := func(s ledger.State) {
+		if !seen[s] {
 			seen[s] = true
 			tx.Clear(x.keys.InState(budget, s).Attempt(key, a))
+		}
+	}
+	for i := range a.Receipts {
+		if forget(a.Receipts[i].Outcome.State); a.Receipts[i].Adjustment != nil {
+			forget(ledger.StateReleased) // the receipt may have replaced that of a removal
 		}
 	}
 }

@@ -288,6 +288,9 @@ func (s *Store) recordCart(tx kv.Tx, r *payment.Request) func() error {
 			return err
 		}
 		v, err := view()
+		if err == nil && v.Revising() {
+			return ledger.OrderIsPending(r.Order)
+		}
 		if err == nil && hasFormat3 && !v.More {
 			tx.Set(s.keys.Cart(r.Tenant, r.Order, r.ID), schema.EncodeCart(v.Cart()))
 		}

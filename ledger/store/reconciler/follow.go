@@ -88,7 +88,7 @@ func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.
 		for i := range b.Entries {
 			en := &b.Entries[i]
 			k := Key{b.Bucket.Budget.Tenant, en.Order}
-			if en.Order == "" || en.Benefit == ledger.JobBenefit || en.Type.Opens() || en.Type == ledger.EntryExtend || seen[k] {
+			if en.Order == "" || en.Benefit == ledger.JobBenefit || en.Type.Opens() || en.Type == ledger.EntryExtend || en.Type == ledger.EntryAdjust && en.Delta.Reserved >= 0 || seen[k] {
 				continue
 			}
 			seen[k] = true

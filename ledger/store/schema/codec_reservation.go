@@ -43,6 +43,7 @@ func EncodeArchived(number uint64) []byte {
 // AppendReservation appends the encoding of a reservation and its receipts.
 func AppendReservation(to []byte, r *ledger.Reservation) []byte {
 	e := enc(slices.Grow(to, 128+96*len(r.Attempts)))
+	e.cartPrefix(r)
 	version := uint64(reservationCompact)
 	if paidByGrants(r) {
 		version = reservationWithGrants
@@ -131,6 +132,9 @@ func (e *enc) receipt(r *ledger.Receipt, a *ledger.Attempt) {
 	if r.Sink != nil {
 		e.bucketID(*r.Sink)
 	}
+	if r.Op == ledger.OpAdjust {
+		e.adjustment(r.Adjustment)
+	}
 }
 
 // DecodeReservation decodes a reservation with its receipts.
@@ -142,7 +146,7 @@ func DecodeReservation(k ledger.OrderKey, v []byte) (*ledger.Reservation, error)
 // ReadReservationValue decodes a row's value into r, reusing r's slices. r.Key must be set. If interned is not nil, r
 // aliases v.
 func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error {
-	d, version := newDecUpTo(v, reservationArchived)
+	d, version := newDecUpTo(readCartPrefix(v, r), reservationArchived)
 	d.interned, d.legacyEncoding = interned, version < reservationCompact
 	if r.Archive = 0; version == reservationArchived {
 		r.Archive, r.EventSeq, r.Attempts = d.uvarint(), 0, r.Attempts[:0]
@@ -221,6 +225,9 @@ func (d *dec) receipt(tenant string, a *ledger.Attempt, r *ledger.Receipt) {
 	if d.flag() {
 		sink := d.bucketID(tenant)
 		r.Sink = &sink
+	}
+	if r.Op == ledger.OpAdjust {
+		r.Adjustment = d.adjustment()
 	}
 	if derivable {
 		r.Request = r.UsualRequest(a)

@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"reflect"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/region"
 	"github.com/coffer-ledger/coffer/ledger/saga"
@@ -61,6 +63,7 @@ var rowTypes = map[string]rowType{
 	"EncodeApproval":       row(EncodeApproval, func(v []byte) (*approval.Request, error) { return DecodeApproval("t", "a", v) }, withRequestKind),
 	"EncodeApprovalPolicy": row(EncodeApprovalPolicy, func(v []byte) (*approval.Policy, error) { return DecodeApprovalPolicy("t", v) }),
 	"EncodeArchiveFile":    row(EncodeArchiveFile, func(v []byte) (*ArchiveFile, error) { return DecodeArchiveFile(1, v) }),
+	"EncodeOrderRow":       row(EncodeOrderRow, func(v []byte) (*order.Row, error) { return DecodeOrderRow("t", "o", v) }, withCart),
 	"EncodeArchived":       row(EncodeArchived, archiveOf),
 	"EncodeBacklog": row(EncodeBacklog, func(v []byte) (*payment.Backlog, error) {
 		return ref(goldenKeys.DecodeBacklogRow(at(goldenKeys.PaymentBacklog("t", "p"), v)))
@@ -229,5 +232,16 @@ func withDefinition(s *saga.Saga, _ filler) {
 	s.Definition, _ = saga.Stored(`{"name":"checkout","timeout":"1h","steps":[{"name":"ship","queue":"shipments","confirm":true,"with":{"order":"${id}"}}]}`)
 	for i := range s.Story {
 		s.Story[i].Step = "ship"
+	}
+}
+
+// withCart gives a pending change the cart that every stored one has.
+func withCart(o *order.Row, _ filler) {
+	for i := range o.Refusals {
+		o.Refusals[i].Rejection = cmp.Or(o.Refusals[i].Rejection, &ledger.Rejection{})
+	}
+	if p := o.Pending; p != nil {
+		p.Refusals, p.Command.Cart = o.Refusals, cmp.Or(p.Command.Cart, &ledger.Cart{})
+		p.Before = p.Before[:min(len(p.Before), len(p.Command.Cart.Benefits))]
 	}
 }

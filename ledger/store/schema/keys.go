@@ -20,6 +20,7 @@ import (
 //	B, tenant, funder, key                              budget
 //	K, tenant, funder, key, bucket                      bucket balances
 //	R, h(order), tenant, order, benefit                 reservation with receipts
+//	o, h(order), tenant, order                          revision and pending change of an order
 //	L, tenant, funder, key, bucket, first seq           ledger block
 //	X, slot, due, tenant, funder, key, bucket, seq, n   expiry block: holds, or the grants of a wallet
 //	O, incarnation, partition, stamp                    outbox pointer
@@ -69,7 +70,7 @@ var _ = map[string]struct{}{
 	TableDue: {}, TableJob: {}, TableDead: {}, TableInbox: {}, TableFact: {},
 	TableCode: {}, TableCodeBatch: {}, TableGuess: {},
 	TableSink: {}, TableCursor: {}, tableRelay: {}, tableParked: {}, TableIndex: {},
-	TableLimit: {}, TableCount: {}, TableShare: {}, TableCalls: {}, TableSaga: {}, TablePayment: {}, tableCaseList: {}, tableReconcile: {}, TableApproval: {}, TableArchive: {}, TableRegion: {},
+	TableLimit: {}, TableCount: {}, TableShare: {}, TableCalls: {}, TableSaga: {}, TablePayment: {}, tableCaseList: {}, tableReconcile: {}, TableApproval: {}, TableArchive: {}, TableRegion: {}, TableOrder: {},
 }
 
 // Layout constants. They are part of the stored format.

@@ -27,6 +27,7 @@ const (
 	LaneTransfer  // pending transfers to other regions, by next retry
 	LaneCode      // coupon codes, by notice or expiry
 	LaneCodeBatch // batches of coupon codes, by next step
+	LaneOrder     // orders with a pending change, by when to complete it
 	// Lanes is the number of lanes.
 	Lanes
 )

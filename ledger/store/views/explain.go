@@ -232,6 +232,8 @@ func describeReceipt(a *ledger.Attempt, rc *ledger.Receipt) string {
 		return describeReserve(a, rc)
 	case ledger.OpCommit:
 		return describeCommit(a, rc)
+	case ledger.OpAdjust:
+		return describeAdjustment(a, rc)
 	case ledger.OpExtend:
 		return describeExtend(a, rc)
 	case ledger.OpRelease:

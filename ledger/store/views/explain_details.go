@@ -100,8 +100,8 @@ func addAllocationDetails(ex *Explanation, res *ledger.Reservation) {
 
 func describeLines(a *ledger.Attempt, v *Allocation, ev *TimelineEvent) string {
 	switch ev.Op {
-	case ledger.OpReserve, ledger.OpCommit:
-		if rc := a.QuotedBy(); rc != nil && rc.Op == ev.Op && rc.ID == ev.id {
+	case ledger.OpReserve, ledger.OpAdjust, ledger.OpCommit:
+		if rc := a.QuotedBy(); rc != nil && rc.Outcome.Seq == ev.Entry.Seq {
 			return describeQuote(v)
 		}
 	case ledger.OpReverse, ledger.OpReinstate:
@@ -164,4 +164,22 @@ func describeSplit(a *ledger.Attempt, v *Allocation, s *ledger.Split) string {
 		}
 	}
 	return b.String()
+}
+
+// describeAdjustment returns text such as "after revision 4 it holds 15.00 BRL until …".
+func describeAdjustment(a *ledger.Attempt, rc *ledger.Receipt) string {
+	o, adj := &rc.Outcome, rc.Adjustment
+	text := fmt.Sprintf("after revision %d it holds %s until %s", adj.Revision, formatMoney(o.Held, a.Leg.Currency), Until(o))
+	switch {
+	case adj.Discarded:
+		text = fmt.Sprintf("revision %d was rejected; %s returned to the budget", adj.Revision, formatMoney(o.Amount, a.Leg.Currency))
+	case o.State == ledger.StateReleased:
+		text = fmt.Sprintf("revision %d removed it from the cart; %s returned to the budget", adj.Revision, formatMoney(o.Amount, a.Leg.Currency))
+	case o.State != ledger.StateReserved:
+		text = fmt.Sprintf("after revision %d it holds nothing more", adj.Revision)
+	}
+	if text += committedSuffix(o, a.Leg.Currency); adj.Entries > 1 {
+		text += fmt.Sprintf("; the last of %d changes", adj.Entries)
+	}
+	return text
 }

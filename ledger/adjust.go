@@ -1,0 +1,326 @@
+package ledger
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Step marks a command as part of a change to a whole order.
+type Step struct {
+	// Fence must equal Reservation.Fence, so that a step of an earlier phase or revision has no effect.
+	Fence    uint64
+	Revision uint64
+	// Expires is the expiry that an Adjust sets. It never shortens a hold, unless Undo is set.
+	Expires time.Time
+	// Credits is the limit usage that the change will return once its increases have succeeded.
+	Credits []LimitCredit
+	// Undo is set if the step takes back an earlier one. An increase is then not checked against the budget's state
+	// or limits. Discard is set if the attempt has never been part of an accepted cart.
+	Undo, Discard bool
+	// Swap is set if the same transaction has returned money to the budget. The step may take it from another
+	// bucket, whatever the budget's exhaustion policy.
+	Swap bool
+}
+
+// LimitCredit is an amount of one limit counter.
+type LimitCredit struct {
+	Limit, Subject string
+	Window         time.Time
+	Amount         int64
+}
+
+// Credit returns the step's credit for the counter of a use. s may be nil.
+func (s *Step) Credit(u *Use, attributes []Attribute) (n int64) {
+	switch {
+	case s == nil:
+		return 0
+	case s.Undo:
+		return MaxSum
+	}
+	for i := range s.Credits {
+		if c := &s.Credits[i]; c.Limit == u.Limit && c.Window.Equal(u.Window) && c.Subject == u.Subject(attributes) {
+			n += c.Amount
+		}
+	}
+	return n
+}
+
+// Adjustment is the part of a receipt that is specific to Adjust. Consecutive adjustments of an attempt share one
+// receipt, which has the outcome of the last. Their entries form a chain through Entry.RefersTo.
+type Adjustment struct {
+	Revision uint64
+	// Entries is the number of entries that the receipt covers, and Event is the EventSeq of the last.
+	Entries, Event uint32
+	// Discarded is set if a rejected revision opened the attempt and removed it again.
+	Discarded bool
+	// Payers replaces the result of Attempt.payers up to this receipt. It is empty unless the wallet has grants.
+	Payers []Grant
+}
+
+// lastEntry returns the receipt of the attempt's latest entry, or nil.
+func (a *Attempt) lastEntry() *Receipt {
+	for i := range slices.Backward(a.Receipts) {
+		if a.Receipts[i].Outcome.Seq != 0 {
+			return &a.Receipts[i]
+		}
+	}
+	return nil
+}
+
+// LastAdjustment returns the receipt of the attempt's latest adjustment, or nil.
+func (a *Attempt) LastAdjustment() *Receipt {
+	for i := range slices.Backward(a.Receipts) {
+		if a.Receipts[i].Adjustment != nil {
+			return &a.Receipts[i]
+		}
+	}
+	return nil
+}
+
+// Revised returns when the hold was opened or last adjusted.
+func (a *Attempt) Revised() time.Time {
+	if rc := a.LastAdjustment(); rc != nil {
+		return rc.Outcome.At
+	}
+	return a.Created
+}
+
+// Removed reports whether a revision took the hold out of the order's cart. A later revision can put it back.
+func (a *Attempt) Removed() bool {
+	return a != nil && a.State == StateReleased && a.lastEntry().Adjustment != nil
+}
+
+// Discarded reports whether the attempt is left over from a rejected revision, and so says nothing about the cart.
+func (a *Attempt) Discarded() bool { return a.Removed() && a.lastEntry().Adjustment.Discarded }
+
+// AsOpened returns the attempt with the amount that it had before any adjustment.
+func (a *Attempt) AsOpened() *Attempt {
+	rc := a.receipt(OpReserve, "")
+	if rc == nil || a.LastAdjustment() == nil {
+		return a
+	}
+	opened := *a
+	opened.Leg.Amount = rc.Outcome.Amount
+	return &opened
+}
+
+// HasQuote reports whether q is the attempt's current quote.
+func (a *Attempt) HasQuote(q *Quote) bool {
+	rc := a.QuotedBy()
+	return rc != nil && rc.hasAddedValues(q.canonical()...)
+}
+
+// Retarget returns c, or a copy of it for the attempt that was paid if c refunds or increases a benefit of a cart
+// without naming an attempt. Callers of HoldOrder do not know attempt numbers, and clients send 1 by default.
+func (r *Reservation) Retarget(c *Command) *Command {
+	op := c.Op
+	if op == OpResolve {
+		op = c.Target
+	}
+	if !r.InCart || c.Attempt != 1 || len(r.Attempts) < 2 || op != OpReverse && op != OpReinstate && !c.Increase {
+		return c
+	}
+	if op == OpReinstate {
+		op = OpReverse
+	}
+	paid := *c
+	for i := range r.Attempts {
+		a := &r.Attempts[i]
+		if a.receipt(op, c.ID) != nil {
+			paid.Attempt = a.Number
+			break
+		}
+		if a.Paid() {
+			paid.Attempt = max(paid.Attempt, a.Number)
+		}
+	}
+	return &paid
+}
+
+// decideInCart decides the commands that differ for a benefit of a cart. It returns false for the others.
+func decideInCart(v *View, c *Command) (Decision, bool) {
+	fence, a := uint64(0), v.Row.Attempt(c.Attempt)
+	if c.Step != nil {
+		fence = c.Step.Fence
+		w := *v
+		w.swap, v = c.Step.Swap, &w
+	}
+	switch {
+	case fence != v.Row.Fence:
+		return reject(OrderIsPending(c.Key.Order)), true
+	case c.Op == OpAdjust && a != nil:
+		return adjust(v, c, a), true
+	case c.Op == OpReserve && c.Step != nil:
+		return reserveInCart(v, c, a), true
+	case c.Op == OpExpire && a != nil && a.State == StateReserved && a.receipt(OpExpire, "") != nil:
+		// A paid benefit was raised again after an earlier increase expired, so this expiry needs its own key.
+		again := *c
+		again.ID = fmt.Sprint("revision ", a.LastAdjustment().Adjustment.Revision)
+		return expire(v, &again, a), true
+	}
+	return Decision{}, false
+}
+
+// unchanged is the decision for a step that has already taken effect.
+func unchanged(c *Command, a *Attempt) Decision {
+	return Decision{Result: resultOf(c, a.lastEntry().Outcome, true)}
+}
+
+// reserveInCart opens an attempt, or puts a removed one back after the same checks. A rejection is not recorded, so
+// it uses up no attempt.
+func reserveInCart(v *View, c *Command, a *Attempt) Decision {
+	if a != nil && a.State == StateReserved {
+		return unchanged(c, a)
+	}
+	fresh := v
+	if a.Removed() {
+		w := *v
+		w.Row = &Reservation{Key: v.Row.Key}
+		fresh = &w
+	}
+	d := reserve(fresh, c)
+	if d.Rejection != nil {
+		return reject(d.Rejection)
+	}
+	if d.Need != NeedNothing || !a.Removed() {
+		return d
+	}
+	n, step := *a, *c
+	n.State, n.Uses, n.Expires = StateReserved, d.Attempt.Uses, d.Attempt.Expires
+	n.Leg.Amount, n.Leg.Held = d.Attempt.Leg.Amount, d.Attempt.Leg.Held
+	step.Op = OpAdjust
+	return acceptAdjustment(v, &step, a, &n)
+}
+
+// adjust changes a hold so that its held and committed amounts add up to c.Amount. An amount of zero removes the hold,
+// unless it is a zero-cost benefit.
+func adjust(v *View, c *Command, a *Attempt) Decision {
+	if !a.State.HoldsMoney() && !a.Removed() {
+		return illegalState(c, a, "RESERVED")
+	}
+	n := adjusted(v, c, a, c.Amount)
+	if more := n.Leg.Held - a.Leg.Held; more > 0 {
+		granted, d := checkRaise(v, c, &n, more)
+		if d != nil {
+			return *d
+		}
+		if granted < more {
+			n = adjusted(v, c, a, c.Amount-more+granted)
+		}
+	}
+	if n.State == a.State && n.Leg == a.Leg && n.Expires.Equal(a.Expires) && (c.Quote == nil || a.HasQuote(c.Quote)) {
+		return unchanged(c, a)
+	}
+	return acceptAdjustment(v, c, a, &n)
+}
+
+// adjusted returns the attempt with the given total.
+func adjusted(v *View, c *Command, a *Attempt, total int64) Attempt {
+	n := *a
+	n.Leg.Held, n.Leg.Lapsed = max(0, total-n.Leg.Committed), 0
+	switch {
+	case n.Leg.Held > 0, a.CommitSeq == 0 && (c.ZeroCost || c.UpTo):
+		n.State, n.Leg.Amount = StateReserved, total
+		if n.Expires = c.Step.Expires; !c.Step.Undo {
+			if latest := v.Now.Add(v.Budget.Policy.MaxLifetime); n.Expires.After(latest) {
+				n.Expires = latest
+			}
+			n.Expires = Later(n.Expires, a.Expires)
+		}
+	case a.CommitSeq != 0:
+		n.State, n.Leg.Amount = refundState(&n.Leg), n.Leg.Committed
+	default:
+		n.State = StateReleased // Leg.Amount stays, because a payment that had already started may reclaim it
+	}
+	return n
+}
+
+// checkRaise returns how much of an increase the budget grants, or a decision that rejects it or needs more state. n
+// is the attempt with the whole increase. Limits are checked by accept, unless the command takes what they have left.
+func checkRaise(v *View, c *Command, n *Attempt, more int64) (int64, *Decision) {
+	if c.Step.Undo {
+		return more, checkFunds(v, more, false)
+	}
+	closed := v.Budget.checkOpen(v.Now)
+	switch longest := v.Budget.Policy.MaxLifetime; {
+	case c.TTL > longest:
+		return 0, &Decision{Rejection: ttlTooLong("ttl", c.TTL, longest, "1ms")}
+	case closed != nil && c.UpTo:
+		return 0, nil
+	case closed != nil:
+		return 0, &Decision{Rejection: closed}
+	case !c.UpTo:
+		return more, checkFunds(v, more, false)
+	}
+	if counts, increased := limitDeltas(v, n); increased && v.Limits == nil {
+		return 0, &Decision{Need: NeedLimits, Counts: counts}
+	}
+	more = v.withinLimits(more)
+	if d := checkFunds(v, more, true); d != nil && d.Rejection == nil {
+		return 0, d
+	}
+	exhausted := func(l LimitView) bool { return l.Use.Money && l.Limit != nil && l.Limit.Counts(v.Now) && l.Left <= 0 }
+	if slices.ContainsFunc(v.Limits, exhausted) {
+		return 0, nil
+	}
+	return max(0, min(more, v.ownFunds())), nil
+}
+
+// acceptAdjustment builds the decision that turns a into n. If the attempt's last entry was an adjustment too, the
+// new receipt replaces that one's, so the row does not grow.
+func acceptAdjustment(v *View, c *Command, a, n *Attempt) Decision {
+	prev := a.lastEntry()
+	if prev.Adjustment == nil || prev.Adjustment.Event != v.Row.EventSeq || len(prev.Grants) > MaxGrants {
+		prev = nil
+	}
+	more := n.Leg.Held - a.Leg.Held
+	ch := change{
+		attempt: *n, entry: EntryAdjust, amount: n.Leg.Amount, cause: fmt.Sprint("revision ", c.Step.Revision),
+		delta: Balances{Available: -more, Reserved: more},
+	}
+	if c.Step.Undo {
+		ch.cause += " undone"
+	}
+	if prev != nil {
+		ch.refers = prev.Outcome.Seq
+	}
+	d := accept(v, c, ch)
+	if d.Entry == nil {
+		return d
+	}
+	adj := &Adjustment{Revision: c.Step.Revision, Entries: 1, Event: d.Entry.EventSeq, Discarded: c.Step.Discard}
+	if v.Bucket.Grants != nil {
+		if adj.Payers = sumGrants(d.Attempt.payers()); len(adj.Payers) > MaxGrants+1 && more > 0 && !c.Step.Undo {
+			return reject(&Rejection{Code: OperationLimit, Message: fmt.Sprintf("the hold would draw on more than %d grants", MaxGrants)})
+		}
+	}
+	rc := d.Attempt.lastEntry()
+	rc.Adjustment = adj
+	if c.Quote != nil {
+		d.Allocation = allocate(c.Quote, c.Quote.total())
+	}
+	if prev == nil {
+		return d
+	}
+	adj.Entries += prev.Adjustment.Entries
+	rc.Grants = sumGrants(slices.Concat(prev.Grants, rc.Grants))
+	if c.Quote == nil {
+		rc.Request = prev.Request // it may hold the current quote
+	}
+	d.Attempt.Receipts = slices.DeleteFunc(d.Attempt.Receipts, func(r Receipt) bool { return r.Adjustment == prev.Adjustment })
+	return d
+}
+
+// sumGrants adds up the debits, and separately the credits, of each grant.
+func sumGrants(all []Grant) (sums []Grant) {
+	for _, g := range all {
+		i := slices.IndexFunc(sums, func(s Grant) bool { return s.Seq == g.Seq && (s.Amount > 0) == (g.Amount > 0) })
+		if i < 0 {
+			sums = append(sums, g)
+			continue
+		}
+		sums[i].Amount, sums[i].Expires = sums[i].Amount+g.Amount, Later(sums[i].Expires, g.Expires)
+	}
+	return sums
+}

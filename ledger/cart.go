@@ -1,0 +1,243 @@
+package ledger
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Commands on a whole order. Their Key has no benefit. Package ledger/order breaks them into steps, which are
+// commands on one benefit each.
+const (
+	OpHoldOrder Op = iota + 40
+	OpCommitOrder
+	OpReleaseOrder
+	OpAdjust // internal: a step that changes a hold in place
+)
+
+// OnOrder reports whether the command acts on all benefits of an order.
+func (o Op) OnOrder() bool { return o >= OpHoldOrder && o <= OpReleaseOrder }
+
+// Bounds of carts.
+const (
+	// MaxCartBenefits is the maximum number of benefits in a cart.
+	MaxCartBenefits = 16
+	// MaxCartQuoteBytes is the maximum size of all quotes of a cart: their IDs, plus 16 bytes per line and funder.
+	MaxCartQuoteBytes = 48 << 10
+)
+
+// Cart holds the arguments of a command on a whole order.
+type Cart struct {
+	// Revision orders the commands of an order. Zero means the next revision for HoldOrder, and the current one
+	// otherwise.
+	Revision uint64
+	// Benefits is the cart that HoldOrder asks for. CommitOrder uses only Key and Quote.
+	Benefits []CartBenefit
+
+	// The remaining fields are internal, and are not part of the request.
+
+	// Resume makes the command do nothing but complete the order's pending change.
+	Resume bool
+	// Done is the fence of the steps that the sender has run, or 0, and Refusals lists those that were rejected.
+	Done     uint64
+	Refusals []Refusal
+	// Via is the benefit whose bucket, in Command.Budget, should run the command. It is only a hint.
+	Via string
+}
+
+// CartBenefit is one benefit of a cart. Its fields mean what they do in a Reserve.
+type CartBenefit struct {
+	Key                    string
+	Budget                 BudgetID
+	Amount                 int64
+	Currency               string
+	UpTo, ZeroCost, Wallet bool
+	Quote                  *Quote
+}
+
+// Reserve returns the command that opens the benefit for the HoldOrder c.
+func (b *CartBenefit) Reserve(c *Command) Command {
+	return Command{
+		Op: OpReserve, Key: OrderKey{Tenant: c.Key.Tenant, Order: c.Key.Order, Benefit: b.Key}, Budget: b.Budget,
+		Amount: b.Amount, Currency: b.Currency, UpTo: b.UpTo, ZeroCost: b.ZeroCost, Wallet: b.Wallet, Quote: b.Quote,
+		TTL: c.TTL, Attributes: c.Attributes, Correlation: c.Correlation,
+	}
+}
+
+// Refusal is the rejection of one benefit of a cart.
+type Refusal struct {
+	Benefit   string
+	Rejection *Rejection
+}
+
+// Order is the result of a command on a whole order.
+type Order struct {
+	// Revision is the last revision that was accepted.
+	Revision uint64
+	// Benefits lists the order's benefits by key, except those that were removed from its cart.
+	Benefits []OrderBenefit
+	// Pending is set if the command is not complete. Only executors see it.
+	Pending *PendingSteps
+}
+
+// OrderBenefit is the state of one benefit of an order.
+type OrderBenefit struct {
+	Key     string
+	Attempt uint32
+	State   State
+	Leg     Leg
+	Expires time.Time
+}
+
+// PendingSteps is the work that must precede the next try of a command on a whole order.
+type PendingSteps struct {
+	// Steps may run in any order. The next try reports them with Fence as Cart.Done.
+	Steps []Command
+	Fence uint64
+	// Budget and Via, if set, route the next try.
+	Budget BudgetID
+	Via    string
+	// Own is set if the pending change is the command's own.
+	Own bool
+}
+
+// ResumeOrder returns the command that completes the pending change of an order, if it has one.
+func ResumeOrder(tenant, order string) Command {
+	return Command{Op: OpHoldOrder, Key: OrderKey{Tenant: tenant, Order: order}, Cart: &Cart{Resume: true}}
+}
+
+// RouteKey returns the key that selects the command's bucket within its budget.
+func (c *Command) RouteKey() OrderKey {
+	k := c.Key
+	if c.Cart != nil {
+		k.Benefit = c.Cart.Via
+	}
+	return k
+}
+
+// HoldsInOneBudget reports whether c is a HoldOrder whose benefits all belong to c.Budget, so that the batch that
+// runs it is likely to run its steps too.
+func (c *Command) HoldsInOneBudget() bool {
+	return c.Op == OpHoldOrder && len(c.Cart.Benefits) > 0 &&
+		!slices.ContainsFunc(c.Cart.Benefits, func(b CartBenefit) bool { return b.Budget != c.Budget })
+}
+
+// normalizeCart routes a HoldOrder by its first benefit, unless it has a route.
+func (c *Command) normalizeCart() {
+	switch {
+	case c.Cart == nil:
+		c.Cart = &Cart{}
+	case c.Op == OpHoldOrder && c.Cart.Via == "" && len(c.Cart.Benefits) > 0:
+		cart := *c.Cart
+		c.Budget, cart.Via = cart.Benefits[0].Budget, cart.Benefits[0].Key
+		c.Cart = &cart
+	}
+}
+
+// validateCart checks a command on a whole order.
+func (c *Command) validateCart() *Rejection {
+	if r := checkID("tenant", c.Key.Tenant); r != nil {
+		return r
+	}
+	if r := checkID("order_id", c.Key.Order); r != nil {
+		return r
+	}
+	if r := checkOptionalID("payment_id", c.ID); r != nil {
+		return r
+	}
+	if r := CheckAttributes(c.Attributes); r != nil {
+		return r
+	}
+	field, benefits := "benefits", c.Cart.Benefits
+	if c.Op == OpCommitOrder {
+		field = "quotes"
+	}
+	switch {
+	case c.Cart.Revision > math.MaxInt64:
+		return Invalid("revision", fmt.Sprint(c.Cart.Revision), "0 to 9223372036854775807", "is out of range")
+	case len(benefits) > MaxCartBenefits:
+		return Invalid(field, fmt.Sprint(len(benefits)), fmt.Sprint(MaxCartBenefits), "exceeds the maximum count")
+	case c.Op == OpHoldOrder && len(benefits) > 0 && c.TTL < time.Millisecond:
+		return checkTTL(c.TTL)
+	}
+	size := 0
+	for i := range benefits {
+		if r := c.checkCartBenefit(i); r != nil {
+			r.Field = fmt.Sprintf("%s[%d].%s", field, i, r.Field)
+			return r
+		}
+		size += benefits[i].Quote.size()
+	}
+	if size > MaxCartQuoteBytes {
+		return Invalid(field, fmt.Sprintf("%d bytes", size), fmt.Sprintf("%d bytes of quotes in total", MaxCartQuoteBytes), "exceeds the maximum size")
+	}
+	return nil
+}
+
+// checkCartBenefit validates a benefit as the command that it leads to.
+func (c *Command) checkCartBenefit(i int) *Rejection {
+	b := &c.Cart.Benefits[i]
+	if slices.ContainsFunc(c.Cart.Benefits[:i], func(o CartBenefit) bool { return o.Key == b.Key }) {
+		return Invalid("benefit_key", Excerpt(b.Key), "each benefit once", "is repeated")
+	}
+	step := b.Reserve(c)
+	if c.Op == OpCommitOrder {
+		step = Command{Op: OpCommit, Key: step.Key, Quote: b.Quote}
+	}
+	return step.Validate()
+}
+
+// size returns the approximate encoded size of a quote, which may be nil.
+func (q *Quote) size() int {
+	if q == nil {
+		return 0
+	}
+	n := len(q.ID)
+	for i := range q.Lines {
+		n += len(q.Lines[i].ID) + 16
+	}
+	for i := range q.Funders {
+		n += len(q.Funders[i].ID) + 16
+	}
+	return n
+}
+
+// CartDigest identifies the request of a command on a whole order, regardless of its revision and of the order of its
+// benefits.
+func (c *Command) CartDigest() string {
+	benefits := make([]string, len(c.Cart.Benefits))
+	for i := range c.Cart.Benefits {
+		b := &c.Cart.Benefits[i]
+		step := b.Reserve(c)
+		benefits[i] = string(appendField(appendField(step.Canonical(), flagValue(b.Wallet)), b.Key))
+	}
+	slices.Sort(benefits)
+	b := appendField(append(make([]byte, 0, 128), byte(c.Op)), c.ID)
+	for _, benefit := range benefits {
+		b = appendField(b, benefit)
+	}
+	return digest(b)[:16]
+}
+
+// RefuseCart combines the refusals of a command on a whole order. The code and the details are those of the first,
+// and the message names each benefit.
+func RefuseCart(refusals []Refusal, advice string) *Rejection {
+	r := *refusals[0].Rejection
+	messages := make([]string, len(refusals))
+	for i, f := range refusals {
+		messages[i] = "benefit " + Excerpt(f.Benefit) + ": " + f.Rejection.InWords()
+	}
+	r.Field, r.Value, r.Limit, r.Attempt, r.Refusals = "", "", "", 0, refusals
+	r.Message = strings.Join(messages, "; ")
+	if r.Code.Info().Recorded { // the advice of these codes is about attempts
+		r.Instead = advice
+	}
+	return &r
+}
+
+// OrderIsPending returns the rejection for a command that must wait for an order's pending change.
+func OrderIsPending(order string) *Rejection {
+	return &Rejection{Code: OrderPending, Field: "order_id", Value: Excerpt(order), Message: "is being changed by another call", RetryAfter: 50 * time.Millisecond}
+}

@@ -1,0 +1,311 @@
+package order
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+const (
+	// MaxBenefits is the maximum number of different benefits that an order may ever have had. It equals
+	// fact.MaxLines, so that a payment can cover all of them.
+	MaxBenefits = 128
+	// ResumeAfter is how long a change may be pending before the scanner completes it.
+	ResumeAfter = 5 * time.Second
+)
+
+// Row is the stored state of an order that has used a command on the whole order.
+type Row struct {
+	Tenant, ID string
+	// Revision is the last revision that was decided, Digest identifies its cart, and Refusals says why it was
+	// rejected, if it was.
+	Revision uint64
+	Digest   string
+	Refusals []ledger.Refusal
+	// Accepted is the last revision that was accepted.
+	Accepted uint64
+	// Released is set if ReleaseOrder has ended Revision.
+	Released bool
+	// Fence is the number of the latest phase.
+	Fence uint64
+	// Due is when the scanner completes Pending. Both are zero if no change is in progress.
+	Due     time.Time
+	Pending *Change
+}
+
+// Phase is a stage of a change; see the package comment.
+type Phase uint8
+
+// Phases. Their numbers are stored.
+const (
+	Raise Phase = iota + 1
+	Swap
+	Lower
+	Undo
+	CommitLate
+	Commit
+	Release
+)
+
+// Change is a command in progress.
+type Change struct {
+	// Command has the request. Its Cart.Revision is that of the request, which may be 0.
+	Command  ledger.Command
+	Digest   string
+	Revision uint64
+	Phase    Phase
+	Started  time.Time
+	// Before has one element per benefit of a HoldOrder.
+	Before   []Hold
+	Refusals []ledger.Refusal
+}
+
+// Hold is what an undo restores of a benefit. Attempt is 0 if the benefit was new, and Live is false if it held
+// nothing.
+type Hold struct {
+	Attempt uint32
+	Live    bool
+	Amount  int64
+	Expires time.Time
+}
+
+// Transaction runs steps in the transaction that has read an order.
+type Transaction interface {
+	// Has reports whether the transaction may change the buckets of all steps.
+	Has(steps []ledger.Command) (bool, error)
+	// Run applies the steps, whatever their buckets, and returns those that were rejected.
+	Run(steps []ledger.Command) ([]ledger.Refusal, error)
+}
+
+// Order is an order as one transaction sees it.
+type Order struct {
+	Row
+	Now time.Time
+	// Benefits holds the order's reservations, sorted by key, including an empty one for each new benefit of the
+	// command and of the pending change. Transaction.Run updates them.
+	Benefits []*ledger.Reservation
+}
+
+// Run advances a command as far as tx allows, after completing any earlier change. The result has Order.Pending set
+// if there is more to do. The error is a *ledger.Rejection or an error of tx. In either case the caller must store
+// o.Row and set the fences of the reservations as [Order.FenceOf] says.
+func (o *Order) Run(c *ledger.Command, tx Transaction) (ledger.Result, error) {
+	digest := c.CartDigest()
+	if p := o.Pending; p != nil {
+		own := !c.Cart.Resume && p.Digest == digest && c.Cart.Revision == p.Command.Cart.Revision
+		if c.Cart.Done == o.Fence && p.Phase != Swap {
+			o.advance(c.Cart.Refusals)
+		}
+		if res, err := o.drive(c, p, tx, own); own || err != nil || res.Order.Pending != nil {
+			return res, err
+		}
+	}
+	if c.Cart.Resume {
+		return o.result(false), nil
+	}
+	p, r := o.begin(c, digest)
+	switch {
+	case r != nil:
+		return ledger.Result{}, r
+	case p == nil:
+		return o.result(true), nil
+	}
+	p.Command, p.Digest, p.Started = *c, digest, o.Now
+	o.Pending, o.Due = p, o.Now.Add(ResumeAfter)
+	o.Fence++
+	return o.drive(c, p, tx, true)
+}
+
+// drive runs the phases of p until it is complete or needs another transaction. It reports p's refusals only to its
+// own command.
+func (o *Order) drive(c *ledger.Command, p *Change, tx Transaction, own bool) (ledger.Result, error) {
+	for o.Pending != nil {
+		steps := o.steps()
+		here, err := tx.Has(steps)
+		var refusals []ledger.Refusal
+		switch {
+		case err != nil:
+		case p.Phase == Swap && len(steps) > 0 && !here && c.Budget != steps[0].Budget:
+			return o.pending(&ledger.PendingSteps{Budget: steps[0].Budget, Via: steps[0].Key.Benefit, Own: own}), nil
+		case p.Phase == Swap:
+			refusals, err = o.swap(steps, tx)
+		case !here:
+			return o.pending(&ledger.PendingSteps{Steps: steps, Fence: o.Fence, Own: own}), nil
+		default:
+			refusals, err = tx.Run(steps)
+		}
+		if err != nil {
+			return ledger.Result{}, err
+		}
+		o.advance(refusals)
+	}
+	if own && len(p.Refusals) > 0 {
+		return ledger.Result{}, refuse(p.Command.Op, p.Refusals)
+	}
+	return o.result(false), nil
+}
+
+// begin returns the change that c asks for, or nil if c has already taken effect.
+func (o *Order) begin(c *ledger.Command, digest string) (*Change, *ledger.Rejection) {
+	if len(o.Benefits) > 0 && !slices.ContainsFunc(o.Benefits, func(r *ledger.Reservation) bool { return r.Archive == 0 }) {
+		return nil, o.Benefits[0].Archived()
+	}
+	switch c.Op {
+	case ledger.OpHoldOrder:
+		return o.beginHold(c, digest)
+	case ledger.OpCommitOrder:
+		return o.beginCommit(c)
+	default:
+		return o.beginRelease(c)
+	}
+}
+
+// steps returns the remaining steps of the pending phase.
+func (o *Order) steps() []ledger.Command {
+	switch p := o.Pending; p.Phase {
+	case Raise, Swap:
+		return o.raises(p.Phase == Swap)
+	case Lower:
+		return o.lowerings()
+	case Undo:
+		return o.undoings()
+	case CommitLate, Commit:
+		return o.commits(p)
+	default:
+		return o.releases()
+	}
+}
+
+// advance ends the pending phase, given the steps that were rejected.
+func (o *Order) advance(refusals []ledger.Refusal) {
+	p := o.Pending
+	o.Fence++
+	switch p.Phase {
+	case Raise, Swap:
+		if p.Phase == Raise && !slices.ContainsFunc(refusals, o.isFinal) && len(o.raises(true)) > 0 {
+			p.Phase = Swap
+		} else if p.Phase, p.Refusals = Lower, refusals; len(refusals) > 0 {
+			p.Phase = Undo
+		}
+		return
+	case CommitLate:
+		if p.Refusals = refusals; len(refusals) == 0 {
+			p.Phase = Commit
+			return
+		}
+	case Commit:
+		p.Refusals = refusals
+	case Lower:
+		o.Revision, o.Accepted, o.Digest, o.Refusals, o.Released = p.Revision, p.Revision, p.Digest, nil, false
+	case Undo:
+		// A revision that is wrong in itself, such as one with an unknown budget, can be corrected and sent again.
+		if !slices.ContainsFunc(p.Refusals, func(f ledger.Refusal) bool { return !f.Rejection.Code.Info().Recorded }) {
+			o.Revision, o.Digest, o.Refusals, o.Released = p.Revision, p.Digest, p.Refusals, false
+		}
+	case Release:
+		// Releasing a hold that has already ended is rejected, but takes it out of the cart.
+		p.Refusals = slices.DeleteFunc(slices.Clone(refusals), func(f ledger.Refusal) bool { return f.Rejection.Code == ledger.IllegalState })
+		o.Revision, o.Digest, o.Refusals, o.Released = p.Revision, "", nil, len(p.Refusals) == 0
+	}
+	o.Pending, o.Due = nil, time.Time{}
+}
+
+// FenceOf returns the fence that a reservation of the order must have.
+func (o *Order) FenceOf(res *ledger.Reservation) uint64 {
+	if o.Pending == nil || res.Archive != 0 || inCart(res) == nil && o.Pending.wanted(res.Key.Benefit) == nil {
+		return 0
+	}
+	return o.Fence
+}
+
+// step returns a step of the pending phase for an existing attempt.
+func (o *Order) step(op ledger.Op, res *ledger.Reservation, a *ledger.Attempt) ledger.Command {
+	return ledger.Command{
+		Op: op, Key: res.Key, Attempt: a.Number, Budget: a.Leg.Bucket.Budget, Correlation: o.Pending.Command.Correlation,
+		Step: &ledger.Step{Fence: o.Fence, Revision: o.Pending.Revision},
+	}
+}
+
+// benefit returns the reservation of a benefit of the command or of the pending change.
+func (o *Order) benefit(key string) *ledger.Reservation {
+	i, _ := slices.BinarySearchFunc(o.Benefits, key, func(r *ledger.Reservation, key string) int { return cmp.Compare(r.Key.Benefit, key) })
+	return o.Benefits[i]
+}
+
+// wanted returns the benefit that the change names, or nil.
+func (p *Change) wanted(key string) *ledger.CartBenefit {
+	benefits := p.Command.Cart.Benefits
+	if i := slices.IndexFunc(benefits, func(b ledger.CartBenefit) bool { return b.Key == key }); i >= 0 {
+		return &benefits[i]
+	}
+	return nil
+}
+
+func (o *Order) pending(p *ledger.PendingSteps) ledger.Result {
+	return ledger.Result{Key: ledger.OrderKey{Tenant: o.Tenant, Order: o.ID}, Order: &ledger.Order{Pending: p}}
+}
+
+func (o *Order) result(replayed bool) ledger.Result {
+	return ledger.Result{Key: ledger.OrderKey{Tenant: o.Tenant, Order: o.ID}, Order: o.View(), Replayed: replayed}
+}
+
+// View returns the order's benefits: those in its cart, and those that were refunded.
+func (o *Order) View() *ledger.Order {
+	view := &ledger.Order{Revision: o.Accepted}
+	for _, res := range o.Benefits {
+		if a := current(res); a != nil && (inCart(res) != nil || a.State == ledger.StateReversed) {
+			view.Benefits = append(view.Benefits, ledger.OrderBenefit{Key: res.Key.Benefit, Attempt: a.Number, State: a.State, Leg: a.Leg, Expires: a.Expires})
+		}
+	}
+	return view
+}
+
+// current returns the attempt that holds money, or else the latest that says something about the cart, or nil.
+func current(res *ledger.Reservation) (last *ledger.Attempt) {
+	for i := range res.Attempts {
+		a := &res.Attempts[i]
+		if a.State.HoldsMoney() {
+			return a
+		}
+		if a.State != ledger.StateNone && !a.Discarded() && (last == nil || a.Number > last.Number) {
+			last = a
+		}
+	}
+	return last
+}
+
+// inCart returns the attempt with which a benefit is part of the order's price, or nil. Its hold may have expired, or
+// been released by a failed payment.
+func inCart(res *ledger.Reservation) *ledger.Attempt {
+	if a := current(res); a != nil && (a.State.HoldsMoney() || a.Lapsed() && a.Withdrawal() == nil) {
+		return a
+	}
+	return nil
+}
+
+// live returns the attempt that holds or has spent money, or nil.
+func live(res *ledger.Reservation) *ledger.Attempt {
+	if a := current(res); a != nil && a.State.HoldsMoney() {
+		return a
+	}
+	return nil
+}
+
+// total returns the held and committed amount of an attempt.
+func total(a *ledger.Attempt) int64 { return a.Leg.Held + a.Leg.Committed }
+
+// refuse returns the rejection of a command whose benefits were refused.
+func refuse(op ledger.Op, refusals []ledger.Refusal) *ledger.Rejection {
+	if op == ledger.OpHoldOrder {
+		return ledger.RefuseCart(refusals, "the order keeps its earlier holds; send a new revision without these benefits, or with smaller amounts")
+	}
+	return ledger.RefuseCart(refusals, "send a new revision without these benefits, or commit again once they are available")
+}
+
+// stale returns the rejection for a revision that is not the order's current one.
+func stale(revision uint64, limit, message string) *ledger.Rejection {
+	return &ledger.Rejection{Code: ledger.StaleRevision, Field: "revision", Value: fmt.Sprint(revision), Limit: limit, Message: message}
+}

@@ -1,0 +1,150 @@
+package order
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// beginCommit checks everything about a CommitOrder that does not depend on a budget.
+func (o *Order) beginCommit(c *ledger.Command) (*Change, *ledger.Rejection) {
+	if revision := c.Cart.Revision; revision != 0 && revision != o.Accepted {
+		return nil, stale(revision, fmt.Sprint(o.Accepted), "is not the revision that the order holds")
+	}
+	p := &Change{Command: *c, Revision: o.Accepted, Phase: CommitLate}
+	var refusals []ledger.Refusal
+	unpaid, paid := false, false
+	for _, res := range o.Benefits {
+		a := inCart(res)
+		if r := checkCommit(p, res, a); r != nil {
+			refusals = append(refusals, ledger.Refusal{Benefit: res.Key.Benefit, Rejection: r})
+		}
+		_, due := p.commitID(a)
+		unpaid, paid = unpaid || due, paid || slices.ContainsFunc(res.Attempts, func(a ledger.Attempt) bool { return a.Paid() })
+	}
+	switch {
+	case refusals != nil:
+		return nil, refuse(c.Op, refusals)
+	case unpaid:
+		return p, nil
+	case o.Released && !paid:
+		return nil, &ledger.Rejection{
+			Code: ledger.IllegalState, State: ledger.StateReleased.String(), Field: "order_id", Value: ledger.Excerpt(o.ID), Message: "was released",
+			Instead: "hold it again (coffer order hold), or reclaim its benefits if it was paid (coffer order reclaim)",
+		}
+	case paid || o.Accepted > 0: // an accepted cart may be empty
+		return nil, nil
+	}
+	return nil, &ledger.Rejection{
+		Code: ledger.ReservationNotFound, Field: "order_id", Value: ledger.Excerpt(o.ID), Message: "holds no benefits",
+		Instead: "hold them first (coffer order hold), or check the order id and the tenant",
+	}
+}
+
+// checkCommit rejects the commit of one benefit. a is its attempt in the cart, or nil.
+func checkCommit(p *Change, res *ledger.Reservation, a *ledger.Attempt) *ledger.Rejection {
+	b := p.wanted(res.Key.Benefit)
+	_, due := p.commitID(a)
+	switch {
+	case a != nil && a.State == ledger.StateReleased:
+		return &ledger.Rejection{
+			Code: ledger.IllegalState, State: a.State.String(), Message: "its hold was released by a failed payment or a cancellation",
+			Instead: "hold the order again (coffer order hold), or reclaim the benefit if it was paid (coffer order reclaim)",
+		}
+	case b == nil || b.Quote == nil:
+		return nil
+	case a == nil && (current(res) == nil || !current(res).Paid()):
+		return &ledger.Rejection{Code: ledger.ReservationNotFound, Message: "it has a quote but is not in the cart", Instead: "send quotes only for benefits that the order holds"}
+	case !due:
+		return nil
+	}
+	sum := int64(0)
+	for _, l := range b.Quote.Lines {
+		sum += l.Amount
+	}
+	if want := total(a) + a.Leg.Lapsed; sum != want {
+		return ledger.Invalid("quote.lines", fmt.Sprint(sum), fmt.Sprint(want), "is the sum of the lines, which must equal the benefit's amount")
+	}
+	return nil
+}
+
+// commitID returns the ID under which the change commits an attempt, which may be nil, and false if there is nothing
+// to commit. The ID is the payment's. If that has been used, the command is a duplicate, unless it names the revision
+// or no payment: it then pays for a later increase.
+func (p *Change) commitID(a *ledger.Attempt) (string, bool) {
+	if a == nil || a.State != ledger.StateReserved && a.State != ledger.StateExpired && a.Leg.Lapsed == 0 {
+		return "", false
+	}
+	c := &p.Command
+	if !slices.ContainsFunc(a.Receipts, func(r ledger.Receipt) bool { return r.Op == ledger.OpCommit && r.ID == c.ID && !r.Void }) {
+		return c.ID, true
+	}
+	return fmt.Sprint("revision ", p.Revision), c.ID == "" || c.Cart.Revision != 0
+}
+
+// commits returns the steps of a commit phase. Holds that have expired go first, because only they can be refused.
+func (o *Order) commits(p *Change) (steps []ledger.Command) {
+	for _, res := range o.Benefits {
+		a := inCart(res)
+		id, due := p.commitID(a)
+		if !due || (a.State == ledger.StateReserved) != (p.Phase == Commit) {
+			continue
+		}
+		c := o.step(ledger.OpCommit, res, a)
+		c.ID = id
+		if b := p.wanted(res.Key.Benefit); b != nil {
+			c.Quote = b.Quote
+		}
+		steps = append(steps, c)
+	}
+	return steps
+}
+
+// beginRelease checks a ReleaseOrder. The release also ends its revision, so that a HoldOrder that it has overtaken is
+// rejected.
+func (o *Order) beginRelease(c *ledger.Command) (*Change, *ledger.Rejection) {
+	revision := cmp.Or(c.Cart.Revision, o.Revision, 1)
+	if revision < o.Accepted {
+		return nil, stale(revision, fmt.Sprint("at least ", o.Accepted), "is older than the revision that the order holds")
+	}
+	held, paid := false, false
+	for _, res := range o.Benefits {
+		if a := inCart(res); a != nil {
+			held, paid = held || releasable(a), paid || a.Paid()
+		}
+	}
+	switch {
+	case !held && o.Released && revision <= o.Revision:
+		return nil, nil
+	case !held && paid:
+		return nil, &ledger.Rejection{
+			Code: ledger.IllegalState, State: ledger.StateCommitted.String(), Field: "order_id", Value: ledger.Excerpt(o.ID),
+			Message: "is committed and holds nothing", Instead: "refund its benefits (coffer order refund)",
+		}
+	}
+	return &Change{Revision: max(revision, o.Revision), Phase: Release}, nil
+}
+
+// releasable reports whether a release changes an attempt of the cart.
+func releasable(a *ledger.Attempt) bool { return a.State == ledger.StateReserved || a.Lapsed() }
+
+// releases returns the steps of the Release phase.
+func (o *Order) releases() (steps []ledger.Command) {
+	for _, res := range o.Benefits {
+		if a := inCart(res); a != nil && releasable(a) {
+			steps = append(steps, o.release(res, a))
+		}
+	}
+	return steps
+}
+
+// release returns the step that ends a hold for good, or takes one that has already ended out of the cart.
+func (o *Order) release(res *ledger.Reservation, a *ledger.Attempt) ledger.Command {
+	c := o.step(ledger.OpRelease, res, a)
+	if a.Paid() { // a paid benefit can be raised and released more than once
+		c.ID = fmt.Sprint("revision ", o.Pending.Revision)
+	}
+	return c
+}

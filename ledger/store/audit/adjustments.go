@@ -1,0 +1,159 @@
+package audit
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/order"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
+)
+
+// Consecutive ADJUST entries of an attempt share one receipt, so they cannot be matched with receipts one by one.
+// Each is matched with its successor instead, which refers to it, and the last with the receipt. Their amounts are
+// compared as a sum of fingerprints per bucket.
+
+// visitAdjustEntry processes an ADJUST entry.
+func (a *audit) visitAdjustEntry(k *bucketAudit, e *schema.RawEntry) {
+	key := ledger.OrderKey{Tenant: k.ID.Budget.Tenant, Order: string(e.Order), Benefit: string(e.Benefit)}
+	if e.Delta != (ledger.Balances{Available: -e.Delta.Reserved, Reserved: e.Delta.Reserved}) {
+		a.report(checkTransition, "entry %d of bucket %s is an ADJUST with a change of %s", e.Seq, k.ID, formatBalances(e.Delta))
+	}
+	a.matchAdjustment(left, k, key, e.Attempt, e.Seq, e.EventSeq)
+	if e.RefersTo != 0 {
+		a.matchAdjustment(right, k, key, e.Attempt, e.RefersTo, e.EventSeq-1)
+	}
+	a.sumAdjustment(k, key, e.Attempt, e.Delta.Reserved)
+}
+
+// matchAdjustment adds an ADJUST entry (left), or a reference to one (right), to the transitions.
+func (a *audit) matchAdjustment(s side, k *bucketAudit, key ledger.OrderKey, attempt uint32, seq uint64, event uint32) {
+	if seq <= k.begin.Seq || len(k.damaged) > 0 {
+		return
+	}
+	fp := a.fp.start('J').num(k.hash).num(seq).str(key.Order).str(key.Benefit).num(uint64(attempt)).num(uint64(event)).sum()
+	if a.transitions.add(s, fp) {
+		problem := "has no matching receipt"
+		if s == right {
+			problem = "is missing or different"
+		}
+		a.transitions.keep(s, fp, matchItem{text: fmt.Sprintf("entry %d of bucket %s (ADJUST of %s, attempt %d, event %d) %s", seq, k.ID, key, attempt, event, problem)})
+	}
+}
+
+func (a *audit) sumAdjustment(k *bucketAudit, key ledger.OrderKey, attempt uint32, amount int64) {
+	if !a.exact {
+		k.adjusted.addTimes(a.fp.start('j').str(key.Order).str(key.Benefit).num(uint64(attempt)).sum(), amount)
+	}
+}
+
+// compareAdjustments checks the sums of sumAdjustment, unless entries of the bucket are archived or damaged.
+func (a *audit) compareAdjustments(k *bucketAudit) {
+	if k.adjusted != (fingerprint{}) && k.begin.Seq == 0 && len(k.damaged) == 0 {
+		a.report(checkTransition, "the ADJUST entries of bucket %s do not add up to the changes that the receipts of their reservations record", k.ID)
+	}
+}
+
+// rewindAdjustments handles receipts whose entries lie on both sides of the bucket's cut, because the cart changed
+// during the audit. It follows their entries back to the cut, and replaces their steps with the part up to it.
+func (a *audit) rewindAdjustments(ctx context.Context, k *bucketAudit, steps []step) error {
+	for i := range steps {
+		st := &steps[i]
+		if k == nil || st.entry.Seq <= k.Seq || st.receipt.Adjustment == nil {
+			continue
+		}
+		rc, adj, en := *st.receipt, *st.receipt.Adjustment, st.entry
+		for en.Seq > k.Seq && adj.Entries > 1 {
+			newer := &views.Entry{Bucket: k.ID, Entry: ledger.Entry{Seq: en.Seq}}
+			err := a.s.db.Read(ctx, func(r kv.Reader) error { return a.s.EntriesAt(r, []*views.Entry{newer}) })
+			if schema.IsCorrupt(err) {
+				return nil // checkAbove reports the missing entry
+			}
+			if err != nil {
+				return err
+			}
+			en.Seq, en.Delta.Reserved, rc.Outcome.Held = newer.RefersTo, en.Delta.Reserved-newer.Delta.Reserved, rc.Outcome.Held-newer.Delta.Reserved
+			adj.Entries, adj.Event = adj.Entries-1, adj.Event-1
+		}
+		if en.Seq <= k.Seq {
+			k.grantsUnknown = k.grantsUnknown || len(rc.Grants) > 0
+			st.later, rc.Adjustment = st.receipt.Adjustment.Entries-adj.Entries, &adj
+			st.receipt, st.entry = &rc, en
+		}
+	}
+	return nil
+}
+
+// visitAdjustStep is the part of visitSteps for the receipt of adjustments that are in the snapshot.
+func (a *audit) visitAdjustStep(res *ledger.Reservation, k *bucketAudit, st *step, cut *rowCut) {
+	adj := st.receipt.Adjustment
+	cut.events, cut.newer = cut.events+st.later, cut.newer+st.later
+	cut.adjusted = append(cut.adjusted, adj)
+	a.count(uint64(adj.Entries), checkTransition)
+	a.matchAdjustment(right, k, res.Key, st.entry.Attempt, st.entry.Seq, adj.Event)
+	a.sumAdjustment(k, res.Key, st.entry.Attempt, -st.entry.Delta.Reserved)
+}
+
+// isAdjustment reports whether event n of the reservation is an ADJUST entry, whose number matchAdjustment checks.
+func (c *rowCut) isAdjustment(n uint32) bool {
+	for _, adj := range c.adjusted {
+		if n <= adj.Event && n+adj.Entries > adj.Event {
+			return true
+		}
+	}
+	return false
+}
+
+// adjust applies the receipt of one or more adjustments.
+func (t *trace) adjust(rc *ledger.Receipt) (violation string) {
+	o := &rc.Outcome
+	if !t.state.HoldsMoney() && (!t.removed || t.state != ledger.StateReleased) || o.Held < 0 || t.reversed > 0 && o.Held > 0 {
+		violation = fmt.Sprintf("adjusts a hold to %d in state %s", o.Held, t.state)
+	}
+	t.held, t.lapsed, t.released, t.amount = o.Held, 0, 0, o.Amount
+	t.removed = o.Held == 0 && t.commitSeq == 0 && o.State == ledger.StateReleased
+	switch {
+	case t.removed:
+		t.state, t.released = ledger.StateReleased, o.Amount
+		return violation
+	case o.Held > 0 || t.commitSeq == 0:
+		t.state = ledger.StateReserved
+	default:
+		t.refund(0)
+	}
+	if o.Amount != t.held+t.committed {
+		violation = fmt.Sprintf("records an amount of %d, with %d held and %d committed", o.Amount, t.held, t.committed)
+	}
+	return violation
+}
+
+// readOrders checks that each order with a pending change is in the due index, and that its reservations have the
+// fences that its row implies.
+func (a *audit) readOrders(ctx context.Context) error {
+	return tableAudit[order.Row]{
+		Table: schema.Orders, phase: "orders", check: checkOrders,
+		state: func(o *order.Row) fmt.Stringer { return orderState{o} },
+		related: func(r kv.Reader, o *order.Row, f *findings) error {
+			rows, _, err := r.Range(a.s.keys.OrderPrefix(o.Tenant, o.ID).All(), kv.RangeOptions{}).Wait()
+			for _, row := range rows {
+				res, err := a.s.keys.DecodeReservationRow(row)
+				if err == nil && res.Fence != 0 && (o.Pending == nil || res.Fence != o.Fence) {
+					f.add(checkOrders, "reservation %s of tenant %s waits for change %d of its order, which is not pending", res.Key, o.Tenant, res.Fence)
+				}
+			}
+			return err
+		},
+	}.run(ctx, a)
+}
+
+// orderState describes an order in messages.
+type orderState struct{ *order.Row }
+
+func (o orderState) String() string {
+	if o.Pending != nil {
+		return "PENDING"
+	}
+	return "SETTLED"
+}

@@ -1,0 +1,312 @@
+package store
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/order"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// orderState is an order on which the batch runs HoldOrder, CommitOrder or ReleaseOrder.
+type orderState struct {
+	order.Order
+	key          schema.Key
+	stored       kv.Value
+	reservations kv.Rows
+	// before is the row as read, or nil if there is none.
+	before *order.Row
+	// err rejects the order's commands, because its rows cannot be used.
+	err error
+}
+
+// readOrder issues the reads of an order's row and reservations.
+func (b *batch) readOrder(k ledger.OrderKey) {
+	getOrCreate(&b.orders, k, func() *orderState {
+		key := b.s.keys.Order(k.Tenant, k.Order)
+		return &orderState{
+			Order: order.Order{Row: order.Row{Tenant: k.Tenant, ID: k.Order}, Now: b.now}, key: key, stored: b.tx.Get(key),
+			reservations: b.tx.Range(b.s.keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: maxOrderRows + 1}),
+		}
+	})
+}
+
+// maxOrderRows is the number of reservations that a command on a whole order can handle. It leaves room for the empty
+// rows of a pending revision, and for a wallet charge with the same ID.
+const maxOrderRows = order.MaxBenefits + ledger.MaxCartBenefits + 1
+
+// decodeOrders waits for the reads of readOrder. It must follow decodeRows, so that an order shares the rows of
+// commands on its single benefits.
+func (b *batch) decodeOrders(cmds []*ledger.Command) error {
+	if len(b.orders) == 0 {
+		return nil
+	}
+	for _, st := range b.orders {
+		if err := rejectOrKeep(b.decodeOrder(st), &st.err); err != nil {
+			return err
+		}
+	}
+	for _, c := range cmds {
+		if c.Op.OnOrder() {
+			b.addBenefits(c)
+		}
+	}
+	for k, row := range b.rows {
+		if st := b.orders[ledger.OrderKey{Tenant: k.Tenant, Order: k.Order}]; st != nil && !k.IsJob() {
+			st.Benefits = append(st.Benefits, &row.Reservation)
+		}
+	}
+	for _, st := range b.orders {
+		slices.SortFunc(st.Benefits, func(x, y *ledger.Reservation) int { return cmp.Compare(x.Key.Benefit, y.Key.Benefit) })
+	}
+	return nil
+}
+
+// rejectOrKeep stores a rejection in to and returns nil. It returns any other error.
+func rejectOrKeep(err error, to *error) error {
+	var out Applied
+	err = rejectOrAbort(err, &out)
+	*to = out.Err
+	return err
+}
+
+func (b *batch) decodeOrder(st *orderState) error {
+	raw, ok, err := st.stored.Wait()
+	if err != nil {
+		return err
+	}
+	rows, _, err := st.reservations.Wait()
+	if err != nil {
+		return err
+	}
+	if len(rows) > maxOrderRows {
+		return &ledger.Rejection{
+			Code: ledger.OperationLimit, Field: "order_id", Value: ledger.Excerpt(st.ID),
+			Message: fmt.Sprintf("has more than %d benefits", order.MaxBenefits), Instead: "use the commands on single benefits",
+		}
+	}
+	for _, row := range rows {
+		res, err := b.s.keys.DecodeReservationRow(row)
+		if err != nil {
+			return err
+		}
+		b.addRow(res)
+	}
+	if !ok {
+		return nil
+	}
+	if st.before, err = schema.Orders.Decode(b.s.keys, kv.KeyValue{Key: st.key, Value: raw}); err != nil {
+		return err
+	}
+	if st.Row = *st.before; st.Pending != nil {
+		b.addBenefits(&st.Pending.Command)
+	}
+	return nil
+}
+
+// addBenefits adds an empty row for each new benefit of a cart.
+func (b *batch) addBenefits(c *ledger.Command) {
+	for i := range c.Cart.Benefits {
+		b.addRow(&ledger.Reservation{Key: ledger.OrderKey{Tenant: c.Key.Tenant, Order: c.Key.Order, Benefit: c.Cart.Benefits[i].Key}})
+	}
+}
+
+// addRow adds a reservation to the overlay, unless it is there.
+func (b *batch) addRow(res *ledger.Reservation) {
+	if b.rows[res.Key] == nil {
+		row := &rowState{Reservation: *res, key: b.s.keys.Reservation(res.Key)}
+		b.rows[res.Key], b.read = row, append(b.read, pendingRead{key: row.key, row: row})
+	}
+}
+
+// runWholeOrder advances a command on a whole order.
+func (b *batch) runWholeOrder(c *ledger.Command, out *Applied) error {
+	if !b.format3 {
+		return rejectOrAbort(b.s.db.RequireFormat3(b.tx, "a command on a whole order"), out)
+	}
+	st := b.orders[c.Key]
+	if out.Err = st.err; st.err != nil {
+		return nil
+	}
+	if !c.Budget.IsZero() {
+		budget, err := b.budget(c.Budget)
+		if err != nil {
+			return rejectOrAbort(err, out)
+		}
+		out.Budget = budget.budget
+	}
+	var err error
+	out.Result, err = st.Run(c, orderTransaction{b})
+	for _, res := range st.Benefits {
+		if fence := st.FenceOf(res); fence != res.Fence {
+			res.Fence, res.InCart, b.rows[res.Key].dirty = fence, true, true
+		}
+	}
+	return rejectOrAbort(err, out)
+}
+
+// orderTransaction implements order.Transaction.
+type orderTransaction struct{ *batch }
+
+// Has implements order.Transaction. A preview writes nothing, so it may use any bucket.
+func (t orderTransaction) Has(steps []ledger.Command) (bool, error) {
+	for i := 0; i < len(steps) && !t.dryRun; i++ {
+		if t.budgets[steps[i].Budget] == nil {
+			return false, nil
+		}
+		if id, ok := t.bucketOfStep(&steps[i]); ok && (t.buckets[id] == nil || !t.buckets[id].inBatch) {
+			return false, nil
+		}
+	}
+	return true, nil
+}
+
+// bucketOfStep returns the bucket of a step whose budget is loaded, or false if the budget does not exist.
+func (b *batch) bucketOfStep(c *ledger.Command) (ledger.BucketID, bool) {
+	if a := b.rows[c.Key].Attempt(c.Attempt); a != nil && a.State.HasLeg() {
+		return a.Leg.Bucket, true
+	}
+	if budget := b.budgets[c.Budget].budget; budget != nil {
+		return budget.Route(c.Key), true
+	}
+	return ledger.BucketID{}, false
+}
+
+// Run implements order.Transaction.
+func (t orderTransaction) Run(steps []ledger.Command) (refusals []ledger.Refusal, err error) {
+	if err := t.loadSteps(steps); err != nil {
+		return nil, err
+	}
+	for i := range steps {
+		c, row := &steps[i], t.rows[steps[i].Key]
+		var out Applied
+		fence, rerouted := row.Fence, t.rerouted
+		row.Fence, t.rerouted = c.Step.Fence, nil
+		err := t.runOrder(c, &out)
+		row.Fence, t.rerouted = fence, rerouted
+		var r *ledger.Rejection
+		switch {
+		case err != nil:
+			return nil, err
+		case !errors.As(out.Err, &r):
+		case r.Code.Info().Class == ledger.ClassDefect:
+			return nil, r
+		default:
+			refusals = append(refusals, ledger.Refusal{Benefit: c.Key.Benefit, Rejection: r})
+		}
+	}
+	return refusals, nil
+}
+
+// loadSteps adds the buckets of steps to the batch. Only a swap or a preview needs any that the batch lacks; it then
+// reads the budgets, the buckets and the limits of all steps in one round each.
+func (b *batch) loadSteps(steps []ledger.Command) error {
+	cmds := make([]*ledger.Command, len(steps))
+	for i := range steps {
+		if cmds[i] = &steps[i]; b.budgets[steps[i].Budget] == nil {
+			db.Prefetch(b.tx, b.s.keys.Budget(steps[i].Budget))
+		}
+	}
+	for _, c := range cmds {
+		if _, err := b.budget(c.Budget); err != nil {
+			return err
+		}
+		if id, ok := b.bucketOfStep(c); ok && b.buckets[id] == nil {
+			db.Prefetch(b.tx, b.s.keys.Bucket(id))
+		}
+	}
+	if err := b.prefetchLimits(cmds); err != nil {
+		return err
+	}
+	for _, c := range cmds {
+		if id, ok := b.bucketOfStep(c); ok {
+			st, err := b.bucket(id)
+			if err != nil {
+				return err
+			}
+			st.inBatch = true
+		}
+	}
+	return nil
+}
+
+// prefetchRaises issues the reads of the limits that c needs if it increases a hold.
+func (b *batch) prefetchRaises(c *ledger.Command) {
+	prefetch := func(k ledger.OrderKey, amount int64) {
+		row := b.rows[k]
+		for i := range row.Attempts {
+			a := &row.Attempts[i]
+			for j := 0; j < len(a.Uses) && a.State.HoldsMoney() && amount > a.Leg.Held+a.Leg.Committed; j++ {
+				if u := &a.Uses[j]; u.Money {
+					b.limit(k.Tenant, u.Limit)
+					b.prefetchCounters(&ledger.Budget{ID: a.Leg.Bucket.Budget}, &ledger.Command{Key: k, Attributes: a.Attributes}, []ledger.LimitView{{Use: *u}})
+				}
+			}
+		}
+	}
+	switch {
+	case c.Op == ledger.OpAdjust:
+		prefetch(c.Key, c.Amount)
+	case c.HoldsInOneBudget():
+		prefetch(c.RouteKey(), c.Cart.Benefits[0].Amount)
+	}
+}
+
+// remainingWithCredit is [batch.remaining] for a step whose revision will return credit to the same counter.
+func (b *batch) remainingWithCredit(v *ledger.LimitView, bucket ledger.BucketID, want, credit int64) (int64, error) {
+	left, err := b.remainingGlobal(v, bucket, want, false)
+	if err != nil || left >= want || left+credit < want {
+		return left + credit, err
+	}
+	if _, err := b.remainingGlobal(v, bucket, want, true); err != nil {
+		return 0, err
+	}
+	// The shares now add up to more than the maximum. An outdated version makes each consult the total before its
+	// next use, so that the usage that the revision returns is not given out again.
+	for _, st := range b.pool(&v.Use, bucket.Budget.Tenant).shares {
+		if st != nil && st.read && st.Given > 0 {
+			if err := st.pin(b.tx); err != nil {
+				return 0, err
+			}
+			st.Version, st.dirty = v.Limit.Version-1, true
+		}
+	}
+	return want, nil
+}
+
+// flushOrders writes the order rows that changed, and reports whether there were any. A first command that is
+// rejected as invalid leaves no row.
+func (b *batch) flushOrders() (wrote bool) {
+	for _, st := range b.orders {
+		if st.before == nil && (st.Revision > 0 || st.Pending != nil) || st.before != nil && st.Fence != st.before.Fence {
+			schema.Orders.Put(b.s.keys, b.tx, st.before, &st.Row)
+			wrote = true
+		}
+	}
+	return wrote
+}
+
+// previewWholeOrder is preview for a command on a whole order.
+func (b *batch) previewWholeOrder(c *ledger.Command) (p Preview, err error) {
+	var out Applied
+	if err := b.run(c, &out); err != nil || out.Err != nil {
+		return Preview{Reply: out.Reply}, err
+	}
+	p.Reply = out.Reply
+	for _, res := range b.orders[c.Key].Benefits {
+		for i := range res.Attempts {
+			changes, err := b.limitChanges(c.Key.Tenant, &res.Attempts[i])
+			if err != nil {
+				return p, err
+			}
+			p.Limits = append(p.Limits, changes...)
+		}
+	}
+	p.Events, err = b.events()
+	return p, err
+}

@@ -1,0 +1,232 @@
+package schema
+
+import (
+	"cmp"
+	"math"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/order"
+)
+
+// TableOrder holds the table [Orders] (format 3).
+const TableOrder = "o"
+
+// Orders is the table of orders that have used HoldOrder, CommitOrder or ReleaseOrder.
+var Orders = &Table[order.Row]{
+	Name: "order", Layout: layout[order.Row](TableOrder, func(o *order.Row) uint64 { return orderSlot(o.Tenant, o.ID) }, orderTenant, orderID),
+	Identify: func(o *order.Row) (string, string) { return o.Tenant, o.ID },
+	Encode:   EncodeOrderRow,
+	decode: func(_ *Keys, o *order.Row, row kv.KeyValue) (*order.Row, error) {
+		return DecodeOrderRow(o.Tenant, o.ID, row.Value)
+	},
+}
+
+// OrdersDue indexes the orders that have a pending change.
+var OrdersDue = Orders.index(Index[order.Row]{
+	Name: dueIndex, Effect: "its pending change will not be completed",
+	Layout: lane[order.Row](LaneOrder, orderTenant, "", func(o *order.Row) *time.Time { return &o.Due }, orderID),
+	When:   func(o *order.Row) bool { return !o.Due.IsZero() },
+})
+
+func orderTenant(o *order.Row) *string { return &o.Tenant }
+func orderID(o *order.Row) *string     { return &o.ID }
+
+// Order returns the key of an order's row.
+func (s *Keys) Order(tenant, id string) Key {
+	return s.Table(TableOrder).Uint(orderSlot(tenant, id)).Str(tenant).Str(id)
+}
+
+// EncodeOrderRow encodes an order's row.
+func EncodeOrderRow(o *order.Row) []byte {
+	e := enc(make([]byte, 0, 32))
+	e.uvarint(CodecVersion)
+	e.uvarint(o.Revision)
+	e.uvarint(o.Accepted)
+	e.uvarint(o.Fence)
+	e.str(o.Digest)
+	e.flag(o.Released)
+	e.refusals(o.Refusals)
+	if e.flag(o.Pending != nil); o.Pending != nil {
+		e.time(o.Due)
+		e.orderChange(o.Pending)
+	}
+	return e
+}
+
+// DecodeOrderRow decodes an order's row.
+func DecodeOrderRow(tenant, id string, v []byte) (*order.Row, error) {
+	d := newDec(v)
+	o := &order.Row{
+		Tenant: tenant, ID: id, Revision: d.uvarint(), Accepted: d.uvarint(), Fence: d.uvarint(), Digest: d.str(), Released: d.flag(), Refusals: d.refusals(),
+	}
+	if d.flag() {
+		o.Due, o.Pending = d.time(), d.orderChange(ledger.OrderKey{Tenant: tenant, Order: id})
+	}
+	return o, d.end()
+}
+
+func (e *enc) orderChange(p *order.Change) {
+	c := &p.Command
+	e.uvarint(uint64(p.Phase))
+	e.uvarint(p.Revision)
+	e.str(p.Digest)
+	e.time(p.Started)
+	e.refusals(p.Refusals)
+	e.uvarint(uint64(c.Op))
+	e.str(c.ID)
+	e.str(c.Correlation)
+	e.svarint(c.TTL.Milliseconds())
+	e.uses(&ledger.Attempt{Attributes: c.Attributes})
+	e.uvarint(c.Cart.Revision)
+	e.uvarint(uint64(len(c.Cart.Benefits)))
+	for i := range c.Cart.Benefits {
+		e.cartBenefit(&c.Cart.Benefits[i])
+	}
+	e.uvarint(uint64(len(p.Before)))
+	for _, h := range p.Before {
+		e.uvarint(uint64(h.Attempt))
+		e.flag(h.Live)
+		e.svarint(h.Amount)
+		e.time(h.Expires)
+	}
+}
+
+func (d *dec) orderChange(key ledger.OrderKey) *order.Change {
+	p := &order.Change{Phase: order.Phase(d.bounded(uint64(order.Release))), Revision: d.uvarint(), Digest: d.str(), Started: d.time(), Refusals: d.refusals()}
+	c := ledger.Command{Key: key, Op: d.op(), ID: d.str(), Correlation: d.str(), TTL: time.Duration(d.svarint()) * time.Millisecond}
+	var attributes ledger.Attempt
+	d.uses(&attributes)
+	c.Attributes, c.Cart = attributes.Attributes, &ledger.Cart{Revision: d.uvarint()}
+	for range d.bounded(ledger.MaxCartBenefits) {
+		c.Cart.Benefits = append(c.Cart.Benefits, d.cartBenefit(key.Tenant))
+	}
+	for range d.bounded(uint64(len(c.Cart.Benefits))) {
+		p.Before = append(p.Before, order.Hold{Attempt: uint32(d.bounded(ledger.MaxAttempts)), Live: d.flag(), Amount: d.svarint(), Expires: d.time()})
+	}
+	p.Command = c
+	return p
+}
+
+func (e *enc) cartBenefit(b *ledger.CartBenefit) {
+	e.str(b.Key)
+	e.str(b.Budget.Funder)
+	e.str(b.Budget.Key)
+	e.svarint(b.Amount)
+	e.str(b.Currency)
+	e.flag(b.UpTo)
+	e.flag(b.ZeroCost)
+	e.flag(b.Wallet)
+	if e.flag(b.Quote != nil); b.Quote == nil {
+		return
+	}
+	e.str(b.Quote.ID)
+	e.uvarint(uint64(b.Quote.Rounding))
+	e.uvarint(uint64(len(b.Quote.Funders)))
+	for _, f := range b.Quote.Funders {
+		e.str(f.ID)
+		e.svarint(f.Weight)
+	}
+	e.uvarint(uint64(len(b.Quote.Lines)))
+	for _, l := range b.Quote.Lines {
+		e.str(l.ID)
+		e.svarint(l.Quantity)
+		e.svarint(l.Amount)
+	}
+}
+
+func (d *dec) cartBenefit(tenant string) ledger.CartBenefit {
+	b := ledger.CartBenefit{
+		Key: d.str(), Budget: ledger.BudgetID{Tenant: tenant, Funder: d.str(), Key: d.str()}, Amount: d.svarint(), Currency: d.str(),
+		UpTo: d.flag(), ZeroCost: d.flag(), Wallet: d.flag(),
+	}
+	if !d.flag() {
+		return b
+	}
+	b.Quote = &ledger.Quote{ID: d.str(), Rounding: ledger.Rounding(d.bounded(uint64(ledger.RoundUp)))}
+	for range d.bounded(ledger.MaxFunders) {
+		b.Quote.Funders = append(b.Quote.Funders, ledger.Funder{ID: d.str(), Weight: d.svarint()})
+	}
+	for range d.bounded(ledger.MaxQuoteLines) {
+		b.Quote.Lines = append(b.Quote.Lines, ledger.QuoteLine{ID: d.str(), Quantity: d.svarint(), Amount: d.svarint()})
+	}
+	return b
+}
+
+// Bounds on a stored refusal. A row has up to two lists of them, and must fit in a value together with the quotes.
+const (
+	maxRefusalText        = 384
+	maxRefusalLimitsBytes = 384
+)
+
+// refusals writes the parts of rejections that a retry returns.
+func (e *enc) refusals(all []ledger.Refusal) {
+	e.uvarint(uint64(len(all)))
+	for _, f := range all {
+		r := f.Rejection
+		for _, s := range []string{f.Benefit, string(r.Code), r.Field, r.Value, r.Limit, r.Message, r.State, r.Currency, r.Address, r.Instead} {
+			e.str(ledger.Cut(s, maxRefusalText))
+		}
+		e.svarint(r.Requested)
+		e.svarint(r.Available)
+		start := len(*e)
+		if e.limitsReached(r.Limits); len(*e)-start > maxRefusalLimitsBytes { // the message still names them
+			*e = (*e)[:start]
+			e.limitsReached(nil)
+		}
+	}
+}
+
+func (d *dec) refusals() (all []ledger.Refusal) {
+	for range d.bounded(order.MaxBenefits) {
+		f := ledger.Refusal{Benefit: d.str(), Rejection: &ledger.Rejection{
+			Code: ledger.Code(d.str()), Field: d.str(), Value: d.str(), Limit: d.str(), Message: d.str(), State: d.str(), Currency: d.str(),
+			Address: d.str(), Instead: d.str(), Requested: d.svarint(), Available: d.svarint(),
+		}}
+		if limits := d.limitsReached(); len(limits) > 0 {
+			f.Rejection.Limits = limits
+		}
+		all = append(all, f)
+	}
+	return all
+}
+
+// reservationInCart is the version of a reservation that a command on a whole order has changed (format 3). It is
+// followed by the fence, and then by the row in one of the other versions.
+const reservationInCart = 16
+
+// cartPrefix writes the prefix of a reservation in a cart.
+func (e *enc) cartPrefix(r *ledger.Reservation) {
+	if r.InCart {
+		e.uvarint(reservationInCart)
+		e.uvarint(r.Fence)
+	}
+}
+
+// readCartPrefix decodes the prefix, if v has one, and returns the rest of v.
+func readCartPrefix(v []byte, r *ledger.Reservation) []byte {
+	if r.InCart, r.Fence = len(v) > 0 && v[0] == reservationInCart, 0; !r.InCart {
+		return v
+	}
+	d := dec{b: v[1:]}
+	r.Fence = d.uvarint()
+	return d.b
+}
+
+func (e *enc) adjustment(a *ledger.Adjustment) {
+	a = cmp.Or(a, &ledger.Adjustment{})
+	e.uvarint(a.Revision)
+	e.uvarint(uint64(a.Entries))
+	e.uvarint(uint64(a.Event))
+	e.flag(a.Discarded)
+	e.grants(a.Payers)
+}
+
+func (d *dec) adjustment() *ledger.Adjustment {
+	a := &ledger.Adjustment{Revision: d.uvarint(), Entries: uint32(d.bounded(math.MaxUint32)), Event: uint32(d.bounded(math.MaxUint32)), Discarded: d.flag()}
+	if payers := d.grants(); len(payers) > 0 {
+		a.Payers = payers
+	}
+	return a
+}

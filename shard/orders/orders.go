@@ -1,0 +1,204 @@
+// Package orders completes commands on whole orders that take more than one transaction. It is not public API.
+//
+// The store answers such a command with the steps of its current phase (see package ledger/order). The executor of
+// this package runs them and sends the command again, until it has a final reply:
+//
+//	HoldOrder ──▶ steps ──▶ HoldOrder ──▶ steps ──▶ HoldOrder ──▶ reply
+//
+// It keeps no state. If it stops, the change is completed by the next command on the order or on one of its
+// benefits, or else by the work scanner through [Executor.Due].
+package orders
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+const (
+	// maxRounds is the number of times that a command is sent. A change needs up to five; the rest are for the
+	// changes of other callers that get in between.
+	maxRounds = 64
+	// maxSteps is the number of steps per call of the next executor.
+	maxSteps = 1000
+)
+
+// Next runs commands. *shard.Executor implements it.
+type Next interface {
+	DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply
+}
+
+// Index lists the orders whose change is overdue. *store.Store implements it.
+type Index interface {
+	DueOrders(ctx context.Context, tenant string, n int) ([]string, error)
+}
+
+// Executor runs commands on the next executor and completes those on whole orders. It is safe for concurrent use.
+type Executor struct {
+	next  Next
+	index Index
+}
+
+// New returns an executor that runs commands on next.
+func New(next Next, index Index) *Executor { return &Executor{next: next, index: index} }
+
+// call is a command that has no final reply yet.
+type call struct {
+	original *ledger.Command
+	reply    *ledger.Reply
+	// sent is the command as last sent. It is a ResumeOrder while a command on one benefit waits for a change.
+	sent ledger.Command
+	// started is set once the command's own change is known to be stored.
+	started bool
+}
+
+// DoAll runs cmds and returns one final reply per command, in order.
+func (e *Executor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
+	replies := e.next.DoAll(ctx, cmds)
+	var open []*call
+	for i := range replies {
+		if pending(&replies[i]) != nil || isCode(replies[i].Err, ledger.OrderPending) {
+			open = append(open, &call{original: &cmds[i], reply: &replies[i], sent: cmds[i]})
+		}
+	}
+	for round := 1; len(open) > 0; round++ {
+		if round == maxRounds {
+			for _, c := range open {
+				c.fail(ledger.OrderIsPending(c.original.Key.Order))
+			}
+			break
+		}
+		open = e.resend(ctx, e.runSteps(ctx, open))
+	}
+	return replies
+}
+
+// runSteps runs the steps that the calls wait for, and prepares the next command of each. It returns the calls that
+// can continue.
+func (e *Executor) runSteps(ctx context.Context, open []*call) []*call {
+	var steps []ledger.Command
+	for _, c := range open {
+		if p := pending(c.reply); p != nil {
+			steps = append(steps, p.Steps...)
+		}
+	}
+	replies := make([]ledger.Reply, 0, len(steps))
+	for part := range slices.Chunk(steps, maxSteps) {
+		replies = append(replies, e.next.DoAll(ctx, part)...)
+	}
+	return slices.DeleteFunc(open, func(c *call) bool {
+		p := pending(c.reply)
+		switch {
+		case p != nil:
+			own := replies[:len(p.Steps)]
+			replies = replies[len(p.Steps):]
+			return !c.report(p, own)
+		case c.reply.Err != nil:
+			c.sent = ledger.ResumeOrder(c.original.Key.Tenant, c.original.Key.Order)
+		default:
+			c.sent = *c.original
+		}
+		return false
+	})
+}
+
+// report adds the replies to the steps p to the next command. It fails the call, and returns false, if a step has no
+// verdict.
+func (c *call) report(p *ledger.PendingSteps, replies []ledger.Reply) bool {
+	c.started = c.started || p.Own
+	c.sent = c.sent.Normalize()
+	cart := *c.sent.Cart
+	cart.Done, cart.Refusals, c.sent.Cart = p.Fence, nil, &cart
+	if p.Via != "" {
+		c.sent.Budget, cart.Via = p.Budget, p.Via
+	}
+	for i := range replies {
+		var r *ledger.Rejection
+		switch err := replies[i].Err; {
+		case err == nil:
+		case isCode(err, ledger.OrderPending): // another caller has ended the phase
+			cart.Done = 0
+		case !errors.As(err, &r), r.Code.SendAgain(), r.Code == ledger.Fenced, r.Code.Info().Class == ledger.ClassDefect:
+			c.fail(err)
+			return false
+		default:
+			cart.Refusals = append(cart.Refusals, ledger.Refusal{Benefit: p.Steps[i].Key.Benefit, Rejection: r})
+		}
+	}
+	return true
+}
+
+// resend sends the next command of each call, and returns the calls that are still open.
+func (e *Executor) resend(ctx context.Context, open []*call) []*call {
+	if len(open) == 0 {
+		return nil
+	}
+	cmds := make([]ledger.Command, len(open))
+	for i, c := range open {
+		cmds[i] = c.sent
+	}
+	for i, r := range e.next.DoAll(ctx, cmds) {
+		*open[i].reply = r
+	}
+	return slices.DeleteFunc(open, func(c *call) bool {
+		switch {
+		case pending(c.reply) != nil, isCode(c.reply.Err, ledger.OrderPending):
+			return false
+		case c.reply.Err != nil:
+			c.fail(c.reply.Err)
+		case c.sent.Op != c.original.Op:
+			return false // the change that it waited for is complete
+		case c.started: // another caller may have completed it
+			c.reply.Result.Replayed = false
+		}
+		return true
+	})
+}
+
+// fail ends a call with an error. Once its change is stored, an error that says "not applied" is no longer true.
+func (c *call) fail(err error) {
+	var r *ledger.Rejection
+	if c.started && errors.As(err, &r) && r.Code.Info().Class == ledger.ClassRetry {
+		err = &ledger.Rejection{
+			Code: ledger.OutcomeUnknown, Message: "the change of the order was interrupted: " + r.Message,
+			RetryAfter: r.RetryAfter, Instead: "send the same request again", Cause: r,
+		}
+	}
+	*c.reply = ledger.Reply{Err: err}
+}
+
+// Due completes up to n overdue changes of a tenant's orders and returns their number. It is a scan.Handler.
+func (e *Executor) Due(ctx context.Context, tenant string, n int) (done int, err error) {
+	ids, err := e.index.DueOrders(ctx, tenant, n)
+	if err != nil || len(ids) == 0 {
+		return 0, err
+	}
+	cmds := make([]ledger.Command, len(ids))
+	for i, id := range ids {
+		cmds[i] = ledger.ResumeOrder(tenant, id)
+	}
+	for i, r := range e.DoAll(ctx, cmds) {
+		if r.Err == nil {
+			done++
+		} else if err == nil {
+			err = fmt.Errorf("complete the change of order %s: %w", ledger.Excerpt(ids[i]), r.Err)
+		}
+	}
+	return done, err
+}
+
+// pending returns the steps that a reply waits for, or nil.
+func pending(r *ledger.Reply) *ledger.PendingSteps {
+	if r.Result.Order == nil {
+		return nil
+	}
+	return r.Result.Order.Pending
+}
+
+func isCode(err error, code ledger.Code) bool {
+	r, ok := err.(*ledger.Rejection) //nolint:errorlint // replies hold rejections as they are
+	return ok && r.Code == code
+}
