@@ -117,22 +117,22 @@ func reclaim(v *View, c *Command, a *Attempt) Decision {
 	return spendAgain(v, c, &n, amount, false)
 }
 
-// spendAgain commits money that had been returned to the available balance, and updates n. A wallet may go into debt
-// for it, because the work was delivered.
+// spendAgain commits money that had been returned to the available balance, and updates n. A charge may put its wallet
+// into debt, because the work was delivered.
 func spendAgain(v *View, c *Command, n *Attempt, amount int64, late bool) Decision {
 	if h := v.Row.holder(n.Number); h != nil {
 		return reject(holdsMoneyRejection(h))
 	}
-	if v.Budget.Kind == KindWallet {
-		var r *Rejection
-		if v, r = v.withLapsed(c, n, amount); r != nil {
-			return reject(r)
-		}
+	v, r := v.withLapsed(c, n, amount)
+	if r != nil {
+		return reject(r)
+	}
+	if c.Key.IsJob() {
 		if d := checkDebtCap(v, v.Row.Attempt(n.Number), amount); d != nil {
 			return *d
 		}
-	} else if amount > v.Bucket.Available {
-		return insufficientFunds(v, amount)
+	} else if d := checkFunds(v, amount, false); d != nil {
+		return *d
 	}
 	n.Leg.Committed += amount
 	n.State = refundState(&n.Leg)

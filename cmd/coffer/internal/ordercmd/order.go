@@ -2,6 +2,7 @@ package ordercmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -63,8 +64,11 @@ func orderOutcome(ctx context.Context, c *cli.Context, s *cli.Server, b benefitA
 
 type orderReserve struct {
 	benefitArgs         `embed:""`
-	Budget              string `help:"Budget to reserve from." required:"" placeholder:"BUDGET"`
-	cli.RequiredAmount  `embed:""`
+	Budget              string `help:"Budget to reserve from." xor:"source" placeholder:"BUDGET"`
+	Wallet              string `help:"Wallet that pays instead of a budget, such as store credit or a gift card." xor:"source" placeholder:"WALLET"`
+	cli.AmountFlags     `embed:""`
+	UpTo                bool          `help:"Treat the amount as a maximum, and hold what the funds and limits allow."`
+	ZeroCost            bool          `help:"Hold no money, but count a use in limits." xor:"amount"`
 	Currency            string        `help:"Currency; must match the budget's (default: the budget's)." placeholder:"BRL"`
 	TTL                 time.Duration `help:"How long the hold lasts." default:"15m" name:"ttl" range:"1ms to 9600h"`
 	Quote               string        `help:"JSON quote file that allocates the benefit to order lines and funders." type:"existingfile" placeholder:"FILE"`
@@ -90,7 +94,36 @@ must add up to the reserved amount:
 
 Examples:
   coffer order reserve o-1001 coupon:SPRING --budget SPRING --amount 12.50 --ttl 15m
-  coffer order reserve o-1002 coupon:SPRING --budget SPRING --amount 12.50 --quote quote.json`
+  coffer order reserve o-1002 coupon:SPRING --budget SPRING --amount 12.50 --quote quote.json
+  coffer order reserve o-1003 gift-card --wallet card-7 --amount 70.00 --up-to
+  coffer order reserve o-1004 shipping --budget SHIPPING --zero-cost --attribute customer=c-17`
+}
+
+// Check requires a budget or wallet, and an amount unless the benefit costs nothing.
+func (o *orderReserve) Check(given map[string]bool) error {
+	switch {
+	case !given["budget"] && !given["wallet"]:
+		return errors.New("--budget is required, or --wallet to pay with store credit or a gift card")
+	case o.ZeroCost:
+		return nil
+	}
+	return cli.RequiredAmount{}.Check(given)
+}
+
+// currency returns the currency of the budget or wallet.
+func (o *orderReserve) currency(ctx context.Context, s *cli.Server) (string, error) {
+	if o.Wallet != "" {
+		got, err := s.GetWallet(ctx, o.Wallet)
+		if err != nil {
+			return "", s.ExplainUnsent("the currency of wallet "+o.Wallet, err)
+		}
+		return got.GetCurrency(), nil
+	}
+	got, err := s.GetBudget(ctx, o.Budget)
+	if err != nil {
+		return "", s.ExplainUnsent("the currency of budget "+o.Budget, err)
+	}
+	return got.GetBudget().GetCurrency(), nil
 }
 
 // Run executes "coffer order reserve".
@@ -104,11 +137,9 @@ func (o *orderReserve) Run(c *cli.Context) error {
 	}
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		if o.Currency == "" {
-			got, err := s.GetBudget(ctx, o.Budget)
-			if err != nil {
-				return s.ExplainUnsent("the currency of budget "+o.Budget, err)
+			if o.Currency, err = o.currency(ctx, s); err != nil {
+				return err
 			}
-			o.Currency = got.Budget.Currency
 		}
 		s.KnownCurrency = o.Currency
 		amount, err := o.MinorUnits(o.Currency)
@@ -116,7 +147,7 @@ func (o *orderReserve) Run(c *cli.Context) error {
 			return err
 		}
 		req := &cofferv1.ReserveRequest{
-			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, Budget: o.Budget,
+			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, Budget: o.Budget, Wallet: o.Wallet, UpTo: o.UpTo, ZeroCost: o.ZeroCost,
 			AmountMinor: amount, Currency: o.Currency, Ttl: durationpb.New(o.TTL), Quote: quote, Attributes: o.Attribute, CorrelationId: o.Correlation,
 		}
 		if o.DryRun {
@@ -133,7 +164,8 @@ func (o *orderReserve) Run(c *cli.Context) error {
 type orderCommit struct {
 	benefitArgs         `embed:""`
 	cli.AmountFlags     `embed:""`
-	Partial             bool   `help:"Keep the rest reserved for further commits."`
+	Partial             bool   `help:"Keep the rest reserved for further commits." xor:"mode"`
+	Increase            bool   `help:"Spend the amount in addition on a benefit that is already paid, without a second use. Requires --payment." xor:"mode"`
 	Payment             string `help:"Payment ID that distinguishes a reservation's commits. Each ID commits once." placeholder:"ID"`
 	Quote               string `help:"JSON quote file for the actual purchase; replaces the quote of the reserve." type:"existingfile" placeholder:"FILE"`
 	cli.CorrelationFlag `embed:""`
@@ -156,12 +188,16 @@ lines must add up to the total committed, including this commit. See "coffer ord
 Examples:
   coffer order commit o-1001 coupon:SPRING
   coffer order commit o-1002 coupon:SPRING --amount 10.00 --quote quote.json
-  coffer order commit o-1001 coupon:SPRING --amount 4.00 --partial --payment p-1`
+  coffer order commit o-1001 coupon:SPRING --amount 4.00 --partial --payment p-1
+  coffer order commit o-1001 coupon:SPRING --amount 2.00 --increase --payment p-2`
 }
 
-// Check requires an amount with --partial.
+// Check requires an amount with --partial and --increase, and an ID with --increase.
 func (o *orderCommit) Check(given map[string]bool) error {
-	if o.Partial {
+	if o.Increase && !given["payment"] {
+		return errors.New("--increase requires --payment, an ID that makes it safe to retry")
+	}
+	if o.Partial || o.Increase {
 		return cli.RequiredAmount{}.Check(given)
 	}
 	return nil
@@ -180,7 +216,7 @@ func (o *orderCommit) Run(c *cli.Context) error {
 		}
 		req := &cofferv1.CommitRequest{
 			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, AmountMinor: amount,
-			Partial: o.Partial, PaymentId: o.Payment, Quote: quote, CorrelationId: o.Correlation,
+			Partial: o.Partial, Increase: o.Increase, PaymentId: o.Payment, Quote: quote, CorrelationId: o.Correlation,
 		}
 		if o.DryRun {
 			return display.Preview(ctx, c, s, req)

@@ -28,7 +28,8 @@ func (orderReverse) Help() string {
 	return `A refund requires an amount or --all. With --all, the command reads the reservation and
 refunds the committed amount that is not yet refunded; a refund ID that was already used
 keeps its original amount. A concurrent refund may cause --all to be rejected or to leave a
-remainder, but never to refund too much.
+remainder, but never to refund too much. For a zero-cost benefit, --all returns the use to
+its limits.
 
 A benefit that was reserved with a quote can be refunded by order line, for the amount paid
 on the returned units.
@@ -64,6 +65,7 @@ func (o *orderReverse) Run(c *cli.Context) error {
 		}
 		req := &cofferv1.ReverseRequest{
 			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, RefundId: o.Refund, AmountMinor: amount, Lines: lines, CorrelationId: o.Correlation,
+			ZeroCost: o.All && amount == 0,
 		}
 		if o.DryRun {
 			return display.Preview(ctx, c, s, req)
@@ -103,7 +105,7 @@ func (o *orderReverse) amount(ctx context.Context, s *cli.Server) (int64, error)
 		}
 	}
 	left := a.GetCommittedMinor() - a.GetReversedMinor()
-	if left <= 0 {
+	if zeroCost := a.GetAmountMinor() == 0 && a.GetCommittedMinor() == 0 && a.GetCurrency() != ""; left <= 0 && !zeroCost {
 		return 0, fmt.Errorf("order %s has nothing to refund for benefit %s in attempt %d: committed %s, refunded %s", o.Order, o.Benefit, o.Attempt,
 			terminal.Money(a.GetCommittedMinor(), a.GetCurrency()), terminal.Money(a.GetReversedMinor(), a.GetCurrency()))
 	}
