@@ -1,9 +1,9 @@
-# Coffer with the embedded store: one static program, and the certificates that it needs to
-# call others. Build from the repository's root:
+# Coffer with the embedded store: a static binary and the CA certificates for outbound
+# calls. Build from the repository's root:
 #
 #   docker build -f deploy/Dockerfile -t coffer .
 #
-# fdb/Dockerfile makes the image for a FoundationDB cluster.
+# fdb/Dockerfile builds the image for a FoundationDB cluster.
 ARG GO_VERSION=1.26
 FROM golang:${GO_VERSION}-bookworm AS build
 WORKDIR /src

@@ -1,11 +1,11 @@
-# Configuration of a node in a container; what is not here has its default (coffer serve
+# Configuration of a node in a container; omitted settings have their defaults (coffer serve
 # --print-config). Mount your own over it, or set COFFER_… variables.
 #
-# The address is the container's, so the node does not start before you say how calls are
-# protected: tls.cert_file and tls.key_file, or COFFER_INSECURE=true where the port is
-# published to this machine alone.
+# The node listens on a non-loopback address, so it starts only with tls.cert_file and
+# tls.key_file, or with COFFER_INSECURE=true if the port is published only on the host's
+# loopback address.
 listen: 0.0.0.0:7420
-# For the health check, which answers also where callers have taken all connections.
+# For the health check, which must work even when clients use all connections.
 operator_listen: 127.0.0.1:7419
 store: /var/lib/coffer/store
 node_id: coffer

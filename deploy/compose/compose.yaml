@@ -1,10 +1,10 @@
-# Three FoundationDB processes, each a coordinator, and three nodes of Coffer on
-# one machine: to try the cluster out, not to keep money in. The processes share
-# a disk and a kernel; deploy/fdb says what a real cluster looks like.
+# Three FoundationDB processes, each a coordinator, and three Coffer nodes on
+# one machine. For evaluation only: the processes share a disk and a kernel.
+# See deploy/fdb for production configurations.
 #
 #   FDB_SHA256=… docker compose -f deploy/compose/compose.yaml up --build
 #
-# The nodes answer on 127.0.0.1:7421, 7422 and 7423.
+# The nodes listen on 127.0.0.1:7421, 7422 and 7423.
 name: coffer
 
 x-fdb: &fdb
@@ -29,7 +29,7 @@ x-coffer: &coffer
     configure:
       condition: service_completed_successfully
   # The client library rewrites the cluster file when coordinators change, so
-  # each node has its own copy, where it may write.
+  # each node has its own writable copy.
   entrypoint: ["/bin/sh", "-ec", "cp -n /etc/coffer/fdb.cluster /var/lib/coffer/fdb.cluster; exec coffer serve --config /etc/coffer/coffer.yaml"]
   healthcheck:
     test: ["CMD", "coffer", "health", "--config", "/etc/coffer/coffer.yaml"]
@@ -52,7 +52,7 @@ services:
     volumes: ["fdb3:/var/fdb/data"]
     networks: {cluster: {ipv4_address: 172.30.74.13}}
 
-  # Configures the database once. On one that is configured it changes nothing.
+  # Configures the database. It has no effect if the database is already configured.
   configure:
     <<: *fdb
     restart: on-failure

@@ -3,8 +3,8 @@
 #   docker build -f deploy/fdb/Dockerfile --build-arg FDB_SHA256=… -t coffer:fdb .
 #
 # FDB_SHA256 is the checksum of foundationdb-clients_${FDB_VERSION}-1_amd64.deb
-# at https://github.com/apple/foundationdb/releases, published there beside the
-# package. It has no default: whoever builds decides which package to trust.
+# at https://github.com/apple/foundationdb/releases, published next to the
+# package. It has no default, so that you choose which package to trust.
 ARG GO_VERSION=1.26
 ARG DEBIAN=bookworm
 

@@ -8,7 +8,7 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: No node of Coffer answers Prometheus.
+          summary: Prometheus cannot scrape any Coffer node.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffersilent
 
       - alert: CofferNoLeader
@@ -16,7 +16,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: No node leads, so expired holds do not return and ledgers are not proved.
+          summary: The cluster has no leader, so expired holds are not released and ledgers are not verified.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffernoleader
 
       - alert: CofferMoneyOverdue
@@ -24,14 +24,14 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: Money has been due back in its budget for {{ $value | humanizeDuration }}.
+          summary: The release of an expired hold is overdue by {{ $value | humanizeDuration }}.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffermoneyoverdue
 
       - alert: CofferLedgerDiffers
         expr: coffer_integrity_differences > 0 and coffer_leader == 1
         labels: {severity: page}
         annotations:
-          summary: A ledger does not agree with itself in {{ $value }} places; the log of {{ $labels.instance }} names them.
+          summary: The integrity scanner found {{ $value }} ledger inconsistencies; see the log of {{ $labels.instance }}.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferledgerdiffers
 
       - alert: CofferLedgerUnproved
@@ -39,7 +39,7 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: The last complete look at the ledgers began {{ $value | humanizeDuration }} ago.
+          summary: The last completed integrity pass began {{ $value | humanizeDuration }} ago.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferledgerunproved
 
       - alert: CofferScannerFails
@@ -54,28 +54,28 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: For {{ $value | humanizeDuration }} not all orders were compared with what is said of them.
+          summary: Order reconciliation has had a backlog for {{ $value | humanizeDuration }}.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferordersnotcompared
 
       - alert: CofferArchiveFails
         expr: increase(coffer_archive_failed_passes_total[1h]) > 10
         labels: {severity: ticket}
         annotations:
-          summary: Old entries do not get from {{ $labels.instance }} to the archive.
+          summary: Archiving is failing on {{ $labels.instance }}.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferarchivefails
 
       - alert: CofferOrdersGone
         expr: increase(coffer_archive_gone_total[1h]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $value | humanize }} commands came after their orders had left for the archive."
+          summary: "{{ $value | humanize }} commands were rejected because their orders had been archived."
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferordersgone
 
       - alert: CofferDiskFaults
         expr: increase(coffer_kv_read_faults_total[10m]) > 0
         labels: {severity: page}
         annotations:
-          summary: The disk of {{ $labels.instance }} does not give what the store has on it.
+          summary: Disk reads are failing on {{ $labels.instance }}.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferdiskfaults
 
       - alert: CofferStoreSlow
@@ -83,14 +83,14 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: One command in a hundred takes longer than {{ $value | humanizeDuration }}.
+          summary: The p99 command latency is {{ $value | humanizeDuration }}.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferstoreslow
 
       - alert: CofferBenefitsSkipped
         expr: sum by (job) (increase(coffer_skipped_benefits_total[10m])) > 0
         labels: {severity: page}
         annotations:
-          summary: Orders go without their benefit, since the store was not available.
+          summary: Benefits were skipped because the store was unavailable.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferbenefitsskipped
 
       - alert: CofferOverloaded
@@ -98,7 +98,7 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: Nodes refuse {{ $value | humanize }} commands a second because they are full.
+          summary: Nodes are rejecting {{ $value | humanize }} commands per second because they are overloaded.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferoverloaded
 
       - alert: CofferTenantAtLimit
@@ -106,7 +106,7 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: A tenant sends {{ $value | humanize }} commands a second more than its part of a node.
+          summary: Nodes are rejecting {{ $value | humanize }} commands per second because a tenant is over its limit.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffertenantatlimit
 
       - alert: CofferSinkBehind
@@ -121,14 +121,14 @@ groups:
         expr: sum by (job, tenant, sink) (increase(coffer_sink_parked_total[1h])) > 0
         labels: {severity: ticket}
         annotations:
-          summary: The receiver of sink {{ $labels.sink }} of tenant {{ $labels.tenant }} refuses events.
+          summary: The receiver of sink {{ $labels.sink }} of tenant {{ $labels.tenant }} is rejecting events.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffereventsparked
 
       - alert: CofferMoneyWrong
         expr: max by (job, kind) (coffer_cases_open{severity="critical"}) > 0
         labels: {severity: page}
         annotations:
-          summary: Money is wrong, or the ledger is, in {{ $value }} cases of kind {{ $labels.kind }}.
+          summary: "{{ $value }} critical cases of kind {{ $labels.kind }} are open."
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffermoneywrong
 
       - alert: CofferCasesWait
@@ -136,7 +136,7 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $value }} cases of kind {{ $labels.kind }} wait for a person."
+          summary: "{{ $value }} cases of kind {{ $labels.kind }} need manual review."
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffercaseswait
 
       - alert: CofferPaymentsUnknown
@@ -144,7 +144,7 @@ groups:
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: Nobody knows what became of {{ $value }} payments of tenant {{ $labels.tenant }} through {{ $labels.channel }}.
+          summary: "{{ $value }} payments of tenant {{ $labels.tenant }} on channel {{ $labels.channel }} have an unknown outcome."
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferpaymentsunknown
 
       - alert: CofferCallersUnusual
@@ -152,7 +152,7 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $value }} tenants or customers send more commands than usual that are nothing new: {{ $labels.kind }}."
+          summary: "{{ $value }} tenants or customers are sending more duplicate commands than usual: {{ $labels.kind }}."
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffercallersunusual
 
       - alert: CofferClockJumped
@@ -167,5 +167,5 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: The store is a copy that sends nothing to others.
+          summary: The store is a restored copy in standby and makes no outbound calls.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferstorequiet

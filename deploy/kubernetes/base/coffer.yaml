@@ -1,7 +1,7 @@
-# What is not here has its default (coffer serve --print-config).
+# Omitted settings have their defaults (coffer serve --print-config).
 listen: 0.0.0.0:7420
-# Probes and Prometheus have an address of their own, which answers also where callers have
-# taken all connections.
+# Probes and Prometheus use a separate address, which stays reachable when clients
+# use all connections.
 operator_listen: 0.0.0.0:7419
 store: /var/lib/coffer/store
 tls:
@@ -11,6 +11,6 @@ tokens: /etc/coffer/tokens/tokens.yaml
 log:
   format: json
 shutdown:
-  # Until no Service sends calls here any more.
+  # Allows time for the pod to be removed from all Services.
   delay: 5s
   timeout: 20s

@@ -3,7 +3,7 @@ kind: StatefulSet
 metadata:
   name: coffer
 spec:
-  # The embedded store belongs to one process. More nodes need a store that they share.
+  # The embedded store belongs to one process. Multiple nodes require FoundationDB.
   replicas: 1
   serviceName: coffer-nodes
   template:
@@ -32,7 +32,7 @@ spec:
           ports:
             - {name: api, containerPort: 7420}
             - {name: operators, containerPort: 7419}
-          # It is started as soon as its store has recovered, which takes longer after a kill.
+          # Startup completes once the store has recovered, which takes longer after a crash.
           startupProbe:
             httpGet: {scheme: HTTPS, port: operators, path: /healthz}
             periodSeconds: 2
@@ -48,7 +48,7 @@ spec:
             timeoutSeconds: 4
           resources:
             requests: {cpu: "1", memory: 1Gi}
-            # No limit of processors: a node that is throttled holds up every caller.
+            # No CPU limit: a throttled node delays every client.
             limits: {memory: 1Gi}
           securityContext:
             allowPrivilegeEscalation: false
@@ -60,7 +60,7 @@ spec:
             - {name: tmp, mountPath: /tmp}
             - {name: config, mountPath: /etc/coffer/coffer.yaml, subPath: coffer.yaml, readOnly: true}
             - {name: tls, mountPath: /etc/coffer/tls, readOnly: true}
-            # The directory, and no file of it: so a change of the secret reaches the node.
+            # Mount the directory rather than a subPath, so that the node sees updates to the secret.
             - {name: tokens, mountPath: /etc/coffer/tokens, readOnly: true}
       volumes:
         - name: tmp

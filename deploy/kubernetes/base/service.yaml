@@ -6,7 +6,7 @@ spec:
   ports:
     - {name: api, port: 7420, targetPort: api}
 ---
-# Gives each node a name of its own, by which the others reach it.
+# Gives each node a stable DNS name for its peers.
 apiVersion: v1
 kind: Service
 metadata:

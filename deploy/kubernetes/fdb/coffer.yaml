@@ -1,15 +1,15 @@
-# What is not here has its default (coffer serve --print-config).
+# Omitted settings have their defaults (coffer serve --print-config).
 listen: 0.0.0.0:7420
-# Probes and Prometheus have an address of their own, which answers also where callers have
-# taken all connections.
+# Probes and Prometheus use a separate address, which stays reachable when clients
+# use all connections.
 operator_listen: 0.0.0.0:7419
 store: fdb:/var/lib/coffer/fdb.cluster
 tls:
   cert_file: /etc/coffer/tls/tls.crt
   key_file: /etc/coffer/tls/tls.key
 tokens: /etc/coffer/tokens/tokens.yaml
-# Nodes find each other by the names that the Service coffer-nodes gives them. Each has the
-# name of its pod as its id, and its own cluster.advertise from nodes.yaml.
+# Nodes find each other by their DNS names in the Service coffer-nodes. A node's ID is
+# its pod name, and nodes.yaml sets its cluster.advertise.
 cluster:
   peers: coffer-0=coffer-0.coffer-nodes:7421,coffer-1=coffer-1.coffer-nodes:7421,coffer-2=coffer-2.coffer-nodes:7421
   raft_listen: 0.0.0.0:7421
@@ -18,6 +18,6 @@ cluster:
 log:
   format: json
 shutdown:
-  # Until no Service sends calls here any more.
+  # Allows time for the pod to be removed from all Services.
   delay: 5s
   timeout: 20s

@@ -1,4 +1,4 @@
-# Two of three nodes elect a leader.
+# Leader election requires two of the three nodes.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -1,5 +1,5 @@
-# Three nodes over the FoundationDB cluster that its operator has made under the name
-# coffer-fdb. The image is that of deploy/fdb/Dockerfile.
+# Three nodes on the cluster coffer-fdb, which the FoundationDB Kubernetes operator
+# manages. The image is built from deploy/fdb/Dockerfile.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

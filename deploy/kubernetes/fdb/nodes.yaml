@@ -7,7 +7,7 @@ spec:
   template:
     spec:
       # The client library rewrites the cluster file when coordinators change, so each node
-      # has its own copy, where it may write.
+      # has its own writable copy.
       initContainers:
         - name: cluster-file
           image: coffer
