@@ -258,7 +258,7 @@ func (f *Fact) validateLines(rule *rule) *ledger.Rejection {
 	case n > 0 && f.Kind.isJob():
 		return invalid("lines", fmt.Sprint(n), "none for a job", "is not valid for "+f.Kind.String())
 	case n == 0 && rule.amount == amountRequired:
-		return invalid("lines", "0", "the benefits that the refund is for, each with its amount", "must not be empty")
+		return invalid("lines", "0", "the benefits that the refund is for, each with its amount", "is below the minimum count")
 	}
 	seen := map[Line]bool{}
 	for i, l := range f.Lines {

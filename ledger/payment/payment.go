@@ -64,7 +64,7 @@ type Transfer struct {
 type Doubt struct {
 	Result Result
 	Amount int64
-	// Currency is set only if the reported amount could not be applied (see setAside). It is the payment's currency,
+	// Currency is set only if the reported amount could not be applied (see recordUnapplied). It is the payment's currency,
 	// unless the amount comes from a booking in another currency.
 	Currency string
 	At       time.Time

@@ -132,7 +132,7 @@ func (b *Book) apply(p *Payment, refund *Refund, e effect, r *Report) {
 	if e.standing == Applied || e.standing == Agrees {
 		t.Ref = cmp.Or(r.Ref, t.Ref)
 	}
-	unapplied := t.Doubt.Currency == p.Currency // the doubt concerns an amount that could not be applied; see setAside
+	unapplied := t.Doubt.Currency == p.Currency // the doubt concerns an amount that could not be applied; see recordUnapplied
 	if fromStatement := r.Source == ByStatement && t.Doubt.Currency == ""; e.standing == Applied && !unapplied || e.standing == Agrees && fromStatement || r.Source == ByPerson {
 		t.Doubt = Doubt{}
 	}

@@ -131,7 +131,7 @@ func TestStuckSaga(t *testing.T) {
 	b.open("cases").has(t, "Saga stuck", "o-9/payment", "The cancel was given up: the card has expired")
 	b.open("case?id=SAGA_STUCK/o-9/payment").has(t, `href="saga?id=o-9"`, "The saga")
 	b.open("saga?id=o-9").has(t, "Settle…")
-	b.fill(b.open("settle-saga?id=o-9&step=payment"), "reason", "paid back by hand").has(t, "The step is settled.", "Payment is undone: paid back by hand", "All is undone")
+	b.fill(b.open("settle-saga?id=o-9&step=payment"), "reason", "paid back by hand").has(t, "The step is settled.", "Payment is undone: paid back by hand", "All steps are undone")
 	b.open("cases?state=closed").has(t, "o-9/payment", "paid back by hand")
 }
 
@@ -174,7 +174,7 @@ func TestActions(t *testing.T) {
 		{"stop-saga?id=o-1", []string{"reason", "the van is away"}, []string{"The saga has stopped.", "The saga was stopped: the van is away", "Resume…"}},
 		{"resume-saga?id=o-1", nil, []string{"The saga goes on."}},
 		{"retry-saga?id=o-1", nil, []string{"The saga is tried again."}},
-		{"compensate-saga?id=o-1", []string{"reason", "he left"}, []string{"undone because he left", "All is undone"}},
+		{"compensate-saga?id=o-1", []string{"reason", "he left"}, []string{"undone because he left", "All steps are undone"}},
 		{"discard?queue=mail&id=mail-2", []string{"reason", "he has left"}, []string{"The job was given up."}},
 	} {
 		b.fill(b.open(tc.confirm), tc.values...).has(t, tc.says...)

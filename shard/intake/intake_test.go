@@ -359,7 +359,7 @@ func TestSubmitRefusesOneByOne(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if code(got[0].Err) != ledger.InvalidArgument || !strings.Contains(got[0].Err.Error(), "lines 0 are missing") {
+	if code(got[0].Err) != ledger.InvalidArgument || !strings.Contains(got[0].Err.Error(), "lines 0 is below the minimum count") {
 		t.Errorf("%v", got[0].Err)
 	}
 	if got[1].Err != nil || got[1].Replayed || got[2].Err != nil || !got[2].Replayed || got[2].State != fact.Applied {

@@ -33,7 +33,7 @@ func TestCancellationAfterPartWasPaid(t *testing.T) {
 	cancelled := makeFact(fact.OrderCancelled, "o", "")
 	b.submit(cancelled)
 	b.money(85, 0, 15, 0)
-	b.wantState(cancelled, fact.Pending, "needs a refund")
+	b.wantState(cancelled, fact.Pending, "requires a full refund")
 	b.submit(makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 15)))
 	b.wantState(cancelled, fact.Applied, "")
 	b.money(100, 0, 15, 15)
