@@ -23,33 +23,51 @@ func isFinal(b *ledger.Budget, at, now time.Time) bool {
 // cutoff. Every transaction that writes an entry reads the budget's row, so in-flight ones conflict with this update
 // and retry.
 func (s *Views) Finalize(ctx context.Context, id ledger.BudgetID, cutoff time.Time) error {
-	final := cutoff.Add(cutoffGrain - 1).UTC().Truncate(cutoffGrain)
-	if r := s.checkCutoff(cutoff, final); r != nil {
-		return r
-	}
-	alreadyFinal, now := final.UnixMilli() <= 0, s.db.Now() // no entry predates the Unix epoch
-	err := s.db.Read(ctx, func(r kv.Reader) error {
-		b, err := BudgetIn(r.Get(s.keys.Budget(id)), id)
-		alreadyFinal = alreadyFinal || (err == nil && isFinal(b, final, now))
-		return err
-	})
-	if err != nil || alreadyFinal {
+	if err := s.CheckCutoff(cutoff); err != nil {
 		return err
 	}
-	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		b, err := BudgetIn(tx.Get(s.keys.Budget(id)), id)
-		if err != nil || isFinal(b, final, now) {
-			return err
+	b, err := s.Definition(ctx, id)
+	if err == nil {
+		_, err = s.FinalizeAll(ctx, []Budget{{Budget: *b}}, cutoff)
+	}
+	return err
+}
+
+// FinalizeAll is like Finalize for budgets that the caller has read, in at most one transaction. The cutoff must have
+// passed [Views.CheckCutoff]. stale reports that some budget was not yet final when it was read, so its buckets may
+// since have gained entries up to the cutoff.
+func (s *Views) FinalizeAll(ctx context.Context, budgets []Budget, cutoff time.Time) (stale bool, err error) {
+	final, now := finalTime(cutoff), s.db.Now()
+	var open []ledger.BudgetID
+	for i := range budgets {
+		if b := &budgets[i].Budget; final.UnixMilli() > 0 && !isFinal(b, final, now) { // no entry predates the Unix epoch
+			open = append(open, b.ID)
 		}
-		b.Final = final
-		tx.Set(s.keys.Budget(id), schema.EncodeBudget(b))
-		return nil
+	}
+	if len(open) == 0 {
+		return false, nil
+	}
+	return true, s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		return db.Interleave(tx, len(open), func(r kv.Reader, i int) error {
+			key := s.keys.Budget(open[i])
+			b, err := BudgetIn(r.Get(key), open[i])
+			if err == nil && !isFinal(b, final, now) {
+				b.Final = final
+				tx.Set(key, schema.EncodeBudget(b))
+			}
+			return err
+		})
 	})
 }
 
-// checkCutoff rejects a cutoff until final, the cutoff rounded up to a whole second, has passed.
-func (s *Views) checkCutoff(cutoff, final time.Time) *ledger.Rejection {
-	now := s.db.Clock().UTC()
+// finalTime rounds a cutoff up to a whole second.
+func finalTime(cutoff time.Time) time.Time {
+	return cutoff.Add(cutoffGrain - 1).UTC().Truncate(cutoffGrain)
+}
+
+// CheckCutoff returns a *ledger.Rejection until the cutoff, rounded up to a whole second, has passed.
+func (s *Views) CheckCutoff(cutoff time.Time) error {
+	now, final := s.db.Clock().UTC(), finalTime(cutoff)
 	r := &ledger.Rejection{
 		Field: "cutoff_time", Value: cutoff.UTC().Format(time.RFC3339Nano),
 		Limit: "up to " + now.Truncate(cutoffGrain).Format(time.RFC3339Nano),

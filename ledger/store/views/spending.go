@@ -19,64 +19,89 @@ import (
 // searchesPerTx limits the time searches per transaction when several buckets share one.
 const searchesPerTx = 100
 
-// Spending returns a budget's total balances at each of the given times, which must be ascending. The buckets are read
-// in several transactions, and values for the last second or two may still change.
-//
-// Each interval in which a bucket changed costs a search of its blocks. Older times are read from the archive, and an
-// unreadable file yields GONE.
+// Position is a point in a bucket's ledger: the last entry up to some time, or 0, and the balances after it.
+type Position struct {
+	Seq uint64
+	ledger.Balances
+}
+
+// Spending returns a budget's total balances at each of the given times; see [Views.Positions]. Values for the last
+// second or two may still change.
 func (s *Views) Spending(ctx context.Context, id ledger.BudgetID, at []time.Time) (*ledger.Budget, []ledger.Balances, error) {
 	view, err := s.Budget(ctx, id)
 	if err != nil {
 		return nil, nil, err
 	}
-	parts := make([][]ledger.Balances, len(view.Buckets))
-	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(db.MaxParallel)
-	perTx := max(1, min(len(parts)/db.MaxParallel, searchesPerTx/max(1, len(at))))
-	for from := 0; from < len(parts); from += perTx {
-		to := min(from+perTx, len(parts))
-		g.Go(func() error { return s.bucketsSpending(ctx, view.Buckets[from:to], at, parts[from:to]) })
-	}
-	if err := g.Wait(); err != nil {
+	parts, err := s.Positions(ctx, view.Buckets, at)
+	if err != nil {
 		return nil, nil, err
 	}
-	sum := make([]ledger.Balances, len(at))
+	sum, err := Totals(id, parts, len(at))
+	return &view.Budget, sum, err
+}
+
+// Totals adds up the positions of a budget's buckets at each of n times.
+func Totals(id ledger.BudgetID, parts [][]Position, n int) ([]ledger.Balances, error) {
+	sum := make([]ledger.Balances, n)
 	for _, part := range parts {
 		for i := range sum {
 			var ok bool
-			if sum[i], ok = sum[i].Add(part[i]); !ok {
-				return nil, nil, schema.Corrupt("budget "+id.String(), errors.New("the sum of its buckets overflows"))
+			if sum[i], ok = sum[i].Add(part[i].Balances); !ok {
+				return nil, schema.Corrupt("budget "+id.String(), errors.New("the sum of its buckets overflows"))
 			}
 		}
 	}
-	return &view.Budget, sum, nil
+	return sum, nil
 }
 
-// bucketsSpending sets parts[i] to the balances of buckets[i] at each time.
-func (s *Views) bucketsSpending(ctx context.Context, buckets []ledger.Bucket, at []time.Time, parts [][]ledger.Balances) error {
-	begins := make([]schema.Begin, len(buckets))
+// Positions returns the position of each bucket at each of the given times, which must be ascending. The buckets are
+// read in several transactions.
+//
+// Each interval in which a bucket changed costs a search of its blocks. Older times are read from the archive, and an
+// unreadable file yields GONE.
+func (s *Views) Positions(ctx context.Context, buckets []ledger.Bucket, at []time.Time) ([][]Position, error) {
+	parts := make([][]Position, len(buckets))
+	var changed []int // buckets with entries after the first time
+	for i := range buckets {
+		b := &buckets[i]
+		if parts[i] = slices.Repeat([]Position{{b.Seq, b.Balances}}, len(at)); len(at) > 0 && b.Time.After(at[0]) {
+			changed = append(changed, i)
+		}
+	}
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(db.MaxParallel)
+	for group := range slices.Chunk(changed, max(1, min(len(changed)/db.MaxParallel, searchesPerTx/max(1, len(at))))) {
+		g.Go(func() error { return s.searchPositions(ctx, buckets, group, at, parts) })
+	}
+	return parts, g.Wait()
+}
+
+// searchPositions sets parts[i] to the position of buckets[i] at each time, for each i in group.
+func (s *Views) searchPositions(ctx context.Context, buckets []ledger.Bucket, group []int, at []time.Time, parts [][]Position) error {
+	begins := make([]schema.Begin, len(group))
 	err := s.db.Read(ctx, func(r kv.Reader) error {
-		return db.Interleave(r, len(buckets), func(r kv.Reader, i int) error {
-			search, err := s.newSearch(r, buckets[i].ID, buckets[i].Seq)
+		return db.Interleave(r, len(group), func(r kv.Reader, j int) error {
+			b := &buckets[group[j]]
+			search, err := s.newSearch(r, b.ID, b.Seq)
 			if err == nil {
-				begins[i] = search.begin
-				parts[i], err = search.spending(r, buckets[i].Balances, at)
+				begins[j] = search.begin
+				parts[group[j]], err = search.spending(r, b.Balances, at)
 			}
 			return err
 		})
 	})
-	for i := 0; err == nil && i < len(buckets); i++ {
-		if begins[i].Seq > 0 {
-			archived, _ := slices.BinarySearchFunc(at, begins[i].Time, time.Time.Compare)
+	for j := 0; err == nil && j < len(group); j++ {
+		if i := group[j]; begins[j].Seq > 0 {
+			archived, _ := slices.BinarySearchFunc(at, begins[j].Time, time.Time.Compare)
 			err = s.archivedSpending(ctx, buckets[i].ID, at[:archived], parts[i])
 		}
 	}
 	return err
 }
 
-// spending returns the bucket's balances at each time. current holds those after its last entry.
-func (t *timeSearch) spending(r kv.Reader, current ledger.Balances, at []time.Time) ([]ledger.Balances, error) {
-	out := slices.Repeat([]ledger.Balances{current}, len(at))
+// spending returns the bucket's position at each time. current holds the balances after its last entry.
+func (t *timeSearch) spending(r kv.Reader, current ledger.Balances, at []time.Time) ([]Position, error) {
+	out := slices.Repeat([]Position{{t.head, current}}, len(at))
 	if t.head <= t.begin.Seq {
 		return out, nil
 	}
@@ -88,15 +113,16 @@ func (t *timeSearch) spending(r kv.Reader, current ledger.Balances, at []time.Ti
 	return out, db.Interleave(r, earlier, func(r kv.Reader, i int) error {
 		next, err := t.firstSince(r, at[i].UnixMilli()+1)
 		if err == nil {
-			out[i], err = t.balancesAfter(r, next-1)
+			out[i].Seq = next - 1
+			out[i].Balances, err = t.balancesAfter(r, next-1)
 		}
 		return err
 	})
 }
 
-// archivedSpending fills in a bucket's balances at times before its last archived entry. It opens only the files that
+// archivedSpending fills in a bucket's positions at times before its last archived entry. It opens only the files that
 // cover one of the times.
-func (s *Views) archivedSpending(ctx context.Context, id ledger.BucketID, at []time.Time, out []ledger.Balances) error {
+func (s *Views) archivedSpending(ctx context.Context, id ledger.BucketID, at []time.Time, out []Position) error {
 	for entry := uint64(1); len(at) > 0; {
 		var f *schema.ArchiveFile
 		err := s.db.Read(ctx, func(r kv.Reader) (err error) {
@@ -143,8 +169,8 @@ func (s *Views) fileContaining(r kv.Reader, id ledger.BucketID, entry uint64) (*
 	return f, err
 }
 
-// spendingFromFile fills in a bucket's balances at times before the end of one file.
-func (s *Views) spendingFromFile(ctx context.Context, number uint64, cut *archive.Cut, at []time.Time, out []ledger.Balances) error {
+// spendingFromFile fills in a bucket's positions at times before the end of one file.
+func (s *Views) spendingFromFile(ctx context.Context, number uint64, cut *archive.Cut, at []time.Time, out []Position) error {
 	reader := s.ReadArchive()
 	defer reader.Close()
 	file, err := reader.File(ctx, number)
@@ -162,7 +188,7 @@ func (s *Views) spendingFromFile(ctx context.Context, number uint64, cut *archiv
 			return schema.Corrupt("archived block", err)
 		}
 		for ; i < len(at) && at[i].Before(b.Time); i++ {
-			out[i] = balances
+			out[i] = Position{b.First - 1, balances}
 		}
 		if i == len(at) {
 			break

@@ -1,0 +1,102 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// MaxMonths is the largest number of months in one report.
+const MaxMonths = 120
+
+// monthLayout is the format of a month's name.
+const monthLayout = "2006-01"
+
+// Period is a time range in whole milliseconds. Both bounds are inclusive.
+type Period struct {
+	// From is zero if the period starts with the ledger.
+	From, Cutoff time.Time
+	// Zone is the time zone of calendar days and months.
+	Zone *time.Location
+}
+
+// ParsePeriod returns the period from start through end. Each is a month (2026-04), a day (2026-04-15), an RFC 3339
+// time or empty. zone is an IANA name, or empty for UTC. The cutoff is now if end is empty or is a month or day that
+// has not ended.
+func ParsePeriod(start, end, zone string, now time.Time) (Period, *ledger.Rejection) {
+	loc, err := time.LoadLocation(zone)
+	if err != nil || loc == time.Local {
+		return Period{}, ledger.Invalid("time_zone", ledger.Excerpt(zone), "an IANA name such as America/Sao_Paulo", "is not a known time zone")
+	}
+	p := Period{Cutoff: now, Zone: loc}
+	var r *ledger.Rejection
+	if start != "" {
+		if p.From, _, r = p.bounds("period_start", start); r != nil {
+			return Period{}, r
+		}
+	}
+	if end != "" {
+		var next time.Time
+		if p.Cutoff, next, r = p.bounds("period_end", end); r != nil {
+			return Period{}, r
+		}
+		if !next.IsZero() {
+			p.Cutoff = earlier(next.Add(-time.Millisecond), now)
+		}
+	}
+	if p.From.After(p.Cutoff) {
+		return Period{}, ledger.Invalid("period_start", start, "up to "+p.Cutoff.In(loc).Format(time.RFC3339), "is after the end of the period")
+	}
+	return p, nil
+}
+
+// bounds returns the first instant of a month or day and that of the next one. For a time, next is zero.
+func (p Period) bounds(field, text string) (first, next time.Time, r *ledger.Rejection) {
+	for layout, unit := range map[string]ledger.Period{monthLayout: ledger.PerMonth, time.DateOnly: ledger.PerDay, time.RFC3339: ledger.Ever} {
+		t, err := time.Parse(layout, text)
+		switch {
+		case err != nil || t.Unix() < 0:
+		case unit == ledger.Ever:
+			return t.UTC().Truncate(time.Millisecond), next, nil
+		default:
+			first, next = p.window(unit, time.Date(t.Year(), t.Month(), t.Day(), 12, 0, 0, 0, p.Zone))
+			return first, next, nil
+		}
+	}
+	return first, next, ledger.Invalid(field, ledger.Excerpt(text), "2026-04, 2026-04-15 or 2026-04-15T09:00:00Z, from 1970 on", "is not a month, a day or a time")
+}
+
+// window returns the bounds [first, next) of the calendar unit that contains t.
+func (p Period) window(unit ledger.Period, t time.Time) (first, next time.Time) {
+	return (&ledger.Limit{Per: unit, Zone: p.Zone.String()}).Window(t)
+}
+
+func earlier(a, b time.Time) time.Time {
+	if b.Before(a) {
+		return b
+	}
+	return a
+}
+
+// Contains reports whether t is in the period.
+func (p Period) Contains(t time.Time) bool { return !t.Before(p.From) && !t.After(p.Cutoff) }
+
+// Months splits the period into calendar months. The first and the last may be partial. Without a start, it returns
+// only the month of the cutoff.
+func (p Period) Months() ([]Period, *ledger.Rejection) {
+	last, _ := p.window(ledger.PerMonth, p.Cutoff)
+	var months []Period
+	for from := cmp.Or(p.From, last); !from.After(p.Cutoff); {
+		if len(months) == MaxMonths {
+			return nil, ledger.Invalid("period_start", p.From.In(p.Zone).Format(time.DateOnly), fmt.Sprintf("%d months", MaxMonths), "makes the report too long")
+		}
+		_, next := p.window(ledger.PerMonth, from)
+		months, from = append(months, Period{from, earlier(next.Add(-time.Millisecond), p.Cutoff), p.Zone}), next
+	}
+	return months, nil
+}
+
+// Month returns the name of the month in which the period starts, such as 2026-04.
+func (p Period) Month() string { return p.From.In(p.Zone).Format(monthLayout) }

@@ -1,0 +1,266 @@
+package reports
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
+)
+
+const (
+	// orderBatch is the number of reservations whose stubs and budgets are looked up together.
+	orderBatch = 1024
+	// budgetsPerTx is the number of budgets that one transaction looks up.
+	budgetsPerTx = 64
+	// maxCachedBudgets bounds the budgets that a read of orders keeps in memory.
+	maxCachedBudgets = 1 << 15
+)
+
+// Order is one attempt of an order's benefit, or of a charge, as it was at the cutoff.
+type Order struct {
+	Key ledger.OrderKey
+	// Attempt holds the fields that never change. Its state and amounts may be later than the cutoff.
+	Attempt *ledger.Attempt
+	// Budget is nil if the attempt was cancelled or voided before it had one.
+	Budget *ledger.Budget
+	// Last is the receipt of the last command up to the cutoff. Its outcome is the attempt's state.
+	Last *ledger.Receipt
+}
+
+// Orders calls visit once for each attempt that was created in the period, including rejected ones, in no particular
+// order. It reads all of the tenant's orders in the store, and the archive files that may have some of the period.
+//
+// Finished archive files are read first. An order can be in two files, or still in the store, so only the copy that its
+// stub names counts. The scan of the store then skips those stubs, and follows the stubs of files that were finished
+// later.
+func (s *Reports) Orders(ctx context.Context, q Query, visit func(*Order) error) error {
+	if err := s.eachPage(ctx, &q, func([]views.Budget) error { return nil }); err != nil {
+		return err
+	}
+	o := &orderReader{Reports: s, q: &q, visit: visit, budgets: map[ledger.BudgetID]*finalBudget{}, unfinished: map[uint64]bool{}}
+	err := s.views.ArchiveFiles(ctx, func(f *schema.ArchiveFile) error {
+		o.lastFile = f.Number
+		switch {
+		case !q.matchesID(f.Budget) || !f.Until.After(q.From):
+		case f.Step != schema.ArchiveDone:
+			o.unfinished[f.Number] = true
+		default:
+			return o.readFile(ctx, f.Number, nil, nil)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return s.db.ScanEach(ctx, s.db.Keys.TenantReservations(q.Tenant), func(_ int, scan db.Scanner) error {
+		return scan(func(rows []kv.KeyValue) error { return o.readStored(ctx, rows) })
+	})
+}
+
+// orderReader is the state of one call of Orders.
+type orderReader struct {
+	*Reports
+	q     *Query
+	visit func(*Order) error
+	// lastFile is the highest archive file number when the read began, and unfinished holds the relevant files that
+	// were not finished then.
+	lastFile   uint64
+	unfinished map[uint64]bool
+	budgets    map[ledger.BudgetID]*finalBudget
+}
+
+// finalBudget is a budget with the last entry of each bucket up to the cutoff.
+type finalBudget struct {
+	ledger.Budget
+	last map[uint16]uint64
+}
+
+// mayMatch reports whether an attempt passes the filters that need no further read.
+func (o *orderReader) mayMatch(a *ledger.Attempt) bool {
+	id := a.Leg.Bucket.Budget
+	return o.q.Contains(a.Created) && (o.q.matchesID(id) || id.IsZero() && !o.q.filtered())
+}
+
+func (o *orderReader) relevant(res *ledger.Reservation) bool {
+	for i := range res.Attempts {
+		if o.mayMatch(&res.Attempts[i]) {
+			return true
+		}
+	}
+	return false
+}
+
+// readStored visits a page of reservation rows.
+func (o *orderReader) readStored(ctx context.Context, rows []kv.KeyValue) error {
+	var batch []*ledger.Reservation
+	stubs := map[uint64][][]byte{} // ascending keys by file
+	for _, row := range rows {
+		res, err := o.db.Keys.DecodeReservationRow(row)
+		switch {
+		case err != nil:
+			return err
+		case res.Archive > o.lastFile || o.unfinished[res.Archive]:
+			stubs[res.Archive] = append(stubs[res.Archive], o.db.Keys.Relative(row.Key))
+		case o.relevant(res):
+			batch = append(batch, res)
+		}
+	}
+	for number, keys := range stubs {
+		prefix, last := keys[0], keys[len(keys)-1]
+		for !bytes.HasPrefix(last, prefix) {
+			prefix = prefix[:len(prefix)-1]
+		}
+		if err := o.readFile(ctx, number, prefix, keys); err != nil {
+			return err
+		}
+	}
+	return o.emit(ctx, batch)
+}
+
+// readFile visits the orders of an archive file that have a key prefix and, unless keys is nil, one of the sorted keys.
+func (o *orderReader) readFile(ctx context.Context, number uint64, prefix []byte, keys [][]byte) error {
+	reader := o.views.ReadArchive()
+	defer reader.Close()
+	file, err := reader.File(ctx, number)
+	if err != nil {
+		return err
+	}
+	var unprefixed schema.Keys
+	var batch []*ledger.Reservation
+	for row, err := range file.Orders(ctx, prefix) {
+		if err != nil {
+			return fmt.Errorf("read file %d of the archive: %w", number, err)
+		}
+		if _, wanted := slices.BinarySearchFunc(keys, row.Key, bytes.Compare); keys != nil && !wanted {
+			continue
+		}
+		res, err := unprefixed.DecodeReservationRow(kv.KeyValue(row.Row.Clone()))
+		if err != nil {
+			return err
+		}
+		if o.relevant(res) {
+			batch = append(batch, res)
+		}
+		if len(batch) == orderBatch {
+			if err := o.emitArchived(ctx, number, batch); err != nil {
+				return err
+			}
+			batch = batch[:0]
+		}
+	}
+	return o.emitArchived(ctx, number, batch)
+}
+
+// emitArchived visits those reservations of a file whose stubs name it.
+func (o *orderReader) emitArchived(ctx context.Context, number uint64, batch []*ledger.Reservation) error {
+	if len(batch) == 0 {
+		return nil
+	}
+	keys := make([]ledger.OrderKey, len(batch))
+	for i, res := range batch {
+		keys[i] = res.Key
+	}
+	stubs, err := o.views.Locate(ctx, keys)
+	if err != nil {
+		return err
+	}
+	current := batch[:0]
+	for i, stub := range stubs {
+		if stub != nil && stub.Archive == number {
+			current = append(current, batch[i])
+		}
+	}
+	return o.emit(ctx, current)
+}
+
+// emit visits the matching attempts of some reservations.
+func (o *orderReader) emit(ctx context.Context, batch []*ledger.Reservation) error {
+	if err := o.loadBudgets(ctx, batch); err != nil {
+		return err
+	}
+	for _, res := range batch {
+		for i := range res.Attempts {
+			if order := o.atCutoff(res.Key, &res.Attempts[i]); order.Last != nil {
+				if err := o.visit(&order); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// atCutoff returns an attempt as it was at the cutoff. Last is nil if the query does not select it.
+func (o *orderReader) atCutoff(key ledger.OrderKey, a *ledger.Attempt) Order {
+	order, b := Order{Key: key, Attempt: a}, o.budgets[a.Leg.Bucket.Budget]
+	if !o.mayMatch(a) || b != nil && !o.q.matchesKind(b.Kind) {
+		return order
+	}
+	if b != nil {
+		order.Budget = &b.Budget
+	}
+	for i := range a.Receipts {
+		r := &a.Receipts[i]
+		later := r.Outcome.At.After(o.q.Cutoff)
+		if r.Outcome.Seq > 0 && b != nil { // a receipt's time may precede that of its entry
+			later = r.Outcome.Seq > b.last[r.Outcome.Bucket.Index]
+		}
+		if later {
+			break
+		}
+		if !r.Void || r.Outcome.State == ledger.StateVoid { // a voided command changes nothing else
+			order.Last = r
+		}
+	}
+	return order
+}
+
+// loadBudgets caches the budgets of the matching attempts in batch.
+func (o *orderReader) loadBudgets(ctx context.Context, batch []*ledger.Reservation) error {
+	if len(o.budgets) > maxCachedBudgets {
+		clear(o.budgets)
+	}
+	missing := map[ledger.BudgetID]bool{}
+	for _, res := range batch {
+		for i := range res.Attempts {
+			a := &res.Attempts[i]
+			if id := a.Leg.Bucket.Budget; !id.IsZero() && o.budgets[id] == nil && o.mayMatch(a) {
+				missing[id] = true
+			}
+		}
+	}
+	budgets, err := db.ReadEach(ctx, o.db, slices.Collect(maps.Keys(missing)), budgetsPerTx, o.readBudget)
+	if err != nil {
+		return err
+	}
+	positions, err := o.positions(ctx, budgets, []time.Time{o.q.Cutoff})
+	for i := range positions {
+		b := &finalBudget{Budget: budgets[i].Budget, last: map[uint16]uint64{}}
+		for j, p := range positions[i] {
+			b.last[budgets[i].Buckets[j].ID.Index] = p[0].Seq
+		}
+		o.budgets[b.ID] = b
+	}
+	return err
+}
+
+func (o *orderReader) readBudget(r kv.Reader, id ledger.BudgetID) (views.Budget, error) {
+	row, buckets := r.Get(o.db.Keys.Budget(id)), r.Range(o.db.Keys.BucketsOf(id), kv.RangeOptions{})
+	b, err := views.BudgetIn(row, id)
+	if err != nil {
+		return views.Budget{}, err
+	}
+	view, err := o.views.View(b, buckets)
+	if err != nil {
+		return views.Budget{}, err
+	}
+	return *view, nil
+}

@@ -1,0 +1,161 @@
+package reports
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/report"
+	"github.com/coffer-ledger/coffer/ledger/store/coupons"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
+)
+
+// Reports serves exports and reports. It is safe for concurrent use. Callbacks run on the calling goroutine, outside
+// any transaction, and must not retain their arguments. An error from a callback ends the read.
+type Reports struct {
+	db      *db.DB
+	views   *views.Views
+	coupons *coupons.Store
+}
+
+// New returns the reports of a store.
+func New(d *db.DB, v *views.Views, c *coupons.Store) *Reports {
+	return &Reports{db: d, views: v, coupons: c}
+}
+
+// Now returns the ledger's current time.
+func (s *Reports) Now() time.Time { return s.db.Now() }
+
+// CheckCutoff rejects a cutoff that cannot be finalized yet.
+func (s *Reports) CheckCutoff(cutoff time.Time) error { return s.views.CheckCutoff(cutoff) }
+
+// Query selects budgets and a period. Empty fields other than Tenant match every budget.
+type Query struct {
+	Tenant string
+	Budget ledger.BudgetID
+	Funder string
+	Kinds  []ledger.BudgetKind
+	report.Period
+}
+
+// filtered reports whether q may exclude some of the tenant's budgets.
+func (q *Query) filtered() bool { return !q.Budget.IsZero() || q.Funder != "" || len(q.Kinds) > 0 }
+
+func (q *Query) matchesID(id ledger.BudgetID) bool {
+	return id.Tenant == q.Tenant && (q.Budget.IsZero() || id == q.Budget) && (q.Funder == "" || id.Funder == q.Funder)
+}
+
+func (q *Query) matchesKind(k ledger.BudgetKind) bool {
+	return len(q.Kinds) == 0 || slices.Contains(q.Kinds, k)
+}
+
+// eachPage finalizes the budgets that q selects and passes them to visit in name order. Their buckets include every
+// entry up to the cutoff.
+func (s *Reports) eachPage(ctx context.Context, q *Query, visit func([]views.Budget) error) error {
+	if err := s.CheckCutoff(q.Cutoff); err != nil {
+		return err
+	}
+	prefix, limit := s.db.Keys.Table(schema.TableBudget).Str(q.Tenant), views.LargeBudgetPage
+	switch {
+	case !q.Budget.IsZero():
+		if err := s.checkBudget(ctx, q); err != nil {
+			return err
+		}
+		prefix, limit = s.db.Keys.Budget(q.Budget), 1
+	case q.Funder != "":
+		prefix = prefix.Str(q.Funder)
+	}
+	want := func(b *ledger.Budget) bool {
+		return q.matchesID(b.ID) && q.matchesKind(b.Kind) && !b.Created.After(q.Cutoff)
+	}
+	for from := []byte(prefix); bytes.HasPrefix(from, prefix); {
+		page, err := s.views.AllBudgets(ctx, from, limit, want)
+		if err != nil {
+			return err
+		}
+		for _, u := range page.Unreadable {
+			if q.matchesID(u.ID) {
+				return schema.Corrupt("budget "+u.ID.String(), errors.New(u.Problem))
+			}
+		}
+		stale, err := s.views.FinalizeAll(ctx, page.Budgets, q.Cutoff)
+		if err == nil && !stale { // a stale page is read again
+			err, from = visit(page.Budgets), page.Next
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkBudget rejects a named budget that does not exist or is of another kind than q selects.
+func (s *Reports) checkBudget(ctx context.Context, q *Query) error {
+	b, err := s.views.Definition(ctx, q.Budget)
+	if err == nil && !q.matchesKind(b.Kind) {
+		return &ledger.Rejection{
+			Code: ledger.BudgetKindMismatch, Field: "budget", Value: b.ID.String(), Limit: "a budget of kind " + q.Kinds[0].String(),
+			Message: "is of kind " + b.Kind.String(),
+		}
+	}
+	return err
+}
+
+// positions returns the positions of the budgets' buckets, indexed by budget, bucket and time.
+func (s *Reports) positions(ctx context.Context, budgets []views.Budget, at []time.Time) ([][][]views.Position, error) {
+	var buckets []ledger.Bucket
+	for i := range budgets {
+		buckets = append(buckets, budgets[i].Buckets...)
+	}
+	flat, err := s.views.Positions(ctx, buckets, at)
+	if err != nil {
+		return nil, err
+	}
+	all := make([][][]views.Position, len(budgets))
+	for i := range budgets {
+		n := len(budgets[i].Buckets)
+		all[i], flat = flat[:n], flat[n:]
+	}
+	return all, nil
+}
+
+// Ledger is the part of one bucket's ledger that falls into a period.
+type Ledger struct {
+	Budget *ledger.Budget
+	views.Span
+	// Scan reads the blocks. It may be called once.
+	Scan views.BlockScanner
+}
+
+// Ledgers calls visit for each bucket of the budgets that q selects.
+func (s *Reports) Ledgers(ctx context.Context, q Query, visit func(*Ledger) error) error {
+	at := []time.Time{q.Cutoff}
+	if !q.From.IsZero() {
+		at = []time.Time{q.From.Add(-time.Millisecond), q.Cutoff}
+	}
+	return s.eachPage(ctx, &q, func(budgets []views.Budget) error {
+		positions, err := s.positions(ctx, budgets, at)
+		if err != nil {
+			return err
+		}
+		var spans []views.Span
+		var owners []*ledger.Budget
+		for i := range budgets {
+			for j, p := range positions[i] {
+				span := views.Span{Bucket: budgets[i].Buckets[j].ID, To: p[len(p)-1]}
+				if len(p) > 1 {
+					span.From = p[0]
+				}
+				spans, owners = append(spans, span), append(owners, &budgets[i].Budget)
+			}
+		}
+		return s.views.ScanSpans(ctx, spans, func(i int, scan views.BlockScanner) error {
+			return visit(&Ledger{Budget: owners[i], Span: spans[i], Scan: scan})
+		})
+	})
+}

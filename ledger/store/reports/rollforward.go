@@ -1,0 +1,89 @@
+package reports
+
+import (
+	"context"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/report"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
+)
+
+// RollForward calls visit with the row of each budget that q selects, month by month. It omits rows whose figures
+// are all zero.
+//
+// Balances are found by searching each bucket's blocks, so the cost hardly grows with the number of entries. Only the
+// entries of wallets with grants are read, to find the credits that expired.
+func (s *Reports) RollForward(ctx context.Context, q Query, visit func(*report.Row) error) error {
+	months, r := q.Months()
+	if r != nil {
+		return r
+	}
+	at := []time.Time{months[0].From.Add(-time.Millisecond)}
+	for _, m := range months {
+		at = append(at, m.Cutoff)
+	}
+	return s.eachPage(ctx, &q, func(budgets []views.Budget) error {
+		positions, err := s.positions(ctx, budgets, at)
+		if err != nil {
+			return err
+		}
+		expired, err := s.expired(ctx, budgets, positions)
+		if err != nil {
+			return err
+		}
+		kinds, err := s.kinds(ctx, budgets)
+		if err != nil {
+			return err
+		}
+		for i := range budgets {
+			b := &budgets[i].Budget
+			totals, err := views.Totals(b.ID, positions[i], len(at))
+			for m := 0; err == nil && m < len(months); m++ {
+				row := report.Row{
+					Group: report.Group{
+						Month: months[m].Month(), Funder: b.ID.Funder, Budget: b.ID.String(), Kind: kinds[i], Currency: b.Currency,
+					},
+					Period: months[m], Count: 1, Figures: report.RollForward(totals[m], totals[m+1], expired[budgetMonth{i, m}]),
+				}
+				if row.Figures != (report.Figures{}) {
+					err = visit(&row)
+				}
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// budgetMonth holds the indexes of a budget in its page and of a month in the report.
+type budgetMonth struct{ budget, month int }
+
+// expired sums the credits that expired in each budget and month.
+func (s *Reports) expired(ctx context.Context, budgets []views.Budget, positions [][][]views.Position) (map[budgetMonth]int64, error) {
+	var spans []views.Span
+	var cells []budgetMonth
+	for i := range budgets {
+		for j, p := range positions[i] {
+			bucket := &budgets[i].Buckets[j]
+			for m := 0; bucket.Grants != nil && m+1 < len(p); m++ {
+				if p[m].Seq < p[m+1].Seq {
+					spans, cells = append(spans, views.Span{Bucket: bucket.ID, From: p[m], To: p[m+1]}), append(cells, budgetMonth{i, m})
+				}
+			}
+		}
+	}
+	sums := map[budgetMonth]int64{}
+	return sums, s.views.ScanSpans(ctx, spans, func(i int, scan views.BlockScanner) error {
+		return scan(func(b *ledger.Block) error {
+			for j := range b.Entries {
+				if v := report.Expired(&b.Entries[j]); v != 0 {
+					sums[cells[i]] += v
+				}
+			}
+			return nil
+		})
+	})
+}

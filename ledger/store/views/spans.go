@@ -1,0 +1,118 @@
+package views
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// Span is the part of a bucket's ledger between two results of [Views.Positions].
+type Span struct {
+	Bucket   ledger.BucketID
+	From, To Position
+}
+
+// BlockScanner passes the blocks of a span to visit, in order.
+type BlockScanner func(visit func(*ledger.Block) error) error
+
+// ScanSpans calls each for every span in order, with a scanner of its blocks. Blocks come from the store or the
+// archive, each exactly once, even if they are archived during the scan. An unreadable archive file yields GONE.
+func (s *Views) ScanSpans(ctx context.Context, spans []Span, each func(i int, scan BlockScanner) error) error {
+	ranges := make([]kv.Range, len(spans))
+	for i := range spans {
+		ranges[i] = s.blocksOf(&spans[i], spans[i].From.Seq+1)
+	}
+	return s.db.ScanEach(ctx, ranges, func(i int, stored db.Scanner) error {
+		return each(i, func(visit func(*ledger.Block) error) error {
+			c := spanCursor{s: s, span: &spans[i], next: spans[i].From.Seq + 1, visit: visit}
+			return c.run(ctx, stored)
+		})
+	})
+}
+
+// blocksOf returns the range of a span's stored blocks from entry first on.
+func (s *Views) blocksOf(span *Span, first uint64) kv.Range {
+	return kv.Range{Begin: s.keys.Block(span.Bucket, first), End: s.keys.Block(span.Bucket, span.To.Seq+1)}
+}
+
+// errBlockGap means that a block does not start with the expected entry.
+var errBlockGap = errors.New("gap between blocks")
+
+// spanCursor reads one span. next is the first entry that it has not visited.
+type spanCursor struct {
+	s     *Views
+	span  *Span
+	next  uint64
+	visit func(*ledger.Block) error
+}
+
+// run reads from the store, and from the archive wherever the store lacks the next block.
+func (c *spanCursor) run(ctx context.Context, stored db.Scanner) error {
+	err := stored(c.storedBlocks)
+	for (err == nil || errors.Is(err, errBlockGap)) && c.next <= c.span.To.Seq {
+		if err = c.archivedBlocks(ctx); err == nil && c.next <= c.span.To.Seq {
+			err = c.s.db.Scan(ctx, c.s.blocksOf(c.span, c.next), c.storedBlocks)
+		}
+	}
+	return err
+}
+
+func (c *spanCursor) storedBlocks(rows []kv.KeyValue) error {
+	for _, row := range rows {
+		if err := c.block(c.s.keys, row); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// archivedBlocks visits the span's blocks in the file that contains the next entry. It visits at least one, or fails.
+func (c *spanCursor) archivedBlocks(ctx context.Context) error {
+	var meta *schema.ArchiveFile
+	err := c.s.db.Read(ctx, func(r kv.Reader) (err error) {
+		meta, err = c.s.fileContaining(r, c.span.Bucket, c.next)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	reader := c.s.ReadArchive()
+	defer reader.Close()
+	file, err := reader.File(ctx, meta.Number)
+	if err != nil {
+		return err
+	}
+	var unprefixed schema.Keys
+	for row, err := range file.Blocks(ctx, c.span.Bucket.Index, c.next) {
+		if err != nil {
+			return fmt.Errorf("read file %d of the archive: %w", meta.Number, err)
+		}
+		if err = c.block(&unprefixed, kv.KeyValue(row.Row)); errors.Is(err, errBlockGap) {
+			break
+		}
+		if err != nil || c.next > c.span.To.Seq {
+			return err
+		}
+	}
+	if c.next != meta.CutOf(c.span.Bucket.Index).To+1 {
+		return missingEntry(c.span.Bucket, c.next)
+	}
+	return nil
+}
+
+func (c *spanCursor) block(keys *schema.Keys, row kv.KeyValue) error {
+	b, err := keys.ReadBlock(row.Key, row.Value)
+	if err != nil {
+		return schema.Corrupt("ledger block", err)
+	}
+	if b.First != c.next {
+		return errBlockGap
+	}
+	c.next += uint64(len(b.Entries))
+	return c.visit(b)
+}
