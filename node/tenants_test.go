@@ -240,7 +240,7 @@ func emptyFor(name string) string {
 	switch {
 	case call == "ListEntries", call == "ListCodes", call == "ListReservations", call == "ListBudgetChanges":
 		return ""
-	case call == "Reconcile":
+	case call == "Reconcile", call == "GetReport":
 		return `{"cutoff_time":`
 	case call == "Preview", call == "ClaimCodes":
 		return "BUDGET_NOT_FOUND"

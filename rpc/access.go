@@ -46,6 +46,19 @@ func (t Tokens) authenticate(values []string) (*access.Entry, *ledger.Rejection)
 	return e, nil
 }
 
+// reauthenticate returns the current token entry of a call in progress. A console call has a session instead of a
+// header.
+func (t Tokens) reauthenticate(ctx context.Context, values []string) (*access.Entry, *ledger.Rejection) {
+	a := actorFrom(ctx)
+	if a.Person == nil {
+		return t.authenticate(values)
+	}
+	if e := t().Holder(a.entry.ID, a.entry.Sum); e != nil && !e.Expired(time.Now()) {
+		return e, nil
+	}
+	return nil, &ledger.Rejection{Code: ledger.Unauthenticated, Message: "token " + a.entry.ID + " was revoked or has expired"}
+}
+
 // admit authenticates the Authorization header and checks that its token has permission p.
 func (t Tokens) admit(values []string, procedure string, p permission) (*access.Entry, *ledger.Rejection) {
 	e, r := t.authenticate(values)
@@ -161,7 +174,10 @@ func accessInterceptor(tokens Tokens, fallback string, called func(ctx context.C
 			if spec.StreamType != connect.StreamTypeUnary {
 				values := info.RequestHeader().Values(authorization)
 				stream = &reauthorizingStream{stream, func() *ledger.Rejection {
-					e, r := tokens.admit(values, spec.Procedure, p)
+					e, r := tokens.reauthenticate(ctx, values)
+					if r == nil {
+						r = p.check(e, spec.Procedure)
+					}
 					if r != nil {
 						return r
 					}

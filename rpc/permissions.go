@@ -188,6 +188,9 @@ var permissions = map[string]permission{
 	cofferv1connect.LedgerServiceListCasesProcedure:    {reviewerRoles, false},
 	cofferv1connect.LedgerServiceReconcileProcedure:    {operatorOnly, false},
 
+	cofferv1connect.ReportServiceGetReportProcedure: {reviewerRoles, false},
+	cofferv1connect.ReportServiceExportProcedure:    {auditorRole, false},
+
 	cofferv1connect.CaseServiceListCasesProcedure:     {reviewerRoles, false},
 	cofferv1connect.CaseServiceGetCaseProcedure:       {reviewerRoles, false},
 	cofferv1connect.CaseServiceExportCaseProcedure:    {auditorRole, false},

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"github.com/coffer-ledger/coffer/ledger/store/reports"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/access"
 )
@@ -111,6 +112,8 @@ OperatorService PlanArchive auditor
 ApprovalService GetApprovalPolicy service auditor approver proposer
 ApprovalService ListApprovals service auditor approver proposer
 ApprovalService GetApproval service auditor approver proposer
+ReportService GetReport auditor approver proposer
+ReportService Export auditor
 ApprovalService Approve approver
 ApprovalService Reject approver proposer
 BudgetService FundBudget proposer
@@ -186,6 +189,7 @@ type anyApprovals struct{ Approvals }
 // allServices returns stub dependencies that enable every service.
 func allServices(r *tokenStore) Deps {
 	return Deps{
+		Reports:  &reports.Reports{},
 		Executor: &fakeExec{}, Reader: &fakeStore{}, Lists: &fakeStore{}, Previewer: &fakeStore{}, Limits: struct{ Limits }{}, Maintainer: &fakeStore{}, Status: func(context.Context) Status { return Status{} },
 		Queue: struct{ Queue }{}, Cases: struct{ Cases }{}, Facts: struct{ Facts }{}, FactLists: struct{ FactLists }{}, Sagas: anySagas{}, SagaLists: struct{ SagaLists }{},
 		Payments: struct{ Payments }{}, PaymentStore: struct{ PaymentStore }{},

@@ -23,6 +23,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/reports"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/codec"
@@ -113,6 +114,8 @@ type Deps struct {
 	Coupons *coupons.Store
 	// Approvals serves ApprovalService.
 	Approvals Approvals
+	// Reports serves ReportService. Nil disables the service.
+	Reports *reports.Reports
 	// Cluster serves GetCluster, DrainNode and GoLive. It is nil for a standalone node.
 	Cluster Cluster
 	// Snapshot serves TakeSnapshot. It is nil if the store has its own backup tools.
@@ -266,6 +269,9 @@ func (s *Server) registerWorkServices(deps *Deps, m *metrics) {
 	if deps.Payments != nil && deps.PaymentStore != nil {
 		cofferv1connect.RegisterPaymentServiceHandler(s.rpc, &paymentService{deps.Payments, deps.PaymentStore})
 	}
+	if deps.Reports != nil {
+		cofferv1connect.RegisterReportServiceHandler(s.rpc, &reportService{deps.Reports})
+	}
 	if deps.Coupons != nil {
 		cofferv1connect.RegisterCouponServiceHandler(s.rpc, &couponService{metrics: m, codes: deps.Coupons})
 	}
@@ -334,7 +340,7 @@ var services = []string{
 	cofferv1connect.CreditServiceName, cofferv1connect.LedgerServiceName, cofferv1connect.CaseServiceName, cofferv1connect.OperatorServiceName,
 	cofferv1connect.QueueServiceName, cofferv1connect.FactServiceName, cofferv1connect.LimitServiceName,
 	cofferv1connect.PaymentServiceName, cofferv1connect.EventServiceName, cofferv1connect.SinkServiceName, cofferv1connect.SagaServiceName,
-	cofferv1connect.ApprovalServiceName, cofferv1connect.CouponServiceName,
+	cofferv1connect.ApprovalServiceName, cofferv1connect.CouponServiceName, cofferv1connect.ReportServiceName,
 }
 
 // healthChecker serves gRPC health checks for the process and each service.

@@ -56,8 +56,9 @@ ledger/pause:
 ledger/payment: ledger ledger/casefile ledger/fact ledger/money
 ledger/redact:
 ledger/region: ledger ledger/casefile ledger/money
+ledger/report: ledger
 ledger/saga: ledger ledger/casefile ledger/work
-ledger/store: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/store/approvals ledger/store/archiver ledger/store/audit ledger/store/calls ledger/store/cases ledger/store/cluster ledger/store/coupons ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/lists ledger/store/outbox ledger/store/reconciler ledger/store/regions ledger/store/schema ledger/store/views ledger/work
+ledger/store: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/store/approvals ledger/store/archiver ledger/store/audit ledger/store/calls ledger/store/cases ledger/store/cluster ledger/store/coupons ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/lists ledger/store/outbox ledger/store/reconciler ledger/store/regions ledger/store/reports ledger/store/schema ledger/store/views ledger/work
 ledger/store/archiver: ledger ledger/archive ledger/casefile ledger/difference ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/audit ledger/store/db ledger/store/jobs ledger/store/lists ledger/store/outbox ledger/store/schema ledger/store/views ledger/work
 ledger/store/approvals: ledger ledger/approval ledger/casefile ledger/kv ledger/store/cases ledger/store/db ledger/store/schema ledger/work
 ledger/store/audit: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/outbox ledger/store/schema ledger/store/views ledger/work
@@ -75,6 +76,7 @@ ledger/store/payments: ledger ledger/approval ledger/casefile ledger/fact ledger
 ledger/store/queues: ledger ledger/casefile ledger/fact ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/facts ledger/store/schema ledger/work
 ledger/store/reconciler: ledger ledger/casefile ledger/difference ledger/event ledger/fact ledger/kv ledger/payment ledger/store/cases ledger/store/db ledger/store/outbox ledger/store/schema ledger/store/views
 ledger/store/regions: ledger ledger/casefile ledger/kv ledger/region ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/schema ledger/store/views ledger/work
+ledger/store/reports: ledger ledger/coupon ledger/kv ledger/report ledger/store/coupons ledger/store/db ledger/store/schema ledger/store/views
 ledger/store/sagas: ledger ledger/casefile ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/queues ledger/store/schema ledger/work
 ledger/store/schema: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/payment ledger/region ledger/saga ledger/work
 ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/testengine ledger/store ledger/store/...
@@ -82,7 +84,7 @@ ledger/store/views: ledger ledger/approval ledger/archive ledger/casefile ledger
 ledger/work: ledger
 node: ledger ledger/archive ledger/casefile ledger/kv ledger/region ledger/store/... ledger/work node node/asker node/console node/faults node/regions node/relay node/relay/sink node/sagas rpc rpc/access shard shard/intake shard/payments shard/record
 node/asker: ledger ledger/payment node/internal/outbound rpc/receiver
-node/console: ledger/money proto/gen rpc
+node/console: rpc/tabular ledger/money proto/gen rpc
 node/faults: ledger ledger/event ledger/store/schema node/relay node/relay/sink proto/gen rpc/client rpc/convert
 node/files: ledger ledger/archive ledger/kv ledger/store/schema ledger/store/views
 node/internal/outbound: rpc/receiver
@@ -92,7 +94,7 @@ node/relay/sink: ledger ledger/event node/internal/outbound rpc/receiver
 node/sagas: ledger/saga node/internal/outbound rpc/receiver shard/sagas
 proto/gen: proto/gen
 proto/openapi:
-rpc: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/payment ledger/region ledger/saga ledger/store/... ledger/work proto/gen rpc/access rpc/client rpc/codec rpc/convert rpc/receiver shard shard/admission shard/payments
+rpc: ledger ledger/report ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/payment ledger/region ledger/saga ledger/store/... ledger/work proto/gen rpc/access rpc/client rpc/codec rpc/convert rpc/receiver rpc/tabular shard shard/admission shard/payments
 rpc/access: ledger
 rpc/client: ledger ledger/work proto/gen
 rpc/client/examples: ledger proto/gen rpc/client
@@ -104,6 +106,7 @@ rpc/inbox/inboxtest:
 rpc/participant: ledger/saga rpc/receiver
 rpc/participant/participanttest: ledger/saga rpc/receiver
 rpc/receiver: ledger ledger/event ledger/payment rpc/inbox
+rpc/tabular:
 shard: ledger ledger/kv ledger/store/... shard/admission
 shard/admission: ledger
 shard/intake: ledger ledger/fact ledger/store/... shard/admission

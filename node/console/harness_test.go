@@ -99,7 +99,7 @@ func (w *world) node(t *testing.T) *http.ServeMux {
 	deps := rpc.Deps{
 		Executor: facts.Wrap(exec), Reader: w.Auditor(), Lists: w.Lists, Previewer: w.Store, Limits: w.Limits, Cases: w.Cases, Regions: w.Regions, Orders: w.Reconciler, Loads: exec, Maintainer: w.Auditor(), Queue: w.Jobs, Facts: facts, FactLists: w.Jobs,
 		Sagas: sagas.New(w.Jobs, exec, sink.NewCaller(sink.Deps{}), zerolog.Nop()), SagaLists: w.Jobs, Approvals: w.Approvals,
-		Payments: payments.New(w.Jobs, facts, exec, asker.New(sink.Deps{}), zerolog.Nop()), PaymentStore: w.Jobs,
+		Payments: payments.New(w.Jobs, facts, exec, asker.New(sink.Deps{}), zerolog.Nop()), PaymentStore: w.Jobs, Reports: w.Reports(),
 		Events: w.Outbox, EventSignals: relay.NewSignals(w.Outbox, time.Second, true), Sinks: w.Outbox, SinkDrivers: relay.NewDrivers(sink.Deps{Private: true}),
 		Sharing: silentRegion{}, Sessions: w.Cluster, Log: zerolog.Nop(), Status: func(context.Context) rpc.Status { return rpc.Status{Version: "v0", NodeID: "n1"} },
 	}

@@ -60,6 +60,7 @@ type Client struct {
 	coupons      cofferv1connect.CouponServiceClient
 	sagas        cofferv1connect.SagaServiceClient
 	approvals    cofferv1connect.ApprovalServiceClient
+	reports      cofferv1connect.ReportServiceClient
 
 	claims  claimQueue
 	batcher *batcher // nil if batching is disabled
@@ -161,6 +162,7 @@ func newClient(baseURL string, o clientOptions) *Client {
 		coupons:      cofferv1connect.NewCouponServiceClient(c),
 		sagas:        cofferv1connect.NewSagaServiceClient(c),
 		approvals:    cofferv1connect.NewApprovalServiceClient(c),
+		reports:      cofferv1connect.NewReportServiceClient(c),
 		opt:          o, base: baseURL,
 	}
 	if !o.unary {

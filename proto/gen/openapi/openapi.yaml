@@ -2769,6 +2769,36 @@ components:
         job:
           $ref: '#/components/schemas/QueueJob'
       type: object
+    GetReportRequest:
+      properties:
+        scope:
+          $ref: '#/components/schemas/ReportScope'
+      type: object
+    GetReportResponse:
+      description: GetReportResponse has at most 10,000 rows. Months in which all figures of a budget are zero are omitted.
+      properties:
+        budgets:
+          description: One row per promotion budget and month. A wallet is listed only if the scope names it.
+          items:
+            $ref: '#/components/schemas/ReportRow'
+          type: array
+        cutoff_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        funders:
+          description: Totals per funder, kind, currency and month.
+          items:
+            $ref: '#/components/schemas/ReportRow'
+          type: array
+        liabilities:
+          description: Totals of wallets and of gift cards per currency and month.
+          items:
+            $ref: '#/components/schemas/ReportRow'
+          type: array
+        time_zone:
+          type: string
+      type: object
     GetReservationRequest:
       properties:
         benefit_key:
@@ -5243,6 +5273,116 @@ components:
             - PAYMENT_STANDING_LATE
             - PAYMENT_STANDING_CONTRARY
             - PAYMENT_STANDING_DEFERRED
+          type: string
+      type: object
+    ReportRow:
+      description: 'ReportRow is the roll-forward of one or more budgets over one month: opening + funded - spent + refunded - expired = closing.'
+      properties:
+        budget:
+          description: The budget's full name. Empty in a row of totals.
+          type: string
+        closing_minor:
+          description: The unspent balance at the cutoff, including reserved funds.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        count:
+          description: The number of budgets or wallets in the row.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+        currency:
+          type: string
+        cutoff_time:
+          description: The last millisecond of the row. LedgerService.Replay with this cutoff returns the closing balance as the sum of available_minor and reserved_minor.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        debt_minor:
+          description: The amount that overdrawn wallets owe. It equals outstanding_minor - closing_minor.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        decimals:
+          description: The number of decimal places of the currency.
+          type: integer
+        expired_minor:
+          description: Credits that expired unspent.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        from_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        funded_minor:
+          description: Funds added, less funds withdrawn or transferred.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        funder:
+          description: Empty for the tenant's own budgets, and in liabilities.
+          type: string
+        kind:
+          description: PROMOTION, WALLET or GIFT_CARD.
+          type: string
+        month:
+          description: The month, such as 2026-04. The first and last month of a report may be partial.
+          type: string
+        opening_minor:
+          description: The unspent balance at the start, including reserved funds.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        outstanding_minor:
+          description: The sum of the positive closing balances. For wallets and gift cards, this is the liability to customers.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        refunded_minor:
+          description: Refunds, less refunds that were undone.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        reserved_minor:
+          description: The part of closing_minor that is reserved.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        spent_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
+    ReportScope:
+      description: ReportScope selects a period and the budgets to include. By default it includes all budgets and wallets.
+      properties:
+        budget:
+          description: If set, includes only this budget or wallet.
+          maxLength: 257
+          type: string
+        funder:
+          description: If set, includes only the budgets named FUNDER/KEY with this funder.
+          maxLength: 128
+          type: string
+        kind:
+          description: If set, includes only promotion budgets, or only wallets and gift cards.
+          enum:
+            - BUDGET_KIND_UNSPECIFIED
+            - BUDGET_KIND_PROMOTION
+            - BUDGET_KIND_WALLET
+          type: string
+        period_end:
+          description: The last month, day or time of the period, inclusive. Defaults to now. A month or day that is not over ends now.
+          maxLength: 40
+          type: string
+        period_start:
+          description: The first month (2026-04), day (2026-04-15) or RFC 3339 time of the period. A report defaults to the month in which the period ends, and other exports to the beginning of the ledger.
+          maxLength: 40
+          type: string
+        time_zone:
+          description: The IANA time zone of months and days, and of the times in CSV files. Defaults to UTC.
+          maxLength: 64
           type: string
       type: object
     Reservation:
@@ -9781,6 +9921,30 @@ paths:
       summary: ReturnLease
       tags:
         - QueueService
+  /coffer.v1.ReportService/GetReport:
+    post:
+      description: GetReport returns the monthly roll-forward of budgets and funders, and the liability of wallets and gift cards.
+      operationId: ReportGetReport
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/GetReportRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/GetReportResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: GetReport
+      tags:
+        - ReportService
   /coffer.v1.ReservationService/Commit:
     post:
       description: Commit spends all or part of a hold.
@@ -10683,5 +10847,7 @@ tags:
     name: OperatorService
   - description: QueueService provides durable task queues. Tasks (called jobs in field and method names) are delivered at least once and retried with capped backoff. A task that fails too often becomes a dead letter for manual review. A queue belongs to a tenant and is created when its first task is enqueued.
     name: QueueService
+  - description: ReportService produces reports and data files for a period, from the store and the archive. All figures of one call have the same cutoff and are final. If the cutoff is in the current second, the call waits for up to two seconds.
+    name: ReportService
   - description: 'SagaService coordinates an order across several participants: the ledger, HTTP services and queue workers. If a step fails, the earlier steps are compensated, even after a crash. All participants receive the same message types (try, confirm, cancel). Each step has one idempotency key, which stays the same across retries.'
     name: SagaService

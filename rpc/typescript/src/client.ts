@@ -13,6 +13,7 @@ import { LimitService } from "../gen/coffer/v1/limit_pb.js";
 import { OperatorService } from "../gen/coffer/v1/operator_pb.js";
 import { PaymentService } from "../gen/coffer/v1/payment_pb.js";
 import { QueueService } from "../gen/coffer/v1/queue_pb.js";
+import { ReportService } from "../gen/coffer/v1/report_pb.js";
 import { ReservationService } from "../gen/coffer/v1/reservation_pb.js";
 import { SagaService } from "../gen/coffer/v1/saga_pb.js";
 import { defaultRetryOptions, type RetryOptions, withRetries } from "./retry.js";
@@ -46,6 +47,7 @@ export class Coffer {
   readonly operator: Client<typeof OperatorService>;
   readonly payments: Client<typeof PaymentService>;
   readonly queue: Client<typeof QueueService>;
+  readonly reports: Client<typeof ReportService>;
   readonly reservations: Client<typeof ReservationService>;
   readonly sagas: Client<typeof SagaService>;
   readonly sinks: Client<typeof SinkService>;
@@ -65,6 +67,7 @@ export class Coffer {
     this.operator = createClient(OperatorService, transport);
     this.payments = createClient(PaymentService, transport);
     this.queue = createClient(QueueService, transport);
+    this.reports = createClient(ReportService, transport);
     this.reservations = createClient(ReservationService, transport);
     this.sagas = createClient(SagaService, transport);
     this.sinks = createClient(SinkService, transport);

@@ -14,6 +14,7 @@ export * from "../gen/coffer/v1/limit_pb.js";
 export * from "../gen/coffer/v1/operator_pb.js";
 export * from "../gen/coffer/v1/payment_pb.js";
 export * from "../gen/coffer/v1/queue_pb.js";
+export * from "../gen/coffer/v1/report_pb.js";
 export * from "../gen/coffer/v1/reservation_pb.js";
 export * from "../gen/coffer/v1/saga_pb.js";
 export * from "../gen/coffer/v1/types_pb.js";

@@ -11,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/ordercmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/paymentcmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/queuecmd"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/reportcmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/reviewcmd"
 )
 
@@ -43,6 +44,8 @@ func commands() []command {
 		{"events", "Operations", new(eventcmd.Events), "Stream ledger events, deliver them to sinks and handle failed deliveries."},
 		{"import", "Operations", new(importcmd.Import), "Import benefits from a CSV file."},
 		{"case", "Operations", new(reviewcmd.Case), "Review discrepancies in orders, payments and ledgers, and work that failed permanently."},
+		{"report", "Operations", new(reportcmd.Report), "Show the monthly roll-forward of budgets, and what wallets and gift cards hold."},
+		{"export", "Operations", new(reportcmd.Export), "Export entries, orders, codes, statements or a report as CSV or Parquet."},
 		{"ledger", "Proof", new(auditcmd.Ledger), "Read, replay and verify the ledger."},
 		{"reconcile", "Proof", new(importcmd.Reconcile), "Check ledger balances, and compare orders with payments and external records."},
 		{"audit", "Proof", new(auditcmd.Audit), "Check every invariant of a server or a store."},

@@ -3299,6 +3299,120 @@ class DiscardDeadLetterResponse(TypedDict):
     replayed: bool
 
 
+class ReportScope(TypedDict, total=False):
+    """ReportScope selects a period and the budgets to include. By default it includes all budgets and wallets.
+    """
+    #: The first month (2026-04), day (2026-04-15) or RFC 3339 time of the period. A report defaults to the month in
+    #: which the period ends, and other exports to the beginning of the ledger.
+    period_start: str
+    #: The last month, day or time of the period, inclusive. Defaults to now. A month or day that is not over ends
+    #: now.
+    period_end: str
+    #: The IANA time zone of months and days, and of the times in CSV files. Defaults to UTC.
+    time_zone: str
+    #: If set, includes only this budget or wallet.
+    budget: str
+    #: If set, includes only the budgets named FUNDER/KEY with this funder.
+    funder: str
+    #: If set, includes only promotion budgets, or only wallets and gift cards.
+    kind: BudgetKind
+
+
+class ReportRow(TypedDict):
+    """ReportRow is the roll-forward of one or more budgets over one month: opening + funded - spent + refunded -
+    expired = closing.
+    """
+    #: The month, such as 2026-04. The first and last month of a report may be partial.
+    month: str
+    from_time: NotRequired[str]
+    #: The last millisecond of the row. LedgerService.Replay with this cutoff returns the closing balance as the sum
+    #: of available_minor and reserved_minor.
+    cutoff_time: NotRequired[str]
+    #: The budget's full name. Empty in a row of totals.
+    budget: str
+    #: Empty for the tenant's own budgets, and in liabilities.
+    funder: str
+    #: PROMOTION, WALLET or GIFT_CARD.
+    kind: str
+    currency: str
+    #: The number of decimal places of the currency.
+    decimals: int
+    #: The number of budgets or wallets in the row.
+    count: int
+    #: The unspent balance at the start, including reserved funds.
+    opening_minor: int
+    #: Funds added, less funds withdrawn or transferred.
+    funded_minor: int
+    spent_minor: int
+    #: Refunds, less refunds that were undone.
+    refunded_minor: int
+    #: Credits that expired unspent.
+    expired_minor: int
+    #: The unspent balance at the cutoff, including reserved funds.
+    closing_minor: int
+    #: The part of closing_minor that is reserved.
+    reserved_minor: int
+    #: The sum of the positive closing balances. For wallets and gift cards, this is the liability to customers.
+    outstanding_minor: int
+    #: The amount that overdrawn wallets owe. It equals outstanding_minor - closing_minor.
+    debt_minor: int
+
+
+class GetReportResponse(TypedDict):
+    """GetReportResponse has at most 10,000 rows. Months in which all figures of a budget are zero are omitted.
+    """
+    cutoff_time: NotRequired[str]
+    time_zone: str
+    #: One row per promotion budget and month. A wallet is listed only if the scope names it.
+    budgets: List[ReportRow]
+    #: Totals per funder, kind, currency and month.
+    funders: List[ReportRow]
+    #: Totals of wallets and of gift cards per currency and month.
+    liabilities: List[ReportRow]
+
+
+#: ExportDataset selects the rows of an export.
+ExportDataset = Literal[
+    # Defaults to entries.
+    "EXPORT_DATASET_UNSPECIFIED",
+    # The ledger entries of the period.
+    "EXPORT_DATASET_ENTRIES",
+    # The attempts of orders and charges that were created in the period, as they were at the cutoff.
+    "EXPORT_DATASET_ORDERS",
+    # Each wallet's opening balance, the entries that changed it, and its closing balance.
+    "EXPORT_DATASET_STATEMENTS",
+    # The roll-forward of each budget and wallet, by month.
+    "EXPORT_DATASET_REPORT",
+    # The coupon codes that were created in the period, with their current state and uses. Bearer codes are masked
+    # as in CouponService.ListCodes.
+    "EXPORT_DATASET_CODES",
+]
+
+
+#: ExportFormat selects the file format. In CSV, text that would start a formula gets a leading apostrophe.
+ExportFormat = Literal[
+    # Defaults to CSV.
+    "EXPORT_FORMAT_UNSPECIFIED",
+    # CSV with amounts in minor units.
+    "EXPORT_FORMAT_CSV",
+    "EXPORT_FORMAT_PARQUET",
+    # CSV for spreadsheets, with amounts in major units, local times, and an apostrophe before numeric IDs.
+    "EXPORT_FORMAT_SPREADSHEET",
+]
+
+
+class ExportResponse(TypedDict):
+    #: The next bytes of the file.
+    data: Bytes
+    #: A suggested name for the file, its media type, and its cutoff. They are the same in every response.
+    file_name: str
+    content_type: str
+    cutoff_time: NotRequired[str]
+    #: True in the last response, which also has the number of rows.
+    done: bool
+    rows: int
+
+
 SagaState = Literal[
     "SAGA_STATE_UNSPECIFIED",
     "SAGA_STATE_RUNNING",

@@ -64,6 +64,7 @@ READ_ONLY: frozenset[str] = frozenset({
     "QueueService/ListJobs",
     "QueueService/ListQueues",
     "QueueService/ListDeadLetters",
+    "ReportService/GetReport",
     "SagaService/GetSaga",
     "SagaService/ListSagas",
 })
@@ -2996,6 +2997,40 @@ class QueueService(Service):
             "queue": queue,
             "job_id": job_id,
             "reason": reason,
+        })
+
+
+class ReportService(Service):
+    """ReportService produces reports and data files for a period, from the store and the archive. All figures of
+    one call have the same cutoff and are final. If the cutoff is in the current second, the call waits for up to
+    two seconds.
+    """
+
+    def get_report(
+        self,
+        *,
+        scope: messages.ReportScope | None = None,
+    ) -> messages.GetReportResponse:
+        """GetReport returns the monthly roll-forward of budgets and funders, and the liability of wallets and gift
+        cards.
+        """
+        return self._unary("ReportService/GetReport", messages.GetReportResponse, {
+            "scope": scope,
+        })
+
+    def export(
+        self,
+        *,
+        dataset: messages.ExportDataset | None = None,
+        format: messages.ExportFormat | None = None,
+        scope: messages.ReportScope | None = None,
+    ) -> Iterator[messages.ExportResponse]:
+        """Export streams a CSV or Parquet file. The file is complete only if the last response has done set.
+        """
+        return self._stream("ReportService/Export", messages.ExportResponse, {
+            "dataset": dataset,
+            "format": format,
+            "scope": scope,
         })
 
 

@@ -1,0 +1,2 @@
+// Package reportcmd implements the commands "coffer report" and "coffer export".
+package reportcmd

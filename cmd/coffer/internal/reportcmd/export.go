@@ -1,0 +1,107 @@
+package reportcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// Export is the command "coffer export".
+type Export struct {
+	Dataset    string `arg:"" help:"Rows to export: ${enum}." enum:"entries,orders,codes,statements,report"`
+	scopeFlags `embed:""`
+	Output     string `help:"File to write (default: standard output)." placeholder:"FILE"`
+	Format     string `help:"File format: csv, parquet or spreadsheet (default: parquet for a .parquet file, otherwise csv)." enum:",csv,parquet,spreadsheet" default:"" placeholder:"FORMAT"`
+
+	cli.ServerFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (Export) Help() string {
+	return `The export reads the store and the archive, and all rows have the same cutoff. The default
+period is everything up to now, or the current month for a report. The format "spreadsheet" is
+CSV with amounts in major units and an apostrophe before numeric IDs. A file appears only
+when it is complete, and only its owner can read it. --timeout does not apply.
+
+Examples:
+  coffer export entries --month 2026-04 --output entries.parquet
+  coffer export orders --budget SPRING --from 2026-04-15 --format spreadsheet --output orders.csv
+  coffer export statements --wallet acme --month 2026-04 --time-zone Europe/Lisbon`
+}
+
+// Run executes "coffer export".
+func (e *Export) Run(c *cli.Context) error {
+	req, err := e.request(c)
+	if err != nil {
+		return err
+	}
+	return c.WithServer(func(_ context.Context, s *cli.Server) error {
+		var res *cofferv1.ExportResponse
+		write := func(w io.Writer) (err error) {
+			res, err = s.Export(c.Ctx, req, w)
+			return s.ExplainError(err)
+		}
+		if e.Output == "" {
+			err = write(c.Out)
+		} else {
+			err = writeFile(e.Output, write)
+		}
+		if err != nil {
+			return err
+		}
+		cutoff := res.GetCutoffTime().AsTime().Format(time.RFC3339Nano)
+		if c.JSON {
+			return c.PrintJSON(map[string]any{"file": e.Output, "rows": res.GetRows(), "cutoff_time": cutoff})
+		}
+		c.Sayf("exported rows: %d, cutoff %s\n", res.GetRows(), cutoff)
+		return nil
+	})
+}
+
+func (e *Export) request(c *cli.Context) (*cofferv1.ExportRequest, error) {
+	format := e.Format
+	if format == "" && strings.EqualFold(filepath.Ext(e.Output), ".parquet") {
+		format = "parquet"
+	}
+	switch {
+	case e.Output == "" && format == "parquet":
+		return nil, cli.Usagef("--format parquet requires --output")
+	case e.Output == "" && c.JSON:
+		return nil, cli.Usagef("--json describes the written file and requires --output")
+	}
+	scope, err := e.scope()
+	return &cofferv1.ExportRequest{
+		Dataset: cofferv1.ExportDataset(cofferv1.ExportDataset_value["EXPORT_DATASET_"+cli.EnumName(e.Dataset)]),
+		Format:  cofferv1.ExportFormat(cofferv1.ExportFormat_value["EXPORT_FORMAT_"+cli.EnumName(format)]), Scope: scope,
+	}, err
+}
+
+// writeFile replaces a regular file with the output of write, or leaves it unchanged if write fails.
+func writeFile(path string, write func(io.Writer) error) error {
+	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
+		return cli.Usagef("--output %s is not a regular file", path)
+	}
+	temp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
+	if err != nil {
+		return fmt.Errorf("create %s: %w", path, errors.Unwrap(err))
+	}
+	defer os.Remove(temp.Name()) //nolint:errcheck // fails after the rename
+	if err = write(temp); err == nil {
+		err = temp.Sync()
+	}
+	if closeErr := temp.Close(); err == nil {
+		err = closeErr
+	}
+	if err != nil {
+		return err
+	}
+	return os.Rename(temp.Name(), path)
+}

@@ -1,0 +1,86 @@
+package reportcmd
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+// Report is the command "coffer report".
+type Report struct {
+	scopeFlags `embed:""`
+	By         string `help:"Group the rows by: ${enum} (default: budget)." enum:"budget,funder" default:"budget" placeholder:"GROUP"`
+
+	cli.ServerFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (Report) Help() string {
+	return `For each month, opening + funded - spent + refunded - expired = closing. The closing balance
+includes reserved funds. It equals available + reserved in "coffer ledger replay" at the
+cutoff, and never changes. Wallets and gift cards appear as totals, with the outstanding
+balance that customers can still spend. The default period is the current month.
+"coffer export report" writes the rows of all budgets and wallets to a file.
+
+Examples:
+  coffer report --month 2026-04 --time-zone America/Sao_Paulo
+  coffer report --from 2026-01 --to 2026-03 --by funder`
+}
+
+// Run executes "coffer report".
+func (r *Report) Run(c *cli.Context) error {
+	scope, err := r.scope()
+	if err != nil {
+		return err
+	}
+	s, err := c.Dial(client.WithAttemptTimeout(c.Timeout))
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	ctx, cancel := c.CallContext()
+	defer cancel()
+	res, err := s.GetReport(ctx, scope)
+	if err != nil || c.JSON {
+		return cli.OrPrint(c, res, s.ExplainError(err))
+	}
+	rows := res.GetBudgets()
+	if r.By == "funder" {
+		rows = res.GetFunders()
+	}
+	if len(rows) > 0 {
+		printRows(c, []string{r.By, "kind"}, rows, []string{"reserved"}, func(m *cofferv1.ReportRow) ([]any, []int64) {
+			return []any{cmp.Or(m.GetBudget(), m.GetFunder(), "(none)"), m.GetKind()}, []int64{m.GetReservedMinor()}
+		})
+	}
+	if rows := res.GetLiabilities(); len(rows) > 0 {
+		printRows(c, []string{"liability", "count"}, rows, []string{"outstanding", "debt"}, func(m *cofferv1.ReportRow) ([]any, []int64) {
+			return []any{m.GetKind(), m.GetCount()}, []int64{m.GetOutstandingMinor(), m.GetDebtMinor()}
+		})
+	}
+	if len(res.GetFunders()) == 0 {
+		c.Printf("no balances or changes in this period\n")
+	}
+	c.Printf("months in %s, cutoff %s\n", res.GetTimeZone(), res.GetCutoffTime().AsTime().Format(time.RFC3339Nano))
+	return nil
+}
+
+// printRows prints a roll-forward table. cells returns a row's values for the labels and the extra amounts.
+func printRows(c *cli.Context, labels []string, rows []*cofferv1.ReportRow, extra []string, cells func(*cofferv1.ReportRow) ([]any, []int64)) {
+	amounts := append([]string{"opening", "funded", "spent", "refunded", "expired", "closing"}, extra...)
+	t := c.Table(append(append(labels, "month", "currency"), amounts...), amounts...)
+	for _, m := range rows {
+		line, more := cells(m)
+		line = append(line, m.GetMonth(), m.GetCurrency())
+		for _, v := range append([]int64{m.GetOpeningMinor(), m.GetFundedMinor(), m.GetSpentMinor(), m.GetRefundedMinor(), m.GetExpiredMinor(), m.GetClosingMinor()}, more...) {
+			line = append(line, terminal.Major(v, m.GetCurrency()))
+		}
+		t.Row(line...)
+	}
+	t.Print()
+	c.Printf("\n")
+}

@@ -1,0 +1,41 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"io"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// GetReport returns the monthly roll-forward of the budgets in scope, and the liability of wallets and gift cards. A
+// tenant with many wallets may need a longer [WithAttemptTimeout].
+func (c *Client) GetReport(ctx context.Context, scope *cofferv1.ReportScope) (*cofferv1.GetReportResponse, error) {
+	return call(ctx, c, kindRead, c.reports.GetReport, &cofferv1.GetReportRequest{Scope: scope})
+}
+
+// Export writes a CSV or Parquet file to w and returns the last response, which has the cutoff and the number of
+// rows. It is not retried. After an error, the bytes written so far are an incomplete file.
+func (c *Client) Export(ctx context.Context, req *cofferv1.ExportRequest, w io.Writer) (*cofferv1.ExportResponse, error) {
+	stream, err := c.reports.Export(ctx, req)
+	if err != nil {
+		return nil, streamError(err)
+	}
+	defer func() { _ = stream.Close() }()
+	var last *cofferv1.ExportResponse
+	for {
+		part, err := stream.Receive()
+		switch {
+		case errors.Is(err, io.EOF) && last.GetDone():
+			return last, nil
+		case errors.Is(err, io.EOF):
+			return nil, ErrNoReport
+		case err != nil:
+			return nil, streamError(err)
+		}
+		if _, err := w.Write(part.GetData()); err != nil {
+			return nil, err
+		}
+		last = part
+	}
+}

@@ -1,0 +1,88 @@
+package rpc
+
+import (
+	"bufio"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/store/reports"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
+	"github.com/coffer-ledger/coffer/rpc/convert"
+	"github.com/coffer-ledger/coffer/rpc/tabular"
+)
+
+// exportChunkBytes is the most file data in one response. It is below compressMinBytes, because gzip would limit the
+// rate of an export. Parquet files are compressed already.
+const exportChunkBytes = 128 << 10
+
+var exportFormats = map[cofferv1.ExportFormat]tabular.Format{
+	cofferv1.ExportFormat_EXPORT_FORMAT_PARQUET:     tabular.Parquet,
+	cofferv1.ExportFormat_EXPORT_FORMAT_SPREADSHEET: tabular.Spreadsheet,
+}
+
+func (s *reportService) Export(ctx context.Context, m *cofferv1.ExportRequest, stream cofferv1connect.ReportServiceExportServerStream) error {
+	q, err := s.query(ctx, m.GetScope())
+	if err != nil {
+		return err
+	}
+	f := &exportFile{stream: stream, query: q, format: exportFormats[m.GetFormat()]}
+	switch m.GetDataset() {
+	case cofferv1.ExportDataset_EXPORT_DATASET_ORDERS:
+		return export(ctx, f, "orders", s.orderRows)
+	case cofferv1.ExportDataset_EXPORT_DATASET_STATEMENTS:
+		return export(ctx, f, "statements", s.statementRows)
+	case cofferv1.ExportDataset_EXPORT_DATASET_REPORT:
+		return export(ctx, f, "report", s.rollForwardRows)
+	case cofferv1.ExportDataset_EXPORT_DATASET_CODES:
+		return export(ctx, f, "codes", s.codeRows)
+	default:
+		return export(ctx, f, "entries", s.entryRows)
+	}
+}
+
+// export sends the rows of a dataset as a file. Nothing is sent until the first chunk is full, so a rejected request
+// fails before any data.
+func export[T any](ctx context.Context, f *exportFile, dataset string, rows func(context.Context, reports.Query, func(*T) error) error) error {
+	f.name = dataset + "-" + f.query.Cutoff.In(f.query.Zone).Format(time.DateOnly) + f.format.Extension()
+	buffer := bufio.NewWriterSize(f, exportChunkBytes)
+	w, last := tabular.NewWriter[T](buffer, f.format, f.query.Zone), f.response(nil)
+	err := rows(ctx, f.query, func(row *T) error {
+		last.Rows++
+		return w.Write(row)
+	})
+	if err == nil {
+		err = w.Close()
+	}
+	if err == nil {
+		err = buffer.Flush()
+	}
+	if err != nil {
+		return err
+	}
+	last.Done = true
+	return f.stream.Send(last)
+}
+
+// exportFile is an io.Writer that sends a file to the caller.
+type exportFile struct {
+	stream cofferv1connect.ReportServiceExportServerStream
+	query  reports.Query
+	format tabular.Format
+	name   string
+}
+
+func (f *exportFile) response(data []byte) *cofferv1.ExportResponse {
+	return &cofferv1.ExportResponse{Data: data, FileName: f.name, ContentType: f.format.ContentType(), CutoffTime: convert.Timestamp(f.query.Cutoff)}
+}
+
+// Write implements io.Writer.
+func (f *exportFile) Write(p []byte) (int, error) {
+	for chunk := range slices.Chunk(p, exportChunkBytes) {
+		if err := f.stream.Send(f.response(slices.Clone(chunk))); err != nil { // an in-process caller may retain the message
+			return 0, err
+		}
+	}
+	return len(p), nil
+}

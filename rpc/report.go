@@ -1,0 +1,73 @@
+package rpc
+
+import (
+	"context"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/report"
+	"github.com/coffer-ledger/coffer/ledger/store/reports"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/convert"
+)
+
+type reportService struct{ reports *reports.Reports }
+
+// query validates a scope and waits until its cutoff can be finalized.
+func (s *reportService) query(ctx context.Context, m *cofferv1.ReportScope) (reports.Query, error) {
+	q := reports.Query{Tenant: tenantOf(ctx), Funder: m.GetFunder()}
+	switch m.GetKind() {
+	case cofferv1.BudgetKind_BUDGET_KIND_PROMOTION:
+		q.Kinds = []ledger.BudgetKind{ledger.KindPromotion}
+	case cofferv1.BudgetKind_BUDGET_KIND_WALLET:
+		q.Kinds = []ledger.BudgetKind{ledger.KindWallet}
+	case cofferv1.BudgetKind_BUDGET_KIND_UNSPECIFIED:
+	}
+	r := ledger.CheckOptionalID("funder", q.Funder)
+	if r == nil && m.GetBudget() != "" {
+		q.Budget = ledger.ParseBudget(q.Tenant, m.GetBudget())
+		if r = checkBudget(q.Budget); r == nil && q.Funder != "" && q.Funder != q.Budget.Funder {
+			r = ledger.Invalid("funder", ledger.Excerpt(q.Funder), "a funder or a budget", "is not the funder of budget "+q.Budget.String())
+		}
+	}
+	if r == nil {
+		q.Period, r = report.ParsePeriod(m.GetPeriodStart(), m.GetPeriodEnd(), m.GetTimeZone(), s.reports.Now())
+	}
+	if r != nil {
+		return q, r
+	}
+	err := s.reports.CheckCutoff(q.Cutoff)
+	if awaitCutoff(ctx, err) {
+		err = s.reports.CheckCutoff(q.Cutoff)
+	}
+	return q, err
+}
+
+func (s *reportService) GetReport(ctx context.Context, m *cofferv1.GetReportRequest) (*cofferv1.GetReportResponse, error) {
+	q, err := s.query(ctx, m.GetScope())
+	if err != nil {
+		return nil, err
+	}
+	all := report.Report{ListWallets: !q.Budget.IsZero()}
+	if err := s.reports.RollForward(ctx, q, all.Add); err != nil {
+		return nil, err
+	}
+	all.Sort()
+	return &cofferv1.GetReportResponse{
+		CutoffTime: convert.Timestamp(q.Cutoff), TimeZone: q.Zone.String(),
+		Budgets: reportRows(all.Budgets), Funders: reportRows(all.Funders), Liabilities: reportRows(all.Liabilities),
+	}, nil
+}
+
+func reportRows(rows []report.Row) []*cofferv1.ReportRow {
+	out := make([]*cofferv1.ReportRow, len(rows))
+	for i := range rows {
+		r := &rows[i]
+		out[i] = &cofferv1.ReportRow{
+			Month: r.Month, FromTime: convert.Timestamp(r.Period.From), CutoffTime: convert.Timestamp(r.Period.Cutoff),
+			Budget: r.Budget, Funder: r.Funder, Kind: string(r.Kind), Currency: r.Currency, Decimals: uint32(ledger.Digits(r.Currency)), Count: uint64(r.Count),
+			OpeningMinor: r.Opening, FundedMinor: r.Funded, SpentMinor: r.Spent, RefundedMinor: r.Refunded, ExpiredMinor: r.Expired,
+			ClosingMinor: r.Closing, ReservedMinor: r.Reserved, OutstandingMinor: r.Outstanding, DebtMinor: r.Debt,
+		}
+	}
+	return out
+}

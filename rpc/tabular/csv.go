@@ -1,0 +1,123 @@
+package tabular
+
+import (
+	"encoding/csv"
+	"io"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+)
+
+const (
+	byteOrderMark = "\uFEFF"
+	// amountSuffix ends the name of each amount column, and decimalsColumn names the column with their scale.
+	amountSuffix   = "_minor"
+	decimalsColumn = "decimals"
+	// escapedStarts are the characters that start a formula, their full-width forms, and the escape character itself.
+	escapedStarts = "=+-@＝＋－＠'"
+	// numberChars are the characters of text that a spreadsheet may convert to a number, a date or a time.
+	numberChars = "0123456789.,-+/:eE% "
+)
+
+// column describes how one struct field becomes a cell.
+type column struct {
+	field int
+	// optional leaves zero values empty, major scales an amount, and protect escapes text that looks like a number.
+	optional, major, protect, timestamp bool
+	// lastTime and lastText cache a time column's previous cell, since neighboring rows often share it.
+	lastTime int64
+	lastText string
+}
+
+type csvWriter[T any] struct {
+	to       *csv.Writer
+	columns  []column
+	decimals int // index of the decimals field, if any column is major
+	zone     *time.Location
+	layout   string
+	cells    []string
+}
+
+func newCSVWriter[T any](to io.Writer, spreadsheet bool, zone *time.Location) *csvWriter[T] {
+	w := &csvWriter[T]{to: csv.NewWriter(to), zone: zone, layout: "2006-01-02T15:04:05.000Z07:00"}
+	t := reflect.TypeFor[T]()
+	for i := range t.NumField() {
+		tag := strings.Split(t.Field(i).Tag.Get("parquet"), ",")
+		name := tag[0]
+		c := column{field: i, optional: slices.Contains(tag, "optional"), timestamp: slices.Contains(tag, "timestamp(millisecond)")}
+		if spreadsheet {
+			if name == decimalsColumn {
+				w.decimals = i
+				continue
+			}
+			name, c.major = strings.CutSuffix(name, amountSuffix)
+			c.protect = t.Field(i).Tag.Get("tabular") != "plain"
+		}
+		w.columns, w.cells = append(w.columns, c), append(w.cells, name)
+	}
+	if spreadsheet {
+		w.layout, w.cells[0] = time.DateTime, byteOrderMark+w.cells[0]
+	}
+	_ = w.to.Write(w.cells) // buffered: later calls report a failure
+	return w
+}
+
+// Write implements Writer.
+func (w *csvWriter[T]) Write(row *T) error {
+	fields := reflect.ValueOf(row).Elem()
+	for i := range w.columns {
+		c := &w.columns[i]
+		switch v := fields.Field(c.field); {
+		case v.Kind() == reflect.String:
+			w.cells[i] = escape(v.String(), c.protect)
+		case c.optional && v.Int() == 0:
+			w.cells[i] = ""
+		case c.timestamp:
+			if c.lastText == "" || c.lastTime != v.Int() {
+				c.lastTime, c.lastText = v.Int(), time.UnixMilli(v.Int()).In(w.zone).Format(w.layout)
+			}
+			w.cells[i] = c.lastText
+		case c.major:
+			w.cells[i] = decimal(v.Int(), int(fields.Field(w.decimals).Int()))
+		default:
+			w.cells[i] = strconv.FormatInt(v.Int(), 10)
+		}
+	}
+	return w.to.Write(w.cells)
+}
+
+// Close implements Writer.
+func (w *csvWriter[T]) Close() error {
+	w.to.Flush()
+	return w.to.Error()
+}
+
+// escape prefixes an apostrophe to text that a spreadsheet would run as a formula or, if protect is set, convert to a
+// number. Removing one leading apostrophe always restores the text.
+func escape(text string, protect bool) string {
+	trimmed := strings.TrimLeftFunc(text, unicode.IsSpace)
+	if trimmed == "" {
+		return text
+	}
+	first, _ := utf8.DecodeRuneInString(trimmed)
+	if strings.ContainsRune(escapedStarts, first) || protect && strings.Trim(trimmed, numberChars) == "" && strings.ContainsFunc(trimmed, unicode.IsDigit) {
+		return "'" + text
+	}
+	return text
+}
+
+// decimal formats minor units as major units, without grouping.
+func decimal(minor int64, decimals int) string {
+	text := strconv.FormatInt(minor, 10)
+	if decimals == 0 {
+		return text
+	}
+	digits := strings.TrimPrefix(text, "-")
+	sign := text[:len(text)-len(digits)]
+	digits = strings.Repeat("0", max(0, decimals+1-len(digits))) + digits
+	return sign + digits[:len(digits)-decimals] + "." + digits[len(digits)-decimals:]
+}
