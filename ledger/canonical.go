@@ -67,6 +67,7 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "quote.lines"},
 		{name: "attributes", omitTrailing: true},
 		{name: "up_to", omitTrailing: true},
+		{name: "code", omitTrailing: true},
 	},
 	OpCommit:  {{name: "quote.id"}, {name: "quote.rounding"}, {name: "quote.funders"}, {name: "quote.lines"}, {name: "increase", omitTrailing: true}},
 	OpCharge:  {{name: "attributes", omitTrailing: true}},
@@ -106,14 +107,14 @@ func (c *Command) addedValues() []string {
 	var values []string
 	switch c.Op {
 	case OpReserve:
-		if c.Quote == nil && len(c.Attributes) == 0 && !c.UpTo {
+		if c.Quote == nil && len(c.Attributes) == 0 && !c.UpTo && c.CodeID == "" {
 			return nil
 		}
 		values = []string{"", "", "", ""}
 		if c.Quote != nil {
 			values = c.Quote.canonical()
 		}
-		values = append(values, canonicalAttributes(c.Attributes), flagValue(c.UpTo))
+		values = append(values, canonicalAttributes(c.Attributes), flagValue(c.UpTo), c.CodeID)
 	case OpCommit:
 		if c.Quote == nil && !c.Increase {
 			return nil

@@ -129,6 +129,9 @@ type Command struct {
 	Wallet bool
 	// Increase makes Commit spend Amount in addition on a benefit that is already paid.
 	Increase bool
+	// Code is the coupon code that a Reserve redeems, as typed. It may be a secret, so the store replaces it with CodeID
+	// before the decision. With a code, Budget may be zero.
+	Code, CodeID string
 	// Attributes, sorted by name, identify whose usage (such as a customer's) a new attempt counts toward in limits.
 	Attributes []Attribute
 	// Quote is the optional pricing of the benefit. A Commit's quote replaces the Reserve's.

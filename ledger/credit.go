@@ -77,7 +77,7 @@ func checkKind(b *Budget, c *Command) *Rejection {
 	if c.Key.IsJob() || c.Wallet {
 		want = KindWallet
 	}
-	if b.Kind == want {
+	if b.Kind == want || c.CodeID != "" && !c.Wallet { // a gift card's code implies its wallet
 		return nil
 	}
 	return &Rejection{

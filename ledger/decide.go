@@ -31,6 +31,8 @@ type View struct {
 	// Limits holds the budget's active limits for a command that opens an attempt, and otherwise one element per
 	// Attempt.Uses. It is nil until a decision returns NeedLimits.
 	Limits []LimitView
+	// Code is the state of the command's coupon code. It is nil until a decision returns NeedCode.
+	Code *CodeView
 	// Format3 reports whether the decision may write store format 3.
 	Format3 bool
 
@@ -60,6 +62,8 @@ const (
 	// NeedLimits requests the limits that the command counts against. Decision.Counts has the amounts, unless the
 	// command opens the attempt.
 	NeedLimits
+	// NeedCode requests the state of the command's coupon code.
+	NeedCode
 )
 
 // Decision is the effect of a command, as values for the store to write.
@@ -235,6 +239,11 @@ func (r *Receipt) describeOutcome() string {
 
 // Refusal rebuilds a recorded rejection with its original amounts.
 func (r *Receipt) Refusal(attempt uint32) *Rejection {
+	if r.Rejection == CodeRefused {
+		rej := RefuseCode(r.CodeReason)
+		rej.Attempt, rej.Replayed = attempt, true
+		return rej
+	}
 	rej := &Rejection{
 		Code: r.Rejection, State: r.Outcome.State.String(), Attempt: attempt, Replayed: true,
 		Requested: r.Requested, Available: r.Available,
@@ -318,6 +327,7 @@ func accept(v *View, c *Command, ch change) Decision {
 		Entry: &Entry{
 			Seq: o.Seq, Type: ch.entry, Order: v.Row.Key.Order, Benefit: v.Row.Key.Benefit, Attempt: a.Number,
 			EventSeq: v.Row.EventSeq + 1, Delta: ch.delta, After: after, RefersTo: ch.refers, Cause: cause, Correlation: correlation(c, &a),
+			CodeID: a.CodeID(),
 		},
 	}
 }

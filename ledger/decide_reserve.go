@@ -56,6 +56,9 @@ func checkOpening(v *View, c *Command) (*Attempt, *Decision) {
 	if r := checkAttempts(v.Row, c.Attempt); r != nil {
 		return done(reject(r))
 	}
+	if d := checkCode(v, c, a); d != nil {
+		return nil, d
+	}
 	b := v.Budget
 	if b == nil || v.Bucket == nil {
 		return done(reject(BudgetMissing(c.Budget)))
@@ -168,6 +171,9 @@ func newAttempt(v *View, c *Command, a *Attempt) Attempt {
 	for i := range v.Limits {
 		n.Uses = append(n.Uses, v.Limits[i].Use)
 	}
+	if v.Code != nil {
+		n.Uses = append(n.Uses, v.Code.Uses...)
+	}
 	if a != nil {
 		n.Receipts = a.Receipts
 	}
@@ -183,7 +189,7 @@ func recordRejection(v *View, c *Command, a *Attempt, r *Rejection) Decision {
 	n := newAttempt(v, c, a)
 	n.State = StateRejected
 	n.Receipts = append(slices.Clip(n.Receipts), Receipt{
-		Op: c.Op, Request: c.Canonical(), Rejection: r.Code, Requested: r.Requested, Available: r.Available, Limits: r.Limits,
+		Op: c.Op, Request: c.Canonical(), Rejection: r.Code, Requested: r.Requested, Available: r.Available, Limits: r.Limits, CodeReason: r.CodeReason,
 		Outcome: Outcome{State: StateRejected, At: Later(v.Now, v.Bucket.Time), Bucket: v.Bucket.ID},
 	})
 	r.Attempt = c.Attempt

@@ -111,6 +111,12 @@ const (
 	OrderPending  Code = "ORDER_PENDING"
 )
 
+// Codes for redeeming coupon codes.
+const (
+	CodeRefused    Code = "CODE_REFUSED"
+	TooManyGuesses Code = "TOO_MANY_GUESSES"
+)
+
 // Codes for sagas.
 const (
 	SagaNotFound     Code = "SAGA_NOT_FOUND"
@@ -191,6 +197,8 @@ var codeTable = []CodeInfo{
 	{LimitReachedCode, ClassState, true, "continue without it, or send the next attempt once the limit has room"},
 	{LimitNotFound, ClassNotFound, false, "create the limit, or check its name and the tenant (coffer limit list)"},
 	{LimitInUse, ClassState, false, "remove it from the budgets and wallets that list it first, or pause it"},
+	{CodeRefused, ClassState, true, "continue without it, or send the next attempt with another code"},
+	{TooManyGuesses, ClassExhausted, false, "continue without a code, or wait for the retry delay"},
 	{ReservationNotFound, ClassNotFound, false, "reserve (or charge) first, or check order, benefit, attempt and tenant"},
 	{Gone, ClassState, false, "read it in the archive (coffer archive read)"},
 	{IdempotencyConflict, ClassConflict, false, "send the same values, or use another key, name or attempt"},
@@ -329,6 +337,8 @@ type Rejection struct {
 	Limits []LimitReached
 	// Refusals lists the benefits that caused the rejection of a command on a whole order.
 	Refusals []Refusal
+	// CodeReason is the true reason for refusing a coupon code. Only support staff and other nodes receive it.
+	CodeReason CodeReason
 	// Approval is the ID of the pending (APPROVAL_REQUIRED) or rejected approval request.
 	Approval string
 	// Address is the base URL of the order's home region, if known (WRONG_REGION).

@@ -29,6 +29,7 @@ func (r *Receipt) CheckRequest(a *Attempt) error {
 			f.want("ttl", ttl > 0 && (r.Rejection != "" || o.Expires.Equal(a.Created.Add(ttl))))
 		}
 		f.want("attributes", f.appended("attributes") == canonicalAttributes(a.Attributes))
+		f.want("code", r.Rejection != "" || f.appended("code") == a.CodeID())
 	case OpCommit, OpSettle:
 		amount, partial := f.int(), string(f.next())
 		f.want("amount_minor", amount == o.Amount || (amount == 0 && r.Op == OpCommit && partial == "false"))

@@ -159,6 +159,8 @@ type Receipt struct {
 	Requested, Available int64
 	// Limits lists the limits of a recorded LIMIT_REACHED.
 	Limits []LimitReached
+	// CodeReason is the true reason of a recorded CODE_REFUSED.
+	CodeReason CodeReason
 	// Outcome is the original response.
 	Outcome Outcome
 	// Sink is the bucket that received a closed budget's reversal, or nil.

@@ -36,7 +36,7 @@ func (c *Command) Validate() *Rejection {
 	if c.Attempt > MaxAttempts {
 		return Invalid("attempt", fmt.Sprint(c.Attempt), fmt.Sprintf("1 to %d", MaxAttempts), "is out of range")
 	}
-	if !c.Budget.IsZero() || c.Op.Opens() {
+	if !c.Budget.IsZero() || c.Op.Opens() && !c.HasCode() {
 		field := "budget"
 		if c.Key.IsJob() || c.Wallet {
 			field = "wallet"

@@ -13,6 +13,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/bounds"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 	"github.com/coffer-ledger/coffer/node/relay"
 	"github.com/coffer-ledger/coffer/node/scan"
@@ -47,14 +48,15 @@ type Config struct {
 	// authenticated and a header selects the tenant.
 	Tokens string `yaml:"tokens"`
 
-	TLS      TLS             `yaml:"tls"`
-	Executor shard.Config    `yaml:"executor"`
-	Expiry   scan.Config     `yaml:"expiry"`
-	Queue    Queue           `yaml:"queue"`
-	Facts    intake.Config   `yaml:"facts"`
-	Work     scan.WorkConfig `yaml:"work"`
-	Relay    relay.Config    `yaml:"relay"`
-	Events   relay.Naming    `yaml:"events"`
+	TLS      TLS                `yaml:"tls"`
+	Executor shard.Config       `yaml:"executor"`
+	Expiry   scan.Config        `yaml:"expiry"`
+	Queue    Queue              `yaml:"queue"`
+	Guesses  coupon.GuessPolicy `yaml:"guesses"`
+	Facts    intake.Config      `yaml:"facts"`
+	Work     scan.WorkConfig    `yaml:"work"`
+	Relay    relay.Config       `yaml:"relay"`
+	Events   relay.Naming       `yaml:"events"`
 	// Rebalance evens out funds across buckets, Adapt changes the bucket count of busy budgets, and Integrity
 	// verifies ledgers by replaying them.
 	Rebalance scan.RebalanceConfig `yaml:"rebalance"`
@@ -153,6 +155,7 @@ func DefaultConfig() Config {
 		Executor: shard.DefaultConfig(),
 		Expiry:   scan.DefaultConfig(),
 		Queue:    Queue{OpenJobs: int(jobs.DefaultWorkLimits().OpenJobs), Leases: int(jobs.DefaultWorkLimits().Leases)},
+		Guesses:  coupon.DefaultGuessPolicy(),
 		Facts:    intake.DefaultConfig(),
 		Work:     scan.DefaultWorkConfig(),
 		Relay:    relay.DefaultConfig(),
@@ -191,6 +194,7 @@ func (c Config) Validate() error {
 	c.validateAddress(f)
 	f.addSection("executor", c.Executor.Validate())
 	f.addSection("expiry", c.Expiry.Validate())
+	f.addSection("guesses", c.Guesses.Validate())
 	f.addSection("facts", c.Facts.Validate())
 	f.addSection("work", c.Work.Validate())
 	f.addSection("relay", c.Relay.Validate())

@@ -45,6 +45,10 @@ var settingDocs = map[string]string{
 	"queue.open_jobs": "Maximum ready, leased and dead-lettered tasks per tenant; more are rejected with QUEUE_FULL (tasks).",
 	"queue.leases":    "Maximum concurrent leases per queue (tasks).",
 
+	"guesses.limit":      "Number of different invalid coupon codes within window after which a customer or address must wait (codes).",
+	"guesses.window":     "How long an invalid coupon code counts toward limit (duration).",
+	"guesses.attributes": "Attributes whose guesses are counted, each separately; a request with none of them is counted by its order (comma-separated names).",
+
 	"facts.deadline":   "How long a fact may stay pending before it becomes an exception (duration).",
 	"facts.retry_base": "Initial retry delay of a pending fact; it doubles up to retry_max (duration).",
 	"facts.retry_max":  "Maximum retry delay of a pending fact (duration).",

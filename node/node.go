@@ -209,7 +209,7 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 		}
 	}
 	opt := store.Options{Writer: n.cfg.NodeID, Prefix: n.deps.Prefix, EventSource: n.cfg.Events.Source, Work: n.cfg.Queue.limits(), Now: p.clock.Now}
-	opt.MaxFormat = uint64(n.cfg.Cluster.MaxFormat)
+	opt.MaxFormat, opt.Guesses = uint64(n.cfg.Cluster.MaxFormat), n.cfg.Guesses
 	if n.cfg.Archive.Files != "" {
 		if opt.Archive, err = n.deps.OpenArchive(ctx, n.cfg.Archive.Files); err != nil {
 			return nil, fmt.Errorf("archive.files is %q: %w", n.cfg.Archive.Files, err)
@@ -280,7 +280,7 @@ func (n *Node) registry(p *components, m *meteredExecutor) *prometheus.Registry 
 	reg := newRegistry(n.deps.Version, n.deps.StoreKind, n.cfg.NodeID)
 	reg.MustRegister(
 		m, collector{p}, budgetCollector{p.spendingScanner}, shareCollector{p.shares}, reconcileCollector{p.reconciler}, archiveCollector{p.archive}, relayCollector{p.relay}, clockCollector{p.clock}, sagaCollector{p.sagas, p.ledger}, codeCollector{&p.ledger.Coupons.Totals},
-		scannerCollector{p}, paymentCollector{p.ledger}, callersCollector{p.callers}, caseCollector{p.ledger.Cases, p.notes, p.clock.Now},
+		scannerCollector{p}, paymentCollector{p.ledger}, redemptionCollector{p.ledger}, callersCollector{p.callers}, caseCollector{p.ledger.Cases, p.notes, p.clock.Now},
 	)
 	if n.deps.Collector != nil {
 		if c := n.deps.Collector(p.engine); c != nil {

@@ -29,11 +29,12 @@ type call struct {
 func (c *call) run(ctx context.Context, cmds []ledger.Command) {
 	slots := len(cmds)
 	defer func() { c.e.releaseSlots(c.share, slots) }() // also runs after a panic
-	tasks := c.tasks(cmds, db.TermOf(ctx))
+	tasks := c.tasks(ctx, cmds)
 	if len(tasks) == 0 {
 		return
 	}
 	c.open.Store(int64(len(tasks)))
+	c.e.router.routeCodes(ctx, tasks)
 	chains := c.chains(tasks)
 	c.e.router.route(ctx, chains)
 	for i := range chains {
@@ -50,7 +51,8 @@ func (c *call) run(ctx context.Context, cmds []ledger.Command) {
 }
 
 // tasks returns a task for each valid command and rejects the invalid ones.
-func (c *call) tasks(cmds []ledger.Command, term uint64) []*task {
+func (c *call) tasks(ctx context.Context, cmds []ledger.Command) []*task {
+	term := db.TermOf(ctx)
 	tasks, valid := make([]task, len(cmds)), make([]*task, 0, len(cmds))
 	for i := range cmds {
 		t := &tasks[i]
@@ -60,6 +62,8 @@ func (c *call) tasks(cmds []ledger.Command, term uint64) []*task {
 		}
 		if r := t.cmd.Validate(); r != nil {
 			c.replies[i].Err = r
+		} else if err := c.e.store.IdentifyCode(ctx, &t.cmd); err != nil {
+			c.replies[i].Err = err
 		} else {
 			valid = append(valid, t)
 		}

@@ -27,8 +27,8 @@ type Applied struct {
 // others. If a command is rerouted, so are later commands for the same benefit, which preserves their order.
 //
 // at lists the buckets that the batch may modify; commands for other buckets are rerouted. Commands for orders
-// without a bucket, such as a release before the reserve, need none. Commands must be normalized and valid. Apply
-// neither modifies nor retains them.
+// without a bucket, such as a release before the reserve, need none. Commands must be normalized and valid, and
+// their codes identified (see [Store.IdentifyCode]). Apply neither modifies nor retains them.
 //
 // If the transaction commits, the error is nil and every command has a result. Otherwise the error is a
 // *ledger.Rejection that applies to all commands. Unless its code is OUTCOME_UNKNOWN, nothing was written. If it
@@ -79,6 +79,9 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 	}
 	for i := range out {
 		out[i].Attempts = attempts
+		if cmds[i].CodeID != "" && out[i].Reroute == nil {
+			s.codeResults.add(&out[i].Reply, false)
+		}
 	}
 	return out, nil
 }

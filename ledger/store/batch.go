@@ -27,6 +27,7 @@ type batch struct {
 	allocs   map[allocKey]*allocState        // allocated on first use
 	orders   map[ledger.OrderKey]*orderState // allocated on first use
 	limits   limitsState
+	codes    codesState
 	order    []*bucketState // modified buckets, in order of first modification
 	due      []dueGroup
 	// rerouted maps each rerouted benefit to its first rerouted command. It is allocated on first use.
@@ -136,6 +137,7 @@ func (b *batch) load(bucketIDs []ledger.BucketID, cmds []*ledger.Command) error 
 	for id := range budgets {
 		b.predictLimits(id, cmds)
 	}
+	b.predictCodes(bucketIDs, cmds)
 	if err := b.loadIncarnation(incarnation, began); err != nil {
 		return err
 	}
@@ -161,6 +163,9 @@ func (b *batch) load(bucketIDs []ledger.BucketID, cmds []*ledger.Command) error 
 		return err
 	}
 	if err := b.decodeOrders(cmds); err != nil {
+		return err
+	}
+	if err := b.prefetchCodes(bucketIDs, cmds); err != nil {
 		return err
 	}
 	return b.prefetchLimits(cmds)

@@ -238,6 +238,12 @@ func (b *batch) loadRetakenLimits(c *ledger.Command, bucket *bucketState, d *led
 		if d.Counts[i] <= 0 {
 			continue
 		}
+		if a.Uses[i].CodeID() != "" {
+			if err := b.loadRetakenCode(c, &views[i], a, bucket.ID); err != nil {
+				return err
+			}
+			continue
+		}
 		l, err := b.limit(c.Key.Tenant, a.Uses[i].Limit).wait(c.Key.Tenant, a.Uses[i].Limit)
 		if err != nil {
 			return err
@@ -263,10 +269,10 @@ func (b *batch) loadRetakenLimits(c *ledger.Command, bucket *bucketState, d *led
 // is set, it is granted even above the limit.
 func (b *batch) remaining(c *ledger.Command, v *ledger.LimitView, attributes []ledger.Attribute, bucket ledger.BucketID, want int64, force bool) (int64, error) {
 	credit := c.Step.Credit(&v.Use, attributes)
-	if v.Use.Of == 0 && credit > 0 && !force {
+	if v.Use.Pooled() && credit > 0 && !force {
 		return b.remainingWithCredit(v, bucket, want, credit)
 	}
-	if v.Use.Of == 0 {
+	if v.Use.Pooled() {
 		return b.remainingGlobal(v, bucket, want, force)
 	}
 	subject := v.Use.Subject(attributes)

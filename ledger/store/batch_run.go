@@ -20,6 +20,10 @@ func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
 		return rejectOrAbort(err, out)
 	}
 	row := b.rows[c.Key]
+	c, err := b.withCodeBudget(c, row)
+	if err != nil {
+		return rejectOrAbort(err, out)
+	}
 	v := ledger.View{Now: b.now, Row: &row.Reservation, Format3: b.format3}
 	bucket, reroute, err := b.findBucket(c, row, &v)
 	if err != nil {
@@ -39,9 +43,11 @@ func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
 		v.Bucket = &bucket.Bucket
 	}
 	var sink *bucketState
-	for range 5 { // at most four loads (limits, allocation, pull, sink), then the decision
+	for range 6 { // at most five loads (code, limits, allocation, pull, sink), then the decision
 		d := ledger.Decide(&v, c)
 		switch d.Need {
+		case ledger.NeedCode:
+			err = b.loadCode(c, bucket, &v)
 		case ledger.NeedLimits:
 			err = b.loadLimits(c, bucket, &d, &v)
 		case ledger.NeedPull:

@@ -36,26 +36,55 @@ type LimitChange struct {
 var errPreviewAbort = errors.New("preview transaction aborted")
 
 // Preview returns the effect that a command would have. It runs the same code as Apply in a transaction that it then
-// aborts, so it writes nothing, not even a recorded rejection. The budget may change before the real command runs.
+// aborts, so it writes nothing but a failed guess of a coupon code. The budget may change before the real command runs.
 func (s *Store) Preview(ctx context.Context, c ledger.Command) (p Preview, err error) {
 	c = c.Normalize()
 	if r := c.Validate(); r != nil {
 		return Preview{Reply: ledger.Reply{Err: r}}, nil
 	}
-	err = s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		if p, err = s.newBatch(tx, s.db.Now()).preview(&c); err != nil {
+	reply, err := s.dryRun(ctx, &c, func(b *batch) (_ ledger.Reply, err error) {
+		p, err = b.preview(&c)
+		return p.Reply, err
+	})
+	if r := rejectionIn(&reply); err != nil || r != nil && (r.CodeReason != "" || r.Code == ledger.TooManyGuesses) {
+		return Preview{Reply: reply}, err // without the budget, which would reveal that the code exists
+	}
+	p.Reply = reply
+	return p, nil
+}
+
+// dryRun calls try, which runs c on a batch, in a transaction that it then aborts. If c has a coupon code, dryRun
+// identifies it first and counts it as a guess afterwards.
+func (s *Store) dryRun(ctx context.Context, c *ledger.Command, try func(*batch) (ledger.Reply, error)) (reply ledger.Reply, err error) {
+	if err := s.IdentifyCode(ctx, c); err != nil {
+		return reply, err
+	}
+	var b *batch
+	err = s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
+		b = s.newBatch(tx, s.db.Now())
+		b.dryRun = true
+		if reply, err = try(b); err != nil {
 			return err
 		}
 		return errPreviewAbort
 	})
 	if !errors.Is(err, errPreviewAbort) {
-		return Preview{}, db.Rejection(err)
+		return ledger.Reply{}, db.Rejection(err)
 	}
-	return p, nil
+	if !b.codes.presented {
+		return reply, nil
+	}
+	r := rejectionIn(&reply)
+	if err := s.settleGuess(ctx, c, r != nil && r.CodeReason != ""); errors.Is(err, &ledger.Rejection{Code: ledger.TooManyGuesses}) {
+		reply = ledger.Reply{Err: err}
+	} else if err != nil {
+		return ledger.Reply{}, err
+	}
+	s.codeResults.add(&reply, true)
+	return reply, nil
 }
 
 func (b *batch) preview(c *ledger.Command) (p Preview, err error) {
-	b.dryRun = true
 	if err := b.load(nil, []*ledger.Command{c}); err != nil {
 		return p, err
 	}
@@ -104,7 +133,7 @@ func (b *batch) limitChanges(tenant string, a *ledger.Attempt) (changes []LimitC
 	for i := range a.Uses {
 		u := &a.Uses[i]
 		count := b.count(u, schema.SubjectOf(u, a), tenant)
-		if count.change == 0 {
+		if count.change == 0 || u.CodeID() != "" {
 			continue
 		}
 		l, err := b.limit(tenant, u.Limit).wait(tenant, u.Limit)

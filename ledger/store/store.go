@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync/atomic"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/archive"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/approvals"
 	"github.com/coffer-ledger/coffer/ledger/store/archiver"
@@ -43,6 +45,8 @@ type Options struct {
 	EventSource string
 	// Work limits each tenant's queues. Zero fields take their defaults.
 	Work jobs.WorkLimits
+	// Guesses limits the guessing of coupon codes. The default is coupon.DefaultGuessPolicy.
+	Guesses coupon.GuessPolicy
 	// Archive provides the archive files. If nil, archived data cannot be read.
 	Archive archive.Files
 	// MaxFormat is the format of a new store and the highest format that this process allows an existing store to be
@@ -74,6 +78,9 @@ type Store struct {
 	writer      string
 	retries     atomic.Uint64
 	remoteHints remoteHints
+	guesses     coupon.GuessPolicy
+	sharedCodes sharedCodes
+	codeResults codeResults
 	// hook, if not nil, is called before each command is decided. Tests use it to inject panics and races.
 	hook func(*ledger.Command)
 }
@@ -111,7 +118,7 @@ func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 	s := &Store{
 		Views: views.New(database, callLog, caseStore, jobStore, opt.Archive), Calls: callLog, Cases: caseStore, Cluster: cluster.New(database), Jobs: jobStore,
 		Outbox: outbox.New(database, caseStore, opt.EventSource),
-		db:     database, keys: &database.Keys, writer: opt.Writer,
+		db:     database, keys: &database.Keys, writer: opt.Writer, guesses: cmp.Or(opt.Guesses, coupon.DefaultGuessPolicy()),
 	}
 	s.Reconciler = reconciler.New(database, s.Cases, s.Outbox)
 	s.Reconciler.UseArchive(s.Views)

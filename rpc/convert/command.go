@@ -93,7 +93,7 @@ func ReserveOf(tenant string, m *cofferv1.ReserveRequest) (ledger.Command, *ledg
 		c.Budget = optionalBudget(tenant, m.GetWallet())
 	}
 	c.Budget.Tenant = tenant // set even without a budget, so that validation reports the missing key
-	c.Amount, c.Currency, c.Correlation = m.GetAmountMinor(), m.GetCurrency(), m.GetCorrelationId()
+	c.Amount, c.Currency, c.Code, c.Correlation = m.GetAmountMinor(), m.GetCurrency(), m.GetCode(), m.GetCorrelationId()
 	c.Quote, c.Attributes = quoteOf(m.GetQuote()), AttributesOf(m.GetAttributes())
 	var r *ledger.Rejection
 	c.TTL, r = DurationOf("ttl", m.GetTtl())

@@ -21,7 +21,7 @@ var errNotUnderstood = errors.New("the message has content that this version doe
 // ForwardedOf encodes a command for another node. Budget commands cannot be forwarded; they encode as an empty
 // command, which every node rejects.
 func ForwardedOf(c *ledger.Command) *cofferv1.ForwardedCommand {
-	m := &cofferv1.ForwardedCommand{Tenant: c.Key.Tenant, Term: c.Term}
+	m := &cofferv1.ForwardedCommand{Tenant: c.Key.Tenant, Term: c.Term, CodeId: c.CodeID}
 	if c.Approvable() { // the sender matters only for approvals
 		m.Person, m.Proposes = c.By.Person, c.By.Proposes
 	}
@@ -51,7 +51,7 @@ func ReadCommand(m *cofferv1.ForwardedCommand) (ledger.Command, error) {
 	if c.Op == ledger.OpResolve {
 		c.Correlation = m.GetCorrelationId()
 	}
-	c.Term = m.GetTerm()
+	c.Term, c.CodeID = m.GetTerm(), m.GetCodeId()
 	c.By = ledger.Caller{Person: m.GetPerson(), Proposes: m.GetProposes()}
 	if !proto.Equal(ForwardedOf(&c), m) {
 		return c, errNotUnderstood
@@ -72,7 +72,7 @@ func MessageOf(c *ledger.Command) *cofferv1.Command {
 		return &cofferv1.Command{Command: &cofferv1.Command_Reserve{Reserve: &cofferv1.ReserveRequest{
 			OrderId: order, BenefitKey: benefit, Attempt: c.Attempt, Budget: budget, AmountMinor: c.Amount, Currency: c.Currency,
 			Ttl: durationpb.New(c.TTL), Quote: quoteMessage(c.Quote), Attributes: attributesMessage(c.Attributes), CorrelationId: c.Correlation,
-			UpTo: c.UpTo, ZeroCost: c.ZeroCost, Wallet: wallet,
+			UpTo: c.UpTo, ZeroCost: c.ZeroCost, Wallet: wallet, Code: c.Code,
 		}}}
 	case ledger.OpCommit:
 		return &cofferv1.Command{Command: &cofferv1.Command_Commit{Commit: &cofferv1.CommitRequest{
@@ -187,6 +187,7 @@ func ForwardedReplyOf(op ledger.Op, r *ledger.Reply) *cofferv1.CommandResult {
 	m := ReplyOf(op, r)
 	if d := m.GetError().GetDetail(); d != nil {
 		d.RetryDelay = nil //nolint:staticcheck // the deprecated field
+		d.CodeReason = string(RejectionOf(r.Err).CodeReason)
 	}
 	return m
 }
@@ -235,6 +236,7 @@ func readRejection(tenant string, d *cofferv1.ErrorDetail) *ledger.Rejection {
 		Fields: d.GetDifferingFields(), State: d.GetState(), Attempt: d.GetAttempt(), Requested: d.GetRequestedMinor(), Available: d.GetAvailableMinor(),
 		RetryAfter: time.Duration(d.GetRetryAfterMs()) * time.Millisecond, Replayed: d.GetReplayed(),
 		Limits: readLimitUsages(d.GetLimits()), Approval: d.GetApprovalId(), Address: d.GetAddress(), Currency: d.GetCurrency(),
+		CodeReason: ledger.CodeReason(d.GetCodeReason()),
 	}
 	if d.GetNext() != r.Next() {
 		r.Instead = d.GetNext()

@@ -130,7 +130,7 @@ func withoutReceipts(now time.Time, r *ledger.Reservation) []*cofferv1.Reservati
 			Bucket: uint32(a.Leg.Bucket.Index), Currency: a.Leg.Currency, State: states.To(a.State), AmountMinor: a.Leg.Amount,
 			HeldMinor: a.Leg.Held, CommittedMinor: a.Leg.Committed, ReversedMinor: a.Leg.Reversed,
 			CreateTime: Timestamp(a.Created), ExpireTime: Timestamp(a.Expires), CorrelationId: a.Correlation, Overdue: a.Overdue(now),
-			Attributes: attributesMessage(a.Attributes),
+			Attributes: attributesMessage(a.Attributes), CodeId: a.CodeID(),
 		})
 	}
 	slices.SortStableFunc(out, func(a, b *cofferv1.Reservation) int { return int(a.GetAttempt()) - int(b.GetAttempt()) })
@@ -155,7 +155,7 @@ func EntryOf(e *views.Entry) *cofferv1.Entry {
 		Budget: e.Bucket.Budget.String(), Bucket: uint32(e.Bucket.Index), Seq: e.Seq, Type: entryTypes.To(e.Type), Time: Timestamp(e.Time),
 		OrderId: e.Order, BenefitKey: e.Benefit, Attempt: e.Attempt, EventSeq: e.EventSeq,
 		Delta: BalancesOf(e.Delta), After: BalancesOf(e.After), RefersTo: e.RefersTo, Cause: e.Cause, CorrelationId: e.Correlation,
-		Digest: e.Digest(e.Bucket),
+		Digest: e.Digest(e.Bucket), CodeId: e.CodeID,
 	}
 	if e.Peer != nil {
 		m.Peer = e.Peer.String()

@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/pause"
 	"github.com/coffer-ledger/coffer/ledger/store/calls"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -111,6 +113,9 @@ func (r *Record) record(c *ledger.Command, err error) {
 			return
 		}
 		row.Reason, row.Detail = rej.Code, ledger.Cut(rej.InWords(), maxDetail)
+		if rej.CodeReason != "" {
+			row.Detail = rej.CodeReason.Describe(cmp.Or(c.CodeID, coupon.Mask(c.Code)))
+		}
 	}
 	if c.Correlation != "" {
 		row.Correlations = []string{c.Correlation}
@@ -129,7 +134,8 @@ func worthRecording(c *ledger.Command, r *ledger.Rejection) bool {
 	info := r.Code.Info()
 	switch info.Class {
 	case ledger.ClassInvalid, ledger.ClassNotFound, ledger.ClassConflict, ledger.ClassState, ledger.ClassUnknown:
-		return !(info.Recorded && c.Op.Opens()) || r.Replayed
+		recorded := info.Recorded && c.Op.Opens() && (r.CodeReason == "" || r.CodeReason.Recorded())
+		return !recorded || r.Replayed
 	default:
 		return false
 	}

@@ -109,6 +109,9 @@ func (e *enc) receipt(r *ledger.Receipt, a *ledger.Attempt) {
 	if r.Rejection == ledger.LimitReachedCode {
 		e.limitsReached(r.Limits)
 	}
+	if r.Rejection == ledger.CodeRefused {
+		e.str(string(r.CodeReason))
+	}
 	o := &r.Outcome
 	e.uvarint(uint64(o.State))
 	e.svarint(o.Amount)
@@ -209,6 +212,9 @@ func (d *dec) receipt(tenant string, a *ledger.Attempt, r *ledger.Receipt) {
 	}
 	if r.Rejection == ledger.LimitReachedCode {
 		r.Limits = d.limitsReached()
+	}
+	if r.Rejection == ledger.CodeRefused {
+		r.CodeReason = ledger.CodeReason(d.internedStr())
 	}
 	o := &r.Outcome
 	o.State = d.state()

@@ -223,6 +223,9 @@ func withUsualReceipts(r *ledger.Reservation, f filler) {
 				rc.Request = rc.UsualRequest(a)
 			case 2:
 				rc.Rejection = ledger.LimitReachedCode
+				if f.seed%2 == 1 {
+					rc.Rejection = ledger.CodeRefused
+				}
 			}
 		}
 	}

@@ -151,7 +151,7 @@ func TellArchived(ex *Explanation, number uint64, o *archive.Order) error {
 	}
 	ex.Reservations, ex.Allocations = append(ex.Reservations, *res), append(ex.Allocations, allocations...)
 	for i := range res.Attempts {
-		addReceiptEvents(ex, res, &res.Attempts[i])
+		addReceiptEvents(ex, res, &res.Attempts[i], res.Attempts[i].CodeID())
 	}
 	addAllocationDetails(ex, res)
 	slices.SortStableFunc(ex.Timeline, func(a, b TimelineEvent) int { return a.Time.Compare(b.Time) })

@@ -63,10 +63,14 @@ func (s *Views) Explain(ctx context.Context, tenant, order, benefit string) (*Ex
 	if err := reader.restore(ctx, ex, tenant); err != nil {
 		return nil, err
 	}
+	codes, err := s.codeNames(ctx, tenant, ex.Reservations)
+	if err != nil {
+		return nil, err
+	}
 	for i := range ex.Reservations {
 		res := &ex.Reservations[i]
 		for j := range res.Attempts {
-			addReceiptEvents(ex, res, &res.Attempts[j])
+			addReceiptEvents(ex, res, &res.Attempts[j], codes[res.Attempts[j].CodeID()])
 		}
 	}
 	if err := s.addLineDetails(ctx, ex); err != nil {
@@ -117,11 +121,11 @@ func (s *Views) Order(ctx context.Context, tenant, order, benefit string) (out [
 	return out, err
 }
 
-// addReceiptEvents appends an attempt's receipts to the timeline.
-func addReceiptEvents(ex *Explanation, res *ledger.Reservation, a *ledger.Attempt) {
+// addReceiptEvents appends an attempt's receipts to the timeline. code is the name of its coupon code, if any.
+func addReceiptEvents(ex *Explanation, res *ledger.Reservation, a *ledger.Attempt, code string) {
 	for i := range a.Receipts {
 		rc := &a.Receipts[i]
-		ev := TimelineEvent{Time: rc.Outcome.At, Benefit: res.Key.Benefit, Attempt: a.Number, Op: rc.Op, Text: describeReceipt(a, rc), id: rc.ID}
+		ev := TimelineEvent{Time: rc.Outcome.At, Benefit: res.Key.Benefit, Attempt: a.Number, Op: rc.Op, Text: describeReceipt(a, rc) + describeCode(code, rc), id: rc.ID}
 		if rc.Outcome.Seq > 0 {
 			ev.Entry = &Entry{Bucket: rc.Outcome.Bucket, Entry: ledger.Entry{Seq: rc.Outcome.Seq}}
 		}

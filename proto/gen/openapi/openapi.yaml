@@ -1786,6 +1786,9 @@ components:
           type: string
         cause:
           type: string
+        code_id:
+          description: The id of the coupon code that the reservation redeems.
+          type: string
         correlation_id:
           type: string
         delta:
@@ -1935,6 +1938,9 @@ components:
         available_minor:
           example: "1250"
           pattern: ^-?[0-9]+$
+          type: string
+        code_reason:
+          description: The true reason for CODE_REFUSED, such as EXPIRED or USED_UP. It reveals which codes exist, so only CheckCode returns it, and not to the service role.
           type: string
         currency:
           description: The currency of the amounts in this error, if there are any and it is known.
@@ -5409,6 +5415,9 @@ components:
           type: integer
         budget:
           type: string
+        code_id:
+          description: The id of the coupon code that the attempt redeems.
+          type: string
         committed_minor:
           example: "1250"
           pattern: ^-?[0-9]+$
@@ -5476,8 +5485,12 @@ components:
           maxLength: 128
           type: string
         budget:
-          description: The budget that pays. Required unless wallet is set.
+          description: The budget that pays. Required unless wallet or code is set.
           maxLength: 257
+          type: string
+        code:
+          description: The coupon code or gift card to redeem, as the customer typed it. Case, spaces and dashes are ignored. The code's use is taken with the money, and returns with it on release, expiry or full refund. The code implies the budget; if a budget is given, a code of another one is refused. Send the attribute customer or address, so that guessing is limited.
+          maxLength: 128
           type: string
         correlation_id:
           description: An id for tracing. It does not affect the result.

@@ -24,6 +24,8 @@ var meanings = map[ledger.Code]string{
 	ledger.LimitReachedCode:       "The command would exceed a usage limit, such as once per customer. The field `limits` lists the exceeded limits.",
 	ledger.LimitNotFound:          "The tenant has no such usage limit.",
 	ledger.LimitInUse:             "The usage limit cannot be deleted, because a budget or wallet lists it.",
+	ledger.CodeRefused:            "The coupon code cannot be redeemed. The error is the same for unknown, used, expired and other customers' codes; `coffer code check` and `coffer order explain` show the reason.",
+	ledger.TooManyGuesses:         "The customer or address has tried too many invalid coupon codes, and must wait for `retry_after_ms`.",
 	ledger.ReservationNotFound:    "No such reservation or charge exists.",
 	ledger.Gone:                   "The order or the entries have been moved to the archive.",
 	ledger.IdempotencyConflict:    "The key was already used with different values. The field `differing_fields` lists them.",

@@ -101,8 +101,10 @@ type ForwardedCommand struct {
 	CorrelationId string `protobuf:"bytes,5,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	// The user who sent a command that may require approval. The proposes field is true if the user is restricted to
 	// proposing commands.
-	Person        string `protobuf:"bytes,6,opt,name=person,proto3" json:"person,omitempty"`
-	Proposes      bool   `protobuf:"varint,7,opt,name=proposes,proto3" json:"proposes,omitempty"`
+	Person   string `protobuf:"bytes,6,opt,name=person,proto3" json:"person,omitempty"`
+	Proposes bool   `protobuf:"varint,7,opt,name=proposes,proto3" json:"proposes,omitempty"`
+	// The id of a reserve's coupon code. Nodes do not forward the code's text.
+	CodeId        string `protobuf:"bytes,8,opt,name=code_id,json=codeId,proto3" json:"code_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -195,6 +197,13 @@ func (x *ForwardedCommand) GetProposes() bool {
 		return x.Proposes
 	}
 	return false
+}
+
+func (x *ForwardedCommand) GetCodeId() string {
+	if x != nil {
+		return x.CodeId
+	}
+	return ""
 }
 
 type isForwardedCommand_Command interface {
@@ -374,7 +383,7 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\x16ForwardCommandsRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x15\n" +
 	"\x06to_run\x18\x02 \x01(\x04R\x05toRun\x127\n" +
-	"\bcommands\x18\x03 \x03(\v2\x1b.coffer.v1.ForwardedCommandR\bcommands\"\x87\x02\n" +
+	"\bcommands\x18\x03 \x03(\v2\x1b.coffer.v1.ForwardedCommandR\bcommands\"\xa0\x02\n" +
 	"\x10ForwardedCommand\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12,\n" +
 	"\x06client\x18\x02 \x01(\v2\x12.coffer.v1.CommandH\x00R\x06client\x123\n" +
@@ -382,7 +391,8 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\x04term\x18\x04 \x01(\x04R\x04term\x12%\n" +
 	"\x0ecorrelation_id\x18\x05 \x01(\tR\rcorrelationId\x12\x16\n" +
 	"\x06person\x18\x06 \x01(\tR\x06person\x12\x1a\n" +
-	"\bproposes\x18\a \x01(\bR\bproposesB\t\n" +
+	"\bproposes\x18\a \x01(\bR\bproposes\x12\x17\n" +
+	"\acode_id\x18\b \x01(\tR\x06codeIdB\t\n" +
 	"\acommand\"M\n" +
 	"\x17ForwardCommandsResponse\x122\n" +
 	"\aresults\x18\x01 \x03(\v2\x18.coffer.v1.CommandResultR\aresults\"[\n" +

@@ -85,7 +85,7 @@ type ReserveRequest struct {
 	BenefitKey string                 `protobuf:"bytes,2,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
 	// The attempt number for this benefit. Defaults to 1.
 	Attempt uint32 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// The budget that pays. Required unless wallet is set.
+	// The budget that pays. Required unless wallet or code is set.
 	Budget string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
 	// The amount to hold. It must be positive unless zero_cost is set.
 	AmountMinor int64 `protobuf:"varint,5,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
@@ -105,6 +105,10 @@ type ReserveRequest struct {
 	// The wallet that pays, such as store credit or a gift card, as an alternative to budget. Refunds return to the
 	// grants that paid. Later commands may name the wallet in their budget field.
 	Wallet string `protobuf:"bytes,12,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// The coupon code or gift card to redeem, as the customer typed it. Case, spaces and dashes are ignored. The code's use
+	// is taken with the money, and returns with it on release, expiry or full refund. The code implies the budget; if a
+	// budget is given, a code of another one is refused. Send the attribute customer or address, so that guessing is limited.
+	Code string `protobuf:"bytes,13,opt,name=code,proto3" json:"code,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -221,6 +225,13 @@ func (x *ReserveRequest) GetZeroCost() bool {
 func (x *ReserveRequest) GetWallet() string {
 	if x != nil {
 		return x.Wallet
+	}
+	return ""
+}
+
+func (x *ReserveRequest) GetCode() string {
+	if x != nil {
+		return x.Code
 	}
 	return ""
 }
@@ -2922,7 +2933,7 @@ var File_coffer_v1_reservation_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\n" +
-	"\x1bcoffer/v1/reservation.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x16coffer/v1/credit.proto\x1a\x15coffer/v1/event.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\"\xee\x04\n" +
+	"\x1bcoffer/v1/reservation.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x16coffer/v1/credit.proto\x1a\x15coffer/v1/event.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\"\x8c\x05\n" +
 	"\x0eReserveRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12+\n" +
@@ -2941,7 +2952,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x05up_to\x18\n" +
 	" \x01(\bR\x04upTo\x12\x1b\n" +
 	"\tzero_cost\x18\v \x01(\bR\bzeroCost\x12 \n" +
-	"\x06wallet\x18\f \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06wallet\x12/\n" +
+	"\x06wallet\x18\f \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06wallet\x12\x1c\n" +
+	"\x04code\x18\r \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x04code\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

@@ -674,8 +674,10 @@ type Reservation struct {
 	Allocation *Allocation `protobuf:"bytes,16,opt,name=allocation,proto3" json:"allocation,omitempty"`
 	// True if the hold is past its expire_time and is about to be expired. A commit that arrives before then is still
 	// accepted.
-	Overdue       bool              `protobuf:"varint,17,opt,name=overdue,proto3" json:"overdue,omitempty"`
-	Attributes    map[string]string `protobuf:"bytes,18,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Overdue    bool              `protobuf:"varint,17,opt,name=overdue,proto3" json:"overdue,omitempty"`
+	Attributes map[string]string `protobuf:"bytes,18,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The id of the coupon code that the attempt redeems.
+	CodeId        string `protobuf:"bytes,19,opt,name=code_id,json=codeId,proto3" json:"code_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -834,6 +836,13 @@ func (x *Reservation) GetAttributes() map[string]string {
 		return x.Attributes
 	}
 	return nil
+}
+
+func (x *Reservation) GetCodeId() string {
+	if x != nil {
+		return x.CodeId
+	}
+	return ""
 }
 
 // Allocation breaks down the paid and refunded amounts of a quoted benefit by order line and funder.
@@ -1384,7 +1393,9 @@ type Entry struct {
 	// For a move, the other bucket, as "budget#index".
 	Peer string `protobuf:"bytes,15,opt,name=peer,proto3" json:"peer,omitempty"`
 	// The entry's fingerprint, which is also included in its event.
-	Digest        string `protobuf:"bytes,16,opt,name=digest,proto3" json:"digest,omitempty"`
+	Digest string `protobuf:"bytes,16,opt,name=digest,proto3" json:"digest,omitempty"`
+	// The id of the coupon code that the reservation redeems.
+	CodeId        string `protobuf:"bytes,17,opt,name=code_id,json=codeId,proto3" json:"code_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1527,6 +1538,13 @@ func (x *Entry) GetPeer() string {
 func (x *Entry) GetDigest() string {
 	if x != nil {
 		return x.Digest
+	}
+	return ""
+}
+
+func (x *Entry) GetCodeId() string {
+	if x != nil {
+		return x.CodeId
 	}
 	return ""
 }
@@ -1713,6 +1731,9 @@ type ErrorDetail struct {
 	Address string `protobuf:"bytes,18,opt,name=address,proto3" json:"address,omitempty"`
 	// The currency of the amounts in this error, if there are any and it is known.
 	Currency string `protobuf:"bytes,19,opt,name=currency,proto3" json:"currency,omitempty"`
+	// The true reason for CODE_REFUSED, such as EXPIRED or USED_UP. It reveals which codes exist, so only CheckCode returns
+	// it, and not to the service role.
+	CodeReason string `protobuf:"bytes,20,opt,name=code_reason,json=codeReason,proto3" json:"code_reason,omitempty"`
 	// The same delay as retry_after_ms. Use that field instead.
 	//
 	// Deprecated: Marked as deprecated in coffer/v1/types.proto.
@@ -1873,6 +1894,13 @@ func (x *ErrorDetail) GetAddress() string {
 func (x *ErrorDetail) GetCurrency() string {
 	if x != nil {
 		return x.Currency
+	}
+	return ""
+}
+
+func (x *ErrorDetail) GetCodeReason() string {
+	if x != nil {
+		return x.CodeReason
 	}
 	return ""
 }
@@ -2059,7 +2087,7 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\tentry_seq\x18\r \x01(\x04R\bentrySeq\x12\x12\n" +
 	"\x04late\x18\x0e \x01(\bR\x04late\x12\x1a\n" +
 	"\breplayed\x18\x0f \x01(\bR\breplayed\x12\x18\n" +
-	"\askipped\x18\x10 \x01(\bR\askipped\"\x9d\x06\n" +
+	"\askipped\x18\x10 \x01(\bR\askipped\"\xb6\x06\n" +
 	"\vReservation\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1f\n" +
 	"\vbenefit_key\x18\x02 \x01(\tR\n" +
@@ -2087,7 +2115,8 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\aoverdue\x18\x11 \x01(\bR\aoverdue\x12F\n" +
 	"\n" +
 	"attributes\x18\x12 \x03(\v2&.coffer.v1.Reservation.AttributesEntryR\n" +
-	"attributes\x1a=\n" +
+	"attributes\x12\x17\n" +
+	"\acode_id\x18\x13 \x01(\tR\x06codeId\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xe1\x01\n" +
@@ -2134,7 +2163,7 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\n" +
 	"GrantShare\x12\x14\n" +
 	"\x05grant\x18\x01 \x01(\tR\x05grant\x12!\n" +
-	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\"\xf2\x03\n" +
+	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\"\x8b\x04\n" +
 	"\x05Entry\x12\x16\n" +
 	"\x06budget\x18\x01 \x01(\tR\x06budget\x12\x16\n" +
 	"\x06bucket\x18\x02 \x01(\rR\x06bucket\x12\x10\n" +
@@ -2153,7 +2182,8 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x05cause\x18\r \x01(\tR\x05cause\x12%\n" +
 	"\x0ecorrelation_id\x18\x0e \x01(\tR\rcorrelationId\x12\x12\n" +
 	"\x04peer\x18\x0f \x01(\tR\x04peer\x12\x16\n" +
-	"\x06digest\x18\x10 \x01(\tR\x06digest\"\xab\x03\n" +
+	"\x06digest\x18\x10 \x01(\tR\x06digest\x12\x17\n" +
+	"\acode_id\x18\x11 \x01(\tR\x06codeId\"\xab\x03\n" +
 	"\rTimelineEvent\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x1f\n" +
@@ -2168,7 +2198,7 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x0fcorrelation_ids\x18\n" +
 	" \x03(\tR\x0ecorrelationIds\x12\x14\n" +
 	"\x05about\x18\v \x01(\tR\x05about\x12\x19\n" +
-	"\babout_id\x18\f \x01(\tR\aaboutId\"\xf4\x04\n" +
+	"\babout_id\x18\f \x01(\tR\aaboutId\"\x95\x05\n" +
 	"\vErrorDetail\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
@@ -2189,7 +2219,9 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\vapproval_id\x18\x11 \x01(\tR\n" +
 	"approvalId\x12\x18\n" +
 	"\aaddress\x18\x12 \x01(\tR\aaddress\x12\x1a\n" +
-	"\bcurrency\x18\x13 \x01(\tR\bcurrency\x12>\n" +
+	"\bcurrency\x18\x13 \x01(\tR\bcurrency\x12\x1f\n" +
+	"\vcode_reason\x18\x14 \x01(\tR\n" +
+	"codeReason\x12>\n" +
 	"\vretry_delay\x18\f \x01(\v2\x19.google.protobuf.DurationB\x02\x18\x01R\n" +
 	"retryDelay\"\xa5\x02\n" +
 	"\n" +

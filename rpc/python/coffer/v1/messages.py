@@ -839,6 +839,9 @@ class ErrorDetail(TypedDict):
     address: str
     #: The currency of the amounts in this error, if there are any and it is known.
     currency: str
+    #: The true reason for CODE_REFUSED, such as EXPIRED or USED_UP. It reveals which codes exist, so only CheckCode
+    #: returns it, and not to the service role.
+    code_reason: str
     #: The same delay as retry_after_ms. Use that field instead.
     retry_delay: NotRequired[str]
 
@@ -1489,6 +1492,8 @@ class Entry(TypedDict):
     peer: str
     #: The entry's fingerprint, which is also included in its event.
     digest: str
+    #: The id of the coupon code that the reservation redeems.
+    code_id: str
 
 
 class TimelineEvent(TypedDict):
@@ -1954,6 +1959,8 @@ class Reservation(TypedDict):
     #: still accepted.
     overdue: bool
     attributes: Dict[str, str]
+    #: The id of the coupon code that the attempt redeems.
+    code_id: str
 
 
 class GetReservationResponse(TypedDict):
@@ -1994,7 +2001,7 @@ class ReserveRequest(TypedDict, total=False):
     benefit_key: str
     #: The attempt number for this benefit. Defaults to 1.
     attempt: int
-    #: The budget that pays. Required unless wallet is set.
+    #: The budget that pays. Required unless wallet or code is set.
     budget: str
     #: The amount to hold. It must be positive unless zero_cost is set.
     amount_minor: int
@@ -2016,6 +2023,11 @@ class ReserveRequest(TypedDict, total=False):
     #: The wallet that pays, such as store credit or a gift card, as an alternative to budget. Refunds return to the
     #: grants that paid. Later commands may name the wallet in their budget field.
     wallet: str
+    #: The coupon code or gift card to redeem, as the customer typed it. Case, spaces and dashes are ignored. The
+    #: code's use is taken with the money, and returns with it on release, expiry or full refund. The code implies
+    #: the budget; if a budget is given, a code of another one is refused. Send the attribute customer or address,
+    #: so that guessing is limited.
+    code: str
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 

@@ -1587,13 +1587,14 @@ class ReservationService(Service):
         up_to: bool | None = None,
         zero_cost: bool | None = None,
         wallet: str | None = None,
+        code: str | None = None,
         correlation_id: str | None = None,
     ) -> messages.ReserveResponse:
         """Reserve holds an amount of a budget for one benefit of one order.
 
         attempt: The attempt number for this benefit. Defaults to 1.
 
-        budget: The budget that pays. Required unless wallet is set.
+        budget: The budget that pays. Required unless wallet or code is set.
 
         amount_minor: The amount to hold. It must be positive unless zero_cost is set.
 
@@ -1616,6 +1617,11 @@ class ReservationService(Service):
         wallet: The wallet that pays, such as store credit or a gift card, as an alternative to budget. Refunds
         return to the grants that paid. Later commands may name the wallet in their budget field.
 
+        code: The coupon code or gift card to redeem, as the customer typed it. Case, spaces and dashes are ignored.
+        The code's use is taken with the money, and returns with it on release, expiry or full refund. The code
+        implies the budget; if a budget is given, a code of another one is refused. Send the attribute customer or
+        address, so that guessing is limited.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return self._unary("ReservationService/Reserve", messages.ReserveResponse, {
@@ -1631,6 +1637,7 @@ class ReservationService(Service):
             "up_to": up_to,
             "zero_cost": zero_cost,
             "wallet": wallet,
+            "code": code,
             "correlation_id": correlation_id,
         })
 

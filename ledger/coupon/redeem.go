@@ -1,0 +1,69 @@
+package coupon
+
+import (
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// Refusal returns why a command cannot redeem the code, or "" if only the code's counters can prevent it. c is nil if
+// the code does not exist.
+func (c *Code) Refusal(cmd *ledger.Command, now time.Time) ledger.CodeReason {
+	if c == nil {
+		return ledger.CodeUnknown
+	}
+	customer := ledger.AttributeValue(cmd.Attributes, ledger.CustomerAttribute)
+	switch state := c.StateAt(now); {
+	case state == Revoked:
+		return ledger.CodeRevoked
+	case state == Expired:
+		return ledger.CodeExpired
+	case !state.Live():
+		return ledger.CodeUnknown
+	case cmd.Budget != c.Budget:
+		return ledger.CodeOtherBudget
+	case customer == "" && (c.Holder != "" || c.limitsCustomers()):
+		return ledger.CodeNeedsCustomer
+	case !c.heldBy(customer):
+		return ledger.CodeOtherHolder
+	case now.Before(c.Starts):
+		return ledger.CodeNotStarted
+	}
+	return ""
+}
+
+func (c *Code) heldBy(customer string) bool { return c.Holder == "" || c.Holder == customer }
+
+// limitsCustomers reports whether the per-customer maximum can be reached before the total. A region may have only a
+// part of a shared code's total, so there it always can.
+func (c *Code) limitsCustomers() bool {
+	return c.PerCustomer > 0 && (c.Kind == Shared || c.Uses == Unlimited || c.PerCustomer < c.Uses)
+}
+
+// Counters returns the counters that a redemption with the given attributes increases. The customer's counter comes
+// first, because checking the total may move capacity between shares.
+func (c *Code) Counters(attributes []ledger.Attribute) []ledger.Use {
+	total := ledger.CodeUse(c.ID, c.Kind == Shared)
+	if customer, ok := ledger.CustomerCodeUse(c.ID, attributes); ok && c.limitsCustomers() {
+		return []ledger.Use{customer, total}
+	}
+	return []ledger.Use{total}
+}
+
+// Limit returns the maximum of one of the code's counters as a limit.
+func (c *Code) Limit(u *ledger.Use) *ledger.Limit {
+	l := &ledger.Limit{Tenant: c.Budget.Tenant, Max: c.Uses, Version: c.Version}
+	switch {
+	case u.Of != 0:
+		l.Max = c.PerCustomer
+	case c.Uses == Unlimited:
+		l.Max = ledger.MaxSum
+	}
+	return l
+}
+
+// CanRetake reports whether an attempt that gave the code back may use it again, as in a late commit, provided that
+// a use is left. The code's end does not matter, because the order was placed in time.
+func (c *Code) CanRetake(a *ledger.Attempt) bool {
+	return c.State != Revoked && c.heldBy(ledger.AttributeValue(a.Attributes, ledger.CustomerAttribute))
+}

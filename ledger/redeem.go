@@ -1,0 +1,93 @@
+package ledger
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+)
+
+// CodeReason is the true reason for a CODE_REFUSED rejection. Support staff may see it. Shoppers must not, because it
+// reveals which codes exist.
+type CodeReason string
+
+// Reasons to refuse a code. Receipts store them.
+const (
+	CodeUnknown       CodeReason = "UNKNOWN"
+	CodeRevoked       CodeReason = "REVOKED"
+	CodeExpired       CodeReason = "EXPIRED"
+	CodeNotStarted    CodeReason = "NOT_STARTED"
+	CodeOtherHolder   CodeReason = "OTHER_HOLDER"
+	CodeOtherBudget   CodeReason = "OTHER_BUDGET"
+	CodeNeedsCustomer CodeReason = "CUSTOMER_REQUIRED"
+	CodeUsedUp        CodeReason = "USED_UP"
+	CodeCustomerLimit CodeReason = "CUSTOMER_LIMIT"
+)
+
+var codeReasons = map[CodeReason]string{
+	CodeUnknown:       "does not exist",
+	CodeRevoked:       "was revoked",
+	CodeExpired:       "has expired",
+	CodeNotStarted:    "is not valid yet",
+	CodeOtherHolder:   "belongs to another customer",
+	CodeOtherBudget:   "belongs to another budget",
+	CodeNeedsCustomer: "requires the attribute " + CustomerAttribute,
+	CodeUsedUp:        "has no uses left",
+	CodeCustomerLimit: "has no uses left for this customer",
+}
+
+// CodeReasons returns all reasons.
+func CodeReasons() []CodeReason { return slices.Sorted(maps.Keys(codeReasons)) }
+
+// Describe returns a sentence for support staff, such as "code SAVE20 has expired".
+func (r CodeReason) Describe(code string) string { return "code " + code + " " + codeReasons[r] }
+
+// Recorded reports whether a refusal for this reason is stored with the attempt. These reasons can pass by themselves,
+// and a delayed duplicate must not redeem the code after the caller has seen a refusal.
+func (r CodeReason) Recorded() bool {
+	return r == CodeUsedUp || r == CodeCustomerLimit || r == CodeNotStarted
+}
+
+// RefuseCode returns the rejection for a code. Everything but its CodeReason is the same for all reasons.
+func RefuseCode(reason CodeReason) *Rejection {
+	return &Rejection{Code: CodeRefused, Field: "code", Message: "is not valid for this order", CodeReason: reason}
+}
+
+// RefuseGuess returns the rejection for a subject that has tried too many codes. subject is the attribute's name.
+func RefuseGuess(subject string, wait time.Duration) *Rejection {
+	return &Rejection{
+		Code: TooManyGuesses, Field: "code", RetryAfter: wait,
+		Message: fmt.Sprintf("was not checked, because this %s has tried too many invalid codes", subject),
+	}
+}
+
+// HasCode reports whether the command presents a coupon code.
+func (c *Command) HasCode() bool { return c.Code != "" || c.CodeID != "" }
+
+// CodeView is the state of the code that a command presents.
+type CodeView struct {
+	// Refusal is nil if the code can be redeemed.
+	Refusal *Rejection
+	// Uses lists the code's counters. It is empty if the code does not exist.
+	Uses []Use
+}
+
+// checkCode returns a decision if the command presents a code that is not loaded yet or cannot be redeemed. It must
+// precede every check of the budget, because their rejections would reveal that the code exists.
+func checkCode(v *View, c *Command, a *Attempt) *Decision {
+	switch {
+	case c.CodeID == "":
+		return nil
+	case v.Code == nil:
+		return &Decision{Need: NeedCode}
+	case v.Code.Refusal == nil:
+		return nil
+	}
+	r := *v.Code.Refusal
+	r.Attempt = c.Attempt
+	d := reject(&r)
+	if r.CodeReason.Recorded() && v.Bucket != nil && c.Currency == v.Budget.Currency {
+		d = recordRejection(v, c, a, &r)
+	}
+	return &d
+}

@@ -1,0 +1,231 @@
+package store
+
+import (
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// A coupon code's uses are limit counters, listed in Attempt.Uses like those of the budget's limits. They therefore
+// return with the money on release, expiry and full refund, and the audit recounts them. A unique code has one counter.
+// A shared code's total is divided into shares like a global limit (see batch_shares.go). A batch reads a code's row
+// but never writes it.
+
+// codesState caches the codes and failed guesses that a batch has read. It stays empty if no command has a code.
+type codesState struct {
+	rows    map[codeKey]*codeState
+	guesses map[string]*guessState // keyed by store key
+	// presented is set once a decision has depended on a code.
+	presented bool
+}
+
+type codeKey struct{ tenant, id string }
+
+type codeState struct {
+	key    codeKey
+	stored kv.Value
+	code   *coupon.Code // nil if the code does not exist
+	read   bool
+	// sharesRead is set once the reads of the shares of the batch's buckets have been issued.
+	sharesRead bool
+}
+
+// code returns a code's state, issuing the read on first use.
+func (b *batch) code(tenant, id string) *codeState {
+	k := codeKey{tenant, id}
+	return getOrCreate(&b.codes.rows, k, func() *codeState { return &codeState{key: k, stored: b.tx.Get(b.s.keys.Code(tenant, id))} })
+}
+
+// wait returns the code, or nil if it does not exist.
+func (st *codeState) wait() (code *coupon.Code, err error) {
+	if !st.read {
+		st.code, err = codeIn(st.stored, st.key)
+		st.read = err == nil
+	}
+	return st.code, err
+}
+
+// codeIn waits for a read of a code and decodes it. It returns nil if the code does not exist.
+func codeIn(v kv.Value, k codeKey) (*coupon.Code, error) {
+	raw, ok, err := v.Wait()
+	if err != nil || !ok {
+		return nil, err
+	}
+	code, err := schema.DecodeCode(k.tenant, k.id, raw)
+	if err != nil {
+		return nil, schema.Corrupt("code "+k.id, err)
+	}
+	return code, nil
+}
+
+// predictCodes adds the commands' codes and failed guesses to the first round of reads. On a remote engine it also adds
+// the counters that the codes are likely to have, so that a code costs no further round.
+func (b *batch) predictCodes(bucketIDs []ledger.BucketID, cmds []*ledger.Command) {
+	for _, c := range cmds {
+		if c.CodeID == "" {
+			continue
+		}
+		tenant := c.Key.Tenant
+		st := b.code(tenant, c.CodeID)
+		for _, subject := range b.s.guesses.Subjects(c) {
+			b.guessesOf(tenant, subject)
+		}
+		if !b.s.remoteHints.remote() {
+			continue
+		}
+		if u, ok := ledger.CustomerCodeUse(c.CodeID, c.Attributes); ok {
+			b.count(&u, u.Subject(c.Attributes), tenant).prefetch(b.tx, false)
+		}
+		_, shared := b.s.sharedCodes.budget(st.key)
+		b.prefetchCodeTotal(st, shared, bucketIDs)
+	}
+}
+
+// prefetchCodes issues the reads of the counters that predictCodes missed.
+func (b *batch) prefetchCodes(bucketIDs []ledger.BucketID, cmds []*ledger.Command) error {
+	for _, c := range cmds {
+		if c.CodeID == "" {
+			continue
+		}
+		st := b.code(c.Key.Tenant, c.CodeID)
+		code, err := st.wait()
+		if err != nil && !schema.IsCorrupt(err) { // corruption fails only the command, when it runs
+			return err
+		}
+		if code == nil {
+			continue
+		}
+		if u := &code.Counters(c.Attributes)[0]; u.Of != 0 {
+			b.count(u, u.Subject(c.Attributes), c.Key.Tenant).prefetch(b.tx, false)
+		}
+		b.prefetchCodeTotal(st, code.Kind == coupon.Shared, bucketIDs)
+		b.s.sharedCodes.remember(code)
+	}
+	return nil
+}
+
+// prefetchCodeTotal issues the read of a unique code's counter, or of a shared code's shares for the given buckets.
+func (b *batch) prefetchCodeTotal(st *codeState, shared bool, bucketIDs []ledger.BucketID) {
+	if st.sharesRead {
+		return
+	}
+	u := ledger.CodeUse(st.key.id, shared)
+	if !shared {
+		b.count(&u, "", st.key.tenant).prefetch(b.tx, false)
+		return
+	}
+	st.sharesRead = true
+	p := b.pool(&u, st.key.tenant)
+	for _, id := range bucketIDs {
+		b.share(p, schema.ShareOf(id)).prefetch(b.tx)
+	}
+}
+
+// withCodeBudget returns c with the budget that its code implies. A retry gets the budget of its attempt, so that an
+// idempotency conflict reveals nothing about another code.
+func (b *batch) withCodeBudget(c *ledger.Command, row *rowState) (*ledger.Command, error) {
+	if c.CodeID == "" {
+		return c, nil
+	}
+	budget := c.Budget
+	if a := row.Attempt(c.Attempt); a != nil && a.State.HasLeg() {
+		budget = a.Leg.Bucket.Budget
+	} else if budget.IsZero() {
+		code, err := b.code(c.Key.Tenant, c.CodeID).wait()
+		if err != nil || code == nil {
+			return c, err
+		}
+		budget = code.Budget
+	}
+	if budget == c.Budget {
+		return c, nil
+	}
+	resolved := *c
+	resolved.Budget = budget
+	return &resolved, nil
+}
+
+// loadCode loads the state of the command's code into v, and counts a refusal as a failed guess.
+func (b *batch) loadCode(c *ledger.Command, bucket *bucketState, v *ledger.View) error {
+	if !b.format3 {
+		if err := b.s.db.RequireFormat3(b.tx, "a coupon code"); err != nil {
+			return err
+		}
+	}
+	b.codes.presented = true
+	if err := b.checkGuesses(c); err != nil {
+		return err
+	}
+	code, err := b.code(c.Key.Tenant, c.CodeID).wait()
+	if err != nil {
+		return err
+	}
+	v.Code = &ledger.CodeView{}
+	if code != nil {
+		v.Code.Uses = code.Counters(c.Attributes)
+	}
+	reason := code.Refusal(c, b.now)
+	if reason == "" && bucket != nil {
+		if reason, err = b.exhaustedCounter(c, code, v.Code.Uses, bucket.ID); err != nil {
+			return err
+		}
+	}
+	if reason == "" {
+		if v.Budget != nil && len(v.Budget.Limits) == 0 {
+			v.Limits = []ledger.LimitView{} // nothing else to load
+		}
+		return nil
+	}
+	if v.Code.Refusal, err = b.codeRefusal(c, reason); err != nil {
+		return err
+	}
+	return b.addGuess(c)
+}
+
+// exhaustedCounter returns the reason that corresponds to the first of a code's counters without a use left, or "".
+func (b *batch) exhaustedCounter(c *ledger.Command, code *coupon.Code, uses []ledger.Use, bucket ledger.BucketID) (ledger.CodeReason, error) {
+	for _, u := range uses {
+		left, err := b.remaining(c, &ledger.LimitView{Limit: code.Limit(&u), Use: u}, c.Attributes, bucket, 1, false)
+		switch {
+		case err != nil:
+			return "", err
+		case left > 0:
+		case u.Of != 0:
+			return ledger.CodeCustomerLimit, nil
+		default:
+			return ledger.CodeUsedUp, nil
+		}
+	}
+	return "", nil
+}
+
+// codeRefusal returns the rejection for a refused code. If the order's home is another region, the code may be valid
+// there, so the caller is sent there whatever the reason.
+func (b *batch) codeRefusal(c *ledger.Command, reason ledger.CodeReason) (*ledger.Rejection, error) {
+	if home := ledger.AttributeValue(c.Attributes, ledger.HomeAttribute); home != "" {
+		_, known, err := b.tx.Snapshot().Get(b.s.keys.Region(home)).Wait()
+		if err != nil || known {
+			return &ledger.Rejection{
+				Code: ledger.WrongRegion, Field: "attributes." + ledger.HomeAttribute, Value: home, CodeReason: reason,
+				Message: "is another region, and a code is redeemed in the customer's home region",
+			}, err
+		}
+	}
+	return ledger.RefuseCode(reason), nil
+}
+
+// loadRetakenCode completes the view of a code's counter for a command that uses the code again after the attempt gave
+// it back, such as a late commit.
+func (b *batch) loadRetakenCode(c *ledger.Command, view *ledger.LimitView, a *ledger.Attempt, bucket ledger.BucketID) error {
+	code, err := b.code(bucket.Budget.Tenant, view.Use.CodeID()).wait()
+	if err != nil || code == nil {
+		return err
+	}
+	view.Limit = code.Limit(&view.Use)
+	view.Limit.Name = "code " + code.Masked()
+	if code.CanRetake(a) {
+		view.Left, err = b.remaining(c, view, a.Attributes, bucket, 1, false)
+	}
+	return err
+}

@@ -1,0 +1,99 @@
+package store
+
+import (
+	"context"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// guessState is one row of failed guesses. A transaction that judges a code reads its subjects' rows with a conflict,
+// so concurrent guesses on any number of nodes cannot exceed the limit.
+type guessState struct {
+	key         schema.Key
+	stored      kv.Value
+	guesses     []coupon.Guess
+	read, dirty bool
+}
+
+// guessesOf returns the row that holds a subject's failed guesses, issuing the read on first use.
+func (b *batch) guessesOf(tenant string, subject coupon.Subject) *guessState {
+	k := b.s.keys.Guesses(tenant, subject.Hash)
+	return getOrCreate(&b.codes.guesses, string(k), func() *guessState { return &guessState{key: k, stored: b.tx.Get(k)} })
+}
+
+// wait reads the row. An unreadable row counts as empty: it holds no money, and the next guess replaces it.
+func (st *guessState) wait() error {
+	if st.read {
+		return nil
+	}
+	raw, ok, err := st.stored.Wait()
+	if st.read = err == nil; ok {
+		if guesses, err := schema.DecodeGuesses(raw); err == nil {
+			st.guesses = guesses
+		}
+	}
+	return err
+}
+
+// checkGuesses returns TOO_MANY_GUESSES if one of the command's subjects must wait.
+func (b *batch) checkGuesses(c *ledger.Command) error {
+	var longest *ledger.Rejection
+	for _, subject := range b.s.guesses.Subjects(c) {
+		st := b.guessesOf(c.Key.Tenant, subject)
+		if err := st.wait(); err != nil {
+			return err
+		}
+		if wait := b.s.guesses.Wait(st.guesses, subject.Hash, b.now); wait > 0 && (longest == nil || wait > longest.RetryAfter) {
+			longest = ledger.RefuseGuess(subject.Name, wait)
+		}
+	}
+	if longest == nil {
+		return nil
+	}
+	return longest
+}
+
+// addGuess counts the command's code as a failed guess of each of its subjects.
+func (b *batch) addGuess(c *ledger.Command) error {
+	for _, subject := range b.s.guesses.Subjects(c) {
+		st := b.guessesOf(c.Key.Tenant, subject)
+		if err := st.wait(); err != nil {
+			return err
+		}
+		if guesses, changed := b.s.guesses.Add(st.guesses, subject.Hash, c.CodeID, b.now); changed {
+			st.guesses, st.dirty = guesses, true
+		}
+	}
+	return nil
+}
+
+func (s *codesState) flush(tx kv.Tx) {
+	for _, st := range s.guesses {
+		if st.dirty {
+			tx.Set(st.key, schema.EncodeGuesses(st.guesses))
+		}
+	}
+}
+
+// settleGuess applies the limit on guesses to a dry run that judged a code, and records the guess if it failed. It
+// returns TOO_MANY_GUESSES if the caller must not learn the result.
+//
+// A correct guess commits like a wrong one. Otherwise it would overtake the wrong guesses of a concurrent burst, and so
+// escape the limit.
+func (s *Store) settleGuess(ctx context.Context, c *ledger.Command, failed bool) error {
+	return s.db.TransactRecent(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		b := s.newBatch(tx, s.db.Now())
+		for _, subject := range s.guesses.Subjects(c) {
+			tx.AddWriteConflict(kv.KeyRange(b.guessesOf(c.Key.Tenant, subject).key))
+		}
+		err := b.checkGuesses(c)
+		if err == nil && failed {
+			err = b.addGuess(c)
+			b.codes.flush(tx)
+		}
+		return err
+	})
+}

@@ -1,0 +1,114 @@
+package store
+
+import (
+	"context"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+)
+
+// CodeQuery asks whether a code can be redeemed.
+type CodeQuery struct {
+	Tenant, Code string
+	// Budget, if not zero, is the budget that the code must belong to.
+	Budget ledger.BudgetID
+	// Attributes are those that the reserve would have. Order identifies the guesser if no attribute does.
+	Attributes []ledger.Attribute
+	Order      string
+	// Anonymous permits a query without a subject, whose guesses cannot be limited.
+	Anonymous bool
+}
+
+// CodeCheck is the result of [Store.CheckCode].
+type CodeCheck struct {
+	// Refusal is the rejection that a reserve would get. If it is not nil, the other fields are zero.
+	Refusal *ledger.Rejection
+	Code    *coupon.Code
+	// Currency is the currency of the code's budget, and Available its available balance.
+	Currency  string
+	Available int64
+	// Used is the number of the code's uses.
+	Used int64
+}
+
+// checkBenefit is the benefit of the reserve that CheckCode tries. It is not a valid key, so no order has it.
+const checkBenefit = "\x1fcheck"
+
+// CheckCode reports whether a reserve of the smallest amount could redeem a code now. It writes nothing but a failed
+// guess.
+func (s *Store) CheckCode(ctx context.Context, q CodeQuery) (check CodeCheck, err error) {
+	c := ledger.Command{
+		Op: ledger.OpReserve, Key: ledger.OrderKey{Tenant: q.Tenant, Order: q.Order, Benefit: checkBenefit}, Attempt: 1,
+		Budget: q.Budget, Code: q.Code, Amount: 1, TTL: time.Second, Attributes: q.Attributes,
+	}
+	if r := s.checkQuery(&q, &c); r != nil {
+		return check, r
+	}
+	reply, err := s.dryRun(ctx, &c, func(b *batch) (reply ledger.Reply, err error) {
+		check, reply, err = b.checkCode(c)
+		return reply, err
+	})
+	if r := rejectionIn(&reply); r != nil || err != nil {
+		return CodeCheck{Refusal: r}, err
+	}
+	return check, nil
+}
+
+func (s *Store) checkQuery(q *CodeQuery, c *ledger.Command) *ledger.Rejection {
+	if _, r := coupon.Canonical("code", q.Code); r != nil {
+		return r
+	}
+	if r := ledger.CheckOptionalID("order_id", q.Order); r != nil {
+		return r
+	}
+	if r := ledger.CheckAttributes(q.Attributes); r != nil {
+		return r
+	}
+	if !q.Anonymous && len(s.guesses.Subjects(c)) == 0 {
+		return &ledger.Rejection{
+			Code: ledger.InvalidArgument, Field: "attributes", Limit: "one of the attributes " + s.guesses.Attributes + ", or an order_id",
+			Message: "must identify who entered the code, so that guessing can be limited",
+		}
+	}
+	return nil
+}
+
+// checkCode runs c, a reserve without a currency, in the currency and bucket that its code implies.
+func (b *batch) checkCode(c ledger.Command) (check CodeCheck, reply ledger.Reply, err error) {
+	if check.Code, err = b.code(c.Key.Tenant, c.CodeID).wait(); err != nil {
+		return check, reply, err
+	}
+	var buckets []ledger.BucketID
+	if check.Code != nil && c.Budget.IsZero() {
+		c.Budget = check.Code.Budget
+	}
+	st, err := b.budget(c.Budget)
+	if err != nil {
+		return check, reply, err
+	}
+	if st.budget != nil {
+		c.Currency, buckets = st.budget.Currency, []ledger.BucketID{st.budget.Route(c.Key)}
+	}
+	if err := b.load(buckets, []*ledger.Command{&c}); err != nil {
+		return check, reply, err
+	}
+	before, err := b.view(c.Budget)
+	if err != nil {
+		return check, reply, err
+	}
+	var out Applied
+	if err := b.run(&c, &out); err != nil {
+		return check, reply, err
+	}
+	if r := rejectionIn(&out.Reply); r != nil {
+		r.Attempt = 0
+		// Under the STRICT policy, this bucket may be empty while the order's own is not.
+		if r.Code != ledger.InsufficientBudget || before.Policy.Exhaustion != ledger.Strict || before.Total.Available <= 0 {
+			return check, out.Reply, nil
+		}
+	}
+	check.Currency, check.Available = c.Currency, before.Total.Available
+	check.Used, err = b.s.Limits.CodeUses(b.tx, c.Key.Tenant, c.CodeID, check.Code.Kind == coupon.Shared)
+	return check, reply, err
+}

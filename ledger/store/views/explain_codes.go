@@ -1,0 +1,51 @@
+package views
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// codeNames returns the masked text of each coupon code that the reservations redeem, by ID.
+func (s *Views) codeNames(ctx context.Context, tenant string, all []ledger.Reservation) (map[string]string, error) {
+	var ids []string
+	for i := range all {
+		for j := range all[i].Attempts {
+			if id := all[i].Attempts[j].CodeID(); id != "" && !slices.Contains(ids, id) {
+				ids = append(ids, id)
+			}
+		}
+	}
+	codes, err := db.ReadEach(ctx, s.db, ids, maxExplained, func(r kv.Reader, id string) (*coupon.Code, error) {
+		return schema.Codes.Get(s.keys, r, s.keys.Code(tenant, id))
+	})
+	names := make(map[string]string, len(codes))
+	for i, code := range codes {
+		if names[ids[i]] = ids[i]; code != nil {
+			names[ids[i]] = code.Masked()
+		}
+	}
+	return names, err
+}
+
+// describeCode returns what a receipt did to the attempt's code, as a suffix for its timeline text. code is the
+// code's name, or "" if the attempt has none.
+func describeCode(code string, rc *ledger.Receipt) string {
+	switch state := rc.Outcome.State; {
+	case code == "" || rc.Void:
+		return ""
+	case rc.CodeReason != "":
+		return "; " + rc.CodeReason.Describe(code)
+	case rc.Op.Opens():
+		return "; with code " + code
+	case rc.Outcome.Seq > 0 && !state.HoldsMoney():
+		return fmt.Sprintf("; code %s has its use back", code)
+	}
+	return ""
+}
