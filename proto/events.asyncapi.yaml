@@ -181,6 +181,7 @@ components:
         - {const: coffer.job.refunded.v1, description: "The job's charge was refunded."}
         - {const: coffer.job.released.v1, description: "The hold was released."}
         - {const: coffer.job.settled.v1, description: "The job's actual cost was paid from its hold."}
+        - {const: coffer.reservation.adjusted.v1, description: "A revision of the order raised, lowered, removed or restored the hold, or renewed its expiry or quote."}
         - {const: coffer.reservation.committed.v1, description: "The benefit was committed, in whole or in part."}
         - {const: coffer.reservation.expired.v1, description: "The hold expired and returned to the budget."}
         - {const: coffer.reservation.extended.v1, description: "The hold was extended."}

@@ -81,7 +81,7 @@ func (s *clusterService) ForwardCommands(ctx context.Context, m *cofferv1.Forwar
 	for i := range replies {
 		out[i] = convert.ForwardedReplyOf(cmds[i].Op, &replies[i])
 	}
-	return &cofferv1.ForwardCommandsResponse{Results: out}, nil
+	return &cofferv1.ForwardCommandsResponse{Results: out, Pending: convert.PendingStepsOf(replies)}, nil
 }
 
 // PeerClient calls other nodes. It is safe for concurrent use.
@@ -144,5 +144,5 @@ func (p *PeerClient) Forward(ctx context.Context, address string, run uint64, cm
 			return nil, fmt.Errorf("reply to command %d: %w", i, err)
 		}
 	}
-	return out, nil
+	return out, convert.ReadPendingSteps(res.GetPending(), out)
 }

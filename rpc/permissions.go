@@ -57,6 +57,9 @@ var permissions = map[string]permission{
 	cofferv1connect.BudgetServiceReceiveShareProcedure:      {regionRole, false},
 	cofferv1connect.BudgetServiceRecoverShareProcedure:      {proposerRole, false},
 
+	cofferv1connect.ReservationServiceHoldOrderProcedure:        {serviceRole, false},
+	cofferv1connect.ReservationServiceCommitOrderProcedure:      {serviceRole, false},
+	cofferv1connect.ReservationServiceReleaseOrderProcedure:     {serviceRole, false},
 	cofferv1connect.ReservationServiceReserveProcedure:          {serviceRole, false},
 	cofferv1connect.ReservationServiceCommitProcedure:           {serviceRole | proposerRole, false},
 	cofferv1connect.ReservationServiceExtendProcedure:           {serviceRole, false},

@@ -140,7 +140,7 @@ func (b *batcher) sendOne(ctx context.Context, p *encodedCommands) (*cofferv1.Co
 	if e := results[0].GetError(); e != nil {
 		return nil, rejectionError(e)
 	}
-	if results[0].GetOutcome() == nil {
+	if results[0].GetOutcome() == nil && results[0].GetOrder() == nil {
 		return nil, connect.NewError(connect.CodeInternal, "the response has neither an outcome nor an error")
 	}
 	return results[0], nil

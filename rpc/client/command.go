@@ -68,8 +68,8 @@ func commandOf(req proto.Message) *cofferv1.Command {
 	return m
 }
 
-// benefitOf returns the key, without tenant, of the benefit or charge that m affects. It returns the zero key if m is
-// empty.
+// benefitOf returns the key, without tenant, of the benefit, whole order or charge that m affects. It returns the zero
+// key if m is empty.
 func benefitOf(m *cofferv1.Command) ledger.OrderKey {
 	kind := m.ProtoReflect().WhichOneof(commandKind)
 	if kind == nil {
@@ -81,6 +81,8 @@ func benefitOf(m *cofferv1.Command) ledger.OrderKey {
 		GetBenefitKey() string
 	}:
 		return ledger.OrderKey{Order: c.GetOrderId(), Benefit: c.GetBenefitKey()}
+	case interface{ GetOrderId() string }:
+		return ledger.OrderKey{Order: c.GetOrderId()}
 	case interface{ GetJobId() string }:
 		return ledger.JobKey("", c.GetJobId())
 	}
@@ -123,14 +125,25 @@ func (c *Client) canBatch(ctx context.Context) bool {
 	return c.batcher != nil
 }
 
-// command runs one command on an order. It uses a shared batch if possible, and calls unary otherwise.
+// command runs a command on one benefit or charge.
 func command[Req proto.Message, Res interface{ GetOutcome() *cofferv1.Outcome }](
 	ctx context.Context, c *Client, unary func(context.Context, Req) (Res, error), req Req,
 ) (*cofferv1.Outcome, error) {
+	return sendCommand(ctx, c, unary, req, (*cofferv1.CommandResult).GetOutcome, Res.GetOutcome)
+}
+
+// sendCommand runs one command. It uses a shared batch if possible, and calls unary otherwise. The last two arguments
+// extract the result in each case.
+func sendCommand[Req proto.Message, Res, Out any](
+	ctx context.Context, c *Client, unary func(context.Context, Req) (Res, error), req Req, ofBatch func(*cofferv1.CommandResult) *Out, ofUnary func(Res) *Out,
+) (*Out, error) {
 	if c.canBatch(ctx) {
 		if p := pack(commandOf(req)); p != nil {
 			res, _, err := callWithAttempts(ctx, c, kindCommand, c.batcher.sendOne, p, new(int))
-			return outcome(res, err)
+			if err != nil {
+				return nil, err
+			}
+			return ofBatch(res), nil
 		}
 	}
 	send := func(ctx context.Context, req Req) (*Res, error) {
@@ -141,5 +154,5 @@ func command[Req proto.Message, Res interface{ GetOutcome() *cofferv1.Outcome }]
 	if err != nil {
 		return nil, err
 	}
-	return (*res).GetOutcome(), nil
+	return ofUnary(*res), nil
 }

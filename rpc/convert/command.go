@@ -33,6 +33,12 @@ func CommandOf(tenant string, m *cofferv1.Command) (ledger.Command, *ledger.Reje
 		return ReinstateOf(tenant, c.Reinstate), nil
 	case *cofferv1.Command_Resolve:
 		return ResolveOf(tenant, c.Resolve), nil
+	case *cofferv1.Command_HoldOrder:
+		return HoldOrderOf(tenant, c.HoldOrder)
+	case *cofferv1.Command_CommitOrder:
+		return CommitOrderOf(tenant, c.CommitOrder), nil
+	case *cofferv1.Command_ReleaseOrder:
+		return ReleaseOrderOf(tenant, c.ReleaseOrder), nil
 	case *cofferv1.Command_Charge:
 		return ChargeOf(tenant, c.Charge), nil
 	case *cofferv1.Command_Refund:
@@ -48,7 +54,7 @@ func CommandOf(tenant string, m *cofferv1.Command) (ledger.Command, *ledger.Reje
 	default:
 		return ledger.Command{}, &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: "command", Value: "unset",
-			Limit: "reserve, commit, extend, release, reclaim, reverse, reinstate, resolve, charge, refund, reclaim_charge, hold, settle or release_hold", Message: "names no command",
+			Limit: "reserve, commit, extend, release, reclaim, reverse, reinstate, resolve, hold_order, commit_order, release_order, charge, refund, reclaim_charge, hold, settle or release_hold", Message: "names no command",
 		}
 	}
 }

@@ -50,6 +50,7 @@ func DetailOf(r *ledger.Rejection) *cofferv1.ErrorDetail {
 		RequestedMinor: r.Requested, AvailableMinor: r.Available, Replayed: r.Replayed, RetryAfterMs: milliseconds(r.RetryAfter),
 		Limits: limitUsages(r.Limits), ApprovalId: r.Approval, Address: r.Address, Currency: r.Currency,
 	}
+	d.Benefits = refusalMessages(r.Refusals)
 	if r.RetryAfter > 0 {
 		d.RetryDelay = durationpb.New(r.RetryAfter) //nolint:staticcheck // for clients of 0.1.0
 	}

@@ -25,6 +25,7 @@ func ForwardedOf(c *ledger.Command) *cofferv1.ForwardedCommand {
 	if c.Approvable() { // the sender matters only for approvals
 		m.Person, m.Proposes = c.By.Person, c.By.Proposes
 	}
+	forwardOrderFields(c, m)
 	switch c.Op {
 	case ledger.OpExpire:
 		m.Command = &cofferv1.ForwardedCommand_Expire{Expire: releaseMessage(c)}
@@ -53,6 +54,7 @@ func ReadCommand(m *cofferv1.ForwardedCommand) (ledger.Command, error) {
 	}
 	c.Term, c.CodeID = m.GetTerm(), m.GetCodeId()
 	c.By = ledger.Caller{Person: m.GetPerson(), Proposes: m.GetProposes()}
+	readOrderFields(m, &c)
 	if !proto.Equal(ForwardedOf(&c), m) {
 		return c, errNotUnderstood
 	}
@@ -64,7 +66,9 @@ func ReadCommand(m *cofferv1.ForwardedCommand) (ledger.Command, error) {
 func MessageOf(c *ledger.Command) *cofferv1.Command {
 	order, benefit, budget := c.Key.Order, c.Key.Benefit, c.Budget.String()
 	switch c.Op {
-	case ledger.OpReserve:
+	case ledger.OpHoldOrder, ledger.OpCommitOrder, ledger.OpReleaseOrder:
+		return wholeOrderMessage(c)
+	case ledger.OpReserve, ledger.OpAdjust:
 		wallet := ""
 		if c.Wallet {
 			budget, wallet = "", budget
@@ -174,6 +178,8 @@ func ReplyOf(op ledger.Op, r *ledger.Reply) *cofferv1.CommandResult {
 	switch {
 	case r.Err != nil:
 		return &cofferv1.CommandResult{Result: &cofferv1.CommandResult_Error{Error: CommandError(RejectionOf(r.Err))}}
+	case r.Result.Order != nil:
+		return &cofferv1.CommandResult{Result: &cofferv1.CommandResult_Order{Order: OrderOf(&r.Result)}}
 	case op == ledger.OpResolve:
 		return &cofferv1.CommandResult{Result: &cofferv1.CommandResult_Resolution{Resolution: ResolutionOf(&r.Result)}}
 	default:
@@ -204,6 +210,8 @@ func ReadReply(c *ledger.Command, m *cofferv1.CommandResult) (r ledger.Reply, er
 		if d := m.Resolution.GetRejection(); d != nil {
 			r.Result.Refusal = readRejection(tenant, d)
 		}
+	case *cofferv1.CommandResult_Order:
+		r.Result = readOrder(tenant, m.Order)
 	case *cofferv1.CommandResult_Outcome:
 		r.Result = readResult(tenant, m.Outcome)
 	}
@@ -238,6 +246,7 @@ func readRejection(tenant string, d *cofferv1.ErrorDetail) *ledger.Rejection {
 		Limits: readLimitUsages(d.GetLimits()), Approval: d.GetApprovalId(), Address: d.GetAddress(), Currency: d.GetCurrency(),
 		CodeReason: ledger.CodeReason(d.GetCodeReason()),
 	}
+	r.Refusals = readRefusals(tenant, d.GetBenefits())
 	if d.GetNext() != r.Next() {
 		r.Instead = d.GetNext()
 	}

@@ -376,6 +376,63 @@ components:
           pattern: ^-?[0-9]+$
           type: string
       type: object
+    BenefitError:
+      description: BenefitError is the rejection of one benefit of an order.
+      properties:
+        benefit_key:
+          type: string
+        detail:
+          $ref: '#/components/schemas/ErrorDetail'
+      type: object
+    BenefitState:
+      description: BenefitState is the state of one benefit of an order.
+      properties:
+        amount_minor:
+          description: The amount of the benefit. With up_to, it may be less than was requested.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        attempt:
+          description: The attempt, for Commit, Extend, Release and Reclaim of this benefit alone. Refunds do not need it.
+          type: integer
+        benefit_key:
+          type: string
+        budget:
+          description: The budget or wallet that pays.
+          type: string
+        committed_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        currency:
+          type: string
+        expire_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        held_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        reversed_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        state:
+          enum:
+            - RESERVATION_STATE_UNSPECIFIED
+            - RESERVATION_STATE_NONE
+            - RESERVATION_STATE_RESERVED
+            - RESERVATION_STATE_COMMITTED
+            - RESERVATION_STATE_PARTLY_REVERSED
+            - RESERVATION_STATE_REVERSED
+            - RESERVATION_STATE_RELEASED
+            - RESERVATION_STATE_EXPIRED
+            - RESERVATION_STATE_REJECTED
+            - RESERVATION_STATE_CANCELLED
+            - RESERVATION_STATE_VOID
+          type: string
+      type: object
     BookStatementRequest:
       properties:
         bookings:
@@ -658,6 +715,7 @@ components:
             - ENTRY_TYPE_THRESHOLD
             - ENTRY_TYPE_NOTE
             - ENTRY_TYPE_CHECKPOINT
+            - ENTRY_TYPE_ADJUST
             - ENTRY_TYPE_CHARGE
             - ENTRY_TYPE_REFUND
             - ENTRY_TYPE_HOLD
@@ -746,6 +804,43 @@ components:
           $ref: '#/components/schemas/CodeBatch'
         replayed:
           type: boolean
+      type: object
+    CartBenefit:
+      description: CartBenefit is one benefit that an order should hold.
+      properties:
+        amount_minor:
+          description: The amount of the benefit, including any part that is already committed. It must be positive unless zero_cost is set.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        benefit_key:
+          description: The benefit's name within the order, such as coupon:SPRING.
+          maxLength: 128
+          type: string
+        budget:
+          description: The budget that pays. Required unless wallet is set.
+          maxLength: 257
+          type: string
+        currency:
+          description: Must match the budget's currency. Defaults to the currency of the request.
+          maxLength: 12
+          type: string
+        quote:
+          allOf:
+            - $ref: '#/components/schemas/Quote'
+          description: The pricing of the benefit by order line. If unset, an earlier quote is kept and scaled to the amount.
+        up_to:
+          description: 'If true, amount_minor is a maximum: the benefit takes as much of it as the budget and its limits allow. A new benefit is rejected if nothing is left.'
+          type: boolean
+        wallet:
+          description: The wallet that pays, such as store credit or a gift card, as an alternative to budget.
+          maxLength: 257
+          type: string
+        zero_cost:
+          description: If true, the benefit costs nothing but counts as a use in limits. amount_minor must be 0.
+          type: boolean
+      required:
+        - benefit_key
       type: object
     Case:
       description: Case is a discrepancy or stalled operation that needs manual review.
@@ -1202,10 +1297,14 @@ components:
           description: This command and the following ones belong to CreditService.
         commit:
           $ref: '#/components/schemas/CommitRequest'
+        commit_order:
+          $ref: '#/components/schemas/CommitOrderRequest'
         extend:
           $ref: '#/components/schemas/ExtendRequest'
         hold:
           $ref: '#/components/schemas/HoldRequest'
+        hold_order:
+          $ref: '#/components/schemas/HoldOrderRequest'
         reclaim:
           $ref: '#/components/schemas/ReclaimRequest'
         reclaim_charge:
@@ -1218,6 +1317,8 @@ components:
           $ref: '#/components/schemas/ReleaseRequest'
         release_hold:
           $ref: '#/components/schemas/ReleaseHoldRequest'
+        release_order:
+          $ref: '#/components/schemas/ReleaseOrderRequest'
         reserve:
           $ref: '#/components/schemas/ReserveRequest'
         resolve:
@@ -1239,10 +1340,45 @@ components:
       properties:
         error:
           $ref: '#/components/schemas/CommandError'
+        order:
+          allOf:
+            - $ref: '#/components/schemas/Order'
+          description: The result of a command on a whole order.
         outcome:
           $ref: '#/components/schemas/Outcome'
         resolution:
           $ref: '#/components/schemas/ResolveResponse'
+      type: object
+    CommitOrderRequest:
+      properties:
+        correlation_id:
+          description: An id for tracing. It does not affect the result.
+          maxLength: 128
+          type: string
+        order_id:
+          maxLength: 128
+          type: string
+        payment_id:
+          description: The payment's id. Without a revision, a payment id commits each benefit once.
+          maxLength: 128
+          type: string
+        quotes:
+          additionalProperties:
+            $ref: '#/components/schemas/Quote'
+          description: New quotes by benefit key. The lines of each must add up to the benefit's amount.
+          type: object
+        revision:
+          description: The revision that was paid. If the order holds another, the command is rejected with STALE_REVISION. 0 commits whatever the order holds.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+      required:
+        - order_id
+      type: object
+    CommitOrderResponse:
+      properties:
+        order:
+          $ref: '#/components/schemas/Order'
       type: object
     CommitRequest:
       properties:
@@ -1842,6 +1978,7 @@ components:
             - ENTRY_TYPE_THRESHOLD
             - ENTRY_TYPE_NOTE
             - ENTRY_TYPE_CHECKPOINT
+            - ENTRY_TYPE_ADJUST
             - ENTRY_TYPE_CHARGE
             - ENTRY_TYPE_REFUND
             - ENTRY_TYPE_HOLD
@@ -1939,6 +2076,11 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        benefits:
+          description: For a command on a whole order, each benefit that was rejected. The reason and the amounts of this error are those of the first.
+          items:
+            $ref: '#/components/schemas/BenefitError'
+          type: array
         code_reason:
           description: The true reason for CODE_REFUSED, such as EXPIRED or USED_UP. It reveals which codes exist, so only CheckCode returns it, and not to the service role.
           type: string
@@ -2229,6 +2371,10 @@ components:
             - OPERATION_RECLAIM_CHARGE
             - OPERATION_HOLD
             - OPERATION_SETTLE
+            - OPERATION_HOLD_ORDER
+            - OPERATION_COMMIT_ORDER
+            - OPERATION_RELEASE_ORDER
+            - OPERATION_ADJUST
           type: string
         outcome:
           allOf:
@@ -3023,6 +3169,47 @@ components:
         grant:
           description: The idempotency key of the request that created the grant.
           type: string
+      type: object
+    HoldOrderRequest:
+      properties:
+        attributes:
+          additionalProperties:
+            type: string
+          description: 'The attributes by which limits are counted, such as customer: c-17. If they change, each hold is replaced by a new one and checked again.'
+          type: object
+        benefits:
+          description: All benefits of the cart. Any other benefit that the order holds is removed.
+          items:
+            $ref: '#/components/schemas/CartBenefit'
+          type: array
+        correlation_id:
+          description: An id for tracing. It does not affect the result.
+          maxLength: 128
+          type: string
+        currency:
+          description: The currency of the benefits that name none.
+          maxLength: 12
+          type: string
+        order_id:
+          maxLength: 128
+          type: string
+        revision:
+          description: The version of the cart, which must increase with each change. The same revision again is a retry, and a lower one is rejected with STALE_REVISION. If it is 0, the request becomes the next revision whenever it arrives.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+        ttl:
+          description: How long the holds last from now, up to each budget's max_lifetime. A hold is never shortened. Required unless there are no benefits.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+      required:
+        - order_id
+      type: object
+    HoldOrderResponse:
+      properties:
+        order:
+          $ref: '#/components/schemas/Order'
       type: object
     HoldRequest:
       properties:
@@ -4161,6 +4348,25 @@ components:
         policy:
           $ref: '#/components/schemas/JobPolicy'
       type: object
+    Order:
+      description: Order is the state of an order after a command on the whole order.
+      properties:
+        benefits:
+          description: The benefits of the cart, sorted by key.
+          items:
+            $ref: '#/components/schemas/BenefitState'
+          type: array
+        order_id:
+          type: string
+        replayed:
+          description: 'True if the command had already taken effect. The benefits are then in their current state: they may have expired since.'
+          type: boolean
+        revision:
+          description: The last revision that was accepted, or 0.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+      type: object
     OrderBenefit:
       properties:
         amount_minor:
@@ -4789,6 +4995,10 @@ components:
             - OPERATION_RECLAIM_CHARGE
             - OPERATION_HOLD
             - OPERATION_SETTLE
+            - OPERATION_HOLD_ORDER
+            - OPERATION_COMMIT_ORDER
+            - OPERATION_RELEASE_ORDER
+            - OPERATION_ADJUST
           type: string
         outcome:
           $ref: '#/components/schemas/Outcome'
@@ -5139,6 +5349,28 @@ components:
       properties:
         outcome:
           $ref: '#/components/schemas/Outcome'
+      type: object
+    ReleaseOrderRequest:
+      properties:
+        correlation_id:
+          description: An id for tracing. It does not affect the result.
+          maxLength: 128
+          type: string
+        order_id:
+          maxLength: 128
+          type: string
+        revision:
+          description: The last revision that was sent. A HoldOrder up to this revision is rejected even if it arrives later, and an order that holds a higher revision is not released. 0 means the order's current revision.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+      required:
+        - order_id
+      type: object
+    ReleaseOrderResponse:
+      properties:
+        order:
+          $ref: '#/components/schemas/Order'
       type: object
     ReleaseRequest:
       properties:
@@ -6700,6 +6932,7 @@ components:
             - ENTRY_TYPE_THRESHOLD
             - ENTRY_TYPE_NOTE
             - ENTRY_TYPE_CHECKPOINT
+            - ENTRY_TYPE_ADJUST
             - ENTRY_TYPE_CHARGE
             - ENTRY_TYPE_REFUND
             - ENTRY_TYPE_HOLD
@@ -6804,6 +7037,10 @@ components:
             - OPERATION_RECLAIM_CHARGE
             - OPERATION_HOLD
             - OPERATION_SETTLE
+            - OPERATION_HOLD_ORDER
+            - OPERATION_COMMIT_ORDER
+            - OPERATION_RELEASE_ORDER
+            - OPERATION_ADJUST
           type: string
         reason:
           description: For a group of rejected commands, the reason code, such as REFUND_EXCEEDS_COMMITTED. Empty for a group of duplicates.
@@ -9982,6 +10219,30 @@ paths:
       summary: Commit
       tags:
         - ReservationService
+  /coffer.v1.ReservationService/CommitOrder:
+    post:
+      description: CommitOrder spends every benefit of an order. Holds that have expired follow their budget's late_commit policy and go first. If one of them is rejected, the holds that have not expired are not spent.
+      operationId: ReservationCommitOrder
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/CommitOrderRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/CommitOrderResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: CommitOrder
+      tags:
+        - ReservationService
   /coffer.v1.ReservationService/Execute:
     post:
       description: Execute runs up to 1000 commands and returns one result per command, in order. A rejected command does not affect the others. Commands on the same benefit of an order run in the order given. If one of them fails with a retryable error, the later ones do not run and must be retried with it.
@@ -10075,6 +10336,30 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: GetReservation
+      tags:
+        - ReservationService
+  /coffer.v1.ReservationService/HoldOrder:
+    post:
+      description: HoldOrder makes an order hold exactly the given benefits. If one is rejected, the order keeps what it held before, and the error lists each benefit that failed. A decrease or removal always succeeds.
+      operationId: ReservationHoldOrder
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/HoldOrderRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/HoldOrderResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: HoldOrder
       tags:
         - ReservationService
   /coffer.v1.ReservationService/ListReservations:
@@ -10219,6 +10504,30 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Release
+      tags:
+        - ReservationService
+  /coffer.v1.ReservationService/ReleaseOrder:
+    post:
+      description: ReleaseOrder returns every hold of an order to its budget.
+      operationId: ReservationReleaseOrder
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ReleaseOrderRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ReleaseOrderResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: ReleaseOrder
       tags:
         - ReservationService
   /coffer.v1.ReservationService/Reserve:
@@ -10844,9 +11153,9 @@ tags:
   - description: SinkService manages sinks, which deliver a tenant's events to webhooks, NATS JetStream or Kafka. Delivery is at least once and ordered per key. A redelivered event keeps its id.
     name: SinkService
   - description: |-
-      ReservationService spends budgets on the benefits of orders, such as coupons. Reserve creates a hold, which is then committed, released or left to expire. Reverse refunds a committed amount.
+      ReservationService spends budgets on the benefits of orders, such as coupons. HoldOrder holds the benefits of a cart, which are then committed, released or left to expire. Reserve, Commit and Release do the same for one benefit. Reverse refunds a committed amount.
 
-      Every command is idempotent: a retry with the same key and values takes effect once and returns the original response. A command's key consists of the tenant, order, benefit, attempt, operation and, if present, the payment, refund or operation id.
+      Every command is idempotent. The commands on a whole order are keyed by its revision. The key of any other command consists of the tenant, order, benefit, attempt, operation and, if present, the payment, refund or operation id; a retry with the same key and values takes effect once and returns the original response.
     name: ReservationService
   - description: 'CaseService manages cases, which are problems that need manual review: discrepancies between the ledger, orders, payments and refunds, and work that could not be completed automatically. A case closes automatically once its cause is gone.'
     name: CaseService

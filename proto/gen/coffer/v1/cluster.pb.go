@@ -9,6 +9,7 @@ package cofferv1
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
@@ -104,7 +105,11 @@ type ForwardedCommand struct {
 	Person   string `protobuf:"bytes,6,opt,name=person,proto3" json:"person,omitempty"`
 	Proposes bool   `protobuf:"varint,7,opt,name=proposes,proto3" json:"proposes,omitempty"`
 	// The id of a reserve's coupon code. Nodes do not forward the code's text.
-	CodeId        string `protobuf:"bytes,8,opt,name=code_id,json=codeId,proto3" json:"code_id,omitempty"`
+	CodeId string `protobuf:"bytes,8,opt,name=code_id,json=codeId,proto3" json:"code_id,omitempty"`
+	// Set for a command on a whole order.
+	Progress *OrderProgress `protobuf:"bytes,9,opt,name=progress,proto3" json:"progress,omitempty"`
+	// Set for a step of such a command.
+	Step          *OrderStep `protobuf:"bytes,10,opt,name=step,proto3" json:"step,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -206,6 +211,20 @@ func (x *ForwardedCommand) GetCodeId() string {
 	return ""
 }
 
+func (x *ForwardedCommand) GetProgress() *OrderProgress {
+	if x != nil {
+		return x.Progress
+	}
+	return nil
+}
+
+func (x *ForwardedCommand) GetStep() *OrderStep {
+	if x != nil {
+		return x.Step
+	}
+	return nil
+}
+
 type isForwardedCommand_Command interface {
 	isForwardedCommand_Command()
 }
@@ -224,17 +243,350 @@ func (*ForwardedCommand_Client) isForwardedCommand_Command() {}
 
 func (*ForwardedCommand_Expire) isForwardedCommand_Command() {}
 
+// OrderProgress holds the internal fields of a command on a whole order.
+type OrderProgress struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// True if the command only completes the order's pending change.
+	Resume bool `protobuf:"varint,1,opt,name=resume,proto3" json:"resume,omitempty"`
+	// The fence of the steps that the sender has run, and those that were rejected.
+	Done   uint64          `protobuf:"varint,2,opt,name=done,proto3" json:"done,omitempty"`
+	Errors []*BenefitError `protobuf:"bytes,3,rep,name=errors,proto3" json:"errors,omitempty"`
+	// The budget and the benefit that route the command.
+	Budget        string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
+	Via           string `protobuf:"bytes,5,opt,name=via,proto3" json:"via,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OrderProgress) Reset() {
+	*x = OrderProgress{}
+	mi := &file_coffer_v1_cluster_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OrderProgress) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OrderProgress) ProtoMessage() {}
+
+func (x *OrderProgress) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_cluster_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OrderProgress.ProtoReflect.Descriptor instead.
+func (*OrderProgress) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_cluster_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *OrderProgress) GetResume() bool {
+	if x != nil {
+		return x.Resume
+	}
+	return false
+}
+
+func (x *OrderProgress) GetDone() uint64 {
+	if x != nil {
+		return x.Done
+	}
+	return 0
+}
+
+func (x *OrderProgress) GetErrors() []*BenefitError {
+	if x != nil {
+		return x.Errors
+	}
+	return nil
+}
+
+func (x *OrderProgress) GetBudget() string {
+	if x != nil {
+		return x.Budget
+	}
+	return ""
+}
+
+func (x *OrderProgress) GetVia() string {
+	if x != nil {
+		return x.Via
+	}
+	return ""
+}
+
+// OrderStep holds the internal fields of a step.
+type OrderStep struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Fence    uint64                 `protobuf:"varint,1,opt,name=fence,proto3" json:"fence,omitempty"`
+	Revision uint64                 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
+	// True for an ADJUST, which has the fields of a reserve.
+	Adjust        bool                   `protobuf:"varint,3,opt,name=adjust,proto3" json:"adjust,omitempty"`
+	ExpireTime    *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
+	Credits       []*OrderStepCredit     `protobuf:"bytes,5,rep,name=credits,proto3" json:"credits,omitempty"`
+	Undo          bool                   `protobuf:"varint,6,opt,name=undo,proto3" json:"undo,omitempty"`
+	Discard       bool                   `protobuf:"varint,7,opt,name=discard,proto3" json:"discard,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OrderStep) Reset() {
+	*x = OrderStep{}
+	mi := &file_coffer_v1_cluster_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OrderStep) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OrderStep) ProtoMessage() {}
+
+func (x *OrderStep) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_cluster_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OrderStep.ProtoReflect.Descriptor instead.
+func (*OrderStep) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_cluster_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *OrderStep) GetFence() uint64 {
+	if x != nil {
+		return x.Fence
+	}
+	return 0
+}
+
+func (x *OrderStep) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *OrderStep) GetAdjust() bool {
+	if x != nil {
+		return x.Adjust
+	}
+	return false
+}
+
+func (x *OrderStep) GetExpireTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ExpireTime
+	}
+	return nil
+}
+
+func (x *OrderStep) GetCredits() []*OrderStepCredit {
+	if x != nil {
+		return x.Credits
+	}
+	return nil
+}
+
+func (x *OrderStep) GetUndo() bool {
+	if x != nil {
+		return x.Undo
+	}
+	return false
+}
+
+func (x *OrderStep) GetDiscard() bool {
+	if x != nil {
+		return x.Discard
+	}
+	return false
+}
+
+// OrderStepCredit is limit usage that a revision will return.
+type OrderStepCredit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Limit         string                 `protobuf:"bytes,1,opt,name=limit,proto3" json:"limit,omitempty"`
+	Subject       string                 `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
+	WindowTime    *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=window_time,json=windowTime,proto3" json:"window_time,omitempty"`
+	Amount        int64                  `protobuf:"varint,4,opt,name=amount,proto3" json:"amount,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OrderStepCredit) Reset() {
+	*x = OrderStepCredit{}
+	mi := &file_coffer_v1_cluster_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OrderStepCredit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OrderStepCredit) ProtoMessage() {}
+
+func (x *OrderStepCredit) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_cluster_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OrderStepCredit.ProtoReflect.Descriptor instead.
+func (*OrderStepCredit) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_cluster_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *OrderStepCredit) GetLimit() string {
+	if x != nil {
+		return x.Limit
+	}
+	return ""
+}
+
+func (x *OrderStepCredit) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *OrderStepCredit) GetWindowTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.WindowTime
+	}
+	return nil
+}
+
+func (x *OrderStepCredit) GetAmount() int64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+// PendingSteps is the work that remains of a command on a whole order.
+type PendingSteps struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The command's position in the request.
+	Index uint32              `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	Steps []*ForwardedCommand `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"`
+	Fence uint64              `protobuf:"varint,3,opt,name=fence,proto3" json:"fence,omitempty"`
+	// The budget and the benefit that should route the command next, if any.
+	Budget string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
+	Via    string `protobuf:"bytes,5,opt,name=via,proto3" json:"via,omitempty"`
+	// True if the steps belong to the command itself rather than to an earlier one.
+	Own           bool `protobuf:"varint,6,opt,name=own,proto3" json:"own,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PendingSteps) Reset() {
+	*x = PendingSteps{}
+	mi := &file_coffer_v1_cluster_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PendingSteps) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PendingSteps) ProtoMessage() {}
+
+func (x *PendingSteps) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_cluster_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PendingSteps.ProtoReflect.Descriptor instead.
+func (*PendingSteps) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_cluster_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *PendingSteps) GetIndex() uint32 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *PendingSteps) GetSteps() []*ForwardedCommand {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+func (x *PendingSteps) GetFence() uint64 {
+	if x != nil {
+		return x.Fence
+	}
+	return 0
+}
+
+func (x *PendingSteps) GetBudget() string {
+	if x != nil {
+		return x.Budget
+	}
+	return ""
+}
+
+func (x *PendingSteps) GetVia() string {
+	if x != nil {
+		return x.Via
+	}
+	return ""
+}
+
+func (x *PendingSteps) GetOwn() bool {
+	if x != nil {
+		return x.Own
+	}
+	return false
+}
+
 type ForwardCommandsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One result per command, in request order.
-	Results       []*CommandResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	Results []*CommandResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	// The commands on whole orders that are not complete.
+	Pending       []*PendingSteps `protobuf:"bytes,2,rep,name=pending,proto3" json:"pending,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ForwardCommandsResponse) Reset() {
 	*x = ForwardCommandsResponse{}
-	mi := &file_coffer_v1_cluster_proto_msgTypes[2]
+	mi := &file_coffer_v1_cluster_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -246,7 +598,7 @@ func (x *ForwardCommandsResponse) String() string {
 func (*ForwardCommandsResponse) ProtoMessage() {}
 
 func (x *ForwardCommandsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_cluster_proto_msgTypes[2]
+	mi := &file_coffer_v1_cluster_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -259,12 +611,19 @@ func (x *ForwardCommandsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardCommandsResponse.ProtoReflect.Descriptor instead.
 func (*ForwardCommandsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_cluster_proto_rawDescGZIP(), []int{2}
+	return file_coffer_v1_cluster_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ForwardCommandsResponse) GetResults() []*CommandResult {
 	if x != nil {
 		return x.Results
+	}
+	return nil
+}
+
+func (x *ForwardCommandsResponse) GetPending() []*PendingSteps {
+	if x != nil {
+		return x.Pending
 	}
 	return nil
 }
@@ -281,7 +640,7 @@ type ForwardRequest struct {
 
 func (x *ForwardRequest) Reset() {
 	*x = ForwardRequest{}
-	mi := &file_coffer_v1_cluster_proto_msgTypes[3]
+	mi := &file_coffer_v1_cluster_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -293,7 +652,7 @@ func (x *ForwardRequest) String() string {
 func (*ForwardRequest) ProtoMessage() {}
 
 func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_cluster_proto_msgTypes[3]
+	mi := &file_coffer_v1_cluster_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -306,7 +665,7 @@ func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardRequest.ProtoReflect.Descriptor instead.
 func (*ForwardRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_cluster_proto_rawDescGZIP(), []int{3}
+	return file_coffer_v1_cluster_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ForwardRequest) GetFrom() string {
@@ -340,7 +699,7 @@ type ForwardResponse struct {
 
 func (x *ForwardResponse) Reset() {
 	*x = ForwardResponse{}
-	mi := &file_coffer_v1_cluster_proto_msgTypes[4]
+	mi := &file_coffer_v1_cluster_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -352,7 +711,7 @@ func (x *ForwardResponse) String() string {
 func (*ForwardResponse) ProtoMessage() {}
 
 func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_cluster_proto_msgTypes[4]
+	mi := &file_coffer_v1_cluster_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -365,7 +724,7 @@ func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardResponse.ProtoReflect.Descriptor instead.
 func (*ForwardResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_cluster_proto_rawDescGZIP(), []int{4}
+	return file_coffer_v1_cluster_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ForwardResponse) GetReplies() []byte {
@@ -379,11 +738,11 @@ var File_coffer_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\x17coffer/v1/cluster.proto\x12\tcoffer.v1\x1a\x1bcoffer/v1/reservation.proto\"|\n" +
+	"\x17coffer/v1/cluster.proto\x12\tcoffer.v1\x1a\x1bcoffer/v1/reservation.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"|\n" +
 	"\x16ForwardCommandsRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x15\n" +
 	"\x06to_run\x18\x02 \x01(\x04R\x05toRun\x127\n" +
-	"\bcommands\x18\x03 \x03(\v2\x1b.coffer.v1.ForwardedCommandR\bcommands\"\xa0\x02\n" +
+	"\bcommands\x18\x03 \x03(\v2\x1b.coffer.v1.ForwardedCommandR\bcommands\"\x80\x03\n" +
 	"\x10ForwardedCommand\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12,\n" +
 	"\x06client\x18\x02 \x01(\v2\x12.coffer.v1.CommandH\x00R\x06client\x123\n" +
@@ -392,10 +751,42 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\x0ecorrelation_id\x18\x05 \x01(\tR\rcorrelationId\x12\x16\n" +
 	"\x06person\x18\x06 \x01(\tR\x06person\x12\x1a\n" +
 	"\bproposes\x18\a \x01(\bR\bproposes\x12\x17\n" +
-	"\acode_id\x18\b \x01(\tR\x06codeIdB\t\n" +
-	"\acommand\"M\n" +
+	"\acode_id\x18\b \x01(\tR\x06codeId\x124\n" +
+	"\bprogress\x18\t \x01(\v2\x18.coffer.v1.OrderProgressR\bprogress\x12(\n" +
+	"\x04step\x18\n" +
+	" \x01(\v2\x14.coffer.v1.OrderStepR\x04stepB\t\n" +
+	"\acommand\"\x96\x01\n" +
+	"\rOrderProgress\x12\x16\n" +
+	"\x06resume\x18\x01 \x01(\bR\x06resume\x12\x12\n" +
+	"\x04done\x18\x02 \x01(\x04R\x04done\x12/\n" +
+	"\x06errors\x18\x03 \x03(\v2\x17.coffer.v1.BenefitErrorR\x06errors\x12\x16\n" +
+	"\x06budget\x18\x04 \x01(\tR\x06budget\x12\x10\n" +
+	"\x03via\x18\x05 \x01(\tR\x03via\"\xf6\x01\n" +
+	"\tOrderStep\x12\x14\n" +
+	"\x05fence\x18\x01 \x01(\x04R\x05fence\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x16\n" +
+	"\x06adjust\x18\x03 \x01(\bR\x06adjust\x12;\n" +
+	"\vexpire_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"expireTime\x124\n" +
+	"\acredits\x18\x05 \x03(\v2\x1a.coffer.v1.OrderStepCreditR\acredits\x12\x12\n" +
+	"\x04undo\x18\x06 \x01(\bR\x04undo\x12\x18\n" +
+	"\adiscard\x18\a \x01(\bR\adiscard\"\x96\x01\n" +
+	"\x0fOrderStepCredit\x12\x14\n" +
+	"\x05limit\x18\x01 \x01(\tR\x05limit\x12\x18\n" +
+	"\asubject\x18\x02 \x01(\tR\asubject\x12;\n" +
+	"\vwindow_time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"windowTime\x12\x16\n" +
+	"\x06amount\x18\x04 \x01(\x03R\x06amount\"\xa9\x01\n" +
+	"\fPendingSteps\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\rR\x05index\x121\n" +
+	"\x05steps\x18\x02 \x03(\v2\x1b.coffer.v1.ForwardedCommandR\x05steps\x12\x14\n" +
+	"\x05fence\x18\x03 \x01(\x04R\x05fence\x12\x16\n" +
+	"\x06budget\x18\x04 \x01(\tR\x06budget\x12\x10\n" +
+	"\x03via\x18\x05 \x01(\tR\x03via\x12\x10\n" +
+	"\x03own\x18\x06 \x01(\bR\x03own\"\x80\x01\n" +
 	"\x17ForwardCommandsResponse\x122\n" +
-	"\aresults\x18\x01 \x03(\v2\x18.coffer.v1.CommandResultR\aresults\"[\n" +
+	"\aresults\x18\x01 \x03(\v2\x18.coffer.v1.CommandResultR\aresults\x121\n" +
+	"\apending\x18\x02 \x03(\v2\x17.coffer.v1.PendingStepsR\apending\"[\n" +
 	"\x0eForwardRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x1a\n" +
 	"\bcommands\x18\x02 \x01(\fR\bcommands\x12\x15\n" +
@@ -418,31 +809,45 @@ func file_coffer_v1_cluster_proto_rawDescGZIP() []byte {
 	return file_coffer_v1_cluster_proto_rawDescData
 }
 
-var file_coffer_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_coffer_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_coffer_v1_cluster_proto_goTypes = []any{
 	(*ForwardCommandsRequest)(nil),  // 0: coffer.v1.ForwardCommandsRequest
 	(*ForwardedCommand)(nil),        // 1: coffer.v1.ForwardedCommand
-	(*ForwardCommandsResponse)(nil), // 2: coffer.v1.ForwardCommandsResponse
-	(*ForwardRequest)(nil),          // 3: coffer.v1.ForwardRequest
-	(*ForwardResponse)(nil),         // 4: coffer.v1.ForwardResponse
-	(*Command)(nil),                 // 5: coffer.v1.Command
-	(*ReleaseRequest)(nil),          // 6: coffer.v1.ReleaseRequest
-	(*CommandResult)(nil),           // 7: coffer.v1.CommandResult
+	(*OrderProgress)(nil),           // 2: coffer.v1.OrderProgress
+	(*OrderStep)(nil),               // 3: coffer.v1.OrderStep
+	(*OrderStepCredit)(nil),         // 4: coffer.v1.OrderStepCredit
+	(*PendingSteps)(nil),            // 5: coffer.v1.PendingSteps
+	(*ForwardCommandsResponse)(nil), // 6: coffer.v1.ForwardCommandsResponse
+	(*ForwardRequest)(nil),          // 7: coffer.v1.ForwardRequest
+	(*ForwardResponse)(nil),         // 8: coffer.v1.ForwardResponse
+	(*Command)(nil),                 // 9: coffer.v1.Command
+	(*ReleaseRequest)(nil),          // 10: coffer.v1.ReleaseRequest
+	(*BenefitError)(nil),            // 11: coffer.v1.BenefitError
+	(*timestamppb.Timestamp)(nil),   // 12: google.protobuf.Timestamp
+	(*CommandResult)(nil),           // 13: coffer.v1.CommandResult
 }
 var file_coffer_v1_cluster_proto_depIdxs = []int32{
-	1, // 0: coffer.v1.ForwardCommandsRequest.commands:type_name -> coffer.v1.ForwardedCommand
-	5, // 1: coffer.v1.ForwardedCommand.client:type_name -> coffer.v1.Command
-	6, // 2: coffer.v1.ForwardedCommand.expire:type_name -> coffer.v1.ReleaseRequest
-	7, // 3: coffer.v1.ForwardCommandsResponse.results:type_name -> coffer.v1.CommandResult
-	0, // 4: coffer.v1.ClusterService.ForwardCommands:input_type -> coffer.v1.ForwardCommandsRequest
-	3, // 5: coffer.v1.ClusterService.Forward:input_type -> coffer.v1.ForwardRequest
-	2, // 6: coffer.v1.ClusterService.ForwardCommands:output_type -> coffer.v1.ForwardCommandsResponse
-	4, // 7: coffer.v1.ClusterService.Forward:output_type -> coffer.v1.ForwardResponse
-	6, // [6:8] is the sub-list for method output_type
-	4, // [4:6] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	1,  // 0: coffer.v1.ForwardCommandsRequest.commands:type_name -> coffer.v1.ForwardedCommand
+	9,  // 1: coffer.v1.ForwardedCommand.client:type_name -> coffer.v1.Command
+	10, // 2: coffer.v1.ForwardedCommand.expire:type_name -> coffer.v1.ReleaseRequest
+	2,  // 3: coffer.v1.ForwardedCommand.progress:type_name -> coffer.v1.OrderProgress
+	3,  // 4: coffer.v1.ForwardedCommand.step:type_name -> coffer.v1.OrderStep
+	11, // 5: coffer.v1.OrderProgress.errors:type_name -> coffer.v1.BenefitError
+	12, // 6: coffer.v1.OrderStep.expire_time:type_name -> google.protobuf.Timestamp
+	4,  // 7: coffer.v1.OrderStep.credits:type_name -> coffer.v1.OrderStepCredit
+	12, // 8: coffer.v1.OrderStepCredit.window_time:type_name -> google.protobuf.Timestamp
+	1,  // 9: coffer.v1.PendingSteps.steps:type_name -> coffer.v1.ForwardedCommand
+	13, // 10: coffer.v1.ForwardCommandsResponse.results:type_name -> coffer.v1.CommandResult
+	5,  // 11: coffer.v1.ForwardCommandsResponse.pending:type_name -> coffer.v1.PendingSteps
+	0,  // 12: coffer.v1.ClusterService.ForwardCommands:input_type -> coffer.v1.ForwardCommandsRequest
+	7,  // 13: coffer.v1.ClusterService.Forward:input_type -> coffer.v1.ForwardRequest
+	6,  // 14: coffer.v1.ClusterService.ForwardCommands:output_type -> coffer.v1.ForwardCommandsResponse
+	8,  // 15: coffer.v1.ClusterService.Forward:output_type -> coffer.v1.ForwardResponse
+	14, // [14:16] is the sub-list for method output_type
+	12, // [12:14] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_cluster_proto_init() }
@@ -451,6 +856,7 @@ func file_coffer_v1_cluster_proto_init() {
 		return
 	}
 	file_coffer_v1_reservation_proto_init()
+	file_coffer_v1_types_proto_init()
 	file_coffer_v1_cluster_proto_msgTypes[1].OneofWrappers = []any{
 		(*ForwardedCommand_Client)(nil),
 		(*ForwardedCommand_Expire)(nil),
@@ -461,7 +867,7 @@ func file_coffer_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_cluster_proto_rawDesc), len(file_coffer_v1_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

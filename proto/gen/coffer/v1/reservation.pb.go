@@ -11,6 +11,7 @@ import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
@@ -79,6 +80,687 @@ func (Resolution) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{0}
 }
 
+type HoldOrderRequest struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	OrderId string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	// The version of the cart, which must increase with each change. The same revision again is a retry, and a lower one
+	// is rejected with STALE_REVISION. If it is 0, the request becomes the next revision whenever it arrives.
+	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
+	// All benefits of the cart. Any other benefit that the order holds is removed.
+	Benefits []*CartBenefit `protobuf:"bytes,3,rep,name=benefits,proto3" json:"benefits,omitempty"`
+	// How long the holds last from now, up to each budget's max_lifetime. A hold is never shortened. Required unless
+	// there are no benefits.
+	Ttl *durationpb.Duration `protobuf:"bytes,4,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	// The currency of the benefits that name none.
+	Currency string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
+	// The attributes by which limits are counted, such as customer: c-17. If they change, each hold is replaced by a new
+	// one and checked again.
+	Attributes map[string]string `protobuf:"bytes,6,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// An id for tracing. It does not affect the result.
+	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HoldOrderRequest) Reset() {
+	*x = HoldOrderRequest{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HoldOrderRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HoldOrderRequest) ProtoMessage() {}
+
+func (x *HoldOrderRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HoldOrderRequest.ProtoReflect.Descriptor instead.
+func (*HoldOrderRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *HoldOrderRequest) GetOrderId() string {
+	if x != nil {
+		return x.OrderId
+	}
+	return ""
+}
+
+func (x *HoldOrderRequest) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *HoldOrderRequest) GetBenefits() []*CartBenefit {
+	if x != nil {
+		return x.Benefits
+	}
+	return nil
+}
+
+func (x *HoldOrderRequest) GetTtl() *durationpb.Duration {
+	if x != nil {
+		return x.Ttl
+	}
+	return nil
+}
+
+func (x *HoldOrderRequest) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *HoldOrderRequest) GetAttributes() map[string]string {
+	if x != nil {
+		return x.Attributes
+	}
+	return nil
+}
+
+func (x *HoldOrderRequest) GetCorrelationId() string {
+	if x != nil {
+		return x.CorrelationId
+	}
+	return ""
+}
+
+// CartBenefit is one benefit that an order should hold.
+type CartBenefit struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The benefit's name within the order, such as coupon:SPRING.
+	BenefitKey string `protobuf:"bytes,1,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
+	// The budget that pays. Required unless wallet is set.
+	Budget string `protobuf:"bytes,2,opt,name=budget,proto3" json:"budget,omitempty"`
+	// The wallet that pays, such as store credit or a gift card, as an alternative to budget.
+	Wallet string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// The amount of the benefit, including any part that is already committed. It must be positive unless zero_cost is
+	// set.
+	AmountMinor int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// Must match the budget's currency. Defaults to the currency of the request.
+	Currency string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
+	// If true, amount_minor is a maximum: the benefit takes as much of it as the budget and its limits allow. A new
+	// benefit is rejected if nothing is left.
+	UpTo bool `protobuf:"varint,6,opt,name=up_to,json=upTo,proto3" json:"up_to,omitempty"`
+	// If true, the benefit costs nothing but counts as a use in limits. amount_minor must be 0.
+	ZeroCost bool `protobuf:"varint,7,opt,name=zero_cost,json=zeroCost,proto3" json:"zero_cost,omitempty"`
+	// The pricing of the benefit by order line. If unset, an earlier quote is kept and scaled to the amount.
+	Quote         *Quote `protobuf:"bytes,8,opt,name=quote,proto3" json:"quote,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CartBenefit) Reset() {
+	*x = CartBenefit{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CartBenefit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CartBenefit) ProtoMessage() {}
+
+func (x *CartBenefit) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CartBenefit.ProtoReflect.Descriptor instead.
+func (*CartBenefit) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *CartBenefit) GetBenefitKey() string {
+	if x != nil {
+		return x.BenefitKey
+	}
+	return ""
+}
+
+func (x *CartBenefit) GetBudget() string {
+	if x != nil {
+		return x.Budget
+	}
+	return ""
+}
+
+func (x *CartBenefit) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *CartBenefit) GetAmountMinor() int64 {
+	if x != nil {
+		return x.AmountMinor
+	}
+	return 0
+}
+
+func (x *CartBenefit) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *CartBenefit) GetUpTo() bool {
+	if x != nil {
+		return x.UpTo
+	}
+	return false
+}
+
+func (x *CartBenefit) GetZeroCost() bool {
+	if x != nil {
+		return x.ZeroCost
+	}
+	return false
+}
+
+func (x *CartBenefit) GetQuote() *Quote {
+	if x != nil {
+		return x.Quote
+	}
+	return nil
+}
+
+type HoldOrderResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Order         *Order                 `protobuf:"bytes,1,opt,name=order,proto3" json:"order,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HoldOrderResponse) Reset() {
+	*x = HoldOrderResponse{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HoldOrderResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HoldOrderResponse) ProtoMessage() {}
+
+func (x *HoldOrderResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HoldOrderResponse.ProtoReflect.Descriptor instead.
+func (*HoldOrderResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *HoldOrderResponse) GetOrder() *Order {
+	if x != nil {
+		return x.Order
+	}
+	return nil
+}
+
+type CommitOrderRequest struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	OrderId string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	// The revision that was paid. If the order holds another, the command is rejected with STALE_REVISION. 0 commits
+	// whatever the order holds.
+	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
+	// The payment's id. Without a revision, a payment id commits each benefit once.
+	PaymentId string `protobuf:"bytes,3,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
+	// New quotes by benefit key. The lines of each must add up to the benefit's amount.
+	Quotes map[string]*Quote `protobuf:"bytes,4,rep,name=quotes,proto3" json:"quotes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// An id for tracing. It does not affect the result.
+	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CommitOrderRequest) Reset() {
+	*x = CommitOrderRequest{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CommitOrderRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CommitOrderRequest) ProtoMessage() {}
+
+func (x *CommitOrderRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CommitOrderRequest.ProtoReflect.Descriptor instead.
+func (*CommitOrderRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *CommitOrderRequest) GetOrderId() string {
+	if x != nil {
+		return x.OrderId
+	}
+	return ""
+}
+
+func (x *CommitOrderRequest) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *CommitOrderRequest) GetPaymentId() string {
+	if x != nil {
+		return x.PaymentId
+	}
+	return ""
+}
+
+func (x *CommitOrderRequest) GetQuotes() map[string]*Quote {
+	if x != nil {
+		return x.Quotes
+	}
+	return nil
+}
+
+func (x *CommitOrderRequest) GetCorrelationId() string {
+	if x != nil {
+		return x.CorrelationId
+	}
+	return ""
+}
+
+type CommitOrderResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Order         *Order                 `protobuf:"bytes,1,opt,name=order,proto3" json:"order,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CommitOrderResponse) Reset() {
+	*x = CommitOrderResponse{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CommitOrderResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CommitOrderResponse) ProtoMessage() {}
+
+func (x *CommitOrderResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CommitOrderResponse.ProtoReflect.Descriptor instead.
+func (*CommitOrderResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *CommitOrderResponse) GetOrder() *Order {
+	if x != nil {
+		return x.Order
+	}
+	return nil
+}
+
+type ReleaseOrderRequest struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	OrderId string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	// The last revision that was sent. A HoldOrder up to this revision is rejected even if it arrives later, and an order
+	// that holds a higher revision is not released. 0 means the order's current revision.
+	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
+	// An id for tracing. It does not affect the result.
+	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReleaseOrderRequest) Reset() {
+	*x = ReleaseOrderRequest{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReleaseOrderRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReleaseOrderRequest) ProtoMessage() {}
+
+func (x *ReleaseOrderRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReleaseOrderRequest.ProtoReflect.Descriptor instead.
+func (*ReleaseOrderRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ReleaseOrderRequest) GetOrderId() string {
+	if x != nil {
+		return x.OrderId
+	}
+	return ""
+}
+
+func (x *ReleaseOrderRequest) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *ReleaseOrderRequest) GetCorrelationId() string {
+	if x != nil {
+		return x.CorrelationId
+	}
+	return ""
+}
+
+type ReleaseOrderResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Order         *Order                 `protobuf:"bytes,1,opt,name=order,proto3" json:"order,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReleaseOrderResponse) Reset() {
+	*x = ReleaseOrderResponse{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReleaseOrderResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReleaseOrderResponse) ProtoMessage() {}
+
+func (x *ReleaseOrderResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReleaseOrderResponse.ProtoReflect.Descriptor instead.
+func (*ReleaseOrderResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ReleaseOrderResponse) GetOrder() *Order {
+	if x != nil {
+		return x.Order
+	}
+	return nil
+}
+
+// Order is the state of an order after a command on the whole order.
+type Order struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	OrderId string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	// The last revision that was accepted, or 0.
+	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
+	// The benefits of the cart, sorted by key.
+	Benefits []*BenefitState `protobuf:"bytes,3,rep,name=benefits,proto3" json:"benefits,omitempty"`
+	// True if the command had already taken effect. The benefits are then in their current state: they may have expired
+	// since.
+	Replayed      bool `protobuf:"varint,4,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Order) Reset() {
+	*x = Order{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Order) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Order) ProtoMessage() {}
+
+func (x *Order) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Order.ProtoReflect.Descriptor instead.
+func (*Order) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *Order) GetOrderId() string {
+	if x != nil {
+		return x.OrderId
+	}
+	return ""
+}
+
+func (x *Order) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *Order) GetBenefits() []*BenefitState {
+	if x != nil {
+		return x.Benefits
+	}
+	return nil
+}
+
+func (x *Order) GetReplayed() bool {
+	if x != nil {
+		return x.Replayed
+	}
+	return false
+}
+
+// BenefitState is the state of one benefit of an order.
+type BenefitState struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	BenefitKey string                 `protobuf:"bytes,1,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
+	// The budget or wallet that pays.
+	Budget   string           `protobuf:"bytes,2,opt,name=budget,proto3" json:"budget,omitempty"`
+	State    ReservationState `protobuf:"varint,3,opt,name=state,proto3,enum=coffer.v1.ReservationState" json:"state,omitempty"`
+	Currency string           `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
+	// The amount of the benefit. With up_to, it may be less than was requested.
+	AmountMinor    int64                  `protobuf:"varint,5,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	HeldMinor      int64                  `protobuf:"varint,6,opt,name=held_minor,json=heldMinor,proto3" json:"held_minor,omitempty"`
+	CommittedMinor int64                  `protobuf:"varint,7,opt,name=committed_minor,json=committedMinor,proto3" json:"committed_minor,omitempty"`
+	ReversedMinor  int64                  `protobuf:"varint,8,opt,name=reversed_minor,json=reversedMinor,proto3" json:"reversed_minor,omitempty"`
+	ExpireTime     *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
+	// The attempt, for Commit, Extend, Release and Reclaim of this benefit alone. Refunds do not need it.
+	Attempt       uint32 `protobuf:"varint,10,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BenefitState) Reset() {
+	*x = BenefitState{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BenefitState) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BenefitState) ProtoMessage() {}
+
+func (x *BenefitState) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BenefitState.ProtoReflect.Descriptor instead.
+func (*BenefitState) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *BenefitState) GetBenefitKey() string {
+	if x != nil {
+		return x.BenefitKey
+	}
+	return ""
+}
+
+func (x *BenefitState) GetBudget() string {
+	if x != nil {
+		return x.Budget
+	}
+	return ""
+}
+
+func (x *BenefitState) GetState() ReservationState {
+	if x != nil {
+		return x.State
+	}
+	return ReservationState_RESERVATION_STATE_UNSPECIFIED
+}
+
+func (x *BenefitState) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *BenefitState) GetAmountMinor() int64 {
+	if x != nil {
+		return x.AmountMinor
+	}
+	return 0
+}
+
+func (x *BenefitState) GetHeldMinor() int64 {
+	if x != nil {
+		return x.HeldMinor
+	}
+	return 0
+}
+
+func (x *BenefitState) GetCommittedMinor() int64 {
+	if x != nil {
+		return x.CommittedMinor
+	}
+	return 0
+}
+
+func (x *BenefitState) GetReversedMinor() int64 {
+	if x != nil {
+		return x.ReversedMinor
+	}
+	return 0
+}
+
+func (x *BenefitState) GetExpireTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ExpireTime
+	}
+	return nil
+}
+
+func (x *BenefitState) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
 type ReserveRequest struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	OrderId    string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
@@ -117,7 +799,7 @@ type ReserveRequest struct {
 
 func (x *ReserveRequest) Reset() {
 	*x = ReserveRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[0]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -129,7 +811,7 @@ func (x *ReserveRequest) String() string {
 func (*ReserveRequest) ProtoMessage() {}
 
 func (x *ReserveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[0]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -142,7 +824,7 @@ func (x *ReserveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveRequest.ProtoReflect.Descriptor instead.
 func (*ReserveRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{0}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ReserveRequest) GetOrderId() string {
@@ -260,7 +942,7 @@ type Quote struct {
 
 func (x *Quote) Reset() {
 	*x = Quote{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[1]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -272,7 +954,7 @@ func (x *Quote) String() string {
 func (*Quote) ProtoMessage() {}
 
 func (x *Quote) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[1]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -285,7 +967,7 @@ func (x *Quote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quote.ProtoReflect.Descriptor instead.
 func (*Quote) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{1}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Quote) GetQuoteId() string {
@@ -329,7 +1011,7 @@ type QuoteLine struct {
 
 func (x *QuoteLine) Reset() {
 	*x = QuoteLine{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[2]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -341,7 +1023,7 @@ func (x *QuoteLine) String() string {
 func (*QuoteLine) ProtoMessage() {}
 
 func (x *QuoteLine) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[2]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -354,7 +1036,7 @@ func (x *QuoteLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteLine.ProtoReflect.Descriptor instead.
 func (*QuoteLine) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{2}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *QuoteLine) GetLineId() string {
@@ -389,7 +1071,7 @@ type QuoteFunder struct {
 
 func (x *QuoteFunder) Reset() {
 	*x = QuoteFunder{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[3]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -401,7 +1083,7 @@ func (x *QuoteFunder) String() string {
 func (*QuoteFunder) ProtoMessage() {}
 
 func (x *QuoteFunder) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[3]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -414,7 +1096,7 @@ func (x *QuoteFunder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteFunder.ProtoReflect.Descriptor instead.
 func (*QuoteFunder) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{3}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *QuoteFunder) GetFunderId() string {
@@ -440,7 +1122,7 @@ type ReserveResponse struct {
 
 func (x *ReserveResponse) Reset() {
 	*x = ReserveResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[4]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -452,7 +1134,7 @@ func (x *ReserveResponse) String() string {
 func (*ReserveResponse) ProtoMessage() {}
 
 func (x *ReserveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[4]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -465,7 +1147,7 @@ func (x *ReserveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveResponse.ProtoReflect.Descriptor instead.
 func (*ReserveResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{4}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ReserveResponse) GetOutcome() *Outcome {
@@ -507,7 +1189,7 @@ type CommitRequest struct {
 
 func (x *CommitRequest) Reset() {
 	*x = CommitRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[5]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -519,7 +1201,7 @@ func (x *CommitRequest) String() string {
 func (*CommitRequest) ProtoMessage() {}
 
 func (x *CommitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[5]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -532,7 +1214,7 @@ func (x *CommitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitRequest.ProtoReflect.Descriptor instead.
 func (*CommitRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{5}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CommitRequest) GetOrderId() string {
@@ -614,7 +1296,7 @@ type CommitResponse struct {
 
 func (x *CommitResponse) Reset() {
 	*x = CommitResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[6]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -626,7 +1308,7 @@ func (x *CommitResponse) String() string {
 func (*CommitResponse) ProtoMessage() {}
 
 func (x *CommitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[6]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -639,7 +1321,7 @@ func (x *CommitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitResponse.ProtoReflect.Descriptor instead.
 func (*CommitResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{6}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CommitResponse) GetOutcome() *Outcome {
@@ -670,7 +1352,7 @@ type ExtendRequest struct {
 
 func (x *ExtendRequest) Reset() {
 	*x = ExtendRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[7]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -682,7 +1364,7 @@ func (x *ExtendRequest) String() string {
 func (*ExtendRequest) ProtoMessage() {}
 
 func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[7]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -695,7 +1377,7 @@ func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendRequest.ProtoReflect.Descriptor instead.
 func (*ExtendRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{7}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ExtendRequest) GetOrderId() string {
@@ -756,7 +1438,7 @@ type ExtendResponse struct {
 
 func (x *ExtendResponse) Reset() {
 	*x = ExtendResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[8]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -768,7 +1450,7 @@ func (x *ExtendResponse) String() string {
 func (*ExtendResponse) ProtoMessage() {}
 
 func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[8]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -781,7 +1463,7 @@ func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendResponse.ProtoReflect.Descriptor instead.
 func (*ExtendResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{8}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ExtendResponse) GetOutcome() *Outcome {
@@ -808,7 +1490,7 @@ type ReleaseRequest struct {
 
 func (x *ReleaseRequest) Reset() {
 	*x = ReleaseRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[9]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -820,7 +1502,7 @@ func (x *ReleaseRequest) String() string {
 func (*ReleaseRequest) ProtoMessage() {}
 
 func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[9]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -833,7 +1515,7 @@ func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{9}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ReleaseRequest) GetOrderId() string {
@@ -887,7 +1569,7 @@ type ReleaseResponse struct {
 
 func (x *ReleaseResponse) Reset() {
 	*x = ReleaseResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[10]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -899,7 +1581,7 @@ func (x *ReleaseResponse) String() string {
 func (*ReleaseResponse) ProtoMessage() {}
 
 func (x *ReleaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[10]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -912,7 +1594,7 @@ func (x *ReleaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{10}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ReleaseResponse) GetOutcome() *Outcome {
@@ -943,7 +1625,7 @@ type ReclaimRequest struct {
 
 func (x *ReclaimRequest) Reset() {
 	*x = ReclaimRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[11]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -955,7 +1637,7 @@ func (x *ReclaimRequest) String() string {
 func (*ReclaimRequest) ProtoMessage() {}
 
 func (x *ReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[11]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -968,7 +1650,7 @@ func (x *ReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReclaimRequest.ProtoReflect.Descriptor instead.
 func (*ReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{11}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ReclaimRequest) GetOrderId() string {
@@ -1029,7 +1711,7 @@ type ReclaimResponse struct {
 
 func (x *ReclaimResponse) Reset() {
 	*x = ReclaimResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[12]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1041,7 +1723,7 @@ func (x *ReclaimResponse) String() string {
 func (*ReclaimResponse) ProtoMessage() {}
 
 func (x *ReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[12]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1054,7 +1736,7 @@ func (x *ReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReclaimResponse.ProtoReflect.Descriptor instead.
 func (*ReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{12}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ReclaimResponse) GetOutcome() *Outcome {
@@ -1089,7 +1771,7 @@ type ReverseRequest struct {
 
 func (x *ReverseRequest) Reset() {
 	*x = ReverseRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[13]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1101,7 +1783,7 @@ func (x *ReverseRequest) String() string {
 func (*ReverseRequest) ProtoMessage() {}
 
 func (x *ReverseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[13]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1114,7 +1796,7 @@ func (x *ReverseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReverseRequest.ProtoReflect.Descriptor instead.
 func (*ReverseRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{13}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ReverseRequest) GetOrderId() string {
@@ -1190,7 +1872,7 @@ type RefundLine struct {
 
 func (x *RefundLine) Reset() {
 	*x = RefundLine{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[14]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1202,7 +1884,7 @@ func (x *RefundLine) String() string {
 func (*RefundLine) ProtoMessage() {}
 
 func (x *RefundLine) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[14]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1215,7 +1897,7 @@ func (x *RefundLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundLine.ProtoReflect.Descriptor instead.
 func (*RefundLine) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{14}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RefundLine) GetLineId() string {
@@ -1241,7 +1923,7 @@ type ReverseResponse struct {
 
 func (x *ReverseResponse) Reset() {
 	*x = ReverseResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[15]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1253,7 +1935,7 @@ func (x *ReverseResponse) String() string {
 func (*ReverseResponse) ProtoMessage() {}
 
 func (x *ReverseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[15]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1266,7 +1948,7 @@ func (x *ReverseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReverseResponse.ProtoReflect.Descriptor instead.
 func (*ReverseResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{15}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ReverseResponse) GetOutcome() *Outcome {
@@ -1294,7 +1976,7 @@ type ReinstateRequest struct {
 
 func (x *ReinstateRequest) Reset() {
 	*x = ReinstateRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[16]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1306,7 +1988,7 @@ func (x *ReinstateRequest) String() string {
 func (*ReinstateRequest) ProtoMessage() {}
 
 func (x *ReinstateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[16]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1319,7 +2001,7 @@ func (x *ReinstateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReinstateRequest.ProtoReflect.Descriptor instead.
 func (*ReinstateRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{16}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ReinstateRequest) GetOrderId() string {
@@ -1373,7 +2055,7 @@ type ReinstateResponse struct {
 
 func (x *ReinstateResponse) Reset() {
 	*x = ReinstateResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[17]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1385,7 +2067,7 @@ func (x *ReinstateResponse) String() string {
 func (*ReinstateResponse) ProtoMessage() {}
 
 func (x *ReinstateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[17]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1398,7 +2080,7 @@ func (x *ReinstateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReinstateResponse.ProtoReflect.Descriptor instead.
 func (*ReinstateResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{17}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ReinstateResponse) GetOutcome() *Outcome {
@@ -1426,7 +2108,7 @@ type ResolveRequest struct {
 
 func (x *ResolveRequest) Reset() {
 	*x = ResolveRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[18]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1438,7 +2120,7 @@ func (x *ResolveRequest) String() string {
 func (*ResolveRequest) ProtoMessage() {}
 
 func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[18]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1451,7 +2133,7 @@ func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{18}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ResolveRequest) GetOrderId() string {
@@ -1507,7 +2189,7 @@ type ResolveResponse struct {
 
 func (x *ResolveResponse) Reset() {
 	*x = ResolveResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[19]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1519,7 +2201,7 @@ func (x *ResolveResponse) String() string {
 func (*ResolveResponse) ProtoMessage() {}
 
 func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[19]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1532,7 +2214,7 @@ func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveResponse.ProtoReflect.Descriptor instead.
 func (*ResolveResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{19}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ResolveResponse) GetResolution() Resolution {
@@ -1566,7 +2248,7 @@ type GetReservationRequest struct {
 
 func (x *GetReservationRequest) Reset() {
 	*x = GetReservationRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[20]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1578,7 +2260,7 @@ func (x *GetReservationRequest) String() string {
 func (*GetReservationRequest) ProtoMessage() {}
 
 func (x *GetReservationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[20]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1591,7 +2273,7 @@ func (x *GetReservationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReservationRequest.ProtoReflect.Descriptor instead.
 func (*GetReservationRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{20}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *GetReservationRequest) GetOrderId() string {
@@ -1618,7 +2300,7 @@ type GetReservationResponse struct {
 
 func (x *GetReservationResponse) Reset() {
 	*x = GetReservationResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[21]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1630,7 +2312,7 @@ func (x *GetReservationResponse) String() string {
 func (*GetReservationResponse) ProtoMessage() {}
 
 func (x *GetReservationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[21]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1643,7 +2325,7 @@ func (x *GetReservationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReservationResponse.ProtoReflect.Descriptor instead.
 func (*GetReservationResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{21}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GetReservationResponse) GetAttempts() []*Reservation {
@@ -1677,7 +2359,7 @@ type ListReservationsRequest struct {
 
 func (x *ListReservationsRequest) Reset() {
 	*x = ListReservationsRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[22]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1689,7 +2371,7 @@ func (x *ListReservationsRequest) String() string {
 func (*ListReservationsRequest) ProtoMessage() {}
 
 func (x *ListReservationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[22]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1702,7 +2384,7 @@ func (x *ListReservationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReservationsRequest.ProtoReflect.Descriptor instead.
 func (*ListReservationsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{22}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ListReservationsRequest) GetBudget() string {
@@ -1780,7 +2462,7 @@ type ListReservationsResponse struct {
 
 func (x *ListReservationsResponse) Reset() {
 	*x = ListReservationsResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1792,7 +2474,7 @@ func (x *ListReservationsResponse) String() string {
 func (*ListReservationsResponse) ProtoMessage() {}
 
 func (x *ListReservationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1805,7 +2487,7 @@ func (x *ListReservationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReservationsResponse.ProtoReflect.Descriptor instead.
 func (*ListReservationsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{23}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ListReservationsResponse) GetReservations() []*Reservation {
@@ -1855,7 +2537,7 @@ type FindReservationsRequest struct {
 
 func (x *FindReservationsRequest) Reset() {
 	*x = FindReservationsRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1867,7 +2549,7 @@ func (x *FindReservationsRequest) String() string {
 func (*FindReservationsRequest) ProtoMessage() {}
 
 func (x *FindReservationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1880,7 +2562,7 @@ func (x *FindReservationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindReservationsRequest.ProtoReflect.Descriptor instead.
 func (*FindReservationsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{24}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *FindReservationsRequest) GetId() string {
@@ -1922,7 +2604,7 @@ type FindReservationsResponse struct {
 
 func (x *FindReservationsResponse) Reset() {
 	*x = FindReservationsResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1934,7 +2616,7 @@ func (x *FindReservationsResponse) String() string {
 func (*FindReservationsResponse) ProtoMessage() {}
 
 func (x *FindReservationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1947,7 +2629,7 @@ func (x *FindReservationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindReservationsResponse.ProtoReflect.Descriptor instead.
 func (*FindReservationsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{25}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *FindReservationsResponse) GetReservations() []*Reservation {
@@ -1997,6 +2679,9 @@ type Command struct {
 	//	*Command_Reverse
 	//	*Command_Reinstate
 	//	*Command_Resolve
+	//	*Command_HoldOrder
+	//	*Command_CommitOrder
+	//	*Command_ReleaseOrder
 	//	*Command_Charge
 	//	*Command_Refund
 	//	*Command_ReclaimCharge
@@ -2010,7 +2695,7 @@ type Command struct {
 
 func (x *Command) Reset() {
 	*x = Command{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2022,7 +2707,7 @@ func (x *Command) String() string {
 func (*Command) ProtoMessage() {}
 
 func (x *Command) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2035,7 +2720,7 @@ func (x *Command) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Command.ProtoReflect.Descriptor instead.
 func (*Command) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{26}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Command) GetCommand() isCommand_Command {
@@ -2112,6 +2797,33 @@ func (x *Command) GetResolve() *ResolveRequest {
 	if x != nil {
 		if x, ok := x.Command.(*Command_Resolve); ok {
 			return x.Resolve
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetHoldOrder() *HoldOrderRequest {
+	if x != nil {
+		if x, ok := x.Command.(*Command_HoldOrder); ok {
+			return x.HoldOrder
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetCommitOrder() *CommitOrderRequest {
+	if x != nil {
+		if x, ok := x.Command.(*Command_CommitOrder); ok {
+			return x.CommitOrder
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetReleaseOrder() *ReleaseOrderRequest {
+	if x != nil {
+		if x, ok := x.Command.(*Command_ReleaseOrder); ok {
+			return x.ReleaseOrder
 		}
 	}
 	return nil
@@ -2207,6 +2919,18 @@ type Command_Resolve struct {
 	Resolve *ResolveRequest `protobuf:"bytes,8,opt,name=resolve,proto3,oneof"`
 }
 
+type Command_HoldOrder struct {
+	HoldOrder *HoldOrderRequest `protobuf:"bytes,9,opt,name=hold_order,json=holdOrder,proto3,oneof"`
+}
+
+type Command_CommitOrder struct {
+	CommitOrder *CommitOrderRequest `protobuf:"bytes,10,opt,name=commit_order,json=commitOrder,proto3,oneof"`
+}
+
+type Command_ReleaseOrder struct {
+	ReleaseOrder *ReleaseOrderRequest `protobuf:"bytes,11,opt,name=release_order,json=releaseOrder,proto3,oneof"`
+}
+
 type Command_Charge struct {
 	// This command and the following ones belong to CreditService.
 	Charge *ChargeRequest `protobuf:"bytes,32,opt,name=charge,proto3,oneof"`
@@ -2248,6 +2972,12 @@ func (*Command_Reinstate) isCommand_Command() {}
 
 func (*Command_Resolve) isCommand_Command() {}
 
+func (*Command_HoldOrder) isCommand_Command() {}
+
+func (*Command_CommitOrder) isCommand_Command() {}
+
+func (*Command_ReleaseOrder) isCommand_Command() {}
+
 func (*Command_Charge) isCommand_Command() {}
 
 func (*Command_Refund) isCommand_Command() {}
@@ -2271,7 +3001,7 @@ type ExecuteRequest struct {
 
 func (x *ExecuteRequest) Reset() {
 	*x = ExecuteRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2283,7 +3013,7 @@ func (x *ExecuteRequest) String() string {
 func (*ExecuteRequest) ProtoMessage() {}
 
 func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2296,7 +3026,7 @@ func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{27}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ExecuteRequest) GetCommands() []*Command {
@@ -2313,6 +3043,7 @@ type CommandResult struct {
 	//	*CommandResult_Outcome
 	//	*CommandResult_Resolution
 	//	*CommandResult_Error
+	//	*CommandResult_Order
 	Result        isCommandResult_Result `protobuf_oneof:"result"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2320,7 +3051,7 @@ type CommandResult struct {
 
 func (x *CommandResult) Reset() {
 	*x = CommandResult{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2332,7 +3063,7 @@ func (x *CommandResult) String() string {
 func (*CommandResult) ProtoMessage() {}
 
 func (x *CommandResult) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2345,7 +3076,7 @@ func (x *CommandResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandResult.ProtoReflect.Descriptor instead.
 func (*CommandResult) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{28}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CommandResult) GetResult() isCommandResult_Result {
@@ -2382,6 +3113,15 @@ func (x *CommandResult) GetError() *CommandError {
 	return nil
 }
 
+func (x *CommandResult) GetOrder() *Order {
+	if x != nil {
+		if x, ok := x.Result.(*CommandResult_Order); ok {
+			return x.Order
+		}
+	}
+	return nil
+}
+
 type isCommandResult_Result interface {
 	isCommandResult_Result()
 }
@@ -2398,11 +3138,18 @@ type CommandResult_Error struct {
 	Error *CommandError `protobuf:"bytes,3,opt,name=error,proto3,oneof"`
 }
 
+type CommandResult_Order struct {
+	// The result of a command on a whole order.
+	Order *Order `protobuf:"bytes,4,opt,name=order,proto3,oneof"`
+}
+
 func (*CommandResult_Outcome) isCommandResult_Result() {}
 
 func (*CommandResult_Resolution) isCommandResult_Result() {}
 
 func (*CommandResult_Error) isCommandResult_Result() {}
+
+func (*CommandResult_Order) isCommandResult_Result() {}
 
 type CommandError struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2415,7 +3162,7 @@ type CommandError struct {
 
 func (x *CommandError) Reset() {
 	*x = CommandError{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2427,7 +3174,7 @@ func (x *CommandError) String() string {
 func (*CommandError) ProtoMessage() {}
 
 func (x *CommandError) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2440,7 +3187,7 @@ func (x *CommandError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandError.ProtoReflect.Descriptor instead.
 func (*CommandError) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{29}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CommandError) GetCode() string {
@@ -2466,7 +3213,7 @@ type ExecuteResponse struct {
 
 func (x *ExecuteResponse) Reset() {
 	*x = ExecuteResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2478,7 +3225,7 @@ func (x *ExecuteResponse) String() string {
 func (*ExecuteResponse) ProtoMessage() {}
 
 func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2491,7 +3238,7 @@ func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{30}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ExecuteResponse) GetResults() []*CommandResult {
@@ -2527,7 +3274,7 @@ type PreviewRequest struct {
 
 func (x *PreviewRequest) Reset() {
 	*x = PreviewRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2539,7 +3286,7 @@ func (x *PreviewRequest) String() string {
 func (*PreviewRequest) ProtoMessage() {}
 
 func (x *PreviewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2552,7 +3299,7 @@ func (x *PreviewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewRequest.ProtoReflect.Descriptor instead.
 func (*PreviewRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{31}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PreviewRequest) GetOf() isPreviewRequest_Of {
@@ -2812,7 +3559,7 @@ type PreviewResponse struct {
 
 func (x *PreviewResponse) Reset() {
 	*x = PreviewResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2824,7 +3571,7 @@ func (x *PreviewResponse) String() string {
 func (*PreviewResponse) ProtoMessage() {}
 
 func (x *PreviewResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2837,7 +3584,7 @@ func (x *PreviewResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewResponse.ProtoReflect.Descriptor instead.
 func (*PreviewResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{32}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PreviewResponse) GetResult() *CommandResult {
@@ -2887,7 +3634,7 @@ type LimitChange struct {
 
 func (x *LimitChange) Reset() {
 	*x = LimitChange{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2899,7 +3646,7 @@ func (x *LimitChange) String() string {
 func (*LimitChange) ProtoMessage() {}
 
 func (x *LimitChange) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2912,7 +3659,7 @@ func (x *LimitChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitChange.ProtoReflect.Descriptor instead.
 func (*LimitChange) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{33}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *LimitChange) GetBefore() *LimitUsage {
@@ -2933,7 +3680,74 @@ var File_coffer_v1_reservation_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\n" +
-	"\x1bcoffer/v1/reservation.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x16coffer/v1/credit.proto\x1a\x15coffer/v1/event.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\"\x8c\x05\n" +
+	"\x1bcoffer/v1/reservation.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x16coffer/v1/credit.proto\x1a\x15coffer/v1/event.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xac\x03\n" +
+	"\x10HoldOrderRequest\x12%\n" +
+	"\border_id\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\x12<\n" +
+	"\bbenefits\x18\x03 \x03(\v2\x16.coffer.v1.CartBenefitB\b\xbaH\x05\x92\x01\x02\x10\x10R\bbenefits\x12+\n" +
+	"\x03ttl\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\x03ttl\x12#\n" +
+	"\bcurrency\x18\x05 \x01(\tB\a\xbaH\x04r\x02(\fR\bcurrency\x12U\n" +
+	"\n" +
+	"attributes\x18\x06 \x03(\v2+.coffer.v1.HoldOrderRequest.AttributesEntryB\b\xbaH\x05\x9a\x01\x02\x10\bR\n" +
+	"attributes\x12/\n" +
+	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a=\n" +
+	"\x0fAttributesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa9\x02\n" +
+	"\vCartBenefit\x12+\n" +
+	"\vbenefit_key\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\n" +
+	"benefitKey\x12 \n" +
+	"\x06budget\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06budget\x12 \n" +
+	"\x06wallet\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06wallet\x12*\n" +
+	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12#\n" +
+	"\bcurrency\x18\x05 \x01(\tB\a\xbaH\x04r\x02(\fR\bcurrency\x12\x13\n" +
+	"\x05up_to\x18\x06 \x01(\bR\x04upTo\x12\x1b\n" +
+	"\tzero_cost\x18\a \x01(\bR\bzeroCost\x12&\n" +
+	"\x05quote\x18\b \x01(\v2\x10.coffer.v1.QuoteR\x05quote\";\n" +
+	"\x11HoldOrderResponse\x12&\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xcb\x02\n" +
+	"\x12CommitOrderRequest\x12%\n" +
+	"\border_id\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\x12'\n" +
+	"\n" +
+	"payment_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\tpaymentId\x12K\n" +
+	"\x06quotes\x18\x04 \x03(\v2).coffer.v1.CommitOrderRequest.QuotesEntryB\b\xbaH\x05\x9a\x01\x02\x10\x10R\x06quotes\x12/\n" +
+	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1aK\n" +
+	"\vQuotesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12&\n" +
+	"\x05value\x18\x02 \x01(\v2\x10.coffer.v1.QuoteR\x05value:\x028\x01\"=\n" +
+	"\x13CommitOrderResponse\x12&\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\x89\x01\n" +
+	"\x13ReleaseOrderRequest\x12%\n" +
+	"\border_id\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\x12/\n" +
+	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\">\n" +
+	"\x14ReleaseOrderResponse\x12&\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\x8f\x01\n" +
+	"\x05Order\x12\x19\n" +
+	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\x123\n" +
+	"\bbenefits\x18\x03 \x03(\v2\x17.coffer.v1.BenefitStateR\bbenefits\x12\x1a\n" +
+	"\breplayed\x18\x04 \x01(\bR\breplayed\"\xff\x02\n" +
+	"\fBenefitState\x12\x1f\n" +
+	"\vbenefit_key\x18\x01 \x01(\tR\n" +
+	"benefitKey\x12\x16\n" +
+	"\x06budget\x18\x02 \x01(\tR\x06budget\x121\n" +
+	"\x05state\x18\x03 \x01(\x0e2\x1b.coffer.v1.ReservationStateR\x05state\x12\x1a\n" +
+	"\bcurrency\x18\x04 \x01(\tR\bcurrency\x12!\n" +
+	"\famount_minor\x18\x05 \x01(\x03R\vamountMinor\x12\x1d\n" +
+	"\n" +
+	"held_minor\x18\x06 \x01(\x03R\theldMinor\x12'\n" +
+	"\x0fcommitted_minor\x18\a \x01(\x03R\x0ecommittedMinor\x12%\n" +
+	"\x0ereversed_minor\x18\b \x01(\x03R\rreversedMinor\x12;\n" +
+	"\vexpire_time\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"expireTime\x12\x18\n" +
+	"\aattempt\x18\n" +
+	" \x01(\rR\aattempt\"\x8c\x05\n" +
 	"\x0eReserveRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12+\n" +
@@ -3123,7 +3937,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x04jobs\x18\x02 \x03(\v2\x0e.coffer.v1.JobR\x04jobs\x12&\n" +
 	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\x12*\n" +
 	"\x11refused_order_ids\x18\x04 \x03(\tR\x0frefusedOrderIds\x12'\n" +
-	"\x0farchive_omitted\x18\x05 \x01(\bR\x0earchiveOmitted\"\xab\x06\n" +
+	"\x0farchive_omitted\x18\x05 \x01(\bR\x0earchiveOmitted\"\xf4\a\n" +
 	"\aCommand\x125\n" +
 	"\areserve\x18\x01 \x01(\v2\x19.coffer.v1.ReserveRequestH\x00R\areserve\x122\n" +
 	"\x06commit\x18\x02 \x01(\v2\x18.coffer.v1.CommitRequestH\x00R\x06commit\x122\n" +
@@ -3132,7 +3946,12 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\areclaim\x18\x05 \x01(\v2\x19.coffer.v1.ReclaimRequestH\x00R\areclaim\x125\n" +
 	"\areverse\x18\x06 \x01(\v2\x19.coffer.v1.ReverseRequestH\x00R\areverse\x12;\n" +
 	"\treinstate\x18\a \x01(\v2\x1b.coffer.v1.ReinstateRequestH\x00R\treinstate\x125\n" +
-	"\aresolve\x18\b \x01(\v2\x19.coffer.v1.ResolveRequestH\x00R\aresolve\x122\n" +
+	"\aresolve\x18\b \x01(\v2\x19.coffer.v1.ResolveRequestH\x00R\aresolve\x12<\n" +
+	"\n" +
+	"hold_order\x18\t \x01(\v2\x1b.coffer.v1.HoldOrderRequestH\x00R\tholdOrder\x12B\n" +
+	"\fcommit_order\x18\n" +
+	" \x01(\v2\x1d.coffer.v1.CommitOrderRequestH\x00R\vcommitOrder\x12E\n" +
+	"\rrelease_order\x18\v \x01(\v2\x1e.coffer.v1.ReleaseOrderRequestH\x00R\freleaseOrder\x122\n" +
 	"\x06charge\x18  \x01(\v2\x18.coffer.v1.ChargeRequestH\x00R\x06charge\x122\n" +
 	"\x06refund\x18! \x01(\v2\x18.coffer.v1.RefundRequestH\x00R\x06refund\x12O\n" +
 	"\x0ereclaim_charge\x18\" \x01(\v2&.coffer.v1.CreditServiceReclaimRequestH\x00R\rreclaimCharge\x12,\n" +
@@ -3142,13 +3961,14 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\acommand\"R\n" +
 	"\x0eExecuteRequest\x12@\n" +
 	"\bcommands\x18\x01 \x03(\v2\x12.coffer.v1.CommandB\x10\xbaH\r\x92\x01\n" +
-	"\b\x01\x10\xe8\a\"\x03\xd8\x01\x03R\bcommands\"\xb8\x01\n" +
+	"\b\x01\x10\xe8\a\"\x03\xd8\x01\x03R\bcommands\"\xe2\x01\n" +
 	"\rCommandResult\x12.\n" +
 	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeH\x00R\aoutcome\x12<\n" +
 	"\n" +
 	"resolution\x18\x02 \x01(\v2\x1a.coffer.v1.ResolveResponseH\x00R\n" +
 	"resolution\x12/\n" +
-	"\x05error\x18\x03 \x01(\v2\x17.coffer.v1.CommandErrorH\x00R\x05errorB\b\n" +
+	"\x05error\x18\x03 \x01(\v2\x17.coffer.v1.CommandErrorH\x00R\x05error\x12(\n" +
+	"\x05order\x18\x04 \x01(\v2\x10.coffer.v1.OrderH\x00R\x05orderB\b\n" +
 	"\x06result\"R\n" +
 	"\fCommandError\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12.\n" +
@@ -3189,8 +4009,11 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x16RESOLUTION_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12RESOLUTION_APPLIED\x10\x01\x12\x17\n" +
 	"\x13RESOLUTION_REJECTED\x10\x02\x12\x13\n" +
-	"\x0fRESOLUTION_VOID\x10\x032\x8e\b\n" +
-	"\x12ReservationService\x12@\n" +
+	"\x0fRESOLUTION_VOID\x10\x032\xf5\t\n" +
+	"\x12ReservationService\x12F\n" +
+	"\tHoldOrder\x12\x1b.coffer.v1.HoldOrderRequest\x1a\x1c.coffer.v1.HoldOrderResponse\x12L\n" +
+	"\vCommitOrder\x12\x1d.coffer.v1.CommitOrderRequest\x1a\x1e.coffer.v1.CommitOrderResponse\x12O\n" +
+	"\fReleaseOrder\x12\x1e.coffer.v1.ReleaseOrderRequest\x1a\x1f.coffer.v1.ReleaseOrderResponse\x12@\n" +
 	"\aReserve\x12\x19.coffer.v1.ReserveRequest\x1a\x1a.coffer.v1.ReserveResponse\x12=\n" +
 	"\x06Commit\x12\x18.coffer.v1.CommitRequest\x1a\x19.coffer.v1.CommitResponse\x12=\n" +
 	"\x06Extend\x12\x18.coffer.v1.ExtendRequest\x1a\x19.coffer.v1.ExtendResponse\x12@\n" +
@@ -3219,180 +4042,214 @@ func file_coffer_v1_reservation_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_reservation_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
+var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 var file_coffer_v1_reservation_proto_goTypes = []any{
 	(Resolution)(0),                     // 0: coffer.v1.Resolution
-	(*ReserveRequest)(nil),              // 1: coffer.v1.ReserveRequest
-	(*Quote)(nil),                       // 2: coffer.v1.Quote
-	(*QuoteLine)(nil),                   // 3: coffer.v1.QuoteLine
-	(*QuoteFunder)(nil),                 // 4: coffer.v1.QuoteFunder
-	(*ReserveResponse)(nil),             // 5: coffer.v1.ReserveResponse
-	(*CommitRequest)(nil),               // 6: coffer.v1.CommitRequest
-	(*CommitResponse)(nil),              // 7: coffer.v1.CommitResponse
-	(*ExtendRequest)(nil),               // 8: coffer.v1.ExtendRequest
-	(*ExtendResponse)(nil),              // 9: coffer.v1.ExtendResponse
-	(*ReleaseRequest)(nil),              // 10: coffer.v1.ReleaseRequest
-	(*ReleaseResponse)(nil),             // 11: coffer.v1.ReleaseResponse
-	(*ReclaimRequest)(nil),              // 12: coffer.v1.ReclaimRequest
-	(*ReclaimResponse)(nil),             // 13: coffer.v1.ReclaimResponse
-	(*ReverseRequest)(nil),              // 14: coffer.v1.ReverseRequest
-	(*RefundLine)(nil),                  // 15: coffer.v1.RefundLine
-	(*ReverseResponse)(nil),             // 16: coffer.v1.ReverseResponse
-	(*ReinstateRequest)(nil),            // 17: coffer.v1.ReinstateRequest
-	(*ReinstateResponse)(nil),           // 18: coffer.v1.ReinstateResponse
-	(*ResolveRequest)(nil),              // 19: coffer.v1.ResolveRequest
-	(*ResolveResponse)(nil),             // 20: coffer.v1.ResolveResponse
-	(*GetReservationRequest)(nil),       // 21: coffer.v1.GetReservationRequest
-	(*GetReservationResponse)(nil),      // 22: coffer.v1.GetReservationResponse
-	(*ListReservationsRequest)(nil),     // 23: coffer.v1.ListReservationsRequest
-	(*ListReservationsResponse)(nil),    // 24: coffer.v1.ListReservationsResponse
-	(*FindReservationsRequest)(nil),     // 25: coffer.v1.FindReservationsRequest
-	(*FindReservationsResponse)(nil),    // 26: coffer.v1.FindReservationsResponse
-	(*Command)(nil),                     // 27: coffer.v1.Command
-	(*ExecuteRequest)(nil),              // 28: coffer.v1.ExecuteRequest
-	(*CommandResult)(nil),               // 29: coffer.v1.CommandResult
-	(*CommandError)(nil),                // 30: coffer.v1.CommandError
-	(*ExecuteResponse)(nil),             // 31: coffer.v1.ExecuteResponse
-	(*PreviewRequest)(nil),              // 32: coffer.v1.PreviewRequest
-	(*PreviewResponse)(nil),             // 33: coffer.v1.PreviewResponse
-	(*LimitChange)(nil),                 // 34: coffer.v1.LimitChange
-	nil,                                 // 35: coffer.v1.ReserveRequest.AttributesEntry
-	nil,                                 // 36: coffer.v1.ListReservationsRequest.AttributesEntry
-	(*durationpb.Duration)(nil),         // 37: google.protobuf.Duration
-	(Rounding)(0),                       // 38: coffer.v1.Rounding
-	(*Outcome)(nil),                     // 39: coffer.v1.Outcome
-	(Operation)(0),                      // 40: coffer.v1.Operation
-	(*ErrorDetail)(nil),                 // 41: coffer.v1.ErrorDetail
-	(*Reservation)(nil),                 // 42: coffer.v1.Reservation
-	(ReservationState)(0),               // 43: coffer.v1.ReservationState
-	(*Job)(nil),                         // 44: coffer.v1.Job
-	(*ChargeRequest)(nil),               // 45: coffer.v1.ChargeRequest
-	(*RefundRequest)(nil),               // 46: coffer.v1.RefundRequest
-	(*CreditServiceReclaimRequest)(nil), // 47: coffer.v1.CreditServiceReclaimRequest
-	(*HoldRequest)(nil),                 // 48: coffer.v1.HoldRequest
-	(*SettleRequest)(nil),               // 49: coffer.v1.SettleRequest
-	(*ReleaseHoldRequest)(nil),          // 50: coffer.v1.ReleaseHoldRequest
-	(*FundBudgetRequest)(nil),           // 51: coffer.v1.FundBudgetRequest
-	(*DefundBudgetRequest)(nil),         // 52: coffer.v1.DefundBudgetRequest
-	(*FreezeBudgetRequest)(nil),         // 53: coffer.v1.FreezeBudgetRequest
-	(*UnfreezeBudgetRequest)(nil),       // 54: coffer.v1.UnfreezeBudgetRequest
-	(*CloseBudgetRequest)(nil),          // 55: coffer.v1.CloseBudgetRequest
-	(*ReshardBudgetRequest)(nil),        // 56: coffer.v1.ReshardBudgetRequest
-	(*UpdateBudgetRequest)(nil),         // 57: coffer.v1.UpdateBudgetRequest
-	(*GrantRequest)(nil),                // 58: coffer.v1.GrantRequest
-	(*VoidGrantRequest)(nil),            // 59: coffer.v1.VoidGrantRequest
-	(*UpdateGrantRequest)(nil),          // 60: coffer.v1.UpdateGrantRequest
-	(*SetPlanRequest)(nil),              // 61: coffer.v1.SetPlanRequest
-	(*EndPlanRequest)(nil),              // 62: coffer.v1.EndPlanRequest
-	(*UpdateWalletRequest)(nil),         // 63: coffer.v1.UpdateWalletRequest
-	(*Budget)(nil),                      // 64: coffer.v1.Budget
-	(*Event)(nil),                       // 65: coffer.v1.Event
-	(*LimitUsage)(nil),                  // 66: coffer.v1.LimitUsage
+	(*HoldOrderRequest)(nil),            // 1: coffer.v1.HoldOrderRequest
+	(*CartBenefit)(nil),                 // 2: coffer.v1.CartBenefit
+	(*HoldOrderResponse)(nil),           // 3: coffer.v1.HoldOrderResponse
+	(*CommitOrderRequest)(nil),          // 4: coffer.v1.CommitOrderRequest
+	(*CommitOrderResponse)(nil),         // 5: coffer.v1.CommitOrderResponse
+	(*ReleaseOrderRequest)(nil),         // 6: coffer.v1.ReleaseOrderRequest
+	(*ReleaseOrderResponse)(nil),        // 7: coffer.v1.ReleaseOrderResponse
+	(*Order)(nil),                       // 8: coffer.v1.Order
+	(*BenefitState)(nil),                // 9: coffer.v1.BenefitState
+	(*ReserveRequest)(nil),              // 10: coffer.v1.ReserveRequest
+	(*Quote)(nil),                       // 11: coffer.v1.Quote
+	(*QuoteLine)(nil),                   // 12: coffer.v1.QuoteLine
+	(*QuoteFunder)(nil),                 // 13: coffer.v1.QuoteFunder
+	(*ReserveResponse)(nil),             // 14: coffer.v1.ReserveResponse
+	(*CommitRequest)(nil),               // 15: coffer.v1.CommitRequest
+	(*CommitResponse)(nil),              // 16: coffer.v1.CommitResponse
+	(*ExtendRequest)(nil),               // 17: coffer.v1.ExtendRequest
+	(*ExtendResponse)(nil),              // 18: coffer.v1.ExtendResponse
+	(*ReleaseRequest)(nil),              // 19: coffer.v1.ReleaseRequest
+	(*ReleaseResponse)(nil),             // 20: coffer.v1.ReleaseResponse
+	(*ReclaimRequest)(nil),              // 21: coffer.v1.ReclaimRequest
+	(*ReclaimResponse)(nil),             // 22: coffer.v1.ReclaimResponse
+	(*ReverseRequest)(nil),              // 23: coffer.v1.ReverseRequest
+	(*RefundLine)(nil),                  // 24: coffer.v1.RefundLine
+	(*ReverseResponse)(nil),             // 25: coffer.v1.ReverseResponse
+	(*ReinstateRequest)(nil),            // 26: coffer.v1.ReinstateRequest
+	(*ReinstateResponse)(nil),           // 27: coffer.v1.ReinstateResponse
+	(*ResolveRequest)(nil),              // 28: coffer.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 29: coffer.v1.ResolveResponse
+	(*GetReservationRequest)(nil),       // 30: coffer.v1.GetReservationRequest
+	(*GetReservationResponse)(nil),      // 31: coffer.v1.GetReservationResponse
+	(*ListReservationsRequest)(nil),     // 32: coffer.v1.ListReservationsRequest
+	(*ListReservationsResponse)(nil),    // 33: coffer.v1.ListReservationsResponse
+	(*FindReservationsRequest)(nil),     // 34: coffer.v1.FindReservationsRequest
+	(*FindReservationsResponse)(nil),    // 35: coffer.v1.FindReservationsResponse
+	(*Command)(nil),                     // 36: coffer.v1.Command
+	(*ExecuteRequest)(nil),              // 37: coffer.v1.ExecuteRequest
+	(*CommandResult)(nil),               // 38: coffer.v1.CommandResult
+	(*CommandError)(nil),                // 39: coffer.v1.CommandError
+	(*ExecuteResponse)(nil),             // 40: coffer.v1.ExecuteResponse
+	(*PreviewRequest)(nil),              // 41: coffer.v1.PreviewRequest
+	(*PreviewResponse)(nil),             // 42: coffer.v1.PreviewResponse
+	(*LimitChange)(nil),                 // 43: coffer.v1.LimitChange
+	nil,                                 // 44: coffer.v1.HoldOrderRequest.AttributesEntry
+	nil,                                 // 45: coffer.v1.CommitOrderRequest.QuotesEntry
+	nil,                                 // 46: coffer.v1.ReserveRequest.AttributesEntry
+	nil,                                 // 47: coffer.v1.ListReservationsRequest.AttributesEntry
+	(*durationpb.Duration)(nil),         // 48: google.protobuf.Duration
+	(ReservationState)(0),               // 49: coffer.v1.ReservationState
+	(*timestamppb.Timestamp)(nil),       // 50: google.protobuf.Timestamp
+	(Rounding)(0),                       // 51: coffer.v1.Rounding
+	(*Outcome)(nil),                     // 52: coffer.v1.Outcome
+	(Operation)(0),                      // 53: coffer.v1.Operation
+	(*ErrorDetail)(nil),                 // 54: coffer.v1.ErrorDetail
+	(*Reservation)(nil),                 // 55: coffer.v1.Reservation
+	(*Job)(nil),                         // 56: coffer.v1.Job
+	(*ChargeRequest)(nil),               // 57: coffer.v1.ChargeRequest
+	(*RefundRequest)(nil),               // 58: coffer.v1.RefundRequest
+	(*CreditServiceReclaimRequest)(nil), // 59: coffer.v1.CreditServiceReclaimRequest
+	(*HoldRequest)(nil),                 // 60: coffer.v1.HoldRequest
+	(*SettleRequest)(nil),               // 61: coffer.v1.SettleRequest
+	(*ReleaseHoldRequest)(nil),          // 62: coffer.v1.ReleaseHoldRequest
+	(*FundBudgetRequest)(nil),           // 63: coffer.v1.FundBudgetRequest
+	(*DefundBudgetRequest)(nil),         // 64: coffer.v1.DefundBudgetRequest
+	(*FreezeBudgetRequest)(nil),         // 65: coffer.v1.FreezeBudgetRequest
+	(*UnfreezeBudgetRequest)(nil),       // 66: coffer.v1.UnfreezeBudgetRequest
+	(*CloseBudgetRequest)(nil),          // 67: coffer.v1.CloseBudgetRequest
+	(*ReshardBudgetRequest)(nil),        // 68: coffer.v1.ReshardBudgetRequest
+	(*UpdateBudgetRequest)(nil),         // 69: coffer.v1.UpdateBudgetRequest
+	(*GrantRequest)(nil),                // 70: coffer.v1.GrantRequest
+	(*VoidGrantRequest)(nil),            // 71: coffer.v1.VoidGrantRequest
+	(*UpdateGrantRequest)(nil),          // 72: coffer.v1.UpdateGrantRequest
+	(*SetPlanRequest)(nil),              // 73: coffer.v1.SetPlanRequest
+	(*EndPlanRequest)(nil),              // 74: coffer.v1.EndPlanRequest
+	(*UpdateWalletRequest)(nil),         // 75: coffer.v1.UpdateWalletRequest
+	(*Budget)(nil),                      // 76: coffer.v1.Budget
+	(*Event)(nil),                       // 77: coffer.v1.Event
+	(*LimitUsage)(nil),                  // 78: coffer.v1.LimitUsage
 }
 var file_coffer_v1_reservation_proto_depIdxs = []int32{
-	37, // 0: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
-	2,  // 1: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
-	35, // 2: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
-	38, // 3: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
-	3,  // 4: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
-	4,  // 5: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
-	39, // 6: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
-	2,  // 7: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
-	39, // 8: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
-	37, // 9: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
-	39, // 10: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
-	39, // 11: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
-	39, // 12: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	15, // 13: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
-	39, // 14: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
-	39, // 15: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
-	40, // 16: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
-	0,  // 17: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
-	39, // 18: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
-	41, // 19: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
-	42, // 20: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
-	43, // 21: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
-	37, // 22: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
-	37, // 23: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
-	36, // 24: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
-	42, // 25: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	44, // 26: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
-	42, // 27: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	44, // 28: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
-	1,  // 29: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
-	6,  // 30: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
-	8,  // 31: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
-	10, // 32: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
-	12, // 33: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
-	14, // 34: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
-	17, // 35: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
-	19, // 36: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
-	45, // 37: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
-	46, // 38: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
-	47, // 39: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
-	48, // 40: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
-	49, // 41: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
-	50, // 42: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
-	27, // 43: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
-	39, // 44: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
-	20, // 45: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
-	30, // 46: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
-	41, // 47: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
-	29, // 48: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
-	27, // 49: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
-	51, // 50: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
-	52, // 51: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
-	53, // 52: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
-	54, // 53: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
-	55, // 54: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
-	56, // 55: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
-	57, // 56: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
-	58, // 57: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
-	59, // 58: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
-	60, // 59: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
-	61, // 60: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
-	62, // 61: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
-	63, // 62: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
-	29, // 63: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
-	64, // 64: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
-	64, // 65: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
-	34, // 66: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
-	65, // 67: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
-	66, // 68: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
-	66, // 69: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
-	1,  // 70: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
-	6,  // 71: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
-	8,  // 72: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
-	10, // 73: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
-	12, // 74: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
-	14, // 75: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
-	14, // 76: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
-	17, // 77: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
-	19, // 78: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
-	21, // 79: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
-	23, // 80: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
-	25, // 81: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
-	32, // 82: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
-	28, // 83: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
-	5,  // 84: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
-	7,  // 85: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
-	9,  // 86: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
-	11, // 87: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
-	13, // 88: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
-	16, // 89: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
-	16, // 90: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
-	18, // 91: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
-	20, // 92: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
-	22, // 93: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
-	24, // 94: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
-	26, // 95: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
-	33, // 96: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
-	31, // 97: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
-	84, // [84:98] is the sub-list for method output_type
-	70, // [70:84] is the sub-list for method input_type
-	70, // [70:70] is the sub-list for extension type_name
-	70, // [70:70] is the sub-list for extension extendee
-	0,  // [0:70] is the sub-list for field type_name
+	2,   // 0: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
+	48,  // 1: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
+	44,  // 2: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
+	11,  // 3: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
+	8,   // 4: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
+	45,  // 5: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
+	8,   // 6: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
+	8,   // 7: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
+	9,   // 8: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
+	49,  // 9: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
+	50,  // 10: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
+	48,  // 11: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
+	11,  // 12: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
+	46,  // 13: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
+	51,  // 14: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
+	12,  // 15: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
+	13,  // 16: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
+	52,  // 17: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
+	11,  // 18: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
+	52,  // 19: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
+	48,  // 20: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
+	52,  // 21: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
+	52,  // 22: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
+	52,  // 23: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	24,  // 24: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
+	52,  // 25: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
+	52,  // 26: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
+	53,  // 27: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
+	0,   // 28: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
+	52,  // 29: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
+	54,  // 30: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	55,  // 31: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
+	49,  // 32: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
+	48,  // 33: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
+	48,  // 34: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
+	47,  // 35: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
+	55,  // 36: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	56,  // 37: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
+	55,  // 38: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	56,  // 39: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
+	10,  // 40: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
+	15,  // 41: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
+	17,  // 42: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
+	19,  // 43: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
+	21,  // 44: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
+	23,  // 45: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
+	26,  // 46: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
+	28,  // 47: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
+	1,   // 48: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
+	4,   // 49: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
+	6,   // 50: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
+	57,  // 51: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
+	58,  // 52: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
+	59,  // 53: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
+	60,  // 54: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
+	61,  // 55: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
+	62,  // 56: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
+	36,  // 57: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
+	52,  // 58: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
+	29,  // 59: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
+	39,  // 60: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
+	8,   // 61: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
+	54,  // 62: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
+	38,  // 63: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
+	36,  // 64: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
+	63,  // 65: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
+	64,  // 66: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
+	65,  // 67: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
+	66,  // 68: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
+	67,  // 69: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
+	68,  // 70: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
+	69,  // 71: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
+	70,  // 72: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
+	71,  // 73: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
+	72,  // 74: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
+	73,  // 75: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
+	74,  // 76: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
+	75,  // 77: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
+	38,  // 78: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
+	76,  // 79: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
+	76,  // 80: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
+	43,  // 81: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
+	77,  // 82: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
+	78,  // 83: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
+	78,  // 84: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
+	11,  // 85: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
+	1,   // 86: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
+	4,   // 87: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
+	6,   // 88: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
+	10,  // 89: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
+	15,  // 90: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
+	17,  // 91: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
+	19,  // 92: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
+	21,  // 93: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
+	23,  // 94: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
+	23,  // 95: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
+	26,  // 96: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
+	28,  // 97: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
+	30,  // 98: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
+	32,  // 99: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
+	34,  // 100: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
+	41,  // 101: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
+	37,  // 102: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
+	3,   // 103: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
+	5,   // 104: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
+	7,   // 105: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
+	14,  // 106: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
+	16,  // 107: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
+	18,  // 108: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
+	20,  // 109: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
+	22,  // 110: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
+	25,  // 111: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
+	25,  // 112: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
+	27,  // 113: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
+	29,  // 114: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
+	31,  // 115: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
+	33,  // 116: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
+	35,  // 117: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
+	42,  // 118: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
+	40,  // 119: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
+	103, // [103:120] is the sub-list for method output_type
+	86,  // [86:103] is the sub-list for method input_type
+	86,  // [86:86] is the sub-list for extension type_name
+	86,  // [86:86] is the sub-list for extension extendee
+	0,   // [0:86] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_reservation_proto_init() }
@@ -3404,7 +4261,7 @@ func file_coffer_v1_reservation_proto_init() {
 	file_coffer_v1_credit_proto_init()
 	file_coffer_v1_event_proto_init()
 	file_coffer_v1_types_proto_init()
-	file_coffer_v1_reservation_proto_msgTypes[26].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[35].OneofWrappers = []any{
 		(*Command_Reserve)(nil),
 		(*Command_Commit)(nil),
 		(*Command_Extend)(nil),
@@ -3413,6 +4270,9 @@ func file_coffer_v1_reservation_proto_init() {
 		(*Command_Reverse)(nil),
 		(*Command_Reinstate)(nil),
 		(*Command_Resolve)(nil),
+		(*Command_HoldOrder)(nil),
+		(*Command_CommitOrder)(nil),
+		(*Command_ReleaseOrder)(nil),
 		(*Command_Charge)(nil),
 		(*Command_Refund)(nil),
 		(*Command_ReclaimCharge)(nil),
@@ -3420,12 +4280,13 @@ func file_coffer_v1_reservation_proto_init() {
 		(*Command_Settle)(nil),
 		(*Command_ReleaseHold)(nil),
 	}
-	file_coffer_v1_reservation_proto_msgTypes[28].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[37].OneofWrappers = []any{
 		(*CommandResult_Outcome)(nil),
 		(*CommandResult_Resolution)(nil),
 		(*CommandResult_Error)(nil),
+		(*CommandResult_Order)(nil),
 	}
-	file_coffer_v1_reservation_proto_msgTypes[31].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[40].OneofWrappers = []any{
 		(*PreviewRequest_Command)(nil),
 		(*PreviewRequest_Fund)(nil),
 		(*PreviewRequest_Defund)(nil),
@@ -3448,7 +4309,7 @@ func file_coffer_v1_reservation_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_reservation_proto_rawDesc), len(file_coffer_v1_reservation_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   36,
+			NumMessages:   47,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

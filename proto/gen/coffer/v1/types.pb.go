@@ -129,6 +129,12 @@ const (
 	Operation_OPERATION_RECLAIM_CHARGE Operation = 34
 	Operation_OPERATION_HOLD           Operation = 35
 	Operation_OPERATION_SETTLE         Operation = 36
+	// The commands on a whole order. They are resolved by sending them again.
+	Operation_OPERATION_HOLD_ORDER    Operation = 40
+	Operation_OPERATION_COMMIT_ORDER  Operation = 41
+	Operation_OPERATION_RELEASE_ORDER Operation = 42
+	// A change of a hold by HoldOrder. Callers cannot send it.
+	Operation_OPERATION_ADJUST Operation = 43
 )
 
 // Enum value maps for Operation.
@@ -149,6 +155,10 @@ var (
 		34: "OPERATION_RECLAIM_CHARGE",
 		35: "OPERATION_HOLD",
 		36: "OPERATION_SETTLE",
+		40: "OPERATION_HOLD_ORDER",
+		41: "OPERATION_COMMIT_ORDER",
+		42: "OPERATION_RELEASE_ORDER",
+		43: "OPERATION_ADJUST",
 	}
 	Operation_value = map[string]int32{
 		"OPERATION_UNSPECIFIED":    0,
@@ -166,6 +176,10 @@ var (
 		"OPERATION_RECLAIM_CHARGE": 34,
 		"OPERATION_HOLD":           35,
 		"OPERATION_SETTLE":         36,
+		"OPERATION_HOLD_ORDER":     40,
+		"OPERATION_COMMIT_ORDER":   41,
+		"OPERATION_RELEASE_ORDER":  42,
+		"OPERATION_ADJUST":         43,
 	}
 )
 
@@ -228,6 +242,8 @@ const (
 	// Older entries were moved to an archive file. The entry's cause contains the file's number and digest, and its
 	// correlation_id is the file's name.
 	EntryType_ENTRY_TYPE_CHECKPOINT EntryType = 21
+	// HoldOrder raised, lowered, removed or restored a hold, or renewed its expiry or quote. The cause names the revision.
+	EntryType_ENTRY_TYPE_ADJUST EntryType = 22
 	// CHARGE, REFUND, HOLD and SETTLE apply to CreditService jobs. A reclaimed charge is recorded as RECLAIM.
 	EntryType_ENTRY_TYPE_CHARGE EntryType = 32
 	EntryType_ENTRY_TYPE_REFUND EntryType = 33
@@ -271,6 +287,7 @@ var (
 		19: "ENTRY_TYPE_THRESHOLD",
 		20: "ENTRY_TYPE_NOTE",
 		21: "ENTRY_TYPE_CHECKPOINT",
+		22: "ENTRY_TYPE_ADJUST",
 		32: "ENTRY_TYPE_CHARGE",
 		33: "ENTRY_TYPE_REFUND",
 		34: "ENTRY_TYPE_HOLD",
@@ -304,6 +321,7 @@ var (
 		"ENTRY_TYPE_THRESHOLD":   19,
 		"ENTRY_TYPE_NOTE":        20,
 		"ENTRY_TYPE_CHECKPOINT":  21,
+		"ENTRY_TYPE_ADJUST":      22,
 		"ENTRY_TYPE_CHARGE":      32,
 		"ENTRY_TYPE_REFUND":      33,
 		"ENTRY_TYPE_HOLD":        34,
@@ -1734,6 +1752,9 @@ type ErrorDetail struct {
 	// The true reason for CODE_REFUSED, such as EXPIRED or USED_UP. It reveals which codes exist, so only CheckCode returns
 	// it, and not to the service role.
 	CodeReason string `protobuf:"bytes,20,opt,name=code_reason,json=codeReason,proto3" json:"code_reason,omitempty"`
+	// For a command on a whole order, each benefit that was rejected. The reason and the amounts of this error are those
+	// of the first.
+	Benefits []*BenefitError `protobuf:"bytes,21,rep,name=benefits,proto3" json:"benefits,omitempty"`
 	// The same delay as retry_after_ms. Use that field instead.
 	//
 	// Deprecated: Marked as deprecated in coffer/v1/types.proto.
@@ -1905,10 +1926,70 @@ func (x *ErrorDetail) GetCodeReason() string {
 	return ""
 }
 
+func (x *ErrorDetail) GetBenefits() []*BenefitError {
+	if x != nil {
+		return x.Benefits
+	}
+	return nil
+}
+
 // Deprecated: Marked as deprecated in coffer/v1/types.proto.
 func (x *ErrorDetail) GetRetryDelay() *durationpb.Duration {
 	if x != nil {
 		return x.RetryDelay
+	}
+	return nil
+}
+
+// BenefitError is the rejection of one benefit of an order.
+type BenefitError struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	BenefitKey    string                 `protobuf:"bytes,1,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
+	Detail        *ErrorDetail           `protobuf:"bytes,2,opt,name=detail,proto3" json:"detail,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BenefitError) Reset() {
+	*x = BenefitError{}
+	mi := &file_coffer_v1_types_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BenefitError) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BenefitError) ProtoMessage() {}
+
+func (x *BenefitError) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_types_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BenefitError.ProtoReflect.Descriptor instead.
+func (*BenefitError) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *BenefitError) GetBenefitKey() string {
+	if x != nil {
+		return x.BenefitKey
+	}
+	return ""
+}
+
+func (x *BenefitError) GetDetail() *ErrorDetail {
+	if x != nil {
+		return x.Detail
 	}
 	return nil
 }
@@ -1931,7 +2012,7 @@ type LimitUsage struct {
 
 func (x *LimitUsage) Reset() {
 	*x = LimitUsage{}
-	mi := &file_coffer_v1_types_proto_msgTypes[13]
+	mi := &file_coffer_v1_types_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1943,7 +2024,7 @@ func (x *LimitUsage) String() string {
 func (*LimitUsage) ProtoMessage() {}
 
 func (x *LimitUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_types_proto_msgTypes[13]
+	mi := &file_coffer_v1_types_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1956,7 +2037,7 @@ func (x *LimitUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitUsage.ProtoReflect.Descriptor instead.
 func (*LimitUsage) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_types_proto_rawDescGZIP(), []int{13}
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *LimitUsage) GetLimit() string {
@@ -2014,7 +2095,7 @@ type RegionConfirmations struct {
 
 func (x *RegionConfirmations) Reset() {
 	*x = RegionConfirmations{}
-	mi := &file_coffer_v1_types_proto_msgTypes[14]
+	mi := &file_coffer_v1_types_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2026,7 +2107,7 @@ func (x *RegionConfirmations) String() string {
 func (*RegionConfirmations) ProtoMessage() {}
 
 func (x *RegionConfirmations) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_types_proto_msgTypes[14]
+	mi := &file_coffer_v1_types_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2039,7 +2120,7 @@ func (x *RegionConfirmations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegionConfirmations.ProtoReflect.Descriptor instead.
 func (*RegionConfirmations) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_types_proto_rawDescGZIP(), []int{14}
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RegionConfirmations) GetConfirmed() []string {
@@ -2198,7 +2279,7 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x0fcorrelation_ids\x18\n" +
 	" \x03(\tR\x0ecorrelationIds\x12\x14\n" +
 	"\x05about\x18\v \x01(\tR\x05about\x12\x19\n" +
-	"\babout_id\x18\f \x01(\tR\aaboutId\"\x95\x05\n" +
+	"\babout_id\x18\f \x01(\tR\aaboutId\"\xca\x05\n" +
 	"\vErrorDetail\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
@@ -2221,9 +2302,14 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\aaddress\x18\x12 \x01(\tR\aaddress\x12\x1a\n" +
 	"\bcurrency\x18\x13 \x01(\tR\bcurrency\x12\x1f\n" +
 	"\vcode_reason\x18\x14 \x01(\tR\n" +
-	"codeReason\x12>\n" +
+	"codeReason\x123\n" +
+	"\bbenefits\x18\x15 \x03(\v2\x17.coffer.v1.BenefitErrorR\bbenefits\x12>\n" +
 	"\vretry_delay\x18\f \x01(\v2\x19.google.protobuf.DurationB\x02\x18\x01R\n" +
-	"retryDelay\"\xa5\x02\n" +
+	"retryDelay\"_\n" +
+	"\fBenefitError\x12\x1f\n" +
+	"\vbenefit_key\x18\x01 \x01(\tR\n" +
+	"benefitKey\x12.\n" +
+	"\x06detail\x18\x02 \x01(\v2\x16.coffer.v1.ErrorDetailR\x06detail\"\xa5\x02\n" +
 	"\n" +
 	"LimitUsage\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\tR\x05limit\x12E\n" +
@@ -2253,7 +2339,7 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x1aRESERVATION_STATE_REJECTED\x10\b\x12\x1f\n" +
 	"\x1bRESERVATION_STATE_CANCELLED\x10\t\x12\x1a\n" +
 	"\x16RESERVATION_STATE_VOID\x10\n" +
-	"*\xe8\x02\n" +
+	"*\xd1\x03\n" +
 	"\tOperation\x12\x19\n" +
 	"\x15OPERATION_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11OPERATION_RESERVE\x10\x01\x12\x14\n" +
@@ -2269,7 +2355,11 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x10OPERATION_REFUND\x10!\x12\x1c\n" +
 	"\x18OPERATION_RECLAIM_CHARGE\x10\"\x12\x12\n" +
 	"\x0eOPERATION_HOLD\x10#\x12\x14\n" +
-	"\x10OPERATION_SETTLE\x10$*\xe9\x05\n" +
+	"\x10OPERATION_SETTLE\x10$\x12\x18\n" +
+	"\x14OPERATION_HOLD_ORDER\x10(\x12\x1a\n" +
+	"\x16OPERATION_COMMIT_ORDER\x10)\x12\x1b\n" +
+	"\x17OPERATION_RELEASE_ORDER\x10*\x12\x14\n" +
+	"\x10OPERATION_ADJUST\x10+*\x80\x06\n" +
 	"\tEntryType\x12\x1a\n" +
 	"\x16ENTRY_TYPE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12ENTRY_TYPE_RESERVE\x10\x01\x12\x15\n" +
@@ -2294,6 +2384,7 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x14ENTRY_TYPE_THRESHOLD\x10\x13\x12\x13\n" +
 	"\x0fENTRY_TYPE_NOTE\x10\x14\x12\x19\n" +
 	"\x15ENTRY_TYPE_CHECKPOINT\x10\x15\x12\x15\n" +
+	"\x11ENTRY_TYPE_ADJUST\x10\x16\x12\x15\n" +
 	"\x11ENTRY_TYPE_CHARGE\x10 \x12\x15\n" +
 	"\x11ENTRY_TYPE_REFUND\x10!\x12\x13\n" +
 	"\x0fENTRY_TYPE_HOLD\x10\"\x12\x15\n" +
@@ -2323,7 +2414,7 @@ func file_coffer_v1_types_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_coffer_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_coffer_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_coffer_v1_types_proto_goTypes = []any{
 	(ReservationState)(0),         // 0: coffer.v1.ReservationState
 	(Operation)(0),                // 1: coffer.v1.Operation
@@ -2342,23 +2433,24 @@ var file_coffer_v1_types_proto_goTypes = []any{
 	(*Entry)(nil),                 // 14: coffer.v1.Entry
 	(*TimelineEvent)(nil),         // 15: coffer.v1.TimelineEvent
 	(*ErrorDetail)(nil),           // 16: coffer.v1.ErrorDetail
-	(*LimitUsage)(nil),            // 17: coffer.v1.LimitUsage
-	(*RegionConfirmations)(nil),   // 18: coffer.v1.RegionConfirmations
-	nil,                           // 19: coffer.v1.Reservation.AttributesEntry
-	nil,                           // 20: coffer.v1.LimitUsage.AttributesEntry
-	(*timestamppb.Timestamp)(nil), // 21: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 22: google.protobuf.Duration
+	(*BenefitError)(nil),          // 17: coffer.v1.BenefitError
+	(*LimitUsage)(nil),            // 18: coffer.v1.LimitUsage
+	(*RegionConfirmations)(nil),   // 19: coffer.v1.RegionConfirmations
+	nil,                           // 20: coffer.v1.Reservation.AttributesEntry
+	nil,                           // 21: coffer.v1.LimitUsage.AttributesEntry
+	(*timestamppb.Timestamp)(nil), // 22: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 23: google.protobuf.Duration
 }
 var file_coffer_v1_types_proto_depIdxs = []int32{
 	0,  // 0: coffer.v1.Outcome.state:type_name -> coffer.v1.ReservationState
-	21, // 1: coffer.v1.Outcome.expire_time:type_name -> google.protobuf.Timestamp
-	21, // 2: coffer.v1.Outcome.time:type_name -> google.protobuf.Timestamp
+	22, // 1: coffer.v1.Outcome.expire_time:type_name -> google.protobuf.Timestamp
+	22, // 2: coffer.v1.Outcome.time:type_name -> google.protobuf.Timestamp
 	0,  // 3: coffer.v1.Reservation.state:type_name -> coffer.v1.ReservationState
-	21, // 4: coffer.v1.Reservation.create_time:type_name -> google.protobuf.Timestamp
-	21, // 5: coffer.v1.Reservation.expire_time:type_name -> google.protobuf.Timestamp
+	22, // 4: coffer.v1.Reservation.create_time:type_name -> google.protobuf.Timestamp
+	22, // 5: coffer.v1.Reservation.expire_time:type_name -> google.protobuf.Timestamp
 	12, // 6: coffer.v1.Reservation.receipts:type_name -> coffer.v1.Receipt
 	7,  // 7: coffer.v1.Reservation.allocation:type_name -> coffer.v1.Allocation
-	19, // 8: coffer.v1.Reservation.attributes:type_name -> coffer.v1.Reservation.AttributesEntry
+	20, // 8: coffer.v1.Reservation.attributes:type_name -> coffer.v1.Reservation.AttributesEntry
 	3,  // 9: coffer.v1.Allocation.rounding:type_name -> coffer.v1.Rounding
 	8,  // 10: coffer.v1.Allocation.lines:type_name -> coffer.v1.AllocationLine
 	10, // 11: coffer.v1.Allocation.refunds:type_name -> coffer.v1.AllocationRefund
@@ -2368,23 +2460,25 @@ var file_coffer_v1_types_proto_depIdxs = []int32{
 	5,  // 15: coffer.v1.Receipt.outcome:type_name -> coffer.v1.Outcome
 	13, // 16: coffer.v1.Receipt.grants:type_name -> coffer.v1.GrantShare
 	2,  // 17: coffer.v1.Entry.type:type_name -> coffer.v1.EntryType
-	21, // 18: coffer.v1.Entry.time:type_name -> google.protobuf.Timestamp
+	22, // 18: coffer.v1.Entry.time:type_name -> google.protobuf.Timestamp
 	4,  // 19: coffer.v1.Entry.delta:type_name -> coffer.v1.Balances
 	4,  // 20: coffer.v1.Entry.after:type_name -> coffer.v1.Balances
-	21, // 21: coffer.v1.TimelineEvent.time:type_name -> google.protobuf.Timestamp
+	22, // 21: coffer.v1.TimelineEvent.time:type_name -> google.protobuf.Timestamp
 	1,  // 22: coffer.v1.TimelineEvent.operation:type_name -> coffer.v1.Operation
 	14, // 23: coffer.v1.TimelineEvent.entry:type_name -> coffer.v1.Entry
-	21, // 24: coffer.v1.TimelineEvent.last_time:type_name -> google.protobuf.Timestamp
+	22, // 24: coffer.v1.TimelineEvent.last_time:type_name -> google.protobuf.Timestamp
 	5,  // 25: coffer.v1.ErrorDetail.spent:type_name -> coffer.v1.Outcome
-	17, // 26: coffer.v1.ErrorDetail.limits:type_name -> coffer.v1.LimitUsage
-	22, // 27: coffer.v1.ErrorDetail.retry_delay:type_name -> google.protobuf.Duration
-	20, // 28: coffer.v1.LimitUsage.attributes:type_name -> coffer.v1.LimitUsage.AttributesEntry
-	21, // 29: coffer.v1.LimitUsage.renew_time:type_name -> google.protobuf.Timestamp
-	30, // [30:30] is the sub-list for method output_type
-	30, // [30:30] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	18, // 26: coffer.v1.ErrorDetail.limits:type_name -> coffer.v1.LimitUsage
+	17, // 27: coffer.v1.ErrorDetail.benefits:type_name -> coffer.v1.BenefitError
+	23, // 28: coffer.v1.ErrorDetail.retry_delay:type_name -> google.protobuf.Duration
+	16, // 29: coffer.v1.BenefitError.detail:type_name -> coffer.v1.ErrorDetail
+	21, // 30: coffer.v1.LimitUsage.attributes:type_name -> coffer.v1.LimitUsage.AttributesEntry
+	22, // 31: coffer.v1.LimitUsage.renew_time:type_name -> google.protobuf.Timestamp
+	32, // [32:32] is the sub-list for method output_type
+	32, // [32:32] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_types_proto_init() }
@@ -2398,7 +2492,7 @@ func file_coffer_v1_types_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_types_proto_rawDesc), len(file_coffer_v1_types_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   17,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -252,6 +252,9 @@ EntryType = Literal[
     # Older entries were moved to an archive file. The entry's cause contains the file's number and digest, and its
     # correlation_id is the file's name.
     "ENTRY_TYPE_CHECKPOINT",
+    # HoldOrder raised, lowered, removed or restored a hold, or renewed its expiry or quote. The cause names the
+    # revision.
+    "ENTRY_TYPE_ADJUST",
     # CHARGE, REFUND, HOLD and SETTLE apply to CreditService jobs. A reclaimed charge is recorded as RECLAIM.
     "ENTRY_TYPE_CHARGE",
     "ENTRY_TYPE_REFUND",
@@ -756,6 +759,12 @@ Operation = Literal[
     "OPERATION_RECLAIM_CHARGE",
     "OPERATION_HOLD",
     "OPERATION_SETTLE",
+    # The commands on a whole order. They are resolved by sending them again.
+    "OPERATION_HOLD_ORDER",
+    "OPERATION_COMMIT_ORDER",
+    "OPERATION_RELEASE_ORDER",
+    # A change of a hold by HoldOrder. Callers cannot send it.
+    "OPERATION_ADJUST",
 ]
 
 
@@ -801,6 +810,13 @@ class LimitUsage(TypedDict):
     renew_time: NotRequired[str]
 
 
+class BenefitError(TypedDict):
+    """BenefitError is the rejection of one benefit of an order.
+    """
+    benefit_key: str
+    detail: NotRequired[ErrorDetail]
+
+
 class ErrorDetail(TypedDict):
     """ErrorDetail describes why a call or command was rejected. It is attached to every Connect error as a detail,
     and included in each failed result of a batch.
@@ -842,6 +858,9 @@ class ErrorDetail(TypedDict):
     #: The true reason for CODE_REFUSED, such as EXPIRED or USED_UP. It reveals which codes exist, so only CheckCode
     #: returns it, and not to the service role.
     code_reason: str
+    #: For a command on a whole order, each benefit that was rejected. The reason and the amounts of this error are
+    #: those of the first.
+    benefits: List[BenefitError]
     #: The same delay as retry_after_ms. Use that field instead.
     retry_delay: NotRequired[str]
 
@@ -1837,6 +1856,72 @@ class Quote(TypedDict, total=False):
     funders: List[QuoteFunder]
 
 
+class CartBenefit(TypedDict, total=False):
+    """CartBenefit is one benefit that an order should hold.
+    """
+    #: The benefit's name within the order, such as coupon:SPRING.
+    benefit_key: str
+    #: The budget that pays. Required unless wallet is set.
+    budget: str
+    #: The wallet that pays, such as store credit or a gift card, as an alternative to budget.
+    wallet: str
+    #: The amount of the benefit, including any part that is already committed. It must be positive unless zero_cost
+    #: is set.
+    amount_minor: int
+    #: Must match the budget's currency. Defaults to the currency of the request.
+    currency: str
+    #: If true, amount_minor is a maximum: the benefit takes as much of it as the budget and its limits allow. A new
+    #: benefit is rejected if nothing is left.
+    up_to: bool
+    #: If true, the benefit costs nothing but counts as a use in limits. amount_minor must be 0.
+    zero_cost: bool
+    #: The pricing of the benefit by order line. If unset, an earlier quote is kept and scaled to the amount.
+    quote: Quote
+
+
+class BenefitState(TypedDict):
+    """BenefitState is the state of one benefit of an order.
+    """
+    benefit_key: str
+    #: The budget or wallet that pays.
+    budget: str
+    state: ReservationState
+    currency: str
+    #: The amount of the benefit. With up_to, it may be less than was requested.
+    amount_minor: int
+    held_minor: int
+    committed_minor: int
+    reversed_minor: int
+    expire_time: NotRequired[str]
+    #: The attempt, for Commit, Extend, Release and Reclaim of this benefit alone. Refunds do not need it.
+    attempt: int
+
+
+class Order(TypedDict):
+    """Order is the state of an order after a command on the whole order.
+    """
+    order_id: str
+    #: The last revision that was accepted, or 0.
+    revision: int
+    #: The benefits of the cart, sorted by key.
+    benefits: List[BenefitState]
+    #: True if the command had already taken effect. The benefits are then in their current state: they may have
+    #: expired since.
+    replayed: bool
+
+
+class HoldOrderResponse(TypedDict):
+    order: NotRequired[Order]
+
+
+class CommitOrderResponse(TypedDict):
+    order: NotRequired[Order]
+
+
+class ReleaseOrderResponse(TypedDict):
+    order: NotRequired[Order]
+
+
 class ReserveResponse(TypedDict):
     outcome: NotRequired[Outcome]
 
@@ -2150,6 +2235,48 @@ class ResolveRequest(TypedDict, total=False):
     id: str
 
 
+class HoldOrderRequest(TypedDict, total=False):
+    order_id: str
+    #: The version of the cart, which must increase with each change. The same revision again is a retry, and a
+    #: lower one is rejected with STALE_REVISION. If it is 0, the request becomes the next revision whenever it
+    #: arrives.
+    revision: int
+    #: All benefits of the cart. Any other benefit that the order holds is removed.
+    benefits: List[CartBenefit]
+    #: How long the holds last from now, up to each budget's max_lifetime. A hold is never shortened. Required
+    #: unless there are no benefits.
+    ttl: str
+    #: The currency of the benefits that name none.
+    currency: str
+    #: The attributes by which limits are counted, such as customer: c-17. If they change, each hold is replaced by
+    #: a new one and checked again.
+    attributes: Dict[str, str]
+    #: An id for tracing. It does not affect the result.
+    correlation_id: str
+
+
+class CommitOrderRequest(TypedDict, total=False):
+    order_id: str
+    #: The revision that was paid. If the order holds another, the command is rejected with STALE_REVISION. 0
+    #: commits whatever the order holds.
+    revision: int
+    #: The payment's id. Without a revision, a payment id commits each benefit once.
+    payment_id: str
+    #: New quotes by benefit key. The lines of each must add up to the benefit's amount.
+    quotes: Dict[str, Quote]
+    #: An id for tracing. It does not affect the result.
+    correlation_id: str
+
+
+class ReleaseOrderRequest(TypedDict, total=False):
+    order_id: str
+    #: The last revision that was sent. A HoldOrder up to this revision is rejected even if it arrives later, and an
+    #: order that holds a higher revision is not released. 0 means the order's current revision.
+    revision: int
+    #: An id for tracing. It does not affect the result.
+    correlation_id: str
+
+
 class ChargeRequest(TypedDict, total=False):
     job_id: str
     #: The attempt number. Defaults to 1. A job is charged only once; use a new attempt only after the previous one
@@ -2238,6 +2365,9 @@ class Command(TypedDict, total=False):
     reverse: ReverseRequest
     reinstate: ReinstateRequest
     resolve: ResolveRequest
+    hold_order: HoldOrderRequest
+    commit_order: CommitOrderRequest
+    release_order: ReleaseOrderRequest
     #: This command and the following ones belong to CreditService.
     charge: ChargeRequest
     refund: RefundRequest
@@ -2404,6 +2534,8 @@ class CommandResult(TypedDict):
     outcome: NotRequired[Outcome]
     resolution: NotRequired[ResolveResponse]
     error: NotRequired[CommandError]
+    #: The result of a command on a whole order.
+    order: NotRequired[Order]
 
 
 class LimitChange(TypedDict):

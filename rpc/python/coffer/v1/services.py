@@ -1564,13 +1564,103 @@ class SinkService(Service):
 
 
 class ReservationService(Service):
-    """ReservationService spends budgets on the benefits of orders, such as coupons. Reserve creates a hold, which
-    is then committed, released or left to expire. Reverse refunds a committed amount.
+    """ReservationService spends budgets on the benefits of orders, such as coupons. HoldOrder holds the benefits of
+    a cart, which are then committed, released or left to expire. Reserve, Commit and Release do the same for one
+    benefit. Reverse refunds a committed amount.
 
-    Every command is idempotent: a retry with the same key and values takes effect once and returns the original
-    response. A command's key consists of the tenant, order, benefit, attempt, operation and, if present, the
-    payment, refund or operation id.
+    Every command is idempotent. The commands on a whole order are keyed by its revision. The key of any other
+    command consists of the tenant, order, benefit, attempt, operation and, if present, the payment, refund or
+    operation id; a retry with the same key and values takes effect once and returns the original response.
     """
+
+    def hold_order(
+        self,
+        *,
+        order_id: str,
+        revision: int | None = None,
+        benefits: List[messages.CartBenefit] | None = None,
+        ttl: str | None = None,
+        currency: str | None = None,
+        attributes: Dict[str, str] | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.HoldOrderResponse:
+        """HoldOrder makes an order hold exactly the given benefits. If one is rejected, the order keeps what it
+        held before, and the error lists each benefit that failed. A decrease or removal always succeeds.
+
+        revision: The version of the cart, which must increase with each change. The same revision again is a retry,
+        and a lower one is rejected with STALE_REVISION. If it is 0, the request becomes the next revision whenever
+        it arrives.
+
+        benefits: All benefits of the cart. Any other benefit that the order holds is removed.
+
+        ttl: How long the holds last from now, up to each budget's max_lifetime. A hold is never shortened. Required
+        unless there are no benefits.
+
+        currency: The currency of the benefits that name none.
+
+        attributes: The attributes by which limits are counted, such as customer: c-17. If they change, each hold is
+        replaced by a new one and checked again.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return self._unary("ReservationService/HoldOrder", messages.HoldOrderResponse, {
+            "order_id": order_id,
+            "revision": revision,
+            "benefits": benefits,
+            "ttl": ttl,
+            "currency": currency,
+            "attributes": attributes,
+            "correlation_id": correlation_id,
+        })
+
+    def commit_order(
+        self,
+        *,
+        order_id: str,
+        revision: int | None = None,
+        payment_id: str | None = None,
+        quotes: Dict[str, messages.Quote] | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.CommitOrderResponse:
+        """CommitOrder spends every benefit of an order. Holds that have expired follow their budget's late_commit
+        policy and go first. If one of them is rejected, the holds that have not expired are not spent.
+
+        revision: The revision that was paid. If the order holds another, the command is rejected with
+        STALE_REVISION. 0 commits whatever the order holds.
+
+        payment_id: The payment's id. Without a revision, a payment id commits each benefit once.
+
+        quotes: New quotes by benefit key. The lines of each must add up to the benefit's amount.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return self._unary("ReservationService/CommitOrder", messages.CommitOrderResponse, {
+            "order_id": order_id,
+            "revision": revision,
+            "payment_id": payment_id,
+            "quotes": quotes,
+            "correlation_id": correlation_id,
+        })
+
+    def release_order(
+        self,
+        *,
+        order_id: str,
+        revision: int | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.ReleaseOrderResponse:
+        """ReleaseOrder returns every hold of an order to its budget.
+
+        revision: The last revision that was sent. A HoldOrder up to this revision is rejected even if it arrives
+        later, and an order that holds a higher revision is not released. 0 means the order's current revision.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return self._unary("ReservationService/ReleaseOrder", messages.ReleaseOrderResponse, {
+            "order_id": order_id,
+            "revision": revision,
+            "correlation_id": correlation_id,
+        })
 
     def reserve(
         self,

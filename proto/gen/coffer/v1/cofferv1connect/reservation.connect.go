@@ -24,6 +24,15 @@ const (
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
+	// ReservationServiceHoldOrderProcedure is the procedure name of the ReservationService's HoldOrder
+	// RPC.
+	ReservationServiceHoldOrderProcedure = "/coffer.v1.ReservationService/HoldOrder"
+	// ReservationServiceCommitOrderProcedure is the procedure name of the ReservationService's
+	// CommitOrder RPC.
+	ReservationServiceCommitOrderProcedure = "/coffer.v1.ReservationService/CommitOrder"
+	// ReservationServiceReleaseOrderProcedure is the procedure name of the ReservationService's
+	// ReleaseOrder RPC.
+	ReservationServiceReleaseOrderProcedure = "/coffer.v1.ReservationService/ReleaseOrder"
 	// ReservationServiceReserveProcedure is the procedure name of the ReservationService's Reserve RPC.
 	ReservationServiceReserveProcedure = "/coffer.v1.ReservationService/Reserve"
 	// ReservationServiceCommitProcedure is the procedure name of the ReservationService's Commit RPC.
@@ -59,6 +68,27 @@ const (
 )
 
 var (
+	reservationServiceHoldOrderSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_coffer_v1_reservation_proto.Services().ByName("ReservationService").Methods().ByName("HoldOrder"),
+			Procedure:  ReservationServiceHoldOrderProcedure,
+		}
+	})
+	reservationServiceCommitOrderSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_coffer_v1_reservation_proto.Services().ByName("ReservationService").Methods().ByName("CommitOrder"),
+			Procedure:  ReservationServiceCommitOrderProcedure,
+		}
+	})
+	reservationServiceReleaseOrderSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_coffer_v1_reservation_proto.Services().ByName("ReservationService").Methods().ByName("ReleaseOrder"),
+			Procedure:  ReservationServiceReleaseOrderProcedure,
+		}
+	})
 	reservationServiceReserveSpec = sync.OnceValue(func() connect.Spec {
 		return connect.Spec{
 			StreamType: connect.StreamTypeUnary,
@@ -165,6 +195,14 @@ var (
 
 // ReservationServiceClient is a client for the coffer.v1.ReservationService service.
 type ReservationServiceClient interface {
+	// HoldOrder makes an order hold exactly the given benefits. If one is rejected, the order keeps what it held before,
+	// and the error lists each benefit that failed. A decrease or removal always succeeds.
+	HoldOrder(context.Context, *v1.HoldOrderRequest) (*v1.HoldOrderResponse, error)
+	// CommitOrder spends every benefit of an order. Holds that have expired follow their budget's late_commit policy and
+	// go first. If one of them is rejected, the holds that have not expired are not spent.
+	CommitOrder(context.Context, *v1.CommitOrderRequest) (*v1.CommitOrderResponse, error)
+	// ReleaseOrder returns every hold of an order to its budget.
+	ReleaseOrder(context.Context, *v1.ReleaseOrderRequest) (*v1.ReleaseOrderResponse, error)
 	// Reserve holds an amount of a budget for one benefit of one order.
 	Reserve(context.Context, *v1.ReserveRequest) (*v1.ReserveResponse, error)
 	// Commit spends all or part of a hold.
@@ -209,6 +247,14 @@ func NewReservationServiceClient(client *connect.Client) ReservationServiceClien
 
 // ReservationServiceHandler is an implementation of the coffer.v1.ReservationService service.
 type ReservationServiceHandler interface {
+	// HoldOrder makes an order hold exactly the given benefits. If one is rejected, the order keeps what it held before,
+	// and the error lists each benefit that failed. A decrease or removal always succeeds.
+	HoldOrder(context.Context, *v1.HoldOrderRequest) (*v1.HoldOrderResponse, error)
+	// CommitOrder spends every benefit of an order. Holds that have expired follow their budget's late_commit policy and
+	// go first. If one of them is rejected, the holds that have not expired are not spent.
+	CommitOrder(context.Context, *v1.CommitOrderRequest) (*v1.CommitOrderResponse, error)
+	// ReleaseOrder returns every hold of an order to its budget.
+	ReleaseOrder(context.Context, *v1.ReleaseOrderRequest) (*v1.ReleaseOrderResponse, error)
 	// Reserve holds an amount of a budget for one benefit of one order.
 	Reserve(context.Context, *v1.ReserveRequest) (*v1.ReserveResponse, error)
 	// Commit spends all or part of a hold.
@@ -250,6 +296,9 @@ type ReservationServiceHandler interface {
 func RegisterReservationServiceHandler(server *connect.Server, svc ReservationServiceHandler) {
 	adapter := reservationServiceHandler{svc: svc}
 	server.Register(
+		connect.Method{Spec: reservationServiceHoldOrderSpec(), Handler: adapter.holdOrder},
+		connect.Method{Spec: reservationServiceCommitOrderSpec(), Handler: adapter.commitOrder},
+		connect.Method{Spec: reservationServiceReleaseOrderSpec(), Handler: adapter.releaseOrder},
 		connect.Method{Spec: reservationServiceReserveSpec(), Handler: adapter.reserve},
 		connect.Method{Spec: reservationServiceCommitSpec(), Handler: adapter.commit},
 		connect.Method{Spec: reservationServiceExtendSpec(), Handler: adapter.extend},
@@ -269,6 +318,18 @@ func RegisterReservationServiceHandler(server *connect.Server, svc ReservationSe
 
 // UnimplementedReservationServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedReservationServiceHandler struct{}
+
+func (UnimplementedReservationServiceHandler) HoldOrder(context.Context, *v1.HoldOrderRequest) (*v1.HoldOrderResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReservationService.HoldOrder is not implemented")
+}
+
+func (UnimplementedReservationServiceHandler) CommitOrder(context.Context, *v1.CommitOrderRequest) (*v1.CommitOrderResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReservationService.CommitOrder is not implemented")
+}
+
+func (UnimplementedReservationServiceHandler) ReleaseOrder(context.Context, *v1.ReleaseOrderRequest) (*v1.ReleaseOrderResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReservationService.ReleaseOrder is not implemented")
+}
 
 func (UnimplementedReservationServiceHandler) Reserve(context.Context, *v1.ReserveRequest) (*v1.ReserveResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReservationService.Reserve is not implemented")
@@ -328,6 +389,30 @@ func (UnimplementedReservationServiceHandler) Execute(context.Context, *v1.Execu
 
 type reservationServiceClient struct {
 	client *connect.Client
+}
+
+func (c *reservationServiceClient) HoldOrder(ctx context.Context, req *v1.HoldOrderRequest) (*v1.HoldOrderResponse, error) {
+	var res v1.HoldOrderResponse
+	if err := c.client.CallUnary(ctx, reservationServiceHoldOrderSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *reservationServiceClient) CommitOrder(ctx context.Context, req *v1.CommitOrderRequest) (*v1.CommitOrderResponse, error) {
+	var res v1.CommitOrderResponse
+	if err := c.client.CallUnary(ctx, reservationServiceCommitOrderSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *reservationServiceClient) ReleaseOrder(ctx context.Context, req *v1.ReleaseOrderRequest) (*v1.ReleaseOrderResponse, error) {
+	var res v1.ReleaseOrderResponse
+	if err := c.client.CallUnary(ctx, reservationServiceReleaseOrderSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
 }
 
 func (c *reservationServiceClient) Reserve(ctx context.Context, req *v1.ReserveRequest) (*v1.ReserveResponse, error) {
@@ -443,6 +528,42 @@ func (c *reservationServiceClient) Execute(ctx context.Context, req *v1.ExecuteR
 }
 
 type reservationServiceHandler struct{ svc ReservationServiceHandler }
+
+func (h reservationServiceHandler) holdOrder(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.HoldOrderRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.HoldOrder(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h reservationServiceHandler) commitOrder(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CommitOrderRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CommitOrder(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h reservationServiceHandler) releaseOrder(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ReleaseOrderRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ReleaseOrder(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
 
 func (h reservationServiceHandler) reserve(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
 	var req v1.ReserveRequest

@@ -12,15 +12,389 @@ import type { Event } from "./event_pb.js";
 import { file_coffer_v1_event } from "./event_pb.js";
 import type { ErrorDetail, LimitUsage, Operation, Outcome, Reservation, ReservationState, Rounding } from "./types_pb.js";
 import { file_coffer_v1_types } from "./types_pb.js";
-import type { Duration } from "@bufbuild/protobuf/wkt";
-import { file_google_protobuf_duration } from "@bufbuild/protobuf/wkt";
+import type { Duration, Timestamp } from "@bufbuild/protobuf/wkt";
+import { file_google_protobuf_duration, file_google_protobuf_timestamp } from "@bufbuild/protobuf/wkt";
 import type { Message } from "@bufbuild/protobuf";
 
 /**
  * Describes the file coffer/v1/reservation.proto.
  */
 export const file_coffer_v1_reservation: GenFile = /*@__PURE__*/
-  fileDesc("Chtjb2ZmZXIvdjEvcmVzZXJ2YXRpb24ucHJvdG8SCWNvZmZlci52MSKFAwoOUmVzZXJ2ZVJlcXVlc3QSEAoIb3JkZXJfaWQYASABKAkSEwoLYmVuZWZpdF9rZXkYAiABKAkSDwoHYXR0ZW1wdBgDIAEoDRIOCgZidWRnZXQYBCABKAkSFAoMYW1vdW50X21pbm9yGAUgASgDEhAKCGN1cnJlbmN5GAYgASgJEiYKA3R0bBgHIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIfCgVxdW90ZRgIIAEoCzIQLmNvZmZlci52MS5RdW90ZRI9CgphdHRyaWJ1dGVzGAkgAygLMikuY29mZmVyLnYxLlJlc2VydmVSZXF1ZXN0LkF0dHJpYnV0ZXNFbnRyeRINCgV1cF90bxgKIAEoCBIRCgl6ZXJvX2Nvc3QYCyABKAgSDgoGd2FsbGV0GAwgASgJEhYKDmNvcnJlbGF0aW9uX2lkGA8gASgJGjEKD0F0dHJpYnV0ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIo4BCgVRdW90ZRIQCghxdW90ZV9pZBgBIAEoCRIlCghyb3VuZGluZxgCIAEoDjITLmNvZmZlci52MS5Sb3VuZGluZxIjCgVsaW5lcxgDIAMoCzIULmNvZmZlci52MS5RdW90ZUxpbmUSJwoHZnVuZGVycxgEIAMoCzIWLmNvZmZlci52MS5RdW90ZUZ1bmRlciJECglRdW90ZUxpbmUSDwoHbGluZV9pZBgBIAEoCRIQCghxdWFudGl0eRgCIAEoAxIUCgxhbW91bnRfbWlub3IYAyABKAMiMAoLUXVvdGVGdW5kZXISEQoJZnVuZGVyX2lkGAEgASgJEg4KBndlaWdodBgCIAEoAyI2Cg9SZXNlcnZlUmVzcG9uc2USIwoHb3V0Y29tZRgBIAEoCzISLmNvZmZlci52MS5PdXRjb21lIt0BCg1Db21taXRSZXF1ZXN0EhAKCG9yZGVyX2lkGAEgASgJEhMKC2JlbmVmaXRfa2V5GAIgASgJEg8KB2F0dGVtcHQYAyABKA0SDgoGYnVkZ2V0GAQgASgJEhQKDGFtb3VudF9taW5vchgFIAEoAxIPCgdwYXJ0aWFsGAYgASgIEhIKCnBheW1lbnRfaWQYByABKAkSHwoFcXVvdGUYCCABKAsyEC5jb2ZmZXIudjEuUXVvdGUSEAoIaW5jcmVhc2UYCSABKAgSFgoOY29ycmVsYXRpb25faWQYDyABKAkiNQoOQ29tbWl0UmVzcG9uc2USIwoHb3V0Y29tZRgBIAEoCzISLmNvZmZlci52MS5PdXRjb21lIq0BCg1FeHRlbmRSZXF1ZXN0EhAKCG9yZGVyX2lkGAEgASgJEhMKC2JlbmVmaXRfa2V5GAIgASgJEg8KB2F0dGVtcHQYAyABKA0SDgoGYnVkZ2V0GAQgASgJEiYKA3R0bBgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIUCgxvcGVyYXRpb25faWQYBiABKAkSFgoOY29ycmVsYXRpb25faWQYDyABKAkiNQoORXh0ZW5kUmVzcG9uc2USIwoHb3V0Y29tZRgBIAEoCzISLmNvZmZlci52MS5PdXRjb21lIoYBCg5SZWxlYXNlUmVxdWVzdBIQCghvcmRlcl9pZBgBIAEoCRITCgtiZW5lZml0X2tleRgCIAEoCRIPCgdhdHRlbXB0GAMgASgNEg4KBmJ1ZGdldBgEIAEoCRIUCgxvcGVyYXRpb25faWQYBSABKAkSFgoOY29ycmVsYXRpb25faWQYDyABKAkiNgoPUmVsZWFzZVJlc3BvbnNlEiMKB291dGNvbWUYASABKAsyEi5jb2ZmZXIudjEuT3V0Y29tZSKcAQoOUmVjbGFpbVJlcXVlc3QSEAoIb3JkZXJfaWQYASABKAkSEwoLYmVuZWZpdF9rZXkYAiABKAkSDwoHYXR0ZW1wdBgDIAEoDRIOCgZidWRnZXQYBCABKAkSFAoMb3BlcmF0aW9uX2lkGAUgASgJEhQKDGFtb3VudF9taW5vchgGIAEoAxIWCg5jb3JyZWxhdGlvbl9pZBgPIAEoCSI2Cg9SZWNsYWltUmVzcG9uc2USIwoHb3V0Y29tZRgBIAEoCzISLmNvZmZlci52MS5PdXRjb21lItIBCg5SZXZlcnNlUmVxdWVzdBIQCghvcmRlcl9pZBgBIAEoCRITCgtiZW5lZml0X2tleRgCIAEoCRIPCgdhdHRlbXB0GAMgASgNEg4KBmJ1ZGdldBgEIAEoCRIRCglyZWZ1bmRfaWQYBSABKAkSFAoMYW1vdW50X21pbm9yGAYgASgDEiQKBWxpbmVzGAcgAygLMhUuY29mZmVyLnYxLlJlZnVuZExpbmUSEQoJemVyb19jb3N0GAggASgIEhYKDmNvcnJlbGF0aW9uX2lkGA8gASgJIi8KClJlZnVuZExpbmUSDwoHbGluZV9pZBgBIAEoCRIQCghxdWFudGl0eRgCIAEoAyI2Cg9SZXZlcnNlUmVzcG9uc2USIwoHb3V0Y29tZRgBIAEoCzISLmNvZmZlci52MS5PdXRjb21lIoUBChBSZWluc3RhdGVSZXF1ZXN0EhAKCG9yZGVyX2lkGAEgASgJEhMKC2JlbmVmaXRfa2V5GAIgASgJEg8KB2F0dGVtcHQYAyABKA0SDgoGYnVkZ2V0GAQgASgJEhEKCXJlZnVuZF9pZBgFIAEoCRIWCg5jb3JyZWxhdGlvbl9pZBgPIAEoCSI4ChFSZWluc3RhdGVSZXNwb25zZRIjCgdvdXRjb21lGAEgASgLMhIuY29mZmVyLnYxLk91dGNvbWUijQEKDlJlc29sdmVSZXF1ZXN0EhAKCG9yZGVyX2lkGAEgASgJEhMKC2JlbmVmaXRfa2V5GAIgASgJEg8KB2F0dGVtcHQYAyABKA0SDgoGYnVkZ2V0GAQgASgJEicKCW9wZXJhdGlvbhgFIAEoDjIULmNvZmZlci52MS5PcGVyYXRpb24SCgoCaWQYBiABKAkijAEKD1Jlc29sdmVSZXNwb25zZRIpCgpyZXNvbHV0aW9uGAEgASgOMhUuY29mZmVyLnYxLlJlc29sdXRpb24SIwoHb3V0Y29tZRgCIAEoCzISLmNvZmZlci52MS5PdXRjb21lEikKCXJlamVjdGlvbhgDIAEoCzIWLmNvZmZlci52MS5FcnJvckRldGFpbCI+ChVHZXRSZXNlcnZhdGlvblJlcXVlc3QSEAoIb3JkZXJfaWQYASABKAkSEwoLYmVuZWZpdF9rZXkYAiABKAkiQgoWR2V0UmVzZXJ2YXRpb25SZXNwb25zZRIoCghhdHRlbXB0cxgBIAMoCzIWLmNvZmZlci52MS5SZXNlcnZhdGlvbiLrAgoXTGlzdFJlc2VydmF0aW9uc1JlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEioKBXN0YXRlGAIgASgOMhsuY29mZmVyLnYxLlJlc2VydmF0aW9uU3RhdGUSLQoKb2xkZXJfdGhhbhgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpuZXdlcl90aGFuGAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhQKDG5ld2VzdF9maXJzdBgFIAEoCBIRCglwYWdlX3NpemUYBiABKA0SEgoKcGFnZV90b2tlbhgHIAEoCRJGCgphdHRyaWJ1dGVzGAggAygLMjIuY29mZmVyLnYxLkxpc3RSZXNlcnZhdGlvbnNSZXF1ZXN0LkF0dHJpYnV0ZXNFbnRyeRoxCg9BdHRyaWJ1dGVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKsAQoYTGlzdFJlc2VydmF0aW9uc1Jlc3BvbnNlEiwKDHJlc2VydmF0aW9ucxgBIAMoCzIWLmNvZmZlci52MS5SZXNlcnZhdGlvbhIcCgRqb2JzGAIgAygLMg4uY29mZmVyLnYxLkpvYhIXCg9uZXh0X3BhZ2VfdG9rZW4YAyABKAkSEgoKaW5jb21wbGV0ZRgEIAEoCBIXCg9hcmNoaXZlX29taXR0ZWQYBSABKAgiTAoXRmluZFJlc2VydmF0aW9uc1JlcXVlc3QSCgoCaWQYASABKAkSEQoJcGFnZV9zaXplGAIgASgNEhIKCnBhZ2VfdG9rZW4YAyABKAkiswEKGEZpbmRSZXNlcnZhdGlvbnNSZXNwb25zZRIsCgxyZXNlcnZhdGlvbnMYASADKAsyFi5jb2ZmZXIudjEuUmVzZXJ2YXRpb24SHAoEam9icxgCIAMoCzIOLmNvZmZlci52MS5Kb2ISFwoPbmV4dF9wYWdlX3Rva2VuGAMgASgJEhkKEXJlZnVzZWRfb3JkZXJfaWRzGAQgAygJEhcKD2FyY2hpdmVfb21pdHRlZBgFIAEoCCKpBQoHQ29tbWFuZBIsCgdyZXNlcnZlGAEgASgLMhkuY29mZmVyLnYxLlJlc2VydmVSZXF1ZXN0SAASKgoGY29tbWl0GAIgASgLMhguY29mZmVyLnYxLkNvbW1pdFJlcXVlc3RIABIqCgZleHRlbmQYAyABKAsyGC5jb2ZmZXIudjEuRXh0ZW5kUmVxdWVzdEgAEiwKB3JlbGVhc2UYBCABKAsyGS5jb2ZmZXIudjEuUmVsZWFzZVJlcXVlc3RIABIsCgdyZWNsYWltGAUgASgLMhkuY29mZmVyLnYxLlJlY2xhaW1SZXF1ZXN0SAASLAoHcmV2ZXJzZRgGIAEoCzIZLmNvZmZlci52MS5SZXZlcnNlUmVxdWVzdEgAEjAKCXJlaW5zdGF0ZRgHIAEoCzIbLmNvZmZlci52MS5SZWluc3RhdGVSZXF1ZXN0SAASLAoHcmVzb2x2ZRgIIAEoCzIZLmNvZmZlci52MS5SZXNvbHZlUmVxdWVzdEgAEioKBmNoYXJnZRggIAEoCzIYLmNvZmZlci52MS5DaGFyZ2VSZXF1ZXN0SAASKgoGcmVmdW5kGCEgASgLMhguY29mZmVyLnYxLlJlZnVuZFJlcXVlc3RIABJACg5yZWNsYWltX2NoYXJnZRgiIAEoCzImLmNvZmZlci52MS5DcmVkaXRTZXJ2aWNlUmVjbGFpbVJlcXVlc3RIABImCgRob2xkGCMgASgLMhYuY29mZmVyLnYxLkhvbGRSZXF1ZXN0SAASKgoGc2V0dGxlGCQgASgLMhguY29mZmVyLnYxLlNldHRsZVJlcXVlc3RIABI1CgxyZWxlYXNlX2hvbGQYJSABKAsyHS5jb2ZmZXIudjEuUmVsZWFzZUhvbGRSZXF1ZXN0SABCCQoHY29tbWFuZCI2Cg5FeGVjdXRlUmVxdWVzdBIkCghjb21tYW5kcxgBIAMoCzISLmNvZmZlci52MS5Db21tYW5kIpwBCg1Db21tYW5kUmVzdWx0EiUKB291dGNvbWUYASABKAsyEi5jb2ZmZXIudjEuT3V0Y29tZUgAEjAKCnJlc29sdXRpb24YAiABKAsyGi5jb2ZmZXIudjEuUmVzb2x2ZVJlc3BvbnNlSAASKAoFZXJyb3IYAyABKAsyFy5jb2ZmZXIudjEuQ29tbWFuZEVycm9ySABCCAoGcmVzdWx0IkQKDENvbW1hbmRFcnJvchIMCgRjb2RlGAEgASgJEiYKBmRldGFpbBgCIAEoCzIWLmNvZmZlci52MS5FcnJvckRldGFpbCI8Cg9FeGVjdXRlUmVzcG9uc2USKQoHcmVzdWx0cxgBIAMoCzIYLmNvZmZlci52MS5Db21tYW5kUmVzdWx0It0FCg5QcmV2aWV3UmVxdWVzdBIlCgdjb21tYW5kGAEgASgLMhIuY29mZmVyLnYxLkNvbW1hbmRIABIsCgRmdW5kGAIgASgLMhwuY29mZmVyLnYxLkZ1bmRCdWRnZXRSZXF1ZXN0SAASMAoGZGVmdW5kGAMgASgLMh4uY29mZmVyLnYxLkRlZnVuZEJ1ZGdldFJlcXVlc3RIABIwCgZmcmVlemUYBCABKAsyHi5jb2ZmZXIudjEuRnJlZXplQnVkZ2V0UmVxdWVzdEgAEjQKCHVuZnJlZXplGAUgASgLMiAuY29mZmVyLnYxLlVuZnJlZXplQnVkZ2V0UmVxdWVzdEgAEi4KBWNsb3NlGAYgASgLMh0uY29mZmVyLnYxLkNsb3NlQnVkZ2V0UmVxdWVzdEgAEjIKB3Jlc2hhcmQYByABKAsyHy5jb2ZmZXIudjEuUmVzaGFyZEJ1ZGdldFJlcXVlc3RIABIwCgZ1cGRhdGUYCCABKAsyHi5jb2ZmZXIudjEuVXBkYXRlQnVkZ2V0UmVxdWVzdEgAEigKBWdyYW50GAogASgLMhcuY29mZmVyLnYxLkdyYW50UmVxdWVzdEgAEjEKCnZvaWRfZ3JhbnQYCyABKAsyGy5jb2ZmZXIudjEuVm9pZEdyYW50UmVxdWVzdEgAEjUKDHVwZGF0ZV9ncmFudBgMIAEoCzIdLmNvZmZlci52MS5VcGRhdGVHcmFudFJlcXVlc3RIABItCghzZXRfcGxhbhgNIAEoCzIZLmNvZmZlci52MS5TZXRQbGFuUmVxdWVzdEgAEi0KCGVuZF9wbGFuGA4gASgLMhkuY29mZmVyLnYxLkVuZFBsYW5SZXF1ZXN0SAASNwoNdXBkYXRlX3dhbGxldBgPIAEoCzIeLmNvZmZlci52MS5VcGRhdGVXYWxsZXRSZXF1ZXN0SAASFQoLYXBwcm92YWxfaWQYCSABKAlIAEIECgJvZiLKAQoPUHJldmlld1Jlc3BvbnNlEigKBnJlc3VsdBgBIAEoCzIYLmNvZmZlci52MS5Db21tYW5kUmVzdWx0EiEKBmJlZm9yZRgCIAEoCzIRLmNvZmZlci52MS5CdWRnZXQSIAoFYWZ0ZXIYAyABKAsyES5jb2ZmZXIudjEuQnVkZ2V0EiYKBmxpbWl0cxgEIAMoCzIWLmNvZmZlci52MS5MaW1pdENoYW5nZRIgCgZldmVudHMYBSADKAsyEC5jb2ZmZXIudjEuRXZlbnQiWgoLTGltaXRDaGFuZ2USJQoGYmVmb3JlGAEgASgLMhUuY29mZmVyLnYxLkxpbWl0VXNhZ2USJAoFYWZ0ZXIYAiABKAsyFS5jb2ZmZXIudjEuTGltaXRVc2FnZSpuCgpSZXNvbHV0aW9uEhoKFlJFU09MVVRJT05fVU5TUEVDSUZJRUQQABIWChJSRVNPTFVUSU9OX0FQUExJRUQQARIXChNSRVNPTFVUSU9OX1JFSkVDVEVEEAISEwoPUkVTT0xVVElPTl9WT0lEEAMyjggKElJlc2VydmF0aW9uU2VydmljZRJACgdSZXNlcnZlEhkuY29mZmVyLnYxLlJlc2VydmVSZXF1ZXN0GhouY29mZmVyLnYxLlJlc2VydmVSZXNwb25zZRI9CgZDb21taXQSGC5jb2ZmZXIudjEuQ29tbWl0UmVxdWVzdBoZLmNvZmZlci52MS5Db21taXRSZXNwb25zZRI9CgZFeHRlbmQSGC5jb2ZmZXIudjEuRXh0ZW5kUmVxdWVzdBoZLmNvZmZlci52MS5FeHRlbmRSZXNwb25zZRJACgdSZWxlYXNlEhkuY29mZmVyLnYxLlJlbGVhc2VSZXF1ZXN0GhouY29mZmVyLnYxLlJlbGVhc2VSZXNwb25zZRJACgdSZWNsYWltEhkuY29mZmVyLnYxLlJlY2xhaW1SZXF1ZXN0GhouY29mZmVyLnYxLlJlY2xhaW1SZXNwb25zZRJACgdSZXZlcnNlEhkuY29mZmVyLnYxLlJldmVyc2VSZXF1ZXN0GhouY29mZmVyLnYxLlJldmVyc2VSZXNwb25zZRI/CgZSZWZ1bmQSGS5jb2ZmZXIudjEuUmV2ZXJzZVJlcXVlc3QaGi5jb2ZmZXIudjEuUmV2ZXJzZVJlc3BvbnNlEkYKCVJlaW5zdGF0ZRIbLmNvZmZlci52MS5SZWluc3RhdGVSZXF1ZXN0GhwuY29mZmVyLnYxLlJlaW5zdGF0ZVJlc3BvbnNlEkAKB1Jlc29sdmUSGS5jb2ZmZXIudjEuUmVzb2x2ZVJlcXVlc3QaGi5jb2ZmZXIudjEuUmVzb2x2ZVJlc3BvbnNlEloKDkdldFJlc2VydmF0aW9uEiAuY29mZmVyLnYxLkdldFJlc2VydmF0aW9uUmVxdWVzdBohLmNvZmZlci52MS5HZXRSZXNlcnZhdGlvblJlc3BvbnNlIgOQAgESYAoQTGlzdFJlc2VydmF0aW9ucxIiLmNvZmZlci52MS5MaXN0UmVzZXJ2YXRpb25zUmVxdWVzdBojLmNvZmZlci52MS5MaXN0UmVzZXJ2YXRpb25zUmVzcG9uc2UiA5ACARJgChBGaW5kUmVzZXJ2YXRpb25zEiIuY29mZmVyLnYxLkZpbmRSZXNlcnZhdGlvbnNSZXF1ZXN0GiMuY29mZmVyLnYxLkZpbmRSZXNlcnZhdGlvbnNSZXNwb25zZSIDkAIBEkUKB1ByZXZpZXcSGS5jb2ZmZXIudjEuUHJldmlld1JlcXVlc3QaGi5jb2ZmZXIudjEuUHJldmlld1Jlc3BvbnNlIgOQAgESQAoHRXhlY3V0ZRIZLmNvZmZlci52MS5FeGVjdXRlUmVxdWVzdBoaLmNvZmZlci52MS5FeGVjdXRlUmVzcG9uc2VCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM", [file_coffer_v1_budget, file_coffer_v1_credit, file_coffer_v1_event, file_coffer_v1_types, file_google_protobuf_duration]);
+  fileDesc("Chtjb2ZmZXIvdjEvcmVzZXJ2YXRpb24ucHJvdG8SCWNvZmZlci52MSKmAgoQSG9sZE9yZGVyUmVxdWVzdBIQCghvcmRlcl9pZBgBIAEoCRIQCghyZXZpc2lvbhgCIAEoBBIoCghiZW5lZml0cxgDIAMoCzIWLmNvZmZlci52MS5DYXJ0QmVuZWZpdBImCgN0dGwYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SEAoIY3VycmVuY3kYBSABKAkSPwoKYXR0cmlidXRlcxgGIAMoCzIrLmNvZmZlci52MS5Ib2xkT3JkZXJSZXF1ZXN0LkF0dHJpYnV0ZXNFbnRyeRIWCg5jb3JyZWxhdGlvbl9pZBgPIAEoCRoxCg9BdHRyaWJ1dGVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKtAQoLQ2FydEJlbmVmaXQSEwoLYmVuZWZpdF9rZXkYASABKAkSDgoGYnVkZ2V0GAIgASgJEg4KBndhbGxldBgDIAEoCRIUCgxhbW91bnRfbWlub3IYBCABKAMSEAoIY3VycmVuY3kYBSABKAkSDQoFdXBfdG8YBiABKAgSEQoJemVyb19jb3N0GAcgASgIEh8KBXF1b3RlGAggASgLMhAuY29mZmVyLnYxLlF1b3RlIjQKEUhvbGRPcmRlclJlc3BvbnNlEh8KBW9yZGVyGAEgASgLMhAuY29mZmVyLnYxLk9yZGVyIuABChJDb21taXRPcmRlclJlcXVlc3QSEAoIb3JkZXJfaWQYASABKAkSEAoIcmV2aXNpb24YAiABKAQSEgoKcGF5bWVudF9pZBgDIAEoCRI5CgZxdW90ZXMYBCADKAsyKS5jb2ZmZXIudjEuQ29tbWl0T3JkZXJSZXF1ZXN0LlF1b3Rlc0VudHJ5EhYKDmNvcnJlbGF0aW9uX2lkGA8gASgJGj8KC1F1b3Rlc0VudHJ5EgsKA2tleRgBIAEoCRIfCgV2YWx1ZRgCIAEoCzIQLmNvZmZlci52MS5RdW90ZToCOAEiNgoTQ29tbWl0T3JkZXJSZXNwb25zZRIfCgVvcmRlchgBIAEoCzIQLmNvZmZlci52MS5PcmRlciJRChNSZWxlYXNlT3JkZXJSZXF1ZXN0EhAKCG9yZGVyX2lkGAEgASgJEhAKCHJldmlzaW9uGAIgASgEEhYKDmNvcnJlbGF0aW9uX2lkGA8gASgJIjcKFFJlbGVhc2VPcmRlclJlc3BvbnNlEh8KBW9yZGVyGAEgASgLMhAuY29mZmVyLnYxLk9yZGVyImgKBU9yZGVyEhAKCG9yZGVyX2lkGAEgASgJEhAKCHJldmlzaW9uGAIgASgEEikKCGJlbmVmaXRzGAMgAygLMhcuY29mZmVyLnYxLkJlbmVmaXRTdGF0ZRIQCghyZXBsYXllZBgEIAEoCCKOAgoMQmVuZWZpdFN0YXRlEhMKC2JlbmVmaXRfa2V5GAEgASgJEg4KBmJ1ZGdldBgCIAEoCRIqCgVzdGF0ZRgDIAEoDjIbLmNvZmZlci52MS5SZXNlcnZhdGlvblN0YXRlEhAKCGN1cnJlbmN5GAQgASgJEhQKDGFtb3VudF9taW5vchgFIAEoAxISCgpoZWxkX21pbm9yGAYgASgDEhcKD2NvbW1pdHRlZF9taW5vchgHIAEoAxIWCg5yZXZlcnNlZF9taW5vchgIIAEoAxIvCgtleHBpcmVfdGltZRgJIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDwoHYXR0ZW1wdBgKIAEoDSKTAwoOUmVzZXJ2ZVJlcXVlc3QSEAoIb3JkZXJfaWQYASABKAkSEwoLYmVuZWZpdF9rZXkYAiABKAkSDwoHYXR0ZW1wdBgDIAEoDRIOCgZidWRnZXQYBCABKAkSFAoMYW1vdW50X21pbm9yGAUgASgDEhAKCGN1cnJlbmN5GAYgASgJEiYKA3R0bBgHIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIfCgVxdW90ZRgIIAEoCzIQLmNvZmZlci52MS5RdW90ZRI9CgphdHRyaWJ1dGVzGAkgAygLMikuY29mZmVyLnYxLlJlc2VydmVSZXF1ZXN0LkF0dHJpYnV0ZXNFbnRyeRINCgV1cF90bxgKIAEoCBIRCgl6ZXJvX2Nvc3QYCyABKAgSDgoGd2FsbGV0GAwgASgJEgwKBGNvZGUYDSABKAkSFgoOY29ycmVsYXRpb25faWQYDyABKAkaMQoPQXR0cmlidXRlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEijgEKBVF1b3RlEhAKCHF1b3RlX2lkGAEgASgJEiUKCHJvdW5kaW5nGAIgASgOMhMuY29mZmVyLnYxLlJvdW5kaW5nEiMKBWxpbmVzGAMgAygLMhQuY29mZmVyLnYxLlF1b3RlTGluZRInCgdmdW5kZXJzGAQgAygLMhYuY29mZmVyLnYxLlF1b3RlRnVuZGVyIkQKCVF1b3RlTGluZRIPCgdsaW5lX2lkGAEgASgJEhAKCHF1YW50aXR5GAIgASgDEhQKDGFtb3VudF9taW5vchgDIAEoAyIwCgtRdW90ZUZ1bmRlchIRCglmdW5kZXJfaWQYASABKAkSDgoGd2VpZ2h0GAIgASgDIjYKD1Jlc2VydmVSZXNwb25zZRIjCgdvdXRjb21lGAEgASgLMhIuY29mZmVyLnYxLk91dGNvbWUi3QEKDUNvbW1pdFJlcXVlc3QSEAoIb3JkZXJfaWQYASABKAkSEwoLYmVuZWZpdF9rZXkYAiABKAkSDwoHYXR0ZW1wdBgDIAEoDRIOCgZidWRnZXQYBCABKAkSFAoMYW1vdW50X21pbm9yGAUgASgDEg8KB3BhcnRpYWwYBiABKAgSEgoKcGF5bWVudF9pZBgHIAEoCRIfCgVxdW90ZRgIIAEoCzIQLmNvZmZlci52MS5RdW90ZRIQCghpbmNyZWFzZRgJIAEoCBIWCg5jb3JyZWxhdGlvbl9pZBgPIAEoCSI1Cg5Db21taXRSZXNwb25zZRIjCgdvdXRjb21lGAEgASgLMhIuY29mZmVyLnYxLk91dGNvbWUirQEKDUV4dGVuZFJlcXVlc3QSEAoIb3JkZXJfaWQYASABKAkSEwoLYmVuZWZpdF9rZXkYAiABKAkSDwoHYXR0ZW1wdBgDIAEoDRIOCgZidWRnZXQYBCABKAkSJgoDdHRsGAUgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhQKDG9wZXJhdGlvbl9pZBgGIAEoCRIWCg5jb3JyZWxhdGlvbl9pZBgPIAEoCSI1Cg5FeHRlbmRSZXNwb25zZRIjCgdvdXRjb21lGAEgASgLMhIuY29mZmVyLnYxLk91dGNvbWUihgEKDlJlbGVhc2VSZXF1ZXN0EhAKCG9yZGVyX2lkGAEgASgJEhMKC2JlbmVmaXRfa2V5GAIgASgJEg8KB2F0dGVtcHQYAyABKA0SDgoGYnVkZ2V0GAQgASgJEhQKDG9wZXJhdGlvbl9pZBgFIAEoCRIWCg5jb3JyZWxhdGlvbl9pZBgPIAEoCSI2Cg9SZWxlYXNlUmVzcG9uc2USIwoHb3V0Y29tZRgBIAEoCzISLmNvZmZlci52MS5PdXRjb21lIpwBCg5SZWNsYWltUmVxdWVzdBIQCghvcmRlcl9pZBgBIAEoCRITCgtiZW5lZml0X2tleRgCIAEoCRIPCgdhdHRlbXB0GAMgASgNEg4KBmJ1ZGdldBgEIAEoCRIUCgxvcGVyYXRpb25faWQYBSABKAkSFAoMYW1vdW50X21pbm9yGAYgASgDEhYKDmNvcnJlbGF0aW9uX2lkGA8gASgJIjYKD1JlY2xhaW1SZXNwb25zZRIjCgdvdXRjb21lGAEgASgLMhIuY29mZmVyLnYxLk91dGNvbWUi0gEKDlJldmVyc2VSZXF1ZXN0EhAKCG9yZGVyX2lkGAEgASgJEhMKC2JlbmVmaXRfa2V5GAIgASgJEg8KB2F0dGVtcHQYAyABKA0SDgoGYnVkZ2V0GAQgASgJEhEKCXJlZnVuZF9pZBgFIAEoCRIUCgxhbW91bnRfbWlub3IYBiABKAMSJAoFbGluZXMYByADKAsyFS5jb2ZmZXIudjEuUmVmdW5kTGluZRIRCgl6ZXJvX2Nvc3QYCCABKAgSFgoOY29ycmVsYXRpb25faWQYDyABKAkiLwoKUmVmdW5kTGluZRIPCgdsaW5lX2lkGAEgASgJEhAKCHF1YW50aXR5GAIgASgDIjYKD1JldmVyc2VSZXNwb25zZRIjCgdvdXRjb21lGAEgASgLMhIuY29mZmVyLnYxLk91dGNvbWUihQEKEFJlaW5zdGF0ZVJlcXVlc3QSEAoIb3JkZXJfaWQYASABKAkSEwoLYmVuZWZpdF9rZXkYAiABKAkSDwoHYXR0ZW1wdBgDIAEoDRIOCgZidWRnZXQYBCABKAkSEQoJcmVmdW5kX2lkGAUgASgJEhYKDmNvcnJlbGF0aW9uX2lkGA8gASgJIjgKEVJlaW5zdGF0ZVJlc3BvbnNlEiMKB291dGNvbWUYASABKAsyEi5jb2ZmZXIudjEuT3V0Y29tZSKNAQoOUmVzb2x2ZVJlcXVlc3QSEAoIb3JkZXJfaWQYASABKAkSEwoLYmVuZWZpdF9rZXkYAiABKAkSDwoHYXR0ZW1wdBgDIAEoDRIOCgZidWRnZXQYBCABKAkSJwoJb3BlcmF0aW9uGAUgASgOMhQuY29mZmVyLnYxLk9wZXJhdGlvbhIKCgJpZBgGIAEoCSKMAQoPUmVzb2x2ZVJlc3BvbnNlEikKCnJlc29sdXRpb24YASABKA4yFS5jb2ZmZXIudjEuUmVzb2x1dGlvbhIjCgdvdXRjb21lGAIgASgLMhIuY29mZmVyLnYxLk91dGNvbWUSKQoJcmVqZWN0aW9uGAMgASgLMhYuY29mZmVyLnYxLkVycm9yRGV0YWlsIj4KFUdldFJlc2VydmF0aW9uUmVxdWVzdBIQCghvcmRlcl9pZBgBIAEoCRITCgtiZW5lZml0X2tleRgCIAEoCSJCChZHZXRSZXNlcnZhdGlvblJlc3BvbnNlEigKCGF0dGVtcHRzGAEgAygLMhYuY29mZmVyLnYxLlJlc2VydmF0aW9uIusCChdMaXN0UmVzZXJ2YXRpb25zUmVxdWVzdBIOCgZidWRnZXQYASABKAkSKgoFc3RhdGUYAiABKA4yGy5jb2ZmZXIudjEuUmVzZXJ2YXRpb25TdGF0ZRItCgpvbGRlcl90aGFuGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCm5ld2VyX3RoYW4YBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFAoMbmV3ZXN0X2ZpcnN0GAUgASgIEhEKCXBhZ2Vfc2l6ZRgGIAEoDRISCgpwYWdlX3Rva2VuGAcgASgJEkYKCmF0dHJpYnV0ZXMYCCADKAsyMi5jb2ZmZXIudjEuTGlzdFJlc2VydmF0aW9uc1JlcXVlc3QuQXR0cmlidXRlc0VudHJ5GjEKD0F0dHJpYnV0ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIqwBChhMaXN0UmVzZXJ2YXRpb25zUmVzcG9uc2USLAoMcmVzZXJ2YXRpb25zGAEgAygLMhYuY29mZmVyLnYxLlJlc2VydmF0aW9uEhwKBGpvYnMYAiADKAsyDi5jb2ZmZXIudjEuSm9iEhcKD25leHRfcGFnZV90b2tlbhgDIAEoCRISCgppbmNvbXBsZXRlGAQgASgIEhcKD2FyY2hpdmVfb21pdHRlZBgFIAEoCCJMChdGaW5kUmVzZXJ2YXRpb25zUmVxdWVzdBIKCgJpZBgBIAEoCRIRCglwYWdlX3NpemUYAiABKA0SEgoKcGFnZV90b2tlbhgDIAEoCSKzAQoYRmluZFJlc2VydmF0aW9uc1Jlc3BvbnNlEiwKDHJlc2VydmF0aW9ucxgBIAMoCzIWLmNvZmZlci52MS5SZXNlcnZhdGlvbhIcCgRqb2JzGAIgAygLMg4uY29mZmVyLnYxLkpvYhIXCg9uZXh0X3BhZ2VfdG9rZW4YAyABKAkSGQoRcmVmdXNlZF9vcmRlcl9pZHMYBCADKAkSFwoPYXJjaGl2ZV9vbWl0dGVkGAUgASgIIswGCgdDb21tYW5kEiwKB3Jlc2VydmUYASABKAsyGS5jb2ZmZXIudjEuUmVzZXJ2ZVJlcXVlc3RIABIqCgZjb21taXQYAiABKAsyGC5jb2ZmZXIudjEuQ29tbWl0UmVxdWVzdEgAEioKBmV4dGVuZBgDIAEoCzIYLmNvZmZlci52MS5FeHRlbmRSZXF1ZXN0SAASLAoHcmVsZWFzZRgEIAEoCzIZLmNvZmZlci52MS5SZWxlYXNlUmVxdWVzdEgAEiwKB3JlY2xhaW0YBSABKAsyGS5jb2ZmZXIudjEuUmVjbGFpbVJlcXVlc3RIABIsCgdyZXZlcnNlGAYgASgLMhkuY29mZmVyLnYxLlJldmVyc2VSZXF1ZXN0SAASMAoJcmVpbnN0YXRlGAcgASgLMhsuY29mZmVyLnYxLlJlaW5zdGF0ZVJlcXVlc3RIABIsCgdyZXNvbHZlGAggASgLMhkuY29mZmVyLnYxLlJlc29sdmVSZXF1ZXN0SAASMQoKaG9sZF9vcmRlchgJIAEoCzIbLmNvZmZlci52MS5Ib2xkT3JkZXJSZXF1ZXN0SAASNQoMY29tbWl0X29yZGVyGAogASgLMh0uY29mZmVyLnYxLkNvbW1pdE9yZGVyUmVxdWVzdEgAEjcKDXJlbGVhc2Vfb3JkZXIYCyABKAsyHi5jb2ZmZXIudjEuUmVsZWFzZU9yZGVyUmVxdWVzdEgAEioKBmNoYXJnZRggIAEoCzIYLmNvZmZlci52MS5DaGFyZ2VSZXF1ZXN0SAASKgoGcmVmdW5kGCEgASgLMhguY29mZmVyLnYxLlJlZnVuZFJlcXVlc3RIABJACg5yZWNsYWltX2NoYXJnZRgiIAEoCzImLmNvZmZlci52MS5DcmVkaXRTZXJ2aWNlUmVjbGFpbVJlcXVlc3RIABImCgRob2xkGCMgASgLMhYuY29mZmVyLnYxLkhvbGRSZXF1ZXN0SAASKgoGc2V0dGxlGCQgASgLMhguY29mZmVyLnYxLlNldHRsZVJlcXVlc3RIABI1CgxyZWxlYXNlX2hvbGQYJSABKAsyHS5jb2ZmZXIudjEuUmVsZWFzZUhvbGRSZXF1ZXN0SABCCQoHY29tbWFuZCI2Cg5FeGVjdXRlUmVxdWVzdBIkCghjb21tYW5kcxgBIAMoCzISLmNvZmZlci52MS5Db21tYW5kIr8BCg1Db21tYW5kUmVzdWx0EiUKB291dGNvbWUYASABKAsyEi5jb2ZmZXIudjEuT3V0Y29tZUgAEjAKCnJlc29sdXRpb24YAiABKAsyGi5jb2ZmZXIudjEuUmVzb2x2ZVJlc3BvbnNlSAASKAoFZXJyb3IYAyABKAsyFy5jb2ZmZXIudjEuQ29tbWFuZEVycm9ySAASIQoFb3JkZXIYBCABKAsyEC5jb2ZmZXIudjEuT3JkZXJIAEIICgZyZXN1bHQiRAoMQ29tbWFuZEVycm9yEgwKBGNvZGUYASABKAkSJgoGZGV0YWlsGAIgASgLMhYuY29mZmVyLnYxLkVycm9yRGV0YWlsIjwKD0V4ZWN1dGVSZXNwb25zZRIpCgdyZXN1bHRzGAEgAygLMhguY29mZmVyLnYxLkNvbW1hbmRSZXN1bHQi3QUKDlByZXZpZXdSZXF1ZXN0EiUKB2NvbW1hbmQYASABKAsyEi5jb2ZmZXIudjEuQ29tbWFuZEgAEiwKBGZ1bmQYAiABKAsyHC5jb2ZmZXIudjEuRnVuZEJ1ZGdldFJlcXVlc3RIABIwCgZkZWZ1bmQYAyABKAsyHi5jb2ZmZXIudjEuRGVmdW5kQnVkZ2V0UmVxdWVzdEgAEjAKBmZyZWV6ZRgEIAEoCzIeLmNvZmZlci52MS5GcmVlemVCdWRnZXRSZXF1ZXN0SAASNAoIdW5mcmVlemUYBSABKAsyIC5jb2ZmZXIudjEuVW5mcmVlemVCdWRnZXRSZXF1ZXN0SAASLgoFY2xvc2UYBiABKAsyHS5jb2ZmZXIudjEuQ2xvc2VCdWRnZXRSZXF1ZXN0SAASMgoHcmVzaGFyZBgHIAEoCzIfLmNvZmZlci52MS5SZXNoYXJkQnVkZ2V0UmVxdWVzdEgAEjAKBnVwZGF0ZRgIIAEoCzIeLmNvZmZlci52MS5VcGRhdGVCdWRnZXRSZXF1ZXN0SAASKAoFZ3JhbnQYCiABKAsyFy5jb2ZmZXIudjEuR3JhbnRSZXF1ZXN0SAASMQoKdm9pZF9ncmFudBgLIAEoCzIbLmNvZmZlci52MS5Wb2lkR3JhbnRSZXF1ZXN0SAASNQoMdXBkYXRlX2dyYW50GAwgASgLMh0uY29mZmVyLnYxLlVwZGF0ZUdyYW50UmVxdWVzdEgAEi0KCHNldF9wbGFuGA0gASgLMhkuY29mZmVyLnYxLlNldFBsYW5SZXF1ZXN0SAASLQoIZW5kX3BsYW4YDiABKAsyGS5jb2ZmZXIudjEuRW5kUGxhblJlcXVlc3RIABI3Cg11cGRhdGVfd2FsbGV0GA8gASgLMh4uY29mZmVyLnYxLlVwZGF0ZVdhbGxldFJlcXVlc3RIABIVCgthcHByb3ZhbF9pZBgJIAEoCUgAQgQKAm9mIsoBCg9QcmV2aWV3UmVzcG9uc2USKAoGcmVzdWx0GAEgASgLMhguY29mZmVyLnYxLkNvbW1hbmRSZXN1bHQSIQoGYmVmb3JlGAIgASgLMhEuY29mZmVyLnYxLkJ1ZGdldBIgCgVhZnRlchgDIAEoCzIRLmNvZmZlci52MS5CdWRnZXQSJgoGbGltaXRzGAQgAygLMhYuY29mZmVyLnYxLkxpbWl0Q2hhbmdlEiAKBmV2ZW50cxgFIAMoCzIQLmNvZmZlci52MS5FdmVudCJaCgtMaW1pdENoYW5nZRIlCgZiZWZvcmUYASABKAsyFS5jb2ZmZXIudjEuTGltaXRVc2FnZRIkCgVhZnRlchgCIAEoCzIVLmNvZmZlci52MS5MaW1pdFVzYWdlKm4KClJlc29sdXRpb24SGgoWUkVTT0xVVElPTl9VTlNQRUNJRklFRBAAEhYKElJFU09MVVRJT05fQVBQTElFRBABEhcKE1JFU09MVVRJT05fUkVKRUNURUQQAhITCg9SRVNPTFVUSU9OX1ZPSUQQAzL1CQoSUmVzZXJ2YXRpb25TZXJ2aWNlEkYKCUhvbGRPcmRlchIbLmNvZmZlci52MS5Ib2xkT3JkZXJSZXF1ZXN0GhwuY29mZmVyLnYxLkhvbGRPcmRlclJlc3BvbnNlEkwKC0NvbW1pdE9yZGVyEh0uY29mZmVyLnYxLkNvbW1pdE9yZGVyUmVxdWVzdBoeLmNvZmZlci52MS5Db21taXRPcmRlclJlc3BvbnNlEk8KDFJlbGVhc2VPcmRlchIeLmNvZmZlci52MS5SZWxlYXNlT3JkZXJSZXF1ZXN0Gh8uY29mZmVyLnYxLlJlbGVhc2VPcmRlclJlc3BvbnNlEkAKB1Jlc2VydmUSGS5jb2ZmZXIudjEuUmVzZXJ2ZVJlcXVlc3QaGi5jb2ZmZXIudjEuUmVzZXJ2ZVJlc3BvbnNlEj0KBkNvbW1pdBIYLmNvZmZlci52MS5Db21taXRSZXF1ZXN0GhkuY29mZmVyLnYxLkNvbW1pdFJlc3BvbnNlEj0KBkV4dGVuZBIYLmNvZmZlci52MS5FeHRlbmRSZXF1ZXN0GhkuY29mZmVyLnYxLkV4dGVuZFJlc3BvbnNlEkAKB1JlbGVhc2USGS5jb2ZmZXIudjEuUmVsZWFzZVJlcXVlc3QaGi5jb2ZmZXIudjEuUmVsZWFzZVJlc3BvbnNlEkAKB1JlY2xhaW0SGS5jb2ZmZXIudjEuUmVjbGFpbVJlcXVlc3QaGi5jb2ZmZXIudjEuUmVjbGFpbVJlc3BvbnNlEkAKB1JldmVyc2USGS5jb2ZmZXIudjEuUmV2ZXJzZVJlcXVlc3QaGi5jb2ZmZXIudjEuUmV2ZXJzZVJlc3BvbnNlEj8KBlJlZnVuZBIZLmNvZmZlci52MS5SZXZlcnNlUmVxdWVzdBoaLmNvZmZlci52MS5SZXZlcnNlUmVzcG9uc2USRgoJUmVpbnN0YXRlEhsuY29mZmVyLnYxLlJlaW5zdGF0ZVJlcXVlc3QaHC5jb2ZmZXIudjEuUmVpbnN0YXRlUmVzcG9uc2USQAoHUmVzb2x2ZRIZLmNvZmZlci52MS5SZXNvbHZlUmVxdWVzdBoaLmNvZmZlci52MS5SZXNvbHZlUmVzcG9uc2USWgoOR2V0UmVzZXJ2YXRpb24SIC5jb2ZmZXIudjEuR2V0UmVzZXJ2YXRpb25SZXF1ZXN0GiEuY29mZmVyLnYxLkdldFJlc2VydmF0aW9uUmVzcG9uc2UiA5ACARJgChBMaXN0UmVzZXJ2YXRpb25zEiIuY29mZmVyLnYxLkxpc3RSZXNlcnZhdGlvbnNSZXF1ZXN0GiMuY29mZmVyLnYxLkxpc3RSZXNlcnZhdGlvbnNSZXNwb25zZSIDkAIBEmAKEEZpbmRSZXNlcnZhdGlvbnMSIi5jb2ZmZXIudjEuRmluZFJlc2VydmF0aW9uc1JlcXVlc3QaIy5jb2ZmZXIudjEuRmluZFJlc2VydmF0aW9uc1Jlc3BvbnNlIgOQAgESRQoHUHJldmlldxIZLmNvZmZlci52MS5QcmV2aWV3UmVxdWVzdBoaLmNvZmZlci52MS5QcmV2aWV3UmVzcG9uc2UiA5ACARJACgdFeGVjdXRlEhkuY29mZmVyLnYxLkV4ZWN1dGVSZXF1ZXN0GhouY29mZmVyLnYxLkV4ZWN1dGVSZXNwb25zZUI+WjxnaXRodWIuY29tL2NvZmZlci1sZWRnZXIvY29mZmVyL3Byb3RvL2dlbi9jb2ZmZXIvdjE7Y29mZmVydjFiBnByb3RvMw", [file_coffer_v1_budget, file_coffer_v1_credit, file_coffer_v1_event, file_coffer_v1_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
+
+/**
+ * @generated from message coffer.v1.HoldOrderRequest
+ */
+export type HoldOrderRequest = Message<"coffer.v1.HoldOrderRequest"> & {
+  /**
+   * @generated from field: string order_id = 1;
+   */
+  orderId: string;
+
+  /**
+   * The version of the cart, which must increase with each change. The same revision again is a retry, and a lower one
+   * is rejected with STALE_REVISION. If it is 0, the request becomes the next revision whenever it arrives.
+   *
+   * @generated from field: uint64 revision = 2;
+   */
+  revision: bigint;
+
+  /**
+   * All benefits of the cart. Any other benefit that the order holds is removed.
+   *
+   * @generated from field: repeated coffer.v1.CartBenefit benefits = 3;
+   */
+  benefits: CartBenefit[];
+
+  /**
+   * How long the holds last from now, up to each budget's max_lifetime. A hold is never shortened. Required unless
+   * there are no benefits.
+   *
+   * @generated from field: google.protobuf.Duration ttl = 4;
+   */
+  ttl?: Duration | undefined;
+
+  /**
+   * The currency of the benefits that name none.
+   *
+   * @generated from field: string currency = 5;
+   */
+  currency: string;
+
+  /**
+   * The attributes by which limits are counted, such as customer: c-17. If they change, each hold is replaced by a new
+   * one and checked again.
+   *
+   * @generated from field: map<string, string> attributes = 6;
+   */
+  attributes: { [key: string]: string };
+
+  /**
+   * An id for tracing. It does not affect the result.
+   *
+   * @generated from field: string correlation_id = 15;
+   */
+  correlationId: string;
+};
+
+/**
+ * Describes the message coffer.v1.HoldOrderRequest.
+ * Use `create(HoldOrderRequestSchema)` to create a new message.
+ */
+export const HoldOrderRequestSchema: GenMessage<HoldOrderRequest> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_reservation, 0);
+
+/**
+ * CartBenefit is one benefit that an order should hold.
+ *
+ * @generated from message coffer.v1.CartBenefit
+ */
+export type CartBenefit = Message<"coffer.v1.CartBenefit"> & {
+  /**
+   * The benefit's name within the order, such as coupon:SPRING.
+   *
+   * @generated from field: string benefit_key = 1;
+   */
+  benefitKey: string;
+
+  /**
+   * The budget that pays. Required unless wallet is set.
+   *
+   * @generated from field: string budget = 2;
+   */
+  budget: string;
+
+  /**
+   * The wallet that pays, such as store credit or a gift card, as an alternative to budget.
+   *
+   * @generated from field: string wallet = 3;
+   */
+  wallet: string;
+
+  /**
+   * The amount of the benefit, including any part that is already committed. It must be positive unless zero_cost is
+   * set.
+   *
+   * @generated from field: int64 amount_minor = 4;
+   */
+  amountMinor: bigint;
+
+  /**
+   * Must match the budget's currency. Defaults to the currency of the request.
+   *
+   * @generated from field: string currency = 5;
+   */
+  currency: string;
+
+  /**
+   * If true, amount_minor is a maximum: the benefit takes as much of it as the budget and its limits allow. A new
+   * benefit is rejected if nothing is left.
+   *
+   * @generated from field: bool up_to = 6;
+   */
+  upTo: boolean;
+
+  /**
+   * If true, the benefit costs nothing but counts as a use in limits. amount_minor must be 0.
+   *
+   * @generated from field: bool zero_cost = 7;
+   */
+  zeroCost: boolean;
+
+  /**
+   * The pricing of the benefit by order line. If unset, an earlier quote is kept and scaled to the amount.
+   *
+   * @generated from field: coffer.v1.Quote quote = 8;
+   */
+  quote?: Quote | undefined;
+};
+
+/**
+ * Describes the message coffer.v1.CartBenefit.
+ * Use `create(CartBenefitSchema)` to create a new message.
+ */
+export const CartBenefitSchema: GenMessage<CartBenefit> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_reservation, 1);
+
+/**
+ * @generated from message coffer.v1.HoldOrderResponse
+ */
+export type HoldOrderResponse = Message<"coffer.v1.HoldOrderResponse"> & {
+  /**
+   * @generated from field: coffer.v1.Order order = 1;
+   */
+  order?: Order | undefined;
+};
+
+/**
+ * Describes the message coffer.v1.HoldOrderResponse.
+ * Use `create(HoldOrderResponseSchema)` to create a new message.
+ */
+export const HoldOrderResponseSchema: GenMessage<HoldOrderResponse> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_reservation, 2);
+
+/**
+ * @generated from message coffer.v1.CommitOrderRequest
+ */
+export type CommitOrderRequest = Message<"coffer.v1.CommitOrderRequest"> & {
+  /**
+   * @generated from field: string order_id = 1;
+   */
+  orderId: string;
+
+  /**
+   * The revision that was paid. If the order holds another, the command is rejected with STALE_REVISION. 0 commits
+   * whatever the order holds.
+   *
+   * @generated from field: uint64 revision = 2;
+   */
+  revision: bigint;
+
+  /**
+   * The payment's id. Without a revision, a payment id commits each benefit once.
+   *
+   * @generated from field: string payment_id = 3;
+   */
+  paymentId: string;
+
+  /**
+   * New quotes by benefit key. The lines of each must add up to the benefit's amount.
+   *
+   * @generated from field: map<string, coffer.v1.Quote> quotes = 4;
+   */
+  quotes: { [key: string]: Quote };
+
+  /**
+   * An id for tracing. It does not affect the result.
+   *
+   * @generated from field: string correlation_id = 15;
+   */
+  correlationId: string;
+};
+
+/**
+ * Describes the message coffer.v1.CommitOrderRequest.
+ * Use `create(CommitOrderRequestSchema)` to create a new message.
+ */
+export const CommitOrderRequestSchema: GenMessage<CommitOrderRequest> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_reservation, 3);
+
+/**
+ * @generated from message coffer.v1.CommitOrderResponse
+ */
+export type CommitOrderResponse = Message<"coffer.v1.CommitOrderResponse"> & {
+  /**
+   * @generated from field: coffer.v1.Order order = 1;
+   */
+  order?: Order | undefined;
+};
+
+/**
+ * Describes the message coffer.v1.CommitOrderResponse.
+ * Use `create(CommitOrderResponseSchema)` to create a new message.
+ */
+export const CommitOrderResponseSchema: GenMessage<CommitOrderResponse> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_reservation, 4);
+
+/**
+ * @generated from message coffer.v1.ReleaseOrderRequest
+ */
+export type ReleaseOrderRequest = Message<"coffer.v1.ReleaseOrderRequest"> & {
+  /**
+   * @generated from field: string order_id = 1;
+   */
+  orderId: string;
+
+  /**
+   * The last revision that was sent. A HoldOrder up to this revision is rejected even if it arrives later, and an order
+   * that holds a higher revision is not released. 0 means the order's current revision.
+   *
+   * @generated from field: uint64 revision = 2;
+   */
+  revision: bigint;
+
+  /**
+   * An id for tracing. It does not affect the result.
+   *
+   * @generated from field: string correlation_id = 15;
+   */
+  correlationId: string;
+};
+
+/**
+ * Describes the message coffer.v1.ReleaseOrderRequest.
+ * Use `create(ReleaseOrderRequestSchema)` to create a new message.
+ */
+export const ReleaseOrderRequestSchema: GenMessage<ReleaseOrderRequest> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_reservation, 5);
+
+/**
+ * @generated from message coffer.v1.ReleaseOrderResponse
+ */
+export type ReleaseOrderResponse = Message<"coffer.v1.ReleaseOrderResponse"> & {
+  /**
+   * @generated from field: coffer.v1.Order order = 1;
+   */
+  order?: Order | undefined;
+};
+
+/**
+ * Describes the message coffer.v1.ReleaseOrderResponse.
+ * Use `create(ReleaseOrderResponseSchema)` to create a new message.
+ */
+export const ReleaseOrderResponseSchema: GenMessage<ReleaseOrderResponse> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_reservation, 6);
+
+/**
+ * Order is the state of an order after a command on the whole order.
+ *
+ * @generated from message coffer.v1.Order
+ */
+export type Order = Message<"coffer.v1.Order"> & {
+  /**
+   * @generated from field: string order_id = 1;
+   */
+  orderId: string;
+
+  /**
+   * The last revision that was accepted, or 0.
+   *
+   * @generated from field: uint64 revision = 2;
+   */
+  revision: bigint;
+
+  /**
+   * The benefits of the cart, sorted by key.
+   *
+   * @generated from field: repeated coffer.v1.BenefitState benefits = 3;
+   */
+  benefits: BenefitState[];
+
+  /**
+   * True if the command had already taken effect. The benefits are then in their current state: they may have expired
+   * since.
+   *
+   * @generated from field: bool replayed = 4;
+   */
+  replayed: boolean;
+};
+
+/**
+ * Describes the message coffer.v1.Order.
+ * Use `create(OrderSchema)` to create a new message.
+ */
+export const OrderSchema: GenMessage<Order> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_reservation, 7);
+
+/**
+ * BenefitState is the state of one benefit of an order.
+ *
+ * @generated from message coffer.v1.BenefitState
+ */
+export type BenefitState = Message<"coffer.v1.BenefitState"> & {
+  /**
+   * @generated from field: string benefit_key = 1;
+   */
+  benefitKey: string;
+
+  /**
+   * The budget or wallet that pays.
+   *
+   * @generated from field: string budget = 2;
+   */
+  budget: string;
+
+  /**
+   * @generated from field: coffer.v1.ReservationState state = 3;
+   */
+  state: ReservationState;
+
+  /**
+   * @generated from field: string currency = 4;
+   */
+  currency: string;
+
+  /**
+   * The amount of the benefit. With up_to, it may be less than was requested.
+   *
+   * @generated from field: int64 amount_minor = 5;
+   */
+  amountMinor: bigint;
+
+  /**
+   * @generated from field: int64 held_minor = 6;
+   */
+  heldMinor: bigint;
+
+  /**
+   * @generated from field: int64 committed_minor = 7;
+   */
+  committedMinor: bigint;
+
+  /**
+   * @generated from field: int64 reversed_minor = 8;
+   */
+  reversedMinor: bigint;
+
+  /**
+   * @generated from field: google.protobuf.Timestamp expire_time = 9;
+   */
+  expireTime?: Timestamp | undefined;
+
+  /**
+   * The attempt, for Commit, Extend, Release and Reclaim of this benefit alone. Refunds do not need it.
+   *
+   * @generated from field: uint32 attempt = 10;
+   */
+  attempt: number;
+};
+
+/**
+ * Describes the message coffer.v1.BenefitState.
+ * Use `create(BenefitStateSchema)` to create a new message.
+ */
+export const BenefitStateSchema: GenMessage<BenefitState> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_reservation, 8);
 
 /**
  * @generated from message coffer.v1.ReserveRequest
@@ -44,7 +418,7 @@ export type ReserveRequest = Message<"coffer.v1.ReserveRequest"> & {
   attempt: number;
 
   /**
-   * The budget that pays. Required unless wallet is set.
+   * The budget that pays. Required unless wallet or code is set.
    *
    * @generated from field: string budget = 4;
    */
@@ -109,6 +483,15 @@ export type ReserveRequest = Message<"coffer.v1.ReserveRequest"> & {
   wallet: string;
 
   /**
+   * The coupon code or gift card to redeem, as the customer typed it. Case, spaces and dashes are ignored. The code's use
+   * is taken with the money, and returns with it on release, expiry or full refund. The code implies the budget; if a
+   * budget is given, a code of another one is refused. Send the attribute customer or address, so that guessing is limited.
+   *
+   * @generated from field: string code = 13;
+   */
+  code: string;
+
+  /**
    * An id for tracing. It does not affect the result.
    *
    * @generated from field: string correlation_id = 15;
@@ -121,7 +504,7 @@ export type ReserveRequest = Message<"coffer.v1.ReserveRequest"> & {
  * Use `create(ReserveRequestSchema)` to create a new message.
  */
 export const ReserveRequestSchema: GenMessage<ReserveRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 0);
+  messageDesc(file_coffer_v1_reservation, 9);
 
 /**
  * Quote allocates a benefit to the lines of an order and to its funders.
@@ -162,7 +545,7 @@ export type Quote = Message<"coffer.v1.Quote"> & {
  * Use `create(QuoteSchema)` to create a new message.
  */
 export const QuoteSchema: GenMessage<Quote> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 1);
+  messageDesc(file_coffer_v1_reservation, 10);
 
 /**
  * @generated from message coffer.v1.QuoteLine
@@ -193,7 +576,7 @@ export type QuoteLine = Message<"coffer.v1.QuoteLine"> & {
  * Use `create(QuoteLineSchema)` to create a new message.
  */
 export const QuoteLineSchema: GenMessage<QuoteLine> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 2);
+  messageDesc(file_coffer_v1_reservation, 11);
 
 /**
  * @generated from message coffer.v1.QuoteFunder
@@ -217,7 +600,7 @@ export type QuoteFunder = Message<"coffer.v1.QuoteFunder"> & {
  * Use `create(QuoteFunderSchema)` to create a new message.
  */
 export const QuoteFunderSchema: GenMessage<QuoteFunder> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 3);
+  messageDesc(file_coffer_v1_reservation, 12);
 
 /**
  * @generated from message coffer.v1.ReserveResponse
@@ -234,7 +617,7 @@ export type ReserveResponse = Message<"coffer.v1.ReserveResponse"> & {
  * Use `create(ReserveResponseSchema)` to create a new message.
  */
 export const ReserveResponseSchema: GenMessage<ReserveResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 4);
+  messageDesc(file_coffer_v1_reservation, 13);
 
 /**
  * @generated from message coffer.v1.CommitRequest
@@ -318,7 +701,7 @@ export type CommitRequest = Message<"coffer.v1.CommitRequest"> & {
  * Use `create(CommitRequestSchema)` to create a new message.
  */
 export const CommitRequestSchema: GenMessage<CommitRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 5);
+  messageDesc(file_coffer_v1_reservation, 14);
 
 /**
  * @generated from message coffer.v1.CommitResponse
@@ -335,7 +718,7 @@ export type CommitResponse = Message<"coffer.v1.CommitResponse"> & {
  * Use `create(CommitResponseSchema)` to create a new message.
  */
 export const CommitResponseSchema: GenMessage<CommitResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 6);
+  messageDesc(file_coffer_v1_reservation, 15);
 
 /**
  * @generated from message coffer.v1.ExtendRequest
@@ -393,7 +776,7 @@ export type ExtendRequest = Message<"coffer.v1.ExtendRequest"> & {
  * Use `create(ExtendRequestSchema)` to create a new message.
  */
 export const ExtendRequestSchema: GenMessage<ExtendRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 7);
+  messageDesc(file_coffer_v1_reservation, 16);
 
 /**
  * @generated from message coffer.v1.ExtendResponse
@@ -410,7 +793,7 @@ export type ExtendResponse = Message<"coffer.v1.ExtendResponse"> & {
  * Use `create(ExtendResponseSchema)` to create a new message.
  */
 export const ExtendResponseSchema: GenMessage<ExtendResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 8);
+  messageDesc(file_coffer_v1_reservation, 17);
 
 /**
  * @generated from message coffer.v1.ReleaseRequest
@@ -458,7 +841,7 @@ export type ReleaseRequest = Message<"coffer.v1.ReleaseRequest"> & {
  * Use `create(ReleaseRequestSchema)` to create a new message.
  */
 export const ReleaseRequestSchema: GenMessage<ReleaseRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 9);
+  messageDesc(file_coffer_v1_reservation, 18);
 
 /**
  * @generated from message coffer.v1.ReleaseResponse
@@ -475,7 +858,7 @@ export type ReleaseResponse = Message<"coffer.v1.ReleaseResponse"> & {
  * Use `create(ReleaseResponseSchema)` to create a new message.
  */
 export const ReleaseResponseSchema: GenMessage<ReleaseResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 10);
+  messageDesc(file_coffer_v1_reservation, 19);
 
 /**
  * @generated from message coffer.v1.ReclaimRequest
@@ -533,7 +916,7 @@ export type ReclaimRequest = Message<"coffer.v1.ReclaimRequest"> & {
  * Use `create(ReclaimRequestSchema)` to create a new message.
  */
 export const ReclaimRequestSchema: GenMessage<ReclaimRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 11);
+  messageDesc(file_coffer_v1_reservation, 20);
 
 /**
  * @generated from message coffer.v1.ReclaimResponse
@@ -550,7 +933,7 @@ export type ReclaimResponse = Message<"coffer.v1.ReclaimResponse"> & {
  * Use `create(ReclaimResponseSchema)` to create a new message.
  */
 export const ReclaimResponseSchema: GenMessage<ReclaimResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 12);
+  messageDesc(file_coffer_v1_reservation, 21);
 
 /**
  * @generated from message coffer.v1.ReverseRequest
@@ -621,7 +1004,7 @@ export type ReverseRequest = Message<"coffer.v1.ReverseRequest"> & {
  * Use `create(ReverseRequestSchema)` to create a new message.
  */
 export const ReverseRequestSchema: GenMessage<ReverseRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 13);
+  messageDesc(file_coffer_v1_reservation, 22);
 
 /**
  * @generated from message coffer.v1.RefundLine
@@ -643,7 +1026,7 @@ export type RefundLine = Message<"coffer.v1.RefundLine"> & {
  * Use `create(RefundLineSchema)` to create a new message.
  */
 export const RefundLineSchema: GenMessage<RefundLine> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 14);
+  messageDesc(file_coffer_v1_reservation, 23);
 
 /**
  * @generated from message coffer.v1.ReverseResponse
@@ -660,7 +1043,7 @@ export type ReverseResponse = Message<"coffer.v1.ReverseResponse"> & {
  * Use `create(ReverseResponseSchema)` to create a new message.
  */
 export const ReverseResponseSchema: GenMessage<ReverseResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 15);
+  messageDesc(file_coffer_v1_reservation, 24);
 
 /**
  * @generated from message coffer.v1.ReinstateRequest
@@ -710,7 +1093,7 @@ export type ReinstateRequest = Message<"coffer.v1.ReinstateRequest"> & {
  * Use `create(ReinstateRequestSchema)` to create a new message.
  */
 export const ReinstateRequestSchema: GenMessage<ReinstateRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 16);
+  messageDesc(file_coffer_v1_reservation, 25);
 
 /**
  * @generated from message coffer.v1.ReinstateResponse
@@ -727,7 +1110,7 @@ export type ReinstateResponse = Message<"coffer.v1.ReinstateResponse"> & {
  * Use `create(ReinstateResponseSchema)` to create a new message.
  */
 export const ReinstateResponseSchema: GenMessage<ReinstateResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 17);
+  messageDesc(file_coffer_v1_reservation, 26);
 
 /**
  * @generated from message coffer.v1.ResolveRequest
@@ -776,7 +1159,7 @@ export type ResolveRequest = Message<"coffer.v1.ResolveRequest"> & {
  * Use `create(ResolveRequestSchema)` to create a new message.
  */
 export const ResolveRequestSchema: GenMessage<ResolveRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 18);
+  messageDesc(file_coffer_v1_reservation, 27);
 
 /**
  * @generated from message coffer.v1.ResolveResponse
@@ -803,7 +1186,7 @@ export type ResolveResponse = Message<"coffer.v1.ResolveResponse"> & {
  * Use `create(ResolveResponseSchema)` to create a new message.
  */
 export const ResolveResponseSchema: GenMessage<ResolveResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 19);
+  messageDesc(file_coffer_v1_reservation, 28);
 
 /**
  * @generated from message coffer.v1.GetReservationRequest
@@ -825,7 +1208,7 @@ export type GetReservationRequest = Message<"coffer.v1.GetReservationRequest"> &
  * Use `create(GetReservationRequestSchema)` to create a new message.
  */
 export const GetReservationRequestSchema: GenMessage<GetReservationRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 20);
+  messageDesc(file_coffer_v1_reservation, 29);
 
 /**
  * @generated from message coffer.v1.GetReservationResponse
@@ -844,7 +1227,7 @@ export type GetReservationResponse = Message<"coffer.v1.GetReservationResponse">
  * Use `create(GetReservationResponseSchema)` to create a new message.
  */
 export const GetReservationResponseSchema: GenMessage<GetReservationResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 21);
+  messageDesc(file_coffer_v1_reservation, 30);
 
 /**
  * @generated from message coffer.v1.ListReservationsRequest
@@ -911,7 +1294,7 @@ export type ListReservationsRequest = Message<"coffer.v1.ListReservationsRequest
  * Use `create(ListReservationsRequestSchema)` to create a new message.
  */
 export const ListReservationsRequestSchema: GenMessage<ListReservationsRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 22);
+  messageDesc(file_coffer_v1_reservation, 31);
 
 /**
  * @generated from message coffer.v1.ListReservationsResponse
@@ -959,7 +1342,7 @@ export type ListReservationsResponse = Message<"coffer.v1.ListReservationsRespon
  * Use `create(ListReservationsResponseSchema)` to create a new message.
  */
 export const ListReservationsResponseSchema: GenMessage<ListReservationsResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 23);
+  messageDesc(file_coffer_v1_reservation, 32);
 
 /**
  * @generated from message coffer.v1.FindReservationsRequest
@@ -988,7 +1371,7 @@ export type FindReservationsRequest = Message<"coffer.v1.FindReservationsRequest
  * Use `create(FindReservationsRequestSchema)` to create a new message.
  */
 export const FindReservationsRequestSchema: GenMessage<FindReservationsRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 24);
+  messageDesc(file_coffer_v1_reservation, 33);
 
 /**
  * @generated from message coffer.v1.FindReservationsResponse
@@ -1034,7 +1417,7 @@ export type FindReservationsResponse = Message<"coffer.v1.FindReservationsRespon
  * Use `create(FindReservationsResponseSchema)` to create a new message.
  */
 export const FindReservationsResponseSchema: GenMessage<FindReservationsResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 25);
+  messageDesc(file_coffer_v1_reservation, 34);
 
 /**
  * @generated from message coffer.v1.Command
@@ -1093,6 +1476,24 @@ export type Command = Message<"coffer.v1.Command"> & {
     case: "resolve";
   } | {
     /**
+     * @generated from field: coffer.v1.HoldOrderRequest hold_order = 9;
+     */
+    value: HoldOrderRequest;
+    case: "holdOrder";
+  } | {
+    /**
+     * @generated from field: coffer.v1.CommitOrderRequest commit_order = 10;
+     */
+    value: CommitOrderRequest;
+    case: "commitOrder";
+  } | {
+    /**
+     * @generated from field: coffer.v1.ReleaseOrderRequest release_order = 11;
+     */
+    value: ReleaseOrderRequest;
+    case: "releaseOrder";
+  } | {
+    /**
      * This command and the following ones belong to CreditService.
      *
      * @generated from field: coffer.v1.ChargeRequest charge = 32;
@@ -1137,7 +1538,7 @@ export type Command = Message<"coffer.v1.Command"> & {
  * Use `create(CommandSchema)` to create a new message.
  */
 export const CommandSchema: GenMessage<Command> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 26);
+  messageDesc(file_coffer_v1_reservation, 35);
 
 /**
  * @generated from message coffer.v1.ExecuteRequest
@@ -1157,7 +1558,7 @@ export type ExecuteRequest = Message<"coffer.v1.ExecuteRequest"> & {
  * Use `create(ExecuteRequestSchema)` to create a new message.
  */
 export const ExecuteRequestSchema: GenMessage<ExecuteRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 27);
+  messageDesc(file_coffer_v1_reservation, 36);
 
 /**
  * @generated from message coffer.v1.CommandResult
@@ -1184,6 +1585,14 @@ export type CommandResult = Message<"coffer.v1.CommandResult"> & {
      */
     value: CommandError;
     case: "error";
+  } | {
+    /**
+     * The result of a command on a whole order.
+     *
+     * @generated from field: coffer.v1.Order order = 4;
+     */
+    value: Order;
+    case: "order";
   } | { case: undefined; value?: undefined };
 };
 
@@ -1192,7 +1601,7 @@ export type CommandResult = Message<"coffer.v1.CommandResult"> & {
  * Use `create(CommandResultSchema)` to create a new message.
  */
 export const CommandResultSchema: GenMessage<CommandResult> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 28);
+  messageDesc(file_coffer_v1_reservation, 37);
 
 /**
  * @generated from message coffer.v1.CommandError
@@ -1216,7 +1625,7 @@ export type CommandError = Message<"coffer.v1.CommandError"> & {
  * Use `create(CommandErrorSchema)` to create a new message.
  */
 export const CommandErrorSchema: GenMessage<CommandError> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 29);
+  messageDesc(file_coffer_v1_reservation, 38);
 
 /**
  * @generated from message coffer.v1.ExecuteResponse
@@ -1233,7 +1642,7 @@ export type ExecuteResponse = Message<"coffer.v1.ExecuteResponse"> & {
  * Use `create(ExecuteResponseSchema)` to create a new message.
  */
 export const ExecuteResponseSchema: GenMessage<ExecuteResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 30);
+  messageDesc(file_coffer_v1_reservation, 39);
 
 /**
  * @generated from message coffer.v1.PreviewRequest
@@ -1348,7 +1757,7 @@ export type PreviewRequest = Message<"coffer.v1.PreviewRequest"> & {
  * Use `create(PreviewRequestSchema)` to create a new message.
  */
 export const PreviewRequestSchema: GenMessage<PreviewRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 31);
+  messageDesc(file_coffer_v1_reservation, 40);
 
 /**
  * @generated from message coffer.v1.PreviewResponse
@@ -1393,7 +1802,7 @@ export type PreviewResponse = Message<"coffer.v1.PreviewResponse"> & {
  * Use `create(PreviewResponseSchema)` to create a new message.
  */
 export const PreviewResponseSchema: GenMessage<PreviewResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 32);
+  messageDesc(file_coffer_v1_reservation, 41);
 
 /**
  * LimitChange is a limit's remaining allowance before and after a command, in the period to which the order or job
@@ -1418,7 +1827,7 @@ export type LimitChange = Message<"coffer.v1.LimitChange"> & {
  * Use `create(LimitChangeSchema)` to create a new message.
  */
 export const LimitChangeSchema: GenMessage<LimitChange> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_reservation, 33);
+  messageDesc(file_coffer_v1_reservation, 42);
 
 /**
  * Resolution is the final result of a command.
@@ -1460,16 +1869,49 @@ export const ResolutionSchema: GenEnum<Resolution> = /*@__PURE__*/
   enumDesc(file_coffer_v1_reservation, 0);
 
 /**
- * ReservationService spends budgets on the benefits of orders, such as coupons. Reserve creates a hold, which is then
- * committed, released or left to expire. Reverse refunds a committed amount.
+ * ReservationService spends budgets on the benefits of orders, such as coupons. HoldOrder holds the benefits of a cart,
+ * which are then committed, released or left to expire. Reserve, Commit and Release do the same for one benefit.
+ * Reverse refunds a committed amount.
  *
- * Every command is idempotent: a retry with the same key and values takes effect once and returns the original
- * response. A command's key consists of the tenant, order, benefit, attempt, operation and, if present, the payment,
- * refund or operation id.
+ * Every command is idempotent. The commands on a whole order are keyed by its revision. The key of any other command
+ * consists of the tenant, order, benefit, attempt, operation and, if present, the payment, refund or operation id; a
+ * retry with the same key and values takes effect once and returns the original response.
  *
  * @generated from service coffer.v1.ReservationService
  */
 export const ReservationService: GenService<{
+  /**
+   * HoldOrder makes an order hold exactly the given benefits. If one is rejected, the order keeps what it held before,
+   * and the error lists each benefit that failed. A decrease or removal always succeeds.
+   *
+   * @generated from rpc coffer.v1.ReservationService.HoldOrder
+   */
+  holdOrder: {
+    methodKind: "unary";
+    input: typeof HoldOrderRequestSchema;
+    output: typeof HoldOrderResponseSchema;
+  },
+  /**
+   * CommitOrder spends every benefit of an order. Holds that have expired follow their budget's late_commit policy and
+   * go first. If one of them is rejected, the holds that have not expired are not spent.
+   *
+   * @generated from rpc coffer.v1.ReservationService.CommitOrder
+   */
+  commitOrder: {
+    methodKind: "unary";
+    input: typeof CommitOrderRequestSchema;
+    output: typeof CommitOrderResponseSchema;
+  },
+  /**
+   * ReleaseOrder returns every hold of an order to its budget.
+   *
+   * @generated from rpc coffer.v1.ReservationService.ReleaseOrder
+   */
+  releaseOrder: {
+    methodKind: "unary";
+    input: typeof ReleaseOrderRequestSchema;
+    output: typeof ReleaseOrderResponseSchema;
+  },
   /**
    * Reserve holds an amount of a budget for one benefit of one order.
    *

@@ -1,0 +1,33 @@
+package client
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/proto"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// HoldOrder makes an order hold exactly the given benefits, or leaves it as it was. If benefits are rejected, the
+// [Error]'s Detail lists them. Give each change of the cart a higher revision, so that a delayed call cannot undo a
+// later one.
+func (c *Client) HoldOrder(ctx context.Context, req *cofferv1.HoldOrderRequest) (*cofferv1.Order, error) {
+	return wholeOrder(ctx, c, c.reservations.HoldOrder, req)
+}
+
+// CommitOrder spends every benefit that an order holds.
+func (c *Client) CommitOrder(ctx context.Context, req *cofferv1.CommitOrderRequest) (*cofferv1.Order, error) {
+	return wholeOrder(ctx, c, c.reservations.CommitOrder, req)
+}
+
+// ReleaseOrder returns every hold of an order to its budget.
+func (c *Client) ReleaseOrder(ctx context.Context, req *cofferv1.ReleaseOrderRequest) (*cofferv1.Order, error) {
+	return wholeOrder(ctx, c, c.reservations.ReleaseOrder, req)
+}
+
+// wholeOrder runs a command on a whole order.
+func wholeOrder[Req proto.Message, Res interface{ GetOrder() *cofferv1.Order }](
+	ctx context.Context, c *Client, unary func(context.Context, Req) (Res, error), req Req,
+) (*cofferv1.Order, error) {
+	return sendCommand(ctx, c, unary, req, (*cofferv1.CommandResult).GetOrder, Res.GetOrder)
+}

@@ -1,0 +1,90 @@
+package convert
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// forwardOrderFields adds the internal fields of a command on a whole order, or of one of its steps, to m.
+func forwardOrderFields(c *ledger.Command, m *cofferv1.ForwardedCommand) {
+	if cart := c.Cart; cart != nil {
+		m.Progress = &cofferv1.OrderProgress{
+			Resume: cart.Resume, Done: cart.Done, Errors: refusalMessages(cart.Refusals), Budget: c.Budget.String(), Via: cart.Via,
+		}
+	}
+	s := c.Step
+	if s == nil {
+		return
+	}
+	m.Step = &cofferv1.OrderStep{
+		Fence: s.Fence, Revision: s.Revision, Adjust: c.Op == ledger.OpAdjust, ExpireTime: Timestamp(s.Expires), Undo: s.Undo, Discard: s.Discard,
+	}
+	for _, credit := range s.Credits {
+		m.Step.Credits = append(m.Step.Credits, &cofferv1.OrderStepCredit{
+			Limit: credit.Limit, Subject: credit.Subject, WindowTime: Timestamp(credit.Window), Amount: credit.Amount,
+		})
+	}
+}
+
+// readOrderFields is the inverse of forwardOrderFields.
+func readOrderFields(m *cofferv1.ForwardedCommand, c *ledger.Command) {
+	if p := m.GetProgress(); p != nil && c.Cart != nil {
+		c.Budget = optionalBudget(m.GetTenant(), p.GetBudget())
+		c.Cart.Resume, c.Cart.Done, c.Cart.Refusals, c.Cart.Via = p.GetResume(), p.GetDone(), readRefusals(m.GetTenant(), p.GetErrors()), p.GetVia()
+	}
+	s := m.GetStep()
+	if s == nil {
+		return
+	}
+	if s.GetAdjust() {
+		c.Op = ledger.OpAdjust
+	}
+	c.Step = &ledger.Step{Fence: s.GetFence(), Revision: s.GetRevision(), Undo: s.GetUndo(), Discard: s.GetDiscard()}
+	c.Step.Expires, _ = TimeOf("expire_time", s.GetExpireTime())
+	for _, credit := range s.GetCredits() {
+		window, _ := TimeOf("window_time", credit.GetWindowTime())
+		c.Step.Credits = append(c.Step.Credits, ledger.LimitCredit{Limit: credit.GetLimit(), Subject: credit.GetSubject(), Window: window, Amount: credit.GetAmount()})
+	}
+}
+
+// PendingStepsOf encodes the steps that the replies of a forwarded call wait for.
+func PendingStepsOf(replies []ledger.Reply) (out []*cofferv1.PendingSteps) {
+	for i := range replies {
+		o := replies[i].Result.Order
+		if o == nil || o.Pending == nil {
+			continue
+		}
+		p := o.Pending
+		m := &cofferv1.PendingSteps{Index: uint32(i), Fence: p.Fence, Budget: p.Budget.String(), Via: p.Via, Own: p.Own}
+		for j := range p.Steps {
+			m.Steps = append(m.Steps, ForwardedOf(&p.Steps[j]))
+		}
+		out = append(out, m)
+	}
+	return out
+}
+
+// ReadPendingSteps adds the steps that PendingStepsOf encoded to their replies.
+func ReadPendingSteps(all []*cofferv1.PendingSteps, replies []ledger.Reply) error {
+	for _, m := range all {
+		if int(m.GetIndex()) >= len(replies) || replies[m.GetIndex()].Result.Order == nil {
+			return errNotUnderstood
+		}
+		res := &replies[m.GetIndex()].Result
+		p := &ledger.PendingSteps{Fence: m.GetFence(), Budget: optionalBudget(res.Key.Tenant, m.GetBudget()), Via: m.GetVia(), Own: m.GetOwn()}
+		for _, step := range m.GetSteps() {
+			c, err := ReadCommand(step)
+			if err != nil {
+				return err
+			}
+			p.Steps = append(p.Steps, c)
+		}
+		res.Order.Pending = p
+	}
+	if len(all) > 0 && !proto.Equal(&cofferv1.ForwardCommandsResponse{Pending: all}, &cofferv1.ForwardCommandsResponse{Pending: PendingStepsOf(replies)}) {
+		return errNotUnderstood
+	}
+	return nil
+}
