@@ -49,7 +49,8 @@
 //     new charge: its success reclaims the refund.
 //   - A job ID is charged once. A new attempt is allowed after a rejected, voided or cancelled charge, or after a
 //     hold that ended unsettled, but not after a refund (JOB_CHARGED).
-//   - Refund and Reclaim have no amount; they use the charged amount.
+//   - Refund and Reclaim have no amount; they use the charge's net amount. A Refund with an ID and an amount is a
+//     partial refund instead. It lowers the cost for good, even of a delivered charge.
 //   - A charge, a hold, or a settlement above its hold may overdraw the wallet by its overdraft. Delivered work
 //     (Reclaim, late Settle) may overdraw it up to the debt cap, so that it shows as debt instead of going unpaid.
 //     Beyond the cap, the command is rejected (DEBT_CAP) and one case is opened.
@@ -76,6 +77,11 @@
 //     the same charge uses those credits first; see [Bucket.Lapsed].
 //   - Debt counts against the whole wallet. New funds repay it first, except for grants restricted to kinds.
 //   - A wallet that never had a grant stores no grant data.
+//   - Voiding a grant or changing its expiry leaves an [Amendment], which refunds apply to the terms in their receipts.
+//     The spent part of a voided grant is its FUND less what is left and what [Bucket.Lapsed] records.
+//   - A [Plan] grants credits each period, or once at a later start. It lives in the wallet's bucket, and [Renew] runs
+//     before any command on the wallet is decided. The scanner is therefore needed only for idle wallets, and spreads
+//     them over [RenewalSpread].
 //
 // # Design decisions
 //

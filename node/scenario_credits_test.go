@@ -253,7 +253,7 @@ func TestCreditChangesNeedApproval(t *testing.T) {
 		}
 		o.succeeds(ana.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: "acme", Currency: "CREDIT"}))
 		o.succeeds(ana.Grant(ctx, &cofferv1.GrantRequest{Wallet: "acme", IdempotencyKey: "bought", AmountMinor: 70, Currency: "CREDIT", Priority: 1}))
-		o.sets(rulesFor("FUND", "DEFUND", "UPDATE")...)
+		approved(ana.SetApprovalPolicy(ctx, &cofferv1.ApprovalPolicy{Rules: rulesFor("FUND", "DEFUND", "UPDATE")}))
 		approved(ana.SetPlan(ctx, monthly("subscribe", 100, 5, "2020-01-03T00:00:00+09:00", "Asia/Seoul")))
 		approved(ana.UpdateGrant(ctx, &cofferv1.UpdateGrantRequest{Wallet: "acme", IdempotencyKey: "extend", Grant: "bought", NeverExpires: true}))
 		approved(ana.VoidGrant(ctx, voiding("bought", true)))

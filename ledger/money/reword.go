@@ -8,7 +8,7 @@ import (
 
 // Patterns of the amounts in the ledger's rejection messages.
 var (
-	limitPattern      = regexp.MustCompile(`(\d+) of (\d+) minor units of (\w+)`)
+	limitPattern      = regexp.MustCompile(`(\d+) of (\d+) minor units of (\w+(?:/\d)?)`)
 	fieldPattern      = regexp.MustCompile(`(\w)_minor (-?\d+) `)
 	minorUnitsPattern = regexp.MustCompile(`(\bto )?(\d+) minor units`)
 	allowedPattern    = regexp.MustCompile(`\(allowed: ([a-z ]*(?:\d+ to )?-?\d+)\)`)

@@ -38,6 +38,7 @@ type job struct {
 }
 
 func startWallets(a *agent) {
+	startBilling(a)
 	if !a.has("wallets", 75) {
 		return
 	}
