@@ -1,0 +1,502 @@
+package node_test
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+// campaign is a world with the budget SPRING, for tests of managing codes.
+type campaign struct{ *world }
+
+func onCampaign(t *testing.T, scenario func(w campaign)) {
+	t.Parallel()
+	onEngine(t, func(w *world) {
+		w.budget("SPRING", 1, 100_000, nil)
+		scenario(campaign{w})
+	})
+}
+
+// answered returns a call's response, and fails the test if there is none.
+func answered[T any](res T, err error) func(campaign) T {
+	return func(w campaign) T {
+		w.Helper()
+		if err != nil {
+			w.Fatal(err)
+		}
+		return res
+	}
+}
+
+// failure returns a call's error.
+func failure(_ any, err error) error { return err }
+
+// rejects checks an error's code, and that its message contains words.
+func (w campaign) rejects(err error, want ledger.Code, words string) {
+	w.Helper()
+	if client.ReasonOf(err) != want || !strings.Contains(err.Error(), words) {
+		w.Errorf("got %v, want %s with %q", err, want, words)
+	}
+}
+
+// pass runs the work scanner once.
+func (w campaign) pass() {
+	w.Helper()
+	if err := w.work.Pass(w.Context()); err != nil {
+		w.Fatal(err)
+	}
+}
+
+// finish runs the work scanner until the batch stops.
+func (w campaign) finish(id string) *cofferv1.CodeBatch {
+	w.Helper()
+	for range 100 {
+		b := answered(w.client.GetCodeBatch(w.Context(), &cofferv1.GetCodeBatchRequest{BatchId: id}))(w).GetBatch()
+		if b.GetEndTime() != nil {
+			return b
+		}
+		w.pass()
+	}
+	w.Fatalf("batch %s does not end", id)
+	return nil
+}
+
+func (w campaign) startGenerate(id, pattern string, n int64, terms *cofferv1.CodeTerms) error {
+	return failure(w.client.GenerateCodes(w.Context(), &cofferv1.GenerateCodesRequest{Budget: "SPRING", BatchId: id, Count: n, Pattern: pattern, Terms: terms}))
+}
+
+func (w campaign) generate(id, pattern string, n int64, terms *cofferv1.CodeTerms) {
+	w.Helper()
+	if err := w.startGenerate(id, pattern, n, terms); err != nil {
+		w.Fatal(err)
+	}
+	if b := w.finish(id); b.GetState() != cofferv1.CodeBatchState_CODE_BATCH_STATE_COMPLETED || b.GetDone() != n {
+		w.Fatalf("batch: %v", b)
+	}
+}
+
+func (w campaign) importCodes(id string, count, offset int64, codes ...string) (*cofferv1.ImportCodesResponse, error) {
+	req := &cofferv1.ImportCodesRequest{Budget: "SPRING", BatchId: id, Count: count, Offset: offset}
+	for _, code := range codes {
+		req.Rows = append(req.Rows, &cofferv1.CodeRow{Code: code})
+	}
+	return w.client.ImportCodes(w.Context(), req)
+}
+
+func (w campaign) create(budget, code string) (*cofferv1.CreateCodeResponse, error) {
+	return w.client.CreateCode(w.Context(), &cofferv1.CreateCodeRequest{Budget: budget, Code: code})
+}
+
+func (w campaign) get(code string) (*cofferv1.GetCodeResponse, error) {
+	return w.client.GetCode(w.Context(), &cofferv1.GetCodeRequest{Code: code})
+}
+
+func (w campaign) claim(customer, key string) (*cofferv1.ClaimCodeResponse, error) {
+	return w.client.ClaimCode(w.Context(), &cofferv1.ClaimCodeRequest{Budget: "SPRING", Customer: customer, IdempotencyKey: key})
+}
+
+func (w campaign) cancel(id string) *cofferv1.CodeBatch {
+	w.Helper()
+	answered(w.client.CancelCodeBatch(w.Context(), &cofferv1.CancelCodeBatchRequest{BatchId: id, Reason: "misprint"}))(w)
+	return w.finish(id)
+}
+
+// list returns the codes of SPRING or of one of its batches.
+func (w campaign) list(batch string) (all []*cofferv1.Coupon) {
+	w.Helper()
+	for req := (&cofferv1.ListCodesRequest{Budget: "SPRING", BatchId: batch, PageSize: 170}); ; {
+		page := answered(w.client.ListCodes(w.Context(), req))(w)
+		if all, req.PageToken = append(all, page.GetCoupons()...), page.GetNextPageToken(); req.PageToken == "" {
+			return all
+		}
+	}
+}
+
+func (w campaign) expectStock(inStock, active, expired, revoked, claimed int64) {
+	w.Helper()
+	got := answered(w.client.GetCodeStock(w.Context(), &cofferv1.GetCodeStockRequest{Budget: "SPRING"}))(w)
+	if want := (&cofferv1.GetCodeStockResponse{InStock: inStock, Active: active, Expired: expired, Revoked: revoked, Claimed: claimed}); !proto.Equal(got, want) {
+		w.Errorf("the stock is {%v}, want {%v}", got, want)
+	}
+}
+
+// expectNotes checks the queued notes, given as "type subject".
+func (w campaign) expectNotes(want ...string) {
+	w.Helper()
+	notes := answered(w.store.Jobs.Notes(w.Context(), "default", 100))(w)
+	var got []string
+	for _, n := range notes {
+		got = append(got, n.What+" "+n.About)
+		w.store.Must(n.Command())
+	}
+	if slices.Sort(got); !slices.Equal(got, slices.Sorted(slices.Values(want))) {
+		w.Errorf("the notes are %q, want %q", got, want)
+	}
+	if err := w.store.Jobs.Told(w.Context(), notes); err != nil {
+		w.Fatal(err)
+	}
+}
+
+func TestCodesAreUniqueInCanonicalForm(t *testing.T) {
+	onCampaign(t, func(w campaign) {
+		w.budget("SUMMER", 1, 100, nil)
+		first := answered(w.create("SPRING", "SAVE20"))(w)
+		if again := answered(w.create("SPRING", "SAVE20"))(w); first.GetReplayed() || !again.GetReplayed() || !proto.Equal(first.GetCoupon(), again.GetCoupon()) {
+			w.Errorf("created %v, then %v", first, again)
+		}
+		answered(w.client.RevokeCode(w.Context(), &cofferv1.RevokeCodeRequest{Code: "save-20"}))(w)
+		for _, spelling := range []string{"SAVE20 ", "save-20", "ＳＡＶＥ\u00a020"} {
+			if got := answered(w.get(spelling))(w).GetCoupon(); got.GetCodeId() != first.GetCoupon().GetCodeId() || got.GetState() != cofferv1.CodeState_CODE_STATE_REVOKED {
+				w.Errorf("%q finds %v", spelling, got)
+			}
+			w.rejects(failure(w.create("SPRING", spelling)), ledger.CodeExists, "SAVE20 already belongs to budget SPRING")
+			w.rejects(failure(w.create("SUMMER", spelling)), ledger.CodeExists, "budget SPRING")
+			w.rejects(failure(w.importCodes("list", 0, 0, "FRESH-CODE", spelling)), ledger.CodeExists, "budget SPRING (line 2)")
+		}
+		w.rejects(failure(w.get("FRESH-CODE")), ledger.CodeNotFound, "")
+		w.generate("random", "", 1, nil)
+		generated := w.list("random")[0].GetCode()
+		err := failure(w.create("SUMMER", strings.ToLower(generated)))
+		if w.rejects(err, ledger.CodeExists, "budget SPRING, in batch random"); strings.Contains(err.Error(), generated[:9]) {
+			w.Errorf("the error reveals the code: %v", err)
+		}
+		other := client.New(w.url, client.WithTenant("other"))
+		defer other.Close()
+		w.rejects(failure(other.GetCode(w.Context(), &cofferv1.GetCodeRequest{Code: "SAVE20"})), ledger.CodeNotFound, "")
+		w.rejects(failure(other.RevokeCode(w.Context(), &cofferv1.RevokeCodeRequest{CodeId: w.list("random")[0].GetCodeId()})), ledger.CodeNotFound, "")
+		answered(other.CreateBudget(w.Context(), &cofferv1.CreateBudgetRequest{Budget: "SPRING", Currency: "BRL"}))(w)
+		answered(other.CreateCode(w.Context(), &cofferv1.CreateCodeRequest{Budget: "SPRING", Code: "SAVE20"}))(w)
+		w.expectStock(1, 0, 0, 1, 0)
+	})
+}
+
+// The batch fills its pattern to the limit, so most draws collide, and its commits fail in every way.
+func TestCollisionsAndLostCommitsDoNotEndABatch(t *testing.T) {
+	onCampaign(t, func(w campaign) {
+		answered(w.create("SPRING", "a-22"))(w)
+		answered(w.create("SPRING", "A-00"))(w) // the pattern cannot generate these two
+		answered(w.create("SPRING", "B-22"))(w)
+		w.rejects(w.startGenerate("full", "A-##", 480, nil), ledger.PatternExhausted, "has room for 479 more codes, and 480 were requested")
+		if err := w.startGenerate("full", "A-##", 479, nil); err != nil {
+			w.Fatal(err)
+		}
+		w.rejects(w.startGenerate("second", "a##", 1, nil), ledger.PatternExhausted, "480 are taken") // before any is generated
+		w.rejects(w.startGenerate("full", "A-##", 478, nil), ledger.IdempotencyConflict, "count")
+		w.store.NextCommits(embedded.FaultUnknownLost, embedded.FaultConflict, embedded.FaultUnknownLanded, embedded.FaultUnknownLanded)
+		w.generate("full", "A-##", 479, nil)
+		distinct, form := map[string]bool{}, regexp.MustCompile(`^A-[2-9A-HJKMNP-Z]{2}$`)
+		for _, c := range w.list("full") {
+			if distinct[c.GetCode()] = true; !form.MatchString(c.GetCode()) || c.GetCode() == "A-22" {
+				w.Errorf("generated %s", c.GetCode())
+			}
+		}
+		if len(distinct) != 479 {
+			w.Errorf("%d distinct codes", len(distinct))
+		}
+		w.expectStock(479, 3, 0, 0, 0)
+		w.rejects(w.startGenerate("second", "a##", 1, nil), ledger.PatternExhausted, "room for 0 more")
+		w.generate("long", strings.Repeat("#", coupon.MaxCanonicalBytes), 2, nil)
+	})
+}
+
+func TestBatchFailsIfLaterCodesFillItsPattern(t *testing.T) {
+	onCampaign(t, func(w campaign) {
+		if err := w.startGenerate("short", "#", 3, nil); err != nil {
+			w.Fatal(err)
+		}
+		answered(w.importCodes("taken", 0, 0, strings.Split(coupon.Alphabet[1:], "")...))(w)
+		if b := w.finish("short"); b.GetState() != cofferv1.CodeBatchState_CODE_BATCH_STATE_FAILED || b.GetDone() != 1 || b.GetReason() == "" {
+			w.Errorf("batch: %v", b)
+		}
+	})
+}
+
+func TestImportIsAllOrNothing(t *testing.T) {
+	onCampaign(t, func(w campaign) {
+		w.rejects(failure(w.importCodes("list", 4, 0, "CODE-ONE", "code one")), ledger.DuplicateInBatch, "on line 2 repeats line 1")
+		w.rejects(failure(w.importCodes("list", 4, 2, "CODE-ONE")), ledger.InvalidArgument, "does not continue")
+		w.rejects(failure(w.client.GetCodeBatch(w.Context(), &cofferv1.GetCodeBatchRequest{BatchId: "list"})), ledger.BatchNotFound, "")
+		for _, replayed := range []bool{false, true} {
+			if res := answered(w.importCodes("list", 4, 0, "CODE-ONE", "CODE-TWO"))(w); res.GetReplayed() != replayed || res.GetBatch().GetUploaded() != 2 {
+				w.Errorf("upload: %v", res)
+			}
+		}
+		w.rejects(failure(w.importCodes("list", 4, 0, "CODE-ONE", "OTHER")), ledger.IdempotencyConflict, "line 2")
+		w.rejects(failure(w.importCodes("list", 4, 2, "CODE-THREE", "code-two")), ledger.DuplicateInBatch, "on line 4 repeats line 2")
+		w.pass()
+		w.rejects(failure(w.get("CODE-ONE")), ledger.CodeNotFound, "")
+		w.rejects(failure(w.claim("c-1", "k")), ledger.OutOfStock, "")
+		w.rejects(failure(w.create("SPRING", "CODE-ONE")), ledger.CodeExists, "batch list")
+		if codes := w.list(""); len(codes) != 0 {
+			w.Errorf("an incomplete upload lists %v", codes)
+		}
+		w.store.Clock.Advance(coupon.UploadTimeout)
+		if b := w.finish("list"); b.GetState() != cofferv1.CodeBatchState_CODE_BATCH_STATE_CANCELLED {
+			w.Errorf("batch: %v", b)
+		}
+		w.rejects(failure(w.importCodes("list", 4, 2, "CODE-THREE", "CODE-FOUR")), ledger.CodeIllegalState, "the upload was not completed")
+		answered(w.importCodes("again", 3, 0, "CODE-ONE", "CODE-TWO"))(w)
+		w.store.NextCommits(embedded.FaultUnknownLanded)
+		if res := answered(w.importCodes("again", 3, 2, "CODE-THREE"))(w); res.GetReplayed() || w.finish("again").GetDone() != 3 {
+			w.Errorf("upload: %v", res)
+		}
+		w.expectStock(3, 0, 0, 0, 0)
+		w.expectNotes("code_batch.cancelled list", "code_batch.completed again")
+	})
+}
+
+func TestIssueGivesEachCustomerOneCode(t *testing.T) {
+	onCampaign(t, func(w campaign) {
+		issue := func(offset int64, from, to int) error {
+			req := &cofferv1.IssueCodesRequest{Budget: "SPRING", BatchId: "mail", Count: 260, Offset: offset, Pattern: "M-##", Terms: &cofferv1.CodeTerms{ValidFor: durationpb.New(time.Hour)}}
+			for i := from; i < to; i++ {
+				req.Rows = append(req.Rows, &cofferv1.CodeRow{Customer: fmt.Sprint("c-", i)})
+			}
+			return failure(w.client.IssueCodes(w.Context(), req))
+		}
+		answered(0, issue(0, 0, 200))(w)
+		answered(0, issue(0, 0, 200))(w)
+		w.rejects(issue(200, 199, 259), ledger.DuplicateInBatch, "customer c-199 on line 201 repeats line 200")
+		answered(0, issue(200, 200, 260))(w)
+		w.finish("mail")
+		holders := map[string]bool{}
+		for _, c := range w.list("mail") {
+			holders[c.GetCustomer()] = true
+		}
+		held := answered(w.client.ListCustomerCodes(w.Context(), &cofferv1.ListCustomerCodesRequest{Customer: "c-25"}))(w).GetCoupons()
+		if len(holders) != 260 || len(held) != 1 || !held[0].GetExpireTime().AsTime().Equal(storetest.Start.Add(time.Hour)) {
+			w.Errorf("%d holders; c-25 holds %v", len(holders), held)
+		}
+		w.expectStock(0, 260, 0, 0, 0)
+		w.generate("stock", "", 1, nil)
+		answered(w.claim("c-25", "k"))(w) // an issued code is not a claim
+		if b := w.cancel("mail"); b.GetRevoked() != 260 {
+			w.Errorf("batch: %v", b)
+		}
+		w.expectStock(0, 1, 0, 260, 1)
+	})
+}
+
+// 500 customers send two claims each, one to each of two nodes.
+func TestConcurrentClaimsOnTwoNodes(t *testing.T) {
+	onCampaign(t, func(w campaign) {
+		w.generate("stock", "", 100, nil)
+		nodes := []campaign{w, {newWorld(w.T, w.store.Beside(w.store.Engine, store.Options{Writer: "n2"}))}}
+		results, errs := make([]*cofferv1.ClaimCodeResponse, 1000), make([]error, 1000)
+		var wg sync.WaitGroup
+		for i := range results {
+			wg.Go(func() { results[i], errs[i] = nodes[i%2].claim(fmt.Sprint("c-", i/2), fmt.Sprint("key-", i)) })
+		}
+		wg.Wait()
+		codes, holders, granted := map[string]bool{}, map[string]bool{}, 0
+		for i, err := range errs {
+			if reason := client.ReasonOf(err); err == nil {
+				codes[results[i].GetCoupon().GetCode()], holders[results[i].GetCoupon().GetCustomer()] = true, true
+				granted++
+			} else if reason != ledger.OutOfStock && reason != ledger.ClaimLimit {
+				w.Errorf("claim %d: %v", i, err)
+			}
+		}
+		if granted != 100 || len(codes) != 100 || len(holders) != 100 {
+			w.Errorf("%d claims got %d codes for %d holders", granted, len(codes), len(holders))
+		}
+		w.expectStock(0, 100, 0, 0, 100)
+	})
+}
+
+func TestClaimKeysAndLimits(t *testing.T) {
+	onCampaign(t, func(w campaign) {
+		w.generate("stock", "", 4, &cofferv1.CodeTerms{ClaimsPerCustomer: 2, Payload: `{"percent":20}`})
+		req := &cofferv1.ClaimCodeRequest{Budget: "SPRING", Customer: "c-1", IdempotencyKey: "banner", Eligibility: &cofferv1.Eligibility{RuleVersion: "v3", Inputs: `{"orders":0}`}}
+		w.store.NextCommits(embedded.FaultUnknownLanded)
+		first := answered(w.client.ClaimCode(w.Context(), req))(w)
+		stored := answered(w.get(first.GetCoupon().GetCode()))(w).GetCoupon()
+		if first.GetReplayed() || !proto.Equal(stored, first.GetCoupon()) || !proto.Equal(stored.GetEligibility(), req.GetEligibility()) || stored.GetTerms().GetPayload() != `{"percent":20}` {
+			w.Errorf("claimed %v, stored %v", first, stored)
+		}
+		var got []string
+		many := &cofferv1.ClaimCodesRequest{}
+		for _, c := range []string{"SPRING c-1 banner", "SPRING c-1 mail", "SPRING c-1 mail", "SPRING c-1 third", "NONE c-1 k", "SPRING  k", "SPRING c-2 banner"} {
+			f := strings.Split(c, " ")
+			many.Claims = append(many.Claims, &cofferv1.ClaimCodeRequest{Budget: f[0], Customer: f[1], IdempotencyKey: f[2]})
+		}
+		for _, r := range answered(w.client.Coupons().ClaimCodes(w.Context(), many))(w).GetResults() {
+			got = append(got, fmt.Sprint(r.GetError().GetDetail().GetReason(), " ", r.GetClaim().GetReplayed()))
+		}
+		if want := []string{" true", " false", " true", "CLAIM_LIMIT false", "BUDGET_NOT_FOUND false", "INVALID_ARGUMENT false", " false"}; !slices.Equal(got, want) {
+			w.Errorf("results %q, want %q", got, want)
+		}
+		answered(w.client.FreezeBudget(w.Context(), &cofferv1.FreezeBudgetRequest{Budget: "SPRING", IdempotencyKey: "freeze"}))(w)
+		w.rejects(failure(w.claim("c-3", "banner")), ledger.BudgetFrozenCode, "")
+		w.rejects(failure(w.claim("c-\xff", "banner")), ledger.InvalidArgument, "UTF-8")
+		if again := answered(w.claim("c-1", "banner"))(w); !again.GetReplayed() || !proto.Equal(again.GetCoupon(), stored) {
+			w.Errorf("claimed again: %v", again)
+		}
+		w.expectStock(1, 3, 0, 0, 3)
+		w.expect("SPRING", 100_000, 100_000, 0, 0, 0)
+	})
+}
+
+func TestCodesExpireAfterANotice(t *testing.T) {
+	onCampaign(t, func(w campaign) {
+		w.generate("stock", "", 2, &cofferv1.CodeTerms{
+			EndTime: timestamppb.New(storetest.Start.Add(10 * time.Hour)), ValidFor: durationpb.New(3 * time.Hour), Notice: durationpb.New(time.Hour), Events: true,
+		})
+		w.store.Clock.Advance(time.Hour)
+		claimed := answered(w.claim("c-1", "k"))(w).GetCoupon()
+		subject := claimed.GetCodeId() + " c-1"
+		w.store.Clock.Advance(2*time.Hour - time.Millisecond)
+		w.pass()
+		w.expectNotes("code_batch.completed stock", "code.claimed "+subject)
+		w.store.Clock.Advance(time.Millisecond)
+		w.pass()
+		w.pass()
+		w.expectNotes("code.expiring " + subject)
+		w.store.Clock.Advance(time.Hour)
+		if got := answered(w.get(claimed.GetCode()))(w).GetCoupon(); got.GetState() != cofferv1.CodeState_CODE_STATE_EXPIRED {
+			w.Errorf("before the scanner runs, the code is %v", got)
+		}
+		w.rejects(failure(w.client.RevokeCode(w.Context(), &cofferv1.RevokeCodeRequest{CodeId: claimed.GetCodeId()})), ledger.CodeIllegalState, "is expired")
+		w.pass()
+		w.expectNotes("code.expired " + subject)
+		w.expectStock(1, 0, 1, 0, 1)
+		w.store.Clock.Advance(6 * time.Hour)
+		w.rejects(failure(w.claim("c-2", "k")), ledger.OutOfStock, "")
+		w.pass()
+		w.expectStock(0, 0, 2, 0, 1)
+	})
+}
+
+func TestBadCodeRequestsChangeNothing(t *testing.T) {
+	onCampaign(t, func(w campaign) {
+		answered(w.client.CreateWallet(w.Context(), &cofferv1.CreateWalletRequest{Wallet: "card", Currency: "BRL"}))(w)
+		past, hour := timestamppb.New(storetest.Start), durationpb.New(time.Hour)
+		for words, req := range map[string]*cofferv1.CreateCodeRequest{
+			"must not be empty":      {Code: " - "},
+			"is too long":            {Code: strings.Repeat("A", 65)},
+			"control character":      {Code: "A\x01"},
+			"cannot be combined":     {Code: "A", IdempotencyKey: "k"},
+			"idempotency_key":        {Pattern: coupon.DefaultPattern},
+			"too few placeholders":   {Pattern: "A-####", IdempotencyKey: "k"},
+			"cannot hold a shared":   {Code: "A", Customer: "c", Kind: cofferv1.CodeKind_CODE_KIND_SHARED},
+			"is in the past":         {Code: "A", Terms: &cofferv1.CodeTerms{EndTime: past}},
+			"is not after the start": {Code: "A", Terms: &cofferv1.CodeTerms{StartTime: past, EndTime: past}},
+			"never gets a holder":    {Code: "A", Terms: &cofferv1.CodeTerms{ValidFor: hour}},
+			"never expires":          {Code: "A", Terms: &cofferv1.CodeTerms{Notice: hour}},
+			"only for a shared code": {Code: "A", Customer: "c", Terms: &cofferv1.CodeTerms{Uses: new(int64(0))}},
+		} {
+			req.Budget = "SPRING"
+			w.rejects(failure(w.client.CreateCode(w.Context(), req)), ledger.InvalidArgument, words)
+		}
+		w.rejects(failure(w.create("NONE", "A")), ledger.BudgetNotFound, "")
+		w.rejects(failure(w.client.CreateCode(w.Context(), &cofferv1.CreateCodeRequest{Budget: "SPRING", Code: "A", Kind: cofferv1.CodeKind_CODE_KIND_GIFT_CARD})), ledger.BudgetKindMismatch, "")
+		w.rejects(failure(w.client.GenerateCodes(w.Context(), &cofferv1.GenerateCodesRequest{Budget: "card", BatchId: "b", Count: 1})), ledger.BudgetKindMismatch, "")
+		w.rejects(w.startGenerate("b", "SPRING", 1, nil), ledger.InvalidArgument, "has no placeholder")
+		w.rejects(w.startGenerate("b", "#", 16, nil), ledger.PatternExhausted, "room for 15")
+		w.rejects(failure(w.importCodes("b", 0, 0, "A", "")), ledger.InvalidArgument, "must not be empty (line 2)")
+		w.rejects(failure(w.importCodes("b", 1, 0, "A", "B")), ledger.InvalidArgument, "offset")
+		w.rejects(failure(w.get("")), ledger.InvalidArgument, "must not be empty")
+		w.rejects(failure(w.client.ListCodes(w.Context(), &cofferv1.ListCodesRequest{Budget: "SPRING", BatchId: "b"})), ledger.BatchNotFound, "")
+		for _, rng := range []kv.Range{w.store.Keys.Table(schema.TableCode).All(), w.store.Keys.Table(schema.TableCodeBatch).All(), kv.KeyRange(w.store.Keys.Meta(schema.MetaCodeSecret))} {
+			if rows := w.store.Rows(rng); len(rows) > 0 {
+				w.Errorf("rows were written: %q", rows)
+			}
+		}
+	})
+}
+
+func TestCodesRequireFormat3(t *testing.T) {
+	t.Parallel()
+	w := campaign{newWorld(t, storetest.NewFormat2(t))}
+	w.budget("SPRING", 1, 100, nil)
+	w.rejects(failure(w.create("SPRING", "SAVE20")), ledger.UpgradeRequired, "")
+	w.rejects(w.startGenerate("b", "", 1, nil), ledger.UpgradeRequired, "")
+	w.rejects(failure(w.get("SAVE20")), ledger.CodeNotFound, "")
+	w.store.RaiseFormat()
+	answered(w.create("SPRING", "SAVE20"))(w)
+}
+
+func TestRolesSeeOnlyTheCodesTheyNeed(t *testing.T) {
+	onCampaign(t, func(w campaign) {
+		w.generate("stock", "", 1, nil)
+		answered(w.create("SPRING", "SAVE20"))(w)
+		answered(w.client.CreateWallet(w.Context(), &cofferv1.CreateWalletRequest{Wallet: "card", Currency: "BRL"}))(w)
+		claimed := answered(w.claim("c-1", "k"))(w).GetCoupon()
+		full, masked := claimed.GetCode(), "…"+claimed.GetCode()[10:]
+		for role, want := range map[access.Roles][4]string{ // by ID, in the budget's list, in the customer's list, by text
+			access.Operator: {full, full, full, full},
+			access.Service:  {masked, masked, full, "PERMISSION_DENIED"},
+			access.Auditor:  {masked, masked, masked, "PERMISSION_DENIED"},
+			access.Proposer: {masked, masked, masked, masked},
+		} {
+			token, sum, _ := access.New("t")
+			entry := access.Entry{ID: "t", Tenant: "default", Roles: role, Sum: sum}
+			set := answered(access.Parse([]byte("tokens:\n" + entry.YAML(2))))(w)
+			guarded := newWorld(w.T, w.store, func(d *rpc.Deps) { d.Tokens = func() *access.Set { return set } })
+			c := client.New(guarded.url, client.WithToken(token))
+			w.Cleanup(c.Close)
+			listed := answered(c.ListCodes(w.Context(), &cofferv1.ListCodesRequest{Budget: "SPRING"}))(w).GetCoupons()
+			byText, err := c.GetCode(w.Context(), &cofferv1.GetCodeRequest{Code: full})
+			got := [4]string{
+				answered(c.GetCode(w.Context(), &cofferv1.GetCodeRequest{CodeId: claimed.GetCodeId()}))(w).GetCoupon().GetCode(), listed[1].GetCode(),
+				answered(c.ListCustomerCodes(w.Context(), &cofferv1.ListCustomerCodesRequest{Customer: "c-1"}))(w).GetCoupons()[0].GetCode(),
+				byText.GetCoupon().GetCode() + string(client.ReasonOf(err)),
+			}
+			if got != want || listed[0].GetCode() != "SAVE20" {
+				w.Errorf("%s sees %q and %s, want %q", role, got, listed[0].GetCode(), want)
+			}
+			if role != access.Service {
+				continue
+			}
+			w.rejects(failure(c.CreateCode(w.Context(), &cofferv1.CreateCodeRequest{Budget: "card", Code: full})), ledger.PermissionDenied, "")
+			w.rejects(failure(c.CreateCode(w.Context(), &cofferv1.CreateCodeRequest{Budget: "SPRING", IdempotencyKey: "k"})), ledger.BudgetKindMismatch, "")
+			card := &cofferv1.CreateCodeRequest{Budget: "card", IdempotencyKey: "k"}
+			first, again := answered(c.CreateCode(w.Context(), card))(w).GetCoupon(), answered(c.CreateCode(w.Context(), card))(w)
+			if first.GetKind() != cofferv1.CodeKind_CODE_KIND_GIFT_CARD || first.GetTerms().GetUses() != coupon.Unlimited || !again.GetReplayed() || !proto.Equal(first, again.GetCoupon()) {
+				w.Errorf("created %v, then %v", first, again)
+			}
+		}
+	})
+}
+
+func TestAuditRecountsStockAndClaims(t *testing.T) {
+	onCampaign(t, func(w campaign) {
+		w.generate("stock", "", 3, nil)
+		answered(w.claim("c-1", "k"))(w)
+		keys, inStock := w.store.Keys, &coupon.Code{Budget: ledger.BudgetID{Tenant: "default", Key: "SPRING"}, State: coupon.InStock}
+		entry := w.store.Rows(schema.CodeStock.Prefix(keys, "default").All())[0]
+		w.store.Drop(entry.Key)
+		w.store.Set(schema.CodesInState.Key(keys, inStock), schema.Plus(5))
+		w.store.Drop(schema.CodesClaimed.Key(keys, inStock))
+		found := storetest.Failures(answered(w.store.Auditor().Audit(w.Context(), nil))(w))
+		for _, want := range []string{"missing from the stock index", "counts 5 codes that are IN_STOCK, and has 2", "counts 0 codes that are claimed, and has 1"} {
+			if !strings.Contains(found, want) {
+				w.Errorf("the audit does not say %q: %s", want, found)
+			}
+		}
+		w.store.Set(entry.Key, nil)
+		if r := answered(w.store.Auditor().Recount(w.Context(), nil))(w); r.Wrong != 2 {
+			w.Errorf("recount: %+v", r)
+		}
+	})
+}
