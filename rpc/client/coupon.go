@@ -6,7 +6,11 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/pause"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
+
+// Coupons returns the generated CouponService client, which does not retry.
+func (c *Client) Coupons() cofferv1connect.CouponServiceClient { return c.coupons }
 
 // CreateCode creates a shared code, a unique code or a gift card.
 func (c *Client) CreateCode(ctx context.Context, req *cofferv1.CreateCodeRequest) (*cofferv1.CreateCodeResponse, error) {
