@@ -357,6 +357,47 @@ func TestClaimKeysAndLimits(t *testing.T) {
 	})
 }
 
+// Codes in stock may be printed, so their bearers can use them before anyone claims them.
+func TestUsedCodesAreNeitherClaimedNorRevoked(t *testing.T) {
+	onCampaign(t, func(w campaign) {
+		w.generate("flyers", "", 12, nil)
+		codes := w.list("flyers")
+		for i, c := range codes[:10] {
+			req := reserve("SPRING", fmt.Sprint("o-", i), 100)
+			req.Code = c.GetCode()
+			w.ok(w.client.Reserve(w.Context(), req))
+		}
+		if got := answered(w.claim("c-1", "k"))(w).GetCoupon(); got.GetCodeId() != codes[10].GetCodeId() {
+			w.Errorf("claimed %v", got)
+		}
+		w.expectStock(1, 11, 0, 0, 1)
+		w.rejects(failure(w.client.RevokeCode(w.Context(), &cofferv1.RevokeCodeRequest{Code: codes[0].GetCode()})), ledger.CodeIllegalState, "has been used")
+		w.ok(w.client.Release(w.Context(), &cofferv1.ReleaseRequest{OrderId: "o-1", BenefitKey: "coupon:A"}))
+		if b := w.cancel("flyers"); b.GetRevoked() != 3 { // the released, the claimed and the last code
+			w.Errorf("batch: %v", b)
+		}
+		used := answered(w.client.ListCodes(w.Context(), &cofferv1.ListCodesRequest{Budget: "SPRING", State: cofferv1.CodeState_CODE_STATE_USED}))(w)
+		if len(used.GetCoupons()) != 9 {
+			w.Errorf("used: %v", used)
+		}
+		w.ok(w.client.Commit(w.Context(), commit("o-0")))
+	})
+}
+
+func TestCancelStopsARunningBatch(t *testing.T) {
+	onCampaign(t, func(w campaign) {
+		answered(0, w.startGenerate("large", "", 1_000_000, nil))(w)
+		w.pass()
+		b := w.cancel("large")
+		if b.GetState() != cofferv1.CodeBatchState_CODE_BATCH_STATE_CANCELLED || b.GetDone() == 0 || b.GetRevoked() != b.GetDone() {
+			w.Errorf("batch: %v", b)
+		}
+		answered(0, w.startGenerate("large", "", 1_000_000, nil))(w) // a late duplicate does not restart it
+		w.pass()
+		w.expectStock(0, 0, 0, b.GetDone(), 0)
+	})
+}
+
 func TestCodesExpireAfterANotice(t *testing.T) {
 	onCampaign(t, func(w campaign) {
 		w.generate("stock", "", 2, &cofferv1.CodeTerms{

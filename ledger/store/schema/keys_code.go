@@ -81,7 +81,12 @@ func codeBatch(c *coupon.Code) *string    { return &c.Batch }
 func codeHolder(c *coupon.Code) *string   { return &c.Holder }
 func codeClaimKey(c *coupon.Code) *string { return &c.Claim.Key }
 func codeKind(c *coupon.Code) uint64      { return uint64(c.Kind) }
-func codeState(c *coupon.Code) uint64     { return uint64(c.State) }
+
+// codeState is a field rather than a computed number, because the audit reads it from the keys of counters.
+var codeState = element[coupon.Code]{
+	put: func(k Key, c *coupon.Code) Key { return k.Uint(uint64(c.State)) },
+	get: func(k *KeyReader, c *coupon.Code) { c.State = coupon.State(k.Uint()) }, //nolint:gosec // a state is one byte
+}
 
 func codeLength(c *coupon.Code) uint64 {
 	canonical, _ := coupon.Canonical("", c.Text)
