@@ -45,6 +45,12 @@ func requestInt(op Op, request []byte, field string) (int64, bool) {
 	return v, err == nil
 }
 
+// RequestedAmount returns the amount_minor of the receipt's request, or 0 if it has none.
+func (r *Receipt) RequestedAmount() int64 {
+	amount, _ := requestInt(r.Op, r.Request, "amount_minor")
+	return amount
+}
+
 // Partial reports whether the receipt's COMMIT kept the remainder reserved.
 func (r *Receipt) Partial() bool { return requestField(r.Op, r.Request, "partial") == "true" }
 

@@ -39,7 +39,7 @@ func OfAttempt(k ledger.OrderKey, a *ledger.Attempt) []Case {
 			c.Amount = a.Leg.Amount
 		}
 	}
-	if c.Amount == 0 {
+	if c.Amount == 0 && (!a.ZeroCost() || a.Paid()) {
 		return nil
 	}
 	c.Evidence = fmt.Sprintf(text, money.Text(c.Amount, c.Currency))

@@ -44,7 +44,8 @@ func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, te
 		}
 		return do(ledger.OpReclaim, min(c.Amount, a.Returned()), "reclaim")
 	case LateCommit:
-		return do(ledger.OpReclaim, min(c.Amount, a.Returned()), "reclaim")
+		cmd, text, ok = do(ledger.OpReclaim, min(c.Amount, a.Returned()), "reclaim")
+		return cmd, text, ok || a.ZeroCost() && a.Reclaimable()
 	case ReversedNotRefunded:
 		if r := lastRefund(a); r != nil {
 			cmd, text, ok = do(ledger.OpReinstate, r.Outcome.Amount, "undo the refund of")

@@ -68,8 +68,8 @@ var rules = map[Kind]rule{
 		on: [...]action{
 			ledger.StateNone:           send(ledger.OpRelease), // cancels the attempt before it is reserved
 			ledger.StateReserved:       releaseCancelled,
-			ledger.StateCommitted:      waits(needsRefund),
-			ledger.StatePartlyReversed: waits(needsRefund),
+			ledger.StateCommitted:      cancelPaid,
+			ledger.StatePartlyReversed: cancelPaid,
 			ledger.StateReversed:       noop,
 			ledger.StateReleased:       noop,
 			ledger.StateExpired:        noop,
@@ -310,7 +310,7 @@ func findPayment(s *subject) (step, bool) {
 			"%s: payment %.40q was applied as %s but is now reported as %s", s.name(), s.fact.Ref, s.money(paid), s.money(s.line.Amount))}, true
 	}
 	if s.orderCancelled && s.attempt.State.HoldsMoney() {
-		st.wait, st.reason = true, s.name()+" was paid for after its order had been cancelled: it needs a refund"
+		st = s.awaitRefund(st, " was paid for after its order had been cancelled: it needs a refund")
 	}
 	return st, true
 }
@@ -337,7 +337,7 @@ func findPaymentFailure(s *subject) (step, bool) {
 func findCancellation(s *subject) (step, bool) {
 	st, ok := findRelease(s)
 	if ok && s.attempt.State.HoldsMoney() {
-		st.wait, st.reason = true, s.name()+": "+needsRefund
+		st = s.awaitRefund(st, ": "+needsRefund)
 	}
 	return st, ok
 }

@@ -89,7 +89,7 @@ func attemptWithReceipt(f *Row, res *ledger.Reservation, ops ...ledger.Op) *ledg
 
 // committedAttempt returns the attempt that was committed or reclaimed under the fact's payment ID, or nil.
 func committedAttempt(f *Row, res *ledger.Reservation) *ledger.Attempt {
-	if a := attemptWithReceipt(f, res, ledger.OpCommit, ledger.OpReclaim); a != nil && a.Leg.Committed > 0 {
+	if a := attemptWithReceipt(f, res, ledger.OpCommit, ledger.OpReclaim); a != nil && a.Paid() {
 		return a
 	}
 	return nil
@@ -125,7 +125,7 @@ func (v *View) selectCart(f *Row, cart Cart) Selection {
 			sel.add(res, covered)
 		case covered == nil:
 			added.add(res, cur)
-			undecided = undecided || cur != nil && cur.Leg.Committed == 0
+			undecided = undecided || cur != nil && !cur.Paid()
 		case cur == covered && cart.repriced(res.Key.Benefit, cur):
 			replaced = true
 		case cur == nil || cur == covered:
@@ -134,7 +134,7 @@ func (v *View) selectCart(f *Row, cart Cart) Selection {
 			} else {
 				sel.add(res, covered)
 			}
-		case cur.Leg.Committed > 0, cur.Number == f.Attempt,
+		case cur.Paid(), cur.Number == f.Attempt,
 			cur.Leg.Amount == cart.amount(res.Key.Benefit) && cur.Leg.Bucket.Budget == covered.Leg.Bucket.Budget:
 			sel.add(res, cur) // already committed, named by the fact, or same amount and budget
 		default:

@@ -37,7 +37,7 @@ func (p *planner) subject(f *Row, l Line) *subject {
 		orderCancelled: p.orderCancelled[Line{Benefit: l.Benefit, Attempt: l.Attempt}] || p.orderCancelled[Line{Attempt: l.Attempt}],
 		attempt:        p.benefits[l.Benefit].Attempt(l.Attempt),
 	}
-	s.refunded = (s.attempt == nil || s.attempt.Leg.Committed == 0) && p.refunded(f)
+	s.refunded = (s.attempt == nil || !s.attempt.Paid()) && p.refunded(f)
 	s.skipped = f.Kind == RefundCancelled && f.Source == SourcePayment && slices.ContainsFunc(p.facts, func(r Row) bool {
 		return r.Kind == RefundSucceeded && r.Source == SourcePayment && r.Ref == f.Ref && r.State == Applied
 	})
@@ -62,13 +62,14 @@ func (p *planner) subject(f *Row, l Line) *subject {
 	return s
 }
 
-// unattributed sums a line's commits and reclaims that have no ID, and subtracts the amounts of other payments that
-// were applied without their own command.
+// unattributed sums a line's commits and reclaims that have no ID, and its increases whose ID is no payment's. It
+// subtracts the amounts of other payments that were applied without their own command.
 func (p *planner) unattributed(s *subject) int64 {
 	sum := int64(0)
 	for i := range s.attempt.Receipts {
 		rc := &s.attempt.Receipts[i]
-		if rc.ID == "" && (rc.Op == ledger.OpCommit || rc.Op == ledger.OpReclaim) && !rc.Void {
+		edit := rc.Increases() && !slices.ContainsFunc(p.facts, func(f Row) bool { return f.Ref == rc.ID })
+		if edit || rc.ID == "" && (rc.Op == ledger.OpCommit || rc.Op == ledger.OpReclaim) && !rc.Void {
 			sum += rc.Outcome.Amount
 		}
 	}

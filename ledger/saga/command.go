@@ -31,6 +31,8 @@ type request struct {
 	Wallet      string            `json:"wallet"`
 	Attempt     uint32            `json:"attempt"`
 	AmountMinor amount            `json:"amount_minor"`
+	UpTo        bool              `json:"up_to"`
+	ZeroCost    bool              `json:"zero_cost"`
 	Currency    string            `json:"currency"`
 	TTL         Duration          `json:"ttl"`
 	Attributes  map[string]string `json:"attributes"`
@@ -58,6 +60,15 @@ func (c *Call) Command() (ledger.Command, *ledger.Rejection) {
 	budget := r.Budget
 	if ops.try == ledger.OpCharge {
 		cmd.Key, budget = ledger.JobKey(c.Tenant, r.JobID), r.Wallet
+	}
+	if ops.try != ledger.OpReserve && (r.UpTo || r.ZeroCost) {
+		return cmd, invalid("with", "given", "the fields of "+c.Step.Command, "has up_to or zero_cost, which only reserve supports")
+	}
+	if cmd.Op == ledger.OpReserve && c.Message == Try {
+		cmd.UpTo, cmd.ZeroCost = r.UpTo, r.ZeroCost
+		if budget == "" && r.Wallet != "" {
+			cmd.Wallet, budget = true, r.Wallet
+		}
 	}
 	if cmd.Key.Order == "" {
 		cmd.Key.Order = c.ID

@@ -42,10 +42,20 @@ func limitText(l *cofferv1.Limit) string {
 		}
 		text += article + strings.ToLower(strings.TrimPrefix(l.GetPer().String(), "LIMIT_PERIOD_"))
 	}
+	if anchor := l.GetAnchorTime(); anchor != nil {
+		text += " (counted from " + anchor.AsTime().Format("2006-01-02 15:04 UTC") + ")"
+	}
 	if len(l.GetBy()) == 0 {
 		return text + " in all"
 	}
-	return text + " for each " + strings.Join(l.GetBy(), " and ")
+	text += " for each " + strings.Join(l.GetBy(), " and ")
+	if l.GetFold() {
+		text += ", ignoring case and surrounding spaces"
+	}
+	if l.GetSkipMissing() {
+		text += "; orders without one are exempt"
+	}
+	return text
 }
 
 // limitAmount formats n as money, or as a number of uses if currency is empty.

@@ -27,16 +27,16 @@ func (r *Runner) command(ctx context.Context, c *saga.Call, reply *saga.Reply) {
 		return
 	}
 	if c.Message == saga.Cancel {
-		amount, err := r.resolveStep(ctx, c, cmd)
+		effect, err := r.resolveStep(ctx, c, cmd)
 		if err != nil {
 			setErrorReply(err, reply)
 			return
 		}
-		if amount == 0 {
+		if effect == nil {
 			return // the step had no effect and is now voided
 		}
 		if cmd.Op == ledger.OpReverse {
-			cmd.Amount = amount
+			cmd.Amount, cmd.ZeroCost = effect.Amount, effect.Amount == 0
 		}
 	}
 	res, err := r.do(ctx, cmd)
@@ -77,16 +77,16 @@ func (r *Runner) stillInEffect(ctx context.Context, c *saga.Call, cmd ledger.Com
 
 var errConflict = &ledger.Rejection{Code: ledger.IdempotencyConflict}
 
-// resolveStep returns the amount that a step has reserved or spent. If the step has had no effect, it returns 0 and
+// resolveStep returns the outcome of the command that a step has run. If the step has had no effect, it returns nil and
 // voids the step's key, so that a delayed command cannot take effect.
-func (r *Runner) resolveStep(ctx context.Context, c *saga.Call, cancel ledger.Command) (amount int64, err error) {
+func (r *Runner) resolveStep(ctx context.Context, c *saga.Call, cancel ledger.Command) (*ledger.Outcome, error) {
 	resolve := c.Settle(cancel)
 	prev, err := r.do(ctx, resolve)
 	if resolve.Target.Opens() && errors.Is(err, &ledger.Rejection{Code: ledger.Gone}) {
-		return 0, nil // a running saga's reservations are never archived, so another client made this one
+		return nil, nil // a running saga's reservations are never archived, so another client made this one
 	}
 	if err != nil || prev.Void || prev.Refusal != nil {
-		return 0, err
+		return nil, err
 	}
 	// The step's key is taken, but another client may have reserved the same benefit first. Resending the step's
 	// command changes nothing and shows whose reservation it is.
@@ -94,17 +94,17 @@ func (r *Runner) resolveStep(ctx context.Context, c *saga.Call, cancel ledger.Co
 	try.Message = saga.Try
 	cmd, rej := try.Command()
 	if rej != nil {
-		return 0, rej
+		return nil, rej
 	}
 	if prev, err = r.do(ctx, cmd); errors.Is(err, errConflict) {
-		return 0, nil
+		return nil, nil
 	}
 	if err == nil && r.effects != nil {
 		if e, err := r.effects.StepEffect(ctx, cmd.Key, cmd.Attempt); err != nil || e.Foreign(c) {
-			return 0, err
+			return nil, err
 		}
 	}
-	return prev.Outcome.Amount, err
+	return &prev.Outcome, err
 }
 
 func (r *Runner) do(ctx context.Context, c ledger.Command) (ledger.Result, error) {

@@ -149,11 +149,15 @@ func (a *audit) visitTransition(k *bucketAudit, e *schema.RawEntry) {
 	a.visitMoveEnd(&a.moves, k, e, peer, uint64(e.Kind), e.EventSeq+1)
 }
 
-// visitOverdraft checks that no charge, hold or settlement exceeded the overdraft, unless grants paid for it in full.
-// Reclaims for delivered work are exempt.
+// visitOverdraft checks that no charge, hold, settlement or order exceeded the overdraft, unless grants paid for it in
+// full. Reclaims for delivered work are exempt.
 func (a *audit) visitOverdraft(k *bucketAudit, e *schema.RawEntry) {
 	switch e.Kind {
 	case ledger.EntryCharge, ledger.EntryHold, ledger.EntrySettle:
+	case ledger.EntryReserve, ledger.EntryCommit:
+		if k.budget.Kind != ledger.KindWallet {
+			return // the check of the floor covers it
+		}
 	default:
 		return
 	}

@@ -39,7 +39,7 @@ func (a *audit) addLimitUsage(res *ledger.Reservation) {
 		at := &res.Attempts[i]
 		for j := range at.Uses {
 			u := &at.Uses[j]
-			a.limits.add(a, left, a.s.keys.Count(res.Key.Tenant, u, schema.SubjectOf(u, at)), u.Count(&at.Leg))
+			a.limits.add(a, left, a.s.keys.Count(res.Key.Tenant, u, schema.SubjectOf(u, at)), at.Usage(u))
 		}
 	}
 }

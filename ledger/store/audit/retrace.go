@@ -26,7 +26,7 @@ type trace struct {
 	commitSeq                         uint64
 	expires                           time.Time
 	removed                           bool  // an adjustment took the hold out of the cart
-	amount                            int64 // as of the last adjustment
+	amount                            int64 // as of the reserve or the last adjustment
 	failed                            int64 // refunded because the work failed
 	delivered                         bool  // the charged work was done
 }
@@ -138,17 +138,17 @@ func (t *trace) transition(a *ledger.Attempt, rc *ledger.Receipt) (kind ledger.E
 	}
 	switch kind {
 	case ledger.EntryReserve, ledger.EntryHold:
-		if t.state != ledger.StateNone || amount != a.Leg.Amount || amount <= 0 {
+		if t.state != ledger.StateNone || amount != a.Leg.Amount || amount < 0 || amount == 0 && kind == ledger.EntryHold {
 			violation = fmt.Sprintf("reserves %d of %d in state %s", amount, a.Leg.Amount, t.state)
 		}
-		t.state, t.held = ledger.StateReserved, amount
+		t.state, t.held, t.amount = ledger.StateReserved, amount, amount
 	case ledger.EntryCharge:
 		if t.state != ledger.StateNone || amount != a.Leg.Amount || amount <= 0 {
 			violation = fmt.Sprintf("charges %d of %d in state %s", amount, a.Leg.Amount, t.state)
 		}
 		t.state, t.committed = ledger.StateCommitted, amount
 	case ledger.EntryCommit:
-		violation = t.commit(rc)
+		violation = t.commitBenefit(rc)
 	case ledger.EntrySettle:
 		violation = t.commit(rc)
 		t.delivered = true
@@ -166,8 +166,12 @@ func (t *trace) transition(a *ledger.Attempt, rc *ledger.Receipt) (kind ledger.E
 		}
 		t.endHold(kind)
 	case ledger.EntryReclaim:
-		violation = t.reclaim(rc)
+		violation = t.reclaimBenefit(rc)
 	case ledger.EntryReverse:
+		if amount == 0 && t.committed == 0 && t.state == ledger.StateCommitted { // a zero-cost benefit
+			t.state = ledger.StateReversed
+			break
+		}
 		if (t.state != ledger.StateCommitted && t.state != ledger.StatePartlyReversed) || amount < 0 || (amount == 0 && !rc.ByLines()) || amount > t.committed-t.reversed {
 			violation = fmt.Sprintf("refunds %d of %d in state %s", amount, t.committed-t.reversed, t.state)
 		}

@@ -192,7 +192,7 @@ func (a *audit) checkAttempt(res *ledger.Reservation, at *ledger.Attempt, k *buc
 		return
 	}
 	l := &at.Leg
-	if limit := k.budget.maxOverCommit.Limit(l.Amount); l.Committed-l.Amount > limit {
+	if limit := k.budget.maxOverCommit.Limit(l.Amount); l.Committed-l.Amount-increases(at) > limit {
 		a.report(checkLimits, "reservation %s of tenant %s, attempt %d committed %d of %d; over_commit allows %d more",
 			res.Key, res.Key.Tenant, at.Number, l.Committed, l.Amount, limit)
 	}

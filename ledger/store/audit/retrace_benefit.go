@@ -1,0 +1,46 @@
+package audit
+
+import (
+	"fmt"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// commitBenefit applies the commit of an order's benefit, which may be an increase or cost nothing.
+func (t *trace) commitBenefit(rc *ledger.Receipt) (violation string) {
+	amount := rc.Outcome.Amount
+	switch {
+	case rc.Increases():
+		if (t.state != ledger.StateCommitted && t.state != ledger.StatePartlyReversed) || amount <= 0 {
+			violation = fmt.Sprintf("increases by %d in state %s", amount, t.state)
+		}
+		t.committed += amount
+		t.refund(0) // recompute the state
+	case amount == 0 && t.amount == 0 && t.held == 0 && t.state == ledger.StateReserved:
+		t.state = ledger.StateCommitted
+	default:
+		violation = t.commit(rc)
+	}
+	return violation
+}
+
+// reclaimBenefit applies a reclaim or a late commit, which takes no money if the benefit costs nothing.
+func (t *trace) reclaimBenefit(rc *ledger.Receipt) (violation string) {
+	ended := t.state == ledger.StateExpired || t.state == ledger.StateReleased && !rc.Outcome.Late
+	if rc.Outcome.Amount == 0 && t.amount == 0 && ended {
+		t.state = ledger.StateCommitted
+		return ""
+	}
+	return t.reclaim(rc)
+}
+
+// increases returns the total that was added to an attempt after it was paid. The over-commit policy does not bound
+// it.
+func increases(a *ledger.Attempt) (sum int64) {
+	for i := range a.Receipts {
+		if rc := &a.Receipts[i]; rc.Increases() {
+			sum += rc.Outcome.Amount
+		}
+	}
+	return sum
+}
