@@ -29,7 +29,7 @@ import (
 
 // actors start in this order, one after the other, before any fault is injected.
 var actors = []func(*agent){
-	startOperator, startRegions, startConsumer, startChannel, startShoppers, startWallets, startSagas, startFaults,
+	startOperator, startRegions, startConsumer, startChannel, startShoppers, startOptionShoppers, startWallets, startSagas, startFaults,
 }
 
 const (
@@ -54,6 +54,7 @@ var regressionSeeds = []uint64{57, 91, 123, 178, 209, 226, 235, 274, 297, 318, 3
 // exercised lists the counters that the default run must increment at least once.
 var exercised = []string{
 	"orders", "cart changes", "removed coupons", "late payments", "cancelled, paid and refunded", "refunds first seen in a statement",
+	"benefits cut to what was left", "paid orders that grew",
 	"late successes after a grant expired", "second sagas", "restarts", "leader changes", "archived orders", "cases", "repairs",
 }
 
