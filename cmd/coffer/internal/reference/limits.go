@@ -4,6 +4,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/table"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/payment"
@@ -97,6 +98,12 @@ func workflowLimits(src source) []limitGroup {
 		{"Status queries in a channel's schedule", count(payment.MaxRungs)},
 		{"Status queries per second to a channel", count(payment.MaxRate)},
 		{"Each duration of a channel", duration(payment.MaxWait)},
+	}}, {"Coupon codes", []limit{
+		{"Length of a code, without spaces and dashes", size(coupon.MaxCanonicalBytes)},
+		{"Codes in a batch", count(coupon.MaxBatchCodes)},
+		{"Codes that a customer may claim from one budget", count(coupon.MaxClaimLimit)},
+		{"Time between two calls of an upload", duration(coupon.UploadTimeout)},
+		{"A code's validity after its claim, and its notice", duration(coupon.MaxValidity)},
 	}}, {"Sagas", []limit{
 		{"Steps of a saga", count(saga.MaxSteps)},
 		{"Length of a saga's id", size(saga.MaxID)},
