@@ -229,6 +229,11 @@ func describeReceipt(a *ledger.Attempt, rc *ledger.Receipt) string {
 	if text := describeCharge(a, rc); text != "" {
 		return text + describeGrants(rc, a.Leg.Currency)
 	}
+	return describeBenefit(a, rc) + describeGrants(rc, a.Leg.Currency)
+}
+
+// describeBenefit returns the timeline text for a command on an order that took effect or was rejected.
+func describeBenefit(a *ledger.Attempt, rc *ledger.Receipt) string {
 	o, cur := &rc.Outcome, a.Leg.Currency
 	amount := formatMoney(o.Amount, cur)
 	switch rc.Op {
@@ -250,6 +255,9 @@ func describeReceipt(a *ledger.Attempt, rc *ledger.Receipt) string {
 	case ledger.OpReclaim:
 		return fmt.Sprintf("reclaimed %s%s from available: the order was paid late", amount, WithID(rc))
 	case ledger.OpReverse:
+		if o.Committed == 0 {
+			return fmt.Sprintf("refunded the zero-cost use%s; it no longer counts toward limits", WithID(rc))
+		}
 		if rc.Sink != nil {
 			return fmt.Sprintf("refunded %s%s to bucket %s, because the budget is closed; %s of %s refunded",
 				amount, WithID(rc), *rc.Sink, formatMoney(o.Reversed, cur), formatMoney(o.Committed, cur))
@@ -286,12 +294,21 @@ func describeReserve(a *ledger.Attempt, rc *ledger.Receipt) string {
 	if rc.Rejection != "" {
 		return describeRejection(a, rc, "budget")
 	}
-	return fmt.Sprintf("reserved %s of budget %s for %s, until %s", formatMoney(o.Amount, cur), o.Bucket.Budget, formatDuration(o.Expires.Sub(a.Created)), Until(o))
+	amount := formatMoney(o.Amount, cur)
+	switch {
+	case o.Amount == 0:
+		amount = "a zero-cost use"
+	case rc.UpTo():
+		amount += " (up to " + formatMoney(rc.RequestedAmount(), cur) + ")"
+	}
+	return fmt.Sprintf("reserved %s of budget %s for %s, until %s", amount, o.Bucket.Budget, formatDuration(o.Expires.Sub(a.Created)), Until(o))
 }
 
 func describeCommit(a *ledger.Attempt, rc *ledger.Receipt) string {
 	o, cur := &rc.Outcome, a.Leg.Currency
 	switch {
+	case rc.Increases():
+		return fmt.Sprintf("increased by %s%s; %s committed in total", formatMoney(o.Amount, cur), WithID(rc), formatMoney(o.Committed, cur))
 	case o.Late:
 		return fmt.Sprintf("committed %s%s after expiry: a late commit, taken from available again", formatMoney(o.Amount, cur), WithID(rc))
 	case o.Held > 0:
