@@ -64,7 +64,10 @@ func (r *Receipt) hasFlag(op Op, name string) bool {
 // ZeroCost reports whether the attempt is a use without money. It goes through the same states as any other, with
 // all amounts at zero.
 func (a *Attempt) ZeroCost() bool {
-	return a.State.HasLeg() && a.Leg.Amount == 0 && a.Leg.Committed == 0
+	if !a.State.HasLeg() || a.Leg.Committed != 0 {
+		return false
+	}
+	return a.Leg.Amount == 0 || a.State.spent() && a.LastAdjustment() != nil // a revision raised it, but was never paid
 }
 
 // Paid reports whether any part of the attempt was committed, even at zero cost or if it was refunded later.

@@ -221,7 +221,7 @@ func endHold(v *View, c *Command, a *Attempt, entry EntryType, to State) Decisio
 	held := n.Leg.Held
 	n.Leg.Held = 0
 	n.State = to
-	if n.Leg.Committed > 0 {
+	if n.CommitSeq != 0 {
 		n.State = StateCommitted
 	}
 	if entry == EntryExpire {

@@ -19,6 +19,9 @@
 //	  │ └─ Resolve first ───▶ VOID        (a lost Reserve can never land)
 //	  └─── refused Reserve ─▶ REJECTED    (stays refused)
 //
+// A Reserve may take up to its amount, cost nothing, or be paid by a wallet, and a Commit may increase a paid benefit.
+// These options add no states; see [Command]. Only charges can use a wallet's debt cap.
+//
 // # Charges
 //
 // A charge, called a job in the API, is the unit of usage billing. It is unrelated to the queue tasks of package

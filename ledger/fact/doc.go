@@ -54,6 +54,8 @@
 //	a payment after the order's cancellation was applied  reclaim*, waits for its refund
 //	a payment of 40 after a commit without a payment ID   -, and an exception for the next one
 //
+// No refund comes for a zero-cost benefit, so where a cancellation would wait for one, it reverses the benefit itself.
+//
 // A fact may list the benefits it concerns (lines). Only a line can leave a tombstone, which needs a benefit key.
 // Lines are applied independently, and the fact is applied once all of them are.
 //

@@ -32,6 +32,10 @@ var fieldsOf = map[string][]ledger.Op{
 	"Attributes": {ledger.OpReserve, ledger.OpCharge, ledger.OpHold},
 	"Quote":      {ledger.OpReserve, ledger.OpCommit},
 	"Lines":      {ledger.OpReverse},
+	"UpTo":       {ledger.OpReserve},
+	"Wallet":     {ledger.OpReserve},
+	"ZeroCost":   {ledger.OpReserve, ledger.OpReverse},
+	"Increase":   {ledger.OpCommit},
 	"Target":     {ledger.OpResolve},
 	"By":         {ledger.OpReverse, ledger.OpReinstate, ledger.OpReclaim, ledger.OpRefund},
 	// Commands on budgets are not forwarded.

@@ -231,7 +231,7 @@ func (t *trace) endHold(kind ledger.EntryType) {
 		t.released, t.state = t.held, ledger.StateReleased
 	}
 	t.held = 0
-	if t.committed > 0 {
+	if t.commitSeq != 0 {
 		t.state = ledger.StateCommitted
 	}
 }

@@ -101,13 +101,14 @@ Examples:
 
 // Check requires a budget or wallet, and an amount unless the benefit costs nothing.
 func (o *orderReserve) Check(given map[string]bool) error {
-	switch {
-	case !given["budget"] && !given["wallet"]:
-		return errors.New("--budget is required, or --wallet to pay with store credit or a gift card")
-	case o.ZeroCost:
-		return nil
+	var source, amount error
+	if !given["budget"] && !given["wallet"] {
+		source = errors.New("missing flags: --budget=BUDGET or --wallet=WALLET")
 	}
-	return cli.RequiredAmount{}.Check(given)
+	if !o.ZeroCost {
+		amount = cli.RequiredAmount{}.Check(given)
+	}
+	return errors.Join(source, amount)
 }
 
 // currency returns the currency of the budget or wallet.
