@@ -76,9 +76,10 @@ var domain = rapid.MakeConfig{
 		}),
 	},
 	Fields: map[reflect.Type]map[string]*rapid.Generator[any]{
-		// Budget commands and error causes are not forwarded.
-		reflect.TypeFor[ledger.Result]():    {"Definition": none, "Totals": none, "Grants": none, "Refusal": none},
-		reflect.TypeFor[ledger.Rejection](): {"Cause": none},
+		// Budget commands and error causes are not forwarded. TestForwardWholeOrder covers the recursive types.
+		reflect.TypeFor[ledger.Result]():    {"Definition": none, "Totals": none, "Grants": none, "Refusal": none, "Order": none},
+		reflect.TypeFor[ledger.Rejection](): {"Cause": none, "Refusals": none},
+		reflect.TypeFor[ledger.Command]():   {"Cart": none, "Step": none},
 	},
 }
 
@@ -107,7 +108,7 @@ func same(a, b any) bool { return reflect.DeepEqual(a, b) }
 func TestForwardedCommands(t *testing.T) {
 	commands := rapid.MakeCustom[ledger.Command](domain)
 	for op := range ledger.Op(255) {
-		if !op.Valid() {
+		if !op.Valid() || op.OnOrder() || op == ledger.OpAdjust {
 			continue
 		}
 		t.Run(op.String(), rapid.MakeCheck(func(t *rapid.T) {

@@ -63,6 +63,9 @@ func (f filler) fill(v reflect.Value, path string) {
 }
 
 func (f filler) fillParts(v reflect.Value, path string) {
+	if strings.Contains(path, ".Rejection.Spent") || strings.Contains(path, ".Rejection.Refusals") {
+		return // these types are recursive, and no row stores them
+	}
 	switch v.Kind() {
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
