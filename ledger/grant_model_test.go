@@ -26,6 +26,8 @@ type coins struct {
 	// returned holds the coins that each charge returned to grants, and lost the coins removed by breakage.
 	returned map[string][]coin
 	lost     []coin
+	// grace holds the end of each grant's latest refund grace period.
+	grace map[string]time.Time
 }
 
 func (c coin) expired(now time.Time) bool { return !c.expires.IsZero() && !now.Before(c.expires) }
@@ -126,11 +128,15 @@ func (m *coins) back(job string, n int, now time.Time, grace time.Duration) {
 		default:
 			if !c.expires.IsZero() && !now.Before(c.expires) && grace > 0 {
 				c.expires = now.Add(grace)
+				m.grace[c.grant] = c.expires
 				for i := range m.has { // all spendable coins of a grant expire together
 					if o := &m.has[i]; o.grant == c.grant && now.Before(o.expires) {
 						o.expires = c.expires
 					}
 				}
+			}
+			if !c.expired(now) { // a later refund may have extended the grace period
+				c.expires = Later(c.expires, m.grace[c.grant])
 			}
 			m.has, m.returned[job] = append(m.has, c), append(m.returned[job], c)
 		}
@@ -142,7 +148,7 @@ func (m *coins) back(job string, n int, now time.Time, grace time.Duration) {
 func TestGrantsAgainstCoins(t *testing.T) {
 	accepted := map[Op]int{}
 	rapid.Check(t, func(rt *rapid.T) {
-		p, m := newTestWallet(t), &coins{jobs: map[string][]coin{}, returned: map[string][]coin{}}
+		p, m := newTestWallet(t), &coins{jobs: map[string][]coin{}, returned: map[string][]coin{}, grace: map[string]time.Time{}}
 		p.budget.Policy.RefundGrace = time.Duration(rapid.IntRange(0, 1).Draw(rt, "grace")) * 5 * time.Hour
 		p.budget.Policy.OverCommit = OverCommit{Amount: 1000}
 		over, debt := int(p.budget.Policy.Overdraft), int(p.budget.Policy.DebtCap)

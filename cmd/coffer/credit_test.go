@@ -78,6 +78,24 @@ func TestGrantsOfAWallet(t *testing.T) {
 	checkAudit(t, s.cli(t, "audit"))
 }
 
+func TestPlansAndGrantChanges(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	s.cli(t, "wallet", "create", "acme", "--currency", "CREDIT/2")
+	plan := []string{"wallet", "plan", "set", "acme", "pro", "--amount", "10.50", "--every", "month", "--zone", "Asia/Seoul", "--rollover", "5", "--anchor"}
+	fails(t, exitUsage, "--anchor 2026-02-30 is not a valid date", append(plan, "2026-02-30", "--server", s.url)...)
+	contains(t, s.cli(t, append(plan, "2100-01-03")...), "plan pro set", "10.50", "Asia/Seoul", "5.00", "2100-01-02T15:00:00")
+	s.cli(t, "wallet", "grant", "acme", "--amount", "3", "--key", "trial", "--expires", "2100-01-01T00:00:00Z")
+	contains(t, s.cli(t, "wallet", "extend", "acme", "trial", "--expires", "2101-01-01T00:00:00Z"), "grant trial updated", "2101-01-01")
+	fails(t, exitUsage, "--expires", "wallet", "extend", "acme", "trial", "--server", s.url)
+	s.cli(t, "job", "hold", "j", "--wallet", "acme", "--amount", "1")
+	s.cli(t, "job", "settle", "j", "--amount", "0")
+	contains(t, s.cli(t, "wallet", "void", "acme", "trial", "--dry-run"), "coffer.budget.grant_voided.v1")
+	contains(t, s.cli(t, "wallet", "void", "acme", "trial", "--keep-spent"), "3.00 CREDIT/2 removed")
+	contains(t, s.cli(t, "wallet", "update", "acme", "--overdraft", "0.25", "--over-percent", "5"), "overdraft 0.25 CREDIT/2")
+	checkAudit(t, s.cli(t, "audit"))
+}
+
 func TestRefundByLine(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())

@@ -299,8 +299,8 @@ func TestCodecsRefuse(t *testing.T) {
 	if _, err := schema.DecodeBucket(b.ID, append(bytes.Clone(v), 0)); !errors.Is(err, schema.ErrTrailing) {
 		t.Errorf("one byte too many: %v", err)
 	}
-	v[0] = 4
-	if _, err := schema.DecodeBucket(b.ID, v); err == nil || err.Error() != "value has form 4, this version reads 3" {
+	v[0] = 5
+	if _, err := schema.DecodeBucket(b.ID, v); err == nil || err.Error() != "value has form 5, this version reads 4" {
 		t.Errorf("another form: %v", err)
 	}
 	big := binary.AppendUvarint(binary.AppendUvarint(nil, schema.CodecVersion), schema.MaxDueItems+1)

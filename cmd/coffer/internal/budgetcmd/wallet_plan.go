@@ -3,7 +3,6 @@ package budgetcmd
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
@@ -22,7 +21,7 @@ type planSet struct {
 	Plan               string `arg:"" help:"Name of the plan."`
 	cli.RequiredAmount `embed:""`
 	Every              string    `help:"Length of a period: day, week, month or year." enum:"day,week,month,year" required:"" placeholder:"PERIOD"`
-	Anchor             string    `help:"Start of one period: a date, meaning midnight in --zone, or an RFC 3339 time (default: the plan's current anchor, or now)." placeholder:"DATE"`
+	Anchor             string    `help:"Start of one period: a date or local time in --zone, or an RFC 3339 time (default: the plan's current anchor, or now)." placeholder:"DATE"`
 	Zone               string    `help:"Time zone of the periods (default: UTC)." placeholder:"Asia/Seoul"`
 	Rollover           string    `help:"The most unspent credits that pass to the next period, in major units (default: 0)." type:"decimal" placeholder:"500" range:"0 or more"`
 	Priority           uint32    `help:"Spending order. Lower values are spent first, and all grants before the wallet's general credits." placeholder:"10" range:"0 to 1000"`
@@ -45,9 +44,9 @@ Example:
 
 // Run executes "coffer wallet plan set".
 func (p *planSet) Run(c *cli.Context) error {
-	anchor, err := p.anchor()
+	anchor, err := cli.LocalTime("--anchor", p.Anchor, p.Zone)
 	if err != nil {
-		return cli.Usage(err)
+		return err
 	}
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		w, err := currentWallet(ctx, s, p.Wallet)
@@ -67,23 +66,6 @@ func (p *planSet) Run(c *cli.Context) error {
 		}
 		return sendChange(ctx, c, s, &p.changeFlags, s.SetPlan, req, func(*cofferv1.SetPlanResponse) string { return "plan " + p.Plan + " set" })
 	})
-}
-
-// anchor returns the time that --anchor names, or zero if the flag is not set.
-func (p *planSet) anchor() (time.Time, error) {
-	zone, err := time.LoadLocation(p.Zone)
-	if err != nil {
-		return time.Time{}, fmt.Errorf("--zone %.40q is unknown (allowed: a name of the time zone database, such as Asia/Seoul)", p.Zone)
-	}
-	if p.Anchor == "" {
-		return time.Time{}, nil
-	}
-	for _, layout := range []string{time.DateOnly, time.RFC3339} {
-		if t, err := time.ParseInLocation(layout, p.Anchor, zone); err == nil {
-			return t, nil
-		}
-	}
-	return time.Time{}, fmt.Errorf("--anchor %.40q is not a valid day (allowed: a date such as 2026-01-31, or an RFC 3339 time)", p.Anchor)
 }
 
 type planEnd struct {
