@@ -20,7 +20,7 @@ func TestApprovals(t *testing.T) {
 	s.may(t, ana, "budget", "fund", "SPRING", "--amount", "1000.00", "--key", "k")
 	contains(t, s.may(t, ana, "approval", "policy", "get"), "no rules: only requests from proposers require approval")
 	contains(t, s.may(t, ana, "approval", "policy", "set", "refund", "--above", "100.00", "--currency", "BRL"), "refund above 100.00 BRL: 1 approval (approver or operator), within 72h0m0s")
-	s.mayNot(t, ana, "APPROVAL_REQUIRED: request policy waits", "approval", "policy", "remove", "refund")
+	s.mayNot(t, ana, "APPROVAL_REQUIRED: request policy is pending", "approval", "policy", "remove", "refund")
 	contains(t, s.may(t, ben, "approval", "get", "policy"), "none: only requests from proposers will require approval")
 	contains(t, s.may(t, ben, "approval", "reject", "policy", "--seen", "1", "--reason", "we agreed on it"), "REJECTED", "rejected by ben (we agreed on it)")
 

@@ -122,7 +122,7 @@ func TestReverseAll(t *testing.T) {
 	for _, amount := range [][]string{{"--amount", "20.00"}, {"--minor", "2000"}} {
 		fails(t, exitFailed, "amount 20.00 BRL exceeds the committed amount not yet refunded (allowed: 12.50 BRL)", at(append([]string{"r-1"}, amount...)...)...)
 	}
-	fails(t, exitFailed, "amount_minor 2000 is above", at("r-1", "--minor", "2000", "--json")...)
+	fails(t, exitFailed, "amount_minor 2000 exceeds", at("r-1", "--minor", "2000", "--json")...)
 	must(t, at("r-1", "--amount", "2.50")...)
 	contains(t, must(t, at("r-2", "--all")...), "REVERSED", "10.00", "12.50")
 	contains(t, must(t, at("r-2", "--all")...), "already done", "10.00")

@@ -128,7 +128,7 @@ func TestFactCommands(t *testing.T) {
 	}
 	contains(t, s.cli(t, refund...), "already submitted; showing the current fact", "APPLIED", "REVERSE", "3.00 BRL")
 	fails(t, exitFailed, "IDEMPOTENCY_CONFLICT", "fact", "submit", "shop", "e-2", "refund-succeeded", "o-1", "--reference", "r-1", "--line", "coupon:A=301", "--server", s.url)
-	fails(t, exitFailed, "facts[0].lines 0 are missing", "fact", "submit", "shop", "e-3", "refund-succeeded", "o-1", "--reference", "r-1", "--server", s.url)
+	fails(t, exitFailed, "facts[0].lines 0 is below the minimum count", "fact", "submit", "shop", "e-3", "refund-succeeded", "o-1", "--reference", "r-1", "--server", s.url)
 	fails(t, exitUsage, "--line is \"coupon:A=x\"", "fact", "submit", "shop", "e-3", "refund-succeeded", "o-1", "--line", "coupon:A=x")
 	s.cli(t, "fact", "submit", "shop", "e-4", "order-cancelled", "o-2", "--line", "coupon:A")
 	contains(t, s.cli(t, "fact", "submit", "shop", "e-5", "payment-succeeded", "o-2", "--reference", "p-2", "--line", "coupon:A"), "EXCEPTION", "had been cancelled before it was reserved")

@@ -157,7 +157,7 @@ func TestStoreCheckExplains(t *testing.T) {
 		place   func(t *testing.T) string
 	}{
 		{"NOT_A_STORE", "there is no store to read", "specify a store directory", func(t *testing.T) string { return filepath.Join(t.TempDir(), "none") }},
-		{"NOT_A_STORE", `it holds "letter"`, "choose an empty or absent directory", func(t *testing.T) string {
+		{"NOT_A_STORE", `it contains "letter"`, "choose an empty or absent directory", func(t *testing.T) string {
 			dir := t.TempDir()
 			return dir + with(t, filepath.Join(dir, "letter"), "hello")
 		}},

@@ -128,7 +128,7 @@ func TestStuckSaga(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := newBrowser(t, serve(t, w.node(t)))
-	b.open("cases").has(t, "Saga stuck", "o-9/payment", "The cancel was given up: the card has expired")
+	b.open("cases").has(t, "Saga stuck", "o-9/payment", "The cancel was abandoned: the card has expired")
 	b.open("case?id=SAGA_STUCK/o-9/payment").has(t, `href="saga?id=o-9"`, "The saga")
 	b.open("saga?id=o-9").has(t, "Settle…")
 	b.fill(b.open("settle-saga?id=o-9&step=payment"), "reason", "paid back by hand").has(t, "The step is settled.", "Payment is undone: paid back by hand", "All steps are undone")
