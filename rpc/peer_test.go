@@ -76,7 +76,7 @@ func TestPeerClient(t *testing.T) {
 		t.Errorf("reply %+v, want %+v", got[1].Err, want)
 	}
 	many := make([]ledger.Command, maxForwarded+1)
-	if _, err := p.Forward(t.Context(), url, 5, many); err == nil || !strings.Contains(err.Error(), "too many") {
+	if _, err := p.Forward(t.Context(), url, 5, many); err == nil || !strings.Contains(err.Error(), "exceeds the maximum count") {
 		t.Errorf("%d commands: %v", len(many), err)
 	}
 	// A server without peers has no such service, and the API does not list it.

@@ -29,7 +29,7 @@ func TestUsage(t *testing.T) {
 		{"budget fund X --amount 0.00 --currency BRL", "--amount is 0.00 (allowed: more than 0)"},
 		{"order reserve o b --budget X --amount 1e3 --currency BRL", `--amount is "1e3" (allowed: more than 0, as a decimal number, such as 12.34)`},
 		{"order reserve o b --amount 1", "missing flags: --budget"},
-		{"order commit o b --partial", "no amount"},
+		{"order commit o b --partial", "a positive amount is required"},
 		{"order resolve o b --op expire", `--op is "expire" (allowed: reserve, commit, `},
 		{"order extend o b", "missing flags: --ttl"},
 		{"ledger replay X --cutoff yesterday", `--cutoff is "yesterday" (allowed: RFC 3339, such as 2026-05-01T00:00:00Z)`},
@@ -322,7 +322,7 @@ func TestSeveralWithoutIDs(t *testing.T) {
 	}
 	contains(t, s.cli(t, "order", "get", "o", "b"), "12.00", "8.00")
 	s.cli(t, "order", "extend", "o", "b", "--ttl", "1h")
-	contains(t, s.cli(t, "order", "extend", "o", "b", "--ttl", "1h"), "the same extension again", "--operation")
+	contains(t, s.cli(t, "order", "extend", "o", "b", "--ttl", "1h"), "a duplicate extension", "--operation")
 	fails(t, exitFailed, "for another extension, give each its own --operation", "order", "extend", "o", "b", "--ttl", "2h", "--server", s.url)
 
 	s.cli(t, "wallet", "create", "w", "--currency", "CREDIT")
@@ -330,7 +330,7 @@ func TestSeveralWithoutIDs(t *testing.T) {
 	s.cli(t, "job", "hold", "j", "--wallet", "w", "--amount", "10")
 	settle := []string{"job", "settle", "j", "--amount", "3", "--partial"}
 	s.cli(t, settle...)
-	contains(t, s.cli(t, settle...), "the same settlement again", "--operation")
+	contains(t, s.cli(t, settle...), "a duplicate settlement", "--operation")
 	contains(t, s.cli(t, append(settle, "--operation", "s2")...), "4", "6") // held, charged
 	checkAudit(t, s.cli(t, "audit"))
 }

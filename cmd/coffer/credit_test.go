@@ -60,7 +60,7 @@ func TestGrantsOfAWallet(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	s.cli(t, "wallet", "create", "acme", "--currency", "CREDIT", "--refund-grace", "72h")
-	contains(t, s.cli(t, "wallet", "grants", "acme"), "wallet acme has no grants; its 0 CREDIT are its own")
+	contains(t, s.cli(t, "wallet", "grants", "acme"), "wallet acme has no grants; its 0 CREDIT are general credits")
 	gift := []string{"wallet", "grant", "acme", "--amount", "100", "--key", "invoice-1", "--expires-in", "720h", "--priority", "10", "--for", "gpu"}
 	contains(t, s.cli(t, gift...), "wallet acme granted 100 CREDIT")
 	contains(t, s.cli(t, gift...), "already done")
@@ -70,7 +70,7 @@ func TestGrantsOfAWallet(t *testing.T) {
 	s.cli(t, "wallet", "grant", "acme", "--amount", "50", "--key", "topup")
 	fails(t, exitFailed, "(allowed: 50 CREDIT)", "job", "charge", "cpu", "--wallet", "acme", "--amount", "51", "--server", s.url)
 	s.cli(t, "job", "charge", "j", "--wallet", "acme", "--amount", "120", "--attribute", "kind=gpu")
-	contains(t, s.cli(t, "wallet", "get", "acme"), "invoice-1", "gpu", "(its own)", "refunds to expired grants last 3 days")
+	contains(t, s.cli(t, "wallet", "get", "acme"), "invoice-1", "gpu", "(general)", "refunds to expired grants last 3 days")
 	contains(t, s.cli(t, "wallet", "statement", "acme"), "grants", "invoice-1 -100")
 	contains(t, s.cli(t, "job", "explain", "j"), "charged 120 CREDIT to wallet acme: 100 CREDIT of grant invoice-1")
 	contains(t, s.cli(t, "queue", "enqueue", "render", "j", "--charge", "j", "--max-attempts", "1"), "READY")

@@ -86,7 +86,7 @@ func TestEventCommands(t *testing.T) {
 	contains(t, s.cli(t, "events", "sinks", "pause", "shop", "--reason", "maintenance"), "PAUSED", "maintenance")
 	contains(t, s.cli(t, "events", "sinks", "resume", "shop"), "RUNNING")
 	fails(t, exitUsage, "specify one of --beginning, --since, --after and --now", "events", "sinks", "rewind", "shop", "--server", s.url)
-	contains(t, s.cli(t, "events", "sinks", "rewind", "shop", "--since", "1h"), "sink shop was moved")
+	contains(t, s.cli(t, "events", "sinks", "rewind", "shop", "--since", "1h"), "sink shop was repositioned")
 	file := filepath.Join(t.TempDir(), "config.json")
 	config := `{"webhook":{"url":"` + hook.URL + `","insecure":true,"keys":[{"id":"1","secret":"***"}],"timeout":"3s"}}`
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {

@@ -20,9 +20,9 @@ func TestEmptyFlags(t *testing.T) {
 		words string
 		args  []string
 	}{
-		{"--store is empty; name a directory, or omit the flag to use the server", []string{"audit", "--store", ""}},
-		{"--store is empty; name a directory, or omit the flag to use the server", []string{"audit", "--store="}},
-		{"--store is empty; name a directory, or omit the flag to use the server", []string{"expiry", "rebuild", "--store", ""}},
+		{"--store is empty; specify a directory, or omit the flag to use the server", []string{"audit", "--store", ""}},
+		{"--store is empty; specify a directory, or omit the flag to use the server", []string{"audit", "--store="}},
+		{"--store is empty; specify a directory, or omit the flag to use the server", []string{"expiry", "rebuild", "--store", ""}},
 		{"--store is empty", []string{"serve", "--store", ""}},
 		{"--store is empty", []string{"demo", "--store", ""}},
 		{"--listen is empty", []string{"serve", "--listen", ""}},

@@ -54,7 +54,7 @@ func CommandOf(tenant string, m *cofferv1.Command) (ledger.Command, *ledger.Reje
 	default:
 		return ledger.Command{}, &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: "command", Value: "unset",
-			Limit: "reserve, commit, extend, release, reclaim, reverse, reinstate, resolve, hold_order, commit_order, release_order, charge, refund, reclaim_charge, hold, settle or release_hold", Message: "names no command",
+			Limit: "reserve, commit, extend, release, reclaim, reverse, reinstate, resolve, hold_order, commit_order, release_order, charge, refund, reclaim_charge, hold, settle or release_hold", Message: "must specify a command",
 		}
 	}
 }

@@ -52,7 +52,7 @@ func TestDecimalCommas(t *testing.T) {
 		t.Errorf("%v %v", got, err)
 	}
 	for amount, words := range map[string]string{
-		"1.000": `line 3, column 4: amount "1.000" has 3 decimals`, "9,00": "--decimal-comma", "1.355,90": "is not an amount", "": "is not an amount",
+		"1.000": `line 3, column 4: amount "1.000" has 3 decimals`, "9,00": "--decimal-comma", "1.355,90": "does not use a decimal point", "": "is not an amount",
 	} {
 		if _, _, err := read(t, "ref;amount;cur;day\np1;9.00;BRL;2026-03-01\np2;"+amount+";BRL;2026-03-01\n", plain); err == nil || !strings.Contains(err.Error(), words) {
 			t.Errorf("%q: %v, want %s", amount, err, words)
@@ -184,7 +184,7 @@ func TestCutOff(t *testing.T) {
 	single := `<TxDtls><Refs><EndToEndId>p3</EndToEndId></Refs></TxDtls>`
 	whole := fmt.Sprintf(camtHead, "08", "130.00") + entry("e1", "30.00", "CRDT", "<Sts><Cd>BOOK</Cd></Sts>", single) + camtTail
 	for n := len(whole) - 1; n > 200; n -= 37 {
-		if _, _, err := read(t, whole[:n], Layout{}); err == nil || !strings.Contains(err.Error(), "cut off") {
+		if _, _, err := read(t, whole[:n], Layout{}); err == nil || !strings.Contains(err.Error(), "is truncated") {
 			t.Errorf("cut to %d bytes: %v", n, err)
 		}
 	}

@@ -86,7 +86,7 @@ func (w *walletCreate) Run(c *cli.Context) error {
 		return c.PrintMessage(res)
 	}
 	if res.Replayed { // the replayed response has the balances at creation, so omit them
-		c.Sayf("wallet %s created\nalready done; \"coffer wallet get %s\" shows what it has now\n", w.Wallet, w.Wallet)
+		c.Sayf("wallet %s created\nalready done; \"coffer wallet get %s\" shows its current balance\n", w.Wallet, w.Wallet)
 		return nil
 	}
 	c.Printf("wallet %s created\n\n", w.Wallet)

@@ -55,7 +55,7 @@ func (w *walletGrants) Run(c *cli.Context) error {
 		return c.PrintMessage(res)
 	}
 	if len(res.GetGrants()) == 0 {
-		c.Printf("wallet %s has no grants; its %s are its own\n", w.Wallet, terminal.Money(res.GetBalanceMinor(), res.GetCurrency()))
+		c.Printf("wallet %s has no grants; its %s are general credits\n", w.Wallet, terminal.Money(res.GetBalanceMinor(), res.GetCurrency()))
 	} else {
 		grantTable(c, res)
 	}
@@ -71,7 +71,7 @@ func grantTable(c *cli.Context, w *cofferv1.Wallet) {
 		own -= g.GetLeftMinor()
 		t.Row(g.GetGrant(), terminal.Major(g.GetLeftMinor(), cur), g.GetPriority(), terminal.Clock(g.GetExpireTime()), strings.Join(g.GetKinds(), ", "), g.GetEntrySeq())
 	}
-	t.Row("(its own)", terminal.Major(own, cur), "", "", "", "")
+	t.Row("(general)", terminal.Major(own, cur), "", "", "", "")
 	t.Print()
 }
 

@@ -216,7 +216,7 @@ type costFlags struct {
 // Check requires --amount or --minor.
 func (costFlags) Check(given map[string]bool) error {
 	if !given["amount"] && !given["minor"] {
-		return errors.New("no amount; give --amount 12.34 or --minor 1234")
+		return errors.New("an amount is required; pass --amount 12.34 or --minor 1234")
 	}
 	return nil
 }

@@ -108,9 +108,9 @@ func TestRefusalsNameTheCause(t *testing.T) {
 	for words, content := range map[string]string{
 		"it is empty":                     " \n,\n",
 		"Excel workbook (xlsx)":           zipped("[Content_Types].xml", "", "xl/workbook.xml", ""),
-		"holds 2 files":                   zipped("a.csv", cleanFile, "b.csv", cleanFile),
+		"contains 2 files":                zipped("a.csv", cleanFile, "b.csv", cleanFile),
 		"not a complete zip":              zipped("a.csv", cleanFile)[:60],
-		"cut off":                         gzipped(cleanFile)[:30],
+		"is truncated":                    gzipped(cleanFile)[:30],
 		"PDF":                             "%PDF-1.7",
 		"MT940":                           ":20:a\n:25:b\n",
 		"JSON":                            `[{"order_id": 1}]`,
