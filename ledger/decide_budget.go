@@ -49,6 +49,8 @@ type BudgetReceipt struct {
 	// Removed is the amount that a VOID_GRANT took. Voided is set on the receipt of a FUND once its grant is void.
 	Removed int64
 	Voided  bool
+	// Actor is the sender of the command; see [Entry.Actor].
+	Actor string
 }
 
 // BucketEntry is an entry and the bucket it goes to.

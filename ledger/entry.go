@@ -105,6 +105,9 @@ type Entry struct {
 	// CodeID is the ID of the coupon code that the attempt redeems, if any. Digest omits it, because consumers of earlier
 	// releases recompute the digest.
 	CodeID string
+	// Actor is the [Caller.Person] of the command that wrote the entry. It is empty for automatic changes, and in a store
+	// below format 3. Digest omits it too; the block's hash covers both.
+	Actor string
 }
 
 // Digest returns the hex SHA-256 fingerprint of the entry in the given bucket. Events carry it so that consumers can

@@ -72,7 +72,7 @@ func (n *Node) handler(p *components, exec rpc.Executor, reg *prometheus.Registr
 		Queue: p.ledger.Jobs, Facts: p.facts, FactLists: p.ledger.Jobs, Coupons: p.ledger.Coupons, Sagas: p.sagas, SagaLists: p.ledger.Jobs, Approvals: p.ledger.Approvals,
 		Payments: p.payments, PaymentStore: p.ledger.Jobs, Reports: p.ledger.Reports(), Leaving: n.leaving,
 		Cluster: clusterView{n, p}, Snapshot: n.snapshot(p.engine), Peers: n.peerService(p), Tokens: p.tokenSource(), Sessions: p.ledger.Cluster,
-		Events: p.ledger.Outbox, EventSignals: p.signals, Sinks: p.ledger.Outbox, SinkDrivers: p.drivers,
+		Events: p.ledger.Outbox, EventSignals: p.signals, EventAttributes: p.ledger.Outbox.AddAttributes, Sinks: p.ledger.Outbox, SinkDrivers: p.drivers,
 		Status:     func(ctx context.Context) rpc.Status { return n.status(ctx, p) },
 		Ready:      func() bool { return n.ready(context.Background(), p) == nil },
 		Called:     recordAuth,

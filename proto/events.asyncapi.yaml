@@ -298,6 +298,18 @@ components:
         correlation_id:
           description: The command's correlation id.
           type: string
+        actor:
+          description: The token holder who sent the command. Absent for automatic changes, and if the server has no tokens.
+          type: string
+        order:
+          description: The attributes of the order or charge, as in {"attributes":{"customer":"c-17"}}. Present only if the sink asks for them.
+          type: object
+          required: [attributes]
+          properties:
+            attributes:
+              type: object
+              additionalProperties:
+                type: string
         peer:
           description: The other bucket of a move or, for a reshard, the last active bucket.
           $ref: '#/components/schemas/Peer'

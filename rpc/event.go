@@ -43,13 +43,15 @@ type EventSignals interface {
 type eventService struct {
 	events Events
 	feeds  *feeds
+	// addAttributes is nil if the server cannot read attributes.
+	addAttributes func(context.Context, []*event.Event) error
 	// draining is closed when the node drains, which ends the streams.
 	draining <-chan struct{}
 }
 
 // filterOf converts and validates an event filter for the call's tenant.
 func filterOf(ctx context.Context, m *cofferv1.EventFilter) (event.Filter, *ledger.Rejection) {
-	f := event.Filter{Tenant: tenantOf(ctx), Types: m.GetTypes(), Internal: m.GetInternal()}
+	f := event.Filter{Tenant: tenantOf(ctx), Types: m.GetTypes(), Internal: m.GetInternal(), Attributes: m.GetAttributes()}
 	for _, b := range m.GetBudgets() {
 		f.Budgets = append(f.Budgets, ledger.ParseBudget(f.Tenant, b))
 	}
@@ -96,6 +98,9 @@ func (s *eventService) Subscribe(ctx context.Context, m *cofferv1.SubscribeReque
 	f, r := filterOf(ctx, m.GetFilter())
 	if r != nil {
 		return r
+	}
+	if f.Attributes && s.addAttributes == nil {
+		return ledger.Invalid("filter.attributes", "true", "false", "is not supported by this server")
 	}
 	from, r := startOf(m.GetStart())
 	if r != nil {
@@ -193,7 +198,14 @@ func (s *subscription) deliver(ctx context.Context, partition int) error {
 		return err
 	}
 	defer s.feed.release(page)
-	for events := range slices.Chunk(page.Events, eventsPerSlot) {
+	all := page.Events
+	if s.filter.Attributes { // the page is shared with other streams
+		all = slices.DeleteFunc(slices.Clone(all), func(e *event.Event) bool { return !s.filter.Wants(e) })
+		if err := s.service.addAttributes(ctx, all); err != nil {
+			return err
+		}
+	}
+	for events := range slices.Chunk(all, eventsPerSlot) {
 		end, err := s.feed.acquireSlot(ctx)
 		if err != nil {
 			return err

@@ -37,6 +37,8 @@ func (s *reportService) Export(ctx context.Context, m *cofferv1.ExportRequest, s
 		return export(ctx, f, "report", s.rollForwardRows)
 	case cofferv1.ExportDataset_EXPORT_DATASET_CODES:
 		return export(ctx, f, "codes", s.codeRows)
+	case cofferv1.ExportDataset_EXPORT_DATASET_ACTIVITY:
+		return export(ctx, f, "activity", s.activityRows)
 	default:
 		return export(ctx, f, "entries", s.entryRows)
 	}

@@ -34,6 +34,7 @@ type entryRow struct {
 	Cause          string `parquet:"cause,optional"`
 	CorrelationID  string `parquet:"correlation_id,optional"`
 	CodeID         string `parquet:"code_id,optional"`
+	Actor          string `parquet:"actor,dict,optional"`
 }
 
 func decimals(currency string) int32 { return int32(ledger.Digits(currency)) }
@@ -57,7 +58,7 @@ func (s *reportService) entryRows(ctx context.Context, q reports.Query, write fu
 		return eachEntry(l, func(at int64, e *ledger.Entry) error {
 			d := &e.Delta
 			row.Time, row.Seq, row.Type, row.Cause, row.CorrelationID = at, int64(e.Seq), e.Type.String(), e.Cause, e.Correlation
-			row.OrderID, row.BenefitKey, row.Attempt, row.CodeID = e.Order, e.Benefit, int64(e.Attempt), e.CodeID
+			row.OrderID, row.BenefitKey, row.Attempt, row.CodeID, row.Actor = e.Order, e.Benefit, int64(e.Attempt), e.CodeID, e.Actor
 			row.FundedMinor, row.AvailableMinor, row.ReservedMinor, row.CommittedMinor, row.ReversedMinor = d.Funded, d.Available, d.Reserved, d.Committed, d.Reversed
 			return write(&row)
 		})
@@ -76,6 +77,7 @@ type statementRow struct {
 	AmountMinor   int64  `parquet:"amount_minor"`
 	BalanceMinor  int64  `parquet:"balance_minor"`
 	ReservedMinor int64  `parquet:"reserved_minor"`
+	Actor         string `parquet:"actor,dict,optional"`
 }
 
 func (s *reportService) statementRows(ctx context.Context, q reports.Query, write func(*statementRow) error) error {
@@ -87,7 +89,7 @@ func (s *reportService) statementRows(ctx context.Context, q reports.Query, writ
 		b := l.Budget
 		row := statementRow{Wallet: b.ID.String(), Currency: b.Currency, Decimals: decimals(b.Currency)}
 		line := func(at int64, kind string, e *ledger.Entry) error {
-			row.Time, row.Seq, row.Type, row.OrderID, row.Cause = at, int64(e.Seq), kind, e.Order, e.Cause
+			row.Time, row.Seq, row.Type, row.OrderID, row.Cause, row.Actor = at, int64(e.Seq), kind, e.Order, e.Cause, e.Actor
 			row.AmountMinor, row.BalanceMinor, row.ReservedMinor = e.Delta.Available+e.Delta.Reserved, e.After.Available+e.After.Reserved, e.After.Reserved
 			return write(&row)
 		}

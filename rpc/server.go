@@ -20,6 +20,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
+	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -114,7 +115,7 @@ type Deps struct {
 	Coupons *coupons.Store
 	// Approvals serves ApprovalService.
 	Approvals Approvals
-	// Reports serves ReportService. Nil disables the service.
+	// Reports serves ReportService and, with Tokens, records administrative calls. Nil disables both.
 	Reports *reports.Reports
 	// Cluster serves GetCluster, DrainNode and GoLive. It is nil for a standalone node.
 	Cluster Cluster
@@ -135,6 +136,8 @@ type Deps struct {
 	EventSignals EventSignals
 	Sinks        Sinks
 	SinkDrivers  SinkDrivers
+	// EventAttributes adds order attributes for streams that ask for them; see outbox.Outbox.AddAttributes. It may be nil.
+	EventAttributes func(context.Context, []*event.Event) error
 	// Leaving is closed when the node drains, which ends long-lived streams.
 	Leaving <-chan struct{}
 	// Status serves GetStatus.
@@ -215,6 +218,9 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 		newCallLimits(cfg, deps.Registerer).interceptor,
 		validateInterceptor(rules, cfg.MaxMessageBytes),
 	}
+	if deps.Tokens != nil && deps.Reports != nil {
+		interceptors = append(interceptors, activityInterceptor(deps.Reports, deps.Log))
+	}
 	if deps.Tracer != nil {
 		interceptors = slices.Insert(interceptors, 0, traceInterceptor(deps.Tracer, trusts))
 	}
@@ -245,7 +251,7 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	}
 	if deps.Events != nil && deps.EventSignals != nil {
 		cofferv1connect.RegisterEventServiceHandler(s.rpc, &eventService{
-			events: deps.Events, draining: deps.Leaving, feeds: &feeds{
+			events: deps.Events, addAttributes: deps.EventAttributes, draining: deps.Leaving, feeds: &feeds{
 				events: deps.Events, signals: deps.EventSignals,
 				memory: newMemoryLimit(promauto.With(deps.Registerer), "event", "bytes of events", cfg.MaxEventMemory, memoryFraction(8)),
 			},

@@ -78,7 +78,7 @@ func (s *sinkService) sinkOf(k *schema.Sink) (*cofferv1.Sink, error) {
 	if err := (protojson.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(raw, config); err != nil { // the oneof replaces the kind field
 		return nil, fmt.Errorf("show sink configuration: %w", err)
 	}
-	f := &cofferv1.EventFilter{Types: k.Filter.Types, Internal: k.Filter.Internal}
+	f := &cofferv1.EventFilter{Types: k.Filter.Types, Internal: k.Filter.Internal, Attributes: k.Filter.Attributes}
 	for _, b := range k.Filter.Budgets {
 		f.Budgets = append(f.Budgets, b.String())
 	}

@@ -22,6 +22,13 @@ type Event struct {
 	Time   time.Time
 	Writer string
 	Entry  ledger.Entry
+	// Order is nil unless the sink or stream asks for attributes and the event's order or charge has some.
+	Order *Order
+}
+
+// Order holds data of an event's order or charge that is not part of the entry. The digest does not cover it.
+type Order struct {
+	Attributes map[string]string `json:"attributes"`
 }
 
 // DefaultSource is the Source of an installation that has none configured.

@@ -22,6 +22,8 @@ type Filter struct {
 	Types []string
 	// Internal includes control plane events.
 	Internal bool
+	// Attributes adds the order's attributes to each event; see [Event.Order].
+	Attributes bool
 }
 
 // Validate checks a caller-supplied filter.

@@ -59,6 +59,10 @@ type Data struct {
 	CorrelationID string `json:"correlation_id,omitempty"`
 	// CodeID is the ID of the coupon code that the reservation redeems.
 	CodeID string `json:"code_id,omitempty"`
+	// Actor is the token holder who sent the command, if any.
+	Actor string `json:"actor,omitempty"`
+	// Order is present only if the sink asks for attributes.
+	Order *Order `json:"order,omitempty"`
 	// Peer is the other bucket of a move, or the last active bucket after a reshard.
 	Peer *Peer `json:"peer,omitempty"`
 	// Threshold is the alert threshold reached, derived from Cause. "spent:80" means 80% of the funds are spent, and
@@ -92,7 +96,7 @@ func (e *Event) Data() *Data {
 		Tenant: e.Bucket.Budget.Tenant, Budget: e.Bucket.Budget.String(), Bucket: e.Bucket.Index, Currency: e.Currency,
 		Attempt: en.Attempt, Sequence: e.Sequence(), NextSequence: e.Next(), EntrySeq: en.Seq, EventSeq: en.EventSeq,
 		Delta: Balances(en.Delta), After: Balances(en.After), RefersTo: en.RefersTo, Cause: en.Cause, CorrelationID: en.Correlation,
-		CodeID: en.CodeID, Digest: en.Digest(e.Bucket),
+		CodeID: en.CodeID, Actor: en.Actor, Order: e.Order, Digest: en.Digest(e.Bucket),
 	}
 	if e.order().IsJob() {
 		d.JobID = en.Order
@@ -236,11 +240,11 @@ func (v *envelope) event() (*Event, error) {
 
 func (d *Data) event(at Position, t ledger.EntryType, when time.Time) *Event {
 	e := &Event{
-		At: at, Bucket: ledger.BucketID{Budget: ledger.ParseBudget(d.Tenant, d.Budget), Index: d.Bucket}, Currency: d.Currency, Time: when,
+		At: at, Bucket: ledger.BucketID{Budget: ledger.ParseBudget(d.Tenant, d.Budget), Index: d.Bucket}, Currency: d.Currency, Time: when, Order: d.Order,
 		Entry: ledger.Entry{
 			Seq: d.EntrySeq, Type: t, Order: d.OrderID, Benefit: d.BenefitKey, Attempt: d.Attempt, EventSeq: d.EventSeq,
 			Delta: ledger.Balances(d.Delta), After: ledger.Balances(d.After), RefersTo: d.RefersTo, Cause: d.Cause, Correlation: d.CorrelationID,
-			CodeID: d.CodeID,
+			CodeID: d.CodeID, Actor: d.Actor,
 		},
 	}
 	if d.JobID != "" {

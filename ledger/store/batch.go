@@ -43,6 +43,8 @@ type batch struct {
 	format3 bool
 	// leader is the current leader. It is read only if a command has a term.
 	leader schema.Leader
+	// actor is the sender of the current command, if the format can store it.
+	actor string
 	// applying is set while a decision is partly applied, when a panic must abort the attempt.
 	applying bool
 	// dryRun is set for previews, which write nothing and need no approval.
@@ -304,6 +306,9 @@ func (b *batch) run(c *ledger.Command, out *Applied) (err error) {
 	if c.Term != 0 && c.Term != b.leader.Term {
 		out.Err = b.leader.FenceOff(c.Term)
 		return nil
+	}
+	if b.format3 {
+		b.actor = c.By.Person
 	}
 	if c.Op.OnBudget() {
 		return b.runBudget(c, out)

@@ -24,6 +24,7 @@ func (b *batch) appendEntry(st *bucketState, en *ledger.Entry) {
 	if st.writer.Count == 0 {
 		st.writer.Entries = slices.Grow(st.writer.Entries, min(entrySize*len(b.rows)/len(b.buckets), schema.MaxBlockBytes))
 	}
+	en.Actor = b.actor
 	st.writer.Add(en)
 	if st.writer.Full() {
 		st.full = append(st.full, st.writer)

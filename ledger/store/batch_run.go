@@ -374,6 +374,7 @@ func (b *batch) writeBudget(c *ledger.Command, st *budgetState, rs *receiptState
 		}
 	}
 	if d.Receipt != nil {
+		d.Receipt.Actor = b.actor
 		rs.receipt, rs.dirty = d.Receipt, true
 	}
 	if c.Op == ledger.OpFund || c.Op == ledger.OpDefund {

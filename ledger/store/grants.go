@@ -36,12 +36,13 @@ func (b *batch) renew(st *bucketState) {
 		return
 	}
 	d := ledger.Renew(&st.Bucket, b.now)
-	b.applying = true
+	actor := b.actor
+	b.applying, b.actor = true, "" // a renewal is automatic, whichever command triggers it
 	for i := range d.Entries {
 		b.appendEntry(st, &d.Entries[i].Entry)
 	}
 	b.applyWallet(st, d.Grants, d.Lapsed, d.Wallet)
-	b.applying = false
+	b.applying, b.actor = false, actor
 }
 
 // prepareWallet renews the wallet of a budget command, and adds the receipt of the grant that the command names to v.

@@ -165,7 +165,7 @@ func viewOf(v *views.Budget) *cofferv1.Budget {
 // ChangeOf converts a budget change to a message.
 func ChangeOf(c *ledger.Change) *cofferv1.BudgetChange {
 	m := &cofferv1.BudgetChange{
-		Version: c.Version, Time: Timestamp(c.At), IdempotencyKey: c.Key,
+		Version: c.Version, Time: Timestamp(c.At), IdempotencyKey: c.Key, Actor: c.Actor,
 		Type: cofferv1.EntryType(cofferv1.EntryType_value["ENTRY_TYPE_"+c.Op.String()]),
 	}
 	for _, f := range c.Fields {

@@ -155,7 +155,7 @@ func EntryOf(e *views.Entry) *cofferv1.Entry {
 		Budget: e.Bucket.Budget.String(), Bucket: uint32(e.Bucket.Index), Seq: e.Seq, Type: entryTypes.To(e.Type), Time: Timestamp(e.Time),
 		OrderId: e.Order, BenefitKey: e.Benefit, Attempt: e.Attempt, EventSeq: e.EventSeq,
 		Delta: BalancesOf(e.Delta), After: BalancesOf(e.After), RefersTo: e.RefersTo, Cause: e.Cause, CorrelationId: e.Correlation,
-		Digest: e.Digest(e.Bucket), CodeId: e.CodeID,
+		Digest: e.Digest(e.Bucket), Actor: e.Actor, CodeId: e.CodeID,
 	}
 	if e.Peer != nil {
 		m.Peer = e.Peer.String()
@@ -165,10 +165,14 @@ func EntryOf(e *views.Entry) *cofferv1.Entry {
 
 // EventOf converts an event to a message.
 func EventOf(e *event.Event) *cofferv1.Event {
-	return &cofferv1.Event{
+	m := &cofferv1.Event{
 		Id: e.ID(), Type: e.Type(), Key: e.Key(), Sequence: e.Sequence(), NextSequence: e.Next(), Currency: e.Currency,
 		Entry: EntryOf(&views.Entry{Entry: e.Entry, Bucket: e.Bucket, Time: e.Time}),
 	}
+	if e.Order != nil {
+		m.Attributes = e.Order.Attributes
+	}
+	return m
 }
 
 // ReplayOf converts a budget's replay to a response.

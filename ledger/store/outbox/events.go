@@ -81,6 +81,9 @@ func (s *Outbox) ReadEvents(ctx context.Context, after event.Position, f *event.
 		}
 		return s.appendEvents(r, pointers, after, f, &page)
 	})
+	if err == nil && f.Attributes {
+		err = s.AddAttributes(ctx, page.Events)
+	}
 	return page, err
 }
 

@@ -60,10 +60,12 @@ func (s *Outbox) ParkedNames(ctx context.Context, id schema.SinkID, partition ui
 	return names, err
 }
 
-// ParkedEvents returns a parked key and its first events, in delivery order.
+// ParkedEvents returns a parked key and its first events, in delivery order and as the sink receives them.
 func (s *Outbox) ParkedEvents(ctx context.Context, id schema.SinkID, partition uint64, name string, limit int) (k schema.ParkedKey, events []*event.Event, err error) {
 	limit = min(max(limit, 1), MaxParkedPage)
+	var sink *schema.Sink
 	err = s.db.Read(ctx, func(r kv.Reader) error {
+		sinkRow := r.Get(s.keys.Sink(id))
 		retry, parked := r.Get(s.keys.Retry(id, partition, name)), r.Range(s.keys.ParkedEventsOf(id, partition, name).All(), kv.RangeOptions{Limit: limit})
 		var ok bool
 		if k, ok, err = s.parkedKeyIn(r.Get(s.keys.ParkedKeyRow(id, partition, name)), partition, name); err != nil {
@@ -75,12 +77,18 @@ func (s *Outbox) ParkedEvents(ctx context.Context, id schema.SinkID, partition u
 		if _, k.Retrying, err = retry.Wait(); err != nil {
 			return err
 		}
+		if sink, err = s.sinkIn(id, sinkRow); err != nil {
+			return err
+		}
 		rows, _, err := parked.Wait()
 		if err == nil {
 			events, err = db.Gather(r, rows, s.parkedEvent)
 		}
 		return err
 	})
+	if err == nil && sink != nil && sink.Filter.Attributes {
+		err = s.AddAttributes(ctx, events)
+	}
 	return k, events, err
 }
 

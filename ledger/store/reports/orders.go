@@ -86,7 +86,7 @@ type finalBudget struct {
 // mayMatch reports whether an attempt passes the filters that need no further read.
 func (o *orderReader) mayMatch(a *ledger.Attempt) bool {
 	id := a.Leg.Bucket.Budget
-	return o.q.Contains(a.Created) && (o.q.matchesID(id) || id.IsZero() && !o.q.filtered())
+	return o.q.Contains(a.Created) && (o.q.matchesID(id) || id.IsZero() && !o.q.Filtered())
 }
 
 func (o *orderReader) relevant(res *ledger.Reservation) bool {

@@ -43,8 +43,8 @@ type Query struct {
 	report.Period
 }
 
-// filtered reports whether q may exclude some of the tenant's budgets.
-func (q *Query) filtered() bool { return !q.Budget.IsZero() || q.Funder != "" || len(q.Kinds) > 0 }
+// Filtered reports whether q may exclude some of the tenant's budgets.
+func (q *Query) Filtered() bool { return !q.Budget.IsZero() || q.Funder != "" || len(q.Kinds) > 0 }
 
 func (q *Query) matchesID(id ledger.BudgetID) bool {
 	return id.Tenant == q.Tenant && (q.Budget.IsZero() || id == q.Budget) && (q.Funder == "" || id.Funder == q.Funder)

@@ -25,10 +25,11 @@ const (
 // delta, and its benefit if it is unchanged.
 const blockCompact = 2
 
-// Bits that announce an entry's optional fields. Codes exist only in format 3.
+// Bits that announce an entry's optional fields. Codes and actors exist only in format 3.
 const (
 	entryHasPeer = 1 << iota
 	entryHasCode
+	entryNewActor // the actor differs from the previous entry's
 )
 
 // BlockWriter encodes the entries that one batch writes to one bucket.
@@ -47,6 +48,7 @@ type BlockWriter struct {
 type prevEntry struct {
 	after   ledger.Balances
 	benefit string
+	actor   string
 }
 
 // Add appends an entry to the block.
@@ -82,12 +84,19 @@ func (w *BlockWriter) Add(en *ledger.Entry) {
 	if en.CodeID != "" {
 		has |= entryHasCode
 	}
+	if en.Actor != w.prev.actor {
+		has |= entryNewActor
+	}
 	e.uvarint(has)
 	if en.Peer != nil {
 		e.bucketID(*en.Peer)
 	}
 	if en.CodeID != "" {
 		e.str(en.CodeID)
+	}
+	if en.Actor != w.prev.actor {
+		e.str(en.Actor)
+		w.prev.actor = en.Actor
 	}
 }
 
@@ -151,10 +160,14 @@ func (s *Keys) ReadBlock(k, v []byte) (*ledger.Block, error) {
 	b.First, b.Prev, b.Time, b.Writer = first, h.Prev, h.At(), string(h.Writer)
 	b.Entries = make([]ledger.Entry, 0, min(h.Count, 256))
 	var e RawEntry
+	actor := "" // shared by a run of entries
 	for i := uint64(0); i < h.Count && !h.Entries.Bad; i++ {
 		h.Entries.Entry(&e)
 		e.Seq = first + i
-		b.Entries = append(b.Entries, e.entry(b.Bucket.Budget.Tenant))
+		if actor != string(e.Actor) {
+			actor = string(e.Actor)
+		}
+		b.Entries = append(b.Entries, e.entry(b.Bucket.Budget.Tenant, actor))
 	}
 	if err := h.Entries.End(); err != nil {
 		return nil, fmt.Errorf("block %d of %s: %w", first, b.Bucket, err)

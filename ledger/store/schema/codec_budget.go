@@ -235,6 +235,7 @@ const (
 	receiptWithArchive = 5
 	receiptWithRegion  = 6
 	receiptWithPlans   = 7
+	receiptWithActor   = 8
 )
 
 // EncodeBudgetReceipt encodes the receipt of a budget command.
@@ -242,6 +243,8 @@ func EncodeBudgetReceipt(r *ledger.BudgetReceipt) []byte {
 	var e enc
 	version := uint64(receiptWithPolicy)
 	switch {
+	case r.Actor != "":
+		version = receiptWithActor
 	case len(r.Plans) > 0 || r.Removed != 0 || r.Voided:
 		version = receiptWithPlans
 	case r.Policy.Region != "":
@@ -285,12 +288,15 @@ func EncodeBudgetReceipt(r *ledger.BudgetReceipt) []byte {
 		e.svarint(r.Removed)
 		e.flag(r.Voided)
 	}
+	if version >= receiptWithActor {
+		e.str(r.Actor)
+	}
 	return e
 }
 
 // DecodeBudgetReceipt decodes the receipt of a budget command.
 func DecodeBudgetReceipt(tenant string, v []byte) (*ledger.BudgetReceipt, error) {
-	d, version := newDecUpTo(v, receiptWithPlans)
+	d, version := newDecUpTo(v, receiptWithActor)
 	r := &ledger.BudgetReceipt{Op: d.op()}
 	r.Budget = ledger.BudgetID{Tenant: tenant, Funder: d.str(), Key: d.str()}
 	r.Request = d.raw()
@@ -321,6 +327,9 @@ func DecodeBudgetReceipt(tenant string, v []byte) (*ledger.BudgetReceipt, error)
 	}
 	if version >= receiptWithPlans {
 		r.Plans, r.Removed, r.Voided = d.plans(), d.svarint(), d.flag()
+	}
+	if version >= receiptWithActor {
+		r.Actor = d.str()
 	}
 	return r, d.end()
 }

@@ -24,10 +24,17 @@ func (d *dec) position(partition uint64) event.Position {
 	return p
 }
 
+// sinkWithAttributes is the version of a sink whose events carry order attributes (format 3). The fields are unchanged.
+const sinkWithAttributes = 2
+
 // EncodeSink encodes a sink.
 func EncodeSink(s *Sink) []byte {
 	var e enc
-	e.uvarint(CodecVersion)
+	version := uint64(CodecVersion)
+	if s.Filter.Attributes {
+		version = sinkWithAttributes
+	}
+	e.uvarint(version)
 	e.uvarint(uint64(s.State))
 	e.uvarint(s.Version)
 	e.time(s.Created)
@@ -49,7 +56,7 @@ func EncodeSink(s *Sink) []byte {
 
 // DecodeSink decodes a sink.
 func DecodeSink(id SinkID, v []byte) (*Sink, error) {
-	d := newDec(v)
+	d, version := newDecUpTo(v, sinkWithAttributes)
 	s := &Sink{SinkID: id, State: SinkState(d.bounded(uint64(SinkPaused)))}
 	if s.State == 0 {
 		d.fail(ErrValue)
@@ -64,7 +71,7 @@ func DecodeSink(id SinkID, v []byte) (*Sink, error) {
 	for range d.bounded(event.MaxFilterTypes) {
 		s.Filter.Types = append(s.Filter.Types, d.str())
 	}
-	s.Filter.Internal = d.flag()
+	s.Filter.Internal, s.Filter.Attributes = d.flag(), version == sinkWithAttributes
 	return s, d.end()
 }
 

@@ -18,6 +18,7 @@ type RawEntry struct {
 	Delta, After               ledger.Balances
 	RefersTo                   uint64
 	Cause, Correlation, CodeID []byte
+	Actor                      []byte
 	PeerFunder, PeerKey, Place []byte // Place is the peer's encoded bucket ID, or nil without a peer
 	PeerIndex                  uint16
 }
@@ -29,7 +30,7 @@ type Reader struct {
 
 	legacyEncoding bool // the block uses encoding version 1
 	after          ledger.Balances
-	benefit        []byte
+	benefit, actor []byte
 }
 
 // End returns an error if decoding failed or bytes remain.
@@ -115,7 +116,7 @@ func (c *Reader) Entry(e *RawEntry) {
 	e.Cause = c.take(c.uvarint())
 	e.Correlation = c.take(c.uvarint())
 	e.Place, e.CodeID = nil, nil
-	has := c.bounded(entryHasPeer | entryHasCode)
+	has := c.bounded(entryHasPeer | entryHasCode | entryNewActor)
 	if has&entryHasPeer != 0 {
 		from := c.B
 		e.PeerFunder = c.take(c.uvarint())
@@ -128,6 +129,10 @@ func (c *Reader) Entry(e *RawEntry) {
 	if has&entryHasCode != 0 {
 		e.CodeID = c.take(c.uvarint())
 	}
+	if has&entryNewActor != 0 {
+		c.actor = c.take(c.uvarint())
+	}
+	e.Actor = c.actor
 	if !e.Kind.Valid() {
 		c.Bad = true
 	}
@@ -138,12 +143,12 @@ func (e *RawEntry) Peer(tenant string) ledger.BucketID {
 	return ledger.BucketID{Budget: ledger.BudgetID{Tenant: tenant, Funder: string(e.PeerFunder), Key: string(e.PeerKey)}, Index: e.PeerIndex}
 }
 
-// entry copies e into a ledger.Entry of the given tenant.
-func (e *RawEntry) entry(tenant string) ledger.Entry {
+// entry copies e into a ledger.Entry of the given tenant. actor is a copy of e.Actor.
+func (e *RawEntry) entry(tenant, actor string) ledger.Entry {
 	en := ledger.Entry{
 		Seq: e.Seq, Type: e.Kind, Order: string(e.Order), Benefit: string(e.Benefit), Attempt: e.Attempt, EventSeq: e.EventSeq,
 		Delta: e.Delta, After: e.After, RefersTo: e.RefersTo, Cause: string(e.Cause), Correlation: string(e.Correlation),
-		CodeID: string(e.CodeID),
+		CodeID: string(e.CodeID), Actor: actor,
 	}
 	if e.Place != nil {
 		peer := e.Peer(tenant)

@@ -15,6 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/region"
+	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
@@ -59,6 +60,7 @@ func at(k Key, v []byte) kv.KeyValue { return kv.KeyValue{Key: k, Value: v} }
 
 // rowTypes lists every type of stored value, by encoder name.
 var rowTypes = map[string]rowType{
+	"EncodeActivity":       row(EncodeActivity, func(v []byte) (*report.Activity, error) { return DecodeActivity(report.Activity{}, v) }),
 	"EncodeAllocation":     row(EncodeAllocation, DecodeAllocation),
 	"EncodeApproval":       row(EncodeApproval, func(v []byte) (*approval.Request, error) { return DecodeApproval("t", "a", v) }, withRequestKind),
 	"EncodeApprovalPolicy": row(EncodeApprovalPolicy, func(v []byte) (*approval.Policy, error) { return DecodeApprovalPolicy("t", v) }),

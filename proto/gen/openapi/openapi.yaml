@@ -679,6 +679,9 @@ components:
     BudgetChange:
       description: BudgetChange describes one change to a budget's settings or state.
       properties:
+        actor:
+          description: The token holder who made the change; see Entry.actor.
+          type: string
         fields:
           items:
             $ref: '#/components/schemas/FieldChange'
@@ -1910,6 +1913,9 @@ components:
     Entry:
       description: Entry is one immutable ledger row.
       properties:
+        actor:
+          description: The token holder who sent the command. Empty for automatic changes, and if the server has no tokens.
+          type: string
         after:
           $ref: '#/components/schemas/Balances'
         attempt:
@@ -2140,6 +2146,11 @@ components:
     Event:
       description: Event is a ledger entry as published to other systems.
       properties:
+        attributes:
+          additionalProperties:
+            type: string
+          description: The attributes of the order or charge. Empty unless the filter asks for them.
+          type: object
         currency:
           type: string
         entry:
@@ -2167,6 +2178,9 @@ components:
     EventFilter:
       description: 'EventFilter selects the events that match every non-empty list. Each name is validated: budgets by the usual naming rules, and types against the event schema.'
       properties:
+        attributes:
+          description: If true, events carry the attributes of their order or charge, which may be personal data.
+          type: boolean
         budgets:
           items:
             type: string

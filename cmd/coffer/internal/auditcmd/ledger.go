@@ -50,7 +50,7 @@ func (l *ledgerEntries) Run(c *cli.Context) error {
 			return c.PrintMessage(res)
 		}
 		cur := s.CurrencyOf(ctx, l.Budget)
-		t := c.Table([]string{"entry", "time", "type", "order", "benefit", "available", "reserved", "committed", "reversed", "refers to", "cause"},
+		t := c.Table([]string{"entry", "time", "type", "order", "benefit", "available", "reserved", "committed", "reversed", "refers to", "cause", "actor"},
 			"entry", "available", "reserved", "committed", "reversed", "refers to")
 		for _, e := range res.Entries {
 			reference := ""
@@ -60,7 +60,7 @@ func (l *ledgerEntries) Run(c *cli.Context) error {
 			d := e.GetDelta()
 			t.Row(display.EntryName(e.Bucket, e.Seq), terminal.Clock(e.Time), terminal.Enum(e.Type, "ENTRY_TYPE_"), e.OrderId, e.BenefitKey,
 				delta(d.GetAvailableMinor(), cur), delta(d.GetReservedMinor(), cur), delta(d.GetCommittedMinor(), cur), delta(d.GetReversedMinor(), cur),
-				reference, e.Cause)
+				reference, e.Cause, e.GetActor())
 		}
 		t.Print()
 		c.PrintNextPage(res.NextPageToken)

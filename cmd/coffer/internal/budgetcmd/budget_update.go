@@ -161,7 +161,7 @@ func (b *budgetHistory) Run(c *cli.Context) error {
 			return nil
 		}
 		cur := s.CurrencyOf(ctx, b.Budget)
-		t := c.Table([]string{"time", "version", "change", "field", "from", "to", "key"}, "version")
+		t := c.Table([]string{"time", "version", "change", "field", "from", "to", "key", "actor"}, "version")
 		for _, ch := range res.GetChanges() {
 			fields := ch.GetFields()
 			if len(fields) == 0 {
@@ -170,7 +170,7 @@ func (b *budgetHistory) Run(c *cli.Context) error {
 			for _, f := range fields {
 				name, from := formatField(f.GetField(), f.GetFrom(), cur)
 				_, to := formatField(f.GetField(), f.GetTo(), cur)
-				t.Row(terminal.Clock(ch.GetTime()), ch.GetVersion(), terminal.Enum(ch.GetType(), "ENTRY_TYPE_"), name, from, to, ch.GetIdempotencyKey())
+				t.Row(terminal.Clock(ch.GetTime()), ch.GetVersion(), terminal.Enum(ch.GetType(), "ENTRY_TYPE_"), name, from, to, ch.GetIdempotencyKey(), ch.GetActor())
 			}
 		}
 		t.Print()

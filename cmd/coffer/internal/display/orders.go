@@ -194,13 +194,13 @@ func PrintExplanation(c *cli.Context, res *cofferv1.ExplainOrderResponse) {
 
 // PrintTimeline prints an order's timeline as a table.
 func PrintTimeline(c *cli.Context, events []*cofferv1.TimelineEvent) {
-	t := c.Table([]string{"time", "benefit", "attempt", "what happened", "entry"}, "attempt", "entry")
+	t := c.Table([]string{"time", "benefit", "attempt", "what happened", "entry", "actor"}, "attempt", "entry")
 	for _, e := range events {
 		entry := ""
 		if e.Entry != nil {
 			entry = e.Entry.GetBudget() + "#" + EntryName(e.Entry.GetBucket(), e.Entry.GetSeq())
 		}
-		t.Row(terminal.Clock(e.Time), e.BenefitKey, cli.OrEmpty(int(e.Attempt)), e.Text, entry)
+		t.Row(terminal.Clock(e.Time), e.BenefitKey, cli.OrEmpty(int(e.Attempt)), e.Text, entry, e.GetEntry().GetActor())
 	}
 	t.Print()
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -60,13 +61,14 @@ func (e *eventsRestore) Run(c *cli.Context) error {
 
 // eventFilterFlags holds the flags that select events.
 type eventFilterFlags struct {
-	Budget   []string `help:"Only events of this budget; repeatable." placeholder:"BUDGET"`
-	Type     []string `help:"Only events of this type or type prefix, such as 'coffer.reservation.*'; repeatable." placeholder:"TYPE"`
-	Internal bool     `help:"Include control-plane events, such as moves between buckets."`
+	Budget     []string `help:"Only events of this budget; repeatable." placeholder:"BUDGET"`
+	Type       []string `help:"Only events of this type or type prefix, such as 'coffer.reservation.*'; repeatable." placeholder:"TYPE"`
+	Internal   bool     `help:"Include control-plane events, such as moves between buckets."`
+	Attributes bool     `help:"Include the attributes of each order or charge, which may be personal data."`
 }
 
 func (f *eventFilterFlags) filter() *cofferv1.EventFilter {
-	return &cofferv1.EventFilter{Budgets: f.Budget, Types: f.Type, Internal: f.Internal}
+	return &cofferv1.EventFilter{Budgets: f.Budget, Types: f.Type, Internal: f.Internal, Attributes: f.Attributes}
 }
 
 // eventStartFlags holds the flags that select the start position.
@@ -214,6 +216,9 @@ func printEvent(c *cli.Context, e *cofferv1.Event) error {
 		}
 	}
 	words = append(words, e.GetCurrency(), e.GetId())
+	for _, name := range slices.Sorted(maps.Keys(e.GetAttributes())) {
+		words = append(words, name+"="+e.GetAttributes()[name])
+	}
 	c.Printf("%s\n", strings.Join(words, "  "))
 	return nil
 }

@@ -1,6 +1,7 @@
 package eventcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,6 +60,8 @@ func (s *sinkSettings) config() (config *cofferv1.SinkConfig, secret string, err
 		return &cofferv1.SinkConfig{Receiver: &cofferv1.SinkConfig_Webhook{Webhook: &cofferv1.WebhookSink{
 			Url: s.Webhook, Insecure: strings.HasPrefix(s.Webhook, "http:"), Keys: []*cofferv1.WebhookKey{{Id: cli.WebhookKey, Secret: secret}},
 		}}}, secret, nil
+	case s.Config == "":
+		return nil, "", nil
 	}
 	b, err := cli.ReadText(s.Config, outbox.MaxSinkConfig)
 	if err != nil {
@@ -122,6 +125,16 @@ type sinkUpdate struct {
 	sinkName     `embed:""`
 	sinkSettings `embed:""`
 	Version      uint64 `help:"Update only if the sink is still at this version; 0 skips the check." default:"0" range:"0 or more"`
+	Attributes   bool   `help:"Add the attributes of each order or charge to the events." xor:"attributes"`
+	NoAttributes bool   `help:"Stop adding attributes." xor:"attributes"`
+}
+
+// Check requires something to update.
+func (k *sinkUpdate) Check(given map[string]bool) error {
+	if k.Attributes || k.NoAttributes {
+		return nil
+	}
+	return k.sinkSettings.Check(given)
 }
 
 // Help returns the extended help text.
@@ -142,7 +155,16 @@ func (k *sinkUpdate) Run(c *cli.Context) error {
 		return err
 	}
 	sink, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Sink, error) {
-		return s.UpdateSink(ctx, &cofferv1.UpdateSinkRequest{Name: k.Sink, Config: config, Version: k.Version})
+		req := &cofferv1.UpdateSinkRequest{Name: k.Sink, Config: config, Version: k.Version}
+		if k.Attributes || k.NoAttributes {
+			old, err := s.GetSink(ctx, k.Sink)
+			if err != nil {
+				return nil, err
+			}
+			req.Filter, req.Version = old.GetSink().GetFilter(), cmp.Or(k.Version, old.GetSink().GetVersion())
+			req.Filter.Attributes = k.Attributes
+		}
+		return s.UpdateSink(ctx, req)
 	})
 	if err != nil {
 		return err
@@ -175,14 +197,12 @@ func (k *sinkList) Run(c *cli.Context) error {
 }
 
 func sinkTable(c *cli.Context, sinks []*cofferv1.Sink) {
-	t := c.Table([]string{"sink", "kind", "state", "reason", "budgets", "types", "internal", "version", "created"}, "version")
+	yes := map[bool]string{true: "yes"}
+	t := c.Table([]string{"sink", "kind", "state", "reason", "budgets", "types", "internal", "attributes", "version", "created"}, "version")
 	for _, k := range sinks {
-		internal := ""
-		if k.GetFilter().GetInternal() {
-			internal = "yes"
-		}
 		t.Row(k.GetName(), receiverOf(k.GetConfig()), terminal.Enum(k.GetState(), "SINK_STATE_"), cli.TruncateLine(k.GetReason()),
-			strings.Join(k.GetFilter().GetBudgets(), " "), strings.Join(k.GetFilter().GetTypes(), " "), internal, k.GetVersion(), terminal.Clock(k.GetCreateTime()))
+			strings.Join(k.GetFilter().GetBudgets(), " "), strings.Join(k.GetFilter().GetTypes(), " "), yes[k.GetFilter().GetInternal()], yes[k.GetFilter().GetAttributes()],
+			k.GetVersion(), terminal.Clock(k.GetCreateTime()))
 	}
 	t.Print()
 }

@@ -16,7 +16,7 @@ import (
 
 // Export is the command "coffer export".
 type Export struct {
-	Dataset    string `arg:"" help:"Rows to export: ${enum}." enum:"entries,orders,codes,statements,report"`
+	Dataset    string `arg:"" help:"Rows to export: ${enum}." enum:"entries,orders,codes,statements,report,activity"`
 	scopeFlags `embed:""`
 	Output     string `help:"File to write (default: standard output)." placeholder:"FILE"`
 	Format     string `help:"File format: csv, parquet or spreadsheet (default: parquet for a .parquet file, otherwise csv)." enum:",csv,parquet,spreadsheet" default:"" placeholder:"FORMAT"`

@@ -2087,8 +2087,10 @@ type BudgetChange struct {
 	// Keys that start with "integrity:" or "adapt:" mark changes made automatically by the server.
 	IdempotencyKey string         `protobuf:"bytes,4,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
 	Fields         []*FieldChange `protobuf:"bytes,5,rep,name=fields,proto3" json:"fields,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The token holder who made the change; see Entry.actor.
+	Actor         string `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *BudgetChange) Reset() {
@@ -2154,6 +2156,13 @@ func (x *BudgetChange) GetFields() []*FieldChange {
 		return x.Fields
 	}
 	return nil
+}
+
+func (x *BudgetChange) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
 }
 
 type FieldChange struct {
@@ -3716,13 +3725,14 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"v\n" +
 	"\x19ListBudgetChangesResponse\x121\n" +
 	"\achanges\x18\x01 \x03(\v2\x17.coffer.v1.BudgetChangeR\achanges\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xdb\x01\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xf1\x01\n" +
 	"\fBudgetChange\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12(\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x14.coffer.v1.EntryTypeR\x04type\x12.\n" +
 	"\x04time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12'\n" +
 	"\x0fidempotency_key\x18\x04 \x01(\tR\x0eidempotencyKey\x12.\n" +
-	"\x06fields\x18\x05 \x03(\v2\x16.coffer.v1.FieldChangeR\x06fields\"G\n" +
+	"\x06fields\x18\x05 \x03(\v2\x16.coffer.v1.FieldChangeR\x06fields\x12\x14\n" +
+	"\x05actor\x18\x06 \x01(\tR\x05actor\"G\n" +
 	"\vFieldChange\x12\x14\n" +
 	"\x05field\x18\x01 \x01(\tR\x05field\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x0e\n" +

@@ -85,9 +85,11 @@ type Event struct {
 	// Increases with each event of the key.
 	Sequence uint64 `protobuf:"varint,4,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	// The sequence number of the key's next event, or 0 if unknown.
-	NextSequence  uint64 `protobuf:"varint,5,opt,name=next_sequence,json=nextSequence,proto3" json:"next_sequence,omitempty"`
-	Currency      string `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
-	Entry         *Entry `protobuf:"bytes,7,opt,name=entry,proto3" json:"entry,omitempty"`
+	NextSequence uint64 `protobuf:"varint,5,opt,name=next_sequence,json=nextSequence,proto3" json:"next_sequence,omitempty"`
+	Currency     string `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
+	Entry        *Entry `protobuf:"bytes,7,opt,name=entry,proto3" json:"entry,omitempty"`
+	// The attributes of the order or charge. Empty unless the filter asks for them.
+	Attributes    map[string]string `protobuf:"bytes,8,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -171,6 +173,13 @@ func (x *Event) GetEntry() *Entry {
 	return nil
 }
 
+func (x *Event) GetAttributes() map[string]string {
+	if x != nil {
+		return x.Attributes
+	}
+	return nil
+}
+
 // EventFilter selects the events that match every non-empty list. Each name is validated: budgets by the usual naming
 // rules, and types against the event schema.
 type EventFilter struct {
@@ -179,7 +188,9 @@ type EventFilter struct {
 	// Event types, or type prefixes that end in ".*".
 	Types []string `protobuf:"bytes,2,rep,name=types,proto3" json:"types,omitempty"`
 	// If true, control plane events are included.
-	Internal      bool `protobuf:"varint,3,opt,name=internal,proto3" json:"internal,omitempty"`
+	Internal bool `protobuf:"varint,3,opt,name=internal,proto3" json:"internal,omitempty"`
+	// If true, events carry the attributes of their order or charge, which may be personal data.
+	Attributes    bool `protobuf:"varint,4,opt,name=attributes,proto3" json:"attributes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -231,6 +242,13 @@ func (x *EventFilter) GetTypes() []string {
 func (x *EventFilter) GetInternal() bool {
 	if x != nil {
 		return x.Internal
+	}
+	return false
+}
+
+func (x *EventFilter) GetAttributes() bool {
+	if x != nil {
+		return x.Attributes
 	}
 	return false
 }
@@ -2889,7 +2907,7 @@ var File_coffer_v1_event_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_event_proto_rawDesc = "" +
 	"\n" +
-	"\x15coffer/v1/event.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc2\x01\n" +
+	"\x15coffer/v1/event.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc3\x02\n" +
 	"\x05Event\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x10\n" +
@@ -2897,11 +2915,20 @@ const file_coffer_v1_event_proto_rawDesc = "" +
 	"\bsequence\x18\x04 \x01(\x04R\bsequence\x12#\n" +
 	"\rnext_sequence\x18\x05 \x01(\x04R\fnextSequence\x12\x1a\n" +
 	"\bcurrency\x18\x06 \x01(\tR\bcurrency\x12&\n" +
-	"\x05entry\x18\a \x01(\v2\x10.coffer.v1.EntryR\x05entry\"m\n" +
+	"\x05entry\x18\a \x01(\v2\x10.coffer.v1.EntryR\x05entry\x12@\n" +
+	"\n" +
+	"attributes\x18\b \x03(\v2 .coffer.v1.Event.AttributesEntryR\n" +
+	"attributes\x1a=\n" +
+	"\x0fAttributesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8d\x01\n" +
 	"\vEventFilter\x12\"\n" +
 	"\abudgets\x18\x01 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10@R\abudgets\x12\x1e\n" +
 	"\x05types\x18\x02 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10@R\x05types\x12\x1a\n" +
-	"\binternal\x18\x03 \x01(\bR\binternal\"\x88\x01\n" +
+	"\binternal\x18\x03 \x01(\bR\binternal\x12\x1e\n" +
+	"\n" +
+	"attributes\x18\x04 \x01(\bR\n" +
+	"attributes\"\x88\x01\n" +
 	"\n" +
 	"EventStart\x12\x1e\n" +
 	"\tbeginning\x18\x01 \x01(\bH\x00R\tbeginning\x120\n" +
@@ -3138,7 +3165,7 @@ func file_coffer_v1_event_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_event_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_coffer_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_coffer_v1_event_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
 var file_coffer_v1_event_proto_goTypes = []any{
 	(SinkState)(0),                // 0: coffer.v1.SinkState
 	(*Event)(nil),                 // 1: coffer.v1.Event
@@ -3186,90 +3213,92 @@ var file_coffer_v1_event_proto_goTypes = []any{
 	(*SkippedEvent)(nil),          // 43: coffer.v1.SkippedEvent
 	(*ListSkippedRequest)(nil),    // 44: coffer.v1.ListSkippedRequest
 	(*ListSkippedResponse)(nil),   // 45: coffer.v1.ListSkippedResponse
-	(*Entry)(nil),                 // 46: coffer.v1.Entry
-	(*timestamppb.Timestamp)(nil), // 47: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 48: google.protobuf.Duration
+	nil,                           // 46: coffer.v1.Event.AttributesEntry
+	(*Entry)(nil),                 // 47: coffer.v1.Entry
+	(*timestamppb.Timestamp)(nil), // 48: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 49: google.protobuf.Duration
 }
 var file_coffer_v1_event_proto_depIdxs = []int32{
-	46, // 0: coffer.v1.Event.entry:type_name -> coffer.v1.Entry
-	47, // 1: coffer.v1.EventStart.time:type_name -> google.protobuf.Timestamp
-	2,  // 2: coffer.v1.SubscribeRequest.filter:type_name -> coffer.v1.EventFilter
-	3,  // 3: coffer.v1.SubscribeRequest.start:type_name -> coffer.v1.EventStart
-	1,  // 4: coffer.v1.SubscribeResponse.event:type_name -> coffer.v1.Event
-	6,  // 5: coffer.v1.SubscribeResponse.heartbeat:type_name -> coffer.v1.Heartbeat
-	8,  // 6: coffer.v1.SinkConfig.webhook:type_name -> coffer.v1.WebhookSink
-	11, // 7: coffer.v1.SinkConfig.nats:type_name -> coffer.v1.NatsSink
-	12, // 8: coffer.v1.SinkConfig.kafka:type_name -> coffer.v1.KafkaSink
-	9,  // 9: coffer.v1.WebhookSink.keys:type_name -> coffer.v1.WebhookKey
-	48, // 10: coffer.v1.WebhookSink.timeout:type_name -> google.protobuf.Duration
-	10, // 11: coffer.v1.WebhookSink.circuit:type_name -> coffer.v1.WebhookCircuit
-	13, // 12: coffer.v1.WebhookSink.tls:type_name -> coffer.v1.SinkTls
-	48, // 13: coffer.v1.WebhookCircuit.open:type_name -> google.protobuf.Duration
-	48, // 14: coffer.v1.NatsSink.timeout:type_name -> google.protobuf.Duration
-	13, // 15: coffer.v1.NatsSink.tls:type_name -> coffer.v1.SinkTls
-	48, // 16: coffer.v1.KafkaSink.timeout:type_name -> google.protobuf.Duration
-	13, // 17: coffer.v1.KafkaSink.tls:type_name -> coffer.v1.SinkTls
-	7,  // 18: coffer.v1.Sink.config:type_name -> coffer.v1.SinkConfig
-	2,  // 19: coffer.v1.Sink.filter:type_name -> coffer.v1.EventFilter
-	0,  // 20: coffer.v1.Sink.state:type_name -> coffer.v1.SinkState
-	47, // 21: coffer.v1.Sink.create_time:type_name -> google.protobuf.Timestamp
-	47, // 22: coffer.v1.Sink.change_time:type_name -> google.protobuf.Timestamp
-	47, // 23: coffer.v1.SinkCursor.trouble_time:type_name -> google.protobuf.Timestamp
-	47, // 24: coffer.v1.SinkCursor.oldest_time:type_name -> google.protobuf.Timestamp
-	7,  // 25: coffer.v1.CreateSinkRequest.config:type_name -> coffer.v1.SinkConfig
-	2,  // 26: coffer.v1.CreateSinkRequest.filter:type_name -> coffer.v1.EventFilter
-	3,  // 27: coffer.v1.CreateSinkRequest.start:type_name -> coffer.v1.EventStart
-	14, // 28: coffer.v1.CreateSinkResponse.sink:type_name -> coffer.v1.Sink
-	7,  // 29: coffer.v1.UpdateSinkRequest.config:type_name -> coffer.v1.SinkConfig
-	2,  // 30: coffer.v1.UpdateSinkRequest.filter:type_name -> coffer.v1.EventFilter
-	14, // 31: coffer.v1.UpdateSinkResponse.sink:type_name -> coffer.v1.Sink
-	14, // 32: coffer.v1.GetSinkResponse.sink:type_name -> coffer.v1.Sink
-	15, // 33: coffer.v1.GetSinkResponse.cursors:type_name -> coffer.v1.SinkCursor
-	14, // 34: coffer.v1.ListSinksResponse.sinks:type_name -> coffer.v1.Sink
-	14, // 35: coffer.v1.PauseSinkResponse.sink:type_name -> coffer.v1.Sink
-	14, // 36: coffer.v1.ResumeSinkResponse.sink:type_name -> coffer.v1.Sink
-	3,  // 37: coffer.v1.RewindSinkRequest.start:type_name -> coffer.v1.EventStart
-	47, // 38: coffer.v1.ParkedKey.since_time:type_name -> google.protobuf.Timestamp
-	34, // 39: coffer.v1.ListParkedResponse.keys:type_name -> coffer.v1.ParkedKey
-	34, // 40: coffer.v1.GetParkedResponse.keys:type_name -> coffer.v1.ParkedKey
-	1,  // 41: coffer.v1.GetParkedResponse.events:type_name -> coffer.v1.Event
-	47, // 42: coffer.v1.SkippedEvent.time:type_name -> google.protobuf.Timestamp
-	43, // 43: coffer.v1.ListSkippedResponse.events:type_name -> coffer.v1.SkippedEvent
-	4,  // 44: coffer.v1.EventService.Subscribe:input_type -> coffer.v1.SubscribeRequest
-	16, // 45: coffer.v1.SinkService.CreateSink:input_type -> coffer.v1.CreateSinkRequest
-	18, // 46: coffer.v1.SinkService.UpdateSink:input_type -> coffer.v1.UpdateSinkRequest
-	20, // 47: coffer.v1.SinkService.GetSink:input_type -> coffer.v1.GetSinkRequest
-	22, // 48: coffer.v1.SinkService.ListSinks:input_type -> coffer.v1.ListSinksRequest
-	24, // 49: coffer.v1.SinkService.PauseSink:input_type -> coffer.v1.PauseSinkRequest
-	26, // 50: coffer.v1.SinkService.ResumeSink:input_type -> coffer.v1.ResumeSinkRequest
-	28, // 51: coffer.v1.SinkService.RewindSink:input_type -> coffer.v1.RewindSinkRequest
-	30, // 52: coffer.v1.SinkService.PingSink:input_type -> coffer.v1.PingSinkRequest
-	32, // 53: coffer.v1.SinkService.DeleteSink:input_type -> coffer.v1.DeleteSinkRequest
-	35, // 54: coffer.v1.SinkService.ListParked:input_type -> coffer.v1.ListParkedRequest
-	37, // 55: coffer.v1.SinkService.GetParked:input_type -> coffer.v1.GetParkedRequest
-	39, // 56: coffer.v1.SinkService.RetryParked:input_type -> coffer.v1.RetryParkedRequest
-	41, // 57: coffer.v1.SinkService.SkipParked:input_type -> coffer.v1.SkipParkedRequest
-	44, // 58: coffer.v1.SinkService.ListSkipped:input_type -> coffer.v1.ListSkippedRequest
-	5,  // 59: coffer.v1.EventService.Subscribe:output_type -> coffer.v1.SubscribeResponse
-	17, // 60: coffer.v1.SinkService.CreateSink:output_type -> coffer.v1.CreateSinkResponse
-	19, // 61: coffer.v1.SinkService.UpdateSink:output_type -> coffer.v1.UpdateSinkResponse
-	21, // 62: coffer.v1.SinkService.GetSink:output_type -> coffer.v1.GetSinkResponse
-	23, // 63: coffer.v1.SinkService.ListSinks:output_type -> coffer.v1.ListSinksResponse
-	25, // 64: coffer.v1.SinkService.PauseSink:output_type -> coffer.v1.PauseSinkResponse
-	27, // 65: coffer.v1.SinkService.ResumeSink:output_type -> coffer.v1.ResumeSinkResponse
-	29, // 66: coffer.v1.SinkService.RewindSink:output_type -> coffer.v1.RewindSinkResponse
-	31, // 67: coffer.v1.SinkService.PingSink:output_type -> coffer.v1.PingSinkResponse
-	33, // 68: coffer.v1.SinkService.DeleteSink:output_type -> coffer.v1.DeleteSinkResponse
-	36, // 69: coffer.v1.SinkService.ListParked:output_type -> coffer.v1.ListParkedResponse
-	38, // 70: coffer.v1.SinkService.GetParked:output_type -> coffer.v1.GetParkedResponse
-	40, // 71: coffer.v1.SinkService.RetryParked:output_type -> coffer.v1.RetryParkedResponse
-	42, // 72: coffer.v1.SinkService.SkipParked:output_type -> coffer.v1.SkipParkedResponse
-	45, // 73: coffer.v1.SinkService.ListSkipped:output_type -> coffer.v1.ListSkippedResponse
-	59, // [59:74] is the sub-list for method output_type
-	44, // [44:59] is the sub-list for method input_type
-	44, // [44:44] is the sub-list for extension type_name
-	44, // [44:44] is the sub-list for extension extendee
-	0,  // [0:44] is the sub-list for field type_name
+	47, // 0: coffer.v1.Event.entry:type_name -> coffer.v1.Entry
+	46, // 1: coffer.v1.Event.attributes:type_name -> coffer.v1.Event.AttributesEntry
+	48, // 2: coffer.v1.EventStart.time:type_name -> google.protobuf.Timestamp
+	2,  // 3: coffer.v1.SubscribeRequest.filter:type_name -> coffer.v1.EventFilter
+	3,  // 4: coffer.v1.SubscribeRequest.start:type_name -> coffer.v1.EventStart
+	1,  // 5: coffer.v1.SubscribeResponse.event:type_name -> coffer.v1.Event
+	6,  // 6: coffer.v1.SubscribeResponse.heartbeat:type_name -> coffer.v1.Heartbeat
+	8,  // 7: coffer.v1.SinkConfig.webhook:type_name -> coffer.v1.WebhookSink
+	11, // 8: coffer.v1.SinkConfig.nats:type_name -> coffer.v1.NatsSink
+	12, // 9: coffer.v1.SinkConfig.kafka:type_name -> coffer.v1.KafkaSink
+	9,  // 10: coffer.v1.WebhookSink.keys:type_name -> coffer.v1.WebhookKey
+	49, // 11: coffer.v1.WebhookSink.timeout:type_name -> google.protobuf.Duration
+	10, // 12: coffer.v1.WebhookSink.circuit:type_name -> coffer.v1.WebhookCircuit
+	13, // 13: coffer.v1.WebhookSink.tls:type_name -> coffer.v1.SinkTls
+	49, // 14: coffer.v1.WebhookCircuit.open:type_name -> google.protobuf.Duration
+	49, // 15: coffer.v1.NatsSink.timeout:type_name -> google.protobuf.Duration
+	13, // 16: coffer.v1.NatsSink.tls:type_name -> coffer.v1.SinkTls
+	49, // 17: coffer.v1.KafkaSink.timeout:type_name -> google.protobuf.Duration
+	13, // 18: coffer.v1.KafkaSink.tls:type_name -> coffer.v1.SinkTls
+	7,  // 19: coffer.v1.Sink.config:type_name -> coffer.v1.SinkConfig
+	2,  // 20: coffer.v1.Sink.filter:type_name -> coffer.v1.EventFilter
+	0,  // 21: coffer.v1.Sink.state:type_name -> coffer.v1.SinkState
+	48, // 22: coffer.v1.Sink.create_time:type_name -> google.protobuf.Timestamp
+	48, // 23: coffer.v1.Sink.change_time:type_name -> google.protobuf.Timestamp
+	48, // 24: coffer.v1.SinkCursor.trouble_time:type_name -> google.protobuf.Timestamp
+	48, // 25: coffer.v1.SinkCursor.oldest_time:type_name -> google.protobuf.Timestamp
+	7,  // 26: coffer.v1.CreateSinkRequest.config:type_name -> coffer.v1.SinkConfig
+	2,  // 27: coffer.v1.CreateSinkRequest.filter:type_name -> coffer.v1.EventFilter
+	3,  // 28: coffer.v1.CreateSinkRequest.start:type_name -> coffer.v1.EventStart
+	14, // 29: coffer.v1.CreateSinkResponse.sink:type_name -> coffer.v1.Sink
+	7,  // 30: coffer.v1.UpdateSinkRequest.config:type_name -> coffer.v1.SinkConfig
+	2,  // 31: coffer.v1.UpdateSinkRequest.filter:type_name -> coffer.v1.EventFilter
+	14, // 32: coffer.v1.UpdateSinkResponse.sink:type_name -> coffer.v1.Sink
+	14, // 33: coffer.v1.GetSinkResponse.sink:type_name -> coffer.v1.Sink
+	15, // 34: coffer.v1.GetSinkResponse.cursors:type_name -> coffer.v1.SinkCursor
+	14, // 35: coffer.v1.ListSinksResponse.sinks:type_name -> coffer.v1.Sink
+	14, // 36: coffer.v1.PauseSinkResponse.sink:type_name -> coffer.v1.Sink
+	14, // 37: coffer.v1.ResumeSinkResponse.sink:type_name -> coffer.v1.Sink
+	3,  // 38: coffer.v1.RewindSinkRequest.start:type_name -> coffer.v1.EventStart
+	48, // 39: coffer.v1.ParkedKey.since_time:type_name -> google.protobuf.Timestamp
+	34, // 40: coffer.v1.ListParkedResponse.keys:type_name -> coffer.v1.ParkedKey
+	34, // 41: coffer.v1.GetParkedResponse.keys:type_name -> coffer.v1.ParkedKey
+	1,  // 42: coffer.v1.GetParkedResponse.events:type_name -> coffer.v1.Event
+	48, // 43: coffer.v1.SkippedEvent.time:type_name -> google.protobuf.Timestamp
+	43, // 44: coffer.v1.ListSkippedResponse.events:type_name -> coffer.v1.SkippedEvent
+	4,  // 45: coffer.v1.EventService.Subscribe:input_type -> coffer.v1.SubscribeRequest
+	16, // 46: coffer.v1.SinkService.CreateSink:input_type -> coffer.v1.CreateSinkRequest
+	18, // 47: coffer.v1.SinkService.UpdateSink:input_type -> coffer.v1.UpdateSinkRequest
+	20, // 48: coffer.v1.SinkService.GetSink:input_type -> coffer.v1.GetSinkRequest
+	22, // 49: coffer.v1.SinkService.ListSinks:input_type -> coffer.v1.ListSinksRequest
+	24, // 50: coffer.v1.SinkService.PauseSink:input_type -> coffer.v1.PauseSinkRequest
+	26, // 51: coffer.v1.SinkService.ResumeSink:input_type -> coffer.v1.ResumeSinkRequest
+	28, // 52: coffer.v1.SinkService.RewindSink:input_type -> coffer.v1.RewindSinkRequest
+	30, // 53: coffer.v1.SinkService.PingSink:input_type -> coffer.v1.PingSinkRequest
+	32, // 54: coffer.v1.SinkService.DeleteSink:input_type -> coffer.v1.DeleteSinkRequest
+	35, // 55: coffer.v1.SinkService.ListParked:input_type -> coffer.v1.ListParkedRequest
+	37, // 56: coffer.v1.SinkService.GetParked:input_type -> coffer.v1.GetParkedRequest
+	39, // 57: coffer.v1.SinkService.RetryParked:input_type -> coffer.v1.RetryParkedRequest
+	41, // 58: coffer.v1.SinkService.SkipParked:input_type -> coffer.v1.SkipParkedRequest
+	44, // 59: coffer.v1.SinkService.ListSkipped:input_type -> coffer.v1.ListSkippedRequest
+	5,  // 60: coffer.v1.EventService.Subscribe:output_type -> coffer.v1.SubscribeResponse
+	17, // 61: coffer.v1.SinkService.CreateSink:output_type -> coffer.v1.CreateSinkResponse
+	19, // 62: coffer.v1.SinkService.UpdateSink:output_type -> coffer.v1.UpdateSinkResponse
+	21, // 63: coffer.v1.SinkService.GetSink:output_type -> coffer.v1.GetSinkResponse
+	23, // 64: coffer.v1.SinkService.ListSinks:output_type -> coffer.v1.ListSinksResponse
+	25, // 65: coffer.v1.SinkService.PauseSink:output_type -> coffer.v1.PauseSinkResponse
+	27, // 66: coffer.v1.SinkService.ResumeSink:output_type -> coffer.v1.ResumeSinkResponse
+	29, // 67: coffer.v1.SinkService.RewindSink:output_type -> coffer.v1.RewindSinkResponse
+	31, // 68: coffer.v1.SinkService.PingSink:output_type -> coffer.v1.PingSinkResponse
+	33, // 69: coffer.v1.SinkService.DeleteSink:output_type -> coffer.v1.DeleteSinkResponse
+	36, // 70: coffer.v1.SinkService.ListParked:output_type -> coffer.v1.ListParkedResponse
+	38, // 71: coffer.v1.SinkService.GetParked:output_type -> coffer.v1.GetParkedResponse
+	40, // 72: coffer.v1.SinkService.RetryParked:output_type -> coffer.v1.RetryParkedResponse
+	42, // 73: coffer.v1.SinkService.SkipParked:output_type -> coffer.v1.SkipParkedResponse
+	45, // 74: coffer.v1.SinkService.ListSkipped:output_type -> coffer.v1.ListSkippedResponse
+	60, // [60:75] is the sub-list for method output_type
+	45, // [45:60] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_event_proto_init() }
@@ -3297,7 +3326,7 @@ func file_coffer_v1_event_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_event_proto_rawDesc), len(file_coffer_v1_event_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   45,
+			NumMessages:   46,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

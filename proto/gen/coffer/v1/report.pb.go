@@ -40,6 +40,8 @@ const (
 	// The coupon codes that were created in the period, with their current state and uses. Bearer codes are masked as in
 	// CouponService.ListCodes.
 	ExportDataset_EXPORT_DATASET_CODES ExportDataset = 5
+	// The administrative calls of the period that write no entries, with their actors and outcomes.
+	ExportDataset_EXPORT_DATASET_ACTIVITY ExportDataset = 6
 )
 
 // Enum value maps for ExportDataset.
@@ -51,6 +53,7 @@ var (
 		3: "EXPORT_DATASET_STATEMENTS",
 		4: "EXPORT_DATASET_REPORT",
 		5: "EXPORT_DATASET_CODES",
+		6: "EXPORT_DATASET_ACTIVITY",
 	}
 	ExportDataset_value = map[string]int32{
 		"EXPORT_DATASET_UNSPECIFIED": 0,
@@ -59,6 +62,7 @@ var (
 		"EXPORT_DATASET_STATEMENTS":  3,
 		"EXPORT_DATASET_REPORT":      4,
 		"EXPORT_DATASET_CODES":       5,
+		"EXPORT_DATASET_ACTIVITY":    6,
 	}
 )
 
@@ -762,14 +766,15 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\vcutoff_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"cutoffTime\x12\x12\n" +
 	"\x04done\x18\x05 \x01(\bR\x04done\x12\x12\n" +
-	"\x04rows\x18\x06 \x01(\x04R\x04rows*\xba\x01\n" +
+	"\x04rows\x18\x06 \x01(\x04R\x04rows*\xd7\x01\n" +
 	"\rExportDataset\x12\x1e\n" +
 	"\x1aEXPORT_DATASET_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16EXPORT_DATASET_ENTRIES\x10\x01\x12\x19\n" +
 	"\x15EXPORT_DATASET_ORDERS\x10\x02\x12\x1d\n" +
 	"\x19EXPORT_DATASET_STATEMENTS\x10\x03\x12\x19\n" +
 	"\x15EXPORT_DATASET_REPORT\x10\x04\x12\x18\n" +
-	"\x14EXPORT_DATASET_CODES\x10\x05*~\n" +
+	"\x14EXPORT_DATASET_CODES\x10\x05\x12\x1b\n" +
+	"\x17EXPORT_DATASET_ACTIVITY\x10\x06*~\n" +
 	"\fExportFormat\x12\x1d\n" +
 	"\x19EXPORT_FORMAT_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11EXPORT_FORMAT_CSV\x10\x01\x12\x19\n" +

@@ -1413,7 +1413,9 @@ type Entry struct {
 	// The entry's fingerprint, which is also included in its event.
 	Digest string `protobuf:"bytes,16,opt,name=digest,proto3" json:"digest,omitempty"`
 	// The id of the coupon code that the reservation redeems.
-	CodeId        string `protobuf:"bytes,17,opt,name=code_id,json=codeId,proto3" json:"code_id,omitempty"`
+	CodeId string `protobuf:"bytes,17,opt,name=code_id,json=codeId,proto3" json:"code_id,omitempty"`
+	// The token holder who sent the command. Empty for automatic changes, and if the server has no tokens.
+	Actor         string `protobuf:"bytes,18,opt,name=actor,proto3" json:"actor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1563,6 +1565,13 @@ func (x *Entry) GetDigest() string {
 func (x *Entry) GetCodeId() string {
 	if x != nil {
 		return x.CodeId
+	}
+	return ""
+}
+
+func (x *Entry) GetActor() string {
+	if x != nil {
+		return x.Actor
 	}
 	return ""
 }
@@ -2244,7 +2253,7 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\n" +
 	"GrantShare\x12\x14\n" +
 	"\x05grant\x18\x01 \x01(\tR\x05grant\x12!\n" +
-	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\"\x8b\x04\n" +
+	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\"\xa1\x04\n" +
 	"\x05Entry\x12\x16\n" +
 	"\x06budget\x18\x01 \x01(\tR\x06budget\x12\x16\n" +
 	"\x06bucket\x18\x02 \x01(\rR\x06bucket\x12\x10\n" +
@@ -2264,7 +2273,8 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x0ecorrelation_id\x18\x0e \x01(\tR\rcorrelationId\x12\x12\n" +
 	"\x04peer\x18\x0f \x01(\tR\x04peer\x12\x16\n" +
 	"\x06digest\x18\x10 \x01(\tR\x06digest\x12\x17\n" +
-	"\acode_id\x18\x11 \x01(\tR\x06codeId\"\xab\x03\n" +
+	"\acode_id\x18\x11 \x01(\tR\x06codeId\x12\x14\n" +
+	"\x05actor\x18\x12 \x01(\tR\x05actor\"\xab\x03\n" +
 	"\rTimelineEvent\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x1f\n" +

@@ -294,6 +294,8 @@ class BudgetChange(TypedDict):
     #: Keys that start with "integrity:" or "adapt:" mark changes made automatically by the server.
     idempotency_key: str
     fields: List[FieldChange]
+    #: The token holder who made the change; see Entry.actor.
+    actor: str
 
 
 class ListBudgetChangesResponse(TypedDict):
@@ -1513,6 +1515,8 @@ class Entry(TypedDict):
     digest: str
     #: The id of the coupon code that the reservation redeems.
     code_id: str
+    #: The token holder who sent the command. Empty for automatic changes, and if the server has no tokens.
+    actor: str
 
 
 class TimelineEvent(TypedDict):
@@ -1559,6 +1563,8 @@ class EventFilter(TypedDict, total=False):
     types: List[str]
     #: If true, control plane events are included.
     internal: bool
+    #: If true, events carry the attributes of their order or charge, which may be personal data.
+    attributes: bool
 
 
 class EventStart(TypedDict, total=False):
@@ -1588,6 +1594,8 @@ class Event(TypedDict):
     next_sequence: int
     currency: str
     entry: NotRequired[Entry]
+    #: The attributes of the order or charge. Empty unless the filter asks for them.
+    attributes: Dict[str, str]
 
 
 class Heartbeat(TypedDict):
@@ -3530,6 +3538,8 @@ ExportDataset = Literal[
     # The coupon codes that were created in the period, with their current state and uses. Bearer codes are masked
     # as in CouponService.ListCodes.
     "EXPORT_DATASET_CODES",
+    # The administrative calls of the period that write no entries, with their actors and outcomes.
+    "EXPORT_DATASET_ACTIVITY",
 ]
 
 

@@ -1,0 +1,76 @@
+package outbox
+
+import (
+	"context"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// reservationsPerTx is the number of reservations that AddAttributes reads in one transaction.
+const reservationsPerTx = 1024
+
+// AddAttributes replaces each event whose attempt has attributes with a copy that carries them.
+//
+// Attributes may be personal data, so blocks do not store them and they are read from the reservations. An order is
+// archived only after its events, so its row is still in the store. An unreadable row adds nothing; the audit reports
+// it.
+func (s *Outbox) AddAttributes(ctx context.Context, events []*event.Event) error {
+	for batch := range slices.Chunk(events, reservationsPerTx) {
+		var orders []*event.Order
+		err := s.db.Read(ctx, func(r kv.Reader) (err error) {
+			orders, err = s.ordersOf(r, batch)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		for i, order := range orders {
+			if order != nil {
+				e := *batch[i]
+				e.Order, batch[i] = order, &e
+			}
+		}
+	}
+	return nil
+}
+
+// ordersOf returns the order data for each event, or nil if it has none.
+func (s *Outbox) ordersOf(r kv.Reader, events []*event.Event) ([]*event.Order, error) {
+	keys, rows := make([]ledger.OrderKey, len(events)), make([]kv.Value, len(events))
+	for i, e := range events {
+		if keys[i] = (ledger.OrderKey{Tenant: e.Bucket.Budget.Tenant, Order: e.Entry.Order, Benefit: e.Entry.Benefit}); keys[i].Order != "" {
+			rows[i] = r.Get(s.keys.Reservation(keys[i]))
+		}
+	}
+	orders := make([]*event.Order, len(events))
+	for i, row := range rows {
+		if row == nil {
+			continue
+		}
+		raw, _, err := row.Wait()
+		if err != nil {
+			return nil, err
+		}
+		res, err := schema.DecodeReservation(keys[i], raw)
+		if a := res.Attempt(events[i].Entry.Attempt); err == nil && a != nil && len(a.Attributes) > 0 {
+			orders[i] = &event.Order{Attributes: make(map[string]string, len(a.Attributes))}
+			for _, attribute := range a.Attributes {
+				orders[i].Attributes[attribute.Name] = attribute.Value
+			}
+		}
+	}
+	return orders, nil
+}
+
+// checkFilterFormat rejects a filter that the store's format cannot hold yet.
+func checkFilterFormat(d *db.DB, r kv.Reader, f *event.Filter) error {
+	if !f.Attributes {
+		return nil
+	}
+	return d.RequireFormat3(r, "a sink with order attributes")
+}

@@ -1,0 +1,38 @@
+package reports
+
+import (
+	"context"
+
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/report"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// Record stores an activity, replacing an earlier version of it. Below format 3 it stores nothing.
+func (s *Reports) Record(ctx context.Context, a *report.Activity) error {
+	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		raised, err := s.db.Format3(tx).Wait()
+		if raised {
+			schema.Activities.Put(&s.db.Keys, tx, nil, a)
+		}
+		return err
+	})
+}
+
+// Activities calls visit for each of the tenant's activities in the period, oldest first.
+func (s *Reports) Activities(ctx context.Context, tenant string, p report.Period, visit func(*report.Activity) error) error {
+	keys := &s.db.Keys
+	rng := kv.Range{Begin: schema.Activities.Prefix(keys, tenant, p.From), End: schema.Activities.Prefix(keys, tenant, p.Cutoff).All().End}
+	return s.db.Scan(ctx, rng, func(rows []kv.KeyValue) error {
+		for _, row := range rows {
+			a, err := schema.Activities.Decode(keys, row)
+			if err == nil {
+				err = visit(a)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}

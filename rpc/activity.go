@@ -1,0 +1,136 @@
+package rpc
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"connectrpc.com/connect/v2"
+	"github.com/rs/zerolog"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/report"
+	"github.com/coffer-ledger/coffer/ledger/store/reports"
+	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
+	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/convert"
+)
+
+// outcomeTimeout bounds the write of an activity's outcome, which continues if the caller has gone.
+const outcomeTimeout = 5 * time.Second
+
+// subjectFields are the request fields that an activity keeps. Others may hold secrets.
+var subjectFields = []protoreflect.Name{
+	"approval_id", "batch_id", "budget", "case_id", "channel", "code_id", "event_id", "job_id", "key", "limit", "name", "order_id",
+	"payment_id", "queue", "reason", "refund_id", "saga_id", "sink", "source", "statement_id", "step",
+}
+
+// administrative reports whether calls of a procedure go into the activity log: those that change a tenant's settings
+// or repair its work. Commands are left out because their entries name the actor.
+func administrative(procedure string) bool {
+	p := permissions[procedure]
+	switch procedure {
+	case cofferv1connect.CouponServiceCreateCodeProcedure, cofferv1connect.SagaServiceCompensateSagaProcedure:
+		return true
+	case cofferv1connect.LedgerServiceReconcileProcedure:
+		return false
+	}
+	return !p.allTenants && p.roles&^(access.Proposer|access.Approver) == operatorOnly && !slices.Contains(commandProcedures, procedure)
+}
+
+// activityInterceptor records who makes each administrative call. The record is written before the call runs, so no
+// change goes unrecorded, and is completed with the outcome afterwards.
+func activityInterceptor(store *reports.Reports, log zerolog.Logger) connect.ServerInterceptor {
+	recorded := map[string]bool{}
+	for procedure := range permissions {
+		recorded[procedure] = administrative(procedure)
+	}
+	return func(next connect.ServerFunc) connect.ServerFunc {
+		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
+			if !recorded[spec.Procedure] {
+				return next(ctx, spec, stream)
+			}
+			var begun *report.Activity
+			err := next(ctx, spec, &observedStream{stream, func(request proto.Message) error {
+				by := callerFrom(ctx)
+				begun = &report.Activity{
+					Tenant: by.tenant, Time: store.Now(), ID: rand.Text(), Actor: by.Person,
+					Action: strings.TrimPrefix(spec.Procedure, "/coffer.v1."), Subject: subjectOf(request), Outcome: report.Unfinished,
+				}
+				return store.Record(ctx, begun)
+			}})
+			if begun == nil {
+				return err
+			}
+			if begun.Outcome = report.Succeeded; err != nil {
+				begun.Outcome = string(convert.RejectionOf(err).Code)
+			}
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), outcomeTimeout)
+			defer cancel()
+			if err := store.Record(ctx, begun); err != nil {
+				log.Warn().Err(err).Str("procedure", spec.Procedure).Msg("cannot record the outcome of an administrative call")
+			}
+			return err
+		}
+	}
+}
+
+// observedStream passes each request to received, whose error fails the call.
+type observedStream struct {
+	connect.ServerStream
+	received func(proto.Message) error
+}
+
+// Receive reads one message.
+func (s *observedStream) Receive(msg any) error {
+	err := s.ServerStream.Receive(msg)
+	if m, ok := msg.(proto.Message); ok && err == nil {
+		return s.received(m)
+	}
+	return err
+}
+
+// subjectOf returns the subjectFields of a request as a JSON object. For a field that is a message, such as a limit,
+// it takes the message's own subjectFields.
+func subjectOf(request proto.Message) string {
+	const maxValueBytes = 512
+	values := map[protoreflect.Name]string{}
+	var collect func(protoreflect.FieldDescriptor, protoreflect.Value) bool
+	collect = func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
+		switch {
+		case f.Cardinality() == protoreflect.Repeated || !slices.Contains(subjectFields, f.Name()):
+		case f.Kind() == protoreflect.StringKind:
+			values[f.Name()] = ledger.Cut(v.String(), maxValueBytes)
+		case f.Kind() == protoreflect.MessageKind:
+			v.Message().Range(collect)
+		}
+		return true
+	}
+	if request.ProtoReflect().Range(collect); len(values) == 0 {
+		return ""
+	}
+	text, _ := json.Marshal(values) // cannot fail for strings
+	return string(text)
+}
+
+type activityRow struct {
+	Time    int64  `parquet:"time,timestamp(millisecond)"`
+	Actor   string `parquet:"actor,dict"`
+	Action  string `parquet:"action,dict"`
+	Subject string `parquet:"subject,json,optional"`
+	Outcome string `parquet:"outcome,dict"`
+}
+
+func (s *reportService) activityRows(ctx context.Context, q reports.Query, write func(*activityRow) error) error {
+	if q.Filtered() {
+		return &ledger.Rejection{Code: ledger.InvalidArgument, Message: "activity cannot be selected by budget, funder or kind", Instead: "select only a period"}
+	}
+	return s.reports.Activities(ctx, q.Tenant, q.Period, func(a *report.Activity) error {
+		return write(&activityRow{Time: a.Time.UnixMilli(), Actor: a.Actor, Action: a.Action, Subject: a.Subject, Outcome: a.Outcome})
+	})
+}
