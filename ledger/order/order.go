@@ -150,8 +150,9 @@ func (o *Order) drive(c *ledger.Command, p *Change, tx Transaction, own bool) (l
 
 // begin returns the change that c asks for, or nil if c has already taken effect.
 func (o *Order) begin(c *ledger.Command, digest string) (*Change, *ledger.Rejection) {
-	if len(o.Benefits) > 0 && !slices.ContainsFunc(o.Benefits, func(r *ledger.Reservation) bool { return r.Archive == 0 }) {
-		return nil, o.Benefits[0].Archived()
+	archived := slices.IndexFunc(o.Benefits, func(r *ledger.Reservation) bool { return r.Archive != 0 })
+	if archived >= 0 && !slices.ContainsFunc(o.Benefits, func(r *ledger.Reservation) bool { return len(r.Attempts) > 0 }) {
+		return nil, o.Benefits[archived].Archived() // the order's row is gone too, so a duplicate would look new
 	}
 	switch c.Op {
 	case ledger.OpHoldOrder:

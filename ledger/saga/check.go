@@ -96,7 +96,9 @@ func (s *Step) checkKind() *ledger.Rejection {
 	case s.Command != "" && !known:
 		return invalid("command", quote(s.Command), commandNames(), "is unknown")
 	case s.Command != "" && s.Confirm && c.confirm == 0:
-		return invalid("confirm", "true", "with reserve, a url or a queue", "is not supported by "+s.Command)
+		return invalid("confirm", "true", "with reserve, hold_order, a url or a queue", "is not supported by "+s.Command)
+	case s.Command != "" && !s.Final && c.cancel == 0:
+		return invalid("final", "false", "true", "is required for "+s.Command+", which cannot be cancelled")
 	case s.Queue != "":
 		return ledger.CheckID("queue", s.Queue)
 	case s.URL == "":

@@ -18,6 +18,10 @@ var commands = map[string]command{
 	"reserve": {ledger.OpReserve, ledger.OpCommit, ledger.OpRelease},
 	"commit":  {ledger.OpCommit, 0, ledger.OpReverse},
 	"charge":  {ledger.OpCharge, 0, ledger.OpRefund},
+
+	"hold_order":    {ledger.OpHoldOrder, ledger.OpCommitOrder, ledger.OpReleaseOrder},
+	"commit_order":  {ledger.OpCommitOrder, 0, ledger.OpReverse},
+	"release_order": {ledger.OpReleaseOrder, 0, 0},
 }
 
 func commandNames() string { return strings.Join(slices.Sorted(maps.Keys(commands)), ", ") }
@@ -51,6 +55,9 @@ func (a *amount) UnmarshalJSON(b []byte) error {
 
 // Command returns the ledger command for the call. Its idempotency key depends only on the saga and the step.
 func (c *Call) Command() (ledger.Command, *ledger.Rejection) {
+	if c.Step.OnOrder() {
+		return c.orderCommand()
+	}
 	var r request
 	if err := decodeStrict(c.With, &r); err != nil {
 		return ledger.Command{}, invalid("with", "given", "the fields of "+c.Step.Command+", such as amount_minor", "cannot be read: "+err.Error())

@@ -47,7 +47,7 @@ type Step struct {
 	// After lists the steps that must be done first. Nil means the previous step, so steps run in order by default.
 	// An empty list starts the step immediately.
 	After []string `json:"after,omitzero"`
-	// Command is a ledger command: "reserve", "commit" or "charge".
+	// Command is a ledger command: "hold_order", "commit_order", "release_order", "reserve", "commit" or "charge".
 	Command string `json:"command,omitempty"`
 	// URL receives signed messages over HTTP. Insecure allows http://.
 	URL      string `json:"url,omitempty"`

@@ -18,7 +18,8 @@ type Effect struct {
 // Foreign reports whether the reservation or charge of the call's step was made by another saga. If so, cancelling
 // the step must leave it in place.
 func (e Effect) Foreign(c *Call) bool {
-	return commands[c.Step.Command].try.Opens() && e.Opener != nil && e.Opener.Key != c.Key
+	try := commands[c.Step.Command].try
+	return (try.Opens() || try == ledger.OpHoldOrder) && e.Opener != nil && e.Opener.Key != c.Key
 }
 
 // Check returns an error if a replayed try message must not count as success, because its effect was undone or
@@ -27,6 +28,9 @@ func (e Effect) Check(c *Call) error {
 	what, field := "reservation", "attempt"
 	if commands[c.Step.Command].try == ledger.OpCharge {
 		what, field = "charge", "job_id"
+	}
+	if c.Step.OnOrder() {
+		field = "revision"
 	}
 	refunded := slices.ContainsFunc(e.Attempt.Receipts, func(r ledger.Receipt) bool {
 		return r.Op == ledger.OpReverse && r.ID == c.StepKey() && !r.Void

@@ -26,6 +26,10 @@ func (r *Runner) command(ctx context.Context, c *saga.Call, reply *saga.Reply) {
 		reply.Answer, reply.Text = saga.No, rej.InWords()
 		return
 	}
+	if c.Step.OnOrder() {
+		r.orderCommand(ctx, c, cmd, reply)
+		return
+	}
 	if c.Message == saga.Cancel {
 		effect, err := r.resolveStep(ctx, c, cmd)
 		if err != nil {

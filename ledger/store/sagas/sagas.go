@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -91,6 +92,11 @@ func (s *Store) changeSaga(ctx context.Context, d DueSaga, change Change) (next 
 		var rej *ledger.Rejection
 		if next, rej = change(now, cur); rej != nil {
 			return rej
+		}
+		if !exists && slices.ContainsFunc(next.Definition.Steps, func(step saga.Step) bool { return step.OnOrder() }) {
+			if err := s.db.RequireFormat3(tx, "a saga step on a whole order"); err != nil {
+				return err
+			}
 		}
 		if calls, err = s.advance(tx, now, next); err != nil {
 			return err

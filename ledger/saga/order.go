@@ -1,0 +1,82 @@
+package saga
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// orderRequest is the "with" object of a step on a whole order. It uses the API's field names.
+type orderRequest struct {
+	OrderID    string            `json:"order_id"`
+	Revision   amount            `json:"revision"`
+	Benefits   []cartBenefit     `json:"benefits"`
+	Currency   string            `json:"currency"`
+	TTL        Duration          `json:"ttl"`
+	Attributes map[string]string `json:"attributes"`
+}
+
+type cartBenefit struct {
+	BenefitKey  string `json:"benefit_key"`
+	Budget      string `json:"budget"`
+	Wallet      string `json:"wallet"`
+	AmountMinor amount `json:"amount_minor"`
+	Currency    string `json:"currency"`
+	UpTo        bool   `json:"up_to"`
+	ZeroCost    bool   `json:"zero_cost"`
+}
+
+// OnOrder reports whether the step is a command on a whole order.
+func (s *Step) OnOrder() bool { return commands[s.Command].try.OnOrder() }
+
+// orderCommand is Command for a step on a whole order. The cancel message of commit_order has no single command; see
+// [Call.ForBenefit].
+func (c *Call) orderCommand() (ledger.Command, *ledger.Rejection) {
+	var r orderRequest
+	if err := decodeStrict(c.With, &r); err != nil {
+		return ledger.Command{}, invalid("with", "given", "the fields of "+c.Step.Command+", such as revision", "cannot be read: "+err.Error())
+	}
+	ops := commands[c.Step.Command]
+	cmd := ledger.Command{
+		Op: map[Message]ledger.Op{Try: ops.try, Confirm: ops.confirm, Cancel: ops.cancel}[c.Message], Correlation: c.ID,
+		Key: ledger.OrderKey{Tenant: c.Tenant, Order: cmp.Or(r.OrderID, c.ID)}, Cart: &ledger.Cart{Revision: uint64(r.Revision)},
+	}
+	if ops.try == ledger.OpHoldOrder {
+		cmd.Cart.Revision = max(1, cmd.Cart.Revision) // a retry must send the same revision
+	} else if len(r.Benefits)+len(r.Attributes) > 0 || r.TTL != 0 {
+		return cmd, invalid("with", "given", "order_id and revision", "has fields that only hold_order supports")
+	}
+	if cmd.Op == ledger.OpCommitOrder {
+		cmd.ID = c.StepKey()
+	}
+	if cmd.Op != ledger.OpHoldOrder {
+		return cmd, nil
+	}
+	cmd.TTL = time.Duration(r.TTL)
+	for _, name := range slices.Sorted(maps.Keys(r.Attributes)) {
+		cmd.Attributes = append(cmd.Attributes, ledger.Attribute{Name: name, Value: r.Attributes[name]})
+	}
+	for _, b := range r.Benefits {
+		if b.Budget != "" && b.Wallet != "" {
+			return cmd, invalid("with.benefits", quote(b.BenefitKey), "either a budget or a wallet", "has both")
+		}
+		cmd.Cart.Benefits = append(cmd.Cart.Benefits, ledger.CartBenefit{
+			Key: b.BenefitKey, Budget: ledger.ParseBudget(c.Tenant, cmp.Or(b.Budget, b.Wallet)), Wallet: b.Wallet != "",
+			Amount: int64(b.AmountMinor), Currency: cmp.Or(b.Currency, r.Currency), UpTo: b.UpTo, ZeroCost: b.ZeroCost,
+		})
+	}
+	return cmd.Normalize(), nil
+}
+
+// ForBenefit returns the call of a commit_order step as that of a commit step for one benefit. Both commit under the
+// same ID, so the one can compensate the other.
+func (c *Call) ForBenefit(order string, b *ledger.OrderBenefit) *Call {
+	one, step := *c, *c.Step
+	step.Command, one.Step = "commit", &step
+	one.With, _ = json.Marshal(map[string]any{"order_id": order, "benefit_key": b.Key, "attempt": b.Attempt}) // cannot fail
+	return &one
+}

@@ -1,0 +1,91 @@
+package sagas
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/saga"
+)
+
+// orderCommand runs or compensates a step on a whole order.
+func (r *Runner) orderCommand(ctx context.Context, c *saga.Call, cmd ledger.Command, reply *saga.Reply) {
+	if c.Message == saga.Cancel && cmd.Op != ledger.OpReleaseOrder {
+		r.refundOrder(ctx, c, cmd.Key, reply)
+		return
+	}
+	if c.Message == saga.Cancel {
+		if own, err := r.holdsOrder(ctx, c); err != nil || !own {
+			if err != nil {
+				setErrorReply(err, reply)
+			}
+			return
+		}
+	}
+	res, err := r.do(ctx, cmd)
+	var rejected *ledger.Rejection
+	if c.Message == saga.Try && cmd.Op == ledger.OpCommitOrder && errors.As(err, &rejected) && len(rejected.Refusals) > 0 {
+		// A rejected step is not compensated, so it must itself refund the expired holds that it did commit.
+		cancel, refunded := *c, *reply
+		cancel.Message = saga.Cancel
+		if r.refundOrder(ctx, &cancel, cmd.Key, &refunded); refunded.Answer != reply.Answer {
+			reply.Answer, reply.Text = saga.Silence, refunded.Text
+			return
+		}
+	}
+	if err != nil {
+		setErrorReply(err, reply)
+		return
+	}
+	amounts, total := map[string]string{}, int64(0)
+	for i := range res.Order.Benefits {
+		b := &res.Order.Benefits[i]
+		one := ledger.Command{Key: ledger.OrderKey{Tenant: c.Tenant, Order: cmd.Key.Order, Benefit: b.Key}, Attempt: b.Attempt}
+		if res.Replayed && c.Message == saga.Try && cmd.Op != ledger.OpReleaseOrder && !r.stillInEffect(ctx, c, one, reply) {
+			return
+		}
+		amounts[b.Key], total = strconv.FormatInt(b.Leg.Amount, 10), total+b.Leg.Amount
+	}
+	if res.Replayed && cmd.Op == ledger.OpHoldOrder && len(amounts) < len(cmd.Cart.Benefits) {
+		reply.Answer, reply.Text = saga.No, fmt.Sprintf("revision %d already exists, and a benefit was released since; use another revision", cmd.Cart.Revision)
+		return
+	}
+	reply.Result, _ = json.Marshal(map[string]any{"amount_minor": strconv.FormatInt(total, 10), "benefits": amounts}) // cannot fail
+}
+
+// holdsOrder reports whether the order holds the cart of a hold_order step. It sends the step's revision again, which
+// settles an unknown outcome and shows whose revision it is.
+func (r *Runner) holdsOrder(ctx context.Context, c *saga.Call) (bool, error) {
+	try := *c
+	try.Message = saga.Try
+	cmd, rej := try.Command()
+	if rej != nil {
+		return false, rej
+	}
+	res, err := r.do(ctx, cmd)
+	if errors.As(err, &rej) && !rej.Code.SendAgain() && rej.Code != ledger.Fenced && rej.Code.Info().Class != ledger.ClassDefect {
+		return false, nil // the revision was rejected, released or superseded
+	}
+	if err != nil || len(res.Order.Benefits) == 0 || r.effects == nil {
+		return err == nil, err
+	}
+	b := &res.Order.Benefits[0]
+	e, err := r.effects.StepEffect(ctx, ledger.OrderKey{Tenant: c.Tenant, Order: cmd.Key.Order, Benefit: b.Key}, b.Attempt)
+	return err == nil && !e.Foreign(c), err
+}
+
+// refundOrder compensates a commit_order step, one benefit at a time.
+func (r *Runner) refundOrder(ctx context.Context, c *saga.Call, order ledger.OrderKey, reply *saga.Reply) {
+	res, err := r.do(ctx, ledger.ResumeOrder(order.Tenant, order.Order))
+	if err != nil {
+		setErrorReply(err, reply)
+		return
+	}
+	done := reply.Answer
+	for i := 0; i < len(res.Order.Benefits) && reply.Answer == done; i++ {
+		r.command(ctx, c.ForBenefit(order.Order, &res.Order.Benefits[i]), reply)
+	}
+}

@@ -1,0 +1,67 @@
+package sagas_test
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/saga"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+	"github.com/coffer-ledger/coffer/shard/orders"
+	"github.com/coffer-ledger/coffer/shard/sagas"
+)
+
+func TestStepsOnWholeOrders(t *testing.T) {
+	t.Parallel()
+	const (
+		cart = `"with":{"currency":"BRL","ttl":"15m","benefits":[{"benefit_key":"coupon","budget":"SPRING","amount_minor":1250},` +
+			`{"benefit_key":"credit","wallet":"CREDITS","amount_minor":7000,"up_to":true}]}}`
+		hold    = `{"name":"cart","command":"hold_order",` + cart
+		confirm = `{"name":"cart","command":"hold_order","confirm":true,` + cart
+		commit  = hold + `,{"name":"pay","command":"commit_order"}`
+		release = hold + `,{"name":"drop","command":"release_order","final":true}`
+	)
+	other := ledger.Command{Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: tenant, Order: "o"}, TTL: storetest.Reserve("", "", 0).TTL}
+	other.Cart = &ledger.Cart{Revision: 1, Benefits: []ledger.CartBenefit{{Key: "coupon", Budget: storetest.Budget("SPRING"), Amount: 700, Currency: "BRL"}}}
+	for name, tc := range map[string]struct {
+		steps          string
+		taken, refused bool // another client has revision 1; the last step is rejected
+		lost           int
+		want           saga.Status
+		reserved, paid int64
+	}{
+		"confirmed":                     {confirm, false, false, 1, saga.Completed, 0, 2250},
+		"released":                      {confirm, false, true, 0, saga.Compensated, 0, 0},
+		"no response, then released":    {confirm, false, false, 5, saga.Compensated, 0, 0},
+		"another client's revision":     {confirm, true, false, 5, saga.Compensated, 700, 0},
+		"committed by a step":           {commit, false, false, 0, saga.Completed, 0, 2250},
+		"released by a step":            {release, false, false, 0, saga.Completed, 0, 0},
+		"committed by a step, refunded": {commit, false, true, 0, saga.Compensated, 0, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			st, to := storetest.New(t), &services{}
+			budget(st)
+			to.Before = func(b saga.Body) int {
+				if tc.refused && b.Message == saga.Try {
+					return http.StatusConflict
+				}
+				return 0
+			}
+			n := newNode(t, st, to, func(next sagas.Executor) sagas.Executor {
+				if next = orders.New(next, st.Store); tc.taken {
+					next.DoAll(t.Context(), []ledger.Command{other})
+				}
+				return &lossy{next, tc.lost}
+			})
+			if _, _, err := n.Start(t.Context(), request(t, "o", `{"name":"x","steps":[`+tc.steps+`,{"name":"shipment","url":"https://ship.example"}]}`)); err != nil {
+				t.Fatal(err)
+			}
+			s := n.finish(t, st, "o")
+			total, _ := st.Totals(storetest.Budget("SPRING")).Add(st.Totals(storetest.Budget("CREDITS")))
+			if s.Status() != tc.want || total.Reserved != tc.reserved || total.Committed-total.Reversed != tc.paid {
+				t.Errorf("%s, balances %+v\n%s", s.Status(), total, story(s))
+			}
+			st.Audit()
+		})
+	}
+}
