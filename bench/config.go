@@ -162,6 +162,9 @@ func (c Config) combinationErrors() (errs []error) {
 	if c.Target == "postgres" && c.Workload == "expiry-storm" {
 		errs = append(errs, errors.New("workload expiry-storm does not run on postgres: its schema has no scanner"))
 	}
+	if strings.HasPrefix(c.Workload, "cart") && (c.Target == "postgres" || c.Target == "raw") {
+		errs = append(errs, fmt.Errorf("workload %s does not run on the target %s: it has no orders", c.Workload, c.Target))
+	}
 	if c.Workload == "limits" && c.Target == "postgres" {
 		errs = append(errs, errors.New("workload limits does not run on postgres: its schema has no limits"))
 	}

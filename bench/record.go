@@ -79,6 +79,9 @@ func (t *tally) budget(id ledger.BudgetID) *budgetTally {
 }
 
 func (t *tally) add(c *ledger.Command, r *Reply) {
+	if c.Op == ledger.OpHoldOrder && r.Code == "" && !r.Replayed {
+		t.budget(c.Cart.Benefits[0].Budget).taken++
+	}
 	if c.Op != ledger.OpReserve || r.Replayed {
 		return
 	}

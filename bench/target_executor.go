@@ -11,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/shard"
+	"github.com/coffer-ledger/coffer/shard/orders"
 )
 
 // executor runs commands in this process, without RPC.
@@ -93,7 +94,7 @@ func (e *executor) Make(ctx context.Context, b budgetSpec) error {
 
 // Do implements Target.
 func (e *executor) Do(ctx context.Context, cmds []ledger.Command) []Reply {
-	replies := e.exec.DoAll(ctx, cmds)
+	replies := orders.New(e.exec, e.store).DoAll(ctx, cmds)
 	out := make([]Reply, len(replies))
 	for i := range replies {
 		out[i] = replyOf(&replies[i])

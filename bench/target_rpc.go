@@ -144,6 +144,11 @@ func (r *remote) single(ctx context.Context, c *ledger.Command) Reply {
 	switch m := convert.MessageOf(c).GetCommand().(type) {
 	case *cofferv1.Command_Reserve:
 		o, err = r.client.Reserve(ctx, m.Reserve)
+	case *cofferv1.Command_HoldOrder:
+		var order *cofferv1.Order
+		if order, err = r.client.HoldOrder(ctx, m.HoldOrder); err == nil {
+			return Reply{Replayed: order.GetReplayed()}
+		}
 	case *cofferv1.Command_Commit:
 		o, err = r.client.Commit(ctx, m.Commit)
 	case *cofferv1.Command_Release:

@@ -76,6 +76,8 @@ var workloadTable = []struct {
 	make       func(Config, int) (workload, error)
 }{
 	{"hot", "one budget, one bucket: reserves", newHot},
+	{"cart", "like hot, with HoldOrder of one benefit", newCart(1)},
+	{"cart3", "three budgets: HoldOrder of one benefit from each", newCart(3)},
 	{"limits", "like hot, with three limits: per customer, per customer and code, and global", newLimited},
 	{"claims", "one stock of --preload coupon codes: claims", newClaims},
 	{"spread", "one budget of 16 buckets: reserve and commit", newSpread},

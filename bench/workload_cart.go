@@ -1,0 +1,37 @@
+package bench
+
+import (
+	"fmt"
+	"strconv"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// cart sends one HoldOrder per order, with one benefit from each of its budgets. With one budget, it is the workload
+// hot with HoldOrder in place of Reserve.
+type cart struct{ baseWorkload }
+
+// newCart returns the constructor of a cart workload with the given number of benefits.
+func newCart(benefits int) func(Config, int) (workload, error) {
+	return func(cfg Config, round int) (workload, error) {
+		c := &cart{newBaseWorkload(cfg, round, 1, ledger.Policy{})}
+		for i := 1; i < benefits; i++ {
+			spec := c.specs[0]
+			spec.id = c.names.budget(fmt.Sprint("cart", i))
+			c.specs = append(c.specs, spec)
+		}
+		return c, nil
+	}
+}
+
+func (c *cart) task(i uint64) task {
+	r := c.rand(i)
+	hold := ledger.Command{
+		Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: tenant, Order: c.names.order(i)}, TTL: holdTTL,
+		Cart: &ledger.Cart{Revision: 1, Benefits: make([]ledger.CartBenefit, len(c.specs))},
+	}
+	for n := range c.specs {
+		hold.Cart.Benefits[n] = ledger.CartBenefit{Key: benefit + strconv.Itoa(n), Budget: c.specs[n].id, Amount: amount(r), Currency: currency}
+	}
+	return task{{op: "hold", commands: []ledger.Command{hold}}}
+}
