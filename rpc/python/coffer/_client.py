@@ -66,6 +66,18 @@ class Client:
         """
         return cast(Json, decode_amounts(self._transport.unary(method, encode(fields))))
 
+    def hold_order(self, **command: Any) -> Json:
+        """An untyped shortcut for reservations.hold_order that returns the order."""
+        return cast(Json, self.call("ReservationService/HoldOrder", **command)["order"])
+
+    def commit_order(self, **command: Any) -> Json:
+        """An untyped shortcut for reservations.commit_order that returns the order."""
+        return cast(Json, self.call("ReservationService/CommitOrder", **command)["order"])
+
+    def release_order(self, **command: Any) -> Json:
+        """An untyped shortcut for reservations.release_order that returns the order."""
+        return cast(Json, self.call("ReservationService/ReleaseOrder", **command)["order"])
+
     def reserve(self, **command: Any) -> Json:
         """An untyped shortcut for reservations.reserve that returns the outcome."""
         return cast(Json, self.call("ReservationService/Reserve", **command)["outcome"])
