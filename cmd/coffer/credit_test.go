@@ -12,7 +12,7 @@ func TestWalletsAndJobs(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.cli(t, "wallet", "create", "w", "--currency", "BRL", "--overdraft", "1.00", "--debt-cap", "5.00", "--over-percent", "10")
 	contains(t, s.cli(t, "wallet", "create", "w", "--currency", "BRL", "--overdraft", "1.00", "--debt-cap", "5.00", "--over-percent", "10"), "already done")
-	fails(t, exitFailed, "values of policy.debt_cap_minor", "wallet", "create", "w", "--currency", "BRL", "--overdraft", "1.00", "--debt-cap", "6.00", "--over-percent", "10", "--server", s.url)
+	fails(t, exitFailed, "values for policy.debt_cap_minor", "wallet", "create", "w", "--currency", "BRL", "--overdraft", "1.00", "--debt-cap", "6.00", "--over-percent", "10", "--server", s.url)
 	contains(t, s.cli(t, "wallet", "grant", "w", "--amount", "10.00", "--key", "k"), "10.00")
 	contains(t, s.cli(t, "wallet", "grant", "w", "--amount", "10.00", "--key", "k"), "already done")
 	fails(t, exitFailed, "(allowed: 11.00 BRL)", "job", "charge", "big", "--wallet", "w", "--amount", "11.01", "--server", s.url)

@@ -98,8 +98,8 @@ func TestOrderOutput(t *testing.T) {
 		t.Errorf("a void attempt has amounts:\n%s", out)
 	}
 	tidy(t, s.cli(t, "order", "get", "o-1001", "coupon:SPRING"))
-	fails(t, exitUsage, "--op reverse needs --id", "order", "resolve", "o-1001", "coupon:SPRING", "--op", "reverse", "--server", s.url)
-	fails(t, exitUsage, "--op reinstate needs --id", "order", "resolve", "o-1001", "coupon:SPRING", "--op", "reinstate", "--server", s.url)
+	fails(t, exitUsage, "--op reverse requires --id", "order", "resolve", "o-1001", "coupon:SPRING", "--op", "reverse", "--server", s.url)
+	fails(t, exitUsage, "--op reinstate requires --id", "order", "resolve", "o-1001", "coupon:SPRING", "--op", "reinstate", "--server", s.url)
 }
 
 func TestReverseAll(t *testing.T) {
