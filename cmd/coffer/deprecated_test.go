@@ -48,6 +48,7 @@ func TestReleasedReadme(t *testing.T) {
 		{`done before; this is the first answer`, "already done at ; this is the original response"},
 		{`other values of (amount_minor \(1250\)); that one took`, "different values for $1; the original request took"},
 		{`the work of attempt 1 was delivered, and stays charged`, "attempt 1 was delivered, so its charge cannot be refunded"},
+		{`is above what is committed and not yet\s+refunded`, "exceeds the committed amount not yet refunded"},
 		{`SPRING#8/3`, "$0 …"},
 		{`closing balance`, "$0 (snapshot)"},
 		// JSON uses the schema's field names and has more fields.
