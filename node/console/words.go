@@ -120,7 +120,7 @@ func enumLabel(v fmt.Stringer) string {
 	for _, prefix := range []string{
 		"RESERVATION_STATE_", "JOB_STATE_", "BUDGET_STATE_", "SINK_STATE_", "QUEUE_JOB_STATE_", "ENTRY_TYPE_", "FACT_KIND_", "FACT_STATE_", "OPERATION_",
 		"PAYMENT_STATE_", "PAYMENT_RESULT_", "PAYMENT_STANDING_", "PAYMENT_SOURCE_", "SHOWN_STATE_", "SAGA_STATE_", "SAGA_STEP_STATE_", "CASE_STATE_", "CASE_SEVERITY_",
-		"APPROVAL_STATE_", "APPROVAL_OPERATION_", "APPROVAL_ACT_",
+		"APPROVAL_STATE_", "APPROVAL_OPERATION_", "APPROVAL_ACT_", "PLAN_PERIOD_",
 	} {
 		if rest, ok := strings.CutPrefix(s, prefix); ok {
 			s = rest

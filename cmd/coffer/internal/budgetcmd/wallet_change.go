@@ -2,6 +2,7 @@ package budgetcmd
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -98,9 +99,17 @@ func (w *walletVoid) Run(c *cli.Context) error {
 type walletExtend struct {
 	Wallet      string    `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
 	Grant       string    `arg:"" help:"The grant's --key."`
-	Expires     time.Time `help:"New expiry, RFC 3339. It may be earlier than the current one." placeholder:"TIME" xor:"expiry" required:""`
-	Forever     bool      `help:"Remove the expiry." xor:"expiry" required:""`
+	Expires     time.Time `help:"New expiry, RFC 3339. It may be earlier than the current one." placeholder:"TIME" xor:"expiry"`
+	Forever     bool      `help:"Remove the expiry." xor:"expiry"`
 	changeFlags `embed:""`
+}
+
+// Check requires --expires or --forever.
+func (walletExtend) Check(given map[string]bool) error {
+	if !given["expires"] && !given["forever"] {
+		return errors.New("--expires or --forever is required")
+	}
+	return nil
 }
 
 // Help returns the extended help text.

@@ -79,6 +79,7 @@ func ledgerLimits(src source) []limitGroup {
 		{"Total size of the exceptions' attributes", size(ledger.MaxExceptionBytes)},
 	}}, {"Wallets", []limit{
 		{"Unspent grants of a wallet", count(ledger.MaxGrants)},
+		{"Plans and scheduled grants of a wallet", count(ledger.MaxPlans)},
 		{"Lifetime of a grant", duration(ledger.MaxGrantLife)},
 		{"Priority of a grant", count(ledger.MaxPriority)},
 		{"Kinds of a grant", count(ledger.MaxKinds)},
