@@ -55,13 +55,14 @@ type CartBenefit struct {
 	Currency               string
 	UpTo, ZeroCost, Wallet bool
 	Quote                  *Quote
+	Code, CodeID           string
 }
 
 // Reserve returns the command that opens the benefit for the HoldOrder c.
 func (b *CartBenefit) Reserve(c *Command) Command {
 	return Command{
 		Op: OpReserve, Key: OrderKey{Tenant: c.Key.Tenant, Order: c.Key.Order, Benefit: b.Key}, Budget: b.Budget,
-		Amount: b.Amount, Currency: b.Currency, UpTo: b.UpTo, ZeroCost: b.ZeroCost, Wallet: b.Wallet, Quote: b.Quote,
+		Amount: b.Amount, Currency: b.Currency, UpTo: b.UpTo, ZeroCost: b.ZeroCost, Wallet: b.Wallet, Quote: b.Quote, Code: b.Code, CodeID: b.CodeID,
 		TTL: c.TTL, Attributes: c.Attributes, Correlation: c.Correlation,
 	}
 }
@@ -211,6 +212,9 @@ func (c *Command) CartDigest() string {
 	for i := range c.Cart.Benefits {
 		b := &c.Cart.Benefits[i]
 		step := b.Reserve(c)
+		if b.CodeID != "" {
+			step.Budget = BudgetID{} // the code implies it
+		}
 		benefits[i] = string(appendField(appendField(step.Canonical(), flagValue(b.Wallet)), b.Key))
 	}
 	slices.Sort(benefits)

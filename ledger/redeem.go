@@ -64,6 +64,14 @@ func RefuseGuess(subject string, wait time.Duration) *Rejection {
 // HasCode reports whether the command presents a coupon code.
 func (c *Command) HasCode() bool { return c.Code != "" || c.CodeID != "" }
 
+// LacksCodeBudget reports whether the command, or a benefit of its cart, leaves its budget to an identified code.
+func (c *Command) LacksCodeBudget() bool {
+	if c.Cart != nil {
+		return slices.ContainsFunc(c.Cart.Benefits, func(b CartBenefit) bool { return b.CodeID != "" && b.Budget.IsZero() })
+	}
+	return c.CodeID != "" && c.Budget.IsZero() && c.Step == nil
+}
+
 // CodeView is the state of the code that a command presents.
 type CodeView struct {
 	// Refusal is nil if the code can be redeemed.

@@ -246,6 +246,8 @@ func emptyFor(name string) string {
 		return "BUDGET_NOT_FOUND"
 	case strings.HasPrefix(call, "List") && call != "ListParked", call == "FindReservations", call == "Lease", call == "GetApprovalPolicy":
 		return "{}"
+	case call == "CheckCode":
+		return "CODE_REFUSED"
 	case call == "BookStatement":
 		return "PAYMENT_NOT_FOUND"
 	case call == "Execute":

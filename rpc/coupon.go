@@ -14,6 +14,7 @@ import (
 )
 
 type couponService struct {
+	checker CodeChecker
 	codes   *coupons.Store
 	metrics *metrics
 }

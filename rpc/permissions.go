@@ -83,6 +83,7 @@ var permissions = map[string]permission{
 	cofferv1connect.LimitServiceGetLimitUsageProcedure: {readerRoles, false},
 
 	cofferv1connect.CouponServiceCreateCodeProcedure:        {serviceRole, false},
+	cofferv1connect.CouponServiceCheckCodeProcedure:         {readerRoles, false},
 	cofferv1connect.CouponServiceGetCodeProcedure:           {readerRoles, false},
 	cofferv1connect.CouponServiceListCodesProcedure:         {readerRoles, false},
 	cofferv1connect.CouponServiceListCustomerCodesProcedure: {readerRoles, false},

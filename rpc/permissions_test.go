@@ -79,6 +79,7 @@ PaymentService ListStatements service auditor approver proposer
 PaymentService GetChannel service auditor approver proposer
 PaymentService ListChannels service auditor approver proposer
 CouponService CreateCode service
+CouponService CheckCode service auditor approver proposer
 CouponService GetCode service auditor approver proposer
 CouponService ListCodes service auditor approver proposer
 CouponService ListCustomerCodes service auditor approver proposer

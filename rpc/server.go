@@ -111,8 +111,9 @@ type Deps struct {
 	// Sagas and SagaLists serve SagaService.
 	Sagas     Sagas
 	SagaLists SagaLists
-	// Coupons serves CouponService. Nil disables the service.
-	Coupons *coupons.Store
+	// Coupons and CodeChecker serve CouponService. Nil Coupons disables the service.
+	Coupons     *coupons.Store
+	CodeChecker CodeChecker
 	// Approvals serves ApprovalService.
 	Approvals Approvals
 	// Reports serves ReportService and, with Tokens, records administrative calls. Nil disables both.
@@ -279,7 +280,7 @@ func (s *Server) registerWorkServices(deps *Deps, m *metrics) {
 		cofferv1connect.RegisterReportServiceHandler(s.rpc, &reportService{deps.Reports})
 	}
 	if deps.Coupons != nil {
-		cofferv1connect.RegisterCouponServiceHandler(s.rpc, &couponService{metrics: m, codes: deps.Coupons})
+		cofferv1connect.RegisterCouponServiceHandler(s.rpc, &couponService{metrics: m, codes: deps.Coupons, checker: deps.CodeChecker})
 	}
 	if deps.Sagas != nil && deps.SagaLists != nil {
 		cofferv1connect.RegisterSagaServiceHandler(s.rpc, &sagaService{sagas: deps.Sagas, lists: deps.SagaLists})

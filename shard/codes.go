@@ -11,7 +11,7 @@ import (
 func (r *router) routeCodes(ctx context.Context, tasks []*task) {
 	var cmds []*ledger.Command
 	for _, t := range tasks {
-		if t.cmd.CodeID != "" && t.cmd.Budget.IsZero() {
+		if t.cmd.LacksCodeBudget() {
 			cmds = append(cmds, &t.cmd)
 		}
 	}

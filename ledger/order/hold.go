@@ -66,6 +66,11 @@ func (o *Order) checkBenefit(c *ledger.Command, b *ledger.CartBenefit, res *ledg
 			Code: ledger.OperationLimit, Message: fmt.Sprintf("its hold has expired, been released or been replaced %d times", ledger.MaxAttempts),
 			Instead: "continue with a new benefit key or order id",
 		}
+	case b.CodeID != a.CodeID(): // before the budget, which would reveal whether the code exists
+		return &ledger.Rejection{
+			Code: ledger.IllegalState, State: a.State.String(), Field: "code", Message: "is not the code that the benefit was paid with",
+			Instead: "refund the benefit first, or use another benefit key",
+		}
 	case b.Budget != a.Leg.Bucket.Budget:
 		return &ledger.Rejection{
 			Code: ledger.BudgetMismatch, Field: "budget", Value: b.Budget.String(), Limit: a.Leg.Bucket.Budget.String(),
@@ -100,7 +105,7 @@ func (o *Order) benefitsWith(c *ledger.Command) (n int) {
 
 // replaces reports whether b differs from a hold in a way that needs a new attempt.
 func replaces(c *ledger.Command, b *ledger.CartBenefit, a *ledger.Attempt) bool {
-	return b.Budget != a.Leg.Bucket.Budget || !slices.Equal(c.Attributes, a.Attributes)
+	return b.Budget != a.Leg.Bucket.Budget || b.CodeID != a.CodeID() || !slices.Equal(c.Attributes, a.Attributes)
 }
 
 // nextAttempt returns the attempt that b opens: the last one if it was removed and still fits, or else a new one.

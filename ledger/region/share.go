@@ -24,13 +24,16 @@ type Share struct {
 	Rate int64
 	// Drained lists the regions that this share's region sends nothing to.
 	Drained []string
-	// Limits holds the region's parts of the budget's global limits, by name. They are divided like funds: Funded is
-	// the local maximum, and Available the remaining allowance.
+	// Limits holds the region's parts of the budget's global limits and shared codes, by name. They are divided like
+	// funds: Funded is the local maximum, and Available the remaining allowance.
 	Limits map[string]Share
 	// Settings holds the cross-region settings of the budget and its limits. It is not stored with another region's
 	// share.
 	Settings Settings
 }
+
+// MaxCodes is the number of a budget's shared coupon codes whose uses move between regions.
+const MaxCodes = 64
 
 // Move is a planned or in-transit transfer between regions.
 type Move struct {

@@ -37,6 +37,7 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 	now := s.db.Now()
 	var out []Applied
 	var marks []attemptMark
+	var codeSteps []ledger.Reply
 	attempts := 0
 	err := s.transact(ctx, at, cmds, func(tx kv.Tx, a kv.Attempt) error {
 		attempts = a.Number
@@ -70,7 +71,7 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 			// have stored them, and the commands that wrote no row are validated only by the commit.
 			mark.rows = nil
 		}
-		mark.replies = out
+		mark.replies, codeSteps = out, b.codes.steps
 		marks = append(marks, mark)
 		return nil
 	})
@@ -82,6 +83,9 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 		if cmds[i].CodeID != "" && out[i].Reroute == nil {
 			s.codeResults.add(&out[i].Reply, false)
 		}
+	}
+	for i := range codeSteps {
+		s.codeResults.add(&codeSteps[i], false)
 	}
 	return out, nil
 }

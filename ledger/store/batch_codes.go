@@ -18,6 +18,10 @@ type codesState struct {
 	guesses map[string]*guessState // keyed by store key
 	// presented is set once a decision has depended on a code.
 	presented bool
+	// refused lists the IDs of the codes that were refused.
+	refused []string
+	// steps holds the replies to the steps of whole orders that had a code, for [Store.CodeResults].
+	steps []ledger.Reply
 }
 
 type codeKey struct{ tenant, id string }
@@ -59,13 +63,25 @@ func codeIn(v kv.Value, k codeKey) (*coupon.Code, error) {
 	return code, nil
 }
 
+// reservesWithCodes returns the commands that have a code, and the reserves of the carts' benefits that have one.
+func reservesWithCodes(cmds []*ledger.Command) (reserves []*ledger.Command) {
+	for _, c := range cmds {
+		if c.CodeID != "" {
+			reserves = append(reserves, c)
+		}
+		for i := 0; c.Cart != nil && i < len(c.Cart.Benefits); i++ {
+			if b := &c.Cart.Benefits[i]; b.CodeID != "" {
+				reserves = append(reserves, new(b.Reserve(c)))
+			}
+		}
+	}
+	return reserves
+}
+
 // predictCodes adds the commands' codes and failed guesses to the first round of reads. On a remote engine it also adds
 // the counters that the codes are likely to have, so that a code costs no further round.
 func (b *batch) predictCodes(bucketIDs []ledger.BucketID, cmds []*ledger.Command) {
-	for _, c := range cmds {
-		if c.CodeID == "" {
-			continue
-		}
+	for _, c := range reservesWithCodes(cmds) {
 		tenant := c.Key.Tenant
 		st := b.code(tenant, c.CodeID)
 		for _, subject := range b.s.guesses.Subjects(c) {
@@ -84,10 +100,7 @@ func (b *batch) predictCodes(bucketIDs []ledger.BucketID, cmds []*ledger.Command
 
 // prefetchCodes issues the reads of the counters that predictCodes missed.
 func (b *batch) prefetchCodes(bucketIDs []ledger.BucketID, cmds []*ledger.Command) error {
-	for _, c := range cmds {
-		if c.CodeID == "" {
-			continue
-		}
+	for _, c := range reservesWithCodes(cmds) {
 		st := b.code(c.Key.Tenant, c.CodeID)
 		code, err := st.wait()
 		if err != nil && !schema.IsCorrupt(err) { // corruption fails only the command, when it runs
@@ -123,9 +136,9 @@ func (b *batch) prefetchCodeTotal(st *codeState, shared bool, bucketIDs []ledger
 }
 
 // withCodeBudget returns c with the budget that its code implies. A retry gets the budget of its attempt, so that an
-// idempotency conflict reveals nothing about another code.
+// idempotency conflict reveals nothing about another code. A step keeps the budget that its cart recorded.
 func (b *batch) withCodeBudget(c *ledger.Command, row *rowState) (*ledger.Command, error) {
-	if c.CodeID == "" {
+	if c.CodeID == "" || c.Step != nil {
 		return c, nil
 	}
 	budget := c.Budget
@@ -143,6 +156,27 @@ func (b *batch) withCodeBudget(c *ledger.Command, row *rowState) (*ledger.Comman
 	}
 	resolved := *c
 	resolved.Budget = budget
+	return &resolved, nil
+}
+
+// withCartBudgets returns c with the budgets that the codes of its cart imply.
+func (b *batch) withCartBudgets(c *ledger.Command) (*ledger.Command, error) {
+	if !c.LacksCodeBudget() {
+		return c, nil
+	}
+	resolved := *c
+	for _, cb := range ownBenefits(&resolved) {
+		if cb.CodeID == "" || !cb.Budget.IsZero() {
+			continue
+		}
+		code, err := b.code(c.Key.Tenant, cb.CodeID).wait()
+		if err != nil {
+			return nil, err
+		}
+		if code != nil {
+			cb.Budget = code.Budget
+		}
+	}
 	return &resolved, nil
 }
 
@@ -180,7 +214,8 @@ func (b *batch) loadCode(c *ledger.Command, bucket *bucketState, v *ledger.View)
 	if v.Code.Refusal, err = b.codeRefusal(c, reason); err != nil {
 		return err
 	}
-	return b.addGuess(c)
+	b.codes.refused = append(b.codes.refused, c.CodeID)
+	return b.addGuess(c, c.CodeID)
 }
 
 // exhaustedCounter returns the reason that corresponds to the first of a code's counters without a use left, or "".
@@ -224,7 +259,7 @@ func (b *batch) loadRetakenCode(c *ledger.Command, view *ledger.LimitView, a *le
 	}
 	view.Limit = code.Limit(&view.Use)
 	view.Limit.Name = "code " + code.Masked()
-	if code.CanRetake(a) {
+	if code.CanRetake(a) || c.Step != nil && c.Step.Undo {
 		view.Left, err = b.remaining(c, view, a.Attributes, bucket, 1, false)
 	}
 	return err

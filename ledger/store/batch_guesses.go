@@ -56,14 +56,14 @@ func (b *batch) checkGuesses(c *ledger.Command) error {
 	return longest
 }
 
-// addGuess counts the command's code as a failed guess of each of its subjects.
-func (b *batch) addGuess(c *ledger.Command) error {
+// addGuess counts a code as a failed guess of each of the command's subjects.
+func (b *batch) addGuess(c *ledger.Command, codeID string) error {
 	for _, subject := range b.s.guesses.Subjects(c) {
 		st := b.guessesOf(c.Key.Tenant, subject)
 		if err := st.wait(); err != nil {
 			return err
 		}
-		if guesses, changed := b.s.guesses.Add(st.guesses, subject.Hash, c.CodeID, b.now); changed {
+		if guesses, changed := b.s.guesses.Add(st.guesses, subject.Hash, codeID, b.now); changed {
 			st.guesses, st.dirty = guesses, true
 		}
 	}
@@ -78,22 +78,22 @@ func (s *codesState) flush(tx kv.Tx) {
 	}
 }
 
-// settleGuess applies the limit on guesses to a dry run that judged a code, and records the guess if it failed. It
+// settleGuess applies the limit on guesses to a dry run that judged codes, and records those that it refused. It
 // returns TOO_MANY_GUESSES if the caller must not learn the result.
 //
 // A correct guess commits like a wrong one. Otherwise it would overtake the wrong guesses of a concurrent burst, and so
 // escape the limit.
-func (s *Store) settleGuess(ctx context.Context, c *ledger.Command, failed bool) error {
+func (s *Store) settleGuess(ctx context.Context, c *ledger.Command, refused []string) error {
 	return s.db.TransactRecent(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		b := s.newBatch(tx, s.db.Now())
 		for _, subject := range s.guesses.Subjects(c) {
 			tx.AddWriteConflict(kv.KeyRange(b.guessesOf(c.Key.Tenant, subject).key))
 		}
 		err := b.checkGuesses(c)
-		if err == nil && failed {
-			err = b.addGuess(c)
-			b.codes.flush(tx)
+		for i := 0; err == nil && i < len(refused); i++ {
+			err = b.addGuess(c, refused[i])
 		}
+		b.codes.flush(tx)
 		return err
 	})
 }

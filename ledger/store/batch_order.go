@@ -140,7 +140,10 @@ func (b *batch) runWholeOrder(c *ledger.Command, out *Applied) error {
 		}
 		out.Budget = budget.budget
 	}
-	var err error
+	c, err := b.withCartBudgets(c)
+	if err != nil {
+		return rejectOrAbort(err, out)
+	}
 	out.Result, err = st.Run(c, orderTransaction{b})
 	for _, res := range st.Benefits {
 		if fence := st.FenceOf(res); fence != res.Fence {
@@ -189,6 +192,9 @@ func (t orderTransaction) Run(steps []ledger.Command) (refusals []ledger.Refusal
 		row.Fence, t.rerouted = c.Step.Fence, nil
 		err := t.runOrder(c, &out)
 		row.Fence, t.rerouted = fence, rerouted
+		if c.CodeID != "" {
+			t.codes.steps = append(t.codes.steps, out.Reply)
+		}
 		var r *ledger.Rejection
 		switch {
 		case err != nil:
@@ -219,6 +225,10 @@ func (b *batch) loadSteps(steps []ledger.Command) error {
 		if id, ok := b.bucketOfStep(c); ok && b.buckets[id] == nil {
 			db.Prefetch(b.tx, b.s.keys.Bucket(id))
 		}
+	}
+	b.predictCodes(nil, cmds)
+	if err := b.prefetchCodes(nil, cmds); err != nil {
+		return err
 	}
 	if err := b.prefetchLimits(cmds); err != nil {
 		return err

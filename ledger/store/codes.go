@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -12,49 +13,99 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// IdentifyCode replaces the text of a command's code, if it has one, with the code's ID. Commands must pass through it
-// before Apply. The error is a *ledger.Rejection.
+// IdentifyCode replaces the text of a command's code, or of the codes in its cart, with the ID. Commands must pass
+// through it before Apply. The error is a *ledger.Rejection.
 func (s *Store) IdentifyCode(ctx context.Context, c *ledger.Command) error {
-	if c.Code == "" {
-		return nil
+	if c.Cart == nil || !slices.ContainsFunc(c.Cart.Benefits, func(b ledger.CartBenefit) bool { return b.Code != "" }) {
+		return s.identify(ctx, c.Key.Tenant, "code", &c.Code, &c.CodeID)
 	}
-	id, err := s.Coupons.ID(ctx, c.Key.Tenant, c.Code)
-	if err != nil {
-		return err
+	for i, b := range ownBenefits(c) {
+		if err := s.identify(ctx, c.Key.Tenant, fmt.Sprintf("benefits[%d].code", i), &b.Code, &b.CodeID); err != nil {
+			return err
+		}
 	}
-	if id == "" { // the store has no codes, but the guess still counts
-		canonical, _ := coupon.Canonical("code", c.Code)
-		id = new(coupon.Secret).ID(c.Key.Tenant, canonical)
-	}
-	c.Code, c.CodeID = "", id
 	return nil
 }
 
-// CodeBudgets sets the budget of each command to that of its code, with at most one round of reads. It only saves a
-// reroute: a command whose code it does not find keeps its empty budget, and Apply looks again.
-func (s *Store) CodeBudgets(ctx context.Context, cmds []*ledger.Command) {
-	cmds = slices.DeleteFunc(slices.Clone(cmds), func(c *ledger.Command) bool {
-		budget, known := s.sharedCodes.budget(codeKey{c.Key.Tenant, c.CodeID})
-		if known {
-			c.Budget = budget
+func (s *Store) identify(ctx context.Context, tenant, field string, text, id *string) (err error) {
+	if *text == "" {
+		return nil
+	}
+	canonical, r := coupon.Canonical(field, *text)
+	if r != nil {
+		return r
+	}
+	if *id, err = s.Coupons.ID(ctx, tenant, canonical); err != nil {
+		return err
+	}
+	if *text = ""; *id == "" { // the store has no codes, but the guess still counts
+		*id = new(coupon.Secret).ID(tenant, canonical)
+	}
+	return nil
+}
+
+// ownBenefits gives c a copy of its cart, which its sender may share, and returns the copy's benefits.
+func ownBenefits(c *ledger.Command) []*ledger.CartBenefit {
+	cart := *c.Cart
+	cart.Benefits, c.Cart = slices.Clone(cart.Benefits), &cart
+	benefits := make([]*ledger.CartBenefit, len(cart.Benefits))
+	for i := range benefits {
+		benefits[i] = &cart.Benefits[i]
+	}
+	return benefits
+}
+
+// impliedBudget is an empty budget field that a code determines.
+type impliedBudget struct {
+	code   codeKey
+	budget *ledger.BudgetID
+}
+
+// impliedBudgets returns the budget fields of c that its codes determine.
+func impliedBudgets(c *ledger.Command) (all []impliedBudget) {
+	if c.Cart == nil {
+		return []impliedBudget{{codeKey{c.Key.Tenant, c.CodeID}, &c.Budget}}
+	}
+	for _, b := range ownBenefits(c) {
+		if b.CodeID == "" || !b.Budget.IsZero() {
+			continue
 		}
-		return known
-	})
-	if len(cmds) == 0 {
+		all = append(all, impliedBudget{codeKey{c.Key.Tenant, b.CodeID}, &b.Budget})
+		if b.Key == c.Cart.Via && c.Budget.IsZero() {
+			all = append(all, impliedBudget{codeKey{c.Key.Tenant, b.CodeID}, &c.Budget})
+		}
+	}
+	return all
+}
+
+// CodeBudgets fills in the budgets of commands for which [ledger.Command.LacksCodeBudget] holds, with at most one round
+// of reads. It only helps routing: a code that it does not find leaves the budget empty, and Apply looks again.
+func (s *Store) CodeBudgets(ctx context.Context, cmds []*ledger.Command) {
+	var unknown []impliedBudget
+	for _, c := range cmds {
+		for _, field := range impliedBudgets(c) {
+			if budget, cached := s.sharedCodes.budget(field.code); cached {
+				*field.budget = budget
+			} else {
+				unknown = append(unknown, field)
+			}
+		}
+	}
+	if unknown == nil {
 		return
 	}
 	_, _ = s.db.Peek(ctx, func(r kv.Reader) error { // Apply reports any error
-		rows := make([]kv.Value, len(cmds))
-		for i, c := range cmds {
-			rows[i] = r.Get(s.keys.Code(c.Key.Tenant, c.CodeID))
+		rows := make([]kv.Value, len(unknown))
+		for i, field := range unknown {
+			rows[i] = r.Get(s.keys.Code(field.code.tenant, field.code.id))
 		}
-		for i, c := range cmds {
-			code, err := codeIn(rows[i], codeKey{c.Key.Tenant, c.CodeID})
+		for i, field := range unknown {
+			code, err := codeIn(rows[i], field.code)
 			if err != nil {
 				return err
 			}
 			if code != nil && code.State != coupon.Pending { // a pending code may be deleted and created elsewhere
-				c.Budget = code.Budget
+				*field.budget = code.Budget
 				s.sharedCodes.remember(code)
 			}
 		}

@@ -74,8 +74,7 @@ func (s *Store) dryRun(ctx context.Context, c *ledger.Command, try func(*batch) 
 	if !b.codes.presented {
 		return reply, nil
 	}
-	r := rejectionIn(&reply)
-	if err := s.settleGuess(ctx, c, r != nil && r.CodeReason != ""); errors.Is(err, &ledger.Rejection{Code: ledger.TooManyGuesses}) {
+	if err := s.settleGuess(ctx, c, b.codes.refused); errors.Is(err, &ledger.Rejection{Code: ledger.TooManyGuesses}) {
 		reply = ledger.Reply{Err: err}
 	} else if err != nil {
 		return ledger.Reply{}, err

@@ -126,6 +126,7 @@ func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 	s.Lists, s.Limits, s.Approvals = lists.New(database, s.Views, s.Outbox, s.Calls), limits.New(database, approvalStore), approvalStore
 	s.Regions = regions.New(database, caseStore, s.Views, s.Limits)
 	s.Coupons = coupons.New(database, s.Limits)
+	s.Regions.UseCodes(s.Coupons)
 	var in cluster.Info
 	err := database.Run(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
 		in, err = s.Cluster.Prepare(tx)

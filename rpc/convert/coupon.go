@@ -39,6 +39,9 @@ var (
 	}
 )
 
+// CodeKind converts the kind of a code.
+func CodeKind(k coupon.Kind) cofferv1.CodeKind { return codeKinds.To(k) }
+
 // CodeRequestOf converts a CreateCode request.
 func CodeRequestOf(tenant string, m *cofferv1.CreateCodeRequest) (coupon.Request, *ledger.Rejection) {
 	terms, r := CodeTermsOf(m.GetTerms())

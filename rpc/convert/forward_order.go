@@ -12,6 +12,12 @@ func forwardOrderFields(c *ledger.Command, m *cofferv1.ForwardedCommand) {
 	if cart := c.Cart; cart != nil {
 		m.Progress = &cofferv1.OrderProgress{
 			Resume: cart.Resume, Done: cart.Done, Errors: refusalMessages(cart.Refusals), Budget: c.Budget.String(), Via: cart.Via,
+			CodeIds: map[string]string{},
+		}
+		for i := range cart.Benefits {
+			if b := &cart.Benefits[i]; b.CodeID != "" {
+				m.Progress.CodeIds[b.Key] = b.CodeID
+			}
 		}
 	}
 	s := c.Step
@@ -33,6 +39,9 @@ func readOrderFields(m *cofferv1.ForwardedCommand, c *ledger.Command) {
 	if p := m.GetProgress(); p != nil && c.Cart != nil {
 		c.Budget = optionalBudget(m.GetTenant(), p.GetBudget())
 		c.Cart.Resume, c.Cart.Done, c.Cart.Refusals, c.Cart.Via = p.GetResume(), p.GetDone(), readRefusals(m.GetTenant(), p.GetErrors()), p.GetVia()
+		for i := range c.Cart.Benefits {
+			c.Cart.Benefits[i].CodeID = p.GetCodeIds()[c.Cart.Benefits[i].Key]
+		}
 	}
 	s := m.GetStep()
 	if s == nil {

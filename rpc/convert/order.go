@@ -31,7 +31,7 @@ func HoldOrderOf(tenant string, m *cofferv1.HoldOrderRequest) (ledger.Command, *
 	for _, b := range m.GetBenefits() {
 		benefit := ledger.CartBenefit{
 			Key: b.GetBenefitKey(), Budget: optionalBudget(tenant, b.GetBudget()), Amount: b.GetAmountMinor(),
-			Currency: cmp.Or(b.GetCurrency(), m.GetCurrency()), UpTo: b.GetUpTo(), ZeroCost: b.GetZeroCost(), Quote: quoteOf(b.GetQuote()),
+			Currency: cmp.Or(b.GetCurrency(), m.GetCurrency()), UpTo: b.GetUpTo(), ZeroCost: b.GetZeroCost(), Quote: quoteOf(b.GetQuote()), Code: b.GetCode(),
 		}
 		if b.GetWallet() != "" {
 			if b.GetBudget() != "" {
@@ -72,7 +72,7 @@ func wholeOrderMessage(c *ledger.Command) *cofferv1.Command {
 		for i := range c.Cart.Benefits {
 			b := &c.Cart.Benefits[i]
 			benefit := &cofferv1.CartBenefit{
-				BenefitKey: b.Key, Budget: b.Budget.String(), AmountMinor: b.Amount, Currency: b.Currency, UpTo: b.UpTo, ZeroCost: b.ZeroCost, Quote: quoteMessage(b.Quote),
+				BenefitKey: b.Key, Budget: b.Budget.String(), AmountMinor: b.Amount, Currency: b.Currency, UpTo: b.UpTo, ZeroCost: b.ZeroCost, Quote: quoteMessage(b.Quote), Code: b.Code,
 			}
 			if b.Wallet {
 				benefit.Budget, benefit.Wallet = "", benefit.GetBudget()

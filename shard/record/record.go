@@ -1,7 +1,6 @@
 package record
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -114,13 +113,23 @@ func (r *Record) record(c *ledger.Command, err error) {
 		}
 		row.Reason, row.Detail = rej.Code, ledger.Cut(rej.InWords(), maxDetail)
 		if rej.CodeReason != "" {
-			row.Detail = rej.CodeReason.Describe(cmp.Or(c.CodeID, coupon.Mask(c.Code)))
+			row.Detail = rej.CodeReason.Describe(refusedCode(c, rej))
 		}
 	}
 	if c.Correlation != "" {
 		row.Correlations = []string{c.Correlation}
 	}
 	r.add(&row)
+}
+
+// refusedCode returns the last characters of the code that r refuses.
+func refusedCode(c *ledger.Command, r *ledger.Rejection) string {
+	for i := 0; len(r.Refusals) > 0 && i < len(c.Cart.Benefits); i++ {
+		if b := &c.Cart.Benefits[i]; b.Key == r.Refusals[0].Benefit {
+			return coupon.Mask(b.Code)
+		}
+	}
+	return coupon.Mask(c.Code)
 }
 
 // hasValidIDs reports whether a command's identifiers are well formed, which may not be true of a rejected command.

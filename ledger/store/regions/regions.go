@@ -24,11 +24,12 @@ import (
 
 // Regions is a store's registry of other regions. It is safe for concurrent use.
 type Regions struct {
-	db     *db.DB
-	keys   *schema.Keys
-	cases  *cases.Cases
-	views  *views.Views
-	limits *limits.Limits
+	db      *db.DB
+	keys    *schema.Keys
+	cases   *cases.Cases
+	views   *views.Views
+	limits  *limits.Limits
+	secrets CodeSecrets
 }
 
 // New returns the region registry of a store and registers it with l.

@@ -122,7 +122,7 @@ func (s *Keys) DecodeRegionShare(row kv.KeyValue) (region.Share, error) {
 	v.Currency, v.State, v.At, v.Rate, v.Drained = d.str(), ledger.BudgetState(d.bounded(uint64(ledger.BudgetClosed))), d.time(), d.svarint(), d.strs(region.MaxRegions)
 	d.share(&v)
 	v.Limits = map[string]region.Share{}
-	for range d.bounded(ledger.MaxLimits) {
+	for range d.bounded(ledger.MaxLimits + region.MaxCodes) {
 		var l region.Share
 		name := d.str()
 		d.share(&l)

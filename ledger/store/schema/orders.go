@@ -109,6 +109,12 @@ func (d *dec) orderChange(key ledger.OrderKey) *order.Change {
 	return p
 }
 
+// Bits that describe how a cart's benefit is paid.
+const (
+	benefitFromWallet = 1 << iota
+	benefitHasCode
+)
+
 func (e *enc) cartBenefit(b *ledger.CartBenefit) {
 	e.str(b.Key)
 	e.str(b.Budget.Funder)
@@ -117,7 +123,16 @@ func (e *enc) cartBenefit(b *ledger.CartBenefit) {
 	e.str(b.Currency)
 	e.flag(b.UpTo)
 	e.flag(b.ZeroCost)
-	e.flag(b.Wallet)
+	var source uint64
+	if b.Wallet {
+		source |= benefitFromWallet
+	}
+	if b.CodeID != "" {
+		source |= benefitHasCode
+	}
+	if e.uvarint(source); b.CodeID != "" {
+		e.str(b.CodeID)
+	}
 	if e.flag(b.Quote != nil); b.Quote == nil {
 		return
 	}
@@ -139,7 +154,11 @@ func (e *enc) cartBenefit(b *ledger.CartBenefit) {
 func (d *dec) cartBenefit(tenant string) ledger.CartBenefit {
 	b := ledger.CartBenefit{
 		Key: d.str(), Budget: ledger.BudgetID{Tenant: tenant, Funder: d.str(), Key: d.str()}, Amount: d.svarint(), Currency: d.str(),
-		UpTo: d.flag(), ZeroCost: d.flag(), Wallet: d.flag(),
+		UpTo: d.flag(), ZeroCost: d.flag(),
+	}
+	source := d.bounded(benefitFromWallet | benefitHasCode)
+	if b.Wallet = source&benefitFromWallet != 0; source&benefitHasCode != 0 {
+		b.CodeID = d.str()
 	}
 	if !d.flag() {
 		return b
@@ -170,6 +189,9 @@ func (e *enc) refusals(all []ledger.Refusal) {
 		}
 		e.svarint(r.Requested)
 		e.svarint(r.Available)
+		if r.Code == ledger.CodeRefused {
+			e.str(string(r.CodeReason))
+		}
 		start := len(*e)
 		if e.limitsReached(r.Limits); len(*e)-start > maxRefusalLimitsBytes { // the message still names them
 			*e = (*e)[:start]
@@ -184,6 +206,9 @@ func (d *dec) refusals() (all []ledger.Refusal) {
 			Code: ledger.Code(d.str()), Field: d.str(), Value: d.str(), Limit: d.str(), Message: d.str(), State: d.str(), Currency: d.str(),
 			Address: d.str(), Instead: d.str(), Requested: d.svarint(), Available: d.svarint(),
 		}}
+		if f.Rejection.Code == ledger.CodeRefused {
+			f.Rejection.CodeReason = ledger.CodeReason(d.str())
+		}
 		if limits := d.limitsReached(); len(limits) > 0 {
 			f.Rejection.Limits = limits
 		}

@@ -821,8 +821,12 @@ components:
           maxLength: 128
           type: string
         budget:
-          description: The budget that pays. Required unless wallet is set.
+          description: The budget that pays. Required unless wallet or code is set.
           maxLength: 257
+          type: string
+        code:
+          description: The coupon code or gift card to redeem, as in ReserveRequest. Send it with every revision that keeps the benefit; it counts as one use. A different code replaces the hold.
+          maxLength: 128
           type: string
         currency:
           description: Must match the budget's currency. Defaults to the currency of the request.
@@ -1029,6 +1033,68 @@ components:
       properties:
         outcome:
           $ref: '#/components/schemas/Outcome'
+      type: object
+    CheckCodeRequest:
+      properties:
+        attributes:
+          additionalProperties:
+            type: string
+          description: The attributes that the order would have. Failed guesses are counted by customer and by address, unless the server is configured otherwise.
+          type: object
+        budget:
+          description: If set, a code of another budget is refused.
+          maxLength: 257
+          type: string
+        code:
+          description: The code as the customer typed it.
+          maxLength: 128
+          type: string
+        order_id:
+          description: The order or session by which guesses are counted if no attribute identifies the customer. A request with neither is rejected, except from operators and proposers.
+          maxLength: 128
+          type: string
+      required:
+        - code
+      type: object
+    CheckCodeResponse:
+      properties:
+        balance_minor:
+          description: The available balance of a gift card.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        budget:
+          description: The budget or wallet that pays, and its currency.
+          type: string
+        code_id:
+          type: string
+        currency:
+          type: string
+        expire_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        kind:
+          enum:
+            - CODE_KIND_UNSPECIFIED
+            - CODE_KIND_SHARED
+            - CODE_KIND_UNIQUE
+            - CODE_KIND_GIFT_CARD
+          type: string
+        payload:
+          description: The code's data for the pricing engine.
+          type: string
+        rejection:
+          allOf:
+            - $ref: '#/components/schemas/ErrorDetail'
+          description: The rejection that a reserve would get, such as CODE_REFUSED, TOO_MANY_GUESSES or BUDGET_FROZEN. If it is set, no other field is.
+        uses_left:
+          description: The uses left in this region. Unset if they are unlimited.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        valid:
+          type: boolean
       type: object
     ClaimCodeRequest:
       properties:
@@ -8245,6 +8311,30 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: CancelCodeBatch
+      tags:
+        - CouponService
+  /coffer.v1.CouponService/CheckCode:
+    post:
+      description: CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It writes nothing but a failed guess. An order's own hold counts as a use.
+      operationId: CouponCheckCode
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/CheckCodeRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/CheckCodeResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: CheckCode
       tags:
         - CouponService
   /coffer.v1.CouponService/ClaimCode:

@@ -22,6 +22,7 @@ type Code struct {
 	Import   codeImport   `cmd:"" help:"Import unique codes from a CSV file."`
 	Issue    codeIssue    `cmd:"" help:"Give a random unique code to each customer in a CSV file."`
 	Claim    codeClaim    `cmd:"" help:"Give a customer one code from a budget's stock."`
+	Check    codeCheck    `cmd:"" help:"Check whether a customer could redeem a code."`
 	Get      codeGet      `cmd:"" help:"Show a code."`
 	List     codeList     `cmd:"" help:"List the codes of a budget or a customer."`
 	Stock    codeStock    `cmd:"" help:"Count a budget's codes."`

@@ -66,6 +66,7 @@ type orderReserve struct {
 	benefitArgs         `embed:""`
 	Budget              string `help:"Budget to reserve from." xor:"source" placeholder:"BUDGET"`
 	Wallet              string `help:"Wallet that pays instead of a budget, such as store credit or a gift card." xor:"source" placeholder:"WALLET"`
+	Code                string `help:"Coupon code or gift card to redeem. It implies the budget." placeholder:"CODE"`
 	cli.AmountFlags     `embed:""`
 	UpTo                bool          `help:"Treat the amount as a maximum, and hold what the funds and limits allow."`
 	ZeroCost            bool          `help:"Hold no money, but count a use in limits." xor:"amount"`
@@ -94,6 +95,7 @@ must add up to the reserved amount:
 
 Examples:
   coffer order reserve o-1001 coupon:SPRING --budget SPRING --amount 12.50 --ttl 15m
+  coffer order reserve o-1003 coupon --code sp-7k2m-9qxd --amount 12.50 --attribute customer=c-17
   coffer order reserve o-1002 coupon:SPRING --budget SPRING --amount 12.50 --quote quote.json
   coffer order reserve o-1003 gift-card --wallet card-7 --amount 70.00 --up-to
   coffer order reserve o-1004 shipping --budget SHIPPING --zero-cost --attribute customer=c-17`
@@ -102,8 +104,8 @@ Examples:
 // Check requires a budget or wallet, and an amount unless the benefit costs nothing.
 func (o *orderReserve) Check(given map[string]bool) error {
 	var source, amount error
-	if !given["budget"] && !given["wallet"] {
-		source = errors.New("missing flags: --budget=BUDGET or --wallet=WALLET")
+	if !given["budget"] && !given["wallet"] && !given["code"] {
+		source = errors.New("missing flags: --budget=BUDGET or --wallet=WALLET or --code=CODE")
 	}
 	if !o.ZeroCost {
 		amount = cli.RequiredAmount{}.Check(given)
@@ -119,6 +121,9 @@ func (o *orderReserve) currency(ctx context.Context, s *cli.Server) (string, err
 			return "", s.ExplainUnsent("the currency of wallet "+o.Wallet, err)
 		}
 		return got.GetCurrency(), nil
+	}
+	if o.Budget == "" {
+		return codeCurrency(ctx, s, o.Benefit, &cofferv1.CheckCodeRequest{Code: o.Code, OrderId: o.Order, Attributes: o.Attribute})
 	}
 	got, err := s.GetBudget(ctx, o.Budget)
 	if err != nil {
@@ -148,7 +153,7 @@ func (o *orderReserve) Run(c *cli.Context) error {
 			return err
 		}
 		req := &cofferv1.ReserveRequest{
-			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, Budget: o.Budget, Wallet: o.Wallet, UpTo: o.UpTo, ZeroCost: o.ZeroCost,
+			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, Budget: o.Budget, Wallet: o.Wallet, Code: o.Code, UpTo: o.UpTo, ZeroCost: o.ZeroCost,
 			AmountMinor: amount, Currency: o.Currency, Ttl: durationpb.New(o.TTL), Quote: quote, Attributes: o.Attribute, CorrelationId: o.Correlation,
 		}
 		if o.DryRun {

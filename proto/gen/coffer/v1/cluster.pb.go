@@ -252,8 +252,10 @@ type OrderProgress struct {
 	Done   uint64          `protobuf:"varint,2,opt,name=done,proto3" json:"done,omitempty"`
 	Errors []*BenefitError `protobuf:"bytes,3,rep,name=errors,proto3" json:"errors,omitempty"`
 	// The budget and the benefit that route the command.
-	Budget        string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
-	Via           string `protobuf:"bytes,5,opt,name=via,proto3" json:"via,omitempty"`
+	Budget string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
+	Via    string `protobuf:"bytes,5,opt,name=via,proto3" json:"via,omitempty"`
+	// The ids of the benefits' coupon codes, by benefit key.
+	CodeIds       map[string]string `protobuf:"bytes,6,rep,name=code_ids,json=codeIds,proto3" json:"code_ids,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -321,6 +323,13 @@ func (x *OrderProgress) GetVia() string {
 		return x.Via
 	}
 	return ""
+}
+
+func (x *OrderProgress) GetCodeIds() map[string]string {
+	if x != nil {
+		return x.CodeIds
+	}
+	return nil
 }
 
 // OrderStep holds the internal fields of a step.
@@ -755,13 +764,17 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\bprogress\x18\t \x01(\v2\x18.coffer.v1.OrderProgressR\bprogress\x12(\n" +
 	"\x04step\x18\n" +
 	" \x01(\v2\x14.coffer.v1.OrderStepR\x04stepB\t\n" +
-	"\acommand\"\x96\x01\n" +
+	"\acommand\"\x94\x02\n" +
 	"\rOrderProgress\x12\x16\n" +
 	"\x06resume\x18\x01 \x01(\bR\x06resume\x12\x12\n" +
 	"\x04done\x18\x02 \x01(\x04R\x04done\x12/\n" +
 	"\x06errors\x18\x03 \x03(\v2\x17.coffer.v1.BenefitErrorR\x06errors\x12\x16\n" +
 	"\x06budget\x18\x04 \x01(\tR\x06budget\x12\x10\n" +
-	"\x03via\x18\x05 \x01(\tR\x03via\"\xf6\x01\n" +
+	"\x03via\x18\x05 \x01(\tR\x03via\x12@\n" +
+	"\bcode_ids\x18\x06 \x03(\v2%.coffer.v1.OrderProgress.CodeIdsEntryR\acodeIds\x1a:\n" +
+	"\fCodeIdsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf6\x01\n" +
 	"\tOrderStep\x12\x14\n" +
 	"\x05fence\x18\x01 \x01(\x04R\x05fence\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x16\n" +
@@ -809,7 +822,7 @@ func file_coffer_v1_cluster_proto_rawDescGZIP() []byte {
 	return file_coffer_v1_cluster_proto_rawDescData
 }
 
-var file_coffer_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_coffer_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_coffer_v1_cluster_proto_goTypes = []any{
 	(*ForwardCommandsRequest)(nil),  // 0: coffer.v1.ForwardCommandsRequest
 	(*ForwardedCommand)(nil),        // 1: coffer.v1.ForwardedCommand
@@ -820,34 +833,36 @@ var file_coffer_v1_cluster_proto_goTypes = []any{
 	(*ForwardCommandsResponse)(nil), // 6: coffer.v1.ForwardCommandsResponse
 	(*ForwardRequest)(nil),          // 7: coffer.v1.ForwardRequest
 	(*ForwardResponse)(nil),         // 8: coffer.v1.ForwardResponse
-	(*Command)(nil),                 // 9: coffer.v1.Command
-	(*ReleaseRequest)(nil),          // 10: coffer.v1.ReleaseRequest
-	(*BenefitError)(nil),            // 11: coffer.v1.BenefitError
-	(*timestamppb.Timestamp)(nil),   // 12: google.protobuf.Timestamp
-	(*CommandResult)(nil),           // 13: coffer.v1.CommandResult
+	nil,                             // 9: coffer.v1.OrderProgress.CodeIdsEntry
+	(*Command)(nil),                 // 10: coffer.v1.Command
+	(*ReleaseRequest)(nil),          // 11: coffer.v1.ReleaseRequest
+	(*BenefitError)(nil),            // 12: coffer.v1.BenefitError
+	(*timestamppb.Timestamp)(nil),   // 13: google.protobuf.Timestamp
+	(*CommandResult)(nil),           // 14: coffer.v1.CommandResult
 }
 var file_coffer_v1_cluster_proto_depIdxs = []int32{
 	1,  // 0: coffer.v1.ForwardCommandsRequest.commands:type_name -> coffer.v1.ForwardedCommand
-	9,  // 1: coffer.v1.ForwardedCommand.client:type_name -> coffer.v1.Command
-	10, // 2: coffer.v1.ForwardedCommand.expire:type_name -> coffer.v1.ReleaseRequest
+	10, // 1: coffer.v1.ForwardedCommand.client:type_name -> coffer.v1.Command
+	11, // 2: coffer.v1.ForwardedCommand.expire:type_name -> coffer.v1.ReleaseRequest
 	2,  // 3: coffer.v1.ForwardedCommand.progress:type_name -> coffer.v1.OrderProgress
 	3,  // 4: coffer.v1.ForwardedCommand.step:type_name -> coffer.v1.OrderStep
-	11, // 5: coffer.v1.OrderProgress.errors:type_name -> coffer.v1.BenefitError
-	12, // 6: coffer.v1.OrderStep.expire_time:type_name -> google.protobuf.Timestamp
-	4,  // 7: coffer.v1.OrderStep.credits:type_name -> coffer.v1.OrderStepCredit
-	12, // 8: coffer.v1.OrderStepCredit.window_time:type_name -> google.protobuf.Timestamp
-	1,  // 9: coffer.v1.PendingSteps.steps:type_name -> coffer.v1.ForwardedCommand
-	13, // 10: coffer.v1.ForwardCommandsResponse.results:type_name -> coffer.v1.CommandResult
-	5,  // 11: coffer.v1.ForwardCommandsResponse.pending:type_name -> coffer.v1.PendingSteps
-	0,  // 12: coffer.v1.ClusterService.ForwardCommands:input_type -> coffer.v1.ForwardCommandsRequest
-	7,  // 13: coffer.v1.ClusterService.Forward:input_type -> coffer.v1.ForwardRequest
-	6,  // 14: coffer.v1.ClusterService.ForwardCommands:output_type -> coffer.v1.ForwardCommandsResponse
-	8,  // 15: coffer.v1.ClusterService.Forward:output_type -> coffer.v1.ForwardResponse
-	14, // [14:16] is the sub-list for method output_type
-	12, // [12:14] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	12, // 5: coffer.v1.OrderProgress.errors:type_name -> coffer.v1.BenefitError
+	9,  // 6: coffer.v1.OrderProgress.code_ids:type_name -> coffer.v1.OrderProgress.CodeIdsEntry
+	13, // 7: coffer.v1.OrderStep.expire_time:type_name -> google.protobuf.Timestamp
+	4,  // 8: coffer.v1.OrderStep.credits:type_name -> coffer.v1.OrderStepCredit
+	13, // 9: coffer.v1.OrderStepCredit.window_time:type_name -> google.protobuf.Timestamp
+	1,  // 10: coffer.v1.PendingSteps.steps:type_name -> coffer.v1.ForwardedCommand
+	14, // 11: coffer.v1.ForwardCommandsResponse.results:type_name -> coffer.v1.CommandResult
+	5,  // 12: coffer.v1.ForwardCommandsResponse.pending:type_name -> coffer.v1.PendingSteps
+	0,  // 13: coffer.v1.ClusterService.ForwardCommands:input_type -> coffer.v1.ForwardCommandsRequest
+	7,  // 14: coffer.v1.ClusterService.Forward:input_type -> coffer.v1.ForwardRequest
+	6,  // 15: coffer.v1.ClusterService.ForwardCommands:output_type -> coffer.v1.ForwardCommandsResponse
+	8,  // 16: coffer.v1.ClusterService.Forward:output_type -> coffer.v1.ForwardResponse
+	15, // [15:17] is the sub-list for method output_type
+	13, // [13:15] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_cluster_proto_init() }
@@ -867,7 +882,7 @@ func file_coffer_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_cluster_proto_rawDesc), len(file_coffer_v1_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

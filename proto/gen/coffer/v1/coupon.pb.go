@@ -958,6 +958,202 @@ func (x *CreateCodeResponse) GetReplayed() bool {
 	return false
 }
 
+type CheckCodeRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The code as the customer typed it.
+	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	// The attributes that the order would have. Failed guesses are counted by customer and by address, unless the server
+	// is configured otherwise.
+	Attributes map[string]string `protobuf:"bytes,2,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The order or session by which guesses are counted if no attribute identifies the customer. A request with neither is
+	// rejected, except from operators and proposers.
+	OrderId string `protobuf:"bytes,3,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	// If set, a code of another budget is refused.
+	Budget        string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckCodeRequest) Reset() {
+	*x = CheckCodeRequest{}
+	mi := &file_coffer_v1_coupon_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckCodeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckCodeRequest) ProtoMessage() {}
+
+func (x *CheckCodeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_coupon_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckCodeRequest.ProtoReflect.Descriptor instead.
+func (*CheckCodeRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *CheckCodeRequest) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *CheckCodeRequest) GetAttributes() map[string]string {
+	if x != nil {
+		return x.Attributes
+	}
+	return nil
+}
+
+func (x *CheckCodeRequest) GetOrderId() string {
+	if x != nil {
+		return x.OrderId
+	}
+	return ""
+}
+
+func (x *CheckCodeRequest) GetBudget() string {
+	if x != nil {
+		return x.Budget
+	}
+	return ""
+}
+
+type CheckCodeResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Valid bool                   `protobuf:"varint,1,opt,name=valid,proto3" json:"valid,omitempty"`
+	// The rejection that a reserve would get, such as CODE_REFUSED, TOO_MANY_GUESSES or BUDGET_FROZEN. If it is set, no
+	// other field is.
+	Rejection *ErrorDetail `protobuf:"bytes,2,opt,name=rejection,proto3" json:"rejection,omitempty"`
+	CodeId    string       `protobuf:"bytes,3,opt,name=code_id,json=codeId,proto3" json:"code_id,omitempty"`
+	Kind      CodeKind     `protobuf:"varint,4,opt,name=kind,proto3,enum=coffer.v1.CodeKind" json:"kind,omitempty"`
+	// The budget or wallet that pays, and its currency.
+	Budget   string `protobuf:"bytes,5,opt,name=budget,proto3" json:"budget,omitempty"`
+	Currency string `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
+	// The code's data for the pricing engine.
+	Payload string `protobuf:"bytes,7,opt,name=payload,proto3" json:"payload,omitempty"`
+	// The uses left in this region. Unset if they are unlimited.
+	UsesLeft   *int64                 `protobuf:"varint,8,opt,name=uses_left,json=usesLeft,proto3,oneof" json:"uses_left,omitempty"`
+	ExpireTime *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
+	// The available balance of a gift card.
+	BalanceMinor  int64 `protobuf:"varint,10,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CheckCodeResponse) Reset() {
+	*x = CheckCodeResponse{}
+	mi := &file_coffer_v1_coupon_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CheckCodeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CheckCodeResponse) ProtoMessage() {}
+
+func (x *CheckCodeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_coupon_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CheckCodeResponse.ProtoReflect.Descriptor instead.
+func (*CheckCodeResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *CheckCodeResponse) GetValid() bool {
+	if x != nil {
+		return x.Valid
+	}
+	return false
+}
+
+func (x *CheckCodeResponse) GetRejection() *ErrorDetail {
+	if x != nil {
+		return x.Rejection
+	}
+	return nil
+}
+
+func (x *CheckCodeResponse) GetCodeId() string {
+	if x != nil {
+		return x.CodeId
+	}
+	return ""
+}
+
+func (x *CheckCodeResponse) GetKind() CodeKind {
+	if x != nil {
+		return x.Kind
+	}
+	return CodeKind_CODE_KIND_UNSPECIFIED
+}
+
+func (x *CheckCodeResponse) GetBudget() string {
+	if x != nil {
+		return x.Budget
+	}
+	return ""
+}
+
+func (x *CheckCodeResponse) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *CheckCodeResponse) GetPayload() string {
+	if x != nil {
+		return x.Payload
+	}
+	return ""
+}
+
+func (x *CheckCodeResponse) GetUsesLeft() int64 {
+	if x != nil && x.UsesLeft != nil {
+		return *x.UsesLeft
+	}
+	return 0
+}
+
+func (x *CheckCodeResponse) GetExpireTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ExpireTime
+	}
+	return nil
+}
+
+func (x *CheckCodeResponse) GetBalanceMinor() int64 {
+	if x != nil {
+		return x.BalanceMinor
+	}
+	return 0
+}
+
 type GetCodeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Set either code_id or code.
@@ -969,7 +1165,7 @@ type GetCodeRequest struct {
 
 func (x *GetCodeRequest) Reset() {
 	*x = GetCodeRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[7]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -981,7 +1177,7 @@ func (x *GetCodeRequest) String() string {
 func (*GetCodeRequest) ProtoMessage() {}
 
 func (x *GetCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[7]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -994,7 +1190,7 @@ func (x *GetCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeRequest.ProtoReflect.Descriptor instead.
 func (*GetCodeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{7}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetCodeRequest) GetCodeId() string {
@@ -1020,7 +1216,7 @@ type GetCodeResponse struct {
 
 func (x *GetCodeResponse) Reset() {
 	*x = GetCodeResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[8]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1032,7 +1228,7 @@ func (x *GetCodeResponse) String() string {
 func (*GetCodeResponse) ProtoMessage() {}
 
 func (x *GetCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[8]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1045,7 +1241,7 @@ func (x *GetCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeResponse.ProtoReflect.Descriptor instead.
 func (*GetCodeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{8}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetCodeResponse) GetCoupon() *Coupon {
@@ -1071,7 +1267,7 @@ type ListCodesRequest struct {
 
 func (x *ListCodesRequest) Reset() {
 	*x = ListCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[9]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1083,7 +1279,7 @@ func (x *ListCodesRequest) String() string {
 func (*ListCodesRequest) ProtoMessage() {}
 
 func (x *ListCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[9]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1096,7 +1292,7 @@ func (x *ListCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCodesRequest.ProtoReflect.Descriptor instead.
 func (*ListCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{9}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListCodesRequest) GetBudget() string {
@@ -1145,7 +1341,7 @@ type ListCodesResponse struct {
 
 func (x *ListCodesResponse) Reset() {
 	*x = ListCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[10]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1157,7 +1353,7 @@ func (x *ListCodesResponse) String() string {
 func (*ListCodesResponse) ProtoMessage() {}
 
 func (x *ListCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[10]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1170,7 +1366,7 @@ func (x *ListCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCodesResponse.ProtoReflect.Descriptor instead.
 func (*ListCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{10}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListCodesResponse) GetCoupons() []*Coupon {
@@ -1201,7 +1397,7 @@ type ListCustomerCodesRequest struct {
 
 func (x *ListCustomerCodesRequest) Reset() {
 	*x = ListCustomerCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[11]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1213,7 +1409,7 @@ func (x *ListCustomerCodesRequest) String() string {
 func (*ListCustomerCodesRequest) ProtoMessage() {}
 
 func (x *ListCustomerCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[11]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1226,7 +1422,7 @@ func (x *ListCustomerCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCustomerCodesRequest.ProtoReflect.Descriptor instead.
 func (*ListCustomerCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{11}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListCustomerCodesRequest) GetCustomer() string {
@@ -1268,7 +1464,7 @@ type ListCustomerCodesResponse struct {
 
 func (x *ListCustomerCodesResponse) Reset() {
 	*x = ListCustomerCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[12]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1280,7 +1476,7 @@ func (x *ListCustomerCodesResponse) String() string {
 func (*ListCustomerCodesResponse) ProtoMessage() {}
 
 func (x *ListCustomerCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[12]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1293,7 +1489,7 @@ func (x *ListCustomerCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCustomerCodesResponse.ProtoReflect.Descriptor instead.
 func (*ListCustomerCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{12}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ListCustomerCodesResponse) GetCoupons() []*Coupon {
@@ -1323,7 +1519,7 @@ type ClaimCodeRequest struct {
 
 func (x *ClaimCodeRequest) Reset() {
 	*x = ClaimCodeRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[13]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1335,7 +1531,7 @@ func (x *ClaimCodeRequest) String() string {
 func (*ClaimCodeRequest) ProtoMessage() {}
 
 func (x *ClaimCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[13]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1348,7 +1544,7 @@ func (x *ClaimCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimCodeRequest.ProtoReflect.Descriptor instead.
 func (*ClaimCodeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{13}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ClaimCodeRequest) GetBudget() string {
@@ -1389,7 +1585,7 @@ type ClaimCodeResponse struct {
 
 func (x *ClaimCodeResponse) Reset() {
 	*x = ClaimCodeResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[14]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1401,7 +1597,7 @@ func (x *ClaimCodeResponse) String() string {
 func (*ClaimCodeResponse) ProtoMessage() {}
 
 func (x *ClaimCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[14]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1414,7 +1610,7 @@ func (x *ClaimCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimCodeResponse.ProtoReflect.Descriptor instead.
 func (*ClaimCodeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{14}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ClaimCodeResponse) GetCoupon() *Coupon {
@@ -1440,7 +1636,7 @@ type ClaimCodesRequest struct {
 
 func (x *ClaimCodesRequest) Reset() {
 	*x = ClaimCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[15]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1452,7 +1648,7 @@ func (x *ClaimCodesRequest) String() string {
 func (*ClaimCodesRequest) ProtoMessage() {}
 
 func (x *ClaimCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[15]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1465,7 +1661,7 @@ func (x *ClaimCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimCodesRequest.ProtoReflect.Descriptor instead.
 func (*ClaimCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{15}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ClaimCodesRequest) GetClaims() []*ClaimCodeRequest {
@@ -1488,7 +1684,7 @@ type ClaimResult struct {
 
 func (x *ClaimResult) Reset() {
 	*x = ClaimResult{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[16]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1500,7 +1696,7 @@ func (x *ClaimResult) String() string {
 func (*ClaimResult) ProtoMessage() {}
 
 func (x *ClaimResult) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[16]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1513,7 +1709,7 @@ func (x *ClaimResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimResult.ProtoReflect.Descriptor instead.
 func (*ClaimResult) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{16}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ClaimResult) GetResult() isClaimResult_Result {
@@ -1567,7 +1763,7 @@ type ClaimCodesResponse struct {
 
 func (x *ClaimCodesResponse) Reset() {
 	*x = ClaimCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[17]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1579,7 +1775,7 @@ func (x *ClaimCodesResponse) String() string {
 func (*ClaimCodesResponse) ProtoMessage() {}
 
 func (x *ClaimCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[17]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1592,7 +1788,7 @@ func (x *ClaimCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimCodesResponse.ProtoReflect.Descriptor instead.
 func (*ClaimCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{17}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ClaimCodesResponse) GetResults() []*ClaimResult {
@@ -1611,7 +1807,7 @@ type GetCodeStockRequest struct {
 
 func (x *GetCodeStockRequest) Reset() {
 	*x = GetCodeStockRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[18]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1623,7 +1819,7 @@ func (x *GetCodeStockRequest) String() string {
 func (*GetCodeStockRequest) ProtoMessage() {}
 
 func (x *GetCodeStockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[18]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1636,7 +1832,7 @@ func (x *GetCodeStockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeStockRequest.ProtoReflect.Descriptor instead.
 func (*GetCodeStockRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{18}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GetCodeStockRequest) GetBudget() string {
@@ -1662,7 +1858,7 @@ type GetCodeStockResponse struct {
 
 func (x *GetCodeStockResponse) Reset() {
 	*x = GetCodeStockResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[19]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1674,7 +1870,7 @@ func (x *GetCodeStockResponse) String() string {
 func (*GetCodeStockResponse) ProtoMessage() {}
 
 func (x *GetCodeStockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[19]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1687,7 +1883,7 @@ func (x *GetCodeStockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeStockResponse.ProtoReflect.Descriptor instead.
 func (*GetCodeStockResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{19}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *GetCodeStockResponse) GetInStock() int64 {
@@ -1737,7 +1933,7 @@ type RevokeCodeRequest struct {
 
 func (x *RevokeCodeRequest) Reset() {
 	*x = RevokeCodeRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[20]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1749,7 +1945,7 @@ func (x *RevokeCodeRequest) String() string {
 func (*RevokeCodeRequest) ProtoMessage() {}
 
 func (x *RevokeCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[20]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1762,7 +1958,7 @@ func (x *RevokeCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCodeRequest.ProtoReflect.Descriptor instead.
 func (*RevokeCodeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{20}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RevokeCodeRequest) GetCodeId() string {
@@ -1796,7 +1992,7 @@ type RevokeCodeResponse struct {
 
 func (x *RevokeCodeResponse) Reset() {
 	*x = RevokeCodeResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[21]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1808,7 +2004,7 @@ func (x *RevokeCodeResponse) String() string {
 func (*RevokeCodeResponse) ProtoMessage() {}
 
 func (x *RevokeCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[21]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1821,7 +2017,7 @@ func (x *RevokeCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCodeResponse.ProtoReflect.Descriptor instead.
 func (*RevokeCodeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{21}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RevokeCodeResponse) GetCoupon() *Coupon {
@@ -1854,7 +2050,7 @@ type GenerateCodesRequest struct {
 
 func (x *GenerateCodesRequest) Reset() {
 	*x = GenerateCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[22]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1866,7 +2062,7 @@ func (x *GenerateCodesRequest) String() string {
 func (*GenerateCodesRequest) ProtoMessage() {}
 
 func (x *GenerateCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[22]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1879,7 +2075,7 @@ func (x *GenerateCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GenerateCodesRequest.ProtoReflect.Descriptor instead.
 func (*GenerateCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{22}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *GenerateCodesRequest) GetBudget() string {
@@ -1927,7 +2123,7 @@ type GenerateCodesResponse struct {
 
 func (x *GenerateCodesResponse) Reset() {
 	*x = GenerateCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[23]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1939,7 +2135,7 @@ func (x *GenerateCodesResponse) String() string {
 func (*GenerateCodesResponse) ProtoMessage() {}
 
 func (x *GenerateCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[23]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1952,7 +2148,7 @@ func (x *GenerateCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GenerateCodesResponse.ProtoReflect.Descriptor instead.
 func (*GenerateCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{23}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *GenerateCodesResponse) GetBatch() *CodeBatch {
@@ -1986,7 +2182,7 @@ type ImportCodesRequest struct {
 
 func (x *ImportCodesRequest) Reset() {
 	*x = ImportCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[24]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1998,7 +2194,7 @@ func (x *ImportCodesRequest) String() string {
 func (*ImportCodesRequest) ProtoMessage() {}
 
 func (x *ImportCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[24]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2011,7 +2207,7 @@ func (x *ImportCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCodesRequest.ProtoReflect.Descriptor instead.
 func (*ImportCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{24}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ImportCodesRequest) GetBudget() string {
@@ -2066,7 +2262,7 @@ type ImportCodesResponse struct {
 
 func (x *ImportCodesResponse) Reset() {
 	*x = ImportCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[25]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2078,7 +2274,7 @@ func (x *ImportCodesResponse) String() string {
 func (*ImportCodesResponse) ProtoMessage() {}
 
 func (x *ImportCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[25]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2091,7 +2287,7 @@ func (x *ImportCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCodesResponse.ProtoReflect.Descriptor instead.
 func (*ImportCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{25}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ImportCodesResponse) GetBatch() *CodeBatch {
@@ -2127,7 +2323,7 @@ type IssueCodesRequest struct {
 
 func (x *IssueCodesRequest) Reset() {
 	*x = IssueCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[26]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2139,7 +2335,7 @@ func (x *IssueCodesRequest) String() string {
 func (*IssueCodesRequest) ProtoMessage() {}
 
 func (x *IssueCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[26]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2152,7 +2348,7 @@ func (x *IssueCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueCodesRequest.ProtoReflect.Descriptor instead.
 func (*IssueCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{26}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *IssueCodesRequest) GetBudget() string {
@@ -2214,7 +2410,7 @@ type IssueCodesResponse struct {
 
 func (x *IssueCodesResponse) Reset() {
 	*x = IssueCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[27]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2226,7 +2422,7 @@ func (x *IssueCodesResponse) String() string {
 func (*IssueCodesResponse) ProtoMessage() {}
 
 func (x *IssueCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[27]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2239,7 +2435,7 @@ func (x *IssueCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueCodesResponse.ProtoReflect.Descriptor instead.
 func (*IssueCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{27}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *IssueCodesResponse) GetBatch() *CodeBatch {
@@ -2265,7 +2461,7 @@ type GetCodeBatchRequest struct {
 
 func (x *GetCodeBatchRequest) Reset() {
 	*x = GetCodeBatchRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[28]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2277,7 +2473,7 @@ func (x *GetCodeBatchRequest) String() string {
 func (*GetCodeBatchRequest) ProtoMessage() {}
 
 func (x *GetCodeBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[28]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2290,7 +2486,7 @@ func (x *GetCodeBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeBatchRequest.ProtoReflect.Descriptor instead.
 func (*GetCodeBatchRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{28}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GetCodeBatchRequest) GetBatchId() string {
@@ -2309,7 +2505,7 @@ type GetCodeBatchResponse struct {
 
 func (x *GetCodeBatchResponse) Reset() {
 	*x = GetCodeBatchResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[29]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2321,7 +2517,7 @@ func (x *GetCodeBatchResponse) String() string {
 func (*GetCodeBatchResponse) ProtoMessage() {}
 
 func (x *GetCodeBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[29]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2334,7 +2530,7 @@ func (x *GetCodeBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeBatchResponse.ProtoReflect.Descriptor instead.
 func (*GetCodeBatchResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{29}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetCodeBatchResponse) GetBatch() *CodeBatch {
@@ -2357,7 +2553,7 @@ type ListCodeBatchesRequest struct {
 
 func (x *ListCodeBatchesRequest) Reset() {
 	*x = ListCodeBatchesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[30]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2369,7 +2565,7 @@ func (x *ListCodeBatchesRequest) String() string {
 func (*ListCodeBatchesRequest) ProtoMessage() {}
 
 func (x *ListCodeBatchesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[30]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2382,7 +2578,7 @@ func (x *ListCodeBatchesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCodeBatchesRequest.ProtoReflect.Descriptor instead.
 func (*ListCodeBatchesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{30}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ListCodeBatchesRequest) GetBudget() string {
@@ -2417,7 +2613,7 @@ type ListCodeBatchesResponse struct {
 
 func (x *ListCodeBatchesResponse) Reset() {
 	*x = ListCodeBatchesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[31]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2429,7 +2625,7 @@ func (x *ListCodeBatchesResponse) String() string {
 func (*ListCodeBatchesResponse) ProtoMessage() {}
 
 func (x *ListCodeBatchesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[31]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2442,7 +2638,7 @@ func (x *ListCodeBatchesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCodeBatchesResponse.ProtoReflect.Descriptor instead.
 func (*ListCodeBatchesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{31}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListCodeBatchesResponse) GetBatches() []*CodeBatch {
@@ -2469,7 +2665,7 @@ type CancelCodeBatchRequest struct {
 
 func (x *CancelCodeBatchRequest) Reset() {
 	*x = CancelCodeBatchRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[32]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2481,7 +2677,7 @@ func (x *CancelCodeBatchRequest) String() string {
 func (*CancelCodeBatchRequest) ProtoMessage() {}
 
 func (x *CancelCodeBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[32]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2494,7 +2690,7 @@ func (x *CancelCodeBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCodeBatchRequest.ProtoReflect.Descriptor instead.
 func (*CancelCodeBatchRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{32}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CancelCodeBatchRequest) GetBatchId() string {
@@ -2521,7 +2717,7 @@ type CancelCodeBatchResponse struct {
 
 func (x *CancelCodeBatchResponse) Reset() {
 	*x = CancelCodeBatchResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[33]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2533,7 +2729,7 @@ func (x *CancelCodeBatchResponse) String() string {
 func (*CancelCodeBatchResponse) ProtoMessage() {}
 
 func (x *CancelCodeBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[33]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2546,7 +2742,7 @@ func (x *CancelCodeBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCodeBatchResponse.ProtoReflect.Descriptor instead.
 func (*CancelCodeBatchResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{33}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CancelCodeBatchResponse) GetBatch() *CodeBatch {
@@ -2567,7 +2763,7 @@ var File_coffer_v1_coupon_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\n" +
-	"\x16coffer/v1/coupon.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1bcoffer/v1/reservation.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc8\x03\n" +
+	"\x16coffer/v1/coupon.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1bcoffer/v1/reservation.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc8\x03\n" +
 	"\tCodeTerms\x12)\n" +
 	"\x04uses\x18\x01 \x01(\x03B\x10\xbaH\r\"\v(\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01H\x00R\x04uses\x88\x01\x01\x123\n" +
 	"\x11uses_per_customer\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x0fusesPerCustomer\x129\n" +
@@ -2635,7 +2831,33 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\x05terms\x18\a \x01(\v2\x14.coffer.v1.CodeTermsR\x05terms\"[\n" +
 	"\x12CreateCodeResponse\x12)\n" +
 	"\x06coupon\x18\x01 \x01(\v2\x11.coffer.v1.CouponR\x06coupon\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"Q\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\x8f\x02\n" +
+	"\x10CheckCodeRequest\x12\x1e\n" +
+	"\x04code\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\x04code\x12U\n" +
+	"\n" +
+	"attributes\x18\x02 \x03(\v2+.coffer.v1.CheckCodeRequest.AttributesEntryB\b\xbaH\x05\x9a\x01\x02\x10\bR\n" +
+	"attributes\x12#\n" +
+	"\border_id\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\aorderId\x12 \n" +
+	"\x06budget\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06budget\x1a=\n" +
+	"\x0fAttributesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x81\x03\n" +
+	"\x11CheckCodeResponse\x12\x14\n" +
+	"\x05valid\x18\x01 \x01(\bR\x05valid\x124\n" +
+	"\trejection\x18\x02 \x01(\v2\x16.coffer.v1.ErrorDetailR\trejection\x12\x17\n" +
+	"\acode_id\x18\x03 \x01(\tR\x06codeId\x12'\n" +
+	"\x04kind\x18\x04 \x01(\x0e2\x13.coffer.v1.CodeKindR\x04kind\x12\x16\n" +
+	"\x06budget\x18\x05 \x01(\tR\x06budget\x12\x1a\n" +
+	"\bcurrency\x18\x06 \x01(\tR\bcurrency\x12\x18\n" +
+	"\apayload\x18\a \x01(\tR\apayload\x12 \n" +
+	"\tuses_left\x18\b \x01(\x03H\x00R\busesLeft\x88\x01\x01\x12;\n" +
+	"\vexpire_time\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"expireTime\x12#\n" +
+	"\rbalance_minor\x18\n" +
+	" \x01(\x03R\fbalanceMinorB\f\n" +
+	"\n" +
+	"_uses_left\"Q\n" +
 	"\x0eGetCodeRequest\x12!\n" +
 	"\acode_id\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x06codeId\x12\x1c\n" +
 	"\x04code\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x04code\"<\n" +
@@ -2778,10 +3000,11 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\x1aCODE_BATCH_STATE_COMPLETED\x10\x03\x12\x1f\n" +
 	"\x1bCODE_BATCH_STATE_CANCELLING\x10\x04\x12\x1e\n" +
 	"\x1aCODE_BATCH_STATE_CANCELLED\x10\x05\x12\x1b\n" +
-	"\x17CODE_BATCH_STATE_FAILED\x10\x062\x83\t\n" +
+	"\x17CODE_BATCH_STATE_FAILED\x10\x062\xd0\t\n" +
 	"\rCouponService\x12I\n" +
 	"\n" +
-	"CreateCode\x12\x1c.coffer.v1.CreateCodeRequest\x1a\x1d.coffer.v1.CreateCodeResponse\x12E\n" +
+	"CreateCode\x12\x1c.coffer.v1.CreateCodeRequest\x1a\x1d.coffer.v1.CreateCodeResponse\x12K\n" +
+	"\tCheckCode\x12\x1b.coffer.v1.CheckCodeRequest\x1a\x1c.coffer.v1.CheckCodeResponse\"\x03\x90\x02\x02\x12E\n" +
 	"\aGetCode\x12\x19.coffer.v1.GetCodeRequest\x1a\x1a.coffer.v1.GetCodeResponse\"\x03\x90\x02\x01\x12K\n" +
 	"\tListCodes\x12\x1b.coffer.v1.ListCodesRequest\x1a\x1c.coffer.v1.ListCodesResponse\"\x03\x90\x02\x01\x12c\n" +
 	"\x11ListCustomerCodes\x12#.coffer.v1.ListCustomerCodesRequest\x1a$.coffer.v1.ListCustomerCodesResponse\"\x03\x90\x02\x01\x12F\n" +
@@ -2812,7 +3035,7 @@ func file_coffer_v1_coupon_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_coupon_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_coffer_v1_coupon_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_coffer_v1_coupon_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_coffer_v1_coupon_proto_goTypes = []any{
 	(CodeKind)(0),                     // 0: coffer.v1.CodeKind
 	(CodeState)(0),                    // 1: coffer.v1.CodeState
@@ -2825,113 +3048,123 @@ var file_coffer_v1_coupon_proto_goTypes = []any{
 	(*CodeRow)(nil),                   // 8: coffer.v1.CodeRow
 	(*CreateCodeRequest)(nil),         // 9: coffer.v1.CreateCodeRequest
 	(*CreateCodeResponse)(nil),        // 10: coffer.v1.CreateCodeResponse
-	(*GetCodeRequest)(nil),            // 11: coffer.v1.GetCodeRequest
-	(*GetCodeResponse)(nil),           // 12: coffer.v1.GetCodeResponse
-	(*ListCodesRequest)(nil),          // 13: coffer.v1.ListCodesRequest
-	(*ListCodesResponse)(nil),         // 14: coffer.v1.ListCodesResponse
-	(*ListCustomerCodesRequest)(nil),  // 15: coffer.v1.ListCustomerCodesRequest
-	(*ListCustomerCodesResponse)(nil), // 16: coffer.v1.ListCustomerCodesResponse
-	(*ClaimCodeRequest)(nil),          // 17: coffer.v1.ClaimCodeRequest
-	(*ClaimCodeResponse)(nil),         // 18: coffer.v1.ClaimCodeResponse
-	(*ClaimCodesRequest)(nil),         // 19: coffer.v1.ClaimCodesRequest
-	(*ClaimResult)(nil),               // 20: coffer.v1.ClaimResult
-	(*ClaimCodesResponse)(nil),        // 21: coffer.v1.ClaimCodesResponse
-	(*GetCodeStockRequest)(nil),       // 22: coffer.v1.GetCodeStockRequest
-	(*GetCodeStockResponse)(nil),      // 23: coffer.v1.GetCodeStockResponse
-	(*RevokeCodeRequest)(nil),         // 24: coffer.v1.RevokeCodeRequest
-	(*RevokeCodeResponse)(nil),        // 25: coffer.v1.RevokeCodeResponse
-	(*GenerateCodesRequest)(nil),      // 26: coffer.v1.GenerateCodesRequest
-	(*GenerateCodesResponse)(nil),     // 27: coffer.v1.GenerateCodesResponse
-	(*ImportCodesRequest)(nil),        // 28: coffer.v1.ImportCodesRequest
-	(*ImportCodesResponse)(nil),       // 29: coffer.v1.ImportCodesResponse
-	(*IssueCodesRequest)(nil),         // 30: coffer.v1.IssueCodesRequest
-	(*IssueCodesResponse)(nil),        // 31: coffer.v1.IssueCodesResponse
-	(*GetCodeBatchRequest)(nil),       // 32: coffer.v1.GetCodeBatchRequest
-	(*GetCodeBatchResponse)(nil),      // 33: coffer.v1.GetCodeBatchResponse
-	(*ListCodeBatchesRequest)(nil),    // 34: coffer.v1.ListCodeBatchesRequest
-	(*ListCodeBatchesResponse)(nil),   // 35: coffer.v1.ListCodeBatchesResponse
-	(*CancelCodeBatchRequest)(nil),    // 36: coffer.v1.CancelCodeBatchRequest
-	(*CancelCodeBatchResponse)(nil),   // 37: coffer.v1.CancelCodeBatchResponse
-	(*timestamppb.Timestamp)(nil),     // 38: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),       // 39: google.protobuf.Duration
-	(*CommandError)(nil),              // 40: coffer.v1.CommandError
+	(*CheckCodeRequest)(nil),          // 11: coffer.v1.CheckCodeRequest
+	(*CheckCodeResponse)(nil),         // 12: coffer.v1.CheckCodeResponse
+	(*GetCodeRequest)(nil),            // 13: coffer.v1.GetCodeRequest
+	(*GetCodeResponse)(nil),           // 14: coffer.v1.GetCodeResponse
+	(*ListCodesRequest)(nil),          // 15: coffer.v1.ListCodesRequest
+	(*ListCodesResponse)(nil),         // 16: coffer.v1.ListCodesResponse
+	(*ListCustomerCodesRequest)(nil),  // 17: coffer.v1.ListCustomerCodesRequest
+	(*ListCustomerCodesResponse)(nil), // 18: coffer.v1.ListCustomerCodesResponse
+	(*ClaimCodeRequest)(nil),          // 19: coffer.v1.ClaimCodeRequest
+	(*ClaimCodeResponse)(nil),         // 20: coffer.v1.ClaimCodeResponse
+	(*ClaimCodesRequest)(nil),         // 21: coffer.v1.ClaimCodesRequest
+	(*ClaimResult)(nil),               // 22: coffer.v1.ClaimResult
+	(*ClaimCodesResponse)(nil),        // 23: coffer.v1.ClaimCodesResponse
+	(*GetCodeStockRequest)(nil),       // 24: coffer.v1.GetCodeStockRequest
+	(*GetCodeStockResponse)(nil),      // 25: coffer.v1.GetCodeStockResponse
+	(*RevokeCodeRequest)(nil),         // 26: coffer.v1.RevokeCodeRequest
+	(*RevokeCodeResponse)(nil),        // 27: coffer.v1.RevokeCodeResponse
+	(*GenerateCodesRequest)(nil),      // 28: coffer.v1.GenerateCodesRequest
+	(*GenerateCodesResponse)(nil),     // 29: coffer.v1.GenerateCodesResponse
+	(*ImportCodesRequest)(nil),        // 30: coffer.v1.ImportCodesRequest
+	(*ImportCodesResponse)(nil),       // 31: coffer.v1.ImportCodesResponse
+	(*IssueCodesRequest)(nil),         // 32: coffer.v1.IssueCodesRequest
+	(*IssueCodesResponse)(nil),        // 33: coffer.v1.IssueCodesResponse
+	(*GetCodeBatchRequest)(nil),       // 34: coffer.v1.GetCodeBatchRequest
+	(*GetCodeBatchResponse)(nil),      // 35: coffer.v1.GetCodeBatchResponse
+	(*ListCodeBatchesRequest)(nil),    // 36: coffer.v1.ListCodeBatchesRequest
+	(*ListCodeBatchesResponse)(nil),   // 37: coffer.v1.ListCodeBatchesResponse
+	(*CancelCodeBatchRequest)(nil),    // 38: coffer.v1.CancelCodeBatchRequest
+	(*CancelCodeBatchResponse)(nil),   // 39: coffer.v1.CancelCodeBatchResponse
+	nil,                               // 40: coffer.v1.CheckCodeRequest.AttributesEntry
+	(*timestamppb.Timestamp)(nil),     // 41: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),       // 42: google.protobuf.Duration
+	(*ErrorDetail)(nil),               // 43: coffer.v1.ErrorDetail
+	(*CommandError)(nil),              // 44: coffer.v1.CommandError
 }
 var file_coffer_v1_coupon_proto_depIdxs = []int32{
-	38, // 0: coffer.v1.CodeTerms.start_time:type_name -> google.protobuf.Timestamp
-	38, // 1: coffer.v1.CodeTerms.end_time:type_name -> google.protobuf.Timestamp
-	39, // 2: coffer.v1.CodeTerms.valid_for:type_name -> google.protobuf.Duration
-	39, // 3: coffer.v1.CodeTerms.notice:type_name -> google.protobuf.Duration
+	41, // 0: coffer.v1.CodeTerms.start_time:type_name -> google.protobuf.Timestamp
+	41, // 1: coffer.v1.CodeTerms.end_time:type_name -> google.protobuf.Timestamp
+	42, // 2: coffer.v1.CodeTerms.valid_for:type_name -> google.protobuf.Duration
+	42, // 3: coffer.v1.CodeTerms.notice:type_name -> google.protobuf.Duration
 	0,  // 4: coffer.v1.Coupon.kind:type_name -> coffer.v1.CodeKind
 	1,  // 5: coffer.v1.Coupon.state:type_name -> coffer.v1.CodeState
 	4,  // 6: coffer.v1.Coupon.terms:type_name -> coffer.v1.CodeTerms
-	38, // 7: coffer.v1.Coupon.assign_time:type_name -> google.protobuf.Timestamp
+	41, // 7: coffer.v1.Coupon.assign_time:type_name -> google.protobuf.Timestamp
 	5,  // 8: coffer.v1.Coupon.eligibility:type_name -> coffer.v1.Eligibility
-	38, // 9: coffer.v1.Coupon.expire_time:type_name -> google.protobuf.Timestamp
-	38, // 10: coffer.v1.Coupon.create_time:type_name -> google.protobuf.Timestamp
+	41, // 9: coffer.v1.Coupon.expire_time:type_name -> google.protobuf.Timestamp
+	41, // 10: coffer.v1.Coupon.create_time:type_name -> google.protobuf.Timestamp
 	2,  // 11: coffer.v1.CodeBatch.kind:type_name -> coffer.v1.CodeBatchKind
 	3,  // 12: coffer.v1.CodeBatch.state:type_name -> coffer.v1.CodeBatchState
 	4,  // 13: coffer.v1.CodeBatch.terms:type_name -> coffer.v1.CodeTerms
-	38, // 14: coffer.v1.CodeBatch.create_time:type_name -> google.protobuf.Timestamp
-	38, // 15: coffer.v1.CodeBatch.end_time:type_name -> google.protobuf.Timestamp
+	41, // 14: coffer.v1.CodeBatch.create_time:type_name -> google.protobuf.Timestamp
+	41, // 15: coffer.v1.CodeBatch.end_time:type_name -> google.protobuf.Timestamp
 	0,  // 16: coffer.v1.CreateCodeRequest.kind:type_name -> coffer.v1.CodeKind
 	4,  // 17: coffer.v1.CreateCodeRequest.terms:type_name -> coffer.v1.CodeTerms
 	6,  // 18: coffer.v1.CreateCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	6,  // 19: coffer.v1.GetCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	1,  // 20: coffer.v1.ListCodesRequest.state:type_name -> coffer.v1.CodeState
-	6,  // 21: coffer.v1.ListCodesResponse.coupons:type_name -> coffer.v1.Coupon
-	1,  // 22: coffer.v1.ListCustomerCodesRequest.state:type_name -> coffer.v1.CodeState
-	6,  // 23: coffer.v1.ListCustomerCodesResponse.coupons:type_name -> coffer.v1.Coupon
-	5,  // 24: coffer.v1.ClaimCodeRequest.eligibility:type_name -> coffer.v1.Eligibility
-	6,  // 25: coffer.v1.ClaimCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	17, // 26: coffer.v1.ClaimCodesRequest.claims:type_name -> coffer.v1.ClaimCodeRequest
-	18, // 27: coffer.v1.ClaimResult.claim:type_name -> coffer.v1.ClaimCodeResponse
-	40, // 28: coffer.v1.ClaimResult.error:type_name -> coffer.v1.CommandError
-	20, // 29: coffer.v1.ClaimCodesResponse.results:type_name -> coffer.v1.ClaimResult
-	6,  // 30: coffer.v1.RevokeCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	4,  // 31: coffer.v1.GenerateCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	7,  // 32: coffer.v1.GenerateCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	4,  // 33: coffer.v1.ImportCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	8,  // 34: coffer.v1.ImportCodesRequest.rows:type_name -> coffer.v1.CodeRow
-	7,  // 35: coffer.v1.ImportCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	4,  // 36: coffer.v1.IssueCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	8,  // 37: coffer.v1.IssueCodesRequest.rows:type_name -> coffer.v1.CodeRow
-	7,  // 38: coffer.v1.IssueCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	7,  // 39: coffer.v1.GetCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	7,  // 40: coffer.v1.ListCodeBatchesResponse.batches:type_name -> coffer.v1.CodeBatch
-	7,  // 41: coffer.v1.CancelCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	9,  // 42: coffer.v1.CouponService.CreateCode:input_type -> coffer.v1.CreateCodeRequest
-	11, // 43: coffer.v1.CouponService.GetCode:input_type -> coffer.v1.GetCodeRequest
-	13, // 44: coffer.v1.CouponService.ListCodes:input_type -> coffer.v1.ListCodesRequest
-	15, // 45: coffer.v1.CouponService.ListCustomerCodes:input_type -> coffer.v1.ListCustomerCodesRequest
-	17, // 46: coffer.v1.CouponService.ClaimCode:input_type -> coffer.v1.ClaimCodeRequest
-	19, // 47: coffer.v1.CouponService.ClaimCodes:input_type -> coffer.v1.ClaimCodesRequest
-	22, // 48: coffer.v1.CouponService.GetCodeStock:input_type -> coffer.v1.GetCodeStockRequest
-	24, // 49: coffer.v1.CouponService.RevokeCode:input_type -> coffer.v1.RevokeCodeRequest
-	26, // 50: coffer.v1.CouponService.GenerateCodes:input_type -> coffer.v1.GenerateCodesRequest
-	28, // 51: coffer.v1.CouponService.ImportCodes:input_type -> coffer.v1.ImportCodesRequest
-	30, // 52: coffer.v1.CouponService.IssueCodes:input_type -> coffer.v1.IssueCodesRequest
-	32, // 53: coffer.v1.CouponService.GetCodeBatch:input_type -> coffer.v1.GetCodeBatchRequest
-	34, // 54: coffer.v1.CouponService.ListCodeBatches:input_type -> coffer.v1.ListCodeBatchesRequest
-	36, // 55: coffer.v1.CouponService.CancelCodeBatch:input_type -> coffer.v1.CancelCodeBatchRequest
-	10, // 56: coffer.v1.CouponService.CreateCode:output_type -> coffer.v1.CreateCodeResponse
-	12, // 57: coffer.v1.CouponService.GetCode:output_type -> coffer.v1.GetCodeResponse
-	14, // 58: coffer.v1.CouponService.ListCodes:output_type -> coffer.v1.ListCodesResponse
-	16, // 59: coffer.v1.CouponService.ListCustomerCodes:output_type -> coffer.v1.ListCustomerCodesResponse
-	18, // 60: coffer.v1.CouponService.ClaimCode:output_type -> coffer.v1.ClaimCodeResponse
-	21, // 61: coffer.v1.CouponService.ClaimCodes:output_type -> coffer.v1.ClaimCodesResponse
-	23, // 62: coffer.v1.CouponService.GetCodeStock:output_type -> coffer.v1.GetCodeStockResponse
-	25, // 63: coffer.v1.CouponService.RevokeCode:output_type -> coffer.v1.RevokeCodeResponse
-	27, // 64: coffer.v1.CouponService.GenerateCodes:output_type -> coffer.v1.GenerateCodesResponse
-	29, // 65: coffer.v1.CouponService.ImportCodes:output_type -> coffer.v1.ImportCodesResponse
-	31, // 66: coffer.v1.CouponService.IssueCodes:output_type -> coffer.v1.IssueCodesResponse
-	33, // 67: coffer.v1.CouponService.GetCodeBatch:output_type -> coffer.v1.GetCodeBatchResponse
-	35, // 68: coffer.v1.CouponService.ListCodeBatches:output_type -> coffer.v1.ListCodeBatchesResponse
-	37, // 69: coffer.v1.CouponService.CancelCodeBatch:output_type -> coffer.v1.CancelCodeBatchResponse
-	56, // [56:70] is the sub-list for method output_type
-	42, // [42:56] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	40, // 19: coffer.v1.CheckCodeRequest.attributes:type_name -> coffer.v1.CheckCodeRequest.AttributesEntry
+	43, // 20: coffer.v1.CheckCodeResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	0,  // 21: coffer.v1.CheckCodeResponse.kind:type_name -> coffer.v1.CodeKind
+	41, // 22: coffer.v1.CheckCodeResponse.expire_time:type_name -> google.protobuf.Timestamp
+	6,  // 23: coffer.v1.GetCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	1,  // 24: coffer.v1.ListCodesRequest.state:type_name -> coffer.v1.CodeState
+	6,  // 25: coffer.v1.ListCodesResponse.coupons:type_name -> coffer.v1.Coupon
+	1,  // 26: coffer.v1.ListCustomerCodesRequest.state:type_name -> coffer.v1.CodeState
+	6,  // 27: coffer.v1.ListCustomerCodesResponse.coupons:type_name -> coffer.v1.Coupon
+	5,  // 28: coffer.v1.ClaimCodeRequest.eligibility:type_name -> coffer.v1.Eligibility
+	6,  // 29: coffer.v1.ClaimCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	19, // 30: coffer.v1.ClaimCodesRequest.claims:type_name -> coffer.v1.ClaimCodeRequest
+	20, // 31: coffer.v1.ClaimResult.claim:type_name -> coffer.v1.ClaimCodeResponse
+	44, // 32: coffer.v1.ClaimResult.error:type_name -> coffer.v1.CommandError
+	22, // 33: coffer.v1.ClaimCodesResponse.results:type_name -> coffer.v1.ClaimResult
+	6,  // 34: coffer.v1.RevokeCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	4,  // 35: coffer.v1.GenerateCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	7,  // 36: coffer.v1.GenerateCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	4,  // 37: coffer.v1.ImportCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	8,  // 38: coffer.v1.ImportCodesRequest.rows:type_name -> coffer.v1.CodeRow
+	7,  // 39: coffer.v1.ImportCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	4,  // 40: coffer.v1.IssueCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	8,  // 41: coffer.v1.IssueCodesRequest.rows:type_name -> coffer.v1.CodeRow
+	7,  // 42: coffer.v1.IssueCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	7,  // 43: coffer.v1.GetCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	7,  // 44: coffer.v1.ListCodeBatchesResponse.batches:type_name -> coffer.v1.CodeBatch
+	7,  // 45: coffer.v1.CancelCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	9,  // 46: coffer.v1.CouponService.CreateCode:input_type -> coffer.v1.CreateCodeRequest
+	11, // 47: coffer.v1.CouponService.CheckCode:input_type -> coffer.v1.CheckCodeRequest
+	13, // 48: coffer.v1.CouponService.GetCode:input_type -> coffer.v1.GetCodeRequest
+	15, // 49: coffer.v1.CouponService.ListCodes:input_type -> coffer.v1.ListCodesRequest
+	17, // 50: coffer.v1.CouponService.ListCustomerCodes:input_type -> coffer.v1.ListCustomerCodesRequest
+	19, // 51: coffer.v1.CouponService.ClaimCode:input_type -> coffer.v1.ClaimCodeRequest
+	21, // 52: coffer.v1.CouponService.ClaimCodes:input_type -> coffer.v1.ClaimCodesRequest
+	24, // 53: coffer.v1.CouponService.GetCodeStock:input_type -> coffer.v1.GetCodeStockRequest
+	26, // 54: coffer.v1.CouponService.RevokeCode:input_type -> coffer.v1.RevokeCodeRequest
+	28, // 55: coffer.v1.CouponService.GenerateCodes:input_type -> coffer.v1.GenerateCodesRequest
+	30, // 56: coffer.v1.CouponService.ImportCodes:input_type -> coffer.v1.ImportCodesRequest
+	32, // 57: coffer.v1.CouponService.IssueCodes:input_type -> coffer.v1.IssueCodesRequest
+	34, // 58: coffer.v1.CouponService.GetCodeBatch:input_type -> coffer.v1.GetCodeBatchRequest
+	36, // 59: coffer.v1.CouponService.ListCodeBatches:input_type -> coffer.v1.ListCodeBatchesRequest
+	38, // 60: coffer.v1.CouponService.CancelCodeBatch:input_type -> coffer.v1.CancelCodeBatchRequest
+	10, // 61: coffer.v1.CouponService.CreateCode:output_type -> coffer.v1.CreateCodeResponse
+	12, // 62: coffer.v1.CouponService.CheckCode:output_type -> coffer.v1.CheckCodeResponse
+	14, // 63: coffer.v1.CouponService.GetCode:output_type -> coffer.v1.GetCodeResponse
+	16, // 64: coffer.v1.CouponService.ListCodes:output_type -> coffer.v1.ListCodesResponse
+	18, // 65: coffer.v1.CouponService.ListCustomerCodes:output_type -> coffer.v1.ListCustomerCodesResponse
+	20, // 66: coffer.v1.CouponService.ClaimCode:output_type -> coffer.v1.ClaimCodeResponse
+	23, // 67: coffer.v1.CouponService.ClaimCodes:output_type -> coffer.v1.ClaimCodesResponse
+	25, // 68: coffer.v1.CouponService.GetCodeStock:output_type -> coffer.v1.GetCodeStockResponse
+	27, // 69: coffer.v1.CouponService.RevokeCode:output_type -> coffer.v1.RevokeCodeResponse
+	29, // 70: coffer.v1.CouponService.GenerateCodes:output_type -> coffer.v1.GenerateCodesResponse
+	31, // 71: coffer.v1.CouponService.ImportCodes:output_type -> coffer.v1.ImportCodesResponse
+	33, // 72: coffer.v1.CouponService.IssueCodes:output_type -> coffer.v1.IssueCodesResponse
+	35, // 73: coffer.v1.CouponService.GetCodeBatch:output_type -> coffer.v1.GetCodeBatchResponse
+	37, // 74: coffer.v1.CouponService.ListCodeBatches:output_type -> coffer.v1.ListCodeBatchesResponse
+	39, // 75: coffer.v1.CouponService.CancelCodeBatch:output_type -> coffer.v1.CancelCodeBatchResponse
+	61, // [61:76] is the sub-list for method output_type
+	46, // [46:61] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_coupon_proto_init() }
@@ -2940,8 +3173,10 @@ func file_coffer_v1_coupon_proto_init() {
 		return
 	}
 	file_coffer_v1_reservation_proto_init()
+	file_coffer_v1_types_proto_init()
 	file_coffer_v1_coupon_proto_msgTypes[0].OneofWrappers = []any{}
-	file_coffer_v1_coupon_proto_msgTypes[16].OneofWrappers = []any{
+	file_coffer_v1_coupon_proto_msgTypes[8].OneofWrappers = []any{}
+	file_coffer_v1_coupon_proto_msgTypes[18].OneofWrappers = []any{
 		(*ClaimResult_Claim)(nil),
 		(*ClaimResult_Error)(nil),
 	}
@@ -2951,7 +3186,7 @@ func file_coffer_v1_coupon_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_coupon_proto_rawDesc), len(file_coffer_v1_coupon_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   34,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

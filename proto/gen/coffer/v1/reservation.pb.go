@@ -186,7 +186,7 @@ type CartBenefit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The benefit's name within the order, such as coupon:SPRING.
 	BenefitKey string `protobuf:"bytes,1,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
-	// The budget that pays. Required unless wallet is set.
+	// The budget that pays. Required unless wallet or code is set.
 	Budget string `protobuf:"bytes,2,opt,name=budget,proto3" json:"budget,omitempty"`
 	// The wallet that pays, such as store credit or a gift card, as an alternative to budget.
 	Wallet string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -201,7 +201,10 @@ type CartBenefit struct {
 	// If true, the benefit costs nothing but counts as a use in limits. amount_minor must be 0.
 	ZeroCost bool `protobuf:"varint,7,opt,name=zero_cost,json=zeroCost,proto3" json:"zero_cost,omitempty"`
 	// The pricing of the benefit by order line. If unset, an earlier quote is kept and scaled to the amount.
-	Quote         *Quote `protobuf:"bytes,8,opt,name=quote,proto3" json:"quote,omitempty"`
+	Quote *Quote `protobuf:"bytes,8,opt,name=quote,proto3" json:"quote,omitempty"`
+	// The coupon code or gift card to redeem, as in ReserveRequest. Send it with every revision that keeps the benefit; it
+	// counts as one use. A different code replaces the hold.
+	Code          string `protobuf:"bytes,9,opt,name=code,proto3" json:"code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -290,6 +293,13 @@ func (x *CartBenefit) GetQuote() *Quote {
 		return x.Quote
 	}
 	return nil
+}
+
+func (x *CartBenefit) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
 }
 
 type HoldOrderResponse struct {
@@ -3694,7 +3704,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa9\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc7\x02\n" +
 	"\vCartBenefit\x12+\n" +
 	"\vbenefit_key\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\n" +
@@ -3705,7 +3715,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\bcurrency\x18\x05 \x01(\tB\a\xbaH\x04r\x02(\fR\bcurrency\x12\x13\n" +
 	"\x05up_to\x18\x06 \x01(\bR\x04upTo\x12\x1b\n" +
 	"\tzero_cost\x18\a \x01(\bR\bzeroCost\x12&\n" +
-	"\x05quote\x18\b \x01(\v2\x10.coffer.v1.QuoteR\x05quote\";\n" +
+	"\x05quote\x18\b \x01(\v2\x10.coffer.v1.QuoteR\x05quote\x12\x1c\n" +
+	"\x04code\x18\t \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x04code\";\n" +
 	"\x11HoldOrderResponse\x12&\n" +
 	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xcb\x02\n" +
 	"\x12CommitOrderRequest\x12%\n" +

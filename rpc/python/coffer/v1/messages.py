@@ -1869,7 +1869,7 @@ class CartBenefit(TypedDict, total=False):
     """
     #: The benefit's name within the order, such as coupon:SPRING.
     benefit_key: str
-    #: The budget that pays. Required unless wallet is set.
+    #: The budget that pays. Required unless wallet or code is set.
     budget: str
     #: The wallet that pays, such as store credit or a gift card, as an alternative to budget.
     wallet: str
@@ -1885,6 +1885,9 @@ class CartBenefit(TypedDict, total=False):
     zero_cost: bool
     #: The pricing of the benefit by order line. If unset, an earlier quote is kept and scaled to the amount.
     quote: Quote
+    #: The coupon code or gift card to redeem, as in ReserveRequest. Send it with every revision that keeps the
+    #: benefit; it counts as one use. A different code replaces the hold.
+    code: str
 
 
 class BenefitState(TypedDict):
@@ -2769,6 +2772,25 @@ class Coupon(TypedDict):
 class CreateCodeResponse(TypedDict):
     coupon: NotRequired[Coupon]
     replayed: bool
+
+
+class CheckCodeResponse(TypedDict):
+    valid: bool
+    #: The rejection that a reserve would get, such as CODE_REFUSED, TOO_MANY_GUESSES or BUDGET_FROZEN. If it is
+    #: set, no other field is.
+    rejection: NotRequired[ErrorDetail]
+    code_id: str
+    kind: CodeKind
+    #: The budget or wallet that pays, and its currency.
+    budget: str
+    currency: str
+    #: The code's data for the pricing engine.
+    payload: str
+    #: The uses left in this region. Unset if they are unlimited.
+    uses_left: NotRequired[int]
+    expire_time: NotRequired[str]
+    #: The available balance of a gift card.
+    balance_minor: int
 
 
 class GetCodeResponse(TypedDict):

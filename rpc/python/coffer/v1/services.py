@@ -2298,6 +2298,34 @@ class CouponService(Service):
             "terms": terms,
         })
 
+    def check_code(
+        self,
+        *,
+        code: str,
+        attributes: Dict[str, str] | None = None,
+        order_id: str | None = None,
+        budget: str | None = None,
+    ) -> messages.CheckCodeResponse:
+        """CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It
+        writes nothing but a failed guess. An order's own hold counts as a use.
+
+        code: The code as the customer typed it.
+
+        attributes: The attributes that the order would have. Failed guesses are counted by customer and by address,
+        unless the server is configured otherwise.
+
+        order_id: The order or session by which guesses are counted if no attribute identifies the customer. A
+        request with neither is rejected, except from operators and proposers.
+
+        budget: If set, a code of another budget is refused.
+        """
+        return self._unary("CouponService/CheckCode", messages.CheckCodeResponse, {
+            "code": code,
+            "attributes": attributes,
+            "order_id": order_id,
+            "budget": budget,
+        })
+
     def get_code(
         self,
         *,

@@ -26,6 +26,8 @@ const (
 const (
 	// CouponServiceCreateCodeProcedure is the procedure name of the CouponService's CreateCode RPC.
 	CouponServiceCreateCodeProcedure = "/coffer.v1.CouponService/CreateCode"
+	// CouponServiceCheckCodeProcedure is the procedure name of the CouponService's CheckCode RPC.
+	CouponServiceCheckCodeProcedure = "/coffer.v1.CouponService/CheckCode"
 	// CouponServiceGetCodeProcedure is the procedure name of the CouponService's GetCode RPC.
 	CouponServiceGetCodeProcedure = "/coffer.v1.CouponService/GetCode"
 	// CouponServiceListCodesProcedure is the procedure name of the CouponService's ListCodes RPC.
@@ -64,6 +66,14 @@ var (
 			StreamType: connect.StreamTypeUnary,
 			Schema:     v1.File_coffer_v1_coupon_proto.Services().ByName("CouponService").Methods().ByName("CreateCode"),
 			Procedure:  CouponServiceCreateCodeProcedure,
+		}
+	})
+	couponServiceCheckCodeSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_coffer_v1_coupon_proto.Services().ByName("CouponService").Methods().ByName("CheckCode"),
+			Procedure:        CouponServiceCheckCodeProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
 		}
 	})
 	couponServiceGetCodeSpec = sync.OnceValue(func() connect.Spec {
@@ -170,6 +180,9 @@ type CouponServiceClient interface {
 	// CreateCode creates one code. Repeating the call with the same values returns the same code. A service may create
 	// only gift cards with generated codes.
 	CreateCode(context.Context, *v1.CreateCodeRequest) (*v1.CreateCodeResponse, error)
+	// CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It writes
+	// nothing but a failed guess. An order's own hold counts as a use.
+	CheckCode(context.Context, *v1.CheckCodeRequest) (*v1.CheckCodeResponse, error)
 	// GetCode returns a code by its ID or, for operators and proposers, by its text.
 	GetCode(context.Context, *v1.GetCodeRequest) (*v1.GetCodeResponse, error)
 	// ListCodes lists the codes of a budget or of one of its batches. A page may be short and still have a next token.
@@ -214,6 +227,9 @@ type CouponServiceHandler interface {
 	// CreateCode creates one code. Repeating the call with the same values returns the same code. A service may create
 	// only gift cards with generated codes.
 	CreateCode(context.Context, *v1.CreateCodeRequest) (*v1.CreateCodeResponse, error)
+	// CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It writes
+	// nothing but a failed guess. An order's own hold counts as a use.
+	CheckCode(context.Context, *v1.CheckCodeRequest) (*v1.CheckCodeResponse, error)
 	// GetCode returns a code by its ID or, for operators and proposers, by its text.
 	GetCode(context.Context, *v1.GetCodeRequest) (*v1.GetCodeResponse, error)
 	// ListCodes lists the codes of a budget or of one of its batches. A page may be short and still have a next token.
@@ -253,6 +269,7 @@ func RegisterCouponServiceHandler(server *connect.Server, svc CouponServiceHandl
 	adapter := couponServiceHandler{svc: svc}
 	server.Register(
 		connect.Method{Spec: couponServiceCreateCodeSpec(), Handler: adapter.createCode},
+		connect.Method{Spec: couponServiceCheckCodeSpec(), Handler: adapter.checkCode},
 		connect.Method{Spec: couponServiceGetCodeSpec(), Handler: adapter.getCode},
 		connect.Method{Spec: couponServiceListCodesSpec(), Handler: adapter.listCodes},
 		connect.Method{Spec: couponServiceListCustomerCodesSpec(), Handler: adapter.listCustomerCodes},
@@ -274,6 +291,10 @@ type UnimplementedCouponServiceHandler struct{}
 
 func (UnimplementedCouponServiceHandler) CreateCode(context.Context, *v1.CreateCodeRequest) (*v1.CreateCodeResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.CouponService.CreateCode is not implemented")
+}
+
+func (UnimplementedCouponServiceHandler) CheckCode(context.Context, *v1.CheckCodeRequest) (*v1.CheckCodeResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.CouponService.CheckCode is not implemented")
 }
 
 func (UnimplementedCouponServiceHandler) GetCode(context.Context, *v1.GetCodeRequest) (*v1.GetCodeResponse, error) {
@@ -335,6 +356,14 @@ type couponServiceClient struct {
 func (c *couponServiceClient) CreateCode(ctx context.Context, req *v1.CreateCodeRequest) (*v1.CreateCodeResponse, error) {
 	var res v1.CreateCodeResponse
 	if err := c.client.CallUnary(ctx, couponServiceCreateCodeSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *couponServiceClient) CheckCode(ctx context.Context, req *v1.CheckCodeRequest) (*v1.CheckCodeResponse, error) {
+	var res v1.CheckCodeResponse
+	if err := c.client.CallUnary(ctx, couponServiceCheckCodeSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -452,6 +481,18 @@ func (h couponServiceHandler) createCode(ctx context.Context, _ connect.Spec, st
 		return err
 	}
 	res, err := h.svc.CreateCode(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h couponServiceHandler) checkCode(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.CheckCodeRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.CheckCode(ctx, &req)
 	if err != nil {
 		return err
 	}

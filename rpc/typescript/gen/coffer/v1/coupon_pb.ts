@@ -6,6 +6,8 @@ import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobu
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
 import type { CommandError } from "./reservation_pb.js";
 import { file_coffer_v1_reservation } from "./reservation_pb.js";
+import type { ErrorDetail } from "./types_pb.js";
+import { file_coffer_v1_types } from "./types_pb.js";
 import type { Duration, Timestamp } from "@bufbuild/protobuf/wkt";
 import { file_google_protobuf_duration, file_google_protobuf_timestamp } from "@bufbuild/protobuf/wkt";
 import type { Message } from "@bufbuild/protobuf";
@@ -14,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/coupon.proto.
  */
 export const file_coffer_v1_coupon: GenFile = /*@__PURE__*/
-  fileDesc("ChZjb2ZmZXIvdjEvY291cG9uLnByb3RvEgljb2ZmZXIudjEitwIKCUNvZGVUZXJtcxIRCgR1c2VzGAEgASgDSACIAQESGQoRdXNlc19wZXJfY3VzdG9tZXIYAiABKAMSLgoKc3RhcnRfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASLAoIZW5kX3RpbWUYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCXZhbGlkX2ZvchgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgZub3RpY2UYBiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SGwoTY2xhaW1zX3Blcl9jdXN0b21lchgHIAEoAxIOCgZldmVudHMYCCABKAgSDwoHcGF5bG9hZBgJIAEoCUIHCgVfdXNlcyIzCgtFbGlnaWJpbGl0eRIUCgxydWxlX3ZlcnNpb24YASABKAkSDgoGaW5wdXRzGAIgASgJIskDCgZDb3Vwb24SDwoHY29kZV9pZBgBIAEoCRIMCgRjb2RlGAIgASgJEg4KBm1hc2tlZBgDIAEoCBIOCgZidWRnZXQYBCABKAkSIQoEa2luZBgFIAEoDjITLmNvZmZlci52MS5Db2RlS2luZBIjCgVzdGF0ZRgGIAEoDjIULmNvZmZlci52MS5Db2RlU3RhdGUSIwoFdGVybXMYByABKAsyFC5jb2ZmZXIudjEuQ29kZVRlcm1zEgwKBHVzZWQYCCABKAMSEAoIY3VzdG9tZXIYCSABKAkSLwoLYXNzaWduX3RpbWUYCiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEhEKCWNsYWltX2tleRgLIAEoCRIrCgtlbGlnaWJpbGl0eRgMIAEoCzIWLmNvZmZlci52MS5FbGlnaWJpbGl0eRIvCgtleHBpcmVfdGltZRgNIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASEAoIYmF0Y2hfaWQYDiABKAkSLwoLY3JlYXRlX3RpbWUYDyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg4KBnJlYXNvbhgQIAEoCSLkAgoJQ29kZUJhdGNoEhAKCGJhdGNoX2lkGAEgASgJEg4KBmJ1ZGdldBgCIAEoCRImCgRraW5kGAMgASgOMhguY29mZmVyLnYxLkNvZGVCYXRjaEtpbmQSKAoFc3RhdGUYBCABKA4yGS5jb2ZmZXIudjEuQ29kZUJhdGNoU3RhdGUSDQoFY291bnQYBSABKAMSEAoIdXBsb2FkZWQYBiABKAMSDAoEZG9uZRgHIAEoAxIPCgdyZXZva2VkGAggASgDEg8KB3BhdHRlcm4YCSABKAkSIwoFdGVybXMYCiABKAsyFC5jb2ZmZXIudjEuQ29kZVRlcm1zEi8KC2NyZWF0ZV90aW1lGAsgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIsCghlbmRfdGltZRgMIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDgoGcmVhc29uGA0gASgJIjcKB0NvZGVSb3cSDAoEY29kZRgBIAEoCRIQCghjdXN0b21lchgCIAEoCRIMCgRsaW5lGAMgASgNIrUBChFDcmVhdGVDb2RlUmVxdWVzdBIOCgZidWRnZXQYASABKAkSDAoEY29kZRgCIAEoCRIXCg9pZGVtcG90ZW5jeV9rZXkYAyABKAkSDwoHcGF0dGVybhgEIAEoCRIhCgRraW5kGAUgASgOMhMuY29mZmVyLnYxLkNvZGVLaW5kEhAKCGN1c3RvbWVyGAYgASgJEiMKBXRlcm1zGAcgASgLMhQuY29mZmVyLnYxLkNvZGVUZXJtcyJJChJDcmVhdGVDb2RlUmVzcG9uc2USIQoGY291cG9uGAEgASgLMhEuY29mZmVyLnYxLkNvdXBvbhIQCghyZXBsYXllZBgCIAEoCCIvCg5HZXRDb2RlUmVxdWVzdBIPCgdjb2RlX2lkGAEgASgJEgwKBGNvZGUYAiABKAkiNAoPR2V0Q29kZVJlc3BvbnNlEiEKBmNvdXBvbhgBIAEoCzIRLmNvZmZlci52MS5Db3Vwb24igAEKEExpc3RDb2Rlc1JlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEhAKCGJhdGNoX2lkGAIgASgJEiMKBXN0YXRlGAMgASgOMhQuY29mZmVyLnYxLkNvZGVTdGF0ZRIRCglwYWdlX3NpemUYBCABKA0SEgoKcGFnZV90b2tlbhgFIAEoCSJQChFMaXN0Q29kZXNSZXNwb25zZRIiCgdjb3Vwb25zGAEgAygLMhEuY29mZmVyLnYxLkNvdXBvbhIXCg9uZXh0X3BhZ2VfdG9rZW4YAiABKAkieAoYTGlzdEN1c3RvbWVyQ29kZXNSZXF1ZXN0EhAKCGN1c3RvbWVyGAEgASgJEiMKBXN0YXRlGAIgASgOMhQuY29mZmVyLnYxLkNvZGVTdGF0ZRIRCglwYWdlX3NpemUYAyABKA0SEgoKcGFnZV90b2tlbhgEIAEoCSJYChlMaXN0Q3VzdG9tZXJDb2Rlc1Jlc3BvbnNlEiIKB2NvdXBvbnMYASADKAsyES5jb2ZmZXIudjEuQ291cG9uEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSJ6ChBDbGFpbUNvZGVSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIQCghjdXN0b21lchgCIAEoCRIXCg9pZGVtcG90ZW5jeV9rZXkYAyABKAkSKwoLZWxpZ2liaWxpdHkYBCABKAsyFi5jb2ZmZXIudjEuRWxpZ2liaWxpdHkiSAoRQ2xhaW1Db2RlUmVzcG9uc2USIQoGY291cG9uGAEgASgLMhEuY29mZmVyLnYxLkNvdXBvbhIQCghyZXBsYXllZBgCIAEoCCJAChFDbGFpbUNvZGVzUmVxdWVzdBIrCgZjbGFpbXMYASADKAsyGy5jb2ZmZXIudjEuQ2xhaW1Db2RlUmVxdWVzdCJwCgtDbGFpbVJlc3VsdBItCgVjbGFpbRgBIAEoCzIcLmNvZmZlci52MS5DbGFpbUNvZGVSZXNwb25zZUgAEigKBWVycm9yGAIgASgLMhcuY29mZmVyLnYxLkNvbW1hbmRFcnJvckgAQggKBnJlc3VsdCI9ChJDbGFpbUNvZGVzUmVzcG9uc2USJwoHcmVzdWx0cxgBIAMoCzIWLmNvZmZlci52MS5DbGFpbVJlc3VsdCIlChNHZXRDb2RlU3RvY2tSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCSJrChRHZXRDb2RlU3RvY2tSZXNwb25zZRIQCghpbl9zdG9jaxgBIAEoAxIOCgZhY3RpdmUYAiABKAMSDwoHZXhwaXJlZBgDIAEoAxIPCgdyZXZva2VkGAQgASgDEg8KB2NsYWltZWQYBSABKAMiQgoRUmV2b2tlQ29kZVJlcXVlc3QSDwoHY29kZV9pZBgBIAEoCRIMCgRjb2RlGAIgASgJEg4KBnJlYXNvbhgDIAEoCSJJChJSZXZva2VDb2RlUmVzcG9uc2USIQoGY291cG9uGAEgASgLMhEuY29mZmVyLnYxLkNvdXBvbhIQCghyZXBsYXllZBgCIAEoCCJ9ChRHZW5lcmF0ZUNvZGVzUmVxdWVzdBIOCgZidWRnZXQYASABKAkSEAoIYmF0Y2hfaWQYAiABKAkSDQoFY291bnQYAyABKAMSIwoFdGVybXMYBCABKAsyFC5jb2ZmZXIudjEuQ29kZVRlcm1zEg8KB3BhdHRlcm4YBSABKAkiTgoVR2VuZXJhdGVDb2Rlc1Jlc3BvbnNlEiMKBWJhdGNoGAEgASgLMhQuY29mZmVyLnYxLkNvZGVCYXRjaBIQCghyZXBsYXllZBgCIAEoCCKcAQoSSW1wb3J0Q29kZXNSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIQCghiYXRjaF9pZBgCIAEoCRINCgVjb3VudBgDIAEoAxIjCgV0ZXJtcxgEIAEoCzIULmNvZmZlci52MS5Db2RlVGVybXMSDgoGb2Zmc2V0GAUgASgDEiAKBHJvd3MYBiADKAsyEi5jb2ZmZXIudjEuQ29kZVJvdyJMChNJbXBvcnRDb2Rlc1Jlc3BvbnNlEiMKBWJhdGNoGAEgASgLMhQuY29mZmVyLnYxLkNvZGVCYXRjaBIQCghyZXBsYXllZBgCIAEoCCKsAQoRSXNzdWVDb2Rlc1JlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEhAKCGJhdGNoX2lkGAIgASgJEg0KBWNvdW50GAMgASgDEiMKBXRlcm1zGAQgASgLMhQuY29mZmVyLnYxLkNvZGVUZXJtcxIOCgZvZmZzZXQYBSABKAMSIAoEcm93cxgGIAMoCzISLmNvZmZlci52MS5Db2RlUm93Eg8KB3BhdHRlcm4YByABKAkiSwoSSXNzdWVDb2Rlc1Jlc3BvbnNlEiMKBWJhdGNoGAEgASgLMhQuY29mZmVyLnYxLkNvZGVCYXRjaBIQCghyZXBsYXllZBgCIAEoCCInChNHZXRDb2RlQmF0Y2hSZXF1ZXN0EhAKCGJhdGNoX2lkGAEgASgJIjsKFEdldENvZGVCYXRjaFJlc3BvbnNlEiMKBWJhdGNoGAEgASgLMhQuY29mZmVyLnYxLkNvZGVCYXRjaCJPChZMaXN0Q29kZUJhdGNoZXNSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIRCglwYWdlX3NpemUYAiABKA0SEgoKcGFnZV90b2tlbhgDIAEoCSJZChdMaXN0Q29kZUJhdGNoZXNSZXNwb25zZRIlCgdiYXRjaGVzGAEgAygLMhQuY29mZmVyLnYxLkNvZGVCYXRjaBIXCg9uZXh0X3BhZ2VfdG9rZW4YAiABKAkiOgoWQ2FuY2VsQ29kZUJhdGNoUmVxdWVzdBIQCghiYXRjaF9pZBgBIAEoCRIOCgZyZWFzb24YAiABKAkiUAoXQ2FuY2VsQ29kZUJhdGNoUmVzcG9uc2USIwoFYmF0Y2gYASABKAsyFC5jb2ZmZXIudjEuQ29kZUJhdGNoEhAKCHJlcGxheWVkGAIgASgIKmoKCENvZGVLaW5kEhkKFUNPREVfS0lORF9VTlNQRUNJRklFRBAAEhQKEENPREVfS0lORF9TSEFSRUQQARIUChBDT0RFX0tJTkRfVU5JUVVFEAISFwoTQ09ERV9LSU5EX0dJRlRfQ0FSRBADKpwBCglDb2RlU3RhdGUSGgoWQ09ERV9TVEFURV9VTlNQRUNJRklFRBAAEhcKE0NPREVfU1RBVEVfSU5fU1RPQ0sQARIVChFDT0RFX1NUQVRFX0FDVElWRRACEhMKD0NPREVfU1RBVEVfVVNFRBADEhYKEkNPREVfU1RBVEVfRVhQSVJFRBAEEhYKEkNPREVfU1RBVEVfUkVWT0tFRBAFKoUBCg1Db2RlQmF0Y2hLaW5kEh8KG0NPREVfQkFUQ0hfS0lORF9VTlNQRUNJRklFRBAAEhwKGENPREVfQkFUQ0hfS0lORF9HRU5FUkFURRABEhoKFkNPREVfQkFUQ0hfS0lORF9JTVBPUlQQAhIZChVDT0RFX0JBVENIX0tJTkRfSVNTVUUQAyruAQoOQ29kZUJhdGNoU3RhdGUSIAocQ09ERV9CQVRDSF9TVEFURV9VTlNQRUNJRklFRBAAEh4KGkNPREVfQkFUQ0hfU1RBVEVfVVBMT0FESU5HEAESHAoYQ09ERV9CQVRDSF9TVEFURV9SVU5OSU5HEAISHgoaQ09ERV9CQVRDSF9TVEFURV9DT01QTEVURUQQAxIfChtDT0RFX0JBVENIX1NUQVRFX0NBTkNFTExJTkcQBBIeChpDT0RFX0JBVENIX1NUQVRFX0NBTkNFTExFRBAFEhsKF0NPREVfQkFUQ0hfU1RBVEVfRkFJTEVEEAYygwkKDUNvdXBvblNlcnZpY2USSQoKQ3JlYXRlQ29kZRIcLmNvZmZlci52MS5DcmVhdGVDb2RlUmVxdWVzdBodLmNvZmZlci52MS5DcmVhdGVDb2RlUmVzcG9uc2USRQoHR2V0Q29kZRIZLmNvZmZlci52MS5HZXRDb2RlUmVxdWVzdBoaLmNvZmZlci52MS5HZXRDb2RlUmVzcG9uc2UiA5ACARJLCglMaXN0Q29kZXMSGy5jb2ZmZXIudjEuTGlzdENvZGVzUmVxdWVzdBocLmNvZmZlci52MS5MaXN0Q29kZXNSZXNwb25zZSIDkAIBEmMKEUxpc3RDdXN0b21lckNvZGVzEiMuY29mZmVyLnYxLkxpc3RDdXN0b21lckNvZGVzUmVxdWVzdBokLmNvZmZlci52MS5MaXN0Q3VzdG9tZXJDb2Rlc1Jlc3BvbnNlIgOQAgESRgoJQ2xhaW1Db2RlEhsuY29mZmVyLnYxLkNsYWltQ29kZVJlcXVlc3QaHC5jb2ZmZXIudjEuQ2xhaW1Db2RlUmVzcG9uc2USSQoKQ2xhaW1Db2RlcxIcLmNvZmZlci52MS5DbGFpbUNvZGVzUmVxdWVzdBodLmNvZmZlci52MS5DbGFpbUNvZGVzUmVzcG9uc2USVAoMR2V0Q29kZVN0b2NrEh4uY29mZmVyLnYxLkdldENvZGVTdG9ja1JlcXVlc3QaHy5jb2ZmZXIudjEuR2V0Q29kZVN0b2NrUmVzcG9uc2UiA5ACARJJCgpSZXZva2VDb2RlEhwuY29mZmVyLnYxLlJldm9rZUNvZGVSZXF1ZXN0Gh0uY29mZmVyLnYxLlJldm9rZUNvZGVSZXNwb25zZRJSCg1HZW5lcmF0ZUNvZGVzEh8uY29mZmVyLnYxLkdlbmVyYXRlQ29kZXNSZXF1ZXN0GiAuY29mZmVyLnYxLkdlbmVyYXRlQ29kZXNSZXNwb25zZRJMCgtJbXBvcnRDb2RlcxIdLmNvZmZlci52MS5JbXBvcnRDb2Rlc1JlcXVlc3QaHi5jb2ZmZXIudjEuSW1wb3J0Q29kZXNSZXNwb25zZRJJCgpJc3N1ZUNvZGVzEhwuY29mZmVyLnYxLklzc3VlQ29kZXNSZXF1ZXN0Gh0uY29mZmVyLnYxLklzc3VlQ29kZXNSZXNwb25zZRJUCgxHZXRDb2RlQmF0Y2gSHi5jb2ZmZXIudjEuR2V0Q29kZUJhdGNoUmVxdWVzdBofLmNvZmZlci52MS5HZXRDb2RlQmF0Y2hSZXNwb25zZSIDkAIBEl0KD0xpc3RDb2RlQmF0Y2hlcxIhLmNvZmZlci52MS5MaXN0Q29kZUJhdGNoZXNSZXF1ZXN0GiIuY29mZmVyLnYxLkxpc3RDb2RlQmF0Y2hlc1Jlc3BvbnNlIgOQAgESWAoPQ2FuY2VsQ29kZUJhdGNoEiEuY29mZmVyLnYxLkNhbmNlbENvZGVCYXRjaFJlcXVlc3QaIi5jb2ZmZXIudjEuQ2FuY2VsQ29kZUJhdGNoUmVzcG9uc2VCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM", [file_coffer_v1_reservation, file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("ChZjb2ZmZXIvdjEvY291cG9uLnByb3RvEgljb2ZmZXIudjEitwIKCUNvZGVUZXJtcxIRCgR1c2VzGAEgASgDSACIAQESGQoRdXNlc19wZXJfY3VzdG9tZXIYAiABKAMSLgoKc3RhcnRfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASLAoIZW5kX3RpbWUYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCXZhbGlkX2ZvchgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgZub3RpY2UYBiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SGwoTY2xhaW1zX3Blcl9jdXN0b21lchgHIAEoAxIOCgZldmVudHMYCCABKAgSDwoHcGF5bG9hZBgJIAEoCUIHCgVfdXNlcyIzCgtFbGlnaWJpbGl0eRIUCgxydWxlX3ZlcnNpb24YASABKAkSDgoGaW5wdXRzGAIgASgJIskDCgZDb3Vwb24SDwoHY29kZV9pZBgBIAEoCRIMCgRjb2RlGAIgASgJEg4KBm1hc2tlZBgDIAEoCBIOCgZidWRnZXQYBCABKAkSIQoEa2luZBgFIAEoDjITLmNvZmZlci52MS5Db2RlS2luZBIjCgVzdGF0ZRgGIAEoDjIULmNvZmZlci52MS5Db2RlU3RhdGUSIwoFdGVybXMYByABKAsyFC5jb2ZmZXIudjEuQ29kZVRlcm1zEgwKBHVzZWQYCCABKAMSEAoIY3VzdG9tZXIYCSABKAkSLwoLYXNzaWduX3RpbWUYCiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEhEKCWNsYWltX2tleRgLIAEoCRIrCgtlbGlnaWJpbGl0eRgMIAEoCzIWLmNvZmZlci52MS5FbGlnaWJpbGl0eRIvCgtleHBpcmVfdGltZRgNIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASEAoIYmF0Y2hfaWQYDiABKAkSLwoLY3JlYXRlX3RpbWUYDyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg4KBnJlYXNvbhgQIAEoCSLkAgoJQ29kZUJhdGNoEhAKCGJhdGNoX2lkGAEgASgJEg4KBmJ1ZGdldBgCIAEoCRImCgRraW5kGAMgASgOMhguY29mZmVyLnYxLkNvZGVCYXRjaEtpbmQSKAoFc3RhdGUYBCABKA4yGS5jb2ZmZXIudjEuQ29kZUJhdGNoU3RhdGUSDQoFY291bnQYBSABKAMSEAoIdXBsb2FkZWQYBiABKAMSDAoEZG9uZRgHIAEoAxIPCgdyZXZva2VkGAggASgDEg8KB3BhdHRlcm4YCSABKAkSIwoFdGVybXMYCiABKAsyFC5jb2ZmZXIudjEuQ29kZVRlcm1zEi8KC2NyZWF0ZV90aW1lGAsgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIsCghlbmRfdGltZRgMIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDgoGcmVhc29uGA0gASgJIjcKB0NvZGVSb3cSDAoEY29kZRgBIAEoCRIQCghjdXN0b21lchgCIAEoCRIMCgRsaW5lGAMgASgNIrUBChFDcmVhdGVDb2RlUmVxdWVzdBIOCgZidWRnZXQYASABKAkSDAoEY29kZRgCIAEoCRIXCg9pZGVtcG90ZW5jeV9rZXkYAyABKAkSDwoHcGF0dGVybhgEIAEoCRIhCgRraW5kGAUgASgOMhMuY29mZmVyLnYxLkNvZGVLaW5kEhAKCGN1c3RvbWVyGAYgASgJEiMKBXRlcm1zGAcgASgLMhQuY29mZmVyLnYxLkNvZGVUZXJtcyJJChJDcmVhdGVDb2RlUmVzcG9uc2USIQoGY291cG9uGAEgASgLMhEuY29mZmVyLnYxLkNvdXBvbhIQCghyZXBsYXllZBgCIAEoCCK2AQoQQ2hlY2tDb2RlUmVxdWVzdBIMCgRjb2RlGAEgASgJEj8KCmF0dHJpYnV0ZXMYAiADKAsyKy5jb2ZmZXIudjEuQ2hlY2tDb2RlUmVxdWVzdC5BdHRyaWJ1dGVzRW50cnkSEAoIb3JkZXJfaWQYAyABKAkSDgoGYnVkZ2V0GAQgASgJGjEKD0F0dHJpYnV0ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIqICChFDaGVja0NvZGVSZXNwb25zZRINCgV2YWxpZBgBIAEoCBIpCglyZWplY3Rpb24YAiABKAsyFi5jb2ZmZXIudjEuRXJyb3JEZXRhaWwSDwoHY29kZV9pZBgDIAEoCRIhCgRraW5kGAQgASgOMhMuY29mZmVyLnYxLkNvZGVLaW5kEg4KBmJ1ZGdldBgFIAEoCRIQCghjdXJyZW5jeRgGIAEoCRIPCgdwYXlsb2FkGAcgASgJEhYKCXVzZXNfbGVmdBgIIAEoA0gAiAEBEi8KC2V4cGlyZV90aW1lGAkgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIVCg1iYWxhbmNlX21pbm9yGAogASgDQgwKCl91c2VzX2xlZnQiLwoOR2V0Q29kZVJlcXVlc3QSDwoHY29kZV9pZBgBIAEoCRIMCgRjb2RlGAIgASgJIjQKD0dldENvZGVSZXNwb25zZRIhCgZjb3Vwb24YASABKAsyES5jb2ZmZXIudjEuQ291cG9uIoABChBMaXN0Q29kZXNSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIQCghiYXRjaF9pZBgCIAEoCRIjCgVzdGF0ZRgDIAEoDjIULmNvZmZlci52MS5Db2RlU3RhdGUSEQoJcGFnZV9zaXplGAQgASgNEhIKCnBhZ2VfdG9rZW4YBSABKAkiUAoRTGlzdENvZGVzUmVzcG9uc2USIgoHY291cG9ucxgBIAMoCzIRLmNvZmZlci52MS5Db3Vwb24SFwoPbmV4dF9wYWdlX3Rva2VuGAIgASgJIngKGExpc3RDdXN0b21lckNvZGVzUmVxdWVzdBIQCghjdXN0b21lchgBIAEoCRIjCgVzdGF0ZRgCIAEoDjIULmNvZmZlci52MS5Db2RlU3RhdGUSEQoJcGFnZV9zaXplGAMgASgNEhIKCnBhZ2VfdG9rZW4YBCABKAkiWAoZTGlzdEN1c3RvbWVyQ29kZXNSZXNwb25zZRIiCgdjb3Vwb25zGAEgAygLMhEuY29mZmVyLnYxLkNvdXBvbhIXCg9uZXh0X3BhZ2VfdG9rZW4YAiABKAkiegoQQ2xhaW1Db2RlUmVxdWVzdBIOCgZidWRnZXQYASABKAkSEAoIY3VzdG9tZXIYAiABKAkSFwoPaWRlbXBvdGVuY3lfa2V5GAMgASgJEisKC2VsaWdpYmlsaXR5GAQgASgLMhYuY29mZmVyLnYxLkVsaWdpYmlsaXR5IkgKEUNsYWltQ29kZVJlc3BvbnNlEiEKBmNvdXBvbhgBIAEoCzIRLmNvZmZlci52MS5Db3Vwb24SEAoIcmVwbGF5ZWQYAiABKAgiQAoRQ2xhaW1Db2Rlc1JlcXVlc3QSKwoGY2xhaW1zGAEgAygLMhsuY29mZmVyLnYxLkNsYWltQ29kZVJlcXVlc3QicAoLQ2xhaW1SZXN1bHQSLQoFY2xhaW0YASABKAsyHC5jb2ZmZXIudjEuQ2xhaW1Db2RlUmVzcG9uc2VIABIoCgVlcnJvchgCIAEoCzIXLmNvZmZlci52MS5Db21tYW5kRXJyb3JIAEIICgZyZXN1bHQiPQoSQ2xhaW1Db2Rlc1Jlc3BvbnNlEicKB3Jlc3VsdHMYASADKAsyFi5jb2ZmZXIudjEuQ2xhaW1SZXN1bHQiJQoTR2V0Q29kZVN0b2NrUmVxdWVzdBIOCgZidWRnZXQYASABKAkiawoUR2V0Q29kZVN0b2NrUmVzcG9uc2USEAoIaW5fc3RvY2sYASABKAMSDgoGYWN0aXZlGAIgASgDEg8KB2V4cGlyZWQYAyABKAMSDwoHcmV2b2tlZBgEIAEoAxIPCgdjbGFpbWVkGAUgASgDIkIKEVJldm9rZUNvZGVSZXF1ZXN0Eg8KB2NvZGVfaWQYASABKAkSDAoEY29kZRgCIAEoCRIOCgZyZWFzb24YAyABKAkiSQoSUmV2b2tlQ29kZVJlc3BvbnNlEiEKBmNvdXBvbhgBIAEoCzIRLmNvZmZlci52MS5Db3Vwb24SEAoIcmVwbGF5ZWQYAiABKAgifQoUR2VuZXJhdGVDb2Rlc1JlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEhAKCGJhdGNoX2lkGAIgASgJEg0KBWNvdW50GAMgASgDEiMKBXRlcm1zGAQgASgLMhQuY29mZmVyLnYxLkNvZGVUZXJtcxIPCgdwYXR0ZXJuGAUgASgJIk4KFUdlbmVyYXRlQ29kZXNSZXNwb25zZRIjCgViYXRjaBgBIAEoCzIULmNvZmZlci52MS5Db2RlQmF0Y2gSEAoIcmVwbGF5ZWQYAiABKAginAEKEkltcG9ydENvZGVzUmVxdWVzdBIOCgZidWRnZXQYASABKAkSEAoIYmF0Y2hfaWQYAiABKAkSDQoFY291bnQYAyABKAMSIwoFdGVybXMYBCABKAsyFC5jb2ZmZXIudjEuQ29kZVRlcm1zEg4KBm9mZnNldBgFIAEoAxIgCgRyb3dzGAYgAygLMhIuY29mZmVyLnYxLkNvZGVSb3ciTAoTSW1wb3J0Q29kZXNSZXNwb25zZRIjCgViYXRjaBgBIAEoCzIULmNvZmZlci52MS5Db2RlQmF0Y2gSEAoIcmVwbGF5ZWQYAiABKAgirAEKEUlzc3VlQ29kZXNSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIQCghiYXRjaF9pZBgCIAEoCRINCgVjb3VudBgDIAEoAxIjCgV0ZXJtcxgEIAEoCzIULmNvZmZlci52MS5Db2RlVGVybXMSDgoGb2Zmc2V0GAUgASgDEiAKBHJvd3MYBiADKAsyEi5jb2ZmZXIudjEuQ29kZVJvdxIPCgdwYXR0ZXJuGAcgASgJIksKEklzc3VlQ29kZXNSZXNwb25zZRIjCgViYXRjaBgBIAEoCzIULmNvZmZlci52MS5Db2RlQmF0Y2gSEAoIcmVwbGF5ZWQYAiABKAgiJwoTR2V0Q29kZUJhdGNoUmVxdWVzdBIQCghiYXRjaF9pZBgBIAEoCSI7ChRHZXRDb2RlQmF0Y2hSZXNwb25zZRIjCgViYXRjaBgBIAEoCzIULmNvZmZlci52MS5Db2RlQmF0Y2giTwoWTGlzdENvZGVCYXRjaGVzUmVxdWVzdBIOCgZidWRnZXQYASABKAkSEQoJcGFnZV9zaXplGAIgASgNEhIKCnBhZ2VfdG9rZW4YAyABKAkiWQoXTGlzdENvZGVCYXRjaGVzUmVzcG9uc2USJQoHYmF0Y2hlcxgBIAMoCzIULmNvZmZlci52MS5Db2RlQmF0Y2gSFwoPbmV4dF9wYWdlX3Rva2VuGAIgASgJIjoKFkNhbmNlbENvZGVCYXRjaFJlcXVlc3QSEAoIYmF0Y2hfaWQYASABKAkSDgoGcmVhc29uGAIgASgJIlAKF0NhbmNlbENvZGVCYXRjaFJlc3BvbnNlEiMKBWJhdGNoGAEgASgLMhQuY29mZmVyLnYxLkNvZGVCYXRjaBIQCghyZXBsYXllZBgCIAEoCCpqCghDb2RlS2luZBIZChVDT0RFX0tJTkRfVU5TUEVDSUZJRUQQABIUChBDT0RFX0tJTkRfU0hBUkVEEAESFAoQQ09ERV9LSU5EX1VOSVFVRRACEhcKE0NPREVfS0lORF9HSUZUX0NBUkQQAyqcAQoJQ29kZVN0YXRlEhoKFkNPREVfU1RBVEVfVU5TUEVDSUZJRUQQABIXChNDT0RFX1NUQVRFX0lOX1NUT0NLEAESFQoRQ09ERV9TVEFURV9BQ1RJVkUQAhITCg9DT0RFX1NUQVRFX1VTRUQQAxIWChJDT0RFX1NUQVRFX0VYUElSRUQQBBIWChJDT0RFX1NUQVRFX1JFVk9LRUQQBSqFAQoNQ29kZUJhdGNoS2luZBIfChtDT0RFX0JBVENIX0tJTkRfVU5TUEVDSUZJRUQQABIcChhDT0RFX0JBVENIX0tJTkRfR0VORVJBVEUQARIaChZDT0RFX0JBVENIX0tJTkRfSU1QT1JUEAISGQoVQ09ERV9CQVRDSF9LSU5EX0lTU1VFEAMq7gEKDkNvZGVCYXRjaFN0YXRlEiAKHENPREVfQkFUQ0hfU1RBVEVfVU5TUEVDSUZJRUQQABIeChpDT0RFX0JBVENIX1NUQVRFX1VQTE9BRElORxABEhwKGENPREVfQkFUQ0hfU1RBVEVfUlVOTklORxACEh4KGkNPREVfQkFUQ0hfU1RBVEVfQ09NUExFVEVEEAMSHwobQ09ERV9CQVRDSF9TVEFURV9DQU5DRUxMSU5HEAQSHgoaQ09ERV9CQVRDSF9TVEFURV9DQU5DRUxMRUQQBRIbChdDT0RFX0JBVENIX1NUQVRFX0ZBSUxFRBAGMtAJCg1Db3Vwb25TZXJ2aWNlEkkKCkNyZWF0ZUNvZGUSHC5jb2ZmZXIudjEuQ3JlYXRlQ29kZVJlcXVlc3QaHS5jb2ZmZXIudjEuQ3JlYXRlQ29kZVJlc3BvbnNlEksKCUNoZWNrQ29kZRIbLmNvZmZlci52MS5DaGVja0NvZGVSZXF1ZXN0GhwuY29mZmVyLnYxLkNoZWNrQ29kZVJlc3BvbnNlIgOQAgISRQoHR2V0Q29kZRIZLmNvZmZlci52MS5HZXRDb2RlUmVxdWVzdBoaLmNvZmZlci52MS5HZXRDb2RlUmVzcG9uc2UiA5ACARJLCglMaXN0Q29kZXMSGy5jb2ZmZXIudjEuTGlzdENvZGVzUmVxdWVzdBocLmNvZmZlci52MS5MaXN0Q29kZXNSZXNwb25zZSIDkAIBEmMKEUxpc3RDdXN0b21lckNvZGVzEiMuY29mZmVyLnYxLkxpc3RDdXN0b21lckNvZGVzUmVxdWVzdBokLmNvZmZlci52MS5MaXN0Q3VzdG9tZXJDb2Rlc1Jlc3BvbnNlIgOQAgESRgoJQ2xhaW1Db2RlEhsuY29mZmVyLnYxLkNsYWltQ29kZVJlcXVlc3QaHC5jb2ZmZXIudjEuQ2xhaW1Db2RlUmVzcG9uc2USSQoKQ2xhaW1Db2RlcxIcLmNvZmZlci52MS5DbGFpbUNvZGVzUmVxdWVzdBodLmNvZmZlci52MS5DbGFpbUNvZGVzUmVzcG9uc2USVAoMR2V0Q29kZVN0b2NrEh4uY29mZmVyLnYxLkdldENvZGVTdG9ja1JlcXVlc3QaHy5jb2ZmZXIudjEuR2V0Q29kZVN0b2NrUmVzcG9uc2UiA5ACARJJCgpSZXZva2VDb2RlEhwuY29mZmVyLnYxLlJldm9rZUNvZGVSZXF1ZXN0Gh0uY29mZmVyLnYxLlJldm9rZUNvZGVSZXNwb25zZRJSCg1HZW5lcmF0ZUNvZGVzEh8uY29mZmVyLnYxLkdlbmVyYXRlQ29kZXNSZXF1ZXN0GiAuY29mZmVyLnYxLkdlbmVyYXRlQ29kZXNSZXNwb25zZRJMCgtJbXBvcnRDb2RlcxIdLmNvZmZlci52MS5JbXBvcnRDb2Rlc1JlcXVlc3QaHi5jb2ZmZXIudjEuSW1wb3J0Q29kZXNSZXNwb25zZRJJCgpJc3N1ZUNvZGVzEhwuY29mZmVyLnYxLklzc3VlQ29kZXNSZXF1ZXN0Gh0uY29mZmVyLnYxLklzc3VlQ29kZXNSZXNwb25zZRJUCgxHZXRDb2RlQmF0Y2gSHi5jb2ZmZXIudjEuR2V0Q29kZUJhdGNoUmVxdWVzdBofLmNvZmZlci52MS5HZXRDb2RlQmF0Y2hSZXNwb25zZSIDkAIBEl0KD0xpc3RDb2RlQmF0Y2hlcxIhLmNvZmZlci52MS5MaXN0Q29kZUJhdGNoZXNSZXF1ZXN0GiIuY29mZmVyLnYxLkxpc3RDb2RlQmF0Y2hlc1Jlc3BvbnNlIgOQAgESWAoPQ2FuY2VsQ29kZUJhdGNoEiEuY29mZmVyLnYxLkNhbmNlbENvZGVCYXRjaFJlcXVlc3QaIi5jb2ZmZXIudjEuQ2FuY2VsQ29kZUJhdGNoUmVzcG9uc2VCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM", [file_coffer_v1_reservation, file_coffer_v1_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * CodeTerms are the conditions of a code.
@@ -426,6 +428,121 @@ export const CreateCodeResponseSchema: GenMessage<CreateCodeResponse> = /*@__PUR
   messageDesc(file_coffer_v1_coupon, 6);
 
 /**
+ * @generated from message coffer.v1.CheckCodeRequest
+ */
+export type CheckCodeRequest = Message<"coffer.v1.CheckCodeRequest"> & {
+  /**
+   * The code as the customer typed it.
+   *
+   * @generated from field: string code = 1;
+   */
+  code: string;
+
+  /**
+   * The attributes that the order would have. Failed guesses are counted by customer and by address, unless the server
+   * is configured otherwise.
+   *
+   * @generated from field: map<string, string> attributes = 2;
+   */
+  attributes: { [key: string]: string };
+
+  /**
+   * The order or session by which guesses are counted if no attribute identifies the customer. A request with neither is
+   * rejected, except from operators and proposers.
+   *
+   * @generated from field: string order_id = 3;
+   */
+  orderId: string;
+
+  /**
+   * If set, a code of another budget is refused.
+   *
+   * @generated from field: string budget = 4;
+   */
+  budget: string;
+};
+
+/**
+ * Describes the message coffer.v1.CheckCodeRequest.
+ * Use `create(CheckCodeRequestSchema)` to create a new message.
+ */
+export const CheckCodeRequestSchema: GenMessage<CheckCodeRequest> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_coupon, 7);
+
+/**
+ * @generated from message coffer.v1.CheckCodeResponse
+ */
+export type CheckCodeResponse = Message<"coffer.v1.CheckCodeResponse"> & {
+  /**
+   * @generated from field: bool valid = 1;
+   */
+  valid: boolean;
+
+  /**
+   * The rejection that a reserve would get, such as CODE_REFUSED, TOO_MANY_GUESSES or BUDGET_FROZEN. If it is set, no
+   * other field is.
+   *
+   * @generated from field: coffer.v1.ErrorDetail rejection = 2;
+   */
+  rejection?: ErrorDetail | undefined;
+
+  /**
+   * @generated from field: string code_id = 3;
+   */
+  codeId: string;
+
+  /**
+   * @generated from field: coffer.v1.CodeKind kind = 4;
+   */
+  kind: CodeKind;
+
+  /**
+   * The budget or wallet that pays, and its currency.
+   *
+   * @generated from field: string budget = 5;
+   */
+  budget: string;
+
+  /**
+   * @generated from field: string currency = 6;
+   */
+  currency: string;
+
+  /**
+   * The code's data for the pricing engine.
+   *
+   * @generated from field: string payload = 7;
+   */
+  payload: string;
+
+  /**
+   * The uses left in this region. Unset if they are unlimited.
+   *
+   * @generated from field: optional int64 uses_left = 8;
+   */
+  usesLeft?: bigint | undefined;
+
+  /**
+   * @generated from field: google.protobuf.Timestamp expire_time = 9;
+   */
+  expireTime?: Timestamp | undefined;
+
+  /**
+   * The available balance of a gift card.
+   *
+   * @generated from field: int64 balance_minor = 10;
+   */
+  balanceMinor: bigint;
+};
+
+/**
+ * Describes the message coffer.v1.CheckCodeResponse.
+ * Use `create(CheckCodeResponseSchema)` to create a new message.
+ */
+export const CheckCodeResponseSchema: GenMessage<CheckCodeResponse> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_coupon, 8);
+
+/**
  * @generated from message coffer.v1.GetCodeRequest
  */
 export type GetCodeRequest = Message<"coffer.v1.GetCodeRequest"> & {
@@ -447,7 +564,7 @@ export type GetCodeRequest = Message<"coffer.v1.GetCodeRequest"> & {
  * Use `create(GetCodeRequestSchema)` to create a new message.
  */
 export const GetCodeRequestSchema: GenMessage<GetCodeRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 7);
+  messageDesc(file_coffer_v1_coupon, 9);
 
 /**
  * @generated from message coffer.v1.GetCodeResponse
@@ -464,7 +581,7 @@ export type GetCodeResponse = Message<"coffer.v1.GetCodeResponse"> & {
  * Use `create(GetCodeResponseSchema)` to create a new message.
  */
 export const GetCodeResponseSchema: GenMessage<GetCodeResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 8);
+  messageDesc(file_coffer_v1_coupon, 10);
 
 /**
  * @generated from message coffer.v1.ListCodesRequest
@@ -507,7 +624,7 @@ export type ListCodesRequest = Message<"coffer.v1.ListCodesRequest"> & {
  * Use `create(ListCodesRequestSchema)` to create a new message.
  */
 export const ListCodesRequestSchema: GenMessage<ListCodesRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 9);
+  messageDesc(file_coffer_v1_coupon, 11);
 
 /**
  * @generated from message coffer.v1.ListCodesResponse
@@ -531,7 +648,7 @@ export type ListCodesResponse = Message<"coffer.v1.ListCodesResponse"> & {
  * Use `create(ListCodesResponseSchema)` to create a new message.
  */
 export const ListCodesResponseSchema: GenMessage<ListCodesResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 10);
+  messageDesc(file_coffer_v1_coupon, 12);
 
 /**
  * @generated from message coffer.v1.ListCustomerCodesRequest
@@ -567,7 +684,7 @@ export type ListCustomerCodesRequest = Message<"coffer.v1.ListCustomerCodesReque
  * Use `create(ListCustomerCodesRequestSchema)` to create a new message.
  */
 export const ListCustomerCodesRequestSchema: GenMessage<ListCustomerCodesRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 11);
+  messageDesc(file_coffer_v1_coupon, 13);
 
 /**
  * @generated from message coffer.v1.ListCustomerCodesResponse
@@ -591,7 +708,7 @@ export type ListCustomerCodesResponse = Message<"coffer.v1.ListCustomerCodesResp
  * Use `create(ListCustomerCodesResponseSchema)` to create a new message.
  */
 export const ListCustomerCodesResponseSchema: GenMessage<ListCustomerCodesResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 12);
+  messageDesc(file_coffer_v1_coupon, 14);
 
 /**
  * @generated from message coffer.v1.ClaimCodeRequest
@@ -625,7 +742,7 @@ export type ClaimCodeRequest = Message<"coffer.v1.ClaimCodeRequest"> & {
  * Use `create(ClaimCodeRequestSchema)` to create a new message.
  */
 export const ClaimCodeRequestSchema: GenMessage<ClaimCodeRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 13);
+  messageDesc(file_coffer_v1_coupon, 15);
 
 /**
  * @generated from message coffer.v1.ClaimCodeResponse
@@ -647,7 +764,7 @@ export type ClaimCodeResponse = Message<"coffer.v1.ClaimCodeResponse"> & {
  * Use `create(ClaimCodeResponseSchema)` to create a new message.
  */
 export const ClaimCodeResponseSchema: GenMessage<ClaimCodeResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 14);
+  messageDesc(file_coffer_v1_coupon, 16);
 
 /**
  * @generated from message coffer.v1.ClaimCodesRequest
@@ -664,7 +781,7 @@ export type ClaimCodesRequest = Message<"coffer.v1.ClaimCodesRequest"> & {
  * Use `create(ClaimCodesRequestSchema)` to create a new message.
  */
 export const ClaimCodesRequestSchema: GenMessage<ClaimCodesRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 15);
+  messageDesc(file_coffer_v1_coupon, 17);
 
 /**
  * @generated from message coffer.v1.ClaimResult
@@ -693,7 +810,7 @@ export type ClaimResult = Message<"coffer.v1.ClaimResult"> & {
  * Use `create(ClaimResultSchema)` to create a new message.
  */
 export const ClaimResultSchema: GenMessage<ClaimResult> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 16);
+  messageDesc(file_coffer_v1_coupon, 18);
 
 /**
  * @generated from message coffer.v1.ClaimCodesResponse
@@ -712,7 +829,7 @@ export type ClaimCodesResponse = Message<"coffer.v1.ClaimCodesResponse"> & {
  * Use `create(ClaimCodesResponseSchema)` to create a new message.
  */
 export const ClaimCodesResponseSchema: GenMessage<ClaimCodesResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 17);
+  messageDesc(file_coffer_v1_coupon, 19);
 
 /**
  * @generated from message coffer.v1.GetCodeStockRequest
@@ -729,7 +846,7 @@ export type GetCodeStockRequest = Message<"coffer.v1.GetCodeStockRequest"> & {
  * Use `create(GetCodeStockRequestSchema)` to create a new message.
  */
 export const GetCodeStockRequestSchema: GenMessage<GetCodeStockRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 18);
+  messageDesc(file_coffer_v1_coupon, 20);
 
 /**
  * @generated from message coffer.v1.GetCodeStockResponse
@@ -772,7 +889,7 @@ export type GetCodeStockResponse = Message<"coffer.v1.GetCodeStockResponse"> & {
  * Use `create(GetCodeStockResponseSchema)` to create a new message.
  */
 export const GetCodeStockResponseSchema: GenMessage<GetCodeStockResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 19);
+  messageDesc(file_coffer_v1_coupon, 21);
 
 /**
  * @generated from message coffer.v1.RevokeCodeRequest
@@ -801,7 +918,7 @@ export type RevokeCodeRequest = Message<"coffer.v1.RevokeCodeRequest"> & {
  * Use `create(RevokeCodeRequestSchema)` to create a new message.
  */
 export const RevokeCodeRequestSchema: GenMessage<RevokeCodeRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 20);
+  messageDesc(file_coffer_v1_coupon, 22);
 
 /**
  * @generated from message coffer.v1.RevokeCodeResponse
@@ -823,7 +940,7 @@ export type RevokeCodeResponse = Message<"coffer.v1.RevokeCodeResponse"> & {
  * Use `create(RevokeCodeResponseSchema)` to create a new message.
  */
 export const RevokeCodeResponseSchema: GenMessage<RevokeCodeResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 21);
+  messageDesc(file_coffer_v1_coupon, 23);
 
 /**
  * @generated from message coffer.v1.GenerateCodesRequest
@@ -865,7 +982,7 @@ export type GenerateCodesRequest = Message<"coffer.v1.GenerateCodesRequest"> & {
  * Use `create(GenerateCodesRequestSchema)` to create a new message.
  */
 export const GenerateCodesRequestSchema: GenMessage<GenerateCodesRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 22);
+  messageDesc(file_coffer_v1_coupon, 24);
 
 /**
  * @generated from message coffer.v1.GenerateCodesResponse
@@ -887,7 +1004,7 @@ export type GenerateCodesResponse = Message<"coffer.v1.GenerateCodesResponse"> &
  * Use `create(GenerateCodesResponseSchema)` to create a new message.
  */
 export const GenerateCodesResponseSchema: GenMessage<GenerateCodesResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 23);
+  messageDesc(file_coffer_v1_coupon, 25);
 
 /**
  * @generated from message coffer.v1.ImportCodesRequest
@@ -935,7 +1052,7 @@ export type ImportCodesRequest = Message<"coffer.v1.ImportCodesRequest"> & {
  * Use `create(ImportCodesRequestSchema)` to create a new message.
  */
 export const ImportCodesRequestSchema: GenMessage<ImportCodesRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 24);
+  messageDesc(file_coffer_v1_coupon, 26);
 
 /**
  * @generated from message coffer.v1.ImportCodesResponse
@@ -957,7 +1074,7 @@ export type ImportCodesResponse = Message<"coffer.v1.ImportCodesResponse"> & {
  * Use `create(ImportCodesResponseSchema)` to create a new message.
  */
 export const ImportCodesResponseSchema: GenMessage<ImportCodesResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 25);
+  messageDesc(file_coffer_v1_coupon, 27);
 
 /**
  * @generated from message coffer.v1.IssueCodesRequest
@@ -1012,7 +1129,7 @@ export type IssueCodesRequest = Message<"coffer.v1.IssueCodesRequest"> & {
  * Use `create(IssueCodesRequestSchema)` to create a new message.
  */
 export const IssueCodesRequestSchema: GenMessage<IssueCodesRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 26);
+  messageDesc(file_coffer_v1_coupon, 28);
 
 /**
  * @generated from message coffer.v1.IssueCodesResponse
@@ -1034,7 +1151,7 @@ export type IssueCodesResponse = Message<"coffer.v1.IssueCodesResponse"> & {
  * Use `create(IssueCodesResponseSchema)` to create a new message.
  */
 export const IssueCodesResponseSchema: GenMessage<IssueCodesResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 27);
+  messageDesc(file_coffer_v1_coupon, 29);
 
 /**
  * @generated from message coffer.v1.GetCodeBatchRequest
@@ -1051,7 +1168,7 @@ export type GetCodeBatchRequest = Message<"coffer.v1.GetCodeBatchRequest"> & {
  * Use `create(GetCodeBatchRequestSchema)` to create a new message.
  */
 export const GetCodeBatchRequestSchema: GenMessage<GetCodeBatchRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 28);
+  messageDesc(file_coffer_v1_coupon, 30);
 
 /**
  * @generated from message coffer.v1.GetCodeBatchResponse
@@ -1068,7 +1185,7 @@ export type GetCodeBatchResponse = Message<"coffer.v1.GetCodeBatchResponse"> & {
  * Use `create(GetCodeBatchResponseSchema)` to create a new message.
  */
 export const GetCodeBatchResponseSchema: GenMessage<GetCodeBatchResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 29);
+  messageDesc(file_coffer_v1_coupon, 31);
 
 /**
  * @generated from message coffer.v1.ListCodeBatchesRequest
@@ -1099,7 +1216,7 @@ export type ListCodeBatchesRequest = Message<"coffer.v1.ListCodeBatchesRequest">
  * Use `create(ListCodeBatchesRequestSchema)` to create a new message.
  */
 export const ListCodeBatchesRequestSchema: GenMessage<ListCodeBatchesRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 30);
+  messageDesc(file_coffer_v1_coupon, 32);
 
 /**
  * @generated from message coffer.v1.ListCodeBatchesResponse
@@ -1123,7 +1240,7 @@ export type ListCodeBatchesResponse = Message<"coffer.v1.ListCodeBatchesResponse
  * Use `create(ListCodeBatchesResponseSchema)` to create a new message.
  */
 export const ListCodeBatchesResponseSchema: GenMessage<ListCodeBatchesResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 31);
+  messageDesc(file_coffer_v1_coupon, 33);
 
 /**
  * @generated from message coffer.v1.CancelCodeBatchRequest
@@ -1145,7 +1262,7 @@ export type CancelCodeBatchRequest = Message<"coffer.v1.CancelCodeBatchRequest">
  * Use `create(CancelCodeBatchRequestSchema)` to create a new message.
  */
 export const CancelCodeBatchRequestSchema: GenMessage<CancelCodeBatchRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 32);
+  messageDesc(file_coffer_v1_coupon, 34);
 
 /**
  * @generated from message coffer.v1.CancelCodeBatchResponse
@@ -1167,7 +1284,7 @@ export type CancelCodeBatchResponse = Message<"coffer.v1.CancelCodeBatchResponse
  * Use `create(CancelCodeBatchResponseSchema)` to create a new message.
  */
 export const CancelCodeBatchResponseSchema: GenMessage<CancelCodeBatchResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 33);
+  messageDesc(file_coffer_v1_coupon, 35);
 
 /**
  * CodeKind says who may know a code.
@@ -1357,6 +1474,17 @@ export const CouponService: GenService<{
     methodKind: "unary";
     input: typeof CreateCodeRequestSchema;
     output: typeof CreateCodeResponseSchema;
+  },
+  /**
+   * CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It writes
+   * nothing but a failed guess. An order's own hold counts as a use.
+   *
+   * @generated from rpc coffer.v1.CouponService.CheckCode
+   */
+  checkCode: {
+    methodKind: "unary";
+    input: typeof CheckCodeRequestSchema;
+    output: typeof CheckCodeResponseSchema;
   },
   /**
    * GetCode returns a code by its ID or, for operators and proposers, by its text.

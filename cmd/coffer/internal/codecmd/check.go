@@ -1,0 +1,76 @@
+package codecmd
+
+import (
+	"context"
+	"fmt"
+	"maps"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+type codeCheck struct {
+	Code      string            `arg:"" help:"The code, in any spelling."`
+	Customer  string            `help:"Customer who wants to redeem the code." placeholder:"ID"`
+	Budget    string            `help:"Refuse the code unless it belongs to this budget." placeholder:"BUDGET"`
+	Attribute map[string]string `help:"Other attribute that the order would have, such as address=203.0.113.7; repeatable." placeholder:"NAME=VALUE" mapsep:"none"`
+}
+
+// Help returns the extended help text.
+func (codeCheck) Help() string {
+	return `Reports whether an order could redeem the code now, and exits with code 1 if not. It reserves
+nothing, but a refused code counts as a failed guess of the customer. The reason for a refusal
+is shown to every role except service.
+
+Examples:
+  coffer code check SAVE20 --customer c-17
+  coffer code check sp-7k2m-9qxd --attribute address=203.0.113.7`
+}
+
+// Run executes "coffer code check".
+func (l *codeCheck) Run(c *cli.Context) error {
+	req := &cofferv1.CheckCodeRequest{Code: l.Code, Budget: l.Budget, Attributes: map[string]string{}}
+	maps.Copy(req.Attributes, l.Attribute)
+	if l.Customer != "" {
+		req.Attributes[ledger.CustomerAttribute] = l.Customer
+	}
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.CheckCodeResponse, error) {
+		return s.CheckCode(ctx, req)
+	})
+	refusal := res.GetRejection()
+	switch {
+	case err != nil || c.JSON:
+		if err = cli.OrPrint(c, res, err); err == nil && refusal != nil {
+			return cli.ErrFailed
+		}
+		return err
+	case refusal.GetCodeReason() != "":
+		reason := ledger.CodeReason(refusal.GetCodeReason())
+		return fmt.Errorf("%s: %s (%s); tell the customer only that it is not valid", refusal.GetReason(), reason.Describe(coupon.Mask(l.Code)), reason)
+	case refusal != nil:
+		return c.WithFlagHint(cli.ItemError{Detail: refusal}, refusal)
+	}
+	printCheck(c, res)
+	return nil
+}
+
+func printCheck(c *cli.Context, res *cofferv1.CheckCodeResponse) {
+	t := c.Table([]string{"valid", res.GetCodeId()})
+	t.Row("budget", res.GetBudget())
+	if res.GetKind() == cofferv1.CodeKind_CODE_KIND_GIFT_CARD {
+		t.Row("balance", terminal.Major(res.GetBalanceMinor(), res.GetCurrency())+" "+res.GetCurrency())
+	}
+	if res.UsesLeft != nil {
+		t.Row("uses left", res.GetUsesLeft())
+	}
+	if res.GetExpireTime() != nil {
+		t.Row("expires", terminal.Clock(res.GetExpireTime()))
+	}
+	if res.GetPayload() != "" {
+		t.Row("payload", res.GetPayload())
+	}
+	t.Print()
+}

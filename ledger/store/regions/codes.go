@@ -1,0 +1,79 @@
+package regions
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/region"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// A shared coupon code's uses are divided like a global limit, and reported among the limits of the budget's share.
+// Code IDs differ between regions, so the report names a code by its canonical text, which is public.
+
+const (
+	// codePrefix starts the name of a code's share. No limit's name contains a comma.
+	codePrefix = "code,"
+	// maxScannedCodes is the number of a budget's shared codes that are considered for a report.
+	maxScannedCodes = 1000
+)
+
+// CodeSecrets provides the key from which code IDs are derived. *coupons.Store implements it.
+type CodeSecrets interface {
+	SecretIn(r kv.Reader) (*coupon.Secret, error)
+}
+
+// UseCodes enables the exchange of shared codes' uses. It must be called before any other method.
+func (s *Regions) UseCodes(secrets CodeSecrets) { s.secrets = secrets }
+
+// addCodeShares adds this region's part of the uses of the budget's shared codes to all.
+func (s *Regions) addCodeShares(r kv.Reader, id ledger.BudgetID, all map[string]region.Share) error {
+	entries, _, err := r.Range(s.keys.CodesOf(id, coupon.Shared).All(), kv.RangeOptions{Limit: maxScannedCodes}).Wait()
+	if err != nil {
+		return err
+	}
+	codes, err := schema.Codes.ResolveAll(s.keys, r, entries)
+	if err != nil {
+		return err
+	}
+	now := s.db.Now()
+	codes = slices.DeleteFunc(codes, func(c coupon.Code) bool { return c.Uses == coupon.Unlimited || !c.StateAt(now).Live() })
+	slices.SortFunc(codes, func(a, b coupon.Code) int { return cmp.Compare(shareName(&a), shareName(&b)) }) // so that all regions report the same codes
+	return db.Interleave(r, min(len(codes), region.MaxCodes), func(r kv.Reader, i int) (err error) {
+		c := &codes[i]
+		all[shareName(c)], err = s.partOf(r, id.Tenant, shareName(c), c.Uses, func() (int64, error) { return s.limits.CodeUses(r, id.Tenant, c.ID, true) })
+		return err
+	})
+}
+
+func shareName(c *coupon.Code) string {
+	canonical, _ := coupon.Canonical("", c.Text)
+	return codePrefix + canonical
+}
+
+// codeQuota reads the quota of the shared code with the given share name.
+func (s *Regions) codeQuota(tx kv.Tx, tenant, name string) (q quota, err error) {
+	secret, err := s.secrets.SecretIn(tx)
+	var code *coupon.Code
+	if secret != nil {
+		code, err = schema.Codes.Get(s.keys, tx, s.keys.Code(tenant, secret.ID(tenant, strings.TrimPrefix(name, codePrefix))))
+	}
+	if err != nil {
+		return q, err
+	}
+	if code == nil || code.Kind != coupon.Shared || code.Uses == coupon.Unlimited {
+		return q, &ledger.Rejection{Code: ledger.LimitNotFound, Field: "limit", Value: name, Message: "is not a shared code with a maximum"}
+	}
+	q = quota{max: code.Uses, set: func(uses int64) {
+		next := *code
+		next.Uses, next.Version = uses, code.Version+1
+		schema.Codes.Put(s.keys, tx, code, &next)
+	}}
+	q.used, err = s.limits.CodeUses(tx.Snapshot(), tenant, code.ID, true)
+	return q, err
+}

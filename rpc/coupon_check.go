@@ -1,0 +1,53 @@
+package rpc
+
+import (
+	"context"
+
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/convert"
+)
+
+// CodeChecker checks coupon codes. *store.Store implements it. Errors are as for Reader. Implementations must be safe
+// for concurrent use.
+type CodeChecker interface {
+	CheckCode(ctx context.Context, q store.CodeQuery) (store.CodeCheck, error)
+}
+
+func (s *couponService) CheckCode(ctx context.Context, m *cofferv1.CheckCodeRequest) (*cofferv1.CheckCodeResponse, error) {
+	q := store.CodeQuery{
+		Tenant: tenantOf(ctx), Code: m.GetCode(), Attributes: convert.AttributesOf(m.GetAttributes()), Order: m.GetOrderId(),
+		Anonymous: operatorOr(ctx, proposerRole), // these roles can also look a code up with GetCode
+	}
+	if m.GetBudget() != "" {
+		budget, r := budgetNamed(ctx, m.GetBudget())
+		if r != nil {
+			return nil, r
+		}
+		q.Budget = budget
+	}
+	check, err := s.checker.CheckCode(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	if r := check.Refusal; r != nil {
+		detail := convert.DetailOf(r)
+		if operatorOr(ctx, reviewerRoles) {
+			detail.CodeReason = string(r.CodeReason)
+		}
+		return &cofferv1.CheckCodeResponse{Rejection: detail}, nil
+	}
+	code := check.Code
+	res := &cofferv1.CheckCodeResponse{
+		Valid: true, CodeId: code.ID, Kind: convert.CodeKind(code.Kind), Budget: code.Budget.String(), Currency: check.Currency,
+		Payload: code.Payload, ExpireTime: convert.Timestamp(code.Expires()),
+	}
+	if code.Uses != coupon.Unlimited {
+		res.UsesLeft = new(code.Uses - check.Used)
+	}
+	if code.Kind == coupon.GiftCard {
+		res.BalanceMinor = check.Available
+	}
+	return res, nil
+}
