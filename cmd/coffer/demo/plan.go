@@ -60,6 +60,7 @@ var scenarios = []*scenario{
 	{name: "refund undone", weight: 4, run: (*runner).reinstatedRefund},
 	{name: "dry", weight: 5, run: (*runner).exhausted},
 	{name: "two phones", weight: 3, run: (*runner).concurrentRedemption},
+	{name: "contested code", weight: 3, run: (*runner).contestedCode},
 	{name: "metered", weight: 4, run: (*runner).metered},
 }
 

@@ -91,6 +91,7 @@ var summaryLines = []struct{ key, text string }{
 	{"dry_budget_paid", "benefits paid by the small budget until it was exhausted"},
 	{"dry_budget_refused", "benefits rejected by the exhausted budget"},
 	{"one_code_two_phones", "customers who used one code on two phones concurrently and got it once"},
+	{"contested_codes", "single-use codes entered by two customers at once and redeemed once"},
 	{"metered", "AI requests held against team, user and key, settled at their cost"},
 }
 
@@ -101,8 +102,8 @@ var condensedLines = []struct {
 }{
 	{"concurrent duplicates that got the original response", []string{"duplicates_answered"}},
 	{"lost calls that were retried or resolved", []string{"lost_then_sent_again", "lost_then_resolved_applied", "lost_then_resolved_void"}},
-	{"orders cancelled before or after the reserve", []string{"cancelled_before_reserve", "cancelled_after_reserve"}},
-	{"holds returned by the expiry scanner", []string{"expired"}},
+	{"orders cancelled, or left to the expiry scanner", []string{"cancelled_before_reserve", "cancelled_after_reserve", "expired"}},
+	{"single-use codes entered twice at once and redeemed once", []string{"contested_codes"}},
 	{"late commits that were reclaimed or opened a case", []string{"late_commit_reclaimed", "late_commit_case"}},
 	{"refunds", []string{"refunds"}},
 	{"sagas committed or rolled back", []string{"saga_good", "saga_refused"}},

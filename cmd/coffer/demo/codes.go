@@ -1,0 +1,55 @@
+package demo
+
+import (
+	"context"
+	"strings"
+	"sync"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// contestedCode lets two customers enter one single-use code at once, in different spellings. Exactly one gets it. That
+// order is then cancelled, which frees the code for the other.
+func (d *runner) contestedCode(ctx context.Context, o *order) error {
+	created, err := d.client.CreateCode(ctx, &cofferv1.CreateCodeRequest{Budget: o.budget, IdempotencyKey: o.id})
+	if err != nil {
+		return err
+	}
+	code := created.GetCoupon().GetCode()
+	spellings := [2]string{code, strings.ToLower(strings.ReplaceAll(code, "-", "")) + " "}
+	rivals := [2]order{*o, *o}
+	rivals[1].id += "-b"
+	redeem := func(i int, attempt uint32) error {
+		r := rivals[i].reserve(attempt, longTTL)
+		r.Budget, r.Code, r.Attributes = "", spellings[i], map[string]string{ledger.CustomerAttribute: rivals[i].id}
+		_, err := d.unbatched.Reserve(ctx, r)
+		return err
+	}
+	var errs [2]error
+	var wg sync.WaitGroup
+	for i := range rivals {
+		d.tally.expectRow()
+		wg.Go(func() { errs[i] = redeem(i, 1) })
+	}
+	wg.Wait()
+	winner, loser := 0, 1
+	if errs[0] != nil {
+		winner, loser = 1, 0
+	}
+	if errs[winner] != nil {
+		return errs[winner]
+	}
+	if err := expectRejection(errs[loser], ledger.CodeRefused); err != nil {
+		return err
+	}
+	if _, err := d.client.Release(ctx, &cofferv1.ReleaseRequest{OrderId: rivals[winner].id, BenefitKey: o.benefit, Budget: o.budget}); err != nil {
+		return err
+	}
+	if err := redeem(loser, 2); err != nil {
+		return err
+	}
+	d.tally.move(o.budget, o.amount, 0, 0)
+	d.tally.inc("contested_codes")
+	return d.pay(ctx, &rivals[loser], 2)
+}
