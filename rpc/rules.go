@@ -37,7 +37,7 @@ type fieldRule struct {
 	lower, upper int64
 	enumValues   []int32       // allowed enum values; if empty, see defined
 	item         *fieldRule    // rule for list items, or nil
-	nested       *messageRules // rules for a message value, or nil
+	nested       *messageRules // rules for a message value, or for the values of a map; or nil
 }
 
 var durationType = new(durationpb.Duration).ProtoReflect().Descriptor()
@@ -87,10 +87,11 @@ func (all rules) of(md protoreflect.MessageDescriptor) (*messageRules, error) {
 		}
 		schemaRules, _ := proto.GetExtension(fd.Options(), validate.E_Field).(*validate.FieldRules)
 		err := f.read(schemaRules.ProtoReflect())
-		if fd.IsMap() && fd.MapValue().Message() != nil {
-			err = fmt.Errorf("%s is a map of messages, whose rules are not supported", fd.FullName())
+		inner := fd.Message()
+		if fd.IsMap() {
+			inner = fd.MapValue().Message()
 		}
-		if inner := fd.Message(); err == nil && inner != nil && !fd.IsMap() && inner.ParentFile().Package() == md.ParentFile().Package() && !value.ignored {
+		if err == nil && inner != nil && inner.ParentFile().Package() == md.ParentFile().Package() && !value.ignored {
 			value.nested, err = all.of(inner)
 		}
 		if err != nil {
@@ -205,6 +206,9 @@ func (f *fieldRule) check(v protoreflect.Value) *ledger.Rejection {
 			}
 		}
 	}
+	if f.nested != nil && f.field.IsMap() {
+		return f.checkValues(v.Map())
+	}
 	if f.nested != nil {
 		if r := f.nested.check(v.Message()); r != nil {
 			r.Field = name + "." + r.Field
@@ -212,6 +216,20 @@ func (f *fieldRule) check(v protoreflect.Value) *ledger.Rejection {
 		}
 	}
 	return nil
+}
+
+// checkValues validates the messages in a map. Of several violations, it reports that with the first field name.
+func (f *fieldRule) checkValues(m protoreflect.Map) (first *ledger.Rejection) {
+	m.Range(func(key protoreflect.MapKey, v protoreflect.Value) bool {
+		if r := f.nested.check(v.Message()); r != nil {
+			r.Field = fmt.Sprintf("%s[%s].%s", f.field.Name(), ledger.Excerpt(key.String()), r.Field)
+			if first == nil || r.Field < first.Field {
+				first = r
+			}
+		}
+		return true
+	})
+	return first
 }
 
 // violation describes how v violates the rule and what is allowed. It returns empty strings if v is valid.
