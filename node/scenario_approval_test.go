@@ -35,7 +35,7 @@ var people = map[string]struct {
 	person string
 	roles  access.Roles
 }{
-	"ops": {"", access.Operator}, "shop": {"", access.Service}, "assistant": {"", access.Proposer},
+	"ops": {"", access.Operator}, "shop": {"", access.Service}, "assistant": {"", access.Proposer}, "audit": {"", access.Auditor},
 	"ana": {"ana", access.Operator}, "ana-phone": {"ana", access.Approver}, "ben": {"", access.Operator | access.Approver}, "carla": {"", access.Approver},
 }
 

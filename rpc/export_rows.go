@@ -127,6 +127,7 @@ type orderRow struct {
 	ReversedMinor  int64  `parquet:"reversed_minor"`
 	CorrelationID  string `parquet:"correlation_id,optional"`
 	Attributes     string `parquet:"attributes,json,optional"`
+	CodeID         string `parquet:"code_id,optional"`
 }
 
 func (s *reportService) orderRows(ctx context.Context, q reports.Query, write func(*orderRow) error) error {
@@ -136,8 +137,8 @@ func (s *reportService) orderRows(ctx context.Context, q reports.Query, write fu
 		row = orderRow{
 			CreateTime: a.Created.UnixMilli(), UpdateTime: ledger.Later(a.Created, state.At).UnixMilli(),
 			OrderID: o.Key.Order, BenefitKey: o.Key.Benefit, Attempt: int64(a.Number), State: state.State.String(), Rejection: string(o.Last.Rejection),
-			AmountMinor: a.Leg.Amount, ReservedMinor: state.Held, CommittedMinor: state.Committed, ReversedMinor: state.Reversed,
-			CorrelationID: a.Correlation, Attributes: attributesJSON(a.Attributes),
+			AmountMinor: a.AsOpened().Leg.Amount, ReservedMinor: state.Held, CommittedMinor: state.Committed, ReversedMinor: state.Reversed,
+			CorrelationID: a.Correlation, Attributes: attributesJSON(a.Attributes), CodeID: a.CodeID(),
 		}
 		if b := o.Budget; b != nil {
 			row.Budget, row.Funder, row.Currency, row.Decimals = b.ID.String(), b.ID.Funder, b.Currency, decimals(b.Currency)

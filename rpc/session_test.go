@@ -81,7 +81,22 @@ func TestPerson(t *testing.T) {
 	if connect.CodeOf(err) != connect.CodePermissionDenied || p.May(cofferv1connect.BudgetServiceFreezeBudgetProcedure) || !p.May(cofferv1connect.BudgetServiceGetSpendingProcedure) {
 		t.Errorf("an auditor freezes a budget: %v", err)
 	}
+	operator := cofferv1connect.NewOperatorServiceClient(s.InProcess())
+	stream := func() error {
+		stream, err := operator.Audit(ctx, &cofferv1.AuditRequest{})
+		if err == nil {
+			defer stream.Close()
+			_, err = stream.Receive()
+		}
+		return err
+	}
+	if err := stream(); err != nil {
+		t.Errorf("a streaming call: %v", err)
+	}
 	r.revoke("anna")
+	if err := stream(); connect.CodeOf(err) != connect.CodeUnauthenticated {
+		t.Errorf("a streaming call after the token was revoked: %v", err)
+	}
 	r.add("anna", access.EveryTenant, access.Operator, time.Time{}) // a new token with the same ID
 	if _, known, _ := s.Person(t.Context(), secret); known {
 		t.Error("a session outlives its token")

@@ -11,7 +11,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// inspect requires that the audit passes, and that the metrics and each account's console page load.
+// inspect requires that the audit passes, that exports agree with the ledger, and that the metrics and each account's
+// console page load.
 func (a *agent) inspect() {
 	for _, s := range a.sites {
 		a := a.at(s)
@@ -24,6 +25,7 @@ func (a *agent) inspect() {
 		if !report.GetOk() {
 			a.fail("audit", "it fails in %s", s.name)
 		}
+		a.checkExports()
 		browser := a.login()
 		a.page(browser, "/metrics", nil)
 		a.page(browser, "/readyz", nil)
