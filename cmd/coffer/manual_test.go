@@ -27,7 +27,7 @@ var (
 	// readOnlyCommand matches commands that can be repeated until background work has caught up.
 	readOnlyCommand = regexp.MustCompile(`^coffer \w+ (get|list|find|explain|lease) `)
 	// fileArgument matches arguments that name a file or directory in the working directory.
-	fileArgument = regexp.MustCompile(`^([\w-]+\.(json|csv|yaml|token|secret)|evidence)$`)
+	fileArgument = regexp.MustCompile(`^([\w-]+\.(json|csv|parquet|yaml|token|secret)|evidence)$`)
 	leaseToken   = regexp.MustCompile(`\btoken +([A-Z0-9]{26})\b`)
 	// immaterial matches white space and timestamps, which may differ between a page and the actual output.
 	immaterial = regexp.MustCompile(`[\s─]+|\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z| UTC)`)
