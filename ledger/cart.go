@@ -63,7 +63,7 @@ func (b *CartBenefit) Reserve(c *Command) Command {
 	return Command{
 		Op: OpReserve, Key: OrderKey{Tenant: c.Key.Tenant, Order: c.Key.Order, Benefit: b.Key}, Budget: b.Budget,
 		Amount: b.Amount, Currency: b.Currency, UpTo: b.UpTo, ZeroCost: b.ZeroCost, Wallet: b.Wallet, Quote: b.Quote, Code: b.Code, CodeID: b.CodeID,
-		TTL: c.TTL, Attributes: c.Attributes, Correlation: c.Correlation,
+		TTL: c.TTL, Attributes: c.Attributes, Correlation: c.Correlation, By: c.By,
 	}
 }
 

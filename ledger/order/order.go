@@ -225,7 +225,7 @@ func (o *Order) FenceOf(res *ledger.Reservation) uint64 {
 // step returns a step of the pending phase for an existing attempt.
 func (o *Order) step(op ledger.Op, res *ledger.Reservation, a *ledger.Attempt) ledger.Command {
 	return ledger.Command{
-		Op: op, Key: res.Key, Attempt: a.Number, Budget: a.Leg.Bucket.Budget, Correlation: o.Pending.Command.Correlation,
+		Op: op, Key: res.Key, Attempt: a.Number, Budget: a.Leg.Bucket.Budget, Correlation: o.Pending.Command.Correlation, By: o.Pending.Command.By,
 		Step: &ledger.Step{Fence: o.Fence, Revision: o.Pending.Revision},
 	}
 }

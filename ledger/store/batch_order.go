@@ -190,6 +190,7 @@ func (t orderTransaction) Run(steps []ledger.Command) (refusals []ledger.Refusal
 		var out Applied
 		fence, rerouted := row.Fence, t.rerouted
 		row.Fence, t.rerouted = c.Step.Fence, nil
+		t.actor = c.By.Person // the step may complete another caller's change
 		err := t.runOrder(c, &out)
 		row.Fence, t.rerouted = fence, rerouted
 		if c.CodeID != "" {

@@ -38,10 +38,17 @@ func (s *Keys) Order(tenant, id string) Key {
 	return s.Table(TableOrder).Uint(orderSlot(tenant, id)).Str(tenant).Str(id)
 }
 
+// orderWithActor is the version of a row that ends with the sender of its pending change.
+const orderWithActor = 2
+
 // EncodeOrderRow encodes an order's row.
 func EncodeOrderRow(o *order.Row) []byte {
 	e := enc(make([]byte, 0, 32))
-	e.uvarint(CodecVersion)
+	version := uint64(CodecVersion)
+	if o.Pending != nil && o.Pending.Command.By.Person != "" {
+		version = orderWithActor
+	}
+	e.uvarint(version)
 	e.uvarint(o.Revision)
 	e.uvarint(o.Accepted)
 	e.uvarint(o.Fence)
@@ -52,17 +59,23 @@ func EncodeOrderRow(o *order.Row) []byte {
 		e.time(o.Due)
 		e.orderChange(o.Pending)
 	}
+	if version == orderWithActor {
+		e.str(o.Pending.Command.By.Person)
+	}
 	return e
 }
 
 // DecodeOrderRow decodes an order's row.
 func DecodeOrderRow(tenant, id string, v []byte) (*order.Row, error) {
-	d := newDec(v)
+	d, version := newDecUpTo(v, orderWithActor)
 	o := &order.Row{
 		Tenant: tenant, ID: id, Revision: d.uvarint(), Accepted: d.uvarint(), Fence: d.uvarint(), Digest: d.str(), Released: d.flag(), Refusals: d.refusals(),
 	}
 	if d.flag() {
 		o.Due, o.Pending = d.time(), d.orderChange(ledger.OrderKey{Tenant: tenant, Order: id})
+		if version == orderWithActor {
+			o.Pending.Command.By.Person = d.str()
+		}
 	}
 	return o, d.end()
 }
