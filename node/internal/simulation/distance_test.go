@@ -103,6 +103,9 @@ func TestLargestPagesAtADistance(t *testing.T) {
 		{"Statement", `"wallet":"w-0","from_time":"1999-01-01T00:00:00Z"`, min(n+1, 1000)},
 		{"ListReservations", `"budget":"b-0"`, n},
 		{"FindReservations", `"id":"campaign"`, n},
+		{"ListCodes", `"budget":"b-1"`, n},
+		{"ListCustomerCodes", `"customer":"c-1"`, n},
+		{"ListCodeBatches", ``, n},
 		{"ListPayments", ``, n},
 		{"ListChannels", ``, few},
 		{"ListStatements", `"channel":"c-0"`, few},
@@ -177,6 +180,7 @@ func loadLongLists(a *agent, n int) {
 		a.sleep(20 * time.Second / time.Duration(n))
 		a.post("CreateBudget", `{"budget":"b-%d","currency":"BRL"}`, min(i+2, n-1))
 		a.post("CreateWallet", `{"wallet":"w-%d","currency":"CREDIT"}`, max(i, 1))
+		a.post("IssueCodes", `{"budget":"b-1","batch_id":"mail-%d","rows":[{"customer":"c-1"}]}`, i)
 		a.post("Charge", `{"job_id":"j-%d","wallet":"w-0","amount_minor":1,"currency":"CREDIT"}`, i)
 		a.post("Reserve", `{"order_id":"o-%d","benefit_key":"b","budget":"b-0","amount_minor":5,"currency":"BRL","ttl":"600s","correlation_id":"campaign"}`, i)
 		a.post("Commit", `{"order_id":"o-%d","benefit_key":"b"}`, i)

@@ -29,7 +29,7 @@ import (
 
 // actors start in this order, one after the other, before any fault is injected.
 var actors = []func(*agent){
-	startOperator, startRegions, startConsumer, startChannel, startShoppers, startOptionShoppers, startWallets, startSagas, startRedeemers, startFaults,
+	startOperator, startRegions, startConsumer, startChannel, startShoppers, startOptionShoppers, startWallets, startSagas, startRedeemers, startClaims, startFaults,
 }
 
 const (
