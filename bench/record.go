@@ -78,11 +78,13 @@ func (t *tally) budget(id ledger.BudgetID) *budgetTally {
 	return b
 }
 
+// add counts a command once, by its last reply. A replay counts too, because the client may have retried the command
+// after losing the first response.
 func (t *tally) add(c *ledger.Command, r *Reply) {
-	if c.Op == ledger.OpHoldOrder && r.Code == "" && !r.Replayed {
+	if c.Op == ledger.OpHoldOrder && r.Code == "" {
 		t.budget(c.Cart.Benefits[0].Budget).taken++
 	}
-	if c.Op != ledger.OpReserve || r.Replayed {
+	if c.Op != ledger.OpReserve {
 		return
 	}
 	b := t.budget(c.Budget)

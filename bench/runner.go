@@ -246,6 +246,7 @@ func (r *runner) recordResponses(rec *recorder, s *step, responses [][]Reply, do
 		}
 	}
 	for i := range s.commands {
+		rec.tally.add(&s.commands[i], &responses[len(responses)-1][i])
 		effects := 0
 		for _, replies := range responses {
 			if replies[i].Code == "" && !replies[i].Replayed {
@@ -260,7 +261,6 @@ func (r *runner) recordResponses(rec *recorder, s *step, responses [][]Reply, do
 }
 
 func (r *runner) recordReply(rec *recorder, s *step, c *ledger.Command, a *Reply, t *tick, inWindow bool) (accepted bool) {
-	rec.tally.add(c, a)
 	outcome := "accepted"
 	switch {
 	case a.Code != "":

@@ -294,3 +294,16 @@ func TestCancelledLoadEnds(t *testing.T) {
 		}
 	})
 }
+
+// A reserve counts once, whether its first response was lost inside the client or the workload sent it twice.
+func TestReplayedReserveCountsOnce(t *testing.T) {
+	t.Parallel()
+	first, replay := []Reply{{}}, []Reply{{Replayed: true}}
+	for _, responses := range [][][]Reply{{first}, {replay}, {first, replay}, {replay, first}} {
+		r, rec := &runner{tick: time.Second}, newRecorder()
+		r.recordResponses(rec, &step{commands: []ledger.Command{{Op: ledger.OpReserve, Amount: 7}}}, responses, r.start)
+		if got := rec.tally.budget(ledger.BudgetID{}); got.taken != 1 || got.accepted != 7 {
+			t.Errorf("responses %v: %d orders and %d minor units, want 1 and 7", responses, got.taken, got.accepted)
+		}
+	}
+}
