@@ -88,7 +88,11 @@ func (a *Attempt) Revised() time.Time {
 
 // Removed reports whether a revision took the hold out of the order's cart. A later revision can put it back.
 func (a *Attempt) Removed() bool {
-	return a != nil && a.State == StateReleased && a.lastEntry().Adjustment != nil
+	if a == nil || a.State != StateReleased {
+		return false
+	}
+	rc := a.lastEntry()
+	return rc != nil && rc.Adjustment != nil
 }
 
 // Discarded reports whether the attempt is left over from a rejected revision, and so says nothing about the cart.

@@ -121,7 +121,7 @@ func (c *Command) RouteKey() OrderKey {
 // HoldsInOneBudget reports whether c is a HoldOrder whose benefits all belong to c.Budget, so that the batch that
 // runs it is likely to run its steps too.
 func (c *Command) HoldsInOneBudget() bool {
-	return c.Op == OpHoldOrder && len(c.Cart.Benefits) > 0 &&
+	return c.Op == OpHoldOrder && len(c.Cart.Benefits) > 0 && c.Cart.Via == c.Cart.Benefits[0].Key &&
 		!slices.ContainsFunc(c.Cart.Benefits, func(b CartBenefit) bool { return b.Budget != c.Budget })
 }
 

@@ -249,7 +249,7 @@ func TestDeliveredAfterTheHold(t *testing.T) {
 func TestJobsStayApart(t *testing.T) {
 	budget := BudgetID{Tenant: "t1", Key: "b"}
 	for op := Op(1); op < 64; op++ {
-		if !op.Valid() || op.OnBudget() {
+		if !op.Valid() || op.OnBudget() || op.OnOrder() || op == OpAdjust { // package shard/orders tests those
 			continue
 		}
 		job, both := op.appliesToCharges()

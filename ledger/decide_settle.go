@@ -154,7 +154,7 @@ func extend(v *View, c *Command, a *Attempt) Decision {
 	}
 	n := *a
 	until := v.Now.Add(c.TTL)
-	if limit := n.Created.Add(v.Budget.Policy.MaxLifetime); until.After(limit) {
+	if limit := a.Revised().Add(v.Budget.Policy.MaxLifetime); until.After(limit) {
 		return reject(ttlTooLong("ttl", c.TTL, max(0, limit.Sub(v.Now)), "0s"))
 	}
 	if until.After(n.Expires) {

@@ -24,6 +24,9 @@ BudgetService ListBudgets service auditor approver proposer
 BudgetService GetBuckets auditor
 BudgetService ListBudgetChanges auditor
 BudgetService GetSpending service auditor approver proposer
+ReservationService HoldOrder service
+ReservationService CommitOrder service
+ReservationService ReleaseOrder service
 ReservationService Reserve service
 ReservationService Commit service proposer
 ReservationService Extend service

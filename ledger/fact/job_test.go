@@ -116,7 +116,7 @@ func TestEveryCodePassesOrIsFinal(t *testing.T) {
 		ledger.QueueFull, ledger.FactNotFound, ledger.FactIllegalState, ledger.FactLimit,
 		ledger.PaymentNotFound, ledger.PaymentUnknown, ledger.PaymentIllegalState, ledger.PaymentLimit, ledger.RefundExceedsPaid, ledger.ChannelNotFound, ledger.StatementNotFound,
 		ledger.SagaNotFound, ledger.SagaIllegalState, ledger.CaseNotFound, ledger.CaseIllegalState, ledger.LimitNotFound, ledger.LimitInUse, ledger.BadCursor, ledger.EventsTrimmed, ledger.SinkNotFound, ledger.SinkChanged, ledger.SinkLimit, ledger.ParkedNotFound, ledger.NodeNotFound, ledger.RegionNotFound,
-		ledger.Unauthenticated, ledger.PermissionDenied, ledger.ApprovalNotFound, ledger.ApprovalChanged, ledger.ApprovalIllegalState,
+		ledger.StaleRevision, ledger.Unauthenticated, ledger.PermissionDenied, ledger.ApprovalNotFound, ledger.ApprovalChanged, ledger.ApprovalIllegalState,
 	} {
 		final[c] = true
 	}

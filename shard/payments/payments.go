@@ -182,8 +182,8 @@ func extensionTTL(now time.Time, h *jobs.Asked) time.Duration {
 	if h.Budget == nil || a.Expires.After(now) {
 		return 0
 	}
-	until := now.Add(max(minExtension, now.Sub(a.Created)))
-	if last := a.Created.Add(h.Budget.Policy.MaxLifetime - lifetimeMargin); until.After(last) {
+	until := now.Add(max(minExtension, now.Sub(a.Revised())))
+	if last := a.Revised().Add(h.Budget.Policy.MaxLifetime - lifetimeMargin); until.After(last) {
 		until = last
 	}
 	if !until.After(now) {
