@@ -15,7 +15,7 @@ const module = "github.com/coffer-ledger/coffer/"
 // directory wins, and a name ending in "/..." includes all subdirectories. Any directory may import the packages in
 // everywhere. Only tests import ledger/kv/testengine and ledger/store/storetest.
 const layering = `
-bench: bench/fdbserver bench/pgserver ledger ledger/coupon ledger/kv ledger/store/... proto/gen rpc rpc/client rpc/convert shard
+bench: bench/fdbserver bench/pgserver ledger ledger/coupon ledger/kv ledger/store/... proto/gen rpc rpc/client rpc/convert shard shard/orders
 bench/fdbserver:
 bench/pgserver:
 bench/tigerbeetle: bench ledger
@@ -51,6 +51,7 @@ ledger/kv/fdbkv: ledger/kv
 ledger/kv/kvtest: ledger/kv
 ledger/kv/testengine: ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/fdbkv
 ledger/money: ledger
+ledger/order: ledger
 ledger/paste:
 ledger/pause:
 ledger/payment: ledger ledger/casefile ledger/fact ledger/money
@@ -58,10 +59,10 @@ ledger/redact:
 ledger/region: ledger ledger/casefile ledger/money
 ledger/report: ledger
 ledger/saga: ledger ledger/casefile ledger/work
-ledger/store: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/store/approvals ledger/store/archiver ledger/store/audit ledger/store/calls ledger/store/cases ledger/store/cluster ledger/store/coupons ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/lists ledger/store/outbox ledger/store/reconciler ledger/store/regions ledger/store/reports ledger/store/schema ledger/store/views ledger/work
+ledger/store: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/store/approvals ledger/store/archiver ledger/store/audit ledger/store/calls ledger/store/cases ledger/store/cluster ledger/store/coupons ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/lists ledger/store/outbox ledger/store/reconciler ledger/store/regions ledger/store/reports ledger/store/schema ledger/store/views ledger/work
 ledger/store/archiver: ledger ledger/archive ledger/casefile ledger/difference ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/audit ledger/store/db ledger/store/jobs ledger/store/lists ledger/store/outbox ledger/store/schema ledger/store/views ledger/work
 ledger/store/approvals: ledger ledger/approval ledger/casefile ledger/kv ledger/store/cases ledger/store/db ledger/store/schema ledger/work
-ledger/store/audit: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/outbox ledger/store/schema ledger/store/views ledger/work
+ledger/store/audit: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/outbox ledger/store/schema ledger/store/views ledger/work
 ledger/store/calls: ledger ledger/kv ledger/store/db ledger/store/schema
 ledger/store/cases: ledger ledger/casefile ledger/kv ledger/store/db ledger/store/schema
 ledger/store/cluster: ledger ledger/kv ledger/store/db ledger/store/schema
@@ -78,11 +79,11 @@ ledger/store/reconciler: ledger ledger/casefile ledger/difference ledger/event l
 ledger/store/regions: ledger ledger/casefile ledger/kv ledger/region ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/schema ledger/store/views ledger/work
 ledger/store/reports: ledger ledger/coupon ledger/kv ledger/report ledger/store/coupons ledger/store/db ledger/store/schema ledger/store/views
 ledger/store/sagas: ledger ledger/casefile ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/queues ledger/store/schema ledger/work
-ledger/store/schema: ledger ledger/report ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/payment ledger/region ledger/saga ledger/work
+ledger/store/schema: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/work
 ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/testengine ledger/store ledger/store/...
 ledger/store/views: ledger ledger/approval ledger/archive ledger/casefile ledger/kv ledger/money ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/schema
 ledger/work: ledger
-node: ledger ledger/archive ledger/casefile ledger/kv ledger/region ledger/store/... ledger/work node node/asker node/console node/faults node/regions node/relay node/relay/sink node/sagas rpc rpc/access shard shard/intake shard/payments shard/record
+node: ledger ledger/archive ledger/casefile ledger/kv ledger/region ledger/store/... ledger/work node node/asker node/console node/faults node/regions node/relay node/relay/sink node/sagas rpc rpc/access shard shard/intake shard/orders shard/payments shard/record
 node/asker: ledger ledger/payment node/internal/outbound rpc/receiver
 node/console: rpc/tabular ledger/money proto/gen rpc
 node/faults: ledger ledger/event ledger/store/schema node/relay node/relay/sink proto/gen rpc/client rpc/convert
@@ -110,6 +111,7 @@ rpc/tabular:
 shard: ledger ledger/kv ledger/store/... shard/admission
 shard/admission: ledger
 shard/intake: ledger ledger/fact ledger/store/... shard/admission
+shard/orders: ledger
 shard/payments: ledger ledger/approval ledger/fact ledger/payment ledger/store/...
 shard/record: ledger ledger/store/... shard/admission
 shard/sagas: ledger ledger/money ledger/saga ledger/store/... shard/admission

@@ -42,6 +42,12 @@ func Preview(ctx context.Context, c *cli.Context, s *cli.Server, command proto.M
 		return cli.ItemError{Detail: refused}
 	}
 	c.Printf("dry run: nothing was done; the command would do this\n\n")
+	if order := res.GetResult().GetOrder(); order != nil {
+		err = Order(c, order)
+		previewLimits(c, res.GetLimits())
+		previewEvents(c, res.GetEvents())
+		return err
+	}
 	if o := res.GetResult().GetOutcome(); o.GetBenefitKey() == ledger.JobBenefit {
 		err = JobOutcome(ctx, c, s, o, nil)
 	} else if o != nil {

@@ -18,10 +18,11 @@ import (
 type Order struct {
 	cli.ServerFlags `embed:""`
 
+	Hold      orderHold      `cmd:"" help:"Hold all benefits of a cart, or change them."`
 	Reserve   orderReserve   `cmd:"" help:"Hold money for one benefit of one order."`
-	Commit    orderCommit    `cmd:"" help:"Spend a hold, in full or in part."`
+	Commit    orderCommit    `cmd:"" help:"Spend all holds of an order, or one in full or in part."`
 	Extend    orderExtend    `cmd:"" help:"Extend a hold's expiry."`
-	Release   orderRelease   `cmd:"" help:"Release a hold."`
+	Release   orderRelease   `cmd:"" help:"Release all holds of an order, or one."`
 	Reclaim   orderReclaim   `cmd:"" help:"Spend a hold that was released or expired."`
 	Refund    orderReverse   `cmd:"" aliases:"reverse" help:"Refund part or all of what was spent."`
 	Reinstate orderReinstate `cmd:"" help:"Undo a refund that was itself cancelled."`
@@ -168,20 +169,22 @@ func (o *orderReserve) Run(c *cli.Context) error {
 }
 
 type orderCommit struct {
-	benefitArgs         `embed:""`
+	orderOrBenefitArgs  `embed:""`
 	cli.AmountFlags     `embed:""`
-	Partial             bool   `help:"Keep the rest reserved for further commits." xor:"mode"`
-	Increase            bool   `help:"Spend the amount in addition on a benefit that is already paid, without a second use. Requires --payment." xor:"mode"`
-	Payment             string `help:"Payment ID that distinguishes a reservation's commits. Each ID commits once." placeholder:"ID"`
-	Quote               string `help:"JSON quote file for the actual purchase; replaces the quote of the reserve." type:"existingfile" placeholder:"FILE"`
+	Partial             bool              `help:"Keep the rest reserved for further commits." xor:"mode"`
+	Increase            bool              `help:"Spend the amount in addition on a benefit that is already paid, without a second use. Requires --payment." xor:"mode"`
+	Payment             string            `help:"Payment ID that distinguishes a reservation's commits. Each ID commits once." placeholder:"ID"`
+	Quote               string            `help:"JSON quote file for the actual purchase; replaces the quote of the reserve." type:"existingfile" placeholder:"FILE"`
+	BenefitQuote        map[string]string `help:"For the whole order: JSON quote file for the actual purchase of one benefit; repeatable." placeholder:"KEY=FILE" mapsep:"none"`
 	cli.CorrelationFlag `embed:""`
 	cli.DryRunFlag      `embed:""`
 }
 
 // Help returns the extended help text.
 func (orderCommit) Help() string {
-	return `Without an amount, the whole hold is spent. With an amount and without --partial, the rest
-returns to the budget.
+	return `Without a benefit, every hold of the order is spent; with --revision, only if the order
+holds that revision. With a benefit and no amount, its whole hold is spent. With an amount
+and without --partial, the rest returns to the budget.
 
 Repeating the command has no effect and returns the original response, so give each commit
 its own --payment. Without it, a second commit is a duplicate if the amount is the same, and
@@ -192,6 +195,7 @@ lines must add up to the total committed, including this commit. See "coffer ord
 --help" for the format.
 
 Examples:
+  coffer order commit o-1001
   coffer order commit o-1001 coupon:SPRING
   coffer order commit o-1002 coupon:SPRING --amount 10.00 --quote quote.json
   coffer order commit o-1001 coupon:SPRING --amount 4.00 --partial --payment p-1
@@ -200,6 +204,12 @@ Examples:
 
 // Check requires an amount with --partial and --increase, and an ID with --increase.
 func (o *orderCommit) Check(given map[string]bool) error {
+	if err := o.checkScope(given, "amount", "minor", "partial", "increase", "quote"); err != nil {
+		return err
+	}
+	if o.Benefit != "" && given["benefit-quote"] {
+		return errors.New("--benefit-quote applies to the whole order; for one benefit, use --quote")
+	}
 	if o.Increase && !given["payment"] {
 		return errors.New("--increase requires --payment, an ID that makes it safe to retry")
 	}
@@ -211,12 +221,15 @@ func (o *orderCommit) Check(given map[string]bool) error {
 
 // Run executes "coffer order commit".
 func (o *orderCommit) Run(c *cli.Context) error {
+	if o.Benefit == "" {
+		return o.commitOrder(c)
+	}
 	quote, err := readQuote(o.Quote)
 	if err != nil {
 		return err
 	}
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		amount, err := amountInMinorUnits(ctx, s, o.benefitArgs, o.AmountFlags)
+		amount, err := amountInMinorUnits(ctx, s, o.benefit(), o.AmountFlags)
 		if err != nil {
 			return err
 		}
@@ -232,7 +245,7 @@ func (o *orderCommit) Run(c *cli.Context) error {
 		if o.Partial {
 			op.warnIfReplayed(c, res)
 		}
-		return op.explainConflict(orderOutcome(ctx, c, s, o.benefitArgs, res, err))
+		return op.explainConflict(orderOutcome(ctx, c, s, o.benefit(), res, err))
 	})
 }
 
@@ -280,7 +293,7 @@ func (o *orderExtend) Run(c *cli.Context) error {
 }
 
 type orderRelease struct {
-	benefitArgs         `embed:""`
+	orderOrBenefitArgs  `embed:""`
 	Operation           string `help:"Optional operation ID, for use with resolve." placeholder:"ID"`
 	cli.CorrelationFlag `embed:""`
 	cli.DryRunFlag      `embed:""`
@@ -288,14 +301,20 @@ type orderRelease struct {
 
 // Help returns the extended help text.
 func (orderRelease) Help() string {
-	return `If the release arrives before the reserve, the later reserve is rejected.
+	return `Without a benefit, every hold of the order is released, and a hold up to --revision that
+arrives later is rejected. If the release of one benefit arrives before its reserve, the
+later reserve is rejected.
 
-Example:
+Examples:
+  coffer order release o-1001
   coffer order release o-1001 coupon:SPRING`
 }
 
 // Run executes "coffer order release".
 func (o *orderRelease) Run(c *cli.Context) error {
+	if o.Benefit == "" {
+		return o.releaseOrder(c)
+	}
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		req := &cofferv1.ReleaseRequest{
 			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, OperationId: o.Operation, CorrelationId: o.Correlation,
@@ -304,7 +323,7 @@ func (o *orderRelease) Run(c *cli.Context) error {
 			return display.Preview(ctx, c, s, req)
 		}
 		res, err := s.Release(ctx, req)
-		return orderOutcome(ctx, c, s, o.benefitArgs, res, err)
+		return orderOutcome(ctx, c, s, o.benefit(), res, err)
 	})
 }
 

@@ -92,9 +92,15 @@ func (o *orderReverse) amount(ctx context.Context, s *cli.Server) (int64, error)
 	if !o.All {
 		return amountInMinorUnits(ctx, s, o.benefitArgs, o.AmountFlags)
 	}
-	a, err := getAttempt(ctx, s, o.benefitArgs)
+	attempts, err := s.GetReservation(ctx, o.Order, o.Benefit)
 	if err != nil {
 		return 0, s.ExplainUnsent(o.describeReservation(), err)
+	}
+	var a *cofferv1.Reservation
+	for _, other := range attempts { // for an order that was held as a whole, attempt 1 stands for the one that was paid
+		if other.GetAttempt() == o.Attempt || o.Attempt == 1 && other.GetCommittedMinor() > 0 && a.GetCommittedMinor() == 0 {
+			a, s.KnownCurrency = other, other.GetCurrency()
+		}
 	}
 	if a == nil {
 		return 0, o.errNoAttempt()

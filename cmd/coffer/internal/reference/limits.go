@@ -61,6 +61,8 @@ func ledgerLimits(src source) []limitGroup {
 		{"Each balance of a bucket, in minor units", count(ledger.MaxSum)},
 		{"Lifetime of a hold (the largest `max_lifetime`)", duration(ledger.MaxLifetimeLimit)},
 		{"Retention period of a budget", duration(ledger.MaxRetention)},
+		{"Benefits of a cart", count(ledger.MaxCartBenefits)},
+		{"Size of the quotes of a cart", size(ledger.MaxCartQuoteBytes)},
 		{"Attempts for one benefit of an order", count(ledger.MaxAttempts)},
 		{"Operations on an attempt before extensions, partial commits and partial reclaims are rejected", count(ledger.MaxRepeats)},
 		{"Operations on an attempt before only those that settle it are accepted", count(ledger.MaxReceipts)},

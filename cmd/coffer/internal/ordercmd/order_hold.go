@@ -1,0 +1,219 @@
+package ordercmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+type orderHold struct {
+	Order               string        `arg:"" help:"Order ID."`
+	Benefit             []string      `help:"A benefit of the cart; repeatable, up to 16." placeholder:"KEY,budget=BUDGET,amount=12.34" sep:"none" xor:"cart"`
+	Empty               bool          `help:"The cart has no benefits; remove all that the order holds." xor:"cart"`
+	Revision            uint64        `help:"Version of the cart; must increase with each change (default: the next one)." placeholder:"N"`
+	TTL                 time.Duration `help:"How long the holds last." default:"15m" name:"ttl" range:"1ms to 9600h"`
+	attributeFlag       `embed:""`
+	cli.CorrelationFlag `embed:""`
+	cli.DryRunFlag      `embed:""`
+}
+
+// Help returns the extended help text.
+func (orderHold) Help() string {
+	return `List the whole cart each time. Afterwards the order holds exactly these benefits or, if one
+is rejected, exactly what it held before. A decrease or removal always succeeds. Repeating a
+revision has no effect, and a lower revision is rejected.
+
+A benefit is its key, followed by options that are separated by commas:
+
+  budget=NAME or wallet=NAME   who pays
+  code=CODE                    a coupon code or gift card, which implies who pays
+  amount=12.34 or minor=1234   the amount, in major or minor units
+  up-to=12.34                  as much of the amount as is available
+  zero-cost                    no money, but one use in limits
+  currency=BRL                 default: that of the budget or wallet
+  quote=FILE                   see "coffer order reserve --help"
+
+Examples:
+  coffer order hold o-1001 --revision 1 --benefit coupon:SPRING,budget=SPRING,amount=12.50
+  coffer order hold o-1001 --revision 2 --attribute customer=c-17 \
+    --benefit coupon:SPRING,budget=SPRING,amount=8.00 --benefit credit,wallet=c-17,up-to=70.00`
+}
+
+// Check requires --benefit or --empty, so that a forgotten flag does not empty the cart.
+func (orderHold) Check(given map[string]bool) error {
+	if !given["benefit"] && !given["empty"] {
+		return errors.New("a cart is required; pass --benefit KEY,budget=BUDGET,amount=12.34 for each benefit, or --empty")
+	}
+	return nil
+}
+
+// Run executes "coffer order hold".
+func (o *orderHold) Run(c *cli.Context) error {
+	benefits := make([]benefitFlag, len(o.Benefit))
+	for i, text := range o.Benefit {
+		if err := benefits[i].parse(text); err != nil {
+			return cli.Usagef("--benefit %.40q: %w", benefits[i].key, err)
+		}
+	}
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		req := &cofferv1.HoldOrderRequest{OrderId: o.Order, Revision: o.Revision, Ttl: durationpb.New(o.TTL), Attributes: o.Attribute, CorrelationId: o.Correlation}
+		for i := range benefits {
+			b, err := benefits[i].message(ctx, s, o)
+			if err != nil {
+				return err
+			}
+			req.Benefits = append(req.Benefits, b)
+		}
+		return runOnOrder(ctx, c, s, o.DryRun, s.HoldOrder, req)
+	})
+}
+
+// runOnOrder sends or previews a command on a whole order, and prints the result.
+func runOnOrder[Req proto.Message](ctx context.Context, c *cli.Context, s *cli.Server, dryRun bool, send func(context.Context, Req) (*cofferv1.Order, error), req Req) error {
+	if dryRun {
+		return display.Preview(ctx, c, s, req)
+	}
+	res, err := send(ctx, req)
+	if err != nil {
+		return s.ExplainError(err)
+	}
+	return display.Order(c, res)
+}
+
+// benefitFlag is a parsed --benefit.
+type benefitFlag struct {
+	key     string
+	options map[string]string
+	quote   *cofferv1.Quote
+}
+
+// Options of --benefit. A benefit has exactly one of payerOptions and one of amountOptions.
+var (
+	payerOptions   = []string{"budget", "wallet", "code"}
+	amountOptions  = []string{"amount", "minor", "up-to", "zero-cost"}
+	benefitOptions = slices.Concat(payerOptions, amountOptions, []string{"currency", "quote"})
+)
+
+func (b *benefitFlag) parse(text string) (err error) {
+	parts := strings.Split(text, ",")
+	b.key, b.options = parts[0], map[string]string{}
+	if name, _, isOption := strings.Cut(b.key, "="); b.key == "" || isOption && slices.Contains(benefitOptions, name) {
+		return errors.New("it must begin with the benefit key, as in coupon:SPRING,budget=SPRING,amount=12.50")
+	}
+	for _, part := range parts[1:] {
+		name, value, _ := strings.Cut(part, "=")
+		switch _, repeated := b.options[name]; {
+		case !slices.Contains(benefitOptions, name):
+			return fmt.Errorf("option %.40q is unknown (allowed: %s; amounts have a decimal point)", name, strings.Join(benefitOptions, ", "))
+		case repeated:
+			return fmt.Errorf("%s is repeated", name)
+		case name == "zero-cost" && part != name:
+			return errors.New("zero-cost takes no value")
+		case name != "zero-cost" && value == "":
+			return fmt.Errorf("%s requires a value", name)
+		}
+		b.options[name] = value
+	}
+	for _, group := range [][]string{payerOptions, amountOptions} {
+		given := slices.DeleteFunc(slices.Collect(maps.Keys(b.options)), func(name string) bool { return !slices.Contains(group, name) })
+		if len(given) != 1 {
+			return fmt.Errorf("it requires exactly one of %s", strings.Join(group, ", "))
+		}
+	}
+	b.quote, err = readQuote(b.options["quote"])
+	return err
+}
+
+// message converts the benefit. It asks the server for the currency if none was given.
+func (b *benefitFlag) message(ctx context.Context, s *cli.Server, o *orderHold) (m *cofferv1.CartBenefit, err error) {
+	_, zeroCost := b.options["zero-cost"]
+	m = &cofferv1.CartBenefit{
+		BenefitKey: b.key, Budget: b.options["budget"], Wallet: b.options["wallet"], Code: b.options["code"], Currency: b.options["currency"],
+		UpTo: b.options["up-to"] != "", ZeroCost: zeroCost, Quote: b.quote,
+	}
+	if m.GetCurrency() == "" {
+		one := orderReserve{benefitArgs: benefitArgs{Order: o.Order, Benefit: b.key}, Budget: m.GetBudget(), Wallet: m.GetWallet(), Code: m.GetCode(), attributeFlag: o.attributeFlag}
+		if m.Currency, err = one.currency(ctx, s); err != nil {
+			return nil, err
+		}
+	}
+	if minor := b.options["minor"]; minor != "" {
+		if m.AmountMinor, err = strconv.ParseInt(minor, 10, 64); err != nil {
+			return nil, cli.Usagef("--benefit %s: minor is %.40q (allowed: a whole number of minor units)", b.key, minor)
+		}
+	} else if !zeroCost {
+		if m.AmountMinor, err = terminal.ParseMajor("--benefit "+b.key+": the amount", cmp.Or(b.options["amount"], b.options["up-to"]), m.GetCurrency()); err != nil {
+			return nil, cli.Usage(err)
+		}
+	}
+	return m, nil
+}
+
+// orderOrBenefitArgs identifies a whole order, or one attempt of one of its benefits.
+type orderOrBenefitArgs struct {
+	Order    string `arg:"" help:"Order ID."`
+	Benefit  string `arg:"" optional:"" help:"Benefit key, such as coupon:SPRING (default: the whole order)."`
+	Attempt  uint32 `help:"Attempt number of the benefit, 1 to 16." default:"1" range:"1 to 16"`
+	Revision uint64 `help:"Revision that the whole order is expected to have (default: its current one)." placeholder:"N"`
+}
+
+func (a orderOrBenefitArgs) benefit() benefitArgs {
+	return benefitArgs{Order: a.Order, Benefit: a.Benefit, Attempt: a.Attempt}
+}
+
+// checkScope rejects flags that do not fit the presence or absence of a benefit. benefitFlags are those that require
+// one. An empty benefit, as from an unset shell variable, must not select the whole order.
+func (a orderOrBenefitArgs) checkScope(given map[string]bool, benefitFlags ...string) error {
+	if a.Benefit == "" && given["<benefit>"] {
+		return errors.New("the benefit is empty; name one, or omit it for the whole order")
+	}
+	if a.Benefit != "" && given["revision"] {
+		return errors.New("--revision applies to the whole order; omit the benefit")
+	}
+	for _, flag := range append(benefitFlags, "attempt") {
+		if a.Benefit == "" && given[flag] {
+			return fmt.Errorf("--%s requires a benefit after the order ID", flag)
+		}
+	}
+	return nil
+}
+
+// commitOrder executes "coffer order commit" without a benefit.
+func (o *orderCommit) commitOrder(c *cli.Context) error {
+	req := &cofferv1.CommitOrderRequest{OrderId: o.Order, Revision: o.Revision, PaymentId: o.Payment, CorrelationId: o.Correlation, Quotes: map[string]*cofferv1.Quote{}}
+	for key, file := range o.BenefitQuote {
+		quote, err := readQuote(file)
+		if err != nil {
+			return err
+		}
+		req.Quotes[key] = quote
+	}
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		return runOnOrder(ctx, c, s, o.DryRun, s.CommitOrder, req)
+	})
+}
+
+// Check rejects flags that do not fit the arguments.
+func (o *orderRelease) Check(given map[string]bool) error { return o.checkScope(given, "operation") }
+
+// releaseOrder executes "coffer order release" without a benefit.
+func (o *orderRelease) releaseOrder(c *cli.Context) error {
+	req := &cofferv1.ReleaseOrderRequest{OrderId: o.Order, Revision: o.Revision, CorrelationId: o.Correlation}
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		return runOnOrder(ctx, c, s, o.DryRun, s.ReleaseOrder, req)
+	})
+}
