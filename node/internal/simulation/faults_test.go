@@ -14,6 +14,9 @@ func startFaults(a *agent) {
 			faults = append(faults, f.inject)
 		}
 	}
+	if a.has(cartFeature, 60) && a.has("crashes in a revision", 70) {
+		faults = append(faults, crashInRevision, crashInRevision)
+	}
 	a.spawn("faults", a.home, roleOperator, func(a *agent) {
 		for range len(faults) {
 			a.pause(2*time.Second, arrivalPeriod/2)

@@ -51,6 +51,9 @@ type order struct {
 	// looksCancelled is true if the last change released the only open hold. A fact without lines cannot distinguish
 	// that from canceling the whole order.
 	looksCancelled bool
+	// whole is true if the shop sends the whole cart with each change, and revision is the last that it sent.
+	whole    bool
+	revision uint64
 	// serial numbers the order's payments, refunds and facts.
 	serial int
 }
@@ -85,6 +88,7 @@ func (w *world) spawnShoppers(s *site, n int, offers []offer, styles ...func(*or
 			if a.may("short holds", 35) {
 				o.ttl = shortHold
 			}
+			o.whole = a.has(cartFeature, 60) && a.chance(60)
 			for range pick(a, 0, 1, 1, 2, 2, 2, 3) {
 				o.add()
 			}
@@ -94,6 +98,10 @@ func (w *world) spawnShoppers(s *site, n int, offers []offer, styles ...func(*or
 			o.think()
 			if o.chance(8) {
 				o.note("abandoned orders")
+				return
+			}
+			if o.whole && o.chance(25) {
+				checkOutWhole(o)
 				return
 			}
 			pick(a, styles...)(o)
@@ -120,6 +128,10 @@ func (o *order) add() {
 
 // reserve holds a benefit as its next attempt. If that is rejected, the shopper continues without the benefit.
 func (o *order) reserve(f offer) {
+	if o.whole {
+		o.put(f)
+		return
+	}
 	o.attempts[f.key]++
 	it := &item{offer: f, attempt: o.attempts[f.key], amount: o.between(2, 12) * 100}
 	expected := []ledger.Code{ledger.Gone}
@@ -141,6 +153,10 @@ func (o *order) reserve(f offer) {
 
 // remove takes a benefit out of the cart.
 func (o *order) remove(it *item) {
+	if o.whole {
+		o.revise(o.without(it.offer))
+		return
+	}
 	o.release(it)
 	o.dropped[it.attempt] = true
 	o.cart = slices.DeleteFunc(o.cart, func(other *item) bool { return other == it })
@@ -162,6 +178,10 @@ func (o *order) edit() {
 	}
 	it := pick(o.agent, o.cart...)
 	o.counts["cart changes"]++
+	if o.whole && o.chance(50) {
+		o.put(it.offer)
+		return
+	}
 	o.remove(it)
 	if o.chance(50) {
 		o.reserve(it.offer)
@@ -258,7 +278,7 @@ func (o *order) attemptToSend() (attempt uint32) {
 	for _, it := range o.cart {
 		attempt = max(attempt, it.attempt)
 	}
-	if o.dropped[attempt] || o.chance(50) {
+	if o.whole || o.dropped[attempt] || o.chance(50) {
 		return 0
 	}
 	return attempt

@@ -175,9 +175,16 @@ type process struct {
 	done     chan struct{}
 	crashed  atomic.Bool
 	listener atomic.Pointer[listener]
+	// fuse, if positive, is the number of transactions after which the node crashes. If armed is set, the next
+	// revision of a cart sets it.
+	fuse  atomic.Int64
+	armed atomic.Bool
 }
 
 func (p *process) Begin(ctx context.Context) (kv.Tx, error) {
+	if p.fuse.Load() > 0 && p.fuse.Add(-1) == 0 {
+		p.crash()
+	}
 	if p.crashed.Load() {
 		return nil, &kv.Error{Code: kv.CodeClosed, Op: "begin"}
 	}

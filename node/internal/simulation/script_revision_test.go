@@ -1,0 +1,56 @@
+package simulation
+
+import (
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// cartOf returns a revision of order "o" with a coupon from the script's budget and shipping from a second one.
+func cartOf(revision uint64, coupon, shipping int64) *cofferv1.HoldOrderRequest {
+	return &cofferv1.HoldOrderRequest{OrderId: "o", Revision: revision, Currency: currency, Ttl: durationpb.New(longHold), Benefits: []*cofferv1.CartBenefit{
+		{BenefitKey: "coupon", Budget: couponBudget, AmountMinor: coupon}, {BenefitKey: "shipping", Budget: shippingBudget, AmountMinor: shipping},
+	}}
+}
+
+func (a *agent) holdFirstCart() {
+	must(a, (*api).CreateBudget, &cofferv1.CreateBudgetRequest{Budget: shippingBudget, Currency: currency})
+	must(a, (*api).FundBudget, &cofferv1.FundBudgetRequest{Budget: shippingBudget, AmountMinor: 500, Currency: currency, IdempotencyKey: "shipping"})
+	must(a, (*api).HoldOrder, cartOf(1, 1000, 500))
+}
+
+func TestAmountRevisedDuringPaymentOpensACase(t *testing.T) {
+	script(t, cofferv1.LateCommit_LATE_COMMIT_RECLAIM, func(a *agent) {
+		a.holdFirstCart()
+		must(a, (*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: "p", OrderId: "o", AmountMinor: 9000, Currency: currency, Channel: channelName})
+		must(a, (*api).HoldOrder, cartOf(2, 1200, 500))
+		must(a, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: "p", Result: succeeded})
+		a.expect(0, 1)
+		if got := a.balances(shippingBudget).GetCommittedMinor(); got != 500 {
+			a.abort("%d of the unchanged benefit are spent, want 500", got)
+		}
+	})
+}
+
+// The node crashes after the increases of a revision that must be undone, and the order is then paid.
+func TestPaymentUndoesAnInterruptedRevision(t *testing.T) {
+	script(t, cofferv1.LateCommit_LATE_COMMIT_REJECT, func(a *agent) {
+		a.holdFirstCart()
+		a.sleep(time.Second / 3) // between the passes of the scanners
+		a.site.current().fuse.Store(4)
+		if _, err := attempt(a, (*api).HoldOrder, cartOf(2, 1200, 501)); err == nil {
+			a.abort("the node did not crash")
+		}
+		a.site.boot()
+		if got := a.balances(couponBudget).GetReservedMinor(); got != 1200 {
+			a.abort("%d are held in the middle of the revision, want 1200", got)
+		}
+		a.hear(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "p")
+		a.expect(1000, 0)
+		send(a, (*api).HoldOrder, cartOf(2, 1200, 501), ledger.InsufficientBudget)
+	})
+}

@@ -1,0 +1,120 @@
+package simulation
+
+import (
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// cartFeature makes some shoppers send their whole cart with HoldOrder. They check out like all others.
+const cartFeature = "whole carts"
+
+// cartRefusals are the rejections that a revision may get.
+var cartRefusals = []ledger.Code{ledger.Gone, ledger.InsufficientBudget, ledger.LimitReachedCode, ledger.BudgetFrozenCode}
+
+// without returns a copy of the cart that lacks an offer.
+func (o *order) without(f offer) []*item {
+	return slices.DeleteFunc(slices.Clone(o.cart), func(it *item) bool { return it.offer == f })
+}
+
+// put adds an offer to the cart or changes its amount. Sometimes it takes the place of another benefit.
+func (o *order) put(f offer) {
+	cart := o.without(f)
+	if len(cart) > 0 && o.chance(25) {
+		o.note("swaps")
+		cart = cart[1:]
+	}
+	o.revise(append(cart, &item{offer: f, amount: o.between(2, 12) * 100}))
+}
+
+func (o *order) holdRequest(cart []*item) *cofferv1.HoldOrderRequest {
+	o.revision++
+	request := &cofferv1.HoldOrderRequest{
+		OrderId: o.id, Revision: o.revision, Currency: currency, Ttl: durationpb.New(o.ttl),
+		Attributes: map[string]string{"customer": o.customer, "home": o.agent.site.name},
+	}
+	for _, it := range cart {
+		request.Benefits = append(request.Benefits, &cofferv1.CartBenefit{BenefitKey: it.key, Budget: it.budget, AmountMinor: it.amount})
+	}
+	return request
+}
+
+// revise makes cart the order's cart, unless the ledger refuses it. Sometimes a second browser tab sends an older
+// revision at the same time.
+func (o *order) revise(cart []*item) {
+	o.counts["revisions"]++
+	raced := o.chance(20)
+	if raced {
+		o.note("concurrent revisions")
+		older := o.holdRequest([]*item{{offer: pick(o.agent, o.offers...), amount: 100}})
+		o.fork(func(a *agent) { send(a, (*api).HoldOrder, older, append(cartRefusals, ledger.StaleRevision)...) })
+	}
+	if p := o.agent.site.current(); p.armed.CompareAndSwap(true, false) {
+		p.fuse.Store(o.between(2, 8))
+	}
+	held, refused := send(o.agent, (*api).HoldOrder, o.holdRequest(cart), cartRefusals...)
+	if refused != "" && raced { // the shop does not know whether the order has the older revision, so it starts over
+		cart = nil
+		held, refused = send(o.agent, (*api).HoldOrder, o.holdRequest(nil), ledger.Gone)
+	}
+	if o.touch(); refused != "" {
+		o.counts["refused revisions"]++
+		return
+	}
+	if len(held.GetBenefits()) != len(cart) && !o.aged {
+		o.abort("the order holds %v after revision %d", held, o.revision)
+	}
+	for _, b := range held.GetBenefits() {
+		i := slices.IndexFunc(cart, func(it *item) bool { return it.key == b.GetBenefitKey() })
+		if i < 0 || cart[i].amount != b.GetAmountMinor() {
+			o.abort("the order holds %v after revision %d", held, o.revision)
+		}
+		cart[i].attempt, cart[i].expires = b.GetAttempt(), b.GetExpireTime().AsTime()
+		o.attempts[b.GetBenefitKey()] = b.GetAttempt()
+	}
+	// A hold that had ended is withdrawn like a released one, so an empty cart may look like a cancelled order.
+	o.cart, o.looksCancelled = cart, len(cart) == 0
+}
+
+// checkOutWhole simulates a shop that commits or releases the whole order itself. It leaves late payments to the shops
+// that handle them one benefit at a time.
+func checkOutWhole(o *order) {
+	switch {
+	case o.ttl != longHold || len(o.cart) == 0:
+		checkOutDirectly(o)
+	case o.chance(25):
+		o.note("whole orders released")
+		must(o.agent, (*api).ReleaseOrder, &cofferv1.ReleaseOrderRequest{OrderId: o.id, Revision: o.revision})
+		o.end()
+	default:
+		o.note("whole orders committed")
+		_, refused := send(o.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: o.id, PaymentId: o.nextID("p")}, ledger.Gone)
+		if refused != "" && !o.wasCommitted(o.cart[0]) {
+			o.abort("the commit was refused with %s while the order was held", refused)
+		}
+		o.deliver()
+	}
+}
+
+func (s *site) current() *process { return s.processes[len(s.processes)-1] }
+
+// crashInRevision lets the next revision crash the node after a few transactions, and starts another node.
+func crashInRevision(a *agent) {
+	p := a.site.current()
+	p.armed.Store(true)
+	for i := 0; i < 20 && !p.crashed.Load(); i++ {
+		a.sleep(time.Second)
+	}
+	p.armed.Store(false)
+	if p.fuse.Store(0); !p.crashed.Load() {
+		return
+	}
+	a.counts["crashes in a revision"]++
+	a.tell("", "a node of %s has crashed during a revision", a.site.name)
+	a.pause(0, 8*time.Second)
+	a.site.boot()
+}
