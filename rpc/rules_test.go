@@ -34,6 +34,7 @@ func TestRulesNameThePlace(t *testing.T) {
 	for want, m := range map[string]proto.Message{
 		"attributes 9 exceeds the maximum count (allowed: 8)": tooMany,
 		"": reserveRequest(),
+		`quotes["b"].lines 0 must not be empty (allowed: 1 to 200)`:                                                  &cofferv1.CommitOrderRequest{OrderId: "o", Quotes: map[string]*cofferv1.Quote{"b": {}}},
 		"config unset is required (allowed: must be set)":                                                            sink(nil),
 		"config.receiver unset is required (allowed: webhook, nats, kafka)":                                          sink(&cofferv1.SinkConfig{}),
 		`config.kafka.brokers[1] "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"… (2049 bytes) is too long (allowed: 2048 bytes)`: sink(&cofferv1.SinkConfig{Receiver: &cofferv1.SinkConfig_Kafka{Kafka: brokers}}),
