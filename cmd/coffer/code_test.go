@@ -38,7 +38,7 @@ func TestCodeFiles(t *testing.T) {
 	contains(t, s.cli(t, "code", "create", "SPRING", "SAVE20", "--uses", "500"), "SHARED", "0 of 500")
 	rejected("must not be empty", "code", "create", "SPRING", "")
 	rejected("on line 4 repeats line 2", "code", "import", "SPRING", file("code\nFIRST-ONE\nSECOND\nfirst one\n"))
-	rejected("line 2, column 1: code \"1.23457E+17\"", "code", "import", "SPRING", file("code\n1.23457E+17\n"))
+	rejected("line 2: code \"1.23457E+17\"", "code", "import", "SPRING", file("code\n1.23457E+17\n"))
 	rejected("--column code=NAME", "code", "import", "SPRING", file("FIRST-ONE\nSECOND\n"))
 	rejected("has no rows", "code", "issue", "SPRING", file("customer\n"))
 	long := "code\n"

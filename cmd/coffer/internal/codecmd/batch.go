@@ -23,7 +23,7 @@ type batchFlags struct {
 
 // stockFlag holds the term that applies only to codes in stock.
 type stockFlag struct {
-	ClaimsPerCustomer int64 `help:"Maximum codes that one customer may claim from the budget." default:"1" placeholder:"N" range:"1 to 100"`
+	ClaimsPerCustomer int64 `help:"Maximum codes that one customer may claim from the budget." default:"1" range:"1 to 100"`
 }
 
 func (f *batchFlags) batchTerms(claims int64) *cofferv1.CodeTerms {

@@ -176,7 +176,7 @@ func (codeRevoke) Help() string {
 be revoked. To revoke all unused codes of a batch, cancel the batch.
 
 Example:
-  coffer code revoke SAVE20 --reason "posted on a deals site"`
+  coffer code revoke SAVE20 --reason leaked`
 }
 
 // Run executes "coffer code revoke".
