@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/access"
@@ -197,8 +198,8 @@ func allServices(r *tokenStore) Deps {
 		Executor: &fakeExec{}, Reader: &fakeStore{}, Lists: &fakeStore{}, Previewer: &fakeStore{}, Limits: struct{ Limits }{}, Maintainer: &fakeStore{}, Status: func(context.Context) Status { return Status{} },
 		Queue: struct{ Queue }{}, Cases: struct{ Cases }{}, Facts: struct{ Facts }{}, FactLists: struct{ FactLists }{}, Sagas: anySagas{}, SagaLists: struct{ SagaLists }{},
 		Payments: struct{ Payments }{}, PaymentStore: struct{ PaymentStore }{},
-		Approvals: anyApprovals{},
-		Events:    struct{ Events }{}, EventSignals: struct{ EventSignals }{}, Sinks: anySinks{}, SinkDrivers: struct{ SinkDrivers }{},
+		Approvals: anyApprovals{}, Coupons: &coupons.Store{},
+		Events: struct{ Events }{}, EventSignals: struct{ EventSignals }{}, Sinks: anySinks{}, SinkDrivers: struct{ SinkDrivers }{},
 		Tokens: r.tokens,
 	}
 }
