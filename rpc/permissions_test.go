@@ -44,6 +44,11 @@ ReservationService Preview service auditor approver proposer
 ReservationService Execute service proposer
 CreditService CreateWallet service
 CreditService Grant service proposer
+CreditService VoidGrant service proposer
+CreditService UpdateGrant service proposer
+CreditService SetPlan service proposer
+CreditService EndPlan service
+CreditService UpdateWallet service proposer
 CreditService GetWallet service auditor approver proposer
 CreditService ListWallets service auditor approver proposer
 CreditService Statement service auditor approver proposer

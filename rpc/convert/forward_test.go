@@ -20,10 +20,10 @@ import (
 var fieldsOf = map[string][]ledger.Op{
 	"ID": {
 		ledger.OpCommit, ledger.OpExtend, ledger.OpRelease, ledger.OpExpire, ledger.OpReclaim, ledger.OpReverse, ledger.OpReinstate,
-		ledger.OpResolve, ledger.OpSettle,
+		ledger.OpResolve, ledger.OpSettle, ledger.OpRefund,
 	},
 	"Amount": {
-		ledger.OpReserve, ledger.OpCommit, ledger.OpReclaim, ledger.OpReverse, ledger.OpCharge, ledger.OpHold, ledger.OpSettle,
+		ledger.OpReserve, ledger.OpCommit, ledger.OpReclaim, ledger.OpReverse, ledger.OpCharge, ledger.OpHold, ledger.OpSettle, ledger.OpRefund,
 	},
 	"Currency": {ledger.OpReserve, ledger.OpCharge, ledger.OpHold},
 	"TTL":      {ledger.OpReserve, ledger.OpExtend, ledger.OpHold},
@@ -40,7 +40,9 @@ var fieldsOf = map[string][]ledger.Op{
 	"By":         {ledger.OpReverse, ledger.OpReinstate, ledger.OpReclaim, ledger.OpRefund},
 	// Commands on budgets are not forwarded.
 	"Kind": nil, "Priority": nil, "Kinds": nil, "Buckets": nil, "Policy": nil, "Limits": nil, "Changes": nil, "Version": nil,
-	"From": nil, "To": nil, "CallerKey": nil,
+	"From": nil, "To": nil, "CallerKey": nil, "Terms": nil,
+	// The executor replaces a code with its ID before it forwards the command.
+	"Code": nil,
 }
 
 // domain generates domain values with every field set. It overrides the types whose Go representation allows invalid
@@ -77,7 +79,7 @@ var domain = rapid.MakeConfig{
 	},
 	Fields: map[reflect.Type]map[string]*rapid.Generator[any]{
 		// Budget commands and error causes are not forwarded. TestForwardWholeOrder covers the recursive types.
-		reflect.TypeFor[ledger.Result]():    {"Definition": none, "Totals": none, "Grants": none, "Refusal": none, "Order": none},
+		reflect.TypeFor[ledger.Result]():    {"Definition": none, "Totals": none, "Grants": none, "Wallet": none, "Refusal": none, "Order": none},
 		reflect.TypeFor[ledger.Rejection](): {"Cause": none, "Refusals": none},
 		reflect.TypeFor[ledger.Command]():   {"Cart": none, "Step": none},
 	},

@@ -55,6 +55,7 @@ var regressionSeeds = []uint64{57, 91, 123, 178, 209, 226, 235, 274, 297, 318, 3
 var exercised = []string{
 	"orders", "cart changes", "removed coupons", "late payments", "cancelled, paid and refunded", "refunds first seen in a statement",
 	"benefits cut to what was left", "paid orders that grew",
+	"renewals", "voided grants",
 	"late successes after a grant expired", "second sagas", "redeemed codes", "refused codes", "codes of failed payments", "throttled guessers", "restarts", "leader changes", "archived orders", "cases", "repairs",
 }
 
