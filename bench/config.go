@@ -48,7 +48,7 @@ type Config struct {
 	// Budgets and Exponent configure the zipf workload: P(k) ∝ 1/(1+k)^Exponent. Exponent must exceed 1.
 	Budgets  int     `json:"budgets"`
 	Exponent float64 `json:"exponent"`
-	// Preload is the number of reservations stored in advance (grown), of codes in stock (claims), or of holds that expire
+	// Preload is the number of reservations stored in advance (grown), of codes (claims, unique-codes), or of holds that expire
 	// (expiry-storm).
 	Preload int `json:"preload"`
 	// Orders is the number of orders in the exhaust workload.

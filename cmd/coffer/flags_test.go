@@ -218,7 +218,7 @@ func TestFlagsThatOthersMakeIdle(t *testing.T) {
 		{"bench --target noop --store fdb:x", "--store has no effect here (allowed: with the targets node, executor, raw, rmw)"},
 		{"bench --workload hot --batch 5", "--batch has no effect here (allowed: with the workload batch, or the target raw)"},
 		{"bench --workload hot --exponent 1.5", "--exponent has no effect here (allowed: with the workload zipf)"},
-		{"bench --workload spread --preload 5", "--preload has no effect here (allowed: with the workloads grown, claims, expiry-storm)"},
+		{"bench --workload spread --preload 5", "--preload has no effect here (allowed: with the workloads grown, claims, unique-codes, expiry-storm)"},
 		{"bench --workload hot --apart", "--apart has no effect here (allowed: with the workloads spread, grown, file)"},
 		{"bench model --report x --store 1ms", "--store has no effect here (allowed: without --report)"},
 		{"bench --arrivals constant", "--arrivals has no effect here (allowed: with a --rate other than max)"},

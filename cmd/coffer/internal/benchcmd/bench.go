@@ -39,7 +39,7 @@ type benchLoad struct {
 	Buckets    int           `help:"Buckets per budget (default: set by the workload)." placeholder:"N"`
 	Budgets    int           `help:"Number of budgets in the zipf workload." default:"1000"`
 	Exponent   float64       `help:"Exponent of the zipf workload; must be above 1." default:"1.1"`
-	Preload    int           `help:"Reservations to preload (grown), codes in stock (claims), or holds to expire (expiry-storm)." default:"100000"`
+	Preload    int           `help:"Reservations to preload (grown), coupon codes (claims, unique-codes), or holds to expire (expiry-storm)." default:"100000"`
 	Orders     int           `help:"Number of orders in the exhaust workload." default:"5000"`
 	Duplicates float64       `help:"Fraction of calls sent twice concurrently in the lifecycle workload." default:"0.05"`
 	Lost       float64       `help:"Fraction of responses dropped in the lifecycle workload." default:"0.02"`

@@ -23,7 +23,7 @@ var conditionalFlags = []struct {
 	{"batch", "with the workload batch, or the target raw", func(cfg *bench.Config) bool { return cfg.Workload == "batch" || cfg.Target == "raw" }},
 	{"budgets", "with the workload zipf", onWorkload("zipf")},
 	{"exponent", "with the workload zipf", onWorkload("zipf")},
-	{"preload", "with the workloads grown, claims, expiry-storm", onWorkload("grown", "claims", "expiry-storm")},
+	{"preload", "with the workloads grown, claims, unique-codes, expiry-storm", onWorkload("grown", "claims", "unique-codes", "expiry-storm")},
 	{"orders", "with the workload exhaust", onWorkload("exhaust")},
 	{"duplicates", "with the workload lifecycle", onWorkload("lifecycle")},
 	{"lost", "with the workload lifecycle", onWorkload("lifecycle")},
