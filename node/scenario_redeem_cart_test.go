@@ -8,8 +8,19 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/shard/orders"
 )
+
+// onCarts runs a scenario on a node that completes carts with several transactions.
+func onCarts(t *testing.T, scenario func(w *world)) {
+	st := storetest.New(t)
+	w := newWorld(t, st, func(deps *rpc.Deps) { deps.Executor = orders.New(deps.Executor, st) })
+	scenario(w)
+	w.audit()
+}
 
 // cartWithCodes returns a revision of order o for the customer c.
 func cartWithCodes(revision uint64, benefits ...*cofferv1.CartBenefit) *cofferv1.HoldOrderRequest {
@@ -25,7 +36,7 @@ func codeBenefit(key, code string, amount int64) *cofferv1.CartBenefit {
 func TestCartRedeemsCodes(t *testing.T) {
 	t.Parallel()
 	for _, buckets := range []uint32{1, 8} {
-		onEngine(t, func(w *world) {
+		onCarts(t, func(w *world) {
 			unique := w.singleUse(w.budget("SPRING", buckets, 10_000, nil))
 			shared := w.offerCode(&cofferv1.CreateCodeRequest{Budget: "SPRING", Code: "SAVE20", Terms: &cofferv1.CodeTerms{Uses: new(int64(1)), UsesPerCustomer: 1}})
 			other := w.offerCode(&cofferv1.CreateCodeRequest{Budget: w.budget("AUTUMN", 1, 10_000, nil), Code: "SHIP"})
@@ -66,7 +77,7 @@ func TestCartRedeemsCodes(t *testing.T) {
 
 func TestRefusedSwapKeepsARevokedCode(t *testing.T) {
 	t.Parallel()
-	onEngine(t, func(w *world) {
+	onCarts(t, func(w *world) {
 		id := w.offerCode(&cofferv1.CreateCodeRequest{Budget: w.budget("SPRING", 1, 1000, nil), Code: "SAVE20"})
 		w.refused(lastError(w.client.HoldOrder(w.Context(), cartWithCodes(1, codeBenefit("a", "SAVE20", 100)))), "")
 		w.refused(lastError(w.client.RevokeCode(w.Context(), &cofferv1.RevokeCodeRequest{CodeId: id})), "")
@@ -78,7 +89,7 @@ func TestRefusedSwapKeepsARevokedCode(t *testing.T) {
 
 func TestEachCodeOfAPreviewedCartIsAGuess(t *testing.T) {
 	t.Parallel()
-	onEngine(t, func(w *world) {
+	onCarts(t, func(w *world) {
 		w.singleUse(w.budget("SPRING", 1, 1000, nil))
 		cart := cartWithCodes(1)
 		for i := range 10 {

@@ -128,8 +128,8 @@ func TestCodeReturnsWithItsMoney(t *testing.T) {
 		"cancelled order":   {"fact order_cancelled", 0},
 		"payment":           {"start p; succeed p", 1},
 		"partial refund":    {"start p; succeed p; refund p 4000 coupon:A=40", 1},
-		"full refund":       {"start p; succeed p; refund p 10000", 0},
-		"refund undone":     {"start p; succeed p; refund p 10000; undo p", 1},
+		"full refund":       {"start p; succeed p; refund p 10000 coupon:A=100", 0},
+		"refund undone":     {"start p; succeed p; refund p 10000 coupon:A=100; undo p", 1},
 		"paid after expiry": {"expire; commit coupon:A", 1},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -273,7 +273,7 @@ func TestOnlyTheCodeIDIsRecorded(t *testing.T) {
 			w.Errorf("the previewed events are %v", events)
 		}
 		w.mustRedeem(secretCode, "o", "customer", "c")
-		w.checkout("SPRING", "start p; succeed p; refund p 10000")
+		w.checkout("SPRING", "start p; succeed p; refund p 10000 coupon:A=100")
 		res, err := w.client.ExplainOrder(w.Context(), "o", "")
 		if err != nil || res.GetReservations()[0].GetCodeId() != id {
 			w.Fatalf("%v, %v", res, err)

@@ -211,6 +211,9 @@ func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 	if m.Parent().Name() == "SinkService" {
 		delete(out, "event_id") // here the field identifies an event, not a fact
 	}
+	if m.Parent().Name() == "ReservationService" {
+		delete(out, "wallet") // a reserve names either a budget or a wallet
+	}
 	if m.Parent().Name() == "CouponService" {
 		out["code"], out["customer"], out["batch_id"], out["count"], out["rows"] = "OURS-777123", "c-1", "b-1", 1, []any{map[string]any{"customer": "c-1"}}
 	}
