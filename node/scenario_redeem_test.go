@@ -9,6 +9,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -339,4 +340,16 @@ func TestRegionsShareTheUsesOfACode(t *testing.T) {
 	eu.mustRedeem(secretCode, "abroad", "home", "eu")
 	eu.audit()
 	us.audit()
+}
+
+func TestAuditRecountsTheUsesOfACode(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, storetest.New(t))
+	id := w.singleUse(w.budget("SPRING", 1, 1000, nil))
+	w.mustRedeem(secretCode, "o")
+	w.store.Drop(w.store.Keys.Count("default", new(ledger.CodeUse(id, false)), ""))
+	report, err := w.client.Audit(t.Context(), nil)
+	if want := "code " + id + " of tenant default has counted 0"; err != nil || report.GetOk() || !strings.Contains(report.String(), want) {
+		t.Errorf("the audit does not say %q: %v, %v", want, report, err)
+	}
 }
