@@ -14,7 +14,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc"
 	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/shard/orders"
 )
 
 var firstCustomer = map[string]string{"customer": "c1"}
@@ -454,27 +456,27 @@ func TestBenefitOptionsRequireFormat3(t *testing.T) {
 
 func TestZeroCostUseOutlivesAnUnpaidRaise(t *testing.T) {
 	t.Parallel()
-	onEngine(t, func(w *world) {
-		ctx := context.Background()
-		b := w.limited("shipping", 1, oncePerCustomer())
-		hold := func(revision uint64, amount int64) {
-			if _, err := w.client.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
-				OrderId: "o", Revision: revision, Currency: "BRL", Ttl: durationpb.New(time.Minute), Attributes: firstCustomer,
-				Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon:A", Budget: b, AmountMinor: amount, ZeroCost: amount == 0}},
-			}); err != nil {
-				t.Fatal(err)
-			}
-		}
-		hold(1, 5_00)
-		hold(2, 0)
-		if _, err := w.client.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o"}); err != nil {
+	ctx, st := context.Background(), storetest.New(t)
+	w := newWorld(t, st, func(d *rpc.Deps) { d.Executor = orders.New(d.Executor, st.Store) })
+	b := w.limited("shipping", 1, oncePerCustomer())
+	hold := func(revision uint64, amount int64) {
+		if _, err := w.client.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
+			OrderId: "o", Revision: revision, Currency: "BRL", Ttl: durationpb.New(time.Minute), Attributes: firstCustomer,
+			Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon:A", Budget: b, AmountMinor: amount, ZeroCost: amount == 0}},
+		}); err != nil {
 			t.Fatal(err)
 		}
-		hold(3, 2_00)
-		w.expire(time.Hour)
-		w.usesLeft(0)
-		w.expect(b, 1<<40, 1<<40, 0, 0, 0)
-	})
+	}
+	hold(1, 5_00)
+	hold(2, 0)
+	if _, err := w.client.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o"}); err != nil {
+		t.Fatal(err)
+	}
+	hold(3, 2_00)
+	w.expire(time.Hour)
+	w.usesLeft(0)
+	w.expect(b, 1<<40, 1<<40, 0, 0, 0)
+	w.audit()
 }
 
 func TestZeroCostRefundAwaitsApproval(t *testing.T) {
@@ -484,7 +486,7 @@ func TestZeroCostRefundAwaitsApproval(t *testing.T) {
 	o.sets(&cofferv1.ApprovalRule{Operation: cofferv1.ApprovalOperation_APPROVAL_OPERATION_REFUND})
 	o.ok(o.client.Reserve(ctx, zeroCost(b, "o")))
 	o.ok(o.client.Commit(ctx, commit("o")))
-	request := o.waits("ana", &cofferv1.ReverseRequest{OrderId: "o", BenefitKey: "coupon:A", RefundId: "r", ZeroCost: true})
+	request := o.waits("assistant", &cofferv1.ReverseRequest{OrderId: "o", BenefitKey: "coupon:A", RefundId: "r", ZeroCost: true})
 	o.usesLeft(0)
 	if _, err := o.approve("carla", request); err != nil {
 		t.Fatal(err)

@@ -67,7 +67,7 @@ func TestBadReserves(t *testing.T) {
 		{"NUL", func(m *cofferv1.ReserveRequest) { m.BenefitKey = "a\x00b" }, "benefit_key", `"a\x00b"`, "no control characters"},
 		{"newline", func(m *cofferv1.ReserveRequest) { m.OrderId = "a\nb" }, "order_id", `"a\nb"`, "no control characters"},
 		{"zero amount", func(m *cofferv1.ReserveRequest) { m.AmountMinor = 0 }, "amount_minor", "0", amountLimit},
-		{"negative amount", func(m *cofferv1.ReserveRequest) { m.AmountMinor = -7 }, "amount_minor", "-7", amountLimit},
+		{"negative amount", func(m *cofferv1.ReserveRequest) { m.AmountMinor = -7 }, "amount_minor", "-7", "0 to 9223372036854775807 minor units"},
 		{"no code", func(m *cofferv1.ReserveRequest) { m.Currency = "X9Z" }, "currency", `"X9Z"`, currencyLimit},
 		{"lower-case currency", func(m *cofferv1.ReserveRequest) { m.Currency = "brl" }, "currency", `"brl"`, currencyLimit},
 		{"no currency", func(m *cofferv1.ReserveRequest) { m.Currency = "" }, "currency", `""`, "3 to 12 bytes"},
@@ -328,7 +328,7 @@ func TestUnreadableMessages(t *testing.T) {
 // The rejection of an unknown field names it and suggests similar fields.
 func TestUnknownFields(t *testing.T) {
 	w := newEnv(t)
-	reserve := "order_id, benefit_key, attempt, budget, amount_minor, currency, ttl, quote, attributes, correlation_id"
+	reserve := "order_id, benefit_key, attempt, budget, amount_minor, currency, ttl, quote, attributes, up_to, zero_cost, wallet, code, correlation_id"
 	for body, want := range map[string]struct{ call, message, field, limit string }{
 		`{"order":"o"}`:                                 {"Reserve", "ReserveRequest", "order", "order_id"},
 		`{"amount":5}`:                                  {"Reserve", "ReserveRequest", "amount", "amount_minor"},

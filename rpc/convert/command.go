@@ -92,13 +92,15 @@ func optionalBudget(tenant, s string) ledger.BudgetID {
 func ReserveOf(tenant string, m *cofferv1.ReserveRequest) (ledger.Command, *ledger.Rejection) {
 	c := orderCommand(ledger.OpReserve, tenant, m)
 	c.UpTo, c.ZeroCost, c.Wallet = m.GetUpTo(), m.GetZeroCost(), m.GetWallet() != ""
-	if c.Wallet {
-		if m.GetBudget() != "" {
-			return c, ledger.Invalid("wallet", ledger.Excerpt(m.GetWallet()), "either a budget or a wallet", "cannot be combined with budget")
-		}
+	switch named := m.GetBudget() != ""; {
+	case c.Wallet && named:
+		return c, ledger.Invalid("wallet", ledger.Excerpt(m.GetWallet()), "either a budget or a wallet", "cannot be combined with budget")
+	case c.Wallet:
 		c.Budget = optionalBudget(tenant, m.GetWallet())
+	case !named && m.GetCode() == "":
+		return c, ledger.Invalid("budget", "", "1 to 257 bytes", "must not be empty")
 	}
-	c.Budget.Tenant = tenant // set even without a budget, so that validation reports the missing key
+	c.Budget.Tenant = tenant
 	c.Amount, c.Currency, c.Code, c.Correlation = m.GetAmountMinor(), m.GetCurrency(), m.GetCode(), m.GetCorrelationId()
 	c.Quote, c.Attributes = quoteOf(m.GetQuote()), AttributesOf(m.GetAttributes())
 	var r *ledger.Rejection
