@@ -14,7 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-const orders = "order_id,benefit_key,amount_minor,budget,note\na,coupon:A,100,spring,x\nb,coupon:A,250,spring,\nc,coupon:B,300,summer,\na,coupon:A,100,spring,again\n"
+const ordersCSV = "order_id,benefit_key,amount_minor,budget,note\na,coupon:A,100,spring,x\nb,coupon:A,250,spring,\nc,coupon:B,300,summer,\na,coupon:A,100,spring,again\n"
 
 func ordersFile(t *testing.T, text string) string {
 	t.Helper()
@@ -29,7 +29,7 @@ func workloadConfig(t *testing.T, name, target string) Config {
 	t.Helper()
 	cfg := testConfig(t, name, target)
 	if name == "file" {
-		cfg.File = ordersFile(t, orders)
+		cfg.File = ordersFile(t, ordersCSV)
 	}
 	return cfg
 }
