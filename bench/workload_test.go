@@ -107,7 +107,11 @@ func checkResult(t *testing.T, r *Result) {
 	if !r.Audit.OK || r.Audit.Entries == 0 || r.Commands < 200 {
 		t.Errorf("audit %+v of %d commands", r.Audit, r.Commands)
 	}
-	if r.Batches == nil || r.Batches.Count == 0 || r.Batches.Mean < 1 || r.ConflictRate < 0 {
+	if r.Config.Workload == "claims" {
+		if r.Batches != nil || r.Outcomes["accepted"] != r.Commands {
+			t.Errorf("claims bypass the executor and all succeed, but got batches %+v and outcomes %v", r.Batches, r.Outcomes)
+		}
+	} else if r.Batches == nil || r.Batches.Count == 0 || r.Batches.Mean < 1 || r.ConflictRate < 0 {
 		t.Errorf("batches %+v, conflict rate %v", r.Batches, r.ConflictRate)
 	}
 	if r.HotKeyShare <= 0 || r.HotKeyShare > 1 || r.HotKey == "" {
