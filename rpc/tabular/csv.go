@@ -4,6 +4,7 @@ import (
 	"encoding/csv"
 	"io"
 	"reflect"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,6 +23,9 @@ const (
 	// numberChars are the characters of text that a spreadsheet may convert to a number, a date or a time.
 	numberChars = "0123456789.,-+/:eE% "
 )
+
+// afterSemicolon matches a formula that would start a cell in a spreadsheet whose locale splits lines at semicolons.
+var afterSemicolon = regexp.MustCompile(`;([\s"]*[=+\-@＝＋－＠])`)
 
 // column describes how one struct field becomes a cell.
 type column struct {
@@ -73,7 +77,9 @@ func (w *csvWriter[T]) Write(row *T) error {
 		c := &w.columns[i]
 		switch v := fields.Field(c.field); {
 		case v.Kind() == reflect.String:
-			w.cells[i] = escape(v.String(), c.protect)
+			if w.cells[i] = escape(v.String(), c.protect); c.protect && strings.Contains(w.cells[i], ";") {
+				w.cells[i] = afterSemicolon.ReplaceAllString(w.cells[i], ";'$1")
+			}
 		case c.optional && v.Int() == 0:
 			w.cells[i] = ""
 		case c.timestamp:

@@ -28,7 +28,8 @@ const (
 	// Parquet holds every value unchanged.
 	Parquet
 	// Spreadsheet is CSV for people. It has a byte order mark, amounts in major units and local times. Text that looks
-	// like a number or a date also gets an apostrophe, unless its field has the tag `tabular:"plain"`.
+	// like a number or a date also gets an apostrophe, unless its field has the tag `tabular:"plain"`. So does a
+	// formula after a semicolon.
 	Spreadsheet
 )
 

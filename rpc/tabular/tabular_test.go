@@ -80,6 +80,14 @@ func TestTextIsEscaped(t *testing.T) {
 	}
 }
 
+func TestSemicolonStartsNoFormula(t *testing.T) {
+	t.Parallel()
+	cells, err := csv.NewReader(write(t, Spreadsheet, row{ID: "a;=1;b; @c"})).ReadAll()
+	if want := "a;'=1;b;' @c"; err != nil || cells[1][2] != want {
+		t.Errorf("cells are %q (%v), want %q", cells, err, want)
+	}
+}
+
 func TestParquetKeepsValues(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{0, batchRows + 3} {
