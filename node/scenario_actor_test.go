@@ -11,6 +11,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/shard/orders"
 )
 
 func TestChangesNameTheirActor(t *testing.T) {
@@ -44,6 +47,10 @@ func TestChangesNameTheirActor(t *testing.T) {
 func TestCartStepsNameTheirActor(t *testing.T) {
 	t.Parallel()
 	o, ctx := openOffice(t), t.Context()
+	o.world = newWorld(t, o.store, func(d *rpc.Deps) {
+		d.Tokens, d.Executor = func() *access.Set { return o.known }, orders.New(d.Executor, o.store.Store)
+	})
+	o.client = o.as("ops")
 	hold := &cofferv1.HoldOrderRequest{OrderId: "o-1", Revision: 1, Ttl: durationpb.New(time.Minute)}
 	for _, budget := range []string{"a", "b"} {
 		o.budget(budget, 1, 1000, nil)
