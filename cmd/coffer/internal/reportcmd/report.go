@@ -72,7 +72,7 @@ func (r *Report) Run(c *cli.Context) error {
 // printRows prints a roll-forward table. cells returns a row's values for the labels and the extra amounts.
 func printRows(c *cli.Context, labels []string, rows []*cofferv1.ReportRow, extra []string, cells func(*cofferv1.ReportRow) ([]any, []int64)) {
 	amounts := append([]string{"opening", "funded", "spent", "refunded", "expired", "closing"}, extra...)
-	t := c.Table(append(append(labels, "month", "currency"), amounts...), amounts...)
+	t := c.Table(append(append(labels, "month", "currency"), amounts...), append(amounts, "count")...)
 	for _, m := range rows {
 		line, more := cells(m)
 		line = append(line, m.GetMonth(), m.GetCurrency())

@@ -2,6 +2,7 @@ package reportcmd
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -21,6 +22,9 @@ type scopeFlags struct {
 func (f *scopeFlags) scope() (*cofferv1.ReportScope, error) {
 	if f.Month != "" && (f.From != "" || f.To != "") {
 		return nil, cli.Usagef("--month cannot be combined with --from or --to")
+	}
+	if _, err := time.Parse("2006-01", f.Month); f.Month != "" && err != nil {
+		return nil, cli.Usagef("--month is %.40q (allowed: a month such as 2026-04)", f.Month)
 	}
 	return &cofferv1.ReportScope{
 		PeriodStart: cmp.Or(f.Month, f.From), PeriodEnd: cmp.Or(f.Month, f.To), TimeZone: f.TimeZone, Budget: f.Budget, Funder: f.Funder,
