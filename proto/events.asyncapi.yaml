@@ -302,14 +302,8 @@ components:
           description: The token holder who sent the command. Absent for automatic changes, and if the server has no tokens.
           type: string
         order:
-          description: The attributes of the order or charge, as in {"attributes":{"customer":"c-17"}}. Present only if the sink asks for them.
-          type: object
-          required: [attributes]
-          properties:
-            attributes:
-              type: object
-              additionalProperties:
-                type: string
+          description: Present only if the sink asks for attributes and the order or charge has some.
+          $ref: '#/components/schemas/Order'
         peer:
           description: The other bucket of a move or, for a reshard, the last active bucket.
           $ref: '#/components/schemas/Peer'
@@ -334,6 +328,15 @@ components:
         committed_minor: {type: string, pattern: '^-?[0-9]+$', description: "The amount committed, before refunds."}
         reversed_minor: {type: string, pattern: '^-?[0-9]+$', description: "The amount refunded."}
 
+    Order:
+      description: Data of the order or charge that is not part of the entry.
+      type: object
+      required: [attributes]
+      properties:
+        attributes:
+          description: The attributes that the attempt was reserved with, by name. They may be personal data.
+          type: object
+          additionalProperties: {type: string}
     Peer:
       description: Another bucket that the entry refers to.
       type: object

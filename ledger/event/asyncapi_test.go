@@ -56,7 +56,7 @@ func TestAsyncAPI(t *testing.T) {
 	if !slices.Equal(described, Types()) {
 		t.Errorf("the file lists the types\n%q\nwant, in this order\n%q", described, Types())
 	}
-	structs := map[string]any{"Event": envelope{}, "Data": Data{}, "Balances": Balances{}, "Peer": Peer{}}
+	structs := map[string]any{"Event": envelope{}, "Data": Data{}, "Balances": Balances{}, "Order": Order{}, "Peer": Peer{}}
 	if len(doc.Components.Schemas) != len(structs)+1 {
 		t.Errorf("the file has %d schemas, want Type and %d more", len(doc.Components.Schemas), len(structs))
 	}
@@ -82,7 +82,7 @@ func checkSchema(t *testing.T, name string, s schema, typ reflect.Type) {
 			t.Errorf("%s lacks %s", name, field)
 			continue
 		}
-		want := map[reflect.Kind]string{reflect.String: "string", reflect.Uint16: "integer", reflect.Uint32: "integer"}[f.Type.Kind()]
+		want := map[reflect.Kind]string{reflect.String: "string", reflect.Uint16: "integer", reflect.Uint32: "integer", reflect.Map: "object"}[f.Type.Kind()]
 		if strings.HasSuffix(f.Tag.Get("json"), ",string") {
 			want = "string"
 		}

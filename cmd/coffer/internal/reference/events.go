@@ -48,7 +48,7 @@ func writeEvents(p *page, root string) {
 	for _, t := range schemas["Type"].OneOf {
 		p.row(code(t.Const), p.describe(t.Const, t.Description))
 	}
-	for _, name := range []string{"Event", "Data", "Balances", "Peer"} {
+	for _, name := range []string{"Event", "Data", "Balances", "Order", "Peer"} {
 		p.paragraph("## " + name)
 		p.paragraph(schemas[name].Description)
 		writeFields(p, schemas[name])
