@@ -95,7 +95,7 @@ func (r *Result) conditionRows() []tableRow {
 		{"arrivals", string(r.Config.Arrivals) + ", rate " + r.Config.rateName()},
 		{"warm-up", r.Config.Warmup.String()},
 		{"seed", strconv.FormatUint(r.Config.Seed, 10)},
-		{"taken", c.Time.Format(time.RFC3339)},
+		{"measured at", c.Time.Format(time.RFC3339)},
 	}
 }
 
@@ -133,7 +133,7 @@ func (r *Result) Summary() [][2]string {
 		rows = append(rows, [2]string{n.Name, n.Value})
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Outcomes)) {
-		rows = append(rows, [2]string{"answers " + name, strconv.FormatUint(r.Outcomes[name], 10)})
+		rows = append(rows, [2]string{"outcome " + name, strconv.FormatUint(r.Outcomes[name], 10)})
 	}
 	c := &r.Conditions
 	rows = append(rows, [2]string{"engine", c.Engine},
@@ -142,10 +142,10 @@ func (r *Result) Summary() [][2]string {
 		rows = append(rows, [2]string{"fsync of 4 KiB, p50", (time.Duration(c.FsyncMicros) * time.Microsecond).String()})
 	}
 	if r.ProcessorMicros > 0 {
-		rows = append(rows, [2]string{"CPU time per command, load included", fmt.Sprintf("%.1f µs", r.ProcessorMicros)})
+		rows = append(rows, [2]string{"CPU time per command, including the load generator", fmt.Sprintf("%.1f µs", r.ProcessorMicros)})
 	}
 	if r.ResidentBytes > 0 {
-		rows = append(rows, [2]string{"resident memory, load included", fmt.Sprintf("%d MiB", r.ResidentBytes>>20)})
+		rows = append(rows, [2]string{"resident memory, including the load generator", fmt.Sprintf("%d MiB", r.ResidentBytes>>20)})
 	}
 	return rows
 }

@@ -79,7 +79,7 @@ var workloadTable = []struct {
 	{"cart", "like hot, with HoldOrder of one benefit", newCart(1)},
 	{"cart3", "three budgets: HoldOrder of one benefit from each", newCart(3)},
 	{"limits", "like hot, with three limits: per customer, per customer and code, and global", newLimited},
-	{"unique-codes", "like hot, but each reserve redeems its own coupon code, of --preload imported ones", newUniqueCodes},
+	{"unique-codes", "like hot, but each reserve redeems a different coupon code; --preload sets how many are imported", newUniqueCodes},
 	{"shared-code", "like hot, but all reserves redeem one coupon code", newSharedCode},
 	{"claims", "one stock of --preload coupon codes: claims", newClaims},
 	{"spread", "one budget of 16 buckets: reserve and commit", newSpread},

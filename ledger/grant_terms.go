@@ -11,7 +11,7 @@ import (
 // MaxPlanBytes is the maximum length of a plan's name.
 const MaxPlanBytes = 64
 
-// Terms holds the fields of commands on grants and plans, and the absolute times of a FUND.
+// Terms holds the fields of commands on grants and plans, and the start and expiry times of a Fund command.
 type Terms struct {
 	// Name is the key of the grant, or the name of the plan, that the command acts on.
 	Name string
@@ -116,13 +116,13 @@ func (c *Command) checkGrantCommand() *Rejection {
 		return Invalid("end_time", formatTime(t.Ends), "after "+formatTime(t.Starts), "is not after the anchor")
 	}
 	cycle := Cycle{Per: t.Per, Anchor: t.Starts, Zone: t.Zone}
-	if t.Starts.IsZero() { // the decision chooses the anchor
+	if t.Starts.IsZero() { // the anchor is set when the command runs, so validate with a placeholder
 		cycle.Anchor = time.Date(minAnchorYear, 1, 1, 0, 0, 0, 0, time.UTC)
 	}
 	return cmp.Or(checkAmount("amount_minor", c.Amount), CheckUnit("currency", c.Currency), cycle.Check(), checkGrantTime("end_time", t.Ends), c.checkTerms())
 }
 
-// checkGrantTimes validates the absolute times of a FUND.
+// checkGrantTimes validates the start and expiry times of a Fund command.
 func (c *Command) checkGrantTimes() *Rejection {
 	t := c.terms()
 	switch {

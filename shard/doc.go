@@ -22,9 +22,9 @@
 // A batch contains the commands that arrived while the previous batch was committing. A single caller is served
 // immediately, and concurrent callers share a commit.
 //
-// If the store is far away and a budget's callers send their next command as soon as they have a reply, a batch waits
+// If store latency is high and a budget's callers send their next command as soon as they have a reply, a batch waits
 // up to one round trip for them (see gather.go). Such callers then wait for one batch instead of two. Callers that
-// arrive independently never cause this wait; they wait for half a batch on average, and then for their own.
+// arrive independently never cause this wait; they wait for the batch in progress, and then for their own.
 //
 // Each bucket has a queue, and a budget's batcher takes queues until the batch is large enough. Under light load, the
 // buckets share one transaction. Under heavy load or after a slow commit, several batches with disjoint buckets
@@ -69,7 +69,7 @@
 //	handler ──▶ batch ──▶ engine: check, apply ──▶ engine: sync ──▶ batch ──▶ handler
 //
 // A batch has its own goroutine because callers may cancel during a commit. The engine has two, so that it can apply
-// one group while the previous one is being synced. The command stays in its task; batches and the store hold
+// one group while the previous one is being synced. The command is never copied; batches and the store hold
 // pointers to it.
 //
 // Batching happens at three levels: the client shares an HTTP request, the executor shares a transaction and a block

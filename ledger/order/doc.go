@@ -16,17 +16,17 @@
 // # Fencing
 //
 // Each phase has a new number, its fence, which the transaction that starts the phase writes to the reservations of
-// the order. A step takes effect only if it carries the reservation's fence. Every other command carries none, so it
-// waits until the change is complete. Nothing is spent, and no hold expires, in the middle of a change.
+// the order. A step takes effect only if it carries the reservation's fence. Commands outside the change have no
+// fence and wait until it completes. Nothing is spent, and no hold expires, in the middle of a change.
 //
 // # Netting
 //
 // Increases come first, because a decrease cannot be taken back once another order has the money. Two rules keep that
 // from rejecting a swap:
 //
-//   - An increase may exceed a limit by the usage that the same revision will return. The counter is then above its
+//   - An increase may exceed a limit by the amount that the revision's decreases will free. The counter is then above its
 //     maximum until the Lower phase, which only makes other orders wait.
 //   - A balance cannot go below zero, so an increase that needs the money of a decrease in the same budget runs with
-//     that decrease in one transaction, the Swap phase. So does a hold that changes its budget or attributes, because a
-//     benefit has one hold at a time.
+//     that decrease in one transaction, the Swap phase. A change of a hold's budget or attributes also runs in that
+//     phase, because a benefit has one hold at a time.
 package order

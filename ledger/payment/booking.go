@@ -134,7 +134,7 @@ func (b *Book) postBooking(p *Payment, k Booked, report *Report) {
 		}
 	}
 	if k.Amount < 0 {
-		b.reversedEarlier(p, -k.Amount, report)
+		b.matchEarlierReversal(p, -k.Amount, report)
 	}
 	b.reconcile(p, report)
 	if p.State != Succeeded && p.netBooked() == 0 && p.Doubt.Currency == "" {
@@ -163,8 +163,8 @@ func (p *Payment) bookingIndex(k Booking) int {
 	return slices.IndexFunc(p.Booked, func(o Booked) bool { return o.ID == id })
 }
 
-// hasBooking reports whether k is already recorded. If k has no reference, it also matches bookings that differ only
-// in having one: n such bookings match the first n occurrences of k.
+// hasBooking reports whether k is already recorded. A booking without a reference also counts as recorded if at least
+// k.Occurrence otherwise identical bookings have a reference.
 func (p *Payment) hasBooking(k Booking) bool {
 	if recorded := p.bookingIndex(k) >= 0; recorded || p.hasDistinctRef(k) {
 		return recorded

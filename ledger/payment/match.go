@@ -116,9 +116,9 @@ func (b *Book) reconcile(p *Payment, report *Report) {
 	}
 }
 
-// reversedEarlier handles a debit whose reversing credit was imported first. It marks the matching chargeback as
+// matchEarlierReversal handles a debit whose reversing credit was imported first. It marks the matching chargeback as
 // booked, so that reconcile then reverses it as if the bookings had arrived in order.
-func (b *Book) reversedEarlier(p *Payment, amount int64, report *Report) {
+func (b *Book) matchEarlierReversal(p *Payment, amount int64, report *Report) {
 	if want, have := p.unreversed(amount); want == have {
 		if r := p.refundForDebit(amount, report); r != nil && r.Taken {
 			b.debit(p, amount, report)

@@ -13,10 +13,11 @@ type CodeQuery struct {
 	Tenant, Code string
 	// Budget, if not zero, is the budget that the code must belong to.
 	Budget ledger.BudgetID
-	// Attributes are those that the reserve would have. Order identifies the guesser if no attribute does.
+	// Attributes are those that the reserve would have. Failed attempts are limited per customer, who is
+	// identified by an attribute or else by Order.
 	Attributes []ledger.Attribute
 	Order      string
-	// Anonymous permits a query without a subject, whose guesses cannot be limited.
+	// Anonymous permits a query that identifies no customer. Its failed attempts cannot be limited.
 	Anonymous bool
 }
 
@@ -35,8 +36,8 @@ type CodeCheck struct {
 // checkBenefit is the benefit of the reserve that CheckCode tries. It is not a valid key, so no order has it.
 const checkBenefit = "\x1fcheck"
 
-// CheckCode reports whether a reserve of the smallest amount could redeem a code now. It writes nothing but a failed
-// guess.
+// CheckCode reports whether a reserve of the smallest amount could redeem a code now. Its only write is to record a
+// failed attempt.
 func (s *Store) CheckCode(ctx context.Context, q CodeQuery) (check CodeCheck, err error) {
 	c := ledger.Command{
 		Op: ledger.OpReserve, Key: ledger.OrderKey{Tenant: q.Tenant, Order: q.Order, Benefit: checkBenefit}, Attempt: 1,

@@ -20,8 +20,8 @@ import (
 //   - any fault during Open after Pebble has started writing tables, because
 //     it would close its files while a compaction is still running
 //
-// engineFS never returns those faults. It fails the store and then exits or permanently blocks the goroutine, holding
-// none of the locks that reads need.
+// engineFS never returns those faults. It marks the store as failed, then ends the calling goroutine or blocks it
+// forever, holding none of the locks that reads need.
 type engineFS struct {
 	vfs.FS
 	s *Store

@@ -24,7 +24,7 @@ import (
 // transaction uses cluster.Cluster.
 //
 // The format never decreases, so the gate reads nothing once this process has seen format 3. Until then it reads one
-// row, which conflicts with the raise unless r is a snapshot. Decoders accept both formats, because the raise
+// row, which conflicts with a format upgrade unless r is a snapshot. Decoders accept both formats, because the upgrade
 // rewrites no data.
 //
 // New stores start at format 3. Tests can create a format 2 store with storetest.NewFormat2 or

@@ -111,13 +111,13 @@ func (n Names) intern(b []byte) string {
 func newDec(b []byte) dec { return newInterningDec(b, nil) }
 
 func newInterningDec(b []byte, interned Names) dec {
-	d, _ := newDecUpTo(b, CodecVersion)
+	d, _ := newVersionedDec(b, CodecVersion)
 	d.interned = interned
 	return d
 }
 
-// newDecUpTo returns a decoder for a value with any version up to newest, and that version.
-func newDecUpTo(b []byte, newest uint64) (d dec, version uint64) {
+// newVersionedDec returns a decoder for a value with any version up to newest, and that version.
+func newVersionedDec(b []byte, newest uint64) (d dec, version uint64) {
 	d = dec{b: b}
 	if version = d.uvarint(); d.err == nil && (version < CodecVersion || version > newest) {
 		d.err = fmt.Errorf("value has form %d, this version reads %d", version, newest)

@@ -201,7 +201,7 @@ func EncodeApproval(r *approval.Request) []byte {
 
 // DecodeApproval decodes an approval request.
 func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
-	d, version := newDecUpTo(v, approvalWithWallet)
+	d, version := newVersionedDec(v, approvalWithWallet)
 	r := &approval.Request{Tenant: tenant, ID: id}
 	if d.flag() {
 		r.Policy = d.rules(tenant)

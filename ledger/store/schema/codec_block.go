@@ -200,13 +200,13 @@ func encodePointer(version uint64, b ledger.BucketID, first uint64) []byte {
 
 // IsPlainPointer reports whether v was written by EncodePlainPointer.
 func IsPlainPointer(v []byte) bool {
-	_, version := newDecUpTo(v, pointerPlain)
+	_, version := newVersionedDec(v, pointerPlain)
 	return version == pointerPlain
 }
 
 // DecodePointer returns the block that an outbox pointer refers to.
 func DecodePointer(v []byte) (b ledger.BucketID, first uint64, err error) {
-	d, _ := newDecUpTo(v, pointerPlain)
+	d, _ := newVersionedDec(v, pointerPlain)
 	tenant := d.str()
 	b = d.bucketID(tenant)
 	first = d.uvarint()

@@ -44,7 +44,7 @@ func EncodeBucket(b *ledger.Bucket) []byte {
 
 // DecodeBucket decodes a bucket's balances.
 func DecodeBucket(id ledger.BucketID, v []byte) (ledger.Bucket, error) {
-	d, version := newDecUpTo(v, bucketWithState)
+	d, version := newVersionedDec(v, bucketWithState)
 	b := ledger.Bucket{ID: id, Balances: d.balances(), Seq: d.uvarint(), Hash: d.hash(), Time: d.time()}
 	if version >= bucketWithGrants {
 		b.Grants = d.grants()
@@ -173,7 +173,7 @@ func EncodeBudget(b *ledger.Budget) []byte {
 
 // DecodeBudget decodes a budget's definition.
 func DecodeBudget(id ledger.BudgetID, v []byte) (*ledger.Budget, error) {
-	d, version := newDecUpTo(v, budgetWithRegion)
+	d, version := newVersionedDec(v, budgetWithRegion)
 	b := &ledger.Budget{ID: id, Currency: d.str()}
 	b.State = ledger.BudgetState(d.bounded(uint64(ledger.BudgetClosed)))
 	if b.State == 0 {
@@ -296,7 +296,7 @@ func EncodeBudgetReceipt(r *ledger.BudgetReceipt) []byte {
 
 // DecodeBudgetReceipt decodes the receipt of a budget command.
 func DecodeBudgetReceipt(tenant string, v []byte) (*ledger.BudgetReceipt, error) {
-	d, version := newDecUpTo(v, receiptWithActor)
+	d, version := newVersionedDec(v, receiptWithActor)
 	r := &ledger.BudgetReceipt{Op: d.op()}
 	r.Budget = ledger.BudgetID{Tenant: tenant, Funder: d.str(), Key: d.str()}
 	r.Request = d.raw()

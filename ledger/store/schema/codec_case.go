@@ -39,7 +39,7 @@ func (s *Keys) DecodeCaseFile(row kv.KeyValue) (casefile.Case, error) {
 	if err := r.End(); err != nil {
 		return c, err
 	}
-	d, version := newDecUpTo(row.Value, caseWithBudget)
+	d, version := newVersionedDec(row.Value, caseWithBudget)
 	c.Kind = casefile.Kind(d.bounded(255))
 	c.Subject, c.Order, c.Amount, c.Currency, c.Evidence = d.str(), d.str(), d.svarint(), d.str(), d.str()
 	c.State, c.Closed, c.Resolution = casefile.State(d.bounded(255)), d.time(), d.str()

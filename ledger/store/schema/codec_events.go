@@ -56,7 +56,7 @@ func EncodeSink(s *Sink) []byte {
 
 // DecodeSink decodes a sink.
 func DecodeSink(id SinkID, v []byte) (*Sink, error) {
-	d, version := newDecUpTo(v, sinkWithAttributes)
+	d, version := newVersionedDec(v, sinkWithAttributes)
 	s := &Sink{SinkID: id, State: SinkState(d.bounded(uint64(SinkPaused)))}
 	if s.State == 0 {
 		d.fail(ErrValue)

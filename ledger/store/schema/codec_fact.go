@@ -95,7 +95,7 @@ func (e *enc) effect(f *fact.Effect) {
 
 // DecodeFact decodes a fact.
 func DecodeFact(order string, id fact.ID, v []byte) (fact.Row, error) {
-	d, version := newDecUpTo(v, factWithStake)
+	d, version := newVersionedDec(v, factWithStake)
 	r := fact.Row{Fact: fact.Fact{ID: id, Order: order}}
 	r.State = fact.State(d.bounded(255))
 	r.Version = uint32(d.bounded(1<<32 - 1))

@@ -136,7 +136,7 @@ func EncodeLimit(l *ledger.Limit) []byte {
 
 // DecodeLimit decodes a limit.
 func DecodeLimit(tenant, name string, v []byte) (*ledger.Limit, error) {
-	d, version := newDecUpTo(v, limitWithOptions)
+	d, version := newVersionedDec(v, limitWithOptions)
 	l := &ledger.Limit{Tenant: tenant, Name: name, Created: d.time(), Version: d.uvarint(), Currency: d.str(), By: d.strs(ledger.MaxAttributes), Max: d.svarint()}
 	l.Exceptions = make([]ledger.Exception, d.bounded(ledger.MaxExceptions))
 	for i := range l.Exceptions {

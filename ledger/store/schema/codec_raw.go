@@ -50,10 +50,10 @@ func (c *Reader) uvarint() uint64 {
 		c.B = c.B[1:]
 		return uint64(v)
 	}
-	return c.varint()
+	return c.uvarintSlow()
 }
 
-func (c *Reader) varint() uint64 {
+func (c *Reader) uvarintSlow() uint64 {
 	v, n := binary.Uvarint(c.B)
 	if n <= 0 {
 		c.Bad, c.B = true, nil
@@ -176,7 +176,7 @@ func (h *BlockHeader) At() time.Time {
 
 // ReadHeader decodes the header of a block's value.
 func ReadHeader(v []byte) (h BlockHeader, err error) {
-	d, version := newDecUpTo(v, blockCompact)
+	d, version := newVersionedDec(v, blockCompact)
 	h.Count, h.First, h.Prev, h.Time, h.Writer = d.bounded(maxBlockEntries), d.uvarint(), d.hash(), d.svarint(), d.take(d.uvarint())
 	if h.Count == 0 {
 		d.fail(ErrValue)

@@ -149,7 +149,7 @@ func DecodeReservation(k ledger.OrderKey, v []byte) (*ledger.Reservation, error)
 // ReadReservationValue decodes a row's value into r, reusing r's slices. r.Key must be set. If interned is not nil, r
 // aliases v.
 func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error {
-	d, version := newDecUpTo(readCartPrefix(v, r), reservationArchived)
+	d, version := newVersionedDec(readCartPrefix(v, r), reservationArchived)
 	d.interned, d.legacyEncoding = interned, version < reservationCompact
 	if r.Archive = 0; version == reservationArchived {
 		r.Archive, r.EventSeq, r.Attempts = d.uvarint(), 0, r.Attempts[:0]
@@ -276,7 +276,7 @@ func DecodeExpiry(v []byte) ([]DueItem, error) {
 
 // EachDue calls visit for each item of an expiry row. Items that precede a decoding error are still visited.
 func EachDue(v []byte, interned Names, visit func(DueItem)) error {
-	d, version := newDecUpTo(v, expiryCompact)
+	d, version := newVersionedDec(v, expiryCompact)
 	d.interned, d.legacyEncoding = interned, version < expiryCompact
 	benefit := ""
 	for n := d.bounded(MaxDueItems); n > 0; n-- {

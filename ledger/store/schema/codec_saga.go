@@ -59,7 +59,7 @@ func EncodeSaga(s *saga.Saga) []byte {
 
 // DecodeSaga decodes a saga.
 func DecodeSaga(k saga.Key, v []byte) (*saga.Saga, error) {
-	d, version := newDecUpTo(v, sagaWithUser)
+	d, version := newVersionedDec(v, sagaWithUser)
 	text := d.str()
 	if d.err != nil {
 		return nil, d.err

@@ -52,7 +52,7 @@ func EncodeJob(j *work.Job) []byte {
 
 // DecodeJob decodes a queue task.
 func DecodeJob(k work.Key, v []byte) (work.Job, error) {
-	d, version := newDecUpTo(v, jobWithCharge)
+	d, version := newVersionedDec(v, jobWithCharge)
 	j := work.Job{Request: work.Request{Key: k}}
 	j.State = work.State(d.bounded(255))
 	if !j.State.Valid() {

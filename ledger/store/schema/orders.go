@@ -67,7 +67,7 @@ func EncodeOrderRow(o *order.Row) []byte {
 
 // DecodeOrderRow decodes an order's row.
 func DecodeOrderRow(tenant, id string, v []byte) (*order.Row, error) {
-	d, version := newDecUpTo(v, orderWithActor)
+	d, version := newVersionedDec(v, orderWithActor)
 	o := &order.Row{
 		Tenant: tenant, ID: id, Revision: d.uvarint(), Accepted: d.uvarint(), Fence: d.uvarint(), Digest: d.str(), Released: d.flag(), Refusals: d.refusals(),
 	}
