@@ -85,7 +85,11 @@ func (s *shellSession) serverURL(t *testing.T) string {
 		if _, err := os.Stat(filepath.Join(s.dir, "tokens.yaml")); err == nil {
 			env = append(env, "COFFER_TOKENS="+filepath.Join(s.dir, "tokens.yaml"))
 		}
-		s.server = serveEnv(t, t.TempDir(), env)
+		if os.Getenv(distanceEnv) != "" {
+			s.server, _ = serveDistant(t, env)
+		} else {
+			s.server = serveEnv(t, t.TempDir(), env)
+		}
 	}
 	return s.server.url
 }

@@ -1,0 +1,174 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/kv/distant"
+	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/node"
+)
+
+// distanceEnv sets a round-trip time to the store, such as 30ms, for the manual's commands and for
+// TestLargestListsAtADistance. Both then run in real time.
+const distanceEnv = "COFFER_TEST_DISTANCE"
+
+// serveDistant starts a node on the distant engine, with the round-trip time of distanceEnv.
+func serveDistant(t *testing.T, env []string) (*served, *distant.Store) {
+	t.Helper()
+	roundTrip, err := time.ParseDuration(os.Getenv(distanceEnv))
+	if err != nil {
+		t.Fatalf("%s: %v", distanceEnv, err)
+	}
+	cfg := node.DefaultConfig()
+	if _, err := cfg.LoadEnv(env); err != nil {
+		t.Fatal(err)
+	}
+	cfg.Listen, cfg.Store = "127.0.0.1:0", t.TempDir()
+	engine, prefix := testengine.Open(t)
+	store := testengine.Distant(t, engine, roundTrip)
+	ctx, cancel := context.WithCancel(context.Background())
+	s := &served{log: newAnnounced(), stop: cancel, done: make(chan int, 1)}
+	n, err := node.New(cfg, node.Deps{
+		OpenStore: func(context.Context) (kv.Store, error) { return store, nil }, StoreKind: testengine.Name(), Prefix: prefix,
+		Log: zerolog.New(s.log),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	go func() {
+		if err := n.Run(ctx); err != nil {
+			t.Error(err)
+		}
+		s.done <- exitOK
+	}()
+	t.Cleanup(func() { s.end(t) })
+	select {
+	case s.url = <-s.log.url:
+	case <-time.After(patience):
+		t.Fatalf("the node did not start:\n%s", s.log)
+	}
+	return s, store
+}
+
+// call posts a JSON request that must get the given status, and returns the response.
+func (s *served) call(ctx context.Context, status int, method, body string) (string, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.url+"/coffer.v1."+method, strings.NewReader(body))
+	if err != nil {
+		return "", err
+	}
+	req.Header.Set("Content-Type", "application/json")
+	res, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return "", err
+	}
+	defer res.Body.Close()
+	out, err := io.ReadAll(res.Body)
+	if err == nil && res.StatusCode != status {
+		err = fmt.Errorf("%s returns %d: %s", method, res.StatusCode, out)
+	}
+	return string(out), err
+}
+
+// Every command with --rows works at its maximum, and so do the commands that read a whole ledger.
+func TestLargestListsAtADistance(t *testing.T) {
+	if os.Getenv(distanceEnv) == "" {
+		t.Skip("set " + distanceEnv + "=30ms to run it")
+	}
+	const rows = 1000
+	s, store := serveDistant(t, []string{"COFFER_RELAY_PRIVATE_WEBHOOKS=true", "COFFER_LISTS_INTERVAL=100ms"})
+	store.SetRoundTrip(0)
+	loadLists(t, s, rows)
+	until(t, "the order index", func() bool {
+		return strings.Count(s.cli(t, "order", "list", "B", "--rows", "1000"), "row-") >= rows
+	})
+	roundTrip, _ := time.ParseDuration(os.Getenv(distanceEnv))
+	store.SetRoundTrip(roundTrip)
+
+	full := []string{
+		"budget list", "limit list", "order list B", "order find campaign", "wallet list", "wallet statement W", "queue list",
+		"queue dead list mail", "saga list", "fact list --state pending", "payment list", "payment channel list", "approval list",
+		"case list", "ledger entries W", "events tail --beginning", "code list B", "code batch list",
+	}
+	short := []string{"budget history B", "statement list acme", "events parked list hook", "events parked skipped hook"}
+	for _, command := range slices.Concat(full, short) {
+		code, out, errs := coffer(t, append(strings.Fields(command), "--rows", "1000", "--server", s.url)...)
+		if lines := strings.Count(out, "\n"); code != exitOK || lines < rows && slices.Contains(full, command) {
+			t.Errorf("coffer %s: exit code %d and %d lines, want %d rows\n%.300s%s", command, code, lines, rows, out, errs)
+		}
+	}
+	for _, section := range strings.Split(readPage(t, "docs/reference/commands.md"), "\n### coffer ") {
+		name, _, _ := strings.Cut(section, "\n")
+		covers := func(command string) bool { return strings.HasPrefix(command, name) }
+		if strings.Contains(section, "`--rows=") && !slices.ContainsFunc(slices.Concat(full, short), covers) {
+			t.Errorf("coffer %s has --rows and is missing here", name)
+		}
+	}
+	for _, command := range []string{"reconcile", "ledger replay B", "ledger verify B", "report", "export entries", "export orders", "code export B", "audit"} {
+		if code, out, errs := coffer(t, append(strings.Fields(command), "--server", s.url)...); code != exitOK {
+			t.Errorf("coffer %s: exit code %d\n%.300s%s", command, code, out, errs)
+		}
+	}
+}
+
+// loadLists adds the given number of rows to each list that can grow long.
+func loadLists(t *testing.T, s *served, rows int) {
+	t.Helper()
+	for _, command := range []string{
+		"budget create B --currency BRL", "budget fund B 1000.00 --key b", "wallet create W --currency CREDIT", "wallet fund W 1000 --key w",
+		"payment channel set acme --statements", "events sinks create hook --webhook " + s.url + "/none", "events sinks pause hook",
+	} {
+		s.cli(t, strings.Fields(command)...)
+	}
+	if _, err := s.call(t.Context(), http.StatusOK, "ApprovalService/SetApprovalPolicy", `{"policy":{"rules":[{"operation":"APPROVAL_OPERATION_REFUND"}]}}`); err != nil {
+		t.Fatal(err)
+	}
+	requests := [][2]string{
+		{"BudgetService/CreateBudget", `{"budget":"b-#","currency":"BRL"}`},
+		{"CreditService/CreateWallet", `{"wallet":"w-#","currency":"CREDIT"}`},
+		{"LimitService/CreateLimit", `{"limit":{"limit":"l-#","max":5}}`},
+		{"CouponService/IssueCodes", `{"budget":"B","batch_id":"mail-#","rows":[{"customer":"c-#"}]}`},
+		{"CreditService/Charge", `{"job_id":"j-#","wallet":"W","amount_minor":1,"currency":"CREDIT"}`},
+		{"ReservationService/Reserve", `{"order_id":"row-#","benefit_key":"b","budget":"B","amount_minor":5,"currency":"BRL","ttl":"600s","correlation_id":"campaign"}`},
+		{"ReservationService/Commit", `{"order_id":"row-#","benefit_key":"b"}`},
+		{"ReservationService/Reverse", `{"order_id":"row-#","benefit_key":"b","refund_id":"r","amount_minor":1}`},
+		{"PaymentService/SetChannel", `{"config":{"channel":"c-#"}}`},
+		{"PaymentService/StartPayment", `{"payment_id":"p-#","order_id":"open-#","amount_minor":9,"currency":"BRL","channel":"c-#"}`},
+		{"FactService/SubmitFacts", `{"facts":[{"source":"shop","event_id":"e-#","kind":"FACT_KIND_PAYMENT_SUCCEEDED","order_id":"early-#","reference_id":"p"}]}`},
+		{"SagaService/StartSaga", `{"saga_id":"s-#","definition":"{\"name\":\"checkout\",\"steps\":[{\"name\":\"shipment\",\"queue\":\"steps\"}]}"}`},
+		{"QueueService/Enqueue", `{"queue":"q-#","jobs":[{"job_id":"j"}]}`},
+		{"QueueService/Enqueue", `{"queue":"mail","jobs":[{"job_id":"m-#"}]}`},
+	}
+	for i := range rows {
+		for _, r := range requests {
+			status := http.StatusOK
+			if strings.HasSuffix(r[0], "Reverse") {
+				status = http.StatusBadRequest // it waits for approval
+			}
+			if _, err := s.call(t.Context(), status, r[0], strings.ReplaceAll(r[1], "#", fmt.Sprint(i))); err != nil {
+				t.Fatal(err)
+			}
+		}
+		out, err := s.call(t.Context(), http.StatusOK, "QueueService/Lease", `{"queue":"mail","worker":"w","lease":"60s"}`)
+		if err != nil {
+			t.Fatal(err)
+		}
+		job := decode[struct {
+			Jobs []struct{ JobID, LeaseToken string }
+		}](t, out).Jobs[0]
+		failure := fmt.Sprintf(`{"queue":"mail","job_id":%q,"lease_token":%q,"error":"no such user","permanent":true}`, job.JobID, job.LeaseToken)
+		if _, err := s.call(t.Context(), http.StatusOK, "QueueService/Fail", failure); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
