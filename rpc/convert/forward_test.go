@@ -177,8 +177,15 @@ func TestForwardedReplies(t *testing.T) {
 			if c.Op == ledger.OpResolve {
 				if want.Result.Void = rapid.Bool().Draw(t, "void"); !want.Result.Void && rapid.Bool().Draw(t, "was refused") {
 					want.Result.Refusal = rejection(t)
+					want.Result.Refusal.CodeReason = "" // only the order's history needs it, and has it from the receipt
 				}
 			}
+		}
+		if got, err := ReadReply(&c, roundTrip(t, ForwardedReplyOf(c.Op, &want))); err != nil || !same(got, want) {
+			t.Fatalf("from a peer: %v, got\n%+v, want\n%+v", err, got, want)
+		}
+		if want.Err != nil {
+			RejectionOf(want.Err).CodeReason = "" // the public form omits it
 		}
 		if got, err := ReadReply(&c, roundTrip(t, ReplyOf(c.Op, &want))); err != nil || !same(got, want) {
 			t.Fatalf("%v, got\n%+v, want\n%+v", err, got, want)
