@@ -43,6 +43,8 @@ func TestDryRunDoesNothing(t *testing.T) {
 	s.cli(t, "order", "release", "gone", "b")
 	s.cli(t, "job", "charge", "charged", "--wallet", "acme", "--amount", "30")
 	s.cli(t, "job", "hold", "held", "--wallet", "acme", "--amount", "30")
+	s.cli(t, "wallet", "grant", "acme", "--amount", "40", "--key", "welcome", "--expires-in", "720h")
+	s.cli(t, "wallet", "plan", "set", "acme", "pro", "--amount", "10", "--every", "month")
 	state := func() string {
 		return s.cli(t, "ledger", "entries", "SPRING", "--json") + s.cli(t, "ledger", "entries", "acme", "--json") + s.cli(t, "budget", "get", "SPRING", "--json")
 	}
@@ -67,8 +69,16 @@ func TestDryRunDoesNothing(t *testing.T) {
 		"budget close SPRING":                             "CLOSED",
 		"budget reshard SPRING 4":                         "after",
 		"budget update SPRING --late-commit case":         "late commit CASE",
+
+		"order hold cart --benefit b,budget=SPRING,amount=20": "20.00",
+		"wallet grant acme --amount 7":                        "97",
+		"wallet void acme welcome":                            "50",
+		"wallet extend acme welcome --forever":                "after",
+		"wallet plan set acme extra --amount 5 --every day":   "after",
+		"wallet plan end acme pro":                            "after",
+		"wallet update acme --overdraft 20":                   "after",
 	} {
-		tried[strings.Join(strings.Fields(args)[:2], " ")] = true
+		tried[strings.Join(strings.Fields(strings.Replace(args, "wallet plan", "plan", 1))[:2], " ")] = true
 		contains(t, s.cli(t, append(strings.Fields(args), "--dry-run")...), "dry run: nothing was done", words)
 	}
 	fails(t, exitFailed, "BUDGET_ILLEGAL_STATE", "budget", "unfreeze", "SPRING", "--dry-run", "--server", s.url)

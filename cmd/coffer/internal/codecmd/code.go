@@ -150,7 +150,8 @@ func (a codeArg) split() (id, text string) {
 }
 
 type codeGet struct {
-	codeArg `embed:""`
+	cli.WatchFlag `embed:""`
+	codeArg       `embed:""`
 }
 
 // Help returns the extended help text.

@@ -24,7 +24,7 @@ type orderHold struct {
 	Order               string        `arg:"" help:"Order ID."`
 	Benefit             []string      `help:"A benefit of the cart; repeatable, up to 16." placeholder:"KEY,budget=BUDGET,amount=12.34" sep:"none" xor:"cart"`
 	Empty               bool          `help:"The cart has no benefits; remove all that the order holds." xor:"cart"`
-	Revision            uint64        `help:"Version of the cart; must increase with each change (default: the next one)." placeholder:"N"`
+	Revision            uint64        `help:"Version of the cart; must increase with each change (default: the next one)." placeholder:"N" range:"1 or more"`
 	TTL                 time.Duration `help:"How long the holds last." default:"15m" name:"ttl" range:"1ms to 9600h"`
 	attributeFlag       `embed:""`
 	cli.CorrelationFlag `embed:""`
@@ -168,7 +168,7 @@ type orderOrBenefitArgs struct {
 	Order    string `arg:"" help:"Order ID."`
 	Benefit  string `arg:"" optional:"" help:"Benefit key, such as coupon:SPRING (default: the whole order)."`
 	Attempt  uint32 `help:"Attempt number of the benefit, 1 to 16." default:"1" range:"1 to 16"`
-	Revision uint64 `help:"Revision that the whole order is expected to have (default: its current one)." placeholder:"N"`
+	Revision uint64 `help:"Revision that the whole order is expected to have (default: its current one)." placeholder:"N" range:"1 or more"`
 }
 
 func (a orderOrBenefitArgs) benefit() benefitArgs {
