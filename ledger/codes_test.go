@@ -79,9 +79,9 @@ func TestEveryCodeHasARow(t *testing.T) {
 	}
 }
 
-// Only Reserve rejections due to the budget's state, schedule, funds or limits are recorded.
+// Only Reserve rejections due to the budget's state, schedule, funds, limits or coupon codes are recorded.
 func TestRecordedCodes(t *testing.T) {
-	want := map[Code]bool{BudgetFrozenCode: true, BudgetClosedCode: true, BudgetNotStarted: true, BudgetEnded: true, InsufficientBudget: true, LimitReachedCode: true}
+	want := map[Code]bool{BudgetFrozenCode: true, BudgetClosedCode: true, BudgetNotStarted: true, BudgetEnded: true, InsufficientBudget: true, LimitReachedCode: true, CodeRefused: true}
 	for _, row := range Codes() {
 		if row.Recorded != want[row.Code] {
 			t.Errorf("%s recorded: %v", row.Code, row.Recorded)

@@ -107,7 +107,7 @@ type Command struct {
 	// saves a read, and must match the reservation's budget.
 	Budget BudgetID
 	// Amount is in minor units. Zero means the whole hold for Commit, and the whole released or expired amount for
-	// Reclaim. Refund takes an amount, with an ID, only for a partial refund.
+	// Reclaim. Refund ignores it unless it has an ID, which makes the refund partial.
 	Amount   int64
 	Currency string
 	// TTL is the hold duration for Reserve, Hold and Extend, measured from the decision. For Fund it is the lifetime
@@ -118,7 +118,7 @@ type Command struct {
 	Kinds    []string
 	// Terms is set for commands on grants and plans, and for a Fund with absolute times.
 	Terms *Terms
-	// Partial keeps the remainder reserved after a Commit or Settle.
+	// Partial keeps the remainder reserved after a Commit or Settle. It makes a Refund require an ID and an amount.
 	Partial bool
 	// UpTo makes Amount a maximum: Reserve holds as much of it as the budget and its limits allow.
 	UpTo bool
@@ -212,6 +212,9 @@ func (c Command) Normalize() Command {
 	}
 	if c.Op.OnOrder() {
 		c.normalizeCart()
+	}
+	if c.Op == OpRefund && !c.partialRefund() {
+		c.Amount = 0
 	}
 	if c.Op == OpCreate {
 		if c.Buckets == 0 {

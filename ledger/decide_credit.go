@@ -40,7 +40,7 @@ func checkNotCharged(row *Reservation, c *Command) *Rejection {
 }
 
 // partialRefund reports whether the command refunds a given amount of a charge rather than reporting its failure.
-func (c *Command) partialRefund() bool { return c.Op == OpRefund && (c.ID != "" || c.Amount != 0) }
+func (c *Command) partialRefund() bool { return c.Op == OpRefund && (c.ID != "" || c.Partial) }
 
 // checkRefund requires both an ID and an amount for a partial refund.
 func (c *Command) checkRefund() *Rejection {
@@ -57,7 +57,7 @@ func refund(v *View, c *Command, a *Attempt) Decision {
 	switch {
 	case a.State != StateCommitted && a.State != StatePartlyReversed:
 		return illegalState(c, a, "COMMITTED")
-	case c.Amount > amount:
+	case c.partialRefund() && c.Amount > amount:
 		return reject(&Rejection{
 			Code: RefundExceedsCommit, Field: "amount_minor", Value: itoa(c.Amount), Limit: itoa(amount),
 			State: a.State.String(), Attempt: a.Number, Requested: c.Amount, Available: amount, Message: "exceeds the amount charged and not yet refunded",

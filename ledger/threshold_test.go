@@ -38,6 +38,7 @@ func TestChangesAreFields(t *testing.T) {
 	full := &Budget{Limits: []string{"a", "b"}, Policy: Policy{
 		LateCommit: LateCase, Exhaustion: Strict, OnUnavailable: SkipBenefit, OverCommit: OverCommit{Percent: 1, Amount: 2}, ReversalSink: BudgetID{Key: "s"},
 		MaxLifetime: time.Hour, DisplayName: "n", Starts: start, Ends: start.Add(1), AlertSpent: 3, AlertDry: time.Minute, Risk: RiskStrict, Retention: time.Hour, Region: "eu",
+		Overdraft: 4, DebtCap: 5, RefundGrace: time.Second,
 	}}
 	named := map[Changes]string{
 		ChangeLateCommit: "policy.late_commit", ChangeExhaustion: "policy.exhaustion", ChangeOnUnavailable: "policy.on_unavailable",
@@ -45,6 +46,7 @@ func TestChangesAreFields(t *testing.T) {
 		ChangeReversalSink: "policy.reversal_sink", ChangeMaxLifetime: "policy.max_lifetime_ms", ChangeLimits: "limits", ChangeDisplayName: "display_name",
 		ChangeStarts: "start_time", ChangeEnds: "end_time", ChangeAlertSpent: "alert_spent_percent", ChangeAlertDry: "alert_dry_within_ms",
 		ChangeRisk: "policy.risk", ChangeRetention: "policy.retention_ms", ChangeRegion: "policy.region",
+		ChangeOverdraft: "policy.overdraft_minor", ChangeDebtCap: "policy.debt_cap_minor", ChangeRefundGrace: "policy.refund_grace_ms",
 	}
 	if len(named) != len(budgetFields) {
 		t.Fatalf("%d changes for %d fields", len(named), len(budgetFields))

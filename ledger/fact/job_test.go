@@ -116,6 +116,7 @@ func TestEveryCodePassesOrIsFinal(t *testing.T) {
 		ledger.QueueFull, ledger.FactNotFound, ledger.FactIllegalState, ledger.FactLimit,
 		ledger.PaymentNotFound, ledger.PaymentUnknown, ledger.PaymentIllegalState, ledger.PaymentLimit, ledger.RefundExceedsPaid, ledger.ChannelNotFound, ledger.StatementNotFound,
 		ledger.SagaNotFound, ledger.SagaIllegalState, ledger.CaseNotFound, ledger.CaseIllegalState, ledger.LimitNotFound, ledger.LimitInUse, ledger.BadCursor, ledger.EventsTrimmed, ledger.SinkNotFound, ledger.SinkChanged, ledger.SinkLimit, ledger.ParkedNotFound, ledger.NodeNotFound, ledger.RegionNotFound,
+		ledger.CodeRefused, ledger.TooManyGuesses, ledger.CodeNotFound, ledger.CodeExists, ledger.CodeIllegalState, ledger.OutOfStock, ledger.ClaimLimit, ledger.PatternExhausted, ledger.BatchNotFound,
 		ledger.StaleRevision, ledger.Unauthenticated, ledger.PermissionDenied, ledger.ApprovalNotFound, ledger.ApprovalChanged, ledger.ApprovalIllegalState,
 	} {
 		final[c] = true

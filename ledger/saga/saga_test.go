@@ -125,7 +125,7 @@ func TestDefinitionsThatCannotRun(t *testing.T) {
 		{step(`"name":"b","queue":"q","after":["c"]`), "definition.steps[1].after", "does not precede"},
 		{step(`"name":"b"`), "definition.steps[1].command", "exactly one participant"},
 		{step(`"name":"b","queue":"q","url":"https://a.example"`), "definition.steps[1].command", "2 of three"},
-		{step(`"name":"b","command":"fund"`), "definition.steps[1].command", "charge, commit, reserve"},
+		{step(`"name":"b","command":"fund"`), "definition.steps[1].command", "charge, commit, commit_order, hold_order, release_order, reserve"},
 		{step(`"name":"b","command":"commit","confirm":true`), "definition.steps[1].confirm", "is not supported"},
 		{step(`"name":"b","url":"http://a.example"`), "definition.steps[1].url", "insecure"},
 		{step(`"name":"b","queue":"q","with":{"x":"${c.id}"}`), "definition.steps[1].with", "cannot access"},

@@ -79,8 +79,8 @@ func TestLifecycle(t *testing.T) {
 	}
 	for _, c := range rep.Checks {
 		// The other checks are covered by TestAuditCountsWork and the tests of payments, sagas, approvals, grants,
-		// regions and limits.
-		if others := []string{"queue_jobs", "coupon_codes", "wallet_grants", "limit_counts", "payments", "sagas", "approvals", "region_transfers"}; c.Checked == 0 && !slices.Contains(others, c.Name) && !strings.HasPrefix(c.Name, "fact") {
+		// regions, limits, codes and carts.
+		if others := []string{"queue_jobs", "coupon_codes", "orders", "wallet_grants", "limit_counts", "payments", "sagas", "approvals", "region_transfers"}; c.Checked == 0 && !slices.Contains(others, c.Name) && !strings.HasPrefix(c.Name, "fact") {
 			t.Errorf("check %s checked nothing", c.Name)
 		}
 	}

@@ -106,6 +106,7 @@ func walletPreviewOf(tenant string, m *cofferv1.PreviewRequest) (ledger.Command,
 func RefundOf(tenant string, m *cofferv1.RefundRequest) ledger.Command {
 	c := JobCommand(ledger.OpRefund, tenant, m)
 	c.ID, c.Amount = m.GetRefundId(), m.GetAmountMinor()
+	c.Partial = c.Amount != 0 && c.ID == "" // rejected, instead of refunding the whole charge
 	return c
 }
 
