@@ -224,6 +224,10 @@ func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 		out["claims"] = []any{map[string]any{"budget": "B", "customer": "c-1", "idempotency_key": "k"}}
 	case "ImportCodes":
 		out["rows"] = []any{map[string]any{"code": "NEW"}}
+	case "SetPlan", "EndPlan":
+		out["plan"], out["period"] = "pro", "PLAN_PERIOD_MONTH"
+	case "UpdateGrant", "VoidGrant":
+		out["grant"], out["never_expires"] = "Grant", true
 	case "GetSpending":
 		out["period"], out["points"] = "60s", 2
 	case "FindReservations":

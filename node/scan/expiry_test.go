@@ -372,7 +372,7 @@ func TestConfig(t *testing.T) {
 	}
 	cfg := DefaultConfig()
 	cfg.StallAfter = cfg.Interval
-	if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), "stall_after is 1s (allowed: more than interval, 1s)") {
+	if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), "stall_after is 1s (allowed: more than interval (1s))") {
 		t.Errorf("got %v", err)
 	}
 }

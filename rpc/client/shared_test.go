@@ -31,6 +31,9 @@ func TestNoUnreadableStringIsShared(t *testing.T) {
 			f := m.Descriptor().Fields().Get(i)
 			here := path + "." + string(f.Name())
 			switch {
+			case f.IsMap() && f.MapValue().Kind() == protoreflect.MessageKind:
+				spoil(root, m.Mutable(f).Map().Mutable(protoreflect.ValueOfString("k").MapKey()).Message(), here+"[k]")
+				m.Clear(f)
 			case f.IsMap():
 				for k, v := range map[string]string{"\xff": "v", "k": "\xff"} {
 					m.Mutable(f).Map().Set(protoreflect.ValueOfString(k).MapKey(), protoreflect.ValueOfString(v))
