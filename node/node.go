@@ -231,6 +231,7 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 	}
 	exec := p.facts.Wrap(carts)
 	p.record = record.New(p.ledger.Calls, p.ledger.Now, n.log.With().Str("part", "record").Logger())
+	p.record.KeepRefusals(p.ledger)
 	if p.expiry, err = scan.New(n.cfg.Expiry, p.ledger, exec, n.log.With().Str("part", "expiry").Logger()); err != nil {
 		return nil, err
 	}

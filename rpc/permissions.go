@@ -188,6 +188,7 @@ var permissions = map[string]permission{
 	cofferv1connect.LedgerServiceListEntriesProcedure:  {auditorRole, false},
 	cofferv1connect.LedgerServiceReplayProcedure:       {auditorRole, false},
 	cofferv1connect.LedgerServiceExplainOrderProcedure: {readerRoles, false},
+	cofferv1connect.LedgerServiceListRefusalsProcedure: {readerRoles, false},
 	cofferv1connect.LedgerServiceVerifyChainProcedure:  {auditorRole, false},
 	cofferv1connect.LedgerServiceListCasesProcedure:    {reviewerRoles, false},
 	cofferv1connect.LedgerServiceReconcileProcedure:    {operatorOnly, false},

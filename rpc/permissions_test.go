@@ -110,6 +110,7 @@ SinkService ListSkipped auditor
 LedgerService ListEntries auditor
 LedgerService Replay auditor
 LedgerService ExplainOrder service auditor approver proposer
+LedgerService ListRefusals service auditor approver proposer
 LedgerService VerifyChain auditor
 CaseService ListCases auditor approver proposer
 LedgerService ListCases auditor approver proposer

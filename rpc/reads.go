@@ -7,6 +7,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/pause"
+	"github.com/coffer-ledger/coffer/ledger/store/calls"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/convert"
@@ -17,6 +18,8 @@ type ledgerService struct {
 	orders Orders
 	// cases is nil if the node does not store cases.
 	cases Cases
+	// refusals is nil if the node does not log refusals.
+	refusals *calls.Calls
 }
 
 func (s *ledgerService) ListEntries(ctx context.Context, m *cofferv1.ListEntriesRequest) (*cofferv1.ListEntriesResponse, error) {

@@ -22,6 +22,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
+	"github.com/coffer-ledger/coffer/ledger/store/calls"
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
@@ -114,6 +115,8 @@ type Deps struct {
 	// Coupons and CodeChecker serve CouponService. Nil Coupons disables the service.
 	Coupons     *coupons.Store
 	CodeChecker CodeChecker
+	// Refusals serves ListRefusals. If it is nil, the lists are empty.
+	Refusals *calls.Calls
 	// Approvals serves ApprovalService.
 	Approvals Approvals
 	// Reports serves ReportService and, with Tokens, records administrative calls. Nil disables both.
@@ -236,7 +239,7 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 		exec: deps.Executor, reads: deps.Reader,
 		jobs: reservationService{exec: deps.Executor, reads: deps.Reader, metrics: m},
 	})
-	cofferv1connect.RegisterLedgerServiceHandler(s.rpc, &ledgerService{reads: deps.Reader, orders: deps.Orders, cases: deps.Cases})
+	cofferv1connect.RegisterLedgerServiceHandler(s.rpc, &ledgerService{reads: deps.Reader, orders: deps.Orders, cases: deps.Cases, refusals: deps.Refusals})
 	cofferv1connect.RegisterOperatorServiceHandler(s.rpc, &operatorService{maintain: deps.Maintainer, status: deps.Status, cluster: deps.Cluster, snapshot: deps.Snapshot, archive: deps.Archive, regions: deps.Regions})
 	if deps.Limits != nil {
 		cofferv1connect.RegisterLimitServiceHandler(s.rpc, &limitService{deps.Limits, sharing{deps.Sharing}})

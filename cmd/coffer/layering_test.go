@@ -63,7 +63,7 @@ ledger/store: ledger ledger/approval ledger/archive ledger/casefile ledger/coupo
 ledger/store/archiver: ledger ledger/archive ledger/casefile ledger/difference ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/audit ledger/store/db ledger/store/jobs ledger/store/lists ledger/store/outbox ledger/store/schema ledger/store/views ledger/work
 ledger/store/approvals: ledger ledger/approval ledger/casefile ledger/kv ledger/store/cases ledger/store/db ledger/store/schema ledger/work
 ledger/store/audit: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/outbox ledger/store/schema ledger/store/views ledger/work
-ledger/store/calls: ledger ledger/kv ledger/store/db ledger/store/schema
+ledger/store/calls: ledger ledger/kv ledger/money ledger/store/db ledger/store/schema
 ledger/store/cases: ledger ledger/casefile ledger/kv ledger/store/db ledger/store/schema
 ledger/store/cluster: ledger ledger/kv ledger/store/db ledger/store/schema
 ledger/store/coupons: ledger ledger/coupon ledger/kv ledger/store/db ledger/store/limits ledger/store/schema ledger/work
@@ -76,14 +76,14 @@ ledger/store/outbox: ledger ledger/casefile ledger/event ledger/kv ledger/store/
 ledger/store/payments: ledger ledger/approval ledger/casefile ledger/fact ledger/kv ledger/payment ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/facts ledger/store/queues ledger/store/schema ledger/work
 ledger/store/queues: ledger ledger/casefile ledger/fact ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/facts ledger/store/schema ledger/work
 ledger/store/reconciler: ledger ledger/casefile ledger/difference ledger/event ledger/fact ledger/kv ledger/payment ledger/store/cases ledger/store/db ledger/store/outbox ledger/store/schema ledger/store/views
-ledger/store/regions: ledger ledger/casefile ledger/kv ledger/region ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/schema ledger/store/views ledger/work
+ledger/store/regions: ledger ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/schema ledger/store/views ledger/work
 ledger/store/reports: ledger ledger/coupon ledger/kv ledger/report ledger/store/coupons ledger/store/db ledger/store/schema ledger/store/views
 ledger/store/sagas: ledger ledger/casefile ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/queues ledger/store/schema ledger/work
 ledger/store/schema: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/work
 ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/testengine ledger/store ledger/store/...
-ledger/store/views: ledger ledger/approval ledger/archive ledger/casefile ledger/kv ledger/money ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/schema
+ledger/store/views: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/kv ledger/money ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/schema
 ledger/work: ledger
-node: ledger ledger/archive ledger/casefile ledger/kv ledger/region ledger/store/... ledger/work node node/asker node/console node/faults node/regions node/relay node/relay/sink node/sagas rpc rpc/access shard shard/intake shard/orders shard/payments shard/record
+node: ledger ledger/archive ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/... ledger/work node node/asker node/console node/faults node/regions node/relay node/relay/sink node/sagas rpc rpc/access shard shard/intake shard/orders shard/payments shard/record
 node/asker: ledger ledger/payment node/internal/outbound rpc/receiver
 node/console: rpc/tabular ledger/money proto/gen rpc
 node/faults: ledger ledger/event ledger/store/schema node/relay node/relay/sink proto/gen rpc/client rpc/convert
@@ -113,7 +113,7 @@ shard/admission: ledger
 shard/intake: ledger ledger/fact ledger/store/... shard/admission
 shard/orders: ledger
 shard/payments: ledger ledger/approval ledger/fact ledger/payment ledger/store/...
-shard/record: ledger ledger/store/... shard/admission
+shard/record: ledger ledger/coupon ledger/money ledger/store/... shard/admission
 shard/sagas: ledger ledger/money ledger/saga ledger/store/... shard/admission
 `
 

@@ -186,6 +186,11 @@ func (c *Client) ExplainOrder(ctx context.Context, order, benefit string) (*coff
 	return call(ctx, c, kindRead, c.ledger.ExplainOrder, &cofferv1.ExplainOrderRequest{OrderId: order, BenefitKey: benefit})
 }
 
+// ListRefusals returns a customer's latest refused orders, or a budget's refusals by reason.
+func (c *Client) ListRefusals(ctx context.Context, req *cofferv1.ListRefusalsRequest) (*cofferv1.ListRefusalsResponse, error) {
+	return call(ctx, c, kindRead, c.ledger.ListRefusals, req)
+}
+
 // ListReservations returns one page of the reservations of a budget or wallet.
 func (c *Client) ListReservations(ctx context.Context, req *cofferv1.ListReservationsRequest) (*cofferv1.ListReservationsResponse, error) {
 	return call(ctx, c, kindRead, c.reservations.ListReservations, req)

@@ -1,5 +1,5 @@
 // Package record logs duplicate and rejected commands and stores them for order histories (see ledger/store/calls).
-// It imports ledger, ledger/store/calls, schema and shard/admission.
+// It imports ledger, ledger/store, its packages calls and schema, and shard/admission.
 //
 //	DoAll ──▶ next executor ──▶ replies ──▶ caller
 //	                               │
@@ -9,5 +9,8 @@
 // otherwise lack. It skips the first rejection of a reserve, which has a receipt; overload and authorization errors,
 // which are unrelated to the order; and Resolve commands.
 //
-// The buffer is bounded and shared fairly among tenants. Overflow is counted and dropped.
+// Refused orders write no entries, so the order index lacks them. With KeepRefusals, a second buffer lists them by
+// customer and counts them by budget.
+//
+// Each buffer is bounded and shared fairly among tenants. Overflow is dropped.
 package record

@@ -45,6 +45,8 @@ type Record struct {
 	now     func() time.Time
 	log     zerolog.Logger
 	observe func(c *ledger.Command, r *ledger.Reply)
+	// refusals is nil unless KeepRefusals was called.
+	refusals *refusalBuffer
 
 	mu      sync.Mutex
 	pending map[schema.CallKey]*pendingRow
@@ -102,6 +104,9 @@ func (r *Record) record(c *ledger.Command, err error) {
 		return
 	}
 	now := r.now()
+	if r.refusals != nil {
+		r.refusals.record(c, err, now)
+	}
 	row := schema.Calls{
 		CallKey: schema.CallKey{OrderKey: c.Key, Attempt: max(c.Attempt, 1), Op: c.Op, ID: c.ID},
 		Count:   1, First: now, Last: now,
@@ -185,13 +190,18 @@ func (r *Record) take() []schema.Calls {
 func (r *Record) Run(ctx context.Context) error {
 	for more := true; more; {
 		more = pause.For(ctx, interval)
-		r.flush(context.WithoutCancel(ctx))
+		r.Flush(context.WithoutCancel(ctx))
 	}
 	return nil
 }
 
-// flush writes the buffer to the store. Rows that fail are buffered again.
-func (r *Record) flush(ctx context.Context) {
+// Flush writes the buffers to the store. Rows that fail are buffered again.
+func (r *Record) Flush(ctx context.Context) {
+	if r.refusals != nil {
+		if err := r.refusals.flush(ctx); err != nil {
+			r.log.Warn().Err(err).Msg("could not record refused orders; will retry")
+		}
+	}
 	all, done := r.take(), 0
 	for done < len(all) {
 		next := min(done+calls.MaxAdded, len(all))

@@ -101,7 +101,7 @@ func (c *Calls) put(tx kv.Tx, ring *schema.CallRing, prev []byte, delta *schema.
 // Of returns the calls for an order, or for one of its benefits, in no particular order. Very large results are
 // truncated.
 func (c *Calls) Of(ctx context.Context, tenant, order, benefit string) (calls []schema.Calls, err error) {
-	rows, err := c.read(ctx, func(generation uint64) schema.Key {
+	rows, err := c.read(ctx, kv.RangeOptions{Limit: maxRead}, func(generation uint64) schema.Key {
 		k := c.keys.CallsOf(generation, tenant, order)
 		if benefit != "" {
 			k = k.Str(benefit)
@@ -128,7 +128,7 @@ func (c *Calls) Of(ctx context.Context, tenant, order, benefit string) (calls []
 // Orders returns the reservation keys of the calls that match id, which may be a command ID, correlation ID or order
 // ID. The result may contain duplicates and reservations that do not exist.
 func (c *Calls) Orders(ctx context.Context, tenant, id string) (keys []ledger.OrderKey, err error) {
-	rows, err := c.read(ctx, func(generation uint64) schema.Key { return c.keys.CallsWithID(generation, tenant, id) })
+	rows, err := c.read(ctx, kv.RangeOptions{Limit: maxRead}, func(generation uint64) schema.Key { return c.keys.CallsWithID(generation, tenant, id) })
 	if err != nil {
 		return nil, err
 	}
@@ -145,12 +145,12 @@ func (c *Calls) Orders(ctx context.Context, tenant, id string) (keys []ledger.Or
 }
 
 // read returns the rows under a prefix, reading all generations concurrently.
-func (c *Calls) read(ctx context.Context, prefix func(generation uint64) schema.Key) (all []kv.KeyValue, err error) {
+func (c *Calls) read(ctx context.Context, options kv.RangeOptions, prefix func(generation uint64) schema.Key) (all []kv.KeyValue, err error) {
 	err = c.db.Read(ctx, func(r kv.Reader) error {
 		all = nil
 		var generations [schema.CallGenerations]kv.Rows
 		for g := range generations {
-			generations[g] = r.Range(prefix(uint64(g)).All(), kv.RangeOptions{Limit: maxRead})
+			generations[g] = r.Range(prefix(uint64(g)).All(), options)
 		}
 		for _, rows := range generations {
 			page, _, err := rows.Wait()

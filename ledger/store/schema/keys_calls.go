@@ -11,6 +11,8 @@ import (
 //	J                                                                        current generation and its size
 //	J, generation, 0, tenant, order, benefit, attempt, op, id, reason        duplicate or rejected calls
 //	J, generation, 1, tenant, id, order, benefit                             orders by the IDs in their calls
+//	J, generation, 2, tenant, customer, time, order, benefit, funder, key, reason, cause    refused orders (format 3)
+//	J, 8, budget, reason, cause                                              number of refused orders (format 3)
 const TableCalls = "J"
 
 // CallGenerations is the number of generations in the call log. They are numbered from 0.
@@ -18,8 +20,9 @@ const CallGenerations = 8
 
 // Sub-tables of a generation.
 const (
-	callRows = 0
-	callIDs  = 1
+	callRows     = 0
+	callIDs      = 1
+	callRefusals = 2
 )
 
 // CallRing returns the key of the [CallRing] row.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/calls"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -56,6 +57,9 @@ func describeRejection(a *ledger.Attempt, rc *ledger.Receipt, from string) strin
 	o, cur := &rc.Outcome, a.Leg.Currency
 	if rc.Rejection == ledger.InsufficientBudget {
 		return fmt.Sprintf("refused: %s, %s requested from %s %s, %s available", rc.Rejection, formatMoney(rc.Requested, cur), from, o.Bucket.Budget, formatMoney(rc.Available, cur))
+	}
+	if len(rc.Limits) > 0 {
+		return fmt.Sprintf("refused: %s (%s, %s requested from %s %s)", calls.DescribeLimits(rc.Limits), rc.Rejection, formatMoney(a.Leg.Amount, cur), from, o.Bucket.Budget)
 	}
 	return fmt.Sprintf("refused: %s, %s requested from %s %s", rc.Rejection, formatMoney(a.Leg.Amount, cur), from, o.Bucket.Budget)
 }

@@ -103,6 +103,7 @@ func TestLargestPagesAtADistance(t *testing.T) {
 		{"Statement", `"wallet":"w-0","from_time":"1999-01-01T00:00:00Z"`, min(n+1, 1000)},
 		{"ListReservations", `"budget":"b-0"`, n},
 		{"FindReservations", `"id":"campaign"`, n},
+		{"ListRefusals", `"budget":"b-0","customer":"c-1"`, 0},
 		{"ListCodes", `"budget":"b-1"`, n},
 		{"ListCustomerCodes", `"customer":"c-1"`, n},
 		{"ListCodeBatches", ``, n},

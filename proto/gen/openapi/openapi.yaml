@@ -4134,6 +4134,31 @@ components:
             $ref: '#/components/schemas/QueueStats'
           type: array
       type: object
+    ListRefusalsRequest:
+      description: ListRefusalsRequest requires customer, budget or both.
+      properties:
+        budget:
+          description: Returns the counts of this budget or wallet.
+          maxLength: 257
+          type: string
+        customer:
+          description: Returns the refusals of the orders whose "customer" attribute has this value.
+          maxLength: 128
+          type: string
+      type: object
+    ListRefusalsResponse:
+      properties:
+        counts:
+          description: One element for each reason and cause of the budget's refusals, without order_id, benefit_key and text.
+          items:
+            $ref: '#/components/schemas/Refusal'
+          type: array
+        refusals:
+          description: The customer's latest 50 refusals in all budgets, newest first.
+          items:
+            $ref: '#/components/schemas/Refusal'
+          type: array
+      type: object
     ListRegionsRequest:
       type: object
     ListRegionsResponse:
@@ -5311,6 +5336,34 @@ components:
       properties:
         outcome:
           $ref: '#/components/schemas/Outcome'
+      type: object
+    Refusal:
+      description: Refusal is a rejected reserve, hold, charge or cart benefit, or a group of them.
+      properties:
+        benefit_key:
+          type: string
+        budget:
+          description: Empty if the order named no budget and its code was not found.
+          type: string
+        cause:
+          description: The limit's name for LIMIT_REACHED. For CODE_REFUSED, the true reason, such as EXPIRED; do not show it to shoppers.
+          type: string
+        count:
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+        last_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        order_id:
+          type: string
+        reason:
+          description: The reason code, such as LIMIT_REACHED.
+          type: string
+        text:
+          description: An explanation for support staff.
+          type: string
       type: object
     Region:
       description: Region is a remote region, which runs its own cluster.
@@ -9244,6 +9297,30 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: ListEntries
+      tags:
+        - LedgerService
+  /coffer.v1.LedgerService/ListRefusals:
+    post:
+      description: 'ListRefusals returns a customer''s latest refused orders, or counts a budget''s refused orders by reason. Refusals write no entries and come from a best-effort log: those from the last second, a crash or an overload may be missing.'
+      operationId: LedgerListRefusals
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ListRefusalsRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ListRefusalsResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: ListRefusals
       tags:
         - LedgerService
   /coffer.v1.LedgerService/Reconcile:

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
@@ -184,7 +186,17 @@ func ReservationTable(c *cli.Context, list []*cofferv1.Reservation) {
 
 // PrintExplanation prints an order's reservations and timeline.
 func PrintExplanation(c *cli.Context, res *cofferv1.ExplainOrderResponse) {
-	c.Printf("order %s\n\n", res.OrderId)
+	c.Printf("order %s\n", res.OrderId)
+	var attributes []string
+	for _, r := range res.Reservations {
+		for name, value := range r.GetAttributes() {
+			attributes = append(attributes, name+"="+value)
+		}
+	}
+	if slices.Sort(attributes); len(attributes) > 0 {
+		c.Printf("attributes: %s\n", strings.Join(slices.Compact(attributes), ", "))
+	}
+	c.Printf("\n")
 	if len(res.Reservations) > 0 {
 		ReservationTable(c, res.Reservations)
 		c.Printf("\n")

@@ -588,6 +588,220 @@ func (x *ExplainOrderResponse) GetTimeline() []*TimelineEvent {
 	return nil
 }
 
+// ListRefusalsRequest requires customer, budget or both.
+type ListRefusalsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Returns the refusals of the orders whose "customer" attribute has this value.
+	Customer string `protobuf:"bytes,1,opt,name=customer,proto3" json:"customer,omitempty"`
+	// Returns the counts of this budget or wallet.
+	Budget        string `protobuf:"bytes,2,opt,name=budget,proto3" json:"budget,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListRefusalsRequest) Reset() {
+	*x = ListRefusalsRequest{}
+	mi := &file_coffer_v1_ledger_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListRefusalsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListRefusalsRequest) ProtoMessage() {}
+
+func (x *ListRefusalsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_ledger_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListRefusalsRequest.ProtoReflect.Descriptor instead.
+func (*ListRefusalsRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ListRefusalsRequest) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
+func (x *ListRefusalsRequest) GetBudget() string {
+	if x != nil {
+		return x.Budget
+	}
+	return ""
+}
+
+type ListRefusalsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The customer's latest 50 refusals in all budgets, newest first.
+	Refusals []*Refusal `protobuf:"bytes,1,rep,name=refusals,proto3" json:"refusals,omitempty"`
+	// One element for each reason and cause of the budget's refusals, without order_id, benefit_key and text.
+	Counts        []*Refusal `protobuf:"bytes,2,rep,name=counts,proto3" json:"counts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListRefusalsResponse) Reset() {
+	*x = ListRefusalsResponse{}
+	mi := &file_coffer_v1_ledger_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListRefusalsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListRefusalsResponse) ProtoMessage() {}
+
+func (x *ListRefusalsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_ledger_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListRefusalsResponse.ProtoReflect.Descriptor instead.
+func (*ListRefusalsResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ListRefusalsResponse) GetRefusals() []*Refusal {
+	if x != nil {
+		return x.Refusals
+	}
+	return nil
+}
+
+func (x *ListRefusalsResponse) GetCounts() []*Refusal {
+	if x != nil {
+		return x.Counts
+	}
+	return nil
+}
+
+// Refusal is a rejected reserve, hold, charge or cart benefit, or a group of them.
+type Refusal struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The reason code, such as LIMIT_REACHED.
+	Reason string `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The limit's name for LIMIT_REACHED. For CODE_REFUSED, the true reason, such as EXPIRED; do not show it to shoppers.
+	Cause    string                 `protobuf:"bytes,2,opt,name=cause,proto3" json:"cause,omitempty"`
+	Count    uint64                 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
+	LastTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=last_time,json=lastTime,proto3" json:"last_time,omitempty"`
+	// Empty if the order named no budget and its code was not found.
+	Budget     string `protobuf:"bytes,5,opt,name=budget,proto3" json:"budget,omitempty"`
+	OrderId    string `protobuf:"bytes,6,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	BenefitKey string `protobuf:"bytes,7,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
+	// An explanation for support staff.
+	Text          string `protobuf:"bytes,8,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Refusal) Reset() {
+	*x = Refusal{}
+	mi := &file_coffer_v1_ledger_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Refusal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Refusal) ProtoMessage() {}
+
+func (x *Refusal) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_ledger_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
+func (*Refusal) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Refusal) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *Refusal) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *Refusal) GetCount() uint64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *Refusal) GetLastTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.LastTime
+	}
+	return nil
+}
+
+func (x *Refusal) GetBudget() string {
+	if x != nil {
+		return x.Budget
+	}
+	return ""
+}
+
+func (x *Refusal) GetOrderId() string {
+	if x != nil {
+		return x.OrderId
+	}
+	return ""
+}
+
+func (x *Refusal) GetBenefitKey() string {
+	if x != nil {
+		return x.BenefitKey
+	}
+	return ""
+}
+
+func (x *Refusal) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
 type VerifyChainRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Budget        string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
@@ -597,7 +811,7 @@ type VerifyChainRequest struct {
 
 func (x *VerifyChainRequest) Reset() {
 	*x = VerifyChainRequest{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[7]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -609,7 +823,7 @@ func (x *VerifyChainRequest) String() string {
 func (*VerifyChainRequest) ProtoMessage() {}
 
 func (x *VerifyChainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[7]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -622,7 +836,7 @@ func (x *VerifyChainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyChainRequest.ProtoReflect.Descriptor instead.
 func (*VerifyChainRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{7}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *VerifyChainRequest) GetBudget() string {
@@ -649,7 +863,7 @@ type BucketChain struct {
 
 func (x *BucketChain) Reset() {
 	*x = BucketChain{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[8]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -661,7 +875,7 @@ func (x *BucketChain) String() string {
 func (*BucketChain) ProtoMessage() {}
 
 func (x *BucketChain) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[8]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -674,7 +888,7 @@ func (x *BucketChain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketChain.ProtoReflect.Descriptor instead.
 func (*BucketChain) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{8}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *BucketChain) GetBucket() uint32 {
@@ -738,7 +952,7 @@ type VerifyChainResponse struct {
 
 func (x *VerifyChainResponse) Reset() {
 	*x = VerifyChainResponse{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[9]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -750,7 +964,7 @@ func (x *VerifyChainResponse) String() string {
 func (*VerifyChainResponse) ProtoMessage() {}
 
 func (x *VerifyChainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[9]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -763,7 +977,7 @@ func (x *VerifyChainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyChainResponse.ProtoReflect.Descriptor instead.
 func (*VerifyChainResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{9}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *VerifyChainResponse) GetBudget() string {
@@ -804,7 +1018,7 @@ type ReconcileRequest struct {
 
 func (x *ReconcileRequest) Reset() {
 	*x = ReconcileRequest{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[10]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -816,7 +1030,7 @@ func (x *ReconcileRequest) String() string {
 func (*ReconcileRequest) ProtoMessage() {}
 
 func (x *ReconcileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[10]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -829,7 +1043,7 @@ func (x *ReconcileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconcileRequest.ProtoReflect.Descriptor instead.
 func (*ReconcileRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{10}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ReconcileRequest) GetCutoffTime() *timestamppb.Timestamp {
@@ -877,7 +1091,7 @@ type OrderLine struct {
 
 func (x *OrderLine) Reset() {
 	*x = OrderLine{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[11]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -889,7 +1103,7 @@ func (x *OrderLine) String() string {
 func (*OrderLine) ProtoMessage() {}
 
 func (x *OrderLine) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[11]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -902,7 +1116,7 @@ func (x *OrderLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderLine.ProtoReflect.Descriptor instead.
 func (*OrderLine) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{11}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *OrderLine) GetOrderId() string {
@@ -957,7 +1171,7 @@ type OrderBenefit struct {
 
 func (x *OrderBenefit) Reset() {
 	*x = OrderBenefit{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[12]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -969,7 +1183,7 @@ func (x *OrderBenefit) String() string {
 func (*OrderBenefit) ProtoMessage() {}
 
 func (x *OrderBenefit) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[12]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -982,7 +1196,7 @@ func (x *OrderBenefit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderBenefit.ProtoReflect.Descriptor instead.
 func (*OrderBenefit) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{12}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *OrderBenefit) GetBenefitKey() string {
@@ -1019,7 +1233,7 @@ type Difference struct {
 
 func (x *Difference) Reset() {
 	*x = Difference{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[13]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1031,7 +1245,7 @@ func (x *Difference) String() string {
 func (*Difference) ProtoMessage() {}
 
 func (x *Difference) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[13]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1044,7 +1258,7 @@ func (x *Difference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Difference.ProtoReflect.Descriptor instead.
 func (*Difference) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{13}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Difference) GetCaseId() string {
@@ -1113,7 +1327,7 @@ type ReconcileResponse struct {
 
 func (x *ReconcileResponse) Reset() {
 	*x = ReconcileResponse{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[14]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1125,7 +1339,7 @@ func (x *ReconcileResponse) String() string {
 func (*ReconcileResponse) ProtoMessage() {}
 
 func (x *ReconcileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[14]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1138,7 +1352,7 @@ func (x *ReconcileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconcileResponse.ProtoReflect.Descriptor instead.
 func (*ReconcileResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{14}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ReconcileResponse) GetCutoffTime() *timestamppb.Timestamp {
@@ -1234,7 +1448,23 @@ const file_coffer_v1_ledger_proto_rawDesc = "" +
 	"\x14ExplainOrderResponse\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12:\n" +
 	"\freservations\x18\x02 \x03(\v2\x16.coffer.v1.ReservationR\freservations\x124\n" +
-	"\btimeline\x18\x03 \x03(\v2\x18.coffer.v1.TimelineEventR\btimeline\"8\n" +
+	"\btimeline\x18\x03 \x03(\v2\x18.coffer.v1.TimelineEventR\btimeline\"]\n" +
+	"\x13ListRefusalsRequest\x12$\n" +
+	"\bcustomer\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\bcustomer\x12 \n" +
+	"\x06budget\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06budget\"r\n" +
+	"\x14ListRefusalsResponse\x12.\n" +
+	"\brefusals\x18\x01 \x03(\v2\x12.coffer.v1.RefusalR\brefusals\x12*\n" +
+	"\x06counts\x18\x02 \x03(\v2\x12.coffer.v1.RefusalR\x06counts\"\xee\x01\n" +
+	"\aRefusal\x12\x16\n" +
+	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
+	"\x05cause\x18\x02 \x01(\tR\x05cause\x12\x14\n" +
+	"\x05count\x18\x03 \x01(\x04R\x05count\x127\n" +
+	"\tlast_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\blastTime\x12\x16\n" +
+	"\x06budget\x18\x05 \x01(\tR\x06budget\x12\x19\n" +
+	"\border_id\x18\x06 \x01(\tR\aorderId\x12\x1f\n" +
+	"\vbenefit_key\x18\a \x01(\tR\n" +
+	"benefitKey\x12\x12\n" +
+	"\x04text\x18\b \x01(\tR\x04text\"8\n" +
 	"\x12VerifyChainRequest\x12\"\n" +
 	"\x06budget\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\"\xca\x01\n" +
@@ -1295,11 +1525,12 @@ const file_coffer_v1_ledger_proto_rawDesc = "" +
 	"OrderState\x12\x1b\n" +
 	"\x17ORDER_STATE_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10ORDER_STATE_PAID\x10\x01\x12\x19\n" +
-	"\x15ORDER_STATE_CANCELLED\x10\x022\xe7\x03\n" +
+	"\x15ORDER_STATE_CANCELLED\x10\x022\xbd\x04\n" +
 	"\rLedgerService\x12Q\n" +
 	"\vListEntries\x12\x1d.coffer.v1.ListEntriesRequest\x1a\x1e.coffer.v1.ListEntriesResponse\"\x03\x90\x02\x01\x12B\n" +
 	"\x06Replay\x12\x18.coffer.v1.ReplayRequest\x1a\x19.coffer.v1.ReplayResponse\"\x03\x90\x02\x01\x12T\n" +
-	"\fExplainOrder\x12\x1e.coffer.v1.ExplainOrderRequest\x1a\x1f.coffer.v1.ExplainOrderResponse\"\x03\x90\x02\x01\x12Q\n" +
+	"\fExplainOrder\x12\x1e.coffer.v1.ExplainOrderRequest\x1a\x1f.coffer.v1.ExplainOrderResponse\"\x03\x90\x02\x01\x12T\n" +
+	"\fListRefusals\x12\x1e.coffer.v1.ListRefusalsRequest\x1a\x1f.coffer.v1.ListRefusalsResponse\"\x03\x90\x02\x01\x12Q\n" +
 	"\vVerifyChain\x12\x1d.coffer.v1.VerifyChainRequest\x1a\x1e.coffer.v1.VerifyChainResponse\"\x03\x90\x02\x01\x12F\n" +
 	"\tReconcile\x12\x1b.coffer.v1.ReconcileRequest\x1a\x1c.coffer.v1.ReconcileResponse\x12N\n" +
 	"\tListCases\x12\x1b.coffer.v1.ListCasesRequest\x1a\x1c.coffer.v1.ListCasesResponse\"\x06\x88\x02\x01\x90\x02\x01B>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
@@ -1317,7 +1548,7 @@ func file_coffer_v1_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_coffer_v1_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_coffer_v1_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_coffer_v1_ledger_proto_goTypes = []any{
 	(OrderState)(0),               // 0: coffer.v1.OrderState
 	(*ListEntriesRequest)(nil),    // 1: coffer.v1.ListEntriesRequest
@@ -1327,58 +1558,66 @@ var file_coffer_v1_ledger_proto_goTypes = []any{
 	(*ReplayResponse)(nil),        // 5: coffer.v1.ReplayResponse
 	(*ExplainOrderRequest)(nil),   // 6: coffer.v1.ExplainOrderRequest
 	(*ExplainOrderResponse)(nil),  // 7: coffer.v1.ExplainOrderResponse
-	(*VerifyChainRequest)(nil),    // 8: coffer.v1.VerifyChainRequest
-	(*BucketChain)(nil),           // 9: coffer.v1.BucketChain
-	(*VerifyChainResponse)(nil),   // 10: coffer.v1.VerifyChainResponse
-	(*ReconcileRequest)(nil),      // 11: coffer.v1.ReconcileRequest
-	(*OrderLine)(nil),             // 12: coffer.v1.OrderLine
-	(*OrderBenefit)(nil),          // 13: coffer.v1.OrderBenefit
-	(*Difference)(nil),            // 14: coffer.v1.Difference
-	(*ReconcileResponse)(nil),     // 15: coffer.v1.ReconcileResponse
-	(*Entry)(nil),                 // 16: coffer.v1.Entry
-	(*timestamppb.Timestamp)(nil), // 17: google.protobuf.Timestamp
-	(*Balances)(nil),              // 18: coffer.v1.Balances
-	(*Reservation)(nil),           // 19: coffer.v1.Reservation
-	(*TimelineEvent)(nil),         // 20: coffer.v1.TimelineEvent
-	(*durationpb.Duration)(nil),   // 21: google.protobuf.Duration
-	(*ListCasesRequest)(nil),      // 22: coffer.v1.ListCasesRequest
-	(*ListCasesResponse)(nil),     // 23: coffer.v1.ListCasesResponse
+	(*ListRefusalsRequest)(nil),   // 8: coffer.v1.ListRefusalsRequest
+	(*ListRefusalsResponse)(nil),  // 9: coffer.v1.ListRefusalsResponse
+	(*Refusal)(nil),               // 10: coffer.v1.Refusal
+	(*VerifyChainRequest)(nil),    // 11: coffer.v1.VerifyChainRequest
+	(*BucketChain)(nil),           // 12: coffer.v1.BucketChain
+	(*VerifyChainResponse)(nil),   // 13: coffer.v1.VerifyChainResponse
+	(*ReconcileRequest)(nil),      // 14: coffer.v1.ReconcileRequest
+	(*OrderLine)(nil),             // 15: coffer.v1.OrderLine
+	(*OrderBenefit)(nil),          // 16: coffer.v1.OrderBenefit
+	(*Difference)(nil),            // 17: coffer.v1.Difference
+	(*ReconcileResponse)(nil),     // 18: coffer.v1.ReconcileResponse
+	(*Entry)(nil),                 // 19: coffer.v1.Entry
+	(*timestamppb.Timestamp)(nil), // 20: google.protobuf.Timestamp
+	(*Balances)(nil),              // 21: coffer.v1.Balances
+	(*Reservation)(nil),           // 22: coffer.v1.Reservation
+	(*TimelineEvent)(nil),         // 23: coffer.v1.TimelineEvent
+	(*durationpb.Duration)(nil),   // 24: google.protobuf.Duration
+	(*ListCasesRequest)(nil),      // 25: coffer.v1.ListCasesRequest
+	(*ListCasesResponse)(nil),     // 26: coffer.v1.ListCasesResponse
 }
 var file_coffer_v1_ledger_proto_depIdxs = []int32{
-	16, // 0: coffer.v1.ListEntriesResponse.entries:type_name -> coffer.v1.Entry
-	17, // 1: coffer.v1.ReplayRequest.cutoff_time:type_name -> google.protobuf.Timestamp
-	18, // 2: coffer.v1.BucketReplay.replayed:type_name -> coffer.v1.Balances
-	18, // 3: coffer.v1.BucketReplay.stored:type_name -> coffer.v1.Balances
-	17, // 4: coffer.v1.ReplayResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	19, // 0: coffer.v1.ListEntriesResponse.entries:type_name -> coffer.v1.Entry
+	20, // 1: coffer.v1.ReplayRequest.cutoff_time:type_name -> google.protobuf.Timestamp
+	21, // 2: coffer.v1.BucketReplay.replayed:type_name -> coffer.v1.Balances
+	21, // 3: coffer.v1.BucketReplay.stored:type_name -> coffer.v1.Balances
+	20, // 4: coffer.v1.ReplayResponse.cutoff_time:type_name -> google.protobuf.Timestamp
 	4,  // 5: coffer.v1.ReplayResponse.buckets:type_name -> coffer.v1.BucketReplay
-	18, // 6: coffer.v1.ReplayResponse.total:type_name -> coffer.v1.Balances
-	19, // 7: coffer.v1.ExplainOrderResponse.reservations:type_name -> coffer.v1.Reservation
-	20, // 8: coffer.v1.ExplainOrderResponse.timeline:type_name -> coffer.v1.TimelineEvent
-	9,  // 9: coffer.v1.VerifyChainResponse.buckets:type_name -> coffer.v1.BucketChain
-	17, // 10: coffer.v1.ReconcileRequest.cutoff_time:type_name -> google.protobuf.Timestamp
-	21, // 11: coffer.v1.ReconcileRequest.grace:type_name -> google.protobuf.Duration
-	12, // 12: coffer.v1.ReconcileRequest.orders:type_name -> coffer.v1.OrderLine
-	0,  // 13: coffer.v1.OrderLine.state:type_name -> coffer.v1.OrderState
-	13, // 14: coffer.v1.OrderLine.benefits:type_name -> coffer.v1.OrderBenefit
-	17, // 15: coffer.v1.ReconcileResponse.cutoff_time:type_name -> google.protobuf.Timestamp
-	14, // 16: coffer.v1.ReconcileResponse.differences:type_name -> coffer.v1.Difference
-	1,  // 17: coffer.v1.LedgerService.ListEntries:input_type -> coffer.v1.ListEntriesRequest
-	3,  // 18: coffer.v1.LedgerService.Replay:input_type -> coffer.v1.ReplayRequest
-	6,  // 19: coffer.v1.LedgerService.ExplainOrder:input_type -> coffer.v1.ExplainOrderRequest
-	8,  // 20: coffer.v1.LedgerService.VerifyChain:input_type -> coffer.v1.VerifyChainRequest
-	11, // 21: coffer.v1.LedgerService.Reconcile:input_type -> coffer.v1.ReconcileRequest
-	22, // 22: coffer.v1.LedgerService.ListCases:input_type -> coffer.v1.ListCasesRequest
-	2,  // 23: coffer.v1.LedgerService.ListEntries:output_type -> coffer.v1.ListEntriesResponse
-	5,  // 24: coffer.v1.LedgerService.Replay:output_type -> coffer.v1.ReplayResponse
-	7,  // 25: coffer.v1.LedgerService.ExplainOrder:output_type -> coffer.v1.ExplainOrderResponse
-	10, // 26: coffer.v1.LedgerService.VerifyChain:output_type -> coffer.v1.VerifyChainResponse
-	15, // 27: coffer.v1.LedgerService.Reconcile:output_type -> coffer.v1.ReconcileResponse
-	23, // 28: coffer.v1.LedgerService.ListCases:output_type -> coffer.v1.ListCasesResponse
-	23, // [23:29] is the sub-list for method output_type
-	17, // [17:23] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	21, // 6: coffer.v1.ReplayResponse.total:type_name -> coffer.v1.Balances
+	22, // 7: coffer.v1.ExplainOrderResponse.reservations:type_name -> coffer.v1.Reservation
+	23, // 8: coffer.v1.ExplainOrderResponse.timeline:type_name -> coffer.v1.TimelineEvent
+	10, // 9: coffer.v1.ListRefusalsResponse.refusals:type_name -> coffer.v1.Refusal
+	10, // 10: coffer.v1.ListRefusalsResponse.counts:type_name -> coffer.v1.Refusal
+	20, // 11: coffer.v1.Refusal.last_time:type_name -> google.protobuf.Timestamp
+	12, // 12: coffer.v1.VerifyChainResponse.buckets:type_name -> coffer.v1.BucketChain
+	20, // 13: coffer.v1.ReconcileRequest.cutoff_time:type_name -> google.protobuf.Timestamp
+	24, // 14: coffer.v1.ReconcileRequest.grace:type_name -> google.protobuf.Duration
+	15, // 15: coffer.v1.ReconcileRequest.orders:type_name -> coffer.v1.OrderLine
+	0,  // 16: coffer.v1.OrderLine.state:type_name -> coffer.v1.OrderState
+	16, // 17: coffer.v1.OrderLine.benefits:type_name -> coffer.v1.OrderBenefit
+	20, // 18: coffer.v1.ReconcileResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	17, // 19: coffer.v1.ReconcileResponse.differences:type_name -> coffer.v1.Difference
+	1,  // 20: coffer.v1.LedgerService.ListEntries:input_type -> coffer.v1.ListEntriesRequest
+	3,  // 21: coffer.v1.LedgerService.Replay:input_type -> coffer.v1.ReplayRequest
+	6,  // 22: coffer.v1.LedgerService.ExplainOrder:input_type -> coffer.v1.ExplainOrderRequest
+	8,  // 23: coffer.v1.LedgerService.ListRefusals:input_type -> coffer.v1.ListRefusalsRequest
+	11, // 24: coffer.v1.LedgerService.VerifyChain:input_type -> coffer.v1.VerifyChainRequest
+	14, // 25: coffer.v1.LedgerService.Reconcile:input_type -> coffer.v1.ReconcileRequest
+	25, // 26: coffer.v1.LedgerService.ListCases:input_type -> coffer.v1.ListCasesRequest
+	2,  // 27: coffer.v1.LedgerService.ListEntries:output_type -> coffer.v1.ListEntriesResponse
+	5,  // 28: coffer.v1.LedgerService.Replay:output_type -> coffer.v1.ReplayResponse
+	7,  // 29: coffer.v1.LedgerService.ExplainOrder:output_type -> coffer.v1.ExplainOrderResponse
+	9,  // 30: coffer.v1.LedgerService.ListRefusals:output_type -> coffer.v1.ListRefusalsResponse
+	13, // 31: coffer.v1.LedgerService.VerifyChain:output_type -> coffer.v1.VerifyChainResponse
+	18, // 32: coffer.v1.LedgerService.Reconcile:output_type -> coffer.v1.ReconcileResponse
+	26, // 33: coffer.v1.LedgerService.ListCases:output_type -> coffer.v1.ListCasesResponse
+	27, // [27:34] is the sub-list for method output_type
+	20, // [20:27] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_ledger_proto_init() }
@@ -1389,14 +1628,14 @@ func file_coffer_v1_ledger_proto_init() {
 	file_coffer_v1_case_proto_init()
 	file_coffer_v1_types_proto_init()
 	file_coffer_v1_ledger_proto_msgTypes[0].OneofWrappers = []any{}
-	file_coffer_v1_ledger_proto_msgTypes[11].OneofWrappers = []any{}
+	file_coffer_v1_ledger_proto_msgTypes[14].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_ledger_proto_rawDesc), len(file_coffer_v1_ledger_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   15,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -2974,6 +2974,31 @@ class ExplainOrderResponse(TypedDict):
     timeline: List[TimelineEvent]
 
 
+class Refusal(TypedDict):
+    """Refusal is a rejected reserve, hold, charge or cart benefit, or a group of them.
+    """
+    #: The reason code, such as LIMIT_REACHED.
+    reason: str
+    #: The limit's name for LIMIT_REACHED. For CODE_REFUSED, the true reason, such as EXPIRED; do not show it to
+    #: shoppers.
+    cause: str
+    count: int
+    last_time: NotRequired[str]
+    #: Empty if the order named no budget and its code was not found.
+    budget: str
+    order_id: str
+    benefit_key: str
+    #: An explanation for support staff.
+    text: str
+
+
+class ListRefusalsResponse(TypedDict):
+    #: The customer's latest 50 refusals in all budgets, newest first.
+    refusals: List[Refusal]
+    #: One element for each reason and cause of the budget's refusals, without order_id, benefit_key and text.
+    counts: List[Refusal]
+
+
 class BucketChain(TypedDict):
     bucket: int
     unallocated: bool

@@ -51,6 +51,7 @@ READ_ONLY: frozenset[str] = frozenset({
     "LedgerService/ListEntries",
     "LedgerService/Replay",
     "LedgerService/ExplainOrder",
+    "LedgerService/ListRefusals",
     "LedgerService/VerifyChain",
     "LedgerService/ListCases",
     "LimitService/GetLimit",
@@ -2635,6 +2636,25 @@ class LedgerService(Service):
         return self._unary("LedgerService/ExplainOrder", messages.ExplainOrderResponse, {
             "order_id": order_id,
             "benefit_key": benefit_key,
+        })
+
+    def list_refusals(
+        self,
+        *,
+        customer: str | None = None,
+        budget: str | None = None,
+    ) -> messages.ListRefusalsResponse:
+        """ListRefusals returns a customer's latest refused orders, or counts a budget's refused orders by reason.
+        Refusals write no entries and come from a best-effort log: those from the last second, a crash or an
+        overload may be missing.
+
+        customer: Returns the refusals of the orders whose "customer" attribute has this value.
+
+        budget: Returns the counts of this budget or wallet.
+        """
+        return self._unary("LedgerService/ListRefusals", messages.ListRefusalsResponse, {
+            "customer": customer,
+            "budget": budget,
         })
 
     def verify_chain(

@@ -30,6 +30,8 @@ const (
 	LedgerServiceReplayProcedure = "/coffer.v1.LedgerService/Replay"
 	// LedgerServiceExplainOrderProcedure is the procedure name of the LedgerService's ExplainOrder RPC.
 	LedgerServiceExplainOrderProcedure = "/coffer.v1.LedgerService/ExplainOrder"
+	// LedgerServiceListRefusalsProcedure is the procedure name of the LedgerService's ListRefusals RPC.
+	LedgerServiceListRefusalsProcedure = "/coffer.v1.LedgerService/ListRefusals"
 	// LedgerServiceVerifyChainProcedure is the procedure name of the LedgerService's VerifyChain RPC.
 	LedgerServiceVerifyChainProcedure = "/coffer.v1.LedgerService/VerifyChain"
 	// LedgerServiceReconcileProcedure is the procedure name of the LedgerService's Reconcile RPC.
@@ -60,6 +62,14 @@ var (
 			StreamType:       connect.StreamTypeUnary,
 			Schema:           v1.File_coffer_v1_ledger_proto.Services().ByName("LedgerService").Methods().ByName("ExplainOrder"),
 			Procedure:        LedgerServiceExplainOrderProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	ledgerServiceListRefusalsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_coffer_v1_ledger_proto.Services().ByName("LedgerService").Methods().ByName("ListRefusals"),
+			Procedure:        LedgerServiceListRefusalsProcedure,
 			IdempotencyLevel: connect.IdempotencyNoSideEffects,
 		}
 	})
@@ -98,6 +108,9 @@ type LedgerServiceClient interface {
 	// ExplainOrder returns a timeline of an order's state transitions, including duplicate and rejected commands.
 	// Duplicates and rejections from the last second may be missing.
 	ExplainOrder(context.Context, *v1.ExplainOrderRequest) (*v1.ExplainOrderResponse, error)
+	// ListRefusals returns a customer's latest refused orders, or counts a budget's refused orders by reason. Refusals
+	// write no entries and come from a best-effort log: those from the last second, a crash or an overload may be missing.
+	ListRefusals(context.Context, *v1.ListRefusalsRequest) (*v1.ListRefusalsResponse, error)
 	// VerifyChain recomputes the hash chain of every bucket of a budget.
 	VerifyChain(context.Context, *v1.VerifyChainRequest) (*v1.VerifyChainResponse, error)
 	// Reconcile compares a page of orders with their payments and with data from other systems. Repeat the call until
@@ -125,6 +138,9 @@ type LedgerServiceHandler interface {
 	// ExplainOrder returns a timeline of an order's state transitions, including duplicate and rejected commands.
 	// Duplicates and rejections from the last second may be missing.
 	ExplainOrder(context.Context, *v1.ExplainOrderRequest) (*v1.ExplainOrderResponse, error)
+	// ListRefusals returns a customer's latest refused orders, or counts a budget's refused orders by reason. Refusals
+	// write no entries and come from a best-effort log: those from the last second, a crash or an overload may be missing.
+	ListRefusals(context.Context, *v1.ListRefusalsRequest) (*v1.ListRefusalsResponse, error)
 	// VerifyChain recomputes the hash chain of every bucket of a budget.
 	VerifyChain(context.Context, *v1.VerifyChainRequest) (*v1.VerifyChainResponse, error)
 	// Reconcile compares a page of orders with their payments and with data from other systems. Repeat the call until
@@ -144,6 +160,7 @@ func RegisterLedgerServiceHandler(server *connect.Server, svc LedgerServiceHandl
 		connect.Method{Spec: ledgerServiceListEntriesSpec(), Handler: adapter.listEntries},
 		connect.Method{Spec: ledgerServiceReplaySpec(), Handler: adapter.replay},
 		connect.Method{Spec: ledgerServiceExplainOrderSpec(), Handler: adapter.explainOrder},
+		connect.Method{Spec: ledgerServiceListRefusalsSpec(), Handler: adapter.listRefusals},
 		connect.Method{Spec: ledgerServiceVerifyChainSpec(), Handler: adapter.verifyChain},
 		connect.Method{Spec: ledgerServiceReconcileSpec(), Handler: adapter.reconcile},
 		connect.Method{Spec: ledgerServiceListCasesSpec(), Handler: adapter.listCases},
@@ -163,6 +180,10 @@ func (UnimplementedLedgerServiceHandler) Replay(context.Context, *v1.ReplayReque
 
 func (UnimplementedLedgerServiceHandler) ExplainOrder(context.Context, *v1.ExplainOrderRequest) (*v1.ExplainOrderResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.LedgerService.ExplainOrder is not implemented")
+}
+
+func (UnimplementedLedgerServiceHandler) ListRefusals(context.Context, *v1.ListRefusalsRequest) (*v1.ListRefusalsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.LedgerService.ListRefusals is not implemented")
 }
 
 func (UnimplementedLedgerServiceHandler) VerifyChain(context.Context, *v1.VerifyChainRequest) (*v1.VerifyChainResponse, error) {
@@ -200,6 +221,14 @@ func (c *ledgerServiceClient) Replay(ctx context.Context, req *v1.ReplayRequest)
 func (c *ledgerServiceClient) ExplainOrder(ctx context.Context, req *v1.ExplainOrderRequest) (*v1.ExplainOrderResponse, error) {
 	var res v1.ExplainOrderResponse
 	if err := c.client.CallUnary(ctx, ledgerServiceExplainOrderSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *ledgerServiceClient) ListRefusals(ctx context.Context, req *v1.ListRefusalsRequest) (*v1.ListRefusalsResponse, error) {
+	var res v1.ListRefusalsResponse
+	if err := c.client.CallUnary(ctx, ledgerServiceListRefusalsSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -261,6 +290,18 @@ func (h ledgerServiceHandler) explainOrder(ctx context.Context, _ connect.Spec, 
 		return err
 	}
 	res, err := h.svc.ExplainOrder(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h ledgerServiceHandler) listRefusals(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListRefusalsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListRefusals(ctx, &req)
 	if err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/ledger.proto.
  */
 export const file_coffer_v1_ledger: GenFile = /*@__PURE__*/
-  fileDesc("ChZjb2ZmZXIvdjEvbGVkZ2VyLnByb3RvEgljb2ZmZXIudjEiawoSTGlzdEVudHJpZXNSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRITCgZidWNrZXQYAiABKA1IAIgBARIRCglwYWdlX3NpemUYAyABKA0SEgoKcGFnZV90b2tlbhgEIAEoCUIJCgdfYnVja2V0IlEKE0xpc3RFbnRyaWVzUmVzcG9uc2USIQoHZW50cmllcxgBIAMoCzIQLmNvZmZlci52MS5FbnRyeRIXCg9uZXh0X3BhZ2VfdG9rZW4YAiABKAkiUAoNUmVwbGF5UmVxdWVzdBIOCgZidWRnZXQYASABKAkSLwoLY3V0b2ZmX3RpbWUYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIvIBCgxCdWNrZXRSZXBsYXkSDgoGYnVja2V0GAEgASgNEhMKC3VuYWxsb2NhdGVkGAIgASgIEgsKA3NlcRgDIAEoBBIPCgdlbnRyaWVzGAQgASgEEiUKCHJlcGxheWVkGAUgASgLMhMuY29mZmVyLnYxLkJhbGFuY2VzEiMKBnN0b3JlZBgGIAEoCzITLmNvZmZlci52MS5CYWxhbmNlcxIPCgdwcm9ibGVtGAcgASgJEg4KBmJsb2NrcxgIIAEoBBIRCgloZWFkX2hhc2gYCSABKAwSDAoEa2luZBgKIAEoCRIRCglvZmZfbWlub3IYCyABKAMizwEKDlJlcGxheVJlc3BvbnNlEg4KBmJ1ZGdldBgBIAEoCRIQCghjdXJyZW5jeRgCIAEoCRIvCgtjdXRvZmZfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASKAoHYnVja2V0cxgEIAMoCzIXLmNvZmZlci52MS5CdWNrZXRSZXBsYXkSIgoFdG90YWwYBSABKAsyEy5jb2ZmZXIudjEuQmFsYW5jZXMSCgoCb2sYBiABKAgSEAoIc25hcHNob3QYByABKAgiPAoTRXhwbGFpbk9yZGVyUmVxdWVzdBIQCghvcmRlcl9pZBgBIAEoCRITCgtiZW5lZml0X2tleRgCIAEoCSKCAQoURXhwbGFpbk9yZGVyUmVzcG9uc2USEAoIb3JkZXJfaWQYASABKAkSLAoMcmVzZXJ2YXRpb25zGAIgAygLMhYuY29mZmVyLnYxLlJlc2VydmF0aW9uEioKCHRpbWVsaW5lGAMgAygLMhguY29mZmVyLnYxLlRpbWVsaW5lRXZlbnQiJAoSVmVyaWZ5Q2hhaW5SZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCSKIAQoLQnVja2V0Q2hhaW4SDgoGYnVja2V0GAEgASgNEhMKC3VuYWxsb2NhdGVkGAIgASgIEg4KBmJsb2NrcxgDIAEoBBIPCgdlbnRyaWVzGAQgASgEEhEKCWhlYWRfaGFzaBgFIAEoDBIPCgdwcm9ibGVtGAYgASgJEg8KB21pc3NpbmcYByABKAkiWgoTVmVyaWZ5Q2hhaW5SZXNwb25zZRIOCgZidWRnZXQYASABKAkSJwoHYnVja2V0cxgCIAMoCzIWLmNvZmZlci52MS5CdWNrZXRDaGFpbhIKCgJvaxgDIAEoCCKnAQoQUmVjb25jaWxlUmVxdWVzdBIvCgtjdXRvZmZfdGltZRgBIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASKAoFZ3JhY2UYAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SJAoGb3JkZXJzGAMgAygLMhQuY29mZmVyLnYxLk9yZGVyTGluZRISCgpwYWdlX3Rva2VuGAQgASgJItgBCglPcmRlckxpbmUSEAoIb3JkZXJfaWQYASABKAkSJAoFc3RhdGUYAiABKA4yFS5jb2ZmZXIudjEuT3JkZXJTdGF0ZRIQCghjdXJyZW5jeRgDIAEoCRIXCgpwYWlkX21pbm9yGAQgASgDSACIAQESGwoOcmVmdW5kZWRfbWlub3IYBSABKANIAYgBARIpCghiZW5lZml0cxgGIAMoCzIXLmNvZmZlci52MS5PcmRlckJlbmVmaXRCDQoLX3BhaWRfbWlub3JCEQoPX3JlZnVuZGVkX21pbm9yIjkKDE9yZGVyQmVuZWZpdBITCgtiZW5lZml0X2tleRgBIAEoCRIUCgxhbW91bnRfbWlub3IYAiABKAMihwEKCkRpZmZlcmVuY2USDwoHY2FzZV9pZBgBIAEoCRIMCgRraW5kGAIgASgJEhAKCG9yZGVyX2lkGAMgASgJEg4KBmJ1ZGdldBgEIAEoCRIUCgxhbW91bnRfbWlub3IYBSABKAMSEAoIY3VycmVuY3kYBiABKAkSEAoIZXZpZGVuY2UYByABKAkivQEKEVJlY29uY2lsZVJlc3BvbnNlEi8KC2N1dG9mZl90aW1lGAEgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIOCgZvcmRlcnMYAiABKA0SDgoGbW92aW5nGAMgASgNEioKC2RpZmZlcmVuY2VzGAQgAygLMhUuY29mZmVyLnYxLkRpZmZlcmVuY2USFwoPbmV4dF9wYWdlX3Rva2VuGAUgASgJEhIKCnVucmVhZGFibGUYBiADKAkqWgoKT3JkZXJTdGF0ZRIbChdPUkRFUl9TVEFURV9VTlNQRUNJRklFRBAAEhQKEE9SREVSX1NUQVRFX1BBSUQQARIZChVPUkRFUl9TVEFURV9DQU5DRUxMRUQQAjLnAwoNTGVkZ2VyU2VydmljZRJRCgtMaXN0RW50cmllcxIdLmNvZmZlci52MS5MaXN0RW50cmllc1JlcXVlc3QaHi5jb2ZmZXIudjEuTGlzdEVudHJpZXNSZXNwb25zZSIDkAIBEkIKBlJlcGxheRIYLmNvZmZlci52MS5SZXBsYXlSZXF1ZXN0GhkuY29mZmVyLnYxLlJlcGxheVJlc3BvbnNlIgOQAgESVAoMRXhwbGFpbk9yZGVyEh4uY29mZmVyLnYxLkV4cGxhaW5PcmRlclJlcXVlc3QaHy5jb2ZmZXIudjEuRXhwbGFpbk9yZGVyUmVzcG9uc2UiA5ACARJRCgtWZXJpZnlDaGFpbhIdLmNvZmZlci52MS5WZXJpZnlDaGFpblJlcXVlc3QaHi5jb2ZmZXIudjEuVmVyaWZ5Q2hhaW5SZXNwb25zZSIDkAIBEkYKCVJlY29uY2lsZRIbLmNvZmZlci52MS5SZWNvbmNpbGVSZXF1ZXN0GhwuY29mZmVyLnYxLlJlY29uY2lsZVJlc3BvbnNlEk4KCUxpc3RDYXNlcxIbLmNvZmZlci52MS5MaXN0Q2FzZXNSZXF1ZXN0GhwuY29mZmVyLnYxLkxpc3RDYXNlc1Jlc3BvbnNlIgaIAgGQAgFCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM", [file_coffer_v1_case, file_coffer_v1_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("ChZjb2ZmZXIvdjEvbGVkZ2VyLnByb3RvEgljb2ZmZXIudjEiawoSTGlzdEVudHJpZXNSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRITCgZidWNrZXQYAiABKA1IAIgBARIRCglwYWdlX3NpemUYAyABKA0SEgoKcGFnZV90b2tlbhgEIAEoCUIJCgdfYnVja2V0IlEKE0xpc3RFbnRyaWVzUmVzcG9uc2USIQoHZW50cmllcxgBIAMoCzIQLmNvZmZlci52MS5FbnRyeRIXCg9uZXh0X3BhZ2VfdG9rZW4YAiABKAkiUAoNUmVwbGF5UmVxdWVzdBIOCgZidWRnZXQYASABKAkSLwoLY3V0b2ZmX3RpbWUYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIvIBCgxCdWNrZXRSZXBsYXkSDgoGYnVja2V0GAEgASgNEhMKC3VuYWxsb2NhdGVkGAIgASgIEgsKA3NlcRgDIAEoBBIPCgdlbnRyaWVzGAQgASgEEiUKCHJlcGxheWVkGAUgASgLMhMuY29mZmVyLnYxLkJhbGFuY2VzEiMKBnN0b3JlZBgGIAEoCzITLmNvZmZlci52MS5CYWxhbmNlcxIPCgdwcm9ibGVtGAcgASgJEg4KBmJsb2NrcxgIIAEoBBIRCgloZWFkX2hhc2gYCSABKAwSDAoEa2luZBgKIAEoCRIRCglvZmZfbWlub3IYCyABKAMizwEKDlJlcGxheVJlc3BvbnNlEg4KBmJ1ZGdldBgBIAEoCRIQCghjdXJyZW5jeRgCIAEoCRIvCgtjdXRvZmZfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASKAoHYnVja2V0cxgEIAMoCzIXLmNvZmZlci52MS5CdWNrZXRSZXBsYXkSIgoFdG90YWwYBSABKAsyEy5jb2ZmZXIudjEuQmFsYW5jZXMSCgoCb2sYBiABKAgSEAoIc25hcHNob3QYByABKAgiPAoTRXhwbGFpbk9yZGVyUmVxdWVzdBIQCghvcmRlcl9pZBgBIAEoCRITCgtiZW5lZml0X2tleRgCIAEoCSKCAQoURXhwbGFpbk9yZGVyUmVzcG9uc2USEAoIb3JkZXJfaWQYASABKAkSLAoMcmVzZXJ2YXRpb25zGAIgAygLMhYuY29mZmVyLnYxLlJlc2VydmF0aW9uEioKCHRpbWVsaW5lGAMgAygLMhguY29mZmVyLnYxLlRpbWVsaW5lRXZlbnQiNwoTTGlzdFJlZnVzYWxzUmVxdWVzdBIQCghjdXN0b21lchgBIAEoCRIOCgZidWRnZXQYAiABKAkiYAoUTGlzdFJlZnVzYWxzUmVzcG9uc2USJAoIcmVmdXNhbHMYASADKAsyEi5jb2ZmZXIudjEuUmVmdXNhbBIiCgZjb3VudHMYAiADKAsyEi5jb2ZmZXIudjEuUmVmdXNhbCKrAQoHUmVmdXNhbBIOCgZyZWFzb24YASABKAkSDQoFY2F1c2UYAiABKAkSDQoFY291bnQYAyABKAQSLQoJbGFzdF90aW1lGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIOCgZidWRnZXQYBSABKAkSEAoIb3JkZXJfaWQYBiABKAkSEwoLYmVuZWZpdF9rZXkYByABKAkSDAoEdGV4dBgIIAEoCSIkChJWZXJpZnlDaGFpblJlcXVlc3QSDgoGYnVkZ2V0GAEgASgJIogBCgtCdWNrZXRDaGFpbhIOCgZidWNrZXQYASABKA0SEwoLdW5hbGxvY2F0ZWQYAiABKAgSDgoGYmxvY2tzGAMgASgEEg8KB2VudHJpZXMYBCABKAQSEQoJaGVhZF9oYXNoGAUgASgMEg8KB3Byb2JsZW0YBiABKAkSDwoHbWlzc2luZxgHIAEoCSJaChNWZXJpZnlDaGFpblJlc3BvbnNlEg4KBmJ1ZGdldBgBIAEoCRInCgdidWNrZXRzGAIgAygLMhYuY29mZmVyLnYxLkJ1Y2tldENoYWluEgoKAm9rGAMgASgIIqcBChBSZWNvbmNpbGVSZXF1ZXN0Ei8KC2N1dG9mZl90aW1lGAEgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIoCgVncmFjZRgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIkCgZvcmRlcnMYAyADKAsyFC5jb2ZmZXIudjEuT3JkZXJMaW5lEhIKCnBhZ2VfdG9rZW4YBCABKAki2AEKCU9yZGVyTGluZRIQCghvcmRlcl9pZBgBIAEoCRIkCgVzdGF0ZRgCIAEoDjIVLmNvZmZlci52MS5PcmRlclN0YXRlEhAKCGN1cnJlbmN5GAMgASgJEhcKCnBhaWRfbWlub3IYBCABKANIAIgBARIbCg5yZWZ1bmRlZF9taW5vchgFIAEoA0gBiAEBEikKCGJlbmVmaXRzGAYgAygLMhcuY29mZmVyLnYxLk9yZGVyQmVuZWZpdEINCgtfcGFpZF9taW5vckIRCg9fcmVmdW5kZWRfbWlub3IiOQoMT3JkZXJCZW5lZml0EhMKC2JlbmVmaXRfa2V5GAEgASgJEhQKDGFtb3VudF9taW5vchgCIAEoAyKHAQoKRGlmZmVyZW5jZRIPCgdjYXNlX2lkGAEgASgJEgwKBGtpbmQYAiABKAkSEAoIb3JkZXJfaWQYAyABKAkSDgoGYnVkZ2V0GAQgASgJEhQKDGFtb3VudF9taW5vchgFIAEoAxIQCghjdXJyZW5jeRgGIAEoCRIQCghldmlkZW5jZRgHIAEoCSK9AQoRUmVjb25jaWxlUmVzcG9uc2USLwoLY3V0b2ZmX3RpbWUYASABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg4KBm9yZGVycxgCIAEoDRIOCgZtb3ZpbmcYAyABKA0SKgoLZGlmZmVyZW5jZXMYBCADKAsyFS5jb2ZmZXIudjEuRGlmZmVyZW5jZRIXCg9uZXh0X3BhZ2VfdG9rZW4YBSABKAkSEgoKdW5yZWFkYWJsZRgGIAMoCSpaCgpPcmRlclN0YXRlEhsKF09SREVSX1NUQVRFX1VOU1BFQ0lGSUVEEAASFAoQT1JERVJfU1RBVEVfUEFJRBABEhkKFU9SREVSX1NUQVRFX0NBTkNFTExFRBACMr0ECg1MZWRnZXJTZXJ2aWNlElEKC0xpc3RFbnRyaWVzEh0uY29mZmVyLnYxLkxpc3RFbnRyaWVzUmVxdWVzdBoeLmNvZmZlci52MS5MaXN0RW50cmllc1Jlc3BvbnNlIgOQAgESQgoGUmVwbGF5EhguY29mZmVyLnYxLlJlcGxheVJlcXVlc3QaGS5jb2ZmZXIudjEuUmVwbGF5UmVzcG9uc2UiA5ACARJUCgxFeHBsYWluT3JkZXISHi5jb2ZmZXIudjEuRXhwbGFpbk9yZGVyUmVxdWVzdBofLmNvZmZlci52MS5FeHBsYWluT3JkZXJSZXNwb25zZSIDkAIBElQKDExpc3RSZWZ1c2FscxIeLmNvZmZlci52MS5MaXN0UmVmdXNhbHNSZXF1ZXN0Gh8uY29mZmVyLnYxLkxpc3RSZWZ1c2Fsc1Jlc3BvbnNlIgOQAgESUQoLVmVyaWZ5Q2hhaW4SHS5jb2ZmZXIudjEuVmVyaWZ5Q2hhaW5SZXF1ZXN0Gh4uY29mZmVyLnYxLlZlcmlmeUNoYWluUmVzcG9uc2UiA5ACARJGCglSZWNvbmNpbGUSGy5jb2ZmZXIudjEuUmVjb25jaWxlUmVxdWVzdBocLmNvZmZlci52MS5SZWNvbmNpbGVSZXNwb25zZRJOCglMaXN0Q2FzZXMSGy5jb2ZmZXIudjEuTGlzdENhc2VzUmVxdWVzdBocLmNvZmZlci52MS5MaXN0Q2FzZXNSZXNwb25zZSIGiAIBkAIBQj5aPGdpdGh1Yi5jb20vY29mZmVyLWxlZGdlci9jb2ZmZXIvcHJvdG8vZ2VuL2NvZmZlci92MTtjb2ZmZXJ2MWIGcHJvdG8z", [file_coffer_v1_case, file_coffer_v1_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * @generated from message coffer.v1.ListEntriesRequest
@@ -281,6 +281,122 @@ export const ExplainOrderResponseSchema: GenMessage<ExplainOrderResponse> = /*@_
   messageDesc(file_coffer_v1_ledger, 6);
 
 /**
+ * ListRefusalsRequest requires customer, budget or both.
+ *
+ * @generated from message coffer.v1.ListRefusalsRequest
+ */
+export type ListRefusalsRequest = Message<"coffer.v1.ListRefusalsRequest"> & {
+  /**
+   * Returns the refusals of the orders whose "customer" attribute has this value.
+   *
+   * @generated from field: string customer = 1;
+   */
+  customer: string;
+
+  /**
+   * Returns the counts of this budget or wallet.
+   *
+   * @generated from field: string budget = 2;
+   */
+  budget: string;
+};
+
+/**
+ * Describes the message coffer.v1.ListRefusalsRequest.
+ * Use `create(ListRefusalsRequestSchema)` to create a new message.
+ */
+export const ListRefusalsRequestSchema: GenMessage<ListRefusalsRequest> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_ledger, 7);
+
+/**
+ * @generated from message coffer.v1.ListRefusalsResponse
+ */
+export type ListRefusalsResponse = Message<"coffer.v1.ListRefusalsResponse"> & {
+  /**
+   * The customer's latest 50 refusals in all budgets, newest first.
+   *
+   * @generated from field: repeated coffer.v1.Refusal refusals = 1;
+   */
+  refusals: Refusal[];
+
+  /**
+   * One element for each reason and cause of the budget's refusals, without order_id, benefit_key and text.
+   *
+   * @generated from field: repeated coffer.v1.Refusal counts = 2;
+   */
+  counts: Refusal[];
+};
+
+/**
+ * Describes the message coffer.v1.ListRefusalsResponse.
+ * Use `create(ListRefusalsResponseSchema)` to create a new message.
+ */
+export const ListRefusalsResponseSchema: GenMessage<ListRefusalsResponse> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_ledger, 8);
+
+/**
+ * Refusal is a rejected reserve, hold, charge or cart benefit, or a group of them.
+ *
+ * @generated from message coffer.v1.Refusal
+ */
+export type Refusal = Message<"coffer.v1.Refusal"> & {
+  /**
+   * The reason code, such as LIMIT_REACHED.
+   *
+   * @generated from field: string reason = 1;
+   */
+  reason: string;
+
+  /**
+   * The limit's name for LIMIT_REACHED. For CODE_REFUSED, the true reason, such as EXPIRED; do not show it to shoppers.
+   *
+   * @generated from field: string cause = 2;
+   */
+  cause: string;
+
+  /**
+   * @generated from field: uint64 count = 3;
+   */
+  count: bigint;
+
+  /**
+   * @generated from field: google.protobuf.Timestamp last_time = 4;
+   */
+  lastTime?: Timestamp | undefined;
+
+  /**
+   * Empty if the order named no budget and its code was not found.
+   *
+   * @generated from field: string budget = 5;
+   */
+  budget: string;
+
+  /**
+   * @generated from field: string order_id = 6;
+   */
+  orderId: string;
+
+  /**
+   * @generated from field: string benefit_key = 7;
+   */
+  benefitKey: string;
+
+  /**
+   * An explanation for support staff.
+   *
+   * @generated from field: string text = 8;
+   */
+  text: string;
+};
+
+/**
+ * Describes the message coffer.v1.Refusal.
+ * Use `create(RefusalSchema)` to create a new message.
+ */
+export const RefusalSchema: GenMessage<Refusal> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_ledger, 9);
+
+/**
  * @generated from message coffer.v1.VerifyChainRequest
  */
 export type VerifyChainRequest = Message<"coffer.v1.VerifyChainRequest"> & {
@@ -295,7 +411,7 @@ export type VerifyChainRequest = Message<"coffer.v1.VerifyChainRequest"> & {
  * Use `create(VerifyChainRequestSchema)` to create a new message.
  */
 export const VerifyChainRequestSchema: GenMessage<VerifyChainRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 7);
+  messageDesc(file_coffer_v1_ledger, 10);
 
 /**
  * @generated from message coffer.v1.BucketChain
@@ -346,7 +462,7 @@ export type BucketChain = Message<"coffer.v1.BucketChain"> & {
  * Use `create(BucketChainSchema)` to create a new message.
  */
 export const BucketChainSchema: GenMessage<BucketChain> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 8);
+  messageDesc(file_coffer_v1_ledger, 11);
 
 /**
  * @generated from message coffer.v1.VerifyChainResponse
@@ -375,7 +491,7 @@ export type VerifyChainResponse = Message<"coffer.v1.VerifyChainResponse"> & {
  * Use `create(VerifyChainResponseSchema)` to create a new message.
  */
 export const VerifyChainResponseSchema: GenMessage<VerifyChainResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 9);
+  messageDesc(file_coffer_v1_ledger, 12);
 
 /**
  * @generated from message coffer.v1.ReconcileRequest
@@ -415,7 +531,7 @@ export type ReconcileRequest = Message<"coffer.v1.ReconcileRequest"> & {
  * Use `create(ReconcileRequestSchema)` to create a new message.
  */
 export const ReconcileRequestSchema: GenMessage<ReconcileRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 10);
+  messageDesc(file_coffer_v1_ledger, 13);
 
 /**
  * OrderLine is an order as recorded in an order file.
@@ -463,7 +579,7 @@ export type OrderLine = Message<"coffer.v1.OrderLine"> & {
  * Use `create(OrderLineSchema)` to create a new message.
  */
 export const OrderLineSchema: GenMessage<OrderLine> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 11);
+  messageDesc(file_coffer_v1_ledger, 14);
 
 /**
  * @generated from message coffer.v1.OrderBenefit
@@ -485,7 +601,7 @@ export type OrderBenefit = Message<"coffer.v1.OrderBenefit"> & {
  * Use `create(OrderBenefitSchema)` to create a new message.
  */
 export const OrderBenefitSchema: GenMessage<OrderBenefit> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 12);
+  messageDesc(file_coffer_v1_ledger, 15);
 
 /**
  * Difference is a discrepancy between the ledger and other records of an order.
@@ -542,7 +658,7 @@ export type Difference = Message<"coffer.v1.Difference"> & {
  * Use `create(DifferenceSchema)` to create a new message.
  */
 export const DifferenceSchema: GenMessage<Difference> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 13);
+  messageDesc(file_coffer_v1_ledger, 16);
 
 /**
  * @generated from message coffer.v1.ReconcileResponse
@@ -589,7 +705,7 @@ export type ReconcileResponse = Message<"coffer.v1.ReconcileResponse"> & {
  * Use `create(ReconcileResponseSchema)` to create a new message.
  */
 export const ReconcileResponseSchema: GenMessage<ReconcileResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_ledger, 14);
+  messageDesc(file_coffer_v1_ledger, 17);
 
 /**
  * OrderState is the final state of an order according to an order file.
@@ -658,6 +774,17 @@ export const LedgerService: GenService<{
     methodKind: "unary";
     input: typeof ExplainOrderRequestSchema;
     output: typeof ExplainOrderResponseSchema;
+  },
+  /**
+   * ListRefusals returns a customer's latest refused orders, or counts a budget's refused orders by reason. Refusals
+   * write no entries and come from a best-effort log: those from the last second, a crash or an overload may be missing.
+   *
+   * @generated from rpc coffer.v1.LedgerService.ListRefusals
+   */
+  listRefusals: {
+    methodKind: "unary";
+    input: typeof ListRefusalsRequestSchema;
+    output: typeof ListRefusalsResponseSchema;
   },
   /**
    * VerifyChain recomputes the hash chain of every bucket of a budget.

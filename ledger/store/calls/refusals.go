@@ -1,0 +1,146 @@
+package calls
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/money"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// MaxRefusals is the maximum number of refusals that RefusalsOf returns.
+const MaxRefusals = 50
+
+// Refusal is one refusal of a customer's order or, if Customer is empty, a count of a budget's refusals.
+type Refusal struct {
+	schema.RefusalKey
+	// Calls holds the count, the times and the explanation. Its key is unused.
+	Calls schema.Calls
+}
+
+// AddRefusals merges up to MaxAdded refusals into the log. It drops the counts of budgets that do not exist, and
+// everything while the store's format is below 3.
+func (c *Calls) AddRefusals(ctx context.Context, all []Refusal) error {
+	return c.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
+		gate := c.db.Format3(tx)
+		budgets, counts := make([]kv.Value, len(all)), make([]kv.Value, len(all))
+		for i := range all {
+			if r := &all[i]; r.Customer == "" {
+				budgets[i], counts[i] = tx.Snapshot().Get(c.keys.Budget(r.Budget)), tx.Get(c.keys.RefusalCount(&r.RefusalKey))
+			}
+		}
+		if open, err := gate.Wait(); err != nil || !open {
+			return err
+		}
+		ring, err := c.ring(tx)
+		if err != nil {
+			return err
+		}
+		merged := map[schema.RefusalKey]*schema.Calls{} // several codes may belong to one budget
+		for i := range all {
+			r := &all[i]
+			if r.Customer != "" {
+				key, row := c.keys.Refusal(ring.Generation, &r.RefusalKey, r.Calls.First), schema.EncodeCalls(&r.Calls)
+				tx.Set(key, row)
+				ring.Bytes += uint64(len(key) + len(row))
+			} else if merged[r.RefusalKey] == nil {
+				if merged[r.RefusalKey], err = mergeCounts(all, r.RefusalKey, budgets[i], counts[i], a.MayHaveCommitted); err != nil {
+					return err
+				}
+			}
+		}
+		for k, count := range merged {
+			if count != nil {
+				tx.Set(c.keys.RefusalCount(&k), schema.EncodeCalls(count))
+			}
+		}
+		tx.Set(c.keys.CallRing(), schema.EncodeCallRing(ring))
+		return nil
+	})
+}
+
+// mergeCounts returns the stored count for k plus those in all, or nil if k's budget does not exist.
+func mergeCounts(all []Refusal, k schema.RefusalKey, budget, stored kv.Value, isRetry bool) (*schema.Calls, error) {
+	if _, exists, err := budget.Wait(); err != nil || !exists {
+		return nil, err
+	}
+	raw, _, err := stored.Wait()
+	if err != nil {
+		return nil, err
+	}
+	count, err := schema.DecodeCalls(schema.CallKey{}, raw)
+	if err != nil { // absent or corrupt
+		count = schema.Calls{}
+	}
+	var delta schema.Calls
+	for i := range all {
+		if all[i].RefusalKey == k {
+			delta.Join(&all[i].Calls)
+		}
+	}
+	if !isRetry || !count.Last.Equal(delta.Last) { // otherwise an earlier attempt of this transaction committed
+		count.Join(&delta)
+	}
+	return &count, nil
+}
+
+// RefusalsOf returns a customer's latest refusals, newest first.
+func (c *Calls) RefusalsOf(ctx context.Context, tenant, customer string) ([]Refusal, error) {
+	newest := kv.RangeOptions{Limit: MaxRefusals, Reverse: true}
+	rows, err := c.read(ctx, newest, func(generation uint64) schema.Key { return c.keys.RefusalsOf(generation, tenant, customer) })
+	all := decodeRefusals(rows, c.keys.ReadRefusal)
+	slices.SortStableFunc(all, func(a, b Refusal) int { return b.Calls.First.Compare(a.Calls.First) })
+	return all[:min(len(all), MaxRefusals)], err
+}
+
+// RefusalCounts returns the number of a budget's refusals for each reason and cause.
+func (c *Calls) RefusalCounts(ctx context.Context, b ledger.BudgetID) (counts []Refusal, err error) {
+	err = c.db.Read(ctx, func(r kv.Reader) error {
+		rows, _, err := r.Range(c.keys.RefusalCounts(b).All(), kv.RangeOptions{Limit: maxRead}).Wait()
+		counts = decodeRefusals(rows, c.keys.ReadRefusalCount)
+		return err
+	})
+	return counts, err
+}
+
+// decodeRefusals decodes rows and skips the unreadable ones.
+func decodeRefusals(rows []kv.KeyValue, readKey func([]byte) (schema.RefusalKey, error)) (all []Refusal) {
+	for _, row := range rows {
+		k, keyErr := readKey(row.Key)
+		record, valueErr := schema.DecodeCalls(schema.CallKey{}, row.Value)
+		if keyErr == nil && valueErr == nil {
+			all = append(all, Refusal{k, record})
+		}
+	}
+	return all
+}
+
+// DescribeLimits says which limits refused an order, what was used and when they reset, as in "customer c-1 has used
+// 1 of 1 allowed by limit once, which never resets".
+func DescribeLimits(reached []ledger.LimitReached) string {
+	sentences := make([]string, len(reached))
+	for i, r := range reached {
+		who := "all orders together have"
+		if len(r.Subject) > 0 {
+			labels := make([]string, len(r.Subject))
+			for j, a := range r.Subject {
+				labels[j] = a.Name + " " + a.Value
+			}
+			who = strings.Join(labels, ", ") + " has"
+		}
+		used := fmt.Sprintf("%d of %d", r.Max-r.Left, r.Max)
+		if r.Currency != "" {
+			used = money.Major(r.Max-r.Left, r.Currency) + " of " + money.Text(r.Max, r.Currency)
+		}
+		resets := "never resets"
+		if !r.Renews.IsZero() {
+			resets = "resets at " + r.Renews.UTC().Format("2006-01-02 15:04:05 UTC")
+		}
+		sentences[i] = fmt.Sprintf("%s used %s allowed by limit %s, which %s", who, used, r.Limit, resets)
+	}
+	return strings.Join(sentences, "; ")
+}

@@ -1,0 +1,172 @@
+package record
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/money"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/calls"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/shard/admission"
+)
+
+const (
+	// maxRefusals is the maximum number of buffered counts, and of buffered refusals of customers.
+	maxRefusals = 1024
+	// maxExplanation is the maximum stored length of a refusal's explanation, in bytes.
+	maxExplanation = 500
+)
+
+// refusalKey identifies a buffered refusal. code is set if it implies the budget, which is looked up at the flush.
+type refusalKey struct {
+	schema.RefusalKey
+	code string
+}
+
+// pendingRefusal is a buffered refusal and its admission slot.
+type pendingRefusal struct {
+	schema.Calls
+	share *admission.Share
+}
+
+// refusalBuffer holds refusals until the next flush. Counts and customers have separate bounds, so that a sold-out
+// sale with many customers does not crowd out the counts.
+type refusalBuffer struct {
+	store *store.Store
+
+	mu                sync.Mutex
+	pending           map[refusalKey]*pendingRefusal
+	counts, customers *admission.Limit
+}
+
+// KeepRefusals makes r also store refused orders by customer and count them by budget. It must be called before the
+// first command.
+func (r *Record) KeepRefusals(st *store.Store) {
+	bound := admission.Config{Name: "recorded", Things: "refusals", Slots: maxRefusals}
+	r.refusals = &refusalBuffer{store: st, pending: map[refusalKey]*pendingRefusal{}, counts: admission.New(bound), customers: admission.New(bound)}
+}
+
+// record buffers the refusals in the first reply to a reserve, hold, charge or cart.
+func (b *refusalBuffer) record(c *ledger.Command, err error, now time.Time) {
+	var rej *ledger.Rejection
+	if !c.Op.Opens() && c.Op != ledger.OpHoldOrder || !errors.As(err, &rej) || rej.Replayed {
+		return
+	}
+	if c.Cart == nil {
+		b.recordBenefit(c, rej, now)
+		return
+	}
+	for _, refusal := range rej.Refusals {
+		if i := slices.IndexFunc(c.Cart.Benefits, func(cb ledger.CartBenefit) bool { return cb.Key == refusal.Benefit }); i >= 0 {
+			b.recordBenefit(new(c.Cart.Benefits[i].Reserve(c)), refusal.Rejection, now)
+		}
+	}
+}
+
+func (b *refusalBuffer) recordBenefit(c *ledger.Command, rej *ledger.Rejection, now time.Time) {
+	if !rej.Code.Info().Recorded && rej.Code != ledger.TooManyGuesses { // the caller's fault or the server's
+		return
+	}
+	k := refusalKey{RefusalKey: schema.RefusalKey{Budget: c.Budget, Reason: rej.Code, Cause: string(rej.CodeReason)}}
+	if k.Budget.Tenant = c.Key.Tenant; len(rej.Limits) > 0 {
+		k.Cause = rej.Limits[0].Limit
+	}
+	if c.Budget.IsZero() && rej.CodeReason != ledger.CodeUnknown && rej.Code != ledger.TooManyGuesses {
+		k.code = c.Code
+	}
+	if !c.Budget.IsZero() || k.code != "" {
+		b.add(k, &schema.Calls{Count: 1, First: now, Last: now})
+	}
+	if k.Customer = ledger.AttributeValue(c.Attributes, ledger.CustomerAttribute); k.Customer != "" {
+		k.Order, k.Benefit = c.Key.Order, c.Key.Benefit
+		b.add(k, &schema.Calls{Count: 1, First: now, Last: now, Detail: ledger.Cut(explainRefusal(c, rej), maxExplanation)})
+	}
+}
+
+// explainRefusal returns a sentence for support staff.
+func explainRefusal(c *ledger.Command, rej *ledger.Rejection) string {
+	switch {
+	case len(rej.Limits) > 0:
+		return calls.DescribeLimits(rej.Limits)
+	case rej.CodeReason != "":
+		return rej.CodeReason.Describe(coupon.Mask(c.Code))
+	case rej.Code == ledger.InsufficientBudget:
+		return fmt.Sprintf("%s was requested, but only %s was available", money.Text(rej.Requested, c.Currency), money.Text(rej.Available, c.Currency))
+	}
+	return money.Reword(rej.InWords(), c.Currency)
+}
+
+func (b *refusalBuffer) bound(k *refusalKey) *admission.Limit {
+	if k.Customer == "" {
+		return b.counts
+	}
+	return b.customers
+}
+
+// add buffers a refusal, or drops it if the tenant's share of the buffer is full.
+func (b *refusalBuffer) add(k refusalKey, c *schema.Calls) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	p := b.pending[k]
+	if p == nil {
+		share, full := b.bound(&k).Take(k.Budget.Tenant, 1)
+		if full != nil {
+			return
+		}
+		p = &pendingRefusal{share: share}
+		b.pending[k] = p
+	}
+	p.Join(c)
+}
+
+// take empties the buffer.
+func (b *refusalBuffer) take() (keys []refusalKey, rows []calls.Refusal) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for k, p := range b.pending {
+		keys, rows = append(keys, k), append(rows, calls.Refusal{RefusalKey: k.RefusalKey, Calls: p.Calls})
+		b.bound(&k).Give(p.share, 1)
+	}
+	clear(b.pending)
+	return keys, rows
+}
+
+// flush writes the buffer to the store. Rows that fail are buffered again.
+func (b *refusalBuffer) flush(ctx context.Context) error {
+	keys, rows := b.take()
+	b.resolveBudgets(ctx, keys, rows)
+	for done := 0; done < len(rows); done += calls.MaxAdded {
+		if err := b.store.Calls.AddRefusals(ctx, rows[done:min(done+calls.MaxAdded, len(rows))]); err != nil {
+			for i := done; i < len(rows); i++ {
+				b.add(keys[i], &rows[i].Calls)
+			}
+			return err
+		}
+	}
+	return nil
+}
+
+// resolveBudgets fills in the budgets that the codes of keys imply. A code that cannot be read leaves its budget empty.
+func (b *refusalBuffer) resolveBudgets(ctx context.Context, keys []refusalKey, rows []calls.Refusal) {
+	var lookups []*ledger.Command
+	var at []int
+	for i, k := range keys {
+		c := &ledger.Command{Op: ledger.OpReserve, Key: ledger.OrderKey{Tenant: k.Budget.Tenant}, Code: k.code}
+		if k.code != "" && b.store.IdentifyCode(ctx, c) == nil {
+			lookups, at = append(lookups, c), append(at, i)
+		}
+	}
+	b.store.CodeBudgets(ctx, lookups)
+	for i, c := range lookups {
+		if !c.Budget.IsZero() {
+			rows[at[i]].Budget = c.Budget
+		}
+	}
+}
