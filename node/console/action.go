@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -28,53 +29,75 @@ type action struct {
 
 // actions holds all actions by path.
 var actions = map[string]action{
-	"fund":     {cofferv1connect.BudgetServiceFundBudgetProcedure, (*visit).confirmFund, (*visit).fund, "The money was added."},
-	"freeze":   {cofferv1connect.BudgetServiceFreezeBudgetProcedure, (*visit).confirmFreeze, (*visit).freeze, "The budget is frozen."},
-	"unfreeze": {cofferv1connect.BudgetServiceUnfreezeBudgetProcedure, (*visit).confirmUnfreeze, (*visit).unfreeze, "The budget is open again."},
-	"update":   {cofferv1connect.BudgetServiceUpdateBudgetProcedure, (*visit).confirmUpdate, (*visit).update, "The budget has changed."},
-	"reshard":  {cofferv1connect.BudgetServiceReshardBudgetProcedure, (*visit).confirmReshard, (*visit).reshard, "The budget has its new buckets."},
+	"create-campaign": {cofferv1connect.BudgetServiceCreateBudgetProcedure, (*visit).confirmCampaign, (*visit).launchCampaign, "The campaign was launched."},
+	"create-wallet":   {cofferv1connect.CreditServiceCreateWalletProcedure, (*visit).confirmCreateWallet, (*visit).createWallet, "The wallet was created."},
+
+	"create-limit": {cofferv1connect.LimitServiceCreateLimitProcedure, (*visit).confirmCreateLimit, (*visit).createLimit, "The limit was created. Attach it from a campaign's page."},
+	"change-limit": {cofferv1connect.LimitServiceUpdateLimitProcedure, (*visit).confirmChangeLimit, (*visit).changeLimit, "The maximum was changed."},
+	"pause-limit":  {cofferv1connect.LimitServiceUpdateLimitProcedure, (*visit).confirmPauseLimit, (*visit).pauseLimit, "The limit is paused."},
+	"resume-limit": {cofferv1connect.LimitServiceUpdateLimitProcedure, (*visit).confirmResumeLimit, (*visit).resumeLimit, "The limit applies again."},
+	"extra-use":    {cofferv1connect.LimitServiceUpdateLimitProcedure, (*visit).confirmExtraUse, (*visit).extraUse, "The customer has one more use, and can check out again."},
+	"attach-limit": {cofferv1connect.BudgetServiceUpdateBudgetProcedure, (*visit).confirmAttachLimit, (*visit).attachLimit, "The limit was attached."},
+	"detach-limit": {cofferv1connect.BudgetServiceUpdateBudgetProcedure, (*visit).confirmDetachLimit, (*visit).detachLimit, "The limit was detached."},
+
+	// Services may call CreateCode, but only for gift cards, so issue-code needs the permission of GenerateCodes.
+	"add-codes":   {cofferv1connect.CouponServiceGenerateCodesProcedure, (*visit).confirmAddCodes, (*visit).addCodes, "The codes were added."},
+	"issue-code":  {cofferv1connect.CouponServiceGenerateCodesProcedure, (*visit).confirmIssueCode, (*visit).issueCode, "The code was issued. It is listed under Coupons."},
+	"revoke-code": {cofferv1connect.CouponServiceRevokeCodeProcedure, (*visit).confirmRevokeCode, (*visit).revokeCode, "The code was revoked."},
+
+	"close":    {cofferv1connect.BudgetServiceCloseBudgetProcedure, (*visit).confirmClose, (*visit).closeBudget, "The campaign is closed."},
+	"defund":   {cofferv1connect.BudgetServiceDefundBudgetProcedure, (*visit).confirmDefund, (*visit).defund, "The funds were withdrawn."},
+	"fund":     {cofferv1connect.BudgetServiceFundBudgetProcedure, (*visit).confirmFund, (*visit).fund, "The funds were added."},
+	"freeze":   {cofferv1connect.BudgetServiceFreezeBudgetProcedure, (*visit).confirmFreeze, (*visit).freeze, "The campaign is frozen."},
+	"unfreeze": {cofferv1connect.BudgetServiceUnfreezeBudgetProcedure, (*visit).confirmUnfreeze, (*visit).unfreeze, "The campaign is open again."},
+	"update":   {cofferv1connect.BudgetServiceUpdateBudgetProcedure, (*visit).confirmUpdate, (*visit).update, "The changes were saved."},
+	"reshard":  {cofferv1connect.BudgetServiceReshardBudgetProcedure, (*visit).confirmReshard, (*visit).reshard, "The budget was resharded."},
 	"grant":    {cofferv1connect.CreditServiceGrantProcedure, (*visit).confirmGrant, (*visit).grant, "The credits were granted."},
 
-	"refund":  {cofferv1connect.ReservationServiceRefundProcedure, (*visit).confirmRefund, (*visit).refund, "The refund was made."},
-	"release": {cofferv1connect.ReservationServiceReleaseProcedure, (*visit).confirmRelease, (*visit).release, "The hold was given back."},
-	"reclaim": {cofferv1connect.ReservationServiceReclaimProcedure, (*visit).confirmReclaim, (*visit).reclaim, "The money was taken again, and is spent."},
-	"resolve": {cofferv1connect.ReservationServiceResolveProcedure, (*visit).confirmResolve, (*visit).resolve, "The command is settled: it happened before, or it never will."},
+	"refund":  {cofferv1connect.ReservationServiceRefundProcedure, (*visit).confirmRefund, (*visit).refund, "The amount was refunded."},
+	"release": {cofferv1connect.ReservationServiceReleaseProcedure, (*visit).confirmRelease, (*visit).release, "The hold was released."},
+	"reclaim": {cofferv1connect.ReservationServiceReclaimProcedure, (*visit).confirmReclaim, (*visit).reclaim, "The funds were reclaimed and spent."},
+	"resolve": {cofferv1connect.ReservationServiceResolveProcedure, (*visit).confirmResolve, (*visit).resolve, "The request is resolved: it either took effect earlier or is now void."},
 
-	"refund-job":  {cofferv1connect.CreditServiceRefundProcedure, (*visit).confirmRefundJob, (*visit).refundJob, "The job was refunded."},
-	"reclaim-job": {cofferv1connect.CreditServiceReclaimProcedure, (*visit).confirmReclaimJob, (*visit).reclaimJob, "The job is charged again."},
-	"release-job": {cofferv1connect.CreditServiceReleaseHoldProcedure, (*visit).confirmReleaseJob, (*visit).releaseJob, "The hold was given back."},
+	"refund-job":  {cofferv1connect.CreditServiceRefundProcedure, (*visit).confirmRefundJob, (*visit).refundJob, "The charge was refunded."},
+	"reclaim-job": {cofferv1connect.CreditServiceReclaimProcedure, (*visit).confirmReclaimJob, (*visit).reclaimJob, "The amount was charged again."},
+	"release-job": {cofferv1connect.CreditServiceReleaseHoldProcedure, (*visit).confirmReleaseJob, (*visit).releaseJob, "The hold was released."},
 
 	"settle-payment": {cofferv1connect.PaymentServiceSettlePaymentProcedure, (*visit).confirmSettlePayment, (*visit).settlePayment, "The payment is settled."},
 
-	"repair-case":  {cofferv1connect.ReservationServiceExecuteProcedure, (*visit).confirmRepairCase, (*visit).repairCase, "The entry is written. The case closes by itself once what it is about has gone."},
+	"repair-case":  {cofferv1connect.ReservationServiceExecuteProcedure, (*visit).confirmRepairCase, (*visit).repairCase, "The repair was recorded. The case closes once the discrepancy is gone."},
 	"close-case":   {cofferv1connect.CaseServiceCloseCaseProcedure, (*visit).confirmCloseCase, (*visit).closeCase, "The case is closed."},
 	"restore":      {cofferv1connect.CaseServiceRestoreEventsProcedure, (*visit).confirmRestoreEvents, (*visit).restoreEvents, "The events were restored."},
-	"retry-fact":   {cofferv1connect.FactServiceRetryFactProcedure, (*visit).confirmRetryFact, (*visit).retryFact, "The message was looked at again."},
-	"resolve-fact": {cofferv1connect.FactServiceResolveFactProcedure, (*visit).confirmResolveFact, (*visit).resolveFact, "The message is settled."},
+	"retry-fact":   {cofferv1connect.FactServiceRetryFactProcedure, (*visit).confirmRetryFact, (*visit).retryFact, "The message was processed again."},
+	"resolve-fact": {cofferv1connect.FactServiceResolveFactProcedure, (*visit).confirmResolveFact, (*visit).resolveFact, "The message is resolved."},
 
-	"pause":  {cofferv1connect.SinkServicePauseSinkProcedure, (*visit).confirmPause, (*visit).pause, "Deliveries have stopped. What is not delivered is kept."},
-	"resume": {cofferv1connect.SinkServiceResumeSinkProcedure, (*visit).confirmResume, (*visit).resume, "Deliveries go on."},
-	"rewind": {cofferv1connect.SinkServiceRewindSinkProcedure, (*visit).confirmRewind, (*visit).rewind, "The sink goes on from there."},
+	"close-cases":  {cofferv1connect.CaseServiceCloseCaseProcedure, closeCases.confirm, closeCases.do, "The cases are closed."},
+	"repair-cases": {cofferv1connect.ReservationServiceExecuteProcedure, repairCases.confirm, repairCases.do, "The repairs were recorded. Each case closes once its discrepancy is gone."},
+	"retry-facts":  {cofferv1connect.FactServiceRetryFactProcedure, retryFacts.confirm, retryFacts.do, "The messages were processed again."},
+
+	"pause":  {cofferv1connect.SinkServicePauseSinkProcedure, (*visit).confirmPause, (*visit).pause, "Deliveries are paused. Undelivered events are kept."},
+	"resume": {cofferv1connect.SinkServiceResumeSinkProcedure, (*visit).confirmResume, (*visit).resume, "Deliveries have resumed."},
+	"rewind": {cofferv1connect.SinkServiceRewindSinkProcedure, (*visit).confirmRewind, (*visit).rewind, "The sink was rewound."},
 	"retry":  {cofferv1connect.SinkServiceRetryParkedProcedure, (*visit).confirmRetry, (*visit).retry, "The events are being redelivered."},
 	"skip":   {cofferv1connect.SinkServiceSkipParkedProcedure, (*visit).confirmSkip, (*visit).skip, "The event was skipped."},
 
-	"replay":  {cofferv1connect.QueueServiceReplayDeadLetterProcedure, (*visit).confirmReplay, (*visit).replay, "The job is ready again."},
-	"discard": {cofferv1connect.QueueServiceDiscardDeadLetterProcedure, (*visit).confirmDiscard, (*visit).discard, "The job was given up."},
+	"replay":  {cofferv1connect.QueueServiceReplayDeadLetterProcedure, (*visit).confirmReplay, (*visit).replay, "The task was requeued."},
+	"discard": {cofferv1connect.QueueServiceDiscardDeadLetterProcedure, (*visit).confirmDiscard, (*visit).discard, "The task was discarded."},
 
-	"retry-saga":      {cofferv1connect.SagaServiceRetrySagaProcedure, (*visit).confirmRetrySaga, (*visit).retrySaga, "The saga is tried again."},
+	"retry-saga":      {cofferv1connect.SagaServiceRetrySagaProcedure, (*visit).confirmRetrySaga, (*visit).retrySaga, "The saga is being retried."},
 	"compensate-saga": {cofferv1connect.SagaServiceCompensateSagaProcedure, (*visit).confirmCompensateSaga, (*visit).compensateSaga, "The saga is being rolled back."},
 	"stop-saga":       {cofferv1connect.SagaServiceStopSagaProcedure, (*visit).confirmStopSaga, (*visit).stopSaga, "The saga has stopped."},
-	"resume-saga":     {cofferv1connect.SagaServiceResumeSagaProcedure, (*visit).confirmResumeSaga, (*visit).resumeSaga, "The saga goes on."},
+	"resume-saga":     {cofferv1connect.SagaServiceResumeSagaProcedure, (*visit).confirmResumeSaga, (*visit).resumeSaga, "The saga has resumed."},
 	"settle-saga":     {cofferv1connect.SagaServiceSettleSagaStepProcedure, (*visit).confirmSettleSaga, (*visit).settleSaga, "The step is settled."},
 
-	"approve": {cofferv1connect.ApprovalServiceApproveProcedure, (*visit).confirmApprove, (*visit).approve, "You have approved it."},
-	"reject":  {cofferv1connect.ApprovalServiceRejectProcedure, (*visit).confirmReject, (*visit).reject, "You have rejected it."},
+	"approve": {cofferv1connect.ApprovalServiceApproveProcedure, (*visit).confirmApprove, (*visit).approve, "You approved the request."},
+	"reject":  {cofferv1connect.ApprovalServiceRejectProcedure, (*visit).confirmReject, (*visit).reject, "You rejected the request."},
 
-	"drain":          {cofferv1connect.OperatorServiceDrainNodeProcedure, (*visit).confirmDrain, (*visit).drain, "The node gives its buckets to the others."},
+	"drain":          {cofferv1connect.OperatorServiceDrainNodeProcedure, (*visit).confirmDrain, (*visit).drain, "The node is handing over its buckets."},
 	"undrain":        {cofferv1connect.OperatorServiceDrainNodeProcedure, (*visit).confirmUndrain, (*visit).undrain, "The node accepts buckets again."},
-	"drain-region":   {cofferv1connect.OperatorServiceDrainRegionProcedure, (*visit).confirmDrainRegion, (*visit).drainRegion, "The region gets no more money."},
-	"undrain-region": {cofferv1connect.OperatorServiceDrainRegionProcedure, (*visit).confirmUndrainRegion, (*visit).undrainRegion, "The region may have money again."},
-	"live":           {cofferv1connect.OperatorServiceGoLiveProcedure, (*visit).confirmLive, (*visit).live, "The store is the live one. What waits is sent now."},
+	"drain-region":   {cofferv1connect.OperatorServiceDrainRegionProcedure, (*visit).confirmDrainRegion, (*visit).drainRegion, "The region is being drained."},
+	"undrain-region": {cofferv1connect.OperatorServiceDrainRegionProcedure, (*visit).confirmUndrainRegion, (*visit).undrainRegion, "The region receives funds again."},
+	"live":           {cofferv1connect.OperatorServiceGoLiveProcedure, (*visit).confirmLive, (*visit).live, "The store is live. Pending messages are being sent."},
 }
 
 // confirmation is the page that previews an action and holds its form.
@@ -82,11 +105,16 @@ type confirmation struct {
 	Title, Area, Text string
 	// Changes lists the values that the command would change.
 	Changes []change
+	// Summary describes what the action would create or affect. It replaces the display of hidden fields.
+	Summary []term
 	// Events describes the events that the command would emit.
 	Events string
 	Fields []field
 	// Check is true if submitting the form shows a preview instead of performing the action.
-	Check  bool
+	Check bool
+	// Editable is true if the page is a preview, which links back to the form.
+	Editable bool
+	// Button is the label of the submit button. If it is empty, the action is not available.
 	Button string
 	Danger bool
 	// Back is the URL of the cancel link.
@@ -103,17 +131,26 @@ type change struct{ Name, Now, After string }
 // field is a form input. A Hidden field carries a value from an earlier step.
 type field struct {
 	Name, Label, Hint, Value string
-	Kind                     string // input type; empty for text
-	Options                  []string
+	Kind                     string   // input type; empty for text
+	Group                    string   // heading of the group that the field starts
+	Options                  []string // the only values allowed
+	Suggestions              []string
 	Hidden, Optional         bool
+	Wide                     bool // spans both columns of a grouped form
 	Max                      int
 }
 
-// confirm serves an action's confirmation page.
-func (v *visit) confirm(at string, a action) {
-	if !v.allowed(at, a) {
-		return
+// restore sets the fields that the request has to their submitted values.
+func (v *visit) restore(fields []field) {
+	for i := range fields {
+		if f := &fields[i]; v.r.Form.Has(f.Name) {
+			f.Value = v.arg(f.Name)
+		}
 	}
+}
+
+// confirm serves an action's confirmation page.
+func (v *visit) confirm(a action) {
 	q, err := a.confirm(v)
 	if err != nil {
 		v.renderError(err)
@@ -123,13 +160,10 @@ func (v *visit) confirm(at string, a action) {
 }
 
 // do performs an action and redirects, or shows the form again with the error.
-func (v *visit) do(at string, a action) {
-	if !v.allowed(at, a) {
-		return
-	}
+func (v *visit) do(a action) {
 	key, ok := formKey(v.secret, v.r.PostFormValue("form"))
 	t := userError{
-		Title: "Nothing was done", Text: "This form belongs to another session or was modified. Review it and submit it again.",
+		Title: "Nothing was changed", Text: "This form belongs to another session or was modified. Review it and submit it again.",
 		status: http.StatusForbidden,
 	}
 	if ok {
@@ -153,7 +187,7 @@ func (v *visit) do(at string, a action) {
 		return
 	}
 	if t.unknown {
-		t.Next = "Send it again: it takes effect once, whether it had or not."
+		t.Next = "Submit the form again. It takes effect only once."
 	}
 	if q.Fault == nil || !ok || t.unknown { // otherwise keep the preview's error
 		q.Fault = &t
@@ -162,15 +196,15 @@ func (v *visit) do(at string, a action) {
 }
 
 func (v *visit) renderConfirmation(q *confirmation, status int) {
-	v.render(&page{Title: q.Title, Area: q.Area, Name: "question", Data: q, CLI: q.CLI, Status: status})
+	v.render(&page{Title: q.Title, Area: q.Area, Name: "confirmation", Data: q, CLI: q.CLI, Status: status})
 }
 
-// Kept returns the request parameters that the form must pass on as hidden fields.
-func (f frame) Kept() (out []field) {
+// HiddenFields returns the request parameters that the form must pass on as hidden fields.
+func (f frame) HiddenFields() (out []field) {
 	q, _ := f.Data.(*confirmation)
 	for name, values := range f.r.Form {
 		sameName := func(k field) bool { return k.Name == name }
-		if name != "form" && name != "said" && !slices.ContainsFunc(q.Fields, sameName) {
+		if name != "form" && name != "said" && name != "edit" && !slices.ContainsFunc(q.Fields, sameName) {
 			out = append(out, field{Name: name, Value: values[0]})
 		}
 	}
@@ -178,18 +212,32 @@ func (f frame) Kept() (out []field) {
 	return out
 }
 
-// allowed reports whether the user may perform the action, and responds with 403 if not. Call it before reading any
-// data.
-func (v *visit) allowed(at string, a action) bool {
-	if v.May(a.procedure) {
-		return true
+// EditURL returns the URL of the form with the previewed values filled in.
+func (f frame) EditURL() string {
+	q := maps.Clone(f.r.Form)
+	q.Del("form")
+	q.Set("edit", "1")
+	return f.pageURL(f.Path(), q)
+}
+
+// permitted returns a handler that calls serve if the user may perform the action, and otherwise responds with 403
+// before any data is read.
+func permitted(a action, serve func(*visit, action)) func(*visit) {
+	return func(v *visit) {
+		if v.May(a.procedure) {
+			serve(v, a)
+		} else {
+			v.renderForbidden()
+		}
 	}
-	v.log.Info().Str("action", at).Str("token", v.person.Name).Msg("refused in the console")
+}
+
+func (v *visit) renderForbidden() {
+	v.log.Info().Str("action", v.Path()).Str("token", v.person.Name).Msg("refused in the console")
 	v.renderUserError(userError{
-		Title: "You may not do this", Text: fmt.Sprintf("The roles of token %s do not allow it.", v.person.Name),
+		Title: "Permission denied", Text: fmt.Sprintf("The roles of token %s do not allow this.", v.person.Name),
 		Next: "Ask an operator, or log in with another token.", status: http.StatusForbidden,
 	})
-	return false
 }
 
 // successURL returns the URL of the page that shows the action's success message, or err if it is not nil.
@@ -205,7 +253,7 @@ const maxID = 128
 
 // reasonField returns the form field for the reason of a change.
 func reasonField(v *visit, hint string) field {
-	return field{Name: "reason", Label: "Why", Hint: hint, Value: v.arg("reason"), Max: 80}
+	return field{Name: "reason", Label: "Reason", Hint: hint, Value: v.arg("reason"), Max: 80}
 }
 
 // attributedReason returns the form's reason, followed by the user's name and the form key. Budget commands use it as

@@ -20,7 +20,7 @@ func (v *visit) budgetForm(verb, cli string) (*confirmation, *cofferv1.Budget, e
 		return nil, nil, err
 	}
 	return &confirmation{
-		Title: verb + " " + id, Area: "Budgets", Button: verb, Back: v.To("budget", "id", id), Fields: []field{reasonField(v, "Kept in the ledger")},
+		Title: verb + " " + id, Area: "Campaigns", Button: verb, Back: v.To("budget", "id", id), Fields: []field{reasonField(v, "Recorded in the ledger")},
 		CLI: "coffer budget " + cli + " " + shellQuote(id),
 	}, res.GetBudget(), nil
 }
@@ -70,7 +70,7 @@ func (v *visit) confirmReshard() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
-	q.Text = "More buckets take more orders at once; fewer let each of them spend more before it has to ask the others. Orders go on meanwhile."
+	q.Text = "More buckets handle more concurrent orders; fewer buckets need less rebalancing. Orders continue during the change."
 	hint := fmt.Sprintf("1 to 256; currently %d", b.GetBuckets())
 	q.Fields = append([]field{{Name: "buckets", Label: "Buckets", Hint: hint, Value: v.arg("buckets"), Kind: "number", Max: 3}}, q.Fields...)
 	q.CLI += " BUCKETS"
@@ -84,7 +84,7 @@ func (v *visit) confirmReshard() (*confirmation, error) {
 func (v *visit) reshardRequest() (*cofferv1.ReshardBudgetRequest, error) {
 	n, err := strconv.ParseUint(v.arg("buckets"), 10, 32)
 	if err != nil {
-		return nil, badField("Say how many buckets there shall be (allowed: 1 to 256).")
+		return nil, badField("Enter the number of buckets (allowed: 1 to 256).")
 	}
 	key, err := v.attributedReason()
 	return &cofferv1.ReshardBudgetRequest{Budget: v.arg("id"), Buckets: uint32(n), IdempotencyKey: key}, err
@@ -100,32 +100,29 @@ func (v *visit) reshard() (string, error) {
 }
 
 // budgetFields returns the form fields for a budget's editable settings, with their current values.
-func budgetFields(b *cofferv1.Budget) []field {
+func (v *visit) budgetFields(b *cofferv1.Budget) []field {
 	spent := ""
 	if n := b.GetAlerts().GetSpentPercent(); n > 0 {
 		spent = strconv.FormatUint(uint64(n), 10)
 	}
 	return []field{
 		{Name: "name", Label: "Name", Value: b.GetDisplayName(), Max: maxID, Optional: true},
-		{Name: "from", Label: "New orders from", Hint: "In UTC", Value: inputTime(b.GetStartTime()), Kind: "datetime-local", Optional: true},
-		{Name: "until", Label: "New orders until", Hint: "In UTC. Existing holds can still be paid afterwards", Value: inputTime(b.GetEndTime()), Kind: "datetime-local", Optional: true},
-		{Name: "spent", Label: "Alert when so many percent are spent or held", Value: spent, Kind: "number", Optional: true},
+		{Name: "from", Label: "New orders from", Hint: "Time in " + v.Zone(), Value: inputTime(b.GetStartTime(), v.zone), Kind: "datetime-local", Optional: true},
+		{Name: "until", Label: "New orders until", Hint: "Time in " + v.Zone() + ". Existing holds can still be paid afterwards", Value: inputTime(b.GetEndTime(), v.zone), Kind: "datetime-local", Optional: true},
+		{Name: "spent", Label: "Alert when this percentage is spent or held", Value: spent, Kind: "number", Optional: true},
 		{Name: "dry", Label: "Alert this long before funds run out", Hint: "Such as 2h or 90m", Value: duration(b.GetAlerts().GetDryWithin().AsDuration()), Max: 20, Optional: true},
-		{Name: "late", Label: "A payment after the hold has lapsed", Options: lateCommitLabels[1:], Value: lateCommitLabels[max(1, b.GetPolicy().GetLateCommit())]},
+		{Name: "late", Label: "A payment after the hold expires", Options: lateCommitLabels[1:], Value: lateCommitLabels[max(1, b.GetPolicy().GetLateCommit())]},
 	}
 }
 
 func (v *visit) confirmUpdate() (*confirmation, error) {
-	q, b, err := v.budgetForm("Change", "update")
+	q, b, err := v.budgetForm("Edit", "update")
 	if err != nil {
 		return nil, err
 	}
-	fields := budgetFields(b)
-	for i := range fields {
-		if f := &fields[i]; v.r.Form.Has(f.Name) {
-			f.Value = v.arg(f.Name)
-		}
-	}
+	fields := append(v.budgetFields(b), field{Name: "zone", Value: v.Zone(), Hidden: true})
+	v.restore(fields)
+	q.Button = "Save changes"
 	q.Text = "The change applies immediately, including to existing holds."
 	q.Fields = append(append(fields, q.Fields...), field{Name: "version", Value: strconv.FormatUint(b.GetVersion(), 10), Hidden: true})
 	return v.withPreview(q, nil, func() (*cofferv1.PreviewRequest, error) {
@@ -141,13 +138,13 @@ func (v *visit) updateRequest() (m *cofferv1.UpdateBudgetRequest, err error) {
 	m = &cofferv1.UpdateBudgetRequest{
 		Budget: v.arg("id"), DisplayName: &name, Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit(max(0, late))}, //nolint:gosec // an index into four labels
 	}
-	if m.Version, err = strconv.ParseUint(v.arg("version"), 10, 64); err != nil {
-		return nil, badField("The form has no budget version; open it again.")
-	}
-	if m.StartTime, err = parseBound(v.arg("from")); err != nil {
+	if m.Version, err = v.versionArg(); err != nil {
 		return nil, err
 	}
-	if m.EndTime, err = parseBound(v.arg("until")); err != nil {
+	if m.StartTime, err = v.boundArg("from"); err != nil {
+		return nil, err
+	}
+	if m.EndTime, err = v.boundArg("until"); err != nil {
 		return nil, err
 	}
 	if m.Alerts, err = v.alerts(); err != nil {
@@ -157,12 +154,21 @@ func (v *visit) updateRequest() (m *cofferv1.UpdateBudgetRequest, err error) {
 	return m, err
 }
 
-// parseBound parses a budget's start or end time. Empty input yields the Unix epoch, which clears the bound.
-func parseBound(s string) (*timestamppb.Timestamp, error) {
-	if s == "" {
+// versionArg returns the version of the budget that the form was rendered for.
+func (v *visit) versionArg() (uint64, error) {
+	version, err := strconv.ParseUint(v.arg("version"), 10, 64)
+	if err != nil {
+		return 0, badField("The form has no budget version; open it again.")
+	}
+	return version, nil
+}
+
+// boundArg parses a budget's start or end time. Empty input yields the Unix epoch, which clears the bound.
+func (v *visit) boundArg(name string) (*timestamppb.Timestamp, error) {
+	if v.arg(name) == "" {
 		return &timestamppb.Timestamp{}, nil
 	}
-	return parseInputTime(s)
+	return v.timeArg(name)
 }
 
 // alerts parses the form's alert settings.
@@ -178,7 +184,7 @@ func (v *visit) alerts() (*cofferv1.BudgetAlerts, error) {
 	if s := v.arg("dry"); s != "" {
 		d, err := bounds.ParseDuration(s)
 		if err != nil {
-			return nil, badField(fmt.Sprintf("The alert is %q before it is dry (allowed: a time such as 2h or 90m).", s))
+			return nil, badField(fmt.Sprintf("The alert's lead time is %q (allowed: a duration such as 2h or 90m).", s))
 		}
 		a.DryWithin = durationpb.New(d)
 	}

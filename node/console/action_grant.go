@@ -3,7 +3,6 @@ package console
 import (
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -20,8 +19,8 @@ func (v *visit) confirmGrant() (*confirmation, error) {
 	return v.withFundPreview(&confirmation{
 		Title: "Grant credits to " + id, Area: "Wallets", Button: "Grant", Back: v.To("wallet", "id", id),
 		Fields: []field{
-			{Name: "days", Label: "Days until they expire", Hint: "Empty: they never expire", Value: v.arg("days"), Kind: "number", Optional: true},
-			{Name: "kinds", Label: "Only for jobs of these kinds", Hint: "Up to 4, separated by commas. Empty: all jobs", Value: v.arg("kinds"), Optional: true},
+			{Name: "days", Label: "Valid for, in days", Hint: "Empty: no expiry", Value: v.arg("days"), Kind: "number", Optional: true},
+			{Name: "kinds", Label: "Only for these kinds of charges", Hint: "Up to 4, separated by commas. Empty: all charges", Value: v.arg("kinds"), Optional: true},
 			{Name: "priority", Label: "Priority", Hint: "0 to 1000; grants with lower numbers are spent first", Value: v.arg("priority"), Kind: "number", Optional: true},
 			reasonField(v, "Shown in the wallet's statement"),
 		},
@@ -41,7 +40,7 @@ func (v *visit) grantRequest(m *cofferv1.FundBudgetRequest) (*cofferv1.GrantRequ
 	if s := v.arg("days"); s != "" {
 		days, err := strconv.ParseUint(s, 10, 16)
 		if err != nil || days == 0 { // the API would treat 0 as "never"
-			return nil, badField(fmt.Sprintf("They expire after %q days (allowed: 1 or more, or nothing).", s))
+			return nil, badField(fmt.Sprintf("The validity is %q days (allowed: 1 or more, or empty).", s))
 		}
 		g.ExpiresIn = durationpb.New(time.Duration(days) * 24 * time.Hour)
 	}
@@ -52,11 +51,7 @@ func (v *visit) grantRequest(m *cofferv1.FundBudgetRequest) (*cofferv1.GrantRequ
 		}
 		g.Priority = uint32(n)
 	}
-	for _, kind := range strings.Split(v.arg("kinds"), ",") {
-		if kind = strings.TrimSpace(kind); kind != "" {
-			g.Kinds = append(g.Kinds, kind)
-		}
-	}
+	g.Kinds = splitList(v.arg("kinds"))
 	return g, nil
 }
 

@@ -13,9 +13,9 @@ func (v *visit) chargeForm(verb, cli, text string, command func(*cofferv1.Reserv
 		return nil, err
 	}
 	q := &confirmation{
-		Title: verb + " job " + r.GetOrderId(), Area: "Orders", Button: verb, Back: v.To("order", "id", r.GetOrderId()),
+		Title: verb + " charge " + r.GetOrderId(), Area: "Orders", Button: verb, Back: v.To("order", "id", r.GetOrderId()),
 		Text:   "Wallet " + r.GetBudget() + ", attempt " + strconv.FormatUint(uint64(r.GetAttempt()), 10) + ". " + text,
-		Fields: []field{reasonField(v, "Kept in the ledger")}, CLI: "coffer job " + cli + " " + shellQuote(r.GetOrderId()),
+		Fields: []field{reasonField(v, "Recorded in the ledger")}, CLI: "coffer job " + cli + " " + shellQuote(r.GetOrderId()),
 	}
 	return q, v.preview(q, r, orderPreview(command(r)))
 }

@@ -56,7 +56,7 @@ func (v *visit) confirmFund() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
-	q.Title, q.Text = "Add money to "+b.GetBudget(), "It is spread evenly over the buckets, and can be spent at once."
+	q.Title, q.Text = "Add funds to "+b.GetBudget(), "The funds can be spent immediately."
 	q.CLI += " --amount AMOUNT"
 	return v.withFundPreview(q, b.GetCurrency(), v.fundRequest), nil
 }
@@ -107,7 +107,7 @@ func (v *visit) confirmRefund() (*confirmation, error) {
 			})
 		}
 	}
-	q.Fields = append(q.Fields, reasonField(v, "Kept in the ledger"))
+	q.Fields = append(q.Fields, reasonField(v, "Recorded in the ledger"))
 	return v.withPreview(q, r, func() (*cofferv1.PreviewRequest, error) {
 		m, err := v.refundRequest(r)
 		if m.GetAmountMinor() > 0 {
@@ -167,8 +167,8 @@ func (v *visit) confirmRelease() (*confirmation, error) {
 		return nil, err
 	}
 	q := v.orderForm("Release the hold", r)
-	q.Text += " If the order is paid after all, the money has to be reclaimed."
-	q.Button, q.Danger, q.Fields = "Release "+money.Text(r.GetHeldMinor(), r.GetCurrency()), true, []field{reasonField(v, "Kept in the ledger")}
+	q.Text += " If the order is paid after all, the funds must be reclaimed."
+	q.Button, q.Danger, q.Fields = "Release "+money.Text(r.GetHeldMinor(), r.GetCurrency()), true, []field{reasonField(v, "Recorded in the ledger")}
 	q.CLI = "coffer order release " + shellQuote(r.GetOrderId()) + " " + shellQuote(r.GetBenefitKey())
 	return q, v.preview(q, r, orderPreview(&cofferv1.Command{Command: &cofferv1.Command_Release{Release: v.releaseRequest(r)}}))
 }
@@ -206,13 +206,13 @@ func (v *visit) confirmReclaim() (*confirmation, error) {
 		return nil, err
 	}
 	amount := v.amountField(r.GetCurrency())
-	amount.Optional, amount.Hint = true, "Empty: all that went back to the budget"
-	q := v.orderForm("Reclaim the money", r)
+	amount.Optional, amount.Hint = true, "Empty: the whole amount that was returned"
+	q := v.orderForm("Reclaim the funds", r)
 	q.Text += " For an order that was paid after all: the amount returned to the budget is spent."
 	q.Button, q.CLI = "Reclaim", "coffer order reclaim "+shellQuote(r.GetOrderId())+" "+shellQuote(r.GetBenefitKey())
 	q.Fields = []field{amount, {
-		Name: "payment", Label: "Payment id", Hint: "Prevents double counting if the payment is also reported elsewhere", Value: v.arg("payment"), Optional: true, Max: maxID,
-	}, reasonField(v, "Kept in the ledger")}
+		Name: "payment", Label: "Payment ID", Hint: "Prevents double counting if the payment is also reported elsewhere", Value: v.arg("payment"), Optional: true, Max: maxID,
+	}, reasonField(v, "Recorded in the ledger")}
 	return v.withPreview(q, r, func() (*cofferv1.PreviewRequest, error) {
 		m, err := v.reclaimRequest(r)
 		return orderPreview(&cofferv1.Command{Command: &cofferv1.Command_Reclaim{Reclaim: m}}), err
@@ -248,12 +248,12 @@ func (v *visit) confirmResolve() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
-	q := v.orderForm("Settle a command", r)
-	q.Text += " For a program that never got its answer: if the command took effect, that stays; if not, it never will."
-	q.Button, q.Danger = "Settle it", true
+	q := v.orderForm("Resolve a timed-out request", r)
+	q.Text += " Use this if checkout received no response. A request that took effect stands; any other is voided, so that it cannot take effect later."
+	q.Button, q.Danger = "Resolve", true
 	q.Fields = []field{
-		{Name: "command", Label: "Command", Options: resolvableOps, Value: v.arg("command")},
-		{Name: "command_id", Label: "Its payment, refund or operation id", Hint: "Empty if the command had none", Value: v.arg("command_id"), Optional: true, Max: maxID},
+		{Name: "command", Label: "Request", Options: resolvableOps, Value: v.arg("command")},
+		{Name: "command_id", Label: "Payment, refund or operation ID", Hint: "Empty if the request had none", Value: v.arg("command_id"), Optional: true, Max: maxID},
 	}
 	q.CLI = "coffer order resolve " + shellQuote(r.GetOrderId()) + " " + shellQuote(r.GetBenefitKey()) + " --op COMMAND"
 	return v.withPreview(q, r, func() (*cofferv1.PreviewRequest, error) {

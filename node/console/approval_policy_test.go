@@ -22,5 +22,5 @@ func TestApprovalsOfPolicies(t *testing.T) {
 	set(approval.Rule{Op: ledger.OpReverse, Currency: "JPY", Roles: []string{"approver"}})
 	b.open("approval?id=policy").has(t, "refund in JPY: 1 approval (approver) within")
 	set()
-	b.open("approval?id=policy").has(t, "nothing needs approval any more")
+	b.open("approval?id=policy").has(t, "only the requests of proposers need approval")
 }

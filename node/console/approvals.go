@@ -22,22 +22,15 @@ type approvalsData struct {
 	listPage[approvalRow]
 }
 
-// approvalRow is an approval request with a one-line summary (Asks).
+// approvalRow is an approval request with a one-line summary.
 type approvalRow struct {
 	*cofferv1.Approval
-	Asks string
+	Summary string
 }
 
 func (v *visit) approvalList() (*page, error) {
-	d := &approvalsData{State: cmp.Or(v.arg("state"), "open")}
-	chosen := approvalStates[0]
-	for _, s := range approvalStates {
-		word := enumLabel(s)
-		if word == d.State {
-			chosen = s
-		}
-		d.States = append(d.States, link{v.To("approvals", "state", word), word, word == d.State})
-	}
+	chosen, states := tabs(v, approvalStates, "approvals")
+	d := &approvalsData{State: enumLabel(chosen), States: states}
 	res, err := v.approvals.ListApprovals(v.ctx, &cofferv1.ListApprovalsRequest{State: chosen, PageSize: pageSize, PageToken: v.arg("page")})
 	if err != nil {
 		return nil, err
@@ -55,11 +48,11 @@ func approvalSummary(r *cofferv1.Approval) string {
 	what := enumLabel(r.GetOperation())
 	switch {
 	case r.GetPolicy() != nil:
-		return "Change what needs approval"
+		return "Change the approval policy"
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_SETTLE_PAYMENT, r.GetOrderId() == "":
 		return capitalize(what) + " " + cmp.Or(r.GetBudget(), r.GetId())
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_JOB_REFUND:
-		return "Refund job " + r.GetOrderId()
+		return "Refund charge " + r.GetOrderId()
 	}
 	return capitalize(what) + " " + r.GetBenefitKey() + " of order " + r.GetOrderId()
 }
@@ -95,7 +88,7 @@ func (v *visit) approval() (*page, error) {
 		}
 	}
 	if p := r.GetPolicy(); p != nil && len(p.GetRules()) == 0 {
-		d.Terms = append(d.Terms, term{"Rules", "none: nothing needs approval any more, but for what proposers ask for"})
+		d.Terms = append(d.Terms, term{"Rules", "none: only the requests of proposers need approval"})
 	}
 	for _, rule := range r.GetPolicy().GetRules() {
 		d.Terms = append(d.Terms, term{"Rule", ruleText(rule)})
@@ -123,7 +116,7 @@ func (v *visit) approvalForm(verb, cli string) (*confirmation, *cofferv1.Approva
 	}
 	q := &confirmation{
 		Title: verb + " request " + r.GetApprovalId(), Area: "Approvals", Button: verb, Back: v.To("approval", "id", r.GetApprovalId()),
-		Text: approvalSummary(r) + ", asked for by " + cmp.Or(strings.Join(r.GetProposers(), " and "), "an unknown user") + ".",
+		Text: approvalSummary(r) + ", requested by " + cmp.Or(strings.Join(r.GetProposers(), " and "), "an unknown user") + ".",
 		CLI:  "coffer approval " + cli + " " + shellQuote(r.GetApprovalId()) + " --seen " + strconv.FormatUint(r.GetVersion(), 10),
 	}
 	if r.GetAmountMinor() > 0 {
@@ -143,7 +136,7 @@ func (v *visit) confirmApprove() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
-	why := reasonField(v, "Kept with the request")
+	why := reasonField(v, "Saved with the request")
 	why.Optional = true
 	q.Fields = []field{why}
 	switch r.GetOperation() {

@@ -26,7 +26,7 @@ import (
 const screenshots = "COFFER_SCREENSHOTS"
 
 //go:embed testdata/looks.js
-var stateClasses string
+var checkLooks string
 
 // chromium starts a browser, or skips the test if none is installed.
 func chromium(t *testing.T) context.Context {
@@ -62,7 +62,7 @@ func TestBrowser(t *testing.T) {
 	for _, part := range []struct {
 		name string
 		run  func(*testing.T, context.Context)
-	}{{"looks", checkAccessibility}, {"tabs", manyTabs}, {"keyboard", keyboardOnly}, {"login", fromALink}} {
+	}{{"looks", checkAccessibility}, {"tabs", manyTabs}, {"keyboard", keyboardOnly}, {"login", fromALink}, {"jobs", threeJobs}} {
 		t.Run(part.name, func(t *testing.T) {
 			tab, closeTab := chromedp.NewContext(browser)
 			defer closeTab()
@@ -100,7 +100,7 @@ func checkAccessibility(t *testing.T, ctx context.Context) { //nolint:revive // 
 	modes := []mode{{360, "dark"}, {1100, "light"}, {2560, "light"}}
 	folder := os.Getenv(screenshots)
 	if folder != "" {
-		modes = []mode{{390, "light"}, {390, "dark"}, {1100, "light"}, {1100, "dark"}, {1280, "light"}, {1280, "dark"}}
+		modes = []mode{{390, "light"}, {390, "dark"}, {1280, "light"}, {1280, "dark"}}
 	}
 	reading, stop := context.WithCancel(ctx)
 	defer stop()
@@ -110,6 +110,8 @@ func checkAccessibility(t *testing.T, ctx context.Context) { //nolint:revive // 
 		"cases", "case?id=HELD_TWICE%2Fo-3%2Fcoupon", "events", "sink?id=bus", "queues", "queue?id=mail", "cluster", "fund?id=SPRING", "fund?id=SPRING&amount=5&reason=r", "refund?id=o-1&benefit=coupon&attempt=1", "budget?id=none",
 		"order?id=o-6", "refund?id=o-6&benefit=gift&attempt=1", "refund?id=o-6&benefit=gift&attempt=1&units0=1&reason=r", "update?id=SPRING", "limit?id=once&by.customer=c-17", "order?id=j-1", "grant?id=acme", "reclaim?id=o-2&benefit=coupon&attempt=1",
 		"approvals", "approval?id=" + approval.IDOf(&closing), "approve?seen=1&id=" + approval.IDOf(&closing),
+		"?tenant=new", "create-campaign", sale, "budget?id=WELCOME", "limits", "create-limit", "codes?id=WELCOME", "code?id=" + w.codeID, "customer", "customer?id=c-17", "order?id=o-7",
+		"extra-use?id=once&customer=c-17", "search?q=c-17", "close-cases?kind=HELD_TWICE", "report", "report?kind=wallets", "export", "zone",
 	} {
 		do(t, ctx, chromedp.Navigate(at+"/"+path))
 		for _, m := range modes {
@@ -118,7 +120,7 @@ func checkAccessibility(t *testing.T, ctx context.Context) { //nolint:revive // 
 				_, err := chromedp.Call(ctx, emulation.SetEmulatedMedia, media)
 				return err
 			}))
-			for _, fault := range get(t, ctx, chromedp.Evaluate[[]string](stateClasses)) {
+			for _, fault := range get(t, ctx, chromedp.Evaluate[[]string](checkLooks)) {
 				t.Errorf("/%s, %d wide, %s: %s", path, m.width, m.scheme, fault)
 			}
 			if folder != "" {
@@ -155,7 +157,7 @@ func manyTabs(t *testing.T, ctx context.Context) { //nolint:revive // t comes fi
 	for i := range 8 {
 		tab, closeTab := chromedp.NewContext(ctx)
 		t.Cleanup(closeTab)
-		do(t, tab, chromedp.Navigate(at+"/fund?id=SPRING&amount=1&reason=r"), chromedp.Click(chromedp.CSS("form.ask button.main")), chromedp.WaitVisible(chromedp.CSS(".said")))
+		do(t, tab, chromedp.Navigate(at+"/fund?id=SPRING&amount=1&reason=r"), chromedp.Click(chromedp.CSS("form.ask button.main")), chromedp.WaitVisible(chromedp.CSS(".flash")))
 		if text := get(t, tab, chromedp.TextContent(chromedp.CSS("#figures"))); !strings.Contains(text, fmt.Sprintf("%d.00", i+1)) {
 			t.Errorf("tab %d shows %s", i, text)
 		}
@@ -184,14 +186,14 @@ func keyboardOnly(t *testing.T, ctx context.Context) { //nolint:revive // t come
 		}
 		t.Fatalf("no tab leads to %q", name)
 	}
-	to("Add money…")
+	to("Add funds…")
 	do(t, tab, chromedp.KeyEvent("\r"), chromedp.WaitVisible(chromedp.CSS("#amount")))
 	to("Amount in BRL")
 	do(t, tab, chromedp.KeyEvent("1234.50"))
-	to("Why")
+	to("Reason")
 	do(t, tab, chromedp.KeyEvent("the weekend\r"), chromedp.WaitVisible(chromedp.CSS(".changes")))
 	to("Add 1,234.50 BRL")
-	do(t, tab, chromedp.KeyEvent("\r"), chromedp.WaitVisible(chromedp.CSS(".said")))
+	do(t, tab, chromedp.KeyEvent("\r"), chromedp.WaitVisible(chromedp.CSS(".flash")))
 	if got := w.Totals(storetest.Budget("SPRING")).Funded; got != 123450 {
 		t.Errorf("funded %d", got)
 	}

@@ -1,11 +1,15 @@
 package console
 
 import (
+	"cmp"
 	"fmt"
 	"html/template"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
@@ -35,7 +39,15 @@ func (v *visit) budgetList() (*page, error) {
 	for i, b := range res.GetBudgets() {
 		rows[i] = v.budgetRowOf(b, nil)
 	}
-	return &page{Title: "Budgets", Area: "Budgets", Name: "budgets", Data: listOf(v, rows, res.GetNextPageToken()), CLI: "coffer budget list"}, nil
+	return &page{Title: "Campaigns", Area: "Campaigns", Name: "budgets", Data: listOf(v, rows, res.GetNextPageToken()), CLI: budgetListCLI(rows)}, nil
+}
+
+// budgetListCLI returns the command that lists budgets, or "" for an empty tenant, whose page leads to a form instead.
+func budgetListCLI(rows []budgetRow) string {
+	if len(rows) == 0 {
+		return ""
+	}
+	return "coffer budget list"
 }
 
 // periods lists the selectable time ranges of a budget's chart.
@@ -45,28 +57,33 @@ var periods = []struct {
 }{
 	{"15m", "15 minutes", 15 * time.Minute},
 	{"", "3 hours", 3 * time.Hour},
-	{"1d", "a day", 24 * time.Hour},
+	{"1d", "1 day", 24 * time.Hour},
 	{"7d", "7 days", 7 * 24 * time.Hour},
 	{"30d", "30 days", 30 * 24 * time.Hour},
 }
 
-// budgetData is the template data of the budget page.
+// budgetData is the template data of the campaign page.
 type budgetData struct {
 	budgetRow
-	Net     int64 // spent, net of refunds
 	Terms   []term
 	History []historyRow // recent changes; nil if the user may not see them
 	Chart   template.HTML
 	Periods []link
 	Limits  []limitRow
-	Shares  *cofferv1.GetSharesResponse // nil if the budget is not shared
-	Buckets []*cofferv1.BucketStatus    // nil if the user may not see them
-	Level   string
-	Holds   []*cofferv1.Reservation // the oldest holds
-	More    bool
+	Codes   campaignCodes
+	// Redemptions is the number of held and paid uses, or -1 if no limit or code counts them.
+	Redemptions int64
+	// CountsAll is set if Redemptions includes orders without a code.
+	CountsAll bool
+	Refusals  []refusalRow                // most frequent first
+	Refused   uint64                      // sum over Refusals
+	Shares    *cofferv1.GetSharesResponse // nil if the budget is not shared
+	Buckets   []*cofferv1.BucketStatus    // nil if the user may not see them
+	Skew      string
+	Holds     []*cofferv1.Reservation // the oldest holds
 }
 
-// maxBuckets limits the buckets shown on the budget page.
+// maxBuckets limits the buckets shown on the campaign page.
 const maxBuckets = 16
 
 func (v *visit) budget() (*page, error) {
@@ -75,11 +92,21 @@ func (v *visit) budget() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	if got.GetBudget().GetKind() == cofferv1.BudgetKind_BUDGET_KIND_WALLET {
+	b := got.GetBudget()
+	if b.GetKind() == cofferv1.BudgetKind_BUDGET_KIND_WALLET {
 		seeOther(v.w, v.To("wallet", "id", id))
 		return nil, nil //nolint:nilnil // already redirected
 	}
-	d := &budgetData{Terms: terms(got.GetBudget())}
+	d := &budgetData{Terms: terms(b, v.zone)}
+	var g errgroup.Group
+	for _, load := range []func(*cofferv1.Budget, *budgetData) error{v.loadSpending, v.loadRedemptions, v.loadRefusals, v.loadActivity, v.loadDistribution} {
+		g.Go(func() error { return load(b, d) })
+	}
+	return &page{Title: id, Area: "Campaigns", Name: "budget", Data: d, CLI: "coffer budget get " + shellQuote(id)}, g.Wait()
+}
+
+// loadSpending adds the forecast and the chart.
+func (v *visit) loadSpending(b *cofferv1.Budget, d *budgetData) error {
 	length := periods[1].length
 	for _, p := range periods {
 		chosen := p.Key == v.arg("over")
@@ -88,47 +115,68 @@ func (v *visit) budget() (*page, error) {
 		}
 		d.Periods = append(d.Periods, link{v.Here("over", p.Key), p.Name, chosen})
 	}
-	recent, err := v.spendingHistory(got.GetBudget(), rateWindow, 1)
+	recent, err := v.spendingHistory(b, rateWindow, 1)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	d.budgetRow = v.budgetRowOf(got.GetBudget(), recent)
-	length = max(10*time.Second, min(length, v.now.Sub(d.GetCreateTime().AsTime())))
-	history, err := v.spendingHistory(got.GetBudget(), length, intervals(d.GetBuckets()))
-	if err != nil {
-		return nil, err
+	d.budgetRow = v.budgetRowOf(b, recent)
+	length = max(10*time.Second, min(length, v.now.Sub(b.GetCreateTime().AsTime())))
+	history, err := v.spendingHistory(b, length, intervals(b.GetBuckets()))
+	d.Chart = burnDown("Available funds of "+b.GetBudget(), b.GetCurrency(), history, d.untilExhausted, d.RunsOut != "", v.zone)
+	return err
+}
+
+// loadRedemptions adds the limits and codes. The campaign's total limit counts its redemptions; otherwise its codes do.
+func (v *visit) loadRedemptions(b *cofferv1.Budget, d *budgetData) (err error) {
+	if d.Limits, err = v.limitRows(b.GetLimits()); err != nil {
+		return err
 	}
-	d.Net = d.GetBalances().GetCommittedMinor() - d.GetBalances().GetReversedMinor()
-	d.Chart = burnDown("What "+id+" had available", d.GetCurrency(), history, d.untilExhausted, d.Dry != "")
-	if d.Limits, err = v.limitRows(got.GetBudget().GetLimits()); err != nil {
-		return nil, err
+	if d.Codes, err = v.campaignCodes(b.GetBudget()); err != nil {
+		return err
 	}
-	if d.Shares, err = v.shares(got.GetBudget()); err != nil {
-		return nil, err
+	if d.Redemptions = -1; d.Codes.Total > 0 {
+		d.Redemptions = d.Codes.Uses
 	}
-	if v.May(cofferv1connect.BudgetServiceGetBucketsProcedure) {
-		res, err := v.budgets.GetBuckets(v.ctx, &cofferv1.GetBucketsRequest{Budget: id})
-		if err != nil {
-			return nil, err
+	for _, l := range d.Limits {
+		if u := l.usage; l.Name == b.GetBudget()+totalSuffix && u != nil && u.GetCurrency() == "" && u.GetRenewTime() == nil {
+			d.CountsAll, d.Redemptions = true, max(d.Redemptions, u.GetMax()-u.GetLeft()) // a limit misses the uses while it was paused
 		}
-		d.Buckets = res.GetBuckets()[:min(maxBuckets, len(res.GetBuckets()))]
-		if d.Level = "level"; res.GetSkew() >= 1 {
-			d.Level = fmt.Sprintf("the fullest and the emptiest bucket differ by %.1f times the average", res.GetSkew())
-		}
 	}
-	if v.May(cofferv1connect.BudgetServiceListBudgetChangesProcedure) {
-		res, err := v.budgets.ListBudgetChanges(v.ctx, &cofferv1.ListBudgetChangesRequest{Budget: id, PageSize: 8})
-		if err != nil {
-			return nil, err
-		}
-		d.History = historyRows(res.GetChanges(), d.GetCurrency())
+	return nil
+}
+
+func (v *visit) loadRefusals(b *cofferv1.Budget, d *budgetData) error {
+	res, err := v.ledger.ListRefusals(v.ctx, &cofferv1.ListRefusalsRequest{Budget: b.GetBudget()})
+	d.Refusals = refusalRows(res.GetCounts())
+	slices.SortStableFunc(d.Refusals, func(a, b refusalRow) int { return cmp.Compare(b.GetCount(), a.GetCount()) })
+	for _, r := range d.Refusals {
+		d.Refused += r.GetCount()
 	}
-	holds, err := v.reservations.ListReservations(v.ctx, &cofferv1.ListReservationsRequest{Budget: id, State: cofferv1.ReservationState_RESERVATION_STATE_RESERVED, PageSize: 8})
-	if err != nil {
-		return nil, err
+	return err
+}
+
+// loadActivity adds the oldest holds and the latest changes.
+func (v *visit) loadActivity(b *cofferv1.Budget, d *budgetData) error {
+	holds, err := v.reservations.ListReservations(v.ctx, &cofferv1.ListReservationsRequest{Budget: b.GetBudget(), State: cofferv1.ReservationState_RESERVATION_STATE_RESERVED, PageSize: 8})
+	if d.Holds = holds.GetReservations(); err != nil || !v.May(cofferv1connect.BudgetServiceListBudgetChangesProcedure) {
+		return err
 	}
-	d.Holds, d.More = holds.GetReservations(), holds.GetNextPageToken() != ""
-	return &page{Title: id, Area: "Budgets", Name: "budget", Data: d, CLI: "coffer budget get " + shellQuote(id)}, nil
+	res, err := v.budgets.ListBudgetChanges(v.ctx, &cofferv1.ListBudgetChangesRequest{Budget: b.GetBudget(), PageSize: 8})
+	d.History = historyRows(res.GetChanges(), b.GetCurrency())
+	return err
+}
+
+// loadDistribution adds the funds of each region and bucket.
+func (v *visit) loadDistribution(b *cofferv1.Budget, d *budgetData) (err error) {
+	if d.Shares, err = v.shares(b); err != nil || !v.May(cofferv1connect.BudgetServiceGetBucketsProcedure) {
+		return err
+	}
+	res, err := v.budgets.GetBuckets(v.ctx, &cofferv1.GetBucketsRequest{Budget: b.GetBudget()})
+	d.Buckets = res.GetBuckets()[:min(maxBuckets, len(res.GetBuckets()))]
+	if res.GetSkew() >= 1 {
+		d.Skew = fmt.Sprintf("The fullest and the emptiest bucket differ by %.1f times the average.", res.GetSkew())
+	}
+	return err
 }
 
 // entriesData is the template data of the ledger page.
@@ -163,7 +211,7 @@ func (v *visit) entries() (*page, error) {
 		}
 		d.Buckets = append(d.Buckets, l)
 	}
-	return &page{Title: "Ledger of " + id, Area: "Budgets", Name: "entries", Data: d, CLI: fmt.Sprintf("coffer ledger entries %s --bucket %s", shellQuote(id), bucket)}, nil
+	return &page{Title: "Ledger of " + id, Area: "Campaigns", Name: "entries", Data: d, CLI: fmt.Sprintf("coffer ledger entries %s --bucket %s", shellQuote(id), bucket)}, nil
 }
 
 // proof serves the page that verifies a budget by replaying its ledger, in time proportional to the ledger's length.
@@ -173,7 +221,7 @@ func (v *visit) proof() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &page{Title: "Proof of " + id, Area: "Budgets", Name: "proof", Data: res, CLI: "coffer ledger replay " + shellQuote(id)}, nil
+	return &page{Title: "Verification of " + id, Area: "Campaigns", Name: "proof", Data: res, CLI: "coffer ledger replay " + shellQuote(id)}, nil
 }
 
 // shellQuote quotes an id for a shell, if necessary.

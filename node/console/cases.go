@@ -1,9 +1,9 @@
 package console
 
 import (
+	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -24,30 +24,60 @@ var caseAges = []term{{"", "any time"}, {"1h", "an hour or longer"}, {"24h", "a 
 type casesData struct {
 	State, Kind, Budget, Order, Severity, Older string
 
-	States     []link
-	Severities []string
-	OpenFor    []term
+	States         []link
+	Severities     []string
+	Kinds, OpenFor []term
+	// Batches links to the actions on all listed cases.
+	Batches []link
 	listPage[*cofferv1.Case]
+}
+
+// factException is the kind of case for a fact that could not be applied.
+const factException = "FACT_EXCEPTION"
+
+// casesRequest builds the request for the list's filters.
+func (v *visit) casesRequest() *cofferv1.ListCasesRequest {
+	state, _ := tabs(v, caseStates, "cases")
+	req := &cofferv1.ListCasesRequest{State: state, Kind: v.arg("kind"), Budget: v.arg("budget"), OrderId: v.arg("order"), PageSize: pageSize, PageToken: v.arg("page")}
+	for _, s := range severities {
+		if enumLabel(s) == v.arg("severity") {
+			req.Severity = s
+		}
+	}
+	if older, err := bounds.ParseDuration(v.arg("older")); err == nil && older > 0 {
+		req.OpenBefore = timestamppb.New(v.now.Add(-older))
+	}
+	return req
 }
 
 func (v *visit) cases() (*page, error) {
 	d := &casesData{Kind: v.arg("kind"), Budget: v.arg("budget"), Order: v.arg("order"), Severity: v.arg("severity"), Older: v.arg("older"), OpenFor: caseAges}
-	chosen, states := tabs(v, caseStates, "cases", "kind", d.Kind, "budget", d.Budget, "order", d.Order, "severity", d.Severity, "older", d.Older)
+	filters := []string{"kind", d.Kind, "budget", d.Budget, "order", d.Order, "severity", d.Severity, "older", d.Older}
+	chosen, states := tabs(v, caseStates, "cases", filters...)
 	d.State, d.States = enumLabel(chosen), states
-	req := &cofferv1.ListCasesRequest{State: chosen, Kind: d.Kind, Budget: d.Budget, OrderId: d.Order, PageSize: pageSize, PageToken: v.arg("page")}
 	for _, s := range severities {
-		if d.Severities = append(d.Severities, enumLabel(s)); enumLabel(s) == d.Severity {
-			req.Severity = s
-		}
+		d.Severities = append(d.Severities, enumLabel(s))
 	}
-	if older, err := bounds.ParseDuration(d.Older); err == nil && older > 0 {
-		req.OpenBefore = timestamppb.New(time.Now().Add(-older))
+	for kind, label := range caseLabels {
+		d.Kinds = append(d.Kinds, term{kind, label})
 	}
-	res, err := v.caseService.ListCases(v.ctx, req)
+	slices.SortFunc(d.Kinds, func(a, b term) int { return strings.Compare(a.Text, b.Text) })
+	res, err := v.caseService.ListCases(v.ctx, v.casesRequest())
 	if err != nil {
 		return nil, err
 	}
 	d.listPage = listOf(v, res.GetCases(), res.GetNextPageToken())
+	if d.Kind != "" && len(d.Rows) > 0 && d.State == "open" {
+		closable := d.Rows[0].GetSettleCommand() == ""
+		for _, b := range []struct {
+			action, name string
+			applies      bool
+		}{{"repair-cases", "Repair all…", closable}, {"close-cases", "Close all…", closable}, {"retry-facts", "Retry all…", d.Kind == factException}} {
+			if b.applies && v.Can(b.action) {
+				d.Batches = append(d.Batches, link{To: v.To(b.action, filters...), Name: b.name})
+			}
+		}
+	}
 	cli := "coffer case list"
 	for _, f := range [][2]string{
 		{"state", strings.Replace(d.State, "open", "", 1)}, {"kind", d.Kind}, {"severity", d.Severity}, {"budget", d.Budget}, {"order", d.Order}, {"older", d.Older},
@@ -84,17 +114,17 @@ func (v *visit) casePage() (*page, error) {
 	}
 	switch kind := c.GetKind(); {
 	case kind == "SAGA_STUCK":
-		d.Place = link{To: v.To("saga", "id", c.GetOrderId()), Name: "The saga"}
+		d.Place = link{To: v.To("saga", "id", c.GetOrderId()), Name: "Open the saga"}
 	case kind == "DEAD_LETTERS":
-		d.Place = link{To: v.To("queue", "id", c.GetSubject()), Name: "The queue"}
+		d.Place = link{To: v.To("queue", "id", c.GetSubject()), Name: "Open the queue"}
 	case kind == "APPROVAL_ASKED":
-		d.Place = link{To: v.To("approval", "id", c.GetSubject()), Name: "The request"}
+		d.Place = link{To: v.To("approval", "id", c.GetSubject()), Name: "Open the request"}
 	case kind == "EVENTS_PARKED":
-		d.Place = link{To: v.To("sink", "id", c.GetSubject()), Name: "The sink"}
-	case kind == "FACT_EXCEPTION":
+		d.Place = link{To: v.To("sink", "id", c.GetSubject()), Name: "Open the sink"}
+	case kind == factException:
 		d.Source, d.Event = v.factOf(c)
 	case strings.HasPrefix(c.GetSettleCommand(), "coffer payment"):
-		d.Place = link{To: v.To("payments", "order", c.GetOrderId()), Name: "The order's payments"}
+		d.Place = link{To: v.To("payments", "order", c.GetOrderId()), Name: "Open the order's payments"}
 	}
 	return &page{Title: "Case " + id, Area: "Cases", Name: "case", Data: d, CLI: "coffer case get " + shellQuote(id)}, nil
 }
@@ -143,24 +173,30 @@ func (v *visit) confirmRepairCase() (*confirmation, error) {
 	id := v.arg("id")
 	q := &confirmation{
 		Title: "Repair case " + id, Area: "Cases", Button: capitalize(res.GetRepairText()), Danger: true, Back: v.To("case", "id", id),
-		Text: capitalize(res.GetCase().GetEvidence()) + ". What mends it is an entry that names the case; nothing is changed that was written.",
+		Text: capitalize(res.GetCase().GetEvidence()) + ". The repair adds a ledger entry that names the case.",
 		CLI:  "coffer case repair " + shellQuote(id),
 	}
 	return q, v.preview(q, reservation, orderPreview(res.GetRepair()))
 }
 
 func (v *visit) repairCase() (string, error) {
-	res, reservation, err := v.loadRepair()
+	res, _, err := v.loadRepair()
 	if err != nil {
 		return "", err
 	}
+	return v.successURL(v.executeRepair(res), "case", "id", v.arg("id"))
+}
+
+// executeRepair sends a case's suggested repair.
+func (v *visit) executeRepair(res *cofferv1.GetCaseResponse) error {
 	got, err := v.reservations.Execute(v.ctx, &cofferv1.ExecuteRequest{Commands: []*cofferv1.Command{res.GetRepair()}})
-	if err == nil {
-		if e := got.GetResults()[0].GetError(); e != nil {
-			err = rejectionOf(e, reservation.GetCurrency())
-		}
+	if err != nil {
+		return err
 	}
-	return v.successURL(err, "case", "id", v.arg("id"))
+	if e := got.GetResults()[0].GetError(); e != nil {
+		return rejectionOf(e, res.GetCase().GetCurrency())
+	}
+	return nil
 }
 
 func (v *visit) confirmCloseCase() (*confirmation, error) {
@@ -171,8 +207,8 @@ func (v *visit) confirmCloseCase() (*confirmation, error) {
 	}
 	return &confirmation{
 		Title: "Close case " + id, Area: "Cases", Button: "Close", Back: v.To("case", "id", id),
-		Text:   capitalize(res.GetCase().GetEvidence()) + ". Closing it changes nothing about that: say why nothing is to be done. The same difference does not open it again.",
-		Fields: []field{reasonField(v, "Kept with the case"), {Name: "seen", Value: res.GetCase().GetDigest(), Hidden: true}},
+		Text:   capitalize(res.GetCase().GetEvidence()) + ". Closing the case moves no money, so explain why no repair is needed. The same discrepancy does not reopen it.",
+		Fields: []field{reasonField(v, "Saved with the case"), {Name: "seen", Value: res.GetCase().GetDigest(), Hidden: true}},
 		CLI:    "coffer case close " + shellQuote(id) + " --seen " + res.GetCase().GetDigest(),
 	}, nil
 }
@@ -190,8 +226,8 @@ func (v *visit) confirmRestoreEvents() (*confirmation, error) {
 		return nil, err
 	}
 	return &confirmation{
-		Title: "Make the events of " + id + " again", Area: "Cases", Button: "Make them again", Back: v.To("case", "id", id),
-		Text: capitalize(res.GetCase().GetEvidence()) + ". They get their place in the order of events, and the sinks that are past it get them now.",
+		Title: "Restore the events of " + id, Area: "Cases", Button: "Restore", Back: v.To("case", "id", id),
+		Text: capitalize(res.GetCase().GetEvidence()) + ". The events are recreated in their original positions, and sinks that have passed those positions receive them now.",
 		CLI:  "coffer events restore " + shellQuote(id),
 	}, nil
 }
@@ -210,7 +246,7 @@ func (v *visit) factForm(verb, cli string) (*confirmation, error) {
 	f := res.GetFact()
 	return &confirmation{
 		Title: verb + " message " + v.arg("id") + " of " + v.arg("source"), Area: "Cases", Button: verb, Back: v.To("cases"),
-		Text: "It says " + enumLabel(f.GetFact().GetKind()) + " for " + f.GetFact().GetOrderId() + ". " + capitalize(strings.TrimSuffix(f.GetReason(), ".")) + ".",
+		Text: "It reports " + enumLabel(f.GetFact().GetKind()) + " for " + f.GetFact().GetOrderId() + ". " + capitalize(strings.TrimSuffix(f.GetReason(), ".")) + ".",
 		CLI:  "coffer fact " + cli + " " + shellQuote(v.arg("source")) + " " + shellQuote(v.arg("id")),
 	}, nil
 }
@@ -223,10 +259,10 @@ func (v *visit) retryFact() (string, error) {
 }
 
 func (v *visit) confirmResolveFact() (*confirmation, error) {
-	q, err := v.factForm("Settle", "resolve")
+	q, err := v.factForm("Resolve", "resolve")
 	if err == nil {
-		q.Text += " Settling it moves no money: describe how it was handled."
-		q.Fields = []field{reasonField(v, "Kept with the message")}
+		q.Text += " Resolving it moves no money: describe how it was handled."
+		q.Fields = []field{reasonField(v, "Saved with the message")}
 	}
 	return q, err
 }

@@ -91,7 +91,7 @@ func (a axis) y(v int64) float64 {
 }
 
 // burnDown draws a budget's available funds over time, optionally with a forecast that reaches zero after until.
-func burnDown(title, currency string, points []*cofferv1.SpendingPoint, until time.Duration, forecast bool) template.HTML {
+func burnDown(title, currency string, points []*cofferv1.SpendingPoint, until time.Duration, forecast bool, zone *time.Location) template.HTML {
 	if len(points) < 2 {
 		return ""
 	}
@@ -113,8 +113,10 @@ func burnDown(title, currency string, points []*cofferv1.SpendingPoint, until ti
 			chartLeft, a.y(v), chartWidth, chartLeft-8, a.y(v)+4, compactAmount(v, currency))
 	}
 	every, layout := ticks(a.end.Sub(from))
-	for at := from.Truncate(every).Add(every); at.Before(a.end); at = at.Add(every) {
-		fmt.Fprintf(&b, `<text x="%.1f" y="%g" text-anchor="middle">%s</text>`, min(a.x(at), chartWidth-16), chartHeight-6, at.Format(layout))
+	_, seconds := from.In(zone).Zone()
+	offset := time.Duration(seconds) * time.Second // ticks fall on round local times
+	for at := from.Add(offset).Truncate(every).Add(every - offset); at.Before(a.end); at = at.Add(every) {
+		fmt.Fprintf(&b, `<text x="%.1f" y="%g" text-anchor="middle">%s</text>`, min(a.x(at), chartWidth-16), chartHeight-6, at.In(time.FixedZone("", seconds)).Format(layout))
 	}
 	for _, p := range points {
 		fmt.Fprintf(&line, "%.1f,%.1f ", a.x(p.GetTime().AsTime()), a.y(p.GetBalances().GetAvailableMinor()))

@@ -36,7 +36,7 @@ func (v *visit) cluster() (*page, error) {
 		row := nodeRow{n, "live", seconds(n.GetLastSeenSeconds())}
 		switch {
 		case !n.GetLive():
-			row.State = "away"
+			row.State = "unreachable"
 		case n.GetDraining():
 			row.State = "draining"
 		}
@@ -62,7 +62,7 @@ func (v *visit) confirmDrain() (*confirmation, error) {
 func (v *visit) drain() (string, error) { return v.setDrain(false) }
 
 func (v *visit) confirmUndrain() (*confirmation, error) {
-	return v.nodeForm("Take buckets again on", " --undo", "The node gets its part of the buckets back.")
+	return v.nodeForm("Undrain", " --undo", "The node takes over its share of the buckets again.")
 }
 
 func (v *visit) undrain() (string, error) { return v.setDrain(true) }
@@ -74,7 +74,7 @@ func (v *visit) setDrain(undo bool) (string, error) {
 
 func (v *visit) confirmLive() (*confirmation, error) {
 	return &confirmation{
-		Title: "Make this store the live one", Area: "Cluster", Button: "Go live", Danger: true, Back: v.To("cluster"), CLI: "coffer cluster live",
+		Title: "Take this store live", Area: "Cluster", Button: "Go live", Danger: true, Back: v.To("cluster"), CLI: "coffer cluster live",
 		Text: "All pending messages are sent: events to sinks, queries to payment channels and saga steps. If the original store is still live, receivers get them twice.",
 	}, nil
 }

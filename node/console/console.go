@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"path"
 	"slices"
+	"time"
 
 	"github.com/rs/zerolog"
 
@@ -42,6 +43,8 @@ type Console struct {
 	sagas        cofferv1connect.SagaServiceClient
 	approvals    cofferv1connect.ApprovalServiceClient
 	caseService  cofferv1connect.CaseServiceClient
+	coupons      cofferv1connect.CouponServiceClient
+	reports      cofferv1connect.ReportServiceClient
 }
 
 // New returns a console for server, with the given default tenant.
@@ -64,6 +67,8 @@ func New(server *rpc.Server, tenant string, log zerolog.Logger) (*Console, error
 	c.sagas = cofferv1connect.NewSagaServiceClient(to)
 	c.approvals = cofferv1connect.NewApprovalServiceClient(to)
 	c.caseService = cofferv1connect.NewCaseServiceClient(to)
+	c.coupons = cofferv1connect.NewCouponServiceClient(to)
+	c.reports = cofferv1connect.NewReportServiceClient(to)
 	return c, nil
 }
 
@@ -77,6 +82,13 @@ var views = map[string]view{
 	"budgets":  (*visit).budgetList,
 	"budget":   (*visit).budget,
 	"limit":    (*visit).limit,
+	"limits":   (*visit).limitList,
+	"codes":    (*visit).codeList,
+	"code":     (*visit).code,
+	"customer": (*visit).customer,
+	"report":   (*visit).report,
+	"export":   (*visit).exportForm,
+	"download": (*visit).download,
 	"entries":  (*visit).entries,
 	"proof":    (*visit).proof,
 	"orders":   (*visit).orders,
@@ -106,9 +118,11 @@ func (c *Console) Mount(mux *http.ServeMux) {
 		mux.HandleFunc("GET /"+at, c.authenticated(func(v *visit) { v.show(show) }))
 	}
 	for at, a := range actions {
-		mux.HandleFunc("GET /"+at, c.authenticated(func(v *visit) { v.confirm(at, a) }))
-		mux.HandleFunc("POST /"+at, c.authenticated(func(v *visit) { v.do(at, a) }))
+		mux.HandleFunc("GET /"+at, c.authenticated(permitted(a, (*visit).confirm)))
+		mux.HandleFunc("POST /"+at, c.authenticated(permitted(a, (*visit).do)))
 	}
+	mux.HandleFunc("GET /zone", c.authenticated(func(v *visit) { v.confirm(zoneAction) }))
+	mux.HandleFunc("POST /zone", c.authenticated(func(v *visit) { v.do(zoneAction) }))
 	mux.HandleFunc("GET /login", c.public(c.loginPage))
 	mux.HandleFunc("POST /login", c.public(c.login))
 	mux.HandleFunc("POST /logout", c.public(c.logout))
@@ -154,8 +168,8 @@ func (a asset) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // parse parses a page's template together with frame.html. Templates are not cached: they would be a third of a
 // node's live heap objects, and scanning them in every garbage collection would delay orders.
-func (c *Console) parse(name string) (*template.Template, error) {
-	return template.New("frame.html").Funcs(templateFuncs).Funcs(template.FuncMap{
+func (c *Console) parse(name string, zone *time.Location) (*template.Template, error) {
+	return template.New("frame.html").Funcs(templateFuncs).Funcs(zoneFuncs(zone)).Funcs(template.FuncMap{
 		"asset": func(name string) string { return name + "?v=" + c.assets[name].version },
 	}).ParseFS(files, "pages/frame.html", "pages/parts.html", "pages/"+name+".html")
 }
@@ -170,7 +184,11 @@ func (c *Console) write(w http.ResponseWriter, status int, name string, data any
 	if slices.Contains(publicPages, name) {
 		layout = "bare"
 	}
-	t, err := c.parse(name)
+	zone := time.UTC
+	if f, ok := data.(frame); ok {
+		zone = f.zone
+	}
+	t, err := c.parse(name, zone)
 	if err == nil {
 		err = t.ExecuteTemplate(&b, layout, data)
 	}

@@ -71,7 +71,9 @@ func TestEveryLink(t *testing.T) {
 	}
 	for _, want := range []string{
 		"", "budgets", "budget", "entries", "proof", "orders", "order", "search", "wallets", "wallet", "payments", "payment", "settle-payment", "cases", "case", "close-case", "repair-case", "events", "sink", "queues", "queue", "sagas", "saga", "cluster", "drain-region", "approvals", "approval", "approve", "reject",
-		"fund", "freeze", "reshard", "grant", "update", "limit", "refund", "release", "reclaim", "refund-job", "release-job", "resolve", "pause", "rewind", "replay", "discard", "retry-saga", "stop-saga", "compensate-saga", "console.css", "console.js", "coffer.svg",
+		"fund", "freeze", "reshard", "grant", "update", "limit", "refund", "release", "reclaim", "refund-job", "release-job", "resolve", "pause", "rewind", "replay", "discard", "retry-saga", "stop-saga", "compensate-saga",
+		"create-campaign", "create-wallet", "limits", "create-limit", "change-limit", "pause-limit", "attach-limit", "detach-limit", "close", "defund", "codes", "code", "add-codes", "revoke-code",
+		"customer", "extra-use", "close-cases", "repair-cases", "report", "export", "zone", "console.css", "console.js", "coffer.svg",
 	} {
 		if !paths[want] {
 			t.Errorf("no link leads to /%s", want)
@@ -84,7 +86,7 @@ func TestOverviewSums(t *testing.T) {
 	w := newWorld(t)
 	at := serve(t, w.node(t))
 	w.populate(at)
-	newBrowser(t, at).open("").has(t, "<dt>Spent</dt><dd>19.00 <", "<dt>Held</dt><dd>37.50 <")
+	newBrowser(t, at).open("").has(t, "<dt>Spent in the last hour</dt><dd>19.00 <", "<dt>Held for open orders</dt><dd>37.50 <")
 }
 
 // A shared budget shows each region's share and last report. A drained region gets no more funds.
@@ -94,9 +96,9 @@ func TestSharedBudget(t *testing.T) {
 	w.populate(at)
 	b := newBrowser(t, at)
 	b.login(w.tokens["operator"], "")
-	b.open("budget?id=WORLD").has(t, "300.00 BRL in all", "<td>us<td class=\"num\">300.00", "<td>here")
-	b.fill(b.open("drain-region?id=us")).has(t, "The region gets no more money.", "drained", "Let it have money again…")
-	b.fill(b.open("undrain-region?id=us")).has(t, "The region may have money again.", "Drain…")
+	b.open("budget?id=WORLD").has(t, "300.00 BRL in total", "<td>us<td class=\"num\">300.00", "<td>local")
+	b.fill(b.open("drain-region?id=us")).has(t, "The region is being drained.", "drained", "Undrain…")
+	b.fill(b.open("undrain-region?id=us")).has(t, "The region receives funds again.", "Drain…")
 }
 
 // Cases can be filtered by subject, severity and age.
@@ -106,8 +108,8 @@ func TestCaseFilters(t *testing.T) {
 	w.populate(at)
 	b := newBrowser(t, at)
 	b.open("cases?order=o-3&severity=critical&budget=SPRING&older=24h").has(t, "o-3/coupon", "coffer case list --severity critical --budget SPRING --order o-3 --older 24h")
-	for _, emptyCell := range []string{"severity=notice&order=o-3", "budget=none"} {
-		b.open("cases?"+emptyCell).has(t, "There is no such case.")
+	for _, filter := range []string{"severity=notice&order=o-3", "budget=none"} {
+		b.open("cases?"+filter).has(t, "No cases match.")
 	}
 }
 
@@ -128,8 +130,8 @@ func TestStuckSaga(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := newBrowser(t, serve(t, w.node(t)))
-	b.open("cases").has(t, "Saga stuck", "o-9/payment", "The cancel was abandoned: the card has expired")
-	b.open("case?id=SAGA_STUCK/o-9/payment").has(t, `href="saga?id=o-9"`, "The saga")
+	b.open("cases").has(t, "Workflow stuck", "o-9/payment", "The cancel was abandoned: the card has expired")
+	b.open("case?id=SAGA_STUCK/o-9/payment").has(t, `href="saga?id=o-9"`, "Open the saga")
 	b.open("saga?id=o-9").has(t, "Settle…")
 	b.fill(b.open("settle-saga?id=o-9&step=payment"), "reason", "paid back by hand").has(t, "The step is settled.", "Payment is undone: paid back by hand", "All steps are undone")
 	b.open("cases?state=closed").has(t, "o-9/payment", "paid back by hand")
@@ -147,35 +149,35 @@ func TestActions(t *testing.T) {
 		values  []string
 		says    []string
 	}{
-		{"fund?id=SPRING", []string{"amount", "12.34", "reason", "the weekend"}, []string{"The money was added.", "1,012.34"}},
-		{"freeze?id=SPRING", []string{"reason", "a wrong coupon"}, []string{"The budget is frozen.", "frozen", "Unfreeze…"}},
-		{"unfreeze?id=SPRING", []string{"reason", "it is right now"}, []string{"The budget is open again."}},
+		{"fund?id=SPRING", []string{"amount", "12.34", "reason", "the weekend"}, []string{"The funds were added.", "1,012.34"}},
+		{"freeze?id=SPRING", []string{"reason", "a wrong coupon"}, []string{"The campaign is frozen.", "frozen", "Unfreeze…"}},
+		{"unfreeze?id=SPRING", []string{"reason", "it is right now"}, []string{"The campaign is open again."}},
 		{"update?id=SPRING", []string{"name", "Spring sale", "spent", "80", "dry", "2h", "until", "2030-01-02T03:04", "late", "is refused", "reason", "a better deal"}, []string{
-			"The budget has changed.", "Spring sale", "Alert when spent or held</span> 80 %", "2 Jan 2030, 03:04:00 UTC", "Late commit: CASE → REJECT", "a better deal (operator, ",
+			"The changes were saved.", "Spring sale", "Alert when spent or held</span> 80 %", "2 Jan 2030, 03:04:00 UTC", "Late commit: CASE → REJECT", "a better deal (operator, ",
 		}},
-		{"reshard?id=SPRING", []string{"buckets", "3", "reason", "a sale"}, []string{"The budget has its new buckets.", "3 buckets"}},
+		{"reshard?id=SPRING", []string{"buckets", "3", "reason", "a sale"}, []string{"The budget was resharded.", "3 buckets"}},
 		{"grant?id=acme", []string{"amount", "70", "reason", "sorry"}, []string{"The credits were granted.", "+70", "sorry (operator, "}},
 		{"grant?id=acme", []string{"amount", "7", "days", "30", "kinds", "gpu, night", "priority", "5", "reason", "a gift"}, []string{"The credits were granted.", "a gift (operator, ", "gpu, night"}},
-		{"refund-job?id=j-1&benefit=$job&attempt=1", []string{"reason", "it crashed"}, []string{"The job was refunded.", "Failed: refunded 20 CREDIT", "it crashed (operator, "}},
-		{"reclaim-job?id=j-1&benefit=$job&attempt=1", []string{"reason", "it did not"}, []string{"The job is charged again.", "it did not (operator, "}},
-		{"release-job?id=j-2&benefit=$job&attempt=1", []string{"reason", "it never ran"}, []string{"The hold was given back.", "Released 30 CREDIT", "it never ran (operator, "}},
-		{"reclaim?id=o-2&benefit=coupon&attempt=1", []string{"amount", "2.50", "payment", "p-9", "reason", "paid at last"}, []string{"The money was taken again", "Reclaimed 2.50 BRL (operation p-9)"}},
-		{"refund?id=o-1&benefit=coupon&attempt=1", []string{"amount", "1.00", "reason", "one came back"}, []string{"The refund was made.", "Refunded 1.00 BRL", "one came back (operator, "}},
-		{"refund?id=o-6&benefit=gift&attempt=1", []string{"units0", "2", "reason", "two shirts"}, []string{"The refund was made.", "Refunded 4.00 BRL", "line shirt ×2"}},
-		{"release?id=o-3&benefit=coupon&attempt=1", []string{"reason", "he gave up"}, []string{"The hold was given back.", "Released 12.50 BRL", "he gave up (operator, "}},
-		{"resolve?id=o-4&benefit=coupon&attempt=1", []string{"command", "commit"}, []string{"The command is settled", "COMMIT voided after a caller lost the response"}},
-		{"settle-payment?id=p-1", []string{"result", "succeeded", "reason", "the bank says so"}, []string{"The payment is settled.", "the bank says so", "The customer is told", "paid"}},
-		{"repair-case?id=ORPHAN_HOLD%2Fo-4%2Fcoupon", nil, []string{"The entry is written.", "Released 12.50 BRL", "case:ORPHAN_HOLD/o-4/coupon"}},
-		{"close-case?id=HELD_TWICE%2Fo-3%2Fcoupon", []string{"reason", "one is a gift"}, []string{"The case is closed.", "one is a gift", "A person said so.", "One is a gift <span"}},
-		{"pause?id=bus", []string{"reason", "maintenance"}, []string{"Deliveries have stopped.", "Paused: maintenance", "Resume…"}},
-		{"resume?id=bus", nil, []string{"Deliveries go on."}},
-		{"rewind?id=bus", []string{"since", "2026-03-01T11:00"}, []string{"The sink goes on from there."}},
-		{"replay?queue=mail&id=mail-1", nil, []string{"The job is ready again."}},
+		{"refund-job?id=j-1&benefit=$job&attempt=1", []string{"reason", "it crashed"}, []string{"The charge was refunded.", "Failed: refunded 20 CREDIT", "it crashed (operator, "}},
+		{"reclaim-job?id=j-1&benefit=$job&attempt=1", []string{"reason", "it did not"}, []string{"The amount was charged again.", "it did not (operator, "}},
+		{"release-job?id=j-2&benefit=$job&attempt=1", []string{"reason", "it never ran"}, []string{"The hold was released.", "Released 30 CREDIT", "it never ran (operator, "}},
+		{"reclaim?id=o-2&benefit=coupon&attempt=1", []string{"amount", "2.50", "payment", "p-9", "reason", "paid at last"}, []string{"The funds were reclaimed", "Reclaimed 2.50 BRL (operation p-9)"}},
+		{"refund?id=o-1&benefit=coupon&attempt=1", []string{"amount", "1.00", "reason", "one came back"}, []string{"The amount was refunded.", "Refunded 1.00 BRL", "one came back (operator, "}},
+		{"refund?id=o-6&benefit=gift&attempt=1", []string{"units0", "2", "reason", "two shirts"}, []string{"The amount was refunded.", "Refunded 4.00 BRL", "line shirt ×2"}},
+		{"release?id=o-3&benefit=coupon&attempt=1", []string{"reason", "he gave up"}, []string{"The hold was released.", "Released 12.50 BRL", "he gave up (operator, "}},
+		{"resolve?id=o-4&benefit=coupon&attempt=1", []string{"command", "commit"}, []string{"The request is resolved", "COMMIT voided after a caller lost the response"}},
+		{"settle-payment?id=p-1", []string{"result", "succeeded", "reason", "the bank says so"}, []string{"The payment is settled.", "the bank says so", "Shown to the customer", "paid"}},
+		{"repair-case?id=ORPHAN_HOLD%2Fo-4%2Fcoupon", nil, []string{"The repair was recorded.", "Released 12.50 BRL", "case:ORPHAN_HOLD/o-4/coupon"}},
+		{"close-case?id=HELD_TWICE%2Fo-3%2Fcoupon", []string{"reason", "one is a gift"}, []string{"The case is closed.", "one is a gift", "It was closed manually.", "One is a gift <span"}},
+		{"pause?id=bus", []string{"reason", "maintenance"}, []string{"Deliveries are paused.", "Paused: maintenance", "Resume…"}},
+		{"resume?id=bus", nil, []string{"Deliveries have resumed."}},
+		{"rewind?id=bus", []string{"since", "2026-03-01T11:00"}, []string{"The sink was rewound."}},
+		{"replay?queue=mail&id=mail-1", nil, []string{"The task was requeued."}},
 		{"stop-saga?id=o-1", []string{"reason", "the van is away"}, []string{"The saga has stopped.", "The saga was stopped: the van is away", "Resume…"}},
-		{"resume-saga?id=o-1", nil, []string{"The saga goes on."}},
-		{"retry-saga?id=o-1", nil, []string{"The saga is tried again."}},
+		{"resume-saga?id=o-1", nil, []string{"The saga has resumed."}},
+		{"retry-saga?id=o-1", nil, []string{"The saga is being retried."}},
 		{"compensate-saga?id=o-1", []string{"reason", "he left"}, []string{"undone because he left", "All steps are undone"}},
-		{"discard?queue=mail&id=mail-2", []string{"reason", "he has left"}, []string{"The job was given up."}},
+		{"discard?queue=mail&id=mail-2", []string{"reason", "he has left"}, []string{"The task was discarded."}},
 	} {
 		b.fill(b.open(tc.confirm), tc.values...).has(t, tc.says...)
 	}
@@ -193,20 +195,20 @@ func TestApprovals(t *testing.T) {
 	if _, err := w.Approvals.SetPolicy(t.Context(), rule, ledger.Caller{Person: "ana"}); err != nil {
 		t.Fatal(err)
 	}
-	approvalSummary, agrees := newBrowser(t, at), newBrowser(t, at)
-	approvalSummary.login(w.tokens["operator"], "")
-	agrees.login(w.tokens["approver"], "")
-	p := approvalSummary.fill(approvalSummary.open("refund?id=o-1&benefit=coupon&attempt=1"), "amount", "5.00", "reason", "it broke")
+	requester, approver := newBrowser(t, at), newBrowser(t, at)
+	requester.login(w.tokens["operator"], "")
+	approver.login(w.tokens["approver"], "")
+	p := requester.fill(requester.open("refund?id=o-1&benefit=coupon&attempt=1"), "amount", "5.00", "reason", "it broke")
 	p.has(t, "Refund coupon of order o-1", "open", "Asked by operator: 5.00 BRL", "0 of 1")
 	if got := w.Totals(storetest.Budget("SPRING")); got != (ledger.Balances{Funded: 5000, Available: 3750, Committed: 1250}) {
 		t.Errorf("before the approval the budget has %+v", got)
 	}
 	id := "?id=" + p.url.Query().Get("id")
-	approvalSummary.fill(approvalSummary.open("approve"+id+"&seen=1")).has(t, "Permission denied", "a person other than operator")
-	agrees.open("approvals").has(t, "Refund coupon of order o-1", "5.00")
-	agrees.open("approve"+id+"&seen=1").has(t, "Refunded", "0.00 BRL", "5.00 BRL", "Approve 5.00 BRL")
-	agrees.fill(agrees.open("approve"+id+"&seen=1"), "reason", "I saw it").has(t, "You have approved it.", "done", "Approved by approver: 5.00 BRL", "I saw it")
-	agrees.open("order?id=o-1").has(t, "Refunded 5.00 BRL")
+	requester.fill(requester.open("approve"+id+"&seen=1")).has(t, "Permission denied", "a person other than operator")
+	approver.open("approvals").has(t, "Refund coupon of order o-1", "5.00")
+	approver.open("approve"+id+"&seen=1").has(t, "Refunded", "0.00 BRL", "5.00 BRL", "Approve 5.00 BRL")
+	approver.fill(approver.open("approve"+id+"&seen=1"), "reason", "I saw it").has(t, "You approved the request.", "done", "Approved by approver: 5.00 BRL", "I saw it")
+	approver.open("order?id=o-1").has(t, "Refunded 5.00 BRL")
 	w.Audit()
 }
 
@@ -220,8 +222,8 @@ func TestLatePayment(t *testing.T) {
 	w.Refused(ledger.LateCommitCase, storetest.On(ledger.OpCommit, "o-1", "p-1", 0))
 	b.open("cases").has(t, "The order was paid after its hold of 12.50 BRL had expired", `href="case?id=LATE_COMMIT%2Fo-1%2Fcoupon"`)
 	b.open("case?id=LATE_COMMIT/o-1/coupon").has(t, "Reclaim 12.50 BRL", "repair-case?")
-	b.fill(b.open("repair-case?id=LATE_COMMIT/o-1/coupon")).has(t, "The entry is written.", "Reclaimed 12.50 BRL")
-	b.open("cases").has(t, "Nothing waits for a person.")
+	b.fill(b.open("repair-case?id=LATE_COMMIT/o-1/coupon")).has(t, "The repair was recorded.", "Reclaimed 12.50 BRL")
+	b.open("cases").has(t, "No cases need review.")
 }
 
 // An action's page previews its changes, or the reason why it would be rejected.
@@ -236,22 +238,22 @@ func TestPreviews(t *testing.T) {
 		"repair-case?id=ORPHAN_HOLD%2Fo-4%2Fcoupon":                 {"Held", "12.50 BRL", "0.00 BRL", "965.00 BRL", "Release the hold of 12.50 BRL for coupon of order o-4"},
 		"fund?id=SPRING&amount=5&reason=r":                          {"Available in SPRING", "952.50 BRL", "957.50 BRL", "Funded", "1,005.00 BRL", "Add 5.00 BRL"},
 		"grant?id=acme&amount=5&reason=r":                           {"Available in acme", "450 CREDIT", "455 CREDIT"},
-		"grant?id=acme&amount=5&days=soon&reason=r":                 {"They expire after \"soon\" days", ">Check<"},
-		"grant?id=acme&amount=5&days=0&reason=r":                    {"allowed: 1 or more", ">Check<"},
+		"grant?id=acme&amount=5&days=soon&reason=r":                 {"The validity is \"soon\" days", ">Preview<"},
+		"grant?id=acme&amount=5&days=0&reason=r":                    {"allowed: 1 or more", ">Preview<"},
 		"reclaim?id=o-2&benefit=coupon&attempt=1&reason=r":          {"Spent", "12.50 BRL", "Available in SPRING", "940.00 BRL"},
 		"refund-job?id=j-1&benefit=$job&attempt=1":                  {"Wallet acme, attempt 1.", "Available in acme", "470 CREDIT"},
 		"refund?id=o-1&benefit=coupon&attempt=1&amount=1&reason=r":  {"Refunded", "2.50 BRL", "3.50 BRL", "Available in SPRING", "953.50 BRL"},
-		"refund?id=o-1&benefit=coupon&attempt=1&amount=99&reason=r": {"Refund exceeds committed", ">Check<"},
+		"refund?id=o-1&benefit=coupon&attempt=1&amount=99&reason=r": {"Refund exceeds committed", ">Preview<"},
 		"refund?id=o-6&benefit=gift&attempt=1&units0=3&reason=r":    {"Refunded", "6.00 BRL"},
 		"refund?id=o-6&benefit=gift&attempt=1&units0=4&reason=r":    {"Refund exceeds committed"},
 		"release?id=o-3&benefit=coupon&attempt=1":                   {"Held", "12.50 BRL", "0.00 BRL", "965.00 BRL"},
-		"resolve?id=o-4&benefit=coupon&attempt=1&command=reserve":   {"It took effect, and that stays."},
-		"resolve?id=o-4&benefit=coupon&attempt=1&command=commit":    {"It has not happened. Settled, it never will."},
+		"resolve?id=o-4&benefit=coupon&attempt=1&command=reserve":   {"The request took effect, and stands."},
+		"resolve?id=o-4&benefit=coupon&attempt=1&command=commit":    {"The request has not taken effect. Resolving voids it."},
 		"freeze?id=SPRING":                                                        {"State", "open", "frozen"},
 		"reshard?id=SPRING&buckets=3&reason=r":                                    {"Buckets", "<b>3</b>"},
-		"reshard?id=SPRING&buckets=2&reason=r":                                    {">Check<", "alert"},
-		"update?id=SPRING&name=Sale&late=is+refused&reason=r&version=" + version:  {"A payment after the hold has lapsed", "opens a case for a person", "<b>Sale</b>"},
-		"update?id=SPRING&name=Sale&late=is+refused&reason=r&version=1" + version: {">Check<", "alert"},
+		"reshard?id=SPRING&buckets=2&reason=r":                                    {">Preview<", "alert"},
+		"update?id=SPRING&name=Sale&late=is+refused&reason=r&version=" + version:  {"A payment after the hold expires", "opens a case for review", "<b>Sale</b>"},
+		"update?id=SPRING&name=Sale&late=is+refused&reason=r&version=1" + version: {">Preview<", "alert"},
 	} {
 		b.open(ask).has(t, says...)
 	}
@@ -276,12 +278,12 @@ func TestRefusedOrders(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := newBrowser(t, at)
-	b.open("search?q=o-9").has(t, "Nothing was ever held for it", "refused ×3", "there is no reservation")
+	b.open("search?q=o-9").has(t, "No funds were held for this order", "refused ×3", "there is no reservation")
 	b.open("order?id=o-1").has(t, "sent again ×2", "Refunded 2.50 BRL")
 	b.open("order?id=o-p-1").has(t, "Payment p-1 of 99.90 BRL was sent to acme", "payment?id=p-1")
 	b.open("budget?id=WELCOME").has(t, "1 use for each customer", "80 %")
-	b.open("limit?id=once&by.customer=c-17").has(t, "0 uses", "it never starts anew")
-	b.open("limit?id=once&by.customer=c-18").has(t, "1 use<")
+	b.open("limit?id=once&by.customer=c-17").has(t, "<dt>Left</dt><dd>0 uses", "<dt>Resets</dt><dd>never")
+	b.open("limit?id=once&by.customer=c-18").has(t, "<dt>Left</dt><dd>1 use<")
 }
 
 // Amounts and ids beyond JavaScript's integer range round-trip exactly.
@@ -292,7 +294,7 @@ func TestExactNumbers(t *testing.T) {
 	w.Must(storetest.Create(id, 1, ledger.Policy{}))
 	p := b.open("fund?id=" + id + "&amount=90071992547409.93&reason=all+of+it")
 	p.has(t, "90,071,992,547,409.93 BRL", id)
-	b.fill(p).has(t, "The money was added.", "90,071,992,547,409.93")
+	b.fill(p).has(t, "The funds were added.", "90,071,992,547,409.93")
 	if got := w.Totals(storetest.Budget(id)).Available; got != 9007199254740993 {
 		t.Errorf("the budget has %d", got)
 	}
@@ -327,7 +329,7 @@ func TestForms(t *testing.T) {
 	}
 	change := b.open("update?id=SPRING&version=" + b.open("update?id=SPRING").field("version") + "&name=Sale&late=is+refused&reason=r")
 	for range 2 {
-		b.fill(change).has(t, "The budget has changed.")
+		b.fill(change).has(t, "The changes were saved.")
 	}
 	if got := w.Totals(storetest.Budget("SPRING")).Funded; got != 500 {
 		t.Errorf("funded %d", got)
@@ -377,14 +379,14 @@ func TestDeadLettersByID(t *testing.T) {
 	w.populate(at)
 	one, two := newBrowser(t, at), newBrowser(t, at)
 	ask := two.open("replay?queue=mail&id=mail-5")
-	one.fill(one.open("discard?queue=mail&id=mail-1"), "reason", "gone").has(t, "The job was given up.")
-	two.fill(ask).has(t, "The job is ready again.", "mail-2", "mail-4")
+	one.fill(one.open("discard?queue=mail&id=mail-1"), "reason", "gone").has(t, "The task was discarded.")
+	two.fill(ask).has(t, "The task was requeued.", "mail-2", "mail-4")
 	two.open("queue?id=mail&state=ready").has(t, "mail-5")
 	late := two.fill(two.open("replay?queue=mail&id=mail-2"), "id", "mail-1")
 	if late.status != http.StatusConflict {
 		t.Errorf("a job that was discarded: status %d", late.status)
 	}
-	late.has(t, "no dead letter any more: it is discarded")
+	late.has(t, "no longer a dead letter: it is discarded")
 }
 
 // rows returns all rows of the store.
@@ -428,7 +430,7 @@ func TestSessions(t *testing.T) {
 	if p := b.open("order?id=o-1"); p.status != http.StatusUnauthorized || !strings.Contains(p.body, `url=login?to=order%3Fid%3Do-1`) {
 		t.Errorf("a stranger gets %d:\n%s", p.status, p.body)
 	}
-	b.login("coffer_operator_"+strings.Repeat("x", 43), "").has(t, "The server knows no such token")
+	b.login("coffer_operator_"+strings.Repeat("x", 43), "").has(t, "The token is invalid")
 	for _, elsewhere := range []string{"//evil.example/", "https://evil.example", "javascript:alert(1)", `\\evil.example`, "nowhere"} {
 		other := newBrowser(t, at)
 		if p := other.login(w.tokens["operator"], elsewhere); !strings.HasPrefix(p.url.String(), at+"/") || p.url.Path != "/" {

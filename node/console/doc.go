@@ -21,6 +21,10 @@
 //     /login; that request is same-site and carries the cookie.
 //   - Live sections are polled every few seconds while the tab is visible. One stream per tab would exhaust the
 //     browser's six HTTP/1.1 connections per server.
+//   - A campaign is a budget with its limits and codes; the server has no such object. Launching one takes several
+//     idempotent calls, with the funding last, so submitting the form again completes an interrupted launch.
+//   - The time zone is a cookie of its own. Forms with dates carry their zone, so a shared URL means the same to all.
+//   - Downloads are streamed. One that fails midway aborts the connection, so the browser keeps no partial file.
 //   - Amounts are formatted on the server, and scripts never parse them.
 //   - Without tokens there is no access control, so the console serves only loopback connections with a loopback Host
 //     header. This also prevents DNS rebinding.

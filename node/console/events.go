@@ -1,6 +1,8 @@
 package console
 
 import (
+	"cmp"
+
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -14,7 +16,7 @@ type sinkRow struct {
 	Delivered, Parked  uint64
 	Behind             uint32 // blocks, in all partitions
 	Oldest             *timestamppb.Timestamp
-	Trouble            string
+	Failure            string
 	Since              *timestamppb.Timestamp
 	Cursors            []*cofferv1.SinkCursor
 }
@@ -49,11 +51,11 @@ func (v *visit) sinkRow(name string) (row sinkRow, err error) {
 			row.Oldest = at
 		}
 		if c.GetTrouble() != "" && (row.Since == nil || c.GetTroubleTime().AsTime().Before(row.Since.AsTime())) {
-			row.Trouble, row.Since = c.GetTrouble(), c.GetTroubleTime()
+			row.Failure, row.Since = c.GetTrouble(), c.GetTroubleTime()
 		}
 	}
-	if row.Trouble != "" && row.State == "running" {
-		row.State = "trouble"
+	if row.Failure != "" && row.State == "running" {
+		row.State = "failing"
 	}
 	return row, nil
 }
@@ -136,7 +138,7 @@ func (v *visit) parked() (*page, error) {
 		return nil, err
 	}
 	if len(res.GetKeys()) == 0 {
-		return nil, notFoundError("Nothing of this key is parked any more.")
+		return nil, notFoundError("This key has no parked events.")
 	}
 	d := &parkedData{Sink: sink, Key: key, Keys: res.GetKeys(), More: max(0, len(res.GetEvents())-shownEvents)}
 	for _, e := range res.GetEvents()[:min(shownEvents, len(res.GetEvents()))] {
@@ -187,17 +189,17 @@ func (v *visit) resume() (string, error) {
 func (v *visit) confirmRewind() (*confirmation, error) {
 	q, err := v.sinkForm("Rewind", "rewind")
 	if err == nil {
-		q.Danger, q.Text = true, "The receiver gets all events since then again, with the ids they had. A later moment than the last delivery leaves events out."
-		q.Fields = []field{{Name: "since", Label: "Since, in UTC", Value: v.arg("since"), Kind: "datetime-local"}}
+		q.Danger, q.Text = true, "All events since this time are redelivered with their original IDs. A time after the last delivery skips events."
+		q.Fields = []field{{Name: "since", Label: "Since", Hint: "Time in " + v.Zone(), Value: v.arg("since"), Kind: "datetime-local"}, {Name: "zone", Value: v.Zone(), Hidden: true}}
 		q.CLI += " --since 2h"
 	}
 	return q, err
 }
 
 func (v *visit) rewind() (string, error) {
-	at, err := parseInputTime(v.arg("since"))
-	if err != nil {
-		return "", err
+	at, err := v.timeArg("since")
+	if err != nil || at == nil {
+		return "", cmp.Or[error](err, badField("Enter the time to rewind to."))
 	}
 	start := &cofferv1.EventStart{At: &cofferv1.EventStart_Time{Time: at}}
 	_, err = v.sinks.RewindSink(v.ctx, &cofferv1.RewindSinkRequest{Name: v.arg("id"), Start: start})
@@ -212,7 +214,7 @@ func (v *visit) parkedForm(verb, cli string) (*confirmation, error) {
 		return nil, err
 	}
 	if len(res.GetKeys()) == 0 {
-		return nil, notFoundError("Nothing of this key is parked any more.")
+		return nil, notFoundError("This key has no parked events.")
 	}
 	return &confirmation{
 		Title: verb + " " + key, Area: "Events", Button: verb, Back: v.To("parked", "sink", sink, "id", key),
@@ -237,7 +239,7 @@ func (v *visit) confirmSkip() (*confirmation, error) {
 	q, err := v.parkedForm("Skip", "skip")
 	if err == nil {
 		q.Danger, q.Text = true, "Sink "+v.arg("sink")+" never gets event "+v.arg("event")+". The events queued behind it are delivered."
-		q.Fields = []field{reasonField(v, "Kept with the event")}
+		q.Fields = []field{reasonField(v, "Saved with the event")}
 	}
 	return q, err
 }

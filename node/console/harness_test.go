@@ -38,7 +38,9 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/shard"
 	"github.com/coffer-ledger/coffer/shard/intake"
+	"github.com/coffer-ledger/coffer/shard/orders"
 	"github.com/coffer-ledger/coffer/shard/payments"
+	"github.com/coffer-ledger/coffer/shard/record"
 )
 
 func TestMain(m *testing.M) { testengine.Main(m) }
@@ -50,6 +52,8 @@ type world struct {
 	*storetest.Store
 	set    *atomic.Pointer[access.Set] // nil if authentication is off
 	tokens map[string]string           // by id
+	record *record.Record              // of the latest node
+	codeID string                      // of the personal code that populate creates
 }
 
 // newWorld creates a store, and one token per role with the role as its id.
@@ -91,13 +95,17 @@ func (w *world) node(t *testing.T) *http.ServeMux {
 	if err != nil {
 		t.Fatal(err)
 	}
-	facts, err := intake.New(intake.DefaultConfig(), w.Jobs, exec, zerolog.Nop())
+	carts := orders.New(exec, w.Store.Store)
+	facts, err := intake.New(intake.DefaultConfig(), w.Jobs, carts, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = exec.Drain(context.Background()) })
+	w.record = record.New(w.Calls, w.Clock.Now, zerolog.Nop())
+	w.record.KeepRefusals(w.Store.Store)
 	deps := rpc.Deps{
-		Executor: facts.Wrap(exec), Reader: w.Auditor(), Lists: w.Lists, Previewer: w.Store, Limits: w.Limits, Cases: w.Cases, Regions: w.Regions, Orders: w.Reconciler, Loads: exec, Maintainer: w.Auditor(), Queue: w.Jobs, Facts: facts, FactLists: w.Jobs,
+		Coupons: w.Coupons, CodeChecker: w.Store.Store, Refusals: w.Calls,
+		Executor: w.record.Wrap(facts.Wrap(carts)), Reader: w.Auditor(), Lists: w.Lists, Previewer: w.Store, Limits: w.Limits, Cases: w.Cases, Regions: w.Regions, Orders: w.Reconciler, Loads: exec, Maintainer: w.Auditor(), Queue: w.Jobs, Facts: facts, FactLists: w.Jobs,
 		Sagas: sagas.New(w.Jobs, exec, sink.NewCaller(sink.Deps{}), zerolog.Nop()), SagaLists: w.Jobs, Approvals: w.Approvals,
 		Payments: payments.New(w.Jobs, facts, exec, asker.New(sink.Deps{}), zerolog.Nop()), PaymentStore: w.Jobs, Reports: w.Reports(),
 		Events: w.Outbox, EventSignals: relay.NewSignals(w.Outbox, time.Second, true), Sinks: w.Outbox, SinkDrivers: relay.NewDrivers(sink.Deps{Private: true}),
@@ -135,11 +143,7 @@ var closing = storetest.OnBudget(ledger.OpClose, "SPRING", "the season is over",
 // populate creates data for every page.
 func (w *world) populate(at string) {
 	w.Helper()
-	c := client.New(at, client.WithToken(w.tokens["operator"]), client.WithPlainToken())
-	if w.set == nil {
-		c = client.New(at)
-	}
-	defer c.Close()
+	c := w.client(at, "operator")
 	ctx := context.Background()
 	ok := func(_ any, err error) {
 		w.Helper()
@@ -188,12 +192,8 @@ func (w *world) populate(at string) {
 	ok(c.SetRegion(ctx, "us", "https://us.example"))
 	ok(nil, w.Regions.Heard(ctx, storetest.Budget("WORLD"), region.Share{Region: "us", Currency: "BRL", State: ledger.BudgetOpen, Balances: ledger.Balances{Funded: 30_000, Available: 30_000}}))
 	w.deadLetters(c, 5)
-	for more := true; more; {
-		var err error
-		if _, more, err = w.Lists.Follow(ctx); err != nil {
-			w.Fatal(err)
-		}
-	}
+	w.populateCodes(c)
+	w.catchUp()
 }
 
 // deadLetters creates n dead letters, named mail-1 and so on.

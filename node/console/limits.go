@@ -8,7 +8,11 @@ import (
 )
 
 // limitRow is a limit formatted for display.
-type limitRow struct{ Name, Text, Left string }
+type limitRow struct {
+	Name, Text, Left string
+	// usage is nil unless the limit is global and not paused.
+	usage *cofferv1.LimitUsage
+}
 
 // limitRows reads the limits of a budget or wallet, of which there are at most 8.
 func (v *visit) limitRows(names []string) ([]limitRow, error) {
@@ -26,27 +30,23 @@ func (v *visit) limitRows(names []string) ([]limitRow, error) {
 			if err != nil {
 				return nil, err
 			}
-			out[i].Left = limitAmount(u.GetUsage().GetLeft(), l.GetCurrency()) + " left"
+			out[i].usage, out[i].Left = u.GetUsage(), limitAmount(max(0, u.GetUsage().GetLeft()), l.GetCurrency())+" left"
 		}
 	}
 	return out, nil
 }
 
-// limitText describes a limit, such as "3 uses a day for each customer".
+// limitText describes a limit, such as "3 uses per day for each customer".
 func limitText(l *cofferv1.Limit) string {
 	text := limitAmount(l.GetMax(), l.GetCurrency())
 	if l.GetPer() != cofferv1.LimitPeriod_LIMIT_PERIOD_UNSPECIFIED {
-		article := " a "
-		if l.GetPer() == cofferv1.LimitPeriod_LIMIT_PERIOD_HOUR {
-			article = " an "
-		}
-		text += article + strings.ToLower(strings.TrimPrefix(l.GetPer().String(), "LIMIT_PERIOD_"))
+		text += " per " + strings.ToLower(strings.TrimPrefix(l.GetPer().String(), "LIMIT_PERIOD_"))
 	}
 	if anchor := l.GetAnchorTime(); anchor != nil {
 		text += " (counted from " + anchor.AsTime().Format("2006-01-02 15:04 UTC") + ")"
 	}
 	if len(l.GetBy()) == 0 {
-		return text + " in all"
+		return text + " in total"
 	}
 	text += " for each " + strings.Join(l.GetBy(), " and ")
 	if l.GetFold() {
@@ -66,14 +66,35 @@ func limitAmount(n int64, currency string) string {
 	return money.Text(n, currency)
 }
 
+// LimitState returns a limit's display state.
+func (v *visit) LimitState(l *cofferv1.Limit) string {
+	switch {
+	case l.GetPaused():
+		return "paused"
+	case v.now.Before(l.GetStartTime().AsTime()):
+		return "scheduled"
+	case l.GetEndTime() != nil && !v.now.Before(l.GetEndTime().AsTime()):
+		return "ended"
+	}
+	return "active"
+}
+
+func (v *visit) limitList() (*page, error) {
+	res, err := v.limits.ListLimits(v.ctx, &cofferv1.ListLimitsRequest{PageSize: pageSize, PageToken: v.arg("page")})
+	if err != nil {
+		return nil, err
+	}
+	return &page{Title: "Limits", Area: "Limits", Name: "limits", Data: listOf(v, res.GetLimits(), res.GetNextPageToken()), CLI: "coffer limit list"}, nil
+}
+
 // limitData is the template data of the limit page.
 type limitData struct {
 	*cofferv1.Limit
 	Text string
 	// By holds the attributes of the queried subject, and Usage its usage.
-	By    []term
-	Usage *cofferv1.LimitUsage
-	Left  string
+	By         []term
+	Usage      *cofferv1.LimitUsage
+	Used, Left string
 	// Others lists the subjects with an individual maximum.
 	Others []term
 }
@@ -98,7 +119,8 @@ func (v *visit) limit() (*page, error) {
 		if err != nil {
 			return nil, err
 		}
-		d.Usage, d.Left = u.GetUsage(), limitAmount(u.GetUsage().GetLeft(), d.GetCurrency())
+		d.Usage = u.GetUsage()
+		d.Used, d.Left = limitAmount(d.Usage.GetMax()-d.Usage.GetLeft(), d.GetCurrency()), limitAmount(max(0, d.Usage.GetLeft()), d.GetCurrency())
 	}
 	for _, e := range d.GetExceptions() {
 		var who []string
@@ -107,5 +129,5 @@ func (v *visit) limit() (*page, error) {
 		}
 		d.Others = append(d.Others, term{strings.Join(who, ", "), limitAmount(e.GetMax(), d.GetCurrency())})
 	}
-	return &page{Title: id, Area: "Budgets", Name: "limit", Data: d, CLI: cli}, nil
+	return &page{Title: id, Area: "Limits", Name: "limit", Data: d, CLI: cli}, nil
 }

@@ -1,7 +1,9 @@
 package console
 
 import (
+	"cmp"
 	"html/template"
+	"maps"
 	"strconv"
 	"strings"
 	"time"
@@ -14,65 +16,6 @@ import (
 // chargeBenefit is the benefit key that marks a wallet charge.
 const chargeBenefit = "$job"
 
-// searchResult is one row of search results.
-type searchResult struct {
-	Kind, ID, To string
-	About        string
-}
-
-// searchData is the template data of the search page.
-type searchData struct {
-	Query string
-	listPage[searchResult]
-}
-
-// search finds orders and charges by any related id or by an attribute such as customer=c-17, and budgets and wallets
-// by name. It redirects to a single result.
-func (v *visit) search() (*page, error) {
-	if q := v.arg("q"); strings.Contains(q, "=") {
-		seeOther(v.w, v.To("orders", "with", q))
-		return nil, nil //nolint:nilnil // already redirected
-	}
-	d := &searchData{Query: v.arg("q")}
-	p := &page{Title: "Search", Area: "Orders", Name: "search", Data: d, CLI: "coffer order find " + shellQuote(d.Query)}
-	if d.Query == "" {
-		return p, nil
-	}
-	res, err := v.reservations.FindReservations(v.ctx, &cofferv1.FindReservationsRequest{Id: d.Query, PageSize: pageSize, PageToken: v.arg("page")})
-	if err != nil {
-		return nil, err
-	}
-	var rows []searchResult
-	seen := map[string]bool{}
-	add := func(f searchResult) {
-		if !seen[f.Kind+f.ID] {
-			seen[f.Kind+f.ID] = true
-			rows = append(rows, f)
-		}
-	}
-	if b, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: d.Query}); err == nil {
-		if b.GetBudget().GetKind() == cofferv1.BudgetKind_BUDGET_KIND_WALLET {
-			add(searchResult{"wallet", d.Query, v.To("wallet", "id", d.Query), b.GetBudget().GetCurrency()})
-		} else {
-			add(searchResult{"budget", d.Query, v.To("budget", "id", d.Query), b.GetBudget().GetCurrency()})
-		}
-	}
-	for _, r := range res.GetReservations() {
-		add(searchResult{"order", r.GetOrderId(), v.To("order", "id", r.GetOrderId()), r.GetBenefitKey() + " of " + r.GetBudget()})
-	}
-	for _, id := range res.GetRefusedOrderIds() {
-		add(searchResult{"order", id, v.To("order", "id", id), "nothing was ever held for it"})
-	}
-	for _, j := range res.GetJobs() {
-		add(searchResult{"job", j.GetJobId(), v.To("order", "id", j.GetJobId()), "charged to " + j.GetWallet()})
-	}
-	if d.listPage = listOf(v, rows, res.GetNextPageToken()); len(rows) == 1 && d.Next == "" {
-		seeOther(v.w, rows[0].To)
-		return nil, nil //nolint:nilnil // already redirected
-	}
-	return p, nil
-}
-
 // orderStates lists the state filters.
 var orderStates = []string{"held", "spent", "partly refunded", "refunded", "released", "expired"}
 
@@ -81,9 +24,9 @@ var ages = []struct {
 	Key, Name    string
 	older, newer time.Duration
 }{
-	{"", "of any age", 0, 0},
-	{"1h", "of the last hour", 0, time.Hour},
-	{"1d", "of the last day", 0, 24 * time.Hour},
+	{"", "any", 0, 0},
+	{"1h", "last hour", 0, time.Hour},
+	{"1d", "last day", 0, 24 * time.Hour},
 	{"old", "older than a day", 24 * time.Hour, 0},
 }
 
@@ -193,7 +136,7 @@ type step struct {
 func stepOf(e *cofferv1.TimelineEvent, currency string) step {
 	d := e.GetEntry().GetDelta()
 	switch {
-	case e.GetReason() != "":
+	case e.GetReason() != "", e.GetEntry() == nil && strings.HasPrefix(e.GetText(), "refused:"):
 		return step{e, "refused", "<b class=\"bad\">refused" + times(e.GetCount()) + "</b>"}
 	case e.GetCount() > 0:
 		return step{e, "quiet", "<span class=\"dim\">sent again" + times(e.GetCount()) + "</span>"}
@@ -204,7 +147,7 @@ func stepOf(e *cofferv1.TimelineEvent, currency string) step {
 	case d.GetReservedMinor() > 0:
 		return step{e, "held", "<span class=\"dim\">" + amountOrDash(d.GetReservedMinor(), currency) + " held</span>"}
 	case d.GetReservedMinor() < 0:
-		return step{e, "quiet", "<span class=\"dim\">" + amountOrDash(-d.GetReservedMinor(), currency) + " back</span>"}
+		return step{e, "quiet", "<span class=\"dim\">" + amountOrDash(-d.GetReservedMinor(), currency) + " released</span>"}
 	}
 	return step{e, "quiet", ""}
 }
@@ -223,10 +166,11 @@ func (v *visit) order() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &orderData{ExplainOrderResponse: res}
+	d := &orderData{ExplainOrderResponse: res, Attributes: map[string]string{}}
 	seen, currency := map[string]bool{}, ""
-	if r := res.GetReservations(); len(r) > 0 { // an order with only rejected commands has none
-		currency, d.Attributes = r[0].GetCurrency(), r[0].GetAttributes()
+	for _, r := range res.GetReservations() { // an order with only rejected commands has none
+		currency = cmp.Or(currency, r.GetCurrency())
+		maps.Copy(d.Attributes, r.GetAttributes())
 	}
 	for _, e := range res.GetTimeline() {
 		d.Job = d.Job || e.GetBenefitKey() == chargeBenefit
@@ -242,7 +186,7 @@ func (v *visit) order() (*page, error) {
 	}
 	p := &page{Title: "Order " + id, Area: "Orders", Name: "order", Data: d, CLI: "coffer order explain " + shellQuote(id)}
 	if d.Job {
-		p.Title, p.CLI = "Job "+id, "coffer job explain "+shellQuote(id)
+		p.Title, p.CLI = "Charge "+id, "coffer job explain "+shellQuote(id)
 	}
 	return p, nil
 }

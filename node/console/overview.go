@@ -29,36 +29,42 @@ const (
 // budgetRow is a budget in a list.
 type budgetRow struct {
 	*cofferv1.Budget
-	State  string
-	Parts  template.HTML
-	Minute int64  // amount consumed per minute
-	Dry    string // formatted time until exhaustion
+	State   string
+	Parts   template.HTML
+	Minute  int64  // amount consumed per minute
+	Spent   int64  // net of refunds
+	RunsOut string // formatted time until exhaustion
+	Soon    bool   // that time is below exhaustionWarning
 
 	untilExhausted time.Duration // time until exhaustion
 	history        []*cofferv1.SpendingPoint
 }
 
+// budgetState returns a budget's display state. It depends on no forecast, so it is the same on every page.
+func (v *visit) budgetState(b *cofferv1.Budget) string {
+	switch {
+	case b.GetState() != cofferv1.BudgetState_BUDGET_STATE_OPEN, b.GetKind() == cofferv1.BudgetKind_BUDGET_KIND_WALLET:
+		return enumLabel(b.GetState())
+	case b.GetEndTime() != nil && !v.now.Before(b.GetEndTime().AsTime()):
+		return "ended"
+	case b.GetBalances().GetFundedMinor() <= 0:
+		return "not funded"
+	case v.now.Before(b.GetStartTime().AsTime()):
+		return "scheduled"
+	case b.GetBalances().GetAvailableMinor() <= 0:
+		return "exhausted"
+	}
+	return "open"
+}
+
 // budgetRowOf returns a budget with its display state and forecast.
 func (v *visit) budgetRowOf(b *cofferv1.Budget, history []*cofferv1.SpendingPoint) budgetRow {
-	row := budgetRow{Budget: b, State: enumLabel(b.GetState()), Parts: usageBar(b.GetBalances()), history: history, untilExhausted: 1 << 62}
-	available := b.GetBalances().GetAvailableMinor()
+	n := b.GetBalances()
+	row := budgetRow{Budget: b, State: v.budgetState(b), Spent: n.GetCommittedMinor() - n.GetReversedMinor(), Parts: usageBar(n), history: history, untilExhausted: 1 << 62}
 	p := growthRateOf(consumed, history, b.GetCreateTime().AsTime())
 	row.Minute = p.perMinute()
-	in, forecast := p.timeToExhaust(available)
-	if forecast {
-		row.Dry, row.untilExhausted = "in "+formatDuration(in), in
-	}
-	if b.GetState() == cofferv1.BudgetState_BUDGET_STATE_OPEN && b.GetBalances().GetFundedMinor() > 0 {
-		switch {
-		case v.now.Before(b.GetStartTime().AsTime()):
-			row.State = "not begun"
-		case b.GetEndTime() != nil && !v.now.Before(b.GetEndTime().AsTime()):
-			row.State = "ended"
-		case available <= 0:
-			row.State, row.untilExhausted = "dry", 0
-		case forecast && in < exhaustionWarning:
-			row.State = "nearly dry"
-		}
+	if in, forecast := p.timeToExhaust(n.GetAvailableMinor()); forecast && row.State == "open" {
+		row.RunsOut, row.Soon, row.untilExhausted = "in "+formatDuration(in), in < exhaustionWarning, in
 	}
 	return row
 }
@@ -74,13 +80,13 @@ type currencyRow struct {
 
 // overviewData is the template data of the overview.
 type overviewData struct {
-	Every      string // duration of one bar
-	Currencies []currencyRow
-	Budgets    []budgetRow
-	More       bool
-	Waits      []caseSummary
-	Cluster    *cofferv1.GetClusterResponse
-	Live, Away int
+	Every             string // duration of one bar
+	Currencies        []currencyRow
+	Budgets           []budgetRow
+	More              bool
+	Cases             []caseSummary
+	Cluster           *cofferv1.GetClusterResponse
+	Live, Unreachable int
 }
 
 func (v *visit) overview() (*page, error) {
@@ -107,7 +113,7 @@ func (v *visit) overview() (*page, error) {
 		})
 	}
 	g.Go(func() (err error) {
-		d.Waits, err = v.openCases()
+		d.Cases, err = v.openCases()
 		return err
 	})
 	if err := g.Wait(); err != nil {
@@ -126,11 +132,11 @@ func (v *visit) overview() (*page, error) {
 			if n.GetLive() {
 				d.Live++
 			} else {
-				d.Away++
+				d.Unreachable++
 			}
 		}
 	}
-	return &page{Title: "Overview", Area: "Overview", Name: "overview", Data: d, CLI: "coffer budget list"}, nil
+	return &page{Title: "Overview", Area: "Overview", Name: "overview", Data: d, CLI: budgetListCLI(d.Budgets)}, nil
 }
 
 // intervals returns the number of chart intervals for a bucket count. More buckets get fewer intervals, because each
@@ -155,7 +161,7 @@ func (v *visit) spendingHistory(b *cofferv1.Budget, period time.Duration, interv
 
 // urgency returns a sort key that puts budgets needing attention first.
 func urgency(r budgetRow) int {
-	return slices.Index([]string{"frozen", "dry", "nearly dry", "open", "not begun", "ended", "closed"}, r.State)
+	return slices.Index([]string{"frozen", "exhausted", "open", "not funded", "scheduled", "ended", "closed"}, r.State)
 }
 
 // currencies totals budgets by currency, ordered by descending number of budgets.
@@ -206,14 +212,14 @@ func (v *visit) openCases() (out []caseSummary, err error) {
 		for n < len(all) && all[n].GetKind() == kind {
 			n++
 		}
-		text := wordsOf(kind)
+		text := caseLabel(kind)
 		if n > 1 {
 			text += fmt.Sprintf(" ×%d", n)
 		}
-		out, all = append(out, caseSummary{capitalize(text), v.To("cases", "kind", kind)}), all[n:]
+		out, all = append(out, caseSummary{text, v.To("cases", "kind", kind)}), all[n:]
 	}
 	if res.GetNextPageToken() != "" {
-		out = append(out, caseSummary{"And more", v.To("cases")})
+		out = append(out, caseSummary{"All cases", v.To("cases")})
 	}
 	return out, nil
 }

@@ -50,7 +50,7 @@ func (v *visit) payment() (*page, error) {
 	}
 	d := &paymentData{GetPaymentResponse: res}
 	if a := res.GetAdvice(); a.GetCount() >= 20 {
-		d.Advised = fmt.Sprintf("%.0f %% of %d payments like it succeeded in the end", 100*a.GetRate(), a.GetCount())
+		d.Advised = fmt.Sprintf("%.0f %% of %d similar payments eventually succeeded", 100*a.GetRate(), a.GetCount())
 	}
 	return &page{Title: "Payment " + id, Area: "Payments", Name: "payment", Data: d, CLI: "coffer payment get " + shellQuote(id)}, nil
 }
@@ -61,7 +61,7 @@ func (v *visit) confirmSettlePayment() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
-	why := reasonField(v, "Kept with the payment")
+	why := reasonField(v, "Saved with the payment")
 	why.Label = "How you verified this"
 	return &confirmation{
 		Title: "Settle payment " + id, Area: "Payments", Button: "Settle", Back: v.To("payment", "id", id),

@@ -32,23 +32,30 @@ func rejectionOf(e *cofferv1.CommandError, currency string) error {
 	return r
 }
 
-// withPreview makes q a two-step form: the first submission shows a preview, and the second performs the action.
-// command builds the preview request from the form. r is the affected reservation, or nil for a budget command.
+// withPreview makes q a two-step form with a preview from the ledger. command builds the preview request from the
+// form. r is the affected reservation, or nil for a budget command.
 func (v *visit) withPreview(q *confirmation, r *cofferv1.Reservation, command func() (*cofferv1.PreviewRequest, error)) *confirmation {
+	return v.withCheck(q, func() error {
+		c, err := command()
+		if err != nil {
+			return err
+		}
+		return v.preview(q, r, c)
+	})
+}
+
+// withCheck makes q a two-step form: the first submission shows a preview, and the second performs the action. check
+// validates the form and adds the preview to q.
+func (v *visit) withCheck(q *confirmation, check func() error) *confirmation {
 	q.Check = true
-	if !slices.ContainsFunc(q.Fields, func(f field) bool { return v.r.Form.Has(f.Name) }) {
+	if v.r.Form.Has("edit") || !slices.ContainsFunc(q.Fields, func(f field) bool { return v.r.Form.Has(f.Name) }) {
 		return q
 	}
-	c, err := command()
-	if err == nil {
-		err = v.preview(q, r, c)
-	}
-	if err != nil {
-		t := userErrorOf(err)
-		q.Fault = &t
+	if err := check(); err != nil {
+		q.Fault = new(userErrorOf(err))
 		return q
 	}
-	q.Check = false
+	q.Check, q.Editable = false, true
 	for i := range q.Fields {
 		q.Fields[i].Hidden = true
 	}
@@ -62,9 +69,9 @@ func orderPreview(c *cofferv1.Command) *cofferv1.PreviewRequest {
 
 // resolutions describes each result of resolving a command.
 var resolutions = map[cofferv1.Resolution]string{
-	cofferv1.Resolution_RESOLUTION_APPLIED:  "It took effect, and that stays.",
-	cofferv1.Resolution_RESOLUTION_REJECTED: "It was refused, and that stays.",
-	cofferv1.Resolution_RESOLUTION_VOID:     "It has not happened. Settled, it never will.",
+	cofferv1.Resolution_RESOLUTION_APPLIED:  "The request took effect, and stands.",
+	cofferv1.Resolution_RESOLUTION_REJECTED: "The request was refused, and stays refused.",
+	cofferv1.Resolution_RESOLUTION_VOID:     "The request has not taken effect. Resolving voids it.",
 }
 
 // preview adds the command's effects to q. It returns an error if the command would be rejected.
@@ -85,7 +92,7 @@ func (v *visit) preview(q *confirmation, r *cofferv1.Reservation, c *cofferv1.Pr
 		before, after = benefitTerms(r, r.GetCurrency()), benefitTerms(o, r.GetCurrency())
 	}
 	if res.GetAfter() != nil {
-		before, after = append(before, previewTerms(res.GetBefore())...), append(after, previewTerms(res.GetAfter())...)
+		before, after = append(before, v.previewTerms(res.GetBefore())...), append(after, v.previewTerms(res.GetAfter())...)
 	}
 	for i, t := range after {
 		if t.Text != before[i].Text {
@@ -101,7 +108,7 @@ func (v *visit) preview(q *confirmation, r *cofferv1.Reservation, c *cofferv1.Pr
 
 // limitChange returns a preview row with the amount left under a limit before and after a command.
 func limitChange(before, after *cofferv1.LimitUsage) change {
-	name := []string{"Left of limit " + before.GetLimit()}
+	name := []string{"Left under limit " + before.GetLimit()}
 	for _, by := range slices.Sorted(maps.Keys(before.GetAttributes())) {
 		name = append(name, by+" "+before.GetAttributes()[by])
 	}

@@ -64,12 +64,12 @@ func (v *visit) deadLetterForm(verb, cli string) (*confirmation, error) {
 	}
 	j := res.GetJob()
 	q := &confirmation{
-		Title: verb + " job " + id, Area: "Queues", Button: verb, Back: v.To("queue", "id", queue),
-		Text: "It failed permanently after " + count(j.GetLeases(), "try", "tries") + ": " + strings.TrimSuffix(j.GetLastError(), ".") + ".",
+		Title: verb + " task " + id, Area: "Queues", Button: verb, Back: v.To("queue", "id", queue),
+		Text: "It failed permanently after " + count(j.GetLeases(), "attempt", "attempts") + ": " + strings.TrimSuffix(j.GetLastError(), ".") + ".",
 		CLI:  "coffer queue dead " + cli + " " + shellQuote(queue) + " " + shellQuote(id),
 	}
 	if j.GetState() != cofferv1.QueueJobState_QUEUE_JOB_STATE_DEAD {
-		q.Text = "It is no dead letter any more: it is " + enumLabel(j.GetState()) + "."
+		q.Text = "It is no longer a dead letter: it is " + enumLabel(j.GetState()) + "."
 	}
 	return q, nil
 }
@@ -91,8 +91,8 @@ func (v *visit) replay() (string, error) {
 func (v *visit) confirmDiscard() (*confirmation, error) {
 	q, err := v.deadLetterForm("Discard", "discard")
 	if err == nil {
-		q.Danger, q.Fields = true, []field{reasonField(v, "Kept with the job")}
-		q.Text += " A discarded job is never run."
+		q.Danger, q.Fields = true, []field{reasonField(v, "Saved with the task")}
+		q.Text += " A discarded task is never run."
 	}
 	return q, err
 }

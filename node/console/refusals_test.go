@@ -63,7 +63,7 @@ func TestUnconfirmedRegionsAreNamed(t *testing.T) {
 	w := newWorld(t)
 	b := newBrowser(t, serve(t, w.node(t)))
 	w.populate(b.at)
-	b.fill(b.open("freeze?id=WORLD"), "reason", "fraud").has(t, "The budget is frozen. These regions have not confirmed the change, and may not apply it yet: us.")
+	b.fill(b.open("freeze?id=WORLD"), "reason", "fraud").has(t, "The campaign is frozen. These regions have not confirmed the change, and may not apply it yet: us.")
 }
 
 // silentRegion simulates an unresponsive region named us.
@@ -71,4 +71,9 @@ type silentRegion struct{ rpc.Sharing }
 
 func (silentRegion) ConfirmState(context.Context, ledger.BudgetID) (confirmed, unconfirmed []string, err error) {
 	return nil, []string{"us"}, nil
+}
+
+// ConfirmLimit reports that no limit is shared.
+func (silentRegion) ConfirmLimit(context.Context, string, string) (confirmed, unconfirmed []string, err error) {
+	return nil, nil, nil
 }

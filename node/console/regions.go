@@ -28,7 +28,7 @@ func (v *visit) regions() ([]regionRow, error) {
 		rows[i] = regionRow{r, "live"}
 		switch {
 		case r.GetError() != "":
-			rows[i].State = "away"
+			rows[i].State = "unreachable"
 		case r.GetDrained():
 			rows[i].State = "drained"
 		case r.GetSeenTime() == nil:
@@ -50,7 +50,7 @@ func (v *visit) confirmDrainRegion() (*confirmation, error) {
 	id := v.arg("id")
 	return &confirmation{
 		Title: "Drain region " + id, Area: "Cluster", Button: "Drain", Back: v.To("cluster"), CLI: "coffer region drain " + shellQuote(id),
-		Text: "It gets no more money of shared budgets. Once it hears of that, it sends what it has available to the others.",
+		Text: "The region receives no more funds of shared budgets, and transfers its available funds to the other regions.",
 	}, nil
 }
 
@@ -59,7 +59,7 @@ func (v *visit) drainRegion() (string, error) { return v.setDrainRegion(false) }
 func (v *visit) confirmUndrainRegion() (*confirmation, error) {
 	id := v.arg("id")
 	return &confirmation{
-		Title: "Let region " + id + " have money again", Area: "Cluster", Button: "Let it have money", Back: v.To("cluster"), CLI: "coffer region drain " + shellQuote(id) + " --undo",
+		Title: "Undrain region " + id, Area: "Cluster", Button: "Undrain", Back: v.To("cluster"), CLI: "coffer region drain " + shellQuote(id) + " --undo",
 		Text: "The region gets its share of shared budgets again.",
 	}, nil
 }

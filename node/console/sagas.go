@@ -68,13 +68,13 @@ func (v *visit) sagaForm(verb, cli, text string, needsReason bool) (*confirmatio
 		CLI: "coffer saga " + cli + " " + shellQuote(id),
 	}
 	if needsReason {
-		q.Fields = []field{reasonField(v, "Kept in the saga's history")}
+		q.Fields = []field{reasonField(v, "Recorded in the saga's history")}
 	}
 	return q, nil
 }
 
 func (v *visit) confirmRetrySaga() (*confirmation, error) {
-	return v.sagaForm("Retry", "retry", "What gave up, and what waits for its next try, is tried now.", false)
+	return v.sagaForm("Retry", "retry", "Failed and waiting steps are retried now.", false)
 }
 
 func (v *visit) retrySaga() (string, error) {
@@ -83,7 +83,7 @@ func (v *visit) retrySaga() (string, error) {
 }
 
 func (v *visit) confirmCompensateSaga() (*confirmation, error) {
-	q, err := v.sagaForm("Undo", "compensate", "What was done is undone. Steps that are under way are waited for first.", true)
+	q, err := v.sagaForm("Undo", "compensate", "Running steps finish, and then all completed steps are undone.", true)
 	if err == nil {
 		q.Danger = true
 	}
@@ -114,7 +114,7 @@ func (v *visit) resumeSaga() (string, error) {
 }
 
 func (v *visit) confirmSettleSaga() (*confirmation, error) {
-	q, err := v.sagaForm("Settle", "settle", "Do by hand what step "+v.arg("step")+" could not, and describe it here. The step then counts as done.", true)
+	q, err := v.sagaForm("Settle", "settle", "Complete step "+v.arg("step")+" manually, and describe what you did. The step then counts as done.", true)
 	if err == nil {
 		q.CLI += " " + shellQuote(v.arg("step"))
 		q.Fields[0].Label = "What you did"

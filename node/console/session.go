@@ -34,7 +34,7 @@ func (c *Console) public(h http.HandlerFunc) http.HandlerFunc {
 		r.Body = http.MaxBytesReader(w, r.Body, maxForm)
 		if !c.server.AsksForTokens() && !isLocal(r) {
 			c.fail(w, http.StatusForbidden, "The console is available only on this machine",
-				"Coffer asks for no tokens here, so whoever opens this page could do everything. Open it on the machine itself as http://localhost, or make tokens with coffer token new and set tokens.")
+				"This server requires no tokens, so anyone who opens the console has full access. Open it on the server as http://localhost, or create tokens with coffer token new and configure the tokens setting.")
 			return
 		}
 		h(w, r)
@@ -67,7 +67,7 @@ func (c *Console) authenticated(h func(*visit)) http.HandlerFunc {
 		person, known, err := c.server.Person(r.Context(), secret)
 		if err != nil {
 			c.log.Error().Err(err).Msg("session cannot be read")
-			c.fail(w, http.StatusServiceUnavailable, "The store does not answer", "Your session cannot be verified without it. Try again in a moment.")
+			c.fail(w, http.StatusServiceUnavailable, "The store is unavailable", "Your session cannot be verified without it. Try again in a moment.")
 			return
 		}
 		if !known {
@@ -98,9 +98,14 @@ func secretOf(r *http.Request) string {
 func (c *Console) setCookie(w http.ResponseWriter, r *http.Request, secret string) string {
 	http.SetCookie(w, &http.Cookie{
 		Name: cookieName, Value: secret, HttpOnly: true, SameSite: http.SameSiteStrictMode,
-		Secure: r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https",
+		Secure: isSecure(r),
 	})
 	return secret
+}
+
+// isSecure reports whether the browser uses HTTPS.
+func isSecure(r *http.Request) bool {
+	return r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https"
 }
 
 // formToken returns a CSRF token: key and its HMAC under the browser's secret.
@@ -143,9 +148,9 @@ func (c *Console) login(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case err != nil:
 		c.log.Error().Err(err).Msg("session cannot be opened")
-		status, g.Fault = http.StatusServiceUnavailable, "The store does not answer. Try again in a moment."
+		status, g.Fault = http.StatusServiceUnavailable, "The store is unavailable. Try again in a moment."
 	case !known:
-		g.Fault = "The server knows no such token, or it has expired. A token begins with coffer_ and has a name and a secret behind that."
+		g.Fault = "The token is invalid or has expired. A token starts with coffer_."
 	default:
 		c.setCookie(w, r, secret)
 		seeOther(w, g.To)
@@ -160,7 +165,7 @@ func (c *Console) logout(w http.ResponseWriter, r *http.Request) {
 	if _, ok := formKey(secret, r.FormValue("form")); ok && c.server.AsksForTokens() {
 		if err := c.server.Logout(r.Context(), secret); err != nil {
 			c.log.Error().Err(err).Msg("session cannot be closed")
-			c.fail(w, http.StatusServiceUnavailable, "The store does not answer", "You are still logged in. Try again in a moment.")
+			c.fail(w, http.StatusServiceUnavailable, "The store is unavailable", "You are still logged in. Try again in a moment.")
 			return
 		}
 		c.setCookie(w, r, rand.Text())

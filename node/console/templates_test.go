@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"strings"
 	"testing"
+	"time"
 )
 
 // Templates are parsed only on use, so this test must catch syntax errors.
@@ -14,7 +15,7 @@ func TestEveryTemplateParses(t *testing.T) {
 	}
 	for _, f := range list {
 		name := strings.TrimSuffix(f.Name(), ".html")
-		page, err := new(Console).parse(name)
+		page, err := new(Console).parse(name, time.UTC)
 		if err != nil {
 			t.Errorf("page %s: %v", name, err)
 		} else if from := page.Lookup("main").Tree.ParseName; from != f.Name() && name != "frame" && name != "parts" {
@@ -25,7 +26,7 @@ func TestEveryTemplateParses(t *testing.T) {
 
 func BenchmarkParse(b *testing.B) {
 	for b.Loop() {
-		if _, err := new(Console).parse("budget"); err != nil {
+		if _, err := new(Console).parse("budget", time.UTC); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -1,12 +1,11 @@
 package console
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
 	"time"
-
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -32,22 +31,23 @@ func benefitTerms(b benefit, currency string) []term {
 }
 
 // previewTerms returns all budget values that commands can change, in a fixed order.
-func previewTerms(b *cofferv1.Budget) []term {
+func (v *visit) previewTerms(b *cofferv1.Budget) []term {
 	return append([]term{
 		{"Available in " + b.GetBudget(), money.Text(b.GetBalances().GetAvailableMinor(), b.GetCurrency())},
 		{"Funded", money.Text(b.GetBalances().GetFundedMinor(), b.GetCurrency())},
-		{"State", enumLabel(b.GetState())},
+		{"State", v.budgetState(b)},
 		{"Buckets", strconv.FormatUint(uint64(b.GetBuckets()), 10)},
-	}, terms(b)...)
+		{"Limits", cmp.Or(strings.Join(b.GetLimits(), ", "), "none")},
+	}, terms(b, v.zone)...)
 }
 
 // lateCommitLabels describes the late commit policies, indexed by enum value.
-var lateCommitLabels = []string{"", "is refused", "reclaims the funds, if available", "opens a case for a person"}
+var lateCommitLabels = []string{"", "is refused", "reclaims the funds, if available", "opens a case for review"}
 
 // terms returns a budget's settings in a fixed order. Unset ones have empty text.
-func terms(b *cofferv1.Budget) []term {
+func terms(b *cofferv1.Budget, zone *time.Location) []term {
 	p, a := b.GetPolicy(), b.GetAlerts()
-	overCommit, strict, whenUnavailable, frozen := percent(p.GetOverCommit().GetPercent()), "", "", "its ledger does not agree with itself"
+	overCommit, strict, whenUnavailable, frozen := percent(p.GetOverCommit().GetPercent()), "", "", "its balances and ledger disagree"
 	if p.GetRisk() == cofferv1.RiskClass_RISK_CLASS_STRICT {
 		frozen += ", or an order is held twice, or paid and not spent"
 	}
@@ -61,17 +61,17 @@ func terms(b *cofferv1.Budget) []term {
 		whenUnavailable = "proceed without the benefit"
 	}
 	return []term{
-		{"New orders from", displayTime(b.GetStartTime())},
-		{"New orders until", displayTime(b.GetEndTime())},
+		{"New orders from", displayTime(b.GetStartTime(), zone)},
+		{"New orders until", displayTime(b.GetEndTime(), zone)},
 		{"Alert when spent or held", percent(a.GetSpentPercent())},
 		{"Alert before funds run out", duration(a.GetDryWithin().AsDuration())},
-		{"A payment after the hold has lapsed", lateCommitLabels[max(1, p.GetLateCommit())]},
-		{"An order may cost more than was held, by", overCommit},
+		{"A payment after the hold expires", lateCommitLabels[max(1, p.GetLateCommit())]},
+		{"An order may exceed its hold by", overCommit},
 		{"A hold lasts at most", formatDuration(p.GetMaxLifetime().AsDuration())},
 		{"An order that its own bucket cannot pay", strict},
-		{"While the store does not answer, orders", whenUnavailable},
+		{"While the store is unavailable, orders", whenUnavailable},
 		{"It freezes automatically when", frozen},
-		{"Refunds once it is closed go to", p.GetReversalSink()},
+		{"After closing, refunds go to", p.GetReversalSink()},
 		{"Name", b.GetDisplayName()},
 	}
 }
@@ -90,32 +90,6 @@ func duration(d time.Duration) string {
 		return ""
 	}
 	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.String())
-}
-
-// displayTime formats t for display, or returns "" for nil.
-func displayTime(t *timestamppb.Timestamp) string {
-	if t == nil {
-		return ""
-	}
-	return t.AsTime().Format("2 Jan 2006, 15:04:05 UTC")
-}
-
-// inputTime formats t in UTC for a datetime-local input, or returns "" for nil.
-func inputTime(t *timestamppb.Timestamp) string {
-	if t == nil {
-		return ""
-	}
-	return t.AsTime().Format("2006-01-02T15:04:05.999")
-}
-
-// parseInputTime parses a datetime-local value. Browsers omit zero seconds.
-func parseInputTime(s string) (*timestamppb.Timestamp, error) {
-	for _, layout := range []string{"2006-01-02T15:04", "2006-01-02T15:04:05"} {
-		if t, err := time.Parse(layout, s); err == nil {
-			return timestamppb.New(t), nil
-		}
-	}
-	return nil, badField(fmt.Sprintf("The time is %q (allowed: a day and a time, such as 2026-11-29T16:30).", s))
 }
 
 // historyRow is a budget change formatted for display.

@@ -4,18 +4,13 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"errors"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
 
-	"connectrpc.com/connect/v2"
-	"connectrpc.com/connect/v2/connectproto"
-
-	"github.com/coffer-ledger/coffer/ledger/money"
-	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc"
 )
@@ -32,6 +27,8 @@ type visit struct {
 	person *rpc.Person
 	secret string
 	now    time.Time
+	// zone is the time zone that times are shown in.
+	zone *time.Location
 	// key is the idempotency key of the page's form.
 	key string
 	// Tenant is the tenant whose data is shown.
@@ -41,12 +38,15 @@ type visit struct {
 func (c *Console) visit(w http.ResponseWriter, r *http.Request, person *rpc.Person, secret string) *visit {
 	tenant := cmp.Or(r.FormValue("tenant"), person.Tenant, c.tenant)
 	return &visit{
-		Console: c, ctx: person.For(r.Context(), tenant), w: w, r: r, person: person, secret: secret, now: time.Now().UTC(), key: newKey(), Tenant: tenant,
+		Console: c, ctx: person.For(r.Context(), tenant), w: w, r: r, person: person, secret: secret, now: time.Now().UTC(), zone: zoneOf(r), key: newKey(), Tenant: tenant,
 	}
 }
 
 // arg returns a trimmed query or form value.
 func (v *visit) arg(name string) string { return strings.TrimSpace(v.r.FormValue(name)) }
+
+// argOr returns a trimmed query or form value, or fallback if it is empty.
+func (v *visit) argOr(name, fallback string) string { return cmp.Or(v.arg(name), fallback) }
 
 // May reports whether the user may call a procedure. Pages omit what the user may not see.
 func (v *visit) May(procedure string) bool { return v.person.May(procedure) }
@@ -58,20 +58,36 @@ func (v *visit) Can(action string) bool { return v.May(actions[action].procedure
 func (v *visit) CanSee(page string) bool {
 	return v.May(map[string]string{
 		"entries": cofferv1connect.LedgerServiceListEntriesProcedure, "proof": cofferv1connect.LedgerServiceReplayProcedure,
+		"export": cofferv1connect.ReportServiceExportProcedure, "report": cofferv1connect.ReportServiceGetReportProcedure,
 		"case": cofferv1connect.CaseServiceGetCaseProcedure, "payment": cofferv1connect.PaymentServiceGetPaymentProcedure, "saga": cofferv1connect.SagaServiceGetSagaProcedure,
 	}[page])
 }
 
-// Elsewhere returns the tenant if it is not the default, and "" otherwise.
-func (v *visit) Elsewhere() string {
+// Download returns the hidden fields of the form that downloads a list with the page's filters, or nil if the user may
+// not export.
+func (v *visit) Download(list string) []field {
+	if !v.CanSee("export") {
+		return nil
+	}
+	fields := []field{{Name: "list", Value: list}}
+	for _, name := range slices.Sorted(maps.Keys(v.r.URL.Query())) {
+		if name != "page" && name != "said" && name != "list" {
+			fields = append(fields, field{Name: name, Value: v.arg(name)})
+		}
+	}
+	return fields
+}
+
+// OtherTenant returns the tenant if it is not the default, and "" otherwise.
+func (v *visit) OtherTenant() string {
 	if v.Tenant == v.tenant {
 		return ""
 	}
 	return v.Tenant
 }
 
-// Who returns the user's name, or "" if authentication is off.
-func (v *visit) Who() string { return v.person.Name }
+// UserName returns the user's name, or "" if authentication is off.
+func (v *visit) UserName() string { return v.person.Name }
 
 // AnyTenant reports whether the user may choose a tenant.
 func (v *visit) AnyTenant() bool { return v.person.Tenant == "" }
@@ -112,7 +128,7 @@ func (v *visit) Here(name, value string) string {
 
 // pageURL builds a relative URL, adding the tenant unless it is the default.
 func (v *visit) pageURL(page string, q url.Values) string {
-	if q.Del("tenant"); v.Elsewhere() != "" {
+	if q.Del("tenant"); v.OtherTenant() != "" {
 		q.Set("tenant", v.Tenant)
 	}
 	page = cmp.Or(page, "./")
@@ -137,7 +153,7 @@ type page struct {
 
 // Command returns the equivalent command line, including the tenant.
 func (f frame) Command() string {
-	if f.Elsewhere() != "" {
+	if f.OtherTenant() != "" {
 		return f.CLI + " --tenant " + shellQuote(f.Tenant)
 	}
 	return f.CLI
@@ -149,19 +165,37 @@ type frame struct {
 	*page
 }
 
-// areas lists the navigation sections and the procedure that each requires.
-var areas = []struct{ Page, Name, Needs string }{
-	{"", "Overview", cofferv1connect.BudgetServiceListBudgetsProcedure},
-	{"budgets", "Budgets", cofferv1connect.BudgetServiceListBudgetsProcedure},
-	{"orders", "Orders", cofferv1connect.ReservationServiceListReservationsProcedure},
-	{"wallets", "Wallets", cofferv1connect.CreditServiceListWalletsProcedure},
-	{"payments", "Payments", cofferv1connect.PaymentServiceListPaymentsProcedure},
-	{"cases", "Cases", cofferv1connect.CaseServiceListCasesProcedure},
-	{"approvals", "Approvals", cofferv1connect.ApprovalServiceListApprovalsProcedure},
-	{"events", "Events", cofferv1connect.SinkServiceListSinksProcedure},
-	{"queues", "Queues", cofferv1connect.QueueServiceListQueuesProcedure},
-	{"sagas", "Sagas", cofferv1connect.SagaServiceListSagasProcedure},
-	{"cluster", "Cluster", cofferv1connect.OperatorServiceGetClusterProcedure},
+// area is a navigation section, with the procedure that it requires.
+type area struct{ page, name, needs string }
+
+// audiences groups the navigation sections by who uses them.
+var audiences = []struct {
+	name  string
+	areas []area
+}{
+	{"", []area{{"", "Overview", cofferv1connect.BudgetServiceListBudgetsProcedure}}},
+	{"Marketing", []area{
+		{"budgets", "Campaigns", cofferv1connect.BudgetServiceListBudgetsProcedure},
+		{"limits", "Limits", cofferv1connect.LimitServiceListLimitsProcedure},
+	}},
+	{"Support", []area{
+		{"customer", "Customers", cofferv1connect.ReservationServiceListReservationsProcedure},
+		{"orders", "Orders", cofferv1connect.ReservationServiceListReservationsProcedure},
+		{"wallets", "Wallets", cofferv1connect.CreditServiceListWalletsProcedure},
+		{"cases", "Cases", cofferv1connect.CaseServiceListCasesProcedure},
+	}},
+	{"Finance", []area{
+		{"report", "Reports", cofferv1connect.ReportServiceGetReportProcedure},
+		{"export", "Export", cofferv1connect.ReportServiceExportProcedure},
+		{"payments", "Payments", cofferv1connect.PaymentServiceListPaymentsProcedure},
+		{"approvals", "Approvals", cofferv1connect.ApprovalServiceListApprovalsProcedure},
+	}},
+	{"Operations", []area{
+		{"events", "Events", cofferv1connect.SinkServiceListSinksProcedure},
+		{"queues", "Queues", cofferv1connect.QueueServiceListQueuesProcedure},
+		{"sagas", "Sagas", cofferv1connect.SagaServiceListSagasProcedure},
+		{"cluster", "Cluster", cofferv1connect.OperatorServiceGetClusterProcedure},
+	}},
 }
 
 // link is a navigation link or tab.
@@ -170,18 +204,30 @@ type link struct {
 	Current  bool
 }
 
-// Areas returns links to the sections that the user may see.
-func (f frame) Areas() (out []link) {
-	for _, a := range areas {
-		if f.May(a.Needs) {
-			out = append(out, link{f.To(a.Page), a.Name, a.Name == f.Area})
+// navGroup is the navigation links of one audience.
+type navGroup struct {
+	Name  string
+	Links []link
+}
+
+// Navigation returns links to the sections that the user may see.
+func (f frame) Navigation() (out []navGroup) {
+	for _, audience := range audiences {
+		group := navGroup{Name: audience.name}
+		for _, a := range audience.areas {
+			if f.May(a.needs) {
+				group.Links = append(group.Links, link{f.To(a.page), a.name, a.name == f.Area})
+			}
+		}
+		if len(group.Links) > 0 {
+			out = append(out, group)
 		}
 	}
 	return out
 }
 
-// Said returns the flash message: the success message of the action that redirected to this page.
-func (f frame) Said() string {
+// Flash returns the flash message: the success message of the action that redirected to this page.
+func (f frame) Flash() string {
 	q := f.r.URL.Query()
 	msg := actions[q.Get("said")].flash
 	if names := q.Get("unconfirmed"); msg != "" && regionList.MatchString(names) {
@@ -204,96 +250,4 @@ func (v *visit) show(build view) {
 
 func (v *visit) render(p *page) {
 	v.write(v.w, cmp.Or(p.Status, http.StatusOK), p.Name, frame{v, p})
-}
-
-// userError is an error formatted for display.
-type userError struct {
-	Title, Text, Next string
-	status            int
-	// unknown is true if the command may have taken effect.
-	unknown bool
-}
-
-// statuses maps RPC error codes to HTTP statuses.
-var statuses = map[connect.Code]int{
-	connect.CodeInvalidArgument: http.StatusBadRequest, connect.CodeNotFound: http.StatusNotFound,
-	connect.CodeAlreadyExists: http.StatusConflict, connect.CodeFailedPrecondition: http.StatusConflict,
-	connect.CodePermissionDenied: http.StatusForbidden, connect.CodeUnauthenticated: http.StatusUnauthorized,
-	connect.CodeResourceExhausted: http.StatusTooManyRequests, connect.CodeUnavailable: http.StatusServiceUnavailable,
-	connect.CodeDeadlineExceeded: http.StatusGatewayTimeout, connect.CodeUnimplemented: http.StatusNotImplemented,
-	connect.CodeCanceled: http.StatusRequestTimeout,
-}
-
-// notFoundError reports that the requested item does not exist.
-type notFoundError string
-
-// Error returns the message.
-func (e notFoundError) Error() string { return string(e) }
-
-// userErrorOf formats err for display.
-func userErrorOf(err error) userError {
-	if e := notFoundError(""); errors.As(err, &e) {
-		return userError{Title: "Not found", Text: e.Error(), status: http.StatusNotFound}
-	}
-	if e := badField(""); errors.As(err, &e) {
-		return userError{Title: "Nothing was done", Text: e.Error(), status: http.StatusBadRequest}
-	}
-	code := connect.CodeOf(err)
-	if r := (rejection{}); errors.As(err, &r) {
-		code = r.code
-	}
-	t := userError{
-		Title: "The server failed", Text: "See the node's log for details.",
-		status: cmp.Or(statuses[code], http.StatusInternalServerError), unknown: code == connect.CodeDeadlineExceeded,
-	}
-	d := detailOf(err)
-	if d == nil {
-		return t
-	}
-	t.Title = capitalize(strings.ReplaceAll(strings.ToLower(d.GetReason()), "_", " "))
-	words := []string{d.GetField(), d.GetValue(), d.GetMessage()}
-	if t.Text = strings.Join(slices.DeleteFunc(words, func(s string) bool { return s == "" }), " "); d.GetLimit() != "" {
-		t.Text += " (allowed: " + d.GetLimit() + ")"
-	}
-	t.Text = money.Reword(t.Text, d.GetCurrency())
-	if field, rest, ok := strings.Cut(t.Text, " "); ok && d.GetField() != "" {
-		t.Text = strings.ReplaceAll(field, "_", " ") + " " + rest
-	}
-	t.Text = capitalize(t.Text) + "."
-	if d.GetNext() != "" {
-		t.Next = capitalize(d.GetNext()) + "."
-	}
-	return t
-}
-
-// detailOf returns the ErrorDetail in err, or nil.
-func detailOf(err error) *cofferv1.ErrorDetail {
-	if r := (rejection{}); errors.As(err, &r) {
-		return r.ErrorDetail
-	}
-	var wire *connect.Error
-	if !errors.As(err, &wire) {
-		return nil
-	}
-	for _, raw := range wire.Details() {
-		if m, err := connectproto.UnmarshalErrorDetail(raw); err == nil {
-			if d, ok := m.(*cofferv1.ErrorDetail); ok {
-				return d
-			}
-		}
-	}
-	return nil
-}
-
-// renderError renders the error page for err.
-func (v *visit) renderError(err error) { v.renderUserError(userErrorOf(err)) }
-
-// renderUserError renders the error page for t.
-func (v *visit) renderUserError(t userError) {
-	v.render(&page{Title: t.Title, Name: "trouble", Data: t, Status: t.status})
-}
-
-// fail renders an error page for a request without a session.
-func (c *Console) fail(w http.ResponseWriter, status int, title, text string) {
-	c.write(w, status, "closed", userError{Title: title, Text: text})
 }

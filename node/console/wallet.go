@@ -34,14 +34,14 @@ func (v *visit) wallet() (*page, error) {
 	d := &walletData{Wallet: res.GetWallet(), From: v.arg("from"), To: v.arg("to")}
 	req := &cofferv1.StatementRequest{Wallet: id, PageSize: pageSize, PageToken: v.arg("page")}
 	if d.From != "" {
-		from, err := parseDay(d.From)
+		from, err := v.parseDay(d.From)
 		if err != nil {
 			return nil, err
 		}
 		req.FromTime = timestamppb.New(from)
 	}
 	if d.To != "" {
-		to, err := parseDay(d.To)
+		to, err := v.parseDay(d.To)
 		if err != nil {
 			return nil, err
 		}
@@ -61,9 +61,9 @@ func (v *visit) wallet() (*page, error) {
 	return &page{Title: id, Area: "Wallets", Name: "wallet", Data: d, CLI: "coffer wallet statement " + shellQuote(id)}, nil
 }
 
-// parseDay parses a date in UTC.
-func parseDay(s string) (time.Time, error) {
-	t, err := time.Parse(time.DateOnly, s)
+// parseDay parses a date in the user's time zone.
+func (v *visit) parseDay(s string) (time.Time, error) {
+	t, err := time.ParseInLocation(time.DateOnly, s, v.zone)
 	if err != nil {
 		return t, badField("The day is " + s + " (allowed: year, month and day, such as 2026-11-29)")
 	}

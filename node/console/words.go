@@ -2,6 +2,7 @@ package console
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"html/template"
@@ -21,33 +22,20 @@ import (
 var templateFuncs = template.FuncMap{
 	"amount":   money.Major,
 	"money":    money.Text,
-	"time":     timeElement,
+	"case":     caseLabel,
+	"uses":     codeUses,
+	"allows":   limitText,
 	"ago":      func(t *timestamppb.Timestamp) string { return since(t, time.Now()) },
 	"count":    count,
 	"state":    stateBadge,
 	"lower":    enumLabel,
 	"words":    wordsOf,
 	"text":     formatPayload,
-	"some":     amountOrDash,
+	"nonzero":  amountOrDash,
 	"delta":    delta,
 	"sentence": capitalize,
-	"answer":   unquoteReason,
+	"unquote":  unquoteReason,
 	"reclaims": reclaimAction,
-}
-
-// timeElement formats t in UTC as a <time> element, with full precision in its attributes. The surrounding text must
-// name the time zone.
-func timeElement(t *timestamppb.Timestamp) template.HTML {
-	if t == nil {
-		return "–"
-	}
-	at := t.AsTime()
-	layout := "2 Jan 15:04:05"
-	if at.Year() != time.Now().UTC().Year() {
-		layout = "2 Jan 2006, 15:04:05"
-	}
-	return template.HTML(fmt.Sprintf(`<time datetime="%s" title="%s">%s</time>`, //nolint:gosec // digits and letters of a time
-		at.Format(time.RFC3339Nano), at.Format("2006-01-02 15:04:05.000 UTC"), at.Format(layout)))
 }
 
 // since formats t relative to now, such as "5 min ago" or "in 2 h".
@@ -117,10 +105,13 @@ func capitalize(s string) string {
 // enumLabel returns the display label of an enum value, such as "partly refunded" for PARTLY_REVERSED.
 func enumLabel(v fmt.Stringer) string {
 	s := v.String()
+	if word, ok := displayNames[s]; ok {
+		return word
+	}
 	for _, prefix := range []string{
 		"RESERVATION_STATE_", "JOB_STATE_", "BUDGET_STATE_", "SINK_STATE_", "QUEUE_JOB_STATE_", "ENTRY_TYPE_", "FACT_KIND_", "FACT_STATE_", "OPERATION_",
 		"PAYMENT_STATE_", "PAYMENT_RESULT_", "PAYMENT_STANDING_", "PAYMENT_SOURCE_", "SHOWN_STATE_", "SAGA_STATE_", "SAGA_STEP_STATE_", "CASE_STATE_", "CASE_SEVERITY_",
-		"APPROVAL_STATE_", "APPROVAL_OPERATION_", "APPROVAL_ACT_", "PLAN_PERIOD_",
+		"APPROVAL_STATE_", "APPROVAL_OPERATION_", "APPROVAL_ACT_", "PLAN_PERIOD_", "CODE_STATE_", "CODE_KIND_",
 	} {
 		if rest, ok := strings.CutPrefix(s, prefix); ok {
 			s = rest
@@ -137,18 +128,45 @@ func enumLabel(v fmt.Stringer) string {
 func wordsOf(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", " ")) }
 
 // displayNames maps ledger terms to the words used in the console's columns.
-var displayNames = map[string]string{"BREAKAGE": "expired", "DEFUND": "taken out", "RESERVED": "held", "COMMITTED": "spent", "PARTLY_REVERSED": "partly refunded", "REVERSED": "refunded"}
+var displayNames = map[string]string{
+	"BREAKAGE": "expired", "DEFUND": "withdrawal", "RESERVED": "held", "COMMITTED": "spent", "PARTLY_REVERSED": "partly refunded", "REVERSED": "refunded",
+	"RESERVATION_STATE_REJECTED": "refused", "CODE_KIND_UNIQUE": "private", "CODE_STATE_USED": "used up",
+}
+
+// caseLabels describes the kinds of cases.
+var caseLabels = map[string]string{
+	"PAID_AFTER_ALL": "Failed payment later succeeded", "PART_PAID_TWICE": "Paid twice", "STATE_DIFFERS": "Payment state mismatch", "AMOUNT_DIFFERS": "Payment amount mismatch",
+	"STUCK_UNKNOWN": "Payment outcome unknown", "OVER_REFUNDED": "Refunded more than paid", "BOOKED_TWICE": "Payment twice in a statement",
+	"MISSING_THERE": "Payment missing from the statement", "MISSING_HERE": "Unknown payment in a statement", "UNAPPLIED_REPORT": "Payment report not applied",
+	"CHAIN_BREAK": "Ledger entries altered or lost", "BALANCE_DRIFT": "Balance differs from the ledger", "EVENT_GAP": "Events missing",
+	"PAID_NOT_COMMITTED": "Order paid, benefit not spent", "COMMITTED_NOT_PAID": "Benefit spent, order not paid", "HELD_TWICE": "Benefit held twice",
+	"ORPHAN_HOLD": "Hold without an open order", "REFUND_NOT_REVERSED": "Order refunded, benefit not refunded", "REVERSED_NOT_REFUNDED": "Benefit refunded, order not refunded",
+	"SAGA_STUCK": "Workflow stuck", "LATE_COMMIT": "Paid after the hold expired", "PAYMENT_DIFFERS": "Payment differs from the order", "UNPAID_WORK": "Usage not paid for",
+	factException: "Order update not applied", "DEAD_LETTERS": "Failed queue tasks", "EVENTS_PARKED": "Events not delivered", "APPROVAL_ASKED": "Approval requested",
+	"TRANSFER_LATE": "Transfer between regions overdue", "REGION_OVERSPENT": "Region overspent",
+}
+
+// caseLabel describes a kind of case.
+func caseLabel(kind string) string { return cmp.Or(caseLabels[kind], capitalize(wordsOf(kind))) }
+
+// codeUses formats a code's uses, such as "3 of 500".
+func codeUses(c *cofferv1.Coupon) string {
+	if most := c.GetTerms().GetUses(); most > 0 {
+		return fmt.Sprintf("%d of %d", c.GetUsed(), most)
+	}
+	return strconv.FormatInt(c.GetUsed(), 10)
+}
 
 // stateClasses maps states to CSS classes: "held" for pending states, "bad" for those that need attention, and "past"
 // for finished ones. Healthy states have no class.
 var stateClasses = map[string]string{
-	"held": "held", "leased": "held", "nearly dry": "held", "draining": "held", "drained": "held", "paused": "held", "pending": "held", "retrying": "held", "behind": "held",
+	"held": "held", "leased": "held", "not funded": "held", "draining": "held", "drained": "held", "paused": "held", "pending": "held", "retrying": "held", "behind": "held",
 	"processing": "held", "refunding": "held", "created": "held", "unknown": "bad", "refund unknown": "bad", "failed": "past", "revoked": "past",
 	"compensating": "held", "stopped": "held", "waiting": "held", "trying": "held", "confirming": "held", "cancelling": "held", "uncertain": "bad", "stuck": "bad",
 	"compensated": "past", "skipped": "past", "refused": "past",
 	"critical": "bad", "warning": "held", "notice": "past",
-	"frozen": "bad", "dead": "bad", "exception": "bad", "parked": "bad", "away": "bad", "trouble": "bad", "overdue": "bad", "dry": "bad",
-	"released": "past", "expired": "past", "rejected": "past", "cancelled": "past", "void": "past", "refunded": "past", "closed": "past", "ended": "past", "not begun": "past",
+	"frozen": "bad", "dead": "bad", "exception": "bad", "parked": "bad", "unreachable": "bad", "failing": "bad", "mismatch": "bad", "overdue": "bad", "exhausted": "bad", "used up": "past",
+	"released": "past", "expired": "past", "rejected": "past", "cancelled": "past", "void": "past", "refunded": "past", "closed": "past", "ended": "past", "scheduled": "past",
 	"discarded": "past", "none": "past", "idle": "past",
 }
 

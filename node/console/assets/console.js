@@ -1,23 +1,23 @@
-// What pages do beyond HTML. Each of them works without it.
+// Optional enhancements. Every page works without this script.
 
-// Parts with data-live are fetched again every few seconds, while the page can be seen. One that
-// somebody works in stays as it is.
+// Sections with data-live are refreshed every few seconds while the page is visible, unless they
+// contain the focus or the selection.
 const pause = 5000
 const parts = [...document.querySelectorAll('[data-live]')]
 
 function busy(part) {
-  const chosen = document.getSelection()
-  return part.contains(document.activeElement) || (chosen && !chosen.isCollapsed && part.contains(chosen.anchorNode))
+  const selection = document.getSelection()
+  return part.contains(document.activeElement) || (selection && !selection.isCollapsed && part.contains(selection.anchorNode))
 }
 
 async function refresh() {
   if (document.hidden) return
   let ok = false
   try {
-    const answer = await fetch(location.href, { cache: 'no-store', signal: AbortSignal.timeout(2 * pause) })
-    if (answer.status === 401) location.reload() // the session has ended, and the login leads back here
-    if (answer.ok) {
-      const next = new DOMParser().parseFromString(await answer.text(), 'text/html')
+    const response = await fetch(location.href, { cache: 'no-store', signal: AbortSignal.timeout(2 * pause) })
+    if (response.status === 401) location.reload() // the session has ended, and the login leads back here
+    if (response.ok) {
+      const next = new DOMParser().parseFromString(await response.text(), 'text/html')
       for (const part of parts) {
         const now = next.getElementById(part.id)
         if (now && !busy(part) && part.innerHTML !== now.innerHTML) {
@@ -27,15 +27,15 @@ async function refresh() {
       }
       ok = true
     }
-  } catch { /* the node is away; the next one may be there */ }
+  } catch { /* the node is unreachable; the next poll may reach another */ }
   document.body.classList.toggle('stale', !ok)
 }
 
-// A page that is much work for the node is asked for less often.
+// Slow pages are polled less often.
 async function live() {
-  const began = performance.now()
+  const start = performance.now()
   await refresh()
-  setTimeout(live, Math.max(pause, 50 * (performance.now() - began)))
+  setTimeout(live, Math.max(pause, 50 * (performance.now() - start)))
 }
 
 if (parts.length) {
@@ -43,10 +43,10 @@ if (parts.length) {
   document.addEventListener('visibilitychange', refresh)
 }
 
-// On a phone the parts of the console are wider than the screen.
+// On a phone, the navigation scrolls horizontally.
 document.querySelector('nav [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' })
 
-// Ids and commands can be copied. Browsers allow it over HTTPS and on the machine itself.
+// Adds copy buttons. The clipboard is available only over HTTPS and on localhost.
 function copyable(root) {
   if (!navigator.clipboard) return
   for (const text of root.querySelectorAll('[data-copy]')) {
@@ -65,7 +65,10 @@ function copyable(root) {
 }
 copyable(document)
 
-// What was done is said once: not again when the page is loaded again, or sent to a colleague.
+// Suggest the browser's time zone first.
+document.getElementById('zone-list')?.prepend(new Option('', Intl.DateTimeFormat().resolvedOptions().timeZone))
+
+// Remove the flash message from the URL, so that it is not repeated on reload or in a shared link.
 const here = new URL(location.href)
 if (here.searchParams.has('said')) {
   here.searchParams.delete('said')

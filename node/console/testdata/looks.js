@@ -1,4 +1,4 @@
-// What is wrong with how the page looks, or with what a screen reader gets of it.
+// Returns the page's layout and accessibility faults.
 (() => {
   const faults = []
   const say = (what, e) => faults.push(what + ': ' + (e ? e.outerHTML.slice(0, 120) : ''))
@@ -8,9 +8,9 @@
     say(`it is ${root.scrollWidth} wide, the window ${innerWidth}`, wide)
   }
   for (const e of document.querySelectorAll('.card a, .card button')) {
-    if (e.getBoundingClientRect().right > e.closest('.card').getBoundingClientRect().right + 1) say('cut off by its table', e)
+    if (e.checkVisibility() && e.getBoundingClientRect().right > e.closest('.card').getBoundingClientRect().right + 1) say('cut off by its table', e)
   }
-  if (document.querySelectorAll('h1').length !== 1) say('it has not one heading')
+  if (document.querySelectorAll('h1').length !== 1) say('it needs exactly one h1')
   if (!root.lang || !document.title) say('it has no language or no title')
   for (const e of document.querySelectorAll('input:not([type=hidden]), select')) {
     if (!e.labels.length && !e.ariaLabel) say('no label', e)
@@ -22,9 +22,9 @@
     if (!e.ariaLabel && e.ariaHidden !== 'true') say('no description', e)
   }
   const ids = [...document.querySelectorAll('[id]')].map(e => e.id)
-  if (new Set(ids).size !== ids.length) say('an id is there twice')
+  if (new Set(ids).size !== ids.length) say('an id is repeated')
 
-  // Contrast as WCAG 2.2 has it: 4.5, or 3 for large text.
+  // WCAG 2.2 requires a contrast of 4.5, or 3 for large text.
   const rgb = s => s.match(/[\d.]+/g).map(Number)
   const light = c => {
     const [r, g, b] = c.slice(0, 3).map(v => (v /= 255) <= 0.04045 ? v / 12.92 : ((v + 0.055) / 1.055) ** 2.4)

@@ -1,0 +1,242 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/ledger/money"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+const (
+	// customerAttribute is the order attribute that identifies a customer.
+	customerAttribute = "customer"
+	// totalSuffix and perCustomerSuffix follow a campaign's ID in the names of its limits.
+	totalSuffix       = "-total"
+	perCustomerSuffix = "-per-customer"
+	// maxGenerated is the maximum number of codes per batch.
+	maxGenerated = 100_000_000
+)
+
+// campaign holds the requests that launch a campaign, in the order in which they are sent. Each is idempotent, so
+// submitting the form again completes an interrupted launch. Funding comes last, so nothing is spent before that.
+//
+// Uses are capped by limits rather than by the code's terms, because only a limit can be raised, paused, or given an
+// exception for one customer.
+type campaign struct {
+	limits []*cofferv1.Limit
+	budget *cofferv1.CreateBudgetRequest
+	codes  codeRequests
+	fund   *cofferv1.FundBudgetRequest
+}
+
+func (v *visit) confirmCampaign() (*confirmation, error) {
+	q := &confirmation{
+		Title: "New campaign", Area: "Campaigns", Button: "Launch campaign", Back: v.To("budgets"),
+		Fields: slices.Concat([]field{
+			{Group: "Campaign", Name: "id", Label: "ID", Hint: "Used by checkout and in reports, such as SPRING. It cannot be changed", Max: 100},
+			{Name: "name", Label: "Name", Optional: true, Max: maxID},
+			{Group: "Budget", Name: "amount", Label: "Amount", Hint: "The most that the campaign may cost", Max: 30},
+			{Name: "currency", Label: "Currency", Hint: "Such as USD", Max: 12},
+			{Group: "Limits", Name: "uses", Label: "Total uses", Hint: "Empty: until the budget runs out", Kind: "number", Optional: true},
+			{Name: "each", Label: "Uses per customer", Hint: "1 for once per customer. Empty: no limit", Kind: "number", Optional: true},
+		}, codeFields(), []field{
+			{Group: "Dates", Name: "from", Label: "Starts", Hint: "Empty: now", Kind: "datetime-local", Optional: true},
+			{Name: "until", Label: "Ends", Hint: "Empty: never", Kind: "datetime-local", Optional: true},
+			v.zoneField("For the start and the end"),
+		}),
+	}
+	v.restore(q.Fields)
+	return v.withCheck(q, func() error {
+		c, err := v.campaignOf()
+		if err == nil {
+			q.Summary = v.campaignSummary(c)
+		}
+		return err
+	}), nil
+}
+
+// countArg parses an optional whole number from 1 to most. It returns 0 if the field is empty.
+func (v *visit) countArg(name, label string, most int64) (int64, error) {
+	s := v.arg(name)
+	if s == "" {
+		return 0, nil
+	}
+	n, err := strconv.ParseInt(s, 10, 64)
+	if err != nil || n < 1 || n > most {
+		return 0, badField(fmt.Sprintf("%s is %q (allowed: a whole number from 1 to %d).", label, s, most))
+	}
+	return n, nil
+}
+
+// campaignOf builds a campaign from the form, and checks that all its steps can succeed.
+func (v *visit) campaignOf() (c campaign, err error) {
+	id, currency := v.arg("id"), strings.ToUpper(v.arg("currency"))
+	c.budget = &cofferv1.CreateBudgetRequest{Budget: id, Currency: currency, DisplayName: v.arg("name")}
+	c.fund = &cofferv1.FundBudgetRequest{Budget: id, Currency: currency, IdempotencyKey: "campaign launch"}
+	if c.fund.AmountMinor, err = v.amount(currency); err != nil {
+		return c, err
+	}
+	total, totalErr := v.countArg("uses", "The number of uses", maxUses)
+	each, eachErr := v.countArg("each", "The number of uses per customer", maxUses)
+	from, fromErr := v.timeArg("from")
+	until, untilErr := v.timeArg("until")
+	if err := cmp.Or(totalErr, eachErr, fromErr, untilErr); err != nil {
+		return c, err
+	}
+	if until != nil && (!until.AsTime().After(from.AsTime()) || until.AsTime().Before(v.now)) {
+		return c, badField("The campaign must end in the future, and after it starts.")
+	}
+	c.budget.StartTime, c.budget.EndTime = from, until
+	for _, l := range []*cofferv1.Limit{{Limit: id + totalSuffix, Max: total}, {Limit: id + perCustomerSuffix, Max: each, By: []string{customerAttribute}}} {
+		if l.GetMax() > 0 {
+			c.limits, c.budget.Limits = append(c.limits, l), append(c.budget.Limits, l.GetLimit())
+		}
+	}
+	if err := v.checkCampaign(c); err != nil {
+		return c, err
+	}
+	c.codes, err = v.codeRequestsOf(id, id+"-launch")
+	return c, err
+}
+
+// checkCampaign rejects an invalid ID or currency, and names that something else already has.
+func (v *visit) checkCampaign(c campaign) error {
+	id := c.budget.GetBudget()
+	res, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: id})
+	if err := unlessNotFound(err); err != nil {
+		return err
+	}
+	if b := res.GetBudget(); b != nil {
+		unfinished := b.GetBalances().GetFundedMinor() == 0 || v.r.Method == http.MethodPost // a repeated submission replays every step
+		if !unfinished || b.GetCurrency() != c.budget.GetCurrency() || !slices.Equal(slices.Sorted(slices.Values(b.GetLimits())), slices.Sorted(slices.Values(c.budget.GetLimits()))) {
+			return badField("A campaign or wallet with the ID " + id + " already exists. Choose another ID.")
+		}
+	}
+	if err := unlessNotFound(v.preview(&confirmation{}, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Fund{Fund: c.fund}})); err != nil {
+		return err
+	}
+	for _, l := range c.limits {
+		res, err := v.limits.GetLimit(v.ctx, &cofferv1.GetLimitRequest{Limit: l.GetLimit()})
+		if err := unlessNotFound(err); err != nil {
+			return err
+		}
+		if other := res.GetLimit(); other != nil && limitText(other) != limitText(l) {
+			return badField("The limit " + l.GetLimit() + " already exists, and allows " + limitText(other) + ". Choose another ID.")
+		}
+	}
+	return nil
+}
+
+// campaignSummary describes a campaign for its preview.
+func (v *visit) campaignSummary(c campaign) []term {
+	zone, _ := v.formZone() // campaignOf has checked it
+	limits := make([]string, len(c.limits))
+	for i, l := range c.limits {
+		limits[i] = limitText(l)
+	}
+	summary := []term{
+		{"Campaign", strings.TrimSuffix(c.budget.GetBudget()+", "+c.budget.GetDisplayName(), ", ")},
+		{"Budget", money.Text(c.fund.GetAmountMinor(), c.fund.GetCurrency())},
+		{"Limits", cmp.Or(strings.Join(limits, ", "), "none besides the budget")},
+		{"Codes", cmp.Or(c.codes.String(), "none; checkout applies the campaign by its ID")},
+		{"Starts", cmp.Or(displayTime(c.budget.GetStartTime(), zone), "now")},
+		{"Ends", cmp.Or(displayTime(c.budget.GetEndTime(), zone), "never")},
+		{"Discount data", v.arg("payload")},
+	}
+	if v.arg("each") != "" {
+		summary = append(summary, term{"Checkout must send", "the customer's ID, as the attribute " + customerAttribute})
+	}
+	return summary
+}
+
+func (v *visit) launchCampaign() (string, error) {
+	c, err := v.campaignOf()
+	if err != nil {
+		return "", err
+	}
+	for _, l := range c.limits {
+		if _, err := v.limits.CreateLimit(v.ctx, &cofferv1.CreateLimitRequest{Limit: l}); err != nil {
+			return "", err
+		}
+	}
+	if _, err := v.budgets.CreateBudget(v.ctx, c.budget); err != nil {
+		return "", err
+	}
+	if err := v.createCodes(c.codes); err != nil {
+		return "", err
+	}
+	_, err = v.budgets.FundBudget(v.ctx, c.fund)
+	return v.successURL(err, "budget", "id", c.budget.GetBudget())
+}
+
+func (v *visit) confirmClose() (*confirmation, error) {
+	q, _, err := v.budgetForm("Close", "close")
+	if err != nil {
+		return nil, err
+	}
+	q.Text, q.Danger = "New orders will be refused, and this cannot be undone. Existing orders can still be paid, released and refunded.", true
+	return q, v.preview(q, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Close{
+		Close: &cofferv1.CloseBudgetRequest{Budget: v.arg("id"), IdempotencyKey: v.key},
+	}})
+}
+
+func (v *visit) closeBudget() (string, error) {
+	key, err := v.attributedReason()
+	if err != nil {
+		return "", err
+	}
+	res, err := v.budgets.CloseBudget(v.ctx, &cofferv1.CloseBudgetRequest{Budget: v.arg("id"), IdempotencyKey: key})
+	return v.successURL(err, "budget", "id", v.arg("id"), "unconfirmed", unconfirmed(res.GetRegions()))
+}
+
+// defundRequest builds the request from the form.
+func (v *visit) defundRequest() (*cofferv1.DefundBudgetRequest, error) {
+	m, err := v.fundRequest()
+	return &cofferv1.DefundBudgetRequest{Budget: m.GetBudget(), AmountMinor: m.GetAmountMinor(), Currency: m.GetCurrency(), IdempotencyKey: m.GetIdempotencyKey()}, err
+}
+
+func (v *visit) confirmDefund() (*confirmation, error) {
+	q, b, err := v.budgetForm("Withdraw", "defund")
+	if err != nil {
+		return nil, err
+	}
+	amount := v.amountField(b.GetCurrency())
+	amount.Hint = "Up to " + money.Major(b.GetBalances().GetAvailableMinor(), b.GetCurrency())
+	q.Title, q.Text = "Withdraw funds from "+b.GetBudget(), "Only available funds can be withdrawn. Amounts held for orders stay."
+	q.Fields, q.CLI = append([]field{amount}, q.Fields...), q.CLI+" --amount AMOUNT"
+	return v.withPreview(q, nil, func() (*cofferv1.PreviewRequest, error) {
+		m, err := v.defundRequest()
+		q.Button += " " + money.Text(m.GetAmountMinor(), b.GetCurrency())
+		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Defund{Defund: m}}, err
+	}), nil
+}
+
+func (v *visit) defund() (string, error) {
+	m, err := v.defundRequest()
+	if err != nil {
+		return "", err
+	}
+	_, err = v.budgets.DefundBudget(v.ctx, m)
+	return v.successURL(err, "budget", "id", m.GetBudget())
+}
+
+func (v *visit) confirmCreateWallet() (*confirmation, error) {
+	return &confirmation{
+		Title: "New wallet", Area: "Wallets", Button: "Create wallet", Back: v.To("wallets"), CLI: "coffer wallet create WALLET --currency CURRENCY",
+		Text: "A wallet holds one customer's credits. It starts empty.",
+		Fields: []field{
+			{Name: "id", Label: "ID", Hint: "Use the customer's ID to show the wallet on their page", Value: v.arg("id"), Max: maxID},
+			{Name: "currency", Label: "Currency or unit", Hint: "Such as USD or CREDIT", Value: v.arg("currency"), Max: 12},
+		},
+	}, nil
+}
+
+func (v *visit) createWallet() (string, error) {
+	_, err := v.credits.CreateWallet(v.ctx, &cofferv1.CreateWalletRequest{Wallet: v.arg("id"), Currency: strings.ToUpper(v.arg("currency"))})
+	return v.successURL(err, "wallet", "id", v.arg("id"))
+}

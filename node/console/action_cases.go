@@ -1,0 +1,147 @@
+package console
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+
+	"golang.org/x/sync/errgroup"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// caseBatch is an action on the open cases of one kind that match the list's filters, up to one page of them.
+type caseBatch struct {
+	verb, text  string
+	needsReason bool
+	// describe says what the action would do to a case, or returns "" if it does not apply.
+	describe func(*visit, *cofferv1.Case) (string, error)
+	// apply performs the action on a case that is still open and unchanged.
+	apply func(*visit, *cofferv1.GetCaseResponse) error
+}
+
+var closeCases = caseBatch{
+	verb: "Close", text: "Closing a case moves no money. The same discrepancy does not reopen it.", needsReason: true,
+	describe: func(_ *visit, c *cofferv1.Case) (string, error) {
+		if c.GetSettleCommand() != "" {
+			return "", nil
+		}
+		return c.GetEvidence(), nil
+	},
+	apply: func(v *visit, res *cofferv1.GetCaseResponse) error {
+		c := res.GetCase()
+		_, err := v.caseService.CloseCase(v.ctx, &cofferv1.CloseCaseRequest{CaseId: c.GetCaseId(), Digest: c.GetDigest(), Reason: v.arg("reason")})
+		return err
+	},
+}
+
+var repairCases = caseBatch{
+	verb: "Repair", text: "Each repair adds a ledger entry that names its case.",
+	describe: func(v *visit, c *cofferv1.Case) (string, error) {
+		res, err := v.caseService.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: c.GetCaseId()})
+		return res.GetRepairText(), err
+	},
+	apply: func(v *visit, res *cofferv1.GetCaseResponse) error {
+		if res.GetRepair() == nil { // already repaired
+			return nil
+		}
+		return v.executeRepair(res)
+	},
+}
+
+var retryFacts = caseBatch{
+	verb: "Retry", text: "Each message is processed again.",
+	describe: func(_ *visit, c *cofferv1.Case) (string, error) {
+		if c.GetKind() != factException {
+			return "", nil
+		}
+		return c.GetEvidence(), nil
+	},
+	apply: func(v *visit, res *cofferv1.GetCaseResponse) error {
+		source, event := v.factOf(res.GetCase())
+		_, err := v.facts.RetryFact(v.ctx, &cofferv1.RetryFactRequest{Source: source, EventId: event})
+		return err
+	},
+}
+
+// reviewedCase identifies a case as the user saw it on the confirmation page.
+type reviewedCase struct{ ID, Digest string }
+
+func (b caseBatch) confirm(v *visit) (*confirmation, error) {
+	if v.arg("kind") == "" {
+		return nil, badField("Choose a kind of case in the list first.")
+	}
+	m := v.casesRequest()
+	m.State, m.PageToken = cofferv1.CaseState_CASE_STATE_OPEN, ""
+	res, err := v.caseService.ListCases(v.ctx, m)
+	if err != nil {
+		return nil, err
+	}
+	effects := make([]string, len(res.GetCases()))
+	var g errgroup.Group
+	g.SetLimit(maxConcurrentCalls)
+	for i, c := range res.GetCases() {
+		g.Go(func() (err error) {
+			effects[i], err = b.describe(v, c)
+			return err
+		})
+	}
+	if err := g.Wait(); err != nil {
+		return nil, err
+	}
+	q := &confirmation{Area: "Cases", Back: v.To("cases", "kind", m.GetKind()), Text: b.text, Danger: true}
+	var reviewed []reviewedCase
+	for i, c := range res.GetCases() {
+		if effects[i] != "" {
+			reviewed, q.Summary = append(reviewed, reviewedCase{c.GetCaseId(), c.GetDigest()}), append(q.Summary, term{c.GetSubject(), capitalize(effects[i])})
+		}
+	}
+	q.Button = b.verb + " " + count(len(reviewed), "case", "cases")
+	if q.Title = q.Button + ": " + caseLabel(m.GetKind()); len(reviewed) == 0 {
+		q.Text, q.Button = "This action applies to none of these cases. Open a case to see its options.", ""
+		return q, nil
+	}
+	if res.GetNextPageToken() != "" {
+		q.Text += " More cases follow; repeat the action for them."
+	}
+	raw, err := json.Marshal(reviewed)
+	if q.Fields = []field{{Name: "seen", Value: string(raw), Hidden: true}}; b.needsReason {
+		q.Fields = append(q.Fields, reasonField(v, "Saved with each case"))
+	}
+	return q, err
+}
+
+// do applies the action to the reviewed cases. A failure does not stop the others.
+func (b caseBatch) do(v *visit) (string, error) {
+	var reviewed []reviewedCase
+	if json.Unmarshal([]byte(v.arg("seen")), &reviewed) != nil || len(reviewed) == 0 || len(reviewed) > pageSize {
+		return "", badField("The form names no cases. Open it again.")
+	}
+	if b.needsReason && v.arg("reason") == "" {
+		return "", badField("Enter a reason.")
+	}
+	failed, first := 0, ""
+	for _, c := range reviewed {
+		res, err := v.caseService.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: c.ID})
+		switch {
+		case err != nil, res.GetCase().GetCloseTime() != nil:
+		case res.GetCase().GetDigest() != c.Digest:
+			err = badField("The case has changed since you reviewed it.")
+		default:
+			err = b.apply(v, res)
+		}
+		if err != nil {
+			failed, first = failed+1, cmp.Or(first, c.ID+": "+userErrorOf(err).Text)
+		}
+	}
+	if failed > 0 {
+		return "", partialError(fmt.Sprintf("%d of %d succeeded. The first failure is %s", len(reviewed)-failed, len(reviewed), first))
+	}
+	return v.successURL(nil, "cases", "kind", v.arg("kind"))
+}
+
+// partialError reports that an action on several items failed for some of them.
+type partialError string
+
+// Error returns the message.
+func (e partialError) Error() string { return string(e) }

@@ -1,0 +1,279 @@
+package console
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/ledger/money"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// maxUses bounds the number of uses that a form accepts.
+const maxUses = 1_000_000_000_000
+
+// resetLabels describes the periods of limits, indexed by enum value.
+var resetLabels = []string{"never", "every hour", "every day", "every week", "every month", "every year"}
+
+func (v *visit) confirmCreateLimit() (*confirmation, error) {
+	q := &confirmation{
+		Title: "New limit", Area: "Limits", Button: "Create limit", Back: v.To("limits"), CLI: "coffer limit create LIMIT --by customer --uses 1",
+		Text: "A limit caps uses or spending. It applies to the campaigns that you attach it to, and counts them together.",
+		Fields: []field{
+			{Name: "id", Label: "ID", Hint: "Such as once-a-day", Max: maxID},
+			{Name: "max", Label: "Maximum", Hint: "A number of uses, or an amount if you enter a currency", Max: 30},
+			{Name: "currency", Label: "Currency", Hint: "Empty: count uses", Optional: true, Max: 12},
+			{Name: "by", Label: "For each", Hint: "Order attributes, separated by commas. Empty: all orders together", Value: customerAttribute, Optional: true},
+			{Name: "per", Label: "Resets", Options: resetLabels},
+			v.zoneField("Days, weeks and months start at midnight in this time zone"),
+		},
+	}
+	v.restore(q.Fields)
+	return v.withCheck(q, func() error {
+		l, err := v.limitOf()
+		if err == nil {
+			q.Summary = []term{{"Limit", l.GetLimit()}, {"Allows", limitText(l)}, {"Time zone", l.GetTimeZone()}}
+		}
+		return err
+	}), nil
+}
+
+// limitOf builds a limit from the form.
+func (v *visit) limitOf() (l *cofferv1.Limit, err error) {
+	l = &cofferv1.Limit{
+		Limit: v.arg("id"), Currency: strings.ToUpper(v.arg("currency")), By: slices.Sorted(slices.Values(splitList(v.arg("by")))),
+		Per: cofferv1.LimitPeriod(max(0, slices.Index(resetLabels, v.arg("per")))), //nolint:gosec // an index into six labels
+	}
+	if l.Max, err = v.maxArg(l.GetCurrency()); err != nil || l.GetPer() == cofferv1.LimitPeriod_LIMIT_PERIOD_UNSPECIFIED {
+		return l, err
+	}
+	zone, err := v.formZone()
+	l.TimeZone = zone.String()
+	return l, err
+}
+
+// splitList returns the elements of a comma-separated list.
+func splitList(s string) (out []string) {
+	for part := range strings.SplitSeq(s, ",") {
+		if part = strings.TrimSpace(part); part != "" {
+			out = append(out, part)
+		}
+	}
+	return out
+}
+
+// maxArg parses a limit's maximum: an amount, or a number of uses if currency is empty.
+func (v *visit) maxArg(currency string) (int64, error) {
+	if currency != "" {
+		n, err := money.Parse("The maximum", v.arg("max"), currency)
+		if err != nil {
+			return 0, badField(err.Error() + ".")
+		}
+		return n, nil
+	}
+	n, err := strconv.ParseInt(v.arg("max"), 10, 64)
+	if err != nil || n < 0 || n > maxUses {
+		return 0, badField(fmt.Sprintf("The maximum is %q (allowed: a whole number of uses).", v.arg("max")))
+	}
+	return n, nil
+}
+
+func (v *visit) createLimit() (string, error) {
+	l, err := v.limitOf()
+	if err != nil {
+		return "", err
+	}
+	_, err = v.limits.CreateLimit(v.ctx, &cofferv1.CreateLimitRequest{Limit: l})
+	return v.successURL(err, "limit", "id", l.GetLimit())
+}
+
+// limitForm returns the base confirmation page for a limit action.
+func (v *visit) limitForm(verb, cli string) (*confirmation, *cofferv1.Limit, error) {
+	id := v.arg("id")
+	res, err := v.limits.GetLimit(v.ctx, &cofferv1.GetLimitRequest{Limit: id})
+	if err != nil {
+		return nil, nil, err
+	}
+	return &confirmation{
+		Title: verb + " limit " + id, Area: "Limits", Button: verb, Back: v.To("limit", "id", id), Text: "The limit allows " + limitText(res.GetLimit()) + ".",
+		CLI: "coffer limit " + cli + " " + shellQuote(id),
+	}, res.GetLimit(), nil
+}
+
+// updateLimit sends m for the form's limit and returns the URL of the given page.
+func (v *visit) updateLimit(m *cofferv1.UpdateLimitRequest, page, id string) (string, error) {
+	m.Limit = v.arg("id")
+	res, err := v.limits.UpdateLimit(v.ctx, m)
+	return v.successURL(err, page, "id", id, "unconfirmed", unconfirmed(res.GetRegions()))
+}
+
+func (v *visit) confirmChangeLimit() (*confirmation, error) {
+	q, l, err := v.limitForm("Change", "update")
+	if err != nil {
+		return nil, err
+	}
+	q.Text += " The new maximum applies to new orders at once."
+	q.Fields = []field{{Name: "max", Label: "Maximum number of uses", Value: v.arg("max"), Max: 30}}
+	flag := " --uses USES"
+	if cur := l.GetCurrency(); cur != "" {
+		q.Fields[0].Label, flag = "Maximum in "+cur, " --amount AMOUNT"
+	}
+	q.CLI += flag
+	return v.withCheck(q, func() error {
+		n, err := v.maxArg(l.GetCurrency())
+		if err == nil {
+			q.Changes = []change{{"Maximum", limitAmount(l.GetMax(), l.GetCurrency()), limitAmount(n, l.GetCurrency())}}
+		}
+		return err
+	}), nil
+}
+
+func (v *visit) changeLimit() (string, error) {
+	_, l, err := v.limitForm("", "update")
+	if err != nil {
+		return "", err
+	}
+	n, err := v.maxArg(l.GetCurrency())
+	if err != nil {
+		return "", err
+	}
+	return v.updateLimit(&cofferv1.UpdateLimitRequest{Max: &n}, "limit", l.GetLimit())
+}
+
+func (v *visit) confirmPauseLimit() (*confirmation, error) {
+	q, _, err := v.limitForm("Pause", "pause")
+	if err == nil {
+		q.Danger, q.Text = true, q.Text+" While it is paused, it refuses no orders and does not count them. To stop orders, freeze the campaign instead."
+	}
+	return q, err
+}
+
+func (v *visit) pauseLimit() (string, error) {
+	return v.updateLimit(&cofferv1.UpdateLimitRequest{Paused: new(true)}, "limit", v.arg("id"))
+}
+
+func (v *visit) confirmResumeLimit() (*confirmation, error) {
+	q, _, err := v.limitForm("Resume", "resume")
+	if err == nil {
+		q.Text += " Orders placed during the pause are not counted."
+	}
+	return q, err
+}
+
+func (v *visit) resumeLimit() (string, error) {
+	return v.updateLimit(&cofferv1.UpdateLimitRequest{Paused: new(false)}, "limit", v.arg("id"))
+}
+
+// confirmExtraUse previews an exception that gives a customer one more use. The form carries the new maximum, so
+// submitting it twice adds one use.
+func (v *visit) confirmExtraUse() (*confirmation, error) {
+	q, l, err := v.limitForm("", "update")
+	if err != nil {
+		return nil, err
+	}
+	if l.GetCurrency() != "" || !isPerCustomer(l) {
+		return nil, badField("Limit " + l.GetLimit() + " does not count uses per customer.")
+	}
+	customer := v.arg("customer")
+	res, err := v.limits.GetLimitUsage(v.ctx, &cofferv1.GetLimitUsageRequest{Limit: l.GetLimit(), Attributes: map[string]string{customerAttribute: customer}})
+	if err != nil {
+		return nil, err
+	}
+	u := res.GetUsage()
+	used := u.GetMax() - u.GetLeft()
+	raised, err := v.maxArg("") // set if the form is shown again after a submission, which may have taken effect
+	if err != nil || v.r.Method != http.MethodPost {
+		raised = max(used, u.GetMax()) + 1
+	}
+	q.Title, q.Area, q.Button, q.Back = "Allow "+customer+" one more use", "Customers", "Allow one more use", v.To("customer", "id", customer)
+	if q.Text += " Only this customer's maximum changes."; u.GetRenewTime() != nil {
+		q.Text += " It stays higher in later periods."
+	}
+	q.Text += " A refused order stays refused, so ask the customer to check out again."
+	q.Changes = []change{{"Maximum", limitAmount(u.GetMax(), ""), limitAmount(raised, "")}, {"Left", limitAmount(max(0, u.GetLeft()), ""), limitAmount(max(0, raised-used), "")}}
+	q.Fields = []field{{Name: "max", Value: strconv.FormatInt(raised, 10), Hidden: true}}
+	q.CLI += fmt.Sprintf(" --uses %d --for %s", raised, shellQuote(customerAttribute+"="+customer))
+	return q, nil
+}
+
+func (v *visit) extraUse() (string, error) {
+	n, err := v.maxArg("")
+	if err != nil {
+		return "", err
+	}
+	exception := &cofferv1.LimitException{Attributes: map[string]string{customerAttribute: v.arg("customer")}, Max: n}
+	return v.updateLimit(&cofferv1.UpdateLimitRequest{Exceptions: []*cofferv1.LimitException{exception}}, "customer", v.arg("customer"))
+}
+
+func (v *visit) confirmAttachLimit() (*confirmation, error) {
+	q, b, err := v.budgetForm("Attach", "update")
+	if err != nil {
+		return nil, err
+	}
+	res, err := v.limits.ListLimits(v.ctx, &cofferv1.ListLimitsRequest{})
+	if err != nil {
+		return nil, err
+	}
+	choice := field{Name: "limit", Label: "Limit", Hint: "The ID of an existing limit", Value: v.arg("limit"), Max: maxID}
+	for _, l := range res.GetLimits() {
+		if !slices.Contains(b.GetLimits(), l.GetLimit()) {
+			choice.Suggestions = append(choice.Suggestions, l.GetLimit())
+		}
+	}
+	q.Title, q.Text = "Attach a limit to "+b.GetBudget(), "The limit counts new orders only."
+	q.Fields, q.CLI = append([]field{choice}, q.Fields...), ""
+	return v.withLimitsPreview(q, b, true), nil
+}
+
+func (v *visit) confirmDetachLimit() (*confirmation, error) {
+	q, b, err := v.budgetForm("Detach", "update")
+	if err != nil {
+		return nil, err
+	}
+	q.Title, q.Danger, q.CLI = "Detach limit "+v.arg("limit")+" from "+b.GetBudget(), true, ""
+	q.Text = "The limit will no longer refuse or count this campaign's orders."
+	return v.withLimitsPreview(q, b, false), nil
+}
+
+func (v *visit) withLimitsPreview(q *confirmation, b *cofferv1.Budget, attach bool) *confirmation {
+	q.Fields = append(q.Fields, field{Name: "version", Value: strconv.FormatUint(b.GetVersion(), 10), Hidden: true})
+	return v.withPreview(q, nil, func() (*cofferv1.PreviewRequest, error) {
+		m, err := v.limitsRequest(attach)
+		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Update{Update: m}}, err
+	})
+}
+
+// limitsRequest builds the request that attaches or detaches the form's limit. The server rejects it if the budget has
+// changed since the form was rendered.
+func (v *visit) limitsRequest(attach bool) (*cofferv1.UpdateBudgetRequest, error) {
+	res, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: v.arg("id")})
+	if err != nil {
+		return nil, err
+	}
+	names := slices.DeleteFunc(res.GetBudget().GetLimits(), func(name string) bool { return name == v.arg("limit") })
+	if attach {
+		names = append(names, v.arg("limit"))
+	}
+	slices.Sort(names)
+	m := &cofferv1.UpdateBudgetRequest{Budget: v.arg("id"), Limits: &cofferv1.BudgetLimits{Names: names}}
+	if m.Version, err = v.versionArg(); err != nil {
+		return nil, err
+	}
+	m.IdempotencyKey, err = v.attributedReason()
+	return m, err
+}
+
+func (v *visit) attachLimit() (string, error) { return v.setLimits(true) }
+
+func (v *visit) detachLimit() (string, error) { return v.setLimits(false) }
+
+func (v *visit) setLimits(attach bool) (string, error) {
+	m, err := v.limitsRequest(attach)
+	if err != nil {
+		return "", err
+	}
+	_, err = v.budgets.UpdateBudget(v.ctx, m)
+	return v.successURL(err, "budget", "id", v.arg("id"))
+}

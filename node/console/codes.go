@@ -1,0 +1,194 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// topCodes is the number of codes on a campaign's page.
+const topCodes = 8
+
+// campaignCodes summarizes a budget's codes.
+type campaignCodes struct {
+	// Top holds the most used codes of the first page. That page starts with the shared codes, and any other code has
+	// few uses.
+	Top []*cofferv1.Coupon
+	// Total is the number of codes. Uses is the sum of their uses, or -1 if there are too many codes to add up.
+	Total, Uses int64
+	// Running lists the batches that are still creating codes.
+	Running []*cofferv1.CodeBatch
+}
+
+func (v *visit) campaignCodes(budget string) (c campaignCodes, err error) {
+	batches, err := v.coupons.ListCodeBatches(v.ctx, &cofferv1.ListCodeBatchesRequest{Budget: budget, PageSize: pageSize})
+	if err != nil {
+		return c, err
+	}
+	c.Running = slices.DeleteFunc(batches.GetBatches(), func(b *cofferv1.CodeBatch) bool { return b.GetEndTime() != nil })
+	res, err := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{Budget: budget, PageSize: 2 * pageSize})
+	if err != nil {
+		return c, err
+	}
+	all := res.GetCoupons()
+	for _, code := range all {
+		c.Uses += code.GetUsed()
+	}
+	slices.SortStableFunc(all, func(a, b *cofferv1.Coupon) int { return cmp.Compare(b.GetUsed(), a.GetUsed()) })
+	if c.Top, c.Total = all[:min(topCodes, len(all))], int64(len(all)); res.GetNextPageToken() == "" {
+		return c, nil
+	}
+	stock, err := v.coupons.GetCodeStock(v.ctx, &cofferv1.GetCodeStockRequest{Budget: budget})
+	c.Total, c.Uses = stock.GetInStock()+stock.GetActive()+stock.GetExpired()+stock.GetRevoked(), -1
+	return c, err
+}
+
+func (v *visit) codeList() (*page, error) {
+	id := v.arg("id")
+	res, err := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{Budget: id, PageSize: pageSize, PageToken: v.arg("page")})
+	if err != nil {
+		return nil, err
+	}
+	d := struct {
+		Budget string
+		listPage[*cofferv1.Coupon]
+	}{id, listOf(v, res.GetCoupons(), res.GetNextPageToken())}
+	return &page{Title: "Codes of " + id, Area: "Campaigns", Name: "codes", Data: d, CLI: "coffer code export " + shellQuote(id)}, nil
+}
+
+func (v *visit) code() (*page, error) {
+	res, err := v.coupons.GetCode(v.ctx, &cofferv1.GetCodeRequest{CodeId: v.arg("id")})
+	if err != nil {
+		return nil, err
+	}
+	return &page{Title: "Code", Area: "Campaigns", Name: "code", Data: res.GetCoupon()}, nil
+}
+
+// codeRequests holds the requests that add codes to a campaign. Either may be nil.
+type codeRequests struct {
+	shared    *cofferv1.CreateCodeRequest
+	generated *cofferv1.GenerateCodesRequest
+}
+
+// String describes the codes, or returns "" if there are none.
+func (c codeRequests) String() string {
+	var parts []string
+	if c.shared != nil {
+		parts = append(parts, c.shared.GetCode()+", shared by all customers")
+	}
+	if c.generated != nil {
+		parts = append(parts, count(c.generated.GetCount(), "random single-use code", "random single-use codes"))
+	}
+	return strings.Join(parts, "; ")
+}
+
+// codeFields returns the form fields for codeRequestsOf.
+func codeFields() []field {
+	return []field{
+		{Group: "Codes", Name: "code", Label: "Shared code", Hint: "One code for everyone, such as SAVE20", Optional: true, Max: 64},
+		{Name: "codes", Label: "Single-use codes", Hint: "The number of random codes to generate", Kind: "number", Optional: true},
+		{Name: "payload", Label: "Discount data", Hint: `Passed to checkout with each code, such as {"percent": 20}. Checkout calculates the discount`, Optional: true, Max: 1024, Wide: true},
+	}
+}
+
+// codeRequestsOf builds the requests from the form, and checks that no other budget has the shared code.
+func (v *visit) codeRequestsOf(budget, batch string) (c codeRequests, err error) {
+	n, err := v.countArg("codes", "The number of single-use codes", maxGenerated)
+	if err != nil {
+		return c, err
+	}
+	terms, text := &cofferv1.CodeTerms{Payload: v.arg("payload")}, v.arg("code")
+	if n > 0 {
+		c.generated = &cofferv1.GenerateCodesRequest{Budget: budget, BatchId: batch, Count: n, Terms: terms}
+	}
+	if text == "" {
+		if n == 0 && terms.GetPayload() != "" {
+			return c, badField("Discount data belongs to a code. Enter a shared code or a number of single-use codes.")
+		}
+		return c, nil
+	}
+	c.shared = &cofferv1.CreateCodeRequest{Budget: budget, Code: text, Kind: cofferv1.CodeKind_CODE_KIND_SHARED, Terms: terms}
+	res, err := v.coupons.GetCode(v.ctx, &cofferv1.GetCodeRequest{Code: text})
+	if other := res.GetCoupon().GetBudget(); other != "" && other != budget {
+		return c, badField("The code " + text + " already belongs to " + other + ". Choose another code.")
+	}
+	return c, unlessNotFound(err)
+}
+
+func (v *visit) createCodes(c codeRequests) (err error) {
+	if c.shared != nil {
+		_, err = v.coupons.CreateCode(v.ctx, c.shared)
+	}
+	if c.generated != nil && err == nil {
+		_, err = v.coupons.GenerateCodes(v.ctx, c.generated)
+	}
+	return err
+}
+
+func (v *visit) confirmAddCodes() (*confirmation, error) {
+	q, _, err := v.budgetForm("Add codes to", "")
+	if err != nil {
+		return nil, err
+	}
+	q.Button, q.Text, q.Fields = "Add codes", "The codes draw on the campaign's budget, and its limits and dates apply to them.", codeFields()
+	q.CLI = "coffer code create " + shellQuote(v.arg("id")) + " CODE"
+	v.restore(q.Fields)
+	return q, nil
+}
+
+func (v *visit) addCodes() (string, error) {
+	c, err := v.codeRequestsOf(v.arg("id"), "console-"+v.key)
+	switch {
+	case err != nil:
+		return "", err
+	case c.String() == "":
+		return "", badField("Enter a shared code or a number of single-use codes.")
+	}
+	return v.successURL(v.createCodes(c), "budget", "id", v.arg("id"))
+}
+
+func (v *visit) confirmIssueCode() (*confirmation, error) {
+	q, _, err := v.budgetForm("Issue a code of", "")
+	if err != nil {
+		return nil, err
+	}
+	customer := v.arg("customer")
+	q.Area, q.Button, q.Back = "Customers", "Issue code", v.To("customer", "id", customer)
+	q.Text = "Customer " + customer + " gets a new single-use code that only they can redeem. The campaign's limits and dates still apply."
+	q.Fields, q.CLI = codeFields()[2:], "coffer code create "+shellQuote(v.arg("id"))+" --customer "+shellQuote(customer)+" --key KEY"
+	res, err := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{Budget: v.arg("id"), PageSize: 1})
+	for _, c := range res.GetCoupons() { // suggest the discount of the campaign's other codes
+		q.Fields[0].Value = c.GetTerms().GetPayload()
+	}
+	v.restore(q.Fields)
+	return q, err
+}
+
+func (v *visit) issueCode() (string, error) {
+	if v.arg("customer") == "" {
+		return "", badField("The form names no customer. Open it from the customer's page.")
+	}
+	_, err := v.coupons.CreateCode(v.ctx, &cofferv1.CreateCodeRequest{
+		Budget: v.arg("id"), Customer: v.arg("customer"), IdempotencyKey: "console-" + v.key, Terms: &cofferv1.CodeTerms{Payload: v.arg("payload")},
+	})
+	return v.successURL(err, "customer", "id", v.arg("customer"))
+}
+
+func (v *visit) confirmRevokeCode() (*confirmation, error) {
+	res, err := v.coupons.GetCode(v.ctx, &cofferv1.GetCodeRequest{CodeId: v.arg("id")})
+	if err != nil {
+		return nil, err
+	}
+	return &confirmation{
+		Title: "Revoke code " + res.GetCoupon().GetCode(), Area: "Campaigns", Button: "Revoke", Danger: true, Back: v.To("code", "id", v.arg("id")),
+		Text:   "The code will be refused from now on, and this cannot be undone. Orders that have used it are not affected.",
+		Fields: []field{reasonField(v, "Saved with the code")},
+	}, nil
+}
+
+func (v *visit) revokeCode() (string, error) {
+	_, err := v.coupons.RevokeCode(v.ctx, &cofferv1.RevokeCodeRequest{CodeId: v.arg("id"), Reason: v.arg("reason")})
+	return v.successURL(err, "code", "id", v.arg("id"))
+}

@@ -1,0 +1,191 @@
+package console
+
+import (
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+const (
+	// customerRows limits the orders and coupons on a customer's page.
+	customerRows = 20
+	// maxCustomerLimits and maxCustomerWallets limit the lookups of that page.
+	maxCustomerLimits  = 40
+	maxCustomerWallets = 8
+)
+
+// customerData is the template data of the customer page.
+type customerData struct {
+	ID       string
+	Refusals []refusalRow
+	Orders   []orderRow
+	Coupons  []*cofferv1.Coupon
+	Wallets  []*cofferv1.Wallet
+	Limits   []allowance
+	// MoreOrders, MoreCoupons and MoreLimits are set if a list is incomplete. Archived is set if older orders may be in
+	// the archive.
+	MoreOrders, MoreCoupons, MoreLimits, Archived bool
+
+	// charged lists the wallets that the orders charged.
+	charged []string
+}
+
+// allowance is what a customer has left of a limit.
+type allowance struct {
+	*cofferv1.Limit
+	Usage            *cofferv1.LimitUsage
+	Text, Used, Left string
+}
+
+// refusalRow is a refusal, or a count of refusals, with a short label.
+type refusalRow struct {
+	*cofferv1.Refusal
+	Label string
+	// NeedsCode is set if a new code would help.
+	NeedsCode bool
+}
+
+// refusalLabels describes refusals by reason or, for a code, by cause.
+var refusalLabels = map[string]string{
+	"INSUFFICIENT_BUDGET": "Not enough funds", "LIMIT_REACHED": "Limit reached", "BUDGET_FROZEN": "Campaign frozen", "BUDGET_CLOSED": "Campaign closed",
+	"BUDGET_NOT_STARTED": "Campaign not started", "BUDGET_ENDED": "Campaign ended", "TOO_MANY_GUESSES": "Too many invalid codes",
+	"UNKNOWN": "Unknown code", "REVOKED": "Code revoked", "EXPIRED": "Code expired", "NOT_STARTED": "Code not valid yet", "USED_UP": "Code used up",
+	"OTHER_HOLDER": "Another customer's code", "OTHER_BUDGET": "Another campaign's code", "CUSTOMER_REQUIRED": "No customer ID", "CUSTOMER_LIMIT": "Code already used by the customer",
+}
+
+func refusalRows(all []*cofferv1.Refusal) []refusalRow {
+	rows := make([]refusalRow, len(all))
+	for i, r := range all {
+		key := r.GetReason()
+		if key == "CODE_REFUSED" {
+			key = r.GetCause()
+		}
+		rows[i] = refusalRow{r, refusalLabels[key], r.GetBudget() != "" && slices.Contains([]string{"REVOKED", "EXPIRED", "USED_UP", "CUSTOMER_LIMIT"}, key)}
+		if rows[i].Label == "" {
+			rows[i].Label = capitalize(wordsOf(key))
+		}
+	}
+	return rows
+}
+
+// isPerCustomer reports whether a limit counts by customer alone.
+func isPerCustomer(l *cofferv1.Limit) bool {
+	return slices.Equal(l.GetBy(), []string{customerAttribute})
+}
+
+// Known reports whether any order or coupon names the customer.
+func (d *customerData) Known() bool { return len(d.Refusals)+len(d.Orders)+len(d.Coupons) > 0 }
+
+func (v *visit) customer() (*page, error) {
+	id := v.arg("id")
+	if id == "" {
+		return &page{Title: "Customers", Area: "Customers", Name: "customer", Data: &customerData{}}, nil
+	}
+	d, err := v.customerHistory(id)
+	if err != nil {
+		return nil, err
+	}
+	var g errgroup.Group
+	g.Go(func() error { return v.loadAllowances(d) })
+	g.Go(func() error { return v.loadWallets(d) })
+	return &page{
+		Title: "Customer " + id, Area: "Customers", Name: "customer", Data: d, CLI: "coffer order list --attribute " + shellQuote(customerAttribute+"="+id),
+	}, g.Wait()
+}
+
+// customerHistory reads a customer's latest orders, refusals and coupons.
+func (v *visit) customerHistory(id string) (*customerData, error) {
+	d := &customerData{ID: id}
+	var g errgroup.Group
+	g.Go(func() error {
+		res, err := v.reservations.ListReservations(v.ctx, &cofferv1.ListReservationsRequest{
+			Attributes: map[string]string{customerAttribute: id}, NewestFirst: true, PageSize: customerRows,
+		})
+		d.Orders, d.MoreOrders, d.Archived = orderRows(res), res.GetNextPageToken() != "", res.GetArchiveOmitted()
+		for _, j := range res.GetJobs() {
+			d.charged = append(d.charged, j.GetWallet())
+		}
+		return err
+	})
+	g.Go(func() error {
+		res, err := v.ledger.ListRefusals(v.ctx, &cofferv1.ListRefusalsRequest{Customer: id})
+		d.Refusals = refusalRows(res.GetRefusals())
+		return err
+	})
+	g.Go(func() error {
+		res, err := v.coupons.ListCustomerCodes(v.ctx, &cofferv1.ListCustomerCodesRequest{Customer: id, PageSize: pageSize})
+		d.Coupons, d.MoreCoupons = res.GetCoupons(), res.GetNextPageToken() != ""
+		return err
+	})
+	return d, g.Wait()
+}
+
+// loadAllowances reads what the customer has left of the limits that count by customer, starting with those that have
+// refused them.
+func (v *visit) loadAllowances(d *customerData) error {
+	res, err := v.limits.ListLimits(v.ctx, &cofferv1.ListLimitsRequest{PageSize: 1000})
+	if err != nil {
+		return err
+	}
+	var refused, others []*cofferv1.Limit
+	for _, l := range res.GetLimits() {
+		switch {
+		case !isPerCustomer(l):
+		case slices.ContainsFunc(d.Refusals, func(r refusalRow) bool { return r.GetCause() == l.GetLimit() }):
+			refused = append(refused, l)
+		default:
+			others = append(others, l)
+		}
+	}
+	slices.SortStableFunc(others, func(a, b *cofferv1.Limit) int { return b.GetCreateTime().AsTime().Compare(a.GetCreateTime().AsTime()) })
+	all := slices.Concat(refused, others)
+	d.Limits, d.MoreLimits = make([]allowance, min(len(all), maxCustomerLimits)), len(all) > maxCustomerLimits || res.GetNextPageToken() != ""
+	var g errgroup.Group
+	g.SetLimit(maxConcurrentCalls)
+	for i, l := range all[:len(d.Limits)] {
+		g.Go(func() error {
+			res, err := v.limits.GetLimitUsage(v.ctx, &cofferv1.GetLimitUsageRequest{Limit: l.GetLimit(), Attributes: map[string]string{customerAttribute: d.ID}})
+			u, cur := res.GetUsage(), l.GetCurrency()
+			d.Limits[i] = allowance{l, u, limitText(l), limitAmount(u.GetMax()-u.GetLeft(), cur), limitAmount(max(0, u.GetLeft()), cur)}
+			return err
+		})
+	}
+	return g.Wait()
+}
+
+// loadWallets reads the wallet that has the customer's ID, their gift cards, and the wallets that their orders charged.
+func (v *visit) loadWallets(d *customerData) error {
+	ids := []string{d.ID}
+	add := func(id string) {
+		if len(ids) < maxCustomerWallets && !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	for _, id := range d.charged {
+		add(id)
+	}
+	for _, c := range d.Coupons {
+		if c.GetKind() == cofferv1.CodeKind_CODE_KIND_GIFT_CARD {
+			add(c.GetBudget())
+		}
+	}
+	for _, o := range d.Orders { // an order can pay from a wallet
+		if o.GetBudget() != "" {
+			add(o.GetBudget())
+		}
+	}
+	wallets := make([]*cofferv1.Wallet, len(ids))
+	var g errgroup.Group
+	for i, id := range ids {
+		g.Go(func() error {
+			res, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: id})
+			wallets[i] = res.GetWallet()
+			return unlessRejected(err)
+		})
+	}
+	err := g.Wait()
+	d.Wallets = slices.DeleteFunc(wallets, func(w *cofferv1.Wallet) bool { return w == nil })
+	return err
+}

@@ -1,0 +1,142 @@
+package console
+
+import (
+	"cmp"
+	"mime"
+	"net/http"
+	"slices"
+	"time"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
+)
+
+// option is a form choice with the API value that it stands for.
+type option[T any] struct {
+	Key, Name string
+	value     T
+}
+
+// datasets and formats list the choices of the export form. The first is the default.
+var (
+	datasets = []option[cofferv1.ExportDataset]{
+		{"entries", "Ledger entries", cofferv1.ExportDataset_EXPORT_DATASET_ENTRIES},
+		{"orders", "Orders and charges", cofferv1.ExportDataset_EXPORT_DATASET_ORDERS},
+		{"codes", "Codes", cofferv1.ExportDataset_EXPORT_DATASET_CODES},
+		{"statements", "Wallet statements", cofferv1.ExportDataset_EXPORT_DATASET_STATEMENTS},
+		{"report", "Monthly report", cofferv1.ExportDataset_EXPORT_DATASET_REPORT},
+		{"activity", "Administrative activity", cofferv1.ExportDataset_EXPORT_DATASET_ACTIVITY},
+	}
+	formats = []option[cofferv1.ExportFormat]{
+		{"spreadsheet", "CSV for spreadsheets", cofferv1.ExportFormat_EXPORT_FORMAT_SPREADSHEET},
+		{"csv", "CSV with amounts in minor units", cofferv1.ExportFormat_EXPORT_FORMAT_CSV},
+		{"parquet", "Parquet", cofferv1.ExportFormat_EXPORT_FORMAT_PARQUET},
+	}
+)
+
+// chosen returns the value of the option that a parameter names.
+func chosen[T any](v *visit, name string, options []option[T]) (value T, err error) {
+	key := v.argOr(name, options[0].Key)
+	i := slices.IndexFunc(options, func(o option[T]) bool { return o.Key == key })
+	if i < 0 {
+		return value, badField("There is no " + name + " named " + key + ".")
+	}
+	return options[i].value, nil
+}
+
+// exportData is the template data of the export form.
+type exportData struct {
+	Dataset, Format, Budget, From, To string
+	Datasets, Formats                 any
+	Fault                             *userError
+}
+
+func (v *visit) exportForm() (*page, error) {
+	if !v.May(cofferv1connect.ReportServiceExportProcedure) {
+		v.renderForbidden()
+		return nil, nil //nolint:nilnil // already rendered
+	}
+	return v.exportPage(nil), nil
+}
+
+func (v *visit) exportPage(fault *userError) *page {
+	d := &exportData{
+		Dataset: v.argOr("dataset", datasets[0].Key), Format: v.arg("format"), Budget: v.arg("budget"), From: v.arg("from"), To: v.arg("to"),
+		Datasets: datasets, Formats: formats, Fault: fault,
+	}
+	p := &page{Title: "Export", Area: "Export", Name: "export", Data: d, CLI: "coffer export " + shellQuote(d.Dataset)}
+	if fault != nil {
+		p.Status = fault.status
+	}
+	return p
+}
+
+// download streams an export or a list as a file.
+func (v *visit) download() (*page, error) {
+	if !v.May(cofferv1connect.ReportServiceExportProcedure) {
+		v.renderForbidden()
+		return nil, nil //nolint:nilnil // already rendered
+	}
+	f := &attachment{visit: v}
+	send := v.sendExport
+	if v.arg("list") != "" {
+		send = v.sendList
+	}
+	switch err := send(f); {
+	case err == nil:
+		return nil, nil //nolint:nilnil // the file is the response
+	case f.started:
+		v.log.Warn().Err(err).Str("file", f.name).Msg("download aborted")
+		panic(http.ErrAbortHandler) // the browser must not keep a partial file
+	default:
+		return v.exportPage(new(userErrorOf(err))), nil
+	}
+}
+
+// attachment writes a file to the response. It sends the headers with the first bytes, so an earlier error can still
+// be shown as a page.
+type attachment struct {
+	*visit
+	name, contentType string
+	started           bool
+}
+
+// Write sends the next bytes of the file.
+func (a *attachment) Write(p []byte) (int, error) {
+	if !a.started {
+		a.started = true
+		a.w.Header().Set("Content-Type", a.contentType)
+		a.w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": a.name}))
+	}
+	return a.w.Write(p)
+}
+
+func (v *visit) sendExport(f *attachment) error {
+	dataset, datasetErr := chosen(v, "dataset", datasets)
+	format, formatErr := chosen(v, "format", formats)
+	if err := cmp.Or(datasetErr, formatErr); err != nil {
+		return err
+	}
+	stream, err := v.reports.Export(v.ctx, &cofferv1.ExportRequest{Dataset: dataset, Format: format, Scope: &cofferv1.ReportScope{
+		PeriodStart: v.arg("from"), PeriodEnd: v.arg("to"), TimeZone: v.argOr("zone", v.Zone()), Budget: v.arg("budget"), Funder: v.arg("funder"), Kind: reportKinds[v.arg("kind")],
+	}})
+	if err != nil {
+		return err
+	}
+	defer stream.Close()
+	for {
+		res, err := stream.Receive()
+		if err != nil {
+			return err
+		}
+		f.name, f.contentType = res.GetFileName(), res.GetContentType()
+		if _, err := f.Write(res.GetData()); err != nil || res.GetDone() {
+			return err
+		}
+	}
+}
+
+// fileName returns the name of a list's file.
+func (v *visit) fileName(list string) string {
+	return list + "-" + v.now.In(v.zone).Format(time.DateOnly) + ".csv"
+}

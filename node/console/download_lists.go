@@ -1,0 +1,204 @@
+package console
+
+import (
+	"strings"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/coffer-ledger/coffer/ledger/money"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/tabular"
+)
+
+// downloadPageSize is the number of rows per call of a list's download.
+const downloadPageSize = 500
+
+// sendList sends a list that ReportService does not export, with the filters of its page. The rows are current, and
+// have no common cutoff.
+func (v *visit) sendList(f *attachment) error {
+	list := v.arg("list")
+	f.name, f.contentType = v.fileName(list), tabular.Spreadsheet.ContentType()
+	switch list {
+	case "budgets":
+		return writeList(f, v.budgetRecords)
+	case "wallets":
+		return writeList(f, v.walletRecords)
+	case "limits":
+		return writeList(f, v.limitRecords)
+	case "cases":
+		return writeList(f, v.caseRecords)
+	case "payments":
+		return writeList(f, v.paymentRecords)
+	case "approvals":
+		return writeList(f, v.approvalRecords)
+	}
+	return badField("There is no list named " + list + ".")
+}
+
+// writeList writes every page that read returns.
+func writeList[T any](f *attachment, read func(token string) (rows []T, next string, err error)) error {
+	rows, next, err := read("")
+	if err != nil {
+		return err
+	}
+	w := tabular.NewWriter[T](f, tabular.Spreadsheet, f.zone)
+	for {
+		for i := range rows {
+			if err := w.Write(&rows[i]); err != nil {
+				return err
+			}
+		}
+		if next == "" {
+			return w.Close()
+		}
+		if rows, next, err = read(next); err != nil {
+			return err
+		}
+	}
+}
+
+// decimals returns the number of decimal places of a currency.
+func decimals(currency string) int32 {
+	_, fraction, _ := strings.Cut(money.Major(0, currency), ".")
+	return int32(len(fraction)) //nolint:gosec // at most 9
+}
+
+// millis returns t in Unix milliseconds, or 0 for nil.
+func millis(t *timestamppb.Timestamp) int64 { return t.AsTime().UnixMilli() }
+
+type budgetRecord struct {
+	Campaign  string `parquet:"campaign"`
+	Name      string `parquet:"name"`
+	State     string `parquet:"state"`
+	Currency  string `parquet:"currency"`
+	Decimals  int32  `parquet:"decimals"`
+	Funded    int64  `parquet:"funded_minor"`
+	Spent     int64  `parquet:"spent_minor"`
+	Held      int64  `parquet:"held_minor"`
+	Available int64  `parquet:"available_minor"`
+	Start     int64  `parquet:"start_time,optional,timestamp(millisecond)"`
+	End       int64  `parquet:"end_time,optional,timestamp(millisecond)"`
+}
+
+func (v *visit) budgetRecords(token string) (rows []budgetRecord, next string, err error) {
+	res, err := v.budgets.ListBudgets(v.ctx, &cofferv1.ListBudgetsRequest{PageSize: downloadPageSize, PageToken: token})
+	for _, b := range res.GetBudgets() {
+		n := b.GetBalances()
+		rows = append(rows, budgetRecord{
+			b.GetBudget(), b.GetDisplayName(), v.budgetState(b), b.GetCurrency(), decimals(b.GetCurrency()),
+			n.GetFundedMinor(), n.GetCommittedMinor() - n.GetReversedMinor(), n.GetReservedMinor(), n.GetAvailableMinor(), millis(b.GetStartTime()), millis(b.GetEndTime()),
+		})
+	}
+	return rows, res.GetNextPageToken(), err
+}
+
+type walletRecord struct {
+	Wallet   string `parquet:"wallet"`
+	State    string `parquet:"state"`
+	Currency string `parquet:"currency"`
+	Decimals int32  `parquet:"decimals"`
+	Balance  int64  `parquet:"balance_minor"`
+	Held     int64  `parquet:"held_minor"`
+	Spent    int64  `parquet:"spent_minor"`
+	Granted  int64  `parquet:"granted_minor"`
+}
+
+func (v *visit) walletRecords(token string) (rows []walletRecord, next string, err error) {
+	res, err := v.credits.ListWallets(v.ctx, &cofferv1.ListWalletsRequest{PageSize: downloadPageSize, PageToken: token})
+	for _, w := range res.GetWallets() {
+		rows = append(rows, walletRecord{
+			w.GetWallet(), enumLabel(w.GetState()), w.GetCurrency(), decimals(w.GetCurrency()), w.GetBalanceMinor(), w.GetHeldMinor(), w.GetSpentMinor(), w.GetGrantedMinor(),
+		})
+	}
+	return rows, res.GetNextPageToken(), err
+}
+
+type limitRecord struct {
+	Limit  string `parquet:"limit"`
+	State  string `parquet:"state"`
+	Allows string `parquet:"allows"`
+}
+
+func (v *visit) limitRecords(token string) (rows []limitRecord, next string, err error) {
+	res, err := v.limits.ListLimits(v.ctx, &cofferv1.ListLimitsRequest{PageSize: downloadPageSize, PageToken: token})
+	for _, l := range res.GetLimits() {
+		rows = append(rows, limitRecord{l.GetLimit(), v.LimitState(l), limitText(l)})
+	}
+	return rows, res.GetNextPageToken(), err
+}
+
+type caseRecord struct {
+	Case       string `parquet:"case_id"`
+	Kind       string `parquet:"kind"`
+	Severity   string `parquet:"severity"`
+	Order      string `parquet:"order_id"`
+	Budget     string `parquet:"budget"`
+	Currency   string `parquet:"currency"`
+	Decimals   int32  `parquet:"decimals"`
+	Amount     int64  `parquet:"amount_minor"`
+	Evidence   string `parquet:"evidence"`
+	Resolution string `parquet:"resolution"`
+	Opened     int64  `parquet:"open_time,timestamp(millisecond)"`
+	Closed     int64  `parquet:"close_time,optional,timestamp(millisecond)"`
+}
+
+func (v *visit) caseRecords(token string) (rows []caseRecord, next string, err error) {
+	m := v.casesRequest()
+	m.PageSize, m.PageToken = downloadPageSize, token
+	res, err := v.caseService.ListCases(v.ctx, m)
+	for _, c := range res.GetCases() {
+		rows = append(rows, caseRecord{
+			c.GetCaseId(), caseLabel(c.GetKind()), enumLabel(c.GetSeverity()), c.GetOrderId(), c.GetBudget(), c.GetCurrency(), decimals(c.GetCurrency()), c.GetAmountMinor(),
+			c.GetEvidence(), c.GetResolution(), millis(c.GetOpenTime()), millis(c.GetCloseTime()),
+		})
+	}
+	return rows, res.GetNextPageToken(), err
+}
+
+type paymentRecord struct {
+	Payment  string `parquet:"payment_id"`
+	Order    string `parquet:"order_id"`
+	State    string `parquet:"state"`
+	Channel  string `parquet:"channel"`
+	Currency string `parquet:"currency"`
+	Decimals int32  `parquet:"decimals"`
+	Amount   int64  `parquet:"amount_minor"`
+	Started  int64  `parquet:"start_time,timestamp(millisecond)"`
+}
+
+func (v *visit) paymentRecords(token string) (rows []paymentRecord, next string, err error) {
+	m := &cofferv1.ListPaymentsRequest{OrderId: v.arg("order"), PageSize: downloadPageSize, PageToken: token}
+	if m.GetOrderId() == "" {
+		m.State, _ = tabs(v, paymentStates, "payments")
+	}
+	res, err := v.payments.ListPayments(v.ctx, m)
+	for _, p := range res.GetPayments() {
+		rows = append(rows, paymentRecord{
+			p.GetPaymentId(), p.GetOrderId(), enumLabel(p.GetState()), p.GetChannel(), p.GetCurrency(), decimals(p.GetCurrency()), p.GetAmountMinor(), millis(p.GetStartTime()),
+		})
+	}
+	return rows, res.GetNextPageToken(), err
+}
+
+type approvalRecord struct {
+	Approval  string `parquet:"approval_id"`
+	Request   string `parquet:"request"`
+	State     string `parquet:"state"`
+	Currency  string `parquet:"currency"`
+	Decimals  int32  `parquet:"decimals"`
+	Amount    int64  `parquet:"amount_minor"`
+	Proposers string `parquet:"requested_by"`
+	Approvers string `parquet:"approved_by"`
+}
+
+func (v *visit) approvalRecords(token string) (rows []approvalRecord, next string, err error) {
+	state, _ := tabs(v, approvalStates, "approvals")
+	res, err := v.approvals.ListApprovals(v.ctx, &cofferv1.ListApprovalsRequest{State: state, PageSize: downloadPageSize, PageToken: token})
+	for _, r := range res.GetApprovals() {
+		rows = append(rows, approvalRecord{
+			r.GetApprovalId(), approvalSummary(r), enumLabel(r.GetState()), r.GetCurrency(), decimals(r.GetCurrency()), r.GetAmountMinor(),
+			strings.Join(r.GetProposers(), ", "), strings.Join(r.GetApprovers(), ", "),
+		})
+	}
+	return rows, res.GetNextPageToken(), err
+}

@@ -1,0 +1,84 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+const (
+	// maxReportRows limits the rows of each table on the report page.
+	maxReportRows = 200
+	// monthLayout is the format of a month input.
+	monthLayout = "2006-01"
+)
+
+// reportData is the template data of the report page.
+type reportData struct {
+	*cofferv1.GetReportResponse
+	From, To, Funder, Kind string
+	// Cutoff is the report's cutoff in RFC 3339, with which a download has the same figures.
+	Cutoff string
+	Kinds  []link
+	Tables []reportTable
+}
+
+// reportTable is a roll-forward table.
+type reportTable struct {
+	Title string
+	// Of says what a row stands for: a budget, a funder or a kind of wallet.
+	Of   string
+	Rows []*cofferv1.ReportRow
+	// Omitted is the number of further rows.
+	Omitted int
+}
+
+// reportKinds maps the kind parameter of reports and downloads to a budget kind.
+var reportKinds = map[string]cofferv1.BudgetKind{"campaigns": cofferv1.BudgetKind_BUDGET_KIND_PROMOTION, "wallets": cofferv1.BudgetKind_BUDGET_KIND_WALLET}
+
+// report serves the roll-forward of campaigns or of wallets. They are separate tabs because every wallet is read.
+func (v *visit) report() (*page, error) {
+	d := &reportData{From: v.arg("from"), To: cmp.Or(v.arg("to"), v.arg("from")), Funder: v.arg("funder"), Kind: "campaigns"}
+	if v.arg("kind") == "wallets" {
+		d.Kind = "wallets"
+	}
+	d.Kinds = []link{{v.Here("kind", ""), "Campaigns", d.Kind == "campaigns"}, {v.Here("kind", "wallets"), "Wallets and gift cards", d.Kind == "wallets"}}
+	res, err := v.reportUntilNow(&cofferv1.ReportScope{PeriodStart: d.From, PeriodEnd: d.To, TimeZone: v.Zone(), Funder: d.Funder, Kind: reportKinds[d.Kind]})
+	if err != nil {
+		return nil, err
+	}
+	cutoff := res.GetCutoffTime().AsTime()
+	d.GetReportResponse, d.Cutoff = res, cutoff.Format(time.RFC3339Nano)
+	d.To = cutoff.In(v.zone).Format(monthLayout)
+	d.From = cmp.Or(d.From, d.To)
+	byFunder := slices.ContainsFunc(res.GetFunders(), func(r *cofferv1.ReportRow) bool { return r.GetFunder() != "" })
+	for _, t := range []reportTable{
+		{Title: "By campaign", Of: "Campaign", Rows: res.GetBudgets()},
+		{Title: "Liability", Of: "Kind", Rows: res.GetLiabilities()},
+		{Title: "By funder", Of: "Funder", Rows: res.GetFunders()},
+	} {
+		if len(t.Rows) > 0 && (t.Of != "Funder" || byFunder || len(res.GetBudgets()) > 1) {
+			t.Rows, t.Omitted = t.Rows[:min(len(t.Rows), maxReportRows)], max(0, len(t.Rows)-maxReportRows)
+			d.Tables = append(d.Tables, t)
+		}
+	}
+	cli := "coffer report --from " + shellQuote(d.From) + " --to " + d.To + " --time-zone " + v.Zone()
+	return &page{Title: "Monthly report", Area: "Reports", Name: "report", Data: d, CLI: cli}, nil
+}
+
+// reportUntilNow returns a report. It ends an unfinished month at the last whole second, because a later cutoff would
+// wait to become final.
+func (v *visit) reportUntilNow(scope *cofferv1.ReportScope) (*cofferv1.GetReportResponse, error) {
+	end := scope.GetPeriodEnd()
+	if end == "" || end == v.now.In(v.zone).Format(monthLayout) {
+		scope.PeriodEnd = v.now.Truncate(time.Second).Format(time.RFC3339)
+	}
+	res, err := v.reports.GetReport(v.ctx, &cofferv1.GetReportRequest{Scope: scope})
+	if detailOf(err).GetReason() == "CUTOFF_IN_FUTURE" && scope.GetPeriodEnd() != end { // the ledger's clock is behind this one
+		scope.PeriodEnd = end
+		return v.reports.GetReport(v.ctx, &cofferv1.GetReportRequest{Scope: scope})
+	}
+	return res, err
+}
