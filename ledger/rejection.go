@@ -218,7 +218,7 @@ var codeTable = []CodeInfo{
 	{QuoteLineNotFound, ClassNotFound, false, "check the line id; order explain lists the quote's lines"},
 	{BudgetKindMismatch, ClassInvalid, false, "use a wallet for jobs and a promotion budget for order benefits"},
 	{JobCharged, ClassState, false, "use reclaim to undo a refund, or a new job id for new work"},
-	{JobDelivered, ClassState, false, "to waive the charge, grant the customer credits"},
+	{JobDelivered, ClassState, false, "to waive the charge, refund it with an amount and a refund id"},
 	{DebtCapReached, ClassState, false, "fund the wallet, then send the same command again; a case was opened for review (coffer case list)"},
 	{GrantNotFound, ClassNotFound, false, "check the name of the grant or plan (coffer wallet grants)"},
 	{GrantIllegalState, ClassState, false, "check the wallet's grants (coffer wallet grants)"},

@@ -82,7 +82,7 @@ func TestPlansAndGrantChanges(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	s.cli(t, "wallet", "create", "acme", "--currency", "CREDIT/2")
-	plan := []string{"wallet", "plan", "set", "acme", "pro", "--amount", "10.50", "--every", "month", "--zone", "Asia/Seoul", "--rollover", "5", "--anchor"}
+	plan := []string{"wallet", "plan", "set", "acme", "pro", "--amount", "10.50", "--every", "month", "--time-zone", "Asia/Seoul", "--rollover", "5", "--anchor"}
 	fails(t, exitUsage, "--anchor 2026-02-30 is not a valid date", append(plan, "2026-02-30", "--server", s.url)...)
 	contains(t, s.cli(t, append(plan, "2100-01-03")...), "plan pro set", "10.50", "Asia/Seoul", "5.00", "2100-01-02T15:00:00")
 	s.cli(t, "wallet", "grant", "acme", "--amount", "3", "--key", "trial", "--expires", "2100-01-01T00:00:00Z")

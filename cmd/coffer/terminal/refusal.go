@@ -11,7 +11,7 @@ import (
 func Refusal(d *cofferv1.ErrorDetail, field string) string {
 	var b strings.Builder
 	if field != "" {
-		fmt.Fprintf(&b, "%s %s ", field, d.GetValue())
+		b.WriteString(strings.TrimSuffix(field+" "+d.GetValue(), " ") + " ")
 	}
 	b.WriteString(d.GetMessage())
 	if d.GetLimit() != "" {

@@ -21,8 +21,8 @@ type planSet struct {
 	Plan               string `arg:"" help:"Name of the plan."`
 	cli.RequiredAmount `embed:""`
 	Every              string    `help:"Length of a period: day, week, month or year." enum:"day,week,month,year" required:"" placeholder:"PERIOD"`
-	Anchor             string    `help:"Start of one period: a date or local time in --zone, or an RFC 3339 time (default: the plan's current anchor, or now)." placeholder:"DATE"`
-	Zone               string    `help:"Time zone of the periods (default: UTC)." placeholder:"Asia/Seoul"`
+	Anchor             string    `help:"Start of one period: a date or local time in --time-zone, or an RFC 3339 time (default: the plan's current anchor, or now)." placeholder:"DATE"`
+	TimeZone           string    `help:"Time zone of the periods (default: UTC)." placeholder:"Asia/Seoul"`
 	Rollover           string    `help:"The most unspent credits that pass to the next period, in major units (default: 0)." type:"decimal" placeholder:"500" range:"0 or more"`
 	Priority           uint32    `help:"Spending order. Lower values are spent first, and all grants before the wallet's general credits." placeholder:"10" range:"0 to 1000"`
 	For                []string  `help:"Only for jobs of this kind; repeatable." placeholder:"KIND"`
@@ -44,7 +44,7 @@ Example:
 
 // Run executes "coffer wallet plan set".
 func (p *planSet) Run(c *cli.Context) error {
-	anchor, err := cli.LocalTime("--anchor", p.Anchor, p.Zone)
+	anchor, err := cli.LocalTime("--anchor", p.Anchor, p.TimeZone)
 	if err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func (p *planSet) Run(c *cli.Context) error {
 			return err
 		}
 		req := &cofferv1.SetPlanRequest{
-			Wallet: p.Wallet, IdempotencyKey: p.Value(), Plan: p.Plan, Currency: w.GetCurrency(), AnchorTime: cli.OptionalTime(anchor), TimeZone: p.Zone,
+			Wallet: p.Wallet, IdempotencyKey: p.Value(), Plan: p.Plan, Currency: w.GetCurrency(), AnchorTime: cli.OptionalTime(anchor), TimeZone: p.TimeZone,
 			Period:   cofferv1.PlanPeriod(cofferv1.PlanPeriod_value["PLAN_PERIOD_"+cli.EnumName(p.Every)]),
 			Priority: p.Priority, Kinds: p.For, EndTime: cli.OptionalTime(p.Ends), Immediate: p.Immediate,
 		}
