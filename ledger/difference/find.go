@@ -58,6 +58,8 @@ type benefit struct {
 	// current is set for the attempt that holds money, or else the last one. replaced is set if another attempt holds
 	// money.
 	current, replaced bool
+	// archived is set if the benefit is in the archive, where no command can repair it.
+	archived bool
 	// duplicate explains why the benefit is a duplicate, or is empty.
 	duplicate string
 	// missing is the part of an order file's benefit total that this benefit should have committed but did not.
@@ -90,7 +92,7 @@ func (f *finder) collect() {
 		holder := slices.IndexFunc(res.Attempts, func(a ledger.Attempt) bool { return a.State.HoldsMoney() })
 		for j := range res.Attempts {
 			b := &benefit{key: res.Key.Benefit, Attempt: &res.Attempts[j], current: j == holder || holder < 0 && j == len(res.Attempts)-1}
-			b.replaced = holder >= 0 && !b.current
+			b.replaced, b.archived = holder >= 0 && !b.current, res.Archive != 0
 			f.benefits = append(f.benefits, b)
 		}
 	}
@@ -107,13 +109,23 @@ func (f *finder) collect() {
 
 // add adds a case about a benefit.
 func (f *finder) add(kind casefile.Kind, b *benefit, amount int64, format string, args ...any) {
+	evidence := fmt.Sprintf(format, args...)
+	if b.archived {
+		if reported := f.reportedByFacts(kind, b, amount); reported > 0 {
+			if amount -= reported; amount == 0 {
+				return
+			}
+			evidence += fmt.Sprintf("; the amount excludes %s reported in FACT_EXCEPTION cases", money.Text(reported, b.Leg.Currency))
+		}
+		evidence += "; the order is archived, so correct the budget manually (coffer budget fund) and close this case"
+	}
 	subject := f.ID
 	if b.key != "" {
 		subject = casefile.SubjectOf(ledger.OrderKey{Order: f.ID, Benefit: b.key}, b.Number)
 	}
 	f.out = append(f.out, casefile.Case{
 		Tenant: f.Tenant, Kind: kind, Subject: subject, Order: f.ID, Budget: b.Leg.Bucket.Budget, Amount: amount, Currency: b.Leg.Currency,
-		Evidence: fmt.Sprintf(format, args...),
+		Evidence: evidence,
 	})
 }
 

@@ -66,7 +66,7 @@ func (o *Order) Changed() (last time.Time) {
 func (o *Order) At(t time.Time) *Order {
 	past := &Order{Tenant: o.Tenant, ID: o.ID, File: o.File, Carts: o.Carts, RegistersPayments: o.RegistersPayments}
 	for i := range o.Reservations {
-		res := ledger.Reservation{Key: o.Reservations[i].Key}
+		res := ledger.Reservation{Key: o.Reservations[i].Key, Archive: o.Reservations[i].Archive}
 		for j := range o.Reservations[i].Attempts {
 			if a, ok := attemptAt(&o.Reservations[i].Attempts[j], t); ok {
 				res.Attempts = append(res.Attempts, a)

@@ -15,8 +15,9 @@ func (f *finder) checkRefunds(b *benefit) {
 	refunded, by := f.refunded(b)
 	all, none := f.refundStatus(b)
 	spent, cur := b.spent(), b.Leg.Currency
+	// Repairing a named refund reveals the rest of a full one. An archived benefit has no repair, so its case needs the total.
 	switch {
-	case refunded > b.Leg.Reversed && spent > 0:
+	case refunded > b.Leg.Reversed && spent > 0 && (!all || !b.archived):
 		f.add(casefile.RefundNotReversed, b, min(refunded-b.Leg.Reversed, spent), "%s refunded %s of it to the customer, and %s", by, money.Text(refunded, cur), b.describe())
 	case all && spent > 0:
 		f.add(casefile.RefundNotReversed, b, spent, "the order was fully refunded to the customer, and %s", b.describe())

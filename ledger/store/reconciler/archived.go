@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -129,31 +128,4 @@ func (o *order) restore(old *archivedRows) {
 // lacksArchivedRows reports whether the order has an archived benefit that was not restored.
 func (o *order) lacksArchivedRows() bool {
 	return slices.ContainsFunc(o.Reservations, func(r ledger.Reservation) bool { return r.Archive != 0 && len(r.Attempts) == 0 })
-}
-
-// isUnarchived reports whether c concerns a benefit that is not archived.
-func (o *order) isUnarchived(c *casefile.Case) bool {
-	return slices.ContainsFunc(o.Reservations, func(res ledger.Reservation) bool {
-		return res.Archive == 0 && slices.ContainsFunc(res.Attempts, func(a ledger.Attempt) bool { return casefile.SubjectOf(res.Key, a.Number) == c.Subject })
-	})
-}
-
-// adjustForArchive adjusts the differences of archived benefits, which no command can repair. If the order's latest
-// change is a rejected fact, that fact's case covers them, and a second case could lead to correcting them twice.
-func (o *order) adjustForArchive(found []casefile.Case) []casefile.Case {
-	if len(o.archiveFiles()) == 0 {
-		return found
-	}
-	latest := o.Changed()
-	if slices.ContainsFunc(o.Facts, func(f fact.Row) bool {
-		return (f.State == fact.Exception || f.State == fact.Resolved) && f.Received.Equal(latest)
-	}) {
-		return slices.DeleteFunc(found, func(c casefile.Case) bool { return !containsCase(o.open, &c) && !o.isUnarchived(&c) })
-	}
-	for i := range found {
-		if !o.isUnarchived(&found[i]) {
-			found[i].Evidence += "; the order is archived, so correct the budget manually (coffer budget fund) and close this case"
-		}
-	}
-	return found
 }

@@ -214,12 +214,12 @@ func (o *order) compare(now time.Time, opts Look, file *difference.Line) (v comp
 		return comparison{cases: o.open, moving: true}
 	}
 	o.File = file
-	current := o.adjustForArchive(difference.Of(&o.Order))
+	current := difference.Of(&o.Order)
 	atCutoff, cutoff, found := &o.Order, now, current
 	if !opts.Cutoff.IsZero() {
 		cutoff = opts.Cutoff
 		atCutoff = o.At(cutoff)
-		found = o.adjustForArchive(difference.Of(atCutoff))
+		found = difference.Of(atCutoff)
 	}
 	if v.moving = atCutoff.Changed().After(cutoff.Add(-opts.Grace)); !v.moving {
 		v.found = found

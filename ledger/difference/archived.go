@@ -1,0 +1,49 @@
+package difference
+
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/fact"
+)
+
+// causes lists, for a kind of case, the kinds of facts that produce the same discrepancy when they are rejected.
+var causes = map[casefile.Kind][]fact.Kind{
+	casefile.PaidNotCommitted:    {fact.PaymentSucceeded},
+	casefile.CommittedNotPaid:    {fact.PaymentFailed, fact.OrderCancelled},
+	casefile.RefundNotReversed:   {fact.RefundSucceeded},
+	casefile.ReversedNotRefunded: {fact.RefundCancelled},
+}
+
+// reportedByFacts returns the part of an archived benefit's discrepancy that rejected facts report in their own cases.
+// An operator corrects each case manually, so an amount in two cases would be corrected twice.
+func (f *finder) reportedByFacts(kind casefile.Kind, b *benefit, amount int64) (sum int64) {
+	counted := map[string]bool{}
+	for i := range f.Facts {
+		row := &f.Facts[i]
+		rejected := row.Code == ledger.Gone && (row.State == fact.Exception || row.State == fact.Resolved)
+		if !rejected || !slices.Contains(causes[kind], row.Kind) || f.withdrawn(row) {
+			continue
+		}
+		for _, l := range f.view.Select(row).Lines {
+			switch {
+			case l.Benefit != b.key || l.Attempt != b.Number:
+			case l.Amount == 0: // the fact's stake is the whole benefit
+				return amount
+			case !counted[row.Ref]:
+				counted[row.Ref] = row.Ref != "" // several sources may report the same payment or refund
+				sum += l.Amount
+			}
+		}
+	}
+	return min(sum, amount)
+}
+
+// withdrawn reports whether row is a refund that was cancelled. A refund that is still open stands if an operator has
+// resolved its cancellation.
+func (f *finder) withdrawn(row *fact.Row) bool {
+	return row.Kind == fact.RefundSucceeded && slices.ContainsFunc(f.Facts, func(c fact.Row) bool {
+		return c.Kind == fact.RefundCancelled && c.Ref == row.Ref && (c.State != fact.Resolved || row.State == fact.Resolved)
+	})
+}

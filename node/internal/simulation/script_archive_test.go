@@ -1,0 +1,33 @@
+package simulation
+
+import (
+	"testing"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// A refund that is confirmed after the chargeback covers only its own part of the benefit.
+func TestRefundOfArchivedOrderDoesNotHideChargeback(t *testing.T) {
+	script(t, cofferv1.LateCommit_LATE_COMMIT_REJECT, func(a *agent) {
+		a.hold("coupon", 1000, longHold)
+		must(a, (*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: "p", OrderId: "o", AmountMinor: 9000, Currency: currency, Channel: channelName})
+		must(a, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: "p", Result: succeeded})
+		a.until("the archive", func() bool {
+			a.quiesce(2 * retention)
+			return a.isArchived(&cofferv1.Reservation{OrderId: "o", BenefitKey: "coupon"})
+		})
+		lines := []*cofferv1.FactLine{{BenefitKey: "coupon", AmountMinor: 42}}
+		must(a, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "r", AmountMinor: 1000, Lines: lines})
+		must(a, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "dispute", AmountMinor: 8000, Chargeback: true})
+		a.sleep(scanInterval)
+		must(a, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: "p", RefundId: "r", Result: succeeded})
+		a.expect(1000, 2)
+		amounts := map[string]int64{}
+		for _, c := range a.openCases() {
+			amounts[c.GetKind()] = c.GetAmountMinor()
+		}
+		if amounts["FACT_EXCEPTION"] != 42 || amounts["REFUND_NOT_REVERSED"] != 958 {
+			a.abort("the cases are %v, want 42 for the refund and 958 for the rest", amounts)
+		}
+	})
+}
