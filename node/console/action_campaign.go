@@ -77,7 +77,7 @@ func (v *visit) countArg(name, label string, most int64) (int64, error) {
 func (v *visit) campaignOf() (c campaign, err error) {
 	id, currency := v.arg("id"), strings.ToUpper(v.arg("currency"))
 	c.budget = &cofferv1.CreateBudgetRequest{Budget: id, Currency: currency, DisplayName: v.arg("name")}
-	c.fund = &cofferv1.FundBudgetRequest{Budget: id, Currency: currency, IdempotencyKey: "campaign launch"}
+	c.fund = &cofferv1.FundBudgetRequest{Budget: id, Currency: currency, IdempotencyKey: "launch of " + id} // keys are unique per tenant
 	if c.fund.AmountMinor, err = v.amount(currency); err != nil {
 		return c, err
 	}

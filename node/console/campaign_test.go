@@ -64,6 +64,11 @@ func TestCampaignIsLaunchedOnce(t *testing.T) {
 		t.Errorf("funded %d", got)
 	}
 	b.open(sale).has(t, "already exists")
+	other := b.open("create-campaign?id=OTHER&amount=5&currency=BRL&codes=30")
+	if !strings.Contains(other.body, "Launch campaign") {
+		t.Fatalf("a second campaign is rejected:\n%s", other.body)
+	}
+	b.fill(other).has(t, "The campaign was launched.", "of 5.00")
 }
 
 // If funding needs approval, the campaign waits unfunded.
