@@ -125,7 +125,7 @@ func TestLargestListsAtADistance(t *testing.T) {
 func loadLists(t *testing.T, s *served, rows int) {
 	t.Helper()
 	for _, command := range []string{
-		"budget create B --currency BRL", "budget fund B 1000.00 --key b", "wallet create W --currency CREDIT", "wallet fund W 1000 --key w",
+		"budget create B --currency BRL", "budget fund B --amount 1000.00", "wallet create W --currency CREDIT", "wallet grant W --amount 1000",
 		"payment channel set acme --statements", "events sinks create hook --webhook " + s.url + "/none", "events sinks pause hook",
 	} {
 		s.cli(t, strings.Fields(command)...)
