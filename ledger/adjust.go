@@ -56,6 +56,8 @@ type Adjustment struct {
 	Discarded bool
 	// Payers replaces the result of Attempt.payers up to this receipt. It is empty unless the wallet has grants.
 	Payers []Grant
+	// Quote is the quote of an edit of a paid benefit. It takes effect when the edit is committed.
+	Quote *Quote
 }
 
 // lastEntry returns the receipt of the attempt's latest entry, or nil.
@@ -109,8 +111,11 @@ func (a *Attempt) AsOpened() *Attempt {
 	return &opened
 }
 
-// HasQuote reports whether q is the attempt's current quote.
+// HasQuote reports whether q is the attempt's current quote, or that of its edit if it has one.
 func (a *Attempt) HasQuote(q *Quote) bool {
+	if pending := a.pendingQuote(); pending != nil {
+		return slices.Equal(pending.canonical(), q.canonical())
+	}
 	rc := a.QuotedBy()
 	return rc != nil && rc.hasAddedValues(q.canonical()...)
 }
@@ -289,11 +294,17 @@ func acceptAdjustment(v *View, c *Command, a, n *Attempt) Decision {
 	if prev != nil {
 		ch.refers = prev.Outcome.Seq
 	}
+	var pending *Quote
+	if a.settledBefore(nil) {
+		step := *c
+		pending, step.Quote = editQuote(c, a), nil
+		c = &step
+	}
 	d := accept(v, c, ch)
 	if d.Entry == nil {
 		return d
 	}
-	adj := &Adjustment{Revision: c.Step.Revision, Entries: 1, Event: d.Entry.EventSeq, Discarded: c.Step.Discard}
+	adj := &Adjustment{Revision: c.Step.Revision, Entries: 1, Event: d.Entry.EventSeq, Discarded: c.Step.Discard, Quote: pending}
 	if v.Bucket.Grants != nil {
 		if adj.Payers = sumGrants(d.Attempt.payers()); len(adj.Payers) > MaxGrants+1 && more > 0 && !c.Step.Undo {
 			return reject(&Rejection{Code: OperationLimit, Message: fmt.Sprintf("the hold would draw on more than %d grants", MaxGrants)})
@@ -305,6 +316,9 @@ func acceptAdjustment(v *View, c *Command, a, n *Attempt) Decision {
 		d.Allocation = allocate(c.Quote, c.Quote.total())
 	}
 	if prev == nil {
+		for i := range len(d.Attempt.Receipts) - 1 {
+			d.Attempt.Receipts[i].dropQuote()
+		}
 		return d
 	}
 	adj.Entries += prev.Adjustment.Entries

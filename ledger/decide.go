@@ -126,7 +126,7 @@ func Decide(v *View, c *Command) Decision {
 	}
 	switch c.Op {
 	case OpCommit, OpSettle:
-		return requote(c, commit(v, c, a))
+		return applyEditQuote(c, requote(c, commit(v, c, a)))
 	case OpRefund:
 		return refund(v, c, a)
 	case OpReclaimCharge:
@@ -136,7 +136,7 @@ func Decide(v *View, c *Command) Decision {
 	case OpExpire:
 		return expire(v, c, a)
 	case OpReclaim:
-		return reclaim(v, c, a)
+		return applyEditQuote(c, reclaim(v, c, a))
 	case OpReverse:
 		return reverse(v, c, a)
 	default:
@@ -195,6 +195,9 @@ func illegalState(c *Command, a *Attempt, want string) Decision {
 		r.Instead = "refund the job instead (coffer job refund)"
 	case c.Op == OpRelease && refundable && !c.Key.IsJob():
 		r.Instead = "refund the committed amount (coffer order refund)"
+	case c.Op == OpReverse && a.State == StateReserved && a.Edit() != nil:
+		r.Message += ": an edit of the paid order is still held"
+		r.Instead = "release the edit (coffer order release) or commit it (coffer order commit), then refund"
 	case c.Increase && a.State == StateReserved:
 		r.Instead = "commit the hold first (coffer order commit)"
 	case c.Op == OpCommit && a.Reclaimable():

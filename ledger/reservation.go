@@ -125,6 +125,9 @@ func (r *Reservation) size() (n int) {
 
 func (r *Receipt) size() int {
 	n := len(r.ID) + len(r.Request) + 48
+	if r.Adjustment != nil {
+		n += r.Adjustment.Quote.size()
+	}
 	for i := range r.Limits {
 		n += len(r.Limits[i].Limit) + len(canonicalAttributes(r.Limits[i].Subject)) + 32
 	}

@@ -36,6 +36,11 @@ func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, te
 		}
 		return do(ledger.OpReverse, spent, "refund")
 	case CommittedNotPaid, RefundNotReversed:
+		if a.Leg.Held > 0 && a.Edit() != nil { // it blocks the refund
+			cmd, text, ok = do(ledger.OpRelease, a.Leg.Held, "before the refund, release the unpaid edit of")
+			cmd.Amount = 0
+			return cmd, text, ok
+		}
 		return do(ledger.OpReverse, min(c.Amount, spent), "refund")
 	case PaidNotCommitted:
 		if a.Leg.Held > 0 {

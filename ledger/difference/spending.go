@@ -3,6 +3,7 @@ package difference
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
@@ -45,6 +46,7 @@ func (f *finder) owed(b *benefit) (owed int64, by *claim) {
 		}
 		rest := int64(0)
 		switch {
+		case amount == 0 && f.view.ExcludesEdit(&fact.Row{Fact: s.Fact, Received: s.at}, b.key, b.Attempt):
 		case amount == 0:
 			rest = s.unspent(b)
 		case s.fromFile:
@@ -122,11 +124,19 @@ func (f *finder) spentOnFailedPayment(b *benefit, s *claim) bool {
 	return true
 }
 
+// heldSince returns when the benefit was reserved, or edited after it was paid.
+func (b *benefit) heldSince() time.Time {
+	if edit := b.Edit(); edit != nil {
+		return edit.Outcome.At
+	}
+	return b.Created
+}
+
 // closingClaim returns a claim showing that a held benefit will never be paid, or nil.
 func (f *finder) closingClaim(b *benefit) *claim {
 	for i := range f.claims {
 		s := &f.claims[i]
-		if _, applies := s.appliesTo(b); !applies || !s.at.IsZero() && b.Created.After(s.at) {
+		if _, applies := s.appliesTo(b); !applies || !s.at.IsZero() && b.heldSince().After(s.at) {
 			continue
 		}
 		switch s.Kind {

@@ -59,7 +59,7 @@ func (v *View) Cart() Cart {
 	var cart Cart
 	for res := range v.benefits {
 		if a := v.current(res); a != nil {
-			cart = append(cart, Line{Benefit: res.Key.Benefit, Attempt: a.Number, Amount: a.Leg.Amount})
+			cart = append(cart, Line{Benefit: res.Key.Benefit, Attempt: a.Number, Amount: cartAmount(a)})
 		}
 	}
 	return cart
@@ -84,7 +84,7 @@ func (p *planner) awaitRevision(f *Row) Verdict {
 // repriced reports whether a revision has changed the amount of a hold since the cart was recorded, and nobody has
 // settled the hold since.
 func (c Cart) repriced(benefit string, a *ledger.Attempt) bool {
-	return a.LastAdjustment() != nil && (a.State == ledger.StateReserved || !a.Paid()) && c.amount(benefit) != a.Leg.Amount
+	return a.LastAdjustment() != nil && (a.State == ledger.StateReserved || !a.Paid() || a.Edit() != nil) && c.amount(benefit) != a.Leg.Amount
 }
 
 // RefundedInFull reports whether the order was paid by registered payments and all of them were fully refunded.

@@ -126,7 +126,7 @@ func (v *View) selectCart(f *Row, cart Cart) Selection {
 		case covered == nil:
 			added.add(res, cur)
 			undecided = undecided || cur != nil && !cur.Paid()
-		case cur == covered && cart.repriced(res.Key.Benefit, cur):
+		case cur == covered && cart.repriced(res.Key.Benefit, cur) && !v.ExcludesEdit(f, res.Key.Benefit, cur):
 			replaced = true
 		case cur == nil || cur == covered:
 			if v.removedByCaller(covered) || cur == nil {

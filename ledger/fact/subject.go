@@ -109,6 +109,9 @@ func (p *planner) step(s *subject, r *rule) step {
 		r = &fullyRefundedRule
 	}
 	st, found := r.findEffect(s)
+	if !found && p.paidWithoutEdit(s) {
+		return step{reason: fmt.Sprintf("%s: %s was already committed, and this payment does not cover the later edit", s.name(), s.money(s.attempt.Leg.Committed))}
+	}
 	if !found {
 		state := ledger.StateNone
 		if s.attempt != nil {

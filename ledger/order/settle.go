@@ -128,7 +128,12 @@ func (o *Order) beginRelease(c *ledger.Command) (*Change, *ledger.Rejection) {
 }
 
 // releasable reports whether a release changes an attempt of the cart.
-func releasable(a *ledger.Attempt) bool { return a.State == ledger.StateReserved || a.Lapsed() }
+func releasable(a *ledger.Attempt) bool {
+	return a.State == ledger.StateReserved || a.Lapsed() || editExpired(a)
+}
+
+// editExpired reports whether a has an edit that has expired, which a commit would still spend.
+func editExpired(a *ledger.Attempt) bool { return a.Leg.Lapsed > 0 && a.Edit() != nil }
 
 // releases returns the steps of the Release phase.
 func (o *Order) releases() (steps []ledger.Command) {
@@ -142,6 +147,9 @@ func (o *Order) releases() (steps []ledger.Command) {
 
 // release returns the step that ends a hold for good, or takes one that has already ended out of the cart.
 func (o *Order) release(res *ledger.Reservation, a *ledger.Attempt) ledger.Command {
+	if editExpired(a) {
+		return o.adjust(res, a, nil)
+	}
 	c := o.step(ledger.OpRelease, res, a)
 	if a.Paid() { // a paid benefit can be raised and released more than once
 		c.ID = fmt.Sprint("revision ", o.Pending.Revision)

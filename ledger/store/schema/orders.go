@@ -146,18 +146,21 @@ func (e *enc) cartBenefit(b *ledger.CartBenefit) {
 	if e.uvarint(source); b.CodeID != "" {
 		e.str(b.CodeID)
 	}
-	if e.flag(b.Quote != nil); b.Quote == nil {
-		return
+	if e.flag(b.Quote != nil); b.Quote != nil {
+		e.quote(b.Quote)
 	}
-	e.str(b.Quote.ID)
-	e.uvarint(uint64(b.Quote.Rounding))
-	e.uvarint(uint64(len(b.Quote.Funders)))
-	for _, f := range b.Quote.Funders {
+}
+
+func (e *enc) quote(q *ledger.Quote) {
+	e.str(q.ID)
+	e.uvarint(uint64(q.Rounding))
+	e.uvarint(uint64(len(q.Funders)))
+	for _, f := range q.Funders {
 		e.str(f.ID)
 		e.svarint(f.Weight)
 	}
-	e.uvarint(uint64(len(b.Quote.Lines)))
-	for _, l := range b.Quote.Lines {
+	e.uvarint(uint64(len(q.Lines)))
+	for _, l := range q.Lines {
 		e.str(l.ID)
 		e.svarint(l.Quantity)
 		e.svarint(l.Amount)
@@ -173,17 +176,21 @@ func (d *dec) cartBenefit(tenant string) ledger.CartBenefit {
 	if b.Wallet = source&benefitFromWallet != 0; source&benefitHasCode != 0 {
 		b.CodeID = d.str()
 	}
-	if !d.flag() {
-		return b
-	}
-	b.Quote = &ledger.Quote{ID: d.str(), Rounding: ledger.Rounding(d.bounded(uint64(ledger.RoundUp)))}
-	for range d.bounded(ledger.MaxFunders) {
-		b.Quote.Funders = append(b.Quote.Funders, ledger.Funder{ID: d.str(), Weight: d.svarint()})
-	}
-	for range d.bounded(ledger.MaxQuoteLines) {
-		b.Quote.Lines = append(b.Quote.Lines, ledger.QuoteLine{ID: d.str(), Quantity: d.svarint(), Amount: d.svarint()})
+	if d.flag() {
+		b.Quote = d.quote()
 	}
 	return b
+}
+
+func (d *dec) quote() *ledger.Quote {
+	q := &ledger.Quote{ID: d.str(), Rounding: ledger.Rounding(d.bounded(uint64(ledger.RoundUp)))}
+	for range d.bounded(ledger.MaxFunders) {
+		q.Funders = append(q.Funders, ledger.Funder{ID: d.str(), Weight: d.svarint()})
+	}
+	for range d.bounded(ledger.MaxQuoteLines) {
+		q.Lines = append(q.Lines, ledger.QuoteLine{ID: d.str(), Quantity: d.svarint(), Amount: d.svarint()})
+	}
+	return q
 }
 
 // Bounds on a stored refusal. A row has up to two lists of them, and must fit in a value together with the quotes.
@@ -252,19 +259,40 @@ func readCartPrefix(v []byte, r *ledger.Reservation) []byte {
 	return d.b
 }
 
+// Flags of an adjustment.
+const (
+	adjustmentDiscarded = 1 << iota
+	adjustmentHasQuote
+)
+
 func (e *enc) adjustment(a *ledger.Adjustment) {
 	a = cmp.Or(a, &ledger.Adjustment{})
 	e.uvarint(a.Revision)
 	e.uvarint(uint64(a.Entries))
 	e.uvarint(uint64(a.Event))
-	e.flag(a.Discarded)
+	flags := uint64(0)
+	if a.Discarded {
+		flags |= adjustmentDiscarded
+	}
+	if a.Quote != nil {
+		flags |= adjustmentHasQuote
+	}
+	e.uvarint(flags)
 	e.grants(a.Payers)
+	if a.Quote != nil {
+		e.quote(a.Quote)
+	}
 }
 
 func (d *dec) adjustment() *ledger.Adjustment {
-	a := &ledger.Adjustment{Revision: d.uvarint(), Entries: uint32(d.bounded(math.MaxUint32)), Event: uint32(d.bounded(math.MaxUint32)), Discarded: d.flag()}
+	a := &ledger.Adjustment{Revision: d.uvarint(), Entries: uint32(d.bounded(math.MaxUint32)), Event: uint32(d.bounded(math.MaxUint32))}
+	flags := d.bounded(adjustmentDiscarded | adjustmentHasQuote)
+	a.Discarded = flags&adjustmentDiscarded != 0
 	if payers := d.grants(); len(payers) > 0 {
 		a.Payers = payers
+	}
+	if flags&adjustmentHasQuote != 0 {
+		a.Quote = d.quote()
 	}
 	return a
 }

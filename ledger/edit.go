@@ -1,0 +1,91 @@
+package ledger
+
+import (
+	"slices"
+	"time"
+)
+
+// An edit is a revision that raises a benefit after it was paid. It has no effect on what was paid until it is
+// committed itself: earlier payments do not cover it, and its quote waits in [Adjustment.Quote].
+
+// Edit returns the receipt of the attempt's last edit, which may be held, expired, released or taken back. It returns
+// nil if there is none, or if it was committed.
+func (a *Attempt) Edit() *Receipt {
+	rc := a.LastAdjustment()
+	if rc == nil || !a.settledBefore(rc) {
+		return nil
+	}
+	if a.Leg.Committed > rc.Outcome.Committed && a.Leg.Held == 0 && a.Returned() == 0 {
+		return nil
+	}
+	return rc
+}
+
+// settledBefore reports whether the caller had paid the attempt and ended its hold before the given receipt, or at
+// any time if that is nil.
+func (a *Attempt) settledBefore(rc *Receipt) bool {
+	for i := range a.Receipts {
+		switch r := &a.Receipts[i]; {
+		case r == rc:
+			return false
+		case r.Outcome.Seq != 0 && r.Outcome.State.spent() && (r.Op == OpCommit || r.Op == OpReclaim || r.Op == OpRelease):
+			return true
+		}
+	}
+	return false
+}
+
+// EditReleased returns when the attempt's last edit was released, and false if it was not.
+func (a *Attempt) EditReleased() (time.Time, bool) {
+	if edit := a.Edit(); edit != nil {
+		for i := range a.Receipts {
+			if r := &a.Receipts[i]; r.Op == OpRelease && r.Outcome.Seq > edit.Outcome.Seq {
+				return r.Outcome.At, true
+			}
+		}
+	}
+	return time.Time{}, false
+}
+
+// pendingQuote returns the quote of the attempt's last edit if it has not taken effect, or nil.
+func (a *Attempt) pendingQuote() *Quote {
+	if rc := a.LastAdjustment(); rc != nil {
+		return rc.Adjustment.Quote
+	}
+	return nil
+}
+
+// editQuote returns the pending quote of a after the adjustment c. A revision without a quote keeps that of an edit
+// that is still held, and an undo restores that of the edit that its revision took back.
+func editQuote(c *Command, a *Attempt) *Quote {
+	switch last := a.LastAdjustment(); {
+	case c.Quote != nil && c.Amount > a.Leg.Committed:
+		return c.Quote
+	case a.State == StateReserved, last != nil && c.Step.Undo && last.Adjustment.Revision == c.Step.Revision:
+		return a.pendingQuote()
+	}
+	return nil
+}
+
+// dropQuote removes the pending quote from a receipt, whose Adjustment may be shared with the stored row.
+func (r *Receipt) dropQuote() {
+	if r.Adjustment != nil && r.Adjustment.Quote != nil {
+		adj := *r.Adjustment
+		adj.Quote, r.Adjustment = nil, &adj
+	}
+}
+
+// applyEditQuote makes an edit's quote the current one if d spends the edit. As with the quote of a commit, that is
+// not possible after a refund.
+func applyEditQuote(c *Command, d Decision) Decision {
+	if d.Entry == nil || c.Increase || d.Attempt.pendingQuote() == nil {
+		return d
+	}
+	q, rc := d.Attempt.pendingQuote(), d.Attempt.LastAdjustment()
+	rc.dropQuote()
+	if c.Quote == nil && !slices.ContainsFunc(d.Attempt.Receipts, func(r Receipt) bool { return r.Op == OpReverse && !r.Void }) {
+		rc.Request = (&Command{Op: OpAdjust, Quote: q}).Canonical()
+		d.Allocation = allocate(q, q.total())
+	}
+	return d
+}
