@@ -47,7 +47,7 @@ func (o *order) holdRequest(cart []*item) *cofferv1.HoldOrderRequest {
 // revision at the same time.
 func (o *order) revise(cart []*item) {
 	o.counts["revisions"]++
-	raced := o.chance(20)
+	raced := o.chance(20) && !o.prepaid
 	if raced {
 		o.note("concurrent revisions")
 		older := o.holdRequest([]*item{{offer: pick(o.agent, o.offers...), amount: 100}})

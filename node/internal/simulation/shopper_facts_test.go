@@ -44,7 +44,7 @@ func (o *order) submit(f *cofferv1.NewFact) {
 // payBeforeReserve delivers the payment fact before the order's only reserve.
 func payBeforeReserve(o *order) {
 	o.note("slow reserves")
-	o.ttl = longHold
+	o.ttl, o.prepaid = longHold, true
 	sent := o.now()
 	o.submit(o.fact(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, o.nextID("p"), nil))
 	o.think()

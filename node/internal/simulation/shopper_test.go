@@ -54,6 +54,8 @@ type order struct {
 	// whole is true if the shop sends the whole cart with each change, and revision is the last that it sent.
 	whole    bool
 	revision uint64
+	// prepaid is true if the payment succeeded before the first hold, so the ledger commits whichever cart comes first.
+	prepaid bool
 	// serial numbers the order's payments, refunds and facts.
 	serial int
 }
