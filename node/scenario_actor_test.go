@@ -71,7 +71,9 @@ func TestAdministrativeCallsAreRecorded(t *testing.T) {
 	next()
 	o.webhook("hook", newEndpoint(t))
 	next()
-	o.check(o.client.CreateCode(ctx, &cofferv1.CreateCodeRequest{Budget: "spring", Code: "SAVE20"}))
+	id := o.offerCode(&cofferv1.CreateCodeRequest{Budget: "spring", Code: "SAVE20"})
+	next()
+	o.check(o.client.RevokeCode(ctx, &cofferv1.RevokeCodeRequest{Code: "SAVE20", Reason: "leaked"}))
 	next()
 	_, err := o.as("ben").PauseSink(ctx, "missing", "too noisy")
 	o.refused(err, ledger.SinkNotFound)
@@ -80,7 +82,8 @@ func TestAdministrativeCallsAreRecorded(t *testing.T) {
 	o.wantRows(o.exported(o.client, cofferv1.ExportDataset_EXPORT_DATASET_ACTIVITY, "actor", "action", "subject", "outcome"),
 		`ana LimitService/CreateLimit {"limit":"once"} OK`,
 		`ops SinkService/CreateSink {"name":"hook"} OK`,
-		`ops CouponService/CreateCode {"budget":"spring"} OK`,
+		`ops CouponService/CreateCode {"budget":"spring","code_id":"`+id+`"} OK`,
+		`ops CouponService/RevokeCode {"code_id":"`+id+`","reason":"leaked"} OK`,
 		`ben SinkService/PauseSink {"name":"missing","reason":"too noisy"} SINK_NOT_FOUND`)
 	o.audit()
 }

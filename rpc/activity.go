@@ -56,17 +56,20 @@ func activityInterceptor(store *reports.Reports, log zerolog.Logger) connect.Ser
 				return next(ctx, spec, stream)
 			}
 			var begun *report.Activity
-			err := next(ctx, spec, &observedStream{stream, func(request proto.Message) error {
+			about := subject{}
+			err := next(context.WithValue(ctx, subjectKey{}, about), spec, &observedStream{stream, func(request proto.Message) error {
+				about.addRequest(request)
 				by := callerFrom(ctx)
 				begun = &report.Activity{
 					Tenant: by.tenant, Time: store.Now(), ID: rand.Text(), Actor: by.Person,
-					Action: strings.TrimPrefix(spec.Procedure, "/coffer.v1."), Subject: subjectOf(request), Outcome: report.Unfinished,
+					Action: strings.TrimPrefix(spec.Procedure, "/coffer.v1."), Subject: about.String(), Outcome: report.Unfinished,
 				}
 				return store.Record(ctx, begun)
 			}})
 			if begun == nil {
 				return err
 			}
+			begun.Subject = about.String()
 			if begun.Outcome = report.Succeeded; err != nil {
 				begun.Outcome = string(convert.RejectionOf(err).Code)
 			}
@@ -95,26 +98,43 @@ func (s *observedStream) Receive(msg any) error {
 	return err
 }
 
-// subjectOf returns the subjectFields of a request as a JSON object. For a field that is a message, such as a limit,
-// it takes the message's own subjectFields.
-func subjectOf(request proto.Message) string {
+// subject holds the identifying fields of an administrative call. The call's context has it under subjectKey.
+type subject map[protoreflect.Name]string
+
+type subjectKey struct{}
+
+// addCodeToActivity records the ID of the code that a call concerns. The request may have only the code's text, which
+// is secret.
+func addCodeToActivity(ctx context.Context, id string) {
+	if about, ok := ctx.Value(subjectKey{}).(subject); ok {
+		about["code_id"] = ledger.Cut(id, ledger.MaxIDBytes)
+	}
+}
+
+// addRequest adds the subjectFields of a request. For a field that is a message, such as a limit, it takes the
+// message's own subjectFields.
+func (s subject) addRequest(request proto.Message) {
 	const maxValueBytes = 512
-	values := map[protoreflect.Name]string{}
 	var collect func(protoreflect.FieldDescriptor, protoreflect.Value) bool
 	collect = func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		switch {
 		case f.Cardinality() == protoreflect.Repeated || !slices.Contains(subjectFields, f.Name()):
 		case f.Kind() == protoreflect.StringKind:
-			values[f.Name()] = ledger.Cut(v.String(), maxValueBytes)
+			s[f.Name()] = ledger.Cut(v.String(), maxValueBytes)
 		case f.Kind() == protoreflect.MessageKind:
 			v.Message().Range(collect)
 		}
 		return true
 	}
-	if request.ProtoReflect().Range(collect); len(values) == 0 {
+	request.ProtoReflect().Range(collect)
+}
+
+// String returns the subject as a JSON object, or "" if it is empty.
+func (s subject) String() string {
+	if len(s) == 0 {
 		return ""
 	}
-	text, _ := json.Marshal(values) // cannot fail for strings
+	text, _ := json.Marshal(s) // cannot fail for strings
 	return string(text)
 }
 

@@ -47,6 +47,7 @@ func (s *couponService) CreateCode(ctx context.Context, m *cofferv1.CreateCodeRe
 	if err != nil {
 		return nil, err
 	}
+	addCodeToActivity(ctx, v.ID)
 	return &cofferv1.CreateCodeResponse{Coupon: convert.CouponMessage(v, true), Replayed: replayed}, nil
 }
 
@@ -85,6 +86,7 @@ func (s *couponService) RevokeCode(ctx context.Context, m *cofferv1.RevokeCodeRe
 	if err != nil {
 		return nil, err
 	}
+	addCodeToActivity(ctx, id)
 	v, replayed, err := s.codes.Revoke(ctx, tenantOf(ctx), id, m.GetReason())
 	if err != nil {
 		return nil, err
