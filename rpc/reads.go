@@ -20,6 +20,8 @@ type ledgerService struct {
 	cases Cases
 	// refusals is nil if the node does not log refusals.
 	refusals *calls.Calls
+	// flushCalls may be nil.
+	flushCalls func(ctx context.Context, tenant, order string)
 }
 
 func (s *ledgerService) ListEntries(ctx context.Context, m *cofferv1.ListEntriesRequest) (*cofferv1.ListEntriesResponse, error) {
@@ -97,9 +99,15 @@ func (s *ledgerService) ExplainOrder(ctx context.Context, m *cofferv1.ExplainOrd
 	if r := checkKey(probe); r != nil {
 		return nil, r
 	}
+	if s.flushCalls != nil {
+		s.flushCalls(ctx, key.Tenant, key.Order)
+	}
 	e, err := s.reads.Explain(ctx, key.Tenant, key.Order, key.Benefit)
 	if err != nil {
 		return nil, err
+	}
+	if !operatorOr(ctx, reviewerRoles) {
+		e.HideCodeReasons()
 	}
 	return convert.ExplanationOf(s.reads.Now(), e), nil
 }

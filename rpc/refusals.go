@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"slices"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -26,16 +27,25 @@ func (s *ledgerService) ListRefusals(ctx context.Context, m *cofferv1.ListRefusa
 		if err != nil {
 			return nil, err
 		}
-		res.Refusals = refusalMessages(all)
+		res.Refusals = refusalMessages(visibleRefusals(ctx, all))
 	}
 	if s.refusals != nil && m.GetBudget() != "" {
 		all, err := s.refusals.RefusalCounts(ctx, budget)
 		if err != nil {
 			return nil, err
 		}
-		res.Counts = refusalMessages(all)
+		res.Counts = refusalMessages(visibleRefusals(ctx, all))
 	}
 	return res, nil
+}
+
+// visibleRefusals omits the refusals of codes for the service role. Their causes, budgets and counts would tell it which
+// codes exist.
+func visibleRefusals(ctx context.Context, all []calls.Refusal) []calls.Refusal {
+	if operatorOr(ctx, reviewerRoles) {
+		return all
+	}
+	return slices.DeleteFunc(all, func(r calls.Refusal) bool { return r.Reason == ledger.CodeRefused })
 }
 
 func refusalMessages(all []calls.Refusal) []*cofferv1.Refusal {

@@ -117,6 +117,8 @@ type Deps struct {
 	CodeChecker CodeChecker
 	// Refusals serves ListRefusals. If it is nil, the lists are empty.
 	Refusals *calls.Calls
+	// FlushCalls, if set, stores the node's buffered duplicate and rejected commands of an order before it is explained.
+	FlushCalls func(ctx context.Context, tenant, order string)
 	// Approvals serves ApprovalService.
 	Approvals Approvals
 	// Reports serves ReportService and, with Tokens, records administrative calls. Nil disables both.
@@ -239,7 +241,7 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 		exec: deps.Executor, reads: deps.Reader,
 		jobs: reservationService{exec: deps.Executor, reads: deps.Reader, metrics: m},
 	})
-	cofferv1connect.RegisterLedgerServiceHandler(s.rpc, &ledgerService{reads: deps.Reader, orders: deps.Orders, cases: deps.Cases, refusals: deps.Refusals})
+	cofferv1connect.RegisterLedgerServiceHandler(s.rpc, &ledgerService{reads: deps.Reader, orders: deps.Orders, cases: deps.Cases, refusals: deps.Refusals, flushCalls: deps.FlushCalls})
 	cofferv1connect.RegisterOperatorServiceHandler(s.rpc, &operatorService{maintain: deps.Maintainer, status: deps.Status, cluster: deps.Cluster, snapshot: deps.Snapshot, archive: deps.Archive, regions: deps.Regions})
 	if deps.Limits != nil {
 		cofferv1connect.RegisterLimitServiceHandler(s.rpc, &limitService{deps.Limits, sharing{deps.Sharing}})

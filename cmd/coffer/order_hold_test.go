@@ -11,7 +11,8 @@ func TestHoldOrderUsage(t *testing.T) {
 	for line, want := range map[string]string{
 		"hold o":                                             "a cart is required",
 		"hold o --benefit budget=B,amount=1":                 "must begin with the benefit key",
-		"hold o --benefit c,amount=1":                        "exactly one of budget, wallet, code",
+		"hold o --benefit c,amount=1":                        "requires one of budget, wallet, code",
+		"hold o --benefit c,budget=B,wallet=W,amount=1":      "budget cannot be combined with wallet",
 		"hold o --benefit c,budget=B,amount=1,up-to=2":       "exactly one of amount, minor, up-to, zero-cost",
 		"hold o --benefit c,budget=B,amount=1,50":            `option "50" is unknown`,
 		"hold o --benefit c,budget=B,budget=C,amount=1":      "budget is repeated",

@@ -17,7 +17,7 @@ func (o *Order) beginHold(c *ledger.Command, digest string) (*Change, *ledger.Re
 	case revision > o.Revision:
 	case o.Released:
 		return nil, stale(revision, fmt.Sprint("above ", o.Revision), "was released")
-	case digest != o.Digest:
+	case digest != o.Digest && (len(o.Refusals) == 0 || rejectedDigest(c) != o.Digest):
 		return nil, &ledger.Rejection{
 			Code: ledger.IdempotencyConflict, Field: "revision", Value: fmt.Sprint(revision), Fields: []string{"benefits"},
 			Message: "was first sent with different benefits, attributes or ttl", Instead: "send the changed cart with a higher revision",
@@ -45,6 +45,19 @@ func (o *Order) beginHold(c *ledger.Command, digest string) (*Change, *ledger.Re
 		return nil, refuse(c.Op, refusals)
 	}
 	return p, nil
+}
+
+// rejectedDigest identifies a rejected cart. It ignores the currencies and amounts of codes: a caller cannot learn the
+// currency of a refused code, so its retry may name another, and must still get the same rejection.
+func rejectedDigest(c *ledger.Command) string {
+	masked := *c
+	masked.Cart = &ledger.Cart{Benefits: slices.Clone(c.Cart.Benefits)}
+	for i := range masked.Cart.Benefits {
+		if b := &masked.Cart.Benefits[i]; b.CodeID != "" {
+			b.Amount, b.Currency = 0, ""
+		}
+	}
+	return masked.CartDigest()
 }
 
 // checkBenefit rejects a benefit that no step could bring about.
@@ -81,12 +94,12 @@ func (o *Order) checkBenefit(c *ledger.Command, b *ledger.CartBenefit, res *ledg
 	case b.Amount < a.Leg.Committed:
 		return &ledger.Rejection{
 			Code: ledger.IllegalState, State: a.State.String(), Field: "amount_minor", Value: fmt.Sprint(b.Amount), Limit: fmt.Sprint("at least ", a.Leg.Committed),
-			Message: "is less than the committed amount", Instead: "refund the difference (coffer order refund)",
+			Currency: a.Leg.Currency, Message: "is less than the committed amount", Instead: "refund the difference (coffer order refund)",
 		}
 	case b.Amount > total(a) && slices.ContainsFunc(a.Receipts, func(r ledger.Receipt) bool { return r.Op == ledger.OpReverse && !r.Void }):
 		return &ledger.Rejection{
 			Code: ledger.IllegalState, State: a.State.String(), Field: "amount_minor", Value: fmt.Sprint(b.Amount), Limit: fmt.Sprint(total(a)),
-			Message: "cannot be raised after a refund", Instead: "commit the difference as an increase (coffer order commit --increase)",
+			Currency: a.Leg.Currency, Message: "cannot be raised after a refund", Instead: "commit the difference as an increase (coffer order commit --increase)",
 		}
 	}
 	return nil

@@ -204,7 +204,7 @@ func (o *Order) advance(refusals []ledger.Refusal) {
 	case Undo:
 		// A revision that is wrong in itself, such as one with an unknown budget, can be corrected and sent again.
 		if !slices.ContainsFunc(p.Refusals, func(f ledger.Refusal) bool { return !f.Rejection.Code.Info().Recorded }) {
-			o.Revision, o.Digest, o.Refusals, o.Released = p.Revision, p.Digest, p.Refusals, false
+			o.Revision, o.Digest, o.Refusals, o.Released = p.Revision, rejectedDigest(&p.Command), p.Refusals, false
 		}
 	case Release:
 		// Releasing a hold that has already ended is rejected, but takes it out of the cart.
@@ -302,6 +302,9 @@ func total(a *ledger.Attempt) int64 { return a.Leg.Held + a.Leg.Committed }
 func refuse(op ledger.Op, refusals []ledger.Refusal) *ledger.Rejection {
 	if op == ledger.OpHoldOrder {
 		return ledger.RefuseCart(refusals, "the order keeps its earlier holds; send a new revision without these benefits, or with smaller amounts")
+	}
+	if slices.ContainsFunc(refusals, func(f ledger.Refusal) bool { return f.Rejection.Field == "code" }) { // waiting cannot help
+		return ledger.RefuseCart(refusals, "send a new revision without these benefits, then commit")
 	}
 	return ledger.RefuseCart(refusals, "send a new revision without these benefits, or commit again once they are available")
 }

@@ -69,6 +69,7 @@ func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
 				return rejectOrAbort(err, out)
 			}
 			addCurrency(d.Rejection, v.Budget)
+			b.clarify(d.Rejection, c, &v)
 			if r := d.Rejection; r != nil && r.Code == ledger.WrongRegion {
 				if d.Rejection, err = b.s.Regions.Direct(b.tx.Snapshot(), r); err != nil {
 					return rejectOrAbort(err, out)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/money"
 	"github.com/coffer-ledger/coffer/ledger/pause"
 	"github.com/coffer-ledger/coffer/ledger/store/calls"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -47,6 +49,8 @@ type Record struct {
 	observe func(c *ledger.Command, r *ledger.Reply)
 	// refusals is nil unless KeepRefusals was called.
 	refusals *refusalBuffer
+	// flushing is a semaphore that is held while the calls are written.
+	flushing chan struct{}
 
 	mu      sync.Mutex
 	pending map[schema.CallKey]*pendingRow
@@ -64,7 +68,8 @@ type pendingRow struct {
 func New(st Store, now func() time.Time, log zerolog.Logger) *Record {
 	return &Record{
 		store: st, now: now, log: log, observe: func(*ledger.Command, *ledger.Reply) {}, pending: map[schema.CallKey]*pendingRow{},
-		limit: admission.New(admission.Config{Name: "recorded", Things: "calls", Slots: maxPending}),
+		flushing: make(chan struct{}, 1),
+		limit:    admission.New(admission.Config{Name: "recorded", Things: "calls", Slots: maxPending}),
 	}
 }
 
@@ -116,15 +121,26 @@ func (r *Record) record(c *ledger.Command, err error) {
 		if !errors.As(err, &rej) || !worthRecording(c, rej) {
 			return
 		}
-		row.Reason, row.Detail = rej.Code, ledger.Cut(rej.InWords(), maxDetail)
-		if rej.CodeReason != "" {
-			row.Detail = rej.CodeReason.Describe(refusedCode(c, rej))
-		}
+		row.Reason, row.Detail = rej.Code, ledger.Cut(detailOf(c, rej), maxDetail)
 	}
 	if c.Correlation != "" {
 		row.Correlations = []string{c.Correlation}
 	}
 	r.add(&row)
+}
+
+// detailOf returns the stored message of a rejection. Only that of CODE_REFUSED has a code's true reason, so that
+// readers can hide it.
+func detailOf(c *ledger.Command, r *ledger.Rejection) string {
+	if r.Code == ledger.CodeRefused && r.CodeReason != "" {
+		return r.CodeReason.Describe(refusedCode(c, r))
+	}
+	text := r.InWords()
+	for _, f := range r.Refusals { // readers do not know the currencies of a cart
+		words := f.Rejection.InWords()
+		text = strings.Replace(text, words, money.Reword(words, f.Rejection.Currency), 1)
+	}
+	return text
 }
 
 // refusedCode returns the last characters of the code that r refuses.
@@ -148,10 +164,10 @@ func worthRecording(c *ledger.Command, r *ledger.Rejection) bool {
 	info := r.Code.Info()
 	switch info.Class {
 	case ledger.ClassInvalid, ledger.ClassNotFound, ledger.ClassConflict, ledger.ClassState, ledger.ClassUnknown:
-		recorded := info.Recorded && c.Op.Opens() && (r.CodeReason == "" || r.CodeReason.Recorded())
+		recorded := info.Recorded && c.Op.Opens() && r.CodeReason == "" // the reply does not say whether a refused code has one
 		return !recorded || r.Replayed
 	default:
-		return false
+		return r.Code == ledger.TooManyGuesses
 	}
 }
 
@@ -202,6 +218,36 @@ func (r *Record) Flush(ctx context.Context) {
 			r.log.Warn().Err(err).Msg("could not record refused orders; will retry")
 		}
 	}
+	r.flushing <- struct{}{}
+	defer func() { <-r.flushing }()
+	r.flushCalls(ctx)
+}
+
+// FlushOrder writes the buffered calls now if any concerns the given order, so that a read that follows includes them.
+func (r *Record) FlushOrder(ctx context.Context, tenant, order string) {
+	select {
+	case r.flushing <- struct{}{}: // a flush in progress may have taken them
+		defer func() { <-r.flushing }()
+	case <-ctx.Done():
+		return
+	}
+	if r.hasOrder(tenant, order) {
+		r.flushCalls(context.WithoutCancel(ctx))
+	}
+}
+
+func (r *Record) hasOrder(tenant, order string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for k := range r.pending {
+		if k.Tenant == tenant && k.Order == order {
+			return true
+		}
+	}
+	return false
+}
+
+func (r *Record) flushCalls(ctx context.Context) {
 	all, done := r.take(), 0
 	for done < len(all) {
 		next := min(done+calls.MaxAdded, len(all))

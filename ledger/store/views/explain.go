@@ -29,9 +29,9 @@ const (
 // entry it wrote, in time order.
 //
 // The timeline includes events that moved no funds: rejections, tombstones, voided commands, and duplicate or
-// rejected commands from the call log (package calls). An order with only such calls has no reservation. Cases are
-// included too, as are payments, approvals and sagas if benefit is empty. Explain returns RESERVATION_NOT_FOUND if
-// nothing is known about the order.
+// rejected commands from the call log (package calls). An order with only such calls has no reservation. Cases and the
+// refusals of the latest revision are included too, as are payments, pending facts, approvals and sagas if benefit is
+// empty. Explain returns RESERVATION_NOT_FOUND if nothing is known about the order.
 func (s *Views) Explain(ctx context.Context, tenant, order, benefit string) (*Explanation, error) {
 	ex := &Explanation{Order: order}
 	var err error
@@ -46,10 +46,8 @@ func (s *Views) Explain(ctx context.Context, tenant, order, benefit string) (*Ex
 	if err != nil {
 		return nil, err
 	}
-	if benefit == "" {
-		if err := s.addRelatedEvents(ctx, ex, tenant); err != nil {
-			return nil, err
-		}
+	if err := s.addRelatedEvents(ctx, ex, ledger.OrderKey{Tenant: tenant, Order: order, Benefit: benefit}, calls); err != nil {
+		return nil, err
 	}
 	if len(ex.Reservations) == 0 && len(calls) == 0 && len(orderCases) == 0 && len(ex.Timeline) == 0 {
 		r := &ledger.Rejection{Code: ledger.ReservationNotFound, Field: "order_id", Value: fmt.Sprintf("%.40q", order), Message: "has no reservation"}
@@ -82,15 +80,22 @@ func (s *Views) Explain(ctx context.Context, tenant, order, benefit string) (*Ex
 	return ex, s.fetchEntries(ctx, ex.Timeline, reader)
 }
 
-// addRelatedEvents appends the events of an order's payments, approvals and sagas, unsorted.
-func (s *Views) addRelatedEvents(ctx context.Context, ex *Explanation, tenant string) error {
+// addRelatedEvents appends, unsorted, the refusals of an order's latest revision and, if k has no benefit, the events
+// of its payments, pending facts, approvals and sagas.
+func (s *Views) addRelatedEvents(ctx context.Context, ex *Explanation, k ledger.OrderKey, calls []schema.Calls) error {
+	if k.IsJob() {
+		return nil
+	}
 	type source = func(r kv.Reader, tenant, order string) ([]TimelineEvent, error)
-	sources := []source{s.paymentEvents, s.approvalEvents, func(r kv.Reader, tenant, order string) ([]TimelineEvent, error) {
-		return s.sagaEvents(r, tenant, order, ex.Reservations)
-	}}
+	sources := []source{func(r kv.Reader, _, _ string) ([]TimelineEvent, error) { return s.revisionEvents(r, k, calls) }}
+	if k.Benefit == "" {
+		sources = append(sources, s.paymentEvents, s.pendingFactEvents, s.approvalEvents, func(r kv.Reader, tenant, order string) ([]TimelineEvent, error) {
+			return s.sagaEvents(r, tenant, order, ex.Reservations)
+		})
+	}
 	var events [][]TimelineEvent
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
-		events, err = db.Gather(r, sources, func(r kv.Reader, read source) ([]TimelineEvent, error) { return read(r, tenant, ex.Order) })
+		events, err = db.Gather(r, sources, func(r kv.Reader, read source) ([]TimelineEvent, error) { return read(r, k.Tenant, k.Order) })
 		return err
 	})
 	ex.Timeline = append(ex.Timeline, slices.Concat(events...)...)
@@ -126,6 +131,7 @@ func addReceiptEvents(ex *Explanation, res *ledger.Reservation, a *ledger.Attemp
 	for i := range a.Receipts {
 		rc := &a.Receipts[i]
 		ev := TimelineEvent{Time: rc.Outcome.At, Benefit: res.Key.Benefit, Attempt: a.Number, Op: rc.Op, Text: describeReceipt(a, rc) + describeCode(code, rc), id: rc.ID}
+		ev.codeRefused = rc.CodeReason != ""
 		if rc.Outcome.Seq > 0 {
 			ev.Entry = &Entry{Bucket: rc.Outcome.Bucket, Entry: ledger.Entry{Seq: rc.Outcome.Seq}}
 		}

@@ -14,8 +14,12 @@ import (
 func addCallEvents(ex *Explanation, calls []schema.Calls) {
 	for i := range calls {
 		c := &calls[i]
+		if hasReceipt(ex, c) {
+			continue
+		}
 		ex.Timeline = append(ex.Timeline, TimelineEvent{
 			Time: c.First, Benefit: c.Benefit, Attempt: c.Attempt, Op: c.Op, Text: amounts.Reword(describeCalls(c), currencyOf(ex, c.Benefit)), Calls: c,
+			codeRefused: c.Reason == ledger.CodeRefused,
 		})
 	}
 }

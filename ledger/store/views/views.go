@@ -64,6 +64,7 @@ type TimelineEvent struct {
 	// command on a benefit.
 	About, AboutID string
 	id             string // the command's ID
+	codeRefused    bool   // Text says why a coupon code was refused
 }
 
 // Explanation is the full history of an order.

@@ -114,23 +114,30 @@ func (o *orderReserve) Check(given map[string]bool) error {
 	return errors.Join(source, amount)
 }
 
-// currency returns the currency of the budget or wallet.
-func (o *orderReserve) currency(ctx context.Context, s *cli.Server) (string, error) {
-	if o.Wallet != "" {
-		got, err := s.GetWallet(ctx, o.Wallet)
+// payerCurrency returns the currency of the wallet, or else of the budget.
+func payerCurrency(ctx context.Context, s *cli.Server, budget, wallet string) (string, error) {
+	if wallet != "" {
+		got, err := s.GetWallet(ctx, wallet)
 		if err != nil {
-			return "", s.ExplainUnsent("the currency of wallet "+o.Wallet, err)
+			return "", s.ExplainUnsent("the currency of wallet "+wallet, err)
 		}
 		return got.GetCurrency(), nil
 	}
-	if o.Budget == "" {
-		return codeCurrency(ctx, s, o.Benefit, &cofferv1.CheckCodeRequest{Code: o.Code, OrderId: o.Order, Attributes: o.Attribute})
-	}
-	got, err := s.GetBudget(ctx, o.Budget)
+	got, err := s.GetBudget(ctx, budget)
 	if err != nil {
-		return "", s.ExplainUnsent("the currency of budget "+o.Budget, err)
+		return "", s.ExplainUnsent("the currency of budget "+budget, err)
 	}
 	return got.GetBudget().GetCurrency(), nil
+}
+
+// request returns the reserve in o.Currency.
+func (o *orderReserve) request(quote *cofferv1.Quote) (*cofferv1.ReserveRequest, error) {
+	amount, err := o.MinorUnits(o.Currency)
+	return &cofferv1.ReserveRequest{
+		OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, Budget: o.Budget, Wallet: o.Wallet, Code: o.Code, UpTo: o.UpTo, ZeroCost: o.ZeroCost,
+		AmountMinor: provisionalAmount(amount, o.Currency, quote), Currency: o.Currency, Ttl: durationpb.New(o.TTL), Quote: quote,
+		Attributes: o.Attribute, CorrelationId: o.Correlation,
+	}, err
 }
 
 // Run executes "coffer order reserve".
@@ -143,19 +150,13 @@ func (o *orderReserve) Run(c *cli.Context) error {
 		return err
 	}
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		if o.Currency == "" {
-			if o.Currency, err = o.currency(ctx, s); err != nil {
-				return err
-			}
-		}
-		s.KnownCurrency = o.Currency
-		amount, err := o.MinorUnits(o.Currency)
-		if err != nil {
+		if err := o.resolveCurrency(ctx, s, quote); err != nil {
 			return err
 		}
-		req := &cofferv1.ReserveRequest{
-			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, Budget: o.Budget, Wallet: o.Wallet, Code: o.Code, UpTo: o.UpTo, ZeroCost: o.ZeroCost,
-			AmountMinor: amount, Currency: o.Currency, Ttl: durationpb.New(o.TTL), Quote: quote, Attributes: o.Attribute, CorrelationId: o.Correlation,
+		s.KnownCurrency = o.Currency
+		req, err := o.request(quote)
+		if err != nil {
+			return err
 		}
 		if o.DryRun {
 			return display.Preview(ctx, c, s, req)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
 type orderHold struct {
@@ -40,7 +40,8 @@ revision has no effect, and a lower revision is rejected.
 A benefit is its key, followed by options that are separated by commas:
 
   budget=NAME or wallet=NAME   who pays
-  code=CODE                    a coupon code or gift card, which implies who pays
+  code=CODE                    a coupon code or gift card, which implies who pays; with
+                               budget or wallet, any other payer's code is refused
   amount=12.34 or minor=1234   the amount, in major or minor units
   up-to=12.34                  as much of the amount as is available
   zero-cost                    no money, but one use in limits
@@ -70,16 +71,28 @@ func (o *orderHold) Run(c *cli.Context) error {
 		}
 	}
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		req := &cofferv1.HoldOrderRequest{OrderId: o.Order, Revision: o.Revision, Ttl: durationpb.New(o.TTL), Attributes: o.Attribute, CorrelationId: o.Correlation}
-		for i := range benefits {
-			b, err := benefits[i].message(ctx, s, o)
-			if err != nil {
-				return err
-			}
-			req.Benefits = append(req.Benefits, b)
+		if err := o.resolveCurrencies(ctx, s, benefits); err != nil {
+			return err
+		}
+		req, err := o.request(benefits)
+		if err != nil {
+			return err
 		}
 		return runOnOrder(ctx, c, s, o.DryRun, s.HoldOrder, req)
 	})
+}
+
+// request returns the cart in the currencies that its benefits have.
+func (o *orderHold) request(benefits []benefitFlag) (*cofferv1.HoldOrderRequest, error) {
+	req := &cofferv1.HoldOrderRequest{OrderId: o.Order, Revision: o.Revision, Ttl: durationpb.New(o.TTL), Attributes: o.Attribute, CorrelationId: o.Correlation}
+	for i := range benefits {
+		b, err := benefits[i].message()
+		if err != nil {
+			return nil, err
+		}
+		req.Benefits = append(req.Benefits, b)
+	}
+	return req, nil
 }
 
 // runOnOrder sends or previews a command on a whole order, and prints the result.
@@ -89,9 +102,23 @@ func runOnOrder[Req proto.Message](ctx context.Context, c *cli.Context, s *cli.S
 	}
 	res, err := send(ctx, req)
 	if err != nil {
-		return s.ExplainError(err)
+		return s.ExplainError(benefitsInMajor(s, err))
 	}
 	return display.Order(c, res)
+}
+
+// benefitsInMajor converts the amounts of each refused benefit in err to major units of that benefit's currency.
+func benefitsInMajor(s *cli.Server, err error) error {
+	var e *client.Error
+	if s.KeepMinor || !errors.As(err, &e) {
+		return err
+	}
+	text := err.Error()
+	for _, f := range e.Detail.GetBenefits() {
+		d := f.GetDetail()
+		text = strings.Replace(text, terminal.Refusal(d, d.GetField()), terminal.RefusalInMajor(d), 1)
+	}
+	return cli.Reworded(err, text)
 }
 
 // benefitFlag is a parsed --benefit.
@@ -101,11 +128,10 @@ type benefitFlag struct {
 	quote   *cofferv1.Quote
 }
 
-// Options of --benefit. A benefit has exactly one of payerOptions and one of amountOptions.
+// Options of --benefit. A benefit has exactly one of amountOptions.
 var (
-	payerOptions   = []string{"budget", "wallet", "code"}
 	amountOptions  = []string{"amount", "minor", "up-to", "zero-cost"}
-	benefitOptions = slices.Concat(payerOptions, amountOptions, []string{"currency", "quote"})
+	benefitOptions = slices.Concat([]string{"budget", "wallet", "code"}, amountOptions, []string{"currency", "quote"})
 )
 
 func (b *benefitFlag) parse(text string) (err error) {
@@ -128,38 +154,48 @@ func (b *benefitFlag) parse(text string) (err error) {
 		}
 		b.options[name] = value
 	}
-	for _, group := range [][]string{payerOptions, amountOptions} {
-		given := slices.DeleteFunc(slices.Collect(maps.Keys(b.options)), func(name string) bool { return !slices.Contains(group, name) })
-		if len(given) != 1 {
-			return fmt.Errorf("it requires exactly one of %s", strings.Join(group, ", "))
-		}
+	switch {
+	case b.count("budget", "wallet") > 1:
+		return errors.New("budget cannot be combined with wallet")
+	case b.count("budget", "wallet", "code") == 0:
+		return errors.New("it requires one of budget, wallet, code")
+	case b.count(amountOptions...) != 1:
+		return fmt.Errorf("it requires exactly one of %s", strings.Join(amountOptions, ", "))
 	}
 	b.quote, err = readQuote(b.options["quote"])
 	return err
 }
 
-// message converts the benefit. It asks the server for the currency if none was given.
-func (b *benefitFlag) message(ctx context.Context, s *cli.Server, o *orderHold) (m *cofferv1.CartBenefit, err error) {
+// count returns how many of the named options were given.
+func (b *benefitFlag) count(names ...string) (n int) {
+	for _, name := range names {
+		if _, given := b.options[name]; given {
+			n++
+		}
+	}
+	return n
+}
+
+// major returns the amount in major units, or "" if the benefit has none.
+func (b *benefitFlag) major() string { return cmp.Or(b.options["amount"], b.options["up-to"]) }
+
+// message converts the benefit, which must have a currency.
+func (b *benefitFlag) message() (m *cofferv1.CartBenefit, err error) {
 	_, zeroCost := b.options["zero-cost"]
 	m = &cofferv1.CartBenefit{
 		BenefitKey: b.key, Budget: b.options["budget"], Wallet: b.options["wallet"], Code: b.options["code"], Currency: b.options["currency"],
 		UpTo: b.options["up-to"] != "", ZeroCost: zeroCost, Quote: b.quote,
-	}
-	if m.GetCurrency() == "" {
-		one := orderReserve{benefitArgs: benefitArgs{Order: o.Order, Benefit: b.key}, Budget: m.GetBudget(), Wallet: m.GetWallet(), Code: m.GetCode(), attributeFlag: o.attributeFlag}
-		if m.Currency, err = one.currency(ctx, s); err != nil {
-			return nil, err
-		}
 	}
 	if minor := b.options["minor"]; minor != "" {
 		if m.AmountMinor, err = strconv.ParseInt(minor, 10, 64); err != nil {
 			return nil, cli.Usagef("--benefit %s: minor is %.40q (allowed: a whole number of minor units)", b.key, minor)
 		}
 	} else if !zeroCost {
-		if m.AmountMinor, err = terminal.ParseMajor("--benefit "+b.key+": the amount", cmp.Or(b.options["amount"], b.options["up-to"]), m.GetCurrency()); err != nil {
+		if m.AmountMinor, err = terminal.ParseMajor("--benefit "+b.key+": the amount", b.major(), m.GetCurrency()); err != nil {
 			return nil, cli.Usage(err)
 		}
 	}
+	m.AmountMinor = provisionalAmount(m.GetAmountMinor(), m.GetCurrency(), b.quote)
 	return m, nil
 }
 

@@ -1,0 +1,78 @@
+package views
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	amounts "github.com/coffer-ledger/coffer/ledger/money"
+	"github.com/coffer-ledger/coffer/ledger/store/calls"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// HideCodeReasons removes from the timeline why coupon codes were refused, for callers that must not learn which codes
+// exist.
+func (ex *Explanation) HideCodeReasons() {
+	for i := range ex.Timeline {
+		if ev := &ex.Timeline[i]; ev.codeRefused {
+			ev.Text = fmt.Sprintf("refused: %s, %s", ledger.CodeRefused, ledger.RefuseCode("").InWords())
+		}
+	}
+}
+
+// revisionEvents returns an event for each refused benefit of an order's latest revision, or only for the given
+// benefit. The order's row does not store when that was, so the time is that of the call in logged, or else the present.
+func (s *Views) revisionEvents(r kv.Reader, k ledger.OrderKey, logged []schema.Calls) (events []TimelineEvent, err error) {
+	row, err := schema.Orders.Get(s.keys, r, s.keys.Order(k.Tenant, k.Order))
+	if err != nil || row == nil || len(row.Refusals) == 0 {
+		return nil, err
+	}
+	at := s.Now()
+	rejected := func(c schema.Calls) bool {
+		return c.Op == ledger.OpHoldOrder && c.Reason == row.Refusals[0].Rejection.Code
+	}
+	if i := slices.IndexFunc(logged, rejected); i >= 0 {
+		at = logged[i].Last
+	}
+	for _, f := range row.Refusals {
+		if k.Benefit == "" || k.Benefit == f.Benefit {
+			events = append(events, TimelineEvent{
+				Time: at, Benefit: f.Benefit, Op: ledger.OpHoldOrder, codeRefused: f.Rejection.Code == ledger.CodeRefused,
+				Text: fmt.Sprintf("revision %d remains rejected: %s, %s", row.Revision, f.Rejection.Code, describeRefusal(f.Rejection)),
+			})
+		}
+	}
+	return events, nil
+}
+
+// describeRefusal returns the true reason for refusing a benefit of a cart.
+func describeRefusal(r *ledger.Rejection) string {
+	switch {
+	case r.CodeReason != "":
+		return "the " + r.CodeReason.Describe("of this benefit")
+	case len(r.Limits) > 0:
+		return calls.DescribeLimits(r.Limits)
+	}
+	return amounts.Reword(r.InWords(), r.Currency)
+}
+
+// pendingFactEvents returns an event for each fact of an order that is waiting to be applied.
+func (s *Views) pendingFactEvents(r kv.Reader, tenant, order string) (events []TimelineEvent, err error) {
+	all, err := schema.Facts.DecodeAll(s.keys, r.Range(s.keys.FactsOf(tenant, order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder}))
+	for i := range all {
+		if f := &all[i]; f.State == fact.Pending {
+			text := fmt.Sprintf("fact %s (%s) is pending: %s", f.ID, f.Kind, f.Reason)
+			events = append(events, TimelineEvent{Time: f.Received, About: "fact", AboutID: f.ID.String(), Text: text})
+		}
+	}
+	return events, err
+}
+
+// hasReceipt reports whether c is a single refusal of a code that its attempt's receipt also describes.
+func hasReceipt(ex *Explanation, c *schema.Calls) bool {
+	return c.Reason == ledger.CodeRefused && c.Count == 1 && slices.ContainsFunc(ex.Timeline, func(ev TimelineEvent) bool {
+		return ev.codeRefused && ev.Calls == nil && ev.Op == c.Op && ev.Benefit == c.Benefit && ev.Attempt == c.Attempt
+	})
+}
