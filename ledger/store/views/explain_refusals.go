@@ -58,11 +58,11 @@ func describeRefusal(r *ledger.Rejection) string {
 	return amounts.Reword(r.InWords(), r.Currency)
 }
 
-// pendingFactEvents returns an event for each fact of an order that is waiting to be applied.
+// pendingFactEvents returns an event for each fact of an order that was tried and is still pending.
 func (s *Views) pendingFactEvents(r kv.Reader, tenant, order string) (events []TimelineEvent, err error) {
 	all, err := schema.Facts.DecodeAll(s.keys, r.Range(s.keys.FactsOf(tenant, order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder}))
 	for i := range all {
-		if f := &all[i]; f.State == fact.Pending {
+		if f := &all[i]; f.State == fact.Pending && f.Tries > 0 {
 			text := fmt.Sprintf("fact %s (%s) is pending: %s", f.ID, f.Kind, f.Reason)
 			events = append(events, TimelineEvent{Time: f.Received, About: "fact", AboutID: f.ID.String(), Text: text})
 		}
