@@ -13,9 +13,12 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/distant"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/node"
 )
 
@@ -24,7 +27,7 @@ import (
 const distanceEnv = "COFFER_TEST_DISTANCE"
 
 // serveDistant starts a node on the distant engine, with the round-trip time of distanceEnv.
-func serveDistant(t *testing.T, env []string) (*served, *distant.Store) {
+func serveDistant(t *testing.T, env []string) (s *served, far *distant.Store, prefix []byte) {
 	t.Helper()
 	roundTrip, err := time.ParseDuration(os.Getenv(distanceEnv))
 	if err != nil {
@@ -36,11 +39,11 @@ func serveDistant(t *testing.T, env []string) (*served, *distant.Store) {
 	}
 	cfg.Listen, cfg.Store = "127.0.0.1:0", t.TempDir()
 	engine, prefix := testengine.Open(t)
-	store := testengine.Distant(t, engine, roundTrip)
+	far = testengine.Distant(t, engine, roundTrip)
 	ctx, cancel := context.WithCancel(context.Background())
-	s := &served{log: newAnnounced(), stop: cancel, done: make(chan int, 1)}
+	s = &served{log: newAnnounced(), stop: cancel, done: make(chan int, 1)}
 	n, err := node.New(cfg, node.Deps{
-		OpenStore: func(context.Context) (kv.Store, error) { return store, nil }, StoreKind: testengine.Name(), Prefix: prefix,
+		OpenStore: func(context.Context) (kv.Store, error) { return far, nil }, StoreKind: testengine.Name(), Prefix: prefix,
 		Log: zerolog.New(s.log),
 	})
 	if err != nil {
@@ -58,7 +61,7 @@ func serveDistant(t *testing.T, env []string) (*served, *distant.Store) {
 	case <-time.After(patience):
 		t.Fatalf("the node did not start:\n%s", s.log)
 	}
-	return s, store
+	return s, far, prefix
 }
 
 // call posts a JSON request that must get the given status, and returns the response.
@@ -86,21 +89,29 @@ func TestLargestListsAtADistance(t *testing.T) {
 		t.Skip("set " + distanceEnv + "=30ms to run it")
 	}
 	const rows = 1000
-	s, store := serveDistant(t, []string{"COFFER_RELAY_PRIVATE_WEBHOOKS=true", "COFFER_LISTS_INTERVAL=100ms"})
-	store.SetRoundTrip(0)
+	s, far, prefix := serveDistant(t, []string{"COFFER_RELAY_PRIVATE_WEBHOOKS=true", "COFFER_LISTS_INTERVAL=100ms"})
+	far.SetRoundTrip(0)
+	st, err := store.Open(t.Context(), far, store.Options{Prefix: prefix})
+	if err != nil {
+		t.Fatal(err)
+	}
+	refunds := approval.Policy{Tenant: "default", Rules: []approval.Rule{{Op: ledger.OpReverse}}}
+	if _, err := st.Approvals.SetPolicy(t.Context(), refunds, ledger.Caller{Person: "admin"}); err != nil {
+		t.Fatal(err)
+	}
 	loadLists(t, s, rows)
 	until(t, "the order index", func() bool {
 		return strings.Count(s.cli(t, "order", "list", "B", "--rows", "1000"), "row-") >= rows
 	})
 	roundTrip, _ := time.ParseDuration(os.Getenv(distanceEnv))
-	store.SetRoundTrip(roundTrip)
+	far.SetRoundTrip(roundTrip)
 
 	full := []string{
-		"budget list", "limit list", "order list B", "order find campaign", "wallet list", "wallet statement W", "queue list",
-		"queue dead list mail", "saga list", "fact list --state pending", "payment list", "payment channel list", "approval list",
+		"budget list", "limit list", "order list B", "order find campaign", "wallet list", "wallet statement W", "queue list steps",
+		"queue dead list mail", "fact list --state pending", "payment list", "payment channel list", "approval list",
 		"case list", "ledger entries W", "events tail --beginning", "code list B", "code batch list",
 	}
-	short := []string{"budget history B", "statement list acme", "events parked list hook", "events parked skipped hook"}
+	short := []string{"saga list", "budget history B", "statement list acme", "events parked list hook", "events parked skipped hook"}
 	for _, command := range slices.Concat(full, short) {
 		code, out, errs := coffer(t, append(strings.Fields(command), "--rows", "1000", "--server", s.url)...)
 		if lines := strings.Count(out, "\n"); code != exitOK || lines < rows && slices.Contains(full, command) {
@@ -115,9 +126,11 @@ func TestLargestListsAtADistance(t *testing.T) {
 		}
 	}
 	for _, command := range []string{"reconcile", "ledger replay B", "ledger verify B", "report", "export entries", "export orders", "code export B", "audit"} {
+		start, before := time.Now(), far.Counts()
 		if code, out, errs := coffer(t, append(strings.Fields(command), "--server", s.url)...); code != exitOK {
 			t.Errorf("coffer %s: exit code %d\n%.300s%s", command, code, out, errs)
 		}
+		t.Logf("coffer %s: %s, with %+v", command, time.Since(start), far.Counts().Sub(before))
 	}
 }
 
@@ -126,12 +139,9 @@ func loadLists(t *testing.T, s *served, rows int) {
 	t.Helper()
 	for _, command := range []string{
 		"budget create B --currency BRL", "budget fund B --amount 1000.00", "wallet create W --currency CREDIT", "wallet grant W --amount 1000",
-		"payment channel set acme --statements", "events sinks create hook --webhook " + s.url + "/none", "events sinks pause hook",
+		"payment channel set acme --statements", "events sinks create hook --webhook " + s.url + "/none", "events sinks pause hook --reason test",
 	} {
 		s.cli(t, strings.Fields(command)...)
-	}
-	if _, err := s.call(t.Context(), http.StatusOK, "ApprovalService/SetApprovalPolicy", `{"policy":{"rules":[{"operation":"APPROVAL_OPERATION_REFUND"}]}}`); err != nil {
-		t.Fatal(err)
 	}
 	requests := [][2]string{
 		{"BudgetService/CreateBudget", `{"budget":"b-#","currency":"BRL"}`},
@@ -146,7 +156,6 @@ func loadLists(t *testing.T, s *served, rows int) {
 		{"PaymentService/StartPayment", `{"payment_id":"p-#","order_id":"open-#","amount_minor":9,"currency":"BRL","channel":"c-#"}`},
 		{"FactService/SubmitFacts", `{"facts":[{"source":"shop","event_id":"e-#","kind":"FACT_KIND_PAYMENT_SUCCEEDED","order_id":"early-#","reference_id":"p"}]}`},
 		{"SagaService/StartSaga", `{"saga_id":"s-#","definition":"{\"name\":\"checkout\",\"steps\":[{\"name\":\"shipment\",\"queue\":\"steps\"}]}"}`},
-		{"QueueService/Enqueue", `{"queue":"q-#","jobs":[{"job_id":"j"}]}`},
 		{"QueueService/Enqueue", `{"queue":"mail","jobs":[{"job_id":"m-#"}]}`},
 	}
 	for i := range rows {

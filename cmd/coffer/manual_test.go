@@ -86,7 +86,7 @@ func (s *shellSession) serverURL(t *testing.T) string {
 			env = append(env, "COFFER_TOKENS="+filepath.Join(s.dir, "tokens.yaml"))
 		}
 		if os.Getenv(distanceEnv) != "" {
-			s.server, _ = serveDistant(t, env)
+			s.server, _, _ = serveDistant(t, env)
 		} else {
 			s.server = serveEnv(t, t.TempDir(), env)
 		}

@@ -86,7 +86,7 @@ func TestRestoredCopyIsQuiet(t *testing.T) {
 	if came := o.take(); len(came) > 0 {
 		t.Errorf("a copy has sent %v", came)
 	}
-	contains(t, get(t, strings.Replace(s.url, "127.0.0.1", "localhost", 1)+"/cluster"), "Make it the live one…")
+	contains(t, get(t, strings.Replace(s.url, "127.0.0.1", "localhost", 1)+"/cluster"), "Go live…")
 	contains(t, get(t, s.url+"/readyz"), "ok\nwarning: the store is a restored copy in standby (quiet)")
 	contains(t, s.cli(t, "cluster", "live"), "the store is now live")
 	contains(t, s.cli(t, "cluster", "live"), "is already live")
