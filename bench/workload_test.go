@@ -40,11 +40,11 @@ func TestWorkloadsAreDeterministic(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cfg := workloadConfig(t, name, "executor")
 			a, b := make200(t, cfg, false), make200(t, cfg, true)
-			if !reflect.DeepEqual(a, b) {
+			if !reflect.DeepEqual(a, b) { //nolint:govet // the errors inside are all nil
 				t.Error("the same seed makes other tasks")
 			}
 			cfg.Seed++
-			if other := make200(t, cfg, false); name != "file" && reflect.DeepEqual(a, other) {
+			if other := make200(t, cfg, false); name != "file" && reflect.DeepEqual(a, other) { //nolint:govet // the errors inside are all nil
 				t.Error("another seed makes the same tasks")
 			}
 			keys := map[string]bool{}

@@ -42,7 +42,8 @@ func (r *BudgetReceipt) funded(wallet BudgetID) bool {
 // findVoidable returns the Seq and the original amount of a grant that has not been voided. Seq is 0 if the credits
 // went to the general balance. Of a plan's grants, only that of the current period can be found.
 func (v *BudgetView) findVoidable(name string) (g Grant, r *Rejection) {
-	b, voided := v.Buckets[0], false
+	var voided bool
+	b := v.Buckets[0]
 	if rc := v.Grant; rc.funded(v.Budget.ID) {
 		if i := slices.IndexFunc(rc.Grants, func(g Grant) bool { return g.Key == name }); i >= 0 {
 			g.Seq = rc.Grants[i].Seq

@@ -165,7 +165,7 @@ func grantExpiry(t Terms, life time.Duration, now time.Time) time.Time {
 
 // requestTime returns a time of the receipt's request, or zero if it has none.
 func (r *BudgetReceipt) requestTime(field string) time.Time {
-	t, _ := time.Parse(time.RFC3339, requestField(r.Op, r.Request, field)) //nolint:errcheck // an absent field gives the zero time
+	t, _ := time.Parse(time.RFC3339, requestField(r.Op, r.Request, field)) // an absent field gives the zero time
 	return t
 }
 

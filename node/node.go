@@ -238,14 +238,7 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 	if p.work, err = scan.NewWork(n.cfg.Work, p.ledger.Jobs, p.facts, n.log.With().Str("part", "work").Logger()); err != nil {
 		return nil, err
 	}
-	p.sagas = sagas.New(p.ledger.Jobs, exec, sink.NewCaller(n.outboundDeps(p)), n.log.With().Str("part", "sagas").Logger())
-	p.work.Handle(jobs.LaneSagas, p.sagas.Due)
-	p.work.Handle(jobs.LaneOrders, carts.Due)
-	p.notes = scan.NewNotes(p.ledger.Jobs, exec, n.log.With().Str("part", "notes").Logger())
-	p.work.Handle(jobs.LaneCodes, p.ledger.Coupons.Expire)
-	p.work.Handle(jobs.LaneCodeBatches, p.ledger.Coupons.Advance)
-	p.work.Handle(jobs.LaneNotes, p.notes.Handle)
-	p.work.Handle(jobs.LaneAsked, p.ledger.Approvals.Lapse)
+	n.handleDueWork(p, exec, carts)
 	if err = n.newScanners(p, exec); err != nil {
 		return nil, err
 	}
@@ -274,6 +267,18 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 		p.operatorServer, err = n.server(handler, newLimitListener("operator_listen", operatorConnections, reg))
 	}
 	return p, err
+}
+
+// handleDueWork gives each lane of the work scanner its handler.
+func (n *Node) handleDueWork(p *components, exec rpc.Executor, carts *orders.Executor) {
+	p.sagas = sagas.New(p.ledger.Jobs, exec, sink.NewCaller(n.outboundDeps(p)), n.log.With().Str("part", "sagas").Logger())
+	p.work.Handle(jobs.LaneSagas, p.sagas.Due)
+	p.work.Handle(jobs.LaneOrders, carts.Due)
+	p.notes = scan.NewNotes(p.ledger.Jobs, exec, n.log.With().Str("part", "notes").Logger())
+	p.work.Handle(jobs.LaneCodes, p.ledger.Coupons.Expire)
+	p.work.Handle(jobs.LaneCodeBatches, p.ledger.Coupons.Advance)
+	p.work.Handle(jobs.LaneNotes, p.notes.Handle)
+	p.work.Handle(jobs.LaneAsked, p.ledger.Approvals.Lapse)
 }
 
 // registry returns a registry with the metrics of all components.

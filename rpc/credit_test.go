@@ -70,7 +70,7 @@ func TestJobCommandsKeepEveryField(t *testing.T) {
 			}
 			for i, got := range w.exec.commands() {
 				got = got.Normalize()
-				if !reflect.DeepEqual(got, want[i]) {
+				if !reflect.DeepEqual(got, want[i]) { //nolint:govet // the errors inside are all nil
 					t.Errorf("%s: command %d is\n%+v, want\n%+v", name, i, got, want[i])
 				}
 			}

@@ -208,32 +208,7 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	}
 	m := newMetrics(deps.Registerer)
 	s := &Server{cfg: cfg, ready: deps.Ready, tokens: deps.Tokens, sessions: deps.Sessions, called: deps.Called, mux: http.NewServeMux(), draining: deps.Leaving}
-	authInterceptor := tenantInterceptor(cfg.DefaultTenant)
-	trusts := func(context.Context, *connect.Header, string) bool { return true }
-	if deps.Tokens != nil {
-		authInterceptor = accessInterceptor(deps.Tokens, cfg.DefaultTenant, deps.Called, deps.Log)
-		trusts = func(ctx context.Context, h *connect.Header, procedure string) bool {
-			_, _, r := deps.Tokens.caller(ctx, h, procedure, cfg.DefaultTenant)
-			return r == nil
-		}
-	}
-	interceptors := []connect.ServerInterceptor{
-		observeInterceptor(m, deps.Log),
-		edgeInterceptor,
-		authInterceptor,
-		newCallLimits(cfg, deps.Registerer).interceptor,
-		validateInterceptor(rules, cfg.MaxMessageBytes),
-	}
-	if deps.Tokens != nil && deps.Reports != nil {
-		interceptors = append(interceptors, activityInterceptor(deps.Reports, deps.Log))
-	}
-	if deps.Tracer != nil {
-		interceptors = slices.Insert(interceptors, 0, traceInterceptor(deps.Tracer, trusts))
-	}
-	if deps.Outermost != nil {
-		interceptors = slices.Insert(interceptors, 0, externalOnly(deps.Outermost))
-	}
-	s.rpc = connect.NewServer(interceptors...)
+	s.rpc = connect.NewServer(newInterceptors(cfg, &deps, m, rules)...)
 	s.registerApprovalsAndWrapExecutor(&deps)
 	cofferv1connect.RegisterBudgetServiceHandler(s.rpc, &budgetService{exec: deps.Executor, reads: deps.Reader, loads: deps.Loads, regions: deps.Regions, refreshShare: deps.Hear, sharing: sharing{deps.Sharing}})
 	cofferv1connect.RegisterReservationServiceHandler(s.rpc, &reservationService{exec: deps.Executor, reads: deps.Reader, lists: deps.Lists, preview: deps.Previewer, approvals: deps.Approvals, metrics: m})
@@ -268,6 +243,36 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	}
 	s.Mount(s.mux)
 	return s, nil
+}
+
+// newInterceptors returns the interceptors of every call, outermost first.
+func newInterceptors(cfg Config, deps *Deps, m *metrics, rules rules) []connect.ServerInterceptor {
+	authInterceptor := tenantInterceptor(cfg.DefaultTenant)
+	trusts := func(context.Context, *connect.Header, string) bool { return true }
+	if deps.Tokens != nil {
+		authInterceptor = accessInterceptor(deps.Tokens, cfg.DefaultTenant, deps.Called, deps.Log)
+		trusts = func(ctx context.Context, h *connect.Header, procedure string) bool {
+			_, _, r := deps.Tokens.caller(ctx, h, procedure, cfg.DefaultTenant)
+			return r == nil
+		}
+	}
+	interceptors := []connect.ServerInterceptor{
+		observeInterceptor(m, deps.Log),
+		edgeInterceptor,
+		authInterceptor,
+		newCallLimits(cfg, deps.Registerer).interceptor,
+		validateInterceptor(rules, cfg.MaxMessageBytes),
+	}
+	if deps.Tokens != nil && deps.Reports != nil {
+		interceptors = append(interceptors, activityInterceptor(deps.Reports, deps.Log))
+	}
+	if deps.Tracer != nil {
+		interceptors = slices.Insert(interceptors, 0, traceInterceptor(deps.Tracer, trusts))
+	}
+	if deps.Outermost != nil {
+		interceptors = slices.Insert(interceptors, 0, externalOnly(deps.Outermost))
+	}
+	return interceptors
 }
 
 // registerWorkServices registers the queue, fact, payment, coupon and saga services whose dependencies are set.

@@ -80,7 +80,7 @@ func TestCommandsKeepEveryField(t *testing.T) {
 		},
 	}
 	for i, got := range w.exec.commands() {
-		if !reflect.DeepEqual(got, want[i]) {
+		if !reflect.DeepEqual(got, want[i]) { //nolint:govet // the errors inside are all nil
 			t.Errorf("command %d is\n%+v, want\n%+v", i, got, want[i])
 		}
 	}

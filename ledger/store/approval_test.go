@@ -261,7 +261,7 @@ func TestApprovalCodec(t *testing.T) {
 			Story: []approval.Line{{At: at, Act: approval.Asked, Person: "ana", Amount: 5, Text: "why"}},
 		}
 		got, err := schema.DecodeApproval("t1", want.ID, schema.EncodeApproval(&want))
-		if err != nil || !reflect.DeepEqual(got, &want) {
+		if err != nil || !reflect.DeepEqual(got, &want) { //nolint:govet // the errors inside are all nil
 			t.Errorf("%s: %v, got\n%+v, want\n%+v", c.Op, err, got, want)
 		}
 	}

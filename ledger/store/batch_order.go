@@ -131,7 +131,7 @@ func (b *batch) runWholeOrder(c *ledger.Command, out *Applied) error {
 	}
 	st := b.orders[c.Key]
 	if out.Err = st.err; st.err != nil {
-		return nil
+		return nil //nolint:nilerr // the error fails this command, not the batch
 	}
 	if !c.Budget.IsZero() {
 		budget, err := b.budget(c.Budget)

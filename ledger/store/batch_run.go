@@ -60,25 +60,7 @@ func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
 				v.Sink = &sink.Bucket
 			}
 		default:
-			if c.Approvable() && d.Rejection == nil && !d.Result.Replayed {
-				if err := b.checkApproval(c, v.Budget, approvalVersion(row, &d), d.Result.Outcome.Amount, cumulativeAmount(c, row, &d.Result.Outcome)); err != nil {
-					return rejectOrAbort(err, out)
-				}
-			}
-			if err := b.closeApprovalRequest(c, d.Rejection, d.Result.Void); err != nil {
-				return rejectOrAbort(err, out)
-			}
-			addCurrency(d.Rejection, v.Budget)
-			b.clarify(d.Rejection, c, &v)
-			if r := d.Rejection; r != nil && r.Code == ledger.WrongRegion {
-				if d.Rejection, err = b.s.Regions.Direct(b.tx.Snapshot(), r); err != nil {
-					return rejectOrAbort(err, out)
-				}
-			}
-			if err := b.checkQuoteFormat(c, &d); err != nil {
-				return rejectOrAbort(err, out)
-			}
-			if err := b.changeCases(row, &d); err != nil {
+			if err := b.review(c, row, &v, &d); err != nil {
 				return rejectOrAbort(err, out)
 			}
 			b.applying = true
@@ -92,6 +74,30 @@ func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
 	}
 	out.Err = &ledger.Rejection{Code: ledger.Internal, Message: "the command could not be decided"}
 	return nil
+}
+
+// review applies approval rules and format checks to a decision, completes its rejection, and updates its cases.
+func (b *batch) review(c *ledger.Command, row *rowState, v *ledger.View, d *ledger.Decision) error {
+	if c.Approvable() && d.Rejection == nil && !d.Result.Replayed {
+		if err := b.checkApproval(c, v.Budget, approvalVersion(row, d), d.Result.Outcome.Amount, cumulativeAmount(c, row, &d.Result.Outcome)); err != nil {
+			return err
+		}
+	}
+	if err := b.closeApprovalRequest(c, d.Rejection, d.Result.Void); err != nil {
+		return err
+	}
+	addCurrency(d.Rejection, v.Budget)
+	b.clarify(d.Rejection, c, v)
+	if r := d.Rejection; r != nil && r.Code == ledger.WrongRegion {
+		var err error
+		if d.Rejection, err = b.s.Regions.Direct(b.tx.Snapshot(), r); err != nil {
+			return err
+		}
+	}
+	if err := b.checkQuoteFormat(c, d); err != nil {
+		return err
+	}
+	return b.changeCases(row, d)
 }
 
 // rejectOrAbort stores a rejection in out and returns nil. It returns any other error, which aborts the attempt.

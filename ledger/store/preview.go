@@ -40,7 +40,7 @@ var errPreviewAbort = errors.New("preview transaction aborted")
 func (s *Store) Preview(ctx context.Context, c ledger.Command) (p Preview, err error) {
 	c = c.Normalize()
 	if r := c.Validate(); r != nil {
-		return Preview{Reply: ledger.Reply{Err: r}}, nil
+		return Preview{Reply: ledger.Reply{Err: r}}, nil //nolint:nilerr // a rejection is the preview's result
 	}
 	reply, err := s.dryRun(ctx, &c, func(b *batch) (_ ledger.Reply, err error) {
 		p, err = b.preview(&c)

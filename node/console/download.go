@@ -123,7 +123,7 @@ func (v *visit) sendExport(f *attachment) error {
 	if err != nil {
 		return err
 	}
-	defer stream.Close()
+	defer func() { _ = stream.Close() }()
 	for {
 		res, err := stream.Receive()
 		if err != nil {

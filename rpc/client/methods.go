@@ -6,14 +6,6 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// outcome extracts the outcome from a command's response.
-func outcome[Res interface{ GetOutcome() *cofferv1.Outcome }](res Res, err error) (*cofferv1.Outcome, error) {
-	if err != nil {
-		return nil, err
-	}
-	return res.GetOutcome(), nil
-}
-
 // Reserve holds an amount from a budget for one benefit of an order.
 func (c *Client) Reserve(ctx context.Context, req *cofferv1.ReserveRequest) (*cofferv1.Outcome, error) {
 	return command(ctx, c, c.reservations.Reserve, req)

@@ -38,7 +38,7 @@ func TestForwardWholeOrder(t *testing.T) {
 		if len(got.Attributes) == 0 {
 			got.Attributes = nil
 		}
-		if err != nil || !reflect.DeepEqual(got, c) {
+		if err != nil || !reflect.DeepEqual(got, c) { //nolint:govet // the errors inside are all nil
 			t.Errorf("%s arrives as %+v, %v; want %+v", c.Op, got, err, c)
 		}
 	}
@@ -59,7 +59,7 @@ func TestForwardWholeOrder(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := ReadPendingSteps(PendingStepsOf(sent), got); err != nil || !reflect.DeepEqual(got, sent) {
+	if err := ReadPendingSteps(PendingStepsOf(sent), got); err != nil || !reflect.DeepEqual(got, sent) { //nolint:govet // the errors inside are all nil
 		t.Errorf("the replies arrive as %+v, %v; want %+v", got, err, sent)
 	}
 }

@@ -225,7 +225,7 @@ func TestRoundTrips(t *testing.T) {
 		reserve.Attributes = hold("", 0).Attributes
 		for _, tc := range []struct {
 			command ledger.Command
-			trips   time.Duration
+			trips   int
 		}{
 			{reserve, 2},
 			{hold("one", 1, cart[0]), 2},
@@ -236,7 +236,7 @@ func TestRoundTrips(t *testing.T) {
 			{whole(ledger.OpCommitOrder, "sixteen", 0), 8},
 		} {
 			began := time.Now()
-			if s.must(tc.command); time.Since(began) != tc.trips*trip {
+			if s.must(tc.command); time.Since(began) != time.Duration(tc.trips)*trip {
 				t.Errorf("%s of order %s took %d round trips, want %d", tc.command.Op, tc.command.Key.Order, time.Since(began)/trip, tc.trips)
 			}
 		}
