@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"fmt"
 	"slices"
 	"time"
 )
@@ -45,6 +46,18 @@ func (a *Attempt) EditReleased() (time.Time, bool) {
 		}
 	}
 	return time.Time{}, false
+}
+
+// CheckEditQuote rejects a quote that is too large to wait in the row until an edit of a is committed. q may be nil.
+func (r *Reservation) CheckEditQuote(a *Attempt, q *Quote) *Rejection {
+	room := MaxEarlierBytes - r.size() + a.pendingQuote().size()
+	if q == nil || !a.settledBefore(nil) || q.size() <= room || a.HasQuote(q) {
+		return nil
+	}
+	return &Rejection{
+		Code: OperationLimit, Field: "quote", Value: fmt.Sprint(q.size(), " bytes"), Limit: fmt.Sprint(max(0, room), " bytes"),
+		Message: "is too large for an edit of a paid benefit", Instead: "hold without the quote, and send it with the commit",
+	}
 }
 
 // pendingQuote returns the quote of the attempt's last edit if it has not taken effect, or nil.

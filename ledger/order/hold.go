@@ -101,6 +101,8 @@ func (o *Order) checkBenefit(c *ledger.Command, b *ledger.CartBenefit, res *ledg
 			Code: ledger.IllegalState, State: a.State.String(), Field: "amount_minor", Value: fmt.Sprint(b.Amount), Limit: fmt.Sprint(total(a)),
 			Currency: a.Leg.Currency, Message: "cannot be raised after a refund", Instead: "commit the difference as an increase (coffer order commit --increase)",
 		}
+	case b.Amount > a.Leg.Committed:
+		return res.CheckEditQuote(a, b.Quote)
 	}
 	return nil
 }

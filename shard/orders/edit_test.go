@@ -1,6 +1,7 @@
 package orders
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -79,6 +80,12 @@ func TestRejectionsAroundAnEditGiveAdvice(t *testing.T) {
 	s.budget("A", 1, 5000)
 	s.must(hold("o", 0, from("A", 100)))
 	s.must(whole(ledger.OpCommitOrder, "o", 0))
+	large := from("A", ledger.MaxQuoteLines)
+	large.Quote = &ledger.Quote{}
+	for i := range ledger.MaxQuoteLines {
+		large.Quote.Lines = append(large.Quote.Lines, ledger.QuoteLine{ID: fmt.Sprintf("%0100d", i), Quantity: 1, Amount: 1})
+	}
+	s.refused(ledger.OperationLimit, hold("o", 0, large))
 	s.must(hold("o", 0, priced(100, 50)))
 	refund := on(ledger.OpReverse, "o", "A", "r", 100)
 	if r := s.refused(ledger.IllegalState, refund); !strings.Contains(r.Instead, "release the edit") {

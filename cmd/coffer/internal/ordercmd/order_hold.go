@@ -239,7 +239,7 @@ func (o *orderCommit) commitOrder(c *cli.Context) error {
 		req.Quotes[key] = quote
 	}
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		return runOnOrder(ctx, c, s, o.DryRun, s.CommitOrder, req)
+		return runOnOrder(ctx, c, s, o.DryRun, commitAndWarn(c, s), req)
 	})
 }
 

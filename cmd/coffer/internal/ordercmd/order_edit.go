@@ -1,0 +1,24 @@
+package ordercmd
+
+import (
+	"context"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// commitAndWarn returns a CommitOrder call that warns of each benefit that it leaves held. That happens if the payment
+// was already committed before an edit.
+func commitAndWarn(c *cli.Context, s *cli.Server) func(context.Context, *cofferv1.CommitOrderRequest) (*cofferv1.Order, error) {
+	return func(ctx context.Context, req *cofferv1.CommitOrderRequest) (*cofferv1.Order, error) {
+		order, err := s.CommitOrder(ctx, req)
+		for _, b := range order.GetBenefits() {
+			if b.GetHeldMinor() > 0 {
+				c.Notef("warning: %s of benefit %q is still held, because this payment was already committed; to commit the rest, pass a new --payment or --revision %d\n",
+					terminal.Money(b.GetHeldMinor(), b.GetCurrency()), b.GetBenefitKey(), order.GetRevision())
+			}
+		}
+		return order, err
+	}
+}
