@@ -95,6 +95,29 @@ func TestRoundTripsOfLedgerReads(t *testing.T) {
 	b.costs("trim", 11, 101, func() (int, error) { return b.Outbox.TrimRead(ctx, p, second(100)) })
 }
 
+// A large first block must not make the reader fetch the small ones after it a few at a time.
+func TestRoundTripsOfUnevenBlocks(t *testing.T) {
+	t.Parallel()
+	b, bucket := newFarBench(t), ledger.BucketID{Budget: budgetID("uneven")}
+	b.history("uneven", 0)
+	from, err := b.Outbox.EndOfEvents(t.Context(), schema.PartitionOf(bucket))
+	if err != nil {
+		t.Fatal(err)
+	}
+	large := make([]ledger.Command, 300)
+	for i := range large {
+		large[i] = reserve("uneven", fmt.Sprint("large-", i), 1)
+	}
+	b.Batch(bucket, large...)
+	for i := range 60 {
+		b.Batch(bucket, reserve("uneven", fmt.Sprint("small-", i), 1))
+	}
+	b.costs("blocks", 10, 61, func() (int, error) {
+		page, err := b.Outbox.ReadBlocks(t.Context(), from, 360)
+		return len(page.Blocks), err
+	})
+}
+
 func TestRoundTripsOfReconciliation(t *testing.T) {
 	t.Parallel()
 	b, ctx := newFarBench(t), t.Context()

@@ -64,7 +64,8 @@ func (s *Outbox) blocksAt(r kv.Reader, pointers []pointer, limit int) (blocks []
 	for i, entries := 0, 0; i < len(pointers) && entries < limit; i++ {
 		if i == len(rows) {
 			// Estimate from the blocks read so far how many more will fit, to avoid fetching large blocks needlessly.
-			ahead := 1 + min(BlocksAtOnce*i, (limit-entries)*i/max(1, entries))
+			// At least double their number, so that a wrong estimate cannot take many rounds.
+			ahead := max(i, 1+min(BlocksAtOnce*i, (limit-entries)*i/max(1, entries)))
 			for _, p := range pointers[i:min(len(pointers), i+ahead)] {
 				rows = append(rows, r.Get(s.keys.Block(p.bucket, p.first)))
 			}
