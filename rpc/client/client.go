@@ -62,7 +62,7 @@ type Client struct {
 	approvals    cofferv1connect.ApprovalServiceClient
 	reports      cofferv1connect.ReportServiceClient
 
-	claims  claimQueue
+	claims  *claimQueue
 	batcher *batcher // nil if batching is disabled
 	opt     clientOptions
 	base    string
@@ -163,6 +163,7 @@ func newClient(baseURL string, o clientOptions) *Client {
 		sagas:        cofferv1connect.NewSagaServiceClient(c),
 		approvals:    cofferv1connect.NewApprovalServiceClient(c),
 		reports:      cofferv1connect.NewReportServiceClient(c),
+		claims:       new(claimQueue),
 		opt:          o, base: baseURL,
 	}
 	if !o.unary {

@@ -43,7 +43,7 @@ type queuedClaim struct {
 
 // queueClaim sends a claim in a shared request, without retries.
 func (c *Client) queueClaim(ctx context.Context, req *cofferv1.ClaimCodeRequest) (*cofferv1.ClaimCodeResponse, error) {
-	q, claim := &c.claims, &queuedClaim{req: proto.CloneOf(req), abandoned: ctx.Err, done: make(chan struct{})}
+	q, claim := c.claims, &queuedClaim{req: proto.CloneOf(req), abandoned: ctx.Err, done: make(chan struct{})}
 	q.mu.Lock()
 	if q.waiting = append(q.waiting, claim); q.senders < maxClaimSenders {
 		q.senders++
