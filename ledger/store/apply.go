@@ -113,25 +113,26 @@ type blockMark struct {
 // identify the attempt. An attempt without blocks committed if all its rows match. If another writer wrote identical
 // rows, the results are equally valid.
 func (s *Store) findCommitted(tx kv.Tx, marks []attemptMark) ([]Applied, error) {
-	for _, m := range marks {
-		if len(m.blocks) == 0 {
-			same, err := rowsMatch(tx, m.rows)
-			if err != nil {
-				return nil, err
-			}
-			if same {
-				return m.replies, nil
-			}
-			continue
-		}
-		same := true
+	pending := make([][]kv.Value, len(marks))
+	for i, m := range marks {
 		for _, bl := range m.blocks {
-			v, ok, err := tx.Get(bl.key).Wait()
-			if err != nil {
+			pending[i] = append(pending[i], tx.Get(bl.key))
+		}
+		for j := 0; len(m.blocks) == 0 && j < len(m.rows); j++ {
+			pending[i] = append(pending[i], tx.Get(m.rows[j].Key))
+		}
+	}
+	for i, m := range marks {
+		same := len(pending[i]) > 0
+		for j, p := range pending[i] {
+			v, ok, err := p.Wait()
+			switch {
+			case err != nil:
 				return nil, err
-			}
-			if same = ok && schema.BlockHash(s.keys.Relative(bl.key), v) == bl.hash; !same {
-				break
+			case len(m.blocks) > 0:
+				same = same && ok && schema.BlockHash(s.keys.Relative(m.blocks[j].key), v) == m.blocks[j].hash
+			default:
+				same = same && ok && bytes.Equal(v, m.rows[j].Value)
 			}
 		}
 		if same {
@@ -139,21 +140,4 @@ func (s *Store) findCommitted(tx kv.Tx, marks []attemptMark) ([]Applied, error) 
 		}
 	}
 	return nil, nil
-}
-
-// rowsMatch reports whether rows is non-empty and every row is stored with the given value.
-func rowsMatch(tx kv.Tx, rows []kv.KeyValue) (bool, error) {
-	values := make([]kv.Value, len(rows))
-	for i := range rows {
-		values[i] = tx.Get(rows[i].Key)
-	}
-	same := len(rows) > 0
-	for i, p := range values {
-		v, ok, err := p.Wait()
-		if err != nil {
-			return false, err
-		}
-		same = same && ok && bytes.Equal(v, rows[i].Value)
-	}
-	return same, nil
 }

@@ -227,3 +227,14 @@ func TestAuditOfADamagedStore(t *testing.T) {
 		}
 	}
 }
+
+// Finding a committed attempt reads all its blocks in one round; the test engine fails a read loop.
+func TestUnknownOutcomeOfManyBlocks(t *testing.T) {
+	t.Parallel()
+	b := newBench(t)
+	b.Must(create("wide", 32, ledger.Policy{}))
+	b.NextCommits(embedded.FaultUnknownLanded)
+	if got := b.Do(onBudget(ledger.OpFund, "wide", "f", 3200)); got.Err != nil || got.Result.Replayed || got.Result.Totals.Funded != 3200 {
+		t.Errorf("got %+v, want the first response to a funding of 3200", got)
+	}
+}
