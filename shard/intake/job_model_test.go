@@ -120,8 +120,8 @@ func (w *naiveWallet) settle(j *naiveJob, now time.Time) {
 // model after every step and pass the final audit.
 func TestJobFactsFollowModel(t *testing.T) {
 	t.Parallel()
-	seen := map[string]int{}
-	rapid.Check(t, func(rt *rapid.T) {
+	seen, required := map[string]int{}, []string{"delivered", "refunded", "released", "rejected", "EXCEPTION"}
+	property := func(rt *rapid.T) {
 		b := newBench(rt, DefaultConfig())
 		b.wallet(40, debtCap)
 		w := &naiveWallet{granted: 40, jobs: map[string]*naiveJob{"a": {}, "b": {}, "c": {}}}
@@ -131,9 +131,13 @@ func TestJobFactsFollowModel(t *testing.T) {
 			w.compare(rt, b, seen)
 		}
 		b.st.Audit()
-	})
+	}
+	// A short run has too few cases to reach every state each time.
+	for round := 0; round < 5 && slices.ContainsFunc(required, func(state string) bool { return seen[state] == 0 }); round++ {
+		rapid.Check(t, property)
+	}
 	t.Logf("seen: %v", seen)
-	for _, must := range []string{"delivered", "refunded", "released", "rejected", "EXCEPTION"} {
+	for _, must := range required {
 		if seen[must] == 0 {
 			t.Errorf("the model never saw %s: %v", must, seen)
 		}

@@ -205,6 +205,7 @@ func TestConcurrentRevisions(t *testing.T) {
 }
 
 func TestRoundTrips(t *testing.T) {
+	testengine.OnlyEmbedded(t, "it runs in fake time")
 	t.Parallel()
 	const trip = 10 * time.Millisecond
 	synctest.Test(t, func(t *testing.T) {
