@@ -133,7 +133,7 @@ func TestMembership(t *testing.T) {
 		if d := time.Since(silent); d > 6*time.Second {
 			t.Errorf("left out after %s", d)
 		}
-		time.Sleep(2 * time.Second)
+		time.Sleep(2250 * time.Millisecond) // so that the next node never reads at the instant of another's heartbeat
 		expect(t, "one is silent", []string{"n1", "n2"}, a, b)
 		if _, err := a.Forward(ctx, "n3", nil); err == nil {
 			t.Error("forwarded to a node that is gone")

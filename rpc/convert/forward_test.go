@@ -122,6 +122,9 @@ func TestForwardedCommands(t *testing.T) {
 			if !op.Opens() && rapid.Bool().Draw(t, "without its budget") {
 				full.Budget = ledger.BudgetID{}
 			}
+			if op == ledger.OpRefund && full.ID == "" {
+				full.Amount = 0 // as in Normalize, which precedes forwarding
+			}
 			want := full
 			for field, ops := range fieldsOf {
 				if !slices.Contains(ops, op) {
