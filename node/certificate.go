@@ -52,9 +52,10 @@ func (p *keyPair) current() *tls.Certificate {
 	return p.cert
 }
 
-// refresh reads the files unless they are unchanged. A pipe is read only once, since a second read would block.
+// refresh rereads the certificate and key if either file has changed. A pipe is read only once, since a second
+// read would block.
 func (p *keyPair) refresh() error {
-	var now [2]os.FileInfo
+	var infos [2]os.FileInfo
 	changed := p.cert == nil
 	for i, name := range []string{p.files.CertFile, p.files.KeyFile} {
 		info, err := os.Stat(name)
@@ -62,7 +63,7 @@ func (p *keyPair) refresh() error {
 			return nil
 		}
 		prev := p.loaded[i]
-		now[i] = info
+		infos[i] = info
 		changed = changed || err != nil || !os.SameFile(prev, info) || !prev.ModTime().Equal(info.ModTime()) || prev.Size() != info.Size()
 	}
 	if !changed {
@@ -75,6 +76,6 @@ func (p *keyPair) refresh() error {
 	if p.cert != nil {
 		p.log.Info().Str("file", p.files.CertFile).Msg("renewed certificate loaded")
 	}
-	p.cert, p.loaded = &cert, now
+	p.cert, p.loaded = &cert, infos
 	return nil
 }

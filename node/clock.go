@@ -20,14 +20,14 @@ func watchClock(ctx context.Context, log zerolog.Logger, c *db.Clock) {
 	defer tick.Stop()
 	var prev db.ClockStatus
 	for {
-		now := c.Status()
-		if now.Jumps != prev.Jumps {
-			log.Warn().Err(now.Err()).Msg("the system clock jumped")
+		status := c.Status()
+		if status.Jumps != prev.Jumps {
+			log.Warn().Err(status.Err()).Msg("the system clock jumped")
 		}
-		if now.Followed != prev.Followed {
+		if status.Followed != prev.Followed {
 			log.Warn().Msg("the system clock is stable after a jump; ledger time now follows it")
 		}
-		prev = now
+		prev = status
 		select {
 		case <-tick.C:
 		case <-ctx.Done():

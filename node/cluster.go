@@ -22,7 +22,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc"
 )
 
-// Cluster configures leader election and bucket sharing. All nodes of a cluster must use the same store.
+// Cluster configures leader election and the distribution of buckets among nodes. All nodes of a cluster
+// must use the same store.
 type Cluster struct {
 	// Peers lists the Raft addresses of all voting nodes, including this one, as comma-separated ID=HOST:PORT. If
 	// empty, this node leads without an election.
@@ -39,7 +40,7 @@ type Cluster struct {
 	// certificates, which must also allow client authentication.
 	CAFile string `yaml:"ca_file"`
 	// Advertise is the base URL at which other nodes reach this node, or "auto" for the listen address. If empty, the
-	// node does not share buckets.
+	// node runs all commands itself and neither forwards nor receives any.
 	Advertise string `yaml:"advertise"`
 	// Heartbeat is the heartbeat interval. After DeadAfter without a heartbeat, a node receives no more commands and
 	// its id can be reused. ForwardTimeout bounds a call that forwards commands. All nodes should use the same
@@ -94,7 +95,7 @@ func (c Config) validateCluster(f *configErrors) {
 	}
 	ec, err := c.electionConfig()
 	if err != nil {
-		f.all = append(f.all, fmt.Errorf("cluster.peers: %w", err))
+		f.errs = append(f.errs, fmt.Errorf("cluster.peers: %w", err))
 		return
 	}
 	if err := ec.Validate(); err != nil {
@@ -133,7 +134,7 @@ func (c Config) validateAdvertise(f *configErrors) {
 	}
 	host, _, err := net.SplitHostPort(c.Listen)
 	if err != nil {
-		return // said elsewhere
+		return // reported by validateAddress
 	}
 	wildcard := host == "" || net.ParseIP(host).IsUnspecified()
 	switch u, err := url.Parse(a); {
@@ -248,8 +249,8 @@ func (n *Node) claimNodeID(ctx context.Context, p *components) error {
 	return p.members.Claim(ctx, n.advertisedURL(scheme+n.cfg.Listen))
 }
 
-// advertisedURL returns the URL to publish in heartbeats, given the listen URL. If the node shares no buckets, the
-// URL only helps operators locate it.
+// advertisedURL returns the URL to publish in heartbeats, given the listen URL. If forwarding is off, the URL only
+// helps operators locate it.
 func (n *Node) advertisedURL(url string) string {
 	switch a := n.cfg.Cluster.Advertise; a {
 	case advertiseAuto:
@@ -274,7 +275,7 @@ func withHostname(s string) string {
 	return u.String()
 }
 
-// peerService returns the server's dependencies for forwarded commands, or nil if the node shares no buckets.
+// peerService returns the server's dependencies for forwarded commands, or nil if forwarding is off.
 func (n *Node) peerService(p *components) *rpc.Peers {
 	if p.peers == nil {
 		return nil
@@ -283,11 +284,11 @@ func (n *Node) peerService(p *components) *rpc.Peers {
 	if n.cfg.Cluster.CAFile != "" {
 		// The TLS handshake has already verified any client certificate.
 		peers.Allow = func(r *http.Request) bool {
-			node := r.TLS != nil && len(r.TLS.VerifiedChains) > 0
-			if node {
+			isNode := r.TLS != nil && len(r.TLS.VerifiedChains) > 0
+			if isNode {
 				recordAuth(r.Context(), true)
 			}
-			return node
+			return isNode
 		}
 	}
 	return peers
@@ -296,7 +297,8 @@ func (n *Node) peerService(p *components) *rpc.Peers {
 // handOver moves this node's buckets to other nodes before shutdown. A failure only causes extra conflicts or a call
 // to a stopped node.
 func (n *Node) handOver(ctx context.Context, p *components) {
-	// Wait for an unresponsive peer until it counts as dead, but no longer than the shutdown timeout.
+	// Wait for an unresponsive peer until it is considered dead, but no longer than the shutdown
+	// timeout.
 	ctx, cancel := context.WithTimeout(ctx, min(2*n.cfg.Cluster.DeadAfter, n.cfg.Shutdown.Timeout))
 	defer cancel()
 	if err := p.members.Drain(ctx); err != nil {
@@ -343,7 +345,7 @@ func (v clusterView) Cluster(ctx context.Context) (rpc.ClusterStatus, error) {
 		NodeID: v.n.cfg.NodeID, Term: l.Term, Leader: l.Node, OldestOverdue: v.p.expiry.Status(ctx).OldestOverdue,
 		Format: formats.Format, FormatSteps: formats.Steps,
 	}
-	for _, s := range v.sharingNodes() {
+	for _, s := range v.forwardingNodes() {
 		node := toClusterNode(s)
 		if i := slices.IndexFunc(formats.Nodes, func(f schema.NodeFormat) bool { return f.Node == s.Node }); i >= 0 {
 			node.Format = formats.Nodes[i].Reads
@@ -355,15 +357,16 @@ func (v clusterView) Cluster(ctx context.Context) (rpc.ClusterStatus, error) {
 }
 
 // GoLive takes a restored store out of standby, and reports whether it was in standby.
-func (v clusterView) GoLive(ctx context.Context) (wasQuiet bool, err error) {
-	if wasQuiet, err = v.p.ledger.Cluster.GoLive(ctx); wasQuiet && err == nil {
+func (v clusterView) GoLive(ctx context.Context) (wasStandby bool, err error) {
+	if wasStandby, err = v.p.ledger.Cluster.GoLive(ctx); wasStandby && err == nil {
 		v.n.log.Warn().Msg("an operator marked this store as live: events, payment queries and saga steps are sent from now on")
 	}
-	return wasQuiet, err
+	return wasStandby, err
 }
 
-// sharingNodes returns the nodes that share buckets, or nil if this node does not.
-func (v clusterView) sharingNodes() []members.Seen {
+// forwardingNodes returns the nodes that take part in command forwarding, or nil if this node does
+// not.
+func (v clusterView) forwardingNodes() []members.Seen {
 	if v.p.peers == nil {
 		return nil
 	}
@@ -378,7 +381,7 @@ func toClusterNode(s members.Seen) rpc.ClusterNode {
 
 // Drain sets or clears a node's drain flag. The node sees the change at its next heartbeat.
 func (v clusterView) Drain(ctx context.Context, node string, undo bool) (rpc.ClusterNode, error) {
-	for _, s := range v.sharingNodes() {
+	for _, s := range v.forwardingNodes() {
 		if s.Node == node {
 			return toClusterNode(s), v.p.ledger.Cluster.MarkDrain(ctx, node, !undo)
 		}

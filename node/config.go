@@ -58,7 +58,7 @@ type Config struct {
 	Relay    relay.Config       `yaml:"relay"`
 	Events   relay.Naming       `yaml:"events"`
 	// Rebalance evens out funds across buckets, Adapt changes the bucket count of busy budgets, and Integrity
-	// verifies ledgers by replaying them.
+	// verifies ledgers by replaying their entries.
 	Rebalance scan.RebalanceConfig `yaml:"rebalance"`
 	Adapt     shard.Adapting       `yaml:"adapt"`
 	Integrity scan.IntegrityConfig `yaml:"integrity"`
@@ -234,13 +234,13 @@ func (c Config) Validate() error {
 	c.validateCluster(f)
 	c.validateRegions(f)
 	c.validateTokens(f)
-	return errors.Join(f.all...)
+	return errors.Join(f.errs...)
 }
 
 // validateAddress checks the listen addresses. It rejects plaintext and pprof on non-loopback addresses.
 func (c Config) validateAddress(f *configErrors) {
 	if (c.TLS.CertFile == "") != (c.TLS.KeyFile == "") {
-		f.all = append(f.all, fmt.Errorf("tls.cert_file is %q and tls.key_file is %q (allowed: both or neither)", c.TLS.CertFile, c.TLS.KeyFile))
+		f.errs = append(f.errs, fmt.Errorf("tls.cert_file is %q and tls.key_file is %q (allowed: both or neither)", c.TLS.CertFile, c.TLS.KeyFile))
 	}
 	for _, a := range [][2]string{{"listen", c.Listen}, {"operator_listen", c.OperatorListen}} {
 		field, address := a[0], a[1]
@@ -295,19 +295,19 @@ func isLoopback(host string) bool {
 }
 
 // configErrors collects validation errors.
-type configErrors struct{ all []error }
+type configErrors struct{ errs []error }
 
 func (f *configErrors) add(field, value, allowed string) {
-	f.all = append(f.all, fmt.Errorf("%s is %q (allowed: %s)", field, value, allowed))
+	f.errs = append(f.errs, fmt.Errorf("%s is %q (allowed: %s)", field, value, allowed))
 }
 
 // addSection adds each error in err, prefixed with the section name.
-func (f *configErrors) addSection(part string, err error) {
+func (f *configErrors) addSection(section string, err error) {
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		for _, e := range joined.Unwrap() {
-			f.addSection(part, e)
+			f.addSection(section, e)
 		}
 	} else if err != nil {
-		f.all = append(f.all, fmt.Errorf("%s.%w", part, err))
+		f.errs = append(f.errs, fmt.Errorf("%s.%w", section, err))
 	}
 }

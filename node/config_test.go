@@ -169,7 +169,7 @@ func TestYAMLFaultsNameTheKey(t *testing.T) {
 		"expiry: {interval: [1s]}\n":                 `line 1: expiry.interval is a list (allowed: a duration such as 500ms, 10s or 5m)`,
 		"expiry: {rate: many}\n":                     `line 1: expiry.rate is "many" (allowed: a whole number)`,
 		"listen: 127.0.0.1:1\ninsecure: perhaps\n":   `line 2: insecure is "perhaps" (allowed: true or false)`,
-		"listen: {host: x}\n":                        `line 1: listen is a group of settings (allowed: a text)`,
+		"listen: {host: x}\n":                        `line 1: listen is a group of settings (allowed: a string)`,
 		"expiry: 7s\n":                               `line 1: expiry is "7s" (allowed: a group of settings)`,
 		"just text\n":                                `line 1: the file is "just text" (allowed: settings, such as listen: 127.0.0.1:7420)`,
 		"expiry:\n  intervall: 1s\n":                 `line 2: unknown key "intervall"`,

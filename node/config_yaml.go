@@ -30,7 +30,7 @@ func (c *Config) LoadYAML(raw []byte) error {
 		return nil
 	}
 	ignored := dropDeprecated(doc.Content[0])
-	w := newYAMLCheck()
+	w := newYAMLValidator()
 	w.checkMapping(doc.Content[0], "")
 	if len(w.errs) > 0 {
 		return paste.Explain(errors.Join(w.errs...), raw)
@@ -56,9 +56,9 @@ func yamlError(err error) error {
 	return errors.Join(out...)
 }
 
-// yamlCheck validates a document against the settings. Its errors name YAML keys, whereas the decoder's name Go
-// types.
-type yamlCheck struct {
+// yamlValidator validates a document against the settings. Its errors refer to YAML keys; the decoder's errors
+// refer to Go types.
+type yamlValidator struct {
 	leaves map[string]setting
 	groups map[string]bool
 	seen   map[visit]bool
@@ -70,9 +70,9 @@ type visit struct {
 	prefix string
 }
 
-func newYAMLCheck() *yamlCheck {
+func newYAMLValidator() *yamlValidator {
 	scratch := DefaultConfig()
-	w := &yamlCheck{leaves: map[string]setting{}, groups: map[string]bool{}, seen: map[visit]bool{}}
+	w := &yamlValidator{leaves: map[string]setting{}, groups: map[string]bool{}, seen: map[visit]bool{}}
 	for _, s := range settings(reflect.ValueOf(&scratch).Elem(), "") {
 		w.leaves[s.name] = s
 		if group, _, nested := strings.Cut(s.name, "."); nested {
@@ -82,12 +82,12 @@ func newYAMLCheck() *yamlCheck {
 	return w
 }
 
-func (w *yamlCheck) errorf(n *yaml.Node, format string, args ...any) {
+func (w *yamlValidator) errorf(n *yaml.Node, format string, args ...any) {
 	w.errs = append(w.errs, fmt.Errorf("line %d: "+format, append([]any{n.Line}, args...)...))
 }
 
 // checkMapping validates the keys of one mapping.
-func (w *yamlCheck) checkMapping(n *yaml.Node, prefix string) {
+func (w *yamlValidator) checkMapping(n *yaml.Node, prefix string) {
 	if n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
@@ -132,7 +132,7 @@ var wholeNumber = regexp.MustCompile(`^([-+]?\d[\d_]*)(?:\.0*)?$`)
 
 // checkValue validates one value. It normalizes numbers and durations, because the decoder would read 010 as 8,
 // truncate 1.5 to 1, and reject 500d.
-func (w *yamlCheck) checkValue(s setting, n *yaml.Node) {
+func (w *yamlValidator) checkValue(s setting, n *yaml.Node) {
 	if n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}

@@ -31,8 +31,8 @@ const (
 	// failure lengthens the delay before the next read, up to maxReadDelay.
 	maxAuthFailures = 100
 	maxReadDelay    = time.Second
-	// maxResponseWait bounds how long reads on an unauthenticated connection wait for a request in flight. A request
-	// that needs no token may itself be waiting for the rest of its body.
+	// maxResponseWait bounds how long a read on an unauthenticated connection waits for the request in flight to
+	// finish. The bound prevents a deadlock when that request is itself waiting for the rest of its body.
 	maxResponseWait = 10 * time.Millisecond
 	// Idle connections are evicted first while at most 1/untrustedDivisor of the limit is untrusted, so that clients
 	// that connect simultaneously do not evict each other.
@@ -73,9 +73,9 @@ type connection struct {
 }
 
 // maxConnections returns the configured limit if positive, or else a default based on the memory limit.
-func maxConnections(set int) int {
-	if set > 0 {
-		return set
+func maxConnections(configured int) int {
+	if configured > 0 {
+		return configured
 	}
 	return int(max(1, min(defaultMaxConnections, debug.SetMemoryLimit(-1)/connectionBytes)))
 }
@@ -218,8 +218,8 @@ func (k *connection) Read(p []byte) (int, error) {
 }
 
 // throttle waits for the requests in flight, then sleeps for a time that is quadratic in the number of authentication
-// failures. An unread request costs nothing, whereas HTTP/2 could start hundreds of goroutines at once and delay
-// other clients.
+// failures. Delaying the read keeps an unauthenticated HTTP/2 client from starting hundreds of goroutines at once and
+// slowing down other clients.
 func (k *connection) throttle() {
 	k.listener.mu.Lock()
 	gate := k.readGate

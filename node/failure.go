@@ -37,8 +37,8 @@ func watchEngine(ctx context.Context, engine kv.Store) error {
 // readFaultLogInterval is the minimum time between log lines about disk read errors.
 const readFaultLogInterval = time.Minute
 
-// logReadFaults logs the engine's non-fatal disk read errors. Clients are only told to retry, so a persistent error
-// would otherwise go unnoticed.
+// logReadFaults logs the engine's non-fatal disk read errors. Clients only see a retryable error, so a persistent
+// error would otherwise go unnoticed.
 func logReadFaults(ctx context.Context, log zerolog.Logger, engine any) {
 	e, ok := engine.(interface{ ReadFaults() <-chan error })
 	if !ok {
@@ -60,7 +60,7 @@ func logReadFaults(ctx context.Context, log zerolog.Logger, engine any) {
 // storeFailedError is the error with which the node exits after a store failure.
 type storeFailedError struct{ cause error }
 
-// Error returns the causes and what to do. It omits the engine's own wrapper message, which assumes that the process
+// Error returns the causes and the remedy. It omits the engine's own wrapper message, which assumes that the process
 // keeps running.
 func (e storeFailedError) Error() string {
 	s := "store failed: "

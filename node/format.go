@@ -19,14 +19,14 @@ func (c Cluster) validateMaxFormat(f *configErrors) {
 // startFormat upgrades the store's format, if possible, before the node starts serving.
 func (n *Node) startFormat(ctx context.Context, p *components) error {
 	c := p.ledger.Cluster
-	raised, err := c.Format3(ctx)
+	upgraded, err := c.Format3(ctx)
 	switch {
 	case err != nil:
 		return err
-	case raised && n.cfg.Cluster.MaxFormat == schema.Format2:
+	case upgraded && n.cfg.Cluster.MaxFormat == schema.Format2:
 		n.log.Warn().Msg("cluster.max_format has no effect: the store has a higher format already, and a format is never lowered")
 		return nil
-	case raised:
+	case upgraded:
 		return nil
 	case p.members == nil:
 		if err := deleteHeartbeats(ctx, c); err != nil {

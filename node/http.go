@@ -68,9 +68,9 @@ func (n *Node) server(h http.Handler, c *limitListener) (*server, error) {
 // handler returns the handler for all of the node's endpoints.
 func (n *Node) handler(p *components, exec rpc.Executor, reg *prometheus.Registry) (http.Handler, error) {
 	deps := rpc.Deps{
-		Executor: exec, Reader: p.ledger.Auditor(), Lists: p.ledger.Lists, Orders: p.ledger.Reconciler, Archive: p.archive, Previewer: p.ledger, Limits: p.ledger.Limits, Cases: p.ledger.Cases, Regions: p.ledger.Regions, Hear: p.shares.Hear, Sharing: p.shares, Loads: p.exec, Maintainer: interruptible{p.ledger.Auditor(), n.leaving},
+		Executor: exec, Reader: p.ledger.Auditor(), Lists: p.ledger.Lists, Orders: p.ledger.Reconciler, Archive: p.archive, Previewer: p.ledger, Limits: p.ledger.Limits, Cases: p.ledger.Cases, Regions: p.ledger.Regions, Hear: p.shares.Hear, Sharing: p.shares, Loads: p.exec, Maintainer: drainableMaintainer{p.ledger.Auditor(), n.drainStarted},
 		Queue: p.ledger.Jobs, Facts: p.facts, FactLists: p.ledger.Jobs, Coupons: p.ledger.Coupons, CodeChecker: p.ledger, Sagas: p.sagas, SagaLists: p.ledger.Jobs, Approvals: p.ledger.Approvals,
-		Payments: p.payments, PaymentStore: p.ledger.Jobs, Reports: p.ledger.Reports(), Refusals: p.ledger.Calls, FlushCalls: p.record.FlushOrder, Leaving: n.leaving,
+		Payments: p.payments, PaymentStore: p.ledger.Jobs, Reports: p.ledger.Reports(), Refusals: p.ledger.Calls, FlushCalls: p.record.FlushOrder, Leaving: n.drainStarted,
 		Cluster: clusterView{n, p}, Snapshot: n.snapshot(p.engine), Peers: n.peerService(p), Tokens: p.tokenSource(), Sessions: p.ledger.Cluster,
 		Events: p.ledger.Outbox, EventSignals: p.signals, EventAttributes: p.ledger.Outbox.AddAttributes, Sinks: p.ledger.Outbox, SinkDrivers: p.drivers,
 		Status:     func(ctx context.Context) rpc.Status { return n.status(ctx, p) },
@@ -101,14 +101,14 @@ func (n *Node) handler(p *components, exec rpc.Executor, reg *prometheus.Registr
 	return mux, nil
 }
 
-// interruptible cancels long-running ledger operations when the node drains. The drain waits for all other calls.
-type interruptible struct {
+// drainableMaintainer cancels long-running ledger operations when the node drains. The drain waits for all other calls.
+type drainableMaintainer struct {
 	rpc.Maintainer
-	leaving <-chan struct{}
+	drainStarted <-chan struct{}
 }
 
-// Audit checks every invariant, unless the node drains.
-func (m interruptible) Audit(ctx context.Context, progress func(phase string, done uint64)) (r *audit.Report, err error) {
+// Audit checks every invariant. It is canceled when the node drains.
+func (m drainableMaintainer) Audit(ctx context.Context, progress func(phase string, done uint64)) (r *audit.Report, err error) {
 	err = m.cancelOnDrain(ctx, func(ctx context.Context) error {
 		r, err = m.Maintainer.Audit(ctx, progress)
 		return err
@@ -116,26 +116,26 @@ func (m interruptible) Audit(ctx context.Context, progress func(phase string, do
 	return r, err
 }
 
-// RebuildExpiry rebuilds the expiry index, unless the node drains.
-func (m interruptible) RebuildExpiry(ctx context.Context, progress func(scanned, written uint64)) error {
+// RebuildExpiry rebuilds the expiry index. It is canceled when the node drains.
+func (m drainableMaintainer) RebuildExpiry(ctx context.Context, progress func(scanned, written uint64)) error {
 	return m.cancelOnDrain(ctx, func(ctx context.Context) error { return m.Maintainer.RebuildExpiry(ctx, progress) })
 }
 
-func (m interruptible) cancelOnDrain(ctx context.Context, work func(context.Context) error) error {
+func (m drainableMaintainer) cancelOnDrain(ctx context.Context, work func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	done := make(chan struct{})
 	defer close(done)
 	go func() {
 		select {
-		case <-m.leaving:
+		case <-m.drainStarted:
 			cancel()
 		case <-done:
 		}
 	}()
 	err := work(ctx)
 	select {
-	case <-m.leaving:
+	case <-m.drainStarted:
 		if err != nil {
 			return &ledger.Rejection{Code: ledger.Draining, Message: "this node is shutting down", RetryAfter: time.Second, Cause: err}
 		}

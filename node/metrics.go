@@ -118,9 +118,9 @@ func (all stats[T]) describe(ch chan<- *prometheus.Desc) {
 	}
 }
 
-func (all stats[T]) collect(ch chan<- prometheus.Metric, of T, labels ...string) {
+func (all stats[T]) collect(ch chan<- prometheus.Metric, status T, labels ...string) {
 	for _, s := range all {
-		ch <- prometheus.MustNewConstMetric(s.desc, s.kind, s.get(&of), labels...)
+		ch <- prometheus.MustNewConstMetric(s.desc, s.kind, s.get(&status), labels...)
 	}
 }
 

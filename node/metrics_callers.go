@@ -9,7 +9,7 @@ import (
 
 var (
 	duplicateCalls = prometheus.NewDesc("coffer_calls_again_total", "Duplicate commands by kind: a key reused with different values, a recent retry, or a retry after more than an hour.", []string{"kind"}, nil)
-	callersUnusual = prometheus.NewDesc("coffer_callers_unusual", "Tenants and customers that sent an unusually high number of duplicate commands in the last five minutes.", []string{"kind"}, nil)
+	unusualCallers = prometheus.NewDesc("coffer_callers_unusual", "Tenants and customers that sent an unusually high number of duplicate commands in the last five minutes.", []string{"kind"}, nil)
 )
 
 // callersCollector exports metrics about duplicate requests.
@@ -18,7 +18,7 @@ type callersCollector struct{ *scan.Callers }
 // Describe implements prometheus.Collector.
 func (callersCollector) Describe(ch chan<- *prometheus.Desc) {
 	ch <- duplicateCalls
-	ch <- callersUnusual
+	ch <- unusualCallers
 }
 
 // Collect implements prometheus.Collector.
@@ -26,6 +26,6 @@ func (c callersCollector) Collect(ch chan<- prometheus.Metric) {
 	s := c.Status()
 	for _, kind := range []ledger.Again{ledger.KeyReused, ledger.SentAgain, ledger.SentLate} {
 		ch <- prometheus.MustNewConstMetric(duplicateCalls, prometheus.CounterValue, float64(s.Total[kind]), kind.String())
-		ch <- prometheus.MustNewConstMetric(callersUnusual, prometheus.GaugeValue, float64(s.Unusual[kind]), kind.String())
+		ch <- prometheus.MustNewConstMetric(unusualCallers, prometheus.GaugeValue, float64(s.Unusual[kind]), kind.String())
 	}
 }

@@ -43,11 +43,11 @@ func (c caseCollector) Collect(ch chan<- prometheus.Metric) {
 	freezeStats.collect(ch, c.notes.Status())
 	ctx, cancel := context.WithTimeout(context.Background(), casesTimeout)
 	defer cancel()
-	waiting, err := c.cases.Waiting(ctx)
+	open, err := c.cases.Waiting(ctx)
 	if err != nil {
 		return
 	}
-	for _, w := range waiting {
+	for _, w := range open {
 		kind, severity, age := strings.ToLower(w.Kind.String()), strings.ToLower(w.Kind.Severity().String()), time.Duration(0)
 		if w.Count > 0 {
 			age = max(0, c.now().Sub(w.Oldest))

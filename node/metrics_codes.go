@@ -8,7 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 )
 
-var codeChanges = prometheus.NewDesc("coffer_codes_total", "Coupon codes that this node created, gave to a claim, revoked or expired.", []string{"change"}, nil)
+var codeChanges = prometheus.NewDesc("coffer_codes_total", "Coupon codes that this node created, assigned to a claim, revoked or expired.", []string{"change"}, nil)
 
 // codeCollector exports the metrics of coupon codes.
 type codeCollector struct{ totals *coupons.Totals }

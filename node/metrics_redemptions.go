@@ -7,7 +7,7 @@ import (
 )
 
 var (
-	codeRedemptions = prometheus.NewDesc("coffer_code_redemptions_total", "Reserves with a coupon code that this node decided, by result: accepted, or the true reason for the refusal.", []string{"result"}, nil)
+	codeRedemptions = prometheus.NewDesc("coffer_code_redemptions_total", "Reserves with a coupon code that this node processed, by result: accepted, or the internal rejection reason.", []string{"result"}, nil)
 	codeChecks      = prometheus.NewDesc("coffer_code_checks_total", "Checks and previews of a coupon code, by result.", []string{"result"}, nil)
 )
 

@@ -79,10 +79,10 @@ type Node struct {
 	deps Deps
 	log  zerolog.Logger
 
-	draining atomic.Bool
-	leaving  chan struct{} // closed when the drain begins
-	pause    func(time.Duration)
-	tracer   trace.Tracer // nil if tracing is off
+	draining     atomic.Bool
+	drainStarted chan struct{} // closed when the drain begins
+	pause        func(time.Duration)
+	tracer       trace.Tracer // nil if tracing is off
 }
 
 // New validates the configuration and returns a node. It does no I/O.
@@ -96,7 +96,7 @@ func New(cfg Config, deps Deps) (*Node, error) {
 	if cfg.Archive.Files != "" && deps.OpenArchive == nil {
 		return nil, fmt.Errorf("archive.files is %q (allowed: empty, because this binary cannot write archive files)", cfg.Archive.Files)
 	}
-	return &Node{cfg: cfg, deps: deps, log: deps.Log, leaving: make(chan struct{}), pause: time.Sleep}, nil
+	return &Node{cfg: cfg, deps: deps, log: deps.Log, drainStarted: make(chan struct{}), pause: time.Sleep}, nil
 }
 
 // components holds the parts of a running node.
@@ -132,7 +132,7 @@ type components struct {
 	operatorListener net.Listener
 	// tokens is nil if authentication is off.
 	tokens *tokenWatcher
-	// members is nil for a single-process store. peers is nil if the node shares no buckets.
+	// members is nil for a single-process store. peers is nil if forwarding is off.
 	members *members.Members
 	peers   *rpc.PeerClient
 }
@@ -225,11 +225,11 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 		return nil, err
 	}
 	m := newMeteredExecutor(p.exec)
-	carts := orders.New(m, p.ledger)
-	if p.facts, err = intake.New(n.cfg.Facts, p.ledger.Jobs, carts, n.log.With().Str("part", "facts").Logger()); err != nil {
+	orderExec := orders.New(m, p.ledger)
+	if p.facts, err = intake.New(n.cfg.Facts, p.ledger.Jobs, orderExec, n.log.With().Str("part", "facts").Logger()); err != nil {
 		return nil, err
 	}
-	exec := p.facts.Wrap(carts)
+	exec := p.facts.Wrap(orderExec)
 	p.record = record.New(p.ledger.Calls, p.ledger.Now, n.log.With().Str("part", "record").Logger())
 	p.record.KeepRefusals(p.ledger)
 	if p.expiry, err = scan.New(n.cfg.Expiry, p.ledger, exec, n.log.With().Str("part", "expiry").Logger()); err != nil {
@@ -238,7 +238,7 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 	if p.work, err = scan.NewWork(n.cfg.Work, p.ledger.Jobs, p.facts, n.log.With().Str("part", "work").Logger()); err != nil {
 		return nil, err
 	}
-	n.handleDueWork(p, exec, carts)
+	n.registerWorkHandlers(p, exec, orderExec)
 	if err = n.newScanners(p, exec); err != nil {
 		return nil, err
 	}
@@ -269,11 +269,11 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 	return p, err
 }
 
-// handleDueWork gives each lane of the work scanner its handler.
-func (n *Node) handleDueWork(p *components, exec rpc.Executor, carts *orders.Executor) {
+// registerWorkHandlers registers a handler for each lane (kind of scheduled work) of the work scanner.
+func (n *Node) registerWorkHandlers(p *components, exec rpc.Executor, orderExec *orders.Executor) {
 	p.sagas = sagas.New(p.ledger.Jobs, exec, sink.NewCaller(n.outboundDeps(p)), n.log.With().Str("part", "sagas").Logger())
 	p.work.Handle(jobs.LaneSagas, p.sagas.Due)
-	p.work.Handle(jobs.LaneOrders, carts.Due)
+	p.work.Handle(jobs.LaneOrders, orderExec.Due)
 	p.notes = scan.NewNotes(p.ledger.Jobs, exec, n.log.With().Str("part", "notes").Logger())
 	p.work.Handle(jobs.LaneCodes, p.ledger.Coupons.Expire)
 	p.work.Handle(jobs.LaneCodeBatches, p.ledger.Coupons.Advance)
@@ -407,7 +407,7 @@ func (n *Node) drain(ctx context.Context, stopScan, stopMembers context.CancelFu
 	if ctx.Err() != nil { // a requested shutdown, not a failure
 		n.announceShutdown(context.WithoutCancel(ctx), p)
 	}
-	close(n.leaving)
+	close(n.drainStarted)
 	stopScan()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), n.cfg.Shutdown.Timeout)
 	defer cancel()

@@ -55,13 +55,13 @@ func (n *Node) newRegionScanners(p *components, exec rpc.Executor) (err error) {
 			return err
 		}
 	}
-	others := regions.New(n.cfg.Regions.Tokens, t, n.cfg.Insecure)
-	others.Dial = n.deps.Dial
+	remote := regions.New(n.cfg.Regions.Tokens, t, n.cfg.Insecure)
+	remote.Dial = n.deps.Dial
 	log := n.log.With().Str("part", "regions").Logger()
-	if p.transferScanner, err = scan.NewTransfers(n.cfg.Work, p.ledger.Jobs, p.ledger.Regions, others, log); err != nil {
+	if p.transferScanner, err = scan.NewTransfers(n.cfg.Work, p.ledger.Jobs, p.ledger.Regions, remote, log); err != nil {
 		return err
 	}
-	p.shares, err = scan.NewShares(n.cfg.Regions.shares(), p.ledger, p.ledger.Regions, others, exec, log)
+	p.shares, err = scan.NewShares(n.cfg.Regions.shares(), p.ledger, p.ledger.Regions, remote, exec, log)
 	return err
 }
 

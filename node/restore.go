@@ -25,7 +25,7 @@ func (n *Node) snapshot(engine kv.Store) rpc.Snapshot {
 		return nil
 	}
 	return func(ctx context.Context, progress func(done, total int64)) (path string, size int64, err error) {
-		err = interruptible{leaving: n.leaving}.cancelOnDrain(ctx, func(ctx context.Context) error {
+		err = drainableMaintainer{drainStarted: n.drainStarted}.cancelOnDrain(ctx, func(ctx context.Context) error {
 			if path, size, err = e.Snapshot(ctx, n.cfg.Snapshots, progress); err == nil {
 				path, err = filepath.Abs(path)
 			}
@@ -50,11 +50,11 @@ func (n *Node) detectRestore(ctx context.Context, engine kv.Store, ledger *store
 	})
 	if ok {
 		err := e.Settle(func() error {
-			prev, now, err := ledger.Cluster.NextIncarnation(ctx)
+			prev, next, err := ledger.Cluster.NextIncarnation(ctx)
 			if err != nil {
 				return err
 			}
-			n.log.Warn().Uint64("incarnation", now).Uint64("incarnation_before", prev).
+			n.log.Warn().Uint64("incarnation", next).Uint64("incarnation_before", prev).
 				Msg("the store is a copy: later changes are missing, and events have a new incarnation from now on")
 			return nil
 		})

@@ -42,8 +42,8 @@ func (n *Node) newScanners(p *components, exec rpc.Executor) (err error) {
 	if p.spendingScanner, err = scan.NewSpending(n.cfg.Spending, p.ledger, exec, n.log.With().Str("part", "spending").Logger()); err != nil {
 		return err
 	}
-	by := archiver.Followers{Lists: n.cfg.Lists.Enabled, Reconciler: n.cfg.Reconcile.Enabled}
-	if p.archive, err = scan.NewArchive(n.cfg.Archive, n.cfg.Relay.Retention, by, p.ledger.Archiver(), exec, n.log.With().Str("part", "archive").Logger()); err != nil {
+	followers := archiver.Followers{Lists: n.cfg.Lists.Enabled, Reconciler: n.cfg.Reconcile.Enabled}
+	if p.archive, err = scan.NewArchive(n.cfg.Archive, n.cfg.Relay.Retention, followers, p.ledger.Archiver(), exec, n.log.With().Str("part", "archive").Logger()); err != nil {
 		return err
 	}
 	p.record.Watch(func(c *ledger.Command, reply *ledger.Reply) {
@@ -65,8 +65,8 @@ type Scanners struct {
 	FailAfter time.Duration `yaml:"fail_after"`
 }
 
-// scannerErr returns an error for the first scanner that has stalled, or has failed for longer than failAfter. With
-// zero, it also returns the failures that are only warnings.
+// scannerErr returns an error for the first scanner that has stalled, or has failed for longer than failAfter. If
+// failAfter is zero, it also reports the scanners whose failures do not affect readiness.
 func (p *components) scannerErr(failAfter time.Duration) error {
 	for _, s := range p.scanners() {
 		progress := s.Progress()

@@ -128,7 +128,7 @@ func (m slowMaintainer) Audit(ctx context.Context, _ func(string, uint64)) (*aud
 // An audit does not hold up the drain.
 func TestDrainEndsAudit(t *testing.T) {
 	leaving := make(chan struct{})
-	m := interruptible{slowMaintainer{began: make(chan struct{})}, leaving}
+	m := drainableMaintainer{slowMaintainer{began: make(chan struct{})}, leaving}
 	var wg sync.WaitGroup
 	var err error
 	wg.Go(func() { _, err = m.Audit(t.Context(), nil) })

@@ -22,8 +22,8 @@ import (
 type Tracing struct {
 	// Endpoint is the collector's OTLP/HTTP URL, such as http://127.0.0.1:4318. If empty, tracing is off.
 	Endpoint string `yaml:"endpoint"`
-	// OneIn samples one in this many requests that have no parent trace. Other requests are recorded if the parent is
-	// sampled and, with tokens, the request is authenticated.
+	// OneIn samples one in this many requests that have no parent trace. A request with a parent is recorded if the
+	// parent is sampled and, when tokens are configured, the request is authenticated.
 	OneIn int `yaml:"one_in"`
 }
 

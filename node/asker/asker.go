@@ -65,18 +65,18 @@ func New(d outbound.Deps) *Asker {
 // stateOf returns the state of c, creating it if needed. a.mu must be held.
 func (a *Asker) stateOf(c *payment.Channel) *channelState {
 	k := [2]string{c.Tenant, c.Name}
-	m := a.channels[k]
-	if m == nil {
+	state := a.channels[k]
+	if state == nil {
 		if len(a.channels) >= maxChannels {
 			clear(a.channels)
 		}
-		m = &channelState{rate: rate.NewLimiter(0, 0)}
-		a.channels[k] = m
+		state = &channelState{rate: rate.NewLimiter(0, 0)}
+		a.channels[k] = state
 	}
-	if l := rate.Limit(c.Rate); m.rate.Limit() != l {
-		m.rate = rate.NewLimiter(l, int(c.Rate))
+	if l := rate.Limit(c.Rate); state.rate.Limit() != l {
+		state.rate = rate.NewLimiter(l, int(c.Rate))
 	}
-	return m
+	return state
 }
 
 // Wait returns how long to wait before querying c, given its rate limit and backoff. A zero result consumes one token
@@ -84,11 +84,11 @@ func (a *Asker) stateOf(c *payment.Channel) *channelState {
 func (a *Asker) Wait(c *payment.Channel) time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	m, now := a.stateOf(c), a.now()
-	if m.pausedUntil.After(now) {
-		return m.pausedUntil.Sub(now)
+	state, now := a.stateOf(c), a.now()
+	if state.pausedUntil.After(now) {
+		return state.pausedUntil.Sub(now)
 	}
-	r := m.rate.ReserveN(now, 1)
+	r := state.rate.ReserveN(now, 1)
 	if d := r.DelayFrom(now); d > 0 {
 		r.CancelAt(now)
 		return max(d, time.Second) // other queries are ahead of this one
@@ -100,13 +100,13 @@ func (a *Asker) Wait(c *payment.Channel) time.Duration {
 func (a *Asker) recordResult(c *payment.Channel, ok bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	m := a.stateOf(c)
+	state := a.stateOf(c)
 	if ok {
-		m.failed, m.pausedUntil = 0, time.Time{}
+		state.failed, state.pausedUntil = 0, time.Time{}
 		return
 	}
-	if m.failed++; m.failed >= failureThreshold {
-		m.pausedUntil = a.now().Add(pause.Ceiling(minBackoff, maxBackoff, m.failed-failureThreshold))
+	if state.failed++; state.failed >= failureThreshold {
+		state.pausedUntil = a.now().Add(pause.Ceiling(minBackoff, maxBackoff, state.failed-failureThreshold))
 	}
 }
 
@@ -136,9 +136,9 @@ func (a *Asker) ask(ctx context.Context, c *payment.Channel, q *payment.Question
 	if err != nil {
 		return empty, fmt.Errorf("no usable response: %w", err)
 	}
-	var answer payment.Answer
-	if err := json.Unmarshal([]byte(response), &answer); err != nil {
+	var parsed payment.Answer
+	if err := json.Unmarshal([]byte(response), &parsed); err != nil {
 		return empty, fmt.Errorf("invalid response: %w: %.100q", err, response)
 	}
-	return answer.Report(q.Refund)
+	return parsed.Report(q.Refund)
 }

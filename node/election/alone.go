@@ -12,9 +12,10 @@ import (
 )
 
 const (
-	// heartbeatInterval is the time between the leader's heartbeats, and between a follower's polls.
+	// heartbeatInterval is the time between the leader's heartbeats, and between a standby process's
+	// polls.
 	heartbeatInterval = 3 * time.Second
-	// takeoverAfter is how long a follower waits without a heartbeat before taking over.
+	// takeoverAfter is how long a standby process waits without a heartbeat before taking over.
 	takeoverAfter = 15 * time.Second
 )
 
@@ -23,8 +24,8 @@ const standbyMessage = "another process using this store is the leader, and this
 	"if both are nodes of one cluster, set it to the same value on each"
 
 // Alone is the elector of a node without peers. It claims the store's next term at startup, which fences any earlier
-// process on the same store. The fenced process, if alive, waits and takes over when the leader's heartbeats
-// stop. Processes that are unaware of each other thus also have one leader at a time.
+// process on the same store. The fenced process, if alive, waits and takes over when the leader's heartbeats stop.
+// There is thus only one leader at a time, even among processes that are not configured as peers.
 type Alone struct {
 	node  string
 	fence Fence

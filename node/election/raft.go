@@ -264,8 +264,8 @@ func (r *Raft) startTerm(ctx context.Context, node *raft.Raft, lead Lead) *leade
 	return g
 }
 
-// claimAndLead claims term and runs lead. It does nothing if the node has already lost that term, which Raft reports
-// separately.
+// claimAndLead claims term and runs lead. It does nothing if the node has already lost that term, because Raft
+// reports the loss separately.
 func (r *Raft) claimAndLead(ctx context.Context, node *raft.Raft, term uint64, lead Lead) error {
 	if !isLeader(node, term) {
 		return nil

@@ -71,7 +71,7 @@ func (c *call) Receive(msg any) error {
 			c.receiveBatch(batch)
 			return nil
 		}
-		m = commandIn(batch.GetCommands()[0])
+		m = unwrapCommand(batch.GetCommands()[0])
 	}
 	switch c.fault = c.faults.choose(c.tenant, nameOf(m), m, callKinds); c.fault.Kind {
 	case RequestLost:
@@ -83,12 +83,12 @@ func (c *call) Receive(msg any) error {
 	}
 }
 
-// receiveBatch gives each command the fault that it would get alone, because clients batch commands arbitrarily. A
-// command that must not run is replaced with an empty one.
+// receiveBatch chooses a fault for each command as if it were sent alone, so that faults do not depend on how a
+// client batches. A command that must not run is replaced with an empty one.
 func (c *call) receiveBatch(batch *cofferv1.ExecuteRequest) {
 	c.batchFaults = make([]Fault, len(batch.GetCommands()))
 	for i, cmd := range batch.GetCommands() {
-		m := commandIn(cmd)
+		m := unwrapCommand(cmd)
 		fault := c.faults.choose(c.tenant, nameOf(m), m, callKinds)
 		switch fault.Kind {
 		case RequestLost, Refused:
@@ -149,8 +149,9 @@ func (c *call) delay() {
 // dropsConnection reports whether a fault ends the connection.
 func (k Kind) dropsConnection() bool { return k == RequestLost || k == AnswerLost || k == StreamCut }
 
-// rejection returns the API error that represents the fault. A batch uses it instead of dropping the connection,
-// which other commands share. It returns nil if the fault does not affect the response.
+// rejection returns the API error that represents the fault. For a command in a batch, the error replaces
+// dropping the connection, which would affect the other commands. It returns nil if the fault does not affect
+// the response.
 func (f *Fault) rejection() *ledger.Rejection {
 	switch f.Kind {
 	case Refused:
@@ -165,8 +166,8 @@ func (f *Fault) rejection() *ledger.Rejection {
 	}
 }
 
-// commandIn returns the standalone request that a batch command wraps.
-func commandIn(c *cofferv1.Command) proto.Message {
+// unwrapCommand returns the standalone request that a batch command wraps.
+func unwrapCommand(c *cofferv1.Command) proto.Message {
 	m := c.ProtoReflect()
 	if kind := m.WhichOneof(m.Descriptor().Oneofs().ByName("command")); kind != nil {
 		return m.Get(kind).Message().Interface()

@@ -52,10 +52,10 @@ func TestContent(t *testing.T) {
 	one := &cofferv1.CommitRequest{OrderId: "o-1", BenefitKey: "b", CorrelationId: "first"}
 	again := &cofferv1.Command{Command: &cofferv1.Command_Commit{Commit: &cofferv1.CommitRequest{OrderId: "o-1", BenefitKey: "b"}}}
 	want := `{"order_id":"o-1","benefit_key":"b"}`
-	if a, b := string(canonicalJSON(one)), string(canonicalJSON(commandIn(again))); a != want || b != want {
+	if a, b := string(canonicalJSON(one)), string(canonicalJSON(unwrapCommand(again))); a != want || b != want {
 		t.Errorf("content is %s and %s, want %s", a, b, want)
 	}
-	if name := nameOf(commandIn(again)); name != "Commit" || one.GetCorrelationId() != "first" {
+	if name := nameOf(unwrapCommand(again)); name != "Commit" || one.GetCorrelationId() != "first" {
 		t.Errorf("the call is %s, and the request now %v", name, one)
 	}
 }

@@ -49,19 +49,20 @@ const (
 	maxFaultyAttempts = 3
 	// maxDelay is the longest response delay. A rejection's retry delay is at most a tenth of it.
 	maxDelay = 3 * time.Second
-	// oneIn is the inverse probability of each kind. With four kinds, one call in four gets a fault.
+	// oneIn sets the probability of each fault kind to 1/oneIn. With four kinds, one call in four gets
+	// a fault.
 	oneIn = 16
 	// maxRequests limits the map of attempt counts, which is cleared when full.
 	maxRequests = 1 << 20
-	// maxListed is the number of faults that GET /faults lists. maxShown is the largest request that it shows, in
-	// bytes.
+	// maxListed is the number of faults that GET /faults lists. maxShown is the size of the largest request that
+	// the list shows in full, in bytes.
 	maxListed = 1000
 	maxShown  = 4 << 10
 )
 
 // decide returns the fault for the nth attempt of a request, counting from 1, and a pseudorandom number for delays.
 // It is a pure function.
-func decide(seed, request uint64, nth int, kinds []Kind) (k Kind, draw uint64) {
+func decide(seed, request uint64, nth int, kinds []Kind) (k Kind, random uint64) {
 	h := ledger.Hash64(seed, strconv.FormatUint(request, 16), strconv.Itoa(nth))
 	if i := h % oneIn; nth <= maxFaultyAttempts && i < uint64(len(kinds)) {
 		k = kinds[i]
@@ -117,7 +118,7 @@ func (f *Faults) choose(tenant, call string, m proto.Message, kinds []Kind) Faul
 		clear(f.attempts)
 	}
 	f.attempts[id]++
-	kind, draw := decide(f.seed, id, f.attempts[id], kinds)
+	kind, random := decide(f.seed, id, f.attempts[id], kinds)
 	if kind == "" {
 		return Fault{}
 	}
@@ -127,9 +128,9 @@ func (f *Faults) choose(tenant, call string, m proto.Message, kinds []Kind) Faul
 	fault := Fault{Time: time.Now(), Call: call, Kind: kind, Nth: f.attempts[id], Request: request}
 	switch limit := uint64(f.maxDelay.Milliseconds()); kind {
 	case AnswerLate:
-		fault.DelayMS = 1 + int64(draw%limit)
+		fault.DelayMS = 1 + int64(random%limit)
 	case Refused:
-		fault.DelayMS = 1 + int64(draw%limit)/10
+		fault.DelayMS = 1 + int64(random%limit)/10
 	}
 	if len(f.last) == maxListed {
 		f.last = slices.Delete(f.last, 0, 1)

@@ -69,11 +69,11 @@ func (b *bucket) put(ctx context.Context, name string, f *os.File) error {
 }
 
 // create uploads an object, unless it already exists.
-func (b *bucket) create(ctx context.Context, key string, from io.Reader, size int64) error {
+func (b *bucket) create(ctx context.Context, key string, body io.Reader, size int64) error {
 	// Buckets with Object Lock reject uploads without a checksum.
 	opt := minio.PutObjectOptions{DisableMultipart: true, SendContentMd5: true, ContentType: "application/vnd.apache.parquet"}
 	opt.SetMatchETagExcept("*")
-	_, err := b.client.PutObject(ctx, b.name, key, from, size, opt)
+	_, err := b.client.PutObject(ctx, b.name, key, body, size, opt)
 	return b.wrapError("write", key, err)
 }
 

@@ -18,8 +18,8 @@ type Checked struct {
 	*archive.Header
 	archive.Sealed
 	Blocks, Entries, Orders int64
-	// earlier maps file names to the digests found in this file's CHECKPOINT entries.
-	earlier map[string][32]byte
+	// checkpoints maps file names to the digests found in this file's CHECKPOINT entries.
+	checkpoints map[string][32]byte
 }
 
 // ErrChanged means that a file was modified after it was written.
@@ -29,22 +29,22 @@ var ErrChanged = errors.New("the file was changed")
 // up, and its columns match the stored blocks and orders. A zero digest is not compared, so only internal consistency
 // is checked. Verification failures wrap ErrChanged.
 func (f *Files) Check(ctx context.Context, name string, digest [32]byte) (c Checked, err error) {
-	from, size, err := f.get(ctx, name)
+	src, size, err := f.get(ctx, name)
 	if err != nil {
 		return c, err
 	}
-	defer from.Close() //nolint:errcheck // read only
-	if c.Sealed, err = sum(from, size); err != nil {
+	defer src.Close() //nolint:errcheck // read only
+	if c.Sealed, err = sum(src, size); err != nil {
 		return c, err
 	}
 	if digest != ([32]byte{}) && c.Digest != digest {
 		return c, fmt.Errorf("%s: %w: its SHA-256 is %x, expected %x", name, ErrChanged, c.Digest, digest)
 	}
-	r, err := open(from, size)
+	r, err := open(src, size)
 	if err != nil {
 		return c, fmt.Errorf("%s: %w: %w", name, ErrChanged, err)
 	}
-	p := verifier{Checked: Checked{Header: r.header, Sealed: c.Sealed, earlier: map[string][32]byte{}}}
+	p := verifier{Checked: Checked{Header: r.header, Sealed: c.Sealed, checkpoints: map[string][32]byte{}}}
 	for l, err := range lines[line](ctx, r, 0, r.file.NumRows()) {
 		if err == nil {
 			err = p.checkLine(l)
@@ -63,8 +63,8 @@ func (f *Files) Check(ctx context.Context, name string, digest [32]byte) (c Chec
 type verifier struct {
 	Checked
 	keys  schema.Keys
-	lines []line // lines read since the last one that holds a raw store row
-	want  []line // their expected values
+	lines []line // lines read since the last raw store row
+	want  []line // expected values of lines
 	cut   int    // index in Header.Cuts of the bucket range being checked
 	seq   uint64 // sequence number of the last entry
 	at    archive.Point
@@ -80,7 +80,7 @@ func (p *verifier) checkLine(l *line) (err error) {
 		return nil
 	}
 	if p.cut < len(p.Cuts) {
-		err = p.block(l)
+		err = p.checkBlock(l)
 	} else {
 		err = p.checkOrder(l)
 	}
@@ -94,8 +94,8 @@ func (p *verifier) checkLine(l *line) (err error) {
 	return nil
 }
 
-// block verifies the next block of the chain.
-func (p *verifier) block(l *line) error {
+// checkBlock verifies the next block of the chain.
+func (p *verifier) checkBlock(l *line) error {
 	b, err := p.keys.DecodeBlock(l.Key, l.Value)
 	if err != nil {
 		return err
@@ -115,7 +115,7 @@ func (p *verifier) block(l *line) error {
 		}
 		p.seq = e.Seq
 		if _, sum, ok := ledger.CheckpointOf(e.Cause); ok && e.Type == ledger.EntryCheckpoint {
-			p.earlier[e.Correlation] = sum
+			p.checkpoints[e.Correlation] = sum
 		}
 	}
 	p.at.Hash, p.at.Time = b.Hash, b.Time
@@ -137,7 +137,7 @@ func (p *verifier) checkOrder(l *line) error {
 	if bytes.Compare(l.Key, p.order) <= 0 {
 		return errors.New("the orders are not sorted by key")
 	}
-	o := orderOf(&l.stored)
+	o := orderOf(&l.rawRow)
 	res, err := p.keys.DecodeReservationRow(kv.KeyValue(o.Row))
 	if err != nil {
 		return err

@@ -26,8 +26,8 @@ type boundary struct {
 type chainIndex struct {
 	ends    map[boundary]bool
 	digests map[string][32]byte // by file name
-	// begins maps a boundary to the file that starts there.
-	begins map[boundary]*Seen
+	// starts maps a boundary to the file that starts there.
+	starts map[boundary]*Seen
 }
 
 // CheckAll verifies every file, and that each starts where the previous one ends. It also compares the digests that
@@ -51,11 +51,11 @@ func (f *Files) CheckAll(ctx context.Context, progress func(name string)) ([]See
 			id := ledger.BucketID{Budget: all[i].Budget, Index: c.Bucket}
 			k.ends[boundary{id, c.To, c.After.Hash}] = true
 			begin := boundary{id, c.From - 1, c.Before.Hash}
-			if prev := k.begins[begin]; prev == nil || prev.Incarnation < all[i].Incarnation {
-				k.begins[begin] = &all[i]
+			if prev := k.starts[begin]; prev == nil || prev.Incarnation < all[i].Incarnation {
+				k.starts[begin] = &all[i]
 			}
 		}
-		maps.Copy(k.digests, all[i].earlier)
+		maps.Copy(k.digests, all[i].checkpoints)
 	}
 	for i := range all {
 		if all[i].Fault == nil {
@@ -75,7 +75,7 @@ func (s *Seen) checkLinks(k *chainIndex) error {
 		if c.From > 1 && !k.ends[begin] {
 			return fmt.Errorf("%s begins with entry %d of bucket %s: the file with the preceding entry is missing", s.Name, c.From, begin.bucket)
 		}
-		if other := k.begins[begin]; other != s {
+		if other := k.starts[begin]; other != s {
 			return fmt.Errorf("%s overlaps %s because a restored store archived the same entries again: move the older file out of the archive", s.Name, other.Name)
 		}
 	}

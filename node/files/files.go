@@ -29,7 +29,7 @@ type backend interface {
 	temp() (*os.File, error)
 	// put stores a temporary file under name, unless that name exists.
 	put(ctx context.Context, name string, f *os.File) error
-	get(ctx context.Context, name string) (from source, size int64, err error)
+	get(ctx context.Context, name string) (src source, size int64, err error)
 	// list returns all file names.
 	list(ctx context.Context) ([]string, error)
 }
@@ -47,7 +47,7 @@ func New(location string, getenv func(string) string) (*Files, error) {
 	if location == "" || strings.Contains(location, "://") {
 		return nil, fmt.Errorf("archive %q has no location (allowed: a directory, or s3://BUCKET/PREFIX)", location)
 	}
-	return &Files{folder(location)}, nil
+	return &Files{localDir(location)}, nil
 }
 
 // Write implements archive.Files. It writes to a temporary file first, so that memory does not grow with the file.
@@ -88,30 +88,30 @@ func (f *Files) Open(ctx context.Context, name string) (archive.File, error) {
 }
 
 func (f *Files) open(ctx context.Context, name string) (*reader, error) {
-	from, size, err := f.get(ctx, name)
+	src, size, err := f.get(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	r, err := open(from, size)
+	r, err := open(src, size)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open %s: %w", name, err), from.Close())
+		return nil, errors.Join(fmt.Errorf("open %s: %w", name, err), src.Close())
 	}
 	return r, nil
 }
 
 // Sum implements archive.Files.
 func (f *Files) Sum(ctx context.Context, name string) (sealed archive.Sealed, err error) {
-	from, size, err := f.get(ctx, name)
+	src, size, err := f.get(ctx, name)
 	if err != nil {
 		return sealed, err
 	}
-	defer from.Close() //nolint:errcheck // read only
-	return sum(from, size)
+	defer src.Close() //nolint:errcheck // read only
+	return sum(src, size)
 }
 
-func sum(from io.ReaderAt, size int64) (archive.Sealed, error) {
+func sum(src io.ReaderAt, size int64) (archive.Sealed, error) {
 	h := sha256.New()
-	if _, err := io.CopyBuffer(h, io.NewSectionReader(from, 0, size), make([]byte, readBytes)); err != nil {
+	if _, err := io.CopyBuffer(h, io.NewSectionReader(src, 0, size), make([]byte, readBytes)); err != nil {
 		return archive.Sealed{}, err
 	}
 	return archive.Sealed{Digest: [32]byte(h.Sum(nil)), Size: size}, nil

@@ -9,15 +9,15 @@ import (
 	"strings"
 )
 
-// folder stores files in a local directory.
-type folder string
+// localDir stores files in a local directory.
+type localDir string
 
 // maxSegment is the longest directory name on common file systems, in bytes.
 const maxSegment = 255
 
 // path returns a file's path, truncating overlong segments. Names are ASCII, and the file number keeps the path
 // unique.
-func (d folder) path(name string) string {
+func (d localDir) path(name string) string {
 	segments := strings.Split(name, "/")
 	for i, s := range segments {
 		segments[i] = s[:min(len(s), maxSegment)]
@@ -26,7 +26,7 @@ func (d folder) path(name string) string {
 }
 
 // temp creates a file in the directory itself, with a name that list ignores.
-func (d folder) temp() (*os.File, error) {
+func (d localDir) temp() (*os.File, error) {
 	if err := os.MkdirAll(string(d), 0o750); err != nil {
 		return nil, err
 	}
@@ -34,7 +34,7 @@ func (d folder) temp() (*os.File, error) {
 }
 
 // put hard-links the file to its name. Unlike a rename, a link never overwrites a file.
-func (d folder) put(_ context.Context, name string, f *os.File) error {
+func (d localDir) put(_ context.Context, name string, f *os.File) error {
 	path := d.path(name)
 	if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
 		return err
@@ -59,14 +59,14 @@ func (d folder) put(_ context.Context, name string, f *os.File) error {
 
 // syncDir makes a directory's entries durable.
 func syncDir(dir string) error {
-	f, err := os.Open(dir) //nolint:gosec // the configuration names the folder
+	f, err := os.Open(dir) //nolint:gosec // the path comes from the configuration
 	if err != nil {
 		return err
 	}
 	return errors.Join(f.Sync(), f.Close())
 }
 
-func (d folder) get(_ context.Context, name string) (source, int64, error) {
+func (d localDir) get(_ context.Context, name string) (source, int64, error) {
 	f, err := os.Open(d.path(name))
 	if err != nil {
 		return nil, 0, err
@@ -78,7 +78,7 @@ func (d folder) get(_ context.Context, name string) (source, int64, error) {
 	return f, info.Size(), nil
 }
 
-func (d folder) list(ctx context.Context) (names []string, err error) {
+func (d localDir) list(ctx context.Context) (names []string, err error) {
 	err = filepath.WalkDir(string(d), func(path string, e fs.DirEntry, err error) error {
 		if err != nil || ctx.Err() != nil {
 			return errors.Join(err, ctx.Err())

@@ -61,7 +61,7 @@ func (h *hash) UnmarshalText(text []byte) error {
 	return nil
 }
 
-func headerText(h *archive.Header) (string, error) {
+func encodeHeader(h *archive.Header) (string, error) {
 	out := header{
 		Format: format, Tenant: h.Budget.Tenant, Funder: h.Budget.Funder, Budget: h.Budget.Key, Number: h.Number, Incarnation: h.Incarnation,
 		Currency: h.Currency, Planned: h.Planned, Until: h.Until, Cuts: make([]bucketRange, len(h.Cuts)),
@@ -75,7 +75,7 @@ func headerText(h *archive.Header) (string, error) {
 
 func chainStateOf(p archive.Point) chainState { return chainState{hash(p.Hash), p.Time, p.Balances} }
 
-func (p chainState) chainState() archive.Point {
+func (p chainState) point() archive.Point {
 	return archive.Point{Hash: p.Hash, Time: p.Time, Balances: p.Balances}
 }
 
@@ -92,7 +92,7 @@ func parseHeader(text string) (*archive.Header, error) {
 		Currency: in.Currency, Planned: in.Planned, Until: in.Until, Cuts: make([]archive.Cut, len(in.Cuts)),
 	}
 	for i, c := range in.Cuts {
-		h.Cuts[i] = archive.Cut{Bucket: c.Bucket, From: c.From, To: c.To, Before: c.Before.chainState(), After: c.After.chainState()}
+		h.Cuts[i] = archive.Cut{Bucket: c.Bucket, From: c.From, To: c.To, Before: c.Before.point(), After: c.After.point()}
 	}
 	return h, nil
 }

@@ -17,7 +17,7 @@ const (
 // line is a Parquet row: an entry, or an attempt of an order.
 type line struct {
 	columns
-	stored
+	rawRow
 }
 
 // columns holds the public columns, documented in docs/operate/archive.md.
@@ -46,8 +46,8 @@ type columns struct {
 	Attributes    string `parquet:"attributes,json,optional"`
 }
 
-// stored holds a raw store row. It is set only in the last line derived from that row.
-type stored struct {
+// rawRow holds a raw store row. It is set only in the last line derived from that row.
+type rawRow struct {
 	Key   []byte `parquet:"stored_key,optional"`
 	Value []byte `parquet:"stored_value,optional"`
 	// More holds the other store rows that are archived with an order.
@@ -59,7 +59,7 @@ type pair struct {
 	Value []byte `parquet:"value"`
 }
 
-func (s *stored) size() int {
+func (s *rawRow) size() int {
 	n := len(s.Key) + len(s.Value)
 	for i := range s.More {
 		n += len(s.More[i].Key) + len(s.More[i].Value)
@@ -75,26 +75,26 @@ func millis(t time.Time) int64 {
 }
 
 // linesOfBlock appends a line for each entry of a block.
-func linesOfBlock(to []line, currency string, row archive.Row, b *ledger.Block) []line {
+func linesOfBlock(dst []line, currency string, row archive.Row, b *ledger.Block) []line {
 	for i := range b.Entries {
 		e := &b.Entries[i]
-		to = append(to, line{columns: columns{
+		dst = append(dst, line{columns: columns{
 			Record: recordEntry, Tenant: b.Bucket.Budget.Tenant, Budget: b.Bucket.Budget.String(), Bucket: int32(b.Bucket.Index), Seq: int64(e.Seq),
 			Time: millis(b.Time), Type: e.Type.String(), OrderID: e.Order, BenefitKey: e.Benefit, Attempt: int32(e.Attempt),
 			Currency: currency, FundedMinor: e.Delta.Funded, AvailableMinor: e.Delta.Available, ReservedMinor: e.Delta.Reserved,
 			CommittedMinor: e.Delta.Committed, ReversedMinor: e.Delta.Reversed, Cause: e.Cause, CorrelationID: e.Correlation,
 		}})
 	}
-	last := &to[len(to)-1]
+	last := &dst[len(dst)-1]
 	last.Key, last.Value = row.Key, row.Value
-	return to
+	return dst
 }
 
 // linesOfOrder appends a line for each attempt of an order.
-func linesOfOrder(to []line, o *archive.Order, res *ledger.Reservation) []line {
+func linesOfOrder(dst []line, o *archive.Order, res *ledger.Reservation) []line {
 	base := columns{Record: recordOrder, Tenant: res.Key.Tenant, OrderID: res.Key.Order, BenefitKey: res.Key.Benefit}
 	if len(res.Attempts) == 0 {
-		to = append(to, line{columns: base})
+		dst = append(dst, line{columns: base})
 	}
 	for i := range res.Attempts {
 		a := &res.Attempts[i]
@@ -102,14 +102,14 @@ func linesOfOrder(to []line, o *archive.Order, res *ledger.Reservation) []line {
 		l.Budget, l.Bucket, l.Currency = a.Leg.Bucket.Budget.String(), int32(a.Leg.Bucket.Index), a.Leg.Currency
 		l.Time, l.Attempt, l.State, l.CorrelationID = millis(a.Created), int32(a.Number), a.State.String(), a.Correlation
 		l.Attributes = attributes(a.Attributes)
-		to = append(to, line{columns: l})
+		dst = append(dst, line{columns: l})
 	}
-	last := &to[len(to)-1]
+	last := &dst[len(dst)-1]
 	last.Key, last.Value = o.Key, o.Value
 	for _, m := range o.More {
 		last.More = append(last.More, pair(m))
 	}
-	return to
+	return dst
 }
 
 // attributes encodes attributes as a JSON object with sorted keys, or returns "" if there are none.

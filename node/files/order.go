@@ -36,11 +36,11 @@ func (f *Files) Explain(ctx context.Context, tenant, order string) (*views.Expla
 	if err != nil {
 		return nil, err
 	}
-	folder, _, _ := strings.Cut((&archive.Header{Budget: ledger.BudgetID{Tenant: tenant}}).Name(), "/")
+	tenantDir, _, _ := strings.Cut((&archive.Header{Budget: ledger.BudgetID{Tenant: tenant}}).Name(), "/")
 	ex, headers, last := &views.Explanation{Order: order}, map[string]*archive.Header{}, map[string]archivedBenefit{}
 	var keys schema.Keys
 	for _, name := range names {
-		if !strings.HasPrefix(name, folder+"/") {
+		if !strings.HasPrefix(name, tenantDir+"/") {
 			continue
 		}
 		err := f.withFile(ctx, name, func(r *reader) error {

@@ -34,8 +34,8 @@ type source interface {
 }
 
 // open reads a file's header and index.
-func open(from source, size int64) (*reader, error) {
-	f, err := parquet.OpenFile(from, size, parquet.OptimisticRead(true), parquet.ReadBufferSize(readBytes))
+func open(src source, size int64) (*reader, error) {
+	f, err := parquet.OpenFile(src, size, parquet.OptimisticRead(true), parquet.ReadBufferSize(readBytes))
 	if err != nil {
 		return nil, fmt.Errorf("not a Parquet file, or damaged: %w", err)
 	}
@@ -47,7 +47,7 @@ func open(from source, size int64) (*reader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read its header: %w", err)
 	}
-	return &reader{source: from, file: f, header: h}, nil
+	return &reader{source: src, file: f, header: h}, nil
 }
 
 // Header implements archive.File.
@@ -65,9 +65,9 @@ func (r *reader) Blocks(ctx context.Context, bucket uint16, entry uint64) iter.S
 		if entry < c.From || entry > c.To {
 			break
 		}
-		at, end := first+int64(entry-c.From), first+int64(c.To-c.From+1)
+		pos, end := first+int64(entry-c.From), first+int64(c.To-c.From+1)
 		return func(yield func(*archive.Block, error) bool) {
-			for s, err := range lines[stored](ctx, r, at, end) {
+			for s, err := range lines[rawRow](ctx, r, pos, end) {
 				if err != nil {
 					yield(nil, err)
 					return
@@ -86,12 +86,12 @@ func (r *reader) Blocks(ctx context.Context, bucket uint16, entry uint64) iter.S
 // Orders implements archive.File.
 func (r *reader) Orders(ctx context.Context, prefix []byte) iter.Seq2[*archive.Order, error] {
 	return func(yield func(*archive.Order, error) bool) {
-		at, err := r.firstOrder(prefix)
+		pos, err := r.firstOrder(prefix)
 		if err != nil {
 			yield(nil, err)
 			return
 		}
-		for s, err := range lines[stored](ctx, r, at, r.file.NumRows()) {
+		for s, err := range lines[rawRow](ctx, r, pos, r.file.NumRows()) {
 			if err != nil {
 				yield(nil, err)
 				return
@@ -106,7 +106,7 @@ func (r *reader) Orders(ctx context.Context, prefix []byte) iter.Seq2[*archive.O
 	}
 }
 
-func orderOf(s *stored) *archive.Order {
+func orderOf(s *rawRow) *archive.Order {
 	o := &archive.Order{Row: archive.Row{Key: s.Key, Value: s.Value}}
 	for _, m := range s.More {
 		o.More = append(o.More, archive.Row(m))
@@ -115,11 +115,11 @@ func orderOf(s *stored) *archive.Order {
 }
 
 // firstOrder returns a line at or before the first order whose key has prefix, using the page index.
-func (r *reader) firstOrder(prefix []byte) (at int64, err error) {
+func (r *reader) firstOrder(prefix []byte) (pos int64, err error) {
 	key, _ := r.file.Schema().Lookup("stored_key")
 	entries := int64(r.header.Entries()) // entry lines precede the orders
 	for _, g := range r.file.RowGroups() {
-		if at >= entries {
+		if pos >= entries {
 			keys, err := g.ColumnChunks()[key.ColumnIndex].ColumnIndex()
 			if err != nil {
 				return 0, err
@@ -130,29 +130,29 @@ func (r *reader) firstOrder(prefix []byte) (at int64, err error) {
 			}
 			for p := range keys.NumPages() {
 				if !keys.NullPage(p) && bytes.Compare(keys.MaxValue(p).ByteArray(), prefix) >= 0 {
-					return at + offsets.FirstRowIndex(p), nil
+					return pos + offsets.FirstRowIndex(p), nil
 				}
 			}
 		}
-		at += g.NumRows()
+		pos += g.NumRows()
 	}
-	return at, nil
+	return pos, nil
 }
 
 // lines iterates over the lines from at to end, reading only T's columns. Each value is valid until the next
 // iteration.
-func lines[T any](ctx context.Context, r *reader, at, end int64) iter.Seq2[*T, error] {
+func lines[T any](ctx context.Context, r *reader, pos, end int64) iter.Seq2[*T, error] {
 	return func(yield func(*T, error) bool) {
 		in := parquet.NewGenericReader[T](r.file)
 		defer in.Close() //nolint:errcheck // read only
-		err := in.SeekToRow(at)
-		for buf := make([]T, readBatchLines); err == nil && at < end; {
+		err := in.SeekToRow(pos)
+		for buf := make([]T, readBatchLines); err == nil && pos < end; {
 			if err = ctx.Err(); err != nil {
 				break
 			}
 			var n int
 			clear(buf)
-			if n, err = in.Read(buf[:min(int64(len(buf)), end-at)]); n > 0 && errors.Is(err, io.EOF) {
+			if n, err = in.Read(buf[:min(int64(len(buf)), end-pos)]); n > 0 && errors.Is(err, io.EOF) {
 				err = nil
 			}
 			for i := range n {
@@ -160,10 +160,10 @@ func lines[T any](ctx context.Context, r *reader, at, end int64) iter.Seq2[*T, e
 					return
 				}
 			}
-			at += int64(n)
+			pos += int64(n)
 		}
 		if err != nil {
-			yield(nil, fmt.Errorf("read line %d of %d: %w", at, end, err))
+			yield(nil, fmt.Errorf("read line %d of %d: %w", pos, end, err))
 		}
 	}
 }

@@ -18,19 +18,19 @@ const (
 )
 
 // write encodes content as a Parquet file.
-func write(ctx context.Context, to io.Writer, content archive.Source) error {
+func write(ctx context.Context, out io.Writer, content archive.Source) error {
 	h := content.Header()
-	text, err := headerText(h)
+	text, err := encodeHeader(h)
 	if err != nil {
 		return err
 	}
-	w := &writer{to: parquet.NewGenericWriter[line](to,
+	w := &writer{out: parquet.NewGenericWriter[line](out,
 		parquet.KeyValueMetadata(headerKey, text), parquet.CreatedBy("coffer", fmt.Sprint(format), "archive"), parquet.Compression(&parquet.Zstd),
 		parquet.DictionaryMaxBytes(1<<20), parquet.SkipPageBounds("stored_value"), parquet.ColumnIndexSizeLimit(func([]string) int { return maxKeyBytes }))}
-	if err := w.blocks(ctx, h, content); err != nil {
+	if err := w.writeBlocks(ctx, h, content); err != nil {
 		return err
 	}
-	if err := w.to.Flush(); err != nil { // orders start a new row group
+	if err := w.out.Flush(); err != nil { // orders start a new row group
 		return err
 	}
 	for o, err := range content.Orders(ctx) {
@@ -44,17 +44,18 @@ func write(ctx context.Context, to io.Writer, content archive.Source) error {
 			return err
 		}
 	}
-	return w.to.Close()
+	return w.out.Close()
 }
 
 type writer struct {
-	to    *parquet.GenericWriter[line]
+	out   *parquet.GenericWriter[line]
 	lines []line
 	size  int // bytes added since the last flush
 }
 
-// blocks writes the entries, and checks that they match the header's ranges, on which readers rely.
-func (w *writer) blocks(ctx context.Context, h *archive.Header, content archive.Source) error {
+// writeBlocks writes the entries. It checks them against the header's ranges, which readers use to
+// locate an entry.
+func (w *writer) writeBlocks(ctx context.Context, h *archive.Header, content archive.Source) error {
 	i, next := 0, uint64(0)
 	for b, err := range content.Blocks(ctx) {
 		if err != nil {
@@ -84,12 +85,12 @@ func (w *writer) blocks(ctx context.Context, h *archive.Header, content archive.
 
 func (w *writer) add(lines []line) error {
 	w.lines = lines
-	if _, err := w.to.Write(lines); err != nil {
+	if _, err := w.out.Write(lines); err != nil {
 		return err
 	}
 	if w.size += lines[len(lines)-1].size(); w.size < maxGroupBytes {
 		return nil
 	}
 	w.size = 0
-	return w.to.Flush()
+	return w.out.Flush()
 }

@@ -38,10 +38,10 @@ func (e *InUseError) Error() string {
 		"give this node another node_id (node_id, COFFER_NODE_ID or --node-id), or stop the other one first", e.Node, at)
 }
 
-// Claim acquires the node's ID for this process, which will listen at address. If another run's heartbeat exists,
-// Claim watches it. It takes over once the heartbeat has been unchanged for DeadAfter on the local clock, and returns
-// an *InUseError if it keeps changing. A clean shutdown deletes the heartbeat, so a restart does not wait. Of several
-// concurrent claims, exactly one succeeds.
+// Claim acquires the node's ID for this process, which will listen at address. If the ID has a heartbeat from another
+// process, Claim watches that heartbeat. It takes over once the heartbeat has been unchanged for DeadAfter on the
+// local clock, and returns an *InUseError if it keeps changing. A clean shutdown deletes the heartbeat, so a restart
+// does not wait. Of several concurrent claims, exactly one succeeds.
 //
 // Permanent store errors, such as a full table, are only logged, and the node runs without having claimed its ID.
 func (m *Members) Claim(ctx context.Context, address string) error {
@@ -87,7 +87,8 @@ func (w *claimObserver) observe(stored schema.Member) {
 	}
 }
 
-// dead returns the heartbeat if it has been unchanged for the given time, or else the zero value.
+// dead returns the observed heartbeat if it has been unchanged for the given time, or else the zero
+// value.
 func (w *claimObserver) dead(after time.Duration) schema.Member {
 	if w == nil || time.Since(w.since) < after {
 		return schema.Member{}
@@ -109,7 +110,8 @@ func isRetryable(err error) bool {
 	return !errors.As(err, &r) || r.Code.SendAgain()
 }
 
-// claim writes a heartbeat that reserves the node's ID without inviting forwarded commands.
+// claim writes a heartbeat that reserves the node's ID but does not yet advertise the node for
+// forwarding.
 func (m *Members) claim(ctx context.Context, address string, dead schema.Member) (schema.Member, error) {
 	ctx, cancel := context.WithTimeout(ctx, m.cfg.DeadAfter)
 	defer cancel()

@@ -57,7 +57,7 @@ type Table interface {
 	Forget(ctx context.Context, m schema.Member) error
 }
 
-// Caller runs commands on the process identified by the heartbeat to, and returns one reply per command. A different
+// Caller runs commands on the process that wrote the heartbeat to, and returns one reply per command. A different
 // process at the same address must not run them.
 type Caller func(ctx context.Context, to schema.Member, cmds []ledger.Command) ([]ledger.Reply, error)
 
@@ -108,8 +108,8 @@ type view struct {
 	byID  map[string]schema.Member
 }
 
-// New returns a Members that initially knows only this node. If call is nil, the node shares no buckets and only
-// reserves its ID.
+// New returns a Members that initially knows only this node. If call is nil, the node only reserves its ID and
+// takes no part in forwarding.
 func New(cfg Config, self string, table Table, call Caller, localInfo func() (int, uint64), log zerolog.Logger) (*Members, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("members config: %w", err)
@@ -195,7 +195,7 @@ func (m *Members) tick(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// dead returns the long-silent nodes whose heartbeats should be deleted, so that the table does not fill up. m.mu
+// dead returns the nodes whose heartbeats are old enough to be deleted, so that the table does not fill up. m.mu
 // must be held.
 func (m *Members) dead() []schema.Member {
 	var out []schema.Member
@@ -332,7 +332,8 @@ func (m *Members) Drain(ctx context.Context) error {
 	}
 }
 
-// handedOver reports whether this node's drain is published and no other live node still lists it.
+// handedOver reports whether this node's drain is published and no other live node still forwards
+// to it.
 func (m *Members) handedOver() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -28,7 +28,7 @@ type Regions struct {
 	// Dial, if not nil, replaces the network in simulations. Set it before the first call.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
-	tokens   string
+	tokenDir string
 	tls      *tls.Config
 	insecure bool
 
@@ -42,18 +42,18 @@ type clientKey struct{ address, token string }
 // maxClients limits the client cache.
 const maxClients = 4 * region.MaxRegions
 
-// New returns a Regions. tokens is a directory with one token file per region, named after the region, or empty to
-// send no tokens. t may be nil. insecure allows sending tokens to other hosts without TLS.
-func New(tokens string, t *tls.Config, insecure bool) *Regions {
-	return &Regions{tokens: tokens, tls: t, insecure: insecure, clients: map[clientKey]*client.Client{}}
+// New returns a Regions. tokenDir is a directory with one token file per region, named after the region, or empty
+// to send no tokens. t may be nil. insecure allows sending tokens to other hosts without TLS.
+func New(tokenDir string, t *tls.Config, insecure bool) *Regions {
+	return &Regions{tokenDir: tokenDir, tls: t, insecure: insecure, clients: map[clientKey]*client.Client{}}
 }
 
 // clientFor returns the client for a region. It rereads the token on each call, so a rotated token takes effect
 // immediately.
 func (r *Regions) clientFor(to region.Region) (*client.Client, error) {
 	key := clientKey{address: to.Address}
-	if r.tokens != "" {
-		raw, err := os.ReadFile(filepath.Join(r.tokens, to.Name))
+	if r.tokenDir != "" {
+		raw, err := os.ReadFile(filepath.Join(r.tokenDir, to.Name))
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, fmt.Errorf("read the token for region %s: %w; create one in that region (coffer token new --role region) and write it to this file", to.Name, err)
 		}

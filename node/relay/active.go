@@ -14,7 +14,8 @@ import (
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 )
 
-// activeSink is a running sink and its driver, shared by the pumps of all partitions.
+// activeSink is a running sink and its driver. It is shared by the pumps (delivery loops) of all
+// partitions.
 type activeSink struct {
 	schema.Sink
 	driver sink.Sink
@@ -33,25 +34,25 @@ type activeSink struct {
 func newActiveSink(s *schema.Sink, driver sink.Sink, r *Relay) *activeSink {
 	l := driver.Limits()
 	return &activeSink{
-		Sink: *s, driver: driver, totals: r.totalsOf(s.SinkID), health: newHealth(l, r.cfg.MaxBackoff), running: &r.running,
+		Sink: *s, driver: driver, totals: r.totalsFor(s.SinkID), health: newHealth(l, r.cfg.MaxBackoff), running: &r.running,
 		pause: func(ctx context.Context, cause error) bool { return r.pauseSink(ctx, s, cause) },
 		slots: make(chan struct{}, l.AtOnce), retries: make(chan struct{}, max(1, l.AtOnce/4)),
 	}
 }
 
-// full reports whether the sink has used its share of maxEvents. Equal shares keep a failing sink from starving the
-// others of memory.
+// full reports whether the sink has used its share of maxEvents. All sinks get an equal share, which keeps a
+// failing sink from starving the others of memory.
 func (a *activeSink) full() bool { return a.events.Load() >= maxEvents/max(1, a.running.Load()) }
 
 // deliver calls the driver once. A driver panic fails the event instead of the node.
-func (a *activeSink) deliver(ctx context.Context, e *event.Event, limit time.Duration) (err error) {
+func (a *activeSink) deliver(ctx context.Context, e *event.Event, timeout time.Duration) (err error) {
 	defer a.checkSingleInFlight(e)()
 	defer func() {
 		if v := recover(); v != nil {
 			err = fmt.Errorf("panic: %v", v)
 		}
 	}()
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	err = a.driver.Deliver(ctx, e)
 	if errors.Is(err, sink.ErrGone) && a.pausing.CompareAndSwap(false, true) {
@@ -93,9 +94,9 @@ func (a *activeSink) count(err error) {
 	a.health.recordSuccess()
 }
 
-// redeliver sends an event of a parked key. Parked keys may use only a quarter of the slots, so a receiver that hangs
-// on them still gets other events.
-func (a *activeSink) redeliver(ctx context.Context, e *event.Event, limit time.Duration) error {
+// redeliver sends an event of a parked key, that is, a key whose events were set aside after a failure. Parked keys
+// may use only a quarter of the slots, so a receiver that hangs on them still gets other events.
+func (a *activeSink) redeliver(ctx context.Context, e *event.Event, timeout time.Duration) error {
 	for _, slots := range []chan struct{}{a.retries, a.slots} {
 		select {
 		case slots <- struct{}{}:
@@ -104,7 +105,7 @@ func (a *activeSink) redeliver(ctx context.Context, e *event.Event, limit time.D
 			return ctx.Err()
 		}
 	}
-	err := a.deliver(ctx, e, limit)
+	err := a.deliver(ctx, e, timeout)
 	if ctx.Err() == nil || err == nil {
 		a.count(err)
 	}

@@ -31,7 +31,7 @@ type Config struct {
 	MaxParked int `yaml:"max_parked"`
 	// MaxBackoff caps the backoff of an unhealthy sink, which starts at 100 ms and doubles.
 	MaxBackoff time.Duration `yaml:"max_backoff"`
-	// Retention is how long outbox pointers are kept after delivery to every sink.
+	// Retention is how long events stay in the outbox after delivery to every sink.
 	Retention time.Duration `yaml:"retention"`
 	// PrivateWebhooks allows webhooks to loopback, private and link-local
 	// addresses.
@@ -80,8 +80,8 @@ const (
 	// failureGracePeriod is how long the relay waits for other deliveries to show whether a failure is specific to a
 	// key or affects the whole sink.
 	failureGracePeriod = time.Second
-	// overtakeThreshold is the number of later events that must be delivered before a stalled event's key is parked
-	// to unblock the cursor.
+	// overtakeThreshold is the number of later events that must be delivered while an event is in flight before
+	// that event's key is parked to unblock the cursor.
 	overtakeThreshold = 256
 	// maxWindow is a soft limit on the events in memory per partition and sink. maxEvents is the limit for the whole
 	// node, divided equally among the sinks. A sink that has used its share still reads one block at a time per

@@ -11,8 +11,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// flow is the state of one pump session, owned by one goroutine. Deliveries and retries run in separate goroutines
-// and report back on its channels.
+// flow is the delivery state of one pump from the time it loads its cursor until it stops or fails. One goroutine
+// owns it. Deliveries and retries run in separate goroutines and report back on its channels.
 type flow struct {
 	*pump
 	cursor schema.Cursor // as stored
@@ -168,38 +168,38 @@ func (f *flow) sendNext(ctx context.Context, now time.Time) {
 }
 
 // handleResult updates a key's state after a delivery.
-func (f *flow) handleResult(ctx context.Context, a deliveryResult) {
-	k, s := a.key, f.sink
+func (f *flow) handleResult(ctx context.Context, res deliveryResult) {
+	k, s := res.key, f.sink
 	f.inFlight--
-	if ctx.Err() != nil && a.err != nil { // the session is ending, so the error is not the receiver's
+	if ctx.Err() != nil && res.err != nil { // the session is ending, so the error is not the receiver's
 		return
 	}
-	s.count(a.err)
-	if a.err != nil {
-		s.health.failed(k.name, a.sent, a.err)
+	s.count(res.err)
+	if res.err != nil {
+		s.health.recordFailure(k.name, res.sent, res.err)
 	}
 	switch {
 	case k.state == emptied:
 		f.release(k)
-	case k.state == lateParked: // the event was parked while in flight
-		f.startRetry(ctx, k, &a)
-	case a.err == nil:
-		invariant.Check(k.queue[0] == a.entry, "event %s of key %s is delivered before %s", a.At, k.name, k.queue[0].At)
-		a.done, k.err = true, nil
+	case k.state == stalledParked: // the event was parked while in flight
+		f.startRetry(ctx, k, &res)
+	case res.err == nil:
+		invariant.Check(k.queue[0] == res.entry, "event %s of key %s is delivered before %s", res.At, k.name, k.queue[0].At)
+		res.done, k.err = true, nil
 		k.queue = k.queue[1:]
 		f.delivered++
 		k.setState(idle)
 		f.enqueue(k)
-	case k.state == late:
-		k.err = a.err
+	case k.state == stalled:
+		k.err = res.err
 		k.setState(parking)
 	case k.err != nil && s.health.accepted.Load() > k.acceptedAtFailure:
-		f.park(k, parking, a.err)
+		f.park(k, parking, res.err)
 	default:
 		if k.err == nil {
 			k.acceptedAtFailure = s.health.accepted.Load()
 		}
-		k.err, k.since = a.err, time.Now()
+		k.err, k.failedAt = res.err, time.Now()
 		k.setState(held)
 		f.held = append(f.held, k)
 	}
@@ -219,7 +219,7 @@ func (f *flow) triage(now time.Time) {
 		case !f.sinkHealth.healthy: // the whole sink is failing
 			k.setState(idle)
 			f.enqueue(k)
-		case now.Sub(k.since) >= failureGracePeriod: // few failures, and no other traffic
+		case now.Sub(k.failedAt) >= failureGracePeriod: // few failures, and no other traffic
 			f.park(k, parking, k.err)
 		default:
 			undecided = append(undecided, k)
@@ -229,8 +229,8 @@ func (f *flow) triage(now time.Time) {
 	f.held = undecided
 }
 
-// park moves a key to state parking or late. The next save stores the key's events as parked, and they are then
-// retried separately.
+// park moves a key to state parking or stalled. The next save stores the key's events as parked, and they are
+// then retried separately.
 func (f *flow) park(k *key, to keyState, cause error) {
 	k.setState(to)
 	k.err = cause
@@ -244,8 +244,8 @@ func (f *flow) park(k *key, to keyState, cause error) {
 	line.Msg("key parked")
 }
 
-// errLate is the reason for parking a key whose delivery has stalled.
-var errLate = errors.New("no response yet, although the receiver is accepting other events")
+// errStalled is the reason for parking a key whose delivery has stalled.
+var errStalled = errors.New("no response yet, although the receiver is accepting other events")
 
 // popDelivered removes the delivered events from the head of the window.
 func (f *flow) popDelivered() {
@@ -266,15 +266,15 @@ func (f *flow) popDelivered() {
 	f.caughtUp.Store(len(f.window) == 0 && !f.moreToRead)
 }
 
-// parkLate parks the key of a stalled event, so that it stops blocking the cursor.
-func (f *flow) parkLate(now time.Time) {
-	if len(f.window) > 0 && f.isLate(f.window[0], now) {
-		f.park(f.window[0].key, late, errLate)
+// parkStalled parks the key of a stalled event, so that it stops blocking the cursor.
+func (f *flow) parkStalled(now time.Time) {
+	if len(f.window) > 0 && f.isStalled(f.window[0], now) {
+		f.park(f.window[0].key, stalled, errStalled)
 	}
 }
 
-// isLate reports whether the window's first event has stalled in flight while many later events were delivered.
-func (f *flow) isLate(first *entry, now time.Time) bool {
+// isStalled reports whether the window's first event has stalled in flight while many later events were delivered.
+func (f *flow) isStalled(first *entry, now time.Time) bool {
 	k := first.key
 	return f.sinkHealth.healthy && k.state == sending && now.Sub(k.sent) >= failureGracePeriod &&
 		f.delivered >= overtakeThreshold && f.sink.health.accepted.Load()-k.acceptedAtSend >= overtakeThreshold

@@ -58,8 +58,8 @@ func (h *health) recordSuccess() {
 	}
 }
 
-// failed records a failed delivery for a key that is not parked.
-func (h *health) failed(key string, sent time.Time, cause error) {
+// recordFailure records a failed delivery for a key that is not parked.
+func (h *health) recordFailure(key string, sent time.Time, cause error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now := time.Now()

@@ -17,16 +17,16 @@ func TestHealth(t *testing.T) {
 		down := errors.New("connection refused")
 		healthy := func() bool { return h.snapshot(time.Now()).healthy }
 		for range 10 { // repeated failures of one key count once
-			h.failed("a", time.Now(), down)
+			h.recordFailure("a", time.Now(), down)
 		}
 		time.Sleep(time.Hour)
 		if !healthy() {
 			t.Fatal("the failures of one key are taken for the sink's")
 		}
-		h.failed("b", time.Now(), down)
+		h.recordFailure("b", time.Now(), down)
 		h.recordSuccess()
 		for _, k := range []string{"a", "b", "c"} {
-			h.failed(k, time.Now(), down)
+			h.recordFailure(k, time.Now(), down)
 		}
 		if time.Sleep(failureGracePeriod - 1); !healthy() {
 			t.Fatal("the sink is judged before a second is over")
@@ -38,12 +38,12 @@ func TestHealth(t *testing.T) {
 		}
 		began := time.Now()
 		for range 20 {
-			h.failed("late", c.until.Add(-1), down) // sent before the backoff ended, so it does not extend it
+			h.recordFailure("late", c.until.Add(-1), down) // sent before the backoff ended, so it does not extend it
 			if got := h.snapshot(time.Now()); got.until != c.until {
 				t.Fatalf("an old failure moved the end of the rest from %s to %s", c.until, got.until)
 			}
 			time.Sleep(time.Until(c.until))
-			h.failed("a", time.Now(), down)
+			h.recordFailure("a", time.Now(), down)
 			c = h.snapshot(time.Now())
 		}
 		if d := time.Since(began); d < 50*time.Second || d > 120*time.Second || time.Until(c.until) > 10*time.Second {

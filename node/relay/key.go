@@ -7,7 +7,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/invariant"
 )
 
-// key orders the events of one event key, with at most one in flight.
+// key holds the delivery state of one event key. Its events are sent in order, with at most one in
+// flight.
 type key struct {
 	name  string
 	state keyState
@@ -17,10 +18,10 @@ type key struct {
 	sent           time.Time
 	acceptedAtSend uint64
 
-	// err is the key's last failure, and the since field holds its time; a success clears err. acceptedAtFailure is
-	// the sink's success count at the key's first failure.
+	// err is the key's last failure, or nil after a success. failedAt is the time of that failure.
+	// acceptedAtFailure is the sink's success count at the key's first failure.
 	err               error
-	since             time.Time
+	failedAt          time.Time
 	acceptedAtFailure uint64
 
 	// These fields apply only to parked keys.
@@ -29,36 +30,36 @@ type key struct {
 	next         time.Time // time of the next retry; zero if not in flow.due
 }
 
-// keyState is the delivery state of a key. In the package comment, idle through sending are FLOWING, and parking and
-// later states are PARKED.
+// keyState is the delivery state of a key. It refines the three states of the package comment: idle, ready and
+// sending are FLOWING, held is HELD, and the remaining states are PARKED.
 type keyState uint8
 
 const (
-	idle       keyState = iota // has nothing to send
-	ready                      // queued in flow.ready or flow.failed
-	sending                    // first event in flight
-	held                       // first event failed; in flow.held until triage
-	parking                    // the next save parks its events
-	late                       // like parking, with the first event still in flight
-	lateParked                 // stored as parked, with the first event still in flight
-	parked                     // stored as parked, waiting for a retry or an operator
-	retrying                   // stored as parked, being retried
-	emptied                    // no parked events left; becomes idle when its delivery in flight ends
+	idle          keyState = iota // has nothing to send
+	ready                         // queued in flow.ready or flow.failed
+	sending                       // first event in flight
+	held                          // first event failed; in flow.held until triage
+	parking                       // the next save parks its events
+	stalled                       // like parking, but the first event is stalled in flight
+	stalledParked                 // stored as parked, with the first event still in flight
+	parked                        // stored as parked, waiting for a retry or an operator
+	retrying                      // stored as parked, being retried
+	emptied                       // no parked events left; becomes idle when its delivery in flight ends
 )
 
 // predecessors lists the valid previous states of each state. A key that is stored as parked starts a session in
 // state parked.
 var predecessors = [...][]keyState{
-	idle:       {sending, held, late, parked, retrying, emptied},
-	ready:      {idle},
-	sending:    {ready},
-	held:       {sending},
-	parking:    {sending, held, late},
-	late:       {sending},
-	lateParked: {late},
-	parked:     {parking, retrying},
-	retrying:   {parked, lateParked},
-	emptied:    {lateParked, retrying},
+	idle:          {sending, held, stalled, parked, retrying, emptied},
+	ready:         {idle},
+	sending:       {ready},
+	held:          {sending},
+	parking:       {sending, held, stalled},
+	stalled:       {sending},
+	stalledParked: {stalled},
+	parked:        {parking, retrying},
+	retrying:      {parked, stalledParked},
+	emptied:       {stalledParked, retrying},
 }
 
 // setState moves the key to state next.
@@ -72,13 +73,14 @@ func (k *key) setState(next keyState) {
 // mustPark reports whether the key's events must be parked instead of sent.
 func (k *key) mustPark() bool { return k.state >= parking && k.state != emptied }
 
-// stored reports whether the store holds parked events of the key, as far as the flow knows.
-func (k *key) stored() bool { return k.state >= lateParked && k.state != emptied }
+// isStored reports whether the store holds parked events of the key, according to the flow's last
+// read or write.
+func (k *key) isStored() bool { return k.state >= stalledParked && k.state != emptied }
 
 // inFlight reports whether one of the key's events is being delivered.
 func (k *key) inFlight() bool {
 	switch k.state {
-	case sending, late, lateParked, retrying, emptied:
+	case sending, stalled, stalledParked, retrying, emptied:
 		return true
 	default:
 		return false

@@ -19,7 +19,7 @@ import (
 var errSinkDeleted = errors.New("the sink was deleted")
 
 // pump delivers one partition's events to one sink, in sessions. A session starts from the stored cursor and parked
-// keys, and ends when someone else changes them.
+// keys, and ends when an operator or another relay changes them.
 type pump struct {
 	r         *Relay
 	sink      *activeSink
@@ -137,7 +137,7 @@ func (f *flow) serve(ctx context.Context) error {
 		f.send(ctx, now)
 		f.retry(ctx, now)
 		f.popDelivered()
-		f.parkLate(now)
+		f.parkStalled(now)
 		if err := f.save(ctx, now); err != nil {
 			return err
 		}
@@ -166,8 +166,8 @@ func (f *flow) wait(ctx context.Context, now time.Time) error {
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
-	case a := <-f.results:
-		f.handleResult(ctx, a)
+	case res := <-f.results:
+		f.handleResult(ctx, res)
 		for range len(f.results) {
 			f.handleResult(ctx, <-f.results)
 		}
@@ -198,9 +198,9 @@ func (f *flow) wakeAt(now time.Time) time.Time {
 		consider(f.saved.Add(after))
 	}
 	if len(f.held) > 0 {
-		consider(f.held[0].since.Add(failureGracePeriod))
+		consider(f.held[0].failedAt.Add(failureGracePeriod))
 	}
-	if len(f.window) > 0 && f.isLate(f.window[0], now.Add(failureGracePeriod)) {
+	if len(f.window) > 0 && f.isStalled(f.window[0], now.Add(failureGracePeriod)) {
 		consider(f.window[0].key.sent.Add(failureGracePeriod))
 	}
 	if now.Sub(f.synced) < syncInterval {
@@ -240,11 +240,11 @@ func (f *flow) finish(ctx context.Context) {
 	cancel()
 	for f.inFlight > 0 || f.retries > 0 {
 		select {
-		case a := <-f.results:
-			if a.key.state == lateParked || a.key.state == emptied {
+		case res := <-f.results:
+			if res.key.state == stalledParked || res.key.state == emptied {
 				f.inFlight--
 			} else {
-				f.handleResult(canceled, a)
+				f.handleResult(canceled, res)
 			}
 		case <-f.retryResults:
 			f.retries--

@@ -56,11 +56,11 @@ type Relay struct {
 	now     func() time.Time
 
 	// These fields are owned by Run's goroutine.
-	sinks map[schema.SinkID]*activeSink
-	pumps map[pumpID]*pump
-	watch observer
-	held  []schema.RelayLease
-	beat  time.Time // time of the last successful heartbeat
+	sinks         map[schema.SinkID]*activeSink
+	pumps         map[pumpID]*pump
+	observer      observer
+	held          []schema.RelayLease
+	lastHeartbeat time.Time // time of the last successful heartbeat
 
 	running atomic.Int64 // number of running sinks, which share maxEvents equally
 
@@ -84,7 +84,7 @@ func New(cfg Config, st Store, signals *Signals, open Opener, node string, log z
 		cfg: cfg, st: st, open: open, signals: signals, log: log, node: node, token: rand.Text(), now: time.Now,
 		sinks: map[schema.SinkID]*activeSink{}, pumps: map[pumpID]*pump{}, totals: map[schema.SinkID]*totals{},
 	}
-	r.watch = observer{token: r.token, lease: cfg.Lease}
+	r.observer = observer{token: r.token, lease: cfg.Lease}
 	return r, nil
 }
 
@@ -111,7 +111,7 @@ func (r *Relay) Run(ctx context.Context) error {
 			r.warn(ctx, err, "relay heartbeat failed")
 			pause.For(ctx, r.cfg.Lease/8)
 		}
-		n, err := r.st.WaitSinks(ctx, changes, r.pause(), r.cfg.Watch)
+		n, err := r.st.WaitSinks(ctx, changes, r.nextWakeup(), r.cfg.Watch)
 		if err != nil {
 			r.warn(ctx, err, "waiting for sink changes failed")
 			pause.For(ctx, min(r.cfg.Poll, r.cfg.Lease/4))
@@ -122,12 +122,12 @@ func (r *Relay) Run(ctx context.Context) error {
 	return nil
 }
 
-// pause returns the time until the next heartbeat or poll for sink changes.
-func (r *Relay) pause() time.Duration {
+// nextWakeup returns the time until the next heartbeat or poll for sink changes.
+func (r *Relay) nextWakeup() time.Duration {
 	if len(r.sinks) == 0 {
 		return r.cfg.Poll
 	}
-	return min(r.cfg.Poll, max(0, r.cfg.Lease/4-r.now().Sub(r.beat)))
+	return min(r.cfg.Poll, max(0, r.cfg.Lease/4-r.now().Sub(r.lastHeartbeat)))
 }
 
 func (r *Relay) warn(ctx context.Context, err error, msg string) {
@@ -143,25 +143,25 @@ func (r *Relay) readSinks(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	quiet, err := r.st.Quiet(ctx)
+	standby, err := r.st.Quiet(ctx)
 	if err != nil {
 		return err
 	}
-	now, exists := map[schema.SinkID]*schema.Sink{}, map[schema.SinkID]bool{}
+	running, exists := map[schema.SinkID]*schema.Sink{}, map[schema.SinkID]bool{}
 	for i := range all {
 		exists[all[i].SinkID] = true
-		if all[i].State == schema.SinkRunning && !quiet {
-			now[all[i].SinkID] = &all[i]
+		if all[i].State == schema.SinkRunning && !standby {
+			running[all[i].SinkID] = &all[i]
 		}
 	}
 	for id, a := range r.sinks {
-		if s := now[id]; s == nil || s.Version != a.Version || !s.Created.Equal(a.Created) {
+		if s := running[id]; s == nil || s.Version != a.Version || !s.Created.Equal(a.Created) {
 			r.stop(func(p *pump) bool { return p.sink.SinkID == id })
 			r.close(a)
 			delete(r.sinks, id)
 		}
 	}
-	for id, s := range now {
+	for id, s := range running {
 		if r.sinks[id] != nil {
 			continue
 		}
@@ -177,7 +177,7 @@ func (r *Relay) readSinks(ctx context.Context) error {
 	r.running.Store(int64(len(r.sinks)))
 	r.forget(exists)
 	for _, p := range r.pumps {
-		p.wake() // a cursor may have moved, or a parked key been released
+		p.wake() // an operator may have moved a cursor or released a parked key
 	}
 	return nil
 }
@@ -199,16 +199,16 @@ func (r *Relay) close(a *activeSink) {
 func (r *Relay) maintain(ctx context.Context) error {
 	if len(r.sinks) == 0 {
 		r.stop(func(*pump) bool { return true })
-		if r.beat.IsZero() {
+		if r.lastHeartbeat.IsZero() {
 			return nil
 		}
 		return r.releaseLeases(ctx)
 	}
 	var err error
-	if r.beat.IsZero() || r.now().Sub(r.beat) >= r.cfg.Lease/4 {
+	if r.lastHeartbeat.IsZero() || r.now().Sub(r.lastHeartbeat) >= r.cfg.Lease/4 {
 		err = r.sendHeartbeat(ctx)
 	}
-	if err != nil && r.now().Sub(r.beat) >= r.cfg.Lease {
+	if err != nil && r.now().Sub(r.lastHeartbeat) >= r.cfg.Lease {
 		r.stop(func(*pump) bool { return true }) // other relays may have taken over
 		r.setHeld(nil)
 	}
@@ -224,7 +224,7 @@ func (r *Relay) sendHeartbeat(ctx context.Context) error {
 		return err
 	}
 	at := r.now()
-	b := r.watch.plan(at, view)
+	b := r.observer.plan(at, view)
 	b.Node = r.node
 	drop := map[uint64]bool{}
 	for _, p := range b.Drop {
@@ -235,7 +235,7 @@ func (r *Relay) sendHeartbeat(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.beat = at
+	r.lastHeartbeat = at
 	r.setHeld(held)
 	return nil
 }
@@ -295,7 +295,7 @@ func (r *Relay) leave(ctx context.Context) {
 	for _, a := range r.sinks {
 		r.close(a)
 	}
-	if r.beat.IsZero() {
+	if r.lastHeartbeat.IsZero() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
@@ -313,7 +313,7 @@ func (r *Relay) releaseLeases(ctx context.Context) error {
 	r.setHeld(nil)
 	_, err := r.st.BeatRelay(ctx, b)
 	if err == nil {
-		r.beat = time.Time{}
+		r.lastHeartbeat = time.Time{}
 	} else {
 		for _, p := range b.Drop {
 			r.held = append(r.held, schema.RelayLease{Partition: p})
@@ -322,7 +322,7 @@ func (r *Relay) releaseLeases(ctx context.Context) error {
 	return err
 }
 
-// runTrimmer periodically deletes outbox pointers that are past their retention.
+// runTrimmer periodically deletes outbox rows that are past their retention period.
 func (r *Relay) runTrimmer(ctx context.Context) {
 	for pause.For(ctx, trimInterval) {
 		r.mu.Lock()

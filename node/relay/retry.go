@@ -19,8 +19,8 @@ type retryResult struct {
 	retryRequest uint64 // key.retryRequest when the retry began
 	emptied      bool   // no parked events are left
 	failed       error  // the delivery error
-	gaveUp       bool   // with failed: attempts are exhausted, and the key needs manual review
-	err          error  // a store error, or the end of the session
+	gaveUp       bool   // the failure was the last allowed attempt, so the key needs manual review
+	err          error  // a store error, or the session's context error
 }
 
 // readRetries reads and schedules the pending retries of parked keys.
@@ -30,12 +30,12 @@ func (f *flow) readRetries(ctx context.Context) error {
 		return err
 	}
 	now := time.Now()
-	for _, a := range requests {
-		k := f.keys[a.Key]
-		if k == nil || !k.stored() || k.retryRequest == a.Asked {
+	for _, req := range requests {
+		k := f.keys[req.Key]
+		if k == nil || !k.isStored() || k.retryRequest == req.Asked {
 			continue
 		}
-		k.retryRequest, k.tries = a.Asked, 0
+		k.retryRequest, k.tries = req.Asked, 0
 		if k.state == parked {
 			f.schedule(k, now)
 		}
@@ -110,9 +110,9 @@ func (f *flow) handleRetry(r retryResult) error {
 	return nil
 }
 
-// keyBackoff counts a failure and returns the key's backoff, which is at least what the receiver requested. The
-// backoff grows to maxKeyBackoff, or only to Config.MaxBackoff if nothing else has succeeded since the key's last
-// failure, because then the whole sink may be down.
+// keyBackoff counts a failure and returns the key's backoff, which is at least the delay that the receiver
+// requested. The backoff grows to maxKeyBackoff, or only to Config.MaxBackoff if nothing else has succeeded since
+// the key's last failure, because then the whole sink may be down.
 func (f *flow) keyBackoff(k *key, err error) time.Duration {
 	limit := f.r.cfg.MaxBackoff
 	if accepted := f.sink.health.accepted.Load(); accepted > k.acceptedAtFailure {

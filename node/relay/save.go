@@ -9,8 +9,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 )
 
-// saveAfter reports whether the cursor needs writing, and how long after the last write. Deliveries are saved sooner
-// than filtered-out events, because after a crash they would be delivered again rather than merely read again.
+// saveAfter reports whether the cursor must be saved, and how long after the last save. Progress over delivered
+// events is saved sooner than progress over filtered-out events, because a crash would deliver the former again but
+// only reread the latter.
 func (f *flow) saveAfter() (after time.Duration, needed bool) {
 	blockedReason := f.blockedReason()
 	switch {
@@ -51,8 +52,8 @@ func (f *flow) blockedReason() string {
 	}
 }
 
-// save writes the cursor when due. The cursor passes the delivered events at the head of the window, and those that
-// the same transaction parks.
+// save writes the cursor when due. The cursor advances past the delivered events at the head of the window, and
+// past the events that the same transaction parks.
 func (f *flow) save(ctx context.Context, now time.Time) error {
 	after, needed := f.saveAfter()
 	if !needed || now.Sub(f.saved) < after {
@@ -110,7 +111,7 @@ func (f *flow) advanceable() (n int, parks []outbox.Park) {
 // parkRequest returns the request to park an event. A key's first parked event carries the reason; later events queue
 // behind it.
 func (f *flow) parkRequest(en *entry) outbox.Park {
-	if en.key.stored() {
+	if en.key.isStored() {
 		return outbox.Park{Event: en.Event}
 	}
 	err := en.key.err
@@ -120,15 +121,15 @@ func (f *flow) parkRequest(en *entry) outbox.Park {
 // markParked records that the first event in a key's queue is now stored as parked.
 func (f *flow) markParked(k *key, now time.Time) {
 	k.queue = k.queue[1:]
-	if k.stored() {
+	if k.isStored() {
 		return
 	}
 	canRetry := f.r.cfg.maxTries(k.err) > 1
 	if canRetry {
 		k.retryRequest = 1
 	}
-	if k.state == late {
-		k.setState(lateParked)
+	if k.state == stalled {
+		k.setState(stalledParked)
 		return
 	}
 	k.setState(parked)
@@ -162,7 +163,7 @@ func (f *flow) findEmptied(ctx context.Context) error {
 	}
 	for _, k := range f.keys {
 		switch {
-		case !k.stored() || names[k.name]:
+		case !k.isStored() || names[k.name]:
 		case k.state == parked:
 			f.release(k)
 		default:

@@ -8,7 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// observer tracks how long each lease and each other relay has been unchanged, using only the local clock.
+// observer tracks how long each lease and each other relay's heartbeat has been unchanged, using only the
+// local clock.
 type observer struct {
 	token  string
 	lease  time.Duration
@@ -31,7 +32,7 @@ func (s *observed[T]) observe(now time.Time, value T) {
 // plan returns the leases to keep, acquire and release with the next heartbeat.
 func (o *observer) plan(now time.Time, view outbox.RelayView) (b outbox.RelayBeat) {
 	b.Token = o.token
-	alive := 1 + o.members(now, view.Members, &b)
+	alive := 1 + o.countAlive(now, view.Members, &b)
 	share := (schema.Partitions + alive - 1) / alive
 	var free []schema.RelayLease
 	first := int(ledger.Hash64(0, o.token) % schema.Partitions) // so that relays start at different partitions
@@ -52,8 +53,9 @@ func (o *observer) plan(now time.Time, view outbox.RelayView) (b outbox.RelayBea
 	return b
 }
 
-// members counts the other live relays. It adds those that have been silent for ten lease periods to b.Forget.
-func (o *observer) members(now time.Time, all []schema.RelayMember, b *outbox.RelayBeat) (alive int) {
+// countAlive counts the other live relays. It adds those that have been silent for ten lease periods to
+// b.Forget.
+func (o *observer) countAlive(now time.Time, all []schema.RelayMember, b *outbox.RelayBeat) (alive int) {
 	known := map[string]observed[schema.RelayMember]{}
 	for _, m := range all {
 		if m.Token == o.token {

@@ -27,8 +27,8 @@ func newCluster(n int) *cluster {
 	return c
 }
 
-// beat runs one relay's heartbeat at the given local time.
-func (c *cluster) beat(i int, now time.Time) {
+// lastHeartbeat runs one relay's heartbeat at the given local time.
+func (c *cluster) lastHeartbeat(i int, now time.Time) {
 	o := c.relays[i]
 	view := outbox.RelayView{Leases: slices.Clone(c.view.Leases), Members: slices.Clone(c.view.Members)}
 	b := o.plan(now, view)
@@ -73,7 +73,7 @@ func TestPartitionsAreShared(t *testing.T) {
 	round := func(relays ...int) {
 		for _, i := range relays {
 			clocks[i] = clocks[i].Add(15 * time.Second)
-			c.beat(i, clocks[i])
+			c.lastHeartbeat(i, clocks[i])
 		}
 	}
 	round(0)

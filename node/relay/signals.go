@@ -85,19 +85,19 @@ func (s *Signals) run(ctx context.Context, partition uint64) {
 	}
 }
 
-// waitForChange returns when a partition's signal changes, or after maxIdlePolls. Remaining waiters then call Wait
-// again; if there are none, the watch ends.
+// waitForChange returns when a partition's change counter differs from last, or after maxIdlePolls polls.
+// Returning wakes the waiters; the watch resumes only if one of them calls Wait again.
 func (s *Signals) waitForChange(ctx context.Context, partition, last uint64) uint64 {
 	for range maxIdlePolls {
-		now, err := s.st.WaitEvents(ctx, partition, last, s.poll, s.watch)
+		current, err := s.st.WaitEvents(ctx, partition, last, s.poll, s.watch)
 		switch {
 		case ctx.Err() != nil:
 			return last
 		case err != nil:
 			pause.For(ctx, s.poll) // fall back to polling
 			return last
-		case now != last:
-			return now
+		case current != last:
+			return current
 		}
 	}
 	return last

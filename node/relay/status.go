@@ -11,7 +11,7 @@ import (
 // totals holds a sink's counters since the relay started.
 type totals struct{ delivered, failed, parked atomic.Uint64 }
 
-func (r *Relay) totalsOf(id schema.SinkID) *totals {
+func (r *Relay) totalsFor(id schema.SinkID) *totals {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.totals[id] == nil {

@@ -18,7 +18,7 @@ import (
 
 // Aliases for the types of shard/sagas.
 //
-//nolint:revive // documented there
+//nolint:revive // documented in shard/sagas
 type (
 	Runner   = sagas.Runner
 	Message  = sagas.Message

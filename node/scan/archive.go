@@ -46,8 +46,8 @@ func (c ArchiveConfig) Validate() error {
 	)
 }
 
-// repeatAges are the histogram bounds for the age of duplicate commands.
-var repeatAges = [...]time.Duration{time.Minute, time.Hour, 24 * time.Hour, 7 * 24 * time.Hour, 30 * 24 * time.Hour, 90 * 24 * time.Hour, 400 * 24 * time.Hour}
+// duplicateAges are the histogram bounds for the age of duplicate commands.
+var duplicateAges = [...]time.Duration{time.Minute, time.Hour, 24 * time.Hour, 7 * 24 * time.Hour, 30 * 24 * time.Hour, 90 * 24 * time.Hour, 400 * 24 * time.Hour}
 
 // ArchiveStatus holds the archive scanner's counters since the process started.
 type ArchiveStatus struct {
@@ -66,7 +66,7 @@ type Archive struct {
 	cfg ArchiveConfig
 	// eventRetention is how long events stay available for replay.
 	eventRetention time.Duration
-	followers      archiver.Followers
+	indexers       archiver.Followers
 	archiver       *archiver.Archiver
 	exec           Executor
 	log            zerolog.Logger
@@ -81,16 +81,16 @@ type Archive struct {
 
 	mu        sync.Mutex
 	status    ArchiveStatus
-	repeats   [len(repeatAges) + 1]uint64
+	repeats   [len(duplicateAges) + 1]uint64
 	warnedAge time.Duration
 }
 
 // NewArchive returns an archive scanner.
-func NewArchive(cfg ArchiveConfig, eventRetention time.Duration, followers archiver.Followers, arch *archiver.Archiver, exec Executor, log zerolog.Logger) (*Archive, error) {
+func NewArchive(cfg ArchiveConfig, eventRetention time.Duration, indexers archiver.Followers, arch *archiver.Archiver, exec Executor, log zerolog.Logger) (*Archive, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("archive config: %w", err)
 	}
-	a := &Archive{cfg: cfg, eventRetention: eventRetention, followers: followers, archiver: arch, exec: exec, log: log, walker: budgetWalker{all: arch, limit: archivePassLimit, rate: archivePassLimit, page: views.MaxBudgetPage}, minRetention: cfg.Retention}
+	a := &Archive{cfg: cfg, eventRetention: eventRetention, indexers: indexers, archiver: arch, exec: exec, log: log, walker: budgetWalker{source: arch, limit: archivePassLimit, rate: archivePassLimit, page: views.MaxBudgetPage}, minRetention: cfg.Retention}
 	a.loop = newLoop("archive", cfg.Interval, noStall, a.pass, log)
 	a.loop.priority = kv.PriorityBatch
 	return a, nil
@@ -125,7 +125,7 @@ func (a *Archive) See(_ *ledger.Command, reply *ledger.Reply) {
 		return
 	}
 	i := 0
-	for i < len(repeatAges) && age > repeatAges[i] {
+	for i < len(duplicateAges) && age > duplicateAges[i] {
 		i++
 	}
 	a.repeats[i]++
@@ -138,9 +138,9 @@ func (a *Archive) Status() ArchiveStatus {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	out := a.status
-	out.Failed, out.Repeats = l.failed, make(map[time.Duration]uint64, len(repeatAges))
+	out.Failed, out.Repeats = l.failed, make(map[time.Duration]uint64, len(duplicateAges))
 	sum := uint64(0)
-	for i, age := range repeatAges {
+	for i, age := range duplicateAges {
 		sum += a.repeats[i]
 		out.Repeats[age] = sum
 	}
@@ -164,7 +164,8 @@ func (a *Archive) hasOldData(b *ledger.Budget) bool {
 	return a.archiver.Now().Sub(b.Created) > a.retention(b)
 }
 
-// pass finishes the file in progress, retries files that were parked after a failure, and starts new ones.
+// pass finishes the file in progress, retries files that were parked (set aside) after a failure, and
+// starts new ones.
 func (a *Archive) pass(ctx context.Context) (more bool, err error) {
 	if standby, err := a.archiver.Quiet(ctx); err != nil || standby {
 		return false, err
@@ -179,8 +180,8 @@ func (a *Archive) pass(ctx context.Context) (more bool, err error) {
 	return false, errors.Join(errs, a.startFiles(ctx, stuck))
 }
 
-// finishNewest finishes the file in progress. If that fails and the file can be parked, retryParked reports the
-// error.
+// finishNewest finishes the file in progress. If the file fails and is parked, finishNewest returns nil;
+// retryParked reports the error instead.
 func (a *Archive) finishNewest(ctx context.Context) error {
 	f, err := a.archiver.UnderWay(ctx)
 	if err != nil || f == nil {
@@ -236,7 +237,7 @@ func (a *Archive) startFiles(ctx context.Context, stuck map[ledger.BudgetID]bool
 	return a.walker.pass(ctx, filter, func(ctx context.Context, v *views.Budget) (int, error) {
 		if !trimmed { // trim once per pass, and only if there is a candidate
 			trimmed = true
-			if err := a.archiver.Trim(ctx, a.archiver.Now().Add(-max(a.minRetention, a.eventRetention)), a.followers); err != nil {
+			if err := a.archiver.Trim(ctx, a.archiver.Now().Add(-max(a.minRetention, a.eventRetention)), a.indexers); err != nil {
 				return 0, err
 			}
 		}
@@ -245,7 +246,8 @@ func (a *Archive) startFiles(ctx context.Context, stuck map[ledger.BudgetID]bool
 	}, func(int, bool) {})
 }
 
-// clockStable reports whether the clock can be trusted to judge age. It logs each jump once.
+// clockStable reports whether the clock can be trusted to compute the age of data. It logs each
+// jump once.
 func (a *Archive) clockStable(ctx context.Context) (bool, error) {
 	resumeAt, err := a.archiver.Steady(ctx, max(archiver.MaxStep, 2*a.cfg.Interval))
 	if err == nil && !resumeAt.Equal(a.pausedUntil) {
@@ -256,8 +258,8 @@ func (a *Archive) clockStable(ctx context.Context) (bool, error) {
 	return err == nil && resumeAt.IsZero(), err
 }
 
-// sweepsPerPass is the number of pages that one pass searches for old rejected orders. Sixteen rows count as one
-// order against the rate limit.
+// sweepsPerPass is the number of pages that one pass searches for old rejected orders. For the rate limit, 16
+// scanned rows count as one order.
 const sweepsPerPass = 64
 
 func (a *Archive) sweep(ctx context.Context) error {
@@ -312,18 +314,18 @@ func (a *Archive) archiveBudget(ctx context.Context, b *ledger.Budget) (files in
 func (a *Archive) warnLateRetries(b *ledger.Budget) {
 	a.mu.Lock()
 	oldest := a.status.OldestRepeat
-	reported := oldest <= max(a.retention(b), a.warnedAge)
-	if !reported {
+	alreadyWarned := oldest <= max(a.retention(b), a.warnedAge)
+	if !alreadyWarned {
 		a.warnedAge = oldest
 	}
 	a.mu.Unlock()
-	if !reported {
+	if !alreadyWarned {
 		withBudget(a.log.Warn(), b.ID, nil).Dur("retention_ms", a.retention(b)).Dur("oldest_repeat_ms", oldest).
 			Msg("clients retry commands after the retention period; such retries will be rejected with GONE")
 	}
 }
 
-// finish runs the remaining steps of a file and returns its last known row.
+// finish runs the remaining steps of a file and returns the file's row as last read.
 func (a *Archive) finish(ctx context.Context, number uint64) (*schema.ArchiveFile, error) {
 	start, scanned := time.Now(), 0
 	pace := func(ctx context.Context, rows int) error {

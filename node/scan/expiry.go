@@ -48,9 +48,9 @@ type Expiry struct {
 	beforeExpire func(ctx context.Context, holds []schema.DueKey) error
 	reported     time.Time // when stuck holds were last logged
 
-	mu     sync.Mutex
-	oldest time.Time // due time of the oldest row, as last read
-	count  Counters
+	mu       sync.Mutex
+	oldest   time.Time // due time of the oldest row, as last read
+	counters Counters
 }
 
 // Counters holds the expiry scanner's totals since the process started.
@@ -112,7 +112,7 @@ func (e *Expiry) Status(ctx context.Context) Status {
 	l := e.loop.status()
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	s := Status{Counters: e.count, Running: l.running, SincePass: l.sincePass, OldestOverdue: e.overdue()}
+	s := Status{Counters: e.counters, Running: l.running, SincePass: l.sincePass, OldestOverdue: e.overdue()}
 	s.Passes, s.Failed = l.passes, l.failed
 	return s
 }

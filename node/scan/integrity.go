@@ -21,7 +21,8 @@ import (
 )
 
 const (
-	// stepCost is the fixed cost of one verification step against the rate limit, in entries.
+	// stepCost is the overhead of one verification step, in entries. It is charged to the rate limit in
+	// addition to the replayed entries.
 	stepCost = 16
 	// maxSteps is the maximum number of steps per bucket and pass.
 	maxSteps = 64
@@ -59,14 +60,14 @@ type Cases interface {
 // new reservations but not commits, releases or refunds. Call Run on the leader; the other methods are safe for
 // concurrent use.
 //
-// Each difference freezes its budget only once, so an operator's unfreeze stands until a new difference appears.
-// Concurrent scanners send identical commands.
+// Each difference freezes its budget only once, so a budget that an operator unfreezes stays open until a new
+// difference appears. Concurrent scanners send identical commands.
 type Integrity struct {
-	cfg   IntegrityConfig
-	v     Verifier
-	cases Cases
-	exec  Executor
-	log   zerolog.Logger
+	cfg      IntegrityConfig
+	verifier Verifier
+	cases    Cases
+	exec     Executor
+	log      zerolog.Logger
 
 	// The two sweeps run concurrently so that a full replay does not delay the verification of new entries.
 	incremental, fullReplay sweep
@@ -74,10 +75,10 @@ type Integrity struct {
 	// lastRecheck records, per open case, when a full replay last confirmed the difference.
 	lastRecheck map[string]time.Time
 
-	mu    sync.Mutex
-	known map[string]difference // by tenant and location
-	count IntegrityCounters
-	lag   uint64 // accumulated in the current round
+	mu       sync.Mutex
+	known    map[string]difference // by tenant and location
+	counters IntegrityCounters
+	lag      uint64 // accumulated in the current round
 }
 
 // sweep is a loop over all budgets that runs either the incremental or the full replay.
@@ -121,7 +122,7 @@ func NewIntegrity(cfg IntegrityConfig, v Verifier, cases Cases, exec Executor, l
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("integrity config: %w", err)
 	}
-	g := &Integrity{cfg: cfg, v: v, cases: cases, exec: exec, log: log, known: map[string]difference{}, lastRecheck: map[string]time.Time{}}
+	g := &Integrity{cfg: cfg, verifier: v, cases: cases, exec: exec, log: log, known: map[string]difference{}, lastRecheck: map[string]time.Time{}}
 	g.incremental.round, g.fullReplay.round = schema.RoundNew, schema.RoundAll
 	for _, s := range []*sweep{&g.incremental, &g.fullReplay} {
 		s.loop = newLoop("integrity", cfg.Interval, noStall, func(ctx context.Context) (bool, error) { return g.pass(ctx, s) }, log)
@@ -156,7 +157,7 @@ func (g *Integrity) Status() IntegrityStatus {
 	incremental, full := g.incremental.status(), g.fullReplay.status()
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	s := IntegrityStatus{IntegrityCounters: g.count, Running: incremental.running, SincePass: max(incremental.sincePass, full.sincePass), Differences: len(g.known)}
+	s := IntegrityStatus{IntegrityCounters: g.counters, Running: incremental.running, SincePass: max(incremental.sincePass, full.sincePass), Differences: len(g.known)}
 	s.Passes, s.Failed = incremental.passes, incremental.failed+full.failed
 	return s
 }
@@ -168,7 +169,7 @@ func (g *Integrity) pass(ctx context.Context, s *sweep) (more bool, err error) {
 	var errs []error
 	for remaining := g.cfg.PassLimit; remaining > 0; {
 		s.began, s.entries = time.Now(), 0
-		page, err := g.v.AllBudgets(ctx, s.next, min(remaining, views.LargeBudgetPage), anyBudget)
+		page, err := g.verifier.AllBudgets(ctx, s.next, min(remaining, views.LargeBudgetPage), anyBudget)
 		if err != nil {
 			return false, err
 		}
@@ -207,7 +208,7 @@ func (g *Integrity) pass(ctx context.Context, s *sweep) (more bool, err error) {
 		remaining -= max(page.Looked, 1)
 		if s.next = page.Next; s.next == nil && s.round == schema.RoundNew {
 			g.mu.Lock()
-			g.count.Lag, g.lag = g.lag, 0
+			g.counters.Lag, g.lag = g.lag, 0
 			g.mu.Unlock()
 			if err := recordErr(g.closeCases(ctx)); err != nil {
 				return false, err
@@ -259,15 +260,15 @@ func (g *Integrity) verifyBucket(ctx context.Context, v *views.Budget, id ledger
 		if err := throttle(ctx, s.began, s.entries, g.cfg.Rate); err != nil {
 			return false, err
 		}
-		step, err = g.v.VerifyNext(ctx, id, floor, s.round, g.cfg.FullEvery)
+		step, err = g.verifier.VerifyNext(ctx, id, floor, s.round, g.cfg.FullEvery)
 		if err != nil {
 			return false, fmt.Errorf("bucket %s: %w", id, err)
 		}
 		n := step.To - min(step.From, step.To)
 		s.entries += int(n) + stepCost
 		g.mu.Lock()
-		g.count.Looks++
-		g.count.Entries += n
+		g.counters.Looks++
+		g.counters.Entries += n
 		g.mu.Unlock()
 		if step.Problem != "" {
 			return false, g.confirmDifference(ctx, v, &step, s.round)
@@ -285,7 +286,8 @@ func (g *Integrity) verifyBucket(ctx context.Context, v *views.Budget, id ledger
 	return true, nil
 }
 
-// location identifies the bucket and round in which a difference was found.
+// location identifies the bucket and the kind of replay (incremental or full) in which a difference
+// was found.
 func location(id ledger.BucketID, round schema.Round) string {
 	return fmt.Sprintf("%s/%d", id, round)
 }
@@ -297,20 +299,20 @@ func (g *Integrity) confirmDifference(ctx context.Context, v *views.Budget, step
 	if err != nil {
 		return fmt.Errorf("bucket %s: %w", step.Bucket, err)
 	}
-	d := difference{at: location(step.Bucket, round), key: key}
-	if old := g.knownDifference(v.ID, d.at); old.key == d.key {
+	d := difference{location: location(step.Bucket, round), key: key}
+	if old := g.knownDifference(v.ID, d.location); old.key == d.key {
 		if settled, err := g.cases.Settled(ctx, old.caseFile); err != nil || !settled {
 			return errors.Join(err, g.reportDifference(ctx, v, old))
 		}
 	}
-	full, err := g.v.VerifyBucket(ctx, step.Bucket, v.Policy.Floor())
+	full, err := g.verifier.VerifyBucket(ctx, step.Bucket, v.Policy.Floor())
 	if err != nil {
 		return fmt.Errorf("bucket %s: %w", step.Bucket, err)
 	}
 	if full.Problem == "" {
 		withBudget(g.log.Warn(), v.ID, v).Str("bucket", step.Bucket.String()).Str("problem", step.Problem).
 			Msg("the saved verification state was wrong; the ledger is consistent")
-		g.markResolved(v.ID, d.at)
+		g.markResolved(v.ID, d.location)
 		return nil
 	}
 	d.caseFile, d.problemCount = full.Case(v.Currency), full.Faults
@@ -321,8 +323,8 @@ func (g *Integrity) confirmDifference(ctx context.Context, v *views.Budget, step
 	if err != nil || !settled {
 		return errors.Join(err, g.reportDifference(ctx, v, d))
 	}
-	g.forget(v.ID, d.at)
-	return g.v.PassOver(ctx, step.Bucket) // an operator accepted the difference; verify only later entries
+	g.forget(v.ID, d.location)
+	return g.verifier.PassOver(ctx, step.Bucket) // an operator accepted the difference; verify only later entries
 }
 
 func (g *Integrity) knownDifference(id ledger.BudgetID, at string) difference {
@@ -346,8 +348,8 @@ func (g *Integrity) forget(id ledger.BudgetID, at string) (existed bool) {
 	return existed
 }
 
-// freeze freezes an open budget. For a budget in another state, applied is false, so the caller retries after the
-// budget reopens. frozen is true only if this call froze it.
+// freeze freezes an open budget. If the budget is not open, applied is false, and the caller retries after it
+// reopens. frozen is true if this call, rather than an earlier one, froze the budget.
 func (g *Integrity) freeze(ctx context.Context, id ledger.BudgetID, v *views.Budget, key, problem string) (applied, frozen bool, err error) {
 	if v == nil || !g.cfg.Freeze || v.State != ledger.BudgetOpen {
 		return false, false, nil

@@ -18,7 +18,7 @@ const recheckInterval = time.Hour
 
 // difference is a known mismatch between a ledger and its stored state.
 type difference struct {
-	at       string // location
+	location string // bucket and kind of replay, or budget
 	key      string // distinguishes differences at the same location
 	caseFile casefile.Case
 	// problemCount is the number of problems at the location. Each additional one freezes the budget again.
@@ -32,16 +32,16 @@ type difference struct {
 // budgetRowDifference returns a difference for missing or unreadable rows of a budget.
 func budgetRowDifference(id ledger.BudgetID, kind, problem string) difference {
 	return difference{
-		at: id.String(), key: fmt.Sprintf("%s:%016x", kind, ledger.Hash64(0, problem)),
+		location: id.String(), key: fmt.Sprintf("%s:%016x", kind, ledger.Hash64(0, problem)),
 		caseFile: casefile.Case{Tenant: id.Tenant, Kind: casefile.ChainBreak, Subject: id.String(), Budget: id, Evidence: problem},
 	}
 }
 
 // differenceKey returns the key of the difference that step found. If the incremental replay is stuck on a
-// difference, both rounds use its key, so the budget is frozen only once.
+// difference, the full replay uses the same key, so the budget is frozen only once.
 func (g *Integrity) differenceKey(ctx context.Context, step *audit.Verification, floor int64, round schema.Round) (string, error) {
 	if round == schema.RoundAll {
-		incremental, err := g.v.VerifyNext(ctx, step.Bucket, floor, schema.RoundNew, g.cfg.FullEvery)
+		incremental, err := g.verifier.VerifyNext(ctx, step.Bucket, floor, schema.RoundNew, g.cfg.FullEvery)
 		if err != nil {
 			return "", err
 		}
@@ -55,10 +55,10 @@ func (g *Integrity) differenceKey(ctx context.Context, step *audit.Verification,
 // reportDifference logs d once, opens its case and freezes the budget. v is nil if the budget is unreadable.
 func (g *Integrity) reportDifference(ctx context.Context, v *views.Budget, d difference) (err error) {
 	id := d.caseFile.Budget
-	if old := g.knownDifference(id, d.at); old.key == d.key && old.caseFile == d.caseFile {
+	if old := g.knownDifference(id, d.location); old.key == d.key && old.caseFile == d.caseFile {
 		d = old
 	} else {
-		withBudget(g.log.Error(), id, v).Str("place", d.at).Str("problem", d.caseFile.Evidence).Msg("ledger integrity check failed")
+		withBudget(g.log.Error(), id, v).Str("place", d.location).Str("problem", d.caseFile.Evidence).Msg("ledger integrity check failed")
 	}
 	if d.caseOpened && d.freezeApplied {
 		return nil
@@ -88,21 +88,22 @@ func (g *Integrity) reportDifference(ctx context.Context, v *views.Budget, d dif
 	if len(g.known) >= maxDifferences {
 		clear(g.known)
 	}
-	g.known[id.Tenant+"\x00"+d.at] = d
+	g.known[id.Tenant+"\x00"+d.location] = d
 	if frozen {
-		g.count.Frozen++
+		g.counters.Frozen++
 		if !d.since.IsZero() {
-			g.count.Took += max(0, g.v.Now().Sub(d.since))
+			g.counters.Took += max(0, g.verifier.Now().Sub(d.since))
 		}
 	}
 	if freezeErr != nil {
-		g.count.FreezeFailed++
+		g.counters.FreezeFailed++
 		err = errors.Join(err, fmt.Errorf("budget %s has a difference and could not be frozen: %w", id, freezeErr))
 	}
 	return err
 }
 
-// closeCases closes the cases of buckets that are consistent again. It must run after a complete round.
+// closeCases closes the cases of buckets that are consistent again. It must run after all budgets have
+// been verified.
 func (g *Integrity) closeCases(ctx context.Context) error {
 	open, err := g.cases.BucketCases(ctx)
 	if err != nil {
@@ -124,11 +125,11 @@ func (g *Integrity) closeCases(ctx context.Context) error {
 			continue
 		}
 		if id, ok := ledger.ParseBucket(c.Budget, c.Subject); ok {
-			b, err := g.v.Definition(ctx, c.Budget)
+			b, err := g.verifier.Definition(ctx, c.Budget)
 			if err != nil {
 				return fmt.Errorf("budget %s: %w", c.Budget, err)
 			}
-			v, err := g.v.VerifyBucket(ctx, id, b.Policy.Floor())
+			v, err := g.verifier.VerifyBucket(ctx, id, b.Policy.Floor())
 			if err != nil {
 				return fmt.Errorf("bucket %s: %w", id, err)
 			}

@@ -14,11 +14,11 @@ type pageVerifier interface {
 	Unverified(ctx context.Context, buckets []ledger.Bucket, round schema.Round, every time.Duration) ([]bool, error)
 }
 
-// findVerified sets s.verified to the buckets of a page that have nothing left to replay. Each counts as one entry
-// against the rate limit. After an error the set is empty, so every bucket is verified individually.
+// findVerified sets s.verified to the buckets of a page that have nothing left to replay. Each such bucket counts
+// as one entry against the rate limit. After an error the set is empty, so every bucket is verified individually.
 func (g *Integrity) findVerified(ctx context.Context, s *sweep, budgets []views.Budget) error {
 	s.verified = map[ledger.BucketID]bool{}
-	v, ok := g.v.(pageVerifier)
+	v, ok := g.verifier.(pageVerifier)
 	if !ok {
 		return nil
 	}
@@ -38,6 +38,6 @@ func (g *Integrity) findVerified(ctx context.Context, s *sweep, budgets []views.
 	s.entries += len(s.verified)
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.count.Looks += uint64(len(s.verified))
+	g.counters.Looks += uint64(len(s.verified))
 	return nil
 }

@@ -19,7 +19,8 @@ import (
 var isFenced = db.Fenced
 
 const (
-	// noStall is the stall timeout of scanners whose passes may take any time. Only their failures affect readiness.
+	// noStall disables the stall timeout, for scanners whose passes may take arbitrarily long. Only their failures
+	// affect readiness.
 	noStall = time.Duration(math.MaxInt64)
 	// maxThrottledDelay is the maximum backoff of a batch-priority scanner that the store has throttled.
 	maxThrottledDelay = time.Minute
@@ -206,7 +207,7 @@ func publicReason(err error) string {
 	return otherReason
 }
 
-// otherReason is the public reason for an error that is neither the store's nor a rejection.
+// otherReason is the public reason for an error that is neither a store error nor a rejection.
 const otherReason = "see the log"
 
 func (l *loop) status() loopStatus {

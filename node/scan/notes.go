@@ -21,8 +21,8 @@ type NoteIndex interface {
 }
 
 // Notes writes NOTE entries, and freezes a budget when a newly opened case requires it for the budget's risk class.
-// Commands are idempotent per note, so each opening of a case freezes the budget at most once and an operator's
-// unfreeze stands. Notes is safe for concurrent use.
+// Commands are idempotent per note, so each opening of a case freezes the budget at most once and does not undo an
+// operator's unfreeze. Notes is safe for concurrent use.
 type Notes struct {
 	idx  NoteIndex
 	exec Executor

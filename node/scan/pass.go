@@ -54,9 +54,10 @@ func (e *Expiry) pass(ctx context.Context) (more bool, err error) {
 	return more, errors.Join(errs...)
 }
 
-// expireSlot expires about limit reservations from the slot's cursor. hasMore reports whether untried due rows
-// remain. Rows of extended holds and failed rows are retried only after the cursor wraps around, so they cannot block later
-// rows. Failed rows are retried in the same pass, so the pass fails unless that retry succeeds.
+// expireSlot expires about limit reservations of one index slot, starting at the slot's cursor. hasMore reports whether
+// the slot has due rows that were not tried. Rows that failed or whose holds were extended are retried only after the
+// cursor wraps around, so they cannot block later rows. The pass that wraps around retries the failed rows at once, so
+// that it does not succeed while they still fail.
 func (e *Expiry) expireSlot(ctx context.Context, slot uint64, limit int) (done int, hasMore bool, err error) {
 	pageRows := db.BatchSize(ctx, e.cfg.PageRows)
 	for {
@@ -137,7 +138,7 @@ func (e *Expiry) expire(ctx context.Context, blocks []schema.DueBlock) (done int
 		}
 	}
 	e.mu.Lock()
-	e.count.Rows += uint64(len(drop))
+	e.counters.Rows += uint64(len(drop))
 	e.mu.Unlock()
 	return done, nil
 }
@@ -256,9 +257,9 @@ func (e *Expiry) recordReplies(ctx context.Context, b schema.DueBlock, replies [
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.count.Expired += expired
-	e.count.Skipped += skipped
-	e.count.Deferred += deferred
+	e.counters.Expired += expired
+	e.counters.Skipped += skipped
+	e.counters.Deferred += deferred
 	return deferred == 0, nil
 }
 

@@ -65,7 +65,8 @@ func (x *Lists) Progress() Progress { return x.loop.progress() }
 // Progress implements Scanner.
 func (s *Spending) Progress() Progress { return s.loop.progress() }
 
-// Progress implements Scanner. An outage of the archive's storage must not stop sales, so it is only a warning.
+// Progress implements Scanner. An outage of the archive's storage is only a warning, because it must not take
+// the node out of service.
 func (a *Archive) Progress() Progress {
 	p := a.loop.progress()
 	p.WarnOnly = p.Reason == otherReason

@@ -33,9 +33,9 @@ type Rebalance struct {
 
 	samples map[ledger.BudgetID]loadSample
 
-	mu      sync.Mutex
-	count   RebalanceCounters
-	maxSkew float64 // in the current round
+	mu       sync.Mutex
+	counters RebalanceCounters
+	maxSkew  float64 // in the current round
 }
 
 // loadSample is a budget's entry count at the start of a measurement window.
@@ -49,8 +49,8 @@ type loadSample struct {
 type RebalanceCounters struct {
 	// Passes and Failed count completed and failed passes.
 	Passes, Failed uint64
-	// Budgets counts scanned budgets and Moves applied moves. Refused counts stale or duplicate commands, and
-	// Deferred those that the store or the queue did not accept.
+	// Budgets counts scanned budgets, and Moves counts applied moves. Refused counts stale or duplicate
+	// commands, and Deferred counts commands that the store or the queue did not accept.
 	Budgets, Moves, Refused, Deferred uint64
 	// Resharded counts changes to a budget's number of buckets.
 	Resharded uint64
@@ -66,14 +66,14 @@ type RebalanceStatus struct {
 }
 
 // NewRebalance returns a rebalancer. nodes returns the number of nodes that currently accept commands.
-func NewRebalance(cfg RebalanceConfig, adapt shard.Adapting, nodes func() int, all Budgets, exec Executor, log zerolog.Logger) (*Rebalance, error) {
+func NewRebalance(cfg RebalanceConfig, adapt shard.Adapting, nodes func() int, source Budgets, exec Executor, log zerolog.Logger) (*Rebalance, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("rebalance config: %w", err)
 	}
 	if err := adapt.Validate(); err != nil {
 		return nil, fmt.Errorf("adapt config: %w", err)
 	}
-	r := &Rebalance{cfg: cfg, adapt: adapt, nodes: nodes, walker: budgetWalker{all: all, limit: cfg.PassLimit, rate: cfg.Rate}, exec: exec, log: log, samples: map[ledger.BudgetID]loadSample{}}
+	r := &Rebalance{cfg: cfg, adapt: adapt, nodes: nodes, walker: budgetWalker{source: source, limit: cfg.PassLimit, rate: cfg.Rate}, exec: exec, log: log, samples: map[ledger.BudgetID]loadSample{}}
 	r.loop = newLoop("rebalance", cfg.Interval, noStall, r.pass, log)
 	return r, nil
 }
@@ -95,7 +95,7 @@ func (r *Rebalance) Status() RebalanceStatus {
 	l := r.loop.status()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	s := RebalanceStatus{RebalanceCounters: r.count, Running: l.running, SincePass: l.sincePass}
+	s := RebalanceStatus{RebalanceCounters: r.counters, Running: l.running, SincePass: l.sincePass}
 	s.Passes, s.Failed = l.passes, l.failed
 	return s
 }
@@ -116,9 +116,9 @@ func (r *Rebalance) pass(ctx context.Context) (more bool, err error) {
 func (r *Rebalance) recordPage(n int, last bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.count.Budgets += uint64(n)
+	r.counters.Budgets += uint64(n)
 	if last {
-		r.count.WidestSkew, r.maxSkew = r.maxSkew, 0
+		r.counters.WidestSkew, r.maxSkew = r.maxSkew, 0
 	}
 }
 
@@ -139,7 +139,7 @@ func (r *Rebalance) rebalanceBudget(ctx context.Context, v *views.Budget) (int, 
 			withBudget(r.log.Info(), v.ID, v).Int("buckets", current).Int("new_buckets", n).
 				Float64("entries_per_second", rate).Msg("resharding")
 			// Resharding also rebalances the budget.
-			return 1, r.send(ctx, []ledger.Command{shard.AdaptCommand(&v.Budget, n)}, &r.count.Resharded)
+			return 1, r.send(ctx, []ledger.Command{shard.AdaptCommand(&v.Budget, n)}, &r.counters.Resharded)
 		}
 	}
 	if !r.cfg.Enabled {
@@ -149,7 +149,7 @@ func (r *Rebalance) rebalanceBudget(ctx context.Context, v *views.Budget) (int, 
 	if len(moves) == 0 {
 		return 0, nil
 	}
-	return len(moves), r.send(ctx, shard.MoveCommands(v, moves), &r.count.Moves)
+	return len(moves), r.send(ctx, shard.MoveCommands(v, moves), &r.counters.Moves)
 }
 
 // send runs cmds and counts their outcomes.
@@ -164,13 +164,13 @@ func (r *Rebalance) send(ctx context.Context, cmds []ledger.Command, done *uint6
 		case reply.Err == nil && !reply.Result.Replayed:
 			*done++
 		case reply.Err == nil:
-			r.count.Refused++ // another scanner already applied it
+			r.counters.Refused++ // another scanner already applied it
 		case isFenced(reply.Err):
 			return reply.Err
 		case errors.As(reply.Err, &rej) && isStale(rej):
-			r.count.Refused++
+			r.counters.Refused++
 		default:
-			r.count.Deferred++
+			r.counters.Deferred++
 			opErr = reply.Err
 		}
 	}
@@ -190,21 +190,21 @@ func isStale(r *ledger.Rejection) bool {
 // rate returns the budget's entries per second, across all nodes, over the window that just ended. It returns 0 while
 // a window is still open.
 func (r *Rebalance) rate(v *views.Budget) float64 {
-	now := loadSample{epoch: v.Epoch.Number, since: time.Now()}
+	sample := loadSample{epoch: v.Epoch.Number, since: time.Now()}
 	for i := range v.Buckets {
-		now.entries += v.Buckets[i].Seq
+		sample.entries += v.Buckets[i].Seq
 	}
-	w, known := r.samples[v.ID]
-	elapsed := now.since.Sub(w.since)
-	if known && w.epoch == now.epoch && elapsed < r.adapt.Window {
+	prev, known := r.samples[v.ID]
+	elapsed := sample.since.Sub(prev.since)
+	if known && prev.epoch == sample.epoch && elapsed < r.adapt.Window {
 		return 0
 	}
 	if !known && len(r.samples) >= maxCachedBudgets {
 		clear(r.samples)
 	}
-	r.samples[v.ID] = now
-	if !known || w.epoch != now.epoch {
+	r.samples[v.ID] = sample
+	if !known || prev.epoch != sample.epoch {
 		return 0
 	}
-	return float64(now.entries-w.entries) / elapsed.Seconds()
+	return float64(sample.entries-prev.entries) / elapsed.Seconds()
 }

@@ -72,9 +72,9 @@ type Reconcile struct {
 	lastRecheck time.Time
 	newCases    []casefile.Case // opened in the current pass
 
-	mu    sync.Mutex
-	count ReconcileStatus
-	since time.Time // when the scanner was last up to date, or Run began
+	mu       sync.Mutex
+	counters ReconcileStatus
+	since    time.Time // when the scanner was last up to date, or Run began
 }
 
 // ReconcileStatus is a snapshot of the reconciliation scanner's state.
@@ -93,7 +93,7 @@ func NewReconcile(cfg ReconcileConfig, orders Orders, log zerolog.Logger) (*Reco
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("reconcile config: %w", err)
 	}
-	x := &Reconcile{cfg: cfg, orders: orders, log: log, count: ReconcileStatus{Found: map[casefile.Kind]uint64{}}}
+	x := &Reconcile{cfg: cfg, orders: orders, log: log, counters: ReconcileStatus{Found: map[casefile.Kind]uint64{}}}
 	x.loop = newLoop("reconcile", cfg.Interval, noStall, x.pass, log)
 	x.loop.priority = kv.PriorityBatch
 	return x, nil
@@ -132,7 +132,7 @@ func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
 		return err
 	}
 	x.newCases = nil
-	unread := x.unread(ctx)
+	unread := x.unreadPartitions(ctx)
 	for p := range uint64(schema.Partitions) {
 		if before.Before(x.due[p]) || unread != nil && !unread[p] {
 			continue
@@ -161,9 +161,9 @@ func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
 	return more, err
 }
 
-// unread reports which partitions have new entries. It returns nil if that is unknown: each partition is then read,
-// and reports its own error.
-func (x *Reconcile) unread(ctx context.Context) []bool {
+// unreadPartitions reports which partitions have new entries. It returns nil if that is unknown: each partition is
+// then read, and reports its own error.
+func (x *Reconcile) unreadPartitions(ctx context.Context) []bool {
 	if o, ok := x.orders.(interface {
 		Unread(ctx context.Context) ([]bool, error)
 	}); ok {
@@ -209,13 +209,13 @@ func (x *Reconcile) observe(results []reconciler.Result) {
 	defer x.mu.Unlock()
 	for i := range results {
 		r := &results[i]
-		x.count.Orders++
+		x.counters.Orders++
 		if r.Err != nil {
-			x.count.Unreadable++
+			x.counters.Unreadable++
 			x.log.Debug().Err(r.Err).Str("tenant", r.Tenant).Str("order", r.Order).Msg("skipped an unreadable order")
 		}
 		for _, c := range r.Opened {
-			x.count.Found[c.Kind]++
+			x.counters.Found[c.Kind]++
 		}
 		x.newCases = append(x.newCases, r.Opened...)
 	}
@@ -226,9 +226,9 @@ func (x *Reconcile) Status() ReconcileStatus {
 	l := x.loop.status()
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	s := x.count
+	s := x.counters
 	s.Failed, s.Found = l.failed, map[casefile.Kind]uint64{}
-	for k, n := range x.count.Found {
+	for k, n := range x.counters.Found {
 		s.Found[k] = n
 	}
 	if l.running && x.cfg.Enabled {

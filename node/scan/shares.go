@@ -48,7 +48,7 @@ type Shares struct {
 	cfg    SharesConfig
 	walker budgetWalker
 	store  RegionStore
-	others RegionCaller
+	remote RegionCaller
 	exec   Executor
 	loop   loop
 	log    zerolog.Logger
@@ -61,12 +61,12 @@ type Shares struct {
 }
 
 // NewShares returns a scanner for shared budgets.
-func NewShares(cfg SharesConfig, all Budgets, store RegionStore, others RegionCaller, exec Executor, log zerolog.Logger) (*Shares, error) {
+func NewShares(cfg SharesConfig, source Budgets, store RegionStore, remote RegionCaller, exec Executor, log zerolog.Logger) (*Shares, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("regions config: %w", err)
 	}
 	s := &Shares{
-		cfg: cfg, walker: budgetWalker{all: all, limit: sharesPassLimit, rate: sharesRate}, store: store, others: others, exec: exec, log: log,
+		cfg: cfg, walker: budgetWalker{source: source, limit: sharesPassLimit, rate: sharesRate}, store: store, remote: remote, exec: exec, log: log,
 		rates: map[ledger.BudgetID]*spendRate{}, last: map[ledger.BudgetID]region.Sum{},
 	}
 	s.loop = newLoop("shares", cfg.Interval, noStall, s.pass, log)
@@ -170,8 +170,9 @@ func (s *Shares) runTransfers(ctx context.Context, cmds []ledger.Command) error 
 	return errors.Join(errs...)
 }
 
-// collectInTransit credits funds that are still in transit to this region but were taken over by another region, so
-// their sender no longer delivers them. planSurrender can then give them up. It returns the updated shares.
+// collectInTransit credits funds that are in transit to this region. After another region has taken over this
+// region's share, the senders no longer deliver them. Crediting them lets planSurrender release them to the region
+// that took over. It returns the updated shares.
 func (s *Shares) collectInTransit(ctx context.Context, id ledger.BudgetID, shares []region.Share) ([]region.Share, error) {
 	local := &shares[0]
 	shortfall := region.TakenOver(shares) - local.Balances.Available
@@ -217,8 +218,9 @@ func (s *Shares) publishRate(ctx context.Context, id ledger.BudgetID, local *reg
 	return s.store.Heard(ctx, id, *local)
 }
 
-// planSurrender returns commands that give up the funds another region took over while this region was presumed lost.
-// If some are already spent, the budget is overspent: it is frozen, and funds that return later are given up too.
+// planSurrender returns commands that remove the funds that another region took over while this region was presumed
+// lost. If some of those funds are already spent, the budget is overspent: it is frozen, and funds that return later
+// are removed too.
 func (s *Shares) planSurrender(id ledger.BudgetID, shares []region.Share) (cmds []ledger.Command) {
 	local := &shares[0]
 	remaining := max(0, local.Balances.Available)
@@ -279,11 +281,11 @@ func (s *Shares) plan(shares []region.Share) []region.Move {
 func (s *Shares) rebalanceLimits(ctx context.Context, id ledger.BudgetID, shares []region.Share) error {
 	var errs []error
 	for name := range shares[0].Limits {
-		all := region.Limit(shares, name)
-		local := &all[0]
+		source := region.Limit(shares, name)
+		local := &source[0]
 		changed := false
-		for i := range all[1:] {
-			other := &all[i+1]
+		for i := range source[1:] {
+			other := &source[i+1]
 			if sentToUs := other.Sent[local.Region]; sentToUs > local.Received[other.Region] {
 				changed = true
 				errs = append(errs, s.store.TakeLimit(ctx, id.Tenant, name, other.Region, sentToUs))
@@ -297,7 +299,7 @@ func (s *Shares) rebalanceLimits(ctx context.Context, id ledger.BudgetID, shares
 		if changed || local.State != ledger.BudgetOpen {
 			continue // plan in the next pass, from fresh values
 		}
-		for _, w := range s.plan(all) {
+		for _, w := range s.plan(source) {
 			errs = append(errs, s.store.GiveLimit(ctx, id.Tenant, name, w.To, w.Amount))
 		}
 	}

@@ -19,7 +19,7 @@ type poll struct {
 	unreachable []string
 }
 
-// complete reports whether every region that is not drained responded.
+// complete reports whether every region responded, ignoring regions whose share has been drained.
 func (p poll) complete(shares []region.Share) bool {
 	return !slices.ContainsFunc(p.unreachable, func(name string) bool { return !region.Drained(shares, name) })
 }
@@ -32,7 +32,7 @@ func (s *Shares) pollAll(ctx context.Context, id ledger.BudgetID, known map[stri
 	for _, name := range s.unreachable {
 		delete(targets, name)
 	}
-	p, err := s.poll(ctx, id, targets, s.others.Share)
+	p, err := s.poll(ctx, id, targets, s.remote.Share)
 	s.unreachable = append(s.unreachable, p.unreachable...)
 	p.unreachable = s.unreachable
 	return p, err
@@ -47,7 +47,7 @@ func (s *Shares) pollOne(ctx context.Context, id ledger.BudgetID, name string) (
 	if !ok {
 		return poll{}, regions.Missing(name)
 	}
-	return s.poll(ctx, id, map[string]region.Region{name: r}, s.others.Share)
+	return s.poll(ctx, id, map[string]region.Region{name: r}, s.remote.Share)
 }
 
 // Hear fetches and stores one region's share of a budget immediately. Any node may call it.

@@ -67,8 +67,8 @@ func (s *Shares) ConfirmState(ctx context.Context, id ledger.BudgetID) (confirme
 	})
 }
 
-// ConfirmLimit makes the other regions fetch the changes to a limit, and reports which of them have all of them.
-// Both lists are empty if no shared budget lists the limit.
+// ConfirmLimit makes the other regions fetch the changes to a limit, and reports which regions have every
+// change. Both lists are empty if no shared budget lists the limit.
 func (s *Shares) ConfirmLimit(ctx context.Context, tenant, name string) (confirmed, unconfirmed []string, err error) {
 	store, ok := s.store.(settingStore)
 	if !ok {
@@ -97,8 +97,8 @@ func (s *Shares) confirm(ctx context.Context, id ledger.BudgetID, applied func(o
 		s.log.Warn().Err(err).Str("tenant", id.Tenant).Str("budget", id.String()).Msg("cannot read the shares to confirm a change")
 		return nil, slices.Sorted(maps.Keys(known)), nil
 	}
-	own, fetch := &shares[0], s.others.Share
-	if syncer, ok := s.others.(RegionSyncer); ok {
+	own, fetch := &shares[0], s.remote.Share
+	if syncer, ok := s.remote.(RegionSyncer); ok {
 		fetch = func(ctx context.Context, target region.Region, id ledger.BudgetID) (region.Share, error) {
 			return syncer.Sync(ctx, target, id, own.Region)
 		}

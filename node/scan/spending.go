@@ -113,11 +113,11 @@ type SpendingStatus struct {
 }
 
 // NewSpending returns a spending scanner.
-func NewSpending(cfg SpendingConfig, all Budgets, exec Executor, log zerolog.Logger) (*Spending, error) {
+func NewSpending(cfg SpendingConfig, source Budgets, exec Executor, log zerolog.Logger) (*Spending, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("spending config: %w", err)
 	}
-	s := &Spending{cfg: cfg, walker: budgetWalker{all: all, limit: cfg.PassLimit, rate: cfg.Rate}, exec: exec, budgets: map[ledger.BudgetID]*spendingState{}}
+	s := &Spending{cfg: cfg, walker: budgetWalker{source: source, limit: cfg.PassLimit, rate: cfg.Rate}, exec: exec, budgets: map[ledger.BudgetID]*spendingState{}}
 	s.loop = newLoop("spending", cfg.Interval, noStall, s.pass, log)
 	return s, nil
 }
@@ -178,16 +178,16 @@ func (s *Spending) pass(ctx context.Context) (more bool, err error) {
 func (s *Spending) checkThresholds(ctx context.Context, v *views.Budget) (int, error) {
 	b := s.observe(v, time.Now())
 	n := 0
-	for _, reached := range v.Reached(v.Total, b.Rate) {
-		if funds, ok := b.reported[reached]; ok && funds == v.Total.Funded {
+	for _, threshold := range v.Reached(v.Total, b.Rate) {
+		if funds, ok := b.reported[threshold]; ok && funds == v.Total.Funded {
 			continue
 		}
 		n++
-		reply := s.exec.DoAll(ctx, []ledger.Command{ledger.ThresholdCommand(v.ID, reached, v.Total.Funded)})[0]
+		reply := s.exec.DoAll(ctx, []ledger.Command{ledger.ThresholdCommand(v.ID, threshold, v.Total.Funded)})[0]
 		if reply.Err != nil && !errors.Is(reply.Err, &ledger.Rejection{Code: ledger.BudgetIllegalState}) { // the budget may have been closed meanwhile
 			return n, reply.Err
 		}
-		b.reported[reached] = v.Total.Funded
+		b.reported[threshold] = v.Total.Funded
 		if reply.Err == nil && !reply.Result.Replayed {
 			s.mu.Lock()
 			s.reached++

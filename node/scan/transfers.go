@@ -43,7 +43,7 @@ const (
 
 // NewTransfers returns a dedicated scanner that delivers transfers to other regions until they are confirmed. After a
 // crash, the next leader resends the pending ones.
-func NewTransfers(cfg WorkConfig, idx WorkIndex, store RegionStore, others RegionCaller, log zerolog.Logger) (*Work, error) {
+func NewTransfers(cfg WorkConfig, idx WorkIndex, store RegionStore, remote RegionCaller, log zerolog.Logger) (*Work, error) {
 	return newExternalWork("transfers", regions.LaneTransfer, func(ctx context.Context, tenant string, n int) (int, error) {
 		due, err := store.Due(ctx, tenant, n)
 		if err != nil || len(due) == 0 {
@@ -56,21 +56,21 @@ func NewTransfers(cfg WorkConfig, idx WorkIndex, store RegionStore, others Regio
 		var g errgroup.Group
 		g.SetLimit(maxConcurrentSends)
 		for _, m := range due {
-			g.Go(func() error { return send(ctx, store, others, known, m) })
+			g.Go(func() error { return send(ctx, store, remote, known, m) })
 		}
 		return len(due), g.Wait()
 	}, cfg, idx, log)
 }
 
-// send makes one delivery attempt. A failed attempt still completes the transfer if nothing remains in transit:
-// either the receiver took over the funds while this region was presumed lost, or the receiver is lost and its share
-// was taken over.
-func send(ctx context.Context, store RegionStore, others RegionCaller, known map[string]region.Region, m region.Pending) error {
+// send makes one attempt to deliver a transfer. If the attempt fails but no funds remain in transit, the transfer is
+// complete anyway. That happens in two cases: the receiver took over the funds while this region was presumed lost,
+// or the receiver is lost and its share was taken over.
+func send(ctx context.Context, store RegionStore, remote RegionCaller, known map[string]region.Region, m region.Pending) error {
 	to, ok := known[m.To]
 	err := error(regions.Missing(m.To))
 	if ok {
 		callCtx, cancel := context.WithTimeout(ctx, regionCallTimeout)
-		err = others.Take(callCtx, to, &m)
+		err = remote.Take(callCtx, to, &m)
 		cancel()
 	}
 	switch {

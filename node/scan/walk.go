@@ -18,7 +18,7 @@ type Budgets interface {
 
 // budgetWalker iterates over all budgets across successive passes.
 type budgetWalker struct {
-	all Budgets
+	source Budgets
 	// limit is the maximum number of budgets per pass. rate limits budgets plus commands per second.
 	limit, rate int
 	// page is the number of budgets read at once; 0 means views.LargeBudgetPage.
@@ -34,7 +34,7 @@ func (w *budgetWalker) pass(
 	var errs []error
 	for remaining := w.limit; remaining > 0; {
 		start := time.Now()
-		page, err := w.all.AllBudgets(ctx, w.next, min(remaining, cmp.Or(w.page, views.LargeBudgetPage)), filter)
+		page, err := w.source.AllBudgets(ctx, w.next, min(remaining, cmp.Or(w.page, views.LargeBudgetPage)), filter)
 		if err != nil {
 			return err
 		}

@@ -81,8 +81,8 @@ type Work struct {
 	// handlers serve the lanes registered with Handle.
 	handlers map[jobs.Lane]Handler
 
-	mu    sync.Mutex
-	count WorkCounters
+	mu       sync.Mutex
+	counters WorkCounters
 }
 
 // Handler processes up to n due items of a tenant and returns the number processed.
@@ -95,7 +95,8 @@ func (w *Work) Handle(lane jobs.Lane, h Handler) { w.handlers[lane] = h }
 type WorkCounters struct {
 	// Passes and Failed count completed and failed passes.
 	Passes, Failed uint64
-	// Lapsed counts expired leases, Forgotten deleted tasks, and Settled the orders whose facts were processed.
+	// Lapsed counts expired leases, Forgotten counts deleted tasks, and Settled counts the orders whose facts
+	// were processed.
 	Lapsed, Forgotten, Settled uint64
 	// Deferred counts orders that failed to settle and remain due.
 	Deferred uint64
@@ -258,7 +259,7 @@ func (w *Work) settleFacts(ctx context.Context, tenant string, n int) (done int,
 func (w *Work) add(change func(*WorkCounters)) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	change(&w.count)
+	change(&w.counters)
 }
 
 // Ready returns an error if the scanner is running but has stalled.
@@ -272,7 +273,7 @@ func (w *Work) Status(ctx context.Context) WorkStatus {
 	l := w.loop.status()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	s := WorkStatus{WorkCounters: w.count, SincePass: l.sincePass}
+	s := WorkStatus{WorkCounters: w.counters, SincePass: l.sincePass}
 	s.Passes, s.Failed = l.passes, l.failed
 	if err != nil {
 		return s

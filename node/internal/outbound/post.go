@@ -28,7 +28,7 @@ func (d Deps) Client(tlsConfig *tls.Config, idle, idlePerHost int) *http.Client 
 	}
 }
 
-// Message is a request to sign with each of Keys at time At.
+// Message is an HTTP POST request. It is signed with each of Keys, using the timestamp At.
 type Message struct {
 	To, ContentType string
 	Keys            []receiver.Key

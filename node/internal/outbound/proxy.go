@@ -67,8 +67,9 @@ func (d Deps) dialThrough(ctx context.Context, proxy *url.URL, address string) (
 	return nil, fmt.Errorf("proxy %s: %w", proxy.Host, err)
 }
 
-// allowedTargets returns at least one address to request from a proxy. Unless private addresses are allowed, these
-// are the host's public IP addresses, so that the proxy connects only to a checked address.
+// allowedTargets returns the addresses that a proxy may be asked to connect to; there is at least one. Unless
+// private addresses are allowed, these are the host's public IP addresses, so that the proxy connects only to a
+// checked address.
 func (d Deps) allowedTargets(ctx context.Context, address string) (targets []string, err error) {
 	if d.Private {
 		return []string{address}, nil

@@ -28,7 +28,7 @@ func (c *Config) Validate() error {
 	}
 	for _, k := range []Kind{KindWebhook, KindNATS, KindKafka} {
 		if parts[k] && k != c.Kind && c.Kind != "" {
-			f.add(string(k), "there", "only the settings of kind "+string(c.Kind))
+			f.add(string(k), "set", "only the settings of kind "+string(c.Kind))
 		}
 	}
 	if c.Webhook != nil {
@@ -56,19 +56,19 @@ func (f *fieldErrors) add(field string, value any, allowed string) {
 	*f = append(*f, fmt.Errorf("%s is %.80s (allowed: %s)", field, fmt.Sprint(value), allowed))
 }
 
-func (f *fieldErrors) text(field, s string, limit int, required bool) {
+func (f *fieldErrors) checkText(field, s string, limit int, required bool) {
 	if required && s == "" || len(s) > limit || strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r == 0x7f }) {
 		f.add(field, fmt.Sprintf("%.40q, %d bytes", s, len(s)), fmt.Sprintf("up to %d bytes without control characters", limit))
 	}
 }
 
-func (f *fieldErrors) between(field string, d Duration, lo, hi time.Duration) {
+func (f *fieldErrors) checkDuration(field string, d Duration, lo, hi time.Duration) {
 	if v := time.Duration(d); v != 0 && (v < lo || v > hi) {
 		f.add(field, v, fmt.Sprintf("%s to %s", lo, hi))
 	}
 }
 
-func (f *fieldErrors) count(field string, n, hi int) {
+func (f *fieldErrors) checkCount(field string, n, hi int) {
 	if n < 0 || n > hi {
 		f.add(field, n, fmt.Sprintf("1 to %d, 0 for the default", hi))
 	}
@@ -95,24 +95,24 @@ func (w *Webhook) check(f *fieldErrors) {
 		}
 		seen[k.ID] = true
 	}
-	f.between("webhook.timeout", w.Timeout, MinTimeout, MaxTimeout)
-	f.count("webhook.concurrency", w.Concurrency, MaxConcurrency)
-	f.count("webhook.circuit.failures", w.Circuit.Failures, MaxFailures)
-	f.between("webhook.circuit.open", w.Circuit.Open, MinTimeout, MaxOpen)
+	f.checkDuration("webhook.timeout", w.Timeout, MinTimeout, MaxTimeout)
+	f.checkCount("webhook.concurrency", w.Concurrency, MaxConcurrency)
+	f.checkCount("webhook.circuit.failures", w.Circuit.Failures, MaxFailures)
+	f.checkDuration("webhook.circuit.open", w.Circuit.Open, MinTimeout, MaxOpen)
 	w.TLS.check("webhook.tls", f)
 }
 
 func (n *NATS) check(f *fieldErrors) {
-	f.servers("nats.servers", n.Servers, func(s string) bool {
+	f.checkServers("nats.servers", n.Servers, func(s string) bool {
 		u, err := url.Parse(s)
 		return err == nil && (u.Scheme == "nats" || u.Scheme == "tls") && u.Host != "" && u.User == nil
 	}, "nats://host:port or tls://host:port, without user")
-	f.text("nats.subject", n.Subject, MaxText, false)
+	f.checkText("nats.subject", n.Subject, MaxText, false)
 	if s := strings.NewReplacer("{tenant}", "x", "{type}", "x").Replace(n.Subject); strings.ContainsAny(s, "{}*> ") || strings.HasPrefix(s, ".") ||
 		strings.HasSuffix(s, ".") || strings.Contains(s, "..") || strings.HasPrefix(s, "$") {
 		f.add("nats.subject", fmt.Sprintf("%q", n.Subject), "dot-separated tokens; the only placeholders are {tenant} and {type}")
 	}
-	f.text("nats.user", n.User, MaxText, n.Password != "")
+	f.checkText("nats.user", n.User, MaxText, n.Password != "")
 	authMethods := 0
 	for _, isSet := range []bool{n.User != "", n.Token != "", n.NKeySeed != ""} {
 		if isSet {
@@ -122,25 +122,25 @@ func (n *NATS) check(f *fieldErrors) {
 	if authMethods > 1 {
 		f.add("nats", "configured with multiple credentials", "at most one of user, token and nkey_seed")
 	}
-	f.between("nats.timeout", n.Timeout, MinTimeout, MaxTimeout)
+	f.checkDuration("nats.timeout", n.Timeout, MinTimeout, MaxTimeout)
 	n.TLS.check("nats.tls", f)
 }
 
 func (k *Kafka) check(f *fieldErrors) {
-	f.servers("kafka.brokers", k.Brokers, func(s string) bool { return strings.Contains(s, ":") && !strings.Contains(s, "/") }, "host:port")
-	f.text("kafka.topic", k.Topic, 249, true)
+	f.checkServers("kafka.brokers", k.Brokers, func(s string) bool { return strings.Contains(s, ":") && !strings.Contains(s, "/") }, "host:port")
+	f.checkText("kafka.topic", k.Topic, 249, true)
 	if strings.Trim(k.Topic, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-") != "" || k.Topic == "." || k.Topic == ".." {
 		f.add("kafka.topic", fmt.Sprintf("%q", k.Topic), "letters, digits, dot, underscore, dash")
 	}
 	if !slices.Contains([]string{"", "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"}, k.Mechanism) {
 		f.add("kafka.mechanism", fmt.Sprintf("%q", k.Mechanism), "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, or empty")
 	}
-	f.text("kafka.user", k.User, MaxText, k.Mechanism != "")
-	f.between("kafka.timeout", k.Timeout, time.Second, MaxTimeout)
+	f.checkText("kafka.user", k.User, MaxText, k.Mechanism != "")
+	f.checkDuration("kafka.timeout", k.Timeout, time.Second, MaxTimeout)
 	k.TLS.check("kafka.tls", f)
 }
 
-func (f *fieldErrors) servers(field string, list []string, ok func(string) bool, allowed string) {
+func (f *fieldErrors) checkServers(field string, list []string, ok func(string) bool, allowed string) {
 	if len(list) == 0 || len(list) > MaxServers {
 		f.add(field, fmt.Sprintf("%d", len(list)), fmt.Sprintf("1 to %d", MaxServers))
 	}
@@ -156,7 +156,7 @@ func (t *TLS) check(field string, f *fieldErrors) {
 		f.add(field, fmt.Sprintf("%d and %d bytes", len(t.CA), len(t.Cert)), fmt.Sprintf("certificates of up to %d bytes", MaxPEM))
 		return
 	}
-	f.text(field+".server_name", t.ServerName, MaxText, false)
+	f.checkText(field+".server_name", t.ServerName, MaxText, false)
 	if t.Key == Hidden {
 		return // Validate reports the placeholder
 	}

@@ -28,8 +28,8 @@ const metadataMinAge = 500 * time.Millisecond
 type kafka struct {
 	topic  string
 	client *kgo.Client
-	// capacity limits the records in flight to maxPending units. Giving a record more units leaves room for fewer
-	// others, which makes its batch smaller.
+	// capacity is a semaphore of maxPending units that limits the records in flight. A record normally takes one
+	// unit. A rejected record is retried with more, which excludes other records and so shrinks its batch.
 	capacity *semaphore.Weighted
 }
 
@@ -47,7 +47,7 @@ func newKafka(k *Kafka, d Deps) (*kafka, error) {
 		dial = outbound.OverTLS(dial, c)
 	}
 	opts := []kgo.Opt{
-		kgo.SeedBrokers(k.Brokers...), kgo.ClientID(natsClient), kgo.Dialer(dial), kgo.DefaultProduceTopic(k.Topic),
+		kgo.SeedBrokers(k.Brokers...), kgo.ClientID(clientName), kgo.Dialer(dial), kgo.DefaultProduceTopic(k.Topic),
 		kgo.RequiredAcks(kgo.AllISRAcks()), kgo.RecordDeliveryTimeout(timeout), kgo.ProduceRequestTimeout(timeout), kgo.RetryTimeout(timeout),
 		kgo.MetadataMinAge(metadataMinAge),
 		// If an ack is lost, give up at the timeout. The relay then sends a duplicate with the same id.

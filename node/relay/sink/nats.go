@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	natsClient    = "coffer"
+	clientName    = "coffer"
 	reconnectWait = time.Second
 	// maxPending limits unacknowledged messages, for both NATS and Kafka.
 	maxPending = 4096
@@ -53,7 +53,7 @@ func newNATS(n *NATS, d Deps) (*natsSink, error) {
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.options = []nats.Option{
-		nats.Name(natsClient), nats.Timeout(min(s.timeout, outbound.DialTimeout)), nats.MaxReconnects(-1), nats.ReconnectWait(reconnectWait),
+		nats.Name(clientName), nats.Timeout(min(s.timeout, outbound.DialTimeout)), nats.MaxReconnects(-1), nats.ReconnectWait(reconnectWait),
 		// Disable the reconnect buffer, which would send messages that were already reported as failed.
 		nats.ReconnectBufSize(-1),
 		nats.SetCustomDialer(natsDialer{s.ctx, d.Dialer()}), nats.SkipHostLookup(), // the dialer resolves names, with a timeout
@@ -199,8 +199,8 @@ func natsError(err error, subject string) error {
 	}
 }
 
-// noStream returns the error for a subject without a stream. Sinks never create streams, because retention is the
-// owner's decision.
+// noStream returns the error for a subject without a stream. Sinks never create streams, because the stream's
+// owner must choose its retention policy.
 func noStream(subject string, err error) error {
 	return fmt.Errorf("nats: no stream matches the subject %s; create one, or correct nats.subject: %w", subject, err)
 }
@@ -219,8 +219,8 @@ func (s *natsSink) message(e *event.Event) (*nats.Msg, error) {
 	return msg, nil
 }
 
-// msgID returns the id by which the server deduplicates: [SOURCE/]EVENT[/SCOPE]. JetStream deduplicates per
-// stream, which other installations and other sinks may share, and a rewind must deliver again.
+// msgID returns the id by which the server deduplicates: [SOURCE/]EVENT[/SCOPE]. SOURCE and SCOPE keep the
+// server from dropping the event when several installations or sinks share a stream, or after a rewind.
 func msgID(ctx context.Context, e *event.Event) string {
 	id := e.ID()
 	if e.Source != "" {

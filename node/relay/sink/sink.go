@@ -38,7 +38,8 @@ type Limits struct {
 	// Failures is the number of consecutive failing keys after which the receiver counts as down. 0 means
 	// DefaultFailures.
 	Failures int
-	// Rest is the maximum backoff for a receiver that is down. 0 lets the caller choose.
+	// Rest is the maximum backoff for a receiver that is down. If it is 0, the caller's default
+	// applies.
 	Rest time.Duration
 }
 
