@@ -23,7 +23,7 @@ func (l *line) check(k *kong.Context) {
 		}
 	}
 	if len(l.node.Children) > 0 {
-		l.addMistake("%s requires a subcommand%s", l.fullName(l.node), describeCommands(l.node))
+		l.errorf("%s requires a subcommand%s", l.fullName(l.node), describeCommands(l.node))
 		return
 	}
 	l.checkRequired(k)
@@ -38,7 +38,7 @@ func (l *line) check(k *kong.Context) {
 	if c, ok := l.node.Target.Addr().Interface().(Checked); ok {
 		if err := c.Check(l.given); err != nil {
 			for m := range strings.SplitSeq(err.Error(), "\n") {
-				l.addMistake("%s", m)
+				l.errorf("%s", m)
 			}
 		}
 	}
@@ -58,30 +58,30 @@ func (l *line) checkRequired(k *kong.Context) {
 		}
 	}
 	if len(args) > 0 {
-		l.addMistake("missing arguments: %s", strings.Join(args, " "))
+		l.errorf("missing arguments: %s", strings.Join(args, " "))
 	}
 	if len(flags) > 0 {
-		l.addMistake("missing flags: %s", strings.Join(flags, ", "))
+		l.errorf("missing flags: %s", strings.Join(flags, ", "))
 	}
 }
 
-// checkValue records a mistake if a flag or argument has an invalid value.
+// checkValue records an error if a flag or argument has an invalid value.
 func (l *line) checkValue(v *kong.Value) {
 	name := nameOf(v)
 	if v.Flag != nil && v.Target.Kind() == reflect.String && v.Target.String() == "" {
 		// An empty value often comes from an unset shell variable. Falling back to the default could silently select
 		// the wrong server, tenant or key.
 		if !v.Tag.Has(mayBeEmptyTag) {
-			l.addMistake("%s is empty; %s", name, emptyHint(v))
+			l.errorf("%s is empty; %s", name, emptyHint(v))
 		}
 		return
 	}
 	for _, elem := range flagValues(v.Target) {
 		switch {
 		case v.Enum != "" && !slices.Contains(v.EnumSlice(), elem.String()):
-			l.addMistake("%s is %.40q%s", name, elem.String(), allowed(v))
+			l.errorf("%s is %.40q%s", name, elem.String(), allowed(v))
 		case v.Tag.Has(RangeTag) && !Within(elem, v.Tag.Get(RangeTag)):
-			l.addMistake("%s is %.40s%s", name, fmt.Sprint(elem), allowed(v))
+			l.errorf("%s is %.40s%s", name, fmt.Sprint(elem), allowed(v))
 		}
 	}
 }
@@ -95,7 +95,7 @@ func (l *line) checkExclusive(k *kong.Context) {
 				continue
 			}
 			if other := first[group]; other != "" {
-				l.addMistake("--%s and --%s can't be used together", other, f.Name)
+				l.errorf("--%s and --%s can't be used together", other, f.Name)
 			}
 			first[group] = f.Name
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// correct fixes or removes each word that the parser fails on, and records a mistake for it, until the remaining
+// correct fixes or removes each word that the parser fails on, and records an error for it, until the remaining
 // words parse. It returns nil if it cannot determine the intended command.
 func (l *line) correct() *kong.Context {
 	for {
@@ -62,7 +62,7 @@ func selected(k *kong.Context) *kong.Node {
 
 func isFlag(word string) bool { return len(word) > 1 && word[0] == '-' }
 
-// correctFlag records the mistake in the flag at index at, and fixes or removes the flag.
+// correctFlag records the error in the flag at index at, and fixes or removes the flag.
 func (l *line) correctFlag(k *kong.Context, at int) {
 	name, value, hasValue := strings.Cut(l.args[at], "=")
 	valueFollows := !hasValue && at+1 < len(l.args) && !isFlag(l.args[at+1])
@@ -72,13 +72,13 @@ func (l *line) correctFlag(k *kong.Context, at int) {
 		if hasValue || valueFollows {
 			l.reportParseError(k.Error)
 		} else {
-			l.addMistake("--%s has no value%s", f.Name, allowed(f.Value))
+			l.errorf("--%s has no value%s", f.Name, allowed(f.Value))
 		}
 		l.remove(at, valueFollows && !f.IsBool())
 		return
 	}
 	if suggested := l.suggestFlag(flags, name); suggested != "" {
-		l.addMistake("unknown flag %s; did you mean %s?", name, suggested)
+		l.errorf("unknown flag %s; did you mean %s?", name, suggested)
 		if l.corrected++; hasValue {
 			suggested += "=" + value
 		}
@@ -87,22 +87,22 @@ func (l *line) correctFlag(k *kong.Context, at int) {
 	}
 	if f := flagNamed(flagsBelow(l.node), name); f != nil {
 		misplaced := l.remove(at, valueFollows && !f.IsBool())
-		if !l.moved[f.Name] { // if it was already moved, the line names no command that accepts it
+		if !l.moved[f.Name] { // move a flag only once; if it fails again, the command does not accept it
 			l.moved[f.Name] = true
-			l.addMistake("unknown flag %s; put flags after the command", name)
+			l.errorf("unknown flag %s; put flags after the command", name)
 			l.corrected++
 			l.args = append(l.args, misplaced...)
 		}
 		return
 	}
-	l.addMistake("unknown flag %s", name)
+	l.errorf("unknown flag %s", name)
 	l.remove(at, false)
 	if valueFollows {
 		l.strayValues++
 	}
 }
 
-// correctWord records the mistake in the argument or command name at index at, and fixes or removes it. It reports
+// correctWord records the error in the argument or command name at index at, and fixes or removes it. It reports
 // whether parsing can continue.
 func (l *line) correctWord(k *kong.Context, at int) bool {
 	word := l.args[at]
@@ -119,25 +119,25 @@ func (l *line) correctWord(k *kong.Context, at int) bool {
 	}
 	if f := flagNamed(flagsOf(l.node), l.args[max(at, 1)-1]); f != nil && f.Tag.Has(implicitValueTag) {
 		l.args[at-1] += "=" + word
-		l.addMistake("%s requires an equals sign before its value: %s", nameOf(f.Value), Quote(l.args[at-1]))
+		l.errorf("%s requires an equals sign before its value: %s", nameOf(f.Value), Quote(l.args[at-1]))
 		l.corrected++
 		l.remove(at, false)
 		return true
 	}
 	if len(l.node.Children) == 0 {
-		l.addMistake("unexpected argument %s; %s takes %s", Quote(word), l.fullName(l.node), describeArgs(l.node))
+		l.errorf("unexpected argument %s; %s takes %s", Quote(word), l.fullName(l.node), describeArgs(l.node))
 		l.remove(at, false)
 		return true
 	}
 	suggested := l.suggestCommands(word)
 	if len(suggested) == 0 {
-		l.addMistake("%s is not a command of %s%s", Quote(word), l.fullName(l.node), describeCommands(l.node))
+		l.errorf("%s is not a command of %s%s", Quote(word), l.fullName(l.node), describeCommands(l.node))
 		return false
 	}
 	for i, command := range suggested {
 		suggested[i] = l.Parser.Model.Name + " " + command
 	}
-	l.addMistake("%s is not a command of %s; did you mean %s?", Quote(word), l.fullName(l.node), strings.Join(suggested, " or "))
+	l.errorf("%s is not a command of %s; did you mean %s?", Quote(word), l.fullName(l.node), strings.Join(suggested, " or "))
 	subcommand, isSubcommand := strings.CutPrefix(suggested[0], l.fullName(l.node)+" ")
 	if len(suggested) > 1 || !isSubcommand {
 		return false
@@ -153,7 +153,7 @@ func (l *line) reportParseError(err error) {
 	if errors.As(err, &u) {
 		err = u
 	}
-	l.addMistake("%v", err)
+	l.errorf("%v", err)
 }
 
 // remove deletes and returns the word at index at, and also the next word if hasValue is set.

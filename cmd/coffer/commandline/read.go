@@ -51,8 +51,8 @@ func (r *Reader) Read(args []string) (*kong.Context, error) {
 		l.check(k)
 	}
 	switch {
-	case len(l.mistakes) > 0:
-		return nil, &Mistakes{l.mistakes, l.nextCommand()}
+	case len(l.errs) > 0:
+		return nil, &Mistakes{l.errs, l.nextCommand()}
 	case err != nil: // no mistake was identified, so use kong's error
 		return nil, &Mistakes{[]string{err.Error()}, l.nextCommand()}
 	}
@@ -63,7 +63,7 @@ func (r *Reader) Read(args []string) (*kong.Context, error) {
 type line struct {
 	*Reader
 	args        []string
-	mistakes    []string
+	errs        []string
 	corrected   int             // number of mistakes that were corrected in args
 	given       map[string]bool // keyed by flag name, or by <name> for arguments
 	moved       map[string]bool // flags that preceded their command and were moved to the end
@@ -71,15 +71,15 @@ type line struct {
 	node        *kong.Node      // the command selected so far
 }
 
-func (l *line) addMistake(format string, args ...any) {
-	if m := fmt.Sprintf(format, args...); !slices.Contains(l.mistakes, m) { // a repeated flag would be reported twice
-		l.mistakes = append(l.mistakes, m)
+func (l *line) errorf(format string, args ...any) {
+	if m := fmt.Sprintf(format, args...); !slices.Contains(l.errs, m) { // a repeated flag would be reported twice
+		l.errs = append(l.errs, m)
 	}
 }
 
 // nextCommand returns the corrected command line if every mistake was fixed, and the help command otherwise.
 func (l *line) nextCommand() string {
-	if l.corrected > 0 && l.corrected == len(l.mistakes) {
+	if l.corrected > 0 && l.corrected == len(l.errs) {
 		return l.Parser.Model.Name + " " + Quote(l.args...)
 	}
 	return l.fullName(l.node) + " --help"

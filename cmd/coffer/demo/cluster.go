@@ -36,11 +36,11 @@ type cluster struct {
 }
 
 type member struct {
-	id, url string
-	trans   *raft.InmemTransport
-	data    *raft.InmemStore
-	stop    context.CancelFunc
-	done    chan error
+	id, url       string
+	raftTransport *raft.InmemTransport
+	data          *raft.InmemStore
+	stop          context.CancelFunc
+	done          chan error
 
 	dead    context.Context // cancelled when the node is killed
 	kill    context.CancelFunc
@@ -71,7 +71,7 @@ func start(ctx context.Context, opt Options, abort context.CancelCauseFunc) (*cl
 
 func newMember(id string) *member {
 	n := &member{id: id, data: raft.NewInmemStore(), done: make(chan error, 1)}
-	_, n.trans = raft.NewInmemTransportWithTimeout(raft.ServerAddress(n.raftAddr()), 100*time.Millisecond)
+	_, n.raftTransport = raft.NewInmemTransportWithTimeout(raft.ServerAddress(n.raftAddr()), 100*time.Millisecond)
 	n.dead, n.kill = context.WithCancel(context.Background())
 	return n
 }
@@ -85,11 +85,11 @@ func (d *cluster) link(n *member, on bool) {
 		switch {
 		case o == n:
 		case on:
-			n.trans.Connect(o.trans.LocalAddr(), o.trans)
-			o.trans.Connect(n.trans.LocalAddr(), n.trans)
+			n.raftTransport.Connect(o.raftTransport.LocalAddr(), o.raftTransport)
+			o.raftTransport.Connect(n.raftTransport.LocalAddr(), n.raftTransport)
 		default:
-			n.trans.Disconnect(o.trans.LocalAddr())
-			o.trans.Disconnect(n.trans.LocalAddr())
+			n.raftTransport.Disconnect(o.raftTransport.LocalAddr())
+			o.raftTransport.Disconnect(n.raftTransport.LocalAddr())
 		}
 	}
 }
@@ -114,7 +114,7 @@ func (d *cluster) start(ctx context.Context, n *member, abort context.CancelCaus
 		Log:     zerolog.New(d.opt.Screen.Err).Level(zerolog.ErrorLevel).With().Timestamp().Logger(),
 		OnReady: func(url string) { ready <- url },
 		Raft: func() (election.Parts, error) {
-			return election.Parts{Transport: n.trans, Logs: n.data, Stable: n.data}, nil
+			return election.Parts{Transport: n.raftTransport, Logs: n.data, Stable: n.data}, nil
 		},
 		PeerTransport: &peerTransport{d: d, from: n, next: &http.Transport{MaxIdleConnsPerHost: 4}},
 	})
@@ -159,7 +159,7 @@ func (d *cluster) close() error {
 		if n.stop != nil {
 			errs = append(errs, <-n.done)
 		}
-		errs = append(errs, n.trans.Close())
+		errs = append(errs, n.raftTransport.Close())
 		n.kill()
 	}
 	return errors.Join(append(errs, d.engine.Close())...)
@@ -273,7 +273,7 @@ func (w *peerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	if to, ok := w.d.byHost.Load(r.URL.Host); ok {
-		return to.(*member).send(w.next, r) //nolint:errcheck // the map holds nothing else
+		return to.(*member).send(w.next, r) //nolint:errcheck // the map holds only *member values
 	}
 	return w.next.RoundTrip(r)
 }

@@ -9,8 +9,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// contestedCode lets two customers enter one single-use code at once, in different spellings. Exactly one gets it. That
-// order is then cancelled, which frees the code for the other.
+// contestedCode redeems one single-use code for two customers concurrently, in different spellings. Exactly one must
+// succeed. That order is then cancelled, which frees the code for the other.
 func (d *runner) contestedCode(ctx context.Context, o *order) error {
 	created, err := d.client.CreateCode(ctx, &cofferv1.CreateCodeRequest{Budget: o.budget, IdempotencyKey: o.id})
 	if err != nil {
@@ -18,17 +18,17 @@ func (d *runner) contestedCode(ctx context.Context, o *order) error {
 	}
 	code := created.GetCoupon().GetCode()
 	spellings := [2]string{code, strings.ToLower(strings.ReplaceAll(code, "-", "")) + " "}
-	rivals := [2]order{*o, *o}
-	rivals[1].id += "-b"
+	orders := [2]order{*o, *o}
+	orders[1].id += "-b"
 	redeem := func(i int, attempt uint32) error {
-		r := rivals[i].reserve(attempt, longTTL)
-		r.Budget, r.Code, r.Attributes = "", spellings[i], map[string]string{ledger.CustomerAttribute: rivals[i].id}
+		r := orders[i].reserve(attempt, longTTL)
+		r.Budget, r.Code, r.Attributes = "", spellings[i], map[string]string{ledger.CustomerAttribute: orders[i].id}
 		_, err := d.unbatched.Reserve(ctx, r)
 		return err
 	}
 	var errs [2]error
 	var wg sync.WaitGroup
-	for i := range rivals {
+	for i := range orders {
 		d.tally.expectRow()
 		wg.Go(func() { errs[i] = redeem(i, 1) })
 	}
@@ -43,7 +43,7 @@ func (d *runner) contestedCode(ctx context.Context, o *order) error {
 	if err := expectRejection(errs[loser], ledger.CodeRefused); err != nil {
 		return err
 	}
-	if _, err := d.client.Release(ctx, &cofferv1.ReleaseRequest{OrderId: rivals[winner].id, BenefitKey: o.benefit, Budget: o.budget}); err != nil {
+	if _, err := d.client.Release(ctx, &cofferv1.ReleaseRequest{OrderId: orders[winner].id, BenefitKey: o.benefit, Budget: o.budget}); err != nil {
 		return err
 	}
 	if err := redeem(loser, 2); err != nil {
@@ -51,5 +51,5 @@ func (d *runner) contestedCode(ctx context.Context, o *order) error {
 	}
 	d.tally.move(o.budget, o.amount, 0, 0)
 	d.tally.inc("contested_codes")
-	return d.pay(ctx, &rivals[loser], 2)
+	return d.pay(ctx, &orders[loser], 2)
 }

@@ -26,9 +26,9 @@ type runner struct {
 	nodes     *cluster
 	transport *lossyTransport
 	tally     *tally
-	// client batches calls and retries until it gets a response. unbatched sends each call separately, so that a loss
-	// affects one call and duplicates race on the server. noRetry also never retries; its callers resolve unknown
-	// outcomes themselves.
+	// client batches calls and retries until it gets a response. unbatched sends each call separately, so that a lost
+	// request affects one call and duplicates race on the server. noRetry is unbatched and never retries; its callers
+	// resolve unknown outcomes themselves.
 	client, unbatched, noRetry countingClient
 	commands                   atomic.Int64
 	shop                       string // address of the mock shop

@@ -11,7 +11,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// onceBudget is a budget that each customer can use once. aiWallet is the wallet of an AI platform's customer.
+// onceBudget is a budget that each customer can use once. aiWallet is a usage-credit wallet for metered AI
+// requests.
 const (
 	onceBudget = "WELCOME"
 	aiWallet   = "acme"
@@ -63,14 +64,14 @@ func (d *runner) setUpLimited(ctx context.Context) error {
 
 // concurrentRedemption places two concurrent orders for one customer with a once-per-customer code. Exactly one must succeed.
 func (d *runner) concurrentRedemption(ctx context.Context, o *order) error {
-	phones := [2]order{*o, *o}
-	phones[1].id += "-b"
+	orders := [2]order{*o, *o}
+	orders[1].id += "-b"
 	errs := [2]error{}
 	var wg sync.WaitGroup
-	for i := range phones {
+	for i := range orders {
 		d.tally.expectRow()
 		wg.Go(func() {
-			r := phones[i].reserve(1, longTTL)
+			r := orders[i].reserve(1, longTTL)
 			r.Attributes = map[string]string{"customer": o.id}
 			_, errs[i] = d.unbatched.Reserve(ctx, r)
 		})
@@ -88,7 +89,7 @@ func (d *runner) concurrentRedemption(ctx context.Context, o *order) error {
 	}
 	d.tally.move(o.budget, o.amount, 0, 0)
 	d.tally.inc("one_code_two_phones")
-	return d.pay(ctx, &phones[winner], 1)
+	return d.pay(ctx, &orders[winner], 1)
 }
 
 // metered bills an AI request: it holds an estimate against the team, user and key limits, then settles the actual

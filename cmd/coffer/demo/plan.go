@@ -13,7 +13,7 @@ import (
 // The demo's budgets.
 const (
 	currency     = "BRL"
-	flashBudget  = "FLASH"    // high traffic, 16 buckets; late commits are reclaimed
+	flashBudget  = "FLASH"    // high traffic, 16 buckets; late commits reserve the funds again
 	couponBudget = "COUPON"   // high traffic, one bucket; late commits open a case
 	smallBudget  = "FIRST100" // small enough to be exhausted
 
@@ -96,7 +96,8 @@ func (d *runner) plan() []*order {
 	return out
 }
 
-// smallBudgetCapacity returns the number of benefits that the small budget can pay: half of those requested.
+// smallBudgetCapacity returns the number of benefits that the small budget can pay: half of the number that
+// the planned orders request.
 func (d *runner) smallBudgetCapacity() int {
 	wanted := 0
 	for _, o := range d.plan() {
@@ -109,13 +110,13 @@ func (d *runner) smallBudgetCapacity() int {
 
 // setUp creates and funds the budgets and starts the shop.
 func (d *runner) setUp(ctx context.Context) error {
-	hot := int64(d.opt.Orders) * 60_00
+	ampleFunds := int64(d.opt.Orders) * 60_00
 	for _, b := range []struct {
 		req   *cofferv1.CreateBudgetRequest
 		funds int64
 	}{
-		{&cofferv1.CreateBudgetRequest{Budget: flashBudget, Buckets: 16, Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM}}, hot},
-		{&cofferv1.CreateBudgetRequest{Budget: couponBudget, Buckets: 1, Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_CASE}}, hot},
+		{&cofferv1.CreateBudgetRequest{Budget: flashBudget, Buckets: 16, Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM}}, ampleFunds},
+		{&cofferv1.CreateBudgetRequest{Budget: couponBudget, Buckets: 1, Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_CASE}}, ampleFunds},
 		{&cofferv1.CreateBudgetRequest{Budget: smallBudget, Buckets: smallBuckets, Policy: &cofferv1.BudgetPolicy{Exhaustion: cofferv1.Exhaustion_EXHAUSTION_EXACT}}, int64(d.smallBudgetCapacity()) * smallAmount},
 	} {
 		if err := d.newBudget(ctx, b.req, b.funds); err != nil {
