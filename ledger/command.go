@@ -118,7 +118,7 @@ type Command struct {
 	Kinds    []string
 	// Terms is set for commands on grants and plans, and for a Fund with absolute times.
 	Terms *Terms
-	// Partial keeps the remainder reserved after a Commit or Settle. It makes a Refund require an ID and an amount.
+	// Partial keeps the remainder reserved after a Commit or Settle.
 	Partial bool
 	// UpTo makes Amount a maximum: Reserve holds as much of it as the budget and its limits allow.
 	UpTo bool

@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 )
@@ -40,14 +39,14 @@ func checkNotCharged(row *Reservation, c *Command) *Rejection {
 }
 
 // partialRefund reports whether the command refunds a given amount of a charge rather than reporting its failure.
-func (c *Command) partialRefund() bool { return c.Op == OpRefund && (c.ID != "" || c.Partial) }
+func (c *Command) partialRefund() bool { return c.Op == OpRefund && c.ID != "" }
 
-// checkRefund requires both an ID and an amount for a partial refund.
+// checkRefund requires an amount for a partial refund.
 func (c *Command) checkRefund() *Rejection {
 	if !c.partialRefund() {
 		return nil
 	}
-	return cmp.Or(checkID("refund_id", c.ID), checkAmount("amount_minor", c.Amount))
+	return checkAmount("amount_minor", c.Amount)
 }
 
 // refund returns what a failed charge still costs. It rejects a delivered charge, so a failure reported after a

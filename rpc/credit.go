@@ -122,7 +122,11 @@ func (s *creditService) Charge(ctx context.Context, m *cofferv1.ChargeRequest) (
 }
 
 func (s *creditService) Refund(ctx context.Context, m *cofferv1.RefundRequest) (*cofferv1.RefundResponse, error) {
-	o, err := s.jobs.do(ctx, convert.RefundOf(tenantOf(ctx), m))
+	c, r := convert.RefundOf(tenantOf(ctx), m)
+	if r != nil {
+		return nil, r
+	}
+	o, err := s.jobs.do(ctx, c)
 	if err != nil {
 		return nil, err
 	}

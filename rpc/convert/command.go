@@ -42,7 +42,7 @@ func CommandOf(tenant string, m *cofferv1.Command) (ledger.Command, *ledger.Reje
 	case *cofferv1.Command_Charge:
 		return ChargeOf(tenant, c.Charge), nil
 	case *cofferv1.Command_Refund:
-		return RefundOf(tenant, c.Refund), nil
+		return RefundOf(tenant, c.Refund)
 	case *cofferv1.Command_ReclaimCharge:
 		return JobCommand(ledger.OpReclaimCharge, tenant, c.ReclaimCharge), nil
 	case *cofferv1.Command_Hold:

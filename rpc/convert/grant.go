@@ -102,12 +102,15 @@ func walletPreviewOf(tenant string, m *cofferv1.PreviewRequest) (ledger.Command,
 	}
 }
 
-// RefundOf converts a Refund request to a command.
-func RefundOf(tenant string, m *cofferv1.RefundRequest) ledger.Command {
+// RefundOf converts a Refund request to a command. It rejects an amount without a refund ID, which the ledger would
+// ignore and refund the whole charge.
+func RefundOf(tenant string, m *cofferv1.RefundRequest) (ledger.Command, *ledger.Rejection) {
 	c := JobCommand(ledger.OpRefund, tenant, m)
 	c.ID, c.Amount = m.GetRefundId(), m.GetAmountMinor()
-	c.Partial = c.Amount != 0 && c.ID == "" // rejected, instead of refunding the whole charge
-	return c
+	if c.Amount != 0 {
+		return c, ledger.CheckID("refund_id", c.ID)
+	}
+	return c, nil
 }
 
 // WithPlans adds the recurring and scheduled grants of a wallet's bucket to m.
