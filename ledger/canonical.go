@@ -110,9 +110,9 @@ func (c *Command) addedValues() []string {
 		if c.Quote == nil && len(c.Attributes) == 0 && !c.UpTo && c.CodeID == "" {
 			return nil
 		}
-		values = []string{"", "", "", ""}
+		values = make([]string, 4, len(canonicalAdded[OpReserve]))
 		if c.Quote != nil {
-			values = c.Quote.canonical()
+			copy(values, c.Quote.canonical())
 		}
 		values = append(values, canonicalAttributes(c.Attributes), flagValue(c.UpTo), c.CodeID)
 	case OpCommit:
@@ -156,22 +156,24 @@ func (c *Command) addedValues() []string {
 
 // canonicalAttributes encodes attributes as a single string.
 func canonicalAttributes(attributes []Attribute) string {
-	var b strings.Builder
+	b := make([]byte, 0, 256) // stays on the stack
 	for i, a := range attributes {
 		if i > 0 {
-			b.WriteString(subjectSeparator)
+			b = append(b, subjectSeparator...)
 		}
-		b.WriteString(a.Name + "=" + a.Value)
+		b = append(append(append(b, a.Name...), '='), a.Value...)
 	}
-	return b.String()
+	return string(b)
 }
 
 // Canonical returns the versioned canonical encoding of the command. Receipts store it, and retries are compared with
 // it.
 func (c *Command) Canonical() []byte {
-	b := make([]byte, 0, 64)
-	b = append(b, canonicalVersion)
-	added := c.addedValues()
+	added, size := c.addedValues(), 64
+	for _, v := range added {
+		size += 1 + len(v)
+	}
+	b := append(make([]byte, 0, size), canonicalVersion)
 	if added != nil {
 		b[0] = canonicalVersionV2
 	}

@@ -168,6 +168,7 @@ func newAttempt(v *View, c *Command, a *Attempt) Attempt {
 		Number: c.Attempt, Created: v.Now, Correlation: c.Correlation,
 		Leg: Leg{Bucket: v.Bucket.ID, Currency: c.Currency, Amount: c.Amount}, Attributes: c.Attributes,
 	}
+	n.Uses = slices.Grow(n.Uses, len(v.Limits))
 	for i := range v.Limits {
 		n.Uses = append(n.Uses, v.Limits[i].Use)
 	}
