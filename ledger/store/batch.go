@@ -72,9 +72,8 @@ type bucketState struct {
 	// snapshotOnly is set if the row was read only at snapshot isolation, without a read conflict.
 	snapshotOnly bool
 	dirty        bool
-	// attributes is set once a command with attributes has written an entry; schema.EncodePlainPointer cannot be used
-	// then.
-	attributes bool
+	// attributes lists the new attempts that have attributes, in entry order.
+	attributes []schema.EntryAttributes
 	writer     schema.BlockWriter
 	full       []schema.BlockWriter // filled blocks that precede the one in writer
 }

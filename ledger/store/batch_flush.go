@@ -111,14 +111,11 @@ func (b *batch) flush() attemptMark {
 			b.tx.Set(b.s.keys.Rewind(st.ID, blocks[0].first), nil)
 		}
 		b.tx.Set(st.key, schema.EncodeBucket(&st.Bucket))
-		partition, pointer := schema.PartitionOf(st.ID), schema.EncodePointer
-		if !st.attributes && at.Equal(b.now) {
-			pointer = schema.EncodePlainPointer
-		}
-		for _, bl := range blocks {
+		partition := schema.PartitionOf(st.ID)
+		for i, bl := range blocks {
 			b.tx.Set(bl.key, bl.value)
 			k, offset := b.s.keys.Outbox(b.incarnation, partition, user)
-			b.tx.SetStampedKey(k, offset, pointer(st.ID, bl.first))
+			b.tx.SetStampedKey(k, offset, b.pointerTo(st, blocks, i))
 			user++
 			mark.blocks = append(mark.blocks, blockMark{bl.key, bl.hash})
 		}

@@ -228,7 +228,7 @@ func (b *batch) write(c *ledger.Command, row *rowState, bucket, sink *bucketStat
 		}
 		b.appendEntry(bucket, d.Entry)
 		b.applyGrants(bucket, d.Grants, d.Lapsed)
-		bucket.attributes = bucket.attributes || len(c.Attributes) > 0
+		bucket.noteAttributes(d)
 		row.EventSeq++
 	}
 	if d.SinkEntry != nil {
