@@ -10,20 +10,20 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Admit decides whether the requested action may take effect now, and returns a rejection if not. want describes the
-// action, its sender and the version of the object it affects. cur is the stored request with the same ID, or nil.
+// Admit decides whether the requested action may take effect now, and returns a rejection if not. requested describes
+// the action, its sender and the version of the object it affects. cur is the stored request with the same ID, or nil.
 // next, if not nil, replaces cur. Repeating a pending request changes nothing.
-func Admit(now time.Time, p *Policy, cur *Request, want Request) (next *Request, rejection *ledger.Rejection) {
-	rule := p.ruleFor(&want)
+func Admit(now time.Time, p *Policy, cur *Request, requested Request) (next *Request, rejection *ledger.Rejection) {
+	rule := p.ruleFor(&requested)
 	if rule == nil {
 		if cur == nil || cur.State != Open {
 			return nil, nil
 		}
-		return cur.markDone(now, want.Command.By.Person), nil // a user who needs no approval ran the command directly
+		return cur.markDone(now, requested.Command.By.Person), nil // a user who needs no approval ran the command directly
 	}
-	want.Rule = *rule
-	want.Digest = want.digest()
-	if cur != nil && cur.Digest == want.Digest {
+	requested.Rule = *rule
+	requested.Digest = requested.digest()
+	if cur != nil && cur.Digest == requested.Digest {
 		switch cur.Status(now) {
 		case Approved:
 			return cur.markDone(now, ""), nil
@@ -35,7 +35,7 @@ func Admit(now time.Time, p *Policy, cur *Request, want Request) (next *Request,
 			}
 		}
 	}
-	return want.submit(now, cur)
+	return requested.submit(now, cur)
 }
 
 // submit opens r as a new request, or as a new version of cur.
@@ -72,7 +72,7 @@ func (r *Request) markDone(now time.Time, person string) *Request {
 // Voided is the reason of a request that ended because Resolve voided its command.
 const Voided = "the command was voided, and can never take effect"
 
-// Final returns why a command with this rejection can never take effect, or "" if it still can.
+// Final returns the reason why a command with this rejection can never take effect, or "" if it still can.
 func Final(r *ledger.Rejection) string {
 	switch {
 	case r.Code == ledger.Voided:
@@ -99,8 +99,8 @@ func (r *Request) End(now time.Time, reason string) *Request {
 // approvalRequired returns the rejection for a request that still needs approvals.
 func (r *Request) approvalRequired() *ledger.Rejection {
 	people := "another person"
-	if more := r.Needs() - len(r.Approvers()); more > 1 {
-		people = fmt.Sprintf("%d other people", more)
+	if missing := r.Needs() - len(r.Approvers()); missing > 1 {
+		people = fmt.Sprintf("%d other people", missing)
 	}
 	return &ledger.Rejection{
 		Code: ledger.ApprovalRequired, Approval: r.ID,
@@ -212,8 +212,8 @@ func SetPolicy(now time.Time, cur *Policy, req *Request, p Policy, by ledger.Cal
 		return nil, nil, nil
 	}
 	p.Version = cur.Version + 1
-	want := Request{Tenant: p.Tenant, ID: PolicyID, Policy: &p, Subject: cur.Version, Command: ledger.Command{By: by}}
-	if request, rejection = Admit(now, cur, req, want); rejection != nil {
+	requested := Request{Tenant: p.Tenant, ID: PolicyID, Policy: &p, Subject: cur.Version, Command: ledger.Command{By: by}}
+	if request, rejection = Admit(now, cur, req, requested); rejection != nil {
 		return nil, request, rejection
 	}
 	return &p, request, nil

@@ -113,20 +113,20 @@ func (r *Rule) check() *ledger.Rejection {
 	return ledger.CheckUnit("currency", r.Currency)
 }
 
-// covers reports whether the rule requires approval for want.
-func (r *Rule) covers(want *Request) bool {
-	return want.Policy != nil ||
-		(r.Op == want.Command.Op || r.Op == want.Command.Op.ApprovedAs()) && (r.Currency == "" || r.Currency == want.Currency) && (want.Total > r.Above || !hasAmount(r.Op))
+// appliesTo reports whether the rule requires approval for the request.
+func (r *Rule) appliesTo(requested *Request) bool {
+	return requested.Policy != nil ||
+		(r.Op == requested.Command.Op || r.Op == requested.Command.Op.ApprovedAs()) && (r.Currency == "" || r.Currency == requested.Currency) && (requested.Total > r.Above || !hasAmount(r.Op))
 }
 
-// ruleFor returns the combination of all rules that cover want, or nil if it needs no approval.
-func (p *Policy) ruleFor(want *Request) (found *Rule) {
+// ruleFor returns the combination of all rules that apply to the request, or nil if it needs no approval.
+func (p *Policy) ruleFor(requested *Request) (found *Rule) {
 	for i := range p.Rules {
-		if r := &p.Rules[i]; r.covers(want) {
+		if r := &p.Rules[i]; r.appliesTo(requested) {
 			found = r.merge(found)
 		}
 	}
-	if found == nil && want.Command.By.Proposes {
+	if found == nil && requested.Command.By.Proposes {
 		return &defaultRule
 	}
 	return found

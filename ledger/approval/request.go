@@ -23,7 +23,7 @@ const (
 	MaxReason = 200
 )
 
-// PolicyID is the id of the request for a change of the policy.
+// PolicyID is the ID of the approval request for a policy change.
 const PolicyID = "policy"
 
 // State is the state of a request.

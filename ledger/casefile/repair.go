@@ -21,45 +21,45 @@ func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, te
 	if a == nil || c.State != Open || archived {
 		return cmd, "", false
 	}
-	spent, cur := a.Leg.Committed-a.Leg.Reversed, a.Leg.Currency
+	spent, currency := a.Leg.Committed-a.Leg.Reversed, a.Leg.Currency
 	cmd = ledger.Command{Key: key, Attempt: a.Number, ID: c.repairID(a), Correlation: ledger.Cut(c.ID(), ledger.MaxIDBytes)}
-	do := func(op ledger.Op, amount int64, verb string) (ledger.Command, string, bool) {
+	build := func(op ledger.Op, amount int64, verb string) (ledger.Command, string, bool) {
 		cmd.Op, cmd.Amount = op, amount
-		return cmd, fmt.Sprintf("%s %s for %s of order %s", verb, money.Text(amount, cur), key.Benefit, key.Order), amount > 0
+		return cmd, fmt.Sprintf("%s %s for %s of order %s", verb, money.Text(amount, currency), key.Benefit, key.Order), amount > 0
 	}
 	switch c.Kind {
 	case HeldTwice, OrphanHold:
 		if a.Leg.Held > 0 {
-			cmd, text, ok = do(ledger.OpRelease, a.Leg.Held, "release the hold of")
+			cmd, text, ok = build(ledger.OpRelease, a.Leg.Held, "release the hold of")
 			cmd.Amount = 0 // a release takes no amount
 			return cmd, text, ok
 		}
-		return do(ledger.OpReverse, spent, "refund")
+		return build(ledger.OpReverse, spent, "refund")
 	case CommittedNotPaid, RefundNotReversed:
-		if a.Leg.Held > 0 && a.Edit() != nil { // it blocks the refund
-			cmd, text, ok = do(ledger.OpRelease, a.Leg.Held, "before the refund, release the unpaid edit of")
+		if a.Leg.Held > 0 && a.Edit() != nil { // an unpaid edit blocks the refund
+			cmd, text, ok = build(ledger.OpRelease, a.Leg.Held, "before the refund, release the unpaid edit of")
 			cmd.Amount = 0
 			return cmd, text, ok
 		}
-		return do(ledger.OpReverse, min(c.Amount, spent), "refund")
+		return build(ledger.OpReverse, min(c.Amount, spent), "refund")
 	case PaidNotCommitted:
 		if a.Leg.Held > 0 {
 			cmd.Partial = c.Amount < a.Leg.Held
-			return do(ledger.OpCommit, min(c.Amount, a.Leg.Held), "spend")
+			return build(ledger.OpCommit, min(c.Amount, a.Leg.Held), "spend")
 		}
-		return do(ledger.OpReclaim, min(c.Amount, a.Returned()), "reclaim")
+		return build(ledger.OpReclaim, min(c.Amount, a.Returned()), "reclaim")
 	case LateCommit:
-		cmd, text, ok = do(ledger.OpReclaim, min(c.Amount, a.Returned()), "reclaim")
+		cmd, text, ok = build(ledger.OpReclaim, min(c.Amount, a.Returned()), "reclaim")
 		return cmd, text, ok || a.ZeroCost() && a.Reclaimable()
 	case ReversedNotRefunded:
 		if r := lastRefund(a); r != nil {
-			cmd, text, ok = do(ledger.OpReinstate, r.Outcome.Amount, "undo the refund of")
+			cmd, text, ok = build(ledger.OpReinstate, r.Outcome.Amount, "undo the refund of")
 			cmd.ID, cmd.Amount = r.ID, 0 // a reinstatement takes the refund's ID and no amount
 			return cmd, text, ok
 		}
 	case UnpaidWork:
 		cmd.Op, cmd.ID = ledger.OpReclaimCharge, ""
-		return cmd, fmt.Sprintf("charge %s for job %s", money.Text(c.Amount, cur), key.Order), true
+		return cmd, fmt.Sprintf("charge %s for job %s", money.Text(c.Amount, currency), key.Order), true
 	}
 	return cmd, "", false
 }
@@ -90,8 +90,8 @@ func (c *Case) attempt(reservations []ledger.Reservation) (ledger.OrderKey, *led
 	return ledger.OrderKey{}, nil
 }
 
-// repairID returns the command ID for a repair. It changes only once the attempt has a receipt for it, so a repair
-// can be retried after a lost response or while it awaits approval.
+// repairID returns the command ID for a repair. The ID stays the same until the attempt has a receipt for it, so a
+// repair can be retried after a lost response or while it awaits approval.
 func (c *Case) repairID(a *ledger.Attempt) string {
 	id := RepairPrefix + c.ID()
 	if len(id) > maxRepairID {

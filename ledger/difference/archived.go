@@ -8,7 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 )
 
-// causes lists, for a kind of case, the kinds of facts that produce the same discrepancy when they are rejected.
+// causes maps a kind of case to the kinds of facts whose rejection produces the same discrepancy.
 var causes = map[casefile.Kind][]fact.Kind{
 	casefile.PaidNotCommitted:    {fact.PaymentSucceeded},
 	casefile.CommittedNotPaid:    {fact.PaymentFailed, fact.OrderCancelled},
@@ -23,7 +23,7 @@ func (f *finder) reportedByFacts(kind casefile.Kind, b *benefit, amount int64) (
 	for i := range f.Facts {
 		row := &f.Facts[i]
 		rejected := row.Code == ledger.Gone && (row.State == fact.Exception || row.State == fact.Resolved)
-		if !rejected || !slices.Contains(causes[kind], row.Kind) || f.withdrawn(row) {
+		if !rejected || !slices.Contains(causes[kind], row.Kind) || f.refundCancelled(row) {
 			continue
 		}
 		for _, l := range f.view.Select(row).Lines {
@@ -40,9 +40,9 @@ func (f *finder) reportedByFacts(kind casefile.Kind, b *benefit, amount int64) (
 	return min(sum, amount)
 }
 
-// withdrawn reports whether row is a refund that was cancelled. A refund that is still open stands if an operator has
-// resolved its cancellation.
-func (f *finder) withdrawn(row *fact.Row) bool {
+// refundCancelled reports whether row is a refund that a later fact cancelled. If an operator resolved only the cancellation,
+// the refund still counts.
+func (f *finder) refundCancelled(row *fact.Row) bool {
 	return row.Kind == fact.RefundSucceeded && slices.ContainsFunc(f.Facts, func(c fact.Row) bool {
 		return c.Kind == fact.RefundCancelled && c.Ref == row.Ref && (c.State != fact.Resolved || row.State == fact.Resolved)
 	})

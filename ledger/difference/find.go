@@ -55,14 +55,14 @@ type finder struct {
 type benefit struct {
 	key string
 	*ledger.Attempt
-	// current is set for the attempt that holds money, or else the last one. replaced is set if another attempt holds
-	// money.
+	// current is set for the attempt that holds money, or else for the last attempt. replaced is set if another attempt
+	// holds money.
 	current, replaced bool
 	// archived is set if the benefit is in the archive, where no command can repair it.
 	archived bool
 	// duplicate explains why the benefit is a duplicate, or is empty.
 	duplicate string
-	// missing is the part of an order file's benefit total that this benefit should have committed but did not.
+	// missing is this benefit's share of the amount by which the order file's total exceeds the ledger's.
 	missing int64
 }
 
@@ -131,16 +131,16 @@ func (f *finder) add(kind casefile.Kind, b *benefit, amount int64, format string
 
 // describe describes the benefit's state in the ledger.
 func (b *benefit) describe() string {
-	cur := b.Leg.Currency
+	currency := b.Leg.Currency
 	switch at, _ := b.holdEnded(); {
 	case b.Leg.Bucket.Budget.IsZero():
 		return "the ledger has no record of it"
 	case b.Leg.Held > 0:
-		return fmt.Sprintf("%s of budget %s is held since %s", money.Text(b.Leg.Held, cur), b.Leg.Bucket.Budget, formatTime(b.Created))
+		return fmt.Sprintf("%s of budget %s is held since %s", money.Text(b.Leg.Held, currency), b.Leg.Bucket.Budget, formatTime(b.Created))
 	case b.spent() > 0:
-		return fmt.Sprintf("%s of budget %s is spent", money.Text(b.spent(), cur), b.Leg.Bucket.Budget)
+		return fmt.Sprintf("%s of budget %s is spent", money.Text(b.spent(), currency), b.Leg.Bucket.Budget)
 	case b.Leg.Reversed > 0:
-		return fmt.Sprintf("%s was returned to budget %s", money.Text(b.Leg.Reversed, cur), b.Leg.Bucket.Budget)
+		return fmt.Sprintf("%s was returned to budget %s", money.Text(b.Leg.Reversed, currency), b.Leg.Bucket.Budget)
 	case !at.IsZero():
 		return fmt.Sprintf("its hold on budget %s ended unspent on %s", b.Leg.Bucket.Budget, formatTime(at))
 	}

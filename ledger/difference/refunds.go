@@ -12,28 +12,29 @@ import (
 
 // checkRefunds compares the customer's refunds with the benefit's reversals.
 func (f *finder) checkRefunds(b *benefit) {
-	refunded, by := f.refunded(b)
+	refunded, source := f.refunded(b)
 	all, none := f.refundStatus(b)
-	spent, cur := b.spent(), b.Leg.Currency
-	// Repairing a named refund reveals the rest of a full one. An archived benefit has no repair, so its case needs the total.
+	spent, currency := b.spent(), b.Leg.Currency
+	// A full refund is reported in two steps: first the amounts that refunds name and, once those are repaired, the
+	// remainder. An archived benefit cannot be repaired, so its case reports the total at once.
 	switch {
 	case refunded > b.Leg.Reversed && spent > 0 && (!all || !b.archived):
-		f.add(casefile.RefundNotReversed, b, min(refunded-b.Leg.Reversed, spent), "%s refunded %s of it to the customer, and %s", by, money.Text(refunded, cur), b.describe())
+		f.add(casefile.RefundNotReversed, b, min(refunded-b.Leg.Reversed, spent), "%s refunded %s of it to the customer, and %s", source, money.Text(refunded, currency), b.describe())
 	case all && spent > 0:
 		f.add(casefile.RefundNotReversed, b, spent, "the order was fully refunded to the customer, and %s", b.describe())
 	case none && refunded == 0 && b.Leg.Reversed > 0:
 		f.add(casefile.ReversedNotRefunded, b, b.Leg.Reversed, "%s was returned to budget %s, but the customer was not refunded",
-			money.Text(b.Leg.Reversed, cur), b.Leg.Bucket.Budget)
+			money.Text(b.Leg.Reversed, currency), b.Leg.Bucket.Budget)
 	}
 }
 
 // refunded returns the total refunded for a benefit, and the source of the last refund.
-func (f *finder) refunded(b *benefit) (sum int64, by string) {
+func (f *finder) refunded(b *benefit) (sum int64, source string) {
 	refunds := map[string]int64{}
 	for i := range f.claims {
 		s := &f.claims[i]
 		if amount, applies := s.appliesTo(b); applies && s.Kind == fact.RefundSucceeded {
-			refunds[s.Ref], by = amount, s.source
+			refunds[s.Ref], source = amount, s.source
 		}
 	}
 	for i := range f.claims {
@@ -45,7 +46,7 @@ func (f *finder) refunded(b *benefit) (sum int64, by string) {
 	for _, amount := range refunds {
 		sum += amount
 	}
-	return sum, by
+	return sum, source
 }
 
 // refundStatus reports whether all or none of the payments for an attempt were refunded. Both are false if that is

@@ -11,7 +11,8 @@ import (
 type Line struct {
 	// State is zero if the file does not give one.
 	State State
-	// Paid and Refunded are the customer's payments and refunds. Money reports whether the file has these columns.
+	// Money is set if the file has payment columns. Paid and Refunded are then the customer's total payments and
+	// refunds.
 	Money          bool
 	Paid, Refunded int64
 	Currency       string
@@ -48,7 +49,7 @@ func (l *Line) benefitTotal() (sum int64, ok bool) {
 	return l.Benefits[0].Amount, true
 }
 
-// claim is a statement about the order from a fact, a payment or an order file.
+// claim is an assertion about the order, taken from a fact, a payment or an order file.
 type claim struct {
 	fact.Fact
 	// source describes the source, for messages.
@@ -77,14 +78,14 @@ func (s *claim) appliesTo(b *benefit) (amount int64, ok bool) {
 
 // collectClaims returns all claims about the order, except facts that an operator resolved.
 func (f *finder) collectClaims() (all []claim) {
-	add := func(m fact.Fact, by string, at time.Time) {
-		all = append(all, claim{Fact: m, source: by, at: at, selected: f.view.Select(&fact.Row{Fact: m, Received: at}).Lines})
+	add := func(m fact.Fact, source string, at time.Time) {
+		all = append(all, claim{Fact: m, source: source, at: at, selected: f.view.Select(&fact.Row{Fact: m, Received: at}).Lines})
 	}
-	settled := map[fact.ID]bool{}
+	resolved := map[fact.ID]bool{}
 	for i := range f.Facts {
 		switch row := &f.Facts[i]; {
 		case row.State == fact.Resolved:
-			settled[row.ID] = true
+			resolved[row.ID] = true
 		case row.Source != fact.SourcePayment:
 			add(row.Fact, "fact "+quote(row.ID.String()), row.Received)
 		}
@@ -92,14 +93,14 @@ func (f *finder) collectClaims() (all []claim) {
 	for i := range f.Payments {
 		p := &f.Payments[i]
 		for _, m := range p.Facts() {
-			by, at := "payment "+quote(p.ID), p.Settled
+			source, at := "payment "+quote(p.ID), p.Settled
 			for j := range p.Refunds {
 				if r := &p.Refunds[j]; r.ID == m.Ref && len(m.Lines) > 0 {
-					by, at = "refund "+quote(r.ID), r.Settled
+					source, at = "refund "+quote(r.ID), r.Settled
 				}
 			}
-			if !settled[m.ID] {
-				add(m, by, at)
+			if !resolved[m.ID] {
+				add(m, source, at)
 			}
 		}
 	}
@@ -116,13 +117,13 @@ func (l *Line) collectClaims() []claim {
 		s.Kind = fact.OrderCancelled
 		return []claim{s}
 	}
-	ended := s
-	s.Kind, ended.Kind = fact.PaymentSucceeded, fact.OrderCompleted
+	completed := s
+	s.Kind, completed.Kind = fact.PaymentSucceeded, fact.OrderCompleted
 	if _, unnamed := l.benefitTotal(); unnamed {
-		return []claim{ended} // checkTotal compares the total with the ledger
+		return []claim{completed} // checkTotal compares the total with the ledger
 	}
 	s.Lines, s.selected = l.Benefits, l.Benefits
-	return []claim{s, ended}
+	return []claim{s, completed}
 }
 
 func quote(s string) string { return fmt.Sprintf("%.60q", s) }

@@ -27,7 +27,7 @@ func (f *finder) checkSpending(b *benefit) {
 }
 
 // owed returns the amount of a benefit that was paid for but not committed, and the claim that shows it.
-func (f *finder) owed(b *benefit) (owed int64, by *claim) {
+func (f *finder) owed(b *benefit) (owed int64, evidence *claim) {
 	if b.replaced || b.CaseOpened {
 		return 0, nil // duplicate payments and late commits have their own cases
 	}
@@ -35,32 +35,32 @@ func (f *finder) owed(b *benefit) (owed int64, by *claim) {
 		return 0, nil
 	}
 	if owed = b.missing; owed > 0 {
-		by = &claim{source: "the order file"}
+		evidence = &claim{source: "the order file"}
 	}
-	named, counted := int64(0), map[string]bool{}
+	claimed, counted := int64(0), map[string]bool{}
 	for i := range f.claims {
 		s := &f.claims[i]
 		amount, ok := s.appliesTo(b)
 		if !ok || s.Kind != fact.PaymentSucceeded {
 			continue
 		}
-		rest := int64(0)
+		uncommitted := int64(0)
 		switch {
 		case amount == 0 && f.view.ExcludesEdit(&fact.Row{Fact: s.Fact, Received: s.at}, b.key, b.Attempt):
 		case amount == 0:
-			rest = s.unspent(b)
+			uncommitted = s.unspent(b)
 		case s.fromFile:
-			rest = amount - b.Leg.Committed
+			uncommitted = amount - b.Leg.Committed
 		case !counted[s.Ref]:
 			counted[s.Ref] = s.Ref != "" // the same payment may appear in several claims
-			named += amount
-			rest = named - b.Leg.Committed
+			claimed += amount
+			uncommitted = claimed - b.Leg.Committed
 		}
-		if rest > owed {
-			owed, by = rest, s
+		if uncommitted > owed {
+			owed, evidence = uncommitted, s
 		}
 	}
-	return owed, by
+	return owed, evidence
 }
 
 // unspent returns the amount of b that a successful payment without an amount should have committed: the hold that
@@ -84,12 +84,12 @@ func (f *finder) unpaid(b *benefit) (amount int64, reason string) {
 	}
 	for i := range slices.Backward(f.claims) { // the order file is last, and takes precedence
 		s := &f.claims[i]
-		named, applies := s.appliesTo(b)
+		claimed, applies := s.appliesTo(b)
 		switch {
 		case s.Kind == fact.PaymentSucceeded && s.fromFile && !applies && b.current:
 			return spent, s.source + " does not list it"
-		case s.Kind == fact.PaymentSucceeded && s.fromFile && named > 0 && b.Leg.Committed > named:
-			return min(spent, b.Leg.Committed-named), s.source + " has " + money.Text(named, b.Leg.Currency) + " of it"
+		case s.Kind == fact.PaymentSucceeded && s.fromFile && claimed > 0 && b.Leg.Committed > claimed:
+			return min(spent, b.Leg.Committed-claimed), s.source + " has " + money.Text(claimed, b.Leg.Currency) + " of it"
 		case s.Kind == fact.PaymentSucceeded && applies:
 			return 0, ""
 		case reason != "":
@@ -105,8 +105,8 @@ func (f *finder) unpaid(b *benefit) (amount int64, reason string) {
 	return spent, reason
 }
 
-// spentOnFailedPayment reports whether all of b's commits belong to failed payments: the payment in claim s or, for
-// commits without an ID, all attempted payments.
+// spentOnFailedPayment reports whether all of b's commits belong to failed payments. A commit without an ID counts as
+// belonging to one if no payment is pending.
 func (f *finder) spentOnFailedPayment(b *benefit, s *claim) bool {
 	if f.paymentPending() {
 		return false
@@ -116,8 +116,8 @@ func (f *finder) spentOnFailedPayment(b *benefit, s *claim) bool {
 		if !tookEffect(r) || r.Op != ledger.OpCommit && r.Op != ledger.OpReclaim {
 			continue
 		}
-		tried := r.ID == "" || slices.ContainsFunc(f.Payments, func(p payment.Payment) bool { return p.ID == r.ID })
-		if r.ID != s.Ref && (s.Source != fact.SourcePayment || !tried) && !strings.HasPrefix(r.ID, "fact:") {
+		attempted := r.ID == "" || slices.ContainsFunc(f.Payments, func(p payment.Payment) bool { return p.ID == r.ID })
+		if r.ID != s.Ref && (s.Source != fact.SourcePayment || !attempted) && !strings.HasPrefix(r.ID, "fact:") {
 			return false // paid in another way
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// looksDuplicate reports whether a still has money, and b is another benefit with the same amount and budget. That alone does
-// not prove a duplicate, since an order may have several equal vouchers.
+// looksDuplicate reports whether a is held or spent, and b is another benefit with the same amount and budget. That
+// alone does not prove a duplicate, since an order may have several equal vouchers.
 func looksDuplicate(a, b *benefit) bool {
 	return a.key != b.key && a.Leg.Bucket.Budget == b.Leg.Bucket.Budget && a.Leg.Amount == b.Leg.Amount && a.heldAndSpent() > 0
 }
@@ -24,13 +24,13 @@ func isOriginal(a, b *benefit) bool {
 
 // duplicateReason explains which benefit b duplicates, or returns "" if it is not a duplicate.
 func (f *finder) duplicateReason(b *benefit) string {
-	named := false // some claim lists the order's benefits
+	listed := false // some claim lists the order's benefits
 	for i := range f.claims {
 		s := &f.claims[i]
 		if s.Kind != fact.PaymentSucceeded || len(s.Lines) == 0 {
 			continue
 		}
-		named = true
+		listed = true
 		if _, applies := s.appliesTo(b); applies {
 			return ""
 		}
@@ -45,7 +45,7 @@ func (f *finder) duplicateReason(b *benefit) string {
 				return fmt.Sprintf("%s, in addition to %s, and %s names only the latter", b.describe(), quote(o.key), s.source)
 			}
 		}
-		if !named && isOriginal(o, b) && ledger.SameQuote(o.Attempt, b.Attempt) {
+		if !listed && isOriginal(o, b) && ledger.SameQuote(o.Attempt, b.Attempt) {
 			return fmt.Sprintf("%s, in addition to %s, and both have the same quote", b.describe(), quote(o.key))
 		}
 	}
@@ -58,21 +58,21 @@ func (f *finder) checkTotal() {
 	if !ok || f.File.State != Paid {
 		return
 	}
-	spent, taken := int64(0), int64(0)
+	spent, heldAndSpent := int64(0), int64(0)
 	for _, b := range f.benefits {
 		if b.duplicate == "" {
-			spent, taken = spent+b.Leg.Committed, taken+b.Leg.Committed+b.Leg.Held
+			spent, heldAndSpent = spent+b.Leg.Committed, heldAndSpent+b.Leg.Committed+b.Leg.Held
 		}
 	}
-	for _, b := range f.benefits { // an excess may be a duplicate
+	for _, b := range f.benefits { // attribute any excess to duplicates
 		for _, o := range f.benefits {
-			if b.duplicate == "" && o.duplicate == "" && looksDuplicate(o, b) && isOriginal(o, b) && b.heldAndSpent() <= taken-want {
+			if b.duplicate == "" && o.duplicate == "" && looksDuplicate(o, b) && isOriginal(o, b) && b.heldAndSpent() <= heldAndSpent-want {
 				b.duplicate = fmt.Sprintf("%s, in addition to %s, and the order file's benefits total %s", b.describe(), quote(o.key), money.Text(want, b.Leg.Currency))
-				spent, taken = spent-b.Leg.Committed, taken-b.Leg.Committed-b.Leg.Held
+				spent, heldAndSpent = spent-b.Leg.Committed, heldAndSpent-b.Leg.Committed-b.Leg.Held
 			}
 		}
 	}
-	for _, b := range f.benefits { // a shortfall may be held or expired
+	for _, b := range f.benefits { // attribute any shortfall to held or expired benefits
 		if at, released := b.holdEnded(); b.duplicate == "" && !b.replaced && spent < want {
 			b.missing = b.Leg.Held
 			if !at.IsZero() && !released {
@@ -82,11 +82,11 @@ func (f *finder) checkTotal() {
 			spent += b.missing
 		}
 	}
-	all := &benefit{Attempt: &ledger.Attempt{Number: 1, Leg: ledger.Leg{Currency: f.File.Currency}}}
+	order := &benefit{Attempt: &ledger.Attempt{Number: 1, Leg: ledger.Leg{Currency: f.File.Currency}}}
 	switch {
 	case spent > want:
-		f.add(casefile.CommittedNotPaid, all, spent-want, "%s is spent, and the order file has benefits of %s", money.Text(spent, f.File.Currency), money.Text(want, f.File.Currency))
+		f.add(casefile.CommittedNotPaid, order, spent-want, "%s is spent, and the order file has benefits of %s", money.Text(spent, f.File.Currency), money.Text(want, f.File.Currency))
 	case spent < want:
-		f.add(casefile.PaidNotCommitted, all, want-spent, "the order file has benefits of %s, of which the ledger has %s", money.Text(want, f.File.Currency), money.Text(spent, f.File.Currency))
+		f.add(casefile.PaidNotCommitted, order, want-spent, "the order file has benefits of %s, of which the ledger has %s", money.Text(want, f.File.Currency), money.Text(spent, f.File.Currency))
 	}
 }

@@ -10,16 +10,16 @@ import (
 func (p *planner) archived(f *Row) *ledger.Rejection {
 	for i := range p.view.Reservations {
 		res := &p.view.Reservations[i]
-		about := len(f.Lines) == 0 || slices.ContainsFunc(f.Lines, func(l Line) bool { return l.Benefit == res.Key.Benefit })
-		if res.Archive != 0 && about && res.Key.IsJob() == f.Kind.isJob() {
+		affected := len(f.Lines) == 0 || slices.ContainsFunc(f.Lines, func(l Line) bool { return l.Benefit == res.Key.Benefit })
+		if res.Archive != 0 && affected && res.Key.IsJob() == f.Kind.isJob() {
 			return res.Archived()
 		}
 	}
 	return nil
 }
 
-// archivedStake returns the amount at stake when a fact without amounts concerns archived benefits. That is the
-// amount it would have moved: the unspent amount for a success, and otherwise the spent amount.
+// archivedStake returns the amount that a fact without amounts would have moved on archived benefits: the unspent
+// amount for a success, and otherwise the spent amount.
 func (p *planner) archivedStake(f *Row) (stake Stake) {
 	archive := p.archiveView()
 	for _, l := range archive.Select(f).Lines {
@@ -43,7 +43,7 @@ func (p *planner) archivedStake(f *Row) (stake Stake) {
 	return stake
 }
 
-// archiveView returns a view of the order with the archived rows as its reservations.
+// archiveView returns a view of the order in which the archived rows are the reservations.
 func (p *planner) archiveView() *View {
 	archive := &View{Now: p.view.Now, Facts: p.view.Facts, Reservations: slices.Clone(p.view.Archived), Payments: p.view.Payments}
 	for i := range archive.Reservations {
@@ -60,6 +60,6 @@ func (p *planner) doneInArchive(f *Row) bool {
 		return false
 	}
 	v := newPlanner(archive).plan(f)
-	// A fact about a charge counts even without effects, because the failure of a delivered charge changes nothing.
+	// A fact about a charge may have no effects: the failure of a delivered charge changes nothing.
 	return v.State == Applied && len(v.Send) == 0 && (len(v.Effects) > 0 || f.Kind.isJob())
 }

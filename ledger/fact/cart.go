@@ -65,12 +65,14 @@ func (v *View) Cart() Cart {
 	return cart
 }
 
-// Revising reports whether a command on the whole order is pending. The reservations then show no valid cart.
+// Revising reports whether a command on the whole order is pending, in which case the reservations do not form a valid
+// cart.
 func (v *View) Revising() bool {
 	return slices.ContainsFunc(v.Reservations, func(r ledger.Reservation) bool { return r.Fence != 0 })
 }
 
-// awaitRevision plans a fact of an order that is being revised: it completes the revision first.
+// awaitRevision plans a fact whose order is being revised. The fact stays pending, and the verdict resumes the
+// revision.
 func (p *planner) awaitRevision(f *Row) Verdict {
 	v := Verdict{ID: f.ID, Version: f.Version, State: Pending, Reason: "the order is being changed", Code: ledger.OrderPending}
 	if resume := ledger.ResumeOrder(f.Tenant, f.Order); p.view.Refused[KeyOf(&resume)] == nil {
@@ -81,22 +83,22 @@ func (p *planner) awaitRevision(f *Row) Verdict {
 	return v
 }
 
-// repriced reports whether a revision has changed the amount of a hold since the cart was recorded, and nobody has
-// settled the hold since.
+// repriced reports whether a revision changed the amount of a hold after the cart was recorded, and the hold is still
+// unsettled.
 func (c Cart) repriced(benefit string, a *ledger.Attempt) bool {
 	return a.LastAdjustment() != nil && (a.State == ledger.StateReserved || !a.Paid() || a.Edit() != nil) && c.amount(benefit) != a.Leg.Amount
 }
 
 // RefundedInFull reports whether the order was paid by registered payments and all of them were fully refunded.
 func (v *View) RefundedInFull() bool {
-	some := func(o Outcome) bool {
+	hasOutcome := func(o Outcome) bool {
 		return slices.ContainsFunc(v.Payments, func(p Payment) bool { return p.Outcome == o })
 	}
-	return some(Refunded) && !some(Paid)
+	return hasOutcome(Refunded) && !hasOutcome(Paid)
 }
 
-// CoveredBy returns the id of a payment, open or succeeded, that covers a hold. It ignores the
-// payment named except, and returns "" if there is no other.
+// CoveredBy returns the ID of an open or succeeded payment whose cart includes the hold, or "" if there is none. It
+// ignores the payment with ID except.
 func (v *View) CoveredBy(benefit string, a *ledger.Attempt, except string) string {
 	for i := range v.Payments {
 		p := &v.Payments[i]
@@ -136,18 +138,18 @@ func (v *View) payment(f *Row) *Payment {
 	return &v.Payments[i]
 }
 
-// paidCart merges the cart of payment own with those of the payments for the order's other parts. If own was
+// paidCart merges the cart of payment target with the carts of the payments for the order's other parts. If target was
 // refunded, another successful payment of its part is used instead. If the carts disagree on a benefit, the earliest
 // wins, so that a cart change between two parts is detected.
-func (v *View) paidCart(own *Payment) Cart {
+func (v *View) paidCart(target *Payment) Cart {
 	parts := map[string]*Payment{}
-	if own.Outcome != Refunded {
-		parts[own.Part] = own
+	if target.Outcome != Refunded {
+		parts[target.Part] = target
 	}
 	var payments []*Payment
 	for i := range v.Payments {
 		p := &v.Payments[i]
-		if p.Outcome == Paid && parts[p.Part] == nil && (own.Settled.IsZero() || !p.Started.After(own.Settled)) {
+		if p.Outcome == Paid && parts[p.Part] == nil && (target.Settled.IsZero() || !p.Started.After(target.Settled)) {
 			parts[p.Part] = p
 		}
 		if parts[p.Part] == p {
@@ -155,7 +157,7 @@ func (v *View) paidCart(own *Payment) Cart {
 		}
 	}
 	if len(payments) == 0 {
-		return own.Cart
+		return target.Cart
 	}
 	slices.SortStableFunc(payments, func(a, b *Payment) int { return a.Started.Compare(b.Started) })
 	var cart Cart
@@ -231,7 +233,7 @@ func (v *View) describe(c Cart) string {
 		if a := v.reservation(l.Benefit).Attempt(l.Attempt); a != nil {
 			currency = a.Leg.Currency
 		}
-		items[i] = fmt.Sprintf("%s %s (attempt %d)", clip(l.Benefit), money.Text(l.Amount, currency), l.Attempt)
+		items[i] = fmt.Sprintf("%s %s (attempt %d)", excerpt(l.Benefit), money.Text(l.Amount, currency), l.Attempt)
 	}
 	return ledger.Cut(strings.Join(items, ", "), maxReasonText/3)
 }

@@ -54,10 +54,11 @@
 //	a payment after the order's cancellation was applied  reclaim*, waits for its refund
 //	a payment of 40 after a commit without a payment ID   -, and an exception for the next one
 //
-// No refund comes for a zero-cost benefit, so where a cancellation would wait for one, it reverses the benefit itself.
+// A zero-cost benefit never receives a refund, so a cancellation reverses it directly instead of waiting.
 //
-// A fact may list the benefits it concerns (lines). Only a line can leave a tombstone, which needs a benefit key.
-// Lines are applied independently, and the fact is applied once all of them are.
+// A fact may list the benefits it concerns (lines). Only a fact with lines can cancel a benefit before it is reserved,
+// because that requires the benefit's key. Lines are applied independently, and the fact is applied once all of them
+// are.
 //
 // Attempts are numbered per benefit, but a fact without lines has one attempt number for the whole order, and clients
 // send 1 by default. [View.Select] therefore chooses the attempt of each benefit:

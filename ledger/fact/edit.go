@@ -6,8 +6,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// ExcludesEdit reports whether a success paid for a benefit only as it was without its uncommitted edit; see
-// [ledger.Attempt.Edit]. Such a payment must not spend the edit, whether that is held, expired or released.
+// ExcludesEdit reports whether the successful payment f paid only for the benefit's original amount, and not for its
+// uncommitted edit (see [ledger.Attempt.Edit]). Such a payment must not commit the edit, whether the edit is held,
+// expired or released.
 func (v *View) ExcludesEdit(f *Row, benefit string, a *ledger.Attempt) bool {
 	edit := a.Edit()
 	if edit == nil {
@@ -17,23 +18,24 @@ func (v *View) ExcludesEdit(f *Row, benefit string, a *ledger.Attempt) bool {
 	if st, ok := s.findCommit(); ok {
 		return st.effects[0].Outcome.Seq < edit.Outcome.Seq
 	}
-	if own := v.payment(f); own != nil && own.HasCart {
-		return own.excludesEdit(benefit, a, &edit.Outcome)
+	if payment := v.payment(f); payment != nil && payment.HasCart {
+		return payment.excludesEdit(benefit, a, &edit.Outcome)
 	}
 	released, ok := a.EditReleased()
 	return f.Received.Before(edit.Outcome.At) || ok && !f.Received.Before(released)
 }
 
-// excludesEdit reports whether an edit of a is missing from the payment's cart: the cart has no more than was
-// committed, or is older than the commit that the edit follows.
+// excludesEdit reports whether the payment's cart lacks the edit of attempt a. That is the case if the cart's amount
+// does not exceed the committed amount, or if the cart predates the commit that preceded the edit.
 func (p *Payment) excludesEdit(benefit string, a *ledger.Attempt, edit *ledger.Outcome) bool {
 	return p.Cart.amount(benefit) <= edit.Committed || slices.ContainsFunc(a.Receipts, func(rc ledger.Receipt) bool {
 		return rc.Op == ledger.OpCommit && rc.Outcome.Seq != 0 && rc.Outcome.Seq < edit.Seq && rc.Outcome.At.After(p.Started)
 	})
 }
 
-// paidWithoutEdit reports whether the subject is a success that earlier commits account for, although an edit is left
-// to commit. A line with an amount must match commits that no other payment claims.
+// paidWithoutEdit reports whether s is a successful payment that earlier commits already cover, so that the benefit's
+// uncommitted edit must be left alone. If the line has an amount, commits that belong to no other payment must cover
+// it.
 func (p *planner) paidWithoutEdit(s *subject) bool {
 	a := s.attempt
 	if s.fact.Kind != PaymentSucceeded || a == nil || a.Edit() == nil || s.line.Amount > max(0, s.unattributed) {
@@ -42,7 +44,7 @@ func (p *planner) paidWithoutEdit(s *subject) bool {
 	return s.line.Amount > a.Leg.Held+a.Returned() || p.view.ExcludesEdit(s.fact, s.line.Benefit, a)
 }
 
-// cartAmount returns the amount with which an attempt is part of the order's price. A released edit is not.
+// cartAmount returns the amount that an attempt contributes to the order's price, excluding a released edit.
 func cartAmount(a *ledger.Attempt) int64 {
 	if _, released := a.EditReleased(); released {
 		return a.Leg.Committed

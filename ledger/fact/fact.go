@@ -164,7 +164,7 @@ type Row struct {
 	Resolution string
 }
 
-// FoundDone reports whether the effect was in the ledger before the fact arrived.
+// FoundDone reports whether the effect was already in the ledger when the fact arrived.
 func (r *Row) FoundDone(e *Effect) bool { return e.Outcome.At.Before(r.Received) }
 
 // Cases returns a review case if the fact is in state EXCEPTION.
@@ -262,25 +262,25 @@ func (f *Fact) validateLines(rule *rule) *ledger.Rejection {
 	}
 	seen := map[Line]bool{}
 	for i, l := range f.Lines {
-		at := fmt.Sprintf("lines[%d].", i)
-		if r := ledger.CheckID(at+"benefit_key", l.Benefit); r != nil {
+		prefix := fmt.Sprintf("lines[%d].", i)
+		if r := ledger.CheckID(prefix+"benefit_key", l.Benefit); r != nil {
 			return r
 		}
 		if l.Benefit == ledger.JobBenefit {
-			return invalid(at+"benefit_key", clip(l.Benefit), "another key", "is reserved for jobs, which "+f.Kind.String()+" does not apply to")
+			return invalid(prefix+"benefit_key", excerpt(l.Benefit), "another key", "is reserved for jobs, which "+f.Kind.String()+" does not apply to")
 		}
 		if l.Attempt > ledger.MaxAttempts {
-			return attemptOutOfRange(at+"attempt", l.Attempt)
+			return attemptOutOfRange(prefix+"attempt", l.Attempt)
 		}
 		switch {
 		case l.Amount < 0, l.Amount == 0 && rule.amount == amountRequired:
-			return invalid(at+"amount_minor", fmt.Sprint(l.Amount), "1 to 9223372036854775807 minor units", "must be positive")
+			return invalid(prefix+"amount_minor", fmt.Sprint(l.Amount), "1 to 9223372036854775807 minor units", "must be positive")
 		case l.Amount != 0 && rule.amount == amountNone:
-			return invalid(at+"amount_minor", fmt.Sprint(l.Amount), "0", "is not valid for "+f.Kind.String())
+			return invalid(prefix+"amount_minor", fmt.Sprint(l.Amount), "0", "is not valid for "+f.Kind.String())
 		}
 		k := Line{Benefit: l.Benefit, Attempt: l.Attempt}
 		if seen[k] {
-			return invalid(at+"benefit_key", fmt.Sprintf("%.40q", l.Benefit), "one line for each benefit and attempt", "is repeated")
+			return invalid(prefix+"benefit_key", fmt.Sprintf("%.40q", l.Benefit), "one line for each benefit and attempt", "is repeated")
 		}
 		seen[k] = true
 	}
@@ -291,7 +291,7 @@ func attemptOutOfRange(field string, v uint32) *ledger.Rejection {
 	return invalid(field, fmt.Sprint(v), fmt.Sprintf("1 to %d", ledger.MaxAttempts), "is out of range")
 }
 
-var invalid, clip = ledger.Invalid, ledger.Excerpt
+var invalid, excerpt = ledger.Invalid, ledger.Excerpt
 
 // Differing returns the names of the fields in which two facts with the same ID differ.
 func Differing(a, b *Fact) []string {
@@ -301,13 +301,13 @@ func Differing(a, b *Fact) []string {
 	d.Add("reference_id", a.Ref == b.Ref)
 	d.Add("attempt", a.Attempt == b.Attempt)
 	d.Add("currency", a.Currency == b.Currency)
-	at := make(map[Line]int, len(a.Lines))
+	index := make(map[Line]int, len(a.Lines))
 	for i, l := range a.Lines {
-		at[Line{Benefit: l.Benefit, Attempt: l.Attempt}] = i
+		index[Line{Benefit: l.Benefit, Attempt: l.Attempt}] = i
 	}
 	same := len(a.Lines) == len(b.Lines)
 	for _, l := range b.Lines { // in any order
-		i, ok := at[Line{Benefit: l.Benefit, Attempt: l.Attempt}]
+		i, ok := index[Line{Benefit: l.Benefit, Attempt: l.Attempt}]
 		if same = same && ok; ok {
 			d.Add(fmt.Sprintf("lines[%d].amount_minor", i), a.Lines[i].Amount == l.Amount)
 		}

@@ -154,12 +154,12 @@ func TestSchedule(t *testing.T) {
 		t.Fatalf("%+v %v", row, rej)
 	}
 	now := t0
-	var waits []time.Duration
+	var waitWith []time.Duration
 	for row.Due.Before(row.Deadline) {
-		waits = append(waits, row.Due.Sub(now))
+		waitWith = append(waitWith, row.Due.Sub(now))
 		now = row.Due
 		v := Verdict{ID: row.ID, Version: row.Version, State: Pending, Reason: "nothing is reserved yet"}
-		if early, ok := Mark(now.Add(-time.Millisecond), row, &v, s); ok && len(waits) > 1 {
+		if early, ok := Mark(now.Add(-time.Millisecond), row, &v, s); ok && len(waitWith) > 1 {
 			t.Fatalf("looked at before its time, and changed: %+v", early)
 		}
 		next, ok := Mark(now, row, &v, s)
@@ -168,8 +168,8 @@ func TestSchedule(t *testing.T) {
 		}
 		row = next
 	}
-	if !slices.IsSorted(waits[:5]) || waits[0] < 500*time.Millisecond || waits[0] > time.Second || slices.Max(waits) > time.Minute || !row.Due.Equal(row.Deadline) {
-		t.Errorf("waits %v, last look at %s", waits, row.Due)
+	if !slices.IsSorted(waitWith[:5]) || waitWith[0] < 500*time.Millisecond || waitWith[0] > time.Second || slices.Max(waitWith) > time.Minute || !row.Due.Equal(row.Deadline) {
+		t.Errorf("waits %v, last look at %s", waitWith, row.Due)
 	}
 	v := Verdict{ID: row.ID, Version: row.Version, State: Exception, Reason: "in vain"}
 	row, ok := Mark(row.Due, row, &v, s)

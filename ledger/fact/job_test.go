@@ -29,9 +29,9 @@ func TestJobFactsTogether(t *testing.T) {
 	rc := func(op ledger.Op, id string) ledger.Receipt { return ledger.Receipt{Op: op, ID: id} }
 	void := ledger.Receipt{Op: ledger.OpReclaimCharge, Void: true}
 	for name, tc := range map[string]struct {
-		view             *View
-		change           func(*View)
-		succeeded, fails string // the expected command or state, and part of the reason
+		view                *View
+		change              func(*View)
+		succeeded, failWith string // the expected command or state, and part of the reason
 	}{
 		"charged":            {jobView(ledger.StateCommitted), nil, "RECLAIM_CHARGE", "PENDING its delivery is not recorded yet"},
 		"refunded":           {jobView(ledger.StateReversed, rc(ledger.OpRefund, "")), nil, "RECLAIM_CHARGE", "APPLIED"},
@@ -66,7 +66,7 @@ func TestJobFactsTogether(t *testing.T) {
 		for _, v := range Plan(tc.view) {
 			got[v.Event] = v
 		}
-		for event, want := range map[string]string{"JOB_SUCCEEDED": tc.succeeded, "JOB_FAILED": tc.fails} {
+		for event, want := range map[string]string{"JOB_SUCCEEDED": tc.succeeded, "JOB_FAILED": tc.failWith} {
 			v, planned := got[event]
 			what := v.State.String()
 			if len(v.Send) > 0 {

@@ -18,7 +18,7 @@ type View struct {
 	// Reservations holds up to MaxLines of the order's reservations. More is set if there are others.
 	Reservations []ledger.Reservation
 	More         bool
-	// Archived holds the archived rows that were read for stubs in Reservations. They are used to detect duplicates
+	// Archived holds the archived rows of those Reservations that are only stubs. They are used to detect duplicates
 	// and to compute Verdict.Stake, never to send commands.
 	Archived []ledger.Reservation
 	// Payments are the order's registered payments.
@@ -147,12 +147,12 @@ func (p *planner) plan(f *Row) Verdict {
 	v := Verdict{ID: f.ID, Version: f.Version, State: Applied}
 	sel := p.view.Select(f)
 	lines := sel.Lines
-	var wait, final, done []step
+	var wait, permanent, done []step
 	if r := p.archived(f); r != nil { // the order's other benefits are still planned
 		if p.doneInArchive(f) {
 			done = append(done, step{reason: "the order is archived and already reflects this fact"})
 		} else {
-			final, v.Stake = append(final, step{final: true, reason: rejectionText(r) + "; " + r.Next(), code: r.Code}), p.archivedStake(f)
+			permanent, v.Stake = append(permanent, step{permanent: true, reason: rejectionText(r) + "; " + r.Next(), code: r.Code}), p.archivedStake(f)
 		}
 		lines = slices.DeleteFunc(slices.Clone(lines), func(l Line) bool { res := p.benefits[l.Benefit]; return res != nil && res.Archive != 0 })
 	}
@@ -163,8 +163,8 @@ func (p *planner) plan(f *Row) Verdict {
 	}
 	switch {
 	case sel.Conflict != "" && !p.refunded(f):
-		final, v.Stake = append(final, step{final: true, reason: sel.Conflict}), sel.Stake
-	case len(lines)+len(final)+len(done) > 0:
+		permanent, v.Stake = append(permanent, step{permanent: true, reason: sel.Conflict}), sel.Stake
+	case len(lines)+len(permanent)+len(done) > 0:
 	case p.refunded(f):
 		v.Reason = refundedInFull
 		return v
@@ -184,8 +184,8 @@ func (p *planner) plan(f *Row) Verdict {
 		case st.send != nil:
 			p.busy[l.Benefit] = true
 			v.Send = append(v.Send, *st.send)
-		case st.final:
-			final = append(final, st)
+		case st.permanent:
+			permanent = append(permanent, st)
 		case st.wait:
 			wait = append(wait, st)
 		default:
@@ -194,8 +194,8 @@ func (p *planner) plan(f *Row) Verdict {
 		v.Effects = append(v.Effects, st.effects...)
 	}
 	switch {
-	case len(final) > 0:
-		v.State, v.Reason, v.Code = Exception, summarizeReasons(final), final[0].code
+	case len(permanent) > 0:
+		v.State, v.Reason, v.Code = Exception, summarizeReasons(permanent), permanent[0].code
 	case len(wait) > 0:
 		v.State, v.Reason, v.Code = Pending, summarizeReasons(wait), wait[0].code
 		if !p.view.Now.Before(f.Deadline) && !slices.ContainsFunc(wait, ignoresDeadline) {
@@ -209,8 +209,8 @@ func (p *planner) plan(f *Row) Verdict {
 	return v
 }
 
-// ignoresDeadline reports whether a step waits for an approval or for the store. Such waits never move the fact to
-// state EXCEPTION.
+// ignoresDeadline reports whether a step waits for an approval or for the store to recover. Such waits never move the
+// fact to state EXCEPTION.
 func ignoresDeadline(s step) bool {
 	return s.code == ledger.ApprovalRequired || s.code != "" && s.code.SendAgain()
 }
@@ -220,8 +220,8 @@ const refundedInFull = "the payment was refunded in full, so nothing is spent"
 
 // refunded reports whether f reports a registered payment's success or refund on an order that is fully refunded.
 func (p *planner) refunded(f *Row) bool {
-	own := f.Kind == PaymentSucceeded && p.view.payment(f) != nil || f.Kind == RefundSucceeded && f.Source == SourcePayment
-	return own && p.view.RefundedInFull()
+	registered := f.Kind == PaymentSucceeded && p.view.payment(f) != nil || f.Kind == RefundSucceeded && f.Source == SourcePayment
+	return registered && p.view.RefundedInFull()
 }
 
 // allLoaded reports whether the view has the reservation of every line.

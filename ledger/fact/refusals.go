@@ -68,7 +68,7 @@ func Submit(now time.Time, cur *Row, f Fact, s Schedule) (Row, bool, *ledger.Rej
 	if fields := Differing(&cur.Fact, &f); fields != nil {
 		return Row{}, false, &ledger.Rejection{
 			Code: ledger.IdempotencyConflict, Fields: fields, State: cur.State.String(),
-			Message: fmt.Sprintf("fact %s was first submitted with different values for %s", clip(f.ID.String()), strings.Join(fields, ", ")),
+			Message: fmt.Sprintf("fact %s was first submitted with different values for %s", excerpt(f.ID.String()), strings.Join(fields, ", ")),
 		}
 	}
 	return *cur, true, nil
@@ -113,12 +113,12 @@ func Resolve(now time.Time, r Row, reason string) (Row, bool, *ledger.Rejection)
 	case r.State == Resolved:
 		return r, false, &ledger.Rejection{
 			Code: ledger.IdempotencyConflict, Fields: []string{"reason"}, State: r.State.String(),
-			Message: fmt.Sprintf("fact %s was resolved with a different reason", clip(r.ID.String())),
+			Message: fmt.Sprintf("fact %s was resolved with a different reason", excerpt(r.ID.String())),
 		}
 	default:
 		return r, false, &ledger.Rejection{
 			Code: ledger.FactIllegalState, State: r.State.String(),
-			Message: fmt.Sprintf("only an exception can be resolved; fact %s is %s", clip(r.ID.String()), r.State),
+			Message: fmt.Sprintf("only an exception can be resolved; fact %s is %s", excerpt(r.ID.String()), r.State),
 		}
 	}
 	r.State, r.Resolution, r.Settled = Resolved, reason, now
@@ -128,5 +128,5 @@ func Resolve(now time.Time, r Row, reason string) (Row, bool, *ledger.Rejection)
 
 // Missing returns the rejection for a fact that does not exist or belongs to another tenant.
 func Missing(id ID) *ledger.Rejection {
-	return &ledger.Rejection{Code: ledger.FactNotFound, Field: "event_id", Value: clip(id.Event), Message: "was never received from source " + clip(id.Source)}
+	return &ledger.Rejection{Code: ledger.FactNotFound, Field: "event_id", Value: excerpt(id.Event), Message: "was never received from source " + excerpt(id.Source)}
 }

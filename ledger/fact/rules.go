@@ -22,7 +22,8 @@ type rule struct {
 	// ref is set if a reference ID is required.
 	ref    bool
 	amount amountRule
-	// findEffect looks for the fact's own effect in the attempt's receipts. It runs before the action.
+	// findEffect checks the attempt's receipts for a command that has already applied the fact. If it finds one, no
+	// action runs.
 	findEffect func(*subject) (step, bool)
 	// on holds the action for each state. StateNone also covers a missing attempt.
 	on [ledger.StateVoid + 1]action
@@ -36,16 +37,16 @@ var rules = map[Kind]rule{
 	PaymentSucceeded: {
 		rank: 1, amount: amountOptional, findEffect: findPayment,
 		on: [...]action{
-			ledger.StateNone:           waits("nothing is reserved yet"),
+			ledger.StateNone:           waitWith("nothing is reserved yet"),
 			ledger.StateReserved:       send(ledger.OpCommit),
 			ledger.StateCommitted:      payRemainder,
 			ledger.StatePartlyReversed: payRemainder,
 			ledger.StateReversed:       payRemainder,
 			ledger.StateReleased:       reclaim,
 			ledger.StateExpired:        send(ledger.OpCommit), // the budget's late_commit decides
-			ledger.StateRejected:       fails("was paid for, but its reserve was rejected"),
-			ledger.StateCancelled:      fails("was paid for, but had been cancelled before it was reserved"),
-			ledger.StateVoid:           fails("was paid for, but its reserve was voided"),
+			ledger.StateRejected:       failWith("was paid for, but its reserve was rejected"),
+			ledger.StateCancelled:      failWith("was paid for, but had been cancelled before it was reserved"),
+			ledger.StateVoid:           failWith("was paid for, but its reserve was voided"),
 		},
 	},
 	PaymentFailed: {
@@ -81,7 +82,7 @@ var rules = map[Kind]rule{
 	OrderCompleted: {
 		rank: 6, findEffect: findRelease,
 		on: [...]action{
-			ledger.StateNone:           waits("nothing is reserved yet"),
+			ledger.StateNone:           waitWith("nothing is reserved yet"),
 			ledger.StateReserved:       releaseRemainder,
 			ledger.StateCommitted:      noop,
 			ledger.StatePartlyReversed: noop,
@@ -96,52 +97,52 @@ var rules = map[Kind]rule{
 	RefundSucceeded: {
 		rank: 3, ref: true, amount: amountRequired, findEffect: findRefund,
 		on: [...]action{
-			ledger.StateNone:           waits("nothing is reserved yet"),
-			ledger.StateReserved:       waits("it is still held: a refund must wait for the last payment or the release of the remainder"),
+			ledger.StateNone:           waitWith("nothing is reserved yet"),
+			ledger.StateReserved:       waitWith("it is still held: a refund must wait for the last payment or the release of the remainder"),
 			ledger.StateCommitted:      send(ledger.OpReverse),
 			ledger.StatePartlyReversed: send(ledger.OpReverse),
 			ledger.StateReversed:       refundOfRefunded,
-			ledger.StateReleased:       waits("it was released and is not paid for"),
-			ledger.StateExpired:        waits("it has expired and is not paid for"),
-			ledger.StateRejected:       fails("was refunded, but its reserve was rejected"),
-			ledger.StateCancelled:      fails("was refunded, but had been cancelled before it was reserved"),
-			ledger.StateVoid:           fails("was refunded, but its reserve was voided"),
+			ledger.StateReleased:       waitWith("it was released and is not paid for"),
+			ledger.StateExpired:        waitWith("it has expired and is not paid for"),
+			ledger.StateRejected:       failWith("was refunded, but its reserve was rejected"),
+			ledger.StateCancelled:      failWith("was refunded, but had been cancelled before it was reserved"),
+			ledger.StateVoid:           failWith("was refunded, but its reserve was voided"),
 		},
 	},
 	RefundCancelled: {
 		rank: 4, ref: true, findEffect: findReinstatement,
 		on: [...]action{
-			ledger.StateNone:           waits("the refund has not arrived yet"),
-			ledger.StateReserved:       waits("the refund has not arrived yet"),
+			ledger.StateNone:           waitWith("the refund has not arrived yet"),
+			ledger.StateReserved:       waitWith("the refund has not arrived yet"),
 			ledger.StateCommitted:      reinstate,
 			ledger.StatePartlyReversed: reinstate,
 			ledger.StateReversed:       reinstate,
-			ledger.StateReleased:       waits("the refund has not arrived yet"),
-			ledger.StateExpired:        waits("the refund has not arrived yet"),
-			ledger.StateRejected:       fails("has a cancelled refund, but its reserve was rejected"),
-			ledger.StateCancelled:      fails("has a cancelled refund, but had been cancelled before it was reserved"),
-			ledger.StateVoid:           fails("has a cancelled refund, but its reserve was voided"),
+			ledger.StateReleased:       waitWith("the refund has not arrived yet"),
+			ledger.StateExpired:        waitWith("the refund has not arrived yet"),
+			ledger.StateRejected:       failWith("has a cancelled refund, but its reserve was rejected"),
+			ledger.StateCancelled:      failWith("has a cancelled refund, but had been cancelled before it was reserved"),
+			ledger.StateVoid:           failWith("has a cancelled refund, but its reserve was voided"),
 		},
 	},
 	JobSucceeded: {
 		rank: 1, findEffect: findDelivery,
 		on: [...]action{
-			ledger.StateNone:           waits("nothing is charged yet"),
-			ledger.StateReserved:       waits("its hold is not settled yet"),
+			ledger.StateNone:           waitWith("nothing is charged yet"),
+			ledger.StateReserved:       waitWith("its hold is not settled yet"),
 			ledger.StateCommitted:      send(ledger.OpReclaimCharge), // records the delivery
 			ledger.StatePartlyReversed: send(ledger.OpReclaimCharge),
 			ledger.StateReversed:       send(ledger.OpReclaimCharge),
 			ledger.StateReleased:       send(ledger.OpReclaimCharge),
 			ledger.StateExpired:        send(ledger.OpReclaimCharge),
-			ledger.StateRejected:       fails("was delivered, but its charge was rejected"),
-			ledger.StateCancelled:      fails("was delivered, but its charge had been cancelled"),
-			ledger.StateVoid:           fails("was delivered, but its charge was voided"),
+			ledger.StateRejected:       failWith("was delivered, but its charge was rejected"),
+			ledger.StateCancelled:      failWith("was delivered, but its charge had been cancelled"),
+			ledger.StateVoid:           failWith("was delivered, but its charge was voided"),
 		},
 	},
 	JobFailed: {
 		rank: 2, findEffect: findJobFailure,
 		on: [...]action{
-			ledger.StateNone:           waits("nothing is charged yet"),
+			ledger.StateNone:           waitWith("nothing is charged yet"),
 			ledger.StateReserved:       jobRelease,
 			ledger.StateCommitted:      jobRefund,
 			ledger.StatePartlyReversed: jobRefund,
@@ -180,14 +181,14 @@ var fullyRefundedRule = rule{
 	},
 }
 
-// waits returns an action that leaves the fact pending.
-func waits(why string) action {
-	return func(s *subject) step { return step{wait: true, reason: s.name() + ": " + why} }
+// waitWith returns an action that leaves the fact pending.
+func waitWith(reason string) action {
+	return func(s *subject) step { return step{wait: true, reason: s.name() + ": " + reason} }
 }
 
-// fails returns an action that moves the fact to state EXCEPTION.
-func fails(why string) action {
-	return func(s *subject) step { return step{final: true, reason: s.name() + " " + why} }
+// failWith returns an action that moves the fact to state EXCEPTION.
+func failWith(reason string) action {
+	return func(s *subject) step { return step{permanent: true, reason: s.name() + " " + reason} }
 }
 
 // noop is the action for a state that needs no command.
@@ -214,7 +215,7 @@ func payRemainder(s *subject) step {
 	case s.line.Amount <= s.unattributed:
 		return step{reason: fmt.Sprintf("%s: %s was already committed, so nothing was left to commit", s.name(), s.money(a.Leg.Committed))}
 	}
-	return step{final: true, code: ledger.OverCommitRefused, reason: fmt.Sprintf(
+	return step{permanent: true, code: ledger.OverCommitRefused, reason: fmt.Sprintf(
 		"%s: this payment of %s cannot be committed: other payments committed %s of %s and nothing is held; refund it, or settle it elsewhere and resolve this fact",
 		s.name(), s.money(s.line.Amount), s.money(a.Leg.Committed), s.money(a.Leg.Amount))}
 }
@@ -225,7 +226,7 @@ func reclaim(s *subject) step {
 	if s.latePolicy == ledger.LateReclaim {
 		return step{send: s.command(ledger.OpReclaim)}
 	}
-	return step{final: true, code: ledger.LateCommitRejected, reason: fmt.Sprintf(
+	return step{permanent: true, code: ledger.LateCommitRejected, reason: fmt.Sprintf(
 		"%s was paid for after it was released, and the budget's late_commit is %s; if it counts, reclaim it for this payment (coffer order reclaim --operation %s)",
 		s.name(), s.latePolicy, s.id(ledger.OpReclaim))}
 }
@@ -238,7 +239,7 @@ func releaseUnpaid(s *subject) step {
 	case s.attempt.Revised().After(s.fact.Received):
 		return step{reason: s.name() + " was reserved later and stays held"}
 	case s.coveredBy != "":
-		return step{reason: fmt.Sprintf("%s stays held for payment %s", s.name(), clip(s.coveredBy))}
+		return step{reason: fmt.Sprintf("%s stays held for payment %s", s.name(), excerpt(s.coveredBy))}
 	}
 	return step{send: s.command(ledger.OpRelease)}
 }
@@ -246,7 +247,7 @@ func releaseUnpaid(s *subject) step {
 // releaseCancelled releases the hold of a cancelled order once no payment covers it.
 func releaseCancelled(s *subject) step {
 	if s.coveredBy != "" {
-		return step{wait: true, reason: fmt.Sprintf("%s stays held until payment %s fails or is refunded", s.name(), clip(s.coveredBy))}
+		return step{wait: true, reason: fmt.Sprintf("%s stays held until payment %s fails or is refunded", s.name(), excerpt(s.coveredBy))}
 	}
 	return step{send: s.command(ledger.OpRelease)}
 }
@@ -306,7 +307,7 @@ func findPayment(s *subject) (step, bool) {
 		return step{}, false
 	}
 	if paid := st.effects[0].Outcome.Amount; s.line.Amount != 0 && paid != s.line.Amount {
-		return step{final: true, code: ledger.IdempotencyConflict, effects: st.effects, reason: fmt.Sprintf(
+		return step{permanent: true, code: ledger.IdempotencyConflict, effects: st.effects, reason: fmt.Sprintf(
 			"%s: payment %.40q was applied as %s but is now reported as %s", s.name(), s.fact.Ref, s.money(paid), s.money(s.line.Amount))}, true
 	}
 	if s.orderCancelled && s.attempt.State.HoldsMoney() {
@@ -328,7 +329,7 @@ func (s *subject) findCommit() (step, bool) {
 // EXCEPTION, unless the payment is registered and so opens its own case.
 func findPaymentFailure(s *subject) (step, bool) {
 	if _, paid := s.findCommit(); paid && s.fact.Ref != "" && s.fact.Source != SourcePayment {
-		return step{final: true, reason: fmt.Sprintf("%s was paid for by payment %.40q, which is now reported as failed", s.name(), s.fact.Ref)}, true
+		return step{permanent: true, reason: fmt.Sprintf("%s was paid for by payment %.40q, which is now reported as failed", s.name(), s.fact.Ref)}, true
 	}
 	return findRelease(s)
 }
@@ -352,7 +353,7 @@ func findRefund(s *subject) (step, bool) {
 	}
 	st, ok := s.doneStep(ledger.OpReverse, s.fact.Ref)
 	if ok && st.effects[0].Outcome.Amount != s.line.Amount {
-		return step{final: true, code: ledger.IdempotencyConflict, reason: fmt.Sprintf(
+		return step{permanent: true, code: ledger.IdempotencyConflict, reason: fmt.Sprintf(
 			"%s: refund %.40q was applied as %s but is now reported as %s", s.name(), s.fact.Ref, s.money(st.effects[0].Outcome.Amount), s.money(s.line.Amount))}, true
 	}
 	return st, ok
@@ -362,7 +363,7 @@ func findReinstatement(s *subject) (step, bool) {
 	if s.voided(s.fact.Ref) {
 		return step{reason: fmt.Sprintf("%s: refund %.40q was voided", s.name(), s.fact.Ref)}, true
 	}
-	if _, made := s.receipt(ledger.OpReverse, s.fact.Ref); s.skipped && !made {
+	if _, reversed := s.receipt(ledger.OpReverse, s.fact.Ref); s.skipped && !reversed {
 		return step{reason: fmt.Sprintf("%s: refund %.40q had no amount to reverse", s.name(), s.fact.Ref)}, true
 	}
 	return s.doneStep(ledger.OpReinstate, s.fact.Ref)

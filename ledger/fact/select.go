@@ -53,14 +53,14 @@ func (v *View) Select(f *Row) Selection {
 	case f.Kind == RefundCancelled:
 		return v.selectRefund(f)
 	}
-	own := v.payment(f)
-	switch recorded := own != nil && own.HasCart; {
+	payment := v.payment(f)
+	switch recorded := payment != nil && payment.HasCart; {
 	case f.Kind == PaymentSucceeded && recorded:
-		return v.selectCart(f, v.paidCart(own))
+		return v.selectCart(f, v.paidCart(payment))
 	case f.Kind == PaymentSucceeded:
 		return v.selectPaid(f)
 	case recorded:
-		return v.selectFailed(f, own)
+		return v.selectFailed(f, payment)
 	}
 	return v.selectLatest(f)
 }
@@ -95,8 +95,8 @@ func committedAttempt(f *Row, res *ledger.Reservation) *ledger.Attempt {
 	return nil
 }
 
-// spentBy is like committedAttempt, but also finds an attempt that was committed under another ID and then refunded.
-// An attempt reserved after the fact arrived belongs to another purchase.
+// spentBy is like committedAttempt, but also finds an attempt that was committed under another ID and then refunded. It
+// ignores attempts reserved after the fact arrived, which belong to another purchase.
 func (v *View) spentBy(f *Row, res *ledger.Reservation) *ledger.Attempt {
 	if a := committedAttempt(f, res); a != nil {
 		return a
@@ -112,7 +112,8 @@ func (v *View) spentBy(f *Row, res *ledger.Reservation) *ledger.Attempt {
 	return nil
 }
 
-// selectCart compares the cart that a payment covers with the order's holds.
+// selectCart selects the attempts for a successful payment by comparing its recorded cart with the order's current
+// holds.
 func (v *View) selectCart(f *Row, cart Cart) Selection {
 	var sel, removed, added Selection
 	replaced, undecided := false, false
@@ -156,7 +157,7 @@ func (v *View) selectCart(f *Row, cart Cart) Selection {
 // conflict records in sel that the cart changed during a payment.
 func (v *View) conflict(f *Row, paid Cart, sel *Selection) {
 	sel.Conflict = fmt.Sprintf("the cart changed after payment %s started. It paid for %s; the order now has %s. "+
-		"Commit the new benefits if the customer received them, or release them if not", clip(f.Ref), v.describe(paid), v.describe(v.Cart()))
+		"Commit the new benefits if the customer received them, or release them if not", excerpt(f.Ref), v.describe(paid), v.describe(v.Cart()))
 	for _, l := range paid {
 		a := v.reservation(l.Benefit).Attempt(l.Attempt)
 		if a != nil && Cart(sel.Lines).attempt(l.Benefit) == 0 {
@@ -217,12 +218,12 @@ func (v *View) releasedWithOrder(a *ledger.Attempt) bool {
 
 // selectFailed selects the holds that a failed payment covered. A failure is reported only once no payment of the
 // order can succeed, so the selection includes the holds of the other failed payments.
-func (v *View) selectFailed(f *Row, own *Payment) (sel Selection) {
+func (v *View) selectFailed(f *Row, failed *Payment) (sel Selection) {
 	for res := range v.benefits {
 		sel.add(res, attemptWithReceipt(f, res, ledger.OpRelease))
 		a := latest(res, tookEffect)
 		if a != nil && slices.ContainsFunc(v.Payments, func(p Payment) bool {
-			return (p.ID == own.ID || p.Outcome == NotPaid) && p.Cart.attempt(res.Key.Benefit) == a.Number
+			return (p.ID == failed.ID || p.Outcome == NotPaid) && p.Cart.attempt(res.Key.Benefit) == a.Number
 		}) {
 			sel.add(res, a)
 		}
@@ -243,7 +244,7 @@ func (v *View) selectLatest(f *Row) (sel Selection) {
 	return sel
 }
 
-// cartLines resolves the lines that name no attempt, for benefits that were held with HoldOrder.
+// cartLines fills in the latest attempt for lines that name none, if their benefit was held with HoldOrder.
 func (v *View) cartLines(lines []Line) []Line {
 	lines = slices.Clone(lines)
 	for i, l := range lines {

@@ -62,8 +62,9 @@ func (p *planner) subject(f *Row, l Line) *subject {
 	return s
 }
 
-// unattributed sums a line's commits and reclaims that have no ID, and its increases whose ID is no payment's. It
-// subtracts the amounts of other payments that were applied without their own command.
+// unattributed returns the committed amount of a line that no payment accounts for. It adds up commits and reclaims
+// without an ID and increases without a payment's ID, and subtracts the other payments that were matched to those
+// commits.
 func (p *planner) unattributed(s *subject) int64 {
 	sum := int64(0)
 	for i := range s.attempt.Receipts {
@@ -92,14 +93,14 @@ func (p *planner) unattributed(s *subject) int64 {
 	return sum
 }
 
-// step is the decision for one line: send a command, wait, or fail permanently (final). If none of these is set, the
-// line is done.
+// step is the decision for one line: send a command, wait, or fail permanently. If none of these is set, the line is
+// done.
 type step struct {
-	send        *ledger.Command
-	wait, final bool
-	code        ledger.Code
-	reason      string
-	effects     []Effect
+	send            *ledger.Command
+	wait, permanent bool
+	code            ledger.Code
+	reason          string
+	effects         []Effect
 }
 
 // step decides one line. It looks for an existing effect first, and otherwise runs the action for the attempt's
@@ -123,7 +124,7 @@ func (p *planner) step(s *subject, r *rule) step {
 		return st
 	}
 	if s.attempt != nil && s.fact.Currency != "" && s.attempt.Leg.Currency != "" && s.fact.Currency != s.attempt.Leg.Currency {
-		return step{final: true, code: ledger.CurrencyMismatch, reason: fmt.Sprintf(
+		return step{permanent: true, code: ledger.CurrencyMismatch, reason: fmt.Sprintf(
 			"%s is in %s, but the fact is in %s", s.name(), s.attempt.Leg.Currency, s.fact.Currency)}
 	}
 	rej := p.view.Refused[KeyOf(st.send)]
@@ -140,7 +141,7 @@ func (p *planner) step(s *subject, r *rule) step {
 	}
 	if rej != nil {
 		return step{
-			final: !Passing(rej.Code), wait: Passing(rej.Code), code: rej.Code,
+			permanent: !Passing(rej.Code), wait: Passing(rej.Code), code: rej.Code,
 			reason: fmt.Sprintf("%s: %s was refused: %s", s.name(), st.send.Op, money.Reword(rejectionText(rej), s.currency())),
 		}
 	}

@@ -16,7 +16,7 @@ const (
 	SourcePayment = "$payment"
 )
 
-// workEvent matches the event ids that OfWork makes.
+// workEvent matches the event IDs that OfWork generates.
 var workEvent = regexp.MustCompile(`^[0-9a-f]{32}-(done|dead)$`)
 
 // OfWork returns the fact that a finished task reports about the charge that paid for it: success if the task is
@@ -26,18 +26,18 @@ var workEvent = regexp.MustCompile(`^[0-9a-f]{32}-(done|dead)$`)
 // The event ID depends only on the charge and the outcome. All tasks, replays and re-enqueues of one charge therefore
 // produce at most two distinct facts.
 func OfWork(j *work.Job) (Fact, bool) {
-	kind, end := JobSucceeded, "done"
+	kind, suffix := JobSucceeded, "done"
 	switch j.State {
 	case work.Done:
 	case work.Dead:
-		kind, end = JobFailed, "dead"
+		kind, suffix = JobFailed, "dead"
 	default:
 		return Fact{}, false
 	}
 	// Hash the job ID, which may already have the maximum length.
-	name := sha256.Sum256(fmt.Appendf(nil, "%d/%s", j.Charge.Attempt, j.Charge.Job))
+	digest := sha256.Sum256(fmt.Appendf(nil, "%d/%s", j.Charge.Attempt, j.Charge.Job))
 	return Fact{
-		ID:   ID{Tenant: j.Key.Tenant, Source: SourceWork, Event: fmt.Sprintf("%x-%s", name[:16], end)},
+		ID:   ID{Tenant: j.Key.Tenant, Source: SourceWork, Event: fmt.Sprintf("%x-%s", digest[:16], suffix)},
 		Kind: kind, Order: j.Charge.Job, Attempt: j.Charge.Attempt, Ref: j.Key.ID, Correlation: j.Correlation,
 	}.Normalize(), j.Charge.Job != ""
 }
@@ -47,10 +47,10 @@ func (f *Fact) checkSource() *ledger.Rejection {
 	switch f.Source {
 	case SourceWork:
 		if workEvent.MatchString(f.Event) {
-			return invalid("event_id", clip(f.Event), "another event id or source", "has a format reserved for queue facts")
+			return invalid("event_id", excerpt(f.Event), "another event id or source", "has a format reserved for queue facts")
 		}
 	case SourcePayment:
-		return invalid("source", clip(f.Source), "another source", "is reserved for payments")
+		return invalid("source", excerpt(f.Source), "another source", "is reserved for payments")
 	}
 	return nil
 }

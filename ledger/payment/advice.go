@@ -49,9 +49,9 @@ type Advice struct {
 // least as long. It uses the most specific group that has EnoughPast samples.
 func Advise(past []Past, target Past) Advice {
 	var a Advice
-	for _, l := range []struct {
-		label string
-		same  func(Past) bool
+	for _, group := range []struct {
+		label   string
+		matches func(Past) bool
 	}{
 		{"channel, code and amount", func(p Past) bool { return p.Code == target.Code && p.Band == target.Band }},
 		{"channel and code", func(p Past) bool { return p.Code == target.Code }},
@@ -59,7 +59,7 @@ func Advise(past []Past, target Past) Advice {
 	} {
 		n, succeeded := 0, 0
 		for _, p := range past {
-			if p.Age >= target.Age && l.same(p) {
+			if p.Age >= target.Age && group.matches(p) {
 				n++
 				if p.Succeeded {
 					succeeded++
@@ -67,7 +67,7 @@ func Advise(past []Past, target Past) Advice {
 			}
 		}
 		if a = wilsonInterval(succeeded, n); n >= EnoughPast {
-			a.Like = l.label
+			a.Like = group.label
 			return a
 		}
 	}
@@ -91,8 +91,8 @@ func wilsonInterval(succeeded, count int) Advice {
 type Calibration struct {
 	// Count is the number of predictions.
 	Count int
-	// Brier is the mean squared error of the predictions (G. W. Brier, 1950). Plain is the baseline: the same score
-	// for always predicting the channel's overall success rate.
+	// Brier is the mean squared error of the predictions (G. W. Brier, 1950). Plain is the baseline score, obtained by
+	// always predicting the channel's overall success rate.
 	Brier, Plain float64
 }
 

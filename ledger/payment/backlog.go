@@ -29,8 +29,8 @@ type Backlog struct {
 	Overflow bool
 }
 
-// Early reports whether rej only means that the notice arrived too early. p is nil if the payment is not registered.
-// A refund of a failed payment is never early, because the merchant must not send it.
+// Early reports whether rej means only that the notice arrived too early. p is nil if the payment is not registered. A
+// refund of a failed payment is invalid rather than early.
 func (n Notice) Early(p *Payment, rej *ledger.Rejection) bool {
 	switch {
 	case n.Report != nil:
@@ -42,8 +42,8 @@ func (n Notice) Early(p *Payment, rej *ledger.Rejection) bool {
 }
 
 // Add stores a notice, and reports whether the backlog changed. p is nil if the payment is not registered.
-func (l *Backlog) Add(p *Payment, n Notice) (changed bool, rej *ledger.Rejection) {
-	if rej := ledger.CheckID("payment_id", l.Payment); rej != nil {
+func (backlog *Backlog) Add(p *Payment, n Notice) (changed bool, rej *ledger.Rejection) {
+	if rej := ledger.CheckID("payment_id", backlog.Payment); rej != nil {
 		return false, rej
 	}
 	if n.Report != nil {
@@ -51,15 +51,15 @@ func (l *Backlog) Add(p *Payment, n Notice) (changed bool, rej *ledger.Rejection
 		r.Text = ledger.Cut(r.Text, MaxText)
 		n.Report, rej = &r, r.validate()
 	} else {
-		probe := *n.Return // validate fills in the attempt, which only the payment knows
+		probe := *n.Return // validate a copy, because validate fills in the attempt, which is not known yet
 		rej = probe.validate(1)
 	}
 	if rej != nil {
 		return false, rej
 	}
-	for _, o := range l.Notices {
+	for _, o := range backlog.Notices {
 		switch a, b := o.Return, n.Return; {
-		case o.Report != nil && n.Report != nil && o.Report.same(n.Report):
+		case o.Report != nil && n.Report != nil && o.Report.sameContent(n.Report):
 			return false, nil
 		case a == nil || b == nil || a.ID != b.ID:
 		case a.Amount == b.Amount && a.Taken == b.Taken && slices.Equal(a.Lines, b.Lines):
@@ -69,61 +69,61 @@ func (l *Backlog) Add(p *Payment, n Notice) (changed bool, rej *ledger.Rejection
 		}
 	}
 	if p != nil {
-		l.Order, l.Currency = p.Order, p.Currency
+		backlog.Order, backlog.Currency = p.Order, p.Currency
 	}
-	if len(l.Notices) >= MaxNotices { // make room by dropping a report with a non-final result
-		i := slices.IndexFunc(l.Notices, func(o Notice) bool {
+	if len(backlog.Notices) >= MaxNotices { // make room by dropping a report with a non-final result
+		i := slices.IndexFunc(backlog.Notices, func(o Notice) bool {
 			return o.Report != nil && o.Report.Result != SaysSucceeded && o.Report.Result != SaysFailed
 		})
 		if i < 0 {
-			changed, l.Overflow = !l.Overflow, true
+			changed, backlog.Overflow = !backlog.Overflow, true
 			return changed, nil
 		}
-		l.Notices = slices.Delete(slices.Clone(l.Notices), i, i+1)
+		backlog.Notices = slices.Delete(slices.Clone(backlog.Notices), i, i+1)
 	}
-	l.Notices = append(slices.Clip(l.Notices), n)
+	backlog.Notices = append(slices.Clip(backlog.Notices), n)
 	return true, nil
 }
 
 // Drain applies to c all notices that can now be applied, and removes them from the backlog.
-func (b *Book) Drain(c *Change, l *Backlog) {
-	l.Order, l.Currency, l.Notices = c.Payment.Order, c.Payment.Currency, slices.Clone(l.Notices)
+func (b *Book) Drain(c *Change, backlog *Backlog) {
+	backlog.Order, backlog.Currency, backlog.Notices = c.Payment.Order, c.Payment.Currency, slices.Clone(backlog.Notices)
 	book := *b
-	for i := 0; i < len(l.Notices); i++ {
+	for i := 0; i < len(backlog.Notices); i++ {
 		book.All = book.With(&c.Payment)
 		var next Change
 		var rej *ledger.Rejection
-		if n := l.Notices[i]; n.Report != nil {
+		if n := backlog.Notices[i]; n.Report != nil {
 			next, rej = book.Report(&c.Payment, *n.Report)
 		} else {
 			next, rej = book.Refund(&c.Payment, *n.Return)
 		}
 		if rej == nil {
 			c.Payment, c.Why = next.Payment, cmp.Or(c.Why, next.Why)
-			l.Notices, i = slices.Delete(l.Notices, i, i+1), -1 // restart: an earlier notice may apply now
+			backlog.Notices, i = slices.Delete(backlog.Notices, i, i+1), -1 // restart: an earlier notice may apply now
 		}
 	}
 }
 
 // Empty reports whether the backlog has no notices and has not overflowed.
-func (l *Backlog) Empty() bool { return len(l.Notices) == 0 && !l.Overflow }
+func (backlog *Backlog) Empty() bool { return len(backlog.Notices) == 0 && !backlog.Overflow }
 
-// Cases returns the case for a non-empty backlog.
-func (l *Backlog) Cases() []casefile.Case {
-	if l.Empty() {
+// Cases returns one review case if the backlog is not empty.
+func (backlog *Backlog) Cases() []casefile.Case {
+	if backlog.Empty() {
 		return nil
 	}
-	c := casefile.Case{Tenant: l.Tenant, Kind: casefile.UnappliedReport, Subject: l.Payment, Order: l.Order, Currency: l.Currency}
-	c.Evidence = fmt.Sprintf("payment %s is not registered, and these notices are waiting for it", excerpt(l.Payment))
-	if l.Order != "" {
-		c.Evidence = fmt.Sprintf("these notices cannot be applied to payment %s yet", excerpt(l.Payment))
+	c := casefile.Case{Tenant: backlog.Tenant, Kind: casefile.UnappliedReport, Subject: backlog.Payment, Order: backlog.Order, Currency: backlog.Currency}
+	c.Evidence = fmt.Sprintf("payment %s is not registered, and these notices are waiting for it", excerpt(backlog.Payment))
+	if backlog.Order != "" {
+		c.Evidence = fmt.Sprintf("these notices cannot be applied to payment %s yet", excerpt(backlog.Payment))
 	}
-	if l.Overflow {
+	if backlog.Overflow {
 		c.Evidence = fmt.Sprintf("more than %d notices were deferred and the rest were dropped: check the payment with its channel; %s", MaxNotices, c.Evidence)
 	}
-	for i, n := range l.Notices {
+	for i, n := range backlog.Notices {
 		c.Evidence += map[bool]string{true: ": ", false: ", "}[i == 0] + n.String()
-		if n.Return != nil && l.Currency != "" {
+		if n.Return != nil && backlog.Currency != "" {
 			c.Amount += min(n.Return.Amount, ledger.MaxSum)
 		}
 	}

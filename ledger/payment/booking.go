@@ -22,13 +22,13 @@ type Booking struct {
 	Ref string
 	// Day is the booking date.
 	Day time.Time
-	// Occurrence numbers otherwise identical bookings within a statement, from 1. Such bookings can be genuine, so
-	// they must stay distinct while overlapping statements are deduplicated.
+	// Occurrence numbers identical bookings within one statement, from 1. It distinguishes a real repeat, such as a
+	// double charge, from a line that two overlapping statements both contain.
 	Occurrence uint32
 }
 
-func (k *Booking) id() uint64 {
-	return ledger.Hash64(uint64(max(k.Occurrence, 1)), k.Payment, k.Refund, k.Ref, strconv.FormatInt(k.Amount, 10), k.Currency, k.Day.Format(time.DateOnly), strconv.FormatBool(k.Back))
+func (booking *Booking) id() uint64 {
+	return ledger.Hash64(uint64(max(booking.Occurrence, 1)), booking.Payment, booking.Refund, booking.Ref, strconv.FormatInt(booking.Amount, 10), booking.Currency, booking.Day.Format(time.DateOnly), strconv.FormatBool(booking.Back))
 }
 
 // Booked is a recorded booking. Amount is negative for a debit, and 0 for a booking that was not applied, such as one
@@ -38,9 +38,8 @@ type Booked struct {
 	Amount int64
 }
 
-// Bookings applies bookings of one payment as a unit, and returns the result of each and the combined change.
-// Intermediate states have no effect: a dispute that was won opens no case, and a charge that was reversed in full
-// commits no benefits.
+// Bookings applies several bookings of one payment as a unit, and returns the result of each and the combined change.
+// Only the final state counts: for example, a chargeback followed by its reversal opens no case.
 func (b *Book) Bookings(p *Payment, channel string, all []Booking) (changes []Change, rejections []*ledger.Rejection, total Change) {
 	changes, rejections = make([]Change, len(all)), make([]*ledger.Rejection, len(all))
 	total = Change{Payment: *p, Replayed: true}
@@ -80,61 +79,61 @@ func (p *Payment) bookingOrder(all []Booking) []int {
 
 // Booking applies one statement booking. A duplicate, such as one from an overlapping statement, changes nothing. The
 // final result does not depend on the order of the bookings.
-func (b *Book) Booking(p *Payment, channel string, k Booking) (Change, *ledger.Rejection) {
+func (b *Book) Booking(p *Payment, channel string, booking Booking) (Change, *ledger.Rejection) {
 	if channel != p.Channel {
 		return Change{}, invalid("channel", excerpt(channel), excerpt(p.Channel), "is not the channel of payment "+excerpt(p.ID))
 	}
-	if p.hasBooking(k) {
+	if p.hasBooking(booking) {
 		return Change{Payment: *p, Replayed: true, Standing: Agrees}, nil
 	}
-	next, day := p.clone(), k.Day.Format(time.DateOnly)
-	report := Report{Refund: k.Refund, Result: SaysSucceeded, Source: ByStatement, Ref: k.Ref, Text: "booked on " + day}
-	booked := Booked{ID: k.id()}
-	switch i := p.findUnreferenced(k); {
+	next, day := p.clone(), booking.Day.Format(time.DateOnly)
+	report := Report{Refund: booking.Refund, Result: SaysSucceeded, Source: ByStatement, Ref: booking.Ref, Text: "booked on " + day}
+	booked := Booked{ID: booking.id()}
+	switch i := p.findUnreferenced(booking); {
 	case i >= 0:
 		next.Booked[i].ID, report.Standing = booked.ID, Agrees
-		if k.Back {
-			report.Refund = cmp.Or(k.Refund, placeholderPrefix+day)
+		if booking.Back {
+			report.Refund = cmp.Or(booking.Refund, placeholderPrefix+day)
 		}
 		next.recordReport(b.Now, report)
 	case len(p.Booked) >= MaxBooked:
 		report.Text += fmt.Sprintf(", and a payment holds up to %d bookings", MaxBooked)
-		next.recordUnapplied(b.Now, k.Amount, report)
-	case k.Currency != p.Currency:
+		next.recordUnapplied(b.Now, booking.Amount, report)
+	case booking.Currency != p.Currency:
 		next.Booked, next.Absent = append(next.Booked, booked), false
-		next.Doubt = Doubt{Result: SaysSucceeded, Amount: k.Amount, Currency: k.Currency, At: b.Now}
-	case k.Day.Before(Day(p.Started).Add(-b.Channel.maxBackdating())):
+		next.Doubt = Doubt{Result: SaysSucceeded, Amount: booking.Amount, Currency: booking.Currency, At: b.Now}
+	case booking.Day.Before(Day(p.Started).Add(-b.Channel.maxBackdating())):
 		report.Text += ", long before the payment began on " + p.Started.UTC().Format(time.DateOnly)
 		next.Booked = append(next.Booked, booked)
-		next.recordUnapplied(b.Now, k.Amount, report)
+		next.recordUnapplied(b.Now, booking.Amount, report)
 	default:
-		if booked.Amount = k.Amount; k.Back {
-			booked.Amount = -k.Amount
+		if booked.Amount = booking.Amount; booking.Back {
+			booked.Amount = -booking.Amount
 		}
 		b.postBooking(&next, booked, &report)
 	}
 	next.Version++
-	return Change{Payment: next, Standing: b.standing(p, &next), Why: "the statement of " + day + " has it"}, nil
+	return Change{Payment: next, Standing: b.standing(p, &next), Why: "it appears in the statement of " + day}, nil
 }
 
-// postBooking adds a booking to the payment's account, and updates the payment and its refunds.
-func (b *Book) postBooking(p *Payment, k Booked, report *Report) {
-	p.Booked, p.Absent = append(p.Booked, k), false
-	if k.Amount == p.Amount {
-		own := *report
-		own.Refund = ""
-		e := b.evaluate(p, nil, &own)
-		own.Standing = e.standing
-		p.recordReport(b.Now, own)
+// postBooking records a booking, and updates the state of the payment and its refunds to match.
+func (b *Book) postBooking(p *Payment, booking Booked, report *Report) {
+	p.Booked, p.Absent = append(p.Booked, booking), false
+	if booking.Amount == p.Amount {
+		paymentReport := *report
+		paymentReport.Refund = ""
+		e := b.evaluate(p, nil, &paymentReport)
+		paymentReport.Standing = e.standing
+		p.recordReport(b.Now, paymentReport)
 		if p.countBooked(p.Amount) > 1 {
-			own.Ref = "" // a reversal or a second charge does not replace the payment's reference
+			paymentReport.Ref = "" // a reversal or a second charge does not replace the payment's reference
 		}
-		if e.standing != Contrary { // Cases reports a contradicting booking from p.Booked
-			b.apply(p, nil, e, &own)
+		if e.standing != Contrary { // Cases detects a contradicting booking in p.Booked
+			b.apply(p, nil, e, &paymentReport)
 		}
 	}
-	if k.Amount < 0 {
-		b.matchEarlierReversal(p, -k.Amount, report)
+	if booking.Amount < 0 {
+		b.matchEarlierReversal(p, -booking.Amount, report)
 	}
 	b.reconcile(p, report)
 	if p.State != Succeeded && p.netBooked() == 0 && p.Doubt.Currency == "" {
@@ -142,9 +141,9 @@ func (b *Book) postBooking(p *Payment, k Booked, report *Report) {
 	}
 }
 
-// maxBackdating returns how long before a payment's start its booking may be dated. An older booking probably belongs to
-// another payment with the same ID. The bound is wider for a channel without regular statements, which may be given
-// historical data.
+// maxBackdating returns how long before a payment's start its booking may be dated. An older booking probably belongs
+// to another payment with the same ID. A channel without regular statements allows a year, so that historical data can
+// be imported.
 func (c *Channel) maxBackdating() time.Duration {
 	if c.Statements {
 		return max(c.Within, DefaultWithin)
@@ -154,43 +153,43 @@ func (c *Channel) maxBackdating() time.Duration {
 
 // hasDistinctRef reports whether the booking's reference distinguishes it from others with the same day and amount. Some
 // statements have no references, or repeat the payment's reference on its refunds.
-func (p *Payment) hasDistinctRef(k Booking) bool {
-	return k.Ref != "" && !(k.Back && p.isPaymentReference(k.Ref))
+func (p *Payment) hasDistinctRef(booking Booking) bool {
+	return booking.Ref != "" && !(booking.Back && p.isPaymentReference(booking.Ref))
 }
 
-func (p *Payment) bookingIndex(k Booking) int {
-	id := k.id()
+func (p *Payment) bookingIndex(booking Booking) int {
+	id := booking.id()
 	return slices.IndexFunc(p.Booked, func(o Booked) bool { return o.ID == id })
 }
 
 // hasBooking reports whether k is already recorded. A booking without a reference also counts as recorded if at least
 // k.Occurrence otherwise identical bookings have a reference.
-func (p *Payment) hasBooking(k Booking) bool {
-	if recorded := p.bookingIndex(k) >= 0; recorded || p.hasDistinctRef(k) {
+func (p *Payment) hasBooking(booking Booking) bool {
+	if recorded := p.bookingIndex(booking) >= 0; recorded || p.hasDistinctRef(booking) {
 		return recorded
 	}
-	referenced, other := map[string]bool{}, k
+	referenced, other := map[string]bool{}, booking
 	for i := range p.Reports {
 		if other.Ref, other.Occurrence = p.Reports[i].Ref, 1; p.hasDistinctRef(other) && p.bookingIndex(other) >= 0 {
 			referenced[other.Ref] = true
 		}
 	}
-	return int(max(k.Occurrence, 1)) <= len(referenced)
+	return int(max(booking.Occurrence, 1)) <= len(referenced)
 }
 
 // findUnreferenced returns the index of the same booking recorded without an identifying reference, or -1.
-func (p *Payment) findUnreferenced(k Booking) int {
-	if !p.hasDistinctRef(k) {
+func (p *Payment) findUnreferenced(booking Booking) int {
+	if !p.hasDistinctRef(booking) {
 		return -1
 	}
 	refs := []string{""}
-	if k.Back {
+	if booking.Back {
 		refs = append(refs, p.references(true)...)
 	}
 	for n := range p.Booked {
 		for _, ref := range refs {
-			k.Ref, k.Occurrence = ref, uint32(n)+1 //nolint:gosec // up to MaxBooked
-			if i := p.bookingIndex(k); i >= 0 {
+			booking.Ref, booking.Occurrence = ref, uint32(n)+1 //nolint:gosec // up to MaxBooked
+			if i := p.bookingIndex(booking); i >= 0 {
 				return i
 			}
 		}
@@ -223,16 +222,16 @@ func (b *Book) standing(old, next *Payment) Standing {
 
 // netBooked returns the booked credits less the booked debits.
 func (p *Payment) netBooked() (sum int64) {
-	for _, k := range p.Booked {
-		sum += k.Amount
+	for _, booking := range p.Booked {
+		sum += booking.Amount
 	}
 	return sum
 }
 
 // countBooked returns the number of bookings with the given amount, which is negative for debits.
 func (p *Payment) countBooked(amount int64) (n int) {
-	for _, k := range p.Booked {
-		if k.Amount == amount {
+	for _, booking := range p.Booked {
+		if booking.Amount == amount {
 			n++
 		}
 	}
@@ -248,8 +247,9 @@ func (p *Payment) extraCredits(amount int64) int {
 	return max(0, n)
 }
 
-// Missing records that a payment is absent from the statements that cover its booking window. An open payment fails
-// if the channel is configured to send statements. A succeeded payment has a case until a statement includes it.
+// Missing records that a payment is absent from the statements that cover its booking window. An open payment fails if
+// the channel is configured to send statements. For a succeeded payment, a case stays open until a statement includes
+// it.
 func (b *Book) Missing(p *Payment) Change {
 	switch {
 	case len(p.Booked) > 0 || p.Absent:

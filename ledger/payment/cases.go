@@ -54,13 +54,13 @@ func (f *caseFinder) checkContradiction(refund string, amount int64, t *Transfer
 	switch {
 	case d.Result == 0:
 	case d.Currency == f.Currency:
-		why := "see the payment's history"
+		detail := "see the payment's history"
 		for _, r := range f.Reports {
 			if r.Standing == Contrary && r.Last.Equal(d.At) {
-				why = r.Text
+				detail = r.Text
 			}
 		}
-		f.add(casefile.AmountDiffers, refund, d.Amount, "channel %s reported %s at %s, which was not applied: %s", excerpt(f.Channel), f.money(d.Amount), at, why)
+		f.add(casefile.AmountDiffers, refund, d.Amount, "channel %s reported %s at %s, which was not applied: %s", excerpt(f.Channel), f.money(d.Amount), at, detail)
 	case d.Currency != "" || d.Amount != 0 && d.Amount != amount:
 		currency := cmp.Or(d.Currency, f.Currency)
 		f.add(casefile.AmountDiffers, refund, d.Amount, "channel %s reported at %s an amount of %s, but the amount is %s", excerpt(f.Channel), at, money.Text(d.Amount, currency), f.money(amount))
@@ -81,14 +81,14 @@ func (f *caseFinder) checkBookings() {
 		f.addUnlessAccepted(casefile.PaidAfterAll, sum, "channel %s has booked %s, but it is %s", excerpt(f.Channel), f.money(sum), f.State)
 		return
 	}
-	others := int64(0)
-	for i, k := range f.Booked {
-		if k.Amount > 0 && k.Amount != f.Amount && !slices.ContainsFunc(f.Booked[:i], func(o Booked) bool { return o.Amount == k.Amount }) {
-			others += k.Amount * int64(max(0, f.extraCredits(k.Amount)-f.countBooked(-k.Amount)))
+	mismatched := int64(0)
+	for i, booking := range f.Booked {
+		if booking.Amount > 0 && booking.Amount != f.Amount && !slices.ContainsFunc(f.Booked[:i], func(o Booked) bool { return o.Amount == booking.Amount }) {
+			mismatched += booking.Amount * int64(max(0, f.extraCredits(booking.Amount)-f.countBooked(-booking.Amount)))
 		}
 	}
-	if others > 0 {
-		f.addUnlessAccepted(casefile.AmountDiffers, others, "channel %s has booked %s, but the amount is %s", excerpt(f.Channel), f.money(others), f.money(f.Amount))
+	if mismatched > 0 {
+		f.addUnlessAccepted(casefile.AmountDiffers, mismatched, "channel %s has booked %s, but the amount is %s", excerpt(f.Channel), f.money(mismatched), f.money(f.Amount))
 	}
 	if excess := f.Amount * int64(max(0, f.extraCredits(f.Amount)-f.countBooked(-f.Amount))); excess > 0 {
 		f.addUnlessAccepted(casefile.BookedTwice, excess, "channel %s has booked it %d times, which is %s too much", excerpt(f.Channel), f.countBooked(f.Amount), f.money(excess))
@@ -134,8 +134,8 @@ func earlierDuplicate(all []Payment, p *Payment) *Payment {
 	}
 	for i := range all {
 		o := &all[i]
-		same := o.Part == p.Part || o.Parts != p.Parts
-		if o.ID != p.ID && same && o.Rest() > 0 && cmp.Or(o.Settled.Compare(p.Settled), cmp.Compare(o.ID, p.ID)) < 0 {
+		samePart := o.Part == p.Part || o.Parts != p.Parts
+		if o.ID != p.ID && samePart && o.Rest() > 0 && cmp.Or(o.Settled.Compare(p.Settled), cmp.Compare(o.ID, p.ID)) < 0 {
 			return o
 		}
 	}

@@ -22,8 +22,8 @@ const (
 	oneDay  = 24 * time.Hour
 )
 
-// DefaultLadder returns the default schedule of status queries (the ladder), as offsets from the time the payment was
-// sent or became unknown. After the last step (rung), the channel is queried daily.
+// DefaultLadder returns the default schedule of status queries, as offsets from the time the payment was sent or became
+// unknown. After the last offset, the channel is queried daily.
 func DefaultLadder() []time.Duration {
 	return []time.Duration{30 * time.Second, time.Minute, 5 * time.Minute, 30 * time.Minute, 4 * time.Hour}
 }
@@ -37,11 +37,12 @@ type Channel struct {
 	Statements bool
 	// Ladder is the status query schedule, as increasing offsets from its start.
 	Ladder []time.Duration
-	// Window is how long after a payment's start a "not found" response is inconclusive. With 0 it always is.
+	// Window is the grace period after a payment's start during which a "not found" response is inconclusive. Zero
+	// means that such a response is always inconclusive.
 	Window time.Duration
 	// NotPaidAfter is the age at which an unknown payment is shown to customers as not paid. Zero means never.
 	NotPaidAfter time.Duration
-	// Within is the maximum delay from a payment's start to its booking in a statement.
+	// Within is the booking window: the maximum delay from a payment's start to its booking in a statement.
 	Within time.Duration
 	// TakeLate accepts a success reported after a failure, without manual review.
 	TakeLate bool
@@ -78,13 +79,13 @@ func (c *Channel) querySchedule() []time.Duration {
 	return c.Ladder
 }
 
-// due returns the time of the query with the given index, from 0. Queries past the end of the ladder are daily.
+// due returns the time of the query with the given index, from 0. Queries past the end of the schedule are daily.
 func (c *Channel) due(since time.Time, step uint32) time.Time {
-	l := c.querySchedule()
-	if int(step) < len(l) {
-		return since.Add(l[step])
+	schedule := c.querySchedule()
+	if int(step) < len(schedule) {
+		return since.Add(schedule[step])
 	}
-	return since.Add(l[len(l)-1] + time.Duration(int(step)-len(l)+1)*oneDay)
+	return since.Add(schedule[len(schedule)-1] + time.Duration(int(step)-len(schedule)+1)*oneDay)
 }
 
 // Validate checks the settings of a normalized channel.
@@ -97,7 +98,7 @@ func (c *Channel) Validate() *ledger.Rejection {
 	if rej := ledger.CheckOptionalID("queue", c.Queue); rej != nil {
 		return rej
 	}
-	if rej := c.validateLadder(); rej != nil {
+	if rej := c.validateSchedule(); rej != nil {
 		return rej
 	}
 	for _, f := range []struct {
@@ -114,7 +115,7 @@ func (c *Channel) Validate() *ledger.Rejection {
 	return c.validateEndpoint()
 }
 
-func (c *Channel) validateLadder() *ledger.Rejection {
+func (c *Channel) validateSchedule() *ledger.Rejection {
 	last := time.Second - 1
 	for i, d := range c.Ladder {
 		if d <= last || d > MaxWait || i == MaxRungs {

@@ -32,12 +32,12 @@
 // new ID. The status of a succeeded payment reflects its refunds: REFUNDING, REFUND_UNKNOWN, REFUNDED, or REVOKED
 // after a chargeback.
 //
-// Statement bookings are kept as an account of credits and debits, whose sum does not depend on their order
-// ([Book.Booking]). A debit is a refund unless it reverses an extra credit.
+// A payment's statement bookings are stored as a list of credits and debits, so the result does not depend on their
+// order ([Book.Booking]). A debit counts as a refund unless it reverses an extra credit.
 //
-// While a payment or refund is in flight or unknown, the channel is queried on a schedule called the ladder. Without
-// a report by the first step (rung), the outcome becomes unknown. After the last step a case is opened, and queries
-// continue daily.
+// While a payment or refund is in flight or unknown, the channel is queried on a schedule ([Channel.Ladder]). If no
+// report has arrived by the first query, the outcome becomes unknown. After the last query a case is opened, and
+// queries continue daily.
 //
 // Facts and cases are derived from state by [Payment.Facts] and [Cases], so no code path can forget one. Code that
 // writes a payment also writes the difference between their results before and after.

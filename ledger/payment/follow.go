@@ -12,10 +12,10 @@ import (
 // Facts returns all facts that the payment has produced. Their IDs are deterministic.
 func (p *Payment) Facts() []fact.Fact {
 	var out []fact.Fact
-	add := func(kind fact.Kind, refund, end string, lines []fact.Line) {
-		name := sha256.Sum256(fmt.Appendf(nil, "%d/%s/%s", len(p.ID), p.ID, refund)) // the two IDs together may exceed MaxIDBytes
+	add := func(kind fact.Kind, refund, suffix string, lines []fact.Line) {
+		digest := sha256.Sum256(fmt.Appendf(nil, "%d/%s/%s", len(p.ID), p.ID, refund)) // the two IDs together may exceed MaxIDBytes
 		out = append(out, fact.Fact{
-			ID:   fact.ID{Tenant: p.Tenant, Source: fact.SourcePayment, Event: fmt.Sprintf("%x-%s", name[:16], end)},
+			ID:   fact.ID{Tenant: p.Tenant, Source: fact.SourcePayment, Event: fmt.Sprintf("%x-%s", digest[:16], suffix)},
 			Kind: kind, Order: p.Order, Ref: cmp.Or(refund, p.ID), Attempt: p.Attempt, Lines: lines, Correlation: p.Correlation,
 		}.Normalize())
 	}

@@ -59,8 +59,10 @@ func (p *Payment) schedule(b *Book, restart bool) {
 
 // scheduleExhausted reports whether the payment or one of its refunds is still open after its last scheduled query.
 func (p *Payment) scheduleExhausted(b *Book) bool {
-	l := b.Channel.querySchedule()
-	overdue := func(t *Transfer) bool { return t.State.open() && !b.Now.Before(t.Started.Add(l[len(l)-1])) }
+	schedule := b.Channel.querySchedule()
+	overdue := func(t *Transfer) bool {
+		return t.State.open() && !b.Now.Before(t.Started.Add(schedule[len(schedule)-1]))
+	}
 	return overdue(&p.Transfer) || slices.ContainsFunc(p.Refunds, func(r Refund) bool { return overdue(&r.Transfer) })
 }
 
@@ -83,12 +85,12 @@ func (b *Book) Look(p *Payment) Change {
 			next.Lost, next.Code = b.Now, ""
 		}
 		next.markTimedOut(b.Now, "", &next.Transfer)
-		c.Questions = append(c.Questions, next.question("", next.Amount, &next.Transfer))
+		c.Questions = append(c.Questions, next.statusQuery("", next.Amount, &next.Transfer))
 	}
 	for i := range next.Refunds {
 		if r := &next.Refunds[i]; r.State.open() {
 			next.markTimedOut(b.Now, r.ID, &r.Transfer)
-			c.Questions = append(c.Questions, next.question(r.ID, r.Amount, &r.Transfer))
+			c.Questions = append(c.Questions, next.statusQuery(r.ID, r.Amount, &r.Transfer))
 		}
 	}
 	c.Payment = next
@@ -103,7 +105,7 @@ func (p *Payment) markTimedOut(now time.Time, refund string, t *Transfer) {
 	}
 }
 
-func (p *Payment) question(refund string, amount int64, t *Transfer) Question {
+func (p *Payment) statusQuery(refund string, amount int64, t *Transfer) Question {
 	return Question{
 		Payment: p.ID, Refund: refund, Order: p.Order, Channel: p.Channel, Reference: t.Ref, Amount: amount, Currency: p.Currency, Started: t.Started, Number: p.Rung,
 	}
@@ -120,8 +122,8 @@ func (b *Book) Postpone(p *Payment, d time.Duration) Change {
 	return Change{Payment: next}
 }
 
-// Recall makes a payment's status check due now, to recover from a clock that ran ahead. It also affects correctly
-// scheduled checks, since an extra query is harmless.
+// Recall makes a payment's status check due now, to recover from a clock that ran ahead. It also moves correctly
+// scheduled checks, which costs only an extra query.
 func (b *Book) Recall(p *Payment) Change {
 	if p.Due.IsZero() || !p.Due.After(b.Now) {
 		return Change{Payment: *p, Replayed: true}

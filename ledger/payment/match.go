@@ -8,8 +8,8 @@ import (
 )
 
 // This file matches statement debits with the refunds and chargebacks that the merchant reports, so that each counts
-// once. Refund IDs and channel references take precedence. Without them, equal amounts are assumed to be the same
-// event. A wrong match corrects itself when a statement books the second event, whereas double counting would not.
+// once. It matches by refund ID or channel reference, and otherwise by amount. Matching by amount can be wrong, but a
+// later statement corrects a wrong match, whereas nothing would correct a refund that was counted twice.
 
 // placeholderPrefix starts the IDs of placeholders: refunds known only from a statement.
 const placeholderPrefix = "statement:"
@@ -39,8 +39,8 @@ func (p *Payment) isPaymentReference(ref string) bool {
 	return slices.ContainsFunc(p.Reports, func(r Report) bool { return r.Refund == "" && r.Ref == ref })
 }
 
-// provesDistinct reports whether a statement's reference and a reported reference identify different refunds. They
-// prove nothing if the two sources also use different references for the payment itself, as a bank and a gateway do.
+// provesDistinct reports whether a statement's reference and a reported reference identify different refunds. It
+// returns false if the two sources also use different references for the payment itself, as a bank and a gateway do.
 func (p *Payment) provesDistinct(booked, reported string) bool {
 	if booked == "" || reported == "" || booked == reported || p.isPaymentReference(booked) || p.isPaymentReference(reported) {
 		return false
@@ -77,7 +77,7 @@ func (p *Payment) refundForDebit(amount int64, report *Report) *Refund {
 			return 5
 		case report.Refund != "" || p.provesDistinct(report.Ref, r.Ref):
 			return 0
-		case r.Undone: // it was debited before it failed, and before any refund that replaced it
+		case r.Undone: // a failed refund was debited before any refund that replaced it
 			return 4
 		case r.State == Succeeded:
 			return 3
@@ -88,7 +88,8 @@ func (p *Payment) refundForDebit(amount int64, report *Report) *Refund {
 	})
 }
 
-// unreversed returns the number of debits of amount that no credit cancels, and of booked refunds of that amount.
+// unreversed returns the number of debits of amount that no credit cancels, and the number of booked refunds of that
+// amount.
 func (p *Payment) unreversed(amount int64) (debits, refunds int) {
 	for i := range p.Refunds {
 		if p.Refunds[i].Booked && p.Refunds[i].Amount == amount {
@@ -98,8 +99,8 @@ func (p *Payment) unreversed(amount int64) (debits, refunds int) {
 	return max(0, p.countBooked(-amount)-p.extraCredits(amount)), refunds
 }
 
-// reconcile books a refund for each debit, except for debits that a credit reverses: the customer was charged twice,
-// a refund bounced, or a dispute was won.
+// reconcile matches each debit with a refund, unless a credit of the same amount cancels the debit. Such pairs arise
+// from a returned double charge, a bounced refund or a won dispute.
 func (b *Book) reconcile(p *Payment, report *Report) {
 	if p.State != Succeeded {
 		return
@@ -126,7 +127,7 @@ func (b *Book) matchEarlierReversal(p *Payment, amount int64, report *Report) {
 	}
 }
 
-// debit books the refund that a debit belongs to, or a placeholder.
+// debit marks the refund that matches a debit as booked. If none matches, it adds a placeholder.
 func (b *Book) debit(p *Payment, amount int64, report *Report) {
 	if r := p.refundForDebit(amount, report); r != nil {
 		r.Booked = true
@@ -198,7 +199,8 @@ func (p *Payment) placeholderFor(r *Return) *Refund {
 	return nil
 }
 
-// rematch moves a booking away from a refund when a report shows that it belongs to another one. It may grow p.Refunds.
+// rematch reassigns a refund's booking if report r shows that the booking belongs to another refund. It may append to
+// p.Refunds.
 func (b *Book) rematch(p *Payment, refund *Refund, r *Report) {
 	named := p.namedPlaceholderID(refund.ID)
 	reported := func(match func(Report) bool) bool { return slices.ContainsFunc(p.Reports, match) }

@@ -43,7 +43,7 @@ type Request struct {
 	Channel  string
 	// Supersedes is the ID of an earlier payment of the same part whose outcome is unknown.
 	Supersedes string
-	// Waits is set if the payment has not been sent yet because it requires customer action.
+	// Waits defers sending: it is set if the payment still requires customer action.
 	Waits       bool
 	Correlation string
 }
@@ -56,7 +56,7 @@ type Transfer struct {
 	Started, Settled time.Time
 	// Ref is the ID that the channel assigned.
 	Ref string
-	// Doubt is an unresolved report that contradicts State.
+	// Doubt is the unresolved report that contradicts State, if any.
 	Doubt Doubt
 }
 
@@ -64,8 +64,8 @@ type Transfer struct {
 type Doubt struct {
 	Result Result
 	Amount int64
-	// Currency is set only if the reported amount could not be applied (see recordUnapplied). It is the payment's currency,
-	// unless the amount comes from a booking in another currency.
+	// Currency is set only if the reported amount could not be applied (see recordUnapplied). It is the currency of
+	// that amount.
 	Currency string
 	At       time.Time
 }
@@ -126,8 +126,8 @@ type Report struct {
 	Count    uint32
 }
 
-// same reports whether two reports are equal apart from their arrival times and counts.
-func (r *Report) same(o *Report) bool {
+// sameContent reports whether two reports are equal apart from their arrival times and counts.
+func (r *Report) sameContent(o *Report) bool {
 	a, b := *r, *o
 	a.At, a.Last, a.Count = b.At, b.Last, b.Count
 	return a == b
@@ -139,10 +139,11 @@ type Payment struct {
 	Transfer
 	// Version increases with each change.
 	Version uint32
-	// Lost is when the outcome became unknown, and Code is the reason given. Both are kept after settlement.
+	// Lost is the time at which the outcome became unknown, and Code is the reason code given. Both are kept after
+	// settlement.
 	Lost time.Time
 	Code string
-	// Told records whether the payment has produced a success or a failure fact.
+	// Told is the set of outcomes that the payment has published as facts.
 	Told Told
 	// Since is the start of the status query schedule, Rung is the index of the next query, and Due is its time. All
 	// are zero unless the payment or a refund is open. Stuck is set once the schedule is exhausted.
@@ -251,7 +252,7 @@ func (p *Payment) Back() (sum int64) {
 	return sum
 }
 
-// Holds reports whether the payment is open, so that the order's holds must not expire.
+// Holds reports whether the payment is in flight or unknown, in which case the order's holds must not expire.
 func (p *Payment) Holds() bool { return p.State.open() }
 
 // hasOpenTransfer reports whether the payment or one of its refunds is open.
@@ -259,7 +260,7 @@ func (p *Payment) hasOpenTransfer() bool {
 	return p.State.open() || slices.ContainsFunc(p.Refunds, func(r Refund) bool { return r.State.open() })
 }
 
-// active reports whether the payment pays its part of the order, or still may.
+// active reports whether the payment has paid its part of the order or may still do so.
 func (p *Payment) active() bool { return p.State == Created || p.State.open() || p.Rest() > 0 }
 
 // Shown is the payment status to display to a customer.

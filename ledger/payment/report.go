@@ -132,7 +132,7 @@ func (b *Book) apply(p *Payment, refund *Refund, e effect, r *Report) {
 	if e.standing == Applied || e.standing == Agrees {
 		t.Ref = cmp.Or(r.Ref, t.Ref)
 	}
-	unapplied := t.Doubt.Currency == p.Currency // the doubt concerns an amount that could not be applied; see recordUnapplied
+	unapplied := t.Doubt.Currency == p.Currency // t.Doubt holds an amount that could not be applied; see recordUnapplied
 	if fromStatement := r.Source == ByStatement && t.Doubt.Currency == ""; e.standing == Applied && !unapplied || e.standing == Agrees && fromStatement || r.Source == ByPerson {
 		t.Doubt = Doubt{}
 	}
@@ -162,7 +162,7 @@ func (b *Book) apply(p *Payment, refund *Refund, e effect, r *Report) {
 	}
 }
 
-// updateFacts sets the bits of p.Told that report the order as paid or failed.
+// updateFacts records in p.Told whether p publishes the order's success or failure fact.
 func (b *Book) updateFacts(p *Payment) {
 	all, paid, anyActive := b.With(p), map[string]bool{}, false
 	for i := range all {
@@ -191,7 +191,7 @@ func (b *Book) updateFacts(p *Payment) {
 func (p *Payment) recordReport(now time.Time, r Report) {
 	r.At, r.Last, r.Count = now, now, 1
 	for i := range p.Reports {
-		if o := &p.Reports[i]; o.same(&r) {
+		if o := &p.Reports[i]; o.sameContent(&r) {
 			o.Last = now
 			o.Count++
 			return

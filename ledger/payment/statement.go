@@ -30,7 +30,7 @@ type Statement struct {
 	Unknown       uint32
 	UnknownAmount int64
 	Currency      string
-	// Taken is the time of the import.
+	// Taken is the time at which the statement was imported.
 	Taken time.Time
 	// Resolution is an operator's explanation of the unmatched bookings.
 	Resolution string
@@ -63,11 +63,11 @@ func (s *Statement) Cases() []casefile.Case {
 // Day returns the start of t's day in UTC.
 func Day(t time.Time) time.Time { return t.UTC().Truncate(24 * time.Hour) }
 
-// Covered reports whether statements cover a payment's whole booking window. The window runs from the day before
-// began, to allow for time zones, until began plus within. A statement with unresolved unmatched bookings does not
-// count, because one of them may be the payment.
-func Covered(all []Statement, began time.Time, within time.Duration) bool {
-	for d, last := Day(began).AddDate(0, 0, -1), Day(began.Add(within)); !d.After(last); d = d.AddDate(0, 0, 1) {
+// Covered reports whether statements cover a payment's whole booking window. The window runs from the day before start,
+// to allow for time zones, until start plus within. A statement with unresolved unmatched bookings does not count,
+// because one of them may be the payment.
+func Covered(all []Statement, start time.Time, within time.Duration) bool {
+	for d, last := Day(start).AddDate(0, 0, -1), Day(start.Add(within)); !d.After(last); d = d.AddDate(0, 0, 1) {
 		if !slices.ContainsFunc(all, func(s Statement) bool { return len(s.Cases()) == 0 && !d.Before(s.From) && !d.After(s.To) }) {
 			return false
 		}

@@ -66,23 +66,23 @@ func (s *Saga) startCompensation(now time.Time, reason, by string) {
 func (s *Saga) end(now time.Time) {
 	s.Ended, s.Signer = now, Signer{}
 	line := Line{Status: s.Status()}
-	var kept []string
+	var finalSteps []string
 	for i := range s.Steps {
 		if s.Phase == Back && s.Steps[i].State == Done {
-			kept = append(kept, s.Definition.Steps[i].Name)
+			finalSteps = append(finalSteps, s.Definition.Steps[i].Name)
 		}
 	}
-	if kept != nil {
-		line.Text = ledger.Cut("except for final steps ("+strings.Join(kept, ", ")+")", maxText)
+	if finalSteps != nil {
+		line.Text = ledger.Cut("except for final steps ("+strings.Join(finalSteps, ", ")+")", maxText)
 	}
 	s.appendHistory(now, line)
 }
 
 func (s *Saga) deadline() time.Time { return s.Created.Add(time.Duration(s.Definition.Timeout)) }
 
-func (s *Saga) all(is func(i int) bool) bool {
+func (s *Saga) all(match func(i int) bool) bool {
 	for i := range s.Steps {
-		if !is(i) {
+		if !match(i) {
 			return false
 		}
 	}
@@ -143,8 +143,8 @@ func (s *Saga) undone(i int) bool {
 func (s *Saga) send(now time.Time) (calls []Call) {
 	for i := range s.Steps {
 		p, d := &s.Steps[i], &s.Definition.Steps[i]
-		m, awaits := transitions[p.State]
-		if !awaits || p.Sent || p.Due.After(now) {
+		m, awaiting := transitions[p.State]
+		if !awaiting || p.Sent || p.Due.After(now) {
 			continue
 		}
 		p.Sent, p.Tries = true, p.Tries+1
@@ -186,7 +186,8 @@ func (s *Saga) nextDue() (due time.Time) {
 	return due
 }
 
-// Recall caps each step's due time at its longest regular wait from now, to recover from a clock that ran ahead.
+// Recall limits each step's due time to now plus the step's longest timeout or backoff. It recovers from a clock that
+// ran ahead.
 func (s *Saga) Recall(now time.Time) {
 	for i := range s.Steps {
 		p, d := &s.Steps[i], &s.Definition.Steps[i]

@@ -67,7 +67,7 @@ func (d *Definition) checkStep(i int) *ledger.Rejection {
 		return invalid("name", quote(s.Name), "each name once", "is repeated")
 	}
 	for j, name := range s.After {
-		if at := d.Index(name); at < 0 || at >= i || slices.Index(s.After, name) != j {
+		if index := d.Index(name); index < 0 || index >= i || slices.Index(s.After, name) != j {
 			return invalid("after", quote(name), "earlier steps, each once", "does not precede step "+s.Name+", or is repeated")
 		}
 	}

@@ -100,8 +100,8 @@ func (c *Call) Command() (ledger.Command, *ledger.Rejection) {
 	return cmd.Normalize(), nil
 }
 
-// Settle returns a Resolve for the step's original command, which reports that command's outcome or voids it. The
-// result determines whether the compensating command, cancel, needs to run.
+// Settle returns a Resolve command that reports the outcome of the step's original command, or voids it if it never
+// ran. The result determines whether the compensating command, cancel, must run.
 func (c *Call) Settle(cancel ledger.Command) ledger.Command {
 	ops := commands[c.Step.Command]
 	r := ledger.Command{Op: ledger.OpResolve, Key: cancel.Key, Attempt: cancel.Attempt, Target: ops.try, Correlation: c.ID}

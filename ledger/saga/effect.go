@@ -7,11 +7,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Effect is the current state of the attempt that a ledger step acts on. A replayed command returns its original
-// result even if it has since been undone, so the saga runner checks the Effect before it trusts a replay.
+// Effect is the current state of the attempt that a ledger step acts on. A replayed command returns its original result
+// even if that result has since been undone, so the saga runner checks the Effect before it trusts a replay.
 type Effect struct {
 	Attempt *ledger.Attempt
-	// Opener is the stored saga that reserved or charged the attempt, or nil.
+	// Opener is the saga that reserved or charged the attempt, or nil.
 	Opener *Saga
 }
 
@@ -25,9 +25,9 @@ func (e Effect) Foreign(c *Call) bool {
 // Check returns an error if a replayed try message must not count as success, because its effect was undone or
 // belongs to another saga that can still undo it.
 func (e Effect) Check(c *Call) error {
-	what, field := "reservation", "attempt"
+	noun, field := "reservation", "attempt"
 	if commands[c.Step.Command].try == ledger.OpCharge {
-		what, field = "charge", "job_id"
+		noun, field = "charge", "job_id"
 	}
 	if c.Step.OnOrder() {
 		field = "revision"
@@ -37,9 +37,9 @@ func (e Effect) Check(c *Call) error {
 	})
 	switch {
 	case !e.Attempt.State.HoldsMoney() || refunded:
-		return fmt.Errorf("this %s already exists and is now %s; use another %s", what, e.Attempt.State, field)
+		return fmt.Errorf("this %s already exists and is now %s; use another %s", noun, e.Attempt.State, field)
 	case e.Foreign(c) && e.Opener.Status() != Completed:
-		return fmt.Errorf("this %s belongs to saga %.40q, which is %s; use another %s", what, e.Opener.ID, e.Opener.Status(), field)
+		return fmt.Errorf("this %s belongs to saga %.40q, which is %s; use another %s", noun, e.Opener.ID, e.Opener.Status(), field)
 	}
 	return nil
 }

@@ -72,11 +72,11 @@ func (c *Call) orderCommand() (ledger.Command, *ledger.Rejection) {
 	return cmd.Normalize(), nil
 }
 
-// ForBenefit returns the call of a commit_order step as that of a commit step for one benefit. Both commit under the
-// same ID, so the one can compensate the other.
+// ForBenefit converts the call of a commit_order step to the call of a commit step for one benefit. Both use the same
+// command ID, so cancelling the converted call reverses that benefit's commit.
 func (c *Call) ForBenefit(order string, b *ledger.OrderBenefit) *Call {
-	one, step := *c, *c.Step
-	step.Command, one.Step = "commit", &step
-	one.With, _ = json.Marshal(map[string]any{"order_id": order, "benefit_key": b.Key, "attempt": b.Attempt}) // cannot fail
-	return &one
+	call, step := *c, *c.Step
+	step.Command, call.Step = "commit", &step
+	call.With, _ = json.Marshal(map[string]any{"order_id": order, "benefit_key": b.Key, "attempt": b.Attempt}) // cannot fail
+	return &call
 }

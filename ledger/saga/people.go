@@ -121,7 +121,7 @@ func (s *Saga) Retry(now time.Time) *ledger.Rejection {
 	retried := false
 	for i := range s.Steps {
 		p := &s.Steps[i]
-		switch _, awaits := transitions[p.State]; {
+		switch _, awaiting := transitions[p.State]; {
 		case s.outcomeUnknown(i):
 			rejection = s.illegalState("be retried: final step " + s.Definition.Steps[i].Name + " has an unknown outcome")
 			rejection.Instead = "check whether the step took effect, then settle it (coffer saga settle)"
@@ -129,10 +129,10 @@ func (s *Saga) Retry(now time.Time) *ledger.Rejection {
 			s.setState(now, i, Cancelling)
 		case p.State == Stuck:
 			s.setState(now, i, Confirming)
-		case awaits && !p.Sent:
+		case awaiting && !p.Sent:
 			p.Due = now
 		}
-		if _, awaits := transitions[p.State]; awaits {
+		if _, awaiting := transitions[p.State]; awaiting {
 			retried = true
 		}
 	}
@@ -146,7 +146,7 @@ func (s *Saga) Retry(now time.Time) *ledger.Rejection {
 func (s *Saga) Settle(now time.Time, step, reason string) *ledger.Rejection {
 	i := s.Definition.Index(step)
 	if i < 0 {
-		return invalid("step", quote(step), "a step of the saga's definition", "is not a JSON object")
+		return invalid("step", quote(step), "a step of the saga's definition", "does not exist")
 	}
 	p, to := &s.Steps[i], Confirmed
 	if s.Phase == Back {
@@ -189,8 +189,8 @@ func Missing(k Key) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.SagaNotFound, Field: "saga_id", Value: fmt.Sprintf("%.40q", k.ID), Message: "was never started"}
 }
 
-func (s *Saga) illegalState(what string) *ledger.Rejection {
+func (s *Saga) illegalState(action string) *ledger.Rejection {
 	return &ledger.Rejection{
-		Code: ledger.SagaIllegalState, State: s.Status().String(), Message: fmt.Sprintf("saga %.40q cannot %s", s.ID, what),
+		Code: ledger.SagaIllegalState, State: s.Status().String(), Message: fmt.Sprintf("saga %.40q cannot %s", s.ID, action),
 	}
 }

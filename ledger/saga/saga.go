@@ -59,7 +59,7 @@ type Progress struct {
 	Due  time.Time
 	// Tries counts the sends of the current message.
 	Tries uint32
-	// Doubt is set if a try got no response, and so may have taken effect.
+	// Doubt marks an unknown outcome: a try got no response, and so may have taken effect.
 	Doubt bool
 	Error string
 	// Result is the participant's response to the try.
@@ -160,13 +160,13 @@ func (s *Saga) Check() error {
 	}
 	for i := range s.Steps {
 		p, name := &s.Steps[i], s.Definition.Steps[i].Name
-		_, awaits := transitions[p.State]
+		_, awaiting := transitions[p.State]
 		switch {
 		case !p.State.Valid():
 			return fmt.Errorf("step %s has the state %d", name, p.State)
-		case p.Sent && !awaits:
+		case p.Sent && !awaiting:
 			return fmt.Errorf("step %s is %s and awaits a response", name, p.State)
-		case s.Over() && (awaits || p.State == Waiting || p.State == Stuck):
+		case s.Over() && (awaiting || p.State == Waiting || p.State == Stuck):
 			return fmt.Errorf("it has finished, but step %s is %s", name, p.State)
 		case s.Phase != Back && (p.State == Cancelling || p.State == Cancelled || p.State == Skipped),
 			s.Phase != Settling && (p.State == Confirming || p.State == Confirmed):

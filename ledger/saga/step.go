@@ -21,8 +21,8 @@ const (
 
 // transition holds a state's outgoing message and the next state for each response.
 type transition struct {
-	message            Message
-	yes, no, exhausted State
+	message                       Message
+	accepted, rejected, exhausted State
 }
 
 // transitions covers the states in which a step awaits a response. exhausted is the next state once retries run out.
@@ -60,7 +60,7 @@ type Reply struct {
 	// Attempt is copied from the call. A reply other than Yes or No is ignored after a later attempt.
 	Attempt uint32
 	Answer  Answer
-	// Last is set if the message must not be retried, because that is pointless or a queue has already done so.
+	// Last is set if the message must not be retried, because a retry cannot succeed or a queue has already retried it.
 	Last bool
 	// After is how long the participant asked to wait.
 	After  time.Duration
@@ -117,8 +117,8 @@ func (s *Saga) Answer(now time.Time, r Reply) {
 		return
 	}
 	p := &s.Steps[i]
-	m, awaits := transitions[p.State]
-	if !awaits || m.message != r.Message || (r.Answer > No && r.Attempt != p.Tries) {
+	m, awaiting := transitions[p.State]
+	if !awaiting || m.message != r.Message || (r.Answer > No && r.Attempt != p.Tries) {
 		return
 	}
 	p.Error = ledger.Cut(r.Text, maxText)
@@ -132,9 +132,9 @@ func (s *Saga) Answer(now time.Time, r Reply) {
 		} else if r.Message == Try {
 			p.Error = fmt.Sprintf("its response exceeded %d bytes and was not stored", MaxResult)
 		}
-		s.setState(now, i, m.yes)
+		s.setState(now, i, m.accepted)
 	case r.Answer == No && !(p.Doubt && r.Message == Try):
-		s.setState(now, i, m.no)
+		s.setState(now, i, m.rejected)
 	case r.Answer != Waits && (r.Answer == No || r.Last || p.Tries >= policy.MaxAttempts):
 		s.giveUp(now, i)
 	default:
@@ -148,7 +148,7 @@ func (s *Saga) giveUp(now time.Time, i int) {
 	p := &s.Steps[i]
 	m := transitions[p.State]
 	if p.State == Trying && !p.Doubt {
-		s.setState(now, i, m.no)
+		s.setState(now, i, m.rejected)
 		return
 	}
 	s.setState(now, i, m.exhausted)
@@ -158,7 +158,7 @@ func (s *Saga) giveUp(now time.Time, i int) {
 func (s *Saga) setState(now time.Time, i int, to State) {
 	p := &s.Steps[i]
 	p.State, p.Sent, p.Tries, p.Due = to, false, 0, time.Time{}
-	if _, awaits := transitions[to]; awaits {
+	if _, awaiting := transitions[to]; awaiting {
 		p.Due, p.Error = now, ""
 	}
 	s.appendHistory(now, Line{Step: s.Definition.Steps[i].Name, State: to, Text: p.Error})

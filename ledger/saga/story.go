@@ -41,13 +41,13 @@ func (s *Saga) LastStep() string {
 func (s *Saga) Cases() (all []casefile.Case) {
 	for i := range s.Steps {
 		if p := &s.Steps[i]; p.State == Stuck {
-			what := fmt.Sprintf("the %s was abandoned", s.stuckMessage())
+			evidence := fmt.Sprintf("the %s was abandoned", s.stuckMessage())
 			if s.outcomeUnknown(i) {
-				what = "the final step may have taken effect and cannot be undone; check it, then run coffer saga settle"
+				evidence = "the final step may have taken effect and cannot be undone; check it, then run coffer saga settle"
 			}
 			all = append(all, casefile.Case{
 				Tenant: s.Tenant, Kind: casefile.SagaStuck, Subject: s.ID + "/" + s.Definition.Steps[i].Name, Order: s.ID,
-				Evidence: strings.TrimSuffix(what+": "+p.Error, ": "),
+				Evidence: strings.TrimSuffix(evidence+": "+p.Error, ": "),
 			})
 		}
 	}

@@ -30,7 +30,7 @@ func (s *Saga) expand(with json.RawMessage) (json.RawMessage, error) {
 	if err != nil {
 		return nil, err
 	}
-	if v, err = (&expander{s, MaxWith}).all(v); err != nil {
+	if v, err = (&expander{s, MaxWith}).walk(v); err != nil {
 		return nil, err
 	}
 	out, err := json.Marshal(v)
@@ -56,17 +56,17 @@ type expander struct {
 	remaining int
 }
 
-func (f *expander) all(v any) (_ any, err error) {
+func (f *expander) walk(v any) (_ any, err error) {
 	switch v := v.(type) {
 	case map[string]any:
 		for k := range v {
-			if v[k], err = f.all(v[k]); err != nil {
+			if v[k], err = f.walk(v[k]); err != nil {
 				return nil, err
 			}
 		}
 	case []any:
 		for i := range v {
-			if v[i], err = f.all(v[i]); err != nil {
+			if v[i], err = f.walk(v[i]); err != nil {
 				return nil, err
 			}
 		}

@@ -20,24 +20,24 @@ func Backoff(base, limit time.Duration, n uint32, name ...string) time.Duration 
 
 // Share divides n among owners with the given demands by max-min fairness: equal parts, with unused capacity
 // redistributed. Remainders go to the owners starting at index first, which callers should rotate.
-func Share(want []int, n, first int) []int {
-	got := make([]int, len(want))
+func Share(demands []int, n, first int) []int {
+	shares := make([]int, len(demands))
 	for n > 0 {
-		var open []int
-		for i := range want {
-			if j := (first + i) % len(want); got[j] < want[j] {
-				open = append(open, j)
+		var unsatisfied []int
+		for i := range demands {
+			if j := (first + i) % len(demands); shares[j] < demands[j] {
+				unsatisfied = append(unsatisfied, j)
 			}
 		}
-		if len(open) == 0 {
+		if len(unsatisfied) == 0 {
 			break
 		}
-		part := max(n/len(open), 1)
-		for _, j := range open {
-			more := min(part, want[j]-got[j], n)
-			got[j] += more
+		part := max(n/len(unsatisfied), 1)
+		for _, j := range unsatisfied {
+			more := min(part, demands[j]-shares[j], n)
+			shares[j] += more
 			n -= more
 		}
 	}
-	return got
+	return shares
 }

@@ -198,10 +198,10 @@ func leaseLost(j *Job, token string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.LeaseLost, Field: "lease_token", Value: excerpt(token), State: j.State.String(), Message: msg}
 }
 
-func illegalState(j *Job, what string) *ledger.Rejection {
+func illegalState(j *Job, action string) *ledger.Rejection {
 	return &ledger.Rejection{
 		Code: ledger.JobIllegalState, State: j.State.String(),
-		Message: fmt.Sprintf("only a dead letter can be %s; job %s is %s", what, excerpt(j.Key.ID), j.State),
+		Message: fmt.Sprintf("only a dead letter can be %s; job %s is %s", action, excerpt(j.Key.ID), j.State),
 	}
 }
 

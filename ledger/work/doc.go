@@ -18,15 +18,15 @@
 // of the task's key and n, so the delay is deterministic and tasks that failed together are retried at different
 // times ("equal jitter" in Marc Brooker, Exponential Backoff and Jitter, AWS Architecture Blog, 2015).
 //
-// As with reservations, the state decides rather than the clock: an overdue lease can be extended, completed or
-// failed until Lapse runs. Each lease has a unique token. Repeating the call that ended a lease returns the original
-// result, and any other token gets LEASE_LOST.
+// A lease stays valid until it is ended explicitly: an overdue lease can be extended, completed or failed until Lapse
+// runs. Each lease has a unique token. Repeating the call that ended a lease returns the original result, and any other
+// token gets LEASE_LOST.
 //
 // A task may name the wallet charge that paid for it ([Charge]). When the task is done, the charge is kept or
 // reclaimed. When it becomes a dead letter, the charge is refunded or its hold released. Intermediate failures do not
 // affect the charge, so the work is paid once however often it is retried. If a replayed dead letter succeeds, the
 // refund is reclaimed.
 //
-// A queue belongs to one tenant, and its tasks are leased in order of due time. Code that serves several tenants,
-// such as a node's sweeps, divides its capacity with [Share], so one tenant's backlog delays only its own tasks.
+// A queue belongs to one tenant, and its tasks are leased in order of due time. Code that serves several tenants, such
+// as a node's background scans, divides its capacity with [Share], so one tenant's backlog delays only its own tasks.
 package work
