@@ -156,7 +156,7 @@ type receiver struct {
 	seen      map[string]int            // deliveries by sink and event
 	ledger    map[string]bool           // ledger entries of the first deliveries
 	order     map[string][]*event.Event // first deliveries by sink and key
-	stalled   []string                  // first deliveries that arrived out of order
+	late      []string                  // first deliveries that arrived out of order
 	answer    func(e *event.Event) error
 	gate      chan struct{} // if not nil, Deliver waits for it
 	hasReady  atomic.Int64
@@ -216,7 +216,7 @@ func (r *receiver) take(id schema.SinkID, e *event.Event) {
 	r.ledger[fmt.Sprintf("%s %v/%d", id, e.Bucket, e.Entry.Seq)] = true
 	k := id.String() + " " + e.Key()
 	if had := r.order[k]; len(had) > 0 && had[len(had)-1].Sequence() >= e.Sequence() {
-		r.stalled = append(r.stalled, fmt.Sprintf("%s: %d after %d", k, e.Sequence(), had[len(had)-1].Sequence()))
+		r.late = append(r.late, fmt.Sprintf("%s: %d after %d", k, e.Sequence(), had[len(had)-1].Sequence()))
 	}
 	r.order[k] = append(r.order[k], e)
 }
@@ -227,8 +227,8 @@ func (w *world) check(ids ...schema.SinkID) {
 	want := w.ledgerEvents()
 	w.to.mu.Lock()
 	defer w.to.mu.Unlock()
-	if len(w.to.stalled) > 0 {
-		w.t.Errorf("%d events overtook others: %v", len(w.to.stalled), w.to.stalled[0])
+	if len(w.to.late) > 0 {
+		w.t.Errorf("%d events overtook others: %v", len(w.to.late), w.to.late[0])
 	}
 	if len(w.to.ledger) != len(want)*len(ids) {
 		w.t.Errorf("effects of %d events, the ledger has %d for %d sinks", len(w.to.ledger), len(want), len(ids))

@@ -35,7 +35,7 @@ type callerKey struct {
 
 // callerStats holds a caller's count in the current window and its baseline.
 type callerStats struct {
-	counters int
+	count    int
 	baseline ledger.Usual
 	budget   ledger.BudgetID // of the most recent duplicate
 	reported bool
@@ -117,7 +117,7 @@ func (c *Callers) count(s callerKey, budget ledger.BudgetID) {
 		h = &callerStats{baseline: ledger.Usual{Spans: c.windows}} // all earlier windows count as zero
 		c.stats[s] = h
 	}
-	h.counters++
+	h.count++
 	if !budget.IsZero() {
 		h.budget = budget
 	}
@@ -142,24 +142,24 @@ func (c *Callers) closeWindow() (notes []ledger.Noted) {
 	c.windows++
 	clear(c.unusual)
 	for s, h := range c.stats {
-		exceeded := h.baseline.Exceeded(h.counters)
+		exceeded := h.baseline.Exceeded(h.count)
 		if exceeded {
 			c.unusual[s.kind]++
 		}
 		if exceeded && !h.reported {
-			text := fmt.Sprintf("%d %s in %s, usually up to %d", h.counters, s.kind, window, h.baseline.Most())
+			text := fmt.Sprintf("%d %s in %s, usually up to %d", h.count, s.kind, window, h.baseline.Most())
 			if s.customer != "" {
 				text += ": customer " + s.customer
 			}
-			c.log.Warn().Str("tenant", s.tenant).Str("customer", s.customer).Str("kind", s.kind.String()).Int("count", h.counters).Int("usual", h.baseline.Most()).
+			c.log.Warn().Str("tenant", s.tenant).Str("customer", s.customer).Str("kind", s.kind.String()).Int("count", h.count).Int("usual", h.baseline.Most()).
 				Float64("mean", h.baseline.Mean).Dur("span_ms", window).Msg("unusually high number of duplicate requests")
 			if !h.budget.IsZero() {
 				notes = append(notes, ledger.Noted{Budget: h.budget, What: noteCallers, About: text, At: now})
 			}
 		}
 		h.reported = exceeded
-		h.baseline.Add(h.counters)
-		if h.counters = 0; h.baseline.Mean < idleMean {
+		h.baseline.Add(h.count)
+		if h.count = 0; h.baseline.Mean < idleMean {
 			delete(c.stats, s)
 		}
 	}

@@ -19,14 +19,14 @@ import (
 type busyVerifier struct {
 	Verifier
 	watched ledger.BudgetID
-	remote  map[schema.Round]audit.Verification
+	others  map[schema.Round]audit.Verification
 	// looked is signaled after the watched budget's new entries are replayed.
 	looked chan struct{}
 }
 
 func (v *busyVerifier) VerifyNext(ctx context.Context, id ledger.BucketID, floor int64, r schema.Round, every time.Duration) (audit.Verification, error) {
 	if id.Budget != v.watched {
-		return v.remote[r], nil
+		return v.others[r], nil
 	}
 	step, err := v.Verifier.VerifyNext(ctx, id, floor, r, every)
 	if r == schema.RoundNew {
@@ -43,7 +43,7 @@ func (v *busyVerifier) VerifyNext(ctx context.Context, id ledger.BucketID, floor
 func TestNewDifferenceFreezesSoon(t *testing.T) {
 	for name, c := range map[string]struct {
 		budgets, buckets int
-		remote           map[schema.Round]audit.Verification
+		others           map[schema.Round]audit.Verification
 	}{
 		"alone":             {},
 		"many buckets":      {24, 256, nil},
@@ -57,7 +57,7 @@ func TestNewDifferenceFreezesSoon(t *testing.T) {
 					b.funded(fmt.Sprint("other", i), c.buckets, 1000, ledger.Policy{})
 				}
 				id := b.funded("watched", 1, 1000, ledger.Policy{})
-				freezesSoon(t, b, &busyVerifier{Verifier: b.store.Auditor(), watched: id, remote: c.remote, looked: make(chan struct{})})
+				freezesSoon(t, b, &busyVerifier{Verifier: b.store.Auditor(), watched: id, others: c.others, looked: make(chan struct{})})
 			})
 		})
 	}

@@ -281,11 +281,11 @@ func (s *Shares) plan(shares []region.Share) []region.Move {
 func (s *Shares) rebalanceLimits(ctx context.Context, id ledger.BudgetID, shares []region.Share) error {
 	var errs []error
 	for name := range shares[0].Limits {
-		source := region.Limit(shares, name)
-		local := &source[0]
+		limitShares := region.Limit(shares, name)
+		local := &limitShares[0]
 		changed := false
-		for i := range source[1:] {
-			other := &source[i+1]
+		for i := range limitShares[1:] {
+			other := &limitShares[i+1]
 			if sentToUs := other.Sent[local.Region]; sentToUs > local.Received[other.Region] {
 				changed = true
 				errs = append(errs, s.store.TakeLimit(ctx, id.Tenant, name, other.Region, sentToUs))
@@ -299,7 +299,7 @@ func (s *Shares) rebalanceLimits(ctx context.Context, id ledger.BudgetID, shares
 		if changed || local.State != ledger.BudgetOpen {
 			continue // plan in the next pass, from fresh values
 		}
-		for _, w := range s.plan(source) {
+		for _, w := range s.plan(limitShares) {
 			errs = append(errs, s.store.GiveLimit(ctx, id.Tenant, name, w.To, w.Amount))
 		}
 	}

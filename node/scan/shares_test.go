@@ -153,11 +153,11 @@ func openNetwork(t *testing.T, seed uint64, funds int64, names ...string) *testN
 // sum returns the region's view of the budget and of the global limit.
 func (l *testRegion) sum() (money, limit region.Sum) {
 	l.t.Helper()
-	source, err := l.store.Regions.Shares(context.Background(), shared)
+	all, err := l.store.Regions.Shares(context.Background(), shared)
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	return region.Add(source), region.Add(region.Limit(source, "all"))
+	return region.Add(all), region.Add(region.Limit(all, "all"))
 }
 
 // order tries to spend amount in the region.
@@ -213,7 +213,7 @@ func TestSharesInAStorm(t *testing.T) {
 			g.setCut(name, false)
 		}
 		time.Sleep(5 * time.Minute)
-		var source ledger.Balances
+		var all ledger.Balances
 		used := int64(0)
 		for _, l := range g.at {
 			l.stop()
@@ -230,11 +230,11 @@ func TestSharesInAStorm(t *testing.T) {
 			if had.Reserved == 0 {
 				t.Errorf("region %s has spent nothing: %+v", l.name, had)
 			}
-			source, _ = source.Add(had)
+			all, _ = all.Add(had)
 			l.store.Audit()
 		}
-		if source.Funded != funds || source.Available < 0 || source.Available+source.Reserved+source.Committed-source.Reversed != funds {
-			t.Errorf("all regions together have %+v, want %d", source, funds)
+		if all.Funded != funds || all.Available < 0 || all.Available+all.Reserved+all.Committed-all.Reversed != funds {
+			t.Errorf("all regions together have %+v, want %d", all, funds)
 		}
 		if used > uses || used < uses/2 {
 			t.Errorf("%d of %d uses were taken", used, uses)

@@ -42,9 +42,9 @@ func (b *testLedger) foreground(ctx context.Context, id ledger.BudgetID, perSeco
 	}
 	wg.Wait()
 	p99 := map[int64]time.Duration{}
-	for at, source := range took {
-		slices.Sort(source)
-		p99[at] = source[len(source)*99/100]
+	for at, all := range took {
+		slices.Sort(all)
+		p99[at] = all[len(all)*99/100]
 	}
 	return p99
 }
