@@ -2,7 +2,7 @@
 //
 // Results go to stdout and everything else to stderr; with --json, errors go to both. The exit code is 0 on success,
 // 1 if the command was rejected or failed, and 2 for a usage error. Tables are limited in width only on a terminal.
-// Suggested command lines must use the name that the binary was invoked with, so print them with Sayf, Notef or an
+// Suggested command lines must use the name that the binary was invoked with, so print them with Hintf, Notef or an
 // error. Printf carries user data and does not substitute the name.
 //
 // A command's flags, calls and output are in a file named after it, or in several if it is large (order_refund.go).

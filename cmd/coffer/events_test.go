@@ -146,7 +146,7 @@ func TestWebhookSecret(t *testing.T) {
 	for url, want := range map[string]bool{
 		"http://localhost:80/": true, "http://10.1.2.3/": true, "http://[::1]:7/": true, "http://169.254.1.1/": true, "https://192.0.2.1/": false, "https://example.com": false,
 	} {
-		if eventcmd.NotPublic(url) != want {
+		if eventcmd.IsPrivateURL(url) != want {
 			t.Errorf("%s is not public: %v, want %v", url, !want, want)
 		}
 	}

@@ -108,7 +108,7 @@ func commentText(c protogen.CommentSet) string {
 	return strings.Join(paragraphs, "\n\n")
 }
 
-// yamlOf encodes the document as YAML, by way of JSON.
+// yamlOf encodes the document as YAML, converting it to JSON first.
 func yamlOf(doc *openapi3.T) ([]byte, error) {
 	raw, err := json.Marshal(doc)
 	if err != nil {

@@ -69,7 +69,8 @@ func (p *page) write(doc *openapi3.T) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// firstSentence returns the first sentence of a comment, without the name that it starts with.
+// firstSentence returns the first sentence of a doc comment, without the leading name of the
+// declaration.
 func firstSentence(name, text string) string {
 	text, _, _ = strings.Cut(text, "\n")
 	text, _, _ = strings.Cut(text, ". ")

@@ -9,13 +9,14 @@ import (
 	"strings"
 )
 
-// messages is the package of generated messages. Their methods follow from their fields, so the snapshot leaves them out.
-const messages = "/proto/gen/coffer/v1"
+// messagesPkg is the package of generated protobuf messages. The snapshot omits their methods, which are derived from
+// their fields.
+const messagesPkg = "/proto/gen/coffer/v1"
 
 var (
 	identifier = regexp.MustCompile(`\w+`)
-	// unnamed is the compiler's name for some results that have none.
-	unnamed = regexp.MustCompile(`#rv\d+ `)
+	// unnamedResult matches the placeholder names that the compiler gives to unnamed results.
+	unnamedResult = regexp.MustCompile(`#rv\d+ `)
 )
 
 // printer writes the declarations of one package.
@@ -47,10 +48,11 @@ func declarations(pkg *types.Package) []byte {
 	for _, name := range slices.Sorted(maps.Keys(texts)) {
 		out = append(out, texts[name]+"\n"...)
 	}
-	return unnamed.ReplaceAll(out, []byte("_ "))
+	return unnamedResult.ReplaceAll(out, []byte("_ "))
 }
 
-// qualifier names an imported package, by a name that nothing else in the file has.
+// qualifier returns the import name for a package, choosing one that does not collide with any
+// other name in the file.
 func (p printer) qualifier(other *types.Package) string {
 	if other == p.pkg {
 		return ""
@@ -83,7 +85,7 @@ func (p printer) object(o types.Object) string {
 	}
 	text := fmt.Sprintf("type %s %s", p.typ(named), p.underlying(named))
 	for m := range named.Methods() {
-		if m.Exported() && !strings.HasSuffix(p.pkg.Path(), messages) {
+		if m.Exported() && !strings.HasSuffix(p.pkg.Path(), messagesPkg) {
 			sig := m.Signature()
 			text += fmt.Sprintf("\nfunc (%s) %s%s", p.typ(sig.Recv().Type()), m.Name(), strings.TrimPrefix(p.typ(sig), "func"))
 		}
@@ -91,7 +93,8 @@ func (p printer) object(o types.Object) string {
 	return text
 }
 
-// underlying replaces the unexported fields of a struct with one that keeps it as comparable as it is.
+// underlying formats a type's underlying type. It omits a struct's unexported fields; if they make the
+// struct incomparable, it adds a blank func field to preserve that.
 func (p printer) underlying(named *types.Named) string {
 	s, ok := named.Underlying().(*types.Struct)
 	if !ok {

@@ -25,8 +25,9 @@ import (
 	"golang.org/x/tools/txtar"
 )
 
-// newCall matches a method that was added to a generated service interface, which every new call of the API does.
-var newCall = regexp.MustCompile(`/cofferv1connect: \w+Service(Client|Handler)\.\w+: added$`)
+// newRPCMethod matches the report for a method added to a generated service interface. Every new RPC adds one, so
+// this change is allowed.
+var newRPCMethod = regexp.MustCompile(`/cofferv1connect: \w+Service(Client|Handler)\.\w+: added$`)
 
 func main() {
 	write := flag.Bool("w", false, "write the snapshot")
@@ -90,7 +91,7 @@ func check(file string) error {
 			continue
 		}
 		for _, c := range append(apidiff.Changes(before, old.current[path]).Changes, movedChanges(before)...) {
-			if line := path + ": " + c.Message; !c.Compatible && !newCall.MatchString(line) {
+			if line := path + ": " + c.Message; !c.Compatible && !newRPCMethod.MatchString(line) {
 				breaks = append(breaks, line)
 			}
 		}
@@ -102,7 +103,8 @@ func check(file string) error {
 	return nil
 }
 
-// release is a snapshot. It imports its own packages from their declarations, and all others from the current build.
+// release is a parsed API snapshot. As a types.Importer, it resolves its own packages from the snapshot's
+// declarations, and all others from the current build.
 type release struct {
 	fset             *token.FileSet
 	files            map[string]*ast.File

@@ -9,9 +9,9 @@ import (
 	"golang.org/x/exp/apidiff"
 )
 
-// A type may move to another package if it leaves an alias behind. apidiff compares one package at a time and would
-// report every use of such a type. So the snapshot gets the same alias, and the type's released declaration, renamed
-// with this prefix, is compared separately.
+// movedPrefix is prepended to the name of a snapshot type that has moved to another package and left an alias
+// behind. apidiff compares one package at a time and would report every use of such a type. To avoid that, the
+// snapshot gets the same alias, and the renamed declaration is compared separately.
 const movedPrefix = "moved_"
 
 // followAliases declares each moved type of file as an alias in pkg, and renames its declaration in file.

@@ -31,7 +31,7 @@ func (d *runner) collect(ctx context.Context, plan []*order, took time.Duration,
 		r.Server = append(r.Server, res.GetBudget())
 		r.Budgets = append(r.Budgets, Budget{name, currency, got.Funded, got.Available, got.Reserved, got.Committed, got.Reversed})
 	}
-	r.check("benefits paid by "+smallBudget+" to its last cent", min(d.smallBudgetCapacity(), t.count("dry_budget_paid")+t.count("dry_budget_refused")), t.count("dry_budget_paid"))
+	r.check("benefits paid by "+smallBudget+" until it was exhausted", min(d.smallBudgetCapacity(), t.count("dry_budget_paid")+t.count("dry_budget_refused")), t.count("dry_budget_paid"))
 	r.check("another node took over while the leader was paused", true, faults.Next != faults.Paused && faults.Term > 1)
 	var err error
 	if r.Proof, err = d.client.Audit(ctx, nil); err != nil {

@@ -15,15 +15,15 @@ import (
 )
 
 // payWithSaga starts a saga that holds the benefit, takes the payment and commits. If the card is declined, the saga
-// releases the hold. bySaga does not wait for it.
+// releases the hold. payWithSaga does not wait for the saga to finish.
 func (d *runner) payWithSaga(ctx context.Context, o *order) error {
 	const definition = `{"name": "payment", "steps": [
 		{"name": "benefit", "command": "reserve", "confirm": true, "with": {"benefit_key": %q, "budget": %q, "amount_minor": %d, "currency": %q, "ttl": %q}},
 		{"name": "payment", "url": %q, "insecure": true, "timeout": "1s", "retry": {"attempts": 100, "first": "100ms"}, "with": {"card": "${input.card}"}}
 	]}`
-	card, spends := "good", o.amount
+	card, committed := "good", o.amount
 	if o.rnd.IntN(4) == 0 {
-		card, spends = "refused", 0
+		card, committed = "refused", 0
 	}
 	d.tally.expectRow()
 	if _, err := d.client.StartSaga(ctx, &cofferv1.StartSagaRequest{
@@ -32,7 +32,7 @@ func (d *runner) payWithSaga(ctx context.Context, o *order) error {
 	}); err != nil {
 		return err
 	}
-	d.tally.move(o.budget, 0, spends, 0)
+	d.tally.move(o.budget, 0, committed, 0)
 	d.tally.inc("saga_" + card)
 	return nil
 }

@@ -35,12 +35,12 @@ func (o *order) reverse(refund string, amount int64) *cofferv1.ReverseRequest {
 // expectRejection returns nil if err is a rejection with the given reason, and an error otherwise.
 func expectRejection(err error, reason ledger.Code) error {
 	if got := client.ReasonOf(err); err == nil || got != reason {
-		return fmt.Errorf("want rejection %s, got %w", reason, errOrPlaceholder(err))
+		return fmt.Errorf("want rejection %s, got %w", reason, errOrNoError(err))
 	}
 	return nil
 }
 
-func errOrPlaceholder(err error) error {
+func errOrNoError(err error) error {
 	if err == nil {
 		return errors.New("no error")
 	}
@@ -126,17 +126,17 @@ func (d *runner) callConcurrently(call func() (*cofferv1.Outcome, error)) error 
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	first := 0 // stays 0 if the original response was lost and the call was retried
+	originals := 0 // responses that are not replays; stays 0 if the original response was lost and the call was retried
 	for _, r := range out {
 		if !r.GetReplayed() {
-			first++
+			originals++
 		}
 		if r.GetEntrySeq() != out[0].GetEntrySeq() || r.GetBucket() != out[0].GetBucket() {
 			return fmt.Errorf("two responses refer to different entries: %d/%d and %d/%d", r.GetBucket(), r.GetEntrySeq(), out[0].GetBucket(), out[0].GetEntrySeq())
 		}
 	}
-	if first > 1 {
-		return fmt.Errorf("%d of %d identical calls were not reported as replays, must be at most 1", first, duplicateCallers)
+	if originals > 1 {
+		return fmt.Errorf("%d of %d identical calls were not reported as replays, must be at most 1", originals, duplicateCallers)
 	}
 	return nil
 }
@@ -194,7 +194,7 @@ func (d *runner) lostCall(ctx context.Context, o *order) error {
 	}
 	_, err := d.noRetry.Reserve(lossCtx, o.reserve(1, longTTL))
 	if !errors.Is(err, client.ErrOutcomeUnknown) {
-		return fmt.Errorf("want an unknown outcome for a lost response, got %w", errOrPlaceholder(err))
+		return fmt.Errorf("want an unknown outcome for a lost response, got %w", errOrNoError(err))
 	}
 	res, err := d.client.Resolve(ctx, &cofferv1.ResolveRequest{OrderId: o.id, BenefitKey: o.benefit, Budget: o.budget, Operation: cofferv1.Operation_OPERATION_RESERVE})
 	if err != nil {

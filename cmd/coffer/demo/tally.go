@@ -42,12 +42,12 @@ func (t *tally) move(budget string, reserved, committed, reversed int64) {
 }
 
 // inc counts one occurrence of an event.
-func (t *tally) inc(what string) { t.add(what, 1) }
+func (t *tally) inc(event string) { t.add(event, 1) }
 
-func (t *tally) add(what string, n int) {
+func (t *tally) add(event string, n int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.counts[what] += n
+	t.counts[event] += n
 }
 
 // expectRow counts a reservation that must have a row in the store.
@@ -66,8 +66,8 @@ func (t *tally) fail(text string) {
 	}
 }
 
-func (t *tally) count(what string) int {
+func (t *tally) count(event string) int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.counts[what]
+	return t.counts[event]
 }

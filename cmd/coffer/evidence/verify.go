@@ -52,7 +52,7 @@ func (r *Report) Problem() string {
 const maxFileBytes = 64 << 20
 
 func readFile(path string) ([]byte, error) {
-	f, err := os.Open(path) //nolint:gosec // the caller names the folder
+	f, err := os.Open(path) //nolint:gosec // the path comes from the user
 	if err != nil {
 		return nil, err
 	}
@@ -66,8 +66,8 @@ func readFile(path string) ([]byte, error) {
 
 // Verify checks an export: the file checksums, each ledger's hash chain and balances, and that the entries in the
 // case's timeline match the ledgers. An error names the file that was changed.
-func Verify(folder string) (*Report, error) {
-	sums, err := readFile(filepath.Join(folder, sumsFile))
+func Verify(dir string) (*Report, error) {
+	sums, err := readFile(filepath.Join(dir, sumsFile))
 	if err != nil {
 		return nil, fmt.Errorf("read evidence: %w", err)
 	}
@@ -80,26 +80,26 @@ func Verify(folder string) (*Report, error) {
 		if !ok || name != filepath.Base(name) {
 			return nil, fmt.Errorf("%s was changed: it has the unexpected line %.80q", sumsFile, line)
 		}
-		if err := verifyChecksum(filepath.Join(folder, name), sum); err != nil {
+		if err := verifyChecksum(filepath.Join(dir, name), sum); err != nil {
 			return nil, err
 		}
 		if name != caseFile {
 			r.Ledgers = append(r.Ledgers, Ledger{File: name})
 		}
 	}
-	raw, err := readFile(filepath.Join(folder, caseFile))
+	raw, err := readFile(filepath.Join(dir, caseFile))
 	if err == nil {
 		err = protojson.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(raw, r.Case)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read evidence: %w", err)
 	}
-	return r, r.replay(folder)
+	return r, r.replay(dir)
 }
 
 // verifyChecksum returns an error if the file's SHA-256 differs from sum.
 func verifyChecksum(path, sum string) error {
-	f, err := os.Open(path) //nolint:gosec // the caller names the folder
+	f, err := os.Open(path) //nolint:gosec // the path comes from the user
 	if err != nil {
 		return fmt.Errorf("read evidence: %w", err)
 	}
@@ -124,7 +124,7 @@ type entryID struct {
 func entryIDOf(e *cofferv1.Entry) entryID { return entryID{e.GetBudget(), e.GetBucket(), e.GetSeq()} }
 
 // replay replays the ledgers and compares their entries with those in the timeline.
-func (r *Report) replay(folder string) error {
+func (r *Report) replay(dir string) error {
 	expected := map[entryID]*cofferv1.Entry{}
 	for _, e := range r.Case.GetTimeline() {
 		if e.GetEntry() != nil {
@@ -135,7 +135,7 @@ func (r *Report) replay(folder string) error {
 	for i := range r.Ledgers {
 		l := &r.Ledgers[i]
 		var mismatch, err error
-		l.BucketReplay, err = audit.Prove(readRows(filepath.Join(folder, l.File)), func(b *ledger.Block) {
+		l.BucketReplay, err = audit.Prove(readRows(filepath.Join(dir, l.File)), func(b *ledger.Block) {
 			for j := range b.Entries {
 				e := &b.Entries[j]
 				id := entryID{b.Bucket.Budget.String(), uint32(b.Bucket.Index), e.Seq}
@@ -165,7 +165,7 @@ func (r *Report) replay(folder string) error {
 // readRows iterates over the rows of a ledger file.
 func readRows(path string) iter.Seq2[audit.Row, error] {
 	return func(yield func(audit.Row, error) bool) {
-		f, err := os.Open(path) //nolint:gosec // the caller names the folder
+		f, err := os.Open(path) //nolint:gosec // the path comes from the user
 		if err != nil {
 			yield(audit.Row{}, err)
 			return

@@ -31,7 +31,7 @@ type row struct {
 
 // Writer writes an export to a directory. Call Create, then Add for each message of the stream, then Close.
 type Writer struct {
-	folder  string
+	dir     string
 	ledgers int
 	file    *os.File // the file being written
 	buf     *bufio.Writer
@@ -41,11 +41,11 @@ type Writer struct {
 
 // Create creates the directory and returns a Writer for it. The directory must not exist, so that exports are never
 // mixed.
-func Create(folder string) (*Writer, error) {
-	if err := os.Mkdir(folder, 0o750); err != nil {
+func Create(dir string) (*Writer, error) {
+	if err := os.Mkdir(dir, 0o750); err != nil {
 		return nil, fmt.Errorf("create evidence directory: %w", err)
 	}
-	return &Writer{folder: folder}, nil
+	return &Writer{dir: dir}, nil
 }
 
 // Add writes one message of an ExportCase stream.
@@ -86,7 +86,7 @@ func (w *Writer) startFile(name string) (err error) {
 	if err := w.finishFile(); err != nil {
 		return err
 	}
-	if w.file, err = os.OpenFile(filepath.Join(w.folder, name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600); err != nil {
+	if w.file, err = os.OpenFile(filepath.Join(w.dir, name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600); err != nil {
 		return fmt.Errorf("write evidence: %w", err)
 	}
 	w.sum = sha256.New()
@@ -112,7 +112,7 @@ func (w *Writer) Close() (fingerprint string, err error) {
 		return "", err
 	}
 	sums := []byte(w.sums.String())
-	if err := os.WriteFile(filepath.Join(w.folder, sumsFile), sums, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(w.dir, sumsFile), sums, 0o600); err != nil {
 		return "", fmt.Errorf("write evidence: %w", err)
 	}
 	return sha256Hex(sums), nil

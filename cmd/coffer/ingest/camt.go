@@ -20,15 +20,15 @@ const (
 	maxPages        = 99_999
 )
 
-// camt is a streaming parser for BankToCustomerStatement (ISO 20022, camt.053). It streams because a single entry may
+// camtParser is a streaming parser for BankToCustomerStatement (ISO 20022, camt.053). It streams because a single entry may
 // contain any number of transactions.
-type camt struct {
+type camtParser struct {
 	d         *xml.Decoder
 	in        *limitReader
 	sum       *StatementSum
 	emit      func(booking) error
 	firstPass bool         // the first pass only finds entries whose transactions do not add up
-	unclear   map[int]bool // keyed by entry number
+	unclear   map[int]bool // numbers of the entries whose transactions do not add up
 	entries   int
 	dates     table.Dates
 	// net is the sum of the current statement's booked entries. balances holds its stated balances by code.
@@ -41,20 +41,20 @@ type camt struct {
 	messagePages, pages                          pagination
 }
 
-// limitReader fails once more than left bytes have been read.
+// limitReader fails once its remaining byte allowance is used up.
 type limitReader struct {
-	r    io.Reader
-	left int
+	r         io.Reader
+	remaining int
 }
 
 var errLongElement = fmt.Errorf("an element is longer than %d bytes", maxElementBytes)
 
 func (a *limitReader) Read(p []byte) (int, error) {
-	if a.left < 0 {
+	if a.remaining < 0 {
 		return 0, errLongElement
 	}
 	n, err := a.r.Read(p)
-	a.left -= n
+	a.remaining -= n
 	return n, err
 }
 
@@ -115,13 +115,13 @@ type camtDate struct{ Dt, DtTm string }
 // readCAMT parses a camt.053 file and returns the numbers of its unclear entries, whose transactions do not add up.
 // Pass nil for unclear on the first pass, and the first pass's result on later passes.
 func readCAMT(text io.Reader, unclear map[int]bool, sum *StatementSum, emit func(booking) error) (map[int]bool, error) {
-	c := &camt{in: &limitReader{r: text}, sum: sum, emit: emit, firstPass: unclear == nil, unclear: unclear}
+	c := &camtParser{in: &limitReader{r: text}, sum: sum, emit: emit, firstPass: unclear == nil, unclear: unclear}
 	c.d = xml.NewDecoder(c.in)
 	c.d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil } // the input is already UTF-8
 	if c.firstPass {
 		c.unclear = map[int]bool{}
 	}
-	switch err := c.document(); {
+	switch err := c.parseDocument(); {
 	case errors.Is(err, errLongElement):
 		return nil, fmt.Errorf("line %d: %w", c.line(), err)
 	case err != nil && strings.Contains(err.Error(), "invalid UTF-8"):
@@ -141,8 +141,8 @@ func readCAMT(text io.Reader, unclear map[int]bool, sum *StatementSum, emit func
 	return c.unclear, nil
 }
 
-// document reads all statements of the file.
-func (c *camt) document() error {
+// parseDocument reads all statements of the file.
+func (c *camtParser) parseDocument() error {
 	found := false
 	for depth := 0; ; {
 		t, err := c.token()
@@ -165,7 +165,7 @@ func (c *camt) document() error {
 		case e.Name.Local == "MsgPgntn":
 			err = c.messagePages.read(c.d, &e)
 		case e.Name.Local == "Stmt":
-			found, err = true, c.statement()
+			found, err = true, c.parseStatement()
 		case depth >= maxDepth:
 			err = fmt.Errorf("line %d: elements are nested more than %d deep", c.line(), maxDepth)
 		default:
@@ -178,13 +178,13 @@ func (c *camt) document() error {
 }
 
 // token returns the next token. The token and its content may take up to maxElementBytes.
-func (c *camt) token() (xml.Token, error) {
-	c.in.left = maxElementBytes
+func (c *camtParser) token() (xml.Token, error) {
+	c.in.remaining = maxElementBytes
 	return c.d.Token()
 }
 
 // children calls visit for each child of the current element. visit must consume the whole child.
-func (c *camt) children(visit func(e xml.StartElement) error) error {
+func (c *camtParser) children(visit func(e xml.StartElement) error) error {
 	for {
 		t, err := c.token()
 		if err != nil {
@@ -201,7 +201,7 @@ func (c *camt) children(visit func(e xml.StartElement) error) error {
 	}
 }
 
-func (c *camt) statement() error {
+func (c *camtParser) parseStatement() error {
 	c.net, c.balances, c.pages.split = 0, map[string]int64{}, false
 	declaredPeriod := false
 	err := c.children(func(e xml.StartElement) error {
@@ -210,11 +210,11 @@ func (c *camt) statement() error {
 			return c.pages.read(c.d, &e)
 		case "FrToDt":
 			declaredPeriod = true
-			return c.period(&e)
+			return c.parsePeriod(&e)
 		case "Bal":
-			return c.balance(&e)
+			return c.parseBalance(&e)
 		case "Ntry":
-			return c.entry()
+			return c.parseEntry()
 		}
 		return c.d.Skip()
 	})
@@ -226,19 +226,19 @@ func (c *camt) statement() error {
 	if !hasOpening {
 		opened, hasOpening = c.balances["PRCD"]
 	}
-	if closingPeriod, hasClosing := c.balances["CLBD"]; hasOpening && hasClosing && opened+c.net != closingPeriod {
+	if closed, hasClosing := c.balances["CLBD"]; hasOpening && hasClosing && opened+c.net != closed {
 		return fmt.Errorf("a statement that ends at line %d opens with %d and closes with %d minor units, and its entries add up to %d: some are missing",
-			c.line(), opened, closingPeriod, c.net)
+			c.line(), opened, closed, c.net)
 	}
 	return nil
 }
 
-func (c *camt) line() int {
+func (c *camtParser) line() int {
 	line, _ := c.d.InputPos()
 	return line
 }
 
-func (c *camt) day(s string) (time.Time, error) {
+func (c *camtParser) day(s string) (time.Time, error) {
 	day, err := c.dates.Day(s)
 	if err != nil {
 		return day, fmt.Errorf("line %d: %w", c.line(), err)
@@ -246,8 +246,9 @@ func (c *camt) day(s string) (time.Time, error) {
 	return day, nil
 }
 
-// period records the period that the statement declares. An end time of midnight excludes that day.
-func (c *camt) period(e *xml.StartElement) error {
+// parsePeriod records the period that the statement declares. An end time of midnight excludes that
+// day.
+func (c *camtParser) parsePeriod(e *xml.StartElement) error {
 	var p struct{ FrDtTm, ToDtTm string }
 	if err := c.d.DecodeElement(&p, e); err != nil {
 		return err
@@ -267,9 +268,9 @@ func (c *camt) period(e *xml.StartElement) error {
 	return nil
 }
 
-// balance records a balance. The previous closing balance (PRCD) extends the statement back to the day after its
+// parseBalance records a balance. The previous closing balance (PRCD) extends the statement back to the day after its
 // date, because nothing was booked in between, for example over a weekend.
-func (c *camt) balance(e *xml.StartElement) error {
+func (c *camtParser) parseBalance(e *xml.StartElement) error {
 	var b struct {
 		Code   string     `xml:"Tp>CdOrPrtry>Cd"`
 		Day    camtDate   `xml:"Dt"`

@@ -19,11 +19,11 @@ var bankEntries = map[string]string{"CHRG": "bank charge", "FEES": "bank charge"
 
 // camtTx is one transaction of an entry. The location of its amount depends on the schema version.
 type camtTx struct {
-	EndToEnd string     `xml:"Refs>EndToEndId"`
-	Side     string     `xml:"CdtDbtInd"` // defaults to the entry's side
-	Servicer string     `xml:"Refs>AcctSvcrRef"`
-	Amount   camtAmount `xml:"Amt"`
-	Older    camtAmount `xml:"AmtDtls>TxAmt>Amt"` // the amount in older schema versions
+	EndToEnd     string     `xml:"Refs>EndToEndId"`
+	Side         string     `xml:"CdtDbtInd"` // defaults to the entry's side
+	Servicer     string     `xml:"Refs>AcctSvcrRef"`
+	Amount       camtAmount `xml:"Amt"`
+	LegacyAmount camtAmount `xml:"AmtDtls>TxAmt>Amt"` // the amount in older schema versions
 	// Creditor holds the structured references that the payee gave to the payer.
 	Creditor []string  `xml:"RmtInf>Strd>CdtrRefInf>Ref"`
 	Return   *struct{} `xml:"RtrInf"`
@@ -36,7 +36,7 @@ type camtEntry struct {
 	ref          string
 	amount       camtAmount
 	minor        int64
-	returned     bool
+	isDebit      bool
 	hasSide      bool // the entry has a valid credit/debit indicator
 	reversal     bool
 	servicer     string // the bank's reference (AcctSvcrRef)
@@ -58,17 +58,17 @@ func (e *camtEntry) bankReference() string {
 	return strings.TrimSpace(e.servicer)
 }
 
-func (c *camt) entry() error {
+func (c *camtParser) parseEntry() error {
 	c.entries++
 	e := &camtEntry{number: c.entries, line: c.line()}
-	if err := c.children(func(x xml.StartElement) error { return c.field(e, x) }); err != nil {
+	if err := c.children(func(x xml.StartElement) error { return c.parseField(e, x) }); err != nil {
 		return err
 	}
 	if e.status != "" {
 		c.sum.ignore("entry with status " + e.status)
 		return nil
 	}
-	if e.returned {
+	if e.isDebit {
 		c.net -= e.minor
 	} else {
 		c.net += e.minor
@@ -76,8 +76,8 @@ func (c *camt) entry() error {
 	return c.finish(e)
 }
 
-// field parses one child element of an entry.
-func (c *camt) field(e *camtEntry, x xml.StartElement) error {
+// parseField parses one child element of an entry.
+func (c *camtParser) parseField(e *camtEntry, x xml.StartElement) error {
 	text := func(into *string) error { return c.d.DecodeElement(into, &x) }
 	switch x.Name.Local {
 	case "NtryRef":
@@ -99,7 +99,7 @@ func (c *camt) field(e *camtEntry, x xml.StartElement) error {
 		var side string
 		err := text(&side)
 		side = strings.TrimSpace(side)
-		e.returned, e.hasSide = side == "DBIT", side == "DBIT" || side == "CRDT"
+		e.isDebit, e.hasSide = side == "DBIT", side == "DBIT" || side == "CRDT"
 		return err
 	case "RvslInd":
 		return c.d.DecodeElement(&e.reversal, &x)
@@ -111,7 +111,7 @@ func (c *camt) field(e *camtEntry, x xml.StartElement) error {
 		e.family = bankEntries[strings.TrimSpace(code.Kind)]
 		return err
 	case "Sts":
-		return c.status(e, &x)
+		return c.parseStatus(e, &x)
 	case "BookgDt", "ValDt": // the first date wins
 		if !e.day.IsZero() {
 			return c.d.Skip()
@@ -124,13 +124,13 @@ func (c *camt) field(e *camtEntry, x xml.StartElement) error {
 		e.day, err = c.day(d.Dt + d.DtTm)
 		return err
 	case "NtryDtls":
-		return c.details(e)
+		return c.parseDetails(e)
 	}
 	return c.d.Skip()
 }
 
-// status parses the entry's status, which later schema versions wrap in a child element.
-func (c *camt) status(e *camtEntry, x *xml.StartElement) error {
+// parseStatus parses the entry's status, which later schema versions wrap in a child element.
+func (c *camtParser) parseStatus(e *camtEntry, x *xml.StartElement) error {
 	var s struct {
 		Text      string `xml:",chardata"`
 		Cd, Prtry string
@@ -148,7 +148,7 @@ func (c *camt) status(e *camtEntry, x *xml.StartElement) error {
 	return nil
 }
 
-func (c *camt) details(e *camtEntry) error {
+func (c *camtParser) parseDetails(e *camtEntry) error {
 	return c.children(func(x xml.StartElement) error {
 		if x.Name.Local != "TxDtls" {
 			return c.d.Skip()
@@ -162,7 +162,7 @@ func (c *camt) details(e *camtEntry) error {
 }
 
 // addTx adds a transaction to an entry. The first one is deferred until it is known whether others follow.
-func (c *camt) addTx(e *camtEntry, p *camtTx) error {
+func (c *camtParser) addTx(e *camtEntry, p *camtTx) error {
 	if e.txCount++; e.txCount == 1 {
 		e.first = p
 		return nil
@@ -176,10 +176,10 @@ func (c *camt) addTx(e *camtEntry, p *camtTx) error {
 	return c.bookTx(e, p)
 }
 
-func (c *camt) bookTx(e *camtEntry, p *camtTx) error {
+func (c *camtParser) bookTx(e *camtEntry, p *camtTx) error {
 	a := p.Amount
 	if a.Text == "" {
-		a = p.Older
+		a = p.LegacyAmount
 	}
 	switch {
 	case a.Text == "":
@@ -193,7 +193,7 @@ func (c *camt) bookTx(e *camtEntry, p *camtTx) error {
 	if err != nil {
 		return fmt.Errorf("line %d: a transaction of entry %.40q: %w", p.line, e.ref, err)
 	}
-	if returned := p.returned(e); returned == e.returned {
+	if isDebit := p.isDebit(e); isDebit == e.isDebit {
 		e.sum += minor
 	} else {
 		e.sum -= minor
@@ -201,13 +201,13 @@ func (c *camt) bookTx(e *camtEntry, p *camtTx) error {
 	return c.book(e, p, minor)
 }
 
-// returned reports whether the transaction is a debit. It may differ from its entry, which can offset payments
+// isDebit reports whether the transaction is a debit. It may differ from its entry, which can offset payments
 // against refunds.
-func (p *camtTx) returned(e *camtEntry) bool {
+func (p *camtTx) isDebit(e *camtEntry) bool {
 	if side := strings.TrimSpace(p.Side); side != "" {
 		return side == "DBIT"
 	}
-	return e.returned
+	return e.isDebit
 }
 
 // references returns up to two candidates for the payment id. The creditor reference of an ordinary debit belongs to
@@ -216,7 +216,7 @@ func (p *camtTx) references(e *camtEntry) (id, other string) {
 	if id = strings.TrimSpace(p.EndToEnd); strings.EqualFold(id, notProvided) {
 		id = ""
 	}
-	if len(p.Creditor) == 1 && (!p.returned(e) || e.reversal || p.Return != nil) {
+	if len(p.Creditor) == 1 && (!p.isDebit(e) || e.reversal || p.Return != nil) {
 		other = strings.TrimSpace(p.Creditor[0])
 	}
 	if id == "" || id == other {
@@ -226,7 +226,7 @@ func (p *camtTx) references(e *camtEntry) (id, other string) {
 }
 
 // finish books an entry's sole transaction, or checks that its transactions add up to its amount.
-func (c *camt) finish(e *camtEntry) error {
+func (c *camtParser) finish(e *camtEntry) error {
 	if e.txCount <= 1 {
 		p := e.first
 		if p == nil {
@@ -241,7 +241,7 @@ func (c *camt) finish(e *camtEntry) error {
 		if c.firstPass {
 			c.unclear[e.number] = true
 		}
-		c.sum.unclear(Reject{
+		c.sum.addUnclear(Reject{
 			Line: e.line, Reason: fmt.Sprintf("entry %.40q is %s, and %s: none of them is booked", e.ref, terminal.Money(e.minor, e.amount.Currency), e.problem),
 		})
 	}
@@ -249,7 +249,7 @@ func (c *camt) finish(e *camtEntry) error {
 }
 
 // book emits a transaction as a booking, unless the first pass found its entry to be unclear.
-func (c *camt) book(e *camtEntry, p *camtTx, minor int64) error {
+func (c *camtParser) book(e *camtEntry, p *camtTx, minor int64) error {
 	id, other := p.references(e)
 	switch {
 	case c.unclear[e.number] || e.status != "":
@@ -265,7 +265,7 @@ func (c *camt) book(e *camtEntry, p *camtTx, minor int64) error {
 	}
 	return c.emit(booking{
 		StatementBooking: &cofferv1.StatementBooking{
-			PaymentId: id, ChannelReference: cmp.Or(p.Servicer, e.bankReference()), AmountMinor: minor, Currency: e.amount.Currency, Returned: p.returned(e),
+			PaymentId: id, ChannelReference: cmp.Or(p.Servicer, e.bankReference()), AmountMinor: minor, Currency: e.amount.Currency, Returned: p.isDebit(e),
 		},
 		line: p.line, day: e.day, otherID: other,
 	})

@@ -79,9 +79,9 @@ type bookingRows struct {
 	table           *table.Reader
 	sum             *StatementSum
 	types, statuses map[string]rowClass
-	unknown         map[string]tally // unrecognized values, by column
-	shortest        map[string]int   // shortest id or decimal part seen so far, by column
-	skippedDays     period           // period spanned by skipped rows
+	unknown         map[string]valueCounts // unrecognized values, by column
+	shortest        map[string]int         // shortest id or decimal part seen so far, by column
+	skippedDays     period                 // period spanned by skipped rows
 }
 
 // readColumns parses a CSV statement. It continues after an ambiguous value so that the formats in n are inferred
@@ -92,12 +92,12 @@ func readColumns(text io.Reader, l *Layout, n *valueFormats, sum *StatementSum, 
 		return err
 	}
 	r := &bookingRows{
-		Layout: l, valueFormats: n, table: t, sum: sum, unknown: map[string]tally{"type": {}, "status": {}}, shortest: map[string]int{},
+		Layout: l, valueFormats: n, table: t, sum: sum, unknown: map[string]valueCounts{"type": {}, "status": {}}, shortest: map[string]int{},
 		types:    classify[rowClass](l.Paid, l.Returned, l.Reversed, l.Review, l.Ignored),
 		statuses: classify[rowClass](l.statuses.Booked, nil, nil, l.statuses.Review, l.statuses.Ignored),
 	}
 	err = eachRow(t, func(row *table.Row) error {
-		if !r.booked(row) {
+		if !r.isBooking(row) {
 			return nil
 		}
 		b, err := r.booking(row)
@@ -135,8 +135,8 @@ func eachRow(t *table.Reader, visit func(*table.Row) error) (ambiguous error) {
 			return ambiguous
 		case err != nil:
 			return err
-		case row.Fault != nil:
-			return row.At("", row.Fault)
+		case row.Err != nil:
+			return row.Annotate("", row.Err)
 		}
 		if err := visit(row); errors.Is(err, table.ErrAmbiguous) {
 			ambiguous = cmp.Or(ambiguous, err)
@@ -146,9 +146,9 @@ func eachRow(t *table.Reader, visit func(*table.Row) error) (ambiguous error) {
 	}
 }
 
-// booked reports whether a row's type and status make it a booking. Other rows are counted as unknown, unclear or
-// skipped.
-func (r *bookingRows) booked(row *table.Row) bool {
+// isBooking reports whether a row's type and status make it a booking. It counts any other row as unknown, needing
+// review, or skipped.
+func (r *bookingRows) isBooking(row *table.Row) bool {
 	for _, column := range [...]string{"type", "status"} {
 		if !r.table.Has(column) {
 			continue
@@ -161,7 +161,7 @@ func (r *bookingRows) booked(row *table.Row) bool {
 		case class == rowUnknown:
 			r.unknown[column].add(value)
 		case class == rowReview && row.Get("payment") != "":
-			r.sum.unclear(Reject{Line: row.Line, Order: strings.Clone(row.Get("payment")), Reason: fmt.Sprintf("a row of type %.60q refers to the payment but was not booked", name)})
+			r.sum.addUnclear(Reject{Line: row.Line, Order: strings.Clone(row.Get("payment")), Reason: fmt.Sprintf("a row of type %.60q refers to the payment but was not booked", name)})
 		case class >= rowReview:
 			r.skip(row, name)
 		default:
@@ -182,7 +182,7 @@ func (r *bookingRows) skip(row *table.Row, name string) {
 func (r *bookingRows) booking(row *table.Row) (b booking, err error) {
 	for _, kind := range [...]string{"payment", "refund", "reference", "modification"} {
 		if err := table.CheckID(kind, row.Get(kind), r.KeepIDs); err != nil {
-			return b, row.At(kind, err)
+			return b, row.Annotate(kind, err)
 		}
 	}
 	if err := r.checkTruncation(row); err != nil {
@@ -204,7 +204,7 @@ func (r *bookingRows) booking(row *table.Row) (b booking, err error) {
 	}
 	b.day, err = r.dates.Day(row.Get("date"))
 	if err != nil {
-		err = row.At("date", err)
+		err = row.Annotate("date", err)
 	}
 	var amountErr error
 	b.AmountMinor, b.Returned, amountErr = r.amount(row, b.Currency, class == rowReturned)
@@ -231,9 +231,9 @@ func (r *bookingRows) amount(row *table.Row, currency string, returned bool) (mi
 		n, negative, err := r.numbers.Amount("amount", row.Get(kind), currency)
 		switch {
 		case err != nil:
-			return 0, false, row.At(kind, err)
+			return 0, false, row.Annotate(kind, err)
 		case n != 0 && minor != 0 && !returned:
-			return 0, false, row.At(kind, fmt.Errorf("amount %.40q conflicts with %.40q in the other column; one of them must be empty or zero", row.Get("debit"), row.Get("credit")))
+			return 0, false, row.Annotate(kind, fmt.Errorf("amount %.40q conflicts with %.40q in the other column; one of them must be empty or zero", row.Get("debit"), row.Get("credit")))
 		case n != 0:
 			minor, isReturn = n, returned || (kind == "debit") != negative
 		}
@@ -242,7 +242,7 @@ func (r *bookingRows) amount(row *table.Row, currency string, returned bool) (mi
 }
 
 // checkTruncation rejects a file that has no final line break and whose last cell is shorter than all others in its
-// column. Truncated cells of other columns fail to parse anyway.
+// column. Only id and amount columns are checked, because a truncated value in another column fails to parse.
 func (r *bookingRows) checkTruncation(row *table.Row) error {
 	for i, kind := range [...]string{"payment", "amount", "credit", "debit"} {
 		text := row.Get(kind)
@@ -256,7 +256,7 @@ func (r *bookingRows) checkTruncation(row *table.Row) error {
 		n := utf8.RuneCountInString(text)
 		if shortest, ok := r.shortest[kind]; !ok || n < shortest {
 			if r.shortest[kind] = n; ok && row.EndsFile(kind) {
-				return row.At(kind, fmt.Errorf("its last line is unterminated, and %.40q may be truncated; if the file is complete, end it with a line break", row.Get(kind)))
+				return row.Annotate(kind, fmt.Errorf("its last line is unterminated, and %.40q may be truncated; if the file is complete, end it with a line break", row.Get(kind)))
 			}
 		}
 	}

@@ -139,8 +139,8 @@ func (f *File) next() (row, *Reject, error) {
 	if err != nil {
 		return row{}, nil, err
 	}
-	if in.Fault != nil {
-		return row{}, &Reject{Line: in.Line, Code: codeBrokenRow, Reason: in.Fault.Error(), raw: in.Text}, nil //nolint:nilerr // the error rejects only this row
+	if in.Err != nil {
+		return row{}, &Reject{Line: in.Line, Code: codeBrokenRow, Reason: in.Err.Error(), raw: in.Text}, nil //nolint:nilerr // the error rejects only this row
 	}
 	out := row{line: in.Line, order: in.Get("order_id"), benefit: in.Get("benefit_key"), currency: currencyOf(in, f.layout.Currency), record: in.Cells, raw: in.Text}
 	field, err := f.parseFields(&out, in)

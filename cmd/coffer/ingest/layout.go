@@ -31,7 +31,7 @@ type Dialect struct {
 }
 
 func (d Dialect) format() table.Format {
-	return table.Format{Encoding: d.Encoding, UsualEncoding: d.defaultEncoding, ZipSkip: d.zipSkip}
+	return table.Format{Encoding: d.Encoding, DefaultEncoding: d.defaultEncoding, ZipSkip: d.zipSkip}
 }
 
 // Layout describes the columns and row types of a CSV statement.
@@ -249,10 +249,10 @@ func classify[T ~int](lists ...[]string) map[string]T {
 	return classes
 }
 
-// tally counts rows by value. After MaxShown distinct values, further values share one entry.
-type tally map[string]int
+// valueCounts counts rows by value. After MaxShown distinct values, further values share one entry.
+type valueCounts map[string]int
 
-func (t tally) add(value string) {
+func (t valueCounts) add(value string) {
 	if _, known := t[value]; !known && len(t) >= MaxShown {
 		value = "…"
 	}
@@ -260,7 +260,7 @@ func (t tally) add(value string) {
 }
 
 // String lists the values with their counts.
-func (t tally) String() string {
+func (t valueCounts) String() string {
 	var out []string
 	for _, value := range slices.Sorted(maps.Keys(t)) {
 		out = append(out, fmt.Sprintf("%.60q (%d)", value, t[value]))

@@ -45,7 +45,7 @@ type OrdersSum struct {
 	// Open is the number of open orders, which are not compared.
 	Open int
 
-	skipped *tally // a pointer keeps the type comparable
+	skipped *valueCounts // a pointer keeps the type comparable
 }
 
 // Skipped returns the counts of open orders by state and of non-data rows by kind.
@@ -131,7 +131,7 @@ type orderRows struct {
 	states  map[string]orderState
 	visit   func(*cofferv1.OrderLine) error
 	sum     OrdersSum
-	unknown tally
+	unknown valueCounts
 	known   int // number of orders with a recognized state
 	seen    map[uint64]struct{}
 	current *cofferv1.OrderLine
@@ -153,7 +153,7 @@ func (f *Orders) read(progress io.Writer, numbers *table.Numbers, visit func(*co
 	}
 	r := &orderRows{
 		Orders: f, table: t, numbers: numbers, states: classify[orderState](f.Paid, f.Cancelled, f.Refunded, open), visit: visit,
-		sum: OrdersSum{skipped: &tally{}}, unknown: tally{}, seen: map[uint64]struct{}{},
+		sum: OrdersSum{skipped: &valueCounts{}}, unknown: valueCounts{}, seen: map[uint64]struct{}{},
 	}
 	switch err = eachRow(t, r.add); {
 	case err != nil:
@@ -184,13 +184,13 @@ func (r *orderRows) add(row *table.Row) error {
 		return err
 	case cur != nil && id == cur.OrderId:
 		if cur.State != line.State || cur.GetPaidMinor() != line.GetPaidMinor() || cur.GetRefundedMinor() != line.GetRefundedMinor() {
-			return row.At("order", fmt.Errorf("order %.60q has a different state or amounts than on the previous line", id))
+			return row.Annotate("order", fmt.Errorf("order %.60q has a different state or amounts than on the previous line", id))
 		}
 		return r.appendBenefits(row, line.Benefits)
 	}
 	hash := ledger.Hash64(0, id)
 	if _, duplicate := r.seen[hash]; duplicate {
-		return row.At("order", fmt.Errorf("order %.60q appears on non-adjacent lines; sort the file by order", id))
+		return row.Annotate("order", fmt.Errorf("order %.60q appears on non-adjacent lines; sort the file by order", id))
 	}
 	r.seen[hash], r.current = struct{}{}, line
 	if r.sum.Orders++; r.states[table.Fold(state)] == orderUnknown {
@@ -210,7 +210,7 @@ func (r *orderRows) add(row *table.Row) error {
 
 func (r *orderRows) appendBenefits(row *table.Row, benefits []*cofferv1.OrderBenefit) error {
 	if r.current.Benefits = append(r.current.Benefits, benefits...); len(r.current.Benefits) > maxBenefits {
-		return row.At("order", fmt.Errorf("order %.60q has more than %d benefits", r.current.OrderId, maxBenefits))
+		return row.Annotate("order", fmt.Errorf("order %.60q has more than %d benefits", r.current.OrderId, maxBenefits))
 	}
 	return nil
 }
@@ -219,10 +219,10 @@ func (r *orderRows) appendBenefits(row *table.Row, benefits []*cofferv1.OrderBen
 func (r *orderRows) line(row *table.Row) (l *cofferv1.OrderLine, err error) {
 	l = &cofferv1.OrderLine{OrderId: strings.Clone(row.Get("order")), Currency: currencyOf(row, r.Currency)}
 	if err := table.CheckID("order", l.OrderId, r.KeepIDs); err != nil {
-		return nil, row.At("order", err)
+		return nil, row.Annotate("order", err)
 	}
 	if rej := ledger.CheckID("order_id", l.OrderId); rej != nil {
-		return nil, row.At("order", rej)
+		return nil, row.Annotate("order", rej)
 	}
 	paid, paidErr := r.amount(row, "paid", l.Currency)
 	refunded, refundedErr := r.amount(row, "refunded", l.Currency)
@@ -250,7 +250,7 @@ func (r *orderRows) benefits(row *table.Row, currency string) ([]*cofferv1.Order
 		return nil, nil
 	}
 	if err := table.CheckID("benefit", row.Get("benefit"), r.KeepIDs); err != nil {
-		return nil, row.At("benefit", err)
+		return nil, row.Annotate("benefit", err)
 	}
 	minor, err := r.amount(row, "amount", currency)
 	return []*cofferv1.OrderBenefit{{BenefitKey: strings.Clone(row.Get("benefit")), AmountMinor: minor}}, err
@@ -263,7 +263,7 @@ func (r *orderRows) amount(row *table.Row, column, currency string) (int64, erro
 	}
 	minor, _, err := r.numbers.Amount("amount", row.Get(column), currency)
 	if err != nil {
-		return 0, row.At(column, err)
+		return 0, row.Annotate(column, err)
 	}
 	return minor, nil
 }

@@ -32,23 +32,24 @@ type Reason struct {
 	Example Reject `json:"example"` // the earliest such row in the file
 }
 
-// Rejects collects rejected rows and counts them by reason. It keeps all rows if it writes a rejects file, and
-// otherwise only those to display. Rows may be added in any order; the output is sorted by line.
+// Rejects collects rejected rows and counts them by reason. It keeps every row if it writes a rejects file,
+// and otherwise only the rows that are displayed. Rows may be added in any order; the output is sorted by
+// line.
 type Rejects struct {
 	n            int
 	bytes        int                   // approximate memory used by the rejected rows
 	byReason     map[[2]string]*Reason // keyed by code and field
 	all          []Reject
 	inputColumns int // number of input columns copied to the rejects file
-	head         []string
+	header       []string
 	file         *os.File
 }
 
 // NewRejects creates the rejects file immediately, so that an unwritable path stops the import before anything is
 // sent. If the input is itself a rejects file, its trailing rejectColumns are replaced.
-func NewRejects(path string, head []string) (*Rejects, error) {
-	l := &Rejects{head: head, inputColumns: len(head), byReason: map[[2]string]*Reason{}}
-	if n := len(head) - len(rejectColumns); n > 0 && slices.Equal(head[n:], rejectColumns) {
+func NewRejects(path string, header []string) (*Rejects, error) {
+	l := &Rejects{header: header, inputColumns: len(header), byReason: map[[2]string]*Reason{}}
+	if n := len(header) - len(rejectColumns); n > 0 && slices.Equal(header[n:], rejectColumns) {
 		l.inputColumns = n
 	}
 	if path == "" {
@@ -124,7 +125,7 @@ func (l *Rejects) Close() error {
 		}
 		_ = w.Write(cells)
 	}
-	write(slices.Concat(l.head[:l.inputColumns], rejectColumns))
+	write(slices.Concat(l.header[:l.inputColumns], rejectColumns))
 	for _, r := range l.all {
 		write(l.fields(r))
 	}
@@ -144,7 +145,7 @@ func (l *Rejects) needsBOM() bool {
 			nonASCII, valid = nonASCII || utf8.RuneCountInString(c) < len(c), valid && utf8.ValidString(c)
 		}
 	}
-	scan(l.head)
+	scan(l.header)
 	for _, r := range l.all {
 		scan(r.record)
 	}

@@ -94,16 +94,16 @@ func (imp *Importer) Run(ctx context.Context, src *File) error {
 	for {
 		r, rej, err := src.next()
 		if errors.Is(err, io.EOF) {
-			imp.count(func(s *Summary) { s.NotData = src.table.Skipped })
+			imp.update(func(s *Summary) { s.NotData = src.table.Skipped })
 			break
 		}
 		if err == nil {
-			imp.count(func(*Summary) { err = imp.rejects.checkMemory() })
+			imp.update(func(*Summary) { err = imp.rejects.checkMemory() })
 		}
 		if err != nil {
 			return errors.Join(err, w.wait())
 		}
-		imp.seen()
+		imp.countRow()
 		if rej != nil {
 			imp.reject(*rej)
 			continue
@@ -146,7 +146,7 @@ func (imp *Importer) SkipRest(src *File) {
 		if _, _, err := src.next(); err != nil {
 			return
 		}
-		imp.seen()
+		imp.countRow()
 	}
 }
 
@@ -225,7 +225,7 @@ func (imp *Importer) send(ctx context.Context, batch []row) error {
 			AmountMinor: r.amount, Currency: r.currency, Attributes: r.attributes, Ttl: durationpb.New(imp.opt.TTL),
 		}}}
 	}
-	imp.count(func(*Summary) { imp.sent += len(batch) })
+	imp.update(func(*Summary) { imp.sent += len(batch) })
 	res, err := imp.opt.Execute(ctx, cmds)
 	if err != nil {
 		return fmt.Errorf("rows from line %d: %w", batch[0].line, err)
@@ -238,7 +238,7 @@ func (imp *Importer) send(ctx context.Context, batch []row) error {
 		case o == nil:
 			imp.recordRejected(r, res[i].GetError())
 		case o.GetSkipped():
-			imp.count(func(s *Summary) { s.Skipped++; imp.answered++ })
+			imp.update(func(s *Summary) { s.Skipped++; imp.answered++ })
 		default:
 			accepted = append(accepted, r)
 			replayed = append(replayed, o.GetReplayed())
@@ -280,18 +280,18 @@ func (imp *Importer) commit(ctx context.Context, accepted []row, replayed []bool
 	return nil
 }
 
-func (imp *Importer) count(fn func(*Summary)) {
+func (imp *Importer) update(fn func(*Summary)) {
 	imp.mu.Lock()
 	defer imp.mu.Unlock()
 	fn(&imp.sum)
 }
 
-func (imp *Importer) seen() { imp.count(func(s *Summary) { s.Rows++ }) }
+func (imp *Importer) countRow() { imp.update(func(s *Summary) { s.Rows++ }) }
 
 // recordAccepted counts an accepted row. reserved and committed are true if that command was not a replay.
 func (imp *Importer) recordAccepted(r row, reserved, committed bool) {
 	key := imp.key(r)
-	imp.count(func(s *Summary) {
+	imp.update(func(s *Summary) {
 		if _, duplicate := imp.acceptedKeys[key]; duplicate {
 			s.Doubles++
 		} else {
@@ -328,6 +328,6 @@ func (imp *Importer) recordRejected(r row, e *cofferv1.CommandError) {
 	} else if i := strings.LastIndexByte(field, '.'); i >= 0 && strings.HasPrefix(field, "commands[") {
 		field = field[i+1:] // the line number already identifies the command
 	}
-	imp.count(func(*Summary) { imp.answered++ })
-	imp.reject(Reject{Line: r.line, Field: field, Code: d.GetReason(), Reason: terminal.Refusal(d, field), Order: r.order, Key: r.benefit, record: r.record, raw: r.raw})
+	imp.update(func(*Summary) { imp.answered++ })
+	imp.reject(Reject{Line: r.line, Field: field, Code: d.GetReason(), Reason: terminal.Rejection(d, field), Order: r.order, Key: r.benefit, record: r.record, raw: r.raw})
 }

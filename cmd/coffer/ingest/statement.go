@@ -48,7 +48,8 @@ type StatementSum struct {
 	Skipped map[string]int
 	// Came and WentBack are the total amounts received and returned, in minor units by currency.
 	Came, WentBack map[string]int64
-	// Unclear counts the entries that cannot be booked. Problems describes the first MaxShown of them.
+	// Unclear counts the entries that may belong to a payment but cannot be booked. Problems describes
+	// the first MaxShown of them.
 	Unclear  int
 	Problems []Reject
 	// Partial is set if pages of the statement are missing. A partial statement cannot prove that a payment is
@@ -60,12 +61,12 @@ type StatementSum struct {
 type Booking struct {
 	*cofferv1.StatementBooking
 	Line int
-	// Otherwise, if not nil, is the same booking with an alternative payment id, to be tried if the first matches no
-	// payment.
+	// Otherwise is the same booking with an alternative payment id, or nil. The caller tries it if the booking
+	// itself matches no payment.
 	Otherwise *cofferv1.StatementBooking
 }
 
-// booking is a parsed booking before its occurrence number, which distinguishes identical bookings, is assigned.
+// booking is a parsed booking that has no occurrence number yet. That number distinguishes identical bookings.
 type booking struct {
 	*cofferv1.StatementBooking
 	line    int
@@ -240,7 +241,7 @@ func (s *StatementSum) ignore(kind string) {
 	s.Skipped[strings.Clone(kind)]++
 }
 
-func (s *StatementSum) unclear(problem Reject) {
+func (s *StatementSum) addUnclear(problem Reject) {
 	if s.Unclear++; len(s.Problems) < MaxShown {
 		problem.Code = codeUnclear
 		s.Problems = append(s.Problems, problem)

@@ -130,7 +130,7 @@ func (l Location) Open(ctx context.Context, readOnly bool) (kv.Store, error) {
 	}
 	st, err := embedded.Open(embedded.Options{Dir: l.Path, ReadOnly: readOnly})
 	if err != nil {
-		return nil, err // names the directory and what to do
+		return nil, err // the error already names the directory and the fix
 	}
 	return st, nil
 }

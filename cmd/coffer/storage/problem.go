@@ -14,8 +14,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// problem is a reason why a store is unusable. name is its machine-readable code. hint is the suggested fix, for
-// errors that do not include one; STORE and DIR in it are replaced with the location and its directory.
+// problem is a reason why a store is unusable. name is its machine-readable code. hint suggests a fix if the
+// error does not include one. The placeholders STORE and DIR in a hint are replaced with the location and its
+// directory.
 type problem struct {
 	name   string
 	target error
@@ -86,9 +87,9 @@ func (l Location) Explain(err error) error {
 	return Error{err, text}
 }
 
-// engineCause returns the message of err, replacing the text of any ledger.Rejection with the underlying engine
-// error, because a rejection's advice is meant for API clients. For corruption, it uses the root cause, which names
-// the damaged file.
+// engineCause returns the message of err with the text of any ledger.Rejection replaced by the underlying engine
+// error, because a rejection's advice is meant for API clients. If the store is corrupt, it uses the root cause,
+// which names the damaged file.
 func engineCause(err error) string {
 	var r *ledger.Rejection
 	var tx *kv.TxError

@@ -70,7 +70,8 @@ func (l Location) Restore(ctx context.Context, snapshot string, progress func(do
 		return r, err
 	}
 	r.Snapshot = Snapshot{Path: s.Path, Taken: s.Taken, Bytes: s.Bytes}
-	// Only format errors are reported here. The file verification describes other errors better.
+	// Report only format errors here, because the file verification below describes other errors
+	// better.
 	if _, engine, err := (Location{Kind: l.Kind, Path: s.Path}).OpenLedger(ctx, true); errors.Is(err, schema.ErrFormat) {
 		return r, err
 	} else if err == nil {

@@ -8,7 +8,7 @@ import (
 )
 
 // stateColours maps states to colours: green for success, yellow for pending and red for failure. Ordinary states
-// have none. Colour never carries information that the word does not.
+// have none. Colour is never the only indicator of a state.
 var stateColours = map[string]text.Color{
 	"COMMITTED": text.FgGreen, "CHARGED": text.FgGreen, "DELIVERED": text.FgGreen, "APPLIED": text.FgGreen, "DONE": text.FgGreen, "ok": text.FgGreen, "complete": text.FgGreen,
 	"RESERVED": text.FgYellow, "HELD": text.FgYellow, "PENDING": text.FgYellow, "LEASED": text.FgYellow,
@@ -16,9 +16,9 @@ var stateColours = map[string]text.Color{
 	"REJECTED": text.FgRed, "DEAD": text.FgRed, "EXCEPTION": text.FgRed, "FAILED": text.FgRed, "WRONG": text.FgRed, "unreachable": text.FgRed, "expired": text.FgRed, "unusable": text.FgRed,
 }
 
-// Toned returns state in the colour for its first word, such as green for "ok". It returns state unchanged if colours
-// are disabled.
-func (s *Screen) Toned(state string) string {
+// Colourize returns state in the colour for its first word, such as green for "ok". It returns state unchanged if
+// colours are disabled.
+func (s *Screen) Colourize(state string) string {
 	word, _, _ := strings.Cut(state, " ")
 	if c, ok := stateColours[word]; ok && s.Colours && !s.Quiet {
 		return text.Escape(state, c.EscapeSeq())
@@ -26,8 +26,8 @@ func (s *Screen) Toned(state string) string {
 	return state
 }
 
-// Fault prints err to stderr after the program name. Continuation lines are indented to align with the first.
-func (s *Screen) Fault(err error) {
+// PrintError prints err to stderr after the program name. Continuation lines are indented to align with the first.
+func (s *Screen) PrintError(err error) {
 	const name = "coffer:"
 	shown := name
 	if s.ErrColours && !s.Quiet {

@@ -34,12 +34,12 @@ func escape(s, keep string) string {
 
 var coloured = regexp.MustCompile("\x1b\\[\\d\\dm([^\x1b]*)\x1b\\[0m")
 
-// sanitize is like escape but preserves the colour sequences produced by Toned.
+// sanitize is like escape but preserves the colour sequences produced by Colourize.
 func (s *Screen) sanitize(text, keep string) string {
 	var b strings.Builder
 	done := 0
 	for _, m := range coloured.FindAllStringSubmatchIndex(text, -1) {
-		if whole := text[m[0]:m[1]]; s.Toned(escape(text[m[2]:m[3]], "")) == whole {
+		if whole := text[m[0]:m[1]]; s.Colourize(escape(text[m[2]:m[3]], "")) == whole {
 			b.WriteString(escape(text[done:m[0]], keep) + whole)
 			done = m[1]
 		}

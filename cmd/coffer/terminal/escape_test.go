@@ -12,10 +12,10 @@ func TestControlCharactersAreShown(t *testing.T) {
 	const reason, shown = "ok\x1b[2A\r\u009b\u202e\x1b[32mfine\x1b[0m\x7f", `ok\x1b[2A\r\u009b\u202e\x1b[32mfine\x1b[0m\x7f`
 	var out strings.Builder
 	s := Screen{Out: &out, Err: &out, Colours: true}
-	s.Printf("%s %s\n", s.Toned("ok"), reason)
-	s.Sayf("%s\n", reason)
+	s.Printf("%s %s\n", s.Colourize("ok"), reason)
+	s.Hintf("%s\n", reason)
 	s.Notef("%s\n", reason)
-	s.Fault(errors.New(reason))
+	s.PrintError(errors.New(reason))
 	table := s.Table([]string{"reason"})
 	table.Row(reason + "\nforged")
 	table.Print()

@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 )
 
-// Clock formats a time in UTC with milliseconds, in the format that --cutoff accepts.
-func Clock(t *timestamppb.Timestamp) string {
+// Timestamp formats a time in UTC with milliseconds, in the format that --cutoff accepts.
+func Timestamp(t *timestamppb.Timestamp) string {
 	if t == nil {
 		return ""
 	}
@@ -24,8 +24,8 @@ func Rounded(d time.Duration) string {
 	return d.Round(10 * time.Microsecond).String()
 }
 
-// Span formats a long duration, such as "7 days", "1 day 12 hours" or "1h30m".
-func Span(d time.Duration) string {
+// Duration formats a long duration, such as "7 days", "1 day 12 hours" or "1h30m".
+func Duration(d time.Duration) string {
 	const day = 24 * time.Hour
 	if d < day || d%time.Hour != 0 {
 		s := d.String()

@@ -35,7 +35,7 @@ func TestFrameOnTerminal(t *testing.T) {
 
 // Colours are used only on terminals, and only if the user has not disabled them.
 func TestColours(t *testing.T) {
-	shown := func(s Screen) string { return s.Toned("REJECTED (late)") + s.Toned("OPEN") }
+	shown := func(s Screen) string { return s.Colourize("REJECTED (late)") + s.Colourize("OPEN") }
 	const red, plain = "\x1b[31mREJECTED (late)\x1b[0mOPEN", "REJECTED (late)OPEN"
 	terminaltest.Run(t, func(tty *os.File) {
 		file, err := os.CreateTemp(t.TempDir(), "")

@@ -11,8 +11,8 @@ func Major(v int64, currency string) string { return money.Major(v, currency) }
 // Money formats an amount for use in a sentence. See money.Text.
 func Money(v int64, currency string) string { return money.Text(v, currency) }
 
-// Reword converts the amounts in an error message to major units. See money.Reword.
-func Reword(text, currency string) string { return money.Reword(text, currency) }
+// InMajorUnits converts the amounts in an error message to major units. See money.Reword.
+func InMajorUnits(text, currency string) string { return money.Reword(text, currency) }
 
 // Field formats a request field for display. See money.Field.
 func Field(name, value, currency string) (label, text string) {

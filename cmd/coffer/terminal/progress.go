@@ -8,7 +8,7 @@ import (
 
 // Progress returns a callback that shows a phase and count if Err is a terminal. An empty phase clears the line.
 func (s *Screen) Progress() func(phase string, done uint64) {
-	if s.Quiet || !Is(s.Err) {
+	if s.Quiet || !IsTerminal(s.Err) {
 		return func(string, uint64) {}
 	}
 	return func(phase string, done uint64) {
@@ -22,7 +22,7 @@ func (s *Screen) Progress() func(phase string, done uint64) {
 
 // ByteBar returns a progress bar for bytes. It is silent if Quiet is set or Err is not a terminal.
 func (s *Screen) ByteBar(size int64, what string) *progressbar.ProgressBar {
-	if s.Quiet || !Is(s.Err) {
+	if s.Quiet || !IsTerminal(s.Err) {
 		return progressbar.DefaultBytesSilent(size)
 	}
 	return progressbar.NewOptions64(size, progressbar.OptionSetWriter(s.Err), progressbar.OptionSetDescription(what),
@@ -31,7 +31,7 @@ func (s *Screen) ByteBar(size int64, what string) *progressbar.ProgressBar {
 
 // CountBar is like ByteBar for n items.
 func (s *Screen) CountBar(n int, what string) *progressbar.ProgressBar {
-	if s.Quiet || !Is(s.Err) {
+	if s.Quiet || !IsTerminal(s.Err) {
 		return progressbar.DefaultSilent(int64(n))
 	}
 	return progressbar.NewOptions(n, progressbar.OptionSetWriter(s.Err), progressbar.OptionSetDescription(what),

@@ -7,8 +7,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Refusal formats a rejection on one line, without its reason code.
-func Refusal(d *cofferv1.ErrorDetail, field string) string {
+// Rejection formats a rejection on one line, without its reason code.
+func Rejection(d *cofferv1.ErrorDetail, field string) string {
 	var b strings.Builder
 	if field != "" {
 		b.WriteString(strings.TrimSuffix(field+" "+d.GetValue(), " ") + " ")
@@ -20,7 +20,7 @@ func Refusal(d *cofferv1.ErrorDetail, field string) string {
 	return b.String()
 }
 
-// RefusalInMajor is like Refusal but shows amounts in major units if the rejection names its currency.
-func RefusalInMajor(d *cofferv1.ErrorDetail) string {
-	return Reword(Refusal(d, d.GetField()), d.GetCurrency())
+// RejectionInMajor is like Rejection but shows amounts in major units if the rejection names its currency.
+func RejectionInMajor(d *cofferv1.ErrorDetail) string {
+	return InMajorUnits(Rejection(d, d.GetField()), d.GetCurrency())
 }

@@ -23,15 +23,15 @@ type Screen struct {
 	Colours, ErrColours bool
 	// Quiet suppresses progress and colours, for machine-readable output.
 	Quiet bool
-	// Called is a replacer that rewrites the program name in suggested commands to match the invocation, such as
-	// ./coffer. It is nil if no rewriting is needed.
+	// Called rewrites the program name in suggested commands to match the invocation, such as ./coffer. It is
+	// nil if no rewriting is needed.
 	Called *strings.Replacer
 }
 
 // NewScreen returns a Screen that writes to out and errs. Colours are enabled on terminals unless plain is set.
 func NewScreen(out, errs io.Writer, plain bool) Screen {
 	columns, _ := Size(out)
-	return Screen{Out: out, Err: errs, Columns: columns, Colours: !plain && Is(out), ErrColours: !plain && Is(errs)}
+	return Screen{Out: out, Err: errs, Columns: columns, Colours: !plain && IsTerminal(out), ErrColours: !plain && IsTerminal(errs)}
 }
 
 // PrintJSON writes one value as one line of JSON.
@@ -86,22 +86,22 @@ func (s *Screen) Printf(format string, args ...any) { s.write(s.Out, fmt.Sprintf
 
 func (s *Screen) write(w io.Writer, text string) { _, _ = io.WriteString(w, s.sanitize(text, "\n\t")) }
 
-// Sayf is like Printf but rewrites the program name in suggested commands.
-func (s *Screen) Sayf(format string, args ...any) {
-	s.write(s.Out, s.Named(fmt.Sprintf(format, args...)))
+// Hintf is like Printf but rewrites the program name in suggested commands.
+func (s *Screen) Hintf(format string, args ...any) {
+	s.write(s.Out, s.WithProgramName(fmt.Sprintf(format, args...)))
 }
 
-// Notef is like Sayf but writes to Err. The format may start with the escape sequence that clears the line.
+// Notef is like Hintf but writes to Err. The format may start with the escape sequence that clears the line.
 func (s *Screen) Notef(format string, args ...any) {
 	format, clears := strings.CutPrefix(format, clearLine)
 	if clears {
 		_, _ = io.WriteString(s.Err, clearLine)
 	}
-	s.write(s.Err, s.Named(fmt.Sprintf(format, args...)))
+	s.write(s.Err, s.WithProgramName(fmt.Sprintf(format, args...)))
 }
 
-// Named rewrites the program name in text to match how it was invoked.
-func (s *Screen) Named(text string) string {
+// WithProgramName rewrites the program name in text to match how it was invoked.
+func (s *Screen) WithProgramName(text string) string {
 	if s.Called == nil {
 		return text
 	}
@@ -121,8 +121,8 @@ func Size(w io.Writer) (columns, lines int) {
 	return columns, lines
 }
 
-// Is reports whether w is a terminal.
-func Is(w io.Writer) bool {
+// IsTerminal reports whether w is a terminal.
+func IsTerminal(w io.Writer) bool {
 	f, ok := w.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))
 }

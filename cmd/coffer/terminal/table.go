@@ -45,7 +45,7 @@ func (t *Table) Print() {
 	for i, h := range t.header {
 		if h == "state" || strings.HasPrefix(h, "state ") {
 			for _, r := range t.rows {
-				r[i] = t.screen.Toned(r[i])
+				r[i] = t.screen.Colourize(r[i])
 			}
 		}
 	}

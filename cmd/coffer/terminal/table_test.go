@@ -100,7 +100,7 @@ func TestSpan(t *testing.T) {
 		168 * time.Hour: "7 days", 24 * time.Hour: "1 day", 37 * time.Hour: "1 day 13 hours", time.Hour: "1h", 90 * time.Minute: "1h30m",
 		25*time.Hour + time.Second: "25h0m1s", time.Second: "1s", 10 * time.Minute: "10m", 20*time.Hour + 30*time.Second: "20h0m30s",
 	} {
-		if got := Span(d); got != want {
+		if got := Duration(d); got != want {
 			t.Errorf("%s: got %s, want %s", d, got, want)
 		}
 	}

@@ -59,11 +59,11 @@ func Run(ctx context.Context, p Process) (code int) {
 
 // ProgramName returns the program name as the user typed it: coffer, ./coffer or bin/coffer. An absolute path, as
 // with go run, is reduced to its base name.
-func ProgramName(called string) string {
-	if filepath.IsAbs(called) {
-		return filepath.Base(called)
+func ProgramName(argv0 string) string {
+	if filepath.IsAbs(argv0) {
+		return filepath.Base(argv0)
 	}
-	return called
+	return argv0
 }
 
 // normalizeArgs rewrites an empty command line, "--version" and "help" to forms that the parser accepts.
@@ -90,9 +90,9 @@ func Reader() *commandline.Reader {
 	return r
 }
 
-// grammar returns the options that add the commands to a parser. Building every command dominates the run time of a
-// short command, so if first names a command, the others are added as empty stubs. Shell completion needs all of
-// them.
+// grammar returns the options that add the commands to a parser. Building the whole grammar dominates startup time,
+// so if first names a command, the other commands are added as empty stubs. Shell completion is the exception: it
+// needs all of them.
 func grammar(first string) (options []kong.Option) {
 	all := commands()
 	named := first != "completion" && slices.ContainsFunc(all, func(c command) bool { return c.name == first })

@@ -21,15 +21,15 @@ Example:
 
 // Run executes "coffer version".
 func (versionCmd) Run(c *cli.Context) error {
-	built, platform := c.Commit, runtime.GOOS+"/"+runtime.GOARCH
+	commit, platform := c.Commit, runtime.GOOS+"/"+runtime.GOARCH
 	if c.JSON {
 		return c.PrintJSON(map[string]string{
-			"version": c.Version, "commit": built, "format": fmt.Sprint(schema.MaxFormat), "go": runtime.Version(), "platform": platform,
+			"version": c.Version, "commit": commit, "format": fmt.Sprint(schema.MaxFormat), "go": runtime.Version(), "platform": platform,
 		})
 	}
-	if built != "" {
-		built = "commit " + built + ", "
+	if commit != "" {
+		commit = "commit " + commit + ", "
 	}
-	_, err := fmt.Fprintf(c.Out, "coffer %s (%sstore format %d, %s, %s)\n", c.Version, built, schema.MaxFormat, runtime.Version(), platform)
+	_, err := fmt.Fprintf(c.Out, "coffer %s (%sstore format %d, %s, %s)\n", c.Version, commit, schema.MaxFormat, runtime.Version(), platform)
 	return err
 }

@@ -11,7 +11,7 @@ import (
 
 // Archive is the command "coffer archive".
 type Archive struct {
-	Plan   archivePlan   `cmd:"" help:"Show what would be archived now, and what is holding back the rest."`
+	Plan   archivePlan   `cmd:"" help:"Show what would be archived now, and why newer entries must wait."`
 	List   archiveList   `cmd:"" help:"List the files of an archive."`
 	Verify archiveVerify `cmd:"" help:"Verify archive files without a server."`
 	Read   archiveRead   `cmd:"" help:"Show an archived order."`
@@ -45,7 +45,7 @@ func (archivePlan) Run(c *cli.Context) error {
 	if len(res.GetPlans()) > 0 {
 		t := c.Table([]string{"tenant", "budget", "entries", "created before", "retention", "newer entries wait for"}, "entries")
 		for _, p := range res.GetPlans() {
-			t.Row(p.GetTenant(), p.GetBudget(), p.GetEntries(), terminal.Clock(p.GetUntilTime()), terminal.Span(p.GetRetention().AsDuration()), p.GetWaitsFor())
+			t.Row(p.GetTenant(), p.GetBudget(), p.GetEntries(), terminal.Timestamp(p.GetUntilTime()), terminal.Duration(p.GetRetention().AsDuration()), p.GetWaitsFor())
 		}
 		t.Print()
 	}
@@ -59,7 +59,7 @@ func archiveSummary(res *cofferv1.PlanArchiveResponse) string {
 		text += "; archiving is off because archive.files is not set"
 	}
 	if d := res.GetOldestRepeat().AsDuration(); d > 0 {
-		text += fmt.Sprintf("\nthe slowest observed retry arrived %s after the original command; choose a longer retention", terminal.Span(d))
+		text += fmt.Sprintf("\nthe slowest observed retry arrived %s after the original command; choose a longer retention", terminal.Duration(d))
 	}
 	return text
 }

@@ -72,7 +72,7 @@ func (a *archiveList) Run(c *cli.Context) error {
 	}
 	t := c.Table([]string{"file", "tenant", "budget", "entries", "created before", "size"}, "entries", "size")
 	for _, f := range out {
-		t.Row(f.Name, f.Tenant, f.Budget, f.Entries, terminal.Clock(timestamppb.New(f.Until)), terminal.Bytes(f.Bytes))
+		t.Row(f.Name, f.Tenant, f.Budget, f.Entries, terminal.Timestamp(timestamppb.New(f.Until)), terminal.Bytes(f.Bytes))
 	}
 	t.Print()
 	return nil
@@ -126,9 +126,9 @@ func (a *archiveVerify) Run(c *cli.Context) error {
 			}
 			digest = [32]byte(raw)
 		}
-		one := files.Seen{Name: a.File}
-		one.Checked, one.Fault = arch.Check(c.Ctx, a.File, digest)
-		all = append(all, one)
+		result := files.Seen{Name: a.File}
+		result.Checked, result.Fault = arch.Check(c.Ctx, a.File, digest)
+		all = append(all, result)
 	} else if all, err = arch.CheckAll(c.Ctx, func(name string) { progress(name, 0) }); err != nil {
 		return err
 	}
@@ -149,7 +149,7 @@ func printVerified(c *cli.Context, all []files.Seen) error {
 		if f.Fault != nil {
 			ok, out[i].Fault = false, f.Fault.Error()
 		}
-		t.Row(f.Name, f.Entries, f.Orders, terminal.Bytes(f.Size), out[i].Digest, c.Toned(terminal.Verdict(f.Fault == nil)))
+		t.Row(f.Name, f.Entries, f.Orders, terminal.Bytes(f.Size), out[i].Digest, c.Colourize(terminal.Verdict(f.Fault == nil)))
 	}
 	if c.JSON {
 		if err := c.PrintJSON(map[string]any{"archive": terminal.Verdict(ok), "files": out}); err != nil {

@@ -66,8 +66,8 @@ func (a *Audit) audit(c *cli.Context) (*cofferv1.AuditReport, error) {
 	return report, s.ExplainError(err)
 }
 
-func auditStore(c *cli.Context, where string) (report *cofferv1.AuditReport, err error) {
-	loc, err := cli.ParseStore(where)
+func auditStore(c *cli.Context, location string) (report *cofferv1.AuditReport, err error) {
+	loc, err := cli.ParseStore(location)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func auditStore(c *cli.Context, where string) (report *cofferv1.AuditReport, err
 	r, err := st.Auditor().Audit(c.Ctx, progress)
 	progress("", 0)
 	if err != nil {
-		return nil, fmt.Errorf("audit %s: %w", where, err)
+		return nil, fmt.Errorf("audit %s: %w", location, err)
 	}
 	return offlineReport(r), nil
 }

@@ -43,7 +43,7 @@ func (l *ledgerCases) Run(c *cli.Context) error {
 	}
 	t := c.Table([]string{"opened", "order", "benefit", "attempt", "budget", "amount", "currency", "state now"}, "attempt", "amount")
 	for _, k := range res.GetCases() {
-		t.Row(terminal.Clock(k.GetOpenTime()), k.GetOrderId(), k.GetBenefitKey(), k.GetAttempt(), k.GetBudget(), display.AtStake(k), k.GetCurrency(),
+		t.Row(terminal.Timestamp(k.GetOpenTime()), k.GetOrderId(), k.GetBenefitKey(), k.GetAttempt(), k.GetBudget(), display.CaseAmount(k), k.GetCurrency(),
 			terminal.Enum(k.GetState(), "RESERVATION_STATE_"))
 	}
 	t.Print()

@@ -58,7 +58,7 @@ func (l *ledgerEntries) Run(c *cli.Context) error {
 				reference = display.EntryName(e.Bucket, e.RefersTo)
 			}
 			d := e.GetDelta()
-			t.Row(display.EntryName(e.Bucket, e.Seq), terminal.Clock(e.Time), terminal.Enum(e.Type, "ENTRY_TYPE_"), e.OrderId, e.BenefitKey,
+			t.Row(display.EntryName(e.Bucket, e.Seq), terminal.Timestamp(e.Time), terminal.Enum(e.Type, "ENTRY_TYPE_"), e.OrderId, e.BenefitKey,
 				delta(d.GetAvailableMinor(), cur), delta(d.GetReservedMinor(), cur), delta(d.GetCommittedMinor(), cur), delta(d.GetReversedMinor(), cur),
 				reference, e.Cause, e.GetActor())
 		}
@@ -136,9 +136,9 @@ func replayTable(c *cli.Context, res *cofferv1.ReplayResponse) {
 	}
 	cells("total", entries, "", res.Total, "", "")
 	t.Print()
-	at := "up to " + terminal.Clock(res.CutoffTime) + ", final"
+	at := "up to " + terminal.Timestamp(res.CutoffTime) + ", final"
 	if res.Snapshot {
-		at = "at " + terminal.Clock(res.CutoffTime) + ", a snapshot"
+		at = "at " + terminal.Timestamp(res.CutoffTime) + ", a snapshot"
 	}
 	c.Printf("\nbudget %s in %s %s\n", res.Budget, cur, at)
 	c.Verdict("replay", res.Ok)

@@ -108,7 +108,7 @@ func (s *storeCheck) Run(c *cli.Context) error {
 			return err
 		}
 		rep.Problem, rep.Error = storage.Problem(err), err.Error()
-		c.Fault(err)
+		c.PrintError(err)
 		return errors.Join(c.PrintJSON(rep), cli.ErrFailed)
 	}
 	rep.OK = true
@@ -225,7 +225,7 @@ func engineVersion(kind string, engine kv.Store) string {
 
 type storeIncarnation struct {
 	StoreFlags `embed:""`
-	Set        uint64 `help:"Raise the incarnation to N. The current value is a no-op, so retries are safe; a lower value is rejected." placeholder:"N" range:"1 to 4294967296" xor:"to"`
+	Set        uint64 `help:"Raise the incarnation to N. Setting the current value changes nothing, so retries are safe; a lower value is rejected." placeholder:"N" range:"1 to 4294967296" xor:"to"`
 	Next       bool   `help:"Raise the incarnation above every previous value, based on the clock." xor:"to"`
 }
 

@@ -72,7 +72,7 @@ func (s *storeSnapshot) Run(c *cli.Context) error {
 		return c.PrintJSON(map[string]any{"path": path, "bytes": n})
 	}
 	c.Printf("%s\n", path)
-	c.Sayf("the snapshot is %s and complete; copy it to another machine, and restore it with \"coffer store restore\"\n", terminal.Bytes(n))
+	c.Hintf("the snapshot is %s and complete; copy it to another machine, and restore it with \"coffer store restore\"\n", terminal.Bytes(n))
 	return nil
 }
 
@@ -138,7 +138,7 @@ func (s *storeSnapshots) Run(c *cli.Context) error {
 			state, lines[i].Fault = "unusable", n.Fault.Error()
 			unusable++
 		}
-		t.Row(terminal.Clock(timestamppb.New(n.Taken)), terminal.Bytes(n.Bytes), c.Toned(state), n.Path)
+		t.Row(terminal.Timestamp(timestamppb.New(n.Taken)), terminal.Bytes(n.Bytes), c.Colourize(state), n.Path)
 	}
 	if c.JSON {
 		err = c.PrintJSON(map[string]any{"snapshots": lines})
@@ -207,10 +207,10 @@ func (s *storeRestore) Run(c *cli.Context) error {
 	if c.JSON {
 		return c.PrintJSON(map[string]any{"store": loc.String(), "taken": r.Taken, "bytes": r.Bytes, "incarnation": r.Now, "was": r.Was})
 	}
-	taken := terminal.Clock(timestamppb.New(r.Taken))
+	taken := terminal.Timestamp(timestamppb.New(r.Taken))
 	c.Printf("restored %s to %s, as it was at %s\n", terminal.Bytes(r.Bytes), loc.Path, taken)
 	c.Printf("incarnation raised from %d to %d\n", r.Was, r.Now)
-	c.Sayf(`
+	c.Hintf(`
 Subscribers keep their cursors. They will miss no new events, and no event ID is reused.
 Events that they received after %s are not in this ledger: have
 callers resend the commands from that period with the same keys.

@@ -213,7 +213,7 @@ func benchTables(c *cli.Context, r *bench.Result) {
 	l.Print()
 	c.Printf("\n")
 	for _, k := range r.Checks {
-		c.Printf("%s: %s: %s\n", c.Toned(terminal.Verdict(k.OK)), k.Name, k.Says)
+		c.Printf("%s: %s: %s\n", c.Colourize(terminal.Verdict(k.OK)), k.Name, k.Says)
 	}
 	auditLine(c, r.Audit)
 }
@@ -223,7 +223,7 @@ func auditLine(c *cli.Context, a *bench.Audit) {
 		c.Printf("audit: ok (this target has no ledger)\n")
 		return
 	}
-	c.Printf("audit: %s (%d entries, %d reservations, %.1f s, %.0f entries/s)\n", c.Toned(terminal.Verdict(a.OK)), a.Entries, a.Reservations, a.Seconds, float64(a.Entries)/max(a.Seconds, 1e-9))
+	c.Printf("audit: %s (%d entries, %d reservations, %.1f s, %.0f entries/s)\n", c.Colourize(terminal.Verdict(a.OK)), a.Entries, a.Reservations, a.Seconds, float64(a.Entries)/max(a.Seconds, 1e-9))
 }
 
 type benchList struct{}
@@ -268,14 +268,14 @@ func (benchList) Run(c *cli.Context) error {
 
 // clearProgress clears the progress line.
 func clearProgress(c *cli.Context) {
-	if !c.JSON && terminal.Is(c.Err) {
+	if !c.JSON && terminal.IsTerminal(c.Err) {
 		c.Notef("\r\x1b[K")
 	}
 }
 
 // benchProgress returns a callback that prints progress, or nil if stderr is not a terminal or --json is set.
 func benchProgress(c *cli.Context) func(bench.Progress) {
-	if c.JSON || !terminal.Is(c.Err) {
+	if c.JSON || !terminal.IsTerminal(c.Err) {
 		return nil
 	}
 	return func(p bench.Progress) {

@@ -30,7 +30,7 @@ its best result. The raw engine uses the batch sizes of the first side.
 
 With --against, each side runs with this binary and with the other, each as a separate
 process under the same load, and the ratios compare the two. On a private FoundationDB
-cluster (--store fdb, or a distance), every turn starts empty and has its own audit.
+cluster (--store fdb, or a distance), every run starts empty and has its own audit.
 
 Settings of a side: apart, batch, buckets, budgets, callers, distance, exponent, file, orders,
 pipeline, preload, protocol, rate, target, unary, url, workload.

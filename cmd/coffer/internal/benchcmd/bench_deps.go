@@ -48,8 +48,8 @@ func sharedStore(c *cli.Context, l *benchLoad, addsLatency bool) (*storage.Locat
 	return &loc, nil, err
 }
 
-// benchDeps returns the engine and node constructors for a benchmark. distant is true if any run simulates network
-// latency (--distance). stop shuts down the private cluster, if one was started.
+// benchDeps returns the engine and node constructors for a benchmark. addsLatency is true if any run simulates
+// network latency (--distance). stop shuts down the private cluster, if one was started.
 func benchDeps(c *cli.Context, l *benchLoad, addsLatency bool) (deps bench.Deps, stop func() error, err error) {
 	tlsConfig, err := l.CAFlag.TLSConfig(c, l.Server)
 	if err != nil {

@@ -95,7 +95,7 @@ func (b *budgetCreate) Run(c *cli.Context) error {
 			return c.PrintMessage(res)
 		}
 		if res.Replayed { // the replayed response has the balances at creation, so omit them
-			c.Sayf("budget %s created\n%s\n", b.Budget, replayedBudget(b.Budget))
+			c.Hintf("budget %s created\n%s\n", b.Budget, replayedBudget(b.Budget))
 			return nil
 		}
 		printBudgetResult(c, "created", res.Budget, false)
@@ -255,7 +255,7 @@ func (b *budgetClose) Run(c *cli.Context) error {
 		err = printBudgetChange(c, s, b.KeyFlag, "closed", res, err)
 		cur := res.GetBudget().GetCurrency()
 		if left := res.GetBudget().GetBalances().GetAvailableMinor(); err == nil && left > 0 && !c.JSON {
-			c.Sayf("\n%s was available and stays in the budget; withdraw it with: coffer budget defund %s --minor %d\n",
+			c.Hintf("\n%s was available and stays in the budget; withdraw it with: coffer budget defund %s --minor %d\n",
 				terminal.Money(left, cur), b.Budget, left)
 		}
 		return err
@@ -290,7 +290,7 @@ func printBudgetChange(c *cli.Context, s *cli.Server, k cli.KeyFlag, what string
 func printBudgetResult(c *cli.Context, what string, b *cofferv1.Budget, replayed bool) {
 	c.Printf("budget %s %s\n", b.GetBudget(), what)
 	if replayed {
-		c.Sayf("%s\n", replayedBudget(b.GetBudget()))
+		c.Hintf("%s\n", replayedBudget(b.GetBudget()))
 	}
 	c.Printf("\n")
 	display.BudgetTable(c, []*cofferv1.Budget{b})

@@ -30,7 +30,7 @@ func (b *budgetList) Run(c *cli.Context) error {
 			return c.PrintMessage(res)
 		}
 		if len(res.Budgets) == 0 {
-			c.Sayf("%s has no budgets; create one with: coffer budget create NAME --currency BRL\n", c.TenantName())
+			c.Hintf("%s has no budgets; create one with: coffer budget create NAME --currency BRL\n", c.TenantName())
 			return nil
 		}
 		display.BudgetTable(c, res.Budgets)
@@ -98,7 +98,7 @@ func (b *budgetSpending) Run(c *cli.Context) error {
 	t := c.Table(append([]string{"time"}, columns...), columns...)
 	for _, p := range res.GetPoints() {
 		m, cur := p.GetBalances(), res.GetCurrency()
-		t.Row(terminal.Clock(p.GetTime()), terminal.Major(m.GetFundedMinor(), cur), terminal.Major(m.GetAvailableMinor(), cur),
+		t.Row(terminal.Timestamp(p.GetTime()), terminal.Major(m.GetFundedMinor(), cur), terminal.Major(m.GetAvailableMinor(), cur),
 			terminal.Major(m.GetReservedMinor(), cur), terminal.Major(m.GetCommittedMinor(), cur), terminal.Major(m.GetReversedMinor(), cur))
 	}
 	t.Print()

@@ -103,7 +103,7 @@ func (b *budgetUpdate) Run(c *cli.Context) error {
 		res, err := s.UpdateBudget(ctx, req)
 		err = printBudgetChange(c, s, b.KeyFlag, "updated", res, err)
 		if region := res.GetBudget().GetPolicy().GetRegion(); err == nil && region != "" && b.Region == "" && !c.JSON {
-			c.Sayf("\nThis changed region %s only; repeat it in the budget's other regions.\n", region)
+			c.Hintf("\nThis changed region %s only; repeat it in the budget's other regions.\n", region)
 		}
 		return err
 	})
@@ -170,7 +170,7 @@ func (b *budgetHistory) Run(c *cli.Context) error {
 			for _, f := range fields {
 				name, from := formatField(f.GetField(), f.GetFrom(), cur)
 				_, to := formatField(f.GetField(), f.GetTo(), cur)
-				t.Row(terminal.Clock(ch.GetTime()), ch.GetVersion(), terminal.Enum(ch.GetType(), "ENTRY_TYPE_"), name, from, to, ch.GetIdempotencyKey(), ch.GetActor())
+				t.Row(terminal.Timestamp(ch.GetTime()), ch.GetVersion(), terminal.Enum(ch.GetType(), "ENTRY_TYPE_"), name, from, to, ch.GetIdempotencyKey(), ch.GetActor())
 			}
 		}
 		t.Print()
@@ -184,7 +184,7 @@ func formatField(field, value, currency string) (name, shown string) {
 	name = strings.TrimPrefix(field, "policy.")
 	n, err := strconv.ParseInt(value, 10, 64)
 	if short, ok := strings.CutSuffix(name, "_ms"); ok && err == nil {
-		return short, terminal.Span(time.Duration(n) * time.Millisecond)
+		return short, terminal.Duration(time.Duration(n) * time.Millisecond)
 	}
 	if short, ok := strings.CutSuffix(name, "_minor"); ok && err == nil {
 		return short, terminal.Money(n, currency)

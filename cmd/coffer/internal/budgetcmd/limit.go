@@ -151,7 +151,7 @@ func (l *limitUpdate) Run(c *cli.Context) error {
 		return req, nil
 	})
 	if err == nil && lowered && !c.JSON {
-		c.Sayf("Existing usage is kept: subjects above the new maximum are rejected until enough is returned or the next period begins.\n")
+		c.Hintf("Existing usage is kept: subjects above the new maximum are rejected until enough is returned or the next period begins.\n")
 	}
 	return err
 }
@@ -252,7 +252,7 @@ func (l *limitList) Run(c *cli.Context) error {
 			return c.PrintMessage(res)
 		}
 		if len(res.Limits) == 0 {
-			c.Sayf("%s has no limits; create one with: coffer limit create once --by customer --uses 1\n", c.TenantName())
+			c.Hintf("%s has no limits; create one with: coffer limit create once --by customer --uses 1\n", c.TenantName())
 			return nil
 		}
 		limitTable(c, res.Limits)
@@ -292,7 +292,7 @@ func (l *limitGet) Run(c *cli.Context) error {
 		u := res.GetUsage()
 		t := c.Table([]string{"limit", "subject", "used", "left", "maximum", "resets at"}, "used", "left", "maximum")
 		t.Row(u.GetLimit(), cmp.Or(display.AttributesText(u.GetAttributes()), "all"), display.LimitAmount(u.GetMax()-u.GetLeft(), u.GetCurrency()),
-			display.LimitAmount(u.GetLeft(), u.GetCurrency()), display.LimitAmount(u.GetMax(), u.GetCurrency()), cmp.Or(terminal.Clock(u.GetRenewTime()), "never"))
+			display.LimitAmount(u.GetLeft(), u.GetCurrency()), display.LimitAmount(u.GetMax(), u.GetCurrency()), cmp.Or(terminal.Timestamp(u.GetRenewTime()), "never"))
 		t.Print()
 		return nil
 	})

@@ -48,7 +48,7 @@ func (r *regionAdd) Run(c *cli.Context) error {
 	if c.JSON {
 		return c.PrintMessage(res)
 	}
-	c.Sayf("region %s is registered; check that it is reachable with \"coffer region list\"\n", r.Region)
+	c.Hintf("region %s is registered; check that it is reachable with \"coffer region list\"\n", r.Region)
 	return nil
 }
 
@@ -71,12 +71,12 @@ func (regionList) Run(c *cli.Context) error {
 		return c.PrintMessage(res)
 	}
 	if len(res.GetRegions()) == 0 {
-		c.Sayf("no other region is registered; add one with: coffer region add NAME --address URL\n")
+		c.Hintf("no other region is registered; add one with: coffer region add NAME --address URL\n")
 		return nil
 	}
 	t := c.Table([]string{"region", "state", "last seen", "address", "error"})
 	for _, r := range res.GetRegions() {
-		t.Row(r.GetRegion(), regionState(r), terminal.Clock(r.GetSeenTime()), r.GetAddress(), r.GetError())
+		t.Row(r.GetRegion(), regionState(r), terminal.Timestamp(r.GetSeenTime()), r.GetAddress(), r.GetError())
 	}
 	t.Print()
 	return nil
@@ -122,7 +122,7 @@ func (r *regionStatus) Run(c *cli.Context) error {
 			return s.ExplainError(err)
 		}
 		if len(names) == 0 {
-			c.Sayf("%s shares no budget with other regions; share one with: coffer budget update NAME --region REGION\n", c.TenantName())
+			c.Hintf("%s shares no budget with other regions; share one with: coffer budget update NAME --region REGION\n", c.TenantName())
 		}
 		for i, name := range names {
 			res, err := s.GetShares(ctx, name)
@@ -171,7 +171,7 @@ func printShares(c *cli.Context, name string, res *cofferv1.GetSharesResponse) {
 	columns := []string{"share", "available", "held", "spent", "rate per hour"}
 	t := c.Table(append(append([]string{"region", "state"}, columns...), "last seen"), columns...)
 	for _, s := range res.GetShares() {
-		m, seen := s.GetBalances(), terminal.Clock(s.GetTime())
+		m, seen := s.GetBalances(), terminal.Timestamp(s.GetTime())
 		if s.GetRegion() == res.GetRegion() {
 			seen = "local"
 		}
@@ -211,7 +211,7 @@ func (r *regionSend) Run(c *cli.Context) error {
 		}
 		res, err := s.SendShare(ctx, &cofferv1.SendShareRequest{Budget: r.Budget, ToRegion: r.Region, AmountMinor: amount, IdempotencyKey: r.Value()})
 		if transit := res.GetInTransitMinor(); res.GetReplayed() && transit > 0 && !c.JSON {
-			c.Sayf("this transfer was already sent and was not repeated; %s is still in transit to region %s (coffer region status %s)\n",
+			c.Hintf("this transfer was already sent and was not repeated; %s is still in transit to region %s (coffer region status %s)\n",
 				terminal.Money(transit, s.KnownCurrency), r.Region, r.Budget)
 			return nil
 		}
@@ -250,7 +250,7 @@ func (r *regionDrain) Run(c *cli.Context) error {
 	if r.Undo {
 		c.Printf("region %s can hold shares of budgets again\n", r.Region)
 	} else {
-		c.Sayf("region %s no longer receives funds; check its remaining share with \"coffer region status\", or revert with --undo\n", r.Region)
+		c.Hintf("region %s no longer receives funds; check its remaining share with \"coffer region status\", or revert with --undo\n", r.Region)
 	}
 	return nil
 }

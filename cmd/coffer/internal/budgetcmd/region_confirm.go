@@ -13,8 +13,8 @@ func printLimitConfirmations(c *cli.Context, res *cofferv1.UpdateLimitResponse) 
 	if res.GetRegions() == nil || c.JSON || len(res.GetLimit().GetBy()) > 0 {
 		return
 	}
-	c.Sayf("The maximum is the total of all regions; \"coffer limit get\" shows this region's part.\n")
+	c.Hintf("The maximum is the total of all regions; \"coffer limit get\" shows this region's part.\n")
 	if len(res.GetRegions().GetUnconfirmed()) > 0 {
-		c.Sayf("A higher maximum takes effect once every region that is not drained has confirmed it.\n")
+		c.Hintf("A higher maximum takes effect once every region that is not drained has confirmed it.\n")
 	}
 }

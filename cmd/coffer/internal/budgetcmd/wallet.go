@@ -19,7 +19,7 @@ type Wallet struct {
 
 	Create    walletCreate    `cmd:"" help:"Create an empty wallet."`
 	Grant     walletGrant     `cmd:"" help:"Add credits to a wallet."`
-	Void      walletVoid      `cmd:"" help:"Take back one grant."`
+	Void      walletVoid      `cmd:"" help:"Revoke one grant."`
 	Extend    walletExtend    `cmd:"" help:"Change a grant's expiry."`
 	Plan      walletPlan      `cmd:"" help:"Manage recurring grants."`
 	Update    walletUpdate    `cmd:"" help:"Change a wallet's policy or limits."`
@@ -86,7 +86,7 @@ func (w *walletCreate) Run(c *cli.Context) error {
 		return c.PrintMessage(res)
 	}
 	if res.Replayed { // the replayed response has the balances at creation, so omit them
-		c.Sayf("wallet %s created\nalready done; \"coffer wallet get %s\" shows its current balance\n", w.Wallet, w.Wallet)
+		c.Hintf("wallet %s created\nalready done; \"coffer wallet get %s\" shows its current balance\n", w.Wallet, w.Wallet)
 		return nil
 	}
 	c.Printf("wallet %s created\n\n", w.Wallet)
@@ -174,7 +174,7 @@ func (w *walletList) Run(c *cli.Context) error {
 		return c.PrintMessage(res)
 	}
 	if len(res.Wallets) == 0 && res.NextPageToken == "" {
-		c.Sayf("%s has no wallets; create one with: coffer wallet create NAME --currency CREDIT\n", c.TenantName())
+		c.Hintf("%s has no wallets; create one with: coffer wallet create NAME --currency CREDIT\n", c.TenantName())
 		return nil
 	}
 	walletTable(c, res.Wallets...)
@@ -219,9 +219,9 @@ func printWallet(c *cli.Context, w *cofferv1.Wallet) {
 func walletPolicyText(w *cofferv1.Wallet) string {
 	p, cur := w.GetPolicy(), w.GetCurrency()
 	text := fmt.Sprintf("overdraft %s, debt cap %s, late settle %s, maximum hold lifetime %s", terminal.Money(p.GetOverdraftMinor(), cur), terminal.Money(p.GetDebtCapMinor(), cur),
-		terminal.Enum(p.GetLateSettle(), "LATE_COMMIT_"), terminal.Span(p.GetMaxLifetime().AsDuration()))
+		terminal.Enum(p.GetLateSettle(), "LATE_COMMIT_"), terminal.Duration(p.GetMaxLifetime().AsDuration()))
 	if grace := p.GetRefundGrace().AsDuration(); grace > 0 {
-		text += "\nrefunds to expired grants last " + terminal.Span(grace)
+		text += "\nrefunds to expired grants last " + terminal.Duration(grace)
 	}
 	return text
 }
@@ -279,13 +279,13 @@ func (w *walletStatement) Run(c *cli.Context) error {
 	}
 	t := c.Table(columns, "amount", "balance", "entry")
 	row := func(cells ...any) { t.Row(cells[:len(columns)]...) }
-	row(terminal.Clock(res.GetFromTime()), "opening balance", "", "", terminal.Major(res.GetOpeningBalanceMinor(), cur), "", "", "")
+	row(terminal.Timestamp(res.GetFromTime()), "opening balance", "", "", terminal.Major(res.GetOpeningBalanceMinor(), cur), "", "", "")
 	for _, r := range res.GetRows() {
 		sign := ""
 		if r.GetAmountMinor() > 0 {
 			sign = "+"
 		}
-		row(terminal.Clock(r.GetTime()), terminal.Enum(r.GetType(), "ENTRY_TYPE_"), r.GetJobId(), sign+terminal.Major(r.GetAmountMinor(), cur),
+		row(terminal.Timestamp(r.GetTime()), terminal.Enum(r.GetType(), "ENTRY_TYPE_"), r.GetJobId(), sign+terminal.Major(r.GetAmountMinor(), cur),
 			terminal.Major(r.GetBalanceMinor(), cur), r.GetEntrySeq(), r.GetCause(), sharesText(r.GetGrants(), cur))
 	}
 	if res.GetNextPageToken() == "" {
@@ -293,7 +293,7 @@ func (w *walletStatement) Run(c *cli.Context) error {
 		if res.GetSnapshot() {
 			closing += " (snapshot)"
 		}
-		row(terminal.Clock(res.GetCutoffTime()), closing, "", "", terminal.Major(res.GetClosingBalanceMinor(), cur), "", "", "")
+		row(terminal.Timestamp(res.GetCutoffTime()), closing, "", "", terminal.Major(res.GetClosingBalanceMinor(), cur), "", "", "")
 	}
 	c.Printf("wallet %s, %s\n\n", res.GetWallet(), cur)
 	t.Print()

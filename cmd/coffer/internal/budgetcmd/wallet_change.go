@@ -27,8 +27,9 @@ type walletResponse interface {
 	GetReplayed() bool
 }
 
-// sendChange previews req, or sends it and prints the wallet under the heading that done returns.
-func sendChange[Req proto.Message, Res walletResponse](ctx context.Context, c *cli.Context, s *cli.Server, f *changeFlags, send func(context.Context, Req) (Res, error), req Req, done func(Res) string) error {
+// sendChange previews req, or sends it and prints the wallet under the heading that the heading
+// function returns.
+func sendChange[Req proto.Message, Res walletResponse](ctx context.Context, c *cli.Context, s *cli.Server, f *changeFlags, send func(context.Context, Req) (Res, error), req Req, heading func(Res) string) error {
 	if f.DryRun {
 		return display.Preview(ctx, c, s, req)
 	}
@@ -42,7 +43,7 @@ func sendChange[Req proto.Message, Res walletResponse](ctx context.Context, c *c
 	if res.GetReplayed() {
 		c.Printf("already done; this is the original response\n")
 	}
-	c.Printf("%s\n\n", done(res))
+	c.Printf("%s\n\n", heading(res))
 	printWallet(c, res.GetWallet())
 	return nil
 }
@@ -78,7 +79,7 @@ type walletVoid struct {
 
 // Help returns the extended help text.
 func (walletVoid) Help() string {
-	return `What was spent of the grant is taken from the wallet's other credits, and the rest becomes
+	return `The spent part of the grant is taken from the wallet's other credits; any shortfall becomes
 debt, even beyond the debt cap. A grant can be voided only once.
 
 Examples:

@@ -16,7 +16,7 @@ import (
 type grantTerms struct {
 	ExpiresIn time.Duration `help:"How long the credits can be spent (default: no expiry)." placeholder:"720h" range:"1ms to 87840h" xor:"expiry"`
 	Expires   time.Time     `help:"When the credits expire, RFC 3339." placeholder:"TIME" xor:"expiry"`
-	Starts    time.Time     `help:"When the credits join the balance, RFC 3339 (default: now)." placeholder:"TIME"`
+	Starts    time.Time     `help:"When the credits become spendable, RFC 3339 (default: now)." placeholder:"TIME"`
 	Priority  uint32        `help:"Spending order. Lower values are spent first, and all grants before the wallet's general credits." placeholder:"10" range:"0 to 1000"`
 	For       []string      `help:"Only for jobs of this kind; repeatable." placeholder:"KIND"`
 }
@@ -65,13 +65,13 @@ func (w *walletGrants) Run(c *cli.Context) error {
 
 // grantTable prints a wallet's grants and the part of its balance that belongs to no grant.
 func grantTable(c *cli.Context, w *cofferv1.Wallet) {
-	cur, own := w.GetCurrency(), w.GetBalanceMinor()
+	cur, general := w.GetCurrency(), w.GetBalanceMinor()
 	t := c.Table([]string{"grant", "left", "priority", "expires", "for jobs of kind", "entry"}, "left", "priority", "entry")
 	for _, g := range w.GetGrants() {
-		own -= g.GetLeftMinor()
-		t.Row(g.GetGrant(), terminal.Major(g.GetLeftMinor(), cur), g.GetPriority(), terminal.Clock(g.GetExpireTime()), strings.Join(g.GetKinds(), ", "), g.GetEntrySeq())
+		general -= g.GetLeftMinor()
+		t.Row(g.GetGrant(), terminal.Major(g.GetLeftMinor(), cur), g.GetPriority(), terminal.Timestamp(g.GetExpireTime()), strings.Join(g.GetKinds(), ", "), g.GetEntrySeq())
 	}
-	t.Row("(general)", terminal.Major(own, cur), "", "", "", "")
+	t.Row("(general)", terminal.Major(general, cur), "", "", "", "")
 	t.Print()
 }
 

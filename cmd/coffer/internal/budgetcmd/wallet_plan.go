@@ -23,7 +23,7 @@ type planSet struct {
 	Every              string    `help:"Length of a period: day, week, month or year." enum:"day,week,month,year" required:"" placeholder:"PERIOD"`
 	Anchor             string    `help:"Start of one period: a date or local time in --time-zone, or an RFC 3339 time (default: the plan's current anchor, or now)." placeholder:"DATE"`
 	TimeZone           string    `help:"Time zone of the periods (default: UTC)." placeholder:"Asia/Seoul"`
-	Rollover           string    `help:"The most unspent credits that pass to the next period, in major units (default: 0)." type:"decimal" placeholder:"500" range:"0 or more"`
+	Rollover           string    `help:"Maximum unspent credits that roll over to the next period, in major units (default: 0)." type:"decimal" placeholder:"500" range:"0 or more"`
 	Priority           uint32    `help:"Spending order. Lower values are spent first, and all grants before the wallet's general credits." placeholder:"10" range:"0 to 1000"`
 	For                []string  `help:"Only for jobs of this kind; repeatable." placeholder:"KIND"`
 	Ends               time.Time `help:"Start no period at or after this time, RFC 3339 (default: never)." placeholder:"TIME"`
@@ -100,10 +100,10 @@ func planTable(c *cli.Context, w *cofferv1.Wallet) {
 	t := c.Table([]string{"plan", "amount", "every", "zone", "rollover", "next grant", "ends", "for jobs of kind"}, "amount", "rollover")
 	for _, p := range w.GetPlans() {
 		t.Row(p.GetPlan(), terminal.Major(p.GetAmountMinor(), cur), strings.ToLower(terminal.Enum(p.GetPeriod(), "PLAN_PERIOD_")), cmp.Or(p.GetTimeZone(), "UTC"),
-			terminal.Major(p.GetRolloverCapMinor(), cur), terminal.Clock(p.GetNextGrantTime()), terminal.Clock(p.GetEndTime()), strings.Join(p.GetKinds(), ", "))
+			terminal.Major(p.GetRolloverCapMinor(), cur), terminal.Timestamp(p.GetNextGrantTime()), terminal.Timestamp(p.GetEndTime()), strings.Join(p.GetKinds(), ", "))
 	}
 	for _, g := range w.GetScheduledGrants() {
-		t.Row(g.GetGrant(), terminal.Major(g.GetAmountMinor(), cur), "once", "", "", terminal.Clock(g.GetStartTime()), terminal.Clock(g.GetExpireTime()), strings.Join(g.GetKinds(), ", "))
+		t.Row(g.GetGrant(), terminal.Major(g.GetAmountMinor(), cur), "once", "", "", terminal.Timestamp(g.GetStartTime()), terminal.Timestamp(g.GetExpireTime()), strings.Join(g.GetKinds(), ", "))
 	}
 	c.Printf("\n")
 	t.Print()

@@ -41,7 +41,7 @@ func (c *Context) printUsageError(err error) {
 	if c.JSON {
 		_ = c.PrintJSON(map[string]any{"error": map[string]any{"code": "usage", "message": err.Error(), "outcome_unknown": false}})
 	}
-	c.Fault(err)
+	c.PrintError(err)
 }
 
 // Finish prints a command's error and returns the exit code. With --json it also writes a structured error to stdout.
@@ -64,7 +64,7 @@ func (c *Context) Finish(err error) int {
 	if c.JSON {
 		_ = c.PrintJSON(map[string]any{"error": JSONError(err)})
 	}
-	c.Fault(err)
+	c.PrintError(err)
 	return exitFailed
 }
 
@@ -93,13 +93,13 @@ func JSONError(err error) map[string]any {
 	return out
 }
 
-// ItemError is the server's rejection of an item that was sent as a batch of one.
+// ItemError is the server's rejection of the only item in a batch request.
 type ItemError struct{ Detail *cofferv1.ErrorDetail }
 
 // Error returns the reason, the message and the next step.
 func (e ItemError) Error() string {
 	d := e.Detail
-	return d.GetReason() + ": " + terminal.RefusalInMajor(d) + "; " + d.GetNext()
+	return d.GetReason() + ": " + terminal.RejectionInMajor(d) + "; " + d.GetNext()
 }
 
 // rewordedError wraps an error and replaces its message.

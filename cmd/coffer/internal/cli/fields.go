@@ -9,8 +9,9 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// FieldFlags maps request fields to candidate flags; the first one that the command has applies. Other fields have a
-// flag of the same name, or none. The parser also uses the map to suggest a flag when a user types a field name.
+// FieldFlags maps request fields to the flags that may set them; the first flag that the command has is used. A
+// field that is not listed has a flag of the same name, or no flag. The parser also uses the map to suggest a flag
+// when a user types a field name.
 var FieldFlags = map[string][]string{
 	"page_size": {"rows"}, "limit": {"rows"}, "page_token": {"page"}, "cutoff_time": {"cutoff"}, "from_time": {"from"},
 	"idempotency_key": {"key"}, "correlation_id": {"correlation"}, "payment_id": {"payment", "id"}, "refund_id": {"refund", "id"},

@@ -44,8 +44,8 @@ func (c *Context) PrintNextPage(token string) {
 	}
 }
 
-// WebhookKey is the ID of the signing key that --webhook generates. The receiver must use the same ID.
-const WebhookKey = "1"
+// WebhookKeyID is the ID of the signing key that --webhook generates. The receiver must use the same ID.
+const WebhookKeyID = "1"
 
 // CorrelationFlag holds the correlation ID of a write command.
 type CorrelationFlag struct {

@@ -8,19 +8,19 @@ import (
 
 // Verdict prints the final line of a check, such as "audit: ok".
 func (c *Context) Verdict(subject string, ok bool) {
-	c.Printf("%s: %s\n", subject, c.Toned(terminal.Verdict(ok)))
+	c.Printf("%s: %s\n", subject, c.Colourize(terminal.Verdict(ok)))
 }
 
-// OrEmpty returns n, or "" if n is 0.
-func OrEmpty(n int) any {
+// BlankIfZero returns n, or "" if n is 0.
+func BlankIfZero(n int) any {
 	if n == 0 {
 		return ""
 	}
 	return n
 }
 
-// OrPrint returns err if it is not nil, and otherwise prints m as JSON.
-func OrPrint(c *Context, m proto.Message, err error) error {
+// PrintJSONOrErr returns err if it is not nil, and otherwise prints m as JSON.
+func PrintJSONOrErr(c *Context, m proto.Message, err error) error {
 	if err != nil {
 		return err
 	}

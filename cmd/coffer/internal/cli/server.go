@@ -25,8 +25,8 @@ type Server struct {
 	*client.Client
 	url, ca    string
 	currencies map[string]string
-	// KnownCurrency is the currency of the command's target, once it has been looked up. KeepMinor leaves amounts in
-	// errors in minor units, for --json.
+	// KnownCurrency is the currency of the command's target, once it has been looked up. KeepMinor is set with
+	// --json; amounts in error messages then stay in minor units.
 	KnownCurrency string
 	KeepMinor     bool
 	timeout       time.Duration
@@ -85,7 +85,7 @@ func (s *Server) ExplainError(err error) error {
 	case !errors.As(err, &e):
 		return err
 	case e.Detail != nil:
-		return s.withFlagHint(s.inMajor(err, e.Detail), e.Detail)
+		return s.withFlagHint(s.withMajorUnits(err, e.Detail), e.Detail)
 	case errors.Is(err, http.ErrSchemeMismatch):
 		return fmt.Errorf("the server at %s does not use TLS: %w; use http://", s.url, http.ErrSchemeMismatch)
 	case strings.HasPrefix(s.url, "http:") && strings.Contains(err.Error(), "400 Bad Request"): // a Go TLS server's response to plain HTTP
@@ -104,8 +104,8 @@ func (s *Server) ExplainError(err error) error {
 	return fmt.Errorf("%s: %w", s.url, err)
 }
 
-// ExplainUnsent explains the failure of a lookup that precedes a command. If the failure is ambiguous, the error
-// states that the command was not sent, so the user knows that it had no effect.
+// ExplainUnsent explains the failure of a lookup that precedes a command. Unless the cause is already clear, the
+// error adds that the command itself was not sent and so had no effect.
 func (s *Server) ExplainUnsent(what string, err error) error {
 	explained := s.ExplainError(err)
 	var e *client.Error
@@ -156,12 +156,12 @@ func (s *Server) CurrencyOf(ctx context.Context, budget string) string {
 	return cur
 }
 
-// inMajor converts the amounts in a server error to major units, if the currency is known.
-func (s *Server) inMajor(err error, d *cofferv1.ErrorDetail) error {
+// withMajorUnits converts the amounts in a server error to major units, if the currency is known.
+func (s *Server) withMajorUnits(err error, d *cofferv1.ErrorDetail) error {
 	if s.KeepMinor {
 		return err
 	}
-	return Reworded(err, terminal.Reword(err.Error(), cmp.Or(d.GetCurrency(), s.KnownCurrency)))
+	return Reworded(err, terminal.InMajorUnits(err.Error(), cmp.Or(d.GetCurrency(), s.KnownCurrency)))
 }
 
 // HasAmounts reports whether an error detail contains amounts in minor units.

@@ -35,7 +35,7 @@ func (c *Context) Repeat(show func() error) error {
 		c.Out = &text
 		c.Columns, _ = terminal.Size(out)
 		if !c.JSON {
-			c.Printf("%s, every %s until Ctrl-C\n\n", terminal.Clock(timestamppb.Now()), c.WatchInterval)
+			c.Printf("%s, every %s until Ctrl-C\n\n", terminal.Timestamp(timestamppb.Now()), c.WatchInterval)
 		}
 		err := show()
 		switch {

@@ -14,14 +14,15 @@ type waitFlag struct {
 	NoWait bool `help:"Return once the server has accepted the batch, instead of waiting for it."`
 }
 
-// batchFlags holds the terms of a batch's codes.
+// batchFlags holds the flags that apply to all codes of a batch.
 type batchFlags struct {
 	termFlags `embed:""`
 	Events    bool `help:"Publish an event whenever one of the codes is claimed, is issued or expires."`
 	waitFlag  `embed:""`
 }
 
-// stockFlag holds the term that applies only to codes in stock.
+// stockFlag holds the flag that applies only to codes that go into a budget's stock for customers
+// to claim.
 type stockFlag struct {
 	ClaimsPerCustomer int64 `help:"Maximum codes that one customer may claim from the budget." default:"1" range:"1 to 100"`
 }
@@ -33,7 +34,7 @@ func (f *batchFlags) batchTerms(claims int64) *cofferv1.CodeTerms {
 }
 
 type codeGenerate struct {
-	Budget     string `arg:"" help:"Budget that pays."`
+	Budget     string `arg:"" help:"Budget that pays for redemptions."`
 	Count      int64  `help:"Number of codes." required:"" placeholder:"N" range:"1 to 100000000"`
 	Pattern    string `help:"Pattern with a # for each random character (default: ####-####-####)." placeholder:"PATTERN"`
 	ID         string `help:"ID of the batch, which is its idempotency key (default: a random ID)." placeholder:"ID"`
@@ -54,14 +55,15 @@ Example:
 // Run executes "coffer code generate".
 func (l *codeGenerate) Run(c *cli.Context) error {
 	return l.run(c, func(s *cli.Server) (*cofferv1.CodeBatch, error) {
-		res, err := callOn(c, s, s.GenerateCodes, &cofferv1.GenerateCodesRequest{
-			Budget: l.Budget, BatchId: orRandom(c, "--id", l.ID), Count: l.Count, Pattern: l.Pattern, Terms: l.batchTerms(l.ClaimsPerCustomer),
+		res, err := callWithTimeout(c, s, s.GenerateCodes, &cofferv1.GenerateCodesRequest{
+			Budget: l.Budget, BatchId: idOrRandom(c, "--id", l.ID), Count: l.Count, Pattern: l.Pattern, Terms: l.batchTerms(l.ClaimsPerCustomer),
 		})
 		return res.GetBatch(), err
 	}, cofferv1.CodeBatchState_CODE_BATCH_STATE_COMPLETED)
 }
 
-// run starts a batch and prints it. Unless --no-wait is set, it waits for the batch, which must end in the state want.
+// run starts a batch and prints it. Unless --no-wait is set, it first waits for the batch to end, and fails if the
+// final state is not want.
 func (f waitFlag) run(c *cli.Context, start func(*cli.Server) (*cofferv1.CodeBatch, error), want cofferv1.CodeBatchState) error {
 	s, err := c.Dial()
 	if err != nil {
@@ -70,7 +72,7 @@ func (f waitFlag) run(c *cli.Context, start func(*cli.Server) (*cofferv1.CodeBat
 	defer s.Close()
 	b, err := start(s)
 	if err == nil && !f.NoWait {
-		b, err = await(c, s, b)
+		b, err = waitForBatch(c, s, b)
 	}
 	if err != nil {
 		return err
@@ -81,14 +83,14 @@ func (f waitFlag) run(c *cli.Context, start func(*cli.Server) (*cofferv1.CodeBat
 	return cli.ErrFailed
 }
 
-// await shows a batch's progress until it stops.
-func await(c *cli.Context, s *cli.Server, b *cofferv1.CodeBatch) (*cofferv1.CodeBatch, error) {
+// waitForBatch shows a batch's progress until it stops.
+func waitForBatch(c *cli.Context, s *cli.Server, b *cofferv1.CodeBatch) (*cofferv1.CodeBatch, error) {
 	bar := c.CountBar(int(b.GetCount()), "codes")
 	defer bar.Finish() //nolint:errcheck // only clears the line
-	ended, err := s.WaitCodeBatch(c.Ctx, b.GetBatchId(), func(now *cofferv1.CodeBatch) {
-		done := now.GetDone()
-		if now.GetState() == cofferv1.CodeBatchState_CODE_BATCH_STATE_CANCELLING {
-			done = now.GetRevoked()
+	ended, err := s.WaitCodeBatch(c.Ctx, b.GetBatchId(), func(latest *cofferv1.CodeBatch) {
+		done := latest.GetDone()
+		if latest.GetState() == cofferv1.CodeBatchState_CODE_BATCH_STATE_CANCELLING {
+			done = latest.GetRevoked()
 		}
 		_ = bar.Set64(done)
 	})
@@ -114,7 +116,7 @@ func batchTable(c *cli.Context, all ...*cofferv1.CodeBatch) {
 			uploaded = int(b.GetUploaded())
 		}
 		t.Row(b.GetBatchId(), b.GetBudget(), terminal.Enum(b.GetKind(), "CODE_BATCH_KIND_"), terminal.Enum(b.GetState(), "CODE_BATCH_STATE_"),
-			fmt.Sprintf("%d of %d", b.GetDone(), b.GetCount()), cli.OrEmpty(uploaded), cli.OrEmpty(int(b.GetRevoked())), cli.TruncateLine(b.GetReason()))
+			fmt.Sprintf("%d of %d", b.GetDone(), b.GetCount()), cli.BlankIfZero(uploaded), cli.BlankIfZero(int(b.GetRevoked())), cli.TruncateLine(b.GetReason()))
 	}
 	t.Print()
 }
@@ -139,10 +141,10 @@ func (l *batchList) Run(c *cli.Context) error {
 		return s.ListCodeBatches(ctx, &cofferv1.ListCodeBatchesRequest{Budget: l.Budget, PageSize: l.Rows, PageToken: l.Page})
 	})
 	if err != nil || c.JSON {
-		return cli.OrPrint(c, res, err)
+		return cli.PrintJSONOrErr(c, res, err)
 	}
 	if len(res.GetBatches()) == 0 {
-		c.Sayf("no matching batches\n")
+		c.Hintf("no matching batches\n")
 	} else {
 		batchTable(c, res.GetBatches()...)
 	}
@@ -187,7 +189,7 @@ Example:
 // Run executes "coffer code batch cancel".
 func (l *batchCancel) Run(c *cli.Context) error {
 	return l.run(c, func(s *cli.Server) (*cofferv1.CodeBatch, error) {
-		res, err := callOn(c, s, s.CancelCodeBatch, &cofferv1.CancelCodeBatchRequest{BatchId: l.Batch, Reason: l.Reason})
+		res, err := callWithTimeout(c, s, s.CancelCodeBatch, &cofferv1.CancelCodeBatchRequest{BatchId: l.Batch, Reason: l.Reason})
 		return res.GetBatch(), err
 	}, cofferv1.CodeBatchState_CODE_BATCH_STATE_CANCELLED)
 }

@@ -43,7 +43,7 @@ func (l *codeCheck) Run(c *cli.Context) error {
 	refusal := res.GetRejection()
 	switch {
 	case err != nil || c.JSON:
-		if err = cli.OrPrint(c, res, err); err == nil && refusal != nil {
+		if err = cli.PrintJSONOrErr(c, res, err); err == nil && refusal != nil {
 			return cli.ErrFailed
 		}
 		return err
@@ -67,7 +67,7 @@ func printCheck(c *cli.Context, res *cofferv1.CheckCodeResponse) {
 		t.Row("uses left", res.GetUsesLeft())
 	}
 	if res.GetExpireTime() != nil {
-		t.Row("expires", terminal.Clock(res.GetExpireTime()))
+		t.Row("expires", terminal.Timestamp(res.GetExpireTime()))
 	}
 	if res.GetPayload() != "" {
 		t.Row("payload", res.GetPayload())

@@ -20,18 +20,18 @@ type Code struct {
 	Create   codeCreate   `cmd:"" help:"Create a shared code, a unique code or a gift card."`
 	Generate codeGenerate `cmd:"" help:"Add random unique codes to a budget's stock."`
 	Import   codeImport   `cmd:"" help:"Import unique codes from a CSV file."`
-	Issue    codeIssue    `cmd:"" help:"Give a random unique code to each customer in a CSV file."`
+	Issue    codeIssue    `cmd:"" help:"Issue a random unique code to each customer in a CSV file."`
 	Claim    codeClaim    `cmd:"" help:"Give a customer one code from a budget's stock."`
 	Check    codeCheck    `cmd:"" help:"Check whether a customer could redeem a code."`
 	Get      codeGet      `cmd:"" help:"Show a code."`
 	List     codeList     `cmd:"" help:"List the codes of a budget or a customer."`
 	Stock    codeStock    `cmd:"" help:"Count a budget's codes."`
 	Export   codeExport   `cmd:"" help:"Write a budget's codes to standard output as CSV."`
-	Revoke   codeRevoke   `cmd:"" help:"End a code."`
+	Revoke   codeRevoke   `cmd:"" help:"Revoke a code, so that it can no longer be redeemed."`
 	Batch    codeBatch    `cmd:"" help:"Inspect and cancel batches of codes."`
 }
 
-// termFlags holds the terms that every code can have.
+// termFlags holds the usage limits, validity period and payload of a code.
 type termFlags struct {
 	Uses        *int64        `help:"Maximum uses of each code (default: 1 for a unique code, otherwise unlimited)." placeholder:"N" range:"0 or more" xor:"uses"`
 	Unlimited   bool          `help:"Allow any number of uses." xor:"uses"`
@@ -54,8 +54,8 @@ func (f *termFlags) terms() *cofferv1.CodeTerms {
 	return t
 }
 
-// orRandom returns id or, if it is empty, a random one. A random ID is printed, so that the command can be repeated.
-func orRandom(c *cli.Context, flag, id string) string {
+// idOrRandom returns id or, if it is empty, a random one. A random ID is printed, so that the command can be repeated.
+func idOrRandom(c *cli.Context, flag, id string) string {
 	if id == "" {
 		id = rand.Text()[:16]
 		c.Notef("to repeat this command safely, add %s %s\n", flag, id)
@@ -64,7 +64,7 @@ func orRandom(c *cli.Context, flag, id string) string {
 }
 
 type codeCreate struct {
-	Budget    string `arg:"" help:"Budget that pays, or the wallet of a gift card."`
+	Budget    string `arg:"" help:"Budget that pays for redemptions, or the wallet of a gift card."`
 	Code      string `arg:"" optional:"" help:"The code. Leave it out to generate one."`
 	Unique    bool   `help:"Treat the code as a secret with one use. Implied by --customer and by generating the code."`
 	Customer  string `help:"The only customer who may redeem the code." placeholder:"ID"`
@@ -90,7 +90,7 @@ Examples:
 func (l *codeCreate) Run(c *cli.Context) error {
 	req := &cofferv1.CreateCodeRequest{Budget: l.Budget, Code: l.Code, Pattern: l.Pattern, IdempotencyKey: l.Key, Customer: l.Customer, Terms: l.terms()}
 	if l.generate {
-		req.IdempotencyKey = orRandom(c, "--key", l.Key)
+		req.IdempotencyKey = idOrRandom(c, "--key", l.Key)
 	}
 	if l.Unique {
 		req.Kind = cofferv1.CodeKind_CODE_KIND_UNIQUE
@@ -101,7 +101,7 @@ func (l *codeCreate) Run(c *cli.Context) error {
 	return showCoupon(c, res, err)
 }
 
-// Check rejects the flags of a generated code beside a given one. An empty argument is a given code, because it often
+// Check rejects --pattern and --key if a code is specified. An empty argument counts as specified, because it often
 // comes from an unset shell variable.
 func (l *codeCreate) Check(given map[string]bool) error {
 	if l.generate = !given["<code>"]; !l.generate && (given["pattern"] || given["key"]) {
@@ -130,7 +130,7 @@ Example:
 func (l *codeClaim) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ClaimCodeResponse, error) {
 		return s.ClaimCode(ctx, &cofferv1.ClaimCodeRequest{
-			Budget: l.Budget, Customer: l.Customer, IdempotencyKey: orRandom(c, "--key", l.Key),
+			Budget: l.Budget, Customer: l.Customer, IdempotencyKey: idOrRandom(c, "--key", l.Key),
 			Eligibility: &cofferv1.Eligibility{RuleVersion: l.RuleVersion, Inputs: l.Inputs},
 		})
 	})
@@ -142,7 +142,7 @@ type codeArg struct {
 	Code string `arg:"" help:"The code, or its ID."`
 }
 
-func (a codeArg) split() (id, text string) {
+func (a codeArg) idOrText() (id, text string) {
 	if coupon.IsID(a.Code) {
 		return a.Code, ""
 	}
@@ -159,7 +159,7 @@ func (codeGet) Help() string { return "Example:\n  coffer code get save-20" }
 
 // Run executes "coffer code get".
 func (l *codeGet) Run(c *cli.Context) error {
-	id, text := l.split()
+	id, text := l.idOrText()
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetCodeResponse, error) {
 		return s.GetCode(ctx, &cofferv1.GetCodeRequest{CodeId: id, Code: text})
 	})
@@ -182,7 +182,7 @@ Example:
 
 // Run executes "coffer code revoke".
 func (l *codeRevoke) Run(c *cli.Context) error {
-	id, text := l.split()
+	id, text := l.idOrText()
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.RevokeCodeResponse, error) {
 		return s.RevokeCode(ctx, &cofferv1.RevokeCodeRequest{CodeId: id, Code: text, Reason: l.Reason})
 	})

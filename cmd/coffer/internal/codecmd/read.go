@@ -42,12 +42,12 @@ func (codeList) Help() string {
 // Check requires either a budget or a customer.
 func (l *codeList) Check(given map[string]bool) error {
 	if given["<budget>"] == given["customer"] || given["customer"] && given["batch"] {
-		return errors.New("give either <budget>, optionally with --batch, or --customer")
+		return errors.New("specify either <budget>, optionally with --batch, or --customer")
 	}
 	return nil
 }
 
-// couponPage is a page of either list of codes.
+// couponPage is a page of a budget's or a customer's codes.
 type couponPage interface {
 	proto.Message
 	GetCoupons() []*cofferv1.Coupon
@@ -63,18 +63,18 @@ func (l *codeList) Run(c *cli.Context) error {
 		return s.ListCodes(ctx, &cofferv1.ListCodesRequest{Budget: l.Budget, BatchId: l.Batch, State: l.state(), PageSize: l.Rows, PageToken: l.Page})
 	})
 	if err != nil || c.JSON {
-		return cli.OrPrint(c, res, err)
+		return cli.PrintJSONOrErr(c, res, err)
 	}
 	if len(res.GetCoupons()) == 0 {
-		c.Sayf("no matching codes\n")
+		c.Hintf("no matching codes\n")
 	} else {
 		t := c.Table([]string{"code", "budget", "kind", "state", "used", "customer", "expires", "batch", "id"}, "used")
 		for _, m := range res.GetCoupons() {
 			id := ""
-			if m.GetMasked() { // the only way to name the code
+			if m.GetMasked() { // a masked code can be referred to only by its ID
 				id = m.GetCodeId()
 			}
-			t.Row(m.GetCode(), m.GetBudget(), kindOf(m), stateOf(m), usedOf(m), m.GetCustomer(), terminal.Clock(m.GetExpireTime()), m.GetBatchId(), id)
+			t.Row(m.GetCode(), m.GetBudget(), kindOf(m), stateOf(m), usedOf(m), m.GetCustomer(), terminal.Timestamp(m.GetExpireTime()), m.GetBatchId(), id)
 		}
 		t.Print()
 	}
@@ -92,14 +92,14 @@ func usedOf(m *cofferv1.Coupon) string {
 	return fmt.Sprintf("%d of %d", m.GetUsed(), m.GetTerms().GetUses())
 }
 
-// showCoupon prints the response of a call that returns one code, unless the call failed.
+// showCoupon prints the code in a response, or returns err if it is not nil.
 func showCoupon(c *cli.Context, res interface {
 	proto.Message
 	GetCoupon() *cofferv1.Coupon
 }, err error,
 ) error {
 	if err != nil || c.JSON {
-		return cli.OrPrint(c, res, err)
+		return cli.PrintJSONOrErr(c, res, err)
 	}
 	m := res.GetCoupon()
 	perCustomer := ""
@@ -119,8 +119,8 @@ func showCoupon(c *cli.Context, res interface {
 		{"claim key", m.GetClaimKey()},
 		{"rule version", m.GetEligibility().GetRuleVersion()},
 		{"inputs", m.GetEligibility().GetInputs()},
-		{"starts", terminal.Clock(m.GetTerms().GetStartTime())},
-		{"expires", terminal.Clock(m.GetExpireTime())},
+		{"starts", terminal.Timestamp(m.GetTerms().GetStartTime())},
+		{"expires", terminal.Timestamp(m.GetExpireTime())},
 		{"payload", m.GetTerms().GetPayload()},
 		{"batch", m.GetBatchId()},
 	} {
@@ -139,8 +139,8 @@ type codeStock struct {
 
 // Help returns the extended help text.
 func (codeStock) Help() string {
-	return `Active codes are shared or have left the stock, whether used or not. An unclaimed code that its
-bearer has used counts as in stock until a claim skips it.
+	return `ACTIVE counts shared codes and codes that were claimed or issued, whether used or not. A code
+that was redeemed without being claimed counts as in stock until a claim skips it.
 
 Example:
   coffer code stock SPRING`
@@ -152,7 +152,7 @@ func (l *codeStock) Run(c *cli.Context) error {
 		return s.GetCodeStock(ctx, &cofferv1.GetCodeStockRequest{Budget: l.Budget})
 	})
 	if err != nil || c.JSON {
-		return cli.OrPrint(c, res, err)
+		return cli.PrintJSONOrErr(c, res, err)
 	}
 	header := []string{"budget", "in stock", "active", "expired", "revoked", "ever claimed"}
 	t := c.Table(header, header[1:]...)
@@ -184,7 +184,7 @@ func (l *codeExport) Run(c *cli.Context) error {
 	out, masked := csv.NewWriter(c.Out), false
 	records := [][]string{{"code", "customer", "state", "used", "expire_time", "batch_id", "code_id"}}
 	for req := (&cofferv1.ListCodesRequest{Budget: l.Budget, BatchId: l.Batch, State: l.state(), PageSize: db.MaxPageSize}); ; records = records[:0] {
-		res, err := callOn(c, s, s.ListCodes, req)
+		res, err := callWithTimeout(c, s, s.ListCodes, req)
 		if err != nil {
 			return err
 		}
@@ -194,7 +194,7 @@ func (l *codeExport) Run(c *cli.Context) error {
 			}
 			records = append(records, []string{
 				table.Escape(m.GetCode()), table.Escape(m.GetCustomer()), stateOf(m), strconv.FormatInt(m.GetUsed(), 10),
-				terminal.Clock(m.GetExpireTime()), table.Escape(m.GetBatchId()), m.GetCodeId(),
+				terminal.Timestamp(m.GetExpireTime()), table.Escape(m.GetBatchId()), m.GetCodeId(),
 			})
 		}
 		if !c.JSON {
@@ -209,8 +209,8 @@ func (l *codeExport) Run(c *cli.Context) error {
 	}
 }
 
-// callOn makes one of a command's many calls, with its own timeout.
-func callOn[Req, Res any](c *cli.Context, s *cli.Server, call func(context.Context, Req) (Res, error), req Req) (Res, error) {
+// callWithTimeout makes one call under its own --timeout, for commands that make many calls.
+func callWithTimeout[Req, Res any](c *cli.Context, s *cli.Server, call func(context.Context, Req) (Res, error), req Req) (Res, error) {
 	ctx, cancel := c.CallContext()
 	defer cancel()
 	res, err := call(ctx, req)

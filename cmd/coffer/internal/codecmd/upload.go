@@ -19,7 +19,7 @@ import (
 
 // uploadFlags holds the arguments and flags of commands that upload a file.
 type uploadFlags struct {
-	Budget     string            `arg:"" help:"Budget that pays."`
+	Budget     string            `arg:"" help:"Budget that pays for redemptions."`
 	File       string            `arg:"" help:"CSV file with a header, or - for standard input. It may be compressed with gzip or zip."`
 	ID         string            `help:"ID of the batch, which is its idempotency key (default: derived from the budget and the rows)." placeholder:"ID"`
 	Column     map[string]string `help:"Heading of the column for code or customer, if it has another name; repeatable." placeholder:"code=NAME" mapsep:"none"`
@@ -45,8 +45,8 @@ Example:
 
 // Run executes "coffer code import".
 func (l *codeImport) Run(c *cli.Context) error {
-	return l.upload(c, coupon.Import, func(s *cli.Server, p part) (*cofferv1.CodeBatch, error) {
-		res, err := callOn(c, s, s.ImportCodes, &cofferv1.ImportCodesRequest{
+	return l.upload(c, coupon.Import, func(s *cli.Server, p uploadChunk) (*cofferv1.CodeBatch, error) {
+		res, err := callWithTimeout(c, s, s.ImportCodes, &cofferv1.ImportCodesRequest{
 			Budget: l.Budget, BatchId: p.batch, Count: p.count, Offset: p.offset, Rows: p.rows, Terms: l.batchTerms(l.ClaimsPerCustomer),
 		})
 		return res.GetBatch(), err
@@ -71,23 +71,23 @@ Example:
 
 // Run executes "coffer code issue".
 func (l *codeIssue) Run(c *cli.Context) error {
-	return l.upload(c, coupon.Issue, func(s *cli.Server, p part) (*cofferv1.CodeBatch, error) {
-		res, err := callOn(c, s, s.IssueCodes, &cofferv1.IssueCodesRequest{
+	return l.upload(c, coupon.Issue, func(s *cli.Server, p uploadChunk) (*cofferv1.CodeBatch, error) {
+		res, err := callWithTimeout(c, s, s.IssueCodes, &cofferv1.IssueCodesRequest{
 			Budget: l.Budget, BatchId: p.batch, Count: p.count, Offset: p.offset, Rows: p.rows, Terms: l.batchTerms(0), Pattern: l.Pattern,
 		})
 		return res.GetBatch(), err
 	})
 }
 
-// part is one call of an upload.
-type part struct {
+// uploadChunk holds the rows that one call of an upload sends.
+type uploadChunk struct {
 	batch         string
 	count, offset int64
 	rows          []*cofferv1.CodeRow
 }
 
 // upload reads the file twice: to validate and count its rows, and to send them.
-func (f *uploadFlags) upload(c *cli.Context, kind coupon.BatchKind, send func(*cli.Server, part) (*cofferv1.CodeBatch, error)) error {
+func (f *uploadFlags) upload(c *cli.Context, kind coupon.BatchKind, send func(*cli.Server, uploadChunk) (*cofferv1.CodeBatch, error)) error {
 	path, remove, err := table.Spool(f.File)
 	if err != nil {
 		return err
@@ -108,7 +108,7 @@ func (f *uploadFlags) upload(c *cli.Context, kind coupon.BatchKind, send func(*c
 	if len(seen) == 0 {
 		return fmt.Errorf("%s has no rows", f.File)
 	}
-	p := part{batch: cmp.Or(f.ID, fmt.Sprintf("file-%x", digest.Sum(nil)[:6])), count: int64(len(seen))}
+	p := uploadChunk{batch: cmp.Or(f.ID, fmt.Sprintf("file-%x", digest.Sum(nil)[:6])), count: int64(len(seen))}
 	return f.run(c, func(s *cli.Server) (b *cofferv1.CodeBatch, err error) {
 		bar := c.CountBar(int(p.count), "upload")
 		defer bar.Finish() //nolint:errcheck // only clears the line
@@ -120,7 +120,7 @@ func (f *uploadFlags) upload(c *cli.Context, kind coupon.BatchKind, send func(*c
 			}
 			sent, err := send(s, p)
 			if err != nil {
-				return discard(c, s, b, err)
+				return cancelIfFatal(c, s, b, err)
 			}
 			b, p.offset, p.rows = sent, end, nil
 			_ = bar.Set64(end)
@@ -133,17 +133,17 @@ func (f *uploadFlags) upload(c *cli.Context, kind coupon.BatchKind, send func(*c
 	}, cofferv1.CodeBatchState_CODE_BATCH_STATE_COMPLETED)
 }
 
-// discard returns err, the error of an upload's call. If the upload can never succeed, it first cancels the batch b of
-// the earlier calls, which frees their codes.
-func discard(c *cli.Context, s *cli.Server, b *cofferv1.CodeBatch, err error) error {
-	final := []ledger.Code{ledger.CodeExists, ledger.DuplicateInBatch, ledger.PatternExhausted}
-	if b.GetState() != cofferv1.CodeBatchState_CODE_BATCH_STATE_UPLOADING || !slices.Contains(final, client.ReasonOf(err)) {
+// cancelIfFatal handles the error of an upload call and returns it. If the upload can never succeed, it first cancels
+// batch b, which frees the codes that earlier calls uploaded.
+func cancelIfFatal(c *cli.Context, s *cli.Server, b *cofferv1.CodeBatch, err error) error {
+	fatal := []ledger.Code{ledger.CodeExists, ledger.DuplicateInBatch, ledger.PatternExhausted}
+	if b.GetState() != cofferv1.CodeBatchState_CODE_BATCH_STATE_UPLOADING || !slices.Contains(fatal, client.ReasonOf(err)) {
 		return err
 	}
 	reason := ledger.Cut(err.Error(), coupon.MaxReasonBytes)
-	_, cancelErr := callOn(c, s, s.CancelCodeBatch, &cofferv1.CancelCodeBatchRequest{BatchId: b.GetBatchId(), Reason: reason})
+	_, cancelErr := callWithTimeout(c, s, s.CancelCodeBatch, &cofferv1.CancelCodeBatchRequest{BatchId: b.GetBatchId(), Reason: reason})
 	if cancelErr == nil {
-		_, cancelErr = await(c, s, b)
+		_, cancelErr = waitForBatch(c, s, b)
 	}
 	if cancelErr != nil {
 		return fmt.Errorf("%w; also cancel the rows sent so far (coffer code batch cancel %s)", err, b.GetBatchId())
@@ -178,13 +178,13 @@ func (f *uploadFlags) read(path string, kind coupon.BatchKind, visit func(coupon
 		if r, err = rows.Next(); err != nil {
 			break
 		}
-		if r.Fault != nil {
-			err = r.At("", r.Fault)
+		if r.Err != nil {
+			err = r.Annotate("", r.Err)
 			break
 		}
 		row := coupon.Row{Text: r.Get("code"), Customer: r.Get("customer"), Line: uint32(r.Line)} //nolint:gosec // a batch has far fewer rows
 		if err = cmp.Or(table.CheckID("code", row.Text, f.KeepIDs), table.CheckID("customer", row.Customer, f.KeepIDs)); err != nil {
-			err = r.At("", err)
+			err = r.Annotate("", err)
 		} else if err := visit(row); err != nil {
 			return err
 		}

@@ -12,7 +12,7 @@ func AuditTable(c *cli.Context, r *cofferv1.AuditReport, verbose bool) {
 	for _, k := range r.Checks {
 		statement := ""
 		if verbose || k.Problems > 0 {
-			statement = c.Named(k.Statement) // some statements suggest a command
+			statement = c.WithProgramName(k.Statement) // some statements suggest a command
 		}
 		t.Row(k.Name, k.Checked, k.Problems, statement)
 	}

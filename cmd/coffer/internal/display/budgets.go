@@ -46,7 +46,7 @@ func PolicyText(p *cofferv1.BudgetPolicy, currency string) string {
 	}
 	retention := ""
 	if d := p.GetRetention(); d != nil {
-		retention = "\nentries and settled orders are archived after " + terminal.Span(d.AsDuration())
+		retention = "\nentries and settled orders are archived after " + terminal.Duration(d.AsDuration())
 	}
 	share := ""
 	if p.GetRegion() != "" {
@@ -54,7 +54,7 @@ func PolicyText(p *cofferv1.BudgetPolicy, currency string) string {
 	}
 	return fmt.Sprintf("late commit %s, exhaustion %s, on unavailable %s\nover-commit %s, maximum hold lifetime %s\nrefunds once it is closed go to %s, risk class %s",
 		terminal.Enum(p.GetLateCommit(), "LATE_COMMIT_"), terminal.Enum(p.GetExhaustion(), "EXHAUSTION_"),
-		terminal.Enum(p.GetOnUnavailable(), "ON_UNAVAILABLE_"), strings.Join(over, " or ")+suffix, terminal.Span(p.GetMaxLifetime().AsDuration()), sink,
+		terminal.Enum(p.GetOnUnavailable(), "ON_UNAVAILABLE_"), strings.Join(over, " or ")+suffix, terminal.Duration(p.GetMaxLifetime().AsDuration()), sink,
 		terminal.Enum(p.GetRisk(), "RISK_CLASS_")) + share + retention
 }
 
@@ -65,16 +65,16 @@ func SettingsText(b *cofferv1.Budget) string {
 		text = append(text, b.GetDisplayName())
 	}
 	if b.GetStartTime() != nil {
-		text = append(text, "starts "+terminal.Clock(b.GetStartTime()))
+		text = append(text, "starts "+terminal.Timestamp(b.GetStartTime()))
 	}
 	if b.GetEndTime() != nil {
-		text = append(text, "ends "+terminal.Clock(b.GetEndTime()))
+		text = append(text, "ends "+terminal.Timestamp(b.GetEndTime()))
 	}
 	if n := b.GetAlerts().GetSpentPercent(); n != 0 {
 		text = append(text, fmt.Sprintf("alert when %d %% is spent", n))
 	}
 	if d := b.GetAlerts().GetDryWithin().AsDuration(); d != 0 {
-		text = append(text, "alert when it will be exhausted within "+terminal.Span(d))
+		text = append(text, "alert when it will be exhausted within "+terminal.Duration(d))
 	}
 	return strings.Join(append(text, fmt.Sprintf("version %d", b.GetVersion())), ", ")
 }
@@ -115,7 +115,7 @@ func PrintConfirmations(c *cli.Context, r *cofferv1.RegionConfirmations) {
 		c.Printf("confirmed by %s\n", regionNames(names))
 	}
 	if names := r.GetUnconfirmed(); len(names) > 0 {
-		c.Sayf("NOT confirmed by %s: the change does not apply there yet (coffer region list)\n", regionNames(names))
+		c.Hintf("NOT confirmed by %s: the change does not apply there yet (coffer region list)\n", regionNames(names))
 	}
 }
 

@@ -22,7 +22,7 @@ func Order(c *cli.Context, o *cofferv1.Order) error {
 	for _, b := range o.GetBenefits() {
 		expires, cur := "", b.GetCurrency()
 		if b.GetState() == cofferv1.ReservationState_RESERVATION_STATE_RESERVED {
-			expires = terminal.Clock(b.GetExpireTime())
+			expires = terminal.Timestamp(b.GetExpireTime())
 		}
 		t.Row(o.GetOrderId(), o.GetRevision(), b.GetBenefitKey(), b.GetBudget(), StateName(b.GetState()),
 			terminal.Major(b.GetHeldMinor(), cur), terminal.Major(b.GetCommittedMinor(), cur), cur, expires)

@@ -11,8 +11,8 @@ import (
 // collapseSpace replaces each run of white space in s with one space.
 func collapseSpace(s string) string { return strings.Join(strings.Fields(s), " ") }
 
-// AtStake formats the amount of money that a case concerns, or returns "" if it has none.
-func AtStake(k *cofferv1.Case) string {
+// CaseAmount formats the amount of money that a case concerns, or returns "" if it has none.
+func CaseAmount(k *cofferv1.Case) string {
 	if k.GetAmountMinor() == 0 {
 		return ""
 	}
@@ -30,10 +30,10 @@ func ShowCase(c *cli.Context, k *cofferv1.Case) {
 	}
 	switch settle := k.GetSettleCommand(); {
 	case k.GetCloseTime() != nil:
-		c.Printf("closed at %s: %s\n", terminal.Clock(k.GetCloseTime()), collapseSpace(k.GetResolution()))
+		c.Printf("closed at %s: %s\n", terminal.Timestamp(k.GetCloseTime()), collapseSpace(k.GetResolution()))
 	case settle != "":
-		c.Printf("open since %s; closes automatically once %q has resolved the cause\n", terminal.Clock(k.GetOpenTime()), settle)
+		c.Printf("open since %s; closes automatically once %q has resolved the cause\n", terminal.Timestamp(k.GetOpenTime()), settle)
 	default:
-		c.Printf("open since %s\n", terminal.Clock(k.GetOpenTime()))
+		c.Printf("open since %s\n", terminal.Timestamp(k.GetOpenTime()))
 	}
 }

@@ -27,7 +27,7 @@ func JobOutcome(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.
 	}
 	switch {
 	case o.GetReplayed():
-		c.Sayf("already done at %s; this is the original response, the job may have changed since (coffer job get %s)\n\n", terminal.Clock(o.GetTime()), o.GetOrderId())
+		c.Hintf("already done at %s; this is the original response, the job may have changed since (coffer job get %s)\n\n", terminal.Timestamp(o.GetTime()), o.GetOrderId())
 	case o.GetLate():
 		c.Printf("late: the hold had expired but was still settled\n\n")
 	case o.GetEntrySeq() == 0 && o.GetState() == cofferv1.ReservationState_RESERVATION_STATE_COMMITTED:
@@ -71,7 +71,7 @@ func ChargeTable(c *cli.Context, jobs []*cofferv1.Job) {
 			state += " (overdue)"
 		}
 		t.Row(a.GetJobId(), a.GetAttempt(), a.GetWallet(), state, terminal.Major(a.GetAmountMinor(), cur), terminal.Major(a.GetHeldMinor(), cur),
-			terminal.Major(a.GetChargedMinor(), cur), terminal.Major(a.GetRefundedMinor(), cur), cur, terminal.Clock(a.GetCreateTime()))
+			terminal.Major(a.GetChargedMinor(), cur), terminal.Major(a.GetRefundedMinor(), cur), cur, terminal.Timestamp(a.GetCreateTime()))
 	}
 	t.Print()
 }
@@ -86,8 +86,8 @@ func Outcome(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.Out
 		c.Printf("skipped: nothing was reserved, the order continues without the benefit\n")
 		return nil
 	case o.GetReplayed():
-		c.Sayf("already done at %s; this is the original response, the benefit may have changed since (coffer order get %s %s)\n\n",
-			terminal.Clock(o.GetTime()), o.GetOrderId(), o.GetBenefitKey())
+		c.Hintf("already done at %s; this is the original response, the benefit may have changed since (coffer order get %s %s)\n\n",
+			terminal.Timestamp(o.GetTime()), o.GetOrderId(), o.GetBenefitKey())
 	case o.GetLate():
 		c.Printf("late: the hold had expired but was still committed\n\n")
 	}
@@ -107,7 +107,7 @@ func OutcomeTable(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv
 		entry = EntryName(o.GetBucket(), o.GetEntrySeq())
 	}
 	if o.GetState() == cofferv1.ReservationState_RESERVATION_STATE_RESERVED {
-		expires = terminal.Clock(o.GetExpireTime())
+		expires = terminal.Timestamp(o.GetExpireTime())
 	}
 	amount := AmountFormatter(o.GetState(), cur)
 	t.Row(o.GetOrderId(), o.GetBenefitKey(), o.GetAttempt(), o.GetBudget(), StateName(o.GetState()),
@@ -166,7 +166,7 @@ func ReservationTable(c *cli.Context, list []*cofferv1.Reservation) {
 	for _, r := range list {
 		cur, bucket, expires := r.GetCurrency(), "", ""
 		if !neverHeld[r.GetState()] {
-			bucket, expires = fmt.Sprint(r.GetBucket()), terminal.Clock(r.GetExpireTime())
+			bucket, expires = fmt.Sprint(r.GetBucket()), terminal.Timestamp(r.GetExpireTime())
 			if r.GetOverdue() {
 				expires += " (overdue)"
 			}
@@ -174,7 +174,7 @@ func ReservationTable(c *cli.Context, list []*cofferv1.Reservation) {
 		amount := AmountFormatter(r.GetState(), cur)
 		t.Row(r.GetBenefitKey(), r.GetAttempt(), r.GetBudget(), bucket, StateName(r.GetState()),
 			amount(r.GetAmountMinor()), amount(r.GetHeldMinor()), amount(r.GetCommittedMinor()),
-			amount(r.GetReversedMinor()), cur, terminal.Clock(r.GetCreateTime()), expires, len(r.GetReceipts()))
+			amount(r.GetReversedMinor()), cur, terminal.Timestamp(r.GetCreateTime()), expires, len(r.GetReceipts()))
 	}
 	t.Print()
 	for _, r := range list {
@@ -212,7 +212,7 @@ func PrintTimeline(c *cli.Context, events []*cofferv1.TimelineEvent) {
 		if e.Entry != nil {
 			entry = e.Entry.GetBudget() + "#" + EntryName(e.Entry.GetBucket(), e.Entry.GetSeq())
 		}
-		t.Row(terminal.Clock(e.Time), e.BenefitKey, cli.OrEmpty(int(e.Attempt)), e.Text, entry, e.GetEntry().GetActor())
+		t.Row(terminal.Timestamp(e.Time), e.BenefitKey, cli.BlankIfZero(int(e.Attempt)), e.Text, entry, e.GetEntry().GetActor())
 	}
 	t.Print()
 }

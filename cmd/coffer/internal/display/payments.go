@@ -18,7 +18,7 @@ func PaymentTable(c *cli.Context, all []*cofferv1.Payment) {
 			left = terminal.Major(p.GetRestMinor(), p.GetCurrency())
 		}
 		t.Row(p.GetPaymentId(), p.GetOrderId(), p.GetPart(), PaymentState(p.GetState()), terminal.Major(p.GetAmountMinor(), p.GetCurrency()), left, p.GetCurrency(),
-			p.GetChannel(), p.GetChannelReference(), terminal.Clock(p.GetStartTime()), terminal.Clock(p.GetDueTime()))
+			p.GetChannel(), p.GetChannelReference(), terminal.Timestamp(p.GetStartTime()), terminal.Timestamp(p.GetDueTime()))
 	}
 	t.Print()
 }

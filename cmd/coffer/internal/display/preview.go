@@ -30,16 +30,16 @@ func Preview(ctx context.Context, c *cli.Context, s *cli.Server, command proto.M
 	if err != nil {
 		return s.ExplainError(err)
 	}
-	refused := res.GetResult().GetError().GetDetail()
+	rejection := res.GetResult().GetError().GetDetail()
 	if c.JSON {
 		err = c.PrintMessage(res)
-		if err == nil && refused != nil {
+		if err == nil && rejection != nil {
 			err = cli.ErrFailed
 		}
 		return err
 	}
-	if refused != nil {
-		return cli.ItemError{Detail: refused}
+	if rejection != nil {
+		return cli.ItemError{Detail: rejection}
 	}
 	c.Printf("dry run: nothing was done; the command would do this\n\n")
 	if order := res.GetResult().GetOrder(); order != nil {
@@ -105,8 +105,8 @@ func previewEvents(c *cli.Context, events []*cofferv1.Event) {
 }
 
 // setFieldByType stores part in the first field of msg that has its type, and reports whether there is one.
-func setFieldByType(msg, part proto.Message) bool {
-	m, p := msg.ProtoReflect(), part.ProtoReflect()
+func setFieldByType(msg, value proto.Message) bool {
+	m, p := msg.ProtoReflect(), value.ProtoReflect()
 	for i := range m.Descriptor().Fields().Len() {
 		if f := m.Descriptor().Fields().Get(i); f.Message() == p.Descriptor() {
 			m.Set(f, protoreflect.ValueOfMessage(p))

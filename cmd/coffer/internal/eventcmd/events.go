@@ -52,7 +52,7 @@ func (e *eventsRestore) Run(c *cli.Context) error {
 		return s.RestoreEvents(ctx, e.Case)
 	})
 	if err != nil || c.JSON {
-		return cli.OrPrint(c, res, err)
+		return cli.PrintJSONOrErr(c, res, err)
 	}
 	c.Printf("%s restored\n", terminal.Count(int64(res.GetEvents()), "event"))
 	display.ShowCase(c, res.GetCase())
@@ -144,7 +144,7 @@ type Tail struct {
 	s          *cli.Server
 	req        *cofferv1.SubscribeRequest
 	Cursors    map[uint64]string // by partition
-	n          uint64
+	printed    uint64
 	noProgress bool // the last stream delivered nothing
 }
 
@@ -163,7 +163,7 @@ func (t *Tail) stream() error {
 			return err
 		}
 		t.saveCursor(e.GetId())
-		if t.n++; t.n == t.cmd.Rows {
+		if t.printed++; t.printed == t.cmd.Rows {
 			return errRowLimit
 		}
 		return nil
@@ -195,7 +195,7 @@ func printEvent(c *cli.Context, e *cofferv1.Event) error {
 		return c.PrintMessage(e)
 	}
 	en := e.GetEntry()
-	words := []string{terminal.Clock(en.GetTime()), strings.TrimSuffix(strings.TrimPrefix(e.GetType(), "coffer."), ".v1"), eventSubject(e)}
+	words := []string{terminal.Timestamp(en.GetTime()), strings.TrimSuffix(strings.TrimPrefix(e.GetType(), "coffer."), ".v1"), eventSubject(e)}
 	d := en.GetDelta()
 	for _, part := range []struct {
 		name string

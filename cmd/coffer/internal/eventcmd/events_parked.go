@@ -21,15 +21,15 @@ type eventsParked struct {
 	Skipped parkedSkipped `cmd:"" help:"List the events that were skipped."`
 }
 
-// parkedName holds the arguments that identify a parked key: an event key whose delivery is suspended because the
+// parkedKeyArgs holds the arguments that identify a parked key: an event key whose delivery is suspended because the
 // receiver rejected an event.
-type parkedName struct {
-	sinkName `embed:""`
-	Key      string `arg:"" help:"Key, as shown by coffer events parked list."`
+type parkedKeyArgs struct {
+	sinkArg `embed:""`
+	Key     string `arg:"" help:"Key, as shown by coffer events parked list."`
 }
 
 type parkedList struct {
-	sinkName      `embed:""`
+	sinkArg       `embed:""`
 	cli.PageFlags `embed:""`
 }
 
@@ -62,14 +62,14 @@ func parkedTable(c *cli.Context, keys []*cofferv1.ParkedKey) {
 		if k.GetRetrying() {
 			retrying = "yes"
 		}
-		t.Row(k.GetKey(), k.GetEvents(), k.GetTries(), terminal.Clock(k.GetSinceTime()), cli.TruncateLine(k.GetReason()), retrying)
+		t.Row(k.GetKey(), k.GetEvents(), k.GetTries(), terminal.Timestamp(k.GetSinceTime()), cli.TruncateLine(k.GetReason()), retrying)
 	}
 	t.Print()
 }
 
 type parkedGet struct {
 	cli.WatchFlag `embed:""`
-	parkedName    `embed:""`
+	parkedKeyArgs `embed:""`
 }
 
 // Help returns the extended help text.
@@ -99,9 +99,9 @@ func (p *parkedGet) Run(c *cli.Context) error {
 }
 
 type parkedRetry struct {
-	sinkName `embed:""`
-	Key      string `arg:"" optional:"" help:"Key, as shown by coffer events parked list."`
-	All      bool   `help:"Retry all currently parked keys."`
+	sinkArg `embed:""`
+	Key     string `arg:"" optional:"" help:"Key, as shown by coffer events parked list."`
+	All     bool   `help:"Retry all currently parked keys."`
 }
 
 // Help returns the extended help text.
@@ -182,10 +182,10 @@ func (*parkedRetry) withProgress(retried uint64, err error) error {
 }
 
 type parkedSkip struct {
-	parkedName `embed:""`
-	Reason     string `help:"Reason, stored with the skipped event." required:"" placeholder:"TEXT"`
-	All        bool   `help:"Skip all of the key's events, up to 256." xor:"which"`
-	Event      string `help:"Skip only if the first event has this ID." xor:"which" placeholder:"ID" empty:"specify the event, or omit the flag to skip the first one"`
+	parkedKeyArgs `embed:""`
+	Reason        string `help:"Reason, stored with the skipped event." required:"" placeholder:"TEXT"`
+	All           bool   `help:"Skip all of the key's events, up to 256." xor:"which"`
+	Event         string `help:"Skip only if the first event has this ID." xor:"which" placeholder:"ID" empty:"specify the event, or omit the flag to skip the first one"`
 }
 
 // Help returns the extended help text.
@@ -214,7 +214,7 @@ func (p *parkedSkip) Run(c *cli.Context) error {
 }
 
 type parkedSkipped struct {
-	sinkName      `embed:""`
+	sinkArg       `embed:""`
 	cli.PageFlags `embed:""`
 }
 
@@ -237,7 +237,7 @@ func (p *parkedSkipped) Run(c *cli.Context) error {
 	}
 	t := c.Table([]string{"event", "key", "time", "reason"})
 	for _, e := range res.GetEvents() {
-		t.Row(e.GetEventId(), e.GetKey(), terminal.Clock(e.GetTime()), cli.TruncateLine(e.GetReason()))
+		t.Row(e.GetEventId(), e.GetKey(), terminal.Timestamp(e.GetTime()), cli.TruncateLine(e.GetReason()))
 	}
 	t.Print()
 	c.PrintNextPage(res.GetNextPageToken())

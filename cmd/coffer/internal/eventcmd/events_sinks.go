@@ -33,8 +33,8 @@ type eventsSinks struct {
 	Delete sinkDelete `cmd:"" help:"Delete a sink with its cursors and parked events."`
 }
 
-// sinkName is the argument that identifies a sink.
-type sinkName struct {
+// sinkArg is the argument that identifies a sink.
+type sinkArg struct {
 	Sink string `arg:"" help:"Name of the sink."`
 }
 
@@ -58,7 +58,7 @@ func (s *sinkSettings) config() (config *cofferv1.SinkConfig, secret string, err
 	case s.Webhook != "":
 		secret = receiver.NewSecret()
 		return &cofferv1.SinkConfig{Receiver: &cofferv1.SinkConfig_Webhook{Webhook: &cofferv1.WebhookSink{
-			Url: s.Webhook, Insecure: strings.HasPrefix(s.Webhook, "http:"), Keys: []*cofferv1.WebhookKey{{Id: cli.WebhookKey, Secret: secret}},
+			Url: s.Webhook, Insecure: strings.HasPrefix(s.Webhook, "http:"), Keys: []*cofferv1.WebhookKey{{Id: cli.WebhookKeyID, Secret: secret}},
 		}}}, secret, nil
 	case s.Config == "":
 		return nil, "", nil
@@ -75,7 +75,7 @@ func (s *sinkSettings) config() (config *cofferv1.SinkConfig, secret string, err
 }
 
 type sinkCreate struct {
-	sinkName         `embed:""`
+	sinkArg          `embed:""`
 	sinkSettings     `embed:""`
 	eventFilterFlags `embed:""`
 	eventStartFlags  `embed:""`
@@ -122,7 +122,7 @@ func (k *sinkCreate) Run(c *cli.Context) error {
 }
 
 type sinkUpdate struct {
-	sinkName     `embed:""`
+	sinkArg      `embed:""`
 	sinkSettings `embed:""`
 	Version      uint64 `help:"Update only if the sink is still at this version; 0 skips the check." default:"0" range:"0 or more"`
 	Attributes   bool   `help:"Add the attributes of each order or charge to the events." xor:"attributes"`
@@ -202,7 +202,7 @@ func sinkTable(c *cli.Context, sinks []*cofferv1.Sink) {
 	for _, k := range sinks {
 		t.Row(k.GetName(), receiverOf(k.GetConfig()), terminal.Enum(k.GetState(), "SINK_STATE_"), cli.TruncateLine(k.GetReason()),
 			strings.Join(k.GetFilter().GetBudgets(), " "), strings.Join(k.GetFilter().GetTypes(), " "), yes[k.GetFilter().GetInternal()], yes[k.GetFilter().GetAttributes()],
-			k.GetVersion(), terminal.Clock(k.GetCreateTime()))
+			k.GetVersion(), terminal.Timestamp(k.GetCreateTime()))
 	}
 	t.Print()
 }
@@ -218,7 +218,7 @@ func receiverOf(c *cofferv1.SinkConfig) string {
 
 type sinkGet struct {
 	cli.WatchFlag `embed:""`
-	sinkName      `embed:""`
+	sinkArg       `embed:""`
 }
 
 // Help returns the extended help text.
@@ -245,7 +245,7 @@ func (k *sinkGet) Run(c *cli.Context) error {
 	c.Printf("\n")
 	t := c.Table([]string{"partition", "delivered", "parked", "behind", "oldest", "cursor"}, "partition", "delivered", "parked", "behind")
 	for _, cur := range res.GetCursors() {
-		t.Row(cur.GetPartition(), cur.GetDelivered(), cur.GetParked(), cur.GetBehindBlocks(), terminal.Clock(cur.GetOldestTime()), cur.GetCursor())
+		t.Row(cur.GetPartition(), cur.GetDelivered(), cur.GetParked(), cur.GetBehindBlocks(), terminal.Timestamp(cur.GetOldestTime()), cur.GetCursor())
 	}
 	t.Print()
 	for _, line := range DeliveryErrors(res.GetCursors()) {
@@ -277,14 +277,14 @@ func DeliveryErrors(cursors []*cofferv1.SinkCursor) []string {
 	lines := make([]string, 0, len(order))
 	for _, msg := range order {
 		lines = append(lines, fmt.Sprintf("\nerror in partitions %s since %s:\n  %s", strings.Join(partitions[msg], ", "),
-			terminal.Clock(timestamppb.New(since[msg])), strings.ReplaceAll(msg, "\n", "\n  ")))
+			terminal.Timestamp(timestamppb.New(since[msg])), strings.ReplaceAll(msg, "\n", "\n  ")))
 	}
 	return lines
 }
 
 type sinkPause struct {
-	sinkName `embed:""`
-	Reason   string `help:"Reason, shown to other operators." required:"" placeholder:"TEXT"`
+	sinkArg `embed:""`
+	Reason  string `help:"Reason, shown to other operators." required:"" placeholder:"TEXT"`
 }
 
 // Help returns the extended help text.
@@ -300,7 +300,7 @@ func (k *sinkPause) Run(c *cli.Context) error {
 }
 
 type sinkResume struct {
-	sinkName `embed:""`
+	sinkArg `embed:""`
 }
 
 // Help returns the extended help text.
@@ -312,7 +312,7 @@ func (k *sinkResume) Run(c *cli.Context) error {
 }
 
 type sinkRewind struct {
-	sinkName        `embed:""`
+	sinkArg         `embed:""`
 	eventStartFlags `embed:""`
 	Now             bool `help:"Skip ahead to new events."`
 }
@@ -358,7 +358,7 @@ func callAndConfirm(c *cli.Context, msg string, call func(context.Context, *cli.
 }
 
 type sinkPing struct {
-	sinkName `embed:""`
+	sinkArg `embed:""`
 }
 
 // Help returns the extended help text.
@@ -381,7 +381,7 @@ func (k *sinkPing) Run(c *cli.Context) error {
 	}
 	switch {
 	case !res.GetOk():
-		c.Fault(fmt.Errorf("the receiver of sink %s cannot be reached: %s; check that the receiver is running and reachable from the server, then ping again", k.Sink, res.GetProblem()))
+		c.PrintError(fmt.Errorf("the receiver of sink %s cannot be reached: %s; check that the receiver is running and reachable from the server, then ping again", k.Sink, res.GetProblem()))
 		return cli.ErrFailed
 	case !c.JSON:
 		c.Printf("the receiver of sink %s is reachable\n", k.Sink)
@@ -390,7 +390,7 @@ func (k *sinkPing) Run(c *cli.Context) error {
 }
 
 type sinkDelete struct {
-	sinkName `embed:""`
+	sinkArg `embed:""`
 }
 
 // Help returns the extended help text.

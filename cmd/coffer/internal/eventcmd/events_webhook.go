@@ -25,23 +25,23 @@ func showSink(c *cli.Context, s *sinkSettings, resp proto.Message, sink *cofferv
 	case secret == "":
 		return c.PrintMessage(resp)
 	default:
-		if err := c.PrintMessageWith(resp, "webhook_key", map[string]string{"id": cli.WebhookKey, "secret": secret}); err != nil {
+		if err := c.PrintMessageWith(resp, "webhook_key", map[string]string{"id": cli.WebhookKeyID, "secret": secret}); err != nil {
 			return err
 		}
 	}
 	if secret == "" {
 		return nil
 	}
-	c.Notef("key id %s, secret %s: the receiver requires both; the secret is shown only once\n", cli.WebhookKey, secret)
-	if NotPublic(s.Webhook) {
+	c.Notef("key id %s, secret %s: the receiver requires both; the secret is shown only once\n", cli.WebhookKeyID, secret)
+	if IsPrivateURL(s.Webhook) {
 		c.Notef("the address is not public: the server delivers there only with relay.private_webhooks, as \"coffer dev\" does\n")
 	}
 	return nil
 }
 
-// NotPublic reports whether the URL's host is localhost or a private IP address. It does not resolve names; the
+// IsPrivateURL reports whether the URL's host is localhost or a private IP address. It does not resolve names; the
 // server checks those.
-func NotPublic(webhook string) bool {
+func IsPrivateURL(webhook string) bool {
 	u, err := url.Parse(webhook)
 	if err != nil {
 		return false

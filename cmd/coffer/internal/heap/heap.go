@@ -13,14 +13,14 @@ import (
 )
 
 // gcPercent is the default GOGC. A node's live heap is only a few megabytes, so Go's default of 100 collects many
-// times per second and costs a sixth more CPU in the "hot" benchmark. maxGarbage lowers the value when the live heap
-// is large, for example while an archive file is written.
+// times per second and costs a sixth more CPU in the "hot" benchmark. GCPercentFor lowers the value when the live
+// heap is large, for example while an archive file is written.
 const gcPercent = 400
 
-// maxGarbage caps heap growth between collections, in bytes, unless the live heap is larger.
+// maxGarbage caps heap growth between collections, in bytes. A larger live heap may still double.
 const maxGarbage = 96 << 20
 
-// GCPercentFor returns GOGC for a live heap, in bytes.
+// GCPercentFor returns the GOGC value for a live heap of the given size in bytes.
 func GCPercentFor(live uint64) int {
 	return int(min(max(100*maxGarbage/max(live, 1), 100), gcPercent)) //nolint:gosec // up to gcPercent
 }

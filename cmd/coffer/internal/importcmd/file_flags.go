@@ -50,7 +50,7 @@ func withColumns(layout, flags map[string]string) map[string]string {
 	return all
 }
 
-// without returns values without the elements in exclude, comparing with table.Fold.
+// without returns the values that are not in exclude. Strings are compared after table.Fold.
 func without(values, exclude []string) []string {
 	return slices.DeleteFunc(values, func(v string) bool {
 		return slices.ContainsFunc(exclude, func(n string) bool { return table.Fold(n) == table.Fold(v) })

@@ -163,7 +163,7 @@ func (m *Import) report(c *cli.Context, sum ingest.Summary, cause error) error {
 	if c.JSON {
 		if cause != nil {
 			sum.Error = cli.JSONError(cause)
-			c.Fault(cause)
+			c.PrintError(cause)
 			cause = cli.ErrFailed // already included in the JSON output
 		}
 		if err := c.PrintJSON(sum); err != nil {
@@ -200,8 +200,8 @@ func (m *Import) print(c *cli.Context, sum *ingest.Summary) {
 	}
 	t := c.Table([]string{"rows", "reserved", "committed", "replayed", "skipped", "rejected", "no response", "unsent", "total", "time"},
 		"rows", "reserved", "committed", "replayed", "skipped", "rejected", "no response", "unsent", "total", "time")
-	t.Row(sum.Rows, sum.Reserved, sum.Committed, sum.Replayed, sum.Skipped, sum.Rejected, cli.OrEmpty(sum.Unanswered), cli.OrEmpty(sum.Unsent),
-		totals(sum.Totals), terminal.Rounded(time.Duration(sum.Seconds*float64(time.Second))))
+	t.Row(sum.Rows, sum.Reserved, sum.Committed, sum.Replayed, sum.Skipped, sum.Rejected, cli.BlankIfZero(sum.Unanswered), cli.BlankIfZero(sum.Unsent),
+		formatTotals(sum.Totals), terminal.Rounded(time.Duration(sum.Seconds*float64(time.Second))))
 	t.Print()
 	printReasons(c, sum)
 	printCounts(c, "not data", sum.NotData)
@@ -214,7 +214,7 @@ func (m *Import) print(c *cli.Context, sum *ingest.Summary) {
 		c.Printf("\n%s duplicated in the file; the total counts each benefit once\n", rowsWithVerb(sum.Doubles, "is", "are"))
 	}
 	if n := sum.RejectedFor(ledger.IdempotencyConflict); n > 0 {
-		c.Sayf("\n%s already sent with different values, such as another budget, and not paid again; to inspect an order:\n  coffer order explain ORDER\n", rowsWithVerb(n, "was", "were"))
+		c.Hintf("\n%s already sent with different values, such as another budget, and not paid again; to inspect an order:\n  coffer order explain ORDER\n", rowsWithVerb(n, "was", "were"))
 	}
 	m.printRetryHint(c, sum)
 }
@@ -258,7 +258,7 @@ func (m *Import) printRetryHint(c *cli.Context, sum *ingest.Summary) {
 	for _, key := range slices.Sorted(maps.Keys(m.Column)) {
 		flags = append(flags, "--column", key+"="+m.Column[key])
 	}
-	c.Sayf("\n%s rejected for insufficient funds, which is final for attempt %d; %s, and then:\n  coffer import %s %s --attempt %d\n",
+	c.Hintf("\n%s rejected for insufficient funds, which is final for attempt %d; %s, and then:\n  coffer import %s %s --attempt %d\n",
 		terminal.Count(int64(rows), "row"), m.Attempt, advice, file, commandline.Quote(flags...), m.Attempt+1)
 }
 
@@ -272,8 +272,8 @@ func sameFile(a, b string) bool {
 	return err == nil && os.SameFile(x, y)
 }
 
-// totals formats per-currency sums, joined by " + ".
-func totals(m map[string]int64) string {
+// formatTotals formats per-currency sums, joined by " + ".
+func formatTotals(m map[string]int64) string {
 	var out []string
 	for cur, v := range m {
 		out = append(out, terminal.Money(v, cur))

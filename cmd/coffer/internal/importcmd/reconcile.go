@@ -64,21 +64,21 @@ type reconcileSummary struct {
 	Cutoff  time.Time `json:"cutoff_time"`
 	Budgets int       `json:"budgets"`
 	Orders  int       `json:"orders"`
-	// Moving counts orders that changed within the grace period. Open counts orders that the file lists as in
-	// progress.
-	Moving int `json:"moving,omitempty"`
-	Open   int `json:"open,omitempty"`
+	// RecentlyChanged counts orders that changed within the grace period. Open counts orders that the file
+	// lists as in progress.
+	RecentlyChanged int `json:"moving,omitempty"`
+	Open            int `json:"open,omitempty"`
 	// Skipped counts the open orders by state, and rows that are not data by kind.
 	Skipped map[string]int `json:"not_compared,omitempty"`
 	// Differences is keyed by kind.
-	Differences map[string]*differences `json:"differences"`
+	Differences map[string]*differenceTotals `json:"differences"`
 	// First holds the first maxShownDifferences differences.
 	First      []*cofferv1.Difference `json:"-"`
 	Unreadable []string               `json:"unreadable,omitempty"`
 }
 
-// differences totals the discrepancies of one kind.
-type differences struct {
+// differenceTotals totals the discrepancies of one kind.
+type differenceTotals struct {
 	Count int              `json:"count"`
 	Money map[string]int64 `json:"minor"`
 }
@@ -132,7 +132,7 @@ func (r *Reconcile) orderFile() (f ingest.Orders, err error) {
 
 // Run executes "coffer reconcile".
 func (r *Reconcile) Run(c *cli.Context) error {
-	sum := &reconcileSummary{Cutoff: r.Cutoff, Differences: map[string]*differences{}}
+	sum := &reconcileSummary{Cutoff: r.Cutoff, Differences: map[string]*differenceTotals{}}
 	file, err := r.orderFile()
 	if err != nil {
 		return err
@@ -187,7 +187,7 @@ func (r *Reconcile) compare(c *cli.Context, s *cli.Server, sum *reconcileSummary
 	}
 	sum.Cutoff = res.GetCutoffTime().AsTime()
 	sum.Orders += int(res.GetOrders())
-	sum.Moving += int(res.GetMoving())
+	sum.RecentlyChanged += int(res.GetMoving())
 	sum.Unreadable = append(sum.Unreadable, res.GetUnreadable()...)
 	for _, d := range res.GetDifferences() {
 		sum.add(d)
@@ -198,7 +198,7 @@ func (r *Reconcile) compare(c *cli.Context, s *cli.Server, sum *reconcileSummary
 func (s *reconcileSummary) add(d *cofferv1.Difference) {
 	total := s.Differences[d.GetKind()]
 	if total == nil {
-		total = &differences{Money: map[string]int64{}}
+		total = &differenceTotals{Money: map[string]int64{}}
 		s.Differences[d.GetKind()] = total
 	}
 	total.Count++
@@ -324,7 +324,7 @@ func reconcileTable(c *cli.Context, sum *reconcileSummary) {
 		c.Printf("\n")
 		t = c.Table([]string{"kind", "differences", "money"}, "differences", "money")
 		for _, kind := range slices.Sorted(maps.Keys(sum.Differences)) {
-			t.Row(kind, sum.Differences[kind].Count, totals(sum.Differences[kind].Money))
+			t.Row(kind, sum.Differences[kind].Count, formatTotals(sum.Differences[kind].Money))
 		}
 		t.Print()
 		c.Printf("\n")
@@ -335,9 +335,9 @@ func reconcileTable(c *cli.Context, sum *reconcileSummary) {
 	if sum.Budgets > 0 {
 		c.Printf("%s replayed, ", terminal.Count(int64(sum.Budgets), "budget"))
 	}
-	c.Printf("%s compared as of %s", terminal.Count(int64(sum.Orders), "order"), terminal.Clock(timestamppb.New(sum.Cutoff)))
-	if sum.Moving > 0 {
-		c.Printf("; %d recently changed", sum.Moving)
+	c.Printf("%s compared as of %s", terminal.Count(int64(sum.Orders), "order"), terminal.Timestamp(timestamppb.New(sum.Cutoff)))
+	if sum.RecentlyChanged > 0 {
+		c.Printf("; %d recently changed", sum.RecentlyChanged)
 	}
 	if sum.Open > 0 {
 		c.Printf("; %d not compared", sum.Open)

@@ -34,7 +34,7 @@ func (p *statementList) Run(c *cli.Context) error {
 		return s.ListStatements(ctx, &cofferv1.ListStatementsRequest{Channel: p.Channel, PageSize: int32(p.Rows), PageToken: p.Page})
 	})
 	if err != nil || c.JSON {
-		return cli.OrPrint(c, res, err)
+		return cli.PrintJSONOrErr(c, res, err)
 	}
 	if len(res.GetStatements()) == 0 {
 		c.Printf("no statements\n")
@@ -52,7 +52,7 @@ func statementTable(c *cli.Context, all []*cofferv1.Statement) {
 		if s.GetUnknown() > 0 {
 			unmatched = terminal.Major(s.GetUnknownMinor(), s.GetCurrency())
 		}
-		t.Row(s.GetFromDate(), s.GetToDate(), s.GetStatementId(), s.GetName(), s.GetBookings(), cli.OrEmpty(int(s.GetUnknown())), unmatched, s.GetCurrency(), terminal.Clock(s.GetTakeTime()),
+		t.Row(s.GetFromDate(), s.GetToDate(), s.GetStatementId(), s.GetName(), s.GetBookings(), cli.BlankIfZero(int(s.GetUnknown())), unmatched, s.GetCurrency(), terminal.Timestamp(s.GetTakeTime()),
 			cli.TruncateLine(strings.TrimSpace(s.GetResolution())))
 	}
 	t.Print()
@@ -79,7 +79,7 @@ func (p *statementResolve) Run(c *cli.Context) error {
 		return res, err
 	})
 	if err != nil || c.JSON {
-		return cli.OrPrint(c, res, err)
+		return cli.PrintJSONOrErr(c, res, err)
 	}
 	statementTable(c, []*cofferv1.Statement{res.GetStatement()})
 	return nil

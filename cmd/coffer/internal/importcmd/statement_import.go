@@ -58,21 +58,21 @@ type statementSummary struct {
 	Channel   string `json:"channel"`
 	Statement string `json:"statement_id"`
 	Bookings  int    `json:"bookings"`
-	// Each booking is counted in exactly one of the next six fields: it agrees with its payment, settles it, was
-	// imported before, contradicts it, matches no payment, or was rejected.
-	Agree   int `json:"agree"`
-	Settled int `json:"settled"`
-	Known   int `json:"taken_before"`
-	Differ  int `json:"differ"`
-	Unknown int `json:"unknown_payment"`
-	Refused int `json:"refused"`
+	// Each booking is counted in exactly one of the next six fields: it agrees with its payment, settles its
+	// payment, was already imported, contradicts its payment, matches no payment, or was rejected.
+	Agree           int `json:"agree"`
+	Settled         int `json:"settled"`
+	AlreadyImported int `json:"taken_before"`
+	Contradicting   int `json:"differ"`
+	Unknown         int `json:"unknown_payment"`
+	Refused         int `json:"refused"`
 
-	Unclear int              `json:"unclear_entries"`
-	Missing int              `json:"missing_in_statements"`
-	Came    map[string]int64 `json:"came_minor"`
-	Back    map[string]int64 `json:"went_back_minor"`
-	// Since is the first day of the coverage gap before this statement, or empty if there is no gap.
-	Since string `json:"uncovered_since,omitempty"`
+	Unclear  int              `json:"unclear_entries"`
+	Missing  int              `json:"missing_in_statements"`
+	Received map[string]int64 `json:"came_minor"`
+	Returned map[string]int64 `json:"went_back_minor"`
+	// GapStart is the first day of the coverage gap before this statement, or empty if there is no gap.
+	GapStart string `json:"uncovered_since,omitempty"`
 
 	// Skipped counts the rows that are not bookings, by type.
 	Skipped map[string]int `json:"not_booked,omitempty"`
@@ -96,8 +96,8 @@ func (p *statementImport) layout(name string) (l ingest.Layout, err error) {
 		}
 	}
 	explicit := slices.Concat(p.Paid, p.Returned, p.Ignore)
-	// Types from --ignore go to Review, because such a row may still be a payment. Only a layout file can rule that
-	// out.
+	// Types from --ignore are added to Review rather than Ignored, so that such a row is still reported if it names
+	// a payment. Only a layout file can ignore a type entirely.
 	l.Review, l.Reversed = append(without(l.Review, explicit), p.Ignore...), without(l.Reversed, explicit)
 	l.Paid, l.Returned = append(without(l.Paid, explicit), p.Paid...), append(without(l.Returned, explicit), p.Returned...)
 	l.Columns, l.DateOrder = withColumns(l.Columns, p.Column), cmp.Or(p.DateOrder, l.DateOrder)
@@ -116,10 +116,10 @@ func (p *statementImport) Run(c *cli.Context) error {
 	if file.Layout, err = p.layout(p.Layout); err != nil {
 		return err
 	}
-	refused := func(err error) error { return fmt.Errorf("statement %s: %w; nothing was booked", p.File, err) }
+	notBooked := func(err error) error { return fmt.Errorf("statement %s: %w; nothing was booked", p.File, err) }
 	var remove func()
 	if file.Path, remove, err = table.Spool(p.File); err != nil {
-		return refused(err)
+		return notBooked(err)
 	}
 	defer remove()
 	recognized := ""
@@ -132,7 +132,7 @@ func (p *statementImport) Run(c *cli.Context) error {
 	bar, perPayment := c.ByteBar(-1, "check"), map[uint64]uint32{}
 	fileSum, err := file.Check(bar, perPayment)
 	if _ = bar.Finish(); err != nil {
-		return refused(err)
+		return notBooked(err)
 	}
 	s, err := c.Dial()
 	if err != nil {
@@ -140,7 +140,7 @@ func (p *statementImport) Run(c *cli.Context) error {
 	}
 	defer s.Close()
 	sum := &statementSummary{
-		Channel: p.Channel, Statement: fileSum.ID, Bookings: fileSum.Bookings, Unclear: fileSum.Unclear, Came: fileSum.Came, Back: fileSum.WentBack, DryRun: p.DryRun,
+		Channel: p.Channel, Statement: fileSum.ID, Bookings: fileSum.Bookings, Unclear: fileSum.Unclear, Received: fileSum.Came, Returned: fileSum.WentBack, DryRun: p.DryRun,
 		Problems: fileSum.Problems, Skipped: fileSum.Skipped, Partial: fileSum.Partial, Layout: recognized, unknown: map[string]int64{},
 	}
 	if err := p.send(c, s, file, sum, perPayment); err != nil {
@@ -171,12 +171,12 @@ func (s *statementSummary) count(all []ingest.Booking, res []*cofferv1.BookingRe
 			problem.Code, problem.Reason = string(ledger.PaymentNotFound), "it matches no known payment"
 		case d != nil:
 			s.Refused++
-			problem.Code, problem.Reason = d.GetReason(), terminal.Refusal(d, d.GetField())
+			problem.Code, problem.Reason = d.GetReason(), terminal.Rejection(d, d.GetField())
 		case r.GetReplayed():
-			s.Known++
+			s.AlreadyImported++
 			continue
 		case r.GetStanding() == cofferv1.PaymentStanding_PAYMENT_STANDING_CONTRARY:
-			s.Differ++
+			s.Contradicting++
 			problem.Reason = "the payment is " + display.PaymentState(r.GetState()) + ", which contradicts this booking; the import opens a case"
 		case r.GetStanding() == cofferv1.PaymentStanding_PAYMENT_STANDING_APPLIED:
 			s.Settled++
@@ -216,7 +216,7 @@ func (p *statementImport) closeStatement(c *cli.Context, s *cli.Server, fileSum 
 		return s.ExplainError(err)
 	}
 	before, err := s.ListStatements(ctx, &cofferv1.ListStatementsRequest{Channel: p.Channel})
-	sum.Since = gapStart(before.GetStatements(), st.GetFromDate())
+	sum.GapStart = gapStart(before.GetStatements(), st.GetFromDate())
 	return s.ExplainError(err)
 }
 
@@ -253,8 +253,8 @@ func (p *statementImport) report(c *cli.Context, sum *statementSummary) error {
 		}
 		names := []string{"bookings", "agree", "settled", "already booked", "differ", "no payment", "refused", "unclear entries", "missing payments", "paid in", "paid back"}
 		t := c.Table(names, names...)
-		t.Row(sum.Bookings, cli.OrEmpty(sum.Agree), cli.OrEmpty(sum.Settled), cli.OrEmpty(sum.Known), cli.OrEmpty(sum.Differ), cli.OrEmpty(sum.Unknown), cli.OrEmpty(sum.Refused), cli.OrEmpty(sum.Unclear), cli.OrEmpty(sum.Missing),
-			totals(sum.Came), totals(sum.Back))
+		t.Row(sum.Bookings, cli.BlankIfZero(sum.Agree), cli.BlankIfZero(sum.Settled), cli.BlankIfZero(sum.AlreadyImported), cli.BlankIfZero(sum.Contradicting), cli.BlankIfZero(sum.Unknown), cli.BlankIfZero(sum.Refused), cli.BlankIfZero(sum.Unclear), cli.BlankIfZero(sum.Missing),
+			formatTotals(sum.Received), formatTotals(sum.Returned))
 		t.Print()
 		printCounts(c, "not booked", sum.Skipped)
 		if sum.Layout != "" {
@@ -267,11 +267,11 @@ func (p *statementImport) report(c *cli.Context, sum *statementSummary) error {
 			c.Printf("\npages of the statement are missing, so it does not cover its days; combine all pages in order into one file and import it\n")
 		case !sum.complete():
 			c.Printf("\nsome entries could not be booked, so the statement does not count as covering its days\n")
-		case sum.Since != "":
-			c.Printf("\nno statement covers the days from %s until this statement; if nothing was booked on them, import it again with --from %s\n", sum.Since, sum.Since)
+		case sum.GapStart != "":
+			c.Printf("\nno statement covers the days from %s until this statement; if nothing was booked on them, import it again with --from %s\n", sum.GapStart, sum.GapStart)
 		}
 	}
-	if sum.Differ+sum.Unknown+sum.Refused+sum.Unclear+sum.Missing > 0 {
+	if sum.Contradicting+sum.Unknown+sum.Refused+sum.Unclear+sum.Missing > 0 {
 		return cli.ErrFailed
 	}
 	return nil

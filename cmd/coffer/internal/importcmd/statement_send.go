@@ -20,8 +20,8 @@ const (
 )
 
 // send sends the bookings in concurrent calls. All bookings of a payment go in one call, which the server applies as
-// a unit, so that a charge that is later reversed commits no benefits. perPayment holds the number of bookings per
-// payment hash.
+// a unit, so that a charge that the same statement reverses commits no benefits. perPayment holds the number of
+// bookings per payment hash.
 func (p *statementImport) send(c *cli.Context, s *cli.Server, file *ingest.Statement, sum *statementSummary, perPayment map[uint64]uint32) error {
 	bar := c.CountBar(sum.Bookings, "book")
 	defer bar.Finish() //nolint:errcheck // only a progress bar
@@ -55,7 +55,8 @@ func (p *statementImport) send(c *cli.Context, s *cli.Server, file *ingest.State
 	err := file.Each(func(b ingest.Booking) error {
 		key := ingest.PaymentHash(b.GetPaymentId())
 		group := append(groups[key], b)
-		// When the buffer is full, bookings of new payments are sent individually. Groups in progress are completed.
+		// Once maxGrouped bookings are buffered, the bookings of further payments are sent individually. Groups that
+		// were already started are still completed.
 		if len(group) < int(perPayment[key]) && (waiting < maxGrouped || len(group) > 1 && len(group) < bookingBatchSize) {
 			groups[key], waiting = group, waiting+1
 			return ctx.Err()

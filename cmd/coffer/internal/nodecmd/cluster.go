@@ -134,7 +134,7 @@ func (d *clusterDrain) Run(c *cli.Context) error {
 	if d.Undo {
 		c.Printf("node %s can own buckets again\n", d.Node)
 	} else {
-		c.Sayf("node %s is handing over its buckets; check with \"coffer cluster status\", or revert with --undo\n", d.Node)
+		c.Hintf("node %s is handing over its buckets; check with \"coffer cluster status\", or revert with --undo\n", d.Node)
 	}
 	return nil
 }

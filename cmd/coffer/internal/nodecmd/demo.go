@@ -114,7 +114,7 @@ func (d *Demo) location() (loc storage.Location, remove func(), err error) {
 	}
 	dir, err := os.MkdirTemp("", "coffer-demo-")
 	if err != nil {
-		return storage.Location{}, nil, fmt.Errorf("make temporary store: %w", err)
+		return storage.Location{}, nil, fmt.Errorf("create temporary store: %w", err)
 	}
 	return storage.Location{Kind: "embedded", Path: dir}, func() { _ = os.RemoveAll(dir) }, nil
 }

@@ -148,8 +148,8 @@ func newLogger(w io.Writer, cfg node.Log) (zerolog.Logger, error) {
 	if err != nil {
 		return zerolog.Nop(), fmt.Errorf("log.level: %w", err)
 	}
-	if cfg.Format == "console" || (cfg.Format == "auto" && terminal.Is(w)) {
-		w = zerolog.ConsoleWriter{Out: w, TimeFormat: "15:04:05.000", NoColor: !terminal.Is(w)}
+	if cfg.Format == "console" || (cfg.Format == "auto" && terminal.IsTerminal(w)) {
+		w = zerolog.ConsoleWriter{Out: w, TimeFormat: "15:04:05.000", NoColor: !terminal.IsTerminal(w)}
 	} else {
 		w = zerolog.SyncWriter(w)
 	}
@@ -201,7 +201,7 @@ func (d *Dev) Run(c *cli.Context) (err error) {
 	dir := d.Dir
 	if d.Temp {
 		if dir, err = os.MkdirTemp("", "coffer-dev-"); err != nil {
-			return fmt.Errorf("make temporary store: %w", err)
+			return fmt.Errorf("create temporary store: %w", err)
 		}
 		defer os.RemoveAll(dir) //nolint:errcheck // a temporary directory
 	}
@@ -218,8 +218,8 @@ func (d *Dev) Run(c *cli.Context) (err error) {
 		cfg.Log.Level = "debug"
 	}
 	if err := cfg.Validate(); err != nil {
-		open := cfg
-		if open.Insecure = true; open.Validate() == nil { // only the address is invalid
+		insecure := cfg
+		if insecure.Insecure = true; insecure.Validate() == nil { // only the address is invalid
 			return cli.Usagef("--listen is %q (allowed: a loopback address, because dev is local only; use coffer serve for other addresses)", cfg.Listen)
 		}
 		return cli.Usage(err)

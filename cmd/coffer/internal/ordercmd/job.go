@@ -326,7 +326,7 @@ func (j *jobResolve) Run(c *cli.Context) error {
 			c.Printf("void: the %s did not happen and never will\n", j.Op)
 		case res.Resolution == cofferv1.Resolution_RESOLUTION_REJECTED:
 			d := res.GetRejection()
-			c.Printf("refused: the %s failed with %s: %s\n", j.Op, d.GetReason(), terminal.RefusalInMajor(d))
+			c.Printf("refused: the %s failed with %s: %s\n", j.Op, d.GetReason(), terminal.RejectionInMajor(d))
 		default:
 			c.Printf("applied: the %s took effect\n\n", j.Op)
 			res.Outcome.Replayed = false

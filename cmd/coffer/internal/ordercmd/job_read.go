@@ -68,7 +68,7 @@ func showJob(c *cli.Context, id string, timeline bool) error {
 			if ev.Entry != nil {
 				entry = ev.Entry.GetBudget() + "#" + display.EntryName(ev.Entry.GetBucket(), ev.Entry.GetSeq())
 			}
-			t.Row(terminal.Clock(ev.GetTime()), ev.GetAttempt(), ev.GetText(), entry)
+			t.Row(terminal.Timestamp(ev.GetTime()), ev.GetAttempt(), ev.GetText(), entry)
 		}
 		t.Print()
 		return nil

@@ -24,7 +24,7 @@ type Order struct {
 	Extend    orderExtend    `cmd:"" help:"Extend a hold's expiry."`
 	Release   orderRelease   `cmd:"" help:"Release all holds of an order, or one."`
 	Reclaim   orderReclaim   `cmd:"" help:"Spend a hold that was released or expired."`
-	Refund    orderReverse   `cmd:"" aliases:"reverse" help:"Refund part or all of what was spent."`
+	Refund    orderRefund    `cmd:"" aliases:"reverse" help:"Refund part or all of what was spent."`
 	Reinstate orderReinstate `cmd:"" help:"Undo a refund that was itself cancelled."`
 	Resolve   orderResolve   `cmd:"" help:"Determine the outcome of a command whose response was lost."`
 	Get       orderGet       `cmd:"" help:"Show the reservation of a benefit."`
@@ -50,9 +50,9 @@ func (b benefitArgs) errNoAttempt() error {
 	return fmt.Errorf("order %s has no attempt %d of benefit %s; list its attempts with: coffer order get %s %s", b.Order, b.Attempt, b.Benefit, b.Order, b.Benefit)
 }
 
-// attributeFlag holds the attributes that limits count by.
+// attributeFlag holds an order's attributes, which identify the subjects of limits.
 type attributeFlag struct {
-	Attribute map[string]string `help:"Attribute that limits count by, such as customer=c-17; repeatable." placeholder:"NAME=VALUE" mapsep:"none"`
+	Attribute map[string]string `help:"Attribute that identifies a limit's subject, such as customer=c-17; repeatable." placeholder:"NAME=VALUE" mapsep:"none"`
 }
 
 // orderOutcome prints the outcome of a command on an existing reservation, or explains its error.
@@ -130,7 +130,7 @@ func payerCurrency(ctx context.Context, s *cli.Server, budget, wallet string) (s
 	return got.GetBudget().GetCurrency(), nil
 }
 
-// request returns the reserve in o.Currency.
+// request builds the ReserveRequest, with the amount in o.Currency.
 func (o *orderReserve) request(quote *cofferv1.Quote) (*cofferv1.ReserveRequest, error) {
 	amount, err := o.MinorUnits(o.Currency)
 	return &cofferv1.ReserveRequest{
@@ -173,7 +173,7 @@ type orderCommit struct {
 	orderOrBenefitArgs  `embed:""`
 	cli.AmountFlags     `embed:""`
 	Partial             bool              `help:"Keep the rest reserved for further commits." xor:"mode"`
-	Increase            bool              `help:"Spend the amount in addition on a benefit that is already paid, without a second use. Requires --payment." xor:"mode"`
+	Increase            bool              `help:"Add the amount to a benefit that is already committed, without counting another use. Requires --payment." xor:"mode"`
 	Payment             string            `help:"Payment ID that distinguishes a reservation's commits. Each ID commits once." placeholder:"ID"`
 	Quote               string            `help:"JSON quote file for the actual purchase; replaces the quote of the reserve." type:"existingfile" placeholder:"FILE"`
 	BenefitQuote        map[string]string `help:"For the whole order: JSON quote file for the actual purchase of one benefit; repeatable." placeholder:"KEY=FILE" mapsep:"none"`
@@ -184,7 +184,7 @@ type orderCommit struct {
 // Help returns the extended help text.
 func (orderCommit) Help() string {
 	return `Without a benefit, every hold of the order is spent; with --revision, only if the order
-holds that revision. With a benefit and no amount, its whole hold is spent. With an amount
+is at that revision. With a benefit and no amount, its whole hold is spent. With an amount
 and without --partial, the rest returns to the budget.
 
 Repeating the command has no effect and returns the original response, so give each commit
@@ -287,7 +287,7 @@ func (o *orderExtend) Run(c *cli.Context) error {
 		}
 		op.warnIfReplayed(c, res)
 		if until := res.GetTime().AsTime().Add(o.TTL); !c.JSON && res.GetExpireTime().AsTime().After(until) {
-			c.Printf("the hold already lasts longer than %s and is never shortened\n", terminal.Span(o.TTL))
+			c.Printf("the hold already lasts longer than %s and is never shortened\n", terminal.Duration(o.TTL))
 		}
 		return display.Outcome(ctx, c, s, res)
 	})

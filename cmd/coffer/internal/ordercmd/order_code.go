@@ -11,15 +11,16 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// A request needs a currency, which the server reveals only for a code that the order can redeem. The commands
-// therefore preview their request with a provisional currency, and take the real one from CURRENCY_MISMATCH. They send
-// the request even if the preview refuses the code, so that the server decides and records the refusal.
+// A reserve needs a currency, but the server reveals a code's currency only if the order can redeem the code. So the
+// commands first preview the request with a provisional currency, and read the real one from the CURRENCY_MISMATCH
+// error. They send the request even if the preview rejects the code, so that the server records the rejection.
 
 // noCurrency is the ISO 4217 code for "no currency".
 const noCurrency = "XXX"
 
-// provisionalCurrency returns the currency to preview a code with, for an amount in major units that may be empty. It
-// prefers the currency of the given attempt, or else of the benefit's last, so that a retry equals the first request.
+// provisionalCurrency returns the currency to use in the preview. amount is in major units and may be empty. If the
+// benefit was reserved before, it returns the currency of the given attempt, or else of the last attempt, so that a
+// retry is identical to the first request.
 func provisionalCurrency(ctx context.Context, s *cli.Server, b benefitArgs, amount string) (currency string) {
 	attempts, _ := s.GetReservation(ctx, b.Order, b.Benefit) // a new benefit has none
 	for _, a := range attempts {
@@ -34,8 +35,8 @@ func provisionalCurrency(ctx context.Context, s *cli.Server, b benefitArgs, amou
 	return fmt.Sprintf("%s/%d", noCurrency, min(len(decimals), 9))
 }
 
-// provisionalAmount returns the total of the quote, if there is one, while the currency is unknown. The server checks
-// that total before it looks at the code.
+// provisionalAmount returns the amount to use in the preview: the quote's total if there is a quote and the currency
+// is still unknown, and otherwise amount. The server checks the amount against that total before it checks the code.
 func provisionalAmount(amount int64, currency string, quote *cofferv1.Quote) int64 {
 	if quote == nil || !strings.HasPrefix(currency, noCurrency+"/") {
 		return amount
@@ -47,8 +48,8 @@ func provisionalAmount(amount int64, currency string, quote *cofferv1.Quote) int
 	return total
 }
 
-// previewRefusal returns the rejection that a command would get, or nil.
-func previewRefusal(ctx context.Context, s *cli.Server, command *cofferv1.Command) (*cofferv1.ErrorDetail, error) {
+// previewRejection returns the rejection that a command would get, or nil.
+func previewRejection(ctx context.Context, s *cli.Server, command *cofferv1.Command) (*cofferv1.ErrorDetail, error) {
 	res, err := s.Preview(ctx, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Command{Command: command}})
 	if err != nil {
 		return nil, s.ExplainUnsent("the currency of the code", err)
@@ -64,7 +65,7 @@ func requiredCurrency(d *cofferv1.ErrorDetail) string {
 	return d.GetLimit()
 }
 
-// resolveCurrency sets o.Currency, unless it was given.
+// resolveCurrency looks up the currency and sets o.Currency, unless --currency was passed.
 func (o *orderReserve) resolveCurrency(ctx context.Context, s *cli.Server, quote *cofferv1.Quote) (err error) {
 	if o.Currency != "" {
 		return nil
@@ -78,14 +79,14 @@ func (o *orderReserve) resolveCurrency(ctx context.Context, s *cli.Server, quote
 	if err != nil {
 		return err
 	}
-	refusal, err := previewRefusal(ctx, s, &cofferv1.Command{Command: &cofferv1.Command_Reserve{Reserve: req}})
-	if currency := requiredCurrency(refusal); currency != "" {
+	rejection, err := previewRejection(ctx, s, &cofferv1.Command{Command: &cofferv1.Command_Reserve{Reserve: req}})
+	if currency := requiredCurrency(rejection); currency != "" {
 		o.Currency = currency
 	}
 	return err
 }
 
-// resolveCurrencies sets the currency of each benefit that was given none.
+// resolveCurrencies looks up and sets the currency of each benefit that has no currency option.
 func (o *orderHold) resolveCurrencies(ctx context.Context, s *cli.Server, benefits []benefitFlag) (err error) {
 	provisional := map[string]*benefitFlag{}
 	for i := range benefits {
@@ -100,18 +101,19 @@ func (o *orderHold) resolveCurrencies(ctx context.Context, s *cli.Server, benefi
 			provisional[b.key] = b
 		}
 	}
-	// A preview stops at the first phase that is refused, so a later phase's codes need another.
+	// The server processes a large order in phases, and a preview stops at the first phase with a
+	// rejection. Repeat the preview until it reveals no further currency.
 	for progress := true; progress && len(provisional) > 0; {
 		req, err := o.request(benefits)
 		if err != nil {
 			return err
 		}
-		refusal, err := previewRefusal(ctx, s, &cofferv1.Command{Command: &cofferv1.Command_HoldOrder{HoldOrder: req}})
+		rejection, err := previewRejection(ctx, s, &cofferv1.Command{Command: &cofferv1.Command_HoldOrder{HoldOrder: req}})
 		if err != nil {
 			return err
 		}
 		progress = false
-		for _, f := range refusal.GetBenefits() {
+		for _, f := range rejection.GetBenefits() {
 			if b, currency := provisional[f.GetBenefitKey()], requiredCurrency(f.GetDetail()); b != nil && currency != "" {
 				b.options["currency"], progress = currency, true
 				delete(provisional, b.key)

@@ -8,8 +8,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// commitAndWarn returns a CommitOrder call that warns of each benefit that it leaves held. That happens if the payment
-// was already committed before an edit.
+// commitAndWarn wraps CommitOrder to print a warning for each benefit that is still held afterwards. That happens if
+// the same payment ID was already committed before the order was edited.
 func commitAndWarn(c *cli.Context, s *cli.Server) func(context.Context, *cofferv1.CommitOrderRequest) (*cofferv1.Order, error) {
 	return func(ctx context.Context, req *cofferv1.CommitOrderRequest) (*cofferv1.Order, error) {
 		order, err := s.CommitOrder(ctx, req)

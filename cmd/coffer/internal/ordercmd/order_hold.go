@@ -82,7 +82,7 @@ func (o *orderHold) Run(c *cli.Context) error {
 	})
 }
 
-// request returns the cart in the currencies that its benefits have.
+// request builds the HoldOrderRequest. Each benefit must have a currency.
 func (o *orderHold) request(benefits []benefitFlag) (*cofferv1.HoldOrderRequest, error) {
 	req := &cofferv1.HoldOrderRequest{OrderId: o.Order, Revision: o.Revision, Ttl: durationpb.New(o.TTL), Attributes: o.Attribute, CorrelationId: o.Correlation}
 	for i := range benefits {
@@ -107,7 +107,8 @@ func runOnOrder[Req proto.Message](ctx context.Context, c *cli.Context, s *cli.S
 	return display.Order(c, res)
 }
 
-// benefitsInMajor converts the amounts of each refused benefit in err to major units of that benefit's currency.
+// benefitsInMajor converts the amounts of each rejected benefit in err to major units of that benefit's
+// currency.
 func benefitsInMajor(s *cli.Server, err error) error {
 	var e *client.Error
 	if s.KeepMinor || !errors.As(err, &e) {
@@ -116,7 +117,7 @@ func benefitsInMajor(s *cli.Server, err error) error {
 	text := err.Error()
 	for _, f := range e.Detail.GetBenefits() {
 		d := f.GetDetail()
-		text = strings.Replace(text, terminal.Refusal(d, d.GetField()), terminal.RefusalInMajor(d), 1)
+		text = strings.Replace(text, terminal.Rejection(d, d.GetField()), terminal.RejectionInMajor(d), 1)
 	}
 	return cli.Reworded(err, text)
 }
@@ -179,7 +180,7 @@ func (b *benefitFlag) count(names ...string) (n int) {
 // major returns the amount in major units, or "" if the benefit has none.
 func (b *benefitFlag) major() string { return cmp.Or(b.options["amount"], b.options["up-to"]) }
 
-// message converts the benefit, which must have a currency.
+// message converts the benefit to its API message. The benefit must have a currency.
 func (b *benefitFlag) message() (m *cofferv1.CartBenefit, err error) {
 	_, zeroCost := b.options["zero-cost"]
 	m = &cofferv1.CartBenefit{
@@ -211,8 +212,8 @@ func (a orderOrBenefitArgs) benefit() benefitArgs {
 	return benefitArgs{Order: a.Order, Benefit: a.Benefit, Attempt: a.Attempt}
 }
 
-// checkScope rejects flags that do not fit the presence or absence of a benefit. benefitFlags are those that require
-// one. An empty benefit, as from an unset shell variable, must not select the whole order.
+// checkScope rejects --revision if a benefit is specified, and --attempt and benefitFlags if none is. It also
+// rejects an empty benefit argument, such as an unset shell variable, which would otherwise select the whole order.
 func (a orderOrBenefitArgs) checkScope(given map[string]bool, benefitFlags ...string) error {
 	if a.Benefit == "" && given["<benefit>"] {
 		return errors.New("the benefit is empty; name one, or omit it for the whole order")
@@ -243,7 +244,7 @@ func (o *orderCommit) commitOrder(c *cli.Context) error {
 	})
 }
 
-// Check rejects flags that do not fit the arguments.
+// Check rejects flags that do not apply to the selected scope: the whole order or one benefit.
 func (o *orderRelease) Check(given map[string]bool) error { return o.checkScope(given, "operation") }
 
 // releaseOrder executes "coffer order release" without a benefit.

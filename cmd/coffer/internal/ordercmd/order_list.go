@@ -86,7 +86,7 @@ func printMatches(c *cli.Context, orders []*cofferv1.Reservation, jobs []*coffer
 		for _, r := range orders {
 			amount := display.AmountFormatter(r.GetState(), r.GetCurrency())
 			t.Row(r.GetOrderId(), r.GetBenefitKey(), r.GetAttempt(), r.GetBudget(), display.StateName(r.GetState()), amount(r.GetAmountMinor()), amount(r.GetHeldMinor()),
-				amount(r.GetCommittedMinor()), amount(r.GetReversedMinor()), r.GetCurrency(), terminal.Clock(r.GetCreateTime()))
+				amount(r.GetCommittedMinor()), amount(r.GetReversedMinor()), r.GetCurrency(), terminal.Timestamp(r.GetCreateTime()))
 		}
 		t.Print()
 	}

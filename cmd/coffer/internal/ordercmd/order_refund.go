@@ -12,7 +12,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-type orderReverse struct {
+type orderRefund struct {
 	benefitArgs         `embed:""`
 	Refund              string `help:"Refund ID. Each ID refunds once." required:"" placeholder:"ID"`
 	cli.AmountFlags     `embed:""`
@@ -24,7 +24,7 @@ type orderReverse struct {
 }
 
 // Help returns the extended help text.
-func (orderReverse) Help() string {
+func (orderRefund) Help() string {
 	return `A refund requires an amount or --all. With --all, the command reads the reservation and
 refunds the committed amount that is not yet refunded; a refund ID that was already used
 keeps its original amount. A concurrent refund may cause --all to be rejected or to leave a
@@ -41,7 +41,7 @@ Examples:
 }
 
 // Check requires either an amount or order lines, but not both.
-func (o *orderReverse) Check(given map[string]bool) error {
+func (o *orderRefund) Check(given map[string]bool) error {
 	lines, amount := given["line"] || given["quantity"], given["amount"] || given["minor"] || given["all"]
 	switch {
 	case !lines && !amount:
@@ -55,7 +55,7 @@ func (o *orderReverse) Check(given map[string]bool) error {
 }
 
 // Run executes "coffer order refund".
-func (o *orderReverse) Run(c *cli.Context) error {
+func (o *orderRefund) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) (err error) {
 		lines, amount := o.lines(), int64(0)
 		if len(lines) == 0 {
@@ -76,7 +76,7 @@ func (o *orderReverse) Run(c *cli.Context) error {
 }
 
 // lines returns the order lines to refund.
-func (o *orderReverse) lines() (out []*cofferv1.RefundLine) {
+func (o *orderRefund) lines() (out []*cofferv1.RefundLine) {
 	for i, l := range o.Line {
 		n := int64(1)
 		if len(o.Quantity) > 0 {
@@ -88,7 +88,7 @@ func (o *orderReverse) lines() (out []*cofferv1.RefundLine) {
 }
 
 // amount returns the amount to refund, in minor units.
-func (o *orderReverse) amount(ctx context.Context, s *cli.Server) (int64, error) {
+func (o *orderRefund) amount(ctx context.Context, s *cli.Server) (int64, error) {
 	if !o.All {
 		return amountInMinorUnits(ctx, s, o.benefitArgs, o.AmountFlags)
 	}
@@ -97,9 +97,9 @@ func (o *orderReverse) amount(ctx context.Context, s *cli.Server) (int64, error)
 		return 0, s.ExplainUnsent(o.describeReservation(), err)
 	}
 	var a *cofferv1.Reservation
-	for _, other := range attempts { // for an order that was held as a whole, attempt 1 stands for the one that was paid
-		if other.GetAttempt() == o.Attempt || o.Attempt == 1 && other.GetCommittedMinor() > 0 && a.GetCommittedMinor() == 0 {
-			a, s.KnownCurrency = other, other.GetCurrency()
+	for _, candidate := range attempts { // after HoldOrder, the default attempt 1 selects the committed attempt
+		if candidate.GetAttempt() == o.Attempt || o.Attempt == 1 && candidate.GetCommittedMinor() > 0 && a.GetCommittedMinor() == 0 {
+			a, s.KnownCurrency = candidate, candidate.GetCurrency()
 		}
 	}
 	if a == nil {
@@ -194,7 +194,7 @@ func (o *orderResolve) Run(c *cli.Context) error {
 			c.Printf("void: the %s did not happen and never will\n", o.Op)
 		case cofferv1.Resolution_RESOLUTION_REJECTED:
 			d := res.GetRejection()
-			c.Printf("refused: the %s failed with %s: %s\n", o.Op, d.GetReason(), terminal.RefusalInMajor(d))
+			c.Printf("refused: the %s failed with %s: %s\n", o.Op, d.GetReason(), terminal.RejectionInMajor(d))
 		default:
 			c.Printf("applied: the %s took effect\n\n", o.Op)
 			display.OutcomeTable(ctx, c, s, res.Outcome)

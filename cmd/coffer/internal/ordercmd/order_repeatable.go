@@ -9,21 +9,22 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// repeatableOp describes a command that can be applied to a reservation several times. The flag gives each
-// application its own ID. Without an ID, they share one idempotency key, so the second is a replay or a conflict.
-type repeatableOp struct{ what, flag, id string }
+// repeatableOp describes a command that can be applied to a reservation several times, such as a partial commit.
+// flag names the flag that gives each such command its own ID, and id is its value. Commands without an ID share
+// one idempotency key, so the second is a replay or a conflict.
+type repeatableOp struct{ name, flag, id string }
 
 // warnIfReplayed prints a hint if a command without an ID was replayed, because the user may have meant a new one.
 func (m repeatableOp) warnIfReplayed(c *cli.Context, o *cofferv1.Outcome) {
 	if o.GetReplayed() && m.id == "" && !c.JSON {
-		c.Printf("this is a duplicate %s and had no effect; for another one, give each its own --%s\n", m.what, m.flag)
+		c.Printf("this is a duplicate %s and had no effect; for another one, give each its own --%s\n", m.name, m.flag)
 	}
 }
 
 // explainConflict extends an idempotency conflict with a hint to give each command its own ID.
 func (m repeatableOp) explainConflict(err error) error {
 	if m.id == "" && client.ReasonOf(err) == ledger.IdempotencyConflict {
-		return fmt.Errorf("%w; for another %s, give each its own --%s", err, m.what, m.flag)
+		return fmt.Errorf("%w; for another %s, give each its own --%s", err, m.name, m.flag)
 	}
 	return err
 }

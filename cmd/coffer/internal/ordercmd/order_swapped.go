@@ -13,7 +13,7 @@ import (
 // not, because it would hold money for an order that is never paid. Any names are valid, so the check runs only on a
 // terminal, and --as-given disables it.
 func (o *orderReserve) checkSwapped(c *cli.Context) error {
-	if o.AsGiven || c.JSON || !terminal.Is(c.Out) || !strings.Contains(o.Order, ":") || strings.Contains(o.Benefit, ":") {
+	if o.AsGiven || c.JSON || !terminal.IsTerminal(c.Out) || !strings.Contains(o.Order, ":") || strings.Contains(o.Benefit, ":") {
 		return nil
 	}
 	return cli.Usagef("order and benefit look swapped, so nothing was reserved: %s has the form of a benefit key; try: %s; if this is intended, add --as-given",

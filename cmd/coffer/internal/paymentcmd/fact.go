@@ -22,14 +22,14 @@ type Fact struct {
 	Resolve factResolve `cmd:"" help:"Close an exception that was resolved manually."`
 }
 
-// factName holds the arguments that identify a fact.
-type factName struct {
+// factArgs holds the arguments that identify a fact.
+type factArgs struct {
 	Source string `arg:"" help:"Name of the source system, such as shop."`
 	Event  string `arg:"" help:"Event ID in the source system."`
 }
 
 type factSubmit struct {
-	factName            `embed:""`
+	factArgs            `embed:""`
 	Kind                string   `arg:"" help:"payment-succeeded, payment-failed, order-completed, order-cancelled, refund-succeeded, refund-cancelled, job-succeeded or job-failed." enum:"payment-succeeded,payment-failed,order-completed,order-cancelled,refund-succeeded,refund-cancelled,job-succeeded,job-failed"`
 	Order               string   `arg:"" help:"Order or job ID."`
 	Reference           string   `help:"Payment or refund ID; required for refunds." placeholder:"ID"`
@@ -114,7 +114,7 @@ func effectTable(c *cli.Context, effects []*cofferv1.FactEffect, currency func(b
 			entry = display.EntryName(o.GetBucket(), o.GetEntrySeq())
 		}
 		t.Row(terminal.Enum(e.GetOperation(), "OPERATION_"), o.GetBenefitKey(), o.GetAttempt(), o.GetBudget(), display.StateName(o.GetState()),
-			terminal.Money(o.GetAmountMinor(), currency(o.GetBudget())), entry, terminal.Clock(o.GetTime()), done)
+			terminal.Money(o.GetAmountMinor(), currency(o.GetBudget())), entry, terminal.Timestamp(o.GetTime()), done)
 	}
 	t.Print()
 }
@@ -125,21 +125,21 @@ func factTable(c *cli.Context, facts []*cofferv1.Fact) {
 		n := f.GetFact()
 		deadline := ""
 		if f.GetState() == cofferv1.FactState_FACT_STATE_PENDING {
-			deadline = terminal.Clock(f.GetDeadlineTime())
+			deadline = terminal.Timestamp(f.GetDeadlineTime())
 		}
 		reason := f.GetReason()
 		if len(facts) > 1 {
 			reason = cli.TruncateLine(reason)
 		}
 		t.Row(n.GetSource(), n.GetEventId(), terminal.Enum(n.GetKind(), "FACT_KIND_"), n.GetOrderId(), n.GetReferenceId(), factState(f.GetState()), f.GetCode(), reason,
-			terminal.Clock(f.GetReceiveTime()), terminal.Clock(f.GetDueTime()), deadline)
+			terminal.Timestamp(f.GetReceiveTime()), terminal.Timestamp(f.GetDueTime()), deadline)
 	}
 	t.Print()
 }
 
 type factGet struct {
 	cli.WatchFlag `embed:""`
-	factName      `embed:""`
+	factArgs      `embed:""`
 }
 
 // Help returns the extended help text.
@@ -182,7 +182,7 @@ func (f *factList) Run(c *cli.Context) error {
 	if len(res.GetFacts()) == 0 {
 		c.Printf("no facts in state %s\n", f.State)
 		if f.State == "exception" {
-			c.Sayf("pending facts: coffer fact list --state pending\n")
+			c.Hintf("pending facts: coffer fact list --state pending\n")
 		}
 	} else {
 		factTable(c, res.GetFacts())
@@ -192,7 +192,7 @@ func (f *factList) Run(c *cli.Context) error {
 }
 
 type factRetry struct {
-	factName `embed:""`
+	factArgs `embed:""`
 }
 
 // Help returns the extended help text.
@@ -210,7 +210,7 @@ func (f *factRetry) Run(c *cli.Context) error {
 }
 
 type factResolve struct {
-	factName `embed:""`
+	factArgs `embed:""`
 	Reason   string `help:"How the exception was resolved; stored with the fact." required:"" placeholder:"TEXT"`
 }
 

@@ -28,18 +28,18 @@ type Payment struct {
 	Channel paymentChannel `cmd:"" help:"Configure payment channels and how they are queried."`
 }
 
-// paymentName is the argument that identifies a payment.
-type paymentName struct {
+// paymentArg is the argument that identifies a payment.
+type paymentArg struct {
 	Payment string `arg:"" help:"Payment ID: the merchant's own reference."`
 }
 
 type paymentStart struct {
-	paymentName         `embed:""`
+	paymentArg          `embed:""`
 	Order               string `help:"Order that the payment is for." required:"" placeholder:"ID"`
 	cli.RequiredAmount  `embed:""`
 	Currency            string `help:"Currency of the payment." required:"" placeholder:"BRL"`
 	Channel             string `help:"Payment channel." required:"" placeholder:"NAME"`
-	Attempt             uint32 `help:"If above 1, use this attempt for the benefits that have it. Rarely required." default:"1" range:"1 to 16"`
+	Attempt             uint32 `help:"Attempt number to commit, for the order's benefits that have such an attempt. Rarely required." default:"1" range:"1 to 16"`
 	Part                string `help:"Name of this part of a split payment, such as card." placeholder:"NAME"`
 	Parts               uint32 `help:"Number of parts in which the order is paid." default:"1" range:"1 to 16"`
 	Supersedes          string `help:"Earlier payment of the same part whose outcome is not known." placeholder:"ID"`
@@ -92,8 +92,8 @@ func printPayment(c *cli.Context, resp proto.Message, p *cofferv1.Payment, repla
 
 // reportTarget identifies the payment or refund that a result applies to.
 type reportTarget struct {
-	paymentName `embed:""`
-	Refund      string `help:"Apply the result to this refund instead of the payment." placeholder:"ID"`
+	paymentArg `embed:""`
+	Refund     string `help:"Apply the result to this refund instead of the payment." placeholder:"ID"`
 }
 
 type paymentReport struct {
@@ -147,7 +147,7 @@ var unappliedReportText = map[cofferv1.PaymentStanding]string{
 }
 
 type paymentRefund struct {
-	paymentName     `embed:""`
+	paymentArg      `embed:""`
 	Refund          string `help:"Refund ID. Each ID refunds once." required:"" placeholder:"ID"`
 	cli.AmountFlags `embed:""`
 	Line            []string `help:"Benefit to refund with the payment, as BENEFIT=AMOUNT (3.00, or 300 in minor units); repeatable. By default no benefit is refunded." sep:"none" placeholder:"BENEFIT=AMOUNT"`
@@ -249,7 +249,7 @@ func (p *paymentSettle) Run(c *cli.Context) error {
 
 type paymentGet struct {
 	cli.WatchFlag `embed:""`
-	paymentName   `embed:""`
+	paymentArg    `embed:""`
 }
 
 // Help returns the extended help text.
@@ -261,7 +261,7 @@ func (p *paymentGet) Run(c *cli.Context) error {
 		return s.GetPayment(ctx, p.Payment)
 	})
 	if err != nil || c.JSON {
-		return cli.OrPrint(c, res, err)
+		return cli.PrintJSONOrErr(c, res, err)
 	}
 	pay := res.GetPayment()
 	display.PaymentTable(c, []*cofferv1.Payment{pay})
@@ -270,7 +270,7 @@ func (p *paymentGet) Run(c *cli.Context) error {
 		c.Printf("it may be sent again under the same id: the channel charges it once\n")
 	}
 	if a := res.GetAdvice(); a != nil {
-		c.Printf("%s\n", adviceText(a))
+		c.Printf("%s\n", predictionText(a))
 	}
 	if len(pay.GetRefunds()) > 0 {
 		c.Printf("\n")
@@ -281,7 +281,7 @@ func (p *paymentGet) Run(c *cli.Context) error {
 				kind = "chargeback"
 			}
 			t.Row(r.GetRefundId(), display.PaymentState(r.GetState()), terminal.Major(r.GetAmountMinor(), pay.GetCurrency()), kind, r.GetChannelReference(),
-				terminal.Clock(r.GetStartTime()), terminal.Clock(r.GetSettleTime()))
+				terminal.Timestamp(r.GetStartTime()), terminal.Timestamp(r.GetSettleTime()))
 		}
 		t.Print()
 	}
@@ -289,7 +289,7 @@ func (p *paymentGet) Run(c *cli.Context) error {
 		c.Printf("\n")
 		t := c.Table([]string{"time", "source", "refund", "result", "effect", "times", "code", "message"}, "times")
 		for _, r := range pay.GetReports() {
-			t.Row(terminal.Clock(r.GetTime()), strings.ToLower(terminal.Enum(r.GetSource(), "PAYMENT_SOURCE_")), r.GetRefundId(), strings.ToLower(terminal.Enum(r.GetResult(), "PAYMENT_RESULT_")),
+			t.Row(terminal.Timestamp(r.GetTime()), strings.ToLower(terminal.Enum(r.GetSource(), "PAYMENT_SOURCE_")), r.GetRefundId(), strings.ToLower(terminal.Enum(r.GetResult(), "PAYMENT_RESULT_")),
 				strings.ToLower(terminal.Enum(r.GetStanding(), "PAYMENT_STANDING_")), r.GetCount(), r.GetCode(), cli.TruncateLine(r.GetMessage()))
 		}
 		t.Print()
@@ -297,8 +297,8 @@ func (p *paymentGet) Run(c *cli.Context) error {
 	return nil
 }
 
-// adviceText summarizes the outcomes of similar payments.
-func adviceText(a *cofferv1.PaymentAdvice) string {
+// predictionText summarizes the outcomes of similar payments.
+func predictionText(a *cofferv1.PaymentAdvice) string {
 	if a.GetCount() < 20 {
 		return fmt.Sprintf("too few similar payments for an estimate: %d completed so far", a.GetCount())
 	}
@@ -325,7 +325,7 @@ func (p *paymentList) Run(c *cli.Context) error {
 		})
 	})
 	if err != nil || c.JSON {
-		return cli.OrPrint(c, res, err)
+		return cli.PrintJSONOrErr(c, res, err)
 	}
 	if len(res.GetPayments()) == 0 {
 		c.Printf("no payments\n")

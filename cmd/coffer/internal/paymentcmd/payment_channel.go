@@ -22,13 +22,13 @@ type paymentChannel struct {
 	Delete channelDelete `cmd:"" help:"Delete a channel's configuration, restoring the defaults."`
 }
 
-// channelName is the argument that identifies a payment channel.
-type channelName struct {
+// channelArg is the argument that identifies a payment channel.
+type channelArg struct {
 	Channel string `arg:"" help:"Name of the channel."`
 }
 
 type channelSet struct {
-	channelName    `embed:""`
+	channelArg     `embed:""`
 	Idempotent     bool            `help:"The channel charges only once if a payment is resent with the same ID."`
 	Statements     bool            `help:"The channel provides statements. An unknown payment fails if it is missing from all statements that cover its booking window."`
 	Ladder         []time.Duration `help:"Schedule for querying a payment with no result; daily after the last step (default: 30s,1m,5m,30m,4h)." placeholder:"30s,5m" range:"1s to 9600h"`
@@ -69,7 +69,7 @@ func (p *channelSet) Run(c *cli.Context) error {
 	}
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		if m.Url = p.URL; p.URL != "" {
-			m.Insecure, m.KeyId = strings.HasPrefix(p.URL, "http:"), cli.WebhookKey
+			m.Insecure, m.KeyId = strings.HasPrefix(p.URL, "http:"), cli.WebhookKeyID
 			if current, err := s.GetChannel(ctx, p.Channel); err != nil || p.NewSecret || redact.URL(current.GetConfig().GetUrl()) != redact.URL(p.URL) {
 				m.Secret = receiver.NewSecret()
 			}
@@ -92,13 +92,13 @@ func (p *channelSet) Run(c *cli.Context) error {
 // printChannels prints channels, or returns err if it is not nil. resp is the response to print with --json.
 func printChannels(c *cli.Context, resp proto.Message, all []*cofferv1.Channel, err error) error {
 	if err != nil || c.JSON {
-		return cli.OrPrint(c, resp, err)
+		return cli.PrintJSONOrErr(c, resp, err)
 	}
 	t := c.Table([]string{"channel", "queried via", "schedule", "not found is final after", "not paid after", "late success", "features", "state"})
 	for _, m := range all {
 		var schedule, features []string
 		for _, d := range m.GetLadder() {
-			schedule = append(schedule, terminal.Span(d.AsDuration()))
+			schedule = append(schedule, terminal.Duration(d.AsDuration()))
 		}
 		for name, enabled := range map[string]bool{"idempotent": m.GetIdempotent(), "statements": m.GetStatements()} {
 			if enabled {
@@ -128,11 +128,11 @@ func spanOf(d *durationpb.Duration) string {
 	if d.AsDuration() == 0 {
 		return ""
 	}
-	return terminal.Span(d.AsDuration())
+	return terminal.Duration(d.AsDuration())
 }
 
 type channelGet struct {
-	channelName   `embed:""`
+	channelArg    `embed:""`
 	cli.WatchFlag `embed:""`
 }
 
@@ -186,7 +186,7 @@ func (p *channelList) Run(c *cli.Context) error {
 }
 
 type channelDelete struct {
-	channelName `embed:""`
+	channelArg `embed:""`
 }
 
 // Help returns the extended help text.
@@ -198,7 +198,7 @@ func (p *channelDelete) Run(c *cli.Context) error {
 		return struct{}{}, s.DeleteChannel(ctx, p.Channel)
 	})
 	if err != nil || c.JSON {
-		return cli.OrPrint(c, &cofferv1.DeleteChannelResponse{}, err)
+		return cli.PrintJSONOrErr(c, &cofferv1.DeleteChannelResponse{}, err)
 	}
 	c.Printf("channel %s is deleted\n", p.Channel)
 	return nil

@@ -34,20 +34,20 @@ type Queue struct {
 	Dead     queueDead     `cmd:"" help:"Manage dead letters: tasks that have exhausted their attempts."`
 }
 
-// taskName holds the arguments that identify a queue task.
-type taskName struct {
+// taskArgs holds the arguments that identify a queue task.
+type taskArgs struct {
 	Queue string `arg:"" help:"Name of the queue."`
 	Job   string `arg:"" help:"Task ID (job_id in the API)."`
 }
 
-// leaseName identifies a leased task and holds its lease token.
-type leaseName struct {
-	taskName `embed:""`
+// leaseArgs identifies a leased task and holds its lease token.
+type leaseArgs struct {
+	taskArgs `embed:""`
 	Token    string `help:"Lease token, from coffer queue lease." required:"" placeholder:"TOKEN"`
 }
 
 type queueEnqueue struct {
-	taskName            `embed:""`
+	taskArgs            `embed:""`
 	Payload             string        `help:"Payload of the task." xor:"payload" placeholder:"TEXT"`
 	File                string        `help:"File that contains the payload, or - for standard input." xor:"payload" placeholder:"FILE"`
 	MaxAttempts         uint32        `help:"Maximum number of failed attempts." default:"10" range:"1 to 1000"`
@@ -126,7 +126,7 @@ func taskState(s cofferv1.QueueJobState) string { return terminal.Enum(s, "QUEUE
 func taskTable(c *cli.Context, jobs []*cofferv1.QueueJob) {
 	t := c.Table([]string{"queue", "job", "state", "attempts", "max", "due", "worker", "token", "last error", "reason", "paid by", "bytes"}, "attempts", "max", "bytes")
 	for _, j := range jobs {
-		due := terminal.Clock(j.GetDueTime())
+		due := terminal.Timestamp(j.GetDueTime())
 		if s := j.GetState(); s != cofferv1.QueueJobState_QUEUE_JOB_STATE_READY && s != cofferv1.QueueJobState_QUEUE_JOB_STATE_LEASED {
 			due = ""
 		}
@@ -173,7 +173,7 @@ func (q *queueStats) Run(c *cli.Context) error {
 	}
 	t := c.Table([]string{"queue", "ready", "leased", "dead", "done", "discarded", "oldest due"}, "ready", "leased", "dead", "done", "discarded")
 	for _, q := range queues {
-		t.Row(q.GetQueue(), q.GetReady(), q.GetLeased(), q.GetDead(), q.GetDone(), q.GetDiscarded(), terminal.Clock(q.GetOldestDueTime()))
+		t.Row(q.GetQueue(), q.GetReady(), q.GetLeased(), q.GetDead(), q.GetDone(), q.GetDiscarded(), terminal.Timestamp(q.GetOldestDueTime()))
 	}
 	t.Print()
 	return nil
@@ -206,9 +206,9 @@ func (q *queueList) Run(c *cli.Context) error {
 	return printTasks(c, res.GetJobs(), res.GetNextPageToken(), "no tasks")
 }
 
-func printTasks(c *cli.Context, jobs []*cofferv1.QueueJob, next, none string) error {
+func printTasks(c *cli.Context, jobs []*cofferv1.QueueJob, next, emptyMessage string) error {
 	if len(jobs) == 0 {
-		c.Printf("%s\n", none)
+		c.Printf("%s\n", emptyMessage)
 	} else {
 		taskTable(c, jobs)
 	}
@@ -218,7 +218,7 @@ func printTasks(c *cli.Context, jobs []*cofferv1.QueueJob, next, none string) er
 
 type queueGet struct {
 	cli.WatchFlag `embed:""`
-	taskName      `embed:""`
+	taskArgs      `embed:""`
 }
 
 // Help returns the extended help text.
@@ -237,10 +237,10 @@ func (q *queueGet) Run(c *cli.Context) error {
 	}
 	taskTable(c, []*cofferv1.QueueJob{j})
 	p := j.GetPolicy()
-	c.Printf("\nenqueued %s; leased %d times; dead %d times, replayed %d times\nbackoff %s to %s\n", terminal.Clock(j.GetCreateTime()), j.GetLeases(),
+	c.Printf("\nenqueued %s; leased %d times; dead %d times, replayed %d times\nbackoff %s to %s\n", terminal.Timestamp(j.GetCreateTime()), j.GetLeases(),
 		j.GetDeaths(), j.GetReplays(), p.GetBackoffBase().AsDuration(), p.GetBackoffMax().AsDuration())
 	if j.GetEndTime() != nil {
-		c.Printf("ended %s\n", terminal.Clock(j.GetEndTime()))
+		c.Printf("ended %s\n", terminal.Timestamp(j.GetEndTime()))
 	}
 	if j.GetLastError() != "" {
 		c.Printf("last error:\n%s\n", j.GetLastError())

@@ -57,7 +57,7 @@ func changeTask[T taskResponse](c *cli.Context, call func(ctx context.Context, s
 }
 
 type queueComplete struct {
-	leaseName `embed:""`
+	leaseArgs `embed:""`
 }
 
 // Help returns the extended help text.
@@ -73,7 +73,7 @@ func (q *queueComplete) Run(c *cli.Context) error {
 }
 
 type queueFail struct {
-	leaseName `embed:""`
+	leaseArgs `embed:""`
 	Error     string `help:"Error message." required:"" placeholder:"TEXT"`
 	Permanent bool   `help:"Do not retry; make the task a dead letter immediately."`
 }
@@ -95,7 +95,7 @@ func (q *queueFail) Run(c *cli.Context) error {
 }
 
 type queueReturn struct {
-	leaseName `embed:""`
+	leaseArgs `embed:""`
 }
 
 // Help returns the extended help text.
@@ -148,7 +148,7 @@ type deadGet struct{ queueGet }
 func (deadGet) Help() string { return "Example:\n  coffer queue dead get mail welcome-17" }
 
 type deadReplay struct {
-	taskName `embed:""`
+	taskArgs `embed:""`
 }
 
 // Help returns the extended help text.
@@ -168,7 +168,7 @@ func (d *deadReplay) Run(c *cli.Context) error {
 }
 
 type deadDiscard struct {
-	taskName `embed:""`
+	taskArgs `embed:""`
 	Reason   string `help:"Reason, stored with the task." required:"" placeholder:"TEXT"`
 }
 

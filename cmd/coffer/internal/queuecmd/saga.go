@@ -27,20 +27,20 @@ type Saga struct {
 	Schema     sagaSchema     `cmd:"" help:"Print the JSON schema of definitions, for editors."`
 }
 
-// sagaName holds the server flags and the ID of a saga.
-type sagaName struct {
+// sagaArgs holds the server flags and the ID of a saga.
+type sagaArgs struct {
 	cli.ServerFlags `embed:""`
 	Saga            string `arg:"" help:"Saga ID."`
 }
 
-// sagaKey holds the flags for the key that signs messages to participants.
-type sagaKey struct {
+// signingKeyFlags holds the flags for the key that signs messages to participants.
+type signingKeyFlags struct {
 	KeyID      string `help:"Key ID that participants use to look up the signing key." name:"key-id" default:"1"`
 	SecretFile string `help:"File that contains the signing secret: whsec_ followed by 24 to 64 bytes in base64." name:"secret-file" placeholder:"FILE"`
 }
 
 // read returns the key, or nil if --secret-file is not set.
-func (k *sagaKey) read() (*cofferv1.WebhookKey, error) {
+func (k *signingKeyFlags) read() (*cofferv1.WebhookKey, error) {
 	if k.SecretFile == "" {
 		return nil, nil //nolint:nilnil // the server reports a missing key
 	}
@@ -56,7 +56,7 @@ type sagaStart struct {
 	File            string            `arg:"" help:"Definition file in YAML or JSON, or - for standard input."`
 	ID              string            `help:"Saga ID, such as the order ID. Repeating the same start has no effect." required:"" placeholder:"ID"`
 	Input           map[string]string `help:"A value that the definition refers to as $${input.NAME}; repeatable." placeholder:"NAME=VALUE" mapsep:"none"`
-	sagaKey         `embed:""`
+	signingKeyFlags `embed:""`
 }
 
 // Help returns the extended help text.
@@ -110,7 +110,7 @@ func showSaga(c *cli.Context, resp proto.Message, s *cofferv1.Saga) error {
 	t.Print()
 	c.Printf("\n")
 	for _, e := range s.GetStory() {
-		c.Printf("%s  %s\n", terminal.Clock(e.GetTime()), e.GetText())
+		c.Printf("%s  %s\n", terminal.Timestamp(e.GetTime()), e.GetText())
 	}
 	return nil
 }
@@ -118,8 +118,8 @@ func showSaga(c *cli.Context, resp proto.Message, s *cofferv1.Saga) error {
 func sagaTable(c *cli.Context, all []*cofferv1.Saga) {
 	t := c.Table([]string{"saga", "name", "state", "started", "ended", "next check", "rollback reason"})
 	for _, s := range all {
-		t.Row(s.GetSagaId(), s.GetName(), terminal.Enum(s.GetState(), "SAGA_STATE_"), terminal.Clock(s.GetCreateTime()), terminal.Clock(s.GetEndTime()),
-			terminal.Clock(s.GetDueTime()), cli.TruncateLine(s.GetReason()))
+		t.Row(s.GetSagaId(), s.GetName(), terminal.Enum(s.GetState(), "SAGA_STATE_"), terminal.Timestamp(s.GetCreateTime()), terminal.Timestamp(s.GetEndTime()),
+			terminal.Timestamp(s.GetDueTime()), cli.TruncateLine(s.GetReason()))
 	}
 	t.Print()
 }
@@ -164,7 +164,7 @@ func (s *sagaList) Run(c *cli.Context) error {
 
 type sagaGet struct {
 	cli.WatchFlag `embed:""`
-	sagaName      `embed:""`
+	sagaArgs      `embed:""`
 }
 
 // Help returns the extended help text.

@@ -12,7 +12,7 @@ import (
 )
 
 type sagaRetry struct {
-	sagaName `embed:""`
+	sagaArgs `embed:""`
 }
 
 // Help returns the extended help text.
@@ -28,14 +28,14 @@ func (s *sagaRetry) Run(c *cli.Context) error {
 	return callAndPrintSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) { return srv.RetrySaga(ctx, s.Saga) })
 }
 
-// sagaReason holds the operator's reason for intervening in a saga.
-type sagaReason struct {
+// reasonFlag holds the operator's reason for intervening in a saga.
+type reasonFlag struct {
 	Reason string `help:"Reason, stored in the saga's history." required:"" placeholder:"TEXT"`
 }
 
 type sagaCompensate struct {
-	sagaName   `embed:""`
-	sagaReason `embed:""`
+	sagaArgs   `embed:""`
+	reasonFlag `embed:""`
 }
 
 // Help returns the extended help text.
@@ -54,8 +54,8 @@ func (s *sagaCompensate) Run(c *cli.Context) error {
 }
 
 type sagaStop struct {
-	sagaName   `embed:""`
-	sagaReason `embed:""`
+	sagaArgs   `embed:""`
+	reasonFlag `embed:""`
 }
 
 // Help returns the extended help text.
@@ -71,7 +71,7 @@ func (s *sagaStop) Run(c *cli.Context) error {
 }
 
 type sagaResume struct {
-	sagaName `embed:""`
+	sagaArgs `embed:""`
 }
 
 // Help returns the extended help text.
@@ -83,7 +83,7 @@ func (s *sagaResume) Run(c *cli.Context) error {
 }
 
 type sagaSettle struct {
-	sagaName `embed:""`
+	sagaArgs `embed:""`
 	Step     string `arg:"" help:"Name of the stuck step."`
 	Reason   string `help:"What you did; stored in the saga's history." required:"" placeholder:"TEXT"`
 }
@@ -124,10 +124,10 @@ func (sagaSchema) Run(c *cli.Context) error {
 }
 
 type sagaVerify struct {
-	URL     string `arg:"" help:"URL of the service, as it appears in a step." name:"url"`
-	With    string `help:"JSON input for the test requests; the service must be able to perform and undo it." default:"{}"`
-	Confirm bool   `help:"Also test confirmations. One test request is confirmed and is not undone."`
-	sagaKey `embed:""`
+	URL             string `arg:"" help:"URL of the service, as it appears in a step." name:"url"`
+	With            string `help:"JSON input for the test requests; the service must be able to perform and undo it." default:"{}"`
+	Confirm         bool   `help:"Also test confirmations. One test request is confirmed and is not undone."`
+	signingKeyFlags `embed:""`
 }
 
 // Help returns the extended help text.
@@ -155,7 +155,7 @@ func (s *sagaVerify) Run(c *cli.Context) error {
 	if err != nil {
 		return cli.Usage(err)
 	}
-	found, err := participant.Verify(c.Ctx, participant.Service{URL: s.URL, Key: key, With: json.RawMessage(s.With), Confirms: s.Confirm})
+	checks, err := participant.Verify(c.Ctx, participant.Service{URL: s.URL, Key: key, With: json.RawMessage(s.With), Confirms: s.Confirm})
 	if err != nil {
 		return err
 	}
@@ -164,12 +164,12 @@ func (s *sagaVerify) Run(c *cli.Context) error {
 		Holds   bool   `json:"holds"`
 		Problem string `json:"problem,omitempty"`
 	}
-	results, broken := make([]result, len(found)), 0
-	for i, f := range found {
+	results, failures := make([]result, len(checks)), 0
+	for i, f := range checks {
 		results[i] = result{Promise: f.Promise, Holds: f.Err == nil}
 		if f.Err != nil {
 			results[i].Problem = f.Err.Error()
-			broken++
+			failures++
 		}
 	}
 	if c.JSON {
@@ -178,17 +178,17 @@ func (s *sagaVerify) Run(c *cli.Context) error {
 		}
 	} else {
 		for _, r := range results {
-			word := "ok  "
+			verdict := "ok  "
 			if !r.Holds {
-				word = "FAIL"
+				verdict = "FAIL"
 			}
-			c.Printf("%s  %s\n", word, r.Promise)
+			c.Printf("%s  %s\n", verdict, r.Promise)
 			if r.Problem != "" {
 				c.Printf("      %s\n", r.Problem)
 			}
 		}
 	}
-	if broken > 0 {
+	if failures > 0 {
 		return cli.ErrFailed
 	}
 	return nil

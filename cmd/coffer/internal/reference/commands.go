@@ -93,9 +93,9 @@ func writeArguments(p *page, n *kong.Node, positional []*kong.Positional, flags 
 	}
 	p.table("Argument", "Default", "Description")
 	for _, v := range values {
-		fallback := code(v.Default)
+		defaultValue := code(v.Default)
 		if v.Required {
-			fallback = "required"
+			defaultValue = "required"
 		}
 		text := p.describe(n.FullPath()+" "+v.Name, v.Help)
 		if v.Enum != "" {
@@ -104,11 +104,11 @@ func writeArguments(p *page, n *kong.Node, positional []*kong.Positional, flags 
 		if allowed := v.Tag.Get(commandline.RangeTag); allowed != "" && !strings.Contains(text, allowed) {
 			text += " Allowed: " + allowed + "."
 		}
-		p.row(spellings(v), fallback, text)
+		p.row(spellings(v), defaultValue, text)
 	}
 }
 
-// spellings returns the ways to write an argument or a flag.
+// spellings returns the names, short form and aliases of an argument or flag as inline code.
 func spellings(v *kong.Value) string {
 	f := v.Flag
 	if f == nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// quotedCommand matches a command in an error's advice.
+// quotedCommand matches a command in an error's next step.
 var quotedCommand = regexp.MustCompile(`\((coffer [a-z -]+)\)`)
 
 func writeErrors(p *page) {

@@ -9,7 +9,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// schema is the part of a JSON Schema that the page shows. Properties is a yaml.Node to preserve their order.
+// schema is the part of a JSON Schema that the page shows. Properties is a yaml.Node, which preserves the
+// order of the properties.
 type schema struct {
 	Ref                      string `yaml:"$ref"`
 	Type, Const, Description string
@@ -18,7 +19,8 @@ type schema struct {
 	Properties               yaml.Node
 }
 
-// asyncAPI is the description of the events. Tests in ledger/event check it against the code.
+// asyncAPI is the AsyncAPI document that describes the events. Tests in ledger/event check it
+// against the code.
 type asyncAPI struct {
 	Info       struct{ Description string }
 	Channels   struct{ Webhook struct{ Description string } }

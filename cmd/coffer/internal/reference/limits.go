@@ -35,7 +35,7 @@ func writeLimits(p *page, root string) {
 	p.paragraph("# Size limits")
 	p.paragraph("These limits are fixed unless a row names a setting. A request that exceeds one is rejected with an error that states the limit.\n" +
 		"Limits on load, such as concurrent calls and open tasks, are [settings](settings.md). Lengths are in bytes of UTF-8.")
-	src := source{p, root}
+	src := constReader{p, root}
 	for _, groups := range [][]limitGroup{ledgerLimits(src), workflowLimits(src), operationLimits(src)} {
 		for _, g := range groups {
 			p.paragraph("## " + g.title)
@@ -48,7 +48,7 @@ func writeLimits(p *page, root string) {
 	writeFieldLimits(p)
 }
 
-func ledgerLimits(src source) []limitGroup {
+func ledgerLimits(src constReader) []limitGroup {
 	return []limitGroup{{"Requests", []limit{
 		{"Commands in a batch (`Execute`)", count(client.MaxBatch)},
 		{"Size of a request after decompression (the default of `api.max_message_bytes`)", size(int64(node.DefaultConfig().API.MaxMessageBytes))},
@@ -65,7 +65,7 @@ func ledgerLimits(src source) []limitGroup {
 		{"Size of the quotes of a cart", size(ledger.MaxCartQuoteBytes)},
 		{"Attempts for one benefit of an order", count(ledger.MaxAttempts)},
 		{"Operations on an attempt before extensions, partial commits and partial reclaims are rejected", count(ledger.MaxRepeats)},
-		{"Operations on an attempt before only those that settle it are accepted", count(ledger.MaxReceipts)},
+		{"Operations on an attempt before only settling operations are accepted", count(ledger.MaxReceipts)},
 		{"Operations on all attempts of a benefit", count(ledger.MaxRowReceipts)},
 		{"Lines of a quote", count(ledger.MaxQuoteLines)},
 		{"Funders of a quote", count(ledger.MaxFunders)},
@@ -89,7 +89,7 @@ func ledgerLimits(src source) []limitGroup {
 	}}}
 }
 
-func workflowLimits(src source) []limitGroup {
+func workflowLimits(src constReader) []limitGroup {
 	return []limitGroup{{"Payments", []limit{
 		{"Payments of an order", count(payment.MaxPerOrder)},
 		{"Parts of a split payment", count(payment.MaxParts)},
@@ -106,7 +106,7 @@ func workflowLimits(src source) []limitGroup {
 		{"Codes in a batch", count(coupon.MaxBatchCodes)},
 		{"Codes that a customer may claim from one budget", count(coupon.MaxClaimLimit)},
 		{"Time between two calls of an upload", duration(coupon.UploadTimeout)},
-		{"A code's validity after its claim, and its notice", duration(coupon.MaxValidity)},
+		{"Validity of a code after its claim, and its expiry notice period", duration(coupon.MaxValidity)},
 	}}, {"Sagas", []limit{
 		{"Steps of a saga", count(saga.MaxSteps)},
 		{"Length of a saga's id", size(saga.MaxID)},
@@ -140,7 +140,7 @@ func workflowLimits(src source) []limitGroup {
 	}}}
 }
 
-func operationLimits(src source) []limitGroup {
+func operationLimits(src constReader) []limitGroup {
 	return []limitGroup{{"Events", []limit{
 		{"Sinks of a tenant", count(outbox.MaxSinks)},
 		{"Sinks of a store", count(outbox.MaxAllSinks)},

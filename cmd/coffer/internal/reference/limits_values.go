@@ -20,8 +20,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// source reads unexported constants from the source files.
-type source struct {
+// constReader reads unexported constants from the source files.
+type constReader struct {
 	page *page
 	root string
 }
@@ -29,7 +29,7 @@ type source struct {
 var timeUnits = strings.NewReplacer("time.Second", "1e9", "time.Minute", "60e9", "time.Hour", "3600e9")
 
 // constant evaluates a package's constant, which must consist of literals and units of time.
-func (s source) constant(pkg, name string) int64 {
+func (s constReader) constant(pkg, name string) int64 {
 	declaration := regexp.MustCompile(`(?m)^(?:const |\t)` + name + ` += ([^/\n]+)`)
 	files, err := filepath.Glob(filepath.Join(s.root, pkg, "*.go"))
 	for _, file := range files {
@@ -47,7 +47,9 @@ func (s source) constant(pkg, name string) int64 {
 	return 0
 }
 
-func (s source) duration(pkg, name string) time.Duration { return time.Duration(s.constant(pkg, name)) }
+func (s constReader) duration(pkg, name string) time.Duration {
+	return time.Duration(s.constant(pkg, name))
+}
 
 // count formats n with thousands separators.
 func count(n int64) string {

@@ -2,8 +2,8 @@ package reference
 
 import "github.com/coffer-ledger/coffer/ledger"
 
-// meanings explains each error code, in Markdown. The advice for each code is in package ledger, because error
-// responses include it.
+// meanings describes each error code, in Markdown. The next step for each code is defined in package ledger,
+// because error responses include it.
 var meanings = map[ledger.Code]string{
 	ledger.InvalidArgument:        "A field is missing, malformed or out of range.",
 	ledger.CurrencyMismatch:       "The currency differs from the expected one, such as the budget's.",

@@ -33,10 +33,10 @@ type metric struct {
 	labels []string
 }
 
-// idleFDB stands in for a FoundationDB engine, whose collector reads only its statistics.
-type idleFDB struct{ kv.Store }
+// stubFDB stands in for a FoundationDB engine, whose collector reads only its statistics.
+type stubFDB struct{ kv.Store }
 
-func (idleFDB) Stats() fdbkv.Stats { return fdbkv.Stats{} }
+func (stubFDB) Stats() fdbkv.Stats { return fdbkv.Stats{} }
 
 func writeMetrics(ctx context.Context, p *page, scratch string) {
 	registry, types, err := runNode(ctx, scratch)
@@ -44,7 +44,7 @@ func writeMetrics(ctx context.Context, p *page, scratch string) {
 		p.fail(err)
 		return
 	}
-	embedded, fdb := describe(p, registry), describe(p, storage.Collector(idleFDB{}))
+	embedded, fdb := describe(p, registry), describe(p, storage.Collector(stubFDB{}))
 	all := maps.Clone(embedded)
 	maps.Copy(all, fdb)
 	p.paragraph("# Metrics")
@@ -88,7 +88,8 @@ func describe(p *page, c prometheus.Collector) map[string]metric {
 	return all
 }
 
-// runNode runs a node for one call. It returns the node's registry and the types of the metrics that have samples.
+// runNode starts a node, makes one call and stops it. It returns the node's registry and the types of the metrics
+// that have samples.
 func runNode(ctx context.Context, dir string) (registry *prometheus.Registry, types map[string]string, err error) {
 	location, err := storage.Parse(dir)
 	if err != nil {
@@ -119,7 +120,8 @@ func runNode(ctx context.Context, dir string) (registry *prometheus.Registry, ty
 	return registry, types, errors.Join(err, <-stopped)
 }
 
-// sampleTypes makes a call, so that the histograms of calls have samples, and returns the type of each sampled metric.
+// sampleTypes returns the type of each metric that has samples. It first makes a call, so that the RPC histograms have
+// some.
 func sampleTypes(ctx context.Context, url string, registry *prometheus.Registry) (map[string]string, error) {
 	c := client.New(url)
 	defer c.Close()

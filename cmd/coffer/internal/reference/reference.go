@@ -13,8 +13,8 @@ import (
 // Command is the shell command that regenerates the pages.
 const Command = "COFFER_TEST_REFERENCE=write go test ./cmd/coffer -run TestReference"
 
-// Pages returns the pages by file name. root is the repository's directory, and scratch an empty directory for the
-// store of a node that runs briefly on a loopback address.
+// Pages returns the pages by file name. root is the repository's directory, and scratch is an empty directory for
+// the store of a temporary node, which listens on a loopback address.
 func Pages(ctx context.Context, root, scratch string) (map[string]string, error) {
 	pages := map[string]string{}
 	var errs []error

@@ -13,7 +13,7 @@ import (
 var rolePurposes = map[string]string{
 	"service":  "Applications that process orders, charges, payments, tasks and sagas. They spend from budgets but cannot change them.",
 	"operator": "Administrators of one tenant or of all tenants. They may make every call.",
-	"auditor":  "Reads everything and changes nothing.",
+	"auditor":  "Has read-only access to all data.",
 	"monitor":  "Reads node status and metrics, but no tenant data.",
 	"approver": "Approves or rejects other people's requests, and reads the data required to do so.",
 	"proposer": "Requests repairs and budget changes, which always require another person's approval.",

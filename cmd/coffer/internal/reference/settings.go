@@ -22,7 +22,7 @@ func writeSettings(p *page) {
 			section = m[1]
 			continue
 		}
-		description, fallback, variable, name, group := m[2], m[3], m[4], m[6], "General"
+		description, defaultValue, variable, name, group := m[2], m[3], m[4], m[6], "General"
 		if m[5] != "" {
 			name, group = section+"."+name, section
 		}
@@ -31,7 +31,7 @@ func writeSettings(p *page) {
 			p.paragraph("## " + heading)
 			p.table("Setting and variable", "Default", "Description")
 		}
-		p.row(code(name)+"<br>"+code(variable), code(fallback), p.describe(name, description))
+		p.row(code(name)+"<br>"+code(variable), code(defaultValue), p.describe(name, description))
 		found++
 	}
 	if want := strings.Count(printed, " env COFFER_"); found != want {

@@ -61,7 +61,7 @@ func (e *Export) Run(c *cli.Context) error {
 		if c.JSON {
 			return c.PrintJSON(map[string]any{"file": e.Output, "rows": res.GetRows(), "cutoff_time": cutoff})
 		}
-		c.Sayf("exported rows: %d, cutoff %s\n", res.GetRows(), cutoff)
+		c.Hintf("exported rows: %d, cutoff %s\n", res.GetRows(), cutoff)
 		return nil
 	})
 }

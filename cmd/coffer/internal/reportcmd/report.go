@@ -46,7 +46,7 @@ func (r *Report) Run(c *cli.Context) error {
 	defer cancel()
 	res, err := s.GetReport(ctx, scope)
 	if err != nil || c.JSON {
-		return cli.OrPrint(c, res, s.ExplainError(err))
+		return cli.PrintJSONOrErr(c, res, s.ExplainError(err))
 	}
 	rows := res.GetBudgets()
 	if r.By == "funder" {
@@ -69,7 +69,8 @@ func (r *Report) Run(c *cli.Context) error {
 	return nil
 }
 
-// printRows prints a roll-forward table. cells returns a row's values for the labels and the extra amounts.
+// printRows prints a roll-forward table. labels and extra name the columns before and after the standard
+// amounts, and cells returns a row's values for them.
 func printRows(c *cli.Context, labels []string, rows []*cofferv1.ReportRow, extra []string, cells func(*cofferv1.ReportRow) ([]any, []int64)) {
 	amounts := append([]string{"opening", "funded", "spent", "refunded", "expired", "closing"}, extra...)
 	t := c.Table(append(append(labels, "month", "currency"), amounts...), append(amounts, "count")...)

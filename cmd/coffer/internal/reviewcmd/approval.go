@@ -48,12 +48,12 @@ func (a *approvalList) Run(c *cli.Context) error {
 		return c.PrintMessage(res)
 	}
 	if len(res.GetApprovals()) == 0 {
-		c.Printf("no such requests\n")
+		c.Printf("no matching requests\n")
 		return nil
 	}
 	t := c.Table([]string{"request", "operation", "amount", "requested by", "approved by", "state", "expires"}, "amount")
 	for _, r := range res.GetApprovals() {
-		t.Row(r.GetApprovalId(), describeApproval(r), approvalAmount(r, r.GetAmountMinor()), requestedBy(r), approvedBy(r), terminal.Enum(r.GetState(), "APPROVAL_STATE_"), terminal.Clock(r.GetExpireTime()))
+		t.Row(r.GetApprovalId(), describeApproval(r), approvalAmount(r, r.GetAmountMinor()), requestedBy(r), approvedBy(r), terminal.Enum(r.GetState(), "APPROVAL_STATE_"), terminal.Timestamp(r.GetExpireTime()))
 	}
 	t.Print()
 	c.PrintNextPage(res.GetNextPageToken())
@@ -90,13 +90,13 @@ func approvedBy(r *cofferv1.Approval) string {
 	return strings.TrimSpace(fmt.Sprintf("%d of %d %s", len(r.GetApprovers()), r.GetPeople(), strings.Join(r.GetApprovers(), ", ")))
 }
 
-// approvalName is the argument that identifies an approval request.
-type approvalName struct {
+// approvalArg is the argument that identifies an approval request.
+type approvalArg struct {
 	Request string `arg:"" help:"Request ID, from the error of the command that requires approval."`
 }
 
 type approvalGet struct {
-	approvalName  `embed:""`
+	approvalArg   `embed:""`
 	cli.WatchFlag `embed:""`
 }
 
@@ -146,7 +146,7 @@ func showApproval(c *cli.Context, resp proto.Message, r *cofferv1.Approval) erro
 	row("requested by", requestedBy(r))
 	row("approved by", approvedBy(r))
 	row("state", terminal.Enum(r.GetState(), "APPROVAL_STATE_"))
-	row("expires", terminal.Clock(r.GetExpireTime()))
+	row("expires", terminal.Timestamp(r.GetExpireTime()))
 	t.Print()
 	c.Printf("\n")
 	for _, e := range r.GetStory() {
@@ -160,22 +160,22 @@ func showApproval(c *cli.Context, resp proto.Message, r *cofferv1.Approval) erro
 		if e.GetReason() != "" {
 			text += " (" + cli.TruncateLine(e.GetReason()) + ")"
 		}
-		c.Printf("%s  %s\n", terminal.Clock(e.GetTime()), text)
+		c.Printf("%s  %s\n", terminal.Timestamp(e.GetTime()), text)
 	}
 	if s := r.GetState(); s == cofferv1.ApprovalState_APPROVAL_STATE_OPEN || s == cofferv1.ApprovalState_APPROVAL_STATE_APPROVED {
-		c.Sayf("\nTo approve: coffer approval approve %s --seen %d\n", r.GetApprovalId(), r.GetVersion())
+		c.Hintf("\nTo approve: coffer approval approve %s --seen %d\n", r.GetApprovalId(), r.GetVersion())
 	}
 	return nil
 }
 
-// approvalSeen holds the version of the request that the user reviewed.
-type approvalSeen struct {
+// seenFlag holds the version of the request that the user reviewed.
+type seenFlag struct {
 	Seen uint64 `help:"Version of the request that you reviewed, as shown by \"coffer approval get\"." required:"" placeholder:"VERSION" range:"1 or more"`
 }
 
 type approvalApprove struct {
-	approvalName   `embed:""`
-	approvalSeen   `embed:""`
+	approvalArg    `embed:""`
+	seenFlag       `embed:""`
 	Reason         string `help:"Reason, stored with the request." placeholder:"TEXT"`
 	cli.DryRunFlag `embed:""`
 }
@@ -219,9 +219,9 @@ func (a *approvalApprove) Run(c *cli.Context) error {
 }
 
 type approvalReject struct {
-	approvalName `embed:""`
-	approvalSeen `embed:""`
-	Reason       string `help:"Reason, shown to the requester." required:"" placeholder:"TEXT"`
+	approvalArg `embed:""`
+	seenFlag    `embed:""`
+	Reason      string `help:"Reason, shown to the requester." required:"" placeholder:"TEXT"`
 }
 
 // Help returns the extended help text.

@@ -80,21 +80,21 @@ func (l *caseList) Run(c *cli.Context) error {
 		if k.GetCloseTime() != nil {
 			detail = k.GetResolution()
 		}
-		t.Row(k.GetCaseId(), terminal.Enum(k.GetSeverity(), "CASE_SEVERITY_"), display.AtStake(k), k.GetCurrency(), terminal.Clock(k.GetOpenTime()), terminal.Clock(k.GetCloseTime()), cli.TruncateLine(detail))
+		t.Row(k.GetCaseId(), terminal.Enum(k.GetSeverity(), "CASE_SEVERITY_"), display.CaseAmount(k), k.GetCurrency(), terminal.Timestamp(k.GetOpenTime()), terminal.Timestamp(k.GetCloseTime()), cli.TruncateLine(detail))
 	}
 	t.Print()
 	c.PrintNextPage(res.GetNextPageToken())
 	return nil
 }
 
-// caseID holds the server flags and the ID of a case.
-type caseID struct {
+// caseArgs holds the server flags and the ID of a case.
+type caseArgs struct {
 	cli.ServerFlags `embed:""`
 	Case            string `arg:"" help:"Case ID, KIND/SUBJECT, as shown by coffer case list."`
 }
 
 type caseGet struct {
-	caseID        `embed:""`
+	caseArgs      `embed:""`
 	cli.WatchFlag `embed:""`
 }
 
@@ -119,10 +119,10 @@ func (s *caseGet) Run(c *cli.Context) error {
 	}
 	display.ShowCase(c, res.GetCase())
 	if res.GetRepairText() != "" {
-		c.Sayf("to repair it: %s (coffer case repair %s --dry-run)\n", res.GetRepairText(), s.Case)
+		c.Hintf("to repair it: %s (coffer case repair %s --dry-run)\n", res.GetRepairText(), s.Case)
 	}
 	if k := res.GetCase(); k.GetCloseTime() == nil && k.GetSettleCommand() == "" {
-		c.Sayf("if no action is required: coffer case close %s --seen %s --reason …\n", s.Case, k.GetDigest())
+		c.Hintf("if no action is required: coffer case close %s --seen %s --reason …\n", s.Case, k.GetDigest())
 	}
 	if len(res.GetReservations()) > 0 {
 		c.Printf("\n")
@@ -146,7 +146,7 @@ func (s *caseGet) Run(c *cli.Context) error {
 }
 
 type caseRepair struct {
-	caseID         `embed:""`
+	caseArgs       `embed:""`
 	cli.DryRunFlag `embed:""`
 }
 
@@ -199,9 +199,9 @@ func manualAdvice(k *cofferv1.Case) string {
 }
 
 type caseClose struct {
-	caseID `embed:""`
-	Seen   string `help:"Digest of the case that you reviewed (see: coffer case get). Required for a tampered ledger." placeholder:"DIGEST"`
-	Reason string `help:"Why no action is required; stored with the case." required:"" placeholder:"TEXT"`
+	caseArgs `embed:""`
+	Seen     string `help:"Digest of the case that you reviewed (see: coffer case get). Required for a tampered ledger." placeholder:"DIGEST"`
+	Reason   string `help:"Why no action is required; stored with the case." required:"" placeholder:"TEXT"`
 }
 
 // Help returns the extended help text.

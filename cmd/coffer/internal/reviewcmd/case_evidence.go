@@ -15,8 +15,8 @@ import (
 )
 
 type caseExport struct {
-	caseID `embed:""`
-	Folder string `help:"Directory to create (default: named after the case)." placeholder:"FOLDER"`
+	caseArgs `embed:""`
+	Folder   string `help:"Directory to create (default: named after the case)." placeholder:"FOLDER"`
 }
 
 // Help returns the extended help text.
@@ -62,7 +62,7 @@ func (e *caseExport) Run(c *cli.Context) error {
 			return c.PrintJSON(map[string]string{"folder": folder, "fingerprint": fingerprint})
 		}
 		c.Printf("%s\n", folder)
-		c.Sayf("its fingerprint is %s\n", fingerprint)
+		c.Hintf("its fingerprint is %s\n", fingerprint)
 		return nil
 	})
 }

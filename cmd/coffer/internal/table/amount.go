@@ -53,7 +53,7 @@ func (n *Numbers) Amount(field, s, currency string) (minor int64, negative bool,
 		return 0, false, fmt.Errorf("currency %.40q is not a currency code (allowed: ISO 4217, such as EUR)", currency)
 	}
 	digits := ledger.Digits(currency)
-	whole, decimals, negative, err := n.parts(s, currency, digits)
+	whole, decimals, negative, err := n.splitDecimal(s, currency, digits)
 	switch {
 	case err != nil:
 		return 0, false, fmt.Errorf("%s %.40q %w", field, s, err)
@@ -72,7 +72,7 @@ func (n *Numbers) Amount(field, s, currency string) (minor int64, negative bool,
 // name and value.
 func (n *Numbers) Minor(s, currency string) (int64, error) {
 	scratch := *n // a stray amount in major units must not set the file's decimal mark
-	whole, decimals, negative, err := scratch.parts(s, "", 0)
+	whole, decimals, negative, err := scratch.splitDecimal(s, "", 0)
 	switch {
 	case errors.Is(err, ErrAmbiguous), errors.Is(err, errExponent):
 		return 0, err
@@ -88,8 +88,8 @@ func (n *Numbers) Minor(s, currency string) (int64, error) {
 	return minor, nil
 }
 
-// parts returns the digits before and after the decimal mark.
-func (n *Numbers) parts(s, currency string, digits int) (whole, decimals string, negative bool, err error) {
+// splitDecimal returns the digits before and after the decimal mark.
+func (n *Numbers) splitDecimal(s, currency string, digits int) (whole, decimals string, negative bool, err error) {
 	text, negative, err := stripAffixes(normalizeWidth(s), currency)
 	if err != nil {
 		return "", "", false, err

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// clean trims a cell and removes any guard, a marker that stops spreadsheets from parsing the cell as a number or
-// formula: a leading backtick, a leading apostrophe, or ="…".
+// clean trims a cell and removes its text guard, if any. A text guard stops spreadsheets from parsing the cell as
+// a number or formula: it is a leading backtick, a leading apostrophe, or ="…".
 func clean(s string) string {
 	s = trim(s)
 	switch {
@@ -35,8 +35,8 @@ func needsGuard(s string) bool {
 	return s != "" && (strings.Contains(formulaStarts, s[:1]) || allDigits(s))
 }
 
-// Escape prefixes s with an apostrophe if a spreadsheet would run it as a formula. A Reader reads the result as s,
-// trimmed.
+// Escape prefixes s with an apostrophe if a spreadsheet would run it as a formula. A Reader removes the apostrophe
+// again. Surrounding white space is trimmed.
 func Escape(s string) string {
 	if s = trim(s); needsGuard(s) && !allDigits(s) {
 		return "'" + s

@@ -172,8 +172,8 @@ func (r *Reader) useHeader(c *candidate) error {
 		r.Skipped["title row"] = c.titles
 	}
 	r.lines.unread(c.rest)
-	// Trailing separators are accepted only if all of the first rows have them. In an isolated row, an extra
-	// separator may be an unquoted comma that shifts the columns.
+	// Extra trailing separators are accepted only if all of the first rows have them. In a single row, an
+	// extra separator may be an unquoted comma that shifts the columns.
 	r.padded = true
 	for in := (&lineReader{lookahead: c.rest}); len(in.lookahead) > 0; {
 		rec, _ := r.syntax.read(in)

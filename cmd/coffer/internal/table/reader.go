@@ -40,11 +40,11 @@ type Reader struct {
 type Row struct {
 	// Line is the 1-based line on which the row starts.
 	Line int
-	// Cells has one cell per heading, trimmed and without spreadsheet guards. It is nil if Fault is set.
+	// Cells has one cell per heading, trimmed and without spreadsheet guards. It is nil if Err is set.
 	Cells []string
-	// Fault is set if the row cannot be split into the table's columns. Text then holds the row's first line.
-	Fault error
-	Text  string
+	// Err is set if the row cannot be split into the table's columns. Text then holds the row's first line.
+	Err  error
+	Text string
 
 	reader       *Reader
 	starts       []int
@@ -93,20 +93,20 @@ func (r *Reader) Next() (*Row, error) {
 		if rec.err == nil && first < 0 {
 			continue
 		}
-		row := &Row{Line: rec.n, Fault: rec.err, Text: rec.text, reader: r, starts: rec.starts, unterminated: rec.unterminated}
-		if row.Fault != nil {
-			return row, nil //nolint:nilerr // the error is returned in row.Fault
+		row := &Row{Line: rec.n, Err: rec.err, Text: rec.text, reader: r, starts: rec.starts, unterminated: rec.unterminated}
+		if row.Err != nil {
+			return row, nil //nolint:nilerr // the error is returned in row.Err
 		}
 		if r.fits(rec.cells) {
 			row.Cells = rec.cells[:len(r.Header)]
 		} else {
-			row.Fault = fmt.Errorf("row has %d fields (allowed: %d, as in the header)", len(rec.cells), len(r.Header))
+			row.Err = fmt.Errorf("row has %d fields (allowed: %d, as in the header)", len(rec.cells), len(r.Header))
 		}
 		if kind := r.nonDataKind(row, rec.cells[first:]); kind != "" {
 			r.Skipped[kind]++
 			continue
 		}
-		if row.Fault != nil {
+		if row.Err != nil {
 			r.lines.unread(rec.continuation)
 		}
 		return row, nil
@@ -132,19 +132,19 @@ var (
 func (r *Reader) nonDataKind(row *Row, cells []string) string {
 	afterHeadings := r.afterSummaryHeadings
 	r.afterSummaryHeadings = false
-	if row.Fault == nil && slices.EqualFunc(row.Cells, r.Header, strings.EqualFold) {
+	if row.Err == nil && slices.EqualFunc(row.Cells, r.Header, strings.EqualFold) {
 		return "repeated header"
 	}
-	if row.Fault == nil && (r.opt.IsData == nil || r.opt.IsData(row)) {
+	if row.Err == nil && (r.opt.IsData == nil || r.opt.IsData(row)) {
 		return ""
 	}
 	switch cells = nonEmpty(cells); {
 	case len(cells) == 1 && commentLine.MatchString(cells[0]):
 		return "comment"
-	case summaryLabel.MatchString(cells[0]), row.Fault == nil && slices.ContainsFunc(cells, summaryLabel.MatchString):
+	case summaryLabel.MatchString(cells[0]), row.Err == nil && slices.ContainsFunc(cells, summaryLabel.MatchString):
 		r.afterSummaryHeadings = len(cells) > 1 && !slices.ContainsFunc(cells, hasDigit)
 		return "summary row"
-	case afterHeadings && (row.Fault == nil || strings.Trim(strings.Join(cells, ""), "0123456789.,- ") == ""):
+	case afterHeadings && (row.Err == nil || strings.Trim(strings.Join(cells, ""), "0123456789.,- ") == ""):
 		return "summary row"
 	}
 	return ""
@@ -164,9 +164,9 @@ func (r *Row) EndsFile(key string) bool {
 	return ok && r.unterminated && i == len(r.starts)-1 && !strings.HasSuffix(r.Text, `"`)
 }
 
-// At prefixes err with the line and column of the cell for key.
-func (r *Row) At(key string, err error) error {
-	if i, ok := r.reader.index[key]; ok && r.Fault == nil && r.starts[i] <= len(r.Text) {
+// Annotate prefixes err with the line and column of the cell for key.
+func (r *Row) Annotate(key string, err error) error {
+	if i, ok := r.reader.index[key]; ok && r.Err == nil && r.starts[i] <= len(r.Text) {
 		return fmt.Errorf("line %d, column %d: %w", r.Line, r.starts[i]+1, err)
 	}
 	return fmt.Errorf("line %d: %w", r.Line, err)

@@ -36,8 +36,8 @@ func rows(f Format, content string) (string, map[string]int, error) {
 			return strings.Join(out, " "), r.Skipped, nil
 		case err != nil:
 			return "", nil, err
-		case row.Fault != nil:
-			return "", nil, row.At("", row.Fault)
+		case row.Err != nil:
+			return "", nil, row.Annotate("", row.Err)
 		}
 		out = append(out, row.Get("id")+"="+row.Get("sum"))
 	}
@@ -88,7 +88,7 @@ func TestOrdinaryFiles(t *testing.T) {
 		"UTF-16":             {content: utf16},
 		"UTF-16 unmarked":    {content: unmarked},
 		"windows-1252":       {content: latin, format: Format{Encoding: "cp1252"}},
-		"saved as UTF-8":     {content: cleanFile, format: Format{UsualEncoding: "gbk"}},
+		"saved as UTF-8":     {content: cleanFile, format: Format{DefaultEncoding: "gbk"}},
 		"gzip":               {content: gzipped(cleanFile)},
 		"zip":                {content: zipped("d/", "", "d/a.csv", cleanFile, "__MACOSX/._a.csv", "x", "sums.csv", "x"), format: Format{ZipSkip: "sums"}},
 		"titles":             {content: "sep=;\nReport, March\n;\n" + with(",", ";"), skipped: "title row:2"},
@@ -157,7 +157,7 @@ func FuzzReader(f *testing.F) {
 		for last := 0; err == nil; {
 			var row *Row
 			if row, err = r.Next(); err == nil {
-				if row.Line <= last || row.Fault == nil && len(row.Cells) != len(r.Header) {
+				if row.Line <= last || row.Err == nil && len(row.Cells) != len(r.Header) {
 					t.Fatalf("%+v after line %d", row, last)
 				}
 				last = row.Line

@@ -123,7 +123,7 @@ type line struct {
 
 // lineReader reads lines of bounded length that end with LF, CR LF or CR. It supports unreading lines.
 type lineReader struct {
-	in        *bufio.Scanner // if nil, only the lines in ahead are read
+	in        *bufio.Scanner // if nil, only the lines in lookahead are read
 	n, limit  int
 	lookahead []line
 }

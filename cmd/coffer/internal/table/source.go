@@ -32,8 +32,8 @@ const (
 type Format struct {
 	// Encoding names the character set, such as windows-1252. A byte order mark overrides it.
 	Encoding string
-	// UsualEncoding is the fallback if Encoding is empty and the file is not recognizably UTF-8.
-	UsualEncoding string
+	// DefaultEncoding is the fallback if Encoding is empty and the file is not recognizably UTF-8.
+	DefaultEncoding string
 	// ZipSkip excludes zip archive members whose names contain this string.
 	ZipSkip string
 }
@@ -88,7 +88,7 @@ var unsupported = []struct{ magic, advice string }{
 
 // Unpack returns the content of a plain file, a gzip file, or a zip archive with one file.
 func (f Format) Unpack(r io.Reader) (io.Reader, error) {
-	compressed := &counter{r: r}
+	compressed := &countingReader{r: r}
 	in := bufio.NewReaderSize(compressed, sniffBytes)
 	head, err := peek(in, 4)
 	var content io.Reader
@@ -104,7 +104,7 @@ func (f Format) Unpack(r io.Reader) (io.Reader, error) {
 		return nil, err
 	}
 	if content != nil {
-		in = bufio.NewReaderSize(&decompressionLimiter{counter{r: content}, compressed}, sniffBytes)
+		in = bufio.NewReaderSize(&decompressionLimiter{countingReader{r: content}, compressed}, sniffBytes)
 	}
 	if head, err = peek(in, 264); err != nil {
 		return nil, err
@@ -132,8 +132,8 @@ func peek(in *bufio.Reader, n int) ([]byte, error) {
 	return head, err
 }
 
-// unzip opens the only data file of an archive. It rejects archives with several, because they may overlap or leave
-// gaps.
+// unzip opens the only data file of an archive. It rejects an archive with several data files, because their rows
+// may overlap or leave gaps.
 func (f Format) unzip(in io.Reader) (io.Reader, error) {
 	raw, err := io.ReadAll(io.LimitReader(in, maxZipBytes+1))
 	if err != nil {
@@ -149,7 +149,7 @@ func (f Format) unzip(in io.Reader) (io.Reader, error) {
 	var names []string
 	var only *zip.File
 	for _, m := range archive.File {
-		name, _ := Format{UsualEncoding: f.UsualEncoding}.Text([]byte(m.Name))
+		name, _ := Format{DefaultEncoding: f.DefaultEncoding}.Text([]byte(m.Name))
 		switch {
 		case strings.HasPrefix(name, "xl/"):
 			return nil, errors.New("it is an Excel workbook (xlsx); save the sheet as CSV, with the id columns formatted as text")
@@ -169,13 +169,13 @@ func (f Format) unzip(in io.Reader) (io.Reader, error) {
 	return only.Open()
 }
 
-// counter counts the bytes read from r.
-type counter struct {
+// countingReader counts the bytes read from r.
+type countingReader struct {
 	r io.Reader
 	n int64
 }
 
-func (c *counter) Read(p []byte) (int, error) {
+func (c *countingReader) Read(p []byte) (int, error) {
 	n, err := c.r.Read(p)
 	c.n += int64(n)
 	return n, err
@@ -183,13 +183,13 @@ func (c *counter) Read(p []byte) (int, error) {
 
 // decompressionLimiter is a reader that fails if the compression ratio suggests a decompression bomb.
 type decompressionLimiter struct {
-	counter
-	compressed *counter
+	countingReader
+	compressed *countingReader
 }
 
 func (e *decompressionLimiter) Read(p []byte) (int, error) {
 	if e.n > ratioExemptBytes && e.n > maxRatio*e.compressed.n {
 		return 0, fmt.Errorf("it unpacks to more than %d times its size; if that is expected, unpack it first", maxRatio)
 	}
-	return e.counter.Read(p)
+	return e.countingReader.Read(p)
 }

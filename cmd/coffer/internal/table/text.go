@@ -63,7 +63,7 @@ func (f Format) encodingOf(head []byte) (encoding.Encoding, error) {
 	case bytes.HasPrefix(head, []byte("\xfe\xff")), looksUTF16(0):
 		return unicode.UTF16(unicode.BigEndian, unicode.UseBOM), nil
 	}
-	fallback := f.UsualEncoding
+	fallback := f.DefaultEncoding
 	if m := xmlEncoding.FindSubmatch(head[:min(len(head), 256)]); m != nil {
 		fallback = string(m[1])
 	}
