@@ -71,7 +71,7 @@ func (b *Bench) startMeter(ctx context.Context) (func(*tally) (*StoreCost, error
 	cost := &StoreCost{Idle: start.Sub(first.Usage).Scale(1 / start.at.Sub(first.at).Seconds())}
 	return func(t *tally) (*StoreCost, error) {
 		for _, budget := range t.budgets {
-			cost.Orders += budget.taken
+			cost.Orders += budget.granted
 		}
 		end, err := b.readUsage(ctx, "wait for background work", scannerPeriod+settleTime)
 		if err != nil || cost.Orders == 0 {

@@ -61,7 +61,7 @@ func fsyncMicros(cfg Config) int64 {
 	if err != nil {
 		return 0
 	}
-	defer f.Close() //nolint:errcheck // goes with its directory
+	defer f.Close() //nolint:errcheck // the file is removed with its directory
 	page := make([]byte, 4096)
 	took := make([]time.Duration, fsyncProbes)
 	for i := range took {

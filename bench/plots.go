@@ -12,7 +12,7 @@ import (
 const (
 	plotWidth, plotHeight = 400, 200
 	plotText              = 10
-	// The edges of the area for data. Labels lie outside it.
+	// Edges of the data area. Labels lie outside it.
 	plotLeft, plotRight, plotTop, plotBottom = 72, 380, 8, 164
 
 	plotBlue, plotRed, plotInk, plotGrey = "#1f5fa8", "#b03030", "#444444", "#d8d8d8"
@@ -37,11 +37,11 @@ type axis struct {
 
 // position returns the coordinate of v on an edge that runs between from and to.
 func (a *axis) position(v, from, to float64) float64 {
-	share := (v - a.low) / (a.high - a.low)
+	fraction := (v - a.low) / (a.high - a.low)
 	if a.log {
-		share = math.Log(v/a.low) / math.Log(a.high/a.low)
+		fraction = math.Log(v/a.low) / math.Log(a.high/a.low)
 	}
-	return from + share*(to-from)
+	return from + fraction*(to-from)
 }
 
 // linearAxis returns an axis from 0 to the first tick that is not below high.
@@ -150,21 +150,21 @@ func (f *figure) SVG() template.HTML {
 
 // throughputPlot plots commands per second over time and marks the end of the warm-up.
 func throughputPlot(r *Result) *figure {
-	var ok, bad []xy
-	peak, worst, end := 0.0, 0.0, r.Config.Warmup.Seconds()
+	var accepted, failed []xy
+	peak, peakFailed, end := 0.0, 0.0, r.Config.Warmup.Seconds()
 	for i, pt := range r.Timeline {
-		ok = append(ok, xy{pt.At, float64(pt.Commands) / r.IntervalSeconds})
-		bad = append(bad, xy{pt.At, float64(pt.Refused+pt.Failed) / r.IntervalSeconds})
-		peak, worst, end = max(peak, ok[i].y), max(worst, bad[i].y), max(end, pt.At)
+		accepted = append(accepted, xy{pt.At, float64(pt.Commands) / r.IntervalSeconds})
+		failed = append(failed, xy{pt.At, float64(pt.Refused+pt.Failed) / r.IntervalSeconds})
+		peak, peakFailed, end = max(peak, accepted[i].y), max(peakFailed, failed[i].y), max(end, pt.At)
 	}
 	seconds := linearAxis("seconds", end)
 	if end > 0 {
 		seconds.high = end
 	}
-	f := newFigure(seconds, linearAxis("commands/s", max(peak, worst)))
-	f.curve("accepted", plotBlue, ok...)
-	if worst > 0 {
-		f.curve("refused or failed", plotRed, bad...)
+	f := newFigure(seconds, linearAxis("commands/s", max(peak, peakFailed)))
+	f.curve("accepted", plotBlue, accepted...)
+	if peakFailed > 0 {
+		f.curve("refused or failed", plotRed, failed...)
 	}
 	if w := r.Config.Warmup.Seconds(); w > 0 {
 		f.curve("end of warm-up", plotInk, xy{w, 0}, xy{w, f.y.high})
@@ -199,7 +199,7 @@ func batchPlot(r *Result) *figure {
 		maxCount = max(maxCount, float64(s.Count))
 	}
 	f := newFigure(x, linearAxis("batches", maxCount))
-	for i, s := range r.Batches.Sizes { // a bar is a wide line
+	for i, s := range r.Batches.Sizes { // draw each bar as a wide line
 		f.path(plotBlue, 20, f.place(xy{float64(i), 0}), f.place(xy{float64(i), float64(s.Count)}))
 	}
 	return f

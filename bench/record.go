@@ -57,10 +57,10 @@ type tally struct {
 	budgets map[ledger.BudgetID]*budgetTally
 }
 
-// budgetTally sums the reserve responses for one budget. taken and refused count orders; accepted and minRejected are
+// budgetTally sums the reserve responses for one budget. granted and refused count orders; accepted and minRejected are
 // amounts in minor units.
 type budgetTally struct {
-	taken, refused        uint64
+	granted, refused      uint64
 	accepted, minRejected int64
 	// spurious counts rejections that reported the requested amount as available.
 	spurious uint64
@@ -82,7 +82,7 @@ func (t *tally) budget(id ledger.BudgetID) *budgetTally {
 // after losing the first response.
 func (t *tally) add(c *ledger.Command, r *Reply) {
 	if c.Op == ledger.OpHoldOrder && r.Code == "" {
-		t.budget(c.Cart.Benefits[0].Budget).taken++
+		t.budget(c.Cart.Benefits[0].Budget).granted++
 	}
 	if c.Op != ledger.OpReserve {
 		return
@@ -90,7 +90,7 @@ func (t *tally) add(c *ledger.Command, r *Reply) {
 	b := t.budget(c.Budget)
 	switch r.Code {
 	case "":
-		b.taken++
+		b.granted++
 		b.accepted += c.Amount
 	case ledger.InsufficientBudget:
 		b.refused++
@@ -106,7 +106,7 @@ func (t *tally) add(c *ledger.Command, r *Reply) {
 func (t *tally) merge(o *tally) {
 	for id, from := range o.budgets {
 		b := t.budget(id)
-		b.taken += from.taken
+		b.granted += from.granted
 		b.refused += from.refused
 		b.accepted += from.accepted
 		b.spurious += from.spurious

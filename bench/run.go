@@ -184,15 +184,15 @@ func (b *Bench) watch(ctx context.Context, r *runner) (stop func()) {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
-	start, all := time.Now(), b.cfg.Warmup+b.cfg.Duration
+	start, total := time.Now(), b.cfg.Warmup+b.cfg.Duration
 	go func() {
 		defer close(done)
 		for pause.For(ctx, 100*time.Millisecond) {
-			what, since := "run", time.Since(start)
-			if since < b.cfg.Warmup {
-				what = "warm up"
+			stage, elapsed := "run", time.Since(start)
+			if elapsed < b.cfg.Warmup {
+				stage = "warm up"
 			}
-			b.deps.progress(Progress{What: what, Done: uint64(since / time.Millisecond), Of: uint64(all / time.Millisecond), Commands: r.completed.Load()})
+			b.deps.progress(Progress{What: stage, Done: uint64(elapsed / time.Millisecond), Of: uint64(total / time.Millisecond), Commands: r.completed.Load()})
 		}
 	}()
 	return func() { cancel(); <-done }

@@ -118,8 +118,8 @@ type arrival struct {
 func (r *runner) pace(ctx context.Context, s *schedule, wg *sync.WaitGroup) {
 	sleep, end := sleeperFactory()
 	defer end()
-	free := make(chan arrival)
-	defer close(free)
+	arrivals := make(chan arrival)
+	defer close(arrivals)
 	for started := 0; ; {
 		i, due, ok := s.take()
 		if !ok {
@@ -133,7 +133,7 @@ func (r *runner) pace(ctx context.Context, s *schedule, wg *sync.WaitGroup) {
 			return
 		}
 		select {
-		case free <- a:
+		case arrivals <- a:
 			continue
 		default:
 		}
@@ -142,14 +142,14 @@ func (r *runner) pace(ctx context.Context, s *schedule, wg *sync.WaitGroup) {
 			started++
 			wg.Go(func() {
 				r.do(ctx, a.task, a.due, rec)
-				for a := range free {
+				for a := range arrivals {
 					r.do(ctx, a.task, a.due, rec)
 				}
 			})
 			continue
 		}
 		select {
-		case free <- a:
+		case arrivals <- a:
 		case <-ctx.Done():
 			return
 		}
@@ -188,7 +188,7 @@ func (r *runner) do(ctx context.Context, t task, due time.Time, rec *recorder) {
 				rec.late++
 			}
 		}
-		if last && r.counts(done) {
+		if last && r.inWindow(done) {
 			rec.tasksInWindow++
 		}
 		rec.mu.Unlock()
@@ -200,8 +200,8 @@ func (r *runner) do(ctx context.Context, t task, due time.Time, rec *recorder) {
 	}
 }
 
-// counts reports whether a completion at the given time is counted, that is, within the measured window.
-func (r *runner) counts(at time.Time) bool { return !at.Before(r.begin) && at.Before(r.end) }
+// inWindow reports whether the given time is within the measured window.
+func (r *runner) inWindow(at time.Time) bool { return !at.Before(r.begin) && at.Before(r.end) }
 
 // send sends a step's call, duplicating or retrying it as the step specifies. It returns all responses; the caller
 // acts on the last one.
@@ -240,7 +240,7 @@ func (r *runner) recordResponses(rec *recorder, s *step, responses [][]Reply, do
 		}
 		ok = true
 		for i := range replies {
-			if !r.recordReply(rec, s, &s.commands[i], &replies[i], &rec.ticks[n], r.counts(done)) {
+			if !r.recordReply(rec, s, &s.commands[i], &replies[i], &rec.ticks[n], r.inWindow(done)) {
 				ok = false
 			}
 		}
@@ -260,41 +260,41 @@ func (r *runner) recordResponses(rec *recorder, s *step, responses [][]Reply, do
 	return ok
 }
 
-func (r *runner) recordReply(rec *recorder, s *step, c *ledger.Command, a *Reply, t *tick, inWindow bool) (accepted bool) {
+func (r *runner) recordReply(rec *recorder, s *step, c *ledger.Command, reply *Reply, t *tick, inWindow bool) (accepted bool) {
 	outcome := "accepted"
 	switch {
-	case a.Code != "":
-		outcome = string(a.Code)
-	case a.Replayed:
+	case reply.Code != "":
+		outcome = string(reply.Code)
+	case reply.Replayed:
 		outcome = "replayed"
 	}
-	completed := a.Code == "" || r.w.expect(a.Code)
+	completed := reply.Code == "" || r.w.expect(reply.Code)
 	if inWindow {
 		rec.counts[outcome]++
 		if completed {
 			rec.commandsInWindow++
 		}
-		if a.Code == "" { // rejections have no bucket
-			rec.keys[bucketKey{c.Budget.Key, a.Bucket}]++
+		if reply.Code == "" { // rejections have no bucket
+			rec.keys[bucketKey{c.Budget.Key, reply.Bucket}]++
 		}
 	}
 	switch {
-	case a.Code == "":
+	case reply.Code == "":
 		t.commands++
 		return true
 	case completed:
 		t.refused++
 	default:
 		t.failed++
-		r.recordUnexpected(rec, s, c, a)
+		r.recordUnexpected(rec, s, c, reply)
 	}
 	return false
 }
 
 // recordUnexpected records an unexpected rejection as a problem. Retryable errors such as overload are not problems;
 // they only lower the throughput.
-func (r *runner) recordUnexpected(rec *recorder, s *step, c *ledger.Command, a *Reply) {
-	if !a.retryable() {
-		rec.addProblem(fmt.Sprintf("%s %s: %v", s.op, c.Key, a.err()))
+func (r *runner) recordUnexpected(rec *recorder, s *step, c *ledger.Command, reply *Reply) {
+	if !reply.retryable() {
+		rec.addProblem(fmt.Sprintf("%s %s: %v", s.op, c.Key, reply.err()))
 	}
 }

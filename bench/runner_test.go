@@ -212,7 +212,7 @@ func TestRecordersMerge(t *testing.T) {
 	if sum.tasks != 1000 || sum.commandsInWindow != 2000 || sum.counts["accepted"] != 1000 || sum.keys[bucketKey{"b", 1}] != 500 {
 		t.Errorf("merged counts: %+v", sum)
 	}
-	if got := sum.tally.budget(ledger.BudgetID{}); got.taken != 1000 || got.accepted != 500_500 {
+	if got := sum.tally.budget(ledger.BudgetID{}); got.granted != 1000 || got.accepted != 500_500 {
 		t.Errorf("merged tally: %+v", got)
 	}
 	record(one.all, 24*time.Hour) // beyond the histogram's range
@@ -302,8 +302,8 @@ func TestReplayedReserveCountsOnce(t *testing.T) {
 	for _, responses := range [][][]Reply{{first}, {replay}, {first, replay}, {replay, first}} {
 		r, rec := &runner{tick: time.Second}, newRecorder()
 		r.recordResponses(rec, &step{commands: []ledger.Command{{Op: ledger.OpReserve, Amount: 7}}}, responses, r.start)
-		if got := rec.tally.budget(ledger.BudgetID{}); got.taken != 1 || got.accepted != 7 {
-			t.Errorf("responses %v: %d orders and %d minor units, want 1 and 7", responses, got.taken, got.accepted)
+		if got := rec.tally.budget(ledger.BudgetID{}); got.granted != 1 || got.accepted != 7 {
+			t.Errorf("responses %v: %d orders and %d minor units, want 1 and 7", responses, got.granted, got.accepted)
 		}
 	}
 }

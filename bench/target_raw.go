@@ -140,7 +140,7 @@ func failedReplies(n int, code ledger.Code, err error) []Reply {
 
 func (r *raw) commit(b *rawBucket, cmds []ledger.Command) error {
 	batch := r.db.NewBatch()
-	defer batch.Close() //nolint:errcheck // committed or given up
+	defer batch.Close() //nolint:errcheck // the batch is committed or abandoned
 	key := make([]byte, 0, 128)
 	for i := range cmds {
 		key = rawKey(key[:0], &cmds[i].Key)

@@ -7,8 +7,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// cart sends one HoldOrder per order, with one benefit from each of its budgets. With one budget, it is the workload
-// hot with HoldOrder in place of Reserve.
+// cart sends one HoldOrder per order, with one benefit from each of its budgets. With one budget, it equals the hot
+// workload with HoldOrder in place of Reserve.
 type cart struct{ baseWorkload }
 
 // newCart returns the constructor of a cart workload with the given number of benefits.

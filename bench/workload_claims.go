@@ -11,19 +11,19 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// claimStep is the label of a step that claims a coupon code. A claim is not a ledger command, so the step's command
-// only carries its budget, its customer as the order, and its idempotency key.
+// claimStep is the label of a step that claims a coupon code. A claim is not a ledger command, so the step's Command
+// only carries the arguments: the budget, the customer (in Key.Order) and the idempotency key.
 const claimStep = "claim"
 
-// stockTarget is a target that has coupon codes.
+// stockTarget is a target that supports claiming coupon codes.
 type stockTarget interface {
-	// generate adds n codes to a budget's stock and waits for them.
+	// generate adds n codes to a budget's stock and waits until they are usable.
 	generate(ctx context.Context, budget ledger.BudgetID, n int, progress func(done, total int)) error
 	claim(ctx context.Context, c *ledger.Command) Reply
 }
 
-// claims has each task claim one code from the stock of one budget, for a customer of its own. The run ends when the
-// Preload codes are gone or its time is up.
+// claims is the workload in which each task claims one code for a new customer. The run ends when all Config.Preload
+// codes are claimed or its time is up.
 type claims struct{ baseWorkload }
 
 func newClaims(cfg Config, round int) (workload, error) {

@@ -15,9 +15,10 @@ const importBatch = 1000
 
 // codeTarget is a target that redeems coupon codes.
 type codeTarget interface {
-	// share creates a shared code with more uses than a run can take.
-	share(ctx context.Context, budget ledger.BudgetID, text string) error
-	// upload sends the codes at offset of an import of count unique codes. After the last, it waits until all are usable.
+	// createShared creates a shared code with more uses than any run needs.
+	createShared(ctx context.Context, budget ledger.BudgetID, text string) error
+	// upload sends one chunk of an import of count unique codes, starting at offset. After the last chunk, it waits
+	// until all codes are usable.
 	upload(ctx context.Context, budget ledger.BudgetID, count, offset int, texts []string) error
 }
 
@@ -49,7 +50,7 @@ func (w *redemptions) tasks() uint64 {
 	return uint64(w.cfg.Preload)
 }
 
-// code returns the code of task i. The dot keeps rounds apart, because dashes in a code are ignored.
+// code returns the code of task i. A dot separates the round from the index, because dashes in a code are ignored.
 func (w *redemptions) code(i uint64) string {
 	if w.unique {
 		return w.names.prefix + "." + strconv.FormatUint(i, 10)
@@ -71,7 +72,7 @@ func (w *redemptions) preload(ctx context.Context, t Target, progress func(done,
 		return fmt.Errorf("workload %s does not run on the target %s (allowed: node, server, executor)", w.cfg.Workload, w.cfg.Target)
 	}
 	if !w.unique {
-		return target.share(ctx, w.specs[0].id, w.code(0))
+		return target.createShared(ctx, w.specs[0].id, w.code(0))
 	}
 	count := int(w.tasks())
 	for offset := 0; offset < count; offset += importBatch {
@@ -87,10 +88,10 @@ func (w *redemptions) preload(ctx context.Context, t Target, progress func(done,
 	return nil
 }
 
-// sharedUses is the maximum of the shared code.
+// sharedUses is the maximum number of uses of the shared code.
 const sharedUses = 1_000_000_000
 
-func (r *remote) share(ctx context.Context, budget ledger.BudgetID, text string) error {
+func (r *remote) createShared(ctx context.Context, budget ledger.BudgetID, text string) error {
 	_, err := r.client.CreateCode(ctx, &cofferv1.CreateCodeRequest{Budget: budget.String(), Code: text, Terms: &cofferv1.CodeTerms{Uses: new(int64(sharedUses))}})
 	return err
 }
@@ -107,7 +108,7 @@ func (r *remote) upload(ctx context.Context, budget ledger.BudgetID, count, offs
 	return err
 }
 
-func (e *executor) share(ctx context.Context, budget ledger.BudgetID, text string) error {
+func (e *executor) createShared(ctx context.Context, budget ledger.BudgetID, text string) error {
 	_, _, err := e.store.Coupons.Create(ctx, coupon.Request{Budget: budget, Text: text, Terms: coupon.Terms{Uses: sharedUses}})
 	return err
 }

@@ -61,11 +61,11 @@ func (e *exhaust) task(i uint64) task {
 func (e *exhaust) preload(ctx context.Context, t Target, progress func(done, total int)) error {
 	for n, s := range e.specs {
 		progress(n, len(e.specs))
-		spend, each := s.funded-e.left, max(1, (s.funded-e.left)/int64(holdsPerBucket*s.buckets))
+		spend, holdAmount := s.funded-e.left, max(1, (s.funded-e.left)/int64(holdsPerBucket*s.buckets))
 		for next := uint64(n+1) << 32; spend > 0; {
 			var cmds []ledger.Command
 			for rest := spend; rest > 0 && len(cmds) < fillBatch; next++ {
-				r := e.reserve(s.id, e.names.order(next), min(each, rest), holdTTL)
+				r := e.reserve(s.id, e.names.order(next), min(holdAmount, rest), holdTTL)
 				rest -= r.Amount
 				cmds = append(cmds, r)
 			}
@@ -99,7 +99,7 @@ func (e *exhaust) check(ctx context.Context, t Target, tally *tally) ([]Check, e
 				"%d of %d minor units are held or spent, %d are left", taken, s.funded, b.Available),
 			checkf(name+": responses match the stored balance", g.accepted == e.left-b.Available,
 				"callers were granted %d, the budget went from %d to %d", g.accepted, e.left, b.Available),
-			checkf(name+": orders were refused", g.refused > 0, "%d orders accepted, %d refused", g.taken, g.refused))
+			checkf(name+": orders were refused", g.refused > 0, "%d orders accepted, %d refused", g.granted, g.refused))
 		if s.policy.Exhaustion != ledger.Exact {
 			continue
 		}

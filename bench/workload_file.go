@@ -49,9 +49,9 @@ func (f *file) read(in io.Reader) error {
 	if err != nil {
 		return fmt.Errorf("header: %w", err)
 	}
-	var at [4]int
+	var columns [4]int
 	for i, name := range fileColumns {
-		if at[i] = slices.Index(head, name); at[i] < 0 && name != "budget" {
+		if columns[i] = slices.Index(head, name); columns[i] < 0 && name != "budget" {
 			return fmt.Errorf("header has no column %s (allowed: order_id, benefit_key, amount_minor and, if there are several, budget)", name)
 		}
 	}
@@ -67,16 +67,16 @@ func (f *file) read(in io.Reader) error {
 			return err
 		}
 		line, _ := r.FieldPos(0)
-		minor, err := strconv.ParseInt(rec[at[2]], 10, 64)
+		minor, err := strconv.ParseInt(rec[columns[2]], 10, 64)
 		if err != nil || minor <= 0 || minor > ampleFunds/1024 {
-			return fmt.Errorf("line %d: amount_minor is %.40q (allowed: whole minor units, 1 to %d)", line, rec[at[2]], ampleFunds/1024)
+			return fmt.Errorf("line %d: amount_minor is %.40q (allowed: whole minor units, 1 to %d)", line, rec[columns[2]], ampleFunds/1024)
 		}
 		name := "main"
-		if at[3] >= 0 {
-			name = rec[at[3]]
+		if columns[3] >= 0 {
+			name = rec[columns[3]]
 		}
-		c := f.reserve(f.names.budget(name), rec[at[0]], minor, holdTTL)
-		c.Key.Benefit = rec[at[1]]
+		c := f.reserve(f.names.budget(name), rec[columns[0]], minor, holdTTL)
+		c.Key.Benefit = rec[columns[1]]
 		n := c.Normalize()
 		n.Key.Order = f.names.order(0) + "-" + c.Key.Order
 		if rej := n.Validate(); rej != nil {

@@ -123,12 +123,12 @@ const (
 func fill(ctx context.Context, t Target, n int, command func(i int) ledger.Command, progress func(done, total int)) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(fillCallers)
-	for at := 0; at < n && ctx.Err() == nil; at += fillBatch {
-		progress(at, n)
+	for offset := 0; offset < n && ctx.Err() == nil; offset += fillBatch {
+		progress(offset, n)
 		g.Go(func() error {
-			cmds := make([]ledger.Command, min(fillBatch, n-at))
+			cmds := make([]ledger.Command, min(fillBatch, n-offset))
 			for i := range cmds {
-				cmds[i] = command(at + i)
+				cmds[i] = command(offset + i)
 			}
 			for i, r := range doWithRetries(ctx, t, cmds) {
 				if r.Code != "" {

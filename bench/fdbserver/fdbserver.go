@@ -51,7 +51,7 @@ func Start(ctx context.Context, parent string) (*Server, error) {
 		return nil, fmt.Errorf("create directory for FoundationDB: %w", err)
 	}
 	if err := s.start(ctx, program); err != nil {
-		stopErr := s.Stop() // stop before reading the log
+		stopErr := s.Stop() // stop first, so that the log is complete
 		return nil, errors.Join(fmt.Errorf("start FoundationDB: %w\n%s", err, &s.log), stopErr)
 	}
 	return s, nil
@@ -115,7 +115,7 @@ func (s *Server) Clear(ctx context.Context) error {
 	return err
 }
 
-// Usage is the work that a cluster did, by its own counters.
+// Usage is the work that a cluster did, according to its own counters.
 type Usage struct {
 	// ReadVersions counts the transactions that requested a read version.
 	ReadVersions float64 `json:"read_versions"`

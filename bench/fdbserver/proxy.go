@@ -48,7 +48,7 @@ func NewProxy(listen, server string) (*Proxy, error) {
 // Addr returns the address that clients connect to.
 func (p *Proxy) Addr() string { return p.listener.Addr().String() }
 
-// SetDistance sets the time added to a round trip, also on open connections.
+// SetDistance sets the time added to a round trip. It also affects open connections.
 func (p *Proxy) SetDistance(roundTrip time.Duration) { p.oneWay.Store(int64(roundTrip / 2)) }
 
 // Close closes the listener and all connections.

@@ -105,7 +105,7 @@ func (b *tbLedger) Balances(_ context.Context, id ledger.BudgetID) (ledger.Balan
 
 func amountOf(v tb.Uint128) int64 {
 	low, _ := v.Uint64()
-	return int64(low) //nolint:gosec // no budget of a bench has more
+	return int64(low) //nolint:gosec // benchmark amounts fit in an int64
 }
 
 func accountOf(id ledger.BudgetID) tb.Uint128 { return uint128(hash(id.Key), 0) }
