@@ -40,7 +40,7 @@ func Parse(raw []byte) (*Set, error) {
 	if err := d.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
 		return nil, errors.New("contains multiple YAML documents; only one is allowed")
 	}
-	r := reader{set: &Set{byID: map[string]*Entry{}}}
+	r := fileParser{set: &Set{byID: map[string]*Entry{}}}
 	if len(doc.Content) == 0 {
 		doc.Content = []*yaml.Node{{Kind: yaml.MappingNode, Line: 1}}
 	}
@@ -57,14 +57,14 @@ func Parse(raw []byte) (*Set, error) {
 	return r.set, nil
 }
 
-// reader collects the entries and errors of a token file.
-type reader struct {
+// fileParser collects the entries and errors of a token file.
+type fileParser struct {
 	set     *Set
 	errs    []error
 	omitted int // errors beyond maxErrors
 }
 
-func (r *reader) errorf(n *yaml.Node, format string, args ...any) {
+func (r *fileParser) errorf(n *yaml.Node, format string, args ...any) {
 	if len(r.errs) == maxErrors {
 		r.omitted++
 		return
@@ -73,7 +73,7 @@ func (r *reader) errorf(n *yaml.Node, format string, args ...any) {
 }
 
 // mapping calls the handler for each key of a YAML mapping, and reports unknown and duplicate keys.
-func (r *reader) mapping(n *yaml.Node, typeErr string, keys map[string]func(*yaml.Node)) (seen map[string]bool) {
+func (r *fileParser) mapping(n *yaml.Node, typeErr string, keys map[string]func(*yaml.Node)) (seen map[string]bool) {
 	if n.Kind != yaml.MappingNode {
 		r.errorf(n, "%s", typeErr)
 		return nil
@@ -81,28 +81,28 @@ func (r *reader) mapping(n *yaml.Node, typeErr string, keys map[string]func(*yam
 	seen = map[string]bool{}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key, value := n.Content[i], n.Content[i+1]
-		read := keys[key.Value]
+		parse := keys[key.Value]
 		switch {
-		case read == nil:
+		case parse == nil:
 			r.errorf(key, "unknown key %s; remove it or correct its spelling", redacted(key.Value))
 		case seen[key.Value]:
 			r.errorf(key, "key %q appears twice", key.Value)
 		default:
 			seen[key.Value] = true
-			read(value)
+			parse(value)
 		}
 	}
 	return seen
 }
 
-func (r *reader) file(n *yaml.Node) {
+func (r *fileParser) file(n *yaml.Node) {
 	seen := r.mapping(n, `the file is not a mapping (allowed: the key "tokens" with a list)`, map[string]func(*yaml.Node){"tokens": r.list})
 	if seen != nil && !seen["tokens"] {
 		r.errorf(n, "the file has no tokens; coffer token new --file adds one")
 	}
 }
 
-func (r *reader) list(n *yaml.Node) {
+func (r *fileParser) list(n *yaml.Node) {
 	switch {
 	case n.Kind != yaml.SequenceNode:
 		r.errorf(n, "tokens is not a list")
@@ -127,7 +127,7 @@ func (r *reader) list(n *yaml.Node) {
 }
 
 // entry parses one token. ok reports whether it has a valid ID.
-func (r *reader) entry(n *yaml.Node) (e Entry, ok bool) {
+func (r *fileParser) entry(n *yaml.Node) (e Entry, ok bool) {
 	seen := r.mapping(n, "the token is not a mapping (allowed: id, person, tenant, roles, sha256, not_after, comment)", map[string]func(*yaml.Node){
 		"id": func(v *yaml.Node) {
 			if e.ID = r.scalar(v, "id"); !validID(e.ID) {
@@ -178,7 +178,7 @@ func (r *reader) entry(n *yaml.Node) (e Entry, ok bool) {
 	return e, e.ID != ""
 }
 
-func (r *reader) roles(n *yaml.Node) (roles Roles) {
+func (r *fileParser) roles(n *yaml.Node) (roles Roles) {
 	if n.Kind != yaml.SequenceNode || len(n.Content) == 0 {
 		r.errorf(n, "roles is not a list of roles (allowed: one or more of %s)", strings.Join(roleNames, ", "))
 		return 0
@@ -197,7 +197,7 @@ func (r *reader) roles(n *yaml.Node) (roles Roles) {
 }
 
 // scalar returns the value of a scalar node, and reports an error for any other node.
-func (r *reader) scalar(n *yaml.Node, field string) string {
+func (r *fileParser) scalar(n *yaml.Node, field string) string {
 	if n.Kind != yaml.ScalarNode {
 		r.errorf(n, "%s is not a string", field)
 		return ""

@@ -15,7 +15,7 @@ const (
 	Service Roles = 1 << iota
 	// Operator administers one tenant or all tenants and may call everything.
 	Operator
-	// Auditor reads everything and changes nothing.
+	// Auditor has read-only access to all data.
 	Auditor
 	// Monitor sees node status but no tenant data.
 	Monitor

@@ -47,8 +47,8 @@ type Entry struct {
 // Everywhere reports whether the token covers all tenants.
 func (e *Entry) Everywhere() bool { return e.Tenant == EveryTenant }
 
-// Holder returns the token's owner. It is the same for all of a person's tokens, so that nobody can approve their own
-// request with a second token.
+// Holder returns the token's owner, or its ID if it has none. All of a person's tokens have the same holder, so that
+// nobody can approve their own request with a second token.
 func (e *Entry) Holder() string { return cmp.Or(e.Person, e.ID) }
 
 // Expired reports whether the token has expired at now.

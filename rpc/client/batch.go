@@ -22,7 +22,8 @@ const (
 	maxBatches = 3
 	// maxWaiting is the maximum number of queued commands.
 	maxWaiting = 1 << 14
-	// maxSharedCommands is the maximum number of commands in a call that shares a batch. Larger calls get their own request.
+	// maxSharedCommands is the maximum number of commands in a call that is combined with other calls. Larger calls get
+	// their own request.
 	maxSharedCommands = 16
 	// slowAfter is the time after which an in-flight batch counts as stuck and stops delaying queued commands.
 	slowAfter = 100 * time.Millisecond
@@ -39,10 +40,10 @@ var errNotSent = errors.New("the command was not sent")
 
 // batcher combines small concurrent calls into batches, because HTTP and framing cost many times more than a command.
 //
-// A lone call is sent immediately. While batches are in flight, the next batch is sent when a batch returns or when
-// as many commands are queued as are in flight. Sending earlier would split callers into ever smaller batches. A
-// batch older than slowAfter does not count as in flight. It ends when its response arrives or all its callers have
-// stopped waiting.
+// If no batch is in flight, a call is sent immediately. While batches are in flight, the next batch is sent when a
+// batch returns or when as many commands are queued as are in flight. Sending earlier would split callers into ever
+// smaller batches. A batch older than slowAfter does not count as in flight. A batch's request ends when its response
+// arrives or all its callers have stopped waiting.
 //
 // Each caller keeps its own deadline, cancellation and results. Two calls for the same benefit never share a batch
 // and are sent in order. The commands of one call stay together and in order.
@@ -183,8 +184,8 @@ func (b *batcher) check() {
 	invariant.Check(b.waiting >= len(b.queue) && (len(b.queue) > 0 || b.waiting == 0), "%d commands are queued in %d calls", b.waiting, len(b.queue))
 }
 
-// run sends one batch. It yields first, because the callers of the previous batch probably have more commands to
-// send.
+// run sends one batch. It first yields the processor, so that the callers of the previous batch can queue their
+// next commands.
 func (b *batcher) run() {
 	runtime.Gosched()
 	ctx, cancel := context.WithCancel(context.Background())

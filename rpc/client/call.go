@@ -25,7 +25,7 @@ func call[Req, Res any](
 }
 
 // callWithAttempts is like call but adds its attempts to *attempts. On success, unknown reports whether an earlier
-// attempt may have taken effect; a "not applied" result in the response covers only the last attempt. send must
+// attempt may have taken effect; a "not applied" result in the response refers only to the last attempt. send must
 // enforce the attempt timeout.
 func callWithAttempts[Req, Res any](
 	ctx context.Context, c *Client, k kind, send func(context.Context, Req) (*Res, error), req Req, attempts *int,
@@ -55,8 +55,9 @@ func callWithAttempts[Req, Res any](
 		if k == kindCommand && v.unknown {
 			unknown = true
 		}
-		// The outcome of a lost attempt stays unknown until the server has evaluated its key. "Not applied",
-		// "overloaded" and "permission denied" cover only the last attempt.
+		// The outcome of a lost attempt stays unknown until the server has evaluated the command's key.
+		// Errors such as "overloaded" and "permission denied" show only that the last attempt was not
+		// applied.
 		v.err.Unknown = unknown && (v.retry || v.unknown || v.err.Detail == nil || v.err.Reason().Unjudged())
 		if !v.retry || *attempts >= c.opt.maxAttempts || !wait(ctx, c.delay(*attempts, v.err)) {
 			return nil, v.err.Unknown, v.err

@@ -110,10 +110,10 @@ func WithAttemptTimeout(d time.Duration) Option {
 
 // WithoutBatching sends each call in its own request.
 //
-// By default, the client batches concurrent commands and Execute calls of up to 16 commands; a lone command is sent
-// immediately. A batch does not use any caller's context, so context values such as trace spans do not reach the HTTP
-// client. Use this option if they must. Calls that set their own headers (connect.NewClientContext) are never
-// batched.
+// By default, the client batches concurrent commands and Execute calls of up to 16 commands; a command is sent
+// immediately if no batch is in flight. A batch does not use any caller's context, so context values such as trace
+// spans do not reach the HTTP client. Use this option if they must. Calls that set their own headers
+// (connect.NewClientContext) are never batched.
 func WithoutBatching() Option { return func(o *clientOptions) { o.unary = true } }
 
 // New returns a client for the server at baseURL, such as "http://localhost:7420". It does not connect until the

@@ -13,8 +13,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// encodedCommands holds the encoded commands of a call, ready to be concatenated with those of other calls. The caller may
-// modify its messages after packing them.
+// encodedCommands holds the encoded commands of a call, ready to be concatenated with those of other calls. The caller
+// may modify its messages after they are encoded.
 type encodedCommands struct {
 	wire     []byte            // an encoded ExecuteRequest with only these commands
 	commands int               // number of commands
@@ -54,14 +54,14 @@ func mergeCalls(calls []*sharedCall) *cofferv1.ExecuteRequest {
 	return req
 }
 
-// commandKind is the oneof of all commands.
-var commandKind = (*cofferv1.Command)(nil).ProtoReflect().Descriptor().Oneofs().ByName("command")
+// commandOneof is the oneof of all commands.
+var commandOneof = (*cofferv1.Command)(nil).ProtoReflect().Descriptor().Oneofs().ByName("command")
 
 // commandOf wraps a request in a Command. The Command is empty if req is nil.
 func commandOf(req proto.Message) *cofferv1.Command {
 	m, request := &cofferv1.Command{}, req.ProtoReflect()
-	for i := range commandKind.Fields().Len() {
-		if field := commandKind.Fields().Get(i); field.Message() == request.Descriptor() && request.IsValid() {
+	for i := range commandOneof.Fields().Len() {
+		if field := commandOneof.Fields().Get(i); field.Message() == request.Descriptor() && request.IsValid() {
 			m.ProtoReflect().Set(field, protoreflect.ValueOfMessage(request))
 		}
 	}
@@ -71,7 +71,7 @@ func commandOf(req proto.Message) *cofferv1.Command {
 // benefitOf returns the key, without tenant, of the benefit, whole order or charge that m affects. It returns the zero
 // key if m is empty.
 func benefitOf(m *cofferv1.Command) ledger.OrderKey {
-	kind := m.ProtoReflect().WhichOneof(commandKind)
+	kind := m.ProtoReflect().WhichOneof(commandOneof)
 	if kind == nil {
 		return ledger.OrderKey{}
 	}
@@ -135,7 +135,7 @@ func command[Req proto.Message, Res interface{ GetOutcome() *cofferv1.Outcome }]
 // sendCommand runs one command. It uses a shared batch if possible, and calls unary otherwise. The last two arguments
 // extract the result in each case.
 func sendCommand[Req proto.Message, Res, Out any](
-	ctx context.Context, c *Client, unary func(context.Context, Req) (Res, error), req Req, ofBatch func(*cofferv1.CommandResult) *Out, ofUnary func(Res) *Out,
+	ctx context.Context, c *Client, unary func(context.Context, Req) (Res, error), req Req, fromBatch func(*cofferv1.CommandResult) *Out, fromUnary func(Res) *Out,
 ) (*Out, error) {
 	if c.canBatch(ctx) {
 		if p := pack(commandOf(req)); p != nil {
@@ -143,7 +143,7 @@ func sendCommand[Req proto.Message, Res, Out any](
 			if err != nil {
 				return nil, err
 			}
-			return ofBatch(res), nil
+			return fromBatch(res), nil
 		}
 	}
 	send := func(ctx context.Context, req Req) (*Res, error) {
@@ -154,5 +154,5 @@ func sendCommand[Req proto.Message, Res, Out any](
 	if err != nil {
 		return nil, err
 	}
-	return ofUnary(*res), nil
+	return fromUnary(*res), nil
 }

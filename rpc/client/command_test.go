@@ -14,15 +14,15 @@ import (
 
 // Commands of every kind can be built from their requests, and are packed as an ExecuteRequest with their benefits.
 func TestPackedCommandsAreAnExecuteRequest(t *testing.T) {
-	if all, kinds := new(cofferv1.Command).ProtoReflect().Descriptor().Fields().Len(), commandKind.Fields().Len(); all != kinds {
+	if all, kinds := new(cofferv1.Command).ProtoReflect().Descriptor().Fields().Len(), commandOneof.Fields().Len(); all != kinds {
 		t.Errorf("a command has %d fields beside its request, which commandOf leaves out", all-kinds)
 	}
 	sizes := []int{0, 5, 121, 122, 123, 124, 125, 126, 127, 128, 20_000}
 	var all []*cofferv1.Command
-	for i := range commandKind.Fields().Len() {
+	for i := range commandOneof.Fields().Len() {
 		for _, size := range sizes {
 			c := &cofferv1.Command{}
-			req := c.ProtoReflect().Mutable(commandKind.Fields().Get(i)).Message()
+			req := c.ProtoReflect().Mutable(commandOneof.Fields().Get(i)).Message()
 			name := cmp.Or(req.Descriptor().Fields().ByName("order_id"), req.Descriptor().Fields().ByName("job_id"))
 			req.Set(name, protoreflect.ValueOfString(strings.Repeat("x", size)))
 			if got := commandOf(req.Interface()); !proto.Equal(got, c) {

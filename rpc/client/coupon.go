@@ -18,7 +18,7 @@ func (c *Client) CreateCode(ctx context.Context, req *cofferv1.CreateCodeRequest
 }
 
 // CheckCode reports whether an order could redeem a code now. A refused code is not an error; see the response's
-// Rejection. It counts as one failed guess, however often the call is retried.
+// Rejection. A refused code counts as one failed guess, however often the call is retried.
 func (c *Client) CheckCode(ctx context.Context, req *cofferv1.CheckCodeRequest) (*cofferv1.CheckCodeResponse, error) {
 	return call(ctx, c, kindRead, c.coupons.CheckCode, req)
 }
@@ -43,7 +43,8 @@ func (c *Client) GetCodeStock(ctx context.Context, req *cofferv1.GetCodeStockReq
 	return call(ctx, c, kindRead, c.coupons.GetCodeStock, req)
 }
 
-// RevokeCode ends a code. Orders that have used it are not affected.
+// RevokeCode revokes a code, so that it can no longer be redeemed. Orders that have used it are not
+// affected.
 func (c *Client) RevokeCode(ctx context.Context, req *cofferv1.RevokeCodeRequest) (*cofferv1.RevokeCodeResponse, error) {
 	return call(ctx, c, kindCommand, c.coupons.RevokeCode, req)
 }
@@ -53,12 +54,14 @@ func (c *Client) GenerateCodes(ctx context.Context, req *cofferv1.GenerateCodesR
 	return call(ctx, c, kindCommand, c.coupons.GenerateCodes, req)
 }
 
-// ImportCodes uploads up to 1,000 codes of a batch, which starts once it has all of them.
+// ImportCodes uploads up to 1,000 codes of a batch. The batch starts once all of its codes are
+// uploaded.
 func (c *Client) ImportCodes(ctx context.Context, req *cofferv1.ImportCodesRequest) (*cofferv1.ImportCodesResponse, error) {
 	return call(ctx, c, kindCommand, c.coupons.ImportCodes, req)
 }
 
-// IssueCodes uploads up to 1,000 customers of a batch that gives each customer a random code.
+// IssueCodes uploads up to 1,000 customers of a batch. The batch issues a random code to each
+// customer.
 func (c *Client) IssueCodes(ctx context.Context, req *cofferv1.IssueCodesRequest) (*cofferv1.IssueCodesResponse, error) {
 	return call(ctx, c, kindCommand, c.coupons.IssueCodes, req)
 }
@@ -78,8 +81,8 @@ func (c *Client) CancelCodeBatch(ctx context.Context, req *cofferv1.CancelCodeBa
 	return call(ctx, c, kindCommand, c.coupons.CancelCodeBatch, req)
 }
 
-// WaitCodeBatch polls a batch while it is running or being cancelled, and returns it in its next state. progress, if
-// not nil, is called after each poll.
+// WaitCodeBatch polls a batch until it is neither running nor being cancelled, and returns it. progress, if not nil,
+// is called after each poll.
 func (c *Client) WaitCodeBatch(ctx context.Context, batch string, progress func(*cofferv1.CodeBatch)) (*cofferv1.CodeBatch, error) {
 	for polls := 0; ; polls++ {
 		res, err := c.GetCodeBatch(ctx, &cofferv1.GetCodeBatchRequest{BatchId: batch})

@@ -17,16 +17,16 @@ const MaxClaims = 256
 // ClaimCode assigns a code from a budget's stock to a customer. A repeated key returns the same code. Concurrent calls
 // share a request, as commands do; see [WithoutBatching].
 func (c *Client) ClaimCode(ctx context.Context, req *cofferv1.ClaimCodeRequest) (*cofferv1.ClaimCodeResponse, error) {
-	if !c.canBatch(ctx) || c.opt.attemptTimeout <= 0 { // nothing else would end a shared request that hangs
+	if !c.canBatch(ctx) || c.opt.attemptTimeout <= 0 { // without a timeout, a shared request could hang forever
 		return call(ctx, c, kindCommand, c.coupons.ClaimCode, req)
 	}
 	return call(ctx, c, kindCommand, c.queueClaim, req)
 }
 
-// maxClaimSenders is the number of shared requests with claims that a client may have in flight.
+// maxClaimSenders is the maximum number of ClaimCodes requests that a client has in flight.
 const maxClaimSenders = 2
 
-// claimQueue holds the claims that wait for a shared request.
+// claimQueue holds the claims that are waiting to be combined into a ClaimCodes request.
 type claimQueue struct {
 	mu      sync.Mutex
 	waiting []*queuedClaim
@@ -41,7 +41,8 @@ type queuedClaim struct {
 	err       error
 }
 
-// queueClaim sends a claim in a shared request, without retries.
+// queueClaim queues a claim for the next ClaimCodes request and waits for its result. It does not
+// retry.
 func (c *Client) queueClaim(ctx context.Context, req *cofferv1.ClaimCodeRequest) (*cofferv1.ClaimCodeResponse, error) {
 	q, claim := c.claims, &queuedClaim{req: proto.CloneOf(req), abandoned: ctx.Err, done: make(chan struct{})}
 	q.mu.Lock()
@@ -63,10 +64,10 @@ func (c *Client) queueClaim(ctx context.Context, req *cofferv1.ClaimCodeRequest)
 	case claim.result.GetClaim() != nil:
 		return claim.result.GetClaim(), nil
 	}
-	return c.coupons.ClaimCode(ctx, req) // another claim may have spoiled the shared request
+	return c.coupons.ClaimCode(ctx, req) // another claim may have failed the whole request, so send this one alone
 }
 
-// sendClaims sends requests until no claims wait.
+// sendClaims sends ClaimCodes requests until the queue is empty.
 func (c *Client) sendClaims() {
 	send := withTimeout(c.opt.attemptTimeout, c.coupons.ClaimCodes)
 	for {
@@ -89,7 +90,8 @@ func (c *Client) sendClaims() {
 	}
 }
 
-// take returns the claims for the next request. If there are none, it counts the calling sender as ended.
+// take dequeues the claims for the next request. If there are none, it decrements q.senders, and the
+// caller must exit.
 func (q *claimQueue) take() []*queuedClaim {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -20,7 +20,7 @@ func (c *Client) Grant(ctx context.Context, req *cofferv1.GrantRequest) (*coffer
 	return call(ctx, c, kindCommand, c.credits.Grant, req)
 }
 
-// VoidGrant takes back one grant. What was spent of it may become debt.
+// VoidGrant revokes one grant. The part that was already spent may become debt.
 func (c *Client) VoidGrant(ctx context.Context, req *cofferv1.VoidGrantRequest) (*cofferv1.VoidGrantResponse, error) {
 	return call(ctx, c, kindCommand, c.credits.VoidGrant, req)
 }

@@ -6,10 +6,10 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Subscribe calls each for every event, on the calling goroutine, until ctx is done, each returns an error, or the
-// stream breaks. If onHeartbeat is not nil, it is called for every heartbeat. To resume, subscribe again with the
-// cursors of the last heartbeat or the ID of the last event of each partition.
-func (c *Client) Subscribe(ctx context.Context, req *cofferv1.SubscribeRequest, each func(*cofferv1.Event) error, onHeartbeat func(*cofferv1.Heartbeat)) error {
+// Subscribe streams events and calls onEvent for each one, on the calling goroutine. It returns when ctx is done,
+// onEvent returns an error, or the stream breaks. If onHeartbeat is not nil, it is called for every heartbeat. To
+// resume, subscribe again with the cursors of the last heartbeat or the ID of the last event of each partition.
+func (c *Client) Subscribe(ctx context.Context, req *cofferv1.SubscribeRequest, onEvent func(*cofferv1.Event) error, onHeartbeat func(*cofferv1.Heartbeat)) error {
 	stream, err := c.events.Subscribe(ctx, req)
 	if err != nil {
 		return streamError(err)
@@ -24,7 +24,7 @@ func (c *Client) Subscribe(ctx context.Context, req *cofferv1.SubscribeRequest, 
 			onHeartbeat(h)
 		}
 		if e := m.GetEvent(); e != nil {
-			if err := each(e); err != nil {
+			if err := onEvent(e); err != nil {
 				return err
 			}
 		}

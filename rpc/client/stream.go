@@ -20,8 +20,8 @@ type receiver[M any] interface {
 	Close() error
 }
 
-// drain calls each for every message until the stream ends.
-func drain[M any](stream receiver[M], each func(M)) error {
+// drain calls onMessage for every message until the stream ends.
+func drain[M any](stream receiver[M], onMessage func(M)) error {
 	for {
 		m, err := stream.Receive()
 		if errors.Is(err, io.EOF) {
@@ -30,7 +30,7 @@ func drain[M any](stream receiver[M], each func(M)) error {
 		if err != nil {
 			return streamError(err)
 		}
-		each(m)
+		onMessage(m)
 	}
 }
 
@@ -86,8 +86,8 @@ func (c *Client) TakeSnapshot(ctx context.Context, progress func(done, total uin
 	return snapshot, err
 }
 
-// ExportCase calls each with the case and then with each part of its evidence. It stops if each returns an error.
-func (c *Client) ExportCase(ctx context.Context, id string, each func(*cofferv1.ExportCaseResponse) error) error {
+// ExportCase calls onPart with the case and then with each part of its evidence. It stops if onPart returns an error.
+func (c *Client) ExportCase(ctx context.Context, id string, onPart func(*cofferv1.ExportCaseResponse) error) error {
 	stream, err := c.cases.ExportCase(ctx, &cofferv1.ExportCaseRequest{CaseId: id})
 	if err != nil {
 		return streamError(err)
@@ -101,7 +101,7 @@ func (c *Client) ExportCase(ctx context.Context, id string, each func(*cofferv1.
 		if err != nil {
 			return streamError(err)
 		}
-		if err := each(part); err != nil {
+		if err := onPart(part); err != nil {
 			return err
 		}
 	}

@@ -120,7 +120,7 @@ func NewWorker(c *Client, cfg WorkerConfig, h Handler) (*Worker, error) {
 // Run processes tasks until ctx is done, and returns nil once every task has finished or been returned to the queue.
 // It reopens a broken stream indefinitely, but returns the error if the server rejects the request permanently.
 func (w *Worker) Run(ctx context.Context) error {
-	jobs, stop := context.WithCancelCause(context.WithoutCancel(ctx))
+	taskCtx, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer stop(nil)
 	grace := context.AfterFunc(ctx, func() {
 		t := time.NewTimer(w.cfg.Grace)
@@ -128,14 +128,14 @@ func (w *Worker) Run(ctx context.Context) error {
 		select {
 		case <-t.C:
 			stop(ErrStopping)
-		case <-jobs.Done():
+		case <-taskCtx.Done():
 		}
 	})
 	defer grace()
 	var err error
 	for failures := 0; ctx.Err() == nil; failures++ {
 		var received bool
-		received, err = w.stream(ctx, jobs)
+		received, err = w.stream(ctx, taskCtx)
 		if ctx.Err() != nil {
 			err = nil
 			break
@@ -156,7 +156,7 @@ func (w *Worker) Run(ctx context.Context) error {
 
 // stream opens one stream and starts the tasks that arrive on it. received reports whether any message arrived,
 // including a keepalive.
-func (w *Worker) stream(ctx, jobs context.Context) (received bool, err error) {
+func (w *Worker) stream(ctx, taskCtx context.Context) (received bool, err error) {
 	req := &cofferv1.WorkRequest{
 		Queue: w.cfg.Queue, Worker: w.cfg.Name, MaxJobs: uint32(w.cfg.Concurrency), Lease: durationpb.New(w.cfg.Lease), Held: w.held(),
 	}
@@ -172,7 +172,7 @@ func (w *Worker) stream(ctx, jobs context.Context) (received bool, err error) {
 		}
 		received = true
 		if m.GetJob() != nil {
-			w.start(jobs, m.GetJob())
+			w.start(taskCtx, m.GetJob())
 		}
 	}
 }
@@ -190,9 +190,9 @@ func (w *Worker) held() []*cofferv1.HeldLease {
 	return out
 }
 
-// start runs a task in a new goroutine. The server respects the worker's concurrency but may learn first that a task
-// has finished, so up to Concurrency extra tasks wait for a slot. Any further tasks are returned to the queue. A
-// duplicate lease is ignored.
+// start runs a task in a new goroutine. The server respects the worker's concurrency, but may send a new task before
+// the previous one has freed its slot here, so up to Concurrency extra tasks wait for a slot. Any further tasks are
+// returned to the queue. A duplicate lease is ignored.
 func (w *Worker) start(ctx context.Context, job *cofferv1.QueueJob) {
 	l := lease{job.GetJobId(), job.GetLeaseToken()}
 	w.mu.Lock()

@@ -38,8 +38,9 @@ func codecs() []connect.Codec {
 	return []connect.Codec{binaryCodec{connectproto.NewBinaryCodec()}, jsonCodec{strict}}
 }
 
-// read passes the contents of src to use, throttling large messages. The transport normally supplies a buffer.
-func read(src io.Reader, use func([]byte) error) error {
+// read passes the contents of src to decode, throttling large messages. The transport normally supplies a
+// buffer.
+func read(src io.Reader, decode func([]byte) error) error {
 	buf, ok := src.(*bytes.Buffer)
 	if !ok {
 		buf = new(bytes.Buffer)
@@ -47,7 +48,7 @@ func read(src io.Reader, use func([]byte) error) error {
 			return err
 		}
 	}
-	return throttle(buf.Len(), func() error { return use(buf.Bytes()) })
+	return throttle(buf.Len(), func() error { return decode(buf.Bytes()) })
 }
 
 // UnmarshalRead decodes a binary message.
@@ -146,8 +147,8 @@ func notUTF8(field string, value []byte) *ledger.Rejection {
 // maxDepth bounds recursion. No message in the schema is nested deeper.
 const maxDepth = 8
 
-// invalidString finds the first string field with invalid UTF-8 in an encoded message. The path omits oneof members,
-// as other batch errors do.
+// invalidString finds the first string field with invalid UTF-8 in an encoded message. Like the field paths of other
+// batch errors, its path omits oneof members.
 func invalidString(md protoreflect.MessageDescriptor, b []byte, path string, depth int) (field string, value []byte, found bool) {
 	seen := map[protowire.Number]int{}
 	for len(b) > 0 && depth > 0 {

@@ -13,8 +13,9 @@ const (
 	maxFieldsListed = 20
 )
 
-// suggestFields suggests replacements for an unknown field: fields at any depth whose name contains it or is
-// contained in it. If there are none, it lists the message's own fields, unless the message has only one.
+// suggestFields suggests replacements for an unknown field: fields at any depth whose name is a substring or
+// superstring of the unknown name. If there are none, it lists the message's own fields, unless the message
+// has only one.
 func suggestFields(md protoreflect.MessageDescriptor, unknown string) string {
 	normalized := strings.ToLower(strings.ReplaceAll(unknown, "_", ""))
 	var matches []string

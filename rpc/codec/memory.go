@@ -31,11 +31,11 @@ type CallMemory struct {
 	limit  *admission.Limit // nil until the call is admitted
 	share  *admission.Share
 	tenant string
-	// taken is the number of bytes accounted, and read the number received.
-	taken, read   int
-	compressed    bool
-	maxSize       int // maximum decompressed size in bytes
-	contentLength int // -1 if unknown
+	// reserved is the number of bytes charged to the limit, and read is the number of bytes received.
+	reserved, read int
+	compressed     bool
+	maxSize        int // maximum decompressed size in bytes
+	contentLength  int // -1 if unknown
 }
 
 type callMemoryKey struct{}
@@ -87,22 +87,22 @@ func (c *CallMemory) Begin(limit *admission.Limit, tenant string) *ledger.Reject
 
 // End releases the call's memory.
 func (c *CallMemory) End() {
-	if c != nil && c.taken > 0 {
-		c.limit.Give(c.share, c.taken)
-		c.taken = 0
+	if c != nil && c.reserved > 0 {
+		c.limit.Give(c.share, c.reserved)
+		c.reserved = 0
 	}
 }
 
 // reserve raises the call's accounted memory to n bytes, or returns a rejection.
 func (c *CallMemory) reserve(n int) *ledger.Rejection {
-	if c.limit == nil || n <= c.taken {
+	if c.limit == nil || n <= c.reserved {
 		return nil
 	}
-	share, r := c.limit.TakeMore(c.tenant, c.taken, n-c.taken)
+	share, r := c.limit.TakeMore(c.tenant, c.reserved, n-c.reserved)
 	if r != nil {
 		return r
 	}
-	c.share, c.taken = share, n
+	c.share, c.reserved = share, n
 	return nil
 }
 
@@ -126,9 +126,9 @@ func (c *CallMemory) setActualSize(size, messages int) *ledger.Rejection {
 		return nil
 	}
 	n := max(callBytes, messageCopies*size+messages*fieldMessageBytes)
-	if n < c.taken {
-		c.limit.Give(c.share, c.taken-n)
-		c.taken = n
+	if n < c.reserved {
+		c.limit.Give(c.share, c.reserved-n)
+		c.reserved = n
 	}
 	return c.reserve(n)
 }

@@ -12,17 +12,17 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// plainError is a JSON error body for callers without a generated client. It repeats the binary error detail in
+// jsonError is a JSON error body for callers without a generated client. It repeats the binary error detail in
 // readable form.
-type plainError struct {
+type jsonError struct {
 	Code    string `json:"code"`
 	Message string `json:"message"`
-	plainReason
-	Details []plainDetail `json:"details,omitempty"`
+	jsonReason
+	Details []jsonDetail `json:"details,omitempty"`
 }
 
-// plainReason holds the most used fields of a coffer.v1.ErrorDetail.
-type plainReason struct {
+// jsonReason holds the most used fields of a coffer.v1.ErrorDetail.
+type jsonReason struct {
 	Reason       string `json:"reason"`
 	Next         string `json:"next"`
 	Field        string `json:"field"`
@@ -39,7 +39,7 @@ type plainReason struct {
 	Limits []json.RawMessage `json:"limits"`
 }
 
-type plainDetail struct {
+type jsonDetail struct {
 	Type  string          `json:"type"`
 	Value string          `json:"value"`
 	Debug json.RawMessage `json:"debug,omitempty"` // the full detail
@@ -47,7 +47,7 @@ type plainDetail struct {
 
 // readableError adds the decoded detail to a Connect error body. It returns a body that it cannot parse unchanged.
 func readableError(body []byte) []byte {
-	e := plainError{plainReason: plainReason{DifferingFields: []string{}, Limits: []json.RawMessage{}}}
+	e := jsonError{jsonReason: jsonReason{DifferingFields: []string{}, Limits: []json.RawMessage{}}}
 	if json.Unmarshal(body, &e) != nil {
 		return body
 	}
@@ -61,7 +61,7 @@ func readableError(body []byte) []byte {
 		if err != nil {
 			return body
 		}
-		if d.Debug, err = client.JSON().Marshal(m); err != nil || json.Unmarshal(d.Debug, &e.plainReason) != nil {
+		if d.Debug, err = client.JSON().Marshal(m); err != nil || json.Unmarshal(d.Debug, &e.jsonReason) != nil {
 			return body
 		}
 	}

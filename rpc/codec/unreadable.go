@@ -10,8 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// allowed describes the valid values for each field kind that protojson names in its errors.
-var allowed = map[string]string{
+// allowedByKind describes the valid values for each field kind that protojson names in its errors.
+var allowedByKind = map[string]string{
 	"int32": "a whole number", "int64": "a whole number up to 9223372036854775807; amounts are in minor units", "uint32": "a non-negative whole number",
 	"uint64": "a non-negative whole number", "string": "a string in quotes", "bool": "true or false", "enum": "an enum value name", "bytes": "base64 in quotes",
 	"Duration": `seconds, such as "900s"`, "Timestamp": `RFC 3339, such as "2026-05-31T12:00:00Z"`,
@@ -50,8 +50,8 @@ func unreadableJSON(md protoreflect.MessageDescriptor, b []byte, err error) *led
 	} else {
 		kind, value, found = strings.Cut(strings.TrimPrefix(msg, "invalid google.protobuf."), " value ")
 	}
-	if found && fd != nil && allowed[kind] != "" {
-		r.Field, r.Value, r.Limit, r.Message = string(fd.Name()), truncate(value, 40), allowed[kind], "cannot be read, at line "+at
+	if found && fd != nil && allowedByKind[kind] != "" {
+		r.Field, r.Value, r.Limit, r.Message = string(fd.Name()), truncate(value, 40), allowedByKind[kind], "cannot be read, at line "+at
 		if fd.Enum() != nil {
 			r.Limit = EnumNames(fd.Enum(), nil)
 		}

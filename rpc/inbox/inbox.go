@@ -85,14 +85,14 @@ func New(cfg Config) (*Inbox, error) {
 	in.purge = fmt.Sprintf("DELETE FROM %s WHERE consumer = %s AND event_id IN (SELECT event_id FROM %s WHERE consumer = %s AND seen_ms < %s LIMIT %d)",
 		cfg.Table, p(1), cfg.Table, p(1), p(2), maxPurge)
 	in.create = fmt.Sprintf("CREATE TABLE IF NOT EXISTS %s (consumer TEXT NOT NULL, event_id TEXT NOT NULL, seen_ms BIGINT NOT NULL, PRIMARY KEY (consumer, event_id))", cfg.Table)
-	_, bare, ok := strings.Cut(cfg.Table, ".")
+	_, tableName, ok := strings.Cut(cfg.Table, ".")
 	if !ok {
-		bare = cfg.Table
+		tableName = cfg.Table
 	}
 	on := cfg.Table
-	in.index = fmt.Sprintf("CREATE INDEX IF NOT EXISTS %s_seen ON %s (consumer, seen_ms)", bare, on)
+	in.index = fmt.Sprintf("CREATE INDEX IF NOT EXISTS %s_seen ON %s (consumer, seen_ms)", tableName, on)
 	if ok && cfg.Dialect == SQLite { // SQLite qualifies the index name with the schema, not the table name
-		in.index = fmt.Sprintf("CREATE INDEX IF NOT EXISTS %s_seen ON %s (consumer, seen_ms)", cfg.Table, bare)
+		in.index = fmt.Sprintf("CREATE INDEX IF NOT EXISTS %s_seen ON %s (consumer, seen_ms)", cfg.Table, tableName)
 	}
 	in.order = newOrderStatements(cfg)
 	return in, nil

@@ -47,7 +47,7 @@ type requirement struct {
 
 var requirements = []requirement{
 	{description: "a repeated try gets the same response", check: func(s *session) error {
-		defer s.undo()
+		defer s.cancelTry()
 		first, err := s.expectAccepted(saga.Try)
 		if err != nil {
 			return err
@@ -59,7 +59,7 @@ var requirements = []requirement{
 		return err
 	}},
 	{description: "concurrent duplicate tries get the same response", check: func(s *session) error {
-		defer s.undo()
+		defer s.cancelTry()
 		var responses [2]string
 		var errs [2]error
 		var wg sync.WaitGroup
@@ -132,7 +132,7 @@ func Verify(ctx context.Context, s Service) ([]Finding, error) {
 // session simulates a saga with one step.
 type session struct {
 	Service
-	ctx  context.Context //nolint:containedctx // a session is a part of Verify
+	ctx  context.Context //nolint:containedctx // a session lasts only for one call of Verify
 	key  receiver.Key
 	saga string
 }
@@ -185,4 +185,4 @@ func (s *session) expectRejected(m saga.Message) error {
 	return err
 }
 
-func (s *session) undo() { _, _, _ = s.send(saga.Cancel) }
+func (s *session) cancelTry() { _, _, _ = s.send(saga.Cancel) }

@@ -127,8 +127,8 @@ func (r *Receiver) receive(w http.ResponseWriter, req *http.Request) (id string,
 }
 
 // Message converts an event to an inbox message. The ordering key includes the store's incarnation, because a store
-// restored from an older copy reuses the sequence numbers issued after that copy. Earlier events belong to the
-// previous incarnation, so from the second incarnation on a key may start mid-sequence.
+// restored from an older copy reuses the sequence numbers issued after that copy. A key's earlier events may belong
+// to a previous incarnation, so after the first incarnation a key may start at any sequence number.
 func Message(e *event.Event) inbox.Message {
 	return inbox.Message{ID: e.ID(), Key: strconv.FormatUint(e.At.Incarnation, 10) + "/" + e.Key(), Seq: e.Sequence(), Next: e.Next(), Midway: e.At.Incarnation > 1}
 }

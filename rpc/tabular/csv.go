@@ -30,7 +30,8 @@ var afterSemicolon = regexp.MustCompile(`;([\s"]*[=+\-@＝＋－＠])`)
 // column describes how one struct field becomes a cell.
 type column struct {
 	field int
-	// optional leaves zero values empty, major scales an amount, and protect escapes text that looks like a number.
+	// optional leaves zero values empty. major converts an amount to major units. protect escapes text that looks
+	// like a number. timestamp formats Unix milliseconds as a time.
 	optional, major, protect, timestamp bool
 	// lastTime and lastText cache a time column's previous cell, since neighboring rows often share it.
 	lastTime int64
