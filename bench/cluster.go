@@ -45,8 +45,8 @@ type usageSample struct {
 }
 
 // readUsage reads the cluster's counters after a wait.
-func (b *Bench) readUsage(ctx context.Context, what string, wait time.Duration) (usageSample, error) {
-	b.deps.progress(Progress{What: what})
+func (b *Bench) readUsage(ctx context.Context, stage string, wait time.Duration) (usageSample, error) {
+	b.deps.progress(Progress{What: stage})
 	if !pause.For(ctx, wait) {
 		return usageSample{}, ctx.Err()
 	}

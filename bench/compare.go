@@ -104,9 +104,9 @@ func (c CompareConfig) sides() ([]Config, []Side, error) {
 			if n == cfg.Callers {
 				continue
 			}
-			at := cfg
-			at.Callers = n
-			cfgs, out = append(cfgs, at), append(out, Side{Name: fmt.Sprintf("%s, %d callers", name, n), group: name})
+			variant := cfg
+			variant.Callers = n
+			cfgs, out = append(cfgs, variant), append(out, Side{Name: fmt.Sprintf("%s, %d callers", name, n), group: name})
 		}
 	}
 	return cfgs, out, nil
@@ -265,7 +265,7 @@ func (b *Bench) matchExecutor(sides []Side) {
 	}
 	w, err := newWorkload(b.cfg, 0)
 	if err != nil {
-		return // Drive says so
+		return // Drive reports the error
 	}
 	b.cfg.Callers = 0
 	for _, s := range w.budgets() {

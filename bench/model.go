@@ -78,8 +78,8 @@ type Forecast struct {
 	// round trips. CPU limits may lower them.
 	Bucket float64 `json:"bucket_commands_per_second"`
 	Budget float64 `json:"budget_commands_per_second"`
-	// Arrival is the maximum time for money to reach a region that is running low, while all regions are reachable.
-	// Keep is the number of orders that arrive in that time, for which a region should keep money in reserve.
+	// Arrival is the maximum time for funds to reach a region that is running low, while all regions are reachable.
+	// Keep is the number of orders that arrive in that time, which the region's balance should cover.
 	Arrival float64 `json:"arrival_seconds,omitempty"`
 	Keep    int     `json:"keep_orders,omitempty"`
 }
@@ -136,12 +136,12 @@ func (f *Figures) Forecast(regions int) (cluster, shares Forecast) {
 func (f *Figures) bucket(trips time.Duration, rate float64) (median, capacity float64) {
 	limit := float64(shard.DefaultConfig().BatchLimit)
 	runs := 1 + f.Conflicts
-	fixed, each := runs*(trips+f.Store).Seconds(), runs*f.Command.Seconds()
-	capacity = limit / (fixed + limit*each)
+	fixed, perCommand := runs*(trips+f.Store).Seconds(), runs*f.Command.Seconds()
+	capacity = limit / (fixed + limit*perCommand)
 	if rate /= float64(f.Buckets); rate >= capacity {
 		return math.Inf(1), capacity
 	}
-	batch := max(fixed+each, fixed/(1-each*rate)) // n = rate · batch, solved for batch
+	batch := max(fixed+perCommand, fixed/(1-perCommand*rate)) // n = rate · batch, solved for batch
 	n := rate * batch
 	busy := n / (n + math.Exp(-n))
 	return batch * max(1, 2-1/(2*busy)), capacity
@@ -153,12 +153,12 @@ func (f *Figures) Fit(r *Result) error {
 		return fmt.Errorf("cannot fit a run of workload %.40q with %d callers at rate %s (allowed: hot with one bucket, and with 1 caller or a --rate)",
 			r.Config.Workload, r.Config.Callers, r.Config.rateName())
 	}
-	at := *f
-	at.Buckets = 1
+	trial := *f
+	trial.Buckets = 1
 	median := time.Duration(r.Latency.P50 * float64(time.Second))
 	micros := sort.Search(int(median.Microseconds()), func(us int) bool {
-		at.Store = time.Duration(us) * time.Microsecond
-		p50, _ := at.bucket(3*at.Local, r.Config.Rate)
+		trial.Store = time.Duration(us) * time.Microsecond
+		p50, _ := trial.bucket(3*trial.Local, r.Config.Rate)
 		return p50 >= median.Seconds()
 	})
 	if micros == 0 {

@@ -24,12 +24,12 @@ func Apportion(total int64, weights []int64) []int64 {
 	if sum == 0 || total == 0 {
 		return shares
 	}
-	rest := make([]uint64, len(weights))
+	remainders := make([]uint64, len(weights))
 	left := total
 	for i, w := range weights {
 		hi, lo := bits.Mul64(uint64(total), uint64(w))
 		q, r := bits.Div64(hi, lo, uint64(sum)) // hi < sum because w ≤ sum and total < 2⁶³
-		shares[i], rest[i] = int64(q), r
+		shares[i], remainders[i] = int64(q), r
 		left -= shares[i]
 	}
 	order := make([]int, len(weights))
@@ -38,9 +38,9 @@ func Apportion(total int64, weights []int64) []int64 {
 	}
 	slices.SortStableFunc(order, func(a, b int) int {
 		switch {
-		case rest[a] > rest[b]:
+		case remainders[a] > remainders[b]:
 			return -1
-		case rest[a] < rest[b]:
+		case remainders[a] < remainders[b]:
 			return 1
 		default:
 			return 0
@@ -159,7 +159,7 @@ func (l *LineAllocation) refundable() []int64 {
 }
 
 // allocate divides a quote's amounts among its funders. To keep both line totals and funder totals exact, it first
-// computes each funder's total, and then splits each line by what the funders have left.
+// computes each funder's total, and then splits each line in proportion to the funders' remaining totals.
 func allocate(q *Quote, total int64) *Allocation {
 	a := &Allocation{Quote: *q, Total: total, Lines: make([]LineAllocation, len(q.Lines))}
 	weights := []int64{1}
@@ -249,26 +249,26 @@ func (a *Allocation) byAmount(amount int64) *Split {
 	return s
 }
 
-// unitPrice returns the refund amount for n units of the line with index at.
-type unitPrice func(a *Allocation, at int, n int64) int64
+// unitPrice returns the refund amount for n units of the line with the given index.
+type unitPrice func(a *Allocation, index int, n int64) int64
 
 // originalShare prices units at the amount originally paid for them, capped at the line's refundable amount. It
 // rounds running totals and gives the remainder to the last units, so a line's refunds add up to the amount paid.
-func originalShare(a *Allocation, at int, n int64) int64 {
-	returned, all := a.Lines[at].Returned, a.Quote.Lines[at].Quantity
-	paid, reversed := a.Lines[at].Paid()
-	if returned+n == all {
+func originalShare(a *Allocation, index int, n int64) int64 {
+	returned, quantity := a.Lines[index].Returned, a.Quote.Lines[index].Quantity
+	paid, reversed := a.Lines[index].Paid()
+	if returned+n == quantity {
 		return paid - reversed
 	}
 	r := a.Quote.Rounding
-	return min(r.round(paid, returned+n, all)-r.round(paid, returned, all), paid-reversed)
+	return min(r.round(paid, returned+n, quantity)-r.round(paid, returned, quantity), paid-reversed)
 }
 
 // legacyShare prices units by the rule of older releases: as a share of the line's refundable amount, which earlier
 // refunds by amount may have reduced.
-func legacyShare(a *Allocation, at int, n int64) int64 {
-	paid, reversed := a.Lines[at].Paid()
-	return a.Quote.Rounding.round(paid-reversed, n, a.Quote.Lines[at].Quantity-a.Lines[at].Returned)
+func legacyShare(a *Allocation, index int, n int64) int64 {
+	paid, reversed := a.Lines[index].Paid()
+	return a.Quote.Rounding.round(paid-reversed, n, a.Quote.Lines[index].Quantity-a.Lines[index].Returned)
 }
 
 // byLines prices the returned units of each line and apportions the result over the line's funders.
@@ -276,19 +276,19 @@ func (a *Allocation) byLines(lines []RefundLine, price unitPrice) (*Split, *Reje
 	s := &Split{}
 	for i, l := range lines {
 		field := fmt.Sprintf("lines[%d]", i)
-		at := slices.IndexFunc(a.Quote.Lines, func(q QuoteLine) bool { return q.ID == l.ID })
-		if at < 0 {
+		index := slices.IndexFunc(a.Quote.Lines, func(q QuoteLine) bool { return q.ID == l.ID })
+		if index < 0 {
 			return nil, &Rejection{Code: QuoteLineNotFound, Field: field + ".line_id", Value: Excerpt(l.ID), Message: "is not a line of the quote"}
 		}
-		line := &a.Lines[at]
-		units := a.Quote.Lines[at].Quantity - line.Returned
+		line := &a.Lines[index]
+		units := a.Quote.Lines[index].Quantity - line.Returned
 		if l.Quantity > units {
 			return nil, &Rejection{
 				Code: RefundExceedsCommit, Field: field + ".quantity", Value: itoa(l.Quantity), Limit: itoa(units),
 				Message: fmt.Sprintf("exceeds the unrefunded quantity of line %s", Excerpt(l.ID)),
 			}
 		}
-		s.Lines = append(s.Lines, SplitLine{Index: at, Quantity: l.Quantity, Amounts: Apportion(price(a, at, l.Quantity), line.refundable())})
+		s.Lines = append(s.Lines, SplitLine{Index: index, Quantity: l.Quantity, Amounts: Apportion(price(a, index, l.Quantity), line.refundable())})
 	}
 	slices.SortFunc(s.Lines, func(x, y SplitLine) int { return x.Index - y.Index })
 	return s, nil

@@ -61,8 +61,8 @@ type Bucket struct {
 	// wallet never had a grant.
 	Grants []Grant
 	// Lapsed lists grant credits that expired unspent, oldest first. A refunded charge that later succeeds can still
-	// use them. Only Seq, Expires and Amount are set, and no balance includes them. An item without
-	// an expiry records credits that were defunded.
+	// use them. Only Seq, Expires and Amount are set, and no balance includes them. An element without an expiry
+	// records credits that were defunded.
 	Lapsed []Grant
 	// Wallet is nil unless the wallet has had a plan, an amended grant or an update of its debt limits.
 	Wallet *WalletState

@@ -51,7 +51,7 @@ func flagValue(set bool) string {
 	return ""
 }
 
-// UpTo reports whether the receipt's Reserve accepted less than its amount.
+// UpTo reports whether the receipt is for a Reserve with [Command.UpTo] set.
 func (r *Receipt) UpTo() bool { return r.hasFlag(OpReserve, "up_to") }
 
 // Increases reports whether the receipt's Commit added to a benefit that was already paid.
@@ -61,19 +61,20 @@ func (r *Receipt) hasFlag(op Op, name string) bool {
 	return r.Op == op && len(r.Request) > 0 && r.Request[0] != canonicalVersion && requestField(op, r.Request, name) != ""
 }
 
-// ZeroCost reports whether the attempt is a use without money. It goes through the same states as any other, with
-// all amounts at zero.
+// ZeroCost reports whether the attempt is for a free benefit, which counts as a use but moves no money. It goes through
+// the usual states with all amounts at zero.
 func (a *Attempt) ZeroCost() bool {
 	if !a.State.HasLeg() || a.Leg.Committed != 0 {
 		return false
 	}
-	return a.Leg.Amount == 0 || a.State.spent() && a.LastAdjustment() != nil // a revision raised it, but was never paid
+	return a.Leg.Amount == 0 || a.State.spent() && a.LastAdjustment() != nil // a revision added an amount that was never paid
 }
 
 // Paid reports whether any part of the attempt was committed, even at zero cost or if it was refunded later.
 func (a *Attempt) Paid() bool { return a.Leg.Committed > 0 || a.State.spent() }
 
-// Reclaimable reports whether Reclaim has a released or expired amount, or a zero-cost use, to take again.
+// Reclaimable reports whether Reclaim can succeed: the attempt has a released or expired amount, or is a released or
+// expired zero-cost benefit.
 func (a *Attempt) Reclaimable() bool {
 	return a.Returned() > 0 || a.ZeroCost() && (a.State == StateReleased || a.State == StateExpired)
 }
@@ -90,7 +91,7 @@ func (a *Attempt) Usage(u *Use) int64 {
 	return u.Count(&a.Leg)
 }
 
-// Opening returns the usage of an attempt that opens with the given amount.
+// Opening returns the limit usage of a new attempt with the given amount.
 func (u *Use) Opening(amount int64) int64 {
 	if u.Money {
 		return amount
@@ -98,8 +99,8 @@ func (u *Use) Opening(amount int64) int64 {
 	return 1
 }
 
-// withinLimits lowers amount to what the active limits on money have left. It returns at least 1, so that an
-// exhausted limit is reported by the usual check.
+// withinLimits caps amount at the remaining allowance of the active monetary limits. It returns at least 1, so that
+// checkLimits still reports an exhausted limit.
 func (v *View) withinLimits(amount int64) int64 {
 	for i := range v.Limits {
 		if l := &v.Limits[i]; l.Use.Money && l.Limit != nil && l.Limit.Counts(v.Now) {
@@ -113,19 +114,19 @@ func (v *View) withinLimits(amount int64) int64 {
 // kinds do not repay debt, so they count in full.
 func (v *View) ownFunds() int64 { return v.available() + max(0, -v.Bucket.unrestricted()) }
 
-// checkFunds returns a decision if the bucket cannot pay amount, or needs funds from the other buckets first. With
-// upTo, any positive part of amount is enough, but it must not overdraw a wallet.
+// checkFunds returns nil if the bucket can pay amount. Otherwise it returns a rejection, or a request for funds from
+// the other buckets. With upTo, any positive part of amount is enough, but it must not overdraw a wallet.
 func checkFunds(v *View, amount int64, upTo bool) *Decision {
-	has := v.spendable()
+	funds := v.spendable()
 	if upTo {
-		has = v.ownFunds()
+		funds = v.ownFunds()
 	}
-	if amount == 0 || amount <= has {
+	if amount == 0 || amount <= funds {
 		return nil
 	}
 	d := insufficientFunds(v, amount)
 	if upTo && d.Rejection != nil {
-		if has > 0 {
+		if funds > 0 {
 			return nil
 		}
 		d.Rejection.Available, d.Rejection.Limit = 0, "0"
@@ -133,7 +134,7 @@ func checkFunds(v *View, amount int64, upTo bool) *Decision {
 	return &d
 }
 
-// openingAmount returns the amount that an opening command takes once it has passed checkOpening.
+// openingAmount returns the amount to reserve or charge for a command that has passed checkOpening.
 func (v *View) openingAmount(c *Command) int64 {
 	if !c.UpTo {
 		return c.Amount
@@ -141,8 +142,8 @@ func (v *View) openingAmount(c *Command) int64 {
 	return min(v.withinLimits(c.Amount), v.ownFunds())
 }
 
-// increase spends more on a benefit that is already paid. It is checked like a new reserve, except that it counts no
-// second use, and counts in the limit periods of the original reserve.
+// increase commits an additional amount on a benefit that is already paid. It is checked like a new reserve, except
+// that it is not a second use and counts toward the limit periods of the original reserve.
 func increase(v *View, c *Command, a *Attempt) Decision {
 	if a.State != StateCommitted && a.State != StatePartlyReversed {
 		return illegalState(c, a, "COMMITTED or PARTLY_REVERSED if it is an increase")

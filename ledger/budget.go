@@ -130,8 +130,8 @@ type Budget struct {
 	// key of the last such command, whose receipt links to the previous one.
 	Version uint64
 	Changed string
-	// Final is the latest cutoff at which balances were read. New entries get a later timestamp, so that read stays
-	// valid.
+	// Final is the latest cutoff time at which balances were read. New entries get a later timestamp, so the balances
+	// at that cutoff never change.
 	Final time.Time
 	// Definition is the canonical form of the Create command, kept to make Create idempotent.
 	Definition []byte

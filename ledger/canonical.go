@@ -297,11 +297,11 @@ func describeValues(op Op, stored []byte, fields []string) string {
 	all, ok := splitFields(stored)
 	values := make([]string, len(fields))
 	for i, f := range fields {
-		at := slices.Index(canonicalFields[op], f)
-		if !ok || at < 0 || at >= len(all) {
+		index := slices.Index(canonicalFields[op], f)
+		if !ok || index < 0 || index >= len(all) {
 			return ""
 		}
-		values[i] = cmp.Or(all[at], "none")
+		values[i] = cmp.Or(all[index], "none")
 	}
 	return " (" + strings.Join(values, ", ") + ")"
 }

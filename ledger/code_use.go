@@ -12,8 +12,8 @@ const CustomerAttribute = "customer"
 // counters.
 const MaxUses = MaxLimits + 2
 
-// A code's counters are limit counters whose name is one of these prefixes followed by the code's ID. No limit's name
-// contains a control character.
+// A coupon code's redemptions are counted by limit counters, named by one of these prefixes followed by the code's ID.
+// The prefixes start with a control character, so they cannot collide with a limit's name.
 const (
 	codeUsePrefix     = subjectSeparator
 	uniqueUsePrefix   = codeUsePrefix + "u"
@@ -21,7 +21,7 @@ const (
 	customerUsePrefix = codeUsePrefix + "c"
 )
 
-// CodeUse returns the use that counts all redemptions of a code.
+// CodeUse returns the [Use] that counts all redemptions of a coupon code.
 func CodeUse(id string, shared bool) Use {
 	if shared {
 		return Use{Limit: sharedUsePrefix + id}
@@ -29,14 +29,14 @@ func CodeUse(id string, shared bool) Use {
 	return Use{Limit: uniqueUsePrefix + id}
 }
 
-// CustomerCodeUse returns the use that counts one customer's redemptions of a code. It returns false if the attributes
-// name no customer.
+// CustomerCodeUse returns the [Use] that counts one customer's redemptions of a code. It returns false if the
+// attributes name no customer.
 func CustomerCodeUse(id string, attributes []Attribute) (Use, bool) {
-	at := slices.IndexFunc(attributes, func(a Attribute) bool { return a.Name == CustomerAttribute })
-	if at < 0 {
+	index := slices.IndexFunc(attributes, func(a Attribute) bool { return a.Name == CustomerAttribute })
+	if index < 0 {
 		return Use{}, false
 	}
-	return Use{Limit: customerUsePrefix + id, Of: 1 << at}, true
+	return Use{Limit: customerUsePrefix + id, Of: 1 << index}, true
 }
 
 // CodeID returns the ID of the code whose redemptions u counts, or "" if u belongs to a limit.

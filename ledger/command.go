@@ -120,14 +120,14 @@ type Command struct {
 	Terms *Terms
 	// Partial keeps the remainder reserved after a Commit or Settle.
 	Partial bool
-	// UpTo makes Amount a maximum: Reserve holds as much of it as the budget and its limits allow.
+	// UpTo makes Amount a maximum: Reserve holds as much as the budget and its limits allow.
 	UpTo bool
 	// ZeroCost marks a Reserve or Reverse of a benefit that costs nothing but counts as a use. Amount must be 0.
 	ZeroCost bool
-	// Wallet states that the Budget of a Reserve is a wallet. It is explicit so that a promotion code that a shopper
-	// typed can never name one. It is not part of the canonical request.
+	// Wallet must be set if the Budget of a Reserve is a wallet, so that a promotion name typed by a shopper can never
+	// select a wallet. It is not part of the canonical request.
 	Wallet bool
-	// Increase makes Commit spend Amount in addition on a benefit that is already paid.
+	// Increase makes Commit add Amount to a benefit that is already paid.
 	Increase bool
 	// Code is the coupon code that a Reserve redeems, as typed. It may be a secret, so the store replaces it with CodeID
 	// before the decision. With a code, Budget may be zero.
@@ -153,7 +153,7 @@ type Command struct {
 	Version uint64
 	// From and To are the buckets of Move.
 	From, To uint16
-	// Cart is set for commands on a whole order, and Step for the commands that they consist of.
+	// Cart is set for a command on a whole order, and Step for each of its per-benefit steps.
 	Cart *Cart
 	Step *Step
 	// Correlation is a tracing ID. It does not affect the decision.

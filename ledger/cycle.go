@@ -3,8 +3,8 @@ package ledger
 import "time"
 
 // Cycle is a sequence of periods that repeat from an anchor, such as a billing cycle. Each boundary has the anchor's
-// local time of day. A boundary on a day that its month lacks falls on the month's last day, without affecting later
-// ones: 31 January is followed by 28 February and 31 March. Hourly periods are exactly one hour long.
+// local time of day. If a month is too short for the anchor's day, its boundary is its last day: 31 January is followed
+// by 28 February and 31 March. Hourly periods are exactly one hour long.
 type Cycle struct {
 	// Per is the length of a period. It must not be Ever.
 	Per Period
@@ -78,10 +78,11 @@ func (c Cycle) Window(t time.Time) (start, end time.Time) {
 	return c.Start(n), c.Start(n + 1)
 }
 
-// firstInstant returns the first instant at which the clocks of loc show wall, which is given in UTC, or a later
-// time. That is the clock change if it skips wall, and the first occurrence if it repeats wall.
+// firstInstant returns the first instant at which the local time in loc is wall or later. wall is a wall-clock time
+// expressed in UTC. If a clock change skips wall, the result is the time of the change; if it repeats wall, the result
+// is the first occurrence.
 func firstInstant(wall time.Time, loc *time.Location) time.Time {
-	for at := wall.Add(-24 * time.Hour).In(loc); ; { // no UTC offset reaches a day
+	for at := wall.Add(-24 * time.Hour).In(loc); ; { // every UTC offset is less than a day
 		_, offset := at.Zone()
 		_, end := at.ZoneBounds()
 		t := Later(wall.Add(-time.Duration(offset)*time.Second), at)

@@ -18,8 +18,9 @@ type View struct {
 	Bucket *Bucket
 	// Row is the reservation row, or an empty row if none is stored.
 	Row *Reservation
-	// Pulled is set once funds from other buckets have been added to Bucket. TotalAvailable is then the available
-	// balance of the whole budget, or of Sink's budget if the money comes from Sink.
+	// Pulled is set once the store has moved funds from the budget's other buckets into Bucket, after NeedPull.
+	// TotalAvailable is then the available balance of the whole budget, or of Sink's budget if the money comes from
+	// Sink.
 	Pulled         bool
 	TotalAvailable int64
 	// Sink is the bucket that receives, or received, a closed budget's refund. It is set after NeedSink.
@@ -36,7 +37,7 @@ type View struct {
 	// Format3 reports whether the decision may write store format 3.
 	Format3 bool
 
-	// swap is Step.Swap.
+	// swap is copied from the command's Step.Swap.
 	swap bool
 	// kind is the charge's kind attribute, and ineligible is the grant balance that cannot pay for it.
 	kind       string
@@ -53,7 +54,7 @@ type Need uint8
 // Needs. The store adds the requested state to the view and calls Decide again.
 const (
 	NeedNothing Need = iota
-	// NeedPull requests Decision.Short minor units from the budget's other buckets.
+	// NeedPull requests that Decision.Short minor units be moved in from the budget's other buckets.
 	NeedPull
 	// NeedSink requests the sink bucket, which receives a closed budget's refund or pays Decision.Short to undo one.
 	NeedSink

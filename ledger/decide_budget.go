@@ -46,7 +46,7 @@ type BudgetReceipt struct {
 	Previous string
 	// Plans holds the wallet's plans after the command.
 	Plans []Plan
-	// Removed is the amount that a VOID_GRANT took. Voided is set on the receipt of a FUND once its grant is void.
+	// Removed is the amount that a VOID_GRANT removed. Voided is set on the receipt of a FUND once its grant is voided.
 	Removed int64
 	Voided  bool
 	// Actor is the sender of the command; see [Entry.Actor].
@@ -133,7 +133,7 @@ func DecideBudget(v *BudgetView, c *Command) BudgetDecision {
 	}
 }
 
-// checkCurrency rejects a command in another currency than the budget's.
+// checkCurrency rejects a command whose currency differs from the budget's.
 func (b *Budget) checkCurrency(c *Command) *Rejection {
 	if c.Currency == b.Currency {
 		return nil
@@ -239,11 +239,11 @@ func fund(v *BudgetView, c *Command) BudgetDecision {
 }
 
 func defund(v *BudgetView, c *Command) BudgetDecision {
-	have := make([]int64, len(v.Buckets))
+	available := make([]int64, len(v.Buckets))
 	total := int64(0)
 	for i, b := range v.Buckets {
-		have[i] = b.Available - b.Lost(v.Now)
-		total += have[i] // bounded by the funded total, which fits
+		available[i] = b.Available - b.Lost(v.Now)
+		total += available[i] // bounded by the funded total, which fits
 	}
 	if c.Amount > total {
 		return BudgetDecision{Rejection: &Rejection{
@@ -254,7 +254,7 @@ func defund(v *BudgetView, c *Command) BudgetDecision {
 	if v.Buckets[0].Grants != nil {
 		return withdraw(v, c)
 	}
-	return applyShares(v, c, EntryDefund, Apportion(c.Amount, have), -1)
+	return applyShares(v, c, EntryDefund, Apportion(c.Amount, available), -1)
 }
 
 // applyShares writes an entry for each bucket that has a nonzero share.

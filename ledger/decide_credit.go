@@ -38,7 +38,8 @@ func checkNotCharged(row *Reservation, c *Command) *Rejection {
 	return nil
 }
 
-// partialRefund reports whether the command refunds a given amount of a charge rather than reporting its failure.
+// partialRefund reports whether the command refunds a given amount of a charge, as opposed to reporting that the work
+// failed.
 func (c *Command) partialRefund() bool { return c.Op == OpRefund && c.ID != "" }
 
 // checkRefund requires an amount for a partial refund.
@@ -49,8 +50,8 @@ func (c *Command) checkRefund() *Rejection {
 	return checkAmount("amount_minor", c.Amount)
 }
 
-// refund returns what a failed charge still costs. It rejects a delivered charge, so a failure reported after a
-// success has no effect. A partial refund returns the given amount, even of a delivered charge.
+// refund returns the net cost of a failed charge to its wallet. It rejects a delivered charge, so a failure reported
+// after a success has no effect. A partial refund returns the given amount, even for a delivered charge.
 func refund(v *View, c *Command, a *Attempt) Decision {
 	amount := a.Leg.Committed - a.Leg.Reversed
 	switch {
@@ -97,7 +98,7 @@ func reclaimCharge(v *View, c *Command, a *Attempt) Decision {
 	if a.State != StateReversed {
 		n := *a
 		n.Leg.Lapsed = 0
-		return spendAgain(v, c, &n, n.Leg.Amount, false)
+		return commitReturned(v, c, &n, n.Leg.Amount, false)
 	}
 	if h := v.Row.holder(a.Number); h != nil {
 		return reject(holdsMoneyRejection(h))

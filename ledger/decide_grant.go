@@ -127,7 +127,7 @@ func withdraw(v *BudgetView, c *Command) BudgetDecision {
 			part := min(rest, g.Amount)
 			g.Amount -= part
 			r = take(part, g.Seq)
-			if v.Format3 && part > 0 { // so that a void does not take it again
+			if v.Format3 && part > 0 { // so that voiding the grant does not remove this amount again
 				d.Lapsed = recordLapse(d.Lapsed, &Grant{Seq: g.Seq}, part)
 			}
 		}

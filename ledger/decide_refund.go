@@ -121,10 +121,10 @@ func reinstateAmount(v *View, c *Command, a *Attempt, rc *Receipt) Decision {
 		return Decision{Need: NeedSink, SinkBucket: rc.Sink, Short: amount}
 	}
 	if amount > v.Sink.Available {
-		has := max(v.Sink.Available, v.TotalAvailable)
+		available := max(v.Sink.Available, v.TotalAvailable)
 		return reject(&Rejection{
-			Code: InsufficientBudget, Field: "refund_id", Value: Excerpt(c.ID), Limit: itoa(has),
-			Requested: amount, Available: has,
+			Code: InsufficientBudget, Field: "refund_id", Value: Excerpt(c.ID), Limit: itoa(available),
+			Requested: amount, Available: available,
 			Message: fmt.Sprintf("refunded %d minor units to budget %s, which now has less than that available", amount, v.Sink.ID.Budget),
 		})
 	}

@@ -100,13 +100,13 @@ func checkOpening(v *View, c *Command) (*Attempt, *Decision) {
 	return a, nil
 }
 
-// checkLimits rejects a command that opens an attempt with amount if it would exceed any of the budget's limits.
+// checkLimits rejects a new attempt with the given amount if it would exceed any of the budget's limits.
 func checkLimits(v *View, c *Command, amount int64) *Rejection {
-	wanted := make([]int64, len(v.Limits))
+	additional := make([]int64, len(v.Limits))
 	for i := range v.Limits {
-		wanted[i] = v.Limits[i].Use.Opening(amount)
+		additional[i] = v.Limits[i].Use.Opening(amount)
 	}
-	return checkUsage(v.Limits, wanted, c.Attributes, v.Now)
+	return checkUsage(v.Limits, additional, c.Attributes, v.Now)
 }
 
 // BudgetMissing returns the rejection for a budget that does not exist or belongs to another tenant.

@@ -95,7 +95,7 @@ func commitLate(v *View, c *Command, a *Attempt) Decision {
 	if !c.Partial { // a final commit forfeits the remainder
 		n.Leg.Lapsed = 0
 	}
-	return spendAgain(v, c, &n, amount, true)
+	return commitReturned(v, c, &n, amount, true)
 }
 
 // reclaim commits all or part of a released or expired amount, for an order that turned out to be paid. Earlier
@@ -114,12 +114,12 @@ func reclaim(v *View, c *Command, a *Attempt) Decision {
 	}
 	n := *a
 	n.Leg.Lapsed = max(0, n.Leg.Lapsed-amount)
-	return spendAgain(v, c, &n, amount, false)
+	return commitReturned(v, c, &n, amount, false)
 }
 
-// spendAgain commits money that had been returned to the available balance, and updates n. A charge may put its wallet
+// commitReturned commits money that had been returned to the available balance, and updates n. A charge may put its wallet
 // into debt, because the work was delivered.
-func spendAgain(v *View, c *Command, n *Attempt, amount int64, late bool) Decision {
+func commitReturned(v *View, c *Command, n *Attempt, amount int64, late bool) Decision {
 	if h := v.Row.holder(n.Number); h != nil {
 		return reject(holdsMoneyRejection(h))
 	}

@@ -16,7 +16,7 @@
 //	  │ │                ▼  ▼ Expire                 │ Reclaim, late Commit
 //	  │ │           RELEASED  EXPIRED ───────────────┘
 //	  │ ├─ Release first ───▶ CANCELLED   (tombstone: a Reserve that comes late is refused)
-//	  │ └─ Resolve first ───▶ VOID        (a lost Reserve can never land)
+//	  │ └─ Resolve first ───▶ VOID        (a lost Reserve can never take effect)
 //	  └─── refused Reserve ─▶ REJECTED    (stays refused)
 //
 // A Reserve may take up to its amount, cost nothing, or be paid by a wallet, and a Commit may increase a paid benefit.
@@ -53,7 +53,7 @@
 //   - A job ID is charged once. A new attempt is allowed after a rejected, voided or cancelled charge, or after a
 //     hold that ended unsettled, but not after a refund (JOB_CHARGED).
 //   - Refund and Reclaim have no amount; they use the charge's net amount. A Refund with an ID and an amount is a
-//     partial refund instead. It lowers the cost for good, even of a delivered charge.
+//     partial refund instead. It lowers the cost permanently, even of a delivered charge.
 //   - A charge, a hold, or a settlement above its hold may overdraw the wallet by its overdraft. Delivered work
 //     (Reclaim, late Settle) may overdraw it up to the debt cap, so that it shows as debt instead of going unpaid.
 //     Beyond the cap, the command is rejected (DEBT_CAP) and one case is opened.
@@ -81,7 +81,7 @@
 //   - Debt counts against the whole wallet. New funds repay it first, except for grants restricted to kinds.
 //   - A wallet that never had a grant stores no grant data.
 //   - Voiding a grant or changing its expiry leaves an [Amendment], which refunds apply to the terms in their receipts.
-//     The spent part of a voided grant is its FUND less what is left and what [Bucket.Lapsed] records.
+//     The spent part of a voided grant is its FUND less its remaining and lapsed credits.
 //   - A [Plan] grants credits each period, or once at a later start. It lives in the wallet's bucket, and [Renew] runs
 //     before any command on the wallet is decided. The scanner is therefore needed only for idle wallets, and spreads
 //     them over [RenewalSpread].

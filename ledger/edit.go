@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// An edit is a revision that raises a benefit after it was paid. It has no effect on what was paid until it is
-// committed itself: earlier payments do not cover it, and its quote waits in [Adjustment.Quote].
+// An edit is a revision that increases a benefit after it was paid. Until the edit itself is committed, it does not
+// affect the paid amount: earlier payments do not cover it, and its quote is kept in [Adjustment.Quote].
 
-// Edit returns the receipt of the attempt's last edit, which may be held, expired, released or taken back. It returns
+// Edit returns the receipt of the attempt's last edit, which may be held, expired, released or rolled back. It returns
 // nil if there is none, or if it was committed.
 func (a *Attempt) Edit() *Receipt {
 	rc := a.LastAdjustment()
@@ -22,8 +22,8 @@ func (a *Attempt) Edit() *Receipt {
 	return rc
 }
 
-// settledBefore reports whether the caller had paid the attempt and ended its hold before the given receipt, or at
-// any time if that is nil.
+// settledBefore reports whether the attempt was paid and its hold had ended before receipt rc. If rc is nil, all
+// receipts are considered.
 func (a *Attempt) settledBefore(rc *Receipt) bool {
 	for i := range a.Receipts {
 		switch r := &a.Receipts[i]; {
@@ -48,7 +48,8 @@ func (a *Attempt) EditReleased() (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// CheckEditQuote rejects a quote that is too large to wait in the row until an edit of a is committed. q may be nil.
+// CheckEditQuote rejects the quote for an edit of attempt a if it is too large to store in the row until the edit is
+// committed. q may be nil.
 func (r *Reservation) CheckEditQuote(a *Attempt, q *Quote) *Rejection {
 	room := MaxEarlierBytes - r.size() + a.pendingQuote().size()
 	if q == nil || !a.settledBefore(nil) || q.size() <= room || a.HasQuote(q) {
@@ -68,8 +69,8 @@ func (a *Attempt) pendingQuote() *Quote {
 	return nil
 }
 
-// editQuote returns the pending quote of a after the adjustment c. A revision without a quote keeps that of an edit
-// that is still held, and an undo restores that of the edit that its revision took back.
+// editQuote returns the pending quote of attempt a after the adjustment c. An adjustment without a quote keeps the
+// pending quote if the edit is still held, or if it undoes the revision that removed the edit.
 func editQuote(c *Command, a *Attempt) *Quote {
 	switch last := a.LastAdjustment(); {
 	case c.Quote != nil && c.Amount > a.Leg.Committed:
@@ -88,8 +89,8 @@ func (r *Receipt) dropQuote() {
 	}
 }
 
-// applyEditQuote makes an edit's quote the current one if d spends the edit. As with the quote of a commit, that is
-// not possible after a refund.
+// applyEditQuote makes an edit's quote the current quote if d commits the edit. A quote cannot be replaced after a
+// refund.
 func applyEditQuote(c *Command, d Decision) Decision {
 	if d.Entry == nil || c.Increase || d.Attempt.pendingQuote() == nil {
 		return d

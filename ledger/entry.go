@@ -31,7 +31,7 @@ const (
 	EntryReshard
 	EntryUpdate
 	EntryThreshold
-	EntryNote       // records something that happened to the budget, such as a case opening
+	EntryNote       // records an event that moves no money, such as a case being opened
 	EntryCheckpoint // older entries are in the archive file named by the cause
 	EntryAdjust     // a revision of an order changed a hold
 )
@@ -93,8 +93,7 @@ type Entry struct {
 	// Delta is the change in the balances, and After is the result.
 	Delta, After Balances
 	// RefersTo is the Seq of the entry that this entry undoes, or 0. For an entry that changes a grant, it is the Seq
-	// of the entry that created the grant.
-	// For an ADJUST, it is the ADJUST that directly precedes it, if any.
+	// of the entry that created the grant. For an ADJUST, it is the Seq of the directly preceding ADJUST, if any.
 	RefersTo uint64
 	// Cause is the command's payment ID, refund ID or idempotency key, or the reason for an internal command.
 	Cause string

@@ -192,8 +192,8 @@ func (v *View) returnToGrants(a *Attempt, change int64, grants []Grant) (moved, 
 }
 
 // creditGrant returns g.Amount to its grant. If the grant has expired, the credit is valid for the policy's refund
-// grace period, if any. It returns false if the grant was evicted and there is no room for it, or if it was voided and
-// the money was collected; the money then becomes unrestricted.
+// grace period, if any. It returns false, and the money becomes unrestricted, if the grant was evicted and there is no
+// room for it, or if it was voided and its spent credits were recovered.
 func (v *View) creditGrant(grants []Grant, g *Grant) ([]Grant, bool) {
 	grace := v.Budget.Policy.RefundGrace
 	if a := v.Bucket.Amendment(g.Seq); a != nil {
@@ -243,7 +243,7 @@ func (a *Attempt) payers() (paid []Grant) {
 		}
 		taken := r.Outcome.Held + r.Outcome.Committed - r.Outcome.Reversed - net
 		net += taken
-		if r.Adjustment != nil { // it stands for several changes, whose order is not recorded
+		if r.Adjustment != nil { // an adjustment receipt covers several changes, whose order is not recorded
 			if paid = slices.Clone(r.Adjustment.Payers); len(paid) == 0 && net > 0 {
 				paid = []Grant{{Amount: net}}
 			}

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// MaxLapsed is the number of expired grants whose lost credits a wallet remembers.
+// MaxLapsed is the maximum length of [Bucket.Lapsed].
 const MaxLapsed = MaxGrants
 
-// recordLapse adds the credits that a grant lost to the list of lapsed credits, and drops the oldest item
-// if the list is full. It may modify lapsed.
+// recordLapse adds a grant's expired credits to lapsed, and drops the oldest element if the list is full. It may modify
+// lapsed.
 func recordLapse(lapsed []Grant, g *Grant, amount int64) []Grant {
 	for i := range lapsed {
 		if l := &lapsed[i]; l.Seq == g.Seq && l.Expires.Equal(g.Expires) {
@@ -21,8 +21,8 @@ func recordLapse(lapsed []Grant, g *Grant, amount int64) []Grant {
 	return lapsed[max(0, len(lapsed)-MaxLapsed):]
 }
 
-// returnedToGrants lists the credits that a refund, release or expiry of the attempt returned to grants,
-// less what the attempt has taken from them since. at is the time of the return.
+// returnedToGrants lists the credits that a refund, release or expiry of the attempt returned to grants, less any that
+// the attempt has spent again. at is the time of the return.
 func (a *Attempt) returnedToGrants() (returned []Grant, at time.Time) {
 	for i := range a.Receipts {
 		r := &a.Receipts[i]
@@ -44,9 +44,9 @@ func (a *Attempt) returnedToGrants() (returned []Grant, at time.Time) {
 	return returned, at
 }
 
-// withLapsed returns the view for charging amount again when a refunded or released charge succeeds after all.
-// Credits that the attempt returned to a grant and that expired unspent are used first, so the customer does not pay
-// twice. Credits that were already written off are restored by a BREAKAGE entry with a positive amount.
+// withLapsed returns the view for charging amount again when a refunded or released charge later succeeds. Credits that
+// the attempt returned to a grant and that expired unspent are used first, so the customer does not pay twice. Credits
+// that were already written off are restored by a BREAKAGE entry with a positive amount.
 func (v *View) withLapsed(c *Command, a *Attempt, amount int64) (*View, *Rejection) {
 	if !v.Format3 || v.Bucket.Grants == nil {
 		return v, nil

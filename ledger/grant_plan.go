@@ -21,12 +21,12 @@ type Plan struct {
 	Amount, Rollover int64
 	Priority         uint16
 	Kinds            []string
-	// Ends is the time from which no period starts, or the expiry of a single grant. Zero means never.
+	// Ends is the time after which no new period starts, or the expiry of a single grant. Zero means never.
 	Ends time.Time
 	// Next is the end of the current period, or the start of the first.
 	Next time.Time
-	// Current identifies the grant of the current period by Seq and Key. Its Amount is what the grant started with. It
-	// is zero before the first period, except that a single grant already has its Seq.
+	// Current identifies the grant of the current period by Seq and Key, and holds its initial Amount. It is zero
+	// before the first period, except that a single grant is assigned its Seq in advance.
 	Current Grant
 }
 
@@ -36,7 +36,7 @@ func (p *Plan) Recurring() bool { return p.Cycle.Per != Ever }
 // Renews reports whether the plan grants credits at Next.
 func (p *Plan) Renews() bool { return !p.Recurring() || p.Ends.IsZero() || p.Next.Before(p.Ends) }
 
-// SameTerms reports whether two plans differ at most in their progress.
+// SameTerms reports whether two plans are equal apart from Key, Next and Current.
 func (p *Plan) SameTerms(o *Plan) bool {
 	return p.Name == o.Name && p.Cycle.Per == o.Cycle.Per && p.Cycle.Zone == o.Cycle.Zone && p.Cycle.Anchor.Equal(o.Cycle.Anchor) &&
 		p.Amount == o.Amount && p.Rollover == o.Rollover && p.Priority == o.Priority && slices.Equal(p.Kinds, o.Kinds) && p.Ends.Equal(o.Ends)
@@ -64,7 +64,7 @@ func decideOnGrants(v *BudgetView, c *Command) BudgetDecision {
 	return setPlan(v, c)
 }
 
-// addPlan adds a plan to a working copy.
+// addPlan adds a plan. b must be a working copy from editWallet.
 func (b *Bucket) addPlan(p Plan) *Rejection {
 	if len(b.Wallet.Plans) == MaxPlans {
 		return &Rejection{
@@ -116,7 +116,7 @@ func setPlan(v *BudgetView, c *Command) BudgetDecision {
 		}
 	case t.Immediate:
 		p.Next = v.Now
-		if b.Amendment(p.Current.Seq) == nil { // otherwise it is already void
+		if b.Amendment(p.Current.Seq) == nil { // an amended plan grant is already void
 			b.setExpiry(p.Current.Seq, v.Now, v.Now)
 		}
 	}
@@ -138,7 +138,8 @@ func endPlan(v *BudgetView, c *Command) BudgetDecision {
 	return d.save(v, c)
 }
 
-// endPlans ends the selected recurring plans of a working copy, and removes those that have not started.
+// endPlans ends the selected recurring plans, and removes those that have not started. b must be a working copy from
+// editWallet.
 func (b *Bucket) endPlans(c *Command, now time.Time, selected func(*Plan) bool) {
 	for i := range b.Wallet.Plans {
 		if p := &b.Wallet.Plans[i]; p.Recurring() && selected(p) {

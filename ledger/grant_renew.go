@@ -6,26 +6,27 @@ import (
 )
 
 const (
-	// RenewalSpread is the longest delay between a plan's boundary and the scanner's visit. Commands and reads apply
-	// due renewals themselves, so the scanner can spread the wallets that share a boundary over this interval.
+	// RenewalSpread is the longest delay between the end of a plan's period and its renewal by the expiry scanner.
+	// Commands and reads apply due renewals themselves, so the scanner can spread wallets with the same period end over
+	// this interval.
 	RenewalSpread = 15 * time.Minute
 	// maxCatchUp bounds the periods that one renewal grants, and so the size of its transaction. Further missed periods
 	// are skipped.
 	maxCatchUp = 1000
 )
 
-// Due is a time at which the expiry scanner must visit a wallet.
+// Due is a time at which the expiry scanner must process a wallet.
 type Due struct {
 	// Seq identifies the grant that expires. It is 0 for a plan.
 	Seq uint64
 	At  time.Time
 }
 
-// Equal reports whether d and o are the same visit.
+// Equal reports whether d and o have the same grant and time.
 func (d Due) Equal(o Due) bool { return d.Seq == o.Seq && d.At.Equal(o.At) }
 
-// DueTimes returns the times at which the expiry scanner must visit the wallet. The grant of a plan's current period
-// is covered by its plan.
+// DueTimes returns the times at which the expiry scanner must process the wallet. The grant of a plan's current period
+// has no time of its own, because it expires when the plan renews.
 func (b *Bucket) DueTimes() (due []Due) {
 	plans := b.Plans()
 	for i := range b.Grants {
@@ -40,14 +41,14 @@ func (b *Bucket) DueTimes() (due []Due) {
 	return due
 }
 
-// RenewalTime returns the time at which the expiry scanner must visit the wallet for plan i.
+// RenewalTime returns the time at which the expiry scanner must renew plan i.
 func (b *Bucket) RenewalTime(i int) Due {
 	id := b.ID.Budget
 	delay := time.Duration(Hash64(0, id.Tenant, id.Funder, id.Key)%uint64(RenewalSpread/time.Second)) * time.Second
 	return Due{At: b.Wallet.Plans[i].Next.Add(delay)}
 }
 
-// duePlan returns the index of the plan with the earliest boundary up to now, or -1.
+// duePlan returns the index of the plan whose renewal is most overdue, or -1 if none is due.
 func (b *Bucket) duePlan(now time.Time) int {
 	due, plans := -1, b.Plans()
 	for i := range plans {
@@ -58,11 +59,11 @@ func (b *Bucket) duePlan(now time.Time) int {
 	return due
 }
 
-// RenewalDue reports whether one of the wallet's plans has reached a boundary.
+// RenewalDue reports whether one of the wallet's plans is due for renewal.
 func (b *Bucket) RenewalDue(now time.Time) bool { return b.Wallet != nil && b.duePlan(now) >= 0 }
 
-// Renew returns the entries and state that bring a wallet's plans up to now. The store applies them before it decides
-// any command on the wallet, so no command sees a stale balance. The decision has no result or receipt.
+// Renew returns the entries and state that result from all plan renewals due by now. The store applies them before it
+// decides any command on the wallet, so no command sees a stale balance. The decision has no result or receipt.
 func Renew(b *Bucket, now time.Time) BudgetDecision {
 	d, _ := renewed(b, now)
 	return d.BudgetDecision
@@ -76,7 +77,7 @@ func renewed(b *Bucket, now time.Time) (*walletDecision, *Bucket) {
 	return d, after
 }
 
-// renew processes the boundaries of all plans up to now, in order.
+// renew applies all plan renewals that are due by now, in time order.
 func (d *walletDecision) renew(now time.Time) {
 	b := d.wallet[0]
 	for n, i := 1, b.duePlan(now); i >= 0; n, i = n+1, b.duePlan(now) {
@@ -103,8 +104,8 @@ func (d *walletDecision) renew(now time.Time) {
 	slices.SortFunc(b.Grants, compareGrants)
 }
 
-// endPeriod removes the grant of a plan's current period and writes off what does not roll over. It returns the rest,
-// which is still part of the balance.
+// endPeriod removes the grant of a plan's current period and writes off the credits that do not roll over. It returns
+// the credits that do, which remain in the balance.
 func (d *walletDecision) endPeriod(p *Plan) (carried int64) {
 	if !p.Recurring() || p.Current.Seq == 0 {
 		return 0
@@ -120,12 +121,12 @@ func (d *walletDecision) endPeriod(p *Plan) (carried int64) {
 	if a := b.Amendment(old.Seq); p.Renews() && (a == nil || !a.Voided) {
 		carried = min(old.Amount, p.Rollover)
 	}
-	lost := old.Amount - carried
-	if lost > 0 {
-		d.Lapsed = recordLapse(d.Lapsed, &old, lost)
+	expired := old.Amount - carried
+	if expired > 0 {
+		d.Lapsed = recordLapse(d.Lapsed, &old, expired)
 	}
-	if lost > 0 || !p.Renews() { // a plan's removal needs an entry even if nothing is left
-		d.record(&Command{}, EntryBreakage, -lost, old.Seq, p.Current.Key)
+	if expired > 0 || !p.Renews() { // a plan's removal needs an entry even if nothing is left
+		d.record(&Command{}, EntryBreakage, -expired, old.Seq, p.Current.Key)
 	}
 	return carried
 }
@@ -156,9 +157,9 @@ func (d *walletDecision) issue(g Grant, amount, carried int64, previous uint64) 
 	return Grant{Seq: g.Seq, Key: g.Key, Amount: amount + carried}
 }
 
-// imminentRenewal returns the earliest boundary of a plan if it is near, and otherwise zero. A scanner that visits
-// just before a boundary has seen its clock step back, and must try again. If the boundary is far, a command has
-// already renewed the plan.
+// imminentRenewal returns the time of the next plan renewal if it is within an hour, and otherwise zero. A scanner that
+// arrives just before a renewal must retry, because its clock has stepped back. A distant renewal means that a command
+// has already renewed the plan.
 func (b *Bucket) imminentRenewal(now time.Time) time.Time {
 	if i := b.duePlan(now.Add(time.Hour)); i >= 0 {
 		return b.Wallet.Plans[i].Next

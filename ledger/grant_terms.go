@@ -15,10 +15,11 @@ const MaxPlanBytes = 64
 type Terms struct {
 	// Name is the key of the grant, or the name of the plan, that the command acts on.
 	Name string
-	// Starts is the start of a grant, or the anchor of a plan. Ends is the expiry of a grant, or the time from which a
-	// plan starts no more periods.
+	// Starts is the start of a grant, or the anchor of a plan. Ends is the expiry of a grant, or the time after which a
+	// plan starts no new period.
 	Starts, Ends time.Time
-	// Per and Zone define a plan's periods, and Rollover is the most that one period passes on to the next.
+	// Per and Zone define a plan's periods. Rollover is the maximum number of unspent credits carried into the next
+	// period.
 	Per      Period
 	Zone     string
 	Rollover int64
@@ -51,7 +52,7 @@ func (o Op) ApprovedAs() Op {
 	return o
 }
 
-// NamedGrant returns the key of the grant whose receipt the command needs, or "".
+// NamedGrant returns the key of the grant that the command voids, or "". The store must load that grant's receipt.
 func (c *Command) NamedGrant() string {
 	if c.Op == OpVoidGrant {
 		return c.terms().Name
@@ -153,17 +154,17 @@ func checkFuture(field string, t, now time.Time) *Rejection {
 
 // grantExpiry returns the expiry of a grant with the given terms that is created at now, or zero if it has none. A
 // lifetime counts from the start.
-func grantExpiry(t Terms, life time.Duration, now time.Time) time.Time {
+func grantExpiry(t Terms, lifetime time.Duration, now time.Time) time.Time {
 	switch {
-	case life == 0:
+	case lifetime == 0:
 		return t.Ends
 	case t.Starts.IsZero():
-		return now.Add(life)
+		return now.Add(lifetime)
 	}
-	return t.Starts.Add(life)
+	return t.Starts.Add(lifetime)
 }
 
-// requestTime returns a time of the receipt's request, or zero if it has none.
+// requestTime returns a time field of the receipt's request, or zero if the field is absent.
 func (r *BudgetReceipt) requestTime(field string) time.Time {
 	t, _ := time.Parse(time.RFC3339, requestField(r.Op, r.Request, field)) // an absent field gives the zero time
 	return t
@@ -171,8 +172,8 @@ func (r *BudgetReceipt) requestTime(field string) time.Time {
 
 // GrantExpiry returns the expiry that the receipt's FUND gave its grant, or zero if there is none.
 func (r *BudgetReceipt) GrantExpiry() time.Time {
-	life, _ := requestInt(r.Op, r.Request, "expires_in_ms")
-	return grantExpiry(Terms{Starts: r.requestTime("start_time"), Ends: r.requestTime("expire_time")}, time.Duration(life)*time.Millisecond, r.At)
+	lifetime, _ := requestInt(r.Op, r.Request, "expires_in_ms")
+	return grantExpiry(Terms{Starts: r.requestTime("start_time"), Ends: r.requestTime("expire_time")}, time.Duration(lifetime)*time.Millisecond, r.At)
 }
 
 // Scheduled reports whether the receipt's command wrote a SCHEDULE entry and moved no money.

@@ -107,7 +107,7 @@ func CheckTenant(field, s string) *Rejection {
 // CheckID validates a caller-supplied identifier. The same rule applies to orders, charges, tasks and facts.
 func CheckID(field, s string) *Rejection { return checkID(field, s) }
 
-// CheckOptionalID is CheckID for an identifier that may be left out.
+// CheckOptionalID is like CheckID, but accepts the empty string.
 func CheckOptionalID(field, s string) *Rejection { return checkOptionalID(field, s) }
 
 // checkID rejects an identifier that is empty, too long or not UTF-8, or that contains a control character.

@@ -74,15 +74,15 @@ func (l *Limit) checkOptions() *Rejection {
 
 func (l *Limit) cycle() Cycle { return Cycle{Per: l.Per, Anchor: l.Anchor, Zone: l.Zone} }
 
-// subjectMask returns the Use.Of of a command with the given attributes, or the name of an attribute that it lacks.
-// A value that folds to nothing is missing.
-func (l *Limit) subjectMask(attributes []Attribute) (of uint8, missing string) {
+// subjectMask returns the Use.Of mask for the given attributes, or the name of a required attribute that is missing. A
+// value that is empty after folding counts as missing.
+func (l *Limit) subjectMask(attributes []Attribute) (mask uint8, missing string) {
 	for _, name := range l.By {
-		at := slices.IndexFunc(attributes, func(a Attribute) bool { return a.Name == name })
-		if at < 0 || l.Fold && fold(attributes[at].Value) == "" {
+		index := slices.IndexFunc(attributes, func(a Attribute) bool { return a.Name == name })
+		if index < 0 || l.Fold && fold(attributes[index].Value) == "" {
 			return 0, name
 		}
-		of |= 1 << at
+		mask |= 1 << index
 	}
-	return of, ""
+	return mask, ""
 }

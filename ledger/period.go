@@ -79,7 +79,7 @@ func midnight(y int, m time.Month, d int, loc *time.Location) time.Time {
 	noon := time.Date(y, m, d, 12, 0, 0, 0, loc)
 	day := noon.YearDay()
 	start, _ := noon.ZoneBounds()
-	for at := noon; ; { // step back over the day's clock change, if any
+	for at := noon; ; { // walk back past the day's clock change, if any
 		_, offset := at.Zone()
 		first := time.Date(noon.Year(), noon.Month(), noon.Day(), 0, 0, 0, 0, time.FixedZone("", offset))
 		if start.IsZero() || first.After(start) {

@@ -76,8 +76,8 @@ type budgetField struct {
 	copy func(to, from *Budget)
 }
 
-func fieldOf[T any](name string, at func(*Budget) *T, text func(T) string) budgetField {
-	return budgetField{name, func(b *Budget) string { return text(*at(b)) }, func(to, from *Budget) { *at(to) = *at(from) }}
+func fieldOf[T any](name string, field func(*Budget) *T, text func(T) string) budgetField {
+	return budgetField{name, func(b *Budget) string { return text(*field(b)) }, func(to, from *Budget) { *field(to) = *field(from) }}
 }
 
 // budgetFields is in the bit order of Changes. The names and formats are stored in receipts and must never change.
@@ -110,7 +110,7 @@ const (
 	updateFieldsV1 = 13 // UPDATE
 )
 
-// walletFieldsFrom is the index of the first wallet field in budgetFields. CREATE lists those fields elsewhere.
+// walletFieldsFrom is the index of the first wallet field in budgetFields. CREATE encodes those separately.
 const walletFieldsFrom = 16
 
 func formatInt32(v int32) string { return itoa(int64(v)) }

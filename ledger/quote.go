@@ -132,18 +132,20 @@ func (q *Quote) total() (sum int64) {
 	return sum
 }
 
-// validateCommitQuote checks the form of a Commit's quote. Its total depends on the attempt; see requote.
+// validateCommitQuote checks that a Commit's quote is well formed. Its total depends on the attempt, and is checked by
+// requote.
 func (c *Command) validateCommitQuote() *Rejection {
 	switch {
 	case c.Quote == nil:
 		return nil
-	case c.By.Proposes: // a request for approval stores no quote
+	case c.By.Proposes: // an approval request cannot store a quote
 		return Invalid("quote", "given", "none in a proposal", "cannot be proposed")
 	}
 	return c.Quote.validate(c.Quote.total())
 }
 
-// requote adds the allocation of a Commit's quote to the accepting decision d, or rejects the quote.
+// requote applies a Commit's quote to the accepted decision d by reallocating the committed amount. It returns a
+// rejection if the quote cannot be applied.
 func requote(c *Command, d Decision) Decision {
 	if c.Op != OpCommit || c.Quote == nil || d.Entry == nil {
 		return d

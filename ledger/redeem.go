@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// CodeReason is the true reason for a CODE_REFUSED rejection. Support staff may see it. Shoppers must not, because it
-// reveals which codes exist.
+// CodeReason is the internal reason for a CODE_REFUSED rejection. Support staff may see it. Shoppers must not, because
+// it reveals which codes exist.
 type CodeReason string
 
 // Reasons to refuse a code. Receipts store them.
@@ -42,18 +42,20 @@ func CodeReasons() []CodeReason { return slices.Sorted(maps.Keys(codeReasons)) }
 // Describe returns a sentence for support staff, such as "code SAVE20 has expired".
 func (r CodeReason) Describe(code string) string { return "code " + code + " " + codeReasons[r] }
 
-// Recorded reports whether a refusal for this reason is stored with the attempt. These reasons can pass by themselves,
-// and a delayed duplicate must not redeem the code after the caller has seen a refusal.
+// Recorded reports whether a rejection for this reason is stored with the attempt. These reasons are temporary, and a
+// delayed duplicate must not redeem the code after the caller has seen a rejection.
 func (r CodeReason) Recorded() bool {
 	return r == CodeUsedUp || r == CodeCustomerLimit || r == CodeNotStarted
 }
 
-// RefuseCode returns the rejection for a code. Everything but its CodeReason is the same for all reasons.
+// RefuseCode returns the rejection for a coupon code. Only the CodeReason field depends on reason, so that shoppers
+// cannot tell reasons apart.
 func RefuseCode(reason CodeReason) *Rejection {
 	return &Rejection{Code: CodeRefused, Field: "code", Message: "is not valid for this order", CodeReason: reason}
 }
 
-// RefuseGuess returns the rejection for a subject that has tried too many codes. subject is the attribute's name.
+// RefuseGuess returns the rejection for a caller who has tried too many invalid codes. subject names the attribute that
+// identifies the caller, such as "customer".
 func RefuseGuess(subject string, wait time.Duration) *Rejection {
 	return &Rejection{
 		Code: TooManyGuesses, Field: "code", RetryAfter: wait,
@@ -64,7 +66,7 @@ func RefuseGuess(subject string, wait time.Duration) *Rejection {
 // HasCode reports whether the command presents a coupon code.
 func (c *Command) HasCode() bool { return c.Code != "" || c.CodeID != "" }
 
-// LacksCodeBudget reports whether the command, or a benefit of its cart, leaves its budget to an identified code.
+// LacksCodeBudget reports whether the command, or a benefit of its cart, has a CodeID but no budget yet.
 func (c *Command) LacksCodeBudget() bool {
 	if c.Cart != nil {
 		return slices.ContainsFunc(c.Cart.Benefits, func(b CartBenefit) bool { return b.CodeID != "" && b.Budget.IsZero() })
@@ -80,8 +82,9 @@ type CodeView struct {
 	Uses []Use
 }
 
-// checkCode returns a decision if the command presents a code that is not loaded yet or cannot be redeemed. It must
-// precede every check of the budget, because their rejections would reveal that the code exists.
+// checkCode returns nil if the command has no coupon code or its code can be redeemed. Otherwise it returns a
+// rejection, or a request to load the code. It must precede every check of the budget, because their rejections would
+// reveal that the code exists.
 func checkCode(v *View, c *Command, a *Attempt) *Decision {
 	switch {
 	case c.CodeID == "":

@@ -337,7 +337,7 @@ type Rejection struct {
 	Limits []LimitReached
 	// Refusals lists the benefits that caused the rejection of a command on a whole order.
 	Refusals []Refusal
-	// CodeReason is the true reason for refusing a coupon code. Only support staff and other nodes receive it.
+	// CodeReason is the internal reason for refusing a coupon code. Only support staff and other nodes receive it.
 	CodeReason CodeReason
 	// Approval is the ID of the pending (APPROVAL_REQUIRED) or rejected approval request.
 	Approval string
@@ -349,7 +349,7 @@ type Rejection struct {
 	Replayed bool
 	// Spent is the result of the command that spent the reservation's money, if that caused the rejection.
 	Spent *Result
-	// Instead, if set, replaces the code's generic advice.
+	// Instead is advice on what to do instead. If set, it replaces the code's generic advice.
 	Instead string
 	// Cause is logged but never sent to clients.
 	Cause error

@@ -20,28 +20,28 @@ func (r *Receipt) CheckRequest(a *Attempt) error {
 	o := &r.Outcome
 	switch r.Op {
 	case OpReserve, OpHold, OpCharge:
-		f.want("budget", string(f.next()) == a.Leg.Bucket.Budget.String())
+		f.expect("budget", string(f.next()) == a.Leg.Bucket.Budget.String())
 		amount := f.int()
-		f.want("amount_minor", (amount == a.Leg.Amount || amount > a.Leg.Amount && r.UpTo()) && (r.Rejection != "" || a.Leg.Amount == o.Amount))
-		f.want("currency", string(f.next()) == a.Leg.Currency)
+		f.expect("amount_minor", (amount == a.Leg.Amount || amount > a.Leg.Amount && r.UpTo()) && (r.Rejection != "" || a.Leg.Amount == o.Amount))
+		f.expect("currency", string(f.next()) == a.Leg.Currency)
 		if r.Op != OpCharge {
 			ttl := time.Duration(f.int()) * time.Millisecond
-			f.want("ttl", ttl > 0 && (r.Rejection != "" || o.Expires.Equal(a.Created.Add(ttl))))
+			f.expect("ttl", ttl > 0 && (r.Rejection != "" || o.Expires.Equal(a.Created.Add(ttl))))
 		}
-		f.want("attributes", f.appended("attributes") == canonicalAttributes(a.Attributes))
-		f.want("code", r.Rejection != "" || f.appended("code") == a.CodeID())
+		f.expect("attributes", f.added("attributes") == canonicalAttributes(a.Attributes))
+		f.expect("code", r.Rejection != "" || f.added("code") == a.CodeID())
 	case OpCommit, OpSettle:
 		amount, partial := f.int(), string(f.next())
-		f.want("amount_minor", amount == o.Amount || (amount == 0 && r.Op == OpCommit && partial == "false"))
-		f.want("partial", partial == "true" || (partial == "false" && o.Held == 0))
+		f.expect("amount_minor", amount == o.Amount || (amount == 0 && r.Op == OpCommit && partial == "false"))
+		f.expect("partial", partial == "true" || (partial == "false" && o.Held == 0))
 	case OpExtend:
-		f.want("ttl", f.int() > 0)
+		f.expect("ttl", f.int() > 0)
 	case OpReverse:
 		amount := f.int()
-		f.want("amount_minor", amount == o.Amount || (amount == 0 && r.ByLines()))
+		f.expect("amount_minor", amount == o.Amount || (amount == 0 && r.ByLines()))
 	case OpReclaim, OpRefund:
-		if amount := f.appended("amount_minor"); amount != "" { // without an amount, the command moves all that it can
-			f.want("amount_minor", amount == itoa(o.Amount))
+		if amount := f.added("amount_minor"); amount != "" { // without an amount, the command moves all that it can
+			f.expect("amount_minor", amount == itoa(o.Amount))
 		}
 	}
 	return f.end()
@@ -79,8 +79,8 @@ func (f *requestReader) next() []byte {
 	return v
 }
 
-// appended skips to the named version 2 field and returns its value, or "" if absent.
-func (f *requestReader) appended(name string) string {
+// added skips to the named version 2 field and returns its value, or "" if absent.
+func (f *requestReader) added(name string) string {
 	for len(f.addedValues) > 0 {
 		next := f.addedValues[0]
 		f.addedValues = f.addedValues[1:]
@@ -102,13 +102,13 @@ func (f *requestReader) int() int64 {
 	return v
 }
 
-func (f *requestReader) fail(why string) {
+func (f *requestReader) fail(message string) {
 	if f.err == nil {
-		f.err = fmt.Errorf("%s", why)
+		f.err = fmt.Errorf("%s", message)
 	}
 }
 
-func (f *requestReader) want(field string, ok bool) {
+func (f *requestReader) expect(field string, ok bool) {
 	if !ok && f.err == nil {
 		f.err = fmt.Errorf("has a request with a %s that its outcome does not follow from", field)
 	}
@@ -116,7 +116,7 @@ func (f *requestReader) want(field string, ok bool) {
 
 // end checks that there are no extra fields and returns the first error.
 func (f *requestReader) end() error {
-	f.appended("") // skip the remaining version 2 fields
+	f.added("") // skip the remaining version 2 fields
 	if len(f.b) != 0 {
 		f.fail("has a request with more fields than its operation")
 	}

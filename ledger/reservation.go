@@ -79,8 +79,8 @@ type Reservation struct {
 	EventSeq uint32
 	// Archive is the number of the archive file that holds the row, or 0. An archived row is a stub without attempts.
 	Archive uint64
-	// InCart is set once a command on the whole order has used the row. Fence is not 0 while such a command is
-	// pending, and admits only its steps; see package ledger/order.
+	// InCart is set once a command on the whole order has used the row. Fence is a fencing token that is nonzero while
+	// such a command is pending; only steps with the same token may change the row. See package ledger/order.
 	InCart   bool
 	Fence    uint64
 	Attempts []Attempt
@@ -162,7 +162,7 @@ type Receipt struct {
 	Requested, Available int64
 	// Limits lists the limits of a recorded LIMIT_REACHED.
 	Limits []LimitReached
-	// CodeReason is the true reason of a recorded CODE_REFUSED.
+	// CodeReason is the internal reason for a recorded CODE_REFUSED.
 	CodeReason CodeReason
 	// Outcome is the original response.
 	Outcome Outcome

@@ -9,8 +9,8 @@ import (
 // Retrace recomputes the allocation and splits of a quoted attempt from its quote and receipts, for auditing. The
 // stored splits supply the lines and quantities of each refund. It returns an error if they or the quote do not match
 // the receipts. If legacyGrowth is set, commits after a refund are allocated as older versions did.
-func Retrace(at *Attempt, q *Quote, stored map[string]*Split, legacyGrowth bool) (*Allocation, map[string]*Split, error) {
-	rc := at.QuotedBy()
+func Retrace(attempt *Attempt, q *Quote, stored map[string]*Split, legacyGrowth bool) (*Allocation, map[string]*Split, error) {
+	rc := attempt.QuotedBy()
 	if rc == nil || !rc.hasAddedValues(q.canonical()...) {
 		return nil, nil, errors.New("it was reserved or committed with another quote")
 	}
@@ -24,8 +24,8 @@ func Retrace(at *Attempt, q *Quote, stored map[string]*Split, legacyGrowth bool)
 	a, splits := allocate(q, q.total()), map[string]*Split{}
 	a.resize(total)
 	a.legacyGrowth = legacyGrowth
-	for i := range at.Receipts {
-		rc := &at.Receipts[i]
+	for i := range attempt.Receipts {
+		rc := &attempt.Receipts[i]
 		switch {
 		case rc.Void || rc.Rejection != "":
 		case rc.Op == OpReverse:
@@ -41,8 +41,8 @@ func Retrace(at *Attempt, q *Quote, stored map[string]*Split, legacyGrowth bool)
 			leg := Leg{Committed: rc.Outcome.Committed}
 			after, split, r := a.split(&c, &leg, originalShare)
 			if r == nil && !split.Equal(stored[rc.ID]) {
-				if legacyGrowth, legacySplit, _ := a.split(&c, &leg, legacyShare); legacySplit.Equal(stored[rc.ID]) {
-					after, split = legacyGrowth, legacySplit
+				if legacyAfter, legacySplit, _ := a.split(&c, &leg, legacyShare); legacySplit.Equal(stored[rc.ID]) {
+					after, split = legacyAfter, legacySplit
 				}
 			}
 			if r != nil {
@@ -57,10 +57,10 @@ func Retrace(at *Attempt, q *Quote, stored map[string]*Split, legacyGrowth bool)
 }
 
 // hasAddedValues reports whether the request's version 2 fields start with the given values.
-func (r *Receipt) hasAddedValues(appended ...string) bool {
+func (r *Receipt) hasAddedValues(values ...string) bool {
 	fields, ok := decodeFields(r.Op, r.Request)
 	from := len(canonicalFields[r.Op])
-	return ok && len(fields) >= from+len(appended) && slices.Equal(fields[from:from+len(appended)], appended)
+	return ok && len(fields) >= from+len(values) && slices.Equal(fields[from:from+len(values)], values)
 }
 
 // Check returns an error if the cells do not add up to Total, or if more money or units were refunded than paid for.

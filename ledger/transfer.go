@@ -35,8 +35,8 @@ type Transfer struct{ From, To, ID string }
 const recoveryPrefix = "recovered-"
 
 // Recovery returns the transfer with which a region takes over a lost region's share of a budget. before is the total
-// already received from that region. If the lost region comes back, it writes the funds off with a matching DEFUND,
-// which is not delivered again.
+// already received from that region. If the lost region returns, it writes the funds off with a matching DEFUND, which
+// is not delivered again.
 func Recovery(b BudgetID, from, to string, before int64) Transfer {
 	return Transfer{From: from, To: to, ID: recoveryPrefix + transferSuffix(b, before)}
 }

@@ -81,7 +81,7 @@ func (c *Command) validateOrder() *Rejection {
 	case OpReclaimCharge:
 		return c.checkNoID(c.Op)
 	case OpSettle:
-		if c.Amount == 0 && !c.Partial { // unlike in a Commit, 0 is the actual cost
+		if c.Amount == 0 && !c.Partial { // for a Settle, 0 means zero cost rather than the whole hold
 			return nil
 		}
 		return checkAmount("amount_minor", c.Amount)
@@ -243,7 +243,7 @@ func (c *Command) validateCreate() *Rejection {
 	return c.validatePolicy(^Changes(0))
 }
 
-// validatePolicy checks the command's policy and limits. given is the set of fields that it supplies.
+// validatePolicy checks the command's policy and limits. given is the set of fields that the command supplies.
 func (c *Command) validatePolicy(given Changes) *Rejection {
 	if r := checkLimitNames(c.Limits); r != nil {
 		return r

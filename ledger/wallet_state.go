@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// MaxAmendments is the number of voided or extended grants that a wallet remembers for later refunds.
+// MaxAmendments is the maximum length of [WalletState.Amendments].
 const MaxAmendments = 2 * MaxGrants
 
-// WalletState is the part of a wallet's bucket that only plans, amended grants and policy updates need. A stored value
-// is never modified; decisions change a copy.
+// WalletState holds a wallet's plans, grant amendments and historical debt limits. A stored value is never modified;
+// decisions change a copy.
 type WalletState struct {
 	Plans []Plan
 	// Amendments lists the amended grants, oldest first.
@@ -25,9 +25,9 @@ type Amendment struct {
 	// Seq identifies the grant.
 	Seq uint64
 	At  time.Time
-	// Expires is the new expiry, or zero for none. It does not apply to a voided grant, which ends at At.
+	// Expires is the new expiry, or zero for none. It is ignored for a voided grant, which ends at the time At.
 	Expires time.Time
-	// Voided is set if the grant was voided, and Collected if its spent credits were then taken back.
+	// Voided is set if the grant was voided, and Collected if its spent credits were also recovered.
 	Voided, Collected bool
 }
 
@@ -62,8 +62,8 @@ func (b *Bucket) Amendment(seq uint64) *Amendment {
 	return nil
 }
 
-// amend records an amendment in a working copy. If the list is full, it forgets the oldest grant that the wallet no
-// longer holds.
+// amend records an amendment. If the list is full, it evicts the oldest amendment of a grant that the wallet no longer
+// holds. b must be a working copy from editWallet.
 func (b *Bucket) amend(a Amendment) {
 	list := slices.DeleteFunc(b.Wallet.Amendments, func(o Amendment) bool { return o.Seq == a.Seq })
 	if len(list) == MaxAmendments {
@@ -75,7 +75,8 @@ func (b *Bucket) amend(a Amendment) {
 	b.Wallet.Amendments = append(list, a)
 }
 
-// Floor returns the lowest available balance that the bucket may ever have had, given the floor of the current policy.
+// Floor returns the lowest available balance that any policy has ever allowed for the bucket. policy is the current
+// policy's floor.
 func (b *Bucket) Floor(policy int64) int64 {
 	if b.Wallet == nil {
 		return policy
@@ -83,7 +84,8 @@ func (b *Bucket) Floor(policy int64) int64 {
 	return min(policy, -b.Wallet.MaxDebt)
 }
 
-// Overdraft returns the largest overdraft that the wallet ever had, given that of the current policy.
+// Overdraft returns the largest overdraft that any policy has ever allowed for the wallet. policy is the current
+// policy's overdraft.
 func (b *Bucket) Overdraft(policy int64) int64 {
 	if b.Wallet == nil {
 		return policy
@@ -109,7 +111,8 @@ func (d *walletDecision) save(v *BudgetView, c *Command) BudgetDecision {
 	return d.end(v, c, d.wallet[0].Grants)
 }
 
-// record appends an entry that cannot fail: it changes no balance, or takes no more than the grant holds.
+// record is like add for an entry that cannot fail, because it changes no balance or removes no more than the grant
+// holds.
 func (d *walletDecision) record(c *Command, t EntryType, amount int64, grant uint64, cause string) {
 	en := Entry{Type: t, Delta: Balances{Funded: amount, Available: amount}, RefersTo: grant, Cause: cause, Correlation: c.Correlation}
 	en.After, _ = d.wallet[0].Add(en.Delta)

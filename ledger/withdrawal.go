@@ -5,12 +5,12 @@ import (
 	"strings"
 )
 
-// withdrawalID is the ID of the receipt that records a withdrawal; see [Attempt.Withdrawal]. The receipt is stored as
+// withdrawalID is the ID of the receipt that records a late release; see [Attempt.Withdrawal]. The receipt is stored as
 // a void release, which every store format supports. It does not use the caller's ID, so a retry gets the same
 // rejection.
 const withdrawalID = "$withdrawn"
 
-// IsWithdrawal reports whether the receipt records a withdrawal; see [Attempt.Withdrawal].
+// IsWithdrawal reports whether the receipt records a late release; see [Attempt.Withdrawal].
 func (r *Receipt) IsWithdrawal() bool { return r.Void && r.Op == OpRelease && r.ID == withdrawalID }
 
 // Withdrawal returns the receipt of a late release, or nil. A release is late if the hold had already expired or been
@@ -22,19 +22,19 @@ func (a *Attempt) Withdrawal() *Receipt {
 	return nil
 }
 
-// byFact reports whether a command's ID is that of a fact.
-func byFact(id string) bool { return strings.HasPrefix(id, "fact:") }
+// isFactCommand reports whether a command ID belongs to a command sent on behalf of a fact.
+func isFactCommand(id string) bool { return strings.HasPrefix(id, "fact:") }
 
-// Lapsed reports whether the hold ended without the caller asking for it: it expired, or a fact released it.
+// Lapsed reports whether the hold expired or was released by a fact, as opposed to being released by the caller.
 func (a *Attempt) Lapsed() bool {
-	releasedByFact := func(r Receipt) bool { return r.Op == OpRelease && !r.Void && byFact(r.ID) }
+	releasedByFact := func(r Receipt) bool { return r.Op == OpRelease && !r.Void && isFactCommand(r.ID) }
 	return a.State == StateExpired || a.State == StateReleased && slices.ContainsFunc(a.Receipts, releasedByFact)
 }
 
 // recordLateRelease adds a withdrawal receipt to a rejected release if the hold had already expired or been released
 // by a fact.
 func recordLateRelease(v *View, c *Command, a *Attempt, rejection Decision) Decision {
-	if !a.Lapsed() || c.Key.IsJob() || byFact(c.ID) || a.receipt(OpRelease, withdrawalID) != nil || checkReceiptLimit(v.Row, c, a) != nil {
+	if !a.Lapsed() || c.Key.IsJob() || isFactCommand(c.ID) || a.receipt(OpRelease, withdrawalID) != nil || checkReceiptLimit(v.Row, c, a) != nil {
 		return rejection
 	}
 	n := *a

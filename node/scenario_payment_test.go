@@ -128,7 +128,7 @@ func TestChannelErrorsChangeNoPayment(t *testing.T) {
 		for _, r := range p.GetReports() {
 			said = append(said, fmt.Sprint(r.GetStanding(), " ", r.GetMessage()))
 		}
-		for i, words := range []string{"APPLIED nobody has said", `status 500: "<html>oops`, "invalid response", "no usable response: EOF", "IDLE"} {
+		for i, words := range []string{"APPLIED no result was reported", `status 500: "<html>oops`, "invalid response", "no usable response: EOF", "IDLE"} {
 			if i >= len(said) || !strings.Contains(said[i], words) {
 				t.Fatalf("the history is %q, and lacks %q", said, words)
 			}

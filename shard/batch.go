@@ -94,7 +94,7 @@ func (b *batcher) reroute(c *chain, tasks []*task, to ledger.BucketID) {
 		return
 	}
 	for _, t := range tasks {
-		t.at = to
+		t.bucket = to
 	}
 }
 
@@ -105,8 +105,8 @@ func (b *batcher) apply(batch []segment) (out []store.Applied, err error) {
 	commands := map[ledger.BucketID]int{} // count per bucket
 	onBudget := false
 	for _, p := range batch {
-		if at := p.tasks[0].at; !unrouted(at) {
-			commands[at] += len(p.tasks)
+		if bucket := p.tasks[0].bucket; !unrouted(bucket) {
+			commands[bucket] += len(p.tasks)
 		}
 		for _, t := range p.tasks {
 			cmds = append(cmds, &t.cmd)

@@ -76,8 +76,8 @@ func (c *call) chains(tasks []*task) []chain {
 	chains := make([]chain, 0, len(tasks))
 	byKey := make(map[ledger.OrderKey]*chain, len(tasks))
 	for i, t := range tasks {
-		if before := byKey[t.cmd.Key]; before != nil && !t.cmd.Op.OnBudget() {
-			before.tasks = append(before.tasks, t)
+		if existing := byKey[t.cmd.Key]; existing != nil && !t.cmd.Op.OnBudget() {
+			existing.tasks = append(existing.tasks, t)
 			continue
 		}
 		chains = append(chains, chain{call: c, tasks: tasks[i : i+1 : i+1]})

@@ -12,7 +12,7 @@ import (
 type task struct {
 	cmd      ledger.Command
 	index    int             // position of the command in its call
-	at       ledger.BucketID // the bucket whose queue the command uses
+	bucket   ledger.BucketID // the bucket whose queue the command uses
 	routeErr error           // non-nil if routing failed
 	hops     int             // number of times the store rerouted the command
 }
@@ -90,7 +90,7 @@ func (c *chain) nextErr() error {
 // ready returns the next consecutive commands that belong to the same queue.
 func (c *chain) ready() []*task {
 	n := c.done + 1
-	for n < len(c.tasks) && c.tasks[n].routeErr == nil && c.tasks[n].at == c.tasks[c.done].at {
+	for n < len(c.tasks) && c.tasks[n].routeErr == nil && c.tasks[n].bucket == c.tasks[c.done].bucket {
 		n++
 	}
 	return c.tasks[c.done:n]

@@ -6,8 +6,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// routeCodes gives each command that has a coupon code but no budget the budget of its code, so that it can be routed
-// like any other.
+// routeCodes fills in the budget of each command that has only a coupon code, so that it can be routed like any other
+// command.
 func (r *router) routeCodes(ctx context.Context, tasks []*task) {
 	var cmds []*ledger.Command
 	for _, t := range tasks {

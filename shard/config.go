@@ -73,25 +73,25 @@ func (c Config) tenants() (map[string]admission.TenantLimits, error) {
 		return overrides, nil
 	}
 	for part := range strings.SplitSeq(c.Tenants, ",") {
-		bad := func(why string) error {
-			return fmt.Errorf("tenants has %.160q, %s (allowed: NAME=LIMIT/RATE,… such as acme=2000/500; 0 is no limit)", part, why)
+		invalid := func(problem string) error {
+			return fmt.Errorf("tenants has %.160q, %s (allowed: NAME=LIMIT/RATE,… such as acme=2000/500; 0 is no limit)", part, problem)
 		}
 		eq := strings.LastIndexByte(part, '=')
 		name := strings.TrimSpace(part[:max(eq, 0)])
 		if name == ledger.EveryTenant {
-			return nil, bad("which is not a tenant name; use tenant_limit and tenant_rate for the defaults")
+			return nil, invalid("which is not a tenant name; use tenant_limit and tenant_rate for the defaults")
 		}
 		if r := ledger.CheckID("tenant", name); r != nil {
-			return nil, bad("which is not a tenant name")
+			return nil, invalid("which is not a tenant name")
 		}
 		if _, duplicate := overrides[name]; duplicate {
-			return nil, bad("which repeats a tenant")
+			return nil, invalid("which repeats a tenant")
 		}
 		open, rate, _ := strings.Cut(part[eq+1:], "/")
 		o, openErr := strconv.ParseUint(strings.TrimSpace(open), 10, 24)
 		r, rateErr := strconv.ParseUint(strings.TrimSpace(rate), 10, 24)
 		if openErr != nil || rateErr != nil {
-			return nil, bad("whose limit and rate must be integers up to 16777215")
+			return nil, invalid("whose limit and rate must be integers up to 16777215")
 		}
 		overrides[name] = admission.TenantLimits{Open: int64(o), Rate: int64(r)}
 	}

@@ -23,8 +23,8 @@
 // immediately, and concurrent callers share a commit.
 //
 // If store latency is high and a budget's callers send their next command as soon as they have a reply, a batch waits
-// up to one round trip for them (see gather.go). Such callers then wait for one batch instead of two. Callers that
-// arrive independently never cause this wait; they wait for the batch in progress, and then for their own.
+// up to one round trip for them (see gather.go). Each of their commands then takes one batch instead of two. Callers
+// that arrive independently never cause this wait; they wait for the batch in progress, and then for their own.
 //
 // Each bucket has a queue, and a budget's batcher takes queues until the batch is large enough. Under light load, the
 // buckets share one transaction. Under heavy load or after a slow commit, several batches with disjoint buckets

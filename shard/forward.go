@@ -64,10 +64,10 @@ func (e *Executor) dispatch(c *chain) error {
 // worth forwarding.
 func (e *Executor) peerQueueOf(c *chain) *peerQueue {
 	t := c.tasks[c.done]
-	if e.peers == nil || c.call.localOnly || c.started > c.done || t.at.Budget.IsZero() || t.cmd.Op.OnBudget() {
+	if e.peers == nil || c.call.localOnly || c.started > c.done || t.bucket.Budget.IsZero() || t.cmd.Op.OnBudget() {
 		return nil
 	}
-	node := e.peers.Prefer(t.at)
+	node := e.peers.Prefer(t.bucket)
 	if node == "" {
 		return nil
 	}
@@ -180,7 +180,7 @@ func (p *peerQueue) send(batch []segment) {
 		}
 	} else {
 		e.count.forwardFailed.Add(1)
-		e.count.ranHere.Add(uint64(len(cmds)))
+		e.count.ranLocally.Add(uint64(len(cmds)))
 	}
 	var waiting []*chain
 	if !healthy {
@@ -190,7 +190,7 @@ func (p *peerQueue) send(batch []segment) {
 		part.chain.advance()
 	}
 	for _, c := range waiting {
-		e.count.ranHere.Add(uint64(len(c.ready())))
+		e.count.ranLocally.Add(uint64(len(c.ready())))
 		_ = e.enqueue(c) // admitted commands bypass the queue limit
 	}
 }
@@ -200,7 +200,7 @@ func (p *peerQueue) send(batch []segment) {
 func (p segment) applyPeerReplies(replies []ledger.Reply) (healthy bool) {
 	for i, r := range replies {
 		if healthy = !peerUnavailable(r.Err); !healthy || notDueOnPeer(&p.tasks[i].cmd, r.Err) {
-			p.chain.call.e.count.ranHere.Add(uint64(len(replies) - i))
+			p.chain.call.e.count.ranLocally.Add(uint64(len(replies) - i))
 			return healthy
 		}
 		p.chain.reply(r)

@@ -12,12 +12,12 @@ const (
 	// minGatherTrip is the minimum round-trip time to the store at which a batch waits for returning callers. With a
 	// closer store, processing time dominates, and it is faster to start the next batch immediately.
 	minGatherTrip = 2 * time.Millisecond
-	// minReturnRate is the threshold for waiting: at least this fraction of replies must be followed by a new command
-	// within one round trip. Independent callers reach only one half, because a batch takes two round trips.
+	// minReturnRate is the fraction of replies that must be followed by a new command within one round trip for a batch
+	// to wait. Independent callers reach only one half, because a batch takes two round trips.
 	minReturnRate = 0.75
 	// returnRateWeight is the weight of the latest window in the moving average of returnTracker.rate.
 	returnRateWeight = 0.25
-	// pausesPerTrip sets when a wait ends early: after no command has arrived for 1/pausesPerTrip of a round trip.
+	// pausesPerTrip ends a wait early once no command has arrived for 1/pausesPerTrip of a round trip.
 	pausesPerTrip = 8
 	// measureEvery is the number of forwarded requests between two measurements of the round trip to the store.
 	measureEvery = 16

@@ -14,8 +14,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/invariant"
 )
 
-// minTargetSize is the smallest batch size at which remaining buckets are left to other batches. At this size,
-// transaction overhead is a small part of the cost.
+// minTargetSize is the batch size below which a batch keeps taking more buckets. At this size, transaction overhead is
+// a small part of the cost.
 const minTargetSize = 64
 
 // slowBatch is the duration above which a batch counts as slow, including its wait for the budget lock. After a slow
@@ -94,11 +94,11 @@ func (e *Executor) enqueue(c *chain) error {
 	if c.wasAdmitted() || t.cmd.Term != 0 {
 		limit = math.MaxInt
 	}
-	b := e.lockBatcher(t.at.Budget)
+	b := e.lockBatcher(t.bucket.Budget)
 	defer b.mu.Unlock()
-	q := b.queues[t.at.Index]
+	q := b.queues[t.bucket.Index]
 	if q == nil {
-		q = &queue{index: t.at.Index}
+		q = &queue{index: t.bucket.Index}
 		b.queues[q.index], b.ready = q, append(b.ready, q)
 	}
 	if b.reserveBatch() {
@@ -107,7 +107,7 @@ func (e *Executor) enqueue(c *chain) error {
 	if q.commands >= limit {
 		return &ledger.Rejection{
 			Code: ledger.Overloaded, Field: "queue", Value: fmt.Sprint(q.commands + 1),
-			Limit: fmt.Sprint(limit), Message: "commands are waiting for " + describeQueue(t.at), RetryAfter: 50 * time.Millisecond,
+			Limit: fmt.Sprint(limit), Message: "commands are waiting for " + describeQueue(t.bucket), RetryAfter: 50 * time.Millisecond,
 		}
 	}
 	c.markQueued()
@@ -119,11 +119,11 @@ func (e *Executor) enqueue(c *chain) error {
 }
 
 // describeQueue describes a queue for error messages.
-func describeQueue(at ledger.BucketID) string {
-	if unrouted(at) {
-		return fmt.Sprintf("orders of tenant %q that have no bucket", at.Budget.Tenant)
+func describeQueue(id ledger.BucketID) string {
+	if unrouted(id) {
+		return fmt.Sprintf("orders of tenant %q that have no bucket", id.Budget.Tenant)
 	}
-	return fmt.Sprintf("bucket %d of budget %s", at.Index, at.Budget)
+	return fmt.Sprintf("bucket %d of budget %s", id.Index, id.Budget)
 }
 
 // reserveBatch reserves a new batch if one is needed and allowed, and reports whether it did. The caller must hold mu
@@ -245,9 +245,9 @@ func (e *Executor) sweep(chains []chain) {
 		if !c.isAbandoned() {
 			continue
 		}
-		at := c.tasks[c.done].at
-		if b := e.batcherOf(at.Budget); b != nil {
-			b.sweep(at.Index, len(c.ready()))
+		id := c.tasks[c.done].bucket
+		if b := e.batcherOf(id.Budget); b != nil {
+			b.sweep(id.Index, len(c.ready()))
 		}
 	}
 }

@@ -55,8 +55,8 @@ func PlanRebalance(v *views.Budget, p Rebalancing) []ledger.Move {
 	}
 	available := make([]int64, v.Made())
 	for i := range v.Buckets {
-		if at := int(v.Buckets[i].ID.Index); at < len(available) {
-			available[at] = v.Buckets[i].Available
+		if index := int(v.Buckets[i].ID.Index); index < len(available) {
+			available[index] = v.Buckets[i].Available
 		}
 	}
 	active := v.Budget.Buckets()

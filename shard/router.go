@@ -32,7 +32,7 @@ func (r *router) route(ctx context.Context, chains []chain) {
 		for n, t := range chains[i].tasks {
 			c := &t.cmd
 			if c.Op.OnBudget() { // From is 0 except for moves
-				t.at = ledger.BucketID{Budget: c.Budget, Index: c.From}
+				t.bucket = ledger.BucketID{Budget: c.Budget, Index: c.From}
 				continue
 			}
 			id := budgetOf(chains[i].tasks[:n+1])
@@ -45,9 +45,9 @@ func (r *router) route(ctx context.Context, chains []chain) {
 			case err != nil:
 				t.routeErr = err
 			case def == nil:
-				t.at = unroutedQueue(c.Key)
+				t.bucket = unroutedQueue(c.Key)
 			default:
-				t.at = def.Route(c.RouteKey())
+				t.bucket = def.Route(c.RouteKey())
 			}
 		}
 	}
@@ -83,7 +83,7 @@ func unroutedQueue(k ledger.OrderKey) ledger.BucketID {
 }
 
 // unrouted reports whether a queue ID came from unroutedQueue.
-func unrouted(at ledger.BucketID) bool { return at.Budget.IsZero() }
+func unrouted(bucket ledger.BucketID) bool { return bucket.Budget.IsZero() }
 
 // locate finds the buckets of reservations by reading their rows.
 func (r *router) locate(ctx context.Context, tasks []*task) error {
@@ -98,8 +98,8 @@ func (r *router) locate(ctx context.Context, tasks []*task) error {
 		return err
 	}
 	for i, t := range tasks {
-		if t.at = routes[i]; t.at == (ledger.BucketID{}) {
-			t.at = unroutedQueue(t.cmd.Key)
+		if t.bucket = routes[i]; t.bucket == (ledger.BucketID{}) {
+			t.bucket = unroutedQueue(t.cmd.Key)
 		}
 	}
 	return nil

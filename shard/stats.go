@@ -42,7 +42,7 @@ type Stats struct {
 
 type counters struct {
 	commands, batches, splits, reroutes, conflicts, retries, overloaded, skipped atomic.Uint64
-	forwards, forwardFailed, forwarded, ranHere                                  atomic.Uint64
+	forwards, forwardFailed, forwarded, ranLocally                               atomic.Uint64
 
 	sizes [sizeClasses]atomic.Uint64
 }
@@ -67,7 +67,7 @@ func (e *Executor) Stats() Stats {
 		Overloaded: e.count.overloaded.Load(),
 		Skipped:    e.count.skipped.Load(),
 		Forwards:   e.count.forwards.Load(), ForwardFailed: e.count.forwardFailed.Load(),
-		Forwarded: e.count.forwarded.Load(), RanHere: e.count.ranHere.Load(),
+		Forwarded: e.count.forwarded.Load(), RanHere: e.count.ranLocally.Load(),
 	}
 	for i := range s.BatchSizes {
 		s.BatchSizes[i] = e.count.sizes[i].Load()

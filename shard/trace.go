@@ -40,7 +40,7 @@ func traceBatch(batch []segment, start time.Time, out []store.Applied, err error
 	for call, tasks := range calls {
 		_, s := call.TracerProvider().Tracer(tracerName).Start(trace.ContextWithSpan(context.Background(), call), "batch",
 			trace.WithTimestamp(start), trace.WithAttributes(
-				attribute.String("coffer.bucket", tasks[0].at.String()),
+				attribute.String("coffer.bucket", tasks[0].bucket.String()),
 				attribute.Int("coffer.commands", len(tasks)),
 				attribute.Int("coffer.batch_commands", all),
 				attribute.Int("coffer.attempts", attemptsOf(out, err)),

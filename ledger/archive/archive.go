@@ -15,7 +15,7 @@ import (
 // Header describes an archive file. It has everything that a reader needs to pick the right file.
 type Header struct {
 	Budget ledger.BudgetID
-	// Number counts a store's files from 1, across all budgets. Incarnation is the store's incarnation, which
+	// Number numbers a store's files from 1, across all budgets. Incarnation identifies the store's lineage, and
 	// distinguishes the files of a store restored from a backup.
 	Number, Incarnation uint64
 	// Currency is the currency of all amounts, which are in minor units.

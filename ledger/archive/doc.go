@@ -9,8 +9,8 @@
 // byte for byte as stored. The hash chain therefore runs through the file and continues in the store ([Cut]). The
 // file also holds the orders whose last entry is in this or an earlier file.
 //
-// A file is written once. A writer that repeats the work, after a crash or concurrently, uses the existing file: its
-// blocks cannot differ, and an order that changed in the meantime stays in the store. The store deletes rows only
-// after a CHECKPOINT entry in the budget's ledger has recorded the file's digest, and only rows that it has read back
-// from the file.
+// A file is written once. A writer that repeats the work, after a crash or concurrently, reuses the existing file. That
+// is safe because blocks are immutable, and an order that changed in the meantime stays in the store. The store deletes
+// rows only after a CHECKPOINT entry in the budget's ledger has recorded the file's digest, and only rows that it has
+// read back from the file.
 package archive

@@ -18,13 +18,13 @@ const (
 	UploadTimeout = 24 * time.Hour
 )
 
-// BatchKind says where the codes of a batch come from.
+// BatchKind is the source of a batch's codes.
 type BatchKind uint8
 
 // Kinds of batches.
 const (
-	Generate BatchKind = iota + 1 // random codes for the stock
-	Import                        // uploaded codes, for the stock or for their customers
+	Generate BatchKind = iota + 1 // random codes, added to the stock
+	Import                        // uploaded codes, added to the stock or assigned to customers
 	Issue                         // a random code for each uploaded customer
 )
 
@@ -33,12 +33,12 @@ type BatchState uint8
 
 // Batch states. A batch can be cancelled in any state.
 const (
-	Uploading  BatchState = iota + 1 // rows are missing; its codes are pending
+	Uploading  BatchState = iota + 1 // the upload is incomplete; its codes are pending
 	Running                          // codes are being generated or activated
 	Completed                        // all codes exist
-	Cancelling                       // unused codes are being taken back
+	Cancelling                       // unused codes are being revoked
 	Cancelled
-	Failed // other codes have filled the pattern; the codes generated so far stay
+	Failed // the pattern has no room for more codes; those generated so far remain
 )
 
 func (s BatchState) String() string {
@@ -61,7 +61,7 @@ type BatchSpec struct {
 type Batch struct {
 	BatchSpec
 	State BatchState
-	// Uploaded counts the rows received, Done the codes that became usable, and Revoked those that were taken back.
+	// Uploaded counts the rows received, Done the codes activated, and Revoked the codes revoked by a cancellation.
 	Uploaded, Done, Revoked int64
 	// Cursor is the ID of the last code that the current pass over the batch has processed.
 	Cursor string
@@ -71,7 +71,7 @@ type Batch struct {
 	Reason string
 }
 
-// Row is an uploaded row: a code for an import, a customer for an issue, or both for an import.
+// Row is an uploaded row. An import has a code and optionally a customer, and an issue has only a customer.
 type Row struct {
 	Text, Customer string
 	// Line identifies the row in errors.
@@ -92,13 +92,13 @@ func (s *BatchSpec) Normalize() *ledger.Rejection {
 	return cmp.Or(ledger.CheckID("batch_id", s.ID), rej, s.Terms.check())
 }
 
-// ParsedPattern returns the pattern of a normalized spec. That of an import matches nothing.
+// ParsedPattern returns the pattern of a normalized spec. For an import, it returns a pattern that matches nothing.
 func (s *BatchSpec) ParsedPattern() Pattern {
 	p, _ := ParsePattern(s.Pattern)
 	return p
 }
 
-// CheckRows validates rows that follow offset earlier ones, and rejects a row that repeats another.
+// CheckRows validates uploaded rows and rejects duplicates among them. offset is the number of rows that precede them.
 func (s *BatchSpec) CheckRows(offset int64, rows []Row) *ledger.Rejection {
 	switch n := int64(len(rows)); {
 	case s.Kind == Generate:
@@ -117,7 +117,8 @@ func (s *BatchSpec) CheckRows(offset int64, rows []Row) *ledger.Rejection {
 	return nil
 }
 
-// Seen maps the canonical codes of an import, or the customers of an issue, to their lines.
+// Seen detects duplicate rows. It maps the canonical codes of an import, or the customers of an issue, to their line
+// numbers.
 type Seen map[string]uint32
 
 // Add validates a row and rejects it if it repeats an earlier one.
@@ -145,7 +146,7 @@ func (r Row) Reject(rej *ledger.Rejection) *ledger.Rejection {
 	return rej
 }
 
-// Repeats returns the rejection for a row that repeats the given line.
+// Repeats returns the rejection for a row that duplicates the given line.
 func (r Row) Repeats(kind BatchKind, line uint32) *ledger.Rejection {
 	rej := &ledger.Rejection{Code: ledger.DuplicateInBatch, Field: "customer", Value: r.Customer, Instead: "remove one of the two rows"}
 	if kind == Import {
@@ -155,7 +156,8 @@ func (r Row) Repeats(kind BatchKind, line uint32) *ledger.Rejection {
 	return rej
 }
 
-// Start returns the batch for a normalized spec: existing, if it is not nil, or else a new one.
+// Start returns a new batch for a normalized spec. If existing is not nil, it returns a copy of that batch, or a
+// conflict if the specs differ.
 func Start(now time.Time, s *BatchSpec, b *ledger.Budget, existing *Batch) (*Batch, *ledger.Rejection) {
 	if existing == nil {
 		batch := &Batch{BatchSpec: *s, Created: now}
@@ -183,7 +185,8 @@ func (b *Batch) Conflict(fields ...string) *ledger.Rejection {
 	}
 }
 
-// CheckUpload reports whether n rows at offset were received before, and rejects them if they cannot be added either.
+// CheckUpload checks n rows at offset. It reports whether they were already received, and rejects them if the batch is
+// cancelled or they do not continue the upload.
 func (b *Batch) CheckUpload(offset, n int64) (received bool, rej *ledger.Rejection) {
 	switch {
 	case b.State == Cancelling || b.State == Cancelled:
@@ -199,7 +202,7 @@ func (b *Batch) CheckUpload(offset, n int64) (received bool, rej *ledger.Rejecti
 	return false, nil
 }
 
-// Received records n more rows, and starts the batch if none are missing.
+// Received records n more uploaded rows, and starts the batch once the upload is complete.
 func (b *Batch) Received(now time.Time, n int64) {
 	b.State, b.Due = Running, now
 	if b.Uploaded += n; b.Kind != Generate && b.Uploaded < b.Count {
@@ -207,7 +210,7 @@ func (b *Batch) Received(now time.Time, n int64) {
 	}
 }
 
-// Cancel starts taking back the batch's codes. It reports false if the batch was cancelled before.
+// Cancel starts revoking the batch's codes. It returns false if the batch was already cancelled.
 func (b *Batch) Cancel(now time.Time, reason string) bool {
 	if b.State == Cancelling || b.State == Cancelled {
 		return false
@@ -219,11 +222,11 @@ func (b *Batch) Cancel(now time.Time, reason string) bool {
 // End moves the batch to a final state and returns the note that reports it.
 func (b *Batch) End(now time.Time, state BatchState) *ledger.Noted {
 	b.State, b.Cursor, b.Due, b.Ended = state, "", time.Time{}, now
-	what := map[BatchState]string{Completed: NoteBatchCompleted, Cancelled: NoteBatchCancelled, Failed: NoteBatchFailed}[state]
-	return &ledger.Noted{Budget: b.Budget, What: what, About: b.ID, At: now}
+	noteType := map[BatchState]string{Completed: NoteBatchCompleted, Cancelled: NoteBatchCancelled, Failed: NoteBatchFailed}[state]
+	return &ledger.Noted{Budget: b.Budget, What: noteType, About: b.ID, At: now}
 }
 
-// Outstanding returns the number of random codes that the batch has yet to draw.
+// Outstanding returns the number of random codes that the batch has yet to generate.
 func (b *Batch) Outstanding() int64 {
 	if b.Kind == Import || b.State != Uploading && b.State != Running {
 		return 0
@@ -236,7 +239,7 @@ func (b *Batch) NewCode(now time.Time, id string, row Row) *Code {
 	return &Code{Budget: b.Budget, ID: id, Text: row.Text, Kind: Unique, State: Pending, Terms: b.Terms, Holder: row.Customer, Batch: b.ID, Line: row.Line, Created: now, Version: 1}
 }
 
-// Activate returns a pending code as usable.
+// Activate returns a copy of the pending code c in state IN_STOCK, or ACTIVE if it has a holder.
 func Activate(now time.Time, c Code) *Code {
 	if c.State = InStock; c.Holder != "" {
 		c.State, c.Assigned = Active, now

@@ -6,7 +6,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Kind says who may know a code.
+// Kind distinguishes public codes from secret ones.
 type Kind uint8
 
 // Kinds of codes.
@@ -18,12 +18,12 @@ const (
 
 func (k Kind) String() string { return name(k, "SHARED", "UNIQUE", "GIFT_CARD") }
 
-// State is the stored state of a code. It does not say whether uses are left; counters do.
+// State is the stored state of a code. Remaining uses are tracked separately, in counters.
 type State uint8
 
 // Code states; doc.go has the diagram.
 const (
-	Pending State = iota + 1 // uploaded to a batch that has not activated it; callers cannot see it
+	Pending State = iota + 1 // uploaded but not yet activated; hidden from callers
 	InStock                  // can be redeemed by anyone who knows it, and claimed while unused
 	Active                   // can be redeemed
 	Expired
@@ -54,13 +54,14 @@ type Terms struct {
 	PerCustomer int64
 	// Starts and Ends bound the validity period; zero means unbounded.
 	Starts, Ends time.Time
-	// ValidFor, if positive, ends the code that long after it gets a holder, unless Ends is earlier.
+	// ValidFor, if positive, expires the code that long after it is assigned to a holder, unless Ends is earlier.
 	ValidFor time.Duration
-	// Notice, if positive, is how long before the end the event code.expiring is published.
+	// Notice, if positive, is how long before the expiry the event code.expiring is published.
 	Notice time.Duration
-	// ClaimLimit is the number of claims from the budget's stock after which a customer cannot claim this code.
+	// ClaimLimit is the maximum number of codes that one customer may claim from the budget's stock, including this
+	// one.
 	ClaimLimit int64
-	// Events publishes an event when the code is claimed, is issued or expires.
+	// Events enables events for the code being claimed, issued or expiring.
 	Events bool
 	// Payload is opaque data for the pricing engine.
 	Payload string
@@ -92,7 +93,7 @@ type Code struct {
 	Batch   string
 	Line    uint32
 	Created time.Time
-	// Noticed is set once the time for the expiry notice has been processed.
+	// Noticed is set once the expiry notice has been processed.
 	Noticed bool
 	// Reason is why the code was revoked.
 	Reason string
@@ -108,7 +109,7 @@ func (c *Code) Masked() string {
 	return Mask(c.Text)
 }
 
-// Expires returns when the code ends, or zero if it has no end yet.
+// Expires returns the code's expiry time, or zero if it has none yet.
 func (c *Code) Expires() time.Time {
 	if c.ValidFor <= 0 || c.Assigned.IsZero() {
 		return c.Ends
@@ -127,11 +128,11 @@ func (c *Code) StateAt(now time.Time) State {
 	return c.State
 }
 
-// Spent reports whether the given number of uses leaves none.
+// Spent reports whether the code is used up after the given number of uses.
 func (c *Code) Spent(used int64) bool { return c.Uses != Unlimited && used >= c.Uses }
 
-// Due returns when the code's notice or expiry must be processed, or zero if neither is ahead. A code in stock gets no
-// notice, because there is nobody to notify.
+// Due returns when the code's notice or expiry must be processed, or zero if neither is pending. A code in stock gets
+// no notice, because it has no holder to notify.
 func (c *Code) Due() time.Time {
 	end := c.Expires()
 	switch {

@@ -23,8 +23,8 @@ const (
 )
 
 // Note returns a note about the code. Its subject is the code's ID and, after a space, its holder.
-func (c *Code) Note(now time.Time, what string) *ledger.Noted {
-	return &ledger.Noted{Budget: c.Budget, What: what, About: strings.TrimSpace(c.ID + " " + c.Holder), At: now}
+func (c *Code) Note(now time.Time, noteType string) *ledger.Noted {
+	return &ledger.Noted{Budget: c.Budget, What: noteType, About: strings.TrimSpace(c.ID + " " + c.Holder), At: now}
 }
 
 // ClaimRequest asks for a code from a budget's stock.
@@ -36,7 +36,7 @@ type ClaimRequest struct {
 
 // Check validates the request's fields.
 func (r *ClaimRequest) Check() *ledger.Rejection {
-	onBudget := ledger.Command{Op: ledger.OpFreeze, Budget: r.Budget, ID: "-"} // checks the name as commands do
+	onBudget := ledger.Command{Op: ledger.OpFreeze, Budget: r.Budget, ID: "-"} // reuse the command validation for the budget's name
 	return cmp.Or(onBudget.Validate(), ledger.CheckID("customer", r.Customer), ledger.CheckID("idempotency_key", r.Key),
 		ledger.CheckOptionalID("eligibility.rule_version", r.RuleVersion), checkSize("eligibility.inputs", r.Inputs, MaxInputsBytes))
 }
@@ -51,8 +51,8 @@ func CheckClaimable(now time.Time, b *ledger.Budget) *ledger.Rejection {
 	return checkBudget(now, b, Unique)
 }
 
-// Assign returns c, a code in stock, as held by the customer, who has made the given number of earlier claims on the
-// budget. c is nil if the stock is empty.
+// Assign returns a copy of c, a code in stock, with the request's customer as its holder. earlier is the number of that
+// customer's earlier claims on the budget. c is nil if the stock is empty.
 func Assign(now time.Time, r *ClaimRequest, c *Code, earlier int) (*Code, *ledger.Rejection) {
 	if c == nil {
 		return nil, &ledger.Rejection{Code: ledger.OutOfStock, Field: "budget", Value: r.Budget.String(), Message: "has no codes in stock"}
@@ -68,7 +68,8 @@ func Assign(now time.Time, r *ClaimRequest, c *Code, earlier int) (*Code, *ledge
 	return &next, nil
 }
 
-// Revoke returns c as revoked. used is its number of uses, which stand. A code without uses left cannot be revoked.
+// Revoke returns a revoked copy of c. used is its number of uses so far, which are not undone. A secret code that is
+// used up cannot be revoked.
 func Revoke(now time.Time, c Code, used int64, reason string) (*Code, *ledger.Rejection) {
 	r := &ledger.Rejection{Code: ledger.CodeIllegalState, Field: "code", Value: c.Masked(), State: c.StateAt(now).String()}
 	switch {
@@ -83,8 +84,8 @@ func Revoke(now time.Time, c Code, used int64, reason string) (*Code, *ledger.Re
 	return nil, r
 }
 
-// Lapse returns c after its due notice or expiry, and the type of the note to publish, if any. A code without uses
-// left gets no note.
+// Lapse processes the expiry notice or the expiry of c, whichever is due. It returns the updated code and the type of
+// the note to publish, if any. A code that is used up gets no note.
 func Lapse(now time.Time, c Code, used int64) (next *Code, note string) {
 	if c.StateAt(now) != Expired {
 		c.Noticed, note = true, NoteExpiring

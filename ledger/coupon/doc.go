@@ -5,9 +5,9 @@
 //	                 generate ┘      │                             │
 //	                                 └────▶ EXPIRED or REVOKED ◀───┘
 //
-// The stock of a budget is its codes in state IN_STOCK: those of a batch that have no holder. A reserve never writes
-// a code's row, so a code that its bearer has used stays in that state until a claim reaches it and skips it. A code
-// that is uploaded with a holder goes from PENDING to ACTIVE.
+// A budget's stock consists of its codes in state IN_STOCK, which are batch codes without a holder. A reserve never
+// writes a code's row, so a redeemed code stays in that state until a claim encounters and skips it. A code that is
+// uploaded with a holder goes from PENDING to ACTIVE.
 //
 // # Design decisions
 //
@@ -16,5 +16,5 @@
 //   - An uploaded code is stored at once as PENDING, which reserves its text. A batch whose upload is complete therefore
 //     cannot fail on a duplicate, and an upload that is cancelled leaves nothing.
 //   - Other codes are never deleted, so an old code cannot be created again.
-//   - A pattern may be filled to half, so that drawing a free code takes at most two tries on average.
+//   - At most half of a pattern's codes may be used, so a free code is found in two tries on average.
 package coupon

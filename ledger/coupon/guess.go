@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 )
 
-// MaxGuesses is the maximum number of failed guesses in one row. Beyond it, the oldest are forgotten.
+// MaxGuesses is the maximum number of failed guesses stored in one row. Beyond that, the oldest are dropped.
 const MaxGuesses = 256
 
 // GuessPolicy limits how many invalid codes a subject, such as a customer, may try.
@@ -40,14 +40,15 @@ func (p GuessPolicy) Validate() error {
 	return errors.Join(errs...)
 }
 
-// Subject is someone whose guesses are counted. Only its hash is stored.
+// Subject is a party whose failed guesses are counted, such as a customer or an address. Only its hash is stored.
 type Subject struct {
 	// Name is the attribute's name, or "order".
 	Name string
 	Hash uint64
 }
 
-// Subjects returns the subjects of a command: its attributes that the policy names or, if it has none, its order.
+// Subjects returns a subject for each of the command's attributes that the policy names. If there is none, the subject
+// is the command's order.
 func (p GuessPolicy) Subjects(c *ledger.Command) (subjects []Subject) {
 	for name := range strings.SplitSeq(p.Attributes, ",") {
 		if value := ledger.AttributeValue(c.Attributes, name); value != "" {
@@ -83,7 +84,7 @@ func (p GuessPolicy) Wait(guesses []Guess, subject uint64, now time.Time) time.D
 
 // Add returns guesses with a refused code added and expired guesses removed. A code counts once per subject, so a
 // retried request is not another guess.
-func (p GuessPolicy) Add(guesses []Guess, subject uint64, codeID string, now time.Time) (all []Guess, changed bool) {
+func (p GuessPolicy) Add(guesses []Guess, subject uint64, codeID string, now time.Time) (updated []Guess, changed bool) {
 	guess := Guess{Subject: subject, Code: ledger.Hash64(0, codeID), At: now}
 	for _, g := range guesses {
 		if !g.At.Add(p.Window).After(now) {
@@ -92,8 +93,8 @@ func (p GuessPolicy) Add(guesses []Guess, subject uint64, codeID string, now tim
 		if g.Subject == guess.Subject && g.Code == guess.Code {
 			return guesses, false
 		}
-		all, guess.At = append(all, g), ledger.Later(guess.At, g.At) // node clocks may differ
+		updated, guess.At = append(updated, g), ledger.Later(guess.At, g.At) // node clocks may differ
 	}
-	all = append(all, guess)
-	return all[max(0, len(all)-MaxGuesses):], true
+	updated = append(updated, guess)
+	return updated[max(0, len(updated)-MaxGuesses):], true
 }

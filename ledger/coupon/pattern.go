@@ -42,8 +42,8 @@ func (p Pattern) Placeholders() int { return strings.Count(p.canonical, string(p
 // Len returns the length in bytes of the canonical form of the pattern's codes.
 func (p Pattern) Len() int { return len(p.canonical) }
 
-// Room returns how many of a tenant's codes may match the pattern: half of its combinations, saturating far above any
-// possible count.
+// Room returns how many of a tenant's codes may match the pattern: half of its combinations. The result saturates
+// instead of overflowing.
 func (p Pattern) Room() int64 {
 	const base = int64(len(Alphabet))
 	combinations := int64(1)
@@ -56,7 +56,8 @@ func (p Pattern) Room() int64 {
 	return combinations / 2
 }
 
-// CheckRoom rejects count more codes if they do not fit beside the taken ones.
+// CheckRoom rejects a request for count more codes if the pattern has no room for them. taken is the number of codes
+// that already match it.
 func (p Pattern) CheckRoom(taken, count int64) *ledger.Rejection {
 	room := p.Room()
 	if count <= room-taken {
@@ -89,7 +90,7 @@ func (p Pattern) intersects(other string, isPattern bool) bool {
 	return true
 }
 
-// Generator returns a function that draws codes. They are unpredictable if seed is.
+// Generator returns a function that generates random codes. seed must be secret for the codes to be unpredictable.
 func (p Pattern) Generator(seed [32]byte) func() string {
 	random := rand.New(rand.NewChaCha8(seed)) //nolint:gosec // ChaCha8 is cryptographically strong
 	return func() string {

@@ -21,11 +21,11 @@ const (
 	MaxClaimLimit = 100
 	// MaxValidity bounds Terms.ValidFor and Terms.Notice.
 	MaxValidity = 3660 * 24 * time.Hour
-	// minDerivedPlaceholders makes a collision of two codes that Request.derive returns negligible.
+	// minDerivedPlaceholders is large enough that two codes from Request.derive are very unlikely to collide.
 	minDerivedPlaceholders = 12
 )
 
-// NoUses is the value of Terms.Uses that requests a shared code with 0 uses, because 0 requests the default.
+// NoUses is the value of Terms.Uses that requests a shared code with no uses. The value 0 selects the default instead.
 const NoUses = -2
 
 // withDefaults returns the terms as they are stored for a code of the given kind.
@@ -45,7 +45,7 @@ func (t Terms) withDefaults(kind Kind) Terms {
 	return t
 }
 
-// check validates terms that have their defaults.
+// check validates terms to which withDefaults has been applied.
 func (t *Terms) check() *ledger.Rejection {
 	outOfRange := func(field string, value any, allowed string, args ...any) *ledger.Rejection {
 		return ledger.Invalid("terms."+field, fmt.Sprint(value), fmt.Sprintf(allowed, args...), "is out of range")
@@ -113,10 +113,11 @@ type Request struct {
 	// Text is the code. If Key is set, it must be empty, and the code is generated from Pattern.
 	Text         string
 	Key, Pattern string
-	// Kind defaults to GiftCard for a wallet, to Unique for a generated code or one with a holder, and else to Shared.
+	// Kind defaults to GiftCard for a wallet, to Unique for a generated code or one with a holder, and otherwise to
+	// Shared.
 	Kind   Kind
 	Holder string
-	// Terms.Uses defaults to 1 for a unique code, and else to Unlimited.
+	// Terms.Uses defaults to 1 for a unique code, and otherwise to Unlimited.
 	Terms Terms
 }
 
@@ -137,7 +138,7 @@ func (r *Request) derive(secret *Secret) (string, *ledger.Rejection) {
 		return "", ledger.Invalid("pattern", ledger.Excerpt(r.Pattern), fmt.Sprintf("at least %d; use a batch for shorter codes", minDerivedPlaceholders), "has too few placeholders")
 	}
 	mac := hmac.New(sha256.New, secret[:])
-	mac.Write([]byte(strings.Join([]string{"", r.Budget.Tenant, r.Budget.String(), r.Key}, "\x00"))) // no tenant is empty, so no ID has this input
+	mac.Write([]byte(strings.Join([]string{"", r.Budget.Tenant, r.Budget.String(), r.Key}, "\x00"))) // the leading empty string keeps this input distinct from those of Secret.ID
 	return p.Generator([32]byte(mac.Sum(nil)))(), nil
 }
 
@@ -192,7 +193,7 @@ func (c *Code) createdWith(t Terms) bool {
 	return c.Terms == t
 }
 
-// Exists returns the rejection for a code that equals owner in canonical form.
+// Exists returns the rejection for a new code whose canonical form is already used by owner.
 func Exists(field string, owner *Code) *ledger.Rejection {
 	r := &ledger.Rejection{Code: ledger.CodeExists, Field: field, Value: owner.Masked(), State: owner.State.String(), Message: "already belongs to budget " + owner.Budget.String()}
 	if owner.Batch != "" {

@@ -25,8 +25,8 @@ const (
 	visibleRunes = 4
 )
 
-// Canonical returns the form of a code that serves lookup, uniqueness and counting: Unicode NFKC in upper case,
-// without white space, dashes and invisible formatting characters. A rejection names field and never quotes the text.
+// Canonical returns the form of a code used for lookup, uniqueness and counting: Unicode NFKC in upper case, without
+// white space, dashes and invisible formatting characters. A rejection names field and never quotes the text.
 func Canonical(field, text string) (string, *ledger.Rejection) {
 	if len(text) > MaxTextBytes {
 		return "", ledger.Invalid(field, fmt.Sprintf("of %d bytes", len(text)), fmt.Sprintf("%d bytes", MaxTextBytes), "is too long")
@@ -56,7 +56,7 @@ func fold(text string) string {
 	}, norm.NFKC.String(text))
 }
 
-// Mask returns the form of a bearer code for logs, events and read-only roles: an ellipsis and the last four
+// Mask returns the form of a secret code shown in logs, events and to read-only roles: an ellipsis and the last four
 // characters, but never more than half of the code.
 func Mask(text string) string { return "…" + tail(fold(text)) }
 

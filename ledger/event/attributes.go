@@ -5,12 +5,12 @@ type Attribute struct{ Name, Value string }
 
 // attributes lists the envelope's attributes, except datacontenttype, for which each transport has its own header.
 func (v *envelope) attributes() []struct {
-	name string
-	at   *string
+	name  string
+	value *string
 } {
 	return []struct {
-		name string
-		at   *string
+		name  string
+		value *string
 	}{
 		{"specversion", &v.SpecVersion},
 		{"id", &v.ID},
@@ -33,8 +33,8 @@ func (e *Event) Attributes() ([]Attribute, []byte, error) {
 	}
 	var out []Attribute
 	for _, a := range v.attributes() {
-		if *a.at != "" {
-			out = append(out, Attribute{a.name, *a.at})
+		if *a.value != "" {
+			out = append(out, Attribute{a.name, *a.value})
 		}
 	}
 	return out, v.Data, nil
@@ -45,7 +45,7 @@ func (e *Event) Attributes() ([]Attribute, []byte, error) {
 func FromAttributes(get func(name string) string, data []byte) (*Event, error) {
 	v := envelope{Data: data}
 	for _, a := range v.attributes() {
-		*a.at = get(a.name)
+		*a.value = get(a.name)
 	}
 	return v.event()
 }

@@ -22,7 +22,7 @@ type Event struct {
 	Time   time.Time
 	Writer string
 	Entry  ledger.Entry
-	// Order is nil unless the sink or stream asks for attributes and the event's order or charge has some.
+	// Order is nil unless the sink or stream requested attributes and the event's order or charge has some.
 	Order *Order
 }
 

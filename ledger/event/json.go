@@ -148,8 +148,7 @@ func (e *Event) envelope() (*envelope, error) {
 	return v, nil
 }
 
-// isTraceParent reports whether a correlation id is the traceparent of a W3C
-// Trace Context, version 00.
+// isTraceParent reports whether a correlation ID is a W3C Trace Context traceparent, version 00.
 func isTraceParent(s string) bool {
 	if len(s) != 55 || s[:3] != "00-" || s[35] != '-' || s[52] != '-' {
 		return false

@@ -17,9 +17,9 @@ func Check(holds bool, format string, args ...any) {
 
 // Locked panics if l is not locked. The string names the function that requires the lock. Locked cannot tell which
 // goroutine holds the lock, or a read lock from a write lock.
-func Locked(l Locker, what string) {
+func Locked(l Locker, caller string) {
 	if l.TryLock() {
 		l.Unlock()
-		Check(false, "%s without its lock", what)
+		Check(false, "%s without its lock", caller)
 	}
 }

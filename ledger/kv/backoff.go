@@ -18,7 +18,8 @@ const (
 	maxYields                      = 8
 )
 
-// backOff pauses after attempt n failed with last. It returns an error if ctx ends first.
+// backOff sleeps before the next retry. n is the number of attempts so far, and last is the latest error. It returns an
+// error if ctx ends first.
 func backOff(ctx context.Context, opt Options, n int, last *Error) error {
 	if last.Code == CodeThrottled || last.Code == CodeProcessBehind {
 		if pause.For(ctx, pause.Backoff(firstOverloadDelay, max(maxOverloadDelay, opt.MaxBackoff), n-1)) {
@@ -35,7 +36,7 @@ func backOff(ctx context.Context, opt Options, n int, last *Error) error {
 	return ContextError(ctx, "retry")
 }
 
-// mustYield reports whether err tells a transaction with batch priority to wait for other work.
+// mustYield reports whether err throttled a transaction with batch priority, which must then wait for other work.
 func mustYield(ctx context.Context, err error) bool {
 	return err != nil && PriorityOf(ctx) == PriorityBatch && errors.Is(err, ErrThrottled) && OutcomeOf(err) == NotCommitted
 }

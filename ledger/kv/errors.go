@@ -56,7 +56,7 @@ type Error struct {
 	Op string
 	// Detail describes the offending value and the limit, if any.
 	Detail string
-	// Note explains the failure in the engine's own terms, if any. It names no key, path or address.
+	// Note explains the failure in the engine's own terms, if any. It contains no key, path or address.
 	Note string
 	// Cause is the underlying error, if any.
 	Cause error
@@ -143,8 +143,8 @@ func (e *Error) summary() string {
 	return s
 }
 
-// Summary describes the engine errors in err's chain, or returns "" if there are none. It names no key, path or
-// address, so any caller may see it.
+// Summary describes the engine errors in err's chain, or returns "" if there are none. The result contains no key, path
+// or address, so it is safe to return to clients.
 func Summary(err error) string {
 	var parts []string
 	for e := (*Error)(nil); errors.As(err, &e); err = e.Cause {
@@ -182,11 +182,11 @@ type TxError struct {
 
 // Error returns a message with the outcome, the number of attempts and the cause.
 func (e *TxError) Error() string {
-	word := "not committed"
+	outcome := "not committed"
 	if e.Outcome == Unknown {
-		word = "outcome unknown"
+		outcome = "outcome unknown"
 	}
-	return fmt.Sprintf("transaction %s after %d attempts: %v", word, e.Attempts, e.Cause)
+	return fmt.Sprintf("transaction %s after %d attempts: %v", outcome, e.Attempts, e.Cause)
 }
 
 // Unwrap returns the last attempt's error.

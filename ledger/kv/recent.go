@@ -2,8 +2,8 @@ package kv
 
 import "context"
 
-// offer is a recent read version that [Transact] passes to Store.Begin. It travels in the context because, unlike an
-// optional interface, a context passes through wrappers of a Store.
+// offer is a recent read version that [Transact] passes to Store.Begin. It is carried in the context so that it passes
+// through any wrapper of a Store.
 type offer struct {
 	version  Version
 	accepted bool
@@ -11,9 +11,9 @@ type offer struct {
 
 type offerKey struct{}
 
-// AcceptReadVersion is for engines that need a round trip to obtain a read version. Such an engine calls it in
-// Store.Begin. If ok is true, the transaction must read at v and its commit must check for conflicts from v on. If
-// the engine cannot serve v, reads and the commit fail with CodeTooOld or CodeFutureVersion.
+// AcceptReadVersion returns the recent read version offered in ctx, if any. An engine that needs a round trip to obtain
+// a read version calls it in Store.Begin. If ok is true, the transaction must read at v, and its commit must check for
+// conflicts since v. If the engine cannot serve v, reads and the commit fail with CodeTooOld or CodeFutureVersion.
 //
 // Other engines never call it, and their transactions are never stale. See Options.Recent.
 func AcceptReadVersion(ctx context.Context) (v Version, ok bool) {
@@ -37,8 +37,8 @@ func begin(ctx context.Context, s Store, recent Version) (tx Tx, stale bool, err
 	return tx, o.accepted, err
 }
 
-// validationKey is never read or stored. A write conflict on it makes an engine check the reads of a transaction that
-// writes nothing.
+// validationKey is never read or stored. Adding a write conflict on it forces the engine to check a read-only
+// transaction for conflicts.
 var validationKey = []byte("\xfe\xffvalidation")
 
 // validatedTx is a transaction with a stale read version. All its reads add read conflicts, and its commit always

@@ -129,7 +129,7 @@ func attempt(ctx context.Context, s Store, opt Options, a Attempt, fn func(Tx, A
 		}
 		return Stamp{}, false, err
 	}
-	if ctx.Err() != nil { // nothing was sent, so the outcome is not in doubt
+	if ctx.Err() != nil { // nothing was sent, so the transaction definitely did not commit
 		return Stamp{}, false, ContextError(ctx, "commit")
 	}
 	stamp, err = tx.Commit(ctx)

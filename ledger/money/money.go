@@ -15,8 +15,8 @@ import (
 // decimal point, but no sign, grouping or exponent. It accepts zero. field is the name to use in errors.
 func Parse(field, s, currency string) (int64, error) {
 	digits := ledger.Digits(currency)
-	fail := func(why string) (int64, error) {
-		return 0, fmt.Errorf("%s %.40q %s (allowed: %s)", field, s, why, describeFormat(currency, digits))
+	fail := func(problem string) (int64, error) {
+		return 0, fmt.Errorf("%s %.40q %s (allowed: %s)", field, s, problem, describeFormat(currency, digits))
 	}
 	whole, frac, point := strings.Cut(s, ".")
 	if whole == "" || (point && frac == "") || !allDigits(whole) || !allDigits(frac) {

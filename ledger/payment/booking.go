@@ -254,7 +254,7 @@ func (b *Book) Missing(p *Payment) Change {
 	switch {
 	case len(p.Booked) > 0 || p.Absent:
 	case p.State.open() && b.Channel.Statements:
-		c, _ := b.Report(p, Report{Result: SaysFailed, Source: ByStatement, Text: "it is in none of the statements that cover its time"})
+		c, _ := b.Report(p, Report{Result: SaysFailed, Source: ByStatement, Text: "missing from the statements that cover its booking window"})
 		return c
 	case p.State == Succeeded:
 		next := p.clone()

@@ -101,7 +101,7 @@ func (b *Book) Look(p *Payment) Change {
 func (p *Payment) markTimedOut(now time.Time, refund string, t *Transfer) {
 	if t.State == Processing {
 		t.State = Unknown
-		p.recordReport(now, Report{Refund: refund, Result: SaysUnknown, Source: BySilence, Text: "nobody has said what became of it", Standing: Applied})
+		p.recordReport(now, Report{Refund: refund, Result: SaysUnknown, Source: BySilence, Text: "no result was reported in time", Standing: Applied})
 	}
 }
 

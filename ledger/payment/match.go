@@ -225,7 +225,7 @@ func (b *Book) rematch(p *Payment, refund *Refund, r *Report) {
 		}
 	}
 	refund.Booked, refund.Ref = false, r.Ref
-	report := Report{Source: ByStatement, Ref: bookedRef, Text: "a statement has it"}
+	report := Report{Source: ByStatement, Ref: bookedRef, Text: "booked in a statement"}
 	if differentRefund {
 		b.addPlaceholder(p, refund.Amount, &report)
 	} else {

@@ -158,7 +158,7 @@ func (b *Book) apply(p *Payment, refund *Refund, e effect, r *Report) {
 	b.updateFacts(p)
 	p.schedule(b, e.to.open())
 	if refund == nil && e.to == Succeeded {
-		b.reconcile(p, &Report{Source: ByStatement, Text: "a statement has it"})
+		b.reconcile(p, &Report{Source: ByStatement, Text: "booked in a statement"})
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 // Placeholder replaces a hidden value.
 const Placeholder = "***"
 
-// Advice tells a caller how to correct a URL for which [Redacted] is true.
+// Advice describes the allowed value in the rejection of a URL for which [Redacted] is true.
 const Advice = "the full URL, with its password and query values in place of " + Placeholder
 
 // URL replaces the password and every query value of a URL with Placeholder, and leaves the rest unchanged. A user
@@ -18,8 +18,8 @@ func URL(s string) string {
 	return rewrite(s, func(string) string { return Placeholder })
 }
 
-// Redacted reports whether a URL has Placeholder, plain or percent-encoded, where [URL] puts one.
-// Storing such a URL would lose a secret.
+// Redacted reports whether a URL contains Placeholder, plain or percent-encoded, in place of a secret. Storing such a
+// URL would lose the secret.
 func Redacted(s string) (found bool) {
 	rewrite(s, func(secret string) string {
 		found = found || strings.ReplaceAll(strings.ToUpper(secret), "%2A", "*") == Placeholder

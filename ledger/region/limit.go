@@ -39,9 +39,9 @@ func exceptionIndex(l *ledger.Limit, subject []ledger.Attribute) int {
 // Apply updates a limit with the given settings, and returns a rejection if the result is invalid. It leaves the
 // maximum of a global limit (one without attributes) unchanged, because that is only this region's part; see
 // [Resize].
-func (all Settings) Apply(l *ledger.Limit) *ledger.Rejection {
+func (settings Settings) Apply(l *ledger.Limit) *ledger.Rejection {
 	part := l.Max
-	for _, s := range all {
+	for _, s := range settings {
 		switch s.Name {
 		case SettingMax:
 			l.Max = s.Value
@@ -73,9 +73,9 @@ func (all Settings) Apply(l *ledger.Limit) *ledger.Rejection {
 // Resize returns the amount to add to the local region's part of a global limit, parts[0], so that all parts add up
 // to total. parts is the result of [Limit].
 //
-// All regions reduce their parts concurrently: first by their unused allowance, then by any excess that the others'
-// unused allowance cannot cover. Only one region may increase its part, or the total would be exceeded; raise is true
-// for that region.
+// Regions reduce their parts concurrently. Each gives up its unused allowance first, and then any excess that the other
+// regions' unused allowance cannot cover. Only one region may increase its part, or the total would be exceeded; raise
+// is true for that region.
 func Resize(parts []Share, total int64, raise bool) int64 {
 	excess := Add(parts).Funded - total
 	if excess <= 0 {

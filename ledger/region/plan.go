@@ -29,7 +29,8 @@ type Part struct {
 	Region string
 	Left   int64
 	Rate   int64
-	// Drained is set if the region's target is zero. Away is set if it is unreachable, so nothing is sent to it.
+	// Drained is set if the region's target balance is zero. Away is set if the region is unreachable, so nothing is
+	// sent to it.
 	Drained, Away bool
 }
 

@@ -69,10 +69,10 @@ type Pending struct {
 const MaxError = 256
 
 // Failed returns the transfer updated after a failed try.
-func (s Pending) Failed(now time.Time, why string) Pending {
+func (s Pending) Failed(now time.Time, reason string) Pending {
 	s.Due = now.Add(pause.Ceiling(initialBackoff, maxBackoff, int(s.Tries)))
 	s.Tries++
-	s.Error = ledger.Cut(why, MaxError)
+	s.Error = ledger.Cut(reason, MaxError)
 	return s
 }
 

@@ -21,15 +21,15 @@ const (
 	SettingException SettingName = "exception"  // the subject's maximum; -1 removes the exception
 )
 
-// MaxSettings bounds the settings that are kept for one limit, and maxSettingBytes their stored size. Beyond that
-// the oldest exceptions are forgotten, which affects only a region that has not fetched them yet.
+// MaxSettings bounds the settings that are kept for one limit, and maxSettingBytes their stored size. Beyond that the
+// oldest exceptions are dropped, which affects only a region that has not fetched them yet.
 const (
 	MaxSettings     = 2 * ledger.MaxExceptions
 	maxSettingBytes = 90_000
 	settingOverhead = 96
 )
 
-// Setting is a last-writer-wins register: of two values, every region keeps the later one.
+// Setting is a last-writer-wins register: every region keeps the value with the latest timestamp.
 type Setting struct {
 	// Limit is empty for a setting of the budget.
 	Limit string
@@ -71,38 +71,38 @@ func (s *Setting) supersedes(old *Setting) bool {
 // Settings holds at most one value for each setting. Its methods do not modify the receiver.
 type Settings []Setting
 
-func (all Settings) index(s *Setting) int {
-	return slices.IndexFunc(all, func(o Setting) bool {
+func (settings Settings) index(s *Setting) int {
+	return slices.IndexFunc(settings, func(o Setting) bool {
 		return o.Limit == s.Limit && o.Name == s.Name && slices.Equal(o.Subject, s.Subject)
 	})
 }
 
 // Of returns the settings of a limit, or those of the budget if limit is empty.
-func (all Settings) Of(limit string) Settings {
-	return slices.DeleteFunc(slices.Clone(all), func(s Setting) bool { return s.Limit != limit })
+func (settings Settings) Of(limit string) Settings {
+	return slices.DeleteFunc(slices.Clone(settings), func(s Setting) bool { return s.Limit != limit })
 }
 
 // Find returns the first setting with a name, or nil.
-func (all Settings) Find(name SettingName) *Setting {
-	if i := slices.IndexFunc(all, func(s Setting) bool { return s.Name == name }); i >= 0 {
-		return &all[i]
+func (settings Settings) Find(name SettingName) *Setting {
+	if i := slices.IndexFunc(settings, func(s Setting) bool { return s.Name == name }); i >= 0 {
+		return &settings[i]
 	}
 	return nil
 }
 
-// Missing returns the values in other that supersede those in all, or that all lacks.
-func (all Settings) Missing(other Settings) (missing Settings) {
+// Missing returns the settings in other that are new or supersede those in the receiver.
+func (settings Settings) Missing(other Settings) (missing Settings) {
 	for _, s := range other {
-		if i := all.index(&s); i < 0 || s.supersedes(&all[i]) {
+		if i := settings.index(&s); i < 0 || s.supersedes(&settings[i]) {
 			missing = append(missing, s)
 		}
 	}
 	return missing
 }
 
-// Merge returns the latest value of each setting. Both arguments belong to one budget or to one limit.
-func (all Settings) Merge(other Settings) Settings {
-	merged := slices.Clone(all)
+// Merge returns the latest value of each setting. The receiver and other must belong to the same budget or limit.
+func (settings Settings) Merge(other Settings) Settings {
+	merged := slices.Clone(settings)
 	for _, s := range other {
 		switch i := merged.index(&s); {
 		case i < 0:
@@ -125,16 +125,16 @@ func (all Settings) Merge(other Settings) Settings {
 	})
 }
 
-// Set records changes made in a region. Each is stamped after the value that it replaces, even if this region's
-// clock is behind.
-func (all Settings) Set(now time.Time, region string, changes ...Setting) Settings {
+// Set records changes made in a region. Each gets a later timestamp than the value that it replaces, even if the
+// region's clock is behind.
+func (settings Settings) Set(now time.Time, region string, changes ...Setting) Settings {
 	changes = slices.Clone(changes)
 	for i := range changes {
 		c := &changes[i]
 		c.At, c.Region = now.Truncate(time.Millisecond), region
-		if j := all.index(c); j >= 0 {
-			c.At = ledger.Later(c.At, all[j].At.Add(time.Millisecond))
+		if j := settings.index(c); j >= 0 {
+			c.At = ledger.Later(c.At, settings[j].At.Add(time.Millisecond))
 		}
 	}
-	return all.Merge(changes)
+	return settings.Merge(changes)
 }

@@ -22,7 +22,7 @@ type Share struct {
 	// Rate is the region's spending in minor units per hour. It is self-reported, so all regions plan with the same
 	// figure.
 	Rate int64
-	// Drained lists the regions that this share's region sends nothing to.
+	// Drained lists the regions to which this region sends no funds.
 	Drained []string
 	// Limits holds the region's parts of the budget's global limits and shared codes, by name. They are divided like
 	// funds: Funded is the local maximum, and Available the remaining allowance.
@@ -32,7 +32,7 @@ type Share struct {
 	Settings Settings
 }
 
-// MaxCodes is the number of a budget's shared coupon codes whose uses move between regions.
+// MaxCodes is the maximum number of shared coupon codes per budget whose uses are rebalanced between regions.
 const MaxCodes = 64
 
 // Move is a planned or in-transit transfer between regions.

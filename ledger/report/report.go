@@ -19,16 +19,16 @@ type Kind string
 const (
 	Promotion Kind = "PROMOTION"
 	Wallet    Kind = "WALLET"
-	GiftCard  Kind = "GIFT_CARD" // a wallet that a code points to
+	GiftCard  Kind = "GIFT_CARD" // a wallet that is redeemed with a code
 )
 
 // Figures is a roll-forward in minor units.
 type Figures struct {
 	// Funded is net of defunding and transfers, and Refunded is net of refunds that were undone.
 	Opening, Funded, Spent, Refunded, Expired, Closing int64
-	// Reserved is the part of Closing that open holds occupy.
+	// Reserved is the part of Closing that is in open holds.
 	Reserved int64
-	// Outstanding is the sum of the positive closing balances, and Debt that of the negative ones, without its sign.
+	// Outstanding is the sum of the positive closing balances, and Debt is the absolute sum of the negative ones.
 	Outstanding, Debt int64
 }
 
@@ -86,7 +86,7 @@ type Row struct {
 	Figures
 }
 
-// Report summarizes the rows of single budgets. A store can have millions of wallets, so it keeps only their totals.
+// Report summarizes per-budget rows. A store can have millions of wallets, so by default only their totals are kept.
 type Report struct {
 	// Budgets has the rows of promotion budgets, and Funders the totals per funder and kind.
 	Budgets, Funders []Row

@@ -30,7 +30,7 @@ func (l *FairQueue[T]) Add(tenant string, item T, limit int) (n int, ok bool) {
 	}
 	if w.items = append(w.items, item); n == 1 {
 		l.byTenant[tenant] = w
-		l.order = slices.Insert(l.order, min(l.next, len(l.order)), w) // last in the round
+		l.order = slices.Insert(l.order, min(l.next, len(l.order)), w) // the new tenant is served last in this round
 		l.next++
 	}
 	return n, true

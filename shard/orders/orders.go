@@ -1,12 +1,13 @@
-// Package orders completes commands on whole orders that take more than one transaction. It is not public API.
+// Package orders drives HoldOrder, CommitOrder and ReleaseOrder commands that need more than one transaction. It is not
+// public API.
 //
-// The store answers such a command with the steps of its current phase (see package ledger/order). The executor of
-// this package runs them and sends the command again, until it has a final reply:
+// The store replies to such a command with the steps of its current phase (see package ledger/order). [Executor] runs
+// the steps and resends the command until it gets a final reply:
 //
 //	HoldOrder ──▶ steps ──▶ HoldOrder ──▶ steps ──▶ HoldOrder ──▶ reply
 //
-// It keeps no state. If it stops, the change is completed by the next command on the order or on one of its
-// benefits, or else by the work scanner through [Executor.Due].
+// The package keeps no state. If a node stops midway, the next command on the order or on one of its benefits completes
+// the change. Otherwise the work scanner does, through [Executor.Due].
 package orders
 
 import (
@@ -19,10 +20,10 @@ import (
 )
 
 const (
-	// maxRounds is the number of times that a command is sent. A change needs up to five; the rest are for the
-	// changes of other callers that get in between.
+	// maxRounds is the maximum number of times that a command is sent. A change needs up to five; the rest allow for
+	// concurrent changes by other callers.
 	maxRounds = 64
-	// maxSteps is the number of steps per call of the next executor.
+	// maxSteps is the maximum number of steps per call to the next executor.
 	maxSteps = 1000
 )
 
@@ -36,7 +37,7 @@ type Index interface {
 	DueOrders(ctx context.Context, tenant string, n int) ([]string, error)
 }
 
-// Executor runs commands on the next executor and completes those on whole orders. It is safe for concurrent use.
+// Executor wraps another executor and drives commands on whole orders to completion. It is safe for concurrent use.
 type Executor struct {
 	next  Next
 	index Index
@@ -49,9 +50,9 @@ func New(next Next, index Index) *Executor { return &Executor{next: next, index:
 type call struct {
 	original *ledger.Command
 	reply    *ledger.Reply
-	// sent is the command as last sent. It is a ResumeOrder while a command on one benefit waits for a change.
+	// sent is the command as last sent. It is a ResumeOrder while a single-benefit command waits for a pending change.
 	sent ledger.Command
-	// started is set once the command's own change is known to be stored.
+	// started is set once the store has recorded the change that this command requested.
 	started bool
 }
 
@@ -76,8 +77,8 @@ func (e *Executor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Re
 	return replies
 }
 
-// runSteps runs the steps that the calls wait for, and prepares the next command of each. It returns the calls that
-// can continue.
+// runSteps runs the pending steps of all calls, and prepares each call's next command. It returns the calls that can
+// continue.
 func (e *Executor) runSteps(ctx context.Context, open []*call) []*call {
 	var steps []ledger.Command
 	for _, c := range open {
@@ -93,9 +94,9 @@ func (e *Executor) runSteps(ctx context.Context, open []*call) []*call {
 		p := pending(c.reply)
 		switch {
 		case p != nil:
-			own := replies[:len(p.Steps)]
+			results := replies[:len(p.Steps)]
 			replies = replies[len(p.Steps):]
-			return !c.report(p, own)
+			return !c.attachResults(p, results)
 		case c.reply.Err != nil:
 			c.sent = ledger.ResumeOrder(c.original.Key.Tenant, c.original.Key.Order)
 		default:
@@ -105,9 +106,9 @@ func (e *Executor) runSteps(ctx context.Context, open []*call) []*call {
 	})
 }
 
-// report adds the replies to the steps p to the next command. It fails the call, and returns false, if a step has no
-// verdict.
-func (c *call) report(p *ledger.PendingSteps, replies []ledger.Reply) bool {
+// attachResults attaches the results of the steps in p to the call's next command. If a step was neither accepted nor
+// definitively rejected, it fails the call and returns false.
+func (c *call) attachResults(p *ledger.PendingSteps, replies []ledger.Reply) bool {
 	c.started = c.started || p.Own
 	c.sent = c.sent.Normalize()
 	cart := *c.sent.Cart
@@ -150,15 +151,16 @@ func (e *Executor) resend(ctx context.Context, open []*call) []*call {
 		case c.reply.Err != nil:
 			c.fail(c.reply.Err)
 		case c.sent.Op != c.original.Op:
-			return false // the change that it waited for is complete
-		case c.started: // another caller may have completed it
+			return false // the pending change is complete; resend the original command
+		case c.started: // not a replay, even if another caller completed the change
 			c.reply.Result.Replayed = false
 		}
 		return true
 	})
 }
 
-// fail ends a call with an error. Once its change is stored, an error that says "not applied" is no longer true.
+// fail ends a call with an error. If the call's change is already stored, a "not applied" error becomes
+// OUTCOME_UNKNOWN.
 func (c *call) fail(err error) {
 	var r *ledger.Rejection
 	if c.started && errors.As(err, &r) && r.Code.Info().Class == ledger.ClassRetry {
@@ -190,7 +192,7 @@ func (e *Executor) Due(ctx context.Context, tenant string, n int) (done int, err
 	return done, err
 }
 
-// pending returns the steps that a reply waits for, or nil.
+// pending returns the steps that must run before the command is resent, or nil.
 func pending(r *ledger.Reply) *ledger.PendingSteps {
 	if r.Result.Order == nil {
 		return nil

@@ -99,7 +99,7 @@ func (p *Payments) Start(ctx context.Context, r payment.Request) (payment.Change
 		return payment.Change{}, rej
 	}
 	c, err := p.store.StartPayment(ctx, r)
-	if errors.Is(err, &ledger.Rejection{Code: ledger.OrderPending}) { // a payment covers a whole cart, never half a revision
+	if errors.Is(err, &ledger.Rejection{Code: ledger.OrderPending}) { // complete the pending revision first, so that the payment covers a whole cart
 		if p.exec.DoAll(ctx, []ledger.Command{ledger.ResumeOrder(r.Tenant, r.Order)})[0].Err == nil {
 			c, err = p.store.StartPayment(ctx, r)
 		}

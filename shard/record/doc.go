@@ -9,8 +9,8 @@
 // otherwise lack. It skips the first rejection of a reserve, which has a receipt; overload and authorization errors,
 // which are unrelated to the order; and Resolve commands.
 //
-// Refused orders write no entries, so the order index lacks them. With KeepRefusals, a second buffer lists them by
-// customer and counts them by budget.
+// A rejected order writes no entries, so it is not in the order index. With KeepRefusals, a second buffer lists
+// rejected orders by customer and counts them by budget.
 //
 // Each buffer is bounded and shared fairly among tenants. Overflow is dropped.
 package record

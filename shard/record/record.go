@@ -129,21 +129,21 @@ func (r *Record) record(c *ledger.Command, err error) {
 	r.add(&row)
 }
 
-// detailOf returns the stored message of a rejection. Only that of CODE_REFUSED has a code's true reason, so that
-// readers can hide it.
+// detailOf returns the message to store for a rejection. A coupon code's internal reason appears only under
+// CODE_REFUSED, so that readers can hide it.
 func detailOf(c *ledger.Command, r *ledger.Rejection) string {
 	if r.Code == ledger.CodeRefused && r.CodeReason != "" {
 		return r.CodeReason.Describe(refusedCode(c, r))
 	}
 	text := r.InWords()
-	for _, f := range r.Refusals { // readers do not know the currencies of a cart
-		words := f.Rejection.InWords()
-		text = strings.Replace(text, words, money.Reword(words, f.Rejection.Currency), 1)
+	for _, f := range r.Refusals { // format amounts now, because readers do not know each benefit's currency
+		detail := f.Rejection.InWords()
+		text = strings.Replace(text, detail, money.Reword(detail, f.Rejection.Currency), 1)
 	}
 	return text
 }
 
-// refusedCode returns the last characters of the code that r refuses.
+// refusedCode returns the masked form of the coupon code that r rejects.
 func refusedCode(c *ledger.Command, r *ledger.Rejection) string {
 	for i := 0; len(r.Refusals) > 0 && i < len(c.Cart.Benefits); i++ {
 		if b := &c.Cart.Benefits[i]; b.Key == r.Refusals[0].Benefit {
@@ -164,7 +164,7 @@ func worthRecording(c *ledger.Command, r *ledger.Rejection) bool {
 	info := r.Code.Info()
 	switch info.Class {
 	case ledger.ClassInvalid, ledger.ClassNotFound, ledger.ClassConflict, ledger.ClassState, ledger.ClassUnknown:
-		recorded := info.Recorded && c.Op.Opens() && r.CodeReason == "" // the reply does not say whether a refused code has one
+		recorded := info.Recorded && c.Op.Opens() && r.CodeReason == "" // a rejected coupon code may or may not have a receipt
 		return !recorded || r.Replayed
 	default:
 		return r.Code == ledger.TooManyGuesses
@@ -223,10 +223,10 @@ func (r *Record) Flush(ctx context.Context) {
 	r.flushCalls(ctx)
 }
 
-// FlushOrder writes the buffered calls now if any concerns the given order, so that a read that follows includes them.
+// FlushOrder flushes the buffer now if it has calls for the given order, so that a subsequent read includes them.
 func (r *Record) FlushOrder(ctx context.Context, tenant, order string) {
 	select {
-	case r.flushing <- struct{}{}: // a flush in progress may have taken them
+	case r.flushing <- struct{}{}: // wait for any flush in progress, which may hold the order's calls
 		defer func() { <-r.flushing }()
 	case <-ctx.Done():
 		return

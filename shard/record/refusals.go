@@ -18,13 +18,14 @@ import (
 )
 
 const (
-	// maxRefusals is the maximum number of buffered counts, and of buffered refusals of customers.
+	// maxRefusals bounds the buffered per-budget counts and, separately, the buffered per-customer rejections.
 	maxRefusals = 1024
 	// maxExplanation is the maximum stored length of a refusal's explanation, in bytes.
 	maxExplanation = 500
 )
 
-// refusalKey identifies a buffered refusal. code is set if it implies the budget, which is looked up at the flush.
+// refusalKey identifies a buffered rejection. code is the coupon code if the command named no budget; the budget is
+// then looked up during the flush.
 type refusalKey struct {
 	schema.RefusalKey
 	code string
@@ -36,8 +37,8 @@ type pendingRefusal struct {
 	share *admission.Share
 }
 
-// refusalBuffer holds refusals until the next flush. Counts and customers have separate bounds, so that a sold-out
-// sale with many customers does not crowd out the counts.
+// refusalBuffer holds rejections until the next flush. Per-budget counts and per-customer rows have separate bounds, so
+// that a sold-out sale with many customers does not crowd out the counts.
 type refusalBuffer struct {
 	store *store.Store
 
@@ -46,14 +47,14 @@ type refusalBuffer struct {
 	counts, customers *admission.Limit
 }
 
-// KeepRefusals makes r also store refused orders by customer and count them by budget. It must be called before the
+// KeepRefusals makes r also store rejected orders by customer and count them by budget. It must be called before the
 // first command.
 func (r *Record) KeepRefusals(st *store.Store) {
-	bound := admission.Config{Name: "recorded", Things: "refusals", Slots: maxRefusals}
-	r.refusals = &refusalBuffer{store: st, pending: map[refusalKey]*pendingRefusal{}, counts: admission.New(bound), customers: admission.New(bound)}
+	cfg := admission.Config{Name: "recorded", Things: "refusals", Slots: maxRefusals}
+	r.refusals = &refusalBuffer{store: st, pending: map[refusalKey]*pendingRefusal{}, counts: admission.New(cfg), customers: admission.New(cfg)}
 }
 
-// record buffers the refusals in the first reply to a reserve, hold, charge or cart.
+// record buffers the rejections of a reserve, hold, charge or cart. It ignores replayed rejections.
 func (b *refusalBuffer) record(c *ledger.Command, err error, now time.Time) {
 	var rej *ledger.Rejection
 	if !c.Op.Opens() && c.Op != ledger.OpHoldOrder || !errors.As(err, &rej) || rej.Replayed {
@@ -71,7 +72,7 @@ func (b *refusalBuffer) record(c *ledger.Command, err error, now time.Time) {
 }
 
 func (b *refusalBuffer) recordBenefit(c *ledger.Command, rej *ledger.Rejection, now time.Time) {
-	if !rej.Code.Info().Recorded && rej.Code != ledger.TooManyGuesses { // the caller's fault or the server's
+	if !rej.Code.Info().Recorded && rej.Code != ledger.TooManyGuesses { // skip invalid requests and server errors
 		return
 	}
 	k := refusalKey{RefusalKey: schema.RefusalKey{Budget: c.Budget, Reason: rej.Code, Cause: string(rej.CodeReason)}}
@@ -103,7 +104,7 @@ func explainRefusal(c *ledger.Command, rej *ledger.Rejection) string {
 	return money.Reword(rej.InWords(), c.Currency)
 }
 
-func (b *refusalBuffer) bound(k *refusalKey) *admission.Limit {
+func (b *refusalBuffer) limitFor(k *refusalKey) *admission.Limit {
 	if k.Customer == "" {
 		return b.counts
 	}
@@ -116,7 +117,7 @@ func (b *refusalBuffer) add(k refusalKey, c *schema.Calls) {
 	defer b.mu.Unlock()
 	p := b.pending[k]
 	if p == nil {
-		share, full := b.bound(&k).Take(k.Budget.Tenant, 1)
+		share, full := b.limitFor(&k).Take(k.Budget.Tenant, 1)
 		if full != nil {
 			return
 		}
@@ -132,7 +133,7 @@ func (b *refusalBuffer) take() (keys []refusalKey, rows []calls.Refusal) {
 	defer b.mu.Unlock()
 	for k, p := range b.pending {
 		keys, rows = append(keys, k), append(rows, calls.Refusal{RefusalKey: k.RefusalKey, Calls: p.Calls})
-		b.bound(&k).Give(p.share, 1)
+		b.limitFor(&k).Give(p.share, 1)
 	}
 	clear(b.pending)
 	return keys, rows
@@ -153,20 +154,21 @@ func (b *refusalBuffer) flush(ctx context.Context) error {
 	return nil
 }
 
-// resolveBudgets fills in the budgets that the codes of keys imply. A code that cannot be read leaves its budget empty.
+// resolveBudgets fills in the budgets of rows that have only a coupon code. If a code cannot be read, the budget stays
+// empty.
 func (b *refusalBuffer) resolveBudgets(ctx context.Context, keys []refusalKey, rows []calls.Refusal) {
 	var lookups []*ledger.Command
-	var at []int
+	var indexes []int
 	for i, k := range keys {
 		c := &ledger.Command{Op: ledger.OpReserve, Key: ledger.OrderKey{Tenant: k.Budget.Tenant}, Code: k.code}
 		if k.code != "" && b.store.IdentifyCode(ctx, c) == nil {
-			lookups, at = append(lookups, c), append(at, i)
+			lookups, indexes = append(lookups, c), append(indexes, i)
 		}
 	}
 	b.store.CodeBudgets(ctx, lookups)
 	for i, c := range lookups {
 		if !c.Budget.IsZero() {
-			rows[at[i]].Budget = c.Budget
+			rows[indexes[i]].Budget = c.Budget
 		}
 	}
 }

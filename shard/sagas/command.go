@@ -46,7 +46,7 @@ func (r *Runner) command(ctx context.Context, c *saga.Call, reply *saga.Reply) {
 	res, err := r.do(ctx, cmd)
 	var rejected *ledger.Rejection
 	if errors.As(err, &rejected) && rejected.Code == ledger.RefundExceedsCommit && rejected.Available > 0 {
-		cmd.Amount = rejected.Available // another client has refunded a part
+		cmd.Amount = rejected.Available // another client has already refunded part of it
 		res, err = r.do(ctx, cmd)
 	}
 	if err == nil && res.Replayed && c.Message == saga.Try && !r.stillInEffect(ctx, c, cmd, reply) {
@@ -92,8 +92,8 @@ func (r *Runner) resolveStep(ctx context.Context, c *saga.Call, cancel ledger.Co
 	if err != nil || prev.Void || prev.Refusal != nil {
 		return nil, err
 	}
-	// The step's key is taken, but another client may have reserved the same benefit first. Resending the step's
-	// command changes nothing and shows whose reservation it is.
+	// The step's key is in use, but another client may have reserved the same benefit first. Resending the step's
+	// command changes nothing and reveals whether the reservation is the step's own.
 	try := *c
 	try.Message = saga.Try
 	cmd, rej := try.Command()

@@ -28,7 +28,7 @@ func (r *Runner) orderCommand(ctx context.Context, c *saga.Call, cmd ledger.Comm
 	res, err := r.do(ctx, cmd)
 	var rejected *ledger.Rejection
 	if c.Message == saga.Try && cmd.Op == ledger.OpCommitOrder && errors.As(err, &rejected) && len(rejected.Refusals) > 0 {
-		// A rejected step is not compensated, so it must itself refund the expired holds that it did commit.
+		// A rejected step is not compensated, so refund here any expired holds that it committed before the rejection.
 		cancel, refunded := *c, *reply
 		cancel.Message = saga.Cancel
 		if r.refundOrder(ctx, &cancel, cmd.Key, &refunded); refunded.Answer != reply.Answer {
@@ -43,8 +43,8 @@ func (r *Runner) orderCommand(ctx context.Context, c *saga.Call, cmd ledger.Comm
 	amounts, total := map[string]string{}, int64(0)
 	for i := range res.Order.Benefits {
 		b := &res.Order.Benefits[i]
-		one := ledger.Command{Key: ledger.OrderKey{Tenant: c.Tenant, Order: cmd.Key.Order, Benefit: b.Key}, Attempt: b.Attempt}
-		if res.Replayed && c.Message == saga.Try && cmd.Op != ledger.OpReleaseOrder && !r.stillInEffect(ctx, c, one, reply) {
+		benefit := ledger.Command{Key: ledger.OrderKey{Tenant: c.Tenant, Order: cmd.Key.Order, Benefit: b.Key}, Attempt: b.Attempt}
+		if res.Replayed && c.Message == saga.Try && cmd.Op != ledger.OpReleaseOrder && !r.stillInEffect(ctx, c, benefit, reply) {
 			return
 		}
 		amounts[b.Key], total = strconv.FormatInt(b.Leg.Amount, 10), total+b.Leg.Amount
@@ -56,8 +56,8 @@ func (r *Runner) orderCommand(ctx context.Context, c *saga.Call, cmd ledger.Comm
 	reply.Result, _ = json.Marshal(map[string]any{"amount_minor": strconv.FormatInt(total, 10), "benefits": amounts}) // cannot fail
 }
 
-// holdsOrder reports whether the order holds the cart of a hold_order step. It sends the step's revision again, which
-// settles an unknown outcome and shows whose revision it is.
+// holdsOrder reports whether the order holds the cart of a hold_order step. It resends the step's revision, which
+// resolves an unknown outcome and reveals whether the revision is the step's own.
 func (r *Runner) holdsOrder(ctx context.Context, c *saga.Call) (bool, error) {
 	try := *c
 	try.Message = saga.Try

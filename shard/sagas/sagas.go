@@ -38,7 +38,7 @@ var _ effectReader = (*jobs.Jobs)(nil)
 type Participants interface {
 	// CheckSigner returns an error if s cannot sign calls.
 	CheckSigner(s saga.Signer) error
-	// Post sends a step's message and returns the answer.
+	// Post sends a step's message and returns the reply.
 	Post(ctx context.Context, c *saga.Call) saga.Reply
 }
 

@@ -8,9 +8,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// The wrapped engine cannot read at a past version. To simulate that, a Store opens spare transactions right after
-// each commit and hands them to callers that ask to read at that commit's version. Once they run out, a caller gets a
-// spare of a later commit, or a new transaction.
+// The wrapped engine cannot read at a past version. To simulate that, a Store opens spare transactions right after each
+// commit and hands them to callers that ask to read at that commit's version. Once they run out, a caller gets a spare
+// transaction of a later commit, or a new one.
 const (
 	keptCommits     = 64
 	sparesPerCommit = 4

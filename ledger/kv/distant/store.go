@@ -29,7 +29,7 @@ type Counts struct {
 	Transactions int // attempts begun
 	Versions     int // read versions fetched
 	Rounds       int // rounds of reads
-	Commits      int // commits sent, whatever their outcome
+	Commits      int // commits sent, regardless of outcome
 }
 
 // Trips returns the total number of round trips.
@@ -69,7 +69,7 @@ func (s *Store) Counts() Counts {
 	return Counts{int(s.transactions.Load()), int(s.versions.Load()), int(s.rounds.Load()), int(s.commits.Load())}
 }
 
-// Measure returns the counts of everything that uses the store while fn runs.
+// Measure returns the counts for all use of the store while fn runs.
 func (s *Store) Measure(fn func()) Counts {
 	before := s.Counts()
 	fn()

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
-// tx passes every call to the engine's transaction at once, and delays the results.
+// tx forwards every call to the engine's transaction immediately, and delays the results.
 type tx struct {
 	kv.Tx
 	store    *Store

@@ -202,5 +202,5 @@ func (readOnlyFS) ReuseForWrite(name, _ string, _ vfs.DiskWriteCategory) (vfs.Fi
 	return nil, readOnlyError("open", name)
 }
 
-// isLogFile reports whether name is that of a write-ahead log.
+// isLogFile reports whether name is a write-ahead log (WAL) file.
 func isLogFile(name string) bool { return strings.HasSuffix(name, ".log") }

@@ -170,11 +170,11 @@ var walLocation = regexp.MustCompile(`\((\S.*\.log): (\d+)\)`)
 // corruptLogLocation returns the WAL file and record offset that a Pebble error refers to, or "". Pebble provides them only
 // as text in the error's details.
 func corruptLogLocation(err error) string {
-	var more interface{ ErrorDetail() string }
-	if !errors.As(err, &more) {
+	var detailed interface{ ErrorDetail() string }
+	if !errors.As(err, &detailed) {
 		return ""
 	}
-	if m := walLocation.FindStringSubmatch(more.ErrorDetail()); m != nil {
+	if m := walLocation.FindStringSubmatch(detailed.ErrorDetail()); m != nil {
 		return m[1] + ", record at byte " + m[2]
 	}
 	return ""

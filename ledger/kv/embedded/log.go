@@ -14,7 +14,7 @@ import (
 type logFile struct {
 	watchedFile
 	fs       engineFS
-	firstErr atomic.Pointer[error] // the first error
+	firstErr atomic.Pointer[error]
 	// written is the offset of the next record, and size is the file size. Only one goroutine writes.
 	written, size int64
 }
@@ -51,19 +51,19 @@ func (f *logFile) handleWriteErr(err error) error {
 	if err != nil && f.firstErr.CompareAndSwap(nil, &err) {
 		return f.fs.handleErr(err)
 	}
-	return f.end(err)
+	return f.handleErr(err)
 }
 
 func (f *logFile) Stat() (vfs.FileInfo, error) {
 	info, err := f.File.Stat()
-	return info, f.end(err)
+	return info, f.handleErr(err)
 }
 
-func (f *logFile) Close() error { return f.end(f.File.Close()) }
+func (f *logFile) Close() error { return f.handleErr(f.File.Close()) }
 
-// end returns the file's first error, or err, once the pipeline has stopped. Until then, it blocks forever if there
-// is an error.
-func (f *logFile) end(err error) error {
+// handleErr handles an error of the file. While the pipeline is running, it blocks forever on any error. Afterwards it
+// returns the file's first error, or else err.
+func (f *logFile) handleErr(err error) error {
 	if first := f.firstErr.Load(); first != nil {
 		err = *first
 	}

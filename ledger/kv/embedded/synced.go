@@ -18,8 +18,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
 )
 
-// Pebble treats a truncated WAL as a torn write and does not notice a missing WAL file. Open uses two records to
-// detect the loss of acknowledged commits:
+// Pebble treats a truncated WAL as a torn write and does not notice a missing WAL file. Open therefore uses two records
+// to detect the loss of acknowledged commits:
 //
 //  - Each group writes a row keyed by its version and deletes its predecessor's
 //    row. Exactly one such row exists, unless groups in between were lost.

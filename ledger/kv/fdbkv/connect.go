@@ -88,5 +88,5 @@ func connect(clusterFile, datacenter string) (fdb.Database, error) {
 	return db, nil
 }
 
-// nextDB returns the store's connections in turn.
+// nextDB returns the next of the store's connections, in round-robin order.
 func (s *Store) nextDB() fdb.Database { return s.dbs[s.turn.Add(1)%uint64(len(s.dbs))] }

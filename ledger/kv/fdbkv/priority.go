@@ -9,8 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// admissionDivisor limits batch-priority transactions that are waiting for a read version: they may use a quarter of
-// their timeout and a quarter of the store's transaction slots.
+// admissionDivisor limits batch-priority transactions that are waiting for a read version to a quarter of their timeout
+// and a quarter of the store's transaction slots.
 const admissionDivisor = 4
 
 // beginBatch starts a transaction with batch priority and waits for its read version, which is where FoundationDB
@@ -29,7 +29,8 @@ func (s *Store) beginBatch(ctx context.Context) (*tx, error) {
 	return nil, &kv.Error{Code: kv.CodeThrottled, Op: "begin", Note: "the cluster is too busy for work with batch priority"}
 }
 
-// admit begins a transaction and waits for its read version. It returns an error if the context wait ends first.
+// admit begins a transaction under ctx and waits for its read version. It returns an error if the context wait is done
+// first.
 func (s *Store) admit(ctx, wait context.Context) (*tx, error) {
 	select {
 	case s.admitting <- struct{}{}:

@@ -12,8 +12,8 @@ import (
 )
 
 // ticket is a read version request that is sent only to honor throttling. FoundationDB throttles clients by delaying
-// read versions, so a transaction that reuses an older version would escape it. Such a transaction sends the request
-// alongside its reads and waits for the response after its commit, which adds no latency unless the cluster is
+// read versions, so a transaction that reuses an older version would bypass throttling. Such a transaction sends the
+// request alongside its reads and waits for the response after its commit, which adds no latency unless the cluster is
 // overloaded.
 type ticket struct {
 	tr      fdb.Transaction
@@ -35,7 +35,7 @@ func (t *tx) readAt(v kv.Version, timeout time.Duration) error {
 	return nil
 }
 
-// wait returns when the request has ended, with any result, or ctx is done. k may be nil.
+// wait blocks until the request completes or ctx is done. k may be nil.
 func (k *ticket) wait(ctx context.Context) {
 	if k != nil && !k.granted.IsReady() {
 		defer context.AfterFunc(ctx, k.tr.Cancel)()

@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// minSilence is how long the cluster must leave every request unanswered to count as unresponsive.
+// minSilence is how long the cluster must fail to respond to any request before it counts as unresponsive.
 const minSilence = time.Second
 
 // responses tracks when the cluster last responded to any request. The client library reports the same timeout for a
@@ -23,7 +23,7 @@ type responses struct {
 
 func (r *responses) record() { r.last.Store(int64(time.Since(r.opened))) }
 
-// explain adds a note to a timeout of an operation that has been waiting since began. It returns err.
+// explain adds a note to err if it is a timeout, and returns err. began is when the operation started.
 func (r *responses) explain(err error, began time.Time) error {
 	var e *kv.Error
 	if !errors.As(err, &e) || e.Code != kv.CodeTimedOut {

@@ -231,7 +231,7 @@ type limitedRead struct {
 	limit   int
 	rows    string
 	more    bool
-	// Writes to the names in conflict must conflict, and writes to those in free must not.
+	// Writes to the keys in conflict must conflict, and writes to those in free must not.
 	conflict, free []string
 }
 

@@ -74,7 +74,7 @@ var faultCases = []testCase{
 		}
 		e.wantStored("receipt", absent)
 		if err := land(); err != nil {
-			e.Fatalf("late landing: %v", err)
+			e.Fatalf("delayed commit: %v", err)
 		}
 		e.wantStored("receipt", "late")
 	}},

@@ -88,10 +88,10 @@ func Embedded(t TB, fs vfs.FS, faults *embedded.Faults) *embedded.Store {
 
 // OnlyEmbedded skips the test unless it runs on the embedded engine. Use it for tests that need features such as
 // fault injection.
-func OnlyEmbedded(t TB, why string) {
+func OnlyEmbedded(t TB, reason string) {
 	t.Helper()
 	if Name() != "embedded" {
-		t.Skipf("only on the embedded engine: %s", why)
+		t.Skipf("only on the embedded engine: %s", reason)
 	}
 }
 

@@ -39,7 +39,7 @@ func openCluster(t TB) (s kv.Store, prefix []byte) {
 func Wipe(t TB, prefix []byte) {
 	t.Helper()
 	s := connect(t)
-	defer s.Close() //nolint:errcheck // nothing of it is used any more
+	defer s.Close() //nolint:errcheck // the store is not used again
 	_, err := kv.Transact(context.Background(), s, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
 		tx.ClearRange(kv.PrefixRange(prefix))
 		return nil

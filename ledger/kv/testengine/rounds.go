@@ -19,8 +19,9 @@ const MaxRounds = 12
 // bounded marks an engine that Bounded has wrapped.
 type bounded struct{ *distant.Store }
 
-// Bounded wraps an engine so that the test fails if a transaction exceeds [MaxRounds]. It adds FoundationDB's rules
-// for reads and conflicts, but no delays, timeouts or limit on open transactions. For a benchmark it returns engine.
+// Bounded wraps an engine so that the test fails if a transaction exceeds [MaxRounds]. It adds FoundationDB's rules for
+// reads and conflicts, but no delays, timeouts or limit on open transactions. In a benchmark it returns engine
+// unchanged.
 func Bounded(t TB, engine kv.Store) kv.Store {
 	_, isBenchmark := t.(*testing.B)
 	if _, isBounded := engine.(bounded); isBounded || isBenchmark {

@@ -124,16 +124,16 @@ func (f *Folder) create() error {
 // makeDir creates dir and any missing parents, and syncs the parent of each new directory.
 func makeDir(fs vfs.FS, dir string) error {
 	var parents []string
-	for at := dir; ; {
-		if _, err := fs.Stat(at); err == nil {
+	for path := dir; ; {
+		if _, err := fs.Stat(path); err == nil {
 			break
 		}
-		parent := fs.PathDir(at)
-		if parent == at {
+		parent := fs.PathDir(path)
+		if parent == path {
 			break
 		}
 		parents = append(parents, parent)
-		at = parent
+		path = parent
 	}
 	if err := fs.MkdirAll(dir, 0o755); err != nil {
 		return err

@@ -36,8 +36,8 @@ const (
 func markerText() string { return fmt.Sprintf("%s\nformat %d\n", markerMagic, formatVersion) }
 
 // readMarker returns the format version of the store in dir. exists is false if a store can be created there: dir is
-// absent, empty, or contains only the remains of an interrupted creation. begun reports whether that creation reached
-// the engine's directory, in which case format comes from STORE.new.
+// absent, empty, or contains only the remains of an interrupted creation. dataCreated reports whether that creation
+// reached the engine's directory, in which case format comes from STORE.new.
 func readMarker(fs vfs.FS, dir string) (format int, exists, dataCreated bool, err error) {
 	names, err := fs.List(dir)
 	if errors.Is(err, os.ErrNotExist) {
@@ -77,7 +77,7 @@ func readMarker(fs vfs.FS, dir string) (format int, exists, dataCreated bool, er
 	return format, false, dataCreated, err
 }
 
-// parseMarker returns the format in a marker file. If the file is malformed, the error wraps bad.
+// parseMarker returns the format in a marker file. If the file is malformed, the error wraps sentinel.
 func parseMarker(fs vfs.FS, name string, sentinel error) (int, error) {
 	b, err := readFile(fs, name, 256)
 	if err != nil {

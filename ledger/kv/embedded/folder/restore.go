@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Restore creates a store from the snapshot in dir, which must be empty or absent. It verifies all files before
+// Restore creates a store in dir from the snapshot. dir must be empty or absent. Restore verifies all files before
 // writing any. The new store is marked as a copy; see [Folder.Settle].
 //
 // dir contains SNAPSHOT instead of STORE until the last step, so an interrupted restore cannot be mistaken for a
@@ -57,9 +57,9 @@ func (s *Snapshot) Restore(ctx context.Context, dir string, progress func(done, 
 func (s *Snapshot) restore(name, dir string) error {
 	to := s.fs.PathJoin(dir, path.Dir(name), path.Base(name))
 	if path.Ext(name) == ".sst" {
-		return vfs.LinkOrCopy(s.fs, s.at(name), to)
+		return vfs.LinkOrCopy(s.fs, s.pathOf(name), to)
 	}
-	return vfs.Copy(s.fs, s.at(name), to)
+	return vfs.Copy(s.fs, s.pathOf(name), to)
 }
 
 // removeAll removes the contents of dir.

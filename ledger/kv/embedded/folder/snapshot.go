@@ -80,7 +80,7 @@ func BeginSnapshot(fsys vfs.FS, dir string, now time.Time) (*Snapshot, error) {
 	}
 	err = makeDir(fsys, s.Path)
 	if err == nil {
-		err = writeFile(fsys, s.at(snapshotName), markerText()+now.Format(takenLayout)+"\n")
+		err = writeFile(fsys, s.pathOf(snapshotName), markerText()+now.Format(takenLayout)+"\n")
 	}
 	if err == nil {
 		err = Sync(fsys, s.Path)
@@ -92,9 +92,9 @@ func BeginSnapshot(fsys vfs.FS, dir string, now time.Time) (*Snapshot, error) {
 }
 
 // Data returns the path of the engine's directory within the snapshot.
-func (s *Snapshot) Data() string { return s.at(dataName) }
+func (s *Snapshot) Data() string { return s.pathOf(dataName) }
 
-func (s *Snapshot) at(name string) string { return s.fs.PathJoin(s.Path, filepath.FromSlash(name)) }
+func (s *Snapshot) pathOf(name string) string { return s.fs.PathJoin(s.Path, filepath.FromSlash(name)) }
 
 // Remove deletes the snapshot, even if it is incomplete.
 func (s *Snapshot) Remove() error { return s.fs.RemoveAll(s.Path) }
@@ -123,17 +123,17 @@ func (s *Snapshot) Finish(ctx context.Context, progress func(done, total int64))
 	if err != nil {
 		return err
 	}
-	if err := writeFile(s.fs, s.at(sumsName+".new"), text.String()); err != nil {
+	if err := writeFile(s.fs, s.pathOf(sumsName+".new"), text.String()); err != nil {
 		return err
 	}
-	return errors.Join(s.fs.Rename(s.at(sumsName+".new"), s.at(sumsName)), Sync(s.fs, s.Path))
+	return errors.Join(s.fs.Rename(s.pathOf(sumsName+".new"), s.pathOf(sumsName)), Sync(s.fs, s.Path))
 }
 
 // OpenSnapshot reads the metadata of the snapshot in dir. If a file is missing, it returns both the snapshot and an
 // ErrIncomplete that identifies the file. Use Verify to check the contents.
 func OpenSnapshot(fsys vfs.FS, dir string) (*Snapshot, error) {
 	s := &Snapshot{Path: dir, fs: fsys}
-	marker, err := readFile(fsys, s.at(snapshotName), 256)
+	marker, err := readFile(fsys, s.pathOf(snapshotName), 256)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("%s: %w: it has no file %s", dir, ErrNoSnapshot, snapshotName)
 	}
@@ -144,7 +144,7 @@ func OpenSnapshot(fsys vfs.FS, dir string) (*Snapshot, error) {
 	if s.Taken, err = time.Parse(takenLayout, lines[max(0, len(lines)-2)]); err != nil {
 		return nil, fmt.Errorf("%s: %w: its file %s reads %.80q", dir, ErrNoSnapshot, snapshotName, marker)
 	}
-	sums, err := readFile(fsys, s.at(sumsName), maxSumsBytes)
+	sums, err := readFile(fsys, s.pathOf(sumsName), maxSumsBytes)
 	if errors.Is(err, os.ErrNotExist) {
 		return s, fmt.Errorf("%s: %w: %s, which is written last, is missing; remove the snapshot and take another one", dir, ErrIncomplete, sumsName)
 	}
@@ -165,7 +165,7 @@ func OpenSnapshot(fsys vfs.FS, dir string) (*Snapshot, error) {
 func (s *Snapshot) computeSize() error {
 	s.Bytes = 0
 	for _, f := range s.files {
-		info, err := s.fs.Stat(s.at(f.name))
+		info, err := s.fs.Stat(s.pathOf(f.name))
 		if errors.Is(err, os.ErrNotExist) {
 			return fmt.Errorf("%s: %w: %s is missing; restore it, or use another snapshot", s.Path, ErrIncomplete, f.name)
 		}
@@ -191,7 +191,7 @@ func (s *Snapshot) Verify(ctx context.Context, progress func(done, total int64))
 func (s *Snapshot) hashFiles(ctx context.Context, progress func(done, total int64), visit func(f *fileSum, sum string) error) error {
 	var done int64
 	for i := range s.files {
-		f, err := s.fs.Open(s.at(s.files[i].name), vfs.SequentialReadsOption)
+		f, err := s.fs.Open(s.pathOf(s.files[i].name), vfs.SequentialReadsOption)
 		if err != nil {
 			return err
 		}
@@ -207,7 +207,7 @@ func (s *Snapshot) hashFiles(ctx context.Context, progress func(done, total int6
 			return n, err
 		}))
 		if err = errors.Join(err, f.Close()); err != nil {
-			return fmt.Errorf("read %s: %w", s.at(s.files[i].name), err)
+			return fmt.Errorf("read %s: %w", s.pathOf(s.files[i].name), err)
 		}
 		if err := visit(&s.files[i], fmt.Sprintf("%x", h.Sum(nil))); err != nil {
 			return err
