@@ -280,7 +280,7 @@ func (n *Node) peerService(p *components) *rpc.Peers {
 	if p.peers == nil {
 		return nil
 	}
-	peers := &rpc.Peers{Here: p.exec.Here(), Run: p.members.Start()}
+	peers := &rpc.Peers{Here: p.exec.Here(), Run: p.members.RunID()}
 	if n.cfg.Cluster.CAFile != "" {
 		// The TLS handshake has already verified any client certificate.
 		peers.Allow = func(r *http.Request) bool {
@@ -366,14 +366,14 @@ func (v clusterView) GoLive(ctx context.Context) (wasStandby bool, err error) {
 
 // forwardingNodes returns the nodes that take part in command forwarding, or nil if this node does
 // not.
-func (v clusterView) forwardingNodes() []members.Seen {
+func (v clusterView) forwardingNodes() []members.NodeStatus {
 	if v.p.peers == nil {
 		return nil
 	}
-	return slices.DeleteFunc(v.p.members.Nodes(), func(s members.Seen) bool { return len(s.Sees) == 0 })
+	return slices.DeleteFunc(v.p.members.Nodes(), func(s members.NodeStatus) bool { return len(s.Sees) == 0 })
 }
 
-func toClusterNode(s members.Seen) rpc.ClusterNode {
+func toClusterNode(s members.NodeStatus) rpc.ClusterNode {
 	return rpc.ClusterNode{
 		NodeID: s.Node, Address: s.Address, Live: s.Live, Draining: s.Draining, LeadsTerm: s.Term, Buckets: s.Buckets, LastSeen: s.Since,
 	}

@@ -19,7 +19,7 @@ import (
 // newScanners creates the scanners for payments, callers, budgets and ledgers.
 func (n *Node) newScanners(p *components, exec rpc.Executor) (err error) {
 	p.payments = payments.New(p.ledger.Jobs, p.facts, exec, asker.New(n.outboundDeps(p)), n.log.With().Str("part", "payments").Logger())
-	p.expiry.Keep(p.payments.Keep)
+	p.expiry.BeforeExpire(p.payments.Keep)
 	p.callers = scan.NewCallers(exec, p.ledger.Now, n.log.With().Str("part", "callers").Logger())
 	if p.paymentScanner, err = scan.NewPayments(n.cfg.Work, p.ledger.Jobs, p.payments.Look, n.log.With().Str("part", "payments").Logger()); err != nil {
 		return err
@@ -47,8 +47,8 @@ func (n *Node) newScanners(p *components, exec rpc.Executor) (err error) {
 		return err
 	}
 	p.record.Watch(func(c *ledger.Command, reply *ledger.Reply) {
-		p.callers.See(c, reply)
-		p.archive.See(c, reply)
+		p.callers.Observe(c, reply)
+		p.archive.Observe(c, reply)
 	})
 	return nil
 }

@@ -93,7 +93,7 @@ func openRegionsAt(t *testing.T, format uint64, funds int64, names ...string) []
 		l.world = newWorld(t, storetest.Open(t, engine, store.Options{Prefix: prefix, Writer: name, Now: clock.Now, MaxFormat: format}), func(deps *rpc.Deps) {
 			deps.Sharing = l
 			deps.Hear = func(ctx context.Context, id ledger.BudgetID, region string) error {
-				return l.shares.Hear(ctx, id, region)
+				return l.shares.Refresh(ctx, id, region)
 			}
 		})
 		others := regionLink{regions.New("", nil, false), l.cut}

@@ -21,7 +21,7 @@ func TestAsk(t *testing.T) {
 		t.Fatal(err)
 	}
 	fail, long := false, false
-	endpoint, err := receiver.Questions(func(_ context.Context, q payment.Question) (payment.Answer, error) {
+	endpoint, err := receiver.NewStatusHandler(func(_ context.Context, q payment.Question) (payment.Answer, error) {
 		if fail {
 			return payment.Answer{}, errors.New("in maintenance")
 		}

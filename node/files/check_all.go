@@ -8,8 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Seen is the result of checking one file. Fault is nil if the file is valid.
-type Seen struct {
+// CheckResult is the result of checking one file. Fault is nil if the file is valid.
+type CheckResult struct {
 	Name string
 	Checked
 	Fault error
@@ -27,17 +27,17 @@ type chainIndex struct {
 	ends    map[boundary]bool
 	digests map[string][32]byte // by file name
 	// starts maps a boundary to the file that starts there.
-	starts map[boundary]*Seen
+	starts map[boundary]*CheckResult
 }
 
 // CheckAll verifies every file, and that each starts where the previous one ends. It also compares the digests that
 // later files record for earlier ones. It calls progress before reading each file.
-func (f *Files) CheckAll(ctx context.Context, progress func(name string)) ([]Seen, error) {
+func (f *Files) CheckAll(ctx context.Context, progress func(name string)) ([]CheckResult, error) {
 	names, err := f.list(ctx)
 	if err != nil {
 		return nil, err
 	}
-	all, k := make([]Seen, len(names)), chainIndex{map[boundary]bool{}, map[string][32]byte{}, map[boundary]*Seen{}}
+	all, k := make([]CheckResult, len(names)), chainIndex{map[boundary]bool{}, map[string][32]byte{}, map[boundary]*CheckResult{}}
 	for i, name := range names {
 		progress(name)
 		all[i].Name = name
@@ -66,7 +66,7 @@ func (f *Files) CheckAll(ctx context.Context, progress func(name string)) ([]See
 }
 
 // checkLinks returns an error if the file is inconsistent with the others.
-func (s *Seen) checkLinks(k *chainIndex) error {
+func (s *CheckResult) checkLinks(k *chainIndex) error {
 	if sum, ok := k.digests[ledger.Cut(s.Header.Name(), ledger.MaxIDBytes)]; ok && sum != s.Digest {
 		return fmt.Errorf("%s: %w: its SHA-256 is %x, but the ledger records %x", s.Name, ErrChanged, s.Digest, sum)
 	}

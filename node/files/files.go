@@ -117,23 +117,23 @@ func sum(src io.ReaderAt, size int64) (archive.Sealed, error) {
 	return archive.Sealed{Digest: [32]byte(h.Sum(nil)), Size: size}, nil
 }
 
-// Listed describes a file, as read from its header.
-type Listed struct {
+// Info describes a file, as read from its header.
+type Info struct {
 	Name string
 	*archive.Header
 	Entries, Size int64
 }
 
 // List iterates over all files in name order. It stops at the first error.
-func (f *Files) List(ctx context.Context) iter.Seq2[*Listed, error] {
-	return func(yield func(*Listed, error) bool) {
+func (f *Files) List(ctx context.Context) iter.Seq2[*Info, error] {
+	return func(yield func(*Info, error) bool) {
 		names, err := f.list(ctx)
 		if err != nil {
 			yield(nil, err)
 			return
 		}
 		for _, name := range names {
-			l := &Listed{Name: name}
+			l := &Info{Name: name}
 			err := f.withFile(ctx, name, func(r *reader) error {
 				l.Header, l.Entries, l.Size = r.header, int64(r.header.Entries()), r.file.Size()
 				return nil

@@ -51,7 +51,7 @@ func TestIDInUse(t *testing.T) {
 			}
 		}
 		expect(t, "after the attempts", []string{"n1", "n2"}, first, other)
-		if n := other.Nodes(); len(n) != 2 || n[0].Run != first.Start() || !n[0].Live {
+		if n := other.Nodes(); len(n) != 2 || n[0].Run != first.RunID() || !n[0].Live {
 			t.Errorf("nodes %+v", n)
 		}
 		first.end(t)
@@ -80,7 +80,7 @@ func TestIDClaimedAtOnce(t *testing.T) {
 				}
 				owners := 0
 				for _, n := range all {
-					if n.Start() == rows[0].Run {
+					if n.RunID() == rows[0].Run {
 						owners++
 						n.end(t)
 						continue
@@ -127,7 +127,7 @@ func TestRestart(t *testing.T) {
 		if err := first.Leave(ctx); err != nil {
 			t.Fatal(err)
 		}
-		if rows, _, err := second.table.Members(ctx); err != nil || len(rows) != 1 || rows[0].Run != second.Start() || rows[0].Address != "http://next" || len(rows[0].Sees) != 0 {
+		if rows, _, err := second.table.Members(ctx); err != nil || len(rows) != 1 || rows[0].Run != second.RunID() || rows[0].Address != "http://next" || len(rows[0].Sees) != 0 {
 			t.Errorf("rows %+v, %v", rows, err)
 		}
 		if err := second.Leave(ctx); err != nil { // as if it had failed to listen
@@ -209,7 +209,7 @@ func TestIDTaken(t *testing.T) {
 			t.Error(err)
 		}
 		time.Sleep(2 * time.Second)
-		if rows, _, err := st.Cluster.Members(t.Context()); err != nil || len(rows) != 1 || rows[0].Run != next.Start() {
+		if rows, _, err := st.Cluster.Members(t.Context()); err != nil || len(rows) != 1 || rows[0].Run != next.RunID() {
 			t.Errorf("rows %+v, %v", rows, err)
 		}
 		next.end(t)

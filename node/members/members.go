@@ -61,8 +61,8 @@ type Table interface {
 // process at the same address must not run them.
 type Caller func(ctx context.Context, to schema.Member, cmds []ledger.Command) ([]ledger.Reply, error)
 
-// Seen is this node's view of a member.
-type Seen struct {
+// NodeStatus is this node's view of a member.
+type NodeStatus struct {
 	schema.Member
 	// Since is the time since the heartbeat last changed. Live reports whether it changed within DeadAfter.
 	Since time.Duration
@@ -286,22 +286,21 @@ func (m *Members) Forward(ctx context.Context, node string, cmds []ledger.Comman
 	return replies, err
 }
 
-// Start returns the random run number that distinguishes this process from others with the same node ID. It starts
-// nothing.
-func (m *Members) Start() uint64 { return m.run }
+// RunID returns the random run number that distinguishes this process from others with the same node ID.
+func (m *Members) RunID() uint64 { return m.run }
 
 // Draining reports whether this node is handing its buckets over to other nodes.
 func (m *Members) Draining() bool { return m.draining.Load() || m.drainRequested.Load() }
 
 // Nodes returns all nodes that have a heartbeat, sorted by ID.
-func (m *Members) Nodes() []Seen {
+func (m *Members) Nodes() []NodeStatus {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	out := make([]Seen, 0, len(m.seen))
+	out := make([]NodeStatus, 0, len(m.seen))
 	for _, s := range m.seen {
-		out = append(out, Seen{Member: s.member, Since: time.Since(s.changed), Live: m.live(s)})
+		out = append(out, NodeStatus{Member: s.member, Since: time.Since(s.changed), Live: m.live(s)})
 	}
-	slices.SortFunc(out, func(a, b Seen) int {
+	slices.SortFunc(out, func(a, b NodeStatus) int {
 		if a.Node < b.Node {
 			return -1
 		}

@@ -114,7 +114,7 @@ func TestMembership(t *testing.T) {
 		if len(at) != 3 || at[""] < 60 || at["n2"] < 60 || at["n3"] < 60 || prefers(b)["n3"] != at["n3"] || prefers(b)["n1"] != at[""] {
 			t.Errorf("buckets by node: %v, %v", at, prefers(b))
 		}
-		if r, err := a.Forward(ctx, "n2", make([]ledger.Command, 3)); err != nil || len(r) != 3 || a.got["http://n2"] != 3 || a.last != b.Start() {
+		if r, err := a.Forward(ctx, "n2", make([]ledger.Command, 3)); err != nil || len(r) != 3 || a.got["http://n2"] != 3 || a.last != b.RunID() {
 			t.Errorf("forward: %d replies, %v, %v", len(r), err, a.got)
 		}
 		for _, s := range b.Nodes() {

@@ -114,7 +114,7 @@ func (a *activeSink) redeliver(ctx context.Context, e *event.Event, timeout time
 
 // isRefused reports whether err is a permanent rejection by the receiver.
 func isRefused(err error) bool {
-	var refused *sink.Refused
+	var refused *sink.RejectedError
 	return errors.As(err, &refused)
 }
 

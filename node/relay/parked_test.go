@@ -29,7 +29,7 @@ func TestPoisonParksItsKeyAlone(t *testing.T) {
 		w.add(hook)
 		w.to.answers(func(e *event.Event) error {
 			if e.Key() == poison {
-				return &sink.Refused{Reason: "unknown order"}
+				return &sink.RejectedError{Reason: "unknown order"}
 			}
 			return nil
 		})
@@ -90,9 +90,9 @@ func TestFailingKeyIsTriedAgain(t *testing.T) {
 		w.to.answers(func(e *event.Event) error {
 			switch {
 			case w.to.down.Load():
-				return &sink.Trouble{Err: errors.New("connection refused")}
+				return &sink.TransientError{Err: errors.New("connection refused")}
 			case e.Key() == poison:
-				return &sink.Trouble{Err: errors.New("answered 500")}
+				return &sink.TransientError{Err: errors.New("answered 500")}
 			}
 			return nil
 		})
@@ -154,7 +154,7 @@ func TestSkippedEvent(t *testing.T) {
 		w.add(hook)
 		w.to.answers(func(e *event.Event) error {
 			if e.Key() == poison && e.Entry.Type == ledger.EntryReserve {
-				return &sink.Refused{Reason: "unknown order"}
+				return &sink.RejectedError{Reason: "unknown order"}
 			}
 			return nil
 		})
@@ -186,7 +186,7 @@ func TestTooManyParked(t *testing.T) {
 		w.add(hook)
 		w.to.answers(func(e *event.Event) error {
 			if strings.HasPrefix(e.Entry.Order, "bad") {
-				return &sink.Refused{Reason: "unknown order"}
+				return &sink.RejectedError{Reason: "unknown order"}
 			}
 			return nil
 		})
@@ -258,7 +258,7 @@ func TestRetryWhileFull(t *testing.T) {
 		w.add(hook)
 		w.to.answers(func(e *event.Event) error {
 			if strings.HasPrefix(e.Entry.Order, "bad") {
-				return &sink.Refused{Reason: "unknown order"}
+				return &sink.RejectedError{Reason: "unknown order"}
 			}
 			return nil
 		})

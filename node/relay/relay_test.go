@@ -189,7 +189,7 @@ func TestSinkInTrouble(t *testing.T) {
 		w := newWorld(t)
 		w.add(hook)
 		w.to.answers(func(*event.Event) error {
-			return &sink.Trouble{Err: errors.New("connection refused"), After: time.Second}
+			return &sink.TransientError{Err: errors.New("connection refused"), After: time.Second}
 		})
 		_, stop := w.run(testConfig(), w.st.Outbox, "n1")
 		w.orders("a", 100)
@@ -268,7 +268,7 @@ func TestRelayKilledAgainAndAgain(t *testing.T) {
 		}()
 		w.to.answers(func(e *event.Event) error { // occasionally the response is lost, or the sink is down
 			if e.Entry.Seq%41 == 0 && len(w.to.seen)%7 == 0 {
-				return &sink.Trouble{Err: errors.New("no answer")}
+				return &sink.TransientError{Err: errors.New("no answer")}
 			}
 			return nil
 		})

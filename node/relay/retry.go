@@ -189,7 +189,7 @@ func (c *Config) maxTries(err error) int {
 
 // reason returns the operator-facing reason for parking an event.
 func reason(err error) string {
-	var refused *sink.Refused
+	var refused *sink.RejectedError
 	if errors.As(err, &refused) {
 		return refused.Reason
 	}

@@ -52,7 +52,7 @@ func (p participants) Post(ctx context.Context, c *saga.Call) saga.Reply {
 	reply := saga.Reply{Answer: saga.Yes}
 	response, err := p.caller.Call(ctx, c.Step.URL, key, c.StepKey()+"/"+string(c.Message), c.Body())
 	response = strings.ToValidUTF8(response, "\uFFFD")
-	var rejected *outbound.Refused
+	var rejected *outbound.RejectedError
 	switch {
 	case err == nil && json.Valid([]byte(response)):
 		reply.Result = json.RawMessage(response)

@@ -111,8 +111,8 @@ func (a *Archive) Run(ctx context.Context) error {
 // Pass runs a single pass, for tests and tools.
 func (a *Archive) Pass(ctx context.Context) error { return a.loop.once(ctx) }
 
-// See records a duplicate or rejected command. The age of duplicates shows how long orders must be retained.
-func (a *Archive) See(_ *ledger.Command, reply *ledger.Reply) {
+// Observe records a duplicate or rejected command. The age of duplicates shows how long orders must be retained.
+func (a *Archive) Observe(_ *ledger.Command, reply *ledger.Reply) {
 	gone := errors.Is(reply.Err, &ledger.Rejection{Code: ledger.Gone})
 	if !gone && (reply.Err != nil || reply.Result.Outcome.At.IsZero()) {
 		return

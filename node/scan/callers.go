@@ -85,8 +85,8 @@ func (c *Callers) Status() CallersStatus {
 	return CallersStatus{maps.Clone(c.total), maps.Clone(c.unusual)}
 }
 
-// See counts a command if it is a duplicate or reuses an idempotency key.
-func (c *Callers) See(cmd *ledger.Command, r *ledger.Reply) {
+// Observe counts a command if it is a duplicate or reuses an idempotency key.
+func (c *Callers) Observe(cmd *ledger.Command, r *ledger.Reply) {
 	kind := ledger.AgainOf(c.now(), r)
 	if kind == 0 {
 		return

@@ -30,7 +30,7 @@ func TestUnusualCallers(t *testing.T) {
 	send := func(tenant, who string, n int, r ledger.Reply) {
 		cmd := ledger.Command{Op: ledger.OpReserve, Key: ledger.OrderKey{Tenant: tenant}, Budget: ledger.BudgetID{Tenant: tenant, Key: "SPRING"}, Attributes: []ledger.Attribute{{Name: "customer", Value: who}}}
 		for range n {
-			c.See(&cmd, &r)
+			c.Observe(&cmd, &r)
 		}
 	}
 	again := ledger.Reply{Result: ledger.Result{Replayed: true, Outcome: ledger.Outcome{At: now}}}

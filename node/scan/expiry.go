@@ -90,8 +90,8 @@ func New(cfg Config, idx Index, exec Executor, log zerolog.Logger) (*Expiry, err
 	return e, nil
 }
 
-// Keep registers a callback that may extend holds just before they expire. It must be called before Run.
-func (e *Expiry) Keep(keep func(ctx context.Context, holds []schema.DueKey) error) {
+// BeforeExpire registers a callback that may extend holds just before they expire. It must be called before Run.
+func (e *Expiry) BeforeExpire(keep func(ctx context.Context, holds []schema.DueKey) error) {
 	e.beforeExpire = keep
 }
 

@@ -47,7 +47,7 @@ func runExpiry(t *testing.T, keep func(holds int) error) *Expiry {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e.Keep(func(_ context.Context, holds []schema.DueKey) error { return keep(len(holds)) })
+	e.BeforeExpire(func(_ context.Context, holds []schema.DueKey) error { return keep(len(holds)) })
 	go e.Run(t.Context())
 	return e
 }

@@ -50,8 +50,8 @@ func (s *Shares) pollOne(ctx context.Context, id ledger.BudgetID, name string) (
 	return s.poll(ctx, id, map[string]region.Region{name: r}, s.remote.Share)
 }
 
-// Hear fetches and stores one region's share of a budget immediately. Any node may call it.
-func (s *Shares) Hear(ctx context.Context, id ledger.BudgetID, name string) error {
+// Refresh fetches and stores one region's share of a budget immediately. Any node may call it.
+func (s *Shares) Refresh(ctx context.Context, id ledger.BudgetID, name string) error {
 	_, err := s.pollOne(ctx, id, name)
 	return err
 }

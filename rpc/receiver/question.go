@@ -11,10 +11,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/payment"
 )
 
-// Questions returns the HTTP handler for a payment channel's status queries. The handler verifies each query with the
-// active keys and responds with the status that lookup returns for the payment, or for its refund if the query names
-// one. If lookup returns an error, the status stays unknown and Coffer retries.
-func Questions(lookup func(context.Context, payment.Question) (payment.Answer, error), keys ...Key) (http.Handler, error) {
+// NewStatusHandler returns the HTTP handler for a payment channel's status queries. The handler verifies each query
+// with the active keys and responds with the status that lookup returns for the payment, or for its refund if the query
+// names one. If lookup returns an error, the status stays unknown and Coffer retries.
+func NewStatusHandler(lookup func(context.Context, payment.Question) (payment.Answer, error), keys ...Key) (http.Handler, error) {
 	v, err := NewVerifier(0, keys...)
 	if err != nil {
 		return nil, fmt.Errorf("questions: %w", err)

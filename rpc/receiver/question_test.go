@@ -14,13 +14,13 @@ import (
 )
 
 // This example serves status queries for a payment channel by looking up each payment.
-func ExampleQuestions() {
+func ExampleNewStatusHandler() {
 	key, err := receiver.ParseKey("1", "whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIz") // as in the channel's configuration
 	if err != nil {
 		panic(err)
 	}
 	charges := map[string]string{"p-1": "succeeded", "p-2": "failed"}
-	endpoint, err := receiver.Questions(func(_ context.Context, q payment.Question) (payment.Answer, error) {
+	endpoint, err := receiver.NewStatusHandler(func(_ context.Context, q payment.Question) (payment.Answer, error) {
 		if q.Refund != "" {
 			return payment.Answer{}, errors.New("ask the channel about refunds here")
 		}

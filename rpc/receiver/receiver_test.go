@@ -229,7 +229,7 @@ func TestExactlyOnce(t *testing.T) {
 				var again []*event.Event
 				for _, e := range left {
 					err := s.Deliver(context.Background(), e)
-					var refused *sink.Refused
+					var refused *sink.RejectedError
 					if errors.As(err, &refused) {
 						t.Error(err)
 					}

@@ -48,7 +48,7 @@ func (s *services) Call(_ context.Context, _ string, _ receiver.Key, _ string, r
 	}
 	status, answer := s.Take(b)
 	if status != http.StatusOK {
-		return "", &sink.Refused{Reason: http.StatusText(status)}
+		return "", &sink.RejectedError{Reason: http.StatusText(status)}
 	}
 	return cmp.Or(s.response, answer), nil
 }

@@ -114,10 +114,10 @@ type Report struct {
 	Audit    string         `json:"audit"`
 	OK       bool           `json:"ok"`
 	// Faults describes the orders that did not behave as expected.
-	Faults  []string `json:"faults,omitempty"`
-	Entries uint64   `json:"entries"`
-	Events  uint64   `json:"events"`
-	Cluster *Trouble `json:"cluster"`
+	Faults  []string  `json:"faults,omitempty"`
+	Entries uint64    `json:"entries"`
+	Events  uint64    `json:"events"`
+	Cluster *Failover `json:"cluster"`
 	// Proof is the final audit report, and Server holds the budgets as the server returned them.
 	Proof  *cofferv1.AuditReport `json:"-"`
 	Server []*cofferv1.Budget    `json:"-"`
@@ -156,7 +156,7 @@ func (d *runner) runTraffic(ctx context.Context) (*Report, error) {
 	}
 	start := time.Now()
 	plan := d.plan()
-	var faults *Trouble
+	var faults *Failover
 	var g errgroup.Group
 	g.Go(func() (err error) {
 		faults, err = d.injectFaults(ctx)

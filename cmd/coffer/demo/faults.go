@@ -17,8 +17,8 @@ const (
 	leaderTimeout = 30 * time.Second
 )
 
-// Trouble describes the faults injected into the cluster and the resulting failover.
-type Trouble struct {
+// Failover describes the faults injected into the cluster and the resulting failover.
+type Failover struct {
 	Nodes  int    `json:"nodes"`
 	Paused string `json:"paused"`
 	// Next is the new leader and Term its term. Without is the time without a leader, in seconds.
@@ -30,12 +30,12 @@ type Trouble struct {
 
 // injectFaults pauses the leader after a third of the orders until another node takes over, and kills a node after
 // two thirds.
-func (d *runner) injectFaults(ctx context.Context) (*Trouble, error) {
+func (d *runner) injectFaults(ctx context.Context) (*Failover, error) {
 	st, err := store.Open(ctx, d.nodes.engine, store.Options{Prefix: d.opt.Store.KeyPrefix()})
 	if err != nil {
 		return nil, err
 	}
-	t := &Trouble{Nodes: nodeCount}
+	t := &Failover{Nodes: nodeCount}
 	if err := d.awaitProgress(ctx, 1); err != nil {
 		return nil, err
 	}

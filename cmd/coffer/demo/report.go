@@ -10,7 +10,7 @@ import (
 )
 
 // collect audits the store and compares its contents with the tally.
-func (d *runner) collect(ctx context.Context, plan []*order, took time.Duration, faults *Trouble) (*Report, error) {
+func (d *runner) collect(ctx context.Context, plan []*order, took time.Duration, faults *Failover) (*Report, error) {
 	t := d.tally
 	r := &Report{
 		Orders: d.opt.Orders, Seed: d.opt.Seed, Seconds: took.Seconds(), Calls: d.transport.calls.Load() - d.polls,

@@ -37,11 +37,12 @@ type Message struct {
 	At              time.Time
 }
 
-// Deliver posts m. It returns nil for a 2xx status, a *Refused for a permanent rejection and otherwise a *Trouble.
+// Deliver posts m. It returns nil for a 2xx status, a *RejectedError for a permanent rejection and otherwise a
+// *TransientError.
 func Deliver(ctx context.Context, client *http.Client, m Message) error {
 	a, err := post(ctx, client, m)
 	if err != nil {
-		return &Trouble{Err: fmt.Errorf("webhook: %w", err)}
+		return &TransientError{Err: fmt.Errorf("webhook: %w", err)}
 	}
 	return a.err()
 }
@@ -97,7 +98,7 @@ const (
 // ErrNotSent means that a message never left this node.
 var ErrNotSent = errors.New("not sent")
 
-// Call posts JSON and returns the response body. A *Refused error is a definite rejection: status 409 or 422, which
+// Call posts JSON and returns the response body. A *RejectedError is a definite rejection: status 409 or 422, which
 // intermediaries do not generate. After any other error except ErrNotSent the outcome is unknown. Wait for RetryAfter
 // before retrying.
 func (c *Caller) Call(ctx context.Context, to string, key receiver.Key, id string, body []byte) (string, error) {
@@ -110,12 +111,12 @@ func (c *Caller) Call(ctx context.Context, to string, key receiver.Key, id strin
 		return "", err
 	}
 	err = a.err()
-	var refused *Refused
+	var refused *RejectedError
 	switch {
 	case err == nil && a.readErr != nil:
 		return "", fmt.Errorf("the response was truncated: %w", a.readErr)
 	case errors.As(err, &refused) && a.status != http.StatusConflict && a.status != http.StatusUnprocessableEntity:
-		return "", &Trouble{Err: errors.New("the service returned " + refused.Reason), After: a.after}
+		return "", &TransientError{Err: errors.New("the service returned " + refused.Reason), After: a.after}
 	}
 	return a.body, err
 }

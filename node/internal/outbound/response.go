@@ -17,33 +17,33 @@ const (
 	MaxRetryAfter = time.Hour
 )
 
-// ErrGone is wrapped in a Trouble when the receiver wants no more events. The caller should stop sending.
+// ErrGone is wrapped in a TransientError when the receiver wants no more events. The caller should stop sending.
 var ErrGone = errors.New("the receiver is gone")
 
-// Refused is a permanent delivery error: the receiver rejects the event.
-type Refused struct {
+// RejectedError is a permanent delivery error: the receiver rejects the event.
+type RejectedError struct {
 	// Reason is the receiver's message, truncated to MaxReason bytes.
 	Reason string
 }
 
-func (r *Refused) Error() string { return "refused by the receiver: " + r.Reason }
+func (r *RejectedError) Error() string { return "refused by the receiver: " + r.Reason }
 
 // MaxReason is the maximum stored length of a receiver's message, in bytes.
 const MaxReason = 512
 
-// Trouble is a transient delivery error: a retry may succeed.
-type Trouble struct {
+// TransientError is a transient delivery error: a retry may succeed.
+type TransientError struct {
 	Err error
 	// After is the delay that the receiver requested, or 0.
 	After time.Duration
 }
 
-func (t *Trouble) Error() string { return t.Err.Error() }
-func (t *Trouble) Unwrap() error { return t.Err }
+func (t *TransientError) Error() string { return t.Err.Error() }
+func (t *TransientError) Unwrap() error { return t.Err }
 
 // RetryAfter returns the retry delay that err requests, or 0.
 func RetryAfter(err error) time.Duration {
-	var t *Trouble
+	var t *TransientError
 	if errors.As(err, &t) {
 		return t.After
 	}
@@ -85,13 +85,13 @@ func (a *response) err() error {
 	case a.status >= 200 && a.status < 300:
 		return nil
 	case a.status == http.StatusGone:
-		return &Trouble{Err: fmt.Errorf("%w: %s", ErrGone, msg), After: a.after}
+		return &TransientError{Err: fmt.Errorf("%w: %s", ErrGone, msg), After: a.after}
 	case a.refused():
-		return &Refused{Reason: msg}
+		return &RejectedError{Reason: msg}
 	case a.status >= 300 && a.status < 400:
-		return &Trouble{Err: fmt.Errorf("the receiver returned a redirect (status %d), which is not followed: configure the new URL", a.status), After: a.after}
+		return &TransientError{Err: fmt.Errorf("the receiver returned a redirect (status %d), which is not followed: configure the new URL", a.status), After: a.after}
 	default:
-		return &Trouble{Err: errors.New("the receiver returned " + msg), After: a.after}
+		return &TransientError{Err: errors.New("the receiver returned " + msg), After: a.after}
 	}
 }
 

@@ -54,7 +54,7 @@ type Webhook struct {
 	TLS         TLS     `json:"tls,omitzero"`
 }
 
-// Key is a webhook signing key. See receiver.ParseSecret for the secret's format.
+// Key is a webhook signing key. See receiver.ParseKey for the secret's format.
 type Key struct {
 	ID     string `json:"id"`
 	Secret Secret `json:"secret"`

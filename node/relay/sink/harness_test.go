@@ -123,7 +123,7 @@ func relay(t *testing.T, s Sink, events []*event.Event) (refused []*event.Event)
 		var left []*event.Event
 		parked := map[string]bool{}
 		for i, err := range deliver(t.Context(), s, events) {
-			var r *Refused
+			var r *RejectedError
 			if errors.As(err, &r) {
 				refused = append(refused, events[i])
 				parked[events[i].Key()] = true
@@ -140,8 +140,8 @@ func relay(t *testing.T, s Sink, events []*event.Event) (refused []*event.Event)
 func errorsOf(errs []error) string {
 	out := make([]string, len(errs))
 	for i, err := range errs {
-		var r *Refused
-		var tr *Trouble
+		var r *RejectedError
+		var tr *TransientError
 		switch {
 		case err == nil:
 			out[i] = "ok"

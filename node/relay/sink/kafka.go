@@ -73,7 +73,7 @@ func newKafka(k *Kafka, d Deps) (*kafka, error) {
 func (k *kafka) Deliver(ctx context.Context, e *event.Event) error {
 	for units := int64(1); ; units = min(units*batchShrink, maxPending) {
 		err := k.produce(ctx, e, units)
-		if refused := (*Refused)(nil); !errors.As(err, &refused) || units == maxPending {
+		if refused := (*RejectedError)(nil); !errors.As(err, &refused) || units == maxPending {
 			return err
 		}
 	}
@@ -100,9 +100,9 @@ func kafkaError(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, kerr.MessageTooLarge), errors.Is(err, kerr.RecordListTooLarge), errors.Is(err, kerr.InvalidRecord):
-		return &Refused{Reason: outbound.QuoteReason(err.Error())}
+		return &RejectedError{Reason: outbound.QuoteReason(err.Error())}
 	default:
-		return &Trouble{Err: fmt.Errorf("kafka: produce: %w", err)}
+		return &TransientError{Err: fmt.Errorf("kafka: produce: %w", err)}
 	}
 }
 
@@ -127,11 +127,11 @@ func (k *kafka) Ping(ctx context.Context) error {
 	req.Topics = append(req.Topics, t)
 	res, err := req.RequestWith(ctx, k.client)
 	if err != nil {
-		return &Trouble{Err: fmt.Errorf("kafka: %w", err)}
+		return &TransientError{Err: fmt.Errorf("kafka: %w", err)}
 	}
 	for _, t := range res.Topics {
 		if err := kerr.ErrorForCode(t.ErrorCode); err != nil {
-			return &Trouble{Err: fmt.Errorf("kafka: topic %s: %w", k.topic, err)}
+			return &TransientError{Err: fmt.Errorf("kafka: topic %s: %w", k.topic, err)}
 		}
 	}
 	return nil

@@ -127,7 +127,7 @@ func TestKafkaBatchTooLarge(t *testing.T) {
 	_, _ = rand.NewChaCha8([32]byte{1}).Read(noise)
 	events[7].Entry.Cause = hex.EncodeToString(noise)
 	for i, err := range deliver(t.Context(), openKafka(t, c, nil), events) {
-		if refused := (*Refused)(nil); i == 7 && !errors.As(err, &refused) || i != 7 && err != nil {
+		if refused := (*RejectedError)(nil); i == 7 && !errors.As(err, &refused) || i != 7 && err != nil {
 			t.Fatalf("event %d: %v", i, err)
 		}
 	}

@@ -161,7 +161,7 @@ func (s *natsSink) Deliver(ctx context.Context, e *event.Event) error {
 	defer cancel()
 	js, err := s.stream(ctx)
 	if err != nil {
-		return &Trouble{Err: err}
+		return &TransientError{Err: err}
 	}
 	msg, err := s.message(e)
 	if err != nil {
@@ -177,7 +177,7 @@ func (s *natsSink) Deliver(ctx context.Context, e *event.Event) error {
 	case err := <-ack.Err():
 		return natsError(err, msg.Subject)
 	case <-ctx.Done():
-		return &Trouble{Err: fmt.Errorf("nats: no ack: %w", ctx.Err())}
+		return &TransientError{Err: fmt.Errorf("nats: no ack: %w", ctx.Err())}
 	}
 }
 
@@ -191,11 +191,11 @@ func natsError(err error, subject string) error {
 		return nil
 	case errors.Is(err, nats.ErrMaxPayload),
 		errors.As(err, &api) && api.APIError() != nil && api.APIError().ErrorCode == jetstream.JSErrCodeStreamMessageExceedsMaximum:
-		return &Refused{Reason: outbound.QuoteReason(err.Error())}
+		return &RejectedError{Reason: outbound.QuoteReason(err.Error())}
 	case errors.Is(err, jetstream.ErrNoStreamResponse), errors.Is(err, nats.ErrNoResponders):
-		return &Trouble{Err: noStream(subject, err)}
+		return &TransientError{Err: noStream(subject, err)}
 	default:
-		return &Trouble{Err: fmt.Errorf("nats: publish: %w", err)}
+		return &TransientError{Err: fmt.Errorf("nats: publish: %w", err)}
 	}
 }
 
@@ -262,15 +262,15 @@ func (s *natsSink) Ping(ctx context.Context) error {
 	defer cancel()
 	js, err := s.stream(ctx)
 	if err != nil {
-		return &Trouble{Err: err}
+		return &TransientError{Err: err}
 	}
 	subject := subjectOf(s.subject, s.tenant, PingType)
 	_, err = js.StreamNameBySubject(ctx, subject)
 	switch {
 	case errors.Is(err, jetstream.ErrStreamNotFound):
-		return &Trouble{Err: noStream(subject, err)}
+		return &TransientError{Err: noStream(subject, err)}
 	case err != nil:
-		return &Trouble{Err: fmt.Errorf("nats: stream of subject %s: %w", subject, err)}
+		return &TransientError{Err: fmt.Errorf("nats: stream of subject %s: %w", subject, err)}
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ func TestAnswersToCalls(t *testing.T) {
 		srv := httptest.NewServer(tc.answer)
 		c := NewCaller(Deps{Private: true})
 		got, err := c.Call(t.Context(), srv.URL, key, "id", []byte("{}"))
-		var refused *Refused
+		var refused *RejectedError
 		switch {
 		case errors.As(err, &refused):
 			got = "no"

@@ -11,7 +11,7 @@ import (
 // Sink delivers events to one receiver. It is safe for concurrent use. It does not order events: the caller must wait
 // for a delivery before sending the same key's next event.
 type Sink interface {
-	// Deliver sends one event and returns nil once the receiver has acknowledged it. A *Refused error permanently
+	// Deliver sends one event and returns nil once the receiver has acknowledged it. A *RejectedError permanently
 	// rejects this event. Any other error requests a retry, no sooner than RetryAfter. The event may have arrived
 	// despite an error.
 	Deliver(ctx context.Context, e *event.Event) error
@@ -47,10 +47,10 @@ type Limits struct {
 type (
 	// Deps holds the dependencies that the node supplies to sinks.
 	Deps = outbound.Deps
-	// Refused is a permanent delivery error: the receiver rejects the event.
-	Refused = outbound.Refused
-	// Trouble is a transient delivery error: a retry may succeed.
-	Trouble = outbound.Trouble
+	// RejectedError is a permanent delivery error: the receiver rejects the event.
+	RejectedError = outbound.RejectedError
+	// TransientError is a transient delivery error: a retry may succeed.
+	TransientError = outbound.TransientError
 	// Caller posts signed messages to tenant-supplied services.
 	Caller = outbound.Caller
 )
@@ -63,7 +63,7 @@ const (
 )
 
 var (
-	// ErrGone is wrapped in a Trouble when the receiver wants no more events. The caller should stop sending.
+	// ErrGone is wrapped in a TransientError when the receiver wants no more events. The caller should stop sending.
 	ErrGone = outbound.ErrGone
 	// ErrNotSent means that a Caller's message never left this node.
 	ErrNotSent = outbound.ErrNotSent

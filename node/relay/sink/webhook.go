@@ -22,10 +22,10 @@ const PingType = "coffer.sink.ping.v1"
 // outcomes as follows:
 //
 //	2xx                                   delivered
-//	401 403 404 405 407 408 421 425 426   Trouble: retried later
-//	429, 3xx, 5xx, no response            Trouble: retried later
-//	410                                   Trouble with ErrGone: the relay pauses the sink
-//	other 4xx                             Refused
+//	401 403 404 405 407 408 421 425 426   TransientError: retried later
+//	429, 3xx, 5xx, no response            TransientError: retried later
+//	410                                   TransientError with ErrGone: the relay pauses the sink
+//	other 4xx                             RejectedError
 //
 // Redirects are not followed. A status cannot show whether one event or the whole receiver is failing; the relay
 // infers that from other deliveries.

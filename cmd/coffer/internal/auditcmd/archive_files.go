@@ -115,7 +115,7 @@ func (a *archiveVerify) Run(c *cli.Context) error {
 		return err
 	}
 	a.File = strings.TrimSuffix(a.File, ".parquet") // shell completion adds the suffix
-	var all []files.Seen
+	var all []files.CheckResult
 	progress := c.Progress()
 	if a.File != "" {
 		var digest [32]byte
@@ -126,7 +126,7 @@ func (a *archiveVerify) Run(c *cli.Context) error {
 			}
 			digest = [32]byte(raw)
 		}
-		result := files.Seen{Name: a.File}
+		result := files.CheckResult{Name: a.File}
 		result.Checked, result.Fault = arch.Check(c.Ctx, a.File, digest)
 		all = append(all, result)
 	} else if all, err = arch.CheckAll(c.Ctx, func(name string) { progress(name, 0) }); err != nil {
@@ -137,7 +137,7 @@ func (a *archiveVerify) Run(c *cli.Context) error {
 }
 
 // printVerified prints the result for each file and returns ErrFailed if any file is invalid.
-func printVerified(c *cli.Context, all []files.Seen) error {
+func printVerified(c *cli.Context, all []files.CheckResult) error {
 	out, ok := make([]archiveFileJSON, len(all)), true
 	t := c.Table([]string{"file", "entries", "orders", "size", "SHA-256", "verdict"}, "entries", "orders", "size")
 	for i := range all {

@@ -1,0 +1,6 @@
+package demo
+
+// Trouble describes the injected faults.
+//
+// Deprecated: Use [Failover].
+type Trouble = Failover
