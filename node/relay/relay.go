@@ -26,8 +26,11 @@ type Store interface {
 	Now() time.Time
 	WaitSinks(ctx context.Context, since uint64, limit time.Duration, watch bool) (uint64, error)
 	Sinks(ctx context.Context, tenant string) ([]schema.Sink, error)
+	// Quiet reports whether the store is a restored copy in standby.
 	Quiet(ctx context.Context) (bool, error)
+	// RelayView returns the partition leases and the registered relays.
 	RelayView(ctx context.Context) (outbox.RelayView, error)
+	// BeatRelay writes a heartbeat and returns the leases that the relay now holds.
 	BeatRelay(ctx context.Context, b outbox.RelayBeat) ([]schema.RelayLease, error)
 	ReadEvents(ctx context.Context, after event.Position, f *event.Filter, blocks int) (outbox.EventPage, error)
 	Cursor(ctx context.Context, id schema.SinkID, partition uint64) (schema.Cursor, bool, error)

@@ -13,10 +13,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 )
 
-// NoteIndex stores the notes that have yet to be written to ledgers. *jobs.Jobs implements it.
+// NoteIndex stores notes, such as the opening of a case, until they are written to their budget's
+// ledger as NOTE entries. *jobs.Jobs implements it.
 type NoteIndex interface {
 	Now() time.Time
 	Notes(ctx context.Context, tenant string, n int) ([]ledger.Noted, error)
+	// Told dequeues notes that have been written to their ledgers.
 	Told(ctx context.Context, notes []ledger.Noted) error
 }
 

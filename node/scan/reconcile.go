@@ -49,11 +49,17 @@ const compareBatchSize = 16
 // Orders compares orders and maintains their cases. *reconciler.Reconciler implements it.
 type Orders interface {
 	Now() time.Time
+	// Entries returns the orders of a partition's next ledger entries before the given time.
 	Entries(ctx context.Context, partition uint64, before time.Time) (reconciler.Part, error)
+	// Changed returns the next orders whose payments or facts changed before the given time.
 	Changed(ctx context.Context, before time.Time) (reconciler.Part, error)
+	// Open returns a page of the orders that have open cases.
 	Open(ctx context.Context, after []byte) (orders []reconciler.Key, next []byte, err error)
+	// Orders compares orders, and opens or closes their cases.
 	Orders(ctx context.Context, orders []reconciler.Key, opts reconciler.Look) ([]reconciler.Result, time.Time, error)
+	// Done acknowledges a batch, so that it is not returned again.
 	Done(ctx context.Context, p *reconciler.Part) error
+	// Skip discards the changes before the given time without comparing their orders.
 	Skip(ctx context.Context, before time.Time) error
 }
 

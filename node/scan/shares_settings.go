@@ -18,10 +18,13 @@ const confirmTimeout = 3 * time.Second
 // settingStore is the optional part of a RegionStore that stores the settings shared between regions and records
 // takeovers of a lost region's funds. *regions.Regions implements it.
 type settingStore interface {
+	// Adopt merges the settings that other regions have reported into the local ones.
 	Adopt(ctx context.Context, id ledger.BudgetID, responses []region.Share, complete bool) error
+	// Follow returns the command, if any, that brings the local budget to the shared state.
 	Follow(ctx context.Context, id ledger.BudgetID) ([]ledger.Command, error)
 	SharedBudget(ctx context.Context, tenant, limit string) (ledger.BudgetID, error)
 	ReportOverspending(ctx context.Context, id ledger.BudgetID, shares []region.Share) error
+	// TakenOver completes a transfer to a lost region whose share this region has taken over.
 	TakenOver(ctx context.Context, m region.Pending) error
 }
 

@@ -24,14 +24,23 @@ type RegionCaller interface {
 
 // RegionStore stores the other regions and the pending transfers to them. *regions.Regions implements it.
 type RegionStore interface {
+	// All returns the other regions by name.
 	All(ctx context.Context) (map[string]region.Region, error)
+	// Due returns up to n of a tenant's transfers that are due for delivery.
 	Due(ctx context.Context, tenant string, n int) ([]region.Pending, error)
+	// Arrived marks a transfer as delivered.
 	Arrived(ctx context.Context, m region.Pending) error
+	// Failed schedules a retry of a transfer.
 	Failed(ctx context.Context, m region.Pending, reason string) error
+	// Shares returns every region's share of a budget, the local share first.
 	Shares(ctx context.Context, id ledger.BudgetID) ([]region.Share, error)
+	// Heard stores the share that a region has reported.
 	Heard(ctx context.Context, id ledger.BudgetID, v region.Share) error
+	// Answered records the result of a call to a region. reason is the error message, or empty on success.
 	Answered(ctx context.Context, name, reason string) error
+	// GiveLimit transfers capacity of a global limit to another region.
 	GiveLimit(ctx context.Context, tenant, name, to string, amount int64) error
+	// TakeLimit accepts capacity of a global limit from another region. given is the cumulative amount sent.
 	TakeLimit(ctx context.Context, tenant, name, from string, given int64) error
 }
 

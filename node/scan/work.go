@@ -51,8 +51,11 @@ func (c WorkConfig) Validate() error {
 // WorkIndex is the index of due tasks and facts. *jobs.Jobs implements it.
 type WorkIndex interface {
 	Now() time.Time
+	// DueOwners returns the tenants or queues that have due work in a lane.
 	DueOwners(ctx context.Context, l jobs.Lane, after work.Place, limit int) ([]jobs.Owner, error)
+	// LapseJobs reclaims up to n expired leases of a queue.
 	LapseJobs(ctx context.Context, p work.Place, n int) (int, error)
+	// ForgetJobs deletes up to n finished tasks of a queue whose retention period has ended.
 	ForgetJobs(ctx context.Context, p work.Place, n int) (int, error)
 	DueFacts(ctx context.Context, tenant string, n int) ([]string, error)
 	FactGauges(ctx context.Context) (jobs.FactGauges, error)
