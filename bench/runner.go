@@ -209,6 +209,9 @@ func (r *runner) send(ctx context.Context, s *step) (responses [][]Reply) {
 	if t, ok := r.target.(stockTarget); ok && s.op == claimStep {
 		return [][]Reply{{t.claim(ctx, &s.commands[0])}}
 	}
+	if t, ok := r.target.(bulkTarget); ok && s.op == bulkStep {
+		return [][]Reply{t.doBulk(ctx, s.commands)}
+	}
 	if s.duplicate {
 		var duplicate []Reply
 		var wg sync.WaitGroup

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"sync"
 	"time"
 
 	dto "github.com/prometheus/client_model/go"
@@ -30,6 +31,8 @@ type remote struct {
 	stop          func() error // stops anything started for this target
 	// hasLedger is set if the server has a ledger to audit.
 	hasLedger bool
+	// epochs maps the ID of each budget that Make created to its ledger.Epoch.
+	epochs sync.Map
 }
 
 // newRemote returns a target that calls the server at url with the default client, except for the protocol and
@@ -107,6 +110,7 @@ func (r *remote) Make(ctx context.Context, b budgetSpec) error {
 	if _, err := r.client.CreateBudget(ctx, create); err != nil {
 		return fmt.Errorf("create budget %s: %w", name, err)
 	}
+	r.epochs.Store(b.id, ledger.Epoch{Number: 1, Buckets: uint16(b.buckets)})
 	req := &cofferv1.FundBudgetRequest{Budget: name, AmountMinor: b.funded, Currency: currency, IdempotencyKey: "fund " + b.id.Key}
 	if _, err := r.client.FundBudget(ctx, req); err != nil {
 		return fmt.Errorf("fund budget %s: %w", name, err)

@@ -37,7 +37,7 @@ func (p *baseWorkload) batchReserve(i uint64) task {
 	for k := range cmds {
 		cmds[k] = p.reserve(p.specs[0].id, p.names.order(i*uint64(p.cfg.Batch)+uint64(k)), amount(r), holdTTL)
 	}
-	return task{{op: "execute", commands: cmds}}
+	return task{{op: bulkStep, commands: cmds}}
 }
 
 // spread reserves and commits each order on one budget with 16 buckets.

@@ -220,6 +220,8 @@ func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 	switch m.Name() {
 	case "CreateCode":
 		delete(out, "idempotency_key") // it would generate the code
+	case "ExecuteBulk":
+		out["template"], out["order_ids"] = map[string]any{"commit": map[string]any{"benefit_key": "c"}}, []any{"o-1"}
 	case "ClaimCodes":
 		out["claims"] = []any{map[string]any{"budget": "B", "customer": "c-1", "idempotency_key": "k"}}
 	case "ImportCodes":
@@ -258,7 +260,7 @@ func emptyFor(name string) string {
 		return "CODE_REFUSED"
 	case call == "BookStatement":
 		return "PAYMENT_NOT_FOUND"
-	case call == "Execute":
+	case call == "Execute", call == "ExecuteBulk":
 		return "RESERVATION_NOT_FOUND"
 	}
 	return ""

@@ -63,6 +63,7 @@ var commandProcedures = []string{
 	cofferv1connect.ReservationServiceReinstateProcedure,
 	cofferv1connect.ReservationServiceResolveProcedure,
 	cofferv1connect.ReservationServiceExecuteProcedure,
+	cofferv1connect.ReservationServiceExecuteBulkProcedure,
 }
 
 func newCallLimits(cfg Config, reg prometheus.Registerer) *callLimits {

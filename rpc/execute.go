@@ -83,9 +83,14 @@ func checkDuplicate(seen map[commandKey]int, c *ledger.Command, i int) *ledger.R
 		seen[k] = i
 		return nil
 	}
+	return duplicateKey(c, commandField(i), commandField(first))
+}
+
+// duplicateKey returns the rejection of c, whose key is that of the batch item named first.
+func duplicateKey(c *ledger.Command, field, first string) *ledger.Rejection {
 	return &ledger.Rejection{
-		Code: ledger.DuplicateInBatch, Field: commandField(i), Value: k.String(), Limit: "each key once per batch",
-		Message: "has the same key as " + commandField(first),
+		Code: ledger.DuplicateInBatch, Field: field, Value: keyOf(c).String(), Limit: "each key once per batch",
+		Message: "has the same key as " + first,
 	}
 }
 

@@ -43,7 +43,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 			Name: "coffer_rpc_rejections_total", Help: "Rejected calls and rejected commands in batches, by reason.",
 		}, []string{"reason"}),
 		batch: f.NewHistogram(prometheus.HistogramOpts{
-			Name: "coffer_rpc_batch_commands", Help: "Commands in one Execute call.",
+			Name: "coffer_rpc_batch_commands", Help: "Commands in one Execute or ExecuteBulk call.",
 			Buckets: prometheus.ExponentialBuckets(1, 2, 11),
 		}),
 		skipped: f.NewCounter(prometheus.CounterOpts{

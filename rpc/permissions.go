@@ -73,6 +73,7 @@ var permissions = map[string]permission{
 	cofferv1connect.ReservationServiceListReservationsProcedure: {readerRoles, false},
 	cofferv1connect.ReservationServiceFindReservationsProcedure: {readerRoles, false},
 	cofferv1connect.ReservationServicePreviewProcedure:          {readerRoles, false},
+	cofferv1connect.ReservationServiceExecuteBulkProcedure:      {serviceRole | proposerRole, false},
 	cofferv1connect.ReservationServiceExecuteProcedure:          {serviceRole | proposerRole, false},
 
 	cofferv1connect.LimitServiceCreateLimitProcedure:   {operatorOnly, false},

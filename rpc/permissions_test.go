@@ -42,6 +42,7 @@ ReservationService ListReservations service auditor approver proposer
 ReservationService FindReservations service auditor approver proposer
 ReservationService Preview service auditor approver proposer
 ReservationService Execute service proposer
+ReservationService ExecuteBulk service proposer
 CreditService CreateWallet service
 CreditService Grant service proposer
 CreditService VoidGrant service proposer

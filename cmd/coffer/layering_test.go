@@ -23,7 +23,7 @@ cmd: cmd/coffer/internal/app cmd/coffer/internal/heap
 cmd/coffer/commandline:
 cmd/coffer/demo: cmd/coffer/storage cmd/coffer/terminal ledger ledger/kv ledger/payment ledger/saga ledger/store/... node proto/gen rpc rpc/client rpc/receiver
 cmd/coffer/evidence: ledger ledger/store/audit ledger/store/schema ledger/store/views proto/gen rpc/client rpc/convert
-cmd/coffer/ingest: cmd/coffer/internal/table cmd/coffer/terminal ledger proto/gen
+cmd/coffer/ingest: cmd/coffer/internal/table cmd/coffer/terminal ledger proto/gen rpc/bulk
 cmd/coffer/internal: bench bench/fdbserver cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/coupon ledger/event ledger/kv ledger/saga ledger/store/... ledger/work node node/faults node/files proto/gen rpc rpc/access rpc/client rpc/codec rpc/convert rpc/participant rpc/receiver shard
 cmd/coffer/internal/app: cmd/coffer/commandline cmd/coffer/internal cmd/coffer/internal/cli cmd/coffer/terminal ledger/store/schema
 cmd/coffer/internal/cli: cmd/coffer/commandline cmd/coffer/internal/table cmd/coffer/storage cmd/coffer/terminal ledger node node/files proto/gen rpc/access rpc/client
@@ -95,9 +95,10 @@ node/relay/sink: ledger ledger/event node/internal/outbound rpc/receiver
 node/sagas: ledger/saga node/internal/outbound rpc/receiver shard/sagas
 proto/gen: proto/gen
 proto/openapi:
-rpc: ledger ledger/report ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/payment ledger/region ledger/saga ledger/store/... ledger/work proto/gen rpc/access rpc/client rpc/codec rpc/convert rpc/receiver rpc/tabular shard shard/admission shard/payments
+rpc: ledger ledger/report ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/payment ledger/region ledger/saga ledger/store/... ledger/work proto/gen rpc/access rpc/bulk rpc/client rpc/codec rpc/convert rpc/receiver rpc/tabular shard shard/admission shard/payments
 rpc/access: ledger
-rpc/client: ledger ledger/work proto/gen
+rpc/bulk: ledger proto/gen
+rpc/client: ledger ledger/work proto/gen rpc/bulk
 rpc/client/examples: ledger proto/gen rpc/client
 rpc/client/shop: ledger proto/gen rpc/client
 rpc/codec: ledger proto/gen rpc/client shard/admission

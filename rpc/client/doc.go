@@ -10,11 +10,11 @@
 // # Batching
 //
 // Concurrent commands are combined into batches automatically. Each caller keeps its own deadline and result. See
-// [WithoutBatching].
+// [WithoutBatching]. For bulk loads, use [Client.ExecuteBulk].
 //
 // # Dependencies
 //
 // The package does not import the server. From this module it imports only the generated messages, ledger (rejection
-// codes), ledger/work (queue limits) and three small utility packages. Constants shared with the server, such as
-// [TenantHeader] and [MaxBatch], are defined here for that reason.
+// codes), ledger/work (queue limits), rpc/bulk and three small utility packages. Constants shared with the server, such
+// as [TenantHeader] and [MaxBatch], are defined here for that reason.
 package client

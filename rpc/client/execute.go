@@ -38,7 +38,7 @@ func (c *Client) Execute(ctx context.Context, commands []*cofferv1.Command) ([]*
 			}
 			index = append(index, i)
 		}
-		pending, err := c.executeBatch(ctx, commands, results, index)
+		pending, err := c.executeBatch(ctx, commands, results, index, 0)
 		if err != nil {
 			markUnsent(results, err)
 			return results, err
@@ -51,9 +51,8 @@ func (c *Client) Execute(ctx context.Context, commands []*cofferv1.Command) ([]*
 }
 
 // executeBatch sends the commands at the given indexes and retries until each has a final result, or attempts or time
-// run out. It returns the indexes of the commands without a final result.
-func (c *Client) executeBatch(ctx context.Context, commands []*cofferv1.Command, results []*cofferv1.CommandResult, index []int) (pending []int, err error) {
-	attempts := 0
+// run out. attempts is the number already made. It returns the indexes of the commands without a final result.
+func (c *Client) executeBatch(ctx context.Context, commands []*cofferv1.Command, results []*cofferv1.CommandResult, index []int, attempts int) (pending []int, err error) {
 	for len(index) > 0 {
 		req := &cofferv1.ExecuteRequest{Commands: make([]*cofferv1.Command, len(index))}
 		for i, at := range index {

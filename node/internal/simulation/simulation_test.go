@@ -29,7 +29,7 @@ import (
 
 // actors start in this order, one after the other, before any fault is injected.
 var actors = []func(*agent){
-	startOperator, startRegions, startConsumer, startChannel, startShoppers, startOptionShoppers, startWallets, startSagas, startRedeemers, startClaims, startFaults,
+	startOperator, startRegions, startConsumer, startChannel, startShoppers, startOptionShoppers, startWallets, startSagas, startRedeemers, startClaims, startBulkLoad, startFaults,
 }
 
 const (
@@ -55,7 +55,7 @@ var regressionSeeds = []uint64{57, 91, 123, 178, 209, 226, 235, 274, 297, 318, 3
 var exercised = []string{
 	"orders", "cart changes", "removed coupons", "late payments", "cancelled, paid and refunded", "refunds first seen in a statement",
 	"benefits cut to what was left", "paid orders that grew",
-	"renewals", "voided grants",
+	"renewals", "voided grants", "bulk commits",
 	"late successes after a grant expired", "second sagas", "redeemed codes", "refused codes", "codes of failed payments", "throttled guessers", "restarts", "leader changes", "archived orders", "cases", "repairs",
 }
 

@@ -352,6 +352,14 @@ components:
           description: Why newer entries that are past the retention period cannot be archived yet. Empty if nothing blocks them.
           type: string
       type: object
+    AttributeColumn:
+      properties:
+        values:
+          description: One value per row. A row with an empty value does not have the attribute.
+          items:
+            type: string
+          type: array
+      type: object
     Balances:
       description: Balances contains the totals of a bucket or budget. They always satisfy available + reserved + committed - reversed = funded.
       properties:
@@ -2276,6 +2284,67 @@ components:
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
+      type: object
+    ExecuteBulkRequest:
+      description: ExecuteBulkRequest describes one command per order id. Every other column is empty or has one value per order id. A field is set in the template or in a column, not in both. Each row is validated independently, and a row with the same idempotency key as an earlier one is rejected with DUPLICATE_IN_BATCH.
+      properties:
+        amounts_minor:
+          description: The amount_minor of each reserve or commit.
+          items:
+            example: "1250"
+            pattern: ^-?[0-9]+$
+            type: string
+          type: array
+        attributes:
+          additionalProperties:
+            $ref: '#/components/schemas/AttributeColumn'
+          description: The attributes of each reserve by name, in addition to those of the template.
+          type: object
+        benefit_keys:
+          items:
+            type: string
+          type: array
+        ids:
+          description: The payment_id of each commit, or the operation_id of each release.
+          items:
+            type: string
+          type: array
+        order_ids:
+          items:
+            type: string
+          type: array
+        template:
+          allOf:
+            - $ref: '#/components/schemas/Command'
+          description: A reserve, commit or release with the fields that all rows share. It has no order_id and no quote.
+      required:
+        - order_ids
+      type: object
+    ExecuteBulkResponse:
+      properties:
+        amounts_minor:
+          description: The amount that each row moved, or 0 if it was skipped or rejected.
+          items:
+            example: "1250"
+            pattern: ^-?[0-9]+$
+            type: string
+          type: array
+        errors:
+          description: The errors of the rejected rows, in row order.
+          items:
+            $ref: '#/components/schemas/RowError'
+          type: array
+        statuses:
+          description: One status per row.
+          items:
+            enum:
+              - ROW_STATUS_UNSPECIFIED
+              - ROW_STATUS_APPLIED
+              - ROW_STATUS_REPLAYED
+              - ROW_STATUS_SKIPPED
+              - ROW_STATUS_REJECTED
+            type: string
+          type: array
       type: object
     ExecuteRequest:
       properties:
@@ -6207,6 +6276,14 @@ components:
         - start
       type: object
     RewindSinkResponse:
+      type: object
+    RowError:
+      properties:
+        error:
+          $ref: '#/components/schemas/CommandError'
+        row:
+          description: The index of the row, from 0.
+          type: integer
       type: object
     Saga:
       properties:
@@ -10446,6 +10523,30 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Execute
+      tags:
+        - ReservationService
+  /coffer.v1.ReservationService/ExecuteBulk:
+    post:
+      description: ExecuteBulk is a compact form of Execute for up to 1000 reserves, commits or releases. The request has the common fields once and a column for each field that varies. The response has a status per row, and details only for rejected rows.
+      operationId: ReservationExecuteBulk
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ExecuteBulkRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ExecuteBulkResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: ExecuteBulk
       tags:
         - ReservationService
   /coffer.v1.ReservationService/Extend:

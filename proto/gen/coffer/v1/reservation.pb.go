@@ -80,6 +80,66 @@ func (Resolution) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{0}
 }
 
+// RowStatus is the result of one row of ExecuteBulk.
+type RowStatus int32
+
+const (
+	RowStatus_ROW_STATUS_UNSPECIFIED RowStatus = 0
+	// The command took effect.
+	RowStatus_ROW_STATUS_APPLIED RowStatus = 1
+	// The command had already taken effect, and nothing was written.
+	RowStatus_ROW_STATUS_REPLAYED RowStatus = 2
+	// The reserve was skipped under the SKIP_BENEFIT policy because the store was unavailable. Nothing was reserved.
+	RowStatus_ROW_STATUS_SKIPPED RowStatus = 3
+	// The command failed. Its entry in errors has the reason, which may call for a retry.
+	RowStatus_ROW_STATUS_REJECTED RowStatus = 4
+)
+
+// Enum value maps for RowStatus.
+var (
+	RowStatus_name = map[int32]string{
+		0: "ROW_STATUS_UNSPECIFIED",
+		1: "ROW_STATUS_APPLIED",
+		2: "ROW_STATUS_REPLAYED",
+		3: "ROW_STATUS_SKIPPED",
+		4: "ROW_STATUS_REJECTED",
+	}
+	RowStatus_value = map[string]int32{
+		"ROW_STATUS_UNSPECIFIED": 0,
+		"ROW_STATUS_APPLIED":     1,
+		"ROW_STATUS_REPLAYED":    2,
+		"ROW_STATUS_SKIPPED":     3,
+		"ROW_STATUS_REJECTED":    4,
+	}
+)
+
+func (x RowStatus) Enum() *RowStatus {
+	p := new(RowStatus)
+	*p = x
+	return p
+}
+
+func (x RowStatus) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (RowStatus) Descriptor() protoreflect.EnumDescriptor {
+	return file_coffer_v1_reservation_proto_enumTypes[1].Descriptor()
+}
+
+func (RowStatus) Type() protoreflect.EnumType {
+	return &file_coffer_v1_reservation_proto_enumTypes[1]
+}
+
+func (x RowStatus) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use RowStatus.Descriptor instead.
+func (RowStatus) EnumDescriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{1}
+}
+
 type HoldOrderRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	OrderId string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
@@ -3258,6 +3318,258 @@ func (x *ExecuteResponse) GetResults() []*CommandResult {
 	return nil
 }
 
+// ExecuteBulkRequest describes one command per order id. Every other column is empty or has one value per order id. A
+// field is set in the template or in a column, not in both. Each row is validated independently, and a row with the same
+// idempotency key as an earlier one is rejected with DUPLICATE_IN_BATCH.
+type ExecuteBulkRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A reserve, commit or release with the fields that all rows share. It has no order_id and no quote.
+	Template    *Command `protobuf:"bytes,1,opt,name=template,proto3" json:"template,omitempty"`
+	OrderIds    []string `protobuf:"bytes,2,rep,name=order_ids,json=orderIds,proto3" json:"order_ids,omitempty"`
+	BenefitKeys []string `protobuf:"bytes,3,rep,name=benefit_keys,json=benefitKeys,proto3" json:"benefit_keys,omitempty"`
+	// The amount_minor of each reserve or commit.
+	AmountsMinor []int64 `protobuf:"varint,4,rep,packed,name=amounts_minor,json=amountsMinor,proto3" json:"amounts_minor,omitempty"`
+	// The payment_id of each commit, or the operation_id of each release.
+	Ids []string `protobuf:"bytes,5,rep,name=ids,proto3" json:"ids,omitempty"`
+	// The attributes of each reserve by name, in addition to those of the template.
+	Attributes    map[string]*AttributeColumn `protobuf:"bytes,6,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExecuteBulkRequest) Reset() {
+	*x = ExecuteBulkRequest{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExecuteBulkRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExecuteBulkRequest) ProtoMessage() {}
+
+func (x *ExecuteBulkRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExecuteBulkRequest.ProtoReflect.Descriptor instead.
+func (*ExecuteBulkRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *ExecuteBulkRequest) GetTemplate() *Command {
+	if x != nil {
+		return x.Template
+	}
+	return nil
+}
+
+func (x *ExecuteBulkRequest) GetOrderIds() []string {
+	if x != nil {
+		return x.OrderIds
+	}
+	return nil
+}
+
+func (x *ExecuteBulkRequest) GetBenefitKeys() []string {
+	if x != nil {
+		return x.BenefitKeys
+	}
+	return nil
+}
+
+func (x *ExecuteBulkRequest) GetAmountsMinor() []int64 {
+	if x != nil {
+		return x.AmountsMinor
+	}
+	return nil
+}
+
+func (x *ExecuteBulkRequest) GetIds() []string {
+	if x != nil {
+		return x.Ids
+	}
+	return nil
+}
+
+func (x *ExecuteBulkRequest) GetAttributes() map[string]*AttributeColumn {
+	if x != nil {
+		return x.Attributes
+	}
+	return nil
+}
+
+type AttributeColumn struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One value per row. A row with an empty value does not have the attribute.
+	Values        []string `protobuf:"bytes,1,rep,name=values,proto3" json:"values,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AttributeColumn) Reset() {
+	*x = AttributeColumn{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AttributeColumn) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AttributeColumn) ProtoMessage() {}
+
+func (x *AttributeColumn) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AttributeColumn.ProtoReflect.Descriptor instead.
+func (*AttributeColumn) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *AttributeColumn) GetValues() []string {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
+type RowError struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The index of the row, from 0.
+	Row           uint32        `protobuf:"varint,1,opt,name=row,proto3" json:"row,omitempty"`
+	Error         *CommandError `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RowError) Reset() {
+	*x = RowError{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RowError) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RowError) ProtoMessage() {}
+
+func (x *RowError) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RowError.ProtoReflect.Descriptor instead.
+func (*RowError) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *RowError) GetRow() uint32 {
+	if x != nil {
+		return x.Row
+	}
+	return 0
+}
+
+func (x *RowError) GetError() *CommandError {
+	if x != nil {
+		return x.Error
+	}
+	return nil
+}
+
+type ExecuteBulkResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One status per row.
+	Statuses []RowStatus `protobuf:"varint,1,rep,packed,name=statuses,proto3,enum=coffer.v1.RowStatus" json:"statuses,omitempty"`
+	// The amount that each row moved, or 0 if it was skipped or rejected.
+	AmountsMinor []int64 `protobuf:"varint,2,rep,packed,name=amounts_minor,json=amountsMinor,proto3" json:"amounts_minor,omitempty"`
+	// The errors of the rejected rows, in row order.
+	Errors        []*RowError `protobuf:"bytes,3,rep,name=errors,proto3" json:"errors,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExecuteBulkResponse) Reset() {
+	*x = ExecuteBulkResponse{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExecuteBulkResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExecuteBulkResponse) ProtoMessage() {}
+
+func (x *ExecuteBulkResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExecuteBulkResponse.ProtoReflect.Descriptor instead.
+func (*ExecuteBulkResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *ExecuteBulkResponse) GetStatuses() []RowStatus {
+	if x != nil {
+		return x.Statuses
+	}
+	return nil
+}
+
+func (x *ExecuteBulkResponse) GetAmountsMinor() []int64 {
+	if x != nil {
+		return x.AmountsMinor
+	}
+	return nil
+}
+
+func (x *ExecuteBulkResponse) GetErrors() []*RowError {
+	if x != nil {
+		return x.Errors
+	}
+	return nil
+}
+
 type PreviewRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Of:
@@ -3284,7 +3596,7 @@ type PreviewRequest struct {
 
 func (x *PreviewRequest) Reset() {
 	*x = PreviewRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3296,7 +3608,7 @@ func (x *PreviewRequest) String() string {
 func (*PreviewRequest) ProtoMessage() {}
 
 func (x *PreviewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3309,7 +3621,7 @@ func (x *PreviewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewRequest.ProtoReflect.Descriptor instead.
 func (*PreviewRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{40}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *PreviewRequest) GetOf() isPreviewRequest_Of {
@@ -3569,7 +3881,7 @@ type PreviewResponse struct {
 
 func (x *PreviewResponse) Reset() {
 	*x = PreviewResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3581,7 +3893,7 @@ func (x *PreviewResponse) String() string {
 func (*PreviewResponse) ProtoMessage() {}
 
 func (x *PreviewResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3594,7 +3906,7 @@ func (x *PreviewResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewResponse.ProtoReflect.Descriptor instead.
 func (*PreviewResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{41}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PreviewResponse) GetResult() *CommandResult {
@@ -3644,7 +3956,7 @@ type LimitChange struct {
 
 func (x *LimitChange) Reset() {
 	*x = LimitChange{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3656,7 +3968,7 @@ func (x *LimitChange) String() string {
 func (*LimitChange) ProtoMessage() {}
 
 func (x *LimitChange) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3669,7 +3981,7 @@ func (x *LimitChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitChange.ProtoReflect.Descriptor instead.
 func (*LimitChange) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{42}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *LimitChange) GetBefore() *LimitUsage {
@@ -3985,7 +4297,29 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12.\n" +
 	"\x06detail\x18\x02 \x01(\v2\x16.coffer.v1.ErrorDetailR\x06detail\"E\n" +
 	"\x0fExecuteResponse\x122\n" +
-	"\aresults\x18\x01 \x03(\v2\x18.coffer.v1.CommandResultR\aresults\"\xf9\x06\n" +
+	"\aresults\x18\x01 \x03(\v2\x18.coffer.v1.CommandResultR\aresults\"\xb9\x03\n" +
+	"\x12ExecuteBulkRequest\x126\n" +
+	"\btemplate\x18\x01 \x01(\v2\x12.coffer.v1.CommandB\x06\xbaH\x03\xd8\x01\x03R\btemplate\x12-\n" +
+	"\torder_ids\x18\x02 \x03(\tB\x10\xbaH\r\x92\x01\n" +
+	"\b\x01\x10\xe8\a\"\x03\xd8\x01\x03R\borderIds\x121\n" +
+	"\fbenefit_keys\x18\x03 \x03(\tB\x0e\xbaH\v\x92\x01\b\x10\xe8\a\"\x03\xd8\x01\x03R\vbenefitKeys\x123\n" +
+	"\ramounts_minor\x18\x04 \x03(\x03B\x0e\xbaH\v\x92\x01\b\x10\xe8\a\"\x03\xd8\x01\x03R\famountsMinor\x12 \n" +
+	"\x03ids\x18\x05 \x03(\tB\x0e\xbaH\v\x92\x01\b\x10\xe8\a\"\x03\xd8\x01\x03R\x03ids\x12W\n" +
+	"\n" +
+	"attributes\x18\x06 \x03(\v2-.coffer.v1.ExecuteBulkRequest.AttributesEntryB\b\xbaH\x05\x9a\x01\x02\x10\bR\n" +
+	"attributes\x1aY\n" +
+	"\x0fAttributesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x120\n" +
+	"\x05value\x18\x02 \x01(\v2\x1a.coffer.v1.AttributeColumnR\x05value:\x028\x01\"9\n" +
+	"\x0fAttributeColumn\x12&\n" +
+	"\x06values\x18\x01 \x03(\tB\x0e\xbaH\v\x92\x01\b\x10\xe8\a\"\x03\xd8\x01\x03R\x06values\"K\n" +
+	"\bRowError\x12\x10\n" +
+	"\x03row\x18\x01 \x01(\rR\x03row\x12-\n" +
+	"\x05error\x18\x02 \x01(\v2\x17.coffer.v1.CommandErrorR\x05error\"\x99\x01\n" +
+	"\x13ExecuteBulkResponse\x120\n" +
+	"\bstatuses\x18\x01 \x03(\x0e2\x14.coffer.v1.RowStatusR\bstatuses\x12#\n" +
+	"\ramounts_minor\x18\x02 \x03(\x03R\famountsMinor\x12+\n" +
+	"\x06errors\x18\x03 \x03(\v2\x13.coffer.v1.RowErrorR\x06errors\"\xf9\x06\n" +
 	"\x0ePreviewRequest\x12.\n" +
 	"\acommand\x18\x01 \x01(\v2\x12.coffer.v1.CommandH\x00R\acommand\x122\n" +
 	"\x04fund\x18\x02 \x01(\v2\x1c.coffer.v1.FundBudgetRequestH\x00R\x04fund\x128\n" +
@@ -4020,7 +4354,14 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x16RESOLUTION_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12RESOLUTION_APPLIED\x10\x01\x12\x17\n" +
 	"\x13RESOLUTION_REJECTED\x10\x02\x12\x13\n" +
-	"\x0fRESOLUTION_VOID\x10\x032\xf5\t\n" +
+	"\x0fRESOLUTION_VOID\x10\x03*\x89\x01\n" +
+	"\tRowStatus\x12\x1a\n" +
+	"\x16ROW_STATUS_UNSPECIFIED\x10\x00\x12\x16\n" +
+	"\x12ROW_STATUS_APPLIED\x10\x01\x12\x17\n" +
+	"\x13ROW_STATUS_REPLAYED\x10\x02\x12\x16\n" +
+	"\x12ROW_STATUS_SKIPPED\x10\x03\x12\x17\n" +
+	"\x13ROW_STATUS_REJECTED\x10\x042\xc3\n" +
+	"\n" +
 	"\x12ReservationService\x12F\n" +
 	"\tHoldOrder\x12\x1b.coffer.v1.HoldOrderRequest\x1a\x1c.coffer.v1.HoldOrderResponse\x12L\n" +
 	"\vCommitOrder\x12\x1d.coffer.v1.CommitOrderRequest\x1a\x1e.coffer.v1.CommitOrderResponse\x12O\n" +
@@ -4038,7 +4379,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x10ListReservations\x12\".coffer.v1.ListReservationsRequest\x1a#.coffer.v1.ListReservationsResponse\"\x03\x90\x02\x01\x12`\n" +
 	"\x10FindReservations\x12\".coffer.v1.FindReservationsRequest\x1a#.coffer.v1.FindReservationsResponse\"\x03\x90\x02\x01\x12E\n" +
 	"\aPreview\x12\x19.coffer.v1.PreviewRequest\x1a\x1a.coffer.v1.PreviewResponse\"\x03\x90\x02\x01\x12@\n" +
-	"\aExecute\x12\x19.coffer.v1.ExecuteRequest\x1a\x1a.coffer.v1.ExecuteResponseB>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
+	"\aExecute\x12\x19.coffer.v1.ExecuteRequest\x1a\x1a.coffer.v1.ExecuteResponse\x12L\n" +
+	"\vExecuteBulk\x12\x1d.coffer.v1.ExecuteBulkRequest\x1a\x1e.coffer.v1.ExecuteBulkResponseB>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
 
 var (
 	file_coffer_v1_reservation_proto_rawDescOnce sync.Once
@@ -4052,215 +4394,229 @@ func file_coffer_v1_reservation_proto_rawDescGZIP() []byte {
 	return file_coffer_v1_reservation_proto_rawDescData
 }
 
-var file_coffer_v1_reservation_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
+var file_coffer_v1_reservation_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
 var file_coffer_v1_reservation_proto_goTypes = []any{
 	(Resolution)(0),                     // 0: coffer.v1.Resolution
-	(*HoldOrderRequest)(nil),            // 1: coffer.v1.HoldOrderRequest
-	(*CartBenefit)(nil),                 // 2: coffer.v1.CartBenefit
-	(*HoldOrderResponse)(nil),           // 3: coffer.v1.HoldOrderResponse
-	(*CommitOrderRequest)(nil),          // 4: coffer.v1.CommitOrderRequest
-	(*CommitOrderResponse)(nil),         // 5: coffer.v1.CommitOrderResponse
-	(*ReleaseOrderRequest)(nil),         // 6: coffer.v1.ReleaseOrderRequest
-	(*ReleaseOrderResponse)(nil),        // 7: coffer.v1.ReleaseOrderResponse
-	(*Order)(nil),                       // 8: coffer.v1.Order
-	(*BenefitState)(nil),                // 9: coffer.v1.BenefitState
-	(*ReserveRequest)(nil),              // 10: coffer.v1.ReserveRequest
-	(*Quote)(nil),                       // 11: coffer.v1.Quote
-	(*QuoteLine)(nil),                   // 12: coffer.v1.QuoteLine
-	(*QuoteFunder)(nil),                 // 13: coffer.v1.QuoteFunder
-	(*ReserveResponse)(nil),             // 14: coffer.v1.ReserveResponse
-	(*CommitRequest)(nil),               // 15: coffer.v1.CommitRequest
-	(*CommitResponse)(nil),              // 16: coffer.v1.CommitResponse
-	(*ExtendRequest)(nil),               // 17: coffer.v1.ExtendRequest
-	(*ExtendResponse)(nil),              // 18: coffer.v1.ExtendResponse
-	(*ReleaseRequest)(nil),              // 19: coffer.v1.ReleaseRequest
-	(*ReleaseResponse)(nil),             // 20: coffer.v1.ReleaseResponse
-	(*ReclaimRequest)(nil),              // 21: coffer.v1.ReclaimRequest
-	(*ReclaimResponse)(nil),             // 22: coffer.v1.ReclaimResponse
-	(*ReverseRequest)(nil),              // 23: coffer.v1.ReverseRequest
-	(*RefundLine)(nil),                  // 24: coffer.v1.RefundLine
-	(*ReverseResponse)(nil),             // 25: coffer.v1.ReverseResponse
-	(*ReinstateRequest)(nil),            // 26: coffer.v1.ReinstateRequest
-	(*ReinstateResponse)(nil),           // 27: coffer.v1.ReinstateResponse
-	(*ResolveRequest)(nil),              // 28: coffer.v1.ResolveRequest
-	(*ResolveResponse)(nil),             // 29: coffer.v1.ResolveResponse
-	(*GetReservationRequest)(nil),       // 30: coffer.v1.GetReservationRequest
-	(*GetReservationResponse)(nil),      // 31: coffer.v1.GetReservationResponse
-	(*ListReservationsRequest)(nil),     // 32: coffer.v1.ListReservationsRequest
-	(*ListReservationsResponse)(nil),    // 33: coffer.v1.ListReservationsResponse
-	(*FindReservationsRequest)(nil),     // 34: coffer.v1.FindReservationsRequest
-	(*FindReservationsResponse)(nil),    // 35: coffer.v1.FindReservationsResponse
-	(*Command)(nil),                     // 36: coffer.v1.Command
-	(*ExecuteRequest)(nil),              // 37: coffer.v1.ExecuteRequest
-	(*CommandResult)(nil),               // 38: coffer.v1.CommandResult
-	(*CommandError)(nil),                // 39: coffer.v1.CommandError
-	(*ExecuteResponse)(nil),             // 40: coffer.v1.ExecuteResponse
-	(*PreviewRequest)(nil),              // 41: coffer.v1.PreviewRequest
-	(*PreviewResponse)(nil),             // 42: coffer.v1.PreviewResponse
-	(*LimitChange)(nil),                 // 43: coffer.v1.LimitChange
-	nil,                                 // 44: coffer.v1.HoldOrderRequest.AttributesEntry
-	nil,                                 // 45: coffer.v1.CommitOrderRequest.QuotesEntry
-	nil,                                 // 46: coffer.v1.ReserveRequest.AttributesEntry
-	nil,                                 // 47: coffer.v1.ListReservationsRequest.AttributesEntry
-	(*durationpb.Duration)(nil),         // 48: google.protobuf.Duration
-	(ReservationState)(0),               // 49: coffer.v1.ReservationState
-	(*timestamppb.Timestamp)(nil),       // 50: google.protobuf.Timestamp
-	(Rounding)(0),                       // 51: coffer.v1.Rounding
-	(*Outcome)(nil),                     // 52: coffer.v1.Outcome
-	(Operation)(0),                      // 53: coffer.v1.Operation
-	(*ErrorDetail)(nil),                 // 54: coffer.v1.ErrorDetail
-	(*Reservation)(nil),                 // 55: coffer.v1.Reservation
-	(*Job)(nil),                         // 56: coffer.v1.Job
-	(*ChargeRequest)(nil),               // 57: coffer.v1.ChargeRequest
-	(*RefundRequest)(nil),               // 58: coffer.v1.RefundRequest
-	(*CreditServiceReclaimRequest)(nil), // 59: coffer.v1.CreditServiceReclaimRequest
-	(*HoldRequest)(nil),                 // 60: coffer.v1.HoldRequest
-	(*SettleRequest)(nil),               // 61: coffer.v1.SettleRequest
-	(*ReleaseHoldRequest)(nil),          // 62: coffer.v1.ReleaseHoldRequest
-	(*FundBudgetRequest)(nil),           // 63: coffer.v1.FundBudgetRequest
-	(*DefundBudgetRequest)(nil),         // 64: coffer.v1.DefundBudgetRequest
-	(*FreezeBudgetRequest)(nil),         // 65: coffer.v1.FreezeBudgetRequest
-	(*UnfreezeBudgetRequest)(nil),       // 66: coffer.v1.UnfreezeBudgetRequest
-	(*CloseBudgetRequest)(nil),          // 67: coffer.v1.CloseBudgetRequest
-	(*ReshardBudgetRequest)(nil),        // 68: coffer.v1.ReshardBudgetRequest
-	(*UpdateBudgetRequest)(nil),         // 69: coffer.v1.UpdateBudgetRequest
-	(*GrantRequest)(nil),                // 70: coffer.v1.GrantRequest
-	(*VoidGrantRequest)(nil),            // 71: coffer.v1.VoidGrantRequest
-	(*UpdateGrantRequest)(nil),          // 72: coffer.v1.UpdateGrantRequest
-	(*SetPlanRequest)(nil),              // 73: coffer.v1.SetPlanRequest
-	(*EndPlanRequest)(nil),              // 74: coffer.v1.EndPlanRequest
-	(*UpdateWalletRequest)(nil),         // 75: coffer.v1.UpdateWalletRequest
-	(*Budget)(nil),                      // 76: coffer.v1.Budget
-	(*Event)(nil),                       // 77: coffer.v1.Event
-	(*LimitUsage)(nil),                  // 78: coffer.v1.LimitUsage
+	(RowStatus)(0),                      // 1: coffer.v1.RowStatus
+	(*HoldOrderRequest)(nil),            // 2: coffer.v1.HoldOrderRequest
+	(*CartBenefit)(nil),                 // 3: coffer.v1.CartBenefit
+	(*HoldOrderResponse)(nil),           // 4: coffer.v1.HoldOrderResponse
+	(*CommitOrderRequest)(nil),          // 5: coffer.v1.CommitOrderRequest
+	(*CommitOrderResponse)(nil),         // 6: coffer.v1.CommitOrderResponse
+	(*ReleaseOrderRequest)(nil),         // 7: coffer.v1.ReleaseOrderRequest
+	(*ReleaseOrderResponse)(nil),        // 8: coffer.v1.ReleaseOrderResponse
+	(*Order)(nil),                       // 9: coffer.v1.Order
+	(*BenefitState)(nil),                // 10: coffer.v1.BenefitState
+	(*ReserveRequest)(nil),              // 11: coffer.v1.ReserveRequest
+	(*Quote)(nil),                       // 12: coffer.v1.Quote
+	(*QuoteLine)(nil),                   // 13: coffer.v1.QuoteLine
+	(*QuoteFunder)(nil),                 // 14: coffer.v1.QuoteFunder
+	(*ReserveResponse)(nil),             // 15: coffer.v1.ReserveResponse
+	(*CommitRequest)(nil),               // 16: coffer.v1.CommitRequest
+	(*CommitResponse)(nil),              // 17: coffer.v1.CommitResponse
+	(*ExtendRequest)(nil),               // 18: coffer.v1.ExtendRequest
+	(*ExtendResponse)(nil),              // 19: coffer.v1.ExtendResponse
+	(*ReleaseRequest)(nil),              // 20: coffer.v1.ReleaseRequest
+	(*ReleaseResponse)(nil),             // 21: coffer.v1.ReleaseResponse
+	(*ReclaimRequest)(nil),              // 22: coffer.v1.ReclaimRequest
+	(*ReclaimResponse)(nil),             // 23: coffer.v1.ReclaimResponse
+	(*ReverseRequest)(nil),              // 24: coffer.v1.ReverseRequest
+	(*RefundLine)(nil),                  // 25: coffer.v1.RefundLine
+	(*ReverseResponse)(nil),             // 26: coffer.v1.ReverseResponse
+	(*ReinstateRequest)(nil),            // 27: coffer.v1.ReinstateRequest
+	(*ReinstateResponse)(nil),           // 28: coffer.v1.ReinstateResponse
+	(*ResolveRequest)(nil),              // 29: coffer.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 30: coffer.v1.ResolveResponse
+	(*GetReservationRequest)(nil),       // 31: coffer.v1.GetReservationRequest
+	(*GetReservationResponse)(nil),      // 32: coffer.v1.GetReservationResponse
+	(*ListReservationsRequest)(nil),     // 33: coffer.v1.ListReservationsRequest
+	(*ListReservationsResponse)(nil),    // 34: coffer.v1.ListReservationsResponse
+	(*FindReservationsRequest)(nil),     // 35: coffer.v1.FindReservationsRequest
+	(*FindReservationsResponse)(nil),    // 36: coffer.v1.FindReservationsResponse
+	(*Command)(nil),                     // 37: coffer.v1.Command
+	(*ExecuteRequest)(nil),              // 38: coffer.v1.ExecuteRequest
+	(*CommandResult)(nil),               // 39: coffer.v1.CommandResult
+	(*CommandError)(nil),                // 40: coffer.v1.CommandError
+	(*ExecuteResponse)(nil),             // 41: coffer.v1.ExecuteResponse
+	(*ExecuteBulkRequest)(nil),          // 42: coffer.v1.ExecuteBulkRequest
+	(*AttributeColumn)(nil),             // 43: coffer.v1.AttributeColumn
+	(*RowError)(nil),                    // 44: coffer.v1.RowError
+	(*ExecuteBulkResponse)(nil),         // 45: coffer.v1.ExecuteBulkResponse
+	(*PreviewRequest)(nil),              // 46: coffer.v1.PreviewRequest
+	(*PreviewResponse)(nil),             // 47: coffer.v1.PreviewResponse
+	(*LimitChange)(nil),                 // 48: coffer.v1.LimitChange
+	nil,                                 // 49: coffer.v1.HoldOrderRequest.AttributesEntry
+	nil,                                 // 50: coffer.v1.CommitOrderRequest.QuotesEntry
+	nil,                                 // 51: coffer.v1.ReserveRequest.AttributesEntry
+	nil,                                 // 52: coffer.v1.ListReservationsRequest.AttributesEntry
+	nil,                                 // 53: coffer.v1.ExecuteBulkRequest.AttributesEntry
+	(*durationpb.Duration)(nil),         // 54: google.protobuf.Duration
+	(ReservationState)(0),               // 55: coffer.v1.ReservationState
+	(*timestamppb.Timestamp)(nil),       // 56: google.protobuf.Timestamp
+	(Rounding)(0),                       // 57: coffer.v1.Rounding
+	(*Outcome)(nil),                     // 58: coffer.v1.Outcome
+	(Operation)(0),                      // 59: coffer.v1.Operation
+	(*ErrorDetail)(nil),                 // 60: coffer.v1.ErrorDetail
+	(*Reservation)(nil),                 // 61: coffer.v1.Reservation
+	(*Job)(nil),                         // 62: coffer.v1.Job
+	(*ChargeRequest)(nil),               // 63: coffer.v1.ChargeRequest
+	(*RefundRequest)(nil),               // 64: coffer.v1.RefundRequest
+	(*CreditServiceReclaimRequest)(nil), // 65: coffer.v1.CreditServiceReclaimRequest
+	(*HoldRequest)(nil),                 // 66: coffer.v1.HoldRequest
+	(*SettleRequest)(nil),               // 67: coffer.v1.SettleRequest
+	(*ReleaseHoldRequest)(nil),          // 68: coffer.v1.ReleaseHoldRequest
+	(*FundBudgetRequest)(nil),           // 69: coffer.v1.FundBudgetRequest
+	(*DefundBudgetRequest)(nil),         // 70: coffer.v1.DefundBudgetRequest
+	(*FreezeBudgetRequest)(nil),         // 71: coffer.v1.FreezeBudgetRequest
+	(*UnfreezeBudgetRequest)(nil),       // 72: coffer.v1.UnfreezeBudgetRequest
+	(*CloseBudgetRequest)(nil),          // 73: coffer.v1.CloseBudgetRequest
+	(*ReshardBudgetRequest)(nil),        // 74: coffer.v1.ReshardBudgetRequest
+	(*UpdateBudgetRequest)(nil),         // 75: coffer.v1.UpdateBudgetRequest
+	(*GrantRequest)(nil),                // 76: coffer.v1.GrantRequest
+	(*VoidGrantRequest)(nil),            // 77: coffer.v1.VoidGrantRequest
+	(*UpdateGrantRequest)(nil),          // 78: coffer.v1.UpdateGrantRequest
+	(*SetPlanRequest)(nil),              // 79: coffer.v1.SetPlanRequest
+	(*EndPlanRequest)(nil),              // 80: coffer.v1.EndPlanRequest
+	(*UpdateWalletRequest)(nil),         // 81: coffer.v1.UpdateWalletRequest
+	(*Budget)(nil),                      // 82: coffer.v1.Budget
+	(*Event)(nil),                       // 83: coffer.v1.Event
+	(*LimitUsage)(nil),                  // 84: coffer.v1.LimitUsage
 }
 var file_coffer_v1_reservation_proto_depIdxs = []int32{
-	2,   // 0: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
-	48,  // 1: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
-	44,  // 2: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
-	11,  // 3: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
-	8,   // 4: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
-	45,  // 5: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
-	8,   // 6: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
-	8,   // 7: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
-	9,   // 8: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
-	49,  // 9: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
-	50,  // 10: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
-	48,  // 11: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
-	11,  // 12: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
-	46,  // 13: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
-	51,  // 14: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
-	12,  // 15: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
-	13,  // 16: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
-	52,  // 17: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
-	11,  // 18: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
-	52,  // 19: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
-	48,  // 20: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
-	52,  // 21: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
-	52,  // 22: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
-	52,  // 23: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	24,  // 24: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
-	52,  // 25: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
-	52,  // 26: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
-	53,  // 27: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
+	3,   // 0: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
+	54,  // 1: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
+	49,  // 2: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
+	12,  // 3: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
+	9,   // 4: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
+	50,  // 5: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
+	9,   // 6: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
+	9,   // 7: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
+	10,  // 8: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
+	55,  // 9: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
+	56,  // 10: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
+	54,  // 11: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
+	12,  // 12: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
+	51,  // 13: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
+	57,  // 14: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
+	13,  // 15: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
+	14,  // 16: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
+	58,  // 17: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
+	12,  // 18: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
+	58,  // 19: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
+	54,  // 20: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
+	58,  // 21: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
+	58,  // 22: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
+	58,  // 23: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	25,  // 24: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
+	58,  // 25: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
+	58,  // 26: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
+	59,  // 27: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
 	0,   // 28: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
-	52,  // 29: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
-	54,  // 30: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
-	55,  // 31: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
-	49,  // 32: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
-	48,  // 33: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
-	48,  // 34: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
-	47,  // 35: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
-	55,  // 36: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	56,  // 37: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
-	55,  // 38: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	56,  // 39: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
-	10,  // 40: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
-	15,  // 41: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
-	17,  // 42: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
-	19,  // 43: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
-	21,  // 44: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
-	23,  // 45: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
-	26,  // 46: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
-	28,  // 47: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
-	1,   // 48: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
-	4,   // 49: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
-	6,   // 50: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
-	57,  // 51: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
-	58,  // 52: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
-	59,  // 53: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
-	60,  // 54: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
-	61,  // 55: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
-	62,  // 56: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
-	36,  // 57: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
-	52,  // 58: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
-	29,  // 59: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
-	39,  // 60: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
-	8,   // 61: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
-	54,  // 62: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
-	38,  // 63: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
-	36,  // 64: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
-	63,  // 65: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
-	64,  // 66: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
-	65,  // 67: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
-	66,  // 68: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
-	67,  // 69: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
-	68,  // 70: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
-	69,  // 71: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
-	70,  // 72: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
-	71,  // 73: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
-	72,  // 74: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
-	73,  // 75: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
-	74,  // 76: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
-	75,  // 77: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
-	38,  // 78: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
-	76,  // 79: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
-	76,  // 80: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
-	43,  // 81: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
-	77,  // 82: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
-	78,  // 83: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
-	78,  // 84: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
-	11,  // 85: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
-	1,   // 86: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
-	4,   // 87: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
-	6,   // 88: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
-	10,  // 89: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
-	15,  // 90: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
-	17,  // 91: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
-	19,  // 92: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
-	21,  // 93: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
-	23,  // 94: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
-	23,  // 95: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
-	26,  // 96: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
-	28,  // 97: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
-	30,  // 98: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
-	32,  // 99: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
-	34,  // 100: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
-	41,  // 101: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
-	37,  // 102: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
-	3,   // 103: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
-	5,   // 104: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
-	7,   // 105: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
-	14,  // 106: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
-	16,  // 107: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
-	18,  // 108: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
-	20,  // 109: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
-	22,  // 110: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
-	25,  // 111: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
-	25,  // 112: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
-	27,  // 113: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
-	29,  // 114: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
-	31,  // 115: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
-	33,  // 116: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
-	35,  // 117: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
-	42,  // 118: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
-	40,  // 119: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
-	103, // [103:120] is the sub-list for method output_type
-	86,  // [86:103] is the sub-list for method input_type
-	86,  // [86:86] is the sub-list for extension type_name
-	86,  // [86:86] is the sub-list for extension extendee
-	0,   // [0:86] is the sub-list for field type_name
+	58,  // 29: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
+	60,  // 30: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	61,  // 31: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
+	55,  // 32: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
+	54,  // 33: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
+	54,  // 34: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
+	52,  // 35: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
+	61,  // 36: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	62,  // 37: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
+	61,  // 38: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	62,  // 39: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
+	11,  // 40: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
+	16,  // 41: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
+	18,  // 42: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
+	20,  // 43: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
+	22,  // 44: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
+	24,  // 45: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
+	27,  // 46: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
+	29,  // 47: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
+	2,   // 48: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
+	5,   // 49: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
+	7,   // 50: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
+	63,  // 51: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
+	64,  // 52: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
+	65,  // 53: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
+	66,  // 54: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
+	67,  // 55: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
+	68,  // 56: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
+	37,  // 57: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
+	58,  // 58: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
+	30,  // 59: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
+	40,  // 60: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
+	9,   // 61: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
+	60,  // 62: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
+	39,  // 63: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
+	37,  // 64: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
+	53,  // 65: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
+	40,  // 66: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
+	1,   // 67: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
+	44,  // 68: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
+	37,  // 69: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
+	69,  // 70: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
+	70,  // 71: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
+	71,  // 72: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
+	72,  // 73: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
+	73,  // 74: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
+	74,  // 75: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
+	75,  // 76: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
+	76,  // 77: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
+	77,  // 78: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
+	78,  // 79: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
+	79,  // 80: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
+	80,  // 81: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
+	81,  // 82: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
+	39,  // 83: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
+	82,  // 84: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
+	82,  // 85: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
+	48,  // 86: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
+	83,  // 87: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
+	84,  // 88: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
+	84,  // 89: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
+	12,  // 90: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
+	43,  // 91: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
+	2,   // 92: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
+	5,   // 93: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
+	7,   // 94: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
+	11,  // 95: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
+	16,  // 96: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
+	18,  // 97: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
+	20,  // 98: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
+	22,  // 99: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
+	24,  // 100: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
+	24,  // 101: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
+	27,  // 102: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
+	29,  // 103: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
+	31,  // 104: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
+	33,  // 105: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
+	35,  // 106: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
+	46,  // 107: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
+	38,  // 108: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
+	42,  // 109: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
+	4,   // 110: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
+	6,   // 111: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
+	8,   // 112: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
+	15,  // 113: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
+	17,  // 114: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
+	19,  // 115: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
+	21,  // 116: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
+	23,  // 117: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
+	26,  // 118: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
+	26,  // 119: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
+	28,  // 120: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
+	30,  // 121: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
+	32,  // 122: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
+	34,  // 123: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
+	36,  // 124: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
+	47,  // 125: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
+	41,  // 126: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
+	45,  // 127: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
+	110, // [110:128] is the sub-list for method output_type
+	92,  // [92:110] is the sub-list for method input_type
+	92,  // [92:92] is the sub-list for extension type_name
+	92,  // [92:92] is the sub-list for extension extendee
+	0,   // [0:92] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_reservation_proto_init() }
@@ -4297,7 +4653,7 @@ func file_coffer_v1_reservation_proto_init() {
 		(*CommandResult_Error)(nil),
 		(*CommandResult_Order)(nil),
 	}
-	file_coffer_v1_reservation_proto_msgTypes[40].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[44].OneofWrappers = []any{
 		(*PreviewRequest_Command)(nil),
 		(*PreviewRequest_Fund)(nil),
 		(*PreviewRequest_Defund)(nil),
@@ -4319,8 +4675,8 @@ func file_coffer_v1_reservation_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_reservation_proto_rawDesc), len(file_coffer_v1_reservation_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   47,
+			NumEnums:      2,
+			NumMessages:   52,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

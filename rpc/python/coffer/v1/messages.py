@@ -2573,6 +2573,40 @@ class ExecuteResponse(TypedDict):
     results: List[CommandResult]
 
 
+class AttributeColumn(TypedDict, total=False):
+    #: One value per row. A row with an empty value does not have the attribute.
+    values: List[str]
+
+
+#: RowStatus is the result of one row of ExecuteBulk.
+RowStatus = Literal[
+    "ROW_STATUS_UNSPECIFIED",
+    # The command took effect.
+    "ROW_STATUS_APPLIED",
+    # The command had already taken effect, and nothing was written.
+    "ROW_STATUS_REPLAYED",
+    # The reserve was skipped under the SKIP_BENEFIT policy because the store was unavailable. Nothing was reserved.
+    "ROW_STATUS_SKIPPED",
+    # The command failed. Its entry in errors has the reason, which may call for a retry.
+    "ROW_STATUS_REJECTED",
+]
+
+
+class RowError(TypedDict):
+    #: The index of the row, from 0.
+    row: int
+    error: NotRequired[CommandError]
+
+
+class ExecuteBulkResponse(TypedDict):
+    #: One status per row.
+    statuses: List[RowStatus]
+    #: The amount that each row moved, or 0 if it was skipped or rejected.
+    amounts_minor: List[int]
+    #: The errors of the rejected rows, in row order.
+    errors: List[RowError]
+
+
 CaseState = Literal[
     "CASE_STATE_UNSPECIFIED",
     "CASE_STATE_OPEN",

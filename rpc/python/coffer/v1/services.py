@@ -2157,6 +2157,37 @@ class ReservationService(Service):
             "commands": commands,
         })
 
+    def execute_bulk(
+        self,
+        *,
+        template: messages.Command | None = None,
+        order_ids: List[str],
+        benefit_keys: List[str] | None = None,
+        amounts_minor: List[int] | None = None,
+        ids: List[str] | None = None,
+        attributes: Dict[str, messages.AttributeColumn] | None = None,
+    ) -> messages.ExecuteBulkResponse:
+        """ExecuteBulk is a compact form of Execute for up to 1000 reserves, commits or releases. The request has
+        the common fields once and a column for each field that varies. The response has a status per row, and
+        details only for rejected rows.
+
+        template: A reserve, commit or release with the fields that all rows share. It has no order_id and no quote.
+
+        amounts_minor: The amount_minor of each reserve or commit.
+
+        ids: The payment_id of each commit, or the operation_id of each release.
+
+        attributes: The attributes of each reserve by name, in addition to those of the template.
+        """
+        return self._unary("ReservationService/ExecuteBulk", messages.ExecuteBulkResponse, {
+            "template": template,
+            "order_ids": order_ids,
+            "benefit_keys": benefit_keys,
+            "amounts_minor": amounts_minor,
+            "ids": ids,
+            "attributes": attributes,
+        })
+
 
 class CaseService(Service):
     """CaseService manages cases, which are problems that need manual review: discrepancies between the ledger,

@@ -65,6 +65,9 @@ const (
 	ReservationServicePreviewProcedure = "/coffer.v1.ReservationService/Preview"
 	// ReservationServiceExecuteProcedure is the procedure name of the ReservationService's Execute RPC.
 	ReservationServiceExecuteProcedure = "/coffer.v1.ReservationService/Execute"
+	// ReservationServiceExecuteBulkProcedure is the procedure name of the ReservationService's
+	// ExecuteBulk RPC.
+	ReservationServiceExecuteBulkProcedure = "/coffer.v1.ReservationService/ExecuteBulk"
 )
 
 var (
@@ -191,6 +194,13 @@ var (
 			Procedure:  ReservationServiceExecuteProcedure,
 		}
 	})
+	reservationServiceExecuteBulkSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_coffer_v1_reservation_proto.Services().ByName("ReservationService").Methods().ByName("ExecuteBulk"),
+			Procedure:  ReservationServiceExecuteBulkProcedure,
+		}
+	})
 )
 
 // ReservationServiceClient is a client for the coffer.v1.ReservationService service.
@@ -237,6 +247,10 @@ type ReservationServiceClient interface {
 	// the others. Commands on the same benefit of an order run in the order given. If one of them fails with a retryable
 	// error, the later ones do not run and must be retried with it.
 	Execute(context.Context, *v1.ExecuteRequest) (*v1.ExecuteResponse, error)
+	// ExecuteBulk is a compact form of Execute for up to 1000 reserves, commits or releases. The request has the common
+	// fields once and a column for each field that varies. The response has a status per row, and details only for
+	// rejected rows.
+	ExecuteBulk(context.Context, *v1.ExecuteBulkRequest) (*v1.ExecuteBulkResponse, error)
 }
 
 // NewReservationServiceClient constructs a client for the coffer.v1.ReservationService service.
@@ -289,6 +303,10 @@ type ReservationServiceHandler interface {
 	// the others. Commands on the same benefit of an order run in the order given. If one of them fails with a retryable
 	// error, the later ones do not run and must be retried with it.
 	Execute(context.Context, *v1.ExecuteRequest) (*v1.ExecuteResponse, error)
+	// ExecuteBulk is a compact form of Execute for up to 1000 reserves, commits or releases. The request has the common
+	// fields once and a column for each field that varies. The response has a status per row, and details only for
+	// rejected rows.
+	ExecuteBulk(context.Context, *v1.ExecuteBulkRequest) (*v1.ExecuteBulkResponse, error)
 }
 
 // RegisterReservationServiceHandler registers svc as the coffer.v1.ReservationService
@@ -313,6 +331,7 @@ func RegisterReservationServiceHandler(server *connect.Server, svc ReservationSe
 		connect.Method{Spec: reservationServiceFindReservationsSpec(), Handler: adapter.findReservations},
 		connect.Method{Spec: reservationServicePreviewSpec(), Handler: adapter.preview},
 		connect.Method{Spec: reservationServiceExecuteSpec(), Handler: adapter.execute},
+		connect.Method{Spec: reservationServiceExecuteBulkSpec(), Handler: adapter.executeBulk},
 	)
 }
 
@@ -385,6 +404,10 @@ func (UnimplementedReservationServiceHandler) Preview(context.Context, *v1.Previ
 
 func (UnimplementedReservationServiceHandler) Execute(context.Context, *v1.ExecuteRequest) (*v1.ExecuteResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReservationService.Execute is not implemented")
+}
+
+func (UnimplementedReservationServiceHandler) ExecuteBulk(context.Context, *v1.ExecuteBulkRequest) (*v1.ExecuteBulkResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReservationService.ExecuteBulk is not implemented")
 }
 
 type reservationServiceClient struct {
@@ -522,6 +545,14 @@ func (c *reservationServiceClient) Preview(ctx context.Context, req *v1.PreviewR
 func (c *reservationServiceClient) Execute(ctx context.Context, req *v1.ExecuteRequest) (*v1.ExecuteResponse, error) {
 	var res v1.ExecuteResponse
 	if err := c.client.CallUnary(ctx, reservationServiceExecuteSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *reservationServiceClient) ExecuteBulk(ctx context.Context, req *v1.ExecuteBulkRequest) (*v1.ExecuteBulkResponse, error) {
+	var res v1.ExecuteBulkResponse
+	if err := c.client.CallUnary(ctx, reservationServiceExecuteBulkSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -727,6 +758,18 @@ func (h reservationServiceHandler) execute(ctx context.Context, _ connect.Spec, 
 		return err
 	}
 	res, err := h.svc.Execute(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h reservationServiceHandler) executeBulk(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ExecuteBulkRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ExecuteBulk(ctx, &req)
 	if err != nil {
 		return err
 	}

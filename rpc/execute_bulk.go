@@ -1,0 +1,73 @@
+package rpc
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/bulk"
+	"github.com/coffer-ledger/coffer/rpc/convert"
+)
+
+// rowKey is the part of a command's key that differs between the rows of a bulk request.
+type rowKey struct{ order, benefit, id string }
+
+// ExecuteBulk is like Execute for commands that are given as a template and columns.
+func (s *reservationService) ExecuteBulk(ctx context.Context, m *cofferv1.ExecuteBulkRequest) (*cofferv1.ExecuteBulkResponse, error) {
+	if r := bulk.Check(m); r != nil {
+		return nil, r
+	}
+	template, r := convert.CommandOf(tenantOf(ctx), m.GetTemplate())
+	if r != nil {
+		return nil, convert.Within("template", r)
+	}
+	rows := len(m.GetOrderIds())
+	s.metrics.batch.Observe(float64(rows))
+	cmds, duplicates := bulkCommands(m, &template)
+	replies := s.exec.DoAll(ctx, cmds)
+	if len(replies) != len(cmds) {
+		return nil, fmt.Errorf("%d commands returned %d replies", len(cmds), len(replies))
+	}
+	res := bulk.NewResponse(rows)
+	for row := range rows {
+		r := duplicates[row]
+		if r == nil {
+			reply := &replies[0]
+			if replies = replies[1:]; reply.Err == nil {
+				if reply.Result.Skipped {
+					s.metrics.skipped.Inc()
+				}
+				bulk.Accept(res, row, reply.Result.Outcome.Amount, reply.Result.Replayed, reply.Result.Skipped)
+				continue
+			}
+			r = convert.RejectionOf(reply.Err)
+		}
+		s.metrics.rejected(r)
+		bulk.Reject(res, row, convert.CommandError(r))
+	}
+	return res, nil
+}
+
+// bulkCommands returns the commands of the rows in order. It leaves out the rows that repeat an earlier key, and
+// returns their rejections by row.
+func bulkCommands(m *cofferv1.ExecuteBulkRequest, template *ledger.Command) (cmds []ledger.Command, duplicates map[int]*ledger.Rejection) {
+	cmds, duplicates = make([]ledger.Command, len(m.GetOrderIds())), map[int]*ledger.Rejection{}
+	seen := make(map[rowKey]int, len(cmds))
+	for row, order := range m.GetOrderIds() {
+		c := &cmds[row-len(duplicates)]
+		*c = *template
+		c.Key.Order, c.Key.Benefit = order, bulk.Cell(m.GetBenefitKeys(), row, c.Key.Benefit)
+		c.Amount, c.ID = bulk.Cell(m.GetAmountsMinor(), row, c.Amount), bulk.Cell(m.GetIds(), row, c.ID)
+		if len(m.GetAttributes()) > 0 {
+			c.Attributes = convert.AttributesOf(bulk.Attributes(m, row))
+		}
+		k := rowKey{order, c.Key.Benefit, c.ID}
+		if first, ok := seen[k]; ok && k.order != "" && k.benefit != "" { // empty ids are left to validation
+			duplicates[row] = duplicateKey(c, "order_id", fmt.Sprintf("order_ids[%d]", first))
+		} else {
+			seen[k] = row
+		}
+	}
+	return cmds[:len(cmds)-len(duplicates)], duplicates
+}
