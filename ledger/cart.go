@@ -33,21 +33,21 @@ type Cart struct {
 	// Revision orders the commands of an order. Zero means the next revision for HoldOrder, and the current one
 	// otherwise.
 	Revision uint64
-	// Benefits is the cart that HoldOrder asks for. CommitOrder uses only Key and Quote.
+	// Benefits is the requested cart of a HoldOrder. CommitOrder uses only Key and Quote.
 	Benefits []CartBenefit
 
 	// The remaining fields are internal, and are not part of the request.
 
 	// Resume makes the command do nothing but complete the order's pending change.
 	Resume bool
-	// Done is the fence of the steps that the sender has run, or 0, and Refusals lists those that were rejected.
+	// Done is the fence of the steps that the sender has run, or 0. Refusals lists the steps that were rejected.
 	Done     uint64
 	Refusals []Refusal
 	// Via is the benefit whose bucket, in Command.Budget, should run the command. It is only a hint.
 	Via string
 }
 
-// CartBenefit is one benefit of a cart. Its fields mean what they do in a Reserve.
+// CartBenefit is one benefit of a cart. Its fields have the same meaning as in a Reserve [Command].
 type CartBenefit struct {
 	Key                    string
 	Budget                 BudgetID
@@ -92,15 +92,15 @@ type OrderBenefit struct {
 	Expires time.Time
 }
 
-// PendingSteps is the work that must precede the next try of a command on a whole order.
+// PendingSteps lists the steps that must run before a command on a whole order is sent again.
 type PendingSteps struct {
-	// Steps may run in any order. The next try reports them with Fence as Cart.Done.
+	// Steps may run in any order. The retry reports their completion by setting Cart.Done to Fence.
 	Steps []Command
 	Fence uint64
-	// Budget and Via, if set, route the next try.
+	// Budget and Via, if set, select the bucket that runs the retry.
 	Budget BudgetID
 	Via    string
-	// Own is set if the pending change is the command's own.
+	// Own is set if this command started the pending change, rather than an earlier one.
 	Own bool
 }
 
@@ -118,14 +118,14 @@ func (c *Command) RouteKey() OrderKey {
 	return k
 }
 
-// HoldsInOneBudget reports whether c is a HoldOrder whose benefits all belong to c.Budget, so that the batch that
-// runs it is likely to run its steps too.
+// HoldsInOneBudget reports whether c is a HoldOrder whose benefits all belong to c.Budget. Its steps can then usually
+// run in the same batch as c.
 func (c *Command) HoldsInOneBudget() bool {
 	return c.Op == OpHoldOrder && len(c.Cart.Benefits) > 0 && c.Cart.Via == c.Cart.Benefits[0].Key &&
 		!slices.ContainsFunc(c.Cart.Benefits, func(b CartBenefit) bool { return b.Budget != c.Budget })
 }
 
-// normalizeCart routes a HoldOrder by its first benefit, unless it has a route.
+// normalizeCart routes a HoldOrder to the bucket of its first benefit, unless Cart.Via is already set.
 func (c *Command) normalizeCart() {
 	switch {
 	case c.Cart == nil:
@@ -177,7 +177,7 @@ func (c *Command) validateCart() *Rejection {
 	return nil
 }
 
-// checkCartBenefit validates a benefit as the command that it leads to.
+// checkCartBenefit validates benefit i as the Reserve or Commit that it will become.
 func (c *Command) checkCartBenefit(i int) *Rejection {
 	b := &c.Cart.Benefits[i]
 	if slices.ContainsFunc(c.Cart.Benefits[:i], func(o CartBenefit) bool { return o.Key == b.Key }) {
@@ -213,7 +213,7 @@ func (c *Command) CartDigest() string {
 		b := &c.Cart.Benefits[i]
 		step := b.Reserve(c)
 		if b.CodeID != "" {
-			step.Budget = BudgetID{} // the code implies it
+			step.Budget = BudgetID{} // the coupon code determines the budget
 		}
 		benefits[i] = string(appendField(appendField(step.Canonical(), flagValue(b.Wallet)), b.Key))
 	}
@@ -225,8 +225,8 @@ func (c *Command) CartDigest() string {
 	return digest(b)[:16]
 }
 
-// RefuseCart combines the refusals of a command on a whole order. The code and the details are those of the first,
-// and the message names each benefit.
+// RefuseCart combines the rejections of several benefits into one. The result has the code and details of the first
+// rejection, and a message that names each benefit.
 func RefuseCart(refusals []Refusal, advice string) *Rejection {
 	r := *refusals[0].Rejection
 	messages := make([]string, len(refusals))
@@ -235,7 +235,7 @@ func RefuseCart(refusals []Refusal, advice string) *Rejection {
 	}
 	r.Field, r.Value, r.Limit, r.Attempt, r.Refusals = "", "", "", 0, refusals
 	r.Message = strings.Join(messages, "; ")
-	if r.Code.Info().Recorded { // the advice of these codes is about attempts
+	if r.Code.Info().Recorded { // the default advice of these codes refers to attempts, which carts hide
 		r.Instead = advice
 	}
 	return &r

@@ -128,7 +128,7 @@ func (f *flusher) poll(last kv.Version) error {
 		return f.publish(f.upTo, f.written)
 	default:
 	}
-	// Pebble may also flush on its own. That is harmless and only adds false positives.
+	// Pebble may also flush on its own. That only adds false positives.
 	if f.done == nil && f.size >= f.s.opt.MemTableBytes/8*7 {
 		return f.flush(last)
 	}
