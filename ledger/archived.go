@@ -10,7 +10,7 @@ import (
 // holding its older entries. The idempotency key is derived from the file, so the command takes effect once.
 func Checkpoint(b BudgetID, file uint64, name string, digest [32]byte) Command {
 	return Command{
-		Op: OpCheckpoint, Budget: b, Correlation: Cut(name, MaxIDBytes),
+		Op: OpCheckpoint, Budget: b, Correlation: Truncate(name, MaxIDBytes),
 		ID: fmt.Sprintf(KeyArchive+"%d:%s", file, hex.EncodeToString(digest[:])),
 	}
 }

@@ -154,5 +154,5 @@ func (b *Budget) Route(k OrderKey) BucketID {
 // unallocated bucket.
 func (b *Budget) Buckets() int { return int(b.Epoch.Buckets) }
 
-// Made returns the number of buckets created so far, active and retired. It excludes the unallocated bucket.
-func (b *Budget) Made() int { return int(b.Epoch.Buckets) + int(b.Epoch.Retired) }
+// TotalBuckets returns the number of buckets created so far, active and retired. It excludes the unallocated bucket.
+func (b *Budget) TotalBuckets() int { return int(b.Epoch.Buckets) + int(b.Epoch.Retired) }

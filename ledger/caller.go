@@ -19,8 +19,9 @@ const (
 	OpSettlePayment                // set the outcome of a payment manually
 )
 
-// Beside reports whether o is an administrative operation, which runs outside the ledger, rather than a command.
-func (o Op) Beside() bool { return o >= OpLimit && o <= OpSettlePayment }
+// Administrative reports whether o is an administrative operation, which runs outside the ledger, rather than a
+// command.
+func (o Op) Administrative() bool { return o >= OpLimit && o <= OpSettlePayment }
 
 // Approvable reports whether a policy can require approval for o. That covers refunds, manual movements of money,
 // changes to a budget or its spending rules, and acknowledging a corrupt ledger. Checkout commands and protective
@@ -30,7 +31,7 @@ func (o Op) Approvable() bool {
 	case OpReverse, OpReinstate, OpReclaim, OpRefund, OpFund, OpDefund, OpReshard, OpUpdate, OpClose, OpUnfreeze, OpNote, OpVoidGrant, OpUpdateGrant, OpSetPlan:
 		return true
 	default:
-		return o.Beside()
+		return o.Administrative()
 	}
 }
 

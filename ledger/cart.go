@@ -231,7 +231,7 @@ func RefuseCart(refusals []Refusal, advice string) *Rejection {
 	r := *refusals[0].Rejection
 	messages := make([]string, len(refusals))
 	for i, f := range refusals {
-		messages[i] = "benefit " + Excerpt(f.Benefit) + ": " + f.Rejection.InWords()
+		messages[i] = "benefit " + Excerpt(f.Benefit) + ": " + f.Rejection.Reason()
 	}
 	r.Field, r.Value, r.Limit, r.Attempt, r.Refusals = "", "", "", 0, refusals
 	r.Message = strings.Join(messages, "; ")

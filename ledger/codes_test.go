@@ -59,7 +59,7 @@ func TestEveryCodeHasARow(t *testing.T) {
 	rows := map[Code]int{}
 	for _, row := range Codes() {
 		rows[row.Code]++
-		if row.Class < ClassInvalid || row.Class > ClassDefect || row.Next == "" {
+		if row.Class < ClassInvalid || row.Class > ClassInternal || row.Next == "" {
 			t.Errorf("the row of %s is %+v", row.Code, row)
 		}
 	}
@@ -74,7 +74,7 @@ func TestEveryCodeHasARow(t *testing.T) {
 	if len(rows) != len(codes) {
 		t.Errorf("the table has %d codes, the source %d", len(rows), len(codes))
 	}
-	if i := Code("MADE_UP").Info(); i.Class != ClassDefect || i.Recorded {
+	if i := Code("MADE_UP").Info(); i.Class != ClassInternal || i.Recorded {
 		t.Errorf("an unknown code has row %+v", i)
 	}
 }
@@ -86,7 +86,7 @@ func TestRecordedCodes(t *testing.T) {
 		if row.Recorded != want[row.Code] {
 			t.Errorf("%s recorded: %v", row.Code, row.Recorded)
 		}
-		if row.Recorded && (row.Class == ClassRetry || row.Class == ClassUnknown || row.Class == ClassDefect) {
+		if row.Recorded && (row.Class == ClassRetry || row.Class == ClassUnknown || row.Class == ClassInternal) {
 			t.Errorf("%s is a failure of the infrastructure and recorded", row.Code)
 		}
 	}

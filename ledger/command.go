@@ -26,7 +26,7 @@ const (
 	OpMove // internal: sent by the rebalancer
 	OpUpdate
 	OpThreshold  // internal: sent by the spending scanner
-	OpNote       // built by Noted.Command and Acknowledge
+	OpNote       // built by Note.Command and Acknowledge
 	OpCheckpoint // internal: sent by the archive scanner
 )
 
@@ -61,7 +61,7 @@ var opNames = [...]string{
 }
 
 func (o Op) String() string {
-	if o.Valid() || o.Beside() {
+	if o.Valid() || o.Administrative() {
 		return opNames[o]
 	}
 	if o == 0 {
@@ -71,7 +71,7 @@ func (o Op) String() string {
 }
 
 // Valid reports whether o is a known ledger command.
-func (o Op) Valid() bool { return int(o) < len(opNames) && opNames[o] != "" && !o.Beside() }
+func (o Op) Valid() bool { return int(o) < len(opNames) && opNames[o] != "" && !o.Administrative() }
 
 // OnBudget reports whether the command acts on a budget rather than an order.
 func (o Op) OnBudget() bool {

@@ -6,7 +6,7 @@ import "time"
 // local time of day. If a month is too short for the anchor's day, its boundary is its last day: 31 January is followed
 // by 28 February and 31 March. Hourly periods are exactly one hour long.
 type Cycle struct {
-	// Per is the length of a period. It must not be Ever.
+	// Per is the length of a period. It must not be PerLifetime.
 	Per Period
 	// Anchor is the start of period 0. Earlier periods have negative numbers.
 	Anchor time.Time
@@ -22,7 +22,7 @@ const (
 
 // Check validates the cycle. The other methods require a valid one.
 func (c Cycle) Check() *Rejection {
-	if c.Per == Ever || !c.Per.Valid() {
+	if c.Per == PerLifetime || !c.Per.Valid() {
 		return Invalid("per", c.Per.String(), "HOUR, DAY, WEEK, MONTH or YEAR", "is not a period that can repeat from an anchor")
 	}
 	if _, err := zone(c.Zone); err != nil {

@@ -242,7 +242,7 @@ func defund(v *BudgetView, c *Command) BudgetDecision {
 	available := make([]int64, len(v.Buckets))
 	total := int64(0)
 	for i, b := range v.Buckets {
-		available[i] = b.Available - b.Lost(v.Now)
+		available[i] = b.Available - b.ExpiredCredits(v.Now)
 		total += available[i] // bounded by the funded total, which fits
 	}
 	if c.Amount > total {

@@ -180,10 +180,10 @@ func breakage(v *BudgetView, c *Command) BudgetDecision {
 	}
 }
 
-// Gave reports whether the receipt's command is the FUND that created g, by comparing their terms. A refund can
+// CreatedGrant reports whether the receipt's command is the FUND that created g, by comparing their terms. A refund can
 // extend a grant's expiry, so any expiry up to refundExpiry also matches. refundExpiry is the latest expiry set by a
 // refund to the grant, or zero if there was none.
-func (r *BudgetReceipt) Gave(g *Grant, refundExpiry time.Time) bool {
+func (r *BudgetReceipt) CreatedGrant(g *Grant, refundExpiry time.Time) bool {
 	until := r.GrantExpiry()
 	return r.Op == OpFund && (g.Expires.Equal(until) || (until.Before(g.Expires) && !g.Expires.After(refundExpiry))) &&
 		requestField(r.Op, r.Request, "priority") == itoa(int64(g.Priority)) && requestField(r.Op, r.Request, "kinds") == strings.Join(g.Kinds, ",")

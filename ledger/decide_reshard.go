@@ -32,13 +32,13 @@ func reshard(v *BudgetView, c *Command) BudgetDecision {
 	def := *b
 	def.Epoch = b.Epoch.next(uint16(c.Buckets))
 	w := newWorkingBuckets(v.Buckets)
-	for i := b.Made(); i < def.Made(); i++ {
+	for i := b.TotalBuckets(); i < def.TotalBuckets(); i++ {
 		w[uint16(i)] = &Bucket{ID: BucketID{Budget: b.ID, Index: uint16(i)}}
 	}
 	last := BucketID{Budget: b.ID, Index: def.Epoch.Buckets - 1}
 	var d BudgetDecision
 	d.Entries = append(d.Entries, w.add(0, Entry{Type: EntryReshard, After: w[0].Balances, Cause: c.ID, Correlation: c.Correlation, Peer: &last}))
-	available := make([]int64, def.Made())
+	available := make([]int64, def.TotalBuckets())
 	for i := range available {
 		available[i] = w[uint16(i)].Available
 	}

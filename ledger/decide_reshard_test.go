@@ -11,7 +11,7 @@ import (
 func (v *BudgetView) apply(t testing.TB, d *BudgetDecision) {
 	t.Helper()
 	if d.Budget != nil {
-		for i := len(v.Buckets); i < d.Budget.Made(); i++ {
+		for i := len(v.Buckets); i < d.Budget.TotalBuckets(); i++ {
 			v.Buckets = append(v.Buckets, &Bucket{ID: BucketID{Budget: v.Budget.ID, Index: uint16(i)}})
 		}
 		v.Budget = d.Budget
@@ -56,7 +56,7 @@ func TestReshardLevelsAndRetires(t *testing.T) {
 	}
 	d = DecideBudget(v, reshardTo(2, "down"))
 	v.apply(t, &d)
-	if v.Budget.Epoch != (Epoch{Number: 3, Buckets: 2, Retired: 2}) || v.Budget.Made() != 4 {
+	if v.Budget.Epoch != (Epoch{Number: 3, Buckets: 2, Retired: 2}) || v.Budget.TotalBuckets() != 4 {
 		t.Errorf("epoch %+v", v.Budget.Epoch)
 	}
 	for i, want := range []int64{52, 51, 0, 0} {

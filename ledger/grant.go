@@ -68,9 +68,9 @@ func (b *Bucket) unrestricted() int64 {
 	return n
 }
 
-// Barred returns the part of the available balance that cannot pay for a charge of the given kind, because it is in
+// Ineligible returns the part of the available balance that cannot pay for a charge of the given kind, because it is in
 // grants that have expired or are restricted to other kinds.
-func (b *Bucket) Barred(kind string, now time.Time) (n int64) {
+func (b *Bucket) Ineligible(kind string, now time.Time) (n int64) {
 	for i := range b.Grants {
 		if g := &b.Grants[i]; !g.canPay(kind, now) {
 			n += g.Amount
@@ -79,8 +79,8 @@ func (b *Bucket) Barred(kind string, now time.Time) (n int64) {
 	return n
 }
 
-// Lost returns the part of the available balance that has expired but has no BREAKAGE entry yet.
-func (b *Bucket) Lost(now time.Time) (n int64) {
+// ExpiredCredits returns the part of the available balance that has expired but has no BREAKAGE entry yet.
+func (b *Bucket) ExpiredCredits(now time.Time) (n int64) {
 	for i := range b.Grants {
 		if g := &b.Grants[i]; g.Expired(now) {
 			n += g.Amount
@@ -98,7 +98,7 @@ func (b *Bucket) Current(now time.Time) Bucket {
 		b = after
 	}
 	k := *b
-	if lost := b.Lost(now); lost != 0 {
+	if lost := b.ExpiredCredits(now); lost != 0 {
 		k.Funded, k.Available = k.Funded-lost, k.Available-lost
 	}
 	k.Grants = slices.DeleteFunc(slices.Clone(b.Grants), func(g Grant) bool { return g.Expired(now) })
@@ -119,7 +119,7 @@ func (v *View) withEligibility(c *Command) *View {
 			w.kind = a.Value
 		}
 	}
-	w.ineligible = v.Bucket.Barred(w.kind, v.Now)
+	w.ineligible = v.Bucket.Ineligible(w.kind, v.Now)
 	return &w
 }
 

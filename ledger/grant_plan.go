@@ -15,7 +15,7 @@ type Plan struct {
 	// Name is the plan's name, or the key of a single grant. Key is the idempotency key of the last command that
 	// changed the plan.
 	Name, Key string
-	// Cycle defines the periods. Its Per is Ever for a single grant.
+	// Cycle defines the periods. Its Per is PerLifetime for a single grant.
 	Cycle Cycle
 	// Amount is granted each period, with Priority and Kinds. Up to Rollover unspent credits pass to the next period.
 	Amount, Rollover int64
@@ -31,7 +31,7 @@ type Plan struct {
 }
 
 // Recurring reports whether the plan repeats.
-func (p *Plan) Recurring() bool { return p.Cycle.Per != Ever }
+func (p *Plan) Recurring() bool { return p.Cycle.Per != PerLifetime }
 
 // Renews reports whether the plan grants credits at Next.
 func (p *Plan) Renews() bool { return !p.Recurring() || p.Ends.IsZero() || p.Next.Before(p.Ends) }

@@ -62,9 +62,9 @@ func (b *Budget) FirstTexts() []string {
 	return texts
 }
 
-// Asked returns the budget's field values after the receipt's request, given those before it. Both are in the form of
-// [Budget.Texts], and only an UPDATE changes them. Asked returns false if the request cannot be decoded.
-func (r *BudgetReceipt) Asked(before []string) ([]string, bool) {
+// RequestedTexts returns the budget's field values after the receipt's request, given those before it. Both are in the
+// form of [Budget.Texts], and only an UPDATE changes them. Asked returns false if the request cannot be decoded.
+func (r *BudgetReceipt) RequestedTexts(before []string) ([]string, bool) {
 	if r.Op != OpUpdate {
 		return before, true
 	}

@@ -26,7 +26,7 @@ func TestCheckLimit(t *testing.T) {
 		`exceptions "code=c1" is not a subject of limit once (allowed: a value for each of customer)`:   by("code"),
 		"exceptions 65766 bytes exceeds the maximum size (allowed: 65536 bytes of attributes in total)": most,
 	} {
-		if r := l.Check(); r == nil || r.InWords() != want {
+		if r := l.Check(); r == nil || r.Reason() != want {
 			t.Errorf("limit %s: %v, want %s", l.Name, r, want)
 		}
 	}

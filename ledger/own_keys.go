@@ -72,7 +72,7 @@ func (c *Command) AcceptCallerKey() *Rejection {
 		return r
 	}
 	hash := fmt.Sprintf("#%016x", Hash64(0, c.ID))
-	c.CallerKey, c.ID = c.ID, Cut(escapedKeyPrefix+c.ID, MaxIDBytes-len(hash))+hash
+	c.CallerKey, c.ID = c.ID, Truncate(escapedKeyPrefix+c.ID, MaxIDBytes-len(hash))+hash
 	return nil
 }
 

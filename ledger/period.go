@@ -11,8 +11,8 @@ type Period uint8
 
 // Without an anchor, periods follow the calendar in the limit's time zone, and weeks start on Monday.
 const (
-	// Ever is a single period that never resets.
-	Ever Period = iota
+	// PerLifetime is a single period that never resets.
+	PerLifetime Period = iota
 	PerHour
 	PerDay
 	PerWeek
@@ -34,7 +34,7 @@ func (p Period) Valid() bool { return int(p) < len(periodNames) }
 
 // Window returns the bounds [start, end) of the period that contains now. Both are zero if the limit never resets.
 func (l *Limit) Window(now time.Time) (start, end time.Time) {
-	if l.Per == Ever {
+	if l.Per == PerLifetime {
 		return start, end
 	}
 	if !l.Anchor.IsZero() {

@@ -47,7 +47,7 @@ func TestCut(t *testing.T) {
 		{"a\xffb", 3, "a"},
 		{"", 0, ""},
 	} {
-		if got := Cut(tc.text, tc.most); got != tc.want {
+		if got := Truncate(tc.text, tc.most); got != tc.want {
 			t.Errorf("%q cut to %d bytes is %q, want %q", tc.text, tc.most, got, tc.want)
 		}
 	}

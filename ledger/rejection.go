@@ -155,16 +155,16 @@ type Class uint8
 
 // Classes of codes.
 const (
-	ClassInvalid   Class = iota + 1 // the request can never succeed as it is
-	ClassNotFound                   // the named resource does not exist
-	ClassConflict                   // another request has the same key
-	ClassState                      // not allowed in the current state
-	ClassExhausted                  // a temporary limit was reached; retry later
-	ClassRetry                      // definitely not applied; safe to retry
-	ClassUnknown                    // possibly applied; retry the same request, or call Resolve
-	ClassStranger                   // the caller is not authenticated; nothing else was checked
-	ClassDenied                     // the caller lacks permission; nothing else was checked
-	ClassDefect                     // an internal error; report it to the operators
+	ClassInvalid         Class = iota + 1 // the request can never succeed as it is
+	ClassNotFound                         // the named resource does not exist
+	ClassConflict                         // another request has the same key
+	ClassState                            // not allowed in the current state
+	ClassExhausted                        // a temporary limit was reached; retry later
+	ClassRetry                            // definitely not applied; safe to retry
+	ClassUnknown                          // possibly applied; retry the same request, or call Resolve
+	ClassUnauthenticated                  // the caller is not authenticated; nothing else was checked
+	ClassDenied                           // the caller lacks permission; nothing else was checked
+	ClassInternal                         // an internal error; report it to the operators
 )
 
 // CodeInfo describes a rejection code.
@@ -267,15 +267,15 @@ var codeTable = []CodeInfo{
 	{ApprovalIllegalState, ClassState, false, "check the request's state (coffer approval get)"},
 	{CaseNotFound, ClassNotFound, false, "check the case's id and the tenant (coffer case list)"},
 	{CaseIllegalState, ClassState, false, "check the case's state (coffer case get)"},
-	{Unauthenticated, ClassStranger, false, "send a token listed in the server's token file, as Authorization: Bearer TOKEN (coffer: --token-file or COFFER_TOKEN)"},
+	{Unauthenticated, ClassUnauthenticated, false, "send a token listed in the server's token file, as Authorization: Bearer TOKEN (coffer: --token-file or COFFER_TOKEN)"},
 	{PermissionDenied, ClassDenied, false, "use a token with that role and tenant; coffer token new creates one"},
 	{Overloaded, ClassRetry, false, "wait for the retry delay, then send the same request"},
 	{Draining, ClassRetry, false, "send the same request to another node"},
 	{Unavailable, ClassRetry, false, "send the same request again"},
 	{OutcomeUnknown, ClassUnknown, false, "send the same request again, or resolve its key"},
 	{Fenced, ClassState, false, "stop scanning: another node is now the leader"},
-	{Corrupt, ClassDefect, false, "run coffer audit; do not repair by hand"},
-	{Internal, ClassDefect, false, "see the server's log"},
+	{Corrupt, ClassInternal, false, "run coffer audit; do not repair by hand"},
+	{Internal, ClassInternal, false, "see the server's log"},
 }
 
 var codeIndex = func() map[Code]*CodeInfo {
@@ -286,29 +286,29 @@ var codeIndex = func() map[Code]*CodeInfo {
 	return m
 }()
 
-// SendAgain reports whether the error is retryable: the request was not applied, or its outcome is unknown.
-func (c Code) SendAgain() bool {
+// Retryable reports whether the error is retryable: the request was not applied, or its outcome is unknown.
+func (c Code) Retryable() bool {
 	class := c.Info().Class
 	return class == ClassRetry || class == ClassUnknown
 }
 
-// Unjudged reports whether the command was rejected before it was evaluated, for example by overload or missing
+// Unevaluated reports whether the command was rejected before it was evaluated, for example by overload or missing
 // permission. Such an error says nothing about whether an earlier try took effect.
-func (c Code) Unjudged() bool {
+func (c Code) Unevaluated() bool {
 	switch c.Info().Class {
-	case ClassRetry, ClassStranger, ClassDenied:
+	case ClassRetry, ClassUnauthenticated, ClassDenied:
 		return true
 	default:
 		return false
 	}
 }
 
-// Info describes the code. An unknown code has ClassDefect.
+// Info describes the code. An unknown code has ClassInternal.
 func (c Code) Info() CodeInfo {
 	if i, ok := codeIndex[c]; ok {
 		return *i
 	}
-	return CodeInfo{Code: c, Class: ClassDefect, Next: "see the server's log"}
+	return CodeInfo{Code: c, Class: ClassInternal, Next: "see the server's log"}
 }
 
 // Codes returns the descriptions of all codes.
@@ -357,15 +357,15 @@ type Rejection struct {
 
 // Error returns the code, the reason and the advice.
 func (r *Rejection) Error() string {
-	s := string(r.Code) + ": " + r.InWords()
-	if n := r.Next(); n != "" {
+	s := string(r.Code) + ": " + r.Reason()
+	if n := r.Advice(); n != "" {
 		s += "; " + n
 	}
 	return s
 }
 
-// InWords returns the reason, including field, value and limit, without the code or advice.
-func (r *Rejection) InWords() string {
+// Reason returns the reason, including field, value and limit, without the code or advice.
+func (r *Rejection) Reason() string {
 	var b strings.Builder
 	if r.Field != "" {
 		b.WriteString(r.Field + " ")
@@ -380,8 +380,8 @@ func (r *Rejection) InWords() string {
 	return b.String()
 }
 
-// Next returns advice for the caller.
-func (r *Rejection) Next() string { return cmp.Or(r.Instead, r.Code.Info().Next) }
+// Advice returns advice for the caller.
+func (r *Rejection) Advice() string { return cmp.Or(r.Instead, r.Code.Info().Next) }
 
 // Unwrap returns the cause.
 func (r *Rejection) Unwrap() error { return r.Cause }
@@ -415,8 +415,8 @@ func itoa(v int64) string { return strconv.FormatInt(v, 10) }
 // Excerpt quotes and truncates a value for an error message.
 func Excerpt(s string) string { return fmt.Sprintf("%.40q", s) }
 
-// Cut makes s valid UTF-8 and truncates it to at most limit bytes, at a character boundary.
-func Cut(s string, limit int) string {
+// Truncate makes s valid UTF-8 and truncates it to at most limit bytes, at a character boundary.
+func Truncate(s string, limit int) string {
 	s = strings.ToValidUTF8(s, "\uFFFD")
 	return strings.ToValidUTF8(s[:min(len(s), limit)], "")
 }

@@ -58,12 +58,12 @@ func (r *Receipt) Partial() bool { return requestField(r.Op, r.Request, "partial
 // amount.
 func (r *Receipt) ReclaimsAll() bool { return r.Op == OpReclaimCharge || r.hasAddedValues("0") }
 
-// UsualRequest reconstructs the canonical request for the common case: a command without options that moved exactly
-// the requested amount. The store omits such requests from receipts to save space. UsualRequest reads neither
+// ImpliedRequest reconstructs the canonical request for the common case: a command without options that moved exactly
+// the requested amount. The store omits such requests from receipts to save space. ImpliedRequest reads neither
 // r.Request nor a.Receipts.
 //
 // Stored rows depend on the result, so it must never change.
-func (r *Receipt) UsualRequest(a *Attempt) []byte {
+func (r *Receipt) ImpliedRequest(a *Attempt) []byte {
 	c := Command{Op: r.Op}
 	switch r.Op {
 	case OpReserve, OpHold, OpCharge:

@@ -15,15 +15,15 @@ func (b *Budget) Reached(total Balances, rate float64) []string {
 	if p.AlertSpent != 0 && total.Funded > 0 && 100*float64(total.Available) <= float64(total.Funded)*float64(100-p.AlertSpent) {
 		reached = append(reached, fmt.Sprintf("spent:%d", p.AlertSpent))
 	}
-	if p.AlertDry != 0 && DryIn(total.Available, rate) <= p.AlertDry.Seconds() {
+	if p.AlertDry != 0 && SecondsUntilExhausted(total.Available, rate) <= p.AlertDry.Seconds() {
 		reached = append(reached, "dry:"+p.AlertDry.String())
 	}
 	return reached
 }
 
-// DryIn returns the number of seconds until available is exhausted at the given rate, or +Inf if the rate is not
-// positive.
-func DryIn(available int64, rate float64) float64 {
+// SecondsUntilExhausted returns the number of seconds until available is exhausted at the given rate, or +Inf if the
+// rate is not positive.
+func SecondsUntilExhausted(available int64, rate float64) float64 {
 	if rate <= 0 {
 		return math.Inf(1)
 	}

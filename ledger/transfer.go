@@ -50,8 +50,8 @@ func Levelling(b BudgetID, from, to string, before int64) Transfer {
 	return Transfer{From: from, To: to, ID: rebalancePrefix + transferSuffix(b, before)}
 }
 
-// Rest returns the transfer of the amount that a region still owes after its funds were partly taken over.
-func Rest(b BudgetID, from, to string, before int64) Transfer {
+// RemainderTransfer returns the transfer of the amount that a region still owes after its funds were partly taken over.
+func RemainderTransfer(b BudgetID, from, to string, before int64) Transfer {
 	return Transfer{From: from, To: to, ID: "rest-" + transferSuffix(b, before)}
 }
 

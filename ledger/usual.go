@@ -6,25 +6,25 @@ import (
 	"time"
 )
 
-// Again is the kind of a duplicate request: a reused key, a normal retry or a very late retry.
-type Again uint8
+// DuplicateKind is the kind of a duplicate request: a reused key, a normal retry or a very late retry.
+type DuplicateKind uint8
 
 // Kinds of duplicate requests.
 const (
-	KeyReused Again = iota + 1 // the key was used before with different values
-	SentAgain                  // duplicate of a recent command
-	SentLate                   // duplicate of a command older than retryHorizon
+	KeyReused DuplicateKind = iota + 1 // the key was used before with different values
+	SentAgain                          // duplicate of a recent command
+	SentLate                           // duplicate of a command older than retryHorizon
 )
 
 var duplicateKindNames = [...]string{"", "key_reused", "sent_again", "sent_late"}
 
-func (a Again) String() string { return duplicateKindNames[a] }
+func (a DuplicateKind) String() string { return duplicateKindNames[a] }
 
 // retryHorizon is the age beyond which a duplicate is unlikely to be a normal retry.
 const retryHorizon = time.Hour
 
-// AgainOf classifies the reply to a duplicate request. It returns 0 if the request was not a duplicate.
-func AgainOf(now time.Time, r *Reply) Again {
+// ClassifyDuplicate classifies the reply to a duplicate request. It returns 0 if the request was not a duplicate.
+func ClassifyDuplicate(now time.Time, r *Reply) DuplicateKind {
 	var rejection *Rejection
 	rejected := errors.As(r.Err, &rejection)
 	switch {
@@ -50,15 +50,15 @@ const (
 	maxSigmas = 5
 )
 
-// Usual is a baseline for anomaly detection: the weighted mean and variance of an event count per fixed interval (T.
+// Baseline is a baseline for anomaly detection: the weighted mean and variance of an event count per fixed interval (T.
 // Finch, Incremental calculation of weighted mean and variance, 2009). Spans is the number of intervals recorded.
-type Usual struct {
+type Baseline struct {
 	Mean, Variance float64
 	Spans          int
 }
 
 // Add records the count of one interval.
-func (u *Usual) Add(n int) {
+func (u *Baseline) Add(n int) {
 	u.Spans++
 	weight := 1 / float64(min(u.Spans, windowIntervals))
 	d := float64(n) - u.Mean
@@ -66,11 +66,11 @@ func (u *Usual) Add(n int) {
 	u.Variance = (1 - weight) * (u.Variance + weight*d*d)
 }
 
-// Most returns the anomaly threshold: the highest count per interval that is still normal. It is the upper limit of a
-// control chart for counts (W. A. Shewhart, 1931), with the variance taken to be at least the mean.
-func (u *Usual) Most() int {
+// Threshold returns the anomaly threshold: the highest count per interval that is still normal. It is the upper limit
+// of a control chart for counts (W. A. Shewhart, 1931), with the variance taken to be at least the mean.
+func (u *Baseline) Threshold() int {
 	return max(minThreshold, int(u.Mean+maxSigmas*math.Sqrt(max(u.Mean, u.Variance))))
 }
 
 // Exceeded reports whether the count n is anomalous.
-func (u *Usual) Exceeded(n int) bool { return u.Spans >= minIntervals && n > u.Most() }
+func (u *Baseline) Exceeded(n int) bool { return u.Spans >= minIntervals && n > u.Threshold() }

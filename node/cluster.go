@@ -280,7 +280,7 @@ func (n *Node) peerService(p *components) *rpc.Peers {
 	if p.peers == nil {
 		return nil
 	}
-	peers := &rpc.Peers{Here: p.exec.Here(), Run: p.members.RunID()}
+	peers := &rpc.Peers{Here: p.exec.Local(), Run: p.members.RunID()}
 	if n.cfg.Cluster.CAFile != "" {
 		// The TLS handshake has already verified any client certificate.
 		peers.Allow = func(r *http.Request) bool {

@@ -60,7 +60,7 @@ type Config struct {
 	// Rebalance evens out funds across buckets, Adapt changes the bucket count of busy budgets, and Integrity
 	// verifies ledgers by replaying their entries.
 	Rebalance scan.RebalanceConfig `yaml:"rebalance"`
-	Adapt     shard.Adapting       `yaml:"adapt"`
+	Adapt     shard.AutoReshard    `yaml:"adapt"`
 	Integrity scan.IntegrityConfig `yaml:"integrity"`
 	// Reconcile compares orders with their payments and with external records.
 	Reconcile scan.ReconcileConfig `yaml:"reconcile"`
@@ -162,7 +162,7 @@ func DefaultConfig() Config {
 		Events:   relay.DefaultNaming(),
 
 		Rebalance: scan.DefaultRebalanceConfig(),
-		Adapt:     shard.DefaultAdapting(),
+		Adapt:     shard.DefaultAutoReshard(),
 		Integrity: scan.DefaultIntegrityConfig(),
 		Reconcile: scan.DefaultReconcileConfig(),
 		Lists:     scan.DefaultListsConfig(),

@@ -18,7 +18,7 @@ var budgetStats = stats[scan.BudgetSpending]{
 	budgetStat("reserved_minor", "Reserved amount of the budget, in minor units.", func(b *scan.BudgetSpending) float64 { return float64(b.Total.Reserved) }),
 	budgetStat("committed_minor", "Committed amount of the budget, net of refunds, in minor units.", func(b *scan.BudgetSpending) float64 { return float64(b.Total.Committed - b.Total.Reversed) }),
 	budgetStat("rate_minor", "Amount reserved or committed per second over the last few minutes, in minor units.", func(b *scan.BudgetSpending) float64 { return b.Rate }),
-	budgetStat("dry_seconds", "Time until the budget is exhausted at the current rate; infinite if nothing is being spent.", func(b *scan.BudgetSpending) float64 { return ledger.DryIn(b.Total.Available, b.Rate) }),
+	budgetStat("dry_seconds", "Time until the budget is exhausted at the current rate; infinite if nothing is being spent.", func(b *scan.BudgetSpending) float64 { return ledger.SecondsUntilExhausted(b.Total.Available, b.Rate) }),
 }
 
 var spendingStats = stats[scan.SpendingStatus]{

@@ -100,11 +100,11 @@ func (s *seeder) reports(id string, r payment.Report) {
 // refunds schedules a payment refund that includes part of a benefit.
 func (s *seeder) refunds(at int, order, id string, amount int64) {
 	s.steps[at].do = append(s.steps[at].do, func() {
-		r := payment.Return{ID: "r-" + order, Amount: 100, Lines: []fact.Line{{Benefit: "a", Amount: amount}}}
+		r := payment.RefundRequest{ID: "r-" + order, Amount: 100, Lines: []fact.Line{{Benefit: "a", Amount: amount}}}
 		if _, err := s.store.Jobs.RefundPayment(context.Background(), jobs.PaymentKey{Tenant: "default", ID: id}, r); err != nil {
 			s.Fatal(storetest.Causes(err))
 		}
-		s.reports(id, payment.Report{Refund: r.ID, Result: payment.SaysSucceeded, Source: payment.ByCaller})
+		s.reports(id, payment.Report{Refund: r.ID, Result: payment.ResultSucceeded, Source: payment.ByCaller})
 	})
 }
 
@@ -117,7 +117,7 @@ var healthy = []func(s *seeder, o string, amount int64){
 	},
 	func(s *seeder, o string, amount int64) {
 		s.command(0, ledger.OpReserve, o, "a", "", amount)
-		s.pays(1, o, "p-"+o, payment.SaysSucceeded)
+		s.pays(1, o, "p-"+o, payment.ResultSucceeded)
 		s.command(2, ledger.OpCommit, o, "a", "p-"+o, 0)
 		s.ends(0, amount, 0)
 	},
@@ -131,23 +131,23 @@ var healthy = []func(s *seeder, o string, amount int64){
 	func(s *seeder, o string, amount int64) { // a voucher was taken out of the cart
 		s.command(0, ledger.OpReserve, o, "a", "", amount)
 		s.command(1, ledger.OpRelease, o, "a", "", 0)
-		s.pays(2, o, "p-"+o, payment.SaysSucceeded)
+		s.pays(2, o, "p-"+o, payment.ResultSucceeded)
 	},
 	func(s *seeder, o string, amount int64) { // the second payment succeeded
 		s.command(0, ledger.OpReserve, o, "a", "", amount)
-		s.pays(1, o, "p-"+o, payment.SaysFailed)
-		s.pays(2, o, "q-"+o, payment.SaysSucceeded)
+		s.pays(1, o, "p-"+o, payment.ResultFailed)
+		s.pays(2, o, "q-"+o, payment.ResultSucceeded)
 		s.command(3, ledger.OpCommit, o, "a", "q-"+o, 0)
 		s.ends(0, amount, 0)
 	},
 	func(s *seeder, o string, amount int64) { // the outcome is still unknown
 		s.command(0, ledger.OpReserve, o, "a", "", amount)
-		s.pays(1, o, "p-"+o, payment.SaysUnknown)
+		s.pays(1, o, "p-"+o, payment.ResultUnknown)
 		s.ends(amount, 0, 0)
 	},
 	func(s *seeder, o string, amount int64) {
 		s.command(0, ledger.OpReserve, o, "a", "", amount)
-		s.pays(1, o, "p-"+o, payment.SaysSucceeded)
+		s.pays(1, o, "p-"+o, payment.ResultSucceeded)
 		s.command(2, ledger.OpCommit, o, "a", "p-"+o, 0)
 		s.refunds(3, o, "p-"+o, amount)
 		s.command(4, ledger.OpReverse, o, "a", "r-"+o, amount)
@@ -159,13 +159,13 @@ var healthy = []func(s *seeder, o string, amount int64){
 var faultyOrders = map[casefile.Kind]func(s *seeder, o string, amount int64) (benefit string, stake int64){
 	casefile.PaidNotCommitted: func(s *seeder, o string, amount int64) (string, int64) {
 		s.command(0, ledger.OpReserve, o, "a", "", amount)
-		s.pays(1, o, "p-"+o, payment.SaysSucceeded)
+		s.pays(1, o, "p-"+o, payment.ResultSucceeded)
 		s.ends(0, amount, 0)
 		return "a", amount
 	},
 	casefile.CommittedNotPaid: func(s *seeder, o string, amount int64) (string, int64) {
 		s.command(0, ledger.OpReserve, o, "a", "", amount)
-		s.pays(1, o, "p-"+o, payment.SaysFailed)
+		s.pays(1, o, "p-"+o, payment.ResultFailed)
 		s.command(2, ledger.OpCommit, o, "a", "p-"+o, 0)
 		s.ends(0, amount, amount)
 		return "a", amount
@@ -183,12 +183,12 @@ var faultyOrders = map[casefile.Kind]func(s *seeder, o string, amount int64) (be
 	},
 	casefile.OrphanHold: func(s *seeder, o string, amount int64) (string, int64) {
 		s.command(0, ledger.OpReserve, o, "a", "", amount)
-		s.pays(1, o, "p-"+o, payment.SaysFailed)
+		s.pays(1, o, "p-"+o, payment.ResultFailed)
 		return "a", amount
 	},
 	casefile.RefundNotReversed: func(s *seeder, o string, amount int64) (string, int64) {
 		s.command(0, ledger.OpReserve, o, "a", "", amount+7)
-		s.pays(1, o, "p-"+o, payment.SaysSucceeded)
+		s.pays(1, o, "p-"+o, payment.ResultSucceeded)
 		s.command(2, ledger.OpCommit, o, "a", "p-"+o, 0)
 		s.refunds(3, o, "p-"+o, amount)
 		s.ends(0, amount+7, amount)
@@ -196,7 +196,7 @@ var faultyOrders = map[casefile.Kind]func(s *seeder, o string, amount int64) (be
 	},
 	casefile.ReversedNotRefunded: func(s *seeder, o string, amount int64) (string, int64) {
 		s.command(0, ledger.OpReserve, o, "a", "", amount+7)
-		s.pays(1, o, "p-"+o, payment.SaysSucceeded)
+		s.pays(1, o, "p-"+o, payment.ResultSucceeded)
 		s.command(2, ledger.OpCommit, o, "a", "p-"+o, 0)
 		s.command(3, ledger.OpReverse, o, "a", "r-"+o, amount)
 		s.ends(0, amount+7, 0)
@@ -206,10 +206,10 @@ var faultyOrders = map[casefile.Kind]func(s *seeder, o string, amount int64) (be
 
 // faultyPayments lists payments with one discrepancy each, detected by the payment service itself.
 var faultyPayments = map[casefile.Kind]func(s *seeder, o string){
-	casefile.PaidAfterAll: func(s *seeder, o string) { s.pays(1, o, "p-"+o, payment.SaysFailed, payment.SaysSucceeded) },
-	casefile.StateDiffers: func(s *seeder, o string) { s.pays(1, o, "p-"+o, payment.SaysSucceeded, payment.SaysFailed) },
+	casefile.PaidAfterAll: func(s *seeder, o string) { s.pays(1, o, "p-"+o, payment.ResultFailed, payment.ResultSucceeded) },
+	casefile.StateDiffers: func(s *seeder, o string) { s.pays(1, o, "p-"+o, payment.ResultSucceeded, payment.ResultFailed) },
 	casefile.MissingThere: func(s *seeder, o string) {
-		s.pays(1, o, "p-"+o, payment.SaysSucceeded)
+		s.pays(1, o, "p-"+o, payment.ResultSucceeded)
 		s.steps[2].do = append(s.steps[2].do, func() {
 			if _, err := s.store.Jobs.MissPayment(context.Background(), jobs.PaymentKey{Tenant: "default", ID: "p-" + o}); err != nil {
 				s.Fatal(storetest.Causes(err))

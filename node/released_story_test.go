@@ -330,7 +330,7 @@ func (w release) storyOfPayments() {
 	w.pay("cart", "cart")
 
 	// The node stops after it has stored the success, and before it has applied the fact.
-	w.must(w.store.Jobs.ReportPayment(ctx, jobs.PaymentKey{Tenant: "t1", ID: "unapplied"}, payment.Report{Result: payment.SaysSucceeded, Source: payment.ByCaller}))
+	w.must(w.store.Jobs.ReportPayment(ctx, jobs.PaymentKey{Tenant: "t1", ID: "unapplied"}, payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller}))
 	w.expect("PAY", 10000, 6900, 1500, 1600, 0)
 }
 

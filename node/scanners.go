@@ -19,9 +19,9 @@ import (
 // newScanners creates the scanners for payments, callers, budgets and ledgers.
 func (n *Node) newScanners(p *components, exec rpc.Executor) (err error) {
 	p.payments = payments.New(p.ledger.Jobs, p.facts, exec, asker.New(n.outboundDeps(p)), n.log.With().Str("part", "payments").Logger())
-	p.expiry.BeforeExpire(p.payments.Keep)
+	p.expiry.BeforeExpire(p.payments.ExtendHolds)
 	p.callers = scan.NewCallers(exec, p.ledger.Now, n.log.With().Str("part", "callers").Logger())
-	if p.paymentScanner, err = scan.NewPayments(n.cfg.Work, p.ledger.Jobs, p.payments.Look, n.log.With().Str("part", "payments").Logger()); err != nil {
+	if p.paymentScanner, err = scan.NewPayments(n.cfg.Work, p.ledger.Jobs, p.payments.PollDue, n.log.With().Str("part", "payments").Logger()); err != nil {
 		return err
 	}
 	if p.rebalancer, err = scan.NewRebalance(n.cfg.Rebalance, n.cfg.Adapt, p.liveNodes, p.ledger, exec, n.log.With().Str("part", "rebalance").Logger()); err != nil {

@@ -75,8 +75,8 @@ func newWorld(t *testing.T, st *storetest.Store, change ...func(*rpc.Deps)) *wor
 		t.Fatal(err)
 	}
 	pays := payments.New(w.store.Jobs, w.facts, w.exec, asker.New(sink.Deps{Private: true, Now: w.store.Now}), zerolog.Nop())
-	w.expiry.BeforeExpire(pays.Keep)
-	if w.pays, err = scan.NewPayments(scan.DefaultWorkConfig(), w.store.Jobs, pays.Look, zerolog.Nop()); err != nil {
+	w.expiry.BeforeExpire(pays.ExtendHolds)
+	if w.pays, err = scan.NewPayments(scan.DefaultWorkConfig(), w.store.Jobs, pays.PollDue, zerolog.Nop()); err != nil {
 		t.Fatal(err)
 	}
 	w.sagas = w.runner()

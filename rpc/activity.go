@@ -107,7 +107,7 @@ type subjectKey struct{}
 // is secret.
 func addCodeToActivity(ctx context.Context, id string) {
 	if about, ok := ctx.Value(subjectKey{}).(subject); ok {
-		about["code_id"] = ledger.Cut(id, ledger.MaxIDBytes)
+		about["code_id"] = ledger.Truncate(id, ledger.MaxIDBytes)
 	}
 }
 
@@ -120,7 +120,7 @@ func (s subject) addRequest(request proto.Message) {
 		switch {
 		case f.Cardinality() == protoreflect.Repeated || !slices.Contains(subjectFields, f.Name()):
 		case f.Kind() == protoreflect.StringKind:
-			s[f.Name()] = ledger.Cut(v.String(), maxValueBytes)
+			s[f.Name()] = ledger.Truncate(v.String(), maxValueBytes)
 		case f.Kind() == protoreflect.MessageKind:
 			v.Message().Range(collect)
 		}

@@ -151,7 +151,7 @@ func (s *approvalService) confirm(ctx context.Context, r *approval.Request, b *c
 
 // perform applies an approved request on behalf of its proposer.
 func (s *approvalService) perform(ctx context.Context, r *approval.Request, res *cofferv1.ApproveResponse) error {
-	if r.Command.Op.Beside() {
+	if r.Command.Op.Administrative() {
 		if r.State != approval.Done {
 			err := s.nonLedgerOps[r.Command.Op](ctx, r)
 			if err == nil {
@@ -180,10 +180,10 @@ func (s *approvalService) perform(ctx context.Context, r *approval.Request, res 
 // approved again.
 func explainRejection(err error) error {
 	r := *convert.RejectionOf(err)
-	if reason := approval.Final(&r); reason != "" {
+	if reason := approval.TerminalReason(&r); reason != "" {
 		r.Instead = "the request has ended: " + reason
 	} else if r.Code.Info().Class == ledger.ClassState && r.Code != ledger.CaseIllegalState {
-		r.Instead = r.Next() + "; your approval remains valid, so approve the request again afterwards"
+		r.Instead = r.Advice() + "; your approval remains valid, so approve the request again afterwards"
 	}
 	return &r
 }

@@ -100,7 +100,7 @@ func (s *caseService) CloseCase(ctx context.Context, m *cofferv1.CloseCaseReques
 		return nil, err
 	}
 	if cur.State == casefile.Open && cur.Kind.Settle() == "" {
-		if r := cur.Seen(m.GetDigest()); r != nil {
+		if r := cur.CheckDigest(m.GetDigest()); r != nil {
 			return nil, r
 		}
 		if err := s.acknowledge(ctx, cur); err != nil {

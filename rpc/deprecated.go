@@ -124,5 +124,5 @@ func (*clusterService) Forward(context.Context, *cofferv1.ForwardRequest) (*coff
 func registerDeprecatedOpenCalls(f promauto.Factory, labels prometheus.Labels, limit *admission.Limit) {
 	f.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "coffer_rpc_places_taken", Help: "Deprecated: use coffer_rpc_open_calls.", ConstLabels: labels,
-	}, func() float64 { return float64(limit.Taken()) })
+	}, func() float64 { return float64(limit.InUse()) })
 }

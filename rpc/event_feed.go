@@ -254,7 +254,7 @@ func (f *feed) reserveMemory(p *page) *ledger.Rejection {
 	if len(p.Events) == 0 {
 		return nil
 	}
-	share, r := f.feeds.memory.Take(f.tenant, p.bytes())
+	share, r := f.feeds.memory.Acquire(f.tenant, p.bytes())
 	if r == nil {
 		p.share = share
 	}
@@ -271,7 +271,7 @@ func (f *feed) release(p *page) {
 	}
 	f.mu.Unlock()
 	if last && p.share != nil {
-		f.feeds.memory.Give(p.share, p.bytes())
+		f.feeds.memory.Release(p.share, p.bytes())
 	}
 }
 

@@ -185,8 +185,8 @@ func TestStreamsOfATenantReadTogether(t *testing.T) {
 		}
 		cancel()
 		s.ended.Wait()
-		if len(s.service.feeds.of) != 0 || s.service.feeds.memory.Taken() != 0 {
-			t.Errorf("%d feeds and %d bytes are left", len(s.service.feeds.of), s.service.feeds.memory.Taken())
+		if len(s.service.feeds.of) != 0 || s.service.feeds.memory.InUse() != 0 {
+			t.Errorf("%d feeds and %d bytes are left", len(s.service.feeds.of), s.service.feeds.memory.InUse())
 		}
 	})
 }
@@ -214,7 +214,7 @@ func TestUnreadStreamsHoldOnePage(t *testing.T) {
 		if took := time.Since(begun); took > 101*maxSlotTime {
 			t.Errorf("it waited %s for 100 unread streams", took)
 		}
-		if n := s.service.feeds.memory.Taken(); n != 2*eventBytes {
+		if n := s.service.feeds.memory.InUse(); n != 2*eventBytes {
 			t.Errorf("100 unread streams hold %d bytes, want those of one page, %d", n, 2*eventBytes)
 		}
 		close(hold)

@@ -142,7 +142,7 @@ func (s *reservationService) commandToPreview(ctx context.Context, m *cofferv1.P
 		if err != nil {
 			return ledger.Command{}, err
 		}
-		if r.Policy != nil || r.Command.Op.Beside() {
+		if r.Policy != nil || r.Command.Op.Administrative() {
 			return r.Command, &ledger.Rejection{
 				Code: ledger.InvalidArgument, Field: "approval_id", Value: id, Limit: "an approval request for a ledger command",
 				Message: "does not change a balance", Instead: "review the request (coffer approval get)",

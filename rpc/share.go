@@ -163,7 +163,7 @@ func (s *budgetService) receiveNew(ctx context.Context, c ledger.Command, t ledg
 	if retryErr != nil {
 		return false, retryErr
 	}
-	c.ID, c.Amount = ledger.Rest(c.Budget, t.From, t.To, shares[0].Received[t.From]).Key(), rejection.Available
+	c.ID, c.Amount = ledger.RemainderTransfer(c.Budget, t.From, t.To, shares[0].Received[t.From]).Key(), rejection.Available
 	if _, _, retryErr := s.run(ctx, c); retryErr != nil {
 		return false, retryErr
 	}

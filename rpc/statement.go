@@ -33,7 +33,7 @@ func (s *paymentService) BookStatement(ctx context.Context, m *cofferv1.BookStat
 	for j, got := range s.payments.BookAll(ctx, tenantOf(ctx), m.GetChannel(), all, m.GetDryRun()) {
 		if got.Err != nil {
 			r := convert.RejectionOf(got.Err)
-			if r.Code.SendAgain() {
+			if r.Code.Retryable() {
 				return nil, r // the whole call can be retried
 			}
 			reject(index[j], r)

@@ -175,7 +175,7 @@ func (c *chain) abandon(cause error) (running int) {
 
 // retryableRejection returns err as a rejection if a retry may have a different result, and nil otherwise.
 func retryableRejection(err error) *ledger.Rejection {
-	if r, ok := err.(*ledger.Rejection); ok && r.Code.SendAgain() { //nolint:errorlint // replies hold rejections as they are
+	if r, ok := err.(*ledger.Rejection); ok && r.Code.Retryable() { //nolint:errorlint // replies hold rejections as they are
 		return r
 	}
 	return nil

@@ -55,7 +55,7 @@
 // request per peer is in flight, and commands that arrive meanwhile are sent with the next. If the peer does not
 // respond in time, the commands run locally. This is safe because a command that already took effect finds its
 // receipt. Commands that a peer of another version does not understand also run locally, so a cluster can mix two
-// versions. A forwarded command is never forwarded again (see Here). Preference therefore affects only performance.
+// versions. A forwarded command is never forwarded again (see Local). Preference therefore affects only performance.
 //
 // # The path of a reserve
 //

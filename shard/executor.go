@@ -114,8 +114,8 @@ func (e *Executor) admit(cmds []ledger.Command, exempt bool) (share *admission.S
 		return nil, errDraining()
 	}
 	if exempt {
-		e.pending.TakeOwn(len(cmds))
-	} else if share, r = e.pending.Take(tenantOf(cmds), len(cmds)); r != nil {
+		e.pending.AcquireExempt(len(cmds))
+	} else if share, r = e.pending.Acquire(tenantOf(cmds), len(cmds)); r != nil {
 		e.count.overloaded.Add(uint64(len(cmds)))
 		return nil, r
 	}
@@ -148,7 +148,7 @@ func tenantOf(cmds []ledger.Command) (tenant string) {
 
 // releaseSlots releases n slots and wakes Drain if they were the last.
 func (e *Executor) releaseSlots(s *admission.Share, n int) {
-	if n > 0 && e.pending.Give(s, n) == 0 && e.draining.Load() {
+	if n > 0 && e.pending.Release(s, n) == 0 && e.draining.Load() {
 		e.ended.Do(func() { close(e.idle) })
 	}
 }
@@ -157,14 +157,14 @@ func (e *Executor) releaseSlots(s *admission.Share, n int) {
 // more than once.
 func (e *Executor) Drain(ctx context.Context) error {
 	e.draining.Store(true)
-	if e.pending.Taken() == 0 {
+	if e.pending.InUse() == 0 {
 		e.ended.Do(func() { close(e.idle) })
 	}
 	select {
 	case <-e.idle:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("drain: %d commands are still pending: %w", e.pending.Taken(), ctx.Err())
+		return fmt.Errorf("drain: %d commands are still pending: %w", e.pending.InUse(), ctx.Err())
 	}
 }
 

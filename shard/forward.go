@@ -242,14 +242,14 @@ func notDueOnPeer(c *ledger.Command, err error) bool {
 	return ok && c.Op == ledger.OpExpire && r.Code == ledger.NotDue
 }
 
-// Here is a view of an Executor that runs all commands on the local node. It serves commands forwarded by a peer,
+// Local is a view of an Executor that runs all commands on the local node. It serves commands forwarded by a peer,
 // which must not be forwarded again.
-type Here struct{ e *Executor }
+type Local struct{ e *Executor }
 
-// Here returns the view of e that never forwards commands.
-func (e *Executor) Here() Here { return Here{e} }
+// Local returns the view of e that never forwards commands.
+func (e *Executor) Local() Local { return Local{e} }
 
 // DoAll is like Executor.DoAll but runs all commands locally.
-func (h Here) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
+func (h Local) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
 	return h.e.doAll(ctx, cmds, true)
 }

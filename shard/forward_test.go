@@ -58,7 +58,7 @@ func pair(t *testing.T) (a, b *harness, p *peers, id ledger.BudgetID) {
 	b = a.newPeer(store.Options{Writer: "n2"})
 	id = a.funded("hot", 4, 1_000_000, ledger.Policy{})
 	p = &peers{node: "n2", answer: func(_ int, cmds []ledger.Command) ([]ledger.Reply, error) {
-		return b.Here().DoAll(context.Background(), cmds), nil
+		return b.Local().DoAll(context.Background(), cmds), nil
 	}}
 	a.SetPeers(p)
 	return a, b, p, id
@@ -100,7 +100,7 @@ func TestForwardsTogether(t *testing.T) {
 			close(flying)
 			<-land
 		}
-		return b.Here().DoAll(context.Background(), cmds), nil
+		return b.Local().DoAll(context.Background(), cmds), nil
 	}
 	var wg sync.WaitGroup
 	wg.Go(func() { a.must(reserve(id, 0, 1)) })
@@ -152,7 +152,7 @@ func TestForwardFails(t *testing.T) {
 	for name, answer := range map[string]func(*harness, []ledger.Command) ([]ledger.Reply, error){
 		"no answer": func(*harness, []ledger.Command) ([]ledger.Reply, error) { return nil, errors.New("connection refused") },
 		"a lost answer": func(b *harness, cmds []ledger.Command) ([]ledger.Reply, error) {
-			b.Here().DoAll(context.Background(), cmds)
+			b.Local().DoAll(context.Background(), cmds)
 			return nil, errors.New("connection reset")
 		},
 		"too few": func(*harness, []ledger.Command) ([]ledger.Reply, error) { return nil, nil },
@@ -208,7 +208,7 @@ func TestForwardedCallerLeaves(t *testing.T) {
 	p.answer = func(_ int, cmds []ledger.Command) ([]ledger.Reply, error) {
 		close(flying)
 		<-land
-		return b.Here().DoAll(context.Background(), cmds), nil
+		return b.Local().DoAll(context.Background(), cmds), nil
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	got := make(chan error)
@@ -267,7 +267,7 @@ func TestForwardedReserveIsNotSkipped(t *testing.T) {
 	p.answer = func(_ int, cmds []ledger.Command) ([]ledger.Reply, error) {
 		b.must(ledger.Command{Op: ledger.OpRelease, Key: orderKey(99), Budget: id}) // fill the router's cache
 		b.cfg.QueueLimit = 0                                                        // make every queue full
-		replies := b.Here().DoAll(context.Background(), cmds)
+		replies := b.Local().DoAll(context.Background(), cmds)
 		there = replies[0].Err
 		return replies, errors.New("and cut off")
 	}

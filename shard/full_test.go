@@ -54,7 +54,7 @@ func TestFullNodeTakesItsOwnAndForwarded(t *testing.T) {
 		due = append(due, expire("t1", budgets["t1"], i))
 	}
 	forwarded, leaders := make(chan []ledger.Reply, 1), make(chan []ledger.Reply, 1)
-	go func() { forwarded <- h.Here().DoAll(context.Background(), forward) }()
+	go func() { forwarded <- h.Local().DoAll(context.Background(), forward) }()
 	go func() { leaders <- h.DoAll(leading(), due) }()
 	for h.Stats().Pending < 220 && len(forwarded)+len(leaders) == 0 {
 		runtime.Gosched()

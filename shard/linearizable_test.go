@@ -155,7 +155,7 @@ func (c *recordedCall) run(t *testing.T, node *harness, cmd ledger.Command, cloc
 	c.end = clock.Add(1)
 	c.moved = err == nil && !res.Replayed && (res.Outcome.Amount > 0 || cmd.Op == ledger.OpFund)
 	if r := (*ledger.Rejection)(nil); errors.As(err, &r) {
-		if c.code = r.Code; r.Code.SendAgain() {
+		if c.code = r.Code; r.Code.Retryable() {
 			t.Errorf("%s: %v", cmd.Op, err)
 		}
 	}

@@ -190,7 +190,7 @@ func TestOrderHoldsWhateverFails(t *testing.T) {
 	a.cfg.BatchLimit, b.cfg.BatchLimit = 5, 2
 	var lost atomic.Int64
 	p.answer = func(call int, cmds []ledger.Command) ([]ledger.Reply, error) {
-		replies := b.Here().DoAll(context.Background(), cmds)
+		replies := b.Local().DoAll(context.Background(), cmds)
 		if call%7 == 3 {
 			lost.Add(1)
 			return nil, errors.New("the answer was lost")

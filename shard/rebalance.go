@@ -53,7 +53,7 @@ func PlanRebalance(v *views.Budget, p Rebalancing) []ledger.Move {
 	if v.State != ledger.BudgetOpen || v.Kind != ledger.KindPromotion {
 		return nil
 	}
-	available := make([]int64, v.Made())
+	available := make([]int64, v.TotalBuckets())
 	for i := range v.Buckets {
 		if index := int(v.Buckets[i].ID.Index); index < len(available) {
 			available[index] = v.Buckets[i].Available
@@ -79,7 +79,7 @@ func PlanRebalance(v *views.Budget, p Rebalancing) []ledger.Move {
 // targetBuckets returns the number of buckets to spread the funds over, or 0 if only retired buckets need to be
 // emptied.
 func targetBuckets(available []int64, active int, v *views.Budget, p Rebalancing) int {
-	if left := Left(v.Total); left < float64(p.LowWater) && v.Policy.Exhaustion == ledger.Exact {
+	if left := AvailablePercent(v.Total); left < float64(p.LowWater) && v.Policy.Exhaustion == ledger.Exact {
 		target := max(1, int(math.Ceil(float64(active)*left/float64(p.LowWater))))
 		filled := 0
 		for _, a := range available[:active] {
@@ -98,8 +98,8 @@ func targetBuckets(available []int64, active int, v *views.Budget, p Rebalancing
 	return 0
 }
 
-// Left returns the available percentage of a budget's funds, or 0 if it is unfunded.
-func Left(total ledger.Balances) float64 {
+// AvailablePercent returns the available percentage of a budget's funds, or 0 if it is unfunded.
+func AvailablePercent(total ledger.Balances) float64 {
 	if total.Funded <= 0 {
 		return 0
 	}

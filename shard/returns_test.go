@@ -59,10 +59,10 @@ func TestEverythingComesBack(t *testing.T) {
 			go leave()
 		case 2:
 			lost.Add(1)
-			b.Here().DoAll(ctx, cmds)
+			b.Local().DoAll(ctx, cmds)
 			return nil, errors.New("the answer was lost")
 		}
-		return b.Here().DoAll(ctx, cmds), nil
+		return b.Local().DoAll(ctx, cmds), nil
 	}
 	a.gate.answer = commitFaults(3)
 	var accepted, most atomic.Int64
@@ -159,7 +159,7 @@ func checkReply(t *testing.T, c *ledger.Command, r ledger.Reply) int64 {
 		t.Errorf("%s: %v", c.Op, r.Err)
 	case rej.Code == ledger.Overloaded && (rej.RetryAfter <= 0 || rej.Field != "" && (rej.Value == "" || rej.Limit == "")):
 		t.Errorf("%v says nothing of what to do", rej)
-	case !rej.Code.SendAgain() && rej.Code != ledger.ReservationNotFound:
+	case !rej.Code.Retryable() && rej.Code != ledger.ReservationNotFound:
 		t.Errorf("%s %s: %v", c.Op, c.Key, rej)
 	}
 	return 0

@@ -178,7 +178,7 @@ func TestNothingRunsWithoutWhatComesBefore(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		e.pending.TakeOwn(started)
+		e.pending.AcquireExempt(started)
 		c := &call{e: e, replies: make([]ledger.Reply, 3)}
 		chains := c.chains([]*task{{index: 0}, {index: 1}, {index: 2}})
 		chains[0].queued = true
@@ -197,8 +197,8 @@ func TestNothingRunsWithoutWhatComesBefore(t *testing.T) {
 		for range min(started+1, 3) { // the last reply is for an abandoned command
 			chains[0].reply(ledger.Reply{})
 		}
-		if chains[0].isAbandoned() != (started < 3) || chains[0].done != started || e.pending.Taken() != 0 {
-			t.Errorf("%d commands started, %d ended, %d slots are taken", started, chains[0].done, e.pending.Taken())
+		if chains[0].isAbandoned() != (started < 3) || chains[0].done != started || e.pending.InUse() != 0 {
+			t.Errorf("%d commands started, %d ended, %d slots are taken", started, chains[0].done, e.pending.InUse())
 		}
 	}
 }

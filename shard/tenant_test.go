@@ -181,7 +181,7 @@ func TestTenantsPartIsForItsOwnCalls(t *testing.T) {
 	}
 	forwarded, leaders := make(chan []ledger.Reply, 1), make(chan []ledger.Reply, 1)
 	go func() {
-		forwarded <- h.Here().DoAll(context.Background(), []ledger.Command{of("hot", reserve(hot, 100, 1))})
+		forwarded <- h.Local().DoAll(context.Background(), []ledger.Command{of("hot", reserve(hot, 100, 1))})
 	}()
 	go func() {
 		leaders <- h.DoAll(leading(), []ledger.Command{expire("hot", hot, 0)})
@@ -293,7 +293,7 @@ func TestTenantsTakeTurnsOnTheWayToAnotherNode(t *testing.T) {
 			close(flying)
 			<-land
 		}
-		return b.Here().DoAll(context.Background(), cmds), nil
+		return b.Local().DoAll(context.Background(), cmds), nil
 	}
 	var wg sync.WaitGroup
 	send := func(tenant string, id ledger.BudgetID, from, n int) {

@@ -201,7 +201,7 @@ func TestTripsThroughAPeer(t *testing.T) {
 			t.Fatal(err)
 		}
 		b.SetPeers(&peers{node: "a", answer: func(_ int, cmds []ledger.Command) ([]ledger.Reply, error) {
-			return a.Here().DoAll(context.Background(), cmds), nil
+			return a.Local().DoAll(context.Background(), cmds), nil
 		}})
 		if _, longest := pool([]farNode{a, b}, id, 16, 80*trip, trip/32); longest != 2+15.0/32 {
 			t.Errorf("a caller waited %v round trips, want 2 and 15/32", longest)

@@ -175,7 +175,7 @@ func TestFaultsOfPolicies(t *testing.T) {
 		if r.Op == 0 {
 			p.Rules = make([]Rule, MaxRules+1)
 		}
-		if _, _, rej := SetPolicy(t0, &Policy{}, nil, p, by); rej == nil || !strings.HasPrefix(rej.InWords(), want) {
+		if _, _, rej := SetPolicy(t0, &Policy{}, nil, p, by); rej == nil || !strings.HasPrefix(rej.Reason(), want) {
 			t.Errorf("%+v: %v, want %s", r, rej, want)
 		}
 	}

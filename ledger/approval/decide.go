@@ -41,11 +41,11 @@ func Admit(now time.Time, p *Policy, cur *Request, requested Request) (next *Req
 // submit opens r as a new request, or as a new version of cur.
 func (r *Request) submit(now time.Time, cur *Request) (*Request, *ledger.Rejection) {
 	r.State, r.Version, r.Expires = Open, 1, now.Add(r.Rule.Valid)
-	act, person := Asked, r.Command.By.Person
+	act, person := ActSubmitted, r.Command.By.Person
 	if cur != nil {
 		r.Version, r.Story = cur.Version+1, cur.Story
 		if cur.State == Open && cur.Expires.After(now) {
-			act, r.Proposers = Changed, slices.Clone(cur.Proposers)
+			act, r.Proposers = ActChanged, slices.Clone(cur.Proposers)
 		}
 	}
 	if person != "" && !slices.Contains(r.Proposers, person) {
@@ -65,15 +65,15 @@ func (r *Request) submit(now time.Time, cur *Request) (*Request, *ledger.Rejecti
 func (r *Request) markDone(now time.Time, person string) *Request {
 	next := *r
 	next.State = Done
-	next.appendHistory(now, Performed, person, "")
+	next.appendHistory(now, ActExecuted, person, "")
 	return &next
 }
 
 // Voided is the reason of a request that ended because Resolve voided its command.
 const Voided = "the command was voided, and can never take effect"
 
-// Final returns the reason why a command with this rejection can never take effect, or "" if it still can.
-func Final(r *ledger.Rejection) string {
+// TerminalReason returns the reason why a command with this rejection can never take effect, or "" if it still can.
+func TerminalReason(r *ledger.Rejection) string {
 	switch {
 	case r.Code == ledger.Voided:
 		return Voided
@@ -92,7 +92,7 @@ func Final(r *ledger.Rejection) string {
 func (r *Request) End(now time.Time, reason string) *Request {
 	next := *r
 	next.State, next.Expires = Rejected, now
-	next.appendHistory(now, Refused, "", reason)
+	next.appendHistory(now, ActRejected, "", reason)
 	return &next
 }
 
@@ -140,7 +140,7 @@ func (r *Request) Vote(now time.Time, v *Vote) (next *Request, rejection *ledger
 	isProposer, status := slices.Contains(r.Proposers, v.Person), r.Status(now)
 	switch {
 	case v.Person == "":
-		return nil, Unknown()
+		return nil, AnonymousCaller()
 	case status == Done && !v.Rejects:
 		return nil, nil
 	case status == Rejected && v.Rejects && v.Version == r.Version:
@@ -162,9 +162,9 @@ func (r *Request) Vote(now time.Time, v *Vote) (next *Request, rejection *ledger
 		return nil, nil
 	}
 	n := *r
-	act := Agreed
+	act := ActApproved
 	if v.Rejects {
-		act, n.State = Refused, Rejected
+		act, n.State = ActRejected, Rejected
 	}
 	if isProposer {
 		n.Expires = now // a request withdrawn by its proposer can be resubmitted immediately
@@ -190,8 +190,9 @@ func denied(v *Vote, limit, message string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.PermissionDenied, Field: "person", Value: v.Person, Limit: limit, Message: message}
 }
 
-// Unknown returns the rejection for an action that requires an identified user on a server without authentication.
-func Unknown() *ledger.Rejection {
+// AnonymousCaller returns the rejection for an action that requires an identified user on a server without
+// authentication.
+func AnonymousCaller() *ledger.Rejection {
 	return &ledger.Rejection{
 		Code: ledger.PermissionDenied, Field: "person", Value: `""`, Limit: "a server with tokens that identify users",
 		Message: "is anonymous: this server does not require tokens, so it cannot identify approvers", Instead: "create tokens (coffer token new), and start the server with --tokens",
@@ -202,7 +203,7 @@ func Unknown() *ledger.Rejection {
 // approval. next and request, if not nil, replace the stored values.
 func SetPolicy(now time.Time, cur *Policy, req *Request, p Policy, by ledger.Caller) (next *Policy, request *Request, rejection *ledger.Rejection) {
 	if by.Person == "" {
-		return nil, nil, Unknown()
+		return nil, nil, AnonymousCaller()
 	}
 	p = p.Normalize()
 	if r := p.Check(); r != nil {

@@ -82,11 +82,11 @@ type Act uint8
 
 // Actions in a request's history: submitted, changed, approved, rejected and executed. Their numbers are stored.
 const (
-	Asked Act = iota + 1
-	Changed
-	Agreed
-	Refused
-	Performed // the request took effect
+	ActSubmitted Act = iota + 1
+	ActChanged
+	ActApproved
+	ActRejected
+	ActExecuted // the request took effect
 )
 
 // Line is an entry in a request's history.
@@ -98,9 +98,9 @@ type Line struct {
 	Text   string // the reason
 }
 
-// Beside returns the approval request for an administrative operation (see [ledger.Op.Beside]) on the object with the
-// given ID. subject is the object's version.
-func Beside(op ledger.Op, tenant, order, id string, by ledger.Caller, subject uint64, change []byte) *Request {
+// NewAdministrative returns the approval request for an administrative operation (see [ledger.Op.Administrative]) on
+// the object with the given ID. subject is the object's version.
+func NewAdministrative(op ledger.Op, tenant, order, id string, by ledger.Caller, subject uint64, change []byte) *Request {
 	r := &Request{Tenant: tenant, Subject: subject, Change: change, Command: ledger.Command{Op: op, Key: ledger.OrderKey{Tenant: tenant, Order: order}, ID: id, By: by}}
 	r.ID = IDOf(&r.Command)
 	return r
@@ -134,7 +134,7 @@ func (r *Request) digest() [sha256.Size]byte {
 	if r.Policy != nil {
 		b = appendStrings(b, r.Policy.canonical())
 	}
-	if r.Command.Op.Beside() {
+	if r.Command.Op.Administrative() {
 		b = appendStrings(b, string(r.Change))
 	}
 	return sha256.Sum256(fmt.Appendf(b, "%d %d %q", r.Subject, r.Rule.People, r.Rule.Roles))
@@ -165,10 +165,10 @@ func (r *Request) Needs() int {
 func (r *Request) Approvers() (people []string) {
 	for _, l := range slices.Backward(r.Story) {
 		switch l.Act {
-		case Asked, Changed:
+		case ActSubmitted, ActChanged:
 			slices.Reverse(people)
 			return people
-		case Agreed:
+		case ActApproved:
 			people = append(people, l.Person)
 		}
 	}
@@ -187,18 +187,18 @@ func (r *Request) Cases() []casefile.Case {
 	switch {
 	case r.Policy != nil:
 		action = "a change of the approval policy"
-	case r.Command.Op.Beside():
+	case r.Command.Op.Administrative():
 		action += " " + r.Command.ID
 	}
 	return []casefile.Case{{
 		Tenant: r.Tenant, Kind: casefile.ApprovalAsked, Subject: r.ID, Order: r.Command.Key.Order, Budget: r.Budget, Amount: r.Amount, Currency: r.Currency,
-		Evidence: ledger.Cut(fmt.Sprintf("%s requested %s (approvals required: %d)", proposers, action, r.Needs()), casefile.MaxText),
+		Evidence: ledger.Truncate(fmt.Sprintf("%s requested %s (approvals required: %d)", proposers, action, r.Needs()), casefile.MaxText),
 	}}
 }
 
 // appendHistory adds a line to the history. r must be the caller's own copy.
 func (r *Request) appendHistory(now time.Time, act Act, person, text string) {
-	r.Story = append(slices.Clone(r.Story), Line{At: now, Act: act, Person: person, Amount: r.Amount, Text: ledger.Cut(text, MaxReason)})
+	r.Story = append(slices.Clone(r.Story), Line{At: now, Act: act, Person: person, Amount: r.Amount, Text: ledger.Truncate(text, MaxReason)})
 	r.Story = r.Story[max(0, len(r.Story)-MaxStory):]
 }
 

@@ -234,7 +234,7 @@ func (c *Case) ID() string { return c.Kind.String() + "/" + c.Subject }
 // changed reports whether next differs from cur, and opened whether it is new or reopened.
 func (c Case) Find(now time.Time, cur *Case) (next Case, changed, opened bool) {
 	c.State, c.Opened, c.Closed, c.Resolution, c.Dismissed = Open, now, time.Time{}, "", false
-	c.Evidence = ledger.Cut(c.Evidence, MaxText)
+	c.Evidence = ledger.Truncate(c.Evidence, MaxText)
 	switch {
 	case cur == nil:
 		return c, true, true
@@ -248,7 +248,7 @@ func (c Case) Find(now time.Time, cur *Case) (next Case, changed, opened bool) {
 // Settled reports whether an operator dismissed the stored case cur with the same amount as c. For ChainBreak the
 // evidence must match too, because the amount does not identify the altered entry.
 func (c *Case) Settled(cur *Case) bool {
-	return cur != nil && cur.Dismissed && cur.Amount == c.Amount && (c.Kind != ChainBreak || cur.Evidence == ledger.Cut(c.Evidence, MaxText))
+	return cur != nil && cur.Dismissed && cur.Amount == c.Amount && (c.Kind != ChainBreak || cur.Evidence == ledger.Truncate(c.Evidence, MaxText))
 }
 
 // Acknowledge returns the command that records in the ledger that an operator has reviewed the case. It is needed
@@ -269,9 +269,9 @@ func (c *Case) Digest() string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// Seen checks that the case has not changed since an operator reviewed it. digest is the case's Digest at that time,
-// and may be empty unless the case concerns a tampered ledger.
-func (c *Case) Seen(digest string) *ledger.Rejection {
+// CheckDigest checks that the case has not changed since an operator reviewed it. digest is the case's Digest at that
+// time, and may be empty unless the case concerns a tampered ledger.
+func (c *Case) CheckDigest(digest string) *ledger.Rejection {
 	r := &ledger.Rejection{
 		Code: ledger.CaseIllegalState, Field: "digest", Value: fmt.Sprintf("%.40q", digest), Limit: c.Digest(), State: c.State.String(),
 		Message: "does not match the case, whose evidence is now: " + c.Evidence, Instead: "review the case again (coffer case get), and pass its digest",
@@ -290,7 +290,7 @@ func (c *Case) Seen(digest string) *ledger.Rejection {
 
 // Close returns the case closed with the given resolution.
 func (c Case) Close(now time.Time, resolution string) Case {
-	c.State, c.Closed, c.Resolution, c.Dismissed = Closed, now, ledger.Cut(resolution, MaxText), false
+	c.State, c.Closed, c.Resolution, c.Dismissed = Closed, now, ledger.Truncate(resolution, MaxText), false
 	return c
 }
 

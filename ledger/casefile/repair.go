@@ -22,7 +22,7 @@ func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, te
 		return cmd, "", false
 	}
 	spent, currency := a.Leg.Committed-a.Leg.Reversed, a.Leg.Currency
-	cmd = ledger.Command{Key: key, Attempt: a.Number, ID: c.repairID(a), Correlation: ledger.Cut(c.ID(), ledger.MaxIDBytes)}
+	cmd = ledger.Command{Key: key, Attempt: a.Number, ID: c.repairID(a), Correlation: ledger.Truncate(c.ID(), ledger.MaxIDBytes)}
 	build := func(op ledger.Op, amount int64, verb string) (ledger.Command, string, bool) {
 		cmd.Op, cmd.Amount = op, amount
 		return cmd, fmt.Sprintf("%s %s for %s of order %s", verb, money.Text(amount, currency), key.Benefit, key.Order), amount > 0
@@ -64,9 +64,9 @@ func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, te
 	return cmd, "", false
 }
 
-// Ending returns the resolution text for an order's case whose discrepancy is gone. The text names the last command
-// accepted on the benefit since the case opened, if any.
-func (c *Case) Ending(reservations []ledger.Reservation) string {
+// DescribeResolution returns the resolution text for an order's case whose discrepancy is gone. The text names the last
+// command accepted on the benefit since the case opened, if any.
+func (c *Case) DescribeResolution(reservations []ledger.Reservation) string {
 	if _, a := c.attempt(reservations); a != nil {
 		for i := range slices.Backward(a.Receipts) {
 			if r := &a.Receipts[i]; !r.Void && r.Rejection == "" && !r.Outcome.At.Before(c.Opened) {
@@ -95,7 +95,7 @@ func (c *Case) attempt(reservations []ledger.Reservation) (ledger.OrderKey, *led
 func (c *Case) repairID(a *ledger.Attempt) string {
 	id := RepairPrefix + c.ID()
 	if len(id) > maxRepairID {
-		id = fmt.Sprintf("%s %016x", ledger.Cut(id, maxRepairID-17), ledger.Hash64(0, id))
+		id = fmt.Sprintf("%s %016x", ledger.Truncate(id, maxRepairID-17), ledger.Hash64(0, id))
 	}
 	earlier := 0
 	for i := range a.Receipts {

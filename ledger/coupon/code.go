@@ -128,8 +128,8 @@ func (c *Code) StateAt(now time.Time) State {
 	return c.State
 }
 
-// Spent reports whether the code is used up after the given number of uses.
-func (c *Code) Spent(used int64) bool { return c.Uses != Unlimited && used >= c.Uses }
+// UsedUp reports whether the code is used up after the given number of uses.
+func (c *Code) UsedUp(used int64) bool { return c.Uses != Unlimited && used >= c.Uses }
 
 // Due returns when the code's notice or expiry must be processed, or zero if neither is pending. A code in stock gets
 // no notice, because it has no holder to notify.

@@ -23,8 +23,8 @@ const (
 )
 
 // Note returns a note about the code. Its subject is the code's ID and, after a space, its holder.
-func (c *Code) Note(now time.Time, noteType string) *ledger.Noted {
-	return &ledger.Noted{Budget: c.Budget, What: noteType, About: strings.TrimSpace(c.ID + " " + c.Holder), At: now}
+func (c *Code) Note(now time.Time, noteType string) *ledger.Note {
+	return &ledger.Note{Budget: c.Budget, What: noteType, About: strings.TrimSpace(c.ID + " " + c.Holder), At: now}
 }
 
 // ClaimRequest asks for a code from a budget's stock.
@@ -75,7 +75,7 @@ func Revoke(now time.Time, c Code, used int64, reason string) (*Code, *ledger.Re
 	switch {
 	case !c.StateAt(now).Live():
 		r.Message = "is " + strings.ToLower(r.State)
-	case c.Kind != Shared && c.Spent(used):
+	case c.Kind != Shared && c.UsedUp(used):
 		r.State, r.Message, r.Instead = "USED", "has been used", "release or refund its order first"
 	default:
 		c.State, c.Reason = Revoked, reason
@@ -84,15 +84,15 @@ func Revoke(now time.Time, c Code, used int64, reason string) (*Code, *ledger.Re
 	return nil, r
 }
 
-// Lapse processes the expiry notice or the expiry of c, whichever is due. It returns the updated code and the type of
-// the note to publish, if any. A code that is used up gets no note.
-func Lapse(now time.Time, c Code, used int64) (next *Code, note string) {
+// ProcessExpiry processes the expiry notice or the expiry of c, whichever is due. It returns the updated code and the
+// type of the note to publish, if any. A code that is used up gets no note.
+func ProcessExpiry(now time.Time, c Code, used int64) (next *Code, note string) {
 	if c.StateAt(now) != Expired {
 		c.Noticed, note = true, NoteExpiring
 	} else if c.State = Expired; c.Events || c.Batch == "" {
 		note = NoteExpired
 	}
-	if c.Spent(used) {
+	if c.UsedUp(used) {
 		note = ""
 	}
 	return &c, note

@@ -42,9 +42,9 @@ func (p Pattern) Placeholders() int { return strings.Count(p.canonical, string(p
 // Len returns the length in bytes of the canonical form of the pattern's codes.
 func (p Pattern) Len() int { return len(p.canonical) }
 
-// Room returns how many of a tenant's codes may match the pattern: half of its combinations. The result saturates
+// Capacity returns how many of a tenant's codes may match the pattern: half of its combinations. The result saturates
 // instead of overflowing.
-func (p Pattern) Room() int64 {
+func (p Pattern) Capacity() int64 {
 	const base = int64(len(Alphabet))
 	combinations := int64(1)
 	for range p.Placeholders() {
@@ -56,10 +56,10 @@ func (p Pattern) Room() int64 {
 	return combinations / 2
 }
 
-// CheckRoom rejects a request for count more codes if the pattern has no room for them. taken is the number of codes
-// that already match it.
-func (p Pattern) CheckRoom(taken, count int64) *ledger.Rejection {
-	room := p.Room()
+// CheckCapacity rejects a request for count more codes if the pattern has no room for them. taken is the number of
+// codes that already match it.
+func (p Pattern) CheckCapacity(taken, count int64) *ledger.Rejection {
+	room := p.Capacity()
 	if count <= room-taken {
 		return nil
 	}

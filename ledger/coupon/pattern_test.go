@@ -50,11 +50,11 @@ func pattern(t *testing.T, s string) Pattern {
 
 func TestPatternRoom(t *testing.T) {
 	t.Parallel()
-	if p := pattern(t, "A-##"); p.Room() != 480 || p.CheckRoom(80, 400) != nil || p.CheckRoom(81, 400) == nil {
-		t.Errorf("A-## has room for %d", p.Room())
+	if p := pattern(t, "A-##"); p.Capacity() != 480 || p.CheckCapacity(80, 400) != nil || p.CheckCapacity(81, 400) == nil {
+		t.Errorf("A-## has room for %d", p.Capacity())
 	}
 	for n := 6; n <= MaxCanonicalBytes; n++ {
-		if rej := pattern(t, strings.Repeat("#", n)).CheckRoom(MaxBatchCodes, MaxBatchCodes); rej != nil {
+		if rej := pattern(t, strings.Repeat("#", n)).CheckCapacity(MaxBatchCodes, MaxBatchCodes); rej != nil {
 			t.Errorf("%d placeholders: %v", n, rej)
 		}
 	}

@@ -78,7 +78,7 @@ func quoted(id string) func(*ledger.Command) {
 // pays returns a step that starts a payment and reports results for it and its refunds.
 func pays(id string, results ...payment.Result) func(*scenario) {
 	return func(s *scenario) {
-		b := payment.Book{Now: minute(s.now), All: s.Payments}
+		b := payment.View{Now: minute(s.now), All: s.Payments}
 		c, rej := b.Start(payment.Request{Tenant: "t", ID: id, Order: "o", Amount: 9000, Currency: "BRL", Channel: "acme"}.Normalize())
 		if rej != nil {
 			panic(rej)
@@ -92,7 +92,7 @@ func pays(id string, results ...payment.Result) func(*scenario) {
 
 func ends(id string, result payment.Result) func(*scenario) {
 	return func(s *scenario) {
-		b := payment.Book{Now: minute(s.now), All: s.Payments}
+		b := payment.View{Now: minute(s.now), All: s.Payments}
 		c, rej := b.Report(b.Find(id), payment.Report{Result: result, Source: payment.ByCaller})
 		if rej != nil {
 			panic(rej)
@@ -103,8 +103,8 @@ func ends(id string, result payment.Result) func(*scenario) {
 
 func refunds(payID, id string, amount int64, result payment.Result, lines ...fact.Line) func(*scenario) {
 	return func(s *scenario) {
-		b := payment.Book{Now: minute(s.now), All: s.Payments}
-		c, rej := b.Refund(b.Find(payID), payment.Return{ID: id, Amount: amount, Lines: lines})
+		b := payment.View{Now: minute(s.now), All: s.Payments}
+		c, rej := b.Refund(b.Find(payID), payment.RefundRequest{ID: id, Amount: amount, Lines: lines})
 		b.All = b.With(&c.Payment)
 		if rej == nil && result != 0 {
 			c, rej = b.Report(b.Find(payID), payment.Report{Refund: id, Result: result, Source: payment.ByCaller})
@@ -132,8 +132,8 @@ const (
 	releases = ledger.OpRelease
 	expires  = ledger.OpExpire
 	reverses = ledger.OpReverse
-	ok       = payment.SaysSucceeded
-	failed   = payment.SaysFailed
+	ok       = payment.ResultSucceeded
+	failed   = payment.ResultFailed
 )
 
 func line(benefit string, amount int64) fact.Line { return fact.Line{Benefit: benefit, Amount: amount} }
@@ -157,14 +157,14 @@ func TestOf(t *testing.T) {
 		"a part of a payment":                        {tell(holds("a"), hears(fact.PaymentSucceeded, fact.Applied, "p", line("a", 2500)), does(commits, "a", "p", 1000)), "PAID_NOT_COMMITTED o/a 1500"},
 		"the same payment in two messages":           {tell(holds("a"), hears(fact.PaymentSucceeded, 2, "p", line("a", 2000)), hears(fact.PaymentSucceeded, 2, "p", line("a", 2000)), does(commits, "a", "p", 2000)), ""},
 		"paid for what nobody reserved":              {tell(hears(fact.PaymentSucceeded, fact.Exception, "p", line("a", 2000))), "PAID_NOT_COMMITTED o/a 2000"},
-		"payment under way":                          {tell(holds("a"), pays("p", payment.SaysUnknown), does(commits, "a", "p", 0)), ""},
+		"payment under way":                          {tell(holds("a"), pays("p", payment.ResultUnknown), does(commits, "a", "p", 0)), ""},
 		"spent, and the payment failed":              {tell(holds("a"), pays("p", failed), does(commits, "a", "p", 0)), "COMMITTED_NOT_PAID o/a 3000"},
 		"one failed, the next succeeded":             {tell(holds("a"), pays("p", failed), pays("q", ok), does(commits, "a", "q", 0)), ""},
 		"one failed, then paid at the door":          {tell(holds("a"), pays("p", failed), does(commits, "a", "cash-1", 0)), ""},
 		"one failed as a message says":               {tell(holds("a"), does(commits, "a", "p", 0), hears(fact.PaymentFailed, fact.Exception, "p")), "COMMITTED_NOT_PAID o/a 3000"},
 		"another one failed, as a message says":      {tell(holds("a"), does(commits, "a", "p", 0), hears(fact.PaymentFailed, fact.Applied, "q")), ""},
 		"held, and the payment failed":               {tell(holds("a"), pays("p", failed)), "ORPHAN_HOLD o/a 3000"},
-		"held for the next payment":                  {tell(holds("a"), pays("p", failed), pays("q", payment.SaysUnknown)), ""},
+		"held for the next payment":                  {tell(holds("a"), pays("p", failed), pays("q", payment.ResultUnknown)), ""},
 		"held, and cancelled":                        {tell(holds("a"), hears(fact.OrderCancelled, fact.Pending, "")), "ORPHAN_HOLD o/a 3000"},
 		"another benefit was cancelled":              {tell(holds("a"), hears(fact.OrderCancelled, fact.Applied, "", line("b", 0))), ""},
 		"refunded in part, benefit kept":             {tell(holds("a"), pays("p", ok), does(commits, "a", "p", 0), refunds("p", "r", 100, ok)), ""},

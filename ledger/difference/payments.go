@@ -25,7 +25,7 @@ func (f *finder) checkPayments() {
 			return
 		}
 		if p.State == payment.Succeeded {
-			netPaid, currency = netPaid+p.Amount-p.Back(), p.Currency
+			netPaid, currency = netPaid+p.Amount-p.RefundedAmount(), p.Currency
 		}
 	}
 	paidElsewhere := slices.ContainsFunc(f.Facts, func(r fact.Row) bool {

@@ -66,7 +66,7 @@ func (f *finder) refundStatus(b *benefit) (all, none bool) {
 		if refundPending(p) {
 			return false, false
 		}
-		all, none = all && p.Back() >= p.Amount, none && p.Back() == 0
+		all, none = all && p.RefundedAmount() >= p.Amount, none && p.RefundedAmount() == 0
 	}
 	return paid && all, paid && none
 }

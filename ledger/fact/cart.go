@@ -235,5 +235,5 @@ func (v *View) describe(c Cart) string {
 		}
 		items[i] = fmt.Sprintf("%s %s (attempt %d)", excerpt(l.Benefit), money.Text(l.Amount, currency), l.Attempt)
 	}
-	return ledger.Cut(strings.Join(items, ", "), maxReasonText/3)
+	return ledger.Truncate(strings.Join(items, ", "), maxReasonText/3)
 }

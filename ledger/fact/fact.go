@@ -164,8 +164,8 @@ type Row struct {
 	Resolution string
 }
 
-// FoundDone reports whether the effect was already in the ledger when the fact arrived.
-func (r *Row) FoundDone(e *Effect) bool { return e.Outcome.At.Before(r.Received) }
+// AlreadyApplied reports whether the effect was already in the ledger when the fact arrived.
+func (r *Row) AlreadyApplied(e *Effect) bool { return e.Outcome.At.Before(r.Received) }
 
 // Cases returns a review case if the fact is in state EXCEPTION.
 func (r *Row) Cases() []casefile.Case {
@@ -175,7 +175,7 @@ func (r *Row) Cases() []casefile.Case {
 	c := casefile.Case{
 		Tenant: r.Tenant, Kind: casefile.FactException, Subject: r.ID.String(), Order: r.Order,
 		Amount: r.Stake.Amount, Currency: cmp.Or(r.Stake.Currency, r.Currency),
-		Evidence: ledger.Cut(fmt.Sprintf("%s was not applied: %s", r.Kind, r.Reason), casefile.MaxText),
+		Evidence: ledger.Truncate(fmt.Sprintf("%s was not applied: %s", r.Kind, r.Reason), casefile.MaxText),
 	}
 	for _, l := range r.Lines {
 		c.Amount += l.Amount

@@ -126,8 +126,8 @@ func TestEveryCodePassesOrIsFinal(t *testing.T) {
 		t.Errorf("%d final and %d passing of %d codes", len(final), len(transientCodes), len(codes))
 	}
 	for _, info := range codes {
-		if Passing(info.Code) == final[info.Code] {
-			t.Errorf("%s: passing %v, final %v", info.Code, Passing(info.Code), final[info.Code])
+		if Transient(info.Code) == final[info.Code] {
+			t.Errorf("%s: passing %v, final %v", info.Code, Transient(info.Code), final[info.Code])
 		}
 	}
 }

@@ -152,7 +152,7 @@ func (p *planner) plan(f *Row) Verdict {
 		if p.doneInArchive(f) {
 			done = append(done, step{reason: "the order is archived and already reflects this fact"})
 		} else {
-			permanent, v.Stake = append(permanent, step{permanent: true, reason: rejectionText(r) + "; " + r.Next(), code: r.Code}), p.archivedStake(f)
+			permanent, v.Stake = append(permanent, step{permanent: true, reason: rejectionText(r) + "; " + r.Advice(), code: r.Code}), p.archivedStake(f)
 		}
 		lines = slices.DeleteFunc(slices.Clone(lines), func(l Line) bool { res := p.benefits[l.Benefit]; return res != nil && res.Archive != 0 })
 	}
@@ -205,14 +205,14 @@ func (p *planner) plan(f *Row) Verdict {
 	default:
 		v.Reason = summarizeReasons(done)
 	}
-	v.Reason = ledger.Cut(v.Reason, maxReasonText)
+	v.Reason = ledger.Truncate(v.Reason, maxReasonText)
 	return v
 }
 
 // ignoresDeadline reports whether a step waits for an approval or for the store to recover. Such waits never move the
 // fact to state EXCEPTION.
 func ignoresDeadline(s step) bool {
-	return s.code == ledger.ApprovalRequired || s.code != "" && s.code.SendAgain()
+	return s.code == ledger.ApprovalRequired || s.code != "" && s.code.Retryable()
 }
 
 // refundedInFull is the reason given when a refunded payment commits nothing.

@@ -23,8 +23,8 @@ var transientCodes = map[ledger.Code]bool{
 	ledger.Overloaded:       true, ledger.Draining: true, ledger.Unavailable: true, ledger.OutcomeUnknown: true, ledger.Internal: true,
 }
 
-// Passing reports whether a rejection code is transient, so that a retry may succeed without intervention.
-func Passing(c ledger.Code) bool { return transientCodes[c] }
+// Transient reports whether a rejection code is transient, so that a retry may succeed without intervention.
+func Transient(c ledger.Code) bool { return transientCodes[c] }
 
 // rejectionText formats a rejection without its advice, which is meant for direct callers.
 func rejectionText(r *ledger.Rejection) string {

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// EnoughPast is the minimum number of historical samples needed to estimate a success rate.
-const EnoughPast = 20
+// MinSamples is the minimum number of historical samples needed to estimate a success rate.
+const MinSamples = 20
 
-// Past is a historical sample: the final outcome of a payment that had been unknown.
-type Past struct {
+// Sample is a historical sample: the final outcome of a payment that had been unknown.
+type Sample struct {
 	// Code is the reason code given when the payment became unknown. Band is the number of digits in its amount.
 	Code string
 	Band int
@@ -27,13 +27,13 @@ func digitCount(amount int64) int {
 	return n
 }
 
-// Past returns the payment as a historical sample. It returns false unless the payment was unknown and then succeeded
+// Sample returns the payment as a historical sample. It returns false unless the payment was unknown and then succeeded
 // or failed.
-func (p *Payment) Past() (Past, bool) {
+func (p *Payment) Sample() (Sample, bool) {
 	if p.Lost.IsZero() || p.Settled.IsZero() || p.State == Closed {
-		return Past{}, false
+		return Sample{}, false
 	}
-	return Past{Code: p.Code, Band: digitCount(p.Amount), Age: p.Settled.Sub(p.Lost), Succeeded: p.State == Succeeded}, true
+	return Sample{Code: p.Code, Band: digitCount(p.Amount), Age: p.Settled.Sub(p.Lost), Succeeded: p.State == Succeeded}, true
 }
 
 // Advice estimates the probability that an unknown payment succeeded. It is informational only.
@@ -46,16 +46,16 @@ type Advice struct {
 }
 
 // Advise estimates the success rate of the payment described by target, from past payments that were unknown for at
-// least as long. It uses the most specific group that has EnoughPast samples.
-func Advise(past []Past, target Past) Advice {
+// least as long. It uses the most specific group that has at least MinSamples samples.
+func Advise(past []Sample, target Sample) Advice {
 	var a Advice
 	for _, group := range []struct {
 		label   string
-		matches func(Past) bool
+		matches func(Sample) bool
 	}{
-		{"channel, code and amount", func(p Past) bool { return p.Code == target.Code && p.Band == target.Band }},
-		{"channel and code", func(p Past) bool { return p.Code == target.Code }},
-		{"channel", func(Past) bool { return true }},
+		{"channel, code and amount", func(p Sample) bool { return p.Code == target.Code && p.Band == target.Band }},
+		{"channel and code", func(p Sample) bool { return p.Code == target.Code }},
+		{"channel", func(Sample) bool { return true }},
 	} {
 		n, succeeded := 0, 0
 		for _, p := range past {
@@ -66,7 +66,7 @@ func Advise(past []Past, target Past) Advice {
 				}
 			}
 		}
-		if a = wilsonInterval(succeeded, n); n >= EnoughPast {
+		if a = wilsonInterval(succeeded, n); n >= MinSamples {
 			a.Like = group.label
 			return a
 		}
@@ -97,11 +97,11 @@ type Calibration struct {
 }
 
 // Calibrate backtests Advise on past, which must be ordered oldest first.
-func Calibrate(past []Past) Calibration {
+func Calibrate(past []Sample) Calibration {
 	var c Calibration
 	succeeded := 0
 	for i := range past {
-		if i >= EnoughPast {
+		if i >= MinSamples {
 			target := past[i]
 			target.Age = 0 // predict at the moment it became unknown
 			adviceErr, baselineErr := Advise(past[:i], target).Rate, float64(succeeded)/float64(i)

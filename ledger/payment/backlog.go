@@ -15,7 +15,7 @@ const MaxNotices = 32
 // Notice is a report, refund or chargeback that arrived before it could be applied. Exactly one field is set.
 type Notice struct {
 	Report *Report
-	Return *Return
+	Return *RefundRequest
 }
 
 // Backlog holds the deferred notices of one payment in arrival order. The payment may not be registered yet.
@@ -48,7 +48,7 @@ func (backlog *Backlog) Add(p *Payment, n Notice) (changed bool, rej *ledger.Rej
 	}
 	if n.Report != nil {
 		r := *n.Report
-		r.Text = ledger.Cut(r.Text, MaxText)
+		r.Text = ledger.Truncate(r.Text, MaxText)
 		n.Report, rej = &r, r.validate()
 	} else {
 		probe := *n.Return // validate a copy, because validate fills in the attempt, which is not known yet
@@ -73,7 +73,7 @@ func (backlog *Backlog) Add(p *Payment, n Notice) (changed bool, rej *ledger.Rej
 	}
 	if len(backlog.Notices) >= MaxNotices { // make room by dropping a report with a non-final result
 		i := slices.IndexFunc(backlog.Notices, func(o Notice) bool {
-			return o.Report != nil && o.Report.Result != SaysSucceeded && o.Report.Result != SaysFailed
+			return o.Report != nil && o.Report.Result != ResultSucceeded && o.Report.Result != ResultFailed
 		})
 		if i < 0 {
 			changed, backlog.Overflow = !backlog.Overflow, true
@@ -86,17 +86,17 @@ func (backlog *Backlog) Add(p *Payment, n Notice) (changed bool, rej *ledger.Rej
 }
 
 // Drain applies to c all notices that can now be applied, and removes them from the backlog.
-func (b *Book) Drain(c *Change, backlog *Backlog) {
+func (v *View) Drain(c *Change, backlog *Backlog) {
 	backlog.Order, backlog.Currency, backlog.Notices = c.Payment.Order, c.Payment.Currency, slices.Clone(backlog.Notices)
-	book := *b
+	view := *v
 	for i := 0; i < len(backlog.Notices); i++ {
-		book.All = book.With(&c.Payment)
+		view.All = view.With(&c.Payment)
 		var next Change
 		var rej *ledger.Rejection
 		if n := backlog.Notices[i]; n.Report != nil {
-			next, rej = book.Report(&c.Payment, *n.Report)
+			next, rej = view.Report(&c.Payment, *n.Report)
 		} else {
-			next, rej = book.Refund(&c.Payment, *n.Return)
+			next, rej = view.Refund(&c.Payment, *n.Return)
 		}
 		if rej == nil {
 			c.Payment, c.Why = next.Payment, cmp.Or(c.Why, next.Why)

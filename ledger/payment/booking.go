@@ -40,21 +40,21 @@ type Booked struct {
 
 // Bookings applies several bookings of one payment as a unit, and returns the result of each and the combined change.
 // Only the final state counts: for example, a chargeback followed by its reversal opens no case.
-func (b *Book) Bookings(p *Payment, channel string, all []Booking) (changes []Change, rejections []*ledger.Rejection, total Change) {
+func (v *View) Bookings(p *Payment, channel string, all []Booking) (changes []Change, rejections []*ledger.Rejection, total Change) {
 	changes, rejections = make([]Change, len(all)), make([]*ledger.Rejection, len(all))
 	total = Change{Payment: *p, Replayed: true}
-	book := *b
+	view := *v
 	for _, i := range p.bookingOrder(all) {
-		if changes[i], rejections[i] = book.Booking(&total.Payment, channel, all[i]); rejections[i] == nil && !changes[i].Replayed {
+		if changes[i], rejections[i] = view.Booking(&total.Payment, channel, all[i]); rejections[i] == nil && !changes[i].Replayed {
 			total = changes[i]
-			book.All = book.With(&total.Payment)
+			view.All = view.With(&total.Payment)
 		}
 	}
-	if next := &total.Payment; next.Told&^p.Told&ToldSucceeded != 0 && next.Rest() == 0 {
+	if next := &total.Payment; next.Told&^p.Told&PublishedSuccess != 0 && next.Unrefunded() == 0 {
 		next.Told = p.Told
-		b.updateFacts(next)
+		v.updateFacts(next)
 	}
-	consistent := b.standing(p, &total.Payment) != Contrary
+	consistent := v.standing(p, &total.Payment) != Contrary
 	for i := range changes {
 		if changes[i].Payment = total.Payment; consistent && changes[i].Standing == Contrary {
 			changes[i].Standing = Agrees
@@ -79,7 +79,7 @@ func (p *Payment) bookingOrder(all []Booking) []int {
 
 // Booking applies one statement booking. A duplicate, such as one from an overlapping statement, changes nothing. The
 // final result does not depend on the order of the bookings.
-func (b *Book) Booking(p *Payment, channel string, booking Booking) (Change, *ledger.Rejection) {
+func (v *View) Booking(p *Payment, channel string, booking Booking) (Change, *ledger.Rejection) {
 	if channel != p.Channel {
 		return Change{}, invalid("channel", excerpt(channel), excerpt(p.Channel), "is not the channel of payment "+excerpt(p.ID))
 	}
@@ -87,7 +87,7 @@ func (b *Book) Booking(p *Payment, channel string, booking Booking) (Change, *le
 		return Change{Payment: *p, Replayed: true, Standing: Agrees}, nil
 	}
 	next, day := p.clone(), booking.Day.Format(time.DateOnly)
-	report := Report{Refund: booking.Refund, Result: SaysSucceeded, Source: ByStatement, Ref: booking.Ref, Text: "booked on " + day}
+	report := Report{Refund: booking.Refund, Result: ResultSucceeded, Source: ByStatement, Ref: booking.Ref, Text: "booked on " + day}
 	booked := Booked{ID: booking.id()}
 	switch i := p.findUnreferenced(booking); {
 	case i >= 0:
@@ -95,49 +95,49 @@ func (b *Book) Booking(p *Payment, channel string, booking Booking) (Change, *le
 		if booking.Back {
 			report.Refund = cmp.Or(booking.Refund, placeholderPrefix+day)
 		}
-		next.recordReport(b.Now, report)
+		next.recordReport(v.Now, report)
 	case len(p.Booked) >= MaxBooked:
 		report.Text += fmt.Sprintf(", and a payment holds up to %d bookings", MaxBooked)
-		next.recordUnapplied(b.Now, booking.Amount, report)
+		next.recordUnapplied(v.Now, booking.Amount, report)
 	case booking.Currency != p.Currency:
 		next.Booked, next.Absent = append(next.Booked, booked), false
-		next.Doubt = Doubt{Result: SaysSucceeded, Amount: booking.Amount, Currency: booking.Currency, At: b.Now}
-	case booking.Day.Before(Day(p.Started).Add(-b.Channel.maxBackdating())):
+		next.Doubt = Contradiction{Result: ResultSucceeded, Amount: booking.Amount, Currency: booking.Currency, At: v.Now}
+	case booking.Day.Before(Day(p.Started).Add(-v.Channel.maxBackdating())):
 		report.Text += ", long before the payment began on " + p.Started.UTC().Format(time.DateOnly)
 		next.Booked = append(next.Booked, booked)
-		next.recordUnapplied(b.Now, booking.Amount, report)
+		next.recordUnapplied(v.Now, booking.Amount, report)
 	default:
 		if booked.Amount = booking.Amount; booking.Back {
 			booked.Amount = -booking.Amount
 		}
-		b.postBooking(&next, booked, &report)
+		v.postBooking(&next, booked, &report)
 	}
 	next.Version++
-	return Change{Payment: next, Standing: b.standing(p, &next), Why: "it appears in the statement of " + day}, nil
+	return Change{Payment: next, Standing: v.standing(p, &next), Why: "it appears in the statement of " + day}, nil
 }
 
 // postBooking records a booking, and updates the state of the payment and its refunds to match.
-func (b *Book) postBooking(p *Payment, booking Booked, report *Report) {
+func (v *View) postBooking(p *Payment, booking Booked, report *Report) {
 	p.Booked, p.Absent = append(p.Booked, booking), false
 	if booking.Amount == p.Amount {
 		paymentReport := *report
 		paymentReport.Refund = ""
-		e := b.evaluate(p, nil, &paymentReport)
+		e := v.evaluate(p, nil, &paymentReport)
 		paymentReport.Standing = e.standing
-		p.recordReport(b.Now, paymentReport)
+		p.recordReport(v.Now, paymentReport)
 		if p.countBooked(p.Amount) > 1 {
 			paymentReport.Ref = "" // a reversal or a second charge does not replace the payment's reference
 		}
 		if e.standing != Contrary { // Cases detects a contradicting booking in p.Booked
-			b.apply(p, nil, e, &paymentReport)
+			v.apply(p, nil, e, &paymentReport)
 		}
 	}
 	if booking.Amount < 0 {
-		b.matchEarlierReversal(p, -booking.Amount, report)
+		v.matchEarlierReversal(p, -booking.Amount, report)
 	}
-	b.reconcile(p, report)
+	v.reconcile(p, report)
 	if p.State != Succeeded && p.netBooked() == 0 && p.Doubt.Currency == "" {
-		p.Doubt = Doubt{} // the unexpected credit has been reversed
+		p.Doubt = Contradiction{} // the unexpected credit has been reversed
 	}
 }
 
@@ -202,19 +202,19 @@ func (p *Payment) findUnreferenced(booking Booking) int {
 func (p *Payment) recordUnapplied(now time.Time, amount int64, r Report) {
 	r.Amount, r.Standing = amount, Contrary
 	p.recordReport(now, r)
-	p.Doubt = Doubt{Result: SaysSucceeded, Amount: amount, Currency: p.Currency, At: now}
+	p.Doubt = Contradiction{Result: ResultSucceeded, Amount: amount, Currency: p.Currency, At: now}
 }
 
 // standing classifies the effect of a booking: Contrary if it opens a case, Applied if it changes the payment, and
 // otherwise Agrees.
-func (b *Book) standing(old, next *Payment) Standing {
-	before := Cases(b.All)
-	for _, c := range Cases(b.With(next)) {
+func (v *View) standing(old, next *Payment) Standing {
+	before := Cases(v.All)
+	for _, c := range Cases(v.With(next)) {
 		if !slices.Contains(before, c) {
 			return Contrary
 		}
 	}
-	if old.State != next.State || old.Rest() != next.Rest() || old.Status() != next.Status() {
+	if old.State != next.State || old.Unrefunded() != next.Unrefunded() || old.Status() != next.Status() {
 		return Applied
 	}
 	return Agrees
@@ -250,11 +250,11 @@ func (p *Payment) extraCredits(amount int64) int {
 // Missing records that a payment is absent from the statements that cover its booking window. An open payment fails if
 // the channel is configured to send statements. For a succeeded payment, a case stays open until a statement includes
 // it.
-func (b *Book) Missing(p *Payment) Change {
+func (v *View) Missing(p *Payment) Change {
 	switch {
 	case len(p.Booked) > 0 || p.Absent:
-	case p.State.open() && b.Channel.Statements:
-		c, _ := b.Report(p, Report{Result: SaysFailed, Source: ByStatement, Text: "missing from the statements that cover its booking window"})
+	case p.State.open() && v.Channel.Statements:
+		c, _ := v.Report(p, Report{Result: ResultFailed, Source: ByStatement, Text: "missing from the statements that cover its booking window"})
 		return c
 	case p.State == Succeeded:
 		next := p.clone()

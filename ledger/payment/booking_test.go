@@ -51,14 +51,14 @@ func TestBookingsInAnyOrder(t *testing.T) {
 			b := newFixture(t)
 			b.Channel.TakeLate = tc.takeLate
 			b.start(request("p"))
-			b.says("p", map[State]Result{Unknown: SaysUnknown, Succeeded: SaysSucceeded, Failed: SaysFailed}[tc.before])
+			b.says("p", map[State]Result{Unknown: ResultUnknown, Succeeded: ResultSucceeded, Failed: ResultFailed}[tc.before])
 			p := b.books("p", order...)
 			var cases []string
 			for _, c := range Cases(b.All) {
 				cases = append(cases, fmt.Sprint(c.ID(), " ", c.Amount))
 			}
-			if p.Status() != tc.state || p.Rest() != tc.rest || strings.Join(cases, ", ") != tc.cases {
-				t.Errorf("%s: %s, and then %v: %s with %d left, cases %q", tc.comment, tc.before, order, p.Status(), p.Rest(), cases)
+			if p.Status() != tc.state || p.Unrefunded() != tc.rest || strings.Join(cases, ", ") != tc.cases {
+				t.Errorf("%s: %s, and then %v: %s with %d left, cases %q", tc.comment, tc.before, order, p.Status(), p.Unrefunded(), cases)
 			}
 		})
 	}
@@ -82,17 +82,17 @@ func permute(all []int64, visit func([]int64)) {
 func TestBookingOfARefund(t *testing.T) {
 	b := newFixture(t)
 	b.start(request("p"))
-	b.says("p", SaysSucceeded)
-	b.gives("p", Return{ID: "failed", Amount: 3000})
-	b.says("p", SaysFailed, about("failed"))
-	b.gives("p", Return{ID: "lost", Amount: 3000})
-	b.says("p", SaysUnknown, about("lost"))
-	if p := b.books("p", -3000); p.refund("lost").State != Succeeded || p.refund("failed").State != Failed || p.Rest() != 7000 {
+	b.says("p", ResultSucceeded)
+	b.gives("p", RefundRequest{ID: "failed", Amount: 3000})
+	b.says("p", ResultFailed, about("failed"))
+	b.gives("p", RefundRequest{ID: "lost", Amount: 3000})
+	b.says("p", ResultUnknown, about("lost"))
+	if p := b.books("p", -3000); p.refund("lost").State != Succeeded || p.refund("failed").State != Failed || p.Unrefunded() != 7000 {
 		t.Errorf("%+v", p.Refunds)
 	}
-	b.says("p", SaysFailed, about("lost")) // days later the bank returns it, as the next statement shows
-	if p := b.books("p", 3000); p.Rest() != 10000 || p.Status() != Succeeded {
-		t.Errorf("%s with %d left: %+v", p.Status(), p.Rest(), p.Refunds)
+	b.says("p", ResultFailed, about("lost")) // days later the bank returns it, as the next statement shows
+	if p := b.books("p", 3000); p.Unrefunded() != 10000 || p.Status() != Succeeded {
+		t.Errorf("%s with %d left: %+v", p.Status(), p.Unrefunded(), p.Refunds)
 	}
 	b.has()
 }
@@ -114,7 +114,7 @@ func TestOtherCurrency(t *testing.T) {
 func TestMissingThere(t *testing.T) {
 	b := newFixture(t)
 	b.start(request("lost"))
-	b.says("lost", SaysUnknown)
+	b.says("lost", ResultUnknown)
 	if c := b.Missing(b.Find("lost")); !c.Replayed {
 		t.Errorf("it is %s", c.Payment.State)
 	}
@@ -123,10 +123,10 @@ func TestMissingThere(t *testing.T) {
 		t.Errorf("it is %s", p.State)
 	}
 	b.start(request("paid"))
-	b.says("paid", SaysSucceeded)
+	b.says("paid", ResultSucceeded)
 	b.keep(b.Missing(b.Find("paid")), nil)
 	b.has("MISSING_THERE/paid")
-	b.gives("paid", Return{ID: "r"})
-	b.says("paid", SaysSucceeded, about("r"))
+	b.gives("paid", RefundRequest{ID: "r"})
+	b.says("paid", ResultSucceeded, about("r"))
 	b.has()
 }

@@ -19,7 +19,7 @@ func (p *Payment) outcome() fact.Outcome {
 		return fact.MaySucceed
 	case p.State != Succeeded:
 		return fact.NotPaid
-	case p.Back() < p.Amount:
+	case p.RefundedAmount() < p.Amount:
 		return fact.Paid
 	}
 	return fact.Refunded

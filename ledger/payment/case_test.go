@@ -18,10 +18,10 @@ func TestBeginsWhenSent(t *testing.T) {
 	r.Waits = true
 	b.start(r)
 	b.Now = t0.Add(7 * 24 * time.Hour)
-	if p := b.says("p", SaysAccepted); !p.Started.Equal(b.Now) || p.Shown(b.Now, &b.Channel) != ShownPending {
-		t.Errorf("it began at %v and is shown as %s", p.Started, p.Shown(b.Now, &b.Channel))
+	if p := b.says("p", ResultAccepted); !p.Started.Equal(b.Now) || p.DisplayStatus(b.Now, &b.Channel) != DisplayPending {
+		t.Errorf("it began at %v and is shown as %s", p.Started, p.DisplayStatus(b.Now, &b.Channel))
 	}
-	if p := b.says("p", SaysNotFound); p.State != Processing {
+	if p := b.says("p", ResultNotFound); p.State != Processing {
 		t.Errorf("%s", p.State)
 	}
 	b.told()
@@ -32,13 +32,13 @@ func TestBenefitsOfOneAttempt(t *testing.T) {
 	b := newFixture(t)
 	b.Channel.TakeLate = true
 	b.start(request("p-1"))
-	b.says("p-1", SaysFailed)
+	b.says("p-1", ResultFailed)
 	again := request("p-2")
 	again.Attempt = 2
 	b.start(again)
-	b.says("p-2", SaysSucceeded)
+	b.says("p-2", ResultSucceeded)
 	b.told("PAYMENT_FAILED p-1", "PAYMENT_SUCCEEDED p-2")
-	b.says("p-1", SaysSucceeded)
+	b.says("p-1", ResultSucceeded)
 	b.told()
 	b.has("PART_PAID_TWICE/p-1")
 }
@@ -48,15 +48,15 @@ func TestPaidInPartsAndAsAWhole(t *testing.T) {
 	b := newFixture(t)
 	b.Channel.TakeLate = true
 	b.start(request("whole"))
-	b.says("whole", SaysFailed)
+	b.says("whole", ResultFailed)
 	for _, part := range []string{"card", "balance"} {
 		r := request(part)
 		r.Part, r.Parts, r.Attempt = part, 2, 2
 		b.start(r)
-		b.says(part, SaysSucceeded)
+		b.says(part, ResultSucceeded)
 	}
 	b.has()
-	b.says("whole", SaysSucceeded)
+	b.says("whole", ResultSucceeded)
 	b.has("PART_PAID_TWICE/whole")
 	b.told("PAYMENT_FAILED whole", "PAYMENT_SUCCEEDED balance")
 }
@@ -69,11 +69,11 @@ func TestNothingPaidAnyMore(t *testing.T) {
 		r.Part, r.Parts = part, 2
 		b.start(r)
 	}
-	b.says("card", SaysSucceeded)
-	b.says("balance", SaysFailed)
-	b.gives("card", Return{ID: "r"})
+	b.says("card", ResultSucceeded)
+	b.says("balance", ResultFailed)
+	b.gives("card", RefundRequest{ID: "r"})
 	b.told()
-	b.says("card", SaysSucceeded, about("r"))
+	b.says("card", ResultSucceeded, about("r"))
 	b.told("PAYMENT_FAILED card")
 }
 
@@ -81,16 +81,16 @@ func TestNothingPaidAnyMore(t *testing.T) {
 func TestAcceptedByAPerson(t *testing.T) {
 	b := newFixture(t)
 	b.start(request("p"))
-	b.says("p", SaysSucceeded)
-	b.gives("p", Return{ID: "r-1"})
-	b.says("p", SaysSucceeded, about("r-1"))
-	b.gives("p", Return{ID: "c-1", Amount: 3000, Taken: true})
+	b.says("p", ResultSucceeded)
+	b.gives("p", RefundRequest{ID: "r-1"})
+	b.says("p", ResultSucceeded, about("r-1"))
+	b.gives("p", RefundRequest{ID: "c-1", Amount: 3000, Taken: true})
 	b.has("OVER_REFUNDED/p")
-	b.says("p", SaysSucceeded, byPerson)
+	b.says("p", ResultSucceeded, byPerson)
 	b.has()
-	b.gives("p", Return{ID: "c-2", Amount: 500, Taken: true})
+	b.gives("p", RefundRequest{ID: "c-2", Amount: 500, Taken: true})
 	b.has("OVER_REFUNDED/p")
-	b.says("p", SaysSucceeded, byPerson)
+	b.says("p", ResultSucceeded, byPerson)
 	b.has()
 }
 
@@ -98,8 +98,8 @@ func TestAcceptedByAPerson(t *testing.T) {
 func TestStatementSettlesADoubt(t *testing.T) {
 	b := newFixture(t)
 	b.start(request("p"))
-	b.says("p", SaysSucceeded)
-	b.says("p", SaysFailed)
+	b.says("p", ResultSucceeded)
+	b.says("p", ResultFailed)
 	b.has("STATE_DIFFERS/p")
 	b.books("p", 10000)
 	b.has()
@@ -109,19 +109,19 @@ func TestStatementSettlesADoubt(t *testing.T) {
 func TestStuckRefundStaysStuck(t *testing.T) {
 	b := newFixture(t)
 	b.start(request("p"))
-	b.says("p", SaysSucceeded)
-	b.gives("p", Return{ID: "r-1", Amount: 100})
+	b.says("p", ResultSucceeded)
+	b.gives("p", RefundRequest{ID: "r-1", Amount: 100})
 	for range len(DefaultLadder()) {
 		b.Now = b.Find("p").Due
-		b.keep(b.Look(b.Find("p")), nil)
+		b.keep(b.CheckStatus(b.Find("p")), nil)
 	}
 	b.has("STUCK_UNKNOWN/p")
-	b.gives("p", Return{ID: "r-2", Amount: 200})
+	b.gives("p", RefundRequest{ID: "r-2", Amount: 200})
 	b.has("STUCK_UNKNOWN/p")
 	b.Now = b.Find("p").Due
-	b.keep(b.Look(b.Find("p")), nil)
+	b.keep(b.CheckStatus(b.Find("p")), nil)
 	b.has("STUCK_UNKNOWN/p")
-	b.says("p", SaysSucceeded, about("r-1"))
+	b.says("p", ResultSucceeded, about("r-1"))
 	b.has()
 }
 
@@ -129,19 +129,19 @@ func TestStuckRefundStaysStuck(t *testing.T) {
 func TestChargebackToldTwice(t *testing.T) {
 	b := newFixture(t)
 	b.start(request("p"))
-	b.says("p", SaysSucceeded)
+	b.says("p", ResultSucceeded)
 	b.told("PAYMENT_SUCCEEDED p")
 	b.books("p", -3000)
 	lines := []fact.Line{{Benefit: "coupon", Amount: 30}}
 	for range 2 {
-		if p := b.gives("p", Return{ID: "dispute", Amount: 3000, Taken: true, Lines: lines}); p.Rest() != 7000 || len(p.Refunds) != 1 {
-			t.Errorf("%d are left after %+v", p.Rest(), p.Refunds)
+		if p := b.gives("p", RefundRequest{ID: "dispute", Amount: 3000, Taken: true, Lines: lines}); p.Unrefunded() != 7000 || len(p.Refunds) != 1 {
+			t.Errorf("%d are left after %+v", p.Unrefunded(), p.Refunds)
 		}
 	}
 	b.told("REFUND_SUCCEEDED dispute")
-	b.gives("p", Return{ID: "another", Amount: 3000, Taken: true})
-	if p := b.books("p", -3000); p.Rest() != 4000 {
-		t.Errorf("%d are left after %+v", p.Rest(), p.Refunds)
+	b.gives("p", RefundRequest{ID: "another", Amount: 3000, Taken: true})
+	if p := b.books("p", -3000); p.Unrefunded() != 4000 {
+		t.Errorf("%d are left after %+v", p.Unrefunded(), p.Refunds)
 	}
 }
 

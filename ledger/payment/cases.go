@@ -65,7 +65,7 @@ func (f *caseFinder) checkContradiction(refund string, amount int64, t *Transfer
 		currency := cmp.Or(d.Currency, f.Currency)
 		f.add(casefile.AmountDiffers, refund, d.Amount, "channel %s reported at %s an amount of %s, but the amount is %s", excerpt(f.Channel), at, money.Text(d.Amount, currency), f.money(amount))
 		f.out[len(f.out)-1].Currency = currency
-	case d.Result == SaysSucceeded:
+	case d.Result == ResultSucceeded:
 		f.add(casefile.PaidAfterAll, refund, amount, "channel %s reported at %s that it succeeded, but it was %s", excerpt(f.Channel), at, t.State)
 	default:
 		f.add(casefile.StateDiffers, refund, amount, "channel %s reported at %s that it %s, but it was %s", excerpt(f.Channel), at, d.Result, t.State)
@@ -97,14 +97,14 @@ func (f *caseFinder) checkBookings() {
 
 // checkConsistency adds cases for a payment that is over-refunded, missing from statements, or a duplicate.
 func (f *caseFinder) checkConsistency(all []Payment) {
-	if refunded := f.Back(); refunded > f.Amount {
+	if refunded := f.RefundedAmount(); refunded > f.Amount {
 		f.addUnlessAccepted(casefile.OverRefunded, refunded-f.Amount, "%s was refunded, but only %s was paid", f.money(refunded), f.money(f.Amount))
 	}
-	if f.Absent && f.Rest() > 0 {
-		f.addUnlessAccepted(casefile.MissingThere, f.Rest(), "it is missing from the statements of channel %s that cover its date", excerpt(f.Channel))
+	if f.Absent && f.Unrefunded() > 0 {
+		f.addUnlessAccepted(casefile.MissingThere, f.Unrefunded(), "it is missing from the statements of channel %s that cover its date", excerpt(f.Channel))
 	}
 	if first := earlierDuplicate(all, f.Payment); first != nil {
-		f.addUnlessAccepted(casefile.PartPaidTwice, f.Rest(), "payment %s has paid the same part of the order", excerpt(first.ID))
+		f.addUnlessAccepted(casefile.PartPaidTwice, f.Unrefunded(), "payment %s has paid the same part of the order", excerpt(first.ID))
 	}
 }
 
@@ -117,9 +117,9 @@ func (f *caseFinder) addUnlessAccepted(kind casefile.Kind, amount int64, format 
 }
 
 // accept marks all current cases of the payment as accepted by an operator.
-func (p *Payment) accept(b *Book) {
+func (p *Payment) accept(v *View) {
 	p.Accepted = nil
-	for _, c := range Cases(b.With(p)) {
+	for _, c := range Cases(v.With(p)) {
 		if c.Subject == p.ID {
 			p.Accepted = append(p.Accepted, Accepted{c.Kind, c.Amount})
 		}
@@ -129,13 +129,13 @@ func (p *Payment) accept(b *Book) {
 // earlierDuplicate returns an earlier payment that paid the same part as p, or that paid the order with a different number
 // of parts. It returns nil if there is none.
 func earlierDuplicate(all []Payment, p *Payment) *Payment {
-	if p.Rest() == 0 {
+	if p.Unrefunded() == 0 {
 		return nil
 	}
 	for i := range all {
 		o := &all[i]
 		samePart := o.Part == p.Part || o.Parts != p.Parts
-		if o.ID != p.ID && samePart && o.Rest() > 0 && cmp.Or(o.Settled.Compare(p.Settled), cmp.Compare(o.ID, p.ID)) < 0 {
+		if o.ID != p.ID && samePart && o.Unrefunded() > 0 && cmp.Or(o.Settled.Compare(p.Settled), cmp.Compare(o.ID, p.ID)) < 0 {
 			return o
 		}
 	}

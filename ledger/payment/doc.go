@@ -33,7 +33,7 @@
 // after a chargeback.
 //
 // A payment's statement bookings are stored as a list of credits and debits, so the result does not depend on their
-// order ([Book.Booking]). A debit counts as a refund unless it reverses an extra credit.
+// order ([View.Booking]). A debit counts as a refund unless it reverses an extra credit.
 //
 // While a payment or refund is in flight or unknown, the channel is queried on a schedule ([Channel.Ladder]). If no
 // report has arrived by the first query, the outcome becomes unknown. After the last query a case is opened, and

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Question is a status query for a payment or refund. Its JSON form is sent to the channel's endpoint or queue.
-type Question struct {
+// StatusQuery is a status query for a payment or refund. Its JSON form is sent to the channel's endpoint or queue.
+type StatusQuery struct {
 	Payment string `json:"payment_id"`
 	Refund  string `json:"refund_id,omitempty"`
 	Order   string `json:"order_id"`
@@ -21,8 +21,8 @@ type Question struct {
 	Number uint32 `json:"number"`
 }
 
-// Answer is an endpoint's response to a Question. Any other response is inconclusive.
-type Answer struct {
+// StatusResponse is an endpoint's response to a StatusQuery. Any other response is inconclusive.
+type StatusResponse struct {
 	// Result is accepted, succeeded, failed or not_found.
 	Result    string `json:"result"`
 	Reference string `json:"channel_reference,omitempty"`
@@ -32,8 +32,8 @@ type Answer struct {
 }
 
 // Report converts the response to a report about the payment, or about the given refund.
-func (a *Answer) Report(refund string) (Report, error) {
-	for _, result := range []Result{SaysAccepted, SaysSucceeded, SaysFailed, SaysNotFound} {
+func (a *StatusResponse) Report(refund string) (Report, error) {
+	for _, result := range []Result{ResultAccepted, ResultSucceeded, ResultFailed, ResultNotFound} {
 		if a.Result == result.String() {
 			r := Report{Refund: refund, Result: result, Source: ByQuery, Ref: a.Reference, Code: a.Code, Text: a.Message, Amount: a.Amount}
 			if rej := r.validate(); rej != nil {
@@ -47,49 +47,49 @@ func (a *Answer) Report(refund string) (Report, error) {
 
 // schedule sets the time of the next status check. restart resets the query schedule, for a payment or refund that
 // was just sent or became unknown.
-func (p *Payment) schedule(b *Book, restart bool) {
+func (p *Payment) schedule(v *View, restart bool) {
 	switch {
 	case !p.hasOpenTransfer():
 		p.Since, p.Due, p.Rung = time.Time{}, time.Time{}, 0
 	case restart:
-		p.Since, p.Due, p.Rung = b.Now, b.Channel.due(b.Now, 0), 0
+		p.Since, p.Due, p.Rung = v.Now, v.Channel.due(v.Now, 0), 0
 	}
-	p.Stuck = p.Stuck && p.scheduleExhausted(b)
+	p.Stuck = p.Stuck && p.scheduleExhausted(v)
 }
 
 // scheduleExhausted reports whether the payment or one of its refunds is still open after its last scheduled query.
-func (p *Payment) scheduleExhausted(b *Book) bool {
-	schedule := b.Channel.querySchedule()
+func (p *Payment) scheduleExhausted(v *View) bool {
+	schedule := v.Channel.querySchedule()
 	overdue := func(t *Transfer) bool {
-		return t.State.open() && !b.Now.Before(t.Started.Add(schedule[len(schedule)-1]))
+		return t.State.open() && !v.Now.Before(t.Started.Add(schedule[len(schedule)-1]))
 	}
 	return overdue(&p.Transfer) || slices.ContainsFunc(p.Refunds, func(r Refund) bool { return overdue(&r.Transfer) })
 }
 
-// Look runs a payment's status check if it is due. It marks the payment and its in-flight refunds as unknown, and
-// returns a status query for each open one. Several missed checks result in a single query.
-func (b *Book) Look(p *Payment) Change {
-	if p.Due.IsZero() || b.Now.Before(p.Due) {
+// CheckStatus runs a payment's status check if it is due. It marks the payment and its in-flight refunds as unknown,
+// and returns a status query for each open one. Several missed checks result in a single query.
+func (v *View) CheckStatus(p *Payment) Change {
+	if p.Due.IsZero() || v.Now.Before(p.Due) {
 		return Change{Payment: *p, Replayed: true}
 	}
 	next := p.clone()
-	for !next.Due.After(b.Now) {
+	for !next.Due.After(v.Now) {
 		next.Rung++
-		next.Due = b.Channel.due(next.Since, next.Rung)
+		next.Due = v.Channel.due(next.Since, next.Rung)
 	}
-	next.Stuck = next.scheduleExhausted(b)
+	next.Stuck = next.scheduleExhausted(v)
 	next.Version++
 	c := Change{Why: "a result was received"}
 	if next.State.open() {
 		if next.State == Processing {
-			next.Lost, next.Code = b.Now, ""
+			next.Lost, next.Code = v.Now, ""
 		}
-		next.markTimedOut(b.Now, "", &next.Transfer)
+		next.markTimedOut(v.Now, "", &next.Transfer)
 		c.Questions = append(c.Questions, next.statusQuery("", next.Amount, &next.Transfer))
 	}
 	for i := range next.Refunds {
 		if r := &next.Refunds[i]; r.State.open() {
-			next.markTimedOut(b.Now, r.ID, &r.Transfer)
+			next.markTimedOut(v.Now, r.ID, &r.Transfer)
 			c.Questions = append(c.Questions, next.statusQuery(r.ID, r.Amount, &r.Transfer))
 		}
 	}
@@ -101,37 +101,37 @@ func (b *Book) Look(p *Payment) Change {
 func (p *Payment) markTimedOut(now time.Time, refund string, t *Transfer) {
 	if t.State == Processing {
 		t.State = Unknown
-		p.recordReport(now, Report{Refund: refund, Result: SaysUnknown, Source: BySilence, Text: "no result was reported in time", Standing: Applied})
+		p.recordReport(now, Report{Refund: refund, Result: ResultUnknown, Source: ByTimeout, Text: "no result was reported in time", Standing: Applied})
 	}
 }
 
-func (p *Payment) statusQuery(refund string, amount int64, t *Transfer) Question {
-	return Question{
+func (p *Payment) statusQuery(refund string, amount int64, t *Transfer) StatusQuery {
+	return StatusQuery{
 		Payment: p.ID, Refund: refund, Order: p.Order, Channel: p.Channel, Reference: t.Ref, Amount: amount, Currency: p.Currency, Started: t.Started, Number: p.Rung,
 	}
 }
 
 // Postpone delays a due status check by d, for a channel that cannot be queried now.
-func (b *Book) Postpone(p *Payment, d time.Duration) Change {
-	if p.Due.IsZero() || b.Now.Before(p.Due) {
+func (v *View) Postpone(p *Payment, d time.Duration) Change {
+	if p.Due.IsZero() || v.Now.Before(p.Due) {
 		return Change{Payment: *p, Replayed: true}
 	}
 	next := p.clone()
-	next.Due = b.Now.Add(d)
+	next.Due = v.Now.Add(d)
 	next.Version++
 	return Change{Payment: next}
 }
 
-// Recall makes a payment's status check due now, to recover from a clock that ran ahead. It also moves correctly
+// ResetDue makes a payment's status check due now, to recover from a clock that ran ahead. It also moves correctly
 // scheduled checks, which costs only an extra query.
-func (b *Book) Recall(p *Payment) Change {
-	if p.Due.IsZero() || !p.Due.After(b.Now) {
+func (v *View) ResetDue(p *Payment) Change {
+	if p.Due.IsZero() || !p.Due.After(v.Now) {
 		return Change{Payment: *p, Replayed: true}
 	}
 	next := p.clone()
-	next.Due = b.Now
-	if next.Since.After(b.Now) {
-		next.Since = b.Now
+	next.Due = v.Now
+	if next.Since.After(v.Now) {
+		next.Since = v.Now
 	}
 	next.Version++
 	return Change{Payment: next}

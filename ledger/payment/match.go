@@ -101,7 +101,7 @@ func (p *Payment) unreversed(amount int64) (debits, refunds int) {
 
 // reconcile matches each debit with a refund, unless a credit of the same amount cancels the debit. Such pairs arise
 // from a returned double charge, a bounced refund or a won dispute.
-func (b *Book) reconcile(p *Payment, report *Report) {
+func (v *View) reconcile(p *Payment, report *Report) {
 	if p.State != Succeeded {
 		return
 	}
@@ -109,50 +109,50 @@ func (b *Book) reconcile(p *Payment, report *Report) {
 		amount := max(k.Amount, -k.Amount)
 		want, have := p.unreversed(amount)
 		for ; have < want; have++ {
-			b.debit(p, amount, report)
+			v.debit(p, amount, report)
 		}
 		for ; have > want; have-- {
-			b.credit(p, amount, report)
+			v.credit(p, amount, report)
 		}
 	}
 }
 
 // matchEarlierReversal handles a debit whose reversing credit was imported first. It marks the matching chargeback as
 // booked, so that reconcile then reverses it as if the bookings had arrived in order.
-func (b *Book) matchEarlierReversal(p *Payment, amount int64, report *Report) {
+func (v *View) matchEarlierReversal(p *Payment, amount int64, report *Report) {
 	if want, have := p.unreversed(amount); want == have {
 		if r := p.refundForDebit(amount, report); r != nil && r.Taken {
-			b.debit(p, amount, report)
+			v.debit(p, amount, report)
 		}
 	}
 }
 
 // debit marks the refund that matches a debit as booked. If none matches, it adds a placeholder.
-func (b *Book) debit(p *Payment, amount int64, report *Report) {
+func (v *View) debit(p *Payment, amount int64, report *Report) {
 	if r := p.refundForDebit(amount, report); r != nil {
 		r.Booked = true
-		b.applyBookedResult(p, r, SaysSucceeded, report)
+		v.applyBookedResult(p, r, ResultSucceeded, report)
 	} else {
-		b.addPlaceholder(p, amount, report)
+		v.addPlaceholder(p, amount, report)
 	}
 }
 
 // addPlaceholder adds a refund for a debit that the merchant has not reported.
-func (b *Book) addPlaceholder(p *Payment, amount int64, report *Report) {
+func (v *View) addPlaceholder(p *Payment, amount int64, report *Report) {
 	if !p.hasRoom(0) {
-		p.recordUnapplied(b.Now, amount, Report{Refund: placeholderPrefix + "excess", Result: SaysSucceeded, Source: ByStatement, Ref: report.Ref, Text: refundsFull})
+		p.recordUnapplied(v.Now, amount, Report{Refund: placeholderPrefix + "excess", Result: ResultSucceeded, Source: ByStatement, Ref: report.Ref, Text: refundsFull})
 		return
 	}
 	id := p.namedPlaceholderID(report.Refund)
 	if report.Refund == "" || p.refund(id) != nil {
 		id = p.placeholderID(len(p.Refunds))
 	}
-	p.Refunds = append(p.Refunds, Refund{Transfer: Transfer{State: Processing, Started: b.Now}, ID: id, Amount: amount, Taken: true, Booked: true})
-	b.applyBookedResult(p, &p.Refunds[len(p.Refunds)-1], SaysSucceeded, report)
+	p.Refunds = append(p.Refunds, Refund{Transfer: Transfer{State: Processing, Started: v.Now}, ID: id, Amount: amount, Taken: true, Booked: true})
+	v.applyBookedResult(p, &p.Refunds[len(p.Refunds)-1], ResultSucceeded, report)
 }
 
 // credit reverses the booked refund that a credit most likely belongs to.
-func (b *Book) credit(p *Payment, amount int64, report *Report) {
+func (v *View) credit(p *Payment, amount int64, report *Report) {
 	r := p.bestRefund(func(r *Refund) int {
 		switch {
 		case !r.Booked || r.Amount != amount:
@@ -167,12 +167,12 @@ func (b *Book) credit(p *Payment, amount int64, report *Report) {
 		return 1
 	})
 	r.Booked = false
-	b.applyBookedResult(p, r, SaysFailed, report)
+	v.applyBookedResult(p, r, ResultFailed, report)
 }
 
 // applyBookedResult records and applies a statement's result for a refund.
-func (b *Book) applyBookedResult(p *Payment, refund *Refund, result Result, report *Report) {
-	e := to(map[Result]State{SaysSucceeded: Succeeded, SaysFailed: Failed}[result])
+func (v *View) applyBookedResult(p *Payment, refund *Refund, result Result, report *Report) {
+	e := to(map[Result]State{ResultSucceeded: Succeeded, ResultFailed: Failed}[result])
 	switch {
 	case refund.State == e.to:
 		e = agrees
@@ -181,13 +181,13 @@ func (b *Book) applyBookedResult(p *Payment, refund *Refund, result Result, repo
 	}
 	r := *report
 	r.Refund, r.Result, r.Standing = refund.ID, result, e.standing
-	p.recordReport(b.Now, r)
-	b.apply(p, refund, e, &r)
+	p.recordReport(v.Now, r)
+	v.apply(p, refund, e, &r)
 }
 
 // placeholderFor returns the placeholder that matches a newly registered refund or chargeback, or nil.
-func (p *Payment) placeholderFor(r *Return) *Refund {
-	anyAmount := r.Amount == 0 && (r.Taken || p.Rest() == 0)
+func (p *Payment) placeholderFor(r *RefundRequest) *Refund {
+	anyAmount := r.Amount == 0 && (r.Taken || p.Unrefunded() == 0)
 	if o := p.refund(p.namedPlaceholderID(r.ID)); o != nil && (r.Amount == 0 || r.Amount == o.Amount) {
 		return o
 	}
@@ -201,7 +201,7 @@ func (p *Payment) placeholderFor(r *Return) *Refund {
 
 // rematch reassigns a refund's booking if report r shows that the booking belongs to another refund. It may append to
 // p.Refunds.
-func (b *Book) rematch(p *Payment, refund *Refund, r *Report) {
+func (v *View) rematch(p *Payment, refund *Refund, r *Report) {
 	named := p.namedPlaceholderID(refund.ID)
 	reported := func(match func(Report) bool) bool { return slices.ContainsFunc(p.Reports, match) }
 	if !refund.Booked || r.Ref != "" && r.Ref == refund.Ref || reported(func(o Report) bool { return o.Refund == named }) {
@@ -213,8 +213,8 @@ func (b *Book) rematch(p *Payment, refund *Refund, r *Report) {
 	}
 	// If a refund replaced a placeholder and then fails without a reported success, the placeholder was a different
 	// refund.
-	differentRefund := !refund.Taken && r.Result == SaysFailed &&
-		!reported(func(o Report) bool { return o.Refund == refund.ID && o.Result == SaysSucceeded })
+	differentRefund := !refund.Taken && r.Result == ResultFailed &&
+		!reported(func(o Report) bool { return o.Refund == refund.ID && o.Result == ResultSucceeded })
 	if !differentRefund && !p.provesDistinct(bookedRef, r.Ref) {
 		return
 	}
@@ -227,8 +227,8 @@ func (b *Book) rematch(p *Payment, refund *Refund, r *Report) {
 	refund.Booked, refund.Ref = false, r.Ref
 	report := Report{Source: ByStatement, Ref: bookedRef, Text: "booked in a statement"}
 	if differentRefund {
-		b.addPlaceholder(p, refund.Amount, &report)
+		v.addPlaceholder(p, refund.Amount, &report)
 	} else {
-		b.debit(p, refund.Amount, &report)
+		v.debit(p, refund.Amount, &report)
 	}
 }

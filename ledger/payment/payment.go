@@ -57,11 +57,11 @@ type Transfer struct {
 	// Ref is the ID that the channel assigned.
 	Ref string
 	// Doubt is the unresolved report that contradicts State, if any.
-	Doubt Doubt
+	Doubt Contradiction
 }
 
-// Doubt is a contradicting report that needs manual review.
-type Doubt struct {
+// Contradiction is a contradicting report that needs manual review.
+type Contradiction struct {
 	Result Result
 	Amount int64
 	// Currency is set only if the reported amount could not be applied (see recordUnapplied). It is the currency of
@@ -93,7 +93,7 @@ const (
 	ByCaller    Source = iota + 1 // the merchant, or a callback that it forwards
 	ByQuery                       // the channel's response to a status query
 	ByStatement                   // the channel's statement
-	BySilence                     // a timeout
+	ByTimeout                     // a timeout
 	ByPerson                      // an operator
 )
 
@@ -144,7 +144,7 @@ type Payment struct {
 	Lost time.Time
 	Code string
 	// Told is the set of outcomes that the payment has published as facts.
-	Told Told
+	Told Published
 	// Since is the start of the status query schedule, Rung is the index of the next query, and Due is its time. All
 	// are zero unless the payment or a refund is open. Stuck is set once the schedule is exhausted.
 	Since, Due time.Time
@@ -168,13 +168,13 @@ type Accepted struct {
 	Amount int64
 }
 
-// Told is a bit set of the outcomes that a payment has published as facts.
-type Told uint8
+// Published is a bit set of the outcomes that a payment has published as facts.
+type Published uint8
 
-// Bits of Told.
+// Bits of Published.
 const (
-	ToldSucceeded Told = 1
-	ToldFailed    Told = 2
+	PublishedSuccess Published = 1
+	PublishedFailure Published = 2
 )
 
 func (p *Payment) clone() Payment {
@@ -219,8 +219,9 @@ func (p *Payment) Status() State {
 	return Refunded
 }
 
-// Known returns a fingerprint of the payment's state, refunds and bookings. Inconclusive queries do not change it.
-func (p *Payment) Known() uint64 {
+// Fingerprint returns a fingerprint of the payment's state, refunds and bookings. Inconclusive queries do not change
+// it.
+func (p *Payment) Fingerprint() uint64 {
 	states := make([]string, 0, len(p.Refunds))
 	for i := range p.Refunds {
 		states = append(states, fmt.Sprint(p.Refunds[i].ID, p.Refunds[i].State, p.Refunds[i].Amount, p.Refunds[i].Doubt))
@@ -228,8 +229,8 @@ func (p *Payment) Known() uint64 {
 	return ledger.Hash64(uint64(p.State), fmt.Sprint(p.Doubt, p.Booked, p.Absent), fmt.Sprint(states))
 }
 
-// Rest returns the paid amount less completed and pending refunds.
-func (p *Payment) Rest() int64 {
+// Unrefunded returns the paid amount less completed and pending refunds.
+func (p *Payment) Unrefunded() int64 {
 	if p.State != Succeeded {
 		return 0
 	}
@@ -242,8 +243,8 @@ func (p *Payment) Rest() int64 {
 	return max(0, rest)
 }
 
-// Back returns the total of completed refunds and chargebacks.
-func (p *Payment) Back() (sum int64) {
+// RefundedAmount returns the total of completed refunds and chargebacks.
+func (p *Payment) RefundedAmount() (sum int64) {
 	for i := range p.Refunds {
 		if p.Refunds[i].State == Succeeded {
 			sum += p.Refunds[i].Amount
@@ -261,40 +262,40 @@ func (p *Payment) hasOpenTransfer() bool {
 }
 
 // active reports whether the payment has paid its part of the order or may still do so.
-func (p *Payment) active() bool { return p.State == Created || p.State.open() || p.Rest() > 0 }
+func (p *Payment) active() bool { return p.State == Created || p.State.open() || p.Unrefunded() > 0 }
 
-// Shown is the payment status to display to a customer.
-type Shown uint8
+// DisplayStatus is the payment status to display to a customer.
+type DisplayStatus uint8
 
 // Customer-facing statuses.
 const (
-	ShownPending Shown = iota + 1
-	ShownPaid
-	ShownNotPaid
+	DisplayPending DisplayStatus = iota + 1
+	DisplayPaid
+	DisplayNotPaid
 )
 
 var displayStatusNames = [...]string{"", "PENDING", "PAID", "NOT_PAID"}
 
-func (s Shown) String() string {
+func (s DisplayStatus) String() string {
 	if int(s) < len(displayStatusNames) {
 		return displayStatusNames[s]
 	}
 	return "INVALID"
 }
 
-// Shown returns the customer-facing status. An unsettled payment shows as not paid after c.NotPaidAfter, but can
-// still succeed later.
-func (p *Payment) Shown(now time.Time, c *Channel) Shown {
+// DisplayStatus returns the customer-facing status. An unsettled payment shows as not paid after c.NotPaidAfter, but
+// can still succeed later.
+func (p *Payment) DisplayStatus(now time.Time, c *Channel) DisplayStatus {
 	switch p.Status() {
 	case Created, Processing, Unknown:
 		if d := c.NotPaidAfter; d > 0 && !now.Before(p.Started.Add(d)) {
-			return ShownNotPaid
+			return DisplayNotPaid
 		}
-		return ShownPending
+		return DisplayPending
 	case Failed, Closed, Refunded, Revoked:
-		return ShownNotPaid
+		return DisplayNotPaid
 	}
-	return ShownPaid
+	return DisplayPaid
 }
 
 // Check returns an error if the stored payment violates an invariant.
@@ -311,7 +312,7 @@ func (p *Payment) Check() error {
 	if len(p.Refunds) > 0 && p.State != Succeeded {
 		return fmt.Errorf("it is %s and has %d refunds", p.State, len(p.Refunds))
 	}
-	if p.Told&ToldSucceeded != 0 && p.State != Succeeded {
+	if p.Told&PublishedSuccess != 0 && p.State != Succeeded {
 		return fmt.Errorf("it is %s, but has produced a success fact", p.State)
 	}
 	return nil

@@ -26,7 +26,7 @@ func TestTable(t *testing.T) {
 	for line := range strings.Lines(string(page)) {
 		cells := strings.Fields(strings.TrimPrefix(line, "//\t"))
 		switch {
-		case !strings.HasPrefix(line, "//\t") || len(cells) != int(SaysClosed)+1:
+		case !strings.HasPrefix(line, "//\t") || len(cells) != int(ResultClosed)+1:
 		case cells[0] == "payment":
 			rules, results = &paymentTransitions, cells[1:]
 		case cells[0] == "refund":
@@ -51,14 +51,14 @@ func TestTable(t *testing.T) {
 // fixture holds an order's payments and updates them as the store does.
 type fixture struct {
 	*testing.T
-	Book
+	View
 	facts []fact.Fact
 	cases []string // open cases
 	n     uint32   // number of bookings
 }
 
 func newFixture(t *testing.T) *fixture {
-	return &fixture{T: t, Book: Book{Now: t0, Channel: Channel{Tenant: "t", Name: "acme"}.Normalize()}}
+	return &fixture{T: t, View: View{Now: t0, Channel: Channel{Tenant: "t", Name: "acme"}.Normalize()}}
 }
 
 func (b *fixture) keep(c Change, rej *ledger.Rejection) *Payment {
@@ -101,7 +101,7 @@ func (b *fixture) says(id string, result Result, more ...func(*Report)) *Payment
 	return b.keep(b.Report(b.Find(id), r))
 }
 
-func (b *fixture) gives(id string, r Return) *Payment {
+func (b *fixture) gives(id string, r RefundRequest) *Payment {
 	b.Helper()
 	b.Now = b.Now.Add(time.Second)
 	return b.keep(b.Refund(b.Find(id), r))
@@ -148,22 +148,22 @@ func TestParts(t *testing.T) {
 	other.Part, other.Parts = "cash", 2
 	_, rej := b.Start(other)
 	refused(t, ledger.InvalidArgument, rej)
-	b.says("card-1", SaysSucceeded)
+	b.says("card-1", ResultSucceeded)
 	b.told()
-	b.says("balance-1", SaysUnknown)
+	b.says("balance-1", ResultUnknown)
 	again := balance
 	again.ID = "balance-2"
 	_, rej = b.Start(again)
 	refused(t, ledger.PaymentUnknown, rej)
 	again.Supersedes = "balance-1"
 	b.start(again)
-	b.says("balance-2", SaysSucceeded)
+	b.says("balance-2", ResultSucceeded)
 	b.told("PAYMENT_SUCCEEDED balance-2")
 	b.has()
-	b.says("balance-1", SaysSucceeded)
+	b.says("balance-1", ResultSucceeded)
 	b.told()
 	b.has("PART_PAID_TWICE/balance-1")
-	b.gives("balance-1", Return{ID: "r1"})
+	b.gives("balance-1", RefundRequest{ID: "r1"})
 	b.has()
 	third := card
 	third.ID = "card-2"
@@ -175,12 +175,12 @@ func TestParts(t *testing.T) {
 func TestLateReports(t *testing.T) {
 	b := newFixture(t)
 	b.start(request("p"))
-	b.says("p", SaysSucceeded)
+	b.says("p", ResultSucceeded)
 	b.told("PAYMENT_SUCCEEDED p")
-	b.says("p", SaysSucceeded)
-	b.says("p", SaysSucceeded)
-	b.says("p", SaysUnknown)
-	p := b.says("p", SaysFailed)
+	b.says("p", ResultSucceeded)
+	b.says("p", ResultSucceeded)
+	b.says("p", ResultUnknown)
+	p := b.says("p", ResultFailed)
 	b.told()
 	b.has("STATE_DIFFERS/p")
 	var got []string
@@ -190,9 +190,9 @@ func TestLateReports(t *testing.T) {
 	if want := []string{"succeeded APPLIED 1", "succeeded AGREES 2", "unknown LATE 1", "failed CONTRARY 1"}; p.State != Succeeded || !slices.Equal(got, want) {
 		t.Errorf("%s after %q, want %q", p.State, got, want)
 	}
-	_, rej := b.Report(p, Report{Result: SaysFailed, Source: ByPerson})
+	_, rej := b.Report(p, Report{Result: ResultFailed, Source: ByPerson})
 	refused(t, ledger.PaymentIllegalState, rej)
-	b.says("p", SaysSucceeded, byPerson)
+	b.says("p", ResultSucceeded, byPerson)
 	b.has()
 }
 
@@ -200,26 +200,26 @@ func TestLateReports(t *testing.T) {
 func TestPaidAfterAll(t *testing.T) {
 	b := newFixture(t)
 	b.start(request("p"))
-	b.says("p", SaysFailed)
+	b.says("p", ResultFailed)
 	b.told("PAYMENT_FAILED p")
-	if p := b.says("p", SaysSucceeded); p.State != Failed {
+	if p := b.says("p", ResultSucceeded); p.State != Failed {
 		t.Errorf("it is %s", p.State)
 	}
 	b.has("PAID_AFTER_ALL/p")
-	b.says("p", SaysFailed, byPerson) // refunded elsewhere
+	b.says("p", ResultFailed, byPerson) // refunded elsewhere
 	b.has()
-	b.says("p", SaysSucceeded, byPerson)
+	b.says("p", ResultSucceeded, byPerson)
 	b.told("PAYMENT_SUCCEEDED p")
-	b.gives("p", Return{ID: "all"})
-	b.says("p", SaysSucceeded, about("all"))
+	b.gives("p", RefundRequest{ID: "all"})
+	b.says("p", ResultSucceeded, about("all"))
 	b.start(request("q")) // a refunded part can be paid again
 	b.has()
 
 	b = newFixture(t)
 	b.Channel.TakeLate = true
 	b.start(request("p"))
-	b.says("p", SaysFailed)
-	b.says("p", SaysSucceeded)
+	b.says("p", ResultFailed)
+	b.says("p", ResultSucceeded)
 	b.told("PAYMENT_FAILED p", "PAYMENT_SUCCEEDED p")
 	b.has()
 }
@@ -228,35 +228,35 @@ func TestPaidAfterAll(t *testing.T) {
 func TestRefunds(t *testing.T) {
 	b := newFixture(t)
 	b.start(request("p"))
-	_, rej := b.Refund(b.Find("p"), Return{ID: "r0"})
+	_, rej := b.Refund(b.Find("p"), RefundRequest{ID: "r0"})
 	refused(t, ledger.PaymentIllegalState, rej)
-	b.says("p", SaysSucceeded)
+	b.says("p", ResultSucceeded)
 	b.told("PAYMENT_SUCCEEDED p")
 	lines := []fact.Line{{Benefit: "coupon", Amount: 300}}
-	b.gives("p", Return{ID: "r1", Amount: 6000, Lines: lines})
-	if p := b.says("p", SaysUnknown, about("r1")); p.Status() != RefundUnknown || p.Rest() != 4000 || p.Due.IsZero() {
-		t.Errorf("%s with %d left, due %v", p.Status(), p.Rest(), p.Due)
+	b.gives("p", RefundRequest{ID: "r1", Amount: 6000, Lines: lines})
+	if p := b.says("p", ResultUnknown, about("r1")); p.Status() != RefundUnknown || p.Unrefunded() != 4000 || p.Due.IsZero() {
+		t.Errorf("%s with %d left, due %v", p.Status(), p.Unrefunded(), p.Due)
 	}
-	_, rej = b.Refund(b.Find("p"), Return{ID: "r2", Amount: 4001})
+	_, rej = b.Refund(b.Find("p"), RefundRequest{ID: "r2", Amount: 4001})
 	refused(t, ledger.RefundExceedsPaid, rej)
 	b.told()
-	b.says("p", SaysSucceeded, about("r1"))
+	b.says("p", ResultSucceeded, about("r1"))
 	b.told("REFUND_SUCCEEDED r1")
-	if p := b.says("p", SaysFailed, about("r1")); p.Status() != Succeeded || p.Rest() != 10000 || !p.Due.IsZero() {
-		t.Errorf("%s with %d left, due %v", p.Status(), p.Rest(), p.Due)
+	if p := b.says("p", ResultFailed, about("r1")); p.Status() != Succeeded || p.Unrefunded() != 10000 || !p.Due.IsZero() {
+		t.Errorf("%s with %d left, due %v", p.Status(), p.Unrefunded(), p.Due)
 	}
 	b.told("REFUND_CANCELLED r1")
-	b.says("p", SaysSucceeded, about("r1")) // its benefits were already refunded once
+	b.says("p", ResultSucceeded, about("r1")) // its benefits were already refunded once
 	b.has("PAID_AFTER_ALL/p/r1")
-	if p := b.gives("p", Return{ID: "r2", Amount: 6000, Lines: lines}); p.Status() != Refunding {
+	if p := b.gives("p", RefundRequest{ID: "r2", Amount: 6000, Lines: lines}); p.Status() != Refunding {
 		t.Errorf("%s", p.Status())
 	}
-	b.says("p", SaysSucceeded, about("r2"))
+	b.says("p", ResultSucceeded, about("r2"))
 	b.told("REFUND_SUCCEEDED r2")
-	if p := b.gives("p", Return{ID: "r3"}); p.Rest() != 0 || p.refund("r3").Amount != 4000 {
+	if p := b.gives("p", RefundRequest{ID: "r3"}); p.Unrefunded() != 0 || p.refund("r3").Amount != 4000 {
 		t.Errorf("%+v", p.Refunds)
 	}
-	if p := b.says("p", SaysSucceeded, about("r3")); p.Status() != Refunded {
+	if p := b.says("p", ResultSucceeded, about("r3")); p.Status() != Refunded {
 		t.Errorf("%s", p.Status())
 	}
 }
@@ -265,16 +265,16 @@ func TestRefunds(t *testing.T) {
 func TestChargeback(t *testing.T) {
 	b := newFixture(t)
 	b.start(request("p"))
-	b.says("p", SaysSucceeded)
-	p := b.gives("p", Return{ID: "dispute", Amount: 3000, Taken: true})
-	if p.Status() != Succeeded || p.Rest() != 7000 {
-		t.Errorf("%s with %d left", p.Status(), p.Rest())
+	b.says("p", ResultSucceeded)
+	p := b.gives("p", RefundRequest{ID: "dispute", Amount: 3000, Taken: true})
+	if p.Status() != Succeeded || p.Unrefunded() != 7000 {
+		t.Errorf("%s with %d left", p.Status(), p.Unrefunded())
 	}
-	_, rej := b.Refund(p, Return{ID: "r", Amount: 7001})
+	_, rej := b.Refund(p, RefundRequest{ID: "r", Amount: 7001})
 	refused(t, ledger.RefundExceedsPaid, rej)
-	b.gives("p", Return{ID: "r"})
-	b.says("p", SaysSucceeded, about("r"))
-	if p = b.gives("p", Return{ID: "second", Amount: 500, Taken: true}); p.Status() != Revoked {
+	b.gives("p", RefundRequest{ID: "r"})
+	b.says("p", ResultSucceeded, about("r"))
+	if p = b.gives("p", RefundRequest{ID: "second", Amount: 500, Taken: true}); p.Status() != Revoked {
 		t.Errorf("%s", p.Status())
 	}
 	b.has("OVER_REFUNDED/p")
@@ -288,7 +288,7 @@ func TestLadder(t *testing.T) {
 	for range 370 {
 		p := b.Find("p")
 		b.Now = p.Due
-		c := b.Look(p)
+		c := b.CheckStatus(p)
 		if len(c.Questions) != 1 || c.Payment.State != Unknown {
 			t.Fatalf("at %v: %s, %d questions", b.Now, c.Payment.State, len(c.Questions))
 		}
@@ -304,10 +304,10 @@ func TestLadder(t *testing.T) {
 	b.has("STUCK_UNKNOWN/p")
 	b.told()
 	b.Now = b.Now.Add(30 * 24 * time.Hour) // a month of missed checks yields one query
-	if c := b.Look(b.Find("p")); len(c.Questions) != 1 || !c.Payment.Due.After(b.Now) {
+	if c := b.CheckStatus(b.Find("p")); len(c.Questions) != 1 || !c.Payment.Due.After(b.Now) {
 		t.Errorf("%+v", c)
 	}
-	b.says("p", SaysSucceeded)
+	b.says("p", ResultSucceeded)
 	b.has()
 	b.told("PAYMENT_SUCCEEDED p")
 }
@@ -317,14 +317,14 @@ func TestNotFound(t *testing.T) {
 	b := newFixture(t)
 	b.Channel.Window = time.Hour
 	b.start(request("p"))
-	b.says("p", SaysUnknown)
-	for _, r := range []Result{SaysNotFound, SaysNothing, SaysNothing} {
+	b.says("p", ResultUnknown)
+	for _, r := range []Result{ResultNotFound, ResultNothing, ResultNothing} {
 		if p := b.says("p", r); p.State != Unknown || !p.Settled.IsZero() {
 			t.Errorf("%s after %s", p.State, r)
 		}
 	}
 	b.Now = t0.Add(time.Hour)
-	if p := b.says("p", SaysNotFound); p.State != Failed {
+	if p := b.says("p", ResultNotFound); p.State != Failed {
 		t.Errorf("%s", p.State)
 	}
 	b.told("PAYMENT_FAILED p")
@@ -334,11 +334,11 @@ func TestNotFound(t *testing.T) {
 func TestOtherAmount(t *testing.T) {
 	b := newFixture(t)
 	b.start(request("p"))
-	if p := b.says("p", SaysSucceeded, of(42956)); p.State != Processing {
+	if p := b.says("p", ResultSucceeded, of(42956)); p.State != Processing {
 		t.Errorf("%s", p.State)
 	}
 	b.has("AMOUNT_DIFFERS/p")
-	b.says("p", SaysSucceeded, of(10000))
+	b.says("p", ResultSucceeded, of(10000))
 	b.has()
 }
 
@@ -347,11 +347,11 @@ func TestShown(t *testing.T) {
 	b := newFixture(t)
 	b.Channel.NotPaidAfter = 10 * time.Minute
 	p := b.start(request("p"))
-	if got := []Shown{p.Shown(t0, &b.Channel), p.Shown(t0.Add(10*time.Minute), &b.Channel)}; !slices.Equal(got, []Shown{ShownPending, ShownNotPaid}) {
+	if got := []DisplayStatus{p.DisplayStatus(t0, &b.Channel), p.DisplayStatus(t0.Add(10*time.Minute), &b.Channel)}; !slices.Equal(got, []DisplayStatus{DisplayPending, DisplayNotPaid}) {
 		t.Errorf("shown as %v", got)
 	}
-	if p = b.says("p", SaysSucceeded); p.Shown(b.Now, &b.Channel) != ShownPaid {
-		t.Errorf("shown as %s", p.Shown(b.Now, &b.Channel))
+	if p = b.says("p", ResultSucceeded); p.DisplayStatus(b.Now, &b.Channel) != DisplayPaid {
+		t.Errorf("shown as %s", p.DisplayStatus(b.Now, &b.Channel))
 	}
 }
 
@@ -359,34 +359,34 @@ func TestShown(t *testing.T) {
 func TestManyReports(t *testing.T) {
 	b := newFixture(t)
 	b.start(request("p"))
-	b.says("p", SaysUnknown)
+	b.says("p", ResultUnknown)
 	for i := range 2 * MaxReports {
-		b.says("p", SaysNothing, func(r *Report) { r.Text = fmt.Sprint("error ", i) })
+		b.says("p", ResultNothing, func(r *Report) { r.Text = fmt.Sprint("error ", i) })
 	}
 	p := b.Find("p")
-	if len(p.Reports) != MaxReports || p.Reports[0].Result != SaysUnknown || p.Dropped != MaxReports+1 {
+	if len(p.Reports) != MaxReports || p.Reports[0].Result != ResultUnknown || p.Dropped != MaxReports+1 {
 		t.Errorf("%d reports, the first %s, %d dropped", len(p.Reports), p.Reports[0].Result, p.Dropped)
 	}
 }
 
 // Advice uses the most similar samples, and beats the overall rate when codes are informative.
 func TestAdvice(t *testing.T) {
-	var past []Past
+	var past []Sample
 	for i := range 200 {
 		code := []string{"timeout", "declined"}[i%2]
-		past = append(past, Past{Code: code, Band: 5, Age: time.Duration(i%10) * time.Minute, Succeeded: code == "timeout" && i%20 != 0})
+		past = append(past, Sample{Code: code, Band: 5, Age: time.Duration(i%10) * time.Minute, Succeeded: code == "timeout" && i%20 != 0})
 	}
-	a := Advise(past, Past{Code: "timeout", Band: 5})
+	a := Advise(past, Sample{Code: "timeout", Band: 5})
 	if a.Count != 100 || a.Rate != 0.9 || a.Low < 0.82 || a.Low > 0.83 || a.High < 0.94 || a.High > 0.95 || a.Like != "channel, code and amount" {
 		t.Errorf("%+v", a)
 	}
-	if a = Advise(past, Past{Code: "timeout", Band: 5, Age: 5 * time.Minute}); a.Count != 40 || a.Rate != 1 {
+	if a = Advise(past, Sample{Code: "timeout", Band: 5, Age: 5 * time.Minute}); a.Count != 40 || a.Rate != 1 {
 		t.Errorf("%+v", a)
 	}
-	if a = Advise(past, Past{Code: "other"}); a.Count != 200 || a.Like != "channel" {
+	if a = Advise(past, Sample{Code: "other"}); a.Count != 200 || a.Like != "channel" {
 		t.Errorf("%+v", a)
 	}
-	if a = Advise(nil, Past{}); a.Count != 0 || a.Low != 0 || a.High != 1 {
+	if a = Advise(nil, Sample{}); a.Count != 0 || a.Low != 0 || a.High != 1 {
 		t.Errorf("%+v", a)
 	}
 	if c := Calibrate(past); c.Count != 180 || c.Brier > 0.08 || c.Plain < 0.2 {

@@ -9,8 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 )
 
-// Return is a request to register a refund or chargeback.
-type Return struct {
+// RefundRequest is a request to register a refund or chargeback.
+type RefundRequest struct {
 	ID string
 	// Amount is in minor units; 0 means the whole unrefunded amount.
 	Amount int64
@@ -20,7 +20,7 @@ type Return struct {
 	Lines []fact.Line
 }
 
-func (r *Return) validate(attempt uint32) *ledger.Rejection {
+func (r *RefundRequest) validate(attempt uint32) *ledger.Rejection {
 	if rej := ledger.CheckID("refund_id", r.ID); rej != nil {
 		return rej
 	}
@@ -45,7 +45,7 @@ func (r *Return) validate(attempt uint32) *ledger.Rejection {
 
 // Refund starts a refund or records a chargeback. A refund's outcome arrives through Report. Until then, its amount
 // cannot be refunded under another ID.
-func (b *Book) Refund(p *Payment, r Return) (Change, *ledger.Rejection) {
+func (v *View) Refund(p *Payment, r RefundRequest) (Change, *ledger.Rejection) {
 	if rej := r.validate(p.Attempt); rej != nil {
 		return Change{}, rej
 	}
@@ -56,8 +56,8 @@ func (b *Book) Refund(p *Payment, r Return) (Change, *ledger.Rejection) {
 		return Change{Payment: *p, Replayed: true}, nil
 	}
 	next := p.clone()
-	for i := range b.All {
-		if b.All[i].refund(r.ID) != nil { // the ledger keys benefit refunds by ID, across payments
+	for i := range v.All {
+		if v.All[i].refund(r.ID) != nil { // the ledger keys benefit refunds by ID, across payments
 			return Change{}, Conflict(r.ID, "payment_id")
 		}
 	}
@@ -72,21 +72,21 @@ func (b *Book) Refund(p *Payment, r Return) (Change, *ledger.Rejection) {
 		return Change{Payment: next}, nil
 	}
 	if r.Taken {
-		return b.chargeback(p, next, r), nil
+		return v.chargeback(p, next, r), nil
 	}
 	if r.Amount == 0 {
-		r.Amount = p.Rest()
+		r.Amount = p.Unrefunded()
 	}
 	if rej := p.checkRefund(&r); rej != nil {
 		return Change{}, rej
 	}
-	next.Refunds = append(next.Refunds, Refund{Transfer: Transfer{State: Processing, Started: b.Now}, ID: r.ID, Amount: r.Amount, Lines: r.Lines})
-	next.schedule(b, true)
+	next.Refunds = append(next.Refunds, Refund{Transfer: Transfer{State: Processing, Started: v.Now}, ID: r.ID, Amount: r.Amount, Lines: r.Lines})
+	next.schedule(v, true)
 	return Change{Payment: next, Why: "the money was refunded"}, nil
 }
 
 // checkRefund rejects a refund that the merchant must not send.
-func (p *Payment) checkRefund(r *Return) *ledger.Rejection {
+func (p *Payment) checkRefund(r *RefundRequest) *ledger.Rejection {
 	refunds := 0
 	for i := range p.Refunds {
 		if !p.Refunds[i].Taken {
@@ -98,9 +98,9 @@ func (p *Payment) checkRefund(r *Return) *ledger.Rejection {
 			Code: ledger.PaymentLimit, Field: "payment_id", Value: excerpt(p.ID), Limit: fmt.Sprintf("%d refunds of a payment", MaxRefunds), Message: "has the maximum number of refunds",
 		}
 	}
-	if r.Amount == 0 || r.Amount > p.Rest() {
+	if r.Amount == 0 || r.Amount > p.Unrefunded() {
 		return &ledger.Rejection{
-			Code: ledger.RefundExceedsPaid, Field: "amount_minor", Value: fmt.Sprint(r.Amount), Limit: fmt.Sprintf("up to %d", p.Rest()), State: p.Status().String(),
+			Code: ledger.RefundExceedsPaid, Field: "amount_minor", Value: fmt.Sprint(r.Amount), Limit: fmt.Sprintf("up to %d", p.Unrefunded()), State: p.Status().String(),
 			Message: "exceeds the paid amount not yet refunded",
 		}
 	}
@@ -109,18 +109,18 @@ func (p *Payment) checkRefund(r *Return) *ledger.Rejection {
 
 // chargeback records a chargeback in next, the next version of p. It never rejects one: a chargeback that exceeds the
 // payment or does not fit in the row opens a case.
-func (b *Book) chargeback(p *Payment, next Payment, r Return) Change {
-	r.Amount = cmp.Or(r.Amount, p.Rest(), max(0, p.Amount-p.Back()), p.Amount)
+func (v *View) chargeback(p *Payment, next Payment, r RefundRequest) Change {
+	r.Amount = cmp.Or(r.Amount, p.Unrefunded(), max(0, p.Amount-p.RefundedAmount()), p.Amount)
 	if !p.hasRoom(len(r.Lines)) {
 		if slices.ContainsFunc(p.Reports, func(o Report) bool { return o.Refund == r.ID && o.Text == refundsFull }) {
 			return Change{Payment: *p, Replayed: true}
 		}
-		next.recordUnapplied(b.Now, r.Amount, Report{Refund: r.ID, Result: SaysSucceeded, Source: ByCaller, Text: refundsFull})
+		next.recordUnapplied(v.Now, r.Amount, Report{Refund: r.ID, Result: ResultSucceeded, Source: ByCaller, Text: refundsFull})
 		return Change{Payment: next, Standing: Contrary, Why: "a chargeback could not be applied"}
 	}
-	next.Refunds = append(next.Refunds, Refund{Transfer: Transfer{State: Succeeded, Started: b.Now, Settled: b.Now}, ID: r.ID, Amount: r.Amount, Taken: true, Lines: r.Lines})
-	b.updateFacts(&next)
-	next.schedule(b, false)
+	next.Refunds = append(next.Refunds, Refund{Transfer: Transfer{State: Succeeded, Started: v.Now, Settled: v.Now}, ID: r.ID, Amount: r.Amount, Taken: true, Lines: r.Lines})
+	v.updateFacts(&next)
+	next.schedule(v, false)
 	return Change{Payment: next, Why: "the money was refunded"}
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Book is the input of a decision: all payments of one order, read in one transaction.
-type Book struct {
+// View is the input of a decision: all payments of one order, read in one transaction.
+type View struct {
 	Now time.Time
 	All []Payment
 	// Channel is the channel of the payment being decided.
@@ -26,24 +26,24 @@ type Change struct {
 	// Standing classifies the effect of a report.
 	Standing Standing
 	// Questions lists the status queries to send to the channel.
-	Questions []Question
+	Questions []StatusQuery
 	// Why is the resolution text for cases that the change closes.
 	Why string
 }
 
 // Find returns the order's payment with the given ID, or nil.
-func (b *Book) Find(id string) *Payment {
-	for i := range b.All {
-		if b.All[i].ID == id {
-			return &b.All[i]
+func (v *View) Find(id string) *Payment {
+	for i := range v.All {
+		if v.All[i].ID == id {
+			return &v.All[i]
 		}
 	}
 	return nil
 }
 
 // With returns the order's payments with p added or replaced.
-func (b *Book) With(p *Payment) []Payment {
-	all := slices.DeleteFunc(slices.Clone(b.All), func(o Payment) bool { return o.ID == p.ID })
+func (v *View) With(p *Payment) []Payment {
+	all := slices.DeleteFunc(slices.Clone(v.All), func(o Payment) bool { return o.ID == p.ID })
 	return append(all, *p)
 }
 
@@ -64,35 +64,35 @@ func (r *Report) validate() *ledger.Rejection {
 
 // Report applies a report about a payment or one of its refunds. A report that does not fit the state is still
 // recorded, unless it comes from an operator, who gets a rejection instead.
-func (b *Book) Report(p *Payment, r Report) (Change, *ledger.Rejection) {
+func (v *View) Report(p *Payment, r Report) (Change, *ledger.Rejection) {
 	if rej := r.validate(); rej != nil {
 		return Change{}, rej
 	}
-	r.Text = ledger.Cut(r.Text, MaxText)
+	r.Text = ledger.Truncate(r.Text, MaxText)
 	next := p.clone()
 	var refund *Refund
 	if r.Refund != "" {
 		if refund = next.refund(r.Refund); refund == nil {
 			return Change{}, &ledger.Rejection{Code: ledger.RefundNotFound, Field: "refund_id", Value: excerpt(r.Refund), Message: "is not a refund of payment " + excerpt(p.ID)}
 		}
-		b.rematch(&next, refund, &r)
+		v.rematch(&next, refund, &r)
 		refund = next.refund(r.Refund)
 	}
-	e := b.evaluate(&next, refund, &r)
+	e := v.evaluate(&next, refund, &r)
 	if r.Source == ByPerson && e.standing != Applied && e.standing != Agrees {
 		return Change{}, &ledger.Rejection{
 			Code: ledger.PaymentIllegalState, Field: "result", Value: r.Result.String(), State: next.Status().String(), Message: "is not valid in the payment's state; register returned money as a refund or chargeback",
 		}
 	}
 	r.Standing = e.standing
-	next.recordReport(b.Now, r)
-	b.apply(&next, refund, e, &r)
+	next.recordReport(v.Now, r)
+	v.apply(&next, refund, e, &r)
 	next.Version++
 	resolution := "the payments now match their reports"
 	switch {
 	case r.Source == ByPerson:
 		if resolution = r.Text; refund == nil {
-			next.accept(b)
+			next.accept(v)
 		}
 	case e.standing == Contrary:
 		resolution = "a different conflicting report was received"
@@ -102,29 +102,29 @@ func (b *Book) Report(p *Payment, r Report) (Change, *ledger.Rejection) {
 
 // evaluate looks up a report's effect in the transition table, and adjusts it for the amount, the channel's policy
 // and the source.
-func (b *Book) evaluate(p *Payment, refund *Refund, r *Report) effect {
+func (v *View) evaluate(p *Payment, refund *Refund, r *Report) effect {
 	t, amount, rules := &p.Transfer, p.Amount, &paymentTransitions
 	if refund != nil {
 		t, amount, rules = &refund.Transfer, refund.Amount, &refundTransitions
 	}
-	if r.Result == SaysNotFound && (b.Channel.Window == 0 || b.Now.Before(t.Started.Add(b.Channel.Window))) {
+	if r.Result == ResultNotFound && (v.Channel.Window == 0 || v.Now.Before(t.Started.Add(v.Channel.Window))) {
 		return idle
 	}
 	e := rules[t.State][r.Result]
 	switch {
-	case r.Result != SaysSucceeded:
+	case r.Result != ResultSucceeded:
 	case r.Amount != 0 && r.Amount != amount:
 		return contrary
-	case refund == nil && e.standing == Contrary && (r.Source == ByPerson || b.Channel.TakeLate):
+	case refund == nil && e.standing == Contrary && (r.Source == ByPerson || v.Channel.TakeLate):
 		return to(Succeeded)
-	case refund != nil && e.standing == Applied && !t.State.open() && (refund.Undone || p.Rest() < amount):
+	case refund != nil && e.standing == Applied && !t.State.open() && (refund.Undone || p.Unrefunded() < amount):
 		return contrary // the benefits were already reinstated, or the amount was refunded under another ID
 	}
 	return e
 }
 
 // apply applies a report's effect to the payment, or to refund if that is not nil.
-func (b *Book) apply(p *Payment, refund *Refund, e effect, r *Report) {
+func (v *View) apply(p *Payment, refund *Refund, e effect, r *Report) {
 	t := &p.Transfer
 	if refund != nil {
 		t = &refund.Transfer
@@ -134,55 +134,55 @@ func (b *Book) apply(p *Payment, refund *Refund, e effect, r *Report) {
 	}
 	unapplied := t.Doubt.Currency == p.Currency // t.Doubt holds an amount that could not be applied; see recordUnapplied
 	if fromStatement := r.Source == ByStatement && t.Doubt.Currency == ""; e.standing == Applied && !unapplied || e.standing == Agrees && fromStatement || r.Source == ByPerson {
-		t.Doubt = Doubt{}
+		t.Doubt = Contradiction{}
 	}
 	if e.standing == Contrary && !unapplied && (t.Doubt.Result != r.Result || t.Doubt.Amount != r.Amount) {
-		t.Doubt = Doubt{Result: r.Result, Amount: r.Amount, At: b.Now}
+		t.Doubt = Contradiction{Result: r.Result, Amount: r.Amount, At: v.Now}
 	}
 	if e.standing != Applied {
 		return
 	}
 	prev := t.State
-	if t.State, t.Settled = e.to, b.Now; e.to.open() {
+	if t.State, t.Settled = e.to, v.Now; e.to.open() {
 		t.Settled = time.Time{}
 	}
 	switch {
 	case refund != nil:
 		refund.Undone = refund.Undone || prev == Succeeded
 	case e.to == Unknown:
-		p.Lost, p.Code = b.Now, r.Code
+		p.Lost, p.Code = v.Now, r.Code
 	}
 	if refund == nil && prev == Created {
-		t.Started = b.Now
+		t.Started = v.Now
 	}
-	b.updateFacts(p)
-	p.schedule(b, e.to.open())
+	v.updateFacts(p)
+	p.schedule(v, e.to.open())
 	if refund == nil && e.to == Succeeded {
-		b.reconcile(p, &Report{Source: ByStatement, Text: "booked in a statement"})
+		v.reconcile(p, &Report{Source: ByStatement, Text: "booked in a statement"})
 	}
 }
 
 // updateFacts records in p.Told whether p publishes the order's success or failure fact.
-func (b *Book) updateFacts(p *Payment) {
-	all, paid, anyActive := b.With(p), map[string]bool{}, false
+func (v *View) updateFacts(p *Payment) {
+	all, paid, anyActive := v.With(p), map[string]bool{}, false
 	for i := range all {
 		o := &all[i]
 		switch {
-		case o.Told&ToldSucceeded == 0:
-		case o.ID == p.ID, o.Attempt >= p.Attempt && o.Rest() > 0:
+		case o.Told&PublishedSuccess == 0:
+		case o.ID == p.ID, o.Attempt >= p.Attempt && o.Unrefunded() > 0:
 			return // the order is already reported as paid; a double payment opens a case
-		case p.State == Succeeded && p.Rest() == 0:
+		case p.State == Succeeded && p.Unrefunded() == 0:
 			return // refunding one part or a duplicate payment does not make the order unpaid
 		}
-		if anyActive = anyActive || o.active(); o.Rest() > 0 {
+		if anyActive = anyActive || o.active(); o.Unrefunded() > 0 {
 			paid[o.Part] = true
 		}
 	}
 	switch {
-	case p.Rest() > 0 && len(paid) >= int(p.Parts):
-		p.Told |= ToldSucceeded
+	case p.Unrefunded() > 0 && len(paid) >= int(p.Parts):
+		p.Told |= PublishedSuccess
 	case !anyActive:
-		p.Told |= ToldFailed
+		p.Told |= PublishedFailure
 	}
 }
 

@@ -56,41 +56,41 @@ func Conflict(id string, fields ...string) *ledger.Rejection {
 }
 
 // Start registers a payment. A duplicate request returns the payment's current state.
-func (b *Book) Start(r Request) (Change, *ledger.Rejection) {
-	if cur := b.Find(r.ID); cur != nil {
+func (v *View) Start(r Request) (Change, *ledger.Rejection) {
+	if cur := v.Find(r.ID); cur != nil {
 		if fields := diffFields(&cur.Request, &r); fields != nil {
 			return Change{}, Conflict(r.ID, fields...)
 		}
 		return Change{Payment: *cur, Replayed: true}, nil
 	}
-	if len(b.All) >= MaxPerOrder {
+	if len(v.All) >= MaxPerOrder {
 		return Change{}, &ledger.Rejection{
 			Code: ledger.PaymentLimit, Field: "order_id", Value: excerpt(r.Order), Limit: fmt.Sprintf("%d payments of an order", MaxPerOrder), Message: "has the maximum number of payments",
 		}
 	}
-	if rej := b.checkPart(&r); rej != nil {
+	if rej := v.checkPart(&r); rej != nil {
 		return Change{}, rej
 	}
-	p := Payment{Request: r, Transfer: Transfer{State: Created, Started: b.Now}, Version: 1}
+	p := Payment{Request: r, Transfer: Transfer{State: Created, Started: v.Now}, Version: 1}
 	if !r.Waits {
 		p.State = Processing
-		p.schedule(b, true)
+		p.schedule(v, true)
 	}
 	return Change{Payment: p}, nil
 }
 
 // checkPart rejects a payment for a part that is already paid or may still be paid.
-func (b *Book) checkPart(r *Request) *ledger.Rejection {
-	if old := b.Find(r.Supersedes); r.Supersedes != "" && (old == nil || old.Part != r.Part) {
+func (v *View) checkPart(r *Request) *ledger.Rejection {
+	if old := v.Find(r.Supersedes); r.Supersedes != "" && (old == nil || old.Part != r.Part) {
 		return invalid("supersedes", excerpt(r.Supersedes), "an earlier payment of the same part of the order", "does not name such a payment")
 	}
 	superseded := map[string]bool{r.Supersedes: true}
-	for i := range b.All {
-		superseded[b.All[i].Supersedes] = true
+	for i := range v.All {
+		superseded[v.All[i].Supersedes] = true
 	}
 	parts := map[string]bool{r.Part: true}
-	for i := range b.All {
-		p := &b.All[i]
+	for i := range v.All {
+		p := &v.All[i]
 		if !p.active() {
 			continue
 		}

@@ -43,13 +43,13 @@ type Result uint8
 
 // Reported results.
 const (
-	SaysAccepted  Result = iota + 1 // the channel is processing it
-	SaysSucceeded                   // the money has moved
-	SaysFailed                      // the money did not move and never will
-	SaysUnknown                     // the response was lost
-	SaysNotFound                    // the channel has no record of it
-	SaysNothing                     // the channel returned an error or is in maintenance
-	SaysClosed                      // the merchant abandons it
+	ResultAccepted  Result = iota + 1 // the channel is processing it
+	ResultSucceeded                   // the money has moved
+	ResultFailed                      // the money did not move and never will
+	ResultUnknown                     // the response was lost
+	ResultNotFound                    // the channel has no record of it
+	ResultNothing                     // the channel returned an error or is in maintenance
+	ResultClosed                      // the merchant abandons it
 )
 
 var resultNames = [...]string{"", "accepted", "succeeded", "failed", "unknown", "not_found", "nothing", "closed"}
@@ -106,7 +106,7 @@ var (
 )
 
 // table maps a state and a result to an effect. The "not found" column applies only after Channel.Window.
-type table [Closed + 1][SaysClosed + 1]effect
+type table [Closed + 1][ResultClosed + 1]effect
 
 // paymentTransitions and refundTransitions are the tables in doc.go. The columns are indexed by Result.
 var (

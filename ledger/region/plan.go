@@ -34,10 +34,10 @@ type Part struct {
 	Drained, Away bool
 }
 
-// Give plans the rebalancing transfers that the region named from should send now, usually none. Each region plans
+// Plan plans the rebalancing transfers that the region named from should send now, usually none. Each region plans
 // only its own transfers, and covers the others' shortfalls in proportion to its part of the total surplus.
 // Unreachable regions and their funds are ignored.
-func (z Sizing) Give(from string, parts []Part) (moves []Move) {
+func (z Sizing) Plan(from string, parts []Part) (moves []Move) {
 	var left, totalSurplus, ownSurplus, rate, active float64
 	for i := range parts {
 		if p := &parts[i]; !p.Away {

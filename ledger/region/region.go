@@ -72,7 +72,7 @@ const MaxError = 256
 func (s Pending) Failed(now time.Time, reason string) Pending {
 	s.Due = now.Add(pause.Ceiling(initialBackoff, maxBackoff, int(s.Tries)))
 	s.Tries++
-	s.Error = ledger.Cut(reason, MaxError)
+	s.Error = ledger.Truncate(reason, MaxError)
 	return s
 }
 

@@ -54,11 +54,11 @@ func ParsePeriod(start, end, zone string, now time.Time) (Period, *ledger.Reject
 
 // bounds returns the first instant of a month or day and that of the next one. For a time, next is zero.
 func (p Period) bounds(field, text string) (first, next time.Time, r *ledger.Rejection) {
-	for layout, unit := range map[string]ledger.Period{monthLayout: ledger.PerMonth, time.DateOnly: ledger.PerDay, time.RFC3339: ledger.Ever} {
+	for layout, unit := range map[string]ledger.Period{monthLayout: ledger.PerMonth, time.DateOnly: ledger.PerDay, time.RFC3339: ledger.PerLifetime} {
 		t, err := time.Parse(layout, text)
 		switch {
 		case err != nil || t.Unix() < 0:
-		case unit == ledger.Ever:
+		case unit == ledger.PerLifetime:
 			return t.UTC().Truncate(time.Millisecond), next, nil
 		default:
 			first, next = p.window(unit, time.Date(t.Year(), t.Month(), t.Day(), 12, 0, 0, 0, p.Zone))

@@ -21,8 +21,8 @@ func (s *Saga) Advance(now time.Time) (calls []Call) {
 	for i := range s.Steps {
 		p := &s.Steps[i]
 		if d := &s.Definition.Steps[i]; p.Sent && d.Queue == "" && !p.Due.After(now) {
-			s.Answer(now, Reply{
-				Step: d.Name, Message: transitions[p.State].message, Attempt: p.Tries, Answer: Silence, Text: "no response within " + time.Duration(d.Timeout).String(),
+			s.ApplyReply(now, Reply{
+				Step: d.Name, Message: transitions[p.State].message, Attempt: p.Tries, Answer: NoResponse, Text: "no response within " + time.Duration(d.Timeout).String(),
 			})
 		}
 	}
@@ -73,7 +73,7 @@ func (s *Saga) end(now time.Time) {
 		}
 	}
 	if finalSteps != nil {
-		line.Text = ledger.Cut("except for final steps ("+strings.Join(finalSteps, ", ")+")", maxText)
+		line.Text = ledger.Truncate("except for final steps ("+strings.Join(finalSteps, ", ")+")", maxText)
 	}
 	s.appendHistory(now, line)
 }
@@ -154,7 +154,7 @@ func (s *Saga) send(now time.Time) (calls []Call) {
 		}
 		with, err := s.expand(d.With)
 		if err != nil { // an earlier result does not match the definition
-			s.Answer(now, Reply{Step: d.Name, Message: m.message, Answer: No, Text: err.Error()})
+			s.ApplyReply(now, Reply{Step: d.Name, Message: m.message, Answer: Rejected, Text: err.Error()})
 			return append(calls, s.Advance(now)...)
 		}
 		if len(with) == 0 {
@@ -186,9 +186,9 @@ func (s *Saga) nextDue() (due time.Time) {
 	return due
 }
 
-// Recall limits each step's due time to now plus the step's longest timeout or backoff. It recovers from a clock that
+// ResetDue limits each step's due time to now plus the step's longest timeout or backoff. It recovers from a clock that
 // ran ahead.
-func (s *Saga) Recall(now time.Time) {
+func (s *Saga) ResetDue(now time.Time) {
 	for i := range s.Steps {
 		p, d := &s.Steps[i], &s.Definition.Steps[i]
 		longest := d.policy(transitions[p.State].message).Max

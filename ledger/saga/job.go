@@ -33,17 +33,17 @@ func (s *Saga) AwaitedJob(i int) (work.Key, bool) {
 	return jobKey(s.Key, d, transitions[p.State].message), p.Sent && d.Queue != ""
 }
 
-// SeeJob updates step i from the state of its task j, which is nil if the task no longer exists. It reports whether
+// ApplyJob updates step i from the state of its task j, which is nil if the task no longer exists. It reports whether
 // the caller must remove the task from its queue so that it cannot run late.
-func (s *Saga) SeeJob(now time.Time, i int, j *work.Job) (remove bool) {
+func (s *Saga) ApplyJob(now time.Time, i int, j *work.Job) (remove bool) {
 	p := &s.Steps[i]
-	r := Reply{Step: s.Definition.Steps[i].Name, Message: transitions[p.State].message, Attempt: p.Tries, Answer: Silence, Last: true}
+	r := Reply{Step: s.Definition.Steps[i].Name, Message: transitions[p.State].message, Attempt: p.Tries, Answer: NoResponse, Last: true}
 	late := !p.Due.IsZero() && !p.Due.After(now) || s.Phase == Back && r.Message == Try
 	switch {
 	case j == nil:
 		r.Text = "its job no longer exists"
 	case j.State == work.Done:
-		r.Answer = Yes
+		r.Answer = Accepted
 	case j.State == work.Dead:
 		// Remove a dead-lettered try, because replaying it would redo work that has been compensated.
 		remove, r.Text = r.Message == Try, j.LastError
@@ -60,6 +60,6 @@ func (s *Saga) SeeJob(now time.Time, i int, j *work.Job) (remove bool) {
 			r.Answer, r.Text = NotSent, "no worker started it in time"
 		}
 	}
-	s.Answer(now, r)
+	s.ApplyReply(now, r)
 	return remove
 }

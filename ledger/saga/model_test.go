@@ -26,7 +26,7 @@ const refusedTry Message = "no"
 
 // take simulates a participant handling a message.
 func (p *simulation) take(c Call) Reply {
-	r := Reply{Step: c.Step.Name, Message: c.Message, Attempt: c.Attempt, Answer: Yes}
+	r := Reply{Step: c.Step.Name, Message: c.Message, Attempt: c.Attempt, Answer: Accepted}
 	was := p.stand[c.Step.Name]
 	switch {
 	case c.Message == Try && was == "":
@@ -36,7 +36,7 @@ func (p *simulation) take(c Call) Reply {
 	}
 	switch now := p.stand[c.Step.Name]; {
 	case c.Message == Try && (now == refusedTry || now == Cancel), c.Message == Confirm && now != Confirm, c.Message == Cancel && now == Confirm:
-		r.Answer = No
+		r.Answer = Rejected
 	}
 	return r
 }
@@ -77,7 +77,7 @@ func (p *simulation) act() {
 	case "is answered":
 		if len(p.replies) > 0 {
 			i := pick(len(p.replies), "reply")
-			p.saga.Answer(p.now, p.replies[i])
+			p.saga.ApplyReply(p.now, p.replies[i])
 			p.replies = slices.Delete(p.replies, i, i+1)
 		}
 	case "time":
@@ -136,7 +136,7 @@ func TestRandomPlay(t *testing.T) {
 			}
 			c := p.flight[0]
 			p.flight = p.flight[1:]
-			p.saga.Answer(p.now, p.take(c))
+			p.saga.ApplyReply(p.now, p.take(c))
 		}
 		for _, c := range p.flight { // deliver delayed messages after the end
 			p.take(c)

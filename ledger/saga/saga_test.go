@@ -29,7 +29,7 @@ func started(t *testing.T, definition string, input map[string]string) *Saga {
 }
 
 func answered(s *Saga, now time.Time, c Call, a Answer, result string) []Call {
-	s.Answer(now, Reply{Step: c.Step.Name, Message: c.Message, Attempt: c.Attempt, Answer: a, Result: json.RawMessage(result), Text: "why"})
+	s.ApplyReply(now, Reply{Step: c.Step.Name, Message: c.Message, Attempt: c.Attempt, Answer: a, Result: json.RawMessage(result), Text: "why"})
 	return s.Advance(now)
 }
 
@@ -52,16 +52,16 @@ func TestWayBack(t *testing.T) {
 		if want == "try c" {
 			break
 		}
-		calls = answered(s, t0, calls[0], Yes, `{"id":9007199254740993}`)
+		calls = answered(s, t0, calls[0], Accepted, `{"id":9007199254740993}`)
 	}
-	calls = answered(s, t0, calls[0], No, "")
+	calls = answered(s, t0, calls[0], Rejected, "")
 	if names(calls) != "cancel b" || string(calls[0].With) != `{"for":"order o, anna","of":9007199254740993}` || calls[0].StepKey() != "o/b" {
 		t.Errorf("%q %s", names(calls), calls[0].With)
 	}
-	if calls = answered(s, t0, calls[0], Yes, ""); names(calls) != "cancel a" || s.Status() != Compensating {
+	if calls = answered(s, t0, calls[0], Accepted, ""); names(calls) != "cancel a" || s.Status() != Compensating {
 		t.Errorf("%q, %s", names(calls), s.Status())
 	}
-	if calls = answered(s, t0, calls[0], Yes, ""); len(calls) != 0 || s.Status() != Compensated || s.Signer != (Signer{}) || s.Check() != nil {
+	if calls = answered(s, t0, calls[0], Accepted, ""); len(calls) != 0 || s.Status() != Compensated || s.Signer != (Signer{}) || s.Check() != nil {
 		t.Errorf("%q, %s, %v", names(calls), s.Status(), s.Check())
 	}
 }
@@ -72,12 +72,12 @@ func TestOnlyWhatMayHaveHappenedIsCancelled(t *testing.T) {
 		answers []Answer
 		want    State
 	}{
-		{[]Answer{No}, Refused},
+		{[]Answer{Rejected}, Refused},
 		{[]Answer{NotSent, NotSent}, Refused},
-		{[]Answer{NotSent, Silence}, Cancelling},
-		{[]Answer{Silence, NotSent}, Cancelling},
-		{[]Answer{Silence, No}, Cancelling}, // a rejected retry says nothing about the earlier try
-		{[]Answer{Silence, Yes}, Done},
+		{[]Answer{NotSent, NoResponse}, Cancelling},
+		{[]Answer{NoResponse, NotSent}, Cancelling},
+		{[]Answer{NoResponse, Rejected}, Cancelling}, // a rejected retry says nothing about the earlier try
+		{[]Answer{NoResponse, Accepted}, Done},
 	} {
 		s, now := started(t, `{"name":"x","steps":[{"name":"a","url":"https://a.example","retry":{"attempts":2}},{"name":"b","queue":"q"}]}`, nil), t0
 		for _, a := range tc.answers {
@@ -85,7 +85,7 @@ func TestOnlyWhatMayHaveHappenedIsCancelled(t *testing.T) {
 			if names(calls) != "try a" {
 				t.Fatalf("%v: %q", tc.answers, names(calls))
 			}
-			s.Answer(now, Reply{Step: "a", Message: Try, Attempt: calls[0].Attempt, Answer: a})
+			s.ApplyReply(now, Reply{Step: "a", Message: Try, Attempt: calls[0].Attempt, Answer: a})
 			now = now.Add(time.Minute)
 		}
 		s.Advance(now)
@@ -102,7 +102,7 @@ func TestStopAndResume(t *testing.T) {
 	if r := s.Stop(t0, "moving"); r != nil {
 		t.Fatal(r)
 	}
-	if calls = answered(s, t0, calls[0], Yes, ""); len(calls) != 0 || s.Status() != Stopped || !s.Due.IsZero() || s.Steps[0].State != Done {
+	if calls = answered(s, t0, calls[0], Accepted, ""); len(calls) != 0 || s.Status() != Stopped || !s.Due.IsZero() || s.Steps[0].State != Done {
 		t.Errorf("%q, %s, due %s", names(calls), s.Status(), s.Due)
 	}
 	if r := s.Resume(t0); r != nil || names(s.Advance(t0)) != "try b" {
@@ -137,7 +137,7 @@ func TestDefinitionsThatCannotRun(t *testing.T) {
 		{step(`"name":"b","url":"https://a.example","timeout":"1h"`), "definition.steps[1].timeout", "2m0s"},
 	} {
 		_, r := Parse(tc.definition)
-		if r == nil || r.Field != tc.field || !strings.Contains(r.InWords(), tc.words) {
+		if r == nil || r.Field != tc.field || !strings.Contains(r.Reason(), tc.words) {
 			t.Errorf("%s: %v, want %s with %q", tc.definition, r, tc.field, tc.words)
 		}
 	}
@@ -209,11 +209,11 @@ func TestStartAgain(t *testing.T) {
 // A definition cannot make the saga's row or a message exceed its size limit.
 func TestSizesAreBounded(t *testing.T) {
 	text := strings.Repeat("<", MaxDefinition-200) // HTML escaping makes each one six bytes
-	if _, r := Parse(`{"name":"x","steps":[{"name":"a","queue":"q","with":{"t":"` + text + `"}}]}`); r == nil || r.Field != "definition" || !strings.Contains(r.InWords(), "too large") {
+	if _, r := Parse(`{"name":"x","steps":[{"name":"a","queue":"q","with":{"t":"` + text + `"}}]}`); r == nil || r.Field != "definition" || !strings.Contains(r.Reason(), "too large") {
 		t.Errorf("a definition that grows: %v", r)
 	}
 	s := started(t, `{"name":"x","steps":[{"name":"a","url":"https://a.example"},{"name":"b","queue":"q","with":{"t":"`+strings.Repeat("${a}", 1000)+`"}}]}`, nil)
-	if answered(s, t0, s.Advance(t0)[0], Yes, `"`+strings.Repeat("r", 1000)+`"`); s.Steps[1].State != Refused || !strings.Contains(s.Steps[1].Error, "allowed: 32768 bytes") {
+	if answered(s, t0, s.Advance(t0)[0], Accepted, `"`+strings.Repeat("r", 1000)+`"`); s.Steps[1].State != Refused || !strings.Contains(s.Steps[1].Error, "allowed: 32768 bytes") {
 		t.Errorf("a message that grows: %+v", s.Steps[1])
 	}
 	var steps []string // each step depends on all earlier ones, which gives exponentially many paths
@@ -236,7 +236,7 @@ func TestSizesAreBounded(t *testing.T) {
 // Values keep their type in messages, and non-string values can be embedded in strings.
 func TestValuesInMessages(t *testing.T) {
 	s := started(t, `{"name":"x","steps":[{"name":"a","url":"https://a.example"},{"name":"b","url":"https://a.example","with":{"whole":"${a}","in":"of ${a.of} for ${a.n}"}}]}`, nil)
-	calls := answered(s, t0, s.Advance(t0)[0], Yes, `{"n":9007199254740993,"of":{"x":[1]}}`)
+	calls := answered(s, t0, s.Advance(t0)[0], Accepted, `{"n":9007199254740993,"of":{"x":[1]}}`)
 	if got, want := string(calls[0].With), `{"in":"of {\"x\":[1]} for 9007199254740993","whole":{"n":9007199254740993,"of":{"x":[1]}}}`; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
@@ -246,7 +246,7 @@ func TestValuesInMessages(t *testing.T) {
 		`"` + strings.Repeat("r", MaxResult) + `"`: "step a returned no result: its response exceeded 2048 bytes",
 	} {
 		s := started(t, `{"name":"x","steps":[{"name":"a","url":"https://a.example"},{"name":"b","url":"https://a.example","with":{"in":"of ${a.of}"}}]}`, nil)
-		answered(s, t0, s.Advance(t0)[0], Yes, result)
+		answered(s, t0, s.Advance(t0)[0], Accepted, result)
 		if got := s.Steps[1]; got.State != Refused || !strings.Contains(got.Error, words) {
 			t.Errorf("after result %.20q step b is %s: %s, want %q", result, got.State, got.Error, words)
 		}
@@ -258,12 +258,12 @@ func TestWayBackPastFinalSteps(t *testing.T) {
 	s := started(t, `{"name":"x","steps":[{"name":"a","url":"https://a.example"},{"name":"mail","url":"https://a.example","final":true},{"name":"c","url":"https://a.example"},{"name":"d","url":"https://a.example"}]}`, nil)
 	calls := s.Advance(t0)
 	for range 3 {
-		calls = answered(s, t0, calls[0], Yes, "")
+		calls = answered(s, t0, calls[0], Accepted, "")
 	}
-	if calls = answered(s, t0, calls[0], No, ""); names(calls) != "cancel c" {
+	if calls = answered(s, t0, calls[0], Rejected, ""); names(calls) != "cancel c" {
 		t.Errorf("%q, want only c to be undone", names(calls))
 	}
-	if calls = answered(s, t0, calls[0], Yes, ""); names(calls) != "cancel a" {
+	if calls = answered(s, t0, calls[0], Accepted, ""); names(calls) != "cancel a" {
 		t.Errorf("%q", names(calls))
 	}
 }
@@ -273,7 +273,7 @@ func TestStoppedSagaIsUndoneOnceItGoesOn(t *testing.T) {
 	s := started(t, `{"name":"x","steps":[{"name":"a","url":"https://a.example"},{"name":"b","url":"https://a.example"}]}`, nil)
 	calls := s.Advance(t0)
 	_ = s.Stop(t0, "moving")
-	answered(s, t0, calls[0], Yes, "")
+	answered(s, t0, calls[0], Accepted, "")
 	if r := s.Compensate(t0, "the customer left", "ana"); r != nil || names(s.Advance(t0)) != "" || s.Status() != Stopped {
 		t.Errorf("%v, %s", r, s.Status())
 	}
@@ -285,12 +285,12 @@ func TestStoppedSagaIsUndoneOnceItGoesOn(t *testing.T) {
 // An operator can settle a stuck step manually, which lets the saga end.
 func TestSettledByHand(t *testing.T) {
 	s := started(t, `{"name":"x","steps":[{"name":"a","url":"https://a.example"},{"name":"b","url":"https://a.example"}]}`, nil)
-	calls := answered(s, t0, s.Advance(t0)[0], Yes, "")
+	calls := answered(s, t0, s.Advance(t0)[0], Accepted, "")
 	if r := s.Settle(t0, "a", "by hand"); r == nil {
 		t.Error("a step that did not give up is settled")
 	}
-	calls = answered(s, t0, calls[0], No, "")
-	if answered(s, t0, calls[0], No, ""); s.Status() != NeedsHelp {
+	calls = answered(s, t0, calls[0], Rejected, "")
+	if answered(s, t0, calls[0], Rejected, ""); s.Status() != NeedsHelp {
 		t.Fatalf("%s", s.Status())
 	}
 	if r := s.Settle(t0, "c", "by hand"); r == nil || r.Field != "step" {
@@ -302,7 +302,7 @@ func TestSettledByHand(t *testing.T) {
 		}
 		s.Advance(t0)
 	}
-	if l := s.Story[len(s.Story)-2]; s.Status() != Compensated || l.Words() != "a is undone: paid back by hand" {
-		t.Errorf("%s: %s", s.Status(), l.Words())
+	if l := s.Story[len(s.Story)-2]; s.Status() != Compensated || l.Describe() != "a is undone: paid back by hand" {
+		t.Errorf("%s: %s", s.Status(), l.Describe())
 	}
 }

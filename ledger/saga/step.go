@@ -37,14 +37,14 @@ type Answer uint8
 
 // Answers.
 const (
-	Yes     Answer = iota + 1 // took effect
-	No                        // permanently rejected
-	NotSent                   // definitely not delivered
-	Waits                     // awaiting approval, with no time limit
-	Silence                   // outcome unknown
+	Accepted         Answer = iota + 1 // took effect
+	Rejected                           // permanently rejected
+	NotSent                            // definitely not delivered
+	AwaitingApproval                   // awaiting approval, with no time limit
+	NoResponse                         // outcome unknown
 )
 
-var answerNames = [...]string{Yes: "yes", No: "no", NotSent: "not_sent", Waits: "waits", Silence: "silence"}
+var answerNames = [...]string{Accepted: "yes", Rejected: "no", NotSent: "not_sent", AwaitingApproval: "waits", NoResponse: "silence"}
 
 func (a Answer) String() string {
 	if int(a) < len(answerNames) {
@@ -57,7 +57,7 @@ func (a Answer) String() string {
 type Reply struct {
 	Step    string
 	Message Message
-	// Attempt is copied from the call. A reply other than Yes or No is ignored after a later attempt.
+	// Attempt is copied from the call. A reply other than Accepted or Rejected is ignored after a later attempt.
 	Attempt uint32
 	Answer  Answer
 	// Last is set if the message must not be retried, because a retry cannot succeed or a queue has already retried it.
@@ -65,7 +65,7 @@ type Reply struct {
 	// After is how long the participant asked to wait.
 	After  time.Duration
 	Result json.RawMessage
-	Text   string // the error, unless Answer is Yes
+	Text   string // the error, unless Answer is Accepted
 }
 
 // Call is a message that is due to be sent.
@@ -110,22 +110,22 @@ func (s *Step) policy(m Message) work.Policy {
 	return work.Policy{MaxAttempts: 300, Base: time.Second, Max: 5 * time.Minute}
 }
 
-// Answer applies a reply. Stale and duplicate replies change nothing.
-func (s *Saga) Answer(now time.Time, r Reply) {
+// ApplyReply applies a reply. Stale and duplicate replies change nothing.
+func (s *Saga) ApplyReply(now time.Time, r Reply) {
 	i := s.Definition.Index(r.Step)
 	if i < 0 {
 		return
 	}
 	p := &s.Steps[i]
 	m, awaiting := transitions[p.State]
-	if !awaiting || m.message != r.Message || (r.Answer > No && r.Attempt != p.Tries) {
+	if !awaiting || m.message != r.Message || (r.Answer > Rejected && r.Attempt != p.Tries) {
 		return
 	}
-	p.Error = ledger.Cut(r.Text, maxText)
-	p.Doubt = p.Doubt || (r.Answer == Silence && r.Message == Try)
+	p.Error = ledger.Truncate(r.Text, maxText)
+	p.Doubt = p.Doubt || (r.Answer == NoResponse && r.Message == Try)
 	policy := s.Definition.Steps[i].policy(r.Message)
 	switch {
-	case r.Answer == Yes:
+	case r.Answer == Accepted:
 		p.Error = ""
 		if r.Message == Try && len(r.Result) <= MaxResult {
 			p.Result = r.Result
@@ -133,9 +133,9 @@ func (s *Saga) Answer(now time.Time, r Reply) {
 			p.Error = fmt.Sprintf("its response exceeded %d bytes and was not stored", MaxResult)
 		}
 		s.setState(now, i, m.accepted)
-	case r.Answer == No && !(p.Doubt && r.Message == Try):
+	case r.Answer == Rejected && !(p.Doubt && r.Message == Try):
 		s.setState(now, i, m.rejected)
-	case r.Answer != Waits && (r.Answer == No || r.Last || p.Tries >= policy.MaxAttempts):
+	case r.Answer != AwaitingApproval && (r.Answer == Rejected || r.Last || p.Tries >= policy.MaxAttempts):
 		s.giveUp(now, i)
 	default:
 		p.Sent = false

@@ -31,7 +31,7 @@ func (s *Saga) appendHistory(now time.Time, l Line) {
 func (s *Saga) LastStep() string {
 	for _, l := range slices.Backward(s.Story) {
 		if l.Step != "" {
-			return l.Words()
+			return l.Describe()
 		}
 	}
 	return ""
@@ -77,8 +77,8 @@ var statusDescriptions = [...]string{
 	Running: "the saga begins", Compensating: "compensation begins", Stopped: "the saga was stopped", Completed: "all steps are done", Compensated: "all steps are undone",
 }
 
-// Words returns a human-readable description of the line.
-func (l *Line) Words() string {
+// Describe returns a human-readable description of the line.
+func (l *Line) Describe() string {
 	if l.Step == "" && l.Status == 0 {
 		return l.Text
 	}

@@ -25,7 +25,7 @@ func TestAllBudgets(t *testing.T) {
 	seen, looked, broken := map[ledger.BudgetID]int{}, 0, map[ledger.BudgetID]bool{}
 	var from []byte
 	for pages := 0; ; pages++ {
-		page, err := b.AllBudgets(context.Background(), from, 7, func(d *ledger.Budget) bool { return d.Made() > 1 })
+		page, err := b.AllBudgets(context.Background(), from, 7, func(d *ledger.Budget) bool { return d.TotalBuckets() > 1 })
 		if err != nil {
 			t.Fatal(storetest.Causes(err))
 		}
@@ -39,8 +39,8 @@ func TestAllBudgets(t *testing.T) {
 		for i := range page.Budgets {
 			v := &page.Budgets[i]
 			seen[v.ID]++
-			if len(v.Buckets) != v.Made() || v.Made() < 2 {
-				t.Errorf("%s has %d buckets of %d", v.ID, len(v.Buckets), v.Made())
+			if len(v.Buckets) != v.TotalBuckets() || v.TotalBuckets() < 2 {
+				t.Errorf("%s has %d buckets of %d", v.ID, len(v.Buckets), v.TotalBuckets())
 			}
 		}
 		if from = page.Next; from == nil {

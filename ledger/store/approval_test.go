@@ -258,7 +258,7 @@ func TestApprovalCodec(t *testing.T) {
 		want := approval.Request{
 			Tenant: "t1", ID: approval.IDOf(&c), Command: c, Subject: 4, Budget: budgetID("spring"), Amount: 5, Total: 6, Currency: "BRL", Rule: p.Rules[0], Digest: [32]byte{1},
 			Version: 2, Proposers: []string{"ana", "ben"}, State: approval.Open, Expires: at,
-			Story: []approval.Line{{At: at, Act: approval.Asked, Person: "ana", Amount: 5, Text: "why"}},
+			Story: []approval.Line{{At: at, Act: approval.ActSubmitted, Person: "ana", Amount: 5, Text: "why"}},
 		}
 		got, err := schema.DecodeApproval("t1", want.ID, schema.EncodeApproval(&want))
 		if err != nil || !reflect.DeepEqual(got, &want) { //nolint:govet // the errors inside are all nil

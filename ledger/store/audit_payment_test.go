@@ -37,13 +37,13 @@ func (b *bench) pays(id, part string, results ...payment.Result) {
 // paymentStory creates payments in several states: in flight, paid and refunded, and paid late.
 func paymentStory(b *bench) {
 	b.pays("open", "a")
-	b.pays("paid", "b", payment.SaysUnknown, payment.SaysSucceeded)
-	if _, err := b.Jobs.RefundPayment(context.Background(), paymentKey("paid"), payment.Return{ID: "r", Taken: true, Lines: []fact.Line{{Benefit: "coupon", Amount: 5}}}); err != nil {
+	b.pays("paid", "b", payment.ResultUnknown, payment.ResultSucceeded)
+	if _, err := b.Jobs.RefundPayment(context.Background(), paymentKey("paid"), payment.RefundRequest{ID: "r", Taken: true, Lines: []fact.Line{{Benefit: "coupon", Amount: 5}}}); err != nil {
 		b.Fatal(storetest.Causes(err))
 	}
-	b.pays("late", "c", payment.SaysFailed, payment.SaysSucceeded)
-	b.pays("closed", "d", payment.SaysFailed, payment.SaysSucceeded)
-	if _, err := b.Jobs.ReportPayment(context.Background(), paymentKey("closed"), payment.Report{Result: payment.SaysFailed, Source: payment.ByPerson, Text: "refunded"}); err != nil {
+	b.pays("late", "c", payment.ResultFailed, payment.ResultSucceeded)
+	b.pays("closed", "d", payment.ResultFailed, payment.ResultSucceeded)
+	if _, err := b.Jobs.ReportPayment(context.Background(), paymentKey("closed"), payment.Report{Result: payment.ResultFailed, Source: payment.ByPerson, Text: "refunded"}); err != nil {
 		b.Fatal(storetest.Causes(err))
 	}
 	st := payment.Statement{Tenant: "t1", Channel: "acme", ID: "s-1", From: storetest.Start, To: storetest.Start, Bookings: 3, Unknown: 2, UnknownAmount: 500, Currency: "BRL"}
@@ -138,16 +138,16 @@ func TestAuditFindsPlantedFaultsOfPayments(t *testing.T) {
 func TestPaymentCodecs(t *testing.T) {
 	t.Parallel()
 	at := storetest.Start
-	moved := payment.Transfer{State: payment.Succeeded, Started: at, Settled: at.Add(time.Hour), Ref: "ch", Doubt: payment.Doubt{Result: payment.SaysFailed, Amount: 7, Currency: "EUR", At: at}}
+	moved := payment.Transfer{State: payment.Succeeded, Started: at, Settled: at.Add(time.Hour), Ref: "ch", Doubt: payment.Contradiction{Result: payment.ResultFailed, Amount: 7, Currency: "EUR", At: at}}
 	p := payment.Payment{
 		Request: payment.Request{
 			Tenant: "t1", ID: "p", Order: "o", Attempt: 2, Part: "card", Parts: 3, Amount: 10000, Currency: "BRL", Channel: "acme", Supersedes: "q", Waits: true, Correlation: "trace",
 		},
-		Transfer: moved, Version: 4, Lost: at, Code: "TIMEOUT", Told: payment.ToldSucceeded, Since: at, Due: at.Add(time.Minute), Rung: 3, Stuck: true, Dropped: 5, Booked: []payment.Booked{{ID: 1 << 63, Amount: -5}}, Absent: true,
+		Transfer: moved, Version: 4, Lost: at, Code: "TIMEOUT", Told: payment.PublishedSuccess, Since: at, Due: at.Add(time.Minute), Rung: 3, Stuck: true, Dropped: 5, Booked: []payment.Booked{{ID: 1 << 63, Amount: -5}}, Absent: true,
 		Accepted: []payment.Accepted{{Kind: casefile.BookedTwice, Amount: 5}},
 		Refunds:  []payment.Refund{{Transfer: moved, ID: "r", Amount: 5, Taken: true, Undone: true, Booked: true, Lines: []fact.Line{{Benefit: "b", Attempt: 1, Amount: 5}}}},
 		Reports: []payment.Report{{
-			Refund: "r", Result: payment.SaysUnknown, Source: payment.ByQuery, Ref: "ch", Code: "X", Text: "words", Amount: 9, Standing: payment.Late, At: at, Last: at.Add(time.Second), Count: 2,
+			Refund: "r", Result: payment.ResultUnknown, Source: payment.ByQuery, Ref: "ch", Code: "X", Text: "words", Amount: 9, Standing: payment.Late, At: at, Last: at.Add(time.Second), Count: 2,
 		}},
 	}
 	c := payment.Channel{
@@ -156,7 +156,7 @@ func TestPaymentCodecs(t *testing.T) {
 	}
 	f := casefile.Case{Kind: casefile.AmountDiffers, Subject: "p/r", Order: "o", Amount: 5, Currency: "BRL", Evidence: "e", Opened: at}.Close(at.Add(time.Hour), "why")
 	f.Tenant, f.Budget, f.Dismissed = "t1", ledger.BudgetID{Tenant: "t1", Funder: "acme", Key: "spring"}, true
-	past := payment.Past{Code: "TIMEOUT", Band: 5, Age: time.Minute, Succeeded: true}
+	past := payment.Sample{Code: "TIMEOUT", Band: 5, Age: time.Minute, Succeeded: true}
 	st := payment.Statement{
 		Tenant: "t1", Channel: "acme", ID: "s", Name: "march.xml", From: at, To: at.Add(24 * time.Hour), Bookings: 9, Unknown: 2, UnknownAmount: 7, Currency: "BRL", Taken: at, Resolution: "why",
 	}

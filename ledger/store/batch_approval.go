@@ -110,7 +110,7 @@ func (b *batch) closeApprovalRequest(c *ledger.Command, rej *ledger.Rejection, v
 	case voided && target != nil:
 		c, reason = target, approval.Voided
 	case rej != nil && c.Approvable():
-		reason = approval.Final(rej)
+		reason = approval.TerminalReason(rej)
 	}
 	if reason == "" {
 		return nil

@@ -155,7 +155,7 @@ func (b *batch) findBucket(c *ledger.Command, row *rowState, v *ledger.View) (st
 func (b *batch) pull(to *bucketState, missing int64, partial bool, v *ledger.View) (err error) {
 	v.Pulled = true
 	v.TotalAvailable = to.Available
-	if v.Budget.Made() == 1 && v.Budget.State != ledger.BudgetClosed {
+	if v.Budget.TotalBuckets() == 1 && v.Budget.State != ledger.BudgetClosed {
 		return nil // there is no other bucket
 	}
 	v.TotalAvailable, err = b.coverShortfall(to, missing, partial)
@@ -332,7 +332,7 @@ func (b *batch) bucketsFor(c *ledger.Command, bg *ledger.Budget) ([]*ledger.Buck
 		return out, nil
 	}
 	all, err := b.allBuckets(bg.ID, false)
-	if (c.Op == ledger.OpFreeze || c.Op == ledger.OpNote) && (schema.IsCorrupt(err) || (err == nil && len(all) < bg.Made())) {
+	if (c.Op == ledger.OpFreeze || c.Op == ledger.OpNote) && (schema.IsCorrupt(err) || (err == nil && len(all) < bg.TotalBuckets())) {
 		// Freezing or annotating a budget must work even if its buckets are corrupt. The totals then cover only the
 		// first bucket.
 		first, err := b.bucket(ledger.BucketID{Budget: bg.ID})
@@ -347,8 +347,8 @@ func (b *batch) bucketsFor(c *ledger.Command, bg *ledger.Budget) ([]*ledger.Buck
 	for _, k := range all {
 		out = append(out, &k.Bucket)
 	}
-	if len(all) < bg.Made() {
-		return nil, schema.Corrupt("budget "+bg.ID.String(), fmt.Errorf("found only %d of %d buckets", len(all), bg.Made()))
+	if len(all) < bg.TotalBuckets() {
+		return nil, schema.Corrupt("budget "+bg.ID.String(), fmt.Errorf("found only %d of %d buckets", len(all), bg.TotalBuckets()))
 	}
 	return out, nil
 }
@@ -362,7 +362,7 @@ func (b *batch) writeBudget(c *ledger.Command, st *budgetState, rs *receiptState
 			st.allLoaded = true
 		}
 		if c.Op == ledger.OpReshard {
-			if err := b.addBuckets(d.Budget, st.budget.Made()); err != nil {
+			if err := b.addBuckets(d.Budget, st.budget.TotalBuckets()); err != nil {
 				return err
 			}
 		}
@@ -398,10 +398,10 @@ func (b *batch) writeBudget(c *ledger.Command, st *budgetState, rs *receiptState
 
 // addBuckets creates the empty buckets added by a reshard, starting at index existing.
 func (b *batch) addBuckets(bg *ledger.Budget, existing int) error {
-	for i := existing; i < bg.Made(); i++ {
+	for i := existing; i < bg.TotalBuckets(); i++ {
 		db.Prefetch(b.tx, b.s.keys.Bucket(ledger.BucketID{Budget: bg.ID, Index: uint16(i)}))
 	}
-	for i := existing; i < bg.Made(); i++ {
+	for i := existing; i < bg.TotalBuckets(); i++ {
 		st, err := b.bucket(ledger.BucketID{Budget: bg.ID, Index: uint16(i)})
 		if err != nil {
 			return err

@@ -200,8 +200,8 @@ func TestDamagedStore(t *testing.T) {
 	_, aerr := b.Auditor().Audit(context.Background(), nil)
 	for _, err := range []error{err, aerr} {
 		r := wantCode(t, ledger.Corrupt, err)
-		if !errors.Is(r, kv.ErrDamaged) || r.Code.SendAgain() || r.RetryAfter != 0 {
-			t.Errorf("%s, to be sent again: %v, after %s", storetest.Causes(r), r.Code.SendAgain(), r.RetryAfter)
+		if !errors.Is(r, kv.ErrDamaged) || r.Code.Retryable() || r.RetryAfter != 0 {
+			t.Errorf("%s, to be sent again: %v, after %s", storetest.Causes(r), r.Code.Retryable(), r.RetryAfter)
 		}
 		if want := "CORRUPT: the store is damaged, and nothing was done; run coffer audit; do not repair by hand"; r.Error() != want {
 			t.Errorf("got  %s\nwant %s", r, want)

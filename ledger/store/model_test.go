@@ -157,7 +157,7 @@ func (m *model) bucketStep(t *rapid.T) {
 		}
 	} else {
 		c.Op = ledger.OpMove
-		c.From = uint16(rapid.IntRange(0, view.Made()-1).Draw(t, "from"))
+		c.From = uint16(rapid.IntRange(0, view.TotalBuckets()-1).Draw(t, "from"))
 		c.To = uint16(rapid.IntRange(0, view.Budget.Buckets()-1).Draw(t, "to"))
 		have := view.Buckets[c.From].Available
 		if c.From == c.To || have == 0 {

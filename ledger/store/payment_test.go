@@ -36,13 +36,13 @@ func TestPaymentOfALostCommit(t *testing.T) {
 		t.Errorf("%d questions", len(c.Questions))
 	}
 	c := decide("a report", func() (payment.Change, error) {
-		return b.Jobs.ReportPayment(t.Context(), k, payment.Report{Result: payment.SaysSucceeded, Source: payment.ByCaller})
+		return b.Jobs.ReportPayment(t.Context(), k, payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller})
 	})
 	if r := c.Payment.Reports[len(c.Payment.Reports)-1]; c.Standing != payment.Applied || r.Count != 1 {
 		t.Errorf("%s, %+v", c.Standing, r)
 	}
 	decide("a refund", func() (payment.Change, error) {
-		return b.Jobs.RefundPayment(t.Context(), k, payment.Return{ID: "r", Amount: 5})
+		return b.Jobs.RefundPayment(t.Context(), k, payment.RefundRequest{ID: "r", Amount: 5})
 	})
 	b.OnCommit(nil)
 	b.Audit()
@@ -52,7 +52,7 @@ func TestPaymentOfALostCommit(t *testing.T) {
 func TestCaseFollowsTheMoney(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
-	b.pays("p", "card", payment.SaysSucceeded)
+	b.pays("p", "card", payment.ResultSucceeded)
 	book := func(n uint32) {
 		t.Helper()
 		k := payment.Booking{Payment: "p", Amount: 10000, Currency: "BRL", Day: payment.Day(b.Clock.Now()), Occurrence: n}
@@ -75,7 +75,7 @@ func TestCaseFollowsTheMoney(t *testing.T) {
 func TestStoryOfPayments(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
-	b.pays("p", "card", payment.SaysUnknown, payment.SaysFailed)
+	b.pays("p", "card", payment.ResultUnknown, payment.ResultFailed)
 	k := paymentKey("p")
 	say := func(r payment.Report) {
 		t.Helper()
@@ -84,14 +84,14 @@ func TestStoryOfPayments(t *testing.T) {
 			t.Fatal(storetest.Causes(err))
 		}
 	}
-	say(payment.Report{Result: payment.SaysSucceeded, Source: payment.ByQuery, Ref: "ch-1"})
-	say(payment.Report{Result: payment.SaysSucceeded, Source: payment.ByPerson, Text: "seen in the bank"})
+	say(payment.Report{Result: payment.ResultSucceeded, Source: payment.ByQuery, Ref: "ch-1"})
+	say(payment.Report{Result: payment.ResultSucceeded, Source: payment.ByPerson, Text: "seen in the bank"})
 	b.Clock.Advance(time.Second)
-	if _, err := b.Jobs.RefundPayment(t.Context(), k, payment.Return{ID: "r", Amount: 3000}); err != nil {
+	if _, err := b.Jobs.RefundPayment(t.Context(), k, payment.RefundRequest{ID: "r", Amount: 3000}); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
 	b.Clock.Advance(time.Second)
-	if _, err := b.Jobs.RefundPayment(t.Context(), k, payment.Return{ID: "d", Amount: 2000, Taken: true}); err != nil {
+	if _, err := b.Jobs.RefundPayment(t.Context(), k, payment.RefundRequest{ID: "d", Amount: 2000, Taken: true}); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
 	ex, err := b.Explain(t.Context(), "t1", "o", "")
@@ -127,10 +127,10 @@ func TestStoryOfPayments(t *testing.T) {
 func TestPaymentGauges(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
-	b.pays("old", "a", payment.SaysUnknown)
+	b.pays("old", "a", payment.ResultUnknown)
 	b.Clock.Advance(time.Hour)
-	b.pays("new", "b", payment.SaysUnknown)
-	b.pays("done", "c", payment.SaysUnknown, payment.SaysSucceeded, payment.SaysFailed)
+	b.pays("new", "b", payment.ResultUnknown)
+	b.pays("done", "c", payment.ResultUnknown, payment.ResultSucceeded, payment.ResultFailed)
 	check := func() {
 		t.Helper()
 		g, err := b.Jobs.PaymentGauges(t.Context())
@@ -162,7 +162,7 @@ func TestFullRefundReopensThePaymentsException(t *testing.T) {
 	if _, err := b.Jobs.StartPayment(ctx, payment.Request{Tenant: "t1", ID: "p", Order: "o", Amount: 10000, Currency: "BRL", Channel: "acme"}.Normalize()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := b.Jobs.ReportPayment(ctx, paymentKey("p"), payment.Report{Result: payment.SaysSucceeded, Source: payment.ByCaller}); err != nil {
+	if _, err := b.Jobs.ReportPayment(ctx, paymentKey("p"), payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller}); err != nil {
 		t.Fatal(err)
 	}
 	inState := func(state fact.State) []fact.Row {
@@ -179,10 +179,10 @@ func TestFullRefundReopensThePaymentsException(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, id := range []string{"first half", "second half"} {
-		if _, err := b.Jobs.RefundPayment(ctx, paymentKey("p"), payment.Return{ID: id, Amount: 5000}); err != nil {
+		if _, err := b.Jobs.RefundPayment(ctx, paymentKey("p"), payment.RefundRequest{ID: id, Amount: 5000}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := b.Jobs.ReportPayment(ctx, paymentKey("p"), payment.Report{Refund: id, Result: payment.SaysSucceeded, Source: payment.ByCaller}); err != nil {
+		if _, err := b.Jobs.ReportPayment(ctx, paymentKey("p"), payment.Report{Refund: id, Result: payment.ResultSucceeded, Source: payment.ByCaller}); err != nil {
 			t.Fatal(err)
 		}
 		if pending, exceptions := inState(fact.Pending), inState(fact.Exception); len(pending) != i || len(exceptions) != 1-i {

@@ -59,9 +59,9 @@ func Grant(now time.Time, j Job, worker, token string, d time.Duration) (Job, bo
 	return j, true
 }
 
-// Lapse ends an expired lease. It counts a failed attempt and makes the task due immediately. It returns false if
+// ExpireLease ends an expired lease. It counts a failed attempt and makes the task due immediately. It returns false if
 // there is no expired lease.
-func Lapse(now time.Time, j Job) (Job, bool) {
+func ExpireLease(now time.Time, j Job) (Job, bool) {
 	if j.State != Leased || j.Due.After(now) {
 		return j, false
 	}
@@ -97,7 +97,7 @@ func Fail(now time.Time, j Job, token, reason string, permanent bool) (Decision,
 		return d, r
 	}
 	j = endLease(j, Failed)
-	j.LastError = ledger.Cut(reason, MaxError)
+	j.LastError = ledger.Truncate(reason, MaxError)
 	wait := Backoff(j.Policy.Base, j.Policy.Max, j.Attempt, j.Key.Tenant, j.Key.Queue, j.Key.ID)
 	return Decision{Job: countFailure(now, j, now.Add(wait), permanent)}, nil
 }

@@ -142,13 +142,13 @@ func TestPermanentFailure(t *testing.T) {
 func TestLapse(t *testing.T) {
 	j := leased(t, enqueued(t), t0, "a")
 	late := j.Due.Add(time.Second)
-	if _, ok := Lapse(j.Due.Add(-time.Millisecond), j); ok {
+	if _, ok := ExpireLease(j.Due.Add(-time.Millisecond), j); ok {
 		t.Error("lapsed before its time")
 	}
 	if d, r := Complete(late, j, "a"); r != nil || d.Job.State != Done {
 		t.Errorf("completing late: %v", r)
 	}
-	back, ok := Lapse(late, j)
+	back, ok := ExpireLease(late, j)
 	if !ok || back.State != Ready || back.Attempt != 1 || !back.Due.Equal(late) || !strings.Contains(back.LastError, `the lease of worker "w" expired at 2026-03-01T12:00:30.000Z`) {
 		t.Errorf("lapsed: %v %+v", ok, back)
 	}
@@ -162,7 +162,7 @@ func TestLapse(t *testing.T) {
 	}
 	back.Policy.MaxAttempts = 1
 	j.Policy.MaxAttempts = 1
-	if dead, ok := Lapse(late, j); !ok || dead.State != Dead {
+	if dead, ok := ExpireLease(late, j); !ok || dead.State != Dead {
 		t.Errorf("the last attempt lapsed: %+v", dead)
 	}
 }

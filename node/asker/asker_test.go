@@ -21,14 +21,14 @@ func TestAsk(t *testing.T) {
 		t.Fatal(err)
 	}
 	fail, long := false, false
-	endpoint, err := receiver.NewStatusHandler(func(_ context.Context, q payment.Question) (payment.Answer, error) {
+	endpoint, err := receiver.NewStatusHandler(func(_ context.Context, q payment.StatusQuery) (payment.StatusResponse, error) {
 		if fail {
-			return payment.Answer{}, errors.New("in maintenance")
+			return payment.StatusResponse{}, errors.New("in maintenance")
 		}
 		if long {
-			return payment.Answer{Result: "succeeded", Reference: strings.Repeat("x", 200)}, nil
+			return payment.StatusResponse{Result: "succeeded", Reference: strings.Repeat("x", 200)}, nil
 		}
-		return payment.Answer{Result: "succeeded", Reference: "ch-" + q.Payment, Amount: q.Amount}, nil
+		return payment.StatusResponse{Result: "succeeded", Reference: "ch-" + q.Payment, Amount: q.Amount}, nil
 	}, key)
 	if err != nil {
 		t.Fatal(err)
@@ -39,8 +39,8 @@ func TestAsk(t *testing.T) {
 	a := New(sink.Deps{Private: true, Now: func() time.Time { return now }})
 	defer a.caller.Close()
 	c := payment.Channel{Tenant: "t", Name: "acme", URL: srv.URL, KeyID: "1", Secret: "whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIz", Rate: 2}
-	q := payment.Question{Payment: "p", Amount: 9990, Currency: "BRL"}
-	if r := a.Ask(t.Context(), &c, &q); r.Result != payment.SaysSucceeded || r.Ref != "ch-p" || r.Amount != 9990 {
+	q := payment.StatusQuery{Payment: "p", Amount: 9990, Currency: "BRL"}
+	if r := a.Ask(t.Context(), &c, &q); r.Result != payment.ResultSucceeded || r.Ref != "ch-p" || r.Amount != 9990 {
 		t.Errorf("%+v", r)
 	}
 	if d := [3]time.Duration{a.Wait(&c), a.Wait(&c), a.Wait(&c)}; d != [3]time.Duration{0, 0, time.Second} {
@@ -48,7 +48,7 @@ func TestAsk(t *testing.T) {
 	}
 	fail = true
 	for range failureThreshold {
-		if r := a.Ask(t.Context(), &c, &q); r.Result != payment.SaysNothing || !strings.Contains(r.Text, "status 503") {
+		if r := a.Ask(t.Context(), &c, &q); r.Result != payment.ResultNothing || !strings.Contains(r.Text, "status 503") {
 			t.Errorf("%+v", r)
 		}
 	}
@@ -66,7 +66,7 @@ func TestAsk(t *testing.T) {
 		t.Errorf("left alone for %s once it answers", d)
 	}
 	long = true
-	if r := a.Ask(t.Context(), &c, &q); r.Result != payment.SaysNothing || !strings.Contains(r.Text, "channel_reference") {
+	if r := a.Ask(t.Context(), &c, &q); r.Result != payment.ResultNothing || !strings.Contains(r.Text, "channel_reference") {
 		t.Errorf("an answer that no payment takes is reported as %+v", r)
 	}
 	other := c

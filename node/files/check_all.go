@@ -67,7 +67,7 @@ func (f *Files) CheckAll(ctx context.Context, progress func(name string)) ([]Che
 
 // checkLinks returns an error if the file is inconsistent with the others.
 func (s *CheckResult) checkLinks(k *chainIndex) error {
-	if sum, ok := k.digests[ledger.Cut(s.Header.Name(), ledger.MaxIDBytes)]; ok && sum != s.Digest {
+	if sum, ok := k.digests[ledger.Truncate(s.Header.Name(), ledger.MaxIDBytes)]; ok && sum != s.Digest {
 		return fmt.Errorf("%s: %w: its SHA-256 is %x, but the ledger records %x", s.Name, ErrChanged, s.Digest, sum)
 	}
 	for _, c := range s.Cuts {

@@ -107,7 +107,7 @@ func (w *claimObserver) next(c Config) time.Duration {
 // isRetryable reports whether err may be transient.
 func isRetryable(err error) bool {
 	var r *ledger.Rejection
-	return !errors.As(err, &r) || r.Code.SendAgain()
+	return !errors.As(err, &r) || r.Code.Retryable()
 }
 
 // claim writes a heartbeat that reserves the node's ID but does not yet advertise the node for

@@ -193,5 +193,5 @@ func reason(err error) string {
 	if errors.As(err, &refused) {
 		return refused.Reason
 	}
-	return ledger.Cut(err.Error(), sink.MaxReason)
+	return ledger.Truncate(err.Error(), sink.MaxReason)
 }

@@ -47,9 +47,9 @@ func (participants) CheckSigner(s saga.Signer) error {
 func (p participants) Post(ctx context.Context, c *saga.Call) saga.Reply {
 	key, err := receiver.ParseKey(c.Signer.ID, c.Signer.Secret)
 	if err != nil {
-		return saga.Reply{Answer: saga.No, Text: err.Error()}
+		return saga.Reply{Answer: saga.Rejected, Text: err.Error()}
 	}
-	reply := saga.Reply{Answer: saga.Yes}
+	reply := saga.Reply{Answer: saga.Accepted}
 	response, err := p.caller.Call(ctx, c.Step.URL, key, c.StepKey()+"/"+string(c.Message), c.Body())
 	response = strings.ToValidUTF8(response, "\uFFFD")
 	var rejected *outbound.RejectedError
@@ -58,11 +58,11 @@ func (p participants) Post(ctx context.Context, c *saga.Call) saga.Reply {
 		reply.Result = json.RawMessage(response)
 	case err == nil:
 	case errors.As(err, &rejected):
-		reply.Answer, reply.Text = saga.No, rejected.Reason
+		reply.Answer, reply.Text = saga.Rejected, rejected.Reason
 	case errors.Is(err, outbound.ErrNotSent):
 		reply.Answer, reply.Text = saga.NotSent, err.Error()
 	default:
-		reply.Answer, reply.Text, reply.After = saga.Silence, err.Error(), outbound.RetryAfter(err)
+		reply.Answer, reply.Text, reply.After = saga.NoResponse, err.Error(), outbound.RetryAfter(err)
 	}
 	return reply
 }

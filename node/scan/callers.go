@@ -30,13 +30,13 @@ const (
 // callerKey identifies a tenant, or one of its customers, and a kind of duplicate request.
 type callerKey struct {
 	tenant, customer string
-	kind             ledger.Again
+	kind             ledger.DuplicateKind
 }
 
 // callerStats holds a caller's count in the current window and its baseline.
 type callerStats struct {
 	count    int
-	baseline ledger.Usual
+	baseline ledger.Baseline
 	budget   ledger.BudgetID // of the most recent duplicate
 	reported bool
 }
@@ -53,13 +53,13 @@ type Callers struct {
 	mu      sync.Mutex
 	windows int // since the process started
 	stats   map[callerKey]*callerStats
-	total   map[ledger.Again]uint64
-	unusual map[ledger.Again]int
+	total   map[ledger.DuplicateKind]uint64
+	unusual map[ledger.DuplicateKind]int
 }
 
 // NewCallers returns a Callers that reads the ledger's time from now.
 func NewCallers(exec Executor, now func() time.Time, log zerolog.Logger) *Callers {
-	c := &Callers{exec: exec, now: now, log: log, stats: map[callerKey]*callerStats{}, total: map[ledger.Again]uint64{}, unusual: map[ledger.Again]int{}}
+	c := &Callers{exec: exec, now: now, log: log, stats: map[callerKey]*callerStats{}, total: map[ledger.DuplicateKind]uint64{}, unusual: map[ledger.DuplicateKind]int{}}
 	c.loop = newLoop("callers", window, noStall, c.pass, log)
 	return c
 }
@@ -74,8 +74,8 @@ func (c *Callers) Pass(ctx context.Context) error { return c.loop.once(ctx) }
 type CallersStatus struct {
 	// Total counts requests since the process started. Unusual counts the tenants and customers that exceeded their
 	// baseline in the last window.
-	Total   map[ledger.Again]uint64
-	Unusual map[ledger.Again]int
+	Total   map[ledger.DuplicateKind]uint64
+	Unusual map[ledger.DuplicateKind]int
 }
 
 // Status returns the current counts.
@@ -87,7 +87,7 @@ func (c *Callers) Status() CallersStatus {
 
 // Observe counts a command if it is a duplicate or reuses an idempotency key.
 func (c *Callers) Observe(cmd *ledger.Command, r *ledger.Reply) {
-	kind := ledger.AgainOf(c.now(), r)
+	kind := ledger.ClassifyDuplicate(c.now(), r)
 	if kind == 0 {
 		return
 	}
@@ -114,7 +114,7 @@ func (c *Callers) count(s callerKey, budget ledger.BudgetID) {
 		if len(c.stats) >= maxCallers {
 			return
 		}
-		h = &callerStats{baseline: ledger.Usual{Spans: c.windows}} // all earlier windows count as zero
+		h = &callerStats{baseline: ledger.Baseline{Spans: c.windows}} // all earlier windows count as zero
 		c.stats[s] = h
 	}
 	h.count++
@@ -135,7 +135,7 @@ func (c *Callers) pass(ctx context.Context) (more bool, err error) {
 }
 
 // closeWindow folds the current window into the baselines and evicts idle callers.
-func (c *Callers) closeWindow() (notes []ledger.Noted) {
+func (c *Callers) closeWindow() (notes []ledger.Note) {
 	now := c.now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -147,14 +147,14 @@ func (c *Callers) closeWindow() (notes []ledger.Noted) {
 			c.unusual[s.kind]++
 		}
 		if exceeded && !h.reported {
-			text := fmt.Sprintf("%d %s in %s, usually up to %d", h.count, s.kind, window, h.baseline.Most())
+			text := fmt.Sprintf("%d %s in %s, usually up to %d", h.count, s.kind, window, h.baseline.Threshold())
 			if s.customer != "" {
 				text += ": customer " + s.customer
 			}
-			c.log.Warn().Str("tenant", s.tenant).Str("customer", s.customer).Str("kind", s.kind.String()).Int("count", h.count).Int("usual", h.baseline.Most()).
+			c.log.Warn().Str("tenant", s.tenant).Str("customer", s.customer).Str("kind", s.kind.String()).Int("count", h.count).Int("usual", h.baseline.Threshold()).
 				Float64("mean", h.baseline.Mean).Dur("span_ms", window).Msg("unusually high number of duplicate requests")
 			if !h.budget.IsZero() {
-				notes = append(notes, ledger.Noted{Budget: h.budget, What: noteCallers, About: text, At: now})
+				notes = append(notes, ledger.Note{Budget: h.budget, What: noteCallers, About: text, At: now})
 			}
 		}
 		h.reported = exceeded

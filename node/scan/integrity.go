@@ -228,7 +228,7 @@ func (g *Integrity) pass(ctx context.Context, s *sweep) (more bool, err error) {
 func (g *Integrity) verifyBudget(ctx context.Context, v *views.Budget, s *sweep) (more bool, err error) {
 	present := 0
 	for i := range v.Buckets {
-		if int(v.Buckets[i].ID.Index) < v.Made() {
+		if int(v.Buckets[i].ID.Index) < v.TotalBuckets() {
 			present++
 		}
 		if s.verified[v.Buckets[i].ID] {
@@ -244,8 +244,8 @@ func (g *Integrity) verifyBudget(ctx context.Context, v *views.Budget, s *sweep)
 	if s.round == schema.RoundAll {
 		return more, nil
 	}
-	if present != v.Made() {
-		problem := fmt.Sprintf("budget %s has %d of its %d bucket rows", v.ID, present, v.Made())
+	if present != v.TotalBuckets() {
+		problem := fmt.Sprintf("budget %s has %d of its %d bucket rows", v.ID, present, v.TotalBuckets())
 		return more, g.reportDifference(ctx, v, budgetRowDifference(v.ID, "rows", problem))
 	}
 	g.markResolved(v.ID, v.ID.String())

@@ -24,7 +24,7 @@ const maxCachedBudgets = 8192
 // same idempotency keys from the same state, so a plan is applied once.
 type Rebalance struct {
 	cfg    RebalanceConfig
-	adapt  shard.Adapting
+	adapt  shard.AutoReshard
 	nodes  func() int // number of nodes that accept commands
 	walker budgetWalker
 	exec   Executor
@@ -66,7 +66,7 @@ type RebalanceStatus struct {
 }
 
 // NewRebalance returns a rebalancer. nodes returns the number of nodes that currently accept commands.
-func NewRebalance(cfg RebalanceConfig, adapt shard.Adapting, nodes func() int, source Budgets, exec Executor, log zerolog.Logger) (*Rebalance, error) {
+func NewRebalance(cfg RebalanceConfig, adapt shard.AutoReshard, nodes func() int, source Budgets, exec Executor, log zerolog.Logger) (*Rebalance, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("rebalance config: %w", err)
 	}
@@ -101,7 +101,7 @@ func (r *Rebalance) Status() RebalanceStatus {
 }
 
 func (r *Rebalance) isCandidate(b *ledger.Budget) bool {
-	return b.Kind == ledger.KindPromotion && b.State == ledger.BudgetOpen && (b.Made() > 1 || r.canReshard())
+	return b.Kind == ledger.KindPromotion && b.State == ledger.BudgetOpen && (b.TotalBuckets() > 1 || r.canReshard())
 }
 
 // canReshard reports whether adaptive resharding applies. A single node needs only one bucket.
@@ -135,7 +135,7 @@ func (r *Rebalance) rebalanceBudget(ctx context.Context, v *views.Budget) (int, 
 	r.mu.Unlock()
 	if r.canReshard() {
 		rate, current := r.rate(v), v.Budget.Buckets()
-		if n := r.adapt.Wanted(current, r.nodes(), rate); n != current {
+		if n := r.adapt.TargetBuckets(current, r.nodes(), rate); n != current {
 			withBudget(r.log.Info(), v.ID, v).Int("buckets", current).Int("new_buckets", n).
 				Float64("entries_per_second", rate).Msg("resharding")
 			// Resharding also rebalances the budget.

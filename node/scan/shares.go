@@ -180,7 +180,7 @@ func (s *Shares) collectInTransit(ctx context.Context, id ledger.BudgetID, share
 	for i := range shares[1:] {
 		other := &shares[i+1]
 		if amount := min(shortfall, other.Sent[local.Region]-local.Received[other.Region]); amount > 0 {
-			t := ledger.Rest(id, other.Region, local.Region, local.Received[other.Region])
+			t := ledger.RemainderTransfer(id, other.Region, local.Region, local.Received[other.Region])
 			cmds = append(cmds, ledger.Command{Op: ledger.OpFund, Budget: id, ID: t.Key(), Amount: amount, Currency: local.Currency})
 			shortfall -= amount
 		}
@@ -273,7 +273,7 @@ func (s *Shares) plan(shares []region.Share) []region.Move {
 			Drained: region.Drained(shares, v.Region),
 		}
 	}
-	return s.cfg.Sizing.Give(local.Region, parts)
+	return s.cfg.Sizing.Plan(local.Region, parts)
 }
 
 // rebalanceLimits accepts the capacity of global limits that other regions have sent, and sends surplus capacity to

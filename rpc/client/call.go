@@ -58,7 +58,7 @@ func callWithAttempts[Req, Res any](
 		// The outcome of a lost attempt stays unknown until the server has evaluated the command's key.
 		// Errors such as "overloaded" and "permission denied" show only that the last attempt was not
 		// applied.
-		v.err.Unknown = unknown && (v.retry || v.unknown || v.err.Detail == nil || v.err.Reason().Unjudged())
+		v.err.Unknown = unknown && (v.retry || v.unknown || v.err.Detail == nil || v.err.Reason().Unevaluated())
 		if !v.retry || *attempts >= c.opt.maxAttempts || !wait(ctx, c.delay(*attempts, v.err)) {
 			return nil, v.err.Unknown, v.err
 		}

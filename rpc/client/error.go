@@ -160,10 +160,10 @@ func classifyReason(e *Error) errorClass {
 		return errorClass{err: e, retry: true}
 	case ledger.ClassUnknown:
 		return errorClass{err: e, retry: true, unknown: true}
-	case ledger.ClassDefect:
+	case ledger.ClassInternal:
 		// Corruption is detected before any write; other internal errors may occur after the commit.
 		return errorClass{err: e, unknown: e.Reason() != ledger.Corrupt}
-	case ledger.ClassStranger, ledger.ClassDenied:
+	case ledger.ClassUnauthenticated, ledger.ClassDenied:
 		return errorClass{err: e, accessErr: true}
 	default:
 		return errorClass{err: e}

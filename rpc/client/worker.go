@@ -302,7 +302,7 @@ func (w *Worker) report(ctx context.Context, job *cofferv1.QueueJob, handlerErr 
 	var p *permanentError
 	_, err := w.client.Fail(ctx, &cofferv1.FailRequest{
 		Queue: job.GetQueue(), JobId: job.GetJobId(), LeaseToken: job.GetLeaseToken(),
-		Error: ledger.Cut(handlerErr.Error(), work.MaxError), Permanent: errors.As(handlerErr, &p),
+		Error: ledger.Truncate(handlerErr.Error(), work.MaxError), Permanent: errors.As(handlerErr, &p),
 	})
 	return err
 }

@@ -88,7 +88,7 @@ func (c *CallMemory) Begin(limit *admission.Limit, tenant string) *ledger.Reject
 // End releases the call's memory.
 func (c *CallMemory) End() {
 	if c != nil && c.reserved > 0 {
-		c.limit.Give(c.share, c.reserved)
+		c.limit.Release(c.share, c.reserved)
 		c.reserved = 0
 	}
 }
@@ -98,7 +98,7 @@ func (c *CallMemory) reserve(n int) *ledger.Rejection {
 	if c.limit == nil || n <= c.reserved {
 		return nil
 	}
-	share, r := c.limit.TakeMore(c.tenant, c.reserved, n-c.reserved)
+	share, r := c.limit.AcquireMore(c.tenant, c.reserved, n-c.reserved)
 	if r != nil {
 		return r
 	}
@@ -127,7 +127,7 @@ func (c *CallMemory) setActualSize(size, messages int) *ledger.Rejection {
 	}
 	n := max(callBytes, messageCopies*size+messages*fieldMessageBytes)
 	if n < c.reserved {
-		c.limit.Give(c.share, c.reserved-n)
+		c.limit.Release(c.share, c.reserved-n)
 		c.reserved = n
 	}
 	return c.reserve(n)

@@ -34,7 +34,7 @@ func TestMessagesShareMemory(t *testing.T) {
 	if n, err := read("hot", first); n != 300<<10 || err != nil {
 		t.Fatalf("read %d bytes, %v", n, err)
 	}
-	if got := memory.Taken(); got != messageCopies*300<<10 {
+	if got := memory.InUse(); got != messageCopies*300<<10 {
 		t.Errorf("a message of 300 KiB counts for %d bytes", got)
 	}
 	n, err := read("hot", second)
@@ -42,8 +42,8 @@ func TestMessagesShareMemory(t *testing.T) {
 		t.Errorf("above its part a tenant got %d bytes in: %v", n, err)
 	}
 	second.End()
-	if r := first.setActualSize(300<<10, 0); r != nil || memory.Taken() != messageCopies*300<<10 {
-		t.Errorf("once it is there it counts for %d bytes, %v", memory.Taken(), r)
+	if r := first.setActualSize(300<<10, 0); r != nil || memory.InUse() != messageCopies*300<<10 {
+		t.Errorf("once it is there it counts for %d bytes, %v", memory.InUse(), r)
 	}
 	if n, err := read("other", other); n != 150<<10 || err != nil {
 		t.Errorf("another tenant got %d bytes in: %v", n, err)
@@ -52,14 +52,14 @@ func TestMessagesShareMemory(t *testing.T) {
 	other.End()
 	// A compressed message counts at its worst-case size until its actual size is known.
 	tiny := body(100, true)
-	if _, err := read("hot", tiny); err != nil || memory.Taken() != messageCopies*maxGzipRatio*100 {
-		t.Errorf("100 compressed bytes count for %d, %v", memory.Taken(), err)
+	if _, err := read("hot", tiny); err != nil || memory.InUse() != messageCopies*maxGzipRatio*100 {
+		t.Errorf("100 compressed bytes count for %d, %v", memory.InUse(), err)
 	}
-	if r := tiny.setActualSize(500, 3); r != nil || memory.Taken() != callBytes {
-		t.Errorf("unpacked they count for %d, %v", memory.Taken(), r)
+	if r := tiny.setActualSize(500, 3); r != nil || memory.InUse() != callBytes {
+		t.Errorf("unpacked they count for %d, %v", memory.InUse(), r)
 	}
 	tiny.End()
-	if got := memory.Taken(); got != 0 {
+	if got := memory.InUse(); got != 0 {
 		t.Errorf("%d bytes are never given back", got)
 	}
 }
@@ -71,7 +71,7 @@ func TestAnnouncedMessageWithoutRoomIsNotRead(t *testing.T) {
 	if r := c.Begin(memory, "hot"); r == nil || r.Code != ledger.Overloaded || r.Value != fmt.Sprint(messageCopies*3<<20) {
 		t.Errorf("got %v", r)
 	}
-	if n := memory.Taken(); n != 0 {
+	if n := memory.InUse(); n != 0 {
 		t.Errorf("it counts for %d bytes", n)
 	}
 }

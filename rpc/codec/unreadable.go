@@ -71,5 +71,5 @@ func truncate(v string, limit int) string {
 	if len(v) <= limit {
 		return v
 	}
-	return ledger.Cut(v, limit) + "…"
+	return ledger.Truncate(v, limit) + "…"
 }

@@ -29,11 +29,11 @@ var ApprovalStates = enumMap[cofferv1.ApprovalState, approval.State]{
 }
 
 var approvalActs = enumMap[cofferv1.ApprovalAct, approval.Act]{
-	{cofferv1.ApprovalAct_APPROVAL_ACT_ASKED, approval.Asked},
-	{cofferv1.ApprovalAct_APPROVAL_ACT_CHANGED, approval.Changed},
-	{cofferv1.ApprovalAct_APPROVAL_ACT_APPROVED, approval.Agreed},
-	{cofferv1.ApprovalAct_APPROVAL_ACT_REJECTED, approval.Refused},
-	{cofferv1.ApprovalAct_APPROVAL_ACT_DONE, approval.Performed},
+	{cofferv1.ApprovalAct_APPROVAL_ACT_ASKED, approval.ActSubmitted},
+	{cofferv1.ApprovalAct_APPROVAL_ACT_CHANGED, approval.ActChanged},
+	{cofferv1.ApprovalAct_APPROVAL_ACT_APPROVED, approval.ActApproved},
+	{cofferv1.ApprovalAct_APPROVAL_ACT_REJECTED, approval.ActRejected},
+	{cofferv1.ApprovalAct_APPROVAL_ACT_DONE, approval.ActExecuted},
 }
 
 var approvalOperations = enumMap[cofferv1.ApprovalOperation, ledger.Op]{
@@ -132,7 +132,7 @@ func ApprovalOf(now time.Time, r *approval.Request) *cofferv1.Approval {
 		Policy: ApprovalPolicyMessage(r.Policy), Proposers: r.Proposers, People: uint32(r.Needs()), Approvers: r.Approvers(), ExpireTime: Timestamp(r.Expires),
 	}
 	switch {
-	case c.Op.Beside():
+	case c.Op.Administrative():
 		m.Values = valuesOf(r)
 		for _, v := range m.Values {
 			if v.Field == "currency" { // the currency of a limit's maximum

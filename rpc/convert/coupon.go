@@ -98,7 +98,7 @@ func codeTermsMessage(t *coupon.Terms) *cofferv1.CodeTerms {
 
 // CodeState returns the state that the API reports for a code.
 func CodeState(v *coupons.View) cofferv1.CodeState {
-	if v.State != coupon.Revoked && v.Spent(v.Used) {
+	if v.State != coupon.Revoked && v.UsedUp(v.Used) {
 		return cofferv1.CodeState_CODE_STATE_USED
 	}
 	return codeStates.To(v.State)

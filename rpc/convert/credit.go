@@ -98,7 +98,7 @@ func GrantOf(tenant string, m *cofferv1.GrantRequest) (ledger.Command, *ledger.R
 // WalletOf converts a wallet and its balances to a message. grants must exclude expired grants.
 func WalletOf(b *ledger.Budget, total ledger.Balances, grants []ledger.Grant) *cofferv1.Wallet {
 	p, k := policyOf(&b.Policy), ledger.Bucket{Grants: grants}
-	general := total.Available - k.Barred("", time.Time{}) // excludes grants restricted to certain kinds of charges, because those cannot repay debt
+	general := total.Available - k.Ineligible("", time.Time{}) // excludes grants restricted to certain kinds of charges, because those cannot repay debt
 	m := &cofferv1.Wallet{
 		Wallet: b.ID.String(), Currency: b.Currency, State: budgetStates.To(b.State), CreateTime: Timestamp(b.Created),
 		Policy: &cofferv1.WalletPolicy{

@@ -53,7 +53,7 @@ func TestEnumTablesAreComplete(t *testing.T) {
 			t.Errorf("payment state %s is %s on the wire", s, w)
 		}
 	}
-	for r := payment.SaysAccepted; r.Valid(); r++ {
+	for r := payment.ResultAccepted; r.Valid(); r++ {
 		if w := PaymentResults.To(r); PaymentResults.From(w) != r || w.String() != "PAYMENT_RESULT_"+strings.ToUpper(r.String()) {
 			t.Errorf("result %s is %s on the wire", r, w)
 		}

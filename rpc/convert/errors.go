@@ -17,16 +17,16 @@ import (
 
 // wireCodes maps domain error classes to status codes. The documentation of package rpc gives the reasons.
 var wireCodes = map[ledger.Class]connect.Code{
-	ledger.ClassInvalid:   connect.CodeInvalidArgument,
-	ledger.ClassNotFound:  connect.CodeNotFound,
-	ledger.ClassConflict:  connect.CodeAlreadyExists,
-	ledger.ClassState:     connect.CodeFailedPrecondition,
-	ledger.ClassExhausted: connect.CodeResourceExhausted,
-	ledger.ClassRetry:     connect.CodeUnavailable,
-	ledger.ClassUnknown:   connect.CodeDeadlineExceeded,
-	ledger.ClassStranger:  connect.CodeUnauthenticated,
-	ledger.ClassDenied:    connect.CodePermissionDenied,
-	ledger.ClassDefect:    connect.CodeInternal,
+	ledger.ClassInvalid:         connect.CodeInvalidArgument,
+	ledger.ClassNotFound:        connect.CodeNotFound,
+	ledger.ClassConflict:        connect.CodeAlreadyExists,
+	ledger.ClassState:           connect.CodeFailedPrecondition,
+	ledger.ClassExhausted:       connect.CodeResourceExhausted,
+	ledger.ClassRetry:           connect.CodeUnavailable,
+	ledger.ClassUnknown:         connect.CodeDeadlineExceeded,
+	ledger.ClassUnauthenticated: connect.CodeUnauthenticated,
+	ledger.ClassDenied:          connect.CodePermissionDenied,
+	ledger.ClassInternal:        connect.CodeInternal,
 }
 
 // codeOf returns the status code for a rejection. Corruption has its own code, so that alerts can distinguish it from
@@ -44,7 +44,7 @@ func codeOf(c ledger.Code) connect.Code {
 // DetailOf converts a rejection to an ErrorDetail, omitting its cause.
 func DetailOf(r *ledger.Rejection) *cofferv1.ErrorDetail {
 	d := &cofferv1.ErrorDetail{
-		Reason: string(r.Code), Message: Text(r.Message), Next: r.Next(),
+		Reason: string(r.Code), Message: Text(r.Message), Next: r.Advice(),
 		Field: Text(r.Field), Value: Text(r.Value), Limit: Text(r.Limit),
 		DifferingFields: r.Fields, State: r.State, Attempt: r.Attempt,
 		RequestedMinor: r.Requested, AvailableMinor: r.Available, Replayed: r.Replayed, RetryAfterMs: milliseconds(r.RetryAfter),

@@ -247,7 +247,7 @@ func readRejection(tenant string, d *cofferv1.ErrorDetail) *ledger.Rejection {
 		CodeReason: ledger.CodeReason(d.GetCodeReason()),
 	}
 	r.Refusals = readRefusals(tenant, d.GetBenefits())
-	if d.GetNext() != r.Next() {
+	if d.GetNext() != r.Advice() {
 		r.Instead = d.GetNext()
 	}
 	if o := d.GetSpent(); o != nil {

@@ -10,7 +10,7 @@ import (
 )
 
 var periods = enumMap[cofferv1.LimitPeriod, ledger.Period]{
-	{cofferv1.LimitPeriod_LIMIT_PERIOD_UNSPECIFIED, ledger.Ever},
+	{cofferv1.LimitPeriod_LIMIT_PERIOD_UNSPECIFIED, ledger.PerLifetime},
 	{cofferv1.LimitPeriod_LIMIT_PERIOD_HOUR, ledger.PerHour},
 	{cofferv1.LimitPeriod_LIMIT_PERIOD_DAY, ledger.PerDay},
 	{cofferv1.LimitPeriod_LIMIT_PERIOD_WEEK, ledger.PerWeek},

@@ -30,13 +30,13 @@ var PaymentStates = enumMap[cofferv1.PaymentState, payment.State]{
 
 // PaymentResults maps the reported results of payments.
 var PaymentResults = enumMap[cofferv1.PaymentResult, payment.Result]{
-	{cofferv1.PaymentResult_PAYMENT_RESULT_ACCEPTED, payment.SaysAccepted},
-	{cofferv1.PaymentResult_PAYMENT_RESULT_SUCCEEDED, payment.SaysSucceeded},
-	{cofferv1.PaymentResult_PAYMENT_RESULT_FAILED, payment.SaysFailed},
-	{cofferv1.PaymentResult_PAYMENT_RESULT_UNKNOWN, payment.SaysUnknown},
-	{cofferv1.PaymentResult_PAYMENT_RESULT_NOT_FOUND, payment.SaysNotFound},
-	{cofferv1.PaymentResult_PAYMENT_RESULT_NOTHING, payment.SaysNothing},
-	{cofferv1.PaymentResult_PAYMENT_RESULT_CLOSED, payment.SaysClosed},
+	{cofferv1.PaymentResult_PAYMENT_RESULT_ACCEPTED, payment.ResultAccepted},
+	{cofferv1.PaymentResult_PAYMENT_RESULT_SUCCEEDED, payment.ResultSucceeded},
+	{cofferv1.PaymentResult_PAYMENT_RESULT_FAILED, payment.ResultFailed},
+	{cofferv1.PaymentResult_PAYMENT_RESULT_UNKNOWN, payment.ResultUnknown},
+	{cofferv1.PaymentResult_PAYMENT_RESULT_NOT_FOUND, payment.ResultNotFound},
+	{cofferv1.PaymentResult_PAYMENT_RESULT_NOTHING, payment.ResultNothing},
+	{cofferv1.PaymentResult_PAYMENT_RESULT_CLOSED, payment.ResultClosed},
 }
 
 // PaymentStandings maps the standings of reports, which describe how a report relates to the payment's known state.
@@ -53,15 +53,15 @@ var paymentSources = enumMap[cofferv1.PaymentSource, payment.Source]{
 	{cofferv1.PaymentSource_PAYMENT_SOURCE_CALLER, payment.ByCaller},
 	{cofferv1.PaymentSource_PAYMENT_SOURCE_QUERY, payment.ByQuery},
 	{cofferv1.PaymentSource_PAYMENT_SOURCE_STATEMENT, payment.ByStatement},
-	{cofferv1.PaymentSource_PAYMENT_SOURCE_SILENCE, payment.BySilence},
+	{cofferv1.PaymentSource_PAYMENT_SOURCE_SILENCE, payment.ByTimeout},
 	{cofferv1.PaymentSource_PAYMENT_SOURCE_PERSON, payment.ByPerson},
 }
 
 // ShownStates maps the customer-facing states of payments.
-var ShownStates = enumMap[cofferv1.ShownState, payment.Shown]{
-	{cofferv1.ShownState_SHOWN_STATE_PENDING, payment.ShownPending},
-	{cofferv1.ShownState_SHOWN_STATE_PAID, payment.ShownPaid},
-	{cofferv1.ShownState_SHOWN_STATE_NOT_PAID, payment.ShownNotPaid},
+var ShownStates = enumMap[cofferv1.ShownState, payment.DisplayStatus]{
+	{cofferv1.ShownState_SHOWN_STATE_PENDING, payment.DisplayPending},
+	{cofferv1.ShownState_SHOWN_STATE_PAID, payment.DisplayPaid},
+	{cofferv1.ShownState_SHOWN_STATE_NOT_PAID, payment.DisplayNotPaid},
 }
 
 // PaymentRequestOf converts a StartPayment request.
@@ -73,8 +73,8 @@ func PaymentRequestOf(tenant string, m *cofferv1.StartPaymentRequest) payment.Re
 }
 
 // ReturnOf converts a RefundPayment request.
-func ReturnOf(m *cofferv1.RefundPaymentRequest) payment.Return {
-	return payment.Return{ID: m.GetRefundId(), Amount: m.GetAmountMinor(), Taken: m.GetChargeback(), Lines: factLinesOf(m.GetLines())}
+func ReturnOf(m *cofferv1.RefundPaymentRequest) payment.RefundRequest {
+	return payment.RefundRequest{ID: m.GetRefundId(), Amount: m.GetAmountMinor(), Taken: m.GetChargeback(), Lines: factLinesOf(m.GetLines())}
 }
 
 func factLinesOf(all []*cofferv1.FactLine) (out []fact.Line) {
@@ -94,7 +94,7 @@ func factLines(all []fact.Line) (out []*cofferv1.FactLine) {
 // PaymentOf converts a payment to a message.
 func PaymentOf(p *payment.Payment) *cofferv1.Payment {
 	m := &cofferv1.Payment{
-		PaymentId: p.ID, OrderId: p.Order, State: PaymentStates.To(p.Status()), AmountMinor: p.Amount, RestMinor: p.Rest(), Currency: p.Currency,
+		PaymentId: p.ID, OrderId: p.Order, State: PaymentStates.To(p.Status()), AmountMinor: p.Amount, RestMinor: p.Unrefunded(), Currency: p.Currency,
 		Channel: p.Channel, Attempt: p.Attempt, Part: p.Part, Parts: p.Parts, Supersedes: p.Supersedes, ChannelReference: p.Ref,
 		StartTime: Timestamp(p.Started), SettleTime: Timestamp(p.Settled), DueTime: Timestamp(p.Due), CorrelationId: p.Correlation,
 	}
@@ -118,7 +118,7 @@ func PaymentOf(p *payment.Payment) *cofferv1.Payment {
 // PaymentViewOf converts a payment, its customer-facing state and its advice to a response.
 func PaymentViewOf(v *jobs.PaymentView) *cofferv1.GetPaymentResponse {
 	m := &cofferv1.GetPaymentResponse{
-		Payment: PaymentOf(&v.Payment), Shown: ShownStates.To(v.Shown(v.Now, &v.Channel)), MayBeRepeated: v.Channel.Idempotent && v.Holds(),
+		Payment: PaymentOf(&v.Payment), Shown: ShownStates.To(v.DisplayStatus(v.Now, &v.Channel)), MayBeRepeated: v.Channel.Idempotent && v.Holds(),
 	}
 	if a := v.Advice; a != nil {
 		m.Advice = &cofferv1.PaymentAdvice{Rate: a.Rate, Low: a.Low, High: a.High, Count: uint32(a.Count), Like: a.Like} //nolint:gosec // up to 1000

@@ -62,7 +62,7 @@ func SagaOf(s *saga.Saga, full bool) *cofferv1.Saga {
 		return m
 	}
 	for i := range s.Story {
-		m.Story = append(m.Story, &cofferv1.SagaEvent{Time: Timestamp(s.Story[i].At), Step: s.Story[i].Step, Text: Text(s.Story[i].Words())})
+		m.Story = append(m.Story, &cofferv1.SagaEvent{Time: Timestamp(s.Story[i].At), Step: s.Story[i].Step, Text: Text(s.Story[i].Describe())})
 	}
 	m.Definition = s.Definition.RedactedText()
 	return m

@@ -116,7 +116,7 @@ func FactOf(r *fact.Row) *cofferv1.Fact {
 	for i := range r.Effects {
 		e := &r.Effects[i]
 		o := outcomeOf(ledger.OrderKey{Tenant: r.Tenant, Order: r.Order, Benefit: e.Benefit}, e.Attempt, &e.Outcome)
-		o.Replayed = r.FoundDone(e)
+		o.Replayed = r.AlreadyApplied(e)
 		m.Effects = append(m.Effects, &cofferv1.FactEffect{Operation: operations.To(e.Op), Outcome: o})
 	}
 	return m

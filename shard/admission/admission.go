@@ -2,7 +2,7 @@
 // commands in the executor and for calls, streams and message bytes in the API. It imports only ledger and
 // ledger/invariant.
 //
-//	Take ──▶ within the tenant's share? ──▶ slots free? ──▶ within the rate? ──▶ admitted
+//	Acquire ──▶ within the tenant's share? ──▶ slots free? ──▶ within the rate? ──▶ admitted
 //	         otherwise OVERLOADED, with the tenant, value, limit and retry delay
 //
 // A [Limit] has a fixed number of slots. A tenant may use half of the slots that other tenants are not using. With n
@@ -16,7 +16,7 @@
 // Work that must wait goes in a [FairQueue], which serves tenants round-robin.
 //
 // Internal work and work already admitted by another node count against no tenant and are admitted even if no slot is
-// free (see TakeOwn). This keeps tenant load from blocking hold expiry and avoids counting work twice. The sender
+// free (see AcquireExempt). This keeps tenant load from blocking hold expiry and avoids counting work twice. The sender
 // must bound such work.
 package admission
 
@@ -81,15 +81,15 @@ func New(cfg Config) *Limit {
 	return &Limit{cfg: cfg, tenants: map[string]*Share{}, sweepAt: minSweep}
 }
 
-// Take acquires n slots for a tenant, all or none. Calls that span tenants use the tenant "", which has a share like
-// any other. Release the slots with Give.
-func (p *Limit) Take(tenant string, n int) (*Share, *ledger.Rejection) {
-	return p.TakeMore(tenant, 0, n)
+// Acquire acquires n slots for a tenant, all or none. Calls that span tenants use the tenant "", which has a share like
+// any other. Release the slots with Release.
+func (p *Limit) Acquire(tenant string, n int) (*Share, *ledger.Rejection) {
+	return p.AcquireMore(tenant, 0, n)
 }
 
-// TakeMore acquires n more slots for a call that already holds some. If the tenant has no other calls, its share does
-// not apply, so the call can grow as large as if it had acquired all slots at once.
-func (p *Limit) TakeMore(tenant string, held, n int) (*Share, *ledger.Rejection) {
+// AcquireMore acquires n more slots for a call that already holds some. If the tenant has no other calls, its share
+// does not apply, so the call can grow as large as if it had acquired all slots at once.
+func (p *Limit) AcquireMore(tenant string, held, n int) (*Share, *ledger.Rejection) {
 	s, result, value, limit, wait := p.take(tenant, int64(held), int64(n))
 	switch result {
 	case poolFull:
@@ -125,12 +125,12 @@ func quotaOwner(tenant string) string {
 	return fmt.Sprintf("tenant %q exceed its", tenant)
 }
 
-// TakeOwn acquires n slots that count against no tenant, even if none are free. Release them by calling Give with a
-// nil share.
-func (p *Limit) TakeOwn(n int) { p.taken.Add(int64(n)) }
+// AcquireExempt acquires n slots that count against no tenant, even if none are free. Release them by calling Release
+// with a nil share.
+func (p *Limit) AcquireExempt(n int) { p.taken.Add(int64(n)) }
 
-// Give releases n slots and returns the total number still in use.
-func (p *Limit) Give(s *Share, n int) int64 {
+// Release releases n slots and returns the total number still in use.
+func (p *Limit) Release(s *Share, n int) int64 {
 	if s != nil {
 		p.mu.Lock() // so that take sees both counters change atomically
 		defer p.mu.Unlock()
@@ -223,7 +223,7 @@ type Stats struct {
 
 // Stats returns the current statistics. It iterates over all tracked tenants.
 func (p *Limit) Stats() Stats {
-	st := Stats{Taken: p.taken.Load(), Full: p.full.Load(), Held: p.Held()}
+	st := Stats{Taken: p.taken.Load(), Full: p.full.Load(), Held: p.Throttled()}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, s := range p.tenants {
@@ -235,8 +235,8 @@ func (p *Limit) Stats() Stats {
 	return st
 }
 
-// Held returns Stats.Held in constant time.
-func (p *Limit) Held() uint64 { return p.throttled.Load() }
+// Throttled returns Stats.Held in constant time.
+func (p *Limit) Throttled() uint64 { return p.throttled.Load() }
 
 // Full returns Stats.Full in constant time.
 func (p *Limit) Full() uint64 { return p.full.Load() }
@@ -244,5 +244,5 @@ func (p *Limit) Full() uint64 { return p.full.Load() }
 // Size returns the total number of slots.
 func (p *Limit) Size() int64 { return p.cfg.Slots }
 
-// Taken returns the number of slots in use.
-func (p *Limit) Taken() int64 { return p.taken.Load() }
+// InUse returns the number of slots in use.
+func (p *Limit) InUse() int64 { return p.taken.Load() }

@@ -21,7 +21,7 @@ func commands(slots int64) Config {
 func takeAll(t *testing.T, p *Limit, tenant string) (got int, r *ledger.Rejection) {
 	t.Helper()
 	for {
-		if _, r = p.Take(tenant, 1); r != nil {
+		if _, r = p.Acquire(tenant, 1); r != nil {
 			if !errors.Is(r, &ledger.Rejection{Code: ledger.Overloaded}) || r.RetryAfter <= 0 {
 				t.Fatalf("refused with %v after %s", r, r.RetryAfter)
 			}
@@ -39,7 +39,7 @@ func TestNobodyTakesEverything(t *testing.T) {
 		for more := true; more; { // round-robin, so that all tenants are busy at once
 			more = false
 			for i := range got {
-				if _, r := p.Take(fmt.Sprint("hot ", i), 1); r == nil {
+				if _, r := p.Acquire(fmt.Sprint("hot ", i), 1); r == nil {
 					got[i]++
 					more = true
 				}
@@ -50,7 +50,7 @@ func TestNobodyTakesEverything(t *testing.T) {
 				t.Errorf("%d hot tenants: number %d has %d slots, want %d", c.hot, i, n, c.each)
 			}
 		}
-		if free := 1200 - p.Taken(); free < int64(c.each-c.hot) {
+		if free := 1200 - p.InUse(); free < int64(c.each-c.hot) {
 			t.Errorf("%d hot tenants leave %d slots, want %d", c.hot, free, c.each)
 		}
 		if n, _ := takeAll(t, p, "quiet"); n < c.each/2-c.hot {
@@ -69,7 +69,7 @@ func TestRefusalSaysWhoAndWhat(t *testing.T) {
 	if got := r.Error(); !strings.HasPrefix(got, want) {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
-	if _, r := p.Take("other", 51); r == nil || r.Value != "101" || r.Limit != "100" || r.RetryAfter != 100*time.Millisecond || strings.Contains(r.Message, "one call") {
+	if _, r := p.Acquire("other", 51); r == nil || r.Value != "101" || r.Limit != "100" || r.RetryAfter != 100*time.Millisecond || strings.Contains(r.Message, "one call") {
 		t.Errorf("no room: %+v", r)
 	}
 	if st := p.Stats(); st != (Stats{Taken: 50, Most: 50, Tenants: 1, Full: 51, Held: 1}) {
@@ -82,25 +82,25 @@ func TestLargeCallIsLetInAlone(t *testing.T) {
 	c := commands(100)
 	c.Each.Open = 10
 	p := New(c)
-	small, r := p.Take("acme", 1)
+	small, r := p.Acquire("acme", 1)
 	if r != nil {
 		t.Fatal(r)
 	}
-	if _, r = p.Take("acme", 80); r == nil || r.Value != "81" || r.Limit != "10" {
+	if _, r = p.Acquire("acme", 80); r == nil || r.Value != "81" || r.Limit != "10" {
 		t.Errorf("beside another: %v", r)
 	}
-	p.Give(small, 1)
-	large, r := p.Take("acme", 80)
+	p.Release(small, 1)
+	large, r := p.Acquire("acme", 80)
 	if r != nil {
 		t.Fatal(r)
 	}
-	if _, r = p.Take("acme", 1); r == nil {
+	if _, r = p.Acquire("acme", 1); r == nil {
 		t.Error("another beside the large one")
 	}
-	if _, r = p.Take("other", 21); r == nil || r.Limit != "100" {
+	if _, r = p.Acquire("other", 21); r == nil || r.Limit != "100" {
 		t.Errorf("above all slots: %v", r)
 	}
-	if left := p.Give(large, 80); left != 0 {
+	if left := p.Release(large, 80); left != 0 {
 		t.Errorf("%d slots are taken after all", left)
 	}
 }
@@ -115,14 +115,14 @@ func TestOwnPlacesCountForNobody(t *testing.T) {
 	if free := 100 - before.Taken; free >= 20 {
 		t.Fatalf("%d slots are free, which tests nothing", free)
 	}
-	p.TakeOwn(40)
+	p.AcquireExempt(40)
 	if st := p.Stats(); st.Taken != before.Taken+40 || st.Tenants != before.Tenants || st.Most != before.Most || st.Full != before.Full {
 		t.Errorf("with the node's own %+v, before %+v", st, before)
 	}
-	if _, r := p.Take("another", 1); r == nil || r.Value != fmt.Sprint(before.Taken+41) || r.Limit != "100" {
+	if _, r := p.Acquire("another", 1); r == nil || r.Value != fmt.Sprint(before.Taken+41) || r.Limit != "100" {
 		t.Errorf("above all slots: %v", r)
 	}
-	if left := p.Give(nil, 40); left != before.Taken {
+	if left := p.Release(nil, 40); left != before.Taken {
 		t.Errorf("%d taken, want %d", left, before.Taken)
 	}
 }
@@ -130,15 +130,15 @@ func TestOwnPlacesCountForNobody(t *testing.T) {
 // A call that exceeds both its tenant's share and the free slots is reported and counted as over its share.
 func TestPartComesBeforeRoom(t *testing.T) {
 	p := New(commands(60))
-	if _, r := p.Take("acme", 30); r != nil {
+	if _, r := p.Acquire("acme", 30); r != nil {
 		t.Fatal(r)
 	}
-	_, r := p.Take("acme", 37)
+	_, r := p.Acquire("acme", 37)
 	if r == nil || r.Value != "67" || r.Limit != "30" || !strings.Contains(r.Message, `tenant "acme"`) {
 		t.Errorf("got %v", r)
 	}
-	p.TakeOwn(70)
-	if _, r = p.Take("acme", 1); r == nil || r.Value != "31" || r.Limit != "0" {
+	p.AcquireExempt(70)
+	if _, r = p.Acquire("acme", 1); r == nil || r.Value != "31" || r.Limit != "0" {
 		t.Errorf("on a node that is more than full: %v", r)
 	}
 	if st := p.Stats(); st != (Stats{Taken: 100, Most: 30, Tenants: 1, Held: 38}) {
@@ -149,7 +149,7 @@ func TestPartComesBeforeRoom(t *testing.T) {
 // A call that exceeds the total capacity can never succeed, and the error says so.
 func TestCallAboveAllPlaces(t *testing.T) {
 	p := New(commands(100))
-	_, r := p.Take("acme", 101)
+	_, r := p.Acquire("acme", 101)
 	if r == nil || r.Value != "101" || r.Limit != "100" || !strings.Contains(r.Message, "send fewer per call") {
 		t.Errorf("got %v", r)
 	}
@@ -165,11 +165,11 @@ func TestRefusalNamesWhatItCounted(t *testing.T) {
 	for range 8 {
 		wg.Go(func() {
 			for range 5000 {
-				s, r := p.Take("acme", 1)
+				s, r := p.Acquire("acme", 1)
 				switch {
 				case r == nil:
 					runtime.Gosched() // hold the slot long enough to cause contention
-					p.Give(s, 1)
+					p.Release(s, 1)
 				case r.Value != "5" || r.Limit != "4":
 					t.Errorf("refused %s of %s", r.Value, r.Limit)
 					return
@@ -189,10 +189,10 @@ func TestRate(t *testing.T) {
 		second := func(tenant string) (n int) {
 			end := time.Now().Add(time.Second)
 			for time.Now().Before(end) {
-				s, r := p.Take(tenant, 1)
+				s, r := p.Acquire(tenant, 1)
 				if r == nil {
 					n++
-					p.Give(s, 1)
+					p.Release(s, 1)
 					time.Sleep(time.Millisecond)
 					continue
 				}
@@ -213,12 +213,12 @@ func TestRate(t *testing.T) {
 		}
 		// A large call is admitted in full and delays later calls.
 		time.Sleep(10 * time.Second)
-		if s, r := p.Take("slow", 1000); r != nil {
+		if s, r := p.Acquire("slow", 1000); r != nil {
 			t.Fatal(r)
 		} else {
-			p.Give(s, 1000)
+			p.Release(s, 1000)
 		}
-		if _, r := p.Take("slow", 1); r == nil || r.RetryAfter != 9*time.Second {
+		if _, r := p.Acquire("slow", 1); r == nil || r.RetryAfter != 9*time.Second {
 			t.Errorf("after a batch of ten seconds: %v", r)
 		}
 	})
@@ -230,22 +230,22 @@ func TestTenantsThatCameBy(t *testing.T) {
 		c := commands(1 << 20)
 		c.Own = map[string]TenantLimits{"in debt": {Rate: 1}}
 		p := New(c)
-		kept, r := p.Take("kept", 3)
+		kept, r := p.Acquire("kept", 3)
 		if r != nil {
 			t.Fatal(r)
 		}
-		if s, r := p.Take("in debt", 100); r != nil {
+		if s, r := p.Acquire("in debt", 100); r != nil {
 			t.Fatal(r)
 		} else {
-			p.Give(s, 100)
+			p.Release(s, 100)
 		}
 		most := 0
 		for i := range 100_000 {
-			s, r := p.Take(fmt.Sprint("passer-by ", i), 1)
+			s, r := p.Acquire(fmt.Sprint("passer-by ", i), 1)
 			if r != nil {
 				t.Fatal(r)
 			}
-			p.Give(s, 1)
+			p.Release(s, 1)
 			most = max(most, len(p.tenants))
 		}
 		if most > minSweep {
@@ -254,7 +254,7 @@ func TestTenantsThatCameBy(t *testing.T) {
 		if p.tenants["kept"] != kept || p.Stats().Most != 3 {
 			t.Errorf("a tenant with slots was forgotten: %+v", p.Stats())
 		}
-		if _, r := p.Take("in debt", 1); r == nil {
+		if _, r := p.Acquire("in debt", 1); r == nil {
 			t.Error("a tenant's rate was forgotten")
 		}
 	})
@@ -266,14 +266,14 @@ func TestPlacesUnderContention(t *testing.T) {
 	for i := range 8 {
 		wg.Go(func() {
 			for j := range 2000 {
-				s, r := p.Take(fmt.Sprint("t", i%3), 1+j%4)
+				s, r := p.Acquire(fmt.Sprint("t", i%3), 1+j%4)
 				if r != nil {
 					continue
 				}
-				if n := p.Taken(); n > 64 {
+				if n := p.InUse(); n > 64 {
 					t.Errorf("%d of 64 slots are taken", n)
 				}
-				p.Give(s, 1+j%4)
+				p.Release(s, 1+j%4)
 			}
 		})
 	}
@@ -293,12 +293,12 @@ func BenchmarkTake(b *testing.B) {
 			b.ReportAllocs()
 			b.RunParallel(func(pb *testing.PB) {
 				for pb.Next() {
-					s, r := p.Take("acme", 1)
+					s, r := p.Acquire("acme", 1)
 					if r != nil {
 						b.Error(r)
 						return
 					}
-					p.Give(s, 1)
+					p.Release(s, 1)
 				}
 			})
 		})

@@ -248,7 +248,7 @@ func (in *Intake) send(ctx context.Context, cmds []ledger.Command, rejected map[
 		rejected[fact.KeyOf(&cmds[i])] = r
 	}
 	if progress {
-		maps.DeleteFunc(rejected, func(_ fact.CommandKey, r *ledger.Rejection) bool { return fact.Passing(r.Code) })
+		maps.DeleteFunc(rejected, func(_ fact.CommandKey, r *ledger.Rejection) bool { return fact.Transient(r.Code) })
 	}
 }
 

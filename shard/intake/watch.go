@@ -27,9 +27,9 @@ func (in *Intake) updateWatch(o order, facts []fact.Row) {
 	case known == waiting:
 	case !waiting:
 		delete(in.watched, o)
-		in.watchLimit.Give(share, 1)
+		in.watchLimit.Release(share, 1)
 	default:
-		share, full := in.watchLimit.Take(o.tenant, 1)
+		share, full := in.watchLimit.Acquire(o.tenant, 1)
 		if full != nil {
 			share = in.evict(o.tenant)
 		}

@@ -54,7 +54,7 @@ func TestWatchedOrdersTakeTurns(t *testing.T) {
 	for o := range in.watched {
 		in.updateWatch(o, applied)
 	}
-	if n, slots := len(in.watched), in.watchLimit.Taken(); n != 0 || slots != 0 {
+	if n, slots := len(in.watched), in.watchLimit.InUse(); n != 0 || slots != 0 {
 		t.Errorf("%d orders are watched, and %d slots taken, when all is applied", n, slots)
 	}
 }
@@ -90,8 +90,8 @@ func TestWatchedOrdersMakeRoom(t *testing.T) {
 	if n := hot(); n != maxWatched/2 {
 		t.Errorf("%d orders of the hot tenant are watched, want %d", n, maxWatched/2)
 	}
-	if n, want := len(in.watched), maxWatched/2+maxWatched/8; n != want || in.watchLimit.Taken() != int64(want) {
-		t.Errorf("%d orders are watched and %d slots taken, want %d", n, in.watchLimit.Taken(), want)
+	if n, want := len(in.watched), maxWatched/2+maxWatched/8; n != want || in.watchLimit.InUse() != int64(want) {
+		t.Errorf("%d orders are watched and %d slots taken, want %d", n, in.watchLimit.InUse(), want)
 	}
 	for o := range in.watched {
 		in.updateWatch(o, nil)

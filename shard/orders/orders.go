@@ -122,7 +122,7 @@ func (c *call) attachResults(p *ledger.PendingSteps, replies []ledger.Reply) boo
 		case err == nil:
 		case isCode(err, ledger.OrderPending): // another caller has ended the phase
 			cart.Done = 0
-		case !errors.As(err, &r), r.Code.SendAgain(), r.Code == ledger.Fenced, r.Code.Info().Class == ledger.ClassDefect:
+		case !errors.As(err, &r), r.Code.Retryable(), r.Code == ledger.Fenced, r.Code.Info().Class == ledger.ClassInternal:
 			c.fail(err)
 			return false
 		default:

@@ -130,7 +130,7 @@ func (p peer) Prefer(b ledger.BucketID) string {
 }
 
 func (p peer) Forward(ctx context.Context, _ string, cmds []ledger.Command) ([]ledger.Reply, error) {
-	return p.other.Here().DoAll(ctx, cmds), nil
+	return p.other.Local().DoAll(ctx, cmds), nil
 }
 
 func twoNodes(t *testing.T) [2]*shop {

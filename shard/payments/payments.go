@@ -3,8 +3,8 @@
 // Its commands go through the executor like any others.
 //
 //	Start, Report, Refund ──▶ store payment, facts, cases ──▶ settle the order ──▶ Executor
-//	due-index ──▶ Look ──▶ mark unknown, schedule next poll ──▶ query the channel ──▶ Report
-//	expiring holds ──▶ Keep ──▶ extend ──▶ Executor
+//	due-index ──▶ PollDue ──▶ mark unknown, schedule next poll ──▶ query the channel ──▶ Report
+//	expiring holds ──▶ ExtendHolds ──▶ extend ──▶ Executor
 //
 // Settling is best effort and does not affect the response, because facts are also scheduled in the due-index. Holds
 // are extended only once they are due. An overdue hold stays valid until it is explicitly expired, so an outage
@@ -29,7 +29,7 @@ import (
 )
 
 const (
-	// concurrency is the number of payments that one Look or BookAll call processes concurrently.
+	// concurrency is the number of payments that one PollDue or BookAll call processes concurrently.
 	concurrency = 16
 	// pausedRetry is the delay before a payment on a paused channel is checked again.
 	pausedRetry = 5 * time.Minute
@@ -47,7 +47,7 @@ type Store interface {
 	ReportPayment(ctx context.Context, k jobs.PaymentKey, r payment.Report) (payment.Change, error)
 	SettlePayment(ctx context.Context, k jobs.PaymentKey, r payment.Report, by ledger.Caller) (payment.Change, error)
 	RedoSettlement(ctx context.Context, r *approval.Request) (payment.Change, error)
-	RefundPayment(ctx context.Context, k jobs.PaymentKey, r payment.Return) (payment.Change, error)
+	RefundPayment(ctx context.Context, k jobs.PaymentKey, r payment.RefundRequest) (payment.Change, error)
 	LookAtPayment(ctx context.Context, k jobs.PaymentKey) (payment.Change, error)
 	PostponePayment(ctx context.Context, k jobs.PaymentKey, d time.Duration) (payment.Change, error)
 	DuePayments(ctx context.Context, tenant string, n int) ([]jobs.PaymentView, error)
@@ -75,7 +75,7 @@ type Asker interface {
 	// Wait returns the time until the channel may be queried, or 0 if it may be queried now.
 	Wait(c *payment.Channel) time.Duration
 	// Ask sends a status query and returns the response as a report, which may be inconclusive.
-	Ask(ctx context.Context, c *payment.Channel, q *payment.Question) payment.Report
+	Ask(ctx context.Context, c *payment.Channel, q *payment.StatusQuery) payment.Report
 }
 
 // Payments is the payment service. It is safe for concurrent use.
@@ -125,7 +125,7 @@ func (p *Payments) Redo(ctx context.Context, r *approval.Request) error {
 }
 
 // Refund records a chargeback, or a refund before it is sent to the channel.
-func (p *Payments) Refund(ctx context.Context, k jobs.PaymentKey, r payment.Return) (payment.Change, error) {
+func (p *Payments) Refund(ctx context.Context, k jobs.PaymentKey, r payment.RefundRequest) (payment.Change, error) {
 	ctx = db.WithFollowUp(ctx)
 	return p.settleAfter(ctx)(p.store.RefundPayment(ctx, k, r))
 }
@@ -146,9 +146,9 @@ func (p *Payments) settleAfter(ctx context.Context) func(payment.Change, error) 
 	}
 }
 
-// Keep extends each expiring hold whose order has a payment that may still succeed, up to the budget's maximum hold
-// lifetime.
-func (p *Payments) Keep(ctx context.Context, holds []schema.DueKey) error {
+// ExtendHolds extends each expiring hold whose order has a payment that may still succeed, up to the budget's maximum
+// hold lifetime.
+func (p *Payments) ExtendHolds(ctx context.Context, holds []schema.DueKey) error {
 	candidates, err := p.store.HoldsAsked(ctx, holds)
 	if err != nil {
 		return err
@@ -168,7 +168,7 @@ func (p *Payments) Keep(ctx context.Context, holds []schema.DueKey) error {
 	}
 	for _, r := range p.exec.DoAll(ctx, cmds) {
 		var rej *ledger.Rejection
-		if r.Err != nil && (!errors.As(r.Err, &rej) || rej.Code.SendAgain()) { // other rejections are final: the hold has ended or was already extended
+		if r.Err != nil && (!errors.As(r.Err, &rej) || rej.Code.Retryable()) { // other rejections are final: the hold has ended or was already extended
 			err = errors.Join(err, r.Err)
 		}
 	}
@@ -192,9 +192,9 @@ func extensionTTL(now time.Time, h *jobs.Asked) time.Duration {
 	return until.Sub(now).Truncate(time.Millisecond)
 }
 
-// Look processes up to n due payments of a tenant and polls their channels. It returns when all channels have
+// PollDue processes up to n due payments of a tenant and polls their channels. It returns when all channels have
 // responded or timed out.
-func (p *Payments) Look(ctx context.Context, tenant string, n int) (done int, err error) {
+func (p *Payments) PollDue(ctx context.Context, tenant string, n int) (done int, err error) {
 	due, err := p.store.DuePayments(ctx, tenant, n)
 	if err != nil {
 		return 0, err

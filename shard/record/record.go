@@ -121,7 +121,7 @@ func (r *Record) record(c *ledger.Command, err error) {
 		if !errors.As(err, &rej) || !worthRecording(c, rej) {
 			return
 		}
-		row.Reason, row.Detail = rej.Code, ledger.Cut(detailOf(c, rej), maxDetail)
+		row.Reason, row.Detail = rej.Code, ledger.Truncate(detailOf(c, rej), maxDetail)
 	}
 	if c.Correlation != "" {
 		row.Correlations = []string{c.Correlation}
@@ -135,9 +135,9 @@ func detailOf(c *ledger.Command, r *ledger.Rejection) string {
 	if r.Code == ledger.CodeRefused && r.CodeReason != "" {
 		return r.CodeReason.Describe(refusedCode(c, r))
 	}
-	text := r.InWords()
+	text := r.Reason()
 	for _, f := range r.Refusals { // format amounts now, because readers do not know each benefit's currency
-		detail := f.Rejection.InWords()
+		detail := f.Rejection.Reason()
 		text = strings.Replace(text, detail, money.Reword(detail, f.Rejection.Currency), 1)
 	}
 	return text
@@ -177,7 +177,7 @@ func (r *Record) add(c *schema.Calls) {
 	defer r.mu.Unlock()
 	w := r.pending[c.CallKey]
 	if w == nil {
-		share, full := r.limit.Take(c.Tenant, 1)
+		share, full := r.limit.Acquire(c.Tenant, 1)
 		if full != nil {
 			r.dropped += c.Count
 			return
@@ -194,7 +194,7 @@ func (r *Record) take() []schema.Calls {
 	all := make([]schema.Calls, 0, len(r.pending))
 	for _, w := range r.pending {
 		all = append(all, w.Calls)
-		r.limit.Give(w.share, 1)
+		r.limit.Release(w.share, 1)
 	}
 	clear(r.pending)
 	r.mu.Unlock()

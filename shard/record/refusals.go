@@ -87,7 +87,7 @@ func (b *refusalBuffer) recordBenefit(c *ledger.Command, rej *ledger.Rejection, 
 	}
 	if k.Customer = ledger.AttributeValue(c.Attributes, ledger.CustomerAttribute); k.Customer != "" {
 		k.Order, k.Benefit = c.Key.Order, c.Key.Benefit
-		b.add(k, &schema.Calls{Count: 1, First: now, Last: now, Detail: ledger.Cut(explainRefusal(c, rej), maxExplanation)})
+		b.add(k, &schema.Calls{Count: 1, First: now, Last: now, Detail: ledger.Truncate(explainRefusal(c, rej), maxExplanation)})
 	}
 }
 
@@ -101,7 +101,7 @@ func explainRefusal(c *ledger.Command, rej *ledger.Rejection) string {
 	case rej.Code == ledger.InsufficientBudget:
 		return fmt.Sprintf("%s was requested, but only %s was available", money.Text(rej.Requested, c.Currency), money.Text(rej.Available, c.Currency))
 	}
-	return money.Reword(rej.InWords(), c.Currency)
+	return money.Reword(rej.Reason(), c.Currency)
 }
 
 func (b *refusalBuffer) limitFor(k *refusalKey) *admission.Limit {
@@ -117,7 +117,7 @@ func (b *refusalBuffer) add(k refusalKey, c *schema.Calls) {
 	defer b.mu.Unlock()
 	p := b.pending[k]
 	if p == nil {
-		share, full := b.limitFor(&k).Take(k.Budget.Tenant, 1)
+		share, full := b.limitFor(&k).Acquire(k.Budget.Tenant, 1)
 		if full != nil {
 			return
 		}
@@ -133,7 +133,7 @@ func (b *refusalBuffer) take() (keys []refusalKey, rows []calls.Refusal) {
 	defer b.mu.Unlock()
 	for k, p := range b.pending {
 		keys, rows = append(keys, k), append(rows, calls.Refusal{RefusalKey: k.RefusalKey, Calls: p.Calls})
-		b.limitFor(&k).Give(p.share, 1)
+		b.limitFor(&k).Release(p.share, 1)
 	}
 	clear(b.pending)
 	return keys, rows

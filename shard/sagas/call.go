@@ -12,7 +12,7 @@ import (
 func (r *Runner) call(ctx context.Context, c *saga.Call) saga.Reply {
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(c.Step.Timeout))
 	defer cancel()
-	reply := saga.Reply{Answer: saga.Yes}
+	reply := saga.Reply{Answer: saga.Accepted}
 	if c.Step.Command != "" {
 		r.command(ctx, c, &reply)
 	} else {
@@ -25,16 +25,16 @@ func (r *Runner) call(ctx context.Context, c *saga.Call) saga.Reply {
 // post calls an HTTP service after acquiring a call slot.
 func (r *Runner) post(ctx context.Context, c *saga.Call, reply *saga.Reply) {
 	if err := r.remote.CheckSigner(c.Signer); err != nil {
-		reply.Answer, reply.Text = saga.No, err.Error()
+		reply.Answer, reply.Text = saga.Rejected, err.Error()
 		return
 	}
-	share, full := r.calls.Take(c.Tenant, 1)
-	for ; full != nil; share, full = r.calls.Take(c.Tenant, 1) {
+	share, full := r.calls.Acquire(c.Tenant, 1)
+	for ; full != nil; share, full = r.calls.Acquire(c.Tenant, 1) {
 		if !pause.For(ctx, full.RetryAfter) {
-			reply.Answer, reply.Text = saga.NotSent, full.InWords()
+			reply.Answer, reply.Text = saga.NotSent, full.Reason()
 			return
 		}
 	}
-	defer r.calls.Give(share, 1)
+	defer r.calls.Release(share, 1)
 	*reply = r.remote.Post(ctx, c)
 }

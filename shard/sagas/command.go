@@ -23,7 +23,7 @@ var doneStates = map[saga.Message][]string{
 func (r *Runner) command(ctx context.Context, c *saga.Call, reply *saga.Reply) {
 	cmd, rej := c.Command()
 	if rej != nil {
-		reply.Answer, reply.Text = saga.No, rej.InWords()
+		reply.Answer, reply.Text = saga.Rejected, rej.Reason()
 		return
 	}
 	if c.Step.OnOrder() {
@@ -70,11 +70,11 @@ func (r *Runner) stillInEffect(ctx context.Context, c *saga.Call, cmd ledger.Com
 	}
 	e, err := r.effects.StepEffect(ctx, cmd.Key, cmd.Attempt)
 	if err != nil { // the command did take effect, so this is not a rejection
-		reply.Answer, reply.Text = saga.Silence, err.Error()
+		reply.Answer, reply.Text = saga.NoResponse, err.Error()
 		return false
 	}
 	if err = e.Check(c); err != nil {
-		reply.Answer, reply.Text = saga.No, err.Error()
+		reply.Answer, reply.Text = saga.Rejected, err.Error()
 	}
 	return err == nil
 }
@@ -121,19 +121,19 @@ func (r *Runner) do(ctx context.Context, c ledger.Command) (ledger.Result, error
 
 // setErrorReply translates a ledger error into a saga reply.
 func setErrorReply(err error, reply *saga.Reply) {
-	reply.Answer, reply.Text = saga.Silence, err.Error()
+	reply.Answer, reply.Text = saga.NoResponse, err.Error()
 	var r *ledger.Rejection
 	if !errors.As(err, &r) {
 		return
 	}
-	reply.Text, reply.After = string(r.Code)+": "+r.InWords(), r.RetryAfter
+	reply.Text, reply.After = string(r.Code)+": "+r.Reason(), r.RetryAfter
 	switch class := r.Code.Info().Class; {
 	case r.Code == ledger.ApprovalRequired:
-		reply.Answer = saga.Waits
+		reply.Answer = saga.AwaitingApproval
 	case class == ledger.ClassRetry, class == ledger.ClassExhausted:
 		reply.Answer = saga.NotSent
-	case class == ledger.ClassUnknown, class == ledger.ClassDefect:
+	case class == ledger.ClassUnknown, class == ledger.ClassInternal:
 	default:
-		reply.Answer = saga.No
+		reply.Answer = saga.Rejected
 	}
 }

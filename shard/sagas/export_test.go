@@ -9,9 +9,9 @@ func (r *Runner) Stopping() <-chan struct{} { return r.ctx.Done() }
 // Occupy acquires all of a tenant's HTTP call slots.
 func (r *Runner) Occupy(tenant string) (free func()) {
 	n := int(r.calls.Size() / 2)
-	share, full := r.calls.Take(tenant, n)
+	share, full := r.calls.Acquire(tenant, n)
 	if full != nil {
 		panic(full)
 	}
-	return func() { r.calls.Give(share, n) }
+	return func() { r.calls.Release(share, n) }
 }

@@ -32,7 +32,7 @@ func (r *Runner) orderCommand(ctx context.Context, c *saga.Call, cmd ledger.Comm
 		cancel, refunded := *c, *reply
 		cancel.Message = saga.Cancel
 		if r.refundOrder(ctx, &cancel, cmd.Key, &refunded); refunded.Answer != reply.Answer {
-			reply.Answer, reply.Text = saga.Silence, refunded.Text
+			reply.Answer, reply.Text = saga.NoResponse, refunded.Text
 			return
 		}
 	}
@@ -50,7 +50,7 @@ func (r *Runner) orderCommand(ctx context.Context, c *saga.Call, cmd ledger.Comm
 		amounts[b.Key], total = strconv.FormatInt(b.Leg.Amount, 10), total+b.Leg.Amount
 	}
 	if res.Replayed && cmd.Op == ledger.OpHoldOrder && len(amounts) < len(cmd.Cart.Benefits) {
-		reply.Answer, reply.Text = saga.No, fmt.Sprintf("revision %d already exists, and a benefit was released since; use another revision", cmd.Cart.Revision)
+		reply.Answer, reply.Text = saga.Rejected, fmt.Sprintf("revision %d already exists, and a benefit was released since; use another revision", cmd.Cart.Revision)
 		return
 	}
 	reply.Result, _ = json.Marshal(map[string]any{"amount_minor": strconv.FormatInt(total, 10), "benefits": amounts}) // cannot fail
@@ -66,7 +66,7 @@ func (r *Runner) holdsOrder(ctx context.Context, c *saga.Call) (bool, error) {
 		return false, rej
 	}
 	res, err := r.do(ctx, cmd)
-	if errors.As(err, &rej) && !rej.Code.SendAgain() && rej.Code != ledger.Fenced && rej.Code.Info().Class != ledger.ClassDefect {
+	if errors.As(err, &rej) && !rej.Code.Retryable() && rej.Code != ledger.Fenced && rej.Code.Info().Class != ledger.ClassInternal {
 		return false, nil // the revision was rejected, released or superseded
 	}
 	if err != nil || len(res.Order.Benefits) == 0 || r.effects == nil {

@@ -127,13 +127,13 @@ func (r *Runner) change(ctx context.Context, k saga.Key, change jobs.SagaChange)
 	if r.ctx.Err() != nil {
 		return nil, &ledger.Rejection{Code: ledger.Draining, Message: "this node is shutting down", RetryAfter: time.Second}
 	}
-	share, full := r.slots.Take(k.Tenant, 1)
+	share, full := r.slots.Acquire(k.Tenant, 1)
 	if full != nil {
 		return nil, full
 	}
 	s, calls, err := r.store.ChangeSaga(ctx, k, change)
 	if err != nil {
-		r.slots.Give(share, 1)
+		r.slots.Release(share, 1)
 		return nil, err
 	}
 	r.launch(k, share, calls)
@@ -150,7 +150,7 @@ func (r *Runner) Due(ctx context.Context, tenant string, n int) (int, error) {
 	var g errgroup.Group
 	g.SetLimit(maxConcurrentWakes)
 	for i, d := range due {
-		share, full := r.slots.Take(tenant, 1)
+		share, full := r.slots.Acquire(tenant, 1)
 		if full != nil {
 			return i, g.Wait()
 		}
@@ -168,11 +168,11 @@ func (r *Runner) launch(k saga.Key, share *admission.Share, calls []saga.Call) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(calls) == 0 || r.ctx.Err() != nil {
-		r.slots.Give(share, 1)
+		r.slots.Release(share, 1)
 		return
 	}
 	r.running.Go(func() {
-		defer r.slots.Give(share, 1)
+		defer r.slots.Release(share, 1)
 		r.run(r.ctx, k, calls)
 	})
 }
@@ -197,7 +197,7 @@ func (r *Runner) run(ctx context.Context, k saga.Key, calls []saga.Call) {
 		r.mu.Unlock()
 		var err error
 		_, calls, err = r.store.ChangeSaga(ctx, k, jobs.Drive(k, func(now time.Time, s *saga.Saga) *ledger.Rejection {
-			s.Answer(now, reply)
+			s.ApplyReply(now, reply)
 			return nil
 		}))
 		if err != nil && ctx.Err() == nil { // the step is retried after its timeout

@@ -117,7 +117,7 @@ func killAt(t *testing.T, definition string, at int64, kind embedded.FaultKind, 
 func story(s *saga.Saga) string {
 	var b strings.Builder
 	for i := range s.Story {
-		fmt.Fprintln(&b, s.Story[i].At.Format("15:04:05.000"), s.Story[i].Words())
+		fmt.Fprintln(&b, s.Story[i].At.Format("15:04:05.000"), s.Story[i].Describe())
 	}
 	return b.String()
 }
@@ -166,7 +166,7 @@ func TestCancellationsThatFail(t *testing.T) {
 	if s = n.finish(t, st, "stuck"); s.Status() != saga.Compensated || len(to.Standing()) != 0 {
 		t.Errorf("%s, %v\n%s", s.Status(), to.Standing(), story(s))
 	}
-	if got := n.Messages(); got[sagas.Message{Message: saga.Cancel, Answer: saga.No}] != 1 || got[sagas.Message{Message: saga.Try, Answer: saga.Yes}] != 6 {
+	if got := n.Messages(); got[sagas.Message{Message: saga.Cancel, Answer: saga.Rejected}] != 1 || got[sagas.Message{Message: saga.Try, Answer: saga.Accepted}] != 6 {
 		t.Errorf("sent %v", got)
 	}
 	if got, want := cases(t, st), []string{"SAGA_STUCK/stuck/payment CLOSED: payment is being undone"}; !slices.Equal(got, want) {

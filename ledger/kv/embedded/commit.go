@@ -15,13 +15,13 @@ import (
 type request struct {
 	reads  *readSet // nil when nothing was read
 	writes *writeSet
-	// at is the read version, or nil for a blind write. It is held until the reply so that the conflict history
+	// version is the read version, or nil for a blind write. It is held until the reply so that the conflict history
 	// covers it.
-	at     *readVersion
-	readAt time.Time
-	stamp  kv.Stamp
-	err    error
-	done   chan struct{}
+	version *readVersion
+	readAt  time.Time
+	stamp   kv.Stamp
+	err     error
+	done    chan struct{}
 }
 
 // Commit implements kv.Tx.
@@ -65,7 +65,7 @@ func (t *tx) checkSize() error {
 
 // toRequest transfers the transaction's buffers to a new request.
 func (t *tx) toRequest() *request {
-	r := &request{reads: t.reads, writes: t.writes, at: t.at, readAt: t.readAt, done: make(chan struct{})}
+	r := &request{reads: t.reads, writes: t.writes, version: t.at, readAt: t.readAt, done: make(chan struct{})}
 	t.reads, t.writes, t.at = nil, nil, nil
 	return r
 }
@@ -137,8 +137,8 @@ func (s *Store) rejectIfFailed() error {
 
 // drop frees a request that never entered the pipeline.
 func (s *Store) drop(r *request) {
-	if r.at != nil {
-		s.versions.release(r.at)
+	if r.version != nil {
+		s.versions.release(r.version)
 	}
 	if r.reads != nil {
 		r.reads.release()
@@ -153,9 +153,9 @@ func (s *Store) complete(r *request) {
 		invariant.Check(r.stamp.Version() > 0 && r.stamp.Version() <= published,
 			"commit at version %d is acknowledged, but the published version is %d", r.stamp.Version(), published)
 	}
-	if r.at != nil {
-		s.versions.release(r.at)
-		r.at = nil
+	if r.version != nil {
+		s.versions.release(r.version)
+		r.version = nil
 	}
 	if r.reads != nil {
 		r.reads.release()

@@ -16,15 +16,15 @@ import (
 // Without it, executor throughput with batches of 100 drops by 40%, BenchmarkBlock throughput drops by 40 to 60%, and
 // reads of absent keys take 3 times as long (BenchmarkAbsent).
 type flushed struct {
-	// since is the version up to which all writes are in the tables. Later writes are in the filters.
-	since   kv.Version
+	// through is the version up to which all writes are in the tables. Later writes are in the filters.
+	through kv.Version
 	written []*filter // one filter, or two during a flush
 	tables  *tables
 }
 
 // covers reports whether the tables alone determine the value of key at the given version.
 func (f *flushed) covers(at kv.Version, hash uint64, key []byte) bool {
-	if at < f.since || len(key) == 0 { // Pebble built with -race cannot seek to an empty key
+	if at < f.through || len(key) == 0 { // Pebble built with -race cannot seek to an empty key
 		return false
 	}
 	for _, w := range f.written {
@@ -38,10 +38,10 @@ func (f *flushed) covers(at kv.Version, hash uint64, key []byte) bool {
 // tables is a pool of iterators over a fixed set of Pebble tables. Iterators are reused because opening one costs as
 // much as several reads.
 type tables struct {
-	mu     sync.Mutex
-	all    *pebble.Iterator // the template that other iterators are cloned from
-	idle   []*pebble.Iterator
-	closed bool
+	mu       sync.Mutex
+	template *pebble.Iterator // the template that other iterators are cloned from
+	idle     []*pebble.Iterator
+	closed   bool
 }
 
 // openTables returns an iterator pool over the current tables.
@@ -54,7 +54,7 @@ func openTables(db *pebble.DB) (*tables, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &tables{all: it}, nil
+	return &tables{template: it}, nil
 }
 
 // take returns an iterator that the caller must pass to put, or nil if the pool has been replaced.
@@ -69,7 +69,7 @@ func (ts *tables) take() (*pebble.Iterator, error) {
 		ts.idle = ts.idle[:n-1]
 		return it, nil
 	}
-	return ts.all.Clone(pebble.CloneOptions{})
+	return ts.template.Clone(pebble.CloneOptions{})
 }
 
 // put returns an iterator to the pool.
@@ -86,16 +86,16 @@ func (ts *tables) put(it *pebble.Iterator) {
 	ts.idle = append(ts.idle, it)
 }
 
-// end closes the idle iterators. put closes the rest.
-func (ts *tables) end() {
+// close closes the idle iterators. put closes the rest.
+func (ts *tables) close() {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	ts.closed = true
 	for _, it := range ts.idle {
 		_ = it.Close()
 	}
-	_ = ts.all.Close()
-	ts.idle, ts.all = nil, nil
+	_ = ts.template.Close()
+	ts.idle, ts.template = nil, nil
 }
 
 // flusher schedules memtable flushes and keeps Store.flushed up to date. It runs on the committer goroutine, so no
@@ -139,7 +139,7 @@ func (f *flusher) poll(last kv.Version) error {
 			return err
 		}
 		cur := f.s.flushed.Load()
-		return f.publish(cur.since, cur.written...)
+		return f.publish(cur.through, cur.written...)
 	}
 	return nil
 }
@@ -150,7 +150,7 @@ func (f *flusher) flush(last kv.Version) error {
 	f.written, f.size, f.upTo = newFilter(f.s.opt.MemTableBytes), 0, last
 	cur := f.s.flushed.Load()
 	written := append(cur.written[:1:1], f.written)
-	f.s.flushed.Store(&flushed{since: cur.since, written: written, tables: cur.tables})
+	f.s.flushed.Store(&flushed{through: cur.through, written: written, tables: cur.tables})
 	var err error
 	f.done, err = f.s.db.AsyncFlush()
 	return err
@@ -163,9 +163,9 @@ func (f *flusher) publish(since kv.Version, written ...*filter) error {
 	if err != nil {
 		return f.s.checkCorruption(err)
 	}
-	if old := f.s.flushed.Swap(&flushed{since: since, written: written, tables: ts}); old != nil {
-		invariant.Check(since >= old.since, "flushed version %d is lower than the previous %d", since, old.since)
-		old.tables.end()
+	if old := f.s.flushed.Swap(&flushed{through: since, written: written, tables: ts}); old != nil {
+		invariant.Check(since >= old.through, "flushed version %d is lower than the previous %d", since, old.through)
+		old.tables.close()
 	}
 	return nil
 }

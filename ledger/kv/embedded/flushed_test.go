@@ -20,7 +20,7 @@ func flushAll(t *testing.T, s *Store) {
 	t.Helper()
 	before := publishedVersion(s)
 	for range 4 + s.opt.MemTableBytes/kv.MaxValueBytes {
-		if f := s.flushed.Load(); f != nil && f.since >= before && len(f.written) == 1 {
+		if f := s.flushed.Load(); f != nil && f.through >= before && len(f.written) == 1 {
 			return
 		}
 		set(t, s, "filler", make([]byte, kv.MaxValueBytes))
@@ -190,7 +190,7 @@ func TestTablesOfAnotherTime(t *testing.T) {
 		t.Fatal("the old filter names what was not written, or not what was")
 	}
 	if tell(now, early, "absent") || tell(now, early, "k") {
-		t.Fatalf("a transaction at %d reads tables of %d", early.at.version, now.since)
+		t.Fatalf("a transaction at %d reads tables of %d", early.at.version, now.through)
 	}
 	want(t, early, "k", "before")
 	want(t, early, "absent", "")
@@ -226,11 +226,11 @@ func TestVersionOfAFlush(t *testing.T) {
 		return stamp.Version()
 	}
 	first := commit()
-	if f := s.flushed.Load(); f == nil || f.since != first-1 {
+	if f := s.flushed.Load(); f == nil || f.through != first-1 {
 		t.Fatalf("after the first commit, at %d: %+v", first, f)
 	}
 	for range 2 + s.opt.MemTableBytes/kv.MaxValueBytes {
-		before := s.flushed.Load().since
+		before := s.flushed.Load().through
 		at := commit()
 		if len(s.flushed.Load().written) == 1 {
 			continue
@@ -239,7 +239,7 @@ func TestVersionOfAFlush(t *testing.T) {
 			t.Fatal(err)
 		}
 		commit()
-		if got := s.flushed.Load().since; got != at-1 || before != first-1 {
+		if got := s.flushed.Load().through; got != at-1 || before != first-1 {
 			t.Fatalf("tables hold all up to %d, want %d; before it was %d, want %d", got, at-1, before, first-1)
 		}
 		return
@@ -254,7 +254,7 @@ func TestReadsDuringAFlush(t *testing.T) {
 	set(t, s, "k", []byte("before"))
 	flushAll(t, s)
 	set(t, s, "old", nil)
-	since := s.flushed.Load().since
+	since := s.flushed.Load().through
 	f := flusher{s: s, written: s.flushed.Load().written[0]} // the committer is idle
 	if err := f.flush(publishedVersion(s)); err != nil {
 		t.Fatal(err)
@@ -263,7 +263,7 @@ func TestReadsDuringAFlush(t *testing.T) {
 	w.set(s.hash([]byte("during")), []byte("during"), nil)
 	f.addKeys(&w)
 	now := s.flushed.Load()
-	if now.since != since || len(now.written) != 2 || now.written[1] != f.written || now.tables == nil {
+	if now.through != since || len(now.written) != 2 || now.written[1] != f.written || now.tables == nil {
 		t.Fatalf("during a flush: %+v, want version %d and two filters", now, since)
 	}
 	for key, tells := range map[string]bool{"k": true, "old": false, "during": false} {
@@ -276,7 +276,7 @@ func TestReadsDuringAFlush(t *testing.T) {
 		t.Fatal(err)
 	}
 	now = s.flushed.Load()
-	if now.since != f.upTo || len(now.written) != 1 || now.written[0] != f.written || f.done != nil {
+	if now.through != f.upTo || len(now.written) != 1 || now.written[0] != f.written || f.done != nil {
 		t.Fatalf("after the flush: %+v, want version %d and the new filter", now, f.upTo)
 	}
 }

@@ -260,7 +260,7 @@ func (s *Store) close() error {
 	}
 	s.versions.closeAll()
 	if f := s.flushed.Load(); f != nil {
-		f.tables.end()
+		f.tables.close()
 	}
 	err := s.callEngine(s.closeEngine)
 	if s.isAbandoned() { // for example, by a flush that Close waited for

@@ -129,13 +129,13 @@ func (c *committer) apply(g *group) (err error) {
 
 // check returns an error if r is too old or conflicts.
 func (c *committer) check(r *request) error {
-	if r.at == nil {
+	if r.version == nil {
 		return nil
 	}
-	if age := c.s.clock().Sub(r.readAt); age > kv.MaxTxAge || r.at.version < c.recent.floor {
+	if age := c.s.clock().Sub(r.readAt); age > kv.MaxTxAge || r.version.version < c.recent.floor {
 		return tooOld("commit", age)
 	}
-	if r.reads != nil && c.recent.conflicts(r.reads, r.at.version) {
+	if r.reads != nil && c.recent.conflicts(r.reads, r.version.version) {
 		return &kv.Error{Code: kv.CodeConflict, Op: "commit"}
 	}
 	return nil
@@ -218,7 +218,7 @@ func (c *committer) valueBefore(g *group, w *writeSet, i int) ([]byte, error) {
 
 // syncLoop waits for each group's sync, publishes its version and completes its requests.
 func (s *Store) syncLoop(in <-chan *group) {
-	defer s.mark.end()
+	defer s.mark.close()
 	var due <-chan time.Time // fires when the SYNCED file is due for an update
 	for {
 		select {

@@ -185,8 +185,8 @@ func (m *syncedMark) write() {
 	}
 }
 
-// end writes, syncs and closes the file on a clean shutdown.
-func (m *syncedMark) end() {
+// close writes, syncs and closes the file on a clean shutdown.
+func (m *syncedMark) close() {
 	m.write()
 	_ = m.file.Sync()
 	_ = m.file.Close()

@@ -53,7 +53,7 @@ func RequestIn(v kv.Value, tenant, id string) (*approval.Request, error) {
 
 // noteTypes maps a request's latest action to the note appended to its budget's ledger.
 var noteTypes = map[approval.Act]string{
-	approval.Asked: "approval.asked", approval.Changed: "approval.asked", approval.Agreed: "approval.given", approval.Refused: "approval.rejected", approval.Performed: "approval.done",
+	approval.ActSubmitted: "approval.asked", approval.ActChanged: "approval.asked", approval.ActApproved: "approval.given", approval.ActRejected: "approval.rejected", approval.ActExecuted: "approval.done",
 }
 
 // Put writes r, updates its indexes and case, and queues a note for its budget's ledger. old is the stored request,
@@ -62,7 +62,7 @@ func (s *Approvals) Put(tx kv.Tx, now time.Time, old, r *approval.Request) error
 	schema.Approvals.Put(s.keys, tx, old, r)
 	if !r.Budget.IsZero() {
 		last := r.Story[len(r.Story)-1]
-		tx.Set(s.keys.Note(&ledger.Noted{Budget: r.Budget, What: noteTypes[last.Act], About: r.ID, At: last.At}), nil)
+		tx.Set(s.keys.Note(&ledger.Note{Budget: r.Budget, What: noteTypes[last.Act], About: r.ID, At: last.At}), nil)
 	}
 	before := old.Cases()
 	if r.State == approval.Open {

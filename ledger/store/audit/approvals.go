@@ -42,7 +42,7 @@ func (a *audit) visitApproval(r kv.Reader, q *approval.Request, f *findings) err
 			return err
 		}
 	}
-	if q.State != approval.Done || q.Policy != nil || q.Command.Op.Beside() {
+	if q.State != approval.Done || q.Policy != nil || q.Command.Op.Administrative() {
 		return nil
 	}
 	if applied, err := a.hasReceipt(r, &q.Command); err != nil || applied {

@@ -36,7 +36,7 @@ func (a *audit) checkDefinition(ctx context.Context, b *ledger.Budget) error {
 	}
 	texts := b.FirstTexts()
 	for _, c := range slices.Backward(changes) {
-		requested, ok := c.Asked(texts)
+		requested, ok := c.RequestedTexts(texts)
 		texts = c.Texts()
 		if !ok || !slices.Equal(requested, texts) {
 			a.report(checkDefinition, "the %s of budget %s of tenant %s with key %s resulted in %q, which does not match its request", c.Op, b.ID, b.ID.Tenant, c.Key, texts)

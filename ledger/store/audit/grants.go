@@ -182,7 +182,7 @@ func (a *audit) validateTerms(r kv.Reader, k *bucketAudit, g *ledger.Grant) (str
 		if amended := k.Amendment(g.Seq); amended != nil && (amended.Voided || amended.Expires.Equal(g.Expires) || !g.Expires.IsZero() && !g.Expires.After(sum.refundExpiry)) {
 			original.Expires = rc.GrantExpiry()
 		}
-		if rc.Budget != k.ID.Budget || !rc.Gave(&original, sum.refundExpiry) {
+		if rc.Budget != k.ID.Budget || !rc.CreatedGrant(&original, sum.refundExpiry) {
 			return "has terms that differ from its receipt", nil
 		}
 	}

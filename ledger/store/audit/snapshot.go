@@ -136,10 +136,10 @@ func (a *audit) addBudget(b *ledger.Budget, buckets []ledger.Bucket, tails []uin
 		a.buckets[k.ID] = k
 		a.order = append(a.order, k)
 		a.rep.Buckets++
-		if int(k.ID.Index) < b.Made() {
+		if int(k.ID.Index) < b.TotalBuckets() {
 			allocated++
 		} else if k.ID.Index != ledger.Unallocated {
-			a.report(checkBelongs, "bucket %s is not one of the budget's %d buckets", k.ID, b.Made())
+			a.report(checkBelongs, "bucket %s is not one of the budget's %d buckets", k.ID, b.TotalBuckets())
 		}
 		a.checkBalances(k)
 		w := walker{bucket: k.ID, report: a.report}
@@ -149,8 +149,8 @@ func (a *audit) addBudget(b *ledger.Budget, buckets []ledger.Bucket, tails []uin
 			a.report(checkAddUp, "the sum over the buckets of budget %s overflows", b.ID)
 		}
 	}
-	if allocated != b.Made() {
-		a.report(checkBelongs, "budget %s has %d of its %d bucket rows", b.ID, allocated, b.Made())
+	if allocated != b.TotalBuckets() {
+		a.report(checkBelongs, "budget %s has %d of its %d bucket rows", b.ID, allocated, b.TotalBuckets())
 	}
 	if violation := describeImbalance(&total); violation != "" {
 		a.report(checkAddUp, "over all buckets of budget %s %s", b.ID, violation)

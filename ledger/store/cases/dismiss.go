@@ -37,7 +37,7 @@ func (s *Cases) Dismiss(ctx context.Context, tenant, id, digest, reason string) 
 				Message: fmt.Sprintf("a case of kind %s closes automatically when its subject is settled (%s)", cur.Kind, settle),
 			}
 		}
-		if r := cur.Seen(digest); r != nil {
+		if r := cur.CheckDigest(digest); r != nil {
 			return r
 		}
 		c, wrote = cur.Close(now, reason), true

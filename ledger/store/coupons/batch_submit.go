@@ -99,7 +99,7 @@ func (s *Store) upload(tx kv.Tx, now time.Time, secret *coupon.Secret, b *coupon
 		}
 		if len(drawn) < len(codes) {
 			p := b.ParsedPattern()
-			return false, p.CheckRoom(p.Room(), b.Outstanding())
+			return false, p.CheckCapacity(p.Capacity(), b.Outstanding())
 		}
 		for i, c := range codes {
 			c.ID, c.Text = drawn[i].ID, drawn[i].Text
@@ -156,7 +156,7 @@ func (s *Store) checkRoom(ctx context.Context, spec *coupon.BatchSpec) error {
 		}
 		return err
 	})
-	if err != nil || exists || p.CheckRoom(taken+sameLength, spec.Count) == nil {
+	if err != nil || exists || p.CheckCapacity(taken+sameLength, spec.Count) == nil {
 		return err
 	}
 	if sameLength > 0 {
@@ -173,7 +173,7 @@ func (s *Store) checkRoom(ctx context.Context, spec *coupon.BatchSpec) error {
 			return nil
 		})
 	}
-	if rej := p.CheckRoom(taken, spec.Count); err == nil && rej != nil {
+	if rej := p.CheckCapacity(taken, spec.Count); err == nil && rej != nil {
 		return rej
 	}
 	return err

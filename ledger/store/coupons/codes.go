@@ -140,7 +140,7 @@ func (s *Store) Expire(ctx context.Context, tenant string, n int) (int, error) {
 		}
 		expired = 0
 		for i := range due {
-			next, note := coupon.Lapse(now, due[i], used[i])
+			next, note := coupon.ProcessExpiry(now, due[i], used[i])
 			schema.Codes.Put(s.keys, tx, &due[i], next)
 			if note != "" {
 				s.publish(tx, next.Note(now, note))
@@ -159,7 +159,7 @@ func (s *Store) Expire(ctx context.Context, tenant string, n int) (int, error) {
 }
 
 // publish queues a note for the budget's ledger, which turns it into an event.
-func (s *Store) publish(tx kv.Tx, n *ledger.Noted) { tx.Set(s.keys.Note(n), nil) }
+func (s *Store) publish(tx kv.Tx, n *ledger.Note) { tx.Set(s.keys.Note(n), nil) }
 
 // find reads a code that callers can see.
 func (s *Store) find(r kv.Reader, tenant, id string) (*coupon.Code, error) {

@@ -41,7 +41,7 @@ func TestLimitsAndGrantsWithUnknownOutcomes(t *testing.T) {
 				c = storetest.On(op, id, fmt.Sprint(i), n)
 			}
 			var r *ledger.Rejection
-			if errors.As(w.Do(c).Err, &r) && r.Code.Info().Class == ledger.ClassDefect {
+			if errors.As(w.Do(c).Err, &r) && r.Code.Info().Class == ledger.ClassInternal {
 				rt.Fatalf("%s of %s: %v", c.Op, c.Key, storetest.Causes(r))
 			}
 		}

@@ -40,7 +40,7 @@ func changeRequest(tenant, name string, by ledger.Caller, old, next *ledger.Limi
 		n.Created, n.Version = time.Time{}, 0
 		change = schema.EncodeLimit(&n)
 	}
-	return approval.Beside(ledger.OpLimit, tenant, "", name, by, subject, change)
+	return approval.NewAdministrative(ledger.OpLimit, tenant, "", name, by, subject, change)
 }
 
 // notFound returns the rejection for a limit that does not exist.

@@ -142,7 +142,7 @@ func TestReturnsGoWhereTheyCameFrom(t *testing.T) {
 	w.Must(storetest.On(ledger.OpRelease, "o2", "", 0), reserve("spring", "o3", "c1", 10))
 	for _, renews := range []time.Time{time.Date(2026, 3, 3, 0, 0, 0, 0, time.UTC), {}} { // a past period has no reset time
 		r := w.Refused(ledger.LimitReachedCode, storetest.On(ledger.OpReclaim, "o2", "", 0))
-		if len(r.Limits) != 1 || r.Limits[0].Left != 0 || !r.Limits[0].Renews.Equal(renews) || !strings.HasPrefix(r.Next(), "request less, or ") {
+		if len(r.Limits) != 1 || r.Limits[0].Left != 0 || !r.Limits[0].Renews.Equal(renews) || !strings.HasPrefix(r.Advice(), "request less, or ") {
 			t.Errorf("%+v", r)
 		}
 		w.Clock.Advance(24 * time.Hour)

@@ -239,7 +239,7 @@ func (s *Outbox) skipParked(
 			if err != nil {
 				return schema.Corrupt("parked event", err)
 			}
-			sk := schema.SkippedEvent{At: at, Key: name, Reason: ledger.Cut(reason, maxReason), Time: s.db.Now(), Bucket: bucket, First: first}
+			sk := schema.SkippedEvent{At: at, Key: name, Reason: ledger.Truncate(reason, maxReason), Time: s.db.Now(), Bucket: bucket, First: first}
 			tx.Set(s.keys.Skip(id, at), schema.EncodeSkip(&sk))
 			skipped = append(skipped, at)
 		}

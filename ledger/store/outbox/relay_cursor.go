@@ -94,7 +94,7 @@ func (s *Outbox) recordError(c *schema.Cursor, errText string) {
 	case c.Trouble == "":
 		c.Since = s.db.Now()
 	}
-	c.Trouble = ledger.Cut(errText, maxReason)
+	c.Trouble = ledger.Truncate(errText, maxReason)
 }
 
 // relayTx runs a transaction and returns this package's sentinel errors unwrapped.
@@ -143,7 +143,7 @@ func (s *Outbox) park(tx kv.Tx, id schema.SinkID, a *Advance, c *schema.Cursor) 
 				return ErrParkedChanged
 			}
 			if !ok {
-				row = schema.ParkedKey{Partition: at.Partition, Key: name, Since: s.db.Now(), Reason: ledger.Cut(p.Reason, maxReason), Tries: uint32(p.Tries)}
+				row = schema.ParkedKey{Partition: at.Partition, Key: name, Since: s.db.Now(), Reason: ledger.Truncate(p.Reason, maxReason), Tries: uint32(p.Tries)}
 				if p.Retry {
 					tx.Add(s.keys.Retry(id, at.Partition, name), schema.One)
 				} else if err := s.openParkedCase(tx, id); err != nil {
@@ -213,7 +213,7 @@ func (s *Outbox) ReleaseParked(ctx context.Context, f Fence, id schema.SinkID, r
 		}
 		if rel.Failed && k.Events > 0 {
 			k.Tries++
-			k.Reason = ledger.Cut(rel.Reason, maxReason)
+			k.Reason = ledger.Truncate(rel.Reason, maxReason)
 		}
 		if rel.GiveUp && k.Events > 0 {
 			mark := s.keys.Retry(id, f.Partition, rel.Key)

@@ -261,7 +261,7 @@ func (s *Outbox) ChangeSink(ctx context.Context, id schema.SinkID, version uint6
 		}
 		out = *sink
 		change(&out)
-		out.SinkID, out.Version, out.Reason = id, sink.Version, ledger.Cut(out.Reason, maxReason)
+		out.SinkID, out.Version, out.Reason = id, sink.Version, ledger.Truncate(out.Reason, maxReason)
 		if out.State == sink.State && out.Reason == sink.Reason && len(sinkDiff(sink, &out)) == 0 {
 			return nil // no change
 		}

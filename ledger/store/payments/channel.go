@@ -64,7 +64,7 @@ func (s *Store) DeleteChannel(ctx context.Context, tenant, name string, by ledge
 }
 
 func channelChangeRequest(old *payment.Channel, change []byte, by ledger.Caller) *approval.Request {
-	return approval.Beside(ledger.OpChannel, old.Tenant, "", old.Name, by, uint64(old.Version), change)
+	return approval.NewAdministrative(ledger.OpChannel, old.Tenant, "", old.Name, by, uint64(old.Version), change)
 }
 
 // RedoChannel applies the channel change in an approved request.

@@ -21,12 +21,12 @@ const (
 
 // BookPayment applies one booking from a channel's statement.
 func (s *Store) BookPayment(ctx context.Context, tenant, channel string, k payment.Booking) (payment.Change, error) {
-	return s.changePayment(ctx, Key{tenant, k.Payment}, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) {
+	return s.changePayment(ctx, Key{tenant, k.Payment}, func(b *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
 		return b.Booking(p, channel, k)
 	})
 }
 
-// BookPayments applies bookings of one payment in one transaction; see [payment.Book.Bookings]. Each is accepted or
+// BookPayments applies bookings of one payment in one transaction; see [payment.View.Bookings]. Each is accepted or
 // rejected individually.
 func (s *Store) BookPayments(ctx context.Context, tenant, channel string, all []payment.Booking) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
 	return s.book(ctx, tenant, channel, all, false)
@@ -38,7 +38,7 @@ func (s *Store) TryBookings(ctx context.Context, tenant, channel string, all []p
 }
 
 func (s *Store) book(ctx context.Context, tenant, channel string, all []payment.Booking, dryRun bool) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
-	_, err = s.changePayment(ctx, Key{tenant, all[0].Payment}, func(b *payment.Book, p *payment.Payment) (total payment.Change, _ *ledger.Rejection) {
+	_, err = s.changePayment(ctx, Key{tenant, all[0].Payment}, func(b *payment.View, p *payment.Payment) (total payment.Change, _ *ledger.Rejection) {
 		changes, rejections, total = b.Bookings(p, channel, all)
 		total.Replayed = total.Replayed || dryRun
 		return total, nil
@@ -48,7 +48,7 @@ func (s *Store) book(ctx context.Context, tenant, channel string, all []payment.
 
 // MissPayment records that a payment is missing from the statements that cover its booking window.
 func (s *Store) MissPayment(ctx context.Context, k Key) (payment.Change, error) {
-	return s.changePayment(ctx, k, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) {
+	return s.changePayment(ctx, k, func(b *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
 		return b.Missing(p), nil
 	})
 }

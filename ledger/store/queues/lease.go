@@ -101,7 +101,7 @@ func (l *leaseCall) run(tx kv.Tx) error {
 		return err
 	}
 	for i := range expired {
-		if next, ok := work.Lapse(l.now, expired[i]); ok {
+		if next, ok := work.ExpireLease(l.now, expired[i]); ok {
 			leased--
 			l.grant(&expired[i], next)
 		}

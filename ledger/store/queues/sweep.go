@@ -14,7 +14,7 @@ import (
 // LapseJobs reclaims up to n expired leases of a queue.
 func (s *Store) LapseJobs(ctx context.Context, p work.Place, n int) (lapsed int, err error) {
 	return s.sweep(ctx, schema.LaneLeased, p, n, func(now time.Time, j *work.Job) (*work.Job, bool) {
-		next, ok := work.Lapse(now, *j)
+		next, ok := work.ExpireLease(now, *j)
 		return &next, ok
 	})
 }

@@ -37,7 +37,7 @@ func TestChangedOrdersAreSpreadAfterTheRaise(t *testing.T) {
 	s := &shop{storetest.NewFormat2(t), t.Context()}
 	later := storetest.Start.Add(time.Hour)
 	old, spread := s.Keys.ChangedOrders(later), s.Keys.SpreadChangedOrders(later)
-	s.pay("old", payment.SaysUnknown)
+	s.pay("old", payment.ResultUnknown)
 	if a, b := s.occupied(old), s.occupied(spread...); a != 1 || b != 0 {
 		t.Fatalf("format 2 uses %d old and %d spread ranges", a, b)
 	}
@@ -48,7 +48,7 @@ func TestChangedOrdersAreSpreadAfterTheRaise(t *testing.T) {
 	s.Clock.Advance(time.Second)
 	const orders = 100
 	for i := range orders {
-		s.pay(fmt.Sprint("o", i), payment.SaysUnknown)
+		s.pay(fmt.Sprint("o", i), payment.ResultUnknown)
 	}
 	if n := s.occupied(spread...); n < schema.ChangedSlots*3/4 {
 		t.Errorf("%d orders use %d of %d ranges", orders, n, schema.ChangedSlots)
@@ -68,7 +68,7 @@ func TestChangedOrdersAreSpreadAfterTheRaise(t *testing.T) {
 	if n := s.occupied(s.Keys.AllChangedOrders()...); n != 0 {
 		t.Errorf("%d forms of markers remain", n)
 	}
-	s.pay("skipped", payment.SaysUnknown)
+	s.pay("skipped", payment.ResultUnknown)
 	if err := r.Skip(s.ctx, later); err != nil || s.occupied(spread...) != 0 {
 		t.Errorf("a marker remains after Skip: %v", err)
 	}

@@ -194,7 +194,7 @@ func (o *order) resolution(c *casefile.Case) string {
 	if c.Kind == casefile.PaidNotCommitted && o.RefundedInFull() {
 		return refundedInFull
 	}
-	return c.Ending(o.Reservations)
+	return c.DescribeResolution(o.Reservations)
 }
 
 // comparison is the result of comparing an order's records.

@@ -80,7 +80,7 @@ func TestCasesFollowOrders(t *testing.T) {
 	s := open(t)
 	s.Must(storetest.Reserve("spring", "o", 30))
 	s.Clock.Advance(time.Minute)
-	s.pay("o", payment.SaysSucceeded)
+	s.pay("o", payment.ResultSucceeded)
 	s.wants("in motion", "o", reconciler.Look{}, "", "[]")
 	s.Clock.Advance(grace)
 	cutoff := s.Clock.Now()
@@ -98,7 +98,7 @@ func TestCasesFollowOrders(t *testing.T) {
 func TestDismissedCases(t *testing.T) {
 	s := open(t)
 	s.Must(storetest.Reserve("spring", "o", 30), storetest.On(ledger.OpCommit, "o", "o", 0))
-	s.pay("o", payment.SaysFailed)
+	s.pay("o", payment.ResultFailed)
 	s.Clock.Advance(grace)
 	s.wants("found", "o", reconciler.Look{}, "COMMITTED_NOT_PAID 30", "[{t1 o}]")
 	if _, _, err := s.Cases.Dismiss(s.ctx, "t1", "COMMITTED_NOT_PAID/o/coupon", "", "paid in cash"); err != nil {
@@ -179,7 +179,7 @@ func TestFollowEntries(t *testing.T) {
 // Payments and facts mark their orders as changed, each once.
 func TestChangedOrders(t *testing.T) {
 	s := open(t)
-	s.pay("o1", payment.SaysUnknown)
+	s.pay("o1", payment.ResultUnknown)
 	s.Clock.Advance(time.Minute)
 	f := fact.Fact{ID: fact.ID{Tenant: "t1", Source: "shop", Event: "e"}, Kind: fact.OrderCancelled, Order: "o2"}.Normalize()
 	if _, err := s.Jobs.SubmitFacts(s.ctx, []fact.Fact{f}, fact.DefaultSchedule()); err != nil {

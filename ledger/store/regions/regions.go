@@ -82,7 +82,7 @@ const seenGranularity = 5 * time.Second
 func (s *Regions) Answered(ctx context.Context, name, reason string) error {
 	_, err := s.change(ctx, name, func(r *region.Region) {
 		prev := r.Error
-		if r.Error = ledger.Cut(reason, region.MaxError); reason == "" && (prev != "" || s.db.Now().Sub(r.Seen) >= seenGranularity) {
+		if r.Error = ledger.Truncate(reason, region.MaxError); reason == "" && (prev != "" || s.db.Now().Sub(r.Seen) >= seenGranularity) {
 			r.Seen = s.db.Now()
 		}
 	})

@@ -155,7 +155,7 @@ func (s *Store) observeJobs(tx kv.Tx, now time.Time, g *saga.Saga) error {
 		if err != nil {
 			return err
 		}
-		if !g.SeeJob(now, i, j) {
+		if !g.ApplyJob(now, i, j) {
 			continue
 		}
 		if err := s.queues.PutJob(tx, j, nil); err != nil {
@@ -212,7 +212,7 @@ func (s *Store) RecallSagas(ctx context.Context, until time.Time) error {
 				continue
 			}
 			_, _, err = s.ChangeSaga(ctx, k, Drive(k, func(now time.Time, g *saga.Saga) *ledger.Rejection {
-				g.Recall(now)
+				g.ResetDue(now)
 				return nil
 			}))
 			if err != nil && !errors.Is(err, &ledger.Rejection{Code: ledger.SagaNotFound}) {

@@ -37,7 +37,7 @@ func (e *enc) command(c *ledger.Command) {
 
 func (d *dec) command(tenant string) ledger.Command {
 	op := ledger.Op(d.bounded(255))
-	if !op.Valid() && !op.Beside() {
+	if !op.Valid() && !op.Administrative() {
 		d.fail(ErrValue)
 	}
 	c := ledger.Command{Op: op, Key: ledger.OrderKey{Order: d.str(), Benefit: d.str()}, Attempt: d.u32(), ID: d.str()}
@@ -163,7 +163,7 @@ func EncodeApproval(r *approval.Request) []byte {
 		e.str(r.Command.By.Person)
 	} else {
 		e.command(&r.Command)
-		if r.Command.Op.Beside() {
+		if r.Command.Op.Administrative() {
 			e.flag(r.Change != nil)
 			e.str(string(r.Change))
 		}
@@ -209,7 +209,7 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 	} else {
 		r.Command = d.command(tenant)
 		r.Command.Partial = version == approvalPartialCommit
-		if r.Command.Op.Beside() {
+		if r.Command.Op.Administrative() {
 			hasChange, change := d.flag(), d.str()
 			if hasChange {
 				r.Change = []byte(change)
@@ -223,7 +223,7 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 	r.Amount, r.Total, r.Currency, r.Rule, r.Digest, r.Version = d.svarint(), d.svarint(), d.str(), d.rule(), d.hash(), d.uvarint()
 	r.Proposers, r.State, r.Expires = d.strs(approval.MaxProposers), approval.State(d.bounded(uint64(approval.Done))), d.time()
 	for range d.bounded(approval.MaxStory) {
-		l := approval.Line{At: d.time(), Act: approval.Act(d.bounded(uint64(approval.Performed))), Person: d.str(), Amount: d.svarint(), Text: d.str()}
+		l := approval.Line{At: d.time(), Act: approval.Act(d.bounded(uint64(approval.ActExecuted))), Person: d.str(), Amount: d.svarint(), Text: d.str()}
 		if r.Story = append(r.Story, l); d.err != nil {
 			break
 		}

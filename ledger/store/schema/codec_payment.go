@@ -25,7 +25,7 @@ func (d *dec) transfer() (t payment.Transfer) {
 		d.fail(ErrValue)
 	}
 	t.Started, t.Settled, t.Ref = d.time(), d.time(), d.str()
-	t.Doubt = payment.Doubt{Result: payment.Result(d.bounded(uint64(payment.SaysClosed))), Amount: d.svarint(), Currency: d.str(), At: d.time()}
+	t.Doubt = payment.Contradiction{Result: payment.Result(d.bounded(uint64(payment.ResultClosed))), Amount: d.svarint(), Currency: d.str(), At: d.time()}
 	return t
 }
 
@@ -103,7 +103,7 @@ func DecodePayment(tenant, order, id string, v []byte) (payment.Payment, error) 
 		Supersedes: d.str(), Waits: d.flag(), Correlation: d.str(),
 	}
 	p.Version, p.Lost, p.Code = d.u32(), d.time(), d.str()
-	p.Told = payment.Told(d.bounded(uint64(payment.ToldSucceeded | payment.ToldFailed)))
+	p.Told = payment.Published(d.bounded(uint64(payment.PublishedSuccess | payment.PublishedFailure)))
 	p.Since, p.Due, p.Rung, p.Stuck, p.Dropped = d.time(), d.time(), d.u32(), d.flag(), d.u32()
 	for range d.bounded(payment.MaxRefunds + payment.MaxBooked) {
 		r := payment.Refund{Transfer: d.transfer(), ID: d.str(), Amount: d.svarint(), Taken: d.flag(), Undone: d.flag(), Booked: d.flag()}
@@ -157,7 +157,7 @@ func DecodeVerdict(v []byte) (payment.Report, error) {
 }
 
 // EncodePast encodes a payment's outcome for its channel's history.
-func EncodePast(p payment.Past) []byte {
+func EncodePast(p payment.Sample) []byte {
 	var e enc
 	e.uvarint(CodecVersion)
 	e.str(p.Code)
@@ -168,9 +168,9 @@ func EncodePast(p payment.Past) []byte {
 }
 
 // DecodePast decodes a value written by EncodePast.
-func DecodePast(v []byte) (payment.Past, error) {
+func DecodePast(v []byte) (payment.Sample, error) {
 	d := newDec(v)
-	p := payment.Past{Code: d.str(), Band: int(d.bounded(19)), Age: d.duration(), Succeeded: d.flag()}
+	p := payment.Sample{Code: d.str(), Band: int(d.bounded(19)), Age: d.duration(), Succeeded: d.flag()}
 	return p, d.end()
 }
 

@@ -95,7 +95,7 @@ func (e *enc) attempt(a *ledger.Attempt) {
 func (e *enc) receipt(r *ledger.Receipt, a *ledger.Attempt) {
 	e.uvarint(uint64(r.Op))
 	e.str(r.ID)
-	derivable := bytes.Equal(r.Request, r.UsualRequest(a))
+	derivable := bytes.Equal(r.Request, r.ImpliedRequest(a))
 	e.flag(derivable)
 	if !derivable {
 		e.raw(r.Request)
@@ -236,7 +236,7 @@ func (d *dec) receipt(tenant string, a *ledger.Attempt, r *ledger.Receipt) {
 		r.Adjustment = d.adjustment()
 	}
 	if derivable {
-		r.Request = r.UsualRequest(a)
+		r.Request = r.ImpliedRequest(a)
 	}
 }
 

@@ -207,7 +207,7 @@ func withRequestKind(r *approval.Request, f filler) {
 		r.Policy = nil
 	}
 	for op := ledger.Op(255); f.seed%3 == 2 && op > 0; op-- {
-		if op.Beside() {
+		if op.Administrative() {
 			r.Command.Op = op
 		}
 	}
@@ -222,7 +222,7 @@ func withUsualReceipts(r *ledger.Reservation, f filler) {
 			switch rc := &a.Receipts[j]; f.seed % 3 {
 			case 1:
 				rc.Outcome.Bucket = a.Leg.Bucket
-				rc.Request = rc.UsualRequest(a)
+				rc.Request = rc.ImpliedRequest(a)
 			case 2:
 				rc.Rejection = ledger.LimitReachedCode
 				if f.seed%2 == 1 {

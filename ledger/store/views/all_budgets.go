@@ -92,7 +92,7 @@ func (s *Views) selectBudgets(page *BudgetPage, rows []kv.KeyValue, maxBuckets i
 				runs = append(runs, nil)
 			}
 			runs[len(runs)-1] = append(runs[len(runs)-1], b)
-			last, buckets = page.Looked, buckets+b.Made()
+			last, buckets = page.Looked, buckets+b.TotalBuckets()
 		}
 	}
 	return runs

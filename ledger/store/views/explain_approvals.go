@@ -20,7 +20,7 @@ func (s *Views) approvalEvents(r kv.Reader, tenant, order string) ([]TimelineEve
 	for n := range requests {
 		q := &requests[n]
 		for i := range q.Story {
-			if q.Story[i].Act == approval.Performed {
+			if q.Story[i].Act == approval.ActExecuted {
 				continue // the command's receipt covers this
 			}
 			out = append(out, TimelineEvent{Time: q.Story[i].At, About: "approval", AboutID: q.ID, Text: describeApproval(q, &q.Story[i])})
@@ -30,14 +30,14 @@ func (s *Views) approvalEvents(r kv.Reader, tenant, order string) ([]TimelineEve
 }
 
 var actText = map[approval.Act]string{
-	approval.Asked: "requested approval of", approval.Changed: "changed", approval.Agreed: "approved", approval.Refused: "rejected",
+	approval.ActSubmitted: "requested approval of", approval.ActChanged: "changed", approval.ActApproved: "approved", approval.ActRejected: "rejected",
 }
 
 // describeApproval returns text such as "ben approved refund r-1 of 40.00 BRL (request 0196…): the photo shows it".
 func describeApproval(q *approval.Request, l *approval.Line) string {
 	command := describeCommand(&schema.Calls{CallKey: schema.CallKey{Op: q.Command.Op, ID: q.Command.ID}})
 	actor := cmp.Or(l.Person, "an unknown user")
-	if l.Person == "" && l.Act == approval.Refused {
+	if l.Person == "" && l.Act == approval.ActRejected {
 		actor = "the ledger"
 	}
 	text := fmt.Sprintf("%s %s %s of %s (request %s)", actor, actText[l.Act], command, formatMoney(l.Amount, q.Currency), q.ID)

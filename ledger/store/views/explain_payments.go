@@ -53,12 +53,12 @@ func eventsOfPayment(p *payment.Payment) []TimelineEvent {
 
 var (
 	resultText = map[payment.Result]string{
-		payment.SaysAccepted: "is processing", payment.SaysSucceeded: "succeeded", payment.SaysFailed: "failed", payment.SaysUnknown: "has an unknown outcome",
-		payment.SaysNotFound: "was not found", payment.SaysNothing: "got an inconclusive response", payment.SaysClosed: "was closed",
+		payment.ResultAccepted: "is processing", payment.ResultSucceeded: "succeeded", payment.ResultFailed: "failed", payment.ResultUnknown: "has an unknown outcome",
+		payment.ResultNotFound: "was not found", payment.ResultNothing: "got an inconclusive response", payment.ResultClosed: "was closed",
 	}
 	sourceText = map[payment.Source]string{
 		payment.ByCaller: "reported by the caller", payment.ByQuery: "according to a channel query", payment.ByStatement: "according to the channel's statement",
-		payment.BySilence: "with no report since", payment.ByPerson: "settled manually",
+		payment.ByTimeout: "with no report since", payment.ByPerson: "settled manually",
 	}
 	notAppliedText = map[payment.Standing]string{
 		payment.Late: "not applied: out of date", payment.Contrary: "not applied: it contradicts the known state",

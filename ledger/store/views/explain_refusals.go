@@ -17,7 +17,7 @@ import (
 func (ex *Explanation) HideCodeReasons() {
 	for i := range ex.Timeline {
 		if ev := &ex.Timeline[i]; ev.codeRefused {
-			ev.Text = fmt.Sprintf("refused: %s, %s", ledger.CodeRefused, ledger.RefuseCode("").InWords())
+			ev.Text = fmt.Sprintf("refused: %s, %s", ledger.CodeRefused, ledger.RefuseCode("").Reason())
 		}
 	}
 }
@@ -55,7 +55,7 @@ func describeRefusal(r *ledger.Rejection) string {
 	case len(r.Limits) > 0:
 		return calls.DescribeLimits(r.Limits)
 	}
-	return amounts.Reword(r.InWords(), r.Currency)
+	return amounts.Reword(r.Reason(), r.Currency)
 }
 
 // pendingFactEvents returns an event for each fact of an order that was tried and is still pending.

@@ -29,7 +29,7 @@ func (s *Views) sagaEvents(r kv.Reader, tenant, order string, reservations []led
 		}
 		for i := range g.Story {
 			l := &g.Story[i]
-			out = append(out, TimelineEvent{Time: l.At, Text: fmt.Sprintf("saga %s (%s): %s", g.ID, g.Definition.Name, l.Words()), About: "saga", AboutID: g.ID})
+			out = append(out, TimelineEvent{Time: l.At, Text: fmt.Sprintf("saga %s (%s): %s", g.ID, g.Definition.Name, l.Describe()), About: "saga", AboutID: g.ID})
 		}
 	}
 	return out, err
