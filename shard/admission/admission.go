@@ -3,7 +3,7 @@
 // ledger/invariant.
 //
 //	Acquire ──▶ within the tenant's share? ──▶ slots free? ──▶ within the rate? ──▶ admitted
-//	         otherwise OVERLOADED, with the tenant, value, limit and retry delay
+//	            otherwise OVERLOADED, with the tenant, value, limit and retry delay
 //
 // A [Limit] has a fixed number of slots. A tenant may use half of the slots that other tenants are not using. With n
 // saturating tenants, each gets 1/(n+1) of the slots and the same amount stays free, so a few busy tenants cannot

@@ -23,8 +23,8 @@ type flushed struct {
 }
 
 // covers reports whether the tables alone determine the value of key at the given version.
-func (f *flushed) covers(at kv.Version, hash uint64, key []byte) bool {
-	if at < f.through || len(key) == 0 { // Pebble built with -race cannot seek to an empty key
+func (f *flushed) covers(version kv.Version, hash uint64, key []byte) bool {
+	if version < f.through || len(key) == 0 { // Pebble built with -race cannot seek to an empty key
 		return false
 	}
 	for _, w := range f.written {
@@ -156,15 +156,15 @@ func (f *flusher) flush(last kv.Version) error {
 	return err
 }
 
-// publish makes the current tables available to transactions. The tables cover version since, and the filters in
+// publish makes the current tables available to transactions. The tables cover the version through, and the filters in
 // written cover later writes.
-func (f *flusher) publish(since kv.Version, written ...*filter) error {
+func (f *flusher) publish(through kv.Version, written ...*filter) error {
 	ts, err := openTables(f.s.db)
 	if err != nil {
 		return f.s.checkCorruption(err)
 	}
-	if old := f.s.flushed.Swap(&flushed{through: since, written: written, tables: ts}); old != nil {
-		invariant.Check(since >= old.through, "flushed version %d is lower than the previous %d", since, old.through)
+	if old := f.s.flushed.Swap(&flushed{through: through, written: written, tables: ts}); old != nil {
+		invariant.Check(through >= old.through, "flushed version %d is lower than the previous %d", through, old.through)
 		old.tables.close()
 	}
 	return nil
