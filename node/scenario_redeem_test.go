@@ -145,7 +145,7 @@ func TestCodeReturnsWithItsMoney(t *testing.T) {
 					w.expectStory("next", "code …9QXD has no uses left")
 				} else {
 					w.ok(nil, err)
-					w.expectStory("o", "with code …9QXD", "code …9QXD has its use back")
+					w.expectStory("o", "with code …9QXD", "the use of code …9QXD is restored")
 				}
 			})
 		})

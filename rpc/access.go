@@ -153,7 +153,7 @@ func mayActFor(e *access.Entry, tenant string) *ledger.Rejection {
 
 // accessInterceptor authorizes a call and determines its tenant before the payload is read. It replaces
 // tenantInterceptor. Operator-only calls are logged with the token's ID.
-func accessInterceptor(tokens Tokens, fallback string, called func(ctx context.Context, valid bool), log zerolog.Logger) connect.ServerInterceptor {
+func accessInterceptor(tokens Tokens, fallback string, onAuth func(ctx context.Context, valid bool), log zerolog.Logger) connect.ServerInterceptor {
 	return func(next connect.ServerFunc) connect.ServerFunc {
 		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 			info, ok := connect.CallInfoForServerContext(ctx)
@@ -161,8 +161,8 @@ func accessInterceptor(tokens Tokens, fallback string, called func(ctx context.C
 				return fmt.Errorf("%s: the call has no headers", spec.Procedure)
 			}
 			e, tenant, r := tokens.caller(ctx, info.RequestHeader(), spec.Procedure, fallback)
-			if called != nil {
-				called(ctx, r == nil || r.Code != ledger.Unauthenticated)
+			if onAuth != nil {
+				onAuth(ctx, r == nil || r.Code != ledger.Unauthenticated)
 			}
 			if r != nil {
 				return r

@@ -21,18 +21,19 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// outcomeTimeout bounds the write of an activity's outcome, which continues if the caller has gone.
+// outcomeTimeout bounds the write of an activity's outcome, which continues even if the caller disconnects.
 const outcomeTimeout = 5 * time.Second
 
-// subjectFields are the request fields that an activity keeps. Others may hold secrets.
+// subjectFields are the request fields that the activity log records. Other fields may hold secrets.
 var subjectFields = []protoreflect.Name{
 	"approval_id", "batch_id", "budget", "case_id", "channel", "code_id", "event_id", "job_id", "key", "limit", "name", "order_id",
 	"payment_id", "queue", "reason", "refund_id", "saga_id", "sink", "source", "statement_id", "step",
 }
 
-// administrative reports whether calls of a procedure go into the activity log: those that change a tenant's settings
-// or repair its work. Commands are left out because their entries name the actor.
-func administrative(procedure string) bool {
+// isAdministrative reports whether calls of a procedure are recorded in the activity log. These are the calls that
+// change a tenant's settings or repair its data. Ledger commands are excluded because their entries already record the
+// actor.
+func isAdministrative(procedure string) bool {
 	p := permissions[procedure]
 	switch procedure {
 	case cofferv1connect.CouponServiceCreateCodeProcedure, cofferv1connect.SagaServiceCompensateSagaProcedure:
@@ -48,34 +49,34 @@ func administrative(procedure string) bool {
 func activityInterceptor(store *reports.Reports, log zerolog.Logger) connect.ServerInterceptor {
 	recorded := map[string]bool{}
 	for procedure := range permissions {
-		recorded[procedure] = administrative(procedure)
+		recorded[procedure] = isAdministrative(procedure)
 	}
 	return func(next connect.ServerFunc) connect.ServerFunc {
 		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 			if !recorded[spec.Procedure] {
 				return next(ctx, spec, stream)
 			}
-			var begun *report.Activity
-			about := subject{}
-			err := next(context.WithValue(ctx, subjectKey{}, about), spec, &observedStream{stream, func(request proto.Message) error {
-				about.addRequest(request)
+			var activity *report.Activity
+			fields := subject{}
+			err := next(context.WithValue(ctx, subjectKey{}, fields), spec, &observedStream{stream, func(request proto.Message) error {
+				fields.addRequest(request)
 				by := callerFrom(ctx)
-				begun = &report.Activity{
+				activity = &report.Activity{
 					Tenant: by.tenant, Time: store.Now(), ID: rand.Text(), Actor: by.Person,
-					Action: strings.TrimPrefix(spec.Procedure, "/coffer.v1."), Subject: about.String(), Outcome: report.Unfinished,
+					Action: strings.TrimPrefix(spec.Procedure, "/coffer.v1."), Subject: fields.String(), Outcome: report.Unfinished,
 				}
-				return store.Record(ctx, begun)
+				return store.Record(ctx, activity)
 			}})
-			if begun == nil {
+			if activity == nil {
 				return err
 			}
-			begun.Subject = about.String()
-			if begun.Outcome = report.Succeeded; err != nil {
-				begun.Outcome = string(convert.RejectionOf(err).Code)
+			activity.Subject = fields.String()
+			if activity.Outcome = report.Succeeded; err != nil {
+				activity.Outcome = string(convert.RejectionOf(err).Code)
 			}
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), outcomeTimeout)
 			defer cancel()
-			if err := store.Record(ctx, begun); err != nil {
+			if err := store.Record(ctx, activity); err != nil {
 				log.Warn().Err(err).Str("procedure", spec.Procedure).Msg("cannot record the outcome of an administrative call")
 			}
 			return err
@@ -83,7 +84,7 @@ func activityInterceptor(store *reports.Reports, log zerolog.Logger) connect.Ser
 	}
 }
 
-// observedStream passes each request to received, whose error fails the call.
+// observedStream calls received for each request. If received returns an error, the call fails.
 type observedStream struct {
 	connect.ServerStream
 	received func(proto.Message) error
@@ -98,7 +99,7 @@ func (s *observedStream) Receive(msg any) error {
 	return err
 }
 
-// subject holds the identifying fields of an administrative call. The call's context has it under subjectKey.
+// subject holds the identifying fields of an administrative call. It is stored in the call's context under subjectKey.
 type subject map[protoreflect.Name]string
 
 type subjectKey struct{}
@@ -106,13 +107,13 @@ type subjectKey struct{}
 // addCodeToActivity records the ID of the code that a call concerns. The request may have only the code's text, which
 // is secret.
 func addCodeToActivity(ctx context.Context, id string) {
-	if about, ok := ctx.Value(subjectKey{}).(subject); ok {
-		about["code_id"] = ledger.Truncate(id, ledger.MaxIDBytes)
+	if fields, ok := ctx.Value(subjectKey{}).(subject); ok {
+		fields["code_id"] = ledger.Truncate(id, ledger.MaxIDBytes)
 	}
 }
 
-// addRequest adds the subjectFields of a request. For a field that is a message, such as a limit, it takes the
-// message's own subjectFields.
+// addRequest adds the subjectFields of a request. For a field that is a message, such as a limit, it adds that
+// message's subjectFields.
 func (s subject) addRequest(request proto.Message) {
 	const maxValueBytes = 512
 	var collect func(protoreflect.FieldDescriptor, protoreflect.Value) bool

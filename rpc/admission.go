@@ -19,9 +19,9 @@ import (
 // tenants count under the empty tenant name, so an operator is admitted even if their tenant is at its limit.
 // Forwarded calls are not limited, because the forwarding node has admitted them.
 type callLimits struct {
-	others *admission.Limit
-	of     map[string]*admission.Limit // by procedure
-	memory *admission.Limit            // message bytes, across all kinds of calls
+	others      *admission.Limit
+	byProcedure map[string]*admission.Limit
+	memory      *admission.Limit // message bytes, across all kinds of calls
 }
 
 // commandProcedures lists the procedures that run on the executor.
@@ -88,7 +88,7 @@ func newCallLimits(cfg Config, reg prometheus.Registerer) *callLimits {
 	d := &callLimits{
 		memory: newMemoryLimit(f, "message", "bytes of messages", cfg.MaxMessageMemory, memoryFraction(4)),
 		others: limit("other", "calls", cfg.MaxCalls, shortRetry),
-		of: map[string]*admission.Limit{
+		byProcedure: map[string]*admission.Limit{
 			cofferv1connect.EventServiceSubscribeProcedure:        events,
 			cofferv1connect.QueueServiceWorkProcedure:             work,
 			cofferv1connect.LedgerServiceReplayProcedure:          scans,
@@ -104,7 +104,7 @@ func newCallLimits(cfg Config, reg prometheus.Registerer) *callLimits {
 		},
 	}
 	for _, procedure := range commandProcedures {
-		d.of[procedure] = commands
+		d.byProcedure[procedure] = commands
 	}
 	return d
 }
@@ -131,7 +131,7 @@ func newMemoryLimit(f promauto.Factory, kind, unit string, limit int, defaultSiz
 
 // limit returns the limit that applies to a procedure.
 func (d *callLimits) limit(procedure string) *admission.Limit {
-	if p := d.of[procedure]; p != nil {
+	if p := d.byProcedure[procedure]; p != nil {
 		return p
 	}
 	return d.others

@@ -121,7 +121,7 @@ func (s *approvalService) Approve(ctx context.Context, m *cofferv1.ApproveReques
 	}
 	res := &cofferv1.ApproveResponse{}
 	if st := r.Status(s.now()); r.Policy == nil && (st == approval.Approved || st == approval.Done) {
-		if err = s.perform(ctx, r, res); errors.Is(err, &ledger.Rejection{Code: ledger.ApprovalRequired}) {
+		if err = s.applyApproved(ctx, r, res); errors.Is(err, &ledger.Rejection{Code: ledger.ApprovalRequired}) {
 			return nil, approval.Moved(r)
 		}
 		if err != nil {
@@ -142,15 +142,15 @@ func (s *approvalService) Approve(ctx context.Context, m *cofferv1.ApproveReques
 func (s *approvalService) confirm(ctx context.Context, r *approval.Request, b *cofferv1.Budget) (*cofferv1.RegionConfirmations, error) {
 	switch op := r.Command.Op; {
 	case op == ledger.OpUnfreeze, op == ledger.OpClose:
-		return s.sharing.state(ctx, b)
+		return s.sharing.confirmState(ctx, b)
 	case op == ledger.OpLimit && r.Change != nil && r.Subject != 0: // an update to an existing limit
-		return s.sharing.limit(ctx, r.Command.ID)
+		return s.sharing.confirmLimit(ctx, r.Command.ID)
 	}
 	return nil, nil
 }
 
-// perform applies an approved request on behalf of its proposer.
-func (s *approvalService) perform(ctx context.Context, r *approval.Request, res *cofferv1.ApproveResponse) error {
+// applyApproved applies an approved request on behalf of its proposer.
+func (s *approvalService) applyApproved(ctx context.Context, r *approval.Request, res *cofferv1.ApproveResponse) error {
 	if r.Command.Op.Administrative() {
 		if r.State != approval.Done {
 			err := s.nonLedgerOps[r.Command.Op](ctx, r)

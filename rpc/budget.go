@@ -96,7 +96,7 @@ func (s *budgetService) FreezeBudget(ctx context.Context, m *cofferv1.FreezeBudg
 	if err != nil {
 		return nil, err
 	}
-	regions, err := s.sharing.state(ctx, b)
+	regions, err := s.sharing.confirmState(ctx, b)
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func (s *budgetService) UnfreezeBudget(ctx context.Context, m *cofferv1.Unfreeze
 	if err != nil {
 		return nil, err
 	}
-	regions, err := s.sharing.state(ctx, b)
+	regions, err := s.sharing.confirmState(ctx, b)
 	if err != nil {
 		return nil, err
 	}
@@ -120,7 +120,7 @@ func (s *budgetService) CloseBudget(ctx context.Context, m *cofferv1.CloseBudget
 	if err != nil {
 		return nil, err
 	}
-	regions, err := s.sharing.state(ctx, b)
+	regions, err := s.sharing.confirmState(ctx, b)
 	if err != nil {
 		return nil, err
 	}

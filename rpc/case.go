@@ -59,19 +59,19 @@ func (s *caseService) GetCase(ctx context.Context, m *cofferv1.GetCaseRequest) (
 	}
 	res := &cofferv1.GetCaseResponse{Case: convert.CaseOf(c)}
 	if c.Order != "" {
-		if err := s.order(ctx, c, res); err != nil {
+		if err := s.addOrderDetails(ctx, c, res); err != nil {
 			return nil, err
 		}
 	}
 	for _, e := range resolutions {
-		res.Similar = append(res.Similar, &cofferv1.CaseEnding{Resolution: convert.Text(e.Resolution), Count: uint32(e.Count)}) //nolint:gosec // up to a hundred
+		res.Similar = append(res.Similar, &cofferv1.CaseEnding{Resolution: convert.Text(e.Resolution), Count: uint32(e.Count)}) //nolint:gosec // at most 100
 	}
 	return res, nil
 }
 
-// order adds the suggested repair, timeline and payments of the case's order to res. It adds nothing if the ledger
-// does not have the order.
-func (s *caseService) order(ctx context.Context, c *casefile.Case, res *cofferv1.GetCaseResponse) error {
+// addOrderDetails adds the suggested repair, timeline and payments of the case's order to res. It adds nothing if the
+// ledger does not have the order.
+func (s *caseService) addOrderDetails(ctx context.Context, c *casefile.Case, res *cofferv1.GetCaseResponse) error {
 	explanation, err := s.reads.Explain(ctx, c.Tenant, c.Order, "")
 	if errors.Is(err, &ledger.Rejection{Code: ledger.ReservationNotFound}) {
 		return nil
@@ -141,5 +141,5 @@ func (s *caseService) RestoreEvents(ctx context.Context, m *cofferv1.RestoreEven
 	if c, err = s.cases.Case(ctx, c.Tenant, c.ID()); err != nil {
 		return nil, err
 	}
-	return &cofferv1.RestoreEventsResponse{Case: convert.CaseOf(c), Events: uint32(n)}, nil //nolint:gosec // of one bucket
+	return &cofferv1.RestoreEventsResponse{Case: convert.CaseOf(c), Events: uint32(n)}, nil //nolint:gosec // bounded by one bucket's entries
 }

@@ -16,7 +16,7 @@ type Cluster interface {
 	// node.
 	Drain(ctx context.Context, node string, undo bool) (ClusterNode, error)
 	// GoLive marks the store as live and reports whether it was in standby.
-	GoLive(ctx context.Context) (wasQuiet bool, err error)
+	GoLive(ctx context.Context) (wasStandby bool, err error)
 }
 
 // ClusterStatus is the cluster as one node sees it.
@@ -84,11 +84,11 @@ func (s *operatorService) GoLive(ctx context.Context, _ *cofferv1.GoLiveRequest)
 	if s.cluster == nil {
 		return &cofferv1.GoLiveResponse{}, nil
 	}
-	wasQuiet, err := s.cluster.GoLive(ctx)
+	wasStandby, err := s.cluster.GoLive(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.GoLiveResponse{WasQuiet: wasQuiet}, nil
+	return &cofferv1.GoLiveResponse{WasQuiet: wasStandby}, nil
 }
 
 func nodeOf(n *ClusterNode) *cofferv1.ClusterNode {

@@ -19,15 +19,14 @@ type couponService struct {
 	metrics *metrics
 }
 
-// operatorOr reports whether the caller is an operator or has one of roles. Without authentication, everyone is an
-// operator.
-func operatorOr(ctx context.Context, roles access.Roles) bool {
-	held := callerFrom(ctx).roles
-	return held == 0 || held&(access.Operator|roles) != 0
+// hasRoleOrIsOperator reports whether the caller is an operator or has one of roles. If authentication is off, it returns true.
+func hasRoleOrIsOperator(ctx context.Context, roles access.Roles) bool {
+	granted := callerFrom(ctx).roles
+	return granted == 0 || granted&(access.Operator|roles) != 0
 }
 
-// budgetNamed parses and validates the name of one of the caller's budgets.
-func budgetNamed(ctx context.Context, name string) (ledger.BudgetID, *ledger.Rejection) {
+// parseBudgetName parses and validates the name of one of the caller's budgets.
+func parseBudgetName(ctx context.Context, name string) (ledger.BudgetID, *ledger.Rejection) {
 	id := ledger.ParseBudget(tenantOf(ctx), name)
 	return id, checkBudget(id)
 }
@@ -37,8 +36,8 @@ func (s *couponService) CreateCode(ctx context.Context, m *cofferv1.CreateCodeRe
 	if r = cmp.Or(checkBudget(req.Budget), r); r != nil {
 		return nil, r
 	}
-	if !operatorOr(ctx, operatorOnly) {
-		// A service cannot choose the text, because CODE_EXISTS would tell it which codes exist.
+	if !hasRoleOrIsOperator(ctx, operatorOnly) {
+		// A service may not choose the code's text, because a CODE_EXISTS rejection would reveal which codes exist.
 		if req.Kind = cmp.Or(req.Kind, coupon.GiftCard); req.Text != "" || req.Kind != coupon.GiftCard {
 			return nil, roleDenied(ctx, "may create only gift cards with generated codes", access.Operator)
 		}
@@ -55,15 +54,15 @@ func roleDenied(ctx context.Context, message string, allowed access.Roles) *ledg
 	return &ledger.Rejection{Code: ledger.PermissionDenied, Field: "role", Value: callerFrom(ctx).roles.String(), Limit: allowed.String(), Message: message}
 }
 
-// codeID returns the ID of the code that a request names by ID or by text. Lookups by text are not throttled, so roles
-// that could use them to guess codes are denied.
+// codeID returns the ID of the code that a request identifies by ID or by text. Lookups by text are not throttled, so
+// roles that could use them to guess codes are denied.
 func (s *couponService) codeID(ctx context.Context, id, text string) (string, error) {
 	switch {
 	case id != "" && text != "":
 		return "", &ledger.Rejection{Code: ledger.InvalidArgument, Field: "code", Message: "cannot be combined with code_id"}
 	case id != "":
 		return id, nil
-	case !operatorOr(ctx, proposerRole):
+	case !hasRoleOrIsOperator(ctx, proposerRole):
 		return "", roleDenied(ctx, "may look up a code only by its ID", access.Operator|proposerRole)
 	}
 	return s.codes.ID(ctx, tenantOf(ctx), text)
@@ -78,7 +77,7 @@ func (s *couponService) GetCode(ctx context.Context, m *cofferv1.GetCodeRequest)
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.GetCodeResponse{Coupon: convert.CouponMessage(v, operatorOr(ctx, operatorOnly))}, nil
+	return &cofferv1.GetCodeResponse{Coupon: convert.CouponMessage(v, hasRoleOrIsOperator(ctx, operatorOnly))}, nil
 }
 
 func (s *couponService) RevokeCode(ctx context.Context, m *cofferv1.RevokeCodeRequest) (*cofferv1.RevokeCodeResponse, error) {
@@ -95,7 +94,7 @@ func (s *couponService) RevokeCode(ctx context.Context, m *cofferv1.RevokeCodeRe
 }
 
 func (s *couponService) ListCodes(ctx context.Context, m *cofferv1.ListCodesRequest) (*cofferv1.ListCodesResponse, error) {
-	budget, r := budgetNamed(ctx, m.GetBudget())
+	budget, r := parseBudgetName(ctx, m.GetBudget())
 	if r != nil {
 		return nil, r
 	}
@@ -103,7 +102,7 @@ func (s *couponService) ListCodes(ctx context.Context, m *cofferv1.ListCodesRequ
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.ListCodesResponse{Coupons: couponMessages(all, operatorOr(ctx, operatorOnly)), NextPageToken: next}, nil
+	return &cofferv1.ListCodesResponse{Coupons: couponMessages(all, hasRoleOrIsOperator(ctx, operatorOnly)), NextPageToken: next}, nil
 }
 
 func (s *couponService) ListCustomerCodes(ctx context.Context, m *cofferv1.ListCustomerCodesRequest) (*cofferv1.ListCustomerCodesResponse, error) {
@@ -111,7 +110,7 @@ func (s *couponService) ListCustomerCodes(ctx context.Context, m *cofferv1.ListC
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.ListCustomerCodesResponse{Coupons: couponMessages(all, operatorOr(ctx, serviceRole)), NextPageToken: next}, nil
+	return &cofferv1.ListCustomerCodesResponse{Coupons: couponMessages(all, hasRoleOrIsOperator(ctx, serviceRole)), NextPageToken: next}, nil
 }
 
 func inCodeState(state cofferv1.CodeState) func(*coupons.View) bool {
@@ -158,7 +157,7 @@ func claimResponse(c coupons.Claimed) (*cofferv1.ClaimCodeResponse, error) {
 }
 
 func (s *couponService) GetCodeStock(ctx context.Context, m *cofferv1.GetCodeStockRequest) (*cofferv1.GetCodeStockResponse, error) {
-	budget, r := budgetNamed(ctx, m.GetBudget())
+	budget, r := parseBudgetName(ctx, m.GetBudget())
 	if r != nil {
 		return nil, r
 	}

@@ -20,7 +20,7 @@ type codeBatchRequest interface {
 }
 
 func (s *couponService) submit(ctx context.Context, m codeBatchRequest, kind coupon.BatchKind, pattern string, offset int64, rows []*cofferv1.CodeRow) (*cofferv1.CodeBatch, bool, error) {
-	budget, badBudget := budgetNamed(ctx, m.GetBudget())
+	budget, badBudget := parseBudgetName(ctx, m.GetBudget())
 	terms, badTerms := convert.CodeTermsOf(m.GetTerms())
 	if r := cmp.Or(badBudget, badTerms); r != nil {
 		return nil, false, r

@@ -18,10 +18,10 @@ type CodeChecker interface {
 func (s *couponService) CheckCode(ctx context.Context, m *cofferv1.CheckCodeRequest) (*cofferv1.CheckCodeResponse, error) {
 	q := store.CodeQuery{
 		Tenant: tenantOf(ctx), Code: m.GetCode(), Attributes: convert.AttributesOf(m.GetAttributes()), Order: m.GetOrderId(),
-		Anonymous: operatorOr(ctx, proposerRole), // these roles can also look a code up with GetCode
+		Anonymous: hasRoleOrIsOperator(ctx, proposerRole), // these roles can also look a code up with GetCode
 	}
 	if m.GetBudget() != "" {
-		budget, r := budgetNamed(ctx, m.GetBudget())
+		budget, r := parseBudgetName(ctx, m.GetBudget())
 		if r != nil {
 			return nil, r
 		}
@@ -33,7 +33,7 @@ func (s *couponService) CheckCode(ctx context.Context, m *cofferv1.CheckCodeRequ
 	}
 	if r := check.Refusal; r != nil {
 		detail := convert.DetailOf(r)
-		if operatorOr(ctx, reviewerRoles) {
+		if hasRoleOrIsOperator(ctx, reviewerRoles) {
 			detail.CodeReason = string(r.CodeReason)
 		}
 		return &cofferv1.CheckCodeResponse{Rejection: detail}, nil

@@ -13,18 +13,18 @@ import (
 
 // creditService serves wallets and charges, which are implemented as budgets and orders.
 type creditService struct {
-	exec  Executor
-	reads Reader
-	jobs  reservationService
+	exec    Executor
+	reads   Reader
+	charges reservationService
 }
 
-// jobStatements is implemented by a [Reader] that can group a statement by job, as the store's does.
+// jobStatements is implemented by a [Reader] that can group a statement's rows by charge.
 type jobStatements interface {
 	StatementByJob(ctx context.Context, id ledger.BudgetID, from, cutoff time.Time, p db.Page) (v *views.Statement, next string, err error)
 }
 
-// wallet runs a wallet command. It returns the updated wallet and the command's result.
-func (s *creditService) wallet(ctx context.Context, c ledger.Command) (*cofferv1.Wallet, ledger.Result, error) {
+// runWalletCommand runs a wallet command. It returns the updated wallet and the command's result.
+func (s *creditService) runWalletCommand(ctx context.Context, c ledger.Command) (*cofferv1.Wallet, ledger.Result, error) {
 	res, err := execute(ctx, s.exec, c)
 	if err != nil {
 		return nil, res, err
@@ -50,7 +50,7 @@ func (s *creditService) CreateWallet(ctx context.Context, m *cofferv1.CreateWall
 	if r != nil {
 		return nil, r
 	}
-	w, res, err := s.wallet(ctx, c)
+	w, res, err := s.runWalletCommand(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -114,7 +114,7 @@ func (s *creditService) Statement(ctx context.Context, m *cofferv1.StatementRequ
 }
 
 func (s *creditService) Charge(ctx context.Context, m *cofferv1.ChargeRequest) (*cofferv1.ChargeResponse, error) {
-	o, err := s.jobs.do(ctx, convert.ChargeOf(tenantOf(ctx), m))
+	o, err := s.charges.do(ctx, convert.ChargeOf(tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -126,7 +126,7 @@ func (s *creditService) Refund(ctx context.Context, m *cofferv1.RefundRequest) (
 	if r != nil {
 		return nil, r
 	}
-	o, err := s.jobs.do(ctx, c)
+	o, err := s.charges.do(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -134,7 +134,7 @@ func (s *creditService) Refund(ctx context.Context, m *cofferv1.RefundRequest) (
 }
 
 func (s *creditService) Reclaim(ctx context.Context, m *cofferv1.CreditServiceReclaimRequest) (*cofferv1.CreditServiceReclaimResponse, error) {
-	o, err := s.jobs.do(ctx, convert.JobCommand(ledger.OpReclaimCharge, tenantOf(ctx), m))
+	o, err := s.charges.do(ctx, convert.JobCommand(ledger.OpReclaimCharge, tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -146,7 +146,7 @@ func (s *creditService) Hold(ctx context.Context, m *cofferv1.HoldRequest) (*cof
 	if r != nil {
 		return nil, r
 	}
-	o, err := s.jobs.do(ctx, c)
+	o, err := s.charges.do(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -154,7 +154,7 @@ func (s *creditService) Hold(ctx context.Context, m *cofferv1.HoldRequest) (*cof
 }
 
 func (s *creditService) Settle(ctx context.Context, m *cofferv1.SettleRequest) (*cofferv1.SettleResponse, error) {
-	o, err := s.jobs.do(ctx, convert.SettleOf(tenantOf(ctx), m))
+	o, err := s.charges.do(ctx, convert.SettleOf(tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -162,7 +162,7 @@ func (s *creditService) Settle(ctx context.Context, m *cofferv1.SettleRequest) (
 }
 
 func (s *creditService) ReleaseHold(ctx context.Context, m *cofferv1.ReleaseHoldRequest) (*cofferv1.ReleaseHoldResponse, error) {
-	o, err := s.jobs.do(ctx, convert.ReleaseHoldOf(tenantOf(ctx), m))
+	o, err := s.charges.do(ctx, convert.ReleaseHoldOf(tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}

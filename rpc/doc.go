@@ -20,9 +20,9 @@
 //     Generic clients neither mistake it for a failure nor retry it.
 //   - OVERLOADED, like every temporary error with no effect, maps to UNAVAILABLE, which generic clients retry.
 //     retry_after_ms gives the delay.
-//   - Insufficient funds, like every error that lasts until the state changes, maps to FAILED_PRECONDITION (HTTP
-//     400), because proxies would retry a 429 in vain. RESOURCE_EXHAUSTED (429) is only for limits that clear with
-//     time: a full queue and a worker's leases.
+//   - Insufficient funds, like every error that lasts until the state changes, maps to FAILED_PRECONDITION (HTTP 400),
+//     because proxies would pointlessly retry a 429. RESOURCE_EXHAUSTED (429) is only for limits that clear with time:
+//     a full queue and a worker's leases.
 //   - Commands in a batch are validated individually. Only an undecodable message, such as one with invalid UTF-8,
 //     fails the whole call, and then no command runs.
 //   - Unknown JSON fields are rejected. A misspelled "partial" would otherwise turn a partial commit into a full one.
@@ -55,13 +55,13 @@
 //   - A worker's stream only delivers tasks; results are separate calls. It therefore works over HTTP/1.1, and
 //     results outlive the stream. The server counts a worker's leases from the store, which includes results reported
 //     to other nodes.
-//   - An event stream buffers only the page it is sending; the subscriber owns the cursor. A tenant's streams share
-//     one feed, its pages and a CPU limit, so they cannot slow down other tenants. A stream that is not read is
-//     closed.
+//   - An event stream buffers only the page it is sending; the subscriber owns the cursor. A tenant's streams share one
+//     outbox reader (event_feed.go), its cached pages and a CPU limit, so they cannot slow down other tenants. A stream
+//     that is not read is closed.
 //
 // # Tracing
 //
-// With a tracer, each call gets a span under the caller's W3C Trace Context. Rejections are not span errors, and
-// causes are omitted. The caller's sampling flag is honored only for authorized calls, so that strangers cannot flood
-// the collector. Trace IDs are logged either way.
+// With a tracer, each call gets a span under the caller's W3C Trace Context. Rejections are not span errors, and causes
+// are omitted. The caller's sampling flag is honored only for authorized calls, so that unauthenticated callers cannot
+// flood the collector. Trace IDs are logged either way.
 package rpc

@@ -19,11 +19,11 @@ import (
 )
 
 const (
-	// heartbeat is the interval between heartbeats, which carry a stream's cursors.
-	heartbeat = 10 * time.Second
-	// streamBlocks bounds the blocks whose events a stream holds at once.
-	streamBlocks = 4
-	// eventsPerSlot bounds the events that a stream sends before yielding to the tenant's other streams.
+	// heartbeatInterval is the interval between heartbeats, which carry a stream's cursors.
+	heartbeatInterval = 10 * time.Second
+	// maxStreamBlocks is the maximum number of blocks whose events a stream holds in memory.
+	maxStreamBlocks = 4
+	// eventsPerSlot is the number of events that a stream sends before yielding to the tenant's other streams.
 	eventsPerSlot = 32
 )
 
@@ -206,12 +206,12 @@ func (s *subscription) deliver(ctx context.Context, partition int) error {
 		}
 	}
 	for events := range slices.Chunk(all, eventsPerSlot) {
-		end, err := s.feed.acquireSlot(ctx)
+		release, err := s.feed.acquireSlot(ctx)
 		if err != nil {
 			return err
 		}
 		err = s.send(events)
-		end()
+		release()
 		if err != nil {
 			return err
 		}
@@ -232,10 +232,10 @@ func (s *subscription) send(events []*event.Event) error {
 	return nil
 }
 
-// sendHeartbeat sends a heartbeat if one is due.
+// sendKeepalive sends a heartbeat if one is due.
 func (s *subscription) sendHeartbeat() error {
 	now := time.Now()
-	if now.Sub(s.lastHeartbeat) < heartbeat {
+	if now.Sub(s.lastHeartbeat) < heartbeatInterval {
 		return nil
 	}
 	s.lastHeartbeat = now
@@ -248,7 +248,7 @@ func (s *subscription) sendHeartbeat() error {
 
 // wait blocks until there may be new events or a heartbeat is due.
 func (s *subscription) wait(ctx context.Context, changed <-chan struct{}) error {
-	timer := time.NewTimer(time.Until(s.lastHeartbeat.Add(heartbeat)))
+	timer := time.NewTimer(time.Until(s.lastHeartbeat.Add(heartbeatInterval)))
 	defer timer.Stop()
 	select {
 	case <-ctx.Done():

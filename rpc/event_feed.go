@@ -30,8 +30,8 @@ type feeds struct {
 	signals EventSignals
 	memory  *admission.Limit // limits page memory
 
-	mu sync.Mutex
-	of map[string]*feed
+	mu       sync.Mutex
+	byTenant map[string]*feed
 }
 
 // feed is the state shared by one tenant's event streams.
@@ -51,8 +51,8 @@ type feed struct {
 	pages   map[event.Position]*page // pages in use by streams that are catching up
 }
 
-// feedPosition records a feed's progress in a partition: scanned is how far the feed has read, and event is the
-// position after which it found no events of the tenant.
+// feedPosition records a feed's progress in a partition. scanned is how far the feed has read. event is the end of the
+// last page that had events for the tenant.
 type feedPosition struct{ event, scanned event.Position }
 
 // page is a page of a tenant's events, shared by the streams that send it.
@@ -72,7 +72,7 @@ func (p *page) bytes() int { return len(p.Events) * eventBytes }
 func (fs *feeds) join(tenant string) *feed {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
-	f := fs.of[tenant]
+	f := fs.byTenant[tenant]
 	if f == nil {
 		ctx, stop := context.WithCancel(context.Background())
 		f = &feed{
@@ -82,10 +82,10 @@ func (fs *feeds) join(tenant string) *feed {
 		for p := range uint64(schema.Partitions) {
 			f.ended.Go(func() { f.follow(ctx, p) })
 		}
-		if fs.of == nil {
-			fs.of = map[string]*feed{}
+		if fs.byTenant == nil {
+			fs.byTenant = map[string]*feed{}
 		}
-		fs.of[tenant] = f
+		fs.byTenant[tenant] = f
 	}
 	f.streams++
 	return f
@@ -96,8 +96,8 @@ func (f *feed) leave() {
 	f.feeds.mu.Lock()
 	f.streams--
 	last := f.streams == 0
-	if last && f.feeds.of[f.tenant] == f {
-		delete(f.feeds.of, f.tenant)
+	if last && f.feeds.byTenant[f.tenant] == f {
+		delete(f.feeds.byTenant, f.tenant)
 	}
 	f.feeds.mu.Unlock()
 	if last {
@@ -119,7 +119,7 @@ func (f *feed) follow(ctx context.Context, partition uint64) {
 	}
 	for err == nil {
 		p := &page{after: end, ready: closedChan}
-		if p.EventPage, err = f.feeds.events.ReadEvents(ctx, end, f.filter(), streamBlocks); err != nil {
+		if p.EventPage, err = f.feeds.events.ReadEvents(ctx, end, f.filter(), maxStreamBlocks); err != nil {
 			break
 		}
 		f.advance(partition, p)
@@ -144,8 +144,8 @@ func (f *feed) follow(ctx context.Context, partition uint64) {
 // fail ends the feed's streams with err. The next stream starts a new feed.
 func (f *feed) fail(err error) {
 	f.feeds.mu.Lock()
-	if f.feeds.of[f.tenant] == f {
-		delete(f.feeds.of, f.tenant)
+	if f.feeds.byTenant[f.tenant] == f {
+		delete(f.feeds.byTenant, f.tenant)
 	}
 	f.feeds.mu.Unlock()
 	f.mu.Lock()
@@ -234,12 +234,12 @@ func (f *feed) read(ctx context.Context, after event.Position) (*page, error) {
 
 // fill loads a page for streams that are catching up.
 func (f *feed) fill(ctx context.Context, p *page) error {
-	end, err := f.acquireSlot(ctx)
+	release, err := f.acquireSlot(ctx)
 	if err != nil {
 		return err
 	}
-	defer end()
-	if p.EventPage, err = f.feeds.events.ReadEvents(ctx, p.after, f.filter(), streamBlocks); err != nil {
+	defer release()
+	if p.EventPage, err = f.feeds.events.ReadEvents(ctx, p.after, f.filter(), maxStreamBlocks); err != nil {
 		return err
 	}
 	if r := f.reserveMemory(p); r != nil {
@@ -275,9 +275,9 @@ func (f *feed) release(p *page) {
 	}
 }
 
-// acquireSlot acquires one of the tenant's slots, which limit its CPU use. The slot is released by calling end, or after
-// maxSlotTime.
-func (f *feed) acquireSlot(ctx context.Context) (end func(), err error) {
+// acquireSlot acquires one of the tenant's slots, which limit its CPU use. The slot is released by calling release, or
+// after maxSlotTime.
+func (f *feed) acquireSlot(ctx context.Context) (release func(), err error) {
 	select {
 	case f.slots <- struct{}{}:
 	case <-ctx.Done():

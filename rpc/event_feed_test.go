@@ -185,8 +185,8 @@ func TestStreamsOfATenantReadTogether(t *testing.T) {
 		}
 		cancel()
 		s.ended.Wait()
-		if len(s.service.feeds.of) != 0 || s.service.feeds.memory.InUse() != 0 {
-			t.Errorf("%d feeds and %d bytes are left", len(s.service.feeds.of), s.service.feeds.memory.InUse())
+		if len(s.service.feeds.byTenant) != 0 || s.service.feeds.memory.InUse() != 0 {
+			t.Errorf("%d feeds and %d bytes are left", len(s.service.feeds.byTenant), s.service.feeds.memory.InUse())
 		}
 	})
 }
@@ -206,7 +206,7 @@ func TestUnreadStreamsHoldOnePage(t *testing.T) {
 		begun := time.Now()
 		healthy := &reader{}
 		s.subscribe(ctx, outbox.From{}, healthy)
-		for len(s.service.feeds.of["acme"].slots) > 0 {
+		for len(s.service.feeds.byTenant["acme"].slots) > 0 {
 			time.Sleep(time.Millisecond)
 			synctest.Wait()
 		}

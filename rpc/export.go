@@ -13,8 +13,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/tabular"
 )
 
-// exportChunkBytes is the most file data in one response. It is below compressMinBytes, because gzip would limit the
-// rate of an export. Parquet files are compressed already.
+// exportChunkBytes is the maximum number of file bytes in one response. It is below compressMinBytes, because gzip
+// would limit the export's throughput and Parquet files are already compressed.
 const exportChunkBytes = 128 << 10
 
 var exportFormats = map[cofferv1.ExportFormat]tabular.Format{

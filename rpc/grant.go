@@ -24,7 +24,7 @@ func changeWallet[M any](ctx context.Context, s *creditService, m M, commandOf f
 	if _, err := s.reads.Wallet(ctx, c.Budget); err != nil {
 		return nil, ledger.Result{}, err
 	}
-	return s.wallet(ctx, c)
+	return s.runWalletCommand(ctx, c)
 }
 
 func (s *creditService) Grant(ctx context.Context, m *cofferv1.GrantRequest) (*cofferv1.GrantResponse, error) {

@@ -61,7 +61,7 @@ func (s *limitService) UpdateLimit(ctx context.Context, m *cofferv1.UpdateLimitR
 	if err != nil {
 		return nil, err
 	}
-	regions, err := s.sharing.limit(ctx, l.Name)
+	regions, err := s.sharing.confirmLimit(ctx, l.Name)
 	if err != nil {
 		return nil, err
 	}

@@ -30,7 +30,7 @@ const (
 
 // Peers configures a server to accept commands forwarded by other nodes.
 type Peers struct {
-	// Here runs forwarded commands locally, without forwarding them again.
+	// Here runs forwarded commands on this node, without forwarding them again.
 	Here Executor
 	// Run is the random number that identifies this process. Calls addressed to another process are rejected. Zero
 	// rejects all calls.
@@ -53,8 +53,8 @@ func mountPeers(mux connecthttp.ServeMux, s *connect.Server, allow func(*http.Re
 }
 
 type clusterService struct {
-	here Executor
-	run  uint64
+	local Executor
+	run   uint64
 }
 
 // ForwardCommands runs another node's commands.
@@ -76,7 +76,7 @@ func (s *clusterService) ForwardCommands(ctx context.Context, m *cofferv1.Forwar
 			return nil, &ledger.Rejection{Code: ledger.InvalidArgument, Field: commandField(i), Value: "unreadable", Message: "is in a format that this node does not support", Cause: err}
 		}
 	}
-	replies := s.here.DoAll(ctx, cmds)
+	replies := s.local.DoAll(ctx, cmds)
 	out := make([]*cofferv1.CommandResult, len(replies))
 	for i := range replies {
 		out[i] = convert.ForwardedReplyOf(cmds[i].Op, &replies[i])

@@ -27,17 +27,17 @@ const (
 
 // permissions lists every procedure. Unlisted procedures are denied. The table follows these rules:
 //
-//   - Operators may call everything, so no row lists them. Someone who can fund a budget gains nothing by spending
-//     it, and resolving a case requires both.
-//   - Services handle orders, queues and facts unattended. They spend from budgets but cannot change them. They may
-//     create and fund wallets, which belong to customers.
-//   - Manual work is for operators: dead letters, fact exceptions and unsettled payments. So are sinks and channels,
-//     which contain addresses and secrets.
+//   - Operators may call everything, so no entry lists them. That includes spending, which resolving a case requires,
+//     and which gives no extra power to someone who can fund a budget.
+//   - Services handle orders, queues and facts without human involvement. They spend from budgets but cannot change
+//     them. They may create and fund wallets, which belong to customers.
+//   - Only operators may resolve dead letters, fact exceptions and unsettled payments. Only operators may configure
+//     sinks and channels, which contain addresses and secrets.
 //   - Auditors read everything and change nothing.
 //   - Monitors see node status but no tenant data.
 //   - Regions deliver transfers of shared budgets and read their shares.
-//   - Proposers may send commands that can require approval, and theirs always do. Approvers approve them. Both can
-//     read what services can.
+//   - Proposers may send commands that can require approval; a proposer's command always requires it. Approvers approve
+//     those commands. Both roles can read what services can.
 var permissions = map[string]permission{
 	cofferv1connect.BudgetServiceCreateBudgetProcedure:      {operatorOnly, false},
 	cofferv1connect.BudgetServiceGetBudgetProcedure:         {readerRoles, false},

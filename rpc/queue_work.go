@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// workPoll is the polling interval that catches changes without a signal, such as tasks finished on another node
-	// or a lost watch.
-	workPoll = time.Second
+	// workPollInterval is the polling interval that catches changes for which no signal arrives, such as a task finished on
+	// another node.
+	workPollInterval = time.Second
 	// keepaliveInterval is the interval between keepalives on an idle stream. A failed keepalive reveals that the
 	// worker has disconnected.
 	keepaliveInterval = 15 * time.Second
@@ -106,17 +106,17 @@ type sentJob struct {
 
 // run delivers tasks until the worker disconnects or the node drains.
 func (w *workStream) run(ctx context.Context) error {
-	defer w.end(ctx)
+	defer w.returnUndelivered(ctx)
 	for {
-		if err := w.turn(ctx); err != nil {
+		if err := w.step(ctx); err != nil {
 			return err
 		}
 	}
 }
 
-// turn runs one iteration: it delivers the due tasks and waits until there may be more.
-func (w *workStream) turn(ctx context.Context) error {
-	if err := w.sendHeartbeat(); err != nil {
+// step delivers the due tasks and waits until there may be more.
+func (w *workStream) step(ctx context.Context) error {
+	if err := w.sendKeepalive(); err != nil {
 		return err
 	}
 	signal, leave := w.service.notifier.wait(w.place) // before reading, so that no wakeup is lost
@@ -128,9 +128,9 @@ func (w *workStream) turn(ctx context.Context) error {
 	return w.wait(ctx, signal, free)
 }
 
-// end requeues the tasks that a disconnected worker may not have received. It requeues nothing on a drain, because
-// the worker still reads what was sent.
-func (w *workStream) end(ctx context.Context) {
+// returnUndelivered requeues the tasks that a disconnected worker may not have received. It requeues nothing on a
+// drain, because the worker still reads what was sent.
+func (w *workStream) returnUndelivered(ctx context.Context) {
 	if ctx.Err() == nil {
 		return
 	}
@@ -143,8 +143,8 @@ func (w *workStream) end(ctx context.Context) {
 	w.returnLeases(ctx, jobs)
 }
 
-// sendHeartbeat sends a keepalive when the stream opens and whenever it has been idle for keepaliveInterval.
-func (w *workStream) sendHeartbeat() error {
+// sendKeepalive sends a keepalive when the stream opens and whenever it has been idle for keepaliveInterval.
+func (w *workStream) sendKeepalive() error {
 	if now := time.Now(); now.Sub(w.sent) >= keepaliveInterval {
 		w.sent = now
 		return w.stream.Send(&cofferv1.WorkResponse{})
@@ -204,9 +204,9 @@ func (w *workStream) returnLeases(ctx context.Context, jobs []work.Job) {
 	w.service.notifier.notify(w.place)
 }
 
-// wait blocks until the queue is signalled, a task becomes due or workPoll elapses.
+// wait blocks until the queue is signalled, a task becomes due or workPollInterval elapses.
 func (w *workStream) wait(ctx context.Context, signal <-chan struct{}, free int) error {
-	wctx, cancel := context.WithTimeout(ctx, workPoll)
+	wctx, cancel := context.WithTimeout(ctx, workPollInterval)
 	due := make(chan error, 1)
 	var watching sync.WaitGroup
 	defer watching.Wait()
@@ -217,7 +217,7 @@ func (w *workStream) wait(ctx context.Context, signal <-chan struct{}, free int)
 			due <- nil
 			return
 		}
-		due <- w.service.queue.WaitDue(wctx, w.place, workPoll)
+		due <- w.service.queue.WaitDue(wctx, w.place, workPollInterval)
 	})
 	select {
 	case <-ctx.Done():
@@ -228,7 +228,7 @@ func (w *workStream) wait(ctx context.Context, signal <-chan struct{}, free int)
 		return nil
 	case err := <-due:
 		if ctx.Err() == nil && wctx.Err() != nil {
-			return nil // workPoll elapsed
+			return nil // workPollInterval elapsed
 		}
 		return err
 	}

@@ -18,9 +18,9 @@ type ledgerService struct {
 	orders Orders
 	// cases is nil if the node does not store cases.
 	cases Cases
-	// refusals is nil if the node does not log refusals.
+	// refusals is nil if the node does not log rejected orders.
 	refusals *calls.Calls
-	// flushCalls may be nil.
+	// flushCalls, if not nil, writes the node's buffered records of an order's duplicate and rejected commands.
 	flushCalls func(ctx context.Context, tenant, order string)
 }
 
@@ -106,7 +106,7 @@ func (s *ledgerService) ExplainOrder(ctx context.Context, m *cofferv1.ExplainOrd
 	if err != nil {
 		return nil, err
 	}
-	if !operatorOr(ctx, reviewerRoles) {
+	if !hasRoleOrIsOperator(ctx, reviewerRoles) {
 		e.HideCodeReasons()
 	}
 	return convert.ExplanationOf(s.reads.Now(), e), nil

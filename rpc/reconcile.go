@@ -31,7 +31,7 @@ func (s *ledgerService) Reconcile(ctx context.Context, m *cofferv1.ReconcileRequ
 		return nil, r
 	}
 	if opts.Cutoff = cutoff; cutoff.IsZero() && len(m.GetOrders()) == 0 {
-		opts.Cutoff = s.reads.Now().Truncate(time.Second) // a cutoff that also works for replaying budgets
+		opts.Cutoff = s.reads.Now().Truncate(time.Second) // a whole second, so that the same cutoff can be used to replay budgets
 	}
 	if m.GetGrace() != nil {
 		if opts.Grace, r = convert.DurationOf("grace", m.GetGrace()); r != nil {
@@ -56,7 +56,7 @@ func (s *ledgerService) Reconcile(ctx context.Context, m *cofferv1.ReconcileRequ
 	if err != nil {
 		return nil, err
 	}
-	res.CutoffTime, res.Orders = convert.Timestamp(cutoff), uint32(len(results)) //nolint:gosec // of one page
+	res.CutoffTime, res.Orders = convert.Timestamp(cutoff), uint32(len(results)) //nolint:gosec // bounded by the page size
 	for i := range results {
 		got := &results[i]
 		if got.Moving {

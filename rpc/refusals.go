@@ -12,7 +12,7 @@ import (
 )
 
 func (s *ledgerService) ListRefusals(ctx context.Context, m *cofferv1.ListRefusalsRequest) (*cofferv1.ListRefusalsResponse, error) {
-	budget, r := budgetNamed(ctx, m.GetBudget())
+	budget, r := parseBudgetName(ctx, m.GetBudget())
 	if m.GetBudget() == "" {
 		r = ledger.CheckID("customer", m.GetCustomer())
 	} else if r == nil {
@@ -39,10 +39,10 @@ func (s *ledgerService) ListRefusals(ctx context.Context, m *cofferv1.ListRefusa
 	return res, nil
 }
 
-// visibleRefusals omits the refusals of codes for the service role. Their causes, budgets and counts would tell it which
-// codes exist.
+// visibleRefusals omits coupon code rejections for callers with only the service role, because their causes, budgets
+// and counts would reveal which codes exist.
 func visibleRefusals(ctx context.Context, all []calls.Refusal) []calls.Refusal {
-	if operatorOr(ctx, reviewerRoles) {
+	if hasRoleOrIsOperator(ctx, reviewerRoles) {
 		return all
 	}
 	return slices.DeleteFunc(all, func(r calls.Refusal) bool { return r.Reason == ledger.CodeRefused })

@@ -66,7 +66,7 @@ func (g repairGuard) checkAll(ctx context.Context, cmds []ledger.Command, repair
 			orders = append(orders, k)
 		}
 	}
-	// An infinite grace period closes the cases whose cause is gone, and opens none.
+	// With an infinite grace period, reconciliation closes the cases that are resolved and opens no new ones.
 	_, _, err := g.orders.Orders(ctx, orders, reconciler.Look{Grace: math.MaxInt64})
 	var checks errgroup.Group
 	checks.SetLimit(db.MaxParallel)

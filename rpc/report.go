@@ -12,7 +12,7 @@ import (
 
 type reportService struct{ reports *reports.Reports }
 
-// query validates a scope and waits until its cutoff can be finalized.
+// query validates a report's scope and waits until its cutoff is far enough in the past to be finalized.
 func (s *reportService) query(ctx context.Context, m *cofferv1.ReportScope) (reports.Query, error) {
 	q := reports.Query{Tenant: tenantOf(ctx), Funder: m.GetFunder()}
 	switch m.GetKind() {

@@ -18,8 +18,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/codec"
 )
 
-// rules holds the schema's buf.validate rules by message name. The schema uses only simple bounds, so this file
-// checks them directly; the general library, with its expression evaluator, would add a tenth to a clean build.
+// rules holds the schema's buf.validate rules by message name. The schema uses only simple bounds, so this file checks
+// them directly; the protovalidate library and its expression evaluator would make a clean build a tenth slower.
 type rules map[protoreflect.FullName]*messageRules
 
 type messageRules struct {
@@ -124,7 +124,7 @@ func (f *fieldRule) read(schemaRules protoreflect.Message) (err error) {
 			f.defined = v.Bool()
 		case "in":
 			for i := range v.List().Len() {
-				f.enumValues = append(f.enumValues, int32(numberOf(v.List().Get(i)))) //nolint:gosec // numbers of an enum
+				f.enumValues = append(f.enumValues, int32(numberOf(v.List().Get(i)))) //nolint:gosec // enum numbers fit in an int32
 			}
 		default:
 			err = fmt.Errorf("%s has the unsupported rule %s", f.field.FullName(), rule.FullName())
@@ -144,7 +144,7 @@ func numberOf(v protoreflect.Value) int64 {
 	case uint32:
 		return int64(n)
 	case uint64:
-		return int64(n) //nolint:gosec // the bounds of lengths
+		return int64(n) //nolint:gosec // length bounds are small
 	case protoreflect.EnumNumber:
 		return int64(n)
 	case protoreflect.Message:
@@ -218,7 +218,8 @@ func (f *fieldRule) check(v protoreflect.Value) *ledger.Rejection {
 	return nil
 }
 
-// checkValues validates the messages in a map. Of several violations, it reports that with the first field name.
+// checkValues validates the messages in a map. If there are several violations, it returns the one whose field name
+// sorts first.
 func (f *fieldRule) checkValues(m protoreflect.Map) (first *ledger.Rejection) {
 	m.Range(func(key protoreflect.MapKey, v protoreflect.Value) bool {
 		if r := f.nested.check(v.Message()); r != nil {

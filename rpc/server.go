@@ -96,7 +96,7 @@ type Deps struct {
 	Orders Orders
 	// Regions serves the multi-region calls of BudgetService and OperatorService.
 	Regions Regions
-	// Hear immediately fetches another region's share of a budget.
+	// Hear fetches another region's share of a budget immediately, without waiting for the next poll.
 	Hear func(ctx context.Context, id ledger.BudgetID, region string) error
 	// Sharing pushes changes to other regions. If nil, responses contain no region confirmations.
 	Sharing Sharing
@@ -117,7 +117,8 @@ type Deps struct {
 	CodeChecker CodeChecker
 	// Refusals serves ListRefusals. If it is nil, the lists are empty.
 	Refusals *calls.Calls
-	// FlushCalls, if set, stores the node's buffered duplicate and rejected commands of an order before it is explained.
+	// FlushCalls, if set, writes the node's buffered records of an order's duplicate and rejected commands.
+	// ExplainOrder calls it first.
 	FlushCalls func(ctx context.Context, tenant, order string)
 	// Approvals serves ApprovalService.
 	Approvals Approvals
@@ -131,9 +132,9 @@ type Deps struct {
 	Tokens Tokens
 	// Sessions stores login sessions. If Tokens is set, Server.Login and Server.Person require it.
 	Sessions Sessions
-	// Called, if not nil, is called before each response with the request's context and whether its token is valid.
-	// It requires Tokens.
-	Called func(ctx context.Context, good bool)
+	// Called, if not nil, is an authentication hook. It receives the request's context and whether its token is valid,
+	// before each response. It requires Tokens.
+	Called func(ctx context.Context, valid bool)
 	// Peers, if not nil, enables forwarded commands from other nodes. They carry no token, so Peers.Allow is required
 	// if Tokens is set.
 	Peers *Peers
@@ -144,7 +145,7 @@ type Deps struct {
 	SinkDrivers  SinkDrivers
 	// EventAttributes adds order attributes for streams that ask for them; see outbox.Outbox.AddAttributes. It may be nil.
 	EventAttributes func(context.Context, []*event.Event) error
-	// Leaving is closed when the node drains, which ends long-lived streams.
+	// Leaving is closed when the node starts draining, which ends long-lived streams.
 	Leaving <-chan struct{}
 	// Status serves GetStatus.
 	Status func(ctx context.Context) Status
@@ -186,7 +187,7 @@ type Server struct {
 	// tokens is nil if authentication is off.
 	tokens   Tokens
 	sessions Sessions
-	called   func(ctx context.Context, good bool)
+	onAuth   func(ctx context.Context, valid bool)
 	rpc      *connect.Server
 	peers    func(connecthttp.ServeMux) // nil if forwarding is disabled
 	mux      *http.ServeMux
@@ -207,14 +208,14 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 		return nil, fmt.Errorf("rpc server: %w", err)
 	}
 	m := newMetrics(deps.Registerer)
-	s := &Server{cfg: cfg, ready: deps.Ready, tokens: deps.Tokens, sessions: deps.Sessions, called: deps.Called, mux: http.NewServeMux(), draining: deps.Leaving}
+	s := &Server{cfg: cfg, ready: deps.Ready, tokens: deps.Tokens, sessions: deps.Sessions, onAuth: deps.Called, mux: http.NewServeMux(), draining: deps.Leaving}
 	s.rpc = connect.NewServer(newInterceptors(cfg, &deps, m, rules)...)
 	s.registerApprovalsAndWrapExecutor(&deps)
 	cofferv1connect.RegisterBudgetServiceHandler(s.rpc, &budgetService{exec: deps.Executor, reads: deps.Reader, loads: deps.Loads, regions: deps.Regions, refreshShare: deps.Hear, sharing: sharing{deps.Sharing}})
 	cofferv1connect.RegisterReservationServiceHandler(s.rpc, &reservationService{exec: deps.Executor, reads: deps.Reader, lists: deps.Lists, preview: deps.Previewer, approvals: deps.Approvals, metrics: m})
 	cofferv1connect.RegisterCreditServiceHandler(s.rpc, &creditService{
 		exec: deps.Executor, reads: deps.Reader,
-		jobs: reservationService{exec: deps.Executor, reads: deps.Reader, metrics: m},
+		charges: reservationService{exec: deps.Executor, reads: deps.Reader, metrics: m},
 	})
 	cofferv1connect.RegisterLedgerServiceHandler(s.rpc, &ledgerService{reads: deps.Reader, orders: deps.Orders, cases: deps.Cases, refusals: deps.Refusals, flushCalls: deps.FlushCalls})
 	cofferv1connect.RegisterOperatorServiceHandler(s.rpc, &operatorService{maintain: deps.Maintainer, status: deps.Status, cluster: deps.Cluster, snapshot: deps.Snapshot, archive: deps.Archive, regions: deps.Regions})
@@ -227,7 +228,7 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	s.registerWorkServices(&deps, m)
 	if p := deps.Peers; p != nil {
 		inner := connect.NewServer(observeInterceptor(m, deps.Log), edgeInterceptor)
-		cofferv1connect.RegisterClusterServiceHandler(inner, &clusterService{here: p.Here, run: p.Run})
+		cofferv1connect.RegisterClusterServiceHandler(inner, &clusterService{local: p.Here, run: p.Run})
 		s.peers = func(mux connecthttp.ServeMux) { mountPeers(mux, inner, p.Allow) }
 	}
 	if deps.Events != nil && deps.EventSignals != nil {
@@ -248,10 +249,10 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 // newInterceptors returns the interceptors of every call, outermost first.
 func newInterceptors(cfg Config, deps *Deps, m *metrics, rules rules) []connect.ServerInterceptor {
 	authInterceptor := tenantInterceptor(cfg.DefaultTenant)
-	trusts := func(context.Context, *connect.Header, string) bool { return true }
+	isTrusted := func(context.Context, *connect.Header, string) bool { return true }
 	if deps.Tokens != nil {
 		authInterceptor = accessInterceptor(deps.Tokens, cfg.DefaultTenant, deps.Called, deps.Log)
-		trusts = func(ctx context.Context, h *connect.Header, procedure string) bool {
+		isTrusted = func(ctx context.Context, h *connect.Header, procedure string) bool {
 			_, _, r := deps.Tokens.caller(ctx, h, procedure, cfg.DefaultTenant)
 			return r == nil
 		}
@@ -267,7 +268,7 @@ func newInterceptors(cfg Config, deps *Deps, m *metrics, rules rules) []connect.
 		interceptors = append(interceptors, activityInterceptor(deps.Reports, deps.Log))
 	}
 	if deps.Tracer != nil {
-		interceptors = slices.Insert(interceptors, 0, traceInterceptor(deps.Tracer, trusts))
+		interceptors = slices.Insert(interceptors, 0, traceInterceptor(deps.Tracer, isTrusted))
 	}
 	if deps.Outermost != nil {
 		interceptors = slices.Insert(interceptors, 0, externalOnly(deps.Outermost))

@@ -41,11 +41,11 @@ type Person struct {
 // token's expiry or revocation. known is false if the token is invalid. The server must have Tokens.
 func (s *Server) Login(ctx context.Context, token string) (secret string, known bool, err error) {
 	e, r := s.tokens.authenticate([]string{bearer + token})
-	if s.called != nil {
-		s.called(ctx, r == nil)
+	if s.onAuth != nil {
+		s.onAuth(ctx, r == nil)
 	}
 	if r != nil {
-		return "", false, nil //nolint:nilerr // known says it
+		return "", false, nil //nolint:nilerr // an invalid token is reported through known
 	}
 	secret = rand.Text()
 	return secret, true, s.sessions.OpenSession(ctx, sha256.Sum256([]byte(secret)), schema.Session{Token: e.ID, Sum: e.Sum, Ends: time.Now().Add(sessionLifetime)})

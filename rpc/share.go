@@ -107,7 +107,7 @@ func (s *budgetService) SendShare(ctx context.Context, m *cofferv1.SendShareRequ
 	return &cofferv1.SendShareResponse{Budget: b, Replayed: replayed, InTransitMinor: transit}, nil
 }
 
-// arrivalTimeout bounds checking whether a repeated transfer has arrived.
+// arrivalTimeout bounds the check of whether a retried transfer has already arrived.
 const arrivalTimeout = 2 * time.Second
 
 // inTransit returns how much of a budget is in transit between the regions of a transfer.
@@ -139,7 +139,7 @@ func (s *budgetService) ReceiveShare(ctx context.Context, m *cofferv1.ReceiveSha
 	}
 	_, replayed, err := s.run(ctx, c)
 	if errors.Is(err, &ledger.Rejection{Code: ledger.InsufficientBudget}) { // the cached share may predate the transfer
-		replayed, err = s.receiveNew(ctx, c, t)
+		replayed, err = s.refreshAndReceive(ctx, c, t)
 	}
 	if err != nil {
 		return nil, err
@@ -147,10 +147,10 @@ func (s *budgetService) ReceiveShare(ctx context.Context, m *cofferv1.ReceiveSha
 	return &cofferv1.ReceiveShareResponse{Replayed: replayed}, nil
 }
 
-// receiveNew refreshes the sender's share and retries the transfer. If part of the amount was recovered while the
-// sender was presumed lost, only the remainder is credited, under a separate key. The call then keeps failing until
-// the sender learns that nothing is in transit.
-func (s *budgetService) receiveNew(ctx context.Context, c ledger.Command, t ledger.Transfer) (replayed bool, err error) {
+// refreshAndReceive refreshes the sender's share and retries the transfer. If part of the amount was taken over while the
+// sender was presumed lost, only the remainder is credited, under a separate key. The call then keeps failing until the
+// sender learns that nothing is in transit.
+func (s *budgetService) refreshAndReceive(ctx context.Context, c ledger.Command, t ledger.Transfer) (replayed bool, err error) {
 	if err := s.refreshShare(ctx, c.Budget, t.From); err != nil {
 		return false, err
 	}

@@ -22,16 +22,16 @@ type Sharing interface {
 // sharing wraps a Sharing that may be nil.
 type sharing struct{ Sharing }
 
-// state asks the other regions to confirm a budget's state. It returns nil unless the budget is shared.
-func (s sharing) state(ctx context.Context, b *cofferv1.Budget) (*cofferv1.RegionConfirmations, error) {
+// confirmState asks the other regions to confirm a budget's state. It returns nil unless the budget is shared.
+func (s sharing) confirmState(ctx context.Context, b *cofferv1.Budget) (*cofferv1.RegionConfirmations, error) {
 	if s.Sharing == nil || b.GetPolicy().GetRegion() == "" {
 		return nil, nil
 	}
 	return confirmations(s.ConfirmState(ctx, ledger.ParseBudget(tenantOf(ctx), b.GetBudget())))
 }
 
-// limit asks the other regions to confirm a limit's changes. It returns nil unless a shared budget uses the limit.
-func (s sharing) limit(ctx context.Context, name string) (*cofferv1.RegionConfirmations, error) {
+// confirmLimit asks the other regions to confirm a limit's changes. It returns nil unless a shared budget uses the limit.
+func (s sharing) confirmLimit(ctx context.Context, name string) (*cofferv1.RegionConfirmations, error) {
 	if s.Sharing == nil {
 		return nil, nil
 	}

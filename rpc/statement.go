@@ -55,7 +55,7 @@ func (s *paymentService) CloseStatement(ctx context.Context, m *cofferv1.CloseSt
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.CloseStatementResponse{Missing: uint32(missing), NextPageToken: next}, nil //nolint:gosec // of one page
+	return &cofferv1.CloseStatementResponse{Missing: uint32(missing), NextPageToken: next}, nil //nolint:gosec // bounded by the page size
 }
 
 func (s *paymentService) ListStatements(ctx context.Context, m *cofferv1.ListStatementsRequest) (*cofferv1.ListStatementsResponse, error) {

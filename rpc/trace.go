@@ -14,15 +14,15 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// traceInterceptor creates a span for every call, as a child of the caller's W3C Trace Context if present. The
-// caller's sampling flag is honored only if trusts returns true. Names follow the OpenTelemetry RPC conventions.
-// Spans record error codes and reasons; causes are only logged.
-func traceInterceptor(t trace.Tracer, trusts func(ctx context.Context, h *connect.Header, procedure string) bool) connect.ServerInterceptor {
+// traceInterceptor creates a span for every call, as a child of the caller's W3C Trace Context if present. The caller's
+// sampling flag is honored only if isTrusted returns true. Names follow the OpenTelemetry RPC conventions. Spans record
+// error codes and reasons; causes are only logged.
+func traceInterceptor(t trace.Tracer, isTrusted func(ctx context.Context, h *connect.Header, procedure string) bool) connect.ServerInterceptor {
 	return func(next connect.ServerFunc) connect.ServerFunc {
 		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 			name := strings.TrimPrefix(spec.Procedure, "/")
 			service, method, _ := strings.Cut(name, "/")
-			ctx, span := t.Start(callerSpan(ctx, spec.Procedure, trusts), name, trace.WithSpanKind(trace.SpanKindServer), trace.WithAttributes(
+			ctx, span := t.Start(callerSpan(ctx, spec.Procedure, isTrusted), name, trace.WithSpanKind(trace.SpanKindServer), trace.WithAttributes(
 				attribute.String("rpc.system", "connect_rpc"), attribute.String("rpc.service", service), attribute.String("rpc.method", method),
 			))
 			defer span.End()
@@ -37,14 +37,14 @@ func traceInterceptor(t trace.Tracer, trusts func(ctx context.Context, h *connec
 
 // callerSpan returns ctx with the span context from the call's headers, if any. For an untrusted caller it keeps the
 // IDs for logging but clears the sampling flag.
-func callerSpan(ctx context.Context, procedure string, trusts func(ctx context.Context, h *connect.Header, procedure string) bool) context.Context {
+func callerSpan(ctx context.Context, procedure string, isTrusted func(ctx context.Context, h *connect.Header, procedure string) bool) context.Context {
 	info, ok := connect.CallInfoForServerContext(ctx)
 	if !ok || info.RequestHeader().Get(traceParent) == "" {
 		return ctx
 	}
 	h := info.RequestHeader()
 	ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{traceParent: h.Get(traceParent), traceState: h.Get(traceState)})
-	if s := trace.SpanContextFromContext(ctx); s.IsSampled() && !trusts(ctx, h, procedure) {
+	if s := trace.SpanContextFromContext(ctx); s.IsSampled() && !isTrusted(ctx, h, procedure) {
 		ctx = trace.ContextWithRemoteSpanContext(ctx, s.WithTraceFlags(s.TraceFlags().WithSampled(false)))
 	}
 	return ctx

@@ -35,7 +35,7 @@ type validatedStream struct {
 // Receive reads and validates one message.
 func (s *validatedStream) Receive(msg any) error {
 	if err := s.ServerStream.Receive(msg); err != nil {
-		return s.unreadable(msg, err)
+		return s.decodeError(msg, err)
 	}
 	if m, ok := msg.(proto.Message); ok {
 		if r := s.rules.check(m); r != nil {
@@ -45,9 +45,9 @@ func (s *validatedStream) Receive(msg any) error {
 	return nil
 }
 
-// unreadable converts a decoding error caused by the caller into a rejection. It returns other transport errors
+// decodeError converts a decoding error caused by the caller into a rejection. It returns other transport errors
 // unchanged.
-func (s *validatedStream) unreadable(msg any, err error) error {
+func (s *validatedStream) decodeError(msg any, err error) error {
 	var rejection *ledger.Rejection
 	var connectErr *connect.Error
 	m, ok := msg.(proto.Message)

@@ -11,8 +11,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// adoptBatchSize is the number of rows that AdoptCases migrates per transaction.
-const adoptBatchSize = 256
+// migrateBatchSize is the number of rows that AdoptCases migrates per transaction.
+const migrateBatchSize = 256
 
 // AdoptCases creates cases for items that older releases left awaiting manual review: late commits, fact exceptions,
 // dead letters and parked events. The migration scans several tables but runs only once per store.
@@ -26,14 +26,14 @@ func (s *Store) AdoptCases(ctx context.Context) error {
 		return err
 	}
 	for _, source := range []struct {
-		table string
-		adopt func(tx kv.Tx, row kv.KeyValue) error
-	}{{schema.TableCase, s.adoptCase}, {schema.TableFact, s.adoptFact}, {schema.TableDead, s.adoptDead}} {
+		table   string
+		migrate func(tx kv.Tx, row kv.KeyValue) error
+	}{{schema.TableCase, s.migrateCase}, {schema.TableFact, s.migrateFact}, {schema.TableDead, s.migrateDeadLetter}} {
 		err := s.db.Scan(ctx, s.keys.Table(source.table).All(), func(rows []kv.KeyValue) error {
-			for part := range slices.Chunk(rows, adoptBatchSize) {
+			for part := range slices.Chunk(rows, migrateBatchSize) {
 				err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 					for _, row := range part {
-						if err := source.adopt(tx, row); err != nil {
+						if err := source.migrate(tx, row); err != nil {
 							return err
 						}
 					}
@@ -58,8 +58,8 @@ func (s *Store) AdoptCases(ctx context.Context) error {
 	})
 }
 
-// adoptCase rewrites a legacy late-commit case in the current format. Any other case is added to its list indexes.
-func (s *Store) adoptCase(tx kv.Tx, row kv.KeyValue) error {
+// migrateCase rewrites a legacy late-commit case in the current format. Any other case is added to its list indexes.
+func (s *Store) migrateCase(tx kv.Tx, row kv.KeyValue) error {
 	k, attempt, opened, late := s.keys.EarlierCase(row.Key)
 	if !late {
 		return s.Cases.Relist(tx, row.Key)
@@ -72,13 +72,13 @@ func (s *Store) adoptCase(tx kv.Tx, row kv.KeyValue) error {
 	return s.Cases.Change(tx, opened, nil, casefile.OfAttempt(k, stored[0].Attempt(attempt)), "")
 }
 
-func (s *Store) adoptFact(tx kv.Tx, row kv.KeyValue) error {
+func (s *Store) migrateFact(tx kv.Tx, row kv.KeyValue) error {
 	if st, listed := s.keys.ListState(row.Key); !listed || st != fact.Exception {
 		return nil
 	}
 	order, id, _, err := s.keys.ReadFactState(row.Key)
 	if err != nil {
-		return nil //nolint:nilerr // the fact itself, whose number at this place is a hash
+		return nil //nolint:nilerr // not an index entry: a fact row whose slot number happens to equal the state
 	}
 	raw, ok, err := tx.Get(s.keys.Fact(order, id)).Wait()
 	if err != nil || !ok {
@@ -91,7 +91,7 @@ func (s *Store) adoptFact(tx kv.Tx, row kv.KeyValue) error {
 	return s.Cases.Change(tx, s.db.Now(), nil, f.Cases(), "")
 }
 
-func (s *Store) adoptDead(tx kv.Tx, row kv.KeyValue) error {
+func (s *Store) migrateDeadLetter(tx kv.Tx, row kv.KeyValue) error {
 	k, err := s.keys.ReadDead(row.Key)
 	if err != nil {
 		return schema.Corrupt("dead letter key", err)

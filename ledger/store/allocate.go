@@ -7,7 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// allocState caches the allocation of one attempt and the splits that the batch has read or created.
+// allocState caches the allocation of one attempt and the refund splits that the batch has read or created.
 type allocState struct {
 	key    schema.Key
 	alloc  *ledger.Allocation
@@ -94,7 +94,7 @@ func (b *batch) checkQuoteFormat(c *ledger.Command, d *ledger.Decision) error {
 	return b.s.db.RequireFormat3(b.tx, "a commit with a quote")
 }
 
-// applyAllocation applies a decision's allocation and split to the overlay.
+// applyAllocation applies a decision's allocation and split to the batch's cached rows.
 func (b *batch) applyAllocation(c *ledger.Command, d *ledger.Decision) {
 	if d.Allocation == nil {
 		return

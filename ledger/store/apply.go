@@ -36,7 +36,7 @@ type Applied struct {
 func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.Command) ([]Applied, error) {
 	now := s.db.Now()
 	var out []Applied
-	var marks []attemptMark
+	var marks []attemptWrites
 	var codeSteps []ledger.Reply
 	attempts := 0
 	err := s.transact(ctx, at, cmds, func(tx kv.Tx, a kv.Attempt) error {
@@ -65,14 +65,14 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 				return err
 			}
 		}
-		mark := b.flush()
-		if a.Stale && len(mark.rows) < len(cmds) {
+		writes := b.flush()
+		if a.Stale && len(writes.rows) < len(cmds) {
 			// With a stale read version, matching rows do not prove that this attempt committed: another writer may
-			// have stored them, and the commands that wrote no row are validated only by the commit.
-			mark.rows = nil
+			// have stored them, and only a successful commit validates the commands that wrote no row.
+			writes.rows = nil
 		}
-		mark.replies, codeSteps = out, b.codes.steps
-		marks = append(marks, mark)
+		writes.replies, codeSteps = out, b.codes.steps
+		marks = append(marks, writes)
 		return nil
 	})
 	if err != nil {
@@ -90,18 +90,18 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 	return out, nil
 }
 
-// attemptMark records the writes of a transaction attempt, so that a retry can detect whether the attempt committed.
-type attemptMark struct {
+// attemptWrites records the writes of a transaction attempt, so that a retry can detect whether the attempt committed.
+type attemptWrites struct {
 	// blocks lists every block of the attempt. Checking one is not enough, because another attempt could write an
 	// identical block to the source bucket of a move.
-	blocks []blockMark
+	blocks []blockRef
 	// rows holds the reservation rows of an attempt that writes no block (tombstones, voids and recorded rejections).
 	rows    []kv.KeyValue
 	replies []Applied
 }
 
-// blockMark is the key and hash of a block.
-type blockMark struct {
+// blockRef is the key and hash of a block.
+type blockRef struct {
 	key  []byte
 	hash [32]byte
 }
@@ -112,7 +112,7 @@ type blockMark struct {
 // Blocks are immutable and their hash covers the writer, time and entries, so matching hashes at the same keys
 // identify the attempt. An attempt without blocks committed if all its rows match. If another writer wrote identical
 // rows, the results are equally valid.
-func (s *Store) findCommitted(tx kv.Tx, marks []attemptMark) ([]Applied, error) {
+func (s *Store) findCommitted(tx kv.Tx, marks []attemptWrites) ([]Applied, error) {
 	pending := make([][]kv.Value, len(marks))
 	for i, m := range marks {
 		for _, bl := range m.blocks {

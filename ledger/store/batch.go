@@ -12,8 +12,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// batch is one transaction's view of the ledger: the rows it has read, overlaid with the changes of the commands so
-// far.
+// batch is one transaction's view of the ledger: the rows that it has read, plus the changes of the commands run so far
+// (the overlay).
 type batch struct {
 	s   *Store
 	tx  kv.Tx
@@ -23,7 +23,7 @@ type batch struct {
 	buckets  map[ledger.BucketID]*bucketState
 	rows     map[ledger.OrderKey]*rowState
 	receipts map[receiptID]*receiptState
-	read     []pendingRead                   // rows and receipts in key order, which flush follows
+	read     []pendingRead                   // rows and receipts in key order, which is also the order in which flush writes them
 	allocs   map[allocKey]*allocState        // allocated on first use
 	orders   map[ledger.OrderKey]*orderState // allocated on first use
 	limits   limitsState
@@ -32,7 +32,7 @@ type batch struct {
 	due      []dueGroup
 	// rerouted maps each rerouted benefit to its first rerouted command. It is allocated on first use.
 	rerouted map[ledger.OrderKey]*Applied
-	// unfetched holds the commands whose cases prefetchCases has not read yet.
+	// unfetched holds the commands whose cases prefetchCases has yet to read.
 	unfetched []*ledger.Command
 	// approvals caches reads of approval rows by key. It is allocated on first use.
 	approvals map[string]kv.Value
@@ -43,9 +43,9 @@ type batch struct {
 	format3 bool
 	// leader is the current leader. It is read only if a command has a term.
 	leader schema.Leader
-	// actor is the sender of the current command, if the format can store it.
+	// actor is the sender of the current command. It is empty below store format 3.
 	actor string
-	// applying is set while a decision is partly applied, when a panic must abort the attempt.
+	// applying is set while a decision is being applied. A panic during that time must abort the transaction attempt.
 	applying bool
 	// dryRun is set for previews, which write nothing and need no approval.
 	dryRun bool
@@ -118,9 +118,9 @@ func (s *Store) newBatch(tx kv.Tx, now time.Time) *batch {
 }
 
 // load reads the rows that the batch is certain to need: the incarnation, the buckets and their budgets, and one row
-// per command. It issues all reads, including those of predictLimits, before waiting for any.
+// per command. It issues all reads, including the speculative reads of limits and codes, before waiting for any.
 func (b *batch) load(bucketIDs []ledger.BucketID, cmds []*ledger.Command) error {
-	began, incarnation := time.Now(), b.tx.Get(b.s.keys.Meta(schema.MetaIncarnation))
+	start, incarnation := time.Now(), b.tx.Get(b.s.keys.Meta(schema.MetaIncarnation))
 	var leader kv.Value
 	budgets := make(map[ledger.BudgetID]kv.Value, 1)
 	buckets := make([]kv.Value, len(bucketIDs))
@@ -139,7 +139,7 @@ func (b *batch) load(bucketIDs []ledger.BucketID, cmds []*ledger.Command) error 
 		b.predictLimits(id, cmds)
 	}
 	b.predictCodes(bucketIDs, cmds)
-	if err := b.loadIncarnation(incarnation, began); err != nil {
+	if err := b.loadIncarnation(incarnation, start); err != nil {
 		return err
 	}
 	if leader != nil {
@@ -232,17 +232,17 @@ func (b *batch) pin(st *bucketState) {
 	}
 }
 
-// allBuckets loads all buckets of a budget in index order. If peek is set, it adds no read conflicts. A rejection
+// allBuckets loads all buckets of a budget in index order. If snapshot is set, it adds no read conflicts. A rejection
 // based on such a read is valid at the transaction's read version, and callers pin a bucket before taking funds from
 // it.
-func (b *batch) allBuckets(id ledger.BudgetID, peek bool) ([]*bucketState, error) {
+func (b *batch) allBuckets(id ledger.BudgetID, snapshot bool) ([]*bucketState, error) {
 	st, err := b.budget(id)
 	if err != nil {
 		return nil, err
 	}
 	if !st.allLoaded {
 		reader := kv.Reader(b.tx)
-		if peek {
+		if snapshot {
 			reader = b.tx.Snapshot()
 		}
 		rows, _, err := reader.Range(b.s.keys.BucketsOf(id), kv.RangeOptions{}).Wait()
@@ -262,19 +262,19 @@ func (b *batch) allBuckets(id ledger.BudgetID, peek bool) ([]*bucketState, error
 			if err != nil {
 				return nil, schema.Corrupt("bucket "+bid.String(), err)
 			}
-			b.buckets[bid] = &bucketState{Bucket: bk, key: b.s.keys.Bucket(bid), exists: true, snapshotOnly: peek}
+			b.buckets[bid] = &bucketState{Bucket: bk, key: b.s.keys.Bucket(bid), exists: true, snapshotOnly: snapshot}
 			b.setMinTimestamp(b.buckets[bid])
 		}
 		st.allLoaded = true
 	}
-	if !peek && !st.allPinned {
+	if !snapshot && !st.allPinned {
 		b.tx.AddReadConflict(b.s.keys.BucketsOf(id))
 		st.allPinned = true
 	}
 	var out []*bucketState
 	for i := range uint16(ledger.MaxBuckets + 1) {
 		if k := b.buckets[ledger.BucketID{Budget: id, Index: i}]; k != nil && k.exists {
-			if !peek {
+			if !snapshot {
 				b.pin(k)
 			}
 			out = append(out, k)
@@ -318,15 +318,14 @@ func (b *batch) run(c *ledger.Command, out *Applied) (err error) {
 	return b.runOrder(b.rows[c.Key].Retarget(c), out)
 }
 
-// loadIncarnation decodes the store's incarnation and format from v, the batch's first read, which was issued at
-// began.
-func (b *batch) loadIncarnation(v kv.Value, began time.Time) error {
+// loadIncarnation decodes the store's incarnation and format from v, the batch's first read, which was issued at start.
+func (b *batch) loadIncarnation(v kv.Value, start time.Time) error {
 	raw, ok, err := v.Wait()
 	if err != nil {
 		return err
 	}
 	if b.stale { // the engine is remote and no read version was requested, so this measures one round trip
-		b.s.remoteHints.observe(time.Since(began))
+		b.s.remoteHints.observe(time.Since(start))
 	}
 	if !ok {
 		return schema.Corrupt("incarnation", schema.ErrNoLedger)

@@ -76,7 +76,7 @@ func (b *batch) checkApproval(c *ledger.Command, budget *ledger.Budget, subject 
 	return nil
 }
 
-// request waits for a command's request for approval, and returns nil if there is none.
+// request waits for the read of a command's approval request. It returns nil if there is none.
 func (b *batch) request(c *ledger.Command) (*approval.Request, error) {
 	id := approval.IDOf(c)
 	return approvals.RequestIn(b.approvalRow(b.s.keys.Approval(commandTenant(c), id)), commandTenant(c), id)
@@ -146,8 +146,9 @@ func (b *batch) addRecentMovements(p *approval.Policy, proposed *approval.Reques
 	return row, recent.With(approval.Movement{At: b.now, Amount: proposed.Amount}, since), nil
 }
 
-// approvalVersion returns the reservation version that an approval applies to. The version is one higher if the funds would
-// go to a closed budget's reversal sink. This cannot match a later version, because closed budgets never reopen.
+// approvalVersion returns the reservation version that an approval applies to. The version is one higher if the funds
+// would go to a closed budget's reversal sink. An approval given while the budget was open then no longer matches. The
+// higher version is unambiguous because closed budgets never reopen.
 func approvalVersion(row *rowState, d *ledger.Decision) uint64 {
 	version := uint64(row.EventSeq)
 	if d.SinkEntry != nil {
@@ -156,9 +157,9 @@ func approvalVersion(row *rowState, d *ledger.Decision) uint64 {
 	return version
 }
 
-// cumulativeAmount returns the cumulative amount of a benefit's refunds or reclaims, including this one. Using the total
-// prevents evading approval by splitting an amount, or by reinstating each refund in the ledger after the customer
-// has received it.
+// cumulativeAmount returns the cumulative amount of a benefit's refunds or reclaims, including this one. Rules apply to
+// the total, so that approval cannot be evaded by splitting a refund, or by undoing each refund in the ledger after the
+// customer has received the money.
 func cumulativeAmount(c *ledger.Command, row *rowState, o *ledger.Outcome) int64 {
 	if c.Op == ledger.OpReclaim {
 		return o.Committed

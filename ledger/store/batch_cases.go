@@ -20,8 +20,8 @@ func (b *batch) changeCases(row *rowState, d *ledger.Decision) error {
 	return b.s.Cases.Change(b.tx, b.now, before, after, "the amount was later committed")
 }
 
-// prefetchCases reads all cases that the batch's commands may change, when the first of them changes one. Cases are
-// rare, but come in bursts, such as the late payments after an outage.
+// prefetchCases reads, in one round trip, all cases that the batch's commands may change. It runs when the first
+// command changes a case. Cases are rare but come in bursts, such as late payments after an outage.
 func (b *batch) prefetchCases() error {
 	var all []casefile.Case
 	for _, c := range b.unfetched {
@@ -35,7 +35,7 @@ func (b *batch) prefetchCases() error {
 		for i := 0; row != nil && i < len(row.Attempts); i++ {
 			attempt := row.Attempts[i]
 			attempt.CaseOpened = true
-			attempt.Leg.Lapsed++ // the case's ID does not depend on its amount, which must not be zero
+			attempt.Leg.Lapsed++ // OfAttempt omits a case with a zero amount; the amount does not affect the ID
 			all = append(all, casefile.OfAttempt(row.Key, &attempt)...)
 		}
 	}

@@ -7,20 +7,21 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// A coupon code's uses are limit counters, listed in Attempt.Uses like those of the budget's limits. They therefore
-// return with the money on release, expiry and full refund, and the audit recounts them. A unique code has one counter.
-// A shared code's total is divided into shares like a global limit (see batch_shares.go). A batch reads a code's row
-// but never writes it.
+// A coupon code's uses are limit counters, listed in Attempt.Uses like those of the budget's limits. A use is therefore
+// returned together with the money on release, expiry and full refund, and the audit recounts it. A unique code has one
+// counter. A shared code's total is divided into shares like a global limit (see batch_shares.go). A batch reads a
+// code's row but never writes it.
 
 // codesState caches the codes and failed guesses that a batch has read. It stays empty if no command has a code.
 type codesState struct {
 	rows    map[codeKey]*codeState
 	guesses map[string]*guessState // keyed by store key
-	// presented is set once a decision has depended on a code.
-	presented bool
-	// refused lists the IDs of the codes that were refused.
+	// evaluated is set once a decision has depended on a coupon code, which makes the command count as a guess.
+	evaluated bool
+	// refused lists the IDs of the codes that were rejected.
 	refused []string
-	// steps holds the replies to the steps of whole orders that had a code, for [Store.CodeResults].
+	// steps holds the replies to cart steps (the per-benefit commands of a whole-order command) that had a code, for
+	// [Store.CodeResults].
 	steps []ledger.Reply
 }
 
@@ -31,7 +32,7 @@ type codeState struct {
 	stored kv.Value
 	code   *coupon.Code // nil if the code does not exist
 	read   bool
-	// sharesRead is set once the reads of the shares of the batch's buckets have been issued.
+	// sharesRead is set once the reads of the code's shares have been issued for the batch's buckets.
 	sharesRead bool
 }
 
@@ -44,14 +45,14 @@ func (b *batch) code(tenant, id string) *codeState {
 // wait returns the code, or nil if it does not exist.
 func (st *codeState) wait() (code *coupon.Code, err error) {
 	if !st.read {
-		st.code, err = codeIn(st.stored, st.key)
+		st.code, err = awaitCode(st.stored, st.key)
 		st.read = err == nil
 	}
 	return st.code, err
 }
 
-// codeIn waits for a read of a code and decodes it. It returns nil if the code does not exist.
-func codeIn(v kv.Value, k codeKey) (*coupon.Code, error) {
+// awaitCode waits for a read of a code and decodes it. It returns nil if the code does not exist.
+func awaitCode(v kv.Value, k codeKey) (*coupon.Code, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return nil, err
@@ -63,7 +64,7 @@ func codeIn(v kv.Value, k codeKey) (*coupon.Code, error) {
 	return code, nil
 }
 
-// reservesWithCodes returns the commands that have a code, and the reserves of the carts' benefits that have one.
+// reservesWithCodes returns the commands that have a coupon code, plus a reserve for each cart benefit that has one.
 func reservesWithCodes(cmds []*ledger.Command) (reserves []*ledger.Command) {
 	for _, c := range cmds {
 		if c.CodeID != "" {
@@ -78,8 +79,8 @@ func reservesWithCodes(cmds []*ledger.Command) (reserves []*ledger.Command) {
 	return reserves
 }
 
-// predictCodes adds the commands' codes and failed guesses to the first round of reads. On a remote engine it also adds
-// the counters that the codes are likely to have, so that a code costs no further round.
+// predictCodes prefetches the commands' codes and failed guesses in the batch's first round trip. On a remote engine it
+// also prefetches the counters that the codes probably have, so that a code adds no round trip.
 func (b *batch) predictCodes(bucketIDs []ledger.BucketID, cmds []*ledger.Command) {
 	for _, c := range reservesWithCodes(cmds) {
 		tenant := c.Key.Tenant
@@ -113,7 +114,7 @@ func (b *batch) prefetchCodes(bucketIDs []ledger.BucketID, cmds []*ledger.Comman
 			b.count(u, u.Subject(c.Attributes), c.Key.Tenant).prefetch(b.tx, false)
 		}
 		b.prefetchCodeTotal(st, code.Kind == coupon.Shared, bucketIDs)
-		b.s.sharedCodes.remember(code)
+		b.s.sharedCodes.add(code)
 	}
 	return nil
 }
@@ -135,8 +136,9 @@ func (b *batch) prefetchCodeTotal(st *codeState, shared bool, bucketIDs []ledger
 	}
 }
 
-// withCodeBudget returns c with the budget that its code implies. A retry gets the budget of its attempt, so that an
-// idempotency conflict reveals nothing about another code. A step keeps the budget that its cart recorded.
+// withCodeBudget returns c with the budget of its coupon code filled in. A retry gets the budget of its existing
+// attempt, so that an idempotency conflict reveals nothing about another code. A cart step keeps the budget that its
+// cart recorded.
 func (b *batch) withCodeBudget(c *ledger.Command, row *rowState) (*ledger.Command, error) {
 	if c.CodeID == "" || c.Step != nil {
 		return c, nil
@@ -159,13 +161,13 @@ func (b *batch) withCodeBudget(c *ledger.Command, row *rowState) (*ledger.Comman
 	return &resolved, nil
 }
 
-// withCartBudgets returns c with the budgets that the codes of its cart imply.
+// withCartBudgets returns c with the budgets of its cart's coupon codes filled in.
 func (b *batch) withCartBudgets(c *ledger.Command) (*ledger.Command, error) {
 	if !c.LacksCodeBudget() {
 		return c, nil
 	}
 	resolved := *c
-	for _, cb := range ownBenefits(&resolved) {
+	for _, cb := range cloneBenefits(&resolved) {
 		if cb.CodeID == "" || !cb.Budget.IsZero() {
 			continue
 		}
@@ -180,14 +182,14 @@ func (b *batch) withCartBudgets(c *ledger.Command) (*ledger.Command, error) {
 	return &resolved, nil
 }
 
-// loadCode loads the state of the command's code into v, and counts a refusal as a failed guess.
+// loadCode loads the state of the command's code into v. If the code is rejected, it records a failed guess.
 func (b *batch) loadCode(c *ledger.Command, bucket *bucketState, v *ledger.View) error {
 	if !b.format3 {
 		if err := b.s.db.RequireFormat3(b.tx, "a coupon code"); err != nil {
 			return err
 		}
 	}
-	b.codes.presented = true
+	b.codes.evaluated = true
 	if err := b.checkGuesses(c); err != nil {
 		return err
 	}
@@ -218,7 +220,7 @@ func (b *batch) loadCode(c *ledger.Command, bucket *bucketState, v *ledger.View)
 	return b.addGuess(c, c.CodeID)
 }
 
-// exhaustedCounter returns the reason that corresponds to the first of a code's counters without a use left, or "".
+// exhaustedCounter returns the rejection reason for the first of a code's counters that has no uses left, or "".
 func (b *batch) exhaustedCounter(c *ledger.Command, code *coupon.Code, uses []ledger.Use, bucket ledger.BucketID) (ledger.CodeReason, error) {
 	for _, u := range uses {
 		left, err := b.remaining(c, &ledger.LimitView{Limit: code.Limit(&u), Use: u}, c.Attributes, bucket, 1, false)
@@ -235,8 +237,8 @@ func (b *batch) exhaustedCounter(c *ledger.Command, code *coupon.Code, uses []le
 	return "", nil
 }
 
-// codeRefusal returns the rejection for a refused code. If the order's home is another region, the code may be valid
-// there, so the caller is sent there whatever the reason.
+// codeRefusal returns the rejection for an unusable code. If the order's home region is another one, the code may be
+// valid there, so the rejection redirects the caller regardless of the reason.
 func (b *batch) codeRefusal(c *ledger.Command, reason ledger.CodeReason) (*ledger.Rejection, error) {
 	if home := ledger.AttributeValue(c.Attributes, ledger.HomeAttribute); home != "" {
 		_, known, err := b.tx.Snapshot().Get(b.s.keys.Region(home)).Wait()
@@ -250,8 +252,8 @@ func (b *batch) codeRefusal(c *ledger.Command, reason ledger.CodeReason) (*ledge
 	return ledger.RefuseCode(reason), nil
 }
 
-// loadRetakenCode completes the view of a code's counter for a command that uses the code again after the attempt gave
-// it back, such as a late commit.
+// loadReacquiredCode fills in the view of a code's counter for a command, such as a late commit, that reacquires a use
+// that the attempt had released.
 func (b *batch) loadRetakenCode(c *ledger.Command, view *ledger.LimitView, a *ledger.Attempt, bucket ledger.BucketID) error {
 	code, err := b.code(bucket.Budget.Tenant, view.Use.CodeID()).wait()
 	if err != nil || code == nil {

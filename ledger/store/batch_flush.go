@@ -61,29 +61,29 @@ func (b *batch) addDue(a *ledger.Attempt, k ledger.OrderKey, seq uint64) {
 	b.due = append(b.due, dueGroup{due: due, bucket: a.Leg.Bucket, seq: seq, items: []schema.DueItem{item}})
 }
 
-// flush writes the overlay to the transaction. It returns a mark with which a retry can detect that this attempt
-// committed.
-func (b *batch) flush() attemptMark {
-	var mark attemptMark
+// flush writes the batch's changes to the transaction. It returns a record of the writes, with which a retry can detect
+// that this attempt committed.
+func (b *batch) flush() attemptWrites {
+	var writes attemptWrites
 	var v []byte
 	for _, p := range b.read {
 		r := p.row
 		if r == nil || !r.dirty {
 			continue
 		}
-		if r.InCart && r.Fence == 0 && len(r.Attempts) == 0 { // it was stored only to hold the fence
+		if r.InCart && r.Fence == 0 && len(r.Attempts) == 0 { // the row was stored only as a lock during a cart change
 			b.tx.Clear(r.key)
 			continue
 		}
 		v = schema.AppendReservation(v[:0], &r.Reservation)
 		b.tx.Set(r.key, v)
 		if len(b.order) == 0 {
-			mark.rows = append(mark.rows, kv.KeyValue{Key: r.key, Value: v})
-			v = nil // the mark retains the buffer
+			writes.rows = append(writes.rows, kv.KeyValue{Key: r.key, Value: v})
+			v = nil // writes retains the buffer
 		}
 	}
 	if b.flushOrders() {
-		mark.rows = nil // another change could have written the same reservations
+		writes.rows = nil // matching reservations would not identify this attempt: another cart change could write the same rows
 	}
 	for id, st := range b.budgets {
 		if st.dirty {
@@ -117,12 +117,12 @@ func (b *batch) flush() attemptMark {
 			k, offset := b.s.keys.Outbox(b.incarnation, partition, user)
 			b.tx.SetStampedKey(k, offset, b.pointerTo(st, blocks, i))
 			user++
-			mark.blocks = append(mark.blocks, blockMark{bl.key, bl.hash})
+			writes.blocks = append(writes.blocks, blockRef{bl.key, bl.hash})
 		}
 		if !signals[partition] {
 			signals[partition] = true
 			b.tx.Set(b.s.keys.Signal(partition), st.Hash[:8]) // a new value each time, so that watches fire
 		}
 	}
-	return mark
+	return writes
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// guessState is one row of failed guesses. A transaction that judges a code reads its subjects' rows with a conflict,
-// so concurrent guesses on any number of nodes cannot exceed the limit.
+// guessState is one row of failed coupon code guesses. A transaction that evaluates a code reads the rows of its
+// subjects (such as the customer) with a read conflict, so concurrent guesses on any number of nodes cannot exceed the
+// limit.
 type guessState struct {
 	key         schema.Key
 	stored      kv.Value
@@ -38,7 +39,7 @@ func (st *guessState) wait() error {
 	return err
 }
 
-// checkGuesses returns TOO_MANY_GUESSES if one of the command's subjects must wait.
+// checkGuesses returns TOO_MANY_GUESSES if one of the command's subjects is rate limited.
 func (b *batch) checkGuesses(c *ledger.Command) error {
 	var longest *ledger.Rejection
 	for _, subject := range b.s.guesses.Subjects(c) {
@@ -78,12 +79,12 @@ func (s *codesState) flush(tx kv.Tx) {
 	}
 }
 
-// settleGuess applies the limit on guesses to a dry run that judged codes, and records those that it refused. It
+// commitGuess applies the rate limit on guesses to a dry run that evaluated codes, and records the rejected codes. It
 // returns TOO_MANY_GUESSES if the caller must not learn the result.
 //
-// A correct guess commits like a wrong one. Otherwise it would overtake the wrong guesses of a concurrent burst, and so
-// escape the limit.
-func (s *Store) settleGuess(ctx context.Context, c *ledger.Command, refused []string) error {
+// A correct guess must commit a transaction too. Otherwise, in a burst of concurrent guesses, it would return before
+// the wrong ones were counted and evade the limit.
+func (s *Store) commitGuess(ctx context.Context, c *ledger.Command, refused []string) error {
 	return s.db.TransactRecent(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		b := s.newBatch(tx, s.db.Now())
 		for _, subject := range s.guesses.Subjects(c) {

@@ -15,20 +15,20 @@ func addCurrency(r *ledger.Rejection, b *ledger.Budget) {
 	}
 }
 
-// clarify rewords a rejection, which may be nil, whose general message would mislead the sender of c.
+// clarify rewords r if its generic message would be misleading for c. r may be nil.
 func (b *batch) clarify(r *ledger.Rejection, c *ledger.Command, v *ledger.View) {
 	switch {
 	case r == nil:
 	case r.Code == ledger.InsufficientBudget && c.Op == ledger.OpAdjust:
 		r.Message = "is the increase, which " + r.Message
 	case r.Code == ledger.LimitReachedCode && !c.Op.Opens():
-		b.clarifyLostCode(r, c.Key.Tenant, v.Row.Attempt(c.Attempt))
+		b.clarifyUnusableCode(r, c.Key.Tenant, v.Row.Attempt(c.Attempt))
 	}
 }
 
-// clarifyLostCode says why an attempt cannot take back its code, if the cause is not the code's uses. The attempt has
-// held the code, so the message does not reveal that it exists.
-func (b *batch) clarifyLostCode(r *ledger.Rejection, tenant string, a *ledger.Attempt) {
+// clarifyUnusableCode rewords r if an attempt cannot reacquire its code because the code was revoked or reassigned. The
+// attempt has held the code before, so the message reveals nothing new about its existence.
+func (b *batch) clarifyUnusableCode(r *ledger.Rejection, tenant string, a *ledger.Attempt) {
 	if a == nil {
 		return
 	}
@@ -36,7 +36,7 @@ func (b *batch) clarifyLostCode(r *ledger.Rejection, tenant string, a *ledger.At
 	if st == nil || st.code == nil || st.code.CanRetake(a) {
 		return
 	}
-	name := "code " + st.code.Masked() // as in loadRetakenCode
+	name := "code " + st.code.Masked() // the name that loadReacquiredCode gives the code's limit
 	others := slices.DeleteFunc(slices.Clone(r.Limits), func(l ledger.LimitReached) bool { return l.Limit == name })
 	if len(others) == len(r.Limits) {
 		return

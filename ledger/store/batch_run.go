@@ -60,7 +60,7 @@ func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
 				v.Sink = &sink.Bucket
 			}
 		default:
-			if err := b.review(c, row, &v, &d); err != nil {
+			if err := b.finalizeDecision(c, row, &v, &d); err != nil {
 				return rejectOrAbort(err, out)
 			}
 			b.applying = true
@@ -76,8 +76,9 @@ func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
 	return nil
 }
 
-// review applies approval rules and format checks to a decision, completes its rejection, and updates its cases.
-func (b *batch) review(c *ledger.Command, row *rowState, v *ledger.View, d *ledger.Decision) error {
+// finalizeDecision applies approval rules and format checks to a decision, adds details to its rejection, and updates
+// its cases.
+func (b *batch) finalizeDecision(c *ledger.Command, row *rowState, v *ledger.View, d *ledger.Decision) error {
 	if c.Approvable() && d.Rejection == nil && !d.Result.Replayed {
 		if err := b.checkApproval(c, v.Budget, approvalVersion(row, d), d.Result.Outcome.Amount, cumulativeAmount(c, row, &d.Result.Outcome)); err != nil {
 			return err
@@ -151,7 +152,7 @@ func (b *batch) findBucket(c *ledger.Command, row *rowState, v *ledger.View) (st
 }
 
 // pull moves the missing funds from the budget's other buckets into to, and updates v. If partial is set and they
-// have less, it moves all that they have.
+// cannot cover the amount, it moves whatever is available.
 func (b *batch) pull(to *bucketState, missing int64, partial bool, v *ledger.View) (err error) {
 	v.Pulled = true
 	v.TotalAvailable = to.Available
@@ -220,7 +221,7 @@ func (b *batch) sink(v *ledger.View, d *ledger.Decision) (*bucketState, error) {
 	return b.bucket(v.Budget.SinkBucket(sink, v.Row.Key))
 }
 
-// write applies a decision to the overlay.
+// write applies a decision to the batch's cached rows.
 func (b *batch) write(c *ledger.Command, row *rowState, bucket, sink *bucketState, d *ledger.Decision, out *Applied) {
 	if d.Entry != nil {
 		for i := range d.Restored {

@@ -13,11 +13,11 @@ type CodeQuery struct {
 	Tenant, Code string
 	// Budget, if not zero, is the budget that the code must belong to.
 	Budget ledger.BudgetID
-	// Attributes are those that the reserve would have. Failed attempts are limited per customer, who is
+	// Attributes are the attributes that the reserve would have. Failed guesses are rate limited per customer, who is
 	// identified by an attribute or else by Order.
 	Attributes []ledger.Attribute
 	Order      string
-	// Anonymous permits a query that identifies no customer. Its failed attempts cannot be limited.
+	// Anonymous permits a query that identifies no customer. Its failed guesses cannot be rate limited.
 	Anonymous bool
 }
 
@@ -33,11 +33,11 @@ type CodeCheck struct {
 	Used int64
 }
 
-// checkBenefit is the benefit of the reserve that CheckCode tries. It is not a valid key, so no order has it.
+// checkBenefit is the benefit key of CheckCode's trial reserve. It is not a valid key, so no order has it.
 const checkBenefit = "\x1fcheck"
 
-// CheckCode reports whether a reserve of the smallest amount could redeem a code now. Its only write is to record a
-// failed attempt.
+// CheckCode reports whether a reserve of the smallest amount could redeem a code now. It writes nothing except to
+// record a failed guess.
 func (s *Store) CheckCode(ctx context.Context, q CodeQuery) (check CodeCheck, err error) {
 	c := ledger.Command{
 		Op: ledger.OpReserve, Key: ledger.OrderKey{Tenant: q.Tenant, Order: q.Order, Benefit: checkBenefit}, Attempt: 1,
@@ -50,7 +50,7 @@ func (s *Store) CheckCode(ctx context.Context, q CodeQuery) (check CodeCheck, er
 		check, reply, err = b.checkCode(c)
 		return reply, err
 	})
-	if r := rejectionIn(&reply); r != nil || err != nil {
+	if r := rejectionOf(&reply); r != nil || err != nil {
 		return CodeCheck{Refusal: r}, err
 	}
 	return check, nil
@@ -75,7 +75,7 @@ func (s *Store) checkQuery(q *CodeQuery, c *ledger.Command) *ledger.Rejection {
 	return nil
 }
 
-// checkCode runs c, a reserve without a currency, in the currency and bucket that its code implies.
+// checkCode runs the trial reserve c with the currency and bucket of its code's budget.
 func (b *batch) checkCode(c ledger.Command) (check CodeCheck, reply ledger.Reply, err error) {
 	if check.Code, err = b.code(c.Key.Tenant, c.CodeID).wait(); err != nil {
 		return check, reply, err
@@ -102,9 +102,9 @@ func (b *batch) checkCode(c ledger.Command) (check CodeCheck, reply ledger.Reply
 	if err := b.run(&c, &out); err != nil {
 		return check, reply, err
 	}
-	if r := rejectionIn(&out.Reply); r != nil {
+	if r := rejectionOf(&out.Reply); r != nil {
 		r.Attempt = 0
-		// Under the STRICT policy, this bucket may be empty while the order's own is not.
+		// Under the STRICT policy, the trial's bucket may be empty while the real order's bucket has funds.
 		if r.Code != ledger.InsufficientBudget || before.Policy.Exhaustion != ledger.Strict || before.Total.Available <= 0 {
 			return check, out.Reply, nil
 		}

@@ -13,13 +13,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// IdentifyCode replaces the text of a command's code, or of the codes in its cart, with the ID. Commands must pass
-// through it before Apply. The error is a *ledger.Rejection.
+// IdentifyCode replaces the text of a command's code, or of the codes in its cart, with the code's ID. Call it on every
+// command before Apply. The error is a *ledger.Rejection.
 func (s *Store) IdentifyCode(ctx context.Context, c *ledger.Command) error {
 	if c.Cart == nil || !slices.ContainsFunc(c.Cart.Benefits, func(b ledger.CartBenefit) bool { return b.Code != "" }) {
 		return s.identify(ctx, c.Key.Tenant, "code", &c.Code, &c.CodeID)
 	}
-	for i, b := range ownBenefits(c) {
+	for i, b := range cloneBenefits(c) {
 		if err := s.identify(ctx, c.Key.Tenant, fmt.Sprintf("benefits[%d].code", i), &b.Code, &b.CodeID); err != nil {
 			return err
 		}
@@ -44,8 +44,9 @@ func (s *Store) identify(ctx context.Context, tenant, field string, text, id *st
 	return nil
 }
 
-// ownBenefits gives c a copy of its cart, which its sender may share, and returns the copy's benefits.
-func ownBenefits(c *ledger.Command) []*ledger.CartBenefit {
+// cloneBenefits replaces c's cart with a copy, because the caller may still use the original, and returns pointers to
+// the copy's benefits.
+func cloneBenefits(c *ledger.Command) []*ledger.CartBenefit {
 	cart := *c.Cart
 	cart.Benefits, c.Cart = slices.Clone(cart.Benefits), &cart
 	benefits := make([]*ledger.CartBenefit, len(cart.Benefits))
@@ -55,18 +56,18 @@ func ownBenefits(c *ledger.Command) []*ledger.CartBenefit {
 	return benefits
 }
 
-// impliedBudget is an empty budget field that a code determines.
+// impliedBudget is an empty budget field of a command, and the code whose budget belongs in it.
 type impliedBudget struct {
 	code   codeKey
 	budget *ledger.BudgetID
 }
 
-// impliedBudgets returns the budget fields of c that its codes determine.
+// impliedBudgets returns the budget fields of c that must be filled in from its codes.
 func impliedBudgets(c *ledger.Command) (all []impliedBudget) {
 	if c.Cart == nil {
 		return []impliedBudget{{codeKey{c.Key.Tenant, c.CodeID}, &c.Budget}}
 	}
-	for _, b := range ownBenefits(c) {
+	for _, b := range cloneBenefits(c) {
 		if b.CodeID == "" || !b.Budget.IsZero() {
 			continue
 		}
@@ -78,8 +79,8 @@ func impliedBudgets(c *ledger.Command) (all []impliedBudget) {
 	return all
 }
 
-// CodeBudgets fills in the budgets of commands for which [ledger.Command.LacksCodeBudget] holds, with at most one round
-// of reads. It only helps routing: a code that it does not find leaves the budget empty, and Apply looks again.
+// CodeBudgets fills in the budgets of commands for which [ledger.Command.LacksCodeBudget] is true, in at most one round
+// trip. The result is only a routing hint: if a code is not found, its budget stays empty and Apply looks it up again.
 func (s *Store) CodeBudgets(ctx context.Context, cmds []*ledger.Command) {
 	var unknown []impliedBudget
 	for _, c := range cmds {
@@ -100,13 +101,13 @@ func (s *Store) CodeBudgets(ctx context.Context, cmds []*ledger.Command) {
 			rows[i] = r.Get(s.keys.Code(field.code.tenant, field.code.id))
 		}
 		for i, field := range unknown {
-			code, err := codeIn(rows[i], field.code)
+			code, err := awaitCode(rows[i], field.code)
 			if err != nil {
 				return err
 			}
-			if code != nil && code.State != coupon.Pending { // a pending code may be deleted and created elsewhere
+			if code != nil && code.State != coupon.Pending { // a pending code may be deleted and recreated in another budget
 				*field.budget = code.Budget
-				s.sharedCodes.remember(code)
+				s.sharedCodes.add(code)
 			}
 		}
 		return nil
@@ -126,7 +127,7 @@ func (s *sharedCodes) budget(k codeKey) (ledger.BudgetID, bool) {
 	return id, ok
 }
 
-func (s *sharedCodes) remember(code *coupon.Code) {
+func (s *sharedCodes) add(code *coupon.Code) {
 	if code.Kind != coupon.Shared || code.State == coupon.Pending {
 		return
 	}
@@ -150,16 +151,16 @@ type CodeResult struct {
 	Result string
 }
 
-// Results of presenting a code, besides the reasons for refusing it.
+// Values of CodeResult.Result, in addition to the rejection reasons.
 const (
-	codeAccepted      = "accepted"
-	codeTooManyTries  = "too_many_guesses"
-	codeOrderRejected = "order_rejected"
+	codeAccepted       = "accepted"
+	codeTooManyGuesses = "too_many_guesses"
+	codeOrderRejected  = "order_rejected"
 )
 
 // CodeResultNames returns all values of CodeResult.Result.
 func CodeResultNames() []string {
-	names := []string{codeAccepted, codeTooManyTries, codeOrderRejected}
+	names := []string{codeAccepted, codeTooManyGuesses, codeOrderRejected}
 	for _, r := range ledger.CodeReasons() {
 		names = append(names, strings.ToLower(string(r)))
 	}
@@ -174,14 +175,14 @@ type codeResults struct {
 // add counts the reply to a command with a code, unless it is a replay.
 func (s *codeResults) add(reply *ledger.Reply, dryRun bool) {
 	result := codeAccepted
-	switch r := rejectionIn(reply); {
+	switch r := rejectionOf(reply); {
 	case reply.Result.Replayed || r != nil && r.Replayed:
 		return
 	case r == nil:
 	case r.CodeReason != "":
 		result = strings.ToLower(string(r.CodeReason))
 	case r.Code == ledger.TooManyGuesses:
-		result = codeTooManyTries
+		result = codeTooManyGuesses
 	default:
 		result = codeOrderRejected
 	}
@@ -193,15 +194,15 @@ func (s *codeResults) add(reply *ledger.Reply, dryRun bool) {
 	s.counts[CodeResult{dryRun, result}]++
 }
 
-// CodeResults returns how many codes this Store has judged, by result.
+// CodeResults returns how many codes this Store has evaluated, by result.
 func (s *Store) CodeResults() map[CodeResult]uint64 {
 	s.codeResults.mu.Lock()
 	defer s.codeResults.mu.Unlock()
 	return maps.Clone(s.codeResults.counts)
 }
 
-// rejectionIn returns the reply's rejection, or nil.
-func rejectionIn(reply *ledger.Reply) *ledger.Rejection {
-	r, _ := reply.Err.(*ledger.Rejection) //nolint:errorlint // replies hold rejections as they are
+// rejectionOf returns the reply's rejection, or nil.
+func rejectionOf(reply *ledger.Reply) *ledger.Rejection {
+	r, _ := reply.Err.(*ledger.Rejection) //nolint:errorlint // replies hold unwrapped rejections
 	return r
 }

@@ -16,10 +16,10 @@ import (
 const (
 	// maxHints is the maximum number of budgets with a hint. The table is cleared when it is full.
 	maxHints = 16384
-	// contentionPause is how long a budget's batches use fresh read versions after a conflict. While another node
-	// writes the same rows, a stale first attempt is wasted.
+	// contentionPause is how long a budget's batches use fresh read versions after a conflict. While another node is
+	// writing the same rows, an attempt from an old read version would only conflict.
 	contentionPause = time.Second
-	// interruptEvery makes every third attempt of a conflicting batch call [Store.interrupt].
+	// interruptEvery is the number of attempts of a conflicting batch between calls of [Store.interrupt].
 	interruptEvery = 3
 )
 
@@ -45,14 +45,14 @@ type hint struct {
 // run yet.
 func (s *Store) RoundTrip() time.Duration { return time.Duration(s.remoteHints.roundTrip.Load()) }
 
-// MeasureRoundTrip times one read to update [Store.RoundTrip], for a process that runs few batches. If the read fails
-// or needs a read version, the estimate stays as it is.
+// MeasureRoundTrip times one read to update [Store.RoundTrip], for use in a process that runs few batches. If the read
+// fails or must first fetch a read version, the estimate is unchanged.
 func (s *Store) MeasureRoundTrip(ctx context.Context) {
 	var took time.Duration
 	stale, _ := s.db.Peek(ctx, func(r kv.Reader) error {
-		began := time.Now()
+		start := time.Now()
 		_, _, err := r.Get(s.keys.Meta(schema.MetaIncarnation)).Wait()
-		took = time.Since(began)
+		took = time.Since(start)
 		return err
 	})
 	if stale {
@@ -60,8 +60,8 @@ func (s *Store) MeasureRoundTrip(ctx context.Context) {
 	}
 }
 
-// observe updates the round trip with the duration of one read. The estimate falls at once and rises slowly, so that
-// it excludes most queuing.
+// observe updates the round trip estimate with the duration of one read. The estimate falls immediately and rises
+// slowly, so that it excludes most queuing delay.
 func (d *remoteHints) observe(read time.Duration) {
 	sample := max(int64(read), 1)
 	if old := d.roundTrip.Load(); old != 0 {
@@ -127,7 +127,7 @@ func (s *Store) interrupt(ctx context.Context, bucketIDs []ledger.BucketID, cmds
 	// The caller already holds one of the engine's limited transaction slots, so it must not wait long for another.
 	ctx, cancel := context.WithTimeout(ctx, 50*time.Millisecond+4*s.RoundTrip())
 	defer cancel()
-	_ = s.db.RunRecent(ctx, func(tx kv.Tx, _ kv.Attempt) error { // if it fails, the caller only conflicts again
+	_ = s.db.RunRecent(ctx, func(tx kv.Tx, _ kv.Attempt) error { // on failure, the caller merely conflicts again
 		for _, id := range bucketIDs {
 			tx.AddWriteConflict(kv.KeyRange(s.keys.Bucket(id)))
 		}

@@ -13,7 +13,7 @@
 //	schema      keys and codecs; the only package that knows the stored bytes
 //	db          fenced transactions, paging, scans and the clock
 //	cluster     leadership, membership and the incarnation
-//	jobs        queues, facts and other scheduled work
+//	jobs        queues, facts, payments and sagas
 //	outbox      events, sinks and their cursors
 //	calls       duplicate and rejected commands
 //	views       read models for operators and services
@@ -28,12 +28,13 @@
 //
 // On a remote engine, a batch takes two round trips: one round of reads and the commit.
 //
-//   - The read version is that of the process's last commit. The commit validates every read, even if the batch
-//     only replays or rejects, so results are strictly serializable (see kv.Options.Recent). After a conflict, the
-//     budget's batches use fresh versions for a second.
-//   - Limit counters are read in the first round, under the keys that the budget's previous definitions imply. The
-//     current definitions are read in the same round, and only they decide.
-//   - A batch that keeps losing to another node's batches makes them conflict once, without storing anything.
+//   - A batch reads at the version of the process's last commit. Its commit validates every read, even if the batch
+//     only answers duplicates or rejects commands, so results are strictly serializable (see kv.Options.Recent). After
+//     a conflict, the budget's batches use fresh versions for one second.
+//   - Limit counters are read in the first round trip, under keys computed from the cached limit definitions. The
+//     current definitions are read at the same time, and decisions use only those.
+//   - A batch that repeatedly conflicts with another node's batches forces that node to retry once, by committing a
+//     write conflict range without data.
 //
 // A batch does not read while its predecessor commits. FoundationDB gives one version to several commits, so values
 // carried over from the predecessor could miss a write with the same version.
@@ -61,9 +62,9 @@
 // rewind mark (table U) records the backward step.
 //
 // A cutoff selects all entries up to the last one whose time is not after the cutoff. To make the result final, a
-// reader first stores the cutoff in the budget row (Budget.Final), and all later entries get a later time. Every
-// batch reads that row anyway, so this costs nothing, batches in flight conflict and retry, and clocks may differ by
-// up to a day. Stored cutoffs are rounded up to whole seconds, so they cause at most one conflict per second, and a
+// reader first stores the cutoff in the budget row (Budget.Final), and all later entries get a later time. Every batch
+// reads that row anyway, so this adds no cost. Batches in flight conflict and retry, and the nodes' clocks may differ
+// by up to a day. Stored cutoffs are rounded up to whole seconds, so they cause at most one conflict per second, and a
 // cutoff is rejected until its second has passed. If a clock was hours ahead during a move between buckets, a cutoff
 // within those hours may include only one side of the move.
 //

@@ -13,8 +13,8 @@ func (b *batch) applyGrants(st *bucketState, grants, lapsed []ledger.Grant) {
 }
 
 // applyWallet is like applyGrants, and also replaces the wallet's state unless that is nil. Each new due time gets an
-// expiry index row, keyed by the decision's last entry. A grant therefore has an index row until its BREAKAGE entry,
-// and a plan until it ends.
+// expiry index row, keyed by the decision's last entry. A grant therefore has an index row until it expires, and a plan
+// has one until it ends.
 func (b *batch) applyWallet(st *bucketState, grants, lapsed []ledger.Grant, state *ledger.WalletState) {
 	if grants == nil {
 		return
@@ -45,8 +45,9 @@ func (b *batch) renew(st *bucketState) {
 	b.applying, b.actor = false, actor
 }
 
-// prepareWallet renews the wallet of a budget command, and adds the receipt of the grant that the command names to v.
-// It returns that receipt's state, or nil. A BREAKAGE renews the wallet itself, so that it reports its effect.
+// prepareWallet renews the plans of the wallet that a budget command targets. If the command refers to a grant, it adds
+// the grant's receipt to v and returns the receipt's state; otherwise it returns nil. It skips BREAKAGE commands, which
+// perform the renewal themselves so that their result includes it.
 func (b *batch) prepareWallet(c *ledger.Command, v *ledger.BudgetView) *receiptState {
 	if len(v.Buckets) == 0 || v.Budget.Kind != ledger.KindWallet || c.Op == ledger.OpBreakage {
 		return nil

@@ -9,7 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// DueOrders returns the IDs of up to n orders of a tenant whose change has been pending for order.ResumeAfter.
+// DueOrders returns the IDs of up to n of a tenant's orders that have had a pending change for at least
+// order.ResumeAfter.
 func (s *Store) DueOrders(ctx context.Context, tenant string, n int) (ids []string, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		ids = nil
@@ -26,8 +27,8 @@ func (s *Store) DueOrders(ctx context.Context, tenant string, n int) (ids []stri
 	return ids, err
 }
 
-// routeOrders starts looking up a bucket for each command on a whole order, and returns a function that waits for the
-// result. The bucket is that of a hold, so an order with one benefit is settled in one transaction.
+// routeOrders starts looking up a bucket for each whole-order command, and returns a function that waits for the
+// result. It prefers the bucket of an open hold, so an order with one benefit is settled in one transaction.
 func (s *Store) routeOrders(r kv.Reader, cmds []*ledger.Command, routes []ledger.BucketID) func() error {
 	var pending map[int]kv.Rows
 	for i, c := range cmds {

@@ -36,7 +36,8 @@ type LimitChange struct {
 var errPreviewAbort = errors.New("preview transaction aborted")
 
 // Preview returns the effect that a command would have. It runs the same code as Apply in a transaction that it then
-// aborts, so it writes nothing but a failed guess of a coupon code. The budget may change before the real command runs.
+// aborts, so it writes nothing except to record a failed coupon code guess. The budget may change before the real
+// command runs.
 func (s *Store) Preview(ctx context.Context, c ledger.Command) (p Preview, err error) {
 	c = c.Normalize()
 	if r := c.Validate(); r != nil {
@@ -46,15 +47,15 @@ func (s *Store) Preview(ctx context.Context, c ledger.Command) (p Preview, err e
 		p, err = b.preview(&c)
 		return p.Reply, err
 	})
-	if r := rejectionIn(&reply); err != nil || r != nil && (r.CodeReason != "" || r.Code == ledger.TooManyGuesses) {
-		return Preview{Reply: reply}, err // without the budget, which would reveal that the code exists
+	if r := rejectionOf(&reply); err != nil || r != nil && (r.CodeReason != "" || r.Code == ledger.TooManyGuesses) {
+		return Preview{Reply: reply}, err // omit the budget, which would reveal that the code exists
 	}
 	p.Reply = reply
 	return p, nil
 }
 
-// dryRun calls try, which runs c on a batch, in a transaction that it then aborts. If c has a coupon code, dryRun
-// identifies it first and counts it as a guess afterwards.
+// dryRun calls try with a new batch, in a transaction that it then aborts. try must run c. If c has a coupon code,
+// dryRun resolves the code's ID first and records the guess afterwards.
 func (s *Store) dryRun(ctx context.Context, c *ledger.Command, try func(*batch) (ledger.Reply, error)) (reply ledger.Reply, err error) {
 	if err := s.IdentifyCode(ctx, c); err != nil {
 		return reply, err
@@ -71,10 +72,10 @@ func (s *Store) dryRun(ctx context.Context, c *ledger.Command, try func(*batch) 
 	if !errors.Is(err, errPreviewAbort) {
 		return ledger.Reply{}, db.Rejection(err)
 	}
-	if !b.codes.presented {
+	if !b.codes.evaluated {
 		return reply, nil
 	}
-	if err := s.settleGuess(ctx, c, b.codes.refused); errors.Is(err, &ledger.Rejection{Code: ledger.TooManyGuesses}) {
+	if err := s.commitGuess(ctx, c, b.codes.refused); errors.Is(err, &ledger.Rejection{Code: ledger.TooManyGuesses}) {
 		reply = ledger.Reply{Err: err}
 	} else if err != nil {
 		return ledger.Reply{}, err
@@ -147,7 +148,7 @@ func (b *batch) limitChanges(tenant string, a *ledger.Attempt) (changes []LimitC
 			return nil, err
 		}
 		after := *before
-		after.Taken, count.change = after.Taken+count.change, 0 // report a counter that two benefits share once
+		after.Taken, count.change = after.Taken+count.change, 0 // if two benefits share a counter, report it only once
 		changes = append(changes, LimitChange{Before: *before, After: after, Attributes: a.Attributes})
 	}
 	return changes, nil
@@ -173,7 +174,7 @@ func (b *batch) events() (all []event.Event, err error) {
 	return all, nil
 }
 
-// view returns a budget's current state in the overlay, or nil if it does not exist.
+// view returns a budget's state including the batch's changes, or nil if the budget does not exist.
 func (b *batch) view(id ledger.BudgetID) (*views.Budget, error) {
 	st, err := b.budget(id)
 	if err != nil || st.budget == nil {

@@ -73,7 +73,7 @@ func CodeTermsOf(m *cofferv1.CodeTerms) (coupon.Terms, *ledger.Rejection) {
 	return t, cmp.Or(r[:]...)
 }
 
-// CodeRowsOf converts uploaded rows that follow offset earlier ones.
+// CodeRowsOf converts uploaded rows. offset is the number of rows uploaded before them.
 func CodeRowsOf(offset int64, all []*cofferv1.CodeRow) []coupon.Row {
 	rows := make([]coupon.Row, len(all))
 	for i, m := range all {
@@ -96,7 +96,7 @@ func codeTermsMessage(t *coupon.Terms) *cofferv1.CodeTerms {
 	}
 }
 
-// CodeState returns the state that the API reports for a code.
+// CodeState returns a code's state in the API, which reports a fully used code as USED.
 func CodeState(v *coupons.View) cofferv1.CodeState {
 	if v.State != coupon.Revoked && v.UsedUp(v.Used) {
 		return cofferv1.CodeState_CODE_STATE_USED

@@ -15,8 +15,8 @@ import (
 // a newer node, so the receiver re-encodes what it decoded and compares the result with the original. On a mismatch
 // it rejects the whole message, and the forwarding node runs the commands itself.
 
-// errNotUnderstood rejects a message with content that this version does not support.
-var errNotUnderstood = errors.New("the message has content that this version does not support")
+// errUnsupportedContent rejects a message with content that this version does not support.
+var errUnsupportedContent = errors.New("the message has content that this version does not support")
 
 // ForwardedOf encodes a command for another node. Budget commands cannot be forwarded; they encode as an empty
 // command, which every node rejects.
@@ -56,7 +56,7 @@ func ReadCommand(m *cofferv1.ForwardedCommand) (ledger.Command, error) {
 	c.By = ledger.Caller{Person: m.GetPerson(), Proposes: m.GetProposes()}
 	readOrderFields(m, &c)
 	if !proto.Equal(ForwardedOf(&c), m) {
-		return c, errNotUnderstood
+		return c, errUnsupportedContent
 	}
 	return c, nil
 }
@@ -216,7 +216,7 @@ func ReadReply(c *ledger.Command, m *cofferv1.CommandResult) (r ledger.Reply, er
 		r.Result = readResult(tenant, m.Outcome)
 	}
 	if !proto.Equal(ForwardedReplyOf(c.Op, &r), m) && !proto.Equal(ReplyOf(c.Op, &r), m) {
-		return r, errNotUnderstood
+		return r, errUnsupportedContent
 	}
 	return r, nil
 }

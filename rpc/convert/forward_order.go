@@ -58,7 +58,8 @@ func readOrderFields(m *cofferv1.ForwardedCommand, c *ledger.Command) {
 	}
 }
 
-// PendingStepsOf encodes the steps that the replies of a forwarded call wait for.
+// PendingStepsOf encodes, for each reply to a forwarded whole-order command, the steps that must still run on other
+// buckets.
 func PendingStepsOf(replies []ledger.Reply) (out []*cofferv1.PendingSteps) {
 	for i := range replies {
 		o := replies[i].Result.Order
@@ -79,7 +80,7 @@ func PendingStepsOf(replies []ledger.Reply) (out []*cofferv1.PendingSteps) {
 func ReadPendingSteps(all []*cofferv1.PendingSteps, replies []ledger.Reply) error {
 	for _, m := range all {
 		if int(m.GetIndex()) >= len(replies) || replies[m.GetIndex()].Result.Order == nil {
-			return errNotUnderstood
+			return errUnsupportedContent
 		}
 		res := &replies[m.GetIndex()].Result
 		p := &ledger.PendingSteps{Fence: m.GetFence(), Budget: optionalBudget(res.Key.Tenant, m.GetBudget()), Via: m.GetVia(), Own: m.GetOwn()}
@@ -93,7 +94,7 @@ func ReadPendingSteps(all []*cofferv1.PendingSteps, replies []ledger.Reply) erro
 		res.Order.Pending = p
 	}
 	if len(all) > 0 && !proto.Equal(&cofferv1.ForwardCommandsResponse{Pending: all}, &cofferv1.ForwardCommandsResponse{Pending: PendingStepsOf(replies)}) {
-		return errNotUnderstood
+		return errUnsupportedContent
 	}
 	return nil
 }

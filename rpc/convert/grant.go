@@ -26,10 +26,10 @@ func walletCommand(op ledger.Op, tenant string, m walletRequest, terms *ledger.T
 	return ledger.Command{Op: op, Budget: ledger.ParseBudget(tenant, m.GetWallet()), ID: m.GetIdempotencyKey(), Terms: terms}
 }
 
-// grantKey returns the key under which the grant with the caller's key is stored.
+// grantKey converts a caller's idempotency key for a grant to its stored form.
 func grantKey(key string) string {
 	c := ledger.Command{ID: key}
-	_ = c.AcceptCallerKey() // a rejected key is unchanged, and names no grant
+	_ = c.AcceptCallerKey() // an invalid key is left unchanged and matches no grant
 	return c.ID
 }
 
@@ -42,7 +42,7 @@ func VoidGrantOf(tenant string, m *cofferv1.VoidGrantRequest) (ledger.Command, *
 func UpdateGrantOf(tenant string, m *cofferv1.UpdateGrantRequest) (ledger.Command, *ledger.Rejection) {
 	expires, r := TimeOf("expire_time", m.GetExpireTime())
 	if r == nil && (m.GetExpireTime() == nil) != m.GetNeverExpires() {
-		r = ledger.Invalid("expire_time", "", "either expire_time or never_expires", "is required unless never_expires is set, and excludes it")
+		r = ledger.Invalid("expire_time", "", "either expire_time or never_expires", "must be set unless never_expires is, and cannot be combined with it")
 	}
 	return walletCommand(ledger.OpUpdateGrant, tenant, m, &ledger.Terms{Name: grantKey(m.GetGrant()), Ends: expires}), r
 }
@@ -82,7 +82,7 @@ func UpdateWalletOf(tenant string, m *cofferv1.UpdateWalletRequest) (ledger.Comm
 	return c, cmp.Or(r, badGrace)
 }
 
-// walletPreviewOf returns the wallet command to preview, or else the order or job command.
+// walletPreviewOf returns the command to preview if m is for a wallet, an order or a charge.
 func walletPreviewOf(tenant string, m *cofferv1.PreviewRequest) (ledger.Command, *ledger.Rejection) {
 	switch of := m.GetOf().(type) {
 	case *cofferv1.PreviewRequest_Grant:

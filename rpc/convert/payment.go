@@ -115,7 +115,7 @@ func PaymentOf(p *payment.Payment) *cofferv1.Payment {
 	return m
 }
 
-// PaymentViewOf converts a payment, its customer-facing state and its advice to a response.
+// PaymentViewOf converts a payment, its customer-facing state and its predicted outcome to a response.
 func PaymentViewOf(v *jobs.PaymentView) *cofferv1.GetPaymentResponse {
 	m := &cofferv1.GetPaymentResponse{
 		Payment: PaymentOf(&v.Payment), Shown: ShownStates.To(v.DisplayStatus(v.Now, &v.Channel)), MayBeRepeated: v.Channel.Idempotent && v.Holds(),

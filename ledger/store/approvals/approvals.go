@@ -174,7 +174,7 @@ func (s *Approvals) Vote(ctx context.Context, tenant, id string, v *approval.Vot
 }
 
 // Lapse closes the cases of up to n expired requests of a tenant. It handles due entries of jobs.LaneAsked.
-func (s *Approvals) Lapse(ctx context.Context, tenant string, n int) (lapsed int, err error) {
+func (s *Approvals) Lapse(ctx context.Context, tenant string, n int) (expired int, err error) {
 	now := s.db.Now()
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		rows, _, err := tx.Range(s.keys.DueBy(schema.LaneAsked, work.Place{Tenant: tenant}, now), kv.RangeOptions{Limit: n}).Wait()
@@ -190,10 +190,10 @@ func (s *Approvals) Lapse(ctx context.Context, tenant string, n int) (lapsed int
 			tx.Clear(row.Key)
 			open = append(open, requests[i].Cases()...)
 		}
-		lapsed = len(rows)
+		expired = len(rows)
 		return s.cases.Change(tx, now, open, nil, "the request has expired")
 	})
-	return lapsed, err
+	return expired, err
 }
 
 // List returns a page of a tenant's requests with status st, by expiry time. If st is zero, it lists all requests by

@@ -6,8 +6,8 @@
 //
 // Write creates the file, a CHECKPOINT entry records it in the budget's ledger, Cut deletes its blocks, and Clear
 // deletes its orders in small transactions. A store works on one file at a time and records the current step in the
-// file's row. Every step is idempotent, so any leader can resume: Write reuses an existing file, and the CHECKPOINT
-// has a fixed key. A failing file is parked and retried in every pass while other budgets proceed.
+// file's row. Every step is idempotent, so any leader can resume: Write reuses an existing file, and the CHECKPOINT has
+// a fixed key. A file that fails is set aside (parked) and retried in every pass, while other budgets proceed.
 //
 // # Eligibility
 //
@@ -17,7 +17,7 @@
 //   - An order is archived with its last entry unless it has a pending hold, case, payment, saga, fact or task. Such
 //     orders are recorded in [schema.Keys.LateOrders] and rechecked with each file. A rejected order has no entries;
 //     Sweep finds it and adds it to the next file of the budget that rejected it. Orders with entries in two budgets,
-//     and orders canceled before any reserve, are never archived.
+//     and orders cancelled before any reserve, are never archived.
 //   - Facts from other systems are archived with the order's last benefit. Payments stay so that a reused payment ID
 //     is recognized. Receipts of budget commands stay because they hold the budget's history.
 //   - Unverified blocks are never archived, nor are blocks whose events a sink, a relay, the order index or the

@@ -41,7 +41,8 @@ type candidate struct {
 	facts []fact.Row
 }
 
-// sharesRows reports whether the candidate's order has rows that are deleted with its last benefit.
+// sharesRows reports whether the candidate's order has rows (facts or a cart) that all its benefits share. They are
+// deleted with the last benefit.
 func (c *candidate) sharesRows() bool { return len(c.facts) > 0 || c.Reservation != nil && c.InCart }
 
 // readCandidates reads reservations and decides which can be archived with f.
@@ -136,7 +137,7 @@ func ledgerEligibility(f *fileScope, res *ledger.Reservation) eligibility {
 		return ineligible
 	}
 	v := eligible
-	if res.Fence != 0 { // its order is being changed
+	if res.Fence != 0 { // a cart change is in progress
 		v = deferred
 	}
 	for i := range res.Attempts {

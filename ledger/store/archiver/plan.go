@@ -41,8 +41,8 @@ func New(d *db.DB, v *views.Views, j *jobs.Jobs, o *outbox.Outbox, l *lists.List
 // Plan describes the next file of a budget.
 type Plan struct {
 	archive.Header
-	// Waits is the reason why some entries past the retention period cannot be archived yet. It is empty if nothing
-	// blocks them.
+	// Waits describes what blocks the archiving of entries that are past the retention period. It is empty if nothing
+	// does.
 	Waits string
 	// Refused is the number of old rejected orders, which have no entries and are archived with the budget's next
 	// file.
@@ -185,7 +185,7 @@ func (a *Archiver) excludeUnread(r kv.Reader, b *bucket, trimmedOnly bool, parke
 // precede all newer ones.
 func (a *Archiver) chooseCutoff(r kv.Reader, all []bucket, p *Plan) error {
 	for {
-		p.Until = cutoffBeforeRewinds(all, p.Until)
+		p.Until = cutoffBeforeClockSteps(all, p.Until)
 		err := db.Interleave(r, len(all), func(r kv.Reader, i int) error {
 			b := &all[i]
 			next, err := a.FirstSince(r, b.ID, b.Seq, p.Until.UnixMilli())
@@ -222,8 +222,8 @@ func (a *Archiver) chooseCutoff(r kv.Reader, all []bucket, p *Plan) error {
 	}
 }
 
-// cutoffBeforeRewinds moves until earlier so that it does not fall within any bucket's backward clock step.
-func cutoffBeforeRewinds(all []bucket, until time.Time) time.Time {
+// cutoffBeforeClockSteps moves until earlier so that it does not fall within any bucket's backward clock step.
+func cutoffBeforeClockSteps(all []bucket, until time.Time) time.Time {
 	for moved := true; moved; {
 		moved = false
 		for i := range all {
@@ -309,13 +309,13 @@ var ErrBusy = errors.New("another archive file is in progress")
 // Start creates the row of a planned file. It always verifies the entries first, so that inconsistent data is never
 // archived. Afterwards, no entry of the budget can be written with a time before the plan's cutoff.
 func (a *Archiver) Start(ctx context.Context, p *Plan) (f *schema.ArchiveFile, err error) {
-	def, err := a.Definition(ctx, p.Budget)
+	budget, err := a.Definition(ctx, p.Budget)
 	if err != nil {
 		return nil, err
 	}
 	for i := range p.Cuts {
 		id := ledger.BucketID{Budget: p.Budget, Index: p.Cuts[i].Bucket}
-		v, err := a.audit.VerifyUpTo(ctx, id, p.Cuts[i].To, def.Policy.Floor())
+		v, err := a.audit.VerifyUpTo(ctx, id, p.Cuts[i].To, budget.Policy.Floor())
 		if err == nil && v.Problem != "" {
 			err = schema.Corrupt("ledger of "+id.String(), fmt.Errorf("cannot be archived: %s", v.Problem))
 		}

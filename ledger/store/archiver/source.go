@@ -13,15 +13,16 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// maxDeferred is the maximum number of previously deferred orders rechecked per file.
+// maxDeferred is the maximum number of previously deferred orders (skipped because of pending activity) that are
+// rechecked per file.
 const maxDeferred = 1 << 15
 
 // source reads the contents of a file from the store.
 type source struct {
 	a *Archiver
 	f *fileScope
-	// pace throttles the reading of orders, which is most of the work.
-	pace Pace
+	// throttle throttles the reading of orders, which is most of the work.
+	throttle Pace
 }
 
 func (s *source) Header() *archive.Header { return &s.f.Header }
@@ -75,7 +76,7 @@ func (s *source) Orders(ctx context.Context) iter.Seq2[*archive.Order, error] {
 				yield(nil, err)
 				return
 			}
-			if err := s.pace(ctx, len(batch)); err != nil {
+			if err := s.throttle(ctx, len(batch)); err != nil {
 				yield(nil, err)
 				return
 			}

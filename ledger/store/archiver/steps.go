@@ -23,7 +23,7 @@ type Pace func(ctx context.Context, rows int) error
 // Write writes a planned file, or reuses an existing one, and verifies its blocks. It fails if the location lacks the
 // previous file, as with an unmounted volume. If the store's incarnation has changed since planning, the file is
 // named after the new incarnation, because the original store may have written the old name.
-func (a *Archiver) Write(ctx context.Context, f *schema.ArchiveFile, pace Pace) error {
+func (a *Archiver) Write(ctx context.Context, f *schema.ArchiveFile, throttle Pace) error {
 	last, err := a.lastDone(ctx, f.Number)
 	if err != nil {
 		return err
@@ -50,7 +50,7 @@ func (a *Archiver) Write(ctx context.Context, f *schema.ArchiveFile, pace Pace) 
 	if err != nil {
 		return err
 	}
-	sealed, err := a.Archive().Write(ctx, f.Name(), &source{a, scope, pace})
+	sealed, err := a.Archive().Write(ctx, f.Name(), &source{a, scope, throttle})
 	if errors.Is(err, fs.ErrExist) { // written before a crash; orders that changed since stay in the store
 		sealed, err = a.Archive().Sum(ctx, f.Name())
 	}
@@ -200,7 +200,7 @@ func (a *Archiver) Cut(ctx context.Context, f *schema.ArchiveFile) error {
 }
 
 // Clear replaces the file's orders with stubs, in batches.
-func (a *Archiver) Clear(ctx context.Context, f *schema.ArchiveFile, pace Pace) error {
+func (a *Archiver) Clear(ctx context.Context, f *schema.ArchiveFile, throttle Pace) error {
 	scope, err := a.loadScope(ctx, f)
 	if err != nil {
 		return err
@@ -234,7 +234,7 @@ func (a *Archiver) Clear(ctx context.Context, f *schema.ArchiveFile, pace Pace) 
 		if err := a.clearBatch(ctx, scope, orders, batch, written); err != nil {
 			return err
 		}
-		if err := pace(ctx, len(batch)); err != nil {
+		if err := throttle(ctx, len(batch)); err != nil {
 			return err
 		}
 	}
@@ -271,7 +271,7 @@ func (a *Archiver) clearBatch(ctx context.Context, f *fileScope, orders *orderSe
 			cand := &all[i]
 			deferredKey := a.keys.LateOrder(f.Budget, keys[i])
 			if orders.deferred[keys[i]] {
-				tx.Clear(deferredKey) // an ineligible order is reconsidered with its next entry
+				tx.Clear(deferredKey) // an ineligible order is reconsidered when its next entry is archived
 			}
 			switch {
 			case cand.eligibility == eligible && written[i] != nil && cand.Order.Equal(written[i]):
@@ -282,7 +282,7 @@ func (a *Archiver) clearBatch(ctx context.Context, f *fileScope, orders *orderSe
 					archived[leg.Bucket] = sum
 				}
 				tx.Set(a.keys.Reservation(keys[i]), schema.EncodeArchived(f.Number))
-				for _, row := range cand.More { // key by key, because recently cleared ranges slow down readers
+				for _, row := range cand.More { // clear single keys, because a cleared range slows down readers for a while
 					if k := a.keys.Absolute(row.Key); a.keys.IsAllocation(k) {
 						tx.Clear(k)
 					}
@@ -359,7 +359,8 @@ func (a *Archiver) Quiet(ctx context.Context) (quiet bool, err error) {
 	return quiet, err
 }
 
-// Followers selects the internal event consumers (order indexes, reconciler) whose unread events must not be trimmed.
+// Followers selects the internal event consumers (the order index and the reconciler) whose unread events must not be
+// trimmed.
 type Followers struct{ Lists, Reconciler bool }
 
 // Trim deletes the events before the given time that all consumers have read, so that their blocks can be archived.

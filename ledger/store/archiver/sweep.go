@@ -14,9 +14,9 @@ import (
 // sweepRows is the number of reservations scanned per Sweep call.
 const sweepRows = 4096
 
-// Sweep scans a page of reservations from the cursor (nil for the start) for rejected orders, which no entry refers
-// to. It marks those rejected earlier than before(budget) for the budget's next file. It returns the next cursor, nil
-// at the end, and the number of rows scanned.
+// Sweep scans a page of reservations, starting at the cursor from (nil for the start), for rejected orders. These have
+// no ledger entries, so archiving would not otherwise find them. An order rejected earlier than before(budget) is
+// marked for the budget's next file. Sweep returns the next cursor (nil at the end) and the number of rows scanned.
 func (a *Archiver) Sweep(ctx context.Context, from []byte, before func(*ledger.Budget) time.Time) (next []byte, scanned int, err error) {
 	rng := a.keys.Table(schema.TableReservation).All()
 	if from != nil {
@@ -39,12 +39,12 @@ func (a *Archiver) Sweep(ctx context.Context, from []byte, before func(*ledger.B
 		return next, scanned, err
 	}
 	return next, scanned, a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		known := make([]kv.Value, len(found))
+		markers := make([]kv.Value, len(found))
 		for i, k := range found {
-			known[i] = tx.Get(k)
+			markers[i] = tx.Get(k)
 		}
 		for i, k := range found {
-			if _, ok, err := known[i].Wait(); err != nil {
+			if _, ok, err := markers[i].Wait(); err != nil {
 				return err
 			} else if !ok { // an existing row marks a deferred order
 				tx.Set(k, []byte{schema.CodecVersion})

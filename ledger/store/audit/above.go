@@ -10,8 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// aboveCut summarizes the rows that reference entries newer than a bucket's cut, its last entry in the audit's
-// snapshot. These rows are not matched individually, but the entries that they reference must exist.
+// aboveCut summarizes the rows that refer to entries newer than a bucket's cut (its last entry in the audit's
+// snapshot). These rows are not matched individually, but the entries that they refer to must exist.
 type aboveCut struct {
 	bucket             ledger.BucketID
 	cut                uint64
@@ -34,9 +34,9 @@ func (n *seqRefs) add(seq uint64) bool {
 	return true
 }
 
-// aboveOf returns a bucket's aboveCut, creating it if needed. k is nil if the bucket was created after the snapshot;
+// aboveCutOf returns a bucket's aboveCut, creating it if needed. k is nil if the bucket was created after the snapshot;
 // its cut is then 0.
-func (a *audit) aboveOf(id ledger.BucketID, k *bucketAudit) *aboveCut {
+func (a *audit) aboveCutOf(id ledger.BucketID, k *bucketAudit) *aboveCut {
 	ab := a.above[id]
 	if ab == nil {
 		ab = &aboveCut{bucket: id}
@@ -52,7 +52,7 @@ func (a *audit) aboveOf(id ledger.BucketID, k *bucketAudit) *aboveCut {
 // pointerAbove records an outbox pointer to a block above the cut.
 func (a *audit) pointerAbove(id ledger.BucketID, k *bucketAudit, first uint64) {
 	if !a.exact {
-		a.aboveOf(id, k).pointers.add(first)
+		a.aboveCutOf(id, k).pointers.add(first)
 	}
 }
 
@@ -61,47 +61,47 @@ func (a *audit) receiptAbove(id ledger.BucketID, k *bucketAudit, order ledger.Or
 	if a.exact {
 		return
 	}
-	if ab := a.aboveOf(id, k); ab.receipts.add(en.Seq) {
+	if ab := a.aboveCutOf(id, k); ab.receipts.add(en.Seq) {
 		ab.order, ab.attempt = order, en.Attempt
 	}
 }
 
-// checkAbove rereads each bucket that is referenced above its cut and checks that its ledger extends that far. Only
-// these references reveal a ledger whose tail was lost together with the bucket row's updates.
+// checkAbove rereads each bucket that is referenced above its cut and checks that its ledger extends that far. This is
+// the only check that detects the loss of both the newest blocks and their updates to the bucket's row.
 //
 // Concurrent writes cause no false positives: a receipt or pointer commits together with its block and the bucket
 // row, the head never decreases, and the bucket is read after the reference. If the head still equals the cut, there
 // must be no references above it. Otherwise there is at most one pointer and one receipt per entry above the cut.
 func (a *audit) checkAbove(ctx context.Context) error {
-	current, err := db.ReadEach(ctx, a.s.db, a.aboveList, bucketsPerTx, a.s.readCurrentBucket)
+	buckets, err := db.ReadEach(ctx, a.s.db, a.aboveList, bucketsPerTx, a.s.readCurrentBucket)
 	if err != nil {
 		return err
 	}
 	for i, ab := range a.aboveList {
 		a.count(1, checkOutbox, checkTransition)
-		now := current[i]
-		if now.unreadable {
+		current := buckets[i]
+		if current.unreadable {
 			if a.buckets[ab.bucket] != nil { // otherwise readSnapshot reported it
 				a.report(checkReadable, "bucket %s of tenant %s became unreadable during the audit", ab.bucket, ab.bucket.Budget.Tenant)
 			}
 			continue
 		}
 		if n := ab.pointers.highest; n > 0 {
-			violation := ab.pointers.validate(ab.cut, "pointers", &now, &now.pointerBlock)
-			if violation == "" && now.pointerBlock.first != n {
-				violation = fmt.Sprintf("where no block begins; its head is entry %d", now.head)
+			violation := ab.pointers.validate(ab.cut, "pointers", &current, &current.pointerBlock)
+			if violation == "" && current.pointerBlock.first != n {
+				violation = fmt.Sprintf("where no block begins; its head is entry %d", current.head)
 			}
 			if violation != "" {
 				a.report(checkOutbox, "an outbox pointer refers to block %d of bucket %s, %s", n, ab.bucket, violation)
 			}
 		}
 		if n := ab.receipts.highest; n > 0 {
-			if violation := ab.receipts.validate(ab.cut, "receipts", &now, &now.receiptBlock); violation != "" {
+			if violation := ab.receipts.validate(ab.cut, "receipts", &current, &current.receiptBlock); violation != "" {
 				a.report(checkTransition, "a receipt of reservation %s of tenant %s, attempt %d, refers to entry %d of bucket %s, %s",
 					ab.order, ab.order.Tenant, ab.attempt, n, ab.bucket, violation)
 			}
 		}
-		for _, bl := range [...]currentBlock{now.pointerBlock, now.receiptBlock} {
+		for _, bl := range [...]currentBlock{current.pointerBlock, current.receiptBlock} {
 			if bl.unreadable {
 				a.report(checkReadable, "block %d of bucket %s cannot be read", bl.first, ab.bucket)
 				break
@@ -113,16 +113,16 @@ func (a *audit) checkAbove(ctx context.Context) error {
 
 // validate compares the references with the bucket's current state. bl is the last block that starts at or before the
 // highest reference. The result is a clause to append to the bucket's name, or "" if the references are valid.
-func (n *seqRefs) validate(cut uint64, kind string, now *currentBucket, bl *currentBlock) string {
+func (n *seqRefs) validate(cut uint64, kind string, current *currentBucket, bl *currentBlock) string {
 	switch {
-	case !now.exists:
+	case !current.exists:
 		return fmt.Sprintf("which has no row (there are %d %s above entry %d)", n.count, kind, cut)
-	case n.highest > now.head:
-		return fmt.Sprintf("whose row says that entry %d is its last (there are %d %s above entry %d)", now.head, n.count, kind, cut)
+	case n.highest > current.head:
+		return fmt.Sprintf("whose row says that entry %d is its last (there are %d %s above entry %d)", current.head, n.count, kind, cut)
 	case !bl.unreadable && n.highest-bl.first >= bl.count:
-		return fmt.Sprintf("which is not in its ledger although its head is entry %d", now.head)
+		return fmt.Sprintf("which is not in its ledger although its head is entry %d", current.head)
 	case n.count > n.highest-cut:
-		return fmt.Sprintf("and there are %d %s from entry %d to that one; its head is entry %d", n.count, kind, cut+1, now.head)
+		return fmt.Sprintf("and there are %d %s from entry %d to that one; its head is entry %d", n.count, kind, cut+1, current.head)
 	}
 	return ""
 }
@@ -140,22 +140,22 @@ type currentBlock struct {
 	unreadable   bool
 }
 
-func (s *Auditor) readCurrentBucket(r kv.Reader, ab *aboveCut) (now currentBucket, err error) {
+func (s *Auditor) readCurrentBucket(r kv.Reader, ab *aboveCut) (current currentBucket, err error) {
 	row := r.Get(s.keys.Bucket(ab.bucket))
 	pointerRows, receiptRows := s.LastBlock(r, ab.bucket, ab.pointers.highest), s.LastBlock(r, ab.bucket, ab.receipts.highest)
 	v, ok, err := row.Wait()
 	if err != nil {
-		return now, err
+		return current, err
 	}
-	if now.exists = ok; ok {
+	if current.exists = ok; ok {
 		b, err := schema.DecodeBucket(ab.bucket, v)
-		now.head, now.unreadable = b.Seq, err != nil
+		current.head, current.unreadable = b.Seq, err != nil
 	}
-	if now.pointerBlock, err = s.readCurrentBlock(pointerRows); err != nil {
-		return now, err
+	if current.pointerBlock, err = s.readCurrentBlock(pointerRows); err != nil {
+		return current, err
 	}
-	now.receiptBlock, err = s.readCurrentBlock(receiptRows)
-	return now, err
+	current.receiptBlock, err = s.readCurrentBlock(receiptRows)
+	return current, err
 }
 
 func (s *Auditor) readCurrentBlock(q kv.Rows) (bl currentBlock, err error) {

@@ -11,11 +11,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// Consecutive ADJUST entries of an attempt share one receipt, so they cannot be matched with receipts one by one.
-// Each is matched with its successor instead, which refers to it, and the last with the receipt. Their amounts are
-// compared as a sum of fingerprints per bucket.
+// Consecutive ADJUST entries of an attempt share one receipt, so they cannot be matched with receipts individually.
+// Instead, they form a chain: each entry is referenced by the next, and the last by the receipt. The audit matches each
+// entry with that reference, and compares the amounts as a sum of fingerprints per bucket.
 
-// visitAdjustEntry processes an ADJUST entry.
+// visitAdjustEntry checks an ADJUST entry and records it for matching.
 func (a *audit) visitAdjustEntry(k *bucketAudit, e *schema.RawEntry) {
 	key := ledger.OrderKey{Tenant: k.ID.Budget.Tenant, Order: string(e.Order), Benefit: string(e.Benefit)}
 	if e.Delta != (ledger.Balances{Available: -e.Delta.Reserved, Reserved: e.Delta.Reserved}) {
@@ -28,7 +28,7 @@ func (a *audit) visitAdjustEntry(k *bucketAudit, e *schema.RawEntry) {
 	a.sumAdjustment(k, key, e.Attempt, e.Delta.Reserved)
 }
 
-// matchAdjustment adds an ADJUST entry (left), or a reference to one (right), to the transitions.
+// matchAdjustment adds an ADJUST entry (left side), or a reference to one (right side), to the transitions matcher.
 func (a *audit) matchAdjustment(s side, k *bucketAudit, key ledger.OrderKey, attempt uint32, seq uint64, event uint32) {
 	if seq <= k.begin.Seq || len(k.damaged) > 0 {
 		return
@@ -49,15 +49,17 @@ func (a *audit) sumAdjustment(k *bucketAudit, key ledger.OrderKey, attempt uint3
 	}
 }
 
-// compareAdjustments checks the sums of sumAdjustment, unless entries of the bucket are archived or damaged.
+// compareAdjustments checks that a bucket's ADJUST entries and their receipts add up to the same amounts. It skips
+// buckets with archived or damaged entries.
 func (a *audit) compareAdjustments(k *bucketAudit) {
 	if k.adjusted != (fingerprint{}) && k.begin.Seq == 0 && len(k.damaged) == 0 {
 		a.report(checkTransition, "the ADJUST entries of bucket %s do not add up to the changes that the receipts of their reservations record", k.ID)
 	}
 }
 
-// rewindAdjustments handles receipts whose entries lie on both sides of the bucket's cut, because the cart changed
-// during the audit. It follows their entries back to the cut, and replaces their steps with the part up to it.
+// rewindAdjustments handles a cart that changed during the audit, so that one receipt covers entries both before and
+// after the bucket's cut. It follows the chain of entries back to the cut and reduces the receipt's step to the part
+// that is in the snapshot.
 func (a *audit) rewindAdjustments(ctx context.Context, k *bucketAudit, steps []step) error {
 	for i := range steps {
 		st := &steps[i]
@@ -86,7 +88,7 @@ func (a *audit) rewindAdjustments(ctx context.Context, k *bucketAudit, steps []s
 	return nil
 }
 
-// visitAdjustStep is the part of visitSteps for the receipt of adjustments that are in the snapshot.
+// visitAdjustStep records the receipt of adjustments in the snapshot for matching.
 func (a *audit) visitAdjustStep(res *ledger.Reservation, k *bucketAudit, st *step, cut *rowCut) {
 	adj := st.receipt.Adjustment
 	cut.events, cut.newer = cut.events+st.later, cut.newer+st.later
@@ -96,7 +98,8 @@ func (a *audit) visitAdjustStep(res *ledger.Reservation, k *bucketAudit, st *ste
 	a.sumAdjustment(k, res.Key, st.entry.Attempt, -st.entry.Delta.Reserved)
 }
 
-// isAdjustment reports whether event n of the reservation is an ADJUST entry, whose number matchAdjustment checks.
+// isAdjustment reports whether event n of the reservation is an ADJUST entry. matchAdjustment checks the event numbers
+// of those entries.
 func (c *rowCut) isAdjustment(n uint32) bool {
 	for _, adj := range c.adjusted {
 		if n <= adj.Event && n+adj.Entries > adj.Event {
@@ -129,8 +132,8 @@ func (t *trace) adjust(rc *ledger.Receipt) (violation string) {
 	return violation
 }
 
-// readOrders checks that each order with a pending change is in the due index, and that its reservations have the
-// fences that its row implies.
+// readOrders checks that each order with a pending change is in the due index, and that a reservation is fenced
+// (locked) only by its order's pending change.
 func (a *audit) readOrders(ctx context.Context) error {
 	return tableAudit[order.Row]{
 		Table: schema.Orders, phase: "orders", check: checkOrders,

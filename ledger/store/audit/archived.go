@@ -22,8 +22,8 @@ const (
 	pauseRenewal  = archiverPause / 3
 )
 
-// pauseArchiver suspends the archiver's deletions until done is called. If done fails, the pause expires by itself.
-func (s *Auditor) pauseArchiver(ctx context.Context) (done func() error, err error) {
+// pauseArchiver suspends the archiver's deletions until resume is called. If resume fails, the pause expires by itself.
+func (s *Auditor) pauseArchiver(ctx context.Context) (resume func() error, err error) {
 	if s.db.ReadOnly {
 		return func() error { return nil }, nil // a read-only store has no writers
 	}

@@ -87,7 +87,7 @@ var checkTable = [checkCount]struct{ name, statement string }{
 	checkBudgetState:    {"budget_state", "the CREATE, FREEZE, UNFREEZE and CLOSE entries of a budget lead to its state"},
 	checkDefinition:     {"budget_definition", "each budget's currency and policy match its creation and UPDATE commands, and its buckets and routing epoch match its RESHARD entries"},
 	checkGrants:         {"wallet_grants", "each wallet grant's remainder matches the amounts granted, spent, refunded and expired, its terms are unchanged, and its expiry is indexed (remedy: coffer expiry rebuild)"},
-	checkCases:          {"cases_match", "each open case has an existing subject, and each payment discrepancy and each rejected rightful claim has a case"},
+	checkCases:          {"cases_match", "each open case has an existing subject, and each payment discrepancy and each uncollected late commit or charge has a case"},
 	checkExpiry:         {"expiry_index_complete", "each hold is listed in an expiry row that is due on time (remedy: coffer expiry rebuild)"},
 	checkSinks:          {"sinks_complete", "no event was trimmed before every sink received it"},
 	checkLines:          {"refund_lines", "the amounts that a quoted benefit paid and refunded per line and funder match its quote and its effective refunds, and add up to the amounts that its reservation committed and reversed"},
@@ -117,8 +117,8 @@ type audit struct {
 	progress func(phase string, done uint64)
 	rep      Report
 	checks   [checkCount]Check
-	// exact is set during an exact pass, which rereads the data to identify unmatched rows. Other checks report
-	// nothing.
+	// exact is set during an exact pass, which rereads the data to identify unmatched rows. All other checks are muted
+	// during such a pass.
 	exact bool
 
 	budgets     map[ledger.BudgetID]*budgetAudit
@@ -182,16 +182,17 @@ type bucketAudit struct {
 	hash      uint64 // bucketHash of the ID
 	begin     schema.Begin
 	blockTime int64 // timestamp of the block being replayed
-	// legs sums the amounts of the bucket's reservations as of the snapshot.
+	// legs sums the held, committed and reversed amounts of the bucket's reservations as of the snapshot.
 	legs ledger.Balances
-	// adjusted is the sum that compareAdjustments checks. grantsUnknown is set if a cart that changed during the audit
-	// drew on the wallet's grants, whose totals at the cut are then unknown.
+	// adjusted is the fingerprint sum of ADJUST entries minus that of their receipts, which must be zero. grantsUnknown
+	// is set if a cart that changed during the audit used the wallet's grants, so that their totals at the cut are
+	// unknown.
 	adjusted      fingerprint
 	grantsUnknown bool
 	// grants holds a wallet's grant totals as of the cut, by sequence number.
 	grants map[uint64]*grantSum
-	// overdrawn holds the entries that exceed the overdraft and that no receipt has justified yet, by sequence
-	// number.
+	// overdrawn holds, by sequence number, the entries that exceed the overdraft. An entry is removed if its receipt
+	// shows that grants paid for it.
 	overdrawn map[uint64]overdrawn
 	// rolledOver is the sum of the ROLLOVER entries, which come in pairs that cancel out.
 	rolledOver int64
@@ -206,16 +207,16 @@ type bucketAudit struct {
 // receives each phase and its row count. An error means that the audit could not finish; findings are in the report.
 func (s *Auditor) Audit(ctx context.Context, progress func(phase string, done uint64)) (rep *Report, err error) {
 	a := s.newAudit(progress)
-	done, err := s.pauseArchiver(ctx)
+	resume, err := s.pauseArchiver(ctx)
 	if err != nil {
 		return nil, db.Rejection(err)
 	}
 	defer func() {
-		if resumeErr := done(); err == nil && errors.Is(resumeErr, kv.ErrDamaged) {
+		if resumeErr := resume(); err == nil && errors.Is(resumeErr, kv.ErrDamaged) {
 			rep, err = nil, db.Rejection(resumeErr)
 		}
 	}()
-	ctx = kv.WithPriority(ctx, kv.PriorityBatch) // the pause keeps the caller's priority, so that it is renewed in time
+	ctx = kv.WithPriority(ctx, kv.PriorityBatch) // renewals of the pause keep the caller's priority, so that they are not delayed
 	for _, phase := range []func(context.Context) error{
 		a.readSnapshot, a.readArchive, a.readOrphans, a.readTrimmed, a.readLedger, a.readReservations, a.checkGrants, a.readLimits, a.checkHolds, a.readReceipts, a.readOutbox, a.readCases, a.readAllocations, a.readJobs, a.readFacts, a.readPayments, a.readSagas, a.readOrders, a.readCodes, a.readApprovals, a.readRegions, a.readChanged, a.checkAbove, a.readSinks, a.compare,
 	} {

@@ -58,7 +58,7 @@ func (a *audit) visitCode(r kv.Reader, c *coupon.Code, f *findings) error {
 }
 
 // recountCodes compares a tenant's counters with its codes. The codes do not fit in one transaction, so it reads the
-// counters before and after them, and skips those that have changed meanwhile.
+// counters before and after the scan and skips the counters that changed in between.
 func (a *audit) recountCodes(ctx context.Context, tenant string) error {
 	before, after := newRecount(a.s), newRecount(a.s)
 	damaged := false
@@ -88,8 +88,9 @@ func (a *audit) recountCodes(ctx context.Context, tenant string) error {
 	return nil
 }
 
-// compareCodeCounters reports the counters in before that differ from its rows, for each budget whose counters are the
-// same in after. A code never returns to an earlier state, so no code of such a budget has changed.
+// compareCodeCounters reports the counters in before that differ from the number of rows counted. It skips budgets
+// whose counters changed between before and after. A code never returns to an earlier state, so unchanged counters mean
+// unchanged codes.
 func (a *audit) compareCodeCounters(before, after *recount) {
 	parse := func(key string) (*coupon.Code, *schema.Index[coupon.Code]) {
 		x := schema.Match(a.s.keys, []*schema.Index[coupon.Code]{schema.CodesInState, schema.CodesClaimed}, []byte(key))
@@ -107,7 +108,7 @@ func (a *audit) compareCodeCounters(before, after *recount) {
 	}
 	for _, key := range before.counters() {
 		c, x := parse(key)
-		if c == nil || changed[c.Budget.String()] || c.State == coupon.Pending { // pending codes come and go
+		if c == nil || changed[c.Budget.String()] || c.State == coupon.Pending { // pending codes can be deleted, so their count may change and change back
 			continue
 		}
 		what := "claimed"

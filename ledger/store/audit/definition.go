@@ -78,9 +78,9 @@ func (b *budgetAudit) changesMatch() bool {
 	if archived := len(b.changeKeys) - len(b.changes); !b.until.IsZero() && archived > 0 {
 		return slices.EqualFunc(b.changes, b.changeKeys[archived:], func(c change, key string) bool { return c.key == key })
 	}
-	unnamed := len(b.changes) - len(b.changeKeys)
-	if unnamed < 0 || slices.ContainsFunc(b.changes[:unnamed], func(c change) bool { return c.kind == ledger.EntryUpdate }) {
+	unlinked := len(b.changes) - len(b.changeKeys)
+	if unlinked < 0 || slices.ContainsFunc(b.changes[:unlinked], func(c change) bool { return c.kind == ledger.EntryUpdate }) {
 		return false
 	}
-	return slices.EqualFunc(b.changes[unnamed:], b.changeKeys, func(c change, key string) bool { return c.key == key })
+	return slices.EqualFunc(b.changes[unlinked:], b.changeKeys, func(c change, key string) bool { return c.key == key })
 }

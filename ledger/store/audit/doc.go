@@ -12,8 +12,8 @@
 // An audit reads the whole store without locks while commands continue. Its results are exact because of the order in
 // which it reads:
 //
-//  1. Budgets and bucket rows, a few budgets per transaction. Each bucket row defines the bucket's cut: its balances,
-//     last sequence number and last block hash.
+//  1. Budgets and bucket rows, a few budgets per transaction. Each bucket row defines the bucket's cut, the point up to
+//     which it is audited: its balances, last sequence number and last block hash.
 //  2. The blocks up to each cut, which are immutable.
 //  3. Reservations. Receipts are append-only, so a row has the receipt of every entry up to the cut.
 //     Newer receipts are recognized by their sequence numbers.

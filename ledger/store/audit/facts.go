@@ -48,7 +48,7 @@ func (b reservationCache) get(k ledger.OrderKey) (*cachedReservation, error) {
 	if err != nil {
 		return nil, err
 	}
-	if ok && !p.read { // another fact may have waited for the same row
+	if ok && !p.read { // another fact may have decoded the row during the wait
 
 		res, err := schema.DecodeReservation(k, raw)
 		p.res, p.unreadable = res, err != nil
@@ -97,7 +97,7 @@ func (a *audit) countFacts(ctx context.Context) error {
 		return err
 	}
 	return a.inspect(ctx, func(r kv.Reader, f *findings) error {
-		counts, err := a.countListedFacts(r, tenants)
+		counts, err := a.countIndexedFacts(r, tenants)
 		if counts == nil {
 			return err
 		}
@@ -112,16 +112,16 @@ func (a *audit) countFacts(ctx context.Context) error {
 	})
 }
 
-// countListedFacts counts the entries of the state index by state. tenants lists, in key order, the tenants of the
+// countIndexedFacts counts the entries of the state index by state. tenants lists, in key order, the tenants of the
 // fact table. It returns nil if the entries may number more than maxCounted, or if a tenant has been added.
-func (a *audit) countListedFacts(r kv.Reader, tenants []string) (map[fact.State]int64, error) {
+func (a *audit) countIndexedFacts(r kv.Reader, tenants []string) (map[fact.State]int64, error) {
 	gap := a.s.keys.Table(schema.TableFact).All()
 	var gaps []kv.Rows
-	var lists []kv.Range
+	var ranges []kv.Range
 	for _, tenant := range tenants {
 		own := a.s.keys.Table(schema.TableFact).Str(tenant).All()
 		gaps = append(gaps, r.Range(kv.Range{Begin: gap.Begin, End: own.Begin}, kv.RangeOptions{Limit: 1}))
-		gap.Begin, lists = own.End, append(lists, a.s.keys.FactLists(tenant).All())
+		gap.Begin, ranges = own.End, append(ranges, a.s.keys.FactLists(tenant).All())
 	}
 	for _, pending := range append(gaps, r.Range(gap, kv.RangeOptions{Limit: 1})) {
 		if rows, _, err := pending.Wait(); err != nil || len(rows) > 0 {
@@ -130,30 +130,30 @@ func (a *audit) countListedFacts(r kv.Reader, tenants []string) (map[fact.State]
 	}
 	// Each round divides the remaining row allowance among the indexes that have unread rows.
 	counts, remaining := map[fact.State]int64{}, maxCounted
-	for round := 0; len(lists) > 0; round++ {
+	for round := 0; len(ranges) > 0; round++ {
 		if remaining <= 0 || round == maxCountRounds {
 			return nil, nil
 		}
 		var unfinished []kv.Range
-		limit := remaining/len(lists) + 1
-		err := db.Interleave(r, len(lists), func(r kv.Reader, i int) error {
-			rows, more, err := r.Range(lists[i], kv.RangeOptions{Limit: limit}).Wait()
+		limit := remaining/len(ranges) + 1
+		err := db.Interleave(r, len(ranges), func(r kv.Reader, i int) error {
+			rows, more, err := r.Range(ranges[i], kv.RangeOptions{Limit: limit}).Wait()
 			for _, row := range rows {
 				if st, ok := a.s.keys.ListState(row.Key); ok {
 					counts[st]++
 				}
 			}
 			if remaining -= len(rows); more {
-				unfinished = append(unfinished, kv.Range{Begin: kv.After(rows[len(rows)-1].Key), End: lists[i].End})
+				unfinished = append(unfinished, kv.Range{Begin: kv.After(rows[len(rows)-1].Key), End: ranges[i].End})
 			}
 			return err
 		})
-		if lists = unfinished; err != nil {
+		if ranges = unfinished; err != nil {
 			return nil, err
 		}
 	}
 	return counts, nil
 }
 
-// maxCountRounds limits the rounds in which countListedFacts reads the lists.
+// maxCountRounds limits the round trips of countIndexedFacts.
 const maxCountRounds = 8

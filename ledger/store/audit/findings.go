@@ -33,7 +33,7 @@ func (f *findings) reset() {
 	*f = findings{list: f.list[:0], n: map[checkID]uint64{}, seen: map[string]bool{}, reservations: reservationCache{}}
 }
 
-// first reports whether this is the attempt's first call with key.
+// first reports whether this is the first call with key in the current transaction attempt.
 func (f *findings) first(key []byte) bool {
 	seen := f.seen[string(key)]
 	f.seen[string(key)] = true

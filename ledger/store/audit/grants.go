@@ -67,12 +67,13 @@ func (a *audit) visitGrantEntry(k *bucketAudit, e *schema.RawEntry) {
 	}
 }
 
-// isAutomatic reports whether the passage of time causes entries of type t, which then have no receipt.
+// isAutomatic reports whether entries of type t are triggered by time rather than by a command. Such entries have no
+// receipt.
 func isAutomatic(t ledger.EntryType) bool {
 	return t == ledger.EntryBreakage || t == ledger.EntryIssue || t == ledger.EntryRollover
 }
 
-// validGrantEntry reports whether an entry that only wallets have changes the balances as its type allows.
+// validGrantEntry reports whether a wallet-only entry changes the balances as its type allows.
 func validGrantEntry(e *schema.RawEntry) bool {
 	n := e.Delta.Funded
 	switch {
@@ -107,7 +108,7 @@ func (k *bucketAudit) applyGrantUsage(rc *ledger.Receipt) {
 
 // checkGrants compares each wallet's grants with the amounts granted, spent, refunded and expired.
 func (a *audit) checkGrants(ctx context.Context) error {
-	var held []heldGrant
+	var held []walletGrant
 	for _, k := range a.order {
 		for _, seq := range slices.Sorted(maps.Keys(k.overdrawn)) {
 			a.reportOverdrawn(k, seq, k.overdrawn[seq])
@@ -138,7 +139,7 @@ func (a *audit) checkGrants(ctx context.Context) error {
 			}
 		}
 		for i := range k.Grants {
-			held = append(held, heldGrant{k, &k.Grants[i]})
+			held = append(held, walletGrant{k, &k.Grants[i]})
 		}
 	}
 	if err := a.checkPlans(ctx); err != nil {
@@ -147,16 +148,16 @@ func (a *audit) checkGrants(ctx context.Context) error {
 	return a.checkTerms(ctx, held)
 }
 
-// heldGrant is a grant in a wallet's snapshot.
-type heldGrant struct {
+// walletGrant is a grant in a wallet's snapshot.
+type walletGrant struct {
 	wallet *bucketAudit
 	*ledger.Grant
 }
 
 // checkTerms compares the terms of grants with the commands that created them, and checks that their expiries are
 // indexed.
-func (a *audit) checkTerms(ctx context.Context, grants []heldGrant) error {
-	violations, err := db.ReadEach(ctx, a.s.db, grants, rowsPerTx, func(r kv.Reader, g heldGrant) (string, error) {
+func (a *audit) checkTerms(ctx context.Context, grants []walletGrant) error {
+	violations, err := db.ReadEach(ctx, a.s.db, grants, rowsPerTx, func(r kv.Reader, g walletGrant) (string, error) {
 		violation, err := a.validateTerms(r, g.wallet, g.Grant)
 		if schema.IsCorrupt(err) {
 			return schema.Unwrapped(err).Error(), nil
@@ -174,7 +175,7 @@ func (a *audit) checkTerms(ctx context.Context, grants []heldGrant) error {
 func (a *audit) validateTerms(r kv.Reader, k *bucketAudit, g *ledger.Grant) (string, error) {
 	row, receipt := r.Get(a.s.keys.Bucket(k.ID)), r.Get(a.s.keys.Receipt(k.ID.Budget.Tenant, g.Key))
 	if sum := k.grants[g.Seq]; !sum.issued {
-		rc, err := receiptIn(receipt, k.ID.Budget.Tenant)
+		rc, err := awaitReceipt(receipt, k.ID.Budget.Tenant)
 		if err != nil || rc == nil {
 			return "has no receipt", err
 		}
@@ -196,8 +197,8 @@ func (a *audit) validateTerms(r kv.Reader, k *bucketAudit, g *ledger.Grant) (str
 	return fmt.Sprintf("expires at %s but is missing from the expiry index (remedy: coffer expiry rebuild)", formatMillis(schema.UnixMilli(g.Expires))), nil
 }
 
-// receiptIn waits for the receipt of a budget command. It returns nil if there is none.
-func receiptIn(v kv.Value, tenant string) (*ledger.BudgetReceipt, error) {
+// awaitReceipt waits for the receipt of a budget command. It returns nil if there is none.
+func awaitReceipt(v kv.Value, tenant string) (*ledger.BudgetReceipt, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return nil, err
@@ -206,8 +207,8 @@ func receiptIn(v kv.Value, tenant string) (*ledger.BudgetReceipt, error) {
 	return rc, schema.CorruptIf("budget receipt", err)
 }
 
-// isIndexed reports whether a due time has a row in the expiry index, or no longer needs one according to the
-// wallet's current row.
+// isIndexed reports whether a grant's expiry or a plan's renewal has a row in the expiry index, or no longer needs one
+// according to the wallet's current row.
 func (a *audit) isIndexed(r kv.Reader, row kv.Value, id ledger.BucketID, due ledger.Due) (bool, error) {
 	raw, err := db.Wanted(row, "bucket "+id.String())
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 const maxOpenHolds = 1 << 22
 
 // dueSlack is the maximum delay, in seconds, between a hold's expiry and its due time in the index: the coarsest
-// granularity of DueAt plus rounding.
+// granularity of schema.DueAt plus rounding.
 const dueSlack = 61
 
 // openHold is a hold found in a reservation row.
@@ -34,8 +34,8 @@ type openHolds struct {
 	begin, end []byte
 }
 
-// collectHolds collects a reservation's holds. Reservations are read before the index, so each hold's index row
-// already exists. It disappears only if the hold is settled or extended.
+// collectHolds records a reservation's open holds. Reservations are read before the index, so each hold's index row
+// already exists. The row disappears only if the hold is settled or extended.
 func (a *audit) collectHolds(res *ledger.Reservation) {
 	if a.exact {
 		return
@@ -121,7 +121,7 @@ func (a *audit) recheckHolds(ctx context.Context) error {
 		return nil
 	}
 	return a.s.db.Scan(ctx, kv.Range{Begin: a.open.begin, End: a.open.end}, func(rows []kv.KeyValue) error {
-		held, _ := a.s.heldIn(rows)
+		held, _ := a.s.decodeHolds(rows)
 		for _, h := range held {
 			if !missing[a.holdHash(h.attempt.Leg.Bucket, h.key.Order, h.key.Benefit, h.attempt.Number)] {
 				continue

@@ -21,11 +21,11 @@ type tableAudit[R any] struct {
 	check checkID
 	// state returns a row's state, for messages.
 	state func(*R) fmt.Stringer
-	// valid, if set, checks a row by itself.
+	// valid, if set, checks a row in isolation.
 	valid func(*R) error
 	// related checks a row against other tables.
 	related func(r kv.Reader, row *R, f *findings) error
-	// other, if set, checks a key that the declaration does not cover. It reports whether it knows the key.
+	// other, if set, checks a key that the declaration does not cover. It reports whether it recognized the key.
 	other func(r kv.Reader, row kv.KeyValue, f *findings) (bool, error)
 }
 

@@ -38,10 +38,10 @@ func (a *audit) dismissedCases(r kv.Reader, k *bucketAudit) ([]casefile.Case, er
 	return slices.Concat(found...), err
 }
 
-// reporterFor returns the function that reports problems in a bucket's ledger. If one of the bucket's closed cases
+// reporterFor returns the function that reports problems in a bucket's ledger. If one of the bucket's dismissed cases
 // acknowledges exactly these problems, it adds a line to Report.Known and returns a no-op.
-func (a *audit) reporterFor(ctx context.Context, k *bucketAudit, closed []casefile.Case) (func(checkID, string, ...any), error) {
-	if len(closed) == 0 || a.exact {
+func (a *audit) reporterFor(ctx context.Context, k *bucketAudit, dismissed []casefile.Case) (func(checkID, string, ...any), error) {
+	if len(dismissed) == 0 || a.exact {
 		return a.report, nil
 	}
 	var replay BucketReplay
@@ -49,10 +49,10 @@ func (a *audit) reporterFor(ctx context.Context, k *bucketAudit, closed []casefi
 		return nil, err
 	}
 	c := replay.Case("")
-	for i := range closed {
-		if c.ID() == closed[i].ID() && c.Settled(&closed[i]) {
+	for i := range dismissed {
+		if c.ID() == dismissed[i].ID() && c.Settled(&dismissed[i]) {
 			k.damaged, k.budget.damaged = replay.damaged, k.budget.damaged || len(replay.damaged) > 0
-			a.rep.Known = append(a.rep.Known, fmt.Sprintf("%s: %s; closed at %s: %s", c.ID(), closed[i].Evidence, formatMillis(closed[i].Closed.UnixMilli()), closed[i].Resolution))
+			a.rep.Known = append(a.rep.Known, fmt.Sprintf("%s: %s; closed at %s: %s", c.ID(), dismissed[i].Evidence, formatMillis(dismissed[i].Closed.UnixMilli()), dismissed[i].Resolution))
 			return func(checkID, string, ...any) {}, nil
 		}
 	}

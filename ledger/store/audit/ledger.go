@@ -14,7 +14,7 @@ import (
 func (a *audit) readLedger(ctx context.Context) error {
 	var entries, blocks uint64
 	err := a.eachLedger(ctx, func(k *bucketAudit, start *ledgerStart) error {
-		report, err := a.reporterFor(ctx, k, start.closed)
+		report, err := a.reporterFor(ctx, k, start.dismissed)
 		if err != nil {
 			return err
 		}
@@ -140,7 +140,8 @@ func (a *audit) visitTransition(k *bucketAudit, e *schema.RawEntry) {
 	if e.Place == nil {
 		return
 	}
-	// The reversal sink's entry is the reservation's next event. Matching the two ends of the move verifies it.
+	// A refund to a reversal sink also writes an entry in the sink, which is the reservation's next event. That entry
+	// is verified by matching the two ends of the move.
 	a.visitEvent(k, e, e.EventSeq+1)
 	if e.Kind != ledger.EntryReverse && e.Kind != ledger.EntryReinstate {
 		a.report(checkMoves, "entry %d of bucket %s is a %s but refers to another bucket", e.Seq, k.ID, e.Kind)
@@ -156,7 +157,7 @@ func (a *audit) visitOverdraft(k *bucketAudit, e *schema.RawEntry) {
 	case ledger.EntryCharge, ledger.EntryHold, ledger.EntrySettle:
 	case ledger.EntryReserve, ledger.EntryCommit:
 		if k.budget.Kind != ledger.KindWallet {
-			return // the check of the floor covers it
+			return // for other budgets, the check of the minimum balance covers this
 		}
 	default:
 		return

@@ -16,22 +16,22 @@ const (
 	startBlocks  = 8
 )
 
-// ledgerStart holds the reads with which the replay of a bucket begins.
+// ledgerStart holds the results of the first reads of a bucket's replay.
 type ledgerStart struct {
-	closed []casefile.Case
-	blocks []kv.KeyValue
+	dismissed []casefile.Case
+	blocks    []kv.KeyValue
 	// rest holds the remaining blocks up to the last audited entry. It is nil if there are none.
 	rest *kv.Range
 }
 
 func (a *audit) readLedgerStart(r kv.Reader, k *bucketAudit) (start ledgerStart, err error) {
 	if k.Seq == 0 {
-		start.closed, err = a.dismissedCases(r, k)
+		start.dismissed, err = a.dismissedCases(r, k)
 		return start, err
 	}
 	rng := a.s.keys.BlocksUpTo(k.ID, k.Seq)
 	pending := r.Range(rng, kv.RangeOptions{Limit: startBlocks})
-	if start.closed, err = a.dismissedCases(r, k); err != nil {
+	if start.dismissed, err = a.dismissedCases(r, k); err != nil {
 		return start, err
 	}
 	rows, more, err := pending.Wait()
@@ -59,7 +59,7 @@ func (a *audit) eachLedger(ctx context.Context, visit func(*bucketAudit, *ledger
 	return nil
 }
 
-// walkFrom replays a ledger whose start has been read. It calls page after each page of blocks.
+// walkFrom replays a ledger, beginning with the blocks in start. It calls page after each page of blocks.
 func (w *walker) walkFrom(ctx context.Context, start *ledgerStart, page func()) error {
 	visit := func(rows []kv.KeyValue) error {
 		for _, row := range rows {

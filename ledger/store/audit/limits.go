@@ -19,7 +19,7 @@ const stableRounds = 3
 // fingerprints per shard, here weighted by usage.
 type limitSums struct {
 	shards [matchShards][2]fingerprint
-	// picked holds the shards of an exact pass; counters holds that pass's results by counter key.
+	// picked holds the shards that an exact pass examines. counters holds the results of that pass by counter key.
 	picked   map[int]bool
 	counters map[string]*counterState
 }
@@ -143,7 +143,7 @@ func (a *audit) recountLimits(ctx context.Context) error {
 	return err
 }
 
-// period is one period of a global limit. key is the row of its total, and the prefix of its shares.
+// period is one period of a global limit. key is the key of the period's total and the prefix of its shares' keys.
 type period struct {
 	tenant string
 	use    ledger.Use

@@ -34,8 +34,8 @@ func (a *audit) checkAllocations(ctx context.Context, keys []ledger.OrderKey) er
 	return err
 }
 
-// validateAllocations describes the first mismatch between a reservation and its allocations. They change together, so
-// it reads the reservation again.
+// validateAllocations describes the first mismatch between a reservation and its allocations. It rereads the
+// reservation so that both come from the same transaction.
 func (a *audit) validateAllocations(r kv.Reader, k ledger.OrderKey) (string, error) {
 	row := r.Get(a.s.keys.Reservation(k))
 	allocations, allocationsErr := a.s.AllocationsOf(r, k)

@@ -10,26 +10,26 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// heldPlan is a plan in a wallet's snapshot, with the time at which the scanner must visit it.
-type heldPlan struct {
+// walletPlan is a plan in a wallet's snapshot, with the time of its next renewal.
+type walletPlan struct {
 	wallet *bucketAudit
 	*ledger.Plan
 	due ledger.Due
 }
 
-// checkPlans compares each plan with the receipt of the command that last changed it, and checks that its next
-// boundary is indexed and that rollovers created no credits.
+// checkPlans compares each plan with the receipt of the command that last changed it, and checks that its next renewal
+// is indexed and that rollovers created no credits.
 func (a *audit) checkPlans(ctx context.Context) error {
-	var plans []heldPlan
+	var plans []walletPlan
 	for _, k := range a.order {
 		if id := k.ID.Budget; k.rolledOver != 0 && k.begin.Seq == 0 && len(k.damaged) == 0 {
 			a.report(checkGrants, "the rollovers of wallet %s of tenant %s add up to %d", id, id.Tenant, k.rolledOver)
 		}
 		for i := range k.Plans() {
-			plans = append(plans, heldPlan{k, &k.Wallet.Plans[i], k.RenewalTime(i)})
+			plans = append(plans, walletPlan{k, &k.Wallet.Plans[i], k.RenewalTime(i)})
 		}
 	}
-	violations, err := db.ReadEach(ctx, a.s.db, plans, rowsPerTx, func(r kv.Reader, p heldPlan) (string, error) {
+	violations, err := db.ReadEach(ctx, a.s.db, plans, rowsPerTx, func(r kv.Reader, p walletPlan) (string, error) {
 		violation, err := a.validatePlan(r, p)
 		if schema.IsCorrupt(err) {
 			return schema.Unwrapped(err).Error(), nil
@@ -44,10 +44,10 @@ func (a *audit) checkPlans(ctx context.Context) error {
 	return err
 }
 
-func (a *audit) validatePlan(r kv.Reader, p heldPlan) (string, error) {
+func (a *audit) validatePlan(r kv.Reader, p walletPlan) (string, error) {
 	id := p.wallet.ID
 	row := r.Get(a.s.keys.Bucket(id))
-	rc, err := receiptIn(r.Get(a.s.keys.Receipt(id.Budget.Tenant, p.Key)), id.Budget.Tenant)
+	rc, err := awaitReceipt(r.Get(a.s.keys.Receipt(id.Budget.Tenant, p.Key)), id.Budget.Tenant)
 	if err != nil || rc == nil {
 		return "has no receipt", err
 	}

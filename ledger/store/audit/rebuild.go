@@ -34,7 +34,7 @@ func (s *Auditor) RebuildExpiry(ctx context.Context, progress func(scanned, writ
 	var scanned, written uint64
 	var unreadable error
 	err = s.db.Scan(ctx, s.keys.Table(schema.TableReservation).All(), func(rows []kv.KeyValue) error {
-		held, err := s.heldIn(rows)
+		held, err := s.decodeHolds(rows)
 		if unreadable == nil {
 			unreadable = err
 		}
@@ -99,8 +99,8 @@ type Hold struct {
 	seq     uint64 // entry that created the hold; unique within the bucket
 }
 
-// heldIn returns the holds in a page of reservation rows, and the first decoding error.
-func (s *Auditor) heldIn(rows []kv.KeyValue) (held []Hold, unreadable error) {
+// decodeHolds returns the holds in a page of reservation rows, and the first decoding error.
+func (s *Auditor) decodeHolds(rows []kv.KeyValue) (held []Hold, unreadable error) {
 	for _, row := range rows {
 		res, err := s.keys.DecodeReservationRow(row)
 		if err != nil {

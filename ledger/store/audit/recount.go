@@ -104,8 +104,8 @@ func (r *recount) counters() []string {
 	return slices.Sorted(maps.Keys(r.actual))
 }
 
-// changes records the sink change counter. Its true value cannot be derived; it only has to exceed every cursor's
-// count of operator moves.
+// changes records the sink change counter. Its exact value cannot be derived from rows; it only has to exceed every
+// cursor's Moves.
 func (r *recount) changes(row kv.KeyValue) error {
 	r.stored[string(row.Key)] = schema.DecodeCount(row.Value)
 	r.actual[string(row.Key)] = schema.DecodeCount(row.Value)

@@ -180,7 +180,8 @@ func (s *Auditor) snapshot(ctx context.Context, id ledger.BudgetID) (view *views
 	return view, tails, err
 }
 
-// tails returns the first block beyond each bucket's head, or 0 if there is none, as expected.
+// tails returns, for each bucket, the first block beyond the head in its row. The value is 0 for a consistent bucket,
+// which has no such block.
 func (s *Auditor) tails(r kv.Reader, buckets []ledger.Bucket) ([]uint64, error) {
 	pending := make([]kv.Rows, len(buckets))
 	for i := range buckets {

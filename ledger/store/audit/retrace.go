@@ -13,7 +13,7 @@ import (
 type step struct {
 	receipt *ledger.Receipt
 	entry   ledger.Entry
-	// later is the number of the receipt's entries that rewindAdjustments took off.
+	// later is the number of the receipt's entries that are newer than the snapshot; see rewindAdjustments.
 	later uint32
 }
 
@@ -206,12 +206,13 @@ func (t *trace) commit(rc *ledger.Receipt) (violation string) {
 	return violation
 }
 
-// charged reports whether the attempt's state is that of a charge that was made, even if it was refunded since.
+// charged reports whether the charge was made, even if it has since been refunded.
 func (t *trace) charged() bool {
 	return t.state == ledger.StateCommitted || t.state == ledger.StatePartlyReversed || t.state == ledger.StateReversed
 }
 
-// refundCharge applies a partial refund, which has an ID, or the refund of failed work, which returns the rest.
+// refundCharge applies a refund of a charge. A refund with an ID is partial. One without an ID reports failed work and
+// returns the remainder.
 func (t *trace) refundCharge(rc *ledger.Receipt) (violation string) {
 	amount, left := rc.Outcome.Amount, t.committed-t.reversed
 	if !t.charged() || amount <= 0 || amount > left || rc.ID == "" && (t.delivered || amount != left) {

@@ -34,8 +34,8 @@ func (t *trace) reclaimBenefit(rc *ledger.Receipt) (violation string) {
 	return t.reclaim(rc)
 }
 
-// increases returns the total that was added to an attempt after it was paid. The over-commit policy does not bound
-// it.
+// increases returns the total added to an attempt after it was committed. The over-commit policy does not limit this
+// amount.
 func increases(a *ledger.Attempt) (sum int64) {
 	for i := range a.Receipts {
 		if rc := &a.Receipts[i]; rc.Increases() {

@@ -45,12 +45,12 @@ func (a *audit) readReservations(ctx context.Context) error {
 		return err
 	}
 	a.rep.Reservations = n - a.archived
-	a.compareLegs()
+	a.compareReservationSums()
 	return nil
 }
 
-// compareLegs compares the sums over reservations with each bucket's balances.
-func (a *audit) compareLegs() {
+// compareReservationSums compares the sums over reservations with each bucket's balances.
+func (a *audit) compareReservationSums() {
 	for _, k := range a.order {
 		a.count(1, checkLegSums)
 		a.compareAdjustments(k)
@@ -64,8 +64,8 @@ func (a *audit) compareLegs() {
 // rowCut classifies a reservation's entries as older or newer than the audit's snapshot.
 type rowCut struct {
 	events, newer   uint32
-	page            int                  // snapshot page of its budgets; -1 if created later, -2 if unset
-	spread, damaged bool                 // spread: its budgets span several snapshot pages; damaged: it has damaged entries
+	page            int                  // index of the snapshot page of its budgets; -1 if they were created later, -2 if unset
+	spread, damaged bool                 // spread is set if its budgets are in several snapshot pages, damaged if it has damaged entries
 	archived        uint32               // number of archived entries
 	old             []oldEntry           // unarchived entries in the snapshot
 	adjusted        []*ledger.Adjustment // adjustments in the snapshot
@@ -237,9 +237,9 @@ func (a *audit) checkRow(res *ledger.Reservation, cut *rowCut) {
 	}
 }
 
-// visitEvents matches a reservation's event numbers with those in the snapshot's entries. They are 1 to n if one
-// transaction read all its budgets. Otherwise, or if entries are archived or damaged, there may be gaps, so the
-// numbers are read from the entries.
+// visitEvents matches a reservation's event numbers with those in the snapshot's entries. The numbers are 1 to n if all
+// of the reservation's budgets were read in one transaction. Otherwise, or if entries are archived or damaged, there
+// may be gaps, so the numbers are read from the entries.
 func (a *audit) visitEvents(ctx context.Context, res *ledger.Reservation, cut *rowCut) error {
 	if cut.archived == 0 && !cut.damaged && (!cut.spread || cut.newer == 0) {
 		for n := uint32(1); n <= cut.events-cut.newer; n++ {

@@ -9,9 +9,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Unverified reports, for each bucket row, whether VerifyNext has entries to replay or a problem to report. It uses
-// one transaction and one round of reads, so an unchanged bucket needs no transaction of its own. buckets must be in
-// key order, and should be adjacent because the checkpoints between them are read too.
+// Unverified reports, for each bucket row, whether VerifyNext has entries to replay or a problem to report. It checks
+// all buckets in one round trip, so unchanged buckets are cheap. buckets must be in key order, and should be adjacent
+// because the checkpoints between them are read too.
 func (s *Auditor) Unverified(ctx context.Context, buckets []ledger.Bucket, round schema.Round, every time.Duration) ([]bool, error) {
 	if len(buckets) == 0 {
 		return nil, nil

@@ -181,7 +181,7 @@ func (s *Auditor) PassOver(ctx context.Context, id ledger.BucketID) error {
 }
 
 // VerifyBucket replays a bucket from its first unarchived entry, ignoring its checkpoints. If the ledger is valid, it
-// deletes the checkpoints, which must have caused any earlier failure.
+// deletes the checkpoints, because any earlier failure must have come from a bad checkpoint.
 func (s *Auditor) VerifyBucket(ctx context.Context, id ledger.BucketID, floor int64) (BucketReplay, error) {
 	var out BucketReplay
 	var bucket ledger.Bucket

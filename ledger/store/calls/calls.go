@@ -55,8 +55,9 @@ func (c *Calls) Add(ctx context.Context, calls []schema.Calls) error {
 	})
 }
 
-// ring returns the generation (log segment) to write to, starting a new one if the current one is full. Every writer
-// reads the ring row, so each generation is started only once.
+// ring reads the position of the log, a ring buffer of segments called generations. It returns the generation to write
+// to, starting a new one if the current one is full. Every writer reads the ring row, so each generation is started
+// only once.
 func (c *Calls) ring(tx kv.Tx) (ring schema.CallRing, err error) {
 	v, ok, err := tx.Get(c.keys.CallRing()).Wait()
 	if err != nil || !ok {

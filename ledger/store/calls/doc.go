@@ -5,8 +5,8 @@
 // Package shard/record calls Add about once a second, with one row per command and response. Package views builds
 // order timelines with Of, and package lists searches by ID with Orders.
 //
-// AddRefusals also lists refused orders by customer, and counts them by budget and reason. The counts are outside the
-// ring and are kept.
+// AddRefusals also records rejected orders by customer, and counts them by budget and reason. The counts are stored
+// outside the ring buffer and never expire.
 //
 // The log is written asynchronously, so a duplicate command's own transaction stays read-only. A node that crashes
 // loses its unwritten records, and an unknown commit result may count some calls twice.

@@ -12,18 +12,19 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// MaxRefusals is the maximum number of refusals that RefusalsOf returns.
+// MaxRefusals is the maximum number of rejections that RefusalsOf returns.
 const MaxRefusals = 50
 
-// Refusal is one refusal of a customer's order or, if Customer is empty, a count of a budget's refusals.
+// Refusal records one rejection of a customer's order. If Customer is empty, it is instead a count of a budget's
+// rejections.
 type Refusal struct {
 	schema.RefusalKey
 	// Calls holds the count, the times and the explanation. Its key is unused.
 	Calls schema.Calls
 }
 
-// AddRefusals merges up to MaxAdded refusals into the log. It drops the counts of budgets that do not exist, and
-// everything while the store's format is below 3.
+// AddRefusals merges up to MaxAdded rejections into the log. It drops counts for budgets that do not exist, and writes
+// nothing below store format 3.
 func (c *Calls) AddRefusals(ctx context.Context, all []Refusal) error {
 	return c.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		gate := c.db.Format3(tx)
@@ -33,7 +34,7 @@ func (c *Calls) AddRefusals(ctx context.Context, all []Refusal) error {
 				budgets[i], counts[i] = tx.Snapshot().Get(c.keys.Budget(r.Budget)), tx.Get(c.keys.RefusalCount(&r.RefusalKey))
 			}
 		}
-		if open, err := gate.Wait(); err != nil || !open {
+		if allowed, err := gate.Wait(); err != nil || !allowed {
 			return err
 		}
 		ring, err := c.ring(tx)
@@ -88,7 +89,7 @@ func mergeCounts(all []Refusal, k schema.RefusalKey, budget, stored kv.Value, is
 	return &count, nil
 }
 
-// RefusalsOf returns a customer's latest refusals, newest first.
+// RefusalsOf returns a customer's latest rejections, newest first.
 func (c *Calls) RefusalsOf(ctx context.Context, tenant, customer string) ([]Refusal, error) {
 	newest := kv.RangeOptions{Limit: MaxRefusals, Reverse: true}
 	rows, err := c.read(ctx, newest, func(generation uint64) schema.Key { return c.keys.RefusalsOf(generation, tenant, customer) })
@@ -97,7 +98,7 @@ func (c *Calls) RefusalsOf(ctx context.Context, tenant, customer string) ([]Refu
 	return all[:min(len(all), MaxRefusals)], err
 }
 
-// RefusalCounts returns the number of a budget's refusals for each reason and cause.
+// RefusalCounts returns the number of a budget's rejections for each reason and cause.
 func (c *Calls) RefusalCounts(ctx context.Context, b ledger.BudgetID) (counts []Refusal, err error) {
 	err = c.db.Read(ctx, func(r kv.Reader) error {
 		rows, _, err := r.Range(c.keys.RefusalCounts(b).All(), kv.RangeOptions{Limit: maxRead}).Wait()
@@ -119,18 +120,18 @@ func decodeRefusals(rows []kv.KeyValue, readKey func([]byte) (schema.RefusalKey,
 	return all
 }
 
-// DescribeLimits says which limits refused an order, what was used and when they reset, as in "customer c-1 has used
-// 1 of 1 allowed by limit once, which never resets".
+// DescribeLimits describes the limits that rejected an order, with their usage and reset times, as in "customer c-1 has
+// used 1 of 1 allowed by limit once, which never resets".
 func DescribeLimits(reached []ledger.LimitReached) string {
 	sentences := make([]string, len(reached))
 	for i, r := range reached {
-		who := "all orders together have"
+		subject := "all orders together have"
 		if len(r.Subject) > 0 {
 			labels := make([]string, len(r.Subject))
 			for j, a := range r.Subject {
 				labels[j] = a.Name + " " + a.Value
 			}
-			who = strings.Join(labels, ", ") + " has"
+			subject = strings.Join(labels, ", ") + " has"
 		}
 		used := fmt.Sprintf("%d of %d", r.Max-r.Left, r.Max)
 		if r.Currency != "" {
@@ -140,7 +141,7 @@ func DescribeLimits(reached []ledger.LimitReached) string {
 		if !r.Renews.IsZero() {
 			resets = "resets at " + r.Renews.UTC().Format("2006-01-02 15:04:05 UTC")
 		}
-		sentences[i] = fmt.Sprintf("%s used %s allowed by limit %s, which %s", who, used, r.Limit, resets)
+		sentences[i] = fmt.Sprintf("%s used %s allowed by limit %s, which %s", subject, used, r.Limit, resets)
 	}
 	return strings.Join(sentences, "; ")
 }

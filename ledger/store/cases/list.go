@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// endingsSampleSize is the number of closed cases that Endings examines.
-	endingsSampleSize = 100
+	// resolutionSampleSize is the number of closed cases that Endings examines.
+	resolutionSampleSize = 100
 	// MaxCounted caps the count of open cases per kind.
 	MaxCounted = 10_000
 )
@@ -96,10 +96,10 @@ type Ending struct {
 }
 
 // Endings returns the resolutions of recent closed cases of a kind, most frequent first.
-func (s *Cases) Endings(ctx context.Context, tenant string, k casefile.Kind) (endings []Ending, err error) {
+func (s *Cases) Endings(ctx context.Context, tenant string, k casefile.Kind) (resolutions []Ending, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		endings = nil
-		rows, _, err := r.Range(s.keys.CasesOfKind(tenant, casefile.Closed, k), kv.RangeOptions{Limit: endingsSampleSize, Reverse: true}).Wait()
+		resolutions = nil
+		rows, _, err := r.Range(s.keys.CasesOfKind(tenant, casefile.Closed, k), kv.RangeOptions{Limit: resolutionSampleSize, Reverse: true}).Wait()
 		if err != nil {
 			return err
 		}
@@ -108,16 +108,16 @@ func (s *Cases) Endings(ctx context.Context, tenant string, k casefile.Kind) (en
 			return err
 		}
 		for _, c := range closed {
-			idx := slices.IndexFunc(endings, func(e Ending) bool { return e.Resolution == c.Resolution })
+			idx := slices.IndexFunc(resolutions, func(e Ending) bool { return e.Resolution == c.Resolution })
 			if idx < 0 {
-				endings, idx = append(endings, Ending{Resolution: c.Resolution}), len(endings)
+				resolutions, idx = append(resolutions, Ending{Resolution: c.Resolution}), len(resolutions)
 			}
-			endings[idx].Count++
+			resolutions[idx].Count++
 		}
 		return nil
 	})
-	slices.SortStableFunc(endings, func(a, b Ending) int { return cmp.Compare(b.Count, a.Count) })
-	return endings, err
+	slices.SortStableFunc(resolutions, func(a, b Ending) int { return cmp.Compare(b.Count, a.Count) })
+	return resolutions, err
 }
 
 // Waiting summarizes the open cases of one kind across all tenants.

@@ -10,15 +10,15 @@ import (
 
 // Format3 reports whether format 3 may be written. It is [db.DB.Format3] for code outside a transaction. A true
 // result is permanent and cached.
-func (s *Cluster) Format3(ctx context.Context) (raised bool, err error) {
+func (s *Cluster) Format3(ctx context.Context) (allowed bool, err error) {
 	if s.db.KnownFormat3() {
 		return true, nil
 	}
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		raised, err = s.db.Format3(r).Wait()
+		allowed, err = s.db.Format3(r).Wait()
 		return err
 	})
-	return raised, err
+	return allowed, err
 }
 
 // RequireFormat3 is [db.DB.RequireFormat3] for code outside a transaction.
@@ -54,7 +54,7 @@ func (s *Cluster) formatStatus(r kv.Reader) (FormatStatus, error) {
 	if err != nil {
 		return FormatStatus{}, err
 	}
-	if raised, err := gate.Wait(); err != nil || raised {
+	if allowed, err := gate.Wait(); err != nil || allowed {
 		return FormatStatus{Format: schema.Format3, Nodes: nodes}, err
 	}
 	return FormatStatus{Format: schema.Format2, Nodes: nodes, Steps: s.db.UpgradeSteps(nodes)}, nil

@@ -10,11 +10,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Heartbeat writes heartbeat m and returns the heartbeat that is stored afterwards. It overwrites only a heartbeat
-// from the same process (Member.Run) or one equal to dead, which the caller has observed to be stale. Any other
-// heartbeat belongs to a live process with the same node ID and is returned unchanged. A new node is rejected if the
-// cluster is full.
-func (s *Cluster) Heartbeat(ctx context.Context, m, dead schema.Member) (stored schema.Member, err error) {
+// Heartbeat writes heartbeat m and returns the heartbeat that is stored afterwards. It overwrites only a heartbeat from
+// the same process (Member.Run) or one equal to stale, which the caller has seen stop changing. Any other heartbeat
+// belongs to a live process with the same node ID and is returned unchanged. A new node is rejected if the cluster is
+// full.
+func (s *Cluster) Heartbeat(ctx context.Context, m, stale schema.Member) (stored schema.Member, err error) {
 	if m.Node == "" || len(m.Node) > ledger.MaxIDBytes || len(m.Address) > schema.MaxAddress || len(m.Sees) > schema.MaxMembers {
 		return schema.Member{}, &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: "node", Value: fmt.Sprintf("%.40q", m.Node),
@@ -23,15 +23,15 @@ func (s *Cluster) Heartbeat(ctx context.Context, m, dead schema.Member) (stored 
 		}
 	}
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		cur, known, err := s.readMember(tx, m.Node)
+		cur, exists, err := s.readMember(tx, m.Node)
 		if err != nil {
 			return err
 		}
-		if known && cur.Run != m.Run && (cur.Run != dead.Run || cur.Beat != dead.Beat) {
+		if exists && cur.Run != m.Run && (cur.Run != stale.Run || cur.Beat != stale.Beat) {
 			stored = cur
 			return nil
 		}
-		if !known {
+		if !exists {
 			rows, _, err := tx.Snapshot().Range(s.keys.MembersOf(schema.MemberRows).All(), kv.RangeOptions{Limit: schema.MaxMembers}).Wait()
 			if err != nil {
 				return err
@@ -55,9 +55,9 @@ func (s *Cluster) Heartbeat(ctx context.Context, m, dead schema.Member) (stored 
 }
 
 // readMember reads the heartbeat of one node.
-func (s *Cluster) readMember(tx kv.Tx, node string) (m schema.Member, known bool, err error) {
-	raw, known, err := tx.Get(s.keys.Member(schema.MemberRows, node)).Wait()
-	if err != nil || !known {
+func (s *Cluster) readMember(tx kv.Tx, node string) (m schema.Member, exists bool, err error) {
+	raw, exists, err := tx.Get(s.keys.Member(schema.MemberRows, node)).Wait()
+	if err != nil || !exists {
 		return schema.Member{}, false, err
 	}
 	if m, err = schema.DecodeMember(node, raw); err != nil {
@@ -69,7 +69,7 @@ func (s *Cluster) readMember(tx kv.Tx, node string) (m schema.Member, known bool
 // Leave removes a node's heartbeat if it was written by the process identified by run.
 func (s *Cluster) Leave(ctx context.Context, node string, run uint64) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		if cur, known, err := s.readMember(tx, node); err != nil || !known || cur.Run != run {
+		if cur, exists, err := s.readMember(tx, node); err != nil || !exists || cur.Run != run {
 			return err
 		}
 		tx.Clear(s.keys.Member(schema.MemberRows, node))
@@ -81,8 +81,8 @@ func (s *Cluster) Leave(ctx context.Context, node string, run uint64) error {
 // Forget removes a node's heartbeat and drain request, unless the heartbeat has changed since m.
 func (s *Cluster) Forget(ctx context.Context, m schema.Member) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		cur, known, err := s.readMember(tx, m.Node)
-		if err != nil || !known {
+		cur, exists, err := s.readMember(tx, m.Node)
+		if err != nil || !exists {
 			return err
 		}
 		if cur.Run == m.Run && cur.Beat == m.Beat {

@@ -7,7 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// sessionSweepSize is the number of sessions that OpenSession checks for expiry.
+// sessionSweepSize is the number of sessions that each OpenSession call checks for expiry.
 const sessionSweepSize = 256
 
 // OpenSession stores a login session under the hash of its secret, so that read access to the store does not allow

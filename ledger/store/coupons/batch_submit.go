@@ -10,9 +10,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Submit creates a batch unless it exists, and adds the rows that follow offset earlier ones. A batch that generates
-// codes has no rows. The batch runs in the background once it has all rows. If the call changed nothing because it
-// was made before, replayed is true.
+// Submit creates a batch unless it exists, and appends rows at the given offset. A batch that generates codes has no
+// rows. The batch runs in the background once all rows are uploaded. replayed reports that the call was a duplicate and
+// changed nothing.
 func (s *Store) Submit(ctx context.Context, spec coupon.BatchSpec, offset int64, rows []coupon.Row) (b *coupon.Batch, replayed bool, err error) {
 	if rej := spec.Normalize(); rej != nil {
 		return nil, false, rej
@@ -21,7 +21,7 @@ func (s *Store) Submit(ctx context.Context, spec coupon.BatchSpec, offset int64,
 		return nil, false, rej
 	}
 	if spec.Kind != coupon.Import && offset == 0 {
-		if err := s.checkRoom(ctx, &spec); err != nil {
+		if err := s.checkPatternCapacity(ctx, &spec); err != nil {
 			return nil, false, err
 		}
 	}
@@ -36,7 +36,7 @@ func (s *Store) Submit(ctx context.Context, spec coupon.BatchSpec, offset int64,
 		if err != nil {
 			return err
 		}
-		budget, err := budgetIn(budgetRow, spec.Budget)
+		budget, err := awaitBudget(budgetRow, spec.Budget)
 		if err != nil {
 			return err
 		}
@@ -44,13 +44,13 @@ func (s *Store) Submit(ctx context.Context, spec coupon.BatchSpec, offset int64,
 		if rej != nil {
 			return rej
 		}
-		repeated := old != nil
+		duplicate := old != nil
 		if b = next; spec.Kind != coupon.Generate {
-			if repeated, err = s.upload(tx, now, secret, b, offset, rows); err != nil {
+			if duplicate, err = s.upload(tx, now, secret, b, offset, rows); err != nil {
 				return err
 			}
 		}
-		if replayed = repeated && (!wrote || !a.MayHaveCommitted); !repeated {
+		if replayed = duplicate && (!wrote || !a.MayHaveCommitted); !duplicate {
 			schema.CodeBatches.Put(s.keys, tx, old, b)
 			wrote = true
 		}
@@ -59,9 +59,9 @@ func (s *Store) Submit(ctx context.Context, spec coupon.BatchSpec, offset int64,
 	return b, replayed, err
 }
 
-// upload stores rows as pending codes of b. If b has received them before, it only verifies them.
-func (s *Store) upload(tx kv.Tx, now time.Time, secret *coupon.Secret, b *coupon.Batch, offset int64, rows []coupon.Row) (repeated bool, err error) {
-	repeated, rej := b.CheckUpload(offset, int64(len(rows)))
+// upload stores rows as pending codes of b. If the rows were already uploaded, it only checks that they match.
+func (s *Store) upload(tx kv.Tx, now time.Time, secret *coupon.Secret, b *coupon.Batch, offset int64, rows []coupon.Row) (duplicate bool, err error) {
+	duplicate, rej := b.CheckUpload(offset, int64(len(rows)))
 	if rej != nil {
 		return false, rej
 	}
@@ -80,29 +80,29 @@ func (s *Store) upload(tx kv.Tx, now time.Time, secret *coupon.Secret, b *coupon
 	}
 	for i, e := range existing {
 		switch row := rows[i]; {
-		case repeated && (e == nil || e.Batch != b.ID || e.Line != row.Line):
+		case duplicate && (e == nil || e.Batch != b.ID || e.Line != row.Line):
 			return false, row.Reject(b.Conflict("rows"))
-		case repeated || e == nil:
+		case duplicate || e == nil:
 		case e.Batch == b.ID:
 			return false, row.Repeats(b.Kind, e.Line)
 		default:
 			return false, row.Reject(coupon.Exists("code", e))
 		}
 	}
-	if repeated {
+	if duplicate {
 		return true, nil
 	}
 	if b.Kind == coupon.Issue {
-		drawn, err := s.draw(tx, now, secret, b, len(codes))
+		generated, err := s.draw(tx, now, secret, b, len(codes))
 		if err != nil {
 			return false, err
 		}
-		if len(drawn) < len(codes) {
+		if len(generated) < len(codes) {
 			p := b.ParsedPattern()
 			return false, p.CheckCapacity(p.Capacity(), b.Outstanding())
 		}
 		for i, c := range codes {
-			c.ID, c.Text = drawn[i].ID, drawn[i].Text
+			c.ID, c.Text = generated[i].ID, generated[i].Text
 		}
 	}
 	for _, c := range codes {
@@ -127,9 +127,10 @@ func (s *Store) duplicateOf(r kv.Reader, c *coupon.Code) (*coupon.Code, error) {
 	return schema.Codes.Resolve(s.keys, r, entries[0])
 }
 
-// checkRoom rejects a new batch whose pattern has too little room beside the tenant's codes and those that unfinished
-// batches will draw. Usually the count of all codes of the pattern's length settles it; otherwise it reads the codes.
-func (s *Store) checkRoom(ctx context.Context, spec *coupon.BatchSpec) error {
+// checkPatternCapacity rejects a new batch if too few codes of its pattern are left, given the tenant's existing codes
+// and unfinished batches. It first uses the number of codes of the same length as an upper bound, and scans the codes
+// only if that bound is too high.
+func (s *Store) checkPatternCapacity(ctx context.Context, spec *coupon.BatchSpec) error {
 	tenant, p := spec.Budget.Tenant, spec.ParsedPattern()
 	var exists bool
 	var sameLength, taken int64
@@ -137,7 +138,7 @@ func (s *Store) checkRoom(ctx context.Context, spec *coupon.BatchSpec) error {
 		row := r.Get(s.keys.CodeBatch(tenant, spec.ID))
 		due := r.Range(schema.CodeBatchesDue.Prefix(s.keys, tenant).All(), kv.RangeOptions{Limit: db.MaxPageSize})
 		var err error
-		if sameLength, err = count(r, schema.CodesOfLength.Prefix(s.keys, tenant, uint64(p.Len()))); err != nil { //nolint:gosec // a length
+		if sameLength, err = count(r, schema.CodesOfLength.Prefix(s.keys, tenant, uint64(p.Len()))); err != nil { //nolint:gosec // a length is never negative
 			return err
 		}
 		if _, exists, err = row.Wait(); err != nil {
@@ -179,8 +180,8 @@ func (s *Store) checkRoom(ctx context.Context, spec *coupon.BatchSpec) error {
 	return err
 }
 
-// Cancel stops a batch, in any state, and starts revoking its unused codes and deleting its pending ones. If the batch
-// was cancelled before, replayed is true.
+// Cancel stops a batch in any state. Its unused codes are then revoked and its pending codes deleted in the background.
+// replayed reports that the batch was already cancelled.
 func (s *Store) Cancel(ctx context.Context, tenant, id, reason string) (b *coupon.Batch, replayed bool, err error) {
 	if rej := coupon.CheckReason(reason); rej != nil {
 		return nil, false, rej

@@ -13,8 +13,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// claimTx decides a group of claims on one budget in a transaction. It reads in two rounds: the budget, the stock index
-// and the customers' earlier claims, and then the codes and their uses.
+// claimTx assigns codes to a group of claims on one budget in one transaction. It makes two round trips: the first
+// reads the budget, the stock index and the customers' earlier claims, and the second reads the codes and their use
+// counts.
 type claimTx struct {
 	s      *Store
 	budget ledger.BudgetID
@@ -22,22 +23,24 @@ type claimTx struct {
 	cursor []byte
 	spare  int
 
-	// The remaining fields belong to one attempt.
+	// The remaining fields are reset on each transaction attempt.
 	now time.Time
-	// stock holds the codes that can be assigned, in index order. more is set if the index may have others.
+	// stock holds the codes that can be assigned, in index order. more reports whether the index may have further
+	// codes.
 	stock []*coupon.Code
 	more  bool
-	// last is the index key of the last code that left the stock, and skipped counts the used codes that left it.
+	// last is the index key of the last code assigned. skipped counts the codes removed from the stock because they
+	// were already used.
 	last    []byte
 	skipped int
 	// held maps each customer to the codes claimed from the budget. Codes that were not read have only their key fields.
 	held map[string][]*View
-	// first is the first code that the attempt found in the index.
+	// first is the first code read from the index. It is still set when the transaction is retried.
 	first *coupon.Code
 }
 
 func (t *claimTx) run(tx kv.Tx, a kv.Attempt) error {
-	if t.first != nil { // probably a conflict with another node, so move to a random part of the stock
+	if t.first != nil { // a retry usually means a conflict with another node, so move to a random part of the stock
 		var random coupon.Secret
 		rand.Read(random[:])
 		t.first.ID = random.ID("", "")
@@ -50,35 +53,35 @@ func (t *claimTx) run(tx kv.Tx, a kv.Attempt) error {
 	if err != nil {
 		return err
 	}
-	budget, err := budgetIn(budgetRow, t.budget)
+	budget, err := awaitBudget(budgetRow, t.budget)
 	if err != nil {
 		return err
 	}
-	repeated, err := t.loadClaims(customers)
+	duplicates, err := t.loadClaims(customers)
 	if err != nil {
 		return err
 	}
-	for _, v := range repeated {
+	for _, v := range duplicates {
 		db.Prefetch(tx, t.s.keys.Code(t.budget.Tenant, v.ID))
 	}
 	if err := t.loadStock(tx, entries); err != nil {
 		return err
 	}
-	err = db.Interleave(tx, len(repeated), func(r kv.Reader, i int) error {
-		c, err := t.s.find(r, t.budget.Tenant, repeated[i].ID)
+	err = db.Interleave(tx, len(duplicates), func(r kv.Reader, i int) error {
+		c, err := t.s.find(r, t.budget.Tenant, duplicates[i].ID)
 		if err != nil {
 			return err
 		}
 		v, err := t.s.view(r, t.now, c)
-		*repeated[i] = *v
+		*duplicates[i] = *v
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	closed := coupon.CheckClaimable(t.now, budget)
+	rejectAll := coupon.CheckClaimable(t.now, budget)
 	for _, c := range t.claims {
-		t.decide(tx, c, closed, a.MayHaveCommitted)
+		t.decide(tx, c, rejectAll, a.MayHaveCommitted)
 	}
 	return nil
 }
@@ -97,8 +100,8 @@ func (t *claimTx) startClaimReads(tx kv.Tx) map[string]kv.Rows {
 	return reads
 }
 
-// loadClaims fills t.held and returns the codes whose claims are being repeated.
-func (t *claimTx) loadClaims(reads map[string]kv.Rows) (repeated []*View, err error) {
+// loadClaims fills t.held and returns the codes that duplicate claims refer to.
+func (t *claimTx) loadClaims(reads map[string]kv.Rows) (duplicates []*View, err error) {
 	t.held = make(map[string][]*View, len(reads))
 	for customer, read := range reads {
 		entries, _, err := read.Wait()
@@ -114,15 +117,15 @@ func (t *claimTx) loadClaims(reads map[string]kv.Rows) (repeated []*View, err er
 		}
 	}
 	for _, c := range t.claims {
-		if v := t.earlier(c); v != nil && !slices.Contains(repeated, v) {
-			repeated = append(repeated, v)
+		if v := t.previousClaim(c); v != nil && !slices.Contains(duplicates, v) {
+			duplicates = append(duplicates, v)
 		}
 	}
-	return repeated, nil
+	return duplicates, nil
 }
 
-// earlier returns the code that was claimed with c's key, or nil.
-func (t *claimTx) earlier(c *claim) *View {
+// previousClaim returns the code that was claimed with c's key, or nil.
+func (t *claimTx) previousClaim(c *claim) *View {
 	for _, v := range t.held[c.Customer] {
 		if v.Claim.Key == c.Key {
 			return v
@@ -131,8 +134,8 @@ func (t *claimTx) earlier(c *claim) *View {
 	return nil
 }
 
-// readStock returns an index entry for each claim, starting at the cursor and wrapping around. Starting there avoids
-// both other nodes' claims and the engine's tombstones of earlier ones.
+// readStock returns an index entry for each claim, starting at the cursor and wrapping around. Starting at the cursor
+// avoids conflicts with other nodes and skips the tombstones of claimed codes.
 func (t *claimTx) readStock(r kv.Reader) ([]kv.KeyValue, error) {
 	after, n := t.s.keys.StockAt(t.budget, t.now), len(t.claims)+t.spare
 	before := kv.Range{Begin: after.Begin}
@@ -149,7 +152,8 @@ func (t *claimTx) readStock(r kv.Reader) ([]kv.KeyValue, error) {
 	return slices.Concat(entries, wrapped), err
 }
 
-// loadStock fills t.stock from index entries, and takes the codes that their bearers have used out of the stock.
+// loadStock fills t.stock from index entries. Codes that were redeemed without being claimed are removed from the
+// stock.
 func (t *claimTx) loadStock(tx kv.Tx, entries []kv.KeyValue) error {
 	codes, rows := make([]coupon.Code, len(entries)), make([]kv.Value, len(entries))
 	for i, e := range entries {
@@ -190,16 +194,16 @@ func (t *claimTx) loadStock(tx kv.Tx, entries []kv.KeyValue) error {
 	return nil
 }
 
-// decide sets a claim's result. closed, if not nil, rejects all new claims.
-func (t *claimTx) decide(tx kv.Tx, c *claim, closed *ledger.Rejection, mayHaveCommitted bool) {
-	c.Claimed = Claimed{View: t.earlier(c)}
+// decide sets a claim's result. If rejectAll is not nil, it is returned for every new claim.
+func (t *claimTx) decide(tx kv.Tx, c *claim, rejectAll *ledger.Rejection, mayHaveCommitted bool) {
+	c.Claimed = Claimed{View: t.previousClaim(c)}
 	var code *coupon.Code
 	switch {
 	case c.View != nil:
 		c.Replayed = !mayHaveCommitted || c.assigned != c.View.ID
 		return
-	case closed != nil:
-		c.Err = closed
+	case rejectAll != nil:
+		c.Err = rejectAll
 		return
 	case len(t.stock) > 0:
 		code = t.stock[0]

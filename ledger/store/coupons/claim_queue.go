@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 )
 
-// maxClaims is the maximum number of claims, and of spare codes, that one transaction handles.
+// maxClaims is the maximum number of claims, and of extra codes read, per transaction.
 const maxClaims = 256
 
 // claimQueue combines this process's concurrent claims on one budget into transactions. A waiting caller runs each
@@ -21,11 +21,11 @@ type claimQueue struct {
 	// waiting and callers are guarded by Store.mu.
 	waiting []*claim
 	callers int
-	// turn is held by the caller that runs a transaction. It guards cursor and spare.
-	turn chan struct{}
+	// runLock is held by the caller that runs a transaction. It guards cursor and spare.
+	runLock chan struct{}
 	// cursor is the key in the stock index after which the next transaction looks for codes.
 	cursor []byte
-	// spare is the number of extra codes to read, because recent ones turned out to be used.
+	// spare is the number of extra codes to read. It grows when codes in the stock turn out to be already used.
 	spare int
 }
 
@@ -40,11 +40,12 @@ type Claimed struct {
 // claim is a claim in progress.
 type claim struct {
 	coupon.ClaimRequest
-	// Claimed is final once done is closed. If a transaction leaves it empty, the claim needs another one.
+	// Claimed is final once done is closed. If a transaction leaves it empty, the claim is retried in the next
+	// transaction.
 	Claimed
-	done      chan struct{}
-	abandoned func() error
-	// index is the claim's position in its call.
+	done   chan struct{}
+	ctxErr func() error
+	// index is the position of the request in the arguments of Claim.
 	index int
 	// assigned is the code that an attempt of the current transaction gave to this claim.
 	assigned string
@@ -58,7 +59,7 @@ func (s *Store) Claim(ctx context.Context, reqs ...coupon.ClaimRequest) []Claime
 			results[i].Err = rej
 			continue
 		}
-		byBudget[req.Budget] = append(byBudget[req.Budget], &claim{ClaimRequest: req, done: make(chan struct{}), abandoned: abandoned, index: i})
+		byBudget[req.Budget] = append(byBudget[req.Budget], &claim{ClaimRequest: req, done: make(chan struct{}), ctxErr: abandoned, index: i})
 	}
 	var g errgroup.Group
 	g.SetLimit(db.MaxParallel)
@@ -88,11 +89,11 @@ func (s *Store) await(ctx context.Context, q *claimQueue, c *claim) Claimed {
 			return Claimed{Err: &ledger.Rejection{
 				Code: ledger.OutcomeUnknown, Message: "the call ended before its claim was confirmed", Instead: "send the same request again", Cause: ctx.Err(),
 			}}
-		case q.turn <- struct{}{}:
+		case q.runLock <- struct{}{}:
 			if !c.finished() {
 				s.serve(context.WithoutCancel(ctx), q, c.Budget)
 			}
-			<-q.turn
+			<-q.runLock
 		}
 	}
 	return c.Claimed
@@ -112,7 +113,7 @@ func (s *Store) join(b ledger.BudgetID, claims []*claim) *claimQueue {
 	defer s.mu.Unlock()
 	q := s.queues[b]
 	if q == nil {
-		q = &claimQueue{turn: make(chan struct{}, 1)}
+		q = &claimQueue{runLock: make(chan struct{}, 1)}
 		s.queues[b] = q
 	}
 	q.waiting = append(q.waiting, claims...)
@@ -120,7 +121,8 @@ func (s *Store) join(b ledger.BudgetID, claims []*claim) *claimQueue {
 	return q
 }
 
-// leave drops an idle queue unless it has a cursor, so only budgets that have had a stock take memory.
+// leave unregisters a caller. It deletes an idle queue unless the queue has a cursor, so budgets without codes use no
+// memory.
 func (s *Store) leave(b ledger.BudgetID, q *claimQueue) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -131,11 +133,11 @@ func (s *Store) leave(b ledger.BudgetID, q *claimQueue) {
 	}
 }
 
-// serve runs one transaction for the waiting claims. The caller must hold the turn.
+// serve runs one transaction for the waiting claims. The caller must hold q.runLock.
 func (s *Store) serve(ctx context.Context, q *claimQueue, b ledger.BudgetID) {
 	s.mu.Lock()
 	n := min(len(q.waiting), maxClaims)
-	claims := slices.DeleteFunc(slices.Clone(q.waiting[:n]), func(c *claim) bool { return c.abandoned() != nil })
+	claims := slices.DeleteFunc(slices.Clone(q.waiting[:n]), func(c *claim) bool { return c.ctxErr() != nil })
 	q.waiting = slices.Delete(q.waiting, 0, n)
 	s.mu.Unlock()
 	if len(claims) == 0 {

@@ -36,7 +36,8 @@ func New(d *db.DB, l *limits.Limits) *Store {
 // Totals counts the codes that this process has changed since it started.
 type Totals struct{ Created, Claimed, Revoked, Expired atomic.Int64 }
 
-// View is a code as callers see it. Its State includes an expiry that has not been recorded yet.
+// View is a code with its use count. State is Expired as soon as the code's expiry time passes, even before that is
+// stored.
 type View struct {
 	coupon.Code
 	// Used is the number of uses that are held or committed.
@@ -60,7 +61,7 @@ func (s *Store) Create(ctx context.Context, req coupon.Request) (v *View, replay
 		if err != nil {
 			return err
 		}
-		budget, err := budgetIn(budgetRow, req.Budget)
+		budget, err := awaitBudget(budgetRow, req.Budget)
 		if err != nil {
 			return err
 		}
@@ -83,8 +84,8 @@ func (s *Store) Create(ctx context.Context, req coupon.Request) (v *View, replay
 	return v, replayed, err
 }
 
-// Revoke ends a code before its time. Orders that have used it are not affected. If the code was revoked before,
-// replayed is true.
+// Revoke invalidates a code. Orders that have used it are not affected. replayed reports that the code was already
+// revoked.
 func (s *Store) Revoke(ctx context.Context, tenant, id, reason string) (v *View, replayed bool, err error) {
 	if rej := coupon.CheckReason(reason); rej != nil {
 		return nil, false, rej
@@ -98,7 +99,7 @@ func (s *Store) Revoke(ctx context.Context, tenant, id, reason string) (v *View,
 		}
 		uses := kv.Reader(tx)
 		if c.Kind != coupon.Unique {
-			uses = tx.Snapshot() // a busy shared code must not keep its own revocation from committing
+			uses = tx.Snapshot() // avoid conflicts with redemptions, which could starve the revocation of a busy code
 		}
 		if v, err = s.view(uses, now, c); err != nil {
 			return err
@@ -121,7 +122,7 @@ func (s *Store) Revoke(ctx context.Context, tenant, id, reason string) (v *View,
 	return v, replayed, err
 }
 
-// Expire processes up to n of a tenant's due notices and expiries, and returns their number.
+// Expire processes up to n of a tenant's due expiries and expiry reminders, and returns the number processed.
 func (s *Store) Expire(ctx context.Context, tenant string, n int) (int, error) {
 	var due []coupon.Code
 	var expired int64
@@ -158,10 +159,10 @@ func (s *Store) Expire(ctx context.Context, tenant string, n int) (int, error) {
 	return len(due), nil
 }
 
-// publish queues a note for the budget's ledger, which turns it into an event.
+// publish queues a note for the budget's ledger. Appending the note emits an event.
 func (s *Store) publish(tx kv.Tx, n *ledger.Note) { tx.Set(s.keys.Note(n), nil) }
 
-// find reads a code that callers can see.
+// find reads a code. A pending code, whose batch has not activated it yet, is reported as not found.
 func (s *Store) find(r kv.Reader, tenant, id string) (*coupon.Code, error) {
 	c, err := schema.Codes.Get(s.keys, r, s.keys.Code(tenant, id))
 	if err == nil && (c == nil || c.State == coupon.Pending) {
@@ -174,7 +175,7 @@ func (s *Store) view(r kv.Reader, now time.Time, c *coupon.Code) (v *View, err e
 	v = &View{Code: *c}
 	v.State = c.StateAt(now)
 	if v.Used, err = s.uses(r, *c); v.State == coupon.InStock && v.Used > 0 {
-		v.State = coupon.Active // no claim will get it
+		v.State = coupon.Active // a used code can no longer be claimed
 	}
 	return v, err
 }
@@ -184,8 +185,8 @@ func (s *Store) uses(r kv.Reader, c coupon.Code) (int64, error) {
 	return s.limits.CodeUses(r, c.Budget.Tenant, c.ID, c.Kind == coupon.Shared)
 }
 
-// budgetIn waits for a read of a budget or wallet, which must exist.
-func budgetIn(row kv.Value, id ledger.BudgetID) (*ledger.Budget, error) {
+// awaitBudget waits for a read of a budget or wallet, which must exist.
+func awaitBudget(row kv.Value, id ledger.BudgetID) (*ledger.Budget, error) {
 	raw, ok, err := row.Wait()
 	if err != nil {
 		return nil, err

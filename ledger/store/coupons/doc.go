@@ -3,12 +3,14 @@
 //
 // # Design decisions
 //
-//   - The stock is an index, and its counter is changed by atomic adds. A claim conflicts only with a transaction that
-//     takes the same code or serves the same customer, so claims need no routing and no allotments.
+//   - The stock (a budget's unclaimed codes) is an index with an atomic counter. A claim conflicts only with a
+//     transaction that takes the same code or serves the same customer, so any node can serve it and no codes are
+//     preallocated.
 //   - Concurrent claims of one process share a transaction. After a conflict, a process moves to a random part of the
-//     index and continues from there, which keeps nodes apart.
-//   - A claim is stored in its code's row, and the holder index is both its receipt and the customer's count.
-//   - Batches and expiries are lanes of the due index, served by the leader's work scanner.
-//   - Events are notes in the budget's ledger. A note costs more than a claim, so the codes of a batch publish events
-//     only if their terms ask for them.
+//     index and continues from there, so nodes rarely compete for the same codes.
+//   - A claim is stored in its code's row. The index by holder detects duplicate claims and counts each customer's
+//     codes.
+//   - Batches and expiries are scheduled in the due index and processed by the leader's work scanner.
+//   - Events are written as notes in the budget's ledger. A note costs more than a claim, so the codes of a batch emit
+//     events only if their terms enable them.
 package coupons

@@ -33,8 +33,8 @@ func (s *Store) List(ctx context.Context, b ledger.BudgetID, batch string, keep 
 	if err != nil || len(codes) > 0 {
 		return codes, next, err
 	}
-	return nil, next, s.db.Read(ctx, func(r kv.Reader) error { // tell an empty list from a wrong name
-		if _, err := budgetIn(r.Get(s.keys.Budget(b)), b); err != nil || batch == "" {
+	return nil, next, s.db.Read(ctx, func(r kv.Reader) error { // distinguish an empty list from an unknown budget or batch
+		if _, err := awaitBudget(r.Get(s.keys.Budget(b)), b); err != nil || batch == "" {
 			return err
 		}
 		_, err := s.findBatch(r, b.Tenant, batch)
@@ -83,7 +83,7 @@ func (s *Store) Stock(ctx context.Context, b ledger.BudgetID) (stock Stock, err 
 			return err
 		}
 		stock = Stock{InStock: n[0], Active: n[1], Expired: n[2], Revoked: n[3], Claimed: n[4]}
-		_, err = budgetIn(budget, b)
+		_, err = awaitBudget(budget, b)
 		return err
 	})
 	return stock, err
@@ -111,7 +111,8 @@ func (s *Store) findBatch(r kv.Reader, tenant, id string) (*coupon.Batch, error)
 	return b, err
 }
 
-// Batches returns one page of a tenant's batches, ordered by ID. If b names a budget, it returns only that budget's.
+// Batches returns one page of a tenant's batches, ordered by ID. If b names a budget, only that budget's batches are
+// returned.
 func (s *Store) Batches(ctx context.Context, b ledger.BudgetID, p db.Page) ([]coupon.Batch, string, error) {
 	return db.List[coupon.Batch]{
 		Name: "code batches/" + b.Tenant + "/" + b.String(), Range: schema.CodeBatches.Prefix(s.keys, b.Tenant).All(),

@@ -10,7 +10,7 @@ import (
 )
 
 // ID returns the ID that a tenant's code with this text has or would have. It returns "" if the store has never had a
-// code, and a rejection if text is not a valid code. It reads the store only until it has seen the secret.
+// code, and a rejection if text is not a valid code. Once the secret is cached, it reads nothing.
 func (s *Store) ID(ctx context.Context, tenant, text string) (string, error) {
 	canonical, rej := coupon.Canonical("code", text)
 	if rej != nil {
@@ -29,8 +29,8 @@ func (s *Store) ID(ctx context.Context, tenant, text string) (string, error) {
 	return secret.ID(tenant, canonical), nil
 }
 
-// SecretIn returns the store's secret, or nil if the store has never had a code. It reads r only until it has seen
-// the secret.
+// SecretIn returns the key from which code IDs are derived, or nil if the store has never had a code. The key is cached
+// after the first read.
 func (s *Store) SecretIn(r kv.Reader) (*coupon.Secret, error) {
 	if secret := s.secret.Load(); secret != nil {
 		return secret, nil

@@ -46,7 +46,7 @@ type Clock struct {
 type ClockStatus struct {
 	// Off is the wall clock minus the ledger time during an unconfirmed jump, and 0 otherwise.
 	Off time.Duration
-	// Jumps counts wall clock jumps, and Followed counts those that were eventually accepted.
+	// Jumps counts wall clock jumps. Followed counts the jumps that persisted and were accepted.
 	Jumps, Followed uint64
 }
 
@@ -78,8 +78,8 @@ func NewClockOf(read func() (wall time.Time, mono time.Duration)) *Clock {
 }
 
 // ClockOver is like NewClockOf but also takes a function that returns the total suspend time since boot.
-func ClockOver(read func() (time.Time, time.Duration), slept func() time.Duration) *Clock {
-	return &Clock{read: read, suspendTime: slept, lastSuspendTime: slept()}
+func ClockOver(read func() (time.Time, time.Duration), suspendTime func() time.Duration) *Clock {
+	return &Clock{read: read, suspendTime: suspendTime, lastSuspendTime: suspendTime()}
 }
 
 // Now returns the ledger time.

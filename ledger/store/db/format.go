@@ -10,9 +10,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Format3 starts checking whether a transaction may write format 3. It is the single gate for all encodings that
-// release 0.2.0 cannot read or audit, because nodes of that release may be running until the store's format is
-// raised.
+// Format3 starts checking whether a transaction may write data in store format 3. It is the single gate for all
+// encodings that release 0.2.0 cannot read or audit, because nodes of that release may be running until the store's
+// format is raised.
 //
 // Existing operations keep their format 2 behavior until then. Issue the check together with the transaction's other
 // reads:
@@ -74,7 +74,7 @@ func (s *DB) KnownFormat3() bool { return s.format3.Load() }
 // *ledger.Rejection that lists the nodes to upgrade. feature is the subject of the message, such as "a payment with
 // line items".
 func (s *DB) RequireFormat3(r kv.Reader, feature string) error {
-	if raised, err := s.Format3(r).Wait(); err != nil || raised {
+	if allowed, err := s.Format3(r).Wait(); err != nil || allowed {
 		return err
 	}
 	if tx, ok := r.(kv.Tx); ok {

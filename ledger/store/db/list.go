@@ -24,7 +24,7 @@ type List[T any] struct {
 	// Name binds page tokens to the list.
 	Name  string
 	Range kv.Range
-	// Parts, if not nil, are the parts of Range to list, in order.
+	// Parts, if not nil, restricts the list to these subranges of Range, in order.
 	Parts   []kv.Range
 	Reverse bool
 	// Read returns the item for a row, or false to omit it. The reads of all calls overlap; see [Interleave].
@@ -131,7 +131,7 @@ func (l List[T]) read(r kv.Reader, last []byte, size int) (items []T, end []byte
 func (l List[T]) rowsAfter(r kv.Reader, last []byte, n int) (rows []kv.KeyValue, err error) {
 	parts := slices.Clone(l.Parts)
 	if last != nil {
-		// If the only part's bounds depend on the current time, it may no longer contain last.
+		// The bounds of a single part may depend on the current time, so it may no longer contain last.
 		if parts = parts[max(l.partOf(last), 0):]; l.Reverse {
 			parts[0].End = slices.MinFunc([][]byte{parts[0].End, last}, bytes.Compare)
 		} else {

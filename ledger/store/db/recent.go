@@ -9,8 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// maxRecentAge is how long a commit's version may be reused as a read version. It exceeds the heartbeat interval, so
-// even an idle node has a usable version, and it leaves most of kv.MaxTxAge to the transaction.
+// maxRecentAge is how long a commit's version may be reused as a read version. It is longer than the heartbeat
+// interval, so even an idle node has a usable version, and well below kv.MaxTxAge.
 const maxRecentAge = 2 * time.Second
 
 // lastCommit is the latest commit of this process.

@@ -120,7 +120,7 @@ func (s *Store) findFact(r kv.Reader, id fact.ID) (*fact.Row, error) {
 	return schema.Facts.Lookup(s.keys, r, s.keys.Inbox(id))
 }
 
-// putFact writes a fact and updates its exception case.
+// putFact writes a fact and opens or closes its review case.
 func (s *Store) putFact(tx kv.Tx, old, next *fact.Row) error {
 	schema.Facts.Put(s.keys, tx, old, next)
 	var before []casefile.Case
@@ -130,7 +130,8 @@ func (s *Store) putFact(tx kv.Tx, old, next *fact.Row) error {
 	return s.cases.Change(tx, s.db.Now(), before, next.Cases(), cmp.Or(next.Resolution, "the fact was later applied"))
 }
 
-// putFacts replaces each fact of old by the one at the same index of next. It reads their cases together.
+// putFacts replaces each fact of old with the fact at the same index of next. It prefetches their cases in one round
+// trip.
 func (s *Store) putFacts(tx kv.Tx, old, next []fact.Row) error {
 	var before, after []casefile.Case
 	for i := range old {
@@ -156,8 +157,8 @@ func (s *Store) ForgetFact(tx kv.Tx, row *fact.Row) { schema.Facts.Put(s.keys, t
 const markBatchSize = 32
 
 // MarkFacts stores the verdicts of fact.Plan on the facts of one order. It skips facts that changed after planning,
-// because whoever changed them plans again. It returns the number of rows that changed or may have changed; zero
-// means that the facts were up to date.
+// because the writer that changed them runs its own plan. It returns the number of rows that changed or may have
+// changed; zero means that the facts were up to date.
 func (s *Store) MarkFacts(ctx context.Context, order string, verdicts []fact.Verdict, schedule fact.Schedule) (changed int, err error) {
 	for batch := range slices.Chunk(verdicts, markBatchSize) {
 		n, err := s.markFacts(ctx, order, batch, schedule)
@@ -209,7 +210,7 @@ func (s *Store) ResolveFact(ctx context.Context, id fact.ID, reason string) (row
 		if cur == nil {
 			return fact.Missing(id)
 		}
-		// find read the fact's row, so this transaction conflicts with a concurrent MarkFacts.
+		// findFact read the fact's row, so this transaction conflicts with a concurrent MarkFacts.
 		next, duplicate, rej := fact.Resolve(now, *cur, reason)
 		if rej != nil {
 			return rej
@@ -240,7 +241,7 @@ func (s *Store) RecallFacts(ctx context.Context, until time.Time) error {
 			if err != nil || !due.After(until) {
 				continue
 			}
-			if err := s.recallFact(ctx, order, id); err != nil {
+			if err := s.makeDue(ctx, order, id); err != nil {
 				return err
 			}
 		}
@@ -248,7 +249,7 @@ func (s *Store) RecallFacts(ctx context.Context, until time.Time) error {
 	})
 }
 
-func (s *Store) recallFact(ctx context.Context, order string, id fact.ID) error {
+func (s *Store) makeDue(ctx context.Context, order string, id fact.ID) error {
 	now := s.db.Now()
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		old, err := schema.Facts.Get(s.keys, tx, s.keys.Fact(order, id))

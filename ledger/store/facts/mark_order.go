@@ -22,19 +22,19 @@ func (s *Store) MarkOrder(ctx context.Context, tenant, order string, rejected ma
 			return err // archived rows cannot be read in a transaction
 		}
 		v.Refused = rejected
-		marked, ok := planMarks(v, schedule)
-		if !ok || len(marked) > markBatchSize {
+		updated, ok := planUpdates(v, schedule)
+		if !ok || len(updated) > markBatchSize {
 			return nil
 		}
 		var old, next []fact.Row
-		for i, row := range marked {
+		for i, row := range updated {
 			old, next = append(old, v.Facts[i]), append(next, row)
 			v.Facts[i] = row
 		}
 		if err := s.putFacts(tx, old, next); err != nil {
 			return err
 		}
-		if marked, ok = planMarks(v, schedule); ok && len(marked) == 0 { // a new state may let another fact proceed
+		if updated, ok = planUpdates(v, schedule); ok && len(updated) == 0 { // a new state may let another fact proceed
 			settled = v
 		}
 		return nil
@@ -45,18 +45,18 @@ func (s *Store) MarkOrder(ctx context.Context, tenant, order string, rejected ma
 	return settled, nil
 }
 
-// planMarks runs fact.Plan and returns the facts that change, keyed by their index in v.Facts. ok is false if the
+// planUpdates runs fact.Plan and returns the facts that change, keyed by their index in v.Facts. ok is false if the
 // plan has commands, which must run first.
-func planMarks(v *fact.View, schedule fact.Schedule) (marked map[int]fact.Row, ok bool) {
-	marked = map[int]fact.Row{}
+func planUpdates(v *fact.View, schedule fact.Schedule) (updated map[int]fact.Row, ok bool) {
+	updated = map[int]fact.Row{}
 	for _, verdict := range fact.Plan(v) {
 		if len(verdict.Send) > 0 {
 			return nil, false
 		}
 		i := slices.IndexFunc(v.Facts, func(f fact.Row) bool { return f.ID == verdict.ID })
 		if next, changed := fact.Mark(v.Now, v.Facts[i], &verdict, schedule); changed {
-			marked[i] = next
+			updated[i] = next
 		}
 	}
-	return marked, true
+	return updated, true
 }

@@ -2,7 +2,7 @@ package jobs
 
 import "github.com/coffer-ledger/coffer/ledger/store/schema"
 
-// Lanes that package coupons serves.
+// Sections of the due index that package coupons processes.
 const (
 	LaneCodes       Lane = schema.LaneCode      // coupon codes, by notice or expiry
 	LaneCodeBatches Lane = schema.LaneCodeBatch // batches of codes, by next step

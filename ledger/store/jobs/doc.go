@@ -1,3 +1,5 @@
-// Package jobs combines the stores of scheduled work, which share the due index: ledger/store/queues, facts, payments
-// and sagas. It also finds the queues and tenants that have due work, and queues notes for budgets' ledgers.
+// Package jobs combines the stores of scheduled work: ledger/store/queues, facts, payments and sagas. They share the
+// due index, which orders pending work by due time and has one section (lane) for each kind of work. The package also
+// finds the queues and tenants that have due work, and queues notes, which are ledger entries that record an event and
+// move no money.
 package jobs

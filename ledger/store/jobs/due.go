@@ -18,20 +18,20 @@ type Owner struct {
 // Lane identifies a section of the due index.
 type Lane uint64
 
-// Lanes that the periodic work scanner processes. Workers poll for ready tasks themselves.
+// Lanes that the work scanner processes. Ready tasks have a lane too, but workers poll it directly.
 const (
 	LaneLeased Lane = schema.LaneLeased // leased tasks, by lease expiry
 	LaneKept   Lane = schema.LaneKept   // finished tasks, by end of retention
 	LaneFacts  Lane = schema.LaneFact   // facts, by next retry
-	// LanePayments holds payments with an open outcome, by next check.
+	// LanePayments holds payments whose outcome is not final, by the time of their next check.
 	LanePayments Lane = schema.LanePayment
 	// LaneSagas holds sagas, by next wake-up.
 	LaneSagas Lane = schema.LaneSaga
-	// LaneOrders holds orders with a pending change, by when to complete it.
+	// LaneOrders holds orders with an unfinished cart change, by the time at which the scanner resumes it.
 	LaneOrders Lane = schema.LaneOrder
 )
 
-// resumePoint records that a DueOwners call that started at after found no due work up to last.
+// resumePoint records where a DueOwners call stopped: it found no due work between the owners after and last.
 type resumePoint struct{ after, last work.Place }
 
 // DueOwners returns up to limit queues (or tenants, in lanes without queues) that have due work in a lane. It starts

@@ -76,8 +76,8 @@ func (s *Jobs) Now() time.Time { return s.db.Now() }
 // policy. Facts and payments become due immediately, which is harmless.
 func (s *Jobs) Recall(ctx context.Context) error {
 	until := s.db.Now().Add(db.MaxClockLead)
-	for _, recall := range []func(context.Context, time.Time) error{s.RecallJobs, s.RecallPayments, s.RecallSagas, s.RecallFacts} {
-		if err := recall(ctx, until); err != nil {
+	for _, repair := range []func(context.Context, time.Time) error{s.RecallJobs, s.RecallPayments, s.RecallSagas, s.RecallFacts} {
+		if err := repair(ctx, until); err != nil {
 			return err
 		}
 	}

@@ -9,7 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// LaneNotes holds notes waiting to be appended to a budget's ledger.
+// LaneNotes is the due index section for notes (entries that move no money) waiting to be appended to a budget's
+// ledger.
 const LaneNotes Lane = schema.LaneNote
 
 // LaneAsked holds open approval requests, by expiry time.

@@ -31,16 +31,16 @@ func New(d *db.DB, a *approvals.Approvals) *Limits {
 // changeRequest returns the approval request for changing a limit from old to next. old is nil for a creation, and
 // next is nil for a deletion.
 func changeRequest(tenant, name string, by ledger.Caller, old, next *ledger.Limit) *approval.Request {
-	subject, change := uint64(0), []byte(nil)
-	if old != nil { // subject is the version being approved; it grows even if the limit is recreated
-		subject = uint64(old.Created.UnixMilli()) + old.Version //nolint:gosec // after 1970
+	version, change := uint64(0), []byte(nil)
+	if old != nil { // grows even if the limit is deleted and recreated
+		version = uint64(old.Created.UnixMilli()) + old.Version //nolint:gosec // after 1970
 	}
 	if next != nil {
 		n := *next
 		n.Created, n.Version = time.Time{}, 0
 		change = schema.EncodeLimit(&n)
 	}
-	return approval.NewAdministrative(ledger.OpLimit, tenant, "", name, by, subject, change)
+	return approval.NewAdministrative(ledger.OpLimit, tenant, "", name, by, version, change)
 }
 
 // notFound returns the rejection for a limit that does not exist.
@@ -215,7 +215,7 @@ func (c *Change) apply(l *ledger.Limit) *ledger.Rejection {
 // one transaction can read, so Delete scans them first and starts over if the limit was attached to a budget in the
 // meantime.
 func (s *Limits) Delete(ctx context.Context, tenant, name string, by ledger.Caller) error {
-	k, listed := s.keys.Limit(tenant, name), s.keys.Listed(tenant, name)
+	k, attachments := s.keys.Limit(tenant, name), s.keys.Listed(tenant, name)
 	for {
 		var l *ledger.Limit
 		var before, after int64
@@ -223,7 +223,7 @@ func (s *Limits) Delete(ctx context.Context, tenant, name string, by ledger.Call
 			if l, err = Find(r.Get(k), tenant, name); err != nil {
 				return err
 			}
-			v, _, err := r.Get(listed).Wait()
+			v, _, err := r.Get(attachments).Wait()
 			before = schema.DecodeCount(v)
 			return err
 		})
@@ -234,7 +234,7 @@ func (s *Limits) Delete(ctx context.Context, tenant, name string, by ledger.Call
 			return err
 		}
 		err = s.approvals.Change(ctx, func(tx kv.Tx, a kv.Attempt) (*approval.Request, func() error, error) {
-			v, _, err := tx.Get(listed).Wait()
+			v, _, err := tx.Get(attachments).Wait()
 			if after = schema.DecodeCount(v); err != nil || after != before {
 				return nil, nil, err
 			}
@@ -327,14 +327,14 @@ func (s *Limits) Usage(ctx context.Context, tenant, name string, attributes []le
 
 // UsageIn returns the usage for the subject and period of use.
 func (s *Limits) UsageIn(r kv.Reader, l *ledger.Limit, use *ledger.Use, attributes []ledger.Attribute) (u *Usage, err error) {
-	subject := use.Subject(attributes)
-	u = &Usage{Limit: l, Max: l.MaxOf(subject)}
+	version := use.Subject(attributes)
+	u = &Usage{Limit: l, Max: l.MaxOf(version)}
 	u.Start, u.End = l.Window(use.Window)
 	if use.Of == 0 {
 		u.Taken, err = s.globalUsage(r, l.Tenant, use)
 		return u, err
 	}
-	raw, _, err := r.Get(s.keys.Count(l.Tenant, use, subject)).Wait()
+	raw, _, err := r.Get(s.keys.Count(l.Tenant, use, version)).Wait()
 	u.Taken = schema.DecodeCount(raw)
 	return u, err
 }

@@ -14,9 +14,9 @@ import (
 type Sharing interface {
 	// SharedBudget returns a shared budget that lists the limit, or the zero id.
 	SharedBudget(ctx context.Context, tenant, limit string) (ledger.BudgetID, error)
-	// Whole converts the local limit l, in place, to the combined limit of all regions. The returned split function
-	// records a change to the combined limit for the other regions and returns the limit to store locally. If split
-	// is nil, l is unchanged and changes stay local.
+	// Whole replaces the local limit l, in place, with the combined limit of all regions. The returned split function
+	// records a change to the combined limit for the other regions and returns the limit to store locally. If split is
+	// nil, l is unchanged and changes stay local.
 	Whole(tx kv.Tx, budget ledger.BudgetID, l *ledger.Limit) (split func(next ledger.Limit) *ledger.Limit, err error)
 }
 

@@ -151,22 +151,22 @@ func (x *Lists) mergeScan(r kv.Reader, q *Query, last []byte, n int) ([][]byte, 
 	for i, k := range prefixes {
 		scans[i] = r.Range(x.scanRange(q, k, last), kv.RangeOptions{Limit: n, Reverse: q.NewestFirst})
 	}
-	var out [][]byte
+	var suffixes [][]byte
 	for i, rows := range scans {
 		kvs, _, err := rows.Wait()
 		if err != nil {
 			return nil, err
 		}
 		for _, row := range kvs {
-			out = append(out, row.Key[len(prefixes[i]):])
+			suffixes = append(suffixes, row.Key[len(prefixes[i]):])
 		}
 	}
-	slices.SortFunc(out, bytes.Compare)
-	out = slices.CompactFunc(out, bytes.Equal) // a changed attempt may briefly appear under two states
+	slices.SortFunc(suffixes, bytes.Compare)
+	suffixes = slices.CompactFunc(suffixes, bytes.Equal) // a changed attempt may briefly appear under two states
 	if q.NewestFirst {
-		slices.Reverse(out)
+		slices.Reverse(suffixes)
 	}
-	return out[:min(n, len(out))], nil
+	return suffixes[:min(n, len(suffixes))], nil
 }
 
 // scanRange returns the range under prefix that matches q's age bounds and follows the previous page.

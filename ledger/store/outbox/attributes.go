@@ -67,7 +67,7 @@ func (s *Outbox) ordersOf(r kv.Reader, events []*event.Event) ([]*event.Order, e
 	return orders, nil
 }
 
-// checkFilterFormat rejects a filter that the store's format cannot hold yet.
+// checkFilterFormat rejects a filter that requires a newer store format.
 func checkFilterFormat(d *db.DB, r kv.Reader, f *event.Filter) error {
 	if !f.Attributes {
 		return nil

@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// MaxParkedPage is the maximum number of parked events read or removed per call.
+// MaxParkedPage is the maximum number of parked (undeliverable) events read or removed per call.
 const MaxParkedPage = 256
 
 func errNotParked(k string) *ledger.Rejection {
@@ -68,7 +68,7 @@ func (s *Outbox) ParkedEvents(ctx context.Context, id schema.SinkID, partition u
 		sinkRow := r.Get(s.keys.Sink(id))
 		retry, parked := r.Get(s.keys.Retry(id, partition, name)), r.Range(s.keys.ParkedEventsOf(id, partition, name).All(), kv.RangeOptions{Limit: limit})
 		var ok bool
-		if k, ok, err = s.parkedKeyIn(r.Get(s.keys.ParkedKeyRow(id, partition, name)), partition, name); err != nil {
+		if k, ok, err = s.awaitParkedKey(r.Get(s.keys.ParkedKeyRow(id, partition, name)), partition, name); err != nil {
 			return err
 		}
 		if !ok {
@@ -77,7 +77,7 @@ func (s *Outbox) ParkedEvents(ctx context.Context, id schema.SinkID, partition u
 		if _, k.Retrying, err = retry.Wait(); err != nil {
 			return err
 		}
-		if sink, err = s.sinkIn(id, sinkRow); err != nil {
+		if sink, err = s.awaitSink(id, sinkRow); err != nil {
 			return err
 		}
 		rows, _, err := parked.Wait()
@@ -141,7 +141,7 @@ func (s *Outbox) ParkedIn(ctx context.Context, id schema.SinkID, name string) (p
 // RetryParked asks the relays to redeliver a parked key's events.
 func (s *Outbox) RetryParked(ctx context.Context, id schema.SinkID, partition uint64, name string) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		_, ok, err := s.parkedKeyIn(tx.Get(s.keys.ParkedKeyRow(id, partition, name)), partition, name)
+		_, ok, err := s.awaitParkedKey(tx.Get(s.keys.ParkedKeyRow(id, partition, name)), partition, name)
 		if err != nil {
 			return err
 		}
@@ -154,8 +154,8 @@ func (s *Outbox) RetryParked(ctx context.Context, id schema.SinkID, partition ui
 	})
 }
 
-// Retry is a parked key that is due for redelivery. Asked is the number of retry requests so far, which lets a
-// request made during a delivery attempt trigger another attempt.
+// Retry is a parked key that is due for redelivery. Asked counts the retry requests so far, so that a request made
+// during a delivery attempt is detected and triggers another attempt.
 type Retry struct {
 	Key   string
 	Asked uint64
@@ -213,7 +213,7 @@ func (s *Outbox) skipParked(
 				return err
 			}
 		}
-		k, ok, err := s.parkedKeyIn(tx.Get(s.keys.ParkedKeyRow(id, partition, name)), partition, name)
+		k, ok, err := s.awaitParkedKey(tx.Get(s.keys.ParkedKeyRow(id, partition, name)), partition, name)
 		if err != nil {
 			return err
 		}

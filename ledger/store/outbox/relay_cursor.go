@@ -30,7 +30,7 @@ var (
 // Park is a request to park an event.
 type Park struct {
 	Event *event.Event
-	// First is true if this event failed, with Reason after Tries attempts, and causes its key to be parked.
+	// First reports that this event itself failed, with Reason after Tries attempts, so its key becomes parked.
 	// Otherwise the event is appended to a key that is already parked.
 	First  bool
 	Reason string
@@ -46,7 +46,7 @@ type Advance struct {
 	// Delivered counts the events that the receiver accepted.
 	Delivered int
 	Park      []Park
-	// Room limits the total number of parked events. Zero means MaxParked.
+	// Room is the maximum total number of parked events. Zero means MaxParked.
 	Room uint64
 	// Trouble is the error that blocks delivery, or empty if the sink is healthy.
 	Trouble string
@@ -62,7 +62,7 @@ func (s *Outbox) AdvanceSink(ctx context.Context, f Fence, id schema.SinkID, a A
 			return err
 		}
 		var ok bool
-		if c, ok, err = s.cursorIn(id, f.Partition, cursor); err != nil {
+		if c, ok, err = s.awaitCursor(id, f.Partition, cursor); err != nil {
 			return err
 		}
 		if !ok || c.Moves != a.From.Moves {
@@ -135,7 +135,7 @@ func (s *Outbox) park(tx kv.Tx, id schema.SinkID, a *Advance, c *schema.Cursor) 
 		at, name := p.Event.At, p.Event.Key()
 		k := keys[name]
 		if k == nil {
-			row, ok, err := s.parkedKeyIn(tx.Get(s.keys.ParkedKeyRow(id, at.Partition, name)), at.Partition, name)
+			row, ok, err := s.awaitParkedKey(tx.Get(s.keys.ParkedKeyRow(id, at.Partition, name)), at.Partition, name)
 			if err != nil {
 				return err
 			}
@@ -171,7 +171,7 @@ func (s *Outbox) park(tx kv.Tx, id schema.SinkID, a *Advance, c *schema.Cursor) 
 	return nil
 }
 
-func (s *Outbox) parkedKeyIn(v kv.Value, partition uint64, name string) (k schema.ParkedKey, ok bool, err error) {
+func (s *Outbox) awaitParkedKey(v kv.Value, partition uint64, name string) (k schema.ParkedKey, ok bool, err error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return k, false, err
@@ -187,8 +187,8 @@ type Released struct {
 	Retry
 	// Delivered lists the events that the receiver accepted.
 	Delivered []event.Position
-	// Failed reports that the next event failed with Reason, so the key stays parked. GiveUp ends automatic retries
-	// and leaves the key to an operator.
+	// Failed reports that the next event failed with Reason, so the key stays parked. GiveUp stops automatic retries;
+	// the key then needs an operator.
 	Failed, GiveUp bool
 	Reason         string
 }
@@ -199,7 +199,7 @@ func (s *Outbox) ReleaseParked(ctx context.Context, f Fence, id schema.SinkID, r
 		if err := s.checkLease(tx, f); err != nil {
 			return err
 		}
-		k, ok, err := s.parkedKeyIn(tx.Get(s.keys.ParkedKeyRow(id, f.Partition, rel.Key)), f.Partition, rel.Key)
+		k, ok, err := s.awaitParkedKey(tx.Get(s.keys.ParkedKeyRow(id, f.Partition, rel.Key)), f.Partition, rel.Key)
 		if err != nil {
 			return err
 		}
@@ -255,7 +255,7 @@ func (s *Outbox) unpark(tx kv.Tx, id schema.SinkID, k *schema.ParkedKey, events 
 
 // putParked writes or deletes a parked key and updates its sink's counters.
 func (s *Outbox) putParked(tx kv.Tx, id schema.SinkID, k *schema.ParkedKey, removed, delivered uint64) error {
-	c, ok, err := s.cursorIn(id, k.Partition, tx.Get(s.keys.Cursor(id, k.Partition)))
+	c, ok, err := s.awaitCursor(id, k.Partition, tx.Get(s.keys.Cursor(id, k.Partition)))
 	if err != nil {
 		return err
 	}

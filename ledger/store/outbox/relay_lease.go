@@ -38,7 +38,7 @@ func (s *Outbox) RelayView(ctx context.Context) (v RelayView, err error) {
 			leases[p] = r.Get(s.keys.RelayLease(uint64(p)))
 		}
 		for p, value := range leases {
-			l, err := s.relayLeaseIn(uint64(p), value)
+			l, err := s.awaitRelayLease(uint64(p), value)
 			if err != nil {
 				return err
 			}
@@ -64,7 +64,7 @@ func (s *Outbox) RelayView(ctx context.Context) (v RelayView, err error) {
 	return v, err
 }
 
-func (s *Outbox) relayLeaseIn(partition uint64, v kv.Value) (schema.RelayLease, error) {
+func (s *Outbox) awaitRelayLease(partition uint64, v kv.Value) (schema.RelayLease, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return schema.RelayLease{Partition: partition}, err
@@ -83,7 +83,7 @@ type RelayBeat struct {
 	Keep []uint64
 	// Take lists the leases to acquire, provided that they are unchanged.
 	Take []schema.RelayLease
-	// Drop lists the partitions to release. Gone deregisters the relay.
+	// Drop lists the partitions to release. Gone, if set, deregisters the relay.
 	Drop []uint64
 	Gone bool
 	// Forget lists dead relays to deregister.
@@ -99,7 +99,7 @@ func (s *Outbox) BeatRelay(ctx context.Context, b RelayBeat) (held []schema.Rela
 			return err
 		}
 		for _, p := range b.Drop {
-			l, err := s.relayLeaseIn(p, tx.Get(s.keys.RelayLease(p)))
+			l, err := s.awaitRelayLease(p, tx.Get(s.keys.RelayLease(p)))
 			if err != nil {
 				return err
 			}
@@ -109,7 +109,7 @@ func (s *Outbox) BeatRelay(ctx context.Context, b RelayBeat) (held []schema.Rela
 			}
 		}
 		for _, p := range b.Keep {
-			l, err := s.relayLeaseIn(p, tx.Get(s.keys.RelayLease(p)))
+			l, err := s.awaitRelayLease(p, tx.Get(s.keys.RelayLease(p)))
 			if err != nil {
 				return err
 			}
@@ -121,7 +121,7 @@ func (s *Outbox) BeatRelay(ctx context.Context, b RelayBeat) (held []schema.Rela
 			held = append(held, l)
 		}
 		for _, seen := range b.Take {
-			l, err := s.relayLeaseIn(seen.Partition, tx.Get(s.keys.RelayLease(seen.Partition)))
+			l, err := s.awaitRelayLease(seen.Partition, tx.Get(s.keys.RelayLease(seen.Partition)))
 			if err != nil {
 				return err
 			}
@@ -197,7 +197,7 @@ type Fence struct {
 
 // checkLease returns ErrLeaseLost unless f holds the lease. A concurrent takeover makes the transaction conflict.
 func (s *Outbox) checkLease(tx kv.Tx, f Fence) error {
-	l, err := s.relayLeaseIn(f.Partition, tx.Get(s.keys.RelayLease(f.Partition)))
+	l, err := s.awaitRelayLease(f.Partition, tx.Get(s.keys.RelayLease(f.Partition)))
 	if err != nil {
 		return err
 	}

@@ -15,10 +15,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Restore recreates a bucket's missing events, starting at sequence number from and stopping at the next entry that
-// has an event, and returns their number. They are inserted in order. For sinks that have passed that position they
-// are parked for immediate retry, ahead of the key's later parked events. Restore is idempotent and safe to call
-// concurrently.
+// Restore recreates a bucket's missing events, from sequence number from up to the next entry that has an event, and
+// returns the number created. The events are inserted in order. A sink that has already passed their position gets them
+// as parked events, which are retried immediately and before the key's later parked events. Restore is idempotent and
+// safe to call concurrently.
 func (s *Outbox) Restore(ctx context.Context, id ledger.BucketID, from uint64) (events int, err error) {
 	for {
 		before, b, err := s.adjacentBlocks(ctx, id, from)
@@ -49,8 +49,8 @@ func (s *Outbox) Restore(ctx context.Context, id ledger.BucketID, from uint64) (
 	}
 }
 
-// adjacentBlocks returns the first block that starts at or after from, or nil, and its predecessor. An archived
-// predecessor, whose event was trimmed, is returned as an empty block.
+// adjacentBlocks returns b, the first block that starts at or after from (nil if none), and the block before it. If
+// that block was archived, before is an empty block.
 func (s *Outbox) adjacentBlocks(ctx context.Context, id ledger.BucketID, from uint64) (before, b *ledger.Block, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		before, b = &ledger.Block{Bucket: id}, nil
@@ -135,8 +135,9 @@ func pointerTo(b *ledger.Block, pointers []pointer) int {
 	return slices.IndexFunc(pointers, func(p pointer) bool { return p.bucket == b.Bucket && p.first == b.First })
 }
 
-// restorePointer writes an outbox pointer to b at the first free position following after. The lost pointer was in
-// that range, so a position is free before the next block's. created is false if another process restored it first.
+// restorePointer writes an outbox pointer to b at the first free position following after. Such a position exists
+// before the next block's pointer, because the lost pointer was there. created is false if another process restored the
+// pointer first.
 func (s *Outbox) restorePointer(ctx context.Context, b *ledger.Block, after event.Position) (created bool, err error) {
 	tenant := b.Bucket.Budget.Tenant
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
@@ -196,7 +197,7 @@ func nextPosition(p event.Position) event.Position {
 	return p
 }
 
-// parkForPassedSinks parks p's events, for immediate retry, for each matching sink whose cursor has passed p.
+// parkForPassedSinks parks p's events, for immediate retry, in each matching sink whose cursor is already past p.
 func (s *Outbox) parkForPassedSinks(tx kv.Tx, tenant string, p *pointer) error {
 	rows, _, err := tx.Range(s.keys.SinksOf(tenant).All(), kv.RangeOptions{Limit: MaxSinks}).Wait()
 	if err != nil || len(rows) == 0 {
@@ -208,7 +209,7 @@ func (s *Outbox) parkForPassedSinks(tx kv.Tx, tenant string, p *pointer) error {
 	}
 	ids, parks, cursors := make([]schema.SinkID, len(rows)), make([][]Park, len(rows)), make([]kv.Value, len(rows))
 	for i, row := range rows {
-		sink, err := s.sinkRow(row)
+		sink, err := s.decodeSinkRow(row)
 		if err != nil {
 			return err
 		}
@@ -221,7 +222,7 @@ func (s *Outbox) parkForPassedSinks(tx kv.Tx, tenant string, p *pointer) error {
 		s.prefetchParked(tx, ids[i], parks[i])
 	}
 	for i, id := range ids {
-		c, ok, err := s.cursorIn(id, p.at.Partition, cursors[i])
+		c, ok, err := s.awaitCursor(id, p.at.Partition, cursors[i])
 		if err != nil {
 			return err
 		}

@@ -53,7 +53,7 @@ func (s *Outbox) CreateSink(ctx context.Context, in schema.Sink, from From) (out
 		return out, false, err
 	}
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		old, err := s.sinkIn(in.SinkID, tx.Get(s.keys.Sink(in.SinkID)))
+		old, err := s.awaitSink(in.SinkID, tx.Get(s.keys.Sink(in.SinkID)))
 		if err != nil {
 			return err
 		}
@@ -73,7 +73,7 @@ func (s *Outbox) CreateSink(ctx context.Context, in schema.Sink, from From) (out
 		out, replayed = in, false
 		out.State, out.Version, out.Reason = schema.SinkRunning, 1, ""
 		out.Created, out.Changed = s.db.Now(), s.db.Now()
-		changes, _, err := tx.Snapshot().Get(s.keys.SinkChanges()).Wait() // exceeds any earlier cursor's Moves, so relays of a deleted sink with this name are fenced
+		changes, _, err := tx.Snapshot().Get(s.keys.SinkChanges()).Wait() // initial Moves: higher than in any earlier cursor, which fences the relays of a deleted sink with this name
 		if err != nil {
 			return err
 		}
@@ -182,8 +182,8 @@ func (s *Outbox) putSink(tx kv.Tx, sink *schema.Sink) {
 	tx.Add(s.keys.SinkChanges(), schema.One)
 }
 
-// sinkIn decodes a sink's row. It returns nil if the row is absent.
-func (s *Outbox) sinkIn(id schema.SinkID, v kv.Value) (*schema.Sink, error) {
+// awaitSink waits for and decodes a sink's row. It returns nil if the row is absent.
+func (s *Outbox) awaitSink(id schema.SinkID, v kv.Value) (*schema.Sink, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return nil, err
@@ -195,8 +195,8 @@ func (s *Outbox) sinkIn(id schema.SinkID, v kv.Value) (*schema.Sink, error) {
 	return sink, nil
 }
 
-// sinkRow decodes a sink from its key and value.
-func (s *Outbox) sinkRow(row kv.KeyValue) (*schema.Sink, error) {
+// decodeSinkRow decodes a sink from its key and value.
+func (s *Outbox) decodeSinkRow(row kv.KeyValue) (*schema.Sink, error) {
 	id, err := s.keys.ReadSink(row.Key)
 	if err != nil {
 		return nil, schema.Corrupt("sink key", err)
@@ -211,7 +211,7 @@ func (s *Outbox) sinkRow(row kv.KeyValue) (*schema.Sink, error) {
 // Sink returns the sink with the given ID.
 func (s *Outbox) Sink(ctx context.Context, id schema.SinkID) (out schema.Sink, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		sink, err := s.sinkIn(id, r.Get(s.keys.Sink(id)))
+		sink, err := s.awaitSink(id, r.Get(s.keys.Sink(id)))
 		if err != nil {
 			return err
 		}
@@ -237,7 +237,7 @@ func (s *Outbox) Sinks(ctx context.Context, tenant string) (sinks []schema.Sink,
 			return err
 		}
 		for _, row := range rows {
-			sink, err := s.sinkRow(row)
+			sink, err := s.decodeSinkRow(row)
 			if err != nil {
 				return err
 			}
@@ -252,7 +252,7 @@ func (s *Outbox) Sinks(ctx context.Context, tenant string) (sinks []schema.Sink,
 // the current version unless it is 0.
 func (s *Outbox) ChangeSink(ctx context.Context, id schema.SinkID, version uint64, change func(*schema.Sink)) (out schema.Sink, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		sink, err := s.sinkIn(id, tx.Get(s.keys.Sink(id)))
+		sink, err := s.awaitSink(id, tx.Get(s.keys.Sink(id)))
 		if err != nil {
 			return err
 		}
@@ -284,7 +284,7 @@ func (s *Outbox) ChangeSink(ctx context.Context, id schema.SinkID, version uint6
 // DeleteSink deletes a sink with its cursors and parked events.
 func (s *Outbox) DeleteSink(ctx context.Context, id schema.SinkID) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		sink, err := s.sinkIn(id, tx.Get(s.keys.Sink(id)))
+		sink, err := s.awaitSink(id, tx.Get(s.keys.Sink(id)))
 		if err != nil {
 			return err
 		}
@@ -324,7 +324,7 @@ func (s *Outbox) RewindSink(ctx context.Context, id schema.SinkID, from From) er
 			if len(selected) > 0 && !selected[p] {
 				return nil
 			}
-			c, ok, err := s.cursorIn(id, p, r.Get(s.keys.Cursor(id, p)))
+			c, ok, err := s.awaitCursor(id, p, r.Get(s.keys.Cursor(id, p)))
 			if err != nil {
 				return err
 			}

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-func (s *Outbox) cursorIn(id schema.SinkID, partition uint64, v kv.Value) (c schema.Cursor, ok bool, err error) {
+func (s *Outbox) awaitCursor(id schema.SinkID, partition uint64, v kv.Value) (c schema.Cursor, ok bool, err error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return c, false, err
@@ -30,7 +30,7 @@ func (s *Outbox) Cursors(ctx context.Context, id schema.SinkID) (cursors []schem
 			values[p] = r.Get(s.keys.Cursor(id, uint64(p)))
 		}
 		for p, v := range values {
-			c, ok, err := s.cursorIn(id, uint64(p), v)
+			c, ok, err := s.awaitCursor(id, uint64(p), v)
 			if err != nil {
 				return err
 			}
@@ -47,7 +47,7 @@ func (s *Outbox) Cursors(ctx context.Context, id schema.SinkID) (cursors []schem
 // Cursor returns a sink's cursor in one partition. ok is false if the sink does not exist.
 func (s *Outbox) Cursor(ctx context.Context, id schema.SinkID, partition uint64) (c schema.Cursor, ok bool, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		c, ok, err = s.cursorIn(id, partition, r.Get(s.keys.Cursor(id, partition)))
+		c, ok, err = s.awaitCursor(id, partition, r.Get(s.keys.Cursor(id, partition)))
 		return err
 	})
 	return c, ok, err

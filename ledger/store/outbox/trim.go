@@ -89,13 +89,13 @@ func (s *Outbox) trim(tx kv.Tx, pointers []pointer) {
 	}
 }
 
-// TrimRead deletes a page of outbox pointers that all consumers have read. It is the archiver's variant of
-// TrimOutbox, and also trims partial pages and partitions without sinks. followers are the keys of additional cursors
-// that it must not pass.
-func (s *Outbox) TrimRead(ctx context.Context, partition uint64, before time.Time, followers ...schema.Key) (trimmed int, err error) {
+// TrimRead deletes a page of outbox pointers that all consumers have read. It is the archiver's variant of TrimOutbox,
+// and also trims partial pages and partitions without sinks. consumers are the keys of the cursors of internal
+// consumers, which it must not pass either.
+func (s *Outbox) TrimRead(ctx context.Context, partition uint64, before time.Time, consumers ...schema.Key) (trimmed int, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		trimmed = 0
-		for _, k := range followers {
+		for _, k := range consumers {
 			db.Prefetch(tx, k)
 		}
 		db.Prefetch(tx.Snapshot(), s.keys.Meta(schema.MetaIncarnation))
@@ -103,7 +103,7 @@ func (s *Outbox) TrimRead(ctx context.Context, partition uint64, before time.Tim
 		if err != nil {
 			return err
 		}
-		for _, k := range followers {
+		for _, k := range consumers {
 			at, err := s.keys.PositionIn(tx.Get(k), partition)
 			if err != nil {
 				return err

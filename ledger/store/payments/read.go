@@ -13,10 +13,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// maxHistory is the number of a channel's most recent outcomes from which advice is computed.
+// maxHistory is the number of a channel's most recent outcomes used to predict the outcome of a payment.
 const maxHistory = 1000
 
-// View is a payment with its channel and advice.
+// View is a payment with its channel and predicted outcome.
 type View struct {
 	payment.Payment
 	Now     time.Time
@@ -26,7 +26,7 @@ type View struct {
 	Advice *payment.Advice
 }
 
-// Payment returns a payment with its channel and advice.
+// Payment returns a payment with its channel and predicted outcome.
 func (s *Store) Payment(ctx context.Context, k Key) (*View, error) {
 	var v *View
 	err := s.db.Read(ctx, func(r kv.Reader) error {
@@ -129,7 +129,7 @@ func (s *Store) readChannel(r kv.Reader, tenant, name string) (payment.Channel, 
 	return c, nil
 }
 
-// ChannelView is a channel with the measured accuracy of its advice.
+// ChannelView is a channel with the measured accuracy of its outcome predictions.
 type ChannelView struct {
 	payment.Channel
 	Calibration payment.Calibration

@@ -28,18 +28,18 @@ func (s *Store) BookPayment(ctx context.Context, tenant, channel string, k payme
 
 // BookPayments applies bookings of one payment in one transaction; see [payment.View.Bookings]. Each is accepted or
 // rejected individually.
-func (s *Store) BookPayments(ctx context.Context, tenant, channel string, all []payment.Booking) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
-	return s.book(ctx, tenant, channel, all, false)
+func (s *Store) BookPayments(ctx context.Context, tenant, channel string, bookings []payment.Booking) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
+	return s.book(ctx, tenant, channel, bookings, false)
 }
 
 // TryBookings is a dry run of BookPayments.
-func (s *Store) TryBookings(ctx context.Context, tenant, channel string, all []payment.Booking) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
-	return s.book(ctx, tenant, channel, all, true)
+func (s *Store) TryBookings(ctx context.Context, tenant, channel string, bookings []payment.Booking) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
+	return s.book(ctx, tenant, channel, bookings, true)
 }
 
-func (s *Store) book(ctx context.Context, tenant, channel string, all []payment.Booking, dryRun bool) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
-	_, err = s.changePayment(ctx, Key{tenant, all[0].Payment}, func(b *payment.View, p *payment.Payment) (total payment.Change, _ *ledger.Rejection) {
-		changes, rejections, total = b.Bookings(p, channel, all)
+func (s *Store) book(ctx context.Context, tenant, channel string, bookings []payment.Booking, dryRun bool) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
+	_, err = s.changePayment(ctx, Key{tenant, bookings[0].Payment}, func(b *payment.View, p *payment.Payment) (total payment.Change, _ *ledger.Rejection) {
+		changes, rejections, total = b.Bookings(p, channel, bookings)
 		total.Replayed = total.Replayed || dryRun
 		return total, nil
 	})
@@ -120,7 +120,7 @@ func (s *Store) StatementNamed(r kv.Reader, tenant, channel, id string) (*paymen
 }
 
 // Statements lists a channel's statements, newest first.
-func (s *Store) Statements(ctx context.Context, tenant, channel string, page db.Page) (all []payment.Statement, next string, err error) {
+func (s *Store) Statements(ctx context.Context, tenant, channel string, page db.Page) (bookings []payment.Statement, next string, err error) {
 	return db.List[payment.Statement]{
 		Name: "statements/" + tenant + "\x00" + channel, Range: s.keys.StatementsOf(tenant, channel).All(), Reverse: true,
 		Read: func(_ kv.Reader, row kv.KeyValue) (payment.Statement, bool, error) {
@@ -133,7 +133,7 @@ func (s *Store) Statements(ctx context.Context, tenant, channel string, page db.
 // MissingPayments returns the payments near st's date range that no statement has booked although statements cover
 // their whole booking window. next is the token of the next page, or empty after the last page.
 func (s *Store) MissingPayments(ctx context.Context, st *payment.Statement, token string) (missing []Key, next string, err error) {
-	all, _, err := s.Statements(ctx, st.Tenant, st.Channel, db.Page{Size: maxStatements})
+	bookings, _, err := s.Statements(ctx, st.Tenant, st.Channel, db.Page{Size: maxStatements})
 	if err != nil {
 		return nil, "", err
 	}
@@ -150,7 +150,7 @@ func (s *Store) MissingPayments(ctx context.Context, st *payment.Statement, toke
 		Range: s.keys.PaymentsVia(st.Tenant, st.Channel, st.From.Add(-ch.Within), st.To.Add(48*time.Hour)),
 	}.Page(ctx, s.db, db.Page{Size: missingPageSize, Token: token})
 	for i := range candidates {
-		if p := &candidates[i]; len(p.Booked) == 0 && !p.Absent && payment.Covered(all, p.Started, ch.Within) {
+		if p := &candidates[i]; len(p.Booked) == 0 && !p.Absent && payment.Covered(bookings, p.Started, ch.Within) {
 			missing = append(missing, Key{p.Tenant, p.ID})
 		}
 	}

@@ -63,21 +63,21 @@ func (g *leaseGates) forQueue(p work.Place) chan struct{} {
 
 // leaseCall holds the state of one Lease call.
 type leaseCall struct {
-	s       *Store
-	place   work.Place
-	n       int
-	d       time.Duration
-	worker  string
-	token   string
-	now     time.Time
-	jobs    []work.Job
-	changes []change
-	tried   []work.Key // tasks leased by an earlier attempt
+	s         *Store
+	place     work.Place
+	n         int
+	d         time.Duration
+	worker    string
+	token     string
+	now       time.Time
+	jobs      []work.Job
+	changes   []change
+	attempted []work.Key // tasks leased by an earlier attempt
 }
 
 // committed reports whether an earlier attempt committed and, if so, stores its tasks in l.jobs.
 func (l *leaseCall) committed(tx kv.Tx) (bool, error) {
-	jobs, err := db.Gather(tx, l.tried, l.s.Job)
+	jobs, err := db.Gather(tx, l.attempted, l.s.Job)
 	var found []work.Job
 	for _, j := range jobs {
 		if inState(j, work.Leased) && j.Token == l.token {
@@ -133,8 +133,8 @@ func (l *leaseCall) grant(old *work.Job, j work.Job) {
 	next, ok := work.Grant(l.now, j, l.worker, l.token, l.d)
 	if ok {
 		l.jobs = append(l.jobs, next)
-		if !slices.Contains(l.tried, next.Key) { // retries mostly lease the same tasks
-			l.tried = append(l.tried, next.Key)
+		if !slices.Contains(l.attempted, next.Key) { // retries mostly lease the same tasks
+			l.attempted = append(l.attempted, next.Key)
 		}
 	}
 	l.changes = append(l.changes, change{old, &next})

@@ -93,8 +93,8 @@ func (s *Store) Enqueue(ctx context.Context, reqs []work.Request) ([]Enqueued, e
 	return out, err
 }
 
-// EnqueueIn enqueues one task within a transaction. cur is the task with the same key, or nil, and open is the number
-// of the tenant's open tasks.
+// EnqueueIn enqueues one task within a transaction. cur is the stored task with the same key, or nil, and open is the
+// number of the tenant's open tasks.
 func (s *Store) EnqueueIn(tx kv.Tx, now time.Time, cur *work.Job, r work.Request, open int64) (Enqueued, error) {
 	if limit := s.limits.OpenJobs; cur == nil && open >= limit {
 		return Enqueued{Err: &ledger.Rejection{
@@ -236,8 +236,8 @@ func (c change) changesState() bool {
 	return c.old != nil && c.next != nil && c.old.State != c.next.State
 }
 
-// SeeDead opens a queue's case if the queue has dead letters and closes the case otherwise. Call it after changing
-// the dead-letter index.
+// SeeDead opens a queue's review case if the queue has dead letters and closes the case otherwise. Call it after
+// changing the dead-letter index.
 func (s *Store) SeeDead(tx kv.Tx, p work.Place) error {
 	c := []casefile.Case{{Tenant: p.Tenant, Kind: casefile.DeadLetters, Subject: p.Queue, Evidence: "jobs of the queue failed permanently"}}
 	rows, _, err := tx.Range(s.keys.DeadOf(p).All(), kv.RangeOptions{Limit: 1}).Wait()

@@ -82,7 +82,7 @@ func (s *Store) QueueStats(r kv.Reader, p work.Place) (Stats, []byte, error) {
 }
 
 // readStats returns the statistics of the first n queues in a range of counters. ends holds the key of each queue's
-// last counter, and further keys if more queues follow.
+// last counter; it is longer than n if more queues follow.
 func (s *Store) readStats(r kv.Reader, counters kv.Range, n int) (stats []Stats, ends [][]byte, err error) {
 	rows, _, err := r.Range(counters, kv.RangeOptions{Limit: n*maxCounters + 1}).Wait()
 	if err != nil {

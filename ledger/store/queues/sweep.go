@@ -12,7 +12,7 @@ import (
 )
 
 // LapseJobs reclaims up to n expired leases of a queue.
-func (s *Store) LapseJobs(ctx context.Context, p work.Place, n int) (lapsed int, err error) {
+func (s *Store) LapseJobs(ctx context.Context, p work.Place, n int) (expired int, err error) {
 	return s.sweep(ctx, schema.LaneLeased, p, n, func(now time.Time, j *work.Job) (*work.Job, bool) {
 		next, ok := work.ExpireLease(now, *j)
 		return &next, ok
@@ -55,7 +55,7 @@ func (s *Store) RecallJobs(ctx context.Context, until time.Time) error {
 				if r.End() != nil || !due.After(until) {
 					continue
 				}
-				if _, err := s.changeJob(ctx, k, recallJob); err != nil && !errors.Is(err, &ledger.Rejection{Code: ledger.JobNotFound}) {
+				if _, err := s.changeJob(ctx, k, repairDueTime); err != nil && !errors.Is(err, &ledger.Rejection{Code: ledger.JobNotFound}) {
 					return err
 				}
 			}
@@ -68,8 +68,8 @@ func (s *Store) RecallJobs(ctx context.Context, until time.Time) error {
 	return nil
 }
 
-// recallJob reschedules a task that is due later than a correct clock could have scheduled it.
-func recallJob(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) {
+// repairDueTime reschedules a task that is due later than a correct clock could have scheduled it.
+func repairDueTime(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) {
 	maxWait, wait := time.Duration(0), time.Duration(0)
 	switch {
 	case j.State == work.Leased:

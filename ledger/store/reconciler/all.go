@@ -9,7 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// slotGrowth is the factor by which each round of All increases the number of reservation table shards that it reads.
+// slotGrowth is the factor by which All increases, on each round trip, the number of slots (hash partitions of the
+// reservation table) that it reads.
 const slotGrowth = 16
 
 // All lists, in no particular order, a tenant's orders that have a reservation, including archived ones.
@@ -28,7 +29,7 @@ func (r *Reconciler) All(ctx context.Context, tenant string, page db.Page) (orde
 		var pending []kv.Rows
 		for i, ahead := 0, 1; i < len(slots); i++ {
 			remaining := size - len(orders)
-			if i == len(pending) { // read ahead gradually: a large tenant fills the page from one shard, a small one needs all
+			if i == len(pending) { // read ahead gradually: a large tenant fills the page from one slot, while a small one needs every slot
 				for _, rng := range slots[i:min(i+ahead, len(slots))] {
 					pending = append(pending, tx.Range(rng, kv.RangeOptions{Limit: remaining}))
 				}

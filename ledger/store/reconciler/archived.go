@@ -22,7 +22,7 @@ type archivedRows struct {
 	facts        []fact.Row
 }
 
-// archiveFiles returns the numbers of the files that contain benefits of the order.
+// archiveFiles returns the numbers of the archive files that contain the order's benefits.
 func (o *order) archiveFiles() (numbers []uint64) {
 	for i := range o.Reservations {
 		if n := o.Reservations[i].Archive; n != 0 && !slices.Contains(numbers, n) {
@@ -32,8 +32,8 @@ func (o *order) archiveFiles() (numbers []uint64) {
 	return numbers
 }
 
-// archivedToCompare returns o if it is archived and must be compared again, because an order file or a case refers to
-// it or it changed after its file's cutoff. Otherwise it returns nil.
+// archivedToCompare returns o if it is archived and must be compared again: it is in the imported order file (inFile),
+// has an open case, or changed after it was archived. Otherwise it returns nil.
 func (r *Reconciler) archivedToCompare(tx kv.Reader, o *order, inFile bool) (*order, error) {
 	files := o.archiveFiles()
 	switch {
@@ -65,7 +65,7 @@ func (r *Reconciler) compareArchived(ctx context.Context, o *order, opts Look, r
 	}
 	opts.archived = archived
 	v := o.compare(r.db.Now(), opts, opts.Files[res.Key])
-	if res.Differences, res.Moving = v.found, v.moving; v.differsFrom(o.open) {
+	if res.Differences, res.Moving = v.found, v.unsettled; v.differsFrom(o.open) {
 		res.Opened, err = r.changeCases(ctx, res.Key, opts)
 	}
 	return err
@@ -107,7 +107,8 @@ func (r *Reconciler) readArchived(ctx context.Context, o *order) (*archivedRows,
 	return archived, nil
 }
 
-// restore replaces the order's stubs with their archived rows. old may be nil.
+// restore replaces the order's stubs (the placeholders left by archiving) with the archived rows in old, which may be
+// nil.
 func (o *order) restore(old *archivedRows) {
 	if old == nil {
 		return

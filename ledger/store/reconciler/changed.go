@@ -18,8 +18,8 @@ func (r *Reconciler) changedRanges(before time.Time) []kv.Range {
 	return append(r.keys.SpreadChangedOrders(before), r.keys.ChangedOrders(before))
 }
 
-// Changed returns a batch of orders whose payments or facts changed before the given time, oldest first. It takes the
-// oldest markers of every range in one round of reads.
+// Changed returns a batch of orders whose payments or facts changed before the given time, oldest first. It reads the
+// oldest markers of every range in one round trip.
 func (r *Reconciler) Changed(ctx context.Context, before time.Time) (p Part, err error) {
 	ranges := r.changedRanges(before)
 	err = r.db.Read(ctx, func(tx kv.Reader) error {

@@ -95,31 +95,31 @@ func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.
 			p.Orders = append(p.Orders, k)
 		}
 	}
-	blocks, lost := page.Blocks, p.Lost
+	blocks, trimmed := page.Blocks, p.Lost
 	p.done = func(tx kv.Tx) error {
 		stored, err := r.keys.PositionIn(tx.Get(r.keys.ReconcileCursor(partition)), partition)
 		if err != nil || stored != at {
 			return err // another process advanced the cursor
 		}
 		tx.Set(r.keys.ReconcileCursor(partition), schema.EncodePosition(next))
-		return r.checkSequence(tx, blocks, lost)
+		return r.checkSequence(tx, blocks, trimmed)
 	}
 	return p, nil
 }
 
-// checkSequence records each bucket's last seen entry and opens a case for every gap. If lost is true, events were
-// trimmed unread, so it ignores the previously recorded entries.
-func (r *Reconciler) checkSequence(tx kv.Tx, blocks []*ledger.Block, lost bool) error {
+// checkSequence records each bucket's last seen entry and opens a case for every gap. If trimmed is true, events were
+// deleted before they were read, so it ignores the previously recorded entries.
+func (r *Reconciler) checkSequence(tx kv.Tx, blocks []*ledger.Block, trimmed bool) error {
 	last, marks := map[ledger.BucketID]uint64{}, map[ledger.BucketID]kv.Value{}
 	for _, b := range blocks {
-		if marks[b.Bucket] == nil && !lost {
+		if marks[b.Bucket] == nil && !trimmed {
 			marks[b.Bucket] = tx.Get(r.keys.SeenEvents(b.Bucket))
 		}
 	}
 	var gaps []gap
 	for _, b := range blocks {
 		seen, known := last[b.Bucket]
-		if !known && !lost {
+		if !known && !trimmed {
 			var err error
 			if seen, err = lastSeen(marks[b.Bucket]); err != nil {
 				return err
@@ -166,11 +166,11 @@ type gap struct {
 // entries moved.
 func (r *Reconciler) gapCase(tx kv.Reader, g gap) ([]casefile.Case, error) {
 	id, from, to := g.bucket, g.from, g.to
-	def, ok, err := tx.Get(r.keys.Budget(id.Budget)).Wait()
+	budgetRow, ok, err := tx.Get(r.keys.Budget(id.Budget)).Wait()
 	if err != nil || !ok {
 		return nil, err
 	}
-	budget, err := schema.DecodeBudget(id.Budget, def)
+	budget, err := schema.DecodeBudget(id.Budget, budgetRow)
 	if err != nil {
 		return nil, nil //nolint:nilerr // the audit reports it
 	}

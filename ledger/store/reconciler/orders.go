@@ -64,7 +64,7 @@ type Result struct {
 	// Differences lists the differences at the cutoff. Those that persist have a case unless an operator dismissed
 	// it. Opened lists the newly opened cases.
 	Differences, Opened []casefile.Case
-	// Moving reports that the order was skipped because it changed within the grace period.
+	// Moving reports that the order is still changing: it was skipped because it changed within the grace period.
 	Moving bool
 	// Err is set if a row of the order is unreadable.
 	Err error
@@ -93,7 +93,7 @@ func (r *Reconciler) Orders(ctx context.Context, orders []Key, opts Look) (resul
 				continue
 			}
 			v := o.compare(cutoff, opts, opts.Files[k])
-			results[i].Differences, results[i].Moving = v.found, v.moving
+			results[i].Differences, results[i].Moving = v.found, v.unsettled
 			closing, reopening := o.lateCommits()
 			changed[i] = v.differsFrom(o.open) || len(closing)+len(reopening) > 0
 		}
@@ -199,9 +199,9 @@ func (o *order) resolution(c *casefile.Case) string {
 
 // comparison is the result of comparing an order's records.
 type comparison struct {
-	// found lists the differences at the cutoff, and cases those that should be open.
+	// found lists the differences at the cutoff. cases lists the cases that should be open.
 	found, cases []casefile.Case
-	moving       bool
+	unsettled    bool
 }
 
 // compare compares an order's records at the cutoff. A new difference gets a case if it exists both at the cutoff and
@@ -211,7 +211,7 @@ func (o *order) compare(now time.Time, opts Look, file *difference.Line) (v comp
 		return comparison{cases: o.open}
 	}
 	if len(o.Reservations) > maxBenefits {
-		return comparison{cases: o.open, moving: true}
+		return comparison{cases: o.open, unsettled: true}
 	}
 	o.File = file
 	current := difference.Of(&o.Order)
@@ -221,7 +221,7 @@ func (o *order) compare(now time.Time, opts Look, file *difference.Line) (v comp
 		atCutoff = o.At(cutoff)
 		found = difference.Of(atCutoff)
 	}
-	if v.moving = atCutoff.Changed().After(cutoff.Add(-opts.Grace)); !v.moving {
+	if v.unsettled = atCutoff.Changed().After(cutoff.Add(-opts.Grace)); !v.unsettled {
 		v.found = found
 	}
 	if file == nil && o.file != nil { // keep the cases from an earlier order file while they still apply

@@ -17,8 +17,8 @@ import (
 type pendingOrder struct {
 	schema.OrderRows
 	cases kv.Rows
-	// tenantHasPayments reports whether the tenant records payments, in which case the order file is compared with
-	// them too. It is nil without a file.
+	// tenantHasPayments reports whether the tenant records payments, in which case the imported order file is also
+	// compared with the payments. It is nil if there is no order file.
 	tenantHasPayments func() (bool, error)
 }
 
@@ -78,8 +78,8 @@ func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendi
 	return read, nil
 }
 
-// checkHasPayments starts the reads that determine whether a tenant has any payment. The result is false below
-// format 3, which cannot store the resulting kind of case.
+// checkHasPayments starts the reads that determine whether a tenant has any payment. The result is false below format
+// 3, which cannot store the case that a payment mismatch opens.
 func (r *Reconciler) checkHasPayments(tx kv.Reader, tenant string) func() (bool, error) {
 	gate, first := r.db.Format3(tx), tx.Range(r.keys.AllPayments(tenant), kv.RangeOptions{Limit: 1})
 	return sync.OnceValues(func() (bool, error) {

@@ -13,13 +13,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// A shared coupon code's uses are divided like a global limit, and reported among the limits of the budget's share.
-// Code IDs differ between regions, so the report names a code by its canonical text, which is public.
+// The maximum uses of a shared coupon code are divided among regions in the same way as a global limit, and are
+// reported with the budget's limits. Code IDs differ between regions, so reports identify a code by its canonical text,
+// which is not secret.
 
 const (
-	// codePrefix starts the name of a code's share. No limit's name contains a comma.
+	// codePrefix distinguishes codes from limits in a report. Limit names cannot contain a comma.
 	codePrefix = "code,"
-	// maxScannedCodes is the number of a budget's shared codes that are considered for a report.
+	// maxScannedCodes is the maximum number of a budget's shared codes that are read for a report.
 	maxScannedCodes = 1000
 )
 
@@ -28,10 +29,10 @@ type CodeSecrets interface {
 	SecretIn(r kv.Reader) (*coupon.Secret, error)
 }
 
-// UseCodes enables the exchange of shared codes' uses. It must be called before any other method.
+// UseCodes enables dividing the uses of shared codes among regions. It must be called before any other method.
 func (s *Regions) UseCodes(secrets CodeSecrets) { s.secrets = secrets }
 
-// addCodeShares adds this region's part of the uses of the budget's shared codes to all.
+// addCodeShares adds this region's share of each of the budget's shared codes to the map all.
 func (s *Regions) addCodeShares(r kv.Reader, id ledger.BudgetID, all map[string]region.Share) error {
 	entries, _, err := r.Range(s.keys.CodesOf(id, coupon.Shared).All(), kv.RangeOptions{Limit: maxScannedCodes}).Wait()
 	if err != nil {
@@ -46,7 +47,7 @@ func (s *Regions) addCodeShares(r kv.Reader, id ledger.BudgetID, all map[string]
 	slices.SortFunc(codes, func(a, b coupon.Code) int { return cmp.Compare(shareName(&a), shareName(&b)) }) // so that all regions report the same codes
 	return db.Interleave(r, min(len(codes), region.MaxCodes), func(r kv.Reader, i int) (err error) {
 		c := &codes[i]
-		all[shareName(c)], err = s.partOf(r, id.Tenant, shareName(c), c.Uses, func() (int64, error) { return s.limits.CodeUses(r, id.Tenant, c.ID, true) })
+		all[shareName(c)], err = s.quotaShare(r, id.Tenant, shareName(c), c.Uses, func() (int64, error) { return s.limits.CodeUses(r, id.Tenant, c.ID, true) })
 		return err
 	})
 }

@@ -28,13 +28,13 @@ func (s *Regions) limitShares(r kv.Reader, b *ledger.Budget) (map[string]region.
 		if err != nil || len(l.By) > 0 { // per-customer limits are counted in the customer's home region
 			return err
 		}
-		all[name], err = s.partOf(r, b.ID.Tenant, name, l.Max, func() (int64, error) { return s.limits.TakenByAll(r, l, s.db.Now()) })
+		all[name], err = s.quotaShare(r, b.ID.Tenant, name, l.Max, func() (int64, error) { return s.limits.TakenByAll(r, l, s.db.Now()) })
 		return err
 	})
 }
 
-// partOf returns this region's share of the named limit, given its maximum and a function that reads its usage.
-func (s *Regions) partOf(r kv.Reader, tenant, name string, maximum int64, usage func() (int64, error)) (v region.Share, err error) {
+// quotaShare returns this region's share of the named limit, given its maximum and a function that reads its usage.
+func (s *Regions) quotaShare(r kv.Reader, tenant, name string, maximum int64, usage func() (int64, error)) (v region.Share, err error) {
 	moved := r.Range(s.keys.LimitMoved(tenant, name).All(), kv.RangeOptions{})
 	used, err := usage()
 	if err != nil {

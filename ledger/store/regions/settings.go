@@ -63,8 +63,8 @@ func (s *Regions) Switched(tx kv.Tx, now time.Time, c *ledger.Command, b *ledger
 // below store format 3.
 func (s *Regions) Adopt(ctx context.Context, id ledger.BudgetID, reported []region.Share, complete bool) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		gate, def := s.db.Format3(tx), tx.Snapshot().Get(s.keys.Budget(id))
-		b, err := views.BudgetIn(def, id)
+		gate, budgetRow := s.db.Format3(tx), tx.Snapshot().Get(s.keys.Budget(id))
+		b, err := views.BudgetIn(budgetRow, id)
 		if err != nil {
 			return err
 		}
@@ -104,7 +104,7 @@ func (s *Regions) putSettings(tx kv.Tx, key schema.Key, all region.Settings) {
 // adoptLimit merges the settings of a limit, reading the limit only if it changes.
 //
 // When the combined maximum is increased, only the region that set it raises its local maximum, and only after all
-// others have reported the same setting. By then no other region is applying a different increase, so concurrent
+// other regions have reported the same setting. By then no other region is applying a different increase, so concurrent
 // increases do not add up.
 func (s *Regions) adoptLimit(tx kv.Tx, tenant, name string, shares, reported []region.Share, complete bool) error {
 	local := &shares[0]
@@ -136,7 +136,7 @@ func (s *Regions) adoptLimit(tx kv.Tx, tenant, name string, shares, reported []r
 		return nil
 	}
 	if adopted.Apply(l) != nil {
-		return nil //nolint:nilerr // the limit is defined differently here; the other region reports this one as unconfirmed
+		return nil //nolint:nilerr // the limit's definition differs in this region, so the change stays unconfirmed
 	}
 	l.Max += delta
 	l.Version++
@@ -149,12 +149,12 @@ func (s *Regions) adoptLimit(tx kv.Tx, tenant, name string, shares, reported []r
 func (s *Regions) Follow(ctx context.Context, id ledger.BudgetID) (cmds []ledger.Command, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		cmds = nil
-		def, row := r.Get(s.keys.Budget(id)), r.Get(s.keys.BudgetSettings(id))
+		budgetRow, row := r.Get(s.keys.Budget(id)), r.Get(s.keys.BudgetSettings(id))
 		all, err := schema.SettingsIn(row, "")
 		if err != nil {
 			return err
 		}
-		b, err := views.BudgetIn(def, id)
+		b, err := views.BudgetIn(budgetRow, id)
 		if err != nil {
 			return err
 		}

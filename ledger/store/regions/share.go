@@ -22,8 +22,8 @@ func (s *Regions) Share(ctx context.Context, id ledger.BudgetID) (v region.Share
 }
 
 func (s *Regions) share(r kv.Reader, id ledger.BudgetID) (v region.Share, err error) {
-	def, buckets, moved := r.Get(s.keys.Budget(id)), r.Range(s.keys.BucketsOf(id), kv.RangeOptions{}), r.Range(s.keys.MovedOf(id).All(), kv.RangeOptions{})
-	b, err := views.BudgetIn(def, id)
+	budgetRow, buckets, moved := r.Get(s.keys.Budget(id)), r.Range(s.keys.BucketsOf(id), kv.RangeOptions{}), r.Range(s.keys.MovedOf(id).All(), kv.RangeOptions{})
+	b, err := views.BudgetIn(budgetRow, id)
 	if err != nil {
 		return v, err
 	}

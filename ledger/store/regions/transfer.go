@@ -14,7 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// LaneTransfer is the lane of the due index that holds pending transfers to other regions.
+// LaneTransfer is the section of the due index that holds pending transfers to other regions.
 const LaneTransfer jobs.Lane = schema.LaneTransfer
 
 // Moved counts the funds that a command moves between regions and queues outgoing transfers, in the command's
@@ -53,13 +53,13 @@ func (s *Regions) Sent(tx kv.Tx, c *ledger.Command) error {
 	if err != nil {
 		return err
 	}
-	due := max(0, sender.Sent[t.To]-schema.DecodeCount(raw))
-	if c.Amount <= due {
+	inTransit := max(0, sender.Sent[t.To]-schema.DecodeCount(raw))
+	if c.Amount <= inTransit {
 		return nil
 	}
 	return &ledger.Rejection{
-		Code: ledger.InsufficientBudget, Field: "amount_minor", Value: strconv.FormatInt(c.Amount, 10), Limit: strconv.FormatInt(due, 10),
-		Requested: c.Amount, Available: due, Message: fmt.Sprintf("exceeds the amount that region %s reports as in transit", t.From),
+		Code: ledger.InsufficientBudget, Field: "amount_minor", Value: strconv.FormatInt(c.Amount, 10), Limit: strconv.FormatInt(inTransit, 10),
+		Requested: c.Amount, Available: inTransit, Message: fmt.Sprintf("exceeds the amount that region %s reports as in transit", t.From),
 		Instead: "check that region " + t.From + " is reachable from the receiving region (coffer region list)",
 	}
 }
@@ -70,7 +70,7 @@ func (s *Regions) put(tx kv.Tx, m *region.Pending) {
 
 // Due returns up to n of a tenant's transfers that are due, oldest first. A restored copy in standby returns none,
 // because the original store sends them.
-func (s *Regions) Due(ctx context.Context, tenant string, n int) (due []region.Pending, err error) {
+func (s *Regions) Due(ctx context.Context, tenant string, n int) (transfers []region.Pending, err error) {
 	return s.transfers(ctx, s.keys.DueBy(schema.LaneTransfer, work.Place{Tenant: tenant}, s.db.Now()), n, true)
 }
 

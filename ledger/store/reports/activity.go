@@ -8,11 +8,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Record stores an activity, replacing an earlier version of it. Below format 3 it stores nothing.
+// Record stores an activity (a record of an administrative call), replacing any earlier version. Below store format 3
+// it stores nothing.
 func (s *Reports) Record(ctx context.Context, a *report.Activity) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		raised, err := s.db.Format3(tx).Wait()
-		if raised {
+		allowed, err := s.db.Format3(tx).Wait()
+		if allowed {
 			schema.Activities.Put(&s.db.Keys, tx, nil, a)
 		}
 		return err

@@ -13,8 +13,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// Codes calls visit for each code that was created in the period. Codes keep no history, so their state and uses are
-// those at the time of reading.
+// Codes calls visit for each code that was created in the period. Codes have no history, so the state and use count are
+// current, not as of the cutoff.
 func (s *Reports) Codes(ctx context.Context, q Query, visit func(*coupons.View) error) error {
 	inPeriod := func(c *coupons.View) bool { return q.Contains(c.Created) }
 	return s.eachPage(ctx, &q, func(budgets []views.Budget) error {

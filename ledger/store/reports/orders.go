@@ -16,18 +16,19 @@ import (
 )
 
 const (
-	// orderBatch is the number of reservations whose stubs and budgets are looked up together.
+	// orderBatch is the number of reservations whose stored rows and budgets are looked up together.
 	orderBatch = 1024
 	// budgetsPerTx is the number of budgets that one transaction looks up.
 	budgetsPerTx = 64
-	// maxCachedBudgets bounds the budgets that a read of orders keeps in memory.
+	// maxCachedBudgets is the maximum number of budgets that one Orders call caches.
 	maxCachedBudgets = 1 << 15
 )
 
 // Order is one attempt of an order's benefit, or of a charge, as it was at the cutoff.
 type Order struct {
 	Key ledger.OrderKey
-	// Attempt holds the fields that never change. Its state and amounts may be later than the cutoff.
+	// Attempt is the current attempt. Use it only for immutable fields: its state and amounts may have changed since
+	// the cutoff.
 	Attempt *ledger.Attempt
 	// Budget is nil if the attempt was cancelled or voided before it had one.
 	Budget *ledger.Budget
@@ -36,16 +37,16 @@ type Order struct {
 }
 
 // Orders calls visit once for each attempt that was created in the period, including rejected ones, in no particular
-// order. It reads all of the tenant's orders in the store, and the archive files that may have some of the period.
+// order. It reads all of the tenant's orders in the store, and the archive files that may overlap the period.
 //
-// Finished archive files are read first. An order can be in two files, or still in the store, so only the copy that its
-// stub names counts. The scan of the store then skips those stubs, and follows the stubs of files that were finished
-// later.
+// Completed archive files are read first. An archived order leaves a stub in the store that holds its file number. The
+// order may also appear in another file or still be in the store, so only the copy that its stub points to is used. The
+// store is scanned next: stubs of files already read are skipped, and stubs of files completed later are followed.
 func (s *Reports) Orders(ctx context.Context, q Query, visit func(*Order) error) error {
 	if err := s.eachPage(ctx, &q, func([]views.Budget) error { return nil }); err != nil {
 		return err
 	}
-	o := &orderReader{Reports: s, q: &q, visit: visit, budgets: map[ledger.BudgetID]*finalBudget{}, unfinished: map[uint64]bool{}}
+	o := &orderReader{Reports: s, q: &q, visit: visit, budgets: map[ledger.BudgetID]*budgetAtCutoff{}, unfinished: map[uint64]bool{}}
 	err := s.views.ArchiveFiles(ctx, func(f *schema.ArchiveFile) error {
 		o.lastFile = f.Number
 		switch {
@@ -74,11 +75,11 @@ type orderReader struct {
 	// were not finished then.
 	lastFile   uint64
 	unfinished map[uint64]bool
-	budgets    map[ledger.BudgetID]*finalBudget
+	budgets    map[ledger.BudgetID]*budgetAtCutoff
 }
 
-// finalBudget is a budget with the last entry of each bucket up to the cutoff.
-type finalBudget struct {
+// budgetAtCutoff is a budget with the sequence number of each bucket's last entry at the cutoff.
+type budgetAtCutoff struct {
 	ledger.Budget
 	last map[uint16]uint64
 }
@@ -125,7 +126,8 @@ func (o *orderReader) readStored(ctx context.Context, rows []kv.KeyValue) error 
 	return o.emit(ctx, batch)
 }
 
-// readFile visits the orders of an archive file that have a key prefix and, unless keys is nil, one of the sorted keys.
+// readFile visits the orders in an archive file whose keys start with prefix. If keys, which must be sorted, is not
+// nil, it visits only those.
 func (o *orderReader) readFile(ctx context.Context, number uint64, prefix []byte, keys [][]byte) error {
 	reader := o.views.ReadArchive()
 	defer reader.Close()
@@ -159,7 +161,7 @@ func (o *orderReader) readFile(ctx context.Context, number uint64, prefix []byte
 	return o.emitArchived(ctx, number, batch)
 }
 
-// emitArchived visits those reservations of a file whose stubs name it.
+// emitArchived visits the reservations in batch whose stubs point to the given file.
 func (o *orderReader) emitArchived(ctx context.Context, number uint64, batch []*ledger.Reservation) error {
 	if len(batch) == 0 {
 		return nil
@@ -181,7 +183,7 @@ func (o *orderReader) emitArchived(ctx context.Context, number uint64, batch []*
 	return o.emit(ctx, current)
 }
 
-// emit visits the matching attempts of some reservations.
+// emit visits the matching attempts of the reservations in batch.
 func (o *orderReader) emit(ctx context.Context, batch []*ledger.Reservation) error {
 	if err := o.loadBudgets(ctx, batch); err != nil {
 		return err
@@ -243,7 +245,7 @@ func (o *orderReader) loadBudgets(ctx context.Context, batch []*ledger.Reservati
 	}
 	positions, err := o.positions(ctx, budgets, []time.Time{o.q.Cutoff})
 	for i := range positions {
-		b := &finalBudget{Budget: budgets[i].Budget, last: map[uint16]uint64{}}
+		b := &budgetAtCutoff{Budget: budgets[i].Budget, last: map[uint16]uint64{}}
 		for j, p := range positions[i] {
 			b.last[budgets[i].Buckets[j].ID.Index] = p[0].Seq
 		}

@@ -54,8 +54,8 @@ func (q *Query) matchesKind(k ledger.BudgetKind) bool {
 	return len(q.Kinds) == 0 || slices.Contains(q.Kinds, k)
 }
 
-// eachPage finalizes the budgets that q selects and passes them to visit in name order. Their buckets include every
-// entry up to the cutoff.
+// eachPage finalizes the budgets that q selects and passes them to visit in name order. The buckets are read after
+// finalization, so they reflect every entry up to the cutoff.
 func (s *Reports) eachPage(ctx context.Context, q *Query, visit func([]views.Budget) error) error {
 	if err := s.CheckCutoff(q.Cutoff); err != nil {
 		return err
@@ -94,7 +94,7 @@ func (s *Reports) eachPage(ctx context.Context, q *Query, visit func([]views.Bud
 	return nil
 }
 
-// checkBudget rejects a named budget that does not exist or is of another kind than q selects.
+// checkBudget rejects the query's budget if it does not exist or is not of a selected kind.
 func (s *Reports) checkBudget(ctx context.Context, q *Query) error {
 	b, err := s.views.Definition(ctx, q.Budget)
 	if err == nil && !q.matchesKind(b.Kind) {

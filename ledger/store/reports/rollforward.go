@@ -28,7 +28,7 @@ func (s *Reports) RollForward(ctx context.Context, q Query, visit func(*report.R
 		if err != nil {
 			return err
 		}
-		expired, err := s.expired(ctx, budgets, positions)
+		expired, err := s.expiredCredits(ctx, budgets, positions)
 		if err != nil {
 			return err
 		}
@@ -61,8 +61,8 @@ func (s *Reports) RollForward(ctx context.Context, q Query, visit func(*report.R
 // budgetMonth holds the indexes of a budget in its page and of a month in the report.
 type budgetMonth struct{ budget, month int }
 
-// expired sums the credits that expired in each budget and month.
-func (s *Reports) expired(ctx context.Context, budgets []views.Budget, positions [][][]views.Position) (map[budgetMonth]int64, error) {
+// expiredCredits sums the credits that expired in each budget and month.
+func (s *Reports) expiredCredits(ctx context.Context, budgets []views.Budget, positions [][][]views.Position) (map[budgetMonth]int64, error) {
 	var spans []views.Span
 	var cells []budgetMonth
 	for i := range budgets {

@@ -11,7 +11,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// StepEffect reads an existing attempt and the saga that opened it. The attempt's correlation ID is the saga's ID.
+// StepEffect returns a reservation attempt, which must exist, and the saga that created it. The attempt's correlation
+// ID is the saga's ID.
 func (s *Store) StepEffect(ctx context.Context, k ledger.OrderKey, attempt uint32) (e saga.Effect, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		raw, err := db.Wanted(r.Get(s.keys.Reservation(k)), "reservation "+k.String())

@@ -118,36 +118,36 @@ func (s *Store) changeSaga(ctx context.Context, d DueSaga, change Change) (next 
 
 // advance runs a saga as far as its pending tasks allow. In a standby store it only marks the saga as due, so the
 // saga resumes when standby ends.
-func (s *Store) advance(tx kv.Tx, now time.Time, g *saga.Saga) (calls []saga.Call, err error) {
-	if standby, err := s.db.Quiet(tx.Snapshot()); err != nil || standby && !g.Over() {
-		g.Due = now
+func (s *Store) advance(tx kv.Tx, now time.Time, sg *saga.Saga) (calls []saga.Call, err error) {
+	if standby, err := s.db.Quiet(tx.Snapshot()); err != nil || standby && !sg.Over() {
+		sg.Due = now
 		return nil, err
 	}
 	for repeat := true; repeat; {
-		if err := s.observeJobs(tx, now, g); err != nil {
+		if err := s.observeJobs(tx, now, sg); err != nil {
 			return nil, err
 		}
-		phase := g.Phase
-		more, done, err := s.enqueueCalls(tx, now, g.Advance(now))
+		phase := sg.Phase
+		more, done, err := s.enqueueCalls(tx, now, sg.Advance(now))
 		if err != nil {
 			return nil, err
 		}
 		calls = append(calls, more...)
-		repeat = done || phase != g.Phase // a rollback may make pending tasks obsolete
+		repeat = done || phase != sg.Phase // a rollback may make pending tasks obsolete
 	}
 	return calls, nil
 }
 
 // observeJobs passes the state of each awaited task to the saga and deletes the tasks that the saga has finished
 // with.
-func (s *Store) observeJobs(tx kv.Tx, now time.Time, g *saga.Saga) error {
-	for i := range g.Steps {
-		if k, awaited := g.AwaitedJob(i); awaited {
+func (s *Store) observeJobs(tx kv.Tx, now time.Time, sg *saga.Saga) error {
+	for i := range sg.Steps {
+		if k, awaited := sg.AwaitedJob(i); awaited {
 			tx.Get(s.keys.Job(k)) // start all reads; the transaction caches them
 		}
 	}
-	for i := range g.Steps {
-		k, awaited := g.AwaitedJob(i)
+	for i := range sg.Steps {
+		k, awaited := sg.AwaitedJob(i)
 		if !awaited {
 			continue
 		}
@@ -155,7 +155,7 @@ func (s *Store) observeJobs(tx kv.Tx, now time.Time, g *saga.Saga) error {
 		if err != nil {
 			return err
 		}
-		if !g.ApplyJob(now, i, j) {
+		if !sg.ApplyJob(now, i, j) {
 			continue
 		}
 		if err := s.queues.PutJob(tx, j, nil); err != nil {
@@ -211,8 +211,8 @@ func (s *Store) RecallSagas(ctx context.Context, until time.Time) error {
 			if err != nil || !due.After(until) {
 				continue
 			}
-			_, _, err = s.ChangeSaga(ctx, k, Drive(k, func(now time.Time, g *saga.Saga) *ledger.Rejection {
-				g.ResetDue(now)
+			_, _, err = s.ChangeSaga(ctx, k, Drive(k, func(now time.Time, sg *saga.Saga) *ledger.Rejection {
+				sg.ResetDue(now)
 				return nil
 			}))
 			if err != nil && !errors.Is(err, &ledger.Rejection{Code: ledger.SagaNotFound}) {

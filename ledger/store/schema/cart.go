@@ -9,8 +9,9 @@ import (
 // PaymentCarts is the sub-table of the carts that payments cover (format 3).
 const PaymentCarts = 16
 
-// Carts locates the carts of payments. A cart is written once, when its payment starts. It has a separate row so that
-// status reports do not rewrite it. It cannot be derived from the payment, so it is not among Payments.Indexes.
+// Carts is the table of carts: the benefits that each payment covers. A cart is written once, when its payment starts.
+// It is a separate row so that status reports do not rewrite it. It cannot be derived from the payment, so it is not
+// among Payments.Indexes.
 var Carts = &Index[payment.Payment]{
 	Name: "cart table", Layout: layout[payment.Payment](TablePayment, paymentTenant, PaymentCarts, paymentSlot, paymentOrder, paymentID),
 }

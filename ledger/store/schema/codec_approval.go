@@ -53,7 +53,7 @@ func (d *dec) command(tenant string) ledger.Command {
 			return c
 		}
 	}
-	c.ZeroCost = c.Op == ledger.OpReverse && c.Amount == 0 && len(c.Lines) == 0 // no other refund has neither
+	c.ZeroCost = c.Op == ledger.OpReverse && c.Amount == 0 && len(c.Lines) == 0 // only a zero-cost refund has neither an amount nor lines
 	c.TTL, c.Priority, c.Kinds = d.duration(), uint16(d.bounded(1<<16-1)), d.strs(ledger.MaxKinds)
 	c.Buckets = int(d.bounded(ledger.MaxBuckets)) //nolint:gosec // up to 256
 	d.policy(tenant, &c.Policy)

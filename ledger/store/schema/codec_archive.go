@@ -37,7 +37,7 @@ type Begin struct {
 	archive.Point
 	// Until is the time before which all of the budget's entries are archived.
 	Until time.Time
-	// Gone holds the amounts that archived orders committed and reversed in the bucket.
+	// Gone holds the total amounts that archived orders committed and reversed in the bucket.
 	Gone ledger.Balances
 }
 
@@ -146,8 +146,8 @@ func DecodePause(v []byte) (time.Time, error) {
 	return t, d.end()
 }
 
-// Steady lets the archiver detect clock jumps. Last is the ledger time at its latest check. Since is when the last
-// large gap between checks ended, or zero if there was none.
+// Steady is the state with which the archiver detects clock jumps. Last is the ledger time of the latest check. Since
+// is when the last jump was detected, or zero if there was none.
 type Steady struct{ Since, Last time.Time }
 
 // EncodeSteady encodes a Steady.

@@ -226,8 +226,8 @@ func DecodeBudget(id ledger.BudgetID, v []byte) (*ledger.Budget, error) {
 }
 
 // Encoding versions of a budget receipt. In order, they add the epoch that a RESHARD started, the full response, a
-// wallet's grants, the budget's retention (before the grants), a shared budget's region (after the grants), and a
-// wallet's plans and voids.
+// wallet's grants, the budget's retention (before the grants), a shared budget's region (after the grants), a wallet's
+// plans and voids, and the sender.
 const (
 	receiptWithEpoch   = 2
 	receiptWithPolicy  = 3

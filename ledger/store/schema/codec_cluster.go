@@ -70,8 +70,8 @@ type Member struct {
 	Run, Beat uint64
 	// Draining is set while the node hands its buckets over to other nodes.
 	Draining bool
-	// Sees lists the nodes that this node routes commands to, including itself. It is empty while the node does not
-	// share buckets.
+	// Sees lists the nodes that this node routes commands to, including itself. It is empty while the node runs all
+	// commands locally.
 	Sees []string
 	// Buckets is the number of buckets that the node has served recently.
 	Buckets uint64

@@ -19,7 +19,7 @@ func (d *dec) strs(limit uint64) []string {
 	return out
 }
 
-// Flags of an encoded use. useFold requires format 3.
+// Flags of an encoded ledger.Use. useFold requires format 3.
 const (
 	useMoney = 1 << iota
 	useFold
@@ -97,7 +97,7 @@ func (d *dec) limitsReached() []ledger.LimitReached {
 	return all
 }
 
-// limitWithOptions is the version of a limit that folds, skips missing attributes or has an anchor (format 3).
+// limitWithOptions is the encoding version of a limit that sets Fold, SkipMissing or Anchor (format 3).
 const limitWithOptions = 2
 
 // EncodeLimit encodes a limit.

@@ -15,7 +15,8 @@ const (
 	bucketOther
 )
 
-// Tags for the fields that follow an encoded attempt's correlation ID. A leg is the attempt's bucket and amounts.
+// Tags for the fields that follow an encoded attempt's correlation ID. A leg (ledger.Leg) is the attempt's bucket and
+// amounts.
 const (
 	legNone    = iota // nothing: a tombstone or void attempt
 	legPlain          // the leg
@@ -246,7 +247,7 @@ type DueItem struct {
 	Attempt        uint32
 }
 
-// DueGrants is the item that represents the grants of the row's wallet.
+// DueGrants is the item that stands for a wallet's grants and plans, rather than a hold, in an expiry row.
 var DueGrants DueItem
 
 // expiryCompact is the compact expiry row encoding. An item omits its benefit if the previous item has the same one.

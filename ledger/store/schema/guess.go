@@ -2,8 +2,9 @@ package schema
 
 import "github.com/coffer-ledger/coffer/ledger/coupon"
 
-// TableGuess holds recently refused coupon codes by subject. Subjects are hashed into a fixed number of rows, and each
-// write drops the row's expired guesses, so the table is bounded and needs no sweep:
+// TableGuess holds the failed guesses of coupon codes, for rate limiting. Subjects (the customers or clients that
+// guess) are hashed into a fixed number of rows, and each write drops the row's expired guesses, so the table is
+// bounded and needs no cleanup:
 //
 //	u, slot, tenant        the failed guesses of the slot's subjects
 const TableGuess = "u"

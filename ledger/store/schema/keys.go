@@ -10,11 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// The whole key layout is defined here and in keys_work.go (queues and facts), keys_payment.go, keys_saga.go,
-// keys_code.go, keys_case.go, keys_approval.go, keys_archive.go, keys_events.go (sinks and relays), keys_lists.go, keys_limits.go, keys_region.go and
-// keys_calls.go.
-// Keys are encoded as FoundationDB tuples (its tuple layer's type codes, so its tools can
-// read them) under the store's prefix:
+// This file defines the core tables; the other keys_*.go files define the tables of each feature. Keys are encoded as
+// FoundationDB tuples, so its tools can read them, and start with the store's prefix:
 //
 //	M, name                                             meta: format, incarnation, probe
 //	B, tenant, funder, key                              budget
@@ -211,7 +208,7 @@ func (s *Keys) SessionsFrom(hash [32]byte) kv.Range {
 	return kv.Range{Begin: s.Session(hash), End: s.Table(tableSession).All().End}
 }
 
-// Signal returns the key of a value that changes with each new event of a partition.
+// Signal returns the key of a counter that changes with each new event of a partition, for watches.
 func (s *Keys) Signal(partition uint64) Key { return s.Table(tableSignal).Uint(partition) }
 
 // Outbox returns an outbox pointer's key with a versionstamp placeholder, and the placeholder's offset. user is the
@@ -323,7 +320,7 @@ type DueKey struct {
 	Attempt uint32
 }
 
-// Grants reports whether k represents the grants of the row's wallet.
+// Grants reports whether k stands for a wallet's grants and plans rather than a hold.
 func (k *DueKey) Grants() bool { return k.Order == "" }
 
 // DueBlock is a row of the expiry index: the holds of one bucket that expire by a given second. It is only a hint,

@@ -27,7 +27,7 @@ const (
 )
 
 // MetaCodeSecret names the metadata row that holds the coupon.Secret. It is written with the first code.
-const MetaCodeSecret = "code-secret" //nolint:gosec // the name of a row
+const MetaCodeSecret = "code-secret" //nolint:gosec // a row name, not a secret
 
 // Codes is the table of coupon codes.
 var Codes = &Table[coupon.Code]{
@@ -44,7 +44,8 @@ var (
 	CodesByBudget = Codes.index(Index[coupon.Code]{
 		Name: "budget index", Layout: layout[coupon.Code](TableCode, codeTenant, codesByBudget, codeFunder, codeBudget, codeKind, codeBatch, codeID),
 	})
-	// CodeStock is ordered by the end of validity, so that a claim can start after the expired codes.
+	// CodeStock indexes a budget's unclaimed codes. It is ordered by the end of validity, so that a claim can skip
+	// expired codes.
 	CodeStock = Codes.index(Index[coupon.Code]{
 		Name: "stock index", Effect: "it cannot be claimed",
 		Layout: layout[coupon.Code](TableCode, codeTenant, codeStock, codeFunder, codeBudget, StockEnd, codeID),
@@ -67,7 +68,7 @@ var (
 		Name: "claim", Layout: layout[coupon.Code](TableCode, codeTenant, codeClaimCounts, codeFunder, codeBudget),
 		When: func(c *coupon.Code) bool { return c.Claim.Key != "" },
 	})
-	// CodesOfLength bounds the number of codes that can match a pattern.
+	// CodesOfLength counts codes by length, which is an upper bound on the number of codes that match a pattern.
 	CodesOfLength = Codes.counter(Index[coupon.Code]{
 		Name: "length", Layout: layout[coupon.Code](TableCode, codeTenant, codeLengthCounts, codeLength),
 	})
@@ -82,7 +83,8 @@ func codeHolder(c *coupon.Code) *string   { return &c.Holder }
 func codeClaimKey(c *coupon.Code) *string { return &c.Claim.Key }
 func codeKind(c *coupon.Code) uint64      { return uint64(c.Kind) }
 
-// codeState is a field rather than a computed number, because the audit reads it from the keys of counters.
+// codeState is a custom element because the audit parses the state from counter keys, and parsing skips computed
+// numbers.
 var codeState = element[coupon.Code]{
 	put: func(k Key, c *coupon.Code) Key { return k.Uint(uint64(c.State)) },
 	get: func(k *KeyReader, c *coupon.Code) { c.State = coupon.State(k.Uint()) }, //nolint:gosec // a state is one byte
@@ -93,7 +95,7 @@ func codeLength(c *coupon.Code) uint64 {
 	return uint64(len(canonical))
 }
 
-// StockEnd returns the element that orders a code in CodeStock. Codes without an end come last.
+// StockEnd returns a code's sort key in CodeStock: the end of its validity. Codes that never expire come last.
 func StockEnd(c *coupon.Code) uint64 {
 	if c.Ends.IsZero() {
 		return math.MaxUint64

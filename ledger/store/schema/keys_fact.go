@@ -56,7 +56,7 @@ var factConsumer = element[fact.Row]{
 	},
 }
 
-// factConsumerPrefix precedes a fact's source in inbox keys, which leaves room for other kinds of consumers.
+// factConsumerPrefix precedes a fact's source in inbox keys, so that the inbox can also serve other kinds of consumers.
 const factConsumerPrefix = "fact:"
 
 // Inbox returns the key that deduplicates a fact.

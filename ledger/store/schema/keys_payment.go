@@ -15,8 +15,8 @@ import (
 //	m, tenant, 9, payment                                deferred notices (format 3)
 const TablePayment = "m"
 
-// Sub-tables of TablePayment. PaymentNames indexes payments by ID and PaymentByWay by channel; PaymentPasts holds
-// each channel's outcome history.
+// Sub-tables of TablePayment. PaymentNames is the index by payment ID, and PaymentPasts holds each channel's outcome
+// history.
 const (
 	PaymentRows     = 0
 	PaymentNames    = 1

@@ -6,23 +6,24 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// RefusalKey identifies one refusal of a customer's order, or the count of a budget's refusals with one reason.
+// RefusalKey identifies either one rejection of a customer's order, or the count of a budget's rejections for one
+// reason.
 type RefusalKey struct {
 	// Budget has only a tenant if the order named no budget and its code does not exist.
 	Budget ledger.BudgetID
 	Reason ledger.Code
-	// Cause is the name of the limit for LIMIT_REACHED, and the true reason for CODE_REFUSED.
+	// Cause is the name of the limit for LIMIT_REACHED, and the unredacted reason for CODE_REFUSED.
 	Cause string
 	// Customer, Order and Benefit are empty in a count.
 	Customer, Order, Benefit string
 }
 
-// RefusalsOf returns the key prefix of a customer's refusals, in one generation of the call log.
+// RefusalsOf returns the key prefix of a customer's rejections, in one generation of the call log.
 func (s *Keys) RefusalsOf(g uint64, tenant, customer string) Key {
 	return s.Table(TableCalls).Uint(g).Uint(callRefusals).Str(tenant).Str(customer)
 }
 
-// Refusal returns the key of a customer's refusal in one generation. The value is a [Calls] record.
+// Refusal returns the key of a customer's rejection in one generation. The value is a [Calls] record.
 func (s *Keys) Refusal(g uint64, k *RefusalKey, at time.Time) Key {
 	return s.RefusalsOf(g, k.Budget.Tenant, k.Customer).Since(at).Str(k.Order).Str(k.Benefit).
 		Str(k.Budget.Funder).Str(k.Budget.Key).Str(string(k.Reason)).Str(k.Cause)
@@ -40,12 +41,13 @@ func (s *Keys) ReadRefusal(key []byte) (k RefusalKey, err error) {
 	return k, r.End()
 }
 
-// RefusalCounts returns the key prefix of a budget's refusal counts. They belong to no generation and are kept.
+// RefusalCounts returns the key prefix of a budget's rejection counts. They are outside the generations and never
+// expire.
 func (s *Keys) RefusalCounts(b ledger.BudgetID) Key {
 	return s.Table(TableCalls).Uint(CallGenerations).Budget(b)
 }
 
-// RefusalCount returns the key of a refusal count. The value is a [Calls] record.
+// RefusalCount returns the key of a rejection count. The value is a [Calls] record.
 func (s *Keys) RefusalCount(k *RefusalKey) Key {
 	return s.RefusalCounts(k.Budget).Str(string(k.Reason)).Str(k.Cause)
 }

@@ -29,7 +29,8 @@ var (
 	SagasByStatus = Sagas.index(Index[saga.Saga]{
 		Name: "status index", Layout: layout[saga.Saga](TableSaga, sagaTenant, SagaByStatus, sagaStatus, sagaCreated, sagaID),
 	})
-	// When an awaited task ends, its saga gets an extra entry, which is cleared when the saga is woken.
+	// When a task that a saga waits for ends, the saga gets an extra entry, which is cleared when the saga is next
+	// advanced.
 	sagasDue = Sagas.index(Index[saga.Saga]{
 		Name: dueIndex, Effect: "it will not advance", MayLinger: true,
 		Layout: lane[saga.Saga](LaneSaga, sagaTenant, "", sagaDue, sagaID),

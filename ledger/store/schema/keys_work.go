@@ -25,9 +25,9 @@ const (
 	LaneNote      // notes queued for a budget's ledger
 	LaneAsked     // approval requests, by expiry
 	LaneTransfer  // pending transfers to other regions, by next retry
-	LaneCode      // coupon codes, by notice or expiry
+	LaneCode      // coupon codes, by expiry or expiry reminder
 	LaneCodeBatch // batches of coupon codes, by next step
-	LaneOrder     // orders with a pending change, by when to complete it
+	LaneOrder     // orders with an unfinished cart change, by when the scanner resumes it
 	// Lanes is the number of lanes.
 	Lanes
 )

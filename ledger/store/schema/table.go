@@ -33,7 +33,7 @@ type Index[R any] struct {
 	Value func(*R) []byte
 	// parseValue, if set, copies into r the primary key fields that an entry stores in its value.
 	parseValue func(v []byte, r *R) error
-	// MayLack makes the audit accept a missing entry, and MayLinger a stale one.
+	// MayLack makes the audit accept a missing entry. MayLinger makes it accept a stale entry.
 	MayLack, MayLinger bool
 }
 
@@ -210,7 +210,7 @@ func (t *Table[R]) Resolve(s *Keys, r kv.Reader, row kv.KeyValue) (*R, error) {
 	return t.resolve(s, r, row)()
 }
 
-// ResolveAll reads, in one round, the rows that index entries point to.
+// ResolveAll reads, in one round trip, the rows that index entries point to.
 func (t *Table[R]) ResolveAll(s *Keys, r kv.Reader, indexKeys []kv.KeyValue) ([]R, error) {
 	waits, all := make([]func() (*R, error), len(indexKeys)), make([]R, len(indexKeys))
 	for i, e := range indexKeys {

@@ -23,10 +23,10 @@ type Files struct {
 
 // file is an archive file. Its fields are exported for the gob encoding from which its digest is computed.
 type file struct {
-	Head   archive.Header
-	Rows   []archive.Block
-	Left   []archive.Order
-	sealed archive.Sealed
+	Head      archive.Header
+	BlockRows []archive.Block
+	OrderRows []archive.Order
+	sealed    archive.Sealed
 }
 
 // Names returns the sorted names of all files.
@@ -60,13 +60,13 @@ func (s *Files) Write(ctx context.Context, name string, content archive.Source) 
 		if err != nil {
 			return archive.Sealed{}, err
 		}
-		f.Rows = append(f.Rows, archive.Block{Row: b.Row.Clone()})
+		f.BlockRows = append(f.BlockRows, archive.Block{Row: b.Row.Clone()})
 	}
 	for o, err := range content.Orders(ctx) {
 		if err != nil {
 			return archive.Sealed{}, err
 		}
-		f.Left = append(f.Left, *o.Clone())
+		f.OrderRows = append(f.OrderRows, *o.Clone())
 	}
 	var raw bytes.Buffer
 	if err := gob.NewEncoder(&raw).Encode(f); err != nil {
@@ -115,11 +115,11 @@ func (f *file) Close() error { return nil }
 // Blocks iterates over a bucket's blocks, starting with the one that contains entry.
 func (f *file) Blocks(_ context.Context, bucket uint16, entry uint64) iter.Seq2[*archive.Block, error] {
 	return func(yield func(*archive.Block, error) bool) {
-		for i, b := range f.Rows {
+		for i, b := range f.BlockRows {
 			id, first := parseBlockKey(b.Key)
-			containsEntry := i == len(f.Rows)-1
+			containsEntry := i == len(f.BlockRows)-1
 			if !containsEntry {
-				next, after := parseBlockKey(f.Rows[i+1].Key)
+				next, after := parseBlockKey(f.BlockRows[i+1].Key)
 				containsEntry = next != id || after > entry
 			}
 			if id == bucket && (first >= entry || containsEntry) && !yield(&b, nil) {
@@ -132,7 +132,7 @@ func (f *file) Blocks(_ context.Context, bucket uint16, entry uint64) iter.Seq2[
 // Orders iterates over the orders whose keys have the given prefix.
 func (f *file) Orders(_ context.Context, prefix []byte) iter.Seq2[*archive.Order, error] {
 	return func(yield func(*archive.Order, error) bool) {
-		for _, o := range f.Left {
+		for _, o := range f.OrderRows {
 			if bytes.HasPrefix(o.Key, prefix) && !yield(&o, nil) {
 				return
 			}

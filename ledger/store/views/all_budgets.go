@@ -23,7 +23,7 @@ const (
 
 // BudgetPage is a page of the budgets of all tenants, in name order.
 type BudgetPage struct {
-	// Budgets holds the scanned budgets that match the filter, and Unreadable those that could not be decoded.
+	// Budgets holds the scanned budgets that match the filter. Unreadable holds the budgets that could not be decoded.
 	Budgets    []Budget
 	Unreadable []UnreadableBudget
 	// Looked is the number of budgets scanned. Next is the cursor of the next page, or nil on the last page.
@@ -72,8 +72,8 @@ func (s *Views) AllBudgets(ctx context.Context, from []byte, limit int, want fun
 	return page, err
 }
 
-// selectBudgets decodes rows until the wanted budgets have maxBuckets buckets. It returns them in runs of adjacent
-// budgets, whose buckets one range read can fetch.
+// selectBudgets decodes rows until the selected budgets have maxBuckets buckets in total. It groups them into runs of
+// adjacent budgets, so that one range read fetches the buckets of each run.
 func (s *Views) selectBudgets(page *BudgetPage, rows []kv.KeyValue, maxBuckets int, want func(*ledger.Budget) bool) (runs [][]*ledger.Budget) {
 	last := -1 // value of page.Looked at the previous wanted budget
 	for buckets := 0; page.Looked < len(rows) && buckets < maxBuckets; {

@@ -9,8 +9,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// The allocation table has one row per quoted attempt, with an empty refund ID, for the amounts paid and refunded per
-// line and funder, and one row per refund for its split. Both are written in the same transaction as the reservation.
+// For each attempt with a quote, the allocation table has one row (with an empty refund ID) that holds the amounts paid
+// and refunded per line and funder, and one row per refund that holds the refund's split. Both are written in the same
+// transaction as the reservation.
 
 // maxAllocations is the maximum number of allocation rows per reservation: one per attempt and receipt.
 const maxAllocations = ledger.MaxAttempts + ledger.MaxRowReceipts

@@ -245,7 +245,8 @@ func (s *Views) Found(ctx context.Context, tenant, order string) ([]ledger.Reser
 	return all, err
 }
 
-// restore replaces the stubs in ex with their archived reservations. An unreadable file is noted in the timeline.
+// restore replaces the stubs (placeholders left by archiving) in ex with their archived reservations. An unreadable
+// file is noted in the timeline.
 func (a *Reading) restore(ctx context.Context, ex *Explanation, tenant string) error {
 	restored := ex.Reservations[:0]
 	files := map[uint64]bool{}

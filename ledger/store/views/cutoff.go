@@ -11,8 +11,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// cutoffGrain is the granularity of Budget.Final. It limits cutoffs to one write of the budget's row per interval.
-const cutoffGrain = time.Second
+// cutoffGranularity is the resolution of Budget.Final. Rounding limits finalization to one write of the budget's row
+// per second.
+const cutoffGranularity = time.Second
 
 // isFinal reports whether no more entries of b can be written with a time at or before at.
 func isFinal(b *ledger.Budget, at, now time.Time) bool {
@@ -62,7 +63,7 @@ func (s *Views) FinalizeAll(ctx context.Context, budgets []Budget, cutoff time.T
 
 // finalTime rounds a cutoff up to a whole second.
 func finalTime(cutoff time.Time) time.Time {
-	return cutoff.Add(cutoffGrain - 1).UTC().Truncate(cutoffGrain)
+	return cutoff.Add(cutoffGranularity - 1).UTC().Truncate(cutoffGranularity)
 }
 
 // CheckCutoff returns a *ledger.Rejection until the cutoff, rounded up to a whole second, has passed.
@@ -70,12 +71,12 @@ func (s *Views) CheckCutoff(cutoff time.Time) error {
 	now, final := s.db.Clock().UTC(), finalTime(cutoff)
 	r := &ledger.Rejection{
 		Field: "cutoff_time", Value: cutoff.UTC().Format(time.RFC3339Nano),
-		Limit: "up to " + now.Truncate(cutoffGrain).Format(time.RFC3339Nano),
+		Limit: "up to " + now.Truncate(cutoffGranularity).Format(time.RFC3339Nano),
 	}
 	switch wait := final.Sub(now); {
 	case wait <= 0:
 		return nil
-	case wait <= 2*cutoffGrain: // also allows for a client clock that is slightly ahead
+	case wait <= 2*cutoffGranularity: // also allows for a client clock that is slightly ahead
 		r.Code, r.RetryAfter = ledger.CutoffTooRecent, wait
 		r.Message = "is not final until " + final.Format(time.RFC3339)
 	default:
@@ -88,8 +89,8 @@ func missingEntry(bucket ledger.BucketID, seq uint64) error {
 	return schema.Corrupt("ledger of "+bucket.String(), fmt.Errorf("entry %d is missing", seq))
 }
 
-// blockIn waits for the result of LastBlock and decodes it. It returns nil if no block contains entry seq.
-func (s *Views) blockIn(last kv.Rows, seq uint64) (*ledger.Block, error) {
+// awaitBlock waits for the result of LastBlock and decodes it. It returns nil if no block contains entry seq.
+func (s *Views) awaitBlock(last kv.Rows, seq uint64) (*ledger.Block, error) {
 	rows, _, err := last.Wait()
 	if err != nil || len(rows) == 0 {
 		return nil, err

@@ -25,13 +25,13 @@ const (
 	EntriesPerTx = 16
 )
 
-// Explain returns the timeline of an order, or of one of its benefits: each receipt in plain words with the ledger
-// entry it wrote, in time order.
+// Explain returns the timeline of an order, or of one of its benefits: a description of each receipt with the ledger
+// entry that it wrote, in time order.
 //
-// The timeline includes events that moved no funds: rejections, tombstones, voided commands, and duplicate or
-// rejected commands from the call log (package calls). An order with only such calls has no reservation. Cases and the
-// refusals of the latest revision are included too, as are payments, pending facts, approvals and sagas if benefit is
-// empty. Explain returns RESERVATION_NOT_FOUND if nothing is known about the order.
+// The timeline includes events that moved no funds: rejections, tombstones, voided commands, and duplicate or rejected
+// commands from the call log (package calls). An order with only such calls has no reservation. Cases and the rejected
+// benefits of the latest cart revision are included too, as are payments, pending facts, approvals and sagas if benefit
+// is empty. Explain returns RESERVATION_NOT_FOUND if nothing is known about the order.
 func (s *Views) Explain(ctx context.Context, tenant, order, benefit string) (*Explanation, error) {
 	ex := &Explanation{Order: order}
 	var err error
@@ -80,8 +80,8 @@ func (s *Views) Explain(ctx context.Context, tenant, order, benefit string) (*Ex
 	return ex, s.fetchEntries(ctx, ex.Timeline, reader)
 }
 
-// addRelatedEvents appends, unsorted, the refusals of an order's latest revision and, if k has no benefit, the events
-// of its payments, pending facts, approvals and sagas.
+// addRelatedEvents appends, unsorted, the rejected benefits of an order's latest cart revision and, if k has no
+// benefit, the events of its payments, pending facts, approvals and sagas.
 func (s *Views) addRelatedEvents(ctx context.Context, ex *Explanation, k ledger.OrderKey, calls []schema.Calls) error {
 	if k.IsJob() {
 		return nil
@@ -208,7 +208,7 @@ func (s *Views) fetchEntries(ctx context.Context, events []TimelineEvent, reader
 func (s *Views) EntriesAt(r kv.Reader, want []*Entry) error {
 	return db.Interleave(r, len(want), func(r kv.Reader, i int) error {
 		en := want[i]
-		b, err := s.blockIn(s.LastBlock(r, en.Bucket, en.Seq), en.Seq)
+		b, err := s.awaitBlock(s.LastBlock(r, en.Bucket, en.Seq), en.Seq)
 		if err != nil {
 			return err
 		}
@@ -280,7 +280,8 @@ func describeBenefit(a *ledger.Attempt, rc *ledger.Receipt) string {
 	}
 }
 
-// describeExtend reports a no-op if an earlier receipt has the same expiry, since a hold is never shortened.
+// describeExtend returns the timeline text for an extension. A hold is never shortened, so the extension had no effect
+// if an earlier receipt has the same expiry.
 func describeExtend(a *ledger.Attempt, rc *ledger.Receipt) string {
 	o := &rc.Outcome
 	for i := range a.Receipts {

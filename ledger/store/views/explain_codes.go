@@ -34,8 +34,8 @@ func (s *Views) codeNames(ctx context.Context, tenant string, all []ledger.Reser
 	return names, err
 }
 
-// describeCode returns what a receipt did to the attempt's code, as a suffix for its timeline text. code is the
-// code's name, or "" if the attempt has none.
+// describeCode returns a suffix for a receipt's timeline text that describes the effect on the attempt's coupon code.
+// code is the masked code, or "" if the attempt has none.
 func describeCode(code string, rc *ledger.Receipt) string {
 	switch state := rc.Outcome.State; {
 	case code == "" || rc.Void:
@@ -45,7 +45,7 @@ func describeCode(code string, rc *ledger.Receipt) string {
 	case rc.Op.Opens():
 		return "; with code " + code
 	case rc.Outcome.Seq > 0 && !state.HoldsMoney():
-		return fmt.Sprintf("; code %s has its use back", code)
+		return fmt.Sprintf("; the use of code %s is restored", code)
 	}
 	return ""
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// HideCodeReasons removes from the timeline why coupon codes were refused, for callers that must not learn which codes
-// exist.
+// HideCodeReasons removes the reasons for coupon code rejections from the timeline, for callers that must not learn
+// which codes exist.
 func (ex *Explanation) HideCodeReasons() {
 	for i := range ex.Timeline {
 		if ev := &ex.Timeline[i]; ev.codeRefused {
@@ -22,8 +22,9 @@ func (ex *Explanation) HideCodeReasons() {
 	}
 }
 
-// revisionEvents returns an event for each refused benefit of an order's latest revision, or only for the given
-// benefit. The order's row does not store when that was, so the time is that of the call in logged, or else the present.
+// revisionEvents returns an event for each rejected benefit of an order's latest cart revision, or only for k's benefit
+// if it has one. The order's row does not store the time of the rejection, so the events use the time of the matching
+// call in logged, or else the current time.
 func (s *Views) revisionEvents(r kv.Reader, k ledger.OrderKey, logged []schema.Calls) (events []TimelineEvent, err error) {
 	row, err := schema.Orders.Get(s.keys, r, s.keys.Order(k.Tenant, k.Order))
 	if err != nil || row == nil || len(row.Refusals) == 0 {
@@ -47,7 +48,7 @@ func (s *Views) revisionEvents(r kv.Reader, k ledger.OrderKey, logged []schema.C
 	return events, nil
 }
 
-// describeRefusal returns the true reason for refusing a benefit of a cart.
+// describeRefusal returns the unredacted reason why a benefit of a cart was rejected.
 func describeRefusal(r *ledger.Rejection) string {
 	switch {
 	case r.CodeReason != "":
@@ -70,7 +71,7 @@ func (s *Views) pendingFactEvents(r kv.Reader, tenant, order string) (events []T
 	return events, err
 }
 
-// hasReceipt reports whether c is a single refusal of a code that its attempt's receipt also describes.
+// hasReceipt reports whether c is a single coupon code rejection that the timeline already shows from a receipt.
 func hasReceipt(ex *Explanation, c *schema.Calls) bool {
 	return c.Reason == ledger.CodeRefused && c.Count == 1 && slices.ContainsFunc(ex.Timeline, func(ev TimelineEvent) bool {
 		return ev.codeRefused && ev.Calls == nil && ev.Op == c.Op && ev.Benefit == c.Benefit && ev.Attempt == c.Attempt

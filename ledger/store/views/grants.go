@@ -23,7 +23,7 @@ func (v *Budget) excludeExpiredGrants(now time.Time) {
 	v.Total, v.Grants = v.Buckets[0].Balances, v.Buckets[0].Grants
 }
 
-// GrantsDue reports whether a wallet still has an expiry or a renewal that was due by the given time.
+// GrantsDue reports whether a wallet has an unprocessed grant expiry or plan renewal that was due by the given time.
 func (s *Views) GrantsDue(ctx context.Context, wallet ledger.BudgetID, by time.Time) (due bool, err error) {
 	bucket := ledger.BucketID{Budget: wallet}
 	err = s.db.Read(ctx, func(r kv.Reader) error {

@@ -18,9 +18,9 @@ import (
 func (s *Views) Budget(ctx context.Context, id ledger.BudgetID) (*Budget, error) {
 	var view *Budget
 	err := s.db.Read(ctx, func(r kv.Reader) error {
-		def := r.Get(s.keys.Budget(id))
+		budgetRow := r.Get(s.keys.Budget(id))
 		rows := r.Range(s.keys.BucketsOf(id), kv.RangeOptions{})
-		b, err := BudgetIn(def, id)
+		b, err := BudgetIn(budgetRow, id)
 		if err == nil {
 			view, err = s.View(b, rows)
 		}
@@ -33,8 +33,8 @@ func (s *Views) Budget(ctx context.Context, id ledger.BudgetID) (*Budget, error)
 }
 
 // BudgetIn waits for and decodes a budget's row. It returns BUDGET_NOT_FOUND if the row is absent.
-func BudgetIn(def kv.Value, id ledger.BudgetID) (*ledger.Budget, error) {
-	v, ok, err := def.Wait()
+func BudgetIn(budgetRow kv.Value, id ledger.BudgetID) (*ledger.Budget, error) {
+	v, ok, err := budgetRow.Wait()
 	if err != nil {
 		return nil, err
 	}
@@ -151,9 +151,9 @@ func (s *Views) Entries(ctx context.Context, id ledger.BudgetID, bucket *uint16,
 		list = fmt.Sprintf("%s#%d", list, *bucket)
 		rng = s.keys.Table(schema.TableBlock).Bucket(ledger.BucketID{Budget: id, Index: *bucket}).All()
 	}
-	def, err := s.Definition(ctx, id)
+	budgetRow, err := s.Definition(ctx, id)
 	if err == nil && bucket != nil {
-		err = s.checkBucketExists(ctx, def, *bucket)
+		err = s.checkBucketExists(ctx, budgetRow, *bucket)
 	}
 	if err != nil {
 		return nil, "", err

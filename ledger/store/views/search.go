@@ -18,8 +18,8 @@ const (
 // FirstSince returns the sequence number that follows the last block with a time before ms, or head+1 if that block
 // is the newest. Archived entries count as earlier than any time.
 //
-// It searches within a run of blocks with nondecreasing times. A backward clock step starts a new run, and blocks
-// stamped too late still count as preceding their successors.
+// The search needs nondecreasing block times, so it first selects a run: a sequence of blocks between backward clock
+// steps. Blocks written while the clock was ahead still count as earlier than the blocks that follow them.
 func (s *Views) FirstSince(r kv.Reader, bucket ledger.BucketID, head uint64, ms int64) (uint64, error) {
 	if head == 0 {
 		return 1, nil

@@ -85,7 +85,7 @@ func (s *Views) searchPositions(ctx context.Context, buckets []ledger.Bucket, gr
 			search, err := s.newSearch(r, b.ID, b.Seq)
 			if err == nil {
 				begins[j] = search.begin
-				parts[group[j]], err = search.spending(r, b.Balances, at)
+				parts[group[j]], err = search.positions(r, b.Balances, at)
 			}
 			return err
 		})
@@ -93,14 +93,14 @@ func (s *Views) searchPositions(ctx context.Context, buckets []ledger.Bucket, gr
 	for j := 0; err == nil && j < len(group); j++ {
 		if i := group[j]; begins[j].Seq > 0 {
 			archived, _ := slices.BinarySearchFunc(at, begins[j].Time, time.Time.Compare)
-			err = s.archivedSpending(ctx, buckets[i].ID, at[:archived], parts[i])
+			err = s.archivedPositions(ctx, buckets[i].ID, at[:archived], parts[i])
 		}
 	}
 	return err
 }
 
-// spending returns the bucket's position at each time. current holds the balances after its last entry.
-func (t *timeSearch) spending(r kv.Reader, current ledger.Balances, at []time.Time) ([]Position, error) {
+// positions returns the bucket's position at each time. current holds the balances after its last entry.
+func (t *timeSearch) positions(r kv.Reader, current ledger.Balances, at []time.Time) ([]Position, error) {
 	out := slices.Repeat([]Position{{t.head, current}}, len(at))
 	if t.head <= t.begin.Seq {
 		return out, nil
@@ -120,9 +120,9 @@ func (t *timeSearch) spending(r kv.Reader, current ledger.Balances, at []time.Ti
 	})
 }
 
-// archivedSpending fills in a bucket's positions at times before its last archived entry. It opens only the files that
+// archivedPositions fills in a bucket's positions at times before its last archived entry. It opens only the files that
 // cover one of the times.
-func (s *Views) archivedSpending(ctx context.Context, id ledger.BucketID, at []time.Time, out []Position) error {
+func (s *Views) archivedPositions(ctx context.Context, id ledger.BucketID, at []time.Time, out []Position) error {
 	for entry := uint64(1); len(at) > 0; {
 		var f *schema.ArchiveFile
 		err := s.db.Read(ctx, func(r kv.Reader) (err error) {
@@ -135,7 +135,7 @@ func (s *Views) archivedSpending(ctx context.Context, id ledger.BucketID, at []t
 		cut := f.RangeOf(id.Index)
 		n, _ := slices.BinarySearchFunc(at, cut.After.Time, time.Time.Compare)
 		if n > 0 {
-			if err := s.spendingFromFile(ctx, f.Number, cut, at[:n], out); err != nil {
+			if err := s.positionsFromFile(ctx, f.Number, cut, at[:n], out); err != nil {
 				return err
 			}
 		}
@@ -169,8 +169,8 @@ func (s *Views) fileContaining(r kv.Reader, id ledger.BucketID, entry uint64) (*
 	return f, err
 }
 
-// spendingFromFile fills in a bucket's positions at times before the end of one file.
-func (s *Views) spendingFromFile(ctx context.Context, number uint64, cut *archive.EntryRange, at []time.Time, out []Position) error {
+// positionsFromFile fills in a bucket's positions at times before the end of one file.
+func (s *Views) positionsFromFile(ctx context.Context, number uint64, cut *archive.EntryRange, at []time.Time, out []Position) error {
 	reader := s.ReadArchive()
 	defer reader.Close()
 	file, err := reader.File(ctx, number)

@@ -99,7 +99,7 @@ func (s *Views) statement(ctx context.Context, id ledger.BudgetID, from, cutoff 
 }
 
 // statementReader reads one page of a statement in one transaction. next is the sequence number of the next entry to
-// read, and last that of the statement's last entry.
+// read, and last is the sequence number of the statement's last entry.
 type statementReader struct {
 	s          *Views
 	r          kv.Reader
@@ -108,15 +108,16 @@ type statementReader struct {
 	next, last uint64
 	view       *Statement
 	hasGrants  bool // the wallet has or had grants
-	// byJob selects one row per charge. first is then the statement's first entry, and net the sum of the rows so far.
+	// byJob selects one row per charge. In that mode, first is the statement's first entry and net is the sum of the
+	// rows so far.
 	byJob bool
 	first uint64
 	net   int64
 }
 
 func (st *statementReader) run(bucket ledger.BucketID, from, cutoff time.Time) (more bool, err error) {
-	def, row := st.r.Get(st.s.keys.Budget(bucket.Budget)), st.r.Get(st.s.keys.Bucket(bucket))
-	b, err := BudgetIn(def, bucket.Budget)
+	budgetRow, row := st.r.Get(st.s.keys.Budget(bucket.Budget)), st.r.Get(st.s.keys.Bucket(bucket))
+	b, err := BudgetIn(budgetRow, bucket.Budget)
 	if err != nil {
 		return false, err
 	}
@@ -222,7 +223,7 @@ func (st *statementReader) readRows(r kv.Reader, bucket ledger.BucketID) (more b
 			break
 		}
 		for _, en := range b.Entries[st.next-b.First:] {
-			if st.isLine(&en) {
+			if st.startsRow(&en) {
 				if len(st.view.Rows) == st.size {
 					return true, nil
 				}

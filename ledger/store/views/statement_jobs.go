@@ -14,8 +14,8 @@ func (s *Views) StatementByJob(ctx context.Context, id ledger.BudgetID, from, cu
 	return s.statement(ctx, id, from, cutoff, p, true)
 }
 
-// isLine reports whether an entry can start a row of the statement.
-func (st *statementReader) isLine(en *ledger.Entry) bool {
+// startsRow reports whether an entry can start a row of the statement.
+func (st *statementReader) startsRow(en *ledger.Entry) bool {
 	switch {
 	case !st.byJob:
 		return en.Delta != (ledger.Balances{})
@@ -67,7 +67,7 @@ func (st *statementReader) groupByJob() error {
 }
 
 // netCost returns the amount that an attempt spent, less refunds, in the entries from..to. first is the earliest of
-// those entries that isLine accepts, or 0 if there is none. a may be nil.
+// those entries that startsRow accepts, or 0 if there is none. a may be nil.
 func netCost(a *ledger.Attempt, from, to uint64) (first uint64, cost int64) {
 	if a == nil {
 		return 0, 0

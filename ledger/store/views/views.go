@@ -71,7 +71,7 @@ type TimelineEvent struct {
 type Explanation struct {
 	Order        string
 	Reservations []ledger.Reservation
-	// Allocations has one element per quoted attempt.
+	// Allocations has one element for each attempt that was reserved with a quote.
 	Allocations []Allocation
 	Timeline    []TimelineEvent
 }
