@@ -58,7 +58,7 @@ func TestClockJumpIsSaid(t *testing.T) {
 		if got := ready(); !strings.HasPrefix(got, "ok\nwarning: the clock of this machine jumped ahead by 2h0m0s") {
 			t.Errorf("ready: %q", got)
 		}
-		time.Sleep(db.ClockPatience)
+		time.Sleep(db.ClockSettleTime)
 		if got := figures(); got[0] != 1 || got[1] != 1 || got[2] != 0 || ready() != "ok\n" {
 			t.Errorf("followed, jumps and off are %v, ready: %q", got, ready())
 		}

@@ -226,7 +226,7 @@ const embeddedKind = "embedded"
 func (n *Node) peerClient() (*rpc.PeerClient, error) {
 	switch {
 	case n.deps.PeerTransport != nil:
-		return rpc.NewPeerClientOver(n.cfg.NodeID, n.deps.PeerTransport), nil
+		return rpc.NewPeerClientWithTransport(n.cfg.NodeID, n.deps.PeerTransport), nil
 	case n.cfg.Cluster.CAFile != "":
 		t, err := n.cfg.mutualTLS(n.log)
 		if err != nil {

@@ -251,7 +251,7 @@ func TestForwardOverTLS(t *testing.T) {
 			}
 			cmds := []ledger.Command{{Op: ledger.OpRelease, Key: ledger.OrderKey{Tenant: "default", Order: "o1", Benefit: "b"}}}
 			// This client trusts the server and has a valid token, but no certificate.
-			stranger := rpc.NewPeerClientOver("n2", withHeader{tr, "Authorization", "Bearer " + token})
+			stranger := rpc.NewPeerClientWithTransport("n2", withHeader{tr, "Authorization", "Bearer " + token})
 			if got, err := stranger.Forward(t.Context(), urls[0], nodes[0].members.RunID(), cmds); err == nil {
 				t.Errorf("a client without a certificate forwards: %+v", got)
 			}

@@ -43,7 +43,7 @@ func (c caseCollector) Collect(ch chan<- prometheus.Metric) {
 	freezeStats.collect(ch, c.notes.Status())
 	ctx, cancel := context.WithTimeout(context.Background(), casesTimeout)
 	defer cancel()
-	open, err := c.cases.Waiting(ctx)
+	open, err := c.cases.CountOpen(ctx)
 	if err != nil {
 		return
 	}

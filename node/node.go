@@ -278,7 +278,7 @@ func (n *Node) registerWorkHandlers(p *components, exec rpc.Executor, orderExec 
 	p.work.Handle(jobs.LaneCodes, p.ledger.Coupons.Expire)
 	p.work.Handle(jobs.LaneCodeBatches, p.ledger.Coupons.Advance)
 	p.work.Handle(jobs.LaneNotes, p.notes.Handle)
-	p.work.Handle(jobs.LaneAsked, p.ledger.Approvals.Lapse)
+	p.work.Handle(jobs.LaneApprovals, p.ledger.Approvals.Expire)
 }
 
 // registry returns a registry with the metrics of all components.

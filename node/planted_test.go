@@ -211,7 +211,7 @@ var faultyPayments = map[casefile.Kind]func(s *seeder, o string){
 	casefile.MissingThere: func(s *seeder, o string) {
 		s.pays(1, o, "p-"+o, payment.ResultSucceeded)
 		s.steps[2].do = append(s.steps[2].do, func() {
-			if _, err := s.store.Jobs.MissPayment(context.Background(), jobs.PaymentKey{Tenant: "default", ID: "p-" + o}); err != nil {
+			if _, err := s.store.Jobs.MarkPaymentMissing(context.Background(), jobs.PaymentKey{Tenant: "default", ID: "p-" + o}); err != nil {
 				s.Fatal(storetest.Causes(err))
 			}
 		})

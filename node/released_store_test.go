@@ -81,7 +81,7 @@ func openReleased(t *testing.T, version string) release {
 	}
 	w := storyWorld(t, engine, dir)
 	w.store.Clock.Advance(storyEnd + time.Second)
-	if err := w.store.AdoptCases(t.Context()); err != nil { // as a new leader would
+	if err := w.store.MigrateCases(t.Context()); err != nil { // as a new leader would
 		t.Fatal(err)
 	}
 	return w
@@ -90,7 +90,7 @@ func openReleased(t *testing.T, version string) release {
 // raiseFormat forgets the release's nodes, as a node does once they are dead, and raises the format.
 func (w release) raiseFormat() {
 	w.Helper()
-	other := w.store.Beside(w.store.Engine, store.Options{}).Cluster
+	other := w.store.OpenPeer(w.store.Engine, store.Options{}).Cluster
 	members, _, err := other.Members(w.Context())
 	w.must(nil, err)
 	for _, m := range members {

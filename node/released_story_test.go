@@ -150,7 +150,7 @@ func (w release) storyOfArchive() {
 	w.spend(reserve("OLD", "archived", 100))
 	w.refused(lastError(w.client.Reserve(ctx, reserve("OLD", "refused", 5000))), ledger.InsufficientBudget)
 	w.store.Clock.Advance(storyEnd - time.Hour)
-	w.must(w.store.Archiver().Steady(ctx, time.Hour))
+	w.must(w.store.Archiver().CheckClock(ctx, time.Hour))
 	w.store.Leave("OLD", 24*time.Hour)
 	_, _, err = w.store.Archiver().Sweep(ctx, nil, func(*ledger.Budget) time.Time { return w.store.Now() }) // finds the rejected order
 	w.must(nil, err)
@@ -294,7 +294,7 @@ func (w release) storyOfEvents() {
 
 func (w release) storyOfNodes() {
 	ctx, nodes := w.Context(), w.store.Cluster
-	w.must(nil, w.store.AdoptCases(ctx))
+	w.must(nil, w.store.MigrateCases(ctx))
 	term, err := nodes.ClaimNext(ctx, "n1")
 	w.must(nil, err)
 	w.must(nil, nodes.Beat(db.WithTerm(ctx, term)))

@@ -81,7 +81,7 @@ func (p *components) scannerErr(failAfter time.Duration) error {
 func (p *components) lead(ctx context.Context, log zerolog.Logger) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
-		if err := p.ledger.AdoptCases(ctx); err != nil && ctx.Err() == nil {
+		if err := p.ledger.MigrateCases(ctx); err != nil && ctx.Err() == nil {
 			log.Warn().Err(err).Msg("could not add review items from an earlier version to the list of cases")
 		}
 		return nil

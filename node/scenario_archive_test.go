@@ -53,7 +53,7 @@ func newYears(t *testing.T) *archiveWorld {
 // start starts a node with no state beyond the store and the files.
 func (w *archiveWorld) start(t *testing.T) {
 	t.Helper()
-	st := w.base.Beside(w.base.Engine, store.Options{Archive: w.kept})
+	st := w.base.OpenPeer(w.base.Engine, store.Options{Archive: w.kept})
 	w.world = newWorld(t, st, func(d *rpc.Deps) {
 		var err error
 		cfg := scan.DefaultArchiveConfig()
@@ -298,7 +298,7 @@ func killWhileArchiving(t *testing.T, at int64, fate embedded.FaultKind) (killed
 func TestArchiveDoubtsTheClock(t *testing.T) {
 	files := &storetest.Files{}
 	base := storetest.New(t)
-	st := base.Beside(base.Engine, store.Options{Archive: files})
+	st := base.OpenPeer(base.Engine, store.Options{Archive: files})
 	cfg := scan.DefaultArchiveConfig()
 	cfg.MinEntries = 2
 	old, err := scan.NewArchive(cfg, 0, archiver.Followers{}, st.Archiver(), storeExecutor{st}, zerolog.Nop())
@@ -333,7 +333,7 @@ func TestArchiveDoubtsTheClock(t *testing.T) {
 // A plan excludes entries whose events are still retained, since these cannot be archived yet.
 func TestArchivePlanHeedsEvents(t *testing.T) {
 	base := storetest.New(t)
-	st := base.Beside(base.Engine, store.Options{Archive: &storetest.Files{}})
+	st := base.OpenPeer(base.Engine, store.Options{Archive: &storetest.Files{}})
 	cfg := scan.DefaultArchiveConfig()
 	cfg.MinEntries, cfg.Retention = 2, time.Minute
 	old, err := scan.NewArchive(cfg, 24*time.Hour, archiver.Followers{}, st.Archiver(), storeExecutor{st}, zerolog.Nop())

@@ -18,7 +18,7 @@ func TestChangedBudgetCountsOnEveryNode(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
-		other := newWorld(t, w.store.Beside(w.store.Engine, store.Options{Writer: "n2"}))
+		other := newWorld(t, w.store.OpenPeer(w.store.Engine, store.Options{Writer: "n2"}))
 		b := w.budget("spring", 4, 1000, nil)
 		w.ok(other.client.Reserve(ctx, reserve(b, "o1", 50)))
 		ended, err := w.client.UpdateBudget(ctx, &cofferv1.UpdateBudgetRequest{Budget: b, IdempotencyKey: "end", EndTime: timestamppb.New(w.store.Now().Add(-time.Second))})

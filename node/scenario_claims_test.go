@@ -59,7 +59,7 @@ func TestIssueGivesEachCustomerOneCode(t *testing.T) {
 func TestConcurrentClaimsOnTwoNodes(t *testing.T) {
 	onCampaign(t, func(w campaign) {
 		w.generate("stock", "", 100, nil)
-		nodes := []campaign{w, {newWorld(w.T, w.store.Beside(w.store.Engine, store.Options{Writer: "n2"}))}}
+		nodes := []campaign{w, {newWorld(w.T, w.store.OpenPeer(w.store.Engine, store.Options{Writer: "n2"}))}}
 		results, errs := make([]*cofferv1.ClaimCodeResponse, 1000), make([]error, 1000)
 		var wg sync.WaitGroup
 		for i := range results {

@@ -74,7 +74,7 @@ func TestRefusalsLookAlike(t *testing.T) {
 func twoNodes(t *testing.T) [2]*world {
 	t.Helper()
 	st := storetest.New(t)
-	return [2]*world{newWorld(t, st), newWorld(t, st.Beside(st.Engine, store.Options{Writer: "n2"}))}
+	return [2]*world{newWorld(t, st), newWorld(t, st.OpenPeer(st.Engine, store.Options{Writer: "n2"}))}
 }
 
 func TestGuessersWaitOnEveryNode(t *testing.T) {

@@ -122,7 +122,7 @@ func TestRaisedLimitCountsOnEveryNode(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
-		other := newWorld(t, w.store.Beside(w.store.Engine, store.Options{Writer: "n2"}))
+		other := newWorld(t, w.store.OpenPeer(w.store.Engine, store.Options{Writer: "n2"}))
 		b := w.limited("spring", 1, &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: 1})
 		w.ok(w.client.Reserve(ctx, reserveFor(b, "o1", 5, "customer", "c1")))
 		d := w.refused(lastError(other.client.Reserve(ctx, reserveFor(b, "o2", 5, "customer", "c1"))), ledger.LimitReachedCode)
@@ -142,7 +142,7 @@ func TestOneUseIsUsedOnce(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
-		other := newWorld(t, w.store.Beside(w.store.Engine, store.Options{Writer: "n2"}))
+		other := newWorld(t, w.store.OpenPeer(w.store.Engine, store.Options{Writer: "n2"}))
 		once := &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: 1}
 		budgets := []string{w.limited("spring", 4, once), w.limited("summer", 2, once)}
 		nodes := []*world{w, other}

@@ -242,7 +242,7 @@ func TestMoneyInTransitIsSeenAndArrivesOnce(t *testing.T) {
 	if eu.late() {
 		t.Error("the case stays open")
 	}
-	eu.store.Set(eu.store.Keys.MovedOf(ledger.BudgetID{Tenant: "default", Key: "SPRING"}).Str("us").Uint(schema.WaySent), schema.Plus(299))
+	eu.store.Set(eu.store.Keys.MovedOf(ledger.BudgetID{Tenant: "default", Key: "SPRING"}).Str("us").Uint(schema.DirectionSent), schema.Plus(299))
 	if rep, err := eu.store.Auditor().Audit(t.Context(), nil); err != nil || !strings.Contains(storetest.Failures(rep), "region_transfers: 1 problems: budget SPRING of tenant default counts 299") {
 		t.Errorf("a counter that was changed by hand: %v, %s", err, storetest.Failures(rep))
 	}

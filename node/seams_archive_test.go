@@ -23,7 +23,7 @@ func (w *archiveWorld) archiveAll() error {
 	w.follow()
 	for range 2 { // in steps, since the archiver distrusts a clock that jumps
 		w.store.Clock.Advance(40 * time.Minute)
-		if _, err := w.store.Archiver().Steady(w.Context(), time.Hour); err != nil {
+		if _, err := w.store.Archiver().CheckClock(w.Context(), time.Hour); err != nil {
 			return err
 		}
 	}

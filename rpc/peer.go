@@ -96,13 +96,13 @@ type PeerClient struct {
 // NewPeerClient returns a client for the node named from. If t is not nil, its certificate authenticates the node to
 // its peers.
 func NewPeerClient(from string, t *tls.Config) *PeerClient {
-	return NewPeerClientOver(from, &http.Transport{
+	return NewPeerClientWithTransport(from, &http.Transport{
 		TLSClientConfig: t, MaxIdleConnsPerHost: 4, IdleConnTimeout: 90 * time.Second, TLSHandshakeTimeout: 10 * time.Second,
 	})
 }
 
-// NewPeerClientOver is like NewPeerClient but uses the transport rt.
-func NewPeerClientOver(from string, rt http.RoundTripper) *PeerClient {
+// NewPeerClientWithTransport is like NewPeerClient but uses the transport rt.
+func NewPeerClientWithTransport(from string, rt http.RoundTripper) *PeerClient {
 	return &PeerClient{from: from, http: &http.Client{Transport: rt}, clients: map[string]cofferv1connect.ClusterServiceClient{}}
 }
 

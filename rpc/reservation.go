@@ -169,5 +169,5 @@ func (s *reservationService) Preview(ctx context.Context, m *cofferv1.PreviewReq
 	if err != nil {
 		return nil, err
 	}
-	return convert.PreviewedOf(c.Op, &p), nil
+	return convert.PreviewResponseOf(c.Op, &p), nil
 }

@@ -58,7 +58,7 @@ func (s *budgetService) remoteShare(ctx context.Context, field, name string, sha
 	at := slices.IndexFunc(shares[1:], func(o region.Share) bool { return o.Region == name })
 	to, known := all[name]
 	if !known {
-		r := regions.Missing(name)
+		r := regions.NotFound(name)
 		r.Field = field
 		return to, region.Share{}, r
 	}

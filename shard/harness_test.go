@@ -127,7 +127,7 @@ func open(t *testing.T, cfg Config) *harness {
 
 // newPeer returns another node that shares the store.
 func (h *harness) newPeer(opt store.Options) *harness {
-	return execute(DefaultConfig(), h.gate, h.store.Beside(h.gate, opt))
+	return execute(DefaultConfig(), h.gate, h.store.OpenPeer(h.gate, opt))
 }
 
 func execute(cfg Config, g *gate, st *storetest.Store) *harness {

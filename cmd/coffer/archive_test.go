@@ -22,7 +22,7 @@ func TestArchiveCommands(t *testing.T) {
 		t.Fatal(err)
 	}
 	base := storetest.New(t)
-	s := base.Beside(base.Engine, store.Options{Archive: in})
+	s := base.OpenPeer(base.Engine, store.Options{Archive: in})
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 10_000), storetest.Reserve("spring", "o1", 1250))
 	s.Must(storetest.On(ledger.OpCommit, "o1", "", 0), storetest.On(ledger.OpReverse, "o1", "r-1", 500))
 	s.Clock.Advance(time.Hour)

@@ -11,12 +11,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// migrateBatchSize is the number of rows that AdoptCases migrates per transaction.
+// migrateBatchSize is the number of rows that MigrateCases migrates per transaction.
 const migrateBatchSize = 256
 
-// AdoptCases creates cases for items that older releases left awaiting manual review: late commits, fact exceptions,
+// MigrateCases creates cases for items that older releases left awaiting manual review: late commits, fact exceptions,
 // dead letters and parked events. The migration scans several tables but runs only once per store.
-func (s *Store) AdoptCases(ctx context.Context) error {
+func (s *Store) MigrateCases(ctx context.Context) error {
 	mark, done := s.keys.Meta(schema.MetaCases), false
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
 		_, done, err = r.Get(mark).Wait()
@@ -49,7 +49,7 @@ func (s *Store) AdoptCases(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := s.Outbox.AdoptParked(ctx); err != nil {
+	if err := s.Outbox.OpenParkedCases(ctx); err != nil {
 		return err
 	}
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
@@ -60,9 +60,9 @@ func (s *Store) AdoptCases(ctx context.Context) error {
 
 // migrateCase rewrites a legacy late-commit case in the current format. Any other case is added to its list indexes.
 func (s *Store) migrateCase(tx kv.Tx, row kv.KeyValue) error {
-	k, attempt, opened, late := s.keys.EarlierCase(row.Key)
+	k, attempt, opened, late := s.keys.ReadLegacyCase(row.Key)
 	if !late {
-		return s.Cases.Relist(tx, row.Key)
+		return s.Cases.Reindex(tx, row.Key)
 	}
 	stored, err := s.ReservationsIn(tx, []ledger.OrderKey{k})
 	if err != nil {
@@ -96,5 +96,5 @@ func (s *Store) migrateDeadLetter(tx kv.Tx, row kv.KeyValue) error {
 	if err != nil {
 		return schema.Corrupt("dead letter key", err)
 	}
-	return s.Jobs.SeeDead(tx, k.Place())
+	return s.Jobs.UpdateDeadLetterCase(tx, k.Place())
 }

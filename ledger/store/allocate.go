@@ -39,7 +39,7 @@ func (b *batch) loadAllocation(c *ledger.Command, v *ledger.View) error {
 		split = b.tx.Get(sp.key)
 	}
 	if state != nil {
-		raw, err := db.Wanted(state, "allocation of "+c.Key.String())
+		raw, err := db.RequireRow(state, "allocation of "+c.Key.String())
 		if err != nil {
 			return err
 		}
@@ -48,7 +48,7 @@ func (b *batch) loadAllocation(c *ledger.Command, v *ledger.View) error {
 		}
 	}
 	if split != nil {
-		raw, err := db.Wanted(split, "split of "+c.Key.String())
+		raw, err := db.RequireRow(split, "split of "+c.Key.String())
 		if err != nil {
 			return err
 		}

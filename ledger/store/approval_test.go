@@ -325,7 +325,7 @@ func TestCasesOfApprovals(t *testing.T) {
 		t.Errorf("one is done, and one waits: %q", got)
 	}
 	b.Clock.Advance(8 * 24 * time.Hour)
-	if n, err := b.Approvals.Lapse(ctx, "t1", 10); n != 1 || err != nil {
+	if n, err := b.Approvals.Expire(ctx, "t1", 10); n != 1 || err != nil {
 		t.Errorf("%d have expired, %v", n, err)
 	}
 	if got := waiting(); got != nil {

@@ -160,7 +160,7 @@ func TestArchiveNeedsThePlaceOfTheOthers(t *testing.T) {
 func TestArchiveOfACopy(t *testing.T) {
 	t.Parallel()
 	live, copied := newShelf(t), newShelf(t)
-	copied.Store = copied.base.Beside(copied.base.Engine, store.Options{Archive: live.files})
+	copied.Store = copied.base.OpenPeer(copied.base.Engine, store.Options{Archive: live.files})
 	for i, s := range []*archiveBench{live, copied} {
 		s.Must(create("spring", 1, ledger.Policy{}), onBudget(ledger.OpFund, "spring", fmt.Sprint("f", i), 1000))
 		s.Clock.Advance(time.Hour)
@@ -235,7 +235,7 @@ func (f forgetfulFile) Orders(ctx context.Context, prefix []byte) iter.Seq2[*arc
 func TestArchiveTakesOnlyWhatItHas(t *testing.T) {
 	t.Parallel()
 	s := newShelf(t)
-	s.Store = s.base.Beside(s.base.Engine, store.Options{Archive: forgetful{s.files}})
+	s.Store = s.base.OpenPeer(s.base.Engine, store.Options{Archive: forgetful{s.files}})
 	s.Must(create("spring", 1, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 1000), reserve("spring", "a", 100), on(ledger.OpCommit, "a", "p-1", 0))
 	told := []fact.Fact{fact.Fact{ID: fact.ID{Tenant: "t1", Source: "shop", Event: "e1"}, Kind: fact.PaymentSucceeded, Order: "a", Ref: "p-1"}.Normalize()}
 	_, err := s.Jobs.SubmitFacts(t.Context(), told, fact.DefaultSchedule())

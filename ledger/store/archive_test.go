@@ -33,7 +33,7 @@ func newShelf(t *testing.T) *archiveBench {
 	t.Helper()
 	files := &storetest.Files{}
 	b := storetest.New(t)
-	return &archiveBench{Store: b.Beside(b.Engine, store.Options{Archive: files}), base: b, files: files}
+	return &archiveBench{Store: b.OpenPeer(b.Engine, store.Options{Archive: files}), base: b, files: files}
 }
 
 // plan returns the plan for archiving a budget's data older than keep.
@@ -48,7 +48,7 @@ func (s *archiveBench) plan(ctx context.Context, budget string, keep time.Durati
 // step runs the next step of the current file, as a newly started leader would. It returns false if no step remains.
 func (s *archiveBench) step(ctx context.Context) (bool, error) {
 	a := s.Archiver()
-	f, err := a.UnderWay(ctx)
+	f, err := a.InProgress(ctx)
 	if err != nil || f == nil {
 		return false, err
 	}
@@ -333,7 +333,7 @@ func TestArchiveTakesWhatHasNoEntry(t *testing.T) {
 	if next, looked, err := s.Archiver().Sweep(t.Context(), nil, before); err != nil || next != nil || looked != 3 {
 		t.Fatalf("looked at %d, next %x, %v", looked, next, err)
 	}
-	if p, err := s.plan(t.Context(), "spring", time.Minute); err != nil || p.Refused != 1 || p.Worth() != 6 {
+	if p, err := s.plan(t.Context(), "spring", time.Minute); err != nil || p.Refused != 1 || p.Size() != 6 {
 		t.Errorf("%+v, %v", p, err)
 	}
 	s.archive("spring", time.Minute)

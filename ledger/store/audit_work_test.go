@@ -267,10 +267,10 @@ func TestRecount(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	workStory(b)
-	if _, _, err := b.Outbox.CreateSink(t.Context(), schema.Sink{SinkID: schema.SinkID{Tenant: "t1", Name: "hook"}, Config: []byte("{}")}, outbox.From{}); err != nil {
+	if _, _, err := b.Outbox.CreateSink(t.Context(), schema.Sink{SinkID: schema.SinkID{Tenant: "t1", Name: "hook"}, Config: []byte("{}")}, outbox.StartPoint{}); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
-	if err := b.Outbox.RewindSink(t.Context(), schema.SinkID{Tenant: "t1", Name: "hook"}, outbox.From{}); err != nil {
+	if err := b.Outbox.RewindSink(t.Context(), schema.SinkID{Tenant: "t1", Name: "hook"}, outbox.StartPoint{}); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
 	counters := func() map[string]int64 {
@@ -289,7 +289,7 @@ func TestRecount(t *testing.T) {
 	recount := func(wrong uint64) {
 		t.Helper()
 		got, err := b.Auditor().Recount(t.Context(), nil)
-		if want := (audit.Recounted{Rows: 6 + 4 + schema.Partitions, Counters: uint64(len(right)), Wrong: wrong}); err != nil || got != want {
+		if want := (audit.RecountResult{Rows: 6 + 4 + schema.Partitions, Counters: uint64(len(right)), Wrong: wrong}); err != nil || got != want {
 			t.Errorf("recounted %+v (%v), want %+v", got, storetest.Causes(err), want)
 		}
 		if now := counters(); !maps.Equal(now, right) {

@@ -144,7 +144,7 @@ func (b *batch) load(bucketIDs []ledger.BucketID, cmds []*ledger.Command) error 
 	}
 	if leader != nil {
 		var err error
-		if b.leader, err = db.LeaderIn(leader); err != nil {
+		if b.leader, err = db.AwaitLeader(leader); err != nil {
 			return err
 		}
 	}
@@ -303,7 +303,7 @@ func (b *batch) run(c *ledger.Command, out *Applied) (err error) {
 		b.s.hook(c)
 	}
 	if c.Term != 0 && c.Term != b.leader.Term {
-		out.Err = b.leader.FenceOff(c.Term)
+		out.Err = b.leader.StaleTerm(c.Term)
 		return nil
 	}
 	if b.format3 {

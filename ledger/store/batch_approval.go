@@ -43,7 +43,7 @@ func (b *batch) checkApproval(c *ledger.Command, budget *ledger.Budget, subject 
 		Tenant: commandTenant(c), ID: approval.IDOf(c), Command: *c, Subject: subject, Budget: budget.ID, Amount: amount, Total: total, Currency: budget.Currency,
 	}
 	proposed.Command.Term = 0
-	p, err := approvals.PolicyIn(b.approvalRow(b.s.keys.ApprovalPolicy(proposed.Tenant)), proposed.Tenant)
+	p, err := approvals.AwaitPolicy(b.approvalRow(b.s.keys.ApprovalPolicy(proposed.Tenant)), proposed.Tenant)
 	if err != nil {
 		return err
 	}
@@ -79,7 +79,7 @@ func (b *batch) checkApproval(c *ledger.Command, budget *ledger.Budget, subject 
 // request waits for the read of a command's approval request. It returns nil if there is none.
 func (b *batch) request(c *ledger.Command) (*approval.Request, error) {
 	id := approval.IDOf(c)
-	return approvals.RequestIn(b.approvalRow(b.s.keys.Approval(commandTenant(c), id)), commandTenant(c), id)
+	return approvals.AwaitRequest(b.approvalRow(b.s.keys.Approval(commandTenant(c), id)), commandTenant(c), id)
 }
 
 func (b *batch) putRequest(cur, next *approval.Request) error {

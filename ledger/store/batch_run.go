@@ -91,7 +91,7 @@ func (b *batch) finalizeDecision(c *ledger.Command, row *rowState, v *ledger.Vie
 	b.clarify(d.Rejection, c, v)
 	if r := d.Rejection; r != nil && r.Code == ledger.WrongRegion {
 		var err error
-		if d.Rejection, err = b.s.Regions.Direct(b.tx.Snapshot(), r); err != nil {
+		if d.Rejection, err = b.s.Regions.Redirect(b.tx.Snapshot(), r); err != nil {
 			return err
 		}
 	}
@@ -296,7 +296,7 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 		return rejectOrAbort(b.closeApprovalRequest(c, d.Rejection, false), out)
 	}
 	if !d.Result.Replayed {
-		if err := b.s.Regions.Sent(b.tx, c); err != nil {
+		if err := b.s.Regions.VerifyIncoming(b.tx, c); err != nil {
 			return rejectOrAbort(err, out)
 		}
 	}
@@ -386,10 +386,10 @@ func (b *batch) writeBudget(c *ledger.Command, st *budgetState, rs *receiptState
 		rs.receipt, rs.dirty = d.Receipt, true
 	}
 	if c.Op == ledger.OpFund || c.Op == ledger.OpDefund {
-		b.s.Regions.Moved(b.tx, b.now, c, d.Result.Replayed)
+		b.s.Regions.RecordTransfer(b.tx, b.now, c, d.Result.Replayed)
 	}
 	if d.Budget != nil && b.format3 {
-		if err := b.s.Regions.Switched(b.tx, b.now, c, d.Budget); err != nil {
+		if err := b.s.Regions.RecordStateChange(b.tx, b.now, c, d.Budget); err != nil {
 			return err
 		}
 	}

@@ -182,7 +182,7 @@ func TestUpdatesAtOnce(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	b.Must(create("spring", 4, ledger.Policy{}))
-	other := b.Beside(b.Engine, store.Options{Writer: "n2"})
+	other := b.OpenPeer(b.Engine, store.Options{Writer: "n2"})
 	parts := []struct {
 		part ledger.Changes
 		p    ledger.Policy

@@ -95,7 +95,7 @@ func (s *Store) CodeBudgets(ctx context.Context, cmds []*ledger.Command) {
 	if unknown == nil {
 		return
 	}
-	_, _ = s.db.Peek(ctx, func(r kv.Reader) error { // Apply reports any error
+	_, _ = s.db.ReadStale(ctx, func(r kv.Reader) error { // Apply reports any error
 		rows := make([]kv.Value, len(unknown))
 		for i, field := range unknown {
 			rows[i] = r.Get(s.keys.Code(field.code.tenant, field.code.id))

@@ -49,7 +49,7 @@ func (s *Store) RoundTrip() time.Duration { return time.Duration(s.remoteHints.r
 // fails or must first fetch a read version, the estimate is unchanged.
 func (s *Store) MeasureRoundTrip(ctx context.Context) {
 	var took time.Duration
-	stale, _ := s.db.Peek(ctx, func(r kv.Reader) error {
+	stale, _ := s.db.ReadStale(ctx, func(r kv.Reader) error {
 		start := time.Now()
 		_, _, err := r.Get(s.keys.Meta(schema.MetaIncarnation)).Wait()
 		took = time.Since(start)
@@ -159,7 +159,7 @@ func (s *Store) Routes(ctx context.Context, cmds []*ledger.Command) ([]ledger.Bu
 		}
 		return cmp.Or(err, wholeOrders())
 	}
-	stale, err := s.db.Peek(ctx, read)
+	stale, err := s.db.ReadStale(ctx, read)
 	if stale && slices.Contains(routes, ledger.BucketID{}) { // another node may just have made the reservation
 		err = s.db.Read(ctx, read)
 	}

@@ -32,7 +32,7 @@ func newFarBench(t *testing.T) *farBench {
 	t.Helper()
 	s := storetest.New(t)
 	far := testengine.Distant(t, s.Engine, 0)
-	return &farBench{&bench{Store: s.Beside(far, store.Options{Archive: &storetest.Files{}})}, far}
+	return &farBench{&bench{Store: s.OpenPeer(far, store.Options{Archive: &storetest.Files{}})}, far}
 }
 
 // costs checks that call returns the number of items wanted within the given number of round trips.
@@ -92,7 +92,7 @@ func TestRoundTripsOfLedgerReads(t *testing.T) {
 		page, err := b.Outbox.ReadBlocks(ctx, from, 400)
 		return len(page.Blocks), err
 	})
-	b.costs("trim", 11, 101, func() (int, error) { return b.Outbox.TrimRead(ctx, p, second(100)) })
+	b.costs("trim", 11, 101, func() (int, error) { return b.Outbox.TrimConsumed(ctx, p, second(100)) })
 }
 
 // A large first block must not make the reader fetch the small ones after it a few at a time.

@@ -63,7 +63,7 @@ func goesOn(t *testing.T, rows []byte) {
 	}
 	b.Clock.Advance(time.Hour)
 	for range 2 { // the second run is a no-op
-		if err := b.AdoptCases(context.Background()); err != nil {
+		if err := b.MigrateCases(context.Background()); err != nil {
 			t.Fatal(storetest.Causes(err))
 		}
 	}

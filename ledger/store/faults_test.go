@@ -158,7 +158,7 @@ func TestNotCommitted(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	b.Must(create("spring", 1, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 1000))
-	impatient := b.Beside(b.Engine, store.Options{Tx: kv.Options{Retries: 3, MaxBackoff: time.Microsecond}})
+	impatient := b.OpenPeer(b.Engine, store.Options{Tx: kv.Options{Retries: 3, MaxBackoff: time.Microsecond}})
 	b.NextCommits(embedded.FaultConflict, embedded.FaultConflict, embedded.FaultConflict, embedded.FaultConflict)
 	r := impatient.Refused(ledger.Unavailable, reserve("spring", "a", 1))
 	if !errors.Is(r, kv.ErrRetriesExhausted) || r.RetryAfter <= 0 || impatient.Retries() != 3 {
@@ -194,7 +194,7 @@ func TestDamagedStore(t *testing.T) {
 	b := newBench(t)
 	b.Must(create("spring", 1, ledger.Policy{}))
 	engine := &damaged{Store: b.Engine, after: 1000}
-	b.Store = b.Beside(engine, store.Options{})
+	b.Store = b.OpenPeer(engine, store.Options{})
 	engine.after = 0
 	_, err := b.Apply(context.Background(), &ledger.BucketID{Budget: budgetID("spring")}, []ledger.Command{reserve("spring", "a", 1).Normalize()})
 	_, aerr := b.Auditor().Audit(context.Background(), nil)
@@ -215,7 +215,7 @@ func TestAuditOfADamagedStore(t *testing.T) {
 	b := newBench(t)
 	story(b)
 	engine := &damaged{Store: b.Engine, after: 1000}
-	b.Store = b.Beside(engine, store.Options{})
+	b.Store = b.OpenPeer(engine, store.Options{})
 	for n := 0; ; n++ {
 		engine.after = n
 		rep, err := b.Auditor().Audit(context.Background(), nil)

@@ -36,7 +36,7 @@ func newCounted(t testing.TB) (*bench, *counting) {
 	t.Helper()
 	b := storetest.New(t)
 	engine := &counting{Store: b.Engine}
-	return &bench{Store: b.Beside(engine, store.Options{})}, engine
+	return &bench{Store: b.OpenPeer(engine, store.Options{})}, engine
 }
 
 // checkOf returns the named check from a report.

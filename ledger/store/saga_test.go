@@ -125,7 +125,7 @@ func TestSagaAfterAClockThatWasAhead(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.Clock.Advance(-24 * time.Hour)
-	if err := b.Jobs.Recall(context.Background()); err != nil {
+	if err := b.Jobs.RepairDueTimes(context.Background()); err != nil {
 		t.Fatal(err)
 	}
 	b.Clock.Advance(20 * time.Second)

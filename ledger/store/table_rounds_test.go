@@ -31,7 +31,7 @@ func newRoundsBench(t *testing.T) roundsBench {
 	t.Parallel()
 	near := storetest.New(t)
 	engine := distant.New(near.Engine, distant.Options{Timeout: time.Minute, IgnoreRecent: true})
-	return roundsBench{&bench{Store: near.Beside(engine, store.Options{})}, engine}
+	return roundsBench{&bench{Store: near.OpenPeer(engine, store.Options{})}, engine}
 }
 
 // takes checks that call handles n items in the given number of read rounds.
@@ -133,7 +133,7 @@ func TestReadRoundsOfPayments(t *testing.T) {
 		}
 	}
 	b.Clock.Advance(time.Hour)
-	b.takes("holds", 50, 3, func() (int, error) { return length(b.Jobs.HoldsAsked(ctx, holds)) })
+	b.takes("holds", 50, 3, func() (int, error) { return length(b.Jobs.HoldsAwaitingPayment(ctx, holds)) })
 	b.takes("due", 50, 3, func() (int, error) { return length(b.Jobs.DuePayments(ctx, "t1", 100)) })
 	b.takes("list", 50, 2, func() (int, error) {
 		return pageLength(b.Jobs.Payments(ctx, "t1", jobs.PaymentQuery{Status: payment.Processing}, largestPage))

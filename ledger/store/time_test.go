@@ -23,7 +23,7 @@ import (
 // newPeer returns another node on the same store whose clock is offset by off.
 func (b *bench) newPeer(off time.Duration) *bench {
 	b.Helper()
-	return &bench{Store: b.Beside(b.Engine, store.Options{Writer: "n2", Now: func() time.Time { return b.Now().Add(off) }})}
+	return &bench{Store: b.OpenPeer(b.Engine, store.Options{Writer: "n2", Now: func() time.Time { return b.Now().Add(off) }})}
 }
 
 // A cutoff's totals never change after a replay, even if nodes with slow clocks write later.

@@ -150,7 +150,7 @@ func TestLeasesAreExclusive(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()
 	b := newBench(t)
-	other := b.Beside(b.Engine, store.Options{Writer: "n2"})
+	other := b.OpenPeer(b.Engine, store.Options{Writer: "n2"})
 	const jobs = 200
 	for i := range jobs / 50 {
 		reqs := make([]work.Request, 50)

@@ -221,7 +221,7 @@ func TestSweeps(t *testing.T) {
 		t.Errorf("stats %+v", st)
 	}
 	b.Clock.Advance(work.DefaultKeep)
-	if owners, err := b.Jobs.DueOwners(ctx, jobs.LaneKept, work.Place{}, 10); err != nil || len(owners) != 1 {
+	if owners, err := b.Jobs.DueOwners(ctx, jobs.LaneFinished, work.Place{}, 10); err != nil || len(owners) != 1 {
 		t.Fatalf("owners %v %v", owners, err)
 	}
 	if n, err := b.Jobs.ForgetJobs(ctx, mail, 10); err != nil || n != 1 {

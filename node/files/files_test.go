@@ -41,7 +41,7 @@ func archived(t *testing.T, to *Files) (*storetest.Store, *teeFiles) {
 	t.Helper()
 	b := &teeFiles{Files: to}
 	base := storetest.New(t)
-	s := base.Beside(base.Engine, store.Options{Archive: b})
+	s := base.OpenPeer(base.Engine, store.Options{Archive: b})
 	s.Must(storetest.Create("spring", 3, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 100_000))
 	for file := range 2 {
 		for i := range 20 {
@@ -110,7 +110,7 @@ func TestOrderInTwoFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	base := storetest.New(t)
-	s := base.Beside(base.Engine, store.Options{Archive: f})
+	s := base.OpenPeer(base.Engine, store.Options{Archive: f})
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 1000), storetest.Reserve("spring", "o", 100), storetest.On(ledger.OpCommit, "o", "", 0))
 	s.Clock.Advance(time.Hour)
 	a, before, atOnce := s.Archiver(), s.Now().Add(-time.Minute), func(context.Context, int) error { return nil }

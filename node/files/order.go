@@ -60,7 +60,7 @@ func (f *Files) Explain(ctx context.Context, tenant, order string) (*views.Expla
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(last)) {
-		if err := views.TellArchived(ex, last[key].Number, last[key].Order); err != nil {
+		if err := views.ExplainArchived(ex, last[key].Number, last[key].Order); err != nil {
 			return nil, err
 		}
 	}

@@ -183,7 +183,7 @@ func (a *Archive) pass(ctx context.Context) (more bool, err error) {
 // finishNewest finishes the file in progress. If the file fails and is parked, finishNewest returns nil;
 // retryParked reports the error instead.
 func (a *Archive) finishNewest(ctx context.Context) error {
-	f, err := a.archiver.UnderWay(ctx)
+	f, err := a.archiver.InProgress(ctx)
 	if err != nil || f == nil {
 		return err
 	}
@@ -249,7 +249,7 @@ func (a *Archive) startFiles(ctx context.Context, stuck map[ledger.BudgetID]bool
 // clockStable reports whether the clock can be trusted to compute the age of data. It logs each
 // jump once.
 func (a *Archive) clockStable(ctx context.Context) (bool, error) {
-	resumeAt, err := a.archiver.Steady(ctx, max(archiver.MaxStep, 2*a.cfg.Interval))
+	resumeAt, err := a.archiver.CheckClock(ctx, max(archiver.MaxStep, 2*a.cfg.Interval))
 	if err == nil && !resumeAt.Equal(a.pausedUntil) {
 		if a.pausedUntil = resumeAt; !resumeAt.IsZero() {
 			a.log.Warn().Time("from", resumeAt).Msg("the clock jumped or no node ran for a long time; archiving is paused until the clock has been stable for a day")
@@ -282,7 +282,7 @@ func (a *Archive) sweep(ctx context.Context) error {
 
 // ignoreTransient returns nil for errors that resolve without intervention.
 func ignoreTransient(err error) error {
-	if errors.Is(err, archiver.ErrReading) || errors.Is(err, archiver.ErrBusy) {
+	if errors.Is(err, archiver.ErrDeletionPaused) || errors.Is(err, archiver.ErrBusy) {
 		return nil
 	}
 	return err
@@ -292,7 +292,7 @@ func ignoreTransient(err error) error {
 func (a *Archive) archiveBudget(ctx context.Context, b *ledger.Budget) (files int, err error) {
 	for {
 		p, err := a.archiver.Plan(ctx, b.ID, a.cutoff(b), true)
-		if err != nil || p.Worth() < a.cfg.MinEntries {
+		if err != nil || p.Size() < a.cfg.MinEntries {
 			return files, err
 		}
 		if stable, err := a.clockStable(ctx); err != nil || !stable { // the clock may have jumped during planning
@@ -382,8 +382,8 @@ func (a *Archive) Forecast(ctx context.Context) (f archiver.Forecast, err error)
 			if err != nil {
 				return f, err
 			}
-			if p.Worth() >= a.cfg.MinEntries {
-				f.Plans = append(f.Plans, archiver.Forecasted{Plan: *p, Retention: a.retention(b)})
+			if p.Size() >= a.cfg.MinEntries {
+				f.Plans = append(f.Plans, archiver.ForecastItem{Plan: *p, Retention: a.retention(b)})
 			}
 		}
 		if from = page.Next; from == nil || len(f.Plans) >= maxForecast {

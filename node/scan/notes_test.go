@@ -36,7 +36,7 @@ func TestNotes(t *testing.T) {
 	}
 	if _, err := kv.Transact(t.Context(), b.store.Engine, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
 		for i := range notes {
-			jobs.Tell(tx, b.store.Keys, &notes[i])
+			jobs.QueueNote(tx, b.store.Keys, &notes[i])
 		}
 		return nil
 	}); err != nil {

@@ -45,7 +45,7 @@ func (s *Shares) pollOne(ctx context.Context, id ledger.BudgetID, name string) (
 	}
 	r, ok := known[name]
 	if !ok {
-		return poll{}, regions.Missing(name)
+		return poll{}, regions.NotFound(name)
 	}
 	return s.poll(ctx, id, map[string]region.Region{name: r}, s.remote.Share)
 }

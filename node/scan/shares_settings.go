@@ -18,14 +18,14 @@ const confirmTimeout = 3 * time.Second
 // settingStore is the optional part of a RegionStore that stores the settings shared between regions and records
 // takeovers of a lost region's funds. *regions.Regions implements it.
 type settingStore interface {
-	// Adopt merges the settings that other regions have reported into the local ones.
-	Adopt(ctx context.Context, id ledger.BudgetID, responses []region.Share, complete bool) error
-	// Follow returns the command, if any, that brings the local budget to the shared state.
-	Follow(ctx context.Context, id ledger.BudgetID) ([]ledger.Command, error)
+	// MergeSettings merges the settings that other regions have reported into the local ones.
+	MergeSettings(ctx context.Context, id ledger.BudgetID, responses []region.Share, complete bool) error
+	// StateCommands returns the command, if any, that brings the local budget to the shared state.
+	StateCommands(ctx context.Context, id ledger.BudgetID) ([]ledger.Command, error)
 	SharedBudget(ctx context.Context, tenant, limit string) (ledger.BudgetID, error)
 	ReportOverspending(ctx context.Context, id ledger.BudgetID, shares []region.Share) error
-	// TakenOver completes a transfer to a lost region whose share this region has taken over.
-	TakenOver(ctx context.Context, m region.Pending) error
+	// CompleteByTakeover completes a transfer to a lost region whose share this region has taken over.
+	CompleteByTakeover(ctx context.Context, m region.Pending) error
 }
 
 // RegionSyncer is the optional part of a RegionCaller that makes another region fetch changes at once. Without it,
@@ -41,10 +41,10 @@ func (s *Shares) applySettings(ctx context.Context, id ledger.BudgetID, p poll, 
 	if !ok {
 		return nil
 	}
-	if err := store.Adopt(ctx, id, p.responses, complete); err != nil {
+	if err := store.MergeSettings(ctx, id, p.responses, complete); err != nil {
 		return err
 	}
-	cmds, err := store.Follow(ctx, id)
+	cmds, err := store.StateCommands(ctx, id)
 	if err != nil || len(cmds) == 0 {
 		return err
 	}

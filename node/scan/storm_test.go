@@ -33,7 +33,7 @@ func TestStormWithTwoLeaders(t *testing.T) {
 
 func stormWithTwoLeaders(t *testing.T) {
 	a := openTestLedger(t)
-	b := newTestLedger(t, a.store.Beside(a.store.Engine, store.Options{Writer: "n2"}))
+	b := newTestLedger(t, a.store.OpenPeer(a.store.Engine, store.Options{Writer: "n2"}))
 	n := stormHolds()
 	id := a.funded("B", 16, int64(n)*2, ledger.Policy{})
 	var cmds []ledger.Command

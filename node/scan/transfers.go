@@ -76,7 +76,7 @@ func NewTransfers(cfg WorkConfig, idx WorkIndex, store RegionStore, remote Regio
 // or the receiver is lost and its share was taken over.
 func send(ctx context.Context, store RegionStore, remote RegionCaller, known map[string]region.Region, m region.Pending) error {
 	to, ok := known[m.To]
-	err := error(regions.Missing(m.To))
+	err := error(regions.NotFound(m.To))
 	if ok {
 		callCtx, cancel := context.WithTimeout(ctx, regionCallTimeout)
 		err = remote.Take(callCtx, to, &m)
@@ -94,7 +94,7 @@ func send(ctx context.Context, store RegionStore, remote RegionCaller, known map
 			return store.Arrived(ctx, m)
 		}
 		if settings, ok := store.(settingStore); ok && region.Drained(shares, m.To) {
-			return settings.TakenOver(ctx, m)
+			return settings.CompleteByTakeover(ctx, m)
 		}
 	}
 	return errors.Join(opErr, store.Failed(ctx, m, err.Error()))

@@ -116,7 +116,7 @@ type WorkStatus struct {
 
 // NewWork returns a scanner for leases, facts and finished tasks.
 func NewWork(cfg WorkConfig, idx WorkIndex, settler Settler, log zerolog.Logger) (*Work, error) {
-	return newWork("work", cfg, idx, settler, log, jobs.LaneLeased, jobs.LaneFacts, jobs.LaneKept)
+	return newWork("work", cfg, idx, settler, log, jobs.LaneLeased, jobs.LaneFacts, jobs.LaneFinished)
 }
 
 // NewPayments returns a dedicated scanner for payments whose outcome is unknown.
@@ -221,7 +221,7 @@ func (w *Work) processOwner(ctx context.Context, lane jobs.Lane, p work.Place, n
 	case jobs.LaneLeased:
 		done, err = w.idx.LapseJobs(ctx, p, n)
 		w.add(func(c *WorkCounters) { c.Lapsed += uint64(done) })
-	case jobs.LaneKept:
+	case jobs.LaneFinished:
 		done, err = w.idx.ForgetJobs(ctx, p, n)
 		w.add(func(c *WorkCounters) { c.Forgotten += uint64(done) })
 	case jobs.LaneFacts:

@@ -137,8 +137,8 @@ func PreviewOf(tenant string, m *cofferv1.PreviewRequest) (ledger.Command, *ledg
 	}
 }
 
-// PreviewedOf converts a preview's result to a response.
-func PreviewedOf(op ledger.Op, p *store.Preview) *cofferv1.PreviewResponse {
+// PreviewResponseOf converts a preview's result to a response.
+func PreviewResponseOf(op ledger.Op, p *store.Preview) *cofferv1.PreviewResponse {
 	m := &cofferv1.PreviewResponse{Before: viewOf(p.Before), After: viewOf(p.After)}
 	if p.Err != nil || !op.OnBudget() {
 		m.Result = ReplyOf(op, &p.Reply)

@@ -52,7 +52,7 @@ func (s *shop) store(rows ...ledger.Reservation) {
 func TestArchiveTakesTheOrderRow(t *testing.T) {
 	t.Parallel()
 	plain := storetest.New(t)
-	s := openShop(t, plain.Beside(plain.Engine, store.Options{Archive: &storetest.Files{}}))
+	s := openShop(t, plain.OpenPeer(plain.Engine, store.Options{Archive: &storetest.Files{}}))
 	s.budget("A", 1, 1000)
 	s.budget("B", 1, 1000)
 	for i := range int64(3) {

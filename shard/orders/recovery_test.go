@@ -136,7 +136,7 @@ func (p peer) Forward(ctx context.Context, _ string, cmds []ledger.Command) ([]l
 func twoNodes(t *testing.T) [2]*shop {
 	t.Helper()
 	a := newShop(t)
-	b := openShop(t, a.Beside(a.Engine, store.Options{Writer: "n2"}))
+	b := openShop(t, a.OpenPeer(a.Engine, store.Options{Writer: "n2"}))
 	a.shard.SetPeers(peer{b.shard, 0})
 	b.shard.SetPeers(peer{a.shard, 1})
 	return [2]*shop{a, b}

@@ -135,7 +135,7 @@ func (r *Report) replay(dir string) error {
 	for i := range r.Ledgers {
 		l := &r.Ledgers[i]
 		var mismatch, err error
-		l.BucketReplay, err = audit.Prove(readRows(filepath.Join(dir, l.File)), func(b *ledger.Block) {
+		l.BucketReplay, err = audit.VerifyEvidence(readRows(filepath.Join(dir, l.File)), func(b *ledger.Block) {
 			for j := range b.Entries {
 				e := &b.Entries[j]
 				id := entryID{b.Bucket.Budget.String(), uint32(b.Bucket.Index), e.Seq}

@@ -25,8 +25,8 @@ type Approvals struct {
 // New returns an Approvals backed by d.
 func New(d *db.DB, c *cases.Cases) *Approvals { return &Approvals{db: d, keys: &d.Keys, cases: c} }
 
-// PolicyIn waits for the read v and decodes it as a tenant's approval policy. An absent row yields an empty policy.
-func PolicyIn(v kv.Value, tenant string) (*approval.Policy, error) {
+// AwaitPolicy waits for the read v and decodes it as a tenant's approval policy. An absent row yields an empty policy.
+func AwaitPolicy(v kv.Value, tenant string) (*approval.Policy, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return &approval.Policy{Tenant: tenant}, err
@@ -38,8 +38,8 @@ func PolicyIn(v kv.Value, tenant string) (*approval.Policy, error) {
 	return p, nil
 }
 
-// RequestIn waits for the read v and decodes it as an approval request. It returns nil if the row is absent.
-func RequestIn(v kv.Value, tenant, id string) (*approval.Request, error) {
+// AwaitRequest waits for the read v and decodes it as an approval request. It returns nil if the row is absent.
+func AwaitRequest(v kv.Value, tenant, id string) (*approval.Request, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return nil, err
@@ -74,7 +74,7 @@ func (s *Approvals) Put(tx kv.Tx, now time.Time, old, r *approval.Request) error
 // Policy returns a tenant's policy, which is empty if none was set.
 func (s *Approvals) Policy(ctx context.Context, tenant string) (p *approval.Policy, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		p, err = PolicyIn(r.Get(s.keys.ApprovalPolicy(tenant)), tenant)
+		p, err = AwaitPolicy(r.Get(s.keys.ApprovalPolicy(tenant)), tenant)
 		return err
 	})
 	return p, err
@@ -87,11 +87,11 @@ func (s *Approvals) SetPolicy(ctx context.Context, p approval.Policy, by ledger.
 	var rejection *ledger.Rejection
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		cur := tx.Get(s.keys.Approval(p.Tenant, approval.PolicyID))
-		active, err = PolicyIn(tx.Get(s.keys.ApprovalPolicy(p.Tenant)), p.Tenant)
+		active, err = AwaitPolicy(tx.Get(s.keys.ApprovalPolicy(p.Tenant)), p.Tenant)
 		if err != nil {
 			return err
 		}
-		request, err := RequestIn(cur, p.Tenant, approval.PolicyID)
+		request, err := AwaitRequest(cur, p.Tenant, approval.PolicyID)
 		if err != nil {
 			return err
 		}
@@ -128,7 +128,7 @@ func (s *Approvals) Get(ctx context.Context, tenant, id string) (request *approv
 }
 
 func (s *Approvals) find(r kv.Reader, tenant, id string) (*approval.Request, error) {
-	request, err := RequestIn(r.Get(s.keys.Approval(tenant, id)), tenant, id)
+	request, err := AwaitRequest(r.Get(s.keys.Approval(tenant, id)), tenant, id)
 	if err == nil && request == nil {
 		return nil, &ledger.Rejection{Code: ledger.ApprovalNotFound, Field: "approval_id", Value: fmt.Sprintf("%.40q", id), Message: "is not a known request"}
 	}
@@ -157,7 +157,7 @@ func (s *Approvals) Vote(ctx context.Context, tenant, id string, v *approval.Vot
 		if request = next; next.Policy == nil || next.Status(now) != approval.Approved {
 			return nil
 		}
-		p, err := PolicyIn(tx.Get(s.keys.ApprovalPolicy(tenant)), tenant)
+		p, err := AwaitPolicy(tx.Get(s.keys.ApprovalPolicy(tenant)), tenant)
 		if err != nil {
 			return err
 		}
@@ -173,11 +173,11 @@ func (s *Approvals) Vote(ctx context.Context, tenant, id string, v *approval.Vot
 	return request, err
 }
 
-// Lapse closes the cases of up to n expired requests of a tenant. It handles due entries of jobs.LaneAsked.
-func (s *Approvals) Lapse(ctx context.Context, tenant string, n int) (expired int, err error) {
+// Expire closes the cases of up to n expired requests of a tenant. It handles due entries of jobs.LaneApprovals.
+func (s *Approvals) Expire(ctx context.Context, tenant string, n int) (expired int, err error) {
 	now := s.db.Now()
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		rows, _, err := tx.Range(s.keys.DueBy(schema.LaneAsked, work.Place{Tenant: tenant}, now), kv.RangeOptions{Limit: n}).Wait()
+		rows, _, err := tx.Range(s.keys.DueBy(schema.LaneApproval, work.Place{Tenant: tenant}, now), kv.RangeOptions{Limit: n}).Wait()
 		if err != nil {
 			return err
 		}

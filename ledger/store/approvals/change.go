@@ -33,11 +33,11 @@ func (s *Approvals) Change(ctx context.Context, decide func(tx kv.Tx, a kv.Attem
 // checkApproval stores any update to the request and returns a rejection if the change cannot proceed yet.
 func (s *Approvals) checkApproval(tx kv.Tx, proposed *approval.Request) (*ledger.Rejection, error) {
 	now, policy, request := s.db.Now(), tx.Get(s.keys.ApprovalPolicy(proposed.Tenant)), tx.Get(s.keys.Approval(proposed.Tenant, proposed.ID))
-	p, err := PolicyIn(policy, proposed.Tenant)
+	p, err := AwaitPolicy(policy, proposed.Tenant)
 	if err != nil {
 		return nil, err
 	}
-	cur, err := RequestIn(request, proposed.Tenant, proposed.ID)
+	cur, err := AwaitRequest(request, proposed.Tenant, proposed.ID)
 	if err != nil {
 		return nil, err
 	}

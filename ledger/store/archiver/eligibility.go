@@ -51,7 +51,7 @@ func (a *Archiver) readCandidates(r kv.Reader, f *fileScope, keys []ledger.Order
 	for i, k := range keys {
 		stored[i] = r.Get(a.keys.Reservation(k))
 	}
-	tables, err := db.RangesOfTables(r, keys,
+	tables, err := db.MultiTableRanges(r, keys,
 		db.Lookup[ledger.OrderKey]{Range: func(k ledger.OrderKey) kv.Range { return a.keys.Allocations(k).All() }},
 		db.Lookup[ledger.OrderKey]{Limit: payment.MaxPerOrder, Range: func(k ledger.OrderKey) kv.Range { return a.keys.PaymentsOf(k.Tenant, k.Order).All() }},
 		db.Lookup[ledger.OrderKey]{Limit: 2 * fact.MaxPerOrder, Range: func(k ledger.OrderKey) kv.Range { return a.keys.FactsOf(k.Tenant, k.Order).All() }},

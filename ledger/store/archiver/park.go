@@ -53,7 +53,7 @@ func (a *Archiver) Progress(ctx context.Context, number uint64) (f *schema.Archi
 
 func (a *Archiver) file(r kv.Reader, number uint64) (*schema.ArchiveFile, error) {
 	k := a.keys.ArchiveFile(number)
-	raw, err := db.Wanted(r.Get(k), fmt.Sprintf("file %d of the archive", number))
+	raw, err := db.RequireRow(r.Get(k), fmt.Sprintf("file %d of the archive", number))
 	if err != nil {
 		return nil, err
 	}

@@ -53,13 +53,13 @@ type Plan struct {
 type Forecast struct {
 	// Enabled reports whether an archive location is configured.
 	Enabled bool
-	Plans   []Forecasted
+	Plans   []ForecastItem
 	// OldestRepeat is the greatest age at which a command was retried.
 	OldestRepeat time.Duration
 }
 
-// Forecasted is one item of a Forecast: the plan for a budget's next file, and the budget's retention period.
-type Forecasted struct {
+// ForecastItem is the plan for a budget's next file, with the budget's retention period.
+type ForecastItem struct {
 	Plan
 	Retention time.Duration
 }
@@ -81,7 +81,7 @@ type clockStep struct{ before, after time.Time }
 func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Time, trimmedOnly bool) (p *Plan, err error) {
 	err = a.db.Read(ctx, func(r kv.Reader) error {
 		buckets := r.Range(a.keys.BucketsOf(id), kv.RangeOptions{})
-		b, err := views.BudgetIn(r.Get(a.keys.Budget(id)), id)
+		b, err := views.AwaitBudget(r.Get(a.keys.Budget(id)), id)
 		if err != nil {
 			return err
 		}
@@ -137,8 +137,8 @@ func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Tim
 	return p, err
 }
 
-// Worth returns the plan's size: the number of entries and rejected orders that it would archive.
-func (p *Plan) Worth() int { return int(p.Entries()) + p.Refused } //nolint:gosec // bounded by MaxEntries or by the entries of one timestamp
+// Size returns the number of entries and rejected orders that the plan would archive.
+func (p *Plan) Size() int { return int(p.Entries()) + p.Refused } //nolint:gosec // bounded by MaxEntries or by the entries of one timestamp
 
 // excludeUnread moves the plan's cutoff before the bucket's first block with undelivered events.
 func (a *Archiver) excludeUnread(r kv.Reader, b *bucket, trimmedOnly bool, parked map[ledger.BucketID]uint64, p *Plan) error {
@@ -349,8 +349,8 @@ func (a *Archiver) newestFile(r kv.Reader) (*schema.ArchiveFile, error) {
 	return a.keys.ReadArchiveFile(rows[0].Key, rows[0].Value)
 }
 
-// UnderWay returns the newest file if it is unfinished, or nil.
-func (a *Archiver) UnderWay(ctx context.Context) (f *schema.ArchiveFile, err error) {
+// InProgress returns the newest file if it is unfinished, or nil.
+func (a *Archiver) InProgress(ctx context.Context) (f *schema.ArchiveFile, err error) {
 	err = a.db.Read(ctx, func(r kv.Reader) error {
 		f, err = a.newestFile(r)
 		return err

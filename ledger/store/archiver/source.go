@@ -22,7 +22,7 @@ type source struct {
 	a *Archiver
 	f *fileScope
 	// throttle throttles the reading of orders, which is most of the work.
-	throttle Pace
+	throttle Throttle
 }
 
 func (s *source) Header() *archive.Header { return &s.f.Header }

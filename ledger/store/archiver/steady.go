@@ -11,17 +11,17 @@ import (
 const (
 	// MaxStep is the longest interval between two clock readings that is not treated as a jump.
 	MaxStep = time.Hour
-	// SteadyFor is how long archiving pauses after a clock jump.
-	SteadyFor = 24 * time.Hour
+	// ClockJumpPause is how long archiving pauses after a clock jump.
+	ClockJumpPause = 24 * time.Hour
 )
 
-// Steady checks the ledger's clock for jumps. It returns the time at which archiving may resume, or zero if it may
+// CheckClock checks the ledger's clock for jumps. It returns the time at which archiving may resume, or zero if it may
 // run now.
 //
 // A clock that is years ahead would make every order look old, and archiving is irreversible. A jump of more than
-// maxStep in either direction between two calls therefore pauses archiving for SteadyFor, so that operators can fix
-// the clock. Downtime of that length has the same effect.
-func (a *Archiver) Steady(ctx context.Context, maxStep time.Duration) (from time.Time, err error) {
+// maxStep in either direction between two calls therefore pauses archiving for ClockJumpPause, so that operators can
+// fix the clock. Downtime of that length has the same effect.
+func (a *Archiver) CheckClock(ctx context.Context, maxStep time.Duration) (from time.Time, err error) {
 	err = a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		from = time.Time{}
 		now, seen := a.db.Now(), schema.Steady{}
@@ -37,7 +37,7 @@ func (a *Archiver) Steady(ctx context.Context, maxStep time.Duration) (from time
 				seen.Since = now
 			}
 		}
-		if end := seen.Since.Add(SteadyFor); !seen.Since.IsZero() && now.Before(end) {
+		if end := seen.Since.Add(ClockJumpPause); !seen.Since.IsZero() && now.Before(end) {
 			from = end
 		}
 		seen.Last = now

@@ -17,13 +17,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Pace throttles the archiver. It is called with the number of rows read since the previous call, and may block.
-type Pace func(ctx context.Context, rows int) error
+// Throttle limits the rate of archiving. It is called with the number of rows read since the previous call, and may
+// block.
+type Throttle func(ctx context.Context, rows int) error
 
 // Write writes a planned file, or reuses an existing one, and verifies its blocks. It fails if the location lacks the
 // previous file, as with an unmounted volume. If the store's incarnation has changed since planning, the file is
 // named after the new incarnation, because the original store may have written the old name.
-func (a *Archiver) Write(ctx context.Context, f *schema.ArchiveFile, throttle Pace) error {
+func (a *Archiver) Write(ctx context.Context, f *schema.ArchiveFile, throttle Throttle) error {
 	last, err := a.lastDone(ctx, f.Number)
 	if err != nil {
 		return err
@@ -118,10 +119,10 @@ func (a *Archiver) advance(ctx context.Context, f, next *schema.ArchiveFile, cha
 	return err
 }
 
-// ErrReading is returned while a full scan, such as an audit, has paused deletion.
-var ErrReading = errors.New("an audit is reading the store")
+// ErrDeletionPaused is returned while a full scan, such as an audit, has paused deletion.
+var ErrDeletionPaused = errors.New("an audit is reading the store")
 
-// checkNotPaused returns ErrReading if deletion is paused.
+// checkNotPaused returns ErrDeletionPaused if deletion is paused.
 func (a *Archiver) checkNotPaused(tx kv.Tx) error {
 	rows, _, err := tx.Range(a.keys.ArchivePauses().All(), kv.RangeOptions{}).Wait()
 	if err != nil {
@@ -133,7 +134,7 @@ func (a *Archiver) checkNotPaused(tx kv.Tx) error {
 			return schema.Corrupt("archive pause record", err)
 		}
 		if until.After(a.db.Now()) {
-			return ErrReading
+			return ErrDeletionPaused
 		}
 		tx.Clear(row.Key) // the pause has expired
 	}
@@ -200,7 +201,7 @@ func (a *Archiver) Cut(ctx context.Context, f *schema.ArchiveFile) error {
 }
 
 // Clear replaces the file's orders with stubs, in batches.
-func (a *Archiver) Clear(ctx context.Context, f *schema.ArchiveFile, throttle Pace) error {
+func (a *Archiver) Clear(ctx context.Context, f *schema.ArchiveFile, throttle Throttle) error {
 	scope, err := a.loadScope(ctx, f)
 	if err != nil {
 		return err
@@ -344,7 +345,7 @@ func (a *Archiver) deleteFacts(tx kv.Tx, all []candidate) error {
 			tx.Clear(a.keys.Order(k.Tenant, k.Order)) // nothing is pending, so the row has no index entry
 		}
 		for j := range cand.facts {
-			a.jobs.ForgetFact(tx, &cand.facts[j])
+			a.jobs.DeleteFact(tx, &cand.facts[j])
 		}
 	}
 	return nil
@@ -353,7 +354,7 @@ func (a *Archiver) deleteFacts(tx kv.Tx, all []candidate) error {
 // Quiet reports whether the store is a restored copy in standby, which must not write archive files.
 func (a *Archiver) Quiet(ctx context.Context) (quiet bool, err error) {
 	err = a.db.Read(ctx, func(r kv.Reader) error {
-		quiet, err = a.db.Quiet(r)
+		quiet, err = a.db.InStandby(r)
 		return err
 	})
 	return quiet, err
@@ -374,7 +375,7 @@ func (a *Archiver) Trim(ctx context.Context, before time.Time, followers Followe
 			cursors = append(cursors, a.keys.ReconcileCursor(p))
 		}
 		for {
-			n, err := a.outbox.TrimRead(ctx, p, before, cursors...)
+			n, err := a.outbox.TrimConsumed(ctx, p, before, cursors...)
 			if err != nil {
 				return fmt.Errorf("trim partition %d of the outbox: %w", p, err)
 			}

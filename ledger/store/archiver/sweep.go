@@ -76,7 +76,7 @@ func (a *Archiver) oldRejections(r kv.Reader, rows []kv.KeyValue, before func(*l
 	}
 	cutoffs := map[ledger.BudgetID]time.Time{}
 	for id, row := range budgets {
-		b, err := views.BudgetIn(row, id)
+		b, err := views.AwaitBudget(row, id)
 		if schema.IsCorrupt(err) { // the audit reports it
 			continue
 		}

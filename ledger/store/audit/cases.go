@@ -50,7 +50,7 @@ func (a *audit) readCases(ctx context.Context) error {
 // visitLegacyCase records a late-commit case of an earlier release.
 func (a *audit) visitLegacyCase(_ kv.Reader, row kv.KeyValue, f *findings) (bool, error) {
 	f.checked(checkCases)
-	k, attempt, _, ok := a.s.keys.EarlierCase(row.Key)
+	k, attempt, _, ok := a.s.keys.ReadLegacyCase(row.Key)
 	if ok {
 		f.checked(checkReadable)
 		a.cases[caseID{k.Tenant, casefile.SubjectOf(k, attempt)}] = true
@@ -120,7 +120,7 @@ func (a *audit) subjectExists(r kv.Reader, c *casefile.Case) (bool, error) {
 			all = s.Cases()
 		}
 	case c.Kind == casefile.ApprovalAsked:
-		q, err := approvals.RequestIn(r.Get(a.s.keys.Approval(c.Tenant, c.Subject)), c.Tenant, c.Subject)
+		q, err := approvals.AwaitRequest(r.Get(a.s.keys.Approval(c.Tenant, c.Subject)), c.Tenant, c.Subject)
 		if err != nil && !schema.IsCorrupt(err) {
 			return false, err
 		}
@@ -151,7 +151,7 @@ func (a *audit) statementCases(r kv.Reader, c *casefile.Case) (all []casefile.Ca
 		if c.Subject[i] != '/' {
 			continue
 		}
-		st, err := a.s.jobs.StatementNamed(r, c.Tenant, c.Subject[:i], c.Subject[i+1:])
+		st, err := a.s.jobs.FindStatement(r, c.Tenant, c.Subject[:i], c.Subject[i+1:])
 		if err != nil && !schema.IsCorrupt(err) {
 			return nil, err
 		}
@@ -167,7 +167,7 @@ func (a *audit) expectOpenCases(r kv.Reader, all []casefile.Case, f *findings) e
 	return db.Interleave(r, len(all), func(r kv.Reader, i int) error {
 		want := &all[i]
 		f.checked(checkCases)
-		c, err := a.s.cases.Named(r, want.Tenant, want.ID())
+		c, err := a.s.cases.Find(r, want.Tenant, want.ID())
 		if err != nil && !schema.IsCorrupt(err) {
 			return err
 		}

@@ -210,7 +210,7 @@ func awaitReceipt(v kv.Value, tenant string) (*ledger.BudgetReceipt, error) {
 // isIndexed reports whether a grant's expiry or a plan's renewal has a row in the expiry index, or no longer needs one
 // according to the wallet's current row.
 func (a *audit) isIndexed(r kv.Reader, row kv.Value, id ledger.BucketID, due ledger.Due) (bool, error) {
-	raw, err := db.Wanted(row, "bucket "+id.String())
+	raw, err := db.RequireRow(row, "bucket "+id.String())
 	if err != nil {
 		return false, err
 	}

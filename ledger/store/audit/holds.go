@@ -159,7 +159,7 @@ func (a *audit) checkHold(ctx context.Context, k ledger.OrderKey, number uint32)
 	}
 	if at != nil && at.State == ledger.StateReserved && !indexed {
 		a.report(checkExpiry, "reservation %s of tenant %s, attempt %d holds %d of bucket %s until %s but is missing from the expiry index",
-			k, k.Tenant, number, at.Leg.Held, at.Leg.Bucket, views.Until(&ledger.Outcome{Expires: at.Expires}))
+			k, k.Tenant, number, at.Leg.Held, at.Leg.Bucket, views.FormatExpiry(&ledger.Outcome{Expires: at.Expires}))
 	}
 	return nil
 }

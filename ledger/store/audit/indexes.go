@@ -35,7 +35,7 @@ func (t tableAudit[R]) run(ctx context.Context, a *audit) error {
 	prefixes := []schema.Key{t.Prefix(t.keys)}
 	for _, x := range t.Indexes {
 		p := x.Prefix(t.keys)
-		if !x.MayLinger && !slices.ContainsFunc(prefixes, func(known schema.Key) bool { return bytes.HasPrefix(p, known) }) {
+		if !x.AllowStale && !slices.ContainsFunc(prefixes, func(known schema.Key) bool { return bytes.HasPrefix(p, known) }) {
 			prefixes = append(prefixes, p)
 		}
 	}
@@ -90,7 +90,7 @@ func (t tableAudit[R]) visitRow(r kv.Reader, id *R, stored kv.KeyValue, f *findi
 	}
 	entries, values := make([]kv.KeyValue, len(t.Indexes)), make([]kv.Value, len(t.Indexes))
 	for i, x := range t.Indexes {
-		if k := x.Entry(t.keys, row); k != nil && !x.MayLack {
+		if k := x.Entry(t.keys, row); k != nil && !x.AllowMissing {
 			entries[i].Key, values[i] = k, r.Get(k)
 		}
 	}

@@ -26,7 +26,7 @@ func (k *bucketAudit) isDamaged(seq uint64) bool {
 // dismissedCases returns the integrity cases of a bucket that an operator has closed.
 func (a *audit) dismissedCases(r kv.Reader, k *bucketAudit) ([]casefile.Case, error) {
 	found, err := db.Gather(r, []casefile.Kind{casefile.ChainBreak, casefile.BalanceDrift}, func(r kv.Reader, kind casefile.Kind) ([]casefile.Case, error) {
-		c, err := a.s.cases.Named(r, k.ID.Budget.Tenant, (&casefile.Case{Kind: kind, Subject: k.ID.String()}).ID())
+		c, err := a.s.cases.Find(r, k.ID.Budget.Tenant, (&casefile.Case{Kind: kind, Subject: k.ID.String()}).ID())
 		switch {
 		case err != nil && !schema.IsCorrupt(err):
 			return nil, err

@@ -56,7 +56,7 @@ func (a *audit) visitPayment(r kv.Reader, p *payment.Payment, f *findings) error
 func (a *audit) visitOtherPaymentRow(t tableAudit[payment.Payment], r kv.Reader, row kv.KeyValue, f *findings) (known bool, err error) {
 	var open []casefile.Case
 	switch sub, _ := a.s.keys.InPaymentTable(row.Key); sub {
-	case schema.PaymentRows, schema.PaymentNames, schema.PaymentByStatus, schema.PaymentPasts, schema.PaymentByWay:
+	case schema.PaymentRows, schema.PaymentNames, schema.PaymentByStatus, schema.PaymentPasts, schema.PaymentByChannel:
 		return false, nil
 	case schema.PaymentCarts:
 		if _, err = schema.DecodeCart(row.Value); err == nil {

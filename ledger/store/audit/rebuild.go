@@ -54,7 +54,7 @@ func (s *Auditor) RebuildExpiry(ctx context.Context, progress func(scanned, writ
 	if err := s.rebuildGrants(ctx); err != nil {
 		return err
 	}
-	return errors.Join(unreadable, s.jobs.Recall(ctx))
+	return errors.Join(unreadable, s.jobs.RepairDueTimes(ctx))
 }
 
 // writeDue writes expiry rows for holds. They match the rows of batch.addDue except for the last key element.

@@ -10,8 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Recounted is the result of Recount.
-type Recounted struct {
+// RecountResult is the result of Recount.
+type RecountResult struct {
 	// Rows is the number of rows counted.
 	Rows uint64 `json:"rows_counted"`
 	// Counters is the total number of counters, and Wrong is the number corrected.
@@ -24,7 +24,7 @@ type recount struct {
 	s          *Auditor
 	stored     map[string]int64 // stored values
 	actual     map[string]int64 // values derived from the rows
-	out        Recounted
+	out        RecountResult
 	unreadable error
 }
 
@@ -33,7 +33,7 @@ type recount struct {
 // the rows do not fit in one transaction.
 //
 // Unreadable rows are skipped, and the first such error is returned at the end.
-func (s *Auditor) Recount(ctx context.Context, progress func(rows uint64)) (Recounted, error) {
+func (s *Auditor) Recount(ctx context.Context, progress func(rows uint64)) (RecountResult, error) {
 	r := newRecount(s)
 	for _, t := range []struct {
 		rows  kv.Range

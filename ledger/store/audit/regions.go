@@ -33,12 +33,12 @@ func (a *audit) visitTransferTotal(ctx context.Context, k []byte) error {
 	var more bool
 	err = a.s.db.Read(ctx, func(r kv.Reader) error {
 		counter, def := r.Get(k), r.Get(a.s.keys.Budget(id))
-		b, err := views.BudgetIn(def, id)
+		b, err := views.AwaitBudget(def, id)
 		if err != nil {
 			return err
 		}
 		t, op := ledger.Transfer{From: b.Policy.Region, To: other}, ledger.OpDefund
-		if direction == schema.WayReceived {
+		if direction == schema.DirectionReceived {
 			t.From, t.To, op = other, b.Policy.Region, ledger.OpFund
 		}
 		v, _, err := counter.Wait()

@@ -167,7 +167,7 @@ func (s *Auditor) snapshot(ctx context.Context, id ledger.BudgetID) (view *views
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		def := r.Get(s.keys.Budget(id))
 		rows := r.Range(s.keys.BucketsOf(id), kv.RangeOptions{})
-		b, err := views.BudgetIn(def, id)
+		b, err := views.AwaitBudget(def, id)
 		if err != nil {
 			return err
 		}

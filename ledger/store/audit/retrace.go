@@ -46,23 +46,23 @@ func replayReceipts(a *ledger.Attempt, steps []step) (_ []step, problem string) 
 		rc := &a.Receipts[i]
 		o := &rc.Outcome
 		if err := rc.CheckRequest(opened); err != nil {
-			recordProblem("its receipt of %s%s %v", rc.Op, views.WithID(rc), err)
+			recordProblem("its receipt of %s%s %v", rc.Op, views.IDSuffix(rc), err)
 		}
 		if o.Seq == 0 {
 			if violation := t.applyWithoutEntry(rc); violation != "" {
-				recordProblem("its receipt of %s%s %s", rc.Op, views.WithID(rc), violation)
+				recordProblem("its receipt of %s%s %s", rc.Op, views.IDSuffix(rc), violation)
 			}
 			continue
 		}
 		if o.Bucket != a.Leg.Bucket {
-			recordProblem("its receipt of %s%s refers to bucket %s, but the reservation is in %s", rc.Op, views.WithID(rc), o.Bucket, a.Leg.Bucket)
+			recordProblem("its receipt of %s%s refers to bucket %s, but the reservation is in %s", rc.Op, views.IDSuffix(rc), o.Bucket, a.Leg.Bucket)
 		}
 		if n := len(steps); n > 0 && o.Seq <= steps[n-1].entry.Seq {
-			recordProblem("its receipt of %s%s refers to entry %d, but the previous receipt refers to entry %d", rc.Op, views.WithID(rc), o.Seq, steps[n-1].entry.Seq)
+			recordProblem("its receipt of %s%s refers to entry %d, but the previous receipt refers to entry %d", rc.Op, views.IDSuffix(rc), o.Seq, steps[n-1].entry.Seq)
 		}
 		st, violation := t.apply(opened, rc)
 		if violation != "" {
-			recordProblem("its receipt of %s%s %s", rc.Op, views.WithID(rc), violation)
+			recordProblem("its receipt of %s%s %s", rc.Op, views.IDSuffix(rc), violation)
 		}
 		steps = append(steps, st)
 	}
@@ -158,7 +158,7 @@ func (t *trace) transition(a *ledger.Attempt, rc *ledger.Receipt) (kind ledger.E
 		violation = t.adjust(rc)
 	case ledger.EntryExtend:
 		if t.state != ledger.StateReserved || rc.Outcome.Expires.Before(t.expires) {
-			violation = fmt.Sprintf("extends a hold in state %s until %s", t.state, views.Until(&rc.Outcome))
+			violation = fmt.Sprintf("extends a hold in state %s until %s", t.state, views.FormatExpiry(&rc.Outcome))
 		}
 	case ledger.EntryRelease, ledger.EntryExpire:
 		if t.state != ledger.StateReserved || amount != t.held {

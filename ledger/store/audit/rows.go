@@ -182,7 +182,7 @@ func (a *audit) visitStep(res *ledger.Reservation, k *bucketAudit, st *step) {
 	a.count(1, checkTransition)
 	if a.transitions.add(right, fp) {
 		a.transitions.keep(right, fp, matchItem{text: fmt.Sprintf("the receipt of %s%s of reservation %s of tenant %s, attempt %d, refers to entry %d of bucket %s (change %s), which is missing or different",
-			st.receipt.Op, views.WithID(st.receipt), res.Key, res.Key.Tenant, en.Attempt, en.Seq, k.ID, formatBalances(en.Delta))})
+			st.receipt.Op, views.IDSuffix(st.receipt), res.Key, res.Key.Tenant, en.Attempt, en.Seq, k.ID, formatBalances(en.Delta))})
 	}
 }
 
@@ -225,7 +225,7 @@ func (a *audit) checkRow(res *ledger.Reservation, cut *rowCut) {
 		for j := range at.Receipts {
 			rc := &at.Receipts[j]
 			if schema.ReceiptOf(at, rc.Op, rc.ID) != rc && rc.Adjustment == nil {
-				a.report(checkUnique, "reservation %s of tenant %s, attempt %d has two receipts of %s%s", res.Key, res.Key.Tenant, at.Number, rc.Op, views.WithID(rc))
+				a.report(checkUnique, "reservation %s of tenant %s, attempt %d has two receipts of %s%s", res.Key, res.Key.Tenant, at.Number, rc.Op, views.IDSuffix(rc))
 			}
 		}
 		if at.CaseOpened {

@@ -135,7 +135,7 @@ func (a *audit) countQueue(r kv.Reader, p work.Place, f *findings) error {
 		{"READY", st.Ready, a.s.keys.LanePlace(schema.LaneReady, p).All()},
 		{"LEASED", st.Leased, a.s.keys.LanePlace(schema.LaneLeased, p).All()},
 		{"DEAD", st.Dead, a.s.keys.DeadOf(p).All()},
-		{"DONE or DISCARDED", st.Done + st.Discarded, a.s.keys.LanePlace(schema.LaneKept, p).All()},
+		{"DONE or DISCARDED", st.Done + st.Discarded, a.s.keys.LanePlace(schema.LaneFinished, p).All()},
 	} {
 		rows, _, err := r.Range(c.rng, kv.RangeOptions{Limit: remaining + 1}).Wait()
 		if err != nil {

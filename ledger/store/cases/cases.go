@@ -31,7 +31,7 @@ func (s *Cases) Change(tx kv.Tx, now time.Time, before, after []casefile.Case, r
 		if slices.Contains(before, after[i]) {
 			continue
 		}
-		cur, err := s.Named(tx, after[i].Tenant, after[i].ID())
+		cur, err := s.Find(tx, after[i].Tenant, after[i].ID())
 		if err != nil {
 			return err
 		}
@@ -47,7 +47,7 @@ func (s *Cases) Change(tx kv.Tx, now time.Time, before, after []casefile.Case, r
 		if slices.ContainsFunc(after, func(o casefile.Case) bool { return o.ID() == id }) {
 			continue
 		}
-		cur, err := s.Named(tx, before[i].Tenant, id)
+		cur, err := s.Find(tx, before[i].Tenant, id)
 		if err != nil {
 			return err
 		}
@@ -72,12 +72,12 @@ func (s *Cases) Prefetch(tx kv.Tx, before, after []casefile.Case) error {
 	if len(changed) < 2 {
 		return nil
 	}
-	_, err := db.Gather(tx, changed, func(r kv.Reader, c casefile.Case) (*casefile.Case, error) { return s.Named(r, c.Tenant, c.ID()) })
+	_, err := db.Gather(tx, changed, func(r kv.Reader, c casefile.Case) (*casefile.Case, error) { return s.Find(r, c.Tenant, c.ID()) })
 	return err
 }
 
-// Relist rebuilds the index rows of the case that an earlier version stored under k.
-func (s *Cases) Relist(tx kv.Tx, k []byte) error {
+// Reindex rebuilds the index rows of the case that an earlier version stored under k.
+func (s *Cases) Reindex(tx kv.Tx, k []byte) error {
 	c, err := schema.Cases.Get(s.keys, tx, k)
 	if c != nil {
 		schema.Cases.Put(s.keys, tx, nil, c)
@@ -93,8 +93,8 @@ func (s *Cases) queueNote(tx kv.Tx, c *casefile.Case, noteType string, now time.
 	}
 }
 
-// Named returns the case with the given ID, or nil if there is none.
-func (s *Cases) Named(r kv.Reader, tenant, id string) (*casefile.Case, error) {
+// Find returns the case with the given ID, or nil if there is none.
+func (s *Cases) Find(r kv.Reader, tenant, id string) (*casefile.Case, error) {
 	c, err := schema.Cases.Lookup(s.keys, r, s.keys.CaseName(tenant, id))
 	if errors.Is(err, schema.ErrDangling) {
 		return nil, nil

@@ -159,7 +159,7 @@ func TestEndingsAndWaiting(t *testing.T) {
 	if want := []cases.Ending{{Resolution: "released", Count: 2}, {Resolution: "paid", Count: 1}}; err != nil || !slices.Equal(endings, want) {
 		t.Errorf("endings %+v, %v", endings, err)
 	}
-	waiting, err := s.Cases.Waiting(context.Background())
+	waiting, err := s.Cases.CountOpen(context.Background())
 	if err != nil || len(waiting) != len(casefile.Kinds) {
 		t.Fatalf("%+v, %v", waiting, err)
 	}

@@ -17,7 +17,7 @@ func (s *Cases) Dismiss(ctx context.Context, tenant, id, digest, reason string) 
 	now := s.db.Now()
 	wrote := false
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		cur, err := s.Named(tx, tenant, id)
+		cur, err := s.Find(tx, tenant, id)
 		if err != nil {
 			return err
 		}

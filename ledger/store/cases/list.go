@@ -75,7 +75,7 @@ func (s *Cases) List(ctx context.Context, q Query, p db.Page) (found []casefile.
 // Case returns the case with the given ID.
 func (s *Cases) Case(ctx context.Context, tenant, id string) (c *casefile.Case, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		if c, err = s.Named(r, tenant, id); err != nil {
+		if c, err = s.Find(r, tenant, id); err != nil {
 			return err
 		} else if c == nil {
 			return caseNotFound(id)
@@ -120,16 +120,16 @@ func (s *Cases) Endings(ctx context.Context, tenant string, k casefile.Kind) (re
 	return resolutions, err
 }
 
-// Waiting summarizes the open cases of one kind across all tenants.
-type Waiting struct {
+// OpenSummary summarizes the open cases of one kind across all tenants.
+type OpenSummary struct {
 	Kind casefile.Kind
 	// Count is exact up to MaxCounted.
 	Count  int
 	Oldest time.Time
 }
 
-// Waiting counts open cases by kind, including kinds with none.
-func (s *Cases) Waiting(ctx context.Context) (all []Waiting, err error) {
+// CountOpen counts open cases by kind, including kinds with none.
+func (s *Cases) CountOpen(ctx context.Context) (all []OpenSummary, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		all = nil
 		pending := make([]kv.Rows, len(casefile.Kinds))
@@ -141,7 +141,7 @@ func (s *Cases) Waiting(ctx context.Context) (all []Waiting, err error) {
 			if err != nil {
 				return err
 			}
-			w := Waiting{Kind: k, Count: len(rows)}
+			w := OpenSummary{Kind: k, Count: len(rows)}
 			if len(rows) > 0 {
 				if w.Oldest, err = s.keys.ReadOpenCase(rows[0].Key); err != nil {
 					return schema.Corrupt("case index", err)

@@ -48,7 +48,7 @@ func (s *Cluster) claim(ctx context.Context, node string, next func(schema.Leade
 	}
 	now := s.db.Now()
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		cur, err := db.LeaderIn(tx.Get(s.keys.Leader()))
+		cur, err := db.AwaitLeader(tx.Get(s.keys.Leader()))
 		if err != nil {
 			return err
 		}
@@ -73,7 +73,7 @@ func (s *Cluster) Beat(ctx context.Context) error {
 func (s *Cluster) Leader(ctx context.Context) (l schema.Leader, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		row, beats := r.Get(s.keys.Leader()), r.Get(s.keys.LeaderBeat())
-		if l, err = db.LeaderIn(row); err != nil {
+		if l, err = db.AwaitLeader(row); err != nil {
 			return err
 		}
 		raw, _, err := beats.Wait()

@@ -15,7 +15,7 @@ import (
 type Info struct {
 	Format      uint64 `json:"format"`
 	Incarnation uint64 `json:"incarnation"`
-	// Quiet reports whether the store is a restored copy in standby; see [db.DB.Quiet].
+	// Quiet reports whether the store is a restored copy in standby; see [db.DB.InStandby].
 	Quiet bool `json:"quiet"`
 }
 
@@ -35,7 +35,7 @@ func (s *Cluster) Prepare(tx kv.Tx) (Info, error) {
 	if info.Incarnation, _, err = schema.DecodeIncarnation(raw); err != nil {
 		return info, err
 	}
-	info.Quiet, err = s.db.Quiet(tx)
+	info.Quiet, err = s.db.InStandby(tx)
 	return info, err
 }
 

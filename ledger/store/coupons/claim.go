@@ -168,7 +168,7 @@ func (t *claimTx) loadStock(tx kv.Tx, entries []kv.KeyValue) error {
 		return err
 	}
 	for i := range codes {
-		raw, err := db.Wanted(rows[i], "code in stock")
+		raw, err := db.RequireRow(rows[i], "code in stock")
 		if err != nil {
 			return err
 		}

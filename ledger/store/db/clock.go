@@ -10,8 +10,8 @@ const (
 	// ClockTolerance is the largest wall clock step that is accepted immediately. Normal time synchronization makes
 	// smaller steps.
 	ClockTolerance = time.Second
-	// ClockPatience is how long a step larger than ClockTolerance must persist before it is accepted.
-	ClockPatience = time.Minute
+	// ClockSettleTime is how long a step larger than ClockTolerance must persist before it is accepted.
+	ClockSettleTime = time.Minute
 	// MaxClockLead is how far a bucket's last block may be ahead of the local clock and still be a lower bound for
 	// the next timestamp. A block further ahead is assumed to come from a wrong clock.
 	MaxClockLead = time.Minute
@@ -23,7 +23,7 @@ const (
 
 // Clock provides the ledger time of a process: the wall clock, checked against the monotonic clock. After a wall
 // clock jump, the ledger time keeps advancing with the monotonic clock until the new time has been stable for
-// ClockPatience. A brief jump therefore never affects stored data.
+// ClockSettleTime. A brief jump therefore never affects stored data.
 //
 // A Clock is safe for concurrent use. All code in a process that writes or compares stored times must share one.
 type Clock struct {
@@ -60,7 +60,7 @@ func (s ClockStatus) Err() error {
 		direction = "back"
 	}
 	return fmt.Errorf("the clock of this machine jumped %s by %s, which its monotonic clock contradicts; the ledger ignores the jump until it has persisted for %s",
-		direction, s.Off.Abs().Round(time.Millisecond), ClockPatience)
+		direction, s.Off.Abs().Round(time.Millisecond), ClockSettleTime)
 }
 
 // NewClock returns a Clock that reads the system clocks.
@@ -74,11 +74,11 @@ func NewClock() *Clock {
 
 // NewClockOf returns a Clock that gets the wall time and a monotonic reading from read.
 func NewClockOf(read func() (wall time.Time, mono time.Duration)) *Clock {
-	return ClockOver(read, systemSuspendTime)
+	return NewClockWithSuspend(read, systemSuspendTime)
 }
 
-// ClockOver is like NewClockOf but also takes a function that returns the total suspend time since boot.
-func ClockOver(read func() (time.Time, time.Duration), suspendTime func() time.Duration) *Clock {
+// NewClockWithSuspend is like NewClockOf but also takes a function that returns the total suspend time since boot.
+func NewClockWithSuspend(read func() (time.Time, time.Duration), suspendTime func() time.Duration) *Clock {
 	return &Clock{read: read, suspendTime: suspendTime, lastSuspendTime: suspendTime()}
 }
 
@@ -110,7 +110,7 @@ func (c *Clock) update() (time.Time, ClockStatus) {
 	case c.candidate.IsZero(), epoch.Sub(c.candidate).Abs() > ClockTolerance:
 		c.candidate, c.since, c.status.Off = epoch, mono, off
 		c.status.Jumps++
-	case mono-c.since >= ClockPatience:
+	case mono-c.since >= ClockSettleTime:
 		c.epoch, c.candidate, c.status.Off = epoch, time.Time{}, 0
 		c.status.Followed++
 	}

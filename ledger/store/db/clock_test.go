@@ -48,7 +48,7 @@ func TestClockFollowsWhatStays(t *testing.T) {
 	c := NewClockOf(m.read)
 	c.Now()
 	m.wall -= time.Hour // the clock is corrected after starting with the wrong time
-	for range ClockPatience / time.Second {
+	for range ClockSettleTime / time.Second {
 		if got := c.Now().Sub(began); got != m.mono {
 			t.Fatalf("after %s the time is %s", m.mono, got)
 		}
@@ -82,7 +82,7 @@ func TestClockWaitsForOneThatIsSteady(t *testing.T) {
 func TestClockOfAMachineThatSlept(t *testing.T) {
 	m := &machine{}
 	slept := 3 * time.Hour // since boot
-	c := ClockOver(m.read, func() time.Duration { return slept })
+	c := NewClockWithSuspend(m.read, func() time.Duration { return slept })
 	c.Now()
 	for range 2 {
 		m.wall += 8 * time.Hour

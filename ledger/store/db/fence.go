@@ -31,12 +31,12 @@ func (s *DB) fence(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) func(k
 		return fn
 	}
 	return func(tx kv.Tx, a kv.Attempt) error {
-		l, err := LeaderIn(tx.Get(s.Keys.Leader()))
+		l, err := AwaitLeader(tx.Get(s.Keys.Leader()))
 		if err != nil {
 			return err
 		}
 		if l.Term != term {
-			return l.FenceOff(term)
+			return l.StaleTerm(term)
 		}
 		return fn(tx, a)
 	}
@@ -45,8 +45,8 @@ func (s *DB) fence(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) func(k
 // Fenced reports whether err means that a newer leader term has superseded the caller's.
 func Fenced(err error) bool { return errors.Is(err, &ledger.Rejection{Code: ledger.Fenced}) }
 
-// LeaderIn waits for a read of the leader row and decodes it. The term is 0 if the row is absent.
-func LeaderIn(v kv.Value) (schema.Leader, error) {
+// AwaitLeader waits for a read of the leader row and decodes it. The term is 0 if the row is absent.
+func AwaitLeader(v kv.Value) (schema.Leader, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return schema.Leader{}, err

@@ -47,7 +47,7 @@ func (g Gate) Wait() (bool, error) {
 	if g.row == nil {
 		return true, nil
 	}
-	raw, err := Wanted(g.row, "format")
+	raw, err := RequireRow(g.row, "format")
 	if err != nil {
 		return false, err
 	}

@@ -107,8 +107,8 @@ type Lookup[K any] struct {
 	Range func(K) kv.Range
 }
 
-// RangesOfTables returns the result of [Ranges] for each table. It probes all tables in one round.
-func RangesOfTables[K any](r kv.Reader, keys []K, tables ...Lookup[K]) ([][]kv.Rows, error) {
+// MultiTableRanges returns the result of [Ranges] for each table. It probes all tables in one round.
+func MultiTableRanges[K any](r kv.Reader, keys []K, tables ...Lookup[K]) ([][]kv.Rows, error) {
 	return Gather(r, tables, func(r kv.Reader, t Lookup[K]) ([]kv.Rows, error) {
 		return Ranges(r, keys, kv.RangeOptions{Limit: t.Limit}, t.Range), nil
 	})

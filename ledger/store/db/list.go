@@ -59,7 +59,7 @@ func Pointers[T any](items []T, next string, err error) ([]*T, string, error) {
 
 // Page reads one page in one transaction and returns the token of the next page, or "" after the last.
 func (l List[T]) Page(ctx context.Context, s *DB, p Page) (items []T, next string, err error) {
-	last, size, err := s.PageBefore(p, l.Name, l.Range)
+	last, size, err := s.ParsePage(p, l.Name, l.Range)
 	if err != nil {
 		return nil, "", err
 	}

@@ -38,15 +38,15 @@ func (s *DB) PageToken(list string, k []byte) string {
 
 // OpenPage returns the part of rng after the page token, and the page size.
 func (s *DB) OpenPage(p Page, list string, rng kv.Range) (kv.Range, int, error) {
-	last, size, err := s.PageBefore(p, list, rng)
+	last, size, err := s.ParsePage(p, list, rng)
 	if err == nil && last != nil {
 		rng.Begin = kv.After(last)
 	}
 	return rng, size, err
 }
 
-// PageBefore returns the last key of the previous page (nil for the first page) and the page size.
-func (s *DB) PageBefore(p Page, list string, rng kv.Range) (last []byte, size int, err error) {
+// ParsePage returns the last key of the previous page (nil for the first page) and the page size.
+func (s *DB) ParsePage(p Page, list string, rng kv.Range) (last []byte, size int, err error) {
 	size = p.Size
 	switch {
 	case size == 0:

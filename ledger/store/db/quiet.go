@@ -5,10 +5,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Quiet reports whether the store is a restored copy in standby: its incarnation was raised and it has not been
+// InStandby reports whether the store is a restored copy in standby: its incarnation was raised and it has not been
 // declared live. To keep two stores from doing the same pending work, a store in standby makes no outbound calls: it
 // delivers no events, queries no payment channels and runs no saga steps. Everything else works normally.
-func (s *DB) Quiet(r kv.Reader) (bool, error) {
+func (s *DB) InStandby(r kv.Reader) (bool, error) {
 	incarnation, live := r.Get(s.Keys.Meta(schema.MetaIncarnation)), r.Get(s.Keys.Meta(schema.MetaLive))
 	raw, restored, err := live.Wait()
 	if err != nil || !restored {

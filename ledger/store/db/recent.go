@@ -48,10 +48,10 @@ func (s *DB) RunRecent(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) er
 	return err
 }
 
-// Peek is like Read but may reuse the version of this process's latest commit, which saves a round trip but can miss
-// other processes' commits of the last few seconds. Use it only for hints. stale reports whether it reused the
+// ReadStale is like Read but may reuse the version of this process's latest commit, which saves a round trip but can
+// miss other processes' commits of the last few seconds. Use it only for hints. stale reports whether it reused the
 // version.
-func (s *DB) Peek(ctx context.Context, fn func(kv.Reader) error) (stale bool, err error) {
+func (s *DB) ReadStale(ctx context.Context, fn func(kv.Reader) error) (stale bool, err error) {
 	if stale, err = kv.ReadAt(ctx, s.KV, s.Tx, s.last.recent(), fn); err != nil {
 		return false, Rejection(err)
 	}

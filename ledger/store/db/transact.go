@@ -53,8 +53,9 @@ func (s *DB) Read(ctx context.Context, fn func(kv.Reader) error) error {
 	return nil
 }
 
-// Wanted waits for a row that must exist and reports corruption if it is absent. what describes the row in the error.
-func Wanted(v kv.Value, what string) ([]byte, error) {
+// RequireRow waits for a row that must exist and reports corruption if it is absent. what describes the row in the
+// error.
+func RequireRow(v kv.Value, what string) ([]byte, error) {
 	raw, ok, err := v.Wait()
 	if err != nil {
 		return nil, err

@@ -148,9 +148,9 @@ func (s *Store) putFacts(tx kv.Tx, old, next []fact.Row) error {
 	return nil
 }
 
-// ForgetFact deletes a settled fact of an archived order. If the fact is submitted again, it is treated as new and
+// DeleteFact deletes a settled fact of an archived order. If the fact is submitted again, it is treated as new and
 // rejected.
-func (s *Store) ForgetFact(tx kv.Tx, row *fact.Row) { schema.Facts.Put(s.keys, tx, row, nil) }
+func (s *Store) DeleteFact(tx kv.Tx, row *fact.Row) { schema.Facts.Put(s.keys, tx, row, nil) }
 
 // markBatchSize is the number of facts updated per transaction. It keeps the transaction small even with the largest
 // facts.
@@ -233,8 +233,8 @@ func (s *Store) SubmitInternal(tx kv.Tx, now time.Time, f fact.Fact) error {
 	return s.putFact(tx, nil, &row)
 }
 
-// RecallFacts makes facts due immediately if their due time is later than until, as after a clock error.
-func (s *Store) RecallFacts(ctx context.Context, until time.Time) error {
+// RepairFactDueTimes makes facts due immediately if their due time is later than until, as after a clock error.
+func (s *Store) RepairFactDueTimes(ctx context.Context, until time.Time) error {
 	return s.db.Scan(ctx, s.keys.LaneOf(schema.LaneFact).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
 			order, id, due, err := s.keys.ReadFactDue(row.Key)

@@ -20,9 +20,9 @@ type Lane uint64
 
 // Lanes that the work scanner processes. Ready tasks have a lane too, but workers poll it directly.
 const (
-	LaneLeased Lane = schema.LaneLeased // leased tasks, by lease expiry
-	LaneKept   Lane = schema.LaneKept   // finished tasks, by end of retention
-	LaneFacts  Lane = schema.LaneFact   // facts, by next retry
+	LaneLeased   Lane = schema.LaneLeased   // leased tasks, by lease expiry
+	LaneFinished Lane = schema.LaneFinished // finished tasks, by end of retention
+	LaneFacts    Lane = schema.LaneFact     // facts, by next retry
 	// LanePayments holds payments whose outcome is not final, by the time of their next check.
 	LanePayments Lane = schema.LanePayment
 	// LaneSagas holds sagas, by next wake-up.
@@ -69,7 +69,7 @@ func (s *Jobs) DueOwners(ctx context.Context, l Lane, after work.Place, limit in
 	}
 	var standby bool
 	err = s.db.Read(ctx, func(r kv.Reader) (err error) {
-		standby, err = s.db.Quiet(r)
+		standby, err = s.db.InStandby(r)
 		return err
 	})
 	if err != nil || standby {

@@ -48,7 +48,7 @@ type (
 	QueueStats    = queues.Stats
 	Submitted     = facts.Submitted
 	FactGauges    = facts.Gauges
-	Asked         = payments.Asked
+	Asked         = payments.PendingHold
 	ChannelView   = payments.ChannelView
 	PaymentCount  = payments.Count
 	PaymentGauges = payments.Gauges
@@ -72,11 +72,11 @@ func New(d *db.DB, c *cases.Cases, a *approvals.Approvals, limits WorkLimits) *J
 // Now returns the ledger's current time, against which due times are compared.
 func (s *Jobs) Now() time.Time { return s.db.Now() }
 
-// Recall repairs due times that were written while the clock was far ahead. Tasks are rescheduled according to their
-// policy. Facts and payments become due immediately, which is harmless.
-func (s *Jobs) Recall(ctx context.Context) error {
+// RepairDueTimes repairs due times that were written while the clock was far ahead. Tasks are rescheduled according to
+// their policy. Facts and payments become due immediately, which is harmless.
+func (s *Jobs) RepairDueTimes(ctx context.Context) error {
 	until := s.db.Now().Add(db.MaxClockLead)
-	for _, repair := range []func(context.Context, time.Time) error{s.RecallJobs, s.RecallPayments, s.RecallSagas, s.RecallFacts} {
+	for _, repair := range []func(context.Context, time.Time) error{s.RepairJobDueTimes, s.RecallPayments, s.RepairSagaDueTimes, s.RepairFactDueTimes} {
 		if err := repair(ctx, until); err != nil {
 			return err
 		}

@@ -13,12 +13,12 @@ import (
 // ledger.
 const LaneNotes Lane = schema.LaneNote
 
-// LaneAsked holds open approval requests, by expiry time.
-const LaneAsked Lane = schema.LaneAsked
+// LaneApprovals holds open approval requests, by expiry time.
+const LaneApprovals Lane = schema.LaneApproval
 
-// Tell queues a note for a budget's ledger. The work scanner appends it after tx commits, so tx does not contend for
-// the budget. Identical notes with the same timestamp are recorded once.
-func Tell(tx kv.Tx, keys *schema.Keys, n *ledger.Note) { tx.Set(keys.Note(n), nil) }
+// QueueNote queues a note for a budget's ledger. The work scanner appends it after tx commits, so tx does not contend
+// for the budget. Identical notes with the same timestamp are recorded once.
+func QueueNote(tx kv.Tx, keys *schema.Keys, n *ledger.Note) { tx.Set(keys.Note(n), nil) }
 
 // Notes returns up to n of a tenant's due notes, oldest first.
 func (s *Jobs) Notes(ctx context.Context, tenant string, n int) (notes []ledger.Note, err error) {

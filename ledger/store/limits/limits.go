@@ -339,8 +339,8 @@ func (s *Limits) UsageIn(r kv.Reader, l *ledger.Limit, use *ledger.Use, attribut
 	return u, err
 }
 
-// TakenByAll returns the usage of a global limit in the period that contains at.
-func (s *Limits) TakenByAll(r kv.Reader, l *ledger.Limit, at time.Time) (int64, error) {
+// GlobalUsageAt returns the usage of a global limit in the period that contains at.
+func (s *Limits) GlobalUsageAt(r kv.Reader, l *ledger.Limit, at time.Time) (int64, error) {
 	start, _ := l.Window(at)
 	return s.globalUsage(r, l.Tenant, &ledger.Use{Limit: l.Name, Created: l.Created, Window: start, Money: l.Currency != ""})
 }

@@ -193,7 +193,7 @@ func TestDeleteLimitThatIsListedMeanwhile(t *testing.T) {
 		w := open(t, ledger.Limit{Name: "once", Max: 1})
 		w.budget("spring", 1)
 		engine := &meanwhile{Store: w.Engine, do: func() { w.Must(lists("spring", "u", "once")) }}
-		other := w.Beside(engine, store.Options{})
+		other := w.OpenPeer(engine, store.Options{})
 		engine.before = at
 		storetest.WantCode(t, ledger.LimitInUse, other.Limits.Delete(t.Context(), "t1", "once", ledger.Caller{}))
 		w.Must(reserve("spring", "o1", "", 1))

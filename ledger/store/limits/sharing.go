@@ -20,8 +20,8 @@ type Sharing interface {
 	Whole(tx kv.Tx, budget ledger.BudgetID, l *ledger.Limit) (split func(next ledger.Limit) *ledger.Limit, err error)
 }
 
-// Share sets the Sharing implementation. It must be called before any other method.
-func (s *Limits) Share(with Sharing) { s.sharing = with }
+// SetSharing sets the Sharing implementation. It must be called before any other method.
+func (s *Limits) SetSharing(with Sharing) { s.sharing = with }
 
 func (s *Limits) sharedBudget(ctx context.Context, tenant, name string) (ledger.BudgetID, error) {
 	if s.sharing == nil {

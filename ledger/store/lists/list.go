@@ -33,15 +33,15 @@ type Query struct {
 	NewestFirst bool
 }
 
-// Found identifies a matching attempt within its current reservation.
-type Found struct {
+// Match identifies a matching attempt within its current reservation.
+type Match struct {
 	*ledger.Reservation
 	Attempt uint32
 }
 
 // Page is one page of List results.
 type Page struct {
-	Found []Found
+	Found []Match
 	// Next is the token of the next page, or empty on the last page.
 	Next string
 	// Incomplete reports that the index is still being built.
@@ -58,7 +58,7 @@ func (x *Lists) List(ctx context.Context, q Query, p db.Page) (page Page, err er
 	}
 	list := fmt.Sprintf("orders/%s/%s/%q/%d/%t", q.Budget.Tenant, q.Budget, q.Attributes, q.State, q.NewestFirst)
 	all := x.keys.InState(q.Budget, ledger.StateNone) // prefix of page token keys, for every state
-	last, size, err := x.db.PageBefore(p, list, all.All())
+	last, size, err := x.db.ParsePage(p, list, all.All())
 	if err != nil {
 		return page, err
 	}
@@ -76,7 +76,7 @@ func (x *Lists) List(ctx context.Context, q Query, p db.Page) (page Page, err er
 			return err
 		}
 		if !q.Budget.IsZero() {
-			if _, err := views.BudgetIn(r.Get(x.keys.Budget(q.Budget)), q.Budget); err != nil {
+			if _, err := views.AwaitBudget(r.Get(x.keys.Budget(q.Budget)), q.Budget); err != nil {
 				return err
 			}
 		}
@@ -192,7 +192,7 @@ func (x *Lists) scanRange(q *Query, prefix schema.Key, last []byte) kv.Range {
 }
 
 // resolve reads the reservations for index rows and omits attempts that no longer match.
-func (x *Lists) resolve(r kv.Reader, q *Query, rows [][]byte) ([]Found, error) {
+func (x *Lists) resolve(r kv.Reader, q *Query, rows [][]byte) ([]Match, error) {
 	keys, attempts := make([]ledger.OrderKey, len(rows)), make([]uint32, len(rows))
 	for i, row := range rows {
 		var err error
@@ -204,10 +204,10 @@ func (x *Lists) resolve(r kv.Reader, q *Query, rows [][]byte) ([]Found, error) {
 	if err != nil {
 		return nil, err
 	}
-	found := make([]Found, 0, len(rows))
+	found := make([]Match, 0, len(rows))
 	for i, res := range all {
 		if a := res.Attempt(attempts[i]); a != nil && q.matches(a) {
-			found = append(found, Found{res, attempts[i]})
+			found = append(found, Match{res, attempts[i]})
 		}
 	}
 	return found, nil
@@ -219,8 +219,8 @@ func (q *Query) matches(a *ledger.Attempt) bool {
 		!slices.ContainsFunc(q.Attributes, func(want ledger.Attribute) bool { return !slices.Contains(a.Attributes, want) })
 }
 
-// Finding is the result of Find.
-type Finding struct {
+// FindResult is the result of Find.
+type FindResult struct {
 	Reservations []*ledger.Reservation
 	// Refused lists the orders whose commands were rejected and that have no matching reservation.
 	Refused []string
@@ -232,7 +232,7 @@ type Finding struct {
 
 // Find returns the orders associated with id, which may be an order ID or an ID from a command, such as a payment,
 // refund or correlation ID. Duplicate and rejected commands are searched too.
-func (x *Lists) Find(ctx context.Context, tenant, id string, p db.Page) (f Finding, err error) {
+func (x *Lists) Find(ctx context.Context, tenant, id string, p db.Page) (f FindResult, err error) {
 	list := "find/" + tenant + "/" + id
 	prefix := x.keys.WithID(tenant, id)
 	from, size, err := x.db.OpenPage(p, list, prefix.All())
@@ -277,7 +277,7 @@ func (x *Lists) Find(ctx context.Context, tenant, id string, p db.Page) (f Findi
 		if order == "" {
 			continue
 		}
-		found, err := x.views.Found(ctx, tenant, order)
+		found, err := x.views.OrderWithArchive(ctx, tenant, order)
 		if err != nil {
 			return f, err
 		}
@@ -291,14 +291,14 @@ func (x *Lists) Find(ctx context.Context, tenant, id string, p db.Page) (f Findi
 	return f, err
 }
 
-func (f *Finding) add(found *ledger.Reservation) {
+func (f *FindResult) add(found *ledger.Reservation) {
 	if !slices.ContainsFunc(f.Reservations, func(r *ledger.Reservation) bool { return r.Key == found.Key }) {
 		f.Reservations = append(f.Reservations, found)
 	}
 }
 
 // findCalls adds the orders of duplicate and rejected commands.
-func (x *Lists) findCalls(ctx context.Context, tenant, id string, f *Finding) error {
+func (x *Lists) findCalls(ctx context.Context, tenant, id string, f *FindResult) error {
 	keys, err := x.calls.Orders(ctx, tenant, id)
 	if err != nil {
 		return err

@@ -23,7 +23,7 @@ func (s *Outbox) openParkedCase(tx kv.Tx, id schema.SinkID) error {
 // closeParkedCase closes the sink's case if no parked key remains. Call it after deleting a key's row.
 func (s *Outbox) closeParkedCase(tx kv.Tx, id schema.SinkID, reason string) error {
 	c := parkedEventsCase(id)
-	cur, err := s.cases.Named(tx, id.Tenant, c.ID())
+	cur, err := s.cases.Find(tx, id.Tenant, c.ID())
 	if err != nil || cur == nil || cur.State == casefile.Closed {
 		return err
 	}
@@ -34,8 +34,8 @@ func (s *Outbox) closeParkedCase(tx kv.Tx, id schema.SinkID, reason string) erro
 	return s.cases.Change(tx, s.db.Now(), []casefile.Case{c}, nil, reason)
 }
 
-// AdoptParked opens cases for sinks whose events were parked by a version that predates such cases.
-func (s *Outbox) AdoptParked(ctx context.Context) error {
+// OpenParkedCases opens cases for sinks whose events were parked by a version that predates such cases.
+func (s *Outbox) OpenParkedCases(ctx context.Context) error {
 	sinks, err := s.Sinks(ctx, "")
 	if err != nil {
 		return err

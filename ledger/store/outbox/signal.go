@@ -20,11 +20,11 @@ func (s *Outbox) WaitSinks(ctx context.Context, since uint64, limit time.Duratio
 	return s.waitChange(ctx, s.keys.SinkChanges(), since, limit, watch)
 }
 
-// Quiet reports whether delivery is suspended because the store is a restored copy in standby; see [db.DB.Quiet].
+// Quiet reports whether delivery is suspended because the store is a restored copy in standby; see [db.DB.InStandby].
 // WaitSinks returns when standby ends.
 func (s *Outbox) Quiet(ctx context.Context) (standby bool, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		standby, err = s.db.Quiet(r)
+		standby, err = s.db.InStandby(r)
 		return err
 	})
 	return standby, err

@@ -89,10 +89,10 @@ func (s *Outbox) trim(tx kv.Tx, pointers []pointer) {
 	}
 }
 
-// TrimRead deletes a page of outbox pointers that all consumers have read. It is the archiver's variant of TrimOutbox,
-// and also trims partial pages and partitions without sinks. consumers are the keys of the cursors of internal
-// consumers, which it must not pass either.
-func (s *Outbox) TrimRead(ctx context.Context, partition uint64, before time.Time, consumers ...schema.Key) (trimmed int, err error) {
+// TrimConsumed deletes a page of outbox pointers that all consumers have read. It is the archiver's variant of
+// TrimOutbox, and also trims partial pages and partitions without sinks. consumers are the keys of the cursors of
+// internal consumers, which it must not pass either.
+func (s *Outbox) TrimConsumed(ctx context.Context, partition uint64, before time.Time, consumers ...schema.Key) (trimmed int, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		trimmed = 0
 		for _, k := range consumers {

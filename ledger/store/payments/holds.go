@@ -11,8 +11,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Asked is a hold whose order has a payment in flight.
-type Asked struct {
+// PendingHold is a hold whose order has a payment in flight.
+type PendingHold struct {
 	Key     ledger.OrderKey
 	Attempt ledger.Attempt
 	Budget  *ledger.Budget
@@ -20,9 +20,9 @@ type Asked struct {
 	Payment payment.Payment
 }
 
-// HoldsAsked returns the holds whose order has a payment that may still succeed. A successful payment commits every
-// hold of its order, regardless of attempt.
-func (s *Store) HoldsAsked(ctx context.Context, holds []schema.DueKey) (held []Asked, err error) {
+// HoldsAwaitingPayment returns the holds whose order has a payment that may still succeed. A successful payment commits
+// every hold of its order, regardless of attempt.
+func (s *Store) HoldsAwaitingPayment(ctx context.Context, holds []schema.DueKey) (held []PendingHold, err error) {
 	holds = slices.DeleteFunc(slices.Clone(holds), func(h schema.DueKey) bool { return h.IsJob() })
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		held = nil
@@ -54,7 +54,7 @@ func (s *Store) HoldsAsked(ctx context.Context, holds []schema.DueKey) (held []A
 			}
 			if a := res.Attempt(h.Attempt); a != nil && a.State == ledger.StateReserved {
 				v.Reservations = append(v.Reservations, *res)
-				held = append(held, Asked{Key: res.Key, Attempt: *a, Payment: all[open]})
+				held = append(held, PendingHold{Key: res.Key, Attempt: *a, Payment: all[open]})
 			}
 		}
 		if err := s.facts.LoadBudgets(r, &v); err != nil {

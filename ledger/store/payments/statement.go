@@ -46,8 +46,8 @@ func (s *Store) book(ctx context.Context, tenant, channel string, bookings []pay
 	return changes, rejections, err
 }
 
-// MissPayment records that a payment is missing from the statements that cover its booking window.
-func (s *Store) MissPayment(ctx context.Context, k Key) (payment.Change, error) {
+// MarkPaymentMissing records that a payment is missing from the statements that cover its booking window.
+func (s *Store) MarkPaymentMissing(ctx context.Context, k Key) (payment.Change, error) {
 	return s.changePayment(ctx, k, func(b *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
 		return b.Missing(p), nil
 	})
@@ -84,7 +84,7 @@ func (s *Store) changeStatement(
 	ctx context.Context, tenant, channel, id, reason string, change func(old *payment.Statement) (payment.Statement, *ledger.Rejection),
 ) (st payment.Statement, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		old, err := s.StatementNamed(tx, tenant, channel, id)
+		old, err := s.FindStatement(tx, tenant, channel, id)
 		if err != nil {
 			return err
 		}
@@ -103,8 +103,8 @@ func (s *Store) changeStatement(
 	return st, err
 }
 
-// StatementNamed returns the statement with the given ID, or nil if it is not among the channel's recent statements.
-func (s *Store) StatementNamed(r kv.Reader, tenant, channel, id string) (*payment.Statement, error) {
+// FindStatement returns the statement with the given ID, or nil if it is not among the channel's recent statements.
+func (s *Store) FindStatement(r kv.Reader, tenant, channel, id string) (*payment.Statement, error) {
 	rows, _, err := r.Range(s.keys.StatementsOf(tenant, channel).All(), kv.RangeOptions{Limit: maxStatements, Reverse: true}).Wait()
 	if err != nil {
 		return nil, err

@@ -160,7 +160,7 @@ func (s *Store) HeldJobs(ctx context.Context, leases map[work.Key]string) (map[w
 			values[k] = r.Get(s.keys.Job(k))
 		}
 		for k, v := range values {
-			j, err := s.JobIn(k, v)
+			j, err := s.AwaitJob(k, v)
 			if err != nil {
 				return err
 			}

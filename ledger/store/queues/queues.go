@@ -68,7 +68,7 @@ func (s *Store) Enqueue(ctx context.Context, reqs []work.Request) ([]Enqueued, e
 		}
 		seen := map[work.Key]*work.Job{}
 		for i := range reqs {
-			cur, err := s.JobIn(reqs[i].Key, rows[i])
+			cur, err := s.AwaitJob(reqs[i].Key, rows[i])
 			if err != nil {
 				return err
 			}
@@ -184,11 +184,11 @@ func (s *Store) changeJob(ctx context.Context, k work.Key, decide func(time.Time
 
 // Job reads a task within a transaction. It returns nil if there is none.
 func (s *Store) Job(r kv.Reader, k work.Key) (*work.Job, error) {
-	return s.JobIn(k, r.Get(s.keys.Job(k)))
+	return s.AwaitJob(k, r.Get(s.keys.Job(k)))
 }
 
-// JobIn waits for v and decodes it as a task. It returns nil if the row is absent.
-func (s *Store) JobIn(k work.Key, v kv.Value) (*work.Job, error) {
+// AwaitJob waits for v and decodes it as a task. It returns nil if the row is absent.
+func (s *Store) AwaitJob(k work.Key, v kv.Value) (*work.Job, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return nil, err
@@ -226,7 +226,7 @@ func (s *Store) put(tx kv.Tx, changes ...change) error {
 	if dead == nil {
 		return nil
 	}
-	return s.SeeDead(tx, dead.Key.Place())
+	return s.UpdateDeadLetterCase(tx, dead.Key.Place())
 }
 
 func inState(j *work.Job, st work.State) bool { return j != nil && j.State == st }
@@ -236,9 +236,9 @@ func (c change) changesState() bool {
 	return c.old != nil && c.next != nil && c.old.State != c.next.State
 }
 
-// SeeDead opens a queue's review case if the queue has dead letters and closes the case otherwise. Call it after
-// changing the dead-letter index.
-func (s *Store) SeeDead(tx kv.Tx, p work.Place) error {
+// UpdateDeadLetterCase opens a queue's review case if the queue has dead letters and closes the case otherwise. Call it
+// after changing the dead-letter index.
+func (s *Store) UpdateDeadLetterCase(tx kv.Tx, p work.Place) error {
 	c := []casefile.Case{{Tenant: p.Tenant, Kind: casefile.DeadLetters, Subject: p.Queue, Evidence: "jobs of the queue failed permanently"}}
 	rows, _, err := tx.Range(s.keys.DeadOf(p).All(), kv.RangeOptions{Limit: 1}).Wait()
 	if err != nil {

@@ -21,7 +21,7 @@ func (s *Store) LapseJobs(ctx context.Context, p work.Place, n int) (expired int
 
 // ForgetJobs deletes up to n finished tasks of a queue whose retention period has ended.
 func (s *Store) ForgetJobs(ctx context.Context, p work.Place, n int) (removed int, err error) {
-	return s.sweep(ctx, schema.LaneKept, p, n, func(time.Time, *work.Job) (*work.Job, bool) { return nil, true })
+	return s.sweep(ctx, schema.LaneFinished, p, n, func(time.Time, *work.Job) (*work.Job, bool) { return nil, true })
 }
 
 // sweep applies decide to up to n due tasks of a lane and returns the number of tasks changed.
@@ -44,9 +44,9 @@ func (s *Store) sweep(ctx context.Context, lane uint64, p work.Place, n int, dec
 	return len(changes), err
 }
 
-// RecallJobs reschedules tasks whose due time is later than until, as after a clock error. It follows each task's
-// policy.
-func (s *Store) RecallJobs(ctx context.Context, until time.Time) error {
+// RepairJobDueTimes reschedules tasks whose due time is later than until, as after a clock error. It follows each
+// task's policy.
+func (s *Store) RepairJobDueTimes(ctx context.Context, until time.Time) error {
 	for _, lane := range []uint64{schema.LaneReady, schema.LaneLeased} {
 		err := s.db.Scan(ctx, s.keys.LaneOf(lane).All(), func(rows []kv.KeyValue) error {
 			for _, row := range rows {

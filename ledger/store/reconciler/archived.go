@@ -45,7 +45,7 @@ func (r *Reconciler) archivedToCompare(tx kv.Reader, o *order, inFile bool) (*or
 		return nil, nil
 	}
 	k := r.keys.ArchiveFile(slices.Max(files))
-	raw, err := db.Wanted(tx.Get(k), "archive file record")
+	raw, err := db.RequireRow(tx.Get(k), "archive file record")
 	if err != nil {
 		return nil, err
 	}

@@ -42,7 +42,7 @@ func (r *Reconciler) RestoreEvents(ctx context.Context, c casefile.Case) (events
 // Settled reports whether an operator has closed the case for exactly this difference.
 func (r *Reconciler) Settled(ctx context.Context, c casefile.Case) (settled bool, err error) {
 	err = r.db.Read(ctx, func(tx kv.Reader) error {
-		cur, err := r.cases.Named(tx, c.Tenant, c.ID())
+		cur, err := r.cases.Find(tx, c.Tenant, c.ID())
 		settled = c.Settled(cur)
 		return err
 	})

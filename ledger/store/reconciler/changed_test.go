@@ -56,7 +56,7 @@ func TestChangedOrdersAreSpreadAfterTheRaise(t *testing.T) {
 	s.Audit()
 
 	far := distant.New(s.Engine, distant.Options{Timeout: time.Minute, IgnoreRecent: true})
-	r := s.Beside(far, store.Options{}).Reconciler
+	r := s.OpenPeer(far, store.Options{}).Reconciler
 	before := far.Counts().Rounds
 	p, err := r.Changed(s.ctx, later)
 	if rounds := far.Counts().Rounds - before; err != nil || rounds != 1 || p.More || len(p.Orders) != orders+1 || p.Orders[0].Order != "old" {

@@ -173,7 +173,7 @@ func (r *Reconciler) changeCases(ctx context.Context, k Key, opts Look) (opened 
 // storedCases returns the stored version of each case, or nil. Changing the cases afterwards needs no further reads.
 func (r *Reconciler) storedCases(tx kv.Reader, all []casefile.Case) ([]*casefile.Case, error) {
 	return db.Gather(tx, all, func(tx kv.Reader, c casefile.Case) (*casefile.Case, error) {
-		return r.cases.Named(tx, c.Tenant, c.ID())
+		return r.cases.Find(tx, c.Tenant, c.ID())
 	})
 }
 

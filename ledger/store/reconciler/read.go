@@ -57,7 +57,7 @@ func (r *Reconciler) readOrders(tx kv.Reader, opts Look, keys []Key, results []R
 
 // startReads issues the reads for orders.
 func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendingOrder, error) {
-	tables, err := db.RangesOfTables(tx, orders,
+	tables, err := db.MultiTableRanges(tx, orders,
 		db.Lookup[Key]{Limit: payment.MaxPerOrder, Range: func(k Key) kv.Range { return r.keys.PaymentsOf(k.Tenant, k.Order).All() }},
 		db.Lookup[Key]{Limit: payment.MaxPerOrder, Range: func(k Key) kv.Range { return r.keys.CartsOf(k.Tenant, k.Order).All() }},
 		db.Lookup[Key]{Limit: fact.MaxPerOrder, Range: func(k Key) kv.Range { return r.keys.FactsOf(k.Tenant, k.Order).All() }},

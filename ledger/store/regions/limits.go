@@ -28,7 +28,7 @@ func (s *Regions) limitShares(r kv.Reader, b *ledger.Budget) (map[string]region.
 		if err != nil || len(l.By) > 0 { // per-customer limits are counted in the customer's home region
 			return err
 		}
-		all[name], err = s.quotaShare(r, b.ID.Tenant, name, l.Max, func() (int64, error) { return s.limits.TakenByAll(r, l, s.db.Now()) })
+		all[name], err = s.quotaShare(r, b.ID.Tenant, name, l.Max, func() (int64, error) { return s.limits.GlobalUsageAt(r, l, s.db.Now()) })
 		return err
 	})
 }
@@ -108,7 +108,7 @@ func (s *Regions) readQuota(tx kv.Tx, tenant, name string) (q quota, err error) 
 		l.Max, l.Version = maximum, l.Version+1
 		tx.Set(k, schema.EncodeLimit(l))
 	}}
-	q.used, err = s.limits.TakenByAll(tx.Snapshot(), l, s.db.Now())
+	q.used, err = s.limits.GlobalUsageAt(tx.Snapshot(), l, s.db.Now())
 	return q, err
 }
 
@@ -121,7 +121,7 @@ func (s *Regions) changeLimit(ctx context.Context, tenant, name, other string, c
 		if err != nil {
 			return err
 		}
-		m, err := schema.LimitMovedIn(moved)
+		m, err := schema.AwaitLimitMoved(moved)
 		if err != nil {
 			return err
 		}

@@ -2,8 +2,8 @@
 // budgets, and pending transfers to them. It imports ledger, ledger/casefile, ledger/region, ledger/kv, and
 // ledger/store/cases, db, jobs, limits, schema and views.
 //
-// Amounts sent and received are counted in the transaction of the command that moves them ([Regions.Moved]), so they
-// always agree with the share.
+// Amounts sent and received are counted in the transaction of the command that moves them ([Regions.RecordTransfer]),
+// so they always agree with the share.
 package regions
 
 import (
@@ -35,12 +35,12 @@ type Regions struct {
 // New returns the region registry of a store and registers it with l.
 func New(d *db.DB, c *cases.Cases, v *views.Views, l *limits.Limits) *Regions {
 	s := &Regions{db: d, keys: &d.Keys, cases: c, views: v, limits: l}
-	l.Share(s)
+	l.SetSharing(s)
 	return s
 }
 
-// Missing returns the REGION_NOT_FOUND error for name.
-func Missing(name string) *ledger.Rejection {
+// NotFound returns the REGION_NOT_FOUND error for name.
+func NotFound(name string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.RegionNotFound, Field: "region", Value: fmt.Sprintf("%.40q", name), Message: "is not registered"}
 }
 
@@ -97,7 +97,7 @@ func (s *Regions) change(ctx context.Context, name string, change func(*region.R
 		}
 		var known bool
 		if r, known = all[name]; !known {
-			return Missing(name)
+			return NotFound(name)
 		}
 		prev := r
 		if change(&r); r != prev {
@@ -133,8 +133,8 @@ func (s *Regions) readAll(r kv.Reader) (map[string]region.Region, error) {
 	return all, nil
 }
 
-// Direct returns a copy of a wrong-region rejection with the address of the correct region added.
-func (s *Regions) Direct(r kv.Reader, rej *ledger.Rejection) (*ledger.Rejection, error) {
+// Redirect returns a copy of a wrong-region rejection with the address of the correct region added.
+func (s *Regions) Redirect(r kv.Reader, rej *ledger.Rejection) (*ledger.Rejection, error) {
 	raw, ok, err := r.Get(s.keys.Region(rej.Value)).Wait()
 	if err != nil {
 		return nil, err

@@ -33,7 +33,7 @@ func (s *Regions) settingsOf(r kv.Reader, b *ledger.Budget) (all region.Settings
 		rows = append(rows, r.Get(s.keys.LimitSettings(b.ID.Tenant, name)))
 	}
 	for i, name := range append([]string{""}, b.Limits...) {
-		settings, err := schema.SettingsIn(rows[i], name)
+		settings, err := schema.AwaitSettings(rows[i], name)
 		if err != nil {
 			return nil, err
 		}
@@ -42,15 +42,15 @@ func (s *Regions) settingsOf(r kv.Reader, b *ledger.Budget) (all region.Settings
 	return all, nil
 }
 
-// Switched records a client's freeze, unfreeze or close of a shared budget for replication, in the command's
+// RecordStateChange records a client's freeze, unfreeze or close of a shared budget for replication, in the command's
 // transaction. b is the budget after the command. An automatic freeze protects only this region's ledger and is not
 // replicated. The store must have format 3.
-func (s *Regions) Switched(tx kv.Tx, now time.Time, c *ledger.Command, b *ledger.Budget) error {
+func (s *Regions) RecordStateChange(tx kv.Tx, now time.Time, c *ledger.Command, b *ledger.Budget) error {
 	if b.Policy.Region == "" || c.Op != stateOps[b.State] || ledger.CheckCallersKey(c.ID) != nil {
 		return nil //nolint:nilerr // a reserved key marks an automatic command
 	}
 	key := s.keys.BudgetSettings(b.ID)
-	all, err := schema.SettingsIn(tx.Get(key), "")
+	all, err := schema.AwaitSettings(tx.Get(key), "")
 	if err != nil && !schema.IsCorrupt(err) { // a corrupt row must not prevent a freeze
 		return err
 	}
@@ -58,13 +58,13 @@ func (s *Regions) Switched(tx kv.Tx, now time.Time, c *ledger.Command, b *ledger
 	return nil
 }
 
-// Adopt stores the settings that other regions have changed, and applies the limit settings locally. reported holds
-// the shares just polled, and complete reports whether every region that is not drained responded. Adopt does nothing
-// below store format 3.
-func (s *Regions) Adopt(ctx context.Context, id ledger.BudgetID, reported []region.Share, complete bool) error {
+// MergeSettings stores the settings that other regions have changed, and applies the limit settings locally. reported
+// holds the shares just polled, and complete reports whether every region that is not drained responded. Adopt does
+// nothing below store format 3.
+func (s *Regions) MergeSettings(ctx context.Context, id ledger.BudgetID, reported []region.Share, complete bool) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		gate, budgetRow := s.db.Format3(tx), tx.Snapshot().Get(s.keys.Budget(id))
-		b, err := views.BudgetIn(budgetRow, id)
+		b, err := views.AwaitBudget(budgetRow, id)
 		if err != nil {
 			return err
 		}
@@ -145,16 +145,16 @@ func (s *Regions) adoptLimit(tx kv.Tx, tenant, name string, shares, reported []r
 	return nil
 }
 
-// Follow returns the command, if any, that brings a budget to the state shared by its regions.
-func (s *Regions) Follow(ctx context.Context, id ledger.BudgetID) (cmds []ledger.Command, err error) {
+// StateCommands returns the command, if any, that brings a budget to the state shared by its regions.
+func (s *Regions) StateCommands(ctx context.Context, id ledger.BudgetID) (cmds []ledger.Command, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		cmds = nil
 		budgetRow, row := r.Get(s.keys.Budget(id)), r.Get(s.keys.BudgetSettings(id))
-		all, err := schema.SettingsIn(row, "")
+		all, err := schema.AwaitSettings(row, "")
 		if err != nil {
 			return err
 		}
-		b, err := views.BudgetIn(budgetRow, id)
+		b, err := views.AwaitBudget(budgetRow, id)
 		if err != nil {
 			return err
 		}
@@ -180,7 +180,7 @@ func (s *Regions) Follow(ctx context.Context, id ledger.BudgetID) (cmds []ledger
 func (s *Regions) frozenByClient(r kv.Reader, b *ledger.Budget) (bool, error) {
 	key := b.Changed
 	for range maxFreezeSearch { // receipts link to their predecessors; the first is usually the freeze
-		last, err := s.views.ChangedBy(r, b.ID.Tenant, key, 1)
+		last, err := s.views.ChangeReceipts(r, b.ID.Tenant, key, 1)
 		if err != nil || len(last) == 0 {
 			return false, err
 		}
@@ -215,7 +215,7 @@ func (s *Regions) Whole(tx kv.Tx, id ledger.BudgetID, l *ledger.Limit) (split fu
 		return nil, err
 	}
 	key := s.keys.LimitSettings(l.Tenant, l.Name)
-	own, err := schema.SettingsIn(tx.Get(key), l.Name)
+	own, err := schema.AwaitSettings(tx.Get(key), l.Name)
 	if err != nil {
 		return nil, err
 	}

@@ -23,7 +23,7 @@ func (s *Regions) Share(ctx context.Context, id ledger.BudgetID) (v region.Share
 
 func (s *Regions) share(r kv.Reader, id ledger.BudgetID) (v region.Share, err error) {
 	budgetRow, buckets, moved := r.Get(s.keys.Budget(id)), r.Range(s.keys.BucketsOf(id), kv.RangeOptions{}), r.Range(s.keys.MovedOf(id).All(), kv.RangeOptions{})
-	b, err := views.BudgetIn(budgetRow, id)
+	b, err := views.AwaitBudget(budgetRow, id)
 	if err != nil {
 		return v, err
 	}
@@ -68,7 +68,7 @@ func (s *Regions) share(r kv.Reader, id ledger.BudgetID) (v region.Share, err er
 		if err != nil {
 			return v, schema.Corrupt("region transfer key", err)
 		}
-		if direction == schema.WaySent {
+		if direction == schema.DirectionSent {
 			v.Sent[name] = schema.DecodeCount(row.Value)
 		} else {
 			v.Received[name] = schema.DecodeCount(row.Value)
@@ -94,7 +94,7 @@ func (s *Regions) lastReported(r kv.Reader, id ledger.BudgetID, name string) (v 
 // local region's stored share, only the spend rate is used.
 func (s *Regions) Heard(ctx context.Context, id ledger.BudgetID, v region.Share) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		b, err := views.BudgetIn(tx.Snapshot().Get(s.keys.Budget(id)), id)
+		b, err := views.AwaitBudget(tx.Snapshot().Get(s.keys.Budget(id)), id)
 		if err != nil {
 			return err
 		}

@@ -17,16 +17,16 @@ import (
 // LaneTransfer is the section of the due index that holds pending transfers to other regions.
 const LaneTransfer jobs.Lane = schema.LaneTransfer
 
-// Moved counts the funds that a command moves between regions and queues outgoing transfers, in the command's
+// RecordTransfer counts the funds that a command moves between regions and queues outgoing transfers, in the command's
 // transaction. A replayed command is not counted again but is resent, because the other region may have lost data.
-func (s *Regions) Moved(tx kv.Tx, now time.Time, c *ledger.Command, replayed bool) {
+func (s *Regions) RecordTransfer(tx kv.Tx, now time.Time, c *ledger.Command, replayed bool) {
 	t, ok := ledger.TransferOf(c.ID)
 	if !ok {
 		return
 	}
-	other, direction := t.From, uint64(schema.WayReceived)
+	other, direction := t.From, uint64(schema.DirectionReceived)
 	if c.Op == ledger.OpDefund {
-		other, direction = t.To, schema.WaySent
+		other, direction = t.To, schema.DirectionSent
 	}
 	if !replayed {
 		tx.Add(s.keys.MovedOf(c.Budget).Str(other).Uint(direction), schema.Plus(c.Amount))
@@ -36,15 +36,15 @@ func (s *Regions) Moved(tx kv.Tx, now time.Time, c *ledger.Command, replayed boo
 	}
 }
 
-// Sent verifies an incoming transfer: it rejects an amount above what the sending region reports as in transit. A
+// VerifyIncoming rejects an incoming transfer whose amount exceeds what the sending region reports as in transit. A
 // stolen token alone thus cannot create funds, and funds taken over from a region presumed lost are not credited
 // twice.
-func (s *Regions) Sent(tx kv.Tx, c *ledger.Command) error {
+func (s *Regions) VerifyIncoming(tx kv.Tx, c *ledger.Command) error {
 	t, ok := ledger.TransferOf(c.ID)
 	if !ok || c.Op != ledger.OpFund || t.Recovered() {
 		return nil
 	}
-	received := tx.Get(s.keys.MovedOf(c.Budget).Str(t.From).Uint(schema.WayReceived))
+	received := tx.Get(s.keys.MovedOf(c.Budget).Str(t.From).Uint(schema.DirectionReceived))
 	sender, err := s.lastReported(tx.Snapshot(), c.Budget, t.From)
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func (s *Regions) transfers(ctx context.Context, rng kv.Range, n int, skipStandb
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		all = nil
 		if skipStandby {
-			if standby, err := s.db.Quiet(r); err != nil || standby {
+			if standby, err := s.db.InStandby(r); err != nil || standby {
 				return err
 			}
 		}

@@ -256,7 +256,7 @@ func (o *orderReader) loadBudgets(ctx context.Context, batch []*ledger.Reservati
 
 func (o *orderReader) readBudget(r kv.Reader, id ledger.BudgetID) (views.Budget, error) {
 	row, buckets := r.Get(o.db.Keys.Budget(id)), r.Range(o.db.Keys.BucketsOf(id), kv.RangeOptions{})
-	b, err := views.BudgetIn(row, id)
+	b, err := views.AwaitBudget(row, id)
 	if err != nil {
 		return views.Budget{}, err
 	}

@@ -27,7 +27,7 @@ type books struct {
 func newBooks(t *testing.T) *books {
 	t.Helper()
 	s, files := storetest.New(t), &storetest.Files{}
-	return &books{s.Beside(s.Engine, store.Options{Archive: files}), t, files}
+	return &books{s.OpenPeer(s.Engine, store.Options{Archive: files}), t, files}
 }
 
 func (b *books) check(err error) {

@@ -15,7 +15,7 @@ import (
 // ID is the saga's ID.
 func (s *Store) StepEffect(ctx context.Context, k ledger.OrderKey, attempt uint32) (e saga.Effect, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		raw, err := db.Wanted(r.Get(s.keys.Reservation(k)), "reservation "+k.String())
+		raw, err := db.RequireRow(r.Get(s.keys.Reservation(k)), "reservation "+k.String())
 		if err != nil {
 			return err
 		}

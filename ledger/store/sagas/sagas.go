@@ -119,7 +119,7 @@ func (s *Store) changeSaga(ctx context.Context, d DueSaga, change Change) (next 
 // advance runs a saga as far as its pending tasks allow. In a standby store it only marks the saga as due, so the
 // saga resumes when standby ends.
 func (s *Store) advance(tx kv.Tx, now time.Time, sg *saga.Saga) (calls []saga.Call, err error) {
-	if standby, err := s.db.Quiet(tx.Snapshot()); err != nil || standby && !sg.Over() {
+	if standby, err := s.db.InStandby(tx.Snapshot()); err != nil || standby && !sg.Over() {
 		sg.Due = now
 		return nil, err
 	}
@@ -203,8 +203,8 @@ func (s *Store) enqueueCalls(tx kv.Tx, now time.Time, calls []saga.Call) (others
 	return others, done, nil
 }
 
-// RecallSagas reschedules sagas whose due time is later than until, as after a clock error.
-func (s *Store) RecallSagas(ctx context.Context, until time.Time) error {
+// RepairSagaDueTimes reschedules sagas whose due time is later than until, as after a clock error.
+func (s *Store) RepairSagaDueTimes(ctx context.Context, until time.Time) error {
 	return s.db.Scan(ctx, s.keys.LaneOf(schema.LaneSaga).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
 			k, due, err := s.keys.ReadSagaDue(row.Key)

@@ -18,8 +18,8 @@ type Leader struct {
 	Beats uint64
 }
 
-// FenceOff returns the FENCED rejection for work that was started in a term other than the leader's.
-func (l Leader) FenceOff(term uint64) *ledger.Rejection {
+// StaleTerm returns the FENCED rejection for work that was started in a term other than the leader's.
+func (l Leader) StaleTerm(term uint64) *ledger.Rejection {
 	return l.Refuse(term, "is not the current one", fmt.Sprint(l.Term))
 }
 

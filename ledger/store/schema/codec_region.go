@@ -148,8 +148,8 @@ func EncodeLimitMoved(m *LimitMoved) []byte {
 	return e
 }
 
-// LimitMovedIn waits for v and decodes it. It returns the zero value if the row is absent.
-func LimitMovedIn(v kv.Value) (m LimitMoved, err error) {
+// AwaitLimitMoved waits for v and decodes it. It returns the zero value if the row is absent.
+func AwaitLimitMoved(v kv.Value) (m LimitMoved, err error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return m, err

@@ -25,9 +25,9 @@ func EncodeSettings(all region.Settings) []byte {
 	return e
 }
 
-// SettingsIn waits for v and decodes the shared settings of a limit, or of a budget if limit is empty. It returns nil
-// if the row is absent.
-func SettingsIn(v kv.Value, limit string) (all region.Settings, err error) {
+// AwaitSettings waits for v and decodes the shared settings of a limit, or of a budget if limit is empty. It returns
+// nil if the row is absent.
+func AwaitSettings(v kv.Value, limit string) (all region.Settings, err error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return nil, err

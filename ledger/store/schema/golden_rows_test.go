@@ -126,7 +126,7 @@ var rowTypes = map[string]rowType{
 	"EncodeSaga":        row(EncodeSaga, func(v []byte) (*saga.Saga, error) { return DecodeSaga(saga.Key{}, v) }, withDefinition),
 	"EncodeSeen":        row(EncodeSeen, DecodeSeen),
 	"EncodeSession":     row(EncodeSession, func(v []byte) (*Session, error) { return ref(DecodeSession(v)) }),
-	"EncodeSettings":    row(EncodeSettings, func(v []byte) (region.Settings, error) { return SettingsIn(present(v), "l") }),
+	"EncodeSettings":    row(EncodeSettings, func(v []byte) (region.Settings, error) { return AwaitSettings(present(v), "l") }),
 	"EncodeShare":       row(EncodeShare, func(v []byte) (*Share, error) { return ref(DecodeShare(v)) }),
 	"EncodeSink":        row(EncodeSink, func(v []byte) (*Sink, error) { return DecodeSink(SinkID{Tenant: "t"}, v) }),
 	"EncodeSkip":        row(EncodeSkip, func(v []byte) (*SkippedEvent, error) { return ref(DecodeSkip(event.Position{}, v)) }),

@@ -45,8 +45,8 @@ var (
 	})
 	// An expired request is removed from the due index, although its stored state remains open.
 	approvalsDue = Approvals.index(Index[approval.Request]{
-		Name: dueIndex, MayLack: true, MayLinger: true,
-		Layout: lane[approval.Request](LaneAsked, requestTenant, "", requestExpires, requestID),
+		Name: dueIndex, AllowMissing: true, AllowStale: true,
+		Layout: lane[approval.Request](LaneApproval, requestTenant, "", requestExpires, requestID),
 		When:   func(r *approval.Request) bool { return r.State == approval.Open },
 	})
 )

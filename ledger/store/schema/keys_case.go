@@ -40,21 +40,21 @@ const unindexedCaseEffect = "it is not listed (the leader indexes the cases of e
 // Indexes of cases. The audit checks that each case has its entries, but does not look for stale entries.
 var (
 	casesByID = Cases.index(Index[casefile.Case]{
-		Name: "id index", MayLinger: true, Layout: layout[casefile.Case](tableCaseList, caseTenant, caseID),
+		Name: "id index", AllowStale: true, Layout: layout[casefile.Case](tableCaseList, caseTenant, caseID),
 		Value:      func(c *casefile.Case) []byte { return EncodeOpened(c.Opened) },
 		parseValue: func(v []byte, c *casefile.Case) (err error) { c.Opened, err = DecodeOpened(v); return err },
 	})
 	casesByKind = Cases.index(Index[casefile.Case]{
-		Name: "kind index", Effect: unindexedCaseEffect, MayLinger: true,
+		Name: "kind index", Effect: unindexedCaseEffect, AllowStale: true,
 		Layout: layout[casefile.Case](tableCaseList, caseTenant, caseByKind, caseState, caseKind, caseOpened, caseID),
 	})
 	casesByOrder = Cases.index(Index[casefile.Case]{
-		Name: "order index", Effect: unindexedCaseEffect, MayLinger: true,
+		Name: "order index", Effect: unindexedCaseEffect, AllowStale: true,
 		Layout: layout[casefile.Case](tableCaseList, caseTenant, caseByOrder, caseOrder, caseOpened, caseID),
 		When:   func(c *casefile.Case) bool { return c.Order != "" },
 	})
 	openCases = Cases.index(Index[casefile.Case]{
-		Name: "index of open cases", Effect: unindexedCaseEffect, MayLinger: true,
+		Name: "index of open cases", Effect: unindexedCaseEffect, AllowStale: true,
 		Layout: layout[casefile.Case](tableCaseList, "", caseKind, caseOpened, caseTenant, caseID),
 		When:   func(c *casefile.Case) bool { return c.State == casefile.Open },
 	})
@@ -139,8 +139,8 @@ func (s *Keys) ReadOpenCase(k []byte) (opened time.Time, err error) {
 	return c.Opened, err
 }
 
-// EarlierCase parses the legacy key of a late-commit case. ok is false for any other key.
-func (s *Keys) EarlierCase(k []byte) (order ledger.OrderKey, attempt uint32, opened time.Time, ok bool) {
+// ReadLegacyCase parses the legacy key of a late-commit case. ok is false for any other key.
+func (s *Keys) ReadLegacyCase(k []byte) (order ledger.OrderKey, attempt uint32, opened time.Time, ok bool) {
 	r := s.Read(k, TableCase)
 	order.Tenant = r.Str()
 	opened = time.UnixMilli(int64(r.Uint())).UTC() //nolint:gosec // written by this package

@@ -18,15 +18,15 @@ const TablePayment = "m"
 // Sub-tables of TablePayment. PaymentNames is the index by payment ID, and PaymentPasts holds each channel's outcome
 // history.
 const (
-	PaymentRows     = 0
-	PaymentNames    = 1
-	PaymentByStatus = 2
-	PaymentPasts    = 3
-	channelRows     = 4
-	PaymentByWay    = 5
-	StatementRows   = 6
-	PaymentCounts   = 7
-	PaymentBacklogs = 9
+	PaymentRows      = 0
+	PaymentNames     = 1
+	PaymentByStatus  = 2
+	PaymentPasts     = 3
+	channelRows      = 4
+	PaymentByChannel = 5
+	StatementRows    = 6
+	PaymentCounts    = 7
+	PaymentBacklogs  = 9
 )
 
 // Payments is the table of payments.
@@ -51,7 +51,7 @@ var (
 		Name: "status index", Layout: layout[payment.Payment](TablePayment, paymentTenant, PaymentByStatus, paymentStatus, paymentStarted, paymentOrder, paymentID),
 	})
 	paymentsByChannel = Payments.index(Index[payment.Payment]{
-		Name: "channel index", Layout: layout[payment.Payment](TablePayment, paymentTenant, PaymentByWay, paymentChannel, paymentStarted, paymentOrder, paymentID),
+		Name: "channel index", Layout: layout[payment.Payment](TablePayment, paymentTenant, PaymentByChannel, paymentChannel, paymentStarted, paymentOrder, paymentID),
 	})
 	// paymentHistory holds the final outcomes of payments that were once unknown.
 	paymentHistory = Payments.index(Index[payment.Payment]{

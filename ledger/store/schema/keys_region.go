@@ -32,8 +32,8 @@ const (
 
 // Transfer directions.
 const (
-	WaySent     = 0
-	WayReceived = 1
+	DirectionSent     = 0
+	DirectionReceived = 1
 )
 
 // ReceiptsFrom returns the range of a tenant's receipts whose idempotency keys start with prefix, which must not

@@ -32,7 +32,7 @@ var (
 	// When a task that a saga waits for ends, the saga gets an extra entry, which is cleared when the saga is next
 	// advanced.
 	sagasDue = Sagas.index(Index[saga.Saga]{
-		Name: dueIndex, Effect: "it will not advance", MayLinger: true,
+		Name: dueIndex, Effect: "it will not advance", AllowStale: true,
 		Layout: lane[saga.Saga](LaneSaga, sagaTenant, "", sagaDue, sagaID),
 		When:   func(g *saga.Saga) bool { return !g.Due.IsZero() },
 	})

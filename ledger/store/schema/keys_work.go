@@ -18,12 +18,12 @@ const (
 	LaneSignal    = iota
 	LaneReady     // ready tasks, by due time
 	LaneLeased    // leased tasks, by lease expiry
-	LaneKept      // finished tasks, by end of retention
+	LaneFinished  // finished tasks, by end of retention
 	LaneFact      // pending facts, by next retry
 	LanePayment   // open payments, by next check
 	LaneSaga      // sagas, by next wake-up
 	LaneNote      // notes queued for a budget's ledger
-	LaneAsked     // approval requests, by expiry
+	LaneApproval  // approval requests, by expiry
 	LaneTransfer  // pending transfers to other regions, by next retry
 	LaneCode      // coupon codes, by expiry or expiry reminder
 	LaneCodeBatch // batches of coupon codes, by next step
@@ -63,7 +63,7 @@ var Jobs = &Table[work.Job]{
 var (
 	_        = Jobs.index(jobLane(LaneReady))
 	_        = Jobs.index(jobLane(LaneLeased))
-	_        = Jobs.index(jobLane(LaneKept))
+	_        = Jobs.index(jobLane(LaneFinished))
 	deadJobs = Jobs.index(Index[work.Job]{
 		Name: "dead-letter index", Layout: layout[work.Job](TableDead, jobTenant, jobQueue, jobEnded, jobID),
 		When: func(j *work.Job) bool { return j.State == work.Dead },
@@ -97,7 +97,7 @@ func LaneFor(st work.State) (uint64, bool) {
 	case work.Leased:
 		return LaneLeased, true
 	case work.Done, work.Discarded:
-		return LaneKept, true
+		return LaneFinished, true
 	case work.Dead:
 	}
 	return 0, false

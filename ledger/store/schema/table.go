@@ -33,8 +33,8 @@ type Index[R any] struct {
 	Value func(*R) []byte
 	// parseValue, if set, copies into r the primary key fields that an entry stores in its value.
 	parseValue func(v []byte, r *R) error
-	// MayLack makes the audit accept a missing entry. MayLinger makes it accept a stale entry.
-	MayLack, MayLinger bool
+	// AllowMissing makes the audit accept a missing entry. AllowStale makes it accept a stale entry.
+	AllowMissing, AllowStale bool
 }
 
 // index adds an index to t.
@@ -126,7 +126,7 @@ func (t *Table[R]) Replace(s *Keys, tx kv.Tx, old Footprint, next *R, value []by
 	}
 	for i, e := range current.entries {
 		prev := old.entries[i]
-		if changed := clearIfChanged(prev.Key, e.Key) || !bytes.Equal(prev.Value, e.Value); e.Key != nil && (changed || t.Indexes[i].MayLack) {
+		if changed := clearIfChanged(prev.Key, e.Key) || !bytes.Equal(prev.Value, e.Value); e.Key != nil && (changed || t.Indexes[i].AllowMissing) {
 			tx.Set(e.Key, e.Value)
 		}
 	}

@@ -24,7 +24,7 @@ func (s *Store) Leave(budget string, keep time.Duration) {
 	noThrottle := func(context.Context, int) error { return nil }
 	for err == nil {
 		var f *schema.ArchiveFile
-		if f, err = a.UnderWay(ctx); err != nil || f == nil {
+		if f, err = a.InProgress(ctx); err != nil || f == nil {
 			break
 		}
 		switch f.Step {

@@ -48,7 +48,7 @@ func NewFormat2(t testengine.TB) *Store {
 // RaiseFormat raises the store to the current format, as another node would.
 func (s *Store) RaiseFormat() {
 	s.Helper()
-	st, err := s.Beside(s.Engine, store.Options{}).Cluster.RaiseFormat(context.Background())
+	st, err := s.OpenPeer(s.Engine, store.Options{}).Cluster.RaiseFormat(context.Background())
 	if err != nil || st.Format != schema.MaxFormat {
 		s.Fatalf("raise the format: %+v, %v", st, err)
 	}
@@ -81,9 +81,9 @@ func Open(t testengine.TB, engine kv.Store, opt store.Options) *Store {
 	return s
 }
 
-// Beside returns another node's store on the same data, accessed through engine, which the test may have wrapped. It
+// OpenPeer returns another node's store on the same data, accessed through engine, which the test may have wrapped. It
 // shares s's clock unless opt sets one.
-func (s *Store) Beside(engine kv.Store, opt store.Options) *Store {
+func (s *Store) OpenPeer(engine kv.Store, opt store.Options) *Store {
 	s.Helper()
 	opt.Prefix = s.Keys.Prefix
 	other := &Store{}

@@ -45,19 +45,19 @@ func (s *Views) ArchiveFiles(ctx context.Context, visit func(*schema.ArchiveFile
 	})
 }
 
-// Reading reads archive files and keeps them open until Close.
-type Reading struct {
+// ArchiveReader reads archive files and keeps them open until Close.
+type ArchiveReader struct {
 	s    *Views
 	open map[uint64]archive.File
 }
 
 // ReadArchive returns an archive reader, which the caller must close.
-func (s *Views) ReadArchive() *Reading {
-	return &Reading{s: s, open: map[uint64]archive.File{}}
+func (s *Views) ReadArchive() *ArchiveReader {
+	return &ArchiveReader{s: s, open: map[uint64]archive.File{}}
 }
 
 // Close closes all open files.
-func (a *Reading) Close() {
+func (a *ArchiveReader) Close() {
 	for _, f := range a.open {
 		_ = f.Close() // read-only
 	}
@@ -75,7 +75,7 @@ func Unreachable(f *schema.ArchiveFile, err error) *ledger.Rejection {
 var errNoFiles = errors.New("archive.files is not set")
 
 // File opens a file by number. The file stays open until Close.
-func (a *Reading) File(ctx context.Context, number uint64) (archive.File, error) {
+func (a *ArchiveReader) File(ctx context.Context, number uint64) (archive.File, error) {
 	if f := a.open[number]; f != nil {
 		return f, nil
 	}
@@ -106,7 +106,7 @@ func (a *Reading) File(ctx context.Context, number uint64) (archive.File, error)
 }
 
 // Order reads an order's reservations and allocations from an archive file.
-func (a *Reading) Order(ctx context.Context, number uint64, tenant, order string) (all []ledger.Reservation, allocations []Allocation, err error) {
+func (a *ArchiveReader) Order(ctx context.Context, number uint64, tenant, order string) (all []ledger.Reservation, allocations []Allocation, err error) {
 	f, err := a.File(ctx, number)
 	if err != nil {
 		return nil, nil, err
@@ -142,9 +142,9 @@ func archivedOrder(number uint64, o *archive.Order) (*ledger.Reservation, []Allo
 	return res, allocations, err
 }
 
-// TellArchived adds the timeline of an archived reservation to ex without using a store. Its entries have only their
+// ExplainArchived adds the timeline of an archived reservation to ex without using a store. Its entries have only their
 // bucket and sequence number set.
-func TellArchived(ex *Explanation, number uint64, o *archive.Order) error {
+func ExplainArchived(ex *Explanation, number uint64, o *archive.Order) error {
 	res, allocations, err := archivedOrder(number, o)
 	if err != nil {
 		return err
@@ -160,7 +160,7 @@ func TellArchived(ex *Explanation, number uint64, o *archive.Order) error {
 
 // Blocks calls visit for a bucket's archived blocks, starting with the one that contains entry, until visit returns
 // false.
-func (a *Reading) Blocks(ctx context.Context, id ledger.BucketID, entry uint64, visit func(*archive.Block) bool) error {
+func (a *ArchiveReader) Blocks(ctx context.Context, id ledger.BucketID, entry uint64, visit func(*archive.Block) bool) error {
 	for {
 		var number, last uint64
 		err := a.s.db.Read(ctx, func(r kv.Reader) error {
@@ -192,7 +192,7 @@ func (a *Reading) Blocks(ctx context.Context, id ledger.BucketID, entry uint64, 
 }
 
 // loadEntry fills in an archived entry from its bucket and sequence number.
-func (a *Reading) loadEntry(ctx context.Context, en *Entry) error {
+func (a *ArchiveReader) loadEntry(ctx context.Context, en *Entry) error {
 	var unprefixed schema.Keys
 	var decodeErr error
 	err := a.Blocks(ctx, en.Bucket, en.Seq, func(row *archive.Block) bool {
@@ -229,9 +229,9 @@ func (s *Views) readArchived(ctx context.Context, number uint64, tenant, order, 
 	return all, slices.DeleteFunc(allocations, func(a Allocation) bool { return isOtherBenefit(a.Key) }), nil
 }
 
-// Found returns an order's reservations, including archived ones. A reservation whose file is unreadable is returned
-// as a stub.
-func (s *Views) Found(ctx context.Context, tenant, order string) ([]ledger.Reservation, error) {
+// OrderWithArchive returns an order's reservations, including archived ones. A reservation whose file is unreadable is
+// returned as a stub.
+func (s *Views) OrderWithArchive(ctx context.Context, tenant, order string) ([]ledger.Reservation, error) {
 	all, err := s.Order(ctx, tenant, order, "")
 	for i := range all {
 		if all[i].Archive == 0 {
@@ -247,7 +247,7 @@ func (s *Views) Found(ctx context.Context, tenant, order string) ([]ledger.Reser
 
 // restore replaces the stubs (placeholders left by archiving) in ex with their archived reservations. An unreadable
 // file is noted in the timeline.
-func (a *Reading) restore(ctx context.Context, ex *Explanation, tenant string) error {
+func (a *ArchiveReader) restore(ctx context.Context, ex *Explanation, tenant string) error {
 	restored := ex.Reservations[:0]
 	files := map[uint64]bool{}
 	for i := range ex.Reservations {

@@ -18,18 +18,18 @@ const (
 	changesTimeout = 2 * time.Second
 )
 
-// Changed is the receipt of a command that changed a budget, and its idempotency key.
-type Changed struct {
+// ChangeReceipt is the receipt of a command that changed a budget, and its idempotency key.
+type ChangeReceipt struct {
 	Key string
 	*ledger.BudgetReceipt
 }
 
-// ChangedBy returns the receipts of up to limit commands that changed a budget, newest first. key is the idempotency
-// key of the first, taken from Budget.Changed or a later receipt's Previous.
-func (s *Views) ChangedBy(r kv.Reader, tenant, key string, limit int) ([]Changed, error) {
-	var out []Changed
+// ChangeReceipts returns the receipts of up to limit commands that changed a budget, newest first. key is the
+// idempotency key of the first, taken from Budget.Changed or a later receipt's Previous.
+func (s *Views) ChangeReceipts(r kv.Reader, tenant, key string, limit int) ([]ChangeReceipt, error) {
+	var out []ChangeReceipt
 	for key != "" && len(out) < limit {
-		raw, err := db.Wanted(r.Get(s.keys.Receipt(tenant, key)), "receipt "+key+" of a command on a budget")
+		raw, err := db.RequireRow(r.Get(s.keys.Receipt(tenant, key)), "receipt "+key+" of a command on a budget")
 		if err != nil {
 			return out, err
 		}
@@ -37,7 +37,7 @@ func (s *Views) ChangedBy(r kv.Reader, tenant, key string, limit int) ([]Changed
 		if err != nil {
 			return out, schema.Corrupt("receipt "+key+" of a command on a budget", err)
 		}
-		out = append(out, Changed{key, rc})
+		out = append(out, ChangeReceipt{key, rc})
 		key = rc.Previous
 	}
 	return out, nil
@@ -47,7 +47,7 @@ func (s *Views) ChangedBy(r kv.Reader, tenant, key string, limit int) ([]Changed
 // record them are missing. A page may be short if reads are slow.
 func (s *Views) Changes(ctx context.Context, id ledger.BudgetID, p db.Page) (changes []ledger.Change, next string, err error) {
 	list := "history/" + id.Tenant + "/" + id.String()
-	from, size, err := s.db.PageBefore(p, list, s.keys.Table(schema.TableReceipt).Str(id.Tenant).All())
+	from, size, err := s.db.ParsePage(p, list, s.keys.Table(schema.TableReceipt).Str(id.Tenant).All())
 	if err != nil {
 		return nil, "", err
 	}
@@ -60,15 +60,15 @@ func (s *Views) Changes(ctx context.Context, id ledger.BudgetID, p db.Page) (cha
 		k := s.keys.Read(from, schema.TableReceipt)
 		_, key = k.Str(), k.Str()
 	}
-	var receipts []Changed // receipts are immutable, so the reads can span several transactions
+	var receipts []ChangeReceipt // receipts are immutable, so the reads can span several transactions
 	for start := time.Now(); key != "" && len(receipts) <= size; key = receipts[len(receipts)-1].Previous {
 		if len(receipts) > 1 && time.Since(start) > changesTimeout {
 			size = len(receipts) - 1
 			break
 		}
-		var page []Changed
+		var page []ChangeReceipt
 		err := s.db.Read(ctx, func(r kv.Reader) (err error) {
-			page, err = s.ChangedBy(r, id.Tenant, key, min(ChangesPerTx, size+1-len(receipts)))
+			page, err = s.ChangeReceipts(r, id.Tenant, key, min(ChangesPerTx, size+1-len(receipts)))
 			return err
 		})
 		if err != nil {
@@ -79,7 +79,7 @@ func (s *Views) Changes(ctx context.Context, id ledger.BudgetID, p db.Page) (cha
 	if len(receipts) > size {
 		next = s.db.PageToken(list, s.keys.Receipt(id.Tenant, receipts[size].Key))
 	}
-	receipts = append(receipts, Changed{})
+	receipts = append(receipts, ChangeReceipt{})
 	for i := range min(size, len(receipts)-1) {
 		changes = append(changes, b.ChangeOf(receipts[i].Key, receipts[i].BudgetReceipt, receipts[i+1].BudgetReceipt))
 	}

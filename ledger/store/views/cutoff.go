@@ -51,7 +51,7 @@ func (s *Views) FinalizeAll(ctx context.Context, budgets []Budget, cutoff time.T
 	return true, s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		return db.Interleave(tx, len(open), func(r kv.Reader, i int) error {
 			key := s.keys.Budget(open[i])
-			b, err := BudgetIn(r.Get(key), open[i])
+			b, err := AwaitBudget(r.Get(key), open[i])
 			if err == nil && !isFinal(b, final, now) {
 				b.Final = final
 				tx.Set(key, schema.EncodeBudget(b))

@@ -171,7 +171,7 @@ func rejectedCommand(c *casefile.Case, all []ledger.Reservation) (benefit string
 
 // fetchEntries fills in a timeline's entries from the store or the archive. Blocks are immutable, so the reads can
 // span several transactions.
-func (s *Views) fetchEntries(ctx context.Context, events []TimelineEvent, reader *Reading) error {
+func (s *Views) fetchEntries(ctx context.Context, events []TimelineEvent, reader *ArchiveReader) error {
 	var want []*Entry
 	for i := range events {
 		if events[i].Entry != nil {
@@ -230,7 +230,7 @@ func describeReceipt(a *ledger.Attempt, rc *ledger.Receipt) string {
 		return "withdrawn after its hold had ended"
 	}
 	if rc.Void {
-		return fmt.Sprintf("%s%s voided after a caller lost the response", rc.Op, WithID(rc))
+		return fmt.Sprintf("%s%s voided after a caller lost the response", rc.Op, IDSuffix(rc))
 	}
 	if text := describeCharge(a, rc); text != "" {
 		return text + describeGrants(rc, a.Leg.Currency)
@@ -253,28 +253,28 @@ func describeBenefit(a *ledger.Attempt, rc *ledger.Receipt) string {
 		return describeExtend(a, rc)
 	case ledger.OpRelease:
 		if o.State == ledger.StateCancelled {
-			return fmt.Sprintf("cancelled%s before any reserve arrived; a later reserve of this attempt is rejected", WithID(rc))
+			return fmt.Sprintf("cancelled%s before any reserve arrived; a later reserve of this attempt is rejected", IDSuffix(rc))
 		}
-		return fmt.Sprintf("released %s%s back to the budget%s", amount, WithID(rc), committedSuffix(o, cur))
+		return fmt.Sprintf("released %s%s back to the budget%s", amount, IDSuffix(rc), committedSuffix(o, cur))
 	case ledger.OpExpire:
 		return fmt.Sprintf("expired: %s returned to the budget%s", amount, committedSuffix(o, cur))
 	case ledger.OpReclaim:
-		return fmt.Sprintf("reclaimed %s%s from available: the order was paid late", amount, WithID(rc))
+		return fmt.Sprintf("reclaimed %s%s from available: the order was paid late", amount, IDSuffix(rc))
 	case ledger.OpReverse:
 		if o.Committed == 0 {
-			return fmt.Sprintf("refunded the zero-cost use%s; it no longer counts toward limits", WithID(rc))
+			return fmt.Sprintf("refunded the zero-cost use%s; it no longer counts toward limits", IDSuffix(rc))
 		}
 		if rc.Sink != nil {
 			return fmt.Sprintf("refunded %s%s to bucket %s, because the budget is closed; %s of %s refunded",
-				amount, WithID(rc), *rc.Sink, formatMoney(o.Reversed, cur), formatMoney(o.Committed, cur))
+				amount, IDSuffix(rc), *rc.Sink, formatMoney(o.Reversed, cur), formatMoney(o.Committed, cur))
 		}
-		return fmt.Sprintf("refunded %s%s to the budget; %s of %s refunded", amount, WithID(rc), formatMoney(o.Reversed, cur), formatMoney(o.Committed, cur))
+		return fmt.Sprintf("refunded %s%s to the budget; %s of %s refunded", amount, IDSuffix(rc), formatMoney(o.Reversed, cur), formatMoney(o.Committed, cur))
 	case ledger.OpReinstate:
 		from := "available"
 		if rc.Sink != nil {
 			from = "bucket " + rc.Sink.String()
 		}
-		return fmt.Sprintf("refund%s undone: %s taken from %s again; %s of %s refunded", WithID(rc), amount, from, formatMoney(o.Reversed, cur), formatMoney(o.Committed, cur))
+		return fmt.Sprintf("refund%s undone: %s taken from %s again; %s of %s refunded", IDSuffix(rc), amount, from, formatMoney(o.Reversed, cur), formatMoney(o.Committed, cur))
 	default:
 		return rc.Op.String()
 	}
@@ -290,10 +290,10 @@ func describeExtend(a *ledger.Attempt, rc *ledger.Receipt) string {
 			break
 		}
 		if earlier.Outcome.State == ledger.StateReserved && earlier.Outcome.Expires.Equal(o.Expires) {
-			return fmt.Sprintf("extension%s had no effect: already held until %s", WithID(rc), Until(o))
+			return fmt.Sprintf("extension%s had no effect: already held until %s", IDSuffix(rc), FormatExpiry(o))
 		}
 	}
-	return fmt.Sprintf("extended%s, now held until %s", WithID(rc), Until(o))
+	return fmt.Sprintf("extended%s, now held until %s", IDSuffix(rc), FormatExpiry(o))
 }
 
 func describeReserve(a *ledger.Attempt, rc *ledger.Receipt) string {
@@ -308,22 +308,22 @@ func describeReserve(a *ledger.Attempt, rc *ledger.Receipt) string {
 	case rc.UpTo():
 		amount += " (up to " + formatMoney(rc.RequestedAmount(), cur) + ")"
 	}
-	return fmt.Sprintf("reserved %s of budget %s for %s, until %s", amount, o.Bucket.Budget, formatDuration(o.Expires.Sub(a.Created)), Until(o))
+	return fmt.Sprintf("reserved %s of budget %s for %s, until %s", amount, o.Bucket.Budget, formatDuration(o.Expires.Sub(a.Created)), FormatExpiry(o))
 }
 
 func describeCommit(a *ledger.Attempt, rc *ledger.Receipt) string {
 	o, cur := &rc.Outcome, a.Leg.Currency
 	switch {
 	case rc.Increases():
-		return fmt.Sprintf("increased by %s%s; %s committed in total", formatMoney(o.Amount, cur), WithID(rc), formatMoney(o.Committed, cur))
+		return fmt.Sprintf("increased by %s%s; %s committed in total", formatMoney(o.Amount, cur), IDSuffix(rc), formatMoney(o.Committed, cur))
 	case o.Late:
-		return fmt.Sprintf("committed %s%s after expiry: a late commit, taken from available again", formatMoney(o.Amount, cur), WithID(rc))
+		return fmt.Sprintf("committed %s%s after expiry: a late commit, taken from available again", formatMoney(o.Amount, cur), IDSuffix(rc))
 	case o.Held > 0:
-		return fmt.Sprintf("committed %s%s in part; %s still held", formatMoney(o.Amount, cur), WithID(rc), formatMoney(o.Held, cur))
+		return fmt.Sprintf("committed %s%s in part; %s still held", formatMoney(o.Amount, cur), IDSuffix(rc), formatMoney(o.Held, cur))
 	case o.Committed > a.Leg.Amount:
-		return fmt.Sprintf("committed %s%s, which is %s above what was reserved", formatMoney(o.Amount, cur), WithID(rc), formatMoney(o.Committed-a.Leg.Amount, cur))
+		return fmt.Sprintf("committed %s%s, which is %s above what was reserved", formatMoney(o.Amount, cur), IDSuffix(rc), formatMoney(o.Committed-a.Leg.Amount, cur))
 	default:
-		return fmt.Sprintf("committed %s%s", formatMoney(o.Amount, cur), WithID(rc))
+		return fmt.Sprintf("committed %s%s", formatMoney(o.Amount, cur), IDSuffix(rc))
 	}
 }
 
@@ -347,11 +347,13 @@ func formatDuration(d time.Duration) string {
 	return s
 }
 
-// Until formats an outcome's expiry time for display.
-func Until(o *ledger.Outcome) string { return o.Expires.UTC().Format("2006-01-02 15:04:05.000 UTC") }
+// FormatExpiry formats an outcome's expiry time for display.
+func FormatExpiry(o *ledger.Outcome) string {
+	return o.Expires.UTC().Format("2006-01-02 15:04:05.000 UTC")
+}
 
-// WithID formats a receipt's ID as a suffix such as " (payment p-1)". It returns "" if there is no ID.
-func WithID(rc *ledger.Receipt) string {
+// IDSuffix formats a receipt's ID as a suffix such as " (payment p-1)". It returns "" if there is no ID.
+func IDSuffix(rc *ledger.Receipt) string {
 	if rc.ID == "" {
 		return ""
 	}

@@ -40,7 +40,7 @@ func currencyOf(ex *Explanation, benefit string) (currency string) {
 func describeCalls(c *schema.Calls) string {
 	repeats := ""
 	if c.Count > 1 {
-		repeats = fmt.Sprintf(" %d times until %s", c.Count, Until(&ledger.Outcome{Expires: c.Last}))
+		repeats = fmt.Sprintf(" %d times until %s", c.Count, FormatExpiry(&ledger.Outcome{Expires: c.Last}))
 	}
 	var text string
 	switch c.Reason {
@@ -69,6 +69,6 @@ func describeCommand(c *schema.Calls) string {
 	case ledger.OpSettlePayment:
 		return "settling payment " + c.ID
 	default:
-		return strings.ToLower(c.Op.String()) + WithID(&ledger.Receipt{Op: c.Op, ID: c.ID})
+		return strings.ToLower(c.Op.String()) + IDSuffix(&ledger.Receipt{Op: c.Op, ID: c.ID})
 	}
 }

@@ -30,7 +30,7 @@ func describeCharge(a *ledger.Attempt, rc *ledger.Receipt) string {
 		if rc.Rejection != "" {
 			return describeRejection(a, rc, "wallet")
 		}
-		return fmt.Sprintf("held %s of wallet %s for %s, until %s", amount, o.Bucket.Budget, formatDuration(o.Expires.Sub(a.Created)), Until(o))
+		return fmt.Sprintf("held %s of wallet %s for %s, until %s", amount, o.Bucket.Budget, formatDuration(o.Expires.Sub(a.Created)), FormatExpiry(o))
 	case ledger.OpRefund:
 		if rc.ID != "" {
 			return fmt.Sprintf("refunded %s as partial refund %s", amount, rc.ID)
@@ -173,7 +173,7 @@ func describeSplit(a *ledger.Attempt, v *Allocation, s *ledger.Split) string {
 // describeAdjustment returns text such as "after revision 4 it holds 15.00 BRL until …".
 func describeAdjustment(a *ledger.Attempt, rc *ledger.Receipt) string {
 	o, adj := &rc.Outcome, rc.Adjustment
-	text := fmt.Sprintf("after revision %d it holds %s until %s", adj.Revision, formatMoney(o.Held, a.Leg.Currency), Until(o))
+	text := fmt.Sprintf("after revision %d it holds %s until %s", adj.Revision, formatMoney(o.Held, a.Leg.Currency), FormatExpiry(o))
 	switch {
 	case adj.Discarded:
 		text = fmt.Sprintf("revision %d was rejected; %s returned to the budget", adj.Revision, formatMoney(o.Amount, a.Leg.Currency))

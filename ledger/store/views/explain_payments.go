@@ -82,7 +82,7 @@ func describeReport(p *payment.Payment, r *payment.Report) string {
 		fmt.Fprintf(&b, " (%s)", strings.Join(details, ", "))
 	}
 	if r.Count > 1 {
-		fmt.Fprintf(&b, ", %d times until %s", r.Count, Until(&ledger.Outcome{Expires: r.Last}))
+		fmt.Fprintf(&b, ", %d times until %s", r.Count, FormatExpiry(&ledger.Outcome{Expires: r.Last}))
 	}
 	if standing := notAppliedText[r.Standing]; standing != "" {
 		b.WriteString("; " + standing)

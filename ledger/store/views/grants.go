@@ -27,7 +27,7 @@ func (v *Budget) excludeExpiredGrants(now time.Time) {
 func (s *Views) GrantsDue(ctx context.Context, wallet ledger.BudgetID, by time.Time) (due bool, err error) {
 	bucket := ledger.BucketID{Budget: wallet}
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		v, err := db.Wanted(r.Get(s.keys.Bucket(bucket)), "bucket "+bucket.String())
+		v, err := db.RequireRow(r.Get(s.keys.Bucket(bucket)), "bucket "+bucket.String())
 		if err != nil {
 			return err
 		}

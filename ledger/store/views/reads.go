@@ -20,7 +20,7 @@ func (s *Views) Budget(ctx context.Context, id ledger.BudgetID) (*Budget, error)
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		budgetRow := r.Get(s.keys.Budget(id))
 		rows := r.Range(s.keys.BucketsOf(id), kv.RangeOptions{})
-		b, err := BudgetIn(budgetRow, id)
+		b, err := AwaitBudget(budgetRow, id)
 		if err == nil {
 			view, err = s.View(b, rows)
 		}
@@ -32,8 +32,8 @@ func (s *Views) Budget(ctx context.Context, id ledger.BudgetID) (*Budget, error)
 	return view, err
 }
 
-// BudgetIn waits for and decodes a budget's row. It returns BUDGET_NOT_FOUND if the row is absent.
-func BudgetIn(budgetRow kv.Value, id ledger.BudgetID) (*ledger.Budget, error) {
+// AwaitBudget waits for and decodes a budget's row. It returns BUDGET_NOT_FOUND if the row is absent.
+func AwaitBudget(budgetRow kv.Value, id ledger.BudgetID) (*ledger.Budget, error) {
 	v, ok, err := budgetRow.Wait()
 	if err != nil {
 		return nil, err
@@ -79,7 +79,7 @@ func (s *Views) View(b *ledger.Budget, rows kv.Rows) (*Budget, error) {
 func (s *Views) Definition(ctx context.Context, id ledger.BudgetID) (*ledger.Budget, error) {
 	var b *ledger.Budget
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
-		b, err = BudgetIn(r.Get(s.keys.Budget(id)), id)
+		b, err = AwaitBudget(r.Get(s.keys.Budget(id)), id)
 		return err
 	})
 	return b, err

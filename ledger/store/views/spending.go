@@ -158,7 +158,7 @@ func (s *Views) fileContaining(r kv.Reader, id ledger.BucketID, entry uint64) (*
 		return nil, err
 	}
 	k := s.keys.ArchiveFile(number)
-	raw, err := db.Wanted(r.Get(k), "archive file record")
+	raw, err := db.RequireRow(r.Get(k), "archive file record")
 	if err != nil {
 		return nil, err
 	}

@@ -117,14 +117,14 @@ type statementReader struct {
 
 func (st *statementReader) run(bucket ledger.BucketID, from, cutoff time.Time) (more bool, err error) {
 	budgetRow, row := st.r.Get(st.s.keys.Budget(bucket.Budget)), st.r.Get(st.s.keys.Bucket(bucket))
-	b, err := BudgetIn(budgetRow, bucket.Budget)
+	b, err := AwaitBudget(budgetRow, bucket.Budget)
 	if err != nil {
 		return false, err
 	}
 	if st.view.Wallet = *b; b.Kind != ledger.KindWallet {
 		return false, notAWallet(b)
 	}
-	v, err := db.Wanted(row, "bucket "+bucket.String())
+	v, err := db.RequireRow(row, "bucket "+bucket.String())
 	if err != nil {
 		return false, err
 	}

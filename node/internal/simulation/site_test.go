@@ -235,7 +235,7 @@ func (s *site) boot() {
 }
 
 func (s *site) clock() *db.Clock {
-	return db.ClockOver(func() (time.Time, time.Duration) {
+	return db.NewClockWithSuspend(func() (time.Time, time.Duration) {
 		now := s.now()
 		return now.Add(time.Duration(s.wallError.Load())).Round(0), now.Sub(s.began)
 	}, func() time.Duration { return 0 })

@@ -49,7 +49,7 @@ func (s *storeRecount) Run(c *cli.Context) error {
 	return nil
 }
 
-func recount(c *cli.Context, loc storage.Location) (out audit.Recounted, err error) {
+func recount(c *cli.Context, loc storage.Location) (out audit.RecountResult, err error) {
 	st, engine, err := loc.OpenLedger(c.Ctx, false)
 	if err != nil {
 		return out, err

@@ -1,0 +1,6 @@
+package reconciler
+
+// Part is the former name of [Batch].
+//
+// Deprecated: Use Batch.
+type Part = Batch

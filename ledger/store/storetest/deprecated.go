@@ -1,0 +1,11 @@
+package storetest
+
+import (
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store"
+)
+
+// Beside is the former name of [Store.OpenPeer].
+//
+// Deprecated: Use OpenPeer.
+func (s *Store) Beside(engine kv.Store, opt store.Options) *Store { return s.OpenPeer(engine, opt) }
