@@ -16,6 +16,7 @@ import { QueueService } from "../gen/coffer/v1/queue_pb.js";
 import { ReportService } from "../gen/coffer/v1/report_pb.js";
 import { ReservationService } from "../gen/coffer/v1/reservation_pb.js";
 import { SagaService } from "../gen/coffer/v1/saga_pb.js";
+import { withBatching } from "./batch.js";
 import { defaultRetryOptions, type RetryOptions, withRetries } from "./retry.js";
 
 /** The server's address, the credentials and the retry options. */
@@ -28,6 +29,8 @@ export interface Options extends Partial<RetryOptions> {
   plainToken?: boolean;
   /** The tenant. Optional if the token is for one tenant. */
   tenant?: string;
+  /** Whether concurrent commands share requests. Defaults to true. */
+  batching?: boolean;
 }
 
 /**
@@ -54,7 +57,7 @@ export class Coffer {
 
   constructor(options: Options) {
     const base = createConnectTransport({ baseUrl: options.baseUrl, httpVersion: "1.1", interceptors: [credentials(options)] });
-    const transport = withRetries(base, { ...defaultRetryOptions, ...options });
+    const transport = withRetries(options.batching === false ? base : withBatching(base), { ...defaultRetryOptions, ...options });
     this.approvals = createClient(ApprovalService, transport);
     this.budgets = createClient(BudgetService, transport);
     this.cases = createClient(CaseService, transport);

@@ -64,6 +64,16 @@ const rejections = new Set([
   Code.Unimplemented, Code.Unauthenticated, Code.PermissionDenied, Code.DataLoss,
 ]);
 
+/** Reports whether a request was rejected for its content, as opposed to its credentials. */
+export function isInvalidRequest({ code }: ConnectError): boolean {
+  return rejections.has(code) && code !== Code.Unauthenticated && code !== Code.PermissionDenied;
+}
+
+/** The cause of an error whose command never left the client. */
+export class NotSentError extends Error {
+  override readonly message = "the command was not sent";
+}
+
 /**
  * Classifies the error of one attempt. `retry`: another attempt may succeed. `lost`: this attempt
  * may have taken effect. `settled`: the server checked the command's key, so this response also
@@ -72,8 +82,7 @@ const rejections = new Set([
 function classify(error: ConnectError): { retry: boolean; lost: boolean; settled: boolean } {
   const fromServer = error.details.length > 0; // as opposed to a proxy or the network
   if (rejections.has(error.code)) {
-    const denied = error.code === Code.Unauthenticated || error.code === Code.PermissionDenied;
-    return { retry: false, lost: false, settled: fromServer && !denied };
+    return { retry: false, lost: false, settled: fromServer && isInvalidRequest(error) };
   }
   return {
     retry: !(fromServer && error.code === Code.Internal),
@@ -82,10 +91,10 @@ function classify(error: ConnectError): { retry: boolean; lost: boolean; settled
   };
 }
 
-/** Reports whether the connection failed before the request was sent, including on an untrusted certificate. */
+/** Reports whether the call failed before its request was sent, including on an untrusted certificate. */
 function neverSent(error: unknown): boolean {
   for (let e = error; e instanceof Error; e = e.cause) {
-    if ("code" in e && /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UNABLE_TO_VERIFY.*|.*CERT.*)$/.test(String(e.code))) {
+    if (e instanceof NotSentError || ("code" in e && /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UNABLE_TO_VERIFY.*|.*CERT.*)$/.test(String(e.code)))) {
       return true;
     }
   }

@@ -1,0 +1,175 @@
+import type { DescMethodUnary } from "@bufbuild/protobuf";
+import { Code, ConnectError, type Transport, type UnaryResponse } from "@connectrpc/connect";
+
+import { ReservationService } from "../gen/coffer/v1/reservation_pb.js";
+import { type EncodedCommand, encodeCommand, mergeCommands, responseOf } from "./command.js";
+import { isInvalidRequest, NotSentError } from "./retry.js";
+
+/** The maximum number of commands in a request, as on the server. */
+const maxBatch = 1000;
+/** The number of batches that a client may have in flight. */
+const maxBatches = 3;
+/** The maximum number of queued commands. */
+const maxWaiting = 1 << 14;
+/** The time after which a batch in flight counts as stuck and stops delaying queued commands. */
+const slowAfterMs = 100;
+
+/** One attempt of a command. */
+interface Call extends EncodedCommand {
+  method: DescMethodUnary;
+  input: Record<string, unknown>;
+  /** In milliseconds since the epoch, or undefined for none. */
+  deadline: number | undefined;
+  /** Undefined until the call is sent. */
+  batch?: Batch;
+  /** Completes the call. Only the first result counts. */
+  settle(result: UnaryResponse | ConnectError): void;
+}
+
+/** Calls that are sent together. The request is canceled when no caller waits for it. */
+interface Batch {
+  waiting: Set<Call>;
+  abort: AbortController;
+}
+
+/**
+ * Returns a transport that combines concurrent commands into `Execute` requests, because HTTP costs many times more
+ * than a command. Each caller keeps its own timeout, cancellation and result. A call with its own headers is sent
+ * alone, because they could carry a tenant or credentials.
+ */
+export function withBatching(base: Transport): Transport {
+  const batcher = new Batcher(base);
+  return {
+    stream: base.stream.bind(base),
+    unary(method, signal, timeoutMs, header, input, contextValues) {
+      const command = header || contextValues || signal?.aborted ? undefined : encodeCommand(method, input);
+      if (command === undefined) {
+        return base.unary(method, signal, timeoutMs, header, input, contextValues);
+      }
+      return batcher.send({ ...command, method, input }, signal, timeoutMs) as Promise<never>; // the response is of this method
+    },
+  };
+}
+
+/**
+ * Queues commands and sends them in batches. An idle batcher sends at the end of the event loop's turn. While batches
+ * are in flight, it sends the next when one returns or when as many commands are queued as are in flight; sending
+ * earlier would split the callers into ever smaller batches.
+ */
+class Batcher {
+  private readonly queue = new Set<Call>();
+  /** The batches that have been in flight for less than `slowAfterMs`, and their commands. */
+  private batches = 0;
+  private inFlight = 0;
+  private scheduled = false;
+
+  constructor(private readonly base: Transport) {}
+
+  send(command: Omit<Call, "deadline" | "settle">, signal: AbortSignal | undefined, timeoutMs = 0): Promise<UnaryResponse> {
+    if (this.queue.size >= maxWaiting) {
+      return Promise.reject(new ConnectError("too many commands are queued in this client", Code.Unavailable, undefined, undefined, new NotSentError()));
+    }
+    return new Promise((resolve, reject) => {
+      const abandon = (message: string, code: Code): void => {
+        const unsent = this.queue.delete(call);
+        call.settle(new ConnectError(message, code, undefined, undefined, unsent ? new NotSentError() : undefined));
+        if (call.batch?.waiting.size === 0) {
+          call.batch.abort.abort();
+        }
+      };
+      const cancel = (): void => abandon("the call was canceled", Code.Canceled);
+      const timer = timeoutMs > 0 ? setTimeout(abandon, timeoutMs, "the operation timed out", Code.DeadlineExceeded) : undefined;
+      const call: Call = {
+        ...command,
+        deadline: timer && Date.now() + timeoutMs,
+        settle(result) {
+          clearTimeout(timer);
+          signal?.removeEventListener("abort", cancel);
+          call.batch?.waiting.delete(call);
+          if (result instanceof ConnectError) {
+            reject(result);
+          } else {
+            resolve(result);
+          }
+        },
+      };
+      signal?.addEventListener("abort", cancel);
+      this.queue.add(call);
+      this.schedule();
+    });
+  }
+
+  private schedule(): void {
+    if (this.scheduled || this.queue.size === 0) {
+      return;
+    }
+    this.scheduled = true;
+    setImmediate(() => {
+      this.scheduled = false;
+      while (this.batches < maxBatches && this.queue.size >= Math.max(1, this.inFlight)) {
+        void this.run();
+      }
+    });
+  }
+
+  /** Sends one batch, with at most one command for each key. */
+  private async run(): Promise<void> {
+    const batch: Batch = { waiting: new Set(), abort: new AbortController() };
+    const keys = new Set<string>();
+    for (const call of this.queue) {
+      if (keys.has(call.key)) {
+        continue;
+      }
+      this.queue.delete(call);
+      call.batch = batch;
+      batch.waiting.add(call);
+      if (keys.add(call.key).size === maxBatch) {
+        break;
+      }
+    }
+    this.batches++;
+    this.inFlight += keys.size;
+    let slow: NodeJS.Timeout | undefined;
+    await Promise.race([this.deliver([...batch.waiting], batch), new Promise((expire) => (slow = setTimeout(expire, slowAfterMs)))]);
+    clearTimeout(slow);
+    this.batches--;
+    this.inFlight -= keys.size;
+    this.schedule();
+  }
+
+  /**
+   * Sends calls in one request and distributes the results. A single command uses its own method. If the whole request
+   * is rejected, for example because one command is too large, each half is sent again, so that one bad call cannot
+   * fail the others.
+   */
+  private async deliver(all: Call[], batch: Batch): Promise<void> {
+    const calls = all.filter((call) => batch.waiting.has(call));
+    const [first] = calls;
+    if (first === undefined) {
+      return;
+    }
+    try {
+      if (calls.length === 1) {
+        const timeoutMs = first.deadline && Math.max(1, first.deadline - Date.now());
+        return first.settle(await this.base.unary(first.method, batch.abort.signal, timeoutMs, undefined, first.input));
+      }
+      const { header, trailer, message } = await this.base.unary(ReservationService.method.execute, batch.abort.signal, undefined, undefined, mergeCommands(calls));
+      if (message.results.length !== calls.length) {
+        throw new ConnectError(`${calls.length} commands returned ${message.results.length} results`, Code.Internal);
+      }
+      for (const [i, { method, settle }] of calls.entries()) {
+        const response = responseOf(method, message.results[i]!);
+        settle(response instanceof ConnectError ? response : { stream: false, service: method.parent, method, header, trailer, message: response });
+      }
+    } catch (reason) {
+      const error = ConnectError.from(reason);
+      if (calls.length > 1 && isInvalidRequest(error)) {
+        await this.deliver(calls.slice(0, calls.length >> 1), batch);
+        return this.deliver(calls.slice(calls.length >> 1), batch);
+      }
+      for (const call of calls) {
+        call.settle(error);
+      }
+    }
+  }
+}

@@ -1,0 +1,62 @@
+import { create, type DescMethod, type Message, toBinary } from "@bufbuild/protobuf";
+import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
+import { Code, ConnectError } from "@connectrpc/connect";
+
+import { type CommandError, type CommandResult, CommandSchema, type ExecuteRequest, ExecuteRequestSchema } from "../gen/coffer/v1/reservation_pb.js";
+import { ErrorDetailSchema } from "../gen/coffer/v1/types_pb.js";
+
+/** A command that can share a request with others. */
+export interface EncodedCommand {
+  /** Identifies the benefit, whole order or charge that the command affects. */
+  key: string;
+  /** The encoded `Command`, with its length prefix. */
+  wire: Uint8Array;
+}
+
+/** Maps the name of a request message to its case in `Command`. */
+const commandCases = new Map(CommandSchema.fields.map((field) => [field.message?.typeName, field.localName]));
+
+/**
+ * Encodes a call for `Execute`. It returns undefined if the call is not a command whose whole response is an outcome
+ * or an order, or if the input cannot be encoded, which would fail the whole batch.
+ */
+export function encodeCommand(method: DescMethod, input: object): EncodedCommand | undefined {
+  const name = commandCases.get(method.input.typeName);
+  const [result, ...others] = method.output.fields;
+  if (name === undefined || others.length > 0 || (result?.name !== "outcome" && result?.name !== "order")) {
+    return undefined;
+  }
+  const { orderId, benefitKey, jobId }: { orderId?: string; benefitKey?: string; jobId?: string } = input;
+  try {
+    const command = create(CommandSchema, { command: { case: name, value: input } as never });
+    return { key: JSON.stringify([orderId, benefitKey, jobId]), wire: new BinaryWriter().bytes(toBinary(CommandSchema, command)).finish() };
+  } catch {
+    return undefined;
+  }
+}
+
+/** Combines commands into one request without encoding them again: unknown fields are written verbatim. */
+export function mergeCommands(commands: EncodedCommand[]): ExecuteRequest {
+  const request = create(ExecuteRequestSchema);
+  request.$unknown = commands.map(({ wire }) => ({ no: ExecuteRequestSchema.field.commands.number, wireType: WireType.LengthDelimited, data: wire }));
+  return request;
+}
+
+/** Returns the response or the error that the command would have had as a single call. */
+export function responseOf(method: DescMethod, { result }: CommandResult): Message | ConnectError {
+  if (result.case === "error") {
+    return rejectionOf(result.value);
+  }
+  if (result.case === undefined || result.case !== method.output.fields[0]?.name) {
+    return new ConnectError(`the response has no result of ${method.name}`, Code.Internal);
+  }
+  return create(method.output, { [result.case]: result.value });
+}
+
+function rejectionOf({ code, detail = create(ErrorDetailSchema) }: CommandError): ConnectError {
+  detail.field = detail.field.replace(/^commands\[\d+\]\.?/, "");
+  const { reason, field, value, message, limit, next } = detail;
+  const text = [`${reason}:`, field, field && value, message, limit && `(allowed: ${limit})`].filter(Boolean).join(" ") + (next && `; ${next}`);
+  const name = code.replace(/(?:^|_)(.)/g, (_, letter: string) => letter.toUpperCase()) as keyof typeof Code;
+  return new ConnectError(text, Code[name] ?? Code.Unknown, undefined, [{ desc: ErrorDetailSchema, value: detail }]);
+}

@@ -1,0 +1,166 @@
+import assert from "node:assert/strict";
+import { EventEmitter, once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { type TestContext, test } from "node:test";
+
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { Code, ConnectError } from "@connectrpc/connect";
+import { connectNodeAdapter } from "@connectrpc/connect-node";
+
+import { encodeCommand } from "../src/command.js";
+import { Coffer, type CofferError, type CommandResultSchema, CreditService, type Options, ReservationService } from "../src/index.js";
+
+const errors: Record<string, { code: string; detail: object }> = {
+  poor: { code: "failed_precondition", detail: { reason: "INSUFFICIENT_BUDGET", field: "commands[1].amount_minor", value: "9", message: "is too much", limit: "5", next: "fund it" } },
+  busy: { code: "unavailable", detail: { reason: "OVERLOADED" } },
+};
+
+/**
+ * Starts a server that records the IDs in each request. The ID selects the behavior: "poor" is rejected, "busy" is
+ * overloaded in a batch, "huge" and "denied" fail the whole request, "lost" drops the first response, "short" omits
+ * its result, and "held" waits for the event "release".
+ */
+async function server(t: TestContext, options: Partial<Options> = {}) {
+  const requests: string[][] = [];
+  const events = new EventEmitter();
+  let lose = (): void => {};
+  const receive = async (ids: string[], signal: AbortSignal): Promise<void> => {
+    requests.push(ids);
+    if (ids.includes("huge") || ids.includes("denied")) {
+      throw new ConnectError("no", ids.includes("huge") ? Code.InvalidArgument : Code.PermissionDenied);
+    }
+    if (ids.includes("lost") && requests.length === 1) {
+      lose();
+    }
+    if (ids.includes("held")) {
+      signal.addEventListener("abort", () => events.emit("closed"));
+      const released = once(events, "release");
+      events.emit("held");
+      await released;
+    }
+  };
+  const routes = connectNodeAdapter({
+    routes: (router) =>
+      router.service(ReservationService, {
+        async reserve({ orderId }, { signal }) {
+          await receive([orderId], signal);
+          return { outcome: { orderId } };
+        },
+        async execute({ commands }, { signal }) {
+          const ids = commands.map(({ command: { value } }) => (value && "jobId" in value ? value.jobId : value!.orderId));
+          await receive(ids, signal);
+          const results = ids.filter((id) => id !== "short").map((orderId, i): MessageInitShape<typeof CommandResultSchema> => {
+            const error = errors[orderId];
+            const kind = commands[i]!.command.case === "holdOrder" ? "order" : "outcome";
+            return { result: error ? { case: "error", value: error } : { case: kind, value: { orderId } } };
+          });
+          return { results };
+        },
+      }),
+  });
+  const http = createServer((request, response) => {
+    lose = () => request.socket.destroy();
+    routes(request, response);
+  });
+  await new Promise<void>((listening) => http.listen(0, "127.0.0.1", listening));
+  t.after(() => {
+    events.emit("release");
+    http.close();
+  });
+  const coffer = new Coffer({ baseUrl: `http://127.0.0.1:${(http.address() as AddressInfo).port}`, wait: async () => {}, ...options });
+  const reserve = async (orderId: string, call?: { signal?: AbortSignal; timeoutMs?: number; headers?: Record<string, string> }) =>
+    (await coffer.reservations.reserve({ orderId, benefitKey: "coupon" }, call)).outcome?.orderId;
+  return { coffer, reserve, requests, events };
+}
+
+test("concurrent commands share a request and get their own results", async (t) => {
+  const { coffer, reserve, requests } = await server(t);
+  const [a, b, c] = await Promise.all([reserve("a"), coffer.reservations.holdOrder({ orderId: "b" }), coffer.credits.charge({ jobId: "c" })]);
+  assert.deepEqual([a, b.$typeName, b.order?.orderId, c.$typeName, c.outcome?.orderId], ["a", "coffer.v1.HoldOrderResponse", "b", "coffer.v1.ChargeResponse", "c"]);
+  assert.deepEqual(requests, [["a", "b", "c"]]);
+});
+
+test("all commands on orders and charges can be batched, except resolve", () => {
+  const batched = (service: typeof ReservationService | typeof CreditService) => service.methods.filter((m) => encodeCommand(m, {})).map((m) => m.name).join(" ");
+  assert.equal(batched(ReservationService), "HoldOrder CommitOrder ReleaseOrder Reserve Commit Extend Release Reclaim Reverse Refund Reinstate");
+  assert.equal(batched(CreditService), "Charge Refund Reclaim Hold Settle ReleaseHold");
+});
+
+test("a batch has at most 1,000 commands", async (t) => {
+  const { reserve, requests } = await server(t);
+  const ids = Array.from({ length: 1002 }, (_, i) => `o-${i}`);
+  assert.deepEqual(await Promise.all(ids.map((id) => reserve(id))), ids);
+  assert.deepEqual(requests.map((r) => r.length).sort((a, b) => a - b), [2, 1000]);
+});
+
+test("a rejection reads like that of a single call, and only an overloaded command is retried", async (t) => {
+  const { reserve, requests } = await server(t);
+  const [a, poor, busy] = [reserve("a"), reserve("poor"), reserve("busy")];
+  await assert.rejects(poor, (e: CofferError) => {
+    assert.equal(e.message, "INSUFFICIENT_BUDGET: amount_minor 9 is too much (allowed: 5); fund it");
+    assert.deepEqual([e.reason, e.detail.field, e.cause.code, e.unknown, e.attempts], ["INSUFFICIENT_BUDGET", "amount_minor", Code.FailedPrecondition, false, 1]);
+    return true;
+  });
+  assert.deepEqual([await a, await busy, requests], ["a", "busy", [["a", "poor", "busy"], ["busy"]]]);
+});
+
+test("commands on one benefit, calls with headers and clients without batching send separate requests", async (t) => {
+  const { reserve, requests } = await server(t);
+  await Promise.all([reserve("a"), reserve("a"), reserve("b"), reserve("c", { headers: { "Coffer-Tenant": "other" } })]);
+  assert.deepEqual(requests.sort(), [["a"], ["a", "b"], ["c"]]);
+  const single = await server(t, { batching: false });
+  await Promise.all([single.reserve("a"), single.reserve("b")]);
+  assert.deepEqual(single.requests.sort(), [["a"], ["b"]]);
+});
+
+test("a bad command does not fail the others", async (t) => {
+  const { coffer, reserve, requests } = await server(t, { maxAttempts: 1 });
+  const results = await Promise.allSettled([reserve("a"), reserve("b"), reserve("c"), reserve("huge"), coffer.reservations.reserve({ attempt: -1 })]);
+  assert.deepEqual(results.map((r) => r.status), ["fulfilled", "fulfilled", "fulfilled", "rejected", "rejected"]);
+  assert.deepEqual(requests, [["a", "b", "c", "huge"], ["a", "b"], ["c", "huge"], ["c"], ["huge"]]);
+});
+
+test("a denied batch is not split, and missing results leave all outcomes unknown", async (t) => {
+  const { reserve, requests } = await server(t, { maxAttempts: 1 });
+  await Promise.all(["a", "denied"].map((id) => assert.rejects(reserve(id), { unknown: false })));
+  await Promise.all(["a", "short"].map((id) => assert.rejects(reserve(id), { unknown: true, message: /2 commands returned 1 results/ })));
+  assert.equal(requests.length, 2);
+});
+
+test("a lost batch is retried", async (t) => {
+  const { reserve, requests } = await server(t);
+  assert.deepEqual(await Promise.all([reserve("a"), reserve("lost")]), ["a", "lost"]);
+  assert.deepEqual(requests, [["a", "lost"], ["a", "lost"]]);
+});
+
+test("each caller keeps its own cancellation and timeout", async (t) => {
+  const { reserve, requests, events } = await server(t);
+  const [early, late] = [new AbortController(), new AbortController()];
+  const held = reserve("held");
+  const unsent = assert.rejects(reserve("unsent", early), { unknown: false, attempts: 1 });
+  const sent = assert.rejects(reserve("sent", late), { unknown: true, attempts: 1 });
+  early.abort();
+  await once(events, "held");
+  late.abort();
+  await Promise.all([unsent, sent]);
+  events.emit("release");
+  assert.deepEqual([await held, requests], ["held", [["held", "sent"]]]);
+
+  const [patient, arrived] = [reserve("held"), once(events, "held")];
+  await assert.rejects(reserve("hasty", { timeoutMs: 20 }), (e: CofferError) => e.cause.code === Code.DeadlineExceeded);
+  await arrived;
+  events.emit("release");
+  assert.equal(await patient, "held");
+});
+
+test("a stuck batch does not block later commands, and ends when its callers give up", async (t) => {
+  const { reserve, events } = await server(t);
+  const stop = new AbortController();
+  const stuck = ["held", "a"].map((id) => assert.rejects(reserve(id, stop), { unknown: true }));
+  await once(events, "held");
+  assert.equal(await reserve("b"), "b");
+  const closed = once(events, "closed");
+  stop.abort();
+  await Promise.all([closed, ...stuck]);
+});
