@@ -71,7 +71,7 @@ type Config struct {
 	// Distance is the simulated network latency added to each round trip to FoundationDB during the load. It requires
 	// Deps.Cluster.
 	Distance time.Duration `json:"distance_ns,omitempty"`
-	// Binary, if set, is a coffer binary that runs the target "node" in a separate process.
+	// Binary, if set, is a coffer binary that runs the target "node" or "http" in a separate process.
 	Binary string `json:"binary,omitempty"`
 	// Dir is the directory for the target's store, or empty for a temporary one.
 	Dir string `json:"-"`
@@ -135,18 +135,24 @@ func (c Config) Validate() error {
 }
 
 // storeTargets lists the targets that use the storage engine supplied by Deps.
-var storeTargets = []string{"node", "executor", "raw", "rmw"}
+var storeTargets = []string{"node", "http", "executor", "raw", "rmw"}
+
+// targetWorkloads lists the workloads of the targets that support only a few.
+var targetWorkloads = map[string][]string{
+	"noop":        {"hot", "spread", "batch", "zipf"},
+	"tigerbeetle": {"hot", "spread", "batch", "zipf"},
+	"http":        {"hot", "spread", "zipf"},
+	"redis":       {"hot", "zipf"},
+	"rmw":         {"hot", "zipf"},
+}
 
 // combinationErrors returns an error for each invalid combination of settings.
 func (c Config) combinationErrors() (errs []error) {
 	if c.Distance > 0 && !slices.Contains(storeTargets, c.Target) {
 		errs = append(errs, fmt.Errorf("target %s does not support --distance (allowed: %s)", c.Target, strings.Join(storeTargets, ", ")))
 	}
-	if c.Binary != "" && c.Target != "node" {
-		errs = append(errs, fmt.Errorf("target %s cannot run in another binary (allowed: node)", c.Target))
-	}
-	if c.Target == "rmw" && c.Workload != "hot" && c.Workload != "zipf" {
-		errs = append(errs, fmt.Errorf("workload %s does not run on the target rmw (allowed: hot, zipf)", c.Workload))
+	if c.Binary != "" && c.Target != "node" && c.Target != "http" {
+		errs = append(errs, fmt.Errorf("target %s cannot run in another binary (allowed: node, http)", c.Target))
 	}
 	if c.Target == "raw" {
 		if !slices.Contains([]string{"hot", "spread", "batch", "zipf"}, c.Workload) {
@@ -156,8 +162,8 @@ func (c Config) combinationErrors() (errs []error) {
 			errs = append(errs, errors.New("the raw engine runs at --rate max only, because it measures peak throughput"))
 		}
 	}
-	if simple := []string{"hot", "spread", "batch", "zipf"}; (c.Target == "noop" || c.Target == "tigerbeetle") && !slices.Contains(simple, c.Workload) {
-		errs = append(errs, fmt.Errorf("workload %s does not run on the target %s (allowed: %s)", c.Workload, c.Target, strings.Join(simple, ", ")))
+	if allowed := targetWorkloads[c.Target]; allowed != nil && !slices.Contains(allowed, c.Workload) {
+		errs = append(errs, fmt.Errorf("workload %s does not run on the target %s (allowed: %s)", c.Workload, c.Target, strings.Join(allowed, ", ")))
 	}
 	if c.Target == "postgres" && c.Workload == "expiry-storm" {
 		errs = append(errs, errors.New("workload expiry-storm does not run on postgres: its schema has no scanner"))
@@ -193,6 +199,10 @@ func (c Config) clientName() string {
 			return c.Protocol + ", one call per command"
 		}
 		return c.Protocol + ", concurrent commands are batched"
+	case "http":
+		return "HTTP/1.1 and JSON, one request per command"
+	case "redis":
+		return "redigo, one script call per command"
 	case "postgres":
 		return "pgx, prepared"
 	case "tigerbeetle":

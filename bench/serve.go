@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"sync"
-	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 )
@@ -34,7 +32,7 @@ type roundResult struct {
 
 // Serve reads Configs from in until EOF. For each, it runs and audits a round and writes the result to out.
 func Serve(ctx context.Context, in io.Reader, out io.Writer, l Ledger) error {
-	b := &Bench{target: &externalTarget{Ledger: l, expected: map[ledger.BudgetID]*expectedBalances{}}}
+	b := &Bench{target: &externalTarget{Ledger: l}}
 	configs, rounds := json.NewDecoder(in), json.NewEncoder(out)
 	for {
 		if err := configs.Decode(&b.cfg); errors.Is(err, io.EOF) {
@@ -64,70 +62,25 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, l Ledger) error {
 // received.
 type externalTarget struct {
 	Ledger
-	mu       sync.Mutex
-	expected map[ledger.BudgetID]*expectedBalances
-}
-
-// expectedBalances holds a budget's state as implied by the responses. funded and taken (reserved or committed) are
-// in minor units; reserves and commits count accepted commands.
-type expectedBalances struct {
-	funded, taken     int64
-	reserves, commits uint64
-}
-
-// matches reports whether b agrees with the responses. Commits carry no amount, so the held amount is checked only if
-// all reserves were committed or none were.
-func (t *expectedBalances) matches(b *ledger.Balances) bool {
-	return b.Funded == t.funded && b.Available == t.funded-t.taken && b.Reserved+b.Committed == t.taken &&
-		(t.commits != t.reserves || b.Reserved == 0) && (t.commits != 0 || b.Committed == 0)
+	expected expectations
 }
 
 // Make implements Target.
 func (o *externalTarget) Make(ctx context.Context, b budgetSpec) error {
-	o.mu.Lock()
-	o.expected[b.id] = &expectedBalances{funded: b.funded}
-	o.mu.Unlock()
+	o.expected.fund(b)
 	return o.Ledger.Make(ctx, b.id, b.funded)
 }
 
 // Do implements Target.
 func (o *externalTarget) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	replies := o.Ledger.Do(ctx, cmds)
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	for i := range replies {
-		t := o.expected[cmds[i].Budget]
-		switch {
-		case replies[i].Code != "" || replies[i].Replayed:
-		case cmds[i].Op == ledger.OpReserve:
-			t.taken += cmds[i].Amount
-			t.reserves++
-		default:
-			t.commits++
-		}
-	}
+	o.expected.record(cmds, replies)
 	return replies
 }
 
 // Audit implements Target.
 func (o *externalTarget) Audit(ctx context.Context, _ func(string, uint64)) (*Audit, error) {
-	start := time.Now()
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	a := &Audit{}
-	for id, t := range o.expected {
-		a.Reservations += t.reserves
-		a.Entries += t.reserves + t.commits
-		b, err := o.Balances(ctx, id)
-		if err != nil {
-			return nil, fmt.Errorf("balances of %s: %w", id, err)
-		}
-		if !t.matches(&b) {
-			a.Problems = append(a.Problems, fmt.Sprintf("budget %s has %+v, but the responses imply %+v", id, b, *t))
-		}
-	}
-	a.OK, a.Seconds = len(a.Problems) == 0, time.Since(start).Seconds()
-	return a, nil
+	return o.expected.audit(ctx, o.Balances)
 }
 
 // Counters implements Target. It reports no transactions.

@@ -87,6 +87,9 @@ type Deps struct {
 	Cluster Cluster
 	// Store returns the --store argument for a node started from Config.Binary. An embedded store is placed in dir.
 	Store func(dir string) string
+	// Executable is the coffer binary that serves the target "http", unless Config.Binary is set. If both are empty,
+	// the target uses StartNode.
+	Executable string
 	// OpenEngine opens the storage engine in dir.
 	OpenEngine func(ctx context.Context, dir string) (kv.Store, error)
 	// StartNode runs a node on a free loopback port with its store in dir,
@@ -136,6 +139,7 @@ var openers = []struct {
 	open       func(context.Context, Config, Deps) (Target, error)
 }{
 	{"node", "a node in this process, over loopback", openNode},
+	{"http", "coffer serve in its own process, with one plain HTTP/1.1 and JSON request per command", openHTTP},
 	{"server", "a running server (--server)", openServer},
 	{"executor", "the executor in this process, without RPC", openExecutor},
 	{"raw", "the engine with the ledger's block layout and no ledger logic: an upper bound", openRaw},
@@ -143,6 +147,7 @@ var openers = []struct {
 	{"noop", "a node's server with an executor that does nothing", openNoop},
 	{"tigerbeetle", "TigerBeetle with one transfer per command, through its own client (run in the source directory, with tigerbeetle on PATH)", openTigerbeetle},
 	{"postgres", "PostgreSQL with one function call per command (--pg-dsn, or a private server)", openPostgres},
+	{"redis", "a private Redis server with one Lua script call per reserve, synced before each response", openRedis},
 }
 
 // Targets returns the names of all targets.

@@ -6,8 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,6 +15,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/coffer-ledger/coffer/bench/internal/loopback"
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
@@ -79,7 +78,7 @@ func (s *server) start(ctx context.Context) error {
 	if out, err := initdb.CombinedOutput(); err != nil {
 		return fmt.Errorf("initdb: %w\n%s", err, lastLines(out))
 	}
-	port, err := freePort(ctx)
+	port, err := loopback.FreePort(ctx)
 	if err != nil {
 		return err
 	}
@@ -131,22 +130,6 @@ func (s *server) stop() error {
 		}
 	}
 	return nil
-}
-
-// freePort finds a free port below the ephemeral range, so that the system does not assign it before PostgreSQL binds
-// it.
-func freePort(ctx context.Context) (int, error) {
-	const from, to, tries = 20_000, 32_000, 100
-	var lc net.ListenConfig
-	var err error
-	for range tries {
-		port := from + rand.IntN(to-from)
-		var ln net.Listener
-		if ln, err = lc.Listen(ctx, "tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port))); err == nil {
-			return port, ln.Close()
-		}
-	}
-	return 0, fmt.Errorf("find a free port: %w", err)
 }
 
 // lastLines returns the last five lines of out.

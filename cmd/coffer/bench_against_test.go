@@ -34,6 +34,15 @@ func TestBenchAgainstAnotherBinary(t *testing.T) {
 	fails(t, exitFailed, "false exited before serving", "bench", "compare", "--against", "false")
 }
 
+func TestBenchHTTPRunsServe(t *testing.T) {
+	t.Setenv(childEnv, "1")
+	r := decode[bench.Result](t, must(t, "bench", "--target", "http", "--json", "--tasks", "20", "--warmup", "0s", "--duration", "1m"))
+	if !r.Audit.OK || r.Audit.Reservations != 20 {
+		t.Errorf("the audit is %+v, want 20 reservations", r.Audit)
+	}
+	fails(t, exitUsage, "does not run on the target redis (allowed: hot, zipf)", "bench", "compare", "http", "--vs", "redis", "--workload", "spread")
+}
+
 func TestBenchDistanceAndAgainstUsage(t *testing.T) {
 	for words, args := range map[string]string{
 		"distance is -1s": "--distance=-1s",

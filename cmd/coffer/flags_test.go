@@ -215,7 +215,7 @@ func TestFlagsThatOthersMakeIdle(t *testing.T) {
 		{"bench compare node noop --server http://x", "--server has no effect here"},
 		{"bench --pg-dsn x", "--pg-dsn has no effect here (allowed: with the target postgres)"},
 		{"bench --target executor --unary", "--unary has no effect here (allowed: with the targets node, server, noop)"},
-		{"bench --target noop --store fdb:x", "--store has no effect here (allowed: with the targets node, executor, raw, rmw)"},
+		{"bench --target noop --store fdb:x", "--store has no effect here (allowed: with the targets node, http, executor, raw, rmw)"},
 		{"bench --workload hot --batch 5", "--batch has no effect here (allowed: with the workload batch, or the target raw)"},
 		{"bench --workload hot --exponent 1.5", "--exponent has no effect here (allowed: with the workload zipf)"},
 		{"bench --workload spread --preload 5", "--preload has no effect here (allowed: with the workloads grown, claims, unique-codes, expiry-storm)"},

@@ -37,6 +37,7 @@ pipeline, preload, protocol, rate, target, unary, url, workload.
 
 Examples:
   coffer bench compare --workload hot --vs postgres
+  coffer bench compare http --vs redis --workload hot
   coffer bench compare node noop --workload hot --unary
   coffer bench compare executor raw --workload batch --callers 64
   coffer bench compare executor,workload=grown,preload=1000000 executor,workload=spread

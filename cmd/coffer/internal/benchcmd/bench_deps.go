@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"os"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -55,6 +56,10 @@ func benchDeps(c *cli.Context, l *benchLoad, addsLatency bool) (deps bench.Deps,
 	if err != nil {
 		return deps, nil, err
 	}
+	executable, err := os.Executable()
+	if err != nil {
+		return deps, nil, err
+	}
 	shared, server, err := sharedStore(c, l, addsLatency)
 	if err != nil {
 		return deps, nil, err
@@ -68,6 +73,7 @@ func benchDeps(c *cli.Context, l *benchLoad, addsLatency bool) (deps bench.Deps,
 	log := zerolog.New(c.Err).Level(zerolog.WarnLevel).With().Timestamp().Logger()
 	deps = bench.Deps{
 		Store:      func(dir string) string { return locationFor(dir).String() },
+		Executable: executable,
 		OpenEngine: func(ctx context.Context, dir string) (kv.Store, error) { return locationFor(dir).Open(ctx, false) },
 		StartNode: func(ctx context.Context, dir string) (string, func() error, error) {
 			return benchNode(ctx, locationFor(dir), c.Version, log)

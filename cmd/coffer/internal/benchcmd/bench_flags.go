@@ -17,7 +17,7 @@ var conditionalFlags = []struct {
 	{"ca", "with the target server", onTarget("server")},
 	{"pg-dsn", "with the target postgres", onTarget("postgres")},
 	{"pipeline", "with the target postgres", onTarget("postgres")},
-	{"store", "with the targets node, executor, raw, rmw", onTarget("node", "executor", "raw", "rmw")},
+	{"store", "with the targets node, http, executor, raw, rmw", onTarget("node", "http", "executor", "raw", "rmw")},
 	{"protocol", "with the targets node, server, noop", onTarget("node", "server", "noop")},
 	{"unary", "with the targets node, server, noop", onTarget("node", "server", "noop")},
 	{"batch", "with the workload batch, or the target raw", func(cfg *bench.Config) bool { return cfg.Workload == "batch" || cfg.Target == "raw" }},
