@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -53,6 +54,9 @@ var actions = map[string]action{
 	"update":   {cofferv1connect.BudgetServiceUpdateBudgetProcedure, (*visit).confirmUpdate, (*visit).update, "The changes were saved."},
 	"reshard":  {cofferv1connect.BudgetServiceReshardBudgetProcedure, (*visit).confirmReshard, (*visit).reshard, "The budget was resharded."},
 	"grant":    {cofferv1connect.CreditServiceGrantProcedure, (*visit).confirmGrant, (*visit).grant, "The credits were granted."},
+
+	"freeze-wallet":   {cofferv1connect.BudgetServiceFreezeBudgetProcedure, (*visit).confirmFreeze, (*visit).freeze, "The wallet is frozen."},
+	"unfreeze-wallet": {cofferv1connect.BudgetServiceUnfreezeBudgetProcedure, (*visit).confirmUnfreeze, (*visit).unfreeze, "The wallet is open again."},
 
 	"refund":  {cofferv1connect.ReservationServiceRefundProcedure, (*visit).confirmRefund, (*visit).refund, "The amount was refunded."},
 	"release": {cofferv1connect.ReservationServiceReleaseProcedure, (*visit).confirmRelease, (*visit).release, "The hold was released."},
@@ -236,7 +240,7 @@ func (v *visit) renderForbidden() {
 	v.log.Info().Str("action", v.Path()).Str("token", v.person.Name).Msg("refused in the console")
 	v.renderUserError(userError{
 		Title: "Permission denied", Text: fmt.Sprintf("The roles of token %s do not allow this.", v.person.Name),
-		Next: "Ask an operator, or log in with another token.", status: http.StatusForbidden,
+		Next: askOperator, status: http.StatusForbidden,
 	})
 }
 
@@ -269,6 +273,12 @@ func (v *visit) attributedReason() (string, error) {
 	}
 	return reason + tail, nil
 }
+
+// formKeySuffix matches the form key at the end of an attributed reason.
+var formKeySuffix = regexp.MustCompile(`, [A-Z2-7]{13}\)$`)
+
+// displayReason removes the form key from a reason that attributedReason returned. Other strings are unchanged.
+func displayReason(reason string) string { return formKeySuffix.ReplaceAllString(reason, ")") }
 
 // badField is a form validation error.
 type badField string

@@ -20,9 +20,17 @@ func (v *visit) budgetForm(verb, cli string) (*confirmation, *cofferv1.Budget, e
 		return nil, nil, err
 	}
 	return &confirmation{
-		Title: verb + " " + id, Area: "Campaigns", Button: verb, Back: v.To("budget", "id", id), Fields: []field{reasonField(v, "Recorded in the ledger")},
+		Title: verb + " " + id, Area: areaOf(res.GetBudget()), Button: verb, Back: v.To("budget", "id", id), Fields: []field{reasonField(v, "Recorded in the ledger")},
 		CLI: "coffer budget " + cli + " " + shellQuote(id),
 	}, res.GetBudget(), nil
+}
+
+// areaOf returns the navigation section of a campaign or wallet.
+func areaOf(b *cofferv1.Budget) string {
+	if b.GetKind() == cofferv1.BudgetKind_BUDGET_KIND_WALLET {
+		return "Wallets"
+	}
+	return "Campaigns"
 }
 
 func (v *visit) confirmFreeze() (*confirmation, error) {
@@ -30,7 +38,7 @@ func (v *visit) confirmFreeze() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
-	q.Text, q.Danger = "New orders will be rejected. Existing holds can still be paid, released and refunded.", true
+	q.Text, q.Danger = "New orders will be refused. Existing holds can still be paid, released and refunded.", true
 	return q, v.preview(q, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Freeze{
 		Freeze: &cofferv1.FreezeBudgetRequest{Budget: v.arg("id"), IdempotencyKey: v.key},
 	}})

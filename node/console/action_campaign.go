@@ -114,22 +114,23 @@ func (v *visit) checkCampaign(c campaign) error {
 	if b := res.GetBudget(); b != nil {
 		unfinished := b.GetBalances().GetFundedMinor() == 0 || v.r.Method == http.MethodPost // a repeated submission replays every step
 		if !unfinished || b.GetCurrency() != c.budget.GetCurrency() || !slices.Equal(slices.Sorted(slices.Values(b.GetLimits())), slices.Sorted(slices.Values(c.budget.GetLimits()))) {
-			return badField("A campaign or wallet with the ID " + id + " already exists. Choose another ID.")
+			return idTaken(id)
 		}
 	}
 	if err := unlessNotFound(v.preview(&confirmation{}, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Fund{Fund: c.fund}})); err != nil {
 		return err
 	}
 	for _, l := range c.limits {
-		res, err := v.limits.GetLimit(v.ctx, &cofferv1.GetLimitRequest{Limit: l.GetLimit()})
-		if err := unlessNotFound(err); err != nil {
+		if err := v.checkLimitID(l); err != nil {
 			return err
-		}
-		if other := res.GetLimit(); other != nil && limitText(other) != limitText(l) {
-			return badField("The limit " + l.GetLimit() + " already exists, and allows " + limitText(other) + ". Choose another ID.")
 		}
 	}
 	return nil
+}
+
+// idTaken returns the error for a new campaign or wallet whose ID is in use.
+func idTaken(id string) error {
+	return badField("A campaign or wallet with the ID " + id + " already exists. Choose another ID.")
 }
 
 // campaignSummary describes a campaign for its preview.
@@ -237,6 +238,9 @@ func (v *visit) confirmCreateWallet() (*confirmation, error) {
 }
 
 func (v *visit) createWallet() (string, error) {
-	_, err := v.credits.CreateWallet(v.ctx, &cofferv1.CreateWalletRequest{Wallet: v.arg("id"), Currency: strings.ToUpper(v.arg("currency"))})
+	res, err := v.credits.CreateWallet(v.ctx, &cofferv1.CreateWalletRequest{Wallet: v.arg("id"), Currency: strings.ToUpper(v.arg("currency"))})
+	if res.GetReplayed() || detailOf(err).GetReason() == "IDEMPOTENCY_CONFLICT" {
+		err = idTaken(v.arg("id"))
+	}
 	return v.successURL(err, "wallet", "id", v.arg("id"))
 }

@@ -46,7 +46,7 @@ func (v *visit) grantRequest(m *cofferv1.FundBudgetRequest) (*cofferv1.GrantRequ
 	}
 	if s := v.arg("priority"); s != "" {
 		n, err := strconv.ParseUint(s, 10, 32)
-		if err != nil {
+		if err != nil || n > 1000 {
 			return nil, badField(fmt.Sprintf("The priority is %q (allowed: 0 to 1000).", s))
 		}
 		g.Priority = uint32(n)

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -34,16 +33,28 @@ func (v *visit) confirmCreateLimit() (*confirmation, error) {
 	return v.withCheck(q, func() error {
 		l, err := v.limitOf()
 		if err == nil {
+			err = v.checkLimitID(l)
+		}
+		if err == nil {
 			q.Summary = []term{{"Limit", l.GetLimit()}, {"Allows", limitText(l)}, {"Time zone", l.GetTimeZone()}}
 		}
 		return err
 	}), nil
 }
 
+// checkLimitID returns an error if the ID of l is invalid or belongs to a different limit.
+func (v *visit) checkLimitID(l *cofferv1.Limit) error {
+	res, err := v.limits.GetLimit(v.ctx, &cofferv1.GetLimitRequest{Limit: l.GetLimit()})
+	if other := res.GetLimit(); other != nil && limitText(other) != limitText(l) {
+		return badField("The limit " + l.GetLimit() + " already exists, and allows " + limitText(other) + ". Choose another ID.")
+	}
+	return unlessNotFound(err)
+}
+
 // limitOf builds a limit from the form.
 func (v *visit) limitOf() (l *cofferv1.Limit, err error) {
 	l = &cofferv1.Limit{
-		Limit: v.arg("id"), Currency: strings.ToUpper(v.arg("currency")), By: slices.Sorted(slices.Values(splitList(v.arg("by")))),
+		Limit: v.arg("id"), Currency: strings.ToUpper(v.arg("currency")), By: slices.Sorted(slices.Values(splitList(strings.ToLower(v.arg("by"))))),
 		Per: cofferv1.LimitPeriod(max(0, slices.Index(resetLabels, v.arg("per")))), //nolint:gosec // an index into six labels
 	}
 	if l.Max, err = v.maxArg(l.GetCurrency()); err != nil || l.GetPer() == cofferv1.LimitPeriod_LIMIT_PERIOD_UNSPECIFIED {
@@ -67,11 +78,7 @@ func splitList(s string) (out []string) {
 // maxArg parses a limit's maximum: an amount, or a number of uses if currency is empty.
 func (v *visit) maxArg(currency string) (int64, error) {
 	if currency != "" {
-		n, err := money.Parse("The maximum", v.arg("max"), currency)
-		if err != nil {
-			return 0, badField(err.Error() + ".")
-		}
-		return n, nil
+		return parseAmount("The maximum", v.arg("max"), currency)
 	}
 	n, err := strconv.ParseInt(v.arg("max"), 10, 64)
 	if err != nil || n < 0 || n > maxUses {
@@ -240,6 +247,9 @@ func (v *visit) confirmDetachLimit() (*confirmation, error) {
 func (v *visit) withLimitsPreview(q *confirmation, b *cofferv1.Budget, attach bool) *confirmation {
 	q.Fields = append(q.Fields, field{Name: "version", Value: strconv.FormatUint(b.GetVersion(), 10), Hidden: true})
 	return v.withPreview(q, nil, func() (*cofferv1.PreviewRequest, error) {
+		if attach && slices.Contains(b.GetLimits(), v.arg("limit")) {
+			return nil, badField("The limit " + v.arg("limit") + " is already attached.")
+		}
 		m, err := v.limitsRequest(attach)
 		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Update{Update: m}}, err
 	})

@@ -12,12 +12,25 @@ import (
 
 // amount parses the form's amount into minor units.
 func (v *visit) amount(currency string) (int64, error) {
-	minor, err := money.Parse("The amount", v.arg("amount"), currency)
+	minor, err := parseAmount("The amount", v.arg("amount"), currency)
+	if err == nil && minor == 0 {
+		err = badField("The amount is 0 (allowed: more than 0).")
+	}
+	return minor, err
+}
+
+// parseAmount parses major units into minor units. It rejects commas, which some locales use for decimals and others
+// for thousands.
+func parseAmount(label, text, currency string) (int64, error) {
 	switch {
-	case err != nil:
+	case currency == "":
+		return 0, badField("Enter a currency, such as USD.")
+	case strings.Contains(text, ","):
+		return 0, badField(fmt.Sprintf("%s %.40q has a comma. Enter it without thousands separators, and with a period before any decimals.", label, text))
+	}
+	minor, err := money.Parse(label, text, currency)
+	if err != nil {
 		return 0, badField(err.Error() + ".")
-	case minor == 0:
-		return 0, badField("The amount is 0 (allowed: more than 0).")
 	}
 	return minor, nil
 }
@@ -72,10 +85,19 @@ func (v *visit) fund() (string, error) {
 
 // orderForm returns the base confirmation page for an attempt of an order's benefit.
 func (v *visit) orderForm(title string, r *cofferv1.Reservation) *confirmation {
+	benefit := r.GetBenefitKey()
+	if r.GetAttempt() > 1 {
+		benefit += fmt.Sprintf(" (attempt %d)", r.GetAttempt())
+	}
 	return &confirmation{
 		Title: title + " of order " + r.GetOrderId(), Area: "Orders", Back: v.To("order", "id", r.GetOrderId()),
-		Text: "Benefit " + r.GetBenefitKey() + ", attempt " + strconv.FormatUint(uint64(r.GetAttempt()), 10) + ", paid by budget " + r.GetBudget() + ".",
+		Text: "The benefit " + benefit + " is paid by " + r.GetBudget() + ".",
 	}
+}
+
+// isFreeUse reports whether r is a zero-cost benefit that was paid and not refunded.
+func isFreeUse(r *cofferv1.Reservation) bool {
+	return r.GetState() == cofferv1.ReservationState_RESERVATION_STATE_COMMITTED && r.GetCommittedMinor() == 0
 }
 
 // unitsField returns the field name for the units of an order line.
@@ -98,7 +120,10 @@ func (v *visit) confirmRefund() (*confirmation, error) {
 	} else {
 		amount.Optional, amount.Hint = true, amount.Hint+", divided over all lines. Or enter the returned units:"
 	}
-	q.Fields = []field{amount}
+	if q.Fields = []field{amount}; isFreeUse(r) {
+		q.Fields, q.Text = nil, q.Text+" It cost nothing, so the refund only returns its use to the limits."
+		q.CLI = strings.Replace(q.CLI, "--amount AMOUNT", "--all", 1)
+	}
 	for i, l := range r.GetAllocation().GetLines() {
 		if rest := l.GetQuantity() - l.GetRefundedQuantity(); rest > 0 {
 			q.Fields = append(q.Fields, field{
@@ -121,6 +146,7 @@ func (v *visit) confirmRefund() (*confirmation, error) {
 func (v *visit) refundRequest(r *cofferv1.Reservation) (m *cofferv1.ReverseRequest, err error) {
 	m = &cofferv1.ReverseRequest{
 		OrderId: r.GetOrderId(), BenefitKey: r.GetBenefitKey(), Attempt: r.GetAttempt(), Budget: r.GetBudget(), RefundId: "console-" + v.key,
+		ZeroCost: isFreeUse(r),
 	}
 	for i, l := range r.GetAllocation().GetLines() {
 		s := v.arg(unitsField(i))
@@ -133,7 +159,7 @@ func (v *visit) refundRequest(r *cofferv1.Reservation) (m *cofferv1.ReverseReque
 		}
 		m.Lines = append(m.Lines, &cofferv1.RefundLine{LineId: l.GetLineId(), Quantity: n})
 	}
-	if len(m.GetLines()) == 0 || v.arg("amount") != "" {
+	if len(m.GetLines()) == 0 && !m.GetZeroCost() || v.arg("amount") != "" {
 		if m.AmountMinor, err = v.amount(r.GetCurrency()); err != nil {
 			return nil, err
 		}

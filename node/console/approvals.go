@@ -80,7 +80,7 @@ func (v *visit) approval() (*page, error) {
 	if r.GetTotalMinor() != r.GetAmountMinor() {
 		d.Terms = append(d.Terms, term{"Including earlier amounts", money.Text(r.GetTotalMinor(), r.GetCurrency())})
 	}
-	d.Terms = append(d.Terms, term{"Budget", r.GetBudget()}, term{"Id", r.GetId()})
+	d.Terms = append(d.Terms, term{"Campaign or wallet", r.GetBudget()}, term{"Reference", displayReason(r.GetId())})
 	for _, f := range r.GetValues() {
 		if f.GetField() != "amount_minor" && f.GetField() != "currency" {
 			label, text := money.Field(f.GetField(), f.GetValue(), r.GetCurrency())

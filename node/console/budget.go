@@ -94,7 +94,7 @@ func (v *visit) budget() (*page, error) {
 	}
 	b := got.GetBudget()
 	if b.GetKind() == cofferv1.BudgetKind_BUDGET_KIND_WALLET {
-		seeOther(v.w, v.To("wallet", "id", id))
+		seeOther(v.w, v.To("wallet", "id", id, "said", v.arg("said"), "unconfirmed", v.arg("unconfirmed")))
 		return nil, nil //nolint:nilnil // already redirected
 	}
 	d := &budgetData{Terms: terms(b, v.zone)}
@@ -211,7 +211,7 @@ func (v *visit) entries() (*page, error) {
 		}
 		d.Buckets = append(d.Buckets, l)
 	}
-	return &page{Title: "Ledger of " + id, Area: "Campaigns", Name: "entries", Data: d, CLI: fmt.Sprintf("coffer ledger entries %s --bucket %s", shellQuote(id), bucket)}, nil
+	return &page{Title: "Ledger of " + id, Area: areaOf(got.GetBudget()), Name: "entries", Data: d, CLI: fmt.Sprintf("coffer ledger entries %s --bucket %s", shellQuote(id), bucket)}, nil
 }
 
 // proof serves the page that verifies a budget by replaying its ledger, in time proportional to the ledger's length.

@@ -95,8 +95,8 @@ type caseData struct {
 	// Place links to the case's subject. Source and Event identify its fact, if any.
 	Place         link
 	Source, Event string
-	// Steps is the timeline of the case's order.
-	Steps []step
+	// Timeline is the history of the case's order.
+	Timeline []timelineRow
 }
 
 func (v *visit) casePage() (*page, error) {
@@ -109,9 +109,7 @@ func (v *visit) casePage() (*page, error) {
 	if !v.Can("repair-case") {
 		res.RepairText = ""
 	}
-	for _, e := range res.GetTimeline() {
-		d.Steps = append(d.Steps, stepOf(e, c.GetCurrency()))
-	}
+	d.Timeline = timelineRows(res.GetTimeline(), res.GetReservations())
 	switch kind := c.GetKind(); {
 	case kind == "SAGA_STUCK":
 		d.Place = link{To: v.To("saga", "id", c.GetOrderId()), Name: "Open the saga"}

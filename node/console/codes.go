@@ -13,8 +13,8 @@ const topCodes = 8
 
 // campaignCodes summarizes a budget's codes.
 type campaignCodes struct {
-	// Top holds the most used codes of the first page. That page starts with the shared codes, and any other code has
-	// few uses.
+	// Top holds the shared and the used codes, most used first. It is taken from the first page of the list, which
+	// starts with the shared codes.
 	Top []*cofferv1.Coupon
 	// Total is the number of codes. Uses is the sum of their uses, or -1 if there are too many codes to add up.
 	Total, Uses int64
@@ -37,7 +37,11 @@ func (v *visit) campaignCodes(budget string) (c campaignCodes, err error) {
 		c.Uses += code.GetUsed()
 	}
 	slices.SortStableFunc(all, func(a, b *cofferv1.Coupon) int { return cmp.Compare(b.GetUsed(), a.GetUsed()) })
-	if c.Top, c.Total = all[:min(topCodes, len(all))], int64(len(all)); res.GetNextPageToken() == "" {
+	c.Total = int64(len(all))
+	all = slices.DeleteFunc(all, func(c *cofferv1.Coupon) bool {
+		return c.GetUsed() == 0 && c.GetKind() != cofferv1.CodeKind_CODE_KIND_SHARED
+	})
+	if c.Top = all[:min(topCodes, len(all))]; res.GetNextPageToken() == "" {
 		return c, nil
 	}
 	stock, err := v.coupons.GetCodeStock(v.ctx, &cofferv1.GetCodeStockRequest{Budget: budget})
@@ -58,12 +62,25 @@ func (v *visit) codeList() (*page, error) {
 	return &page{Title: "Codes of " + id, Area: "Campaigns", Name: "codes", Data: d, CLI: "coffer code export " + shellQuote(id)}, nil
 }
 
+// codeData is the template data of the code page.
+type codeData struct {
+	*cofferv1.Coupon
+	Wallet *cofferv1.Wallet // nil unless the code is a gift card
+}
+
 func (v *visit) code() (*page, error) {
 	res, err := v.coupons.GetCode(v.ctx, &cofferv1.GetCodeRequest{CodeId: v.arg("id")})
 	if err != nil {
 		return nil, err
 	}
-	return &page{Title: "Code", Area: "Campaigns", Name: "code", Data: res.GetCoupon()}, nil
+	d := &codeData{Coupon: res.GetCoupon()}
+	p := &page{Title: "Code", Area: "Campaigns", Name: "code", Data: d}
+	if d.GetKind() == cofferv1.CodeKind_CODE_KIND_GIFT_CARD {
+		got, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: d.GetBudget()})
+		p.Area, d.Wallet = "Wallets", got.GetWallet()
+		return p, err
+	}
+	return p, nil
 }
 
 // codeRequests holds the requests that add codes to a campaign. Either may be nil.

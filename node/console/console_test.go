@@ -153,18 +153,18 @@ func TestActions(t *testing.T) {
 		{"freeze?id=SPRING", []string{"reason", "a wrong coupon"}, []string{"The campaign is frozen.", "frozen", "Unfreeze…"}},
 		{"unfreeze?id=SPRING", []string{"reason", "it is right now"}, []string{"The campaign is open again."}},
 		{"update?id=SPRING", []string{"name", "Spring sale", "spent", "80", "dry", "2h", "until", "2030-01-02T03:04", "late", "is refused", "reason", "a better deal"}, []string{
-			"The changes were saved.", "Spring sale", "Alert when spent or held</span> 80 %", "2 Jan 2030, 03:04:00 UTC", "Late commit: CASE → REJECT", "a better deal (operator, ",
+			"The changes were saved.", "Spring sale", "Alert when spent or held</span> 80 %", "2 Jan 2030, 03:04:00 UTC", "A payment after the hold expires: opens a case for review → is refused", "a better deal (operator)",
 		}},
 		{"reshard?id=SPRING", []string{"buckets", "3", "reason", "a sale"}, []string{"The budget was resharded.", "3 buckets"}},
-		{"grant?id=acme", []string{"amount", "70", "reason", "sorry"}, []string{"The credits were granted.", "+70", "sorry (operator, "}},
-		{"grant?id=acme", []string{"amount", "7", "days", "30", "kinds", "gpu, night", "priority", "5", "reason", "a gift"}, []string{"The credits were granted.", "a gift (operator, ", "gpu, night"}},
-		{"refund-job?id=j-1&benefit=$job&attempt=1", []string{"reason", "it crashed"}, []string{"The charge was refunded.", "Failed: refunded 20 CREDIT", "it crashed (operator, "}},
-		{"reclaim-job?id=j-1&benefit=$job&attempt=1", []string{"reason", "it did not"}, []string{"The amount was charged again.", "it did not (operator, "}},
-		{"release-job?id=j-2&benefit=$job&attempt=1", []string{"reason", "it never ran"}, []string{"The hold was released.", "Released 30 CREDIT", "it never ran (operator, "}},
+		{"grant?id=acme", []string{"amount", "70", "reason", "sorry"}, []string{"The credits were granted.", "+70", "sorry (operator)"}},
+		{"grant?id=acme", []string{"amount", "7", "days", "30", "kinds", "gpu, night", "priority", "5", "reason", "a gift"}, []string{"The credits were granted.", "a gift (operator)", "gpu, night"}},
+		{"refund-job?id=j-1&benefit=$job&attempt=1", []string{"reason", "it crashed"}, []string{"The charge was refunded.", "Failed: refunded 20 CREDIT", "it crashed (operator)"}},
+		{"reclaim-job?id=j-1&benefit=$job&attempt=1", []string{"reason", "it did not"}, []string{"The amount was charged again.", "it did not (operator)"}},
+		{"release-job?id=j-2&benefit=$job&attempt=1", []string{"reason", "it never ran"}, []string{"The hold was released.", "Released 30 CREDIT", "it never ran (operator)"}},
 		{"reclaim?id=o-2&benefit=coupon&attempt=1", []string{"amount", "2.50", "payment", "p-9", "reason", "paid at last"}, []string{"The funds were reclaimed", "Reclaimed 2.50 BRL (operation p-9)"}},
-		{"refund?id=o-1&benefit=coupon&attempt=1", []string{"amount", "1.00", "reason", "one came back"}, []string{"The amount was refunded.", "Refunded 1.00 BRL", "one came back (operator, "}},
+		{"refund?id=o-1&benefit=coupon&attempt=1", []string{"amount", "1.00", "reason", "one came back"}, []string{"The amount was refunded.", "Refunded 1.00 BRL", "one came back (operator)"}},
 		{"refund?id=o-6&benefit=gift&attempt=1", []string{"units0", "2", "reason", "two shirts"}, []string{"The amount was refunded.", "Refunded 4.00 BRL", "line shirt ×2"}},
-		{"release?id=o-3&benefit=coupon&attempt=1", []string{"reason", "he gave up"}, []string{"The hold was released.", "Released 12.50 BRL", "he gave up (operator, "}},
+		{"release?id=o-3&benefit=coupon&attempt=1", []string{"reason", "he gave up"}, []string{"The hold was released.", "Released 12.50 BRL", "he gave up (operator)"}},
 		{"resolve?id=o-4&benefit=coupon&attempt=1", []string{"command", "commit"}, []string{"The request is resolved", "COMMIT voided after a caller lost the response"}},
 		{"settle-payment?id=p-1", []string{"result", "succeeded", "reason", "the bank says so"}, []string{"The payment is settled.", "the bank says so", "Shown to the customer", "paid"}},
 		{"repair-case?id=ORPHAN_HOLD%2Fo-4%2Fcoupon", nil, []string{"The repair was recorded.", "Released 12.50 BRL", "case:ORPHAN_HOLD/o-4/coupon"}},
@@ -181,8 +181,8 @@ func TestActions(t *testing.T) {
 	} {
 		b.fill(b.open(tc.confirm), tc.values...).has(t, tc.says...)
 	}
-	b.open("entries?id=SPRING").has(t, "the weekend (operator, ", "a wrong coupon (operator, ")
-	b.fill(b.open("refund?id=o-1&benefit=coupon&attempt=1&amount=1&reason=r"), "amount", "9999").has(t, "Refund exceeds committed", "9,999.00 BRL", "(allowed: 9.00 BRL)")
+	b.open("entries?id=SPRING").has(t, "the weekend (operator)", "a wrong coupon (operator)")
+	b.fill(b.open("refund?id=o-1&benefit=coupon&attempt=1&amount=1&reason=r"), "amount", "9999").has(t, "Refund too large", "9,999.00 BRL", "(allowed: 9.00 BRL)")
 	w.Audit()
 }
 
@@ -199,7 +199,7 @@ func TestApprovals(t *testing.T) {
 	requester.login(w.tokens["operator"], "")
 	approver.login(w.tokens["approver"], "")
 	p := requester.fill(requester.open("refund?id=o-1&benefit=coupon&attempt=1"), "amount", "5.00", "reason", "it broke")
-	p.has(t, "Refund coupon of order o-1", "open", "Asked by operator: 5.00 BRL", "0 of 1")
+	p.has(t, "Refund coupon of order o-1", "open", "Requested by operator: 5.00 BRL", "0 of 1")
 	if got := w.Totals(storetest.Budget("SPRING")); got != (ledger.Balances{Funded: 5000, Available: 3750, Committed: 1250}) {
 		t.Errorf("before the approval the budget has %+v", got)
 	}
@@ -243,9 +243,9 @@ func TestPreviews(t *testing.T) {
 		"reclaim?id=o-2&benefit=coupon&attempt=1&reason=r":          {"Spent", "12.50 BRL", "Available in SPRING", "940.00 BRL"},
 		"refund-job?id=j-1&benefit=$job&attempt=1":                  {"Wallet acme, attempt 1.", "Available in acme", "470 CREDIT"},
 		"refund?id=o-1&benefit=coupon&attempt=1&amount=1&reason=r":  {"Refunded", "2.50 BRL", "3.50 BRL", "Available in SPRING", "953.50 BRL"},
-		"refund?id=o-1&benefit=coupon&attempt=1&amount=99&reason=r": {"Refund exceeds committed", ">Preview<"},
+		"refund?id=o-1&benefit=coupon&attempt=1&amount=99&reason=r": {"Refund too large", ">Preview<"},
 		"refund?id=o-6&benefit=gift&attempt=1&units0=3&reason=r":    {"Refunded", "6.00 BRL"},
-		"refund?id=o-6&benefit=gift&attempt=1&units0=4&reason=r":    {"Refund exceeds committed"},
+		"refund?id=o-6&benefit=gift&attempt=1&units0=4&reason=r":    {"Refund too large"},
 		"release?id=o-3&benefit=coupon&attempt=1":                   {"Held", "12.50 BRL", "0.00 BRL", "965.00 BRL"},
 		"resolve?id=o-4&benefit=coupon&attempt=1&command=reserve":   {"The request took effect, and stands."},
 		"resolve?id=o-4&benefit=coupon&attempt=1&command=commit":    {"The request has not taken effect. Resolving voids it."},

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
@@ -23,7 +24,9 @@ type customerData struct {
 	Orders   []orderRow
 	Coupons  []*cofferv1.Coupon
 	Wallets  []*cofferv1.Wallet
-	Limits   []allowance
+	// Limits lists the limits that the customer has used or has an exception to, or that refused them. Unused lists the
+	// others.
+	Limits, Unused []allowance
 	// MoreOrders, MoreCoupons and MoreLimits are set if a list is incomplete. Archived is set if older orders may be in
 	// the archive.
 	MoreOrders, MoreCoupons, MoreLimits, Archived bool
@@ -55,6 +58,9 @@ var refusalLabels = map[string]string{
 	"OTHER_HOLDER": "Another customer's code", "OTHER_BUDGET": "Another campaign's code", "CUSTOMER_REQUIRED": "No customer ID", "CUSTOMER_LIMIT": "Code already used by the customer",
 }
 
+// refusalLabel describes a refusal's reason or cause.
+func refusalLabel(key string) string { return cmp.Or(refusalLabels[key], capitalize(wordsOf(key))) }
+
 func refusalRows(all []*cofferv1.Refusal) []refusalRow {
 	rows := make([]refusalRow, len(all))
 	for i, r := range all {
@@ -62,10 +68,7 @@ func refusalRows(all []*cofferv1.Refusal) []refusalRow {
 		if key == "CODE_REFUSED" {
 			key = r.GetCause()
 		}
-		rows[i] = refusalRow{r, refusalLabels[key], r.GetBudget() != "" && slices.Contains([]string{"REVOKED", "EXPIRED", "USED_UP", "CUSTOMER_LIMIT"}, key)}
-		if rows[i].Label == "" {
-			rows[i].Label = capitalize(wordsOf(key))
-		}
+		rows[i] = refusalRow{r, refusalLabel(key), r.GetBudget() != "" && slices.Contains([]string{"REVOKED", "EXPIRED", "USED_UP", "CUSTOMER_LIMIT"}, key)}
 	}
 	return rows
 }
@@ -141,18 +144,27 @@ func (v *visit) loadAllowances(d *customerData) error {
 	}
 	slices.SortStableFunc(others, func(a, b *cofferv1.Limit) int { return b.GetCreateTime().AsTime().Compare(a.GetCreateTime().AsTime()) })
 	all := slices.Concat(refused, others)
-	d.Limits, d.MoreLimits = make([]allowance, min(len(all), maxCustomerLimits)), len(all) > maxCustomerLimits || res.GetNextPageToken() != ""
+	allowances := make([]allowance, min(len(all), maxCustomerLimits))
+	d.MoreLimits = len(all) > maxCustomerLimits || res.GetNextPageToken() != ""
 	var g errgroup.Group
 	g.SetLimit(maxConcurrentCalls)
-	for i, l := range all[:len(d.Limits)] {
+	for i, l := range all[:len(allowances)] {
 		g.Go(func() error {
 			res, err := v.limits.GetLimitUsage(v.ctx, &cofferv1.GetLimitUsageRequest{Limit: l.GetLimit(), Attributes: map[string]string{customerAttribute: d.ID}})
 			u, cur := res.GetUsage(), l.GetCurrency()
-			d.Limits[i] = allowance{l, u, limitText(l), limitAmount(u.GetMax()-u.GetLeft(), cur), limitAmount(max(0, u.GetLeft()), cur)}
+			allowances[i] = allowance{l, u, limitText(l), limitAmount(u.GetMax()-u.GetLeft(), cur), limitAmount(max(0, u.GetLeft()), cur)}
 			return err
 		})
 	}
-	return g.Wait()
+	err = g.Wait()
+	for i, a := range allowances {
+		if i < len(refused) || a.Usage.GetLeft() != a.GetMax() || a.Usage.GetMax() != a.GetMax() {
+			d.Limits = append(d.Limits, a)
+		} else {
+			d.Unused = append(d.Unused, a)
+		}
+	}
+	return err
 }
 
 // loadWallets reads the wallet that has the customer's ID, their gift cards, and the wallets that their orders charged.

@@ -22,6 +22,9 @@ type userError struct {
 	unknown bool
 }
 
+// askOperator is the next step for a user who lacks a role.
+const askOperator = "Ask an operator, or log in with another token."
+
 // statuses maps RPC error codes to HTTP statuses.
 var statuses = map[connect.Code]int{
 	connect.CodeInvalidArgument: http.StatusBadRequest, connect.CodeNotFound: http.StatusNotFound,
@@ -30,6 +33,17 @@ var statuses = map[connect.Code]int{
 	connect.CodeResourceExhausted: http.StatusTooManyRequests, connect.CodeUnavailable: http.StatusServiceUnavailable,
 	connect.CodeDeadlineExceeded: http.StatusGatewayTimeout, connect.CodeUnimplemented: http.StatusNotImplemented,
 	connect.CodeCanceled: http.StatusRequestTimeout,
+}
+
+// advice replaces the title and next step of rejections whose own are written for API callers.
+var advice = map[string]userError{
+	"INVALID_ARGUMENT":         {Title: "Invalid value"},
+	"INSUFFICIENT_BUDGET":      {Title: "Not enough funds"},
+	"BUDGET_NOT_FOUND":         {Title: "Campaign or wallet not found", Next: "IDs are case-sensitive."},
+	"LIMIT_NOT_FOUND":          {Title: "Limit not found", Next: "IDs are case-sensitive."},
+	"BUDGET_KIND":              {Title: "Wrong campaign or wallet"},
+	"CURRENCY_MISMATCH":        {Title: "Wrong currency"},
+	"REFUND_EXCEEDS_COMMITTED": {Title: "Refund too large"},
 }
 
 // notFoundError reports that the requested item does not exist.
@@ -65,11 +79,18 @@ func userErrorOf(err error) userError {
 	}
 	t.Text = money.Reword(t.Text, d.GetCurrency())
 	if field, rest, ok := strings.Cut(t.Text, " "); ok && d.GetField() != "" {
+		field = field[strings.LastIndex(field, ".")+1:] // a nested field's own name is closest to its label
 		t.Text = strings.ReplaceAll(field, "_", " ") + " " + rest
 	}
 	t.Text = capitalize(t.Text) + "."
 	if d.GetNext() != "" {
 		t.Next = capitalize(d.GetNext()) + "."
+	}
+	if a, ok := advice[d.GetReason()]; ok {
+		t.Title, t.Next = a.Title, a.Next
+	}
+	if code == connect.CodePermissionDenied && d.GetField() == "role" && strings.Contains(d.GetMessage(), "/coffer.v1.") {
+		t.Text, t.Next = "This requires one of these roles: "+d.GetLimit()+".", askOperator
 	}
 	return t
 }

@@ -145,12 +145,7 @@ func (w *world) populate(at string) {
 	w.Helper()
 	c := w.client(at, "operator")
 	ctx := context.Background()
-	ok := func(_ any, err error) {
-		w.Helper()
-		if err != nil {
-			w.Fatal(err)
-		}
-	}
+	ok := w.must
 	w.Must(storetest.Create("SPRING", 2, ledger.Policy{LateCommit: ledger.LateCase}), storetest.OnBudget(ledger.OpFund, "SPRING", "first payment", 100_000))
 	for i := range 5 {
 		w.Must(storetest.Reserve("SPRING", fmt.Sprint("o-", i), 1250))

@@ -1,9 +1,8 @@
 package console
 
 import (
-	"cmp"
-	"html/template"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -74,14 +73,14 @@ func (v *visit) orders() (*page, error) {
 	if d.With != "" {
 		name, value, ok := strings.Cut(d.With, "=")
 		if !ok {
-			return nil, badField("Search by an attribute of the reservation, such as customer=c-17.")
+			return nil, badField("Enter an attribute with its value, such as customer=c-17.")
 		}
 		req.Attributes, p.CLI = map[string]string{name: value}, p.CLI+" --attribute "+shellQuote(d.With)
 	} else if d.Budget == "" {
 		if len(d.Budgets) == 0 {
 			return p, nil
 		}
-		d.Budget = d.Budgets[0]
+		d.Budget = d.Budgets[max(0, slices.IndexFunc(budgets.GetBudgets(), hasOrders))]
 	}
 	if req.Budget = d.Budget; d.Budget != "" {
 		p.CLI += " " + shellQuote(d.Budget)
@@ -105,6 +104,11 @@ func (v *visit) orders() (*page, error) {
 	return p, nil
 }
 
+// hasOrders reports whether any order holds or has spent funds of b.
+func hasOrders(b *cofferv1.Budget) bool {
+	return b.GetBalances().GetReservedMinor() > 0 || b.GetBalances().GetCommittedMinor() > 0
+}
+
 // reservationState returns the state for a filter value, or 0 if there is none.
 func reservationState(word string) cofferv1.ReservationState {
 	for n := range cofferv1.ReservationState_name {
@@ -120,44 +124,9 @@ type orderData struct {
 	*cofferv1.ExplainOrderResponse
 	Job        bool
 	Attributes map[string]string
-	Steps      []step
+	Timeline   []timelineRow
 	Budgets    []string // budgets with entries for the order
 	Entries    int
-}
-
-// step is an event in an order's timeline.
-type step struct {
-	*cofferv1.TimelineEvent
-	Dot   string // CSS class of the marker: held, back, refused or quiet
-	Moved template.HTML
-}
-
-// stepOf formats a timeline event and the amount that it moved.
-func stepOf(e *cofferv1.TimelineEvent, currency string) step {
-	d := e.GetEntry().GetDelta()
-	switch {
-	case e.GetReason() != "", e.GetEntry() == nil && strings.HasPrefix(e.GetText(), "refused:"):
-		return step{e, "refused", "<b class=\"bad\">refused" + times(e.GetCount()) + "</b>"}
-	case e.GetCount() > 0:
-		return step{e, "quiet", "<span class=\"dim\">sent again" + times(e.GetCount()) + "</span>"}
-	case d.GetReversedMinor() != 0:
-		return step{e, "back", "<span class=\"plus\">" + delta(d.GetReversedMinor(), currency) + "</span>"}
-	case d.GetCommittedMinor() != 0:
-		return step{e, "", "<b>" + amountOrDash(d.GetCommittedMinor(), currency) + "</b>"}
-	case d.GetReservedMinor() > 0:
-		return step{e, "held", "<span class=\"dim\">" + amountOrDash(d.GetReservedMinor(), currency) + " held</span>"}
-	case d.GetReservedMinor() < 0:
-		return step{e, "quiet", "<span class=\"dim\">" + amountOrDash(-d.GetReservedMinor(), currency) + " released</span>"}
-	}
-	return step{e, "quiet", ""}
-}
-
-// times formats a repeat count, or returns "" if n is below 2.
-func times(n uint64) template.HTML {
-	if n < 2 {
-		return ""
-	}
-	return template.HTML(" ×" + strconv.FormatUint(n, 10)) //nolint:gosec // a number
 }
 
 func (v *visit) order() (*page, error) {
@@ -166,15 +135,13 @@ func (v *visit) order() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &orderData{ExplainOrderResponse: res, Attributes: map[string]string{}}
-	seen, currency := map[string]bool{}, ""
+	d := &orderData{ExplainOrderResponse: res, Attributes: map[string]string{}, Timeline: timelineRows(res.GetTimeline(), res.GetReservations())}
+	seen := map[string]bool{}
 	for _, r := range res.GetReservations() { // an order with only rejected commands has none
-		currency = cmp.Or(currency, r.GetCurrency())
 		maps.Copy(d.Attributes, r.GetAttributes())
 	}
 	for _, e := range res.GetTimeline() {
 		d.Job = d.Job || e.GetBenefitKey() == chargeBenefit
-		d.Steps = append(d.Steps, stepOf(e, currency))
 		if e.GetEntry() == nil {
 			continue
 		}

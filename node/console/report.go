@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"connectrpc.com/connect/v2"
+
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -23,6 +25,7 @@ type reportData struct {
 	Cutoff string
 	Kinds  []link
 	Tables []reportTable
+	Fault  *userError
 }
 
 // reportTable is a roll-forward table.
@@ -46,6 +49,10 @@ func (v *visit) report() (*page, error) {
 	}
 	d.Kinds = []link{{v.Here("kind", ""), "Campaigns", d.Kind == "campaigns"}, {v.Here("kind", "wallets"), "Wallets and gift cards", d.Kind == "wallets"}}
 	res, err := v.reportUntilNow(&cofferv1.ReportScope{PeriodStart: d.From, PeriodEnd: d.To, TimeZone: v.Zone(), Funder: d.Funder, Kind: reportKinds[d.Kind]})
+	if codeOf(err) == connect.CodeInvalidArgument { // keep the form, so that the user can correct it
+		d.Fault = new(userErrorOf(err))
+		return &page{Title: "Monthly report", Area: "Reports", Name: "report", Data: d, Status: d.Fault.status}, nil
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -43,7 +43,7 @@ func (v *visit) search() (*page, error) {
 		})
 	}
 	res, err := v.reservations.FindReservations(v.ctx, &cofferv1.FindReservationsRequest{Id: q, PageSize: pageSize, PageToken: v.arg("page")})
-	if others := g.Wait(); err == nil {
+	if others := g.Wait(); err == nil || detailOf(err).GetField() == "id" { // an invalid ID matches no order
 		err = others
 	}
 	found[len(finders)] = v.orderResults(res)
@@ -53,6 +53,8 @@ func (v *visit) search() (*page, error) {
 		seeOther(v.w, v.To("orders", "with", q))
 	case err != nil:
 		return nil, err
+	case len(d.Rows) == 0 && strings.Contains(q, "@"):
+		seeOther(v.w, v.To("orders", "with", "email="+q))
 	case len(d.Rows) == 1 && d.Next == "":
 		seeOther(v.w, d.Rows[0].To)
 	default:

@@ -98,6 +98,12 @@ type historyRow struct {
 	Fields []change
 }
 
+// settingLabels holds the form labels of the budget fields whose API names differ.
+var settingLabels = map[string]string{
+	"display_name": "Name", "start_time": "New orders from", "end_time": "New orders until", "late_commit": "A payment after the hold expires",
+	"alert_spent_percent": "Alert at percent spent or held", "alert_dry_within": "Alert before funds run out",
+}
+
 func historyRows(changes []*cofferv1.BudgetChange, currency string) []historyRow {
 	out := make([]historyRow, len(changes))
 	for i, c := range changes {
@@ -106,7 +112,7 @@ func historyRows(changes []*cofferv1.BudgetChange, currency string) []historyRow
 			name := strings.TrimPrefix(f.GetField(), "policy.")
 			plain := strings.TrimSuffix(strings.TrimSuffix(name, "_ms"), "_minor")
 			out[i].Fields = append(out[i].Fields, change{
-				strings.NewReplacer("_", " ", ".", " ").Replace(plain), formatSetting(name, f.GetFrom(), currency), formatSetting(name, f.GetTo(), currency),
+				cmp.Or(settingLabels[plain], strings.NewReplacer("_", " ", ".", " ").Replace(plain)), formatSetting(name, f.GetFrom(), currency), formatSetting(name, f.GetTo(), currency),
 			})
 		}
 	}
@@ -119,6 +125,12 @@ func formatSetting(name, value, currency string) string {
 	switch {
 	case value == "" || value == "0":
 		return "none"
+	case name == "state":
+		return wordsOf(value)
+	case name == "late_commit":
+		return cmp.Or(lateCommitLabels[cofferv1.LateCommit_value["LATE_COMMIT_"+value]], value)
+	case name == "limits":
+		return strings.ReplaceAll(value, ",", ", ")
 	case err == nil && strings.HasSuffix(name, "_ms"):
 		return duration(time.Duration(n) * time.Millisecond)
 	case err == nil && strings.HasSuffix(name, "_minor"):

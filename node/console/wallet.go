@@ -23,15 +23,24 @@ type walletData struct {
 	Statement *cofferv1.StatementResponse
 	Next      string
 	Limits    []limitRow
+	Codes     []*cofferv1.Coupon // the first gift card codes
 }
 
 func (v *visit) wallet() (*page, error) {
 	id := v.arg("id")
 	res, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: id})
+	if detailOf(err).GetReason() == "BUDGET_KIND" {
+		seeOther(v.w, v.To("budget", "id", id))
+		return nil, nil //nolint:nilnil // already redirected
+	}
 	if err != nil {
 		return nil, err
 	}
-	d := &walletData{Wallet: res.GetWallet(), From: v.arg("from"), To: v.arg("to")}
+	codes, err := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{Budget: id, PageSize: topCodes})
+	if err != nil {
+		return nil, err
+	}
+	d := &walletData{Wallet: res.GetWallet(), Codes: codes.GetCoupons(), From: v.arg("from"), To: v.arg("to")}
 	req := &cofferv1.StatementRequest{Wallet: id, PageSize: pageSize, PageToken: v.arg("page")}
 	if d.From != "" {
 		from, err := v.parseDay(d.From)
@@ -65,7 +74,7 @@ func (v *visit) wallet() (*page, error) {
 func (v *visit) parseDay(s string) (time.Time, error) {
 	t, err := time.ParseInLocation(time.DateOnly, s, v.zone)
 	if err != nil {
-		return t, badField("The day is " + s + " (allowed: year, month and day, such as 2026-11-29)")
+		return t, badField("The day is " + s + " (allowed: year, month and day, such as 2026-11-29).")
 	}
 	return t, nil
 }

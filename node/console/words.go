@@ -20,22 +20,24 @@ import (
 
 // templateFuncs holds the formatting functions for templates.
 var templateFuncs = template.FuncMap{
-	"amount":   money.Major,
-	"money":    money.Text,
-	"case":     caseLabel,
-	"uses":     codeUses,
-	"allows":   limitText,
-	"ago":      func(t *timestamppb.Timestamp) string { return since(t, time.Now()) },
-	"count":    count,
-	"state":    stateBadge,
-	"lower":    enumLabel,
-	"words":    wordsOf,
-	"text":     formatPayload,
-	"nonzero":  amountOrDash,
-	"delta":    delta,
-	"sentence": capitalize,
-	"unquote":  unquoteReason,
-	"reclaims": reclaimAction,
+	"amount":    money.Major,
+	"money":     money.Text,
+	"case":      caseLabel,
+	"uses":      codeUses,
+	"allows":    limitText,
+	"ago":       func(t *timestamppb.Timestamp) string { return since(t, time.Now()) },
+	"count":     count,
+	"state":     stateBadge,
+	"lower":     enumLabel,
+	"words":     wordsOf,
+	"text":      formatPayload,
+	"nonzero":   amountOrDash,
+	"delta":     delta,
+	"sentence":  capitalize,
+	"unquote":   unquoteReason,
+	"reclaims":  reclaimAction,
+	"isFreeUse": isFreeUse,
+	"reason":    displayReason,
 }
 
 // since formats t relative to now, such as "5 min ago" or "in 2 h".
@@ -130,6 +132,8 @@ func wordsOf(name string) string { return strings.ToLower(strings.ReplaceAll(nam
 // displayNames maps ledger terms to the words used in the console's columns.
 var displayNames = map[string]string{
 	"BREAKAGE": "expired", "DEFUND": "withdrawal", "RESERVED": "held", "COMMITTED": "spent", "PARTLY_REVERSED": "partly refunded", "REVERSED": "refunded",
+	"ENTRY_TYPE_RESERVE": "hold", "ENTRY_TYPE_ADJUST": "hold changed", "ENTRY_TYPE_EXTEND": "hold extended", "ENTRY_TYPE_EXPIRE": "hold expired", "ENTRY_TYPE_COMMIT": "spend",
+	"ENTRY_TYPE_REVERSE": "refund", "ENTRY_TYPE_REINSTATE": "refund undone", "ENTRY_TYPE_VOID": "grant voided", "APPROVAL_ACT_ASKED": "requested",
 	"RESERVATION_STATE_REJECTED": "refused", "CODE_KIND_UNIQUE": "private", "CODE_STATE_USED": "used up",
 }
 

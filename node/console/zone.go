@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"path"
 	"regexp"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -36,6 +38,9 @@ var (
 
 // loadZone returns the time zone with an IANA name.
 func loadZone(name string) (*time.Location, error) {
+	if i := slices.IndexFunc(commonZones, func(z string) bool { return strings.EqualFold(z, name) }); i >= 0 {
+		name = commonZones[i]
+	}
 	if cached, ok := zones.Load(name); ok {
 		zone, _ := cached.(*time.Location)
 		return zone, nil
@@ -98,7 +103,7 @@ func (v *visit) setZone() (string, error) {
 }
 
 // utcTime matches the times in the server's sentences.
-var utcTime = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(\.\d+)? UTC`)
+var utcTime = regexp.MustCompile(`(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)(\.\d+)?( UTC|Z)`)
 
 // zoneFuncs returns the template functions that depend on the time zone.
 func zoneFuncs(zone *time.Location) template.FuncMap {
@@ -106,7 +111,7 @@ func zoneFuncs(zone *time.Location) template.FuncMap {
 		"time": func(t *timestamppb.Timestamp) template.HTML { return timeElement(t, zone) },
 		"local": func(text string) string {
 			return utcTime.ReplaceAllStringFunc(text, func(s string) string {
-				t, err := time.Parse(time.DateTime+" UTC", s)
+				t, err := time.Parse(time.DateTime, utcTime.ReplaceAllString(s, "$1 $2"))
 				if err != nil {
 					return s
 				}

@@ -1,0 +1,99 @@
+package console
+
+import (
+	"html/template"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// timelineRow is an event in an order's history, formatted for display.
+type timelineRow struct {
+	*cofferv1.TimelineEvent
+	Text   string
+	Marker string        // CSS class: held, back, refused or quiet
+	Effect template.HTML // the amount moved, or why none was
+}
+
+// timelineRows formats an order's events. Each amount has the currency of its own reservation.
+func timelineRows(events []*cofferv1.TimelineEvent, reservations []*cofferv1.Reservation) (rows []timelineRow) {
+	for _, e := range events {
+		if repeatsRefusal(e, events) {
+			continue
+		}
+		currency := ""
+		for _, r := range reservations {
+			if r.GetBenefitKey() == e.GetBenefitKey() && r.GetAttempt() == e.GetAttempt() {
+				currency = r.GetCurrency()
+			}
+		}
+		marker, effect := effectOf(e, currency)
+		rows = append(rows, timelineRow{e, withoutErrorCode(e.GetText()), marker, effect})
+	}
+	return rows
+}
+
+// isRefusedRevision reports whether e describes the refusal of a cart's latest revision.
+func isRefusedRevision(e *cofferv1.TimelineEvent) bool {
+	return e.GetEntry() == nil && strings.HasPrefix(e.GetText(), "revision ") && strings.Contains(e.GetText(), " remains rejected: ")
+}
+
+// repeatsRefusal reports whether e is the log record of a refused cart that another event explains in more detail.
+func repeatsRefusal(e *cofferv1.TimelineEvent, events []*cofferv1.TimelineEvent) bool {
+	return e.GetCount() == 1 && e.GetReason() != "" && e.GetBenefitKey() == "" && slices.ContainsFunc(events, func(other *cofferv1.TimelineEvent) bool {
+		return isRefusedRevision(other) && other.GetTime().AsTime().Equal(e.GetTime().AsTime())
+	})
+}
+
+var (
+	// errorCode matches the error code in the description of a refusal.
+	errorCode = regexp.MustCompile(`(: | \()([A-Z]+(?:_[A-Z]+)+), `)
+	// selfExplanatory lists the error codes that add nothing to the description that follows them.
+	selfExplanatory = []string{"LIMIT_REACHED", "CODE_REFUSED", "INVALID_ARGUMENT", approvalRequired}
+)
+
+// withoutErrorCode replaces the error code in the description of a refusal with its label, or removes it.
+func withoutErrorCode(text string) string {
+	m := errorCode.FindStringSubmatch(text)
+	if m == nil || !strings.Contains(text, "refused") && !strings.Contains(text, "rejected") {
+		return text
+	}
+	label := ""
+	if code := m[2]; !slices.Contains(selfExplanatory, code) {
+		label = strings.ToLower(refusalLabel(code)) + "; "
+	}
+	return strings.Replace(text, m[0], m[1]+label, 1)
+}
+
+// effectOf returns the marker of an event and the amount that it moved.
+func effectOf(e *cofferv1.TimelineEvent, currency string) (marker string, effect template.HTML) {
+	d := e.GetEntry().GetDelta()
+	switch {
+	case e.GetReason() == approvalRequired:
+		return "quiet", `<span class="dim">needs approval</span>`
+	case e.GetReason() != "", isRefusedRevision(e), e.GetEntry() == nil && strings.HasPrefix(e.GetText(), "refused:"):
+		return "refused", `<b class="bad">refused` + repeatCount(e.GetCount()) + "</b>"
+	case e.GetCount() > 0:
+		return "quiet", `<span class="dim">sent again` + repeatCount(e.GetCount()) + "</span>"
+	case d.GetReversedMinor() != 0:
+		return "back", `<span class="plus">` + delta(d.GetReversedMinor(), currency) + "</span>"
+	case d.GetCommittedMinor() != 0:
+		return "", "<b>" + amountOrDash(d.GetCommittedMinor(), currency) + "</b>"
+	case d.GetReservedMinor() > 0:
+		return "held", `<span class="dim">` + amountOrDash(d.GetReservedMinor(), currency) + " held</span>"
+	case d.GetReservedMinor() < 0:
+		return "quiet", `<span class="dim">` + amountOrDash(-d.GetReservedMinor(), currency) + " released</span>"
+	}
+	return "quiet", ""
+}
+
+// repeatCount formats n as " ×n", or returns "" if n is below 2.
+func repeatCount(n uint64) template.HTML {
+	if n < 2 {
+		return ""
+	}
+	return template.HTML(" ×" + strconv.FormatUint(n, 10)) //nolint:gosec // a number
+}

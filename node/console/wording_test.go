@@ -1,0 +1,140 @@
+package console_test
+
+import (
+	"html"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/access"
+)
+
+// lacks checks that the page contains none of the given strings.
+func (p *page) lacks(t *testing.T, words ...string) {
+	t.Helper()
+	text := html.UnescapeString(p.body)
+	for _, w := range words {
+		if strings.Contains(text, w) {
+			t.Errorf("%s (status %d) says %q:\n%s", p.url, p.status, w, text)
+		}
+	}
+}
+
+// must fails the test if a call failed.
+func (w *world) must(_ any, err error) {
+	w.Helper()
+	if err != nil {
+		w.Fatal(err)
+	}
+}
+
+// A mistake is reported before the confirmation, in the words of the form and without advice for API callers.
+func TestMistakesAreExplained(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, access.Operator, access.Approver)
+	b := newBrowser(t, serve(t, w.node(t)))
+	w.populate(b.at)
+	b.login(w.tokens["operator"], "")
+	version := "&reason=r&version=" + b.open("update?id=WELCOME").field("version")
+	for path, want := range map[string]string{
+		"create-campaign?id=A&amount=10,000.00&currency=BRL": "without thousands separators",
+		"create-campaign?id=A&amount=10.00&currency=":        "Enter a currency",
+		"create-campaign?id=a/b/c&amount=1&currency=BRL":     "<b>Invalid value.</b>",
+		"create-limit?id=once&max=5":                         "The limit once already exists",
+		"create-limit?id=&max=5":                             "must not be empty",
+		"defund?id=SPRING&amount=5000&reason=r":              "<b>Not enough funds.</b>",
+		"grant?id=acme&amount=5&priority=5000&reason=r":      "allowed: 0 to 1000",
+		"update?id=WELCOME&spent=150" + version:              "</b> Spent percent 150",
+		"attach-limit?id=WELCOME&limit=once" + version:       "is already attached",
+		"attach-limit?id=WELCOME&limit=none" + version:       "<b>Limit not found.</b>",
+	} {
+		p := b.open(path)
+		p.has(t, want, ">Preview<")
+		p.lacks(t, "Correct the named field", "next attempt", "(coffer ")
+	}
+	for _, id := range []string{"acme", "SPRING"} {
+		b.fill(b.open("create-wallet"), "id", id, "currency", "CREDIT").has(t, "with the ID "+id+" already exists")
+	}
+	b.open("create-limit?id=daily&max=5&by=Customer").has(t, "5 uses for each customer")
+	b.fill(b.open("zone"), "zone", "america/new_york").has(t, "Times in America/New_York")
+
+	p := b.open("report?from=2026-03&to=2026-01")
+	if p.has(t, "is after the end", `name="from" value="2026-03"`); p.status != http.StatusBadRequest {
+		t.Errorf("an invalid period has status %d", p.status)
+	}
+	approver := newBrowser(t, b.at)
+	approver.login(w.tokens["approver"], "")
+	approver.open("events").lacks(t, "/coffer.v1.")
+}
+
+// An order's history shows each amount in its own currency, and each refusal once, without error codes.
+func TestOrderHistory(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	b := newBrowser(t, serve(t, w.node(t)))
+	shop, ctx, hour := w.client(b.at, ""), t.Context(), durationpb.New(time.Hour)
+	b.fill(b.open(sale))
+	w.must(shop.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: "points", Currency: "CREDIT"}))
+	w.must(shop.Grant(ctx, &cofferv1.GrantRequest{Wallet: "points", AmountMinor: 900, Currency: "CREDIT", IdempotencyKey: "g"}))
+	wantReason(t, "", redeem(ctx, shop, "o-1", "c-1", "SAVE20"))
+	w.must(shop.Reserve(ctx, &cofferv1.ReserveRequest{OrderId: "o-1", BenefitKey: "points", Wallet: "points", AmountMinor: 750, Currency: "CREDIT", Ttl: hour}))
+	b.open("order?id=o-1").has(t, ">20.00 held<", ">750 held<")
+
+	_, err := shop.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
+		OrderId: "o-2", Revision: 1, Currency: "BRL", Ttl: hour, Attributes: map[string]string{"customer": "c-1"},
+		Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Code: "SAVE20", AmountMinor: 500}},
+	})
+	wantReason(t, ledger.LimitReachedCode, err)
+	w.catchUp()
+	p := b.open("order?id=o-2")
+	if p.has(t, "has used 1 of 1"); strings.Count(p.body, `class="dot `) != 1 || !strings.Contains(p.body, `class="dot refused"`) {
+		t.Errorf("the history is not one refusal:\n%s", p.body)
+	}
+	p.lacks(t, "LIMIT_REACHED", "old_order")
+}
+
+// Support can return the use of a free benefit, see what is left on a gift card, and freeze it.
+func TestFreeBenefitsAndGiftCards(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	b := newBrowser(t, serve(t, w.node(t)))
+	shop, ctx := w.client(b.at, ""), t.Context()
+	b.fill(b.open(sale))
+	w.must(shop.Reserve(ctx, &cofferv1.ReserveRequest{
+		OrderId: "o-1", BenefitKey: "shipping", Budget: "SALE", ZeroCost: true, Currency: "BRL", Ttl: durationpb.New(time.Hour), Attributes: map[string]string{"customer": "c-1"},
+	}))
+	w.must(shop.Commit(ctx, &cofferv1.CommitRequest{OrderId: "o-1", BenefitKey: "shipping"}))
+	b.open("order?id=o-1").has(t, "Refund…")
+	b.fill(b.open("refund?id=o-1&benefit=shipping&attempt=1"), "reason", "cancelled").has(t, "Refunded the zero-cost use")
+
+	b.fill(b.open("create-wallet"), "id", "card", "currency", "BRL")
+	b.fill(b.open("grant?id=card"), "amount", "50", "reason", "sold")
+	w.must(shop.CreateCode(ctx, &cofferv1.CreateCodeRequest{Budget: "card", Code: "GIFT-3C5V-8W2Z-K7PA"}))
+	b.open("search?q=GIFT-3C5V-8W2Z-K7PA").has(t, "<dt>Balance</dt><dd>50.00")
+	b.open("wallet?id=card").has(t, "GIFT-3C5V-8W2Z-K7PA", "Freeze…", "sold (console)")
+	b.fill(b.open("freeze-wallet?id=card"), "reason", "stolen").has(t, "The wallet is frozen.", ">frozen<")
+	b.fill(b.open("unfreeze-wallet?id=card"), "reason", "found").has(t, "The wallet is open again.", ">open<")
+	w.Audit()
+}
+
+// Pages lead to what the user is looking for.
+func TestNoDeadEnds(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	b := newBrowser(t, serve(t, w.node(t)))
+	w.populate(b.at)
+	w.Must(storetest.Create("APRIL", 1, ledger.Policy{}))
+	b.open("orders").has(t, ">o-1<")
+	b.open("payment?id=p-1").has(t, `href="order?id=o-p-1"`)
+	b.open("wallet?id=SPRING").has(t, "Add funds…")
+	b.open("search?q=ana@example.com").has(t, `name="with" value="email=ana@example.com"`)
+	b.open("search?q="+strings.Repeat("x", 200)).has(t, "Nothing matches")
+	b.open("budget?id=WELCOME").lacks(t, w.codeID) // an unused personal code is not a top code
+	b.open("report?kind=wallets").has(t, "Owed by customers")
+}
