@@ -142,6 +142,14 @@ func OnServer[T any](c *Context, call func(context.Context, *Server) (T, error))
 	return res, err
 }
 
+// Call makes one of a command's many calls, with its own timeout, and passes its error through ExplainError.
+func Call[Req, Res any](c *Context, s *Server, call func(context.Context, Req) (Res, error), req Req) (Res, error) {
+	ctx, cancel := c.CallContext()
+	defer cancel()
+	res, err := call(ctx, req)
+	return res, s.ExplainError(err)
+}
+
 // CurrencyOf returns a budget's currency for display, or "" if the lookup fails. Results are cached.
 func (s *Server) CurrencyOf(ctx context.Context, budget string) string {
 	if cur, ok := s.currencies[budget]; ok {

@@ -55,7 +55,7 @@ Example:
 // Run executes "coffer code generate".
 func (l *codeGenerate) Run(c *cli.Context) error {
 	return l.run(c, func(s *cli.Server) (*cofferv1.CodeBatch, error) {
-		res, err := callWithTimeout(c, s, s.GenerateCodes, &cofferv1.GenerateCodesRequest{
+		res, err := cli.Call(c, s, s.GenerateCodes, &cofferv1.GenerateCodesRequest{
 			Budget: l.Budget, BatchId: idOrRandom(c, "--id", l.ID), Count: l.Count, Pattern: l.Pattern, Terms: l.batchTerms(l.ClaimsPerCustomer),
 		})
 		return res.GetBatch(), err
@@ -189,7 +189,7 @@ Example:
 // Run executes "coffer code batch cancel".
 func (l *batchCancel) Run(c *cli.Context) error {
 	return l.run(c, func(s *cli.Server) (*cofferv1.CodeBatch, error) {
-		res, err := callWithTimeout(c, s, s.CancelCodeBatch, &cofferv1.CancelCodeBatchRequest{BatchId: l.Batch, Reason: l.Reason})
+		res, err := cli.Call(c, s, s.CancelCodeBatch, &cofferv1.CancelCodeBatchRequest{BatchId: l.Batch, Reason: l.Reason})
 		return res.GetBatch(), err
 	}, cofferv1.CodeBatchState_CODE_BATCH_STATE_CANCELLED)
 }

@@ -2,19 +2,19 @@ package codecmd
 
 import (
 	"context"
-	"encoding/csv"
 	"errors"
 	"fmt"
 	"strconv"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
-	"github.com/coffer-ledger/coffer/cmd/coffer/internal/table"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/tabular"
 )
 
 // filterFlags selects codes.
@@ -181,38 +181,43 @@ func (l *codeExport) Run(c *cli.Context) error {
 		return err
 	}
 	defer s.Close()
-	out, masked := csv.NewWriter(c.Out), false
-	records := [][]string{{"code", "customer", "state", "used", "expire_time", "batch_id", "code_id"}}
-	for req := (&cofferv1.ListCodesRequest{Budget: l.Budget, BatchId: l.Batch, State: l.state(), PageSize: db.MaxPageSize}); ; records = records[:0] {
-		res, err := callWithTimeout(c, s, s.ListCodes, req)
+	out, masked := tabular.NewWriter[exportRow](c.Out, tabular.CSV, time.UTC), false
+	write := func(m *cofferv1.Coupon) error {
+		return out.Write(&exportRow{m.GetCode(), m.GetCustomer(), stateOf(m), m.GetUsed(), m.GetExpireTime().AsTime().UnixMilli(), m.GetBatchId(), m.GetCodeId()})
+	}
+	if c.JSON {
+		write = func(m *cofferv1.Coupon) error { return c.PrintMessage(m) }
+	}
+	req := &cofferv1.ListCodesRequest{Budget: l.Budget, BatchId: l.Batch, State: l.state(), PageSize: db.MaxPageSize}
+	for more := true; more; more = req.GetPageToken() != "" {
+		res, err := cli.Call(c, s, s.ListCodes, req)
 		if err != nil {
 			return err
 		}
 		for _, m := range res.GetCoupons() {
-			if masked = masked || m.GetMasked(); c.JSON {
-				err = errors.Join(err, c.PrintMessage(m))
+			if err := write(m); err != nil {
+				return err
 			}
-			records = append(records, []string{
-				table.Escape(m.GetCode()), table.Escape(m.GetCustomer()), stateOf(m), strconv.FormatInt(m.GetUsed(), 10),
-				terminal.Timestamp(m.GetExpireTime()), table.Escape(m.GetBatchId()), m.GetCodeId(),
-			})
+			masked = masked || m.GetMasked()
 		}
-		if !c.JSON {
-			err = out.WriteAll(records)
-		}
-		if req.PageToken = res.GetNextPageToken(); err != nil || req.PageToken == "" {
-			if masked {
-				c.Notef("unique codes are masked; export them with an operator's token\n")
-			}
-			return err
-		}
+		req.PageToken = res.GetNextPageToken()
 	}
+	if masked {
+		c.Notef("unique codes are masked; export them with an operator's token\n")
+	}
+	if c.JSON {
+		return nil
+	}
+	return out.Close()
 }
 
-// callWithTimeout makes one call under its own --timeout, for commands that make many calls.
-func callWithTimeout[Req, Res any](c *cli.Context, s *cli.Server, call func(context.Context, Req) (Res, error), req Req) (Res, error) {
-	ctx, cancel := c.CallContext()
-	defer cancel()
-	res, err := call(ctx, req)
-	return res, s.ExplainError(err)
+// exportRow is a line of "coffer code export". It starts with the columns that "coffer code import" reads.
+type exportRow struct {
+	Code       string `parquet:"code"`
+	Customer   string `parquet:"customer"`
+	State      string `parquet:"state"`
+	Used       int64  `parquet:"used"`
+	ExpireTime int64  `parquet:"expire_time,timestamp(millisecond),optional"`
+	BatchID    string `parquet:"batch_id"`
+	CodeID     string `parquet:"code_id"`
 }

@@ -46,7 +46,7 @@ Example:
 // Run executes "coffer code import".
 func (l *codeImport) Run(c *cli.Context) error {
 	return l.upload(c, coupon.Import, func(s *cli.Server, p uploadChunk) (*cofferv1.CodeBatch, error) {
-		res, err := callWithTimeout(c, s, s.ImportCodes, &cofferv1.ImportCodesRequest{
+		res, err := cli.Call(c, s, s.ImportCodes, &cofferv1.ImportCodesRequest{
 			Budget: l.Budget, BatchId: p.batch, Count: p.count, Offset: p.offset, Rows: p.rows, Terms: l.batchTerms(l.ClaimsPerCustomer),
 		})
 		return res.GetBatch(), err
@@ -72,7 +72,7 @@ Example:
 // Run executes "coffer code issue".
 func (l *codeIssue) Run(c *cli.Context) error {
 	return l.upload(c, coupon.Issue, func(s *cli.Server, p uploadChunk) (*cofferv1.CodeBatch, error) {
-		res, err := callWithTimeout(c, s, s.IssueCodes, &cofferv1.IssueCodesRequest{
+		res, err := cli.Call(c, s, s.IssueCodes, &cofferv1.IssueCodesRequest{
 			Budget: l.Budget, BatchId: p.batch, Count: p.count, Offset: p.offset, Rows: p.rows, Terms: l.batchTerms(0), Pattern: l.Pattern,
 		})
 		return res.GetBatch(), err
@@ -141,7 +141,7 @@ func cancelIfFatal(c *cli.Context, s *cli.Server, b *cofferv1.CodeBatch, err err
 		return err
 	}
 	reason := ledger.Cut(err.Error(), coupon.MaxReasonBytes)
-	_, cancelErr := callWithTimeout(c, s, s.CancelCodeBatch, &cofferv1.CancelCodeBatchRequest{BatchId: b.GetBatchId(), Reason: reason})
+	_, cancelErr := cli.Call(c, s, s.CancelCodeBatch, &cofferv1.CancelCodeBatchRequest{BatchId: b.GetBatchId(), Reason: reason})
 	if cancelErr == nil {
 		_, cancelErr = waitForBatch(c, s, b)
 	}

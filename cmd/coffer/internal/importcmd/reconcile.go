@@ -175,15 +175,13 @@ func (r *Reconcile) Run(c *cli.Context) error {
 
 // compare sends one request, adds the response to sum and returns the next page token.
 func (r *Reconcile) compare(c *cli.Context, s *cli.Server, sum *reconcileSummary, req *cofferv1.ReconcileRequest) (next string, err error) {
-	ctx, cancel := c.CallContext()
-	defer cancel()
 	req.Grace = durationpb.New(r.Grace)
 	if !sum.Cutoff.IsZero() {
 		req.CutoffTime = timestamppb.New(sum.Cutoff)
 	}
-	res, err := s.Reconcile(ctx, req)
+	res, err := cli.Call(c, s, s.Reconcile, req)
 	if err != nil {
-		return "", s.ExplainError(err)
+		return "", err
 	}
 	sum.Cutoff = res.GetCutoffTime().AsTime()
 	sum.Orders += int(res.GetOrders())
@@ -256,11 +254,9 @@ func (r *Reconcile) replayBudgets(c *cli.Context, s *cli.Server, sum *reconcileS
 	progress := c.Progress()
 	defer progress("", 0)
 	replay := func(budget string) error {
-		ctx, cancel := c.CallContext()
-		defer cancel()
-		res, err := s.Replay(ctx, &cofferv1.ReplayRequest{Budget: budget, CutoffTime: timestamppb.New(sum.Cutoff)})
+		res, err := cli.Call(c, s, s.Replay, &cofferv1.ReplayRequest{Budget: budget, CutoffTime: timestamppb.New(sum.Cutoff)})
 		if err != nil {
-			return s.ExplainError(err)
+			return err
 		}
 		sum.Budgets++
 		progress("budgets", uint64(sum.Budgets))
