@@ -62,6 +62,37 @@ func TestCartStepsNameTheirActor(t *testing.T) {
 	o.wantRows(o.exported(o.client, cofferv1.ExportDataset_EXPORT_DATASET_ENTRIES, "type", "actor"), slices.Concat(each, each)...)
 }
 
+// Entries name the user who reported or settled a payment. A refund's requester is unknown, so its entry names nobody.
+func TestPaymentsNameTheirActor(t *testing.T) {
+	t.Parallel()
+	o, ctx := openOffice(t), t.Context()
+	o.budget("spring", 1, 1000, nil)
+	for _, order := range []string{"o-1", "o-2"} {
+		o.ok(o.client.Reserve(ctx, reserve("spring", order, 10)))
+		o.pay("p"+order, order)
+	}
+	const succeeded = cofferv1.PaymentResult_PAYMENT_RESULT_SUCCEEDED
+	o.check(o.as("shop").ReportPayment(ctx, &cofferv1.ReportPaymentRequest{PaymentId: "po-1", Result: succeeded}))
+	o.check(o.as("ana").SettlePayment(ctx, &cofferv1.SettlePaymentRequest{PaymentId: "po-2", Result: cofferv1.PaymentResult_PAYMENT_RESULT_FAILED, Reason: "declined"}))
+	lines := []*cofferv1.FactLine{{BenefitKey: commit("o-1").GetBenefitKey(), AmountMinor: 4}}
+	o.check(o.as("ana").RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: "po-1", RefundId: "r-1", AmountMinor: 400, Lines: lines}))
+	o.check(o.as("shop").ReportPayment(ctx, &cofferv1.ReportPaymentRequest{PaymentId: "po-1", RefundId: "r-1", Result: succeeded}))
+	o.wantRows(o.exported(o.client, cofferv1.ExportDataset_EXPORT_DATASET_ENTRIES, "type", "actor"),
+		"CREATE ops", "FUND ops", "RESERVE ops", "RESERVE ops", "COMMIT shop", "RELEASE ana", "REVERSE")
+	o.audit()
+}
+
+func TestSagasNameTheirActor(t *testing.T) {
+	t.Parallel()
+	o := openOffice(t)
+	o.budget("spring", 1, 1000, nil)
+	o.check(o.as("shop").StartSaga(t.Context(), &cofferv1.StartSagaRequest{SagaId: "o-1", Definition: `{"name":"checkout","steps":[
+		{"name":"coupon","command":"reserve","confirm":true,"with":{"benefit_key":"a","budget":"spring","amount_minor":10,"currency":"BRL","ttl":"1h"}}]}`}))
+	o.becomes("o-1", func(s *cofferv1.Saga) bool { return s.GetEndTime() != nil })
+	o.wantRows(o.exported(o.client, cofferv1.ExportDataset_EXPORT_DATASET_ENTRIES, "type", "actor"), "CREATE ops", "FUND ops", "RESERVE shop", "COMMIT shop")
+	o.audit()
+}
+
 func TestAdministrativeCallsAreRecorded(t *testing.T) {
 	t.Parallel()
 	o, ctx := openOffice(t), t.Context()

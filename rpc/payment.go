@@ -58,7 +58,7 @@ func (s *paymentService) StartPayment(ctx context.Context, m *cofferv1.StartPaym
 }
 
 func (s *paymentService) ReportPayment(ctx context.Context, m *cofferv1.ReportPaymentRequest) (*cofferv1.ReportPaymentResponse, error) {
-	c, err := s.payments.Report(ctx, paymentKeyOf(ctx, m.GetPaymentId()), payment.Report{
+	c, err := s.payments.Report(db.WithActor(ctx, callerFrom(ctx).Person), paymentKeyOf(ctx, m.GetPaymentId()), payment.Report{
 		Refund: m.GetRefundId(), Result: convert.PaymentResults.From(m.GetResult()), Source: payment.ByCaller, Ref: m.GetChannelReference(),
 		Code: m.GetCode(), Text: m.GetMessage(), Amount: m.GetAmountMinor(),
 	})

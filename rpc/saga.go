@@ -36,6 +36,7 @@ func (s *sagaService) StartSaga(ctx context.Context, m *cofferv1.StartSagaReques
 	if rej != nil {
 		return nil, rej
 	}
+	r.By = callerFrom(ctx).Person
 	got, replayed, err := s.sagas.Start(ctx, r)
 	if err != nil {
 		return nil, err

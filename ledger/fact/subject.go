@@ -195,6 +195,11 @@ func (s *subject) command(op ledger.Op) *ledger.Command {
 		Op: op, Key: ledger.OrderKey{Tenant: s.fact.Tenant, Order: s.fact.Order, Benefit: s.line.Benefit}, Attempt: s.line.Attempt,
 		ID: s.id(op), Correlation: s.fact.Correlation, By: ledger.Caller{Person: s.fact.By},
 	}
+	if s.fact.Source == SourcePayment && op.Approvable() {
+		// The user who reported the result need not be the one who requested the refund. Naming them as the sender would
+		// let the requester approve it alone.
+		c.By = ledger.Caller{}
+	}
 	if op == ledger.OpReverse || op == ledger.OpCommit || op == ledger.OpReclaim {
 		c.Amount = s.line.Amount
 		c.Partial = op == ledger.OpCommit && c.Amount > 0 // keep the remainder for further payments

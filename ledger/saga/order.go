@@ -42,7 +42,7 @@ func (c *Call) orderCommand() (ledger.Command, *ledger.Rejection) {
 	}
 	ops := commands[c.Step.Command]
 	cmd := ledger.Command{
-		Op: map[Message]ledger.Op{Try: ops.try, Confirm: ops.confirm, Cancel: ops.cancel}[c.Message], Correlation: c.ID,
+		Op: map[Message]ledger.Op{Try: ops.try, Confirm: ops.confirm, Cancel: ops.cancel}[c.Message], Correlation: c.ID, By: ledger.Caller{Person: c.By},
 		Key: ledger.OrderKey{Tenant: c.Tenant, Order: cmp.Or(r.OrderID, c.ID)}, Cart: &ledger.Cart{Revision: uint64(r.Revision)},
 	}
 	if ops.try == ledger.OpHoldOrder {

@@ -16,6 +16,8 @@ type Request struct {
 	Definition *Definition
 	Input      map[string]string
 	Signer     Signer
+	// By is the user who starts the saga, if known.
+	By string
 }
 
 // Start validates r and returns a new saga. Values that depend on step results are checked later. cur is the stored
@@ -24,7 +26,7 @@ func Start(now time.Time, cur *Saga, r Request) (*Saga, bool, *ledger.Rejection)
 	if cur != nil {
 		return cur, true, r.checkDuplicate(cur)
 	}
-	s := &Saga{Key: r.Key, Definition: r.Definition, Input: r.Input, Signer: r.Signer, Created: now, Steps: make([]Progress, len(r.Definition.Steps))}
+	s := &Saga{Key: r.Key, Definition: r.Definition, Input: r.Input, Signer: r.Signer, By: r.By, Created: now, Steps: make([]Progress, len(r.Definition.Steps))}
 	size := 0
 	for k, v := range r.Input {
 		size += len(k) + len(v)

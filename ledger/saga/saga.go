@@ -27,7 +27,8 @@ type Saga struct {
 	Input      map[string]string
 	// Signer signs HTTP messages. It is erased when the saga ends.
 	Signer Signer
-	// By is the user who requested compensation. It is empty if a failure triggered it.
+	// By is the user on whose behalf commands are sent: the one who started the saga, or who requested its compensation.
+	// It is empty if a failure triggered the compensation.
 	By    string
 	Phase Phase
 	// Reason is why the saga is compensated.

@@ -6,13 +6,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // notifyPayment applies a notice (a status report or refund), or stores it in the payment's backlog if it arrived too
 // early.
 func (s *Store) notifyPayment(ctx context.Context, k Key, n payment.Notice, decide paymentDecision) (payment.Change, error) {
-	d := paymentTxn{store: s, key: k, now: s.db.Now(), notice: n, decide: decide}
+	d := paymentTxn{store: s, key: k, now: s.db.Now(), actor: db.Actor(ctx), notice: n, decide: decide}
 	remote := false
 	err := s.db.TransactRecent(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		if remote = remote || a.Stale; remote {

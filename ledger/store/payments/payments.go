@@ -98,7 +98,7 @@ func (d *paymentTxn) apply(tx kv.Tx, a kv.Attempt) error {
 
 // SettlePayment applies an operator's verdict on a payment or one of its refunds. It may require approval.
 func (s *Store) SettlePayment(ctx context.Context, k Key, r payment.Report, by ledger.Caller) (payment.Change, error) {
-	d := paymentTxn{store: s, key: k, now: s.db.Now(), decide: func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Report(p, r) }}
+	d := paymentTxn{store: s, key: k, now: s.db.Now(), actor: by.Person, decide: func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Report(p, r) }}
 	err := s.approvals.Change(ctx, func(tx kv.Tx, a kv.Attempt) (*approval.Request, func() error, error) {
 		p, write, err := d.runDecision(tx, a)
 		if err != nil || write == nil {
@@ -138,6 +138,8 @@ type paymentTxn struct {
 	now    time.Time
 	start  *payment.Request
 	decide paymentDecision
+	// actor is the user who reports or settles the payment, if any.
+	actor string
 	// notice is set if the decision may be deferred. backlog waits for the read of the notices deferred earlier.
 	notice  payment.Notice
 	backlog func() (payment.Backlog, error)
@@ -196,7 +198,7 @@ func (d *paymentTxn) runDecision(tx kv.Tx, a kv.Attempt) (p *payment.Payment, wr
 			return err
 		}
 		d.written = schema.EncodePayment(&d.result.Payment)
-		return s.writePayment(tx, b, &d.result, d.written)
+		return s.writePayment(tx, b, &d.result, d.written, d.actor)
 	}, nil
 }
 
@@ -219,7 +221,7 @@ func (s *Store) OrderPayments(r kv.Reader, tenant, order string) ([]payment.Paym
 
 // writePayment writes a payment and its index rows, submits its new facts, enqueues its status queries and updates
 // its order's cases.
-func (s *Store) writePayment(tx kv.Tx, b *payment.Book, c *payment.Change, value []byte) error {
+func (s *Store) writePayment(tx kv.Tx, b *payment.Book, c *payment.Change, value []byte, actor string) error {
 	next, old := &c.Payment, b.Find(c.Payment.ID)
 	var oldFacts []fact.Fact
 	if old != nil {
@@ -229,6 +231,7 @@ func (s *Store) writePayment(tx kv.Tx, b *payment.Book, c *payment.Change, value
 	s.db.MarkChanged(tx, b.Now, next.Tenant, next.Order)
 	for _, f := range next.Facts() {
 		if !slices.ContainsFunc(oldFacts, func(o fact.Fact) bool { return o.ID == f.ID }) {
+			f.By = actor
 			if err := s.facts.SubmitInternal(tx, b.Now, f); err != nil {
 				return err
 			}
