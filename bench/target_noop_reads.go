@@ -51,6 +51,6 @@ func (noop) List(context.Context, lists.Query, db.Page) (lists.Page, error) {
 }
 
 // Find implements rpc.Lists.
-func (noop) Find(context.Context, string, string, db.Page) (lists.FindResult, error) {
-	return lists.FindResult{}, errNoReads
+func (noop) Find(context.Context, string, string, db.Page) (lists.Finding, error) {
+	return lists.Finding{}, errNoReads
 }

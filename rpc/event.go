@@ -65,7 +65,7 @@ func filterOf(ctx context.Context, m *cofferv1.EventFilter) (event.Filter, *ledg
 }
 
 // startOf converts and validates a start position.
-func startOf(m *cofferv1.EventStart) (from outbox.StartPoint, r *ledger.Rejection) {
+func startOf(m *cofferv1.EventStart) (from outbox.From, r *ledger.Rejection) {
 	switch at := m.GetAt().(type) {
 	case *cofferv1.EventStart_Beginning:
 		from.Now = !at.Beginning
@@ -128,7 +128,7 @@ type subscription struct {
 }
 
 // seek sets the start position in each partition.
-func (s *subscription) seek(ctx context.Context, from outbox.StartPoint) error {
+func (s *subscription) seek(ctx context.Context, from outbox.From) error {
 	var g errgroup.Group
 	g.SetLimit(db.MaxParallel)
 	for p := range uint64(schema.Partitions) {

@@ -142,7 +142,7 @@ func newSubscribers(memory int64) *subscribers {
 	}}}
 }
 
-func (s *subscribers) subscribe(ctx context.Context, from outbox.StartPoint, r *reader) {
+func (s *subscribers) subscribe(ctx context.Context, from outbox.From, r *reader) {
 	s.ended.Go(func() {
 		feed := s.service.feeds.join("acme")
 		defer feed.leave()
@@ -163,7 +163,7 @@ func TestStreamsOfATenantReadTogether(t *testing.T) {
 		readers := make([]*reader, 500)
 		for i := range readers {
 			readers[i] = &reader{}
-			s.subscribe(ctx, outbox.StartPoint{Now: true}, readers[i])
+			s.subscribe(ctx, outbox.From{Now: true}, readers[i])
 		}
 		synctest.Wait()
 		s.takeReads()
@@ -200,12 +200,12 @@ func TestUnreadStreamsHoldOnePage(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		hold := make(chan struct{})
 		for range 100 {
-			s.subscribe(ctx, outbox.StartPoint{}, &reader{hold: hold})
+			s.subscribe(ctx, outbox.From{}, &reader{hold: hold})
 		}
 		synctest.Wait()
 		begun := time.Now()
 		healthy := &reader{}
-		s.subscribe(ctx, outbox.StartPoint{}, healthy)
+		s.subscribe(ctx, outbox.From{}, healthy)
 		for len(s.service.feeds.byTenant["acme"].slots) > 0 {
 			time.Sleep(time.Millisecond)
 			synctest.Wait()
@@ -230,12 +230,12 @@ func TestStreamsEndWithAReason(t *testing.T) {
 		s := newSubscribers(eventBytes)
 		s.commit("acme", "o-1")
 		s.commit("acme", "o-2")
-		s.subscribe(t.Context(), outbox.StartPoint{}, &reader{})
+		s.subscribe(t.Context(), outbox.From{}, &reader{})
 		var r *ledger.Rejection
 		if err := <-s.errs; !errors.As(err, &r) || r.Code != ledger.Overloaded || r.RetryAfter != time.Second || r.Limit != fmt.Sprint(eventBytes) {
 			t.Errorf("without room a stream ended with %v", err)
 		}
-		s.subscribe(t.Context(), outbox.StartPoint{Now: true}, &reader{})
+		s.subscribe(t.Context(), outbox.From{Now: true}, &reader{})
 		synctest.Wait()
 		s.mu.Lock()
 		s.fail = errors.New("the disk is gone")

@@ -14,7 +14,7 @@ import (
 // for concurrent use.
 type Lists interface {
 	List(ctx context.Context, q lists.Query, p db.Page) (lists.Page, error)
-	Find(ctx context.Context, tenant, id string, p db.Page) (lists.FindResult, error)
+	Find(ctx context.Context, tenant, id string, p db.Page) (lists.Finding, error)
 }
 
 func (s *reservationService) ListReservations(

@@ -179,9 +179,9 @@ func (f *fakeStore) List(ctx context.Context, q lists.Query, p db.Page) (lists.P
 	return lists.Page{Found: []lists.Match{{Reservation: res, Attempt: 2}, {Reservation: job, Attempt: 1}}, Next: "more"}, f.err
 }
 
-func (f *fakeStore) Find(ctx context.Context, tenant, id string, _ db.Page) (lists.FindResult, error) {
+func (f *fakeStore) Find(ctx context.Context, tenant, id string, _ db.Page) (lists.Finding, error) {
 	res, _ := f.Reservation(ctx, ledger.OrderKey{Tenant: tenant, Order: id, Benefit: "b"})
-	return lists.FindResult{Reservations: []*ledger.Reservation{res}, Refused: []string{"o-9"}}, f.err
+	return lists.Finding{Reservations: []*ledger.Reservation{res}, Refused: []string{"o-9"}}, f.err
 }
 
 func (*fakeStore) Now() time.Time { return epoch }

@@ -31,12 +31,12 @@ const (
 
 // Sinks stores sinks. *outbox.Outbox implements it. Implementations must be safe for concurrent use.
 type Sinks interface {
-	CreateSink(ctx context.Context, in schema.Sink, from outbox.StartPoint) (out schema.Sink, replayed bool, err error)
+	CreateSink(ctx context.Context, in schema.Sink, from outbox.From) (out schema.Sink, replayed bool, err error)
 	Sink(ctx context.Context, id schema.SinkID) (schema.Sink, error)
 	Sinks(ctx context.Context, tenant string) ([]schema.Sink, error)
 	ChangeSink(ctx context.Context, id schema.SinkID, version uint64, change func(*schema.Sink)) (schema.Sink, error)
 	DeleteSink(ctx context.Context, id schema.SinkID) error
-	RewindSink(ctx context.Context, id schema.SinkID, from outbox.StartPoint) error
+	RewindSink(ctx context.Context, id schema.SinkID, from outbox.From) error
 	Cursors(ctx context.Context, id schema.SinkID) ([]schema.Cursor, error)
 	Lag(ctx context.Context, after event.Position, limit int) (outbox.SinkLag, error)
 	ParkedKeys(ctx context.Context, id schema.SinkID, p db.Page) (keys []schema.ParkedKey, next string, err error)

@@ -267,10 +267,10 @@ func TestRecount(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	workStory(b)
-	if _, _, err := b.Outbox.CreateSink(t.Context(), schema.Sink{SinkID: schema.SinkID{Tenant: "t1", Name: "hook"}, Config: []byte("{}")}, outbox.StartPoint{}); err != nil {
+	if _, _, err := b.Outbox.CreateSink(t.Context(), schema.Sink{SinkID: schema.SinkID{Tenant: "t1", Name: "hook"}, Config: []byte("{}")}, outbox.From{}); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
-	if err := b.Outbox.RewindSink(t.Context(), schema.SinkID{Tenant: "t1", Name: "hook"}, outbox.StartPoint{}); err != nil {
+	if err := b.Outbox.RewindSink(t.Context(), schema.SinkID{Tenant: "t1", Name: "hook"}, outbox.From{}); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
 	counters := func() map[string]int64 {

@@ -21,7 +21,7 @@ var hook = schema.SinkID{Tenant: "t1", Name: "hook"}
 // newSink adds the sink "hook", starting at the first event.
 func (b *bench) newSink() schema.Sink {
 	b.Helper()
-	s, _, err := b.Outbox.CreateSink(context.Background(), schema.Sink{SinkID: hook, Config: []byte("{}")}, outbox.StartPoint{})
+	s, _, err := b.Outbox.CreateSink(context.Background(), schema.Sink{SinkID: hook, Config: []byte("{}")}, outbox.From{})
 	if err != nil {
 		b.Fatal(storetest.Causes(err))
 	}
@@ -70,7 +70,7 @@ func TestAdvanceChecksTheLease(t *testing.T) {
 	if _, err := b.Outbox.AdvanceSink(ctx, first[p], hook, adv); !errors.Is(err, outbox.ErrLeaseLost) {
 		t.Fatalf("a relay without its lease: %v", err)
 	}
-	if err := b.Outbox.ReleaseParked(ctx, first[p], hook, outbox.Redelivery{Retry: outbox.Retry{Key: events[0].Key()}}); !errors.Is(err, outbox.ErrLeaseLost) {
+	if err := b.Outbox.ReleaseParked(ctx, first[p], hook, outbox.Released{Retry: outbox.Retry{Key: events[0].Key()}}); !errors.Is(err, outbox.ErrLeaseLost) {
 		t.Fatalf("a relay without its lease: %v", err)
 	}
 	if _, err := b.Outbox.TrimOutbox(ctx, first[p], b.Now().Add(time.Hour)); !errors.Is(err, outbox.ErrLeaseLost) {
@@ -170,13 +170,13 @@ func TestParkedKeys(t *testing.T) {
 	if err := b.Outbox.RetryParked(ctx, hook, p, name); err != nil { // while the first is in flight
 		t.Fatal(err)
 	}
-	if err := b.Outbox.ReleaseParked(ctx, f[p], hook, outbox.Redelivery{Retry: outbox.Retry{Key: name, Asked: 1}, Failed: true, GiveUp: true}); err != nil {
+	if err := b.Outbox.ReleaseParked(ctx, f[p], hook, outbox.Released{Retry: outbox.Retry{Key: name, Asked: 1}, Failed: true, GiveUp: true}); err != nil {
 		t.Fatal(err)
 	}
 	if again, err := b.Outbox.ParkedRetries(ctx, hook, p, 4); err != nil || len(again) != 1 || again[0] != (outbox.Retry{Key: name, Asked: 2}) {
 		t.Fatalf("to be tried once more: %v (%v)", again, err)
 	}
-	rel := outbox.Redelivery{Retry: outbox.Retry{Key: name, Asked: 2}, Delivered: []event.Position{events[0].At}, Failed: true, GiveUp: true, Reason: "still not"}
+	rel := outbox.Released{Retry: outbox.Retry{Key: name, Asked: 2}, Delivered: []event.Position{events[0].At}, Failed: true, GiveUp: true, Reason: "still not"}
 	if err := b.Outbox.ReleaseParked(ctx, f[p], hook, rel); err != nil {
 		t.Fatal(err)
 	}
@@ -246,7 +246,7 @@ func TestTrimOutbox(t *testing.T) {
 	}
 	trim(soon, 0) // no sink
 	b.newSink()
-	slow, _, err := b.Outbox.CreateSink(ctx, schema.Sink{SinkID: schema.SinkID{Tenant: "t2", Name: "slow"}}, outbox.StartPoint{})
+	slow, _, err := b.Outbox.CreateSink(ctx, schema.Sink{SinkID: schema.SinkID{Tenant: "t2", Name: "slow"}}, outbox.From{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -258,7 +258,7 @@ func TestTrimOutbox(t *testing.T) {
 		t.Fatal(err)
 	}
 	trim(soon, 0) // the paused sink counts
-	if err := b.Outbox.RewindSink(ctx, slow.SinkID, outbox.StartPoint{Cursors: []event.Position{all[300].At}}); err != nil {
+	if err := b.Outbox.RewindSink(ctx, slow.SinkID, outbox.From{Cursors: []event.Position{all[300].At}}); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
 	trim(b.Now(), 0) // too recent
@@ -272,7 +272,7 @@ func TestTrimOutbox(t *testing.T) {
 	}
 	_, err = b.Outbox.ReadEvents(ctx, all[254].At, ofT1, 64)
 	wantCode(t, ledger.EventsTrimmed, err)
-	wantCode(t, ledger.EventsTrimmed, b.Outbox.RewindSink(ctx, hook, outbox.StartPoint{Cursors: []event.Position{all[10].At}}))
+	wantCode(t, ledger.EventsTrimmed, b.Outbox.RewindSink(ctx, hook, outbox.From{Cursors: []event.Position{all[10].At}}))
 	b.Audit()
 	id := ledger.BucketID{Budget: budgetID("a")}
 	b.Tamper(func(tx kv.Tx) { // delete a pointer that was not trimmed
@@ -360,7 +360,7 @@ func TestBeginningOfATrimmedPartition(t *testing.T) {
 	if n, err := b.Outbox.TrimOutbox(ctx, f[p], b.Now().Add(time.Hour)); err != nil || n != outbox.TrimPage {
 		t.Fatalf("trimmed %d (%v)", n, err)
 	}
-	if _, _, err := b.Outbox.CreateSink(ctx, schema.Sink{SinkID: schema.SinkID{Tenant: "t1", Name: "new"}, Config: []byte("{}")}, outbox.StartPoint{}); err != nil {
+	if _, _, err := b.Outbox.CreateSink(ctx, schema.Sink{SinkID: schema.SinkID{Tenant: "t1", Name: "new"}, Config: []byte("{}")}, outbox.From{}); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
 	b.Audit() // a new sink does not start before the trim mark

@@ -33,7 +33,7 @@ func restoreEvents(t *testing.T, faults []embedded.FaultKind) {
 	}
 	b.Must(on(ledger.OpCommit, "o2", "p", 0))
 	partition, bus := schema.PartitionOf(id), schema.SinkID{Tenant: "t1", Name: "bus"}
-	if _, _, err := b.Outbox.CreateSink(ctx, schema.Sink{SinkID: bus}, outbox.StartPoint{Now: true}); err != nil {
+	if _, _, err := b.Outbox.CreateSink(ctx, schema.Sink{SinkID: bus}, outbox.From{Now: true}); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
 	b.dropPointers(id, 5)

@@ -20,16 +20,16 @@ func TestSinkLifecycle(t *testing.T) {
 	b.spring("a", 4)
 	ctx := context.Background()
 	in := schema.Sink{SinkID: hook, Config: []byte(`{"url":1}`), Filter: event.Filter{Types: []string{"coffer.reservation.*"}, Budgets: []ledger.BudgetID{budgetID("a")}}}
-	s, replayed, err := b.Outbox.CreateSink(ctx, in, outbox.StartPoint{Now: true})
+	s, replayed, err := b.Outbox.CreateSink(ctx, in, outbox.From{Now: true})
 	if err != nil || replayed || s.State != schema.SinkRunning || s.Version != 1 || !s.Created.Equal(storetest.Start) {
 		t.Fatalf("created %+v, %v (%v)", s, replayed, err)
 	}
-	if again, replayed, err := b.Outbox.CreateSink(ctx, in, outbox.StartPoint{}); err != nil || !replayed || !reflect.DeepEqual(again, s) {
+	if again, replayed, err := b.Outbox.CreateSink(ctx, in, outbox.From{}); err != nil || !replayed || !reflect.DeepEqual(again, s) {
 		t.Errorf("created again: %+v, %v (%v)", again, replayed, err)
 	}
 	other := in
 	other.Config, other.Filter.Internal = []byte("{}"), true
-	_, _, err = b.Outbox.CreateSink(ctx, other, outbox.StartPoint{})
+	_, _, err = b.Outbox.CreateSink(ctx, other, outbox.From{})
 	if r := wantCode(t, ledger.IdempotencyConflict, err); fmt.Sprint(r.Fields) != "[config internal]" {
 		t.Errorf("differing fields are %v", r.Fields)
 	}
@@ -71,11 +71,11 @@ func TestSinkLifecycle(t *testing.T) {
 		}
 	}
 	count(3)
-	if err := b.Outbox.RewindSink(ctx, hook, outbox.StartPoint{}); err != nil {
+	if err := b.Outbox.RewindSink(ctx, hook, outbox.From{}); err != nil {
 		t.Fatal(err)
 	}
 	count(9)
-	if err := b.Outbox.RewindSink(ctx, hook, outbox.StartPoint{Time: storetest.Start.Add(time.Second)}); err != nil {
+	if err := b.Outbox.RewindSink(ctx, hook, outbox.From{Time: storetest.Start.Add(time.Second)}); err != nil {
 		t.Fatal(err)
 	}
 	count(3)
@@ -87,7 +87,7 @@ func TestSinkLifecycle(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantCode(t, ledger.SinkNotFound, b.Outbox.DeleteSink(ctx, hook))
-	wantCode(t, ledger.SinkNotFound, b.Outbox.RewindSink(ctx, hook, outbox.StartPoint{}))
+	wantCode(t, ledger.SinkNotFound, b.Outbox.RewindSink(ctx, hook, outbox.From{}))
 	if _, ok, err := b.Outbox.Cursor(ctx, hook, 0); ok || err != nil {
 		t.Errorf("a cursor is left (%v)", err)
 	}
@@ -98,11 +98,11 @@ func TestSinkBounds(t *testing.T) {
 	b := newBench(t)
 	ctx := context.Background()
 	for i := range outbox.MaxSinks {
-		if _, _, err := b.Outbox.CreateSink(ctx, schema.Sink{SinkID: schema.SinkID{Tenant: "t1", Name: fmt.Sprint("s", i)}}, outbox.StartPoint{}); err != nil {
+		if _, _, err := b.Outbox.CreateSink(ctx, schema.Sink{SinkID: schema.SinkID{Tenant: "t1", Name: fmt.Sprint("s", i)}}, outbox.From{}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	_, _, err := b.Outbox.CreateSink(ctx, schema.Sink{SinkID: hook}, outbox.StartPoint{})
+	_, _, err := b.Outbox.CreateSink(ctx, schema.Sink{SinkID: hook}, outbox.From{})
 	wantCode(t, ledger.SinkLimit, err)
 	for _, bad := range []schema.Sink{
 		{SinkID: schema.SinkID{Tenant: "t2", Name: ""}},
@@ -110,9 +110,9 @@ func TestSinkBounds(t *testing.T) {
 		{SinkID: schema.SinkID{Tenant: "t2", Name: "s"}, Filter: event.Filter{Types: []string{"coffer.nothing.*"}}},
 		{SinkID: schema.SinkID{Tenant: "t2", Name: "s"}, Filter: event.Filter{Budgets: make([]ledger.BudgetID, event.MaxFilterBudgets+1)}},
 	} {
-		_, _, err := b.Outbox.CreateSink(ctx, bad, outbox.StartPoint{})
+		_, _, err := b.Outbox.CreateSink(ctx, bad, outbox.From{})
 		wantCode(t, ledger.InvalidArgument, err)
 	}
-	_, _, err = b.Outbox.CreateSink(ctx, schema.Sink{SinkID: schema.SinkID{Tenant: "t2", Name: "s"}}, outbox.StartPoint{Cursors: []event.Position{{Incarnation: 9}}})
+	_, _, err = b.Outbox.CreateSink(ctx, schema.Sink{SinkID: schema.SinkID{Tenant: "t2", Name: "s"}}, outbox.From{Cursors: []event.Position{{Incarnation: 9}}})
 	wantCode(t, ledger.BadCursor, err)
 }

@@ -115,7 +115,7 @@ func (*measure) Close() error               { return nil }
 // relay runs a relay with the sink until the benchmark ends.
 func (d *disk) relay(b *testing.B, cfg Config, m *measure) {
 	b.Helper()
-	if _, _, err := d.st.Outbox.CreateSink(context.Background(), schema.Sink{SinkID: hook}, outbox.StartPoint{}); err != nil {
+	if _, _, err := d.st.Outbox.CreateSink(context.Background(), schema.Sink{SinkID: hook}, outbox.From{}); err != nil {
 		b.Fatal(err)
 	}
 	signals := NewSignals(d.st.Outbox, cfg.Poll, cfg.Watch)

@@ -181,7 +181,7 @@ func (w *world) create(c sink.Config) schema.SinkID {
 		w.t.Fatal(err)
 	}
 	id := schema.SinkID{Tenant: "t1", Name: string(c.Kind)}
-	if _, _, err := w.st.Outbox.CreateSink(context.Background(), schema.Sink{SinkID: id, Config: raw}, outbox.StartPoint{}); err != nil {
+	if _, _, err := w.st.Outbox.CreateSink(context.Background(), schema.Sink{SinkID: id, Config: raw}, outbox.From{}); err != nil {
 		w.t.Fatal(err)
 	}
 	return id

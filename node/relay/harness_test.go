@@ -79,7 +79,7 @@ func (w *world) orders(prefix string, n int) {
 // add creates a sink without a filter.
 func (w *world) add(id schema.SinkID) {
 	w.t.Helper()
-	if _, _, err := w.st.Outbox.CreateSink(context.Background(), schema.Sink{SinkID: id, Config: []byte("{}")}, outbox.StartPoint{}); err != nil {
+	if _, _, err := w.st.Outbox.CreateSink(context.Background(), schema.Sink{SinkID: id, Config: []byte("{}")}, outbox.From{}); err != nil {
 		w.t.Fatal(err)
 	}
 }

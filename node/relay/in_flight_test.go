@@ -50,7 +50,7 @@ func (*overlapDriver) Close() error               { return nil }
 func TestChangedSinkWaitsForWhatIsInFlight(t *testing.T) {
 	t.Parallel()
 	changes := map[string]func(w *world) error{
-		"rewound": func(w *world) error { return w.st.Outbox.RewindSink(context.Background(), hook, outbox.StartPoint{}) },
+		"rewound": func(w *world) error { return w.st.Outbox.RewindSink(context.Background(), hook, outbox.From{}) },
 		"configured anew": func(w *world) error {
 			_, err := w.st.Outbox.ChangeSink(context.Background(), hook, 0, func(s *schema.Sink) { s.Config = []byte("{ }") })
 			return err

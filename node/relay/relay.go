@@ -38,7 +38,7 @@ type Store interface {
 	ParkedNames(ctx context.Context, id schema.SinkID, partition uint64) (map[string]bool, error)
 	ParkedRetries(ctx context.Context, id schema.SinkID, partition uint64, limit int) ([]outbox.Retry, error)
 	ParkedEvents(ctx context.Context, id schema.SinkID, partition uint64, name string, limit int) (schema.ParkedKey, []*event.Event, error)
-	ReleaseParked(ctx context.Context, f outbox.Fence, id schema.SinkID, rel outbox.Redelivery) error
+	ReleaseParked(ctx context.Context, f outbox.Fence, id schema.SinkID, rel outbox.Released) error
 	TrimOutbox(ctx context.Context, f outbox.Fence, before time.Time) (int, error)
 	Lag(ctx context.Context, after event.Position, limit int) (outbox.SinkLag, error)
 }

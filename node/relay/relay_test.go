@@ -114,7 +114,7 @@ func TestSinksChangeAtRunTime(t *testing.T) {
 		w.wait("all events", func() bool { return w.to.count() == n })
 		time.Sleep(5 * time.Second)
 		before := w.to.deliveries()
-		if err := w.st.Outbox.RewindSink(ctx, hook, outbox.StartPoint{}); err != nil {
+		if err := w.st.Outbox.RewindSink(ctx, hook, outbox.From{}); err != nil {
 			t.Fatal(err)
 		}
 		w.wait("everything once more", func() bool { return w.to.deliveries() >= before+n })

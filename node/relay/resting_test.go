@@ -144,7 +144,7 @@ func TestFailingSinksHoldUpNoOther(t *testing.T) {
 		}
 		_, stop := w.run(DefaultConfig(), w.st.Outbox, "n1")
 		time.Sleep(10 * time.Second)
-		if _, _, err := w.st.Outbox.CreateSink(t.Context(), schema.Sink{SinkID: hook, Config: []byte("{}")}, outbox.StartPoint{Now: true}); err != nil {
+		if _, _, err := w.st.Outbox.CreateSink(t.Context(), schema.Sink{SinkID: hook, Config: []byte("{}")}, outbox.From{Now: true}); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * time.Second)

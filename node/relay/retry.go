@@ -143,7 +143,7 @@ func (t *retry) run(ctx context.Context) (r retryResult) {
 			r.err = err
 			return r
 		}
-		rel := outbox.Redelivery{Retry: t.request}
+		rel := outbox.Released{Retry: t.request}
 		rel.Delivered, r.failed = t.send(ctx, events)
 		if r.err = ctx.Err(); r.err != nil {
 			return r

@@ -50,15 +50,15 @@ const compareBatchSize = 16
 type Orders interface {
 	Now() time.Time
 	// Entries returns the orders of a partition's next ledger entries before the given time.
-	Entries(ctx context.Context, partition uint64, before time.Time) (reconciler.Batch, error)
+	Entries(ctx context.Context, partition uint64, before time.Time) (reconciler.Part, error)
 	// Changed returns the next orders whose payments or facts changed before the given time.
-	Changed(ctx context.Context, before time.Time) (reconciler.Batch, error)
+	Changed(ctx context.Context, before time.Time) (reconciler.Part, error)
 	// Open returns a page of the orders that have open cases.
 	Open(ctx context.Context, after []byte) (orders []reconciler.Key, next []byte, err error)
 	// Orders compares orders, and opens or closes their cases.
 	Orders(ctx context.Context, orders []reconciler.Key, opts reconciler.Look) ([]reconciler.Result, time.Time, error)
 	// Done acknowledges a batch, so that it is not returned again.
-	Done(ctx context.Context, p *reconciler.Batch) error
+	Done(ctx context.Context, p *reconciler.Part) error
 	// Skip discards the changes before the given time without comparing their orders.
 	Skip(ctx context.Context, before time.Time) error
 }
@@ -124,7 +124,7 @@ func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
 		return false, x.orders.Skip(ctx, before)
 	}
 	var errs []error
-	process := func(p reconciler.Batch, err error) error {
+	process := func(p reconciler.Part, err error) error {
 		if err == nil {
 			err = x.compare(ctx, p.Orders)
 		}

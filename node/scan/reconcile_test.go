@@ -26,22 +26,22 @@ type fakeOrders struct {
 
 func (s *fakeOrders) Now() time.Time { return s.now }
 
-func (s *fakeOrders) Entries(_ context.Context, partition uint64, before time.Time) (reconciler.Batch, error) {
+func (s *fakeOrders) Entries(_ context.Context, partition uint64, before time.Time) (reconciler.Part, error) {
 	if partition == s.broken {
-		return reconciler.Batch{}, errors.New("said the test")
+		return reconciler.Part{}, errors.New("said the test")
 	}
-	return reconciler.Batch{Orders: []reconciler.Key{{Tenant: "t", Order: fmt.Sprint(partition)}}, Due: before.Add(time.Minute)}, nil
+	return reconciler.Part{Orders: []reconciler.Key{{Tenant: "t", Order: fmt.Sprint(partition)}}, Due: before.Add(time.Minute)}, nil
 }
 
-func (s *fakeOrders) Changed(context.Context, time.Time) (reconciler.Batch, error) {
-	return reconciler.Batch{}, nil
+func (s *fakeOrders) Changed(context.Context, time.Time) (reconciler.Part, error) {
+	return reconciler.Part{}, nil
 }
 
 func (s *fakeOrders) Open(context.Context, []byte) ([]reconciler.Key, []byte, error) {
 	return nil, nil, nil
 }
 
-func (s *fakeOrders) Done(context.Context, *reconciler.Batch) error { s.done++; return nil }
+func (s *fakeOrders) Done(context.Context, *reconciler.Part) error { s.done++; return nil }
 
 func (s *fakeOrders) Skip(_ context.Context, before time.Time) error { s.skipped = before; return nil }
 

@@ -17,7 +17,7 @@ import (
 // Row is a stored row whose key omits the store prefix.
 type Row = kv.KeyValue
 
-// Evidence exports a bucket's raw ledger for Prove: first the bucket's row, then its blocks from the one that
+// Evidence exports a bucket's raw ledger for VerifyEvidence: first the bucket's row, then its blocks from the one that
 // contains seq up to the head. Keys omit the store prefix, as in block hashes. visit must not retain the rows.
 func (s *Auditor) Evidence(ctx context.Context, id ledger.BucketID, seq uint64, visit func(rows []Row) error) error {
 	blocks := s.keys.BlocksUpTo(id, math.MaxUint64)

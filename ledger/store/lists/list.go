@@ -219,8 +219,8 @@ func (q *Query) matches(a *ledger.Attempt) bool {
 		!slices.ContainsFunc(q.Attributes, func(want ledger.Attribute) bool { return !slices.Contains(a.Attributes, want) })
 }
 
-// FindResult is the result of Find.
-type FindResult struct {
+// Finding is the result of Find.
+type Finding struct {
 	Reservations []*ledger.Reservation
 	// Refused lists the orders whose commands were rejected and that have no matching reservation.
 	Refused []string
@@ -232,7 +232,7 @@ type FindResult struct {
 
 // Find returns the orders associated with id, which may be an order ID or an ID from a command, such as a payment,
 // refund or correlation ID. Duplicate and rejected commands are searched too.
-func (x *Lists) Find(ctx context.Context, tenant, id string, p db.Page) (f FindResult, err error) {
+func (x *Lists) Find(ctx context.Context, tenant, id string, p db.Page) (f Finding, err error) {
 	list := "find/" + tenant + "/" + id
 	prefix := x.keys.WithID(tenant, id)
 	from, size, err := x.db.OpenPage(p, list, prefix.All())
@@ -291,14 +291,14 @@ func (x *Lists) Find(ctx context.Context, tenant, id string, p db.Page) (f FindR
 	return f, err
 }
 
-func (f *FindResult) add(found *ledger.Reservation) {
+func (f *Finding) add(found *ledger.Reservation) {
 	if !slices.ContainsFunc(f.Reservations, func(r *ledger.Reservation) bool { return r.Key == found.Key }) {
 		f.Reservations = append(f.Reservations, found)
 	}
 }
 
 // findCalls adds the orders of duplicate and rejected commands.
-func (x *Lists) findCalls(ctx context.Context, tenant, id string, f *FindResult) error {
+func (x *Lists) findCalls(ctx context.Context, tenant, id string, f *Finding) error {
 	keys, err := x.calls.Orders(ctx, tenant, id)
 	if err != nil {
 		return err

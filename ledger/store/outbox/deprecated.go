@@ -18,13 +18,3 @@ func (s *Outbox) AdoptParked(ctx context.Context) error { return s.OpenParkedCas
 func (s *Outbox) TrimRead(ctx context.Context, partition uint64, before time.Time, consumers ...schema.Key) (int, error) {
 	return s.TrimConsumed(ctx, partition, before, consumers...)
 }
-
-// Released is the former name of [Redelivery].
-//
-// Deprecated: Use Redelivery.
-type Released = Redelivery
-
-// From is the former name of [StartPoint].
-//
-// Deprecated: Use StartPoint.
-type From = StartPoint

@@ -182,8 +182,8 @@ func (s *Outbox) awaitParkedKey(v kv.Value, partition uint64, name string) (k sc
 	return k, true, nil
 }
 
-// Redelivery is the outcome of redelivering a parked key.
-type Redelivery struct {
+// Released is the outcome of redelivering a parked key.
+type Released struct {
 	Retry
 	// Delivered lists the events that the receiver accepted.
 	Delivered []event.Position
@@ -194,7 +194,7 @@ type Redelivery struct {
 }
 
 // ReleaseParked removes delivered events from a parked key, and unparks the key once it is empty.
-func (s *Outbox) ReleaseParked(ctx context.Context, f Fence, id schema.SinkID, rel Redelivery) error {
+func (s *Outbox) ReleaseParked(ctx context.Context, f Fence, id schema.SinkID, rel Released) error {
 	return s.relayTx(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		if err := s.checkLease(tx, f); err != nil {
 			return err

@@ -27,8 +27,8 @@ const (
 	maxReason = 512
 )
 
-// StartPoint is the starting point of a new or rewound sink. The zero value is the oldest retained event.
-type StartPoint struct {
+// From is the starting point of a new or rewound sink. The zero value is the oldest retained event.
+type From struct {
 	// Now starts after all existing events.
 	Now bool
 	// Time starts at the events written at that time, subject to clock skew.
@@ -44,7 +44,7 @@ func errSinkNotFound(id schema.SinkID) *ledger.Rejection {
 
 // CreateSink adds a running sink. It is idempotent, and returns a conflict if the sink exists with a different
 // configuration or filter.
-func (s *Outbox) CreateSink(ctx context.Context, in schema.Sink, from StartPoint) (out schema.Sink, replayed bool, err error) {
+func (s *Outbox) CreateSink(ctx context.Context, in schema.Sink, from From) (out schema.Sink, replayed bool, err error) {
 	if r := checkSink(&in); r != nil {
 		return out, false, r
 	}
@@ -139,7 +139,7 @@ func (s *Outbox) checkSinkLimits(tx kv.Tx, tenant string) error {
 }
 
 // startOf resolves from to a position in each partition.
-func (s *Outbox) startOf(ctx context.Context, from StartPoint) (start [schema.Partitions]event.Position, err error) {
+func (s *Outbox) startOf(ctx context.Context, from From) (start [schema.Partitions]event.Position, err error) {
 	var g errgroup.Group
 	g.SetLimit(db.MaxParallel)
 	for p := range uint64(schema.Partitions) {
@@ -306,7 +306,7 @@ func (s *Outbox) DeleteSink(ctx context.Context, id schema.SinkID) error {
 
 // RewindSink moves a sink's cursors backward or forward. If only from.Cursors is set, the other partitions are
 // unchanged. Parked events stay parked.
-func (s *Outbox) RewindSink(ctx context.Context, id schema.SinkID, from StartPoint) error {
+func (s *Outbox) RewindSink(ctx context.Context, id schema.SinkID, from From) error {
 	start, err := s.startOf(ctx, from)
 	if err != nil {
 		return err

@@ -20,10 +20,10 @@ func (r *Reconciler) changedRanges(before time.Time) []kv.Range {
 
 // Changed returns a batch of orders whose payments or facts changed before the given time, oldest first. It reads the
 // oldest markers of every range in one round trip.
-func (r *Reconciler) Changed(ctx context.Context, before time.Time) (p Batch, err error) {
+func (r *Reconciler) Changed(ctx context.Context, before time.Time) (p Part, err error) {
 	ranges := r.changedRanges(before)
 	err = r.db.Read(ctx, func(tx kv.Reader) error {
-		p = Batch{}
+		p = Part{}
 		pending := make([]kv.Rows, len(ranges))
 		for i, rng := range ranges {
 			limit := pageOrders
@@ -66,7 +66,7 @@ func (r *Reconciler) Changed(ctx context.Context, before time.Time) (p Batch, er
 
 // Skip discards the change markers before the given time. It is used while reconciliation is disabled.
 func (r *Reconciler) Skip(ctx context.Context, before time.Time) error {
-	return r.Done(ctx, &Batch{done: clearRanges(r.changedRanges(before))})
+	return r.Done(ctx, &Part{done: clearRanges(r.changedRanges(before))})
 }
 
 func clearRanges(ranges []kv.Range) func(kv.Tx) error {

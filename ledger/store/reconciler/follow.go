@@ -24,8 +24,8 @@ const (
 	pageOrders = 1024
 )
 
-// Batch holds changed orders that are due for comparison.
-type Batch struct {
+// Part holds changed orders that are due for comparison.
+type Part struct {
 	// Orders lists the orders to compare, without duplicates.
 	Orders []Key
 	// Due is the time of the first change after this batch, or zero if unknown. There is nothing to fetch for earlier
@@ -40,7 +40,7 @@ type Batch struct {
 }
 
 // Done acknowledges a batch after its orders have been compared, so that it is not returned again.
-func (r *Reconciler) Done(ctx context.Context, p *Batch) error {
+func (r *Reconciler) Done(ctx context.Context, p *Part) error {
 	if p.done == nil {
 		return nil
 	}
@@ -49,7 +49,7 @@ func (r *Reconciler) Done(ctx context.Context, p *Batch) error {
 
 // Entries returns the orders of a partition's next entries before the given time. It ignores entries that open or
 // extend a hold, because another entry always ends the hold.
-func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.Time) (p Batch, err error) {
+func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.Time) (p Part, err error) {
 	var at event.Position
 	err = r.db.Read(ctx, func(tx kv.Reader) (err error) {
 		at, err = r.keys.PositionIn(tx.Get(r.keys.ReconcileCursor(partition)), partition)

@@ -29,7 +29,7 @@ func TestActorsRequireFormat3(t *testing.T) {
 	}
 	sink := schema.Sink{SinkID: schema.SinkID{Tenant: "t1", Name: "warehouse"}, Filter: event.Filter{Attributes: true}}
 	s.Must(by("ana", storetest.Create("b", 1, ledger.Policy{})), by("ana", storetest.OnBudget(ledger.OpFund, "b", "f", 100)))
-	_, _, err := s.Outbox.CreateSink(ctx, sink, outbox.StartPoint{})
+	_, _, err := s.Outbox.CreateSink(ctx, sink, outbox.From{})
 	storetest.WantCode(t, ledger.UpgradeRequired, err)
 	if n := activities(); n != 0 {
 		t.Errorf("format 2 has %d activities", n)
@@ -49,7 +49,7 @@ func TestActorsRequireFormat3(t *testing.T) {
 	if want := append([]string{"", ""}, senders...); !slices.Equal(actors, want) {
 		t.Errorf("actors are %q, want %q", actors, want)
 	}
-	if _, _, err := s.Outbox.CreateSink(ctx, sink, outbox.StartPoint{}); err != nil || activities() != 1 {
+	if _, _, err := s.Outbox.CreateSink(ctx, sink, outbox.From{}); err != nil || activities() != 1 {
 		t.Errorf("in format 3: %v, %d activities", err, activities())
 	}
 	s.Audit()

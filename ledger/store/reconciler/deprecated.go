@@ -1,6 +1,0 @@
-package reconciler
-
-// Part is the former name of [Batch].
-//
-// Deprecated: Use Batch.
-type Part = Batch
