@@ -3,15 +3,12 @@ package ingest
 import (
 	"context"
 	"errors"
-	"fmt"
 	"hash/maphash"
 	"io"
-	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
-	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -32,7 +29,11 @@ type Options struct {
 	Batch   int           // rows per call
 	// Concurrency is the maximum number of calls in flight.
 	Concurrency int
-	// Execute sends commands and returns one result per command. An error aborts the import.
+	// ExecuteBulk sends rows and returns one status per row. An error aborts the import.
+	ExecuteBulk func(context.Context, *cofferv1.ExecuteBulkRequest) (*cofferv1.ExecuteBulkResponse, error)
+	// Execute is used if ExecuteBulk is nil.
+	//
+	// Deprecated: Set ExecuteBulk.
 	Execute func(context.Context, []*cofferv1.Command) ([]*cofferv1.CommandResult, error)
 }
 
@@ -216,70 +217,6 @@ func (w *sendGroup) wait() error {
 	return w.group.Wait()
 }
 
-// send reserves a batch and, if configured, commits the accepted rows.
-func (imp *Importer) send(ctx context.Context, batch []row) error {
-	cmds := make([]*cofferv1.Command, len(batch))
-	for i, r := range batch {
-		cmds[i] = &cofferv1.Command{Command: &cofferv1.Command_Reserve{Reserve: &cofferv1.ReserveRequest{
-			OrderId: r.order, BenefitKey: r.benefit, Attempt: imp.opt.Attempt, Budget: imp.opt.Budget,
-			AmountMinor: r.amount, Currency: r.currency, Attributes: r.attributes, Ttl: durationpb.New(imp.opt.TTL),
-		}}}
-	}
-	imp.update(func(*Summary) { imp.sent += len(batch) })
-	res, err := imp.opt.Execute(ctx, cmds)
-	if err != nil {
-		return fmt.Errorf("rows from line %d: %w", batch[0].line, err)
-	}
-	var accepted []row
-	var replayed []bool
-	for i, r := range batch {
-		o := res[i].GetOutcome()
-		switch {
-		case o == nil:
-			imp.recordRejected(r, res[i].GetError())
-		case o.GetSkipped():
-			imp.update(func(s *Summary) { s.Skipped++; imp.answered++ })
-		default:
-			accepted = append(accepted, r)
-			replayed = append(replayed, o.GetReplayed())
-		}
-	}
-	if !imp.opt.Commit {
-		for i, r := range accepted {
-			imp.recordAccepted(r, !replayed[i], false)
-		}
-		return nil
-	}
-	return imp.commit(ctx, accepted, replayed)
-}
-
-// commit commits rows whose Reserve was accepted. Other rows must not be committed, because a commit would spend any
-// earlier hold for the same order and benefit.
-func (imp *Importer) commit(ctx context.Context, accepted []row, replayed []bool) error {
-	if len(accepted) == 0 {
-		return nil
-	}
-	cmds := make([]*cofferv1.Command, len(accepted))
-	for i, r := range accepted {
-		cmds[i] = &cofferv1.Command{Command: &cofferv1.Command_Commit{Commit: &cofferv1.CommitRequest{
-			OrderId: r.order, BenefitKey: r.benefit, Attempt: imp.opt.Attempt, Budget: imp.opt.Budget,
-		}}}
-	}
-	res, err := imp.opt.Execute(ctx, cmds)
-	if err != nil {
-		return fmt.Errorf("rows from line %d: %w", accepted[0].line, err)
-	}
-	for i, r := range accepted {
-		o := res[i].GetOutcome()
-		if o == nil {
-			imp.recordRejected(r, res[i].GetError())
-			continue
-		}
-		imp.recordAccepted(r, !replayed[i], !o.GetReplayed())
-	}
-	return nil
-}
-
 func (imp *Importer) update(fn func(*Summary)) {
 	imp.mu.Lock()
 	defer imp.mu.Unlock()
@@ -323,11 +260,6 @@ func (imp *Importer) reject(r Reject) {
 func (imp *Importer) recordRejected(r row, e *cofferv1.CommandError) {
 	d := e.GetDetail()
 	field := d.GetField()
-	if i := strings.Index(field, "attributes."); i >= 0 {
-		field = field[i:]
-	} else if i := strings.LastIndexByte(field, '.'); i >= 0 && strings.HasPrefix(field, "commands[") {
-		field = field[i+1:] // the line number already identifies the command
-	}
 	imp.update(func(*Summary) { imp.answered++ })
 	imp.reject(Reject{Line: r.line, Field: field, Code: d.GetReason(), Reason: terminal.Rejection(d, field), Order: r.order, Key: r.benefit, record: r.record, raw: r.raw})
 }

@@ -108,10 +108,10 @@ func (m *Import) Run(c *cli.Context) error {
 	defer s.Close()
 	imp := ingest.New(ingest.Options{
 		Budget: m.Budget, Attempt: m.Attempt, TTL: m.TTL, Commit: m.Commit, Batch: m.Batch, Concurrency: m.Concurrency,
-		Execute: func(ctx context.Context, cmds []*cofferv1.Command) ([]*cofferv1.CommandResult, error) {
+		ExecuteBulk: func(ctx context.Context, req *cofferv1.ExecuteBulkRequest) (*cofferv1.ExecuteBulkResponse, error) {
 			ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 			defer cancel()
-			res, err := s.Execute(ctx, cmds)
+			res, err := s.ExecuteBulk(ctx, req)
 			return res, s.ExplainError(err)
 		},
 	}, rejects)
