@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// View is the state that a decision reads. Decide does not modify it.
+// View is the state that a decision reads. Decide modifies only Scratch.
 type View struct {
 	// Now is the server's clock, in whole milliseconds.
 	Now time.Time
@@ -36,6 +36,9 @@ type View struct {
 	Code *CodeView
 	// Format3 reports whether the decision may write store format 3.
 	Format3 bool
+	// Scratch, if not nil, is overwritten with the Attempt and Entry of an accepted command, which saves allocating
+	// them. The decision is then valid only until Scratch is used again.
+	Scratch *Scratch
 
 	// swap is copied from the command's Step.Swap.
 	swap bool
@@ -46,6 +49,12 @@ type View struct {
 	// entries that add them back to the wallet. Bucket already reflects both.
 	prepaid  []Grant
 	restored []Entry
+}
+
+// Scratch is memory for a decision; see [View].
+type Scratch struct {
+	attempt Attempt
+	entry   Entry
 }
 
 // Need identifies additional state that a decision requires.
@@ -291,11 +300,16 @@ type change struct {
 // accept validates the new balances and builds the entry and the receipt. Every balance change of an order command
 // goes through it.
 func accept(v *View, c *Command, ch change) Decision {
-	a := ch.attempt
-	if r := checkReceiptLimit(v.Row, c, &a); r != nil {
+	out := v.Scratch
+	if out == nil {
+		out = new(Scratch)
+	}
+	out.attempt = ch.attempt
+	a := &out.attempt
+	if r := checkReceiptLimit(v.Row, c, a); r != nil {
 		return reject(r)
 	}
-	counts, increased := limitDeltas(v, &a)
+	counts, increased := limitDeltas(v, a)
 	if increased && v.Limits == nil {
 		return Decision{Need: NeedLimits, Counts: counts}
 	}
@@ -310,7 +324,7 @@ func accept(v *View, c *Command, ch change) Decision {
 	if r != nil {
 		return reject(r)
 	}
-	moved, grants := v.applyToGrants(&a, ch.delta.Available)
+	moved, grants := v.applyToGrants(a, ch.delta.Available)
 	at := Later(v.Now, v.Bucket.Time)
 	o := Outcome{
 		State: a.State, Amount: ch.amount, Held: a.Leg.Held, Committed: a.Leg.Committed, Reversed: a.Leg.Reversed,
@@ -321,18 +335,19 @@ func accept(v *View, c *Command, ch change) Decision {
 	if cause == "" {
 		cause = c.ID
 	}
+	out.entry = Entry{
+		Seq: o.Seq, Type: ch.entry, Order: v.Row.Key.Order, Benefit: v.Row.Key.Benefit, Attempt: a.Number,
+		EventSeq: v.Row.EventSeq + 1, Delta: ch.delta, After: after, RefersTo: ch.refers, Cause: cause, Correlation: correlation(c, a),
+		CodeID: a.CodeID(),
+	}
 	return Decision{
 		Result:   resultOf(c, o, false),
-		Attempt:  &a,
+		Attempt:  a,
 		Counts:   counts,
 		Grants:   grants,
 		Lapsed:   v.Bucket.Lapsed,
 		Restored: v.restored,
-		Entry: &Entry{
-			Seq: o.Seq, Type: ch.entry, Order: v.Row.Key.Order, Benefit: v.Row.Key.Benefit, Attempt: a.Number,
-			EventSeq: v.Row.EventSeq + 1, Delta: ch.delta, After: after, RefersTo: ch.refers, Cause: cause, Correlation: correlation(c, &a),
-			CodeID: a.CodeID(),
-		},
+		Entry:    &out.entry,
 	}
 }
 

@@ -24,7 +24,10 @@ func (s *reservationService) ExecuteBulk(ctx context.Context, m *cofferv1.Execut
 	}
 	rows := len(m.GetOrderIds())
 	s.metrics.batch.Observe(float64(rows))
-	cmds, duplicates := bulkCommands(m, &template)
+	buffer := newCommandBuffer(rows)
+	defer buffer.release()
+	duplicates := bulkCommands(m, &template, buffer.cmds)
+	cmds := buffer.cmds[:rows-len(duplicates)]
 	replies := s.exec.DoAll(ctx, cmds)
 	if len(replies) != len(cmds) {
 		return nil, fmt.Errorf("%d commands returned %d replies", len(cmds), len(replies))
@@ -49,10 +52,10 @@ func (s *reservationService) ExecuteBulk(ctx context.Context, m *cofferv1.Execut
 	return res, nil
 }
 
-// bulkCommands returns the commands of the rows in order. It leaves out the rows that repeat an earlier key, and
+// bulkCommands stores the commands of the rows in cmds, in order. It leaves out the rows that repeat an earlier key, and
 // returns their rejections by row.
-func bulkCommands(m *cofferv1.ExecuteBulkRequest, template *ledger.Command) (cmds []ledger.Command, duplicates map[int]*ledger.Rejection) {
-	cmds, duplicates = make([]ledger.Command, len(m.GetOrderIds())), map[int]*ledger.Rejection{}
+func bulkCommands(m *cofferv1.ExecuteBulkRequest, template *ledger.Command, cmds []ledger.Command) map[int]*ledger.Rejection {
+	duplicates := map[int]*ledger.Rejection{}
 	seen := make(map[rowKey]int, len(cmds))
 	for row, order := range m.GetOrderIds() {
 		c := &cmds[row-len(duplicates)]
@@ -69,5 +72,5 @@ func bulkCommands(m *cofferv1.ExecuteBulkRequest, template *ledger.Command) (cmd
 			seen[k] = row
 		}
 	}
-	return cmds[:len(cmds)-len(duplicates)], duplicates
+	return duplicates
 }

@@ -198,7 +198,7 @@ func (f *fieldRule) check(v protoreflect.Value) *ledger.Rejection {
 	if message, limit := f.violation(v); message != "" {
 		return invalidArgument(name, valueText(f.field, v), message, limit)
 	}
-	if f.item != nil {
+	if f.item != nil && !f.item.ignored {
 		for i := range v.List().Len() {
 			if r := f.item.check(v.List().Get(i)); r != nil {
 				r.Field = fmt.Sprintf("%s[%d]%s", name, i, strings.TrimPrefix(r.Field, name))

@@ -34,7 +34,8 @@ import (
 // Executor runs commands. shard.Executor implements it. Errors are *ledger.Rejection. Implementations must be safe
 // for concurrent use.
 type Executor interface {
-	// DoAll runs commands, waits until each is applied or rejected, and returns one reply per command, in order.
+	// DoAll runs commands, waits until each is applied or rejected, and returns one reply per command, in order. It
+	// must not retain cs.
 	DoAll(ctx context.Context, cs []ledger.Command) []ledger.Reply
 }
 

@@ -104,13 +104,17 @@ func (b *batcher) apply(batch []segment) (out []store.Applied, err error) {
 	cmds := make([]*ledger.Command, 0, len(batch))
 	commands := map[ledger.BucketID]int{} // count per bucket
 	onBudget := false
-	for _, p := range batch {
-		if bucket := p.tasks[0].bucket; !unrouted(bucket) {
-			commands[bucket] += len(p.tasks)
-		}
+	counted := 0
+	for i, p := range batch {
 		for _, t := range p.tasks {
 			cmds = append(cmds, &t.cmd)
 			onBudget = onBudget || t.cmd.Op.OnBudget()
+		}
+		if bucket := p.tasks[0].bucket; i == len(batch)-1 || batch[i+1].tasks[0].bucket != bucket { // the bucket's last segment
+			if !unrouted(bucket) {
+				commands[bucket] += len(cmds) - counted
+			}
+			counted = len(cmds)
 		}
 	}
 	defer b.lockBudget(onBudget)()

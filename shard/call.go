@@ -29,7 +29,8 @@ type call struct {
 func (c *call) run(ctx context.Context, cmds []ledger.Command) {
 	slots := len(cmds)
 	defer func() { c.e.releaseSlots(c.share, slots) }() // also runs after a panic
-	tasks := c.tasks(ctx, cmds)
+	buffer := newTaskBuffer(len(cmds))
+	tasks := c.tasks(ctx, cmds, buffer.tasks)
 	if len(tasks) == 0 {
 		return
 	}
@@ -42,6 +43,7 @@ func (c *call) run(ctx context.Context, cmds []ledger.Command) {
 	}
 	select {
 	case <-c.ended:
+		buffer.release()
 	case <-ctx.Done():
 		for i := range chains {
 			slots -= chains[i].abandon(context.Cause(ctx))
@@ -50,10 +52,10 @@ func (c *call) run(ctx context.Context, cmds []ledger.Command) {
 	}
 }
 
-// tasks returns a task for each valid command and rejects the invalid ones.
-func (c *call) tasks(ctx context.Context, cmds []ledger.Command) []*task {
+// tasks returns a task for each valid command and rejects the invalid ones. It stores the tasks in tasks.
+func (c *call) tasks(ctx context.Context, cmds []ledger.Command, tasks []task) []*task {
 	term := db.TermOf(ctx)
-	tasks, valid := make([]task, len(cmds)), make([]*task, 0, len(cmds))
+	valid := make([]*task, 0, len(cmds))
 	for i := range cmds {
 		t := &tasks[i]
 		t.cmd, t.index = cmds[i].Normalize(), i

@@ -28,6 +28,7 @@ type router struct {
 // call and attempt. All others go to their reservation's bucket, which takes one read to look up.
 func (r *router) route(ctx context.Context, chains []chain) {
 	var noBudget []*task
+	var def *ledger.Budget // that of the previous task, if any
 	for i := range chains {
 		for n, t := range chains[i].tasks {
 			c := &t.cmd
@@ -40,7 +41,10 @@ func (r *router) route(ctx context.Context, chains []chain) {
 				noBudget = append(noBudget, t)
 				continue
 			}
-			def, err := r.definition(ctx, id)
+			var err error
+			if def == nil || def.ID != id {
+				def, err = r.definition(ctx, id)
+			}
 			switch {
 			case err != nil:
 				t.routeErr = err

@@ -51,6 +51,10 @@ type batch struct {
 	dryRun bool
 	// stale is set if the transaction started from a recent read version; see kv.Attempt.Stale.
 	stale bool
+	// routed is the last bucket that findBucket returned and routedBudget is its budget. Most commands use them again.
+	routed       *bucketState
+	routedBudget *budgetState
+	scratch      ledger.Scratch
 }
 
 type budgetState struct {

@@ -19,12 +19,22 @@ type pendingRead struct {
 	unescaped bool
 }
 
+// newRow is a row with room for its first attempt.
+type newRow struct {
+	rowState
+	first [1]ledger.Attempt
+}
+
+// rowsPerAllocation is the number of rows that share an allocation. It keeps them in the allocator's small size classes.
+const rowsPerAllocation = 64
+
 // readRows issues the reads of each command's reservation or receipt, and of its approval rows.
 func (b *batch) readRows(cmds []*ledger.Command) {
 	reads := make([]pendingRead, 0, len(cmds))
 	b.rows = make(map[ledger.OrderKey]*rowState, len(cmds))
 	b.receipts = map[receiptID]*receiptState{}
-	for _, c := range cmds {
+	var free []newRow
+	for i, c := range cmds {
 		if c.Approvable() {
 			b.prefetchApproval(c)
 		} else if target := resolveTarget(c); target != nil {
@@ -44,7 +54,11 @@ func (b *batch) readRows(cmds []*ledger.Command) {
 		if b.rows[c.Key] != nil {
 			continue
 		}
-		r := &rowState{Reservation: ledger.Reservation{Key: c.Key}, key: b.s.keys.Reservation(c.Key)}
+		if len(free) == 0 {
+			free = make([]newRow, min(len(cmds)-i, rowsPerAllocation))
+		}
+		r := &free[0].rowState
+		r.Key, r.Attempts, r.key, free = c.Key, free[0].first[:0], b.s.keys.Reservation(c.Key), free[1:]
 		b.rows[c.Key] = r
 		reads = append(reads, pendingRead{key: r.key, row: r})
 	}
@@ -82,11 +96,9 @@ func decodeRows(reads []pendingRead) error {
 			continue
 		}
 		if p.row != nil {
-			r, err := schema.DecodeReservation(p.row.Key, v)
-			if err != nil {
+			if err := schema.ReadReservationValue(v, nil, &p.row.Reservation); err != nil {
 				return schema.Corrupt("reservation "+p.row.Key.String(), err)
 			}
-			p.row.Reservation = *r
 			continue
 		}
 		receipt, err := schema.DecodeBudgetReceipt(p.receipt.id.tenant, v)

@@ -24,7 +24,7 @@ func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
 	if err != nil {
 		return rejectOrAbort(err, out)
 	}
-	v := ledger.View{Now: b.now, Row: &row.Reservation, Format3: b.format3}
+	v := ledger.View{Now: b.now, Row: &row.Reservation, Format3: b.format3, Scratch: &b.scratch}
 	bucket, reroute, err := b.findBucket(c, row, &v)
 	if err != nil {
 		return rejectOrAbort(err, out)
@@ -126,9 +126,11 @@ func (b *batch) findBucket(c *ledger.Command, row *rowState, v *ledger.View) (st
 	default:
 		return nil, nil, nil
 	}
-	bs, err := b.budget(id)
-	if err != nil {
-		return nil, nil, err
+	bs := b.routedBudget
+	if bs == nil || b.routed.ID.Budget != id {
+		if bs, err = b.budget(id); err != nil {
+			return nil, nil, err
+		}
 	}
 	v.Budget = bs.budget
 	if bs.budget == nil {
@@ -140,7 +142,10 @@ func (b *batch) findBucket(c *ledger.Command, row *rowState, v *ledger.View) (st
 	if want.Budget.IsZero() {
 		want = bs.budget.Route(c.Key)
 	}
-	if st = b.buckets[want]; st == nil || !st.inBatch {
+	if st = b.routed; st == nil || st.ID != want {
+		st = b.buckets[want]
+	}
+	if st == nil || !st.inBatch {
 		target := want
 		return nil, &target, nil
 	}
@@ -148,6 +153,7 @@ func (b *batch) findBucket(c *ledger.Command, row *rowState, v *ledger.View) (st
 	if !st.exists {
 		return nil, nil, schema.Corrupt("bucket "+want.String(), errors.New("row is missing"))
 	}
+	b.routed, b.routedBudget = st, bs
 	return st, nil, nil
 }
 

@@ -59,6 +59,9 @@ var commandOneof = (*cofferv1.Command)(nil).ProtoReflect().Descriptor().Oneofs()
 
 // commandOf wraps a request in a Command. The Command is empty if req is nil.
 func commandOf(req proto.Message) *cofferv1.Command {
+	if r, ok := req.(*cofferv1.ReserveRequest); ok && r != nil { // the most frequent command skips reflection
+		return &cofferv1.Command{Command: &cofferv1.Command_Reserve{Reserve: r}}
+	}
 	m, request := &cofferv1.Command{}, req.ProtoReflect()
 	for i := range commandOneof.Fields().Len() {
 		if field := commandOneof.Fields().Get(i); field.Message() == request.Descriptor() && request.IsValid() {
@@ -71,6 +74,9 @@ func commandOf(req proto.Message) *cofferv1.Command {
 // benefitOf returns the key, without tenant, of the benefit, whole order or charge that m affects. It returns the zero
 // key if m is empty.
 func benefitOf(m *cofferv1.Command) ledger.OrderKey {
+	if r := m.GetReserve(); r != nil { // the most frequent command skips reflection
+		return ledger.OrderKey{Order: r.GetOrderId(), Benefit: r.GetBenefitKey()}
+	}
 	kind := m.ProtoReflect().WhichOneof(commandOneof)
 	if kind == nil {
 		return ledger.OrderKey{}
