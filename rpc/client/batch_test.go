@@ -69,7 +69,7 @@ func orderCommandNamed(order string) *cofferv1.Command {
 }
 
 func one(ctx context.Context, g *batcher, msg *cofferv1.Command) (*cofferv1.CommandResult, error) {
-	return g.sendOne(ctx, pack(msg))
+	return g.sendOne(ctx, encodeCommands(msg))
 }
 
 // waitQueued blocks until n commands are queued in the batcher.

@@ -28,7 +28,7 @@ func (c *Client) ExecuteBulk(ctx context.Context, req *cofferv1.ExecuteBulkReque
 	res, unknown, err := callWithAttempts(ctx, c, kindCommand, withTimeout(c.opt.attemptTimeout, c.reservations.ExecuteBulk), req, &attempts)
 	var e *Error
 	switch {
-	case errors.As(err, &e) && (e.Code == connect.CodeUnimplemented || unsendable(req) != nil):
+	case errors.As(err, &e) && (e.Code == connect.CodeUnimplemented || encodingError(req) != nil):
 		return c.executeRows(ctx, req, e.Unknown)
 	case err != nil:
 		return nil, err

@@ -42,7 +42,7 @@ func callWithAttempts[Req, Res any](
 		}
 		v := classify(err, ctx.Err() == nil)
 		if v.err.Detail == nil { // no Coffer server responded
-			if e := unsendable(req); e != nil {
+			if e := encodingError(req); e != nil {
 				*attempts--
 				return nil, false, e
 			}

@@ -21,9 +21,9 @@ type encodedCommands struct {
 	benefits []ledger.OrderKey // the benefit of each command
 }
 
-// pack encodes commands for a shared batch. It returns nil if a command is empty or cannot be encoded (for example,
+// encodeCommands encodes commands for a shared batch. It returns nil if a command is empty or cannot be encoded (for example,
 // invalid UTF-8), because that command would fail the whole batch.
-func pack(msgs ...*cofferv1.Command) *encodedCommands {
+func encodeCommands(msgs ...*cofferv1.Command) *encodedCommands {
 	wire, err := proto.Marshal(&cofferv1.ExecuteRequest{Commands: msgs})
 	if err != nil {
 		return nil
@@ -38,8 +38,8 @@ func pack(msgs ...*cofferv1.Command) *encodedCommands {
 	return p
 }
 
-// mergeCalls combines packed calls into one request. Concatenated protobuf messages decode as one message with the
-// repeated fields of all.
+// mergeCalls combines encoded calls into one request. Concatenated protobuf messages decode as one message with
+// the repeated fields of all.
 func mergeCalls(calls []*sharedCall) *cofferv1.ExecuteRequest {
 	size := 0
 	for _, c := range calls {
@@ -144,7 +144,7 @@ func sendCommand[Req proto.Message, Res, Out any](
 	ctx context.Context, c *Client, unary func(context.Context, Req) (Res, error), req Req, fromBatch func(*cofferv1.CommandResult) *Out, fromUnary func(Res) *Out,
 ) (*Out, error) {
 	if c.canBatch(ctx) {
-		if p := pack(commandOf(req)); p != nil {
+		if p := encodeCommands(commandOf(req)); p != nil {
 			res, _, err := callWithAttempts(ctx, c, kindCommand, c.batcher.sendOne, p, new(int))
 			if err != nil {
 				return nil, err

@@ -35,7 +35,7 @@ func TestPackedCommandsAreAnExecuteRequest(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := pack(all...)
+	p := encodeCommands(all...)
 	if !bytes.Equal(p.wire, want) || p.commands != len(all) {
 		t.Errorf("%d commands are packed as %d in %d bytes, which are not the library's %d", len(all), p.commands, len(p.wire), len(want))
 	}
@@ -44,7 +44,7 @@ func TestPackedCommandsAreAnExecuteRequest(t *testing.T) {
 			t.Errorf("command %d works on an order of %d bytes, want %d", i, got, want)
 		}
 	}
-	if p := pack(all[0], commandOf((*cofferv1.ReserveRequest)(nil))); p != nil {
+	if p := encodeCommands(all[0], commandOf((*cofferv1.ReserveRequest)(nil))); p != nil {
 		t.Errorf("a command without a request is shared, as %x", p.wire)
 	}
 }

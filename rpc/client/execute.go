@@ -66,7 +66,7 @@ func (c *Client) executeBatch(ctx context.Context, commands []*cofferv1.Command,
 			}
 		}
 		if err != nil {
-			if others := rejectUnsendable(commands, results, index); len(others) < len(index) {
+			if others := rejectUnencodable(commands, results, index); len(others) < len(index) {
 				index = others
 				continue
 			}
@@ -127,7 +127,7 @@ func retryIndexes(msgs []*cofferv1.Command, got []*cofferv1.CommandResult, index
 // large or batching is disabled.
 func (c *Client) execute(ctx context.Context, msgs []*cofferv1.Command) func(context.Context, *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error) {
 	if len(msgs) <= maxSharedCommands && c.canBatch(ctx) {
-		if p := pack(msgs...); p != nil {
+		if p := encodeCommands(msgs...); p != nil {
 			return func(ctx context.Context, _ *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error) {
 				results, err := c.batcher.send(ctx, p)
 				if err != nil {
@@ -164,8 +164,8 @@ func markFailed(results []*cofferv1.CommandResult, at int, err error) {
 	}
 }
 
-// propagateUnknown makes err match ErrOutcomeUnknown if any command's outcome is unknown, which an earlier request
-// may have caused.
+// propagateUnknown makes err match ErrOutcomeUnknown if the outcome of any command is unknown, for example because
+// the response to an earlier request was lost.
 func propagateUnknown(err error, results []*cofferv1.CommandResult, index []int) error {
 	var e *Error
 	if !errors.As(err, &e) || e.Unknown {

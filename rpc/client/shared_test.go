@@ -37,7 +37,7 @@ func TestNoUnreadableStringIsShared(t *testing.T) {
 			case f.IsMap():
 				for k, v := range map[string]string{"\xff": "v", "k": "\xff"} {
 					m.Mutable(f).Map().Set(protoreflect.ValueOfString(k).MapKey(), protoreflect.ValueOfString(v))
-					if pack(root) != nil {
+					if encodeCommands(root) != nil {
 						t.Errorf("%s is shared although %q: %q is not UTF-8", here, k, v)
 					}
 					if r := findInvalidUTF8(root); r == nil || r.Value != `"\xff"` {
@@ -49,7 +49,7 @@ func TestNoUnreadableStringIsShared(t *testing.T) {
 			case f.Kind() == protoreflect.StringKind && !f.IsList():
 				before := m.Get(f)
 				m.Set(f, protoreflect.ValueOfString("\xff"))
-				if pack(root) != nil {
+				if encodeCommands(root) != nil {
 					t.Errorf("%s is shared although it is not UTF-8", here)
 				}
 				if before.String() == "" {
@@ -78,7 +78,7 @@ func TestNoUnreadableStringIsShared(t *testing.T) {
 		c := &cofferv1.Command{}
 		f := kinds.Get(i)
 		sub := c.ProtoReflect().Mutable(f).Message()
-		if pack(c) == nil {
+		if encodeCommands(c) == nil {
 			t.Errorf("an empty %s is not shared", f.Name())
 		}
 		spoil(c, sub, string(f.Name()))

@@ -97,7 +97,7 @@ func TestRefusedCallerIsRefusedOnce(t *testing.T) {
 		calls := make([]*sharedCall, 4)
 		sent := &batch{calls: calls, cancel: func() {}}
 		for i := range calls {
-			calls[i] = &sharedCall{encodedCommands: pack(orderCommandNamed("o")), done: make(chan struct{}), batch: sent}
+			calls[i] = &sharedCall{encodedCommands: encodeCommands(orderCommandNamed("o")), done: make(chan struct{}), batch: sent}
 		}
 		g.deliver(t.Context(), calls)
 		for _, p := range calls {

@@ -35,8 +35,8 @@ func findInvalidUTF8(m proto.Message) (r *ledger.Rejection) {
 	return r
 }
 
-// unsendable returns an error if req cannot be encoded, and nil otherwise.
-func unsendable(req any) *Error {
+// encodingError returns an error if req cannot be encoded, and nil otherwise.
+func encodingError(req any) *Error {
 	if m, ok := req.(proto.Message); ok {
 		if r := findInvalidUTF8(m); r != nil {
 			return &Error{Code: connect.CodeInvalidArgument, Detail: localDetail(r), Cause: r}
@@ -45,9 +45,9 @@ func unsendable(req any) *Error {
 	return nil
 }
 
-// rejectUnsendable sets a rejection result for each command in index that cannot be encoded, and returns the
+// rejectUnencodable sets a rejection result for each command in index that cannot be encoded, and returns the
 // remaining indexes.
-func rejectUnsendable(commands []*cofferv1.Command, results []*cofferv1.CommandResult, index []int) (others []int) {
+func rejectUnencodable(commands []*cofferv1.Command, results []*cofferv1.CommandResult, index []int) (others []int) {
 	for _, at := range index {
 		r := findInvalidUTF8(commands[at])
 		if r == nil {
