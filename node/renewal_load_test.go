@@ -51,6 +51,7 @@ func TestWalletsRenewAtOneMidnight(t *testing.T) {
 		r.audit()
 		return
 	}
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + 3)) // the binary's setting
 	engine, err := embedded.Open(embedded.Options{Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)

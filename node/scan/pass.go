@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -18,6 +19,9 @@ const maxCommands = 512
 // batchesPerSecond is the number of batches into which one second's expiries are split. Small batches interleave with
 // client requests, whereas a large one would monopolize the CPU, the log and the bucket's queue.
 const batchesPerSecond = 100
+
+// bucketsPerCall is the number of buckets whose transactions start together.
+const bucketsPerCall = 4
 
 // pass visits the slots round-robin until it has processed PassLimit reservations, so that an overloaded slot cannot
 // starve the others. more reports whether due rows remain.
@@ -172,13 +176,7 @@ func (e *Expiry) send(ctx context.Context, blocks []schema.DueBlock) ([]ledger.R
 		start, rate := time.Now(), e.rate()
 		batch := queue[:min(max(1, rate/batchesPerSecond), maxCommands, len(queue))]
 		queue = queue[len(batch):]
-		cmds := make([]ledger.Command, len(batch))
-		for i := range batch {
-			cmds[i] = batch[i].cmd
-		}
-		for i, r := range e.exec.DoAll(ctx, cmds) {
-			*batch[i].reply = r
-		}
+		e.sendBatch(ctx, batch, rate)
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
@@ -188,6 +186,38 @@ func (e *Expiry) send(ctx context.Context, blocks []schema.DueBlock) ([]ledger.R
 		}
 	}
 	return replies, nil
+}
+
+// sendBatch sends a batch and stores its replies. Every bucket takes a transaction of its own, so the commands start
+// at the given rate, a few buckets at a time. The transactions overlap, so a distant store does not lower the rate.
+func (e *Expiry) sendBatch(ctx context.Context, batch []pendingExpiry, rate int) {
+	var calls sync.WaitGroup
+	defer calls.Wait()
+	for start, sent := time.Now(), 0; sent < len(batch) && throttle(ctx, start, sent, rate) == nil; {
+		part := firstBuckets(batch[sent:], bucketsPerCall)
+		sent += len(part)
+		calls.Go(func() {
+			cmds := make([]ledger.Command, len(part))
+			for i := range part {
+				cmds[i] = part[i].cmd
+			}
+			for i, r := range e.exec.DoAll(ctx, cmds) {
+				*part[i].reply = r
+			}
+		})
+	}
+}
+
+// firstBuckets returns the longest prefix of queue that has at most n runs of commands for one bucket.
+func firstBuckets(queue []pendingExpiry, n int) []pendingExpiry {
+	for i := 1; i < len(queue); i++ {
+		if queue[i].bucket != queue[i-1].bucket {
+			if n--; n == 0 {
+				return queue[:i]
+			}
+		}
+	}
+	return queue
 }
 
 // stuckBuckets returns the buckets whose commands in batch all failed with a retryable error, with one such error
