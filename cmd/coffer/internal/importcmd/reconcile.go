@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -86,6 +87,7 @@ type differenceTotals struct {
 const (
 	compareBatchSize    = 64 // orders per call
 	maxShownDifferences = 20
+	parallelReplays     = 8 // half of a node's default api.max_scans
 )
 
 // Check records which flags were set, because explicit flags override a layout's values and defaults do not.
@@ -253,25 +255,45 @@ func (r *Reconcile) compareFile(c *cli.Context, s *cli.Server, sum *reconcileSum
 func (r *Reconcile) replayBudgets(c *cli.Context, s *cli.Server, sum *reconcileSummary) error {
 	progress := c.Progress()
 	defer progress("", 0)
-	replay := func(budget string) error {
-		res, err := cli.Call(c, s, s.Replay, &cofferv1.ReplayRequest{Budget: budget, CutoffTime: timestamppb.New(sum.Cutoff)})
+	return forEachBudgetPage(c, s, func(budgets []string) error {
+		replays, err := replayAll(c, s, budgets, sum.Cutoff)
 		if err != nil {
 			return err
 		}
-		sum.Budgets++
+		sum.Budgets += len(budgets)
 		progress("budgets", uint64(sum.Budgets))
-		for _, b := range res.GetBuckets() {
-			if b.GetProblem() != "" {
-				sum.add(&cofferv1.Difference{Kind: b.GetKind(), CaseId: b.GetKind() + "/" + budget, Budget: budget, AmountMinor: b.GetOffMinor(), Currency: res.GetCurrency(), Evidence: b.GetProblem()})
+		for i, budget := range budgets {
+			for _, b := range replays[i].GetBuckets() {
+				if b.GetProblem() != "" {
+					sum.add(&cofferv1.Difference{Kind: b.GetKind(), CaseId: b.GetKind() + "/" + budget, Budget: budget, AmountMinor: b.GetOffMinor(), Currency: replays[i].GetCurrency(), Evidence: b.GetProblem()})
+				}
 			}
 		}
 		return nil
-	}
-	return forEachBudget(c, s, replay)
+	})
 }
 
-// forEachBudget calls visit for each of the tenant's budgets and wallets.
-func forEachBudget(c *cli.Context, s *cli.Server, visit func(budget string) error) error {
+// replayAll replays the budgets concurrently and returns the responses in the same order.
+func replayAll(c *cli.Context, s *cli.Server, budgets []string, cutoff time.Time) ([]*cofferv1.ReplayResponse, error) {
+	replays := make([]*cofferv1.ReplayResponse, len(budgets))
+	g, running := errgroup.WithContext(c.Ctx)
+	g.SetLimit(parallelReplays)
+	for i, budget := range budgets {
+		g.Go(func() (err error) {
+			ctx, cancel := context.WithTimeout(running, c.Timeout)
+			defer cancel()
+			replays[i], err = s.Replay(ctx, &cofferv1.ReplayRequest{Budget: budget, CutoffTime: timestamppb.New(cutoff)})
+			return err
+		})
+	}
+	if err := g.Wait(); err != nil {
+		return nil, s.ExplainError(err)
+	}
+	return replays, nil
+}
+
+// forEachBudgetPage calls visit for each page of the tenant's budgets and wallets.
+func forEachBudgetPage(c *cli.Context, s *cli.Server, visit func(budgets []string) error) error {
 	page := func(list func(ctx context.Context, token string) (names []string, next string, err error)) error {
 		for token := ""; ; {
 			ctx, cancel := c.CallContext()
@@ -280,10 +302,8 @@ func forEachBudget(c *cli.Context, s *cli.Server, visit func(budget string) erro
 			if err != nil {
 				return s.ExplainError(err)
 			}
-			for _, name := range names {
-				if err := visit(name); err != nil {
-					return err
-				}
+			if err := visit(names); err != nil {
+				return err
 			}
 			if token = next; next == "" {
 				return nil
