@@ -13,9 +13,11 @@ import (
 )
 
 const (
-	// stepCodes is the maximum number of codes that one step of a batch writes. Other commits wait behind a step, so it
-	// is small.
-	stepCodes = 250
+	// minStepCodes and maxStepCodes bound the number of codes that one step of a batch writes. On a local store, other
+	// commits wait behind a step, so it is small. On a distant store, a larger step makes up for its round trips.
+	minStepCodes, maxStepCodes = 40, 500
+	// codeCost is the approximate processor time of one code.
+	codeCost = 25 * time.Microsecond
 	// drawRounds is the maximum number of rounds of reads in which a transaction looks for free codes.
 	drawRounds = 4
 )
@@ -27,12 +29,13 @@ const (
 func (s *Store) Advance(ctx context.Context, tenant string, n int) (int, error) {
 	var before, after coupon.Batch
 	err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		now := s.db.Now()
+		now, start := s.db.Now(), time.Now()
 		before, after = coupon.Batch{}, coupon.Batch{}
 		entries, _, err := tx.Snapshot().Range(s.keys.DueBy(schema.LaneCodeBatch, work.Place{Tenant: tenant}, now), kv.RangeOptions{Limit: 1}).Wait()
 		if err != nil || len(entries) == 0 {
 			return err
 		}
+		stepCodes := min(max(int(time.Since(start)/codeCost), minStepCodes), maxStepCodes) // as costly as the first read
 		b, err := schema.CodeBatches.Resolve(s.keys, tx, entries[0])
 		if err != nil {
 			return err
