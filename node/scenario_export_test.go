@@ -82,6 +82,7 @@ func TestLargeExport(t *testing.T) {
 // orders. Each order has committed 10.
 func halfArchived(t *testing.T, entries int) (w *world, orders int64) {
 	t.Helper()
+	const ordersPerFile = 16_000
 	archive, err := files.New(t.TempDir(), os.Getenv)
 	if err != nil {
 		t.Fatal(err)
@@ -105,6 +106,9 @@ func halfArchived(t *testing.T, entries int) (w *world, orders int64) {
 				st.Batch(bucket, *batch...)
 				*batch = nil
 			}
+			if half == 0 && i%ordersPerFile == ordersPerFile-1 {
+				st.Leave("SPRING", 0)
+			}
 		}
 		for i, batch := range batches {
 			st.Batch(ledger.BucketID{Budget: budget.ID, Index: uint16(i)}, batch...)
@@ -112,6 +116,9 @@ func halfArchived(t *testing.T, entries int) (w *world, orders int64) {
 		if behind.Store(0); half == 0 {
 			st.Leave("SPRING", 24*time.Hour)
 		}
+	}
+	if p, err := st.Archiver().Plan(t.Context(), budget.ID, st.Now().Add(-24*time.Hour), true); err != nil || p.Entries() > 1 {
+		t.Fatalf("the older half is not archived: %+v, %v", p, err)
 	}
 	return newWorld(t, st), orders
 }
