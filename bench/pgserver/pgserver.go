@@ -72,7 +72,7 @@ func (s *server) start(ctx context.Context) error {
 		return err
 	}
 	data := filepath.Join(s.dir, "data")
-	initdb := exec.CommandContext(ctx, filepath.Join(s.bin, "initdb"), "-D", data, "-A", "trust", "-U", "postgres", "--encoding=UTF8", "--no-locale")
+	initdb := exec.CommandContext(ctx, filepath.Join(s.bin, "initdb"), "-D", data, "-A", "trust", "-U", "postgres", "--encoding=UTF8", "--no-locale", "--no-sync")
 	runAs(initdb)
 	initdb.Dir = s.dir
 	if out, err := initdb.CombinedOutput(); err != nil {
