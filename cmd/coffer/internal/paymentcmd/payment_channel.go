@@ -100,10 +100,11 @@ func printChannels(c *cli.Context, resp proto.Message, all []*cofferv1.Channel, 
 		for _, d := range m.GetLadder() {
 			schedule = append(schedule, terminal.Duration(d.AsDuration()))
 		}
-		for name, enabled := range map[string]bool{"idempotent": m.GetIdempotent(), "statements": m.GetStatements()} {
-			if enabled {
-				features = append(features, name)
-			}
+		if m.GetIdempotent() {
+			features = append(features, "idempotent")
+		}
+		if m.GetStatements() {
+			features = append(features, "statements")
 		}
 		target, late, state := "none", "opens a case", "active"
 		switch {
