@@ -221,7 +221,7 @@ func (c *Client) GoLive(ctx context.Context) (*cofferv1.GoLiveResponse, error) {
 
 // DrainNode makes a node hand its buckets over to other nodes. If undo is true, it cancels the drain.
 func (c *Client) DrainNode(ctx context.Context, node string, undo bool) (*cofferv1.DrainNodeResponse, error) {
-	return call(ctx, c, kindRead, c.operator.DrainNode, &cofferv1.DrainNodeRequest{NodeId: node, Undo: undo})
+	return call(ctx, c, kindCommand, c.operator.DrainNode, &cofferv1.DrainNodeRequest{NodeId: node, Undo: undo})
 }
 
 // SetRegion registers another region or changes its address.
