@@ -26,7 +26,7 @@ const (
 	OpMove // internal: sent by the rebalancer
 	OpUpdate
 	OpThreshold  // internal: sent by the spending scanner
-	OpNote       // built by Note.Command and Acknowledge
+	OpNote       // built by Noted.Command and Acknowledge
 	OpCheckpoint // internal: sent by the archive scanner
 )
 

@@ -11,16 +11,6 @@ const ClassDefect = ClassInternal
 // Deprecated: Use PerLifetime.
 const Ever = PerLifetime
 
-// Noted is the former name of [Note].
-//
-// Deprecated: Use Note.
-type Noted = Note
-
-// Again is the former name of [DuplicateKind].
-//
-// Deprecated: Use DuplicateKind.
-type Again = DuplicateKind
-
 // Usual is the former name of [Baseline].
 //
 // Deprecated: Use Baseline.
@@ -55,11 +45,6 @@ func (r *Rejection) Next() string { return r.Advice() }
 //
 // Deprecated: Use Truncate.
 func Cut(s string, limit int) string { return Truncate(s, limit) }
-
-// AgainOf is the former name of [ClassifyDuplicate].
-//
-// Deprecated: Use ClassifyDuplicate.
-func AgainOf(now time.Time, r *Reply) DuplicateKind { return ClassifyDuplicate(now, r) }
 
 // Most is the former name of [Baseline.Threshold].
 //

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// Note is a note in a budget's ledger: a record of something that happened to the budget but moved no money, such as
+// Noted is a note in a budget's ledger: a record of something that happened to the budget but moved no money, such as
 // a case being opened. It is written as a NOTE entry and published as an event.
-type Note struct {
+type Noted struct {
 	Budget BudgetID
 	// What is the type of the note, such as "case.opened". About is its subject, such as a case ID.
 	What, About string
@@ -17,7 +17,7 @@ type Note struct {
 
 // Command returns the command that writes the note. Its key is derived from the note, so it takes effect once. About
 // is truncated to 128 bytes.
-func (n *Note) Command() Command {
+func (n *Noted) Command() Command {
 	return Command{
 		Op: OpNote, Budget: n.Budget, Correlation: Truncate(n.About, MaxIDBytes),
 		ID: fmt.Sprintf(KeyNote+"%s:%016x", n.What, Hash64(uint64(n.At.UnixMilli()), n.Budget.Tenant, n.Budget.String(), n.About)),
@@ -25,7 +25,7 @@ func (n *Note) Command() Command {
 }
 
 // Freeze returns the command that freezes the budget because of the note. It also takes effect once.
-func (n *Note) Freeze() Command {
+func (n *Noted) Freeze() Command {
 	c := n.Command()
 	c.Op, c.ID = OpFreeze, KeyGate+strings.TrimPrefix(c.ID, KeyNote)
 	return c
@@ -41,7 +41,7 @@ func Acknowledge(b BudgetID, about, digest string) Command {
 	}
 }
 
-// NoteOf returns the note's type (Note.What) from the cause of a NOTE entry.
+// NoteOf returns the note's type (Noted.What) from the cause of a NOTE entry.
 func NoteOf(cause string) string {
 	what, _, _ := strings.Cut(strings.TrimPrefix(cause, KeyNote), ":")
 	return what

@@ -6,25 +6,25 @@ import (
 	"time"
 )
 
-// DuplicateKind is the kind of a duplicate request: a reused key, a normal retry or a very late retry.
-type DuplicateKind uint8
+// Again is the kind of a duplicate request: a reused key, a normal retry or a very late retry.
+type Again uint8
 
 // Kinds of duplicate requests.
 const (
-	KeyReused DuplicateKind = iota + 1 // the key was used before with different values
-	SentAgain                          // duplicate of a recent command
-	SentLate                           // duplicate of a command older than retryHorizon
+	KeyReused Again = iota + 1 // the key was used before with different values
+	SentAgain                  // duplicate of a recent command
+	SentLate                   // duplicate of a command older than retryHorizon
 )
 
 var duplicateKindNames = [...]string{"", "key_reused", "sent_again", "sent_late"}
 
-func (a DuplicateKind) String() string { return duplicateKindNames[a] }
+func (a Again) String() string { return duplicateKindNames[a] }
 
 // retryHorizon is the age beyond which a duplicate is unlikely to be a normal retry.
 const retryHorizon = time.Hour
 
-// ClassifyDuplicate classifies the reply to a duplicate request. It returns 0 if the request was not a duplicate.
-func ClassifyDuplicate(now time.Time, r *Reply) DuplicateKind {
+// AgainOf classifies the reply to a duplicate request. It returns 0 if the request was not a duplicate.
+func AgainOf(now time.Time, r *Reply) Again {
 	var rejection *Rejection
 	rejected := errors.As(r.Err, &rejection)
 	switch {

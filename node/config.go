@@ -60,7 +60,7 @@ type Config struct {
 	// Rebalance evens out funds across buckets, Adapt changes the bucket count of busy budgets, and Integrity
 	// verifies ledgers by replaying their entries.
 	Rebalance scan.RebalanceConfig `yaml:"rebalance"`
-	Adapt     shard.AutoReshard    `yaml:"adapt"`
+	Adapt     shard.Adapting       `yaml:"adapt"`
 	Integrity scan.IntegrityConfig `yaml:"integrity"`
 	// Reconcile compares orders with their payments and with external records.
 	Reconcile scan.ReconcileConfig `yaml:"reconcile"`
@@ -162,7 +162,7 @@ func DefaultConfig() Config {
 		Events:   relay.DefaultNaming(),
 
 		Rebalance: scan.DefaultRebalanceConfig(),
-		Adapt:     shard.DefaultAutoReshard(),
+		Adapt:     shard.DefaultAdapting(),
 		Integrity: scan.DefaultIntegrityConfig(),
 		Reconcile: scan.DefaultReconcileConfig(),
 		Lists:     scan.DefaultListsConfig(),

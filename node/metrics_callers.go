@@ -24,7 +24,7 @@ func (callersCollector) Describe(ch chan<- *prometheus.Desc) {
 // Collect implements prometheus.Collector.
 func (c callersCollector) Collect(ch chan<- prometheus.Metric) {
 	s := c.Status()
-	for _, kind := range []ledger.DuplicateKind{ledger.KeyReused, ledger.SentAgain, ledger.SentLate} {
+	for _, kind := range []ledger.Again{ledger.KeyReused, ledger.SentAgain, ledger.SentLate} {
 		ch <- prometheus.MustNewConstMetric(duplicateCalls, prometheus.CounterValue, float64(s.Total[kind]), kind.String())
 		ch <- prometheus.MustNewConstMetric(unusualCallers, prometheus.GaugeValue, float64(s.Unusual[kind]), kind.String())
 	}

@@ -100,7 +100,7 @@ func (s *seeder) reports(id string, r payment.Report) {
 // refunds schedules a payment refund that includes part of a benefit.
 func (s *seeder) refunds(at int, order, id string, amount int64) {
 	s.steps[at].do = append(s.steps[at].do, func() {
-		r := payment.RefundRequest{ID: "r-" + order, Amount: 100, Lines: []fact.Line{{Benefit: "a", Amount: amount}}}
+		r := payment.Return{ID: "r-" + order, Amount: 100, Lines: []fact.Line{{Benefit: "a", Amount: amount}}}
 		if _, err := s.store.Jobs.RefundPayment(context.Background(), jobs.PaymentKey{Tenant: "default", ID: id}, r); err != nil {
 			s.Fatal(storetest.Causes(err))
 		}

@@ -36,7 +36,7 @@ func (s *simulation) wantsRefund(i int) bool {
 // answer is the channel's status endpoint. It answers half of the queries correctly, and always the seventh for a
 // payment.
 func (s *simulation) answer(rw http.ResponseWriter, r *http.Request) {
-	var q payment.StatusQuery
+	var q payment.Question
 	if err := json.NewDecoder(r.Body).Decode(&q); err != nil {
 		s.Error(err)
 	}

@@ -9,9 +9,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 )
 
-// AutoReshard configures automatic resharding, which adds buckets to a busy budget so that all nodes share its load.
+// Adapting configures automatic resharding, which adds buckets to a busy budget so that all nodes share its load.
 // The bucket count is never reduced automatically, because an operator may have added buckets for an upcoming sale.
-type AutoReshard struct {
+type Adapting struct {
 	// Enabled turns automatic resharding on.
 	Enabled bool `yaml:"enabled"`
 	// PerNode is the number of buckets that a busy budget gets per node that accepts commands. A few per node spread
@@ -23,14 +23,14 @@ type AutoReshard struct {
 	Window time.Duration `yaml:"window"`
 }
 
-// DefaultAutoReshard returns the default settings, with automatic resharding enabled. One bucket handles several
+// DefaultAdapting returns the default settings, with automatic resharding enabled. One bucket handles several
 // thousand commands per second on one node.
-func DefaultAutoReshard() AutoReshard {
-	return AutoReshard{Enabled: true, PerNode: 4, BusyRate: 1000, Window: time.Minute}
+func DefaultAdapting() Adapting {
+	return Adapting{Enabled: true, PerNode: 4, BusyRate: 1000, Window: time.Minute}
 }
 
 // Validate returns an error that lists every field that is out of range.
-func (p AutoReshard) Validate() error {
+func (p Adapting) Validate() error {
 	return errors.Join(
 		bounds.Check("per_node", p.PerNode, 1, ledger.MaxBuckets),
 		bounds.Must(p.BusyRate > 0, "busy_rate", p.BusyRate, "above 0"),
@@ -40,7 +40,7 @@ func (p AutoReshard) Validate() error {
 
 // TargetBuckets returns the number of buckets a budget should have, given its current count, the number of nodes that
 // accept commands, and its rate in ledger entries per second. It is a pure function.
-func (p AutoReshard) TargetBuckets(current, nodes int, rate float64) int {
+func (p Adapting) TargetBuckets(current, nodes int, rate float64) int {
 	if !p.Enabled || nodes < 2 || rate < float64(p.BusyRate) {
 		return current
 	}

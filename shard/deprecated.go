@@ -2,25 +2,15 @@ package shard
 
 import "github.com/coffer-ledger/coffer/ledger"
 
-// Adapting is the former name of [AutoReshard].
-//
-// Deprecated: Use AutoReshard.
-type Adapting = AutoReshard
-
 // Here is the former name of [Local].
 //
 // Deprecated: Use Local.
 type Here = Local
 
-// DefaultAdapting is the former name of [DefaultAutoReshard].
-//
-// Deprecated: Use DefaultAutoReshard.
-func DefaultAdapting() AutoReshard { return DefaultAutoReshard() }
-
-// Wanted is the former name of [AutoReshard.TargetBuckets].
+// Wanted is the former name of [Adapting.TargetBuckets].
 //
 // Deprecated: Use TargetBuckets.
-func (p AutoReshard) Wanted(current int, nodes int, rate float64) int {
+func (p Adapting) Wanted(current int, nodes int, rate float64) int {
 	return p.TargetBuckets(current, nodes, rate)
 }
 

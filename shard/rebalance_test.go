@@ -153,12 +153,12 @@ func TestMoveCommands(t *testing.T) {
 }
 
 func TestAdapt(t *testing.T) {
-	p := DefaultAutoReshard()
+	p := DefaultAdapting()
 	off := p
 	off.Enabled = false
 	for _, c := range []struct {
 		name        string
-		p           AutoReshard
+		p           Adapting
 		have, nodes int
 		rate        float64
 		want        int
@@ -180,7 +180,7 @@ func TestAdapt(t *testing.T) {
 	if c.Validate() != nil || c.Op != ledger.OpReshard || c.Buckets != 16 || c.ID != AdaptCommand(b, 4).ID {
 		t.Errorf("%+v", c)
 	}
-	if err := (AutoReshard{PerNode: 300}).Validate(); err == nil || !strings.Contains(err.Error(), "per_node is 300 (allowed: 1 to 256)") ||
+	if err := (Adapting{PerNode: 300}).Validate(); err == nil || !strings.Contains(err.Error(), "per_node is 300 (allowed: 1 to 256)") ||
 		!strings.Contains(err.Error(), "busy_rate is 0") || !strings.Contains(err.Error(), "window is 0s") {
 		t.Error(err)
 	}

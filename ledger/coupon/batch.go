@@ -220,10 +220,10 @@ func (b *Batch) Cancel(now time.Time, reason string) bool {
 }
 
 // End moves the batch to a final state and returns the note that reports it.
-func (b *Batch) End(now time.Time, state BatchState) *ledger.Note {
+func (b *Batch) End(now time.Time, state BatchState) *ledger.Noted {
 	b.State, b.Cursor, b.Due, b.Ended = state, "", time.Time{}, now
 	noteType := map[BatchState]string{Completed: NoteBatchCompleted, Cancelled: NoteBatchCancelled, Failed: NoteBatchFailed}[state]
-	return &ledger.Note{Budget: b.Budget, What: noteType, About: b.ID, At: now}
+	return &ledger.Noted{Budget: b.Budget, What: noteType, About: b.ID, At: now}
 }
 
 // Outstanding returns the number of random codes that the batch has yet to generate.

@@ -23,8 +23,8 @@ const (
 )
 
 // Note returns a note about the code. Its subject is the code's ID and, after a space, its holder.
-func (c *Code) Note(now time.Time, noteType string) *ledger.Note {
-	return &ledger.Note{Budget: c.Budget, What: noteType, About: strings.TrimSpace(c.ID + " " + c.Holder), At: now}
+func (c *Code) Note(now time.Time, noteType string) *ledger.Noted {
+	return &ledger.Noted{Budget: c.Budget, What: noteType, About: strings.TrimSpace(c.ID + " " + c.Holder), At: now}
 }
 
 // ClaimRequest asks for a code from a budget's stock.

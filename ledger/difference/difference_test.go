@@ -104,7 +104,7 @@ func ends(id string, result payment.Result) func(*scenario) {
 func refunds(payID, id string, amount int64, result payment.Result, lines ...fact.Line) func(*scenario) {
 	return func(s *scenario) {
 		b := payment.View{Now: minute(s.now), All: s.Payments}
-		c, rej := b.Refund(b.Find(payID), payment.RefundRequest{ID: id, Amount: amount, Lines: lines})
+		c, rej := b.Refund(b.Find(payID), payment.Return{ID: id, Amount: amount, Lines: lines})
 		b.All = b.With(&c.Payment)
 		if rej == nil && result != 0 {
 			c, rej = b.Report(b.Find(payID), payment.Report{Refund: id, Result: result, Source: payment.ByCaller})

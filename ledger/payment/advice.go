@@ -8,8 +8,8 @@ import (
 // MinSamples is the minimum number of historical samples needed to estimate a success rate.
 const MinSamples = 20
 
-// Sample is a historical sample: the final outcome of a payment that had been unknown.
-type Sample struct {
+// Past is a historical sample: the final outcome of a payment that had been unknown.
+type Past struct {
 	// Code is the reason code given when the payment became unknown. Band is the number of digits in its amount.
 	Code string
 	Band int
@@ -27,13 +27,13 @@ func digitCount(amount int64) int {
 	return n
 }
 
-// Sample returns the payment as a historical sample. It returns false unless the payment was unknown and then succeeded
+// Past returns the payment as a historical sample. It returns false unless the payment was unknown and then succeeded
 // or failed.
-func (p *Payment) Sample() (Sample, bool) {
+func (p *Payment) Past() (Past, bool) {
 	if p.Lost.IsZero() || p.Settled.IsZero() || p.State == Closed {
-		return Sample{}, false
+		return Past{}, false
 	}
-	return Sample{Code: p.Code, Band: digitCount(p.Amount), Age: p.Settled.Sub(p.Lost), Succeeded: p.State == Succeeded}, true
+	return Past{Code: p.Code, Band: digitCount(p.Amount), Age: p.Settled.Sub(p.Lost), Succeeded: p.State == Succeeded}, true
 }
 
 // Advice estimates the probability that an unknown payment succeeded. It is informational only.
@@ -47,15 +47,15 @@ type Advice struct {
 
 // Advise estimates the success rate of the payment described by target, from past payments that were unknown for at
 // least as long. It uses the most specific group that has at least MinSamples samples.
-func Advise(past []Sample, target Sample) Advice {
+func Advise(past []Past, target Past) Advice {
 	var a Advice
 	for _, group := range []struct {
 		label   string
-		matches func(Sample) bool
+		matches func(Past) bool
 	}{
-		{"channel, code and amount", func(p Sample) bool { return p.Code == target.Code && p.Band == target.Band }},
-		{"channel and code", func(p Sample) bool { return p.Code == target.Code }},
-		{"channel", func(Sample) bool { return true }},
+		{"channel, code and amount", func(p Past) bool { return p.Code == target.Code && p.Band == target.Band }},
+		{"channel and code", func(p Past) bool { return p.Code == target.Code }},
+		{"channel", func(Past) bool { return true }},
 	} {
 		n, succeeded := 0, 0
 		for _, p := range past {
@@ -97,7 +97,7 @@ type Calibration struct {
 }
 
 // Calibrate backtests Advise on past, which must be ordered oldest first.
-func Calibrate(past []Sample) Calibration {
+func Calibrate(past []Past) Calibration {
 	var c Calibration
 	succeeded := 0
 	for i := range past {

@@ -15,7 +15,7 @@ const MaxNotices = 32
 // Notice is a report, refund or chargeback that arrived before it could be applied. Exactly one field is set.
 type Notice struct {
 	Report *Report
-	Return *RefundRequest
+	Return *Return
 }
 
 // Backlog holds the deferred notices of one payment in arrival order. The payment may not be registered yet.

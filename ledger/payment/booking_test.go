@@ -83,9 +83,9 @@ func TestBookingOfARefund(t *testing.T) {
 	b := newFixture(t)
 	b.start(request("p"))
 	b.says("p", ResultSucceeded)
-	b.gives("p", RefundRequest{ID: "failed", Amount: 3000})
+	b.gives("p", Return{ID: "failed", Amount: 3000})
 	b.says("p", ResultFailed, about("failed"))
-	b.gives("p", RefundRequest{ID: "lost", Amount: 3000})
+	b.gives("p", Return{ID: "lost", Amount: 3000})
 	b.says("p", ResultUnknown, about("lost"))
 	if p := b.books("p", -3000); p.refund("lost").State != Succeeded || p.refund("failed").State != Failed || p.Unrefunded() != 7000 {
 		t.Errorf("%+v", p.Refunds)
@@ -126,7 +126,7 @@ func TestMissingThere(t *testing.T) {
 	b.says("paid", ResultSucceeded)
 	b.keep(b.Missing(b.Find("paid")), nil)
 	b.has("MISSING_THERE/paid")
-	b.gives("paid", RefundRequest{ID: "r"})
+	b.gives("paid", Return{ID: "r"})
 	b.says("paid", ResultSucceeded, about("r"))
 	b.has()
 }

@@ -18,8 +18,8 @@ func TestBeginsWhenSent(t *testing.T) {
 	r.Waits = true
 	b.start(r)
 	b.Now = t0.Add(7 * 24 * time.Hour)
-	if p := b.says("p", ResultAccepted); !p.Started.Equal(b.Now) || p.DisplayStatus(b.Now, &b.Channel) != DisplayPending {
-		t.Errorf("it began at %v and is shown as %s", p.Started, p.DisplayStatus(b.Now, &b.Channel))
+	if p := b.says("p", ResultAccepted); !p.Started.Equal(b.Now) || p.Shown(b.Now, &b.Channel) != ShownPending {
+		t.Errorf("it began at %v and is shown as %s", p.Started, p.Shown(b.Now, &b.Channel))
 	}
 	if p := b.says("p", ResultNotFound); p.State != Processing {
 		t.Errorf("%s", p.State)
@@ -71,7 +71,7 @@ func TestNothingPaidAnyMore(t *testing.T) {
 	}
 	b.says("card", ResultSucceeded)
 	b.says("balance", ResultFailed)
-	b.gives("card", RefundRequest{ID: "r"})
+	b.gives("card", Return{ID: "r"})
 	b.told()
 	b.says("card", ResultSucceeded, about("r"))
 	b.told("PAYMENT_FAILED card")
@@ -82,13 +82,13 @@ func TestAcceptedByAPerson(t *testing.T) {
 	b := newFixture(t)
 	b.start(request("p"))
 	b.says("p", ResultSucceeded)
-	b.gives("p", RefundRequest{ID: "r-1"})
+	b.gives("p", Return{ID: "r-1"})
 	b.says("p", ResultSucceeded, about("r-1"))
-	b.gives("p", RefundRequest{ID: "c-1", Amount: 3000, Taken: true})
+	b.gives("p", Return{ID: "c-1", Amount: 3000, Taken: true})
 	b.has("OVER_REFUNDED/p")
 	b.says("p", ResultSucceeded, byPerson)
 	b.has()
-	b.gives("p", RefundRequest{ID: "c-2", Amount: 500, Taken: true})
+	b.gives("p", Return{ID: "c-2", Amount: 500, Taken: true})
 	b.has("OVER_REFUNDED/p")
 	b.says("p", ResultSucceeded, byPerson)
 	b.has()
@@ -110,13 +110,13 @@ func TestStuckRefundStaysStuck(t *testing.T) {
 	b := newFixture(t)
 	b.start(request("p"))
 	b.says("p", ResultSucceeded)
-	b.gives("p", RefundRequest{ID: "r-1", Amount: 100})
+	b.gives("p", Return{ID: "r-1", Amount: 100})
 	for range len(DefaultLadder()) {
 		b.Now = b.Find("p").Due
 		b.keep(b.CheckStatus(b.Find("p")), nil)
 	}
 	b.has("STUCK_UNKNOWN/p")
-	b.gives("p", RefundRequest{ID: "r-2", Amount: 200})
+	b.gives("p", Return{ID: "r-2", Amount: 200})
 	b.has("STUCK_UNKNOWN/p")
 	b.Now = b.Find("p").Due
 	b.keep(b.CheckStatus(b.Find("p")), nil)
@@ -134,12 +134,12 @@ func TestChargebackToldTwice(t *testing.T) {
 	b.books("p", -3000)
 	lines := []fact.Line{{Benefit: "coupon", Amount: 30}}
 	for range 2 {
-		if p := b.gives("p", RefundRequest{ID: "dispute", Amount: 3000, Taken: true, Lines: lines}); p.Unrefunded() != 7000 || len(p.Refunds) != 1 {
+		if p := b.gives("p", Return{ID: "dispute", Amount: 3000, Taken: true, Lines: lines}); p.Unrefunded() != 7000 || len(p.Refunds) != 1 {
 			t.Errorf("%d are left after %+v", p.Unrefunded(), p.Refunds)
 		}
 	}
 	b.told("REFUND_SUCCEEDED dispute")
-	b.gives("p", RefundRequest{ID: "another", Amount: 3000, Taken: true})
+	b.gives("p", Return{ID: "another", Amount: 3000, Taken: true})
 	if p := b.books("p", -3000); p.Unrefunded() != 4000 {
 		t.Errorf("%d are left after %+v", p.Unrefunded(), p.Refunds)
 	}

@@ -1,7 +1,5 @@
 package payment
 
-import "time"
-
 // Deprecated: Use PublishedSuccess.
 const ToldSucceeded = PublishedSuccess
 
@@ -35,15 +33,6 @@ const BySilence = ByTimeout
 // Deprecated: Use MinSamples.
 const EnoughPast = MinSamples
 
-// Deprecated: Use DisplayPending.
-const ShownPending = DisplayPending
-
-// Deprecated: Use DisplayPaid.
-const ShownPaid = DisplayPaid
-
-// Deprecated: Use DisplayNotPaid.
-const ShownNotPaid = DisplayNotPaid
-
 // Book is the former name of [View].
 //
 // Deprecated: Use View.
@@ -58,36 +47,6 @@ type Told = Published
 //
 // Deprecated: Use Contradiction.
 type Doubt = Contradiction
-
-// Return is the former name of [RefundRequest].
-//
-// Deprecated: Use RefundRequest.
-type Return = RefundRequest
-
-// Past is the former name of [Sample].
-//
-// Deprecated: Use Sample.
-type Past = Sample
-
-// Question is the former name of [StatusQuery].
-//
-// Deprecated: Use StatusQuery.
-type Question = StatusQuery
-
-// Answer is the former name of [StatusResponse].
-//
-// Deprecated: Use StatusResponse.
-type Answer = StatusResponse
-
-// Shown is the former name of [DisplayStatus].
-//
-// Deprecated: Use DisplayStatus.
-type Shown = DisplayStatus
-
-// Past is the former name of [Payment.Sample].
-//
-// Deprecated: Use Sample.
-func (p *Payment) Past() (Sample, bool) { return p.Sample() }
 
 // Look is the former name of [View.CheckStatus].
 //
@@ -113,8 +72,3 @@ func (p *Payment) Back() (sum int64) { return p.RefundedAmount() }
 //
 // Deprecated: Use Fingerprint.
 func (p *Payment) Known() uint64 { return p.Fingerprint() }
-
-// Shown is the former name of [Payment.DisplayStatus].
-//
-// Deprecated: Use DisplayStatus.
-func (p *Payment) Shown(now time.Time, c *Channel) DisplayStatus { return p.DisplayStatus(now, c) }

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// StatusQuery is a status query for a payment or refund. Its JSON form is sent to the channel's endpoint or queue.
-type StatusQuery struct {
+// Question is a status query for a payment or refund. Its JSON form is sent to the channel's endpoint or queue.
+type Question struct {
 	Payment string `json:"payment_id"`
 	Refund  string `json:"refund_id,omitempty"`
 	Order   string `json:"order_id"`
@@ -21,8 +21,8 @@ type StatusQuery struct {
 	Number uint32 `json:"number"`
 }
 
-// StatusResponse is an endpoint's response to a StatusQuery. Any other response is inconclusive.
-type StatusResponse struct {
+// Answer is an endpoint's response to a Question. Any other response is inconclusive.
+type Answer struct {
 	// Result is accepted, succeeded, failed or not_found.
 	Result    string `json:"result"`
 	Reference string `json:"channel_reference,omitempty"`
@@ -32,7 +32,7 @@ type StatusResponse struct {
 }
 
 // Report converts the response to a report about the payment, or about the given refund.
-func (a *StatusResponse) Report(refund string) (Report, error) {
+func (a *Answer) Report(refund string) (Report, error) {
 	for _, result := range []Result{ResultAccepted, ResultSucceeded, ResultFailed, ResultNotFound} {
 		if a.Result == result.String() {
 			r := Report{Refund: refund, Result: result, Source: ByQuery, Ref: a.Reference, Code: a.Code, Text: a.Message, Amount: a.Amount}
@@ -105,8 +105,8 @@ func (p *Payment) markTimedOut(now time.Time, refund string, t *Transfer) {
 	}
 }
 
-func (p *Payment) statusQuery(refund string, amount int64, t *Transfer) StatusQuery {
-	return StatusQuery{
+func (p *Payment) statusQuery(refund string, amount int64, t *Transfer) Question {
+	return Question{
 		Payment: p.ID, Refund: refund, Order: p.Order, Channel: p.Channel, Reference: t.Ref, Amount: amount, Currency: p.Currency, Started: t.Started, Number: p.Rung,
 	}
 }

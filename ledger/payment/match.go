@@ -186,7 +186,7 @@ func (v *View) applyBookedResult(p *Payment, refund *Refund, result Result, repo
 }
 
 // placeholderFor returns the placeholder that matches a newly registered refund or chargeback, or nil.
-func (p *Payment) placeholderFor(r *RefundRequest) *Refund {
+func (p *Payment) placeholderFor(r *Return) *Refund {
 	anyAmount := r.Amount == 0 && (r.Taken || p.Unrefunded() == 0)
 	if o := p.refund(p.namedPlaceholderID(r.ID)); o != nil && (r.Amount == 0 || r.Amount == o.Amount) {
 		return o

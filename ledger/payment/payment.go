@@ -264,38 +264,38 @@ func (p *Payment) hasOpenTransfer() bool {
 // active reports whether the payment has paid its part of the order or may still do so.
 func (p *Payment) active() bool { return p.State == Created || p.State.open() || p.Unrefunded() > 0 }
 
-// DisplayStatus is the payment status to display to a customer.
-type DisplayStatus uint8
+// Shown is the payment status to display to a customer.
+type Shown uint8
 
 // Customer-facing statuses.
 const (
-	DisplayPending DisplayStatus = iota + 1
-	DisplayPaid
-	DisplayNotPaid
+	ShownPending Shown = iota + 1
+	ShownPaid
+	ShownNotPaid
 )
 
 var displayStatusNames = [...]string{"", "PENDING", "PAID", "NOT_PAID"}
 
-func (s DisplayStatus) String() string {
+func (s Shown) String() string {
 	if int(s) < len(displayStatusNames) {
 		return displayStatusNames[s]
 	}
 	return "INVALID"
 }
 
-// DisplayStatus returns the customer-facing status. An unsettled payment shows as not paid after c.NotPaidAfter, but
+// Shown returns the customer-facing status. An unsettled payment shows as not paid after c.NotPaidAfter, but
 // can still succeed later.
-func (p *Payment) DisplayStatus(now time.Time, c *Channel) DisplayStatus {
+func (p *Payment) Shown(now time.Time, c *Channel) Shown {
 	switch p.Status() {
 	case Created, Processing, Unknown:
 		if d := c.NotPaidAfter; d > 0 && !now.Before(p.Started.Add(d)) {
-			return DisplayNotPaid
+			return ShownNotPaid
 		}
-		return DisplayPending
+		return ShownPending
 	case Failed, Closed, Refunded, Revoked:
-		return DisplayNotPaid
+		return ShownNotPaid
 	}
-	return DisplayPaid
+	return ShownPaid
 }
 
 // Check returns an error if the stored payment violates an invariant.

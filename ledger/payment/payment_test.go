@@ -101,7 +101,7 @@ func (b *fixture) says(id string, result Result, more ...func(*Report)) *Payment
 	return b.keep(b.Report(b.Find(id), r))
 }
 
-func (b *fixture) gives(id string, r RefundRequest) *Payment {
+func (b *fixture) gives(id string, r Return) *Payment {
 	b.Helper()
 	b.Now = b.Now.Add(time.Second)
 	return b.keep(b.Refund(b.Find(id), r))
@@ -163,7 +163,7 @@ func TestParts(t *testing.T) {
 	b.says("balance-1", ResultSucceeded)
 	b.told()
 	b.has("PART_PAID_TWICE/balance-1")
-	b.gives("balance-1", RefundRequest{ID: "r1"})
+	b.gives("balance-1", Return{ID: "r1"})
 	b.has()
 	third := card
 	third.ID = "card-2"
@@ -210,7 +210,7 @@ func TestPaidAfterAll(t *testing.T) {
 	b.has()
 	b.says("p", ResultSucceeded, byPerson)
 	b.told("PAYMENT_SUCCEEDED p")
-	b.gives("p", RefundRequest{ID: "all"})
+	b.gives("p", Return{ID: "all"})
 	b.says("p", ResultSucceeded, about("all"))
 	b.start(request("q")) // a refunded part can be paid again
 	b.has()
@@ -228,16 +228,16 @@ func TestPaidAfterAll(t *testing.T) {
 func TestRefunds(t *testing.T) {
 	b := newFixture(t)
 	b.start(request("p"))
-	_, rej := b.Refund(b.Find("p"), RefundRequest{ID: "r0"})
+	_, rej := b.Refund(b.Find("p"), Return{ID: "r0"})
 	refused(t, ledger.PaymentIllegalState, rej)
 	b.says("p", ResultSucceeded)
 	b.told("PAYMENT_SUCCEEDED p")
 	lines := []fact.Line{{Benefit: "coupon", Amount: 300}}
-	b.gives("p", RefundRequest{ID: "r1", Amount: 6000, Lines: lines})
+	b.gives("p", Return{ID: "r1", Amount: 6000, Lines: lines})
 	if p := b.says("p", ResultUnknown, about("r1")); p.Status() != RefundUnknown || p.Unrefunded() != 4000 || p.Due.IsZero() {
 		t.Errorf("%s with %d left, due %v", p.Status(), p.Unrefunded(), p.Due)
 	}
-	_, rej = b.Refund(b.Find("p"), RefundRequest{ID: "r2", Amount: 4001})
+	_, rej = b.Refund(b.Find("p"), Return{ID: "r2", Amount: 4001})
 	refused(t, ledger.RefundExceedsPaid, rej)
 	b.told()
 	b.says("p", ResultSucceeded, about("r1"))
@@ -248,12 +248,12 @@ func TestRefunds(t *testing.T) {
 	b.told("REFUND_CANCELLED r1")
 	b.says("p", ResultSucceeded, about("r1")) // its benefits were already refunded once
 	b.has("PAID_AFTER_ALL/p/r1")
-	if p := b.gives("p", RefundRequest{ID: "r2", Amount: 6000, Lines: lines}); p.Status() != Refunding {
+	if p := b.gives("p", Return{ID: "r2", Amount: 6000, Lines: lines}); p.Status() != Refunding {
 		t.Errorf("%s", p.Status())
 	}
 	b.says("p", ResultSucceeded, about("r2"))
 	b.told("REFUND_SUCCEEDED r2")
-	if p := b.gives("p", RefundRequest{ID: "r3"}); p.Unrefunded() != 0 || p.refund("r3").Amount != 4000 {
+	if p := b.gives("p", Return{ID: "r3"}); p.Unrefunded() != 0 || p.refund("r3").Amount != 4000 {
 		t.Errorf("%+v", p.Refunds)
 	}
 	if p := b.says("p", ResultSucceeded, about("r3")); p.Status() != Refunded {
@@ -266,15 +266,15 @@ func TestChargeback(t *testing.T) {
 	b := newFixture(t)
 	b.start(request("p"))
 	b.says("p", ResultSucceeded)
-	p := b.gives("p", RefundRequest{ID: "dispute", Amount: 3000, Taken: true})
+	p := b.gives("p", Return{ID: "dispute", Amount: 3000, Taken: true})
 	if p.Status() != Succeeded || p.Unrefunded() != 7000 {
 		t.Errorf("%s with %d left", p.Status(), p.Unrefunded())
 	}
-	_, rej := b.Refund(p, RefundRequest{ID: "r", Amount: 7001})
+	_, rej := b.Refund(p, Return{ID: "r", Amount: 7001})
 	refused(t, ledger.RefundExceedsPaid, rej)
-	b.gives("p", RefundRequest{ID: "r"})
+	b.gives("p", Return{ID: "r"})
 	b.says("p", ResultSucceeded, about("r"))
-	if p = b.gives("p", RefundRequest{ID: "second", Amount: 500, Taken: true}); p.Status() != Revoked {
+	if p = b.gives("p", Return{ID: "second", Amount: 500, Taken: true}); p.Status() != Revoked {
 		t.Errorf("%s", p.Status())
 	}
 	b.has("OVER_REFUNDED/p")
@@ -347,11 +347,11 @@ func TestShown(t *testing.T) {
 	b := newFixture(t)
 	b.Channel.NotPaidAfter = 10 * time.Minute
 	p := b.start(request("p"))
-	if got := []DisplayStatus{p.DisplayStatus(t0, &b.Channel), p.DisplayStatus(t0.Add(10*time.Minute), &b.Channel)}; !slices.Equal(got, []DisplayStatus{DisplayPending, DisplayNotPaid}) {
+	if got := []Shown{p.Shown(t0, &b.Channel), p.Shown(t0.Add(10*time.Minute), &b.Channel)}; !slices.Equal(got, []Shown{ShownPending, ShownNotPaid}) {
 		t.Errorf("shown as %v", got)
 	}
-	if p = b.says("p", ResultSucceeded); p.DisplayStatus(b.Now, &b.Channel) != DisplayPaid {
-		t.Errorf("shown as %s", p.DisplayStatus(b.Now, &b.Channel))
+	if p = b.says("p", ResultSucceeded); p.Shown(b.Now, &b.Channel) != ShownPaid {
+		t.Errorf("shown as %s", p.Shown(b.Now, &b.Channel))
 	}
 }
 
@@ -371,22 +371,22 @@ func TestManyReports(t *testing.T) {
 
 // Advice uses the most similar samples, and beats the overall rate when codes are informative.
 func TestAdvice(t *testing.T) {
-	var past []Sample
+	var past []Past
 	for i := range 200 {
 		code := []string{"timeout", "declined"}[i%2]
-		past = append(past, Sample{Code: code, Band: 5, Age: time.Duration(i%10) * time.Minute, Succeeded: code == "timeout" && i%20 != 0})
+		past = append(past, Past{Code: code, Band: 5, Age: time.Duration(i%10) * time.Minute, Succeeded: code == "timeout" && i%20 != 0})
 	}
-	a := Advise(past, Sample{Code: "timeout", Band: 5})
+	a := Advise(past, Past{Code: "timeout", Band: 5})
 	if a.Count != 100 || a.Rate != 0.9 || a.Low < 0.82 || a.Low > 0.83 || a.High < 0.94 || a.High > 0.95 || a.Like != "channel, code and amount" {
 		t.Errorf("%+v", a)
 	}
-	if a = Advise(past, Sample{Code: "timeout", Band: 5, Age: 5 * time.Minute}); a.Count != 40 || a.Rate != 1 {
+	if a = Advise(past, Past{Code: "timeout", Band: 5, Age: 5 * time.Minute}); a.Count != 40 || a.Rate != 1 {
 		t.Errorf("%+v", a)
 	}
-	if a = Advise(past, Sample{Code: "other"}); a.Count != 200 || a.Like != "channel" {
+	if a = Advise(past, Past{Code: "other"}); a.Count != 200 || a.Like != "channel" {
 		t.Errorf("%+v", a)
 	}
-	if a = Advise(nil, Sample{}); a.Count != 0 || a.Low != 0 || a.High != 1 {
+	if a = Advise(nil, Past{}); a.Count != 0 || a.Low != 0 || a.High != 1 {
 		t.Errorf("%+v", a)
 	}
 	if c := Calibrate(past); c.Count != 180 || c.Brier > 0.08 || c.Plain < 0.2 {

@@ -9,8 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 )
 
-// RefundRequest is a request to register a refund or chargeback.
-type RefundRequest struct {
+// Return is a request to register a refund or chargeback.
+type Return struct {
 	ID string
 	// Amount is in minor units; 0 means the whole unrefunded amount.
 	Amount int64
@@ -20,7 +20,7 @@ type RefundRequest struct {
 	Lines []fact.Line
 }
 
-func (r *RefundRequest) validate(attempt uint32) *ledger.Rejection {
+func (r *Return) validate(attempt uint32) *ledger.Rejection {
 	if rej := ledger.CheckID("refund_id", r.ID); rej != nil {
 		return rej
 	}
@@ -45,7 +45,7 @@ func (r *RefundRequest) validate(attempt uint32) *ledger.Rejection {
 
 // Refund starts a refund or records a chargeback. A refund's outcome arrives through Report. Until then, its amount
 // cannot be refunded under another ID.
-func (v *View) Refund(p *Payment, r RefundRequest) (Change, *ledger.Rejection) {
+func (v *View) Refund(p *Payment, r Return) (Change, *ledger.Rejection) {
 	if rej := r.validate(p.Attempt); rej != nil {
 		return Change{}, rej
 	}
@@ -86,7 +86,7 @@ func (v *View) Refund(p *Payment, r RefundRequest) (Change, *ledger.Rejection) {
 }
 
 // checkRefund rejects a refund that the merchant must not send.
-func (p *Payment) checkRefund(r *RefundRequest) *ledger.Rejection {
+func (p *Payment) checkRefund(r *Return) *ledger.Rejection {
 	refunds := 0
 	for i := range p.Refunds {
 		if !p.Refunds[i].Taken {
@@ -109,7 +109,7 @@ func (p *Payment) checkRefund(r *RefundRequest) *ledger.Rejection {
 
 // chargeback records a chargeback in next, the next version of p. It never rejects one: a chargeback that exceeds the
 // payment or does not fit in the row opens a case.
-func (v *View) chargeback(p *Payment, next Payment, r RefundRequest) Change {
+func (v *View) chargeback(p *Payment, next Payment, r Return) Change {
 	r.Amount = cmp.Or(r.Amount, p.Unrefunded(), max(0, p.Amount-p.RefundedAmount()), p.Amount)
 	if !p.hasRoom(len(r.Lines)) {
 		if slices.ContainsFunc(p.Reports, func(o Report) bool { return o.Refund == r.ID && o.Text == refundsFull }) {

@@ -26,7 +26,7 @@ type Change struct {
 	// Standing classifies the effect of a report.
 	Standing Standing
 	// Questions lists the status queries to send to the channel.
-	Questions []StatusQuery
+	Questions []Question
 	// Why is the resolution text for cases that the change closes.
 	Why string
 }

@@ -38,7 +38,7 @@ func (b *bench) pays(id, part string, results ...payment.Result) {
 func paymentStory(b *bench) {
 	b.pays("open", "a")
 	b.pays("paid", "b", payment.ResultUnknown, payment.ResultSucceeded)
-	if _, err := b.Jobs.RefundPayment(context.Background(), paymentKey("paid"), payment.RefundRequest{ID: "r", Taken: true, Lines: []fact.Line{{Benefit: "coupon", Amount: 5}}}); err != nil {
+	if _, err := b.Jobs.RefundPayment(context.Background(), paymentKey("paid"), payment.Return{ID: "r", Taken: true, Lines: []fact.Line{{Benefit: "coupon", Amount: 5}}}); err != nil {
 		b.Fatal(storetest.Causes(err))
 	}
 	b.pays("late", "c", payment.ResultFailed, payment.ResultSucceeded)
@@ -156,7 +156,7 @@ func TestPaymentCodecs(t *testing.T) {
 	}
 	f := casefile.Case{Kind: casefile.AmountDiffers, Subject: "p/r", Order: "o", Amount: 5, Currency: "BRL", Evidence: "e", Opened: at}.Close(at.Add(time.Hour), "why")
 	f.Tenant, f.Budget, f.Dismissed = "t1", ledger.BudgetID{Tenant: "t1", Funder: "acme", Key: "spring"}, true
-	past := payment.Sample{Code: "TIMEOUT", Band: 5, Age: time.Minute, Succeeded: true}
+	past := payment.Past{Code: "TIMEOUT", Band: 5, Age: time.Minute, Succeeded: true}
 	st := payment.Statement{
 		Tenant: "t1", Channel: "acme", ID: "s", Name: "march.xml", From: at, To: at.Add(24 * time.Hour), Bookings: 9, Unknown: 2, UnknownAmount: 7, Currency: "BRL", Taken: at, Resolution: "why",
 	}

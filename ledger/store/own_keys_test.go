@@ -24,7 +24,7 @@ func callerFund(t *testing.T, key string) ledger.Command {
 // ownCommands returns one internal command for each key prefix that callers may also use.
 func ownCommands() []ledger.Command {
 	id := budgetID("spring")
-	note := ledger.Note{Budget: id, What: "case.opened", About: "c", At: storetest.Start}
+	note := ledger.Noted{Budget: id, What: "case.opened", About: "c", At: storetest.Start}
 	return []ledger.Command{
 		note.Command(), ledger.ThresholdCommand(id, "spent:80", 10), note.Freeze(),
 		onBudget(ledger.OpFreeze, "spring", ledger.KeyGate+ledger.Recovery(id, "eu", "us", 0).Key(), 0),

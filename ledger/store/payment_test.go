@@ -42,7 +42,7 @@ func TestPaymentOfALostCommit(t *testing.T) {
 		t.Errorf("%s, %+v", c.Standing, r)
 	}
 	decide("a refund", func() (payment.Change, error) {
-		return b.Jobs.RefundPayment(t.Context(), k, payment.RefundRequest{ID: "r", Amount: 5})
+		return b.Jobs.RefundPayment(t.Context(), k, payment.Return{ID: "r", Amount: 5})
 	})
 	b.OnCommit(nil)
 	b.Audit()
@@ -87,11 +87,11 @@ func TestStoryOfPayments(t *testing.T) {
 	say(payment.Report{Result: payment.ResultSucceeded, Source: payment.ByQuery, Ref: "ch-1"})
 	say(payment.Report{Result: payment.ResultSucceeded, Source: payment.ByPerson, Text: "seen in the bank"})
 	b.Clock.Advance(time.Second)
-	if _, err := b.Jobs.RefundPayment(t.Context(), k, payment.RefundRequest{ID: "r", Amount: 3000}); err != nil {
+	if _, err := b.Jobs.RefundPayment(t.Context(), k, payment.Return{ID: "r", Amount: 3000}); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
 	b.Clock.Advance(time.Second)
-	if _, err := b.Jobs.RefundPayment(t.Context(), k, payment.RefundRequest{ID: "d", Amount: 2000, Taken: true}); err != nil {
+	if _, err := b.Jobs.RefundPayment(t.Context(), k, payment.Return{ID: "d", Amount: 2000, Taken: true}); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
 	ex, err := b.Explain(t.Context(), "t1", "o", "")
@@ -179,7 +179,7 @@ func TestFullRefundReopensThePaymentsException(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, id := range []string{"first half", "second half"} {
-		if _, err := b.Jobs.RefundPayment(ctx, paymentKey("p"), payment.RefundRequest{ID: id, Amount: 5000}); err != nil {
+		if _, err := b.Jobs.RefundPayment(ctx, paymentKey("p"), payment.Return{ID: id, Amount: 5000}); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := b.Jobs.ReportPayment(ctx, paymentKey("p"), payment.Report{Refund: id, Result: payment.ResultSucceeded, Source: payment.ByCaller}); err != nil {

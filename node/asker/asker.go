@@ -111,7 +111,7 @@ func (a *Asker) recordResult(c *payment.Channel, ok bool) {
 }
 
 // Ask queries a channel and returns the response as a report, even if it is inconclusive.
-func (a *Asker) Ask(ctx context.Context, c *payment.Channel, q *payment.StatusQuery) payment.Report {
+func (a *Asker) Ask(ctx context.Context, c *payment.Channel, q *payment.Question) payment.Report {
 	r, err := a.ask(ctx, c, q)
 	a.recordResult(c, err == nil)
 	if err != nil {
@@ -120,7 +120,7 @@ func (a *Asker) Ask(ctx context.Context, c *payment.Channel, q *payment.StatusQu
 	return r
 }
 
-func (a *Asker) ask(ctx context.Context, c *payment.Channel, q *payment.StatusQuery) (payment.Report, error) {
+func (a *Asker) ask(ctx context.Context, c *payment.Channel, q *payment.Question) (payment.Report, error) {
 	var empty payment.Report
 	key, err := receiver.ParseKey(c.KeyID, c.Secret)
 	if err != nil {
@@ -136,7 +136,7 @@ func (a *Asker) ask(ctx context.Context, c *payment.Channel, q *payment.StatusQu
 	if err != nil {
 		return empty, fmt.Errorf("no usable response: %w", err)
 	}
-	var parsed payment.StatusResponse
+	var parsed payment.Answer
 	if err := json.Unmarshal([]byte(response), &parsed); err != nil {
 		return empty, fmt.Errorf("invalid response: %w: %.100q", err, response)
 	}

@@ -21,14 +21,14 @@ func TestAsk(t *testing.T) {
 		t.Fatal(err)
 	}
 	fail, long := false, false
-	endpoint, err := receiver.NewStatusHandler(func(_ context.Context, q payment.StatusQuery) (payment.StatusResponse, error) {
+	endpoint, err := receiver.NewStatusHandler(func(_ context.Context, q payment.Question) (payment.Answer, error) {
 		if fail {
-			return payment.StatusResponse{}, errors.New("in maintenance")
+			return payment.Answer{}, errors.New("in maintenance")
 		}
 		if long {
-			return payment.StatusResponse{Result: "succeeded", Reference: strings.Repeat("x", 200)}, nil
+			return payment.Answer{Result: "succeeded", Reference: strings.Repeat("x", 200)}, nil
 		}
-		return payment.StatusResponse{Result: "succeeded", Reference: "ch-" + q.Payment, Amount: q.Amount}, nil
+		return payment.Answer{Result: "succeeded", Reference: "ch-" + q.Payment, Amount: q.Amount}, nil
 	}, key)
 	if err != nil {
 		t.Fatal(err)
@@ -39,7 +39,7 @@ func TestAsk(t *testing.T) {
 	a := New(sink.Deps{Private: true, Now: func() time.Time { return now }})
 	defer a.caller.Close()
 	c := payment.Channel{Tenant: "t", Name: "acme", URL: srv.URL, KeyID: "1", Secret: "whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIz", Rate: 2}
-	q := payment.StatusQuery{Payment: "p", Amount: 9990, Currency: "BRL"}
+	q := payment.Question{Payment: "p", Amount: 9990, Currency: "BRL"}
 	if r := a.Ask(t.Context(), &c, &q); r.Result != payment.ResultSucceeded || r.Ref != "ch-p" || r.Amount != 9990 {
 		t.Errorf("%+v", r)
 	}

@@ -30,7 +30,7 @@ const (
 // callerKey identifies a tenant, or one of its customers, and a kind of duplicate request.
 type callerKey struct {
 	tenant, customer string
-	kind             ledger.DuplicateKind
+	kind             ledger.Again
 }
 
 // callerStats holds a caller's count in the current window and its baseline.
@@ -53,13 +53,13 @@ type Callers struct {
 	mu      sync.Mutex
 	windows int // since the process started
 	stats   map[callerKey]*callerStats
-	total   map[ledger.DuplicateKind]uint64
-	unusual map[ledger.DuplicateKind]int
+	total   map[ledger.Again]uint64
+	unusual map[ledger.Again]int
 }
 
 // NewCallers returns a Callers that reads the ledger's time from now.
 func NewCallers(exec Executor, now func() time.Time, log zerolog.Logger) *Callers {
-	c := &Callers{exec: exec, now: now, log: log, stats: map[callerKey]*callerStats{}, total: map[ledger.DuplicateKind]uint64{}, unusual: map[ledger.DuplicateKind]int{}}
+	c := &Callers{exec: exec, now: now, log: log, stats: map[callerKey]*callerStats{}, total: map[ledger.Again]uint64{}, unusual: map[ledger.Again]int{}}
 	c.loop = newLoop("callers", window, noStall, c.pass, log)
 	return c
 }
@@ -74,8 +74,8 @@ func (c *Callers) Pass(ctx context.Context) error { return c.loop.once(ctx) }
 type CallersStatus struct {
 	// Total counts requests since the process started. Unusual counts the tenants and customers that exceeded their
 	// baseline in the last window.
-	Total   map[ledger.DuplicateKind]uint64
-	Unusual map[ledger.DuplicateKind]int
+	Total   map[ledger.Again]uint64
+	Unusual map[ledger.Again]int
 }
 
 // Status returns the current counts.
@@ -87,7 +87,7 @@ func (c *Callers) Status() CallersStatus {
 
 // Observe counts a command if it is a duplicate or reuses an idempotency key.
 func (c *Callers) Observe(cmd *ledger.Command, r *ledger.Reply) {
-	kind := ledger.ClassifyDuplicate(c.now(), r)
+	kind := ledger.AgainOf(c.now(), r)
 	if kind == 0 {
 		return
 	}
@@ -135,7 +135,7 @@ func (c *Callers) pass(ctx context.Context) (more bool, err error) {
 }
 
 // closeWindow folds the current window into the baselines and evicts idle callers.
-func (c *Callers) closeWindow() (notes []ledger.Note) {
+func (c *Callers) closeWindow() (notes []ledger.Noted) {
 	now := c.now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -154,7 +154,7 @@ func (c *Callers) closeWindow() (notes []ledger.Note) {
 			c.log.Warn().Str("tenant", s.tenant).Str("customer", s.customer).Str("kind", s.kind.String()).Int("count", h.count).Int("usual", h.baseline.Threshold()).
 				Float64("mean", h.baseline.Mean).Dur("span_ms", window).Msg("unusually high number of duplicate requests")
 			if !h.budget.IsZero() {
-				notes = append(notes, ledger.Note{Budget: h.budget, What: noteCallers, About: text, At: now})
+				notes = append(notes, ledger.Noted{Budget: h.budget, What: noteCallers, About: text, At: now})
 			}
 		}
 		h.reported = exceeded

@@ -4,7 +4,7 @@
 //
 //	Expiry     due index rows ──▶ EXPIRE per reservation, BREAKAGE per wallet ──▶ drop the settled rows
 //	Work       expired leases ──▶ requeue or dead-letter; pending facts ──▶ settle; finished tasks ──▶ delete
-//	Rebalance  budgets ──▶ MOVE (shard.PlanRebalance) or RESHARD (shard.AutoReshard)
+//	Rebalance  budgets ──▶ MOVE (shard.PlanRebalance) or RESHARD (shard.Adapting)
 //	Spending   budgets ──▶ spend rate metrics, THRESHOLD
 //	Integrity  incremental and full replay ──▶ on a mismatch: log, metric, case, FREEZE
 //	Archive    old entries ──▶ file ──▶ CHECKPOINT ──▶ delete blocks and settled orders (ledger/store/archiver)

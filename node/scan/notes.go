@@ -17,9 +17,9 @@ import (
 // ledger as NOTE entries. *jobs.Jobs implements it.
 type NoteIndex interface {
 	Now() time.Time
-	Notes(ctx context.Context, tenant string, n int) ([]ledger.Note, error)
+	Notes(ctx context.Context, tenant string, n int) ([]ledger.Noted, error)
 	// Told dequeues notes that have been written to their ledgers.
-	Told(ctx context.Context, notes []ledger.Note) error
+	Told(ctx context.Context, notes []ledger.Noted) error
 }
 
 // Notes writes NOTE entries, and freezes a budget when a newly opened case requires it for the budget's risk class.
@@ -63,7 +63,7 @@ func (w *Notes) Handle(ctx context.Context, tenant string, n int) (int, error) {
 	for i := range notes {
 		cmds[i] = notes[i].Command()
 	}
-	var written []ledger.Note
+	var written []ledger.Noted
 	var errs []error
 	for i, r := range w.exec.DoAll(ctx, cmds) {
 		if errors.Is(r.Err, &ledger.Rejection{Code: ledger.BudgetNotFound}) {
@@ -82,7 +82,7 @@ func (w *Notes) Handle(ctx context.Context, tenant string, n int) (int, error) {
 }
 
 // freezeIfRequired freezes b if n records the opening of a case whose kind requires a freeze for b's risk class.
-func (w *Notes) freezeIfRequired(ctx context.Context, n *ledger.Note, b *ledger.Budget) error {
+func (w *Notes) freezeIfRequired(ctx context.Context, n *ledger.Noted, b *ledger.Budget) error {
 	kind, _, _ := strings.Cut(n.About, "/")
 	if n.What != casefile.NoteOpened || !casefile.KindOf(kind).Freezes(b.Policy.Risk) {
 		return nil

@@ -18,7 +18,7 @@ import (
 // forgetful never marks notes as written, so they are sent again.
 type forgetful struct{ *jobs.Jobs }
 
-func (forgetful) Told(context.Context, []ledger.Note) error { return nil }
+func (forgetful) Told(context.Context, []ledger.Noted) error { return nil }
 
 // Notes reach the ledger once and in time order, even if resent. A note for an unknown budget does not block the
 // others.
@@ -27,7 +27,7 @@ func TestNotes(t *testing.T) {
 	id := b.funded("spring", 3, 100, ledger.Policy{})
 	b.must(ledger.Command{Op: ledger.OpClose, Budget: id, ID: "close"})
 	at := b.store.Jobs.Now().Add(-time.Minute).Truncate(time.Millisecond)
-	notes := []ledger.Note{
+	notes := []ledger.Noted{
 		{Budget: id, What: "case.opened", About: "PAID_TWICE/o-1", At: at},
 		{Budget: bookID("none"), What: "case.opened", About: "PAID_TWICE/o-2", At: at},
 		{Budget: id, What: "case.closed", About: "PAID_TWICE/" + strings.Repeat("é", 100), At: at.Add(time.Second)},

@@ -24,7 +24,7 @@ const maxCachedBudgets = 8192
 // same idempotency keys from the same state, so a plan is applied once.
 type Rebalance struct {
 	cfg    RebalanceConfig
-	adapt  shard.AutoReshard
+	adapt  shard.Adapting
 	nodes  func() int // number of nodes that accept commands
 	walker budgetWalker
 	exec   Executor
@@ -66,7 +66,7 @@ type RebalanceStatus struct {
 }
 
 // NewRebalance returns a rebalancer. nodes returns the number of nodes that currently accept commands.
-func NewRebalance(cfg RebalanceConfig, adapt shard.AutoReshard, nodes func() int, source Budgets, exec Executor, log zerolog.Logger) (*Rebalance, error) {
+func NewRebalance(cfg RebalanceConfig, adapt shard.Adapting, nodes func() int, source Budgets, exec Executor, log zerolog.Logger) (*Rebalance, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("rebalance config: %w", err)
 	}

@@ -90,7 +90,7 @@ func (b *testLedger) available(id ledger.BudgetID) (out []int64) {
 // alone is the node count of a single-node deployment.
 func alone() int { return 1 }
 
-func (b *testLedger) rebalance(cfg RebalanceConfig, adapt shard.AutoReshard) *Rebalance {
+func (b *testLedger) rebalance(cfg RebalanceConfig, adapt shard.Adapting) *Rebalance {
 	b.t.Helper()
 	r, err := NewRebalance(cfg, adapt, alone, b.store, b.Executor, zerolog.Nop())
 	if err != nil {
@@ -122,7 +122,7 @@ func TestRebalanceLevelsAndFolds(t *testing.T) {
 	}
 	frozen := b.funded("frozen", 2, 200, ledger.Policy{})
 	b.must(ledger.Command{Op: ledger.OpMove, Budget: frozen, From: 1, To: 0, Amount: 100, ID: "m3"}, ledger.Command{Op: ledger.OpFreeze, Budget: frozen, ID: "f"})
-	r := b.rebalance(quick(), shard.DefaultAutoReshard())
+	r := b.rebalance(quick(), shard.DefaultAdapting())
 	if err := r.Pass(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -162,7 +162,7 @@ func TestRebalanceWalksAllBudgets(t *testing.T) {
 	}
 	cfg := quick()
 	cfg.PassLimit = 25
-	r := b.rebalance(cfg, shard.DefaultAutoReshard())
+	r := b.rebalance(cfg, shard.DefaultAdapting())
 	for pass, want := range []uint64{25, 40} {
 		if err := r.Pass(t.Context()); err != nil {
 			t.Fatal(err)
@@ -193,7 +193,7 @@ func TestTwoRebalancersUnderLoad(t *testing.T) {
 			}
 		})
 	}
-	loops := []*Rebalance{b.rebalance(quick(), shard.DefaultAutoReshard()), b.rebalance(quick(), shard.DefaultAutoReshard())}
+	loops := []*Rebalance{b.rebalance(quick(), shard.DefaultAdapting()), b.rebalance(quick(), shard.DefaultAdapting())}
 	for i := range 15 {
 		v, err := b.store.Budget(ctx, id)
 		if err != nil {
@@ -274,7 +274,7 @@ func TestAdaptFollowsTheLoad(t *testing.T) {
 		cfg := quick()
 		cfg.Enabled = false
 		nodes := 3
-		r, err := NewRebalance(cfg, shard.DefaultAutoReshard(), func() int { return nodes }, p, p, zerolog.Nop())
+		r, err := NewRebalance(cfg, shard.DefaultAdapting(), func() int { return nodes }, p, p, zerolog.Nop())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -319,7 +319,7 @@ func TestRebalanceRefusals(t *testing.T) {
 		p.view.Budget = ledger.Budget{ID: bookID("b"), State: ledger.BudgetOpen, Epoch: ledger.Epoch{Number: 1, Buckets: 2}}
 		p.view.Total = ledger.Balances{Funded: 100, Available: 100}
 		p.view.Buckets = []ledger.Bucket{{Balances: p.view.Total}, {ID: ledger.BucketID{Index: 1}}}
-		r, err := NewRebalance(quick(), shard.DefaultAutoReshard(), alone, p, p, zerolog.Nop())
+		r, err := NewRebalance(quick(), shard.DefaultAdapting(), alone, p, p, zerolog.Nop())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -333,13 +333,13 @@ func TestRebalanceRefusals(t *testing.T) {
 			}
 		}
 	}
-	off, adaptOff := DefaultRebalanceConfig(), shard.DefaultAutoReshard()
+	off, adaptOff := DefaultRebalanceConfig(), shard.DefaultAdapting()
 	off.Enabled, adaptOff.Enabled = false, false
 	r, err := NewRebalance(off, adaptOff, alone, &fakeLoad{}, &fakeLoad{}, zerolog.Nop())
 	if err != nil || r.Run(t.Context()) != nil {
 		t.Errorf("a loop that is off: %v", err)
 	}
-	if _, err := NewRebalance(RebalanceConfig{}, shard.AutoReshard{}, alone, nil, nil, zerolog.Nop()); err == nil {
+	if _, err := NewRebalance(RebalanceConfig{}, shard.Adapting{}, alone, nil, nil, zerolog.Nop()); err == nil {
 		t.Error("a zero configuration is taken")
 	}
 }

@@ -58,10 +58,10 @@ var paymentSources = enumMap[cofferv1.PaymentSource, payment.Source]{
 }
 
 // ShownStates maps the customer-facing states of payments.
-var ShownStates = enumMap[cofferv1.ShownState, payment.DisplayStatus]{
-	{cofferv1.ShownState_SHOWN_STATE_PENDING, payment.DisplayPending},
-	{cofferv1.ShownState_SHOWN_STATE_PAID, payment.DisplayPaid},
-	{cofferv1.ShownState_SHOWN_STATE_NOT_PAID, payment.DisplayNotPaid},
+var ShownStates = enumMap[cofferv1.ShownState, payment.Shown]{
+	{cofferv1.ShownState_SHOWN_STATE_PENDING, payment.ShownPending},
+	{cofferv1.ShownState_SHOWN_STATE_PAID, payment.ShownPaid},
+	{cofferv1.ShownState_SHOWN_STATE_NOT_PAID, payment.ShownNotPaid},
 }
 
 // PaymentRequestOf converts a StartPayment request.
@@ -73,8 +73,8 @@ func PaymentRequestOf(tenant string, m *cofferv1.StartPaymentRequest) payment.Re
 }
 
 // ReturnOf converts a RefundPayment request.
-func ReturnOf(m *cofferv1.RefundPaymentRequest) payment.RefundRequest {
-	return payment.RefundRequest{ID: m.GetRefundId(), Amount: m.GetAmountMinor(), Taken: m.GetChargeback(), Lines: factLinesOf(m.GetLines())}
+func ReturnOf(m *cofferv1.RefundPaymentRequest) payment.Return {
+	return payment.Return{ID: m.GetRefundId(), Amount: m.GetAmountMinor(), Taken: m.GetChargeback(), Lines: factLinesOf(m.GetLines())}
 }
 
 func factLinesOf(all []*cofferv1.FactLine) (out []fact.Line) {
@@ -118,7 +118,7 @@ func PaymentOf(p *payment.Payment) *cofferv1.Payment {
 // PaymentViewOf converts a payment, its customer-facing state and its predicted outcome to a response.
 func PaymentViewOf(v *jobs.PaymentView) *cofferv1.GetPaymentResponse {
 	m := &cofferv1.GetPaymentResponse{
-		Payment: PaymentOf(&v.Payment), Shown: ShownStates.To(v.DisplayStatus(v.Now, &v.Channel)), MayBeRepeated: v.Channel.Idempotent && v.Holds(),
+		Payment: PaymentOf(&v.Payment), Shown: ShownStates.To(v.Shown(v.Now, &v.Channel)), MayBeRepeated: v.Channel.Idempotent && v.Holds(),
 	}
 	if a := v.Advice; a != nil {
 		m.Advice = &cofferv1.PaymentAdvice{Rate: a.Rate, Low: a.Low, High: a.High, Count: uint32(a.Count), Like: a.Like} //nolint:gosec // up to 1000

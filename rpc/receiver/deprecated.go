@@ -10,6 +10,6 @@ import (
 // Questions returns the handler for a payment channel's status queries.
 //
 // Deprecated: Use [NewStatusHandler].
-func Questions(lookup func(context.Context, payment.StatusQuery) (payment.StatusResponse, error), keys ...Key) (http.Handler, error) {
+func Questions(lookup func(context.Context, payment.Question) (payment.Answer, error), keys ...Key) (http.Handler, error) {
 	return NewStatusHandler(lookup, keys...)
 }

@@ -14,7 +14,7 @@ import (
 // NewStatusHandler returns the HTTP handler for a payment channel's status queries. The handler verifies each query
 // with the active keys and responds with the status that lookup returns for the payment, or for its refund if the query
 // names one. If lookup returns an error, the status stays unknown and Coffer retries.
-func NewStatusHandler(lookup func(context.Context, payment.StatusQuery) (payment.StatusResponse, error), keys ...Key) (http.Handler, error) {
+func NewStatusHandler(lookup func(context.Context, payment.Question) (payment.Answer, error), keys ...Key) (http.Handler, error) {
 	v, err := NewVerifier(0, keys...)
 	if err != nil {
 		return nil, fmt.Errorf("questions: %w", err)
@@ -28,7 +28,7 @@ func NewStatusHandler(lookup func(context.Context, payment.StatusQuery) (payment
 			http.Error(w, err.Error(), http.StatusUnauthorized)
 			return
 		}
-		var q payment.StatusQuery
+		var q payment.Question
 		if err := json.Unmarshal(body, &q); err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return

@@ -20,14 +20,14 @@ func ExampleNewStatusHandler() {
 		panic(err)
 	}
 	charges := map[string]string{"p-1": "succeeded", "p-2": "failed"}
-	endpoint, err := receiver.NewStatusHandler(func(_ context.Context, q payment.StatusQuery) (payment.StatusResponse, error) {
+	endpoint, err := receiver.NewStatusHandler(func(_ context.Context, q payment.Question) (payment.Answer, error) {
 		if q.Refund != "" {
-			return payment.StatusResponse{}, errors.New("ask the channel about refunds here")
+			return payment.Answer{}, errors.New("ask the channel about refunds here")
 		}
 		if result, ok := charges[q.Payment]; ok {
-			return payment.StatusResponse{Result: result, Reference: "ch-" + q.Payment}, nil
+			return payment.Answer{Result: result, Reference: "ch-" + q.Payment}, nil
 		}
-		return payment.StatusResponse{Result: "not_found"}, nil
+		return payment.Answer{Result: "not_found"}, nil
 	}, key)
 	if err != nil {
 		panic(err)

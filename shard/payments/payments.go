@@ -47,7 +47,7 @@ type Store interface {
 	ReportPayment(ctx context.Context, k jobs.PaymentKey, r payment.Report) (payment.Change, error)
 	SettlePayment(ctx context.Context, k jobs.PaymentKey, r payment.Report, by ledger.Caller) (payment.Change, error)
 	RedoSettlement(ctx context.Context, r *approval.Request) (payment.Change, error)
-	RefundPayment(ctx context.Context, k jobs.PaymentKey, r payment.RefundRequest) (payment.Change, error)
+	RefundPayment(ctx context.Context, k jobs.PaymentKey, r payment.Return) (payment.Change, error)
 	LookAtPayment(ctx context.Context, k jobs.PaymentKey) (payment.Change, error)
 	PostponePayment(ctx context.Context, k jobs.PaymentKey, d time.Duration) (payment.Change, error)
 	DuePayments(ctx context.Context, tenant string, n int) ([]jobs.PaymentView, error)
@@ -75,7 +75,7 @@ type Asker interface {
 	// Wait returns the time until the channel may be queried, or 0 if it may be queried now.
 	Wait(c *payment.Channel) time.Duration
 	// Ask sends a status query and returns the response as a report, which may be inconclusive.
-	Ask(ctx context.Context, c *payment.Channel, q *payment.StatusQuery) payment.Report
+	Ask(ctx context.Context, c *payment.Channel, q *payment.Question) payment.Report
 }
 
 // Payments is the payment service. It is safe for concurrent use.
@@ -125,7 +125,7 @@ func (p *Payments) Redo(ctx context.Context, r *approval.Request) error {
 }
 
 // Refund records a chargeback, or a refund before it is sent to the channel.
-func (p *Payments) Refund(ctx context.Context, k jobs.PaymentKey, r payment.RefundRequest) (payment.Change, error) {
+func (p *Payments) Refund(ctx context.Context, k jobs.PaymentKey, r payment.Return) (payment.Change, error) {
 	ctx = db.WithFollowUp(ctx)
 	return p.settleAfter(ctx)(p.store.RefundPayment(ctx, k, r))
 }

@@ -79,7 +79,7 @@ func (d *runner) sendStatement(ctx context.Context) error {
 
 // handleStatusQuery responds to a payment status query on behalf of the channel.
 func handleStatusQuery(w http.ResponseWriter, r *http.Request) {
-	var q payment.StatusQuery
+	var q payment.Question
 	if raw, err := io.ReadAll(io.LimitReader(r.Body, 1<<20)); err != nil || json.Unmarshal(raw, &q) != nil {
 		w.WriteHeader(http.StatusBadRequest)
 		return

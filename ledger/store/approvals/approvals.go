@@ -62,7 +62,7 @@ func (s *Approvals) Put(tx kv.Tx, now time.Time, old, r *approval.Request) error
 	schema.Approvals.Put(s.keys, tx, old, r)
 	if !r.Budget.IsZero() {
 		last := r.Story[len(r.Story)-1]
-		tx.Set(s.keys.Note(&ledger.Note{Budget: r.Budget, What: noteTypes[last.Act], About: r.ID, At: last.At}), nil)
+		tx.Set(s.keys.Note(&ledger.Noted{Budget: r.Budget, What: noteTypes[last.Act], About: r.ID, At: last.At}), nil)
 	}
 	before := old.Cases()
 	if r.State == approval.Open {

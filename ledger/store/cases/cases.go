@@ -89,7 +89,7 @@ func (s *Cases) Reindex(tx kv.Tx, k []byte) error {
 // writes more detailed notes.
 func (s *Cases) queueNote(tx kv.Tx, c *casefile.Case, noteType string, now time.Time) {
 	if !c.Budget.IsZero() && c.Kind != casefile.ApprovalAsked {
-		tx.Set(s.keys.Note(&ledger.Note{Budget: c.Budget, What: noteType, About: c.ID(), At: now}), nil)
+		tx.Set(s.keys.Note(&ledger.Noted{Budget: c.Budget, What: noteType, About: c.ID(), At: now}), nil)
 	}
 }
 

@@ -160,7 +160,7 @@ func (s *Store) Expire(ctx context.Context, tenant string, n int) (int, error) {
 }
 
 // publish queues a note for the budget's ledger. Appending the note emits an event.
-func (s *Store) publish(tx kv.Tx, n *ledger.Note) { tx.Set(s.keys.Note(n), nil) }
+func (s *Store) publish(tx kv.Tx, n *ledger.Noted) { tx.Set(s.keys.Note(n), nil) }
 
 // find reads a code. A pending code, whose batch has not activated it yet, is reported as not found.
 func (s *Store) find(r kv.Reader, tenant, id string) (*coupon.Code, error) {

@@ -20,7 +20,7 @@ func (s *Jobs) Recall(ctx context.Context) error { return s.RepairDueTimes(ctx) 
 // Tell is the former name of [QueueNote].
 //
 // Deprecated: Use QueueNote.
-func Tell(tx kv.Tx, keys *schema.Keys, n *ledger.Note) { QueueNote(tx, keys, n) }
+func Tell(tx kv.Tx, keys *schema.Keys, n *ledger.Noted) { QueueNote(tx, keys, n) }
 
 // LaneAsked is the former name of [LaneApprovals].
 //

@@ -47,7 +47,7 @@ func (s *Store) Payment(ctx context.Context, k Key) (*View, error) {
 		}
 		hypothetical := v.Payment // pretend that the payment settled now
 		hypothetical.Settled = v.Now
-		now, _ := hypothetical.Sample()
+		now, _ := hypothetical.Past()
 		a := payment.Advise(history, now)
 		v.Advice = &a
 		return nil
@@ -56,12 +56,12 @@ func (s *Store) Payment(ctx context.Context, k Key) (*View, error) {
 }
 
 // readHistory returns the final outcomes of a channel's payments that were once unknown, oldest first.
-func (s *Store) readHistory(r kv.Reader, tenant, channel string) ([]payment.Sample, error) {
+func (s *Store) readHistory(r kv.Reader, tenant, channel string) ([]payment.Past, error) {
 	rows, _, err := r.Range(s.keys.PaymentPastsOf(tenant, channel).All(), kv.RangeOptions{Limit: maxHistory, Reverse: true}).Wait()
 	if err != nil {
 		return nil, err
 	}
-	history := make([]payment.Sample, 0, len(rows))
+	history := make([]payment.Past, 0, len(rows))
 	for _, row := range rows {
 		p, err := schema.DecodePast(row.Value)
 		if err != nil {

@@ -157,7 +157,7 @@ func DecodeVerdict(v []byte) (payment.Report, error) {
 }
 
 // EncodePast encodes a payment's outcome for its channel's history.
-func EncodePast(p payment.Sample) []byte {
+func EncodePast(p payment.Past) []byte {
 	var e enc
 	e.uvarint(CodecVersion)
 	e.str(p.Code)
@@ -168,9 +168,9 @@ func EncodePast(p payment.Sample) []byte {
 }
 
 // DecodePast decodes a value written by EncodePast.
-func DecodePast(v []byte) (payment.Sample, error) {
+func DecodePast(v []byte) (payment.Past, error) {
 	d := newDec(v)
-	p := payment.Sample{Code: d.str(), Band: int(d.bounded(19)), Age: d.duration(), Succeeded: d.flag()}
+	p := payment.Past{Code: d.str(), Band: int(d.bounded(19)), Age: d.duration(), Succeeded: d.flag()}
 	return p, d.end()
 }
 

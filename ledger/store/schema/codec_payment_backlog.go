@@ -66,7 +66,7 @@ func (s *Keys) DecodeBacklogRow(row kv.KeyValue) (payment.Backlog, error) {
 			l.Notices = append(l.Notices, payment.Notice{Report: &r})
 			continue
 		}
-		r := payment.RefundRequest{ID: d.str(), Amount: d.svarint(), Taken: d.flag()}
+		r := payment.Return{ID: d.str(), Amount: d.svarint(), Taken: d.flag()}
 		r.Lines = d.lines(payment.MaxRefundLines)
 		l.Notices = append(l.Notices, payment.Notice{Return: &r})
 	}

@@ -10,13 +10,13 @@ import (
 // Note returns the key of a note queued for a budget's ledger:
 //
 //	W, 7, tenant, "", at, funder, key, what, about
-func (s *Keys) Note(n *ledger.Note) Key {
+func (s *Keys) Note(n *ledger.Noted) Key {
 	return s.LanePlace(LaneNote, work.Place{Tenant: n.Budget.Tenant}).Uint(keyMillis(n.At)).Str(n.Budget.Funder).Str(n.Budget.Key).Str(n.What).Str(n.About)
 }
 
 // ReadNote parses a key built by Note.
-func (s *Keys) ReadNote(k []byte) (ledger.Note, error) {
+func (s *Keys) ReadNote(k []byte) (ledger.Noted, error) {
 	p, at, r := s.ReadDue(LaneNote, k)
-	n := ledger.Note{Budget: ledger.BudgetID{Tenant: p.Tenant, Funder: r.Str(), Key: r.Str()}, What: r.Str(), About: r.Str(), At: at.Truncate(time.Millisecond)}
+	n := ledger.Noted{Budget: ledger.BudgetID{Tenant: p.Tenant, Funder: r.Str(), Key: r.Str()}, What: r.Str(), About: r.Str(), At: at.Truncate(time.Millisecond)}
 	return n, r.End()
 }

@@ -56,8 +56,8 @@ var (
 	// paymentHistory holds the final outcomes of payments that were once unknown.
 	paymentHistory = Payments.index(Index[payment.Payment]{
 		Name: "channel history", Layout: layout[payment.Payment](TablePayment, paymentTenant, PaymentPasts, paymentChannel, paymentSettled, paymentOrder, paymentID),
-		When:  func(p *payment.Payment) bool { _, ended := p.Sample(); return ended },
-		Value: func(p *payment.Payment) []byte { past, _ := p.Sample(); return EncodePast(past) },
+		When:  func(p *payment.Payment) bool { _, ended := p.Past(); return ended },
+		Value: func(p *payment.Payment) []byte { past, _ := p.Past(); return EncodePast(past) },
 	})
 	paymentsDue = Payments.index(Index[payment.Payment]{
 		Name: dueIndex, Effect: "its outcome will not be queried",
