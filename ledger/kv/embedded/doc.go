@@ -46,6 +46,10 @@
 //
 // A false positive, a cleared range or a V older than S only costs a normal snapshot read.
 //
+// The first command on a whole order reads an empty range instead of an absent key. A second Bloom filter therefore
+// has the prefixes of the written keys that end in a zero byte. If it lacks the prefix that all keys of a range share,
+// and the tables have no row in the range, the range is empty.
+//
 // # Versions
 //
 // Each group has one version, and a stamp is that version plus the position in the group. Versions are reserved on

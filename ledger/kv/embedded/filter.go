@@ -8,14 +8,15 @@ import (
 
 // filter tracks the keys written since its creation, with false positives but no false negatives. It supports one
 // writer and concurrent readers.
-//
-// Point keys use a blocked Bloom filter with two bits in one word (Putze, Sanders, Singler: Cache-, Hash- and
-// Space-Efficient Bloom Filters, 2007), so a lookup costs one memory access. Adding more keys only raises the false
-// positive rate.
 type filter struct {
-	words  []atomic.Uint64 // the length is a power of two
-	ranges atomic.Pointer[spanSet]
+	keys, prefixes bloomSet
+	ranges         atomic.Pointer[spanSet]
 }
+
+// bloomSet is a blocked Bloom filter with two bits in one word (Putze, Sanders, Singler: Cache-, Hash- and
+// Space-Efficient Bloom Filters, 2007), so a lookup costs one memory access. Adding more keys only raises the false
+// positive rate. The length is a power of two.
+type bloomSet []atomic.Uint64
 
 // filterDivisor is the ratio of memtable size to filter size. A row takes at least 100 bytes of memtable, which gives
 // at least 25 bits per key and a false positive rate of at most 1%.
@@ -33,21 +34,33 @@ func newFilter(memTableBytes uint64) *filter {
 	for n < memTableBytes/filterDivisor/8 {
 		n *= 2
 	}
-	return &filter{words: make([]atomic.Uint64, n)}
+	return &filter{keys: make(bloomSet, n), prefixes: make(bloomSet, n)}
 }
 
 // at returns the word and bit mask for a key's hash.
-func (f *filter) at(hash uint64) (word *atomic.Uint64, bits uint64) {
-	return &f.words[hash>>12&uint64(len(f.words)-1)], 1<<(hash&63) | 1<<(hash>>6&63)
+func (s bloomSet) at(hash uint64) (word *atomic.Uint64, bits uint64) {
+	return &s[hash>>12&uint64(len(s)-1)], 1<<(hash&63) | 1<<(hash>>6&63)
+}
+
+func (s bloomSet) add(hash uint64) {
+	word, bits := s.at(hash)
+	if old := word.Load(); old&bits != bits {
+		word.Store(old | bits)
+	}
+}
+
+func (s bloomSet) has(hash uint64) bool {
+	word, bits := s.at(hash)
+	return word.Load()&bits == bits
 }
 
 // add adds the keys and ranges that w writes.
 func (f *filter) add(w *writeSet) {
+	var previous []byte
 	w.eachPoint(func(p point) {
-		word, bits := f.at(p.hash)
-		if old := word.Load(); old&bits != bits {
-			word.Store(old | bits)
-		}
+		f.keys.add(p.hash)
+		f.addPrefixes(p.key, previous)
+		previous = p.key
 	})
 	for i := range w.ops {
 		if o := &w.ops[i]; o.kind == opClearRange {
@@ -71,8 +84,7 @@ func (f *filter) addRange(sp span) {
 
 // mayContain reports whether key may have been written.
 func (f *filter) mayContain(hash uint64, key []byte) bool {
-	word, bits := f.at(hash)
-	if word.Load()&bits == bits {
+	if f.keys.has(hash) {
 		return true
 	}
 	ranges := f.ranges.Load()

@@ -43,6 +43,13 @@ func (t *tx) scan(r kv.Range, opt kv.RangeOptions, snapshot bool, out *rows) (er
 	if v.snap == nil {
 		return t.snapshotClosed("range")
 	}
+	own := t.writesInRange(r)
+	if len(own) == 0 && t.knownEmpty(r) {
+		if !snapshot {
+			t.addRangeRead(r, false, false, nil)
+		}
+		return nil
+	}
 	bounds := pebble.IterOptions{UpperBound: r.End}
 	if len(r.Begin) > 0 { // Pebble built with -race cannot seek to an empty key
 		bounds.LowerBound = r.Begin
@@ -51,7 +58,7 @@ func (t *tx) scan(r kv.Range, opt kv.RangeOptions, snapshot bool, out *rows) (er
 	if err != nil {
 		return t.store.ioError("range", err)
 	}
-	m := &merge{t: t, reverse: opt.Reverse, it: it, own: t.writesInRange(r)}
+	m := &merge{t: t, reverse: opt.Reverse, it: it, own: own}
 	more, err := m.run(opt.Limit)
 	if cerr := it.Close(); err == nil && cerr != nil {
 		err = t.store.ioError("range", cerr)
