@@ -21,6 +21,10 @@ type Step struct {
 	// Swap is set if the same transaction has returned money to the budget. The step may take it from another
 	// bucket, whatever the budget's exhaustion policy.
 	Swap bool
+	// Continues is the hold that a Reserve replaces in the same transaction, with other attributes and no higher amount.
+	// As nothing new is taken, the state of the budget and of the code cannot reject the step, nor can a limit counter
+	// that the hold already uses.
+	Continues *Attempt
 }
 
 // LimitCredit is an amount of one limit counter.
@@ -35,7 +39,7 @@ func (s *Step) Credit(u *Use, attributes []Attribute) (n int64) {
 	switch {
 	case s == nil:
 		return 0
-	case s.Undo:
+	case s.Undo, s.Continues != nil && s.Continues.usesCounter(u, attributes):
 		return MaxSum
 	}
 	for i := range s.Credits {
@@ -44,6 +48,13 @@ func (s *Step) Credit(u *Use, attributes []Attribute) (n int64) {
 		}
 	}
 	return n
+}
+
+// usesCounter reports whether the attempt counts in the same counter as a use with the given attributes.
+func (a *Attempt) usesCounter(u *Use, attributes []Attribute) bool {
+	return slices.ContainsFunc(a.Uses, func(own Use) bool {
+		return own.Limit == u.Limit && own.Created.Equal(u.Created) && own.Window.Equal(u.Window) && own.Subject(a.Attributes) == u.Subject(attributes)
+	})
 }
 
 // Adjustment is the part of a receipt that is specific to Adjust. Consecutive adjustments of an attempt share one
@@ -182,13 +193,16 @@ func reserveInCart(v *View, c *Command, a *Attempt) Decision {
 	if a != nil && a.State == StateReserved {
 		return unchanged(c, a)
 	}
-	fresh := v
+	fresh := *v
 	if a.Removed() {
-		w := *v
-		w.Row = &Reservation{Key: v.Row.Key}
-		fresh = &w
+		fresh.Row = &Reservation{Key: v.Row.Key}
 	}
-	d := reserve(fresh, c)
+	if c.Step.Continues != nil && v.Budget != nil {
+		open := *v.Budget
+		open.State, open.Policy.Starts, open.Policy.Ends = BudgetOpen, time.Time{}, time.Time{}
+		fresh.Budget = &open
+	}
+	d := reserve(&fresh, c)
 	if d.Rejection != nil {
 		return reject(d.Rejection)
 	}

@@ -13,12 +13,13 @@ func (c *Code) Refusal(cmd *ledger.Command, now time.Time) ledger.CodeReason {
 		return ledger.CodeUnknown
 	}
 	customer := ledger.AttributeValue(cmd.Attributes, ledger.CustomerAttribute)
+	held := cmd.Step != nil && cmd.Step.Continues != nil
 	switch state := c.StateAt(now); {
-	case state == Revoked:
+	case state == Revoked && !held:
 		return ledger.CodeRevoked
-	case state == Expired:
+	case state == Expired && !held:
 		return ledger.CodeExpired
-	case !state.Live():
+	case !state.Live() && !held:
 		return ledger.CodeUnknown
 	case cmd.Budget != c.Budget:
 		return ledger.CodeOtherBudget

@@ -120,7 +120,12 @@ func (o *Order) benefitsWith(c *ledger.Command) (n int) {
 
 // replaces reports whether b differs from a hold in a way that needs a new attempt.
 func replaces(c *ledger.Command, b *ledger.CartBenefit, a *ledger.Attempt) bool {
-	return b.Budget != a.Leg.Bucket.Budget || b.CodeID != a.CodeID() || !slices.Equal(c.Attributes, a.Attributes)
+	return !sameSource(b, a) || !slices.Equal(c.Attributes, a.Attributes)
+}
+
+// sameSource reports whether b has the budget and the code of a hold.
+func sameSource(b *ledger.CartBenefit, a *ledger.Attempt) bool {
+	return b.Budget == a.Leg.Bucket.Budget && b.CodeID == a.CodeID()
 }
 
 // nextAttempt returns the attempt that b opens: the last one if it was removed and still fits, or else a new one.
@@ -178,6 +183,9 @@ func (o *Order) raises(swap bool) (steps []ledger.Command) {
 		case a == nil || replaced:
 			c = b.Reserve(&p.Command)
 			c.Attempt, c.Step = nextAttempt(&p.Command, b, res), &ledger.Step{Fence: o.Fence, Revision: p.Revision}
+			if replaced && sameSource(b, a) && b.Amount <= total(a) {
+				c.Step.Continues = a
+			}
 			if res.Attempt(c.Attempt) != nil {
 				c.Quote = nil // an undo could not take it back, so the Lower phase sets it
 			}

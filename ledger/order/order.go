@@ -15,6 +15,8 @@ const (
 	MaxBenefits = 128
 	// ResumeAfter is how long a change may be pending before the scanner completes it.
 	ResumeAfter = 5 * time.Second
+	// MaxCommits is the number of completed commits whose retries an order recognizes.
+	MaxCommits = 128
 )
 
 // Row is the stored state of an order that has used a command on the whole order.
@@ -34,7 +36,12 @@ type Row struct {
 	// Due is when the scanner completes Pending. Both are zero if no change is in progress.
 	Due     time.Time
 	Pending *Change
+	// Commits lists the completed CommitOrder commands that named a payment or a revision, oldest first.
+	Commits []Committed
 }
+
+// Committed identifies a completed CommitOrder by the hash of its payment ID and the revision that it paid for.
+type Committed struct{ Payment, Revision uint64 }
 
 // Phase is a stage of a change; see the package comment.
 type Phase uint8
@@ -198,7 +205,9 @@ func (o *Order) advance(refusals []ledger.Refusal) {
 			return
 		}
 	case Commit:
-		p.Refusals = refusals
+		if p.Refusals = refusals; len(refusals) == 0 {
+			o.recordCommit(&p.Command)
+		}
 	case Lower:
 		o.Revision, o.Accepted, o.Digest, o.Refusals, o.Released = p.Revision, p.Revision, p.Digest, nil, false
 	case Undo:

@@ -13,6 +13,9 @@ func (o *Order) beginCommit(c *ledger.Command) (*Change, *ledger.Rejection) {
 	if revision := c.Cart.Revision; revision != 0 && revision != o.Accepted {
 		return nil, stale(revision, fmt.Sprint(o.Accepted), "is not the revision that the order holds")
 	}
+	if o.repeatsCommit(c) {
+		return nil, nil
+	}
 	p := &Change{Command: *c, Revision: o.Accepted, Phase: CommitLate}
 	var refusals []ledger.Refusal
 	unpaid, paid := false, false
@@ -35,6 +38,7 @@ func (o *Order) beginCommit(c *ledger.Command) (*Change, *ledger.Rejection) {
 			Instead: "hold it again (coffer order hold), or reclaim its benefits if it was paid (coffer order reclaim)",
 		}
 	case paid || o.Accepted > 0: // an accepted cart may be empty
+		o.recordCommit(c)
 		return nil, nil
 	}
 	return nil, &ledger.Rejection{
@@ -42,6 +46,27 @@ func (o *Order) beginCommit(c *ledger.Command) (*Change, *ledger.Rejection) {
 		Instead: "hold them first (coffer order hold), or check the order id and the tenant",
 	}
 }
+
+// repeatsCommit reports whether c is a retry of a completed CommitOrder. It must then spend nothing, even if the order
+// holds more by now.
+func (o *Order) repeatsCommit(c *ledger.Command) bool {
+	payment := ledger.Hash64(0, c.ID)
+	return identifiesCommit(c) && slices.ContainsFunc(o.Commits, func(done Committed) bool {
+		return done.Payment == payment && (c.Cart.Revision == 0 || c.Cart.Revision == done.Revision)
+	})
+}
+
+// recordCommit records that c is complete. It takes a new fence, which tells the store that the row has changed.
+func (o *Order) recordCommit(c *ledger.Command) {
+	if identifiesCommit(c) {
+		kept := slices.Clip(o.Commits[max(0, len(o.Commits)+1-MaxCommits):])
+		o.Commits = append(kept, Committed{Payment: ledger.Hash64(0, c.ID), Revision: o.Accepted})
+		o.Fence++
+	}
+}
+
+// identifiesCommit reports whether a CommitOrder can be told from a later one.
+func identifiesCommit(c *ledger.Command) bool { return c.ID != "" || c.Cart.Revision != 0 }
 
 // checkCommit rejects the commit of one benefit. a is its attempt in the cart, or nil.
 func checkCommit(p *Change, res *ledger.Reservation, a *ledger.Attempt) *ledger.Rejection {

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -64,6 +65,7 @@ func (b *batch) decodeOrders(cmds []*ledger.Command) error {
 	for _, st := range b.orders {
 		slices.SortFunc(st.Benefits, func(x, y *ledger.Reservation) int { return cmp.Compare(x.Key.Benefit, y.Key.Benefit) })
 	}
+	slices.SortFunc(b.read, func(x, y pendingRead) int { return bytes.Compare(x.key, y.key) }) // as in readRows
 	return nil
 }
 
@@ -182,8 +184,10 @@ func (b *batch) bucketOfStep(c *ledger.Command) (ledger.BucketID, bool) {
 
 // Run implements order.Transaction.
 func (t orderTransaction) Run(steps []ledger.Command) (refusals []ledger.Refusal, err error) {
-	if err := t.loadSteps(steps); err != nil {
-		return nil, err
+	if slices.ContainsFunc(steps, t.needsReads) {
+		if err := t.loadSteps(steps); err != nil {
+			return nil, err
+		}
 	}
 	for i := range steps {
 		c, row := &steps[i], t.rows[steps[i].Key]
@@ -208,6 +212,16 @@ func (t orderTransaction) Run(steps []ledger.Command) (refusals []ledger.Refusal
 		}
 	}
 	return refusals, nil
+}
+
+// needsReads reports whether a step may read more than the batch has: its budget, its bucket, a code or limits.
+func (b *batch) needsReads(c ledger.Command) bool {
+	st := b.budgets[c.Budget]
+	if st == nil || st.budget == nil || len(st.budget.Limits) > 0 || c.CodeID != "" || c.Op == ledger.OpAdjust {
+		return true
+	}
+	id, _ := b.bucketOfStep(&c)
+	return b.buckets[id] == nil || !b.buckets[id].inBatch || b.buckets[id].snapshotOnly
 }
 
 // loadSteps adds the buckets of steps to the batch. Only a swap or a preview needs any that the batch lacks; it then
@@ -293,13 +307,17 @@ func (b *batch) remainingWithCredit(v *ledger.LimitView, bucket ledger.BucketID,
 // flushOrders writes the order rows that changed, and reports whether there were any. A first command that is
 // rejected as invalid leaves no row.
 func (b *batch) flushOrders() (wrote bool) {
+	var changed []*orderState
 	for _, st := range b.orders {
-		if st.before == nil && (st.Revision > 0 || st.Pending != nil) || st.before != nil && st.Fence != st.before.Fence {
-			schema.Orders.Put(b.s.keys, b.tx, st.before, &st.Row)
-			wrote = true
+		if st.before == nil && (st.Revision > 0 || st.Pending != nil || st.Commits != nil) || st.before != nil && st.Fence != st.before.Fence {
+			changed = append(changed, st)
 		}
 	}
-	return wrote
+	slices.SortFunc(changed, func(x, y *orderState) int { return bytes.Compare(x.key, y.key) })
+	for _, st := range changed {
+		schema.Orders.Put(b.s.keys, b.tx, st.before, &st.Row)
+	}
+	return len(changed) > 0
 }
 
 // previewWholeOrder is preview for a command on a whole order.

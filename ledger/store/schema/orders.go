@@ -38,14 +38,20 @@ func (s *Keys) Order(tenant, id string) Key {
 	return s.Table(TableOrder).Uint(orderSlot(tenant, id)).Str(tenant).Str(id)
 }
 
-// orderWithActor is the version of a row that ends with the sender of its pending change.
-const orderWithActor = 2
+// Later versions of an order's row. The first appends the sender of its pending change, and the second also its
+// commits.
+const (
+	orderWithActor   = 2
+	orderWithCommits = 3
+)
 
 // EncodeOrderRow encodes an order's row.
 func EncodeOrderRow(o *order.Row) []byte {
 	e := enc(make([]byte, 0, 32))
 	version := uint64(CodecVersion)
-	if o.Pending != nil && o.Pending.Command.By.Person != "" {
+	if len(o.Commits) > 0 {
+		version = orderWithCommits
+	} else if o.Pending != nil && o.Pending.Command.By.Person != "" {
 		version = orderWithActor
 	}
 	e.uvarint(version)
@@ -57,24 +63,35 @@ func EncodeOrderRow(o *order.Row) []byte {
 	e.refusals(o.Refusals)
 	if e.flag(o.Pending != nil); o.Pending != nil {
 		e.time(o.Due)
-		e.orderChange(o.Pending)
+		if e.orderChange(o.Pending); version >= orderWithActor {
+			e.str(o.Pending.Command.By.Person)
+		}
 	}
-	if version == orderWithActor {
-		e.str(o.Pending.Command.By.Person)
+	if version == orderWithCommits {
+		e.uvarint(uint64(len(o.Commits)))
+		for _, c := range o.Commits {
+			e.uvarint(c.Payment)
+			e.uvarint(c.Revision)
+		}
 	}
 	return e
 }
 
 // DecodeOrderRow decodes an order's row.
 func DecodeOrderRow(tenant, id string, v []byte) (*order.Row, error) {
-	d, version := newVersionedDec(v, orderWithActor)
+	d, version := newVersionedDec(v, orderWithCommits)
 	o := &order.Row{
 		Tenant: tenant, ID: id, Revision: d.uvarint(), Accepted: d.uvarint(), Fence: d.uvarint(), Digest: d.str(), Released: d.flag(), Refusals: d.refusals(),
 	}
 	if d.flag() {
 		o.Due, o.Pending = d.time(), d.orderChange(ledger.OrderKey{Tenant: tenant, Order: id})
-		if version == orderWithActor {
+		if version >= orderWithActor {
 			o.Pending.Command.By.Person = d.str()
+		}
+	}
+	if version == orderWithCommits {
+		for range d.bounded(order.MaxCommits) {
+			o.Commits = append(o.Commits, order.Committed{Payment: d.uvarint(), Revision: d.uvarint()})
 		}
 	}
 	return o, d.end()

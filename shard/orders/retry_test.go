@@ -1,0 +1,117 @@
+package orders
+
+import (
+	"testing"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+)
+
+func pay(order, payment string, revision uint64) ledger.Command {
+	c := whole(ledger.OpCommitOrder, order, revision)
+	c.ID = payment
+	return c
+}
+
+func TestRepeatedCommitSpendsNothingNew(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.budget("A", 1, 1000)
+	s.budget("B", 1, 1000)
+	reserve := func(o string, b ledger.CartBenefit) {
+		c := hold(o, 0)
+		s.must(b.Reserve(&c))
+	}
+	holdA, addB := func(o string) { s.must(hold(o, 0, from("A", 10))) }, func(o string) { s.must(hold(o, 0, from("A", 10), from("B", 20))) }
+	reserveA, reserveB := func(o string) { reserve(o, from("A", 10)) }, func(o string) { reserve(o, from("B", 20)) }
+	for o, tc := range map[string]struct {
+		before, after func(string)
+		payment       string
+		revision      uint64
+		want          string
+	}{
+		"added by a revision":   {holdA, addB, "p", 0, "A 0+10, B 20"},
+		"added by a reserve":    {holdA, reserveB, "p", 1, "A 0+10, B 20"},
+		"only a revision":       {holdA, reserveB, "", 1, "A 0+10, B 20"},
+		"never held as a cart":  {reserveA, reserveB, "p", 0, "A 0+10, B 20"},
+		"paid an empty cart":    {func(o string) { s.must(hold(o, 0)) }, holdA, "p", 0, "A 10"},
+		"was already committed": {func(o string) { holdA(o); s.must(on(ledger.OpCommit, o, "A", "", 0)) }, addB, "p", 0, "A 0+10, B 20"},
+		"refunded and held":     {holdA, func(o string) { s.must(on(ledger.OpReverse, o, "A", "r", 10)); holdA(o) }, "p", 0, "A 10"},
+		"paid again in between": {holdA, func(o string) {
+			addB(o)
+			s.must(pay(o, "q", 0))
+			s.must(hold(o, 0, named("C", "B", 5)))
+		}, "p", 0, "A 0+10, B 0+20, C 5"},
+	} {
+		tc.before(o)
+		s.must(pay(o, tc.payment, tc.revision))
+		tc.after(o)
+		if !s.must(pay(o, tc.payment, tc.revision)).Replayed {
+			t.Errorf("order %s: the retry is not a replay", o)
+		}
+		if got := s.holdings(o); got != tc.want {
+			t.Errorf("order %s has %q, want %q", o, got, tc.want)
+		}
+	}
+	s.must(pay("added by a revision", "p", 2))
+	s.want("added by a revision", "A 0+10, B 0+20")
+}
+
+// Only a complete CommitOrder uses up its payment.
+func TestPaymentCommitsWhatItLeftHeld(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	for _, key := range []string{"A", "B", "C"} {
+		s.budget(key, 1, 100)
+	}
+	s.must(hold("part", 1, from("A", 10), from("C", 20)))
+	s.must(on(ledger.OpCommit, "part", "A", "p", 0))
+	s.must(pay("part", "p", 0))
+	s.want("part", "A 0+10, C 0+20")
+
+	s.must(hold("late", 1, from("A", 10), from("B", 100), from("C", 20)))
+	s.expire("late", "A", "B")
+	s.must(hold("rival", 1, from("B", 1)))
+	s.refused(ledger.InsufficientBudget, pay("late", "p", 0))
+	s.must(hold("late", 2, from("A", 10), from("C", 20)))
+	s.must(pay("late", "p", 0))
+	s.want("late", "A 0+10, C 0+20")
+}
+
+// withAttributes returns c with the given customer and shipping method.
+func withAttributes(customer, shipping string, c ledger.Command) ledger.Command {
+	c.Attributes = []ledger.Attribute{{Name: "customer", Value: customer}, {Name: "shipping", Value: shipping}}
+	return c
+}
+
+func TestDecreaseWithNewAttributesSucceeds(t *testing.T) {
+	t.Parallel()
+	ended := ledger.Command{Op: ledger.OpUpdate, Budget: storetest.Budget("A"), ID: "end", Changes: ledger.ChangeEnds}
+	ended.Policy.Ends = storetest.Start.Add(time.Second)
+	for code, change := range map[ledger.Code]ledger.Command{
+		ledger.BudgetEnded:      ended,
+		ledger.BudgetFrozenCode: storetest.OnBudget(ledger.OpFreeze, "A", "freeze", 0),
+		ledger.BudgetClosedCode: storetest.OnBudget(ledger.OpClose, "A", "close", 0),
+	} {
+		s := newShop(t)
+		s.limit(ledger.Limit{Name: "once", By: []string{"customer"}, Max: 1})
+		s.limit(ledger.Limit{Name: "total", Max: 2001, Currency: "BRL"})
+		s.budget("A", 2, 2001, "once", "total")
+		s.budget("B", 1, 100, "once")
+		s.must(hold("o", 1, from("A", 2000)))
+		s.must(withAttributes("bob", "post", hold("bob's", 1, from("A", 1))))
+		s.must(change)
+		s.Clock.Advance(time.Minute)
+		s.must(withAttributes("ann", "post", hold("o", 2, from("A", 1500))))
+		s.refused(code, withAttributes("ann", "courier", hold("o", 3, from("A", 1501))))
+		s.refused(ledger.LimitReachedCode, withAttributes("bob", "post", hold("o", 4, from("A", 1000))))
+		s.want("o", "A 1500")
+		s.must(withAttributes("cat", "post", hold("o", 5, from("A", 1500))))
+		s.refused(ledger.LimitReachedCode, withAttributes("cat", "post", hold("cat's", 1, from("B", 1))))
+		s.must(hold("ann's", 1, from("B", 1)))
+		s.must(pay("o", "p", 5))
+		s.want("o", "A 0+1500")
+		s.wantAvailable("A", 500)
+	}
+}
