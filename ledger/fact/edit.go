@@ -1,6 +1,7 @@
 package fact
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -22,7 +23,27 @@ func (v *View) ExcludesEdit(f *Row, benefit string, a *ledger.Attempt) bool {
 		return payment.excludesEdit(benefit, a, &edit.Outcome)
 	}
 	released, ok := a.EditReleased()
-	return f.Received.Before(edit.Outcome.At) || ok && !f.Received.Before(released)
+	return f.Received.Before(edit.Outcome.At) || ok && !f.Received.Before(released) || v.confirmsCommit(f, a, edit)
+}
+
+// confirmsCommit reports whether a success is the payment behind a commit that named none and preceded the edit. That
+// is the first payment to be reported that has no commit of its own.
+func (v *View) confirmsCommit(f *Row, a *ledger.Attempt, edit *ledger.Receipt) bool {
+	s := subject{fact: f, attempt: a}
+	if rc, ok := s.receipt(ledger.OpCommit, ""); !ok || rc.Outcome.Seq > edit.Outcome.Seq {
+		return false
+	}
+	first := f
+	for i := range v.Facts {
+		other := subject{fact: &v.Facts[i], attempt: a}
+		if _, own := other.findCommit(); own || other.fact.Kind != PaymentSucceeded || other.fact.State == Resolved {
+			continue
+		}
+		if cmp.Or(other.fact.Received.Compare(first.Received), cmp.Compare(other.fact.ID.String(), first.ID.String())) < 0 {
+			first = other.fact
+		}
+	}
+	return (&subject{fact: first}).id(ledger.OpCommit) == s.id(ledger.OpCommit)
 }
 
 // excludesEdit reports whether the payment's cart lacks the edit of attempt a. That is the case if the cart's amount

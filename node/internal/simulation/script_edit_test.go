@@ -23,6 +23,12 @@ var editSteps = map[string]func(*agent){
 	"paid":       (*agent).reportPaymentP,
 	"fact":       func(a *agent) { a.hear(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "f") },
 	"fact-2":     func(a *agent) { a.hear(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "g") },
+	"fact-again": func(a *agent) {
+		must(a, submitFact, &cofferv1.NewFact{Source: "other", EventId: "e", Kind: cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, OrderId: "o", ReferenceId: "f"})
+	},
+	"commit-p": func(a *agent) {
+		must(a, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: "o", PaymentId: "p"})
+	},
 	"fact-1000": func(a *agent) {
 		a.hear(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "f", &cofferv1.FactLine{BenefitKey: "coupon", AmountMinor: 1000})
 	},
@@ -68,6 +74,11 @@ func TestEditIsSpentOnlyByItsOwnPayment(t *testing.T) {
 		"hold commit fact edit release":                    {1000, 0},
 		"hold commit edit release fact":                    {1000, 0},
 		"hold commit edit fact-1000":                       {1000, 0},
+		"hold commit edit fact":                            {1000, 0},
+		"hold commit edit-short wait fact":                 {1000, 0},
+		"hold commit fact edit fact-again":                 {1000, 0},
+		"hold commit edit fact fact-2":                     {1500, 0},
+		"hold commit-p edit fact":                          {1500, 0},
 		"hold fact edit fact-2":                            {1500, 0},
 	} {
 		t.Run(story, func(t *testing.T) {
