@@ -32,6 +32,12 @@ type optionShopper struct {
 	email string
 	// perk is true while the customer has the perk.
 	perk bool
+	// whole is true if the shop uses HoldOrder and CommitOrder. cart has the benefits that were accepted, and order is
+	// the response to the last accepted revision.
+	whole    bool
+	revision uint64
+	cart     []*cofferv1.CartBenefit
+	order    *cofferv1.Order
 }
 
 func startOptionShoppers(a *agent) {
@@ -55,6 +61,7 @@ func startOptionShoppers(a *agent) {
 		a.spawn(fmt.Sprint("o-options-", i), a.home, roleShop, func(a *agent) {
 			a.pause(0, arrivalPeriod)
 			s := &optionShopper{agent: a, account: a.openAccount(a.topic), email: pick(a, "ann@example.com", "ann@example.com", "bo@example.com", "")}
+			s.whole = a.has(cartFeature, 60) && i%2 == 1
 			all = append(all, s)
 			s.shop()
 		})
@@ -74,7 +81,7 @@ func (s *optionShopper) shop() {
 		{BenefitKey: "credit", Wallet: storeCredit, UpTo: true, AmountMinor: s.between(200, 1200)},
 	} {
 		r.OrderId, r.Currency, r.Ttl = s.id, currency, durationpb.New(longHold)
-		o, refused := send(s.agent, (*api).Reserve, r, ledger.InsufficientBudget, ledger.LimitReachedCode, ledger.Gone)
+		o, refused := s.hold(r, attributes)
 		switch got := o.GetAmountMinor(); {
 		case refused == ledger.LimitReachedCode && s.email == "":
 			s.abort("the limit refused a guest")
@@ -93,8 +100,17 @@ func (s *optionShopper) shop() {
 		return
 	}
 	s.ended = true
+	var refused ledger.Code
+	if s.whole && len(held) > 0 {
+		s.note("carts with benefit options")
+		_, refused = send(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: s.order.GetRevision()}, ledger.Gone)
+	}
 	for _, o := range held {
-		_, refused := send(s.agent, (*api).Commit, &cofferv1.CommitRequest{OrderId: s.id, BenefitKey: o.GetBenefitKey()}, ledger.Gone)
+		if s.whole {
+			o.AmountMinor = s.inCart(o.GetBenefitKey()).GetAmountMinor() // a later revision may have got more of it
+		} else {
+			_, refused = send(s.agent, (*api).Commit, &cofferv1.CommitRequest{OrderId: s.id, BenefitKey: o.GetBenefitKey()}, ledger.Gone)
+		}
 		s.record(o, o.GetAmountMinor(), refused)
 		s.perk = s.perk || o.GetBudget() == perkBudget
 	}
@@ -106,6 +122,36 @@ func (s *optionShopper) shop() {
 			s.giveBack(o)
 		}
 	}
+}
+
+// hold sends a reserve, or adds its benefit to the cart.
+func (s *optionShopper) hold(r *cofferv1.ReserveRequest, attributes map[string]string) (*cofferv1.Outcome, ledger.Code) {
+	expected := []ledger.Code{ledger.InsufficientBudget, ledger.LimitReachedCode, ledger.Gone}
+	if !s.whole {
+		return send(s.agent, (*api).Reserve, r, expected...)
+	}
+	s.revision++
+	cart := append(slices.Clip(s.cart), &cofferv1.CartBenefit{
+		BenefitKey: r.GetBenefitKey(), Budget: r.GetBudget(), Wallet: r.GetWallet(), AmountMinor: r.GetAmountMinor(), UpTo: r.GetUpTo(), ZeroCost: r.GetZeroCost(),
+	})
+	order, refused := send(s.agent, (*api).HoldOrder, &cofferv1.HoldOrderRequest{
+		OrderId: s.id, Revision: s.revision, Benefits: cart, Currency: currency, Ttl: r.GetTtl(), Attributes: attributes,
+	}, expected...)
+	if refused != "" {
+		return nil, refused
+	}
+	s.cart, s.order = cart, order
+	return s.inCart(r.GetBenefitKey()), ""
+}
+
+// inCart returns a benefit of the last accepted revision as the outcome of a reserve.
+func (s *optionShopper) inCart(key string) *cofferv1.Outcome {
+	i := slices.IndexFunc(s.order.GetBenefits(), func(b *cofferv1.BenefitState) bool { return b.GetBenefitKey() == key })
+	if i < 0 {
+		s.abort("%s is missing from %v", key, s.order)
+	}
+	b := s.order.GetBenefits()[i]
+	return &cofferv1.Outcome{BenefitKey: key, Budget: b.GetBudget(), AmountMinor: b.GetHeldMinor()}
 }
 
 // record adds an accepted amount to what the customer has received.

@@ -85,6 +85,16 @@ func (p *participant) order(a *agent) {
 			"order_id": acc.id, "benefit_key": "coupon:A", "budget": couponBudget, "amount_minor": price, "currency": currency, "ttl": longHold.String(),
 		}}
 	}
+	whole := a.has(cartFeature, 60) && a.random(a.topic+" cart").IntN(3) == 0
+	if whole {
+		a.note("sagas with a cart")
+		payer, step = couponBudget, map[string]any{"name": "pay", "command": "hold_order", "confirm": true, "with": map[string]any{
+			"order_id": acc.id, "currency": currency, "ttl": longHold.String(), "benefits": []map[string]any{
+				{"benefit_key": "coupon:A", "budget": couponBudget, "amount_minor": price},
+				{"benefit_key": "shipping", "budget": shippingBudget, "amount_minor": price},
+			},
+		}}
+	}
 	id := acc.id + "-first"
 	if !p.run(a, id, step, pick(a, accepts, refuses, refuses, staysSilent)) && a.chance(80) {
 		a.note("second sagas")
@@ -93,7 +103,9 @@ func (p *participant) order(a *agent) {
 	}
 	acc.ended = true
 	if p.tasks[id].done {
-		acc.received[payer] = price
+		if acc.received[payer] = price; whole {
+			acc.received[shippingBudget] = price
+		}
 	}
 }
 

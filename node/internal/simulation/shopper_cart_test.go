@@ -37,10 +37,27 @@ func (o *order) holdRequest(cart []*item) *cofferv1.HoldOrderRequest {
 		OrderId: o.id, Revision: o.revision, Currency: currency, Ttl: durationpb.New(o.ttl),
 		Attributes: map[string]string{"customer": o.customer, "home": o.agent.site.name},
 	}
+	if o.deliveryFrom != 0 && o.revision >= o.deliveryFrom {
+		request.Attributes["delivery"] = "courier"
+	}
+	if o.revision == o.deliveryFrom && len(o.cart) > 0 {
+		o.note("attribute changes")
+	}
 	for _, it := range cart {
-		request.Benefits = append(request.Benefits, &cofferv1.CartBenefit{BenefitKey: it.key, Budget: it.budget, AmountMinor: it.amount})
+		b := &cofferv1.CartBenefit{BenefitKey: it.key, Budget: it.budget, AmountMinor: it.amount}
+		if o.has("quotes", 50) {
+			b.Quote = &cofferv1.Quote{Lines: []*cofferv1.QuoteLine{{LineId: "goods", Quantity: 2, AmountMinor: it.amount}}}
+		}
+		request.Benefits = append(request.Benefits, b)
 	}
 	return request
+}
+
+// onlyShrinks reports whether cart asks for nothing that the order does not certainly hold.
+func (o *order) onlyShrinks(cart []*item) bool {
+	return o.ttl == longHold && o.serial == 0 && len(o.cart) > 0 && !slices.ContainsFunc(cart, func(it *item) bool {
+		return !slices.ContainsFunc(o.cart, func(held *item) bool { return held.offer == it.offer && held.amount >= it.amount })
+	})
 }
 
 // revise makes cart the order's cart, unless the ledger refuses it. Sometimes a second browser tab sends an older
@@ -57,6 +74,9 @@ func (o *order) revise(cart []*item) {
 		p.fuse.Store(o.between(2, 8))
 	}
 	held, refused := send(o.agent, (*api).HoldOrder, o.holdRequest(cart), cartRefusals...)
+	if refused != "" && !raced && o.onlyShrinks(cart) {
+		o.abort("revision %d takes nothing new, but was refused with %s", o.revision, refused)
+	}
 	if refused != "" && raced { // the shop does not know whether the order has the older revision, so it starts over
 		cart = nil
 		held, refused = send(o.agent, (*api).HoldOrder, o.holdRequest(nil), ledger.Gone)
@@ -77,7 +97,7 @@ func (o *order) revise(cart []*item) {
 		o.attempts[b.GetBenefitKey()] = b.GetAttempt()
 	}
 	// A hold that had ended is withdrawn like a released one, so an empty cart may look like a cancelled order.
-	o.cart, o.looksCancelled = cart, len(cart) == 0
+	o.cart, o.looksCancelled, o.accepted = cart, len(cart) == 0, o.revision
 }
 
 // checkOutWhole simulates a shop that commits or releases the whole order itself. It leaves late payments to the shops
@@ -92,11 +112,17 @@ func checkOutWhole(o *order) {
 		o.end()
 	default:
 		o.note("whole orders committed")
-		_, refused := send(o.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: o.id, PaymentId: o.nextID("p")}, ledger.Gone)
+		commit := &cofferv1.CommitOrderRequest{OrderId: o.id, PaymentId: o.nextID("p")}
+		if o.may("commits without a payment", 30) {
+			commit.PaymentId, commit.Revision = "", o.accepted
+		}
+		_, refused := send(o.agent, (*api).CommitOrder, commit, ledger.Gone)
 		if refused != "" && !o.wasCommitted(o.cart[0]) {
 			o.abort("the commit was refused with %s while the order was held", refused)
 		}
-		o.deliver()
+		if o.deliver(); o.has("edits of paid orders", 80) {
+			o.editPaid(commit)
+		}
 	}
 }
 

@@ -51,9 +51,12 @@ type order struct {
 	// looksCancelled is true if the last change released the only open hold. A fact without lines cannot distinguish
 	// that from canceling the whole order.
 	looksCancelled bool
-	// whole is true if the shop sends the whole cart with each change, and revision is the last that it sent.
-	whole    bool
-	revision uint64
+	// whole is true if the shop sends the whole cart with each change, revision is the last that it sent, and accepted
+	// the last that the ledger accepted.
+	whole              bool
+	revision, accepted uint64
+	// deliveryFrom is the first revision that has an attribute for the delivery method, or 0.
+	deliveryFrom uint64
 	// prepaid is true if the payment succeeded before the first hold, so the ledger commits whichever cart comes first.
 	prepaid bool
 	// serial numbers the order's payments, refunds and facts.
@@ -91,6 +94,9 @@ func (w *world) spawnShoppers(s *site, n int, offers []offer, styles ...func(*or
 				o.ttl = shortHold
 			}
 			o.whole = a.has(cartFeature, 60) && a.chance(60)
+			if o.whole && a.has("attribute changes", 70) {
+				o.deliveryFrom = a.random(o.id + " delivery").Uint64N(6)
+			}
 			for range pick(a, 0, 1, 1, 2, 2, 2, 3) {
 				o.add()
 			}

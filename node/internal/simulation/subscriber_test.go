@@ -20,7 +20,11 @@ func startBilling(a *agent) {
 		if !a.has("billing "+customer.name, 50) {
 			continue
 		}
-		w := a.createWallet("w-"+customer.name, 100, 0)
+		unit := credits
+		if a.has("units with decimals", 50) {
+			unit = "USD/6"
+		}
+		w := a.createWalletIn(unit, "w-"+customer.name, 100, 0)
 		a.spawn(w.name, a.home, roleShop, func(a *agent) {
 			w.agent = a
 			a.pause(0, arrivalPeriod/4)
@@ -30,12 +34,16 @@ func startBilling(a *agent) {
 	}
 }
 
-// subscribe uses a daily plan across a boundary, and then cancels it.
+// subscribe uses a daily or monthly plan across a boundary, and then cancels it.
 func subscribe(w *wallet) {
 	const allowance, rollover, upgraded = 1000, 300, 2000
 	plan := &cofferv1.SetPlanRequest{
-		Wallet: w.name, IdempotencyKey: w.name + " subscribe", Plan: "pro", AmountMinor: allowance, Currency: credits, RolloverCapMinor: rollover,
+		Wallet: w.name, IdempotencyKey: w.name + " subscribe", Plan: "pro", AmountMinor: allowance, Currency: w.unit, RolloverCapMinor: rollover,
 		Period: cofferv1.PlanPeriod_PLAN_PERIOD_DAY, AnchorTime: timestamppb.New(w.now().Add(15*time.Second - 24*time.Hour)),
+	}
+	if w.has("monthly plans", 50) { // fake time starts on 1 January, so the month before has the same day
+		plan.Period, plan.TimeZone = cofferv1.PlanPeriod_PLAN_PERIOD_MONTH, "Asia/Seoul"
+		plan.AnchorTime = timestamppb.New(w.now().Add(15*time.Second).AddDate(0, -1, 0))
 	}
 	boundary := must(w.agent, (*api).SetPlan, plan).GetWallet().GetPlans()[0].GetNextGrantTime().AsTime()
 	first, charged := w.charge(w.between(60, 80) * 10)
@@ -60,15 +68,15 @@ func subscribe(w *wallet) {
 	w.own += left
 }
 
-// failToPay spends part of a grant, which is then voided.
+// failToPay spends part of a grant, which is then voided. A later grant starts in the future.
 func failToPay(w *wallet) {
 	key, keepSpent := w.name+" purchase", w.chance(30)
 	must(w.agent, (*api).Grant, &cofferv1.GrantRequest{
-		Wallet: w.name, IdempotencyKey: key, AmountMinor: 1000, Currency: credits, ExpireTime: timestamppb.New(w.now().Add(24 * time.Hour)),
+		Wallet: w.name, IdempotencyKey: key, AmountMinor: 1000, Currency: w.unit, ExpireTime: timestamppb.New(w.now().Add(24 * time.Hour)),
 	})
 	must(w.agent, (*api).UpdateWallet, &cofferv1.UpdateWalletRequest{Wallet: w.name, IdempotencyKey: key + " terms", OverdraftMinor: proto.Int64(w.between(0, 50))})
 	free := w.newJob(0)
-	must(w.agent, (*api).Hold, &cofferv1.HoldRequest{JobId: free.id, Wallet: w.name, AmountMinor: 200, Currency: credits, Ttl: durationpb.New(longHold)})
+	must(w.agent, (*api).Hold, &cofferv1.HoldRequest{JobId: free.id, Wallet: w.name, AmountMinor: 200, Currency: w.unit, Ttl: durationpb.New(longHold)})
 	must(w.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: free.id})
 	j := w.holdAndSettle(w.between(1, 5) * 100)
 	must(w.agent, (*api).UpdateGrant, &cofferv1.UpdateGrantRequest{Wallet: w.name, IdempotencyKey: key + " extend", Grant: key, NeverExpires: true})
@@ -76,6 +84,13 @@ func failToPay(w *wallet) {
 	w.counts["voided grants"]++
 	if refunded := w.refundPart(j); !keepSpent {
 		w.own -= j.price - refunded
+	}
+	if w.may("scheduled grants", 60) {
+		w.note("scheduled grants")
+		must(w.agent, (*api).Grant, &cofferv1.GrantRequest{
+			Wallet: w.name, IdempotencyKey: key + " again", AmountMinor: 200, Currency: w.unit, StartTime: timestamppb.New(w.now().Add(20 * time.Second)),
+		})
+		w.own += 200
 	}
 }
 

@@ -22,7 +22,7 @@ var unpaidWork = incident{name: "work beyond the debt cap", kinds: []string{"UNP
 // wallet is the customer's own record of their credits.
 type wallet struct {
 	*agent
-	name string
+	name, unit string
 	// own holds the credits that never expire.
 	own     int64
 	debtCap int64
@@ -55,15 +55,19 @@ func startWallets(a *agent) {
 }
 
 func (a *agent) createWallet(name string, own, debtCap int64) *wallet {
-	w := &wallet{name: name, debtCap: debtCap}
-	must(a, (*api).CreateWallet, &cofferv1.CreateWalletRequest{Wallet: name, Currency: credits, Policy: &cofferv1.WalletPolicy{DebtCapMinor: debtCap}})
+	return a.createWalletIn(credits, name, own, debtCap)
+}
+
+func (a *agent) createWalletIn(unit, name string, own, debtCap int64) *wallet {
+	w := &wallet{name: name, unit: unit, debtCap: debtCap}
+	must(a, (*api).CreateWallet, &cofferv1.CreateWalletRequest{Wallet: name, Currency: w.unit, Policy: &cofferv1.WalletPolicy{DebtCapMinor: debtCap}})
 	a.budgets[name] = &budget{}
 	w.grant(a, own, "initial")
 	return w
 }
 
 func (w *wallet) grant(a *agent, amount int64, key string) {
-	must(a, (*api).Grant, &cofferv1.GrantRequest{Wallet: w.name, AmountMinor: amount, Currency: credits, IdempotencyKey: w.name + " " + key})
+	must(a, (*api).Grant, &cofferv1.GrantRequest{Wallet: w.name, AmountMinor: amount, Currency: w.unit, IdempotencyKey: w.name + " " + key})
 	w.own += amount
 }
 
@@ -87,7 +91,7 @@ func (w *wallet) check(a *agent) {
 func useExpiringGrants(w *wallet) {
 	for i := range 2 {
 		request := &cofferv1.GrantRequest{
-			Wallet: w.name, AmountMinor: pick[int64](w.agent, 100, 1000), Currency: credits, IdempotencyKey: fmt.Sprint(w.name, " trial ", i), ExpiresIn: durationpb.New(grantLife),
+			Wallet: w.name, AmountMinor: pick[int64](w.agent, 100, 1000), Currency: w.unit, IdempotencyKey: fmt.Sprint(w.name, " trial ", i), ExpiresIn: durationpb.New(grantLife),
 		}
 		operator := *w.agent
 		operator.role = roleOperator
@@ -131,14 +135,14 @@ func (w *wallet) newJob(price int64) *job {
 
 func (w *wallet) charge(price int64) (*job, time.Time) {
 	j := w.newJob(price)
-	outcome := must(w.agent, (*api).Charge, &cofferv1.ChargeRequest{JobId: j.id, Wallet: w.name, AmountMinor: price, Currency: credits})
+	outcome := must(w.agent, (*api).Charge, &cofferv1.ChargeRequest{JobId: j.id, Wallet: w.name, AmountMinor: price, Currency: w.unit})
 	return j, outcome.GetTime().AsTime()
 }
 
 // holdAndSettle holds an estimate, and settles for less.
 func (w *wallet) holdAndSettle(estimate int64) *job {
 	j := w.newJob(estimate - w.between(0, 50))
-	must(w.agent, (*api).Hold, &cofferv1.HoldRequest{JobId: j.id, Wallet: w.name, AmountMinor: estimate, Currency: credits, Ttl: durationpb.New(longHold)})
+	must(w.agent, (*api).Hold, &cofferv1.HoldRequest{JobId: j.id, Wallet: w.name, AmountMinor: estimate, Currency: w.unit, Ttl: durationpb.New(longHold)})
 	w.pause(0, 3*time.Second)
 	must(w.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: j.id, AmountMinor: j.price})
 	j.received[w.name] = j.price
