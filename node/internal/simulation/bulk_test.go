@@ -13,7 +13,7 @@ import (
 
 const (
 	// voucherBudget runs out during the load of voucherRows orders.
-	voucherBudget = "VOUCHERS"
+	voucherBudget = "BULK"
 	voucherRows   = 6
 )
 
