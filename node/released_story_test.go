@@ -151,7 +151,7 @@ func (w release) storyOfArchive() {
 	w.refused(lastError(w.client.Reserve(ctx, reserve("OLD", "refused", 5000))), ledger.InsufficientBudget)
 	w.store.Clock.Advance(storyEnd - time.Hour)
 	w.must(w.store.Archiver().CheckClock(ctx, time.Hour))
-	w.store.Leave("OLD", 24*time.Hour)
+	w.store.ArchiveBudget("OLD", 24*time.Hour)
 	_, _, err = w.store.Archiver().Sweep(ctx, nil, func(*ledger.Budget) time.Time { return w.store.Now() }) // finds the rejected order
 	w.must(nil, err)
 

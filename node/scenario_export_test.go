@@ -107,14 +107,14 @@ func halfArchived(t *testing.T, entries int) (w *world, orders int64) {
 				*batch = nil
 			}
 			if half == 0 && i%ordersPerFile == ordersPerFile-1 {
-				st.Leave("SPRING", 0)
+				st.ArchiveBudget("SPRING", 0)
 			}
 		}
 		for i, batch := range batches {
 			st.Batch(ledger.BucketID{Budget: budget.ID, Index: uint16(i)}, batch...)
 		}
 		if behind.Store(0); half == 0 {
-			st.Leave("SPRING", 24*time.Hour)
+			st.ArchiveBudget("SPRING", 24*time.Hour)
 		}
 	}
 	if p, err := st.Archiver().Plan(t.Context(), budget.ID, st.Now().Add(-24*time.Hour), true); err != nil || p.Entries() > 1 {

@@ -26,7 +26,7 @@ func TestArchiveCommands(t *testing.T) {
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 10_000), storetest.Reserve("spring", "o1", 1250))
 	s.Must(storetest.On(ledger.OpCommit, "o1", "", 0), storetest.On(ledger.OpReverse, "o1", "r-1", 500))
 	s.Clock.Advance(time.Hour)
-	s.Leave("spring", time.Minute)
+	s.ArchiveBudget("spring", time.Minute)
 
 	name := "t1/spring/00000001-1"
 	at := []string{"--files", dir}

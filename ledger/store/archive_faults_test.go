@@ -59,7 +59,7 @@ func TestArchiveLeavesEvidence(t *testing.T) {
 		if !schema.IsCorrupt(err) || !strings.Contains(storetest.Causes(err), "cannot be archived") {
 			t.Errorf("with another %s order the archive begins: %s", changed, storetest.Causes(err))
 		}
-		s.Leave("summer", time.Minute)
+		s.ArchiveBudget("summer", time.Minute)
 		if names := s.files.Names(); len(names) != 1 || !strings.Contains(names[0], "summer") {
 			t.Errorf("files are %q", names)
 		}

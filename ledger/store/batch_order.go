@@ -14,7 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// orderState is an order on which the batch runs HoldOrder, CommitOrder or ReleaseOrder.
+// orderState is the state of an order for which the batch runs HoldOrder, CommitOrder or ReleaseOrder.
 type orderState struct {
 	order.Order
 	key          schema.Key
@@ -22,7 +22,7 @@ type orderState struct {
 	reservations kv.Rows
 	// before is the row as read, or nil if there is none.
 	before *order.Row
-	// err rejects the order's commands, because its rows cannot be used.
+	// err, if not nil, is the rejection for all of the order's commands, because its rows cannot be used.
 	err error
 }
 
@@ -37,18 +37,18 @@ func (b *batch) readOrder(k ledger.OrderKey) {
 	})
 }
 
-// maxOrderRows is the number of reservations that a command on a whole order can handle. It leaves room for the empty
+// maxOrderRows is the maximum number of reservations that a whole-order command reads. It allows for the placeholder
 // rows of a pending revision, and for a wallet charge with the same ID.
 const maxOrderRows = order.MaxBenefits + ledger.MaxCartBenefits + 1
 
-// decodeOrders waits for the reads of readOrder. It must follow decodeRows, so that an order shares the rows of
-// commands on its single benefits.
+// decodeOrders waits for the reads that readOrder issued. Call it after decodeRows, so that whole-order commands and
+// single-benefit commands share the same cached rows.
 func (b *batch) decodeOrders(cmds []*ledger.Command) error {
 	if len(b.orders) == 0 {
 		return nil
 	}
 	for _, st := range b.orders {
-		if err := rejectOrKeep(b.decodeOrder(st), &st.err); err != nil {
+		if err := captureRejection(b.decodeOrder(st), &st.err); err != nil {
 			return err
 		}
 	}
@@ -69,8 +69,8 @@ func (b *batch) decodeOrders(cmds []*ledger.Command) error {
 	return nil
 }
 
-// rejectOrKeep stores a rejection in to and returns nil. It returns any other error.
-func rejectOrKeep(err error, to *error) error {
+// captureRejection stores err in *to and returns nil if err is a rejection. It returns any other error.
+func captureRejection(err error, to *error) error {
 	var out Applied
 	err = rejectOrAbort(err, &out)
 	*to = out.Err
@@ -118,7 +118,7 @@ func (b *batch) addBenefits(c *ledger.Command) {
 	}
 }
 
-// addRow adds a reservation to the overlay, unless it is there.
+// addRow adds a reservation to the batch's cached rows, unless it is already there.
 func (b *batch) addRow(res *ledger.Reservation) {
 	if b.rows[res.Key] == nil {
 		row := &rowState{Reservation: *res, key: b.s.keys.Reservation(res.Key)}
@@ -126,7 +126,7 @@ func (b *batch) addRow(res *ledger.Reservation) {
 	}
 }
 
-// runWholeOrder advances a command on a whole order.
+// runWholeOrder runs the next phase of a whole-order command.
 func (b *batch) runWholeOrder(c *ledger.Command, out *Applied) error {
 	if !b.format3 {
 		return rejectOrAbort(b.s.db.RequireFormat3(b.tx, "a command on a whole order"), out)
@@ -171,7 +171,8 @@ func (t orderTransaction) Has(steps []ledger.Command) (bool, error) {
 	return true, nil
 }
 
-// bucketOfStep returns the bucket of a step whose budget is loaded, or false if the budget does not exist.
+// bucketOfStep returns the bucket of a step (a per-benefit command of a cart change), or false if its budget does not
+// exist. The budget must be loaded.
 func (b *batch) bucketOfStep(c *ledger.Command) (ledger.BucketID, bool) {
 	if a := b.rows[c.Key].Attempt(c.Attempt); a != nil && a.State.HasLeg() {
 		return a.Leg.Bucket, true
@@ -224,8 +225,8 @@ func (b *batch) needsReads(c ledger.Command) bool {
 	return b.buckets[id] == nil || !b.buckets[id].inBatch || b.buckets[id].snapshotOnly
 }
 
-// loadSteps adds the buckets of steps to the batch. Only a swap or a preview needs any that the batch lacks; it then
-// reads the budgets, the buckets and the limits of all steps in one round each.
+// loadSteps adds the steps' buckets to the batch. Buckets are missing only for a preview, or for a change that swaps
+// one benefit for another. It then reads the budgets, buckets and limits of all steps in one round trip each.
 func (b *batch) loadSteps(steps []ledger.Command) error {
 	cmds := make([]*ledger.Command, len(steps))
 	for i := range steps {
@@ -282,7 +283,8 @@ func (b *batch) prefetchRaises(c *ledger.Command) {
 	}
 }
 
-// remainingWithCredit is [batch.remaining] for a step whose revision will return credit to the same counter.
+// remainingWithCredit is like [batch.remaining] for a step of a cart change that will later return usage to the same
+// counter. credit is the amount to be returned, which the step may use in advance.
 func (b *batch) remainingWithCredit(v *ledger.LimitView, bucket ledger.BucketID, want, credit int64) (int64, error) {
 	left, err := b.remainingGlobal(v, bucket, want, false)
 	if err != nil || left >= want || left+credit < want {
@@ -291,8 +293,8 @@ func (b *batch) remainingWithCredit(v *ledger.LimitView, bucket ledger.BucketID,
 	if _, err := b.remainingGlobal(v, bucket, want, true); err != nil {
 		return 0, err
 	}
-	// The shares now add up to more than the maximum. An outdated version makes each consult the total before its
-	// next use, so that the usage that the revision returns is not given out again.
+	// The shares now add up to more than the maximum. Mark them as outdated so that each rechecks the total before its
+	// next use. Otherwise the usage that the cart change returns could be allocated twice.
 	for _, st := range b.pool(&v.Use, bucket.Budget.Tenant).shares {
 		if st != nil && st.read && st.Given > 0 {
 			if err := st.pin(b.tx); err != nil {
@@ -304,8 +306,8 @@ func (b *batch) remainingWithCredit(v *ledger.LimitView, bucket ledger.BucketID,
 	return want, nil
 }
 
-// flushOrders writes the order rows that changed, and reports whether there were any. A first command that is
-// rejected as invalid leaves no row.
+// flushOrders writes the order rows that changed, and reports whether there were any. No row is written for a new order
+// whose command was rejected as invalid.
 func (b *batch) flushOrders() (wrote bool) {
 	var changed []*orderState
 	for _, st := range b.orders {
@@ -320,7 +322,7 @@ func (b *batch) flushOrders() (wrote bool) {
 	return len(changed) > 0
 }
 
-// previewWholeOrder is preview for a command on a whole order.
+// previewWholeOrder implements preview for a whole-order command.
 func (b *batch) previewWholeOrder(c *ledger.Command) (p Preview, err error) {
 	var out Applied
 	if err := b.run(c, &out); err != nil || out.Err != nil {

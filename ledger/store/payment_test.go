@@ -32,7 +32,7 @@ func TestPaymentOfALostCommit(t *testing.T) {
 		return c
 	}
 	b.Clock.Advance(30 * time.Second)
-	if c := decide("a look", func() (payment.Change, error) { return b.Jobs.LookAtPayment(t.Context(), k) }); len(c.Questions) != 1 {
+	if c := decide("a look", func() (payment.Change, error) { return b.Jobs.CheckPayment(t.Context(), k) }); len(c.Questions) != 1 {
 		t.Errorf("%d questions", len(c.Questions))
 	}
 	c := decide("a report", func() (payment.Change, error) {

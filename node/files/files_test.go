@@ -57,7 +57,7 @@ func archived(t *testing.T, to *Files) (*storetest.Store, *teeFiles) {
 			s.Clock.Advance(time.Second)
 		}
 		s.Clock.Advance(time.Hour)
-		s.Leave("spring", 30*time.Minute)
+		s.ArchiveBudget("spring", 30*time.Minute)
 	}
 	return s, b
 }
@@ -131,7 +131,7 @@ func TestOrderInTwoFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Clock.Advance(time.Hour)
-	s.Leave("spring", time.Minute)
+	s.ArchiveBudget("spring", time.Minute)
 	ex, err := f.Explain(t.Context(), "t1", "o")
 	if err != nil || len(ex.Reservations) != 1 || ex.Reservations[0].Attempts[0].Leg.Reversed != 30 || len(ex.Timeline) != 3 {
 		t.Errorf("%+v, %v", ex, err)

@@ -63,7 +63,7 @@ func TestArchiveTakesTheOrderRow(t *testing.T) {
 	s.Clock.Advance(48 * time.Hour)
 	s.must(hold("open", 0, from("A", 20))) // its receipt now covers archived entries too
 	for i, budget := range []string{"A", "B"} {
-		s.Leave(budget, 24*time.Hour)
+		s.ArchiveBudget(budget, 24*time.Hour)
 		if got := len(s.Rows(schema.Orders.Prefix(s.Keys).All())); got != 2-i {
 			t.Errorf("%d order rows remain after budget %s, want %d", got, budget, 2-i)
 		}

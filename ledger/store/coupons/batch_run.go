@@ -18,12 +18,12 @@ const (
 	minStepCodes, maxStepCodes = 40, 500
 	// codeCost is the approximate processor time of one code.
 	codeCost = 25 * time.Microsecond
-	// drawRounds is the maximum number of rounds of reads in which a transaction looks for free codes.
-	drawRounds = 4
+	// maxGenerateRounds limits how many times a transaction generates candidate codes and checks whether they exist.
+	maxGenerateRounds = 4
 )
 
-// Advance runs one step of the tenant's batch that has waited longest. It returns n if it ran a step, which tells the
-// scanner to call again at once, and otherwise 0.
+// Advance runs one step of the tenant's most overdue batch. It returns n if it ran a step, so that the scanner calls it
+// again immediately, and 0 otherwise.
 //
 // A step changes the batch's row and its codes in one transaction, so it needs no lease, and a crash loses nothing.
 func (s *Store) Advance(ctx context.Context, tenant string, n int) (int, error) {
@@ -35,17 +35,17 @@ func (s *Store) Advance(ctx context.Context, tenant string, n int) (int, error) 
 		if err != nil || len(entries) == 0 {
 			return err
 		}
-		stepCodes := min(max(int(time.Since(start)/codeCost), minStepCodes), maxStepCodes) // as costly as the first read
+		maxCodesPerStep := min(max(int(time.Since(start)/codeCost), minStepCodes), maxStepCodes) // as costly as the first read
 		b, err := schema.CodeBatches.Resolve(s.keys, tx, entries[0])
 		if err != nil {
 			return err
 		}
 		before, b.Due = *b, now
-		switch size := db.BatchSize(ctx, stepCodes); {
+		switch size := db.BatchSize(ctx, maxCodesPerStep); {
 		case b.State == coupon.Uploading:
 			b.Cancel(now, "the upload was not completed")
 		case b.State == coupon.Cancelling:
-			err = s.takeBack(tx, now, b, size)
+			err = s.revokeCodes(tx, now, b, size)
 		case b.Kind == coupon.Generate:
 			err = s.generate(tx, now, b, size)
 		default:
@@ -69,7 +69,7 @@ func (s *Store) generate(tx kv.Tx, now time.Time, b *coupon.Batch, n int) error 
 	if err != nil {
 		return err
 	}
-	codes, err := s.draw(tx, now, secret, b, int(min(int64(n), b.Outstanding())))
+	codes, err := s.randomCodes(tx, now, secret, b, int(min(int64(n), b.Outstanding())))
 	if err != nil {
 		return err
 	}
@@ -85,13 +85,13 @@ func (s *Store) generate(tx kv.Tx, now time.Time, b *coupon.Batch, n int) error 
 	return nil
 }
 
-// draw returns n pending codes of b's pattern that do not exist yet. It returns fewer only if the pattern is nearly
-// full.
-func (s *Store) draw(tx kv.Tx, now time.Time, secret *coupon.Secret, b *coupon.Batch, n int) ([]*coupon.Code, error) {
+// randomCodes returns n pending codes that match b's pattern and do not exist yet. It returns fewer only if the pattern
+// is nearly exhausted.
+func (s *Store) randomCodes(tx kv.Tx, now time.Time, secret *coupon.Secret, b *coupon.Batch, n int) ([]*coupon.Code, error) {
 	var seed [32]byte
 	rand.Read(seed[:])
 	next, seen, free := b.ParsedPattern().Generator(seed), make(map[string]bool, n), make([]*coupon.Code, 0, n)
-	for round, tries := 0, n; round < drawRounds && len(free) < n; round, tries = round+1, 4*(n-len(free))+64 {
+	for round, tries := 0, n; round < maxGenerateRounds && len(free) < n; round, tries = round+1, 4*(n-len(free))+64 {
 		candidates, rows := make([]*coupon.Code, 0, tries), make([]kv.Value, 0, tries)
 		for range tries {
 			text := next()
@@ -133,8 +133,8 @@ func (s *Store) activate(tx kv.Tx, now time.Time, b *coupon.Batch, n int) error 
 	return nil
 }
 
-// takeBack visits up to n codes. It deletes the pending ones and revokes those that can still be used.
-func (s *Store) takeBack(tx kv.Tx, now time.Time, b *coupon.Batch, n int) error {
+// revokeCodes processes up to n codes of a cancelled batch. It deletes pending codes and revokes usable ones.
+func (s *Store) revokeCodes(tx kv.Tx, now time.Time, b *coupon.Batch, n int) error {
 	codes, more, err := s.nextCodes(tx, b, n)
 	if err != nil {
 		return err

@@ -93,7 +93,7 @@ func (s *Store) upload(tx kv.Tx, now time.Time, secret *coupon.Secret, b *coupon
 		return true, nil
 	}
 	if b.Kind == coupon.Issue {
-		generated, err := s.draw(tx, now, secret, b, len(codes))
+		generated, err := s.randomCodes(tx, now, secret, b, len(codes))
 		if err != nil {
 			return false, err
 		}

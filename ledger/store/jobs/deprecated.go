@@ -67,3 +67,10 @@ func (s *Jobs) MissPayment(ctx context.Context, k payments.Key) (payment.Change,
 func (s *Jobs) StatementNamed(r kv.Reader, tenant string, channel string, id string) (*payment.Statement, error) {
 	return s.FindStatement(r, tenant, channel, id)
 }
+
+// LookAtPayment is the former name of [Jobs.CheckPayment].
+//
+// Deprecated: Use CheckPayment.
+func (s *Jobs) LookAtPayment(ctx context.Context, k payments.Key) (payment.Change, error) {
+	return s.CheckPayment(ctx, k)
+}

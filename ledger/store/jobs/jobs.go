@@ -76,7 +76,7 @@ func (s *Jobs) Now() time.Time { return s.db.Now() }
 // their policy. Facts and payments become due immediately, which is harmless.
 func (s *Jobs) RepairDueTimes(ctx context.Context) error {
 	until := s.db.Now().Add(db.MaxClockLead)
-	for _, repair := range []func(context.Context, time.Time) error{s.RepairJobDueTimes, s.RecallPayments, s.RepairSagaDueTimes, s.RepairFactDueTimes} {
+	for _, repair := range []func(context.Context, time.Time) error{s.RepairJobDueTimes, s.RepairPaymentDueTimes, s.RepairSagaDueTimes, s.RepairFactDueTimes} {
 		if err := repair(ctx, until); err != nil {
 			return err
 		}

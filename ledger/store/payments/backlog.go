@@ -10,20 +10,20 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// notifyPayment applies a notice (a status report or refund), or stores it in the payment's backlog if it arrived too
-// early.
+// notifyPayment applies a notice (a status report or refund). A notice that arrives before the payment can accept it is
+// stored in the payment's backlog.
 func (s *Store) notifyPayment(ctx context.Context, k Key, n payment.Notice, decide paymentDecision) (payment.Change, error) {
 	d := paymentTxn{store: s, key: k, now: s.db.Now(), actor: db.Actor(ctx), notice: n, decide: decide}
-	remote := false
+	prefetch := false
 	err := s.db.TransactRecent(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		if remote = remote || a.Stale; remote {
+		if prefetch = prefetch || a.Stale; prefetch {
 			for _, name := range s.channels.get(k.Tenant) {
 				tx.Get(s.keys.Channel(k.Tenant, name)) // prefetch the likely channels; the transaction caches the reads
 			}
 		}
 		return d.apply(tx, a)
 	})
-	if remote {
+	if prefetch {
 		s.channels.add(k.Tenant, d.result.Payment.Channel)
 	}
 	return d.result, err

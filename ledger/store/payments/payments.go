@@ -58,9 +58,9 @@ func (s *Store) RefundPayment(ctx context.Context, k Key, r payment.Return) (pay
 	return s.notifyPayment(ctx, k, payment.Notice{Return: &r}, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Refund(p, r) })
 }
 
-// LookAtPayment runs a payment's scheduled check. If the channel has a queue, status queries are enqueued in the same
+// CheckPayment runs a payment's scheduled check. If the channel has a queue, status queries are enqueued in the same
 // transaction.
-func (s *Store) LookAtPayment(ctx context.Context, k Key) (payment.Change, error) {
+func (s *Store) CheckPayment(ctx context.Context, k Key) (payment.Change, error) {
 	return s.changePayment(ctx, k, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Look(p), nil })
 }
 
@@ -96,7 +96,8 @@ func (d *paymentTxn) apply(tx kv.Tx, a kv.Attempt) error {
 	return write()
 }
 
-// SettlePayment applies an operator's verdict on a payment or one of its refunds. It may require approval.
+// SettlePayment applies an operator's decision on the outcome of a payment or one of its refunds. It may require
+// approval.
 func (s *Store) SettlePayment(ctx context.Context, k Key, r payment.Report, by ledger.Caller) (payment.Change, error) {
 	d := paymentTxn{store: s, key: k, now: s.db.Now(), actor: by.Person, decide: func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Report(p, r) }}
 	err := s.approvals.Change(ctx, func(tx kv.Tx, a kv.Attempt) (*approval.Request, func() error, error) {
@@ -118,7 +119,7 @@ func (s *Store) SettlePayment(ctx context.Context, k Key, r payment.Report, by l
 	return d.result, err
 }
 
-// RedoSettlement applies the operator's verdict in an approved request.
+// RedoSettlement applies the operator's decision in an approved request.
 func (s *Store) RedoSettlement(ctx context.Context, r *approval.Request) (payment.Change, error) {
 	verdict, err := schema.DecodeVerdict(r.Change)
 	if err != nil {
@@ -301,15 +302,15 @@ func (s *Store) recordCart(tx kv.Tx, r *payment.Request) func() error {
 	}
 }
 
-// RecallPayments reschedules payments whose due time is later than until, as after a clock error.
-func (s *Store) RecallPayments(ctx context.Context, until time.Time) error {
+// RepairPaymentDueTimes reschedules payments whose due time is later than until, as after a clock error.
+func (s *Store) RepairPaymentDueTimes(ctx context.Context, until time.Time) error {
 	return s.db.Scan(ctx, s.keys.LaneOf(schema.LanePayment).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
 			tenant, _, id, due, err := s.keys.ReadPaymentDue(row.Key)
 			if err != nil || !due.After(until) {
 				continue
 			}
-			if err := s.recallPayment(ctx, Key{tenant, id}); err != nil && !errors.Is(err, &ledger.Rejection{Code: ledger.PaymentNotFound}) {
+			if err := s.repairDueTime(ctx, Key{tenant, id}); err != nil && !errors.Is(err, &ledger.Rejection{Code: ledger.PaymentNotFound}) {
 				return err
 			}
 		}
@@ -317,7 +318,7 @@ func (s *Store) RecallPayments(ctx context.Context, until time.Time) error {
 	})
 }
 
-func (s *Store) recallPayment(ctx context.Context, k Key) error {
+func (s *Store) repairDueTime(ctx context.Context, k Key) error {
 	_, err := s.changePayment(ctx, k, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Recall(p), nil })
 	return err
 }

@@ -143,8 +143,8 @@ func TestRollForward(t *testing.T) {
 	}
 	for _, keep := range []time.Duration{0, 50 * day, day} {
 		if keep > 0 {
-			b.Leave("SPRING", keep)
-			b.Leave("w", keep)
+			b.ArchiveBudget("SPRING", keep)
+			b.ArchiveBudget("w", keep)
 		}
 		if got := b.rows(b.query("2026-01", "")); !maps.Equal(got, want) {
 			t.Errorf("with entries older than %s archived:\n%+v\nwant\n%+v", keep, got, want)
@@ -208,12 +208,12 @@ func TestReadsAreConsistent(t *testing.T) {
 			b.sell("SPRING", prefix, 20)
 			b.Clock.Advance(10 * day)
 		}
-		b.Leave("SPRING", 25*day)
+		b.ArchiveBudget("SPRING", 25*day)
 		q := b.query("", "")
 		disturb := func() {
 			b.sell("SPRING", "d", 3) // at the time of the cutoff, by the clock
 			b.Must(storetest.On(ledger.OpReverse, "c7", "r", 1))
-			b.Leave("SPRING", 15*day)
+			b.ArchiveBudget("SPRING", 15*day)
 		}
 		if dataset == "orders" {
 			got := b.orders(q, disturb)

@@ -210,13 +210,14 @@ func (d *dec) quote() *ledger.Quote {
 	return q
 }
 
-// Bounds on a stored refusal. A row has up to two lists of them, and must fit in a value together with the quotes.
+// Size limits of a stored rejection. A row has up to two lists of rejections, and must fit in one value together with
+// its quotes.
 const (
 	maxRefusalText        = 384
 	maxRefusalLimitsBytes = 384
 )
 
-// refusals writes the parts of rejections that a retry returns.
+// refusals writes the fields of rejections that are needed to answer a duplicate request.
 func (e *enc) refusals(all []ledger.Refusal) {
 	e.uvarint(uint64(len(all)))
 	for _, f := range all {
@@ -230,7 +231,7 @@ func (e *enc) refusals(all []ledger.Refusal) {
 			e.str(string(r.CodeReason))
 		}
 		start := len(*e)
-		if e.limitsReached(r.Limits); len(*e)-start > maxRefusalLimitsBytes { // the message still names them
+		if e.limitsReached(r.Limits); len(*e)-start > maxRefusalLimitsBytes { // omit the details; the message still names the limits
 			*e = (*e)[:start]
 			e.limitsReached(nil)
 		}
@@ -254,8 +255,8 @@ func (d *dec) refusals() (all []ledger.Refusal) {
 	return all
 }
 
-// reservationInCart is the version of a reservation that a command on a whole order has changed (format 3). It is
-// followed by the fence, and then by the row in one of the other versions.
+// reservationInCart is the encoding version of a reservation that a whole-order command has changed (format 3). It is a
+// prefix: the reservation's Fence follows, and then the row in one of the other versions.
 const reservationInCart = 16
 
 // cartPrefix writes the prefix of a reservation in a cart.

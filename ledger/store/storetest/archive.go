@@ -9,8 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Leave archives all data of a budget that is older than keep.
-func (s *Store) Leave(budget string, keep time.Duration) {
+// ArchiveBudget archives all data of a budget that is older than keep.
+func (s *Store) ArchiveBudget(budget string, keep time.Duration) {
 	s.Helper()
 	ctx, a, before := context.Background(), s.Archiver(), s.Now().Add(-keep)
 	err := a.Trim(ctx, before, archiver.Followers{})
