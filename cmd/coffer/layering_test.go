@@ -103,10 +103,11 @@ rpc/bulk: ledger proto/gen
 rpc/client: ledger ledger/work proto/gen rpc/bulk
 rpc/client/examples: ledger proto/gen rpc/client
 rpc/client/shop: ledger proto/gen rpc/client
-rpc/codec: ledger proto/gen rpc/client shard/admission
+rpc/codec: ledger proto/gen rpc/client rpc/internal/fastjson shard/admission
 rpc/convert: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/payment ledger/region ledger/saga ledger/store/... ledger/work proto/gen
 rpc/inbox:
 rpc/inbox/inboxtest:
+rpc/internal/fastjson:
 rpc/participant: ledger/saga rpc/receiver
 rpc/participant/participanttest: ledger/saga rpc/receiver
 rpc/receiver: ledger ledger/event ledger/payment rpc/inbox

@@ -16,7 +16,9 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/internal/fastjson"
 )
 
 // binaryCodec and jsonCodec extend the standard codecs to name the field that has invalid UTF-8, at no cost for valid
@@ -24,7 +26,11 @@ import (
 
 type binaryCodec struct{ *connectproto.BinaryCodec }
 
-type jsonCodec struct{ *connectproto.JSONCodec }
+type jsonCodec struct {
+	*connectproto.JSONCodec
+	// fast handles the common messages of orders and charges. Whatever it declines goes to JSONCodec.
+	fast *fastjson.Codec
+}
 
 // Options returns the transport options that install this package's codecs and compressor.
 func Options() []connecthttp.Option {
@@ -35,7 +41,11 @@ func codecs() []connect.Codec {
 	strict := connectproto.NewJSONCodec()
 	strict.UnmarshalOptions.DiscardUnknown = false
 	strict.MarshalOptions = client.JSON()
-	return []connect.Codec{binaryCodec{connectproto.NewBinaryCodec()}, jsonCodec{strict}}
+	fast := fastjson.New(
+		cofferv1.File_coffer_v1_reservation_proto.Services().ByName("ReservationService"),
+		cofferv1.File_coffer_v1_credit_proto.Services().ByName("CreditService"),
+	)
+	return []connect.Codec{binaryCodec{connectproto.NewBinaryCodec()}, jsonCodec{strict, fast}}
 }
 
 // read passes the contents of src to decode, throttling large messages. The transport normally supplies a
@@ -78,9 +88,12 @@ func (c jsonCodec) UnmarshalRead(ctx context.Context, src io.Reader, msg any) er
 		if r := checkMemory(ctx, b, func() int { return bytes.Count(b, []byte{'{'}) }); r != nil {
 			return r
 		}
-		b = withSinkDurations(b, msg)
-		err := c.JSONCodec.UnmarshalRead(ctx, bytes.NewReader(b), msg)
 		m, ok := msg.(proto.Message)
+		if ok && len(b) < largeBytes && c.fast.Unmarshal(b, m) {
+			return nil
+		}
+		b = withSinkDurations(b, msg)
+		err := c.JSONCodec.UnmarshalRead(ctx, bytes.NewReader(b), msg) // resets msg first
 		switch {
 		case err == nil || !ok:
 			return err
@@ -90,6 +103,18 @@ func (c jsonCodec) UnmarshalRead(ctx context.Context, src io.Reader, msg any) er
 			return unreadableJSON(m.ProtoReflect().Descriptor(), b, err)
 		}
 	})
+}
+
+// MarshalWrite encodes a JSON message.
+func (c jsonCodec) MarshalWrite(ctx context.Context, dst io.Writer, msg any) error {
+	buf, isBuffer := dst.(*bytes.Buffer)
+	if m, ok := msg.(proto.Message); ok && isBuffer {
+		if b, ok := c.fast.Append(buf.AvailableBuffer(), m); ok {
+			_, err := buf.Write(b)
+			return err
+		}
+	}
+	return c.JSONCodec.MarshalWrite(ctx, dst, msg)
 }
 
 // maxMessages bounds the nested messages in a request, since two bytes can decode to a message that takes a hundred

@@ -1,0 +1,117 @@
+// Package fastjson encodes and decodes the common forms of Protobuf JSON several times faster than protojson, by
+// resolving each message's fields once instead of on every call.
+//
+// It is a shortcut and never the judge: it reports no errors, and declines any input that is invalid or unusual. The
+// caller then uses protojson. Whatever it accepts has the same result as with protojson, where unknown fields are
+// rejected, and fields are written by their schema names, including default values.
+package fastjson
+
+import (
+	"google.golang.org/protobuf/reflect/protoreflect"
+)
+
+// Codec handles a fixed set of messages. It is safe for concurrent use.
+type Codec struct {
+	plans map[protoreflect.MessageDescriptor]*plan
+}
+
+// plan describes the JSON form of a message.
+type plan struct {
+	fields []field // in declaration order
+	// byName holds each field under its schema name and its camel-case name, both in quotes.
+	byName map[string]*field
+}
+
+// field describes the JSON form of a field.
+type field struct {
+	desc protoreflect.FieldDescriptor
+	// label is the quoted name and a colon.
+	label string
+	// bit identifies the field among those of its message.
+	bit uint64
+	// kind, enum and message describe the value, or each value of a list or map.
+	kind    kind
+	enum    protoreflect.EnumValueDescriptors
+	message *plan
+
+	isList, isMap, hasPresence bool
+}
+
+// kind is the JSON form of a value.
+type kind uint8
+
+const (
+	kindUnsupported kind = iota
+	kindString
+	kindBool
+	kindInt32
+	kindUint32
+	kindInt64
+	kindUint64
+	kindEnum
+	kindDuration
+	kindTimestamp
+	kindMessage
+)
+
+var scalarKinds = map[protoreflect.Kind]kind{
+	protoreflect.StringKind: kindString, protoreflect.BoolKind: kindBool, protoreflect.Int32Kind: kindInt32,
+	protoreflect.Uint32Kind: kindUint32, protoreflect.Int64Kind: kindInt64, protoreflect.Uint64Kind: kindUint64,
+}
+
+var timeKinds = map[protoreflect.FullName]kind{"google.protobuf.Duration": kindDuration, "google.protobuf.Timestamp": kindTimestamp}
+
+// maxFields is the number of fields that field.bit can distinguish.
+const maxFields = 64
+
+// New returns a Codec for the requests and responses of proto3 services.
+func New(services ...protoreflect.ServiceDescriptor) *Codec {
+	c := &Codec{plans: map[protoreflect.MessageDescriptor]*plan{}}
+	for _, s := range services {
+		for i := range s.Methods().Len() {
+			c.planOf(s.Methods().Get(i).Input())
+			c.planOf(s.Methods().Get(i).Output())
+		}
+	}
+	return c
+}
+
+// isWellKnown reports whether d is one of Protobuf's own types, most of which have a special JSON form.
+func isWellKnown(d protoreflect.Descriptor) bool {
+	return d.ParentFile().Package() == "google.protobuf"
+}
+
+// planOf builds and caches the plans of a message and its nested messages. It returns nil for an unsupported message.
+func (c *Codec) planOf(md protoreflect.MessageDescriptor) *plan {
+	if p := c.plans[md]; p != nil || isWellKnown(md) || md.Fields().Len() > maxFields {
+		return p
+	}
+	p := &plan{fields: make([]field, md.Fields().Len()), byName: map[string]*field{}}
+	c.plans[md] = p // register first, because fields may refer to this message
+	for i := range p.fields {
+		fd, f := md.Fields().Get(i), &p.fields[i]
+		name := `"` + string(fd.Name()) + `"`
+		*f = field{desc: fd, label: name + ":", bit: 1 << i, isList: fd.IsList(), isMap: fd.IsMap(), hasPresence: fd.HasPresence()}
+		p.byName[name], p.byName[`"`+fd.JSONName()+`"`] = f, f
+		if !f.isMap {
+			c.describeValue(f, fd)
+		} else if fd.MapKey().Kind() == protoreflect.StringKind {
+			c.describeValue(f, fd.MapValue())
+		}
+	}
+	return p
+}
+
+// describeValue sets the kind of f from the descriptor of its values.
+func (c *Codec) describeValue(f *field, value protoreflect.FieldDescriptor) {
+	f.kind = scalarKinds[value.Kind()]
+	if e := value.Enum(); e != nil && !isWellKnown(e) {
+		f.kind, f.enum = kindEnum, e.Values()
+	}
+	if md := value.Message(); md != nil {
+		f.kind = timeKinds[md.FullName()]
+		if f.message = c.planOf(md); f.message != nil {
+			f.kind = kindMessage
+		}
+	}
+}
