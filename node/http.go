@@ -22,6 +22,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/node/console"
+	"github.com/coffer-ledger/coffer/node/internal/keepalive"
 	"github.com/coffer-ledger/coffer/rpc"
 )
 
@@ -30,7 +31,7 @@ const readyTimeout = 2 * time.Second
 
 // server is an HTTP server with a connection limit.
 type server struct {
-	*http.Server
+	*keepalive.Server
 	connections *limitListener
 }
 
@@ -40,7 +41,7 @@ func (n *Node) server(h http.Handler, c *limitListener) (*server, error) {
 	protocols.SetHTTP1(true)
 	c.tokens = n.cfg.Tokens != ""
 	s := &server{connections: c}
-	s.Server = &http.Server{
+	s.Server = keepalive.New(&http.Server{
 		Handler:           closeAfterAuthFailures(bodyDeadline(h, bodyTimeout)),
 		Protocols:         protocols,
 		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: n.cfg.HTTP.MaxStreams},
@@ -50,7 +51,7 @@ func (n *Node) server(h http.Handler, c *limitListener) (*server, error) {
 		ConnState:         c.onStateChange,
 		ConnContext:       withConnection,
 		ErrorLog:          log.New(logWriter{n.log}, "", 0),
-	}
+	}, keepalive.Config{Eligible: isTrustedCommand, Handler: h, BodyTimeout: bodyTimeout})
 	if !n.cfg.TLS.On() {
 		protocols.SetUnencryptedHTTP2(true)
 		return s, nil
@@ -63,6 +64,13 @@ func (n *Node) server(h http.Handler, c *limitListener) (*server, error) {
 		s.TLSConfig.ClientCAs, err = n.cfg.Cluster.certPool()
 	}
 	return s, err
+}
+
+// isTrustedCommand reports whether r is a plain command call on a connection whose last request was authenticated, or
+// that needs no token.
+func isTrustedCommand(r *http.Request) bool {
+	k, _ := r.Context().Value(connectionKey{}).(*connection)
+	return k != nil && k.authenticated.Load() && rpc.IsPlainCommand(r)
 }
 
 // handler returns the handler for all of the node's endpoints.

@@ -1,0 +1,74 @@
+package keepalive
+
+import (
+	"bufio"
+	"bytes"
+	"net/http"
+	"strconv"
+
+	"golang.org/x/net/http/httpguts"
+)
+
+// maxHeadBytes and maxBodyBytes bound an eligible request.
+const maxHeadBytes, maxBodyBytes = 2 << 10, 4 << 10
+
+// isSimple reports whether r is a small POST request that keeps its connection open and asks for nothing else.
+func isSimple(r *http.Request) bool {
+	return r.Method == http.MethodPost && r.Proto == "HTTP/1.1" && r.RequestURI == r.URL.Path && !r.Close &&
+		r.TransferEncoding == nil && r.ContentLength > 0 && r.ContentLength <= maxBodyBytes &&
+		r.Header["Expect"] == nil && r.Header["Upgrade"] == nil
+}
+
+// head is the parsed request line and headers of a simple request. It stands for every request that differs only in
+// the value of Content-Length.
+type head struct {
+	before, after []byte        // the bytes before and after that value
+	request       *http.Request // without a Content-Length header
+}
+
+// parseHead parses the head at the start of b. It returns nil if the head is incomplete, malformed or not simple.
+func parseHead(b []byte) *head {
+	const lastLine, lengthName = "\r\n\r\n", "\r\ncontent-length: "
+	end := bytes.Index(b[:min(len(b), maxHeadBytes)], []byte(lastLine))
+	if end < 0 {
+		return nil
+	}
+	b = b[:end+len(lastLine)]
+	in := bufio.NewReaderSize(bytes.NewReader(b), len(b))
+	r, err := http.ReadRequest(in)
+	if err != nil || in.Buffered() > 0 || !isSimple(r) || r.Host == "" || !httpguts.ValidHostHeader(r.Host) {
+		return nil
+	}
+	for name := range r.Header { // http.Server checks the names and the host, but ReadRequest does not
+		if !httpguts.ValidHeaderFieldName(name) {
+			return nil
+		}
+	}
+	lower := bytes.Clone(b)
+	for i, c := range lower { // bytes.ToLower may change the length
+		if 'A' <= c && c <= 'Z' {
+			lower[i] += 'a' - 'A'
+		}
+	}
+	value := strconv.FormatInt(r.ContentLength, 10)
+	at := bytes.Index(lower, []byte(lengthName+value+"\r\n"))
+	if at < 0 || bytes.Count(lower, []byte("content-length")) != 1 {
+		return nil
+	}
+	at += len(lengthName)
+	b = append(lower[:0], b...)
+	delete(r.Header, "Content-Length")
+	return &head{before: b[:at], after: b[at+len(value):], request: r}
+}
+
+// match returns the sizes of the head and the body of the request at the start of b, if h stands for that request.
+func (h *head) match(b []byte) (headSize, bodySize int, ok bool) {
+	if !bytes.HasPrefix(b, h.before) {
+		return 0, 0, false
+	}
+	i := len(h.before)
+	for ; i < len(b) && '0' <= b[i] && b[i] <= '9' && bodySize <= maxBodyBytes; i++ {
+		bodySize = 10*bodySize + int(b[i]-'0')
+	}
+	return i + len(h.after), bodySize, bodySize > 0 && bodySize <= maxBodyBytes && bytes.HasPrefix(b[i:], h.after)
+}

@@ -1,0 +1,78 @@
+package keepalive
+
+import (
+	"crypto/tls"
+	"net"
+)
+
+// giveBack returns a connection to net/http, which reads unread first. It reports false if the server is shut down.
+func (s *Server) giveBack(raw net.Conn, unread []byte) bool {
+	c := &returnedConn{Conn: raw, unread: unread}
+	ln := &singleListener{conn: c, addr: raw.LocalAddr()}
+	if t, ok := raw.(*tls.Conn); ok {
+		ln.conn = returnedTLSConn{c, t}
+	}
+	_ = s.Serve(ln) // starts serving the connection, and fails at the second Accept
+	return ln.conn == nil
+}
+
+// returnedConn is a connection with bytes that were received while it was hijacked.
+type returnedConn struct {
+	net.Conn
+	unread []byte
+}
+
+func (c *returnedConn) Read(p []byte) (int, error) {
+	if len(c.unread) == 0 {
+		return c.Conn.Read(p)
+	}
+	n := copy(p, c.unread)
+	c.unread = c.unread[n:]
+	return n, nil
+}
+
+// CloseWrite lets net/http deliver its response to a request that it does not read to the end.
+func (c *returnedConn) CloseWrite() error {
+	if w, ok := c.Conn.(interface{ CloseWrite() error }); ok {
+		return w.CloseWrite()
+	}
+	return nil
+}
+
+// returnedTLSConn is a returnedConn from which net/http sets Request.TLS.
+type returnedTLSConn struct {
+	*returnedConn
+	tls *tls.Conn
+}
+
+func (c returnedTLSConn) ConnectionState() tls.ConnectionState { return c.tls.ConnectionState() }
+
+// unwrap returns the connection as it was first accepted, and any bytes that precede its next read.
+func unwrap(c net.Conn) (raw net.Conn, unread []byte) {
+	switch c := c.(type) {
+	case *returnedConn:
+		return c.Conn, c.unread
+	case returnedTLSConn:
+		return c.Conn, c.unread
+	}
+	return c, nil
+}
+
+// singleListener accepts one connection and is then closed.
+type singleListener struct {
+	conn net.Conn // nil once accepted
+	addr net.Addr
+}
+
+func (l *singleListener) Accept() (net.Conn, error) {
+	c := l.conn
+	if c == nil {
+		return nil, net.ErrClosed
+	}
+	l.conn = nil
+	return c, nil
+}
+
+func (l *singleListener) Addr() net.Addr { return l.addr }
+
+func (*singleListener) Close() error { return nil }
