@@ -124,20 +124,36 @@ func (u *Use) Subject(attributes []Attribute) string {
 // ViewOf returns a LimitView for each active limit, for a command that opens an attempt. It rejects the command if it
 // lacks an attribute that a limit requires. The caller must fill in LimitView.Left.
 func ViewOf(limits []*Limit, attributes []Attribute, now time.Time) ([]LimitView, *Rejection) {
-	views := make([]LimitView, 0, len(limits))
+	return ActiveAt(limits, now).Views(attributes)
+}
+
+// ActiveLimits holds the limits that are active at one time, with their periods. The commands of a batch share it,
+// because finding a period in a time zone is expensive.
+type ActiveLimits []LimitView
+
+// ActiveAt returns the limits that are active at now.
+func ActiveAt(limits []*Limit, now time.Time) ActiveLimits {
+	active := make(ActiveLimits, 0, len(limits))
 	for _, l := range limits {
-		if !l.Counts(now) {
-			continue
+		if l.Counts(now) {
+			start, _ := l.Window(now)
+			active = append(active, LimitView{Limit: l, Use: Use{Limit: l.Name, Created: l.Created, Window: start, Money: l.Currency != "", Fold: l.Fold}})
 		}
-		of, missing := l.subjectMask(attributes)
-		if missing != "" && l.SkipMissing {
-			continue
+	}
+	return active
+}
+
+// Views is [ViewOf] for these limits.
+func (active ActiveLimits) Views(attributes []Attribute) ([]LimitView, *Rejection) {
+	views := make([]LimitView, 0, len(active))
+	for _, v := range active {
+		var missing string
+		switch v.Use.Of, missing = v.Limit.subjectMask(attributes); {
+		case missing == "":
+			views = append(views, v)
+		case !v.Limit.SkipMissing:
+			return nil, Invalid("attributes."+missing, "", fmt.Sprintf("an identifier of 1 to %d bytes", MaxIDBytes), "is missing: limit "+v.Limit.Name+" counts by it")
 		}
-		if missing != "" {
-			return nil, Invalid("attributes."+missing, "", fmt.Sprintf("an identifier of 1 to %d bytes", MaxIDBytes), "is missing: limit "+l.Name+" counts by it")
-		}
-		start, _ := l.Window(now)
-		views = append(views, LimitView{Limit: l, Use: Use{Limit: l.Name, Created: l.Created, Window: start, Of: of, Money: l.Currency != "", Fold: l.Fold}})
 	}
 	return views, nil
 }

@@ -12,12 +12,29 @@ import (
 // limitsState caches the limits used by a batch. It stays empty if no budget in the batch has limits.
 type limitsState struct {
 	defs   map[limitID]*limitState
+	active map[*ledger.Budget]ledger.ActiveLimits
 	views  map[*ledger.Command][]ledger.LimitView // per reserve, hold or charge command
-	counts map[string]*countState                 // counts and pools are keyed by store key
-	pools  map[string]*poolState
+	counts map[counterID]*countState
+	pools  map[periodID]*poolState
 }
 
 type limitID struct{ tenant, name string }
+
+// periodID identifies one period of a limit. Its times are Unix milliseconds.
+type periodID struct {
+	limitID
+	created, window int64
+}
+
+func periodOf(u *ledger.Use, tenant string) periodID {
+	return periodID{limitID{tenant, u.Limit}, schema.UnixMilli(u.Created), schema.UnixMilli(u.Window)}
+}
+
+// counterID identifies a counter as its key does, but is cheaper to build.
+type counterID struct {
+	periodID
+	subject string
+}
 
 type limitState struct {
 	stored kv.Value
@@ -57,14 +74,18 @@ func (b *batch) predictLimits(id ledger.BudgetID, cmds []*ledger.Command) {
 	if h.budget == nil {
 		return
 	}
+	var active ledger.ActiveLimits
 	for _, c := range cmds {
 		if !c.Op.Opens() && !c.HoldsInOneBudget() || c.Budget != id {
 			continue
 		}
-		for _, l := range h.limits {
-			b.limit(id.Tenant, l.Name)
+		if active == nil {
+			active = ledger.ActiveAt(h.limits, b.now)
+			for _, l := range h.limits {
+				b.limit(id.Tenant, l.Name)
+			}
 		}
-		views, _ := ledger.ViewOf(h.limits, c.Attributes, b.now) // a rejected command has no views
+		views, _ := active.Views(c.Attributes) // a rejected command has no views
 		b.prefetchCounters(h.budget, c, views)
 	}
 }
@@ -73,6 +94,7 @@ func (b *batch) predictLimits(id ledger.BudgetID, cmds []*ledger.Command) {
 // Limits are read first because they determine the counters.
 func (b *batch) prefetchLimits(cmds []*ledger.Command) error {
 	var limited []*ledger.Command
+	var last *budgetState
 	for _, c := range cmds {
 		b.prefetchRaises(c)
 		if !c.Op.Opens() && !c.HoldsInOneBudget() {
@@ -80,10 +102,14 @@ func (b *batch) prefetchLimits(cmds []*ledger.Command) error {
 		}
 		if st := b.budgets[c.Budget]; st != nil && st.budget != nil && st.budget.State == ledger.BudgetOpen && len(st.budget.Limits) > 0 {
 			limited = append(limited, c)
-			for _, name := range st.budget.Limits {
-				b.limit(c.Budget.Tenant, name)
+			for i := 0; st != last && i < len(st.budget.Limits); i++ {
+				b.limit(c.Budget.Tenant, st.budget.Limits[i])
 			}
+			last = st
 		}
+	}
+	if len(limited) > 0 && b.limits.views == nil {
+		b.limits.views = make(map[*ledger.Command][]ledger.LimitView, len(limited))
 	}
 	for _, c := range limited {
 		if a := b.rows[c.RouteKey()].Attempt(c.Attempt); a != nil && !a.Removed() {
@@ -161,19 +187,35 @@ func (b *batch) limitViews(bg *ledger.Budget, c *ledger.Command) ([]ledger.Limit
 	if views := b.limits.views[c]; views != nil {
 		return views, nil, nil
 	}
-	defs, err := b.limitsNamed(bg.ID.Tenant, bg.Limits)
+	active, err := b.activeLimits(bg)
 	if err != nil {
 		return nil, nil, err
 	}
-	if i := slices.Index(defs, nil); i >= 0 {
-		return nil, nil, schema.Corrupt("budget "+bg.ID.String(), errors.New("missing row for limit "+bg.Limits[i]+", which the budget lists"))
-	}
-	views, r := ledger.ViewOf(defs, c.Attributes, b.now)
+	views, r := active.Views(c.Attributes)
 	if b.limits.views == nil {
 		b.limits.views = map[*ledger.Command][]ledger.LimitView{}
 	}
 	b.limits.views[c] = views
 	return views, r, nil
+}
+
+// activeLimits returns the budget's limits that are active at the batch's time.
+func (b *batch) activeLimits(bg *ledger.Budget) (ledger.ActiveLimits, error) {
+	if active := b.limits.active[bg]; active != nil {
+		return active, nil
+	}
+	defs, err := b.limitsNamed(bg.ID.Tenant, bg.Limits)
+	if err != nil {
+		return nil, err
+	}
+	if i := slices.Index(defs, nil); i >= 0 {
+		return nil, schema.Corrupt("budget "+bg.ID.String(), errors.New("missing row for limit "+bg.Limits[i]+", which the budget lists"))
+	}
+	if b.limits.active == nil {
+		b.limits.active = map[*ledger.Budget]ledger.ActiveLimits{}
+	}
+	b.limits.active[bg] = ledger.ActiveAt(defs, b.now)
+	return b.limits.active[bg], nil
 }
 
 // limitsNamed reads the named limits concurrently. Missing limits are nil in the result.
@@ -198,7 +240,7 @@ func (b *batch) markLimitsAttached(c *ledger.Command) {
 		for _, name := range c.Limits {
 			b.tx.Add(b.s.keys.Listed(c.Budget.Tenant, name), schema.One)
 		}
-		b.limits.views = nil
+		b.limits.views, b.limits.active = nil, nil
 	}
 }
 
@@ -291,8 +333,12 @@ func (b *batch) addUsage(a *ledger.Attempt, counts []int64) {
 
 // count returns a subject's counter for the period of u.
 func (b *batch) count(u *ledger.Use, subject, tenant string) *countState {
-	k := b.s.keys.Count(tenant, u, subject)
-	return getOrCreate(&b.limits.counts, string(k), func() *countState { return &countState{key: k} })
+	if b.limits.counts == nil {
+		b.limits.counts = make(map[counterID]*countState, 2*len(b.rows))
+	}
+	return getOrCreate(&b.limits.counts, counterID{periodOf(u, tenant), subject}, func() *countState {
+		return &countState{key: b.s.keys.Count(tenant, u, subject)}
+	})
 }
 
 // prefetch issues the read of a counter on first use. It adds a read conflict unless peek is set.

@@ -38,8 +38,9 @@ type shareState struct {
 }
 
 func (b *batch) pool(u *ledger.Use, tenant string) *poolState {
-	k := b.s.keys.Shares(tenant, u)
-	return getOrCreate(&b.limits.pools, string(k), func() *poolState { return &poolState{use: *u, tenant: tenant, all: shareState{key: k}} })
+	return getOrCreate(&b.limits.pools, periodOf(u, tenant), func() *poolState {
+		return &poolState{use: *u, tenant: tenant, all: shareState{key: b.s.keys.Shares(tenant, u)}}
+	})
 }
 
 // remainingGlobal tops up a bucket's share of a global limit to cover want, if possible, and returns the amount that

@@ -58,7 +58,14 @@ func ShareOf(b ledger.BucketID) int {
 
 // ShareSubject returns the subject under which a global limit counts a share's usage. No other subject starts with a
 // control character.
-func ShareSubject(share int) string { return "\x1f" + strconv.Itoa(share) }
+func ShareSubject(share int) string { return shareSubjects[share] }
+
+var shareSubjects = func() (all [Shares]string) {
+	for i := range all {
+		all[i] = "\x1f" + strconv.Itoa(i)
+	}
+	return all
+}()
 
 // SubjectOf returns the subject under which a limit counts an attempt's usage: its attribute values or, for a pooled
 // counter, its bucket's share.
