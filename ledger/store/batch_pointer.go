@@ -1,6 +1,8 @@
 package store
 
 import (
+	"slices"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -12,10 +14,29 @@ func (st *bucketState) noteAttributes(d *ledger.Decision) {
 	}
 }
 
-// pointerTo encodes the outbox pointer to block i of a bucket's new blocks.
+// pointerTo encodes the outbox pointer to block i of a bucket's new blocks. If it can, the pointer tells the order index
+// everything about the block's new attempts that their entries do not.
 func (b *batch) pointerTo(st *bucketState, blocks []sealedBlock, i int) []byte {
-	if len(st.attributes) == 0 && st.Time.Equal(b.now) {
-		return schema.EncodePlainPointer(st.ID, blocks[i].first)
+	first, attributes := blocks[i].first, attributesFrom(st.attributes, blocks[i].first)
+	if i+1 < len(blocks) {
+		attributes = attributes[:len(attributes)-len(attributesFrom(attributes, blocks[i+1].first))]
 	}
-	return schema.EncodePointer(st.ID, blocks[i].first)
+	switch {
+	case !st.Time.Equal(b.now): // the attempts are older than the block
+	case len(attributes) == 0:
+		return schema.EncodePlainPointer(st.ID, first)
+	case b.format3:
+		if v := schema.EncodeAttributePointer(st.ID, first, attributes); len(v) <= schema.MaxPointerBytes {
+			return v
+		}
+	}
+	return schema.EncodePointer(st.ID, first)
+}
+
+// attributesFrom returns the elements of all that belong to entry seq and later entries.
+func attributesFrom(all []schema.EntryAttributes, seq uint64) []schema.EntryAttributes {
+	if i := slices.IndexFunc(all, func(en schema.EntryAttributes) bool { return en.Seq >= seq }); i >= 0 {
+		return all[i:]
+	}
+	return nil
 }

@@ -10,8 +10,8 @@
 // Each attempt has one row under its current state. An attempt created and settled between two calls is written once;
 // otherwise the rows of its earlier states are deleted.
 //
-// Follow normally reads the state from the reservation. The entry that opens an attempt is sufficient, however,
-// unless the attempt has attributes or a clock step gave the block a later time. A block without such attempts is
-// called plain and is flagged in its outbox pointer. Not reading these reservations saves half of the reads during a
-// sale.
+// Follow normally reads the state from the reservation. For a new attempt, the opening entry and the attributes in the
+// block's outbox pointer are sufficient, so a sale is indexed without reading its reservations. The pointer does not
+// describe the attempts if a clock step gave the block a later time, if their attributes exceed
+// schema.MaxPointerBytes, or if they have attributes and the store has format 2.
 package lists

@@ -175,7 +175,7 @@ func (x *Lists) advance(ctx context.Context, from event.Position, page *outbox.B
 		}
 		tx.Set(cursor, schema.EncodePosition(page.Next))
 		// Snapshot reads suffice, because a concurrent change produces a later event.
-		entries, err = x.indexBlocks(tx, tx.Snapshot(), page.Blocks, page.Plain)
+		entries, err = x.indexBlocks(tx, tx.Snapshot(), page.Blocks, page.Pointers)
 		return err
 	})
 	return entries, err
@@ -204,9 +204,9 @@ func (x *Lists) backfill(ctx context.Context, limit int) (entries int, more bool
 		} else {
 			tx.Clear(x.keys.IndexBackfill())
 		}
-		// The blocks' outbox flags are unknown here, so every reservation is read. A concurrent change to one causes
-		// a retry.
-		entries, err = x.indexBlocks(tx, tx, blocks, make([]bool, len(blocks)))
+		// The blocks' outbox pointers are unknown here, so every reservation is read. A concurrent change to one
+		// causes a retry.
+		entries, err = x.indexBlocks(tx, tx, blocks, make([][]byte, len(blocks)))
 		return err
 	})
 	if errors.Is(err, kv.ErrTxTooLarge) && limit > 1 {
@@ -223,7 +223,7 @@ func (x *Lists) Reindex(ctx context.Context, b *ledger.Block) error {
 	return x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		_, exists, err := tx.Get(x.keys.IndexCursor(0)).Wait()
 		if err == nil && exists {
-			_, err = x.indexBlocks(tx, tx, []*ledger.Block{b}, []bool{false})
+			_, err = x.indexBlocks(tx, tx, []*ledger.Block{b}, [][]byte{nil})
 		}
 		return err
 	})

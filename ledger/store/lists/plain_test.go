@@ -36,15 +36,17 @@ func anyCommand(rt *rapid.T, at ledger.BudgetID) ledger.Command {
 	c.Attempt = uint32(rapid.IntRange(1, 2).Draw(rt, "attempt"))
 	c.Correlation = rapid.SampledFrom([]string{"", "trace-1", "trace-2"}).Draw(rt, "correlation")
 	switch {
-	case c.Op.Opens() && rapid.IntRange(0, 3).Draw(rt, "attributes") == 0:
-		c.Attributes = []ledger.Attribute{{Name: "customer", Value: "c1"}}
-	case !c.Op.Opens() && c.Op != ledger.OpRefund:
+	case c.Op.Opens():
+		c.Attributes = rapid.SampledFrom([][]ledger.Attribute{
+			nil, nil, {{Name: "customer", Value: "c1"}}, {{Name: "code", Value: "X"}, {Name: "customer", Value: "c2"}},
+		}).Draw(rt, "attributes")
+	case c.Op != ledger.OpRefund:
 		c.ID = "id-" + order
 	}
 	return c
 }
 
-// Rows derived from plain blocks are byte-identical to rows derived from reservations.
+// Rows derived from blocks and their pointers are byte-identical to rows derived from reservations.
 func TestEntriesGiveTheRowsThatReservationsGive(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		s := storetest.New(t)
@@ -78,23 +80,76 @@ func TestEntriesGiveTheRowsThatReservationsGive(t *testing.T) {
 	})
 }
 
-// The reservations are deleted during indexing, so only those that need no read are indexed.
-func TestPlainBlockIsIndexedWithoutItsReservations(t *testing.T) {
-	s := storetest.New(t)
-	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 100))
-	follow(s)
-	attributed := storetest.Reserve("spring", "attributed", 1)
-	attributed.Attributes = []ledger.Attribute{{Name: "customer", Value: "c1"}}
-	s.Must(storetest.Reserve("spring", "plain", 1), attributed, storetest.Reserve("spring", "paid", 1), storetest.On(ledger.OpCommit, "paid", "p", 0))
-
+// followWithoutReservations indexes while the reservations are deleted, so only those that need no read are indexed.
+func followWithoutReservations(s *storetest.Store) {
 	table := s.Keys.Table(schema.TableReservation).All()
 	rows := s.Rows(table)
 	s.Tamper(func(tx kv.Tx) { tx.ClearRange(table) })
 	follow(s)
-	for _, row := range rows {
-		s.Set(row.Key, row.Value)
+	s.Tamper(func(tx kv.Tx) {
+		for _, row := range rows {
+			tx.Set(row.Key, row.Value)
+		}
+	})
+}
+
+func reserveFor(order, customer string) ledger.Command {
+	c := storetest.Reserve("spring", order, 1)
+	c.Attributes = []ledger.Attribute{{Name: "customer", Value: customer}}
+	return c
+}
+
+func TestNewAttemptsAreIndexedWithoutTheirReservations(t *testing.T) {
+	t.Parallel()
+	s := storetest.NewFormat2(t)
+	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 100))
+	follow(s)
+	s.Must(storetest.Reserve("spring", "plain", 1), reserveFor("format2", "c1"), storetest.Reserve("spring", "paid", 1), storetest.On(ledger.OpCommit, "paid", "p", 0))
+	for _, row := range s.Rows(s.Keys.Table(schema.TableOutbox).All()) {
+		if row.Value[0] > 2 {
+			t.Errorf("a store of format 2 has pointer %x, which release 0.2.0 cannot read", row.Value)
+		}
 	}
-	want(t, "indexed without a read", list(s, lists.Query{}, 0), "plain")
+	s.RaiseFormat()
+	s.Must(reserveFor("raised", "c1"))
+	followWithoutReservations(s)
+	want(t, "indexed without a read", list(s, lists.Query{}, 0), "plain", "raised")
+	want(t, "by attribute", list(s, lists.Query{Attributes: reserveFor("", "c1").Attributes}, 0), "raised")
+}
+
+// A batch fills two blocks. The attributes of the first exceed a pointer, so its reservations are read.
+func TestEachBlockOfABatchHasItsOwnAttributes(t *testing.T) {
+	t.Parallel()
+	s := storetest.New(t)
+	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 1000))
+	follow(s)
+	cmds := make([]ledger.Command, 514)
+	for i := range cmds {
+		cmds[i] = reserveFor(fmt.Sprint("o", i), fmt.Sprintf("%064d", i))
+	}
+	s.Batch(ledger.BucketID{Budget: storetest.Budget("spring")}, cmds...)
+	followWithoutReservations(s)
+	want(t, "indexed without a read", list(s, lists.Query{}, 0), "o512", "o513")
+	want(t, "by attribute", list(s, lists.Query{Attributes: cmds[513].Attributes}, 0), "o513")
+}
+
+// Damaged attributes do not keep a pointer's events from their readers.
+func TestDamagedAttributesAreReadFromTheReservations(t *testing.T) {
+	t.Parallel()
+	s := storetest.New(t)
+	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 100))
+	follow(s)
+	c := reserveFor("o", "c1")
+	s.Must(c)
+	pointers := s.Rows(s.Keys.Table(schema.TableOutbox).All())
+	last := pointers[len(pointers)-1]
+	last.Value[len(last.Value)-len("c1")-1]++ // the length of the value
+	s.Set(last.Key, last.Value)
+	if _, err := schema.DecodePointerAttributes(last.Value); err == nil {
+		t.Fatal("the damaged attributes are readable")
+	}
+	follow(s)
+	want(t, "by attribute", list(s, lists.Query{Attributes: c.Attributes}, 0), "o")
 }
 
 // A restored event is indexed even though the index's cursor has passed it.

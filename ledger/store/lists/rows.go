@@ -12,20 +12,27 @@ import (
 type entryGroup struct {
 	key     ledger.OrderKey
 	entries []*ledger.Entry
-	// opened is the group's block if that block is plain (see the package comment) and the group's only entry opens
-	// an attempt. The reservation then need not be read.
-	opened *ledger.Block
-	stored kv.Value
+	// opened is the group's block if the group's only entry opens an attempt that the block's outbox pointer describes
+	// (see the package comment). The reservation then need not be read, and attributes are those of the attempt.
+	opened     *ledger.Block
+	attributes []ledger.Attribute
+	stored     kv.Value
 }
 
-// groupEntries groups the entries of blocks by reservation. plain[i] reports whether the new attempts of blocks[i]
-// can be indexed from their entries alone.
-func groupEntries(blocks []*ledger.Block, plain []bool, entries int) []entryGroup {
+// groupEntries groups the entries of blocks by reservation. pointers[i] is the outbox pointer to blocks[i], or nil if
+// it is unknown.
+func groupEntries(blocks []*ledger.Block, pointers [][]byte, entries int) []entryGroup {
 	all, backing := make([]entryGroup, 0, entries), make([]*ledger.Entry, 0, entries) // never reallocated, so pointers stay valid
 	byKey := make(map[ledger.OrderKey]*entryGroup, entries)
 	for n, b := range blocks {
+		listed, _ := schema.DecodePointerAttributes(pointers[n]) // without them, the reservations are read
+		described := len(listed) > 0 || schema.IsPlainPointer(pointers[n])
 		for i := range b.Entries {
 			en := &b.Entries[i]
+			var attributes []ledger.Attribute
+			if len(listed) > 0 && listed[0].Seq == en.Seq {
+				attributes, listed = listed[0].Attributes, listed[1:]
+			}
 			if en.Order == "" {
 				continue
 			}
@@ -36,8 +43,8 @@ func groupEntries(blocks []*ledger.Block, plain []bool, entries int) []entryGrou
 			}
 			backing = append(backing, en)
 			group := entryGroup{key: key, entries: slices.Clip(backing[len(backing)-1:])}
-			if plain[n] && en.Type.Opens() {
-				group.opened = b
+			if described && en.Type.Opens() {
+				group.opened, group.attributes = b, attributes
 			}
 			all = append(all, group)
 			byKey[key] = &all[len(all)-1]
@@ -47,11 +54,11 @@ func groupEntries(blocks []*ledger.Block, plain []bool, entries int) []entryGrou
 }
 
 // indexBlocks writes the index rows for blocks, reading reservations with r.
-func (x *Lists) indexBlocks(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, plain []bool) (entries int, err error) {
+func (x *Lists) indexBlocks(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, pointers [][]byte) (entries int, err error) {
 	for _, b := range blocks {
 		entries += len(b.Entries)
 	}
-	all := groupEntries(blocks, plain, entries)
+	all := groupEntries(blocks, pointers, entries)
 	for i := range all {
 		if group := &all[i]; group.opened == nil {
 			group.stored = r.Get(x.keys.Reservation(group.key))
@@ -61,7 +68,7 @@ func (x *Lists) indexBlocks(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, plain
 	names := schema.Names{}
 	for _, group := range all {
 		if group.opened != nil {
-			x.put(tx, &ledger.Reservation{Key: group.key, Attempts: []ledger.Attempt{attemptFromEntry(group.opened, group.entries[0])}}, group.entries)
+			x.put(tx, &ledger.Reservation{Key: group.key, Attempts: []ledger.Attempt{group.openedAttempt()}}, group.entries)
 			continue
 		}
 		raw, ok, err := group.stored.Wait()
@@ -75,9 +82,10 @@ func (x *Lists) indexBlocks(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, plain
 	return entries, nil
 }
 
-// attemptFromEntry derives the indexed fields of an attempt from its opening entry in a plain block.
-func attemptFromEntry(b *ledger.Block, en *ledger.Entry) ledger.Attempt {
-	a := ledger.Attempt{Number: en.Attempt, State: ledger.StateReserved, Created: b.Time, Leg: ledger.Leg{Bucket: b.Bucket}}
+// openedAttempt derives the indexed fields of the attempt that the group's only entry opens.
+func (g *entryGroup) openedAttempt() ledger.Attempt {
+	b, en := g.opened, g.entries[0]
+	a := ledger.Attempt{Number: en.Attempt, State: ledger.StateReserved, Created: b.Time, Leg: ledger.Leg{Bucket: b.Bucket}, Attributes: g.attributes}
 	if en.Type == ledger.EntryCharge {
 		a.State = ledger.StateCommitted
 	}

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 
@@ -18,6 +19,8 @@ type BlockPage struct {
 	// Plain reports, per block, whether it can be indexed without reading reservations (see
 	// schema.EncodePlainPointer).
 	Plain []bool
+	// Pointers holds each block's encoded outbox pointer; see schema.DecodePointerAttributes.
+	Pointers [][]byte
 	// Next is the cursor of the next page. More reports whether that page is already available.
 	Next event.Position
 	More bool
@@ -47,8 +50,9 @@ func (s *Outbox) ReadBlocks(ctx context.Context, after event.Position, limit int
 		if page.Blocks, err = s.blocksAt(r, pointers, limit); err != nil {
 			return err
 		}
-		for i := range page.Blocks {
-			page.Ends, page.Plain = append(page.Ends, SameOrder(pointers[i].at)), append(page.Plain, pointers[i].plain)
+		for _, p := range pointers[:len(page.Blocks)] {
+			page.Ends, page.Plain = append(page.Ends, SameOrder(p.at)), append(page.Plain, schema.IsPlainPointer(p.value))
+			page.Pointers = append(page.Pointers, bytes.Clone(p.value))
 		}
 		if n := len(page.Blocks); n < len(pointers) {
 			page.Next, page.More = page.Ends[n-1], true

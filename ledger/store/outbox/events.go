@@ -138,7 +138,7 @@ type pointer struct {
 	at     event.Position
 	bucket ledger.BucketID
 	first  uint64
-	plain  bool // see schema.EncodePlainPointer
+	value  []byte // valid until the transaction ends
 }
 
 // pointersAfter reads the next pointers of one incarnation and advances the page's cursor past them. It moves on from
@@ -212,7 +212,7 @@ func (s *Outbox) decodePointerRow(row kv.KeyValue) (p pointer, err error) {
 	if p.bucket, p.first, err = schema.DecodePointer(row.Value); err != nil {
 		return p, schema.Corrupt("outbox pointer", err)
 	}
-	p.plain = schema.IsPlainPointer(row.Value)
+	p.value = row.Value
 	return p, nil
 }
 

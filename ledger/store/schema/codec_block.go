@@ -175,44 +175,6 @@ func (s *Keys) ReadBlock(k, v []byte) (*ledger.Block, error) {
 	return b, nil
 }
 
-// pointerPlain is the version that marks a pointer to a plain block. The fields are unchanged.
-const pointerPlain = 2
-
-// EncodePointer encodes an outbox pointer. It refers to a block, whose entries are the events.
-func EncodePointer(b ledger.BucketID, first uint64) []byte {
-	return encodePointer(CodecVersion, b, first)
-}
-
-// EncodePlainPointer is like EncodePointer for a plain block, in which every new attempt was created at the block's
-// time and has no attributes. The order index can index such attempts from their entries alone.
-func EncodePlainPointer(b ledger.BucketID, first uint64) []byte {
-	return encodePointer(pointerPlain, b, first)
-}
-
-func encodePointer(version uint64, b ledger.BucketID, first uint64) []byte {
-	var e enc
-	e.uvarint(version)
-	e.str(b.Budget.Tenant)
-	e.bucketID(b)
-	e.uvarint(first)
-	return e
-}
-
-// IsPlainPointer reports whether v was written by EncodePlainPointer.
-func IsPlainPointer(v []byte) bool {
-	_, version := newVersionedDec(v, pointerPlain)
-	return version == pointerPlain
-}
-
-// DecodePointer returns the block that an outbox pointer refers to.
-func DecodePointer(v []byte) (b ledger.BucketID, first uint64, err error) {
-	d, _ := newVersionedDec(v, pointerPlain)
-	tenant := d.str()
-	b = d.bucketID(tenant)
-	first = d.uvarint()
-	return b, first, d.end()
-}
-
 // Round selects the blocks that VerifyNext verifies.
 type Round uint8
 

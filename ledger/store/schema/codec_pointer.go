@@ -1,9 +1,117 @@
 package schema
 
-import "github.com/coffer-ledger/coffer/ledger"
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// Versions of an outbox pointer after the first.
+const (
+	// pointerPlain marks a pointer to a plain block. The fields are unchanged.
+	pointerPlain = 2
+	// pointerAttributes appends the attributes of the block's new attempts. It requires format 3.
+	pointerAttributes = 3
+)
+
+// MaxPointerBytes is the size limit of an outbox pointer with attributes. It bounds a page of pointers.
+const MaxPointerBytes = 16 << 10
 
 // EntryAttributes holds the attributes of the attempt that the entry numbered Seq opens.
 type EntryAttributes struct {
 	Seq        uint64
 	Attributes []ledger.Attribute
+}
+
+// EncodePointer encodes an outbox pointer. It refers to a block, whose entries are the events.
+func EncodePointer(b ledger.BucketID, first uint64) []byte {
+	return appendPointer(nil, CodecVersion, b, first)
+}
+
+// EncodePlainPointer is like EncodePointer for a plain block, in which every new attempt was created at the block's
+// time and has no attributes. The order index can index such attempts from their entries alone.
+func EncodePlainPointer(b ledger.BucketID, first uint64) []byte {
+	return appendPointer(nil, pointerPlain, b, first)
+}
+
+// EncodeAttributePointer is like EncodePlainPointer for a block whose new attempts have the given attributes, in entry
+// order. It requires format 3, and the caller must not store a result above MaxPointerBytes.
+//
+// Attributes may be personal data, so they are kept out of the block, which is permanent. The pointer is trimmed
+// before the block's orders can be archived.
+func EncodeAttributePointer(b ledger.BucketID, first uint64, all []EntryAttributes) []byte {
+	list := make(enc, 0, 32*len(all))
+	seq := first
+	var names [ledger.MaxAttributes]string // the last name at each position
+	for _, en := range all {
+		list.uvarint(en.Seq - seq)
+		list.uvarint(uint64(len(en.Attributes)))
+		for i, a := range en.Attributes {
+			list.strOrRepeat(a.Name, names[i])
+			list.str(a.Value)
+			names[i] = a.Name
+		}
+		seq = en.Seq
+	}
+	e := appendPointer(make(enc, 0, 96+len(list)), pointerAttributes, b, first)
+	e.raw(list)
+	return e
+}
+
+func appendPointer(e enc, version uint64, b ledger.BucketID, first uint64) enc {
+	e.uvarint(version)
+	e.str(b.Budget.Tenant)
+	e.bucketID(b)
+	e.uvarint(first)
+	return e
+}
+
+// IsPlainPointer reports whether v was written by EncodePlainPointer.
+func IsPlainPointer(v []byte) bool {
+	_, version := newVersionedDec(v, pointerPlain)
+	return version == pointerPlain
+}
+
+// DecodePointer returns the block that an outbox pointer refers to. It skips any attributes.
+func DecodePointer(v []byte) (b ledger.BucketID, first uint64, err error) {
+	b, first, _, err = splitPointer(v)
+	return b, first, err
+}
+
+// splitPointer decodes a pointer, except for its list of attributes.
+func splitPointer(v []byte) (b ledger.BucketID, first uint64, list []byte, err error) {
+	d, version := newVersionedDec(v, pointerAttributes)
+	tenant := d.str()
+	b = d.bucketID(tenant)
+	first = d.uvarint()
+	if version == pointerAttributes {
+		list = d.take(d.uvarint())
+	}
+	return b, first, list, d.end()
+}
+
+// DecodePointerAttributes returns the attributes that were passed to EncodeAttributePointer. It returns nil for other
+// pointers.
+func DecodePointerAttributes(v []byte) ([]EntryAttributes, error) {
+	_, seq, list, err := splitPointer(v)
+	if err != nil {
+		return nil, err
+	}
+	var all []EntryAttributes
+	var backing []ledger.Attribute
+	var names [ledger.MaxAttributes]string
+	d := dec{b: list}
+	for len(d.b) > 0 {
+		seq += d.uvarint()
+		start := len(backing)
+		for i := range d.bounded(ledger.MaxAttributes) {
+			names[i] = d.strOrRepeat(names[i])
+			backing = append(backing, ledger.Attribute{Name: names[i], Value: d.str()})
+		}
+		all = append(all, EntryAttributes{Seq: seq, Attributes: slices.Clip(backing[start:])})
+	}
+	if d.err != nil {
+		return nil, d.err
+	}
+	return all, nil
 }
