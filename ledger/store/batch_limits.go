@@ -100,7 +100,7 @@ func (b *batch) prefetchLimits(cmds []*ledger.Command) error {
 		if !c.Op.Opens() && !c.HoldsInOneBudget() {
 			continue
 		}
-		if st := b.budgets[c.Budget]; st != nil && st.budget != nil && st.budget.State == ledger.BudgetOpen && len(st.budget.Limits) > 0 {
+		if st := b.budgets[c.Budget]; st != nil && st.budget != nil && (st.budget.State == ledger.BudgetOpen || c.Step != nil) && len(st.budget.Limits) > 0 {
 			limited = append(limited, c)
 			for i := 0; st != last && i < len(st.budget.Limits); i++ {
 				b.limit(c.Budget.Tenant, st.budget.Limits[i])
