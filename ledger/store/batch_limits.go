@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"errors"
 	"slices"
 
@@ -368,12 +369,17 @@ func (st *countState) wait(tx kv.Tx, peek bool) (int64, error) {
 }
 
 func (l *limitsState) flush(tx kv.Tx) {
+	changed := make([]*countState, 0, len(l.counts))
 	for _, st := range l.counts {
-		switch {
-		case st.change == 0:
-		case st.read && !st.snapshotOnly: // the read conflict guarantees that the stored value is unchanged
+		if st.change != 0 {
+			changed = append(changed, st)
+		}
+	}
+	slices.SortFunc(changed, func(a, b *countState) int { return bytes.Compare(a.key, b.key) }) // see readRows
+	for _, st := range changed {
+		if st.read && !st.snapshotOnly { // the read conflict guarantees that the stored value is unchanged
 			tx.Set(st.key, schema.Plus(st.used+st.change))
-		default:
+		} else {
 			tx.Add(st.key, schema.Plus(st.change))
 		}
 	}

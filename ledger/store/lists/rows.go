@@ -1,6 +1,7 @@
 package lists
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -65,10 +66,10 @@ func (x *Lists) indexBlocks(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, point
 		}
 	}
 	var res ledger.Reservation // reused across rows to save allocations
-	names := schema.Names{}
+	names, w := schema.Names{}, rowWriter{keys: x.keys, tx: tx}
 	for _, group := range all {
 		if group.opened != nil {
-			x.put(tx, &ledger.Reservation{Key: group.key, Attempts: []ledger.Attempt{group.openedAttempt()}}, group.entries)
+			w.put(&ledger.Reservation{Key: group.key, Attempts: []ledger.Attempt{group.openedAttempt()}}, group.entries)
 			continue
 		}
 		raw, ok, err := group.stored.Wait()
@@ -76,9 +77,10 @@ func (x *Lists) indexBlocks(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, point
 			return 0, err
 		}
 		if res.Key = group.key; ok && schema.ReadReservationValue(raw, names, &res) == nil {
-			x.put(tx, &res, group.entries)
+			w.put(&res, group.entries)
 		}
 	}
+	w.flush()
 	return entries, nil
 }
 
@@ -92,8 +94,24 @@ func (g *entryGroup) openedAttempt() ledger.Attempt {
 	return a
 }
 
+// rowWriter writes the index rows of one transaction.
+type rowWriter struct {
+	keys *schema.Keys
+	tx   kv.Tx
+	// byAttribute holds the attribute rows until flush. They are scattered over the index, and the embedded engine
+	// inserts them faster in key order.
+	byAttribute []schema.Key
+}
+
+func (w *rowWriter) flush() {
+	slices.SortFunc(w.byAttribute, func(a, b schema.Key) int { return bytes.Compare(a, b) })
+	for _, k := range w.byAttribute {
+		w.tx.Set(k, nil)
+	}
+}
+
 // put writes the index rows of the attempts that entries refer to.
-func (x *Lists) put(tx kv.Tx, res *ledger.Reservation, entries []*ledger.Entry) {
+func (w *rowWriter) put(res *ledger.Reservation, entries []*ledger.Entry) {
 	var last *ledger.Attempt
 	for _, en := range entries {
 		a := res.Attempt(en.Attempt)
@@ -101,20 +119,20 @@ func (x *Lists) put(tx kv.Tx, res *ledger.Reservation, entries []*ledger.Entry) 
 			continue
 		}
 		if a != last {
-			x.putState(tx, res.Key, a, en.Type.Opens())
+			w.putState(res.Key, a, en.Type.Opens())
 			last = a
 		}
-		x.putIDs(tx, res.Key, a, en)
+		w.putIDs(res.Key, a, en)
 	}
 }
 
 // putState indexes an attempt under its current state and, unless it is new, deletes the rows of its earlier states.
-func (x *Lists) putState(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, isNew bool) {
+func (w *rowWriter) putState(key ledger.OrderKey, a *ledger.Attempt, isNew bool) {
 	budget := a.Leg.Bucket.Budget
-	tx.Set(x.keys.InState(budget, a.State).Attempt(key, a), nil)
+	w.tx.Set(w.keys.InState(budget, a.State).Attempt(key, a), nil)
 	if isNew {
 		for _, at := range a.Attributes {
-			tx.Set(x.keys.With(key.Tenant, at).Attempt(key, a), nil)
+			w.byAttribute = append(w.byAttribute, w.keys.With(key.Tenant, at).Attempt(key, a))
 		}
 		return
 	}
@@ -122,7 +140,7 @@ func (x *Lists) putState(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, isNew
 	forget := func(s ledger.State) {
 		if !seen[s] {
 			seen[s] = true
-			tx.Clear(x.keys.InState(budget, s).Attempt(key, a))
+			w.tx.Clear(w.keys.InState(budget, s).Attempt(key, a))
 		}
 	}
 	for i := range a.Receipts {
@@ -134,10 +152,10 @@ func (x *Lists) putState(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, isNew
 
 // putIDs indexes a reservation by the payment, refund or operation ID of an entry's command, and by its correlation
 // ID unless the opening entry covered that.
-func (x *Lists) putIDs(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, en *ledger.Entry) {
+func (w *rowWriter) putIDs(key ledger.OrderKey, a *ledger.Attempt, en *ledger.Entry) {
 	put := func(id string) {
 		if id != "" {
-			tx.Set(x.keys.WithID(key.Tenant, id).Str(key.Order).Str(key.Benefit), nil)
+			w.tx.Set(w.keys.WithID(key.Tenant, id).Str(key.Order).Str(key.Benefit), nil)
 		}
 	}
 	for i := range a.Receipts {
