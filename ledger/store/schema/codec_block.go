@@ -158,7 +158,7 @@ func (s *Keys) ReadBlock(k, v []byte) (*ledger.Block, error) {
 		return nil, fmt.Errorf("block %d of %s says it has %d entries from %d", first, b.Bucket, h.Count, h.First)
 	}
 	b.First, b.Prev, b.Time, b.Writer = first, h.Prev, h.At(), string(h.Writer)
-	b.Entries = make([]ledger.Entry, 0, min(h.Count, 256))
+	b.Entries = make([]ledger.Entry, 0, min(h.Count, fullBlockEntries))
 	var e RawEntry
 	actor := "" // shared by a run of entries
 	for i := uint64(0); i < h.Count && !h.Entries.Bad; i++ {

@@ -97,24 +97,25 @@ var rowTypes = map[string]rowType{
 		incarnation, format, err := DecodeIncarnation(v)
 		return &meta{incarnation, format}, err
 	}, withFormat),
-	"EncodeInbox":        row(EncodeInbox, DecodeInbox),
-	"EncodeJob":          row(EncodeJob, func(v []byte) (*work.Job, error) { return ref(DecodeJob(work.Key{}, v)) }),
-	"EncodeLeader":       row(EncodeLeader, DecodeLeader),
-	"EncodeLimit":        row(EncodeLimit, func(v []byte) (*ledger.Limit, error) { return DecodeLimit("t", "l", v) }),
-	"EncodeLimitMoved":   row(EncodeLimitMoved, func(v []byte) (*LimitMoved, error) { return ref(decodeLimitMoved(v)) }),
-	"EncodeMember":       row(EncodeMember, func(v []byte) (*Member, error) { return ref(DecodeMember("n", v)) }),
-	"EncodeNodeFormat":   row(EncodeNodeFormat, func(v []byte) (NodeFormat, error) { return DecodeNodeFormat("n", v) }),
-	"EncodeOpened":       row(EncodeOpened, DecodeOpened),
-	"EncodeOrderFile":    row(EncodeOrderFile, DecodeOrderFile),
-	"EncodeParkedEvent":  pointerRow(EncodeParkedEvent),
-	"EncodeParkedKey":    row(EncodeParkedKey, func(v []byte) (*ParkedKey, error) { return ref(DecodeParkedKey(0, "k", v)) }),
-	"EncodePast":         row(EncodePast, DecodePast),
-	"EncodePause":        row(EncodePause, DecodePause),
-	"EncodePayment":      row(EncodePayment, func(v []byte) (*payment.Payment, error) { return ref(DecodePayment("t", "o", "p", v)) }),
-	"EncodePlainPointer": pointerRow(EncodePlainPointer),
-	"EncodePointer":      pointerRow(EncodePointer),
-	"EncodePosition":     row(EncodePosition, func(v []byte) (event.Position, error) { return goldenKeys.PositionIn(present(v), 0) }),
-	"EncodeRecent":       row(EncodeRecent, DecodeRecent),
+	"EncodeInbox":            row(EncodeInbox, DecodeInbox),
+	"EncodeJob":              row(EncodeJob, func(v []byte) (*work.Job, error) { return ref(DecodeJob(work.Key{}, v)) }),
+	"EncodeLeader":           row(EncodeLeader, DecodeLeader),
+	"EncodeLimit":            row(EncodeLimit, func(v []byte) (*ledger.Limit, error) { return DecodeLimit("t", "l", v) }),
+	"EncodeLimitMoved":       row(EncodeLimitMoved, func(v []byte) (*LimitMoved, error) { return ref(decodeLimitMoved(v)) }),
+	"EncodeMember":           row(EncodeMember, func(v []byte) (*Member, error) { return ref(DecodeMember("n", v)) }),
+	"EncodeNodeFormat":       row(EncodeNodeFormat, func(v []byte) (NodeFormat, error) { return DecodeNodeFormat("n", v) }),
+	"EncodeOpened":           row(EncodeOpened, DecodeOpened),
+	"EncodeOrderFile":        row(EncodeOrderFile, DecodeOrderFile),
+	"EncodeParkedEvent":      pointerRow(EncodeParkedEvent),
+	"EncodeParkedKey":        row(EncodeParkedKey, func(v []byte) (*ParkedKey, error) { return ref(DecodeParkedKey(0, "k", v)) }),
+	"EncodePast":             row(EncodePast, DecodePast),
+	"EncodePause":            row(EncodePause, DecodePause),
+	"EncodePayment":          row(EncodePayment, func(v []byte) (*payment.Payment, error) { return ref(DecodePayment("t", "o", "p", v)) }),
+	"EncodeAttributePointer": attributePointerRow(),
+	"EncodePlainPointer":     pointerRow(EncodePlainPointer),
+	"EncodePointer":          pointerRow(EncodePointer),
+	"EncodePosition":         row(EncodePosition, func(v []byte) (event.Position, error) { return goldenKeys.PositionIn(present(v), 0) }),
+	"EncodeRecent":           row(EncodeRecent, DecodeRecent),
 	"EncodeRegion": row(EncodeRegion, func(v []byte) (*region.Region, error) {
 		return ref(goldenKeys.DecodeRegion(at(goldenKeys.Region("r"), v)))
 	}),
@@ -170,6 +171,25 @@ func pointerRow(encode func(ledger.BucketID, uint64) []byte) rowType {
 	return row(func(p pointer) []byte { return encode(p.Bucket, p.First) }, func(v []byte) (p pointer, err error) {
 		p.Bucket, p.First, err = DecodePointer(v)
 		return p, err
+	})
+}
+
+func attributePointerRow() rowType {
+	type pointer struct {
+		Bucket  ledger.BucketID
+		First   uint64
+		Entries []EntryAttributes
+	}
+	return row(func(p *pointer) []byte { return EncodeAttributePointer(p.Bucket, p.First, p.Entries) }, func(v []byte) (p *pointer, err error) {
+		p = &pointer{}
+		if p.Bucket, p.First, err = DecodePointer(v); err == nil {
+			p.Entries, err = DecodePointerAttributes(v)
+		}
+		return p, err
+	}, func(p *pointer, _ filler) {
+		for i := range p.Entries {
+			p.Entries[i].Seq = p.First + 2*uint64(i)
+		}
 	})
 }
 
