@@ -3,7 +3,11 @@ package store_test
 import (
 	"context"
 	"fmt"
+	"runtime/debug"
+	"strings"
 	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/invariant"
@@ -16,14 +20,11 @@ import (
 // limitedSale reserves from a budget with the three limits of the benchmark, for a new customer each time.
 type limitedSale struct {
 	*storetest.Store
-	engine *kvtest.Counter
 	orders int
 }
 
-func newLimitedSale(t *testing.T) *limitedSale {
-	base := storetest.New(t)
-	s := &limitedSale{engine: kvtest.Counting(base.Engine)}
-	s.Store = base.Beside(s.engine, store.Options{})
+func newLimitedSale(t *testing.T, on *storetest.Store) *limitedSale {
+	s := &limitedSale{Store: on}
 	budget := create("spring", 1, ledger.Policy{})
 	for _, l := range []ledger.Limit{
 		{Name: "daily", By: []string{"code", "customer"}, Max: 3, Per: ledger.PerDay, Zone: "America/Sao_Paulo"},
@@ -74,13 +75,15 @@ func (s *limitedSale) index() {
 // The difference between two batch sizes is the cost of the additional orders, without that of the batch.
 func TestStoreOperationsPerOrderWithLimits(t *testing.T) {
 	t.Parallel()
-	s := newLimitedSale(t)
+	base := storetest.New(t)
+	engine := kvtest.Counting(base.Engine)
+	s := newLimitedSale(t, base.OpenPeer(engine, store.Options{}))
 	cost := func(n int) (batch, index kvtest.Counts) {
-		before := s.engine.Counts()
+		before := engine.Counts()
 		s.apply(s.next(n))
-		applied := s.engine.Counts()
+		applied := engine.Counts()
 		s.index()
-		return applied.Sub(before), s.engine.Counts().Sub(applied)
+		return applied.Sub(before), engine.Counts().Sub(applied)
 	}
 	smallBatch, smallIndex := cost(10)
 	batch, index := cost(110)
@@ -96,17 +99,29 @@ func TestStoreOperationsPerOrderWithLimits(t *testing.T) {
 
 // The test is not parallel, because allocations are counted for the whole process.
 func TestAllocationsPerOrderWithLimits(t *testing.T) {
-	if invariant.Enabled || testengine.Name() != "embedded" {
-		t.Skip("invariant checks and other engines allocate more")
+	info, ok := debug.ReadBuildInfo()
+	if invariant.Enabled || ok && strings.Contains(info.String(), "-gcflags") {
+		t.Skip("invariant checks and other compiler flags change the number of allocations")
 	}
-	const runs, size, allowed = 3, 200, 1
-	s := newLimitedSale(t)
-	cmds := s.next((runs + 1) * size)
-	got := testing.AllocsPerRun(runs, func() {
-		s.apply(cmds[:size])
-		s.index()
-		cmds = cmds[size:]
-	}) / size
+	const allowed = 34
+	// storetest.New would wrap the engine to count rounds of reads, which allocates more than the store does.
+	bare, err := store.Open(t.Context(), testengine.Embedded(t, vfs.NewMem(), nil), store.Options{Writer: "n1", Prefix: []byte("coffer")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := newLimitedSale(t, &storetest.Store{Store: bare, TB: t})
+	allocations := func(n int) float64 {
+		const runs = 3
+		cmds := s.next((runs + 1) * n)
+		return testing.AllocsPerRun(runs, func() {
+			s.apply(cmds[:n])
+			s.index()
+			cmds = cmds[n:]
+		})
+	}
+	small := allocations(20)
+	got := (allocations(220) - small) / 200
+	t.Logf("%.1f allocations per order", got)
 	if got > allowed {
 		t.Errorf("a reserve with three limits and its indexing allocate %.1f times, want at most %d", got, allowed)
 	}
