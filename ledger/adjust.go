@@ -6,20 +6,22 @@ import (
 	"time"
 )
 
-// Step marks a command as part of a change to a whole order.
+// Step holds the extra arguments of a command on one benefit that runs as part of a change to a whole order.
 type Step struct {
-	// Fence must equal Reservation.Fence, so that a step of an earlier phase or revision has no effect.
+	// Fence is a fencing token. It must equal Reservation.Fence, so that a step of an earlier phase or revision has no
+	// effect.
 	Fence    uint64
 	Revision uint64
 	// Expires is the expiry that an Adjust sets. It never shortens a hold, unless Undo is set.
 	Expires time.Time
-	// Credits is the limit usage that the change will return once its increases have succeeded.
+	// Credits is the limit usage that the change will release after its increases have succeeded. Increases may use it
+	// in advance.
 	Credits []LimitCredit
-	// Undo is set if the step takes back an earlier one. An increase is then not checked against the budget's state
-	// or limits. Discard is set if the attempt has never been part of an accepted cart.
+	// Undo is set if the step rolls back an earlier step. An increase is then not checked against the budget's state or
+	// limits. Discard is set if the attempt has never been part of an accepted cart.
 	Undo, Discard bool
-	// Swap is set if the same transaction has returned money to the budget. The step may take it from another
-	// bucket, whatever the budget's exhaustion policy.
+	// Swap is set if the same transaction has returned money to the budget. The step may then take that money from
+	// another bucket, regardless of the budget's exhaustion policy.
 	Swap bool
 	// Continues is the hold that a Reserve replaces in the same transaction, with other attributes and no higher amount.
 	// As nothing new is taken, the state of the budget and of the code cannot reject the step, nor can a limit counter
@@ -27,14 +29,14 @@ type Step struct {
 	Continues *Attempt
 }
 
-// LimitCredit is an amount of one limit counter.
+// LimitCredit is an amount of usage to be released from one limit counter.
 type LimitCredit struct {
 	Limit, Subject string
 	Window         time.Time
 	Amount         int64
 }
 
-// Credit returns the step's credit for the counter of a use. s may be nil.
+// Credit returns the usage that the change will release from the counter of u. s may be nil.
 func (s *Step) Credit(u *Use, attributes []Attribute) (n int64) {
 	switch {
 	case s == nil:
@@ -58,14 +60,15 @@ func (a *Attempt) usesCounter(u *Use, attributes []Attribute) bool {
 }
 
 // Adjustment is the part of a receipt that is specific to Adjust. Consecutive adjustments of an attempt share one
-// receipt, which has the outcome of the last. Their entries form a chain through Entry.RefersTo.
+// receipt, which holds the latest outcome. Their entries form a chain through Entry.RefersTo.
 type Adjustment struct {
 	Revision uint64
-	// Entries is the number of entries that the receipt covers, and Event is the EventSeq of the last.
+	// Entries is the number of entries that the receipt covers, and Event is the EventSeq of the last entry.
 	Entries, Event uint32
 	// Discarded is set if a rejected revision opened the attempt and removed it again.
 	Discarded bool
-	// Payers replaces the result of Attempt.payers up to this receipt. It is empty unless the wallet has grants.
+	// Payers lists the grants that fund the attempt as of this receipt; see Attempt.payers. It is empty unless the
+	// wallet has grants.
 	Payers []Grant
 	// Quote is the quote of an edit of a paid benefit. It takes effect when the edit is committed.
 	Quote *Quote
@@ -99,7 +102,7 @@ func (a *Attempt) Revised() time.Time {
 	return a.Created
 }
 
-// Removed reports whether a revision took the hold out of the order's cart. A later revision can put it back.
+// Removed reports whether a revision removed the hold from the order's cart. A later revision can restore it.
 func (a *Attempt) Removed() bool {
 	if a == nil || a.State != StateReleased {
 		return false
@@ -108,7 +111,7 @@ func (a *Attempt) Removed() bool {
 	return rc != nil && rc.Adjustment != nil
 }
 
-// Discarded reports whether the attempt is left over from a rejected revision, and so says nothing about the cart.
+// Discarded reports whether the attempt is left over from a rejected revision, and so was never part of the cart.
 func (a *Attempt) Discarded() bool { return a.Removed() && a.lastEntry().Adjustment.Discarded }
 
 // AsOpened returns the attempt with the amount that it had before any adjustment.
@@ -131,8 +134,8 @@ func (a *Attempt) HasQuote(q *Quote) bool {
 	return rc != nil && rc.hasAddedValues(q.canonical()...)
 }
 
-// Retarget returns c, or a copy of it for the attempt that was paid if c refunds or increases a benefit of a cart
-// without naming an attempt. Callers of HoldOrder do not know attempt numbers, and clients send 1 by default.
+// Retarget redirects a refund or increase of a cart's benefit to the attempt that was paid, if c names no attempt. It
+// returns c itself or a modified copy. Callers of HoldOrder do not know attempt numbers, and clients send 1 by default.
 func (r *Reservation) Retarget(c *Command) *Command {
 	op := c.Op
 	if op == OpResolve {
@@ -158,7 +161,8 @@ func (r *Reservation) Retarget(c *Command) *Command {
 	return &paid
 }
 
-// decideInCart decides the commands that differ for a benefit of a cart. It returns false for the others.
+// decideInCart decides the commands that need special handling for a benefit of a cart. It returns false for all other
+// commands.
 func decideInCart(v *View, c *Command) (Decision, bool) {
 	fence, a := uint64(0), v.Row.Attempt(c.Attempt)
 	if c.Step != nil {
@@ -174,10 +178,10 @@ func decideInCart(v *View, c *Command) (Decision, bool) {
 	case c.Op == OpReserve && c.Step != nil:
 		return reserveInCart(v, c, a), true
 	case c.Op == OpExpire && a != nil && a.State == StateReserved && a.receipt(OpExpire, "") != nil:
-		// A paid benefit was raised again after an earlier increase expired, so this expiry needs its own key.
-		again := *c
-		again.ID = fmt.Sprint("revision ", a.LastAdjustment().Adjustment.Revision)
-		return expire(v, &again, a), true
+		// A paid benefit was increased again after an earlier increase expired, so this expiry needs its own key.
+		keyed := *c
+		keyed.ID = fmt.Sprint("revision ", a.LastAdjustment().Adjustment.Revision)
+		return expire(v, &keyed, a), true
 	}
 	return Decision{}, false
 }
@@ -187,8 +191,8 @@ func unchanged(c *Command, a *Attempt) Decision {
 	return Decision{Result: resultOf(c, a.lastEntry().Outcome, true)}
 }
 
-// reserveInCart opens an attempt, or puts a removed one back after the same checks. A rejection is not recorded, so
-// it uses up no attempt.
+// reserveInCart opens an attempt, or restores a removed attempt after the same checks. A rejection is not recorded, so
+// it does not consume an attempt number.
 func reserveInCart(v *View, c *Command, a *Attempt) Decision {
 	if a != nil && a.State == StateReserved {
 		return unchanged(c, a)
@@ -223,13 +227,13 @@ func adjust(v *View, c *Command, a *Attempt) Decision {
 		return illegalState(c, a, "RESERVED")
 	}
 	n := adjusted(v, c, a, c.Amount)
-	if more := n.Leg.Held - a.Leg.Held; more > 0 {
-		granted, d := checkRaise(v, c, &n, more)
+	if added := n.Leg.Held - a.Leg.Held; added > 0 {
+		granted, d := checkIncrease(v, c, &n, added)
 		if d != nil {
 			return *d
 		}
-		if granted < more {
-			n = adjusted(v, c, a, c.Amount-more+granted)
+		if granted < added {
+			n = adjusted(v, c, a, c.Amount-added+granted)
 		}
 	}
 	if n.State == a.State && n.Leg == a.Leg && n.Expires.Equal(a.Expires) && (c.Quote == nil || a.HasQuote(c.Quote)) {
@@ -259,48 +263,49 @@ func adjusted(v *View, c *Command, a *Attempt, total int64) Attempt {
 	return n
 }
 
-// checkRaise returns how much of an increase the budget grants, or a decision that rejects it or needs more state. n
-// is the attempt with the whole increase. Limits are checked by accept, unless the command takes what they have left.
-func checkRaise(v *View, c *Command, n *Attempt, more int64) (int64, *Decision) {
+// checkIncrease returns how much of an increase the budget allows, or a decision that rejects it or needs more state. n
+// is the attempt with the whole increase applied. Limits are checked here only for an UpTo command, and otherwise by
+// accept.
+func checkIncrease(v *View, c *Command, n *Attempt, added int64) (int64, *Decision) {
 	if c.Step.Undo {
-		return more, checkFunds(v, more, false)
+		return added, checkFunds(v, added, false)
 	}
-	closed := v.Budget.checkOpen(v.Now)
-	switch longest := v.Budget.Policy.MaxLifetime; {
-	case c.TTL > longest:
-		return 0, &Decision{Rejection: ttlTooLong("ttl", c.TTL, longest, "1ms")}
-	case closed != nil && c.UpTo:
+	notOpen := v.Budget.checkOpen(v.Now)
+	switch maxLifetime := v.Budget.Policy.MaxLifetime; {
+	case c.TTL > maxLifetime:
+		return 0, &Decision{Rejection: ttlTooLong("ttl", c.TTL, maxLifetime, "1ms")}
+	case notOpen != nil && c.UpTo:
 		return 0, nil
-	case closed != nil:
-		return 0, &Decision{Rejection: closed}
+	case notOpen != nil:
+		return 0, &Decision{Rejection: notOpen}
 	case !c.UpTo:
-		return more, checkFunds(v, more, false)
+		return added, checkFunds(v, added, false)
 	}
 	if counts, increased := limitDeltas(v, n); increased && v.Limits == nil {
 		return 0, &Decision{Need: NeedLimits, Counts: counts}
 	}
-	more = v.withinLimits(more)
-	if d := checkFunds(v, more, true); d != nil && d.Rejection == nil {
+	added = v.withinLimits(added)
+	if d := checkFunds(v, added, true); d != nil && d.Rejection == nil {
 		return 0, d
 	}
 	exhausted := func(l LimitView) bool { return l.Use.Money && l.Limit != nil && l.Limit.Counts(v.Now) && l.Left <= 0 }
 	if slices.ContainsFunc(v.Limits, exhausted) {
 		return 0, nil
 	}
-	return max(0, min(more, v.ownFunds())), nil
+	return max(0, min(added, v.ownFunds())), nil
 }
 
-// acceptAdjustment builds the decision that turns a into n. If the attempt's last entry was an adjustment too, the
-// new receipt replaces that one's, so the row does not grow.
+// acceptAdjustment builds the decision that replaces attempt a with n. If the attempt's last entry was also an
+// adjustment, the new receipt replaces the previous one, so the row does not grow.
 func acceptAdjustment(v *View, c *Command, a, n *Attempt) Decision {
 	prev := a.lastEntry()
 	if prev.Adjustment == nil || prev.Adjustment.Event != v.Row.EventSeq || len(prev.Grants) > MaxGrants {
 		prev = nil
 	}
-	more := n.Leg.Held - a.Leg.Held
+	added := n.Leg.Held - a.Leg.Held
 	ch := change{
 		attempt: *n, entry: EntryAdjust, amount: n.Leg.Amount, cause: fmt.Sprint("revision ", c.Step.Revision),
-		delta: Balances{Available: -more, Reserved: more},
+		delta: Balances{Available: -added, Reserved: added},
 	}
 	if c.Step.Undo {
 		ch.cause += " undone"
@@ -320,7 +325,7 @@ func acceptAdjustment(v *View, c *Command, a, n *Attempt) Decision {
 	}
 	adj := &Adjustment{Revision: c.Step.Revision, Entries: 1, Event: d.Entry.EventSeq, Discarded: c.Step.Discard, Quote: pending}
 	if v.Bucket.Grants != nil {
-		if adj.Payers = sumGrants(d.Attempt.payers()); len(adj.Payers) > MaxGrants+1 && more > 0 && !c.Step.Undo {
+		if adj.Payers = sumGrants(d.Attempt.payers()); len(adj.Payers) > MaxGrants+1 && added > 0 && !c.Step.Undo {
 			return reject(&Rejection{Code: OperationLimit, Message: fmt.Sprintf("the hold would draw on more than %d grants", MaxGrants)})
 		}
 	}
@@ -338,7 +343,7 @@ func acceptAdjustment(v *View, c *Command, a, n *Attempt) Decision {
 	adj.Entries += prev.Adjustment.Entries
 	rc.Grants = sumGrants(slices.Concat(prev.Grants, rc.Grants))
 	if c.Quote == nil {
-		rc.Request = prev.Request // it may hold the current quote
+		rc.Request = prev.Request // the previous request may hold the current quote
 	}
 	d.Attempt.Receipts = slices.DeleteFunc(d.Attempt.Receipts, func(r Receipt) bool { return r.Adjustment == prev.Adjustment })
 	return d

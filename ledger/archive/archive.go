@@ -25,7 +25,7 @@ type Header struct {
 	Planned, Until time.Time
 	// Cuts holds the range of archived entries of each bucket, sorted by bucket index. Buckets without entries in the
 	// file are omitted.
-	Cuts []EntryRange
+	Cuts []Cut
 }
 
 // Entries returns the number of entries in the file.
@@ -36,8 +36,8 @@ func (h *Header) Entries() (n uint64) {
 	return n
 }
 
-// EntryRange is the range of one bucket's entries in a file.
-type EntryRange struct {
+// Cut is the range of one bucket's entries in a file.
+type Cut struct {
 	// Bucket is the index of the bucket.
 	Bucket uint16
 	// From and To are the sequence numbers of the first and last entry.
@@ -155,7 +155,7 @@ func sanitize(s string) string {
 // Equal reports whether two headers describe the same file.
 func (h *Header) Equal(o *Header) bool {
 	return h.Budget == o.Budget && h.Number == o.Number && h.Incarnation == o.Incarnation && h.Currency == o.Currency &&
-		h.Planned.Equal(o.Planned) && h.Until.Equal(o.Until) && slices.EqualFunc(h.Cuts, o.Cuts, func(a, b EntryRange) bool {
+		h.Planned.Equal(o.Planned) && h.Until.Equal(o.Until) && slices.EqualFunc(h.Cuts, o.Cuts, func(a, b Cut) bool {
 		return a.Bucket == b.Bucket && a.From == b.From && a.To == b.To && a.Before.Equal(&b.Before) && a.After.Equal(&b.After)
 	})
 }
@@ -165,8 +165,8 @@ func (p *Point) Equal(o *Point) bool {
 	return p.Hash == o.Hash && p.Time.Equal(o.Time) && p.Balances == o.Balances
 }
 
-// RangeOf returns the cut of a bucket, or nil.
-func (h *Header) RangeOf(bucket uint16) *EntryRange {
+// CutOf returns the cut of a bucket, or nil.
+func (h *Header) CutOf(bucket uint16) *Cut {
 	for i := range h.Cuts {
 		if h.Cuts[i].Bucket == bucket {
 			return &h.Cuts[i]

@@ -6,7 +6,7 @@
 //	    └───────────── File ◀── Files.Open ◀─────┘
 //
 // A file holds entries of one budget that are older than its retention period: a range of whole blocks per bucket, byte
-// for byte as stored. The hash chain therefore runs through the file and continues in the store ([EntryRange]). The
+// for byte as stored. The hash chain therefore runs through the file and continues in the store ([Cut]). The
 // file also holds the orders whose last entry is in this or an earlier file.
 //
 // A file is written once. A writer that repeats the work, after a crash or concurrently, reuses the existing file. That

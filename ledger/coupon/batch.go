@@ -108,7 +108,7 @@ func (s *BatchSpec) CheckRows(offset int64, rows []Row) *ledger.Rejection {
 	case offset < 0 || offset > s.Count-n:
 		return ledger.Invalid("offset", fmt.Sprint(offset), fmt.Sprintf("offset and rows that add up to at most count, %d", s.Count), "is out of range")
 	}
-	seen := Seen{}
+	seen := RowSet{}
 	for _, row := range rows {
 		if rej := seen.Add(s.Kind, row); rej != nil {
 			return rej
@@ -117,12 +117,12 @@ func (s *BatchSpec) CheckRows(offset int64, rows []Row) *ledger.Rejection {
 	return nil
 }
 
-// Seen detects duplicate rows. It maps the canonical codes of an import, or the customers of an issue, to their line
+// RowSet detects duplicate rows. It maps the canonical codes of an import, or the customers of an issue, to their line
 // numbers.
-type Seen map[string]uint32
+type RowSet map[string]uint32
 
 // Add validates a row and rejects it if it repeats an earlier one.
-func (s Seen) Add(kind BatchKind, row Row) *ledger.Rejection {
+func (s RowSet) Add(kind BatchKind, row Row) *ledger.Rejection {
 	identity, rej := row.Customer, ledger.CheckID("customer", row.Customer)
 	if kind == Import {
 		identity, rej = Canonical("code", row.Text)

@@ -6,8 +6,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Refusal returns why a command cannot redeem the code, or "" if only the code's counters can prevent it. c is nil if
-// the code does not exist.
+// Refusal returns the reason why cmd cannot redeem the code, or "" if it can. It does not check the code's usage
+// counters. c is nil if the code does not exist.
 func (c *Code) Refusal(cmd *ledger.Command, now time.Time) ledger.CodeReason {
 	if c == nil {
 		return ledger.CodeUnknown
@@ -35,8 +35,8 @@ func (c *Code) Refusal(cmd *ledger.Command, now time.Time) ledger.CodeReason {
 
 func (c *Code) heldBy(customer string) bool { return c.Holder == "" || c.Holder == customer }
 
-// limitsCustomers reports whether the per-customer maximum can be reached before the total. A region may have only a
-// part of a shared code's total, so there it always can.
+// limitsCustomers reports whether the per-customer maximum needs its own counter, because it can be reached before the
+// total. That is always true of a shared code, since a region may hold only part of its total.
 func (c *Code) limitsCustomers() bool {
 	return c.PerCustomer > 0 && (c.Kind == Shared || c.Uses == Unlimited || c.PerCustomer < c.Uses)
 }
@@ -51,7 +51,7 @@ func (c *Code) Counters(attributes []ledger.Attribute) []ledger.Use {
 	return []ledger.Use{total}
 }
 
-// Limit returns the maximum of one of the code's counters as a limit.
+// Limit returns a limit that represents the maximum of the code's counter u.
 func (c *Code) Limit(u *ledger.Use) *ledger.Limit {
 	l := &ledger.Limit{Tenant: c.Budget.Tenant, Max: c.Uses, Version: c.Version}
 	switch {
@@ -63,8 +63,8 @@ func (c *Code) Limit(u *ledger.Use) *ledger.Limit {
 	return l
 }
 
-// CanRetake reports whether an attempt that gave the code back may use it again, as in a late commit, provided that
-// a use is left. The code's end does not matter, because the order was placed in time.
-func (c *Code) CanRetake(a *ledger.Attempt) bool {
+// CanRedeemAgain reports whether an attempt that gave the code back may use it again, as in a late commit, provided
+// that a use is left. The code's end does not matter, because the order was placed in time.
+func (c *Code) CanRedeemAgain(a *ledger.Attempt) bool {
 	return c.State != Revoked && c.heldBy(ledger.AttributeValue(a.Attributes, ledger.CustomerAttribute))
 }

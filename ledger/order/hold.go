@@ -13,10 +13,10 @@ func (o *Order) beginHold(c *ledger.Command, digest string) (*Change, *ledger.Re
 	revision := cmp.Or(c.Cart.Revision, o.Revision+1)
 	switch {
 	case revision < o.Revision:
-		return nil, stale(revision, fmt.Sprint("above ", o.Revision), "is older than the order's current revision")
+		return nil, staleRevision(revision, fmt.Sprint("above ", o.Revision), "is older than the order's current revision")
 	case revision > o.Revision:
 	case o.Released:
-		return nil, stale(revision, fmt.Sprint("above ", o.Revision), "was released")
+		return nil, staleRevision(revision, fmt.Sprint("above ", o.Revision), "was released")
 	case digest != o.Digest && (len(o.Refusals) == 0 || rejectedDigest(c) != o.Digest):
 		return nil, &ledger.Rejection{
 			Code: ledger.IdempotencyConflict, Field: "revision", Value: fmt.Sprint(revision), Fields: []string{"benefits"},
@@ -47,8 +47,9 @@ func (o *Order) beginHold(c *ledger.Command, digest string) (*Change, *ledger.Re
 	return p, nil
 }
 
-// rejectedDigest identifies a rejected cart. It ignores the currencies and amounts of codes: a caller cannot learn the
-// currency of a refused code, so its retry may name another, and must still get the same rejection.
+// rejectedDigest returns the digest of a rejected cart. It ignores the currency and amount of benefits with coupon
+// codes. A caller cannot learn the currency of a rejected code, so its retry may name another currency and must still
+// get the same rejection.
 func rejectedDigest(c *ledger.Command) string {
 	masked := *c
 	masked.Cart = &ledger.Cart{Benefits: slices.Clone(c.Cart.Benefits)}
@@ -60,13 +61,13 @@ func rejectedDigest(c *ledger.Command) string {
 	return masked.CartDigest()
 }
 
-// checkBenefit rejects a benefit that no step could bring about.
+// checkBenefit rejects a requested benefit that is incompatible with its existing reservation.
 func (o *Order) checkBenefit(c *ledger.Command, b *ledger.CartBenefit, res *ledger.Reservation) *ledger.Rejection {
-	a := live(res)
+	a := activeAttempt(res)
 	switch {
 	case res.Archive != 0:
 		return res.Archived()
-	case len(res.Attempts) == 0 && o.benefitsWith(c) > MaxBenefits:
+	case len(res.Attempts) == 0 && o.lifetimeBenefits(c) > MaxBenefits:
 		return &ledger.Rejection{
 			Code: ledger.OperationLimit, Message: fmt.Sprintf("an order can have at most %d different benefits over its lifetime", MaxBenefits),
 			Instead: "continue with a new order id",
@@ -79,7 +80,7 @@ func (o *Order) checkBenefit(c *ledger.Command, b *ledger.CartBenefit, res *ledg
 			Code: ledger.OperationLimit, Message: fmt.Sprintf("its hold has expired, been released or been replaced %d times", ledger.MaxAttempts),
 			Instead: "continue with a new benefit key or order id",
 		}
-	case b.CodeID != a.CodeID(): // before the budget, which would reveal whether the code exists
+	case b.CodeID != a.CodeID(): // check the code first, because a budget mismatch would reveal whether it exists
 		return &ledger.Rejection{
 			Code: ledger.IllegalState, State: a.State.String(), Field: "code", Message: "is not the code that the benefit was paid with",
 			Instead: "refund the benefit first, or use another benefit key",
@@ -107,8 +108,8 @@ func (o *Order) checkBenefit(c *ledger.Command, b *ledger.CartBenefit, res *ledg
 	return nil
 }
 
-// benefitsWith returns the number of benefits that the order has had once it has those of c.
-func (o *Order) benefitsWith(c *ledger.Command) (n int) {
+// lifetimeBenefits returns the number of distinct benefits in the order's lifetime, including those of c.
+func (o *Order) lifetimeBenefits(c *ledger.Command) (n int) {
 	for _, res := range o.Benefits {
 		named := func(b ledger.CartBenefit) bool { return b.Key == res.Key.Benefit }
 		if len(res.Attempts) > 0 || res.Archive != 0 || slices.ContainsFunc(c.Cart.Benefits, named) {
@@ -118,7 +119,7 @@ func (o *Order) benefitsWith(c *ledger.Command) (n int) {
 	return n
 }
 
-// replaces reports whether b differs from a hold in a way that needs a new attempt.
+// replaces reports whether b differs from the hold a in a way that requires a new attempt.
 func replaces(c *ledger.Command, b *ledger.CartBenefit, a *ledger.Attempt) bool {
 	return !sameSource(b, a) || !slices.Equal(c.Attributes, a.Attributes)
 }
@@ -128,7 +129,8 @@ func sameSource(b *ledger.CartBenefit, a *ledger.Attempt) bool {
 	return b.Budget == a.Leg.Bucket.Budget && b.CodeID == a.CodeID()
 }
 
-// nextAttempt returns the attempt that b opens: the last one if it was removed and still fits, or else a new one.
+// nextAttempt returns the attempt number for opening b. It reuses the last attempt if that was removed and is
+// compatible with b.
 func nextAttempt(c *ledger.Command, b *ledger.CartBenefit, res *ledger.Reservation) uint32 {
 	last := uint32(0)
 	for i := range res.Attempts {
@@ -140,15 +142,16 @@ func nextAttempt(c *ledger.Command, b *ledger.CartBenefit, res *ledger.Reservati
 	return last + 1
 }
 
-// kept returns the benefit of the pending cart that keeps the hold a, or nil if the revision removes or replaces a.
-func (p *Change) kept(res *ledger.Reservation, a *ledger.Attempt) *ledger.CartBenefit {
-	if b := p.wanted(res.Key.Benefit); b != nil && (a.Paid() || !replaces(&p.Command, b, a)) {
+// continuing returns the benefit of the pending cart that continues the hold a, or nil if the revision removes or
+// replaces a.
+func (p *Change) continuing(res *ledger.Reservation, a *ledger.Attempt) *ledger.CartBenefit {
+	if b := p.requested(res.Key.Benefit); b != nil && (a.Paid() || !replaces(&p.Command, b, a)) {
 		return b
 	}
 	return nil
 }
 
-// adjust returns the step that gives a hold the amount of b, or removes it if b is nil.
+// adjust returns the step that sets a hold to the amount of b, or removes the hold if b is nil.
 func (o *Order) adjust(res *ledger.Reservation, a *ledger.Attempt, b *ledger.CartBenefit) ledger.Command {
 	c := o.step(ledger.OpAdjust, res, a)
 	if p := o.Pending; b != nil {
@@ -157,7 +160,7 @@ func (o *Order) adjust(res *ledger.Reservation, a *ledger.Attempt, b *ledger.Car
 	return c
 }
 
-// restore returns the step that takes a hold back to h.
+// restore returns the step that rolls a hold back to the saved state h.
 func (o *Order) restore(res *ledger.Reservation, a *ledger.Attempt, h Hold) ledger.Command {
 	c := o.step(ledger.OpAdjust, res, a)
 	c.Step.Undo, c.Step.Discard = true, a.Number != h.Attempt
@@ -167,15 +170,15 @@ func (o *Order) restore(res *ledger.Reservation, a *ledger.Attempt, h Hold) ledg
 	return c
 }
 
-// raises returns the steps that open or increase holds. With swap, it returns those that need the Swap phase, and
-// otherwise those that can run on their own. An increase that a decrease could pay for is in both.
-func (o *Order) raises(swap bool) (steps []ledger.Command) {
+// increaseSteps returns the steps that open or increase holds: those of the Swap phase if swap is set, and otherwise
+// those of the Raise phase. An increase that a decrease could pay for is in both.
+func (o *Order) increaseSteps(swap bool) (steps []ledger.Command) {
 	p, credits := o.Pending, o.credits()
 	for i := range p.Command.Cart.Benefits {
 		b := &p.Command.Cart.Benefits[i]
 		res := o.benefit(b.Key)
-		a := live(res)
-		replaced := a != nil && p.kept(res, a) == nil
+		a := activeAttempt(res)
+		replaced := a != nil && p.continuing(res, a) == nil
 		var c ledger.Command
 		switch {
 		case replaced && !swap, swap && !replaced && !o.returnsTo(b.Budget):
@@ -187,7 +190,7 @@ func (o *Order) raises(swap bool) (steps []ledger.Command) {
 				c.Step.Continues = a
 			}
 			if res.Attempt(c.Attempt) != nil {
-				c.Quote = nil // an undo could not take it back, so the Lower phase sets it
+				c.Quote = nil // set in the Lower phase, because an undo could not restore the old quote
 			}
 		case b.Amount > total(a):
 			c = o.adjust(res, a, b)
@@ -200,14 +203,15 @@ func (o *Order) raises(swap bool) (steps []ledger.Command) {
 	return steps
 }
 
-// decreases calls visit for each hold that the pending revision lowers or removes, with the attempt as it will be.
+// decreases calls visit for each hold that the pending revision lowers or removes. after is the attempt with that
+// change applied.
 func (o *Order) decreases(visit func(res *ledger.Reservation, a, after *ledger.Attempt)) {
 	for _, res := range o.Benefits {
-		a := live(res)
+		a := activeAttempt(res)
 		if a == nil || a.State != ledger.StateReserved {
 			continue
 		}
-		b, after := o.Pending.kept(res, a), *a
+		b, after := o.Pending.continuing(res, a), *a
 		switch {
 		case b == nil && !a.Paid():
 			after.State, after.Leg.Held = ledger.StateReleased, 0
@@ -222,7 +226,7 @@ func (o *Order) decreases(visit func(res *ledger.Reservation, a, after *ledger.A
 	}
 }
 
-// credits returns the limit usage that the revision's decreases will return.
+// credits returns the limit usage that the revision's decreases will release.
 func (o *Order) credits() (credits []ledger.LimitCredit) {
 	o.decreases(func(_ *ledger.Reservation, a, after *ledger.Attempt) {
 		for i := range a.Uses {
@@ -243,15 +247,15 @@ func (o *Order) returnsTo(budget ledger.BudgetID) (found bool) {
 	return found
 }
 
-// isFinal reports whether the Swap phase cannot overcome a refusal of the Raise phase.
+// isFinal reports whether a rejection in the Raise phase would also occur in the Swap phase.
 func (o *Order) isFinal(f ledger.Refusal) bool {
-	b := o.Pending.wanted(f.Benefit)
+	b := o.Pending.requested(f.Benefit)
 	return b == nil || f.Rejection.Code != ledger.InsufficientBudget || !o.returnsTo(b.Budget)
 }
 
-// swap runs the decreases that the given increases depend on, and then the increases. If one is rejected, it takes
-// all of them back before any other order can use what the decreases returned.
-func (o *Order) swap(raises []ledger.Command, tx Transaction) ([]ledger.Refusal, error) {
+// swap runs the decreases that the given increases depend on, and then the increases. If an increase is rejected, it
+// rolls all of them back in the same transaction, before another order can take the released funds.
+func (o *Order) swap(increases []ledger.Command, tx Transaction) ([]ledger.Refusal, error) {
 	var lower, restore, retract []ledger.Command
 	undo := func(res *ledger.Reservation, a *ledger.Attempt) ledger.Command {
 		c := o.restore(res, a, Hold{Attempt: a.Number, Live: true, Amount: total(a), Expires: a.Expires})
@@ -259,23 +263,23 @@ func (o *Order) swap(raises []ledger.Command, tx Transaction) ([]ledger.Refusal,
 		return c
 	}
 	o.decreases(func(res *ledger.Reservation, a, _ *ledger.Attempt) {
-		if slices.ContainsFunc(raises, func(c ledger.Command) bool { return c.Budget == a.Leg.Bucket.Budget || c.Key == res.Key }) {
-			lower, restore = append(lower, o.adjust(res, a, o.Pending.kept(res, a))), append(restore, undo(res, a))
+		if slices.ContainsFunc(increases, func(c ledger.Command) bool { return c.Budget == a.Leg.Bucket.Budget || c.Key == res.Key }) {
+			lower, restore = append(lower, o.adjust(res, a, o.Pending.continuing(res, a))), append(restore, undo(res, a))
 		}
 	})
 	if _, err := tx.Run(lower); err != nil {
 		return nil, err
 	}
 	credits := o.credits()
-	for i := range raises {
-		raises[i].Step.Credits = credits
+	for i := range increases {
+		increases[i].Step.Credits = credits
 	}
-	refusals, err := tx.Run(raises)
+	refusals, err := tx.Run(increases)
 	if err != nil || len(refusals) == 0 {
 		return nil, err
 	}
-	for _, c := range o.undoings() {
-		if slices.ContainsFunc(raises, func(raise ledger.Command) bool { return raise.Key == c.Key }) {
+	for _, c := range o.undoSteps() {
+		if slices.ContainsFunc(increases, func(raise ledger.Command) bool { return raise.Key == c.Key }) {
 			retract = append(retract, c)
 		}
 	}
@@ -283,15 +287,16 @@ func (o *Order) swap(raises []ledger.Command, tx Transaction) ([]ledger.Refusal,
 	return refusals, err
 }
 
-// lowerings returns the steps that cannot be refused: decreases, removals, and new expiries and quotes.
-func (o *Order) lowerings() (steps []ledger.Command) {
+// lowerSteps returns the steps of the Lower phase, which cannot be rejected: decreases, removals, and new expiries and
+// quotes.
+func (o *Order) lowerSteps() (steps []ledger.Command) {
 	p := o.Pending
 	for _, res := range o.Benefits {
 		a := inCart(res)
 		if a == nil {
 			continue
 		}
-		b, held := p.kept(res, a), a.State == ledger.StateReserved
+		b, held := p.continuing(res, a), a.State == ledger.StateReserved
 		switch {
 		case !a.State.HoldsMoney():
 			steps = append(steps, o.release(res, a))
@@ -310,12 +315,12 @@ func (o *Order) lowerings() (steps []ledger.Command) {
 	return steps
 }
 
-// undoings returns the steps that take back the increases of a rejected revision.
-func (o *Order) undoings() (steps []ledger.Command) {
+// undoSteps returns the steps that roll back the increases of a rejected revision.
+func (o *Order) undoSteps() (steps []ledger.Command) {
 	p := o.Pending
 	for i, h := range p.Before {
 		res := o.benefit(p.Command.Cart.Benefits[i].Key)
-		a := live(res)
+		a := activeAttempt(res)
 		if a != nil && a.State == ledger.StateReserved && (!h.Live || a.Number != h.Attempt || total(a) > h.Amount || !a.Expires.Equal(h.Expires)) {
 			steps = append(steps, o.restore(res, a, h))
 		}

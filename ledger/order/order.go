@@ -19,11 +19,11 @@ const (
 	MaxCommits = 128
 )
 
-// Row is the stored state of an order that has used a command on the whole order.
+// Row is the stored state of an order. It exists once the order has received a HoldOrder, CommitOrder or ReleaseOrder.
 type Row struct {
 	Tenant, ID string
-	// Revision is the last revision that was decided, Digest identifies its cart, and Refusals says why it was
-	// rejected, if it was.
+	// Revision is the last revision that was accepted or rejected, and Digest identifies its cart. Refusals holds the
+	// reasons if it was rejected.
 	Revision uint64
 	Digest   string
 	Refusals []ledger.Refusal
@@ -31,7 +31,7 @@ type Row struct {
 	Accepted uint64
 	// Released is set if ReleaseOrder has ended Revision.
 	Released bool
-	// Fence is the number of the latest phase.
+	// Fence is the fencing token of the latest phase.
 	Fence uint64
 	// Due is when the scanner completes Pending. Both are zero if no change is in progress.
 	Due     time.Time
@@ -59,19 +59,19 @@ const (
 
 // Change is a command in progress.
 type Change struct {
-	// Command has the request. Its Cart.Revision is that of the request, which may be 0.
+	// Command is the original request. Its Cart.Revision may be 0.
 	Command  ledger.Command
 	Digest   string
 	Revision uint64
 	Phase    Phase
 	Started  time.Time
-	// Before has one element per benefit of a HoldOrder.
+	// Before holds the state of each benefit of a HoldOrder before the change.
 	Before   []Hold
 	Refusals []ledger.Refusal
 }
 
-// Hold is what an undo restores of a benefit. Attempt is 0 if the benefit was new, and Live is false if it held
-// nothing.
+// Hold is the saved state of a benefit, for rollback. Attempt is 0 if the benefit was new, and Live is false if it held
+// no money.
 type Hold struct {
 	Attempt uint32
 	Live    bool
@@ -83,11 +83,11 @@ type Hold struct {
 type Transaction interface {
 	// Has reports whether the transaction may change the buckets of all steps.
 	Has(steps []ledger.Command) (bool, error)
-	// Run applies the steps, whatever their buckets, and returns those that were rejected.
+	// Run applies the steps, regardless of their buckets, and returns the rejections.
 	Run(steps []ledger.Command) ([]ledger.Refusal, error)
 }
 
-// Order is an order as one transaction sees it.
+// Order is the state of an order within one transaction.
 type Order struct {
 	Row
 	Now time.Time
@@ -96,9 +96,9 @@ type Order struct {
 	Benefits []*ledger.Reservation
 }
 
-// Run advances a command as far as tx allows, after completing any earlier change. The result has Order.Pending set
-// if there is more to do. The error is a *ledger.Rejection or an error of tx. In either case the caller must store
-// o.Row and set the fences of the reservations as [Order.FenceOf] says.
+// Run advances a command as far as tx allows, after completing any earlier change. The result has Order.Pending set if
+// there is more to do. The error is a *ledger.Rejection or an error of tx. In either case the caller must store o.Row
+// and set the fences of the reservations to [Order.FenceOf].
 func (o *Order) Run(c *ledger.Command, tx Transaction) (ledger.Result, error) {
 	digest := c.CartDigest()
 	if p := o.Pending; p != nil {
@@ -106,7 +106,7 @@ func (o *Order) Run(c *ledger.Command, tx Transaction) (ledger.Result, error) {
 		if c.Cart.Done == o.Fence && p.Phase != Swap {
 			o.advance(c.Cart.Refusals)
 		}
-		if res, err := o.drive(c, p, tx, own); own || err != nil || res.Order.Pending != nil {
+		if res, err := o.runPhases(c, p, tx, own); own || err != nil || res.Order.Pending != nil {
 			return res, err
 		}
 	}
@@ -123,23 +123,23 @@ func (o *Order) Run(c *ledger.Command, tx Transaction) (ledger.Result, error) {
 	p.Command, p.Digest, p.Started = *c, digest, o.Now
 	o.Pending, o.Due = p, o.Now.Add(ResumeAfter)
 	o.Fence++
-	return o.drive(c, p, tx, true)
+	return o.runPhases(c, p, tx, true)
 }
 
-// drive runs the phases of p until it is complete or needs another transaction. It reports p's refusals only to its
-// own command.
-func (o *Order) drive(c *ledger.Command, p *Change, tx Transaction, own bool) (ledger.Result, error) {
+// runPhases runs the phases of p until it is complete or needs another transaction. own is set if c is the command that
+// started p; only then are p's rejections returned.
+func (o *Order) runPhases(c *ledger.Command, p *Change, tx Transaction, own bool) (ledger.Result, error) {
 	for o.Pending != nil {
 		steps := o.steps()
-		here, err := tx.Has(steps)
+		local, err := tx.Has(steps)
 		var refusals []ledger.Refusal
 		switch {
 		case err != nil:
-		case p.Phase == Swap && len(steps) > 0 && !here && c.Budget != steps[0].Budget:
+		case p.Phase == Swap && len(steps) > 0 && !local && c.Budget != steps[0].Budget:
 			return o.pending(&ledger.PendingSteps{Budget: steps[0].Budget, Via: steps[0].Key.Benefit, Own: own}), nil
 		case p.Phase == Swap:
 			refusals, err = o.swap(steps, tx)
-		case !here:
+		case !local:
 			return o.pending(&ledger.PendingSteps{Steps: steps, Fence: o.Fence, Own: own}), nil
 		default:
 			refusals, err = tx.Run(steps)
@@ -155,7 +155,7 @@ func (o *Order) drive(c *ledger.Command, p *Change, tx Transaction, own bool) (l
 	return o.result(false), nil
 }
 
-// begin returns the change that c asks for, or nil if c has already taken effect.
+// begin returns the change that c requests, or nil if c has already taken effect.
 func (o *Order) begin(c *ledger.Command, digest string) (*Change, *ledger.Rejection) {
 	archived := slices.IndexFunc(o.Benefits, func(r *ledger.Reservation) bool { return r.Archive != 0 })
 	if archived >= 0 && !slices.ContainsFunc(o.Benefits, func(r *ledger.Reservation) bool { return len(r.Attempts) > 0 }) {
@@ -175,25 +175,25 @@ func (o *Order) begin(c *ledger.Command, digest string) (*Change, *ledger.Reject
 func (o *Order) steps() []ledger.Command {
 	switch p := o.Pending; p.Phase {
 	case Raise, Swap:
-		return o.raises(p.Phase == Swap)
+		return o.increaseSteps(p.Phase == Swap)
 	case Lower:
-		return o.lowerings()
+		return o.lowerSteps()
 	case Undo:
-		return o.undoings()
+		return o.undoSteps()
 	case CommitLate, Commit:
-		return o.commits(p)
+		return o.commitSteps(p)
 	default:
-		return o.releases()
+		return o.releaseSteps()
 	}
 }
 
-// advance ends the pending phase, given the steps that were rejected.
+// advance ends the pending phase and selects the next, if any. refusals lists the steps that were rejected.
 func (o *Order) advance(refusals []ledger.Refusal) {
 	p := o.Pending
 	o.Fence++
 	switch p.Phase {
 	case Raise, Swap:
-		if p.Phase == Raise && !slices.ContainsFunc(refusals, o.isFinal) && len(o.raises(true)) > 0 {
+		if p.Phase == Raise && !slices.ContainsFunc(refusals, o.isFinal) && len(o.increaseSteps(true)) > 0 {
 			p.Phase = Swap
 		} else if p.Phase, p.Refusals = Lower, refusals; len(refusals) > 0 {
 			p.Phase = Undo
@@ -211,12 +211,13 @@ func (o *Order) advance(refusals []ledger.Refusal) {
 	case Lower:
 		o.Revision, o.Accepted, o.Digest, o.Refusals, o.Released = p.Revision, p.Revision, p.Digest, nil, false
 	case Undo:
-		// A revision that is wrong in itself, such as one with an unknown budget, can be corrected and sent again.
+		// A revision with an invalid request, such as an unknown budget, is not recorded, so it can be corrected and
+		// resent.
 		if !slices.ContainsFunc(p.Refusals, func(f ledger.Refusal) bool { return !f.Rejection.Code.Info().Recorded }) {
 			o.Revision, o.Digest, o.Refusals, o.Released = p.Revision, rejectedDigest(&p.Command), p.Refusals, false
 		}
 	case Release:
-		// Releasing a hold that has already ended is rejected, but takes it out of the cart.
+		// Releasing a hold that has already ended is rejected, but still removes it from the cart.
 		p.Refusals = slices.DeleteFunc(slices.Clone(refusals), func(f ledger.Refusal) bool { return f.Rejection.Code == ledger.IllegalState })
 		o.Revision, o.Digest, o.Refusals, o.Released = p.Revision, "", nil, len(p.Refusals) == 0
 	}
@@ -225,7 +226,7 @@ func (o *Order) advance(refusals []ledger.Refusal) {
 
 // FenceOf returns the fence that a reservation of the order must have.
 func (o *Order) FenceOf(res *ledger.Reservation) uint64 {
-	if o.Pending == nil || res.Archive != 0 || inCart(res) == nil && o.Pending.wanted(res.Key.Benefit) == nil {
+	if o.Pending == nil || res.Archive != 0 || inCart(res) == nil && o.Pending.requested(res.Key.Benefit) == nil {
 		return 0
 	}
 	return o.Fence
@@ -245,8 +246,8 @@ func (o *Order) benefit(key string) *ledger.Reservation {
 	return o.Benefits[i]
 }
 
-// wanted returns the benefit that the change names, or nil.
-func (p *Change) wanted(key string) *ledger.CartBenefit {
+// requested returns the requested benefit with the given key, or nil.
+func (p *Change) requested(key string) *ledger.CartBenefit {
 	benefits := p.Command.Cart.Benefits
 	if i := slices.IndexFunc(benefits, func(b ledger.CartBenefit) bool { return b.Key == key }); i >= 0 {
 		return &benefits[i]
@@ -273,7 +274,7 @@ func (o *Order) View() *ledger.Order {
 	return view
 }
 
-// current returns the attempt that holds money, or else the latest that says something about the cart, or nil.
+// current returns the attempt that holds money, or else the latest attempt that was not discarded, or nil.
 func current(res *ledger.Reservation) (last *ledger.Attempt) {
 	for i := range res.Attempts {
 		a := &res.Attempts[i]
@@ -287,8 +288,8 @@ func current(res *ledger.Reservation) (last *ledger.Attempt) {
 	return last
 }
 
-// inCart returns the attempt with which a benefit is part of the order's price, or nil. Its hold may have expired, or
-// been released by a failed payment.
+// inCart returns the benefit's attempt that is part of the order's price, or nil. Its hold may have expired, or been
+// released by a failed payment.
 func inCart(res *ledger.Reservation) *ledger.Attempt {
 	if a := current(res); a != nil && (a.State.HoldsMoney() || a.Lapsed() && a.Withdrawal() == nil) {
 		return a
@@ -296,8 +297,8 @@ func inCart(res *ledger.Reservation) *ledger.Attempt {
 	return nil
 }
 
-// live returns the attempt that holds or has spent money, or nil.
-func live(res *ledger.Reservation) *ledger.Attempt {
+// activeAttempt returns the attempt that holds or has spent money, or nil.
+func activeAttempt(res *ledger.Reservation) *ledger.Attempt {
 	if a := current(res); a != nil && a.State.HoldsMoney() {
 		return a
 	}
@@ -307,18 +308,18 @@ func live(res *ledger.Reservation) *ledger.Attempt {
 // total returns the held and committed amount of an attempt.
 func total(a *ledger.Attempt) int64 { return a.Leg.Held + a.Leg.Committed }
 
-// refuse returns the rejection of a command whose benefits were refused.
+// refuse combines the rejections of single benefits into the rejection of the whole command.
 func refuse(op ledger.Op, refusals []ledger.Refusal) *ledger.Rejection {
 	if op == ledger.OpHoldOrder {
 		return ledger.RefuseCart(refusals, "the order keeps its earlier holds; send a new revision without these benefits, or with smaller amounts")
 	}
-	if slices.ContainsFunc(refusals, func(f ledger.Refusal) bool { return f.Rejection.Field == "code" }) { // waiting cannot help
+	if slices.ContainsFunc(refusals, func(f ledger.Refusal) bool { return f.Rejection.Field == "code" }) { // a rejected coupon code will not become available
 		return ledger.RefuseCart(refusals, "send a new revision without these benefits, then commit")
 	}
 	return ledger.RefuseCart(refusals, "send a new revision without these benefits, or commit again once they are available")
 }
 
-// stale returns the rejection for a revision that is not the order's current one.
-func stale(revision uint64, limit, message string) *ledger.Rejection {
+// staleRevision returns the rejection for a revision that is not the order's current one.
+func staleRevision(revision uint64, limit, message string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.StaleRevision, Field: "revision", Value: fmt.Sprint(revision), Limit: limit, Message: message}
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// beginCommit checks everything about a CommitOrder that does not depend on a budget.
+// beginCommit runs the checks of a CommitOrder that do not depend on a budget.
 func (o *Order) beginCommit(c *ledger.Command) (*Change, *ledger.Rejection) {
 	if revision := c.Cart.Revision; revision != 0 && revision != o.Accepted {
-		return nil, stale(revision, fmt.Sprint(o.Accepted), "is not the revision that the order holds")
+		return nil, staleRevision(revision, fmt.Sprint(o.Accepted), "is not the revision that the order holds")
 	}
 	if o.repeatsCommit(c) {
 		return nil, nil
@@ -68,9 +68,9 @@ func (o *Order) recordCommit(c *ledger.Command) {
 // identifiesCommit reports whether a CommitOrder can be told from a later one.
 func identifiesCommit(c *ledger.Command) bool { return c.ID != "" || c.Cart.Revision != 0 }
 
-// checkCommit rejects the commit of one benefit. a is its attempt in the cart, or nil.
+// checkCommit returns a rejection if a benefit cannot be committed. a is its attempt in the cart, or nil.
 func checkCommit(p *Change, res *ledger.Reservation, a *ledger.Attempt) *ledger.Rejection {
-	b := p.wanted(res.Key.Benefit)
+	b := p.requested(res.Key.Benefit)
 	_, due := p.commitID(a)
 	switch {
 	case a != nil && a.State == ledger.StateReleased:
@@ -95,9 +95,9 @@ func checkCommit(p *Change, res *ledger.Reservation, a *ledger.Attempt) *ledger.
 	return nil
 }
 
-// commitID returns the ID under which the change commits an attempt, which may be nil, and false if there is nothing
-// to commit. The ID is the payment's. If that has been used, the command is a duplicate, unless it names the revision
-// or no payment: it then pays for a later increase.
+// commitID returns the command ID with which the change commits attempt a, and whether there is anything to commit. a
+// may be nil. The ID is normally the payment ID. If that ID was already used, the command is a duplicate, unless it
+// names a revision or has no payment ID; it then pays for a later increase.
 func (p *Change) commitID(a *ledger.Attempt) (string, bool) {
 	if a == nil || a.State != ledger.StateReserved && a.State != ledger.StateExpired && a.Leg.Lapsed == 0 {
 		return "", false
@@ -109,8 +109,9 @@ func (p *Change) commitID(a *ledger.Attempt) (string, bool) {
 	return fmt.Sprint("revision ", p.Revision), c.ID == "" || c.Cart.Revision != 0
 }
 
-// commits returns the steps of a commit phase. Holds that have expired go first, because only they can be refused.
-func (o *Order) commits(p *Change) (steps []ledger.Command) {
+// commitSteps returns the steps of a commit phase. Expired holds are committed first, in CommitLate, because only they
+// can be rejected.
+func (o *Order) commitSteps(p *Change) (steps []ledger.Command) {
 	for _, res := range o.Benefits {
 		a := inCart(res)
 		id, due := p.commitID(a)
@@ -119,7 +120,7 @@ func (o *Order) commits(p *Change) (steps []ledger.Command) {
 		}
 		c := o.step(ledger.OpCommit, res, a)
 		c.ID = id
-		if b := p.wanted(res.Key.Benefit); b != nil {
+		if b := p.requested(res.Key.Benefit); b != nil {
 			c.Quote = b.Quote
 		}
 		steps = append(steps, c)
@@ -127,12 +128,12 @@ func (o *Order) commits(p *Change) (steps []ledger.Command) {
 	return steps
 }
 
-// beginRelease checks a ReleaseOrder. The release also ends its revision, so that a HoldOrder that it has overtaken is
-// rejected.
+// beginRelease checks a ReleaseOrder. The release also ends its revision, so that a delayed HoldOrder of that revision
+// is rejected.
 func (o *Order) beginRelease(c *ledger.Command) (*Change, *ledger.Rejection) {
 	revision := cmp.Or(c.Cart.Revision, o.Revision, 1)
 	if revision < o.Accepted {
-		return nil, stale(revision, fmt.Sprint("at least ", o.Accepted), "is older than the revision that the order holds")
+		return nil, staleRevision(revision, fmt.Sprint("at least ", o.Accepted), "is older than the revision that the order holds")
 	}
 	held, paid := false, false
 	for _, res := range o.Benefits {
@@ -152,16 +153,16 @@ func (o *Order) beginRelease(c *ledger.Command) (*Change, *ledger.Rejection) {
 	return &Change{Revision: max(revision, o.Revision), Phase: Release}, nil
 }
 
-// releasable reports whether a release changes an attempt of the cart.
+// releasable reports whether a release would change a, an attempt in the cart.
 func releasable(a *ledger.Attempt) bool {
 	return a.State == ledger.StateReserved || a.Lapsed() || editExpired(a)
 }
 
-// editExpired reports whether a has an edit that has expired, which a commit would still spend.
+// editExpired reports whether a has an expired edit, which a late commit could still spend.
 func editExpired(a *ledger.Attempt) bool { return a.Leg.Lapsed > 0 && a.Edit() != nil }
 
-// releases returns the steps of the Release phase.
-func (o *Order) releases() (steps []ledger.Command) {
+// releaseSteps returns the steps of the Release phase.
+func (o *Order) releaseSteps() (steps []ledger.Command) {
 	for _, res := range o.Benefits {
 		if a := inCart(res); a != nil && releasable(a) {
 			steps = append(steps, o.release(res, a))
@@ -170,13 +171,13 @@ func (o *Order) releases() (steps []ledger.Command) {
 	return steps
 }
 
-// release returns the step that ends a hold for good, or takes one that has already ended out of the cart.
+// release returns the step that releases a hold, or removes an already ended hold from the cart.
 func (o *Order) release(res *ledger.Reservation, a *ledger.Attempt) ledger.Command {
 	if editExpired(a) {
 		return o.adjust(res, a, nil)
 	}
 	c := o.step(ledger.OpRelease, res, a)
-	if a.Paid() { // a paid benefit can be raised and released more than once
+	if a.Paid() { // a paid benefit can be increased and released more than once
 		c.ID = fmt.Sprint("revision ", o.Pending.Revision)
 	}
 	return c

@@ -50,7 +50,7 @@ func (v *View) Bookings(p *Payment, channel string, all []Booking) (changes []Ch
 			view.All = view.With(&total.Payment)
 		}
 	}
-	if next := &total.Payment; next.Told&^p.Told&PublishedSuccess != 0 && next.Unrefunded() == 0 {
+	if next := &total.Payment; next.Told&^p.Told&ToldSucceeded != 0 && next.Unrefunded() == 0 {
 		next.Told = p.Told
 		v.updateFacts(next)
 	}
@@ -101,7 +101,7 @@ func (v *View) Booking(p *Payment, channel string, booking Booking) (Change, *le
 		next.recordUnapplied(v.Now, booking.Amount, report)
 	case booking.Currency != p.Currency:
 		next.Booked, next.Absent = append(next.Booked, booked), false
-		next.Doubt = Contradiction{Result: ResultSucceeded, Amount: booking.Amount, Currency: booking.Currency, At: v.Now}
+		next.Doubt = Doubt{Result: ResultSucceeded, Amount: booking.Amount, Currency: booking.Currency, At: v.Now}
 	case booking.Day.Before(Day(p.Started).Add(-v.Channel.maxBackdating())):
 		report.Text += ", long before the payment began on " + p.Started.UTC().Format(time.DateOnly)
 		next.Booked = append(next.Booked, booked)
@@ -137,7 +137,7 @@ func (v *View) postBooking(p *Payment, booking Booked, report *Report) {
 	}
 	v.reconcile(p, report)
 	if p.State != Succeeded && p.netBooked() == 0 && p.Doubt.Currency == "" {
-		p.Doubt = Contradiction{} // the unexpected credit has been reversed
+		p.Doubt = Doubt{} // the unexpected credit has been reversed
 	}
 }
 
@@ -202,7 +202,7 @@ func (p *Payment) findUnreferenced(booking Booking) int {
 func (p *Payment) recordUnapplied(now time.Time, amount int64, r Report) {
 	r.Amount, r.Standing = amount, Contrary
 	p.recordReport(now, r)
-	p.Doubt = Contradiction{Result: ResultSucceeded, Amount: amount, Currency: p.Currency, At: now}
+	p.Doubt = Doubt{Result: ResultSucceeded, Amount: amount, Currency: p.Currency, At: now}
 }
 
 // standing classifies the effect of a booking: Contrary if it opens a case, Applied if it changes the payment, and

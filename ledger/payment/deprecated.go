@@ -1,11 +1,5 @@
 package payment
 
-// Deprecated: Use PublishedSuccess.
-const ToldSucceeded = PublishedSuccess
-
-// Deprecated: Use PublishedFailure.
-const ToldFailed = PublishedFailure
-
 // Deprecated: Use ResultAccepted.
 const SaysAccepted = ResultAccepted
 
@@ -37,16 +31,6 @@ const EnoughPast = MinSamples
 //
 // Deprecated: Use View.
 type Book = View
-
-// Told is the former name of [Published].
-//
-// Deprecated: Use Published.
-type Told = Published
-
-// Doubt is the former name of [Contradiction].
-//
-// Deprecated: Use Contradiction.
-type Doubt = Contradiction
 
 // Look is the former name of [View.CheckStatus].
 //

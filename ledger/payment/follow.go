@@ -19,10 +19,10 @@ func (p *Payment) Facts() []fact.Fact {
 			Kind: kind, Order: p.Order, Ref: cmp.Or(refund, p.ID), Attempt: p.Attempt, Lines: lines, Correlation: p.Correlation,
 		}.Normalize())
 	}
-	if p.Told&PublishedFailure != 0 {
+	if p.Told&ToldFailed != 0 {
 		add(fact.PaymentFailed, "", "failed", nil)
 	}
-	if p.Told&PublishedSuccess != 0 {
+	if p.Told&ToldSucceeded != 0 {
 		add(fact.PaymentSucceeded, "", "succeeded", nil)
 	}
 	for i := range p.Refunds {

@@ -57,11 +57,11 @@ type Transfer struct {
 	// Ref is the ID that the channel assigned.
 	Ref string
 	// Doubt is the unresolved report that contradicts State, if any.
-	Doubt Contradiction
+	Doubt Doubt
 }
 
-// Contradiction is a contradicting report that needs manual review.
-type Contradiction struct {
+// Doubt is a contradicting report that needs manual review.
+type Doubt struct {
 	Result Result
 	Amount int64
 	// Currency is set only if the reported amount could not be applied (see recordUnapplied). It is the currency of
@@ -144,7 +144,7 @@ type Payment struct {
 	Lost time.Time
 	Code string
 	// Told is the set of outcomes that the payment has published as facts.
-	Told Published
+	Told Told
 	// Since is the start of the status query schedule, Rung is the index of the next query, and Due is its time. All
 	// are zero unless the payment or a refund is open. Stuck is set once the schedule is exhausted.
 	Since, Due time.Time
@@ -168,13 +168,13 @@ type Accepted struct {
 	Amount int64
 }
 
-// Published is a bit set of the outcomes that a payment has published as facts.
-type Published uint8
+// Told is a bit set of the outcomes that a payment has published as facts.
+type Told uint8
 
-// Bits of Published.
+// Bits of Told.
 const (
-	PublishedSuccess Published = 1
-	PublishedFailure Published = 2
+	ToldSucceeded Told = 1
+	ToldFailed    Told = 2
 )
 
 func (p *Payment) clone() Payment {
@@ -312,7 +312,7 @@ func (p *Payment) Check() error {
 	if len(p.Refunds) > 0 && p.State != Succeeded {
 		return fmt.Errorf("it is %s and has %d refunds", p.State, len(p.Refunds))
 	}
-	if p.Told&PublishedSuccess != 0 && p.State != Succeeded {
+	if p.Told&ToldSucceeded != 0 && p.State != Succeeded {
 		return fmt.Errorf("it is %s, but has produced a success fact", p.State)
 	}
 	return nil

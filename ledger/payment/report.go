@@ -134,10 +134,10 @@ func (v *View) apply(p *Payment, refund *Refund, e effect, r *Report) {
 	}
 	unapplied := t.Doubt.Currency == p.Currency // t.Doubt holds an amount that could not be applied; see recordUnapplied
 	if fromStatement := r.Source == ByStatement && t.Doubt.Currency == ""; e.standing == Applied && !unapplied || e.standing == Agrees && fromStatement || r.Source == ByPerson {
-		t.Doubt = Contradiction{}
+		t.Doubt = Doubt{}
 	}
 	if e.standing == Contrary && !unapplied && (t.Doubt.Result != r.Result || t.Doubt.Amount != r.Amount) {
-		t.Doubt = Contradiction{Result: r.Result, Amount: r.Amount, At: v.Now}
+		t.Doubt = Doubt{Result: r.Result, Amount: r.Amount, At: v.Now}
 	}
 	if e.standing != Applied {
 		return
@@ -168,7 +168,7 @@ func (v *View) updateFacts(p *Payment) {
 	for i := range all {
 		o := &all[i]
 		switch {
-		case o.Told&PublishedSuccess == 0:
+		case o.Told&ToldSucceeded == 0:
 		case o.ID == p.ID, o.Attempt >= p.Attempt && o.Unrefunded() > 0:
 			return // the order is already reported as paid; a double payment opens a case
 		case p.State == Succeeded && p.Unrefunded() == 0:
@@ -180,9 +180,9 @@ func (v *View) updateFacts(p *Payment) {
 	}
 	switch {
 	case p.Unrefunded() > 0 && len(paid) >= int(p.Parts):
-		p.Told |= PublishedSuccess
+		p.Told |= ToldSucceeded
 	case !anyActive:
-		p.Told |= PublishedFailure
+		p.Told |= ToldFailed
 	}
 }
 

@@ -15,7 +15,7 @@ const retention = 30 * 24 * time.Hour
 // Advance runs the saga until it has to wait for a response, and returns the calls to send now. It marks them as
 // sent, so a concurrent caller does not get them again.
 func (s *Saga) Advance(now time.Time) (calls []Call) {
-	if s.Over() {
+	if s.Finished() {
 		return nil
 	}
 	for i := range s.Steps {
@@ -40,17 +40,17 @@ func (s *Saga) Advance(now time.Time) (calls []Call) {
 func (s *Saga) advancePhase(now time.Time) bool {
 	failed := slices.IndexFunc(s.Steps, func(p Progress) bool { return p.State == Refused || p.State == Uncertain })
 	switch {
-	case s.Over():
+	case s.Finished():
 		return false
-	case s.Phase == Forward && failed >= 0:
+	case s.Phase == PhaseTry && failed >= 0:
 		s.startCompensation(now, "step "+s.Definition.Steps[failed].Name+" failed", "")
-	case s.Phase == Forward && s.Definition.Timeout > 0 && !now.Before(s.deadline()):
+	case s.Phase == PhaseTry && s.Definition.Timeout > 0 && !now.Before(s.deadline()):
 		s.startCompensation(now, fmt.Sprintf("it did not finish within %s", time.Duration(s.Definition.Timeout)), "")
-	case s.Phase == Forward && s.all(func(i int) bool { return s.Steps[i].State == Done }):
-		s.Phase = Settling
-	case s.Phase == Settling && s.all(func(i int) bool { return s.Steps[i].State == Confirmed || !s.Definition.Steps[i].Confirm }):
+	case s.Phase == PhaseTry && s.all(func(i int) bool { return s.Steps[i].State == Done }):
+		s.Phase = PhaseConfirm
+	case s.Phase == PhaseConfirm && s.all(func(i int) bool { return s.Steps[i].State == Confirmed || !s.Definition.Steps[i].Confirm }):
 		s.end(now)
-	case s.Phase == Back && s.all(func(i int) bool { return s.Steps[i].State != Stuck && s.undone(i) }):
+	case s.Phase == PhaseCompensate && s.all(func(i int) bool { return s.Steps[i].State != Stuck && s.undone(i) }):
 		s.end(now)
 	default:
 		return false
@@ -59,7 +59,7 @@ func (s *Saga) advancePhase(now time.Time) bool {
 }
 
 func (s *Saga) startCompensation(now time.Time, reason, by string) {
-	s.Phase, s.Reason, s.By = Back, reason, by
+	s.Phase, s.Reason, s.By = PhaseCompensate, reason, by
 	s.appendHistory(now, Line{Status: Compensating, Text: reason})
 }
 
@@ -68,7 +68,7 @@ func (s *Saga) end(now time.Time) {
 	line := Line{Status: s.Status()}
 	var finalSteps []string
 	for i := range s.Steps {
-		if s.Phase == Back && s.Steps[i].State == Done {
+		if s.Phase == PhaseCompensate && s.Steps[i].State == Done {
 			finalSteps = append(finalSteps, s.Definition.Steps[i].Name)
 		}
 	}
@@ -105,12 +105,12 @@ func (s *Saga) nextState(i int) State {
 	p, d := &s.Steps[i], &s.Definition.Steps[i]
 	ready := func(name string) bool { return s.Steps[s.Definition.Index(name)].State == Done }
 	switch {
-	case s.Over():
-	case s.Phase == Forward && p.State == Waiting && !slices.ContainsFunc(d.After, func(name string) bool { return !ready(name) }):
+	case s.Finished():
+	case s.Phase == PhaseTry && p.State == Waiting && !slices.ContainsFunc(d.After, func(name string) bool { return !ready(name) }):
 		return Trying
-	case s.Phase == Settling && p.State == Done && d.Confirm:
+	case s.Phase == PhaseConfirm && p.State == Done && d.Confirm:
 		return Confirming
-	case s.Phase != Back:
+	case s.Phase != PhaseCompensate:
 	case p.State == Waiting, p.State == Trying && !p.Sent && p.Tries == 0:
 		return Skipped
 	case p.State == Trying && !p.Sent && p.Doubt:
@@ -167,7 +167,7 @@ func (s *Saga) send(now time.Time) (calls []Call) {
 
 // nextDue returns when the saga next needs processing.
 func (s *Saga) nextDue() (due time.Time) {
-	if s.Over() {
+	if s.Finished() {
 		return s.Ended.Add(retention)
 	}
 	consider := func(t time.Time) {
@@ -180,7 +180,7 @@ func (s *Saga) nextDue() (due time.Time) {
 			consider(s.Steps[i].Due)
 		}
 	}
-	if s.Phase == Forward && s.Definition.Timeout > 0 && !s.Stopped {
+	if s.Phase == PhaseTry && s.Definition.Timeout > 0 && !s.Stopped {
 		consider(s.deadline())
 	}
 	return due

@@ -37,3 +37,20 @@ func (s *Saga) Recall(now time.Time) { s.ResetDue(now) }
 //
 // Deprecated: Use ApplyReply.
 func (s *Saga) Answer(now time.Time, r Reply) { s.ApplyReply(now, r) }
+
+// Deprecated: Use PhaseCompensate.
+const Back = PhaseCompensate
+
+// Deprecated: Use PhaseTry.
+const Forward = PhaseTry
+
+// Deprecated: Use NeedsReview.
+const NeedsHelp = NeedsReview
+
+// Deprecated: Use PhaseConfirm.
+const Settling = PhaseConfirm
+
+// Over is the former name of [Saga.Finished].
+//
+// Deprecated: Use Finished.
+func (s *Saga) Over() bool { return s.Finished() }

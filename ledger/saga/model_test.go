@@ -81,7 +81,7 @@ func (p *simulation) act() {
 			p.replies = slices.Delete(p.replies, i, i+1)
 		}
 	case "time":
-		if p.saga.Due.After(p.now) && !p.saga.Over() {
+		if p.saga.Due.After(p.now) && !p.saga.Finished() {
 			p.now = p.saga.Due
 		}
 	case "stop":
@@ -127,7 +127,7 @@ func TestRandomPlay(t *testing.T) {
 		}
 		_ = p.saga.Resume(p.now) // no more faults from here on
 		for range 1000 {
-			if p.advance(); p.saga.Over() {
+			if p.advance(); p.saga.Finished() {
 				break
 			}
 			if len(p.flight) == 0 {
@@ -144,7 +144,7 @@ func TestRandomPlay(t *testing.T) {
 		for i := range parsed.Steps {
 			s, is := &parsed.Steps[i], p.stand[parsed.Steps[i].Name]
 			stands := is == Confirm || is == Try && !s.Confirm
-			if !p.saga.Over() || p.saga.Status() == Completed && !stands || p.saga.Status() == Compensated && (is == Try || is == Confirm) {
+			if !p.saga.Finished() || p.saga.Status() == Completed && !stands || p.saga.Status() == Compensated && (is == Try || is == Confirm) {
 				t.Fatalf("the saga is %s, and step %s stands at %q", p.saga.Status(), s.Name, is)
 			}
 		}

@@ -104,11 +104,11 @@ func (r *Request) checkDuplicate(s *Saga) *ledger.Rejection {
 // Compensate starts undoing the saga at a caller's request. A stopped saga is undone once it is resumed.
 func (s *Saga) Compensate(now time.Time, reason, by string) *ledger.Rejection {
 	switch s.Phase {
-	case Settling:
+	case PhaseConfirm:
 		return s.illegalState("be undone: all its steps are done")
-	case Forward:
+	case PhaseTry:
 		s.startCompensation(now, ledger.Cut(reason, maxText), by)
-	case Back: // already compensating
+	case PhaseCompensate: // already compensating
 	}
 	return nil
 }
@@ -116,7 +116,7 @@ func (s *Saga) Compensate(now time.Time, reason, by string) *ledger.Rejection {
 // Retry makes stuck steps and steps in backoff due now. A final step with an unknown outcome is not resent, because
 // the steps before it are undone; it requires Settle.
 func (s *Saga) Retry(now time.Time) *ledger.Rejection {
-	if s.Over() {
+	if s.Finished() {
 		return s.illegalState("be retried: it has finished")
 	}
 	var rejection *ledger.Rejection
@@ -127,7 +127,7 @@ func (s *Saga) Retry(now time.Time) *ledger.Rejection {
 		case s.outcomeUnknown(i):
 			rejection = s.illegalState("be retried: final step " + s.Definition.Steps[i].Name + " has an unknown outcome")
 			rejection.Instead = "check whether the step took effect, then settle it (coffer saga settle)"
-		case p.State == Stuck && s.Phase == Back:
+		case p.State == Stuck && s.Phase == PhaseCompensate:
 			s.setState(now, i, Cancelling)
 		case p.State == Stuck:
 			s.setState(now, i, Confirming)
@@ -151,7 +151,7 @@ func (s *Saga) Settle(now time.Time, step, reason string) *ledger.Rejection {
 		return invalid("step", quote(step), "a step of the saga's definition", "does not exist")
 	}
 	p, to := &s.Steps[i], Confirmed
-	if s.Phase == Back {
+	if s.Phase == PhaseCompensate {
 		to = Cancelled
 	}
 	if p.State == to {
@@ -167,7 +167,7 @@ func (s *Saga) Settle(now time.Time, step, reason string) *ledger.Rejection {
 
 // Stop suspends sending until Resume. Responses to in-flight calls are still applied.
 func (s *Saga) Stop(now time.Time, reason string) *ledger.Rejection {
-	if s.Over() {
+	if s.Finished() {
 		return s.illegalState("be stopped: it has finished")
 	}
 	if !s.Stopped {

@@ -72,9 +72,9 @@ type Phase uint8
 
 // Phases. Their numbers are stored.
 const (
-	Forward  Phase = iota // trying the steps
-	Settling              // all steps are done; sending confirmations
-	Back                  // compensating
+	PhaseTry        Phase = iota // trying the steps
+	PhaseConfirm                 // all steps are done; sending confirmations
+	PhaseCompensate              // compensating
 )
 
 // Status is the user-facing state of a saga, derived from its row.
@@ -84,7 +84,7 @@ type Status uint8
 const (
 	Running Status = iota + 1
 	Compensating
-	NeedsHelp // a step is STUCK
+	NeedsReview // a step is STUCK
 	Stopped
 	Completed
 	Compensated
@@ -105,22 +105,22 @@ func (s Status) Valid() bool { return s > 0 && int(s) < len(statusNames) }
 // Status returns the saga's current status.
 func (s *Saga) Status() Status {
 	switch {
-	case s.Over() && s.Phase == Back:
+	case s.Finished() && s.Phase == PhaseCompensate:
 		return Compensated
-	case s.Over():
+	case s.Finished():
 		return Completed
 	case s.Stopped:
 		return Stopped
 	case slices.ContainsFunc(s.Steps, func(p Progress) bool { return p.State == Stuck }):
-		return NeedsHelp
-	case s.Phase == Back:
+		return NeedsReview
+	case s.Phase == PhaseCompensate:
 		return Compensating
 	}
 	return Running
 }
 
-// Over reports whether the saga has reached a terminal state.
-func (s *Saga) Over() bool { return !s.Ended.IsZero() }
+// Finished reports whether the saga has reached a terminal state.
+func (s *Saga) Finished() bool { return !s.Ended.IsZero() }
 
 // State is the state of a step; doc.go has the diagram.
 type State uint8
@@ -167,10 +167,10 @@ func (s *Saga) Check() error {
 			return fmt.Errorf("step %s has the state %d", name, p.State)
 		case p.Sent && !awaiting:
 			return fmt.Errorf("step %s is %s and awaits a response", name, p.State)
-		case s.Over() && (awaiting || p.State == Waiting || p.State == Stuck):
+		case s.Finished() && (awaiting || p.State == Waiting || p.State == Stuck):
 			return fmt.Errorf("it has finished, but step %s is %s", name, p.State)
-		case s.Phase != Back && (p.State == Cancelling || p.State == Cancelled || p.State == Skipped),
-			s.Phase != Settling && (p.State == Confirming || p.State == Confirmed):
+		case s.Phase != PhaseCompensate && (p.State == Cancelling || p.State == Cancelled || p.State == Skipped),
+			s.Phase != PhaseConfirm && (p.State == Confirming || p.State == Confirmed):
 			return fmt.Errorf("step %s is %s, which is not valid in phase %d", name, p.State, s.Phase)
 		}
 	}

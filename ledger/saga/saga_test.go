@@ -290,7 +290,7 @@ func TestSettledByHand(t *testing.T) {
 		t.Error("a step that did not give up is settled")
 	}
 	calls = answered(s, t0, calls[0], Rejected, "")
-	if answered(s, t0, calls[0], Rejected, ""); s.Status() != NeedsHelp {
+	if answered(s, t0, calls[0], Rejected, ""); s.Status() != NeedsReview {
 		t.Fatalf("%s", s.Status())
 	}
 	if r := s.Settle(t0, "c", "by hand"); r == nil || r.Field != "step" {

@@ -56,12 +56,12 @@ func (s *Saga) Cases() (all []casefile.Case) {
 
 // outcomeUnknown reports whether a step is stuck because it is final and its try has no known outcome.
 func (s *Saga) outcomeUnknown(i int) bool {
-	return s.Phase == Back && s.Steps[i].State == Stuck && s.Definition.Steps[i].Final
+	return s.Phase == PhaseCompensate && s.Steps[i].State == Stuck && s.Definition.Steps[i].Final
 }
 
 // stuckMessage returns the message on which steps get stuck in the current phase.
 func (s *Saga) stuckMessage() Message {
-	if s.Phase == Back {
+	if s.Phase == PhaseCompensate {
 		return Cancel
 	}
 	return Confirm

@@ -138,12 +138,12 @@ func TestAuditFindsPlantedFaultsOfPayments(t *testing.T) {
 func TestPaymentCodecs(t *testing.T) {
 	t.Parallel()
 	at := storetest.Start
-	moved := payment.Transfer{State: payment.Succeeded, Started: at, Settled: at.Add(time.Hour), Ref: "ch", Doubt: payment.Contradiction{Result: payment.ResultFailed, Amount: 7, Currency: "EUR", At: at}}
+	moved := payment.Transfer{State: payment.Succeeded, Started: at, Settled: at.Add(time.Hour), Ref: "ch", Doubt: payment.Doubt{Result: payment.ResultFailed, Amount: 7, Currency: "EUR", At: at}}
 	p := payment.Payment{
 		Request: payment.Request{
 			Tenant: "t1", ID: "p", Order: "o", Attempt: 2, Part: "card", Parts: 3, Amount: 10000, Currency: "BRL", Channel: "acme", Supersedes: "q", Waits: true, Correlation: "trace",
 		},
-		Transfer: moved, Version: 4, Lost: at, Code: "TIMEOUT", Told: payment.PublishedSuccess, Since: at, Due: at.Add(time.Minute), Rung: 3, Stuck: true, Dropped: 5, Booked: []payment.Booked{{ID: 1 << 63, Amount: -5}}, Absent: true,
+		Transfer: moved, Version: 4, Lost: at, Code: "TIMEOUT", Told: payment.ToldSucceeded, Since: at, Due: at.Add(time.Minute), Rung: 3, Stuck: true, Dropped: 5, Booked: []payment.Booked{{ID: 1 << 63, Amount: -5}}, Absent: true,
 		Accepted: []payment.Accepted{{Kind: casefile.BookedTwice, Amount: 5}},
 		Refunds:  []payment.Refund{{Transfer: moved, ID: "r", Amount: 5, Taken: true, Undone: true, Booked: true, Lines: []fact.Line{{Benefit: "b", Attempt: 1, Amount: 5}}}},
 		Reports: []payment.Report{{

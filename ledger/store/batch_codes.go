@@ -261,7 +261,7 @@ func (b *batch) loadRetakenCode(c *ledger.Command, view *ledger.LimitView, a *le
 	}
 	view.Limit = code.Limit(&view.Use)
 	view.Limit.Name = "code " + code.Masked()
-	if code.CanRetake(a) || c.Step != nil && c.Step.Undo {
+	if code.CanRedeemAgain(a) || c.Step != nil && c.Step.Undo {
 		view.Left, err = b.remaining(c, view, a.Attributes, bucket, 1, false)
 	}
 	return err

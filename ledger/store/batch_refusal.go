@@ -33,7 +33,7 @@ func (b *batch) clarifyUnusableCode(r *ledger.Rejection, tenant string, a *ledge
 		return
 	}
 	st := b.codes.rows[codeKey{tenant, a.CodeID()}]
-	if st == nil || st.code == nil || st.code.CanRetake(a) {
+	if st == nil || st.code == nil || st.code.CanRedeemAgain(a) {
 		return
 	}
 	name := "code " + st.code.Masked() // the name that loadReacquiredCode gives the code's limit

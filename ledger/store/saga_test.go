@@ -25,7 +25,7 @@ func sampleSaga(t *testing.T) *saga.Saga {
 	at := storetest.Start
 	return &saga.Saga{
 		Key: saga.Key{Tenant: "t1", ID: "o-1"}, Definition: d, Input: map[string]string{"k": "v", "l": ""}, Signer: saga.Signer{ID: "1", Secret: "whsec_x"},
-		Phase: saga.Back, Reason: "why", Stopped: true, Created: at, Due: at.Add(time.Minute),
+		Phase: saga.PhaseCompensate, Reason: "why", Stopped: true, Created: at, Due: at.Add(time.Minute),
 		Steps: []saga.Progress{
 			{State: saga.Cancelling, Sent: true, Due: at.Add(time.Minute), Tries: 3, Doubt: true, Error: "boom", Result: json.RawMessage(`{"a":1}`)},
 			{State: saga.Stuck, Error: "no"},

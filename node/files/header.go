@@ -89,10 +89,10 @@ func parseHeader(text string) (*archive.Header, error) {
 	}
 	h := &archive.Header{
 		Budget: ledger.BudgetID{Tenant: in.Tenant, Funder: in.Funder, Key: in.Budget}, Number: in.Number, Incarnation: in.Incarnation,
-		Currency: in.Currency, Planned: in.Planned, Until: in.Until, Cuts: make([]archive.EntryRange, len(in.Cuts)),
+		Currency: in.Currency, Planned: in.Planned, Until: in.Until, Cuts: make([]archive.Cut, len(in.Cuts)),
 	}
 	for i, c := range in.Cuts {
-		h.Cuts[i] = archive.EntryRange{Bucket: c.Bucket, From: c.From, To: c.To, Before: c.Before.point(), After: c.After.point()}
+		h.Cuts[i] = archive.Cut{Bucket: c.Bucket, From: c.From, To: c.To, Before: c.Before.point(), After: c.After.point()}
 	}
 	return h, nil
 }

@@ -78,7 +78,7 @@ func (inMemory) Close() error { return nil }
 func TestLargeFile(t *testing.T) {
 	l := &large{perBlock: 200, orders: 2500}
 	l.header.Budget = ledger.BudgetID{Tenant: "t", Key: "b"}
-	l.header.Cuts = []archive.EntryRange{{Bucket: 0, From: 1, To: 40_000}, {Bucket: 7, From: 201, To: 30_200}}
+	l.header.Cuts = []archive.Cut{{Bucket: 0, From: 1, To: 40_000}, {Bucket: 7, From: 201, To: 30_200}}
 	var out bytes.Buffer
 	if err := write(t.Context(), &out, l); err != nil {
 		t.Fatal(err)
@@ -110,7 +110,7 @@ func TestLargeFile(t *testing.T) {
 			t.Errorf("order %d is found %d times", i, len(got))
 		}
 	}
-	if err := write(t.Context(), &out, &large{header: archive.Header{Cuts: []archive.EntryRange{{From: 1, To: 300}}}, perBlock: 200}); err == nil {
+	if err := write(t.Context(), &out, &large{header: archive.Header{Cuts: []archive.Cut{{From: 1, To: 300}}}, perBlock: 200}); err == nil {
 		t.Error("a file was written whose blocks do not end where its header says")
 	}
 }

@@ -81,7 +81,7 @@ func (f *Files) Explain(ctx context.Context, tenant, order string) (*views.Expla
 // it.
 func (f *Files) loadEntry(ctx context.Context, headers map[string]*archive.Header, en *views.Entry) error {
 	for name, h := range headers {
-		if c := h.RangeOf(en.Bucket.Index); h.Budget != en.Bucket.Budget || c == nil || en.Seq < c.From || en.Seq > c.To {
+		if c := h.CutOf(en.Bucket.Index); h.Budget != en.Bucket.Budget || c == nil || en.Seq < c.From || en.Seq > c.To {
 			continue
 		}
 		return f.withFile(ctx, name, func(r *reader) error {

@@ -10,7 +10,7 @@ import (
 var SagaStates = enumMap[cofferv1.SagaState, saga.Status]{
 	{cofferv1.SagaState_SAGA_STATE_RUNNING, saga.Running},
 	{cofferv1.SagaState_SAGA_STATE_COMPENSATING, saga.Compensating},
-	{cofferv1.SagaState_SAGA_STATE_STUCK, saga.NeedsHelp},
+	{cofferv1.SagaState_SAGA_STATE_STUCK, saga.NeedsReview},
 	{cofferv1.SagaState_SAGA_STATE_STOPPED, saga.Stopped},
 	{cofferv1.SagaState_SAGA_STATE_COMPLETED, saga.Completed},
 	{cofferv1.SagaState_SAGA_STATE_COMPENSATED, saga.Compensated},
@@ -49,7 +49,7 @@ func SagaOf(s *saga.Saga, full bool) *cofferv1.Saga {
 		SagaId: s.ID, Name: s.Definition.Name, State: SagaStates.To(s.Status()), Input: s.Input, Reason: Text(s.Reason),
 		CreateTime: Timestamp(s.Created), EndTime: Timestamp(s.Ended),
 	}
-	if !s.Over() {
+	if !s.Finished() {
 		m.DueTime = Timestamp(s.Due)
 	}
 	for i := range s.Steps {

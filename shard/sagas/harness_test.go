@@ -103,7 +103,7 @@ func (n *node) finish(t testing.TB, st *storetest.Store, id string) *saga.Saga {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if s.Over() || s.Due.IsZero() {
+		if s.Finished() || s.Due.IsZero() {
 			return s
 		}
 		if wait := s.Due.Sub(st.Jobs.Now()); wait > 0 {

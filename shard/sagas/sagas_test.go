@@ -150,13 +150,13 @@ func TestCancellationsThatFail(t *testing.T) {
 		t.Fatal(err)
 	}
 	s = n.finish(t, st, "stuck")
-	if s.Status() != saga.NeedsHelp || len(to.Standing()) != 1 || st.Totals(storetest.Budget("SPRING")).Reserved != 0 {
+	if s.Status() != saga.NeedsReview || len(to.Standing()) != 1 || st.Totals(storetest.Budget("SPRING")).Reserved != 0 {
 		t.Errorf("%s, %v\n%s", s.Status(), to.Standing(), story(s))
 	}
 	if got, want := cases(t, st), []string{"SAGA_STUCK/stuck/payment OPEN: the cancel was abandoned: Conflict"}; !slices.Equal(got, want) {
 		t.Errorf("cases %q, want %q", got, want)
 	}
-	if g, err := st.Jobs.SagaGauges(t.Context()); err != nil || g.Count[saga.NeedsHelp] != 1 || g.Count[saga.Compensated] != 1 || !g.OldestStuck.Equal(s.Created) {
+	if g, err := st.Jobs.SagaGauges(t.Context()); err != nil || g.Count[saga.NeedsReview] != 1 || g.Count[saga.Compensated] != 1 || !g.OldestStuck.Equal(s.Created) {
 		t.Errorf("%+v, %v", g, err)
 	}
 	refusing = false

@@ -183,7 +183,7 @@ func TestDeadJobOfAStepIsNotRetried(t *testing.T) {
 		t.Fatal(err)
 	}
 	s, err := st.Jobs.Saga(t.Context(), saga.Key{Tenant: tenant, ID: "o"})
-	if err != nil || s.Status() != saga.NeedsHelp {
+	if err != nil || s.Status() != saga.NeedsReview {
 		t.Fatalf("%v, %+v", err, s)
 	}
 	for message, code := range map[string]ledger.Code{"try": ledger.JobNotFound, "cancel": ""} {

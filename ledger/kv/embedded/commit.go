@@ -65,8 +65,8 @@ func (t *tx) checkSize() error {
 
 // toRequest transfers the transaction's buffers to a new request.
 func (t *tx) toRequest() *request {
-	r := &request{reads: t.reads, writes: t.writes, version: t.at, readAt: t.readAt, done: make(chan struct{})}
-	t.reads, t.writes, t.at = nil, nil, nil
+	r := &request{reads: t.reads, writes: t.writes, version: t.version, readAt: t.readAt, done: make(chan struct{})}
+	t.reads, t.writes, t.version = nil, nil, nil
 	return r
 }
 

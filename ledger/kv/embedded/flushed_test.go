@@ -61,11 +61,11 @@ func reading(t *testing.T, s *Store) *tx {
 		if _, ok, err := tx.Get(key).Wait(); ok || err != nil {
 			t.Fatal(ok, err)
 		}
-		if s.flushed.Load().covers(tx.at.version, s.hash(key), key) {
+		if s.flushed.Load().covers(tx.version.version, s.hash(key), key) {
 			return tx
 		}
 	}
-	t.Fatalf("tables tell of none of ten absent keys (version %d, %+v)", tx.at.version, s.flushed.Load())
+	t.Fatalf("tables tell of none of ten absent keys (version %d, %+v)", tx.version.version, s.flushed.Load())
 	return nil
 }
 
@@ -177,7 +177,7 @@ func TestTablesOfAnotherTime(t *testing.T) {
 	set(t, s, "k", []byte("before"))
 	flushAll(t, s)
 	tell := func(f *flushed, tx *tx, key string) bool {
-		return f.covers(tx.at.version, s.hash([]byte(key)), []byte(key))
+		return f.covers(tx.version.version, s.hash([]byte(key)), []byte(key))
 	}
 	early, old := begin(t, s), s.flushed.Load()
 	if !tell(old, early, "absent") {
@@ -190,7 +190,7 @@ func TestTablesOfAnotherTime(t *testing.T) {
 		t.Fatal("the old filter names what was not written, or not what was")
 	}
 	if tell(now, early, "absent") || tell(now, early, "k") {
-		t.Fatalf("a transaction at %d reads tables of %d", early.at.version, now.through)
+		t.Fatalf("a transaction at %d reads tables of %d", early.version.version, now.through)
 	}
 	want(t, early, "k", "before")
 	want(t, early, "absent", "")
@@ -340,7 +340,7 @@ func TestTablesAgreeWithSnapshots(t *testing.T) {
 				}
 				for range 1 + rng.IntN(30) {
 					k := key(rng)
-					if f := s.flushed.Load(); f != nil && f.covers(tx.at.version, s.hash(k), k) {
+					if f := s.flushed.Load(); f != nil && f.covers(tx.version.version, s.hash(k), k) {
 						told.Add(1)
 						if f.tables != last {
 							last = f.tables
@@ -372,10 +372,10 @@ func TestTablesAgreeWithSnapshots(t *testing.T) {
 // compare checks a read result against the snapshot.
 func compare(t *testing.T, tx *tx, key, got []byte, ok bool) {
 	t.Helper()
-	v, closer, err := tx.at.snap.Get(key)
+	v, closer, err := tx.version.snap.Get(key)
 	if errors.Is(err, pebble.ErrNotFound) {
 		if ok {
-			t.Errorf("%s at %d is %q, want absent", key, tx.at.version, got)
+			t.Errorf("%s at %d is %q, want absent", key, tx.version.version, got)
 		}
 		return
 	}
@@ -384,7 +384,7 @@ func compare(t *testing.T, tx *tx, key, got []byte, ok bool) {
 		return
 	}
 	if !ok || !bytes.Equal(v, got) {
-		t.Errorf("%s at %d is %q, %t, want %q", key, tx.at.version, got, ok, v)
+		t.Errorf("%s at %d is %q, %t, want %q", key, tx.version.version, got, ok, v)
 	}
 	_ = closer.Close()
 }

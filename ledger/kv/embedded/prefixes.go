@@ -57,7 +57,7 @@ func (f *flushed) coversRange(at kv.Version, r kv.Range) bool {
 // lock on the transaction's version, and read the snapshot if the result is false, which also reports any I/O error.
 func (t *tx) knownEmpty(r kv.Range) bool {
 	f := t.store.flushed.Load()
-	if f == nil || !f.coversRange(t.at.version, r) {
+	if f == nil || !f.coversRange(t.version.version, r) {
 		return false
 	}
 	it, err := f.tables.take()
@@ -69,7 +69,7 @@ func (t *tx) knownEmpty(r kv.Range) bool {
 		return false
 	}
 	if invariant.Enabled {
-		checkEmpty(t.at, r)
+		checkEmpty(t.version, r)
 	}
 	return true
 }

@@ -153,7 +153,7 @@ func (t *tx) get(key []byte, snapshot bool) ([]byte, bool, error) {
 // possible, and the snapshot otherwise.
 func (t *tx) load(hash uint64, key []byte) (b []byte, ok bool, err error) {
 	defer t.store.guardRead("get", &err)
-	v := t.at
+	v := t.version
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	if v.snap == nil {

@@ -122,12 +122,12 @@ func (l *recentWrites) forget(oldest kv.Version) {
 }
 
 // countPoints returns the number of keys that eachPoint visits.
-func (w *writeSet) countPoints() int { return len(w.own) + len(w.resolved) + len(w.points) }
+func (w *writeSet) countPoints() int { return len(w.written) + len(w.resolved) + len(w.points) }
 
 // eachPoint calls f for every point key that w wrote.
 func (w *writeSet) eachPoint(f func(point)) {
-	for i := range w.own {
-		f(point{w.own[i].hash, w.own[i].key})
+	for i := range w.written {
+		f(point{w.written[i].hash, w.written[i].key})
 	}
 	for i := range w.resolved {
 		f(w.resolved[i].point)

@@ -14,7 +14,7 @@ type merge struct {
 	reverse     bool
 	it          *pebble.Iterator
 	storedValid bool
-	own         []int32 // the transaction's remaining written keys in the range
+	written     []int32 // the transaction's remaining written keys in the range
 	rows        []kv.KeyValue
 }
 
@@ -37,7 +37,7 @@ func (t *tx) scan(r kv.Range, opt kv.RangeOptions, snapshot bool, out *rows) (er
 			}
 		}
 	}
-	v := t.at
+	v := t.version
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	if v.snap == nil {
@@ -58,7 +58,7 @@ func (t *tx) scan(r kv.Range, opt kv.RangeOptions, snapshot bool, out *rows) (er
 	if err != nil {
 		return t.store.ioError("range", err)
 	}
-	m := &merge{t: t, reverse: opt.Reverse, it: it, own: own}
+	m := &merge{t: t, reverse: opt.Reverse, it: it, written: own}
 	more, err := m.run(opt.Limit)
 	if cerr := it.Close(); err == nil && cerr != nil {
 		err = t.store.ioError("range", cerr)
@@ -76,7 +76,7 @@ func (t *tx) scan(r kv.Range, opt kv.RangeOptions, snapshot bool, out *rows) (er
 // writesInRange returns the transaction's own keys in r, in order.
 func (t *tx) writesInRange(r kv.Range) []int32 {
 	w := t.writes
-	if w == nil || len(w.own) == 0 {
+	if w == nil || len(w.written) == 0 {
 		return nil
 	}
 	all := w.inOrder()
@@ -89,7 +89,7 @@ func (w *writeSet) lowerBound(sorted []int32, key []byte) int {
 	lo, hi := 0, len(sorted)
 	for lo < hi {
 		mid := (lo + hi) / 2
-		if bytes.Compare(w.own[sorted[mid]].key, key) < 0 {
+		if bytes.Compare(w.written[sorted[mid]].key, key) < 0 {
 			lo = mid + 1
 		} else {
 			hi = mid
@@ -130,14 +130,14 @@ func (m *merge) run(limit int) (more bool, err error) {
 
 // nextOwn returns the transaction's next written key, or nil.
 func (m *merge) nextOwn() *writtenKey {
-	if len(m.own) == 0 {
+	if len(m.written) == 0 {
 		return nil
 	}
-	n := m.own[0]
+	n := m.written[0]
 	if m.reverse {
-		n = m.own[len(m.own)-1]
+		n = m.written[len(m.written)-1]
 	}
-	return &m.t.writes.own[n]
+	return &m.t.writes.written[n]
 }
 
 // step consumes the next key from whichever source comes first, or from both if the keys are equal.
@@ -177,9 +177,9 @@ func (m *merge) step(own *writtenKey) error {
 // takeBuffered emits a key written by the transaction. hasStored reports whether the next stored row has the same key.
 func (m *merge) takeBuffered(own *writtenKey, hasStored bool) error {
 	if m.reverse {
-		m.own = m.own[:len(m.own)-1]
+		m.written = m.written[:len(m.written)-1]
 	} else {
-		m.own = m.own[1:]
+		m.written = m.written[1:]
 	}
 	switch own.state {
 	case stateSet:
@@ -233,19 +233,19 @@ func (t *tx) addRangeRead(r kv.Range, reverse, more bool, got []kv.KeyValue) {
 	}
 	rs := t.readSet()
 	w := t.writes
-	if w == nil || len(w.own) == 0 && len(w.clears) == 0 {
+	if w == nil || len(w.written) == 0 && len(w.clears) == 0 {
 		rs.addRange(begin, end)
 		return
 	}
 	own := t.writesInRange(kv.Range{Begin: begin, End: end})
 	clears := w.clears[w.clears.find(begin):]
 	for bytes.Compare(begin, end) < 0 {
-		for len(own) > 0 && (bytes.Compare(w.own[own[0]].key, begin) < 0 || w.own[own[0]].state == stateAdds) {
+		for len(own) > 0 && (bytes.Compare(w.written[own[0]].key, begin) < 0 || w.written[own[0]].state == stateAdds) {
 			own = own[1:]
 		}
 		hole := span{end, end}
 		if len(own) > 0 {
-			k := w.own[own[0]].key
+			k := w.written[own[0]].key
 			hole = span{k, kv.KeyRange(k).End}
 		}
 		if len(clears) > 0 && bytes.Compare(clears[0].begin, hole.begin) <= 0 {

@@ -15,9 +15,9 @@ type tx struct {
 	ctx   context.Context
 	ended bool
 
-	// at is the read version, acquired at time readAt by the first read.
-	at     *readVersion
-	readAt time.Time
+	// version is the read version, acquired at time readAt by the first read.
+	version *readVersion
+	readAt  time.Time
 
 	reads  *readSet
 	writes *writeSet
@@ -93,9 +93,9 @@ func (t *tx) readable(op string) error {
 	if err := t.store.faults.read(op); err != nil {
 		return err
 	}
-	if t.at == nil {
-		t.at = t.store.versions.acquire()
-		if t.at == nil {
+	if t.version == nil {
+		t.version = t.store.versions.acquire()
+		if t.version == nil {
 			return &kv.Error{Code: kv.CodeClosed, Op: op}
 		}
 		t.readAt = t.store.clock()
@@ -127,7 +127,7 @@ func (t *tx) ReadVersion() (kv.Version, error) {
 	if err := t.readable("read version"); err != nil {
 		return 0, err
 	}
-	return t.at.version, nil
+	return t.version.version, nil
 }
 
 // unreadable returns the error for reading data that depends on the commit stamp. It also makes the commit fail.
@@ -192,8 +192,8 @@ func (t *tx) SetStampedKey(key []byte, offset int, value []byte) {
 	}
 	if t.writable(err) {
 		var after kv.Version
-		if t.at != nil {
-			after = t.at.version
+		if t.version != nil {
+			after = t.version.version
 		}
 		t.writeSet().stampedKey(key, offset, value, after)
 	}
@@ -259,8 +259,8 @@ func (t *tx) end() {
 		t.reads.release()
 		t.reads = nil
 	}
-	if t.at != nil {
-		t.store.versions.release(t.at)
-		t.at = nil
+	if t.version != nil {
+		t.store.versions.release(t.version)
+		t.version = nil
 	}
 }

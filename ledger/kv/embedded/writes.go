@@ -55,18 +55,18 @@ type writtenKey struct {
 // transaction to the committer and then to the conflict history. The history needs only the keys, so keys and values
 // use separate arenas.
 type writeSet struct {
-	keys   arena
-	values arena
-	ops    []op
-	own    []writtenKey
-	slots  []int32 // open-addressing hash table of indexes into own, plus 1; 0 is empty
-	clears spanSet
+	keys    arena
+	values  arena
+	ops     []op
+	written []writtenKey
+	slots   []int32 // open-addressing hash table of indexes into written, plus 1; 0 is empty
+	clears  spanSet
 	// stamped holds the key ranges that stamped keys may resolve to.
 	stamped []span
 	// points and ranges are explicit write conflicts.
 	points []point
 	ranges []span
-	sorted []int32 // indexes of own in key order; valid if the lengths match
+	sorted []int32 // indexes of written in key order; valid if the lengths match
 	bytes  int
 	idle   bool // in the pool
 
@@ -101,11 +101,11 @@ func (w *writeSet) release() {
 	w.keys.reset()
 	w.values.reset()
 	clear(w.ops)
-	clear(w.own)
+	clear(w.written)
 	clear(w.slots)
 	clear(w.resolved)
 	clear(w.byKey)
-	w.ops, w.own, w.sorted = w.ops[:0], w.own[:0], w.sorted[:0]
+	w.ops, w.written, w.sorted = w.ops[:0], w.written[:0], w.sorted[:0]
 	w.clears, w.stamped, w.points, w.ranges = nil, nil, nil, nil
 	w.resolved, w.byKey = w.resolved[:0], w.byKey[:0]
 	w.bytes, w.version, w.indexed = 0, 0, false
@@ -124,8 +124,8 @@ func (w *writeSet) dropValues() {
 			w.ops[i].value = nil
 		}
 	}
-	for i := range w.own {
-		w.own[i].value, w.own[i].adds = nil, nil
+	for i := range w.written {
+		w.written[i].value, w.written[i].adds = nil, nil
 	}
 	for i := range w.resolved {
 		w.resolved[i].value = nil
@@ -138,7 +138,7 @@ func (w *writeSet) empty() bool {
 
 // find returns the state of key, or nil if no point operation wrote it.
 func (w *writeSet) find(hash uint64, key []byte) *writtenKey {
-	if len(w.own) == 0 {
+	if len(w.written) == 0 {
 		return nil
 	}
 	mask := uint64(len(w.slots) - 1)
@@ -147,7 +147,7 @@ func (w *writeSet) find(hash uint64, key []byte) *writtenKey {
 		if n == 0 {
 			return nil
 		}
-		if o := &w.own[n-1]; o.hash == hash && bytes.Equal(o.key, key) {
+		if o := &w.written[n-1]; o.hash == hash && bytes.Equal(o.key, key) {
 			return o
 		}
 	}
@@ -158,24 +158,24 @@ func (w *writeSet) findOrAdd(hash uint64, key []byte) (o *writtenKey, isNew bool
 	if o := w.find(hash, key); o != nil {
 		return o, false
 	}
-	if 2*(len(w.own)+1) > len(w.slots) {
+	if 2*(len(w.written)+1) > len(w.slots) {
 		w.rehash()
 	}
-	w.own = append(w.own, writtenKey{hash: hash, key: key})
-	w.place(len(w.own) - 1)
-	return &w.own[len(w.own)-1], true
+	w.written = append(w.written, writtenKey{hash: hash, key: key})
+	w.place(len(w.written) - 1)
+	return &w.written[len(w.written)-1], true
 }
 
 func (w *writeSet) rehash() {
 	w.slots = make([]int32, max(2*len(w.slots), 512))
-	for i := range w.own {
+	for i := range w.written {
 		w.place(i)
 	}
 }
 
 func (w *writeSet) place(n int) {
 	mask := uint64(len(w.slots) - 1)
-	i := w.own[n].hash & mask
+	i := w.written[n].hash & mask
 	for w.slots[i] != 0 {
 		i = (i + 1) & mask
 	}
@@ -205,8 +205,8 @@ func (w *writeSet) clearRange(begin, end []byte) {
 	sp := span{w.keys.copy(begin), w.keys.copy(end)}
 	w.ops = append(w.ops, op{kind: opClearRange, key: sp.begin, value: sp.end})
 	w.bytes += mutationBytes + conflictBytes + 2*(len(begin)+len(end))
-	for i := range w.own {
-		if o := &w.own[i]; sp.contains(o.key) {
+	for i := range w.written {
+		if o := &w.written[i]; sp.contains(o.key) {
 			o.state, o.value, o.adds = stateAbsent, nil, nil
 		}
 	}
@@ -268,15 +268,15 @@ func (w *writeSet) unreadable(key []byte) bool {
 	return slices.ContainsFunc(w.stamped, func(sp span) bool { return sp.contains(key) })
 }
 
-// inOrder returns the indexes of own in key order.
+// inOrder returns the indexes of written in key order.
 func (w *writeSet) inOrder() []int32 {
-	if len(w.sorted) == len(w.own) {
+	if len(w.sorted) == len(w.written) {
 		return w.sorted
 	}
-	for i := len(w.sorted); i < len(w.own); i++ {
+	for i := len(w.sorted); i < len(w.written); i++ {
 		w.sorted = append(w.sorted, int32(i))
 	}
-	slices.SortFunc(w.sorted, func(a, b int32) int { return bytes.Compare(w.own[a].key, w.own[b].key) })
+	slices.SortFunc(w.sorted, func(a, b int32) int { return bytes.Compare(w.written[a].key, w.written[b].key) })
 	return w.sorted
 }
 

@@ -238,7 +238,7 @@ func (a *Archiver) inSaga(r kv.Reader, res *ledger.Reservation) (bool, error) {
 			return false, nil
 		}
 		g, err := a.jobs.SagaIn(r, saga.Key{Tenant: res.Key.Tenant, ID: id})
-		return g != nil && !g.Over(), err
+		return g != nil && !g.Finished(), err
 	})
 	return slices.Contains(running, true), err
 }

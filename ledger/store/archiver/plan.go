@@ -70,7 +70,7 @@ type bucket struct {
 	begin schema.Begin
 	to    uint64 // last entry to archive
 	steps []clockStep
-	cut   *archive.EntryRange // nil if no entry is archived
+	cut   *archive.Cut // nil if no entry is archived
 }
 
 // clockStep holds the times of the blocks before and after a backward step of a bucket's clock.
@@ -296,7 +296,7 @@ func (a *Archiver) readCut(r kv.Reader, b *bucket) error {
 	if err != nil {
 		return schema.Corrupt("ledger of "+b.ID.String(), err)
 	}
-	b.cut = &archive.EntryRange{
+	b.cut = &archive.Cut{
 		Bucket: b.ID.Index, From: b.begin.Seq + 1, To: b.to, Before: b.begin.Point,
 		After: archive.Point{Hash: last.Hash, Time: last.Time, Balances: last.Entries[len(last.Entries)-1].After},
 	}

@@ -185,7 +185,7 @@ func (a *Archiver) Cut(ctx context.Context, f *schema.ArchiveFile) error {
 				return err
 			}
 			begin.Until = f.Until
-			if c := f.RangeOf(id.Index); c != nil {
+			if c := f.CutOf(id.Index); c != nil {
 				if c.From != begin.Seq+1 || c.Before != begin.Point {
 					return schema.Corrupt("archive", fmt.Errorf("file %d covers bucket %s from entry %d, but the bucket starts after entry %d", f.Number, id, c.From, begin.Seq))
 				}

@@ -88,7 +88,7 @@ func (w *walker) begin(b *schema.Begin) {
 // readArchive compares the archive file records with the CHECKPOINT receipts, the buckets' Begin rows and the files
 // themselves. An absent file is listed in Report.Missing and is not a ledger error.
 func (a *audit) readArchive(ctx context.Context) error {
-	last := map[ledger.BucketID]archive.EntryRange{}
+	last := map[ledger.BucketID]archive.Cut{}
 	var n uint64
 	err := a.s.ArchiveFiles(ctx, func(f *schema.ArchiveFile) error {
 		if n++; f.Step < schema.ArchiveCut {

@@ -81,13 +81,13 @@ type Gauges struct {
 
 // SagaGauges returns store-wide saga statistics.
 func (s *Store) SagaGauges(ctx context.Context) (g Gauges, err error) {
-	if g.Count, err = db.Counts(ctx, s.db, s.keys.SagaGauge, saga.Running); err != nil || g.Count[saga.NeedsHelp] == 0 {
+	if g.Count, err = db.Counts(ctx, s.db, s.keys.SagaGauge, saga.Running); err != nil || g.Count[saga.NeedsReview] == 0 {
 		return g, err
 	}
 	tenants, err := s.db.Tenants(ctx, s.keys.Table(schema.TableSaga))
 	if err != nil {
 		return g, err
 	}
-	g.OldestStuck, err = db.Oldest(ctx, s.db, tenants, schema.SagasByStatus, uint64(saga.NeedsHelp), func(g *saga.Saga) time.Time { return g.Created })
+	g.OldestStuck, err = db.Oldest(ctx, s.db, tenants, schema.SagasByStatus, uint64(saga.NeedsReview), func(g *saga.Saga) time.Time { return g.Created })
 	return g, err
 }

@@ -83,7 +83,7 @@ func (s *Store) changeSaga(ctx context.Context, d DueSaga, change Change) (next 
 			before = cur.Cases()
 		}
 		old := schema.Sagas.Footprint(s.keys, cur) // record the keys first, because change modifies cur
-		if fromDueIndex && (cur == nil || cur.Over() && !cur.Due.After(now)) {
+		if fromDueIndex && (cur == nil || cur.Finished() && !cur.Due.After(now)) {
 			next, calls = nil, nil
 			tx.Clear(s.keys.SagaDue(k, d.Due))
 			schema.Sagas.Replace(s.keys, tx, old, nil, nil)
@@ -119,7 +119,7 @@ func (s *Store) changeSaga(ctx context.Context, d DueSaga, change Change) (next 
 // advance runs a saga as far as its pending tasks allow. In a standby store it only marks the saga as due, so the
 // saga resumes when standby ends.
 func (s *Store) advance(tx kv.Tx, now time.Time, sg *saga.Saga) (calls []saga.Call, err error) {
-	if standby, err := s.db.InStandby(tx.Snapshot()); err != nil || standby && !sg.Over() {
+	if standby, err := s.db.InStandby(tx.Snapshot()); err != nil || standby && !sg.Finished() {
 		sg.Due = now
 		return nil, err
 	}

@@ -106,9 +106,9 @@ func DecodeArchiveFile(number uint64, v []byte) (*ArchiveFile, error) {
 	f.Budget = ledger.BudgetID{Tenant: d.str(), Funder: d.str(), Key: d.str()}
 	f.Incarnation, f.Currency, f.Planned, f.Until = d.uvarint(), d.str(), d.time(), d.time()
 	f.Digest, f.Size = d.hash(), int64(d.uvarint()) //nolint:gosec // written by this package
-	f.Cuts = make([]archive.EntryRange, d.bounded(ledger.MaxBuckets+1))
+	f.Cuts = make([]archive.Cut, d.bounded(ledger.MaxBuckets+1))
 	for i := range f.Cuts {
-		f.Cuts[i] = archive.EntryRange{Bucket: uint16(d.bounded(ledger.Unallocated)), From: d.uvarint(), To: d.uvarint(), Before: d.point(), After: d.point()}
+		f.Cuts[i] = archive.Cut{Bucket: uint16(d.bounded(ledger.Unallocated)), From: d.uvarint(), To: d.uvarint(), Before: d.point(), After: d.point()}
 	}
 	return f, d.end()
 }

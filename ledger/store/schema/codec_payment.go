@@ -25,7 +25,7 @@ func (d *dec) transfer() (t payment.Transfer) {
 		d.fail(ErrValue)
 	}
 	t.Started, t.Settled, t.Ref = d.time(), d.time(), d.str()
-	t.Doubt = payment.Contradiction{Result: payment.Result(d.bounded(uint64(payment.ResultClosed))), Amount: d.svarint(), Currency: d.str(), At: d.time()}
+	t.Doubt = payment.Doubt{Result: payment.Result(d.bounded(uint64(payment.ResultClosed))), Amount: d.svarint(), Currency: d.str(), At: d.time()}
 	return t
 }
 
@@ -103,7 +103,7 @@ func DecodePayment(tenant, order, id string, v []byte) (payment.Payment, error) 
 		Supersedes: d.str(), Waits: d.flag(), Correlation: d.str(),
 	}
 	p.Version, p.Lost, p.Code = d.u32(), d.time(), d.str()
-	p.Told = payment.Published(d.bounded(uint64(payment.PublishedSuccess | payment.PublishedFailure)))
+	p.Told = payment.Told(d.bounded(uint64(payment.ToldSucceeded | payment.ToldFailed)))
 	p.Since, p.Due, p.Rung, p.Stuck, p.Dropped = d.time(), d.time(), d.u32(), d.flag(), d.u32()
 	for range d.bounded(payment.MaxRefunds + payment.MaxBooked) {
 		r := payment.Refund{Transfer: d.transfer(), ID: d.str(), Amount: d.svarint(), Taken: d.flag(), Undone: d.flag(), Booked: d.flag()}

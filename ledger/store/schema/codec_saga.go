@@ -79,7 +79,7 @@ func DecodeSaga(k saga.Key, v []byte) (*saga.Saga, error) {
 		}
 	}
 	s.Signer = saga.Signer{ID: d.str(), Secret: d.str()}
-	s.Phase, s.Reason, s.Stopped, s.Created = saga.Phase(d.bounded(uint64(saga.Back))), d.str(), d.flag(), d.time()
+	s.Phase, s.Reason, s.Stopped, s.Created = saga.Phase(d.bounded(uint64(saga.PhaseCompensate))), d.str(), d.flag(), d.time()
 	s.Ended, s.Due = d.timeFrom(s.Created), d.timeFrom(s.Created)
 	s.Steps = make([]saga.Progress, len(definition.Steps))
 	for i := range s.Steps {

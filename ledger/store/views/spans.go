@@ -99,7 +99,7 @@ func (c *spanCursor) archivedBlocks(ctx context.Context) error {
 			return err
 		}
 	}
-	if c.next != meta.RangeOf(c.span.Bucket.Index).To+1 {
+	if c.next != meta.CutOf(c.span.Bucket.Index).To+1 {
 		return missingEntry(c.span.Bucket, c.next)
 	}
 	return nil

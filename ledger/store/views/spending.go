@@ -132,7 +132,7 @@ func (s *Views) archivedPositions(ctx context.Context, id ledger.BucketID, at []
 		if err != nil {
 			return err
 		}
-		cut := f.RangeOf(id.Index)
+		cut := f.CutOf(id.Index)
 		n, _ := slices.BinarySearchFunc(at, cut.After.Time, time.Time.Compare)
 		if n > 0 {
 			if err := s.positionsFromFile(ctx, f.Number, cut, at[:n], out); err != nil {
@@ -163,14 +163,14 @@ func (s *Views) fileContaining(r kv.Reader, id ledger.BucketID, entry uint64) (*
 		return nil, err
 	}
 	f, err := s.keys.ReadArchiveFile(k, raw)
-	if err == nil && f.RangeOf(id.Index) == nil {
+	if err == nil && f.CutOf(id.Index) == nil {
 		err = missingEntry(id, entry)
 	}
 	return f, err
 }
 
 // positionsFromFile fills in a bucket's positions at times before the end of one file.
-func (s *Views) positionsFromFile(ctx context.Context, number uint64, cut *archive.EntryRange, at []time.Time, out []Position) error {
+func (s *Views) positionsFromFile(ctx context.Context, number uint64, cut *archive.Cut, at []time.Time, out []Position) error {
 	reader := s.ReadArchive()
 	defer reader.Close()
 	file, err := reader.File(ctx, number)

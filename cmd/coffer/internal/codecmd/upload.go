@@ -93,7 +93,7 @@ func (f *uploadFlags) upload(c *cli.Context, kind coupon.BatchKind, send func(*c
 		return err
 	}
 	defer remove()
-	seen, digest := coupon.Seen{}, sha256.New()
+	seen, digest := coupon.RowSet{}, sha256.New()
 	_, _ = fmt.Fprintf(digest, "%d %q", kind, f.Budget)
 	err = f.read(path, kind, func(row coupon.Row) error {
 		_, _ = fmt.Fprintf(digest, "%q%q%d", row.Text, row.Customer, row.Line)
