@@ -35,7 +35,7 @@ var settingDocs = map[string]string{
 	"expiry.interval":       "Time between passes of the expiry scanner (duration).",
 	"expiry.page_rows":      "Maximum index rows per read (rows).",
 	"expiry.pass_limit":     "Maximum reservations expired per pass (reservations).",
-	"expiry.rate":           "Maximum expiry rate (reservations per second).",
+	"expiry.rate":           "Maximum expiry rate; a wallet with due grants counts as three (reservations per second).",
 	"expiry.catch_up_after": "How long a reservation may be overdue before catch_up_rate replaces rate (duration).",
 	"expiry.catch_up_rate":  "Expiry rate while a reservation is overdue by more than catch_up_after (reservations per second).",
 	"expiry.stall_after":    "Time without a completed pass before the leader reports not ready, and without a leader before a node warns (duration).",

@@ -20,8 +20,12 @@ const maxCommands = 512
 // client requests, whereas a large one would monopolize the CPU, the log and the bucket's queue.
 const batchesPerSecond = 100
 
+// walletCost is the number of expiries that a visit to a wallet counts as. Holds share transactions, but wallets do
+// not. The default rate then just exceeds a million renewals in ledger.RenewalSpread.
+const walletCost = 3
+
 // bucketsPerCall is the number of buckets whose transactions start together.
-const bucketsPerCall = 4
+const bucketsPerCall = 2
 
 // pass visits the slots round-robin until it has processed PassLimit reservations, so that an overloaded slot cannot
 // starve the others. more reports whether due rows remain.
@@ -181,7 +185,7 @@ func (e *Expiry) send(ctx context.Context, blocks []schema.DueBlock) ([]ledger.R
 			return nil, err
 		}
 		queue = failStuck(queue, stuckBuckets(batch))
-		if err := throttle(ctx, start, len(batch), rate); err != nil {
+		if err := throttle(ctx, start, cost(batch), rate); err != nil {
 			return nil, err
 		}
 	}
@@ -193,7 +197,7 @@ func (e *Expiry) send(ctx context.Context, blocks []schema.DueBlock) ([]ledger.R
 func (e *Expiry) sendBatch(ctx context.Context, batch []pendingExpiry, rate int) {
 	var calls sync.WaitGroup
 	defer calls.Wait()
-	for start, sent := time.Now(), 0; sent < len(batch) && throttle(ctx, start, sent, rate) == nil; {
+	for start, sent := time.Now(), 0; sent < len(batch) && throttle(ctx, start, cost(batch[:sent]), rate) == nil; {
 		part := firstBuckets(batch[sent:], bucketsPerCall)
 		sent += len(part)
 		calls.Go(func() {
@@ -206,6 +210,17 @@ func (e *Expiry) sendBatch(ctx context.Context, batch []pendingExpiry, rate int)
 			}
 		})
 	}
+}
+
+// cost returns the number of expiries that the commands count as.
+func cost(batch []pendingExpiry) int {
+	n := len(batch)
+	for i := range batch {
+		if batch[i].cmd.Op == ledger.OpBreakage {
+			n += walletCost - 1
+		}
+	}
+	return n
 }
 
 // firstBuckets returns the longest prefix of queue that has at most n runs of commands for one bucket.
