@@ -39,7 +39,7 @@ func (r Reply) err() error {
 
 // retryable reports whether the command should be retried.
 func (r Reply) retryable() bool {
-	return r.Code != "" && r.Code.SendAgain()
+	return r.Code != "" && r.Code.Retryable()
 }
 
 // Target is a system under test. All methods are safe for concurrent use.

@@ -73,11 +73,11 @@ func newCallLimits(cfg Config, reg prometheus.Registerer) *callLimits {
 		label := prometheus.Labels{"kind": kind}
 		f.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "coffer_rpc_open_calls", Help: "Open calls, by kind.", ConstLabels: label,
-		}, func() float64 { return float64(p.Taken()) })
+		}, func() float64 { return float64(p.InUse()) })
 		registerDeprecatedOpenCalls(f, label, p)
 		f.NewCounterFunc(prometheus.CounterOpts{
 			Name: "coffer_rpc_tenant_limited_total", Help: "Calls rejected because their tenant had used its share of the node's slots, by kind.", ConstLabels: label,
-		}, func() float64 { return float64(p.Held()) })
+		}, func() float64 { return float64(p.Throttled()) })
 		return p
 	}
 	const shortRetry, longRetry = 100 * time.Millisecond, time.Second
@@ -119,13 +119,13 @@ func newMemoryLimit(f promauto.Factory, kind, unit string, limit int, defaultSiz
 	label := prometheus.Labels{"kind": kind}
 	f.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "coffer_rpc_memory_bytes", Help: "Memory currently accounted to request messages and event pages.", ConstLabels: label,
-	}, func() float64 { return float64(p.Taken()) })
+	}, func() float64 { return float64(p.InUse()) })
 	f.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "coffer_rpc_memory_limit_bytes", Help: "Memory limit for request messages and event pages.", ConstLabels: label,
 	}, func() float64 { return float64(size) })
 	f.NewCounterFunc(prometheus.CounterOpts{
 		Name: "coffer_rpc_memory_refused_bytes_total", Help: "Memory denied because the limit or a tenant's share was exhausted.", ConstLabels: label,
-	}, func() float64 { return float64(p.Held() + p.Full()) })
+	}, func() float64 { return float64(p.Throttled() + p.Full()) })
 	return p
 }
 
@@ -144,11 +144,11 @@ func (d *callLimits) interceptor(next connect.ServerFunc) connect.ServerFunc {
 		if permissions[spec.Procedure].allTenants {
 			tenant = ""
 		}
-		share, r := limit.Take(tenant, 1)
+		share, r := limit.Acquire(tenant, 1)
 		if r != nil {
 			return r
 		}
-		defer limit.Give(share, 1)
+		defer limit.Release(share, 1)
 		memory := codec.MemoryOf(ctx)
 		if r := memory.Begin(d.memory, tenant); r != nil {
 			return r

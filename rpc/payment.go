@@ -79,7 +79,7 @@ func (s *paymentService) RefundPayment(ctx context.Context, m *cofferv1.RefundPa
 func (s *paymentService) SettlePayment(ctx context.Context, m *cofferv1.SettlePaymentRequest) (*cofferv1.SettlePaymentResponse, error) {
 	result := convert.PaymentResults.From(m.GetResult())
 	switch result {
-	case payment.SaysSucceeded, payment.SaysFailed, payment.SaysClosed:
+	case payment.ResultSucceeded, payment.ResultFailed, payment.ResultClosed:
 	default:
 		return nil, invalidArgument("result", m.GetResult().String(), "is not a final result", "PAYMENT_RESULT_SUCCEEDED, PAYMENT_RESULT_FAILED, PAYMENT_RESULT_CLOSED")
 	}

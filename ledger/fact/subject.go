@@ -141,7 +141,7 @@ func (p *planner) step(s *subject, r *rule) step {
 	}
 	if rej != nil {
 		return step{
-			permanent: !Passing(rej.Code), wait: Passing(rej.Code), code: rej.Code,
+			permanent: !Transient(rej.Code), wait: Transient(rej.Code), code: rej.Code,
 			reason: fmt.Sprintf("%s: %s was refused: %s", s.name(), st.send.Op, money.Reword(rejectionText(rej), s.currency())),
 		}
 	}
@@ -247,7 +247,7 @@ func (s *subject) doneStep(op ledger.Op, id string) (step, bool) {
 	}
 	e := Effect{Op: op, Benefit: s.line.Benefit, Attempt: s.line.Attempt, Outcome: rc.Outcome}
 	st := step{effects: []Effect{e}}
-	if s.fact.FoundDone(&e) {
+	if s.fact.AlreadyApplied(&e) {
 		st.reason = fmt.Sprintf("%s: %s was already applied at %s, before this fact arrived; no money moved",
 			s.name(), op, rc.Outcome.At.UTC().Format("2006-01-02T15:04:05.000Z"))
 	}

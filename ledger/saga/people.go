@@ -107,7 +107,7 @@ func (s *Saga) Compensate(now time.Time, reason, by string) *ledger.Rejection {
 	case PhaseConfirm:
 		return s.illegalState("be undone: all its steps are done")
 	case PhaseTry:
-		s.startCompensation(now, ledger.Cut(reason, maxText), by)
+		s.startCompensation(now, ledger.Truncate(reason, maxText), by)
 	case PhaseCompensate: // already compensating
 	}
 	return nil
@@ -160,7 +160,7 @@ func (s *Saga) Settle(now time.Time, step, reason string) *ledger.Rejection {
 	if p.State != Stuck {
 		return s.illegalState(fmt.Sprintf("have step %s settled manually: it is %s, not STUCK", step, p.State))
 	}
-	p.Error = ledger.Cut(reason, maxText)
+	p.Error = ledger.Truncate(reason, maxText)
 	s.setState(now, i, to)
 	return nil
 }
@@ -172,7 +172,7 @@ func (s *Saga) Stop(now time.Time, reason string) *ledger.Rejection {
 	}
 	if !s.Stopped {
 		s.Stopped = true
-		s.appendHistory(now, Line{Status: Stopped, Text: ledger.Cut(reason, maxText)})
+		s.appendHistory(now, Line{Status: Stopped, Text: ledger.Truncate(reason, maxText)})
 	}
 	return nil
 }

@@ -206,7 +206,7 @@ func (t orderTransaction) Run(steps []ledger.Command) (refusals []ledger.Refusal
 		case err != nil:
 			return nil, err
 		case !errors.As(out.Err, &r):
-		case r.Code.Info().Class == ledger.ClassDefect:
+		case r.Code.Info().Class == ledger.ClassInternal:
 			return nil, r
 		default:
 			refusals = append(refusals, ledger.Refusal{Benefit: c.Key.Benefit, Rejection: r})

@@ -71,7 +71,7 @@ func (c *Client) retryRows(ctx context.Context, req *cofferv1.ExecuteBulkRequest
 			markFailed(results, row, ErrOutcomeUnknown)
 		}
 		results[row] = mergeResult(results[row], &cofferv1.CommandResult{Result: &cofferv1.CommandResult_Error{Error: e.GetError()}})
-		if ledger.Code(d.GetReason()).SendAgain() {
+		if ledger.Code(d.GetReason()).Retryable() {
 			commands[row], retry = bulk.Command(req, row), append(retry, row)
 			if d.GetRetryAfterMs() >= slowest.Detail.GetRetryAfterMs() {
 				slowest.Detail = d

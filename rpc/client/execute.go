@@ -108,7 +108,7 @@ func retryIndexes(msgs []*cofferv1.Command, got []*cofferv1.CommandResult, index
 			continue
 		}
 		benefit := benefitOf(msgs[i])
-		if !ledger.Code(d.GetReason()).SendAgain() {
+		if !ledger.Code(d.GetReason()).Retryable() {
 			if retrying[benefit] && ledger.Code(d.GetReason()) != ledger.DuplicateInBatch {
 				retry = append(retry, index[i])
 			}
@@ -144,7 +144,7 @@ func (c *Client) execute(ctx context.Context, msgs []*cofferv1.Command) func(con
 // server did not evaluate the command this time.
 func mergeResult(prev, latest *cofferv1.CommandResult) *cofferv1.CommandResult {
 	prevDetail, latestDetail := prev.GetError().GetDetail(), latest.GetError().GetDetail()
-	if ledger.Code(prevDetail.GetReason()) == ledger.OutcomeUnknown && latestDetail != nil && ledger.Code(latestDetail.GetReason()).Unjudged() {
+	if ledger.Code(prevDetail.GetReason()) == ledger.OutcomeUnknown && latestDetail != nil && ledger.Code(latestDetail.GetReason()).Unevaluated() {
 		return prev
 	}
 	return latest
@@ -203,7 +203,7 @@ func localRejection(code connect.Code, r *ledger.Rejection) *cofferv1.CommandRes
 // invalid UTF-8 is replaced.
 func localDetail(r *ledger.Rejection) *cofferv1.ErrorDetail {
 	return &cofferv1.ErrorDetail{
-		Reason: string(r.Code), Message: strings.ToValidUTF8(r.Message, "\uFFFD"), Next: r.Next(), Field: r.Field, Value: r.Value, Limit: r.Limit,
+		Reason: string(r.Code), Message: strings.ToValidUTF8(r.Message, "\uFFFD"), Next: r.Advice(), Field: r.Field, Value: r.Value, Limit: r.Limit,
 	}
 }
 

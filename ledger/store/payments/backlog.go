@@ -73,7 +73,7 @@ func (d *paymentTxn) deferNotice(tx kv.Tx, p *payment.Payment, rejection *ledger
 }
 
 // applyBacklog applies the deferred notices that have become applicable and updates the backlog.
-func (d *paymentTxn) applyBacklog(tx kv.Tx, b *payment.Book) error {
+func (d *paymentTxn) applyBacklog(tx kv.Tx, b *payment.View) error {
 	old, err := d.backlog()
 	if err != nil || old.Empty() {
 		return err

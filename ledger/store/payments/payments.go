@@ -45,34 +45,36 @@ type Key struct{ Tenant, ID string }
 
 // StartPayment registers a payment before it is sent to the channel. The request must be normalized and valid.
 func (s *Store) StartPayment(ctx context.Context, r payment.Request) (payment.Change, error) {
-	return s.decidePayment(ctx, Key{r.Tenant, r.ID}, &r, func(b *payment.Book, _ *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Start(r) })
+	return s.decidePayment(ctx, Key{r.Tenant, r.ID}, &r, func(b *payment.View, _ *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Start(r) })
 }
 
 // ReportPayment applies a status report for a payment or one of its refunds.
 func (s *Store) ReportPayment(ctx context.Context, k Key, r payment.Report) (payment.Change, error) {
-	return s.notifyPayment(ctx, k, payment.Notice{Report: &r}, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Report(p, r) })
+	return s.notifyPayment(ctx, k, payment.Notice{Report: &r}, func(b *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Report(p, r) })
 }
 
 // RefundPayment starts a refund or records a chargeback.
 func (s *Store) RefundPayment(ctx context.Context, k Key, r payment.Return) (payment.Change, error) {
-	return s.notifyPayment(ctx, k, payment.Notice{Return: &r}, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Refund(p, r) })
+	return s.notifyPayment(ctx, k, payment.Notice{Return: &r}, func(b *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Refund(p, r) })
 }
 
 // CheckPayment runs a payment's scheduled check. If the channel has a queue, status queries are enqueued in the same
 // transaction.
 func (s *Store) CheckPayment(ctx context.Context, k Key) (payment.Change, error) {
-	return s.changePayment(ctx, k, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Look(p), nil })
+	return s.changePayment(ctx, k, func(b *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
+		return b.CheckStatus(p), nil
+	})
 }
 
 // PostponePayment delays a payment's scheduled check by d, for use when its channel cannot be queried.
 func (s *Store) PostponePayment(ctx context.Context, k Key, d time.Duration) (payment.Change, error) {
-	return s.changePayment(ctx, k, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) {
+	return s.changePayment(ctx, k, func(b *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
 		return b.Postpone(p, d), nil
 	})
 }
 
 // paymentDecision computes a change to p. b holds all payments of p's order.
-type paymentDecision func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection)
+type paymentDecision func(b *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection)
 
 // changePayment applies a decision to an existing payment.
 func (s *Store) changePayment(ctx context.Context, k Key, decide paymentDecision) (payment.Change, error) {
@@ -99,20 +101,20 @@ func (d *paymentTxn) apply(tx kv.Tx, a kv.Attempt) error {
 // SettlePayment applies an operator's decision on the outcome of a payment or one of its refunds. It may require
 // approval.
 func (s *Store) SettlePayment(ctx context.Context, k Key, r payment.Report, by ledger.Caller) (payment.Change, error) {
-	d := paymentTxn{store: s, key: k, now: s.db.Now(), actor: by.Person, decide: func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Report(p, r) }}
+	d := paymentTxn{store: s, key: k, now: s.db.Now(), actor: by.Person, decide: func(b *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Report(p, r) }}
 	err := s.approvals.Change(ctx, func(tx kv.Tx, a kv.Attempt) (*approval.Request, func() error, error) {
 		p, write, err := d.runDecision(tx, a)
 		if err != nil || write == nil {
 			return nil, nil, err
 		}
-		if next := &d.result.Payment; next.Known() == p.Known() && slices.Equal(next.Accepted, p.Accepted) {
+		if next := &d.result.Payment; next.Fingerprint() == p.Fingerprint() && slices.Equal(next.Accepted, p.Accepted) {
 			return nil, nil, nil // the same verdict is already recorded
 		}
 		id, amount := p.ID, p.Amount
 		if r.Refund != "" {
 			id += "/" + r.Refund
 		}
-		request := approval.Beside(ledger.OpSettlePayment, p.Tenant, p.Order, id, by, p.Known(), schema.EncodeVerdict(&r))
+		request := approval.NewAdministrative(ledger.OpSettlePayment, p.Tenant, p.Order, id, by, p.Fingerprint(), schema.EncodeVerdict(&r))
 		request.Amount, request.Total, request.Currency = amount, amount, p.Currency
 		return request, write, nil
 	})
@@ -166,7 +168,7 @@ func (d *paymentTxn) runDecision(tx kv.Tx, a kv.Attempt) (p *payment.Payment, wr
 	case !known:
 		order, recordCart = d.start.Order, s.recordCart(tx, d.start)
 	}
-	b := &payment.Book{Now: d.now}
+	b := &payment.View{Now: d.now}
 	if b.All, err = s.OrderPayments(tx, k.Tenant, order); err != nil {
 		return nil, nil, err
 	}
@@ -222,7 +224,7 @@ func (s *Store) OrderPayments(r kv.Reader, tenant, order string) ([]payment.Paym
 
 // writePayment writes a payment and its index rows, submits its new facts, enqueues its status queries and updates
 // its order's cases.
-func (s *Store) writePayment(tx kv.Tx, b *payment.Book, c *payment.Change, value []byte, actor string) error {
+func (s *Store) writePayment(tx kv.Tx, b *payment.View, c *payment.Change, value []byte, actor string) error {
 	next, old := &c.Payment, b.Find(c.Payment.ID)
 	var oldFacts []fact.Fact
 	if old != nil {
@@ -257,7 +259,7 @@ func refundedInFull(all []payment.Payment) bool {
 
 // enqueueQueries enqueues a task for each status query if the channel has a queue. If the tenant's queues are full,
 // the query is dropped and the next scheduled check repeats it.
-func (s *Store) enqueueQueries(tx kv.Tx, b *payment.Book, c *payment.Change) error {
+func (s *Store) enqueueQueries(tx kv.Tx, b *payment.View, c *payment.Change) error {
 	if b.Channel.Queue == "" || len(c.Questions) == 0 {
 		return nil
 	}
@@ -319,6 +321,8 @@ func (s *Store) RepairPaymentDueTimes(ctx context.Context, until time.Time) erro
 }
 
 func (s *Store) repairDueTime(ctx context.Context, k Key) error {
-	_, err := s.changePayment(ctx, k, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Recall(p), nil })
+	_, err := s.changePayment(ctx, k, func(b *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
+		return b.ResetDue(p), nil
+	})
 	return err
 }

@@ -223,7 +223,7 @@ func (e *enc) refusals(all []ledger.Refusal) {
 	for _, f := range all {
 		r := f.Rejection
 		for _, s := range []string{f.Benefit, string(r.Code), r.Field, r.Value, r.Limit, r.Message, r.State, r.Currency, r.Address, r.Instead} {
-			e.str(ledger.Cut(s, maxRefusalText))
+			e.str(ledger.Truncate(s, maxRefusalText))
 		}
 		e.svarint(r.Requested)
 		e.svarint(r.Available)

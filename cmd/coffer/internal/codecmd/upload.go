@@ -140,7 +140,7 @@ func cancelIfFatal(c *cli.Context, s *cli.Server, b *cofferv1.CodeBatch, err err
 	if b.GetState() != cofferv1.CodeBatchState_CODE_BATCH_STATE_UPLOADING || !slices.Contains(fatal, client.ReasonOf(err)) {
 		return err
 	}
-	reason := ledger.Cut(err.Error(), coupon.MaxReasonBytes)
+	reason := ledger.Truncate(err.Error(), coupon.MaxReasonBytes)
 	_, cancelErr := cli.Call(c, s, s.CancelCodeBatch, &cofferv1.CancelCodeBatchRequest{BatchId: b.GetBatchId(), Reason: reason})
 	if cancelErr == nil {
 		_, cancelErr = waitForBatch(c, s, b)
