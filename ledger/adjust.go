@@ -288,7 +288,7 @@ func checkIncrease(v *View, c *Command, n *Attempt, added int64) (int64, *Decisi
 	if d := checkFunds(v, added, true); d != nil && d.Rejection == nil {
 		return 0, d
 	}
-	exhausted := func(l LimitView) bool { return l.Use.Money && l.Limit != nil && l.Limit.Counts(v.Now) && l.Left <= 0 }
+	exhausted := func(l LimitView) bool { return l.Use.Money && l.Limit != nil && l.Limit.Active(v.Now) && l.Left <= 0 }
 	if slices.ContainsFunc(v.Limits, exhausted) {
 		return 0, nil
 	}

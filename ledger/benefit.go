@@ -103,7 +103,7 @@ func (u *Use) Opening(amount int64) int64 {
 // checkLimits still reports an exhausted limit.
 func (v *View) withinLimits(amount int64) int64 {
 	for i := range v.Limits {
-		if l := &v.Limits[i]; l.Use.Money && l.Limit != nil && l.Limit.Counts(v.Now) {
+		if l := &v.Limits[i]; l.Use.Money && l.Limit != nil && l.Limit.Active(v.Now) {
 			amount = min(amount, l.Left)
 		}
 	}

@@ -94,3 +94,8 @@ func DryIn(available int64, rate float64) float64 { return SecondsUntilExhausted
 //
 // Deprecated: Use ImpliedRequest.
 func (r *Receipt) UsualRequest(a *Attempt) []byte { return r.ImpliedRequest(a) }
+
+// Counts is the former name of [Limit.Active].
+//
+// Deprecated: Use Active.
+func (l *Limit) Counts(now time.Time) bool { return l.Active(now) }

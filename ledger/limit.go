@@ -37,7 +37,7 @@ type Limit struct {
 	Currency string
 	// By holds the sorted names of the attributes that identify a subject. If it is empty, the limit is global.
 	By []string
-	// Fold makes values that differ only in case, surrounding white space or Unicode form identify one subject.
+	// Fold compares attribute values without regard to case, surrounding white space or Unicode form.
 	Fold bool
 	// SkipMissing exempts commands that lack an attribute in By, such as the orders of guests, instead of rejecting
 	// them.
@@ -63,8 +63,8 @@ type Exception struct {
 	Max     int64
 }
 
-// Counts reports whether the limit is active at the given time.
-func (l *Limit) Counts(now time.Time) bool {
+// Active reports whether the limit is active at the given time.
+func (l *Limit) Active(now time.Time) bool {
 	return !l.Paused && !now.Before(l.Starts) && (l.Ends.IsZero() || now.Before(l.Ends))
 }
 
@@ -88,11 +88,11 @@ type Use struct {
 	// Created is the limit's creation time. Window is the start of the period that the use counts in; releases and
 	// refunds are credited to that period.
 	Created, Window time.Time
-	// Of is a bit mask over the attempt's attributes that selects those identifying the subject.
+	// Of is a bit mask that selects the attempt's attributes that identify the subject.
 	Of uint8
 	// Money is set if the limit counts amounts rather than uses.
 	Money bool
-	// Fold is set if the limit folds the subject's values.
+	// Fold is copied from Limit.Fold.
 	Fold bool
 }
 
@@ -135,7 +135,7 @@ type ActiveLimits []LimitView
 func ActiveAt(limits []*Limit, now time.Time) ActiveLimits {
 	active := make(ActiveLimits, 0, len(limits))
 	for _, l := range limits {
-		if l.Counts(now) {
+		if l.Active(now) {
 			start, _ := l.Window(now)
 			active = append(active, LimitView{Limit: l, Use: Use{Limit: l.Name, Created: l.Created, Window: start, Money: l.Currency != "", Fold: l.Fold}})
 		}
@@ -201,11 +201,11 @@ func (r *LimitReached) String() string {
 
 // checkUsage returns a rejection that lists every limit that would be exceeded, or nil. wanted[i] is the additional
 // usage of limits[i]; zero or less always passes.
-func checkUsage(limits []LimitView, wanted []int64, attributes []Attribute, now time.Time) *Rejection {
+func checkUsage(limits []LimitView, additional []int64, attributes []Attribute, now time.Time) *Rejection {
 	var reached []LimitReached
 	for i := range limits {
 		v := &limits[i]
-		if wanted[i] <= 0 || wanted[i] <= v.Left || v.Limit == nil || !v.Limit.Counts(now) {
+		if additional[i] <= 0 || additional[i] <= v.Left || v.Limit == nil || !v.Limit.Active(now) {
 			continue
 		}
 		r := LimitReached{Limit: v.Limit.Name, Left: v.Left, Max: v.Limit.MaxOf(v.Use.Subject(attributes)), Currency: v.Limit.Currency}

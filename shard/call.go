@@ -52,7 +52,7 @@ func (c *call) run(ctx context.Context, cmds []ledger.Command) {
 	}
 }
 
-// tasks returns a task for each valid command and rejects the invalid ones. It stores the tasks in tasks.
+// tasks returns a task for each valid command and rejects the invalid ones. The argument tasks provides their storage.
 func (c *call) tasks(ctx context.Context, cmds []ledger.Command, tasks []task) []*task {
 	term := db.TermOf(ctx)
 	valid := make([]*task, 0, len(cmds))

@@ -28,7 +28,7 @@ type router struct {
 // call and attempt. All others go to their reservation's bucket, which takes one read to look up.
 func (r *router) route(ctx context.Context, chains []chain) {
 	var noBudget []*task
-	var def *ledger.Budget // that of the previous task, if any
+	var def *ledger.Budget // the previous task's budget, if any
 	for i := range chains {
 		for n, t := range chains[i].tasks {
 			c := &t.cmd

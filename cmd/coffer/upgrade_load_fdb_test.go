@@ -90,7 +90,7 @@ func (d *drill) loadPayments(callers int) {
 func (d *drill) retry(first int, call drillCall) error {
 	for try := first; ; try++ {
 		err := call(d.Context(), d.nodes[try%len(d.nodes)].client.Load())
-		if reason := client.ReasonOf(err); err == nil || (reason != "" && !reason.SendAgain()) {
+		if reason := client.ReasonOf(err); err == nil || (reason != "" && !reason.Retryable()) {
 			return err
 		}
 		if try > first+1000 || d.Context().Err() != nil {

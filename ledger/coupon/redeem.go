@@ -63,8 +63,8 @@ func (c *Code) Limit(u *ledger.Use) *ledger.Limit {
 	return l
 }
 
-// CanRedeemAgain reports whether an attempt that gave the code back may use it again, as in a late commit, provided
-// that a use is left. The code's end does not matter, because the order was placed in time.
+// CanRedeemAgain reports whether an attempt that released the code may redeem it again, as in a late commit, provided
+// that a use is left. The code's expiry is ignored, because the order was placed in time.
 func (c *Code) CanRedeemAgain(a *ledger.Attempt) bool {
 	return c.State != Revoked && c.heldBy(ledger.AttributeValue(a.Attributes, ledger.CustomerAttribute))
 }

@@ -26,8 +26,8 @@ func (v *View) ExcludesEdit(f *Row, benefit string, a *ledger.Attempt) bool {
 	return f.Received.Before(edit.Outcome.At) || ok && !f.Received.Before(released) || v.confirmsCommit(f, a, edit)
 }
 
-// confirmsCommit reports whether a success is the payment behind a commit that named none and preceded the edit. That
-// is the first payment to be reported that has no commit of its own.
+// confirmsCommit reports whether the successful payment f accounts for a commit that had no payment ID and preceded
+// the edit. Such a commit is attributed to the first reported payment that has no commit of its own.
 func (v *View) confirmsCommit(f *Row, a *ledger.Attempt, edit *ledger.Receipt) bool {
 	s := subject{fact: f, attempt: a}
 	if rc, ok := s.receipt(ledger.OpCommit, ""); !ok || rc.Outcome.Seq > edit.Outcome.Seq {

@@ -47,8 +47,8 @@ func (o *Order) beginCommit(c *ledger.Command) (*Change, *ledger.Rejection) {
 	}
 }
 
-// repeatsCommit reports whether c is a retry of a completed CommitOrder. It must then spend nothing, even if the order
-// holds more by now.
+// repeatsCommit reports whether c is a retry of a completed CommitOrder. A retry must spend nothing, even if the order
+// now holds more.
 func (o *Order) repeatsCommit(c *ledger.Command) bool {
 	payment := ledger.Hash64(0, c.ID)
 	return identifiesCommit(c) && slices.ContainsFunc(o.Commits, func(done Committed) bool {
@@ -65,7 +65,7 @@ func (o *Order) recordCommit(c *ledger.Command) {
 	}
 }
 
-// identifiesCommit reports whether a CommitOrder can be told from a later one.
+// identifiesCommit reports whether a CommitOrder names a payment or revision, which distinguishes it from later ones.
 func identifiesCommit(c *ledger.Command) bool { return c.ID != "" || c.Cart.Revision != 0 }
 
 // checkCommit returns a rejection if a benefit cannot be committed. a is its attempt in the cart, or nil.

@@ -295,7 +295,7 @@ func (b *batch) loadRetakenLimits(c *ledger.Command, bucket *bucketState, d *led
 			continue // the limit was deleted
 		}
 		views[i].Limit = l
-		force := c.Op == ledger.OpReclaimCharge || !l.Counts(b.now) // the limit cannot reject this command
+		force := c.Op == ledger.OpReclaimCharge || !l.Active(b.now) // the limit cannot reject this command
 		views[i].Left, err = b.remaining(c, &views[i], a.Attributes, bucket.ID, d.Counts[i], force)
 		if left := views[i].Left; err == nil && c.UpTo && left > 0 && left < d.Counts[i] { // as in loadLimits
 			views[i].Left, err = b.remaining(c, &views[i], a.Attributes, bucket.ID, left, force)

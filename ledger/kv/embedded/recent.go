@@ -16,7 +16,7 @@ import (
 // one. Range reads are rare and are checked against each write set's keys, which are sorted on demand.
 //
 // A write set enters the map only when a transaction with an earlier read version is checked. The batches of one bucket
-// each start after the previous one, so most of their keys never do.
+// each start after the previous one, so most of their keys never enter it.
 type recentWrites struct {
 	points map[uint64]kv.Version
 	keys   int         // point keys in log

@@ -48,7 +48,7 @@ type Store struct {
 	closed                                         chan struct{}
 	once                                           sync.Once
 
-	// dbs holds one connection per client thread, starting with db. turn selects the next one.
+	// dbs holds one connection per client thread, starting with db. turn is the round-robin counter.
 	dbs  []fdb.Database
 	turn atomic.Uint64
 	// admitting limits the transactions with batch priority that wait for a read version.

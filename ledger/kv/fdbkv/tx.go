@@ -75,7 +75,7 @@ func (t *tx) check(e *kv.Error) bool {
 	return e == nil
 }
 
-// usable returns the error for a read if the transaction has ended or e is not nil.
+// usable returns an error if the transaction has ended, and otherwise e, the result of validating the read's arguments.
 func (t *tx) usable(op string, e *kv.Error) error {
 	if t.ended {
 		return &kv.Error{Code: kv.CodeUsedTx, Op: op}
@@ -271,7 +271,7 @@ func (t *tx) AddWriteConflict(r kv.Range) {
 }
 
 func (t *tx) recordError(op string, err error) {
-	if e, ok := wrap(op, err).(*kv.Error); ok { //nolint:errorlint // wrap makes it
+	if e, ok := wrap(op, err).(*kv.Error); ok { //nolint:errorlint // wrap returns a *kv.Error directly
 		t.check(e)
 	}
 }
