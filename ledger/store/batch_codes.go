@@ -254,7 +254,7 @@ func (b *batch) codeRefusal(c *ledger.Command, reason ledger.CodeReason) (*ledge
 
 // loadReacquiredCode fills in the view of a code's counter for a command, such as a late commit, that reacquires a use
 // that the attempt had released.
-func (b *batch) loadRetakenCode(c *ledger.Command, view *ledger.LimitView, a *ledger.Attempt, bucket ledger.BucketID) error {
+func (b *batch) loadReacquiredCode(c *ledger.Command, view *ledger.LimitView, a *ledger.Attempt, bucket ledger.BucketID) error {
 	code, err := b.code(bucket.Budget.Tenant, view.Use.CodeID()).wait()
 	if err != nil || code == nil {
 		return err

@@ -67,9 +67,9 @@ func getOrCreate[K comparable, V any](m *map[K]*V, k K, create func() *V) *V {
 	return v
 }
 
-// predictLimits prefetches a budget's limits and counters using the definitions cached from its previous batch, so
-// that they join the first round of reads. Decisions use only the definitions that this batch reads; if those differ,
-// prefetchLimits reads the right counters in a further round.
+// predictLimits prefetches a budget's limits and counters using the definitions cached from its previous batch, so that
+// they are read in the first round trip. Decisions use only the definitions that this batch reads; if those differ,
+// prefetchLimits reads the right counters in a further round trip.
 func (b *batch) predictLimits(id ledger.BudgetID, cmds []*ledger.Command) {
 	h := b.s.remoteHints.hint(id)
 	if h.budget == nil {
@@ -97,7 +97,7 @@ func (b *batch) prefetchLimits(cmds []*ledger.Command) error {
 	var limited []*ledger.Command
 	var last *budgetState
 	for _, c := range cmds {
-		b.prefetchRaises(c)
+		b.prefetchIncreases(c)
 		if !c.Op.Opens() && !c.HoldsInOneBudget() {
 			continue
 		}
@@ -123,7 +123,7 @@ func (b *batch) prefetchLimits(cmds []*ledger.Command) error {
 		}
 		b.prefetchCounters(bg, c, views)
 	}
-	b.rememberLimits()
+	b.cacheLimits()
 	return nil
 }
 
@@ -139,8 +139,8 @@ func (b *batch) prefetchCounters(bg *ledger.Budget, c *ledger.Command, views []l
 	}
 }
 
-// rememberLimits keeps the definitions that the batch has read for predictLimits.
-func (b *batch) rememberLimits() {
+// cacheLimits caches the limit definitions that the batch has read, for predictLimits.
+func (b *batch) cacheLimits() {
 	for id, st := range b.budgets {
 		b.s.remoteHints.update(id, func(h *hint) {
 			if st.budget == nil || len(st.budget.Limits) == 0 {
@@ -248,7 +248,7 @@ func (b *batch) markLimitsAttached(c *ledger.Command) {
 // loadLimits loads the limits that a decision needs into v.
 func (b *batch) loadLimits(c *ledger.Command, bucket *bucketState, d *ledger.Decision, v *ledger.View) error {
 	if !c.Op.Opens() {
-		return b.loadRetakenLimits(c, bucket, d, v)
+		return b.loadReacquiredLimits(c, bucket, d, v)
 	}
 	views, r, err := b.limitViews(v.Budget, c)
 	if err != nil {
@@ -260,7 +260,7 @@ func (b *batch) loadLimits(c *ledger.Command, bucket *bucketState, d *ledger.Dec
 	for i := range views {
 		l, want := &views[i], views[i].Use.Opening(c.Amount)
 		l.Left, err = b.remaining(c, l, c.Attributes, bucket.ID, want, false)
-		if err == nil && c.UpTo && l.Left > 0 && l.Left < want { // a global limit allocates nothing unless it covers want
+		if err == nil && c.UpTo && l.Left > 0 && l.Left < want { // a global limit allocates all of want or nothing, so ask again for what is left
 			l.Left, err = b.remaining(c, l, c.Attributes, bucket.ID, l.Left, false)
 		}
 		if err != nil {
@@ -271,9 +271,9 @@ func (b *batch) loadLimits(c *ledger.Command, bucket *bucketState, d *ledger.Dec
 	return nil
 }
 
-// loadRetakenLimits loads the limits for a command that consumes usage which the attempt had released, such as a late
-// commit. The usage counts in the attempt's original period.
-func (b *batch) loadRetakenLimits(c *ledger.Command, bucket *bucketState, d *ledger.Decision, v *ledger.View) error {
+// loadReacquiredLimits loads the limits for a command, such as a late commit, that reacquires usage that the attempt
+// had released. The usage counts in the attempt's original period.
+func (b *batch) loadReacquiredLimits(c *ledger.Command, bucket *bucketState, d *ledger.Decision, v *ledger.View) error {
 	a := v.Row.Attempt(c.Attempt)
 	views := make([]ledger.LimitView, len(a.Uses))
 	for i := range a.Uses {
@@ -282,7 +282,7 @@ func (b *batch) loadRetakenLimits(c *ledger.Command, bucket *bucketState, d *led
 			continue
 		}
 		if a.Uses[i].CodeID() != "" {
-			if err := b.loadRetakenCode(c, &views[i], a, bucket.ID); err != nil {
+			if err := b.loadReacquiredCode(c, &views[i], a, bucket.ID); err != nil {
 				return err
 			}
 			continue
@@ -297,7 +297,7 @@ func (b *batch) loadRetakenLimits(c *ledger.Command, bucket *bucketState, d *led
 		views[i].Limit = l
 		force := c.Op == ledger.OpReclaimCharge || !l.Active(b.now) // the limit cannot reject this command
 		views[i].Left, err = b.remaining(c, &views[i], a.Attributes, bucket.ID, d.Counts[i], force)
-		if left := views[i].Left; err == nil && c.UpTo && left > 0 && left < d.Counts[i] { // as in loadLimits
+		if left := views[i].Left; err == nil && c.UpTo && left > 0 && left < d.Counts[i] { // a global limit allocates all or nothing, so ask again for what is left
 			views[i].Left, err = b.remaining(c, &views[i], a.Attributes, bucket.ID, left, force)
 		}
 		if err != nil {
@@ -342,22 +342,22 @@ func (b *batch) count(u *ledger.Use, subject, tenant string) *countState {
 	})
 }
 
-// prefetch issues the read of a counter on first use. It adds a read conflict unless peek is set.
-func (st *countState) prefetch(tx kv.Tx, peek bool) {
+// prefetch issues the read of a counter on first use. It adds a read conflict unless snapshot is set.
+func (st *countState) prefetch(tx kv.Tx, snapshot bool) {
 	switch {
-	case st.stored == nil && peek:
+	case st.stored == nil && snapshot:
 		st.stored, st.snapshotOnly = tx.Snapshot().Get(st.key), true
 	case st.stored == nil:
 		st.stored = tx.Get(st.key)
-	case st.snapshotOnly && !peek:
+	case st.snapshotOnly && !snapshot:
 		tx.AddReadConflict(kv.KeyRange(st.key))
 		st.snapshotOnly = false
 	}
 }
 
 // wait returns the counter's value, including this batch's changes.
-func (st *countState) wait(tx kv.Tx, peek bool) (int64, error) {
-	st.prefetch(tx, peek)
+func (st *countState) wait(tx kv.Tx, snapshot bool) (int64, error) {
+	st.prefetch(tx, snapshot)
 	if !st.read {
 		raw, _, err := st.stored.Wait()
 		if err != nil {

@@ -261,8 +261,8 @@ func (b *batch) loadSteps(steps []ledger.Command) error {
 	return nil
 }
 
-// prefetchRaises issues the reads of the limits that c needs if it increases a hold.
-func (b *batch) prefetchRaises(c *ledger.Command) {
+// prefetchIncreases issues the reads of the limits that c needs if it increases a hold.
+func (b *batch) prefetchIncreases(c *ledger.Command) {
 	prefetch := func(k ledger.OrderKey, amount int64) {
 		row := b.rows[k]
 		for i := range row.Attempts {

@@ -33,7 +33,8 @@ type shareState struct {
 	stored kv.Value // nil until the row is read with a read conflict
 	schema.Share
 	used *countState // nil for the pool's total
-	// snapshotOnly is set if the row was read only at snapshot isolation, without a read conflict.
+	// read is set once the row is decoded, and dirty once it is modified. snapshotOnly is set if the row was read only
+	// at snapshot isolation, without a read conflict.
 	read, snapshotOnly, dirty bool
 }
 
@@ -159,7 +160,7 @@ func (st *shareState) pin(tx kv.Tx) (err error) {
 		if st.stored == nil {
 			st.stored = tx.Get(st.key)
 		}
-		st.Share, err = schema.ShareIn(st.stored)
+		st.Share, err = schema.AwaitShare(st.stored)
 		st.read = err == nil
 	case st.snapshotOnly:
 		tx.AddReadConflict(kv.KeyRange(st.key))

@@ -163,7 +163,7 @@ func TestEventPagesAreBounded(t *testing.T) {
 		if err != nil {
 			t.Fatal(storetest.Causes(err))
 		}
-		if n := len(page.Events); n > outbox.EnoughEvents+outbox.BlocksAtOnce*200 {
+		if n := len(page.Events); n > outbox.TargetPageEvents+outbox.BlockReadAhead*200 {
 			t.Errorf("a page has %d events", n)
 		}
 		for _, e := range page.Events {

@@ -288,7 +288,7 @@ func (a *Archiver) clearBatch(ctx context.Context, f *fileScope, orders *orderSe
 						tx.Clear(k)
 					}
 				}
-				a.lists.Forget(tx, cand.Reservation, orders.correlations[keys[i]])
+				a.lists.Remove(tx, cand.Reservation, orders.correlations[keys[i]])
 			case cand.eligibility == ineligible:
 			default:
 				tx.Set(deferredKey, nil)

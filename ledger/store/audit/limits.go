@@ -179,7 +179,7 @@ func (a *audit) readShares(ctx context.Context) error {
 // validateShareTotal describes a difference between a period's total and its shares, or returns "".
 func validateShareTotal(r kv.Reader, p period) (string, error) {
 	shares := r.Range(p.key.All(), kv.RangeOptions{})
-	in, err := schema.ShareIn(r.Get(p.key))
+	in, err := schema.AwaitShare(r.Get(p.key))
 	if err != nil {
 		return "", err
 	}

@@ -68,7 +68,7 @@ func (a *audit) readSinks(ctx context.Context) error {
 	a.count(schema.Partitions, checkSinks)
 	err := a.s.db.Read(ctx, func(r kv.Reader) error {
 		return db.Interleave(r, len(marks), func(r kv.Reader, p int) (err error) {
-			marks[p], err = a.s.keys.PositionIn(r.Get(a.s.keys.Trimmed(uint64(p))), uint64(p))
+			marks[p], err = a.s.keys.AwaitPosition(r.Get(a.s.keys.Trimmed(uint64(p))), uint64(p))
 			return err
 		})
 	})
@@ -93,7 +93,7 @@ func (a *audit) readSinks(ctx context.Context) error {
 				continue
 			}
 			// A cursor in incarnation 0 starts at the oldest retained event.
-			if c.At.Incarnation > 0 && outbox.SameOrder(c.At).Before(marks[partition]) {
+			if c.At.Incarnation > 0 && outbox.EndOfBlock(c.At).Before(marks[partition]) {
 				a.report(checkSinks, "sink %s is at %s of partition %d, but the events before %s were trimmed", id, c.At, partition, marks[partition])
 			}
 		}

@@ -35,13 +35,13 @@ func (s *Store) Advance(ctx context.Context, tenant string, n int) (int, error) 
 		if err != nil || len(entries) == 0 {
 			return err
 		}
-		maxCodesPerStep := min(max(int(time.Since(start)/codeCost), minStepCodes), maxStepCodes) // as costly as the first read
+		stepCodes := min(max(int(time.Since(start)/codeCost), minStepCodes), maxStepCodes) // as costly as the first read
 		b, err := schema.CodeBatches.Resolve(s.keys, tx, entries[0])
 		if err != nil {
 			return err
 		}
 		before, b.Due = *b, now
-		switch size := db.BatchSize(ctx, maxCodesPerStep); {
+		switch size := db.BatchSize(ctx, stepCodes); {
 		case b.State == coupon.Uploading:
 			b.Cancel(now, "the upload was not completed")
 		case b.State == coupon.Cancelling:

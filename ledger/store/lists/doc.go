@@ -7,8 +7,8 @@
 // reservations and omit those that no longer match. If the index is missing or was dropped, Follow backfills it from
 // the blocks, and results are incomplete until then.
 //
-// Each attempt has one row under its current state. An attempt created and settled between two calls is written once;
-// otherwise the rows of its earlier states are deleted.
+// Each attempt has one row, under its current state. An attempt that is created and settled between two Follow calls is
+// written once; otherwise the rows of its earlier states are deleted.
 //
 // Follow normally reads the state from the reservation. For a new attempt, the opening entry and the attributes in the
 // block's outbox pointer are sufficient, so a sale is indexed without reading its reservations. The pointer does not

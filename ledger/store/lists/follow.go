@@ -15,12 +15,11 @@ import (
 )
 
 const (
-	// pageEntries is the maximum number of entries indexed per transaction, unless a single block has more. With the
-	// longest names and attributes, 485 entries fill a transaction. The limit also keeps concurrent commits from
-	// waiting long.
+	// pageEntries is the maximum number of entries indexed per transaction, unless a single block has more. It stays
+	// below the 485 entries that fill a transaction at maximum field sizes, and bounds the delay to concurrent commits.
 	pageEntries = 400
-	// pagesPerTurn is the maximum number of transactions per partition in one Follow call.
-	pagesPerTurn = 16
+	// maxPagesPerCall is the maximum number of transactions per partition in one Follow call.
+	maxPagesPerCall = 16
 	// backfillBlocks is the number of blocks, of up to 64 KiB each, per backfill transaction.
 	backfillBlocks = 8
 )
@@ -101,7 +100,7 @@ func (x *Lists) backlog(ctx context.Context) (b backlog, err error) {
 				b.missing = true
 				return err
 			}
-			if at[p], err = x.keys.PositionIn(v, uint64(p)); err != nil {
+			if at[p], err = x.keys.AwaitPosition(v, uint64(p)); err != nil {
 				return err
 			}
 		}
@@ -140,9 +139,9 @@ func (x *Lists) initIndex(ctx context.Context) error {
 	})
 }
 
-// followPartition indexes up to pagesPerTurn pages after at.
+// followPartition indexes up to maxPagesPerCall pages after at.
 func (x *Lists) followPartition(ctx context.Context, at event.Position) (entries int, more bool, err error) {
-	for range pagesPerTurn {
+	for range maxPagesPerCall {
 		page, err := x.outbox.ReadBlocks(ctx, at, db.BatchSize(ctx, pageEntries))
 		if err != nil || page.Next == at {
 			return entries, false, err
@@ -166,7 +165,7 @@ func (x *Lists) followPartition(ctx context.Context, at event.Position) (entries
 func (x *Lists) advance(ctx context.Context, from event.Position, page *outbox.BlockPage) (entries int, err error) {
 	cursor := x.keys.IndexCursor(from.Partition)
 	err = x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		stored, err := x.keys.PositionIn(tx.Get(cursor), from.Partition)
+		stored, err := x.keys.AwaitPosition(tx.Get(cursor), from.Partition)
 		if err != nil {
 			return err
 		}

@@ -13,9 +13,10 @@ import (
 type entryGroup struct {
 	key     ledger.OrderKey
 	entries []*ledger.Entry
-	// opened is the group's block if the group's only entry opens an attempt that the block's outbox pointer describes
-	// (see the package comment). The reservation then need not be read, and attributes are those of the attempt.
-	opened     *ledger.Block
+	// plainBlock is the group's block if the group's only entry opens an attempt that the block's outbox pointer
+	// describes (see the package comment). The reservation then need not be read, and attributes are those of the
+	// attempt.
+	plainBlock *ledger.Block
 	attributes []ledger.Attribute
 	stored     kv.Value
 }
@@ -39,13 +40,13 @@ func groupEntries(blocks []*ledger.Block, pointers [][]byte, entries int) []entr
 			}
 			key := ledger.OrderKey{Tenant: b.Bucket.Budget.Tenant, Order: en.Order, Benefit: en.Benefit}
 			if group := byKey[key]; group != nil {
-				group.entries, group.opened = append(group.entries, en), nil
+				group.entries, group.plainBlock = append(group.entries, en), nil
 				continue
 			}
 			backing = append(backing, en)
 			group := entryGroup{key: key, entries: slices.Clip(backing[len(backing)-1:])}
 			if described && en.Type.Opens() {
-				group.opened, group.attributes = b, attributes
+				group.plainBlock, group.attributes = b, attributes
 			}
 			all = append(all, group)
 			byKey[key] = &all[len(all)-1]
@@ -61,14 +62,14 @@ func (x *Lists) indexBlocks(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, point
 	}
 	all := groupEntries(blocks, pointers, entries)
 	for i := range all {
-		if group := &all[i]; group.opened == nil {
+		if group := &all[i]; group.plainBlock == nil {
 			group.stored = r.Get(x.keys.Reservation(group.key))
 		}
 	}
 	var res ledger.Reservation // reused across rows to save allocations
 	names, w := schema.Names{}, rowWriter{keys: x.keys, tx: tx}
 	for _, group := range all {
-		if group.opened != nil {
+		if group.plainBlock != nil {
 			w.put(&ledger.Reservation{Key: group.key, Attempts: []ledger.Attempt{group.openedAttempt()}}, group.entries)
 			continue
 		}
@@ -86,7 +87,7 @@ func (x *Lists) indexBlocks(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, point
 
 // openedAttempt derives the indexed fields of the attempt that the group's only entry opens.
 func (g *entryGroup) openedAttempt() ledger.Attempt {
-	b, en := g.opened, g.entries[0]
+	b, en := g.plainBlock, g.entries[0]
 	a := ledger.Attempt{Number: en.Attempt, State: ledger.StateReserved, Created: b.Time, Leg: ledger.Leg{Bucket: b.Bucket}, Attributes: g.attributes}
 	if en.Type == ledger.EntryCharge {
 		a.State = ledger.StateCommitted
@@ -137,21 +138,21 @@ func (w *rowWriter) putState(key ledger.OrderKey, a *ledger.Attempt, isNew bool)
 		return
 	}
 	seen := map[ledger.State]bool{a.State: true}
-	forget := func(s ledger.State) {
+	clearState := func(s ledger.State) {
 		if !seen[s] {
 			seen[s] = true
 			w.tx.Clear(w.keys.InState(budget, s).Attempt(key, a))
 		}
 	}
 	for i := range a.Receipts {
-		if forget(a.Receipts[i].Outcome.State); a.Receipts[i].Adjustment != nil {
-			forget(ledger.StateReleased) // the receipt may have replaced that of a removal
+		if clearState(a.Receipts[i].Outcome.State); a.Receipts[i].Adjustment != nil {
+			clearState(ledger.StateReleased) // an adjustment's receipt may have overwritten an earlier RELEASED receipt
 		}
 	}
 }
 
-// putIDs indexes a reservation by the payment, refund or operation ID of an entry's command, and by its correlation
-// ID unless the opening entry covered that.
+// putIDs indexes a reservation by the payment, refund or operation ID of an entry's command, and by its correlation ID
+// unless the attempt's first entry has the same one.
 func (w *rowWriter) putIDs(key ledger.OrderKey, a *ledger.Attempt, en *ledger.Entry) {
 	put := func(id string) {
 		if id != "" {
@@ -168,9 +169,9 @@ func (w *rowWriter) putIDs(key ledger.OrderKey, a *ledger.Attempt, en *ledger.En
 	}
 }
 
-// Forget removes an archived order from the index. ids are additional correlation IDs that the reservation does not
+// Remove removes an archived order from the index. ids are additional correlation IDs that the reservation does not
 // store.
-func (x *Lists) Forget(tx kv.Tx, res *ledger.Reservation, ids []string) {
+func (x *Lists) Remove(tx kv.Tx, res *ledger.Reservation, ids []string) {
 	ids = slices.Clone(ids)
 	for i := range res.Attempts {
 		a := &res.Attempts[i]

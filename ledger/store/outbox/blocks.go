@@ -16,8 +16,8 @@ type BlockPage struct {
 	Blocks []*ledger.Block
 	// Ends holds the cursor after each block, for callers that stop early.
 	Ends []event.Position
-	// Plain reports, per block, whether it can be indexed without reading reservations (see
-	// schema.EncodePlainPointer).
+	// Plain reports, for each block, whether its entries can be indexed without reading their reservations; see
+	// schema.EncodePlainPointer.
 	Plain []bool
 	// Pointers holds each block's encoded outbox pointer; see schema.DecodePointerAttributes.
 	Pointers [][]byte
@@ -28,7 +28,7 @@ type BlockPage struct {
 
 // pageBlocks is the maximum number of blocks per page. Under load a few blocks fill a page, so reading more pointers
 // would be wasted.
-const pageBlocks = 8 * BlocksAtOnce
+const pageBlocks = 8 * BlockReadAhead
 
 // ReadBlocks returns the blocks of all tenants after a cursor in its partition, with at most limit entries in total
 // unless a single block has more. limit must be positive. Cursors are validated as in ReadEvents. An unreadable block
@@ -51,7 +51,7 @@ func (s *Outbox) ReadBlocks(ctx context.Context, after event.Position, limit int
 			return err
 		}
 		for _, p := range pointers[:len(page.Blocks)] {
-			page.Ends, page.Plain = append(page.Ends, SameOrder(p.at)), append(page.Plain, schema.IsPlainPointer(p.value))
+			page.Ends, page.Plain = append(page.Ends, EndOfBlock(p.at)), append(page.Plain, schema.IsPlainPointer(p.value))
 			page.Pointers = append(page.Pointers, bytes.Clone(p.value))
 		}
 		if n := len(page.Blocks); n < len(pointers) {
@@ -67,14 +67,14 @@ func (s *Outbox) blocksAt(r kv.Reader, pointers []pointer, limit int) (blocks []
 	var rows []kv.Value
 	for i, entries := 0, 0; i < len(pointers) && entries < limit; i++ {
 		if i == len(rows) {
-			// Estimate from the blocks read so far how many more will fit, to avoid fetching large blocks needlessly.
-			// At least double their number, so that a wrong estimate cannot take many rounds.
-			ahead := max(i, 1+min(BlocksAtOnce*i, (limit-entries)*i/max(1, entries)))
+			// Use the average size of the blocks read so far to estimate how many more fit. Read at least as many
+			// again, so that a low estimate cannot cause many round trips.
+			ahead := max(i, 1+min(BlockReadAhead*i, (limit-entries)*i/max(1, entries)))
 			for _, p := range pointers[i:min(len(pointers), i+ahead)] {
 				rows = append(rows, r.Get(s.keys.Block(p.bucket, p.first)))
 			}
 		}
-		b, err := s.blockIn(&pointers[i], rows[i])
+		b, err := s.awaitBlock(&pointers[i], rows[i])
 		switch {
 		case schema.IsCorrupt(err):
 			b = &ledger.Block{Bucket: pointers[i].bucket, First: pointers[i].first}
@@ -88,8 +88,8 @@ func (s *Outbox) blocksAt(r kv.Reader, pointers []pointer, limit int) (blocks []
 	return blocks, nil
 }
 
-// blockIn waits for and decodes the block that p refers to.
-func (s *Outbox) blockIn(p *pointer, v kv.Value) (*ledger.Block, error) {
+// awaitBlock waits for and decodes the block that p refers to.
+func (s *Outbox) awaitBlock(p *pointer, v kv.Value) (*ledger.Block, error) {
 	raw, ok, err := v.Wait()
 	if err != nil {
 		return nil, err

@@ -17,10 +17,10 @@ import (
 const (
 	// MaxEventBlocks is the maximum number of blocks read for one page of events.
 	MaxEventBlocks = 64
-	// BlocksAtOnce is the number of blocks read concurrently, unless they are small. A page ends after such a read if
-	// it has at least EnoughEvents events.
-	BlocksAtOnce = 8
-	EnoughEvents = 1024
+	// BlockReadAhead is the number of blocks read concurrently, unless they are small. A page ends after such a read if
+	// it has at least TargetPageEvents events.
+	BlockReadAhead   = 8
+	TargetPageEvents = 1024
 	// maxIncarnations limits the incarnations that one read traverses.
 	maxIncarnations = 16
 	// maxCurrencies is the capacity of the currency cache.
@@ -34,7 +34,7 @@ type Outbox struct {
 	cases *cases.Cases
 	// source is the Source field of all events.
 	source     string
-	currencies currencies
+	currencies currencyCache
 	indexer    Indexer
 }
 
@@ -91,8 +91,8 @@ func badCursor(p event.Position, msg string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.BadCursor, Field: "cursor", Value: p.String(), Message: msg}
 }
 
-// checkCursor rejects a cursor from another history or before the trim point. It returns the store's incarnation and
-// the position to read from, which for the start cursor is the trim point.
+// checkCursor rejects a cursor that this store cannot have issued or that is before the trim point. It returns the
+// store's incarnation and the position to read from, which for the start cursor is the trim point.
 func (s *Outbox) checkCursor(tx kv.Tx, r kv.Reader, p event.Position) (current uint64, from event.Position, err error) {
 	mark := r.Get(s.keys.Trimmed(p.Partition))
 	if current, err = s.db.Incarnation(r); err != nil {
@@ -110,11 +110,11 @@ func (s *Outbox) checkCursor(tx kv.Tx, r kv.Reader, p event.Position) (current u
 			return 0, p, badCursor(p, "is ahead of the newest event; was an older copy restored without raising the incarnation?")
 		}
 	}
-	to, err := s.keys.PositionIn(mark, p.Partition)
+	to, err := s.keys.AwaitPosition(mark, p.Partition)
 	if err != nil {
 		return 0, p, err
 	}
-	if p.Incarnation > 0 && SameOrder(p).Before(to) {
+	if p.Incarnation > 0 && EndOfBlock(p).Before(to) {
 		return 0, p, &ledger.Rejection{
 			Code: ledger.EventsTrimmed, Field: "cursor", Value: p.String(), Limit: "after " + to.String(),
 			Message: "is before the oldest retained event",
@@ -126,9 +126,9 @@ func (s *Outbox) checkCursor(tx kv.Tx, r kv.Reader, p event.Position) (current u
 	return current, p, nil
 }
 
-// SameOrder returns p with its index set to the end of the block. As a cursor, it points after the block's last
+// EndOfBlock returns p with its index set to the end of the block. As a cursor, it points after the block's last
 // event.
-func SameOrder(p event.Position) event.Position {
+func EndOfBlock(p event.Position) event.Position {
 	p.Index = schema.WholeBlock
 	return p
 }
@@ -160,7 +160,7 @@ func (s *Outbox) pointersAfter(r kv.Reader, page *EventPage, current uint64, lim
 					return nil, err
 				}
 			}
-			page.Next = SameOrder(out[len(out)-1].at)
+			page.Next = EndOfBlock(out[len(out)-1].at)
 			page.More = more || page.Next.Incarnation < current
 			return out, nil
 		}
@@ -217,10 +217,10 @@ func (s *Outbox) decodePointerRow(row kv.KeyValue) (p pointer, err error) {
 }
 
 // appendEvents reads the blocks that may match f, in batches, and appends their events to page. It stops early after
-// EnoughEvents.
+// TargetPageEvents.
 func (s *Outbox) appendEvents(r kv.Reader, pointers []pointer, after event.Position, f *event.Filter, page *EventPage) error {
 	for read, entries := 0, 0; len(pointers) > 0; {
-		n := min(len(pointers), max(BlocksAtOnce, (EnoughEvents-len(page.Events))*read/max(1, entries)))
+		n := min(len(pointers), max(BlockReadAhead, (TargetPageEvents-len(page.Events))*read/max(1, entries)))
 		read += n
 		blocks := make([]kv.Value, n)
 		for i := range blocks {
@@ -248,8 +248,8 @@ func (s *Outbox) appendEvents(r kv.Reader, pointers []pointer, after event.Posit
 			}
 		}
 		last := pointers[n-1].at
-		if pointers = pointers[n:]; len(pointers) > 0 && len(page.Events) >= EnoughEvents {
-			page.Next, page.More = SameOrder(last), true
+		if pointers = pointers[n:]; len(pointers) > 0 && len(page.Events) >= TargetPageEvents {
+			page.Next, page.More = EndOfBlock(last), true
 			return nil
 		}
 	}
@@ -258,7 +258,7 @@ func (s *Outbox) appendEvents(r kv.Reader, pointers []pointer, after event.Posit
 
 // eventsOf converts a block's entries to events.
 func (s *Outbox) eventsOf(r kv.Reader, p *pointer, v kv.Value) ([]*event.Event, error) {
-	b, err := s.blockIn(p, v)
+	b, err := s.awaitBlock(p, v)
 	if err != nil {
 		return nil, err
 	}
@@ -280,13 +280,13 @@ func (s *Outbox) eventsOf(r kv.Reader, p *pointer, v kv.Value) ([]*event.Event, 
 	return out, nil
 }
 
-// currencies caches budget currencies, which are immutable.
-type currencies struct {
+// currencyCache caches budget currencies, which are immutable.
+type currencyCache struct {
 	mu       sync.Mutex
 	byBudget map[ledger.BudgetID]string
 }
 
-func (c *currencies) get(id ledger.BudgetID) (string, bool) {
+func (c *currencyCache) get(id ledger.BudgetID) (string, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	currency, ok := c.byBudget[id]
@@ -345,7 +345,7 @@ func (s *Outbox) partitionEnd(r kv.Reader, partition uint64) (event.Position, er
 	}
 	rows, _, err := r.Range(s.keys.PointersOf(inc, partition).All(), kv.RangeOptions{Limit: 1, Reverse: true}).Wait()
 	if err != nil || len(rows) == 0 {
-		mark, merr := s.keys.PositionIn(trimmed, partition)
+		mark, merr := s.keys.AwaitPosition(trimmed, partition)
 		if err == nil && merr == nil && mark.Incarnation == inc {
 			return mark, nil
 		}
@@ -355,7 +355,7 @@ func (s *Outbox) partitionEnd(r kv.Reader, partition uint64) (event.Position, er
 	if err != nil {
 		return event.Position{}, schema.Corrupt("outbox key", err)
 	}
-	return SameOrder(at), nil
+	return EndOfBlock(at), nil
 }
 
 func firstError(errs ...error) error {

@@ -29,7 +29,7 @@ func (s *Outbox) EventsAt(ctx context.Context, partition uint64, t time.Time) (e
 			if inc, ok, err = s.nextIncarnation(r, from, partition); err != nil {
 				return err
 			}
-			mark, err := s.keys.PositionIn(trimmed, partition)
+			mark, err := s.keys.AwaitPosition(trimmed, partition)
 			if from == 0 || best.Before(mark) {
 				best, best.Partition = mark, partition
 			}
@@ -77,14 +77,14 @@ func (s *Outbox) lastPointerBeforeTime(ctx context.Context, start event.Position
 				high = versions[i]
 				break
 			}
-			best, found, low = SameOrder(p.at), true, uint64(kv.Stamp(p.at.Stamp).Version())+1
+			best, found, low = EndOfBlock(p.at), true, uint64(kv.Stamp(p.at.Stamp).Version())+1
 		}
 	}
 	if !found {
 		return best, false, nil
 	}
 	if last, ok, err = s.lastPointerBelowVersion(ctx, start, low); ok { // several pointers may share a version
-		best = SameOrder(last)
+		best = EndOfBlock(last)
 	}
 	return best, err == nil, err
 }

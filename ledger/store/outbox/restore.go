@@ -99,7 +99,7 @@ func (s *Outbox) findPointer(ctx context.Context, b *ledger.Block) (at event.Pos
 					return schema.Corrupt("trim mark of "+b.Bucket.String(), err)
 				}
 				if exists = b.First <= first; exists {
-					at, err = s.keys.PositionIn(r.Get(s.keys.Trimmed(partition)), partition)
+					at, err = s.keys.AwaitPosition(r.Get(s.keys.Trimmed(partition)), partition)
 					return err
 				}
 			}
@@ -141,7 +141,7 @@ func pointerTo(b *ledger.Block, pointers []pointer) int {
 func (s *Outbox) restorePointer(ctx context.Context, b *ledger.Block, after event.Position) (created bool, err error) {
 	tenant := b.Bucket.Budget.Tenant
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		page := EventPage{Next: SameOrder(after)}
+		page := EventPage{Next: EndOfBlock(after)}
 		pointers, err := s.pointersAfter(tx.Snapshot(), &page, after.Incarnation, TrimPage)
 		if err != nil {
 			return err

@@ -38,7 +38,7 @@ func (s *Outbox) TrimOutbox(ctx context.Context, f Fence, before time.Time) (tri
 			return err
 		}
 		last := &pointers[len(pointers)-1]
-		if slowest.Before(SameOrder(last.at)) {
+		if slowest.Before(EndOfBlock(last.at)) {
 			return nil
 		}
 		at, err := s.blockTime(tx.Snapshot(), last)
@@ -74,7 +74,7 @@ func (s *Outbox) slowestCursor(tx kv.Tx, partition uint64) (slowest event.Positi
 
 // trim deletes pointers, which must be the oldest of their incarnation, and records the trim point.
 func (s *Outbox) trim(tx kv.Tx, pointers []pointer) {
-	last := SameOrder(pointers[len(pointers)-1].at)
+	last := EndOfBlock(pointers[len(pointers)-1].at)
 	tx.AddReadConflict(kv.KeyRange(s.keys.Trimmed(last.Partition))) // a relay and the archiver may trim concurrently
 	prefix := s.keys.PointersOf(last.Incarnation, last.Partition)
 	end := s.keys.PointersFrom(last).Begin
@@ -104,7 +104,7 @@ func (s *Outbox) TrimConsumed(ctx context.Context, partition uint64, before time
 			return err
 		}
 		for _, k := range consumers {
-			at, err := s.keys.PositionIn(tx.Get(k), partition)
+			at, err := s.keys.AwaitPosition(tx.Get(k), partition)
 			if err != nil {
 				return err
 			}
@@ -121,7 +121,7 @@ func (s *Outbox) TrimConsumed(ctx context.Context, partition uint64, before time
 		if err != nil {
 			return err
 		}
-		read := sort.Search(len(pointers), func(i int) bool { return ok && slowest.Before(SameOrder(pointers[i].at)) })
+		read := sort.Search(len(pointers), func(i int) bool { return ok && slowest.Before(EndOfBlock(pointers[i].at)) })
 		n, err := s.countBefore(tx.Snapshot(), pointers[:read], before)
 		if err != nil || n == 0 {
 			return err

@@ -32,8 +32,8 @@ func (s *Outbox) Unread(tx kv.Tx, cursors []event.Position) ([]bool, error) {
 		if err != nil {
 			return nil, err
 		}
-		trimmed, err := s.keys.PositionIn(marks[i], at.Partition) // a corrupt trim marker counts as unread, so that ReadBlocks reports it
-		unread[i] = err != nil || len(rows) > 0 || at.Incarnation != current || kv.Stamp(at.Stamp).Version() > version || SameOrder(at).Before(trimmed)
+		trimmed, err := s.keys.AwaitPosition(marks[i], at.Partition) // a corrupt trim marker counts as unread, so that ReadBlocks reports it
+		unread[i] = err != nil || len(rows) > 0 || at.Incarnation != current || kv.Stamp(at.Stamp).Version() > version || EndOfBlock(at).Before(trimmed)
 	}
 	return unread, nil
 }

@@ -52,7 +52,7 @@ func (r *Reconciler) Done(ctx context.Context, p *Part) error {
 func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.Time) (p Part, err error) {
 	var at event.Position
 	err = r.db.Read(ctx, func(tx kv.Reader) (err error) {
-		at, err = r.keys.PositionIn(tx.Get(r.keys.ReconcileCursor(partition)), partition)
+		at, err = r.keys.AwaitPosition(tx.Get(r.keys.ReconcileCursor(partition)), partition)
 		return err
 	})
 	if err != nil {
@@ -97,7 +97,7 @@ func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.
 	}
 	blocks, trimmed := page.Blocks, p.Lost
 	p.done = func(tx kv.Tx) error {
-		stored, err := r.keys.PositionIn(tx.Get(r.keys.ReconcileCursor(partition)), partition)
+		stored, err := r.keys.AwaitPosition(tx.Get(r.keys.ReconcileCursor(partition)), partition)
 		if err != nil || stored != at {
 			return err // another process advanced the cursor
 		}
@@ -175,7 +175,7 @@ func (r *Reconciler) gapCase(tx kv.Reader, g gap) ([]casefile.Case, error) {
 		return nil, nil //nolint:nilerr // the audit reports it
 	}
 	moved := int64(0)
-	rows, _, err := tx.Range(kv.Range{Begin: r.keys.Block(id, from), End: r.keys.Block(id, to+1)}, kv.RangeOptions{Limit: outbox.BlocksAtOnce}).Wait()
+	rows, _, err := tx.Range(kv.Range{Begin: r.keys.Block(id, from), End: r.keys.Block(id, to+1)}, kv.RangeOptions{Limit: outbox.BlockReadAhead}).Wait()
 	if err != nil {
 		return nil, err
 	}

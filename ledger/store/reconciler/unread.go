@@ -18,7 +18,7 @@ func (r *Reconciler) Unread(ctx context.Context) (unread []bool, err error) {
 		}
 		cursors := make([]event.Position, schema.Partitions)
 		for p := range uint64(schema.Partitions) {
-			if cursors[p], err = r.keys.PositionIn(rows[p], p); err != nil {
+			if cursors[p], err = r.keys.AwaitPosition(rows[p], p); err != nil {
 				return err
 			}
 		}

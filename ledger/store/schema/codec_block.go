@@ -25,7 +25,7 @@ const (
 // delta, and its benefit if it is unchanged.
 const blockCompact = 2
 
-// Bits that announce an entry's optional fields. Codes and actors exist only in format 3.
+// Flags for an entry's optional fields. Coupon codes and actors exist only in format 3.
 const (
 	entryHasPeer = 1 << iota
 	entryHasCode
@@ -175,7 +175,7 @@ func (s *Keys) ReadBlock(k, v []byte) (*ledger.Block, error) {
 	return b, nil
 }
 
-// Round selects the blocks that VerifyNext verifies.
+// Round selects which blocks background verification (audit.Auditor.VerifyNext) replays.
 type Round uint8
 
 // Verification rounds.

@@ -181,8 +181,8 @@ func EncodePosition(p event.Position) []byte {
 	return e
 }
 
-// PositionIn waits for v and decodes it as a position. It returns the zero position if the row is absent.
-func (s *Keys) PositionIn(v kv.Value, partition uint64) (event.Position, error) {
+// AwaitPosition waits for v and decodes it as a position. It returns the zero position if the row is absent.
+func (s *Keys) AwaitPosition(v kv.Value, partition uint64) (event.Position, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return event.Position{}, err

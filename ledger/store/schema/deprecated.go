@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
@@ -48,3 +49,15 @@ const PaymentByWay = PaymentByChannel
 func (s *Keys) EarlierCase(k []byte) (ledger.OrderKey, uint32, time.Time, bool) {
 	return s.ReadLegacyCase(k)
 }
+
+// PositionIn is the former name of [Keys.AwaitPosition].
+//
+// Deprecated: Use AwaitPosition.
+func (s *Keys) PositionIn(v kv.Value, partition uint64) (event.Position, error) {
+	return s.AwaitPosition(v, partition)
+}
+
+// ShareIn is the former name of [AwaitShare].
+//
+// Deprecated: Use AwaitShare.
+func ShareIn(v kv.Value) (Share, error) { return AwaitShare(v) }

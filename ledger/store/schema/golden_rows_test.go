@@ -114,7 +114,7 @@ var rowTypes = map[string]rowType{
 	"EncodeAttributePointer": attributePointerRow(),
 	"EncodePlainPointer":     pointerRow(EncodePlainPointer),
 	"EncodePointer":          pointerRow(EncodePointer),
-	"EncodePosition":         row(EncodePosition, func(v []byte) (event.Position, error) { return goldenKeys.PositionIn(present(v), 0) }),
+	"EncodePosition":         row(EncodePosition, func(v []byte) (event.Position, error) { return goldenKeys.AwaitPosition(present(v), 0) }),
 	"EncodeRecent":           row(EncodeRecent, DecodeRecent),
 	"EncodeRegion": row(EncodeRegion, func(v []byte) (*region.Region, error) {
 		return ref(goldenKeys.DecodeRegion(at(goldenKeys.Region("r"), v)))

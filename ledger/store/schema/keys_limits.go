@@ -50,8 +50,8 @@ func (s *Keys) LimitMoved(tenant, name string) Key {
 // Shares is the maximum number of shares of a global limit, regardless of how many budgets and wallets use it.
 const Shares = ledger.MaxBuckets
 
-// ShareOf returns the share that a bucket draws on. A budget's buckets have distinct shares, except for the
-// unallocated bucket, which draws nothing.
+// ShareOf returns the share of a global limit that a bucket uses. Each of a budget's buckets has a different share,
+// except the unallocated bucket, which serves no orders.
 func ShareOf(b ledger.BucketID) int {
 	return int((ledger.Hash64(0, b.Budget.Tenant, b.Budget.Funder, b.Budget.Key) + uint64(b.Index)) % Shares)
 }
@@ -149,8 +149,8 @@ func EncodeShare(s *Share) []byte {
 	return e
 }
 
-// ShareIn waits for v and decodes it as a share. It returns the zero value if the row is absent.
-func ShareIn(v kv.Value) (Share, error) {
+// AwaitShare waits for v and decodes it as a share. It returns the zero value if the row is absent.
+func AwaitShare(v kv.Value) (Share, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return Share{}, err
