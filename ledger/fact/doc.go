@@ -75,6 +75,8 @@
 //   - An attempt number above 1 selects that attempt of the benefits that have it.
 //   - A hold whose amount a revision of the order changed counts as replaced. A pending revision is completed before
 //     any fact is planned.
+//   - A success commits an edit of a paid benefit only if it is a new payment; see [View.ExcludesEdit]. After a commit
+//     without a payment ID, the first payment to be reported is not new.
 //   - A fully refunded payment commits nothing further.
 //
 // Facts also come from settled payments (package payment), and from finished queue tasks that a wallet charge paid

@@ -29,4 +29,9 @@
 //   - A balance cannot go below zero, so an increase that needs the money of a decrease in the same budget runs with
 //     that decrease in one transaction, the Swap phase. A change of a hold's budget or attributes also runs in that
 //     phase, because a benefit has one hold at a time.
+//
+// # Retries
+//
+// A receipt cannot tell that a benefit was added after a CommitOrder, so the row lists the completed commits. A commit
+// that is rejected halfway is not listed, and the same payment can finish it.
 package order

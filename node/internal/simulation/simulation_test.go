@@ -54,7 +54,7 @@ var regressionSeeds = []uint64{57, 91, 123, 178, 209, 226, 235, 274, 297, 318, 3
 // exercised lists the counters that the default run must increment at least once.
 var exercised = []string{
 	"orders", "cart changes", "removed coupons", "late payments", "cancelled, paid and refunded", "refunds first seen in a statement",
-	"benefits cut to what was left", "paid orders that grew",
+	"benefits cut to what was left", "paid orders that grew", "edits of paid orders", "attribute changes", "carts with benefit options", "sagas with a cart",
 	"renewals", "voided grants", "bulk commits",
 	"late successes after a grant expired", "second sagas", "redeemed codes", "refused codes", "codes of failed payments", "throttled guessers", "restarts", "leader changes", "archived orders", "cases", "repairs",
 }
