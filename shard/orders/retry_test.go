@@ -1,6 +1,7 @@
 package orders
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -113,5 +114,25 @@ func TestDecreaseWithNewAttributesSucceeds(t *testing.T) {
 		s.must(pay("o", "p", 5))
 		s.want("o", "A 0+1500")
 		s.wantAvailable("A", 500)
+	}
+}
+
+// Sixteen benefits would exceed the rounds of reads that a transaction may have, if each read its limits in turn.
+func TestNewAttributesOnManyFrozenBudgets(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	var cart []ledger.CartBenefit
+	for i := range ledger.MaxCartBenefits {
+		key := fmt.Sprint("B", i)
+		s.limit(ledger.Limit{Name: key, By: []string{"customer"}, Max: 1})
+		s.budget(key, 1, 10, key)
+		cart = append(cart, from(key, 10))
+	}
+	s.must(hold("o", 1, cart...))
+	for _, b := range cart {
+		s.must(storetest.OnBudget(ledger.OpFreeze, b.Key, "freeze "+b.Key, 0))
+	}
+	if got := s.must(withAttributes("bob", "post", hold("o", 2, cart...))).Order; got.Revision != 2 || len(got.Benefits) != len(cart) {
+		t.Errorf("%+v", got)
 	}
 }
