@@ -1,7 +1,6 @@
 package store
 
 import (
-	"bytes"
 	"errors"
 	"slices"
 
@@ -369,17 +368,12 @@ func (st *countState) wait(tx kv.Tx, snapshot bool) (int64, error) {
 }
 
 func (l *limitsState) flush(tx kv.Tx) {
-	changed := make([]*countState, 0, len(l.counts))
 	for _, st := range l.counts {
-		if st.change != 0 {
-			changed = append(changed, st)
-		}
-	}
-	slices.SortFunc(changed, func(a, b *countState) int { return bytes.Compare(a.key, b.key) }) // see readRows
-	for _, st := range changed {
-		if st.read && !st.snapshotOnly { // the read conflict guarantees that the stored value is unchanged
+		switch {
+		case st.change == 0:
+		case st.read && !st.snapshotOnly: // the read conflict guarantees that the stored value is unchanged
 			tx.Set(st.key, schema.Plus(st.used+st.change))
-		} else {
+		default:
 			tx.Add(st.key, schema.Plus(st.change))
 		}
 	}

@@ -1,7 +1,6 @@
 package lists
 
 import (
-	"bytes"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -67,10 +66,10 @@ func (x *Lists) indexBlocks(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, point
 		}
 	}
 	var res ledger.Reservation // reused across rows to save allocations
-	names, w := schema.Names{}, rowWriter{keys: x.keys, tx: tx}
+	names := schema.Names{}
 	for _, group := range all {
 		if group.plainBlock != nil {
-			w.put(&ledger.Reservation{Key: group.key, Attempts: []ledger.Attempt{group.openedAttempt()}}, group.entries)
+			x.put(tx, &ledger.Reservation{Key: group.key, Attempts: []ledger.Attempt{group.openedAttempt()}}, group.entries)
 			continue
 		}
 		raw, ok, err := group.stored.Wait()
@@ -78,10 +77,9 @@ func (x *Lists) indexBlocks(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, point
 			return 0, err
 		}
 		if res.Key = group.key; ok && schema.ReadReservationValue(raw, names, &res) == nil {
-			w.put(&res, group.entries)
+			x.put(tx, &res, group.entries)
 		}
 	}
-	w.flush()
 	return entries, nil
 }
 
@@ -95,24 +93,8 @@ func (g *entryGroup) openedAttempt() ledger.Attempt {
 	return a
 }
 
-// rowWriter writes the index rows of one transaction.
-type rowWriter struct {
-	keys *schema.Keys
-	tx   kv.Tx
-	// byAttribute holds the attribute rows until flush. They are scattered over the index, and the embedded engine
-	// inserts them faster in key order.
-	byAttribute []schema.Key
-}
-
-func (w *rowWriter) flush() {
-	slices.SortFunc(w.byAttribute, func(a, b schema.Key) int { return bytes.Compare(a, b) })
-	for _, k := range w.byAttribute {
-		w.tx.Set(k, nil)
-	}
-}
-
 // put writes the index rows of the attempts that entries refer to.
-func (w *rowWriter) put(res *ledger.Reservation, entries []*ledger.Entry) {
+func (x *Lists) put(tx kv.Tx, res *ledger.Reservation, entries []*ledger.Entry) {
 	var last *ledger.Attempt
 	for _, en := range entries {
 		a := res.Attempt(en.Attempt)
@@ -120,20 +102,20 @@ func (w *rowWriter) put(res *ledger.Reservation, entries []*ledger.Entry) {
 			continue
 		}
 		if a != last {
-			w.putState(res.Key, a, en.Type.Opens())
+			x.putState(tx, res.Key, a, en.Type.Opens())
 			last = a
 		}
-		w.putIDs(res.Key, a, en)
+		x.putIDs(tx, res.Key, a, en)
 	}
 }
 
 // putState indexes an attempt under its current state and, unless it is new, deletes the rows of its earlier states.
-func (w *rowWriter) putState(key ledger.OrderKey, a *ledger.Attempt, isNew bool) {
+func (x *Lists) putState(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, isNew bool) {
 	budget := a.Leg.Bucket.Budget
-	w.tx.Set(w.keys.InState(budget, a.State).Attempt(key, a), nil)
+	tx.Set(x.keys.InState(budget, a.State).Attempt(key, a), nil)
 	if isNew {
 		for _, at := range a.Attributes {
-			w.byAttribute = append(w.byAttribute, w.keys.With(key.Tenant, at).Attempt(key, a))
+			tx.Set(x.keys.With(key.Tenant, at).Attempt(key, a), nil)
 		}
 		return
 	}
@@ -141,7 +123,7 @@ func (w *rowWriter) putState(key ledger.OrderKey, a *ledger.Attempt, isNew bool)
 	clearState := func(s ledger.State) {
 		if !seen[s] {
 			seen[s] = true
-			w.tx.Clear(w.keys.InState(budget, s).Attempt(key, a))
+			tx.Clear(x.keys.InState(budget, s).Attempt(key, a))
 		}
 	}
 	for i := range a.Receipts {
@@ -153,10 +135,10 @@ func (w *rowWriter) putState(key ledger.OrderKey, a *ledger.Attempt, isNew bool)
 
 // putIDs indexes a reservation by the payment, refund or operation ID of an entry's command, and by its correlation ID
 // unless the attempt's first entry has the same one.
-func (w *rowWriter) putIDs(key ledger.OrderKey, a *ledger.Attempt, en *ledger.Entry) {
+func (x *Lists) putIDs(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, en *ledger.Entry) {
 	put := func(id string) {
 		if id != "" {
-			w.tx.Set(w.keys.WithID(key.Tenant, id).Str(key.Order).Str(key.Benefit), nil)
+			tx.Set(x.keys.WithID(key.Tenant, id).Str(key.Order).Str(key.Benefit), nil)
 		}
 	}
 	for i := range a.Receipts {
