@@ -241,7 +241,7 @@ func stuckBuckets(batch []pendingExpiry) map[ledger.BucketID]error {
 	stuck, progressed := map[ledger.BucketID]error{}, map[ledger.BucketID]bool{}
 	for _, x := range batch {
 		var r *ledger.Rejection
-		if errors.As(x.reply.Err, &r) && r.Code.SendAgain() {
+		if errors.As(x.reply.Err, &r) && r.Code.Retryable() {
 			stuck[x.bucket] = r
 		} else {
 			progressed[x.bucket] = true
