@@ -45,7 +45,7 @@ func (c *committer) commitLoop(out chan<- *group) {
 			c.s.fail(err)
 			g.unknown(c.s.Failure())
 		}
-		c.s.stats.recent.Store(int64(c.recent.keys))
+		c.s.stats.recent.Store(int64(len(c.recent.points)))
 		out <- g
 	}
 }

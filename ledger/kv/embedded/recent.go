@@ -14,12 +14,8 @@ import (
 // A map from key hash to last write version checks each point read with one lookup, regardless of the history's
 // length. The hash has 64 bits and a per-process seed; a collision can cause a false conflict but never hide a real
 // one. Range reads are rare and are checked against each write set's keys, which are sorted on demand.
-//
-// A write set enters the map only when a transaction with an earlier read version is checked. The batches of one bucket
-// each start after the previous one, so most of their keys never enter it.
 type recentWrites struct {
 	points map[uint64]kv.Version
-	keys   int         // point keys in log
 	log    []*writeSet // in version order
 	ranges []rangeWrite
 	// floor is the highest version dropped from the history. A transaction with a lower read version is too old.
@@ -41,9 +37,6 @@ type rangeWrite struct {
 // conflicts reports whether any part of the read set was written after version at.
 func (l *recentWrites) conflicts(r *readSet, at kv.Version) bool {
 	invariant.Check(at >= l.floor, "read version %d is below the conflict history floor %d", at, l.floor)
-	for i := len(l.log) - 1; i >= 0 && l.log[i].version > at && len(r.points) > 0; i-- {
-		l.index(l.log[i])
-	}
 	for i := range r.points {
 		if l.points[r.points[i].hash] > at {
 			return true
@@ -69,20 +62,12 @@ func (l *recentWrites) conflicts(r *readSet, at kv.Version) bool {
 	return false
 }
 
-// index adds the point keys of w to the map, unless they are there already.
-func (l *recentWrites) index(w *writeSet) {
-	if !w.indexed {
-		w.indexed = true
-		w.eachPoint(func(p point) { l.points[p.hash] = max(l.points[p.hash], w.version) })
-	}
-}
-
 // record adds w to the history.
 func (l *recentWrites) record(w *writeSet) {
 	if n := len(l.log); n > 0 {
 		invariant.Check(w.version >= l.log[n-1].version, "writes of version %d are logged after those of %d", w.version, l.log[n-1].version)
 	}
-	l.keys += w.countPoints()
+	w.eachPoint(func(p point) { l.points[p.hash] = w.version })
 	for i := range w.ops {
 		if w.ops[i].kind == opClearRange {
 			l.ranges = append(l.ranges, rangeWrite{w.version, span{w.ops[i].key, w.ops[i].value}})
@@ -107,22 +92,16 @@ func (l *recentWrites) forget(oldest kv.Version) {
 	n = 0
 	for ; n < len(l.log) && l.log[n].version <= oldest; n++ {
 		w := l.log[n]
-		if w.indexed {
-			w.eachPoint(func(p point) {
-				if l.points[p.hash] == w.version {
-					delete(l.points, p.hash)
-				}
-			})
-		}
-		l.keys -= w.countPoints()
+		w.eachPoint(func(p point) {
+			if l.points[p.hash] == w.version {
+				delete(l.points, p.hash)
+			}
+		})
 		w.release()
 	}
 	l.log = slices.Delete(l.log, 0, n)
 	l.floor = max(l.floor, oldest)
 }
-
-// countPoints returns the number of keys that eachPoint visits.
-func (w *writeSet) countPoints() int { return len(w.written) + len(w.resolved) + len(w.points) }
 
 // eachPoint calls f for every point key that w wrote.
 func (w *writeSet) eachPoint(f func(point)) {

@@ -74,8 +74,6 @@ type writeSet struct {
 	resolved []resolvedKey
 	// version is the commit version. Set by the committer.
 	version kv.Version
-	// indexed is set once the conflict history has added the point keys to its map.
-	indexed bool
 	// byKey holds the sorted point keys, built on demand for conflict checks.
 	byKey [][]byte
 }
@@ -108,7 +106,7 @@ func (w *writeSet) release() {
 	w.ops, w.written, w.sorted = w.ops[:0], w.written[:0], w.sorted[:0]
 	w.clears, w.stamped, w.points, w.ranges = nil, nil, nil, nil
 	w.resolved, w.byKey = w.resolved[:0], w.byKey[:0]
-	w.bytes, w.version, w.indexed = 0, 0, false
+	w.bytes, w.version = 0, 0
 	if len(w.slots) > 1<<14 {
 		*w = writeSet{}
 	}
