@@ -134,7 +134,7 @@ func (c *httpConn) receive() (Reply, error) {
 			return Reply{}, err
 		}
 		if v, found := bytes.CutPrefix(line, []byte("Content-Length: ")); found {
-			size, _ = strconv.Atoi(string(bytes.TrimSpace(v))) // an invalid length leaves the body without an outcome
+			size, _ = strconv.Atoi(string(bytes.TrimSpace(v))) // an invalid length gives an empty body, which fails later
 		}
 	}
 	body, err := c.in.Peek(size)

@@ -151,8 +151,8 @@ func (r *Request) Identify(secret *Secret) (id, text string, rej *ledger.Rejecti
 	return secret.ID(r.Budget.Tenant, canonical), text, rej
 }
 
-// Create decides a request. id and text come from [Request.Identify], and existing is the code with that ID, or nil. If
-// the same request created it, Create returns it with replayed set.
+// Create validates r and returns the code to store. id and text come from [Request.Identify], and existing is the code
+// with that ID, or nil. If the same request created it, Create returns it with replayed set.
 func Create(now time.Time, r *Request, id, text string, b *ledger.Budget, existing *Code) (c *Code, replayed bool, rej *ledger.Rejection) {
 	kind := r.Kind
 	switch {

@@ -126,8 +126,8 @@ type Tx interface {
 	// concurrent Adds do not conflict.
 	Add(key, operand []byte)
 	// SetStampedKey writes value at key after replacing the ten bytes at offset with the commit stamp. The next two
-	// bytes are the caller's user version. Reading any key that the result could become in the same transaction fails
-	// with ErrUnreadable and also fails the commit.
+	// bytes are the caller's user version. The final key is unknown until the commit, so a read that could include it
+	// fails with ErrUnreadable and also fails the commit.
 	SetStampedKey(key []byte, offset int, value []byte)
 	// SetStampedValue writes value at key after replacing the ten bytes of value at offset with the commit stamp.
 	SetStampedValue(key, value []byte, offset int)

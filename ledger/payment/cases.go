@@ -134,8 +134,8 @@ func earlierDuplicate(all []Payment, p *Payment) *Payment {
 	}
 	for i := range all {
 		o := &all[i]
-		samePart := o.Part == p.Part || o.Parts != p.Parts
-		if o.ID != p.ID && samePart && o.Unrefunded() > 0 && cmp.Or(o.Settled.Compare(p.Settled), cmp.Compare(o.ID, p.ID)) < 0 {
+		overlaps := o.Part == p.Part || o.Parts != p.Parts
+		if o.ID != p.ID && overlaps && o.Unrefunded() > 0 && cmp.Or(o.Settled.Compare(p.Settled), cmp.Compare(o.ID, p.ID)) < 0 {
 			return o
 		}
 	}

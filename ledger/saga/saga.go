@@ -60,10 +60,10 @@ type Progress struct {
 	Due  time.Time
 	// Tries counts the sends of the current message.
 	Tries uint32
-	// Doubt marks an unknown outcome: a try got no response, and so may have taken effect.
+	// Doubt marks an unknown outcome: a message got no response, and so may have taken effect.
 	Doubt bool
 	Error string
-	// Result is the participant's response to the try.
+	// Result is the participant's response to the Try message.
 	Result json.RawMessage
 }
 

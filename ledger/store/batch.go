@@ -28,7 +28,7 @@ type batch struct {
 	orders   map[ledger.OrderKey]*orderState // allocated on first use
 	limits   limitsState
 	codes    codesState
-	order    []*bucketState // modified buckets, in order of first modification
+	modified []*bucketState // modified buckets, in order of first modification
 	due      []dueGroup
 	// rerouted maps each rerouted benefit to its first rerouted command. It is allocated on first use.
 	rerouted map[ledger.OrderKey]*Applied
@@ -49,7 +49,7 @@ type batch struct {
 	applying bool
 	// dryRun is set for previews, which write nothing and need no approval.
 	dryRun bool
-	// stale is set if the transaction started from a recent read version; see kv.Attempt.Stale.
+	// stale is set if the transaction reused an earlier read version; see kv.Attempt.Stale.
 	stale bool
 	// routed is the last bucket that findBucket returned and routedBudget is its budget. Most commands use them again.
 	routed       *bucketState
@@ -319,7 +319,7 @@ func (b *batch) run(c *ledger.Command, out *Applied) (err error) {
 	if c.Op.OnOrder() {
 		return b.runWholeOrder(c, out)
 	}
-	return b.runOrder(b.rows[c.Key].Retarget(c), out)
+	return b.runBenefit(b.rows[c.Key].Retarget(c), out)
 }
 
 // loadIncarnation decodes the store's incarnation and format from v, the batch's first read, which was issued at start.

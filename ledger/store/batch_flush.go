@@ -16,7 +16,7 @@ func (b *batch) appendEntry(st *bucketState, en *ledger.Entry) {
 	if !st.dirty {
 		st.dirty = true
 		st.Time = ledger.Later(b.now, st.Time)
-		b.order = append(b.order, st)
+		b.modified = append(b.modified, st)
 	}
 	st.exists = true
 	st.Balances = en.After
@@ -77,7 +77,7 @@ func (b *batch) flush() attemptWrites {
 		}
 		v = schema.AppendReservation(v[:0], &r.Reservation)
 		b.tx.Set(r.key, v)
-		if len(b.order) == 0 {
+		if len(b.modified) == 0 {
 			writes.rows = append(writes.rows, kv.KeyValue{Key: r.key, Value: v})
 			v = nil // writes retains the buffer
 		}
@@ -104,7 +104,7 @@ func (b *batch) flush() attemptWrites {
 	at := b.commitTimestamp()
 	signals := map[uint64]bool{}
 	user := uint16(0)
-	for _, st := range b.order {
+	for _, st := range b.modified {
 		st.Time = at
 		blocks := b.seal(st)
 		if at.Before(st.last) {

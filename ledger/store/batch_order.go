@@ -196,7 +196,7 @@ func (t orderTransaction) Run(steps []ledger.Command) (refusals []ledger.Refusal
 		fence, rerouted := row.Fence, t.rerouted
 		row.Fence, t.rerouted = c.Step.Fence, nil
 		t.actor = c.By.Person // the step may complete another caller's change
-		err := t.runOrder(c, &out)
+		err := t.runBenefit(c, &out)
 		row.Fence, t.rerouted = fence, rerouted
 		if c.CodeID != "" {
 			t.codes.steps = append(t.codes.steps, out.Reply)

@@ -10,8 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// runOrder decides and applies an order command.
-func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
+// runBenefit decides and applies a command on one benefit of an order.
+func (b *batch) runBenefit(c *ledger.Command, out *Applied) error {
 	if first := b.rerouted[c.Key]; first != nil {
 		out.Reroute, out.Budget = first.Reroute, first.Budget
 		return nil

@@ -157,7 +157,7 @@ func (b *batch) limitChanges(tenant string, a *ledger.Attempt) (changes []LimitC
 // events seals the batch's blocks and returns the events that the outbox would read from them. The batch cannot be
 // flushed afterwards.
 func (b *batch) events() (all []event.Event, err error) {
-	for _, st := range b.order {
+	for _, st := range b.modified {
 		for _, row := range b.seal(st) {
 			block, err := b.s.keys.ReadBlock(row.key, row.value)
 			if err != nil {

@@ -26,12 +26,12 @@ func (b *batch) setMinTimestamp(st *bucketState) {
 // precedes a bucket's last block only if that block is more than MaxClockLead ahead.
 func (b *batch) commitTimestamp() time.Time {
 	at := b.now
-	for _, st := range b.order {
+	for _, st := range b.modified {
 		at = ledger.Later(at, st.Time)
 	}
-	for i := 0; i < len(b.order); i++ {
-		if lead := b.order[i].last.Sub(at); lead > 0 && lead <= db.MaxClockLead {
-			at, i = b.order[i].last, -1 // restart, since other buckets may be slightly ahead of the new time
+	for i := 0; i < len(b.modified); i++ {
+		if lead := b.modified[i].last.Sub(at); lead > 0 && lead <= db.MaxClockLead {
+			at, i = b.modified[i].last, -1 // restart, since other buckets may be slightly ahead of the new time
 		}
 	}
 	return at

@@ -29,7 +29,7 @@ const (
 	Parquet
 	// Spreadsheet is CSV for opening in a spreadsheet application. It has a byte order mark, amounts in major units
 	// and local times. Text that looks like a number or a date also gets an apostrophe, unless its field has the tag
-	// `tabular:"plain"`. A formula after a semicolon gets one too.
+	// `tabular:"plain"`. So does a formula after a semicolon, because some locales split cells there.
 	Spreadsheet
 )
 

@@ -11,7 +11,8 @@ import (
 // replyBytes is the maximum size of a storage server's response to one request.
 const replyBytes = 80_000
 
-// arrival is the round and the time in which a read's result arrives. The zero value means that it has already arrived.
+// arrival says when a read's result arrives, and in which round trip of the transaction. The zero value means that it
+// has already arrived.
 type arrival struct {
 	round int
 	at    time.Time

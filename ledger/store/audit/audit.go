@@ -22,7 +22,7 @@ type checkID int
 
 const (
 	checkReadable checkID = iota
-	checkBelongs
+	checkParentExists
 	checkLegal
 	checkAddUp
 	checkUnique
@@ -30,7 +30,7 @@ const (
 	checkTransition
 	checkAfter
 	checkReplay
-	checkDense
+	checkNoGaps
 	checkChain
 	checkTime
 	checkOutbox
@@ -65,7 +65,7 @@ const (
 
 var checkTable = [checkCount]struct{ name, statement string }{
 	checkReadable:       {"rows_readable", "every stored row has an encoding that this version can read"},
-	checkBelongs:        {"rows_belong", "every bucket, block, reservation, receipt and pointer belongs to a budget and bucket that exist, and every budget has all its buckets"},
+	checkParentExists:   {"rows_belong", "every bucket, block, reservation, receipt and pointer belongs to a budget and bucket that exist, and every budget has all its buckets"},
 	checkLegal:          {"balances_legal", "available, reserved, committed and reversed are never negative (except a wallet's available, within its policy) and reversed never exceeds committed, in every bucket and after every entry"},
 	checkAddUp:          {"balances_add_up", "available + reserved + committed - reversed = funded, per bucket, per budget and after every entry"},
 	checkUnique:         {"receipts_unique", "one receipt per operation and id of an attempt, one attempt per number"},
@@ -73,7 +73,7 @@ var checkTable = [checkCount]struct{ name, statement string }{
 	checkTransition:     {"one_entry_per_transition", "each receipt that references an entry matches that entry and its change, and each entry of an order has exactly one receipt"},
 	checkAfter:          {"entry_balances", "the balances of an entry equal the previous balances plus its change"},
 	checkReplay:         {"replay_equals_balances", "the entries of a bucket add up to its balances"},
-	checkDense:          {"seq_dense", "the entries of a bucket are numbered from 1 without gaps, up to the number in its row"},
+	checkNoGaps:         {"seq_dense", "the entries of a bucket are numbered from 1 without gaps, up to the number in its row"},
 	checkChain:          {"chain_intact", "each block carries the hash of the previous block, and the bucket's row carries the hash of the last block"},
 	checkTime:           {"time_forward", "the blocks of a bucket never go back in time, except where a wrong clock was corrected"},
 	checkOutbox:         {"outbox_complete", "each block has exactly one outbox pointer, unless it was delivered and trimmed, and each pointer its block: an event exists if and only if its transition does"},

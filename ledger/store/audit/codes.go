@@ -44,7 +44,7 @@ func (a *audit) visitCode(r kv.Reader, c *coupon.Code, f *findings) error {
 		if _, ok, err := r.Get(budget).Wait(); err != nil {
 			return err
 		} else if !ok {
-			f.add(checkBelongs, "%s belongs to budget %s, which does not exist", describe(schema.Codes, c), c.Budget)
+			f.add(checkParentExists, "%s belongs to budget %s, which does not exist", describe(schema.Codes, c), c.Budget)
 		}
 	}
 	if claims == nil {

@@ -47,7 +47,7 @@ func (a *audit) readLedger(ctx context.Context) error {
 	}
 	a.rep.Blocks, a.rep.Entries = blocks, entries
 	a.count(uint64(len(a.order)), checkReplay)
-	a.count(entries, checkAfter, checkLegal, checkAddUp, checkDense)
+	a.count(entries, checkAfter, checkLegal, checkAddUp, checkNoGaps)
 	a.count(blocks, checkChain, checkTime, checkReadable, checkOutbox)
 	a.checkBudgets()
 	return nil

@@ -167,7 +167,7 @@ func (a *audit) readAllocations(ctx context.Context) error {
 		var owners []ledger.OrderKey
 		var attempts []uint32
 		for _, row := range rows {
-			a.count(1, checkReadable, checkBelongs)
+			a.count(1, checkReadable, checkParentExists)
 			k, attempt, refund, err := a.s.keys.AllocationOf(row.Key)
 			if err != nil {
 				a.report(checkReadable, "allocation key %x cannot be read", row.Key)
@@ -187,7 +187,7 @@ func (a *audit) readAllocations(ctx context.Context) error {
 		})
 		for i, ok := range exist {
 			if !ok {
-				a.report(checkBelongs, "the allocation of %s of tenant %s, attempt %d, belongs to no reservation", owners[i], owners[i].Tenant, attempts[i])
+				a.report(checkParentExists, "the allocation of %s of tenant %s, attempt %d, belongs to no reservation", owners[i], owners[i].Tenant, attempts[i])
 			}
 		}
 		return err

@@ -63,7 +63,7 @@ func (a *audit) visitTransferTotal(ctx context.Context, k []byte) error {
 	})
 	switch {
 	case errors.Is(err, &ledger.Rejection{Code: ledger.BudgetNotFound}):
-		a.report(checkBelongs, "a region transfer counter belongs to budget %s of tenant %s, which does not exist", id, id.Tenant)
+		a.report(checkParentExists, "a region transfer counter belongs to budget %s of tenant %s, which does not exist", id, id.Tenant)
 		return nil
 	case schema.IsCorrupt(err), more:
 		return nil

@@ -158,7 +158,7 @@ func (s *Auditor) replayFrom(ctx context.Context, begin *schema.Begin, b *ledger
 // is no such block.
 func (w *walker) checkTail(row *ledger.Bucket, tail uint64) {
 	if tail != 0 {
-		w.report(checkDense, "bucket %s has block %d, but its row says that entry %d is its last", w.bucket, tail, row.Seq)
+		w.report(checkNoGaps, "bucket %s has block %d, but its row says that entry %d is its last", w.bucket, tail, row.Seq)
 	}
 }
 

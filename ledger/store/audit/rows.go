@@ -17,7 +17,7 @@ func (a *audit) readReservations(ctx context.Context) error {
 		var quoted []ledger.OrderKey
 		for _, row := range rows {
 			n++
-			a.count(1, checkReadable, checkBelongs, checkState, checkHolder, checkUnique, checkLimits, checkEventSeq)
+			a.count(1, checkReadable, checkParentExists, checkState, checkHolder, checkUnique, checkLimits, checkEventSeq)
 			if err := a.s.keys.ReadReservation(row, a.interned, &a.row); err != nil {
 				a.report(checkReadable, "reservation row %q cannot be read: %v", row.Key, schema.Unwrapped(err))
 				continue
@@ -95,7 +95,7 @@ func (a *audit) visitReservation(ctx context.Context, res *ledger.Reservation) e
 			return err
 		}
 		if !ok {
-			a.report(checkBelongs, "reservation %s of tenant %s, attempt %d is in bucket %s, which does not exist", res.Key, res.Key.Tenant, at.Number, at.Leg.Bucket)
+			a.report(checkParentExists, "reservation %s of tenant %s, attempt %d is in bucket %s, which does not exist", res.Key, res.Key.Tenant, at.Number, at.Leg.Bucket)
 		}
 		if err := a.rewindAdjustments(ctx, k, steps); err != nil {
 			return err

@@ -32,7 +32,7 @@ func (a *audit) readTrimmed(ctx context.Context) error {
 				return err
 			}
 			if !ok {
-				a.report(checkBelongs, "a trim marker refers to bucket %s of tenant %s, which does not exist", id, id.Budget.Tenant)
+				a.report(checkParentExists, "a trim marker refers to bucket %s of tenant %s, which does not exist", id, id.Budget.Tenant)
 			}
 		}
 	}

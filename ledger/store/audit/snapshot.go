@@ -139,7 +139,7 @@ func (a *audit) addBudget(b *ledger.Budget, buckets []ledger.Bucket, tails []uin
 		if int(k.ID.Index) < b.TotalBuckets() {
 			allocated++
 		} else if k.ID.Index != ledger.Unallocated {
-			a.report(checkBelongs, "bucket %s is not one of the budget's %d buckets", k.ID, b.TotalBuckets())
+			a.report(checkParentExists, "bucket %s is not one of the budget's %d buckets", k.ID, b.TotalBuckets())
 		}
 		a.checkBalances(k)
 		w := walker{bucket: k.ID, report: a.report}
@@ -150,7 +150,7 @@ func (a *audit) addBudget(b *ledger.Budget, buckets []ledger.Bucket, tails []uin
 		}
 	}
 	if allocated != b.TotalBuckets() {
-		a.report(checkBelongs, "budget %s has %d of its %d bucket rows", b.ID, allocated, b.TotalBuckets())
+		a.report(checkParentExists, "budget %s has %d of its %d bucket rows", b.ID, allocated, b.TotalBuckets())
 	}
 	if violation := describeImbalance(&total); violation != "" {
 		a.report(checkAddUp, "over all buckets of budget %s %s", b.ID, violation)
@@ -163,7 +163,7 @@ func (a *audit) addBudget(b *ledger.Budget, buckets []ledger.Bucket, tails []uin
 }
 
 func (a *audit) checkBalances(k *bucketAudit) {
-	a.count(1, checkReadable, checkBelongs, checkLegal, checkAddUp)
+	a.count(1, checkReadable, checkParentExists, checkLegal, checkAddUp)
 	if violation := describeIllegal(&k.Balances, k.Floor(k.budget.Policy.Floor())); violation != "" {
 		a.report(checkLegal, "in the row of bucket %s %s", k.ID, violation)
 	}
@@ -206,7 +206,7 @@ func (a *audit) readOrphans(ctx context.Context) error {
 				return err
 			}
 			if !ok {
-				a.report(checkBelongs, "bucket %s of tenant %s belongs to no budget", id, id.Budget.Tenant)
+				a.report(checkParentExists, "bucket %s of tenant %s belongs to no budget", id, id.Budget.Tenant)
 			}
 		}
 		return nil
@@ -263,7 +263,7 @@ func (a *audit) checkGap(ctx context.Context, rng kv.Range) error {
 			return err
 		}
 		if !ok {
-			a.report(checkBelongs, "blocks of bucket %s of tenant %s belong to no bucket", id, id.Budget.Tenant)
+			a.report(checkParentExists, "blocks of bucket %s of tenant %s belong to no bucket", id, id.Budget.Tenant)
 		}
 		rng.Begin = a.s.keys.Table(schema.TableBlock).Bucket(id).All().End
 	}

@@ -18,7 +18,7 @@ func (a *audit) readReceipts(ctx context.Context) error {
 	err := a.s.db.Scan(ctx, a.s.keys.Table(schema.TableReceipt).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
 			n++
-			a.count(1, checkReadable, checkBelongs, checkBudgetReceipts)
+			a.count(1, checkReadable, checkParentExists, checkBudgetReceipts)
 			if err := a.visitReceipt(ctx, row); err != nil {
 				return err
 			}
@@ -54,7 +54,7 @@ func (a *audit) visitReceipt(ctx context.Context, row kv.KeyValue) error {
 	if b == nil {
 		ok, err := a.exists(ctx, a.s.keys.Budget(rc.Budget))
 		if err == nil && !ok {
-			a.report(checkBelongs, "receipt %s of tenant %s belongs to budget %s, which does not exist", id, tenant, rc.Budget)
+			a.report(checkParentExists, "receipt %s of tenant %s belongs to budget %s, which does not exist", id, tenant, rc.Budget)
 		}
 		return err
 	}
@@ -227,7 +227,7 @@ func (a *audit) readOutbox(ctx context.Context) error {
 	return a.s.db.Scan(ctx, a.s.keys.Table(schema.TableOutbox).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
 			n++
-			a.count(1, checkReadable, checkBelongs, checkOutboxOrder)
+			a.count(1, checkReadable, checkParentExists, checkOutboxOrder)
 			if err := a.visitPointer(ctx, row); err != nil {
 				return err
 			}
@@ -253,7 +253,7 @@ func (a *audit) visitPointer(ctx context.Context, row kv.KeyValue) error {
 		return err
 	}
 	if !ok {
-		a.report(checkBelongs, "outbox pointer %x refers to bucket %s of tenant %s, which does not exist", row.Key, id, id.Budget.Tenant)
+		a.report(checkParentExists, "outbox pointer %x refers to bucket %s of tenant %s, which does not exist", row.Key, id, id.Budget.Tenant)
 	}
 	if k == nil || first > k.Seq { // newer than the snapshot
 		if ok {

@@ -34,7 +34,8 @@ type Verification struct {
 // result with the bucket's row. It reads in one transaction, so concurrent writes cause no false positives. floor is
 // the bucket's lowest legal available balance. every is the minimum interval between the starts of RoundAll rounds.
 //
-// The checkpoint write is fenced if ctx carries a term. Concurrent calls for one bucket are safe but duplicate work.
+// The checkpoint is not written if ctx carries a leader term that has ended. Concurrent calls for one bucket are safe
+// but duplicate work.
 func (s *Auditor) VerifyNext(ctx context.Context, id ledger.BucketID, floor int64, round schema.Round, every time.Duration) (Verification, error) {
 	var out Verification
 	var prev, current schema.Verified
@@ -128,7 +129,7 @@ func (s *Auditor) verifyStep(r kv.Reader, row kv.Value, floor int64, v *schema.V
 		return err
 	}
 	if !ok {
-		problem(checkBelongs, "bucket %s has no row", id)
+		problem(checkParentExists, "bucket %s has no row", id)
 		return nil
 	}
 	bucket, err := schema.DecodeBucket(id, raw)
@@ -149,7 +150,7 @@ func (s *Auditor) verifyStep(r kv.Reader, row kv.Value, floor int64, v *schema.V
 	out.From, out.To, out.Head, out.More = v.Seq, w.seq, bucket.Seq, more
 	switch {
 	case w.seq > bucket.Seq:
-		problem(checkDense, "the ledger of bucket %s goes on to entry %d, its row says that entry %d is its last", id, w.seq, bucket.Seq)
+		problem(checkNoGaps, "the ledger of bucket %s goes on to entry %d, its row says that entry %d is its last", id, w.seq, bucket.Seq)
 	case !more:
 		w.finish(&bucket)
 		if w.blocks == 0 && w.seq > 0 && schema.UnixMilli(bucket.Time) != w.time {

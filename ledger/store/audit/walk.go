@@ -95,7 +95,7 @@ func (w *walker) block(k, v []byte) {
 // checkHeader checks a block against its predecessor.
 func (w *walker) checkHeader(first uint64, h *schema.BlockHeader) {
 	if h.First != first {
-		w.report(checkDense, "block %d of bucket %s says that it begins with entry %d", first, w.bucket, h.First)
+		w.report(checkNoGaps, "block %d of bucket %s says that it begins with entry %d", first, w.bucket, h.First)
 	}
 	switch {
 	case w.lost:
@@ -103,7 +103,7 @@ func (w *walker) checkHeader(first uint64, h *schema.BlockHeader) {
 	case first > w.seq+1:
 		w.reportGap(first - 1)
 	case first <= w.seq:
-		w.report(checkDense, "block %d of bucket %s follows entry %d, which should be followed by entry %d", first, w.bucket, w.seq, w.seq+1)
+		w.report(checkNoGaps, "block %d of bucket %s follows entry %d, which should be followed by entry %d", first, w.bucket, w.seq, w.seq+1)
 		w.seq = first - 1
 	}
 	if h.Prev != w.hash && !w.afterGap { // after a gap, the predecessor's hash is unknown
@@ -124,7 +124,7 @@ func (w *walker) checkHeader(first uint64, h *schema.BlockHeader) {
 // reportGap reports that the entries up to last are missing. The message is the same whether or not more entries
 // follow, so the problem keeps its identity as the ledger grows.
 func (w *walker) reportGap(last uint64) {
-	w.report(checkDense, "entries %d to %d of bucket %s are missing", w.seq+1, last, w.bucket)
+	w.report(checkNoGaps, "entries %d to %d of bucket %s are missing", w.seq+1, last, w.bucket)
 	w.damaged = append(w.damaged, span{w.seq + 1, last})
 	w.seq, w.afterGap, w.hasGaps = last, true, true
 }
@@ -249,7 +249,7 @@ func (w *walker) finish(row *ledger.Bucket) {
 		return
 	}
 	if w.seq != row.Seq {
-		w.report(checkDense, "the ledger of bucket %s ends with entry %d, its row says %d", w.bucket, w.seq, row.Seq)
+		w.report(checkNoGaps, "the ledger of bucket %s ends with entry %d, its row says %d", w.bucket, w.seq, row.Seq)
 	}
 	if w.hash != row.Hash {
 		w.report(checkChain, "the last block of bucket %s has hash %x, its row says %x", w.bucket, w.hash[:8], row.Hash[:8])

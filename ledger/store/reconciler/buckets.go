@@ -39,7 +39,7 @@ func (r *Reconciler) RestoreEvents(ctx context.Context, c casefile.Case) (events
 	return events, r.CloseCase(ctx, c, "its events were restored")
 }
 
-// Settled reports whether an operator has closed the case for exactly this difference.
+// Settled reports whether an operator has dismissed c; see [casefile.Case.Settled].
 func (r *Reconciler) Settled(ctx context.Context, c casefile.Case) (settled bool, err error) {
 	err = r.db.Read(ctx, func(tx kv.Reader) error {
 		cur, err := r.cases.Find(tx, c.Tenant, c.ID())

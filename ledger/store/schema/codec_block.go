@@ -12,11 +12,11 @@ import (
 const (
 	// MaxBlockBytes is the size limit of a block. Even with the largest entry, a block stays below 64 KiB.
 	MaxBlockBytes = 62 << 10
-	// fullBlockEntries limits the entries per block. The order index processes a block in one transaction, which fits
+	// maxWrittenEntries limits the entries per block. The order index processes a block in one transaction, which fits
 	// this many entries with the longest names and attributes.
-	fullBlockEntries = 512
-	// maxBlockEntries is the largest entry count that a decoder accepts.
-	maxBlockEntries = 1 << 14
+	maxWrittenEntries = 512
+	// maxDecodedEntries is the largest entry count that a decoder accepts.
+	maxDecodedEntries = 1 << 14
 	// MaxDueItems is the maximum number of reservations per expiry row.
 	MaxDueItems = 256
 )
@@ -102,7 +102,7 @@ func (w *BlockWriter) Add(en *ledger.Entry) {
 
 // Full reports whether the next entry must start a new block.
 func (w *BlockWriter) Full() bool {
-	return len(w.Entries) >= MaxBlockBytes-2048 || w.Count >= fullBlockEntries
+	return len(w.Entries) >= MaxBlockBytes-2048 || w.Count >= maxWrittenEntries
 }
 
 // Seal returns the block's value and resets the writer.
@@ -158,7 +158,7 @@ func (s *Keys) ReadBlock(k, v []byte) (*ledger.Block, error) {
 		return nil, fmt.Errorf("block %d of %s says it has %d entries from %d", first, b.Bucket, h.Count, h.First)
 	}
 	b.First, b.Prev, b.Time, b.Writer = first, h.Prev, h.At(), string(h.Writer)
-	b.Entries = make([]ledger.Entry, 0, min(h.Count, fullBlockEntries))
+	b.Entries = make([]ledger.Entry, 0, min(h.Count, maxWrittenEntries))
 	var e RawEntry
 	actor := "" // shared by a run of entries
 	for i := uint64(0); i < h.Count && !h.Entries.Bad; i++ {

@@ -177,7 +177,7 @@ func (h *BlockHeader) At() time.Time {
 // ReadHeader decodes the header of a block's value.
 func ReadHeader(v []byte) (h BlockHeader, err error) {
 	d, version := newVersionedDec(v, blockCompact)
-	h.Count, h.First, h.Prev, h.Time, h.Writer = d.bounded(maxBlockEntries), d.uvarint(), d.hash(), d.svarint(), d.take(d.uvarint())
+	h.Count, h.First, h.Prev, h.Time, h.Writer = d.bounded(maxDecodedEntries), d.uvarint(), d.hash(), d.svarint(), d.take(d.uvarint())
 	if h.Count == 0 {
 		d.fail(ErrValue)
 	}

@@ -117,12 +117,12 @@ func (f *file) Blocks(_ context.Context, bucket uint16, entry uint64) iter.Seq2[
 	return func(yield func(*archive.Block, error) bool) {
 		for i, b := range f.BlockRows {
 			id, first := parseBlockKey(b.Key)
-			containsEntry := i == len(f.BlockRows)-1
-			if !containsEntry {
-				next, after := parseBlockKey(f.BlockRows[i+1].Key)
-				containsEntry = next != id || after > entry
+			reachesEntry := i == len(f.BlockRows)-1
+			if !reachesEntry {
+				next, nextFirst := parseBlockKey(f.BlockRows[i+1].Key)
+				reachesEntry = next != id || nextFirst > entry
 			}
-			if id == bucket && (first >= entry || containsEntry) && !yield(&b, nil) {
+			if id == bucket && (first >= entry || reachesEntry) && !yield(&b, nil) {
 				return
 			}
 		}

@@ -22,7 +22,8 @@ type decoder struct {
 
 var decoders = sync.Pool{New: func() any { return new(decoder) }}
 
-// skipNameCheck turns off the tokenizer's search for duplicate names, which cannot know that a field has two names.
+// skipNameCheck turns off the tokenizer's search for duplicate names. The decoder detects duplicates itself, because a
+// field has both a JSON name and a Protobuf name.
 var skipNameCheck = jsontext.AllowDuplicateNames(true)
 
 // Unmarshal decodes b into m, which must be empty. If it returns false, m may be partly set. The result does not refer to b.
