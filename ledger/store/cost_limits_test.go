@@ -103,7 +103,7 @@ func TestAllocationsPerOrderWithLimits(t *testing.T) {
 	if invariant.Enabled || ok && strings.Contains(info.String(), "-gcflags") {
 		t.Skip("invariant checks and other compiler flags change the number of allocations")
 	}
-	const allowed = 34
+	const allowed = 30
 	// storetest.New would wrap the engine to count rounds of reads, which allocates more than the store does.
 	bare, err := store.Open(t.Context(), testengine.Embedded(t, vfs.NewMem(), nil), store.Options{Writer: "n1", Prefix: []byte("coffer")})
 	if err != nil {
