@@ -26,7 +26,7 @@ cmd/coffer/commandline:
 cmd/coffer/demo: cmd/coffer/storage cmd/coffer/terminal ledger ledger/kv ledger/payment ledger/saga ledger/store/... node proto/gen rpc rpc/client rpc/receiver
 cmd/coffer/evidence: ledger ledger/store/audit ledger/store/schema ledger/store/views proto/gen rpc/client rpc/convert
 cmd/coffer/ingest: cmd/coffer/internal/table cmd/coffer/terminal ledger proto/gen rpc/bulk
-cmd/coffer/internal: bench bench/fdbserver cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/coupon ledger/event ledger/kv ledger/saga ledger/store/... ledger/work node node/faults node/files proto/gen rpc rpc/access rpc/client rpc/codec rpc/convert rpc/participant rpc/receiver shard
+cmd/coffer/internal: bench bench/fdbserver cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/coupon ledger/event ledger/kv ledger/saga ledger/store/... ledger/work node node/faults node/files proto/gen rpc rpc/access rpc/client rpc/codec rpc/convert rpc/participant rpc/receiver rpc/tabular shard
 cmd/coffer/internal/app: cmd/coffer/commandline cmd/coffer/internal cmd/coffer/internal/cli cmd/coffer/terminal ledger/store/schema
 cmd/coffer/internal/cli: cmd/coffer/commandline cmd/coffer/internal/table cmd/coffer/storage cmd/coffer/terminal ledger node node/files proto/gen rpc/access rpc/client
 cmd/coffer/internal/display: cmd/coffer/internal/cli cmd/coffer/terminal ledger proto/gen rpc/client
@@ -71,7 +71,7 @@ ledger/store/cluster: ledger ledger/kv ledger/store/db ledger/store/schema
 ledger/store/coupons: ledger ledger/coupon ledger/kv ledger/store/db ledger/store/limits ledger/store/schema ledger/work
 ledger/store/db: ledger ledger/kv ledger/store/schema
 ledger/store/facts: ledger ledger/casefile ledger/fact ledger/kv ledger/payment ledger/store/cases ledger/store/db ledger/store/schema ledger/work
-ledger/store/jobs: ledger ledger/kv ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/facts ledger/store/payments ledger/store/queues ledger/store/sagas ledger/store/schema ledger/work
+ledger/store/jobs: ledger ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/facts ledger/store/payments ledger/store/queues ledger/store/sagas ledger/store/schema ledger/work
 ledger/store/limits: ledger ledger/approval ledger/kv ledger/store/approvals ledger/store/db ledger/store/schema
 ledger/store/lists: ledger ledger/event ledger/kv ledger/store/calls ledger/store/db ledger/store/outbox ledger/store/schema ledger/store/views
 ledger/store/outbox: ledger ledger/casefile ledger/event ledger/kv ledger/store/cases ledger/store/db ledger/store/schema
