@@ -22,8 +22,8 @@ type action struct {
 	procedure string
 	// confirm builds the confirmation page.
 	confirm func(*visit) (*confirmation, error)
-	// do makes the change and returns the URL to redirect to.
-	do func(*visit) (to string, err error)
+	// submit makes the change and returns the URL to redirect to.
+	submit func(*visit) (to string, err error)
 	// flash is the success message for the next page.
 	flash string
 }
@@ -75,9 +75,9 @@ var actions = map[string]action{
 	"retry-fact":   {cofferv1connect.FactServiceRetryFactProcedure, (*visit).confirmRetryFact, (*visit).retryFact, "The message was processed again."},
 	"resolve-fact": {cofferv1connect.FactServiceResolveFactProcedure, (*visit).confirmResolveFact, (*visit).resolveFact, "The message is resolved."},
 
-	"close-cases":  {cofferv1connect.CaseServiceCloseCaseProcedure, closeCases.confirm, closeCases.do, "The cases are closed."},
-	"repair-cases": {cofferv1connect.ReservationServiceExecuteProcedure, repairCases.confirm, repairCases.do, "The repairs were recorded. Each case closes once its discrepancy is gone."},
-	"retry-facts":  {cofferv1connect.FactServiceRetryFactProcedure, retryFacts.confirm, retryFacts.do, "The messages were processed again."},
+	"close-cases":  {cofferv1connect.CaseServiceCloseCaseProcedure, closeCases.confirm, closeCases.submit, "The cases are closed."},
+	"repair-cases": {cofferv1connect.ReservationServiceExecuteProcedure, repairCases.confirm, repairCases.submit, "The repairs were recorded. Each case closes once its discrepancy is gone."},
+	"retry-facts":  {cofferv1connect.FactServiceRetryFactProcedure, retryFacts.confirm, retryFacts.submit, "The messages were processed again."},
 
 	"pause":  {cofferv1connect.SinkServicePauseSinkProcedure, (*visit).confirmPause, (*visit).pause, "Deliveries are paused. Undelivered events are kept."},
 	"resume": {cofferv1connect.SinkServiceResumeSinkProcedure, (*visit).confirmResume, (*visit).resume, "Deliveries have resumed."},
@@ -101,7 +101,7 @@ var actions = map[string]action{
 	"undrain":        {cofferv1connect.OperatorServiceDrainNodeProcedure, (*visit).confirmUndrain, (*visit).undrain, "The node accepts buckets again."},
 	"drain-region":   {cofferv1connect.OperatorServiceDrainRegionProcedure, (*visit).confirmDrainRegion, (*visit).drainRegion, "The region is being drained."},
 	"undrain-region": {cofferv1connect.OperatorServiceDrainRegionProcedure, (*visit).confirmUndrainRegion, (*visit).undrainRegion, "The region receives funds again."},
-	"live":           {cofferv1connect.OperatorServiceGoLiveProcedure, (*visit).confirmLive, (*visit).live, "The store is live. Pending messages are being sent."},
+	"live":           {cofferv1connect.OperatorServiceGoLiveProcedure, (*visit).confirmGoLive, (*visit).goLive, "The store is live. Pending messages are being sent."},
 }
 
 // confirmation is the page that previews an action and holds its form.
@@ -110,23 +110,25 @@ type confirmation struct {
 	// Changes lists the values that the command would change.
 	Changes []change
 	// Summary describes what the action would create or affect. It replaces the display of hidden fields.
-	Summary []term
+	Summary []labeledText
 	// Events describes the events that the command would emit.
 	Events string
 	Fields []field
-	// Check is true if submitting the form shows a preview instead of performing the action.
-	Check bool
+	// NeedsPreview is true if submitting the form shows a preview instead of performing the action.
+	NeedsPreview bool
 	// Editable is true if the page is a preview, which links back to the form.
 	Editable bool
 	// Button is the label of the submit button. If it is empty, the action is not available.
 	Button string
+	// Danger marks the button as destructive.
 	Danger bool
 	// Back is the URL of the cancel link.
 	Back string
-	CLI  string
+	// CLI is the equivalent command line.
+	CLI string
 
-	// Fault is the error from the last submission or from the preview.
-	Fault *userError
+	// Error is the error from the last submission or from the preview.
+	Error *userError
 }
 
 // change is a value before and after.
@@ -141,11 +143,11 @@ type field struct {
 	Suggestions              []string
 	Hidden, Optional         bool
 	Wide                     bool // spans both columns of a grouped form
-	Max                      int
+	Max                      int  // maximum length
 }
 
-// restore sets the fields that the request has to their submitted values.
-func (v *visit) restore(fields []field) {
+// restoreValues fills fields with the values in the request, where present.
+func (v *visit) restoreValues(fields []field) {
 	for i := range fields {
 		if f := &fields[i]; v.r.Form.Has(f.Name) {
 			f.Value = v.arg(f.Name)
@@ -155,24 +157,24 @@ func (v *visit) restore(fields []field) {
 
 // confirm serves an action's confirmation page.
 func (v *visit) confirm(a action) {
-	q, err := a.confirm(v)
+	form, err := a.confirm(v)
 	if err != nil {
 		v.renderError(err)
 		return
 	}
-	v.renderConfirmation(q, http.StatusOK)
+	v.renderConfirmation(form, http.StatusOK)
 }
 
-// do performs an action and redirects, or shows the form again with the error.
-func (v *visit) do(a action) {
+// submit performs an action and redirects, or shows the form again with the error.
+func (v *visit) submit(a action) {
 	key, ok := formKey(v.secret, v.r.PostFormValue("form"))
-	t := userError{
+	problem := userError{
 		Title: "Nothing was changed", Text: "This form belongs to another session or was modified. Review it and submit it again.",
 		status: http.StatusForbidden,
 	}
 	if ok {
 		v.key = key
-		to, err := a.do(v)
+		to, err := a.submit(v)
 		if d := detailOf(err); d.GetReason() == approvalRequired { // show the new approval request, so that the form is not resubmitted
 			to, err = v.To("approval", "id", d.GetApprovalId()), nil
 		}
@@ -180,35 +182,35 @@ func (v *visit) do(a action) {
 			seeOther(v.w, to)
 			return
 		}
-		t = userErrorOf(err)
+		problem = userErrorOf(err)
 	}
-	if !t.unknown {
+	if !problem.outcomeUnknown {
 		v.key = newKey()
 	}
-	q, err := a.confirm(v)
+	form, err := a.confirm(v)
 	if err != nil { // the action's target no longer exists
-		v.renderUserError(t)
+		v.renderUserError(problem)
 		return
 	}
-	if t.unknown {
-		t.Next = "Submit the form again. It takes effect only once."
+	if problem.outcomeUnknown {
+		problem.Next = "Submit the form again. It takes effect only once."
 	}
-	if q.Fault == nil || !ok || t.unknown { // otherwise keep the preview's error
-		q.Fault = &t
+	if form.Error == nil || !ok || problem.outcomeUnknown { // otherwise keep the preview's error
+		form.Error = &problem
 	}
-	v.renderConfirmation(q, t.status)
+	v.renderConfirmation(form, problem.status)
 }
 
-func (v *visit) renderConfirmation(q *confirmation, status int) {
-	v.render(&page{Title: q.Title, Area: q.Area, Name: "confirmation", Data: q, CLI: q.CLI, Status: status})
+func (v *visit) renderConfirmation(form *confirmation, status int) {
+	v.render(&page{Title: form.Title, Area: form.Area, Name: "confirmation", Data: form, CLI: form.CLI, Status: status})
 }
 
 // HiddenFields returns the request parameters that the form must pass on as hidden fields.
 func (f frame) HiddenFields() (out []field) {
-	q, _ := f.Data.(*confirmation)
+	form, _ := f.Data.(*confirmation)
 	for name, values := range f.r.Form {
-		sameName := func(k field) bool { return k.Name == name }
-		if name != "form" && name != "said" && name != "edit" && !slices.ContainsFunc(q.Fields, sameName) {
+		sameName := func(other field) bool { return other.Name == name }
+		if name != "form" && name != "done" && name != "edit" && !slices.ContainsFunc(form.Fields, sameName) {
 			out = append(out, field{Name: name, Value: values[0]})
 		}
 	}
@@ -249,11 +251,11 @@ func (v *visit) successURL(err error, page string, pairs ...string) (string, err
 	if err != nil {
 		return "", err
 	}
-	return v.To(page, append(pairs, "said", v.Path())...), nil
+	return v.To(page, append(pairs, "done", v.Path())...), nil
 }
 
-// maxID is the maximum length of an API id, in bytes.
-const maxID = 128
+// maxIDBytes is the maximum length of an API id, in bytes.
+const maxIDBytes = 128
 
 // reasonField returns the form field for the reason of a change.
 func reasonField(v *visit, hint string) field {
@@ -264,14 +266,14 @@ func reasonField(v *visit, hint string) field {
 // their idempotency key.
 func (v *visit) attributedReason() (string, error) {
 	reason := v.arg("reason")
-	tail := fmt.Sprintf(" (%s, %s)", cmp.Or(v.person.Name, "console"), v.key)
-	switch room := maxID - len(tail); {
+	suffix := fmt.Sprintf(" (%s, %s)", cmp.Or(v.person.Name, "console"), v.key)
+	switch maxBytes := maxIDBytes - len(suffix); {
 	case reason == "":
-		return "", badField("Enter a reason; it is recorded with the ledger entry.")
-	case len(reason) > room || !utf8.ValidString(reason):
-		return "", badField(fmt.Sprintf("The reason has %d bytes (allowed: up to %d).", len(reason), room))
+		return "", formError("Enter a reason; it is recorded with the ledger entry.")
+	case len(reason) > maxBytes || !utf8.ValidString(reason):
+		return "", formError(fmt.Sprintf("The reason has %d bytes (allowed: up to %d).", len(reason), maxBytes))
 	}
-	return reason + tail, nil
+	return reason + suffix, nil
 }
 
 // formKeySuffix matches the form key at the end of an attributed reason.
@@ -280,8 +282,8 @@ var formKeySuffix = regexp.MustCompile(`, [A-Z2-7]{13}\)$`)
 // displayReason removes the form key from a reason that attributedReason returned. Other strings are unchanged.
 func displayReason(reason string) string { return formKeySuffix.ReplaceAllString(reason, ")") }
 
-// badField is a form validation error.
-type badField string
+// formError is a form validation error.
+type formError string
 
 // Error returns the message.
-func (e badField) Error() string { return string(e) }
+func (e formError) Error() string { return string(e) }

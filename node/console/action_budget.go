@@ -34,12 +34,12 @@ func areaOf(b *cofferv1.Budget) string {
 }
 
 func (v *visit) confirmFreeze() (*confirmation, error) {
-	q, _, err := v.budgetForm("Freeze", "freeze")
+	form, _, err := v.budgetForm("Freeze", "freeze")
 	if err != nil {
 		return nil, err
 	}
-	q.Text, q.Danger = "New orders will be refused. Existing holds can still be paid, released and refunded.", true
-	return q, v.preview(q, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Freeze{
+	form.Text, form.Danger = "New orders will be refused. Existing holds can still be paid, released and refunded.", true
+	return form, v.preview(form, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Freeze{
 		Freeze: &cofferv1.FreezeBudgetRequest{Budget: v.arg("id"), IdempotencyKey: v.key},
 	}})
 }
@@ -54,12 +54,12 @@ func (v *visit) freeze() (string, error) {
 }
 
 func (v *visit) confirmUnfreeze() (*confirmation, error) {
-	q, _, err := v.budgetForm("Unfreeze", "unfreeze")
+	form, _, err := v.budgetForm("Unfreeze", "unfreeze")
 	if err != nil {
 		return nil, err
 	}
-	q.Text = "New orders will be accepted again."
-	return q, v.preview(q, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Unfreeze{
+	form.Text = "New orders will be accepted again."
+	return form, v.preview(form, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Unfreeze{
 		Unfreeze: &cofferv1.UnfreezeBudgetRequest{Budget: v.arg("id"), IdempotencyKey: v.key},
 	}})
 }
@@ -74,15 +74,15 @@ func (v *visit) unfreeze() (string, error) {
 }
 
 func (v *visit) confirmReshard() (*confirmation, error) {
-	q, b, err := v.budgetForm("Reshard", "reshard")
+	form, b, err := v.budgetForm("Reshard", "reshard")
 	if err != nil {
 		return nil, err
 	}
-	q.Text = "More buckets handle more concurrent orders; fewer buckets need less rebalancing. Orders continue during the change."
+	form.Text = "More buckets handle more concurrent orders; fewer buckets need less rebalancing. Orders continue during the change."
 	hint := fmt.Sprintf("1 to 256; currently %d", b.GetBuckets())
-	q.Fields = append([]field{{Name: "buckets", Label: "Buckets", Hint: hint, Value: v.arg("buckets"), Kind: "number", Max: 3}}, q.Fields...)
-	q.CLI += " BUCKETS"
-	return v.withPreview(q, nil, func() (*cofferv1.PreviewRequest, error) {
+	form.Fields = append([]field{{Name: "buckets", Label: "Buckets", Hint: hint, Value: v.arg("buckets"), Kind: "number", Max: 3}}, form.Fields...)
+	form.CLI += " BUCKETS"
+	return v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {
 		m, err := v.reshardRequest()
 		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Reshard{Reshard: m}}, err
 	}), nil
@@ -92,7 +92,7 @@ func (v *visit) confirmReshard() (*confirmation, error) {
 func (v *visit) reshardRequest() (*cofferv1.ReshardBudgetRequest, error) {
 	n, err := strconv.ParseUint(v.arg("buckets"), 10, 32)
 	if err != nil {
-		return nil, badField("Enter the number of buckets (allowed: 1 to 256).")
+		return nil, formError("Enter the number of buckets (allowed: 1 to 256).")
 	}
 	key, err := v.attributedReason()
 	return &cofferv1.ReshardBudgetRequest{Budget: v.arg("id"), Buckets: uint32(n), IdempotencyKey: key}, err
@@ -114,7 +114,7 @@ func (v *visit) budgetFields(b *cofferv1.Budget) []field {
 		spent = strconv.FormatUint(uint64(n), 10)
 	}
 	return []field{
-		{Name: "name", Label: "Name", Value: b.GetDisplayName(), Max: maxID, Optional: true},
+		{Name: "name", Label: "Name", Value: b.GetDisplayName(), Max: maxIDBytes, Optional: true},
 		{Name: "from", Label: "New orders from", Hint: "Time in " + v.Zone(), Value: inputTime(b.GetStartTime(), v.zone), Kind: "datetime-local", Optional: true},
 		{Name: "until", Label: "New orders until", Hint: "Time in " + v.Zone() + ". Existing holds can still be paid afterwards", Value: inputTime(b.GetEndTime(), v.zone), Kind: "datetime-local", Optional: true},
 		{Name: "spent", Label: "Alert when this percentage is spent or held", Value: spent, Kind: "number", Optional: true},
@@ -124,16 +124,16 @@ func (v *visit) budgetFields(b *cofferv1.Budget) []field {
 }
 
 func (v *visit) confirmUpdate() (*confirmation, error) {
-	q, b, err := v.budgetForm("Edit", "update")
+	form, b, err := v.budgetForm("Edit", "update")
 	if err != nil {
 		return nil, err
 	}
 	fields := append(v.budgetFields(b), field{Name: "zone", Value: v.Zone(), Hidden: true})
-	v.restore(fields)
-	q.Button = "Save changes"
-	q.Text = "The change applies immediately, including to existing holds."
-	q.Fields = append(append(fields, q.Fields...), field{Name: "version", Value: strconv.FormatUint(b.GetVersion(), 10), Hidden: true})
-	return v.withPreview(q, nil, func() (*cofferv1.PreviewRequest, error) {
+	v.restoreValues(fields)
+	form.Button = "Save changes"
+	form.Text = "The change applies immediately, including to existing holds."
+	form.Fields = append(append(fields, form.Fields...), field{Name: "version", Value: strconv.FormatUint(b.GetVersion(), 10), Hidden: true})
+	return v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {
 		m, err := v.updateRequest()
 		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Update{Update: m}}, err
 	}), nil
@@ -149,10 +149,10 @@ func (v *visit) updateRequest() (m *cofferv1.UpdateBudgetRequest, err error) {
 	if m.Version, err = v.versionArg(); err != nil {
 		return nil, err
 	}
-	if m.StartTime, err = v.boundArg("from"); err != nil {
+	if m.StartTime, err = v.scheduleArg("from"); err != nil {
 		return nil, err
 	}
-	if m.EndTime, err = v.boundArg("until"); err != nil {
+	if m.EndTime, err = v.scheduleArg("until"); err != nil {
 		return nil, err
 	}
 	if m.Alerts, err = v.alerts(); err != nil {
@@ -166,13 +166,13 @@ func (v *visit) updateRequest() (m *cofferv1.UpdateBudgetRequest, err error) {
 func (v *visit) versionArg() (uint64, error) {
 	version, err := strconv.ParseUint(v.arg("version"), 10, 64)
 	if err != nil {
-		return 0, badField("The form has no budget version; open it again.")
+		return 0, formError("The form has no budget version; open it again.")
 	}
 	return version, nil
 }
 
-// boundArg parses a budget's start or end time. Empty input yields the Unix epoch, which clears the bound.
-func (v *visit) boundArg(name string) (*timestamppb.Timestamp, error) {
+// scheduleArg parses a budget's start or end time. Empty input yields the Unix epoch, which clears the bound.
+func (v *visit) scheduleArg(name string) (*timestamppb.Timestamp, error) {
 	if v.arg(name) == "" {
 		return &timestamppb.Timestamp{}, nil
 	}
@@ -185,14 +185,14 @@ func (v *visit) alerts() (*cofferv1.BudgetAlerts, error) {
 	if s := v.arg("spent"); s != "" {
 		n, err := strconv.ParseUint(s, 10, 32)
 		if err != nil {
-			return nil, badField(fmt.Sprintf("The alert threshold is %q percent (allowed: 1 to 100).", s))
+			return nil, formError(fmt.Sprintf("The alert threshold is %q percent (allowed: 1 to 100).", s))
 		}
 		a.SpentPercent = uint32(n)
 	}
 	if s := v.arg("dry"); s != "" {
 		d, err := bounds.ParseDuration(s)
 		if err != nil {
-			return nil, badField(fmt.Sprintf("The alert's lead time is %q (allowed: a duration such as 2h or 90m).", s))
+			return nil, formError(fmt.Sprintf("The alert's lead time is %q (allowed: a duration such as 2h or 90m).", s))
 		}
 		a.DryWithin = durationpb.New(d)
 	}

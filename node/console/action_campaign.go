@@ -35,11 +35,11 @@ type campaign struct {
 }
 
 func (v *visit) confirmCampaign() (*confirmation, error) {
-	q := &confirmation{
+	form := &confirmation{
 		Title: "New campaign", Area: "Campaigns", Button: "Launch campaign", Back: v.To("budgets"),
 		Fields: slices.Concat([]field{
 			{Group: "Campaign", Name: "id", Label: "ID", Hint: "Used by checkout and in reports, such as SPRING. It cannot be changed", Max: 100},
-			{Name: "name", Label: "Name", Optional: true, Max: maxID},
+			{Name: "name", Label: "Name", Optional: true, Max: maxIDBytes},
 			{Group: "Budget", Name: "amount", Label: "Amount", Hint: "The most that the campaign may cost", Max: 30},
 			{Name: "currency", Label: "Currency", Hint: "Such as USD", Max: 12},
 			{Group: "Limits", Name: "uses", Label: "Total uses", Hint: "Empty: until the budget runs out", Kind: "number", Optional: true},
@@ -50,31 +50,31 @@ func (v *visit) confirmCampaign() (*confirmation, error) {
 			v.zoneField("For the start and the end"),
 		}),
 	}
-	v.restore(q.Fields)
-	return v.withCheck(q, func() error {
-		c, err := v.campaignOf()
+	v.restoreValues(form.Fields)
+	return v.withTwoSteps(form, func() error {
+		c, err := v.parseCampaign()
 		if err == nil {
-			q.Summary = v.campaignSummary(c)
+			form.Summary = v.campaignSummary(c)
 		}
 		return err
 	}), nil
 }
 
-// countArg parses an optional whole number from 1 to most. It returns 0 if the field is empty.
-func (v *visit) countArg(name, label string, most int64) (int64, error) {
+// countArg parses an optional whole number from 1 to maximum. It returns 0 if the field is empty.
+func (v *visit) countArg(name, label string, maximum int64) (int64, error) {
 	s := v.arg(name)
 	if s == "" {
 		return 0, nil
 	}
 	n, err := strconv.ParseInt(s, 10, 64)
-	if err != nil || n < 1 || n > most {
-		return 0, badField(fmt.Sprintf("%s is %q (allowed: a whole number from 1 to %d).", label, s, most))
+	if err != nil || n < 1 || n > maximum {
+		return 0, formError(fmt.Sprintf("%s is %q (allowed: a whole number from 1 to %d).", label, s, maximum))
 	}
 	return n, nil
 }
 
-// campaignOf builds a campaign from the form, and checks that all its steps can succeed.
-func (v *visit) campaignOf() (c campaign, err error) {
+// parseCampaign builds a campaign from the form, and checks that all its steps can succeed.
+func (v *visit) parseCampaign() (c campaign, err error) {
 	id, currency := v.arg("id"), strings.ToUpper(v.arg("currency"))
 	c.budget = &cofferv1.CreateBudgetRequest{Budget: id, Currency: currency, DisplayName: v.arg("name")}
 	c.fund = &cofferv1.FundBudgetRequest{Budget: id, Currency: currency, IdempotencyKey: "launch of " + id} // keys are unique per tenant
@@ -89,7 +89,7 @@ func (v *visit) campaignOf() (c campaign, err error) {
 		return c, err
 	}
 	if until != nil && (!until.AsTime().After(from.AsTime()) || until.AsTime().Before(v.now)) {
-		return c, badField("The campaign must end in the future, and after it starts.")
+		return c, formError("The campaign must end in the future, and after it starts.")
 	}
 	c.budget.StartTime, c.budget.EndTime = from, until
 	for _, l := range []*cofferv1.Limit{{Limit: id + totalSuffix, Max: total}, {Limit: id + perCustomerSuffix, Max: each, By: []string{customerAttribute}}} {
@@ -100,24 +100,24 @@ func (v *visit) campaignOf() (c campaign, err error) {
 	if err := v.checkCampaign(c); err != nil {
 		return c, err
 	}
-	c.codes, err = v.codeRequestsOf(id, id+"-launch")
+	c.codes, err = v.parseCodeRequests(id, id+"-launch")
 	return c, err
 }
 
-// checkCampaign rejects an invalid ID or currency, and names that something else already has.
+// checkCampaign rejects an invalid ID or currency, and IDs that another budget or limit already uses.
 func (v *visit) checkCampaign(c campaign) error {
 	id := c.budget.GetBudget()
 	res, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: id})
-	if err := unlessNotFound(err); err != nil {
+	if err := ignoreNotFound(err); err != nil {
 		return err
 	}
 	if b := res.GetBudget(); b != nil {
 		unfinished := b.GetBalances().GetFundedMinor() == 0 || v.r.Method == http.MethodPost // a repeated submission replays every step
 		if !unfinished || b.GetCurrency() != c.budget.GetCurrency() || !slices.Equal(slices.Sorted(slices.Values(b.GetLimits())), slices.Sorted(slices.Values(c.budget.GetLimits()))) {
-			return idTaken(id)
+			return idInUseError(id)
 		}
 	}
-	if err := unlessNotFound(v.preview(&confirmation{}, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Fund{Fund: c.fund}})); err != nil {
+	if err := ignoreNotFound(v.preview(&confirmation{}, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Fund{Fund: c.fund}})); err != nil {
 		return err
 	}
 	for _, l := range c.limits {
@@ -128,19 +128,19 @@ func (v *visit) checkCampaign(c campaign) error {
 	return nil
 }
 
-// idTaken returns the error for a new campaign or wallet whose ID is in use.
-func idTaken(id string) error {
-	return badField("A campaign or wallet with the ID " + id + " already exists. Choose another ID.")
+// idInUseError returns the error for a new campaign or wallet whose ID is in use.
+func idInUseError(id string) error {
+	return formError("A campaign or wallet with the ID " + id + " already exists. Choose another ID.")
 }
 
 // campaignSummary describes a campaign for its preview.
-func (v *visit) campaignSummary(c campaign) []term {
-	zone, _ := v.formZone() // campaignOf has checked it
+func (v *visit) campaignSummary(c campaign) []labeledText {
+	zone, _ := v.formZone() // parseCampaign has checked it
 	limits := make([]string, len(c.limits))
 	for i, l := range c.limits {
 		limits[i] = limitText(l)
 	}
-	summary := []term{
+	summary := []labeledText{
 		{"Campaign", strings.TrimSuffix(c.budget.GetBudget()+", "+c.budget.GetDisplayName(), ", ")},
 		{"Budget", money.Text(c.fund.GetAmountMinor(), c.fund.GetCurrency())},
 		{"Limits", cmp.Or(strings.Join(limits, ", "), "none besides the budget")},
@@ -150,13 +150,13 @@ func (v *visit) campaignSummary(c campaign) []term {
 		{"Discount data", v.arg("payload")},
 	}
 	if v.arg("each") != "" {
-		summary = append(summary, term{"Checkout must send", "the customer's ID, as the attribute " + customerAttribute})
+		summary = append(summary, labeledText{"Checkout must send", "the customer's ID, as the attribute " + customerAttribute})
 	}
 	return summary
 }
 
 func (v *visit) launchCampaign() (string, error) {
-	c, err := v.campaignOf()
+	c, err := v.parseCampaign()
 	if err != nil {
 		return "", err
 	}
@@ -176,12 +176,12 @@ func (v *visit) launchCampaign() (string, error) {
 }
 
 func (v *visit) confirmClose() (*confirmation, error) {
-	q, _, err := v.budgetForm("Close", "close")
+	form, _, err := v.budgetForm("Close", "close")
 	if err != nil {
 		return nil, err
 	}
-	q.Text, q.Danger = "New orders will be refused, and this cannot be undone. Existing orders can still be paid, released and refunded.", true
-	return q, v.preview(q, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Close{
+	form.Text, form.Danger = "New orders will be refused, and this cannot be undone. Existing orders can still be paid, released and refunded.", true
+	return form, v.preview(form, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Close{
 		Close: &cofferv1.CloseBudgetRequest{Budget: v.arg("id"), IdempotencyKey: v.key},
 	}})
 }
@@ -202,17 +202,17 @@ func (v *visit) defundRequest() (*cofferv1.DefundBudgetRequest, error) {
 }
 
 func (v *visit) confirmDefund() (*confirmation, error) {
-	q, b, err := v.budgetForm("Withdraw", "defund")
+	form, b, err := v.budgetForm("Withdraw", "defund")
 	if err != nil {
 		return nil, err
 	}
 	amount := v.amountField(b.GetCurrency())
 	amount.Hint = "Up to " + money.Major(b.GetBalances().GetAvailableMinor(), b.GetCurrency())
-	q.Title, q.Text = "Withdraw funds from "+b.GetBudget(), "Only available funds can be withdrawn. Amounts held for orders stay."
-	q.Fields, q.CLI = append([]field{amount}, q.Fields...), q.CLI+" --amount AMOUNT"
-	return v.withPreview(q, nil, func() (*cofferv1.PreviewRequest, error) {
+	form.Title, form.Text = "Withdraw funds from "+b.GetBudget(), "Only available funds can be withdrawn. Amounts held for orders stay."
+	form.Fields, form.CLI = append([]field{amount}, form.Fields...), form.CLI+" --amount AMOUNT"
+	return v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {
 		m, err := v.defundRequest()
-		q.Button += " " + money.Text(m.GetAmountMinor(), b.GetCurrency())
+		form.Button += " " + money.Text(m.GetAmountMinor(), b.GetCurrency())
 		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Defund{Defund: m}}, err
 	}), nil
 }
@@ -231,7 +231,7 @@ func (v *visit) confirmCreateWallet() (*confirmation, error) {
 		Title: "New wallet", Area: "Wallets", Button: "Create wallet", Back: v.To("wallets"), CLI: "coffer wallet create WALLET --currency CURRENCY",
 		Text: "A wallet holds one customer's credits. It starts empty.",
 		Fields: []field{
-			{Name: "id", Label: "ID", Hint: "Use the customer's ID to show the wallet on their page", Value: v.arg("id"), Max: maxID},
+			{Name: "id", Label: "ID", Hint: "Use the customer's ID to show the wallet on their page", Value: v.arg("id"), Max: maxIDBytes},
 			{Name: "currency", Label: "Currency or unit", Hint: "Such as USD or CREDIT", Value: v.arg("currency"), Max: 12},
 		},
 	}, nil
@@ -240,7 +240,7 @@ func (v *visit) confirmCreateWallet() (*confirmation, error) {
 func (v *visit) createWallet() (string, error) {
 	res, err := v.credits.CreateWallet(v.ctx, &cofferv1.CreateWalletRequest{Wallet: v.arg("id"), Currency: strings.ToUpper(v.arg("currency"))})
 	if res.GetReplayed() || detailOf(err).GetReason() == "IDEMPOTENCY_CONFLICT" {
-		err = idTaken(v.arg("id"))
+		err = idInUseError(v.arg("id"))
 	}
 	return v.successURL(err, "wallet", "id", v.arg("id"))
 }

@@ -10,7 +10,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// caseBatch is an action on the open cases of one kind that match the list's filters, up to one page of them.
+// caseBatch is an action on one page of the open cases that match the list's filters, which must name a kind.
 type caseBatch struct {
 	verb, text  string
 	needsReason bool
@@ -69,7 +69,7 @@ type reviewedCase struct{ ID, Digest string }
 
 func (b caseBatch) confirm(v *visit) (*confirmation, error) {
 	if v.arg("kind") == "" {
-		return nil, badField("Choose a kind of case in the list first.")
+		return nil, formError("Choose a kind of case in the list first.")
 	}
 	m := v.casesRequest()
 	m.State, m.PageToken = cofferv1.CaseState_CASE_STATE_OPEN, ""
@@ -89,53 +89,53 @@ func (b caseBatch) confirm(v *visit) (*confirmation, error) {
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	q := &confirmation{Area: "Cases", Back: v.To("cases", "kind", m.GetKind()), Text: b.text, Danger: true}
+	form := &confirmation{Area: "Cases", Back: v.To("cases", "kind", m.GetKind()), Text: b.text, Danger: true}
 	var reviewed []reviewedCase
 	for i, c := range res.GetCases() {
 		if effects[i] != "" {
-			reviewed, q.Summary = append(reviewed, reviewedCase{c.GetCaseId(), c.GetDigest()}), append(q.Summary, term{c.GetSubject(), capitalize(effects[i])})
+			reviewed, form.Summary = append(reviewed, reviewedCase{c.GetCaseId(), c.GetDigest()}), append(form.Summary, labeledText{c.GetSubject(), capitalize(effects[i])})
 		}
 	}
-	q.Button = b.verb + " " + count(len(reviewed), "case", "cases")
-	if q.Title = q.Button + ": " + caseLabel(m.GetKind()); len(reviewed) == 0 {
-		q.Text, q.Button = "This action applies to none of these cases. Open a case to see its options.", ""
-		return q, nil
+	form.Button = b.verb + " " + count(len(reviewed), "case", "cases")
+	if form.Title = form.Button + ": " + caseLabel(m.GetKind()); len(reviewed) == 0 {
+		form.Text, form.Button = "This action applies to none of these cases. Open a case to see its options.", ""
+		return form, nil
 	}
 	if res.GetNextPageToken() != "" {
-		q.Text += " More cases follow; repeat the action for them."
+		form.Text += " More cases follow; repeat the action for them."
 	}
 	raw, err := json.Marshal(reviewed)
-	if q.Fields = []field{{Name: "seen", Value: string(raw), Hidden: true}}; b.needsReason {
-		q.Fields = append(q.Fields, reasonField(v, "Saved with each case"))
+	if form.Fields = []field{{Name: "seen", Value: string(raw), Hidden: true}}; b.needsReason {
+		form.Fields = append(form.Fields, reasonField(v, "Saved with each case"))
 	}
-	return q, err
+	return form, err
 }
 
-// do applies the action to the reviewed cases. A failure does not stop the others.
-func (b caseBatch) do(v *visit) (string, error) {
+// submit applies the action to the reviewed cases. A failure does not stop the others.
+func (b caseBatch) submit(v *visit) (string, error) {
 	var reviewed []reviewedCase
 	if json.Unmarshal([]byte(v.arg("seen")), &reviewed) != nil || len(reviewed) == 0 || len(reviewed) > pageSize {
-		return "", badField("The form names no cases. Open it again.")
+		return "", formError("The form names no cases. Open it again.")
 	}
 	if b.needsReason && v.arg("reason") == "" {
-		return "", badField("Enter a reason.")
+		return "", formError("Enter a reason.")
 	}
-	failed, first := 0, ""
+	failed, firstError := 0, ""
 	for _, c := range reviewed {
 		res, err := v.caseService.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: c.ID})
 		switch {
 		case err != nil, res.GetCase().GetCloseTime() != nil:
 		case res.GetCase().GetDigest() != c.Digest:
-			err = badField("The case has changed since you reviewed it.")
+			err = formError("The case has changed since you reviewed it.")
 		default:
 			err = b.apply(v, res)
 		}
 		if err != nil {
-			failed, first = failed+1, cmp.Or(first, c.ID+": "+userErrorOf(err).Text)
+			failed, firstError = failed+1, cmp.Or(firstError, c.ID+": "+userErrorOf(err).Text)
 		}
 	}
 	if failed > 0 {
-		return "", partialError(fmt.Sprintf("%d of %d succeeded. The first failure is %s", len(reviewed)-failed, len(reviewed), first))
+		return "", partialError(fmt.Sprintf("%d of %d succeeded. The first failure is %s", len(reviewed)-failed, len(reviewed), firstError))
 	}
 	return v.successURL(nil, "cases", "kind", v.arg("kind"))
 }

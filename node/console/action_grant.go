@@ -40,14 +40,14 @@ func (v *visit) grantRequest(m *cofferv1.FundBudgetRequest) (*cofferv1.GrantRequ
 	if s := v.arg("days"); s != "" {
 		days, err := strconv.ParseUint(s, 10, 16)
 		if err != nil || days == 0 { // the API would treat 0 as "never"
-			return nil, badField(fmt.Sprintf("The validity is %q days (allowed: 1 or more, or empty).", s))
+			return nil, formError(fmt.Sprintf("The validity is %q days (allowed: 1 or more, or empty).", s))
 		}
 		g.ExpiresIn = durationpb.New(time.Duration(days) * 24 * time.Hour)
 	}
 	if s := v.arg("priority"); s != "" {
 		n, err := strconv.ParseUint(s, 10, 32)
 		if err != nil || n > 1000 {
-			return nil, badField(fmt.Sprintf("The priority is %q (allowed: 0 to 1000).", s))
+			return nil, formError(fmt.Sprintf("The priority is %q (allowed: 0 to 1000).", s))
 		}
 		g.Priority = uint32(n)
 	}

@@ -12,12 +12,12 @@ func (v *visit) chargeForm(verb, cli, text string, command func(*cofferv1.Reserv
 	if err != nil {
 		return nil, err
 	}
-	q := &confirmation{
+	form := &confirmation{
 		Title: verb + " charge " + r.GetOrderId(), Area: "Orders", Button: verb, Back: v.To("order", "id", r.GetOrderId()),
 		Text:   "Wallet " + r.GetBudget() + ", attempt " + strconv.FormatUint(uint64(r.GetAttempt()), 10) + ". " + text,
 		Fields: []field{reasonField(v, "Recorded in the ledger")}, CLI: "coffer job " + cli + " " + shellQuote(r.GetOrderId()),
 	}
-	return q, v.preview(q, r, orderPreview(command(r)))
+	return form, v.preview(form, r, orderPreview(command(r)))
 }
 
 // doChargeAction calls send with the charge attempt and the attributed reason.

@@ -17,11 +17,11 @@ const maxUses = 1_000_000_000_000
 var resetLabels = []string{"never", "every hour", "every day", "every week", "every month", "every year"}
 
 func (v *visit) confirmCreateLimit() (*confirmation, error) {
-	q := &confirmation{
+	form := &confirmation{
 		Title: "New limit", Area: "Limits", Button: "Create limit", Back: v.To("limits"), CLI: "coffer limit create LIMIT --by customer --uses 1",
 		Text: "A limit caps uses or spending. It applies to the campaigns that you attach it to, and counts them together.",
 		Fields: []field{
-			{Name: "id", Label: "ID", Hint: "Such as once-a-day", Max: maxID},
+			{Name: "id", Label: "ID", Hint: "Such as once-a-day", Max: maxIDBytes},
 			{Name: "max", Label: "Maximum", Hint: "A number of uses, or an amount if you enter a currency", Max: 30},
 			{Name: "currency", Label: "Currency", Hint: "Empty: count uses", Optional: true, Max: 12},
 			{Name: "by", Label: "For each", Hint: "Order attributes, separated by commas. Empty: all orders together", Value: customerAttribute, Optional: true},
@@ -29,14 +29,14 @@ func (v *visit) confirmCreateLimit() (*confirmation, error) {
 			v.zoneField("Days, weeks and months start at midnight in this time zone"),
 		},
 	}
-	v.restore(q.Fields)
-	return v.withCheck(q, func() error {
-		l, err := v.limitOf()
+	v.restoreValues(form.Fields)
+	return v.withTwoSteps(form, func() error {
+		l, err := v.parseLimit()
 		if err == nil {
 			err = v.checkLimitID(l)
 		}
 		if err == nil {
-			q.Summary = []term{{"Limit", l.GetLimit()}, {"Allows", limitText(l)}, {"Time zone", l.GetTimeZone()}}
+			form.Summary = []labeledText{{"Limit", l.GetLimit()}, {"Allows", limitText(l)}, {"Time zone", l.GetTimeZone()}}
 		}
 		return err
 	}), nil
@@ -46,13 +46,13 @@ func (v *visit) confirmCreateLimit() (*confirmation, error) {
 func (v *visit) checkLimitID(l *cofferv1.Limit) error {
 	res, err := v.limits.GetLimit(v.ctx, &cofferv1.GetLimitRequest{Limit: l.GetLimit()})
 	if other := res.GetLimit(); other != nil && limitText(other) != limitText(l) {
-		return badField("The limit " + l.GetLimit() + " already exists, and allows " + limitText(other) + ". Choose another ID.")
+		return formError("The limit " + l.GetLimit() + " already exists, and allows " + limitText(other) + ". Choose another ID.")
 	}
-	return unlessNotFound(err)
+	return ignoreNotFound(err)
 }
 
-// limitOf builds a limit from the form.
-func (v *visit) limitOf() (l *cofferv1.Limit, err error) {
+// parseLimit builds a limit from the form.
+func (v *visit) parseLimit() (l *cofferv1.Limit, err error) {
 	l = &cofferv1.Limit{
 		Limit: v.arg("id"), Currency: strings.ToUpper(v.arg("currency")), By: slices.Sorted(slices.Values(splitList(strings.ToLower(v.arg("by"))))),
 		Per: cofferv1.LimitPeriod(max(0, slices.Index(resetLabels, v.arg("per")))), //nolint:gosec // an index into six labels
@@ -82,13 +82,13 @@ func (v *visit) maxArg(currency string) (int64, error) {
 	}
 	n, err := strconv.ParseInt(v.arg("max"), 10, 64)
 	if err != nil || n < 0 || n > maxUses {
-		return 0, badField(fmt.Sprintf("The maximum is %q (allowed: a whole number of uses).", v.arg("max")))
+		return 0, formError(fmt.Sprintf("The maximum is %q (allowed: a whole number of uses).", v.arg("max")))
 	}
 	return n, nil
 }
 
 func (v *visit) createLimit() (string, error) {
-	l, err := v.limitOf()
+	l, err := v.parseLimit()
 	if err != nil {
 		return "", err
 	}
@@ -117,21 +117,21 @@ func (v *visit) updateLimit(m *cofferv1.UpdateLimitRequest, page, id string) (st
 }
 
 func (v *visit) confirmChangeLimit() (*confirmation, error) {
-	q, l, err := v.limitForm("Change", "update")
+	form, l, err := v.limitForm("Change", "update")
 	if err != nil {
 		return nil, err
 	}
-	q.Text += " The new maximum applies to new orders at once."
-	q.Fields = []field{{Name: "max", Label: "Maximum number of uses", Value: v.arg("max"), Max: 30}}
+	form.Text += " The new maximum applies to new orders at once."
+	form.Fields = []field{{Name: "max", Label: "Maximum number of uses", Value: v.arg("max"), Max: 30}}
 	flag := " --uses USES"
 	if cur := l.GetCurrency(); cur != "" {
-		q.Fields[0].Label, flag = "Maximum in "+cur, " --amount AMOUNT"
+		form.Fields[0].Label, flag = "Maximum in "+cur, " --amount AMOUNT"
 	}
-	q.CLI += flag
-	return v.withCheck(q, func() error {
+	form.CLI += flag
+	return v.withTwoSteps(form, func() error {
 		n, err := v.maxArg(l.GetCurrency())
 		if err == nil {
-			q.Changes = []change{{"Maximum", limitAmount(l.GetMax(), l.GetCurrency()), limitAmount(n, l.GetCurrency())}}
+			form.Changes = []change{{"Maximum", limitAmount(l.GetMax(), l.GetCurrency()), limitAmount(n, l.GetCurrency())}}
 		}
 		return err
 	}), nil
@@ -150,11 +150,11 @@ func (v *visit) changeLimit() (string, error) {
 }
 
 func (v *visit) confirmPauseLimit() (*confirmation, error) {
-	q, _, err := v.limitForm("Pause", "pause")
+	form, _, err := v.limitForm("Pause", "pause")
 	if err == nil {
-		q.Danger, q.Text = true, q.Text+" While it is paused, it refuses no orders and does not count them. To stop orders, freeze the campaign instead."
+		form.Danger, form.Text = true, form.Text+" While it is paused, it refuses no orders and does not count them. To stop orders, freeze the campaign instead."
 	}
-	return q, err
+	return form, err
 }
 
 func (v *visit) pauseLimit() (string, error) {
@@ -162,11 +162,11 @@ func (v *visit) pauseLimit() (string, error) {
 }
 
 func (v *visit) confirmResumeLimit() (*confirmation, error) {
-	q, _, err := v.limitForm("Resume", "resume")
+	form, _, err := v.limitForm("Resume", "resume")
 	if err == nil {
-		q.Text += " Orders placed during the pause are not counted."
+		form.Text += " Orders placed during the pause are not counted."
 	}
-	return q, err
+	return form, err
 }
 
 func (v *visit) resumeLimit() (string, error) {
@@ -176,12 +176,12 @@ func (v *visit) resumeLimit() (string, error) {
 // confirmExtraUse previews an exception that gives a customer one more use. The form carries the new maximum, so
 // submitting it twice adds one use.
 func (v *visit) confirmExtraUse() (*confirmation, error) {
-	q, l, err := v.limitForm("", "update")
+	form, l, err := v.limitForm("", "update")
 	if err != nil {
 		return nil, err
 	}
 	if l.GetCurrency() != "" || !isPerCustomer(l) {
-		return nil, badField("Limit " + l.GetLimit() + " does not count uses per customer.")
+		return nil, formError("Limit " + l.GetLimit() + " does not count uses per customer.")
 	}
 	customer := v.arg("customer")
 	res, err := v.limits.GetLimitUsage(v.ctx, &cofferv1.GetLimitUsageRequest{Limit: l.GetLimit(), Attributes: map[string]string{customerAttribute: customer}})
@@ -190,19 +190,19 @@ func (v *visit) confirmExtraUse() (*confirmation, error) {
 	}
 	u := res.GetUsage()
 	used := u.GetMax() - u.GetLeft()
-	raised, err := v.maxArg("") // set if the form is shown again after a submission, which may have taken effect
+	raised, err := v.maxArg("") // a form shown again keeps its maximum, because the first submission may have taken effect
 	if err != nil || v.r.Method != http.MethodPost {
 		raised = max(used, u.GetMax()) + 1
 	}
-	q.Title, q.Area, q.Button, q.Back = "Allow "+customer+" one more use", "Customers", "Allow one more use", v.To("customer", "id", customer)
-	if q.Text += " Only this customer's maximum changes."; u.GetRenewTime() != nil {
-		q.Text += " It stays higher in later periods."
+	form.Title, form.Area, form.Button, form.Back = "Allow "+customer+" one more use", "Customers", "Allow one more use", v.To("customer", "id", customer)
+	if form.Text += " Only this customer's maximum changes."; u.GetRenewTime() != nil {
+		form.Text += " It stays higher in later periods."
 	}
-	q.Text += " A refused order stays refused, so ask the customer to check out again."
-	q.Changes = []change{{"Maximum", limitAmount(u.GetMax(), ""), limitAmount(raised, "")}, {"Left", limitAmount(max(0, u.GetLeft()), ""), limitAmount(max(0, raised-used), "")}}
-	q.Fields = []field{{Name: "max", Value: strconv.FormatInt(raised, 10), Hidden: true}}
-	q.CLI += fmt.Sprintf(" --uses %d --for %s", raised, shellQuote(customerAttribute+"="+customer))
-	return q, nil
+	form.Text += " A refused order stays refused, so ask the customer to check out again."
+	form.Changes = []change{{"Maximum", limitAmount(u.GetMax(), ""), limitAmount(raised, "")}, {"Left", limitAmount(max(0, u.GetLeft()), ""), limitAmount(max(0, raised-used), "")}}
+	form.Fields = []field{{Name: "max", Value: strconv.FormatInt(raised, 10), Hidden: true}}
+	form.CLI += fmt.Sprintf(" --uses %d --for %s", raised, shellQuote(customerAttribute+"="+customer))
+	return form, nil
 }
 
 func (v *visit) extraUse() (string, error) {
@@ -215,7 +215,7 @@ func (v *visit) extraUse() (string, error) {
 }
 
 func (v *visit) confirmAttachLimit() (*confirmation, error) {
-	q, b, err := v.budgetForm("Attach", "update")
+	form, b, err := v.budgetForm("Attach", "update")
 	if err != nil {
 		return nil, err
 	}
@@ -223,32 +223,32 @@ func (v *visit) confirmAttachLimit() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
-	choice := field{Name: "limit", Label: "Limit", Hint: "The ID of an existing limit", Value: v.arg("limit"), Max: maxID}
+	choice := field{Name: "limit", Label: "Limit", Hint: "The ID of an existing limit", Value: v.arg("limit"), Max: maxIDBytes}
 	for _, l := range res.GetLimits() {
 		if !slices.Contains(b.GetLimits(), l.GetLimit()) {
 			choice.Suggestions = append(choice.Suggestions, l.GetLimit())
 		}
 	}
-	q.Title, q.Text = "Attach a limit to "+b.GetBudget(), "The limit counts new orders only."
-	q.Fields, q.CLI = append([]field{choice}, q.Fields...), ""
-	return v.withLimitsPreview(q, b, true), nil
+	form.Title, form.Text = "Attach a limit to "+b.GetBudget(), "The limit counts new orders only."
+	form.Fields, form.CLI = append([]field{choice}, form.Fields...), ""
+	return v.withLimitsPreview(form, b, true), nil
 }
 
 func (v *visit) confirmDetachLimit() (*confirmation, error) {
-	q, b, err := v.budgetForm("Detach", "update")
+	form, b, err := v.budgetForm("Detach", "update")
 	if err != nil {
 		return nil, err
 	}
-	q.Title, q.Danger, q.CLI = "Detach limit "+v.arg("limit")+" from "+b.GetBudget(), true, ""
-	q.Text = "The limit will no longer refuse or count this campaign's orders."
-	return v.withLimitsPreview(q, b, false), nil
+	form.Title, form.Danger, form.CLI = "Detach limit "+v.arg("limit")+" from "+b.GetBudget(), true, ""
+	form.Text = "The limit will no longer refuse or count this campaign's orders."
+	return v.withLimitsPreview(form, b, false), nil
 }
 
-func (v *visit) withLimitsPreview(q *confirmation, b *cofferv1.Budget, attach bool) *confirmation {
-	q.Fields = append(q.Fields, field{Name: "version", Value: strconv.FormatUint(b.GetVersion(), 10), Hidden: true})
-	return v.withPreview(q, nil, func() (*cofferv1.PreviewRequest, error) {
+func (v *visit) withLimitsPreview(form *confirmation, b *cofferv1.Budget, attach bool) *confirmation {
+	form.Fields = append(form.Fields, field{Name: "version", Value: strconv.FormatUint(b.GetVersion(), 10), Hidden: true})
+	return v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {
 		if attach && slices.Contains(b.GetLimits(), v.arg("limit")) {
-			return nil, badField("The limit " + v.arg("limit") + " is already attached.")
+			return nil, formError("The limit " + v.arg("limit") + " is already attached.")
 		}
 		m, err := v.limitsRequest(attach)
 		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Update{Update: m}}, err

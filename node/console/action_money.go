@@ -14,7 +14,7 @@ import (
 func (v *visit) amount(currency string) (int64, error) {
 	minor, err := parseAmount("The amount", v.arg("amount"), currency)
 	if err == nil && minor == 0 {
-		err = badField("The amount is 0 (allowed: more than 0).")
+		err = formError("The amount is 0 (allowed: more than 0).")
 	}
 	return minor, err
 }
@@ -24,13 +24,13 @@ func (v *visit) amount(currency string) (int64, error) {
 func parseAmount(label, text, currency string) (int64, error) {
 	switch {
 	case currency == "":
-		return 0, badField("Enter a currency, such as USD.")
+		return 0, formError("Enter a currency, such as USD.")
 	case strings.Contains(text, ","):
-		return 0, badField(fmt.Sprintf("%s %.40q has a comma. Enter it without thousands separators, and with a period before any decimals.", label, text))
+		return 0, formError(fmt.Sprintf("%s %.40q has a comma. Enter it without thousands separators, and with a period before any decimals.", label, text))
 	}
 	minor, err := money.Parse(label, text, currency)
 	if err != nil {
-		return 0, badField(err.Error() + ".")
+		return 0, formError(err.Error() + ".")
 	}
 	return minor, nil
 }
@@ -54,24 +54,24 @@ func (v *visit) fundRequest() (*cofferv1.FundBudgetRequest, error) {
 	return &cofferv1.FundBudgetRequest{Budget: v.arg("id"), AmountMinor: minor, Currency: cur, IdempotencyKey: key}, err
 }
 
-// withFundPreview adds an amount field to q, and a preview of the request that build returns.
-func (v *visit) withFundPreview(q *confirmation, currency string, build func() (*cofferv1.FundBudgetRequest, error)) *confirmation {
-	q.Fields = append([]field{v.amountField(currency)}, q.Fields...)
-	return v.withPreview(q, nil, func() (*cofferv1.PreviewRequest, error) {
+// withFundPreview adds an amount field to form, and a preview of the request that build returns.
+func (v *visit) withFundPreview(form *confirmation, currency string, build func() (*cofferv1.FundBudgetRequest, error)) *confirmation {
+	form.Fields = append([]field{v.amountField(currency)}, form.Fields...)
+	return v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {
 		m, err := build()
-		q.Button += " " + money.Text(m.GetAmountMinor(), currency)
+		form.Button += " " + money.Text(m.GetAmountMinor(), currency)
 		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Fund{Fund: m}}, err
 	})
 }
 
 func (v *visit) confirmFund() (*confirmation, error) {
-	q, b, err := v.budgetForm("Add", "fund")
+	form, b, err := v.budgetForm("Add", "fund")
 	if err != nil {
 		return nil, err
 	}
-	q.Title, q.Text = "Add funds to "+b.GetBudget(), "The funds can be spent immediately."
-	q.CLI += " --amount AMOUNT"
-	return v.withFundPreview(q, b.GetCurrency(), v.fundRequest), nil
+	form.Title, form.Text = "Add funds to "+b.GetBudget(), "The funds can be spent immediately."
+	form.CLI += " --amount AMOUNT"
+	return v.withFundPreview(form, b.GetCurrency(), v.fundRequest), nil
 }
 
 func (v *visit) fund() (string, error) {
@@ -100,8 +100,8 @@ func isFreeUse(r *cofferv1.Reservation) bool {
 	return r.GetState() == cofferv1.ReservationState_RESERVATION_STATE_COMMITTED && r.GetCommittedMinor() == 0
 }
 
-// unitsField returns the field name for the units of an order line.
-func unitsField(line int) string { return "units" + strconv.Itoa(line) }
+// unitsFieldName returns the field name for the units of an order line.
+func unitsFieldName(line int) string { return "units" + strconv.Itoa(line) }
 
 func (v *visit) confirmRefund() (*confirmation, error) {
 	r, err := v.reservation()
@@ -111,8 +111,8 @@ func (v *visit) confirmRefund() (*confirmation, error) {
 	cur, left := r.GetCurrency(), r.GetCommittedMinor()-r.GetReversedMinor()
 	amount := v.amountField(cur)
 	amount.Hint = "Up to " + money.Major(left, cur)
-	q := v.orderForm("Refund", r)
-	q.Button, q.CLI = "Refund", "coffer order refund "+shellQuote(r.GetOrderId())+" "+shellQuote(r.GetBenefitKey())+" --refund ID --amount AMOUNT"
+	form := v.orderForm("Refund", r)
+	form.Button, form.CLI = "Refund", "coffer order refund "+shellQuote(r.GetOrderId())+" "+shellQuote(r.GetBenefitKey())+" --refund ID --amount AMOUNT"
 	if r.GetAllocation() == nil {
 		if !v.r.Form.Has("amount") {
 			amount.Value = strings.ReplaceAll(money.Major(left, cur), ",", "")
@@ -120,23 +120,23 @@ func (v *visit) confirmRefund() (*confirmation, error) {
 	} else {
 		amount.Optional, amount.Hint = true, amount.Hint+", divided over all lines. Or enter the returned units:"
 	}
-	if q.Fields = []field{amount}; isFreeUse(r) {
-		q.Fields, q.Text = nil, q.Text+" It cost nothing, so the refund only returns its use to the limits."
-		q.CLI = strings.Replace(q.CLI, "--amount AMOUNT", "--all", 1)
+	if form.Fields = []field{amount}; isFreeUse(r) {
+		form.Fields, form.Text = nil, form.Text+" It cost nothing, so the refund only returns its use to the limits."
+		form.CLI = strings.Replace(form.CLI, "--amount AMOUNT", "--all", 1)
 	}
 	for i, l := range r.GetAllocation().GetLines() {
 		if rest := l.GetQuantity() - l.GetRefundedQuantity(); rest > 0 {
-			q.Fields = append(q.Fields, field{
-				Name: unitsField(i), Label: "Units of " + l.GetLineId(), Value: v.arg(unitsField(i)), Kind: "number", Optional: true,
+			form.Fields = append(form.Fields, field{
+				Name: unitsFieldName(i), Label: "Units of " + l.GetLineId(), Value: v.arg(unitsFieldName(i)), Kind: "number", Optional: true,
 				Hint: fmt.Sprintf("Up to %d; %s was paid for %d", rest, money.Text(l.GetPaidMinor(), cur), l.GetQuantity()),
 			})
 		}
 	}
-	q.Fields = append(q.Fields, reasonField(v, "Recorded in the ledger"))
-	return v.withPreview(q, r, func() (*cofferv1.PreviewRequest, error) {
+	form.Fields = append(form.Fields, reasonField(v, "Recorded in the ledger"))
+	return v.withPreview(form, r, func() (*cofferv1.PreviewRequest, error) {
 		m, err := v.refundRequest(r)
 		if m.GetAmountMinor() > 0 {
-			q.Button += " " + money.Text(m.GetAmountMinor(), cur)
+			form.Button += " " + money.Text(m.GetAmountMinor(), cur)
 		}
 		return orderPreview(&cofferv1.Command{Command: &cofferv1.Command_Reverse{Reverse: m}}), err
 	}), nil
@@ -149,13 +149,13 @@ func (v *visit) refundRequest(r *cofferv1.Reservation) (m *cofferv1.ReverseReque
 		ZeroCost: isFreeUse(r),
 	}
 	for i, l := range r.GetAllocation().GetLines() {
-		s := v.arg(unitsField(i))
+		s := v.arg(unitsFieldName(i))
 		if s == "" {
 			continue
 		}
 		n, err := strconv.ParseInt(s, 10, 64)
 		if err != nil {
-			return nil, badField(fmt.Sprintf("The units of %s are %q (allowed: 1 to %d).", l.GetLineId(), s, l.GetQuantity()-l.GetRefundedQuantity()))
+			return nil, formError(fmt.Sprintf("The units of %s are %q (allowed: 1 to %d).", l.GetLineId(), s, l.GetQuantity()-l.GetRefundedQuantity()))
 		}
 		m.Lines = append(m.Lines, &cofferv1.RefundLine{LineId: l.GetLineId(), Quantity: n})
 	}
@@ -192,11 +192,11 @@ func (v *visit) confirmRelease() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
-	q := v.orderForm("Release the hold", r)
-	q.Text += " If the order is paid after all, the funds must be reclaimed."
-	q.Button, q.Danger, q.Fields = "Release "+money.Text(r.GetHeldMinor(), r.GetCurrency()), true, []field{reasonField(v, "Recorded in the ledger")}
-	q.CLI = "coffer order release " + shellQuote(r.GetOrderId()) + " " + shellQuote(r.GetBenefitKey())
-	return q, v.preview(q, r, orderPreview(&cofferv1.Command{Command: &cofferv1.Command_Release{Release: v.releaseRequest(r)}}))
+	form := v.orderForm("Release the hold", r)
+	form.Text += " If the order is paid after all, the funds must be reclaimed."
+	form.Button, form.Danger, form.Fields = "Release "+money.Text(r.GetHeldMinor(), r.GetCurrency()), true, []field{reasonField(v, "Recorded in the ledger")}
+	form.CLI = "coffer order release " + shellQuote(r.GetOrderId()) + " " + shellQuote(r.GetBenefitKey())
+	return form, v.preview(form, r, orderPreview(&cofferv1.Command{Command: &cofferv1.Command_Release{Release: v.releaseRequest(r)}}))
 }
 
 func (v *visit) release() (string, error) {
@@ -233,13 +233,13 @@ func (v *visit) confirmReclaim() (*confirmation, error) {
 	}
 	amount := v.amountField(r.GetCurrency())
 	amount.Optional, amount.Hint = true, "Empty: the whole amount that was returned"
-	q := v.orderForm("Reclaim the funds", r)
-	q.Text += " For an order that was paid after all: the amount returned to the budget is spent."
-	q.Button, q.CLI = "Reclaim", "coffer order reclaim "+shellQuote(r.GetOrderId())+" "+shellQuote(r.GetBenefitKey())
-	q.Fields = []field{amount, {
-		Name: "payment", Label: "Payment ID", Hint: "Prevents double counting if the payment is also reported elsewhere", Value: v.arg("payment"), Optional: true, Max: maxID,
+	form := v.orderForm("Reclaim the funds", r)
+	form.Text += " For an order that was paid after all: the amount returned to the budget is spent."
+	form.Button, form.CLI = "Reclaim", "coffer order reclaim "+shellQuote(r.GetOrderId())+" "+shellQuote(r.GetBenefitKey())
+	form.Fields = []field{amount, {
+		Name: "payment", Label: "Payment ID", Hint: "Prevents double counting if the payment is also reported elsewhere", Value: v.arg("payment"), Optional: true, Max: maxIDBytes,
 	}, reasonField(v, "Recorded in the ledger")}
-	return v.withPreview(q, r, func() (*cofferv1.PreviewRequest, error) {
+	return v.withPreview(form, r, func() (*cofferv1.PreviewRequest, error) {
 		m, err := v.reclaimRequest(r)
 		return orderPreview(&cofferv1.Command{Command: &cofferv1.Command_Reclaim{Reclaim: m}}), err
 	}), nil
@@ -274,15 +274,15 @@ func (v *visit) confirmResolve() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
-	q := v.orderForm("Resolve a timed-out request", r)
-	q.Text += " Use this if checkout received no response. A request that took effect stands; any other is voided, so that it cannot take effect later."
-	q.Button, q.Danger = "Resolve", true
-	q.Fields = []field{
+	form := v.orderForm("Resolve a timed-out request", r)
+	form.Text += " Use this if checkout received no response. A request that took effect stands; any other is voided, so that it cannot take effect later."
+	form.Button, form.Danger = "Resolve", true
+	form.Fields = []field{
 		{Name: "command", Label: "Request", Options: resolvableOps, Value: v.arg("command")},
-		{Name: "command_id", Label: "Payment, refund or operation ID", Hint: "Empty if the request had none", Value: v.arg("command_id"), Optional: true, Max: maxID},
+		{Name: "command_id", Label: "Payment, refund or operation ID", Hint: "Empty if the request had none", Value: v.arg("command_id"), Optional: true, Max: maxIDBytes},
 	}
-	q.CLI = "coffer order resolve " + shellQuote(r.GetOrderId()) + " " + shellQuote(r.GetBenefitKey()) + " --op COMMAND"
-	return v.withPreview(q, r, func() (*cofferv1.PreviewRequest, error) {
+	form.CLI = "coffer order resolve " + shellQuote(r.GetOrderId()) + " " + shellQuote(r.GetBenefitKey()) + " --op COMMAND"
+	return v.withPreview(form, r, func() (*cofferv1.PreviewRequest, error) {
 		return orderPreview(&cofferv1.Command{Command: &cofferv1.Command_Resolve{Resolve: v.resolveRequest(r)}}), nil
 	}), nil
 }

@@ -39,7 +39,7 @@ func (v *visit) approvalList() (*page, error) {
 	for i, r := range res.GetApprovals() {
 		rows[i] = approvalRow{r, approvalSummary(r)}
 	}
-	d.listPage = listOf(v, rows, res.GetNextPageToken())
+	d.listPage = newListPage(v, rows, res.GetNextPageToken())
 	return &page{Title: "Approvals", Area: "Approvals", Name: "approvals", Data: d, CLI: "coffer approval list --state " + enumLabel(chosen)}, nil
 }
 
@@ -62,7 +62,7 @@ type approvalData struct {
 	approvalRow
 	Open bool
 	// Terms lists the request's details.
-	Terms []term
+	Terms []labeledText
 }
 
 func (v *visit) loadApproval() (*cofferv1.Approval, error) {
@@ -78,20 +78,20 @@ func (v *visit) approval() (*page, error) {
 	s := r.GetState()
 	d := &approvalData{approvalRow: approvalRow{r, approvalSummary(r)}, Open: s == cofferv1.ApprovalState_APPROVAL_STATE_OPEN || s == cofferv1.ApprovalState_APPROVAL_STATE_APPROVED}
 	if r.GetTotalMinor() != r.GetAmountMinor() {
-		d.Terms = append(d.Terms, term{"Including earlier amounts", money.Text(r.GetTotalMinor(), r.GetCurrency())})
+		d.Terms = append(d.Terms, labeledText{"Including earlier amounts", money.Text(r.GetTotalMinor(), r.GetCurrency())})
 	}
-	d.Terms = append(d.Terms, term{"Campaign or wallet", r.GetBudget()}, term{"Reference", displayReason(r.GetId())})
+	d.Terms = append(d.Terms, labeledText{"Campaign or wallet", r.GetBudget()}, labeledText{"Reference", displayReason(r.GetId())})
 	for _, f := range r.GetValues() {
 		if f.GetField() != "amount_minor" && f.GetField() != "currency" {
 			label, text := money.Field(f.GetField(), f.GetValue(), r.GetCurrency())
-			d.Terms = append(d.Terms, term{capitalize(strings.ReplaceAll(label, "_", " ")), text})
+			d.Terms = append(d.Terms, labeledText{capitalize(strings.ReplaceAll(label, "_", " ")), text})
 		}
 	}
 	if p := r.GetPolicy(); p != nil && len(p.GetRules()) == 0 {
-		d.Terms = append(d.Terms, term{"Rules", "none: only the requests of proposers need approval"})
+		d.Terms = append(d.Terms, labeledText{"Rules", "none: only the requests of proposers need approval"})
 	}
 	for _, rule := range r.GetPolicy().GetRules() {
-		d.Terms = append(d.Terms, term{"Rule", ruleText(rule)})
+		d.Terms = append(d.Terms, labeledText{"Rule", ruleText(rule)})
 	}
 	return &page{Title: "Request " + r.GetApprovalId(), Area: "Approvals", Name: "approval", Data: d, CLI: "coffer approval get " + shellQuote(r.GetApprovalId())}, nil
 }
@@ -114,15 +114,15 @@ func (v *visit) approvalForm(verb, cli string) (*confirmation, *cofferv1.Approva
 	if err != nil {
 		return nil, nil, err
 	}
-	q := &confirmation{
+	form := &confirmation{
 		Title: verb + " request " + r.GetApprovalId(), Area: "Approvals", Button: verb, Back: v.To("approval", "id", r.GetApprovalId()),
 		Text: approvalSummary(r) + ", requested by " + cmp.Or(strings.Join(r.GetProposers(), " and "), "an unknown user") + ".",
 		CLI:  "coffer approval " + cli + " " + shellQuote(r.GetApprovalId()) + " --seen " + strconv.FormatUint(r.GetVersion(), 10),
 	}
 	if r.GetAmountMinor() > 0 {
-		q.Button += " " + money.Text(r.GetAmountMinor(), r.GetCurrency())
+		form.Button += " " + money.Text(r.GetAmountMinor(), r.GetCurrency())
 	}
-	return q, r, nil
+	return form, r, nil
 }
 
 // reviewedVersion returns the request version shown on the page that linked here.
@@ -132,17 +132,17 @@ func (v *visit) reviewedVersion() uint64 {
 }
 
 func (v *visit) confirmApprove() (*confirmation, error) {
-	q, r, err := v.approvalForm("Approve", "approve")
+	form, r, err := v.approvalForm("Approve", "approve")
 	if err != nil {
 		return nil, err
 	}
-	why := reasonField(v, "Saved with the request")
-	why.Optional = true
-	q.Fields = []field{why}
+	reason := reasonField(v, "Saved with the request")
+	reason.Optional = true
+	form.Fields = []field{reason}
 	switch r.GetOperation() {
 	case cofferv1.ApprovalOperation_APPROVAL_OPERATION_UNSPECIFIED, cofferv1.ApprovalOperation_APPROVAL_OPERATION_LIMIT,
 		cofferv1.ApprovalOperation_APPROVAL_OPERATION_CHANNEL, cofferv1.ApprovalOperation_APPROVAL_OPERATION_SETTLE_PAYMENT:
-		return q, nil // no balance changes, so there is no preview
+		return form, nil // no balance changes, so there is no preview
 	}
 	var reservation *cofferv1.Reservation
 	if r.GetOrderId() != "" {
@@ -150,11 +150,11 @@ func (v *visit) confirmApprove() (*confirmation, error) {
 			return nil, err
 		}
 	}
-	if err := v.preview(q, reservation, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_ApprovalId{ApprovalId: r.GetApprovalId()}}); err != nil {
-		t := userErrorOf(err)
-		q.Fault = &t
+	if err := v.preview(form, reservation, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_ApprovalId{ApprovalId: r.GetApprovalId()}}); err != nil {
+		problem := userErrorOf(err)
+		form.Error = &problem
 	}
-	return q, nil
+	return form, nil
 }
 
 func (v *visit) approve() (string, error) {
@@ -163,11 +163,11 @@ func (v *visit) approve() (string, error) {
 }
 
 func (v *visit) confirmReject() (*confirmation, error) {
-	q, _, err := v.approvalForm("Reject", "reject")
+	form, _, err := v.approvalForm("Reject", "reject")
 	if err == nil {
-		q.Danger, q.Fields = true, []field{reasonField(v, "Shown to the requester")}
+		form.Danger, form.Fields = true, []field{reasonField(v, "Shown to the requester")}
 	}
-	return q, err
+	return form, err
 }
 
 func (v *visit) reject() (string, error) {

@@ -21,11 +21,11 @@ type listPage[T any] struct {
 	Next string // URL of the next page; empty on the last
 }
 
-// listOf returns rows with a link to the page with token next.
-func listOf[T any](v *visit, rows []T, next string) listPage[T] {
+// newListPage returns rows with a link to the page with token next.
+func newListPage[T any](v *visit, rows []T, next string) listPage[T] {
 	l := listPage[T]{Rows: rows}
 	if next != "" {
-		l.Next = v.Here("page", next)
+		l.Next = v.WithParam("page", next)
 	}
 	return l
 }
@@ -39,7 +39,7 @@ func (v *visit) budgetList() (*page, error) {
 	for i, b := range res.GetBudgets() {
 		rows[i] = v.budgetRowOf(b, nil)
 	}
-	return &page{Title: "Campaigns", Area: "Campaigns", Name: "budgets", Data: listOf(v, rows, res.GetNextPageToken()), CLI: budgetListCLI(rows)}, nil
+	return &page{Title: "Campaigns", Area: "Campaigns", Name: "budgets", Data: newListPage(v, rows, res.GetNextPageToken()), CLI: budgetListCLI(rows)}, nil
 }
 
 // budgetListCLI returns the command that lists budgets, or "" for an empty tenant, whose page leads to a form instead.
@@ -65,12 +65,12 @@ var periods = []struct {
 // budgetData is the template data of the campaign page.
 type budgetData struct {
 	budgetRow
-	Terms   []term
-	History []historyRow // recent changes; nil if the user may not see them
-	Chart   template.HTML
-	Periods []link
-	Limits  []limitRow
-	Codes   campaignCodes
+	Settings []labeledText
+	History  []historyRow // recent changes; nil if the user may not see them
+	Chart    template.HTML
+	Periods  []link
+	Limits   []limitRow
+	Codes    campaignCodes
 	// Redemptions is the number of held and paid uses, or -1 if no limit or code counts them.
 	Redemptions int64
 	// CountsAll is set if Redemptions includes orders without a code.
@@ -79,8 +79,8 @@ type budgetData struct {
 	Refused   uint64                      // sum over Refusals
 	Shares    *cofferv1.GetSharesResponse // nil if the budget is not shared
 	Buckets   []*cofferv1.BucketStatus    // nil if the user may not see them
-	Skew      string
-	Holds     []*cofferv1.Reservation // the oldest holds
+	Skew      string                      // describes an uneven distribution of funds; otherwise empty
+	Holds     []*cofferv1.Reservation     // the oldest holds
 }
 
 // maxBuckets limits the buckets shown on the campaign page.
@@ -94,10 +94,10 @@ func (v *visit) budget() (*page, error) {
 	}
 	b := got.GetBudget()
 	if b.GetKind() == cofferv1.BudgetKind_BUDGET_KIND_WALLET {
-		seeOther(v.w, v.To("wallet", "id", id, "said", v.arg("said"), "unconfirmed", v.arg("unconfirmed")))
+		seeOther(v.w, v.To("wallet", "id", id, "done", v.arg("done"), "unconfirmed", v.arg("unconfirmed")))
 		return nil, nil //nolint:nilnil // already redirected
 	}
-	d := &budgetData{Terms: terms(b, v.zone)}
+	d := &budgetData{Settings: budgetSettings(b, v.zone)}
 	var g errgroup.Group
 	for _, load := range []func(*cofferv1.Budget, *budgetData) error{v.loadSpending, v.loadRedemptions, v.loadRefusals, v.loadActivity, v.loadDistribution} {
 		g.Go(func() error { return load(b, d) })
@@ -113,7 +113,7 @@ func (v *visit) loadSpending(b *cofferv1.Budget, d *budgetData) error {
 		if chosen {
 			length = p.length
 		}
-		d.Periods = append(d.Periods, link{v.Here("over", p.Key), p.Name, chosen})
+		d.Periods = append(d.Periods, link{v.WithParam("over", p.Key), p.Name, chosen})
 	}
 	recent, err := v.spendingHistory(b, rateWindow, 1)
 	if err != nil {
@@ -121,12 +121,13 @@ func (v *visit) loadSpending(b *cofferv1.Budget, d *budgetData) error {
 	}
 	d.budgetRow = v.budgetRowOf(b, recent)
 	length = max(10*time.Second, min(length, v.now.Sub(b.GetCreateTime().AsTime())))
-	history, err := v.spendingHistory(b, length, intervals(b.GetBuckets()))
+	history, err := v.spendingHistory(b, length, chartIntervals(b.GetBuckets()))
 	d.Chart = burnDown("Available funds of "+b.GetBudget(), b.GetCurrency(), history, d.untilExhausted, d.RunsOut != "", v.zone)
 	return err
 }
 
-// loadRedemptions adds the limits and codes. The campaign's total limit counts its redemptions; otherwise its codes do.
+// loadRedemptions adds the limits and codes. It takes the number of redemptions from the campaign's total limit, or
+// else from its codes.
 func (v *visit) loadRedemptions(b *cofferv1.Budget, d *budgetData) (err error) {
 	if d.Limits, err = v.limitRows(b.GetLimits()); err != nil {
 		return err
@@ -139,7 +140,7 @@ func (v *visit) loadRedemptions(b *cofferv1.Budget, d *budgetData) (err error) {
 	}
 	for _, l := range d.Limits {
 		if u := l.usage; l.Name == b.GetBudget()+totalSuffix && u != nil && u.GetCurrency() == "" && u.GetRenewTime() == nil {
-			d.CountsAll, d.Redemptions = true, max(d.Redemptions, u.GetMax()-u.GetLeft()) // a limit misses the uses while it was paused
+			d.CountsAll, d.Redemptions = true, max(d.Redemptions, u.GetMax()-u.GetLeft()) // a limit does not count uses while it is paused
 		}
 	}
 	return nil
@@ -202,7 +203,7 @@ func (v *visit) entries() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &entriesData{Budget: got.GetBudget(), Bucket: bucket, listPage: listOf(v, res.GetEntries(), res.GetNextPageToken())}
+	d := &entriesData{Budget: got.GetBudget(), Bucket: bucket, listPage: newListPage(v, res.GetEntries(), res.GetNextPageToken())}
 	for _, b := range got.GetBuckets() {
 		name := strconv.FormatUint(uint64(b.GetBucket()), 10)
 		l := link{v.To("entries", "id", id, "bucket", name), name, name == bucket}
@@ -214,8 +215,8 @@ func (v *visit) entries() (*page, error) {
 	return &page{Title: "Ledger of " + id, Area: areaOf(got.GetBudget()), Name: "entries", Data: d, CLI: fmt.Sprintf("coffer ledger entries %s --bucket %s", shellQuote(id), bucket)}, nil
 }
 
-// proof serves the page that verifies a budget by replaying its ledger, in time proportional to the ledger's length.
-func (v *visit) proof() (*page, error) {
+// verification replays a budget's ledger and compares it with the stored balances. Its cost grows with the ledger.
+func (v *visit) verification() (*page, error) {
 	id := v.arg("id")
 	res, err := v.ledger.Replay(v.ctx, &cofferv1.ReplayRequest{Budget: id})
 	if err != nil {

@@ -18,7 +18,7 @@ var caseStates = []cofferv1.CaseState{cofferv1.CaseState_CASE_STATE_OPEN, coffer
 var severities = []cofferv1.CaseSeverity{cofferv1.CaseSeverity_CASE_SEVERITY_CRITICAL, cofferv1.CaseSeverity_CASE_SEVERITY_WARNING, cofferv1.CaseSeverity_CASE_SEVERITY_NOTICE}
 
 // caseAges lists the minimum-age filters.
-var caseAges = []term{{"", "any time"}, {"1h", "an hour or longer"}, {"24h", "a day or longer"}, {"168h", "a week or longer"}}
+var caseAges = []labeledText{{"", "any time"}, {"1h", "an hour or longer"}, {"24h", "a day or longer"}, {"168h", "a week or longer"}}
 
 // casesData is the template data of the case list.
 type casesData struct {
@@ -26,7 +26,7 @@ type casesData struct {
 
 	States         []link
 	Severities     []string
-	Kinds, OpenFor []term
+	Kinds, OpenFor []labeledText
 	// Batches links to the actions on all listed cases.
 	Batches []link
 	listPage[*cofferv1.Case]
@@ -59,14 +59,14 @@ func (v *visit) cases() (*page, error) {
 		d.Severities = append(d.Severities, enumLabel(s))
 	}
 	for kind, label := range caseLabels {
-		d.Kinds = append(d.Kinds, term{kind, label})
+		d.Kinds = append(d.Kinds, labeledText{kind, label})
 	}
-	slices.SortFunc(d.Kinds, func(a, b term) int { return strings.Compare(a.Text, b.Text) })
+	slices.SortFunc(d.Kinds, func(a, b labeledText) int { return strings.Compare(a.Text, b.Text) })
 	res, err := v.caseService.ListCases(v.ctx, v.casesRequest())
 	if err != nil {
 		return nil, err
 	}
-	d.listPage = listOf(v, res.GetCases(), res.GetNextPageToken())
+	d.listPage = newListPage(v, res.GetCases(), res.GetNextPageToken())
 	if d.Kind != "" && len(d.Rows) > 0 && d.State == "open" {
 		closable := d.Rows[0].GetSettleCommand() == ""
 		for _, b := range []struct {
@@ -92,8 +92,8 @@ func (v *visit) cases() (*page, error) {
 // caseData is the template data of the case page.
 type caseData struct {
 	*cofferv1.GetCaseResponse
-	// Place links to the case's subject. Source and Event identify its fact, if any.
-	Place         link
+	// SubjectLink links to the case's subject. Source and Event identify its fact, if any.
+	SubjectLink   link
 	Source, Event string
 	// Timeline is the history of the case's order.
 	Timeline []timelineRow
@@ -112,17 +112,17 @@ func (v *visit) casePage() (*page, error) {
 	d.Timeline = timelineRows(res.GetTimeline(), res.GetReservations())
 	switch kind := c.GetKind(); {
 	case kind == "SAGA_STUCK":
-		d.Place = link{To: v.To("saga", "id", c.GetOrderId()), Name: "Open the saga"}
+		d.SubjectLink = link{To: v.To("saga", "id", c.GetOrderId()), Name: "Open the saga"}
 	case kind == "DEAD_LETTERS":
-		d.Place = link{To: v.To("queue", "id", c.GetSubject()), Name: "Open the queue"}
+		d.SubjectLink = link{To: v.To("queue", "id", c.GetSubject()), Name: "Open the queue"}
 	case kind == "APPROVAL_ASKED":
-		d.Place = link{To: v.To("approval", "id", c.GetSubject()), Name: "Open the request"}
+		d.SubjectLink = link{To: v.To("approval", "id", c.GetSubject()), Name: "Open the request"}
 	case kind == "EVENTS_PARKED":
-		d.Place = link{To: v.To("sink", "id", c.GetSubject()), Name: "Open the sink"}
+		d.SubjectLink = link{To: v.To("sink", "id", c.GetSubject()), Name: "Open the sink"}
 	case kind == factException:
 		d.Source, d.Event = v.factOf(c)
 	case strings.HasPrefix(c.GetSettleCommand(), "coffer payment"):
-		d.Place = link{To: v.To("payments", "order", c.GetOrderId()), Name: "Open the order's payments"}
+		d.SubjectLink = link{To: v.To("payments", "order", c.GetOrderId()), Name: "Open the order's payments"}
 	}
 	return &page{Title: "Case " + id, Area: "Cases", Name: "case", Data: d, CLI: "coffer case get " + shellQuote(id)}, nil
 }
@@ -169,12 +169,12 @@ func (v *visit) confirmRepairCase() (*confirmation, error) {
 		return nil, err
 	}
 	id := v.arg("id")
-	q := &confirmation{
+	form := &confirmation{
 		Title: "Repair case " + id, Area: "Cases", Button: capitalize(res.GetRepairText()), Danger: true, Back: v.To("case", "id", id),
 		Text: capitalize(res.GetCase().GetEvidence()) + ". The repair adds a ledger entry that names the case.",
 		CLI:  "coffer case repair " + shellQuote(id),
 	}
-	return q, v.preview(q, reservation, orderPreview(res.GetRepair()))
+	return form, v.preview(form, reservation, orderPreview(res.GetRepair()))
 }
 
 func (v *visit) repairCase() (string, error) {
@@ -257,12 +257,12 @@ func (v *visit) retryFact() (string, error) {
 }
 
 func (v *visit) confirmResolveFact() (*confirmation, error) {
-	q, err := v.factForm("Resolve", "resolve")
+	form, err := v.factForm("Resolve", "resolve")
 	if err == nil {
-		q.Text += " Resolving it moves no money: describe how it was handled."
-		q.Fields = []field{reasonField(v, "Saved with the message")}
+		form.Text += " Resolving it moves no money: describe how it was handled."
+		form.Fields = []field{reasonField(v, "Saved with the message")}
 	}
-	return q, err
+	return form, err
 }
 
 func (v *visit) resolveFact() (string, error) {

@@ -34,9 +34,9 @@ type growthRate struct {
 	span   time.Duration
 }
 
-// growthRateOf returns the growth of sum over the last rateWindow of points, excluding time before the budget was
+// recentGrowth returns the growth of sum over the last rateWindow of points, excluding time before the budget was
 // created.
-func growthRateOf(sum func(*cofferv1.SpendingPoint) int64, points []*cofferv1.SpendingPoint, created time.Time) growthRate {
+func recentGrowth(sum func(*cofferv1.SpendingPoint) int64, points []*cofferv1.SpendingPoint, created time.Time) growthRate {
 	if len(points) < 2 {
 		return growthRate{}
 	}
@@ -54,16 +54,16 @@ func growthRateOf(sum func(*cofferv1.SpendingPoint) int64, points []*cofferv1.Sp
 }
 
 // perMinute returns the growth per minute. For a span under a minute it returns the total growth.
-func (p growthRate) perMinute() int64 {
-	return int64(math.Round(float64(p.growth) * float64(time.Minute) / float64(max(p.span, time.Minute))))
+func (r growthRate) perMinute() int64 {
+	return int64(math.Round(float64(r.growth) * float64(time.Minute) / float64(max(r.span, time.Minute))))
 }
 
-// timeToExhaust estimates when available runs out. ok is false if there is too little data or no end in sight.
-func (p growthRate) timeToExhaust(available int64) (in time.Duration, ok bool) {
-	if p.span < time.Minute || p.growth <= 0 || available <= 0 {
+// timeToExhaust estimates when available runs out. ok is false if there is too little data, or if it takes 400 days or more.
+func (r growthRate) timeToExhaust(available int64) (in time.Duration, ok bool) {
+	if r.span < time.Minute || r.growth <= 0 || available <= 0 {
 		return 0, false
 	}
-	left := float64(p.span) * float64(available) / float64(p.growth)
+	left := float64(r.span) * float64(available) / float64(r.growth)
 	return time.Duration(left), left < float64(400*24*time.Hour)
 }
 
@@ -73,13 +73,13 @@ const (
 	chartHeight = 190.0
 	chartLeft   = 62.0
 	chartTop    = 14.0
-	chartFloor  = 164.0
+	chartBottom = 164.0
 )
 
 // axis maps times and amounts to chart coordinates.
 type axis struct {
 	from, end time.Time
-	top       int64
+	top       int64 // amount at the top of the chart
 }
 
 func (a axis) x(at time.Time) float64 {
@@ -87,18 +87,18 @@ func (a axis) x(at time.Time) float64 {
 }
 
 func (a axis) y(v int64) float64 {
-	return chartFloor - (chartFloor-chartTop)*float64(max(0, v))/float64(a.top)
+	return chartBottom - (chartBottom-chartTop)*float64(max(0, v))/float64(a.top)
 }
 
-// burnDown draws a budget's available funds over time, optionally with a forecast that reaches zero after until.
-func burnDown(title, currency string, points []*cofferv1.SpendingPoint, until time.Duration, forecast bool, zone *time.Location) template.HTML {
+// burnDown draws a budget's available funds over time, and optionally a forecast that reaches zero in runsOutIn.
+func burnDown(title, currency string, points []*cofferv1.SpendingPoint, runsOutIn time.Duration, forecast bool, zone *time.Location) template.HTML {
 	if len(points) < 2 {
 		return ""
 	}
 	from, to := points[0].GetTime().AsTime(), points[len(points)-1].GetTime().AsTime()
 	a := axis{from: from, end: to}
 	if forecast { // the forecast gets up to a third of the chart
-		a.end = to.Add(min(until, to.Sub(from)/2))
+		a.end = to.Add(min(runsOutIn, to.Sub(from)/2))
 	}
 	peak := int64(1)
 	for _, p := range points {
@@ -112,20 +112,20 @@ func burnDown(title, currency string, points []*cofferv1.SpendingPoint, until ti
 		fmt.Fprintf(&b, `<path class="grid" d="M%g %.1fH%g"/><text x="%g" y="%.1f" text-anchor="end">%s</text>`,
 			chartLeft, a.y(v), chartWidth, chartLeft-8, a.y(v)+4, compactAmount(v, currency))
 	}
-	every, layout := ticks(a.end.Sub(from))
+	interval, layout := ticks(a.end.Sub(from))
 	_, seconds := from.In(zone).Zone()
 	offset := time.Duration(seconds) * time.Second // ticks fall on round local times
-	for at := from.Add(offset).Truncate(every).Add(every - offset); at.Before(a.end); at = at.Add(every) {
+	for at := from.Add(offset).Truncate(interval).Add(interval - offset); at.Before(a.end); at = at.Add(interval) {
 		fmt.Fprintf(&b, `<text x="%.1f" y="%g" text-anchor="middle">%s</text>`, min(a.x(at), chartWidth-16), chartHeight-6, at.In(time.FixedZone("", seconds)).Format(layout))
 	}
 	for _, p := range points {
 		fmt.Fprintf(&line, "%.1f,%.1f ", a.x(p.GetTime().AsTime()), a.y(p.GetBalances().GetAvailableMinor()))
 	}
 	fmt.Fprintf(&b, `<polygon class="area" points="%g,%g %s%.1f,%g"/><polyline class="line" points="%s"/>`,
-		chartLeft, chartFloor, line.String(), a.x(to), chartFloor, strings.TrimSpace(line.String()))
+		chartLeft, chartBottom, line.String(), a.x(to), chartBottom, strings.TrimSpace(line.String()))
 	if forecast {
 		left := points[len(points)-1].GetBalances().GetAvailableMinor()
-		rest := int64(float64(left) * (1 - float64(a.end.Sub(to))/float64(until)))
+		rest := int64(float64(left) * (1 - float64(a.end.Sub(to))/float64(runsOutIn)))
 		fmt.Fprintf(&b, `<path class="forecast" d="M%.1f %.1fL%.1f %.1f"/>`, a.x(to), a.y(left), a.x(a.end), a.y(rest))
 	}
 	b.WriteString("</svg>")
@@ -150,11 +150,11 @@ func gridStep(peak int64) int64 {
 }
 
 // ticks returns the interval and time layout of the labels on a time axis.
-func ticks(length time.Duration) (every time.Duration, layout string) {
+func ticks(length time.Duration) (interval time.Duration, layout string) {
 	const day = 24 * time.Hour
-	for _, every := range []time.Duration{time.Minute, 5 * time.Minute, 15 * time.Minute, 30 * time.Minute, time.Hour, 3 * time.Hour, 6 * time.Hour} {
-		if length <= 6*every {
-			return every, "15:04"
+	for _, interval := range []time.Duration{time.Minute, 5 * time.Minute, 15 * time.Minute, 30 * time.Minute, time.Hour, 3 * time.Hour, 6 * time.Hour} {
+		if length <= 6*interval {
+			return interval, "15:04"
 		}
 	}
 	return max(day, (length / 6).Truncate(day)), "2 Jan"
@@ -197,6 +197,6 @@ func usageBar(b *cofferv1.Balances) template.HTML {
 	spentPct := min(100, 100*float64(b.GetCommittedMinor()-b.GetReversedMinor())/funded)
 	held := min(100-spentPct, 100*float64(b.GetReservedMinor())/funded)
 	return template.HTML(fmt.Sprintf(`<svg class="parts" viewBox="0 0 100 6" preserveAspectRatio="none" role="img" aria-label="%.0f %% spent, %.0f %% held">`+ //nolint:gosec // numbers
-		`<rect class="all" width="100" height="6"/><rect class="gone" width="%.1f" height="6"/><rect class="kept" x="%.1f" width="%.1f" height="6"/></svg>`,
+		`<rect class="bar-total" width="100" height="6"/><rect class="bar-spent" width="%.1f" height="6"/><rect class="bar-held" x="%.1f" width="%.1f" height="6"/></svg>`,
 		spentPct, held, spentPct, spentPct, held))
 }

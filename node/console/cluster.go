@@ -9,17 +9,17 @@ import (
 // clusterData is the template data of the cluster page.
 type clusterData struct {
 	*cofferv1.GetClusterResponse
-	Status  *cofferv1.GetStatusResponse
-	Nodes   []nodeRow
-	Regions []regionRow
-	Overdue string
-	Pass    string
+	Status        *cofferv1.GetStatusResponse
+	Nodes         []nodeRow
+	Regions       []regionRow
+	OldestOverdue string // age of the oldest overdue hold
+	LastScan      string // time since the last expiry scan
 }
 
 // nodeRow is a node as seen by this node.
 type nodeRow struct {
 	*cofferv1.ClusterNode
-	State, Seen string
+	State, LastSeen string
 }
 
 func (v *visit) cluster() (*page, error) {
@@ -31,9 +31,9 @@ func (v *visit) cluster() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &clusterData{GetClusterResponse: res, Status: status, Overdue: seconds(res.GetOldestOverdueSeconds()), Pass: seconds(status.GetLastExpiryPassSeconds())}
+	d := &clusterData{GetClusterResponse: res, Status: status, OldestOverdue: formatSeconds(res.GetOldestOverdueSeconds()), LastScan: formatSeconds(status.GetLastExpiryPassSeconds())}
 	for _, n := range res.GetNodes() {
-		row := nodeRow{n, "live", seconds(n.GetLastSeenSeconds())}
+		row := nodeRow{n, "live", formatSeconds(n.GetLastSeenSeconds())}
 		switch {
 		case !n.GetLive():
 			row.State = "unreachable"
@@ -48,11 +48,12 @@ func (v *visit) cluster() (*page, error) {
 	return &page{Title: "Cluster", Area: "Cluster", Name: "cluster", Data: d, CLI: "coffer cluster status"}, nil
 }
 
-func seconds(s float64) string { return formatDuration(time.Duration(s * float64(time.Second))) }
+func formatSeconds(s float64) string { return formatDuration(time.Duration(s * float64(time.Second))) }
 
-func (v *visit) nodeForm(verb, cli, text string) (*confirmation, error) {
+// nodeForm returns the confirmation page for a node.
+func (v *visit) nodeForm(verb, flags, text string) (*confirmation, error) {
 	id := v.arg("id")
-	return &confirmation{Title: verb + " " + id, Area: "Cluster", Button: verb, Text: text, Back: v.To("cluster"), CLI: "coffer cluster drain " + shellQuote(id) + cli}, nil
+	return &confirmation{Title: verb + " " + id, Area: "Cluster", Button: verb, Text: text, Back: v.To("cluster"), CLI: "coffer cluster drain " + shellQuote(id) + flags}, nil
 }
 
 func (v *visit) confirmDrain() (*confirmation, error) {
@@ -72,14 +73,14 @@ func (v *visit) setDrain(undo bool) (string, error) {
 	return v.successURL(err, "cluster")
 }
 
-func (v *visit) confirmLive() (*confirmation, error) {
+func (v *visit) confirmGoLive() (*confirmation, error) {
 	return &confirmation{
 		Title: "Take this store live", Area: "Cluster", Button: "Go live", Danger: true, Back: v.To("cluster"), CLI: "coffer cluster live",
 		Text: "All pending messages are sent: events to sinks, queries to payment channels and saga steps. If the original store is still live, receivers get them twice.",
 	}, nil
 }
 
-func (v *visit) live() (string, error) {
+func (v *visit) goLive() (string, error) {
 	_, err := v.operator.GoLive(v.ctx, &cofferv1.GoLiveRequest{})
 	return v.successURL(err, "cluster")
 }

@@ -58,7 +58,7 @@ func (v *visit) codeList() (*page, error) {
 	d := struct {
 		Budget string
 		listPage[*cofferv1.Coupon]
-	}{id, listOf(v, res.GetCoupons(), res.GetNextPageToken())}
+	}{id, newListPage(v, res.GetCoupons(), res.GetNextPageToken())}
 	return &page{Title: "Codes of " + id, Area: "Campaigns", Name: "codes", Data: d, CLI: "coffer code export " + shellQuote(id)}, nil
 }
 
@@ -101,7 +101,7 @@ func (c codeRequests) String() string {
 	return strings.Join(parts, "; ")
 }
 
-// codeFields returns the form fields for codeRequestsOf.
+// codeFields returns the form fields for parseCodeRequests.
 func codeFields() []field {
 	return []field{
 		{Group: "Codes", Name: "code", Label: "Shared code", Hint: "One code for everyone, such as SAVE20", Optional: true, Max: 64},
@@ -110,8 +110,8 @@ func codeFields() []field {
 	}
 }
 
-// codeRequestsOf builds the requests from the form, and checks that no other budget has the shared code.
-func (v *visit) codeRequestsOf(budget, batch string) (c codeRequests, err error) {
+// parseCodeRequests builds the requests from the form, and checks that no other budget has the shared code.
+func (v *visit) parseCodeRequests(budget, batch string) (c codeRequests, err error) {
 	n, err := v.countArg("codes", "The number of single-use codes", maxGenerated)
 	if err != nil {
 		return c, err
@@ -122,16 +122,16 @@ func (v *visit) codeRequestsOf(budget, batch string) (c codeRequests, err error)
 	}
 	if text == "" {
 		if n == 0 && terms.GetPayload() != "" {
-			return c, badField("Discount data belongs to a code. Enter a shared code or a number of single-use codes.")
+			return c, formError("Discount data belongs to a code. Enter a shared code or a number of single-use codes.")
 		}
 		return c, nil
 	}
 	c.shared = &cofferv1.CreateCodeRequest{Budget: budget, Code: text, Kind: cofferv1.CodeKind_CODE_KIND_SHARED, Terms: terms}
 	res, err := v.coupons.GetCode(v.ctx, &cofferv1.GetCodeRequest{Code: text})
 	if other := res.GetCoupon().GetBudget(); other != "" && other != budget {
-		return c, badField("The code " + text + " already belongs to " + other + ". Choose another code.")
+		return c, formError("The code " + text + " already belongs to " + other + ". Choose another code.")
 	}
-	return c, unlessNotFound(err)
+	return c, ignoreNotFound(err)
 }
 
 func (v *visit) createCodes(c codeRequests) (err error) {
@@ -145,47 +145,47 @@ func (v *visit) createCodes(c codeRequests) (err error) {
 }
 
 func (v *visit) confirmAddCodes() (*confirmation, error) {
-	q, _, err := v.budgetForm("Add codes to", "")
+	form, _, err := v.budgetForm("Add codes to", "")
 	if err != nil {
 		return nil, err
 	}
-	q.Button, q.Text, q.Fields = "Add codes", "The codes draw on the campaign's budget, and its limits and dates apply to them.", codeFields()
-	q.CLI = "coffer code create " + shellQuote(v.arg("id")) + " CODE"
-	v.restore(q.Fields)
-	return q, nil
+	form.Button, form.Text, form.Fields = "Add codes", "The codes draw on the campaign's budget, and its limits and dates apply to them.", codeFields()
+	form.CLI = "coffer code create " + shellQuote(v.arg("id")) + " CODE"
+	v.restoreValues(form.Fields)
+	return form, nil
 }
 
 func (v *visit) addCodes() (string, error) {
-	c, err := v.codeRequestsOf(v.arg("id"), "console-"+v.key)
+	c, err := v.parseCodeRequests(v.arg("id"), "console-"+v.key)
 	switch {
 	case err != nil:
 		return "", err
 	case c.String() == "":
-		return "", badField("Enter a shared code or a number of single-use codes.")
+		return "", formError("Enter a shared code or a number of single-use codes.")
 	}
 	return v.successURL(v.createCodes(c), "budget", "id", v.arg("id"))
 }
 
 func (v *visit) confirmIssueCode() (*confirmation, error) {
-	q, _, err := v.budgetForm("Issue a code of", "")
+	form, _, err := v.budgetForm("Issue a code of", "")
 	if err != nil {
 		return nil, err
 	}
 	customer := v.arg("customer")
-	q.Area, q.Button, q.Back = "Customers", "Issue code", v.To("customer", "id", customer)
-	q.Text = "Customer " + customer + " gets a new single-use code that only they can redeem. The campaign's limits and dates still apply."
-	q.Fields, q.CLI = codeFields()[2:], "coffer code create "+shellQuote(v.arg("id"))+" --customer "+shellQuote(customer)+" --key KEY"
+	form.Area, form.Button, form.Back = "Customers", "Issue code", v.To("customer", "id", customer)
+	form.Text = "Customer " + customer + " gets a new single-use code that only they can redeem. The campaign's limits and dates still apply."
+	form.Fields, form.CLI = codeFields()[2:], "coffer code create "+shellQuote(v.arg("id"))+" --customer "+shellQuote(customer)+" --key KEY"
 	res, err := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{Budget: v.arg("id"), PageSize: 1})
 	for _, c := range res.GetCoupons() { // suggest the discount of the campaign's other codes
-		q.Fields[0].Value = c.GetTerms().GetPayload()
+		form.Fields[0].Value = c.GetTerms().GetPayload()
 	}
-	v.restore(q.Fields)
-	return q, err
+	v.restoreValues(form.Fields)
+	return form, err
 }
 
 func (v *visit) issueCode() (string, error) {
 	if v.arg("customer") == "" {
-		return "", badField("The form names no customer. Open it from the customer's page.")
+		return "", formError("The form names no customer. Open it from the customer's page.")
 	}
 	_, err := v.coupons.CreateCode(v.ctx, &cofferv1.CreateCodeRequest{
 		Budget: v.arg("id"), Customer: v.arg("customer"), IdempotencyKey: "console-" + v.key, Terms: &cofferv1.CodeTerms{Payload: v.arg("payload")},

@@ -53,22 +53,22 @@ func New(server *rpc.Server, tenant string, log zerolog.Logger) (*Console, error
 	if err := c.loadAssets(); err != nil {
 		return nil, err
 	}
-	to := server.InProcess()
-	c.budgets = cofferv1connect.NewBudgetServiceClient(to)
-	c.reservations = cofferv1connect.NewReservationServiceClient(to)
-	c.credits = cofferv1connect.NewCreditServiceClient(to)
-	c.ledger = cofferv1connect.NewLedgerServiceClient(to)
-	c.operator = cofferv1connect.NewOperatorServiceClient(to)
-	c.queues = cofferv1connect.NewQueueServiceClient(to)
-	c.facts = cofferv1connect.NewFactServiceClient(to)
-	c.payments = cofferv1connect.NewPaymentServiceClient(to)
-	c.limits = cofferv1connect.NewLimitServiceClient(to)
-	c.sinks = cofferv1connect.NewSinkServiceClient(to)
-	c.sagas = cofferv1connect.NewSagaServiceClient(to)
-	c.approvals = cofferv1connect.NewApprovalServiceClient(to)
-	c.caseService = cofferv1connect.NewCaseServiceClient(to)
-	c.coupons = cofferv1connect.NewCouponServiceClient(to)
-	c.reports = cofferv1connect.NewReportServiceClient(to)
+	transport := server.InProcess()
+	c.budgets = cofferv1connect.NewBudgetServiceClient(transport)
+	c.reservations = cofferv1connect.NewReservationServiceClient(transport)
+	c.credits = cofferv1connect.NewCreditServiceClient(transport)
+	c.ledger = cofferv1connect.NewLedgerServiceClient(transport)
+	c.operator = cofferv1connect.NewOperatorServiceClient(transport)
+	c.queues = cofferv1connect.NewQueueServiceClient(transport)
+	c.facts = cofferv1connect.NewFactServiceClient(transport)
+	c.payments = cofferv1connect.NewPaymentServiceClient(transport)
+	c.limits = cofferv1connect.NewLimitServiceClient(transport)
+	c.sinks = cofferv1connect.NewSinkServiceClient(transport)
+	c.sagas = cofferv1connect.NewSagaServiceClient(transport)
+	c.approvals = cofferv1connect.NewApprovalServiceClient(transport)
+	c.caseService = cofferv1connect.NewCaseServiceClient(transport)
+	c.coupons = cofferv1connect.NewCouponServiceClient(transport)
+	c.reports = cofferv1connect.NewReportServiceClient(transport)
 	return c, nil
 }
 
@@ -90,7 +90,7 @@ var views = map[string]view{
 	"export":   (*visit).exportForm,
 	"download": (*visit).download,
 	"entries":  (*visit).entries,
-	"proof":    (*visit).proof,
+	"proof":    (*visit).verification,
 	"orders":   (*visit).orders,
 	"order":    (*visit).order,
 	"wallets":  (*visit).walletList,
@@ -114,15 +114,15 @@ var views = map[string]view{
 
 // Mount registers the pages on mux, which may also serve other paths.
 func (c *Console) Mount(mux *http.ServeMux) {
-	for at, show := range views {
-		mux.HandleFunc("GET /"+at, c.authenticated(func(v *visit) { v.show(show) }))
+	for route, show := range views {
+		mux.HandleFunc("GET /"+route, c.authenticated(func(v *visit) { v.show(show) }))
 	}
-	for at, a := range actions {
-		mux.HandleFunc("GET /"+at, c.authenticated(permitted(a, (*visit).confirm)))
-		mux.HandleFunc("POST /"+at, c.authenticated(permitted(a, (*visit).do)))
+	for route, a := range actions {
+		mux.HandleFunc("GET /"+route, c.authenticated(permitted(a, (*visit).confirm)))
+		mux.HandleFunc("POST /"+route, c.authenticated(permitted(a, (*visit).submit)))
 	}
 	mux.HandleFunc("GET /zone", c.authenticated(func(v *visit) { v.confirm(zoneAction) }))
-	mux.HandleFunc("POST /zone", c.authenticated(func(v *visit) { v.do(zoneAction) }))
+	mux.HandleFunc("POST /zone", c.authenticated(func(v *visit) { v.submit(zoneAction) }))
 	mux.HandleFunc("GET /login", c.public(c.loginPage))
 	mux.HandleFunc("POST /login", c.public(c.login))
 	mux.HandleFunc("POST /logout", c.public(c.logout))
@@ -133,9 +133,9 @@ func (c *Console) Mount(mux *http.ServeMux) {
 
 // asset is a static file. Its URL includes a content hash, so browsers may cache it indefinitely.
 type asset struct {
-	kind    string
-	content []byte
-	version string
+	contentType string
+	content     []byte
+	version     string
 }
 
 func (c *Console) loadAssets() error {
@@ -143,21 +143,21 @@ func (c *Console) loadAssets() error {
 	if err != nil {
 		return fmt.Errorf("console: %w", err)
 	}
-	kinds := map[string]string{".css": "text/css; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".svg": "image/svg+xml"}
+	contentTypes := map[string]string{".css": "text/css; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".svg": "image/svg+xml"}
 	for _, f := range list {
 		raw, err := files.ReadFile("assets/" + f.Name())
 		if err != nil {
 			return fmt.Errorf("console: %w", err)
 		}
 		sum := sha256.Sum256(raw)
-		c.assets[f.Name()] = asset{kinds[path.Ext(f.Name())], raw, hex.EncodeToString(sum[:6])}
+		c.assets[f.Name()] = asset{contentTypes[path.Ext(f.Name())], raw, hex.EncodeToString(sum[:6])}
 	}
 	return nil
 }
 
 // ServeHTTP serves the file.
 func (a asset) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	w.Header().Set("Content-Type", a.kind)
+	w.Header().Set("Content-Type", a.contentType)
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set("Cache-Control", "no-cache")
 	if r.URL.Query().Get("v") == a.version {
@@ -166,8 +166,8 @@ func (a asset) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(a.content)
 }
 
-// parse parses a page's template together with frame.html. Templates are not cached: they would be a third of a
-// node's live heap objects, and scanning them in every garbage collection would delay orders.
+// parse parses a page's template together with frame.html. Parsed templates are not cached, because they would make up
+// a third of a node's heap objects, and slow every garbage collection.
 func (c *Console) parse(name string, zone *time.Location) (*template.Template, error) {
 	return template.New("frame.html").Funcs(templateFuncs).Funcs(zoneFuncs(zone)).Funcs(template.FuncMap{
 		"asset": func(name string) string { return name + "?v=" + c.assets[name].version },
@@ -175,7 +175,7 @@ func (c *Console) parse(name string, zone *time.Location) (*template.Template, e
 }
 
 // publicPages lists the templates shown without a session.
-var publicPages = []string{"login", "hop", "closed"}
+var publicPages = []string{"login", "redirect", "unavailable"}
 
 // write renders a page. It buffers the output, so that a template error never sends half a page.
 func (c *Console) write(w http.ResponseWriter, status int, name string, data any) {

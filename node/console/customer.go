@@ -46,7 +46,7 @@ type allowance struct {
 type refusalRow struct {
 	*cofferv1.Refusal
 	Label string
-	// NeedsCode is set if a new code would help.
+	// NeedsCode is set if issuing a new code would let the customer order.
 	NeedsCode bool
 }
 
@@ -59,7 +59,7 @@ var refusalLabels = map[string]string{
 }
 
 // refusalLabel describes a refusal's reason or cause.
-func refusalLabel(key string) string { return cmp.Or(refusalLabels[key], capitalize(wordsOf(key))) }
+func refusalLabel(key string) string { return cmp.Or(refusalLabels[key], capitalize(lowerWords(key))) }
 
 func refusalRows(all []*cofferv1.Refusal) []refusalRow {
 	rows := make([]refusalRow, len(all))
@@ -194,7 +194,7 @@ func (v *visit) loadWallets(d *customerData) error {
 		g.Go(func() error {
 			res, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: id})
 			wallets[i] = res.GetWallet()
-			return unlessRejected(err)
+			return ignoreFailedLookup(err)
 		})
 	}
 	err := g.Wait()

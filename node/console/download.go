@@ -34,12 +34,12 @@ var (
 	}
 )
 
-// chosen returns the value of the option that a parameter names.
-func chosen[T any](v *visit, name string, options []option[T]) (value T, err error) {
+// optionArg returns the value of the option that a parameter names.
+func optionArg[T any](v *visit, name string, options []option[T]) (value T, err error) {
 	key := v.argOr(name, options[0].Key)
 	i := slices.IndexFunc(options, func(o option[T]) bool { return o.Key == key })
 	if i < 0 {
-		return value, badField("There is no " + name + " named " + key + ".")
+		return value, formError("There is no " + name + " named " + key + ".")
 	}
 	return options[i].value, nil
 }
@@ -48,7 +48,7 @@ func chosen[T any](v *visit, name string, options []option[T]) (value T, err err
 type exportData struct {
 	Dataset, Format, Budget, From, To string
 	Datasets, Formats                 any
-	Fault                             *userError
+	Error                             *userError
 }
 
 func (v *visit) exportForm() (*page, error) {
@@ -59,14 +59,14 @@ func (v *visit) exportForm() (*page, error) {
 	return v.exportPage(nil), nil
 }
 
-func (v *visit) exportPage(fault *userError) *page {
+func (v *visit) exportPage(problem *userError) *page {
 	d := &exportData{
 		Dataset: v.argOr("dataset", datasets[0].Key), Format: v.arg("format"), Budget: v.arg("budget"), From: v.arg("from"), To: v.arg("to"),
-		Datasets: datasets, Formats: formats, Fault: fault,
+		Datasets: datasets, Formats: formats, Error: problem,
 	}
 	p := &page{Title: "Export", Area: "Export", Name: "export", Data: d, CLI: "coffer export " + shellQuote(d.Dataset)}
-	if fault != nil {
-		p.Status = fault.status
+	if problem != nil {
+		p.Status = problem.status
 	}
 	return p
 }
@@ -112,8 +112,8 @@ func (a *attachment) Write(p []byte) (int, error) {
 }
 
 func (v *visit) sendExport(f *attachment) error {
-	dataset, datasetErr := chosen(v, "dataset", datasets)
-	format, formatErr := chosen(v, "format", formats)
+	dataset, datasetErr := optionArg(v, "dataset", datasets)
+	format, formatErr := optionArg(v, "format", formats)
 	if err := cmp.Or(datasetErr, formatErr); err != nil {
 		return err
 	}

@@ -32,7 +32,7 @@ func (v *visit) sendList(f *attachment) error {
 	case "approvals":
 		return writeList(f, v.approvalRecords)
 	}
-	return badField("There is no list named " + list + ".")
+	return formError("There is no list named " + list + ".")
 }
 
 // writeList writes every page that read returns.
@@ -83,10 +83,10 @@ type budgetRecord struct {
 func (v *visit) budgetRecords(token string) (rows []budgetRecord, next string, err error) {
 	res, err := v.budgets.ListBudgets(v.ctx, &cofferv1.ListBudgetsRequest{PageSize: downloadPageSize, PageToken: token})
 	for _, b := range res.GetBudgets() {
-		n := b.GetBalances()
+		sums := b.GetBalances()
 		rows = append(rows, budgetRecord{
 			b.GetBudget(), b.GetDisplayName(), v.budgetState(b), b.GetCurrency(), decimals(b.GetCurrency()),
-			n.GetFundedMinor(), n.GetCommittedMinor() - n.GetReversedMinor(), n.GetReservedMinor(), n.GetAvailableMinor(), millis(b.GetStartTime()), millis(b.GetEndTime()),
+			sums.GetFundedMinor(), sums.GetCommittedMinor() - sums.GetReversedMinor(), sums.GetReservedMinor(), sums.GetAvailableMinor(), millis(b.GetStartTime()), millis(b.GetEndTime()),
 		})
 	}
 	return rows, res.GetNextPageToken(), err

@@ -16,10 +16,11 @@ import (
 
 // userError is an error formatted for display.
 type userError struct {
+	// Next is the suggested next step.
 	Title, Text, Next string
 	status            int
-	// unknown is true if the command may have taken effect.
-	unknown bool
+	// outcomeUnknown is true if the command may have taken effect.
+	outcomeUnknown bool
 }
 
 // askOperator is the next step for a user who lacks a role.
@@ -35,8 +36,8 @@ var statuses = map[connect.Code]int{
 	connect.CodeCanceled: http.StatusRequestTimeout,
 }
 
-// advice replaces the title and next step of rejections whose own are written for API callers.
-var advice = map[string]userError{
+// errorWording overrides the title and next step by error code, where the server's wording addresses API callers.
+var errorWording = map[string]userError{
 	"INVALID_ARGUMENT":         {Title: "Invalid value"},
 	"INSUFFICIENT_BUDGET":      {Title: "Not enough funds"},
 	"BUDGET_NOT_FOUND":         {Title: "Campaign or wallet not found", Next: "IDs are case-sensitive."},
@@ -57,42 +58,42 @@ func userErrorOf(err error) userError {
 	if e := notFoundError(""); errors.As(err, &e) {
 		return userError{Title: "Not found", Text: e.Error(), status: http.StatusNotFound}
 	}
-	if e := badField(""); errors.As(err, &e) {
+	if e := formError(""); errors.As(err, &e) {
 		return userError{Title: "Nothing was changed", Text: e.Error(), status: http.StatusBadRequest}
 	}
 	if e := partialError(""); errors.As(err, &e) {
 		return userError{Title: "Not all cases were handled", Text: e.Error(), status: http.StatusConflict}
 	}
 	code := codeOf(err)
-	t := userError{
+	problem := userError{
 		Title: "The server failed", Text: "See the node's log for details.",
-		status: cmp.Or(statuses[code], http.StatusInternalServerError), unknown: code == connect.CodeDeadlineExceeded,
+		status: cmp.Or(statuses[code], http.StatusInternalServerError), outcomeUnknown: code == connect.CodeDeadlineExceeded,
 	}
 	d := detailOf(err)
 	if d == nil {
-		return t
+		return problem
 	}
-	t.Title = capitalize(strings.ReplaceAll(strings.ToLower(d.GetReason()), "_", " "))
-	words := []string{d.GetField(), d.GetValue(), d.GetMessage()}
-	if t.Text = strings.Join(slices.DeleteFunc(words, func(s string) bool { return s == "" }), " "); d.GetLimit() != "" {
-		t.Text += " (allowed: " + d.GetLimit() + ")"
+	problem.Title = capitalize(strings.ReplaceAll(strings.ToLower(d.GetReason()), "_", " "))
+	parts := []string{d.GetField(), d.GetValue(), d.GetMessage()}
+	if problem.Text = strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), " "); d.GetLimit() != "" {
+		problem.Text += " (allowed: " + d.GetLimit() + ")"
 	}
-	t.Text = money.Reword(t.Text, d.GetCurrency())
-	if field, rest, ok := strings.Cut(t.Text, " "); ok && d.GetField() != "" {
+	problem.Text = money.Reword(problem.Text, d.GetCurrency())
+	if field, rest, ok := strings.Cut(problem.Text, " "); ok && d.GetField() != "" {
 		field = field[strings.LastIndex(field, ".")+1:] // a nested field's own name is closest to its label
-		t.Text = strings.ReplaceAll(field, "_", " ") + " " + rest
+		problem.Text = strings.ReplaceAll(field, "_", " ") + " " + rest
 	}
-	t.Text = capitalize(t.Text) + "."
+	problem.Text = capitalize(problem.Text) + "."
 	if d.GetNext() != "" {
-		t.Next = capitalize(d.GetNext()) + "."
+		problem.Next = capitalize(d.GetNext()) + "."
 	}
-	if a, ok := advice[d.GetReason()]; ok {
-		t.Title, t.Next = a.Title, a.Next
+	if a, ok := errorWording[d.GetReason()]; ok {
+		problem.Title, problem.Next = a.Title, a.Next
 	}
 	if code == connect.CodePermissionDenied && d.GetField() == "role" && strings.Contains(d.GetMessage(), "/coffer.v1.") {
-		t.Text, t.Next = "This requires one of these roles: "+d.GetLimit()+".", askOperator
+		problem.Text, problem.Next = "This requires one of these roles: "+d.GetLimit()+".", askOperator
 	}
-	return t
+	return problem
 }
 
 // codeOf returns the RPC code of a call's error or of a rejected command.
@@ -103,20 +104,20 @@ func codeOf(err error) connect.Code {
 	return connect.CodeOf(err)
 }
 
-// unlessNotFound returns err, or nil if it says that an item does not exist.
-func unlessNotFound(err error) error {
+// ignoreNotFound returns err, or nil if it says that an item does not exist.
+func ignoreNotFound(err error) error {
 	if err == nil || codeOf(err) == connect.CodeNotFound {
 		return nil
 	}
 	return err
 }
 
-// unlessRejected returns err, or nil if it says that a speculative lookup is invalid, is not permitted or found nothing.
-func unlessRejected(err error) error {
+// ignoreFailedLookup returns err, or nil if it only means that a lookup by a guessed ID was invalid, forbidden or empty.
+func ignoreFailedLookup(err error) error {
 	if code := codeOf(err); code == connect.CodeInvalidArgument || code == connect.CodePermissionDenied {
 		return nil
 	}
-	return unlessNotFound(err)
+	return ignoreNotFound(err)
 }
 
 // detailOf returns the ErrorDetail in err, or nil.
@@ -124,11 +125,11 @@ func detailOf(err error) *cofferv1.ErrorDetail {
 	if r := (rejection{}); errors.As(err, &r) {
 		return r.ErrorDetail
 	}
-	var wire *connect.Error
-	if !errors.As(err, &wire) {
+	var rpcErr *connect.Error
+	if !errors.As(err, &rpcErr) {
 		return nil
 	}
-	for _, raw := range wire.Details() {
+	for _, raw := range rpcErr.Details() {
 		if m, err := connectproto.UnmarshalErrorDetail(raw); err == nil {
 			if d, ok := m.(*cofferv1.ErrorDetail); ok {
 				return d
@@ -141,12 +142,12 @@ func detailOf(err error) *cofferv1.ErrorDetail {
 // renderError renders the error page for err.
 func (v *visit) renderError(err error) { v.renderUserError(userErrorOf(err)) }
 
-// renderUserError renders the error page for t.
-func (v *visit) renderUserError(t userError) {
-	v.render(&page{Title: t.Title, Name: "error", Data: t, Status: t.status})
+// renderUserError renders the error page.
+func (v *visit) renderUserError(problem userError) {
+	v.render(&page{Title: problem.Title, Name: "error", Data: problem, Status: problem.status})
 }
 
 // fail renders an error page for a request without a session.
 func (c *Console) fail(w http.ResponseWriter, status int, title, text string) {
-	c.write(w, status, "closed", userError{Title: title, Text: text})
+	c.write(w, status, "unavailable", userError{Title: title, Text: text})
 }

@@ -12,13 +12,13 @@ import (
 // sinkRow is a sink with its delivery progress.
 type sinkRow struct {
 	*cofferv1.Sink
-	Kind, Where, State string
-	Delivered, Parked  uint64
-	Behind             uint32 // blocks, in all partitions
-	Oldest             *timestamppb.Timestamp
-	Failure            string
-	Since              *timestamppb.Timestamp
-	Cursors            []*cofferv1.SinkCursor
+	Kind, Address, State string
+	Delivered, Parked    uint64
+	Behind               uint32 // blocks, in all partitions
+	OldestPending        *timestamppb.Timestamp
+	Failure              string
+	FailingSince         *timestamppb.Timestamp
+	Cursors              []*cofferv1.SinkCursor
 }
 
 // sinkRows reads the tenant's sinks, of which there are at most 16.
@@ -42,16 +42,16 @@ func (v *visit) sinkRow(name string) (row sinkRow, err error) {
 		return row, err
 	}
 	row = sinkRow{Sink: res.GetSink(), State: enumLabel(res.GetSink().GetState()), Cursors: res.GetCursors()}
-	row.Kind, row.Where = describeReceiver(res.GetSink().GetConfig())
+	row.Kind, row.Address = describeReceiver(res.GetSink().GetConfig())
 	for _, c := range res.GetCursors() {
 		row.Delivered += c.GetDelivered()
 		row.Parked += c.GetParked()
 		row.Behind += c.GetBehindBlocks()
-		if at := c.GetOldestTime(); at != nil && (row.Oldest == nil || at.AsTime().Before(row.Oldest.AsTime())) {
-			row.Oldest = at
+		if at := c.GetOldestTime(); at != nil && (row.OldestPending == nil || at.AsTime().Before(row.OldestPending.AsTime())) {
+			row.OldestPending = at
 		}
-		if c.GetTrouble() != "" && (row.Since == nil || c.GetTroubleTime().AsTime().Before(row.Since.AsTime())) {
-			row.Failure, row.Since = c.GetTrouble(), c.GetTroubleTime()
+		if c.GetTrouble() != "" && (row.FailingSince == nil || c.GetTroubleTime().AsTime().Before(row.FailingSince.AsTime())) {
+			row.Failure, row.FailingSince = c.GetTrouble(), c.GetTroubleTime()
 		}
 	}
 	if row.Failure != "" && row.State == "running" {
@@ -61,19 +61,19 @@ func (v *visit) sinkRow(name string) (row sinkRow, err error) {
 }
 
 // describeReceiver returns a sink's protocol and address.
-func describeReceiver(c *cofferv1.SinkConfig) (kind, where string) {
+func describeReceiver(c *cofferv1.SinkConfig) (kind, address string) {
 	switch to := c.GetReceiver().(type) {
 	case *cofferv1.SinkConfig_Webhook:
 		return "webhook", to.Webhook.GetUrl()
 	case *cofferv1.SinkConfig_Nats:
-		return "NATS", first(to.Nats.GetServers())
+		return "NATS", firstOrEmpty(to.Nats.GetServers())
 	case *cofferv1.SinkConfig_Kafka:
-		return "Kafka", to.Kafka.GetTopic() + " at " + first(to.Kafka.GetBrokers())
+		return "Kafka", to.Kafka.GetTopic() + " at " + firstOrEmpty(to.Kafka.GetBrokers())
 	}
 	return "", ""
 }
 
-func first(list []string) string {
+func firstOrEmpty(list []string) string {
 	if len(list) == 0 {
 		return ""
 	}
@@ -109,12 +109,12 @@ func (v *visit) sink() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &sinkData{sinkRow: row, Keys: listOf(v, parked.GetKeys(), parked.GetNextPageToken()), Skipped: skipped.GetEvents()}
+	d := &sinkData{sinkRow: row, Keys: newListPage(v, parked.GetKeys(), parked.GetNextPageToken()), Skipped: skipped.GetEvents()}
 	return &page{Title: id, Area: "Events", Name: "sink", Data: d, CLI: "coffer events sinks get " + shellQuote(id)}, nil
 }
 
-// shownEvents is how many events of a parked key are shown.
-const shownEvents = 10
+// maxParkedEvents is how many events of a parked key are shown.
+const maxParkedEvents = 10
 
 // parkedData is a parked key with its first events.
 type parkedData struct {
@@ -122,7 +122,7 @@ type parkedData struct {
 	Key    string
 	Keys   []*cofferv1.ParkedKey
 	Events []parkedEvent
-	More   int
+	More   int // number of further events
 }
 
 // parkedEvent is an event with its formatted payload.
@@ -140,8 +140,8 @@ func (v *visit) parked() (*page, error) {
 	if len(res.GetKeys()) == 0 {
 		return nil, notFoundError("This key has no parked events.")
 	}
-	d := &parkedData{Sink: sink, Key: key, Keys: res.GetKeys(), More: max(0, len(res.GetEvents())-shownEvents)}
-	for _, e := range res.GetEvents()[:min(shownEvents, len(res.GetEvents()))] {
+	d := &parkedData{Sink: sink, Key: key, Keys: res.GetKeys(), More: max(0, len(res.GetEvents())-maxParkedEvents)}
+	for _, e := range res.GetEvents()[:min(maxParkedEvents, len(res.GetEvents()))] {
 		raw, err := protojson.Marshal(e)
 		if err != nil {
 			return nil, err
@@ -161,11 +161,11 @@ func (v *visit) sinkForm(verb, cli string) (*confirmation, error) {
 }
 
 func (v *visit) confirmPause() (*confirmation, error) {
-	q, err := v.sinkForm("Pause", "pause")
+	form, err := v.sinkForm("Pause", "pause")
 	if err == nil {
-		q.Text, q.Fields = "Deliveries stop. Undelivered events are kept indefinitely.", []field{reasonField(v, "Shown on the sink's page")}
+		form.Text, form.Fields = "Deliveries stop. Undelivered events are kept indefinitely.", []field{reasonField(v, "Shown on the sink's page")}
 	}
-	return q, err
+	return form, err
 }
 
 func (v *visit) pause() (string, error) {
@@ -174,11 +174,11 @@ func (v *visit) pause() (string, error) {
 }
 
 func (v *visit) confirmResume() (*confirmation, error) {
-	q, err := v.sinkForm("Resume", "resume")
+	form, err := v.sinkForm("Resume", "resume")
 	if err == nil {
-		q.Text = "Deliveries continue where they stopped."
+		form.Text = "Deliveries continue where they stopped."
 	}
-	return q, err
+	return form, err
 }
 
 func (v *visit) resume() (string, error) {
@@ -187,19 +187,19 @@ func (v *visit) resume() (string, error) {
 }
 
 func (v *visit) confirmRewind() (*confirmation, error) {
-	q, err := v.sinkForm("Rewind", "rewind")
+	form, err := v.sinkForm("Rewind", "rewind")
 	if err == nil {
-		q.Danger, q.Text = true, "All events since this time are redelivered with their original IDs. A time after the last delivery skips events."
-		q.Fields = []field{{Name: "since", Label: "Since", Hint: "Time in " + v.Zone(), Value: v.arg("since"), Kind: "datetime-local"}, {Name: "zone", Value: v.Zone(), Hidden: true}}
-		q.CLI += " --since 2h"
+		form.Danger, form.Text = true, "All events since this time are redelivered with their original IDs. A time after the last delivery skips events."
+		form.Fields = []field{{Name: "since", Label: "Since", Hint: "Time in " + v.Zone(), Value: v.arg("since"), Kind: "datetime-local"}, {Name: "zone", Value: v.Zone(), Hidden: true}}
+		form.CLI += " --since 2h"
 	}
-	return q, err
+	return form, err
 }
 
 func (v *visit) rewind() (string, error) {
 	at, err := v.timeArg("since")
 	if err != nil || at == nil {
-		return "", cmp.Or[error](err, badField("Enter the time to rewind to."))
+		return "", cmp.Or[error](err, formError("Enter the time to rewind to."))
 	}
 	start := &cofferv1.EventStart{At: &cofferv1.EventStart_Time{Time: at}}
 	_, err = v.sinks.RewindSink(v.ctx, &cofferv1.RewindSinkRequest{Name: v.arg("id"), Start: start})
@@ -223,11 +223,11 @@ func (v *visit) parkedForm(verb, cli string) (*confirmation, error) {
 }
 
 func (v *visit) confirmRetry() (*confirmation, error) {
-	q, err := v.parkedForm("Retry", "retry")
+	form, err := v.parkedForm("Retry", "retry")
 	if err == nil {
-		q.Text = "Sink " + v.arg("sink") + " gets the events of this key again, in their order."
+		form.Text = "Sink " + v.arg("sink") + " gets the events of this key again, in their order."
 	}
-	return q, err
+	return form, err
 }
 
 func (v *visit) retry() (string, error) {
@@ -236,20 +236,20 @@ func (v *visit) retry() (string, error) {
 }
 
 func (v *visit) confirmSkip() (*confirmation, error) {
-	q, err := v.parkedForm("Skip", "skip")
+	form, err := v.parkedForm("Skip", "skip")
 	if err == nil {
-		q.Danger, q.Text = true, "Sink "+v.arg("sink")+" never gets event "+v.arg("event")+". The events queued behind it are delivered."
-		q.Fields = []field{reasonField(v, "Saved with the event")}
+		form.Danger, form.Text = true, "Sink "+v.arg("sink")+" never gets event "+v.arg("event")+". The events queued behind it are delivered."
+		form.Fields = []field{reasonField(v, "Saved with the event")}
 	}
-	return q, err
+	return form, err
 }
 
-// skip skips a parked event. It sends the event's id, so that nothing is skipped if another event has become the
-// first.
+// skip skips a parked event. The request names the event, so that a different one is never skipped if the queue
+// has advanced.
 func (v *visit) skip() (string, error) {
 	req := &cofferv1.SkipParkedRequest{Sink: v.arg("sink"), Key: v.arg("id"), Reason: v.arg("reason"), EventId: v.arg("event")}
 	if req.EventId == "" {
-		return "", badField("The form names no event; open the key again.")
+		return "", formError("The form names no event; open the key again.")
 	}
 	_, err := v.sinks.SkipParked(v.ctx, req)
 	return v.successURL(err, "sink", "id", v.arg("sink"))

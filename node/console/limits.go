@@ -84,7 +84,7 @@ func (v *visit) limitList() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &page{Title: "Limits", Area: "Limits", Name: "limits", Data: listOf(v, res.GetLimits(), res.GetNextPageToken()), CLI: "coffer limit list"}, nil
+	return &page{Title: "Limits", Area: "Limits", Name: "limits", Data: newListPage(v, res.GetLimits(), res.GetNextPageToken()), CLI: "coffer limit list"}, nil
 }
 
 // limitData is the template data of the limit page.
@@ -92,11 +92,11 @@ type limitData struct {
 	*cofferv1.Limit
 	Text string
 	// By holds the attributes of the queried subject, and Usage its usage.
-	By         []term
+	By         []labeledText
 	Usage      *cofferv1.LimitUsage
 	Used, Left string
-	// Others lists the subjects with an individual maximum.
-	Others []term
+	// ExceptionRows lists the subjects with an individual maximum.
+	ExceptionRows []labeledText
 }
 
 func (v *visit) limit() (*page, error) {
@@ -109,7 +109,7 @@ func (v *visit) limit() (*page, error) {
 	cli, attrs := "coffer limit get "+shellQuote(id), map[string]string{}
 	for _, name := range d.GetBy() {
 		value := v.arg("by." + name)
-		if d.By = append(d.By, term{name, value}); value != "" {
+		if d.By = append(d.By, labeledText{name, value}); value != "" {
 			attrs[name] = value
 			cli += " --attribute " + shellQuote(name+"="+value)
 		}
@@ -123,11 +123,11 @@ func (v *visit) limit() (*page, error) {
 		d.Used, d.Left = limitAmount(d.Usage.GetMax()-d.Usage.GetLeft(), d.GetCurrency()), limitAmount(max(0, d.Usage.GetLeft()), d.GetCurrency())
 	}
 	for _, e := range d.GetExceptions() {
-		var who []string
+		var subject []string
 		for _, name := range d.GetBy() {
-			who = append(who, name+" "+e.GetAttributes()[name])
+			subject = append(subject, name+" "+e.GetAttributes()[name])
 		}
-		d.Others = append(d.Others, term{strings.Join(who, ", "), limitAmount(e.GetMax(), d.GetCurrency())})
+		d.ExceptionRows = append(d.ExceptionRows, labeledText{strings.Join(subject, ", "), limitAmount(e.GetMax(), d.GetCurrency())})
 	}
 	return &page{Title: id, Area: "Limits", Name: "limit", Data: d, CLI: cli}, nil
 }

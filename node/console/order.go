@@ -51,16 +51,16 @@ func orderRows(res *cofferv1.ListReservationsResponse) (out []orderRow) {
 
 // ordersData is the template data of the order list.
 type ordersData struct {
-	Budget, State, Age, With string
-	Budgets                  []string
-	States                   []string
-	Ages                     any
-	Incomplete               bool
+	Budget, State, Age, Attribute string
+	Budgets                       []string
+	States                        []string
+	Ages                          any
+	Incomplete                    bool
 	listPage[orderRow]
 }
 
 func (v *visit) orders() (*page, error) {
-	d := &ordersData{Budget: v.arg("budget"), State: v.arg("state"), Age: v.arg("age"), With: v.arg("with"), States: orderStates, Ages: ages}
+	d := &ordersData{Budget: v.arg("budget"), State: v.arg("state"), Age: v.arg("age"), Attribute: v.arg("with"), States: orderStates, Ages: ages}
 	p := &page{Title: "Orders", Area: "Orders", Name: "orders", Data: d, CLI: "coffer order list"}
 	budgets, err := v.budgets.ListBudgets(v.ctx, &cofferv1.ListBudgetsRequest{PageSize: pageSize})
 	if err != nil {
@@ -70,12 +70,12 @@ func (v *visit) orders() (*page, error) {
 		d.Budgets = append(d.Budgets, b.GetBudget())
 	}
 	req := &cofferv1.ListReservationsRequest{State: reservationState(d.State), NewestFirst: true, PageSize: pageSize, PageToken: v.arg("page")}
-	if d.With != "" {
-		name, value, ok := strings.Cut(d.With, "=")
+	if d.Attribute != "" {
+		name, value, ok := strings.Cut(d.Attribute, "=")
 		if !ok {
-			return nil, badField("Enter an attribute with its value, such as customer=c-17.")
+			return nil, formError("Enter an attribute with its value, such as customer=c-17.")
 		}
-		req.Attributes, p.CLI = map[string]string{name: value}, p.CLI+" --attribute "+shellQuote(d.With)
+		req.Attributes, p.CLI = map[string]string{name: value}, p.CLI+" --attribute "+shellQuote(d.Attribute)
 	} else if d.Budget == "" {
 		if len(d.Budgets) == 0 {
 			return p, nil
@@ -100,7 +100,7 @@ func (v *visit) orders() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	d.listPage, d.Incomplete = listOf(v, orderRows(res), res.GetNextPageToken()), res.GetIncomplete()
+	d.listPage, d.Incomplete = newListPage(v, orderRows(res), res.GetNextPageToken()), res.GetIncomplete()
 	return p, nil
 }
 
@@ -122,7 +122,7 @@ func reservationState(word string) cofferv1.ReservationState {
 // orderData is the template data of the order page.
 type orderData struct {
 	*cofferv1.ExplainOrderResponse
-	Job        bool
+	IsCharge   bool
 	Attributes map[string]string
 	Timeline   []timelineRow
 	Budgets    []string // budgets with entries for the order
@@ -141,7 +141,7 @@ func (v *visit) order() (*page, error) {
 		maps.Copy(d.Attributes, r.GetAttributes())
 	}
 	for _, e := range res.GetTimeline() {
-		d.Job = d.Job || e.GetBenefitKey() == chargeBenefit
+		d.IsCharge = d.IsCharge || e.GetBenefitKey() == chargeBenefit
 		if e.GetEntry() == nil {
 			continue
 		}
@@ -152,7 +152,7 @@ func (v *visit) order() (*page, error) {
 		}
 	}
 	p := &page{Title: "Order " + id, Area: "Orders", Name: "order", Data: d, CLI: "coffer order explain " + shellQuote(id)}
-	if d.Job {
+	if d.IsCharge {
 		p.Title, p.CLI = "Charge "+id, "coffer job explain "+shellQuote(id)
 	}
 	return p, nil

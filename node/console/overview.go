@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"html/template"
+	"math"
 	"slices"
 	"time"
 
@@ -29,12 +30,12 @@ const (
 // budgetRow is a budget in a list.
 type budgetRow struct {
 	*cofferv1.Budget
-	State   string
-	Parts   template.HTML
-	Minute  int64  // amount consumed per minute
-	Spent   int64  // net of refunds
-	RunsOut string // formatted time until exhaustion
-	Soon    bool   // that time is below exhaustionWarning
+	State       string
+	UsageBar    template.HTML
+	PerMinute   int64  // amount consumed per minute
+	Spent       int64  // net of refunds
+	RunsOut     string // formatted time until exhaustion
+	RunsOutSoon bool   // the time until exhaustion is below exhaustionWarning
 
 	untilExhausted time.Duration // time until exhaustion
 	history        []*cofferv1.SpendingPoint
@@ -60,30 +61,30 @@ func (v *visit) budgetState(b *cofferv1.Budget) string {
 // budgetRowOf returns a budget with its display state and forecast.
 func (v *visit) budgetRowOf(b *cofferv1.Budget, history []*cofferv1.SpendingPoint) budgetRow {
 	n := b.GetBalances()
-	row := budgetRow{Budget: b, State: v.budgetState(b), Spent: n.GetCommittedMinor() - n.GetReversedMinor(), Parts: usageBar(n), history: history, untilExhausted: 1 << 62}
-	p := growthRateOf(consumed, history, b.GetCreateTime().AsTime())
-	row.Minute = p.perMinute()
-	if in, forecast := p.timeToExhaust(n.GetAvailableMinor()); forecast && row.State == "open" {
-		row.RunsOut, row.Soon, row.untilExhausted = "in "+formatDuration(in), in < exhaustionWarning, in
+	row := budgetRow{Budget: b, State: v.budgetState(b), Spent: n.GetCommittedMinor() - n.GetReversedMinor(), UsageBar: usageBar(n), history: history, untilExhausted: math.MaxInt64}
+	rate := recentGrowth(consumed, history, b.GetCreateTime().AsTime())
+	row.PerMinute = rate.perMinute()
+	if in, forecast := rate.timeToExhaust(n.GetAvailableMinor()); forecast && row.State == "open" {
+		row.RunsOut, row.RunsOutSoon, row.untilExhausted = "in "+formatDuration(in), in < exhaustionWarning, in
 	}
 	return row
 }
 
 // currencyRow totals the budgets of one currency.
 type currencyRow struct {
-	Currency        string
-	Spent, Minute   int64 // spent in the period, and per minute
-	Held, Available int64
-	Bars            template.HTML
-	budgets         int
+	Currency         string
+	Spent, PerMinute int64 // spent in the period, and per minute
+	Held, Available  int64
+	Bars             template.HTML
+	budgets          int
 }
 
 // overviewData is the template data of the overview.
 type overviewData struct {
-	Every             string // duration of one bar
+	BarInterval       string // duration of one bar
 	Currencies        []currencyRow
 	Budgets           []budgetRow
-	More              bool
+	More              bool // the tenant has further budgets
 	Cases             []caseSummary
 	Cluster           *cofferv1.GetClusterResponse
 	Live, Unreachable int
@@ -102,7 +103,7 @@ func (v *visit) overview() (*page, error) {
 	for _, b := range res.GetBudgets() {
 		buckets += b.GetBuckets()
 	}
-	n := intervals(buckets)
+	n := chartIntervals(buckets)
 	var g errgroup.Group
 	g.SetLimit(maxConcurrentCalls)
 	for i, b := range res.GetBudgets() {
@@ -119,10 +120,10 @@ func (v *visit) overview() (*page, error) {
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	d.Every = formatDuration(overviewPeriod / time.Duration(n))
-	d.Currencies = currencies(d.Budgets, d.Every)
+	d.BarInterval = formatDuration(overviewPeriod / time.Duration(n))
+	d.Currencies = currencyTotals(d.Budgets, d.BarInterval)
 	slices.SortStableFunc(d.Budgets, func(a, b budgetRow) int {
-		return cmp.Or(cmp.Compare(urgency(a), urgency(b)), cmp.Compare(a.untilExhausted, b.untilExhausted), cmp.Compare(b.Minute, a.Minute))
+		return cmp.Or(cmp.Compare(urgency(a), urgency(b)), cmp.Compare(a.untilExhausted, b.untilExhausted), cmp.Compare(b.PerMinute, a.PerMinute))
 	})
 	if v.May(cofferv1connect.OperatorServiceGetClusterProcedure) {
 		if d.Cluster, err = v.operator.GetCluster(v.ctx, &cofferv1.GetClusterRequest{}); err != nil {
@@ -139,9 +140,9 @@ func (v *visit) overview() (*page, error) {
 	return &page{Title: "Overview", Area: "Overview", Name: "overview", Data: d, CLI: budgetListCLI(d.Budgets)}, nil
 }
 
-// intervals returns the number of chart intervals for a bucket count. More buckets get fewer intervals, because each
+// chartIntervals returns the number of chart intervals for a bucket count. More buckets get fewer intervals, because each
 // interval costs one ledger search per bucket and a page should load in 100 ms.
-func intervals(buckets uint32) uint32 {
+func chartIntervals(buckets uint32) uint32 {
 	for _, n := range []uint32{30, 12} {
 		if n*buckets <= 1000 {
 			return n
@@ -164,9 +165,9 @@ func urgency(r budgetRow) int {
 	return slices.Index([]string{"frozen", "exhausted", "open", "not funded", "scheduled", "ended", "closed"}, r.State)
 }
 
-// currencies totals budgets by currency, ordered by descending number of budgets.
-func currencies(budgets []budgetRow, every string) (out []currencyRow) {
-	bar := map[string][]int64{}
+// currencyTotals sums budgets by currency, ordered by descending number of budgets.
+func currencyTotals(budgets []budgetRow, interval string) (out []currencyRow) {
+	barValues := map[string][]int64{}
 	for _, b := range budgets {
 		cur := b.GetCurrency()
 		i := slices.IndexFunc(out, func(c currencyRow) bool { return c.Currency == cur })
@@ -177,19 +178,19 @@ func currencies(budgets []budgetRow, every string) (out []currencyRow) {
 		c.budgets++
 		c.Held += b.GetBalances().GetReservedMinor()
 		c.Available += b.GetBalances().GetAvailableMinor()
-		c.Minute += growthRateOf(spent, b.history, b.GetCreateTime().AsTime()).perMinute()
+		c.PerMinute += recentGrowth(spent, b.history, b.GetCreateTime().AsTime()).perMinute()
 		for j := 1; j < len(b.history); j++ {
 			growth := spent(b.history[j]) - spent(b.history[j-1])
-			if c.Spent += growth; len(bar[cur]) < j {
-				bar[cur] = append(bar[cur], 0)
+			if c.Spent += growth; len(barValues[cur]) < j {
+				barValues[cur] = append(barValues[cur], 0)
 			}
-			bar[cur][j-1] += max(0, growth)
+			barValues[cur][j-1] += max(0, growth)
 		}
 	}
 	slices.SortStableFunc(out, func(a, b currencyRow) int { return b.budgets - a.budgets })
 	for i := range out {
-		peak := slices.Max(append(bar[out[i].Currency], 0))
-		out[i].Bars = bars(fmt.Sprintf("%s spent in each %s of the last hour, at most %s", out[i].Currency, every, money.Text(peak, out[i].Currency)), bar[out[i].Currency])
+		peak := slices.Max(append(barValues[out[i].Currency], 0))
+		out[i].Bars = bars(fmt.Sprintf("%s spent in each %s of the last hour, at most %s", out[i].Currency, interval, money.Text(peak, out[i].Currency)), barValues[out[i].Currency])
 	}
 	return out
 }

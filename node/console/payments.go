@@ -32,14 +32,14 @@ func (v *visit) paymentList() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	d.listPage = listOf(v, res.GetPayments(), res.GetNextPageToken())
+	d.listPage = newListPage(v, res.GetPayments(), res.GetNextPageToken())
 	return &page{Title: "Payments", Area: "Payments", Name: "payments", Data: d, CLI: cli}, nil
 }
 
 // paymentData is the template data of the payment page.
 type paymentData struct {
 	*cofferv1.GetPaymentResponse
-	Advised string
+	Forecast string // how often similar payments succeeded; empty if there are too few
 }
 
 func (v *visit) payment() (*page, error) {
@@ -50,7 +50,7 @@ func (v *visit) payment() (*page, error) {
 	}
 	d := &paymentData{GetPaymentResponse: res}
 	if a := res.GetAdvice(); a.GetCount() >= 20 {
-		d.Advised = fmt.Sprintf("%.0f %% of %d similar payments eventually succeeded", 100*a.GetRate(), a.GetCount())
+		d.Forecast = fmt.Sprintf("%.0f %% of %d similar payments eventually succeeded", 100*a.GetRate(), a.GetCount())
 	}
 	return &page{Title: "Payment " + id, Area: "Payments", Name: "payment", Data: d, CLI: "coffer payment get " + shellQuote(id)}, nil
 }
@@ -61,12 +61,12 @@ func (v *visit) confirmSettlePayment() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
-	why := reasonField(v, "Saved with the payment")
-	why.Label = "How you verified this"
+	reason := reasonField(v, "Saved with the payment")
+	reason.Label = "How you verified this"
 	return &confirmation{
 		Title: "Settle payment " + id, Area: "Payments", Button: "Settle", Back: v.To("payment", "id", id),
 		Text:   "It is " + enumLabel(res.GetPayment().GetState()) + ". Your decision finalizes the payment, closes its cases and updates the benefits of its order.",
-		Fields: []field{{Name: "result", Label: "Outcome", Value: v.arg("result"), Options: []string{"succeeded", "failed", "closed"}}, why},
+		Fields: []field{{Name: "result", Label: "Outcome", Value: v.arg("result"), Options: []string{"succeeded", "failed", "closed"}}, reason},
 		CLI:    "coffer payment settle " + shellQuote(id),
 	}, nil
 }

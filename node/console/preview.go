@@ -32,34 +32,34 @@ func rejectionOf(e *cofferv1.CommandError, currency string) error {
 	return r
 }
 
-// withPreview makes q a two-step form with a preview from the ledger. command builds the preview request from the
+// withPreview adds a preview from the ledger as the first step of form. command builds the preview request from the
 // form. r is the affected reservation, or nil for a budget command.
-func (v *visit) withPreview(q *confirmation, r *cofferv1.Reservation, command func() (*cofferv1.PreviewRequest, error)) *confirmation {
-	return v.withCheck(q, func() error {
+func (v *visit) withPreview(form *confirmation, r *cofferv1.Reservation, command func() (*cofferv1.PreviewRequest, error)) *confirmation {
+	return v.withTwoSteps(form, func() error {
 		c, err := command()
 		if err != nil {
 			return err
 		}
-		return v.preview(q, r, c)
+		return v.preview(form, r, c)
 	})
 }
 
-// withCheck makes q a two-step form: the first submission shows a preview, and the second performs the action. check
-// validates the form and adds the preview to q.
-func (v *visit) withCheck(q *confirmation, check func() error) *confirmation {
-	q.Check = true
-	if v.r.Form.Has("edit") || !slices.ContainsFunc(q.Fields, func(f field) bool { return v.r.Form.Has(f.Name) }) {
-		return q
+// withTwoSteps splits form in two: the first submission shows a preview, and the second performs the action. check
+// validates the form and adds the preview to form.
+func (v *visit) withTwoSteps(form *confirmation, check func() error) *confirmation {
+	form.NeedsPreview = true
+	if v.r.Form.Has("edit") || !slices.ContainsFunc(form.Fields, func(f field) bool { return v.r.Form.Has(f.Name) }) {
+		return form
 	}
 	if err := check(); err != nil {
-		q.Fault = new(userErrorOf(err))
-		return q
+		form.Error = new(userErrorOf(err))
+		return form
 	}
-	q.Check, q.Editable = false, true
-	for i := range q.Fields {
-		q.Fields[i].Hidden = true
+	form.NeedsPreview, form.Editable = false, true
+	for i := range form.Fields {
+		form.Fields[i].Hidden = true
 	}
-	return q
+	return form
 }
 
 // orderPreview wraps an order command in a preview request.
@@ -74,8 +74,8 @@ var resolutions = map[cofferv1.Resolution]string{
 	cofferv1.Resolution_RESOLUTION_VOID:     "The request has not taken effect. Resolving voids it.",
 }
 
-// preview adds the command's effects to q. It returns an error if the command would be rejected.
-func (v *visit) preview(q *confirmation, r *cofferv1.Reservation, c *cofferv1.PreviewRequest) error {
+// preview adds the command's effects to form. It returns an error if the command would be rejected.
+func (v *visit) preview(form *confirmation, r *cofferv1.Reservation, c *cofferv1.PreviewRequest) error {
 	res, err := v.reservations.Preview(v.ctx, c)
 	if err != nil {
 		return err
@@ -85,24 +85,24 @@ func (v *visit) preview(q *confirmation, r *cofferv1.Reservation, c *cofferv1.Pr
 		return rejectionOf(e, cmp.Or(r.GetCurrency(), res.GetBefore().GetCurrency()))
 	}
 	if s := result.GetResolution(); s != nil {
-		q.Text = resolutions[s.GetResolution()]
+		form.Text = resolutions[s.GetResolution()]
 	}
-	var before, after []term
+	var before, after []labeledText
 	if o := result.GetOutcome(); o != nil {
-		before, after = benefitTerms(r, r.GetCurrency()), benefitTerms(o, r.GetCurrency())
+		before, after = benefitAmounts(r, r.GetCurrency()), benefitAmounts(o, r.GetCurrency())
 	}
 	if res.GetAfter() != nil {
-		before, after = append(before, v.previewTerms(res.GetBefore())...), append(after, v.previewTerms(res.GetAfter())...)
+		before, after = append(before, v.budgetValues(res.GetBefore())...), append(after, v.budgetValues(res.GetAfter())...)
 	}
 	for i, t := range after {
 		if t.Text != before[i].Text {
-			q.Changes = append(q.Changes, change{t.Name, before[i].Text, t.Text})
+			form.Changes = append(form.Changes, change{t.Name, before[i].Text, t.Text})
 		}
 	}
 	for _, l := range res.GetLimits() {
-		q.Changes = append(q.Changes, limitChange(l.GetBefore(), l.GetAfter()))
+		form.Changes = append(form.Changes, limitChange(l.GetBefore(), l.GetAfter()))
 	}
-	q.Events = eventsText(res.GetEvents())
+	form.Events = eventsText(res.GetEvents())
 	return nil
 }
 

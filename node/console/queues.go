@@ -13,7 +13,7 @@ func (v *visit) queueList() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &page{Title: "Queues", Area: "Queues", Name: "queues", Data: listOf(v, res.GetQueues(), res.GetNextPageToken()), CLI: "coffer queue stats"}, nil
+	return &page{Title: "Queues", Area: "Queues", Name: "queues", Data: newListPage(v, res.GetQueues(), res.GetNextPageToken()), CLI: "coffer queue stats"}, nil
 }
 
 // jobStates lists the state filters for tasks, dead letters first.
@@ -32,15 +32,15 @@ type queueData struct {
 
 // tabs returns the selected state and one link per state. The first state is the default.
 func tabs[S fmt.Stringer](v *visit, states []S, page string, pairs ...string) (chosen S, links []link) {
-	at := max(0, slices.IndexFunc(states, func(s S) bool { return enumLabel(s) == v.arg("state") }))
+	selected := max(0, slices.IndexFunc(states, func(s S) bool { return enumLabel(s) == v.arg("state") }))
 	for i, s := range states {
-		named := enumLabel(s)
+		param := enumLabel(s)
 		if i == 0 { // the default needs no parameter
-			named = ""
+			param = ""
 		}
-		links = append(links, link{v.To(page, append(pairs, "state", named)...), enumLabel(s), i == at})
+		links = append(links, link{v.To(page, append(pairs, "state", param)...), enumLabel(s), i == selected})
 	}
-	return states[at], links
+	return states[selected], links
 }
 
 func (v *visit) queue() (*page, error) {
@@ -51,11 +51,11 @@ func (v *visit) queue() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	d.listPage = listOf(v, res.GetJobs(), res.GetNextPageToken())
+	d.listPage = newListPage(v, res.GetJobs(), res.GetNextPageToken())
 	return &page{Title: "Queue " + id, Area: "Queues", Name: "queue", Data: d, CLI: "coffer queue list " + shellQuote(id) + " --state " + d.State}, nil
 }
 
-// deadLetterForm returns the base confirmation page for a dead letter. The page notes if it has already been handled.
+// deadLetterForm returns the base confirmation page for a dead letter. The page says so if the task is no longer dead.
 func (v *visit) deadLetterForm(verb, cli string) (*confirmation, error) {
 	queue, id := v.arg("queue"), v.arg("id")
 	res, err := v.queues.GetQueueJob(v.ctx, &cofferv1.GetQueueJobRequest{Queue: queue, JobId: id})
@@ -63,23 +63,23 @@ func (v *visit) deadLetterForm(verb, cli string) (*confirmation, error) {
 		return nil, err
 	}
 	j := res.GetJob()
-	q := &confirmation{
+	form := &confirmation{
 		Title: verb + " task " + id, Area: "Queues", Button: verb, Back: v.To("queue", "id", queue),
 		Text: "It failed permanently after " + count(j.GetLeases(), "attempt", "attempts") + ": " + strings.TrimSuffix(j.GetLastError(), ".") + ".",
 		CLI:  "coffer queue dead " + cli + " " + shellQuote(queue) + " " + shellQuote(id),
 	}
 	if j.GetState() != cofferv1.QueueJobState_QUEUE_JOB_STATE_DEAD {
-		q.Text = "It is no longer a dead letter: it is " + enumLabel(j.GetState()) + "."
+		form.Text = "It is no longer a dead letter: it is " + enumLabel(j.GetState()) + "."
 	}
-	return q, nil
+	return form, nil
 }
 
 func (v *visit) confirmReplay() (*confirmation, error) {
-	q, err := v.deadLetterForm("Replay", "replay")
+	form, err := v.deadLetterForm("Replay", "replay")
 	if err == nil {
-		q.Text += " Replaying it resets its attempt count."
+		form.Text += " Replaying it resets its attempt count."
 	}
-	return q, err
+	return form, err
 }
 
 func (v *visit) replay() (string, error) {
@@ -89,12 +89,12 @@ func (v *visit) replay() (string, error) {
 }
 
 func (v *visit) confirmDiscard() (*confirmation, error) {
-	q, err := v.deadLetterForm("Discard", "discard")
+	form, err := v.deadLetterForm("Discard", "discard")
 	if err == nil {
-		q.Danger, q.Fields = true, []field{reasonField(v, "Saved with the task")}
-		q.Text += " A discarded task is never run."
+		form.Danger, form.Fields = true, []field{reasonField(v, "Saved with the task")}
+		form.Text += " A discarded task is never run."
 	}
-	return q, err
+	return form, err
 }
 
 func (v *visit) discard() (string, error) {

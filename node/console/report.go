@@ -21,19 +21,19 @@ const (
 type reportData struct {
 	*cofferv1.GetReportResponse
 	From, To, Funder, Kind string
-	// Cutoff is the report's cutoff in RFC 3339, with which a download has the same figures.
+	// Cutoff is the report's cutoff in RFC 3339. The download passes it on to get the same figures.
 	Cutoff string
 	Kinds  []link
 	Tables []reportTable
-	Fault  *userError
+	Error  *userError
 }
 
 // reportTable is a roll-forward table.
 type reportTable struct {
 	Title string
-	// Of says what a row stands for: a budget, a funder or a kind of wallet.
-	Of   string
-	Rows []*cofferv1.ReportRow
+	// RowLabel is the heading of the first column: Campaign, Funder or Kind.
+	RowLabel string
+	Rows     []*cofferv1.ReportRow
 	// Omitted is the number of further rows.
 	Omitted int
 }
@@ -41,17 +41,18 @@ type reportTable struct {
 // reportKinds maps the kind parameter of reports and downloads to a budget kind.
 var reportKinds = map[string]cofferv1.BudgetKind{"campaigns": cofferv1.BudgetKind_BUDGET_KIND_PROMOTION, "wallets": cofferv1.BudgetKind_BUDGET_KIND_WALLET}
 
-// report serves the roll-forward of campaigns or of wallets. They are separate tabs because every wallet is read.
+// report serves the roll-forward of campaigns or of wallets. They are separate tabs because the report on
+// wallets reads every wallet.
 func (v *visit) report() (*page, error) {
 	d := &reportData{From: v.arg("from"), To: cmp.Or(v.arg("to"), v.arg("from")), Funder: v.arg("funder"), Kind: "campaigns"}
 	if v.arg("kind") == "wallets" {
 		d.Kind = "wallets"
 	}
-	d.Kinds = []link{{v.Here("kind", ""), "Campaigns", d.Kind == "campaigns"}, {v.Here("kind", "wallets"), "Wallets and gift cards", d.Kind == "wallets"}}
+	d.Kinds = []link{{v.WithParam("kind", ""), "Campaigns", d.Kind == "campaigns"}, {v.WithParam("kind", "wallets"), "Wallets and gift cards", d.Kind == "wallets"}}
 	res, err := v.reportUntilNow(&cofferv1.ReportScope{PeriodStart: d.From, PeriodEnd: d.To, TimeZone: v.Zone(), Funder: d.Funder, Kind: reportKinds[d.Kind]})
 	if codeOf(err) == connect.CodeInvalidArgument { // keep the form, so that the user can correct it
-		d.Fault = new(userErrorOf(err))
-		return &page{Title: "Monthly report", Area: "Reports", Name: "report", Data: d, Status: d.Fault.status}, nil
+		d.Error = new(userErrorOf(err))
+		return &page{Title: "Monthly report", Area: "Reports", Name: "report", Data: d, Status: d.Error.status}, nil
 	}
 	if err != nil {
 		return nil, err
@@ -62,11 +63,11 @@ func (v *visit) report() (*page, error) {
 	d.From = cmp.Or(d.From, d.To)
 	byFunder := slices.ContainsFunc(res.GetFunders(), func(r *cofferv1.ReportRow) bool { return r.GetFunder() != "" })
 	for _, t := range []reportTable{
-		{Title: "By campaign", Of: "Campaign", Rows: res.GetBudgets()},
-		{Title: "Liability", Of: "Kind", Rows: res.GetLiabilities()},
-		{Title: "By funder", Of: "Funder", Rows: res.GetFunders()},
+		{Title: "By campaign", RowLabel: "Campaign", Rows: res.GetBudgets()},
+		{Title: "Liability", RowLabel: "Kind", Rows: res.GetLiabilities()},
+		{Title: "By funder", RowLabel: "Funder", Rows: res.GetFunders()},
 	} {
-		if len(t.Rows) > 0 && (t.Of != "Funder" || byFunder || len(res.GetBudgets()) > 1) {
+		if len(t.Rows) > 0 && (t.RowLabel != "Funder" || byFunder || len(res.GetBudgets()) > 1) {
 			t.Rows, t.Omitted = t.Rows[:min(len(t.Rows), maxReportRows)], max(0, len(t.Rows)-maxReportRows)
 			d.Tables = append(d.Tables, t)
 		}
@@ -75,8 +76,8 @@ func (v *visit) report() (*page, error) {
 	return &page{Title: "Monthly report", Area: "Reports", Name: "report", Data: d, CLI: cli}, nil
 }
 
-// reportUntilNow returns a report. It ends an unfinished month at the last whole second, because a later cutoff would
-// wait to become final.
+// reportUntilNow returns a report. For the current month it sets the cutoff to the last whole second, because the
+// server would have to wait for a later cutoff to become final.
 func (v *visit) reportUntilNow(scope *cofferv1.ReportScope) (*cofferv1.GetReportResponse, error) {
 	end := scope.GetPeriodEnd()
 	if end == "" || end == v.now.In(v.zone).Format(monthLayout) {

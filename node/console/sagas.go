@@ -31,7 +31,7 @@ func (v *visit) sagaList() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	d.listPage = listOf(v, res.GetSagas(), res.GetNextPageToken())
+	d.listPage = newListPage(v, res.GetSagas(), res.GetNextPageToken())
 	return &page{Title: "Sagas", Area: "Sagas", Name: "sagas", Data: d, CLI: cli}, nil
 }
 
@@ -41,8 +41,8 @@ type sagaData struct {
 	Open, Stopped, Undoable bool
 }
 
-// Bytes returns the saga's definition.
-func (d *sagaData) Bytes() []byte { return []byte(d.GetDefinition()) }
+// DefinitionJSON returns the saga's definition.
+func (d *sagaData) DefinitionJSON() []byte { return []byte(d.GetDefinition()) }
 
 func (v *visit) saga() (*page, error) {
 	id := v.arg("id")
@@ -63,14 +63,14 @@ func (v *visit) sagaForm(verb, cli, text string, needsReason bool) (*confirmatio
 	if err != nil {
 		return nil, err
 	}
-	q := &confirmation{
+	form := &confirmation{
 		Title: verb + " saga " + id, Area: "Sagas", Button: verb, Back: v.To("saga", "id", id), Text: "It is " + enumLabel(res.GetSaga().GetState()) + ". " + text,
 		CLI: "coffer saga " + cli + " " + shellQuote(id),
 	}
 	if needsReason {
-		q.Fields = []field{reasonField(v, "Recorded in the saga's history")}
+		form.Fields = []field{reasonField(v, "Recorded in the saga's history")}
 	}
-	return q, nil
+	return form, nil
 }
 
 func (v *visit) confirmRetrySaga() (*confirmation, error) {
@@ -83,11 +83,11 @@ func (v *visit) retrySaga() (string, error) {
 }
 
 func (v *visit) confirmCompensateSaga() (*confirmation, error) {
-	q, err := v.sagaForm("Undo", "compensate", "Running steps finish, and then all completed steps are undone.", true)
+	form, err := v.sagaForm("Undo", "compensate", "Running steps finish, and then all completed steps are undone.", true)
 	if err == nil {
-		q.Danger = true
+		form.Danger = true
 	}
-	return q, err
+	return form, err
 }
 
 func (v *visit) compensateSaga() (string, error) {
@@ -114,13 +114,13 @@ func (v *visit) resumeSaga() (string, error) {
 }
 
 func (v *visit) confirmSettleSaga() (*confirmation, error) {
-	q, err := v.sagaForm("Settle", "settle", "Complete step "+v.arg("step")+" manually, and describe what you did. The step then counts as done.", true)
+	form, err := v.sagaForm("Settle", "settle", "Complete step "+v.arg("step")+" manually, and describe what you did. The step then counts as done.", true)
 	if err == nil {
-		q.CLI += " " + shellQuote(v.arg("step"))
-		q.Fields[0].Label = "What you did"
-		q.Fields = append(q.Fields, field{Name: "step", Value: v.arg("step"), Hidden: true})
+		form.CLI += " " + shellQuote(v.arg("step"))
+		form.Fields[0].Label = "What you did"
+		form.Fields = append(form.Fields, field{Name: "step", Value: v.arg("step"), Hidden: true})
 	}
-	return q, err
+	return form, err
 }
 
 func (v *visit) settleSaga() (string, error) {

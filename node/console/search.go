@@ -12,7 +12,7 @@ import (
 // searchResult is one row of search results.
 type searchResult struct {
 	Kind, ID, To string
-	About        string
+	Description  string
 }
 
 // searchData is the template data of the search page.
@@ -39,7 +39,7 @@ func (v *visit) search() (*page, error) {
 	for i, find := range finders {
 		g.Go(func() (err error) {
 			found[i], err = find(q)
-			return unlessRejected(err) // q need not be a valid ID of every kind
+			return ignoreFailedLookup(err) // q need not be a valid ID of every kind
 		})
 	}
 	res, err := v.reservations.FindReservations(v.ctx, &cofferv1.FindReservationsRequest{Id: q, PageSize: pageSize, PageToken: v.arg("page")})
@@ -47,7 +47,7 @@ func (v *visit) search() (*page, error) {
 		err = others
 	}
 	found[len(finders)] = v.orderResults(res)
-	d.listPage = listOf(v, slices.Concat(found...), res.GetNextPageToken())
+	d.listPage = newListPage(v, slices.Concat(found...), res.GetNextPageToken())
 	switch {
 	case len(d.Rows) == 0 && strings.Contains(q, "="):
 		seeOther(v.w, v.To("orders", "with", q))
@@ -107,9 +107,9 @@ func (v *visit) findLimit(id string) ([]searchResult, error) {
 
 // orderResults returns one row for each order and charge in res.
 func (v *visit) orderResults(res *cofferv1.FindReservationsResponse) (rows []searchResult) {
-	add := func(kind, id, about string) {
+	add := func(kind, id, description string) {
 		if !slices.ContainsFunc(rows, func(r searchResult) bool { return r.ID == id }) {
-			rows = append(rows, searchResult{kind, id, v.To("order", "id", id), about})
+			rows = append(rows, searchResult{kind, id, v.To("order", "id", id), description})
 		}
 	}
 	for _, r := range res.GetReservations() {

@@ -17,8 +17,8 @@ const (
 	cookieName = "coffer"
 	// secretLen is the length of a secret.
 	secretLen = 26
-	// maxForm limits a request body, in bytes.
-	maxForm = 64 << 10
+	// maxFormBytes limits a request body, in bytes.
+	maxFormBytes = 64 << 10
 )
 
 // public wraps a handler that needs no session. It sets the security headers and, without tokens, rejects remote
@@ -31,7 +31,7 @@ func (c *Console) public(h http.HandlerFunc) http.HandlerFunc {
 		header.Set("X-Content-Type-Options", "nosniff")
 		header.Set("Referrer-Policy", "same-origin")
 		header.Set("Cache-Control", "no-store")
-		r.Body = http.MaxBytesReader(w, r.Body, maxForm)
+		r.Body = http.MaxBytesReader(w, r.Body, maxFormBytes)
 		if !c.server.AsksForTokens() && !isLocal(r) {
 			c.fail(w, http.StatusForbidden, "The console is available only on this machine",
 				"This server requires no tokens, so anyone who opens the console has full access. Open it on the server as http://localhost, or create tokens with coffer token new and configure the tokens setting.")
@@ -41,11 +41,11 @@ func (c *Console) public(h http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-// isLocal reports whether both the connection and the Host header are loopback. With DNS rebinding, only the
-// connection would be.
+// isLocal reports whether both the connection and the Host header are loopback. Checking the header prevents DNS
+// rebinding.
 func isLocal(r *http.Request) bool {
-	at, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
-	if at == nil || !isLoopback(at.String()) {
+	local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
+	if local == nil || !isLoopback(local.String()) {
 		return false
 	}
 	return isLoopback(r.Host)
@@ -64,18 +64,18 @@ func isLoopback(hostport string) bool {
 func (c *Console) authenticated(h func(*visit)) http.HandlerFunc {
 	return c.public(func(w http.ResponseWriter, r *http.Request) {
 		secret := secretOf(r)
-		person, known, err := c.server.Person(r.Context(), secret)
+		person, loggedIn, err := c.server.Person(r.Context(), secret)
 		if err != nil {
 			c.log.Error().Err(err).Msg("session cannot be read")
 			c.fail(w, http.StatusServiceUnavailable, "The store is unavailable", "Your session cannot be verified without it. Try again in a moment.")
 			return
 		}
-		if !known {
+		if !loggedIn {
 			to := strings.TrimPrefix(r.URL.RequestURI(), "/")
 			if r.Method != http.MethodGet {
 				to = ""
 			}
-			c.write(w, http.StatusUnauthorized, "hop", "login?to="+url.QueryEscape(to))
+			c.write(w, http.StatusUnauthorized, "redirect", "login?to="+url.QueryEscape(to))
 			return
 		}
 		if secret == "" {
@@ -87,14 +87,14 @@ func (c *Console) authenticated(h func(*visit)) http.HandlerFunc {
 
 // secretOf returns the secret in the request's cookie, or "".
 func secretOf(r *http.Request) string {
-	if k, err := r.Cookie(cookieName); err == nil && len(k.Value) == secretLen {
-		return k.Value
+	if cookie, err := r.Cookie(cookieName); err == nil && len(cookie.Value) == secretLen {
+		return cookie.Value
 	}
 	return ""
 }
 
-// setCookie stores secret in the browser. The cookie has no path, so it applies to the page's directory as the
-// browser sees it.
+// setCookie stores secret in the browser. The cookie has no Path attribute, so the browser scopes it to the console's
+// directory, including any proxy prefix.
 func (c *Console) setCookie(w http.ResponseWriter, r *http.Request, secret string) string {
 	http.SetCookie(w, &http.Cookie{
 		Name: cookieName, Value: secret, HttpOnly: true, SameSite: http.SameSiteStrictMode,
@@ -122,11 +122,11 @@ func formKey(secret, token string) (string, bool) {
 }
 
 // loginData is the template data of the login page.
-type loginData struct{ Form, To, Fault string }
+type loginData struct{ Form, To, Error string }
 
 func (c *Console) loginPage(w http.ResponseWriter, r *http.Request) {
 	secret, to := secretOf(r), safeRedirect(r.FormValue("to"))
-	if _, known, _ := c.server.Person(r.Context(), secret); known {
+	if _, loggedIn, _ := c.server.Person(r.Context(), secret); loggedIn {
 		seeOther(w, to)
 		return
 	}
@@ -137,27 +137,27 @@ func (c *Console) loginPage(w http.ResponseWriter, r *http.Request) {
 }
 
 func (c *Console) login(w http.ResponseWriter, r *http.Request) {
-	g := loginData{To: safeRedirect(r.FormValue("to"))}
+	data := loginData{To: safeRedirect(r.FormValue("to"))}
 	old := secretOf(r)
 	if _, ok := formKey(old, r.FormValue("form")); !ok || !c.server.AsksForTokens() {
-		seeOther(w, "login?to="+url.QueryEscape(g.To))
+		seeOther(w, "login?to="+url.QueryEscape(data.To))
 		return
 	}
-	secret, known, err := c.server.Login(r.Context(), strings.TrimSpace(r.FormValue("token")))
+	secret, loggedIn, err := c.server.Login(r.Context(), strings.TrimSpace(r.FormValue("token")))
 	status := http.StatusUnauthorized
 	switch {
 	case err != nil:
 		c.log.Error().Err(err).Msg("session cannot be opened")
-		status, g.Fault = http.StatusServiceUnavailable, "The store is unavailable. Try again in a moment."
-	case !known:
-		g.Fault = "The token is invalid or has expired. A token starts with coffer_."
+		status, data.Error = http.StatusServiceUnavailable, "The store is unavailable. Try again in a moment."
+	case !loggedIn:
+		data.Error = "The token is invalid or has expired. A token starts with coffer_."
 	default:
 		c.setCookie(w, r, secret)
-		seeOther(w, g.To)
+		seeOther(w, data.To)
 		return
 	}
-	g.Form = formToken(old, rand.Text())
-	c.write(w, status, "login", g)
+	data.Form = formToken(old, rand.Text())
+	c.write(w, status, "login", data)
 }
 
 func (c *Console) logout(w http.ResponseWriter, r *http.Request) {
@@ -173,7 +173,7 @@ func (c *Console) logout(w http.ResponseWriter, r *http.Request) {
 	seeOther(w, "login")
 }
 
-// safeRedirect returns to if it is a console page, and the start page otherwise.
+// safeRedirect returns the URL to if it names a console page, and the URL of the overview otherwise.
 func safeRedirect(to string) string {
 	u, err := url.Parse(to)
 	if err != nil || u.IsAbs() || u.Host != "" || strings.ContainsAny(u.Path, `/\:`) {

@@ -25,6 +25,7 @@ type visit struct {
 	w      http.ResponseWriter
 	r      *http.Request
 	person *rpc.Person
+	// secret is the value of the session cookie.
 	secret string
 	now    time.Time
 	// zone is the time zone that times are shown in.
@@ -54,7 +55,7 @@ func (v *visit) May(procedure string) bool { return v.person.May(procedure) }
 // Can reports whether the user may perform the named action.
 func (v *visit) Can(action string) bool { return v.May(actions[action].procedure) }
 
-// CanSee reports whether the user may see a restricted page.
+// CanSee reports whether the user may open a page that not every reader may. It is false for any other page.
 func (v *visit) CanSee(page string) bool {
 	return v.May(map[string]string{
 		"entries": cofferv1connect.LedgerServiceListEntriesProcedure, "proof": cofferv1connect.LedgerServiceReplayProcedure,
@@ -71,7 +72,7 @@ func (v *visit) Download(list string) []field {
 	}
 	fields := []field{{Name: "list", Value: list}}
 	for _, name := range slices.Sorted(maps.Keys(v.r.URL.Query())) {
-		if name != "page" && name != "said" && name != "list" {
+		if name != "page" && name != "done" && name != "list" {
 			fields = append(fields, field{Name: name, Value: v.arg(name)})
 		}
 	}
@@ -95,8 +96,8 @@ func (v *visit) AnyTenant() bool { return v.person.Tenant == "" }
 // newKey returns a random idempotency key.
 func newKey() string { return rand.Text()[:13] }
 
-// Form returns the CSRF token of the page's form.
-func (v *visit) Form() string { return formToken(v.secret, v.key) }
+// FormToken returns the CSRF token of the page's form.
+func (v *visit) FormToken() string { return formToken(v.secret, v.key) }
 
 // To returns the relative URL of a page, such as To("budget", "id", "SPRING"). It omits empty values.
 func (v *visit) To(page string, pairs ...string) string {
@@ -112,11 +113,11 @@ func (v *visit) To(page string, pairs ...string) string {
 // Path returns the current page's path, which is also its form's target.
 func (v *visit) Path() string { return strings.TrimPrefix(v.r.URL.Path, "/") }
 
-// Here returns the current URL with one parameter changed.
-func (v *visit) Here(name, value string) string {
+// WithParam returns the current URL with one parameter changed.
+func (v *visit) WithParam(name, value string) string {
 	q := url.Values{}
 	for k, values := range v.r.URL.Query() {
-		if k != "said" && k != "unconfirmed" && values[0] != "" {
+		if k != "done" && k != "unconfirmed" && values[0] != "" {
 			q[k] = values[:1]
 		}
 	}
@@ -159,14 +160,14 @@ func (f frame) Command() string {
 	return f.CLI
 }
 
-// frame is the root value of a template.
+// frame is the root value of a template: the request and its page.
 type frame struct {
 	*visit
 	*page
 }
 
 // area is a navigation section, with the procedure that it requires.
-type area struct{ page, name, needs string }
+type area struct{ page, name, procedure string }
 
 // audiences groups the navigation sections by who uses them.
 var audiences = []struct {
@@ -215,7 +216,7 @@ func (f frame) Navigation() (out []navGroup) {
 	for _, audience := range audiences {
 		group := navGroup{Name: audience.name}
 		for _, a := range audience.areas {
-			if f.May(a.needs) {
+			if f.May(a.procedure) {
 				group.Links = append(group.Links, link{f.To(a.page), a.name, a.name == f.Area})
 			}
 		}
@@ -229,7 +230,7 @@ func (f frame) Navigation() (out []navGroup) {
 // Flash returns the flash message: the success message of the action that redirected to this page.
 func (f frame) Flash() string {
 	q := f.r.URL.Query()
-	msg := actions[q.Get("said")].flash
+	msg := actions[q.Get("done")].flash
 	if names := q.Get("unconfirmed"); msg != "" && regionList.MatchString(names) {
 		msg += " These regions have not confirmed the change, and may not apply it yet: " + strings.ReplaceAll(names, ",", ", ") + "."
 	}

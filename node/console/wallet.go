@@ -13,7 +13,7 @@ func (v *visit) walletList() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &page{Title: "Wallets", Area: "Wallets", Name: "wallets", Data: listOf(v, res.GetWallets(), res.GetNextPageToken()), CLI: "coffer wallet list"}, nil
+	return &page{Title: "Wallets", Area: "Wallets", Name: "wallets", Data: newListPage(v, res.GetWallets(), res.GetNextPageToken()), CLI: "coffer wallet list"}, nil
 }
 
 // walletData is a wallet with its statement.
@@ -65,7 +65,7 @@ func (v *visit) wallet() (*page, error) {
 		return nil, err
 	}
 	if next := d.Statement.GetNextPageToken(); next != "" {
-		d.Next = v.Here("page", next)
+		d.Next = v.WithParam("page", next)
 	}
 	return &page{Title: id, Area: "Wallets", Name: "wallet", Data: d, CLI: "coffer wallet statement " + shellQuote(id)}, nil
 }
@@ -74,7 +74,7 @@ func (v *visit) wallet() (*page, error) {
 func (v *visit) parseDay(s string) (time.Time, error) {
 	t, err := time.ParseInLocation(time.DateOnly, s, v.zone)
 	if err != nil {
-		return t, badField("The day is " + s + " (allowed: year, month and day, such as 2026-11-29).")
+		return t, formError("The day is " + s + " (allowed: year, month and day, such as 2026-11-29).")
 	}
 	return t, nil
 }

@@ -51,13 +51,13 @@ func loadZone(name string) (*time.Location, error) {
 			return zone, nil
 		}
 	}
-	return nil, badField(fmt.Sprintf("The time zone %q is unknown (allowed: a name such as America/Sao_Paulo).", name))
+	return nil, formError(fmt.Sprintf("The time zone %q is unknown (allowed: a name such as America/Sao_Paulo).", name))
 }
 
 // zoneOf returns the time zone in the request's cookie, or UTC.
 func zoneOf(r *http.Request) *time.Location {
-	if k, err := r.Cookie(zoneCookie); err == nil {
-		if zone, err := loadZone(k.Value); err == nil {
+	if cookie, err := r.Cookie(zoneCookie); err == nil {
+		if zone, err := loadZone(cookie.Value); err == nil {
 			return zone
 		}
 	}
@@ -67,7 +67,7 @@ func zoneOf(r *http.Request) *time.Location {
 // Zone returns the name of the time zone that times are shown in.
 func (v *visit) Zone() string { return v.zone.String() }
 
-// formZone returns the time zone of a form's dates. It travels with the form, so a shared URL keeps its meaning.
+// formZone returns the time zone of a form's dates. The zone is a form field, so that a shared URL keeps its meaning.
 func (v *visit) formZone() (*time.Location, error) { return loadZone(v.argOr("zone", v.Zone())) }
 
 // zoneField returns the form field for formZone.
@@ -76,7 +76,7 @@ func (v *visit) zoneField(hint string) field {
 }
 
 // zoneAction saves the user's time zone. It changes nothing on the server, so it needs no role.
-var zoneAction = action{confirm: (*visit).confirmZone, do: (*visit).setZone}
+var zoneAction = action{confirm: (*visit).confirmZone, submit: (*visit).setZone}
 
 func (v *visit) confirmZone() (*confirmation, error) {
 	back := v.arg("to")
@@ -102,7 +102,7 @@ func (v *visit) setZone() (string, error) {
 	return safeRedirect(v.arg("to")), nil
 }
 
-// utcTime matches the times in the server's sentences.
+// utcTime matches a UTC time in text from the server.
 var utcTime = regexp.MustCompile(`(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)(\.\d+)?( UTC|Z)`)
 
 // zoneFuncs returns the template functions that depend on the time zone.
@@ -126,13 +126,13 @@ func timeElement(t *timestamppb.Timestamp, zone *time.Location) template.HTML {
 	if t == nil {
 		return "–"
 	}
-	at := t.AsTime().In(zone)
+	local := t.AsTime().In(zone)
 	layout := "2 Jan 15:04:05"
-	if at.Year() != time.Now().In(zone).Year() {
+	if local.Year() != time.Now().In(zone).Year() {
 		layout = "2 Jan 2006, 15:04:05"
 	}
 	return template.HTML(fmt.Sprintf(`<time datetime="%s" title="%s">%s</time>`, //nolint:gosec // digits and letters of a time
-		at.Format(time.RFC3339Nano), at.Format("2006-01-02 15:04:05.000 MST"), at.Format(layout)))
+		local.Format(time.RFC3339Nano), local.Format("2006-01-02 15:04:05.000 MST"), local.Format(layout)))
 }
 
 // displayTime formats t with its time zone, or returns "" for nil.
@@ -163,5 +163,5 @@ func (v *visit) timeArg(name string) (*timestamppb.Timestamp, error) {
 			return timestamppb.New(t), nil
 		}
 	}
-	return nil, badField(fmt.Sprintf("The time is %q (allowed: a day and a time, such as 2026-11-29T16:30).", s))
+	return nil, formError(fmt.Sprintf("The time is %q (allowed: a day and a time, such as 2026-11-29T16:30).", s))
 }

@@ -2,7 +2,7 @@
 
 // Sections with data-live are refreshed every few seconds while the page is visible, unless they
 // contain the focus or the selection.
-const pause = 5000
+const interval = 5000
 const parts = [...document.querySelectorAll('[data-live]')]
 
 function busy(part) {
@@ -14,7 +14,7 @@ async function refresh() {
   if (document.hidden) return
   let ok = false
   try {
-    const response = await fetch(location.href, { cache: 'no-store', signal: AbortSignal.timeout(2 * pause) })
+    const response = await fetch(location.href, { cache: 'no-store', signal: AbortSignal.timeout(2 * interval) })
     if (response.status === 401) location.reload() // the session has ended, and the login leads back here
     if (response.ok) {
       const next = new DOMParser().parseFromString(await response.text(), 'text/html')
@@ -35,11 +35,11 @@ async function refresh() {
 async function live() {
   const start = performance.now()
   await refresh()
-  setTimeout(live, Math.max(pause, 50 * (performance.now() - start)))
+  setTimeout(live, Math.max(interval, 50 * (performance.now() - start)))
 }
 
 if (parts.length) {
-  setTimeout(live, pause)
+  setTimeout(live, interval)
   document.addEventListener('visibilitychange', refresh)
 }
 
@@ -70,7 +70,7 @@ document.getElementById('zone-list')?.prepend(new Option('', Intl.DateTimeFormat
 
 // Remove the flash message from the URL, so that it is not repeated on reload or in a shared link.
 const here = new URL(location.href)
-if (here.searchParams.has('said')) {
-  here.searchParams.delete('said')
+if (here.searchParams.has('done')) {
+  here.searchParams.delete('done')
   history.replaceState(null, '', here)
 }

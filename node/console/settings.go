@@ -11,8 +11,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// term is a label and its formatted value.
-type term struct{ Name, Text string }
+// labeledText is a label and its formatted value.
+type labeledText struct{ Name, Text string }
 
 // benefit provides the amounts of a reservation or of a command's outcome.
 type benefit interface {
@@ -21,31 +21,31 @@ type benefit interface {
 	GetReversedMinor() int64
 }
 
-// benefitTerms returns a benefit's held, spent and refunded amounts.
-func benefitTerms(b benefit, currency string) []term {
-	return []term{
+// benefitAmounts returns a benefit's held, spent and refunded amounts.
+func benefitAmounts(b benefit, currency string) []labeledText {
+	return []labeledText{
 		{"Held", money.Text(b.GetHeldMinor(), currency)},
 		{"Spent", money.Text(b.GetCommittedMinor(), currency)},
 		{"Refunded", money.Text(b.GetReversedMinor(), currency)},
 	}
 }
 
-// previewTerms returns all budget values that commands can change, in a fixed order.
-func (v *visit) previewTerms(b *cofferv1.Budget) []term {
-	return append([]term{
+// budgetValues returns all budget values that commands can change, in a fixed order.
+func (v *visit) budgetValues(b *cofferv1.Budget) []labeledText {
+	return append([]labeledText{
 		{"Available in " + b.GetBudget(), money.Text(b.GetBalances().GetAvailableMinor(), b.GetCurrency())},
 		{"Funded", money.Text(b.GetBalances().GetFundedMinor(), b.GetCurrency())},
 		{"State", v.budgetState(b)},
 		{"Buckets", strconv.FormatUint(uint64(b.GetBuckets()), 10)},
 		{"Limits", cmp.Or(strings.Join(b.GetLimits(), ", "), "none")},
-	}, terms(b, v.zone)...)
+	}, budgetSettings(b, v.zone)...)
 }
 
 // lateCommitLabels describes the late commit policies, indexed by enum value.
 var lateCommitLabels = []string{"", "is refused", "reclaims the funds, if available", "opens a case for review"}
 
-// terms returns a budget's settings in a fixed order. Unset ones have empty text.
-func terms(b *cofferv1.Budget, zone *time.Location) []term {
+// budgetSettings returns a budget's settings in a fixed order. Unset ones have empty text.
+func budgetSettings(b *cofferv1.Budget, zone *time.Location) []labeledText {
 	p, a := b.GetPolicy(), b.GetAlerts()
 	overCommit, strict, whenUnavailable, frozen := percent(p.GetOverCommit().GetPercent()), "", "", "its balances and ledger disagree"
 	if p.GetRisk() == cofferv1.RiskClass_RISK_CLASS_STRICT {
@@ -60,7 +60,7 @@ func terms(b *cofferv1.Budget, zone *time.Location) []term {
 	if p.GetOnUnavailable() == cofferv1.OnUnavailable_ON_UNAVAILABLE_SKIP_BENEFIT {
 		whenUnavailable = "proceed without the benefit"
 	}
-	return []term{
+	return []labeledText{
 		{"New orders from", displayTime(b.GetStartTime(), zone)},
 		{"New orders until", displayTime(b.GetEndTime(), zone)},
 		{"Alert when spent or held", percent(a.GetSpentPercent())},
@@ -126,7 +126,7 @@ func formatSetting(name, value, currency string) string {
 	case value == "" || value == "0":
 		return "none"
 	case name == "state":
-		return wordsOf(value)
+		return lowerWords(value)
 	case name == "late_commit":
 		return cmp.Or(lateCommitLabels[cofferv1.LateCommit_value["LATE_COMMIT_"+value]], value)
 	case name == "limits":

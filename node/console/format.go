@@ -20,24 +20,24 @@ import (
 
 // templateFuncs holds the formatting functions for templates.
 var templateFuncs = template.FuncMap{
-	"amount":    money.Major,
-	"money":     money.Text,
-	"case":      caseLabel,
-	"uses":      codeUses,
-	"allows":    limitText,
-	"ago":       func(t *timestamppb.Timestamp) string { return since(t, time.Now()) },
-	"count":     count,
-	"state":     stateBadge,
-	"lower":     enumLabel,
-	"words":     wordsOf,
-	"text":      formatPayload,
-	"nonzero":   amountOrDash,
-	"delta":     delta,
-	"sentence":  capitalize,
-	"unquote":   unquoteReason,
-	"reclaims":  reclaimAction,
-	"isFreeUse": isFreeUse,
-	"reason":    displayReason,
+	"amount":        money.Major,
+	"money":         money.Text,
+	"case":          caseLabel,
+	"uses":          codeUses,
+	"allows":        limitText,
+	"ago":           func(t *timestamppb.Timestamp) string { return since(t, time.Now()) },
+	"count":         count,
+	"state":         stateBadge,
+	"label":         enumLabel,
+	"words":         lowerWords,
+	"payload":       formatPayload,
+	"nonzero":       amountOrDash,
+	"delta":         delta,
+	"capitalize":    capitalize,
+	"unquote":       unquoteReason,
+	"reclaimAction": reclaimAction,
+	"isFreeUse":     isFreeUse,
+	"reason":        displayReason,
 }
 
 // since formats t relative to now, such as "5 min ago" or "in 2 h".
@@ -123,13 +123,13 @@ func enumLabel(v fmt.Stringer) string {
 	if word, ok := displayNames[s]; ok {
 		return word
 	}
-	return wordsOf(s)
+	return lowerWords(s)
 }
 
-// wordsOf converts an API name such as HELD_TWICE to lower-case words.
-func wordsOf(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", " ")) }
+// lowerWords converts an API name such as HELD_TWICE to lower-case words.
+func lowerWords(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", " ")) }
 
-// displayNames maps ledger terms to the words used in the console's columns.
+// displayNames maps enum names to the labels used in the console's columns.
 var displayNames = map[string]string{
 	"BREAKAGE": "expired", "DEFUND": "withdrawal", "RESERVED": "held", "COMMITTED": "spent", "PARTLY_REVERSED": "partly refunded", "REVERSED": "refunded",
 	"ENTRY_TYPE_RESERVE": "hold", "ENTRY_TYPE_ADJUST": "hold changed", "ENTRY_TYPE_EXTEND": "hold extended", "ENTRY_TYPE_EXPIRE": "hold expired", "ENTRY_TYPE_COMMIT": "spend",
@@ -151,12 +151,12 @@ var caseLabels = map[string]string{
 }
 
 // caseLabel describes a kind of case.
-func caseLabel(kind string) string { return cmp.Or(caseLabels[kind], capitalize(wordsOf(kind))) }
+func caseLabel(kind string) string { return cmp.Or(caseLabels[kind], capitalize(lowerWords(kind))) }
 
 // codeUses formats a code's uses, such as "3 of 500".
 func codeUses(c *cofferv1.Coupon) string {
-	if most := c.GetTerms().GetUses(); most > 0 {
-		return fmt.Sprintf("%d of %d", c.GetUsed(), most)
+	if maximum := c.GetTerms().GetUses(); maximum > 0 {
+		return fmt.Sprintf("%d of %d", c.GetUsed(), maximum)
 	}
 	return strconv.FormatInt(c.GetUsed(), 10)
 }
@@ -204,8 +204,8 @@ func unquoteReason(reason string) string {
 	return reason
 }
 
-// shownBytes limits the displayed size of a payload.
-const shownBytes = 8 << 10
+// maxPayloadBytes limits the displayed size of a payload.
+const maxPayloadBytes = 8 << 10
 
 // formatPayload returns indented JSON, other text unchanged, or the length of binary data.
 func formatPayload(b []byte) string {
@@ -216,8 +216,8 @@ func formatPayload(b []byte) string {
 	if !utf8.Valid(b) {
 		return fmt.Sprintf("%d bytes of binary data", len(b))
 	}
-	if len(b) > shownBytes {
-		return strings.ToValidUTF8(string(b[:shownBytes]), "") + fmt.Sprintf("\n… %d bytes more", len(b)-shownBytes)
+	if len(b) > maxPayloadBytes {
+		return strings.ToValidUTF8(string(b[:maxPayloadBytes]), "") + fmt.Sprintf("\n… %d bytes more", len(b)-maxPayloadBytes)
 	}
 	return string(b)
 }
