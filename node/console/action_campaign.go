@@ -180,6 +180,7 @@ func (v *visit) confirmClose() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
+	form.Button = "Close campaign"
 	form.Text, form.Danger = "New orders will be refused, and this cannot be undone. Existing orders can still be paid, released and refunded.", true
 	return form, v.preview(form, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Close{
 		Close: &cofferv1.CloseBudgetRequest{Budget: v.arg("id"), IdempotencyKey: v.key},
@@ -207,7 +208,7 @@ func (v *visit) confirmDefund() (*confirmation, error) {
 		return nil, err
 	}
 	amount := v.amountField(b.GetCurrency())
-	amount.Hint = "Up to " + money.Major(b.GetBalances().GetAvailableMinor(), b.GetCurrency())
+	amount.Hint = "Up to " + inputAmount(b.GetBalances().GetAvailableMinor(), b.GetCurrency())
 	form.Title, form.Text = "Withdraw funds from "+b.GetBudget(), "Only available funds can be withdrawn. Amounts held for orders stay."
 	form.Fields, form.CLI = append([]field{amount}, form.Fields...), form.CLI+" --amount AMOUNT"
 	return v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {

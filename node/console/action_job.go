@@ -38,7 +38,7 @@ func chargeRefundRequest(r *cofferv1.Reservation, reason string) *cofferv1.Refun
 }
 
 func (v *visit) confirmRefundJob() (*confirmation, error) {
-	const text = "For a failed job: the charged amount is returned to the wallet."
+	const text = "Use this if the work failed. The charged amount returns to the wallet."
 	return v.chargeForm("Refund", "refund", text, func(r *cofferv1.Reservation) *cofferv1.Command {
 		return &cofferv1.Command{Command: &cofferv1.Command_Refund{Refund: chargeRefundRequest(r, "")}}
 	})
@@ -56,7 +56,7 @@ func chargeReclaimRequest(r *cofferv1.Reservation, reason string) *cofferv1.Cred
 }
 
 func (v *visit) confirmReclaimJob() (*confirmation, error) {
-	const text = "For a job that succeeded after all: the refunded amount is charged again."
+	const text = "Use this if the work succeeded after all. The refunded amount is charged again."
 	return v.chargeForm("Reclaim", "reclaim", text, func(r *cofferv1.Reservation) *cofferv1.Command {
 		return &cofferv1.Command{Command: &cofferv1.Command_ReclaimCharge{ReclaimCharge: chargeReclaimRequest(r, "")}}
 	})
@@ -74,7 +74,7 @@ func chargeReleaseRequest(r *cofferv1.Reservation, reason string) *cofferv1.Rele
 }
 
 func (v *visit) confirmReleaseJob() (*confirmation, error) {
-	const text = "The amount held for the job is returned to the wallet."
+	const text = "The held amount returns to the wallet."
 	return v.chargeForm("Release", "release", text, func(r *cofferv1.Reservation) *cofferv1.Command {
 		return &cofferv1.Command{Command: &cofferv1.Command_ReleaseHold{ReleaseHold: chargeReleaseRequest(r, "")}}
 	})

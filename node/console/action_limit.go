@@ -104,7 +104,7 @@ func (v *visit) limitForm(verb, cli string) (*confirmation, *cofferv1.Limit, err
 		return nil, nil, err
 	}
 	return &confirmation{
-		Title: verb + " limit " + id, Area: "Limits", Button: verb, Back: v.To("limit", "id", id), Text: "The limit allows " + limitText(res.GetLimit()) + ".",
+		Title: verb + " limit " + id, Area: "Limits", Button: verb, Back: v.To("limit", "id", id), Text: "Limit " + id + " allows " + limitText(res.GetLimit()) + ".",
 		CLI: "coffer limit " + cli + " " + shellQuote(id),
 	}, res.GetLimit(), nil
 }

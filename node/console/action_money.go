@@ -110,12 +110,12 @@ func (v *visit) confirmRefund() (*confirmation, error) {
 	}
 	cur, left := r.GetCurrency(), r.GetCommittedMinor()-r.GetReversedMinor()
 	amount := v.amountField(cur)
-	amount.Hint = "Up to " + money.Major(left, cur)
+	amount.Hint = "Up to " + inputAmount(left, cur)
 	form := v.orderForm("Refund", r)
 	form.Button, form.CLI = "Refund", "coffer order refund "+shellQuote(r.GetOrderId())+" "+shellQuote(r.GetBenefitKey())+" --refund ID --amount AMOUNT"
 	if r.GetAllocation() == nil {
 		if !v.r.Form.Has("amount") {
-			amount.Value = strings.ReplaceAll(money.Major(left, cur), ",", "")
+			amount.Value = inputAmount(left, cur)
 		}
 	} else {
 		amount.Optional, amount.Hint = true, amount.Hint+", divided over all lines. Or enter the returned units:"
@@ -234,7 +234,7 @@ func (v *visit) confirmReclaim() (*confirmation, error) {
 	amount := v.amountField(r.GetCurrency())
 	amount.Optional, amount.Hint = true, "Empty: the whole amount that was returned"
 	form := v.orderForm("Reclaim the funds", r)
-	form.Text += " For an order that was paid after all: the amount returned to the budget is spent."
+	form.Text += " Use this if the order was paid after its hold ended. The returned amount is then spent."
 	form.Button, form.CLI = "Reclaim", "coffer order reclaim "+shellQuote(r.GetOrderId())+" "+shellQuote(r.GetBenefitKey())
 	form.Fields = []field{amount, {
 		Name: "payment", Label: "Payment ID", Hint: "Prevents double counting if the payment is also reported elsewhere", Value: v.arg("payment"), Optional: true, Max: maxIDBytes,

@@ -115,7 +115,7 @@ func (v *visit) approvalForm(verb, cli string) (*confirmation, *cofferv1.Approva
 		return nil, nil, err
 	}
 	form := &confirmation{
-		Title: verb + " request " + r.GetApprovalId(), Area: "Approvals", Button: verb, Back: v.To("approval", "id", r.GetApprovalId()),
+		Title: verb + " request", Area: "Approvals", Button: verb, Back: v.To("approval", "id", r.GetApprovalId()),
 		Text: approvalSummary(r) + ", requested by " + cmp.Or(strings.Join(r.GetProposers(), " and "), "an unknown user") + ".",
 		CLI:  "coffer approval " + cli + " " + shellQuote(r.GetApprovalId()) + " --seen " + strconv.FormatUint(r.GetVersion(), 10),
 	}

@@ -170,7 +170,7 @@ func (v *visit) confirmRepairCase() (*confirmation, error) {
 	}
 	id := v.arg("id")
 	form := &confirmation{
-		Title: "Repair case " + id, Area: "Cases", Button: capitalize(res.GetRepairText()), Danger: true, Back: v.To("case", "id", id),
+		Title: "Repair case: " + caseLabel(res.GetCase().GetKind()), Area: "Cases", Button: capitalize(res.GetRepairText()), Danger: true, Back: v.To("case", "id", id),
 		Text: capitalize(res.GetCase().GetEvidence()) + ". The repair adds a ledger entry that names the case.",
 		CLI:  "coffer case repair " + shellQuote(id),
 	}
@@ -204,7 +204,7 @@ func (v *visit) confirmCloseCase() (*confirmation, error) {
 		return nil, err
 	}
 	return &confirmation{
-		Title: "Close case " + id, Area: "Cases", Button: "Close", Back: v.To("case", "id", id),
+		Title: "Close case: " + caseLabel(res.GetCase().GetKind()), Area: "Cases", Button: "Close case", Back: v.To("case", "id", id),
 		Text:   capitalize(res.GetCase().GetEvidence()) + ". Closing the case moves no money, so explain why no repair is needed. The same discrepancy does not reopen it.",
 		Fields: []field{reasonField(v, "Saved with the case"), {Name: "seen", Value: res.GetCase().GetDigest(), Hidden: true}},
 		CLI:    "coffer case close " + shellQuote(id) + " --seen " + res.GetCase().GetDigest(),
@@ -224,7 +224,7 @@ func (v *visit) confirmRestoreEvents() (*confirmation, error) {
 		return nil, err
 	}
 	return &confirmation{
-		Title: "Restore the events of " + id, Area: "Cases", Button: "Restore", Back: v.To("case", "id", id),
+		Title: "Restore missing events", Area: "Cases", Button: "Restore", Back: v.To("case", "id", id),
 		Text: capitalize(res.GetCase().GetEvidence()) + ". The events are recreated in their original positions, and sinks that have passed those positions receive them now.",
 		CLI:  "coffer events restore " + shellQuote(id),
 	}, nil
@@ -244,7 +244,7 @@ func (v *visit) factForm(verb, cli string) (*confirmation, error) {
 	f := res.GetFact()
 	return &confirmation{
 		Title: verb + " message " + v.arg("id") + " of " + v.arg("source"), Area: "Cases", Button: verb, Back: v.To("cases"),
-		Text: "It reports " + enumLabel(f.GetFact().GetKind()) + " for " + f.GetFact().GetOrderId() + ". " + capitalize(strings.TrimSuffix(f.GetReason(), ".")) + ".",
+		Text: "The message reports “" + enumLabel(f.GetFact().GetKind()) + "” for order " + f.GetFact().GetOrderId() + ". " + capitalize(strings.TrimSuffix(f.GetReason(), ".")) + ".",
 		CLI:  "coffer fact " + cli + " " + shellQuote(v.arg("source")) + " " + shellQuote(v.arg("id")),
 	}, nil
 }

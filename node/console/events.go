@@ -225,7 +225,7 @@ func (v *visit) parkedForm(verb, cli string) (*confirmation, error) {
 func (v *visit) confirmRetry() (*confirmation, error) {
 	form, err := v.parkedForm("Retry", "retry")
 	if err == nil {
-		form.Text = "Sink " + v.arg("sink") + " gets the events of this key again, in their order."
+		form.Text = "Sink " + v.arg("sink") + " receives the events of this key again, in order."
 	}
 	return form, err
 }
@@ -238,7 +238,7 @@ func (v *visit) retry() (string, error) {
 func (v *visit) confirmSkip() (*confirmation, error) {
 	form, err := v.parkedForm("Skip", "skip")
 	if err == nil {
-		form.Danger, form.Text = true, "Sink "+v.arg("sink")+" never gets event "+v.arg("event")+". The events queued behind it are delivered."
+		form.Danger, form.Text = true, "Sink "+v.arg("sink")+" will never receive event "+v.arg("event")+". The events queued behind it are delivered."
 		form.Fields = []field{reasonField(v, "Saved with the event")}
 	}
 	return form, err

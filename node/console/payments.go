@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -61,12 +62,14 @@ func (v *visit) confirmSettlePayment() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
+	p := res.GetPayment()
 	reason := reasonField(v, "Saved with the payment")
 	reason.Label = "How you verified this"
 	return &confirmation{
 		Title: "Settle payment " + id, Area: "Payments", Button: "Settle", Back: v.To("payment", "id", id),
-		Text:   "It is " + enumLabel(res.GetPayment().GetState()) + ". Your decision finalizes the payment, closes its cases and updates the benefits of its order.",
-		Fields: []field{{Name: "result", Label: "Outcome", Value: v.arg("result"), Options: []string{"succeeded", "failed", "closed"}}, reason},
+		Text: "This payment of " + money.Text(p.GetAmountMinor(), p.GetCurrency()) + " for order " + p.GetOrderId() + " has the state “" + enumLabel(p.GetState()) + "”. " +
+			"Your decision finalizes the payment, closes its cases and updates the benefits of its order.",
+		Fields: []field{{Name: "result", Label: "Outcome", Value: v.arg("result"), Options: []string{"", "succeeded", "failed", "closed"}}, reason},
 		CLI:    "coffer payment settle " + shellQuote(id),
 	}, nil
 }

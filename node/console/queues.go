@@ -65,7 +65,7 @@ func (v *visit) deadLetterForm(verb, cli string) (*confirmation, error) {
 	j := res.GetJob()
 	form := &confirmation{
 		Title: verb + " task " + id, Area: "Queues", Button: verb, Back: v.To("queue", "id", queue),
-		Text: "It failed permanently after " + count(j.GetLeases(), "attempt", "attempts") + ": " + strings.TrimSuffix(j.GetLastError(), ".") + ".",
+		Text: "The task failed permanently after " + count(j.GetLeases(), "attempt", "attempts") + ": " + strings.TrimSuffix(j.GetLastError(), ".") + ".",
 		CLI:  "coffer queue dead " + cli + " " + shellQuote(queue) + " " + shellQuote(id),
 	}
 	if j.GetState() != cofferv1.QueueJobState_QUEUE_JOB_STATE_DEAD {

@@ -64,7 +64,7 @@ func (v *visit) sagaForm(verb, cli, text string, needsReason bool) (*confirmatio
 		return nil, err
 	}
 	form := &confirmation{
-		Title: verb + " saga " + id, Area: "Sagas", Button: verb, Back: v.To("saga", "id", id), Text: "It is " + enumLabel(res.GetSaga().GetState()) + ". " + text,
+		Title: verb + " saga " + id, Area: "Sagas", Button: verb, Back: v.To("saga", "id", id), Text: "The saga is " + enumLabel(res.GetSaga().GetState()) + ". " + text,
 		CLI: "coffer saga " + cli + " " + shellQuote(id),
 	}
 	if needsReason {
@@ -105,7 +105,7 @@ func (v *visit) stopSaga() (string, error) {
 }
 
 func (v *visit) confirmResumeSaga() (*confirmation, error) {
-	return v.sagaForm("Resume", "resume", "It continues where it was stopped.", false)
+	return v.sagaForm("Resume", "resume", "It continues with its next step.", false)
 }
 
 func (v *visit) resumeSaga() (string, error) {

@@ -31,7 +31,11 @@ func timelineRows(events []*cofferv1.TimelineEvent, reservations []*cofferv1.Res
 			}
 		}
 		marker, effect := effectOf(e, currency)
-		rows = append(rows, timelineRow{e, withoutErrorCode(e.GetText()), marker, effect})
+		text := withoutErrorCode(e.GetText())
+		if e.GetAbout() == "case" { // the row links to the case, whose ID means nothing to support staff
+			text = strings.Replace(text, "case "+e.GetAboutId(), "a case", 1)
+		}
+		rows = append(rows, timelineRow{e, text, marker, effect})
 	}
 	return rows
 }

@@ -7,8 +7,8 @@
     const wide = [...document.body.querySelectorAll('*')].find(e => e.getBoundingClientRect().right > innerWidth && !e.closest('.card, nav, .jump'))
     say(`it is ${root.scrollWidth} wide, the window ${innerWidth}`, wide)
   }
-  for (const e of document.querySelectorAll('.card a, .card button')) {
-    if (e.checkVisibility() && e.getBoundingClientRect().right > e.closest('.card').getBoundingClientRect().right + 1) say('cut off by its table', e)
+  for (const e of document.querySelectorAll('.card')) {
+    if (e.scrollWidth > e.clientWidth + 1) say('a table is cut off', e)
   }
   if (document.querySelectorAll('h1').length !== 1) say('it needs exactly one h1')
   if (!root.lang || !document.title) say('it has no language or no title')
