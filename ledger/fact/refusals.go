@@ -28,7 +28,11 @@ func Transient(c ledger.Code) bool { return transientCodes[c] }
 
 // rejectionText formats a rejection without its advice, which is meant for direct callers.
 func rejectionText(r *ledger.Rejection) string {
-	s := string(r.Code) + ": " + r.Message
+	s := string(r.Code) + ": "
+	if r.Field == "amount_minor" { // money.Reword converts the limit only if the text names an amount
+		s += r.Field + " " + r.Value + " "
+	}
+	s += r.Message
 	if r.Limit != "" {
 		s += fmt.Sprintf(" (allowed: %s)", r.Limit)
 	}
