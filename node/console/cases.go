@@ -143,6 +143,9 @@ func (v *visit) factOf(c *cofferv1.Case) (source, event string) {
 	return "", ""
 }
 
+// caseTitle returns the kind and the subject of a case.
+func caseTitle(c *cofferv1.Case) string { return caseLabel(c.GetKind()) + " (" + c.GetSubject() + ")" }
+
 // loadRepair returns a case with its suggested repair, and the reservation attempt that it concerns.
 func (v *visit) loadRepair() (res *cofferv1.GetCaseResponse, reservation *cofferv1.Reservation, err error) {
 	if res, err = v.caseService.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: v.arg("id")}); err != nil {
@@ -170,7 +173,7 @@ func (v *visit) confirmRepairCase() (*confirmation, error) {
 	}
 	id := v.arg("id")
 	form := &confirmation{
-		Title: "Repair case: " + caseLabel(res.GetCase().GetKind()), Area: "Cases", Button: capitalize(res.GetRepairText()), Danger: true, Back: v.To("case", "id", id),
+		Title: "Repair case: " + caseTitle(res.GetCase()), Area: "Cases", Button: capitalize(res.GetRepairText()), Danger: true, Back: v.To("case", "id", id),
 		Text: capitalize(res.GetCase().GetEvidence()) + ". The repair adds a ledger entry that names the case.",
 		CLI:  "coffer case repair " + shellQuote(id),
 	}
@@ -204,7 +207,7 @@ func (v *visit) confirmCloseCase() (*confirmation, error) {
 		return nil, err
 	}
 	return &confirmation{
-		Title: "Close case: " + caseLabel(res.GetCase().GetKind()), Area: "Cases", Button: "Close case", Back: v.To("case", "id", id),
+		Title: "Close case: " + caseTitle(res.GetCase()), Area: "Cases", Button: "Close case", Back: v.To("case", "id", id),
 		Text:   capitalize(res.GetCase().GetEvidence()) + ". Closing the case moves no money, so explain why no repair is needed. The same discrepancy does not reopen it.",
 		Fields: []field{reasonField(v, "Saved with the case"), {Name: "seen", Value: res.GetCase().GetDigest(), Hidden: true}},
 		CLI:    "coffer case close " + shellQuote(id) + " --seen " + res.GetCase().GetDigest(),
@@ -244,7 +247,7 @@ func (v *visit) factForm(verb, cli string) (*confirmation, error) {
 	f := res.GetFact()
 	return &confirmation{
 		Title: verb + " message " + v.arg("id") + " of " + v.arg("source"), Area: "Cases", Button: verb, Back: v.To("cases"),
-		Text: "The message reports “" + enumLabel(f.GetFact().GetKind()) + "” for order " + f.GetFact().GetOrderId() + ". " + capitalize(strings.TrimSuffix(f.GetReason(), ".")) + ".",
+		Text: "The message reports “" + enumLabel(f.GetFact().GetKind()) + "” for order " + f.GetFact().GetOrderId() + ". " + capitalize(strings.TrimSuffix(withoutErrorCode(f.GetReason()), ".")) + ".",
 		CLI:  "coffer fact " + cli + " " + shellQuote(v.arg("source")) + " " + shellQuote(v.arg("id")),
 	}, nil
 }

@@ -16,9 +16,10 @@ import (
 // estimates.
 
 // spent returns the amount spent at p, net of refunds.
-func spent(p *cofferv1.SpendingPoint) int64 {
-	return p.GetBalances().GetCommittedMinor() - p.GetBalances().GetReversedMinor()
-}
+func spent(p *cofferv1.SpendingPoint) int64 { return netSpent(p.GetBalances()) }
+
+// netSpent returns the committed amount less refunds.
+func netSpent(b *cofferv1.Balances) int64 { return b.GetCommittedMinor() - b.GetReversedMinor() }
 
 // consumed returns the amount spent or held at p.
 func consumed(p *cofferv1.SpendingPoint) int64 {
@@ -194,7 +195,7 @@ func bars(title string, values []int64) template.HTML {
 // usageBar draws a budget's funds as a stacked bar: spent, held and available.
 func usageBar(b *cofferv1.Balances) template.HTML {
 	funded := max(1, float64(b.GetFundedMinor()))
-	spentPct := min(100, 100*float64(b.GetCommittedMinor()-b.GetReversedMinor())/funded)
+	spentPct := min(100, 100*float64(netSpent(b))/funded)
 	held := min(100-spentPct, 100*float64(b.GetReservedMinor())/funded)
 	return template.HTML(fmt.Sprintf(`<svg class="parts" viewBox="0 0 100 6" preserveAspectRatio="none" role="img" aria-label="%.0f %% spent, %.0f %% held">`+ //nolint:gosec // numbers
 		`<rect class="bar-total" width="100" height="6"/><rect class="bar-spent" width="%.1f" height="6"/><rect class="bar-held" x="%.1f" width="%.1f" height="6"/></svg>`,

@@ -86,7 +86,7 @@ func (v *visit) budgetRecords(token string) (rows []budgetRecord, next string, e
 		sums := b.GetBalances()
 		rows = append(rows, budgetRecord{
 			b.GetBudget(), b.GetDisplayName(), v.budgetState(b), b.GetCurrency(), decimals(b.GetCurrency()),
-			sums.GetFundedMinor(), sums.GetCommittedMinor() - sums.GetReversedMinor(), sums.GetReservedMinor(), sums.GetAvailableMinor(), millis(b.GetStartTime()), millis(b.GetEndTime()),
+			sums.GetFundedMinor(), netSpent(sums), sums.GetReservedMinor(), sums.GetAvailableMinor(), millis(b.GetStartTime()), millis(b.GetEndTime()),
 		})
 	}
 	return rows, res.GetNextPageToken(), err

@@ -38,6 +38,7 @@ var templateFuncs = template.FuncMap{
 	"unquote":       unquoteReason,
 	"reclaimAction": reclaimAction,
 	"isFreeUse":     isFreeUse,
+	"netSpent":      netSpent,
 	"cause":         displayCause,
 	"evidence":      caseEvidence,
 	"reason":        displayReason,

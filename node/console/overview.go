@@ -61,7 +61,7 @@ func (v *visit) budgetState(b *cofferv1.Budget) string {
 // budgetRowOf returns a budget with its display state and forecast.
 func (v *visit) budgetRowOf(b *cofferv1.Budget, history []*cofferv1.SpendingPoint) budgetRow {
 	n := b.GetBalances()
-	row := budgetRow{Budget: b, State: v.budgetState(b), Spent: n.GetCommittedMinor() - n.GetReversedMinor(), UsageBar: usageBar(n), history: history, untilExhausted: math.MaxInt64}
+	row := budgetRow{Budget: b, State: v.budgetState(b), Spent: netSpent(n), UsageBar: usageBar(n), history: history, untilExhausted: math.MaxInt64}
 	rate := recentGrowth(consumed, history, b.GetCreateTime().AsTime())
 	row.PerMinute = rate.perMinute()
 	if in, forecast := rate.timeToExhaust(n.GetAvailableMinor()); forecast && row.State == "open" {

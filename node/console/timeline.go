@@ -54,9 +54,9 @@ func repeatsRefusal(e *cofferv1.TimelineEvent, events []*cofferv1.TimelineEvent)
 
 var (
 	// errorCode matches the error code in the description of a refusal.
-	errorCode = regexp.MustCompile(`(: | \()([A-Z]+(?:_[A-Z]+)+), `)
+	errorCode = regexp.MustCompile(`(: | \()([A-Z]+(?:_[A-Z]+)+)[,:] `)
 	// selfExplanatory lists the error codes that add nothing to the description that follows them.
-	selfExplanatory = []string{"LIMIT_REACHED", "CODE_REFUSED", "INVALID_ARGUMENT", approvalRequired}
+	selfExplanatory = []string{"LIMIT_REACHED", "CODE_REFUSED", "INVALID_ARGUMENT", "REFUND_EXCEEDS_COMMITTED", approvalRequired}
 )
 
 // withoutErrorCode replaces the error code in the description of a refusal with its label, or removes it.
@@ -86,6 +86,8 @@ func effectOf(e *cofferv1.TimelineEvent, currency string) (marker string, effect
 		return "back", `<span class="plus">` + delta(d.GetReversedMinor(), currency) + "</span>"
 	case d.GetCommittedMinor() != 0:
 		return "", "<b>" + amountOrDash(d.GetCommittedMinor(), currency) + "</b>"
+	case d.GetReservedMinor() > 0 && e.GetEntry().GetType() == cofferv1.EntryType_ENTRY_TYPE_ADJUST:
+		return "held", `<span class="dim">` + delta(d.GetReservedMinor(), currency) + " held</span>"
 	case d.GetReservedMinor() > 0:
 		return "held", `<span class="dim">` + amountOrDash(d.GetReservedMinor(), currency) + " held</span>"
 	case d.GetReservedMinor() < 0:
