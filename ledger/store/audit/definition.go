@@ -53,13 +53,13 @@ func (a *audit) checkDefinition(ctx context.Context, b *ledger.Budget) error {
 
 // changesOf reads the receipts of a budget's changes, newest first. Each change has an entry in the first bucket, so
 // that bucket's entry count bounds the loop.
-func (a *audit) changesOf(ctx context.Context, b *ledger.Budget) (all []views.ChangeReceipt, err error) {
+func (a *audit) changesOf(ctx context.Context, b *ledger.Budget) (all []views.Changed, err error) {
 	limit := 0
 	if first := a.buckets[ledger.BucketID{Budget: b.ID}]; first != nil {
 		limit = int(first.Seq)
 	}
 	for key := b.Changed; key != "" && len(all) <= limit; key = all[len(all)-1].Previous {
-		var page []views.ChangeReceipt
+		var page []views.Changed
 		err := a.s.db.Read(ctx, func(r kv.Reader) (err error) {
 			page, err = a.s.ChangeReceipts(r, b.ID.Tenant, key, views.ChangesPerTx)
 			return err

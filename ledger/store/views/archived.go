@@ -45,19 +45,19 @@ func (s *Views) ArchiveFiles(ctx context.Context, visit func(*schema.ArchiveFile
 	})
 }
 
-// ArchiveReader reads archive files and keeps them open until Close.
-type ArchiveReader struct {
+// Reading reads archive files and keeps them open until Close.
+type Reading struct {
 	s    *Views
 	open map[uint64]archive.File
 }
 
 // ReadArchive returns an archive reader, which the caller must close.
-func (s *Views) ReadArchive() *ArchiveReader {
-	return &ArchiveReader{s: s, open: map[uint64]archive.File{}}
+func (s *Views) ReadArchive() *Reading {
+	return &Reading{s: s, open: map[uint64]archive.File{}}
 }
 
 // Close closes all open files.
-func (a *ArchiveReader) Close() {
+func (a *Reading) Close() {
 	for _, f := range a.open {
 		_ = f.Close() // read-only
 	}
@@ -75,7 +75,7 @@ func Unreachable(f *schema.ArchiveFile, err error) *ledger.Rejection {
 var errNoFiles = errors.New("archive.files is not set")
 
 // File opens a file by number. The file stays open until Close.
-func (a *ArchiveReader) File(ctx context.Context, number uint64) (archive.File, error) {
+func (a *Reading) File(ctx context.Context, number uint64) (archive.File, error) {
 	if f := a.open[number]; f != nil {
 		return f, nil
 	}
@@ -106,7 +106,7 @@ func (a *ArchiveReader) File(ctx context.Context, number uint64) (archive.File, 
 }
 
 // Order reads an order's reservations and allocations from an archive file.
-func (a *ArchiveReader) Order(ctx context.Context, number uint64, tenant, order string) (all []ledger.Reservation, allocations []Allocation, err error) {
+func (a *Reading) Order(ctx context.Context, number uint64, tenant, order string) (all []ledger.Reservation, allocations []Allocation, err error) {
 	f, err := a.File(ctx, number)
 	if err != nil {
 		return nil, nil, err
@@ -160,7 +160,7 @@ func ExplainArchived(ex *Explanation, number uint64, o *archive.Order) error {
 
 // Blocks calls visit for a bucket's archived blocks, starting with the one that contains entry, until visit returns
 // false.
-func (a *ArchiveReader) Blocks(ctx context.Context, id ledger.BucketID, entry uint64, visit func(*archive.Block) bool) error {
+func (a *Reading) Blocks(ctx context.Context, id ledger.BucketID, entry uint64, visit func(*archive.Block) bool) error {
 	for {
 		var number, last uint64
 		err := a.s.db.Read(ctx, func(r kv.Reader) error {
@@ -192,7 +192,7 @@ func (a *ArchiveReader) Blocks(ctx context.Context, id ledger.BucketID, entry ui
 }
 
 // loadEntry fills in an archived entry from its bucket and sequence number.
-func (a *ArchiveReader) loadEntry(ctx context.Context, en *Entry) error {
+func (a *Reading) loadEntry(ctx context.Context, en *Entry) error {
 	var unprefixed schema.Keys
 	var decodeErr error
 	err := a.Blocks(ctx, en.Bucket, en.Seq, func(row *archive.Block) bool {
@@ -247,7 +247,7 @@ func (s *Views) OrderWithArchive(ctx context.Context, tenant, order string) ([]l
 
 // restore replaces the stubs (placeholders left by archiving) in ex with their archived reservations. An unreadable
 // file is noted in the timeline.
-func (a *ArchiveReader) restore(ctx context.Context, ex *Explanation, tenant string) error {
+func (a *Reading) restore(ctx context.Context, ex *Explanation, tenant string) error {
 	restored := ex.Reservations[:0]
 	files := map[uint64]bool{}
 	for i := range ex.Reservations {

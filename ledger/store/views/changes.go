@@ -18,16 +18,16 @@ const (
 	changesTimeout = 2 * time.Second
 )
 
-// ChangeReceipt is the receipt of a command that changed a budget, and its idempotency key.
-type ChangeReceipt struct {
+// Changed is the receipt of a command that changed a budget, and its idempotency key.
+type Changed struct {
 	Key string
 	*ledger.BudgetReceipt
 }
 
 // ChangeReceipts returns the receipts of up to limit commands that changed a budget, newest first. key is the
 // idempotency key of the first, taken from Budget.Changed or a later receipt's Previous.
-func (s *Views) ChangeReceipts(r kv.Reader, tenant, key string, limit int) ([]ChangeReceipt, error) {
-	var out []ChangeReceipt
+func (s *Views) ChangeReceipts(r kv.Reader, tenant, key string, limit int) ([]Changed, error) {
+	var out []Changed
 	for key != "" && len(out) < limit {
 		raw, err := db.RequireRow(r.Get(s.keys.Receipt(tenant, key)), "receipt "+key+" of a command on a budget")
 		if err != nil {
@@ -37,7 +37,7 @@ func (s *Views) ChangeReceipts(r kv.Reader, tenant, key string, limit int) ([]Ch
 		if err != nil {
 			return out, schema.Corrupt("receipt "+key+" of a command on a budget", err)
 		}
-		out = append(out, ChangeReceipt{key, rc})
+		out = append(out, Changed{key, rc})
 		key = rc.Previous
 	}
 	return out, nil
@@ -60,13 +60,13 @@ func (s *Views) Changes(ctx context.Context, id ledger.BudgetID, p db.Page) (cha
 		k := s.keys.Read(from, schema.TableReceipt)
 		_, key = k.Str(), k.Str()
 	}
-	var receipts []ChangeReceipt // receipts are immutable, so the reads can span several transactions
+	var receipts []Changed // receipts are immutable, so the reads can span several transactions
 	for start := time.Now(); key != "" && len(receipts) <= size; key = receipts[len(receipts)-1].Previous {
 		if len(receipts) > 1 && time.Since(start) > changesTimeout {
 			size = len(receipts) - 1
 			break
 		}
-		var page []ChangeReceipt
+		var page []Changed
 		err := s.db.Read(ctx, func(r kv.Reader) (err error) {
 			page, err = s.ChangeReceipts(r, id.Tenant, key, min(ChangesPerTx, size+1-len(receipts)))
 			return err
@@ -79,7 +79,7 @@ func (s *Views) Changes(ctx context.Context, id ledger.BudgetID, p db.Page) (cha
 	if len(receipts) > size {
 		next = s.db.PageToken(list, s.keys.Receipt(id.Tenant, receipts[size].Key))
 	}
-	receipts = append(receipts, ChangeReceipt{})
+	receipts = append(receipts, Changed{})
 	for i := range min(size, len(receipts)-1) {
 		changes = append(changes, b.ChangeOf(receipts[i].Key, receipts[i].BudgetReceipt, receipts[i+1].BudgetReceipt))
 	}

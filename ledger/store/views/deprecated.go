@@ -8,11 +8,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// Reading is the former name of [ArchiveReader].
-//
-// Deprecated: Use ArchiveReader.
-type Reading = ArchiveReader
-
 // TellArchived is the former name of [ExplainArchived].
 //
 // Deprecated: Use ExplainArchived.
@@ -27,15 +22,10 @@ func (s *Views) Found(ctx context.Context, tenant string, order string) ([]ledge
 	return s.OrderWithArchive(ctx, tenant, order)
 }
 
-// Changed is the former name of [ChangeReceipt].
-//
-// Deprecated: Use ChangeReceipt.
-type Changed = ChangeReceipt
-
 // ChangedBy is the former name of [Views.ChangeReceipts].
 //
 // Deprecated: Use ChangeReceipts.
-func (s *Views) ChangedBy(r kv.Reader, tenant string, key string, limit int) ([]ChangeReceipt, error) {
+func (s *Views) ChangedBy(r kv.Reader, tenant string, key string, limit int) ([]Changed, error) {
 	return s.ChangeReceipts(r, tenant, key, limit)
 }
 

@@ -171,7 +171,7 @@ func rejectedCommand(c *casefile.Case, all []ledger.Reservation) (benefit string
 
 // fetchEntries fills in a timeline's entries from the store or the archive. Blocks are immutable, so the reads can
 // span several transactions.
-func (s *Views) fetchEntries(ctx context.Context, events []TimelineEvent, reader *ArchiveReader) error {
+func (s *Views) fetchEntries(ctx context.Context, events []TimelineEvent, reader *Reading) error {
 	var want []*Entry
 	for i := range events {
 		if events[i].Entry != nil {
