@@ -46,7 +46,8 @@ type Expiry struct {
 	cursors      [schema.ExpirySlots]schema.DueBlock // last row tried per slot; zero to start over
 	failed       [schema.ExpirySlots]bool            // a row before the slot's cursor has failed
 	beforeExpire func(ctx context.Context, holds []schema.DueKey) error
-	reported     time.Time // when stuck holds were last logged
+	reported     time.Time     // when stuck holds were last logged
+	lastCall     time.Duration // duration of the last executor call
 
 	mu       sync.Mutex
 	oldest   time.Time // due time of the oldest row, as last read

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -24,8 +23,8 @@ const batchesPerSecond = 100
 // not. The default rate then just exceeds a million renewals in ledger.RenewalSpread.
 const walletCost = 3
 
-// bucketsPerCall is the number of buckets whose transactions start together.
-const bucketsPerCall = 2
+// minBuckets is the number of buckets that a batch may always have.
+const minBuckets = 2
 
 // pass visits the slots round-robin until it has processed PassLimit reservations, so that an overloaded slot cannot
 // starve the others. more reports whether due rows remain.
@@ -178,9 +177,16 @@ func (e *Expiry) send(ctx context.Context, blocks []schema.DueBlock) ([]ledger.R
 	}
 	for len(queue) > 0 {
 		start, rate := time.Now(), e.rate()
-		batch := queue[:min(max(1, rate/batchesPerSecond), maxCommands, len(queue))]
+		batch := e.nextBatch(queue, rate)
 		queue = queue[len(batch):]
-		e.sendBatch(ctx, batch, rate)
+		cmds := make([]ledger.Command, len(batch))
+		for i := range batch {
+			cmds[i] = batch[i].cmd
+		}
+		for i, r := range e.exec.DoAll(ctx, cmds) {
+			*batch[i].reply = r
+		}
+		e.lastCall = time.Since(start)
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
@@ -192,24 +198,20 @@ func (e *Expiry) send(ctx context.Context, blocks []schema.DueBlock) ([]ledger.R
 	return replies, nil
 }
 
-// sendBatch sends a batch and stores its replies. Every bucket takes a transaction of its own, so the commands start
-// at the given rate, a few buckets at a time. The transactions overlap, so a distant store does not lower the rate.
-func (e *Expiry) sendBatch(ctx context.Context, batch []pendingExpiry, rate int) {
-	var calls sync.WaitGroup
-	defer calls.Wait()
-	for start, sent := time.Now(), 0; sent < len(batch) && throttle(ctx, start, cost(batch[:sent]), rate) == nil; {
-		part := firstBuckets(batch[sent:], bucketsPerCall)
-		sent += len(part)
-		calls.Go(func() {
-			cmds := make([]ledger.Command, len(part))
-			for i := range part {
-				cmds[i] = part[i].cmd
+// nextBatch returns the commands of the next executor call. Each bucket takes a transaction of its own, and many at
+// once delay client requests. A batch therefore has only as many buckets as keep up the rate, given the duration of the
+// last call: a few on a local store, and more on a distant one.
+func (e *Expiry) nextBatch(queue []pendingExpiry, rate int) []pendingExpiry {
+	batch := queue[:min(max(1, rate/batchesPerSecond), maxCommands, len(queue))]
+	buckets := minBuckets + int(e.lastCall.Seconds()*float64(rate))/walletCost
+	for i := 1; i < len(batch); i++ {
+		if batch[i].bucket != batch[i-1].bucket {
+			if buckets--; buckets == 0 {
+				return batch[:i]
 			}
-			for i, r := range e.exec.DoAll(ctx, cmds) {
-				*part[i].reply = r
-			}
-		})
+		}
 	}
+	return batch
 }
 
 // cost returns the number of expiries that the commands count as.
@@ -221,18 +223,6 @@ func cost(batch []pendingExpiry) int {
 		}
 	}
 	return n
-}
-
-// firstBuckets returns the longest prefix of queue that has at most n runs of commands for one bucket.
-func firstBuckets(queue []pendingExpiry, n int) []pendingExpiry {
-	for i := 1; i < len(queue); i++ {
-		if queue[i].bucket != queue[i-1].bucket {
-			if n--; n == 0 {
-				return queue[:i]
-			}
-		}
-	}
-	return queue
 }
 
 // stuckBuckets returns the buckets whose commands in batch all failed with a retryable error, with one such error

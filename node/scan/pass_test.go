@@ -180,3 +180,26 @@ func TestHoldsReturnAsTheirSecondBegins(t *testing.T) {
 		}
 	})
 }
+
+func TestBatchesHaveMoreBucketsAtADistance(t *testing.T) {
+	t.Parallel()
+	wallets, holds := make([]pendingExpiry, 100), make([]pendingExpiry, 100)
+	for i := range wallets {
+		wallets[i].cmd.Op, wallets[i].bucket.Budget.Key = ledger.OpBreakage, fmt.Sprint(i)
+	}
+	for _, tc := range []struct {
+		name       string
+		queue      []pendingExpiry
+		lastCall   time.Duration
+		size, cost int
+	}{
+		{"holds of one bucket", holds, 0, 40, 40},
+		{"wallets, local", wallets, time.Millisecond, 3, 9},
+		{"wallets, distant", wallets, 50 * time.Millisecond, 40, 120},
+	} {
+		batch := (&Expiry{lastCall: tc.lastCall}).nextBatch(tc.queue, DefaultConfig().Rate)
+		if len(batch) != tc.size || cost(batch) != tc.cost {
+			t.Errorf("%s: %d commands that cost %d, want %d and %d", tc.name, len(batch), cost(batch), tc.size, tc.cost)
+		}
+	}
+}
