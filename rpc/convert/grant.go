@@ -107,7 +107,7 @@ func walletPreviewOf(tenant string, m *cofferv1.PreviewRequest) (ledger.Command,
 func RefundOf(tenant string, m *cofferv1.RefundRequest) (ledger.Command, *ledger.Rejection) {
 	c := JobCommand(ledger.OpRefund, tenant, m)
 	c.ID, c.Amount = m.GetRefundId(), m.GetAmountMinor()
-	if c.Amount != 0 {
+	if c.Amount != 0 && c.ID == "" {
 		return c, ledger.CheckID("refund_id", c.ID)
 	}
 	return c, nil
