@@ -123,7 +123,7 @@ func TestStuckSaga(t *testing.T) {
 	k := saga.Key{Tenant: tenant, ID: "o-9"}
 	_, _, err := w.Jobs.ChangeSaga(t.Context(), k, func(now time.Time, cur *saga.Saga) (*saga.Saga, *ledger.Rejection) {
 		s, _, rej := saga.Start(now, cur, saga.Request{Key: k, Definition: d})
-		s.Phase, s.Steps[0] = saga.Back, saga.Progress{State: saga.Stuck, Error: "the card has expired"}
+		s.Phase, s.Steps[0] = saga.PhaseCompensate, saga.Progress{State: saga.Stuck, Error: "the card has expired"}
 		return s, rej
 	})
 	if err != nil {
