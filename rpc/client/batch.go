@@ -27,6 +27,10 @@ const (
 	maxSharedCommands = 16
 	// slowAfter is the time after which an in-flight batch counts as stuck and stops delaying queued commands.
 	slowAfter = 100 * time.Millisecond
+	// distantAfter is the response time from which the server or its store counts as distant.
+	distantAfter = 16 * time.Millisecond
+	// lingerDivisor is the ratio of a distant server's response time to the time for which a batch collects calls.
+	lingerDivisor = 64
 )
 
 // Compile-time assertions.
@@ -45,11 +49,15 @@ var errNotSent = errors.New("the command was not sent")
 // smaller batches. A batch older than slowAfter does not count as in flight. A batch's request ends when its response
 // arrives or all its callers have stopped waiting.
 //
+// With a distant server, waiting for a batch to return costs far more than another request. A batch then collects
+// calls for a small fraction of the response time, and is sent regardless of its size.
+//
 // Each caller keeps its own deadline, cancellation and results. Two calls for the same benefit never share a batch
 // and are sent in order. The commands of one call stay together and in order.
 type batcher struct {
 	limit   int           // maximum batches in flight, excluding those older than slowAfter
 	timeout time.Duration // per call, including queue time; 0 for none
+	distant time.Duration // response time from which batches linger; 0 for never
 	execute func(context.Context, *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error)
 
 	mu       sync.Mutex
@@ -57,6 +65,9 @@ type batcher struct {
 	waiting  int // commands in the queue
 	batches  int // in flight for less than slowAfter, or about to be sent
 	inFlight int // commands in these batches
+	// linger is how long a batch collects calls. It is 0 unless the server is distant and calls are concurrent.
+	linger    time.Duration
+	lingering bool // a batch is collecting calls
 }
 
 // sharedCall is a call that shares a batch with other calls.
@@ -165,14 +176,17 @@ func (b *batcher) abandon(c *sharedCall) (sent bool) {
 }
 
 // shouldFlush reports whether a batch should be sent now. The caller must hold mu.
-func (b *batcher) shouldFlush() bool { return b.waiting > 0 && b.waiting >= b.inFlight }
+func (b *batcher) shouldFlush() bool {
+	return b.waiting > 0 && (b.waiting >= b.inFlight || b.linger > 0)
+}
 
 // start sends a batch if one is due. The caller must hold mu.
 func (b *batcher) start() {
 	b.check()
-	if b.batches < b.limit && b.shouldFlush() {
+	if b.batches < b.limit && !b.lingering && b.shouldFlush() {
 		b.batches++
-		go b.run()
+		b.lingering = b.linger > 0
+		go b.run(b.linger)
 	}
 }
 
@@ -184,27 +198,35 @@ func (b *batcher) check() {
 	invariant.Check(b.waiting >= len(b.queue) && (len(b.queue) > 0 || b.waiting == 0), "%d commands are queued in %d calls", b.waiting, len(b.queue))
 }
 
-// run sends one batch. It first yields the processor, so that the callers of the previous batch can queue their
-// next commands.
-func (b *batcher) run() {
-	runtime.Gosched()
+// run sends one batch. It first lingers or yields the processor, so that the callers of the previous batch can queue
+// their next commands.
+func (b *batcher) run(linger time.Duration) {
+	if linger > 0 {
+		time.Sleep(linger)
+	} else {
+		runtime.Gosched()
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	sent := b.take(cancel)
 	if sent == nil {
 		return
 	}
-	slow := time.AfterFunc(slowAfter, func() { b.release(sent) })
+	began := time.Now()
+	slow := time.AfterFunc(slowAfter, func() { b.release(sent, slowAfter) })
 	b.deliver(ctx, sent.calls)
 	if slow.Stop() {
-		b.release(sent)
+		b.release(sent, time.Since(began))
 	}
 }
 
 // release stops counting a batch as in flight, because it has completed or exceeded slowAfter.
-func (b *batcher) release(sent *batch) {
+func (b *batcher) release(sent *batch, took time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if b.linger = 0; b.distant > 0 && took >= b.distant && (len(sent.calls) > 1 || b.batches > 1) {
+		b.linger = took / lingerDivisor
+	}
 	b.batches--
 	b.inFlight -= sent.commands
 	b.start()
@@ -215,7 +237,7 @@ func (b *batcher) release(sent *batch) {
 func (b *batcher) take(cancel context.CancelFunc) *batch {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if !b.shouldFlush() {
+	if b.lingering = false; !b.shouldFlush() {
 		b.batches--
 		return nil
 	}

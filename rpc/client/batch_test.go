@@ -169,7 +169,7 @@ func TestFewDoNotFlyBesideACrowd(t *testing.T) {
 		g.mu.Lock()
 		g.batches = 1
 		g.mu.Unlock()
-		go g.run()
+		go g.run(0)
 		if batch := <-s.begun; len(batch) != 8 {
 			t.Fatalf("batch of %d, want 8", len(batch))
 		}
@@ -296,7 +296,7 @@ func TestOneCulpritFailsAlone(t *testing.T) {
 		c.send(t.Context(), g, fmt.Sprint("o", i), fmt.Sprint("o", i))
 	}
 	waitQueued(g, 16)
-	g.run() // one batch with all commands
+	g.run(0) // one batch with all commands
 	c.wg.Wait()
 	for name, err := range c.errs {
 		if (name == "o5") != errors.Is(err, refuse) {
@@ -364,7 +364,7 @@ func TestSmallCallsTravelTogether(t *testing.T) {
 	call("third", "c", "d")
 	call("fourth", "e", "bad")
 	g.batches = 1
-	g.run()
+	g.run(0)
 	wg.Wait()
 	if want := "[[a b e bad] [b c] [c d]]"; fmt.Sprint(batches) != want {
 		t.Errorf("batches %v, want %s", batches, want)

@@ -167,7 +167,7 @@ func newClient(baseURL string, o clientOptions) *Client {
 		opt:          o, base: baseURL,
 	}
 	if !o.unary {
-		client.batcher = &batcher{limit: maxBatches, timeout: o.attemptTimeout, execute: withTimeout(o.attemptTimeout, client.reservations.Execute)}
+		client.batcher = &batcher{limit: maxBatches, distant: distantAfter, timeout: o.attemptTimeout, execute: withTimeout(o.attemptTimeout, client.reservations.Execute)}
 	}
 	return client
 }

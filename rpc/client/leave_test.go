@@ -33,7 +33,7 @@ func TestCallersThatLeaveEndNobodysRequest(t *testing.T) {
 			c.send(ctx, g, fmt.Sprint("o", i), fmt.Sprint("o", i))
 			synctest.Wait()
 		}
-		go g.run()
+		go g.run(0)
 		synctest.Wait()
 		leave[0]()
 		synctest.Wait()

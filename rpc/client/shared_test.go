@@ -161,7 +161,7 @@ func TestNamesThatLookLikePlacesStay(t *testing.T) {
 		waitQueued(g, i+1)
 	}
 	g.batches = 1
-	g.run()
+	g.run(0)
 	wg.Wait()
 }
 
@@ -372,7 +372,7 @@ func TestOneCommandPassesABatchThatIsStuck(t *testing.T) {
 		}
 		waitQueued(b, 20)
 		b.batches = 1
-		go b.run()
+		go b.run(0)
 		synctest.Wait()
 		c.send(t.Context(), b, "lone", "lone")
 		time.Sleep(slowAfter - time.Nanosecond)
