@@ -38,8 +38,8 @@
 //
 //   - A key that is not in the filter was last written at or before S, so the
 //     tables have its state at V.
-//   - The filter covers all writes up to V. The committer adds keys before it
-//     applies them, and a transaction acquires V before it loads the filter.
+//   - The filter covers all writes up to V. The committer adds keys before their
+//     version is published, and a transaction acquires V before it loads the filter.
 //   - No unsynced data is read, because S was published no later than V.
 //   - A new filter starts before each flush and replaces the old one only
 //     after the flush. During the flush, both are checked.

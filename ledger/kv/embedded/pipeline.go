@@ -93,7 +93,6 @@ func (c *committer) apply(g *group) (err error) {
 			return err
 		}
 		c.recent.record(r.writes)
-		c.flusher.addKeys(r.writes)
 	}
 	if len(g.winners) == 0 {
 		return nil
@@ -122,6 +121,9 @@ func (c *committer) apply(g *group) (err error) {
 		if err := c.s.Failure(); err != nil {
 			return err
 		}
+	}
+	for _, r := range g.winners { // while the log is being synced
+		c.flusher.addKeys(r.writes)
 	}
 	g.snap = c.s.db.NewSnapshot()
 	return nil
