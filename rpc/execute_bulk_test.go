@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
-	"reflect"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -91,7 +90,7 @@ func TestBulkMatchesExecute(t *testing.T) {
 		}
 	}
 	got := current.exec.commands()
-	if want := old.exec.commands(); !reflect.DeepEqual(got, want) {
+	if want := old.exec.commands(); !same(got, want) {
 		t.Errorf("ExecuteBulk ran\n%+v\nExecute ran\n%+v", got, want)
 	}
 	first := got[slices.IndexFunc(got, func(c ledger.Command) bool { return c.Op == ledger.OpReserve })]

@@ -3,7 +3,7 @@ package convert
 import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
 // PreviewedOf is the former name of [PreviewResponseOf].

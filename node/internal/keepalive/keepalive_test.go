@@ -309,8 +309,8 @@ func TestTLS(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.TLSConfig = certified.TLS.Clone()
-	go s.ServeTLS(ln, "", "") //nolint:errcheck // ends with Close
-	defer s.Close()           //nolint:errcheck // a test
+	go s.ServeTLS(ln, "", "")
+	defer s.Close()
 	run := slices.Repeat([]string{"/a"}, minRun+2)
 	for _, path := range slices.Concat(run, []string{"/other"}, run) {
 		res, err := certified.Client().Post("https://"+ln.Addr().String()+path, "text/plain", strings.NewReader("x")) //nolint:noctx // a test
