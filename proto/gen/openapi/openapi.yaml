@@ -1436,7 +1436,7 @@ components:
           maxLength: 128
           type: string
         payment_id:
-          description: The payment's id. Without a revision, a payment id commits each benefit once.
+          description: The payment's id. Repeating a completed commit with the same id spends nothing that was added since.
           maxLength: 128
           type: string
         quotes:

@@ -412,7 +412,7 @@ type CommitOrderRequest struct {
 	// The revision that was paid. If the order holds another, the command is rejected with STALE_REVISION. 0 commits
 	// whatever the order holds.
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
-	// The payment's id. Without a revision, a payment id commits each benefit once.
+	// The payment's id. Repeating a completed commit with the same id spends nothing that was added since.
 	PaymentId string `protobuf:"bytes,3,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
 	// New quotes by benefit key. The lines of each must add up to the benefit's amount.
 	Quotes map[string]*Quote `protobuf:"bytes,4,rep,name=quotes,proto3" json:"quotes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`

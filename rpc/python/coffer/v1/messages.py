@@ -2271,7 +2271,7 @@ class CommitOrderRequest(TypedDict, total=False):
     #: The revision that was paid. If the order holds another, the command is rejected with STALE_REVISION. 0
     #: commits whatever the order holds.
     revision: int
-    #: The payment's id. Without a revision, a payment id commits each benefit once.
+    #: The payment's id. Repeating a completed commit with the same id spends nothing that was added since.
     payment_id: str
     #: New quotes by benefit key. The lines of each must add up to the benefit's amount.
     quotes: Dict[str, Quote]

@@ -1629,7 +1629,8 @@ class ReservationService(Service):
         revision: The revision that was paid. If the order holds another, the command is rejected with
         STALE_REVISION. 0 commits whatever the order holds.
 
-        payment_id: The payment's id. Without a revision, a payment id commits each benefit once.
+        payment_id: The payment's id. Repeating a completed commit with the same id spends nothing that was added
+        since.
 
         quotes: New quotes by benefit key. The lines of each must add up to the benefit's amount.
 

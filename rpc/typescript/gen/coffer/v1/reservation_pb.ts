@@ -199,7 +199,7 @@ export type CommitOrderRequest = Message<"coffer.v1.CommitOrderRequest"> & {
   revision: bigint;
 
   /**
-   * The payment's id. Without a revision, a payment id commits each benefit once.
+   * The payment's id. Repeating a completed commit with the same id spends nothing that was added since.
    *
    * @generated from field: string payment_id = 3;
    */
