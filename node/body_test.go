@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -64,5 +65,30 @@ func TestStalledBodyIsCutOff(t *testing.T) {
 	}
 	if _, err := io.ReadAll(c); err != nil && !strings.Contains(err.Error(), "reset") {
 		t.Errorf("the connection ends with %v", err)
+	}
+}
+
+// The unread rest of a rejected body must not be parsed as the connection's next request.
+func TestUnreadBodyIsNotARequest(t *testing.T) {
+	t.Parallel()
+	var served atomic.Int64
+	srv := httptest.NewServer(bodyDeadline(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		served.Add(1)
+		_ = r.Body.Close()
+		w.WriteHeader(http.StatusUnauthorized)
+	}), time.Minute))
+	defer srv.Close()
+	c, err := net.Dial("tcp", srv.Listener.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	const start = "GET /inner HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n"
+	if _, err := io.WriteString(c, "POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 1000000\r\n\r\n"+start); err != nil {
+		t.Fatal(err)
+	}
+	response, _ := io.ReadAll(c) // ends when the server closes the connection, possibly with a reset
+	if served.Load() != 1 || !strings.Contains(string(response), "Connection: close") {
+		t.Errorf("%d requests were served, want 1 that closes the connection:\n%s", served.Load(), response)
 	}
 }
