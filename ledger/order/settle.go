@@ -10,11 +10,11 @@ import (
 
 // beginCommit runs the checks of a CommitOrder that do not depend on a budget.
 func (o *Order) beginCommit(c *ledger.Command) (*Change, *ledger.Rejection) {
-	if revision := c.Cart.Revision; revision != 0 && revision != o.Accepted {
-		return nil, staleRevision(revision, fmt.Sprint(o.Accepted), "is not the revision that the order holds")
-	}
 	if o.repeatsCommit(c) {
 		return nil, nil
+	}
+	if revision := c.Cart.Revision; revision != 0 && revision != o.Accepted {
+		return nil, staleRevision(revision, fmt.Sprint(o.Accepted), "is not the revision that the order holds")
 	}
 	p := &Change{Command: *c, Revision: o.Accepted, Phase: CommitLate}
 	var refusals []ledger.Refusal

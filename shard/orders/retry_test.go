@@ -34,6 +34,7 @@ func TestRepeatedCommitSpendsNothingNew(t *testing.T) {
 	}{
 		"added by a revision":   {holdA, addB, "p", 0, "A 0+10, B 20"},
 		"added by a reserve":    {holdA, reserveB, "p", 1, "A 0+10, B 20"},
+		"revised since":         {holdA, addB, "p", 1, "A 0+10, B 20"},
 		"only a revision":       {holdA, reserveB, "", 1, "A 0+10, B 20"},
 		"never held as a cart":  {reserveA, reserveB, "p", 0, "A 0+10, B 20"},
 		"paid an empty cart":    {func(o string) { s.must(hold(o, 0)) }, holdA, "p", 0, "A 10"},
