@@ -18,6 +18,9 @@ const (
 	minStepCodes, maxStepCodes = 40, 500
 	// codeCost is the approximate processor time of one code.
 	codeCost = 25 * time.Microsecond
+	// turnLength is how long a batch keeps its place in the due index. Moving it at every step would leave thousands
+	// of deleted keys for each read of the index to skip.
+	turnLength = time.Second
 	// maxGenerateRounds limits how many times a transaction generates candidate codes and checks whether they exist.
 	maxGenerateRounds = 4
 )
@@ -29,18 +32,21 @@ const (
 func (s *Store) Advance(ctx context.Context, tenant string, n int) (int, error) {
 	var before, after coupon.Batch
 	err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		now, start := s.db.Now(), time.Now()
+		now := s.db.Now()
 		before, after = coupon.Batch{}, coupon.Batch{}
 		entries, _, err := tx.Snapshot().Range(s.keys.DueBy(schema.LaneCodeBatch, work.Place{Tenant: tenant}, now), kv.RangeOptions{Limit: 1}).Wait()
 		if err != nil || len(entries) == 0 {
 			return err
 		}
-		stepCodes := min(max(int(time.Since(start)/codeCost), minStepCodes), maxStepCodes) // as costly as the first read
+		start := time.Now()
 		b, err := schema.CodeBatches.Resolve(s.keys, tx, entries[0])
 		if err != nil {
 			return err
 		}
-		before, b.Due = *b, now
+		stepCodes := min(max(int(time.Since(start)/codeCost), minStepCodes), maxStepCodes) // as costly as that read
+		if before = *b; now.Sub(b.Due) >= turnLength {
+			b.Due = now
+		}
 		switch size := db.BatchSize(ctx, stepCodes); {
 		case b.State == coupon.Uploading:
 			b.Cancel(now, "the upload was not completed")
