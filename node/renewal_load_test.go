@@ -67,8 +67,10 @@ func TestWalletsRenewAtOneMidnight(t *testing.T) {
 	before := liveHeap()
 	r.goTo("2031-02-01T00:00:00Z")
 	var peak uint64
+	start := time.Now()
 	busy := r.p99During(func() { peak = r.renew(max(1, int(length/time.Second)), time.Second) })
 	t.Logf("%d wallets, %d charges: p99 %s quiet, %s during renewals; live heap %d MiB before, at most %d MiB during", size, r.jobs, quiet, busy, before>>20, peak>>20)
+	t.Logf("the renewals took %s, and were due within %s", time.Since(start).Round(time.Second), length)
 	if busy > 2*quiet || peak > before+64<<20 {
 		t.Error("renewals doubled the p99, or kept more than 64 MiB")
 	}

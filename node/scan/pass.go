@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/pause"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -175,7 +176,7 @@ func (e *Expiry) send(ctx context.Context, blocks []schema.DueBlock) ([]ledger.R
 			queue = append(queue, pendingExpiry{cmd: cmd, bucket: b.Bucket, reply: &replies[len(queue)]})
 		}
 	}
-	for len(queue) > 0 {
+	for due := time.Now(); len(queue) > 0; {
 		start, rate := time.Now(), e.rate()
 		batch := e.nextBatch(queue, rate)
 		queue = queue[len(batch):]
@@ -191,8 +192,10 @@ func (e *Expiry) send(ctx context.Context, blocks []schema.DueBlock) ([]ledger.R
 			return nil, err
 		}
 		queue = failStuck(queue, stuckBuckets(batch))
-		if err := throttle(ctx, start, cost(batch), rate); err != nil {
-			return nil, err
+		// Follow a schedule, so that late timers do not add up over many small batches.
+		due = due.Add(time.Duration(cost(batch)) * time.Second / time.Duration(rate))
+		if !pause.For(ctx, time.Until(due)) {
+			return nil, ctx.Err()
 		}
 	}
 	return replies, nil
