@@ -76,11 +76,11 @@ func Check(m *cofferv1.ExecuteBulkRequest) *ledger.Rejection {
 		switch {
 		case c.length == 0:
 		case !c.applies:
-			return ledger.Invalid(c.name, fmt.Sprint(c.length, " values"), "none", "does not apply to the template's command")
+			return ledger.Invalid(c.name, "column", "none", "does not apply to the template's command")
 		case c.inTemplate:
-			return ledger.Invalid(c.name, fmt.Sprint(c.length, " values"), "a column or a value in the template", "is also set in the template")
+			return ledger.Invalid(c.name, "column", "a column or a value in the template", "is also set in the template")
 		case c.length != rows:
-			return ledger.Invalid(c.name, fmt.Sprint(c.length, " values"), fmt.Sprintf("none or %d, as in order_ids", rows), "has the wrong length")
+			return ledger.Invalid(c.name, "column", fmt.Sprintf("none or %d, as in order_ids", rows), fmt.Sprintf("has length %d", c.length))
 		}
 	}
 	return nil
