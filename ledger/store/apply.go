@@ -3,6 +3,7 @@ package store
 import (
 	"bytes"
 	"context"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -66,9 +67,9 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 			}
 		}
 		writes := b.flush()
-		if a.Stale && len(writes.rows) < len(cmds) {
-			// With a stale read version, matching rows do not prove that this attempt committed: another writer may
-			// have stored them, and only a successful commit validates the commands that wrote no row.
+		if len(b.orders) > 0 || a.Stale && len(writes.rows) < len(cmds) {
+			// Another attempt may have stored the same rows. That does not validate results that depend on other rows:
+			// those of a whole order, and, with a stale read version, those of commands that wrote no row.
 			writes.rows = nil
 		}
 		writes.replies, codeSteps = out, b.codes.steps
@@ -122,7 +123,7 @@ func (s *Store) findCommitted(tx kv.Tx, marks []attemptWrites) ([]Applied, error
 			pending[i] = append(pending[i], tx.Get(m.rows[j].Key))
 		}
 	}
-	for i, m := range marks {
+	for i, m := range slices.Backward(marks) { // if two attempts wrote the same, the later one had the fresher reads
 		same := len(pending[i]) > 0
 		for j, p := range pending[i] {
 			v, ok, err := p.Wait()
