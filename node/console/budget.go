@@ -215,16 +215,6 @@ func (v *visit) entries() (*page, error) {
 	return &page{Title: "Ledger of " + id, Area: areaOf(got.GetBudget()), Name: "entries", Data: d, CLI: fmt.Sprintf("coffer ledger entries %s --bucket %s", shellQuote(id), bucket)}, nil
 }
 
-// verification replays a budget's ledger and compares it with the stored balances. Its cost grows with the ledger.
-func (v *visit) verification() (*page, error) {
-	id := v.arg("id")
-	res, err := v.ledger.Replay(v.ctx, &cofferv1.ReplayRequest{Budget: id})
-	if err != nil {
-		return nil, err
-	}
-	return &page{Title: "Verification of " + id, Area: "Campaigns", Name: "proof", Data: res, CLI: "coffer ledger replay " + shellQuote(id)}, nil
-}
-
 // shellQuote quotes an id for a shell, if necessary.
 func shellQuote(id string) string {
 	if strings.IndexFunc(id, func(r rune) bool {
