@@ -3,6 +3,7 @@ package node_test
 import (
 	"fmt"
 	"runtime"
+	"runtime/debug"
 	"testing"
 	"time"
 
@@ -21,6 +22,9 @@ func TestBulkAllocations(t *testing.T) {
 		t.Skip("invariant checks allocate, and the race detector empties pools")
 	}
 	const rows, calls, maxAllocations, maxBytes = 500, 6, 11, 3700
+	// Pools belong to a processor, and a collection empties them.
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	w := newWorld(t, storetest.New(t))
 	if _, err := w.client.CreateBudget(t.Context(), &cofferv1.CreateBudgetRequest{Budget: "B", Currency: "BRL"}); err != nil {
 		t.Fatal(err)
