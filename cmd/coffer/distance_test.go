@@ -103,6 +103,9 @@ func TestLargestListsAtADistance(t *testing.T) {
 	until(t, "the order index", func() bool {
 		return strings.Count(s.cli(t, "order", "list", "B", "--rows", "1000"), "row-") >= rows
 	})
+	until(t, "the batches of codes", func() bool {
+		return strings.Count(s.cli(t, "code", "list", "B", "--rows", "1000"), "ACTIVE") >= rows
+	})
 	roundTrip, _ := time.ParseDuration(os.Getenv(distanceEnv))
 	far.SetRoundTrip(roundTrip)
 
@@ -127,8 +130,10 @@ func TestLargestListsAtADistance(t *testing.T) {
 	}
 	for _, command := range []string{"reconcile", "ledger replay B", "ledger verify B", "report", "export entries", "export orders", "code export B", "audit"} {
 		start, before := time.Now(), far.Counts()
-		if code, out, errs := coffer(t, append(strings.Fields(command), "--server", s.url)...); code != exitOK {
-			t.Errorf("coffer %s: exit code %d\n%.300s%s", command, code, out, errs)
+		var out, errs strings.Builder
+		// These commands visit 2,000 budgets and wallets, so only their own timeouts apply.
+		if code := run(t.Context(), strings.Fields("coffer "+command+" --server "+s.url), &out, &errs, nil); code != exitOK {
+			t.Errorf("coffer %s: exit code %d\n%.300s%s", command, code, &out, &errs)
 		}
 		t.Logf("coffer %s: %s, with %+v", command, time.Since(start), far.Counts().Sub(before))
 	}
