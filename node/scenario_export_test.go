@@ -107,7 +107,8 @@ func halfArchived(t *testing.T, entries int) (w *world, orders int64) {
 				*batch = nil
 			}
 			if half == 0 && i%ordersPerFile == ordersPerFile-1 {
-				st.ArchiveBudget("SPRING", 0)
+				behind.Add(-int64(2 * time.Minute))
+				st.ArchiveBudget("SPRING", time.Minute)
 			}
 		}
 		for i, batch := range batches {
