@@ -28,8 +28,9 @@ type Location struct {
 
 const locationSyntax = "embedded:DIR, DIR, fdb:FILE or fdb:FILE?prefix=NAME"
 
-// namePattern matches a valid prefix or datacenter. All allowed characters sort above the bytes that terminate a
-// prefix, so the key ranges of different prefixes never overlap.
+// namePattern matches a valid key prefix or datacenter name. In a key, the prefix is followed by a byte that sorts
+// below all of these characters, so the key ranges of two ledgers never overlap, even if one prefix begins with the
+// other.
 var namePattern = regexp.MustCompile(`^[A-Za-z0-9._/-]{1,64}$`)
 
 // Parse parses embedded:DIR, fdb:FILE, or a bare DIR for an embedded store.

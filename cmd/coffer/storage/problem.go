@@ -14,13 +14,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// problem is a reason why a store is unusable. name is its machine-readable code. hint suggests a fix if the
-// error does not include one. The placeholders STORE and DIR in a hint are replaced with the location and its
-// directory.
+// problem is a reason why a store is unusable.
 type problem struct {
-	name   string
-	target error
-	hint   string
+	name   string // machine-readable code
+	target error  // error that indicates the problem
+	// hint suggests a fix. It is empty if the error's own message has one. Explain replaces the placeholders STORE and
+	// DIR with the store's location and directory.
+	hint string
 }
 
 const (
@@ -87,9 +87,9 @@ func (l Location) Explain(err error) error {
 	return Error{err, text}
 }
 
-// engineCause returns the message of err with the text of any ledger.Rejection replaced by the underlying engine
-// error, because a rejection's advice is meant for API clients. If the store is corrupt, it uses the root cause,
-// which names the damaged file.
+// engineCause returns the message of err, rewritten for an operator. If err contains a ledger.Rejection, whose advice
+// is meant for API clients, the rejection's text is replaced with the storage engine's error. If the store is damaged,
+// the replacement is the root cause of that error, because it names the damaged file.
 func engineCause(err error) string {
 	var r *ledger.Rejection
 	var tx *kv.TxError

@@ -58,7 +58,7 @@ func Snapshots(ctx context.Context, dir string, verify bool, progress func(done,
 // Restored describes a store that was restored from a snapshot.
 type Restored struct {
 	Snapshot
-	// Was and Now are the store's incarnations before and after the restore.
+	// Was is the store's incarnation number before the restore, and Now is the number after it.
 	Was, Now uint64
 }
 
@@ -70,8 +70,8 @@ func (l Location) Restore(ctx context.Context, snapshot string, progress func(do
 		return r, err
 	}
 	r.Snapshot = Snapshot{Path: s.Path, Taken: s.Taken, Bytes: s.Bytes}
-	// Report only format errors here, because the file verification below describes other errors
-	// better.
+	// Open the snapshot to check that this binary supports its format. Ignore other errors here: s.Restore verifies the
+	// files and describes any damage better.
 	if _, engine, err := (Location{Kind: l.Kind, Path: s.Path}).OpenLedger(ctx, true); errors.Is(err, schema.ErrFormat) {
 		return r, err
 	} else if err == nil {
@@ -80,7 +80,8 @@ func (l Location) Restore(ctx context.Context, snapshot string, progress func(do
 	if err := s.Restore(ctx, l.Path, progress); err != nil {
 		return r, err
 	}
-	// The store is now marked as a copy. Advance its incarnation, as a node would at startup.
+	// The restored store is marked as a copy. Increment its incarnation number, as a node would when starting on a
+	// copy.
 	ledger, engine, err := l.OpenLedger(ctx, false)
 	if err != nil {
 		return r, err

@@ -17,7 +17,8 @@ func isControl(r rune) bool {
 	return unicode.IsControl(r) || r > unicode.MaxLatin1 && unicode.In(r, unicode.Bidi_Control, unicode.Zl, unicode.Zp)
 }
 
-// escape replaces invalid UTF-8 and control characters other than those in keep with Go escape sequences.
+// escape replaces invalid UTF-8 and control characters in s with Go escape sequences. Characters that are listed in the
+// string keep are not replaced.
 func escape(s, keep string) string {
 	var b strings.Builder
 	for len(s) > 0 {
@@ -47,7 +48,8 @@ func (s *Screen) sanitize(text, keep string) string {
 	return b.String() + escape(text[done:], keep)
 }
 
-// escapeJSON escapes the control characters that JSON allows unescaped in strings. The decoded value is unchanged.
+// escapeJSON escapes the control characters that a JSON encoder leaves in strings, such as bidirectional overrides. The
+// result decodes to the same value.
 func escapeJSON(text string) string {
 	var b strings.Builder
 	for _, r := range text {

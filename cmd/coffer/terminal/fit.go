@@ -10,7 +10,8 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 )
 
-// A text column is never wrapped narrower than minWrapWidth, 1/maxShrinkFactor of its width, or its longest word.
+// Wrapping never makes a text column narrower than any of these: minWrapWidth, the column's original width divided by
+// maxShrinkFactor, and the column's longest word.
 const (
 	minWrapWidth    = 12
 	maxShrinkFactor = 3
@@ -98,8 +99,8 @@ func wrapLines(words string, maxWidth int) []string {
 	return lines
 }
 
-// wrapColumn returns a configuration that narrows the widest text column by excess. It returns nil if the column
-// would be too narrow to read or would split a word, which could be an amount.
+// wrapColumn returns a configuration that makes the widest text column narrower by excess characters. It returns nil if
+// the column would become too narrow to read, or if a word would have to be split, since the word could be an amount.
 func (t *Table) wrapColumn(excess int) *table.ColumnConfig {
 	at, colWidth, longest := -1, 0, 0
 	for i, h := range t.header {

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Frame is a terminal region that is redrawn in place. If the output is not a terminal, successive texts are
-// appended.
+// Frame is a terminal region that is redrawn in place. If the output is not a terminal, each new text is printed after
+// the previous one instead.
 type Frame struct {
 	out  io.Writer
 	rows int // terminal rows occupied by the last text

@@ -6,7 +6,8 @@ import (
 	"github.com/schollz/progressbar/v3"
 )
 
-// Progress returns a callback that shows a phase and count if Err is a terminal. An empty phase clears the line.
+// Progress returns a callback that shows the current phase and a count on s.Err. Calling it with an empty phase clears
+// the line. The callback does nothing if s.Quiet is set or s.Err is not a terminal.
 func (s *Screen) Progress() func(phase string, done uint64) {
 	if s.Quiet || !IsTerminal(s.Err) {
 		return func(string, uint64) {}

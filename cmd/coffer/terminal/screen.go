@@ -23,8 +23,8 @@ type Screen struct {
 	Colours, ErrColours bool
 	// Quiet suppresses progress and colours, for machine-readable output.
 	Quiet bool
-	// Called rewrites the program name in suggested commands to match the invocation, such as ./coffer. It is
-	// nil if no rewriting is needed.
+	// Called replaces "coffer" in suggested commands with the name by which the program was called, such as ./coffer.
+	// It is nil if no replacement is needed.
 	Called *strings.Replacer
 }
 
@@ -56,7 +56,7 @@ func (s *Screen) PrintMessage(m proto.Message) error {
 	return s.PrintJSON(json.RawMessage(raw))
 }
 
-// PrintMessageWith is like PrintMessage but adds the field name with the value v.
+// PrintMessageWith is like PrintMessage but adds one JSON field with the given name and the value v.
 func (s *Screen) PrintMessageWith(m proto.Message, name string, v any) error {
 	raw, err := messageJSON(m)
 	if err != nil {

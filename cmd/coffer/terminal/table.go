@@ -9,8 +9,8 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 )
 
-// MaxWidth is the maximum width of a single-row table; a wider one is printed with one line per value. On a terminal,
-// all tables are also fitted to its width.
+// MaxWidth is the maximum width of a table with a single row; a wider one is printed with one line per value. Tables
+// with more rows are limited only by the width of the terminal.
 const MaxWidth = 100
 
 // Table collects rows and prints them to stdout. Columns that are empty in all rows are omitted.
@@ -21,10 +21,10 @@ type Table struct {
 	rows   [][]string
 }
 
-// Table returns an empty table. The columns named in right are right-aligned.
-func (s *Screen) Table(header []string, right ...string) *Table {
+// Table returns an empty table with the given header. The columns listed in rightAligned are aligned to the right.
+func (s *Screen) Table(header []string, rightAligned ...string) *Table {
 	t := &Table{screen: s, header: slices.Clone(header), right: map[string]bool{}}
-	for _, name := range right {
+	for _, name := range rightAligned {
 		t.right[name] = true
 	}
 	return t
@@ -81,8 +81,8 @@ func (t *Table) drop(column int) {
 	}
 }
 
-// render returns the table's lines without trailing spaces. tight separates columns by a single space, and wrap, if
-// not nil, wraps one column.
+// render returns the table's lines without trailing spaces. If tight is set, a single space separates the columns. If
+// wrap is not nil, it configures one column to be wrapped.
 func (t *Table) render(tight bool, wrap *table.ColumnConfig) []string {
 	w := table.NewWriter()
 	style := table.StyleLight

@@ -20,7 +20,7 @@ type formatFlags struct {
 	KeepIDs      bool   `help:"Accept IDs that look damaged by a spreadsheet, such as 1.23457E+17." name:"keep-ids"`
 }
 
-// override applies the flags on top of a layout's settings.
+// override replaces a layout's dialect, currency and decimal-comma settings with the values of the flags.
 func (f *formatFlags) override(d *ingest.Dialect, currency *string, decimalComma *bool) {
 	d.Encoding, d.KeepIDs = f.Encoding, f.KeepIDs
 	if f.Currency != "" {
@@ -42,7 +42,7 @@ func (f *formatFlags) reimportFlags() (flags []string) {
 	return flags
 }
 
-// withColumns returns a layout's columns, overridden by those of --column.
+// withColumns merges a layout's column mappings with the mappings from --column, which take precedence.
 func withColumns(layout, flags map[string]string) map[string]string {
 	all := map[string]string{}
 	maps.Copy(all, layout)

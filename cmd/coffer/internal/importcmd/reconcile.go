@@ -38,7 +38,7 @@ type Reconcile struct {
 	Open        []string          `help:"State values of orders to skip; unlisted values then become errors (default: skip all unlisted values)." placeholder:"VALUE"`
 	formatFlags `embed:""`
 
-	given map[string]bool // flags on the command line
+	given map[string]bool // names of the flags that were set on the command line
 }
 
 // Help returns the extended help text.
@@ -69,7 +69,7 @@ type reconcileSummary struct {
 	// lists as in progress.
 	RecentlyChanged int `json:"moving,omitempty"`
 	Open            int `json:"open,omitempty"`
-	// Skipped counts the open orders by state, and rows that are not data by kind.
+	// Skipped counts what was not compared: open orders, keyed by state, and non-data rows, keyed by kind.
 	Skipped map[string]int `json:"not_compared,omitempty"`
 	// Differences is keyed by kind.
 	Differences map[string]*differenceTotals `json:"differences"`
@@ -86,8 +86,8 @@ type differenceTotals struct {
 
 const (
 	compareBatchSize    = 64 // orders per call
-	maxShownDifferences = 20
-	parallelReplays     = 8 // half of a node's default api.max_scans
+	maxShownDifferences = 20 // size limit of reconcileSummary.First
+	parallelReplays     = 8  // half of a node's default api.max_scans
 )
 
 // Check records which flags were set, because explicit flags override a layout's values and defaults do not.

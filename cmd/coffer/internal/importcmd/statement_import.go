@@ -85,7 +85,7 @@ type statementSummary struct {
 	DryRun   bool            `json:"dry_run,omitempty"`
 
 	mu      sync.Mutex
-	unknown map[string]int64 // by currency
+	unknown map[string]int64 // total amount of the bookings that match no payment, by currency
 }
 
 // layout returns the named layout with the flags applied.
@@ -96,8 +96,8 @@ func (p *statementImport) layout(name string) (l ingest.Layout, err error) {
 		}
 	}
 	explicit := slices.Concat(p.Paid, p.Returned, p.Ignore)
-	// Types from --ignore are added to Review rather than Ignored, so that such a row is still reported if it names
-	// a payment. Only a layout file can ignore a type entirely.
+	// The row types from --ignore go into l.Review, so a row of such a type is still reported if it names a payment.
+	// Only a layout file can list a type in l.Ignored, whose rows are never reported.
 	l.Review, l.Reversed = append(without(l.Review, explicit), p.Ignore...), without(l.Reversed, explicit)
 	l.Paid, l.Returned = append(without(l.Paid, explicit), p.Paid...), append(without(l.Returned, explicit), p.Returned...)
 	l.Columns, l.DateOrder = withColumns(l.Columns, p.Column), cmp.Or(p.DateOrder, l.DateOrder)
@@ -154,8 +154,8 @@ func (p *statementImport) Run(c *cli.Context) error {
 	return p.report(c, sum)
 }
 
-// complete reports whether every entry was booked. An unbooked entry could hide a payment, so an incomplete import
-// cannot prove that one is missing.
+// complete reports whether every entry of the statement was booked. If not, the import cannot show that a payment is
+// missing, because the payment may be among the unbooked entries.
 func (s *statementSummary) complete() bool { return s.Unclear+s.Refused == 0 }
 
 // count adds the results of a batch of bookings to s.
@@ -220,16 +220,17 @@ func (p *statementImport) closeStatement(c *cli.Context, s *cli.Server, fileSum 
 	return s.ExplainError(err)
 }
 
-// gapStart returns the first day of the gap between day and the statements before it, or "" if there is no gap.
-func gapStart(all []*cofferv1.Statement, day string) string {
+// gapStart returns the first day of the coverage gap that precedes a statement starting on firstDay. It returns "" if
+// the earlier statements leave no gap, or if there are none.
+func gapStart(all []*cofferv1.Statement, firstDay string) string {
 	last := ""
 	for _, st := range all {
-		if st.GetFromDate() < day {
+		if st.GetFromDate() < firstDay {
 			last = max(last, st.GetToDate())
 		}
 	}
 	next, err := time.Parse(time.DateOnly, last)
-	if since := next.AddDate(0, 0, 1).Format(time.DateOnly); err == nil && since < day {
+	if since := next.AddDate(0, 0, 1).Format(time.DateOnly); err == nil && since < firstDay {
 		return since
 	}
 	return ""

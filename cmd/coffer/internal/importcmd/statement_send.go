@@ -16,12 +16,12 @@ import (
 const (
 	bookingBatchSize = 200     // bookings per call
 	bookingCalls     = 4       // concurrent calls
-	maxGrouped       = 100_000 // bookings buffered until their payment's group is complete
+	maxGrouped       = 100_000 // most bookings to buffer while waiting for the other bookings of their payments
 )
 
-// send sends the bookings in concurrent calls. All bookings of a payment go in one call, which the server applies as
-// a unit, so that a charge that the same statement reverses commits no benefits. perPayment holds the number of
-// bookings per payment hash.
+// send sends the bookings in concurrent calls. It puts all bookings of a payment into one call, and the server applies
+// them together. Thus, if a statement contains both a charge and its reversal, no benefits are committed. perPayment
+// maps the hash of a payment ID to the number of bookings that the payment has in the file.
 func (p *statementImport) send(c *cli.Context, s *cli.Server, file *ingest.Statement, sum *statementSummary, perPayment map[uint64]uint32) error {
 	bar := c.CountBar(sum.Bookings, "book")
 	defer bar.Finish() //nolint:errcheck // only a progress bar
@@ -55,8 +55,8 @@ func (p *statementImport) send(c *cli.Context, s *cli.Server, file *ingest.State
 	err := file.Each(func(b ingest.Booking) error {
 		key := ingest.PaymentHash(b.GetPaymentId())
 		group := append(groups[key], b)
-		// Once maxGrouped bookings are buffered, the bookings of further payments are sent individually. Groups that
-		// were already started are still completed.
+		// Buffer the booking until the rest of its payment's group has been read. Once maxGrouped bookings are
+		// buffered, no new group is started: the bookings of further payments are sent without waiting.
 		if len(group) < int(perPayment[key]) && (waiting < maxGrouped || len(group) > 1 && len(group) < bookingBatchSize) {
 			groups[key], waiting = group, waiting+1
 			return ctx.Err()
@@ -78,7 +78,8 @@ func (p *statementImport) send(c *cli.Context, s *cli.Server, file *ingest.State
 	return errors.Join(g.Wait(), err)
 }
 
-// book sends a batch of bookings. It resends those that match no payment and have a fallback reference.
+// book sends a batch of bookings. If a booking matches no payment and has a fallback reference, book sends it again
+// with that reference.
 func (p *statementImport) book(ctx context.Context, s *cli.Server, all []ingest.Booking) ([]*cofferv1.BookingResult, error) {
 	req := &cofferv1.BookStatementRequest{Channel: p.Channel, DryRun: p.DryRun}
 	for _, b := range all {

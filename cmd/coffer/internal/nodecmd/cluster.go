@@ -73,7 +73,8 @@ func storeFormat(res *cofferv1.GetClusterResponse) string {
 	return formatNumber(res.GetFormat())
 }
 
-// formatNumber formats a store format number. Servers of release 0.2.0 report 0.
+// formatNumber returns the version number of a store format as a string. It returns "unknown" for 0, which servers of
+// release 0.2.0 report.
 func formatNumber(format uint32) string {
 	if format == 0 {
 		return "unknown"

@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 )
 
-// healthTimeout exceeds the time that a node takes to detect an unresponsive store.
+// healthTimeout is longer than a node needs to detect an unresponsive store, so the node can report that failure.
 const healthTimeout = 5 * time.Second
 
 // Health is the command "coffer health".
@@ -30,8 +30,8 @@ Examples:
   coffer health --config /etc/coffer/coffer.yaml`
 }
 
-// Run queries /readyz. It skips certificate verification because the request contains no secrets and the certificate
-// names the node's external address.
+// Run queries /readyz. It does not verify the TLS certificate, which is issued for the node's external address rather
+// than the local one. Skipping verification is safe because the request contains no secrets.
 func (h *Health) Run(c *cli.Context) error {
 	cfg, _, err := (&Serve{Config: h.Config}).LoadConfig(c)
 	if err != nil {

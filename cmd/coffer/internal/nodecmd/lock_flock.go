@@ -9,9 +9,9 @@ import (
 	"syscall"
 )
 
-// lockFile blocks until it holds an exclusive lock on the named file. The lock is released by unlock or when the
-// process exits. Because unlock removes the file, a waiter checks after locking that its file is still the one at
-// that path.
+// lockFile blocks until it holds an exclusive lock on the named file. The lock is released by calling unlock or when
+// the process exits. unlock also removes the file, so after acquiring the lock, lockFile checks that the path still
+// refers to the file that it locked.
 func lockFile(name string) (unlock func(), err error) {
 	for {
 		f, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o600)

@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// keepOwner gives f the owner and group of prev, the file that it will replace.
+// keepOwner gives f the owner and group of the file that f will replace. prev describes that file.
 func keepOwner(f *os.File, prev fs.FileInfo) error {
 	current, err := f.Stat()
 	if err != nil {

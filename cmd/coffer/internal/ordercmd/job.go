@@ -35,7 +35,8 @@ type jobArgs struct {
 	Attempt uint32 `help:"Attempt number, 1 to 16. A new attempt requires all earlier ones to be rejected, released or expired." default:"1" range:"1 to 16"`
 }
 
-// amountOf returns the amount in minor units of the job's currency, which it fetches if necessary.
+// amountOf converts the amount in f to minor units. If the amount is in major units, amountOf fetches the job to learn
+// its currency.
 func (j jobArgs) amountOf(ctx context.Context, s *cli.Server, f cli.AmountFlags) (int64, error) {
 	if f.Amount != "" {
 		got, err := s.GetJob(ctx, j.Job)
@@ -207,7 +208,7 @@ func (j *jobHold) Run(c *cli.Context) error {
 	})
 }
 
-// costFlags is cli.RequiredAmount for a cost that may be zero.
+// costFlags is like cli.RequiredAmount, but also accepts zero.
 type costFlags struct {
 	Amount string `help:"Amount in major units, such as 12.34." type:"decimal" xor:"amount" placeholder:"12.34" range:"0 or more"`
 	Minor  *int64 `help:"Amount in minor units, such as 1234." xor:"amount" placeholder:"1234" range:"0 to 9223372036854775807"`

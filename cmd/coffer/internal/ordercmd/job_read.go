@@ -42,7 +42,7 @@ func (j *jobExplain) Run(c *cli.Context) error { return showJob(c, j.Job, true) 
 func showJob(c *cli.Context, id string, timeline bool) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		res, err := s.GetJob(ctx, id)
-		if timeline && client.ReasonOf(err) == ledger.ReservationNotFound { // every command may have been rejected
+		if timeline && client.ReasonOf(err) == ledger.ReservationNotFound { // a job without a charge can still have rejected commands to show
 			if explained, explainErr := s.ExplainOrder(ctx, id, ledger.JobBenefit); explainErr == nil {
 				res, err = &cofferv1.GetJobResponse{Timeline: explained.GetTimeline()}, nil
 			}

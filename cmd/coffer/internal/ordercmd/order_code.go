@@ -11,16 +11,18 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// A reserve needs a currency, but the server reveals a code's currency only if the order can redeem the code. So the
-// commands first preview the request with a provisional currency, and read the real one from the CURRENCY_MISMATCH
-// error. They send the request even if the preview rejects the code, so that the server records the rejection.
+// A reserve request must state a currency, but the server reveals the currency of a coupon code only to an order that
+// can redeem the code. "coffer order reserve" and "coffer order hold" therefore first preview the request with a
+// provisional currency, and read the real currency from the CURRENCY_MISMATCH error. If the preview rejects the code
+// itself, they still send the request, so that the server records the rejection.
 
 // noCurrency is the ISO 4217 code for "no currency".
 const noCurrency = "XXX"
 
-// provisionalCurrency returns the currency to use in the preview. amount is in major units and may be empty. If the
-// benefit was reserved before, it returns the currency of the given attempt, or else of the last attempt, so that a
-// retry is identical to the first request.
+// provisionalCurrency returns the currency to use in the preview. The amount is in major units and may be empty.
+//
+// If the benefit was reserved before, the result is the currency of attempt b.Attempt, or else of the last attempt, so
+// that a retry is identical to the first request. Otherwise it is noCurrency with as many decimals as the amount.
 func provisionalCurrency(ctx context.Context, s *cli.Server, b benefitArgs, amount string) (currency string) {
 	attempts, _ := s.GetReservation(ctx, b.Order, b.Benefit) // a new benefit has none
 	for _, a := range attempts {
@@ -35,8 +37,9 @@ func provisionalCurrency(ctx context.Context, s *cli.Server, b benefitArgs, amou
 	return fmt.Sprintf("%s/%d", noCurrency, min(len(decimals), 9))
 }
 
-// provisionalAmount returns the amount to use in the preview: the quote's total if there is a quote and the currency
-// is still unknown, and otherwise amount. The server checks the amount against that total before it checks the code.
+// provisionalAmount returns the amount to send. While the currency is still unknown and there is a quote, it returns
+// the quote's total, because the server rejects any other amount before it looks at the code. In all other cases it
+// returns the amount unchanged.
 func provisionalAmount(amount int64, currency string, quote *cofferv1.Quote) int64 {
 	if quote == nil || !strings.HasPrefix(currency, noCurrency+"/") {
 		return amount

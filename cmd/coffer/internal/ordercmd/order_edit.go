@@ -8,8 +8,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// commitAndWarn wraps CommitOrder to print a warning for each benefit that is still held afterwards. That happens if
-// the same payment ID was already committed before the order was edited.
+// commitAndWarn wraps CommitOrder to print a warning for each benefit that is still held after the commit. A benefit
+// stays held if the order was committed, then edited, and then committed again with the same payment ID.
 func commitAndWarn(c *cli.Context, s *cli.Server) func(context.Context, *cofferv1.CommitOrderRequest) (*cofferv1.Order, error) {
 	return func(ctx context.Context, req *cofferv1.CommitOrderRequest) (*cofferv1.Order, error) {
 		order, err := s.CommitOrder(ctx, req)

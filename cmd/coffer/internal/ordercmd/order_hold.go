@@ -212,8 +212,9 @@ func (a orderOrBenefitArgs) benefit() benefitArgs {
 	return benefitArgs{Order: a.Order, Benefit: a.Benefit, Attempt: a.Attempt}
 }
 
-// checkScope rejects --revision if a benefit is specified, and --attempt and benefitFlags if none is. It also
-// rejects an empty benefit argument, such as an unset shell variable, which would otherwise select the whole order.
+// checkScope rejects flags that do not fit the command's scope. With a benefit argument, it rejects --revision. Without
+// one, it rejects --attempt and the flags named in benefitFlags. It also rejects an empty benefit argument, such as an
+// unset shell variable, which would otherwise select the whole order.
 func (a orderOrBenefitArgs) checkScope(given map[string]bool, benefitFlags ...string) error {
 	if a.Benefit == "" && given["<benefit>"] {
 		return errors.New("the benefit is empty; name one, or omit it for the whole order")

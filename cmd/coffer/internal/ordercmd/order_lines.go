@@ -13,7 +13,7 @@ import (
 // maxQuoteBytes is the maximum size of a --quote file.
 const maxQuoteBytes = 1 << 20
 
-// readQuote reads a JSON quote. It returns nil if file is empty.
+// readQuote reads a JSON quote from the named file. It returns nil if the file name is empty.
 func readQuote(file string) (*cofferv1.Quote, error) {
 	if file == "" {
 		return nil, nil

@@ -97,7 +97,8 @@ func (o *orderRefund) amount(ctx context.Context, s *cli.Server) (int64, error) 
 		return 0, s.ExplainUnsent(o.describeReservation(), err)
 	}
 	var a *cofferv1.Reservation
-	for _, candidate := range attempts { // after HoldOrder, the default attempt 1 selects the committed attempt
+	// HoldOrder chooses attempt numbers itself, so with the default --attempt 1, prefer an attempt that was committed.
+	for _, candidate := range attempts {
 		if candidate.GetAttempt() == o.Attempt || o.Attempt == 1 && candidate.GetCommittedMinor() > 0 && a.GetCommittedMinor() == 0 {
 			a, s.KnownCurrency = candidate, candidate.GetCurrency()
 		}

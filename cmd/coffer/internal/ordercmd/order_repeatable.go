@@ -9,10 +9,14 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// repeatableOp describes a command that can be applied to a reservation several times, such as a partial commit.
-// flag names the flag that gives each such command its own ID, and id is its value. Commands without an ID share
-// one idempotency key, so the second is a replay or a conflict.
-type repeatableOp struct{ name, flag, id string }
+// repeatableOp describes a command that can be applied to a reservation several times, such as a partial commit. Each
+// use needs its own ID. Uses without an ID share one idempotency key, so the second use is treated as a replay or a
+// conflict.
+type repeatableOp struct {
+	name string // name of the command in messages, such as "commit"
+	flag string // name of the flag that sets the ID
+	id   string // value of that flag, or empty
+}
 
 // warnIfReplayed prints a hint if a command without an ID was replayed, because the user may have meant a new one.
 func (m repeatableOp) warnIfReplayed(c *cli.Context, o *cofferv1.Outcome) {

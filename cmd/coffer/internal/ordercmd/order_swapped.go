@@ -9,9 +9,9 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 )
 
-// checkSwapped rejects a reserve whose order ID looks like a benefit key (coupon:SPRING) while its benefit key does
-// not, because it would hold money for an order that is never paid. Any names are valid, so the check runs only on a
-// terminal, and --as-given disables it.
+// checkSwapped rejects a reserve whose order and benefit arguments look swapped: the order ID contains a colon, as in
+// coupon:SPRING, and the benefit key has none. Such a reserve would hold money for an order that is never paid. Because
+// these names are valid, the check runs only on a terminal, and --as-given disables it.
 func (o *orderReserve) checkSwapped(c *cli.Context) error {
 	if o.AsGiven || c.JSON || !terminal.IsTerminal(c.Out) || !strings.Contains(o.Order, ":") || strings.Contains(o.Benefit, ":") {
 		return nil
@@ -20,7 +20,7 @@ func (o *orderReserve) checkSwapped(c *cli.Context) error {
 		o.Order, SwapArgs(c.Args, o.Order, o.Benefit))
 }
 
-// SwapArgs returns the command line with the adjacent arguments first and second swapped.
+// SwapArgs returns the command line in args with two adjacent arguments, given as first and second, swapped.
 func SwapArgs(args []string, first, second string) string {
 	args = slices.Clone(args)
 	for i := range len(args) - 1 {

@@ -10,9 +10,9 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// parseLines parses BENEFIT or BENEFIT=AMOUNT values, splitting at the last equals sign. An amount with a decimal
-// point is in major units. An integer is in minor units, unlike with --amount, so parseLines prints a note for it.
-// currency may be empty.
+// parseLines parses --line values of the form BENEFIT or BENEFIT=AMOUNT, splitting at the last equals sign. An amount
+// with a decimal point is in major units and requires a currency. An integer is in minor units; because --amount reads
+// integers as major units, parseLines prints a note about the difference.
 func parseLines(c *cli.Context, in []string, currency string) ([]*cofferv1.FactLine, error) {
 	var lines []*cofferv1.FactLine
 	for _, s := range in {

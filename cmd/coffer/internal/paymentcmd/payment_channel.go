@@ -125,6 +125,7 @@ func printChannels(c *cli.Context, resp proto.Message, all []*cofferv1.Channel, 
 	return nil
 }
 
+// spanOf formats a duration for a table cell, which is left blank for zero.
 func spanOf(d *durationpb.Duration) string {
 	if d.AsDuration() == 0 {
 		return ""

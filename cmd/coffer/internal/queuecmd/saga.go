@@ -42,7 +42,7 @@ type signingKeyFlags struct {
 // read returns the key, or nil if --secret-file is not set.
 func (k *signingKeyFlags) read() (*cofferv1.WebhookKey, error) {
 	if k.SecretFile == "" {
-		return nil, nil //nolint:nilnil // the server reports a missing key
+		return nil, nil //nolint:nilnil // no key is not an error here; the server rejects a saga that needs one
 	}
 	b, err := cli.ReadText(k.SecretFile, cli.MaxTokenFile)
 	if err != nil {
@@ -135,7 +135,7 @@ func (sagaList) Help() string {
 	return "Stuck sagas require manual review.\n\nExamples:\n  coffer saga list\n  coffer saga list --state stuck"
 }
 
-// AfterApply calls both embedded hooks, which would otherwise be ambiguous.
+// AfterApply calls the method of that name on both ServerFlags and WatchFlag, since Go promotes neither.
 func (s *sagaList) AfterApply(c *cli.Context) error {
 	return errors.Join(s.ServerFlags.AfterApply(c), s.WatchFlag.AfterApply(c))
 }
@@ -172,7 +172,7 @@ func (sagaGet) Help() string {
 	return "Examples:\n  coffer saga get o-17\n  coffer saga get o-17 --watch"
 }
 
-// AfterApply calls both embedded hooks, which would otherwise be ambiguous.
+// AfterApply calls the method of that name on both ServerFlags and WatchFlag, since Go promotes neither.
 func (s *sagaGet) AfterApply(c *cli.Context) error {
 	return errors.Join(s.ServerFlags.AfterApply(c), s.WatchFlag.AfterApply(c))
 }

@@ -38,7 +38,8 @@ func visible(n *kong.Node) []*kong.Node {
 	return slices.DeleteFunc(slices.Clone(n.Children), func(c *kong.Node) bool { return c.Hidden })
 }
 
-// writeCommand writes a command and its subcommands. It refers to the server flags instead of repeating them.
+// writeCommand writes the sections for a command and its subcommands. If a command accepts the server flags, its
+// section links to them instead of listing them again.
 func writeCommand(p *page, n *kong.Node, path string, serverFlags []*kong.Flag) {
 	level := "### "
 	if n.Parent.Parent == nil {
@@ -69,14 +70,15 @@ func writeCommand(p *page, n *kong.Node, path string, serverFlags []*kong.Flag) 
 	for owner := n; owner.Parent != nil; owner = owner.Parent {
 		flags = append(flags, owner.Flags...)
 	}
-	own := slices.DeleteFunc(slices.Clone(flags), func(f *kong.Flag) bool {
+	commandFlags := slices.DeleteFunc(slices.Clone(flags), func(f *kong.Flag) bool {
 		return slices.ContainsFunc(serverFlags, func(s *kong.Flag) bool { return s.Name == f.Name && s.Help == f.Help })
 	})
-	if len(flags)-len(own) < len(serverFlags) {
+	// List all flags unless the command accepts every server flag.
+	if len(flags)-len(commandFlags) < len(serverFlags) {
 		writeArguments(p, n, n.Positional, flags)
 		return
 	}
-	writeArguments(p, n, n.Positional, own)
+	writeArguments(p, n, n.Positional, commandFlags)
 	p.paragraph("Accepts the [server flags](#server-flags).")
 }
 

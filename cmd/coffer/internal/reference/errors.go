@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// quotedCommand matches a command in an error's next step.
+// quotedCommand matches a parenthesized command, such as "(coffer case list)", in the advice for an error.
 var quotedCommand = regexp.MustCompile(`\((coffer [a-z -]+)\)`)
 
 func writeErrors(p *page) {

@@ -28,7 +28,8 @@ type constReader struct {
 
 var timeUnits = strings.NewReplacer("time.Second", "1e9", "time.Minute", "60e9", "time.Hour", "3600e9")
 
-// constant evaluates a package's constant, which must consist of literals and units of time.
+// constant returns the value of the named constant in the package directory pkg. The constant's expression may use only
+// literals, time.Second, time.Minute and time.Hour.
 func (s constReader) constant(pkg, name string) int64 {
 	declaration := regexp.MustCompile(`(?m)^(?:const |\t)` + name + ` += ([^/\n]+)`)
 	files, err := filepath.Glob(filepath.Join(s.root, pkg, "*.go"))
@@ -68,7 +69,8 @@ func size(n int64) string {
 	return count(n) + " " + units[0]
 }
 
-// duration formats d in the largest unit that divides it and is smaller than d.
+// duration formats d as a whole number of days, hours or minutes, using the largest unit that gives a count above one.
+// If there is no such unit, it returns d.String().
 func duration(d time.Duration) string {
 	for _, unit := range []struct {
 		length time.Duration
@@ -114,7 +116,8 @@ func writeFieldLimits(p *page) {
 	writeFieldTable(p, shorten(lengths), size)
 }
 
-// shorten removes the message name from each field that occurs in several messages with the same limit.
+// shorten replaces "Message.field" with "field" if that field occurs in several messages and has the same limit in all
+// of them. The map is keyed by limit.
 func shorten(fields map[uint64][]string) map[uint64][]string {
 	limits := map[string][]uint64{}
 	for n, names := range fields {

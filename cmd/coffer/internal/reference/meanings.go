@@ -2,8 +2,8 @@ package reference
 
 import "github.com/coffer-ledger/coffer/ledger"
 
-// meanings describes each error code, in Markdown. The next step for each code is defined in package ledger,
-// because error responses include it.
+// meanings describes each error code, in Markdown. The advice on what to do about each error is defined in package
+// ledger instead, because error responses include that advice.
 var meanings = map[ledger.Code]string{
 	ledger.InvalidArgument:        "A field is missing, malformed or out of range.",
 	ledger.CurrencyMismatch:       "The currency differs from the expected one, such as the budget's.",

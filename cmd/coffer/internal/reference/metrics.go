@@ -22,7 +22,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// descText matches the name, help, constant labels and variable labels in a prometheus.Desc, which has no accessors.
+// descText extracts the name, help, constant labels and variable labels from the string form of a prometheus.Desc,
+// because that type has no accessors.
 var descText = regexp.MustCompile(`^Desc\{fqName: "(\w+)", help: ("(?:[^"\\]|\\.)*"),.* constLabels: \{(.*)\}, variableLabels: \{(.*)\}\}$`)
 
 var constLabel = regexp.MustCompile(`(\w+)="[^"]*"`)
@@ -33,7 +34,7 @@ type metric struct {
 	labels []string
 }
 
-// stubFDB stands in for a FoundationDB engine, whose collector reads only its statistics.
+// stubFDB stands in for a FoundationDB engine. The metrics collector calls only its Stats method.
 type stubFDB struct{ kv.Store }
 
 func (stubFDB) Stats() fdbkv.Stats { return fdbkv.Stats{} }
@@ -53,7 +54,7 @@ func writeMetrics(ctx context.Context, p *page, scratch string) {
 		"Some metrics appear only on the leader, or only after their feature has been used.")
 	p.table("Metric", "Type", "Labels", "Description")
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		kind := "gauge" // without samples, the type follows from the naming convention
+		kind := "gauge" // default for a metric without samples; a counter is recognized by its name
 		if strings.HasSuffix(name, "_total") {
 			kind = "counter"
 		}
@@ -67,7 +68,7 @@ func writeMetrics(ctx context.Context, p *page, scratch string) {
 	}
 }
 
-// describe returns Coffer's own metrics in a collector by name, including those that have no samples.
+// describe returns the coffer_ metrics that c declares, keyed by name. It includes metrics that have no samples.
 func describe(p *page, c prometheus.Collector) map[string]metric {
 	descs := make(chan *prometheus.Desc)
 	go func() {
@@ -120,8 +121,8 @@ func runNode(ctx context.Context, dir string) (registry *prometheus.Registry, ty
 	return registry, types, errors.Join(err, <-stopped)
 }
 
-// sampleTypes returns the type of each metric that has samples. It first makes a call, so that the RPC histograms have
-// some.
+// sampleTypes returns the type of each metric that has samples. It first makes one API call, so that the RPC histograms
+// have samples too.
 func sampleTypes(ctx context.Context, url string, registry *prometheus.Registry) (map[string]string, error) {
 	c := client.New(url)
 	defer c.Close()

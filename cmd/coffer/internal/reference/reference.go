@@ -68,7 +68,8 @@ func (p *page) row(cells ...string) {
 	p.text.WriteString("|\n")
 }
 
-// describe returns a plain-text description as Markdown. An empty description is an error.
+// describe converts the plain-text description of an item to Markdown. If the description is empty, it records an error
+// on the page.
 func (p *page) describe(item, description string) string {
 	if strings.TrimSpace(description) == "" {
 		p.fail(fmt.Errorf("%s has no description", item))

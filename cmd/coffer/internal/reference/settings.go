@@ -8,7 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/node"
 )
 
-// printedSetting matches a section of the printed configuration, or a setting's description, default, variable and key.
+// printedSetting matches either a section heading or a setting in the output of --print-config. Its groups are: 1 the
+// section; 2 to 4 a setting's description, default and environment variable; 5 its indentation; 6 its key.
 var printedSetting = regexp.MustCompile(`(?m)^(\w+):$|^ *# (.*)\n *# (?:default (.*); )?env (\w+)\n( *)(?:# )?(\w+):`)
 
 func writeSettings(p *page) {

@@ -84,7 +84,8 @@ func (e *Export) request(c *cli.Context) (*cofferv1.ExportRequest, error) {
 	}, err
 }
 
-// writeFile replaces a regular file with the output of write, or leaves it unchanged if write fails.
+// writeFile replaces the regular file at path with the output of the write function. If that function fails, the file
+// is unchanged.
 func writeFile(path string, write func(io.Writer) error) error {
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
 		return cli.Usagef("--output %s is not a regular file", path)
@@ -93,7 +94,7 @@ func writeFile(path string, write func(io.Writer) error) error {
 	if err != nil {
 		return fmt.Errorf("create %s: %w", path, errors.Unwrap(err))
 	}
-	defer os.Remove(temp.Name()) //nolint:errcheck // fails after the rename
+	defer os.Remove(temp.Name()) //nolint:errcheck // after a successful rename, there is nothing left to remove
 	if err = write(temp); err == nil {
 		err = temp.Sync()
 	}

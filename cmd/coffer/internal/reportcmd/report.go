@@ -69,8 +69,9 @@ func (r *Report) Run(c *cli.Context) error {
 	return nil
 }
 
-// printRows prints a roll-forward table. labels and extra name the columns before and after the standard
-// amounts, and cells returns a row's values for them.
+// printRows prints a table that leads from each row's opening balance to its closing balance. The columns in labels
+// come before the standard columns, and those in extra come after them. The cells function returns a row's values for
+// these two groups of columns.
 func printRows(c *cli.Context, labels []string, rows []*cofferv1.ReportRow, extra []string, cells func(*cofferv1.ReportRow) ([]any, []int64)) {
 	amounts := append([]string{"opening", "funded", "spent", "refunded", "expired", "closing"}, extra...)
 	t := c.Table(append(append(labels, "month", "currency"), amounts...), append(amounts, "count")...)

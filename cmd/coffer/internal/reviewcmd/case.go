@@ -45,7 +45,7 @@ Examples:
   coffer case list --order o-1001 --state all`
 }
 
-// AfterApply calls both embedded hooks, which would otherwise be ambiguous.
+// AfterApply calls the method of that name on both ServerFlags and WatchFlag, since Go promotes neither.
 func (l *caseList) AfterApply(c *cli.Context) error {
 	return errors.Join(l.ServerFlags.AfterApply(c), l.WatchFlag.AfterApply(c))
 }
@@ -101,7 +101,7 @@ type caseGet struct {
 // Help returns the extended help text.
 func (caseGet) Help() string { return "Example:\n  coffer case get HELD_TWICE/o-1001/coupon:SPRING" }
 
-// AfterApply calls both embedded hooks, which would otherwise be ambiguous.
+// AfterApply calls the method of that name on both ServerFlags and WatchFlag, since Go promotes neither.
 func (s *caseGet) AfterApply(c *cli.Context) error {
 	return errors.Join(s.ServerFlags.AfterApply(c), s.WatchFlag.AfterApply(c))
 }

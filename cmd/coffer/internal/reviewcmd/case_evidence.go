@@ -32,7 +32,7 @@ Example:
 // unsafeNameChars matches the characters that are replaced in the default directory name.
 var unsafeNameChars = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
 
-// Run exports a case. The run time grows with the ledgers, so --timeout does not apply.
+// Run exports a case. --timeout does not apply, because large ledgers take a long time to export.
 func (e *caseExport) Run(c *cli.Context) error {
 	folder := e.Folder
 	if folder == "" {

@@ -21,11 +21,12 @@ var ErrAmbiguous = errors.New("is ambiguous")
 // a file that uses both marks.
 type Numbers struct {
 	mark byte // '.' or ','; 0 until known
-	// threeDecimals is set once three digits after the mark are known to be decimals.
+	// threeDecimals is set once the file is known to allow three decimals, so that 1.250 is no longer ambiguous.
 	threeDecimals bool
 }
 
-// NewNumbers returns a parser for the declared decimal mark. If neither is set, the mark is inferred.
+// NewNumbers returns a parser for a file with a decimal comma or a decimal point. If both arguments are false, the
+// parser infers the decimal mark.
 func NewNumbers(comma, point bool) Numbers {
 	switch {
 	case comma:
@@ -43,11 +44,12 @@ var symbols = map[string][]string{
 }
 
 var (
-	grouped  = regexp.MustCompile(`^[1-9]\d{0,2}(,\d{3})+$|^[1-9]\d?(,\d\d)+,\d{3}$`) // thousands or lakhs
+	grouped  = regexp.MustCompile(`^[1-9]\d{0,2}(,\d{3})+$|^[1-9]\d?(,\d\d)+,\d{3}$`) // digit groups: 1,234,567 or Indian 12,34,567
 	exponent = regexp.MustCompile(`^[-+]?\d+([.,]\d+)?[eE][-+]?\d+$`)
 )
 
-// Amount parses an amount in major units and returns its magnitude in minor units. Errors refer to it as field.
+// Amount parses an amount in major units and returns its absolute value in minor units, and its sign. The field
+// argument is the amount's name in error messages.
 func (n *Numbers) Amount(field, s, currency string) (minor int64, negative bool, err error) {
 	if rej := ledger.CheckUnit("currency", currency); rej != nil {
 		return 0, false, fmt.Errorf("currency %.40q is not a currency code (allowed: ISO 4217, such as EUR)", currency)
@@ -67,9 +69,9 @@ func (n *Numbers) Amount(field, s, currency string) (minor int64, negative bool,
 	return minor, negative, err
 }
 
-// Minor parses an amount in minor units, which may have thousands separators. It accepts 1250.0 but rejects 5.00 in a
-// currency with two decimals, because that is probably in major units. The caller must prefix errors with the field
-// name and value.
+// Minor parses an amount in minor units, which may have thousands separators. It accepts a zero fraction, as in 1250.0,
+// unless the fraction has as many digits as the currency has decimals: 5.00 EUR is probably in major units. The caller
+// must prefix errors with the field name and value.
 func (n *Numbers) Minor(s, currency string) (int64, error) {
 	scratch := *n // a stray amount in major units must not set the file's decimal mark
 	whole, decimals, negative, err := scratch.splitDecimal(s, "", 0)
@@ -151,7 +153,8 @@ func stripAffixes(s, currency string) (text string, negative bool, err error) {
 	return "", false, errNotAmount
 }
 
-// markOf returns the decimal mark that applies to text, whether or not text contains it.
+// markOf returns the decimal mark, '.' or ',', with which to parse text. The text need not contain that mark. digits is
+// the number of decimals of the currency.
 func (n *Numbers) markOf(text string, digits int) (byte, error) {
 	last := strings.LastIndexAny(text, ".,")
 	if last < 0 {
@@ -163,7 +166,8 @@ func (n *Numbers) markOf(text string, digits int) (byte, error) {
 	case strings.IndexByte(text, mark) < last: // a repeated separator cannot be the decimal mark
 		mark = other
 	case len(text)-last != 4 || last == 0 || last > 3 || text[0] == '0' || !allDigits(text[:last]):
-	// The remaining cases look like 1.250, where the separator is ambiguous.
+	// In the remaining cases, the text looks like 1.250, whose separator could be a decimal mark or a thousands
+	// separator.
 	case n.mark == other, n.mark == 0 && mark == ',' && digits == 0:
 		mark = other
 	case n.mark == mark && n.threeDecimals, digits >= 3 && (mark == '.' || n.mark == mark):

@@ -27,7 +27,7 @@ func trim(s string) string {
 	return strings.TrimFunc(s, func(r rune) bool { return unicode.IsSpace(r) || r == '\u200b' || r == '\ufeff' })
 }
 
-// formulaStarts lists the characters that start a spreadsheet formula or a guard that clean removes.
+// formulaStarts lists the characters that start a spreadsheet formula, and the backtick, which starts a text guard.
 const formulaStarts = "=+-@`"
 
 func needsGuard(s string) bool {
@@ -64,13 +64,13 @@ func Fold(s string) string {
 
 var roundedID = regexp.MustCompile(`^\d([.,]\d+)?[eE]\+\d\d$`)
 
-// CheckID rejects an identifier that is not valid UTF-8. Unless keep is set, it also rejects one that was corrupted
-// by an encoding conversion or rounded by a spreadsheet.
-func CheckID(field, s string, keep bool) error {
+// CheckID rejects an identifier that is not valid UTF-8. It also rejects an identifier that looks damaged by an
+// encoding conversion or rounded by a spreadsheet, unless keepDamaged is set.
+func CheckID(field, s string, keepDamaged bool) error {
 	switch {
 	case !utf8.ValidString(s):
 		return fmt.Errorf("%s %.40q is not valid UTF-8; %s", field, s, EncodingAdvice)
-	case keep:
+	case keepDamaged:
 	case strings.ContainsRune(s, utf8.RuneError):
 		return fmt.Errorf("%s %.40q has a character that was lost in a conversion; %s, or pass --keep-ids", field, s, EncodingAdvice)
 	case strings.Contains(s, "+") && roundedID.MatchString(s):

@@ -15,8 +15,8 @@ var dateOrders = [...]string{"dmy", "mdy", "ymd"}
 // Dates parses the dates of one file. The zero value infers the order of day and month from unambiguous dates and
 // rejects a file that uses two orders.
 type Dates struct {
-	excluded [len(dateOrders)]bool
-	declared bool
+	excluded [len(dateOrders)]bool // orders that the declaration or earlier dates have ruled out
+	declared bool                  // the caller specified the order
 }
 
 // NewDates returns a parser for dates in the order dmy, mdy or ymd. If order is empty, it is inferred.
@@ -41,8 +41,8 @@ var (
 	serial    = regexp.MustCompile(`^\d{5}([.,]\d+)?$`)
 )
 
-// Day returns the calendar day in s, at midnight UTC. Any time and zone are ignored, so the day is local to the
-// file's author.
+// Day returns the calendar day written in s, as midnight UTC. It ignores any time of day and time zone in s, and does
+// not convert the day to another zone.
 func (d *Dates) Day(s string) (time.Time, error) {
 	text := normalizeWidth(strings.TrimSpace(s))
 	var day time.Time
@@ -66,7 +66,8 @@ func invalidDate(s string) error {
 	return fmt.Errorf("date %.40q is not a date (allowed: forms such as 2026-03-13, 13.03.2026, 3/13/2026 or 13 Mar 2026, also with a time)", s)
 }
 
-// choose selects among the interpretations of a date, one for each of dateOrders.
+// choose returns the day that the numeric date s denotes. candidates holds the day that s would be in each of
+// dateOrders, or the zero time if s is invalid in that order. choose remembers the orders that s rules out.
 func (d *Dates) choose(s, separator string, candidates [len(dateOrders)]time.Time) (time.Time, error) {
 	if separator == "." && !d.declared { // dotted dates have the day first
 		candidates[1], candidates[2] = time.Time{}, time.Time{}

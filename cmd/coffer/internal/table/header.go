@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-// headerLines limits the search for the header, which also stops after MaxLineBytes.
+// headerLines is the number of lines that are searched for the header. The search also stops after MaxLineBytes.
 const headerLines = 100
 
 // ErrEmpty is returned for a file without any text.
@@ -58,7 +58,8 @@ var otherFormats = []struct {
 	{regexp.MustCompile(`^\s*(\[\s*)?\{\s*"`), "JSON, not a table; export it as CSV"},
 }
 
-// Identify returns an error that names the format if head starts a known non-tabular format, and nil otherwise.
+// Identify checks whether head, the beginning of a file, is in a known format that is not a table. If so, it returns an
+// error that names the format.
 func Identify(head string) error {
 	for _, f := range otherFormats {
 		if f.pattern.MatchString(head) {
@@ -120,7 +121,8 @@ func (c *candidate) betterThan(other *candidate) bool {
 	return len(c.missing) > 0 && len(c.cells) > len(other.cells)
 }
 
-// bestCandidate returns the line with the fewest missing columns when split with s, or nil if all lines are blank.
+// bestCandidate splits the lines using the syntax s and returns the line that lacks the fewest required columns. It
+// returns nil if all lines are blank.
 func (r *Reader) bestCandidate(lines []line, s syntax) (best *candidate) {
 	in := &lineReader{lookahead: lines}
 	for titles := 0; best == nil || len(best.missing) > 0; {
@@ -144,8 +146,8 @@ func (r *Reader) bestCandidate(lines []line, s syntax) (best *candidate) {
 	return best
 }
 
-// find returns the positions of the column in a header. A case-insensitive match takes precedence over a match after
-// Fold.
+// find returns the positions of the headings that name the column. It compares headings case-insensitively first, and
+// with the looser Fold only if that finds none.
 func (c Column) find(header []string) (at []int) {
 	for _, name := range c.Names {
 		for _, normalize := range []func(string) string{strings.ToLower, Fold} {
@@ -172,8 +174,8 @@ func (r *Reader) useHeader(c *candidate) error {
 		r.Skipped["title row"] = c.titles
 	}
 	r.lines.unread(c.rest)
-	// Extra trailing separators are accepted only if all of the first rows have them. In a single row, an
-	// extra separator may be an unquoted comma that shifts the columns.
+	// Rows may end with extra separators only if all of the rows read so far do. If only some rows have an extra
+	// separator, it may be an unquoted comma that has shifted the columns.
 	r.padded = true
 	for in := (&lineReader{lookahead: c.rest}); len(in.lookahead) > 0; {
 		rec, _ := r.syntax.read(in)

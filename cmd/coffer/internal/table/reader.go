@@ -33,7 +33,7 @@ type Reader struct {
 	index                map[string]int
 	width                int  // number of header cells, including trailing empty ones
 	padded               bool // rows may have extra empty cells beyond width
-	afterSummaryHeadings bool // the previous row held the headings of a summary
+	afterSummaryHeadings bool // the previous row held the column headings of a summary section
 }
 
 // Row is one data row.
@@ -51,7 +51,8 @@ type Row struct {
 	unterminated bool
 }
 
-// NewReader reads decoded text up to the header. It returns ErrEmpty or a *MissingError if there is none.
+// NewReader reads decoded text up to and including the header. If it finds no header, it returns ErrEmpty or a
+// *MissingError.
 func NewReader(text io.Reader, opt Options) (*Reader, error) {
 	r := &Reader{Skipped: map[string]int{}, opt: opt, lines: newLineReader(text, opt.MaxLines), index: map[string]int{}}
 	if err := r.readHeader(); err != nil {
@@ -123,8 +124,8 @@ func (r *Reader) fits(cells []string) bool {
 var (
 	summaryLabel = regexp.MustCompile(`(?i)^(((grand |sub-?)?totals?|sum|summary|(opening|closing) balance|(gesamt)?summe|gesamt|(anfangs|end)?saldo|` +
 		`kontostand|totaal|totale|total général|soma|suma)\b[^\pL]*|(合计|总计|合計|總計|小计|总交易单数|итого).*)$`)
-	// A comment starts with #, except for order numbers such as #1001. A line without letters or digits, such as
-	// "-----", also counts.
+	// commentLine matches a line that starts with # but is not an order number such as #1001. It also matches a line
+	// without letters or digits, such as "-----".
 	commentLine = regexp.MustCompile(`^(#($|\D)|[^\pL\pN]+$)`)
 )
 
@@ -158,7 +159,8 @@ func (r *Row) Get(key string) string {
 	return ""
 }
 
-// EndsFile reports whether the column's cell ends a file that has no final line break, and so may be truncated.
+// EndsFile reports whether the cell for key may be truncated, because it is the last text in a file that has no final
+// line break.
 func (r *Row) EndsFile(key string) bool {
 	i, ok := r.reader.index[key]
 	return ok && r.unterminated && i == len(r.starts)-1 && !strings.HasSuffix(r.Text, `"`)

@@ -20,11 +20,12 @@ const (
 
 	maxSpoolBytes = 4 << 30  // limits the temporary copy of a pipe
 	maxZipBytes   = 64 << 20 // a zip archive is held in memory
-	// Decompressed content larger than ratioExemptBytes may be at most maxRatio times its compressed size. Real
+	// Once decompressed content exceeds ratioExemptBytes, it may be at most maxRatio times its compressed size. Real
 	// exports have ratios below 50.
 	ratioExemptBytes = 16 << 20
 	maxRatio         = 250
 
+	// sniffBytes is how much of a file is examined to detect its format and encoding.
 	sniffBytes = 64 << 10
 )
 
@@ -38,8 +39,9 @@ type Format struct {
 	ZipSkip string
 }
 
-// Spool returns the path of a file that can be read repeatedly. A pipe, or "-" for standard input, is copied to a
-// temporary file, which remove deletes.
+// Spool returns the path of a regular file with the named input, so that the input can be read more than once. If the
+// name is a pipe, or "-" for standard input, Spool copies the input to a temporary file. The returned function deletes
+// that copy.
 func Spool(name string) (regular string, remove func(), err error) {
 	in := os.Stdin
 	if name != "-" {

@@ -52,8 +52,8 @@ func (f Format) Text(raw []byte) (string, error) {
 
 // encodingOf returns the encoding of a file that begins with head, or nil for UTF-8.
 func (f Format) encodingOf(head []byte) (encoding.Encoding, error) {
-	looksUTF16 := func(zero int) bool { // two ASCII characters in UTF-16
-		return len(head) >= 4 && head[zero] == 0 && head[zero+2] == 0 && head[1-zero] != 0 && head[3-zero] != 0
+	looksUTF16 := func(zeroByte int) bool { // reports whether head starts with two ASCII characters in UTF-16
+		return len(head) >= 4 && head[zeroByte] == 0 && head[zeroByte+2] == 0 && head[1-zeroByte] != 0 && head[3-zeroByte] != 0
 	}
 	switch {
 	case bytes.HasPrefix(head, []byte("\xff\xfe\x00\x00")), bytes.HasPrefix(head, []byte("\x00\x00\xfe\xff")):
@@ -67,7 +67,8 @@ func (f Format) encodingOf(head []byte) (encoding.Encoding, error) {
 	if m := xmlEncoding.FindSubmatch(head[:min(len(head), 256)]); m != nil {
 		fallback = string(m[1])
 	}
-	if looksUTF8(head) || strings.HasPrefix(strings.ToLower(fallback), "utf-16") { // the declared encoding is stale if an editor saved the file again
+	// An editor may have saved the file as UTF-8 without updating the encoding that the file declares.
+	if looksUTF8(head) || strings.HasPrefix(strings.ToLower(fallback), "utf-16") {
 		fallback = ""
 	}
 	name := cmp.Or(f.Encoding, fallback, "utf-8")

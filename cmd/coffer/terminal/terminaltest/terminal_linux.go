@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Run calls work with an 80-column terminal and returns the lines that are visible afterwards.
+// Run calls the function work with an 80-column terminal and returns the lines that are visible afterwards.
 func Run(t *testing.T, work func(tty *os.File)) []string {
 	t.Helper()
 	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
