@@ -8,24 +8,24 @@ import (
 
 // Step holds the extra arguments of a command on one benefit that runs as part of a change to a whole order.
 type Step struct {
-	// Fence is a fencing token. It must equal Reservation.Fence, so that a step of an earlier phase or revision has no
-	// effect.
+	// Fence is a fencing token. The step is rejected unless it equals Reservation.Fence, so a delayed step from an
+	// earlier phase or revision has no effect.
 	Fence    uint64
 	Revision uint64
 	// Expires is the expiry that an Adjust sets. It never shortens a hold, unless Undo is set.
 	Expires time.Time
-	// Credits is the limit usage that the change will release after its increases have succeeded. Increases may use it
-	// in advance.
+	// Credits lists the limit usage that other steps of the same change will release once all increases have succeeded.
+	// A step that increases a hold may count this usage as already released.
 	Credits []LimitCredit
-	// Undo is set if the step rolls back an earlier step. An increase is then not checked against the budget's state or
-	// limits. Discard is set if the attempt has never been part of an accepted cart.
+	// Undo is set if the step rolls back an earlier step. If the rollback increases a hold, it is not checked against
+	// the budget's state or limits. Discard is set if the attempt has never been part of an accepted cart.
 	Undo, Discard bool
-	// Swap is set if the same transaction has returned money to the budget. The step may then take that money from
-	// another bucket, regardless of the budget's exhaustion policy.
+	// Swap is set if an earlier step in the same transaction returned money to the budget. That money may be in another
+	// bucket, so this step may pull funds from other buckets even under the Strict exhaustion policy.
 	Swap bool
-	// Continues is the hold that a Reserve replaces in the same transaction, with other attributes and no higher amount.
-	// As nothing new is taken, the state of the budget and of the code cannot reject the step, nor can a limit counter
-	// that the hold already uses.
+	// Continues is the hold that this Reserve replaces in the same transaction. The new hold has different attributes
+	// and the same or a lower amount. Because it takes no additional money, it is not checked against the state of the
+	// budget or the coupon code, or against limit counters that the old hold already uses.
 	Continues *Attempt
 }
 
@@ -36,7 +36,8 @@ type LimitCredit struct {
 	Amount         int64
 }
 
-// Credit returns the usage that the change will release from the counter of u. s may be nil.
+// Credit returns how much usage the step may count as already released from the limit counter of u. It returns MaxSum
+// if the step is exempt from that limit, and 0 if s is nil.
 func (s *Step) Credit(u *Use, attributes []Attribute) (n int64) {
 	switch {
 	case s == nil:
@@ -52,10 +53,10 @@ func (s *Step) Credit(u *Use, attributes []Attribute) (n int64) {
 	return n
 }
 
-// usesCounter reports whether the attempt counts in the same counter as a use with the given attributes.
+// usesCounter reports whether the attempt already counts in the limit counter that u and the attributes identify.
 func (a *Attempt) usesCounter(u *Use, attributes []Attribute) bool {
-	return slices.ContainsFunc(a.Uses, func(own Use) bool {
-		return own.Limit == u.Limit && own.Created.Equal(u.Created) && own.Window.Equal(u.Window) && own.Subject(a.Attributes) == u.Subject(attributes)
+	return slices.ContainsFunc(a.Uses, func(existing Use) bool {
+		return existing.Limit == u.Limit && existing.Created.Equal(u.Created) && existing.Window.Equal(u.Window) && existing.Subject(a.Attributes) == u.Subject(attributes)
 	})
 }
 
@@ -67,10 +68,11 @@ type Adjustment struct {
 	Entries, Event uint32
 	// Discarded is set if a rejected revision opened the attempt and removed it again.
 	Discarded bool
-	// Payers lists the grants that fund the attempt as of this receipt; see Attempt.payers. It is empty unless the
-	// wallet has grants.
+	// Payers lists the grants that pay for the attempt after this adjustment; see Attempt.payers. It is empty unless
+	// the wallet has grants.
 	Payers []Grant
-	// Quote is the quote of an edit of a paid benefit. It takes effect when the edit is committed.
+	// Quote is set if the adjustment increases a benefit that was already paid; see [Attempt.Edit]. It becomes the
+	// attempt's quote when that increase is committed.
 	Quote *Quote
 }
 
@@ -125,7 +127,8 @@ func (a *Attempt) AsOpened() *Attempt {
 	return &opened
 }
 
-// HasQuote reports whether q is the attempt's current quote, or that of its edit if it has one.
+// HasQuote reports whether q is the attempt's quote. If the attempt has an uncommitted edit with a quote, q is compared
+// with that quote instead.
 func (a *Attempt) HasQuote(q *Quote) bool {
 	if pending := a.pendingQuote(); pending != nil {
 		return slices.Equal(pending.canonical(), q.canonical())
@@ -134,8 +137,9 @@ func (a *Attempt) HasQuote(q *Quote) bool {
 	return rc != nil && rc.hasAddedValues(q.canonical()...)
 }
 
-// Retarget redirects a refund or increase of a cart's benefit to the attempt that was paid, if c names no attempt. It
-// returns c itself or a modified copy. Callers of HoldOrder do not know attempt numbers, and clients send 1 by default.
+// Retarget redirects a refund, reinstatement or increase of a cart's benefit to the attempt that was paid. It does so
+// only if c has the default attempt number 1, which callers of HoldOrder send because they do not know attempt numbers.
+// It returns c itself or a modified copy.
 func (r *Reservation) Retarget(c *Command) *Command {
 	op := c.Op
 	if op == OpResolve {
@@ -178,7 +182,8 @@ func decideInCart(v *View, c *Command) (Decision, bool) {
 	case c.Op == OpReserve && c.Step != nil:
 		return reserveInCart(v, c, a), true
 	case c.Op == OpExpire && a != nil && a.State == StateReserved && a.receipt(OpExpire, "") != nil:
-		// A paid benefit was increased again after an earlier increase expired, so this expiry needs its own key.
+		// This attempt has expired before: it is a paid benefit that was increased again after its first increase
+		// expired. Give this expiry its own ID, so that it is not taken for a duplicate of the first.
 		keyed := *c
 		keyed.ID = fmt.Sprint("revision ", a.LastAdjustment().Adjustment.Revision)
 		return expire(v, &keyed, a), true
@@ -191,8 +196,9 @@ func unchanged(c *Command, a *Attempt) Decision {
 	return Decision{Result: resultOf(c, a.lastEntry().Outcome, true)}
 }
 
-// reserveInCart opens an attempt, or restores a removed attempt after the same checks. A rejection is not recorded, so
-// it does not consume an attempt number.
+// reserveInCart opens an attempt for a cart's benefit. If an earlier revision removed the attempt, reserveInCart
+// restores it, subject to the same checks as a new attempt. A rejection is not recorded, so it does not consume an
+// attempt number.
 func reserveInCart(v *View, c *Command, a *Attempt) Decision {
 	if a != nil && a.State == StateReserved {
 		return unchanged(c, a)
@@ -242,7 +248,7 @@ func adjust(v *View, c *Command, a *Attempt) Decision {
 	return acceptAdjustment(v, c, a, &n)
 }
 
-// adjusted returns the attempt with the given total.
+// adjusted returns a copy of the attempt whose held and committed amounts add up to total.
 func adjusted(v *View, c *Command, a *Attempt, total int64) Attempt {
 	n := *a
 	n.Leg.Held, n.Leg.Lapsed = max(0, total-n.Leg.Committed), 0
@@ -258,14 +264,14 @@ func adjusted(v *View, c *Command, a *Attempt, total int64) Attempt {
 	case a.CommitSeq != 0:
 		n.State, n.Leg.Amount = refundState(&n.Leg), n.Leg.Committed
 	default:
-		n.State = StateReleased // Leg.Amount stays, because a payment that had already started may reclaim it
+		n.State = StateReleased // keep Leg.Amount: a payment already in progress may still reclaim that amount
 	}
 	return n
 }
 
-// checkIncrease returns how much of an increase the budget allows, or a decision that rejects it or needs more state. n
-// is the attempt with the whole increase applied. Limits are checked here only for an UpTo command, and otherwise by
-// accept.
+// checkIncrease returns how much of the added amount the budget allows, or a decision that rejects the increase or
+// requests more state. n is the attempt with the whole increase applied. Usage limits are checked here only for an UpTo
+// command; for other commands, the function accept checks them later.
 func checkIncrease(v *View, c *Command, n *Attempt, added int64) (int64, *Decision) {
 	if c.Step.Undo {
 		return added, checkFunds(v, added, false)
@@ -295,8 +301,8 @@ func checkIncrease(v *View, c *Command, n *Attempt, added int64) (int64, *Decisi
 	return max(0, min(added, v.ownFunds())), nil
 }
 
-// acceptAdjustment builds the decision that replaces attempt a with n. If the attempt's last entry was also an
-// adjustment, the new receipt replaces the previous one, so the row does not grow.
+// acceptAdjustment builds the decision that replaces the attempt a with its adjusted copy n. If the attempt's last
+// entry was also an adjustment, the new receipt replaces the previous one, so the row does not grow.
 func acceptAdjustment(v *View, c *Command, a, n *Attempt) Decision {
 	prev := a.lastEntry()
 	if prev.Adjustment == nil || prev.Adjustment.Event != v.Row.EventSeq || len(prev.Grants) > MaxGrants {
@@ -349,7 +355,8 @@ func acceptAdjustment(v *View, c *Command, a, n *Attempt) Decision {
 	return d
 }
 
-// sumGrants adds up the debits, and separately the credits, of each grant.
+// sumGrants merges the elements that belong to the same grant. Positive and negative amounts are summed separately, so
+// a grant appears at most twice in the result.
 func sumGrants(all []Grant) (sums []Grant) {
 	for _, g := range all {
 		i := slices.IndexFunc(sums, func(s Grant) bool { return s.Seq == g.Seq && (s.Amount > 0) == (g.Amount > 0) })

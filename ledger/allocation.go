@@ -46,7 +46,7 @@ func Apportion(total int64, weights []int64) []int64 {
 			return 0
 		}
 	})
-	for i := range left { // left is less than the number of nonzero remainders
+	for i := range left { // there are more nonzero remainders than leftover units
 		shares[order[i]]++
 	}
 	return shares
@@ -72,19 +72,20 @@ func (r Rounding) round(a, n, d int64) int64 {
 	return int64(q)
 }
 
-// Allocation records the paid and refunded amounts of a quoted benefit per order line and funder. Over all cells,
-// Paid adds up to Total and Reversed to the reservation's reversed amount.
+// Allocation records the paid and refunded amounts of a quoted benefit per order line and funder. The Paid amounts of
+// all cells add up to Total, and their Reversed amounts add up to the reservation's refunded amount.
 type Allocation struct {
 	Quote Quote
 	// Total is the reserved amount until the first refund, and the committed amount afterwards.
 	Total int64
 	Lines []LineAllocation
-	// legacyGrowth selects the rule of older releases: resize spreads an increase by the cells' paid amounts.
+	// legacyGrowth makes resize behave as in older releases, which spread an increase in proportion to the cells' paid
+	// amounts.
 	legacyGrowth bool
 }
 
-// LineAllocation is the allocation of one order line. Returned is the number of units refunded by line. Cells follow
-// the order of the quote's funders; a quote without funders has one cell.
+// LineAllocation is the allocation of one order line. Returned is the number of its units that refunds by line have
+// taken back. Cells has one element per funder, in the quote's order, or one element if there are no funders.
 type LineAllocation struct {
 	Returned int64
 	Cells    []Cell
@@ -191,10 +192,11 @@ func (a *Allocation) clone() *Allocation {
 	return &c
 }
 
-// resize scales the cells to the committed amount, in the proportions of the quote. Cells can shrink only before the
-// first refund. Afterwards the committed amount only grows, by a late commit or a reclaim. Each cell then grows in
-// proportion to its shortfall against the quote, so that rounding in a small first commit does not skew the final
-// shares.
+// resize scales the cells so that they add up to the committed amount, in the proportions of the quote.
+//
+// The cells can shrink only before the first refund. After a refund, the committed amount can only grow, through a late
+// commit or a reclaim. Each cell then grows in proportion to how far it is below its quoted amount, so that rounding in
+// a small first commit does not skew the final shares.
 func (a *Allocation) resize(committed int64) {
 	if committed == a.Total {
 		return
@@ -233,8 +235,8 @@ func (a *Allocation) shortfall() (shortfall []int64) {
 	return shortfall
 }
 
-// byAmount apportions a refund over the lines by their refundable amounts, and then over each line's funders. amount
-// must not exceed the refundable total.
+// byAmount apportions a refund over the lines by their refundable amounts, and then over each line's funders. The
+// refund must not exceed the refundable total.
 func (a *Allocation) byAmount(amount int64) *Split {
 	left := make([]int64, len(a.Lines))
 	for i := range a.Lines {
@@ -252,8 +254,9 @@ func (a *Allocation) byAmount(amount int64) *Split {
 // unitPrice returns the refund amount for n units of the line with the given index.
 type unitPrice func(a *Allocation, index int, n int64) int64
 
-// originalShare prices units at the amount originally paid for them, capped at the line's refundable amount. It
-// rounds running totals and gives the remainder to the last units, so a line's refunds add up to the amount paid.
+// originalShare prices n units at the amount originally paid for them, capped at the line's refundable amount. The
+// price is the difference between two rounded running totals, and the last units get whatever remains, so a line's
+// refunds add up to exactly the amount paid.
 func originalShare(a *Allocation, index int, n int64) int64 {
 	returned, quantity := a.Lines[index].Returned, a.Quote.Lines[index].Quantity
 	paid, reversed := a.Lines[index].Paid()

@@ -23,8 +23,9 @@ func (b Balances) Add(d Balances) (Balances, bool) {
 	return s, ok == [5]bool{true, true, true, true, true}
 }
 
-// Check returns an error if a balance is negative, Reversed exceeds Committed, or the balances do not add up to
-// Funded. Available may be as low as floor, which is 0 except for wallets; see [Policy.Floor].
+// Check returns an error if a balance is negative, Reversed exceeds Committed, or the balances do not add up to Funded.
+// As an exception, Available may be as low as floor, which is negative for a wallet that allows debt; see
+// [Policy.Floor].
 func (b Balances) Check(floor int64) error {
 	switch {
 	case b.Funded < 0 || b.Reserved < 0 || b.Committed < 0 || b.Reversed < 0:
@@ -34,8 +35,7 @@ func (b Balances) Check(floor int64) error {
 	case b.Reversed > b.Committed:
 		return fmt.Errorf("reversed %d exceeds committed %d", b.Reversed, b.Committed)
 	}
-	// Committed − Reversed cannot overflow; the other sums are bounded by
-	// Funded when the invariant holds.
+	// Committed − Reversed cannot overflow. If one of the other sums overflows, the invariant is broken.
 	s, ok := add(b.Available, b.Reserved)
 	if ok {
 		s, ok = add(s, b.Committed-b.Reversed)
@@ -60,9 +60,9 @@ type Bucket struct {
 	// Grants lists a wallet's grants in spending order. Their amounts are included in Available. It is nil if the
 	// wallet never had a grant.
 	Grants []Grant
-	// Lapsed lists grant credits that expired unspent, oldest first. A refunded charge that later succeeds can still
-	// use them. Only Seq, Expires and Amount are set, and no balance includes them. An element without an expiry
-	// records credits that were defunded.
+	// Lapsed lists grant credits that expired unspent, oldest first. They are not part of any balance, but they can
+	// still pay for a charge that was refunded and later succeeds. Only Seq, Expires and Amount are set. An element
+	// without an expiry records credits that were defunded instead.
 	Lapsed []Grant
 	// Wallet is nil unless the wallet has had a plan, an amended grant or an update of its debt limits.
 	Wallet *WalletState

@@ -28,7 +28,8 @@ func (c *Command) checkCost() *Rejection {
 	return checkAmount("amount_minor", c.Amount)
 }
 
-// Format3Feature names the feature of a command that requires store format 3, or returns "".
+// Format3Feature returns a description of the feature that makes the command require store format 3, or "" if the
+// command has no such feature.
 func (c *Command) Format3Feature() string {
 	switch {
 	case c.Wallet:
@@ -67,7 +68,7 @@ func (a *Attempt) ZeroCost() bool {
 	if !a.State.HasLeg() || a.Leg.Committed != 0 {
 		return false
 	}
-	return a.Leg.Amount == 0 || a.State.spent() && a.LastAdjustment() != nil // a revision added an amount that was never paid
+	return a.Leg.Amount == 0 || a.State.spent() && a.LastAdjustment() != nil // a revision added an amount to a free benefit, but it was never paid
 }
 
 // Paid reports whether any part of the attempt was committed, even at zero cost or if it was refunded later.
@@ -79,8 +80,8 @@ func (a *Attempt) Reclaimable() bool {
 	return a.Returned() > 0 || a.ZeroCost() && (a.State == StateReleased || a.State == StateExpired)
 }
 
-// Usage returns the attempt's usage of a limit. It is u.Count, except that a zero-cost attempt counts as a use while
-// it is held or committed. A nil attempt uses nothing.
+// Usage returns how much the attempt counts toward the limit of u. The result is that of [Use.Count], except that a
+// zero-cost attempt counts as one use while it is held or committed. It returns 0 for a nil attempt.
 func (a *Attempt) Usage(u *Use) int64 {
 	switch {
 	case a == nil:
@@ -99,8 +100,8 @@ func (u *Use) Opening(amount int64) int64 {
 	return 1
 }
 
-// withinLimits caps amount at the remaining allowance of the active monetary limits. It returns at least 1, so that
-// checkLimits still reports an exhausted limit.
+// withinLimits caps the amount at the remaining allowance of the active monetary limits. It returns at least 1, because
+// an amount of zero would pass checkLimits even if a limit is exhausted.
 func (v *View) withinLimits(amount int64) int64 {
 	for i := range v.Limits {
 		if l := &v.Limits[i]; l.Use.Money && l.Limit != nil && l.Limit.Active(v.Now) {
@@ -110,12 +111,13 @@ func (v *View) withinLimits(amount int64) int64 {
 	return max(1, amount)
 }
 
-// ownFunds returns the amount that the bucket can pay without overdrawing a wallet. Grants that are restricted to
-// kinds do not repay debt, so they count in full.
+// ownFunds returns the amount that the bucket can pay without adding to a wallet's debt. Existing debt is not
+// subtracted, because grants that are restricted to kinds do not repay debt and so remain fully spendable.
 func (v *View) ownFunds() int64 { return v.available() + max(0, -v.Bucket.unrestricted()) }
 
-// checkFunds returns nil if the bucket can pay amount. Otherwise it returns a rejection, or a request for funds from
-// the other buckets. With upTo, any positive part of amount is enough, but it must not overdraw a wallet.
+// checkFunds returns nil if the bucket can pay the amount. Otherwise it returns a rejection, or a request for funds
+// from the other buckets. If upTo is set, it is enough that the bucket can pay part of the amount without overdrawing a
+// wallet.
 func checkFunds(v *View, amount int64, upTo bool) *Decision {
 	funds := v.spendable()
 	if upTo {
@@ -142,8 +144,9 @@ func (v *View) openingAmount(c *Command) int64 {
 	return min(v.withinLimits(c.Amount), v.ownFunds())
 }
 
-// increase commits an additional amount on a benefit that is already paid. It is checked like a new reserve, except
-// that it is not a second use and counts toward the limit periods of the original reserve.
+// increase commits an additional amount on a benefit that is already paid. The amount is checked like a new reserve,
+// with two differences for usage limits: it does not count as a second use, and it counts in the period of the original
+// reserve.
 func increase(v *View, c *Command, a *Attempt) Decision {
 	if a.State != StateCommitted && a.State != StatePartlyReversed {
 		return illegalState(c, a, "COMMITTED or PARTLY_REVERSED if it is an increase")

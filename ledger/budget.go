@@ -35,13 +35,13 @@ func (p LateCommit) String() string {
 	return [...]string{"REJECT", "RECLAIM", "CASE"}[min(int(p), 2)]
 }
 
-// Exhaustion is the policy for when a Reserve is rejected for insufficient funds.
+// Exhaustion is the policy that determines when a Reserve is rejected for insufficient funds.
 type Exhaustion uint8
 
 // Exhaustion policies.
 const (
-	Exact  Exhaustion = iota // only if the whole budget has too little
-	Strict                   // as soon as the order's bucket has too little
+	Exact  Exhaustion = iota // reject only if all buckets together have too little
+	Strict                   // reject as soon as the order's own bucket has too little
 )
 
 func (p Exhaustion) String() string { return [...]string{"EXACT", "STRICT"}[min(int(p), 1)] }
@@ -77,7 +77,7 @@ type OverCommit struct {
 	Amount  int64
 }
 
-// Limit returns the largest allowed excess over reserved.
+// Limit returns the largest amount by which a Commit may exceed the reserved amount.
 func (o OverCommit) Limit(reserved int64) int64 {
 	hi, lo := bits.Mul64(uint64(reserved), uint64(o.Percent))
 	if hi >= 100 {
@@ -99,8 +99,8 @@ const (
 	MaxRetention = 100 * 365 * 24 * time.Hour
 )
 
-// Epoch is one generation of a budget's routing: new reservations go to one of
-// Buckets buckets. Reservations keep the bucket they were made in.
+// Epoch is one generation of a budget's routing. Buckets is the number of buckets that receive new reservations. An
+// existing reservation stays in the bucket in which it was made.
 type Epoch struct {
 	Number  uint32
 	Buckets uint16
@@ -126,8 +126,8 @@ type Budget struct {
 	Limits  []string
 	Epoch   Epoch
 	Created time.Time
-	// Version is 0 at creation and increases with each command that changes the budget. Changed is the idempotency
-	// key of the last such command, whose receipt links to the previous one.
+	// Version is 0 at creation and increases with each command that changes the budget. Changed is the idempotency key
+	// of the last such command. That command's receipt links to the change before it.
 	Version uint64
 	Changed string
 	// Final is the latest cutoff time at which balances were read. New entries get a later timestamp, so the balances

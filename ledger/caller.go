@@ -11,8 +11,8 @@ type Caller struct {
 	Proposes bool
 }
 
-// Administrative operations that can require approval but are not ledger commands, so no executor runs them. Their
-// numbers are stored and share a space with those of commands.
+// Administrative operations can require approval but are not ledger commands, so no executor runs them. Their numbers
+// are stored and must differ from those of commands.
 const (
 	OpLimit         Op = iota + 64 // create, update or delete a limit
 	OpChannel                      // set or remove the settings of a payment channel
@@ -41,9 +41,9 @@ func (o Op) Proposable() bool {
 	return o.Approvable() || o == OpCommit || o == OpRelease || o == OpReclaimCharge
 }
 
-// Approvable reports whether the command can require approval, given its operation and caller. Internal commands,
-// such as an automatic reshard, never do; they are recognized by their reserved idempotency keys. Manual transfers
-// between regions also use reserved keys, but are approvable.
+// Approvable reports whether the command can require approval, given its operation and caller. Internal commands, such
+// as an automatic reshard, never require it; they are recognized by their reserved idempotency keys. The exception is a
+// manual transfer between regions, which has a reserved key but can require approval.
 func (c *Command) Approvable() bool {
 	return (c.Op.Approvable() || c.By.Proposes) && (!c.Op.OnBudget() || CheckCallersKey(c.ID) == nil || c.isManualTransfer())
 }
@@ -62,8 +62,8 @@ func (c *Command) checkCaller() *Rejection {
 // Value is the name and value of a command field.
 type Value struct{ Field, Value string }
 
-// Values returns the non-empty fields of the command's canonical form under their request names, except the operation
-// and the budget.
+// Values returns the non-empty fields of the command's canonical form, named as in the API request. It omits the
+// operation and the budget.
 func (c *Command) Values() []Value {
 	fields, _ := splitFields(c.Canonical())
 	var out []Value

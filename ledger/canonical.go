@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// Versions of the canonical form. Version 2 appends the fields in canonicalAdded. A request that leaves all of them
-// at their defaults is encoded as version 1, so each request has exactly one form and can be compared bytewise with
-// receipts of any age.
+// Versions of the canonical form. Version 2 appends the fields in canonicalAdded. A request that leaves all of those
+// fields at their defaults is encoded as version 1. Each request therefore has exactly one encoding, which can be
+// compared bytewise even with a receipt that an older release wrote.
 const (
 	canonicalVersion   = 1
 	canonicalVersionV2 = 2
@@ -52,8 +52,9 @@ var canonicalFields = map[Op][]string{
 	},
 }
 
-// addedField is a field appended by version 2, with its default value. If omitTrailing is set, the field is omitted
-// when it is last and has its default, which keeps the encoding of older requests unchanged.
+// addedField is the name and default value of a field that version 2 appends. If omitTrailing is set, the field is left
+// out when it has its default value and no field follows it. Adding such a field does not change the encoding of
+// existing requests.
 type addedField struct {
 	name, def    string
 	omitTrailing bool
@@ -120,7 +121,7 @@ func (c *Command) addedValues() []string {
 			return nil
 		}
 		values = append(c.Quote.canonical(), flagValue(c.Increase))
-	case OpAdjust: // the amount is in the outcome, and a step is never compared with its receipt
+	case OpAdjust: // no amount is encoded: the outcome has it, and steps are never compared with receipts
 		if c.Quote == nil {
 			return nil
 		}
@@ -236,15 +237,15 @@ func (c *Command) Canonical() []byte {
 	return b
 }
 
-// updateValues returns the field values of an UPDATE. Changed fields are quoted, to distinguish an empty value from
-// an unchanged field.
+// updateValues returns the field values of an UPDATE. A field that the command leaves unchanged is "". The other fields
+// are quoted, so that setting a field to the empty string has a different encoding.
 func (c *Command) updateValues() []string {
 	texts := c.asBudget().Texts()
 	for i := range texts {
 		if c.Changes&(1<<i) == 0 {
 			texts[i] = ""
 		} else {
-			texts[i] = strconv.QuoteToASCII(texts[i]) // strconv.Quote depends on the Unicode version
+			texts[i] = strconv.QuoteToASCII(texts[i]) // unlike strconv.Quote, independent of the Unicode version
 		}
 	}
 	return texts
@@ -291,8 +292,8 @@ func diffFields(op Op, stored, sent []byte) []string {
 	return diff
 }
 
-// describeValues formats the given fields of a stored request for an error message. It returns "" unless all of them
-// are version 1 fields, since later ones may not be printable.
+// describeValues formats the given fields of a stored request for an error message. It returns "" if any of them is a
+// version 2 field, because those can hold binary hashes.
 func describeValues(op Op, stored []byte, fields []string) string {
 	all, ok := splitFields(stored)
 	values := make([]string, len(fields))

@@ -30,8 +30,8 @@ const (
 
 // Cart holds the arguments of a command on a whole order.
 type Cart struct {
-	// Revision orders the commands of an order. Zero means the next revision for HoldOrder, and the current one
-	// otherwise.
+	// Revision is the version of the cart, which puts an order's commands in sequence. Zero means the next revision for
+	// HoldOrder, and the current revision for other commands.
 	Revision uint64
 	// Benefits is the requested cart of a HoldOrder. CommitOrder uses only Key and Quote.
 	Benefits []CartBenefit
@@ -40,10 +40,11 @@ type Cart struct {
 
 	// Resume makes the command do nothing but complete the order's pending change.
 	Resume bool
-	// Done is the fence of the steps that the sender has run, or 0. Refusals lists the steps that were rejected.
+	// Done is set when the command is sent again after its pending steps have run; it then equals PendingSteps.Fence.
+	// Refusals lists the steps that were rejected.
 	Done     uint64
 	Refusals []Refusal
-	// Via is the benefit whose bucket, in Command.Budget, should run the command. It is only a hint.
+	// Via is a routing hint: the command should run on the bucket of Command.Budget to which this benefit key routes.
 	Via string
 }
 
@@ -58,7 +59,7 @@ type CartBenefit struct {
 	Code, CodeID           string
 }
 
-// Reserve returns the command that opens the benefit for the HoldOrder c.
+// Reserve returns the Reserve command for this benefit. c is the HoldOrder command that contains the benefit.
 func (b *CartBenefit) Reserve(c *Command) Command {
 	return Command{
 		Op: OpReserve, Key: OrderKey{Tenant: c.Key.Tenant, Order: c.Key.Order, Benefit: b.Key}, Budget: b.Budget,
@@ -94,13 +95,13 @@ type OrderBenefit struct {
 
 // PendingSteps lists the steps that must run before a command on a whole order is sent again.
 type PendingSteps struct {
-	// Steps may run in any order. The retry reports their completion by setting Cart.Done to Fence.
+	// Steps may run in any order. Once they have run, the sender retries the command with Cart.Done set to Fence.
 	Steps []Command
 	Fence uint64
 	// Budget and Via, if set, select the bucket that runs the retry.
 	Budget BudgetID
 	Via    string
-	// Own is set if this command started the pending change, rather than an earlier one.
+	// Own is set if this command started the pending change. Otherwise an earlier command started it.
 	Own bool
 }
 
@@ -205,8 +206,8 @@ func (q *Quote) size() int {
 	return n
 }
 
-// CartDigest identifies the request of a command on a whole order, regardless of its revision and of the order of its
-// benefits.
+// CartDigest returns a fingerprint of a command on a whole order. It ignores the revision and the sequence in which the
+// benefits are listed.
 func (c *Command) CartDigest() string {
 	benefits := make([]string, len(c.Cart.Benefits))
 	for i := range c.Cart.Benefits {
@@ -235,7 +236,7 @@ func RefuseCart(refusals []Refusal, advice string) *Rejection {
 	}
 	r.Field, r.Value, r.Limit, r.Attempt, r.Refusals = "", "", "", 0, refusals
 	r.Message = strings.Join(messages, "; ")
-	if r.Code.Info().Recorded { // the default advice of these codes refers to attempts, which carts hide
+	if r.Code.Info().Recorded { // the default advice for these codes mentions attempts, which cart callers never see
 		r.Instead = advice
 	}
 	return &r

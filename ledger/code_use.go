@@ -5,11 +5,12 @@ import (
 	"strings"
 )
 
-// CustomerAttribute identifies the customer for a coupon code's holder and per-customer limit.
+// CustomerAttribute is the name of the attribute that identifies the customer. Coupon codes use it to check who holds a
+// code and to enforce per-customer limits.
 const CustomerAttribute = "customer"
 
-// MaxUses is the maximum number of elements in Attempt.Uses: the budget's limits, and a code's total and per-customer
-// counters.
+// MaxUses is the maximum length of Attempt.Uses: one element for each of the budget's limits, plus two for a coupon
+// code's total and per-customer counters.
 const MaxUses = MaxLimits + 2
 
 // A coupon code's redemptions are counted by limit counters, named by one of these prefixes followed by the code's ID.
@@ -47,8 +48,8 @@ func (u *Use) CodeID() string {
 	return u.Limit[len(uniqueUsePrefix):]
 }
 
-// Pooled reports whether u's counter is divided into shares, so that buckets do not contend for it. That applies to
-// global limits and shared codes.
+// Pooled reports whether u's counter is divided into per-bucket shares, so that buckets do not contend for it. The
+// counters of global limits and of shared coupon codes are pooled.
 func (u *Use) Pooled() bool { return u.Of == 0 && !strings.HasPrefix(u.Limit, uniqueUsePrefix) }
 
 // Label returns "limit NAME" or "code ID", for messages.

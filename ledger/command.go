@@ -5,7 +5,8 @@ import "time"
 // Op is the kind of a command.
 type Op uint8
 
-// Commands up to OpResolve act on one benefit of an order, and the rest on a budget. Their numbers are stored.
+// Commands on orders and budgets. OpReserve through OpResolve act on one benefit of an order, and the others act on a
+// budget. The numbers are stored.
 const (
 	OpReserve Op = iota + 1
 	OpCommit
@@ -97,7 +98,7 @@ type Command struct {
 	Op Op
 	// Key identifies the reservation of a command on an order.
 	Key OrderKey
-	// Attempt is part of the key; 0 means 1.
+	// Attempt is the number of the reservation's attempt that the command acts on; 0 means 1.
 	Attempt uint32
 	// ID distinguishes commands of the same kind on one attempt. It is the payment ID of Commit (optional), the
 	// refund ID of Reverse and Reinstate (required), or the operation ID of Extend, Release and Reclaim (optional).
@@ -107,11 +108,11 @@ type Command struct {
 	// saves a read, and must match the reservation's budget.
 	Budget BudgetID
 	// Amount is in minor units. Zero means the whole hold for Commit, and the whole released or expired amount for
-	// Reclaim. Refund ignores it unless it has an ID, which makes the refund partial.
+	// Reclaim. A Refund command uses Amount only if ID is set, which makes it a partial refund.
 	Amount   int64
 	Currency string
-	// TTL is the hold duration for Reserve, Hold and Extend, measured from the decision. For Fund it is the lifetime
-	// of the grant; 0 means no expiry.
+	// TTL is the hold duration for Reserve, Hold and Extend, measured from the time at which the command is decided.
+	// For Fund it is the lifetime of the grant; 0 means no expiry.
 	TTL time.Duration
 	// Priority and Kinds (sorted) are the terms of a grant; see [Grant].
 	Priority uint16
@@ -129,10 +130,10 @@ type Command struct {
 	Wallet bool
 	// Increase makes Commit add Amount to a benefit that is already paid.
 	Increase bool
-	// Code is the coupon code that a Reserve redeems, as typed. It may be a secret, so the store replaces it with CodeID
-	// before the decision. With a code, Budget may be zero.
+	// Code is the coupon code that a Reserve redeems, as the shopper typed it. Because a code may be a secret, the
+	// store replaces Code with CodeID before the command is decided. If there is a code, Budget may be zero.
 	Code, CodeID string
-	// Attributes, sorted by name, identify whose usage (such as a customer's) a new attempt counts toward in limits.
+	// Attributes, sorted by name, identify the customer or other subject whose limits a new attempt counts against.
 	Attributes []Attribute
 	// Quote is the optional pricing of the benefit. A Commit's quote replaces the Reserve's.
 	Quote *Quote

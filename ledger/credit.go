@@ -5,8 +5,7 @@ import "fmt"
 // BudgetKind distinguishes promotion budgets from wallets.
 type BudgetKind uint8
 
-// Budget kinds. A wallet is a single-bucket budget that pays for charges and orders. Its available balance is the
-// sum of its entries.
+// Budget kinds. A wallet is a single-bucket budget that pays for charges and orders.
 const (
 	KindPromotion BudgetKind = iota // benefits of orders
 	KindWallet                      // a customer's credits
@@ -49,7 +48,7 @@ func (p *Policy) Debt() int64 { return max(p.Overdraft, p.DebtCap) }
 func (p *Policy) Floor() int64 { return -p.Debt() }
 
 // Delivered reports whether the charged work is known to be done, because a reclaim or settlement was accepted. A
-// delivered charge cannot be refunded. The flag is derived from the receipts, so it cannot contradict them.
+// delivered charge cannot be refunded for failure. The result is derived from the receipts rather than stored.
 func (a *Attempt) Delivered() bool {
 	for i := range a.Receipts {
 		if r := &a.Receipts[i]; (r.Op == OpReclaimCharge || r.Op == OpSettle) && !r.Void {
@@ -71,7 +70,8 @@ func (c *Command) checkKeyKind() *Rejection {
 	return Invalid("benefit_key", Excerpt(c.Key.Benefit), "another key", fmt.Sprintf("is reserved for jobs, which do not support %s", c.Op))
 }
 
-// checkKind requires a wallet for charges and for orders that name one, and otherwise a promotion budget.
+// checkKind rejects a budget of the wrong kind. A charge, or a Reserve with Command.Wallet set, requires a wallet.
+// Other commands require a promotion budget.
 func checkKind(b *Budget, c *Command) *Rejection {
 	want := KindPromotion
 	if c.Key.IsJob() || c.Wallet {

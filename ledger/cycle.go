@@ -78,9 +78,9 @@ func (c Cycle) Window(t time.Time) (start, end time.Time) {
 	return c.Start(n), c.Start(n + 1)
 }
 
-// firstInstant returns the first instant at which the local time in loc is wall or later. wall is a wall-clock time
-// expressed in UTC. If a clock change skips wall, the result is the time of the change; if it repeats wall, the result
-// is the first occurrence.
+// firstInstant returns the first instant at which clocks in loc show the given wall-clock time or a later one. The
+// argument wall holds that date and time of day; its own zone must be UTC. If a clock change skips that time, the
+// result is the instant of the change. If the time occurs twice, the result is the first occurrence.
 func firstInstant(wall time.Time, loc *time.Location) time.Time {
 	for at := wall.Add(-24 * time.Hour).In(loc); ; { // every UTC offset is less than a day
 		_, offset := at.Zone()
@@ -93,7 +93,8 @@ func firstInstant(wall time.Time, loc *time.Location) time.Time {
 	}
 }
 
-// location returns a time zone that was validated when it was stored.
+// location returns the named time zone. The name was validated when it was stored; if it cannot be loaded now, location
+// returns UTC.
 func location(name string) *time.Location {
 	if loc, err := zone(name); err == nil {
 		return loc

@@ -18,19 +18,20 @@ type View struct {
 	Bucket *Bucket
 	// Row is the reservation row, or an empty row if none is stored.
 	Row *Reservation
-	// Pulled is set once the store has moved funds from the budget's other buckets into Bucket, after NeedPull.
-	// TotalAvailable is then the available balance of the whole budget, or of Sink's budget if the money comes from
-	// Sink.
+	// Pulled is set once the store has handled NeedPull by moving funds from the budget's other buckets into Bucket.
+	// TotalAvailable is then the available balance of the whole budget. When a reinstatement takes money back from
+	// Sink, TotalAvailable is the available balance of the sink's budget instead.
 	Pulled         bool
 	TotalAvailable int64
-	// Sink is the bucket that receives, or received, a closed budget's refund. It is set after NeedSink.
+	// Sink is the bucket that takes the refunds of a closed budget. It is set after NeedSink, for a refund or its
+	// reinstatement.
 	Sink *Bucket
 	// Allocation is the attempt's allocation, and Split is the breakdown of the refund to reinstate. They are set
 	// after NeedAllocation.
 	Allocation *Allocation
 	Split      *Split
-	// Limits holds the budget's active limits for a command that opens an attempt, and otherwise one element per
-	// Attempt.Uses. It is nil until a decision returns NeedLimits.
+	// Limits is nil until a decision returns NeedLimits. For a command that opens an attempt, it then holds the
+	// budget's active limits. For other commands, it holds one element for each element of Attempt.Uses.
 	Limits []LimitView
 	// Code is the state of the command's coupon code. It is nil until a decision returns NeedCode.
 	Code *CodeView
@@ -42,11 +43,13 @@ type View struct {
 
 	// swap is copied from the command's Step.Swap.
 	swap bool
-	// kind is the charge's kind attribute, and ineligible is the grant balance that cannot pay for it.
+	// kind is the value of the charge's "kind" attribute. ineligible is the amount in grants that cannot pay for the
+	// charge; see [Bucket.Ineligible].
 	kind       string
 	ineligible int64
-	// prepaid lists the expired credits that pay for a refunded charge that later succeeded, and restored lists the
-	// entries that add them back to the wallet. Bucket already reflects both.
+	// These fields are set by withLapsed when a refunded charge later succeeds. prepaid lists the expired credits that
+	// pay for the charge, and restored lists the entries that add those credits back to the wallet. Bucket already
+	// reflects both.
 	prepaid  []Grant
 	restored []Entry
 }
@@ -65,12 +68,13 @@ const (
 	NeedNothing Need = iota
 	// NeedPull requests that Decision.Short minor units be moved in from the budget's other buckets.
 	NeedPull
-	// NeedSink requests the sink bucket, which receives a closed budget's refund or pays Decision.Short to undo one.
+	// NeedSink requests View.Sink. For a refund, the sink receives the money. For a reinstatement, it must pay back
+	// Decision.Short minor units.
 	NeedSink
 	// NeedAllocation requests the allocation of a quoted attempt, for a refund.
 	NeedAllocation
-	// NeedLimits requests the limits that the command counts against. Decision.Counts has the amounts, unless the
-	// command opens the attempt.
+	// NeedLimits requests the limits that the command counts against. For a command on an existing attempt,
+	// Decision.Counts holds the change in usage of each limit.
 	NeedLimits
 	// NeedCode requests the state of the command's coupon code.
 	NeedCode
@@ -78,7 +82,7 @@ const (
 
 // Decision is the effect of a command, as values for the store to write.
 type Decision struct {
-	// Need is NeedNothing if the decision is complete.
+	// Need is NeedNothing if the decision is complete. Short is the missing amount for NeedPull and NeedSink.
 	Need  Need
 	Short int64
 	// SinkBucket is the sink if it is already known, as in a reinstatement.
@@ -277,7 +281,7 @@ func resultOf(c *Command, o Outcome, replayed bool) Result {
 	return Result{Key: c.Key, Attempt: c.Attempt, Budget: o.Bucket.Budget, Outcome: o, Replayed: replayed}
 }
 
-// Later returns the later of now and last, which keeps a bucket's block timestamps monotonic.
+// Later returns the later of two times. It is used, for example, to keep a bucket's block timestamps monotonic.
 func Later(now, last time.Time) time.Time {
 	if last.After(now) {
 		return last
@@ -351,8 +355,8 @@ func accept(v *View, c *Command, ch change) Decision {
 	}
 }
 
-// limitDeltas returns the change in the attempt's usage of each limit, or nil if there is none. increased reports
-// whether any usage grows.
+// limitDeltas returns the change in usage of each limit if a replaces the stored attempt, or nil if no usage changes.
+// The result increased reports whether any usage grows.
 func limitDeltas(v *View, a *Attempt) (counts []int64, increased bool) {
 	prev := v.Row.Attempt(a.Number)
 	for i := range a.Uses {
@@ -369,9 +373,9 @@ func limitDeltas(v *View, a *Attempt) (counts []int64, increased bool) {
 // correlation returns the command's tracing ID, falling back to that of the reserve.
 func correlation(c *Command, a *Attempt) string { return cmp.Or(c.Correlation, a.Correlation) }
 
-// apply returns the bucket's balances plus d, or a rejection if they would break an invariant. floor is the lowest
-// allowed available balance. Earlier checks rule out everything but overflow; this check ensures that a bug in them
-// cannot write bad balances.
+// apply returns the bucket's balances plus d, or a rejection if they would overflow or break an invariant. floor is the
+// lowest allowed available balance. Callers have already checked the invariants; apply checks them again so that a bug
+// in a caller cannot write bad balances.
 func apply(b *Bucket, d Balances, floor int64) (Balances, *Rejection) {
 	after, ok := b.Balances.Add(d)
 	if !ok || max(after.Funded, after.Available, after.Reserved, after.Committed, after.Reversed) > MaxSum {
@@ -386,8 +390,9 @@ func apply(b *Bucket, d Balances, floor int64) (Balances, *Rejection) {
 	return after, nil
 }
 
-// checkReceiptLimit bounds the number of receipts, keeping headroom for the commands that settle or undo an attempt.
-// a is the attempt as the command would leave it.
+// checkReceiptLimit rejects a command if the attempt or its row already has too many receipts. Commands that settle or
+// undo an attempt have a higher limit, so that they are still possible when others are rejected. The argument a is the
+// attempt as the command would leave it.
 func checkReceiptLimit(row *Reservation, c *Command, a *Attempt) *Rejection {
 	limit, rowLimit := MaxReceipts, 2*MaxReceipts
 	switch {

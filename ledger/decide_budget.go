@@ -30,8 +30,8 @@ type BudgetReceipt struct {
 	Op      Op
 	Budget  BudgetID
 	Request []byte
-	// State, Totals, Epoch, Policy, Limits and Version are the original response. For a move, Totals covers its two
-	// buckets. Receipts of earlier versions have no Policy, and an Epoch only for RESHARD.
+	// State, Totals, Epoch, Policy, Limits and Version are the original response. For a move, Totals covers only the
+	// two buckets involved. Receipts written by earlier releases have no Policy, and have an Epoch only for RESHARD.
 	State   BudgetState
 	Totals  Balances
 	At      time.Time
@@ -243,7 +243,7 @@ func defund(v *BudgetView, c *Command) BudgetDecision {
 	total := int64(0)
 	for i, b := range v.Buckets {
 		available[i] = b.Available - b.ExpiredCredits(v.Now)
-		total += available[i] // bounded by the funded total, which fits
+		total += available[i] // cannot overflow; see MaxSum
 	}
 	if c.Amount > total {
 		return BudgetDecision{Rejection: &Rejection{
@@ -288,8 +288,8 @@ func applyShares(v *BudgetView, c *Command, t EntryType, shares []int64, sign in
 	return d
 }
 
-// finish builds the result and the receipt. def is the budget after the command. Pass v.Budget itself if only
-// balances change; any other pointer is stored as a new version.
+// finish builds the result and the receipt. def is the budget after the command. If def is the same pointer as
+// v.Budget, the budget's definition is unchanged. Otherwise def is stored as a new version.
 func (d *BudgetDecision) finish(v *BudgetView, c *Command, def *Budget, totals Balances) {
 	previous := ""
 	if def != v.Budget {

@@ -21,8 +21,8 @@ func charge(v *View, c *Command) Decision {
 	})
 }
 
-// checkNotCharged rejects a second charge under the same job ID. After the first, only refund and reclaim are
-// allowed, so the net amount is always the cost or zero.
+// checkNotCharged rejects a second charge under the same job ID. Once a job is charged, only refunds and reclaims are
+// allowed, so its net amount is always its cost or zero.
 func checkNotCharged(row *Reservation, c *Command) *Rejection {
 	if a := row.Attempt(c.Attempt); a != nil && a.State != StateNone {
 		return illegalState(c, a, "none").Rejection
@@ -88,7 +88,7 @@ func reclaimCharge(v *View, c *Command, a *Attempt) Decision {
 	case StateCommitted, StatePartlyReversed:
 		return acceptWithoutEntry(v, c, a)
 	case StateReversed:
-		if failure == nil || failure.Void { // partial refunds are final
+		if failure == nil || failure.Void { // only partial refunds were made, and a reclaim does not undo those
 			return acceptWithoutEntry(v, c, a)
 		}
 	case StateReleased, StateExpired:

@@ -48,7 +48,8 @@ func newWalletDecision(v *BudgetView) *walletDecision {
 	}
 }
 
-// add appends an entry. grant is the Seq of the affected grant, or 0 for unrestricted funds.
+// add appends an entry that changes the wallet's funds by amount. The argument grant is the Seq of the affected grant,
+// or 0 for unrestricted funds.
 func (d *walletDecision) add(c *Command, t EntryType, amount int64, grant uint64, cause string) *Rejection {
 	en := Entry{Type: t, Delta: Balances{Funded: amount, Available: amount}, RefersTo: grant, Cause: cause, Correlation: c.Correlation}
 	var r *Rejection
@@ -66,8 +67,8 @@ func (d *walletDecision) end(v *BudgetView, c *Command, grants []Grant) BudgetDe
 	return d.BudgetDecision
 }
 
-// grant adds a grant to a wallet. A grant that is not restricted to kinds first repays the wallet's debt. The
-// repayment is a separate entry, so the grant's amount equals that of its FUND entry.
+// grant adds a grant to a wallet. If the wallet is in debt and the grant is not restricted to kinds, the amount first
+// repays the debt. The repayment gets its own FUND entry, so that the other FUND entry has exactly the grant's amount.
 func grant(v *BudgetView, c *Command) BudgetDecision {
 	if v.Budget.Kind != KindWallet {
 		return BudgetDecision{Rejection: &Rejection{
@@ -180,9 +181,9 @@ func breakage(v *BudgetView, c *Command) BudgetDecision {
 	}
 }
 
-// CreatedGrant reports whether the receipt's command is the FUND that created g, by comparing their terms. A refund can
-// extend a grant's expiry, so any expiry up to refundExpiry also matches. refundExpiry is the latest expiry set by a
-// refund to the grant, or zero if there was none.
+// CreatedGrant reports whether the receipt's command is the FUND that created g, by comparing their terms. Because a
+// refund can extend a grant's expiry, g may expire later than the FUND specified, up to refundExpiry. That argument is
+// the latest expiry that a refund gave the grant, or zero if there was no such refund.
 func (r *BudgetReceipt) CreatedGrant(g *Grant, refundExpiry time.Time) bool {
 	until := r.GrantExpiry()
 	return r.Op == OpFund && (g.Expires.Equal(until) || (until.Before(g.Expires) && !g.Expires.After(refundExpiry))) &&

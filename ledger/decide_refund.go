@@ -42,8 +42,8 @@ func reverse(v *View, c *Command, a *Attempt) Decision {
 	return d
 }
 
-// reverseAmount moves the money of a refund. amount is zero if the returned units' share rounds to zero; the refund
-// is still recorded.
+// reverseAmount moves the money of a refund. The amount can be zero, if the price of the returned units rounds to zero;
+// such a refund is still recorded.
 func reverseAmount(v *View, c *Command, n *Attempt, amount int64) Decision {
 	n.Leg.Reversed += amount
 	n.State = refundState(&n.Leg)
@@ -71,7 +71,8 @@ func refundState(l *Leg) State {
 	}
 }
 
-// reinstate undoes a refund by taking its amount again from the same lines and funders. The REVERSE entry remains.
+// reinstate undoes a refund by spending the refunded amount again, on the same lines and funders. The refund's REVERSE
+// entry stays in the ledger.
 func reinstate(v *View, c *Command, a *Attempt) Decision {
 	rc := a.receipt(OpReverse, c.ID)
 	if rc == nil || rc.Void {
@@ -164,8 +165,9 @@ func (b *Budget) SinkBudget() BudgetID {
 	return b.Policy.ReversalSink
 }
 
-// SinkBucket returns the bucket that receives an order's reversal after b is closed. It is a bucket of sink if sink
-// exists, is not closed and has the same currency. Otherwise it is b's unallocated bucket.
+// SinkBucket returns the bucket that receives an order's refund after b is closed. If the given sink budget exists, is
+// not closed and has the same currency as b, the result is one of its buckets. Otherwise the result is b's unallocated
+// bucket.
 func (b *Budget) SinkBucket(sink *Budget, k OrderKey) BucketID {
 	if sink != nil && sink.ID != b.ID && sink.State != BudgetClosed && sink.Currency == b.Currency {
 		return sink.Route(k)

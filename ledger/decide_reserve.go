@@ -35,7 +35,8 @@ func reserve(v *View, c *Command) Decision {
 }
 
 // checkOpening runs the checks for a command that opens an attempt. It returns a decision if the command cannot
-// proceed. Otherwise it returns the existing attempt, which is nil or holds only receipts of Resolve.
+// proceed. Otherwise it returns the stored attempt with the command's attempt number. That attempt is usually nil, but
+// exists if an earlier Resolve left a receipt on it.
 func checkOpening(v *View, c *Command) (*Attempt, *Decision) {
 	a := v.Row.Attempt(c.Attempt)
 	done := func(d Decision) (*Attempt, *Decision) { return nil, &d }
@@ -162,7 +163,8 @@ func holdsMoneyRejection(h *Attempt) *Rejection {
 	}
 }
 
-// newAttempt returns an attempt initialized from the request. It keeps any VOID receipts of a.
+// newAttempt returns an attempt initialized from the request. The argument a is the stored attempt with the same
+// number, or nil; its VOID receipts are carried over.
 func newAttempt(v *View, c *Command, a *Attempt) Attempt {
 	n := Attempt{
 		Number: c.Attempt, Created: v.Now, Correlation: c.Correlation,
@@ -181,8 +183,8 @@ func newAttempt(v *View, c *Command, a *Attempt) Attempt {
 	return n
 }
 
-// recordRejection rejects an opening command and, if the code is a recorded one, stores the rejection in the row. It
-// writes no entry or event.
+// recordRejection rejects a command that opens an attempt. If the rejection's code has [CodeInfo.Recorded] set, it also
+// stores the rejection in the row. It writes no entry or event.
 func recordRejection(v *View, c *Command, a *Attempt, r *Rejection) Decision {
 	if !r.Code.Info().Recorded {
 		return reject(r)

@@ -25,8 +25,8 @@ func commit(v *View, c *Command, a *Attempt) Decision {
 	taken := min(amount, n.Leg.Held)
 	over := amount - taken
 	if over > 0 {
-		// An over-commit ends the hold, so it happens at most once, and this one check covers the total of all
-		// commits.
+		// Committing more than the hold ends the hold, so it can happen only once per attempt. This check therefore
+		// limits the total excess of all commits.
 		if limit := v.Budget.Policy.OverCommit.Limit(n.Leg.Amount); over > limit {
 			return reject(&Rejection{
 				Code: OverCommitRefused, Field: "amount_minor", Value: itoa(amount), Limit: itoa(n.Leg.Held + limit),
@@ -57,8 +57,7 @@ func commit(v *View, c *Command, a *Attempt) Decision {
 	})
 }
 
-// commitLate applies the budget's policy to a Commit that arrives after Expire. The commit is either counted or
-// explicitly rejected.
+// commitLate accepts or rejects a Commit that arrives after Expire, according to the budget's LateCommit policy.
 func commitLate(v *View, c *Command, a *Attempt) Decision {
 	amount := c.Amount
 	if amount == 0 && c.Op == OpCommit {
@@ -117,8 +116,8 @@ func reclaim(v *View, c *Command, a *Attempt) Decision {
 	return commitReturned(v, c, &n, amount, false)
 }
 
-// commitReturned commits money that had been returned to the available balance, and updates n. A charge may put its wallet
-// into debt, because the work was delivered.
+// commitReturned commits money that a release or expiry had returned to the available balance. It modifies the attempt
+// n. A charge may put its wallet into debt here, because the work was delivered.
 func commitReturned(v *View, c *Command, n *Attempt, amount int64, late bool) Decision {
 	if h := v.Row.holder(n.Number); h != nil {
 		return reject(holdsMoneyRejection(h))

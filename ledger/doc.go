@@ -19,8 +19,9 @@
 //	  │ └─ Resolve first ───▶ VOID        (a lost Reserve can never take effect)
 //	  └─── refused Reserve ─▶ REJECTED    (stays refused)
 //
-// A Reserve may take up to its amount, cost nothing, or be paid by a wallet, and a Commit may increase a paid benefit.
-// These options add no states; see [Command]. Only charges can use a wallet's debt cap.
+// Options of [Command] let a Reserve treat its amount as a maximum, cost nothing, or be paid by a wallet, and let a
+// Commit increase a paid benefit. These options add no states. An order that is paid by a wallet cannot use the
+// wallet's debt cap; only charges can.
 //
 // # Charges
 //
@@ -49,14 +50,14 @@
 //
 //   - The failure handler sends Refund and the success handler sends Reclaim, without checking the state. In any
 //     order and with any duplicates, one success makes the net amount equal the cost. A retry of the work needs no
-//     new charge: its success reclaims the refund.
+//     new charge: if it succeeds, its Reclaim undoes the refund.
 //   - A job ID is charged once. A new attempt is allowed after a rejected, voided or cancelled charge, or after a
 //     hold that ended unsettled, but not after a refund (JOB_CHARGED).
 //   - Refund and Reclaim have no amount; they use the charge's net amount. A Refund with an ID and an amount is a
 //     partial refund instead. It lowers the cost permanently, even of a delivered charge.
-//   - A charge, a hold, or a settlement above its hold may overdraw the wallet by its overdraft. Delivered work
-//     (Reclaim, late Settle) may overdraw it up to the debt cap, so that it shows as debt instead of going unpaid.
-//     Beyond the cap, the command is rejected (DEBT_CAP) and one case is opened.
+//   - A charge, a hold, or a settlement above its hold may overdraw the wallet by up to Policy.Overdraft. Delivered
+//     work (Reclaim, late Settle) may overdraw the wallet by up to Policy.DebtCap, so that its cost shows as debt
+//     instead of going unpaid. Beyond the cap, the command is rejected (DEBT_CAP) and one case is opened.
 //   - A wallet has one bucket and no reversal sink. A refund to a closed wallet stays there and can be defunded.
 //
 // # Grants
@@ -72,19 +73,20 @@
 // The rules are:
 //
 //   - A command's receipt records which grants paid, with their terms, so a refund finds its grant even after the
-//     wallet evicted it. A grant's balance can be recomputed as its FUND less the amounts in receipts, BREAKAGE and
-//     DEFUND. The grant's FUND, BREAKAGE and DEFUND entries all refer to that FUND.
+//     wallet evicted it. A grant's balance can be recomputed as the amount of its FUND entry, less the amounts in
+//     receipts and in its BREAKAGE and DEFUND entries. In all of these entries, Entry.RefersTo is the FUND entry.
 //   - Expired credits are immediately invisible to decisions and readers. The expiry scanner later writes a BREAKAGE
 //     entry for accounting.
 //   - Credits refunded to an expired grant expire immediately, or after the policy's grace period. A later success of
 //     the same charge uses those credits first; see [Bucket.Lapsed].
-//   - Debt counts against the whole wallet. New funds repay it first, except for grants restricted to kinds.
+//   - Debt counts against the whole wallet. New funds repay it first, unless they are a grant restricted to kinds.
 //   - A wallet that never had a grant stores no grant data.
-//   - Voiding a grant or changing its expiry leaves an [Amendment], which refunds apply to the terms in their receipts.
-//     The spent part of a voided grant is its FUND less its remaining and lapsed credits.
+//   - Voiding a grant or changing its expiry records an [Amendment]. Receipts keep the grant's old terms, so a refund
+//     applies the amendment to those terms. The spent part of a voided grant is its original amount less its
+//     remaining and lapsed credits.
 //   - A [Plan] grants credits each period, or once at a later start. It lives in the wallet's bucket, and [Renew] runs
-//     before any command on the wallet is decided. The scanner is therefore needed only for idle wallets, and spreads
-//     them over [RenewalSpread].
+//     before any command on the wallet is decided. The expiry scanner is therefore needed only for idle wallets. It
+//     spreads their renewals over [RenewalSpread].
 //
 // # Design decisions
 //
@@ -92,10 +94,10 @@
 //     and a released or expired remainder can be reclaimed in whole or in parts; see [Attempt.Returned].
 //   - Every command carries an attempt number (default 1), so a late duplicate Release cannot release a later attempt.
 //   - Receipts store the canonical request itself, so comparison is exact. The request hash is computed on demand.
-//   - A reversal into a closed budget writes REVERSE in the reservation's bucket, which loses the funds, and MOVE_IN
-//     in the sink.
+//   - A refund to a closed budget goes to its reversal sink. The refund writes a REVERSE entry that removes the funds
+//     from the reservation's bucket, and a MOVE_IN entry that adds them to the sink.
 //   - A reservation's row records its bucket, which does not change on a reshard. Duplicates are answered from the
-//     row, so only the current epoch is stored.
+//     row, so a budget needs to store only its current routing epoch.
 //   - RESHARD rebalances in the decision that starts the epoch. Otherwise a STRICT budget would permanently reject
 //     orders routed to a still empty bucket.
 //   - A budget's policy, limits, name and schedule can change while it is in use. Existing reservations follow the
@@ -104,14 +106,15 @@
 //     ledger.
 //   - Surplus buckets are retired, never removed. Their reservations settle there, and returned funds still belong to
 //     the budget.
-//   - A benefit may be reserved with its quote. The amount is allocated to order lines and funders once, and only
-//     scaled if a different amount is committed without a new quote. Each refund records its breakdown, so later
-//     pricing rules never apply. A refund by amount returns no units. A returned unit is worth its original price, up
-//     to the line's refundable amount. Commit does not read the allocation, so only refunds incur its cost.
+//   - A benefit may be reserved with its quote. The amount is allocated to order lines and funders once. If a
+//     different amount is committed without a new quote, the allocation is scaled. Commit does not read the
+//     allocation; the first refund does the scaling.
+//   - Each refund records its breakdown, so later pricing rules never change it. A refund by amount does not count any
+//     units as returned. A returned unit is worth its original price, up to the line's refundable amount.
 //   - A budget is never oversold. A reserve takes at most its bucket's spendable balance, and [Balances.Check]
 //     validates every change before it is written.
-//   - [Apportion] makes every split over lines and funders, weighted by the remaining amounts, so nothing is refunded
-//     twice and the last refund takes the exact remainder. The value of returned units is rounded by the quote's
-//     [Rounding].
+//   - Every refund is divided over lines and funders by [Apportion], weighted by the amounts not yet refunded. Thus
+//     nothing is refunded twice, and the last refund takes the exact remainder. The value of returned units is
+//     rounded by the quote's [Rounding].
 //   - Orders are refunded with Reverse, and charges with Refund.
 package ledger

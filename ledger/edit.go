@@ -6,11 +6,13 @@ import (
 	"time"
 )
 
-// An edit is a revision that increases a benefit after it was paid. Until the edit itself is committed, it does not
-// affect the paid amount: earlier payments do not cover it, and its quote is kept in [Adjustment.Quote].
+// An edit is a revision of the cart that increases a benefit after the benefit was paid. The increase is held until a
+// new commit pays for it. Until then, the paid amount and the attempt's quote do not change, and the edit's quote is
+// kept in [Adjustment.Quote].
 
-// Edit returns the receipt of the attempt's last edit, which may be held, expired, released or rolled back. It returns
-// nil if there is none, or if it was committed.
+// Edit returns the receipt of the attempt's last edit, which is a revision that increased the benefit after it was
+// paid. The edit may be held, expired, released or rolled back. Edit returns nil if there is no edit, or if the edit
+// was committed.
 func (a *Attempt) Edit() *Receipt {
 	rc := a.LastAdjustment()
 	if rc == nil || !a.settledBefore(rc) {
@@ -48,8 +50,8 @@ func (a *Attempt) EditReleased() (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// CheckEditQuote rejects the quote for an edit of attempt a if it is too large to store in the row until the edit is
-// committed. q may be nil.
+// CheckEditQuote rejects the quote q for an edit of the given attempt if the quote is too large for the row, where it
+// would be stored until the edit is committed. q may be nil.
 func (r *Reservation) CheckEditQuote(a *Attempt, q *Quote) *Rejection {
 	room := MaxEarlierBytes - r.size() + a.pendingQuote().size()
 	if q == nil || !a.settledBefore(nil) || q.size() <= room || a.HasQuote(q) {
@@ -69,8 +71,9 @@ func (a *Attempt) pendingQuote() *Quote {
 	return nil
 }
 
-// editQuote returns the pending quote of attempt a after the adjustment c. An adjustment without a quote keeps the
-// pending quote if the edit is still held, or if it undoes the revision that removed the edit.
+// editQuote returns the quote that is pending on the attempt after the Adjust command c. If c has no quote, the
+// previous pending quote is kept in two cases: the edit is still held, or c rolls back the revision that removed the
+// edit.
 func editQuote(c *Command, a *Attempt) *Quote {
 	switch last := a.LastAdjustment(); {
 	case c.Quote != nil && c.Amount > a.Leg.Committed:
@@ -81,7 +84,8 @@ func editQuote(c *Command, a *Attempt) *Quote {
 	return nil
 }
 
-// dropQuote removes the pending quote from a receipt, whose Adjustment may be shared with the stored row.
+// dropQuote removes the pending quote from a receipt. It copies the Adjustment first, because the stored row may share
+// it.
 func (r *Receipt) dropQuote() {
 	if r.Adjustment != nil && r.Adjustment.Quote != nil {
 		adj := *r.Adjustment
@@ -89,8 +93,8 @@ func (r *Receipt) dropQuote() {
 	}
 }
 
-// applyEditQuote makes an edit's quote the current quote if d commits the edit. A quote cannot be replaced after a
-// refund.
+// applyEditQuote makes an edit's quote the attempt's current quote if the decision d commits the edit. The edit's quote
+// is discarded instead if the command has its own quote, or if the attempt has had a refund.
 func applyEditQuote(c *Command, d Decision) Decision {
 	if d.Entry == nil || c.Increase || d.Attempt.pendingQuote() == nil {
 		return d

@@ -101,11 +101,11 @@ type Entry struct {
 	Correlation string
 	// Peer is the other bucket of a move. For RESHARD it is the last active bucket of the new epoch.
 	Peer *BucketID
-	// CodeID is the ID of the coupon code that the attempt redeems, if any. Digest omits it, because consumers of earlier
-	// releases recompute the digest.
+	// CodeID is the ID of the coupon code that the attempt redeems, if any. [Entry.Digest] omits it, so that consumers
+	// built for earlier releases still compute the same digest.
 	CodeID string
-	// Actor is the [Caller.Person] of the command that wrote the entry. It is empty for automatic changes, and in a store
-	// below format 3. Digest omits it too; the block's hash covers both.
+	// Actor is the [Caller.Person] of the command that wrote the entry. It is empty for automatic changes, and in a
+	// store below format 3. [Entry.Digest] omits Actor too. The block's hash covers both CodeID and Actor.
 	Actor string
 }
 

@@ -11,7 +11,7 @@ import (
 const (
 	// MaxGrants is the maximum number of grants in a wallet. Exhausted grants are evicted to make room.
 	MaxGrants = 64
-	// MaxPriority is the largest priority value. Such grants are spent last.
+	// MaxPriority is the largest priority value. Grants with this value are spent last.
 	MaxPriority = 1000
 	// MaxGrantLife is the maximum lifetime of a grant.
 	MaxGrantLife = 10 * 366 * 24 * time.Hour
@@ -89,8 +89,9 @@ func (b *Bucket) ExpiredCredits(now time.Time) (n int64) {
 	return n
 }
 
-// Current returns a copy of the bucket without expired grants and their credits, which cannot be spent even before
-// the scanner writes their BREAKAGE. The copy includes the renewals that are due.
+// Current returns a copy of the bucket as it is effectively at the given time: renewals that are due are applied, and
+// expired grants and their credits are removed. Expired credits cannot be spent, even if the scanner has not written
+// their BREAKAGE entry yet.
 func (b *Bucket) Current(now time.Time) Bucket {
 	if b.RenewalDue(now) {
 		_, after := renewed(b, now)
@@ -105,7 +106,8 @@ func (b *Bucket) Current(now time.Time) Bucket {
 	return k
 }
 
-// withEligibility returns a copy of v with kind and ineligible set, or v itself if the wallet never had a grant.
+// withEligibility returns a copy of v in which the fields kind and ineligible are set for the command. It returns v
+// itself if the bucket never had a grant.
 func (v *View) withEligibility(c *Command) *View {
 	if v.Bucket == nil || v.Bucket.Grants == nil {
 		return v
@@ -127,8 +129,10 @@ func (v *View) withEligibility(c *Command) *View {
 func (v *View) available() int64 { return v.Bucket.Available - v.ineligible }
 
 // overdraftAllowance returns how far a new charge may exceed v.available(). Normally that is the policy's overdraft.
-// If a grant can pay and the wallet's debt is larger, it is the debt: grants restricted to kinds do not repay debt,
-// so they remain fully spendable.
+//
+// A wallet can be in debt and still hold grants, because grants that are restricted to kinds do not repay debt. Those
+// grants stay fully spendable, but v.available() has the debt subtracted. So if a grant can pay for the charge, the
+// allowance is at least the debt.
 func (v *View) overdraftAllowance() int64 {
 	overdraft := v.Budget.Policy.Overdraft
 	if unrestricted := v.Bucket.unrestricted(); v.Format3 && v.available() > unrestricted {
@@ -137,9 +141,12 @@ func (v *View) overdraftAllowance() int64 {
 	return overdraft
 }
 
-// applyToGrants distributes a change in a wallet's available balance over its grants. A debit draws on v.prepaid,
-// then on eligible grants in order, then on unrestricted funds. A credit returns to its source. moved lists each
-// grant's part, and grants is the updated list, nil if the wallet never had a grant.
+// applyToGrants distributes a change in a wallet's available balance over its grants. A decrease draws on v.prepaid,
+// then on eligible grants in spending order, then on unrestricted funds. An increase goes back to the grants that paid
+// for the attempt.
+//
+// It returns each grant's part of the change, and the wallet's updated grants. Both are nil if the wallet never had a
+// grant.
 func (v *View) applyToGrants(a *Attempt, change int64) (moved, grants []Grant) {
 	if v.Bucket.Grants == nil {
 		return nil, nil
@@ -164,8 +171,8 @@ func (v *View) applyToGrants(a *Attempt, change int64) (moved, grants []Grant) {
 	return moved, grants
 }
 
-// returnToGrants returns an attempt's money to its sources, most recent first. Money that is not restricted to kinds
-// first repays the wallet's debt.
+// returnToGrants returns an attempt's money to the grants that paid for it, starting with the grant that was drawn on
+// last. Money that is not restricted to kinds first repays the wallet's debt.
 func (v *View) returnToGrants(a *Attempt, change int64, grants []Grant) (moved, _ []Grant) {
 	owed := max(0, -v.Bucket.unrestricted())
 	paid := a.payers()
@@ -191,9 +198,11 @@ func (v *View) returnToGrants(a *Attempt, change int64, grants []Grant) (moved, 
 	return moved, grants
 }
 
-// creditGrant returns g.Amount to its grant. If the grant has expired, the credit is valid for the policy's refund
-// grace period, if any. It returns false, and the money becomes unrestricted, if the grant was evicted and there is no
-// room for it, or if it was voided and its spent credits were recovered.
+// creditGrant adds g.Amount back to the grant that g identifies, and returns the updated list. If the grant has
+// expired, the returned credits are valid for the policy's refund grace period, if any.
+//
+// It returns false, and the money becomes unrestricted, in two cases: the grant was evicted and the list has no room
+// for it, or the grant was voided and its spent credits were recovered.
 func (v *View) creditGrant(grants []Grant, g *Grant) ([]Grant, bool) {
 	grace := v.Budget.Policy.RefundGrace
 	if a := v.Bucket.Amendment(g.Seq); a != nil {
@@ -232,8 +241,8 @@ func evictExhausted(grants []Grant) ([]Grant, bool) {
 	return grants, len(grants) < MaxGrants
 }
 
-// payers derives from the receipts which grants fund the attempt's held and spent amounts, in the order they were
-// drawn on. Unrestricted funds appear as a grant with Seq 0.
+// payers returns the grants that pay for the attempt's held and spent amounts, in the order in which they were drawn
+// on. It derives them from the receipts. Unrestricted funds appear as a grant with Seq 0.
 func (a *Attempt) payers() (paid []Grant) {
 	net := int64(0)
 	for i := range a.Receipts {

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// voidGrant removes the unspent part of a grant. Unless Terms.KeepSpent is set, it also recovers the spent part from
-// the wallet's other credits, or else as debt, regardless of the debt cap. Credits that expired or were defunded are
-// not removed again.
+// voidGrant removes the unspent part of a grant. Unless Terms.KeepSpent is set, it also recovers the spent part by
+// taking that amount from the wallet's other credits. If those are not enough, the rest becomes debt, even beyond the
+// debt cap. Credits that already expired or were defunded are not removed again.
 func voidGrant(v *BudgetView, c *Command) BudgetDecision {
 	d, b := editWallet(v)
 	name, keepSpent := c.Terms.Name, c.Terms.KeepSpent
@@ -64,7 +64,7 @@ func (v *BudgetView) findVoidable(name string) (g Grant, r *Rejection) {
 	return g, nil
 }
 
-// voidStarted writes the entries that void g, which must have started.
+// voidStarted writes the entries that void the grant g, whose start time must have passed.
 func (d *walletDecision) voidStarted(v *BudgetView, c *Command, g Grant, keepSpent bool) *Rejection {
 	const advice = "take the amount with a defund (coffer budget defund)"
 	b, spent, left := d.wallet[0], g.Amount, int64(0)
@@ -102,14 +102,14 @@ func (d *walletDecision) voidStarted(v *BudgetView, c *Command, g Grant, keepSpe
 	switch {
 	case !keepSpent:
 		d.recoverSpent(c, spent, v.Now)
-	case left > 0: // a refunded charge that later succeeds still uses these credits
+	case left > 0: // record them as lapsed, so that a refunded charge that later succeeds can use them
 		d.Lapsed = recordLapse(d.Lapsed, &Grant{Seq: g.Seq, Expires: v.Now}, left)
 	}
 	return nil
 }
 
-// lapseMayBeEvicted reports whether the record of a grant's lapsed credits may have been evicted from b.Lapsed. created
-// is the grant's creation time.
+// lapseMayBeEvicted reports whether b.Lapsed may have dropped its record of a grant's expired credits because the list
+// was full. The grant is identified by its Seq and its creation time.
 func (b *Bucket) lapseMayBeEvicted(seq uint64, created time.Time) bool {
 	same := func(g Grant) bool { return g.Seq == seq }
 	older := func(g Grant) bool { return !g.Expires.IsZero() && g.Expires.Before(created) }
@@ -120,7 +120,7 @@ func (b *Bucket) lapseMayBeEvicted(seq uint64, created time.Time) bool {
 // without kinds, in spending order, and then the unrestricted balance, which may go into debt.
 func (d *walletDecision) recoverSpent(c *Command, spent int64, now time.Time) {
 	b := d.wallet[0]
-	spent = min(spent, b.Funded-b.Available+b.unrestricted()) // the rest was defunded
+	spent = min(spent, b.Funded-b.Available+b.unrestricted()) // cap at what the wallet can have spent; any excess was defunded
 	for i := range b.Grants {
 		g := &b.Grants[i]
 		if part := min(spent, g.Amount); part > 0 && g.canPay("", now) {

@@ -8,8 +8,8 @@ import (
 // MaxLapsed is the maximum length of [Bucket.Lapsed].
 const MaxLapsed = MaxGrants
 
-// recordLapse adds a grant's expired credits to lapsed, and drops the oldest element if the list is full. It may modify
-// lapsed.
+// recordLapse adds an amount of g's expired credits to the list lapsed, and returns the list. It drops the oldest
+// element if the list is full. It may modify the list in place.
 func recordLapse(lapsed []Grant, g *Grant, amount int64) []Grant {
 	for i := range lapsed {
 		if l := &lapsed[i]; l.Seq == g.Seq && l.Expires.Equal(g.Expires) {
@@ -22,12 +22,12 @@ func recordLapse(lapsed []Grant, g *Grant, amount int64) []Grant {
 }
 
 // returnedToGrants lists the credits that a refund, release or expiry of the attempt returned to grants, less any that
-// the attempt has spent again. at is the time of the return.
+// the attempt has spent again. It also returns the time at which they were returned.
 func (a *Attempt) returnedToGrants() (returned []Grant, at time.Time) {
 	for i := range a.Receipts {
 		r := &a.Receipts[i]
 		if r.Op == OpRefund && r.ID != "" {
-			continue // a partial refund is final
+			continue // a later success does not undo a partial refund
 		}
 		for _, g := range r.Grants {
 			known := slices.IndexFunc(returned, func(o Grant) bool { return o.Seq == g.Seq })
@@ -44,9 +44,10 @@ func (a *Attempt) returnedToGrants() (returned []Grant, at time.Time) {
 	return returned, at
 }
 
-// withLapsed returns the view for charging amount again when a refunded or released charge later succeeds. Credits that
-// the attempt returned to a grant and that expired unspent are used first, so the customer does not pay twice. Credits
-// that were already written off are restored by a BREAKAGE entry with a positive amount.
+// withLapsed returns the view in which to charge the amount again when a refunded or released charge later succeeds.
+// The refund or release returned credits to their grants, and some may since have expired unspent. Those credits pay
+// first, so that the customer does not pay twice. If they were already written off, a BREAKAGE entry with a positive
+// amount restores them.
 func (v *View) withLapsed(c *Command, a *Attempt, amount int64) (*View, *Rejection) {
 	if !v.Format3 || v.Bucket.Grants == nil {
 		return v, nil
@@ -64,7 +65,7 @@ func (v *View) withLapsed(c *Command, a *Attempt, amount int64) (*View, *Rejecti
 		if want <= 0 || !g.Expired(v.Now) {
 			continue
 		}
-		restored, unbooked := b.takeLapsed(&g, want, at, v.Now)
+		restored, inBalance := b.takeLapsed(&g, want, at, v.Now)
 		if restored > 0 {
 			en := Entry{
 				Seq: b.Seq + 1, Type: EntryBreakage, Delta: Balances{Funded: restored, Available: restored},
@@ -76,34 +77,36 @@ func (v *View) withLapsed(c *Command, a *Attempt, amount int64) (*View, *Rejecti
 			}
 			b.Balances, b.Seq, w.restored = en.After, en.Seq, append(w.restored, en)
 		}
-		if g.Amount = restored + unbooked; g.Amount > 0 {
-			w.ineligible, w.prepaid, amount = w.ineligible-unbooked, append(w.prepaid, g), amount-g.Amount
+		if g.Amount = restored + inBalance; g.Amount > 0 {
+			w.ineligible, w.prepaid, amount = w.ineligible-inBalance, append(w.prepaid, g), amount-g.Amount
 		}
 	}
 	return &w, nil
 }
 
-// takeLapsed takes up to want expired credits of grant g. returned is when the charge returned them to the grant.
-// restored is the part that a BREAKAGE entry has already written off, and unbooked is the part still in the balance.
-func (b *Bucket) takeLapsed(g *Grant, want int64, returned, now time.Time) (restored, unbooked int64) {
+// takeLapsed takes up to the wanted amount from the expired credits of grant g. returnedAt is when the charge returned
+// those credits to the grant. It returns the amount taken in two parts: the credits that a BREAKAGE entry has already
+// written off, and the credits that are still in the balance.
+func (b *Bucket) takeLapsed(g *Grant, want int64, returnedAt, now time.Time) (restored, inBalance int64) {
 	matches := func(o Grant) bool { return o.Seq == g.Seq && o.Expired(now) && !o.Expires.Before(g.Expires) }
 	recorded := len(b.Lapsed) == MaxLapsed || slices.ContainsFunc(b.Lapsed, matches)
 	for i := range b.Grants {
 		if o := &b.Grants[i]; matches(*o) && o.Amount > 0 {
-			part := min(want-unbooked, o.Amount)
-			o.Amount, unbooked = o.Amount-part, unbooked+part
+			part := min(want-inBalance, o.Amount)
+			o.Amount, inBalance = o.Amount-part, inBalance+part
 			b.Lapsed = recordLapse(b.Lapsed, o, 0)
 		}
 	}
-	if !recorded && g.Expired(returned) {
-		// Format 2 does not record lapsed credits, but credits returned after the expiry cannot have been spent.
-		return want - unbooked, unbooked
+	if !recorded && g.Expired(returnedAt) {
+		// There is no record of the lapse, because store format 2 keeps none. But credits that were returned after the
+		// grant expired cannot have been spent, so all of them must have lapsed.
+		return want - inBalance, inBalance
 	}
 	for i := range b.Lapsed {
 		if l := &b.Lapsed[i]; matches(*l) {
-			part := min(want-unbooked-restored, l.Amount)
+			part := min(want-inBalance-restored, l.Amount)
 			l.Amount, restored = l.Amount-part, restored+part
 		}
 	}
-	return restored, unbooked
+	return restored, inBalance
 }

@@ -17,16 +17,17 @@ type Plan struct {
 	Name, Key string
 	// Cycle defines the periods. Its Per is PerLifetime for a single grant.
 	Cycle Cycle
-	// Amount is granted each period, with Priority and Kinds. Up to Rollover unspent credits pass to the next period.
+	// Amount is granted each period, as a grant with this Priority and Kinds. Rollover is the maximum number of unspent
+	// credits that are carried into the next period.
 	Amount, Rollover int64
 	Priority         uint16
 	Kinds            []string
 	// Ends is the time after which no new period starts, or the expiry of a single grant. Zero means never.
 	Ends time.Time
-	// Next is the end of the current period, or the start of the first.
+	// Next is when the next period starts, or the first period if none has started yet.
 	Next time.Time
-	// Current identifies the grant of the current period by Seq and Key, and holds its initial Amount. It is zero
-	// before the first period, except that a single grant is assigned its Seq in advance.
+	// Current is the grant of the current period. Only its Seq, Key and initial Amount are set. It is zero before the
+	// first period, except that a single grant already has its Seq and Key.
 	Current Grant
 }
 
@@ -91,8 +92,8 @@ func scheduleGrant(v *BudgetView, c *Command, expires time.Time) BudgetDecision 
 	return d.save(v, c)
 }
 
-// setPlan creates a plan or replaces its terms. A new plan grants the current period in full, but no earlier ones. A
-// change applies from the next period, or starts a new period now if it is immediate.
+// setPlan creates a plan or replaces its terms. A new plan grants the full amount for the current period, and nothing
+// for earlier periods. New terms apply from the next period. With Terms.Immediate, that period starts now.
 func setPlan(v *BudgetView, c *Command) BudgetDecision {
 	t := c.Terms
 	if r := cmp.Or(v.Budget.checkCurrency(c), checkFuture("end_time", t.Ends, v.Now)); r != nil {
@@ -116,7 +117,7 @@ func setPlan(v *BudgetView, c *Command) BudgetDecision {
 		}
 	case t.Immediate:
 		p.Next = v.Now
-		if b.Amendment(p.Current.Seq) == nil { // an amended plan grant is already void
+		if b.Amendment(p.Current.Seq) == nil { // skip a voided grant; voiding is the only other way to amend a plan's grant
 			b.setExpiry(p.Current.Seq, v.Now, v.Now)
 		}
 	}

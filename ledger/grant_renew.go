@@ -6,12 +6,12 @@ import (
 )
 
 const (
-	// RenewalSpread is the longest delay between the end of a plan's period and its renewal by the expiry scanner.
-	// Commands and reads apply due renewals themselves, so the scanner can spread wallets with the same period end over
-	// this interval.
+	// RenewalSpread is the longest delay between the end of a plan's period and its renewal by the expiry scanner. The
+	// scanner delays each wallet by a different amount, to spread the load when many periods end at once. The delay is
+	// invisible to users, because commands and reads apply due renewals themselves.
 	RenewalSpread = 15 * time.Minute
-	// maxCatchUp bounds the periods that one renewal grants, and so the size of its transaction. Further missed periods
-	// are skipped.
+	// maxCatchUp is the maximum number of missed periods for which one renewal grants credits. It bounds the size of
+	// the renewal's transaction. Further missed periods are skipped.
 	maxCatchUp = 1000
 )
 
@@ -25,8 +25,8 @@ type Due struct {
 // Equal reports whether d and o have the same grant and time.
 func (d Due) Equal(o Due) bool { return d.Seq == o.Seq && d.At.Equal(o.At) }
 
-// DueTimes returns the times at which the expiry scanner must process the wallet. The grant of a plan's current period
-// has no time of its own, because it expires when the plan renews.
+// DueTimes returns the times at which the expiry scanner must process the wallet: grant expiries and plan renewals. The
+// expiry of a plan's current grant is not listed separately, because the plan's renewal handles it.
 func (b *Bucket) DueTimes() (due []Due) {
 	plans := b.Plans()
 	for i := range b.Grants {
@@ -82,7 +82,7 @@ func (d *walletDecision) renew(now time.Time) {
 	b := d.wallet[0]
 	for n, i := 1, b.duePlan(now); i >= 0; n, i = n+1, b.duePlan(now) {
 		p := &b.Wallet.Plans[i]
-		previous, carried := p.Current.Seq, d.endPeriod(p)
+		previousSeq, carried := p.Current.Seq, d.endPeriod(p)
 		if !p.Renews() {
 			b.Wallet.Plans = slices.Delete(b.Wallet.Plans, i, i+1)
 			continue
@@ -99,13 +99,13 @@ func (d *walletDecision) renew(now time.Time) {
 		}
 		_, p.Next = p.Cycle.Window(start)
 		g.Seq, g.Expires, g.Key = 0, p.Next, p.Name+"/"+start.In(location(p.Cycle.Zone)).Format(time.DateOnly)
-		p.Current = d.issue(g, p.Amount, carried, previous)
+		p.Current = d.issue(g, p.Amount, carried, previousSeq)
 	}
 	slices.SortFunc(b.Grants, compareGrants)
 }
 
 // endPeriod removes the grant of a plan's current period and writes off the credits that do not roll over. It returns
-// the credits that do, which remain in the balance.
+// the amount that rolls over, which stays in the wallet's balance.
 func (d *walletDecision) endPeriod(p *Plan) (carried int64) {
 	if !p.Recurring() || p.Current.Seq == 0 {
 		return 0
@@ -131,10 +131,10 @@ func (d *walletDecision) endPeriod(p *Plan) (carried int64) {
 	return carried
 }
 
-// issue adds grant g with the given amount, plus the credits carried over from the grant with Seq previous. As with
-// a FUND, the amount first repays debt. It is reduced if the wallet's sums would overflow. issue returns the grant's
-// Seq, Key and total.
-func (d *walletDecision) issue(g Grant, amount, carried int64, previous uint64) Grant {
+// issue adds the grant g with the given amount, plus the credits carried over from the grant whose Seq is previousSeq.
+// As with a FUND, the amount first repays debt. The amount is reduced if it would overflow the wallet's balances. The
+// returned Grant has only its Seq, Key and total Amount set.
+func (d *walletDecision) issue(g Grant, amount, carried int64, previousSeq uint64) Grant {
 	b, c, owed := d.wallet[0], &Command{}, int64(0)
 	amount = min(amount, MaxSum-b.Funded)
 	if len(g.Kinds) == 0 {
@@ -148,7 +148,7 @@ func (d *walletDecision) issue(g Grant, amount, carried int64, previous uint64) 
 	}
 	d.record(c, EntryIssue, amount-owed, g.Seq, g.Key)
 	if carried > 0 {
-		d.record(c, EntryRollover, -carried, previous, g.Key)
+		d.record(c, EntryRollover, -carried, previousSeq, g.Key)
 		d.record(c, EntryRollover, carried, g.Seq, g.Key)
 	}
 	g.Amount = amount - owed + carried
@@ -157,9 +157,10 @@ func (d *walletDecision) issue(g Grant, amount, carried int64, previous uint64) 
 	return Grant{Seq: g.Seq, Key: g.Key, Amount: amount + carried}
 }
 
-// imminentRenewal returns the time of the next plan renewal if it is within an hour, and otherwise zero. A scanner that
-// arrives just before a renewal must retry, because its clock has stepped back. A distant renewal means that a command
-// has already renewed the plan.
+// imminentRenewal returns the time of the next plan renewal if it is within an hour, and otherwise zero.
+//
+// It distinguishes two reasons why the scanner may find no renewal due. If the renewal is imminent, the clock has
+// stepped back, and the scanner must retry. If it is further away, a command has already renewed the plan.
 func (b *Bucket) imminentRenewal(now time.Time) time.Time {
 	if i := b.duePlan(now.Add(time.Hour)); i >= 0 {
 		return b.Wallet.Plans[i].Next

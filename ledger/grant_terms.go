@@ -40,8 +40,8 @@ func (c *Command) terms() Terms {
 // onGrants reports whether o acts on one of a wallet's grants or plans.
 func (o Op) onGrants() bool { return o >= OpVoidGrant && o <= OpEndPlan }
 
-// ApprovedAs returns the operation whose approval rules also cover o: FUND for commands that add or prolong credits,
-// and DEFUND for a void. For other commands it returns o.
+// ApprovedAs returns the operation whose approval rules also apply to o: FUND for commands that add or prolong credits,
+// and DEFUND for voiding a grant. For other commands it returns o.
 func (o Op) ApprovedAs() Op {
 	switch o {
 	case OpSetPlan, OpUpdateGrant:
@@ -60,7 +60,7 @@ func (c *Command) NamedGrant() string {
 	return ""
 }
 
-// creditFeature names the credit feature of the command that requires store format 3, or returns "".
+// creditFeature is the part of [Command.Format3Feature] that covers wallets, grants and charges.
 func (c *Command) creditFeature() string {
 	switch {
 	case c.Op.onGrants():
@@ -152,8 +152,8 @@ func checkFuture(field string, t, now time.Time) *Rejection {
 	return Invalid(field, formatTime(t), "after "+formatTime(now), "is in the past")
 }
 
-// grantExpiry returns the expiry of a grant with the given terms that is created at now, or zero if it has none. A
-// lifetime counts from the start.
+// grantExpiry returns the expiry of a grant that is created now, or zero if the grant never expires. A nonzero lifetime
+// counts from the grant's start time, or from now if it has none.
 func grantExpiry(t Terms, lifetime time.Duration, now time.Time) time.Time {
 	switch {
 	case lifetime == 0:

@@ -17,14 +17,14 @@ type Change struct {
 // FieldChange holds the old and new value of a field.
 type FieldChange struct{ Field, From, To string }
 
-// ChangeOf returns the change made by the command with receipt r. before is the receipt of the previous change, or
-// nil.
-func (b *Budget) ChangeOf(key string, r, before *BudgetReceipt) Change {
+// ChangeOf returns the change that a command made to the budget, given the command's idempotency key and its receipt r.
+// prevReceipt is the receipt of the previous change, or nil if there was none.
+func (b *Budget) ChangeOf(key string, r, prevReceipt *BudgetReceipt) Change {
 	c := Change{Key: key, BudgetReceipt: *r}
 	prev := BudgetReceipt{State: BudgetOpen, Epoch: Epoch{Buckets: uint16(b.FirstBuckets())}}
 	definition := b.FirstTexts()
-	if before != nil {
-		prev, definition = *before, before.Texts()
+	if prevReceipt != nil {
+		prev, definition = *prevReceipt, prevReceipt.Texts()
 	}
 	addChange := func(field, from, to string) {
 		if from != to {
@@ -62,8 +62,9 @@ func (b *Budget) FirstTexts() []string {
 	return texts
 }
 
-// RequestedTexts returns the budget's field values after the receipt's request, given those before it. Both are in the
-// form of [Budget.Texts], and only an UPDATE changes them. Asked returns false if the request cannot be decoded.
+// RequestedTexts applies the receipt's request to the given field values of a budget, and returns the new values. Both
+// lists are in the form of [Budget.Texts]. Only an UPDATE changes the values. RequestedTexts returns false if the
+// request cannot be decoded.
 func (r *BudgetReceipt) RequestedTexts(before []string) ([]string, bool) {
 	if r.Op != OpUpdate {
 		return before, true
@@ -85,8 +86,8 @@ func (r *BudgetReceipt) RequestedTexts(before []string) ([]string, bool) {
 	return after, true
 }
 
-// CheckDefinition returns an error if the budget differs from its Create request and later updates. updated holds the
-// field values after those updates, in the form of [Budget.Texts].
+// CheckDefinition returns an error if the budget differs from what its Create request and later updates imply. The
+// argument holds the field values after those updates, in the form of [Budget.Texts].
 func (b *Budget) CheckDefinition(updated []string) error {
 	c := Command{Op: OpCreate, Budget: b.ID, Kind: b.Kind, Currency: b.Currency, Buckets: b.FirstBuckets(), Policy: b.Policy, Limits: b.Limits}
 	actual, _ := decodeFields(OpCreate, c.Canonical())

@@ -17,19 +17,18 @@ const (
 	// Unallocated is the index of the extra bucket that receives reversals after a budget is closed. No order is
 	// routed to it.
 	Unallocated = MaxBuckets
-	// MaxSum bounds each of a bucket's sums, so that the sums of a whole
-	// budget always fit an int64.
+	// MaxSum bounds each balance of a bucket, so that the total over all buckets of a budget always fits in an int64.
 	MaxSum = math.MaxInt64 / (MaxBuckets + 1)
 	// MaxAttempts is the maximum number of attempts per benefit of an order.
 	MaxAttempts = 16
-	// MaxReceipts is the number of receipts after which an attempt accepts only a final commit, a release, a reclaim,
-	// a refund of the whole remainder, or a reinstatement. Those may add another MaxReceipts.
+	// MaxReceipts is the number of receipts after which an attempt accepts only a final commit, a release, a reclaim, a
+	// refund of the whole remainder, or a reinstatement. Those commands are accepted up to 2*MaxReceipts.
 	MaxReceipts = 64
 	// MaxRepeats is the number of receipts after which an attempt rejects Extend, partial Commit and Reclaim with an
 	// amount.
 	MaxRepeats = 32
-	// MaxRowReceipts bounds the receipts of all attempts of one benefit, and
-	// with them the size of its row.
+	// MaxRowReceipts bounds the total number of receipts in all attempts of one benefit, and thereby the size of the
+	// benefit's row.
 	MaxRowReceipts = 3 * MaxReceipts
 	// MaxEarlierBytes is the approximate row size above which no new attempt is accepted. It ensures that the row
 	// fits in a store value even if the next attempt has the maximum size.
@@ -92,8 +91,8 @@ type OrderKey struct {
 // String returns "order/benefit", without the tenant.
 func (k OrderKey) String() string { return k.Order + "/" + k.Benefit }
 
-// EveryTenant is the wildcard tenant in access rules. No budget or wallet can be created under it. It is otherwise a
-// valid identifier, so that existing data under that name stays accessible.
+// EveryTenant is the wildcard tenant in access rules. No new budget or wallet can be created under this name. Other
+// commands accept it as a tenant, so that data that already exists under it stays accessible.
 const EveryTenant = "*"
 
 // CheckTenant validates the name of a new tenant.

@@ -27,8 +27,8 @@ type Attribute struct{ Name, Value string }
 // subjectSeparator joins the values of a subject. It is a control character, so no value contains it.
 const subjectSeparator = "\x1f"
 
-// Limit caps the usage of each subject, such as a customer, per period across all budgets and wallets that list it.
-// Usage is the held and committed amount less refunds.
+// Limit caps how much each subject, such as a customer, may use per period. Usage is counted across all budgets and
+// wallets that list the limit, and is the held and committed amount less refunds.
 type Limit struct {
 	Tenant, Name string
 	// Created distinguishes the limit from an earlier one with the same name.
@@ -39,8 +39,8 @@ type Limit struct {
 	By []string
 	// Fold compares attribute values without regard to case, surrounding white space or Unicode form.
 	Fold bool
-	// SkipMissing exempts commands that lack an attribute in By, such as the orders of guests, instead of rejecting
-	// them.
+	// SkipMissing exempts a command from the limit if it lacks one of the attributes in By, as a guest's order might.
+	// Without SkipMissing, such a command is rejected.
 	SkipMissing bool
 	// Max is the maximum per subject and period. Exceptions override it for individual subjects.
 	Max        int64
@@ -88,7 +88,7 @@ type Use struct {
 	// Created is the limit's creation time. Window is the start of the period that the use counts in; releases and
 	// refunds are credited to that period.
 	Created, Window time.Time
-	// Of is a bit mask that selects the attempt's attributes that identify the subject.
+	// Of is a bit mask over the attempt's attributes. Bit i is set if attribute i is part of the subject.
 	Of uint8
 	// Money is set if the limit counts amounts rather than uses.
 	Money bool
@@ -96,8 +96,8 @@ type Use struct {
 	Fold bool
 }
 
-// Count returns the leg's usage of the limit: its held and net committed amount, or 1 if the limit counts uses and
-// that amount is positive.
+// Count returns the leg's usage of the limit. For a monetary limit, that is the held and committed amount less refunds.
+// For a limit on uses, it is 1 if that amount is positive, and otherwise 0.
 func (u *Use) Count(l *Leg) int64 {
 	n := l.Held + l.Committed - l.Reversed
 	if !u.Money && n > 0 {
@@ -199,8 +199,8 @@ func (r *LimitReached) String() string {
 	return text
 }
 
-// checkUsage returns a rejection that lists every limit that would be exceeded, or nil. wanted[i] is the additional
-// usage of limits[i]; zero or less always passes.
+// checkUsage returns a rejection that lists every limit that would be exceeded, or nil. additional[i] is the usage to
+// add to limits[i]; zero or less always passes.
 func checkUsage(limits []LimitView, additional []int64, attributes []Attribute, now time.Time) *Rejection {
 	var reached []LimitReached
 	for i := range limits {

@@ -12,11 +12,12 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// fold returns the form in which a folding limit compares an attribute value: in Unicode normalization form KC, case
-// folded, and without invisible format characters or surrounding white space. A result that has grown beyond
+// fold normalizes an attribute value for a limit with Limit.Fold set. The result is in Unicode normalization form KC,
+// case folded, and without invisible format characters or surrounding white space. A result that is longer than
 // MaxIDBytes is replaced by its digest.
 //
-// Counter keys depend on the result, so the rule must never change. Unicode keeps it stable for assigned characters.
+// Stored counter keys depend on the result, so this function must never change. Unicode guarantees that the
+// normalization and case folding of an assigned character stay the same in later versions.
 func fold(value string) string {
 	if !strings.ContainsFunc(value, func(c rune) bool { return c >= utf8.RuneSelf }) {
 		return strings.ToLower(strings.TrimSpace(value))
@@ -34,7 +35,8 @@ func fold(value string) string {
 	return folded
 }
 
-// Folded returns a copy of exceptions in the form that l stores and compares them.
+// Folded returns a copy of the exceptions in the form in which l stores them: if l.Fold is set, their attribute values
+// are folded.
 func (l *Limit) Folded(exceptions []Exception) []Exception {
 	out := slices.Clone(exceptions)
 	for i := 0; l.Fold && i < len(out); i++ {
@@ -46,7 +48,8 @@ func (l *Limit) Folded(exceptions []Exception) []Exception {
 	return out
 }
 
-// Format3Feature names the option of l that requires store format 3, or returns "".
+// Format3Feature returns a description of the option that makes l require store format 3, or "" if l has no such
+// option.
 func (l *Limit) Format3Feature() string {
 	switch {
 	case l.Fold:

@@ -25,11 +25,12 @@ func checkAmount(field string, v int64) *Rejection {
 
 // CheckUnit checks that c is a three-letter code or a custom unit. A custom unit, such as CREDIT, has 4 to 12
 // upper-case letters, digits or underscores and starts with a letter, so it cannot be confused with a mistyped code.
-// Any three-letter code passes, because a budget keeps working after ISO 4217 withdraws its currency. That suffices
-// for commands and facts, whose currency is compared with the budget's.
 //
-// A code or unit followed by a slash and a digit, such as USD/6, is a custom unit with that many decimals. The
-// decimals are part of the name, so amounts of different scales are never compared.
+// Any three-letter code passes, so that a budget keeps working after ISO 4217 withdraws its currency. A wrong code in a
+// command or fact is still caught later, when it is compared with the budget's currency.
+//
+// A code or unit followed by a slash and a digit, such as USD/6, is a custom unit with that many decimals. The decimals
+// are part of the name, so amounts of different scales are never compared.
 func CheckUnit(field, c string) *Rejection {
 	name, decimals, scaled := strings.Cut(c, "/")
 	if len(name) < 3 || len(c) > 12 {

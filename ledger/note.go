@@ -24,7 +24,8 @@ func (n *Noted) Command() Command {
 	}
 }
 
-// Freeze returns the command that freezes the budget because of the note. It also takes effect once.
+// Freeze returns the command that freezes the budget because of the note. Its key is derived from the note, so it takes
+// effect once.
 func (n *Noted) Freeze() Command {
 	c := n.Command()
 	c.Op, c.ID = OpFreeze, KeyGate+strings.TrimPrefix(c.ID, KeyNote)
@@ -32,8 +33,8 @@ func (n *Noted) Freeze() Command {
 }
 
 // Acknowledge returns the command with which an operator acknowledges a problem that cannot be repaired, such as a
-// corrupt ledger. It writes a NOTE entry, is subject to the approval policy, and takes effect once per digest of the
-// reviewed findings.
+// corrupt ledger. The arguments name the problem and give the digest of the findings that the operator reviewed. The
+// command writes a NOTE entry, is subject to the approval policy, and takes effect once per digest.
 func Acknowledge(b BudgetID, about, digest string) Command {
 	return Command{
 		Op: OpNote, Budget: b, Correlation: Truncate(about, MaxIDBytes),

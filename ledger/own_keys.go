@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Prefixes of the idempotency keys of internal budget commands. A caller could block such a command by using its key
-// first, which [Command.AcceptCallerKey] prevents.
+// Prefixes of the idempotency keys of internal budget commands. [Command.AcceptCallerKey] keeps callers from using such
+// keys, because a caller who used one first would block the internal command.
 const (
 	KeyIntegrity = "integrity:"
 	KeyRebalance = "rebalance:"
@@ -22,8 +22,9 @@ const (
 var (
 	// reservedPrefixes are for internal keys only.
 	reservedPrefixes = []string{KeyIntegrity, KeyRebalance, KeyAdapt}
-	// sharedPrefixes may also be used by callers. Such a key is internal only if it matches internalKeyPattern or
-	// names a transfer, so each new kind of internal key must end in a hash.
+	// sharedPrefixes are used by internal keys, but callers may use them too. A key with such a prefix is internal only
+	// if it matches internalKeyPattern or names a transfer. Any new kind of internal key must therefore end in a hash,
+	// as the keys in that pattern do.
 	sharedPrefixes     = []string{KeyThreshold, KeyNote, KeyGate, KeyArchive, KeyTransfer}
 	internalKeyPattern = regexp.MustCompile(`^(threshold|note|gate):.*:[0-9a-f]{16}$|^archive:[0-9]+:[0-9a-f]{64}$`)
 )
@@ -82,6 +83,6 @@ func (c *Command) UsesSharedPrefix() bool {
 	return c.Op.OnBudget() && hasAnyPrefix(c.ID, sharedPrefixes) && !isInternalKey(c.ID)
 }
 
-// FromFormat1 reports whether release 0.1.0 wrote the receipt, which then has no policy. That release had no internal
-// keys under the shared prefixes.
+// FromFormat1 reports whether the receipt was written by release 0.1.0, whose receipts have no policy. That release had
+// no internal keys with the prefixes in sharedPrefixes, so any such key in its receipts is a caller's.
 func (r *BudgetReceipt) FromFormat1() bool { return r.Policy.MaxLifetime == 0 }

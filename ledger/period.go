@@ -3,7 +3,7 @@ package ledger
 import (
 	"sync"
 	"time"
-	_ "time/tzdata" // an image may have no files of time zones, and all nodes must agree on what a day is
+	_ "time/tzdata" // embedded, because a container image may lack time zone files and all nodes must agree
 )
 
 // Period is how often a limit resets.

@@ -45,9 +45,9 @@ type Move struct {
 	Amount   int64
 }
 
-// PlanSpread returns the moves that spread the available balances evenly over buckets 0 to active-1 and empty the
-// others. The remainder goes to the first buckets. It returns fewer moves than there are buckets, and none if a
-// balance is negative.
+// PlanSpread returns the moves that spread the available balances evenly over the active buckets, which come first in
+// the slice, and empty the remaining buckets. If the total does not divide evenly, the first buckets get one more unit
+// each. There are fewer moves than buckets, and none if a balance is negative.
 func PlanSpread(available []int64, active int) []Move {
 	total := int64(0)
 	for _, v := range available {

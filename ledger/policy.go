@@ -11,13 +11,13 @@ type Policy struct {
 	Exhaustion    Exhaustion
 	OnUnavailable OnUnavailable
 	OverCommit    OverCommit
-	// ReversalSink takes reversals after the budget was closed. Zero means
-	// the budget's own unallocated bucket.
+	// ReversalSink is the budget that receives this budget's refunds once this budget is closed. If it is zero, they go
+	// to this budget's unallocated bucket.
 	ReversalSink BudgetID
 	// MaxLifetime bounds the time from a reservation's creation to its expiry, including extensions.
 	MaxLifetime time.Duration
-	// Overdraft and DebtCap are how many minor units a wallet's available balance may go below zero, for new charges
-	// and for delivered work respectively; see [Policy.Debt].
+	// Overdraft is how many minor units a new charge may take a wallet's available balance below zero. DebtCap is the
+	// same limit for work that was already delivered; see [Policy.Debt].
 	Overdraft, DebtCap int64
 	// RefundGrace is how long credits refunded to an expired grant remain valid. With 0 they expire immediately.
 	RefundGrace time.Duration
@@ -104,13 +104,14 @@ var budgetFields = [...]budgetField{
 	fieldOf("policy.refund_grace_ms", func(b *Budget) *time.Duration { return &b.Policy.RefundGrace }, milliseconds),
 }
 
-// Number of budgetFields in version 1 of each canonical request.
+// The number of leading elements of budgetFields that version 1 of the canonical form includes, by command.
 const (
 	createFieldsV1 = 7  // CREATE
 	updateFieldsV1 = 13 // UPDATE
 )
 
-// walletFieldsFrom is the index of the first wallet field in budgetFields. CREATE encodes those separately.
+// walletFieldsFrom is the index in budgetFields of the first field that applies only to wallets. The canonical form of
+// CREATE has those fields in different positions.
 const walletFieldsFrom = 16
 
 func formatInt32(v int32) string { return itoa(int64(v)) }

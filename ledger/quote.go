@@ -132,8 +132,8 @@ func (q *Quote) total() (sum int64) {
 	return sum
 }
 
-// validateCommitQuote checks that a Commit's quote is well formed. Its total depends on the attempt, and is checked by
-// requote.
+// validateCommitQuote checks that a Commit's quote is well formed. It does not check the quote's total, which depends
+// on the attempt; requote does that later.
 func (c *Command) validateCommitQuote() *Rejection {
 	switch {
 	case c.Quote == nil:
@@ -246,8 +246,9 @@ func (r *Receipt) ByLines() bool {
 	return r.Op == OpReverse && requestField(r.Op, r.Request, "lines") != ""
 }
 
-// SameQuote reports whether two attempts were reserved with identical quotes that have an ID, which means that one
-// benefit is held twice. A quote covers a single benefit, so two vouchers of equal amount have different quotes.
+// SameQuote reports whether two attempts were reserved with identical quotes that have a quote ID. If so, the same
+// benefit is held twice: each quote covers a single benefit, so even two vouchers of equal amount have different
+// quotes.
 func SameQuote(a, b *Attempt) bool {
 	quoteFields := func(a *Attempt) []string {
 		rc := a.receipt(OpReserve, "")

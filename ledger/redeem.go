@@ -42,14 +42,14 @@ func CodeReasons() []CodeReason { return slices.Sorted(maps.Keys(codeReasons)) }
 // Describe returns a sentence for support staff, such as "code SAVE20 has expired".
 func (r CodeReason) Describe(code string) string { return "code " + code + " " + codeReasons[r] }
 
-// Recorded reports whether a rejection for this reason is stored with the attempt. These reasons are temporary, and a
-// delayed duplicate must not redeem the code after the caller has seen a rejection.
+// Recorded reports whether a rejection for this reason is stored with the attempt. It is stored if the reason can go
+// away, because a delayed duplicate could otherwise redeem the code after the caller has seen a rejection.
 func (r CodeReason) Recorded() bool {
 	return r == CodeUsedUp || r == CodeCustomerLimit || r == CodeNotStarted
 }
 
-// RefuseCode returns the rejection for a coupon code. Only the CodeReason field depends on reason, so that shoppers
-// cannot tell reasons apart.
+// RefuseCode returns the rejection for a coupon code. The message is the same for every reason, so that shoppers cannot
+// tell the reasons apart. Only the CodeReason field differs.
 func RefuseCode(reason CodeReason) *Rejection {
 	return &Rejection{Code: CodeRefused, Field: "code", Message: "is not valid for this order", CodeReason: reason}
 }
@@ -83,8 +83,8 @@ type CodeView struct {
 }
 
 // checkCode returns nil if the command has no coupon code or its code can be redeemed. Otherwise it returns a
-// rejection, or a request to load the code. It must precede every check of the budget, because their rejections would
-// reveal that the code exists.
+// rejection, or a request to load the code. It must run before any check of the budget, because a rejection by the
+// budget would reveal that the code exists.
 func checkCode(v *View, c *Command, a *Attempt) *Decision {
 	switch {
 	case c.CodeID == "":

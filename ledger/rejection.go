@@ -349,7 +349,7 @@ type Rejection struct {
 	Replayed bool
 	// Spent is the result of the command that spent the reservation's money, if that caused the rejection.
 	Spent *Result
-	// Instead is advice on what to do instead. If set, it replaces the code's generic advice.
+	// Instead is advice that is specific to this rejection. If set, it replaces the code's generic advice.
 	Instead string
 	// Cause is logged but never sent to clients.
 	Cause error

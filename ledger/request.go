@@ -59,8 +59,8 @@ func (r *Receipt) Partial() bool { return requestField(r.Op, r.Request, "partial
 func (r *Receipt) ReclaimsAll() bool { return r.Op == OpReclaimCharge || r.hasAddedValues("0") }
 
 // ImpliedRequest reconstructs the canonical request for the common case: a command without options that moved exactly
-// the requested amount. The store omits such requests from receipts to save space. ImpliedRequest reads neither
-// r.Request nor a.Receipts.
+// the requested amount. To save space, the store omits a receipt's request if it equals this result. ImpliedRequest
+// reads neither r.Request nor a.Receipts.
 //
 // Stored rows depend on the result, so it must never change.
 func (r *Receipt) ImpliedRequest(a *Attempt) []byte {

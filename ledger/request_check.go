@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// CheckRequest returns an error if the receipt's stored request is malformed or inconsistent with its outcome. A
-// corrupt request would reject the caller's retry, or match a different command.
+// CheckRequest returns an error if the receipt's stored request is malformed or inconsistent with its outcome. With a
+// corrupt request, the caller's retry would be rejected, or a different command would be taken for a retry.
 func (r *Receipt) CheckRequest(a *Attempt) error {
 	if r.Void {
 		if len(r.Request) != 0 {

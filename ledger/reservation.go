@@ -137,7 +137,7 @@ func (r *Receipt) size() int {
 	return n
 }
 
-// holder returns an attempt other than n that holds money, or nil.
+// holder returns an attempt that holds money and whose number is not n, or nil if there is none.
 func (r *Reservation) holder(n uint32) *Attempt {
 	for i := range r.Attempts {
 		if a := &r.Attempts[i]; a.Number != n && a.State.HoldsMoney() {
@@ -221,8 +221,8 @@ func (a *Attempt) lastSpending() *Receipt {
 	return nil
 }
 
-// Returned returns the maximum that Reclaim may take: the released or expired amount not yet reclaimed. It excludes
-// the remainder that a final Commit released, because that commit determined the benefit's final cost.
+// Returned returns the maximum that Reclaim may take: the amount that was released or expired and is not yet reclaimed.
+// The part of a hold that a final Commit left unspent does not count, because that Commit set the benefit's final cost.
 func (a *Attempt) Returned() int64 {
 	returned, released := a.Leg.Lapsed, false
 	for i := range a.Receipts {

@@ -7,8 +7,9 @@ import (
 )
 
 // Retrace recomputes the allocation and splits of a quoted attempt from its quote and receipts, for auditing. The
-// stored splits supply the lines and quantities of each refund. It returns an error if they or the quote do not match
-// the receipts. If legacyGrowth is set, commits after a refund are allocated as older versions did.
+// stored splits, keyed by refund ID, supply the lines and quantities of each refund. Retrace returns an error if the
+// stored splits or the quote do not match the receipts. If legacyGrowth is set, commits that follow a refund are
+// allocated as in older releases.
 func Retrace(attempt *Attempt, q *Quote, stored map[string]*Split, legacyGrowth bool) (*Allocation, map[string]*Split, error) {
 	rc := attempt.QuotedBy()
 	if rc == nil || !rc.hasAddedValues(q.canonical()...) {

@@ -21,8 +21,8 @@ func (b *Budget) Reached(total Balances, rate float64) []string {
 	return reached
 }
 
-// SecondsUntilExhausted returns the number of seconds until available is exhausted at the given rate, or +Inf if the
-// rate is not positive.
+// SecondsUntilExhausted returns the number of seconds until the available amount is used up at the given rate per
+// second, or +Inf if the rate is not positive.
 func SecondsUntilExhausted(available int64, rate float64) float64 {
 	if rate <= 0 {
 		return math.Inf(1)
@@ -30,8 +30,8 @@ func SecondsUntilExhausted(available int64, rate float64) float64 {
 	return max(0, float64(available)) / rate
 }
 
-// ThresholdCommand returns the command that records a reached threshold. Its key includes the threshold and the
-// funded total, so it takes effect once, and again after funds are added or removed.
+// ThresholdCommand returns the command that records that a budget has reached a threshold. Its key includes the
+// threshold and the funded total, so the alert is recorded once for each value of the funded total.
 func ThresholdCommand(b BudgetID, reached string, funded int64) Command {
 	return Command{Op: OpThreshold, Budget: b, ID: fmt.Sprintf(KeyThreshold+"%s:%d:%016x", reached, funded, Hash64(0, b.Tenant, b.Funder, b.Key))}
 }

@@ -5,14 +5,15 @@ import (
 	"strings"
 )
 
-// HomeAttribute is the attribute that names an order's home region. For a multi-region budget, only that region can
+// HomeAttribute is the attribute that names an order's home region. For a multi-region budget, only the home region can
 // open attempts, so no order is held in two regions and a customer's usage is counted in one place.
 const HomeAttribute = "home"
 
 // MaxRegionBytes is the maximum length of a region name.
 const MaxRegionBytes = 32
 
-// maxTransferID leaves room in an idempotency key for the names of two regions.
+// maxTransferID is the maximum length of Transfer.ID. The rest of the idempotency key holds a prefix and the names of
+// two regions.
 const maxTransferID = MaxIDBytes - len(KeyTransfer) - 2*MaxRegionBytes - 2
 
 // CheckRegion validates a region name.
@@ -26,38 +27,39 @@ func CheckRegion(field, name string) *Rejection {
 	return Invalid(field, Excerpt(name), fmt.Sprintf("1 to %d lower-case letters, digits and hyphens, such as eu-west", MaxRegionBytes), "is not a valid region name")
 }
 
-// Transfer identifies a movement of a shared budget's funds between regions: a DEFUND in the source and a FUND in the
-// destination, with the same idempotency key. Either ledger therefore shows the counterpart, and retries cannot
-// deliver the money twice.
+// Transfer identifies a movement of a shared budget's funds between regions. It consists of a DEFUND in the source
+// region and a FUND in the destination region, with the same idempotency key. The key links the two entries, and keeps
+// a retry from delivering the money twice.
 type Transfer struct{ From, To, ID string }
 
 // recoveryPrefix starts the IDs of transfers that take over a lost region's funds.
 const recoveryPrefix = "recovered-"
 
-// Recovery returns the transfer with which a region takes over a lost region's share of a budget. before is the total
-// already received from that region. If the lost region returns, it writes the funds off with a matching DEFUND, which
-// is not delivered again.
-func Recovery(b BudgetID, from, to string, before int64) Transfer {
-	return Transfer{From: from, To: to, ID: recoveryPrefix + transferSuffix(b, before)}
+// Recovery returns the transfer with which a region takes over a lost region's share of a budget. priorTotal is the
+// total already received from the lost region. If that region comes back, it writes the funds off with a matching
+// DEFUND, and no second FUND follows.
+func Recovery(b BudgetID, from, to string, priorTotal int64) Transfer {
+	return Transfer{From: from, To: to, ID: recoveryPrefix + transferSuffix(b, priorTotal)}
 }
 
 // rebalancePrefix starts the IDs of automatic transfers.
 const rebalancePrefix = "level-"
 
-// Levelling returns an automatic rebalancing transfer. before is the total already sent to that region, which makes
-// each plan take effect once.
-func Levelling(b BudgetID, from, to string, before int64) Transfer {
-	return Transfer{From: from, To: to, ID: rebalancePrefix + transferSuffix(b, before)}
+// Levelling returns an automatic transfer that rebalances a budget between regions. priorTotal is the total already
+// sent to the destination. It is part of the ID, so planning the same transfer twice moves the money only once.
+func Levelling(b BudgetID, from, to string, priorTotal int64) Transfer {
+	return Transfer{From: from, To: to, ID: rebalancePrefix + transferSuffix(b, priorTotal)}
 }
 
 // RemainderTransfer returns the transfer of the amount that a region still owes after its funds were partly taken over.
-func RemainderTransfer(b BudgetID, from, to string, before int64) Transfer {
-	return Transfer{From: from, To: to, ID: "rest-" + transferSuffix(b, before)}
+// priorTotal is the total already received from that region.
+func RemainderTransfer(b BudgetID, from, to string, priorTotal int64) Transfer {
+	return Transfer{From: from, To: to, ID: "rest-" + transferSuffix(b, priorTotal)}
 }
 
 // transferSuffix makes a transfer ID unique per budget, because a tenant's budgets share one key space.
-func transferSuffix(b BudgetID, before int64) string {
-	return fmt.Sprintf("%016x-%d", Hash64(0, b.Tenant, b.Funder, b.Key), before)
+func transferSuffix(b BudgetID, priorTotal int64) string {
+	return fmt.Sprintf("%016x-%d", Hash64(0, b.Tenant, b.Funder, b.Key), priorTotal)
 }
 
 // Recovered reports whether the funds were taken over from a lost region rather than sent.
@@ -98,9 +100,9 @@ func TransferOf(key string) (t Transfer, ok bool) {
 	return t, ok
 }
 
-// isManualTransfer reports whether an operator sends funds to another region or takes over a lost region's funds.
-// Unlike automatic transfers, these can require approval. The key alone is not enough to tell, because an operator
-// may reuse an automatic transfer's key to resend funds that the destination lost.
+// isManualTransfer reports whether the command is an operator's transfer of funds to another region, or an operator's
+// takeover of a lost region's funds. Unlike automatic transfers, these can require approval. The sender is checked as
+// well as the key, because an operator may reuse an automatic transfer's key to resend funds that the destination lost.
 func (c *Command) isManualTransfer() bool {
 	t, ok := TransferOf(c.ID)
 	switch {
@@ -156,8 +158,8 @@ func (b *Budget) checkHomeRegion(attributes []Attribute) *Rejection {
 	return r
 }
 
-// checkRegionChange rejects a region on a wallet, and any change to a region once it is set. prev is the previous
-// region.
+// checkRegionChange rejects the budget's region if the budget is a wallet, or if it changes a region that was already
+// set. prev is the region before the command.
 func (b *Budget) checkRegionChange(prev string) *Rejection {
 	switch {
 	case b.Kind == KindWallet && b.Policy.Region != "":

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Again is the kind of a duplicate request: a reused key, a normal retry or a very late retry.
+// Again classifies a duplicate request as a reused key, a normal retry or a very late retry.
 type Again uint8
 
 // Kinds of duplicate requests.
@@ -23,7 +23,8 @@ func (a Again) String() string { return duplicateKindNames[a] }
 // retryHorizon is the age beyond which a duplicate is unlikely to be a normal retry.
 const retryHorizon = time.Hour
 
-// AgainOf classifies the reply to a duplicate request. It returns 0 if the request was not a duplicate.
+// AgainOf returns the kind of duplicate that a request was, judging by its reply. It returns 0 if the request was not a
+// duplicate.
 func AgainOf(now time.Time, r *Reply) Again {
 	var rejection *Rejection
 	rejected := errors.As(r.Err, &rejection)
@@ -41,17 +42,19 @@ func AgainOf(now time.Time, r *Reply) Again {
 }
 
 const (
-	// windowIntervals is the averaging window in intervals: one day of five-minute intervals.
+	// windowIntervals is the number of intervals over which counts are averaged: one day, at five minutes each.
 	windowIntervals = 288
-	// minIntervals is the history required before a count can be anomalous, and minThreshold is the lowest threshold.
+	// minIntervals is the number of intervals that must be recorded before a count can be anomalous. A count of up to
+	// minThreshold is never anomalous.
 	minIntervals = 12
 	minThreshold = 20
 	// maxSigmas is the number of standard deviations above the mean that is still normal.
 	maxSigmas = 5
 )
 
-// Baseline is a baseline for anomaly detection: the weighted mean and variance of an event count per fixed interval (T.
-// Finch, Incremental calculation of weighted mean and variance, 2009). Spans is the number of intervals recorded.
+// Baseline tracks the usual number of events per fixed interval, for anomaly detection. It holds the weighted mean and
+// variance of the counts (T. Finch, "Incremental calculation of weighted mean and variance", 2009). Spans is the number
+// of intervals recorded.
 type Baseline struct {
 	Mean, Variance float64
 	Spans          int

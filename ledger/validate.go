@@ -129,7 +129,8 @@ func (c *Command) validateOpening() *Rejection {
 	return checkTTL(c.TTL)
 }
 
-// checkNoID rejects an ID on a command that happens once per attempt, where it would create a second idempotency key.
+// checkNoID rejects an ID on a command that may happen only once per attempt. The ID would be part of the idempotency
+// key, so a second command with another ID would not be recognized as a duplicate.
 func (c *Command) checkNoID(op Op) *Rejection {
 	if c.ID == "" {
 		return nil
@@ -243,7 +244,7 @@ func (c *Command) validateCreate() *Rejection {
 	return c.validatePolicy(^Changes(0))
 }
 
-// validatePolicy checks the command's policy and limits. given is the set of fields that the command supplies.
+// validatePolicy checks the command's policy and limits. The argument is the set of fields that the command supplies.
 func (c *Command) validatePolicy(given Changes) *Rejection {
 	if r := checkLimitNames(c.Limits); r != nil {
 		return r

@@ -75,8 +75,8 @@ func (b *Bucket) amend(a Amendment) {
 	b.Wallet.Amendments = append(list, a)
 }
 
-// Floor returns the lowest available balance that any policy has ever allowed for the bucket. policy is the current
-// policy's floor.
+// Floor returns the lowest available balance that any policy has ever allowed for the bucket, given the floor of the
+// current policy.
 func (b *Bucket) Floor(policy int64) int64 {
 	if b.Wallet == nil {
 		return policy
@@ -84,8 +84,8 @@ func (b *Bucket) Floor(policy int64) int64 {
 	return min(policy, -b.Wallet.MaxDebt)
 }
 
-// Overdraft returns the largest overdraft that any policy has ever allowed for the wallet. policy is the current
-// policy's overdraft.
+// Overdraft returns the largest overdraft that any policy has ever allowed for the wallet, given the overdraft of the
+// current policy.
 func (b *Bucket) Overdraft(policy int64) int64 {
 	if b.Wallet == nil {
 		return policy
@@ -111,8 +111,8 @@ func (d *walletDecision) save(v *BudgetView, c *Command) BudgetDecision {
 	return d.end(v, c, d.wallet[0].Grants)
 }
 
-// record is like add for an entry that cannot fail, because it changes no balance or removes no more than the grant
-// holds.
+// record is like [walletDecision.add] but does not check the new balances. Use it only for an entry that the caller
+// knows to be valid.
 func (d *walletDecision) record(c *Command, t EntryType, amount int64, grant uint64, cause string) {
 	en := Entry{Type: t, Delta: Balances{Funded: amount, Available: amount}, RefersTo: grant, Cause: cause, Correlation: c.Correlation}
 	en.After, _ = d.wallet[0].Add(en.Delta)

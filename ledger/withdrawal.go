@@ -6,15 +6,16 @@ import (
 )
 
 // withdrawalID is the ID of the receipt that records a late release; see [Attempt.Withdrawal]. The receipt is stored as
-// a void release, which every store format supports. It does not use the caller's ID, so a retry gets the same
-// rejection.
+// a voided release, because every store format can represent that. It has this fixed ID rather than the caller's, so
+// that a retry of the release gets the original rejection instead of VOIDED.
 const withdrawalID = "$withdrawn"
 
 // IsWithdrawal reports whether the receipt records a late release; see [Attempt.Withdrawal].
 func (r *Receipt) IsWithdrawal() bool { return r.Void && r.Op == OpRelease && r.ID == withdrawalID }
 
 // Withdrawal returns the receipt of a late release, or nil. A release is late if the hold had already expired or been
-// released by a fact. It is rejected and moves no money, but still removes the benefit from the order's cart.
+// released by a fact. A late release is rejected and moves no money, but it still removes the benefit from the order's
+// cart.
 func (a *Attempt) Withdrawal() *Receipt {
 	if rc := a.receipt(OpRelease, withdrawalID); rc != nil && rc.Void {
 		return rc

@@ -10,9 +10,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Admit decides whether the requested action may take effect now, and returns a rejection if not. requested describes
-// the action, its sender and the version of the object it affects. cur is the stored request with the same ID, or nil.
-// next, if not nil, replaces cur. Repeating a pending request changes nothing.
+// Admit decides whether the requested action may take effect now, and returns a rejection if not.
+//
+// The argument requested describes the action, its sender and the version of the object that it affects. cur is the
+// stored request with the same ID, or nil. If the result next is not nil, the caller must store it in place of cur.
+// Repeating a pending request changes nothing.
 func Admit(now time.Time, p *Policy, cur *Request, requested Request) (next *Request, rejection *ledger.Rejection) {
 	rule := p.ruleFor(&requested)
 	if rule == nil {
@@ -61,7 +63,8 @@ func (r *Request) submit(now time.Time, cur *Request) (*Request, *ledger.Rejecti
 	return r, r.approvalRequired()
 }
 
-// markDone returns a copy of the request in state DONE. person is the user who ran it without approval, if any.
+// markDone returns a copy of the request in state DONE. If a user who needs no approval ran the command directly,
+// person names that user; otherwise it is empty.
 func (r *Request) markDone(now time.Time, person string) *Request {
 	next := *r
 	next.State = Done
@@ -69,7 +72,7 @@ func (r *Request) markDone(now time.Time, person string) *Request {
 	return &next
 }
 
-// Voided is the reason of a request that ended because Resolve voided its command.
+// Voided is the reason that is recorded when a request ends because Resolve voided its command.
 const Voided = "the command was voided, and can never take effect"
 
 // TerminalReason returns the reason why a command with this rejection can never take effect, or "" if it still can.
@@ -117,7 +120,8 @@ func (r *Request) rejected() *ledger.Rejection {
 	}
 }
 
-// Moved returns the rejection for a request whose target object has changed, which voids its approvals.
+// Moved returns the rejection for a request whose subject, such as a reservation or budget, has changed since the
+// request was submitted. Such a change voids the request's approvals.
 func Moved(r *Request) *ledger.Rejection {
 	return &ledger.Rejection{
 		Code: ledger.ApprovalChanged, Approval: r.ID, Message: fmt.Sprintf("the subject of request %s has changed since it was submitted, so all approvals are void", r.ID),
@@ -134,8 +138,8 @@ type Vote struct {
 	Reason  string
 }
 
-// Vote applies a vote. next is nil if nothing changes, because the vote is a duplicate or the request already has
-// enough approvals.
+// Vote returns the request with the vote applied. It returns no request and no rejection if nothing changes, because
+// the vote is a duplicate or the request already has enough approvals.
 func (r *Request) Vote(now time.Time, v *Vote) (next *Request, rejection *ledger.Rejection) {
 	isProposer, status := slices.Contains(r.Proposers, v.Person), r.Status(now)
 	switch {
@@ -199,8 +203,9 @@ func AnonymousCaller() *ledger.Rejection {
 	}
 }
 
-// SetPolicy decides a policy change. It applies immediately if no policy is in force, and otherwise requires
-// approval. next and request, if not nil, replace the stored values.
+// SetPolicy decides whether to replace the policy cur with p. The change applies immediately if cur has no rules, and
+// otherwise requires approval. req is the stored approval request for policy changes, or nil. The caller must store the
+// returned policy and request unless they are nil.
 func SetPolicy(now time.Time, cur *Policy, req *Request, p Policy, by ledger.Caller) (next *Policy, request *Request, rejection *ledger.Rejection) {
 	if by.Person == "" {
 		return nil, nil, AnonymousCaller()

@@ -20,7 +20,7 @@ const (
 	DefaultValid = 3 * 24 * time.Hour
 )
 
-// approvers lists the roles that may approve. A rule may narrow it.
+// approvers lists the roles that may approve. A rule may allow only some of them.
 var approvers = []string{"approver", "operator"}
 
 // Policy selects the commands of a tenant that require approval. An empty policy requires none.
@@ -149,8 +149,8 @@ func (r *Rule) Approvers() []string {
 	return r.Roles
 }
 
-// merge returns a rule at least as strict as r and other, which may be nil. If one requires approvers and the other
-// operators, the result requires operators, the more privileged role.
+// merge returns a rule that is at least as strict as both rules. The argument may be nil. If one rule requires the role
+// "approver" and the other the role "operator", the result requires "operator", which is more privileged.
 func (r *Rule) merge(other *Rule) *Rule {
 	if other == nil {
 		return r

@@ -10,11 +10,12 @@ import (
 // MaxRecent is the number of movements that are tracked individually.
 const MaxRecent = 32
 
-// Recent lists one user's recent funding or defunding of a budget, oldest first. It prevents evading a rule by
-// splitting an amount.
+// Recent lists one user's recent funding or defunding of a budget, oldest first. Rules apply to the total, so a user
+// cannot evade a rule by splitting an amount.
 type Recent []Movement
 
-// Movement is an amount moved at a time. Merged movements have the time of the latest.
+// Movement is an amount that was funded or defunded, and the time of that command. When movements are merged, the
+// result has the time of the latest one.
 type Movement struct {
 	At     time.Time
 	Amount int64
@@ -30,8 +31,8 @@ func (r Recent) Since(t time.Time) (sum int64) {
 	return sum
 }
 
-// With returns r with m added, without the movements at or before cutoff. If the list is too long, the oldest two are
-// merged, which errs on the side of requiring approval.
+// With returns a copy of r that includes m and omits the movements at or before cutoff. If more than MaxRecent remain,
+// the oldest two are merged. The older amount then counts for longer, which errs on the side of requiring approval.
 func (r Recent) With(m Movement, cutoff time.Time) Recent {
 	var next Recent
 	for _, old := range append(r[:len(r):len(r)], m) {
@@ -46,8 +47,9 @@ func (r Recent) With(m Movement, cutoff time.Time) Recent {
 	return next
 }
 
-// Window returns the period over which amounts of op accumulate: the longest validity of the rules that have a
-// threshold for it, or 0.
+// Window returns the period over which a user's amounts for op are added up. It is the longest Rule.Valid among the
+// rules that set a threshold for op in this currency. It is 0 if there is no such rule, or if op is neither a fund nor
+// a defund.
 func (p *Policy) Window(op ledger.Op, currency string) (window time.Duration) {
 	if op != ledger.OpFund && op != ledger.OpDefund {
 		return 0

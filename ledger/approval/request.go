@@ -51,8 +51,8 @@ func (s State) String() string {
 type Request struct {
 	Tenant, ID string
 	// Command is the latest version of the requested command. For a policy change, Policy is the new policy and only
-	// Command.By is set. For an administrative operation, Change is the stored form of the new value, or nil to
-	// remove it.
+	// Command.By is set. For an administrative operation, Change is the encoded new value of the object, such as a
+	// limit, or nil if the object is to be removed.
 	Command ledger.Command
 	Policy  *Policy
 	Change  []byte
@@ -66,7 +66,7 @@ type Request struct {
 	Currency      string
 	// Rule is the rule that requires the approval.
 	Rule Rule
-	// Digest covers everything that approvers agree to. Version increases whenever it changes.
+	// Digest is a hash of everything that approvers agree to. Version increases whenever Digest changes.
 	Digest  [sha256.Size]byte
 	Version uint64
 	// Proposers lists the users who created or changed the request. They may not approve it.
@@ -175,7 +175,8 @@ func (r *Request) Approvers() (people []string) {
 	return nil
 }
 
-// Cases returns a case if the request's stored state is Open.
+// Cases returns the review case that shows an open request to operators. It returns nil if the request's stored state
+// is not Open.
 func (r *Request) Cases() []casefile.Case {
 	if r == nil || r.State != Open {
 		return nil
@@ -196,7 +197,7 @@ func (r *Request) Cases() []casefile.Case {
 	}}
 }
 
-// appendHistory adds a line to the history. r must be the caller's own copy.
+// appendHistory adds a line to the history. It modifies r, so r must be a copy of the stored request.
 func (r *Request) appendHistory(now time.Time, act Act, person, text string) {
 	r.Story = append(slices.Clone(r.Story), Line{At: now, Act: act, Person: person, Amount: r.Amount, Text: ledger.Truncate(text, MaxReason)})
 	r.Story = r.Story[max(0, len(r.Story)-MaxStory):]

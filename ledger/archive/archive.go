@@ -15,13 +15,14 @@ import (
 // Header describes an archive file. It has everything that a reader needs to pick the right file.
 type Header struct {
 	Budget ledger.BudgetID
-	// Number numbers a store's files from 1, across all budgets. Incarnation identifies the store's lineage, and
-	// distinguishes the files of a store restored from a backup.
+	// Number is the file's position among all archive files of the store, starting at 1. Incarnation is the store's
+	// incarnation number, which changes on a restore, so that a restored store does not reuse the file names of the
+	// original.
 	Number, Incarnation uint64
 	// Currency is the currency of all amounts, which are in minor units.
 	Currency string
-	// Planned is when the file's contents were chosen. All entries predate Until, and all of the budget's entries
-	// before Until are in this or an earlier file.
+	// Planned is when the file's contents were chosen. Until is the file's cutoff time: every entry in the file is
+	// older, and every older entry of the budget is in this file or an earlier one.
 	Planned, Until time.Time
 	// Cuts holds the range of archived entries of each bucket, sorted by bucket index. Buckets without entries in the
 	// file are omitted.
@@ -93,9 +94,9 @@ func (o *Order) Clone() *Order {
 // Clone returns a deep copy of the row.
 func (r Row) Clone() Row { return Row{bytes.Clone(r.Key), bytes.Clone(r.Value)} }
 
-// Source supplies the contents of a file. A yielded value is valid until the next one and must not be modified, and
-// an error ends the iteration. Repeated iterations yield the same blocks, but omit orders that have changed in the
-// meantime.
+// Source supplies the contents of a file. A value that its iterators yield is valid only until they yield the next, and
+// must not be modified. An error ends the iteration. A second iteration yields the same blocks as the first, but omits
+// orders that have changed in the meantime.
 type Source interface {
 	Header() *Header
 	// Blocks iterates over the blocks of each cut, in entry order.
@@ -121,11 +122,11 @@ type Files interface {
 	Sum(ctx context.Context, name string) (Sealed, error)
 }
 
-// File is an open archive file. A yielded value is valid until the next one.
+// File is an open archive file. A value that its iterators yield is valid only until they yield the next.
 type File interface {
 	Header() *Header
-	// Blocks iterates over a bucket's blocks, starting with the block that contains entry. entry must be within the
-	// bucket's cut.
+	// Blocks iterates over a bucket's blocks, starting with the block that contains the entry with the given sequence
+	// number. That entry must be within the bucket's cut.
 	Blocks(ctx context.Context, bucket uint16, entry uint64) iter.Seq2[*Block, error]
 	// Orders iterates over the orders whose keys start with prefix, in key order.
 	Orders(ctx context.Context, prefix []byte) iter.Seq2[*Order, error]

@@ -9,8 +9,8 @@
 // for byte as stored. The hash chain therefore runs through the file and continues in the store ([Cut]). The
 // file also holds the orders whose last entry is in this or an earlier file.
 //
-// A file is written once. A writer that repeats the work, after a crash or concurrently, reuses the existing file. That
-// is safe because blocks are immutable, and an order that changed in the meantime stays in the store. The store deletes
-// rows only after a CHECKPOINT entry in the budget's ledger has recorded the file's digest, and only rows that it has
-// read back from the file.
+// A file is written only once. If a writer repeats the work, after a crash or concurrently with another writer, it
+// reuses the existing file. Reuse is safe because blocks are immutable, and because an order that has changed since the
+// file was written is not deleted from the store. The store deletes a row only after it has read the row back from the
+// file, and after a CHECKPOINT entry in the budget's ledger has recorded the file's digest.
 package archive

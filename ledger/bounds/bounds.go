@@ -12,7 +12,8 @@ func Check[T cmp.Ordered](field string, v, low, high T) error {
 	return Must(low <= v && v <= high, field, v, fmt.Sprintf("%v to %v", low, high))
 }
 
-// Must returns an error unless ok is true. Use it for rules that are not a simple range.
+// Must returns nil if ok is true, and otherwise an error that names the field, its value v and the allowed values. Use
+// it for rules that are not a simple range.
 func Must(ok bool, field string, v any, allowed string) error {
 	if ok {
 		return nil

@@ -20,7 +20,8 @@ func SubjectOf(k ledger.OrderKey, attempt uint32) string {
 	return s
 }
 
-// OfAttempt returns the case for an attempt whose late commit or delivered charge was rejected and is still unpaid.
+// OfAttempt returns the case for an attempt that is still unpaid after the ledger rejected its late commit or the
+// charge for its delivered work. It returns nil for any other attempt.
 func OfAttempt(k ledger.OrderKey, a *ledger.Attempt) []Case {
 	if a == nil || !a.CaseOpened {
 		return nil

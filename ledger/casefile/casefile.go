@@ -1,10 +1,8 @@
 // Package casefile defines cases: discrepancies and failures that need manual review, each with its evidence and the
 // amount at stake. It is pure, and imports ledger and ledger/money.
 //
-//	           discrepancy found
-//	(none) ─────────────────────────────▶ OPEN ──────▶ CLOSED
-//	                                       ▲   discrepancy gone, or settled by an operator
-//	                                       └──────────┘ found again
+// A case opens when a discrepancy is found. It closes when the discrepancy is gone or an operator dismisses it, and
+// reopens if the discrepancy returns.
 //
 // A case is identified by its kind and subject, so finding the same discrepancy again yields the same case. Cases are
 // derived from state by pure functions such as [OfAttempt]. The store opens and closes them by comparing the results
@@ -39,7 +37,7 @@ type Kind uint8
 
 // Kinds raised by payments and statements.
 const (
-	PaidAfterAll    Kind = iota + 1 // a failed or closed payment later succeeded
+	PaidAfterAll    Kind = iota + 1 // a payment succeeded after it had failed or been closed
 	PartPaidTwice                   // two payments of the same part of an order succeeded
 	StateDiffers                    // the channel contradicts its earlier report
 	AmountDiffers                   // the channel reports a different amount
@@ -77,7 +75,8 @@ const (
 	TransferLate                   // a transfer to another region is overdue
 )
 
-// RegionOverspent means that a region spent funds that another region had taken over. It requires store format 3.
+// RegionOverspent is the kind of case in which a region spent funds that another region had already taken over. It
+// requires store format 3.
 const RegionOverspent Kind = 96
 
 // Severity is the urgency of a case.
@@ -96,7 +95,7 @@ func (s Severity) String() string { return [...]string{"", "NOTICE", "WARNING", 
 var kinds = map[Kind]struct {
 	name string
 	Severity
-	// settle is the result of Kind.Settle.
+	// settle is the CLI command that Kind.Settle returns.
 	settle string
 }{
 	PaidAfterAll:  {"PAID_AFTER_ALL", Critical, "coffer payment settle"},
@@ -167,8 +166,8 @@ func (k Kind) Severity() Severity { return kinds[k].Severity }
 // automatically. It returns "" if the operator must close the case directly.
 func (k Kind) Settle() string { return kinds[k].settle }
 
-// Freezes reports whether opening a case of this kind freezes a budget with risk class r. An inconsistent ledger is
-// handled separately: the code that detects it always freezes the budget.
+// Freezes reports whether opening a case of this kind freezes a budget with risk class r. It does not cover cases about
+// an inconsistent ledger; the code that detects those freezes the budget itself, in every risk class.
 func (k Kind) Freezes(r ledger.Risk) bool {
 	return r == ledger.RiskStrict && (k == HeldTwice || k == PaidNotCommitted)
 }
@@ -221,8 +220,8 @@ type Case struct {
 	State    State
 	// Opened is when the case was first found, and Closed is when it was closed.
 	Opened, Closed time.Time
-	// Resolution is why the case was closed. Dismissed is set if an operator closed it, in which case the same
-	// finding does not reopen it.
+	// Resolution is why the case was closed. Dismissed is set if an operator closed the case. A dismissed case is not
+	// reopened when the same problem is found again.
 	Resolution string
 	Dismissed  bool
 }
@@ -230,8 +229,9 @@ type Case struct {
 // ID returns "KIND/SUBJECT", which is the same each time the problem is found.
 func (c *Case) ID() string { return c.Kind.String() + "/" + c.Subject }
 
-// Find records that the problem c was detected. cur is the stored case, or nil, and next is the case to store.
-// changed reports whether next differs from cur, and opened whether it is new or reopened.
+// Find records that the problem c was detected, and returns the case to store. cur is the case that is stored now, or
+// nil. The result changed reports whether the returned case differs from cur. The result opened reports whether the
+// case is new or was reopened.
 func (c Case) Find(now time.Time, cur *Case) (next Case, changed, opened bool) {
 	c.State, c.Opened, c.Closed, c.Resolution, c.Dismissed = Open, now, time.Time{}, "", false
 	c.Evidence = ledger.Truncate(c.Evidence, MaxText)
@@ -245,15 +245,15 @@ func (c Case) Find(now time.Time, cur *Case) (next Case, changed, opened bool) {
 	return c, c != *cur, cur.State == Closed
 }
 
-// Settled reports whether an operator dismissed the stored case cur with the same amount as c. For ChainBreak the
-// evidence must match too, because the amount does not identify the altered entry.
+// Settled reports whether an operator has already dismissed the problem c: the stored case cur was dismissed and has
+// the same amount. For ChainBreak the evidence must match too, because the amount does not identify the altered entry.
 func (c *Case) Settled(cur *Case) bool {
 	return cur != nil && cur.Dismissed && cur.Amount == c.Amount && (c.Kind != ChainBreak || cur.Evidence == ledger.Truncate(c.Evidence, MaxText))
 }
 
-// Acknowledge returns the command that records in the ledger that an operator has reviewed the case. It is needed
-// only for a tampered ledger, before the case is closed or events are restored. Approvals of the command cover the
-// case's current digest.
+// Acknowledge returns the command that records in the ledger that an operator has reviewed the case. Only an open case
+// about a tampered ledger needs this command, which must run before the case is closed or events are restored. The
+// command includes the case's digest, so an approval of it applies only to the current evidence.
 func (c *Case) Acknowledge() (cmd ledger.Command, needed bool) {
 	if c.State != Open || !slices.Contains(tamperKinds, c.Kind) || c.Budget.IsZero() {
 		return cmd, false
@@ -269,8 +269,8 @@ func (c *Case) Digest() string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// CheckDigest checks that the case has not changed since an operator reviewed it. digest is the case's Digest at that
-// time, and may be empty unless the case concerns a tampered ledger.
+// CheckDigest checks that the case has not changed since an operator reviewed it. The argument is the digest that the
+// operator saw. It is required only if the case concerns a tampered ledger, and may otherwise be empty.
 func (c *Case) CheckDigest(digest string) *ledger.Rejection {
 	r := &ledger.Rejection{
 		Code: ledger.CaseIllegalState, Field: "digest", Value: fmt.Sprintf("%.40q", digest), Limit: c.Digest(), State: c.State.String(),

@@ -9,12 +9,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// maxRepairID leaves room in an identifier for a repair's sequence number.
+// maxRepairID is the maximum length of a repair's command ID before repairID appends a suffix such as "#2".
 const maxRepairID = ledger.MaxIDBytes - 8
 
-// Repair returns the command that fixes a case, and a description of it. It is an ordinary ledger command: it only
-// appends entries and is subject to the usual permissions and approvals. reservations are those of the case's order.
-// ok is false if no command applies or nothing is left to fix.
+// Repair returns the command that fixes a case, and a description of that command, given the reservations of the case's
+// order. A repair is an ordinary ledger command: it only appends entries and is subject to the usual permissions and
+// approvals. The result ok is false if no command applies or nothing is left to fix.
 func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, text string, ok bool) {
 	key, a := c.attempt(reservations)
 	archived := slices.ContainsFunc(reservations, func(r ledger.Reservation) bool { return r.Key == key && r.Archive != 0 })
