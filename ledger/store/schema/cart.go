@@ -10,8 +10,9 @@ import (
 const PaymentCarts = 16
 
 // Carts is the table of carts: the benefits that each payment covers. A cart is written once, when its payment starts.
-// It is a separate row so that status reports do not rewrite it. It cannot be derived from the payment, so it is not
-// among Payments.Indexes.
+// The cart has its own row so that status reports, which rewrite the payment, do not rewrite the cart. Carts is
+// declared as an Index for its key layout only. It is not among Payments.Indexes, because a cart cannot be derived from
+// its payment.
 var Carts = &Index[payment.Payment]{
 	Name: "cart table", Layout: layout[payment.Payment](TablePayment, paymentTenant, PaymentCarts, paymentSlot, paymentOrder, paymentID),
 }

@@ -36,7 +36,7 @@ func (e *enc) time(t time.Time) {
 	e.svarint(t.UnixMilli())
 }
 
-// timeFrom writes t as an offset from base.
+// timeFrom writes t as a zigzag-encoded offset from base, plus one. The value 0 stands for the zero time.
 func (e *enc) timeFrom(base, t time.Time) {
 	if t.IsZero() {
 		e.uvarint(0)
@@ -83,8 +83,8 @@ func (e *enc) bucketID(b ledger.BucketID) {
 type dec struct {
 	b   []byte
 	err error
-	// interned, if not nil, interns common strings and makes byte slices alias the input. It is for callers that do
-	// not retain the decoded row.
+	// If interned is not nil, the decoder avoids allocations: it interns common strings there, and decoded byte slices
+	// alias the input. The caller must then not retain the decoded row.
 	interned Names
 	// legacyEncoding is set if the value uses version 1, which predates the compact encoding.
 	legacyEncoding bool
@@ -93,7 +93,7 @@ type dec struct {
 // Names interns frequently repeated strings. It is not safe for concurrent use.
 type Names map[string]string
 
-// maxNames limits the size of a Names. Further strings are copied on each use.
+// maxNames limits the size of a Names. Once the map is full, new strings are allocated on each use.
 const maxNames = 1 << 14
 
 // intern returns string(b), without allocating if the string was seen before.
@@ -116,11 +116,12 @@ func newInterningDec(b []byte, interned Names) dec {
 	return d
 }
 
-// newVersionedDec returns a decoder for a value with any version up to newest, and that version.
-func newVersionedDec(b []byte, newest uint64) (d dec, version uint64) {
+// newVersionedDec returns a decoder for b, and the encoding version that b starts with. The decoder fails if that
+// version exceeds maxVersion.
+func newVersionedDec(b []byte, maxVersion uint64) (d dec, version uint64) {
 	d = dec{b: b}
-	if version = d.uvarint(); d.err == nil && (version < CodecVersion || version > newest) {
-		d.err = fmt.Errorf("value has form %d, this version reads %d", version, newest)
+	if version = d.uvarint(); d.err == nil && (version < CodecVersion || version > maxVersion) {
+		d.err = fmt.Errorf("value has form %d, this version reads %d", version, maxVersion)
 	}
 	return d, version
 }
@@ -246,17 +247,17 @@ func (d *dec) end() error {
 	return d.err
 }
 
-// Corrupt returns the rejection for an invalid stored row. what describes the row.
-func Corrupt(what string, err error) *ledger.Rejection {
-	return &ledger.Rejection{Code: ledger.Corrupt, Message: "stored " + what + " cannot be read", Cause: err}
+// Corrupt returns the rejection for an invalid stored row. The description names the row in the message.
+func Corrupt(description string, err error) *ledger.Rejection {
+	return &ledger.Rejection{Code: ledger.Corrupt, Message: "stored " + description + " cannot be read", Cause: err}
 }
 
-// CorruptIf returns Corrupt(what, err), or nil if err is nil.
-func CorruptIf(what string, err error) error {
+// CorruptIf returns Corrupt(description, err), or nil if err is nil.
+func CorruptIf(description string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return Corrupt(what, err)
+	return Corrupt(description, err)
 }
 
 // IsCorrupt reports whether err is caused by an invalid row rather than by damage to the storage engine.
@@ -297,7 +298,7 @@ func MetaNumber(name string, v []byte) (uint64, error) {
 const (
 	MetaFormat      = "format"
 	MetaIncarnation = "incarnation"
-	MetaLive        = "live" // the live incarnation; absent if there has been only one
+	MetaLive        = "live" // the incarnation in which the store last went live; absent if it was never restored
 	MetaProbe       = "probe"
 	MetaCases       = "cases" // set once cases from earlier versions are indexed
 )
@@ -305,7 +306,8 @@ const (
 // MaxIncarnation limits the incarnation number, which is part of keys.
 const MaxIncarnation = 1 << 32
 
-// FormatVersion is the value in the format row of stores of formats 1 and 2. See MaxFormat for the current format.
+// FormatVersion is the number that the MetaFormat row holds in both store format 1 and store format 2. See MaxFormat
+// for the current format.
 const FormatVersion = 1
 
 // Errors returned when opening a store.

@@ -141,7 +141,7 @@ const (
 	approvalWithRegion = CodecVersion + 1
 	// approvalPartialCommit marks a commit that keeps the remainder reserved. It has the fields of version 1.
 	approvalPartialCommit = CodecVersion + 2
-	// approvalWithWallet adds a wallet's policy and the terms of a grant or plan to approvalWithRegion.
+	// approvalWithWallet has the fields of approvalWithRegion, plus a wallet's policy and the terms of a grant or plan.
 	approvalWithWallet = CodecVersion + 3
 )
 

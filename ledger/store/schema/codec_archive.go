@@ -146,8 +146,8 @@ func DecodePause(v []byte) (time.Time, error) {
 	return t, d.end()
 }
 
-// Steady is the state with which the archiver detects clock jumps. Last is the ledger time of the latest check. Since
-// is when the last jump was detected, or zero if there was none.
+// Steady records how long the clock has run without a jump, as observed by the archiver. The field Since is when the
+// latest jump was detected, or zero if there was none. The field Last is the ledger time of the latest check.
 type Steady struct{ Since, Last time.Time }
 
 // EncodeSteady encodes a Steady.

@@ -12,8 +12,8 @@ import (
 const (
 	// MaxBlockBytes is the size limit of a block. Even with the largest entry, a block stays below 64 KiB.
 	MaxBlockBytes = 62 << 10
-	// maxWrittenEntries limits the entries per block. The order index processes a block in one transaction, which fits
-	// this many entries with the longest names and attributes.
+	// maxWrittenEntries limits the entries per block. The order index processes a whole block in one transaction, and
+	// this many entries fit in a transaction even if all have the longest names and attributes.
 	maxWrittenEntries = 512
 	// maxDecodedEntries is the largest entry count that a decoder accepts.
 	maxDecodedEntries = 1 << 14
@@ -21,8 +21,8 @@ const (
 	MaxDueItems = 256
 )
 
-// blockCompact is the compact block encoding. An entry omits its balances if they equal the previous entry's plus its
-// delta, and its benefit if it is unchanged.
+// blockCompact is the compact block encoding. An entry omits its balances if they can be computed by adding its delta
+// to the previous entry's balances. It omits its benefit if the previous entry has the same one.
 const blockCompact = 2
 
 // Flags for an entry's optional fields. Coupon codes and actors exist only in format 3.
@@ -119,10 +119,11 @@ func (w *BlockWriter) Seal(prev [32]byte, at time.Time, writer string) []byte {
 	return e
 }
 
-// BlockHash returns the hash that chains a block to the next one.
-func BlockHash(identity, value []byte) [32]byte {
+// BlockHash returns the hash that chains a block to the next one. relativeKey is the block's key without the store
+// prefix.
+func BlockHash(relativeKey, value []byte) [32]byte {
 	h := sha256.New()
-	_, _ = h.Write(identity)
+	_, _ = h.Write(relativeKey)
 	_, _ = h.Write(value)
 	return [32]byte(h.Sum(nil))
 }
@@ -160,7 +161,7 @@ func (s *Keys) ReadBlock(k, v []byte) (*ledger.Block, error) {
 	b.First, b.Prev, b.Time, b.Writer = first, h.Prev, h.At(), string(h.Writer)
 	b.Entries = make([]ledger.Entry, 0, min(h.Count, maxWrittenEntries))
 	var e RawEntry
-	actor := "" // shared by a run of entries
+	actor := "" // consecutive entries with the same actor share one string
 	for i := uint64(0); i < h.Count && !h.Entries.Bad; i++ {
 		h.Entries.Entry(&e)
 		e.Seq = first + i

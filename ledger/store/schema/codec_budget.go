@@ -75,7 +75,7 @@ const (
 func (e *enc) policy(p *ledger.Policy) {
 	e.uvarint(uint64(p.LateCommit))
 	e.uvarint(uint64(p.Exhaustion))
-	e.uvarint(uint64(p.OnUnavailable) | uint64(p.Risk)<<1) // packed, because early releases had no risk class
+	e.uvarint(uint64(p.OnUnavailable) | uint64(p.Risk)<<1) // Risk was added later, in the spare bits of this field
 	e.svarint(int64(p.OverCommit.Percent))
 	e.svarint(p.OverCommit.Amount)
 	e.str(p.ReversalSink.Funder)
@@ -225,17 +225,15 @@ func DecodeBudget(id ledger.BudgetID, v []byte) (*ledger.Budget, error) {
 	return b, d.end()
 }
 
-// Encoding versions of a budget receipt. In order, they add the epoch that a RESHARD started, the full response, a
-// wallet's grants, the budget's retention (before the grants), a shared budget's region (after the grants), a wallet's
-// plans and voids, and the sender.
+// Encoding versions of a budget receipt. Each version adds fields to the previous one.
 const (
-	receiptWithEpoch   = 2
-	receiptWithPolicy  = 3
-	receiptWithGrants  = 4
-	receiptWithArchive = 5
-	receiptWithRegion  = 6
-	receiptWithPlans   = 7
-	receiptWithActor   = 8
+	receiptWithEpoch   = 2 // the epoch that a RESHARD started
+	receiptWithPolicy  = 3 // the budget's policy, limits and version
+	receiptWithGrants  = 4 // a wallet's grants
+	receiptWithArchive = 5 // the budget's retention, encoded before the grants
+	receiptWithRegion  = 6 // a shared budget's region
+	receiptWithPlans   = 7 // a wallet's plans, the amount removed and the voided flag
+	receiptWithActor   = 8 // the user who sent the command
 )
 
 // EncodeBudgetReceipt encodes the receipt of a budget command.

@@ -21,7 +21,8 @@ type CallKey struct {
 	Reason ledger.Code
 }
 
-// Calls aggregates the calls with one key that arrived between First and Last.
+// Calls aggregates the calls that have the same CallKey. The fields First and Last are the arrival times of the
+// earliest and the latest call.
 type Calls struct {
 	CallKey
 	Count       uint64
@@ -72,7 +73,8 @@ func DecodeCalls(k CallKey, v []byte) (Calls, error) {
 	return c, d.end()
 }
 
-// CallRing is the call log's current generation and that generation's size.
+// CallRing is the write position of the call log, which cycles through CallGenerations generations. It holds the
+// current generation and the number of bytes written to it.
 type CallRing struct{ Generation, Bytes uint64 }
 
 // EncodeCallRing encodes a CallRing.

@@ -23,8 +23,8 @@ func (l Leader) StaleTerm(term uint64) *ledger.Rejection {
 	return l.Refuse(term, "is not the current one", fmt.Sprint(l.Term))
 }
 
-// Refuse returns a Fenced rejection for term. The message names the leader, because two processes can hold the same
-// term if they do not take part in the same elections.
+// Refuse returns a FENCED rejection for work that was started in the given term. The message names the leader, because
+// the term alone is ambiguous: processes that take part in separate elections can hold the same term.
 func (l Leader) Refuse(term uint64, reason, allowed string) *ledger.Rejection {
 	leader := "nobody"
 	if l.Node != "" {
@@ -70,8 +70,8 @@ type Member struct {
 	Run, Beat uint64
 	// Draining is set while the node hands its buckets over to other nodes.
 	Draining bool
-	// Sees lists the nodes that this node routes commands to, including itself. It is empty while the node runs all
-	// commands locally.
+	// Sees lists the nodes that this node routes commands to, including itself. The list is empty while the node runs
+	// all commands locally.
 	Sees []string
 	// Buckets is the number of buckets that the node has served recently.
 	Buckets uint64
@@ -108,7 +108,8 @@ func DecodeMember(node string, v []byte) (Member, error) {
 
 // Session is a console login, tied to the token that the user logged in with.
 type Session struct {
-	// Token is the token's ID. Sum is the hash of its secret, which distinguishes a new token that reuses the ID.
+	// Token is the token's ID. Sum is the hash of the token's secret, so the session is not valid for a new token with
+	// the same ID.
 	Token string
 	Sum   [32]byte
 	Ends  time.Time

@@ -151,8 +151,8 @@ func DecodeParkedKey(partition uint64, name string, v []byte) (k ParkedKey, err 
 	return k, d.end()
 }
 
-// EncodeParkedEvent encodes a parked event. It stores the event's block, so the event stays readable after its outbox
-// pointer is trimmed.
+// EncodeParkedEvent encodes a parked event. It stores the location of the event's block (the bucket, and the block's
+// first sequence number), so the event stays readable after its outbox pointer is trimmed.
 func EncodeParkedEvent(b ledger.BucketID, first uint64) []byte { return EncodePointer(b, first) }
 
 // EncodeSkip encodes a skipped event.
@@ -195,7 +195,7 @@ func (s *Keys) AwaitPosition(v kv.Value, partition uint64) (event.Position, erro
 	return p, nil
 }
 
-// EncodeTrimmedBlock encodes the block up to which a bucket's pointers were trimmed.
+// EncodeTrimmedBlock encodes how far a bucket's outbox pointers were trimmed, as the first sequence number of a block.
 func EncodeTrimmedBlock(first uint64) []byte {
 	var e enc
 	e.uvarint(CodecVersion)
@@ -203,7 +203,7 @@ func EncodeTrimmedBlock(first uint64) []byte {
 	return e
 }
 
-// DecodeTrimmedBlock decodes the block up to which a bucket's pointers were trimmed.
+// DecodeTrimmedBlock decodes a value written by EncodeTrimmedBlock.
 func DecodeTrimmedBlock(v []byte) (uint64, error) {
 	d := newDec(v)
 	first := d.uvarint()
@@ -252,12 +252,12 @@ type Sink struct {
 type Cursor struct {
 	// At is the position up to which all events were delivered, filtered out, parked or skipped.
 	At event.Position
-	// Moves increases each time an operator moves the cursor. A recreated sink starts above its predecessor's value,
-	// so a relay still delivering to the old sink cannot advance the cursor.
+	// Moves is a counter that increases each time an operator moves the cursor. If a sink is deleted and recreated, the
+	// counter starts above its old value, so a relay still delivering to the old sink cannot advance the cursor.
 	Moves uint64
 	// Delivered and Parked count the delivered and the parked events.
 	Delivered, Parked uint64
-	// Trouble is the error that blocks delivery, and Since is when it started.
+	// Trouble is the error that blocks delivery, if any. The field Since is when the error first occurred.
 	Trouble string
 	Since   time.Time
 }
@@ -282,11 +282,10 @@ type RelayMember struct {
 type ParkedKey struct {
 	Partition uint64
 	Key       string
-	// Since, Reason and Tries record when and why the key was parked, and after how many attempts.
-	Since  time.Time
-	Reason string
-	Tries  uint32
-	// Events is the number of waiting events, including the rejected one.
+	Since     time.Time // when the key was parked
+	Reason    string    // why the key was parked
+	Tries     uint32    // delivery attempts before the key was parked
+	// Events is the number of waiting events, including the event whose rejection parked the key.
 	Events uint64
 	// Retrying is set if the relay retries the key automatically. Otherwise the key needs manual review.
 	Retrying bool
@@ -298,6 +297,7 @@ type SkippedEvent struct {
 	Key, Reason string
 	Time        time.Time
 
+	// Bucket and First locate the event's block. First is the block's first sequence number.
 	Bucket ledger.BucketID
 	First  uint64
 }

@@ -8,13 +8,14 @@ import (
 
 // Versions of an outbox pointer after the first.
 const (
-	// pointerPlain marks a pointer to a plain block. The fields are unchanged.
+	// pointerPlain has the fields of version 1 and marks the block as plain; see EncodePlainPointer.
 	pointerPlain = 2
 	// pointerAttributes appends the attributes of the block's new attempts. It requires format 3.
 	pointerAttributes = 3
 )
 
-// MaxPointerBytes is the size limit of an outbox pointer with attributes. It bounds a page of pointers.
+// MaxPointerBytes is the size limit of an outbox pointer with attributes. The limit keeps a range read of many pointers
+// small.
 const MaxPointerBytes = 16 << 10
 
 // EntryAttributes holds the attributes of the attempt that the entry numbered Seq opens.
@@ -23,7 +24,8 @@ type EntryAttributes struct {
 	Attributes []ledger.Attribute
 }
 
-// EncodePointer encodes an outbox pointer. It refers to a block, whose entries are the events.
+// EncodePointer encodes an outbox pointer. The pointer refers to a block by its bucket and first sequence number. Each
+// entry of that block is an event.
 func EncodePointer(b ledger.BucketID, first uint64) []byte {
 	return appendPointer(nil, CodecVersion, b, first)
 }
@@ -42,7 +44,7 @@ func EncodePlainPointer(b ledger.BucketID, first uint64) []byte {
 func EncodeAttributePointer(b ledger.BucketID, first uint64, all []EntryAttributes) []byte {
 	list := make(enc, 0, 32*len(all))
 	seq := first
-	var names [ledger.MaxAttributes]string // the last name at each position
+	var names [ledger.MaxAttributes]string // names[i] is the previous name of attribute i; a repeated name is omitted
 	for _, en := range all {
 		list.uvarint(en.Seq - seq)
 		list.uvarint(uint64(len(en.Attributes)))

@@ -29,6 +29,7 @@ type Reader struct {
 	Bad bool
 
 	legacyEncoding bool // the block uses encoding version 1
+	// The previous entry's values, which the next entry may omit.
 	after          ledger.Balances
 	benefit, actor []byte
 }
@@ -185,7 +186,7 @@ func ReadHeader(v []byte) (h BlockHeader, err error) {
 	return h, d.err
 }
 
-// AppendPlace appends b encoded as an entry's peer bucket.
+// AppendPlace appends the bucket ID b to buf, in the encoding of RawEntry.Place.
 func AppendPlace(buf []byte, b ledger.BucketID) []byte {
 	e := enc(buf)
 	e.bucketID(b)

@@ -133,8 +133,8 @@ func (s *Keys) DecodeRegionShare(row kv.KeyValue) (region.Share, error) {
 
 // LimitMoved tracks how much of a global limit was exchanged with another region.
 type LimitMoved struct {
-	// Held is deducted from this region's maximum but not yet transferred. Given and Taken are the cumulative amounts
-	// sent to and received from the other region.
+	// Held is the amount that has been deducted from this region's maximum but not yet transferred. Given and Taken are
+	// the cumulative amounts sent to and received from the other region.
 	Held, Given, Taken int64
 }
 

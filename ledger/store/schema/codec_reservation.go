@@ -23,11 +23,11 @@ const (
 	legLimited        // attributes and limit usage, then the leg
 )
 
-// reservationCompact is the compact reservation encoding. Times are relative to the attempt's, and a request that can
-// be derived from its outcome is omitted.
+// reservationCompact is the compact reservation encoding. It stores times as offsets from the attempt's own times, and
+// omits a receipt's request if the request can be derived from the outcome.
 const reservationCompact = 2
 
-// reservationWithGrants is the version for wallet charges. It appends the grants that paid.
+// reservationWithGrants is the version for wallet charges. It adds the grants from which each charge was paid.
 const reservationWithGrants = 3
 
 // reservationArchived is the version for an archived reservation's stub, which holds only the archive file number.
@@ -42,8 +42,8 @@ func EncodeArchived(number uint64) []byte {
 }
 
 // AppendReservation appends the encoding of a reservation and its receipts.
-func AppendReservation(to []byte, r *ledger.Reservation) []byte {
-	e := enc(slices.Grow(to, 128+96*len(r.Attempts)))
+func AppendReservation(dst []byte, r *ledger.Reservation) []byte {
+	e := enc(slices.Grow(dst, 128+96*len(r.Attempts)))
 	e.cartPrefix(r)
 	version := uint64(reservationCompact)
 	if paidByGrants(r) {
@@ -247,7 +247,8 @@ type DueItem struct {
 	Attempt        uint32
 }
 
-// DueGrants is the item that stands for a wallet's grants and plans, rather than a hold, in an expiry row.
+// DueGrants is the zero DueItem. In an expiry row, it means that a wallet's grants or plans are due, rather than a
+// hold.
 var DueGrants DueItem
 
 // expiryCompact is the compact expiry row encoding. An item omits its benefit if the previous item has the same one.

@@ -6,7 +6,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/region"
 )
 
-// EncodeSettings encodes the shared settings of one budget or one limit. It is part of format 3.
+// EncodeSettings encodes the shared settings of one budget or one limit. Such rows exist only from store format 3 on.
 func EncodeSettings(all region.Settings) []byte {
 	var e enc
 	e.uvarint(CodecVersion)
@@ -25,16 +25,16 @@ func EncodeSettings(all region.Settings) []byte {
 	return e
 }
 
-// AwaitSettings waits for v and decodes the shared settings of a limit, or of a budget if limit is empty. It returns
-// nil if the row is absent.
-func AwaitSettings(v kv.Value, limit string) (all region.Settings, err error) {
+// AwaitSettings waits for v and decodes the shared settings of a limit, or of a budget if limitName is empty. It
+// returns nil if the row is absent.
+func AwaitSettings(v kv.Value, limitName string) (all region.Settings, err error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return nil, err
 	}
 	d := newDec(raw)
 	for range d.bounded(region.MaxSettings) {
-		s := region.Setting{Limit: limit, Name: region.SettingName(d.str())}
+		s := region.Setting{Limit: limitName, Name: region.SettingName(d.str())}
 		for range d.bounded(ledger.MaxAttributes) {
 			s.Subject = append(s.Subject, ledger.Attribute{Name: d.str(), Value: d.str()})
 		}

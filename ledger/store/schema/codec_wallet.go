@@ -2,7 +2,8 @@ package schema
 
 import "github.com/coffer-ledger/coffer/ledger"
 
-// walletState writes a wallet's plans, amendments and past limits.
+// walletState writes a wallet's plans, its grant amendments, and the largest debt and overdraft that it was ever
+// allowed.
 func (e *enc) walletState(w *ledger.WalletState) {
 	e.plans(w.Plans)
 	e.uvarint(uint64(len(w.Amendments)))

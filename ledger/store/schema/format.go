@@ -25,11 +25,11 @@ func EncodeFormat(format uint64) []byte {
 
 // DecodeFormat decodes the format row. It returns ErrFormat for a format above MaxFormat.
 func DecodeFormat(v []byte) (uint64, error) {
-	label, err := MetaNumber(MetaFormat, v)
+	stored, err := MetaNumber(MetaFormat, v)
 	if err != nil {
 		return 0, err
 	}
-	return max(label, Format2), checkFormat(label)
+	return max(stored, Format2), checkFormat(stored)
 }
 
 func checkFormat(format uint64) error {
@@ -39,9 +39,9 @@ func checkFormat(format uint64) error {
 	return nil
 }
 
-// EncodeIncarnation encodes the incarnation row. From format 3 on, a ninth byte repeats the store's format. Every
-// batch of commands reads this row, so the byte stops running nodes that are too old and lets the others learn the
-// format without an extra read.
+// EncodeIncarnation encodes the incarnation row. From format 3 on, a ninth byte repeats the store's format. Every batch
+// of commands reads this row, so nodes learn the format without an extra read. A running node that is too old for the
+// format fails to decode the row, and so cannot write any more batches.
 func EncodeIncarnation(incarnation, format uint64) []byte {
 	v := binary.BigEndian.AppendUint64(nil, incarnation)
 	if format >= Format3 {
@@ -65,7 +65,8 @@ func DecodeIncarnation(v []byte) (incarnation, format uint64, err error) {
 // 0.2.0 rejects a heartbeat with extra bytes.
 type NodeFormat struct {
 	Node string
-	// Run matches Member.Run. A mismatch means that the node was rolled back and the row is stale.
+	// Run matches Member.Run. If it does not, the node has since restarted with an older release that does not write
+	// this row, and the row is stale.
 	Run uint64
 	// Reads is the highest format that the node's binary reads.
 	Reads uint64

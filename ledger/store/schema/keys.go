@@ -11,7 +11,8 @@ import (
 )
 
 // This file defines the core tables; the other keys_*.go files define the tables of each feature. Keys are encoded as
-// FoundationDB tuples, so its tools can read them, and start with the store's prefix:
+// FoundationDB tuples, so FoundationDB's tools can read them. Every key starts with the store's prefix, which is
+// omitted below. h(order) is a one-byte hash of the tenant and order ID.
 //
 //	M, name                                             meta: format, incarnation, probe
 //	B, tenant, funder, key                              budget
@@ -22,9 +23,9 @@ import (
 //	X, slot, due, tenant, funder, key, bucket, seq, n   expiry block: holds, or the grants of a wallet
 //	O, incarnation, partition, stamp                    outbox pointer
 //	I, tenant, idempotency key                          receipt of a budget command
-//	S, partition                                        signal
+//	S, partition                                        counter that is watched for new events
 //	A, h(order), tenant, order, benefit, attempt, refund  allocation or refund split, per line and funder
-//	E                                                   leader: the fence
+//	E                                                   leader and its term, which fences off former leaders
 //	E, 1                                                leader's heartbeat counter
 //	H, 0, node                                          node's heartbeat
 //	H, 1, node                                          drain request from an operator
@@ -149,7 +150,7 @@ func (s *Keys) Reservation(k ledger.OrderKey) Key {
 	return s.OrderPrefix(k.Tenant, k.Order).Str(k.Benefit)
 }
 
-// Block returns the key of the ledger block that starts at entry first.
+// Block returns the key of the ledger block whose first entry has the given sequence number.
 func (s *Keys) Block(b ledger.BucketID, first uint64) Key {
 	return s.Table(TableBlock).Bucket(b).Uint(first)
 }
@@ -211,18 +212,19 @@ func (s *Keys) SessionsFrom(hash [32]byte) kv.Range {
 // Signal returns the key of a counter that changes with each new event of a partition, for watches.
 func (s *Keys) Signal(partition uint64) Key { return s.Table(tableSignal).Uint(partition) }
 
-// Outbox returns an outbox pointer's key with a versionstamp placeholder, and the placeholder's offset. user is the
-// versionstamp's user version, which orders the pointers of one transaction.
-func (s *Keys) Outbox(incarnation, partition uint64, user uint16) (k Key, offset int) {
+// Outbox returns an outbox pointer's key with a versionstamp placeholder, and the placeholder's offset. userVersion is
+// the part of the versionstamp that orders the pointers of one transaction.
+func (s *Keys) Outbox(incarnation, partition uint64, userVersion uint16) (k Key, offset int) {
 	k = append(s.Table(TableOutbox).Uint(incarnation).Uint(partition), 0x33)
 	offset = len(k)
 	k = append(k, make([]byte, 10)...)
-	return binary.BigEndian.AppendUint16(k, user), offset
+	return binary.BigEndian.AppendUint16(k, userVersion), offset
 }
 
-// Expiry returns the key of an expiry row. due is in Unix seconds.
-func (s *Keys) Expiry(due int64, b ledger.BucketID, seq, n uint64) Key {
-	return s.Table(TableExpiry).Uint(SlotOf(b)).Uint(uint64(due)).Bucket(b).Uint(seq).Uint(n)
+// Expiry returns the key of an expiry row. The due time is in Unix seconds. The sequence number seq makes the key
+// unique. rebuild is 0, except in rows written by a rebuild of the index.
+func (s *Keys) Expiry(due int64, b ledger.BucketID, seq, rebuild uint64) Key {
+	return s.Table(TableExpiry).Uint(SlotOf(b)).Uint(uint64(due)).Bucket(b).Uint(seq).Uint(rebuild)
 }
 
 // ExpiryDue returns the range of the rows of a slot that are due by now.
@@ -233,7 +235,8 @@ func (s *Keys) ExpiryDue(slot uint64, now time.Time) kv.Range {
 }
 
 // DueAt returns the Unix second under which an expiry is indexed. It rounds up to a granularity that grows with the
-// TTL, so a batch needs few expiry rows. The delay is at most one second or 1% of the TTL, whichever is longer.
+// TTL, so a batch needs few expiry rows. Rounding delays the expiry by at most one second or 1% of the TTL, whichever
+// is longer.
 func DueAt(now, expires time.Time) int64 {
 	granularity := dueGranularities[0]
 	for _, g := range dueGranularities {
@@ -328,9 +331,9 @@ func (k *DueKey) Grants() bool { return k.Order == "" }
 type DueBlock struct {
 	Due    time.Time
 	Bucket ledger.BucketID
-	Keys   []DueKey
+	Keys   []DueKey // the attempts that the row lists
 
-	Key []byte
+	Key []byte // the row's own key in the store
 }
 
 // DecodeDue decodes a row of the expiry index.

@@ -35,9 +35,9 @@ func EncodeActivity(a *report.Activity) []byte {
 	return e
 }
 
-// DecodeActivity decodes an activity. a holds the fields of its key.
-func DecodeActivity(a report.Activity, v []byte) (*report.Activity, error) {
-	d := newDec(v)
+// DecodeActivity decodes an activity. The argument keyFields supplies the fields that are stored in the row's key.
+func DecodeActivity(keyFields report.Activity, v []byte) (*report.Activity, error) {
+	a, d := keyFields, newDec(v)
 	a.Actor, a.Action, a.Subject, a.Outcome = d.str(), d.str(), d.str(), d.str()
 	return &a, d.end()
 }

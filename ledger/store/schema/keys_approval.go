@@ -43,7 +43,8 @@ var (
 		Name: "order index", Layout: layout[approval.Request](TableApproval, requestTenant, approvalByOrder, requestOrder, requestID),
 		When: func(r *approval.Request) bool { return r.Command.Key.Order != "" },
 	})
-	// An expired request is removed from the due index, although its stored state remains open.
+	// approvalsDue indexes the open requests by expiry. An entry may be missing: when a request expires, its entry is
+	// removed but its stored state remains open.
 	approvalsDue = Approvals.index(Index[approval.Request]{
 		Name: dueIndex, AllowMissing: true, AllowStale: true,
 		Layout: lane[approval.Request](LaneApproval, requestTenant, "", requestExpires, requestID),
@@ -94,7 +95,8 @@ func (s *Keys) ReadApprovalDue(k []byte) (id string, err error) {
 	return r.ID, err
 }
 
-// OpenApprovals returns the range of open requests that expire after now or, if expired is set, at or before now.
+// OpenApprovals returns a range of the requests whose stored state is open. The expired flag selects either those that
+// have expired by now or those that have not.
 func (s *Keys) OpenApprovals(tenant string, now time.Time, expired bool) kv.Range {
 	open := s.ApprovalsIn(tenant, approval.Open)
 	all, at := open.All(), open.Uint(keyMillis(now)+1)
@@ -109,8 +111,8 @@ func (s *Keys) Recent(op ledger.Op, b ledger.BudgetID, person string) Key {
 	return s.approvals(b.Tenant, ApprovalRecents).Uint(uint64(op)).Str(b.Funder).Str(b.Key).Str(person)
 }
 
-// ReadApproval parses any key of the approval table. id is empty for policy and Recent rows, and sub is ApprovalRows
-// for a request's own row.
+// ReadApproval parses any key of the approval table. It returns the key's tenant, request ID and sub-table. The ID is
+// empty for policy and Recent rows, which belong to no request.
 func (s *Keys) ReadApproval(k []byte) (tenant, id string, sub uint64, err error) {
 	r := s.Read(k, TableApproval)
 	tenant, sub = r.Str(), r.Uint()

@@ -10,8 +10,7 @@ import (
 //	f, 0, number                                      file
 //	f, 1, tenant, funder, key, bucket                 start of a bucket's unarchived ledger
 //	f, 2, tenant, funder, key, bucket, last entry     number of the file that ends with this entry
-//	f, 3, tenant, funder, key, order, benefit         order with no entries in the store: either its entries were
-//	                                                  archived or, if the row has a value, it was rejected without any
+//	f, 3, tenant, funder, key, order, benefit         order with no entries in the store; see LateOrders
 //	f, 4, token                                       deadline of a deletion pause, requested for a full scan
 //	f, 5                                              clock jump detection (Steady)
 //	f, 6, tenant, funder, key                         number of the budget's parked file (format 3)
@@ -52,18 +51,19 @@ func (s *Keys) ReadBegin(k []byte) (ledger.BucketID, error) {
 	return b, r.End()
 }
 
-// ArchivedUpTo returns the index key of the archive file whose entries for b end at last.
-func (s *Keys) ArchivedUpTo(b ledger.BucketID, last uint64) Key {
-	return s.archived(b).Uint(last)
+// ArchivedUpTo returns the index key of the archive file in which bucket b's entries end with lastSeq.
+func (s *Keys) ArchivedUpTo(b ledger.BucketID, lastSeq uint64) Key {
+	return s.archived(b).Uint(lastSeq)
 }
 
 func (s *Keys) archived(b ledger.BucketID) Key {
 	return s.Table(TableArchive).Uint(archiveRanges).Bucket(b)
 }
 
-// ArchivedFrom returns the index range of the archive files that hold b's entries from entry onward.
-func (s *Keys) ArchivedFrom(b ledger.BucketID, entry uint64) kv.Range {
-	return kv.Range{Begin: s.ArchivedUpTo(b, entry), End: s.archived(b).All().End}
+// ArchivedFrom returns the index range of the archive files that hold bucket b's entries from sequence number seq
+// onward.
+func (s *Keys) ArchivedFrom(b ledger.BucketID, seq uint64) kv.Range {
+	return kv.Range{Begin: s.ArchivedUpTo(b, seq), End: s.archived(b).All().End}
 }
 
 // ReadArchivedUpTo decodes a row of ArchivedFrom into the bucket's last entry in the file and the file's number.
@@ -79,8 +79,8 @@ func (s *Keys) ReadArchivedUpTo(row kv.KeyValue) (last, number uint64, err error
 	return last, number, nil
 }
 
-// LateOrders returns the key prefix of a budget's orders that remained in the store after their last entries were
-// archived.
+// LateOrders returns the key prefix of a budget's orders that are still in the store but have no entries there. If the
+// row's value is empty, the order's entries were archived. Otherwise the order was rejected and never had any.
 func (s *Keys) LateOrders(b ledger.BudgetID) Key {
 	return s.Table(TableArchive).Uint(archiveDeferred).Budget(b)
 }
@@ -108,13 +108,15 @@ func (s *Keys) ArchivePause(token uint64) Key { return s.ArchivePauses().Uint(to
 // ArchiveSteady returns the key of the [Steady] row.
 func (s *Keys) ArchiveSteady() Key { return s.Table(TableArchive).Uint(archiveSteady) }
 
-// ParkedFiles returns the key prefix of the budgets whose unfinished file is parked.
+// ParkedFiles returns the key prefix of the budgets whose unfinished archive file is parked: set aside after a failure,
+// to be retried later.
 func (s *Keys) ParkedFiles() Key { return s.Table(TableArchive).Uint(archiveParked) }
 
 // ParkedFile returns the key that holds the number of a budget's parked file.
 func (s *Keys) ParkedFile(b ledger.BudgetID) Key { return s.ParkedFiles().Budget(b) }
 
-// TenantBegins returns the range of [Keys.Begin] for all buckets of a tenant. It is empty until one of its budgets is archived.
+// TenantBegins returns the range of [Keys.Begin] for all buckets of a tenant. The range is empty until one of the
+// tenant's budgets is archived.
 func (s *Keys) TenantBegins(tenant string) kv.Range {
 	return s.Table(TableArchive).Uint(archiveBegins).Str(tenant).All()
 }

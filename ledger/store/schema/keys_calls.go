@@ -10,7 +10,7 @@ import (
 //
 //	J                                                                        current generation and its size
 //	J, generation, 0, tenant, order, benefit, attempt, op, id, reason        duplicate or rejected calls
-//	J, generation, 1, tenant, id, order, benefit                             orders by the IDs in their calls
+//	J, generation, 1, tenant, id, order, benefit                             index from a call's payment, refund or operation ID to its order
 //	J, generation, 2, tenant, customer, time, order, benefit, funder, key, reason, cause    refused orders (format 3)
 //	J, 8, budget, reason, cause                                              number of refused orders (format 3)
 const TableCalls = "J"

@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// TableCase holds the table [Cases], and tableCaseList its indexes.
+// TableCase holds the table [Cases], and tableCaseList holds the indexes of that table.
 //
 // Earlier releases stored late-commit cases as a key without a value:
 //
@@ -37,7 +37,7 @@ var Cases = &Table[casefile.Case]{
 // unindexedCaseEffect is the audit's explanation for a case that is missing from an index.
 const unindexedCaseEffect = "it is not listed (the leader indexes the cases of earlier versions)"
 
-// Indexes of cases. The audit checks that each case has its entries, but does not look for stale entries.
+// Indexes of cases. The audit checks that no index entry is missing, but does not look for stale entries.
 var (
 	casesByID = Cases.index(Index[casefile.Case]{
 		Name: "id index", AllowStale: true, Layout: layout[casefile.Case](tableCaseList, caseTenant, caseID),

@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// TableCode holds the table [Codes], and TableCodeBatch the batches that create codes.
+// TableCode holds the table [Codes], and TableCodeBatch holds the batches that create codes.
 const (
 	TableCode      = "k"
 	TableCodeBatch = "q"
@@ -68,7 +68,8 @@ var (
 		Name: "claim", Layout: layout[coupon.Code](TableCode, codeTenant, codeClaimCounts, codeFunder, codeBudget),
 		When: func(c *coupon.Code) bool { return c.Claim.Key != "" },
 	})
-	// CodesOfLength counts codes by length, which is an upper bound on the number of codes that match a pattern.
+	// CodesOfLength counts codes by length. The count for a pattern's length is an upper bound on the number of
+	// existing codes that match the pattern.
 	CodesOfLength = Codes.counter(Index[coupon.Code]{
 		Name: "length", Layout: layout[coupon.Code](TableCode, codeTenant, codeLengthCounts, codeLength),
 	})
@@ -83,8 +84,8 @@ func codeHolder(c *coupon.Code) *string   { return &c.Holder }
 func codeClaimKey(c *coupon.Code) *string { return &c.Claim.Key }
 func codeKind(c *coupon.Code) uint64      { return uint64(c.Kind) }
 
-// codeState is a custom element because the audit parses the state from counter keys, and parsing skips computed
-// numbers.
+// codeState is the key element for a code's state. The audit must read the state back from counter keys, so a plain
+// func(*coupon.Code) uint64 will not do: Layout.Parse skips such elements.
 var codeState = element[coupon.Code]{
 	put: func(k Key, c *coupon.Code) Key { return k.Uint(uint64(c.State)) },
 	get: func(k *KeyReader, c *coupon.Code) { c.State = coupon.State(k.Uint()) }, //nolint:gosec // a state is one byte

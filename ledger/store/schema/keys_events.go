@@ -67,7 +67,7 @@ func (s *Keys) PointersFrom(p event.Position) kv.Range {
 	return kv.Range{Begin: append(append(Key(nil), prefix...), Key(nil).stamp(p.Stamp)...), End: prefix.All().End}
 }
 
-// ReadPointer returns the position of an outbox pointer, with index 0.
+// ReadPointer parses an outbox pointer's key and returns the position of the pointer's first event.
 func (s *Keys) ReadPointer(k []byte) (event.Position, error) {
 	r := s.Read(k, TableOutbox)
 	p := event.Position{Incarnation: r.Uint(), Partition: r.Uint(), Stamp: r.stamp()}
@@ -134,7 +134,7 @@ func (s *Keys) Trimmed(partition uint64) Key {
 // TrimmedBlocksAll returns the prefix of all TrimmedBlock keys.
 func (s *Keys) TrimmedBlocksAll() Key { return s.Table(tableRelay).Uint(trimmedBlock) }
 
-// TrimmedBlock returns the key that records the last block of a bucket whose pointer was trimmed.
+// TrimmedBlock returns the key that records, for one bucket, the last block whose outbox pointer was trimmed.
 func (s *Keys) TrimmedBlock(b ledger.BucketID) Key { return s.TrimmedBlocksAll().Bucket(b) }
 
 // ReadTrimmedBlock parses a key built by TrimmedBlock.
@@ -148,47 +148,47 @@ func (s *Keys) ReadTrimmedBlock(k []byte) (ledger.BucketID, error) {
 // ParkedOf returns the key prefix of a sink's parked and skipped events.
 func (s *Keys) ParkedOf(id SinkID) Key { return s.Table(tableParked).Str(id.Tenant).Str(id.Name) }
 
-// ParkedKeysOf returns the key prefix of a sink's parked keys in a partition.
+// ParkedKeysOf returns the key prefix of a sink's parked ordering keys (see [ParkedKey]) in a partition.
 func (s *Keys) ParkedKeysOf(id SinkID, partition uint64) Key {
 	return s.ParkedOf(id).Uint(ParkedKeys).Uint(partition)
 }
 
 // ParkedKeyRow returns the key of a [ParkedKey] row.
-func (s *Keys) ParkedKeyRow(id SinkID, partition uint64, k string) Key {
-	return s.ParkedKeysOf(id, partition).Str(k)
+func (s *Keys) ParkedKeyRow(id SinkID, partition uint64, orderingKey string) Key {
+	return s.ParkedKeysOf(id, partition).Str(orderingKey)
 }
 
 // ReadParked parses a key built by ParkedKeyRow.
-func (s *Keys) ReadParked(k []byte) (partition uint64, name string, err error) {
+func (s *Keys) ReadParked(k []byte) (partition uint64, orderingKey string, err error) {
 	r := s.Read(k, tableParked)
 	_, _ = r.Str(), r.Str() // tenant and sink
 	r.expect(ParkedKeys)
-	partition, name = r.Uint(), r.Str()
-	return partition, name, r.End()
+	partition, orderingKey = r.Uint(), r.Str()
+	return partition, orderingKey, r.End()
 }
 
 // ParkedEventsOf returns the key prefix of a parked key's events.
-func (s *Keys) ParkedEventsOf(id SinkID, partition uint64, k string) Key {
-	return s.ParkedOf(id).Uint(parkedEvents).Uint(partition).Str(k)
+func (s *Keys) ParkedEventsOf(id SinkID, partition uint64, orderingKey string) Key {
+	return s.ParkedOf(id).Uint(parkedEvents).Uint(partition).Str(orderingKey)
 }
 
 // AllParkedEvents returns the range of all events that a sink has parked.
 func (s *Keys) AllParkedEvents(id SinkID) kv.Range { return s.ParkedOf(id).Uint(parkedEvents).All() }
 
 // ParkedEvent returns the key of an event of a parked key.
-func (s *Keys) ParkedEvent(id SinkID, k string, at event.Position) Key {
-	return s.ParkedEventsOf(id, at.Partition, k).Uint(at.Incarnation).stamp(at.Stamp).Uint(uint64(at.Index))
+func (s *Keys) ParkedEvent(id SinkID, orderingKey string, at event.Position) Key {
+	return s.ParkedEventsOf(id, at.Partition, orderingKey).Uint(at.Incarnation).stamp(at.Stamp).Uint(uint64(at.Index))
 }
 
 // ReadParkedEvent parses a key built by ParkedEvent.
-func (s *Keys) ReadParkedEvent(k []byte) (name string, at event.Position, err error) {
+func (s *Keys) ReadParkedEvent(k []byte) (orderingKey string, at event.Position, err error) {
 	r := s.Read(k, tableParked)
 	_, _ = r.Str(), r.Str()
 	r.expect(parkedEvents)
-	at.Partition, name = r.Uint(), r.Str()
+	at.Partition, orderingKey = r.Uint(), r.Str()
 	at.Incarnation, at.Stamp = r.Uint(), r.stamp()
 	at.Index = uint32(r.Uint())
-	return name, at, r.End()
+	return orderingKey, at, r.End()
 }
 
 // RetriesOf returns the key prefix of the parked keys that are marked for retry.
@@ -197,18 +197,18 @@ func (s *Keys) RetriesOf(id SinkID, partition uint64) Key {
 }
 
 // Retry returns the key that marks a parked key for retry.
-func (s *Keys) Retry(id SinkID, partition uint64, k string) Key {
-	return s.RetriesOf(id, partition).Str(k)
+func (s *Keys) Retry(id SinkID, partition uint64, orderingKey string) Key {
+	return s.RetriesOf(id, partition).Str(orderingKey)
 }
 
 // ReadRetry parses a key built by Retry.
-func (s *Keys) ReadRetry(k []byte) (name string, err error) {
+func (s *Keys) ReadRetry(k []byte) (orderingKey string, err error) {
 	r := s.Read(k, tableParked)
 	_, _ = r.Str(), r.Str()
 	r.expect(parkedRetry)
 	r.Uint() // partition
-	name = r.Str()
-	return name, r.End()
+	orderingKey = r.Str()
+	return orderingKey, r.End()
 }
 
 // SkipsOf returns the key prefix of a sink's skipped events.

@@ -83,7 +83,8 @@ func (s *Keys) ReadInbox(k []byte) (id fact.ID, ok bool, err error) {
 	return id, ok, r.End()
 }
 
-// InFactTable returns the tenant ("" for a gauge) and sub-table of a key in the fact table.
+// InFactTable parses a key of the fact table and returns its tenant and sub-table. The tenant is empty for the
+// store-wide counters (FactGauge).
 func (s *Keys) InFactTable(k []byte) (tenant string, sub uint64, err error) {
 	r := s.Read(k, TableFact)
 	tenant, sub = r.Str(), r.Uint()
@@ -122,7 +123,8 @@ func (s *Keys) ListState(k []byte) (st fact.State, ok bool) {
 // FactGauge returns the key that counts facts in a state.
 func (s *Keys) FactGauge(st fact.State) Key { return factCounts.Prefix(s, uint64(st)) }
 
-// FactPlace returns the tenant's section of the due index for pending facts. It has no queue name.
+// FactPlace returns the tenant's section of the due index for pending facts. Facts are not in a queue, so the Queue
+// field is empty.
 func FactPlace(tenant string) work.Place { return work.Place{Tenant: tenant} }
 
 // FactDue returns the key of a pending fact in the due index.

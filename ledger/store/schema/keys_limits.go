@@ -14,7 +14,7 @@ import (
 //	c, h(…), tenant, limit, created, window, subject                    a subject's usage counter
 //	s, tenant, limit, created, window                                   total allotted to a global limit's shares
 //	s, tenant, limit, created, window, share                            one share
-//	l, 1, tenant, limit                                                 number of times a budget or wallet attached the limit
+//	l, 1, tenant, limit                                                 number of times the limit was attached to a budget or wallet
 //	l, 3, tenant, limit, region                                         amounts of a global limit exchanged with another region
 //	l, 2, tenant, limit                                                 creation time of the last deleted limit with this name
 //
@@ -32,7 +32,7 @@ func (s *Keys) Limit(tenant, name string) Key { return s.Limits(tenant).Str(name
 // Limits returns the key prefix of a tenant's limits.
 func (s *Keys) Limits(tenant string) Key { return s.Table(TableLimit).Str(tenant) }
 
-// Listed returns the key of the counter that increases whenever a budget or wallet attaches the named limit.
+// Listed returns the key of the counter that increases whenever the named limit is attached to a budget or wallet.
 func (s *Keys) Listed(tenant, name string) Key {
 	return s.Table(TableLimit).Uint(1).Str(tenant).Str(name)
 }
@@ -50,14 +50,14 @@ func (s *Keys) LimitMoved(tenant, name string) Key {
 // Shares is the maximum number of shares of a global limit, regardless of how many budgets and wallets use it.
 const Shares = ledger.MaxBuckets
 
-// ShareOf returns the share of a global limit that a bucket uses. Each of a budget's buckets has a different share,
-// except the unallocated bucket, which serves no orders.
+// ShareOf returns the share of a global limit that a bucket uses. Within a budget, all buckets that serve orders get
+// different shares.
 func ShareOf(b ledger.BucketID) int {
 	return int((ledger.Hash64(0, b.Budget.Tenant, b.Budget.Funder, b.Budget.Key) + uint64(b.Index)) % Shares)
 }
 
-// ShareSubject returns the subject under which a global limit counts a share's usage. No other subject starts with a
-// control character.
+// ShareSubject returns the subject under which a global limit counts a share's usage. It starts with a control
+// character, so it cannot collide with a real subject.
 func ShareSubject(share int) string { return shareSubjects[share] }
 
 var shareSubjects = func() (all [Shares]string) {
@@ -67,8 +67,8 @@ var shareSubjects = func() (all [Shares]string) {
 	return all
 }()
 
-// SubjectOf returns the subject under which a limit counts an attempt's usage: its attribute values or, for a pooled
-// counter, its bucket's share.
+// SubjectOf returns the subject under which a limit counts an attempt's usage. For a global limit or a shared code, the
+// subject is the share of the attempt's bucket. Otherwise it is made of the attempt's attribute values.
 func SubjectOf(u *ledger.Use, a *ledger.Attempt) string {
 	if u.Pooled() {
 		return ShareSubject(ShareOf(a.Leg.Bucket))
@@ -107,7 +107,7 @@ func (s *Keys) CountOf(k []byte) (tenant string, u ledger.Use, subject string, e
 	return tenant, u, subject, r.End()
 }
 
-// ReadShare parses a key built by Share or Shares. For the latter, share is 0.
+// ReadShare parses a key built by Share or Shares. For a key built by Shares, the returned share is 0.
 func (s *Keys) ReadShare(k []byte) (tenant string, u ledger.Use, share int, err error) {
 	r := s.Read(k, TableShare)
 	tenant = r.Str()
@@ -134,7 +134,7 @@ func timeFromMillis(ms uint64) time.Time {
 
 // Share is the part of a global limit that a group of buckets may use in one period.
 type Share struct {
-	// Given is the amount allotted to the share. Its usage is in a separate counter.
+	// Given is the amount allotted to the share. The amount used is kept in a separate counter.
 	Given int64
 	// Version is the limit's version at which Given was checked against the maximum.
 	Version uint64

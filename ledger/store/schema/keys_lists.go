@@ -7,7 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// TableIndex holds the order index. Its rows are hints without values; the reservations are
+// TableIndex holds the order index. Index rows have no value and are only hints; the reservation rows are
 // authoritative:
 //
 //	G, 0, partition                                                position in the partition's events
@@ -33,7 +33,8 @@ func (s *Keys) IndexCursor(partition uint64) Key {
 	return s.Table(TableIndex).Uint(indexCursors).Uint(partition)
 }
 
-// IndexBackfill returns the key of the backfill cursor, the next block to index among those that predate the index.
+// IndexBackfill returns the key of the backfill cursor. The backfill indexes the blocks that were written before the
+// index existed, and the cursor names the next such block.
 // The row is absent once the backfill is complete.
 func (s *Keys) IndexBackfill() Key { return s.IndexCursor(Partitions) }
 
@@ -42,7 +43,7 @@ func (s *Keys) InState(b ledger.BudgetID, state ledger.State) Key {
 	return s.Table(TableIndex).Uint(indexStates).Budget(b).Uint(uint64(state))
 }
 
-// With returns the key prefix of a tenant's attempts whose commands carried an attribute, oldest first.
+// With returns the key prefix of a tenant's attempts whose commands carried the given attribute, oldest first.
 func (s *Keys) With(tenant string, a ledger.Attribute) Key {
 	return s.Table(TableIndex).Uint(indexAttributes).Str(tenant).Str(a.Name).Str(a.Value)
 }

@@ -9,7 +9,9 @@ import (
 
 // Note returns the key of a note queued for a budget's ledger:
 //
-//	W, 7, tenant, "", at, funder, key, what, about
+//	W, 7, tenant, "", time, funder, key, type, subject
+//
+// The type and subject are the note's What and About fields.
 func (s *Keys) Note(n *ledger.Noted) Key {
 	return s.LanePlace(LaneNote, work.Place{Tenant: n.Budget.Tenant}).Uint(keyMillis(n.At)).Str(n.Budget.Funder).Str(n.Budget.Key).Str(n.What).Str(n.About)
 }

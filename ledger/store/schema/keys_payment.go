@@ -184,7 +184,8 @@ func (s *Keys) Statement(st *payment.Statement) Key {
 	return s.StatementsOf(st.Tenant, st.Channel).Uint(keyMillis(st.From)).Str(st.ID)
 }
 
-// PaymentPlace returns the tenant's section of the due index for open payments. It has no queue name.
+// PaymentPlace returns the tenant's section of the due index for open payments. Payments are not in a queue, so the
+// Queue field is empty.
 func PaymentPlace(tenant string) work.Place { return work.Place{Tenant: tenant} }
 
 // PaymentDue returns the key of an open payment in the due index.
@@ -196,7 +197,7 @@ func (s *Keys) ReadPaymentDue(k []byte) (tenant, order, id string, due time.Time
 	return p.Tenant, p.Order, p.ID, p.Due, err
 }
 
-// OrderPayments starts reading the payments of an order, for Payments.DecodeAll.
+// OrderPayments starts reading the payments of an order. Pass the result to Payments.DecodeAll.
 func (s *Keys) OrderPayments(r kv.Reader, tenant, order string) kv.Rows {
 	return r.Range(s.PaymentsOf(tenant, order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
 }

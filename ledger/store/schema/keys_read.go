@@ -8,9 +8,9 @@ import (
 
 // KeyReader parses the elements of a key.
 type KeyReader struct {
-	B        []byte
-	Err      error
-	interned Names // optional string cache; see dec.interned
+	B        []byte // the unread part of the key
+	Err      error  // ErrKey once a read has failed
+	interned Names  // optional string cache; see dec.interned
 }
 
 // Read returns a reader for the elements of k that follow the store prefix and table name.

@@ -12,10 +12,10 @@ import (
 // tableReconcile holds the state of reconciliation:
 //
 //	r, 0, partition                       position in the partition's events
-//	r, 1, at, tenant, order               order whose payments or facts changed
+//	r, 1, time, tenant, order             marker: the order's payments or facts changed
 //	r, 2, tenant, order                   order file line that caused a case
 //	r, 3, tenant, funder, key, bucket     last entry whose event was reconciled
-//	r, 4, h(order), at, tenant, order     like r, 1, but spread over ChangedSlots ranges (format 3)
+//	r, 4, h(order), time, tenant, order   the same marker, spread over ChangedSlots ranges (format 3)
 const tableReconcile = "r"
 
 // Sub-tables of tableReconcile.
@@ -103,7 +103,7 @@ func (s *Keys) OrderFile(tenant, order string) Key {
 	return s.Table(tableReconcile).Uint(reconcileFiles).Str(tenant).Str(order)
 }
 
-// SeenEvents returns the key that records the last entry of a bucket whose event was reconciled.
+// SeenEvents returns the key that records, for one bucket, the last entry whose event was reconciled.
 func (s *Keys) SeenEvents(b ledger.BucketID) Key {
 	return s.Table(tableReconcile).Uint(reconcileSeen).Bucket(b)
 }

@@ -9,12 +9,13 @@ import (
 // RefusalKey identifies either one rejection of a customer's order, or the count of a budget's rejections for one
 // reason.
 type RefusalKey struct {
-	// Budget has only a tenant if the order named no budget and its code does not exist.
+	// Budget is the budget that rejected the order. If the order gave only a coupon code and that code does not exist,
+	// the budget is unknown and only Budget.Tenant is set.
 	Budget ledger.BudgetID
 	Reason ledger.Code
 	// Cause is the name of the limit for LIMIT_REACHED, and the unredacted reason for CODE_REFUSED.
 	Cause string
-	// Customer, Order and Benefit are empty in a count.
+	// Customer, Order and Benefit are empty if the key identifies a count.
 	Customer, Order, Benefit string
 }
 
@@ -41,8 +42,8 @@ func (s *Keys) ReadRefusal(key []byte) (k RefusalKey, err error) {
 	return k, r.End()
 }
 
-// RefusalCounts returns the key prefix of a budget's rejection counts. They are outside the generations and never
-// expire.
+// RefusalCounts returns the key prefix of a budget's rejection counts. The counts belong to no generation of the call
+// log, so they never expire.
 func (s *Keys) RefusalCounts(b ledger.BudgetID) Key {
 	return s.Table(TableCalls).Uint(CallGenerations).Budget(b)
 }

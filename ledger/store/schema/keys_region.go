@@ -15,8 +15,8 @@ import (
 //	e, 0, region                              another region
 //	e, 1, tenant, funder, key, region         a region's last reported share; for the local region, its spend rate
 //	e, 2, tenant, funder, key, region, dir    total sent to (0) or received from (1) a region
-//	e, 3, tenant, funder, key                 the state that a budget has in all regions (format 3)
-//	e, 4, tenant, limit                       the changes to a limit that apply to all regions (format 3)
+//	e, 3, tenant, funder, key                 a budget's shared settings: open, frozen or closed (format 3)
+//	e, 4, tenant, limit                       a limit's shared settings (format 3)
 //	W, 9, tenant, "", due, idempotency key    pending transfer to another region
 const TableRegion = "e"
 

@@ -29,8 +29,8 @@ var (
 	SagasByStatus = Sagas.index(Index[saga.Saga]{
 		Name: "status index", Layout: layout[saga.Saga](TableSaga, sagaTenant, SagaByStatus, sagaStatus, sagaCreated, sagaID),
 	})
-	// When a task that a saga waits for ends, the saga gets an extra entry, which is cleared when the saga is next
-	// advanced.
+	// sagasDue indexes sagas by their next wake-up time. A saga may have extra entries: one is added whenever a task
+	// that the saga is waiting for ends, and is cleared after it has woken the saga.
 	sagasDue = Sagas.index(Index[saga.Saga]{
 		Name: dueIndex, Effect: "it will not advance", AllowStale: true,
 		Layout: lane[saga.Saga](LaneSaga, sagaTenant, "", sagaDue, sagaID),
@@ -51,7 +51,8 @@ func (s *Keys) SagasOf(tenant string) Key { return Sagas.Prefix(s, tenant) }
 // Saga returns the key of a saga.
 func (s *Keys) Saga(k saga.Key) Key { return s.SagasOf(k.Tenant).Str(k.ID) }
 
-// ReadSaga parses a saga's key or status index key. sub is its sub-table.
+// ReadSaga parses the key of a saga's row or of its entry in the status index. The result sub tells which: it is
+// SagaRows or SagaByStatus.
 func (s *Keys) ReadSaga(b []byte) (k saga.Key, sub uint64, err error) {
 	if g, err := SagasByStatus.Parse(s, b); err == nil {
 		return g.Key, SagaByStatus, nil

@@ -27,7 +27,7 @@ const (
 	LaneTransfer  // pending transfers to other regions, by next retry
 	LaneCode      // coupon codes, by expiry or expiry reminder
 	LaneCodeBatch // batches of coupon codes, by next step
-	LaneOrder     // orders with an unfinished cart change, by when the scanner resumes it
+	LaneOrder     // orders with an unfinished cart change, by the time to resume the change
 	// Lanes is the number of lanes.
 	Lanes
 )
@@ -88,8 +88,8 @@ func jobDue(j *work.Job) *time.Time   { return &j.Due }
 func jobEnded(j *work.Job) *time.Time { return &j.Ended }
 func jobState(j *work.Job) uint64     { return uint64(j.State) }
 
-// LaneFor returns the due index lane for tasks in state st. It returns false for dead letters, which only an operator
-// can reschedule.
+// LaneFor returns the due index lane for tasks in state st. It returns false for dead letters: they have no due time
+// and wait for an operator.
 func LaneFor(st work.State) (uint64, bool) {
 	switch st {
 	case work.Ready:

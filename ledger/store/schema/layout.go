@@ -16,7 +16,7 @@ type Layout[R any] struct {
 // element is one element of a Layout.
 type element[R any] struct {
 	put func(Key, *R) Key
-	// get reads the element and, if it is a field, stores it in the row.
+	// get reads the element from a key. If the element is a field of R, get stores the value in the row.
 	get      func(*KeyReader, *R)
 	constant bool
 }
@@ -66,7 +66,8 @@ func (l Layout[R]) Key(s *Keys, r *R) Key {
 	return k
 }
 
-// Prefix returns a key prefix. values are the leading non-constant elements, each a string, uint64 or time.Time.
+// Prefix returns a key prefix. The arguments supply the layout's leading non-constant elements, in order. Each must be
+// a string, uint64 or time.Time.
 func (l Layout[R]) Prefix(s *Keys, values ...any) Key {
 	k := s.Table(l.table)
 	for _, e := range l.elements {

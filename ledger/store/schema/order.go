@@ -5,7 +5,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// OrderRows holds the pending reads of an order's rows. Reservations and Carts may both be nil.
+// OrderRows holds the pending reads of an order's rows. If Reservations is nil, only payments and facts are decoded,
+// and Carts may be nil too.
 type OrderRows struct{ Reservations, Payments, Facts, Carts kv.Rows }
 
 // DecodeOrder waits for the reads of an order and decodes them into o.

@@ -13,7 +13,7 @@ import (
 // TableOrder holds the table [Orders] (format 3).
 const TableOrder = "o"
 
-// Orders is the table of orders that have used HoldOrder, CommitOrder or ReleaseOrder.
+// Orders is the table of orders that have received a whole-order command: HoldOrder, CommitOrder or ReleaseOrder.
 var Orders = &Table[order.Row]{
 	Name: "order", Layout: layout[order.Row](TableOrder, func(o *order.Row) uint64 { return orderSlot(o.Tenant, o.ID) }, orderTenant, orderID),
 	Identify: func(o *order.Row) (string, string) { return o.Tenant, o.ID },
@@ -38,11 +38,10 @@ func (s *Keys) Order(tenant, id string) Key {
 	return s.Table(TableOrder).Uint(orderSlot(tenant, id)).Str(tenant).Str(id)
 }
 
-// Later versions of an order's row. The first appends the sender of its pending change, and the second also its
-// commits.
+// Later encoding versions of an order's row.
 const (
-	orderWithActor   = 2
-	orderWithCommits = 3
+	orderWithActor   = 2 // adds the user who sent the pending change
+	orderWithCommits = 3 // also adds the order's commits
 )
 
 // EncodeOrderRow encodes an order's row.
@@ -210,8 +209,8 @@ func (d *dec) quote() *ledger.Quote {
 	return q
 }
 
-// Size limits of a stored rejection. A row has up to two lists of rejections, and must fit in one value together with
-// its quotes.
+// Size limits of a stored rejection. An order's row holds up to two lists of rejections as well as the cart's quotes,
+// and all of that must fit in one stored value.
 const (
 	maxRefusalText        = 384
 	maxRefusalLimitsBytes = 384
@@ -255,8 +254,9 @@ func (d *dec) refusals() (all []ledger.Refusal) {
 	return all
 }
 
-// reservationInCart is the encoding version of a reservation that a whole-order command has changed (format 3). It is a
-// prefix: the reservation's Fence follows, and then the row in one of the other versions.
+// reservationInCart is the encoding version of a reservation that a whole-order command has changed (format 3). Such a
+// value consists of this version number, the reservation's Fence, and then the reservation encoded in one of the other
+// versions.
 const reservationInCart = 16
 
 // cartPrefix writes the prefix of a reservation in a cart.

@@ -8,15 +8,15 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// A Table declares how rows of type R are stored: their key, codec, indexes and counters. Writes, lists, the audit's
-// index checks and the recount all follow from the declaration.
+// A Table declares how rows of type R are stored: their key, codec, indexes and counters. The code that writes and
+// lists rows, audits the indexes and recomputes the counters is generic, and works from this declaration.
 type Table[R any] struct {
 	Layout[R]
 	// Name is the noun for a row in messages, and Identify returns a row's tenant and ID from the fields of its key.
 	Name     string
 	Identify func(*R) (tenant, id string)
 	Encode   func(*R) []byte
-	// decode decodes a row. id holds the fields of its key.
+	// decode decodes a row. In the argument id, only the fields that were parsed from the row's key are set.
 	decode   func(s *Keys, id *R, row kv.KeyValue) (*R, error)
 	Indexes  []*Index[R]
 	Counters []*Index[R]
@@ -27,9 +27,9 @@ type Index[R any] struct {
 	Layout[R]
 	// Name is the index's name in messages. Effect, if set, describes the consequence of a missing entry.
 	Name, Effect string
-	// When selects the rows that have an entry. If it is nil, all do.
+	// When reports whether a row has an entry. If When is nil, every row has one.
 	When func(*R) bool
-	// Value returns an entry's value. If it is nil, the value is empty.
+	// Value returns an entry's value. If Value is nil, entries have empty values.
 	Value func(*R) []byte
 	// parseValue, if set, copies into r the primary key fields that an entry stores in its value.
 	parseValue func(v []byte, r *R) error
@@ -49,7 +49,7 @@ func (t *Table[R]) counter(x Index[R]) *Index[R] {
 	return &x
 }
 
-// Entry returns the key of r's entry, or nil if r has none or is nil.
+// Entry returns the key of r's entry, or nil if r is nil or has no entry.
 func (x *Index[R]) Entry(s *Keys, r *R) Key {
 	if r == nil || x.When != nil && !x.When(r) {
 		return nil
@@ -66,9 +66,9 @@ func (x *Index[R]) Target(s *Keys, entry kv.KeyValue) (*R, error) {
 	return id, err
 }
 
-// Match returns the index in all whose layout matches key, or nil.
-func Match[R any](s *Keys, all []*Index[R], key []byte) *Index[R] {
-	for _, x := range all {
+// Match returns the first of the given indexes whose layout matches key, or nil.
+func Match[R any](s *Keys, indexes []*Index[R], key []byte) *Index[R] {
+	for _, x := range indexes {
 		if _, err := x.Parse(s, key); err == nil {
 			return x
 		}
@@ -100,8 +100,8 @@ func (t *Table[R]) Footprint(s *Keys, r *R) Footprint {
 	return f
 }
 
-// Put replaces old with next and updates the indexes and counters. old is the row as read in tx, or nil for a new row.
-// A nil next deletes the row.
+// Put writes a row and updates the indexes and counters. The argument old is the row as read in tx, or nil for a new
+// row. The argument next is the row to write, or nil to delete the row.
 func (t *Table[R]) Put(s *Keys, tx kv.Tx, old, next *R) {
 	var value []byte
 	if next != nil {
@@ -110,7 +110,8 @@ func (t *Table[R]) Put(s *Keys, tx kv.Tx, old, next *R) {
 	t.Replace(s, tx, t.Footprint(s, old), next, value)
 }
 
-// Replace is Put for a caller that changes a row in place or has already encoded next as value.
+// Replace is like Put, but takes the old row's footprint and the new row's encoded value. It is for callers that modify
+// a row in place, or that have already encoded it.
 func (t *Table[R]) Replace(s *Keys, tx kv.Tx, old Footprint, next *R, value []byte) {
 	current := t.Footprint(s, next)
 	// clearIfChanged deletes the old key if it differs from the new one, and reports whether it differs.
@@ -205,7 +206,8 @@ func (t *Table[R]) Lookup(s *Keys, r kv.Reader, key []byte) (*R, error) {
 // ErrDangling is wrapped by the error for an index entry whose row is missing.
 var ErrDangling = errors.New("it is indexed but has no row")
 
-// Resolve decodes a row, or reads the row that an entry of any index points to.
+// Resolve accepts either a row of the table or an entry of one of its indexes. It decodes a row directly; for an index
+// entry, it reads the row that the entry points to.
 func (t *Table[R]) Resolve(s *Keys, r kv.Reader, row kv.KeyValue) (*R, error) {
 	return t.resolve(s, r, row)()
 }
