@@ -16,6 +16,7 @@ func (s *Store) notifyPayment(ctx context.Context, k Key, n payment.Notice, deci
 	d := paymentTxn{store: s, key: k, now: s.db.Now(), actor: db.Actor(ctx), notice: n, decide: decide}
 	prefetch := false
 	err := s.db.TransactRecent(ctx, func(tx kv.Tx, a kv.Attempt) error {
+		// Once an attempt has saved a round trip by reading at a recent version, save the channel's round trip too.
 		if prefetch = prefetch || a.Stale; prefetch {
 			for _, name := range s.channels.get(k.Tenant) {
 				tx.Get(s.keys.Channel(k.Tenant, name)) // prefetch the likely channels; the transaction caches the reads
@@ -42,8 +43,9 @@ func (s *Store) readBacklog(r kv.Reader, k Key) func() (payment.Backlog, error) 
 	}
 }
 
-// deferNotice handles a rejected decision. If the notice arrived early and the store has format 3, it returns a
-// function that stores the notice; otherwise it returns the rejection. p is nil if the payment is not registered.
+// deferNotice is called when the decision was rejected. If the only problem is that the notice arrived early, and the
+// store has format 3, deferNotice returns a function that adds the notice to the backlog. Otherwise it returns the
+// rejection. Its results are those of runDecision. p is nil if the payment is not registered.
 func (d *paymentTxn) deferNotice(tx kv.Tx, p *payment.Payment, rejection *ledger.Rejection) (*payment.Payment, func() error, error) {
 	if !d.notice.Early(p, rejection) {
 		return nil, nil, rejection

@@ -11,9 +11,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// SetChannel creates or updates a payment channel. Passing the redacted form of the stored URL keeps that URL, and an
-// unchanged endpoint keeps its signing secret if none is given. The change may require approval, depending on the
-// caller.
+// SetChannel creates or updates a payment channel. If c.URL is the redacted form of the stored URL, the stored URL is
+// kept. If c.Secret is empty and the endpoint and key ID are unchanged, the stored signing secret is kept. The change
+// may require approval, depending on the caller.
 func (s *Store) SetChannel(ctx context.Context, c payment.Channel, by ledger.Caller) (payment.Channel, error) {
 	c = c.Normalize()
 	var updated payment.Channel
@@ -67,7 +67,7 @@ func channelChangeRequest(old *payment.Channel, change []byte, by ledger.Caller)
 	return approval.NewAdministrative(ledger.OpChannel, old.Tenant, "", old.Name, by, uint64(old.Version), change)
 }
 
-// RedoChannel applies the channel change in an approved request.
+// RedoChannel executes an approved request to set or delete a channel, by repeating the call that needed approval.
 func (s *Store) RedoChannel(ctx context.Context, r *approval.Request) error {
 	if r.Change == nil {
 		return s.DeleteChannel(ctx, r.Tenant, r.Command.ID, r.Command.By)

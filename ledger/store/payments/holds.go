@@ -22,12 +22,12 @@ type PendingHold struct {
 
 // HoldsAwaitingPayment returns the holds whose order has a payment that may still succeed. A successful payment commits
 // every hold of its order, regardless of attempt.
-func (s *Store) HoldsAwaitingPayment(ctx context.Context, holds []schema.DueKey) (held []PendingHold, err error) {
+func (s *Store) HoldsAwaitingPayment(ctx context.Context, holds []schema.DueKey) (pending []PendingHold, err error) {
 	holds = slices.DeleteFunc(slices.Clone(holds), func(h schema.DueKey) bool { return h.IsJob() })
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		held = nil
+		pending = nil
 		if rows, _, err := r.Range(s.keys.LaneOf(schema.LanePayment).All(), kv.RangeOptions{Limit: 1}).Wait(); err != nil || len(rows) == 0 {
-			return err // no payment is open
+			return err // nil if no payment is open, so no hold is waiting
 		}
 		payments, reservations := make([]kv.Rows, len(holds)), make([]kv.Value, len(holds))
 		for i, h := range holds {
@@ -54,16 +54,16 @@ func (s *Store) HoldsAwaitingPayment(ctx context.Context, holds []schema.DueKey)
 			}
 			if a := res.Attempt(h.Attempt); a != nil && a.State == ledger.StateReserved {
 				v.Reservations = append(v.Reservations, *res)
-				held = append(held, PendingHold{Key: res.Key, Attempt: *a, Payment: all[open]})
+				pending = append(pending, PendingHold{Key: res.Key, Attempt: *a, Payment: all[open]})
 			}
 		}
 		if err := s.facts.LoadBudgets(r, &v); err != nil {
 			return err
 		}
-		for i := range held {
-			held[i].Budget = v.Budgets[held[i].Attempt.Leg.Bucket.Budget]
+		for i := range pending {
+			pending[i].Budget = v.Budgets[pending[i].Attempt.Leg.Bucket.Budget]
 		}
 		return nil
 	})
-	return held, err
+	return pending, err
 }

@@ -121,7 +121,8 @@ func (s *Store) SettlePayment(ctx context.Context, k Key, r payment.Report, by l
 	return d.result, err
 }
 
-// RedoSettlement applies the operator's decision in an approved request.
+// RedoSettlement executes an approved request to settle a payment, by repeating the SettlePayment call that needed
+// approval.
 func (s *Store) RedoSettlement(ctx context.Context, r *approval.Request) (payment.Change, error) {
 	verdict, err := schema.DecodeVerdict(r.Change)
 	if err != nil {
@@ -143,12 +144,13 @@ type paymentTxn struct {
 	decide paymentDecision
 	// actor is the user who reports or settles the payment, if any.
 	actor string
-	// notice is set if the decision may be deferred. backlog waits for the read of the notices deferred earlier.
-	notice  payment.Notice
+	// notice is the status report or refund being applied, if it is one that may be deferred.
+	notice payment.Notice
+	// backlog returns the payment's deferred notices, once they have been read.
 	backlog func() (payment.Backlog, error)
 
 	result  payment.Change
-	written []byte
+	written []byte // the encoded payment, as written by the latest attempt
 }
 
 // runDecision runs the decision in one transaction attempt. It returns the previous payment (nil if new) and a function that
@@ -241,7 +243,8 @@ func (s *Store) writePayment(tx kv.Tx, b *payment.View, c *payment.Change, value
 		}
 	}
 	all := b.With(next)
-	// A refund without lines creates no fact, so nothing else would make the order due.
+	// A full refund resolves the order's payment facts that are in EXCEPTION, so they must be retried. They are
+	// reopened explicitly because a refund without lines creates no fact that would trigger the retry.
 	if refundedInFull(all) && !refundedInFull(b.All) {
 		if err := s.facts.ReopenPaymentFacts(tx, b.Now, next.Tenant, next.Order); err != nil {
 			return err
@@ -304,12 +307,13 @@ func (s *Store) recordCart(tx kv.Tx, r *payment.Request) func() error {
 	}
 }
 
-// RepairPaymentDueTimes reschedules payments whose due time is later than until, as after a clock error.
-func (s *Store) RepairPaymentDueTimes(ctx context.Context, until time.Time) error {
+// RepairPaymentDueTimes reschedules payments that are due after the given time. It undoes the effect of a clock that
+// ran ahead.
+func (s *Store) RepairPaymentDueTimes(ctx context.Context, latest time.Time) error {
 	return s.db.Scan(ctx, s.keys.LaneOf(schema.LanePayment).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
 			tenant, _, id, due, err := s.keys.ReadPaymentDue(row.Key)
-			if err != nil || !due.After(until) {
+			if err != nil || !due.After(latest) {
 				continue
 			}
 			if err := s.repairDueTime(ctx, Key{tenant, id}); err != nil && !errors.Is(err, &ledger.Rejection{Code: ledger.PaymentNotFound}) {

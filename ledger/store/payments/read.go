@@ -47,8 +47,8 @@ func (s *Store) Payment(ctx context.Context, k Key) (*View, error) {
 		}
 		hypothetical := v.Payment // pretend that the payment settled now
 		hypothetical.Settled = v.Now
-		now, _ := hypothetical.Past()
-		a := payment.Advise(history, now)
+		sample, _ := hypothetical.Past()
+		a := payment.Advise(history, sample)
 		v.Advice = &a
 		return nil
 	})
@@ -73,8 +73,8 @@ func (s *Store) readHistory(r kv.Reader, tenant, channel string) ([]payment.Past
 	return history, nil
 }
 
-// Query filters payments by order, status or both. Results are sorted by start time if only Status is set, and
-// by order ID if neither is.
+// Query filters payments by order, status or both. Results are sorted by start time if only Status is set, and by order
+// ID if no filter is set.
 type Query struct {
 	Order  string
 	Status payment.State

@@ -12,7 +12,8 @@ const (
 )
 
 // recentChannels caches the channels of each tenant's latest reports and refunds, so that they can be prefetched.
-// Such a request identifies only its payment, so reading the channel would otherwise take an extra round trip.
+// A report or refund names its payment but not the channel, so without the cache the channel could be read only after
+// the payment, in an extra round trip.
 type recentChannels struct {
 	mu       sync.Mutex
 	byTenant map[string][]string

@@ -26,8 +26,8 @@ func (s *Store) BookPayment(ctx context.Context, tenant, channel string, k payme
 	})
 }
 
-// BookPayments applies bookings of one payment in one transaction; see [payment.View.Bookings]. Each is accepted or
-// rejected individually.
+// BookPayments applies, in one transaction, several bookings that all belong to the same payment; see
+// [payment.View.Bookings]. Each booking is accepted or rejected individually.
 func (s *Store) BookPayments(ctx context.Context, tenant, channel string, bookings []payment.Booking) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
 	return s.book(ctx, tenant, channel, bookings, false)
 }
@@ -40,7 +40,7 @@ func (s *Store) TryBookings(ctx context.Context, tenant, channel string, booking
 func (s *Store) book(ctx context.Context, tenant, channel string, bookings []payment.Booking, dryRun bool) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
 	_, err = s.changePayment(ctx, Key{tenant, bookings[0].Payment}, func(b *payment.View, p *payment.Payment) (total payment.Change, _ *ledger.Rejection) {
 		changes, rejections, total = b.Bookings(p, channel, bookings)
-		total.Replayed = total.Replayed || dryRun
+		total.Replayed = total.Replayed || dryRun // a change marked as replayed is not written
 		return total, nil
 	})
 	return changes, rejections, err
@@ -120,7 +120,7 @@ func (s *Store) FindStatement(r kv.Reader, tenant, channel, id string) (*payment
 }
 
 // Statements lists a channel's statements, newest first.
-func (s *Store) Statements(ctx context.Context, tenant, channel string, page db.Page) (bookings []payment.Statement, next string, err error) {
+func (s *Store) Statements(ctx context.Context, tenant, channel string, page db.Page) (statements []payment.Statement, next string, err error) {
 	return db.List[payment.Statement]{
 		Name: "statements/" + tenant + "\x00" + channel, Range: s.keys.StatementsOf(tenant, channel).All(), Reverse: true,
 		Read: func(_ kv.Reader, row kv.KeyValue) (payment.Statement, bool, error) {
@@ -130,10 +130,11 @@ func (s *Store) Statements(ctx context.Context, tenant, channel string, page db.
 	}.Page(ctx, s.db, page)
 }
 
-// MissingPayments returns the payments near st's date range that no statement has booked although statements cover
-// their whole booking window. next is the token of the next page, or empty after the last page.
+// MissingPayments returns a page of the payments that should have appeared in a statement but did not. It checks the
+// payments that started in or near st's date range. A payment counts as missing only once statements cover its whole
+// booking window. next is the token of the next page, or empty after the last page.
 func (s *Store) MissingPayments(ctx context.Context, st *payment.Statement, token string) (missing []Key, next string, err error) {
-	bookings, _, err := s.Statements(ctx, st.Tenant, st.Channel, db.Page{Size: maxStatements})
+	statements, _, err := s.Statements(ctx, st.Tenant, st.Channel, db.Page{Size: maxStatements})
 	if err != nil {
 		return nil, "", err
 	}
@@ -150,7 +151,7 @@ func (s *Store) MissingPayments(ctx context.Context, st *payment.Statement, toke
 		Range: s.keys.PaymentsVia(st.Tenant, st.Channel, st.From.Add(-ch.Within), st.To.Add(48*time.Hour)),
 	}.Page(ctx, s.db, db.Page{Size: missingPageSize, Token: token})
 	for i := range candidates {
-		if p := &candidates[i]; len(p.Booked) == 0 && !p.Absent && payment.Covered(bookings, p.Started, ch.Within) {
+		if p := &candidates[i]; len(p.Booked) == 0 && !p.Absent && payment.Covered(statements, p.Started, ch.Within) {
 			missing = append(missing, Key{p.Tenant, p.ID})
 		}
 	}

@@ -4,7 +4,7 @@
 // All task writes go through Store.put, which also updates the indexes, counters and wake-up signal.
 //
 // The transaction that ends a task paid for by a wallet also writes a fact (notify.go). Package shard/intake applies
-// that fact to the wallet within a second, exactly once even across crashes. Writing the wallet entry in the same
-// transaction would make workers contend with the wallet's batches, and a refund blocked by a settlement or the debt
-// cap would keep the task from ending.
+// that fact to the wallet within a second, exactly once even across crashes. The wallet is updated separately for two
+// reasons: workers do not contend with the wallet's batches, and a task can end even while its refund is blocked by a
+// settlement or by the debt cap.
 package queues

@@ -14,8 +14,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// Lease leases up to n (at most work.MaxBatch) due tasks to a worker for d, most overdue first. It first reclaims
-// expired leases. If no task is due, the result is empty.
+// Lease leases up to n (at most work.MaxBatch) due tasks to a worker for the duration d, most overdue first. It first
+// reclaims expired leases. If no task is due, the result is empty.
 //
 // All tasks of one call share a random token, chosen before the transaction, so a retry after an unknown commit
 // result recognizes its own leases.
@@ -65,8 +65,8 @@ func (g *leaseGates) forQueue(p work.Place) chan struct{} {
 type leaseCall struct {
 	s         *Store
 	place     work.Place
-	n         int
-	d         time.Duration
+	n         int           // maximum number of tasks to lease
+	d         time.Duration // lease duration
 	worker    string
 	token     string
 	now       time.Time
@@ -128,7 +128,8 @@ func (l *leaseCall) run(tx kv.Tx) error {
 	return nil
 }
 
-// grant leases j and records the change. If its expired lease made j a dead letter, j is recorded without a lease.
+// grant leases the task j and adds the change from old, its stored version, to l.changes. If j has just become a dead
+// letter because its last lease expired, the change is recorded but no lease is granted.
 func (l *leaseCall) grant(old *work.Job, j work.Job) {
 	next, ok := work.Grant(l.now, j, l.worker, l.token, l.d)
 	if ok {
@@ -150,7 +151,7 @@ func (s *Store) dueJobs(tx kv.Tx, lane uint64, p work.Place, now time.Time, n in
 	return schema.Jobs.ResolveAll(s.keys, tx, rows)
 }
 
-// HeldJobs returns the tasks that are still leased with the given tokens.
+// HeldJobs reports which of the given leases are still held. The map leases holds the lease token of each task.
 func (s *Store) HeldJobs(ctx context.Context, leases map[work.Key]string) (map[work.Key]bool, error) {
 	leased := map[work.Key]bool{}
 	err := s.db.Read(ctx, func(r kv.Reader) error {
@@ -173,9 +174,9 @@ func (s *Store) HeldJobs(ctx context.Context, leases map[work.Key]string) (map[w
 	return leased, err
 }
 
-// WaitDue blocks until a task of the queue may be due or limit has elapsed. It may return spuriously. If the queue
-// cannot be watched, limit acts as the polling interval.
-func (s *Store) WaitDue(ctx context.Context, p work.Place, limit time.Duration) error {
+// WaitDue blocks until a task of the queue may be due or the timeout has elapsed. It may return spuriously. If the
+// queue cannot be watched, the timeout acts as the polling interval.
+func (s *Store) WaitDue(ctx context.Context, p work.Place, timeout time.Duration) error {
 	wctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var changed <-chan struct{}
@@ -186,7 +187,7 @@ func (s *Store) WaitDue(ctx context.Context, p work.Place, limit time.Duration) 
 	if err != nil {
 		return err
 	}
-	wait := limit
+	wait := timeout
 	if ok {
 		wait = min(wait, next.Sub(s.db.Now()))
 	}

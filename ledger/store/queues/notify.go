@@ -7,7 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 )
 
-// submitChargeFacts writes the facts that report the outcomes of tasks that a wallet paid for. It runs in the
+// submitChargeFacts writes a fact with the outcome of each finished task that was charged to a wallet. It runs in the
 // transaction that ends the tasks and skips facts that already exist.
 func (s *Store) submitChargeFacts(tx kv.Tx, changes []change) error {
 	written := map[fact.ID]bool{}

@@ -16,8 +16,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// Limits limits a tenant's queues. The limits are soft: each concurrent caller may exceed them, because exact
-// limits would serialize all of a tenant's enqueues.
+// Limits holds the size limits of a tenant's queues. Concurrent callers may exceed them slightly, because enforcing
+// them exactly would serialize all of a tenant's enqueues.
 type Limits struct {
 	// OpenJobs is the maximum number of ready, leased and dead tasks across a tenant's queues.
 	OpenJobs int64
@@ -38,7 +38,7 @@ type Store struct {
 	gates  *leaseGates
 }
 
-// New returns a Store backed by d. It reads limits on every call.
+// New returns a Store backed by d. The Store keeps the pointer limits, so later changes to *limits take effect.
 func New(d *db.DB, c *cases.Cases, f *facts.Store, limits *Limits) *Store {
 	return &Store{db: d, keys: &d.Keys, cases: c, facts: f, limits: limits, gates: newLeaseGates()}
 }
@@ -93,13 +93,13 @@ func (s *Store) Enqueue(ctx context.Context, reqs []work.Request) ([]Enqueued, e
 	return out, err
 }
 
-// EnqueueIn enqueues one task within a transaction. cur is the stored task with the same key, or nil, and open is the
+// EnqueueIn enqueues one task within a transaction. cur is the stored task with the same key, or nil. openTasks is the
 // number of the tenant's open tasks.
-func (s *Store) EnqueueIn(tx kv.Tx, now time.Time, cur *work.Job, r work.Request, open int64) (Enqueued, error) {
-	if limit := s.limits.OpenJobs; cur == nil && open >= limit {
+func (s *Store) EnqueueIn(tx kv.Tx, now time.Time, cur *work.Job, r work.Request, openTasks int64) (Enqueued, error) {
+	if limit := s.limits.OpenJobs; cur == nil && openTasks >= limit {
 		return Enqueued{Err: &ledger.Rejection{
 			Code: ledger.QueueFull, Field: "queue", Value: fmt.Sprintf("%.40q", r.Key.Queue), Limit: fmt.Sprintf("%d open jobs per tenant", limit),
-			Message: fmt.Sprintf("cannot accept a job while the tenant has %d open jobs", open), RetryAfter: time.Second,
+			Message: fmt.Sprintf("cannot accept a job while the tenant has %d open jobs", openTasks), RetryAfter: time.Second,
 		}}, nil
 	}
 	d, rej := work.Enqueue(now, cur, r)
@@ -201,10 +201,10 @@ func (s *Store) AwaitJob(k work.Key, v kv.Value) (*work.Job, error) {
 }
 
 // PutJob writes a task, and notifies the workers, wallet or saga that wait for it. old is the row as read in this
-// transaction, or nil for a new task. A nil next deletes the task.
+// transaction, or nil for a new task. next is the new version of the task, or nil to delete it.
 func (s *Store) PutJob(tx kv.Tx, old, next *work.Job) error { return s.put(tx, change{old, next}) }
 
-// change holds the arguments of PutJob.
+// change is a task before and after a write. old is nil for a new task, and next is nil for a deleted one.
 type change struct{ old, next *work.Job }
 
 // put is PutJob for several tasks of one queue. The number of round trips does not depend on the number of tasks.

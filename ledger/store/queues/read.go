@@ -60,12 +60,12 @@ func (s *Store) Queues(ctx context.Context, tenant string, page db.Page) (stats 
 		return nil, "", err
 	}
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		var ends [][]byte
-		if stats, ends, err = s.readStats(r, from, size); err != nil {
+		var lastKeys [][]byte
+		if stats, lastKeys, err = s.readStats(r, from, size); err != nil {
 			return err
 		}
-		if next = ""; len(ends) > size {
-			next = s.db.PageToken(list, ends[size-1])
+		if next = ""; len(lastKeys) > size {
+			next = s.db.PageToken(list, lastKeys[size-1])
 		}
 		return nil
 	})
@@ -74,16 +74,16 @@ func (s *Store) Queues(ctx context.Context, tenant string, page db.Page) (stats 
 
 // QueueStats returns a queue's statistics and the key of its last counter.
 func (s *Store) QueueStats(r kv.Reader, p work.Place) (Stats, []byte, error) {
-	stats, ends, err := s.readStats(r, s.keys.JobCountsOf(p.Tenant).Str(p.Queue).All(), 1)
+	stats, lastKeys, err := s.readStats(r, s.keys.JobCountsOf(p.Tenant).Str(p.Queue).All(), 1)
 	if err != nil || len(stats) == 0 {
 		return Stats{Place: p}, nil, err
 	}
-	return stats[0], slices.Clone(ends[0]), nil
+	return stats[0], slices.Clone(lastKeys[0]), nil
 }
 
-// readStats returns the statistics of the first n queues in a range of counters. ends holds the key of each queue's
-// last counter; it is longer than n if more queues follow.
-func (s *Store) readStats(r kv.Reader, counters kv.Range, n int) (stats []Stats, ends [][]byte, err error) {
+// readStats returns the statistics of the first n queues in a range of counters. lastKeys holds the key of each queue's
+// last counter, and has more than n elements if more queues follow.
+func (s *Store) readStats(r kv.Reader, counters kv.Range, n int) (stats []Stats, lastKeys [][]byte, err error) {
 	rows, _, err := r.Range(counters, kv.RangeOptions{Limit: n*maxCounters + 1}).Wait()
 	if err != nil {
 		return nil, nil, err
@@ -94,13 +94,13 @@ func (s *Store) readStats(r kv.Reader, counters kv.Range, n int) (stats []Stats,
 			return nil, nil, schema.Corrupt("counter key", err)
 		}
 		if len(stats) == 0 || stats[len(stats)-1].Place != p {
-			stats, ends = append(stats, Stats{Place: p}), append(ends, nil)
+			stats, lastKeys = append(stats, Stats{Place: p}), append(lastKeys, nil)
 		}
 		stats[len(stats)-1].set(state, schema.DecodeCount(row.Value))
-		ends[len(ends)-1] = row.Key
+		lastKeys[len(lastKeys)-1] = row.Key
 	}
 	stats = stats[:min(n, len(stats))]
-	return stats, ends, db.Interleave(r, len(stats), func(r kv.Reader, i int) (err error) {
+	return stats, lastKeys, db.Interleave(r, len(stats), func(r kv.Reader, i int) (err error) {
 		stats[i].OldestDue, err = s.firstDue(r, schema.LaneReady, stats[i].Place)
 		return err
 	})

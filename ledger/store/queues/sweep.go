@@ -44,15 +44,15 @@ func (s *Store) sweep(ctx context.Context, lane uint64, p work.Place, n int, dec
 	return len(changes), err
 }
 
-// RepairJobDueTimes reschedules tasks whose due time is later than until, as after a clock error. It follows each
-// task's policy.
-func (s *Store) RepairJobDueTimes(ctx context.Context, until time.Time) error {
+// RepairJobDueTimes reschedules tasks that are due after the given time. It undoes the effect of a clock that ran
+// ahead. The new due time is computed from the task's own delay or backoff policy.
+func (s *Store) RepairJobDueTimes(ctx context.Context, latest time.Time) error {
 	for _, lane := range []uint64{schema.LaneReady, schema.LaneLeased} {
 		err := s.db.Scan(ctx, s.keys.LaneOf(lane).All(), func(rows []kv.KeyValue) error {
 			for _, row := range rows {
 				p, due, r := s.keys.ReadDue(lane, row.Key)
 				k := work.Key{Tenant: p.Tenant, Queue: p.Queue, ID: r.Str()}
-				if r.End() != nil || !due.After(until) {
+				if r.End() != nil || !due.After(latest) {
 					continue
 				}
 				if _, err := s.changeJob(ctx, k, repairDueTime); err != nil && !errors.Is(err, &ledger.Rejection{Code: ledger.JobNotFound}) {

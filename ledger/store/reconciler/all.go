@@ -9,8 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// slotGrowth is the factor by which All increases, on each round trip, the number of slots (hash partitions of the
-// reservation table) that it reads.
+// slotGrowth controls how far All reads ahead: each round trip reads slotGrowth times as many slots as the previous
+// one. A slot is a hash partition of the reservation table.
 const slotGrowth = 16
 
 // All lists, in no particular order, a tenant's orders that have a reservation, including archived ones.
@@ -59,13 +59,13 @@ func (r *Reconciler) All(ctx context.Context, tenant string, page db.Page) (orde
 	return orders, next, err
 }
 
-// appendFrom appends the part of rng that starts at from or later, if there is one.
-func appendFrom(all []kv.Range, rng kv.Range, from []byte) []kv.Range {
-	if bytes.Compare(from, rng.End) >= 0 {
-		return all
+// appendFrom appends rng to ranges, leaving out the keys that sort before start. It appends nothing if no keys remain.
+func appendFrom(ranges []kv.Range, rng kv.Range, start []byte) []kv.Range {
+	if bytes.Compare(start, rng.End) >= 0 {
+		return ranges
 	}
-	if bytes.Compare(from, rng.Begin) > 0 {
-		rng.Begin = from
+	if bytes.Compare(start, rng.Begin) > 0 {
+		rng.Begin = start
 	}
-	return append(all, rng)
+	return append(ranges, rng)
 }

@@ -32,8 +32,9 @@ func (o *order) archiveFiles() (numbers []uint64) {
 	return numbers
 }
 
-// archivedToCompare returns o if it is archived and must be compared again: it is in the imported order file (inFile),
-// has an open case, or changed after it was archived. Otherwise it returns nil.
+// archivedToCompare returns o if the order is archived and must be compared again, and nil otherwise. An archived order
+// is compared again if the imported order file lists it (inFile), if it has an open case, or if it changed after it was
+// archived.
 func (r *Reconciler) archivedToCompare(tx kv.Reader, o *order, inFile bool) (*order, error) {
 	files := o.archiveFiles()
 	switch {
@@ -107,19 +108,19 @@ func (r *Reconciler) readArchived(ctx context.Context, o *order) (*archivedRows,
 	return archived, nil
 }
 
-// restore replaces the order's stubs (the placeholders left by archiving) with the archived rows in old, which may be
-// nil.
-func (o *order) restore(old *archivedRows) {
-	if old == nil {
+// restore replaces the order's stubs (the placeholders left by archiving) with its archived rows. It does nothing if
+// rows is nil.
+func (o *order) restore(rows *archivedRows) {
+	if rows == nil {
 		return
 	}
 	for i := range o.Reservations {
 		stub := &o.Reservations[i]
-		if j := slices.IndexFunc(old.reservations, func(res ledger.Reservation) bool { return res.Key == stub.Key && res.Archive == stub.Archive }); j >= 0 {
-			*stub = old.reservations[j]
+		if j := slices.IndexFunc(rows.reservations, func(res ledger.Reservation) bool { return res.Key == stub.Key && res.Archive == stub.Archive }); j >= 0 {
+			*stub = rows.reservations[j]
 		}
 	}
-	for _, f := range old.facts {
+	for _, f := range rows.facts {
 		if !slices.ContainsFunc(o.Facts, func(g fact.Row) bool { return g.ID == f.ID }) {
 			o.Facts = append(o.Facts, f)
 		}

@@ -27,9 +27,9 @@ func (r *Reconciler) CloseCase(ctx context.Context, c casefile.Case, resolution 
 
 // RestoreEvents recreates the missing events of an EVENT_GAP case, closes the case and returns the number of events.
 func (r *Reconciler) RestoreEvents(ctx context.Context, c casefile.Case) (events int, err error) {
-	at := max(0, strings.LastIndexByte(c.Subject, '/'))
-	id, ok := ledger.ParseBucket(c.Budget, c.Subject[:at])
-	from, err := strconv.ParseUint(strings.TrimPrefix(c.Subject[at:], "/"), 10, 64)
+	slash := max(0, strings.LastIndexByte(c.Subject, '/'))
+	id, ok := ledger.ParseBucket(c.Budget, c.Subject[:slash])
+	from, err := strconv.ParseUint(strings.TrimPrefix(c.Subject[slash:], "/"), 10, 64)
 	if c.Kind != casefile.EventGap || !ok || err != nil {
 		return 0, &ledger.Rejection{Code: ledger.InvalidArgument, Field: "case_id", Value: fmt.Sprintf("%.80q", c.ID()), Limit: "a case of kind " + casefile.EventGap.String(), Message: "is not about missing events"}
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // changedRanges returns the ranges of the changed-order markers written before the given time. The last range holds
-// format 2 markers, which a node may still write until it learns of the format upgrade.
+// markers in the layout of store format 2. A node keeps writing that layout until it learns of the format upgrade.
 func (r *Reconciler) changedRanges(before time.Time) []kv.Range {
 	return append(r.keys.SpreadChangedOrders(before), r.keys.ChangedOrders(before))
 }

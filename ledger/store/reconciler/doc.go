@@ -1,6 +1,5 @@
-// Package reconciler compares the stored records of orders and maintains a case for each difference. It imports
-// ledger, ledger/casefile, ledger/difference, ledger/event, ledger/fact, ledger/kv, ledger/payment and
-// ledger/store/cases, db, outbox and schema.
+// Package reconciler compares the stored records of orders and maintains a case for each difference. Four methods of
+// Reconciler find the orders to compare, and the Orders method compares them:
 //
 //	ledger blocks ────▶ Entries ─┐
 //	payments, facts ──▶ Changed ─┤
@@ -11,6 +10,6 @@
 // compared once it has been unchanged for a grace period, and repeatedly while it has a case. Progress is saved after
 // the comparison, so a crash may repeat orders but never skips one.
 //
-// Entries are consumed through their events, so a missing event shows up as a gap in the bucket's sequence numbers.
-// Only the audit can detect a missing last event of an idle bucket.
+// The reconciler reads ledger entries through their events, so it notices a missing event as a gap in a bucket's
+// sequence numbers. A gap appears only once a later event arrives; until then, only the audit can detect the loss.
 package reconciler

@@ -24,12 +24,12 @@ const (
 	pageOrders = 1024
 )
 
-// Part holds changed orders that are due for comparison.
+// Part is a batch of changed orders that are due for comparison.
 type Part struct {
 	// Orders lists the orders to compare, without duplicates.
 	Orders []Key
-	// Due is the time of the first change after this batch, or zero if unknown. There is nothing to fetch for earlier
-	// times.
+	// Due is the time of the first change after this batch, or zero if unknown. Asking for the changes before that time
+	// returns no further orders.
 	Due time.Time
 	// More reports whether another batch is already available.
 	More bool
@@ -47,18 +47,18 @@ func (r *Reconciler) Done(ctx context.Context, p *Part) error {
 	return r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error { return p.done(tx) })
 }
 
-// Entries returns the orders of a partition's next entries before the given time. It ignores entries that open or
-// extend a hold, because another entry always ends the hold.
+// Entries reads a partition's next ledger entries, up to the given time, and returns the orders that they belong to. It
+// ignores entries that open or extend a hold: the order is compared when a later entry ends the hold.
 func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.Time) (p Part, err error) {
-	var at event.Position
+	var cursor event.Position
 	err = r.db.Read(ctx, func(tx kv.Reader) (err error) {
-		at, err = r.keys.AwaitPosition(tx.Get(r.keys.ReconcileCursor(partition)), partition)
+		cursor, err = r.keys.AwaitPosition(tx.Get(r.keys.ReconcileCursor(partition)), partition)
 		return err
 	})
 	if err != nil {
 		return p, err
 	}
-	from := at
+	from := cursor
 	if from.IsZero() {
 		from = outbox.StartOfEvents(partition)
 	}
@@ -80,7 +80,7 @@ func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.
 			next = page.Ends[n-1]
 		}
 	}
-	if next == at {
+	if next == cursor {
 		return p, nil
 	}
 	seen := map[Key]bool{}
@@ -98,7 +98,7 @@ func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.
 	blocks, trimmed := page.Blocks, p.Lost
 	p.done = func(tx kv.Tx) error {
 		stored, err := r.keys.AwaitPosition(tx.Get(r.keys.ReconcileCursor(partition)), partition)
-		if err != nil || stored != at {
+		if err != nil || stored != cursor {
 			return err // another process advanced the cursor
 		}
 		tx.Set(r.keys.ReconcileCursor(partition), schema.EncodePosition(next))
@@ -108,7 +108,7 @@ func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.
 }
 
 // checkSequence records each bucket's last seen entry and opens a case for every gap. If trimmed is true, events were
-// deleted before they were read, so it ignores the previously recorded entries.
+// deleted before they were read, so a gap after a bucket's previously recorded entry is expected and opens no case.
 func (r *Reconciler) checkSequence(tx kv.Tx, blocks []*ledger.Block, trimmed bool) error {
 	last, marks := map[ledger.BucketID]uint64{}, map[ledger.BucketID]kv.Value{}
 	for _, b := range blocks {
@@ -143,7 +143,7 @@ func (r *Reconciler) checkSequence(tx kv.Tx, blocks []*ledger.Block, trimmed boo
 	return r.cases.Change(tx, r.db.Now(), nil, slices.Concat(found...), "")
 }
 
-// lastSeen returns the bucket's last entry whose event was seen, or 0 if unknown.
+// lastSeen decodes a bucket's marker: the sequence number of the last entry whose event was seen, or 0 if unknown.
 func lastSeen(mark kv.Value) (uint64, error) {
 	raw, _, err := mark.Wait()
 	if err != nil {
@@ -194,12 +194,12 @@ func (r *Reconciler) gapCase(tx kv.Reader, g gap) ([]casefile.Case, error) {
 	return []casefile.Case{c}, nil
 }
 
-// Open returns a page of orders with open cases, and the next cursor. The cursor is empty at the start and at the
-// end.
-func (r *Reconciler) Open(ctx context.Context, after []byte) (orders []Key, next []byte, err error) {
+// Open returns a page of orders with open cases, and the next cursor. Pass an empty cursor for the first page. After
+// the last page, the returned cursor is empty.
+func (r *Reconciler) Open(ctx context.Context, cursor []byte) (orders []Key, next []byte, err error) {
 	var ranges []kv.Range
 	for _, kind := range difference.Kinds {
-		ranges = appendFrom(ranges, r.keys.OpenCases(kind), after)
+		ranges = appendFrom(ranges, r.keys.OpenCases(kind), cursor)
 	}
 	var open []casefile.Case
 	err = r.db.Read(ctx, func(tx kv.Reader) (err error) {
@@ -216,8 +216,8 @@ func (r *Reconciler) Open(ctx context.Context, after []byte) (orders []Key, next
 	return orders, next, err
 }
 
-// readOpenCases reads up to pageOrders cases from ascending ranges of the OpenCases index. next is the following
-// cursor, or nil at the end.
+// readOpenCases reads up to pageOrders cases from ascending ranges of the OpenCases index. The result next is the
+// cursor of the next page, or nil after the last page.
 func (r *Reconciler) readOpenCases(tx kv.Reader, ranges ...kv.Range) (open []casefile.Case, next []byte, err error) {
 	pages, err := db.Gather(tx, ranges, func(tx kv.Reader, rng kv.Range) ([]kv.KeyValue, error) {
 		rows, _, err := tx.Range(rng, kv.RangeOptions{Limit: pageOrders}).Wait()

@@ -12,8 +12,8 @@ import (
 const refundedInFull = "the payment was refunded in full"
 
 // lateCommits returns the LATE_COMMIT cases to close because the order was refunded, and those to reopen because that
-// refund failed. The ledger opens such a case when it rejects a commit, and cannot close it because it does not see
-// payments.
+// refund failed. The ledger opens such a case when it rejects a late commit. Closing the case is left to the
+// reconciler, because the ledger does not see payments.
 func (o *order) lateCommits() (closing, reopening []casefile.Case) {
 	if len(o.lateCommitCases) == 0 {
 		return nil, nil

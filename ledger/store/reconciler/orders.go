@@ -61,8 +61,8 @@ type Look struct {
 // Result is the outcome of comparing one order.
 type Result struct {
 	Key
-	// Differences lists the differences at the cutoff. Those that persist have a case unless an operator dismissed
-	// it. Opened lists the newly opened cases.
+	// Differences lists the differences at the cutoff. A difference that still exists now has an open case, unless an
+	// operator dismissed that case. Opened lists the newly opened cases.
 	Differences, Opened []casefile.Case
 	// Moving reports that the order is still changing: it was skipped because it changed within the grace period.
 	Moving bool
@@ -70,8 +70,9 @@ type Result struct {
 	Err error
 }
 
-// Orders compares orders as of a single time, which it returns as cutoff. It opens cases for new differences and
-// closes those that are resolved. An order that changed within the grace period gets no new case.
+// Orders compares the records of each order. All orders are compared as of the same time, the returned cutoff. It opens
+// cases for new differences and closes those that are resolved. An order that changed within the grace period gets no
+// new case.
 func (r *Reconciler) Orders(ctx context.Context, orders []Key, opts Look) (results []Result, cutoff time.Time, err error) {
 	results = make([]Result, len(orders))
 	changed, archived := make([]bool, len(orders)), make([]*order, len(orders))
@@ -170,7 +171,8 @@ func (r *Reconciler) changeCases(ctx context.Context, k Key, opts Look) (opened 
 	return opened, err
 }
 
-// storedCases returns the stored version of each case, or nil. Changing the cases afterwards needs no further reads.
+// storedCases returns the stored version of each case, or nil. The transaction caches these reads, so changing the
+// cases afterwards takes no further round trips.
 func (r *Reconciler) storedCases(tx kv.Reader, all []casefile.Case) ([]*casefile.Case, error) {
 	return db.Gather(tx, all, func(tx kv.Reader, c casefile.Case) (*casefile.Case, error) {
 		return r.cases.Find(tx, c.Tenant, c.ID())
@@ -180,8 +182,9 @@ func (r *Reconciler) storedCases(tx kv.Reader, all []casefile.Case) ([]*casefile
 // order holds all stored records of an order.
 type order struct {
 	difference.Order
-	// open lists the cases opened by reconciliation. file is the order file line on which they are based, if any.
+	// open lists the open cases that reconciliation created for the order.
 	open []casefile.Case
+	// file is the order's line in the imported order file that led to those cases, or nil.
 	file *difference.Line
 	// lateCommitCases lists the order's LATE_COMMIT cases, open or closed.
 	lateCommitCases []casefile.Case
@@ -201,13 +204,14 @@ func (o *order) resolution(c *casefile.Case) string {
 type comparison struct {
 	// found lists the differences at the cutoff. cases lists the cases that should be open.
 	found, cases []casefile.Case
-	unsettled    bool
+	// unsettled reports that the order changed within the grace period or is too large to compare.
+	unsettled bool
 }
 
 // compare compares an order's records at the cutoff. A new difference gets a case if it exists both at the cutoff and
 // now. An existing case stays open while its difference persists.
 func (o *order) compare(now time.Time, opts Look, file *difference.Line) (v comparison) {
-	if o.restore(opts.archived); o.lacksArchivedRows() { // compareArchived loads them if necessary
+	if o.restore(opts.archived); o.lacksArchivedRows() { // only compareArchived can compare such an order
 		return comparison{cases: o.open}
 	}
 	if len(o.Reservations) > maxBenefits {
@@ -240,7 +244,7 @@ func (o *order) compare(now time.Time, opts Look, file *difference.Line) (v comp
 	return v
 }
 
-// differsFrom reports whether v.cases differs from open.
+// differsFrom reports whether v.cases differs from the cases that are open now.
 func (v *comparison) differsFrom(open []casefile.Case) bool {
 	return len(open) != len(v.cases) || slices.ContainsFunc(v.cases, func(c casefile.Case) bool {
 		return !slices.ContainsFunc(open, func(o casefile.Case) bool { return o.ID() == c.ID() && o.Amount == c.Amount })

@@ -17,8 +17,8 @@ import (
 type pendingOrder struct {
 	schema.OrderRows
 	cases kv.Rows
-	// tenantHasPayments reports whether the tenant records payments, in which case the imported order file is also
-	// compared with the payments. It is nil if there is no order file.
+	// tenantHasPayments reports whether the tenant records payments. If it does, the imported order file is also
+	// compared with the payments. The field is nil if there is no order file.
 	tenantHasPayments func() (bool, error)
 }
 
@@ -78,21 +78,21 @@ func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendi
 	return read, nil
 }
 
-// checkHasPayments starts the reads that determine whether a tenant has any payment. The result is false below format
-// 3, which cannot store the case that a payment mismatch opens.
+// checkHasPayments starts the reads that determine whether a tenant has any payment. Below store format 3 the result is
+// always false, because such a store cannot hold a case for a payment mismatch.
 func (r *Reconciler) checkHasPayments(tx kv.Reader, tenant string) func() (bool, error) {
-	gate, first := r.db.Format3(tx), tx.Range(r.keys.AllPayments(tenant), kv.RangeOptions{Limit: 1})
+	format3, first := r.db.Format3(tx), tx.Range(r.keys.AllPayments(tenant), kv.RangeOptions{Limit: 1})
 	return sync.OnceValues(func() (bool, error) {
 		rows, _, err := first.Wait()
 		if err != nil {
 			return false, err
 		}
-		supported, err := gate.Wait()
+		supported, err := format3.Wait()
 		return supported && len(rows) > 0, err
 	})
 }
 
-// awaitOrder returns an order without its cases, which loadCases adds.
+// awaitOrder waits for an order's reads and decodes them. The caller adds the cases with loadCases.
 func (r *Reconciler) awaitOrder(k Key, from pendingOrder) (*order, error) {
 	o := &order{Order: difference.Order{Tenant: k.Tenant, ID: k.Order}}
 	err := r.keys.DecodeOrder(&o.Order, from.OrderRows)

@@ -14,8 +14,8 @@ import (
 )
 
 // The maximum uses of a shared coupon code are divided among regions in the same way as a global limit, and are
-// reported with the budget's limits. Code IDs differ between regions, so reports identify a code by its canonical text,
-// which is not secret.
+// reported with the budget's limits. Code IDs differ between regions, so reports identify a code by its canonical text.
+// The text of a shared code is not secret.
 
 const (
 	// codePrefix distinguishes codes from limits in a report. Limit names cannot contain a comma.
@@ -32,8 +32,8 @@ type CodeSecrets interface {
 // UseCodes enables dividing the uses of shared codes among regions. It must be called before any other method.
 func (s *Regions) UseCodes(secrets CodeSecrets) { s.secrets = secrets }
 
-// addCodeShares adds this region's share of each of the budget's shared codes to the map all.
-func (s *Regions) addCodeShares(r kv.Reader, id ledger.BudgetID, all map[string]region.Share) error {
+// addCodeShares adds this region's share of each of the budget's shared codes to shares.
+func (s *Regions) addCodeShares(r kv.Reader, id ledger.BudgetID, shares map[string]region.Share) error {
 	entries, _, err := r.Range(s.keys.CodesOf(id, coupon.Shared).All(), kv.RangeOptions{Limit: maxScannedCodes}).Wait()
 	if err != nil {
 		return err
@@ -47,11 +47,12 @@ func (s *Regions) addCodeShares(r kv.Reader, id ledger.BudgetID, all map[string]
 	slices.SortFunc(codes, func(a, b coupon.Code) int { return cmp.Compare(shareName(&a), shareName(&b)) }) // so that all regions report the same codes
 	return db.Interleave(r, min(len(codes), region.MaxCodes), func(r kv.Reader, i int) (err error) {
 		c := &codes[i]
-		all[shareName(c)], err = s.quotaShare(r, id.Tenant, shareName(c), c.Uses, func() (int64, error) { return s.limits.CodeUses(r, id.Tenant, c.ID, true) })
+		shares[shareName(c)], err = s.quotaShare(r, id.Tenant, shareName(c), c.Uses, func() (int64, error) { return s.limits.CodeUses(r, id.Tenant, c.ID, true) })
 		return err
 	})
 }
 
+// shareName returns the name under which a code's share is reported to other regions.
 func shareName(c *coupon.Code) string {
 	canonical, _ := coupon.Canonical("", c.Text)
 	return codePrefix + canonical

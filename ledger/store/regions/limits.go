@@ -13,8 +13,9 @@ import (
 )
 
 // A global limit (one that is not per customer) is divided among regions like funds: each region has its own maximum
-// and can give parts of it to others. A region reports the cumulative amount given with the budget's share, and the
-// receiver adds the increase to its maximum. No messages are needed, and nothing is counted twice.
+// and can give parts of it to others. Whenever a region reports its share of a budget, it includes the cumulative
+// amount that it has given to each other region. The receiver raises its own maximum by as much as that total has
+// grown. No separate messages are needed, and nothing is counted twice.
 
 // limitShares returns this region's share of each global limit and shared code of b.
 func (s *Regions) limitShares(r kv.Reader, b *ledger.Budget) (map[string]region.Share, error) {
@@ -57,8 +58,9 @@ func (s *Regions) quotaShare(r kv.Reader, tenant, name string, maximum int64, us
 }
 
 // GiveLimit gives part of a global limit to another region. It uses two short transactions so as not to block orders.
-// The first lowers the maximum; the second takes back whatever was used concurrently and gives the rest. Total usage
-// thus never exceeds the combined maximum. After a crash between the two, the next call resumes.
+// The first lowers the local maximum and sets the amount aside. If concurrent orders have pushed usage above the
+// lowered maximum, the second restores that excess; it gives the rest to the other region. Total usage thus never
+// exceeds the combined maximum. After a crash between the two transactions, the next call completes the transfer.
 func (s *Regions) GiveLimit(ctx context.Context, tenant, name, to string, amount int64) error {
 	if err := s.changeLimit(ctx, tenant, name, to, func(q *quota, m *schema.LimitMoved) {
 		if m.Held == 0 {
@@ -76,13 +78,13 @@ func (s *Regions) GiveLimit(ctx context.Context, tenant, name, to string, amount
 	})
 }
 
-// TakeLimit adds to a global limit the capacity newly given by another region. given is that region's cumulative
-// total.
-func (s *Regions) TakeLimit(ctx context.Context, tenant, name, from string, given int64) error {
+// TakeLimit raises a global limit by the capacity that another region has given since the last call. totalGiven is the
+// cumulative amount that the other region has given to this one.
+func (s *Regions) TakeLimit(ctx context.Context, tenant, name, from string, totalGiven int64) error {
 	return s.changeLimit(ctx, tenant, name, from, func(q *quota, m *schema.LimitMoved) {
-		if increase := given - m.Taken; increase > 0 {
+		if increase := totalGiven - m.Taken; increase > 0 {
 			q.max += increase
-			m.Taken = given
+			m.Taken = totalGiven
 		}
 	})
 }
@@ -114,9 +116,9 @@ func (s *Regions) readQuota(tx kv.Tx, tenant, name string) (q quota, err error) 
 
 // changeLimit atomically updates a quota and its record of exchanges with another region.
 func (s *Regions) changeLimit(ctx context.Context, tenant, name, other string, change func(q *quota, m *schema.LimitMoved)) error {
-	at := s.keys.LimitMoved(tenant, name).Str(other)
+	key := s.keys.LimitMoved(tenant, name).Str(other)
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		moved := tx.Get(at)
+		moved := tx.Get(key)
 		q, err := s.readQuota(tx, tenant, name)
 		if err != nil {
 			return err
@@ -125,12 +127,12 @@ func (s *Regions) changeLimit(ctx context.Context, tenant, name, other string, c
 		if err != nil {
 			return err
 		}
-		prev, before := q.max, m
-		if change(&q, &m); q.max != prev {
+		oldMax, oldMoved := q.max, m
+		if change(&q, &m); q.max != oldMax {
 			q.set(q.max)
 		}
-		if m != before {
-			tx.Set(at, schema.EncodeLimitMoved(&m))
+		if m != oldMoved {
+			tx.Set(key, schema.EncodeLimitMoved(&m))
 		}
 		return nil
 	})

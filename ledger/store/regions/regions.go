@@ -1,9 +1,8 @@
 // Package regions stores a region's view of the other regions: their addresses, their last reported shares of
-// budgets, and pending transfers to them. It imports ledger, ledger/casefile, ledger/region, ledger/kv, and
-// ledger/store/cases, db, jobs, limits, schema and views.
+// budgets, and pending transfers to them. It is not public API.
 //
 // Amounts sent and received are counted in the transaction of the command that moves them ([Regions.RecordTransfer]),
-// so they always agree with the share.
+// so these totals always agree with this region's balances.
 package regions
 
 import (
@@ -75,7 +74,8 @@ func (s *Regions) Drain(ctx context.Context, name string, drained bool) (region.
 	return s.change(ctx, name, func(r *region.Region) { r.Drained = drained })
 }
 
-// seenGranularity limits how often a region's last-seen time is written, since regions are polled once per budget.
+// seenGranularity is the minimum interval between writes of a region's last-seen time. Each shared budget polls the
+// region separately, so responses can be frequent.
 const seenGranularity = 5 * time.Second
 
 // Answered records the result of a call to a region. reason is the error message, or empty on success.

@@ -18,7 +18,7 @@ import (
 // replicatedKeyPrefix is the idempotency key prefix of state changes replicated from another region.
 const replicatedKeyPrefix = ledger.KeyGate + "region:"
 
-// maxFreezeSearch limits the changes of a budget that are read to find its latest freeze.
+// maxFreezeSearch is how many of a budget's most recent changes are searched for its latest freeze.
 const maxFreezeSearch = 16
 
 // stateOps maps each state to the command that leads to it.
@@ -58,17 +58,17 @@ func (s *Regions) RecordStateChange(tx kv.Tx, now time.Time, c *ledger.Command, 
 	return nil
 }
 
-// MergeSettings stores the settings that other regions have changed, and applies the limit settings locally. reported
-// holds the shares just polled, and complete reports whether every region that is not drained responded. Adopt does
-// nothing below store format 3.
-func (s *Regions) MergeSettings(ctx context.Context, id ledger.BudgetID, reported []region.Share, complete bool) error {
+// MergeSettings stores the settings that other regions have changed, and applies the limit settings locally. The slice
+// reported holds the shares just polled from other regions. allResponded reports whether every region responded,
+// drained regions aside. MergeSettings does nothing below store format 3.
+func (s *Regions) MergeSettings(ctx context.Context, id ledger.BudgetID, reported []region.Share, allResponded bool) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		gate, budgetRow := s.db.Format3(tx), tx.Snapshot().Get(s.keys.Budget(id))
+		format3, budgetRow := s.db.Format3(tx), tx.Snapshot().Get(s.keys.Budget(id))
 		b, err := views.AwaitBudget(budgetRow, id)
 		if err != nil {
 			return err
 		}
-		if supported, err := gate.Wait(); err != nil || !supported {
+		if supported, err := format3.Wait(); err != nil || !supported {
 			return err
 		}
 		shares, err := s.shares(tx.Snapshot(), id)
@@ -87,7 +87,7 @@ func (s *Regions) MergeSettings(ctx context.Context, id ledger.BudgetID, reporte
 			s.putSettings(tx, s.keys.BudgetSettings(id), merged)
 		}
 		for _, name := range b.Limits {
-			if err := s.adoptLimit(tx, id.Tenant, name, shares, reported, complete); err != nil {
+			if err := s.adoptLimit(tx, id.Tenant, name, shares, reported, allResponded); err != nil {
 				return err
 			}
 		}
@@ -101,24 +101,25 @@ func (s *Regions) putSettings(tx kv.Tx, key schema.Key, all region.Settings) {
 	tx.Set(key, schema.EncodeSettings(all))
 }
 
-// adoptLimit merges the settings of a limit, reading the limit only if it changes.
+// adoptLimit merges the settings that other regions report for a limit and applies them to the local limit. It reads
+// the limit's row only if there is something to change.
 //
-// When the combined maximum is increased, only the region that set it raises its local maximum, and only after all
-// other regions have reported the same setting. By then no other region is applying a different increase, so concurrent
-// increases do not add up.
-func (s *Regions) adoptLimit(tx kv.Tx, tenant, name string, shares, reported []region.Share, complete bool) error {
+// When the combined maximum is increased, only the region where the increase was made raises its local maximum, and
+// only after all other regions have reported the same setting. By then no other region is applying a different
+// increase, so two concurrent increases cannot both take effect.
+func (s *Regions) adoptLimit(tx kv.Tx, tenant, name string, shares, reported []region.Share, allResponded bool) error {
 	local := &shares[0]
 	own := local.Settings.Of(name)
 	_, divided := local.Limits[name]
 	merged := own
 	for i := range reported {
-		if _, same := reported[i].Limits[name]; same == divided {
+		if _, dividedThere := reported[i].Limits[name]; dividedThere == divided {
 			merged = merged.Merge(reported[i].Settings.Of(name))
 		}
 	}
 	adopted, delta := own.Missing(merged), int64(0)
 	if total := merged.Find(region.SettingMax); total != nil && divided {
-		raise := complete && total.Region == local.Region && !slices.ContainsFunc(reported, func(a region.Share) bool {
+		raise := allResponded && total.Region == local.Region && !slices.ContainsFunc(reported, func(a region.Share) bool {
 			_, listed := a.Limits[name]
 			return listed && len(a.Settings.Missing(region.Settings{*total})) > 0
 		})
@@ -205,7 +206,8 @@ func (s *Regions) SharedBudget(ctx context.Context, tenant, limit string) (ledge
 	return b.ID, nil
 }
 
-// Whole converts l, in place, to the combined limit of all regions. It implements limits.Sharing.
+// Whole converts l, in place, to the combined limit of all regions. The returned split function records a change to the
+// combined limit for the other regions and returns the limit to store locally. It implements limits.Sharing.
 func (s *Regions) Whole(tx kv.Tx, id ledger.BudgetID, l *ledger.Limit) (split func(next ledger.Limit) *ledger.Limit, err error) {
 	if supported, err := s.db.Format3(tx).Wait(); err != nil || !supported {
 		return nil, err

@@ -90,8 +90,8 @@ func (s *Regions) lastReported(r kv.Reader, id ledger.BudgetID, name string) (v 
 	return v, nil
 }
 
-// Heard stores the share of a budget that a region has reported, and rejects a share in another currency. Of the
-// local region's stored share, only the spend rate is used.
+// Heard stores the share of a budget that a region has reported, and rejects a share in another currency. The local
+// region's share may be stored too, but only its spend rate is read back.
 func (s *Regions) Heard(ctx context.Context, id ledger.BudgetID, v region.Share) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		b, err := views.AwaitBudget(tx.Snapshot().Get(s.keys.Budget(id)), id)

@@ -9,8 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/region"
 )
 
-// ReportOverspending opens, updates or closes a budget's REGION_OVERSPENT case according to its shares. It writes
-// only if the case changes, and never below format 3.
+// ReportOverspending opens, updates or closes a budget's REGION_OVERSPENT case according to its shares. It writes only
+// if the case changes. Below store format 3 it does nothing.
 func (s *Regions) ReportOverspending(ctx context.Context, id ledger.BudgetID, shares []region.Share) error {
 	before := []casefile.Case{{Tenant: id.Tenant, Kind: casefile.RegionOverspent, Subject: id.String()}}
 	after := region.Overspent(id, shares)

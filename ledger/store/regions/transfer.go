@@ -18,7 +18,8 @@ import (
 const LaneTransfer jobs.Lane = schema.LaneTransfer
 
 // RecordTransfer counts the funds that a command moves between regions and queues outgoing transfers, in the command's
-// transaction. A replayed command is not counted again but is resent, because the other region may have lost data.
+// transaction. If the command is a replay, its funds are not counted again, but its transfer is queued again because
+// the other region may have lost data.
 func (s *Regions) RecordTransfer(tx kv.Tx, now time.Time, c *ledger.Command, replayed bool) {
 	t, ok := ledger.TransferOf(c.ID)
 	if !ok {
@@ -113,9 +114,9 @@ func (s *Regions) Failed(ctx context.Context, m region.Pending, reason string) e
 	return s.finishAttempt(ctx, m, reason, "")
 }
 
-// finishAttempt completes a transfer with the given resolution or, if reason is not empty, records a failure. It does
-// nothing if another node has changed the transfer.
-func (s *Regions) finishAttempt(ctx context.Context, m region.Pending, reason, resolution string) error {
+// finishAttempt completes a transfer with the given resolution or, if failure is not empty, records that error and
+// schedules a retry. It does nothing if another node has changed the transfer.
+func (s *Regions) finishAttempt(ctx context.Context, m region.Pending, failure, resolution string) error {
 	now := s.db.Now()
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		k := s.keys.Transfer(&m)
@@ -124,10 +125,10 @@ func (s *Regions) finishAttempt(ctx context.Context, m region.Pending, reason, r
 		}
 		tx.Clear(k)
 		before := m.Cases(now)
-		if reason == "" {
+		if failure == "" {
 			return s.cases.Change(tx, now, before, nil, resolution)
 		}
-		next := m.Failed(now, reason)
+		next := m.Failed(now, failure)
 		s.put(tx, &next)
 		return s.cases.Change(tx, now, nil, next.Cases(now), "")
 	})

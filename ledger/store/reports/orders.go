@@ -30,7 +30,7 @@ type Order struct {
 	// Attempt is the current attempt. Use it only for immutable fields: its state and amounts may have changed since
 	// the cutoff.
 	Attempt *ledger.Attempt
-	// Budget is nil if the attempt was cancelled or voided before it had one.
+	// Budget is nil if the attempt was cancelled or voided before it was assigned a budget.
 	Budget *ledger.Budget
 	// Last is the receipt of the last command up to the cutoff. Its outcome is the attempt's state.
 	Last *ledger.Receipt
@@ -39,9 +39,10 @@ type Order struct {
 // Orders calls visit once for each attempt that was created in the period, including rejected ones, in no particular
 // order. It reads all of the tenant's orders in the store, and the archive files that may overlap the period.
 //
-// Completed archive files are read first. An archived order leaves a stub in the store that holds its file number. The
-// order may also appear in another file or still be in the store, so only the copy that its stub points to is used. The
-// store is scanned next: stubs of files already read are skipped, and stubs of files completed later are followed.
+// Archiving an order leaves a stub in the store with the number of the archive file. Other copies of the order may
+// exist, in another file or in the store, so only the copy that the stub points to is visited. Orders first reads the
+// completed archive files and then scans the store. During the scan it skips a stub if it has already read the stub's
+// file, and otherwise reads the order from that file.
 func (s *Reports) Orders(ctx context.Context, q Query, visit func(*Order) error) error {
 	if err := s.eachPage(ctx, &q, func([]views.Budget) error { return nil }); err != nil {
 		return err
@@ -126,9 +127,9 @@ func (o *orderReader) readStored(ctx context.Context, rows []kv.KeyValue) error 
 	return o.emit(ctx, batch)
 }
 
-// readFile visits the orders in an archive file whose keys start with prefix. If keys, which must be sorted, is not
-// nil, it visits only those.
-func (o *orderReader) readFile(ctx context.Context, number uint64, prefix []byte, keys [][]byte) error {
+// readFile visits the orders in an archive file whose keys start with prefix. If onlyKeys is not nil, it visits only
+// the orders with those keys. onlyKeys must be sorted.
+func (o *orderReader) readFile(ctx context.Context, number uint64, prefix []byte, onlyKeys [][]byte) error {
 	reader := o.views.ReadArchive()
 	defer reader.Close()
 	file, err := reader.File(ctx, number)
@@ -141,7 +142,7 @@ func (o *orderReader) readFile(ctx context.Context, number uint64, prefix []byte
 		if err != nil {
 			return fmt.Errorf("read file %d of the archive: %w", number, err)
 		}
-		if _, wanted := slices.BinarySearchFunc(keys, row.Key, bytes.Compare); keys != nil && !wanted {
+		if _, wanted := slices.BinarySearchFunc(onlyKeys, row.Key, bytes.Compare); onlyKeys != nil && !wanted {
 			continue
 		}
 		res, err := unprefixed.DecodeReservationRow(kv.KeyValue(row.Row.Clone()))
@@ -200,7 +201,8 @@ func (o *orderReader) emit(ctx context.Context, batch []*ledger.Reservation) err
 	return nil
 }
 
-// atCutoff returns an attempt as it was at the cutoff. Last is nil if the query does not select it.
+// atCutoff returns an attempt as it was at the cutoff. The result's Last field is nil if the query does not select the
+// attempt.
 func (o *orderReader) atCutoff(key ledger.OrderKey, a *ledger.Attempt) Order {
 	order, b := Order{Key: key, Attempt: a}, o.budgets[a.Leg.Bucket.Budget]
 	if !o.mayMatch(a) || b != nil && !o.q.matchesKind(b.Kind) {
@@ -212,13 +214,13 @@ func (o *orderReader) atCutoff(key ledger.OrderKey, a *ledger.Attempt) Order {
 	for i := range a.Receipts {
 		r := &a.Receipts[i]
 		later := r.Outcome.At.After(o.q.Cutoff)
-		if r.Outcome.Seq > 0 && b != nil { // a receipt's time may precede that of its entry
+		if r.Outcome.Seq > 0 && b != nil { // prefer sequence numbers: a receipt's time may precede its entry's
 			later = r.Outcome.Seq > b.last[r.Outcome.Bucket.Index]
 		}
 		if later {
 			break
 		}
-		if !r.Void || r.Outcome.State == ledger.StateVoid { // a voided command changes nothing else
+		if !r.Void || r.Outcome.State == ledger.StateVoid { // skip voided commands, unless they voided the attempt
 			order.Last = r
 		}
 	}

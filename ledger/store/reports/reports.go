@@ -54,8 +54,9 @@ func (q *Query) matchesKind(k ledger.BudgetKind) bool {
 	return len(q.Kinds) == 0 || slices.Contains(q.Kinds, k)
 }
 
-// eachPage finalizes the budgets that q selects and passes them to visit in name order. The buckets are read after
-// finalization, so they reflect every entry up to the cutoff.
+// eachPage calls visit for each page of the budgets that q selects, in name order. It first finalizes the cutoff in
+// those budgets, so that no entry can be added at or before it. The buckets are read after finalization, so they
+// reflect every entry up to the cutoff.
 func (s *Reports) eachPage(ctx context.Context, q *Query, visit func([]views.Budget) error) error {
 	if err := s.CheckCutoff(q.Cutoff); err != nil {
 		return err
@@ -106,13 +107,14 @@ func (s *Reports) checkBudget(ctx context.Context, q *Query) error {
 	return err
 }
 
-// positions returns the positions of the budgets' buckets, indexed by budget, bucket and time.
-func (s *Reports) positions(ctx context.Context, budgets []views.Budget, at []time.Time) ([][][]views.Position, error) {
+// positions returns the ledger position of each of the budgets' buckets at each of the given times. The result is
+// indexed by budget, bucket and time.
+func (s *Reports) positions(ctx context.Context, budgets []views.Budget, times []time.Time) ([][][]views.Position, error) {
 	var buckets []ledger.Bucket
 	for i := range budgets {
 		buckets = append(buckets, budgets[i].Buckets...)
 	}
-	flat, err := s.views.Positions(ctx, buckets, at)
+	flat, err := s.views.Positions(ctx, buckets, times)
 	if err != nil {
 		return nil, err
 	}
@@ -134,12 +136,12 @@ type Ledger struct {
 
 // Ledgers calls visit for each bucket of the budgets that q selects.
 func (s *Reports) Ledgers(ctx context.Context, q Query, visit func(*Ledger) error) error {
-	at := []time.Time{q.Cutoff}
+	times := []time.Time{q.Cutoff}
 	if !q.From.IsZero() {
-		at = []time.Time{q.From.Add(-time.Millisecond), q.Cutoff}
+		times = []time.Time{q.From.Add(-time.Millisecond), q.Cutoff}
 	}
 	return s.eachPage(ctx, &q, func(budgets []views.Budget) error {
-		positions, err := s.positions(ctx, budgets, at)
+		positions, err := s.positions(ctx, budgets, times)
 		if err != nil {
 			return err
 		}

@@ -12,19 +12,19 @@ import (
 // RollForward calls visit with the row of each budget that q selects, month by month. It omits rows whose figures
 // are all zero.
 //
-// Balances are found by searching each bucket's blocks, so the cost hardly grows with the number of entries. Only the
-// entries of wallets with grants are read, to find the credits that expired.
+// Balances are found by searching each bucket's blocks, so the cost hardly grows with the number of entries. The
+// exception is a wallet with grants: all of its entries in the period are read, to find the credits that expired.
 func (s *Reports) RollForward(ctx context.Context, q Query, visit func(*report.Row) error) error {
 	months, r := q.Months()
 	if r != nil {
 		return r
 	}
-	at := []time.Time{months[0].From.Add(-time.Millisecond)}
+	boundaries := []time.Time{months[0].From.Add(-time.Millisecond)}
 	for _, m := range months {
-		at = append(at, m.Cutoff)
+		boundaries = append(boundaries, m.Cutoff)
 	}
 	return s.eachPage(ctx, &q, func(budgets []views.Budget) error {
-		positions, err := s.positions(ctx, budgets, at)
+		positions, err := s.positions(ctx, budgets, boundaries)
 		if err != nil {
 			return err
 		}
@@ -38,7 +38,7 @@ func (s *Reports) RollForward(ctx context.Context, q Query, visit func(*report.R
 		}
 		for i := range budgets {
 			b := &budgets[i].Budget
-			totals, err := views.Totals(b.ID, positions[i], len(at))
+			totals, err := views.Totals(b.ID, positions[i], len(boundaries))
 			for m := 0; err == nil && m < len(months); m++ {
 				row := report.Row{
 					Group: report.Group{

@@ -11,8 +11,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// StepEffect returns a reservation attempt, which must exist, and the saga that created it. The attempt's correlation
-// ID is the saga's ID.
+// StepEffect returns an attempt of a reservation, and the saga that created the attempt, if any. The attempt must
+// exist. The saga is found through the attempt's correlation ID.
 func (s *Store) StepEffect(ctx context.Context, k ledger.OrderKey, attempt uint32) (e saga.Effect, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		raw, err := db.RequireRow(r.Get(s.keys.Reservation(k)), "reservation "+k.String())

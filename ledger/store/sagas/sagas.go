@@ -48,9 +48,9 @@ func Drive(k saga.Key, change func(now time.Time, s *saga.Saga) *ledger.Rejectio
 	}
 }
 
-// ChangeSaga applies change and advances the saga in one transaction. The caller must make the returned calls: they
-// are recorded as sent and are not retried before their timeout. Calls to queues are not returned; they are enqueued
-// in the same transaction.
+// ChangeSaga applies change and advances the saga in one transaction. It returns the step calls that the caller must
+// now send. They are already recorded as sent, so a call that the caller drops is retried only after its timeout. Calls
+// to queues are not returned; they are enqueued in the same transaction.
 func (s *Store) ChangeSaga(ctx context.Context, k saga.Key, change Change) (*saga.Saga, []saga.Call, error) {
 	return s.changeSaga(ctx, DueSaga{Key: k}, change)
 }
@@ -82,7 +82,7 @@ func (s *Store) changeSaga(ctx context.Context, d DueSaga, change Change) (next 
 			}
 			before = cur.Cases()
 		}
-		old := schema.Sagas.Footprint(s.keys, cur) // record the keys first, because change modifies cur
+		old := schema.Sagas.Footprint(s.keys, cur) // capture the index keys now, because change modifies cur
 		if fromDueIndex && (cur == nil || cur.Finished() && !cur.Due.After(now)) {
 			next, calls = nil, nil
 			tx.Clear(s.keys.SagaDue(k, d.Due))
@@ -128,12 +128,12 @@ func (s *Store) advance(tx kv.Tx, now time.Time, sg *saga.Saga) (calls []saga.Ca
 			return nil, err
 		}
 		phase := sg.Phase
-		more, done, err := s.enqueueCalls(tx, now, sg.Advance(now))
+		more, anyDone, err := s.enqueueCalls(tx, now, sg.Advance(now))
 		if err != nil {
 			return nil, err
 		}
 		calls = append(calls, more...)
-		repeat = done || phase != sg.Phase // a rollback may make pending tasks obsolete
+		repeat = anyDone || phase != sg.Phase // a rollback may make pending tasks obsolete
 	}
 	return calls, nil
 }
@@ -165,9 +165,10 @@ func (s *Store) observeJobs(tx kv.Tx, now time.Time, sg *saga.Saga) error {
 	return nil
 }
 
-// enqueueCalls enqueues the calls that target queues and returns the rest. A dead letter is replayed with its
-// attempts reset. done reports whether any of the tasks had already completed.
-func (s *Store) enqueueCalls(tx kv.Tx, now time.Time, calls []saga.Call) (others []saga.Call, done bool, err error) {
+// enqueueCalls enqueues the calls that target queues and returns the rest. If a call's task already exists as a dead
+// letter, the task is replayed with its attempt count reset. anyDone reports whether any call's task had already
+// completed.
+func (s *Store) enqueueCalls(tx kv.Tx, now time.Time, calls []saga.Call) (others []saga.Call, anyDone bool, err error) {
 	var requests []work.Request
 	for i := range calls {
 		if calls[i].Step.Queue == "" {
@@ -190,7 +191,7 @@ func (s *Store) enqueueCalls(tx kv.Tx, now time.Time, calls []saga.Call) (others
 		case cur.State == work.Dead:
 			d, rej = work.Replay(now, *cur)
 		default:
-			done = done || cur.State == work.Done
+			anyDone = anyDone || cur.State == work.Done
 			continue
 		}
 		if rej != nil {
@@ -200,15 +201,16 @@ func (s *Store) enqueueCalls(tx kv.Tx, now time.Time, calls []saga.Call) (others
 			return nil, false, err
 		}
 	}
-	return others, done, nil
+	return others, anyDone, nil
 }
 
-// RepairSagaDueTimes reschedules sagas whose due time is later than until, as after a clock error.
-func (s *Store) RepairSagaDueTimes(ctx context.Context, until time.Time) error {
+// RepairSagaDueTimes reschedules sagas that are due after the given time. It undoes the effect of a clock that ran
+// ahead.
+func (s *Store) RepairSagaDueTimes(ctx context.Context, latest time.Time) error {
 	return s.db.Scan(ctx, s.keys.LaneOf(schema.LaneSaga).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
 			k, due, err := s.keys.ReadSagaDue(row.Key)
-			if err != nil || !due.After(until) {
+			if err != nil || !due.After(latest) {
 				continue
 			}
 			_, _, err = s.ChangeSaga(ctx, k, Drive(k, func(now time.Time, sg *saga.Saga) *ledger.Rejection {

@@ -9,10 +9,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// ArchiveBudget archives all data of a budget that is older than keep.
-func (s *Store) ArchiveBudget(budget string, keep time.Duration) {
+// ArchiveBudget archives all data of a budget that is older than the retention period.
+func (s *Store) ArchiveBudget(budget string, retention time.Duration) {
 	s.Helper()
-	ctx, a, before := context.Background(), s.Archiver(), s.Now().Add(-keep)
+	ctx, a, before := context.Background(), s.Archiver(), s.Now().Add(-retention)
 	err := a.Trim(ctx, before, archiver.Followers{})
 	var p *archiver.Plan
 	if err == nil {

@@ -112,7 +112,7 @@ func (f *file) Header() *archive.Header { return &f.Head }
 
 func (f *file) Close() error { return nil }
 
-// Blocks iterates over a bucket's blocks, starting with the one that contains entry.
+// Blocks iterates over a bucket's blocks, starting with the one that contains the given entry.
 func (f *file) Blocks(_ context.Context, bucket uint16, entry uint64) iter.Seq2[*archive.Block, error] {
 	return func(yield func(*archive.Block, error) bool) {
 		for i, b := range f.BlockRows {

@@ -81,8 +81,8 @@ func Open(t testengine.TB, engine kv.Store, opt store.Options) *Store {
 	return s
 }
 
-// OpenPeer returns another node's store on the same data, accessed through engine, which the test may have wrapped. It
-// shares s's clock unless opt sets one.
+// OpenPeer opens the same data as a second node would. The engine must be s.Engine or a wrapper around it. The new
+// store shares s's clock unless opt sets one.
 func (s *Store) OpenPeer(engine kv.Store, opt store.Options) *Store {
 	s.Helper()
 	opt.Prefix = s.Keys.Prefix
@@ -125,7 +125,7 @@ func (c *Clock) Now() time.Time { return Start.Add(time.Duration(c.elapsed.Load(
 // Advance moves the clock by d.
 func (c *Clock) Advance(d time.Duration) { c.elapsed.Add(int64(d)) }
 
-// OnCommit sets the hook that chooses the fault to inject into each writing commit. A nil hook injects none.
+// OnCommit sets a hook that runs at each commit that writes, and returns the fault to inject. A nil hook injects none.
 func (s *Store) OnCommit(hook func() embedded.Fault) {
 	if hook == nil {
 		s.commitHook.Store(nil)
@@ -145,26 +145,26 @@ func (s *Store) NextCommits(faults ...embedded.FaultKind) {
 	})
 }
 
-// Apply is a convenience wrapper for store.Store.Apply with at most one bucket.
-func (s *Store) Apply(ctx context.Context, at *ledger.BucketID, cmds []ledger.Command) ([]store.Applied, error) {
+// Apply calls store.Store.Apply with a single bucket, or with no bucket if the argument is nil.
+func (s *Store) Apply(ctx context.Context, bucket *ledger.BucketID, cmds []ledger.Command) ([]store.Applied, error) {
 	pointers := make([]*ledger.Command, len(cmds))
 	for i := range cmds {
 		pointers[i] = &cmds[i]
 	}
 	var buckets []ledger.BucketID
-	if at != nil {
-		buckets = []ledger.BucketID{*at}
+	if bucket != nil {
+		buckets = []ledger.BucketID{*bucket}
 	}
 	return s.Store.Apply(ctx, buckets, pointers)
 }
 
 // Batch applies cmds to one bucket as a single batch.
-func (s *Store) Batch(at ledger.BucketID, cmds ...ledger.Command) []store.Applied {
+func (s *Store) Batch(bucket ledger.BucketID, cmds ...ledger.Command) []store.Applied {
 	s.Helper()
 	for i := range cmds {
 		cmds[i] = cmds[i].Normalize()
 	}
-	got, err := s.Apply(context.Background(), &at, cmds)
+	got, err := s.Apply(context.Background(), &bucket, cmds)
 	if err != nil {
 		s.Fatal(Causes(err))
 	}
@@ -178,16 +178,16 @@ func (s *Store) Do(c ledger.Command) ledger.Reply {
 	if r := c.Validate(); r != nil {
 		return ledger.Reply{Err: r}
 	}
-	var at *ledger.BucketID
-	for range 64 { // tests may reshard meanwhile
-		got, err := s.Apply(context.Background(), at, []ledger.Command{c})
+	var bucket *ledger.BucketID
+	for range 64 { // a concurrent reshard can reroute the command several times
+		got, err := s.Apply(context.Background(), bucket, []ledger.Command{c})
 		if err != nil {
 			return ledger.Reply{Err: err}
 		}
 		if got[0].Reroute == nil {
 			return got[0].Reply
 		}
-		at = got[0].Reroute
+		bucket = got[0].Reroute
 	}
 	s.Fatalf("%s of %s is rerouted too many times", c.Op, c.Key)
 	return ledger.Reply{}

@@ -13,11 +13,11 @@ import (
 )
 
 const (
-	// MaxBudgetPage is the page size for callers of AllBudgets that may spend a long time on each budget.
+	// MaxBudgetPage is a small page size, for callers of AllBudgets that may spend a long time on each budget.
 	MaxBudgetPage = 16
 	// LargeBudgetPage is the maximum number of budgets scanned per AllBudgets call.
 	LargeBudgetPage = 512
-	// pageBuckets is the number of buckets at which a page ends early.
+	// pageBuckets ends a page early: no budget is added once the page's budgets have this many buckets in total.
 	pageBuckets = 1024
 )
 
@@ -31,18 +31,18 @@ type BudgetPage struct {
 	Next   []byte
 }
 
-// UnreadableBudget is a budget with a corrupt row. Budget is nil if that row is the budget's own rather than a
-// bucket's.
+// UnreadableBudget is a budget with a corrupt row. If the budget's own row is corrupt, the Budget field is nil; if only
+// a bucket's row is, Budget is set.
 type UnreadableBudget struct {
 	ID      ledger.BudgetID
 	Budget  *ledger.Budget
 	Problem string
 }
 
-// AllBudgets scans up to limit budgets of all tenants from a cursor (nil for the start) and returns those that want
-// accepts, with their buckets. It is meant for scanners: an unreadable budget does not fail the page. It uses one
+// AllBudgets scans up to limit budgets of all tenants from a cursor (nil for the start) and returns those that match
+// the filter, with their buckets. It is meant for scanners: an unreadable budget does not fail the page. It uses one
 // transaction with two rounds of reads.
-func (s *Views) AllBudgets(ctx context.Context, from []byte, limit int, want func(*ledger.Budget) bool) (BudgetPage, error) {
+func (s *Views) AllBudgets(ctx context.Context, from []byte, limit int, filter func(*ledger.Budget) bool) (BudgetPage, error) {
 	rng := s.keys.Table(schema.TableBudget).All()
 	if from != nil {
 		rng.Begin = from
@@ -54,7 +54,7 @@ func (s *Views) AllBudgets(ctx context.Context, from []byte, limit int, want fun
 		if err != nil {
 			return err
 		}
-		runs := s.selectBudgets(&page, rows, db.BatchSize(ctx, pageBuckets), want)
+		runs := s.selectBudgets(&page, rows, db.BatchSize(ctx, pageBuckets), filter)
 		if page.Looked > 0 && (more || page.Looked < len(rows)) {
 			page.Next = kv.After(rows[page.Looked-1].Key)
 		}
@@ -74,8 +74,8 @@ func (s *Views) AllBudgets(ctx context.Context, from []byte, limit int, want fun
 
 // selectBudgets decodes rows until the selected budgets have maxBuckets buckets in total. It groups them into runs of
 // adjacent budgets, so that one range read fetches the buckets of each run.
-func (s *Views) selectBudgets(page *BudgetPage, rows []kv.KeyValue, maxBuckets int, want func(*ledger.Budget) bool) (runs [][]*ledger.Budget) {
-	last := -1 // value of page.Looked at the previous wanted budget
+func (s *Views) selectBudgets(page *BudgetPage, rows []kv.KeyValue, maxBuckets int, filter func(*ledger.Budget) bool) (runs [][]*ledger.Budget) {
+	last := -1 // value of page.Looked at the previous selected budget
 	for buckets := 0; page.Looked < len(rows) && buckets < maxBuckets; {
 		row := rows[page.Looked]
 		page.Looked++
@@ -87,7 +87,7 @@ func (s *Views) selectBudgets(page *BudgetPage, rows []kv.KeyValue, maxBuckets i
 		b, err := schema.DecodeBudget(id, row.Value)
 		if err != nil {
 			page.Unreadable = append(page.Unreadable, UnreadableBudget{ID: id, Problem: fmt.Sprintf("the row of budget %s cannot be read: %v", id, err)})
-		} else if want(b) {
+		} else if filter(b) {
 			if last != page.Looked-1 {
 				runs = append(runs, nil)
 			}

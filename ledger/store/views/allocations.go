@@ -13,7 +13,8 @@ import (
 // and refunded per line and funder, and one row per refund that holds the refund's split. Both are written in the same
 // transaction as the reservation.
 
-// maxAllocations is the maximum number of allocation rows per reservation: one per attempt and receipt.
+// maxAllocations is the maximum number of allocation rows per reservation: one for each attempt plus one for each
+// receipt.
 const maxAllocations = ledger.MaxAttempts + ledger.MaxRowReceipts
 
 // Allocations returns the amounts paid and refunded per funder for a benefit's quoted attempts, in attempt order. The

@@ -45,7 +45,7 @@ func (s *Views) ArchiveFiles(ctx context.Context, visit func(*schema.ArchiveFile
 	})
 }
 
-// Reading reads archive files and keeps them open until Close.
+// A Reading is a reader of archive files. It keeps the files that it has opened until Close.
 type Reading struct {
 	s    *Views
 	open map[uint64]archive.File
@@ -142,8 +142,8 @@ func archivedOrder(number uint64, o *archive.Order) (*ledger.Reservation, []Allo
 	return res, allocations, err
 }
 
-// ExplainArchived adds the timeline of an archived reservation to ex without using a store. Its entries have only their
-// bucket and sequence number set.
+// ExplainArchived adds the timeline of an archived reservation to ex without using a store. The ledger entries in that
+// timeline have only their bucket and sequence number set.
 func ExplainArchived(ex *Explanation, number uint64, o *archive.Order) error {
 	res, allocations, err := archivedOrder(number, o)
 	if err != nil {
@@ -158,8 +158,8 @@ func ExplainArchived(ex *Explanation, number uint64, o *archive.Order) error {
 	return nil
 }
 
-// Blocks calls visit for a bucket's archived blocks, starting with the one that contains entry, until visit returns
-// false.
+// Blocks calls visit for a bucket's archived blocks, starting with the one that contains the given entry, until visit
+// returns false.
 func (a *Reading) Blocks(ctx context.Context, id ledger.BucketID, entry uint64, visit func(*archive.Block) bool) error {
 	for {
 		var number, last uint64
@@ -216,8 +216,8 @@ func (a *Reading) loadEntry(ctx context.Context, en *Entry) error {
 	return err
 }
 
-// readArchived reads the archived reservations and allocations of one benefit of an order, or of all if benefit is
-// empty.
+// readArchived reads the archived reservations and allocations of one benefit of an order, or of all benefits if the
+// benefit argument is empty.
 func (s *Views) readArchived(ctx context.Context, number uint64, tenant, order, benefit string) (all []ledger.Reservation, allocations []Allocation, err error) {
 	reader := s.ReadArchive()
 	defer reader.Close()
@@ -229,8 +229,8 @@ func (s *Views) readArchived(ctx context.Context, number uint64, tenant, order, 
 	return all, slices.DeleteFunc(allocations, func(a Allocation) bool { return isOtherBenefit(a.Key) }), nil
 }
 
-// OrderWithArchive returns an order's reservations, including archived ones. A reservation whose file is unreadable is
-// returned as a stub.
+// OrderWithArchive returns an order's reservations, including archived ones. If a reservation's archive file is
+// unreadable, its stub is returned instead: the placeholder that holds only the file number.
 func (s *Views) OrderWithArchive(ctx context.Context, tenant, order string) ([]ledger.Reservation, error) {
 	all, err := s.Order(ctx, tenant, order, "")
 	for i := range all {

@@ -18,14 +18,15 @@ const (
 	changesTimeout = 2 * time.Second
 )
 
-// Changed is the receipt of a command that changed a budget, and its idempotency key.
+// Changed holds the idempotency key and the receipt of a command that changed a budget.
 type Changed struct {
 	Key string
 	*ledger.BudgetReceipt
 }
 
-// ChangeReceipts returns the receipts of up to limit commands that changed a budget, newest first. key is the
-// idempotency key of the first, taken from Budget.Changed or a later receipt's Previous.
+// ChangeReceipts returns the receipts of up to limit commands that changed a budget, newest first. It starts at the
+// command with the given idempotency key and follows the links to earlier commands. Take the key from Budget.Changed,
+// or from the Previous field of a receipt.
 func (s *Views) ChangeReceipts(r kv.Reader, tenant, key string, limit int) ([]Changed, error) {
 	var out []Changed
 	for key != "" && len(out) < limit {

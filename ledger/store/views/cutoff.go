@@ -11,18 +11,18 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// cutoffGranularity is the resolution of Budget.Final. Rounding limits finalization to one write of the budget's row
-// per second.
+// cutoffGranularity is the resolution of Budget.Final. Cutoffs are rounded up to it, so finalizing writes a budget's
+// row at most once per second.
 const cutoffGranularity = time.Second
 
-// isFinal reports whether no more entries of b can be written with a time at or before at.
-func isFinal(b *ledger.Budget, at, now time.Time) bool {
-	return !b.Final.Before(at) && b.Final.Sub(now) <= db.MaxFinalLead
+// isFinal reports whether no more entries of b can be written with a time at or before the cutoff.
+func isFinal(b *ledger.Budget, cutoff, now time.Time) bool {
+	return !b.Final.Before(cutoff) && b.Final.Sub(now) <= db.MaxFinalLead
 }
 
 // Finalize guarantees that no entry of a budget is ever written with a time at or before cutoff, or rejects the
-// cutoff. Every transaction that writes an entry reads the budget's row, so in-flight ones conflict with this update
-// and retry.
+// cutoff. Every transaction that writes an entry reads the budget's row, and Finalize updates that row, so transactions
+// in flight conflict and retry.
 func (s *Views) Finalize(ctx context.Context, id ledger.BudgetID, cutoff time.Time) error {
 	if err := s.CheckCutoff(cutoff); err != nil {
 		return err
@@ -34,9 +34,9 @@ func (s *Views) Finalize(ctx context.Context, id ledger.BudgetID, cutoff time.Ti
 	return err
 }
 
-// FinalizeAll is like Finalize for budgets that the caller has read, in at most one transaction. The cutoff must have
-// passed [Views.CheckCutoff]. stale reports that some budget was not yet final when it was read, so its buckets may
-// since have gained entries up to the cutoff.
+// FinalizeAll is like Finalize for budgets that the caller has read, in at most one transaction. The caller must have
+// validated the cutoff with [Views.CheckCutoff]. The result stale reports that some budget was not yet final when it
+// was read, so its buckets may since have gained entries up to the cutoff.
 func (s *Views) FinalizeAll(ctx context.Context, budgets []Budget, cutoff time.Time) (stale bool, err error) {
 	final, now := finalTime(cutoff), s.db.Now()
 	var open []ledger.BudgetID
@@ -66,7 +66,7 @@ func finalTime(cutoff time.Time) time.Time {
 	return cutoff.Add(cutoffGranularity - 1).UTC().Truncate(cutoffGranularity)
 }
 
-// CheckCutoff returns a *ledger.Rejection until the cutoff, rounded up to a whole second, has passed.
+// CheckCutoff returns a *ledger.Rejection if the cutoff, rounded up to a whole second, is still in the future.
 func (s *Views) CheckCutoff(cutoff time.Time) error {
 	now, final := s.db.Clock().UTC(), finalTime(cutoff)
 	r := &ledger.Rejection{

@@ -1,7 +1,7 @@
 // Package views implements the store's read queries: budgets, orders, entries, statements and the human-readable
-// timeline of an order. It imports ledger, ledger/kv, ledger/casefile, ledger/payment, ledger/saga,
-// ledger/store/calls, cases, db, jobs and schema.
+// timeline of an order. It is not public API.
 //
-// Each read uses one transaction and so sees a consistent snapshot. The only write is for a cutoff, which is first
-// recorded in the budget's row so that no later entry gets an earlier time (see cutoff.go).
+// Mutable rows that must agree, such as a budget and its buckets, are read in one transaction. Immutable data, such as
+// blocks, may be read in several. The package's only write is to record a cutoff in a budget's row, so that no new
+// entry can get a time at or before the cutoff (see cutoff.go).
 package views

@@ -21,7 +21,8 @@ import (
 const (
 	// maxExplained is the maximum number of benefits per explanation.
 	maxExplained = 1000
-	// EntriesPerTx is the number of entries fetched per transaction. Each needs a block of up to 64 KiB.
+	// EntriesPerTx is the number of entries fetched per transaction. Fetching an entry reads its whole block, which may
+	// be up to 64 KiB.
 	EntriesPerTx = 16
 )
 
@@ -29,9 +30,10 @@ const (
 // entry that it wrote, in time order.
 //
 // The timeline includes events that moved no funds: rejections, tombstones, voided commands, and duplicate or rejected
-// commands from the call log (package calls). An order with only such calls has no reservation. Cases and the rejected
-// benefits of the latest cart revision are included too, as are payments, pending facts, approvals and sagas if benefit
-// is empty. Explain returns RESERVATION_NOT_FOUND if nothing is known about the order.
+// commands from the call log (package calls). An order that appears only in the call log has a timeline but no
+// reservation. The timeline also includes the order's cases and the rejected benefits of its latest cart revision. When
+// the whole order is explained, it includes payments, pending facts, approvals and sagas as well. Explain returns
+// RESERVATION_NOT_FOUND if nothing is known about the order.
 func (s *Views) Explain(ctx context.Context, tenant, order, benefit string) (*Explanation, error) {
 	ex := &Explanation{Order: order}
 	var err error
@@ -172,15 +174,15 @@ func rejectedCommand(c *casefile.Case, all []ledger.Reservation) (benefit string
 // fetchEntries fills in a timeline's entries from the store or the archive. Blocks are immutable, so the reads can
 // span several transactions.
 func (s *Views) fetchEntries(ctx context.Context, events []TimelineEvent, reader *Reading) error {
-	var want []*Entry
+	var entries []*Entry
 	for i := range events {
 		if events[i].Entry != nil {
-			want = append(want, events[i].Entry)
+			entries = append(entries, events[i].Entry)
 		}
 	}
 	var g errgroup.Group
 	g.SetLimit(db.MaxParallel)
-	for part := range slices.Chunk(want, EntriesPerTx) {
+	for part := range slices.Chunk(entries, EntriesPerTx) {
 		g.Go(func() error { return s.db.Read(ctx, func(r kv.Reader) error { return s.EntriesAt(r, part) }) })
 	}
 	if err := g.Wait(); err != nil {
@@ -205,9 +207,9 @@ func (s *Views) fetchEntries(ctx context.Context, events []TimelineEvent, reader
 
 // EntriesAt fills in entries from their bucket and sequence number, with one reverse read each. Archived entries keep
 // a zero Time.
-func (s *Views) EntriesAt(r kv.Reader, want []*Entry) error {
-	return db.Interleave(r, len(want), func(r kv.Reader, i int) error {
-		en := want[i]
+func (s *Views) EntriesAt(r kv.Reader, entries []*Entry) error {
+	return db.Interleave(r, len(entries), func(r kv.Reader, i int) error {
+		en := entries[i]
 		b, err := s.awaitBlock(s.LastBlock(r, en.Bucket, en.Seq), en.Seq)
 		if err != nil {
 			return err

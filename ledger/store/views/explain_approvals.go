@@ -33,7 +33,7 @@ var actText = map[approval.Act]string{
 	approval.ActSubmitted: "requested approval of", approval.ActChanged: "changed", approval.ActApproved: "approved", approval.ActRejected: "rejected",
 }
 
-// describeApproval returns text such as "ben approved refund r-1 of 40.00 BRL (request 0196…): the photo shows it".
+// describeApproval returns text such as "ben approved refund r-1 of 40.00 BRL (request 0196…): item was damaged".
 func describeApproval(q *approval.Request, l *approval.Line) string {
 	command := describeCommand(&schema.Calls{CallKey: schema.CallKey{Op: q.Command.Op, ID: q.Command.ID}})
 	actor := cmp.Or(l.Person, "an unknown user")

@@ -24,7 +24,8 @@ func addCallEvents(ex *Explanation, calls []schema.Calls) {
 	}
 }
 
-// currencyOf returns the currency of a benefit's latest attempt that has one, or "".
+// currencyOf returns a benefit's currency, taken from the latest attempt that has a currency. It returns "" if no
+// attempt has one.
 func currencyOf(ex *Explanation, benefit string) (currency string) {
 	for i := range ex.Reservations {
 		if r := &ex.Reservations[i]; r.Key.Benefit == benefit {

@@ -15,8 +15,8 @@ import (
 // maxDescribedLines limits the lines listed in the text of a refund.
 const maxDescribedLines = 8
 
-// describeCharge returns the timeline text for a receipt of a wallet charge, or "" for commands that are described
-// like those on orders.
+// describeCharge returns the timeline text for a receipt of a wallet charge, or "" if the command is not specific to
+// wallets. The caller then uses describeBenefit.
 func describeCharge(a *ledger.Attempt, rc *ledger.Receipt) string {
 	o, cur := &rc.Outcome, a.Leg.Currency
 	amount := formatMoney(o.Amount, cur)
@@ -52,16 +52,16 @@ func describeCharge(a *ledger.Attempt, rc *ledger.Receipt) string {
 	}
 }
 
-// describeRejection returns the text for a recorded rejection. from is "budget" or "wallet".
-func describeRejection(a *ledger.Attempt, rc *ledger.Receipt, from string) string {
+// describeRejection returns the text for a recorded rejection. The argument source is the word "budget" or "wallet".
+func describeRejection(a *ledger.Attempt, rc *ledger.Receipt, source string) string {
 	o, cur := &rc.Outcome, a.Leg.Currency
 	if rc.Rejection == ledger.InsufficientBudget {
-		return fmt.Sprintf("refused: %s, %s requested from %s %s, %s available", rc.Rejection, formatMoney(rc.Requested, cur), from, o.Bucket.Budget, formatMoney(rc.Available, cur))
+		return fmt.Sprintf("refused: %s, %s requested from %s %s, %s available", rc.Rejection, formatMoney(rc.Requested, cur), source, o.Bucket.Budget, formatMoney(rc.Available, cur))
 	}
 	if len(rc.Limits) > 0 {
-		return fmt.Sprintf("refused: %s (%s, %s requested from %s %s)", calls.DescribeLimits(rc.Limits), rc.Rejection, formatMoney(a.Leg.Amount, cur), from, o.Bucket.Budget)
+		return fmt.Sprintf("refused: %s (%s, %s requested from %s %s)", calls.DescribeLimits(rc.Limits), rc.Rejection, formatMoney(a.Leg.Amount, cur), source, o.Bucket.Budget)
 	}
-	return fmt.Sprintf("refused: %s, %s requested from %s %s", rc.Rejection, formatMoney(a.Leg.Amount, cur), from, o.Bucket.Budget)
+	return fmt.Sprintf("refused: %s, %s requested from %s %s", rc.Rejection, formatMoney(a.Leg.Amount, cur), source, o.Bucket.Budget)
 }
 
 // addLineDetails loads the allocations of quoted reservations and appends quote and refund details to their events.

@@ -22,10 +22,10 @@ func (ex *Explanation) HideCodeReasons() {
 	}
 }
 
-// revisionEvents returns an event for each rejected benefit of an order's latest cart revision, or only for k's benefit
-// if it has one. The order's row does not store the time of the rejection, so the events use the time of the matching
-// call in logged, or else the current time.
-func (s *Views) revisionEvents(r kv.Reader, k ledger.OrderKey, logged []schema.Calls) (events []TimelineEvent, err error) {
+// revisionEvents returns an event for each rejected benefit of an order's latest cart revision, or only for k.Benefit
+// if that is set. The order's row does not store the time of the rejection, so the events use the time of the matching
+// call in the call log, or the current time if no call matches.
+func (s *Views) revisionEvents(r kv.Reader, k ledger.OrderKey, callLog []schema.Calls) (events []TimelineEvent, err error) {
 	row, err := schema.Orders.Get(s.keys, r, s.keys.Order(k.Tenant, k.Order))
 	if err != nil || row == nil || len(row.Refusals) == 0 {
 		return nil, err
@@ -34,8 +34,8 @@ func (s *Views) revisionEvents(r kv.Reader, k ledger.OrderKey, logged []schema.C
 	rejected := func(c schema.Calls) bool {
 		return c.Op == ledger.OpHoldOrder && c.Reason == row.Refusals[0].Rejection.Code
 	}
-	if i := slices.IndexFunc(logged, rejected); i >= 0 {
-		at = logged[i].Last
+	if i := slices.IndexFunc(callLog, rejected); i >= 0 {
+		at = callLog[i].Last
 	}
 	for _, f := range row.Refusals {
 		if k.Benefit == "" || k.Benefit == f.Benefit {

@@ -14,7 +14,8 @@ import (
 // maxSagas limits the candidate saga IDs looked up per order.
 const maxSagas = 64
 
-// sagaEvents returns the events of the sagas that have the order's ID or that sent commands for its reservations.
+// sagaEvents returns the events of the sagas related to an order: a saga whose ID equals the order ID, and any saga
+// that sent a command for one of the order's reservations.
 func (s *Views) sagaEvents(r kv.Reader, tenant, order string, reservations []ledger.Reservation) (out []TimelineEvent, err error) {
 	var keys []saga.Key
 	for _, id := range append([]string{order}, candidateSagaIDs(reservations)...) {
@@ -35,8 +36,8 @@ func (s *Views) sagaEvents(r kv.Reader, tenant, order string, reservations []led
 	return out, err
 }
 
-// candidateSagaIDs returns the strings that may be saga IDs. A saga uses its ID as the correlation ID of its
-// reserves, and as the prefix before the step name in its other command IDs.
+// candidateSagaIDs returns the strings that may be saga IDs. A saga's reserve commands carry the saga ID as their
+// correlation ID. Its other commands have IDs of the form "<saga ID>/<step name>".
 func candidateSagaIDs(all []ledger.Reservation) (ids []string) {
 	for i := range all {
 		for _, a := range all[i].Attempts {

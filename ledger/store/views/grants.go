@@ -41,8 +41,8 @@ func (s *Views) GrantsDue(ctx context.Context, wallet ledger.BudgetID, by time.T
 	return due, err
 }
 
-// loadGrants reads from receipts which grants paid for, or were refunded by, each charge in the statement. It skips
-// wallets that never had grants.
+// loadGrants fills in Statement.Grants from the receipts of the page's charges: the amounts that each entry took from,
+// or returned to, each grant. It skips wallets that never had grants.
 func (st *statementReader) loadGrants() error {
 	if !st.hasGrants {
 		return nil
@@ -70,7 +70,7 @@ func (st *statementReader) loadGrants() error {
 	return nil
 }
 
-// describeGrants returns text such as ": 30 CREDIT of grant gift, 40 CREDIT of grant bought", or "" if no grant was
+// describeGrants returns text such as ": 30 CREDIT of grant g-1, 40 CREDIT of grant g-2", or "" if no grant was
 // involved.
 func describeGrants(rc *ledger.Receipt, currency string) string {
 	parts := make([]string, len(rc.Grants))

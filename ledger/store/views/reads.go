@@ -111,7 +111,7 @@ func (s *Views) Reservation(ctx context.Context, k ledger.OrderKey) (*ledger.Res
 	return rows[0], nil
 }
 
-// Locate returns the reservation for each key, nil if absent.
+// Locate returns the stored reservation for each key, or nil where there is none. It does not read the archive.
 func (s *Views) Locate(ctx context.Context, keys []ledger.OrderKey) (out []*ledger.Reservation, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		out, err = s.ReservationsIn(r, keys)
@@ -209,8 +209,8 @@ func (s *Views) checkBucketExists(ctx context.Context, b *ledger.Budget, index u
 	})
 }
 
-// entriesFrom returns up to size entries of the range, skipping those before start in the first block, and the next
-// page token.
+// entriesFrom returns a page of entries from a range of blocks, and the token of the next page. In the first block it
+// skips the entries whose sequence number is below start.
 func (s *Views) entriesFrom(r kv.Reader, from kv.Range, start uint64, size int, list string) (entries []Entry, next string, err error) {
 	for row, err := range blockRows(r, nil, from, size+1) {
 		if err != nil {
@@ -234,19 +234,19 @@ func (s *Views) entriesFrom(r kv.Reader, from kv.Range, start uint64, size int, 
 	return entries, "", nil
 }
 
-// blockRows iterates over the rows of first, if it is not nil, and then over the blocks in rng. entries is roughly
-// how many entries the caller needs. Block sizes vary widely, so each read's limit is estimated from the blocks read
-// so far.
-func blockRows(r kv.Reader, first kv.Rows, rng kv.Range, entries int) iter.Seq2[kv.KeyValue, error] {
+// blockRows iterates over the blocks in rng. If leading is not nil, it is a pending read whose blocks are yielded
+// first. wantEntries is roughly how many entries the caller needs. Block sizes vary widely, so each read's limit is
+// estimated from the blocks read so far.
+func blockRows(r kv.Reader, leading kv.Rows, rng kv.Range, wantEntries int) iter.Seq2[kv.KeyValue, error] {
 	const firstLimit, growth, maxLimit = 16, 8, 1024
 	return func(yield func(kv.KeyValue, error) bool) {
 		blocks, seen := 0, 0
-		for limit := min(entries, firstLimit); ; {
+		for limit := min(wantEntries, firstLimit); ; {
 			pending := r.Range(rng, kv.RangeOptions{Limit: limit})
 			var rows []kv.KeyValue
 			var err error
-			if first != nil && blocks == 0 {
-				rows, _, err = first.Wait()
+			if leading != nil && blocks == 0 {
+				rows, _, err = leading.Wait()
 			}
 			page, more, pageErr := pending.Wait()
 			if err = cmp.Or(err, pageErr); err != nil {
@@ -257,15 +257,15 @@ func blockRows(r kv.Reader, first kv.Rows, rng kv.Range, entries int) iter.Seq2[
 				if !yield(row, nil) {
 					return
 				}
-				h, _ := schema.ReadHeader(row.Value) // the caller has decoded the block
+				h, _ := schema.ReadHeader(row.Value) // cannot fail: the caller has just decoded the block
 				blocks, seen = blocks+1, seen+max(1, int(h.Count))
 			}
 			if !more {
 				return
 			}
 			rng.Begin, limit = kv.After(page[len(page)-1].Key), min(limit*growth, maxLimit)
-			if seen < entries {
-				limit = min(limit, (entries-seen)*blocks/seen+firstLimit)
+			if seen < wantEntries {
+				limit = min(limit, (wantEntries-seen)*blocks/seen+firstLimit)
 			}
 		}
 	}

@@ -15,11 +15,12 @@ const (
 	runsPerRound = 16
 )
 
-// FirstSince returns the sequence number that follows the last block with a time before ms, or head+1 if that block
-// is the newest. Archived entries count as earlier than any time.
+// FirstSince returns the sequence number of a bucket's first entry at or after the Unix millisecond ms, or head+1 if
+// there is none. The argument head is the bucket's last entry. Archived entries count as earlier than any time.
 //
-// The search needs nondecreasing block times, so it first selects a run: a sequence of blocks between backward clock
-// steps. Blocks written while the clock was ahead still count as earlier than the blocks that follow them.
+// Block times decrease where the clock was stepped back. Those steps divide the ledger into runs of blocks with
+// nondecreasing times. FirstSince searches only the last run that starts before ms, and treats all blocks of earlier
+// runs as earlier than ms, whatever their timestamps.
 func (s *Views) FirstSince(r kv.Reader, bucket ledger.BucketID, head uint64, ms int64) (uint64, error) {
 	if head == 0 {
 		return 1, nil

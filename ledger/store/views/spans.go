@@ -20,22 +20,23 @@ type Span struct {
 // BlockScanner passes the blocks of a span to visit, in order.
 type BlockScanner func(visit func(*ledger.Block) error) error
 
-// ScanSpans calls each for every span in order, with a scanner of its blocks. Blocks come from the store or the
-// archive, each exactly once, even if they are archived during the scan. An unreadable archive file yields GONE.
-func (s *Views) ScanSpans(ctx context.Context, spans []Span, each func(i int, scan BlockScanner) error) error {
+// ScanSpans calls visitSpan for every span in order, with a scanner of the span's blocks. The scanner reads from the
+// store or the archive, and yields every block exactly once, even if the block is archived during the scan. An
+// unreadable archive file yields GONE.
+func (s *Views) ScanSpans(ctx context.Context, spans []Span, visitSpan func(i int, scan BlockScanner) error) error {
 	ranges := make([]kv.Range, len(spans))
 	for i := range spans {
 		ranges[i] = s.blocksOf(&spans[i], spans[i].From.Seq+1)
 	}
 	return s.db.ScanEach(ctx, ranges, func(i int, stored db.Scanner) error {
-		return each(i, func(visit func(*ledger.Block) error) error {
+		return visitSpan(i, func(visit func(*ledger.Block) error) error {
 			c := spanCursor{s: s, span: &spans[i], next: spans[i].From.Seq + 1, visit: visit}
 			return c.run(ctx, stored)
 		})
 	})
 }
 
-// blocksOf returns the range of a span's stored blocks from entry first on.
+// blocksOf returns the range of a span's stored blocks, starting at the given sequence number.
 func (s *Views) blocksOf(span *Span, first uint64) kv.Range {
 	return kv.Range{Begin: s.keys.Block(span.Bucket, first), End: s.keys.Block(span.Bucket, span.To.Seq+1)}
 }
@@ -43,7 +44,7 @@ func (s *Views) blocksOf(span *Span, first uint64) kv.Range {
 // errBlockGap means that a block does not start with the expected entry.
 var errBlockGap = errors.New("gap between blocks")
 
-// spanCursor reads one span. next is the first entry that it has not visited.
+// spanCursor reads one span. Its field next is the sequence number of the first entry not yet visited.
 type spanCursor struct {
 	s     *Views
 	span  *Span

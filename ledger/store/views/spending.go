@@ -16,10 +16,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// searchesPerTx limits the time searches per transaction when several buckets share one.
+// searchesPerTx limits how many buckets are grouped into one transaction: the number of buckets times the number of
+// requested times should not exceed it.
 const searchesPerTx = 100
 
-// Position is a point in a bucket's ledger: the last entry up to some time, or 0, and the balances after it.
+// Position is a bucket's state at some time: the sequence number of its last entry up to that time (0 if there is
+// none), and the balances after that entry.
 type Position struct {
 	Seq uint64
 	ledger.Balances
@@ -27,23 +29,23 @@ type Position struct {
 
 // Spending returns a budget's total balances at each of the given times; see [Views.Positions]. Values for the last
 // second or two may still change.
-func (s *Views) Spending(ctx context.Context, id ledger.BudgetID, at []time.Time) (*ledger.Budget, []ledger.Balances, error) {
+func (s *Views) Spending(ctx context.Context, id ledger.BudgetID, times []time.Time) (*ledger.Budget, []ledger.Balances, error) {
 	view, err := s.Budget(ctx, id)
 	if err != nil {
 		return nil, nil, err
 	}
-	parts, err := s.Positions(ctx, view.Buckets, at)
+	byBucket, err := s.Positions(ctx, view.Buckets, times)
 	if err != nil {
 		return nil, nil, err
 	}
-	sum, err := Totals(id, parts, len(at))
+	sum, err := Totals(id, byBucket, len(times))
 	return &view.Budget, sum, err
 }
 
 // Totals adds up the positions of a budget's buckets at each of n times.
-func Totals(id ledger.BudgetID, parts [][]Position, n int) ([]ledger.Balances, error) {
+func Totals(id ledger.BudgetID, byBucket [][]Position, n int) ([]ledger.Balances, error) {
 	sum := make([]ledger.Balances, n)
-	for _, part := range parts {
+	for _, part := range byBucket {
 		for i := range sum {
 			var ok bool
 			if sum[i], ok = sum[i].Add(part[i].Balances); !ok {
@@ -57,27 +59,27 @@ func Totals(id ledger.BudgetID, parts [][]Position, n int) ([]ledger.Balances, e
 // Positions returns the position of each bucket at each of the given times, which must be ascending. The buckets are
 // read in several transactions.
 //
-// Each interval in which a bucket changed costs a search of its blocks. Older times are read from the archive, and an
-// unreadable file yields GONE.
-func (s *Views) Positions(ctx context.Context, buckets []ledger.Bucket, at []time.Time) ([][]Position, error) {
-	parts := make([][]Position, len(buckets))
+// Each time that precedes a bucket's last entry costs one search of the bucket's blocks. Positions in the archived
+// period are read from the archive, and an unreadable file yields GONE.
+func (s *Views) Positions(ctx context.Context, buckets []ledger.Bucket, times []time.Time) ([][]Position, error) {
+	byBucket := make([][]Position, len(buckets))
 	var changed []int // buckets with entries after the first time
 	for i := range buckets {
 		b := &buckets[i]
-		if parts[i] = slices.Repeat([]Position{{b.Seq, b.Balances}}, len(at)); len(at) > 0 && b.Time.After(at[0]) {
+		if byBucket[i] = slices.Repeat([]Position{{b.Seq, b.Balances}}, len(times)); len(times) > 0 && b.Time.After(times[0]) {
 			changed = append(changed, i)
 		}
 	}
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(db.MaxParallel)
-	for group := range slices.Chunk(changed, max(1, min(len(changed)/db.MaxParallel, searchesPerTx/max(1, len(at))))) {
-		g.Go(func() error { return s.searchPositions(ctx, buckets, group, at, parts) })
+	for group := range slices.Chunk(changed, max(1, min(len(changed)/db.MaxParallel, searchesPerTx/max(1, len(times))))) {
+		g.Go(func() error { return s.searchPositions(ctx, buckets, group, times, byBucket) })
 	}
-	return parts, g.Wait()
+	return byBucket, g.Wait()
 }
 
-// searchPositions sets parts[i] to the position of buckets[i] at each time, for each i in group.
-func (s *Views) searchPositions(ctx context.Context, buckets []ledger.Bucket, group []int, at []time.Time, parts [][]Position) error {
+// searchPositions sets byBucket[i] to the position of buckets[i] at each time, for each i in group.
+func (s *Views) searchPositions(ctx context.Context, buckets []ledger.Bucket, group []int, times []time.Time, byBucket [][]Position) error {
 	begins := make([]schema.Begin, len(group))
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		return db.Interleave(r, len(group), func(r kv.Reader, j int) error {
@@ -85,23 +87,24 @@ func (s *Views) searchPositions(ctx context.Context, buckets []ledger.Bucket, gr
 			search, err := s.newSearch(r, b.ID, b.Seq)
 			if err == nil {
 				begins[j] = search.begin
-				parts[group[j]], err = search.positions(r, b.Balances, at)
+				byBucket[group[j]], err = search.positions(r, b.Balances, times)
 			}
 			return err
 		})
 	})
 	for j := 0; err == nil && j < len(group); j++ {
 		if i := group[j]; begins[j].Seq > 0 {
-			archived, _ := slices.BinarySearchFunc(at, begins[j].Time, time.Time.Compare)
-			err = s.archivedPositions(ctx, buckets[i].ID, at[:archived], parts[i])
+			archived, _ := slices.BinarySearchFunc(times, begins[j].Time, time.Time.Compare)
+			err = s.archivedPositions(ctx, buckets[i].ID, times[:archived], byBucket[i])
 		}
 	}
 	return err
 }
 
-// positions returns the bucket's position at each time. current holds the balances after its last entry.
-func (t *timeSearch) positions(r kv.Reader, current ledger.Balances, at []time.Time) ([]Position, error) {
-	out := slices.Repeat([]Position{{t.head, current}}, len(at))
+// positions returns the bucket's position at each time. The argument current is the bucket's balances after its last
+// entry.
+func (t *timeSearch) positions(r kv.Reader, current ledger.Balances, times []time.Time) ([]Position, error) {
+	out := slices.Repeat([]Position{{t.head, current}}, len(times))
 	if t.head <= t.begin.Seq {
 		return out, nil
 	}
@@ -109,9 +112,9 @@ func (t *timeSearch) positions(r kv.Reader, current ledger.Balances, at []time.T
 	if err != nil {
 		return nil, err
 	}
-	earlier, _ := slices.BinarySearchFunc(at, last.At(), time.Time.Compare)
+	earlier, _ := slices.BinarySearchFunc(times, last.At(), time.Time.Compare)
 	return out, db.Interleave(r, earlier, func(r kv.Reader, i int) error {
-		next, err := t.firstSince(r, at[i].UnixMilli()+1)
+		next, err := t.firstSince(r, times[i].UnixMilli()+1)
 		if err == nil {
 			out[i].Seq = next - 1
 			out[i].Balances, err = t.balancesAfter(r, next-1)
@@ -122,8 +125,8 @@ func (t *timeSearch) positions(r kv.Reader, current ledger.Balances, at []time.T
 
 // archivedPositions fills in a bucket's positions at times before its last archived entry. It opens only the files that
 // cover one of the times.
-func (s *Views) archivedPositions(ctx context.Context, id ledger.BucketID, at []time.Time, out []Position) error {
-	for entry := uint64(1); len(at) > 0; {
+func (s *Views) archivedPositions(ctx context.Context, id ledger.BucketID, times []time.Time, out []Position) error {
+	for entry := uint64(1); len(times) > 0; {
 		var f *schema.ArchiveFile
 		err := s.db.Read(ctx, func(r kv.Reader) (err error) {
 			f, err = s.fileContaining(r, id, entry)
@@ -133,13 +136,13 @@ func (s *Views) archivedPositions(ctx context.Context, id ledger.BucketID, at []
 			return err
 		}
 		cut := f.CutOf(id.Index)
-		n, _ := slices.BinarySearchFunc(at, cut.After.Time, time.Time.Compare)
+		n, _ := slices.BinarySearchFunc(times, cut.After.Time, time.Time.Compare)
 		if n > 0 {
-			if err := s.positionsFromFile(ctx, f.Number, cut, at[:n], out); err != nil {
+			if err := s.positionsFromFile(ctx, f.Number, cut, times[:n], out); err != nil {
 				return err
 			}
 		}
-		at, out, entry = at[n:], out[n:], cut.To+1
+		times, out, entry = times[n:], out[n:], cut.To+1
 	}
 	return nil
 }
@@ -170,7 +173,7 @@ func (s *Views) fileContaining(r kv.Reader, id ledger.BucketID, entry uint64) (*
 }
 
 // positionsFromFile fills in a bucket's positions at times before the end of one file.
-func (s *Views) positionsFromFile(ctx context.Context, number uint64, cut *archive.Cut, at []time.Time, out []Position) error {
+func (s *Views) positionsFromFile(ctx context.Context, number uint64, cut *archive.Cut, times []time.Time, out []Position) error {
 	reader := s.ReadArchive()
 	defer reader.Close()
 	file, err := reader.File(ctx, number)
@@ -187,10 +190,10 @@ func (s *Views) positionsFromFile(ctx context.Context, number uint64, cut *archi
 		if err != nil {
 			return schema.Corrupt("archived block", err)
 		}
-		for ; i < len(at) && at[i].Before(b.Time); i++ {
+		for ; i < len(times) && times[i].Before(b.Time); i++ {
 			out[i] = Position{b.First - 1, balances}
 		}
-		if i == len(at) {
+		if i == len(times) {
 			break
 		}
 		balances = b.Entries[len(b.Entries)-1].After

@@ -31,12 +31,12 @@ func notAWallet(b *ledger.Budget) *ledger.Rejection {
 	}
 }
 
-// Statement returns a page of a wallet's statement for the inclusive range from..cutoff: the entries that moved funds
-// with their running balance, and the opening and closing balances of the whole statement. A zero from means the
-// beginning.
+// Statement returns a page of a wallet's statement for a period, both ends included. The page lists the entries that
+// moved funds, with their running balance, and has the opening and closing balances of the whole statement. If the
+// start time is zero, the statement starts at the oldest entry in the store.
 //
-// A statement with a cutoff is final, like a Replay. With a zero cutoff it is a snapshot: the first page fixes the
-// end, and the page token carries it to later pages.
+// A statement with a cutoff is final: reading it again gives the same result. With a zero cutoff it is a snapshot: the
+// first page fixes the end, and the page token carries it to later pages.
 func (s *Views) Statement(ctx context.Context, id ledger.BudgetID, from, cutoff time.Time, p db.Page) (*Statement, string, error) {
 	return s.statement(ctx, id, from, cutoff, p, false)
 }
@@ -98,21 +98,20 @@ func (s *Views) statement(ctx context.Context, id ledger.BudgetID, from, cutoff 
 	return view, next, err
 }
 
-// statementReader reads one page of a statement in one transaction. next is the sequence number of the next entry to
-// read, and last is the sequence number of the statement's last entry.
+// statementReader reads one page of a statement in one transaction. Entries are identified by their sequence numbers.
 type statementReader struct {
-	s          *Views
-	r          kv.Reader
-	list       string
-	size       int
-	next, last uint64
-	view       *Statement
-	hasGrants  bool // the wallet has or had grants
-	// byJob selects one row per charge. In that mode, first is the statement's first entry and net is the sum of the
-	// rows so far.
+	s         *Views
+	r         kv.Reader
+	list      string // the list name that page tokens are bound to
+	size      int    // the page size
+	next      uint64 // the next entry to read
+	last      uint64 // the statement's last entry
+	view      *Statement
+	hasGrants bool // the wallet has or had grants
+	// byJob selects one row per charge. The fields after it are used only in that mode.
 	byJob bool
-	first uint64
-	net   int64
+	first uint64 // the statement's first entry
+	net   int64  // the sum of the rows so far, including earlier pages
 }
 
 func (st *statementReader) run(bucket ledger.BucketID, from, cutoff time.Time) (more bool, err error) {
@@ -150,7 +149,7 @@ func (st *statementReader) run(bucket ledger.BucketID, from, cutoff time.Time) (
 	return more, err
 }
 
-// findBounds returns the statement's first entry. On the first page it also sets next and last.
+// findBounds returns the statement's first entry. On the first page it also sets st.next and st.last.
 func (st *statementReader) findBounds(search *timeSearch, from, cutoff time.Time) (first uint64, err error) {
 	begin := &search.begin
 	if err := checkNotArchived(begin, from, cutoff); err != nil {
@@ -186,7 +185,7 @@ func (st *statementReader) findBounds(search *timeSearch, from, cutoff time.Time
 	return first, nil
 }
 
-// checkNotArchived rejects a from or cutoff in the archived period. A zero from means the oldest entry in the store.
+// checkNotArchived rejects a statement whose start time or cutoff lies in the archived period. Zero times are accepted.
 func checkNotArchived(b *schema.Begin, from, cutoff time.Time) error {
 	for _, f := range [...]struct {
 		name string

@@ -25,8 +25,9 @@ func (st *statementReader) startsRow(en *ledger.Entry) bool {
 	return en.Delta.Committed != 0 || en.Delta.Reversed != 0 || en.Type == ledger.EntrySettle
 }
 
-// groupByJob merges the rows of each charge into the first one in the statement, which may be on an earlier page, and
-// sets the running balances. The charge's receipts supply the entries of other pages.
+// groupByJob reduces the page to one row per charge and sets the running balances. A charge's row is at its first entry
+// in the statement, so a charge that began on an earlier page gets no row on this one. The net cost comes from the
+// charge's receipts, which also cover its entries on other pages.
 func (st *statementReader) groupByJob() error {
 	v := st.view
 	for _, b := range []*ledger.Balances{&v.Opening, &v.Closing} {
@@ -66,22 +67,23 @@ func (st *statementReader) groupByJob() error {
 	return nil
 }
 
-// netCost returns the amount that an attempt spent, less refunds, in the entries from..to. first is the earliest of
-// those entries that startsRow accepts, or 0 if there is none. a may be nil.
-func netCost(a *ledger.Attempt, from, to uint64) (first uint64, cost int64) {
+// netCost returns the amount that an attempt spent, less refunds, in the entries with sequence numbers fromSeq through
+// toSeq. The result first is the earliest of those entries that can start a row (see startsRow), or 0 if there is none.
+// A nil attempt yields zeros.
+func netCost(a *ledger.Attempt, fromSeq, toSeq uint64) (first uint64, cost int64) {
 	if a == nil {
 		return 0, 0
 	}
-	before := int64(0)
+	spentSoFar := int64(0)
 	for i := range a.Receipts {
 		rc := &a.Receipts[i]
 		o := &rc.Outcome
 		if o.Seq == 0 {
 			continue
 		}
-		change := o.Committed - o.Reversed - before
-		before += change
-		if o.Seq < from || o.Seq > to {
+		change := o.Committed - o.Reversed - spentSoFar
+		spentSoFar += change
+		if o.Seq < fromSeq || o.Seq > toSeq {
 			continue
 		}
 		if cost += change; first == 0 && (change != 0 || rc.Op == ledger.OpSettle && !o.Late) {

@@ -60,8 +60,8 @@ type TimelineEvent struct {
 	Entry *Entry
 	// Calls describes duplicate or rejected commands that had no effect. It is nil for other events.
 	Calls *schema.Calls
-	// About and AboutID are the type, such as "payment", and the ID of the event's subject, if the event is not a
-	// command on a benefit.
+	// About is the type of the event's subject, such as "payment", and AboutID is the subject's ID. Both are empty if
+	// the event is a command on a benefit.
 	About, AboutID string
 	id             string // the command's ID
 	codeRefused    bool   // Text says why a coupon code was refused
