@@ -8,8 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
-// Backoff returns the delay after attempt n, counted from 0. It lies between half of [pause.Ceiling] and all of it,
-// with deterministic jitter derived from name and n. It is a whole number of milliseconds, at least one.
+// Backoff returns the delay after attempt n, counted from 0. The delay is between 50% and 100% of [pause.Ceiling],
+// chosen by a hash of the name and n. It is a whole number of milliseconds, at least one.
 func Backoff(base, limit time.Duration, n uint32, name ...string) time.Duration {
 	c := pause.Ceiling(base, limit, int(min(n, 64))) // more doublings change nothing
 	half := c / 2
@@ -18,14 +18,15 @@ func Backoff(base, limit time.Duration, n uint32, name ...string) time.Duration 
 	return max(d.Truncate(time.Millisecond), time.Millisecond)
 }
 
-// Share divides n among owners with the given demands by max-min fairness: equal parts, with unused capacity
-// redistributed. Remainders go to the owners starting at index first, which callers should rotate.
-func Share(demands []int, n, first int) []int {
+// Share divides n units among owners with the given demands, by max-min fairness: every owner gets an equal part, and
+// what an owner does not need goes to the others. Units that cannot be divided evenly are handed out one by one,
+// beginning with the owner at index start. Callers should vary start from call to call.
+func Share(demands []int, n, start int) []int {
 	shares := make([]int, len(demands))
 	for n > 0 {
 		var unsatisfied []int
 		for i := range demands {
-			if j := (first + i) % len(demands); shares[j] < demands[j] {
+			if j := (start + i) % len(demands); shares[j] < demands[j] {
 				unsatisfied = append(unsatisfied, j)
 			}
 		}

@@ -69,7 +69,7 @@ func ExpireLease(now time.Time, j Job) (Job, bool) {
 	return countFailure(now, endLease(j, Lapsed), now, false), true
 }
 
-// Extend prolongs a lease to d from now. It never shortens a lease.
+// Extend moves a lease's expiry to now+d. It never shortens a lease.
 func Extend(now time.Time, j Job, token string, d time.Duration) (Decision, *ledger.Rejection) {
 	if j.State != Leased || j.Token != token {
 		return Decision{}, leaseLost(&j, token)
@@ -82,7 +82,7 @@ func Extend(now time.Time, j Job, token string, d time.Duration) (Decision, *led
 
 // Complete marks a leased task as done.
 func Complete(now time.Time, j Job, token string) (Decision, *ledger.Rejection) {
-	if d, r, done := checkToken(&j, token, Completed); done {
+	if d, r, handled := checkToken(&j, token, Completed); handled {
 		return d, r
 	}
 	j = endLease(j, Completed)
@@ -93,7 +93,7 @@ func Complete(now time.Time, j Job, token string) (Decision, *ledger.Rejection) 
 // Fail counts a failed attempt and schedules a retry. After the last attempt, or if permanent is set, the task
 // becomes a dead letter.
 func Fail(now time.Time, j Job, token, reason string, permanent bool) (Decision, *ledger.Rejection) {
-	if d, r, done := checkToken(&j, token, Failed); done {
+	if d, r, handled := checkToken(&j, token, Failed); handled {
 		return d, r
 	}
 	j = endLease(j, Failed)
@@ -104,7 +104,7 @@ func Fail(now time.Time, j Job, token, reason string, permanent bool) (Decision,
 
 // Return releases a lease without counting an attempt. The task is due immediately.
 func Return(now time.Time, j Job, token string) (Decision, *ledger.Rejection) {
-	if d, r, done := checkToken(&j, token, Returned); done {
+	if d, r, handled := checkToken(&j, token, Returned); handled {
 		return d, r
 	}
 	j = endLease(j, Returned)
@@ -160,11 +160,12 @@ func CheckReason(s string) *ledger.Rejection {
 	return nil
 }
 
-// countFailure counts a failed attempt, and schedules the task for next or makes it a dead letter.
-func countFailure(now time.Time, j Job, next time.Time, last bool) Job {
+// countFailure counts a failed attempt, and schedules a retry at retryAt. If the failure is permanent or no attempts
+// remain, the task becomes a dead letter instead.
+func countFailure(now time.Time, j Job, retryAt time.Time, permanent bool) Job {
 	j.Attempt++
-	if !last && j.Attempt < j.Policy.MaxAttempts {
-		j.State, j.Due = Ready, next
+	if !permanent && j.Attempt < j.Policy.MaxAttempts {
+		j.State, j.Due = Ready, retryAt
 		return j
 	}
 	j.State, j.Due, j.Ended = Dead, time.Time{}, now
@@ -178,9 +179,10 @@ func endLease(j Job, outcome End) Job {
 	return j
 }
 
-// checkToken returns done == false if token holds the lease. Otherwise it returns a replay if token already ended its
-// lease in the same way, or else a rejection.
-func checkToken(j *Job, token string, outcome End) (d Decision, r *ledger.Rejection, done bool) {
+// checkToken checks a command that would end a lease with the given outcome. If token holds the current lease, handled
+// is false and the caller proceeds. Otherwise the caller must return d and r: a replay if the token's lease has already
+// ended with the same outcome, and a LEASE_LOST rejection if not.
+func checkToken(j *Job, token string, outcome End) (d Decision, r *ledger.Rejection, handled bool) {
 	switch {
 	case j.State == Leased && j.Token == token:
 		return d, nil, false

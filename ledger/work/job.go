@@ -23,7 +23,8 @@ const (
 	MaxToken = 64
 )
 
-// Bounds and defaults of policies and leases.
+// Bounds and defaults of policies and leases. Names that start with Min are lower bounds, and names that start with
+// Limit are upper bounds. DefaultBase and DefaultMax are the default initial and maximum backoff.
 const (
 	DefaultMaxAttempts = 10
 	LimitMaxAttempts   = 1000
@@ -140,7 +141,8 @@ type Request struct {
 	Correlation string
 }
 
-// Charge identifies an attempt of a wallet charge. Attempt 0 means 1.
+// Charge identifies an attempt of a wallet charge. Its Job field is the charge's ID, not a task's. An Attempt of 0 is
+// treated as 1.
 type Charge struct {
 	Job     string
 	Attempt uint32
