@@ -16,8 +16,9 @@ const bodyTimeout = 30 * time.Second
 func bodyDeadline(next http.Handler, d time.Duration) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Body != nil && r.Body != http.NoBody {
-			// Change a copy. net/http inspects the original's body to learn whether it was read to the end, and would
-			// otherwise parse the rest as the next request.
+			// Replace the body in a copy of the request. net/http inspects the original request's body to learn whether
+			// it was read to the end. If that body were wrapped, net/http could parse its unread part as the next
+			// request.
 			r = r.WithContext(r.Context())
 			b := &timedBody{ReadCloser: r.Body, conn: http.NewResponseController(w)}
 			if b.conn.SetReadDeadline(time.Now().Add(d)) == nil {

@@ -18,10 +18,10 @@ type keyPair struct {
 	mu     sync.Mutex
 	cert   *tls.Certificate
 	loaded [2]os.FileInfo // the files that cert was read from
-	logged string         // the last error, which is logged once
+	logged string         // the last error logged, so that it is not logged again
 }
 
-// load returns a configuration that presents the node's current certificate, as a server and as a client.
+// load returns a TLS configuration that presents the node's current certificate, as a server and as a client.
 func (t TLS) load(log zerolog.Logger) (*tls.Config, error) {
 	p := &keyPair{files: t, log: log}
 	if err := p.refresh(); err != nil {
@@ -34,7 +34,7 @@ func (t TLS) load(log zerolog.Logger) (*tls.Config, error) {
 			if cert := p.current(); req.SupportsCertificate(cert) == nil {
 				return cert, nil
 			}
-			return &tls.Certificate{}, nil // the server trusts other CAs, but may accept a token instead
+			return &tls.Certificate{}, nil // the server would not accept it; send none and rely on a token
 		},
 	}, nil
 }

@@ -13,8 +13,9 @@ import (
 // clockPollInterval is how often the system clock is read. A jump that reverts between two readings goes unnoticed.
 const clockPollInterval = time.Second
 
-// watchClock polls the clock, so that an idle node can also distinguish a transient jump from a lasting change. It
-// logs both.
+// watchClock logs jumps of the system clock, and logs again if a jump proves lasting and ledger time follows it. The
+// clock can tell a transient jump from a lasting one only if it is read regularly, so watchClock polls it even while
+// the node is idle.
 func watchClock(ctx context.Context, log zerolog.Logger, c *db.Clock) {
 	tick := time.NewTicker(clockPollInterval)
 	defer tick.Stop()

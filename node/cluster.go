@@ -36,8 +36,8 @@ type Cluster struct {
 	// ElectionTimeout is how long a leader may be silent before the others
 	// elect a new one.
 	ElectionTimeout time.Duration `yaml:"election_timeout"`
-	// CAFile holds the certificates of a CA that signs only node certificates. Nodes authenticate with their TLS
-	// certificates, which must also allow client authentication.
+	// CAFile is the PEM file of the cluster's CA, which must sign only node certificates. Nodes authenticate to each
+	// other with their TLS server certificates, so those certificates must also be valid for client authentication.
 	CAFile string `yaml:"ca_file"`
 	// Advertise is the base URL at which other nodes reach this node, or "auto" for the listen address. If empty, the
 	// node runs all commands itself and neither forwards nor receives any.
@@ -48,8 +48,8 @@ type Cluster struct {
 	Heartbeat      time.Duration `yaml:"heartbeat"`
 	DeadAfter      time.Duration `yaml:"dead_after"`
 	ForwardTimeout time.Duration `yaml:"forward_timeout"`
-	// MaxFormat is the highest format that the store may be upgraded to while this node runs, so that a rollback
-	// stays possible. If it is 0, the store is upgraded once all nodes support the new format.
+	// MaxFormat is the highest format that the store may be upgraded to while this node runs. Set it to keep a rollback
+	// to an older release possible. If it is 0, the store is upgraded once all nodes support the new format.
 	MaxFormat int `yaml:"max_format"`
 }
 
@@ -121,8 +121,9 @@ func (c Config) validateCluster(f *configErrors) {
 	}
 }
 
-// validateAdvertise rejects a wildcard address, at which peers would reach themselves, and an unauthenticated peer
-// service on a non-loopback address.
+// validateAdvertise checks cluster.advertise. It rejects "auto" with a wildcard listen address, because a peer that
+// dials such an address reaches itself. It also rejects forwarding on a non-loopback address unless peers are
+// authenticated or Insecure is set.
 func (c Config) validateAdvertise(f *configErrors) {
 	a := c.Cluster.Advertise
 	if a == "" {
@@ -250,7 +251,7 @@ func (n *Node) claimNodeID(ctx context.Context, p *components) error {
 }
 
 // advertisedURL returns the URL to publish in heartbeats, given the listen URL. If forwarding is off, the URL only
-// helps operators locate it.
+// helps operators locate the node.
 func (n *Node) advertisedURL(url string) string {
 	switch a := n.cfg.Cluster.Advertise; a {
 	case advertiseAuto:
@@ -294,11 +295,10 @@ func (n *Node) peerService(p *components) *rpc.Peers {
 	return peers
 }
 
-// handOver moves this node's buckets to other nodes before shutdown. A failure only causes extra conflicts or a call
-// to a stopped node.
+// handOver moves this node's buckets to other nodes before shutdown. A failure is only logged: at worst it causes extra
+// transaction conflicts, or a peer forwards commands to this node after it has stopped.
 func (n *Node) handOver(ctx context.Context, p *components) {
-	// Wait for an unresponsive peer until it is considered dead, but no longer than the shutdown
-	// timeout.
+	// Allow enough time for an unresponsive peer to be declared dead, but no more than the shutdown timeout.
 	ctx, cancel := context.WithTimeout(ctx, min(2*n.cfg.Cluster.DeadAfter, n.cfg.Shutdown.Timeout))
 	defer cancel()
 	if err := p.members.Drain(ctx); err != nil {
@@ -321,8 +321,8 @@ func (n *Node) leave(ctx context.Context, p *components) {
 	}
 }
 
-// leaveTimeout bounds deleting the heartbeat. If that fails, peers and this node's next start must wait for the
-// heartbeat to expire.
+// leaveTimeout bounds deleting the heartbeat. If the heartbeat is not deleted, peers treat the node as live until the
+// heartbeat expires, and a restart of the node waits as long.
 const leaveTimeout = 5 * time.Second
 
 // clusterView implements the operator API for the cluster.
@@ -364,8 +364,8 @@ func (v clusterView) GoLive(ctx context.Context) (wasStandby bool, err error) {
 	return wasStandby, err
 }
 
-// forwardingNodes returns the nodes that take part in command forwarding, or nil if this node does
-// not.
+// forwardingNodes returns the nodes that take part in command forwarding. It returns nil if forwarding is off on this
+// node.
 func (v clusterView) forwardingNodes() []members.NodeStatus {
 	if v.p.peers == nil {
 		return nil

@@ -70,7 +70,7 @@ type Config struct {
 	Archive scan.ArchiveConfig `yaml:"archive"`
 	// Spending tracks spend rates for alerts and metrics.
 	Spending scan.SpendingConfig `yaml:"spending"`
-	// Scanners applies to all of the scanners above.
+	// Scanners holds the settings common to all background scanners.
 	Scanners Scanners `yaml:"scanners"`
 	// Regions configures budgets that are shared with other regions.
 	Regions  Regions    `yaml:"regions"`

@@ -79,8 +79,8 @@ func settings(v reflect.Value, prefix string) []setting {
 	return out
 }
 
-// LoadEnv overlays COFFER_… variables ("NAME=value") on c. It returns the names that match no setting. The
-// caller should only warn about these, because orchestrators inject such variables into every container.
+// LoadEnv overlays COFFER_… variables ("NAME=value") on c. It returns the names that match no setting. The caller
+// should warn about unknown names rather than fail, because orchestrators inject such variables into every container.
 func (c *Config) LoadEnv(environ []string) (unknown []string, err error) {
 	next := *c
 	known := map[string]setting{}

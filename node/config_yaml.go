@@ -56,8 +56,8 @@ func yamlError(err error) error {
 	return errors.Join(out...)
 }
 
-// yamlValidator validates a document against the settings. Its errors refer to YAML keys; the decoder's errors
-// refer to Go types.
+// yamlValidator validates a document against the settings. It runs before the decoder so that errors name YAML keys;
+// the decoder's own errors would name Go types.
 type yamlValidator struct {
 	leaves map[string]setting
 	groups map[string]bool
@@ -65,6 +65,7 @@ type yamlValidator struct {
 	errs   []error
 }
 
+// visit identifies a mapping that has been validated, and the key prefix under which it appeared.
 type visit struct {
 	node   *yaml.Node
 	prefix string
@@ -127,11 +128,11 @@ func (w *yamlValidator) checkMapping(n *yaml.Node, prefix string) {
 	}
 }
 
-// wholeNumber matches an integer in base 10, also with underscores or with decimals that are zero.
+// wholeNumber matches an integer in base 10, such as 1000, 1_000 or 1000.0.
 var wholeNumber = regexp.MustCompile(`^([-+]?\d[\d_]*)(?:\.0*)?$`)
 
 // checkValue validates one value. It normalizes numbers and durations, because the decoder would read 010 as 8,
-// truncate 1.5 to 1, and reject 500d.
+// truncate 1.5 to 1, and reject a duration in days, such as 500d.
 func (w *yamlValidator) checkValue(s setting, n *yaml.Node) {
 	if n.Kind == yaml.AliasNode {
 		n = n.Alias

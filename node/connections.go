@@ -18,8 +18,8 @@ import (
 const (
 	// maxHeaderBytes bounds the header of a request.
 	maxHeaderBytes = 64 << 10
-	// connectionBytes is the worst-case heap use of a connection: two copies of a header, plus the buffers discarded
-	// while growing.
+	// connectionBytes is the worst-case heap use of a connection: two copies of a request header, plus the smaller
+	// buffers that were discarded as the header was read.
 	connectionBytes = 4 * maxHeaderBytes
 	// defaultMaxConnections is the default connection limit, unless the memory limit requires a lower one.
 	defaultMaxConnections = 4096
@@ -34,28 +34,29 @@ const (
 	// maxResponseWait bounds how long a read on an unauthenticated connection waits for the request in flight to
 	// finish. The bound prevents a deadlock when that request is itself waiting for the rest of its body.
 	maxResponseWait = 10 * time.Millisecond
-	// Idle connections are evicted first while at most 1/untrustedDivisor of the limit is untrusted, so that clients
-	// that connect simultaneously do not evict each other.
+	// untrustedDivisor sets the share of the limit (a quarter) that untrusted connections may fill before they are
+	// evicted ahead of idle ones. Every new connection is untrusted, so without this allowance clients that connect at
+	// the same time would evict each other.
 	untrustedDivisor = 4
 )
 
 // limitListener limits the open connections of an address. At the limit, a new connection evicts the one that has
-// waited longest for a request. Untrusted connections (no request yet, or the last one failed authentication) go
-// first if they exceed a quarter of the limit; otherwise idle ones do. The new connection is closed only if all
-// others have a request in flight.
+// waited longest for a request. A connection is untrusted if it has sent no request yet or its last request failed
+// authentication. If untrusted connections fill more than a quarter of the limit, one of them is evicted; otherwise an
+// idle connection is preferred. If every connection has a request in flight, the new connection is closed instead.
 //
-// netutil.LimitListener blocks at the limit instead, so one client could lock out all others by opening connections
-// and sending nothing.
+// netutil.LimitListener is not used because it blocks at the limit: one client could lock out all others by opening
+// connections and sending nothing.
 type limitListener struct {
 	net.Listener
-	limit  int
-	tokens bool // whether requests need a token
+	limit         int
+	requiresToken bool
 
 	mu   sync.Mutex
 	open int
 	// untrusted and idle hold the connections that wait for a request, longest-waiting first.
 	untrusted, idle list.List
-	closed          prometheus.Counter
+	closed          prometheus.Counter // connections closed because of the limit
 }
 
 // connection is a connection accepted by a limitListener. The listener's mutex guards the non-atomic fields.
@@ -118,7 +119,7 @@ func (c *limitListener) Accept() (net.Conn, error) {
 			return conn, nil
 		}
 		k := &connection{TCPConn: tcp, listener: c}
-		k.authenticated.Store(!c.tokens)
+		k.authenticated.Store(!c.requiresToken)
 		if c.add(k) {
 			_ = tcp.SetWriteBuffer(sendBufferBytes)
 			return k, nil
@@ -174,7 +175,7 @@ func (c *limitListener) onStateChange(conn net.Conn, s http.ConnState) {
 	}
 }
 
-// moveTo moves k to the back of a list. A nil list only removes k from its current one.
+// moveTo moves k to the back of a list. If queue is nil, moveTo only removes k from its current list.
 func (k *connection) moveTo(queue *list.List) {
 	if k.queue != nil {
 		k.queue.Remove(k.elem)
@@ -200,8 +201,8 @@ func (k *connection) resumeReads() {
 	}
 }
 
-// SetReadDeadline also unblocks a throttled Read if the deadline has passed. The HTTP/1.1 server aborts its
-// background read this way.
+// SetReadDeadline sets the read deadline. A deadline in the past also unblocks a throttled Read. The HTTP/1.1 server
+// aborts its background read this way.
 func (k *connection) SetReadDeadline(at time.Time) error {
 	if !at.IsZero() && at.Before(time.Now()) {
 		k.resumeReads()

@@ -60,8 +60,8 @@ func logReadFaults(ctx context.Context, log zerolog.Logger, engine any) {
 // storeFailedError is the error with which the node exits after a store failure.
 type storeFailedError struct{ cause error }
 
-// Error returns the causes and the remedy. It omits the engine's own wrapper message, which assumes that the process
-// keeps running.
+// Error returns the causes and the remedy. It omits the message that the engine wraps around the causes, because that
+// message is written for a process that keeps running.
 func (e storeFailedError) Error() string {
 	s := "store failed: "
 	if m, ok := e.cause.(interface{ Unwrap() []error }); ok {

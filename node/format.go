@@ -28,7 +28,7 @@ func (n *Node) startFormat(ctx context.Context, p *components) error {
 		return nil
 	case upgraded:
 		return nil
-	case p.members == nil:
+	case p.members == nil: // single-process store
 		if err := deleteHeartbeats(ctx, c); err != nil {
 			return err
 		}
@@ -45,7 +45,8 @@ func (n *Node) startFormat(ctx context.Context, p *components) error {
 	return nil
 }
 
-// deleteHeartbeats deletes all heartbeats from a single-process store, since their writers have exited.
+// deleteHeartbeats deletes all heartbeats. It is for a single-process store, where any heartbeat was left by a process
+// that has exited.
 func deleteHeartbeats(ctx context.Context, c *cluster.Cluster) error {
 	stale, _, err := c.Members(ctx)
 	for _, m := range stale {

@@ -39,7 +39,7 @@ type server struct {
 func (n *Node) server(h http.Handler, c *limitListener) (*server, error) {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)
-	c.tokens = n.cfg.Tokens != ""
+	c.requiresToken = n.cfg.Tokens != ""
 	s := &server{connections: c}
 	s.Server = keepalive.New(&http.Server{
 		Handler:           closeAfterAuthFailures(bodyDeadline(h, bodyTimeout)),
@@ -66,8 +66,8 @@ func (n *Node) server(h http.Handler, c *limitListener) (*server, error) {
 	return s, err
 }
 
-// isTrustedCommand reports whether r is a plain command call on a connection whose last request was authenticated, or
-// that needs no token.
+// isTrustedCommand reports whether r is a plain command call (see rpc.IsPlainCommand) on a trusted connection. A
+// connection is trusted if its last request was authenticated, or if the node requires no tokens.
 func isTrustedCommand(r *http.Request) bool {
 	k, _ := r.Context().Value(connectionKey{}).(*connection)
 	return k != nil && k.authenticated.Load() && rpc.IsPlainCommand(r)
@@ -109,7 +109,8 @@ func (n *Node) handler(p *components, exec rpc.Executor, reg *prometheus.Registr
 	return mux, nil
 }
 
-// drainableMaintainer cancels long-running ledger operations when the node drains. The drain waits for all other calls.
+// drainableMaintainer cancels long-running ledger operations when the node drains. Other calls are not canceled; the
+// drain waits for them to finish.
 type drainableMaintainer struct {
 	rpc.Maintainer
 	drainStarted <-chan struct{}

@@ -220,7 +220,7 @@ var leaderStats = stats[election.Status]{
 
 var memberCount = prometheus.NewDesc("coffer_cluster_nodes", "Nodes that accept commands, as seen by this node; 1 if it shares no buckets.", nil, nil)
 
-var recordDropped = prometheus.NewDesc("coffer_record_dropped_total", "Duplicate and rejected commands dropped from the call record under load.", nil, nil)
+var droppedCalls = prometheus.NewDesc("coffer_record_dropped_total", "Duplicate and rejected commands dropped from the call record under load.", nil, nil)
 
 var batchSizes = prometheus.NewDesc("coffer_batch_size", "Commands in one transaction.", nil, nil)
 
@@ -237,7 +237,7 @@ func (collector) Describe(ch chan<- *prometheus.Desc) {
 	listsStats.describe(ch)
 	leaderStats.describe(ch)
 	ch <- memberCount
-	ch <- recordDropped
+	ch <- droppedCalls
 	ch <- batchSizes
 }
 
@@ -259,7 +259,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	listsStats.collect(ch, c.lists.Status())
 	leaderStats.collect(ch, c.leader.Status())
 	ch <- prometheus.MustNewConstMetric(memberCount, prometheus.GaugeValue, float64(c.liveNodes()))
-	ch <- prometheus.MustNewConstMetric(recordDropped, prometheus.CounterValue, float64(c.record.Dropped()))
+	ch <- prometheus.MustNewConstMetric(droppedCalls, prometheus.CounterValue, float64(c.record.Dropped()))
 }
 
 // newRegistry returns a per-node registry, independent of the global one.

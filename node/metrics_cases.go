@@ -19,6 +19,7 @@ var (
 	casesOldest = prometheus.NewDesc("coffer_cases_oldest_seconds", "Age of the oldest open case of a kind.", []string{"kind", "severity"}, nil)
 )
 
+// freezeStats covers the budgets that are frozen automatically when a case is opened.
 var freezeStats = stats[scan.NotesStatus]{
 	counter("coffer_gate_frozen_total", "Budgets that this node froze because a case was opened.", func(s *scan.NotesStatus) float64 { return float64(s.Frozen) }),
 	counter("coffer_gate_seconds_total", "Total time from opening such cases until their budgets were frozen.", func(s *scan.NotesStatus) float64 { return s.Took.Seconds() }),

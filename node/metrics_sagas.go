@@ -15,7 +15,7 @@ var (
 	sagaCount    = prometheus.NewDesc("coffer_sagas", "Sagas by state.", []string{"state"}, nil)
 	sagaOldest   = prometheus.NewDesc("coffer_sagas_oldest_stuck_seconds", "Age of the oldest saga with a step that exhausted its retries; 0 for none.", nil, nil)
 	sagaMessages = prometheus.NewDesc("coffer_saga_messages_total", "Saga step messages that this node sent to the ledger and to services, by outcome.", []string{"message", "answer"}, nil)
-	storeQuiet   = prometheus.NewDesc("coffer_store_quiet", "1 while the store is a restored copy in standby that makes no outbound calls, else 0.", nil, nil)
+	storeStandby = prometheus.NewDesc("coffer_store_quiet", "1 while the store is a restored copy in standby that makes no outbound calls, else 0.", nil, nil)
 )
 
 // sagaCollector exports saga metrics and the standby flag.
@@ -26,7 +26,7 @@ type sagaCollector struct {
 
 // Describe implements prometheus.Collector.
 func (c sagaCollector) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{sagaCount, sagaOldest, sagaMessages, storeQuiet} {
+	for _, d := range []*prometheus.Desc{sagaCount, sagaOldest, sagaMessages, storeStandby} {
 		ch <- d
 	}
 }
@@ -38,12 +38,12 @@ func (c sagaCollector) Collect(ch chan<- prometheus.Metric) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), scrapeTimeout)
 	defer cancel()
-	if quiet, err := c.ledger.Outbox.Quiet(ctx); err == nil {
+	if standby, err := c.ledger.Outbox.Quiet(ctx); err == nil {
 		value := 0.0
-		if quiet {
+		if standby {
 			value = 1
 		}
-		ch <- prometheus.MustNewConstMetric(storeQuiet, prometheus.GaugeValue, value)
+		ch <- prometheus.MustNewConstMetric(storeStandby, prometheus.GaugeValue, value)
 	}
 	g, err := c.ledger.Jobs.SagaGauges(ctx)
 	if err != nil {

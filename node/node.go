@@ -46,10 +46,10 @@ type Deps struct {
 	Prefix  []byte
 	Version string
 	Log     zerolog.Logger
-	// OnReady is called once the node serves, with its base URL.
+	// OnReady is called with the node's base URL once the node is serving.
 	OnReady func(url string)
 	// OpenArchive opens the location named by archive.files. It is required if that setting is set.
-	OpenArchive func(ctx context.Context, place string) (archive.Files, error)
+	OpenArchive func(ctx context.Context, location string) (archive.Files, error)
 	// Collector, if set, returns the engine's metrics collector.
 	Collector func(kv.Store) prometheus.Collector
 	// OnMetrics, if set, is called with the node's registry before the node serves.
@@ -80,9 +80,9 @@ type Node struct {
 	log  zerolog.Logger
 
 	draining     atomic.Bool
-	drainStarted chan struct{} // closed when the drain begins
-	pause        func(time.Duration)
-	tracer       trace.Tracer // nil if tracing is off
+	drainStarted chan struct{}       // closed when the drain begins
+	pause        func(time.Duration) // waits for shutdown.delay; tests replace it
+	tracer       trace.Tracer        // nil if tracing is off
 }
 
 // New validates the configuration and returns a node. It does no I/O.
@@ -107,21 +107,21 @@ type components struct {
 	exec             *shard.Executor
 	expiry           *scan.Expiry
 	facts            *intake.Intake
-	record           *record.Record
-	callers          *scan.Callers
+	record           *record.Record // logs duplicate and rejected calls
+	callers          *scan.Callers  // detects callers that send unusually many duplicates
 	work             *scan.Work
-	notes            *scan.Notes
+	notes            *scan.Notes // writes queued notes to budgets' ledgers
 	payments         *payments.Payments
 	paymentScanner   *scan.Work
 	sagas            *sagas.Runner
 	rebalancer       *scan.Rebalance
 	integrityScanner *scan.Integrity
-	lists            *scan.Lists
+	lists            *scan.Lists // maintains the order index
 	reconciler       *scan.Reconcile
 	spendingScanner  *scan.Spending
 	archive          *scan.Archive
-	shares           *scan.Shares
-	transferScanner  *scan.Work // sends funds to other regions
+	shares           *scan.Shares // balances budgets that are shared with other regions
+	transferScanner  *scan.Work   // sends funds to other regions
 	leader           election.Elector
 	relay            *relay.Relay
 	signals          *relay.Signals
@@ -161,7 +161,8 @@ func (n *Node) Run(ctx context.Context) (err error) {
 		n.leave(ctx, p)
 		return err
 	}
-	// Listen last. While the store recovers, clients should be refused and try another node rather than queue here.
+	// Listen last. While the store is recovering, connections are then refused, so clients try another node instead of
+	// waiting for this one.
 	ln, err := n.listen(ctx)
 	if err != nil {
 		n.leave(ctx, p)
@@ -420,7 +421,7 @@ func (n *Node) drain(ctx context.Context, stopScan, stopMembers context.CancelFu
 	}
 	stopMembers()
 	n.leave(ctx, p)
-	if p.operatorServer != nil { // kept open until now to report the drain
+	if p.operatorServer != nil { // closed last, so that operators can watch the drain
 		err = errors.Join(err, p.operatorServer.Close())
 	}
 	return err

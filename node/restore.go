@@ -41,9 +41,9 @@ func (n *Node) snapshot(engine kv.Store) rpc.Snapshot {
 	}
 }
 
-// detectRestore checks whether the store was restored from a copy, if the engine supports that. A restored store gets
-// a new incarnation, because it reuses event sequence numbers. It also enters standby, because the original may still
-// be live.
+// detectRestore checks whether the store was restored from a copy, if the engine supports that. A restored store will
+// reuse sequence numbers that the original has already published, so it gets a new incarnation number to keep its
+// events distinct. It also enters standby, because the original may still be live.
 func (n *Node) detectRestore(ctx context.Context, engine kv.Store, ledger *store.Store) error {
 	e, ok := engine.(interface {
 		Settle(copied func() error) error
@@ -62,8 +62,8 @@ func (n *Node) detectRestore(ctx context.Context, engine kv.Store, ledger *store
 			return err
 		}
 	}
-	quiet, err := ledger.Outbox.Quiet(ctx)
-	if quiet {
+	standby, err := ledger.Outbox.Quiet(ctx)
+	if standby {
 		n.log.Warn().Msg(errStandby.Error())
 	}
 	return err

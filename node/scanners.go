@@ -60,13 +60,14 @@ func (p *components) scanners() []scan.Scanner {
 
 // Scanners holds the settings that apply to every scanner.
 type Scanners struct {
-	// FailAfter is how long every pass of a scanner may fail before the leader reports not ready. Zero only adds a
-	// warning to the response. The stall_after settings apply regardless.
+	// FailAfter is how long every pass of a scanner may fail before the leader reports not ready. If it is zero,
+	// failing passes only add a warning to the /readyz response. A scanner that exceeds its own stall_after setting
+	// makes the leader not ready in either case.
 	FailAfter time.Duration `yaml:"fail_after"`
 }
 
-// scannerErr returns an error for the first scanner that has stalled, or has failed for longer than failAfter. If
-// failAfter is zero, it also reports the scanners whose failures do not affect readiness.
+// scannerErr returns an error for the first scanner that has stalled, or has failed for longer than failAfter. Scanners
+// marked WarnOnly are skipped, except when failAfter is zero: /readyz passes zero to collect its warnings.
 func (p *components) scannerErr(failAfter time.Duration) error {
 	for _, s := range p.scanners() {
 		progress := s.Progress()

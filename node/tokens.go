@@ -26,10 +26,10 @@ type tokenWatcher struct {
 	path string
 	log  zerolog.Logger
 	set  atomic.Pointer[access.Set]
-	// loaded is the file content that set was parsed from; lastRead is the content at the last poll. New content is
-	// loaded only when two polls agree, since the file may be partly written.
+	// loaded is the file content that the current tokens were parsed from; lastRead is the content seen by the last
+	// poll. New content is loaded only when two polls agree, since the file may be partly written.
 	loaded, lastRead []byte
-	// parseErr is the cached result of parsing lastRead; nil if it has not failed.
+	// parseErr caches the error from parsing lastRead, so that invalid content is parsed only once.
 	parseErr error
 	// lastLogged is the error that was logged last.
 	lastLogged string
@@ -45,8 +45,8 @@ func loadTokens(path string, log zerolog.Logger) (*tokenWatcher, error) {
 	return t, t.load(raw)
 }
 
-// read returns the file's content. It rejects pipes and other files that could block, which would also block
-// shutdown.
+// read returns the file's content. It rejects pipes and other special files, because a read that blocks would also
+// block shutdown.
 func (t *tokenWatcher) read() ([]byte, error) {
 	if info, err := os.Stat(t.path); err == nil && !info.Mode().IsRegular() && !info.IsDir() {
 		return nil, fmt.Errorf("read tokens %s: not a regular file (allowed: a regular file or a link to one)", t.path)

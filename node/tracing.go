@@ -35,7 +35,7 @@ func (t Tracing) validate(f *configErrors) {
 	if t.Endpoint == "" {
 		return
 	}
-	// The exporter would drop user info and a query.
+	// Reject URLs with user info or a query, because the exporter would silently drop those parts.
 	u, err := url.Parse(t.Endpoint)
 	if err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https") && u.User == nil && u.RawQuery == "" {
 		return
@@ -91,8 +91,8 @@ const (
 	maxSpanError         = 500
 )
 
-// spanErrors rate-limits the logging of exporter errors, which can occur for every batch and include the collector's
-// whole response. The exporter does its own retries.
+// spanErrors logs exporter errors. It limits their rate and length, because every batch can fail and an error may
+// include the collector's whole response. It does not retry; the exporter does.
 type spanErrors struct {
 	log        zerolog.Logger
 	mu         sync.Mutex
