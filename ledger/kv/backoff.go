@@ -11,15 +11,15 @@ import (
 )
 
 const (
-	// An overloaded engine gets longer pauses than a conflict, so that retries do not add to its load.
+	// Retries wait longer after an overload than after a conflict, so that they do not add to the engine's load.
 	firstOverloadDelay, maxOverloadDelay = 20 * time.Millisecond, time.Second
 	// A throttled transaction with batch priority is restarted up to maxYields times, over about a minute.
 	firstYieldDelay, maxYieldDelay = 250 * time.Millisecond, 30 * time.Second
 	maxYields                      = 8
 )
 
-// backOff sleeps before the next retry. n is the number of attempts so far, and last is the latest error. It returns an
-// error if ctx ends first.
+// backOff sleeps before the next retry, given the number of attempts so far (n) and the error of the last attempt. It
+// returns an error if ctx ends first.
 func backOff(ctx context.Context, opt Options, n int, last *Error) error {
 	if last.Code == CodeThrottled || last.Code == CodeProcessBehind {
 		if pause.For(ctx, pause.Backoff(firstOverloadDelay, max(maxOverloadDelay, opt.MaxBackoff), n-1)) {
@@ -36,7 +36,8 @@ func backOff(ctx context.Context, opt Options, n int, last *Error) error {
 	return ContextError(ctx, "retry")
 }
 
-// mustYield reports whether err throttled a transaction with batch priority, which must then wait for other work.
+// mustYield reports whether err means that a transaction with batch priority was throttled. Such a transaction must
+// pause so that other work can run.
 func mustYield(ctx context.Context, err error) bool {
 	return err != nil && PriorityOf(ctx) == PriorityBatch && errors.Is(err, ErrThrottled) && OutcomeOf(err) == NotCommitted
 }

@@ -44,8 +44,8 @@ type Outcome int
 const (
 	// NotCommitted means that the transaction had no effect and never will.
 	NotCommitted Outcome = iota
-	// Unknown means that the transaction may have taken effect or may still do so. Only a later transaction that both
-	// reads and writes the same keys can resolve it.
+	// Unknown means that the transaction may have taken effect or may still do so. The only way to settle the outcome
+	// is a later transaction that both reads and writes the same keys.
 	Unknown
 )
 

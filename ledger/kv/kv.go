@@ -50,7 +50,7 @@ func (s Stamp) Compare(t Stamp) int { return bytes.Compare(s[:], t[:]) }
 // Range is the half-open interval of keys [Begin, End).
 type Range struct{ Begin, End []byte }
 
-// After returns the smallest key greater than key, where a scan resumes after reading key.
+// After returns the smallest key greater than key. A scan that has read key resumes at that position.
 func After(key []byte) []byte { return slices.Concat(key, []byte{0}) }
 
 // KeyRange returns the range that contains only key.
@@ -125,9 +125,9 @@ type Tx interface {
 	// as zero, and an existing value is zero-extended or truncated to the operand's length. Add reads nothing, so
 	// concurrent Adds do not conflict.
 	Add(key, operand []byte)
-	// SetStampedKey writes value at key after replacing the ten bytes at offset with the commit stamp. The next two
-	// bytes are the caller's user version. The final key is unknown until the commit, so a read that could include it
-	// fails with ErrUnreadable and also fails the commit.
+	// SetStampedKey writes value at key, after replacing the ten bytes of key at offset with the commit stamp. The next
+	// two bytes are the caller's user version. The final key is unknown until the commit, so a read that could include
+	// it fails with ErrUnreadable and also fails the commit.
 	SetStampedKey(key []byte, offset int, value []byte)
 	// SetStampedValue writes value at key after replacing the ten bytes of value at offset with the commit stamp.
 	SetStampedValue(key, value []byte, offset int)

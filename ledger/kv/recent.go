@@ -25,8 +25,8 @@ func AcceptReadVersion(ctx context.Context) (v Version, ok bool) {
 	return o.version, true
 }
 
-// begin starts a transaction and offers the engine recent as its read version, unless recent is 0. stale reports
-// whether the engine accepted it.
+// begin starts a transaction. If the version recent is not 0, begin offers it to the engine as the read version. The
+// result stale reports whether the engine accepted the offer.
 func begin(ctx context.Context, s Store, recent Version) (tx Tx, stale bool, err error) {
 	if recent == 0 {
 		tx, err = s.Begin(ctx)
@@ -52,8 +52,8 @@ func (t validatedTx) Commit(ctx context.Context) (Stamp, error) {
 	return t.Tx.Commit(ctx)
 }
 
-// ReadAt is like [Read], but its first attempt may read at version, unless that is 0. These reads are not validated,
-// so they may miss later commits. stale reports whether the result was read at that older version.
+// ReadAt is like [Read], but its first attempt may read at the given version, if that is not 0. Such reads are not
+// validated, so they may miss later commits. The result stale reports whether the data was read at that version.
 func ReadAt(ctx context.Context, s Store, opt Options, version Version, fn func(Reader) error) (stale bool, err error) {
 	opt.Recent, opt.unvalidated = version, true
 	_, err = Transact(ctx, s, opt, func(tx Tx, a Attempt) error {

@@ -18,8 +18,8 @@ type Options struct {
 	// An overloaded engine gets longer pauses.
 	MaxBackoff time.Duration
 	// Recent, if not 0, is the version of a recent commit. The first attempt may use it as its read version, which
-	// saves a round trip on a remote engine. The transaction remains strictly serializable: that attempt counts only
-	// if its commit proves that nothing it read, even through Snapshot, has changed since. Retries use a new version.
+	// saves a round trip on a remote engine. The transaction remains strictly serializable: that attempt succeeds only
+	// if its commit confirms that nothing it read, even through Snapshot, has changed since. Retries use a new version.
 	Recent Version
 
 	unvalidated bool // see ReadAt
@@ -59,8 +59,8 @@ type Attempt struct {
 // it must have no side effects and must not reuse values read by an earlier attempt.
 //
 // If fn returns an error of its own, Transact stops and discards that attempt. It returns the error unchanged, or
-// wrapped in a *TxError with outcome Unknown if an earlier attempt may have committed. A stale attempt is retried
-// instead, because outdated reads may have caused the error.
+// wrapped in a *TxError with outcome Unknown if an earlier attempt may have committed. The exception is an attempt that
+// read at Options.Recent: outdated reads may have caused its error, so Transact retries it.
 //
 // All other errors are a *TxError. With outcome Unknown, an attempt may have committed or may still commit after
 // Transact returns.
@@ -90,7 +90,7 @@ func transact(ctx context.Context, s Store, opt Options, fn func(Tx, Attempt) er
 		opt.Recent = 0
 		var ke *Error
 		if !errors.As(err, &ke) {
-			if inCommit || outcome == Unknown { // an error that is not a *kv.Error does not reveal the outcome
+			if inCommit || outcome == Unknown { // this attempt or an earlier one may have committed
 				return Stamp{}, &TxError{Outcome: Unknown, Attempts: n, Cause: err}
 			}
 			return Stamp{}, err
@@ -124,7 +124,8 @@ func attempt(ctx context.Context, s Store, opt Options, a Attempt, fn func(Tx, A
 		tx = validatedTx{tx}
 	}
 	if err := fn(tx, a); err != nil {
-		if ke := (*Error)(nil); stale && !errors.As(err, &ke) { // err is not wrapped, because it may result from outdated reads
+		// Outdated reads may have caused fn's error, so replace it with a retryable error that does not wrap it.
+		if ke := (*Error)(nil); stale && !errors.As(err, &ke) {
 			err = &Error{Code: CodeTooOld, Op: "transact", Detail: "failed at a stale read version: " + err.Error()}
 		}
 		return Stamp{}, false, err

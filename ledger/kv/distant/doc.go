@@ -7,9 +7,9 @@
 //   - a round of reads, which is all the reads issued before the transaction next waits for one of them;
 //   - a commit that writes. The writes take effect halfway through the trip.
 //
-// A transaction that is offered a recent read version (kv.Options.Recent) does not fetch one. If that version comes
-// from one of the Store's latest commits, the transaction reads the data as of that commit and conflicts with all later
-// writes.
+// A transaction that is offered a recent read version (kv.Options.Recent) does not fetch its own. If the offered
+// version comes from one of the Store's latest commits, the transaction reads the data as of that commit, and its reads
+// are checked for conflicts with all later writes.
 //
 // A point read of a key that the transaction has already read, set or cleared costs no round trip. A range read takes
 // the time of one extra round trip, which is not counted, for every 80,000 bytes that it returns. Run tests in a

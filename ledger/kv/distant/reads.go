@@ -11,8 +11,8 @@ import (
 // replyBytes is the maximum size of a storage server's response to one request.
 const replyBytes = 80_000
 
-// arrival says when a read's result arrives, and in which round trip of the transaction. The zero value means that it
-// has already arrived.
+// arrival says when a read's result arrives, and in which round of reads. The zero value means that the result is
+// already available.
 type arrival struct {
 	round int
 	at    time.Time
@@ -36,7 +36,8 @@ func (t *tx) await(op string, a arrival) error {
 	return t.waitFor(t.ctx, op, a.at)
 }
 
-// isArgumentError reports whether a read was rejected before it was sent, which does not fail the commit.
+// isArgumentError reports whether err rejected a read's arguments before the read was sent. Such an error does not fail
+// the commit.
 func isArgumentError(err error) bool {
 	return errors.Is(err, kv.ErrKeyOutside) || errors.Is(err, kv.ErrKeyTooLarge) || errors.Is(err, kv.ErrInvertedRange)
 }

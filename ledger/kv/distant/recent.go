@@ -8,9 +8,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// The wrapped engine cannot read at a past version. To simulate that, a Store opens spare transactions right after each
-// commit and hands them to callers that ask to read at that commit's version. Once they run out, a caller gets a spare
-// transaction of a later commit, or a new one.
+// The wrapped engine cannot read at a past version. To simulate such reads, a Store opens spare transactions right
+// after each commit and hands them to callers that ask to read at that commit's version. If a commit has no spares
+// left, the caller gets a spare of a later commit, or a new transaction.
 const (
 	keptCommits     = 64
 	sparesPerCommit = 4
@@ -52,8 +52,8 @@ func (h *history) record(engine kv.Store, version kv.Version) {
 	}
 }
 
-// take returns the oldest spare transaction that reads at version or later, or nil, and the time at which version
-// becomes too old.
+// take removes and returns the oldest spare transaction that reads at the given version or later, or nil if there is
+// none. It also returns the time at which the given version becomes too old to read at.
 func (h *history) take(version kv.Version) (spare kv.Tx, expires time.Time) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -40,7 +40,8 @@ func (t *tx) sleepUntil(ctx context.Context, op string, at time.Time) error {
 	return nil
 }
 
-// waitFor waits for the result of a request that uses the read version.
+// waitFor is like sleepUntil, for a request that uses the read version. It also fails if that version is too old by the
+// time the result arrives.
 func (t *tx) waitFor(ctx context.Context, op string, at time.Time) error {
 	err := t.sleepUntil(ctx, op, at)
 	if err == nil && !t.expires.IsZero() && at.After(t.expires) {
@@ -77,7 +78,7 @@ func (t *tx) remember(key []byte, a arrival) {
 	t.cached[string(key)] = a
 }
 
-// overwrite records a write that determines the value of key.
+// overwrite records a write that fully replaces the value of key, so that later reads of key need no round trip.
 func (t *tx) overwrite(key []byte) {
 	t.wrote = true
 	end := kv.After(key)

@@ -15,8 +15,8 @@ import (
 type request struct {
 	reads  *readSet // nil when nothing was read
 	writes *writeSet
-	// version is the read version, or nil for a blind write. It is held until the reply so that the conflict history
-	// covers it.
+	// version is the read version, or nil if the transaction only writes. The request keeps a reference to it until the
+	// reply, so that the conflict history retains all writes made after that version.
 	version *readVersion
 	readAt  time.Time
 	stamp   kv.Stamp
@@ -146,7 +146,8 @@ func (s *Store) drop(r *request) {
 	r.writes.release()
 }
 
-// complete releases a request's reads and wakes its caller. A committed write set stays in the conflict history.
+// complete releases a request's read version and read set, and wakes its caller. It does not release the write set,
+// which the conflict history still uses.
 func (s *Store) complete(r *request) {
 	if invariant.Enabled && r.err == nil {
 		published := s.versions.latest()
@@ -176,8 +177,8 @@ func (s *Store) Failure() error {
 // Failed returns a channel that is closed when the store fails. Failure then returns the reason.
 func (s *Store) Failed() <-chan struct{} { return s.failed }
 
-// fail permanently stops commits and records the first reason. If a commit is stalled on a flush or compaction that
-// may now never finish, it also abandons Pebble.
+// fail makes the store reject all further commits, and records err if it is the first failure. If a commit is stalled,
+// waiting for a flush or compaction that may now never finish, fail also abandons Pebble.
 func (s *Store) fail(err error) {
 	reason := fmt.Errorf("%w: %w; commits are refused until the process is restarted", ErrFailed, err)
 	if !s.failure.CompareAndSwap(nil, &reason) {
@@ -189,7 +190,7 @@ func (s *Store) fail(err error) {
 	}
 }
 
-// abandon fails the store and marks Pebble as unusable, so that it is never closed or waited for.
+// abandon fails the store and marks Pebble as unusable. The store then never closes Pebble or waits for it.
 func (s *Store) abandon(err error) {
 	s.abandonOnce.Do(func() {
 		s.versions.frozen.Store(true)

@@ -52,8 +52,8 @@ func (fs engineFS) Lock(name string) (io.Closer, error) {
 	return l, folder.LockFault(err)
 }
 
-// GetDiskUsage reports errors as "not supported". Pebble tolerates that because it uses the result only to pace
-// compactions.
+// GetDiskUsage replaces any error with vfs.ErrUnsupported. Pebble tolerates that error, because it uses the disk usage
+// only to pace compactions.
 func (fs engineFS) GetDiskUsage(path string) (vfs.DiskUsage, error) {
 	u, err := fs.FS.GetDiskUsage(path)
 	if err != nil {
@@ -99,7 +99,7 @@ func (fs engineFS) Rename(oldname, newname string) error {
 	return fs.handleErr(fs.FS.Rename(oldname, newname))
 }
 
-// handleErr returns err, or blocks forever on an error while Open may be compacting.
+// handleErr normally returns err. If err is not nil and Open is in stageCompacting, it blocks forever instead.
 func (fs engineFS) handleErr(err error) error {
 	if fs.s.stage.Load() == stageCompacting {
 		return fs.s.blockOnErr(err)
@@ -160,8 +160,9 @@ func (s *Store) blockOnErr(err error) error {
 	return nil
 }
 
-// handleDirErr fails the store on a directory error. On a Pebble goroutine, it exits the goroutine instead of
-// blocking it: Pebble syncs directories while holding the manifest lock, which closing a snapshot needs.
+// handleDirErr is like blockOnErr, for errors of the data directory. On a Pebble goroutine, it exits the goroutine
+// instead of blocking it. Pebble syncs directories while holding its manifest lock, so a blocked goroutine would keep
+// that lock, and closing a snapshot would then hang.
 func (s *Store) handleDirErr(err error) error {
 	if err != nil && onEngineGoroutine() {
 		s.stop(err)

@@ -26,8 +26,8 @@ func (engineLog) Errorf(string, ...any) {}
 // Fatalf stops the store. It must not return, or Pebble would continue and might delete files that its broken
 // manifest still needs.
 //
-// Exiting a goroutine during a compaction read makes Pebble's cleanup panic. Only a damaged file can cause that, so
-// onCorruption handles that case instead.
+// Fatalf must not be called while a compaction is reading a file, because exiting the goroutine there makes Pebble's
+// cleanup panic. Pebble would do so only for a damaged file, and the onCorruption handler prevents that call.
 func (l engineLog) Fatalf(format string, args ...any) {
 	e := fatalError{text: fmt.Sprintf(format, args...)}
 	for _, a := range args {
@@ -52,11 +52,11 @@ func (e fatalError) Unwrap() error { return e.cause }
 
 // stop abandons Pebble from inside one of its calls and never returns.
 //
-// On a caller's goroutine, stop panics and guard converts the panic to an error. Exiting the goroutine would leave
-// the caller waiting forever.
+// On a caller's goroutine, stop panics, and guard converts the panic to an error for the caller.
 //
-// On a Pebble goroutine, a panic would crash the process, so stop exits the goroutine. Unlike blocking, that runs
-// deferred unlocks. Pebble reports a broken manifest while holding its main mutex, which reads need.
+// On a Pebble goroutine, a panic would crash the process, so stop exits the goroutine. Exiting is better than blocking
+// because it runs deferred unlocks: Pebble reports a broken manifest while holding its main mutex, and reads need that
+// mutex.
 func (s *Store) stop(err error) {
 	s.abandon(err)
 	if onEngineGoroutine() {
@@ -83,8 +83,8 @@ func onEngineGoroutine() bool {
 	return strings.HasPrefix(outermost, enginePath)
 }
 
-// onCompactionDone records the error of a flush or compaction. Pebble reports it again as a background error, which
-// does not identify the operation.
+// onCompactionDone records the error of a flush or compaction. Pebble then passes the same error to onBackgroundError
+// without naming the operation, and onBackgroundError uses the recorded error to recognize it.
 func (s *Store) onCompactionDone(err error) {
 	if err != nil {
 		s.compactionErr.Store(&err)
@@ -93,10 +93,11 @@ func (s *Store) onCompactionDone(err error) {
 
 // onBackgroundError handles errors from flushes, compactions and table statistics.
 //
-// A failed flush or compaction stops the store, because Pebble would retry in a tight loop while commits and Close
-// wait. A compaction that finds corruption is the exception: Pebble postpones it and can still be closed.
+// A failed flush or compaction stops the store, because Pebble would retry it in a tight loop while commits and Close
+// wait. A compaction that finds corruption needs no such handling, because Pebble postpones it and can still be closed.
 //
-// Pebble also retries statistics immediately, but nothing waits for them, so a pause is enough.
+// Pebble also retries a failed collection of table statistics immediately. Nothing waits for the statistics, so it is
+// enough to slow those retries down with a pause.
 func (s *Store) onBackgroundError(err error) {
 	compactionErr := s.compactionErr.Load()
 	switch {
@@ -108,8 +109,8 @@ func (s *Store) onBackgroundError(err error) {
 	}
 }
 
-// onStall is called when a commit starts waiting for a flush or compaction. In a failed store, that may never finish,
-// so onStall abandons Pebble. fail handles the opposite order of events.
+// onStall is called when a commit starts waiting for a flush or compaction. If the store has already failed, the wait
+// may never end, so onStall abandons Pebble. If the store fails during the stall, Store.fail does the same.
 func (s *Store) onStall(pebble.WriteStallBeginInfo) {
 	s.stalled.Store(true)
 	if err := s.Failure(); err != nil {
@@ -128,8 +129,9 @@ func (s *Store) pause() {
 	}
 }
 
-// onCorruption is called for a damaged file before the reader gets the error. Pebble's default is to call Fatalf,
-// which is unnecessary: the read fails cleanly, any compaction is postponed, and Pebble can be closed.
+// onCorruption fails the store when Pebble finds a damaged file, before the reader gets the error. It replaces Pebble's
+// default handler, which calls Fatalf. There is no need to abandon Pebble: the read fails cleanly, any compaction is
+// postponed, and Pebble can still be closed.
 func (s *Store) onCorruption(info pebble.DataCorruptionInfo) {
 	s.fail(corruption(info.Path, info.Details))
 	if onEngineGoroutine() {
@@ -180,7 +182,8 @@ func corruptLogLocation(err error) string {
 	return ""
 }
 
-// ioError converts and reports a Pebble read error.
+// ioError converts a Pebble read error to a kv.Error. Corruption fails the store, and any other error is counted and
+// sent to the ReadFaults channel.
 func (s *Store) ioError(op string, err error) error {
 	e := &kv.Error{Code: kv.CodeIO, Op: op, Cause: s.checkCorruption(err)}
 	if !isCorruption(err) {
@@ -197,8 +200,8 @@ func (s *Store) ioError(op string, err error) error {
 // identifies the file. The channel buffers one error and drops the rest.
 func (s *Store) ReadFaults() <-chan error { return s.readFaults }
 
-// callEngine runs a Pebble call on a separate goroutine. If Pebble is abandoned, it stops waiting and returns the
-// reason.
+// callEngine runs a Pebble call on a separate goroutine and waits for its result. If Pebble is abandoned meanwhile,
+// callEngine stops waiting and returns the error that caused it to be abandoned.
 func (s *Store) callEngine(call func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- call() }()
@@ -212,8 +215,9 @@ func (s *Store) callEngine(call func() error) error {
 	return folder.WriteFault(s.abandonErr)
 }
 
-// guard must be deferred by functions that call Pebble. In a failed store, it converts a panic from stop or from
-// Pebble's cleanup to the store's failure. In a healthy store, the panic propagates.
+// guard must be deferred by functions that call Pebble. If the store has failed, guard recovers a panic, such as one
+// from Store.stop or from Pebble's cleanup, and sets *err to the store's failure. In a healthy store, the panic
+// propagates.
 func (s *Store) guard(err *error) {
 	if p := recover(); p != nil {
 		*err = s.recovered(p)
@@ -227,6 +231,7 @@ func (s *Store) guardRead(op string, err *error) {
 	}
 }
 
+// recovered returns the store's failure in place of the recovered panic p. If the store is healthy, it panics again.
 func (s *Store) recovered(p any) error {
 	err := s.Failure()
 	if err == nil {

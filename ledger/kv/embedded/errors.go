@@ -74,7 +74,7 @@ func (e *OpenError) Unwrap() error { return e.Cause }
 // sizeMismatch is Pebble's message for a table of the wrong size. Pebble has no sentinel error for it.
 const sizeMismatch = "object size mismatch"
 
-// openError adds advice to an error from Open. At this point, a missing file means missing store data.
+// openError wraps an error from Open in an OpenError with advice. A missing file is reported as ErrDataMissing.
 func openError(dir string, err error) error {
 	switch {
 	case errors.Is(err, os.ErrNotExist) && !errors.Is(err, ErrDataMissing):

@@ -84,7 +84,8 @@ func (f *Faults) wrap(fs vfs.FS) vfs.FS {
 	return faultyFS{errorfs.Wrap(fs, errorfs.InjectorFunc(f.disk))}
 }
 
-// faultyFS recreates recycled files, such as Pebble's WAL files, because errorfs does not inject faults into them.
+// faultyFS creates a new file whenever Pebble wants to recycle an old one, as it does with WAL files. This is needed
+// because errorfs does not inject faults into recycled files.
 type faultyFS struct{ vfs.FS }
 
 func (fs faultyFS) ReuseForWrite(oldname, newname string, c vfs.DiskWriteCategory) (vfs.File, error) {

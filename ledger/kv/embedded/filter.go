@@ -13,9 +13,9 @@ type filter struct {
 	ranges         atomic.Pointer[spanSet]
 }
 
-// bloomSet is a blocked Bloom filter with two bits in one word (Putze, Sanders, Singler: Cache-, Hash- and
-// Space-Efficient Bloom Filters, 2007), so a lookup costs one memory access. Adding more keys only raises the false
-// positive rate. The length is a power of two.
+// bloomSet is a blocked Bloom filter that sets two bits per key, both in the same word, so a lookup costs one memory
+// access (Putze, Sanders, Singler: Cache-, Hash- and Space-Efficient Bloom Filters, 2007). It never fills up: more keys
+// only raise the false positive rate. Its length is a power of two.
 type bloomSet []atomic.Uint64
 
 // filterDivisor is the ratio of memtable size to filter size. A row takes at least 100 bytes of memtable, which gives

@@ -16,13 +16,13 @@ import (
 // Without it, executor throughput with batches of 100 drops by 40%, BenchmarkBlock throughput drops by 40 to 60%, and
 // reads of absent keys take 3 times as long (BenchmarkAbsent).
 type flushed struct {
-	// through is the version up to which all writes are in the tables. Later writes are in the filters.
+	// through is the version up to which all writes are in the tables. The keys of later writes are in the filters.
 	through kv.Version
 	written []*filter // one filter, or two during a flush
 	tables  *tables
 }
 
-// covers reports whether the tables alone determine the value of key at the given version.
+// covers reports whether the value of key at the given version can be read from the tables, without the memtable.
 func (f *flushed) covers(version kv.Version, hash uint64, key []byte) bool {
 	if version < f.through || len(key) == 0 { // Pebble built with -race cannot seek to an empty key
 		return false
@@ -46,9 +46,9 @@ type tables struct {
 
 // openTables returns an iterator pool over the current tables.
 //
-// The iterators use the Bloom filters of all levels. Pebble's own point reads skip the filter on the lowest level, so
-// every absent key, such as that of a new reservation, loads an index block and a data block. In a store larger than
-// its cache, that costs a disk read and a decompression per command.
+// The iterators use the Bloom filters of all levels. Pebble's own Get skips the filter on the lowest level, so with Get
+// every absent key, such as that of a new reservation, would load an index block and a data block. In a store larger
+// than its cache, that would cost a disk read and a decompression per command.
 func openTables(db *pebble.DB) (*tables, error) {
 	it, err := db.NewIter(&pebble.IterOptions{OnlyReadGuaranteedDurable: true, UseL6Filters: true})
 	if err != nil {
@@ -57,7 +57,8 @@ func openTables(db *pebble.DB) (*tables, error) {
 	return &tables{template: it}, nil
 }
 
-// take returns an iterator that the caller must pass to put, or nil if the pool has been replaced.
+// take returns an iterator that the caller must give back with put. It returns nil if the pool is closed, which happens
+// when a newer pool replaces it.
 func (ts *tables) take() (*pebble.Iterator, error) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
@@ -86,7 +87,7 @@ func (ts *tables) put(it *pebble.Iterator) {
 	ts.idle = append(ts.idle, it)
 }
 
-// close closes the idle iterators. put closes the rest.
+// close closes the pool and its idle iterators. An iterator that is in use is closed when it is given back.
 func (ts *tables) close() {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
@@ -105,8 +106,8 @@ type flusher struct {
 	// written is the filter of the active memtable, and size is that memtable's estimated size.
 	written *filter
 	size    uint64
-	// done is closed when the previous memtable has been flushed, after which the tables cover version upTo. It is
-	// nil if no flush is running.
+	// done is nil unless a flush is running, and is closed when that flush ends. The tables then contain all writes up
+	// to version upTo.
 	done <-chan struct{}
 	upTo kv.Version
 }
@@ -114,8 +115,9 @@ type flusher struct {
 // rowOverhead is the approximate memtable overhead per row, beyond the row's size in a batch.
 const rowOverhead = 48
 
-// poll starts a flush or picks up a finished one. It is called before each group, with the last applied version. An
-// idle store never polls, so files replaced by a compaction remain until the next commit.
+// poll starts a flush if one is due, or publishes the result of a finished flush. It is called before each group, with
+// the last applied version. An idle store never calls it, so files that a compaction has made obsolete remain on disk
+// until the next commit.
 func (f *flusher) poll(last kv.Version) error {
 	if f.written == nil {
 		// Nothing has been written yet, and Pebble flushes the replayed WAL during Open.
@@ -128,12 +130,14 @@ func (f *flusher) poll(last kv.Version) error {
 		return f.publish(f.upTo, f.written)
 	default:
 	}
-	// Pebble may also flush on its own. That only adds false positives.
+	// Pebble may also flush on its own. That is harmless: the filter then only lists some keys that are already in the
+	// tables.
 	if f.done == nil && f.size >= f.s.opt.MemTableBytes/8*7 {
 		return f.flush(last)
 	}
-	// Open iterators pin obsolete files, so reopen them after a compaction. Pebble reports a compaction before it is
-	// visible to iterators, under a mutex that taking a snapshot waits for.
+	// Open iterators keep obsolete files alive, so reopen them after a compaction. Pebble reports a compaction just
+	// before new iterators can see its result, while it holds its mutex. Taking a snapshot waits for that mutex, and so
+	// for the result to become visible.
 	if f.s.compacted.CompareAndSwap(true, false) {
 		if err := f.s.db.NewSnapshot().Close(); err != nil {
 			return err
@@ -156,8 +160,8 @@ func (f *flusher) flush(last kv.Version) error {
 	return err
 }
 
-// publish makes the current tables available to transactions. The tables cover the version through, and the filters in
-// written cover later writes.
+// publish makes the current tables available to transactions. The tables must contain all writes up to the given
+// version, and the given filters must contain the keys of all later writes.
 func (f *flusher) publish(through kv.Version, written ...*filter) error {
 	ts, err := openTables(f.s.db)
 	if err != nil {

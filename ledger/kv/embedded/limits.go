@@ -14,9 +14,9 @@ var keysEnd = []byte{0xFF}
 // group.
 const stampLen = kv.StampBytes - 2
 
-// FoundationDB 7.3 adds this overhead to a transaction's size per mutation and per conflict range
-// (sizeof(MutationRef) and sizeof(KeyRangeRef) in its client). Unlike this engine, it merges overlapping ranges
-// first.
+// Bytes of overhead that each mutation and each conflict range adds to a transaction's size. They match FoundationDB
+// 7.3 (sizeof(MutationRef) and sizeof(KeyRangeRef) in its client). FoundationDB merges overlapping ranges before it
+// counts them, but this engine does not.
 const (
 	mutationBytes = 44
 	conflictBytes = 24
@@ -95,8 +95,8 @@ func checkRange(op string, r kv.Range) error {
 // clip shortens a key for a message.
 func clip(key []byte) []byte { return key[:min(len(key), 64)] }
 
-// checkOffset checks that the ten engine-assigned stamp bytes fit at offset. It does not require room for the user
-// version.
+// checkOffset checks that the ten engine-assigned bytes of a stamp fit at offset in a key or value of the given length.
+// The stamp's last two bytes, which the caller chooses, need not fit.
 func checkOffset(op string, offset, length int) error {
 	if offset < 0 || offset > length-stampLen {
 		return &kv.Error{

@@ -8,9 +8,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// logFile wraps a WAL file. Pebble returns the first write error to the waiting commits and stops writing. However,
-// it still closes the file on rotation and would panic on the error then. Only the final close, by Store.Close, may
-// return an error.
+// logFile wraps a WAL file to handle its errors. After a write error, Pebble fails the waiting commits and stops
+// writing. When it later rotates the WAL, however, it closes the file and panics if that returns an error. So logFile
+// returns an error from Close only for the final close, during Store.Close.
 type logFile struct {
 	watchedFile
 	fs       engineFS
@@ -19,7 +19,8 @@ type logFile struct {
 	written, size int64
 }
 
-// preallocDivisor is the ratio of memtable size to WAL preallocation step, which gives 256 KiB by default.
+// preallocDivisor is the memtable size divided by the number of bytes that a WAL file preallocates at a time. With the
+// default memtable, a file grows in steps of 256 KiB.
 const preallocDivisor = 256
 
 // newLog wraps a new or recycled WAL file.
@@ -34,9 +35,10 @@ func (fs engineFS) newLog(f vfs.File) (vfs.File, error) {
 	return log, nil
 }
 
-// Write appends records. When the file grows, it preallocates space by writing zeros, because syncing a grown file
-// also writes metadata and takes twice as long. Pebble avoids that cost by recycling WAL files, but only after
-// filling five. It treats the zeros like stale data in a recycled file.
+// Write appends records. When they extend the file, Write also preallocates space after them by writing zeros, because
+// a sync takes twice as long if the file size has changed. Pebble avoids that cost by recycling WAL files, but only
+// after it has filled five of them. When reading the WAL, Pebble ignores the zeros as it ignores stale data in a
+// recycled file.
 func (f *logFile) Write(records []byte) (int, error) {
 	n, err := f.watchedFile.Write(records)
 	if f.written += int64(n); err != nil || f.written <= f.size {
@@ -47,6 +49,7 @@ func (f *logFile) Write(records []byte) (int, error) {
 	return n, f.handleWriteErr(err)
 }
 
+// handleWriteErr records the file's first write error and passes it on to Pebble. Later errors go to handleErr.
 func (f *logFile) handleWriteErr(err error) error {
 	if err != nil && f.firstErr.CompareAndSwap(nil, &err) {
 		return f.fs.handleErr(err)
@@ -61,8 +64,8 @@ func (f *logFile) Stat() (vfs.FileInfo, error) {
 
 func (f *logFile) Close() error { return f.handleErr(f.File.Close()) }
 
-// handleErr handles an error of the file. While the pipeline is running, it blocks forever on any error. Afterwards it
-// returns the file's first error, or else err.
+// handleErr replaces err with the file's first write error, if there was one. If the result is not nil, handleErr
+// blocks forever while the commit pipeline is running, and returns the error once the pipeline has stopped.
 func (f *logFile) handleErr(err error) error {
 	if first := f.firstErr.Load(); first != nil {
 		err = *first
@@ -73,8 +76,8 @@ func (f *logFile) handleErr(err error) error {
 	return f.fs.s.blockOnErr(err)
 }
 
-// oldLogs defers the removal of replayed WAL files until Open succeeds. Pebble removes them before creating the next
-// one, and a crash in between would leave no WAL file, which requireLog treats as damage.
+// oldLogs defers the removal of replayed WAL files until Open succeeds. Pebble removes the old files before it creates
+// a new one. A crash in between would leave no WAL file at all, and requireLog would then reject the store.
 type oldLogs struct {
 	mu      sync.Mutex
 	names   []string

@@ -44,7 +44,7 @@ type Store struct {
 	watches       watches
 	oldLogs       oldLogs
 
-	// closing is read-locked while sending to queue.
+	// closing guards closed. Senders to queue hold it for reading, so that Close cannot close queue during a send.
 	closing        sync.RWMutex
 	closed         bool
 	queue          chan *request
@@ -114,8 +114,8 @@ func (s *Store) finishOpen() (err error) {
 	return err
 }
 
-// openEngine opens Pebble and returns the highest version that may have been issued by this store or by the store it
-// was copied from.
+// openEngine opens Pebble. It returns the highest version that may have been issued so far, either by this store or, if
+// this store is a copy, by the original.
 func (s *Store) openEngine() (last kv.Version, err error) {
 	defer s.guard(&err)
 	data := s.folder.Data()
@@ -207,8 +207,8 @@ func reservedVersion(db *pebble.DB) (kv.Version, error) {
 	return kv.Version(binary.BigEndian.Uint64(b)), closer.Close()
 }
 
-// requireLog rejects a directory without a WAL file. Pebble always keeps one, and without it would silently lose
-// unflushed data.
+// requireLog rejects a data directory without a WAL file. Pebble always keeps at least one, so the file must have been
+// lost. Pebble itself would open the directory and silently lose the unflushed data.
 func requireLog(fs vfs.FS, data string) error {
 	names, err := fs.List(data)
 	if err != nil {
@@ -284,9 +284,9 @@ func (s *Store) closeEngine() (err error) {
 	return nil
 }
 
-// Settle detects whether the store is a copy, such as a restored backup, and if so calls copied. Once copied returns
+// Settle detects whether the store is a copy, such as a restored backup, and if so calls onCopy. Once onCopy returns
 // nil, the store is no longer considered a copy. See [folder.Folder.Settle].
-func (s *Store) Settle(copied func() error) error { return s.folder.Settle(copied) }
+func (s *Store) Settle(onCopy func() error) error { return s.folder.Settle(onCopy) }
 
 func (s *Store) hash(key []byte) uint64 { return maphash.Bytes(s.seed, key) }
 

@@ -47,8 +47,9 @@ const (
 	maxGroupBytes = 4 << 20
 	// maxSyncing is the maximum number of groups that are applied but not yet synced.
 	maxSyncing = 4
-	// versionBlock is the number of versions reserved on disk at once. Versions follow the clock in microseconds, so
-	// it must not exceed the number of microseconds that reopening a store takes.
+	// versionBlock is the number of versions reserved on disk at once. A reopened store skips the rest of its block.
+	// Versions must not overtake the clock in microseconds, so a block must be no larger than the number of
+	// microseconds that reopening takes.
 	versionBlock = 1 << 14
 	// maxPooledBytes is the largest buffer kept for reuse.
 	maxPooledBytes = 1 << 20

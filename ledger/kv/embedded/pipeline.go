@@ -50,8 +50,8 @@ func (c *committer) commitLoop(out chan<- *group) {
 	}
 }
 
-// takeGroup dequeues waiting commits up to the group limits. It never waits, because the queue fills naturally while
-// the previous group is synced.
+// takeGroup returns the request first, followed by as many queued requests as the group limits allow. It never waits
+// for more requests, because they accumulate anyway while the previous group is being synced.
 func (c *committer) takeGroup(first *request) []*request {
 	rs := []*request{first}
 	size := first.writes.bytes
@@ -194,8 +194,8 @@ func (c *committer) putAdd(g *group, w *writeSet, i int) error {
 	return g.batch.Set(o.key, sum, nil)
 }
 
-// valueBefore returns the value of the key of operation i just before that operation. w must be the latest member of
-// g.
+// valueBefore returns the value that the key of w.ops[i] has just before that operation is applied. The write set w
+// must belong to the last winner of g.
 func (c *committer) valueBefore(g *group, w *writeSet, i int) ([]byte, error) {
 	o := &w.ops[i]
 	for n := len(g.winners) - 1; n >= 0; n-- {

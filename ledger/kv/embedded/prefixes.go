@@ -13,18 +13,20 @@ import (
 // prefixSeed seeds the hashes of key prefixes.
 var prefixSeed = maphash.MakeSeed()
 
-// addPrefixes adds each proper prefix of key that ends in a zero byte, as the strings of a tuple do. It skips those of
-// previous, which must have been added.
-func (f *filter) addPrefixes(key, previous []byte) {
+// addPrefixes adds to the filter each proper prefix of key that ends in a zero byte. (A zero byte terminates each
+// string in a tuple-encoded key.) To save work, it skips the prefixes that key shares with previousKey, so the caller
+// must already have called addPrefixes for previousKey.
+func (f *filter) addPrefixes(key, previousKey []byte) {
 	for end := len(key) - 1; ; end-- {
-		if end = bytes.LastIndexByte(key[:max(0, end)], 0) + 1; end == 0 || len(previous) > end && bytes.HasPrefix(previous, key[:end]) {
+		if end = bytes.LastIndexByte(key[:max(0, end)], 0) + 1; end == 0 || len(previousKey) > end && bytes.HasPrefix(previousKey, key[:end]) {
 			return
 		}
 		f.prefixes.add(maphash.Bytes(prefixSeed, key[:end]))
 	}
 }
 
-// prefixOf returns the longest prefix that addPrefixes would add for every key in r. It is empty if there is none.
+// prefixOf returns the longest prefix that ends in a zero byte and is a proper prefix of every key in r. The result is
+// empty if there is no such prefix.
 func prefixOf(r kv.Range) []byte {
 	n := 0
 	for n < len(r.Begin)-1 && n < len(r.End) && r.Begin[n] == r.End[n] {
@@ -33,10 +35,10 @@ func prefixOf(r kv.Range) []byte {
 	return r.Begin[:bytes.LastIndexByte(r.Begin[:n], 0)+1]
 }
 
-// coversRange reports whether the tables alone determine the rows in r at the given version.
-func (f *flushed) coversRange(at kv.Version, r kv.Range) bool {
+// coversRange reports whether the rows in r at the given version can be read from the tables, without the memtable.
+func (f *flushed) coversRange(version kv.Version, r kv.Range) bool {
 	prefix := prefixOf(r)
-	if at < f.through || len(prefix) == 0 {
+	if version < f.through || len(prefix) == 0 {
 		return false
 	}
 	hash := maphash.Bytes(prefixSeed, prefix)
@@ -54,7 +56,8 @@ func (f *flushed) coversRange(at kv.Version, r kv.Range) bool {
 }
 
 // knownEmpty reports whether the filters and the tables prove that r has no stored row. The caller must hold a read
-// lock on the transaction's version, and read the snapshot if the result is false, which also reports any I/O error.
+// lock on the transaction's version. If the result is false, the caller must read the range from the snapshot. An I/O
+// error also yields false; reporting it is left to that snapshot read.
 func (t *tx) knownEmpty(r kv.Range) bool {
 	f := t.store.flushed.Load()
 	if f == nil || !f.coversRange(t.version.version, r) {

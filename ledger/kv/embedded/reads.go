@@ -159,7 +159,8 @@ func (t *tx) load(hash uint64, key []byte) (b []byte, ok bool, err error) {
 	if v.snap == nil {
 		return nil, false, t.snapshotClosed("get")
 	}
-	// flushed is loaded after the version was acquired, so its filters cover that version.
+	// t.store.flushed must be loaded after the read version was acquired, so that its filters include all writes up to
+	// that version.
 	if f := t.store.flushed.Load(); f != nil && f.covers(v.version, hash, key) {
 		it, err := f.tables.take()
 		if err != nil {

@@ -22,8 +22,9 @@ type recentWrites struct {
 	floor kv.Version
 }
 
-// maxLoggedValues is the number of most recent write sets that keep their values. An Add looks up the key's previous
-// value in its own group, so this must cover a full group. Older values are freed.
+// maxLoggedValues is the number of most recent write sets that keep their values; the values of older write sets are
+// freed. It must be at least the size of a group, because an Add looks for its key's previous value in the earlier
+// write sets of the same group.
 const maxLoggedValues = 512
 
 const _ = uint(maxLoggedValues - maxGroupTxs) // compile-time check: a full group must fit
@@ -34,15 +35,15 @@ type rangeWrite struct {
 	span
 }
 
-// conflicts reports whether any part of the read set was written after version at.
-func (l *recentWrites) conflicts(r *readSet, at kv.Version) bool {
-	invariant.Check(at >= l.floor, "read version %d is below the conflict history floor %d", at, l.floor)
+// conflicts reports whether any part of the read set was written after the version readAt.
+func (l *recentWrites) conflicts(r *readSet, readAt kv.Version) bool {
+	invariant.Check(readAt >= l.floor, "read version %d is below the conflict history floor %d", readAt, l.floor)
 	for i := range r.points {
-		if l.points[r.points[i].hash] > at {
+		if l.points[r.points[i].hash] > readAt {
 			return true
 		}
 	}
-	for i := len(l.ranges) - 1; i >= 0 && l.ranges[i].version > at; i-- {
+	for i := len(l.ranges) - 1; i >= 0 && l.ranges[i].version > readAt; i-- {
 		if r.touches(l.ranges[i].span) {
 			return true
 		}
@@ -50,7 +51,7 @@ func (l *recentWrites) conflicts(r *readSet, at kv.Version) bool {
 	if len(r.ranges) == 0 {
 		return false
 	}
-	for i := len(l.log) - 1; i >= 0 && l.log[i].version > at; i-- {
+	for i := len(l.log) - 1; i >= 0 && l.log[i].version > readAt; i-- {
 		keys := l.log[i].writtenKeys()
 		for _, sp := range r.ranges {
 			n, _ := slices.BinarySearchFunc(keys, sp.begin, bytes.Compare)
@@ -82,7 +83,7 @@ func (l *recentWrites) record(w *writeSet) {
 	}
 }
 
-// forget drops writes at or below oldest, which no live transaction can conflict with.
+// forget drops the writes made at or before the oldest live read version. No live transaction can conflict with them.
 func (l *recentWrites) forget(oldest kv.Version) {
 	n := 0
 	for n < len(l.ranges) && l.ranges[n].version <= oldest {

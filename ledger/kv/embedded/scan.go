@@ -73,7 +73,7 @@ func (t *tx) scan(r kv.Range, opt kv.RangeOptions, snapshot bool, out *rows) (er
 	return nil
 }
 
-// writesInRange returns the transaction's own keys in r, in order.
+// writesInRange returns the keys in r that the transaction has written, in key order, as indexes into writeSet.written.
 func (t *tx) writesInRange(r kv.Range) []int32 {
 	w := t.writes
 	if w == nil || len(w.written) == 0 {
@@ -98,7 +98,7 @@ func (w *writeSet) lowerBound(sorted []int32, key []byte) int {
 	return lo
 }
 
-// run collects rows until the range ends or the limit is reached. more reports the latter.
+// run collects rows until the range ends or the limit is reached. It reports whether it stopped at the limit.
 func (m *merge) run(limit int) (more bool, err error) {
 	if m.reverse {
 		m.storedValid = m.it.Last()
@@ -140,7 +140,7 @@ func (m *merge) nextOwn() *writtenKey {
 	return &m.t.writes.written[n]
 }
 
-// step consumes the next key from whichever source comes first, or from both if the keys are equal.
+// step consumes the next stored row or the written key own, whichever comes first, or both if their keys are equal.
 func (m *merge) step(own *writtenKey) error {
 	var side int
 	switch {

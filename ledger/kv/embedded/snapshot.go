@@ -21,8 +21,8 @@ var ErrSnapshotRuns = errors.New("another snapshot is being taken; wait for it")
 // Commits continue meanwhile. Tables are hard-linked if dir is on the same file system, and copied otherwise. All
 // files are then read once to compute checksums. progress, if not nil, receives the bytes read and the total.
 //
-// The copy contains only tables and empty WAL files. Pebble recycles WAL files, so a live copy of one can have a gap,
-// which would look like corruption.
+// The copy keeps all data in tables, and its WAL files are empty. Pebble recycles WAL files, so a WAL file copied while
+// it is in use could have a gap that looks like corruption.
 func (s *Store) Snapshot(ctx context.Context, dir string, progress func(done, total int64)) (path string, size int64, err error) {
 	if !s.snapshotMu.TryLock() {
 		return "", 0, ErrSnapshotRuns
@@ -90,7 +90,8 @@ func (s *Store) guardCheckpoint(err *error) {
 	}
 }
 
-// truncateLogs truncates every WAL file instead of deleting it, because a store must have at least one.
+// truncateLogs empties every WAL file in the directory data. It does not delete them, because a store must have at
+// least one.
 func truncateLogs(fs vfs.FS, data string) error {
 	names, err := fs.List(data)
 	if err != nil {

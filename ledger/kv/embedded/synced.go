@@ -21,15 +21,15 @@ import (
 // Pebble treats a truncated WAL as a torn write and does not notice a missing WAL file. Open therefore uses two records
 // to detect the loss of acknowledged commits:
 //
-//  - Each group writes a row keyed by its version and deletes its predecessor's
-//    row. Exactly one such row exists, unless groups in between were lost.
-//  - The SYNCED file holds a version up to which everything was synced, and
-//    the last group must not be older. It is overwritten in place at most
-//    once per markEvery, and synced only on Close.
+//   - Each group writes a row keyed by its version and deletes the previous group's row. Exactly one such row exists,
+//     so a second row shows that the group that should have deleted it was lost.
+//   - The SYNCED file holds a version up to which everything was synced. If the store's last group is older than that
+//     version, commits were lost. The file is overwritten in place at most once per markEvery, and is synced only on
+//     Close.
 //
-// After a clean shutdown, any loss is detected. After a process crash, the check covers commits synced at least
-// markEvery earlier. After a power loss, it lags by the OS writeback delay, typically 30 seconds. If the file is
-// absent, as in stores from older releases, nothing is checked.
+// After a clean shutdown, any loss is detected. After a process crash, the check covers the commits that were synced at
+// least markEvery before the crash. After a power loss, it may also miss those within the OS writeback delay, typically
+// 30 seconds. If the SYNCED file is absent, as in stores from older releases, nothing is checked.
 
 // syncedName is the file that records the last synced version.
 const syncedName = "SYNCED"
@@ -58,13 +58,14 @@ func lastGroupVersions(db *pebble.DB) (last []kv.Version, err error) {
 	return last, errors.Join(it.Error(), it.Close())
 }
 
-// linkGroup adds a group's row to b and deletes its predecessor's row.
-func linkGroup(b *pebble.Batch, before, version kv.Version) error {
-	return errors.Join(b.SingleDelete(lastKey(before), nil), b.Set(lastKey(version), nil, nil))
+// linkGroup adds to b the write of a group's row and the deletion of the previous group's row.
+func linkGroup(b *pebble.Batch, previous, version kv.Version) error {
+	return errors.Join(b.SingleDelete(lastKey(previous), nil), b.Set(lastKey(version), nil, nil))
 }
 
-// beginGroups writes the row that the first group will replace. at is the highest version that may have been issued.
-func (s *Store) beginGroups(at kv.Version) error {
+// beginGroups writes the initial row under lastPrefix, which the first group will replace. lastIssued is the highest
+// version that may have been issued so far.
+func (s *Store) beginGroups(lastIssued kv.Version) error {
 	old, err := lastGroupVersions(s.db)
 	if err != nil {
 		return err
@@ -73,20 +74,22 @@ func (s *Store) beginGroups(at kv.Version) error {
 	for _, v := range old {
 		err = errors.Join(err, b.SingleDelete(lastKey(v), nil))
 	}
-	if err = errors.Join(err, b.Set(lastKey(at), nil, nil)); err != nil {
+	if err = errors.Join(err, b.Set(lastKey(lastIssued), nil, nil)); err != nil {
 		return err
 	}
 	if err := b.Commit(pebble.Sync); err != nil || len(old) > 0 {
 		return err
 	}
-	// Flush the first row, so that the loss of the first WAL file is detected. Also, in a new store, Pebble creates
-	// that file in an older format, without the sync offsets that distinguish damage from a torn write.
+	// This is the store's first such row. Flush it to a table, so that it survives and reveals the loss of the first
+	// WAL file. The flush also starts a new WAL file. That matters in a new store, where Pebble creates the first file
+	// in an older format, without the sync offsets that distinguish damage from a torn write.
 	return s.db.Flush()
 }
 
-// checkSynced verifies that the store contains everything recorded as synced. It opens Pebble read-only, because a
-// read-write open flushes the WAL, after which restoring a missing file would not help. This also distinguishes
-// unreadable files from an unwritable directory.
+// checkSynced verifies that the store contains everything recorded as synced. It opens Pebble read-only for two
+// reasons. A read-write open would flush the WAL, and after that an operator could no longer repair the store by
+// putting a missing WAL file back. Also, an error from a read-only open means that files are unreadable, and not merely
+// that the directory is unwritable.
 func (s *Store) checkSynced(data string) error {
 	synced, exists, err := readSynced(s.opt.FS, s.opt.Dir)
 	if err != nil {

@@ -23,7 +23,7 @@ type tx struct {
 	writes *writeSet
 	// values holds copies of the values read. It is never reused, so values stay intact after the transaction ends.
 	values arena
-	slab   []value
+	slab   []value // preallocated results for newValue
 	// err is the first write error, which Commit returns.
 	err error
 }
@@ -133,12 +133,12 @@ func (t *tx) ReadVersion() (kv.Version, error) {
 // unreadable returns the error for reading data that depends on the commit stamp. It also makes the commit fail.
 func (t *tx) unreadable(op string) error {
 	err := &kv.Error{Code: kv.CodeUnreadable, Op: op}
-	t.writable(err)
+	t.writable(err) // saves err for Commit
 	return err
 }
 
-// writable reports whether a write should be buffered. err is the result of validating its arguments and is saved for
-// Commit.
+// writable reports whether a write should be buffered, given the result err of validating its arguments. It saves the
+// first non-nil err, which Commit will return.
 func (t *tx) writable(err error) bool {
 	if t.ended {
 		return false
@@ -191,11 +191,11 @@ func (t *tx) SetStampedKey(key []byte, offset int, value []byte) {
 		err = checkOffset("set stamped key", offset, len(key))
 	}
 	if t.writable(err) {
-		var after kv.Version
+		var readAt kv.Version
 		if t.version != nil {
-			after = t.version.version
+			readAt = t.version.version
 		}
-		t.writeSet().stampedKey(key, offset, value, after)
+		t.writeSet().stampedKey(key, offset, value, readAt)
 	}
 }
 
@@ -216,7 +216,7 @@ func (t *tx) AddReadConflict(r kv.Range) {
 		return
 	}
 	if err := t.readable("add read conflict"); err != nil {
-		t.writable(err)
+		t.writable(err) // saves err for Commit
 		return
 	}
 	if isPoint(r) {

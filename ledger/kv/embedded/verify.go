@@ -12,8 +12,8 @@ import (
 )
 
 // Verify checks every checksum in every table of a read-only store, including those of indexes and obsolete rows. The
-// WAL was already checked by Open. Tables are read sequentially, bypassing the cache. After each table, progress, if
-// not nil, receives the bytes read and the total.
+// WAL was already checked by Open. Tables are read sequentially, bypassing the cache. If progress is not nil, it is
+// called after each table with the number of bytes read so far and the total.
 //
 // Verify returns [ErrCorrupt] for the first damaged file. It checks ctx between tables.
 func (s *Store) Verify(ctx context.Context, progress func(done, total int64)) error {

@@ -40,7 +40,7 @@ func (v *readVersion) close() {
 type versions struct {
 	mu   sync.Mutex
 	live []*readVersion
-	// frozen is set when Pebble is abandoned. Snapshots are not closed afterwards, because that takes Pebble's main
+	// frozen is set when Pebble is abandoned. Snapshots are then left open, because closing one takes Pebble's main
 	// mutex and may start a compaction.
 	frozen atomic.Bool
 }

@@ -83,9 +83,10 @@ func (ws *watches) end(w *watch) {
 	close(w.done)
 }
 
-// publishAndFire calls publish and fires the watches on the group's writes. It holds mu throughout, so a new watch
-// either fires or sees the published state. Write sets are matched before publishing, after which they may be reused.
-// Watches fire afterwards, so that their readers see the change.
+// publishAndFire calls publish and fires the watches on the keys that the group wrote. It holds mu throughout, so a
+// watch created concurrently either fires or starts from the published state. The watches are selected before publish
+// is called, because the write sets may be reused from then on. They fire after publish, so that a reader that wakes up
+// sees the change.
 func (ws *watches) publishAndFire(g *group, publish func()) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()

@@ -38,7 +38,7 @@ const (
 	stateSet        keyState = iota // value holds the result
 	stateAbsent                     // cleared
 	stateAdds                       // only Adds, applied to a stored value that has not been read
-	stateUnreadable                 // holds the commit's stamp
+	stateUnreadable                 // the value will contain the commit's stamp, which is not known yet
 )
 
 // writtenKey is the combined effect of a transaction's writes to one key.
@@ -59,14 +59,14 @@ type writeSet struct {
 	values  arena
 	ops     []op
 	written []writtenKey
-	slots   []int32 // open-addressing hash table of indexes into written, plus 1; 0 is empty
+	slots   []int32 // open-addressing hash table; a slot holds 1 + an index into written, or 0 if it is empty
 	clears  spanSet
 	// stamped holds the key ranges that stamped keys may resolve to.
 	stamped []span
 	// points and ranges are explicit write conflicts.
 	points []point
 	ranges []span
-	sorted []int32 // indexes of written in key order; valid if the lengths match
+	sorted []int32 // indexes into written, in key order; stale if shorter than written
 	bytes  int
 	idle   bool // in the pool
 
@@ -151,7 +151,8 @@ func (w *writeSet) find(hash uint64, key []byte) *writtenKey {
 	}
 }
 
-// findOrAdd returns the state of key and reports whether it was created. key must be in the arena.
+// findOrAdd returns the state of key and reports whether it was just created. It retains key, so key must be a copy in
+// w.keys.
 func (w *writeSet) findOrAdd(hash uint64, key []byte) (o *writtenKey, isNew bool) {
 	if o := w.find(hash, key); o != nil {
 		return o, false
@@ -171,6 +172,7 @@ func (w *writeSet) rehash() {
 	}
 }
 
+// place inserts the index n of a written key into the hash table.
 func (w *writeSet) place(n int) {
 	mask := uint64(len(w.slots) - 1)
 	i := w.written[n].hash & mask
@@ -235,15 +237,15 @@ func (w *writeSet) add(hash uint64, key, operand []byte) {
 	}
 }
 
-// stampedKey buffers a SetStampedKey. after is the transaction's read version, if any, and is a lower bound for the
-// stamp.
-func (w *writeSet) stampedKey(key []byte, offset int, value []byte, after kv.Version) {
+// stampedKey buffers a SetStampedKey and records the range of keys that the stamped key may resolve to. readAt is the
+// transaction's read version, or 0 if it has none. The commit's stamp cannot be lower than that version.
+func (w *writeSet) stampedKey(key []byte, offset int, value []byte, readAt kv.Version) {
 	k, v := w.keys.copy(key), w.values.copy(value)
 	w.ops = append(w.ops, op{kind: opStampedKey, offset: int32(offset), key: k, value: v})
 	w.bytes += mutationBytes + len(key) + kv.StampOffsetBytes + len(value) // no conflict range yet
 	low, high := w.keys.copy(key), w.keys.grow(len(key)+1)
 	var stamp [stampLen]byte
-	binary.BigEndian.PutUint64(stamp[:], uint64(after))
+	binary.BigEndian.PutUint64(stamp[:], uint64(readAt))
 	copy(low[offset:], stamp[:])
 	copy(high, key)
 	for i := range stamp {
@@ -299,8 +301,8 @@ func addLittleEndian(sum, base, operand []byte) []byte {
 	return sum
 }
 
-// effectAt returns the value of key after the operations before index limit. known is false if they do not determine
-// it. The linear scan is acceptable because few keys are added to.
+// effectAt returns the value that key has after the operations w.ops[:limit]. The result known is false if those
+// operations do not determine the value. A linear scan is acceptable, because only Add needs this and Adds are rare.
 func (w *writeSet) effectAt(hash uint64, key []byte, limit int) (value []byte, known bool) {
 	if w.find(hash, key) == nil && !w.clears.contains(key) && len(w.resolved) == 0 {
 		return nil, false

@@ -14,8 +14,9 @@ import (
 	"unsafe"
 )
 
-// clientStatusJSON returns the client library's status document, or nil. The binding's GetClientStatus reads the
-// result as an optional value instead of a key, so whether it returns anything depends on uninitialized memory.
+// clientStatusJSON returns the client library's status document, or nil. It calls the C API directly, because the Go
+// binding's GetClientStatus is unreliable: it reads the result with the wrong accessor (for an optional value instead
+// of a key), and so depends on uninitialized memory.
 func (s *Store) clientStatusJSON() []byte {
 	handle := reflect.ValueOf(s.db).FieldByName("ptr")
 	if handle.Kind() != reflect.Pointer {

@@ -13,8 +13,8 @@ import (
 	"github.com/apple/foundationdb/bindings/go/src/fdb"
 )
 
-// opened caches connections by cluster file. The client library expects each cluster to be opened once per process
-// and thread.
+// opened caches connections by cluster file. The client library expects a process to open each cluster only once per
+// client thread.
 var opened = struct {
 	sync.Mutex
 	dbs     map[string][]fdb.Database
@@ -44,8 +44,9 @@ func connections(opt Options) ([]fdb.Database, error) {
 	return opened.dbs[opt.ClusterFile], nil
 }
 
-// setNetworkOptions enables protocol version monitoring even with a single client library, so that a mismatch causes
-// an error instead of a hang.
+// setNetworkOptions configures the client library to use the given number of threads. It also makes the library check
+// the cluster's protocol version, which it would otherwise skip if only one library is installed. A version mismatch
+// then causes an error instead of a hang.
 func setNetworkOptions(threads int) error {
 	n := fdb.Options()
 	if threads > 1 {
@@ -56,8 +57,8 @@ func setNetworkOptions(threads int) error {
 	return errors.Join(n.SetDisableClientBypass(), n.SetFailIncompatibleClient())
 }
 
-// useExternalClient registers the linked client library as an external one, unless the environment names others.
-// Only external libraries can run in several threads.
+// useExternalClient registers the linked client library as an external library, because only external libraries can run
+// in several threads. It does nothing if environment variables already name external libraries.
 func useExternalClient() error {
 	const library, directory = "FDB_NETWORK_OPTION_EXTERNAL_CLIENT_LIBRARY", "FDB_NETWORK_OPTION_EXTERNAL_CLIENT_DIRECTORY"
 	if os.Getenv(library) != "" || os.Getenv(directory) != "" {

@@ -15,10 +15,10 @@
 //     reports errors with the same codes as other engines.
 //   - FoundationDB throttles by delaying read versions. A transaction with
 //     kv.PriorityBatch that is held back fails early with CodeThrottled.
-//   - A timeout says whether the cluster was responding to other requests.
+//   - A timeout error states whether the cluster was responding to other requests at the time.
 //   - Watches can be lost, so each is backed by polling.
-//   - Futures are freed by finalizers, so open transactions are bounded and
-//     drop their futures when they end.
+//   - Only finalizers free the binding's futures, so the adapter limits the number of open transactions, and each
+//     transaction drops its futures when it ends.
 //
 // The adapter deliberately does not use automatic idempotency (which is experimental and does not cover 1031),
 // tenants, tag throttling or the read version cache.

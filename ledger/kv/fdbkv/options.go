@@ -10,7 +10,7 @@ type Options struct {
 	// ClusterFile is the path of the cluster file.
 	ClusterFile string
 	// Datacenter is this process's datacenter ID, as configured in the cluster. If set, reads stay local in a
-	// multi-region cluster. Only the first Open of a cluster in a process applies it.
+	// multi-region cluster. It takes effect only the first time that a process opens the cluster.
 	Datacenter string
 	// Timeout is the client library's timeout per transaction. The default is 4 s.
 	Timeout time.Duration
@@ -20,9 +20,9 @@ type Options struct {
 	MaxInFlight int
 	// WatchPoll is the interval at which watched keys are polled. The default is 1 s.
 	WatchPoll time.Duration
-	// Threads is the number of the client library's network threads, up to MaxThreads. The default is 1. With more,
-	// the library writes a copy of itself to the temporary directory for each. Only the first Open in a process
-	// applies it.
+	// Threads is the number of the client library's network threads, up to MaxThreads. The default is 1. With more than
+	// one thread, the library writes one copy of itself per thread to the temporary directory. Threads takes effect
+	// only in the first call to Open in a process.
 	Threads int
 }
 

@@ -9,12 +9,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// admissionDivisor limits batch-priority transactions that are waiting for a read version to a quarter of their timeout
-// and a quarter of the store's transaction slots.
+// admissionDivisor limits the resources spent on waiting for read versions with batch priority. A transaction waits for
+// at most a quarter of its timeout, and waiting transactions use at most a quarter of the store's slots.
 const admissionDivisor = 4
 
-// beginBatch starts a transaction with batch priority and waits for its read version, which is where FoundationDB
-// throttles. If the cluster withholds it but serves the default priority, the error is CodeThrottled.
+// beginBatch starts a transaction with batch priority and waits for its read version, because FoundationDB throttles by
+// delaying read versions. If the version does not arrive in time although a request with default priority succeeds,
+// beginBatch returns an error with CodeThrottled.
 func (s *Store) beginBatch(ctx context.Context) (*tx, error) {
 	wait, cancel := context.WithTimeout(ctx, s.timeout(ctx)/admissionDivisor)
 	defer cancel()
@@ -29,23 +30,23 @@ func (s *Store) beginBatch(ctx context.Context) (*tx, error) {
 	return nil, &kv.Error{Code: kv.CodeThrottled, Op: "begin", Note: "the cluster is too busy for work with batch priority"}
 }
 
-// admit begins a transaction under ctx and waits for its read version. It returns an error if the context wait is done
-// first.
-func (s *Store) admit(ctx, wait context.Context) (*tx, error) {
+// admit begins a transaction that runs under ctx, and waits for its read version. waitCtx limits only that wait: admit
+// returns an error if waitCtx is done before the version arrives.
+func (s *Store) admit(ctx, waitCtx context.Context) (*tx, error) {
 	select {
 	case s.admitting <- struct{}{}:
 		defer func() { <-s.admitting }()
-	case <-wait.Done():
-		return nil, kv.ContextError(wait, "begin")
+	case <-waitCtx.Done():
+		return nil, kv.ContextError(waitCtx, "begin")
 	}
 	t, err := s.begin(ctx)
 	if err != nil {
 		return nil, err
 	}
-	stop := context.AfterFunc(wait, t.tr.Cancel)
+	stop := context.AfterFunc(waitCtx, t.tr.Cancel)
 	_, err = t.ReadVersion()
 	if !stop() && err == nil {
-		err = kv.ContextError(wait, "begin")
+		err = kv.ContextError(waitCtx, "begin")
 	}
 	if err != nil {
 		t.Cancel()

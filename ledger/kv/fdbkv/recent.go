@@ -11,10 +11,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// ticket is a read version request that is sent only to honor throttling. FoundationDB throttles clients by delaying
-// read versions, so a transaction that reuses an older version would bypass throttling. Such a transaction sends the
-// request alongside its reads and waits for the response after its commit, which adds no latency unless the cluster is
-// overloaded.
+// ticket is a read version request whose only purpose is to subject a transaction to throttling. FoundationDB throttles
+// clients by delaying read versions, so a transaction that reuses an older version would escape throttling. Such a
+// transaction therefore requests a ticket alongside its reads and waits for the ticket after its commit. The wait adds
+// no latency unless the cluster is overloaded.
 type ticket struct {
 	tr      fdb.Transaction
 	granted fdb.FutureInt64

@@ -23,7 +23,8 @@ type responses struct {
 
 func (r *responses) record() { r.last.Store(int64(time.Since(r.opened))) }
 
-// explain adds a note to err if it is a timeout, and returns err. began is when the operation started.
+// explain returns err. If err is a timeout, explain first adds a note that says whether the cluster has been responding
+// since the operation began.
 func (r *responses) explain(err error, began time.Time) error {
 	var e *kv.Error
 	if !errors.As(err, &e) || e.Code != kv.CodeTimedOut {

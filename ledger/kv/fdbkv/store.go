@@ -107,7 +107,8 @@ const (
 	dialTime      = time.Second
 )
 
-// ping fetches a read version. If ctx has a short deadline, a third of the time is reserved for diagnosis.
+// ping checks that the cluster responds by fetching a read version, and diagnoses the cause if it does not. If ctx has
+// a short deadline, a third of the time is reserved for the diagnosis.
 func (s *Store) ping(ctx context.Context) error {
 	limit := s.opt.Timeout
 	end := time.Now().Add(limit + diagnosisTime)
@@ -176,7 +177,8 @@ func (s *Store) diagnose(ctx context.Context, err error) diagnosis {
 	case <-ctx.Done():
 	}
 	wg.Wait()
-	// Without a client status, rely on the coordinator probes.
+	// Ask for the cluster's status only if the client has connected. If the client's status is missing, assume that it
+	// has connected if most coordinators are reachable.
 	var cl clientStatus
 	missing := json.Unmarshal(d.client, &cl) != nil
 	if cl.State == "created" || missing && !d.incompatible && 2*d.countReachable() > len(d.coordinators) {
@@ -310,8 +312,9 @@ func (s *Store) newTx(ctx context.Context) (*tx, error) {
 	return t, nil
 }
 
-// collectAfter is the number of released client library objects, a few kilobytes each, that triggers a garbage
-// collection. The collector does not see their memory and would run too rarely in a process with a large heap.
+// collectAfter is the number of released client library objects after which the store forces a garbage collection. Each
+// object holds a few kilobytes of C memory until it is collected. The collector does not see that memory, so on its own
+// it would run too rarely in a process with a large heap.
 const collectAfter = 10_000
 
 // collect counts n released objects and triggers a garbage collection if necessary.
@@ -332,8 +335,8 @@ func (s *Store) Close() error {
 	return nil
 }
 
-// wrap converts an error from the binding to a *kv.Error. Backoff codes become CodeThrottled. Unrecognized codes
-// become CodeInternal, which implies an unknown outcome for a commit.
+// wrap converts an error from the binding to a *kv.Error. Codes that ask the client to back off become CodeThrottled.
+// Unrecognized codes become CodeInternal, which implies an unknown outcome for a commit.
 func wrap(op string, err error) error {
 	var fe fdb.Error
 	if !errors.As(err, &fe) {

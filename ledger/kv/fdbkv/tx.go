@@ -75,7 +75,8 @@ func (t *tx) check(e *kv.Error) bool {
 	return e == nil
 }
 
-// usable returns an error if the transaction has ended, and otherwise e, the result of validating the read's arguments.
+// usable returns the error that prevents a read, or nil. The argument e is the result of validating the read's
+// arguments, and is returned unless the transaction has ended.
 func (t *tx) usable(op string, e *kv.Error) error {
 	if t.ended {
 		return &kv.Error{Code: kv.CodeUsedTx, Op: op}
@@ -108,7 +109,8 @@ func (v *value) Wait() ([]byte, bool, error) {
 	return b, b != nil, nil
 }
 
-// readError converts a read error, preferring the context's error to the cancellation that it caused.
+// readError converts a read error to a *kv.Error. If the context is done, it reports that instead of err, because err
+// is then only the resulting cancellation.
 func (t *tx) readError(op string, err error) error {
 	if t.ctx.Err() != nil {
 		return t.s.responses.explain(kv.ContextError(t.ctx, op), t.began)
@@ -288,8 +290,8 @@ func (t *tx) ReadVersion() (kv.Version, error) {
 	return kv.Version(v), nil
 }
 
-// Commit implements kv.Tx. If ctx is done during the call, the cancellation may come too late, so the outcome is
-// unknown.
+// Commit implements kv.Tx. If ctx is done during the call, the outcome is unknown, because the cancellation may come
+// too late to stop the commit.
 func (t *tx) Commit(ctx context.Context) (kv.Stamp, error) {
 	if t.ended {
 		return kv.Stamp{}, &kv.Error{Code: kv.CodeUsedTx, Op: "commit"}
@@ -336,8 +338,9 @@ func (t *tx) Commit(ctx context.Context) (kv.Stamp, error) {
 // because it only cleared an empty range.
 const noCommitVersion = 2021
 
-// stampOf returns the stamp of a successful commit. A cancellation or timeout can make it unavailable. That is
-// reported as an unknown outcome, because a zero stamp would mean that nothing was written.
+// stampOf returns the stamp of a successful commit. If a cancellation or timeout has made the stamp unavailable,
+// stampOf reports an unknown outcome. It cannot return a zero stamp instead, because that would mean that nothing was
+// written.
 func stampOf(f fdb.FutureKey) (fdb.Key, error) {
 	versionstamp, err := f.Get()
 	if err == nil || errors.Is(err, fdb.Error{Code: noCommitVersion}) {

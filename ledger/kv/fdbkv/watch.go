@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// maxWatches is the maximum number of watches per connection, across all handles.
+// maxWatches is the maximum number of watches per connection, across all Stores that share the connection.
 const maxWatches = 10_000
 
 // watch is a FoundationDB watch backed by polling.

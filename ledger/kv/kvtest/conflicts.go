@@ -231,7 +231,8 @@ type limitedRead struct {
 	limit   int
 	rows    string
 	more    bool
-	// Writes to the keys in conflict must conflict, and writes to those in free must not.
+	// A concurrent write to a key listed in conflict must make the reader's commit fail. A write to a key listed in
+	// free must not.
 	conflict, free []string
 }
 

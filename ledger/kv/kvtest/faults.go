@@ -155,8 +155,8 @@ func (e *env) needsFaults() {
 }
 
 // crashRound simulates a power loss while writers commit pairs of rows, then checks the surviving data. All stamps of
-// this round must exceed above. It returns the highest surviving stamp.
-func (e *env) crashRound(round int, above kv.Stamp) kv.Stamp {
+// this round must be greater than lastStamp. It returns the highest surviving stamp.
+func (e *env) crashRound(round int, lastStamp kv.Stamp) kv.Stamp {
 	e.Helper()
 	const workers = 4
 	var mu sync.Mutex
@@ -204,7 +204,7 @@ func (e *env) crashRound(round int, above kv.Stamp) kv.Stamp {
 	close(stop)
 	wg.Wait()
 	e.s = crashed
-	return e.checkPairs(round, before, above)
+	return e.checkPairs(round, before, lastStamp)
 }
 
 // commitPair writes two rows with the same stamp and increments a counter.
@@ -220,7 +220,9 @@ func (e *env) commitPair(name string) (kv.Stamp, error) {
 	return tx.Commit(e.ctx)
 }
 
-func (e *env) checkPairs(round int, acked map[string]kv.Stamp, above kv.Stamp) kv.Stamp {
+// checkPairs checks the rows of a round after a crash: every acknowledged pair must exist with a stamp greater than
+// lastStamp, and no pair may be incomplete. It returns the highest surviving stamp.
+func (e *env) checkPairs(round int, acked map[string]kv.Stamp, lastStamp kv.Stamp) kv.Stamp {
 	e.Helper()
 	tx := e.beginWithVersion()
 	read := func(table string) map[string]string {
@@ -236,13 +238,13 @@ func (e *env) checkPairs(round int, acked map[string]kv.Stamp, above kv.Stamp) k
 		return out
 	}
 	xs, ys := read("x"), read("y")
-	high := above
+	high := lastStamp
 	for name, st := range acked {
 		if xs[name] != string(st[:]) {
 			e.Errorf("%s was acknowledged with stamp %v; after the crash it is %x", name, st, xs[name])
 		}
-		if st.Compare(above) <= 0 {
-			e.Errorf("%s has stamp %v, not above %v from before the crash", name, st, above)
+		if st.Compare(lastStamp) <= 0 {
+			e.Errorf("%s has stamp %v, not above %v from before the crash", name, st, lastStamp)
 		}
 	}
 	for name, x := range xs {

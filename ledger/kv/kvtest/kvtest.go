@@ -15,8 +15,8 @@ import (
 // needs a capability whose field is nil is skipped.
 type Harness struct {
 	Store kv.Store
-	// Prefix is the prefix of all keys that the suite uses. It must be empty and unshared; the suite clears it
-	// afterwards.
+	// Prefix is the prefix of all keys that the suite uses. No keys may exist under it, and nothing else may use it.
+	// The suite clears these keys afterwards.
 	Prefix []byte
 
 	// Reopen closes the store cleanly and opens it again.
@@ -28,10 +28,10 @@ type Harness struct {
 	// Crash simulates a power loss by opening a new store from the data that is currently durable. The old store
 	// keeps running until the harness closes it.
 	Crash func(t *testing.T) kv.Store
-	// Inject arms a fault for the next write commit. For LateLanding, land applies the delayed commit and returns its
-	// result.
+	// Inject makes the next write commit suffer the given fault. For LateLanding, calling the returned function applies
+	// the delayed commit and returns its result.
 	Inject func(f Fault) (land func() error)
-	// MaxWatches is the store's watch limit; 0 skips that case.
+	// MaxWatches is the store's watch limit. If it is 0, the test of that limit is skipped.
 	MaxWatches int
 	// Remote enables the cases for the rules in which a cluster's client is stricter than the embedded engine.
 	Remote bool

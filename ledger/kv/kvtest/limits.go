@@ -77,7 +77,7 @@ var limitCases = []testCase{
 		}
 	}},
 	{"transaction size at and over the limit", func(e *env) {
-		// This case tests 1% on either side of the limit; the next tests the exact byte.
+		// This case tests sizes 1% below and 1% above the limit. The next case tests the limit to the byte.
 		value := bytes.Repeat([]byte{7}, kv.MaxValueBytes)
 		write := func(n int) kv.Tx {
 			tx := e.begin()
@@ -241,7 +241,7 @@ var lifecycleCases = []testCase{
 		e.h.Advance(kv.MaxTxAge - 100*time.Millisecond)
 		e.want(tx, "a", "1")
 		e.h.Advance(200 * time.Millisecond)
-		e.set("b", "other") // engines may notice at the next version
+		e.set("b", "other") // an engine need not notice the age before its next commit
 		_, _, err := tx.Get(e.key("a")).Wait()
 		e.wantErr(err, kv.ErrTooOld)
 		_, _, err = tx.Snapshot().Range(e.all(), kv.RangeOptions{}).Wait()

@@ -57,7 +57,7 @@ type step struct {
 	got      string
 }
 
-// source returns random numbers in [0, n), from a seed or from rapid.
+// source returns random numbers in [0, n). It is backed by a seeded generator or by the rapid property-testing library.
 type source func(n int) int
 
 // randomStep returns a random step over a small key space, so that steps collide.
@@ -259,6 +259,9 @@ func (e *env) randomTx(rng *rand.Rand) (history, error) {
 	return h, err
 }
 
+// checkSerial replays the committed transactions on a model and compares the results of their reads. Every read must
+// match the state at the transaction's read version. A serializable read of a transaction that writes must also match
+// the state just before its commit.
 func (e *env) checkSerial(seed uint64, done []history) {
 	sort.Slice(done, func(i, j int) bool { return done[i].stamp.Compare(done[j].stamp) < 0 })
 	type state struct {

@@ -65,7 +65,8 @@ var stampCases = []testCase{
 		}
 	}},
 	{"stamp at either end", func(e *env) {
-		// Keys must start with the prefix, so a value tests a stamp at the start and a key tests one at the end.
+		// Test keys must start with the harness's prefix, so a stamp cannot be at the start of a key. Use a value to
+		// test a stamp at the start, and a key to test a stamp at the end.
 		tx := e.begin()
 		tx.SetStampedValue(e.key("v"), make([]byte, 10), 0)
 		tx.SetStampedKey(append(e.key("k"), make([]byte, 10)...), len(e.key("k")), nil)

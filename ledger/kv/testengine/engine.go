@@ -32,7 +32,7 @@ type TB interface {
 
 // Cluster returns the test cluster's cluster file, or "" if tests use the embedded engine.
 func Cluster() string {
-	if !built {
+	if !fdbSupported {
 		return ""
 	}
 	return os.Getenv(clusterEnv)
@@ -107,19 +107,20 @@ func Main(m *testing.M) {
 	net.DefaultResolver.Dial = func(context.Context, string, string) (net.Conn, error) {
 		return nil, errors.New("tests resolve only the names in the hosts file")
 	}
-	goleak.VerifyTestMain(leakWaiter{m}, leaks()...)
+	goleak.VerifyTestMain(leakWaiter{m}, ignoredGoroutines()...)
 }
 
 // leakTimeout is how long to wait for goroutines to exit after the last test.
 const leakTimeout = time.Minute
 
+// leakWaiter wraps testing.M so that goroutines get time to exit before goleak checks for leaks.
 type leakWaiter struct{ *testing.M }
 
 // Run runs the tests, waits for their goroutines to exit and returns the exit code.
 func (p leakWaiter) Run() int {
 	code := p.M.Run()
 	for end := time.Now().Add(leakTimeout); code == 0 && time.Now().Before(end); {
-		if goleak.Find(leaks()...) == nil { // Find itself retries for about a second
+		if goleak.Find(ignoredGoroutines()...) == nil { // Find itself retries for about a second
 			break
 		}
 	}

@@ -13,7 +13,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/fdbkv"
 )
 
-const built = true
+// fdbSupported reports whether this build includes the FoundationDB engine.
+const fdbSupported = true
 
 func connect(t TB) kv.Store {
 	t.Helper()
@@ -49,8 +50,8 @@ func Wipe(t TB, prefix []byte) {
 	}
 }
 
-// leaks returns the goroutines to ignore in the leak check. The client library's network thread runs until the
-// process exits.
-func leaks() []goleak.Option {
+// ignoredGoroutines returns the goroutines that the leak check must ignore: the client library's network thread, which
+// runs until the process exits.
+func ignoredGoroutines() []goleak.Option {
 	return []goleak.Option{goleak.IgnoreAnyFunction("github.com/apple/foundationdb/bindings/go/src/fdb._Cfunc_fdb_run_network")}
 }

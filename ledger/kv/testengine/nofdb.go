@@ -8,9 +8,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-const built = false
+// fdbSupported reports whether this build includes the FoundationDB engine.
+const fdbSupported = false
 
 func openCluster(TB) (kv.Store, []byte) { panic("not built with the tag fdb") }
 
-// leaks returns the goroutines to ignore in the leak check.
-func leaks() []goleak.Option { return nil }
+// ignoredGoroutines returns the goroutines that the leak check must ignore. This build has none.
+func ignoredGoroutines() []goleak.Option { return nil }

@@ -20,8 +20,8 @@ const MaxRounds = 12
 type bounded struct{ *distant.Store }
 
 // Bounded wraps an engine so that the test fails if a transaction exceeds [MaxRounds]. It adds FoundationDB's rules for
-// reads and conflicts, but no delays, timeouts or limit on open transactions. In a benchmark it returns engine
-// unchanged.
+// reads and conflicts, but no delays, timeouts or limit on open transactions. In a benchmark, it returns the engine
+// unwrapped.
 func Bounded(t TB, engine kv.Store) kv.Store {
 	_, isBenchmark := t.(*testing.B)
 	if _, isBounded := engine.(bounded); isBounded || isBenchmark {
@@ -33,7 +33,8 @@ func Bounded(t TB, engine kv.Store) kv.Store {
 // Distant wraps an engine to simulate a cluster with the given round-trip time, and enforces [MaxRounds]. Use it in a
 // testing/synctest bubble.
 func Distant(t TB, engine kv.Store, roundTrip time.Duration) *distant.Store {
-	// Simulating recent read versions keeps more transactions open than the FoundationDB client allows.
+	// On a real cluster, do not simulate recent read versions: that would keep more transactions open than the
+	// FoundationDB client allows.
 	return distant.New(engine, distant.Options{RoundTrip: roundTrip, OnRound: boundRounds(t), IgnoreRecent: Cluster() != ""})
 }
 

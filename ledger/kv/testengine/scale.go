@@ -5,17 +5,17 @@ import (
 	"testing/synctest"
 )
 
-// Size returns the data size for a volume test: short if the -short flag is set, and otherwise full. Full sizes are
-// slow on a cluster, where every transaction takes milliseconds.
-func Size(full, short int) int {
+// Size returns the amount of data for a volume test. It returns shortSize if the -short flag is set, and fullSize
+// otherwise. Full sizes are slow on a cluster, where every transaction takes milliseconds.
+func Size(fullSize, shortSize int) int {
 	if testing.Short() {
-		return short
+		return shortSize
 	}
-	return full
+	return fullSize
 }
 
-// OnEitherClock runs test in fake time on the embedded engine, and in real time on a cluster. Use it for tests that
-// wait only seconds and assert no durations.
+// OnEitherClock runs a test in fake time on the embedded engine, and in real time on a cluster. Use it for tests that
+// wait for no more than a few seconds and make no assertions about durations.
 func OnEitherClock(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
 	if Cluster() != "" {

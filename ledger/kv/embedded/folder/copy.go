@@ -13,17 +13,17 @@ import (
 // IDs differ.
 const identityName = "PLACE"
 
-// Settle detects whether the store is a copy, such as a restored backup, and if so calls copied. Once copied returns
+// Settle detects whether the store is a copy, such as a restored backup, and if so calls onCopy. Once onCopy returns
 // nil, the store is no longer considered a copy. A renamed directory is not a copy, but one moved to another file
-// system is. Block-level copies are not detected, and on some platforms no copies are.
-func (f *Folder) Settle(copied func() error) error {
+// system is. Block-level copies are never detected, and file-level copies are detected only on Linux.
+func (f *Folder) Settle(onCopy func() error) error {
 	name := f.fs.PathJoin(f.dir, identityName)
 	storedID, err := readIdentity(f.fs, name)
 	if err != nil {
 		return fmt.Errorf("check the identity of store %s: %w", f.dir, err)
 	}
 	if storedID != "" && storedID != fileID(name) {
-		if err := copied(); err != nil {
+		if err := onCopy(); err != nil {
 			return err
 		}
 	}
@@ -42,8 +42,8 @@ func readIdentity(fs vfs.FS, name string) (string, error) {
 	return identity, err
 }
 
-// writeIdentity recreates the file every time. Otherwise an incremental restore would skip it as unchanged, and the copy
-// would go undetected.
+// writeIdentity creates the identity file and writes the file's own ID into it. It replaces an existing file every
+// time. Otherwise an incremental restore would skip the file as unchanged, and the copy would go undetected.
 func writeIdentity(fs vfs.FS, dir, name string) error {
 	// Create the file first, because its content is its own ID.
 	f, err := fs.Create(name+".new", vfs.WriteCategoryUnspecified)

@@ -11,7 +11,7 @@
 // restored to a new store.
 //
 // All other files belong to package embedded. This package imports Pebble's vfs package, so that tests can simulate
-// disk faults and power loss, and package kv for one error.
+// disk faults and power loss. It imports package kv only for kv.ErrDamaged.
 package folder
 
 import (

@@ -16,8 +16,8 @@ import (
 // A store is created in durable steps: STORE.new is written, the engine creates data/, and STORE.new is renamed to
 // STORE. Therefore:
 //
-//   - If STORE exists, data/ must exist. Otherwise it was lost or is not
-//     mounted, and starting over would look like an empty ledger.
+//   - If STORE exists, data/ must exist. A missing data/ was lost or is not mounted, and creating it again would
+//     silently present an empty ledger.
 //   - If only STORE.new exists, no Open has succeeded, so creation restarts
 //     and discards data/.
 //   - If data/ exists and STORE cannot be parsed, the store is damaged.
@@ -35,9 +35,10 @@ const (
 
 func markerText() string { return fmt.Sprintf("%s\nformat %d\n", markerMagic, formatVersion) }
 
-// readMarker returns the format version of the store in dir. exists is false if a store can be created there: dir is
-// absent, empty, or contains only the remains of an interrupted creation. dataCreated reports whether that creation
-// reached the engine's directory, in which case format comes from STORE.new.
+// readMarker returns the format version of the store in dir. If there is no store yet but one can be created, the
+// result exists is false: dir is absent, empty, or contains only the remains of an interrupted creation. The result
+// dataCreated reports whether an interrupted creation left a data directory behind; the format is then read from
+// STORE.new.
 func readMarker(fs vfs.FS, dir string) (format int, exists, dataCreated bool, err error) {
 	names, err := fs.List(dir)
 	if errors.Is(err, os.ErrNotExist) {

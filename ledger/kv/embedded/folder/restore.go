@@ -10,11 +10,11 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Restore creates a store in dir from the snapshot. dir must be empty or absent. Restore verifies all files before
-// writing any. The new store is marked as a copy; see [Folder.Settle].
+// Restore creates a store from the snapshot in the directory dir, which must be empty or absent. Restore verifies all
+// files before writing any. The new store is marked as a copy; see [Folder.Settle].
 //
-// dir contains SNAPSHOT instead of STORE until the last step, so an interrupted restore cannot be mistaken for a
-// store.
+// Until the last step, the directory contains SNAPSHOT instead of STORE, so an interrupted restore cannot be mistaken
+// for a store.
 func (s *Snapshot) Restore(ctx context.Context, dir string, progress func(done, total int64)) (err error) {
 	names, err := s.fs.List(dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {

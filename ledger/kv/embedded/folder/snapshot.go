@@ -31,11 +31,12 @@ const (
 	takenLayout  = "taken 2006-01-02T15:04:05.000Z"
 )
 
-// maxSnapshots is the maximum number of snapshots per directory. Each retains files that the store has deleted, and a
-// full disk stops the store.
+// maxSnapshots is the maximum number of snapshots per directory. The number is limited because each snapshot keeps
+// using the disk space of files that the store has since deleted, and a full disk stops the store.
 const maxSnapshots = 100
 
-// maxSumsBytes is the maximum size of SHA256SUMS, which takes about 100 bytes per table of 2 MiB or more.
+// maxSumsBytes is the maximum size of SHA256SUMS. That file has a line of about 100 bytes for each table, and a table
+// holds 2 MiB or more.
 const maxSumsBytes = 64 << 20
 
 // Errors from taking or using a snapshot, for use with errors.Is.
@@ -99,8 +100,8 @@ func (s *Snapshot) pathOf(name string) string { return s.fs.PathJoin(s.Path, fil
 // Remove deletes the snapshot, even if it is incomplete.
 func (s *Snapshot) Remove() error { return s.fs.RemoveAll(s.Path) }
 
-// Finish checksums all files, which must be durable, and writes SHA256SUMS. progress, if not nil, receives the bytes
-// read and the total.
+// Finish computes the checksums of all files and writes SHA256SUMS. The files must already be durable. If progress is
+// not nil, it is called with the number of bytes read so far and the total.
 func (s *Snapshot) Finish(ctx context.Context, progress func(done, total int64)) error {
 	names, err := s.fs.List(s.Data())
 	if err != nil {
