@@ -16,8 +16,9 @@ var causes = map[casefile.Kind][]fact.Kind{
 	casefile.ReversedNotRefunded: {fact.RefundCancelled},
 }
 
-// reportedByFacts returns the part of an archived benefit's discrepancy that rejected facts report in their own cases.
-// An operator corrects each case manually, so an amount in two cases would be corrected twice.
+// reportedByFacts returns how much of the discrepancy amount of the archived benefit b is already reported in the cases
+// of rejected facts. An operator corrects each case manually, so an amount reported in two cases would be corrected
+// twice.
 func (f *finder) reportedByFacts(kind casefile.Kind, b *benefit, amount int64) (sum int64) {
 	counted := map[string]bool{}
 	for i := range f.Facts {
@@ -29,7 +30,7 @@ func (f *finder) reportedByFacts(kind casefile.Kind, b *benefit, amount int64) (
 		for _, l := range f.view.Select(row).Lines {
 			switch {
 			case l.Benefit != b.key || l.Attempt != b.Number:
-			case l.Amount == 0: // the fact's stake is the whole benefit
+			case l.Amount == 0: // the fact's case covers the whole benefit
 				return amount
 			case !counted[row.Ref]:
 				counted[row.Ref] = row.Ref != "" // several sources may report the same payment or refund
@@ -40,8 +41,8 @@ func (f *finder) reportedByFacts(kind casefile.Kind, b *benefit, amount int64) (
 	return min(sum, amount)
 }
 
-// refundCancelled reports whether row is a refund that a later fact cancelled. If an operator resolved only the cancellation,
-// the refund still counts.
+// refundCancelled reports whether row is a refund that another fact cancelled. A cancellation that an operator has
+// resolved is ignored, unless the refund is resolved as well.
 func (f *finder) refundCancelled(row *fact.Row) bool {
 	return row.Kind == fact.RefundSucceeded && slices.ContainsFunc(f.Facts, func(c fact.Row) bool {
 		return c.Kind == fact.RefundCancelled && c.Ref == row.Ref && (c.State != fact.Resolved || row.State == fact.Resolved)

@@ -13,11 +13,12 @@
 //	identical to another    the records name only the other benefit,     HELD_TWICE
 //	                        or both have the same quote
 //
-// [fact.View.Select] determines the attempts that a payment or fact applies to. A fully refunded order owes no
-// benefit. If the tenant registers its payments, the amounts in an order file must match them (PAYMENT_DIFFERS).
+// [fact.View.Select] determines the attempts that a payment or fact applies to. No benefit of a fully refunded order
+// has to be committed. If the tenant registers its payments, the amounts in an order file must match them
+// (PAYMENT_DIFFERS).
 //
-// Missing records are not a discrepancy: an order without payments may have been paid elsewhere, and two vouchers may
-// have the same amount. Payments and refunds in flight are inconclusive.
+// A missing record is not a discrepancy: an order without payments may have been paid elsewhere. Nor are two vouchers
+// with the same amount. No conclusion is drawn from a payment or refund that is still in flight.
 //
 // An order in progress is often briefly inconsistent. Callers should therefore open a case only after the order has
 // been idle for a while ([Order.Changed]), and compare a consistent snapshot ([Order.At]).

@@ -24,7 +24,7 @@ func Of(o *Order) []casefile.Case {
 	if len(f.claims) == 0 && len(o.Payments) == 0 && o.File == nil && len(o.Reservations) < 2 {
 		return nil // nothing to compare with
 	}
-	f.collect()
+	f.collectBenefits()
 	for _, b := range f.benefits {
 		b.duplicate = f.duplicateReason(b)
 	}
@@ -35,7 +35,7 @@ func Of(o *Order) []casefile.Case {
 		case b.duplicate == "":
 			f.checkSpending(b)
 			f.checkRefunds(b)
-		case b.heldAndSpent() > 0: // otherwise the duplicate was already returned
+		case b.heldAndSpent() > 0: // the duplicate still ties up money of its budget
 			f.add(casefile.HeldTwice, b, b.heldAndSpent(), "%s", b.duplicate)
 		}
 	}
@@ -55,8 +55,8 @@ type finder struct {
 type benefit struct {
 	key string
 	*ledger.Attempt
-	// current is set for the attempt that holds money, or else for the last attempt. replaced is set if another attempt
-	// holds money.
+	// current is set for the attempt that holds money or, if no attempt does, for the last attempt. replaced is set if
+	// another attempt of the benefit holds money.
 	current, replaced bool
 	// archived is set if the benefit is in the archive, where no command can repair it.
 	archived bool
@@ -70,7 +70,8 @@ type benefit struct {
 func (b *benefit) spent() int64        { return b.Leg.Committed - b.Leg.Reversed }
 func (b *benefit) heldAndSpent() int64 { return b.Leg.Held + b.spent() }
 
-// holdEnded returns when the hold was released or expired, or zero, and whether it was released.
+// holdEnded returns when the hold was released or expired, or the zero time if neither happened. The result released
+// distinguishes a release from an expiry.
 func (b *benefit) holdEnded() (at time.Time, released bool) {
 	for i := range b.Receipts {
 		if r := &b.Receipts[i]; tookEffect(r) && (r.Op == ledger.OpExpire || r.Op == ledger.OpRelease) {
@@ -80,8 +81,8 @@ func (b *benefit) holdEnded() (at time.Time, released bool) {
 	return at, released
 }
 
-// collect lists the benefits in the ledger and those that only external records mention.
-func (f *finder) collect() {
+// collectBenefits fills f.benefits with the benefits in the ledger and those that only external records mention.
+func (f *finder) collectBenefits() {
 	known := map[string]bool{}
 	for i := range f.Reservations {
 		res := &f.Reservations[i]

@@ -15,8 +15,9 @@ func (f *finder) checkRefunds(b *benefit) {
 	refunded, source := f.refunded(b)
 	all, none := f.refundStatus(b)
 	spent, currency := b.spent(), b.Leg.Currency
-	// A full refund is reported in two steps: first the amounts that refunds name and, once those are repaired, the
-	// remainder. An archived benefit cannot be repaired, so its case reports the total at once.
+	// A full refund is reported in two rounds. The first case covers the amounts that the refunds list for this
+	// benefit. Once that case is repaired, a second case covers whatever is still spent. An archived benefit cannot be
+	// repaired, so a single case reports its total.
 	switch {
 	case refunded > b.Leg.Reversed && spent > 0 && (!all || !b.archived):
 		f.add(casefile.RefundNotReversed, b, min(refunded-b.Leg.Reversed, spent), "%s refunded %s of it to the customer, and %s", source, money.Text(refunded, currency), b.describe())
@@ -49,8 +50,8 @@ func (f *finder) refunded(b *benefit) (sum int64, source string) {
 	return sum, source
 }
 
-// refundStatus reports whether all or none of the payments for an attempt were refunded. Both are false if that is
-// unknown or a refund is pending.
+// refundStatus reports whether the payments for b were all refunded in full (all), or not refunded at all (none). Both
+// results are false if no payment is known or a refund is pending.
 func (f *finder) refundStatus(b *benefit) (all, none bool) {
 	if l := f.File; l != nil && l.Money && b.current {
 		return l.Paid > 0 && l.Refunded >= l.Paid, l.Paid > 0 && l.Refunded == 0
@@ -71,8 +72,9 @@ func (f *finder) refundStatus(b *benefit) (all, none bool) {
 	return paid && all, paid && none
 }
 
-// paidFor reports whether the successful payment p may have paid for b. An attempt reserved after p settled belongs
-// to another purchase, unless p committed it, or it is unspent and the whole order was refunded.
+// paidFor reports whether the successful payment p may have paid for b. An attempt that was reserved after p settled is
+// taken to belong to another purchase, with two exceptions: the attempt has a receipt with p's ID, or nothing of the
+// attempt is committed and the whole order was refunded.
 func (f *finder) paidFor(p *payment.Payment, b *benefit) bool {
 	return !b.Created.After(p.Settled) ||
 		slices.ContainsFunc(b.Receipts, func(r ledger.Receipt) bool { return r.ID == p.ID }) ||

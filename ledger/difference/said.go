@@ -41,7 +41,8 @@ func (s State) String() string {
 // Valid reports whether s is zero or a known state.
 func (s State) Valid() bool { return int(s) < len(stateNames) }
 
-// benefitTotal returns the total of all benefits, if the file gives only that.
+// benefitTotal returns the total of all benefits. ok is false unless the file gives a total instead of listing the
+// benefits.
 func (l *Line) benefitTotal() (sum int64, ok bool) {
 	if l == nil || len(l.Benefits) != 1 || l.Benefits[0].Benefit != "" {
 		return 0, false
@@ -52,7 +53,7 @@ func (l *Line) benefitTotal() (sum int64, ok bool) {
 // claim is an assertion about the order, taken from a fact, a payment or an order file.
 type claim struct {
 	fact.Fact
-	// source describes the source, for messages.
+	// source names the fact, payment, refund or file that the claim comes from, for use in messages.
 	source string
 	// at is when the claim was true, or zero if unknown.
 	at time.Time

@@ -63,9 +63,10 @@ func (f *finder) owed(b *benefit) (owed int64, evidence *claim) {
 	return owed, evidence
 }
 
-// unspent returns the amount of b that a successful payment without an amount should have committed: the hold that
-// existed at the time, plus any released or expired amount. An order file has no timestamp, so its claims treat a
-// released benefit as removed from the cart.
+// unspent returns how much of b should have been committed but was not, given that s claims a successful payment
+// without an amount. That is the hold that existed at the time of the payment, plus any released or expired amount. An
+// order file does not say when the payment was made, so for its claims a released benefit is assumed to have been
+// removed from the cart beforehand.
 func (s *claim) unspent(b *benefit) (sum int64) {
 	if s.at.IsZero() || !b.Created.After(s.at) {
 		sum = b.Leg.Held
@@ -105,8 +106,9 @@ func (f *finder) unpaid(b *benefit) (amount int64, reason string) {
 	return spent, reason
 }
 
-// spentOnFailedPayment reports whether all of b's commits belong to failed payments. A commit without an ID counts as
-// belonging to one if no payment is pending.
+// spentOnFailedPayment reports whether all of b's commits belong to failed payments, given the claim s that a payment
+// failed. A commit without a payment ID is attributed to the failed payment if that payment is registered. The result
+// is false while any payment is pending.
 func (f *finder) spentOnFailedPayment(b *benefit, s *claim) bool {
 	if f.paymentPending() {
 		return false
@@ -124,7 +126,8 @@ func (f *finder) spentOnFailedPayment(b *benefit, s *claim) bool {
 	return true
 }
 
-// heldSince returns when the benefit was reserved, or edited after it was paid.
+// heldSince returns when the current hold began: the time of the benefit's edit if it was edited after being paid, and
+// otherwise the time of its reserve.
 func (b *benefit) heldSince() time.Time {
 	if edit := b.Edit(); edit != nil {
 		return edit.Outcome.At

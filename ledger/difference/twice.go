@@ -16,13 +16,13 @@ func looksDuplicate(a, b *benefit) bool {
 	return a.key != b.key && a.Leg.Bucket.Budget == b.Leg.Bucket.Budget && a.Leg.Amount == b.Leg.Amount && a.heldAndSpent() > 0
 }
 
-// isOriginal reports whether a, rather than b, is the original of two duplicates: the one with more spent, or else
-// the older.
+// isOriginal reports whether a, rather than b, is the original of two duplicates. The original is the one with the
+// higher spent amount or, if those are equal, the older one.
 func isOriginal(a, b *benefit) bool {
 	return cmp.Or(cmp.Compare(b.spent(), a.spent()), a.Created.Compare(b.Created), cmp.Compare(a.key, b.key)) < 0
 }
 
-// duplicateReason explains which benefit b duplicates, or returns "" if it is not a duplicate.
+// duplicateReason returns a message that names the benefit of which b is a duplicate, or "" if b is not a duplicate.
 func (f *finder) duplicateReason(b *benefit) string {
 	listed := false // some claim lists the order's benefits
 	for i := range f.claims {

@@ -18,8 +18,8 @@ func (p *planner) archived(f *Row) *ledger.Rejection {
 	return nil
 }
 
-// archivedStake returns the amount that a fact without amounts would have moved on archived benefits: the unspent
-// amount for a success, and otherwise the spent amount.
+// archivedStake returns the amount that a fact without amounts would have moved if its benefits were not archived. In
+// general, that is the unspent amount if the fact reports a successful payment or job, and otherwise the spent amount.
 func (p *planner) archivedStake(f *Row) (stake Stake) {
 	archive := p.archiveView()
 	for _, l := range archive.Select(f).Lines {
@@ -52,14 +52,14 @@ func (p *planner) archiveView() *View {
 	return archive
 }
 
-// doneInArchive reports whether all archived rows were read and already contain the fact's effect, as for a duplicate
-// that arrives after its order was archived.
+// doneInArchive reports whether the archived rows already contain the fact's effect, as they do for a duplicate that
+// arrives after its order was archived. It returns false if some archived row was not read.
 func (p *planner) doneInArchive(f *Row) bool {
 	archive := p.archiveView()
 	if slices.ContainsFunc(p.view.Reservations, func(r ledger.Reservation) bool { return r.Archive != 0 && archive.reservation(r.Key.Benefit) == nil }) {
 		return false
 	}
 	v := newPlanner(archive).plan(f)
-	// A fact about a charge may have no effects: the failure of a delivered charge changes nothing.
+	// A fact about a charge can be applied without any effect: the failure of a delivered job changes nothing.
 	return v.State == Applied && len(v.Send) == 0 && (len(v.Effects) > 0 || f.Kind.isJob())
 }

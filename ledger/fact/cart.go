@@ -13,7 +13,7 @@ import (
 // Cart lists the benefits included in an order's price at one time, each with its attempt and reserved amount.
 type Cart []Line
 
-// attempt returns the attempt of a benefit that is in the cart, or 0.
+// attempt returns the benefit's attempt number in the cart, or 0 if the benefit is not in the cart.
 func (c Cart) attempt(benefit string) uint32 {
 	if i := slices.IndexFunc(c, func(l Line) bool { return l.Benefit == benefit }); i >= 0 {
 		return c[i].Attempt
@@ -21,7 +21,7 @@ func (c Cart) attempt(benefit string) uint32 {
 	return 0
 }
 
-// amount returns the amount of a benefit that is in the cart, or 0.
+// amount returns the benefit's amount in the cart, or 0 if the benefit is not in the cart.
 func (c Cart) amount(benefit string) int64 {
 	if i := slices.IndexFunc(c, func(l Line) bool { return l.Benefit == benefit }); i >= 0 {
 		return c[i].Amount
@@ -97,12 +97,12 @@ func (v *View) RefundedInFull() bool {
 	return hasOutcome(Refunded) && !hasOutcome(Paid)
 }
 
-// CoveredBy returns the ID of an open or succeeded payment whose cart includes the hold, or "" if there is none. It
-// ignores the payment with ID except.
-func (v *View) CoveredBy(benefit string, a *ledger.Attempt, except string) string {
+// CoveredBy returns the ID of an open or succeeded payment whose cart includes attempt a of the benefit, or "" if there
+// is none. It ignores the payment whose ID is exceptID.
+func (v *View) CoveredBy(benefit string, a *ledger.Attempt, exceptID string) string {
 	for i := range v.Payments {
 		p := &v.Payments[i]
-		if p.ID == except || p.Outcome != MaySucceed && p.Outcome != Paid {
+		if p.ID == exceptID || p.Outcome != MaySucceed && p.Outcome != Paid {
 			continue
 		}
 		if p.Cart.attempt(benefit) == a.Number || !p.HasCart && (p.Outcome == MaySucceed || !a.Created.After(p.Settled)) {
@@ -112,7 +112,8 @@ func (v *View) CoveredBy(benefit string, a *ledger.Attempt, except string) strin
 	return ""
 }
 
-// benefits iterates over the order's reservations, skipping a wallet charge with the same ID.
+// benefits iterates over the order's reservations. It skips the row of a wallet charge whose job ID equals the order
+// ID.
 func (v *View) benefits(yield func(*ledger.Reservation) bool) {
 	for i := range v.Reservations {
 		if res := &v.Reservations[i]; !res.Key.IsJob() && !yield(res) {
@@ -138,9 +139,10 @@ func (v *View) payment(f *Row) *Payment {
 	return &v.Payments[i]
 }
 
-// paidCart merges the cart of payment target with the carts of the payments for the order's other parts. If target was
-// refunded, another successful payment of its part is used instead. If the carts disagree on a benefit, the earliest
-// wins, so that a cart change between two parts is detected.
+// paidCart returns the benefits that were paid for together with the given payment. An order may be paid in several
+// parts, so paidCart merges the payment's cart with the carts of the successful payments for the other parts. If the
+// given payment was refunded, another successful payment for the same part takes its place. If the carts disagree on a
+// benefit, the earliest cart wins, so that a change between two payments is detected.
 func (v *View) paidCart(target *Payment) Cart {
 	parts := map[string]*Payment{}
 	if target.Outcome != Refunded {
@@ -171,7 +173,7 @@ func (v *View) paidCart(target *Payment) Cart {
 	return cart
 }
 
-// current returns the attempt of a benefit that is in the cart, or nil.
+// current returns the attempt of res that belongs in the order's current cart, or nil if there is none.
 func (v *View) current(res *ledger.Reservation) *ledger.Attempt {
 	a := latest(res, func(a *ledger.Attempt) bool { return a.State != ledger.StateNone })
 	if a != nil && (a.State.HoldsMoney() || (a.State == ledger.StateExpired || a.State == ledger.StateReleased) && !v.removedByCaller(a)) {
@@ -180,8 +182,8 @@ func (v *View) current(res *ledger.Reservation) *ledger.Attempt {
 	return nil
 }
 
-// removedByCaller reports whether the caller, rather than a failed payment, released an attempt before any of it was
-// paid. A later reclaim does not change the result.
+// removedByCaller reports whether the caller released attempt a before any of it was paid. A release caused by a failed
+// payment does not count. A later reclaim does not change the result.
 func (v *View) removedByCaller(a *ledger.Attempt) bool {
 	if a.Withdrawal() != nil || a.Removed() {
 		return true
@@ -193,7 +195,8 @@ func (v *View) removedByCaller(a *ledger.Attempt) bool {
 	return !slices.ContainsFunc(v.Facts, func(f Row) bool { return f.Kind == PaymentFailed && CommandID(f.ID) == rc.ID })
 }
 
-// latest returns the attempt that holds money, or else the highest-numbered matching attempt, or nil.
+// latest returns the attempt that holds money. If no attempt does, it returns the highest-numbered attempt that
+// satisfies match, or nil.
 func latest(res *ledger.Reservation, match func(*ledger.Attempt) bool) (last *ledger.Attempt) {
 	for i := range res.Attempts {
 		a := &res.Attempts[i]

@@ -14,9 +14,10 @@
 //	RESOLVED
 //
 // [Plan] examines all facts and reservations of an order. For each open fact it returns a command to send, or reports
-// that the fact is applied, is waiting, or can never apply. It relies only on the reservations and their receipts,
-// not on a record of sent commands. After a crash, a lost response or a concurrent planner, it therefore produces the
-// same command with the same key. The ledger replays its first result, and the next plan marks the fact as applied.
+// that the fact is applied, is waiting, or can never apply. Plan relies only on the reservations and their receipts,
+// not on a record of sent commands. After a crash or a lost response, or when two planners run concurrently, Plan
+// therefore produces the same command with the same key. The ledger replays the command's first result, and the next
+// plan marks the fact as applied.
 //
 // rules.go maps kinds of facts to commands, and refusals.go classifies rejections as transient or permanent. An
 // order's facts are planned by the rank of their kind and then by arrival, so a payment precedes its refund and a
@@ -44,15 +45,15 @@
 //	* where the budget's late_commit is RECLAIM, otherwise an exception
 //
 // A payment without an amount commits the whole hold. A payment with an amount commits that amount, and the remainder
-// stays held until the order is completed or cancelled or the hold expires. A fact is APPLIED only if the ledger
-// agrees with it:
+// stays held until the order is completed or cancelled or the hold expires. A fact is APPLIED only if the ledger agrees
+// with it. The next table shows the outcome of repeated and contradictory facts:
 //
 //	the same payment or refund again, under any event ID  -
 //	the same payment or refund with a different amount    exception
 //	a payment above the reserved amount                   commits the remainder, exception
 //	a failure of a payment that was committed             exception
 //	a payment after the order's cancellation was applied  reclaim*, waits for its refund
-//	a payment of 40 after a commit without a payment ID   -, and an exception for the next one
+//	a payment of 40 after a commit without a payment ID   -, but a further payment is an exception
 //
 // A zero-cost benefit never receives a refund, so a cancellation reverses it directly instead of waiting.
 //
@@ -63,20 +64,22 @@
 // Attempts are numbered per benefit, but a fact without lines has one attempt number for the whole order, and clients
 // send 1 by default. [View.Select] therefore chooses the attempt of each benefit:
 //
-//   - The success of a registered payment applies to the [Cart] recorded at its start, and to holds added later. If a
-//     covered hold was replaced by one with a different amount or budget, or swapped for another benefit, only the
-//     holds in both carts are committed, and the fact becomes an exception that shows both carts.
+//   - The success of a registered payment applies to the [Cart] recorded when the payment started, and to holds added
+//     later. A hold in that cart may since have been replaced by one with a different amount or budget, or swapped for
+//     another benefit. Then only the holds that are in both the recorded and the current cart are committed, and the
+//     fact becomes an exception that shows both carts.
 //   - Any other success applies to the current cart. A benefit that the caller released counts only if that release
 //     cancelled the whole order.
-//   - A failure releases only holds that existed when it was received. The failure of a registered payment releases
-//     only that payment's cart. A cancellation waits for a delayed reserve, but a failure does not. Neither releases
-//     a hold that an open or succeeded payment covers.
+//   - A failure releases only holds that existed when the fact was received. The failure of a registered payment
+//     releases only that payment's cart. A cancellation waits for a delayed reserve, but a failure does not. Neither
+//     releases a hold that an open or succeeded payment covers.
 //   - A refund applies to the attempt that was paid.
-//   - An attempt number above 1 selects that attempt of the benefits that have it.
-//   - A hold whose amount a revision of the order changed counts as replaced. A pending revision is completed before
-//     any fact is planned.
-//   - A success commits an edit of a paid benefit only if it is a new payment; see [View.ExcludesEdit]. After a commit
-//     without a payment ID, the first payment to be reported is not new.
+//   - An attempt number above 1 is taken literally, and applies only to the benefits that have such an attempt.
+//   - If a revision of the order changed the amount of a hold, the hold counts as replaced. A pending revision is
+//     completed before any fact is planned.
+//   - If a paid benefit was edited, only a new payment commits the edit; see [View.ExcludesEdit]. If the benefit was
+//     committed without a payment ID, the first payment reported is taken to be the one behind that commit, and so is
+//     not new.
 //   - A fully refunded payment commits nothing further.
 //
 // Facts also come from settled payments (package payment), and from finished queue tasks that a wallet charge paid

@@ -7,9 +7,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// ExcludesEdit reports whether the successful payment f paid only for the benefit's original amount, and not for its
-// uncommitted edit (see [ledger.Attempt.Edit]). Such a payment must not commit the edit, whether the edit is held,
-// expired or released.
+// ExcludesEdit reports whether the successful payment f paid only for the benefit's original amount, and not for an
+// edit of the benefit that is still uncommitted (see [ledger.Attempt.Edit]). Such a payment must not commit the edit,
+// whether the edit is held, expired or released.
 func (v *View) ExcludesEdit(f *Row, benefit string, a *ledger.Attempt) bool {
 	edit := a.Edit()
 	if edit == nil {
@@ -26,8 +26,8 @@ func (v *View) ExcludesEdit(f *Row, benefit string, a *ledger.Attempt) bool {
 	return f.Received.Before(edit.Outcome.At) || ok && !f.Received.Before(released) || v.confirmsCommit(f, a, edit)
 }
 
-// confirmsCommit reports whether the successful payment f accounts for a commit that had no payment ID and preceded
-// the edit. Such a commit is attributed to the first reported payment that has no commit of its own.
+// confirmsCommit reports whether f is the payment behind a commit that was made without a payment ID before the edit.
+// Such a commit is attributed to the first reported payment that has no commit of its own.
 func (v *View) confirmsCommit(f *Row, a *ledger.Attempt, edit *ledger.Receipt) bool {
 	s := subject{fact: f, attempt: a}
 	if rc, ok := s.receipt(ledger.OpCommit, ""); !ok || rc.Outcome.Seq > edit.Outcome.Seq {
@@ -46,17 +46,18 @@ func (v *View) confirmsCommit(f *Row, a *ledger.Attempt, edit *ledger.Receipt) b
 	return (&subject{fact: first}).id(ledger.OpCommit) == s.id(ledger.OpCommit)
 }
 
-// excludesEdit reports whether the payment's cart lacks the edit of attempt a. That is the case if the cart's amount
-// does not exceed the committed amount, or if the cart predates the commit that preceded the edit.
+// excludesEdit reports whether the payment's cart lacks the given edit of attempt a. The cart lacks the edit if its
+// amount for the benefit was already committed at the time of the edit, or if the payment started before a commit that
+// preceded the edit.
 func (p *Payment) excludesEdit(benefit string, a *ledger.Attempt, edit *ledger.Outcome) bool {
 	return p.Cart.amount(benefit) <= edit.Committed || slices.ContainsFunc(a.Receipts, func(rc ledger.Receipt) bool {
 		return rc.Op == ledger.OpCommit && rc.Outcome.Seq != 0 && rc.Outcome.Seq < edit.Seq && rc.Outcome.At.After(p.Started)
 	})
 }
 
-// paidWithoutEdit reports whether s is a successful payment that earlier commits already cover, so that the benefit's
-// uncommitted edit must be left alone. If the line has an amount, commits that belong to no other payment must cover
-// it.
+// paidWithoutEdit reports whether the fact of s is a successful payment that earlier commits already account for. Such
+// a payment must not commit the benefit's pending edit. If the fact's line has an amount, the commits that belong to no
+// other payment must add up to at least that amount.
 func (p *planner) paidWithoutEdit(s *subject) bool {
 	a := s.attempt
 	if s.fact.Kind != PaymentSucceeded || a == nil || a.Edit() == nil || s.line.Amount > max(0, s.unattributed) {

@@ -12,15 +12,15 @@ import (
 
 // Bounds of facts.
 const (
-	// MaxLines is the maximum number of lines per fact, and of reservations that a plan reads. A fact that concerns
-	// unread reservations moves to state EXCEPTION. The bound ensures that a fact and its effects fit in one store
-	// value.
+	// MaxLines is the maximum number of lines per fact. It ensures that a fact and its effects fit in one store value.
+	// It is also the maximum number of reservations that a plan reads: if an order has more, a fact that concerns the
+	// unread ones moves to state EXCEPTION.
 	MaxLines = 128
 	// MaxPerOrder is the maximum number of facts per order.
 	MaxPerOrder = 256
 	// MaxBatch is the maximum number of facts per call.
 	MaxBatch = 100
-	// MaxReason is the maximum length of a resolution in bytes.
+	// MaxReason is the maximum length in bytes of an operator's reason for resolving a fact.
 	MaxReason = 512
 )
 
@@ -132,7 +132,7 @@ func (s State) Valid() bool { return s > 0 && int(s) < len(stateNames) }
 // Open reports whether the fact may still be applied.
 func (s State) Open() bool { return s == Pending || s == Exception }
 
-// Effect is a ledger command that a fact caused or found already done.
+// Effect is a ledger command that carries out a fact. The planner either sent the command or found it in the ledger.
 type Effect struct {
 	Op      ledger.Op
 	Benefit string
@@ -158,7 +158,8 @@ type Row struct {
 	// Tries counts the plans that left the fact pending.
 	Tries   uint32
 	Effects []Effect
-	// Stake is the amount that needs review if the cart changed during the fact's payment or its order is archived.
+	// Stake is the amount that an operator must review. It is set if the cart changed while the payment was in
+	// progress, or if the order is archived.
 	Stake Stake
 	// Resolution is the operator's reason for resolving the fact.
 	Resolution string

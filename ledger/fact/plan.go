@@ -18,8 +18,8 @@ type View struct {
 	// Reservations holds up to MaxLines of the order's reservations. More is set if there are others.
 	Reservations []ledger.Reservation
 	More         bool
-	// Archived holds the archived rows of those Reservations that are only stubs. They are used to detect duplicates
-	// and to compute Verdict.Stake, never to send commands.
+	// Archived holds the full rows, read from the archive, of those Reservations that archiving has reduced to stubs.
+	// They are used to detect duplicates and to compute Verdict.Stake, never to send commands.
 	Archived []ledger.Reservation
 	// Payments are the order's registered payments.
 	Payments []Payment
@@ -218,7 +218,7 @@ func ignoresDeadline(s step) bool {
 // refundedInFull is the reason given when a refunded payment commits nothing.
 const refundedInFull = "the payment was refunded in full, so nothing is spent"
 
-// refunded reports whether f reports a registered payment's success or refund on an order that is fully refunded.
+// refunded reports whether the order is fully refunded and f is the success or the refund of a registered payment.
 func (p *planner) refunded(f *Row) bool {
 	registered := f.Kind == PaymentSucceeded && p.view.payment(f) != nil || f.Kind == RefundSucceeded && f.Source == SourcePayment
 	return registered && p.view.RefundedInFull()

@@ -61,8 +61,8 @@ func (s Schedule) next(now time.Time, r *Row) time.Time {
 	return at
 }
 
-// Submit returns the row for a fact, and whether the fact is a duplicate. cur is the stored row with the same ID, or
-// nil.
+// Submit returns the row to store for fact f, and whether f is a duplicate. The argument cur is the stored row with the
+// same ID, or nil.
 func Submit(now time.Time, cur *Row, f Fact, s Schedule) (Row, bool, *ledger.Rejection) {
 	if cur == nil {
 		r := Row{Fact: f, State: Pending, Version: 1, Reason: "not processed yet", Received: now, Deadline: now.Add(s.Deadline)}
@@ -91,7 +91,7 @@ func Mark(now time.Time, r Row, v *Verdict, s Schedule) (Row, bool) {
 	switch v.State {
 	case Pending:
 		if old.Reason == r.Reason && len(old.Effects) == len(r.Effects) && old.Due.After(now) {
-			return old, false // planned before it was due
+			return old, false // nothing changed and no retry was due, so this does not count as a try
 		}
 		r.Tries++
 		r.Due = s.next(now, &r)

@@ -156,7 +156,7 @@ var rules = map[Kind]rule{
 	},
 }
 
-// fullyRefundedRule replaces a fact's rule if its payment was fully refunded before the benefit was committed.
+// fullyRefundedRule replaces a fact's rule if the payment was fully refunded before the benefit was committed.
 var fullyRefundedRule = rule{
 	findEffect: func(s *subject) (step, bool) {
 		st, released := findRelease(s)
@@ -202,9 +202,10 @@ func send(op ledger.Op) action {
 // needsRefund is the reason why a cancellation waits while part of the order is spent.
 const needsRefund = "it is paid for: a cancelled order requires a full refund"
 
-// payRemainder handles a payment when nothing is held. An expired or released remainder is treated like any late payment.
-// Otherwise the benefit is fully paid: a payment without an amount is a no-op, and one with an amount must be covered
-// by commits that have no payment ID.
+// payRemainder handles a payment for a benefit that is at least partly committed and holds nothing. If the rest of the
+// hold expired or was released, the payment is treated like any late payment. Otherwise the benefit is fully paid. A
+// payment without an amount then has no effect, and a payment with an amount is accepted only if commits without a
+// payment ID account for that amount.
 func payRemainder(s *subject) step {
 	a := s.attempt
 	switch {
@@ -231,7 +232,7 @@ func reclaim(s *subject) step {
 		s.name(), s.latePolicy, s.id(ledger.OpReclaim))}
 }
 
-// releaseUnpaid releases the hold of a failed payment, unless it belongs to another payment.
+// releaseUnpaid releases the hold after a failed payment, unless the hold belongs to another payment.
 func releaseUnpaid(s *subject) step {
 	switch {
 	case s.attempt.Leg.Committed > 0:
@@ -252,8 +253,8 @@ func releaseCancelled(s *subject) step {
 	return step{send: s.command(ledger.OpRelease)}
 }
 
-// releaseRemainder releases the remainder of a completed order. If nothing is paid yet, it waits, because the payment may
-// still be in flight.
+// releaseRemainder releases the part of a hold that is still unpaid when the order is completed. If nothing is paid
+// yet, the fact waits, because the payment may still be in flight.
 func releaseRemainder(s *subject) step {
 	if s.attempt.Leg.Committed == 0 {
 		return step{wait: true, reason: s.name() + ": it is not paid yet"}
@@ -268,8 +269,8 @@ func reinstate(s *subject) step {
 	return step{wait: true, reason: fmt.Sprintf("%s: refund %.40q has not arrived yet", s.name(), s.fact.Ref)}
 }
 
-// refundOfRefunded handles a refund of a fully refunded benefit. It waits for a possible reinstatement, or voids the
-// refund if that is known to be cancelled.
+// refundOfRefunded handles a further refund of a benefit that is already fully refunded. If the new refund is known to
+// be cancelled, it is voided. Otherwise the fact waits, because an earlier refund may yet be cancelled.
 func refundOfRefunded(s *subject) step {
 	if s.cancelled {
 		return step{send: s.void(ledger.OpReverse)}
@@ -277,8 +278,9 @@ func refundOfRefunded(s *subject) step {
 	return step{wait: true, reason: s.name() + ": it is already fully refunded"}
 }
 
-// jobRefund refunds a charge unless it was delivered. If a success is known but not yet in the ledger, it waits: the
-// refund would only be reclaimed, and the wallet might no longer be able to pay.
+// jobRefund refunds a charge unless the job was delivered. If the job is known to have succeeded but the ledger does
+// not show that yet, the fact waits: a refund would have to be charged again, and by then the wallet might be unable to
+// pay.
 func jobRefund(s *subject) step {
 	switch {
 	case s.attempt.Delivered():
@@ -299,8 +301,8 @@ func jobRelease(s *subject) step {
 
 // The functions below implement rule.findEffect.
 
-// findPayment finds the payment's commit or reclaim. A different amount moves the fact to state EXCEPTION. A payment
-// committed after its order was cancelled waits for a refund.
+// findPayment finds the payment's commit or reclaim. If the amount found differs from the fact's amount, the fact moves
+// to state EXCEPTION. If the payment was committed after its order was cancelled, the fact waits for a refund.
 func findPayment(s *subject) (step, bool) {
 	st, ok := s.findCommit()
 	if !ok {
@@ -326,7 +328,7 @@ func (s *subject) findCommit() (step, bool) {
 }
 
 // findPaymentFailure finds the fact's release. If the failed payment was already committed, the fact moves to state
-// EXCEPTION, unless the payment is registered and so opens its own case.
+// EXCEPTION. That does not apply to facts from package payment, which opens its own case.
 func findPaymentFailure(s *subject) (step, bool) {
 	if _, paid := s.findCommit(); paid && s.fact.Ref != "" && s.fact.Source != SourcePayment {
 		return step{permanent: true, reason: fmt.Sprintf("%s was paid for by payment %.40q, which is now reported as failed", s.name(), s.fact.Ref)}, true
@@ -334,7 +336,8 @@ func findPaymentFailure(s *subject) (step, bool) {
 	return findRelease(s)
 }
 
-// findCancellation finds the fact's release. If part of the benefit was paid before it, the fact waits for a refund.
+// findCancellation finds the fact's release. If part of the benefit was paid before that release, the fact waits for a
+// refund.
 func findCancellation(s *subject) (step, bool) {
 	st, ok := findRelease(s)
 	if ok && s.attempt.State.HoldsMoney() {

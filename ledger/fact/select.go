@@ -11,8 +11,8 @@ import (
 // Selection is the set of attempts that a fact applies to.
 type Selection struct {
 	Lines []Line
-	// Conflict describes both carts if the cart changed while the fact's payment was in flight. Lines then has only
-	// the holds that are in both.
+	// Conflict is set if the cart changed while the fact's payment was in flight, and describes the old and the new
+	// cart. Lines then has only the holds that are in both carts.
 	Conflict string
 	// Stake is the part of the paid cart that the conflict leaves unspent.
 	Stake Stake
@@ -24,7 +24,7 @@ type Stake struct {
 	Currency string
 }
 
-// add adds a positive amount, unless its currency differs from the first one added.
+// add adds amount to the stake. It ignores an amount that is not positive, or whose currency differs from the stake's.
 func (s *Stake) add(amount int64, currency string) {
 	if amount > 0 && (s.Currency == "" || s.Currency == currency) {
 		s.Amount, s.Currency = s.Amount+amount, currency
@@ -65,8 +65,8 @@ func (v *View) Select(f *Row) Selection {
 	return v.selectLatest(f)
 }
 
-// explicitAttempt returns the attempt that a fact names, or nil if the benefit does not have it. Clients send 1 by
-// default, so only a higher number is explicit.
+// explicitAttempt returns the attempt of res that the fact names explicitly, or nil. Clients send attempt 1 by default,
+// so only a higher number counts as explicit.
 func explicitAttempt(f *Row, res *ledger.Reservation) *ledger.Attempt {
 	if a := res.Attempt(f.Attempt); f.Attempt > 1 && tookEffect(a) {
 		return a
@@ -74,7 +74,7 @@ func explicitAttempt(f *Row, res *ledger.Reservation) *ledger.Attempt {
 	return nil
 }
 
-// attemptWithReceipt returns the attempt on which a fact's own command has a receipt, or nil.
+// attemptWithReceipt returns the attempt that has a receipt for one of ops under the fact's command ID, or nil.
 func attemptWithReceipt(f *Row, res *ledger.Reservation, ops ...ledger.Op) *ledger.Attempt {
 	for i := range res.Attempts {
 		s := subject{fact: f, attempt: &res.Attempts[i]}
@@ -95,8 +95,9 @@ func committedAttempt(f *Row, res *ledger.Reservation) *ledger.Attempt {
 	return nil
 }
 
-// spentBy is like committedAttempt, but also finds an attempt that was committed under another ID and then refunded. It
-// ignores attempts reserved after the fact arrived, which belong to another purchase.
+// spentBy returns the attempt that the payment f paid for, or nil. It is like committedAttempt, but also finds an
+// attempt that was committed under another ID and then refunded. It ignores attempts reserved after the fact arrived,
+// because those belong to another purchase.
 func (v *View) spentBy(f *Row, res *ledger.Reservation) *ledger.Attempt {
 	if a := committedAttempt(f, res); a != nil {
 		return a
@@ -116,7 +117,7 @@ func (v *View) spentBy(f *Row, res *ledger.Reservation) *ledger.Attempt {
 // holds.
 func (v *View) selectCart(f *Row, cart Cart) Selection {
 	var sel, removed, added Selection
-	replaced, undecided := false, false
+	replaced, addedUnpaid := false, false
 	for res := range v.benefits {
 		covered, cur := res.Attempt(cart.attempt(res.Key.Benefit)), v.current(res)
 		switch spent := committedAttempt(f, res); {
@@ -126,7 +127,7 @@ func (v *View) selectCart(f *Row, cart Cart) Selection {
 			sel.add(res, covered)
 		case covered == nil:
 			added.add(res, cur)
-			undecided = undecided || cur != nil && !cur.Paid()
+			addedUnpaid = addedUnpaid || cur != nil && !cur.Paid()
 		case cur == covered && cart.repriced(res.Key.Benefit, cur) && !v.ExcludesEdit(f, res.Key.Benefit, cur):
 			replaced = true
 		case cur == nil || cur == covered:
@@ -144,7 +145,7 @@ func (v *View) selectCart(f *Row, cart Cart) Selection {
 	}
 	swapped := len(removed.Lines) > 0 && len(added.Lines) > 0
 	switch {
-	case replaced, swapped && undecided:
+	case replaced, swapped && addedUnpaid:
 		v.conflict(f, cart, &sel)
 	case swapped: // the new benefits were already committed in place of the old ones
 		sel.Lines = append(sel.Lines, added.Lines...)
@@ -166,7 +167,7 @@ func (v *View) conflict(f *Row, paid Cart, sel *Selection) {
 	}
 }
 
-// selectPaid selects the attempts for a success without a recorded cart.
+// selectPaid selects the attempts for a successful payment that has no recorded cart.
 func (v *View) selectPaid(f *Row) (sel Selection) {
 	for res := range v.benefits {
 		a := v.spentBy(f, res)
@@ -184,9 +185,9 @@ func (v *View) selectPaid(f *Row) (sel Selection) {
 	return sel
 }
 
-// releasedWithOrder reports whether an attempt's release was part of cancelling the whole order rather than a cart
-// change. That is the case if no reserve came later, and the caller also released every benefit that was still
-// active.
+// releasedWithOrder reports whether attempt a was released because the whole order was cancelled, and not because the
+// cart changed. The order counts as cancelled if nothing was reserved after the release, and the caller also released
+// every other benefit that was still active.
 func (v *View) releasedWithOrder(a *ledger.Attempt) bool {
 	release := cmp.Or(a.Withdrawal(), firstAccepted(a, ledger.OpRelease))
 	if release == nil {
@@ -216,8 +217,8 @@ func (v *View) releasedWithOrder(a *ledger.Attempt) bool {
 	return true
 }
 
-// selectFailed selects the holds that a failed payment covered. A failure is reported only once no payment of the
-// order can succeed, so the selection includes the holds of the other failed payments.
+// selectFailed selects the holds that a failed payment covered. A failure is reported only once no payment of the order
+// can succeed. Earlier failures were therefore not reported, so the holds of those payments are selected too.
 func (v *View) selectFailed(f *Row, failed *Payment) (sel Selection) {
 	for res := range v.benefits {
 		sel.add(res, attemptWithReceipt(f, res, ledger.OpRelease))
@@ -231,7 +232,8 @@ func (v *View) selectFailed(f *Row, failed *Payment) (sel Selection) {
 	return sel
 }
 
-// selectLatest selects the attempt of each benefit that holds money, or else its last one.
+// selectLatest selects one attempt of each benefit: the one that the fact names, or else the one that holds money, or
+// else the last one. It also selects an attempt that the fact has already released.
 func (v *View) selectLatest(f *Row) (sel Selection) {
 	for res := range v.benefits {
 		sel.add(res, attemptWithReceipt(f, res, ledger.OpRelease))
@@ -244,7 +246,8 @@ func (v *View) selectLatest(f *Row) (sel Selection) {
 	return sel
 }
 
-// cartLines fills in the latest attempt for lines that name none, if their benefit was held with HoldOrder.
+// cartLines returns a copy of lines in which the default attempt, 1, is replaced by the benefit's latest attempt. It
+// changes only the lines of benefits that were held with HoldOrder.
 func (v *View) cartLines(lines []Line) []Line {
 	lines = slices.Clone(lines)
 	for i, l := range lines {
@@ -284,8 +287,8 @@ func (v *View) refundLines(f *Row) []Line {
 	return lines
 }
 
-// selectRefund selects the benefits of the refund that a fact without lines cancels. If that refund has not arrived,
-// it selects all benefits.
+// selectRefund handles a fact without lines that cancels a refund. It selects the benefits of that refund, or all
+// benefits if the refund has not arrived yet.
 func (v *View) selectRefund(f *Row) (sel Selection) {
 	for res := range v.benefits {
 		sel.add(res, attemptWithReceipt(f, res, ledger.OpReverse))

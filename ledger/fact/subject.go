@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// subject is one line of a fact together with the matching ledger state.
+// subject is the input of a rule's actions: one line of a fact, together with the ledger state of that line's benefit.
 type subject struct {
 	fact           *Row
 	line           Line
@@ -21,9 +21,10 @@ type subject struct {
 	cancelled      bool // the fact is a refund that is known to be cancelled
 	orderCancelled bool // an applied ORDER_CANCELLED covers the line
 	refunded       bool // the payment was fully refunded before anything was committed
-	skipped        bool // the fact cancels a refund that was applied without a command
+	skipped        bool // the fact cancels a registered refund that may have had nothing to reverse
 	inCart         bool // the benefit was held with HoldOrder
-	// coveredBy is another payment, open or succeeded, that covers the hold.
+	// coveredBy is the ID of another payment, open or succeeded, whose cart includes the hold. It is empty if there is
+	// none.
 	coveredBy string
 	// unattributed is the amount committed without a payment ID, less the part already matched to other payments.
 	unattributed int64
@@ -62,9 +63,9 @@ func (p *planner) subject(f *Row, l Line) *subject {
 	return s
 }
 
-// unattributed returns the committed amount of a line that no payment accounts for. It adds up commits and reclaims
-// without an ID and increases without a payment's ID, and subtracts the other payments that were matched to those
-// commits.
+// unattributed returns how much of the attempt's committed amount no payment accounts for yet. It first adds up the
+// amounts that were spent without a payment ID, by a commit, a reclaim or an increase. It then subtracts the amounts of
+// other applied payments that have no commit of their own, because they were matched to that spending.
 func (p *planner) unattributed(s *subject) int64 {
 	sum := int64(0)
 	for i := range s.attempt.Receipts {
@@ -93,8 +94,8 @@ func (p *planner) unattributed(s *subject) int64 {
 	return sum
 }
 
-// step is the decision for one line: send a command, wait, or fail permanently. If none of these is set, the line is
-// done.
+// step is the decision for one line of a fact: send a command, wait, or fail permanently. If send is nil and both wait
+// and permanent are false, the line is done.
 type step struct {
 	send            *ledger.Command
 	wait, permanent bool
@@ -131,7 +132,7 @@ func (p *planner) step(s *subject, r *rule) step {
 	switch {
 	case rej == nil:
 	case rej.Code == ledger.RefundExceedsCommit && s.cancelled:
-		st.send = s.void(ledger.OpReverse) // the refund is cancelled and would never fit
+		st.send = s.void(ledger.OpReverse) // void the refund: it was cancelled, and it exceeds the spent amount
 		rej = p.view.Refused[KeyOf(st.send)]
 	case rej.Code == ledger.OverCommitRefused && s.fact.Kind == PaymentSucceeded:
 		// Commit as much as possible. The next plan sees the different amount and moves the fact to state EXCEPTION.
@@ -163,8 +164,9 @@ func (s *subject) currency() string {
 // money formats an amount in the line's currency.
 func (s *subject) money(minor int64) string { return money.Text(minor, s.currency()) }
 
-// id returns the ID for the fact's command. It is the payment or refund ID if there is one, so that the command
-// deduplicates with the caller's own. Refunds and reclaims of a charge have no ID. Other commands use CommandID.
+// id returns the operation ID for the fact's command op. It is the payment or refund ID if there is one, so that the
+// ledger recognizes a duplicate if the caller sends the same command directly. Refunds and reclaims of a charge have no
+// ID. Other commands use CommandID.
 func (s *subject) id(op ledger.Op) string {
 	switch op {
 	case ledger.OpRefund, ledger.OpReclaimCharge:
@@ -196,8 +198,8 @@ func (s *subject) command(op ledger.Op) *ledger.Command {
 		ID: s.id(op), Correlation: s.fact.Correlation, By: ledger.Caller{Person: s.fact.By},
 	}
 	if s.fact.Source == SourcePayment && op.Approvable() {
-		// The user who reported the result need not be the one who requested the refund. Naming them as the sender would
-		// let the requester approve it alone.
+		// The user who reported the refund's result need not be the user who requested the refund. If the reporter were
+		// recorded as the sender, the requester would count as a second person and could approve their own refund.
 		c.By = ledger.Caller{}
 	}
 	if op == ledger.OpReverse || op == ledger.OpCommit || op == ledger.OpReclaim {
@@ -213,7 +215,7 @@ func (s *subject) command(op ledger.Op) *ledger.Command {
 	return c
 }
 
-// void returns a Resolve that prevents the fact's op command from ever taking effect.
+// void returns a Resolve command that prevents the fact's command op from ever taking effect.
 func (s *subject) void(op ledger.Op) *ledger.Command {
 	c := s.command(op)
 	c.Op, c.Target, c.Amount, c.Partial = ledger.OpResolve, op, 0, false

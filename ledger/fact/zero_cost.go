@@ -3,7 +3,7 @@ package fact
 import "github.com/coffer-ledger/coffer/ledger"
 
 // awaitRefund handles a benefit that is spent although its order was cancelled. The fact waits for the refund, with the
-// given reason. A zero-cost benefit never receives a refund, so the fact reverses it directly.
+// given reason. A zero-cost benefit never receives a refund, so in that case the fact sends the reversal itself.
 func (s *subject) awaitRefund(st step, reason string) step {
 	if !s.attempt.ZeroCost() || !s.attempt.Paid() {
 		st.wait, st.reason = true, s.name()+reason
@@ -11,7 +11,9 @@ func (s *subject) awaitRefund(st step, reason string) step {
 	}
 	c := s.command(ledger.OpReverse)
 	c.ID, c.Amount, c.ZeroCost = CommandID(s.fact.ID), 0, true
-	if rc, _ := s.receipt(c.Op, c.ID); rc == nil { // an existing receipt means that an operator reinstated or voided the reversal
+	// Send the reversal only once. If it has a receipt and the benefit is still spent, an operator has reinstated or
+	// voided it.
+	if rc, _ := s.receipt(c.Op, c.ID); rc == nil {
 		st.send = c
 	}
 	return st

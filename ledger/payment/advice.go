@@ -27,8 +27,8 @@ func digitCount(amount int64) int {
 	return n
 }
 
-// Past returns the payment as a historical sample. It returns false unless the payment was unknown and then succeeded
-// or failed.
+// Past returns the payment as a historical sample. It returns false unless the payment's outcome was unknown for a time
+// and the payment then succeeded or failed.
 func (p *Payment) Past() (Past, bool) {
 	if p.Lost.IsZero() || p.Settled.IsZero() || p.State == Closed {
 		return Past{}, false
@@ -41,12 +41,13 @@ type Advice struct {
 	// Rate is the success rate, Low and High bound its 95% confidence interval, and Count is the sample size.
 	Rate, Low, High float64
 	Count           int
-	// Like names the properties that the sample shares with the payment.
+	// Like names the properties that the sampled payments have in common with this payment, such as "channel and code".
 	Like string
 }
 
-// Advise estimates the success rate of the payment described by target, from past payments that were unknown for at
-// least as long. It uses the most specific group that has at least MinSamples samples.
+// Advise estimates the probability that the payment described by target succeeded, from past payments that were unknown
+// for at least as long. It prefers past payments with the same code and a similar amount, then those with the same
+// code, and finally uses all of them. It takes the first of these groups that has at least MinSamples samples.
 func Advise(past []Past, target Past) Advice {
 	var a Advice
 	for _, group := range []struct {
@@ -96,7 +97,7 @@ type Calibration struct {
 	Brier, Plain float64
 }
 
-// Calibrate backtests Advise on past, which must be ordered oldest first.
+// Calibrate backtests Advise on the given samples, which must be ordered oldest first.
 func Calibrate(past []Past) Calibration {
 	var c Calibration
 	succeeded := 0

@@ -24,13 +24,13 @@ type Backlog struct {
 	// Order and Currency are empty until the payment is registered.
 	Order, Currency string
 	Notices         []Notice
-	// Overflow is set if a notice arrived when the backlog was full. The case then stays open until an operator
-	// closes it.
+	// Overflow is set if a notice arrived when the backlog was full. The backlog's review case then stays open until an
+	// operator closes it.
 	Overflow bool
 }
 
-// Early reports whether rej means only that the notice arrived too early. p is nil if the payment is not registered. A
-// refund of a failed payment is invalid rather than early.
+// Early reports whether the notice was rejected with rej only because it arrived too early, so that it can be applied
+// later. The payment p is nil if it is not registered. A refund of a failed payment is invalid, not early.
 func (n Notice) Early(p *Payment, rej *ledger.Rejection) bool {
 	switch {
 	case n.Report != nil:
@@ -85,7 +85,8 @@ func (backlog *Backlog) Add(p *Payment, n Notice) (changed bool, rej *ledger.Rej
 	return true, nil
 }
 
-// Drain applies to c all notices that can now be applied, and removes them from the backlog.
+// Drain applies every notice that has become applicable to the payment in c, and removes those notices from the
+// backlog.
 func (v *View) Drain(c *Change, backlog *Backlog) {
 	backlog.Order, backlog.Currency, backlog.Notices = c.Payment.Order, c.Payment.Currency, slices.Clone(backlog.Notices)
 	view := *v

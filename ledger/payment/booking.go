@@ -38,8 +38,8 @@ type Booked struct {
 	Amount int64
 }
 
-// Bookings applies several bookings of one payment as a unit, and returns the result of each and the combined change.
-// Only the final state counts: for example, a chargeback followed by its reversal opens no case.
+// Bookings applies several bookings of one payment as a unit. It returns the result of each booking and the combined
+// change. Only the final state counts: for example, a chargeback followed by its reversal opens no case.
 func (v *View) Bookings(p *Payment, channel string, all []Booking) (changes []Change, rejections []*ledger.Rejection, total Change) {
 	changes, rejections = make([]Change, len(all)), make([]*ledger.Rejection, len(all))
 	total = Change{Payment: *p, Replayed: true}
@@ -63,7 +63,8 @@ func (v *View) Bookings(p *Payment, channel string, all []Booking) (changes []Ch
 	return changes, rejections, total
 }
 
-// bookingOrder returns the indexes of bookings by day, with the payment's own charge first.
+// bookingOrder returns the indexes of the bookings in the order in which to apply them: by day, except that the credit
+// for the payment itself comes first.
 func (p *Payment) bookingOrder(all []Booking) []int {
 	order := make([]int, len(all))
 	for i := range order {
@@ -128,7 +129,7 @@ func (v *View) postBooking(p *Payment, booking Booked, report *Report) {
 		if p.countBooked(p.Amount) > 1 {
 			paymentReport.Ref = "" // a reversal or a second charge does not replace the payment's reference
 		}
-		if e.standing != Contrary { // Cases detects a contradicting booking in p.Booked
+		if e.standing != Contrary { // a contradicting booking is only recorded; Cases reports it
 			v.apply(p, nil, e, &paymentReport)
 		}
 	}
@@ -142,8 +143,8 @@ func (v *View) postBooking(p *Payment, booking Booked, report *Report) {
 }
 
 // maxBackdating returns how long before a payment's start its booking may be dated. An older booking probably belongs
-// to another payment with the same ID. A channel without regular statements allows a year, so that historical data can
-// be imported.
+// to another payment with the same ID. For a channel without regular statements, the limit is a year, so that
+// historical data can be imported.
 func (c *Channel) maxBackdating() time.Duration {
 	if c.Statements {
 		return max(c.Within, DefaultWithin)
@@ -162,8 +163,9 @@ func (p *Payment) bookingIndex(booking Booking) int {
 	return slices.IndexFunc(p.Booked, func(o Booked) bool { return o.ID == id })
 }
 
-// hasBooking reports whether k is already recorded. A booking without a reference also counts as recorded if at least
-// k.Occurrence otherwise identical bookings have a reference.
+// hasBooking reports whether the booking is already recorded. One statement may list a booking with a reference and
+// another without. The nth occurrence of a booking without a reference therefore also counts as recorded if at least n
+// otherwise identical bookings were recorded with references.
 func (p *Payment) hasBooking(booking Booking) bool {
 	if recorded := p.bookingIndex(booking) >= 0; recorded || p.hasDistinctRef(booking) {
 		return recorded
@@ -177,7 +179,8 @@ func (p *Payment) hasBooking(booking Booking) bool {
 	return int(max(booking.Occurrence, 1)) <= len(referenced)
 }
 
-// findUnreferenced returns the index of the same booking recorded without an identifying reference, or -1.
+// findUnreferenced looks for an earlier record of this booking, from a statement that gave it no distinct reference. It
+// returns the record's index in p.Booked, or -1.
 func (p *Payment) findUnreferenced(booking Booking) int {
 	if !p.hasDistinctRef(booking) {
 		return -1
@@ -197,8 +200,8 @@ func (p *Payment) findUnreferenced(booking Booking) int {
 	return -1
 }
 
-// recordUnapplied records a reported amount that cannot be applied. Its case stays open until an operator settles the
-// payment.
+// recordUnapplied records a reported amount that cannot be applied. This raises a case, which stays open until an
+// operator settles the payment.
 func (p *Payment) recordUnapplied(now time.Time, amount int64, r Report) {
 	r.Amount, r.Standing = amount, Contrary
 	p.recordReport(now, r)
@@ -238,7 +241,8 @@ func (p *Payment) countBooked(amount int64) (n int) {
 	return n
 }
 
-// extraCredits returns the number of credits of amount, not counting the payment itself.
+// extraCredits returns the number of booked credits of the given amount, not counting the credit for the payment
+// itself.
 func (p *Payment) extraCredits(amount int64) int {
 	n := p.countBooked(amount)
 	if amount == p.Amount && p.State == Succeeded {
@@ -247,9 +251,9 @@ func (p *Payment) extraCredits(amount int64) int {
 	return max(0, n)
 }
 
-// Missing records that a payment is absent from the statements that cover its booking window. An open payment fails if
-// the channel is configured to send statements. For a succeeded payment, a case stays open until a statement includes
-// it.
+// Missing records that a payment is absent from the statements that cover its booking window. If the payment is still
+// open and the channel is configured to send statements, the payment fails. If the payment has succeeded, it gets a
+// case, which stays open until a statement includes the payment.
 func (v *View) Missing(p *Payment) Change {
 	switch {
 	case len(p.Booked) > 0 || p.Absent:

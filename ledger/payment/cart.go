@@ -2,7 +2,8 @@ package payment
 
 import "github.com/coffer-ledger/coffer/ledger/fact"
 
-// Summaries converts an order's payments for fact planning. carts holds their recorded carts by payment ID.
+// Summaries converts an order's payments to the form that the fact planner uses. The map carts holds their recorded
+// carts by payment ID.
 func Summaries(all []Payment, carts map[string]fact.Cart) []fact.Payment {
 	out := make([]fact.Payment, len(all))
 	for i := range all {

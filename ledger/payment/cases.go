@@ -108,7 +108,8 @@ func (f *caseFinder) checkConsistency(all []Payment) {
 	}
 }
 
-// addUnlessAccepted adds a case unless an operator has accepted it or checkContradiction has already added it.
+// addUnlessAccepted adds a case, unless an operator has accepted the same case or the payment already has a case of
+// this kind.
 func (f *caseFinder) addUnlessAccepted(kind casefile.Kind, amount int64, format string, args ...any) {
 	known := slices.ContainsFunc(f.out, func(c casefile.Case) bool { return c.Kind == kind && c.Subject == f.ID })
 	if !known && !slices.Contains(f.Accepted, Accepted{kind, amount}) {
@@ -126,8 +127,8 @@ func (p *Payment) accept(v *View) {
 	}
 }
 
-// earlierDuplicate returns an earlier payment that paid the same part as p, or that paid the order with a different number
-// of parts. It returns nil if there is none.
+// earlierDuplicate returns an earlier payment that p duplicates, or nil. Two payments are duplicates if they pay the
+// same part of the order, or if they disagree on the number of parts. Fully refunded payments are ignored.
 func earlierDuplicate(all []Payment, p *Payment) *Payment {
 	if p.Unrefunded() == 0 {
 		return nil

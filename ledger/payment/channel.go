@@ -31,11 +31,12 @@ func DefaultLadder() []time.Duration {
 // Channel holds the settings of a payment channel. An unconfigured channel has the defaults and cannot be queried.
 type Channel struct {
 	Tenant, Name string
-	// Idempotent is set if the channel charges once for a payment resent with the same ID.
+	// Idempotent is set if the channel charges the customer only once when a payment is resent with the same ID.
 	Idempotent bool
 	// Statements is set if the channel sends statements.
 	Statements bool
-	// Ladder is the status query schedule, as increasing offsets from its start.
+	// Ladder is the schedule of status queries, as increasing offsets from the time a payment was sent or became
+	// unknown.
 	Ladder []time.Duration
 	// Window is the grace period after a payment's start during which a "not found" response is inconclusive. Zero
 	// means that such a response is always inconclusive.
@@ -44,14 +45,14 @@ type Channel struct {
 	NotPaidAfter time.Duration
 	// Within is the booking window: the maximum delay from a payment's start to its booking in a statement.
 	Within time.Duration
-	// TakeLate accepts a success reported after a failure, without manual review.
+	// TakeLate, if set, accepts a success that is reported after a failure, without manual review.
 	TakeLate bool
 	// Paused suspends status queries, such as during maintenance.
 	Paused bool
 	// URL is the endpoint for status queries, which are signed with KeyID and Secret. Insecure allows http.
 	URL, KeyID, Secret string
 	Insecure           bool
-	// Queue, an alternative to URL, receives status queries as tasks.
+	// Queue is the name of a work queue that receives the status queries as tasks. It is an alternative to URL.
 	Queue string
 	// Rate is the maximum number of status queries per second.
 	Rate    uint32
@@ -79,7 +80,8 @@ func (c *Channel) querySchedule() []time.Duration {
 	return c.Ladder
 }
 
-// due returns the time of the query with the given index, from 0. Queries past the end of the schedule are daily.
+// due returns the time of the query with index step, counted from 0, in a schedule that started at the given time.
+// Queries past the end of the schedule are daily.
 func (c *Channel) due(since time.Time, step uint32) time.Time {
 	schedule := c.querySchedule()
 	if int(step) < len(schedule) {

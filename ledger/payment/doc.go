@@ -5,9 +5,15 @@
 // response. Further reports come from status queries, statements and operators. A settled payment produces facts,
 // which commit or release the order's benefits. A timeout makes a payment UNKNOWN, never FAILED.
 //
-// The tables show the effect of a report on a payment and on a refund. A state name is the new state. "=" agrees with
-// the current state, "-" is inconclusive, "late" is recorded but not applied, and "case" is like "late" but opens a
-// case:
+// The tables show the effect of a report on a payment and on a refund. Each row is a current state and each column a
+// reported result. A cell holds the new state, or one of these:
+//
+//	=     the report agrees with the current state
+//	-     the report is inconclusive
+//	late  the report is recorded but not applied
+//	case  like late, but the report also opens a case
+//
+// The first table is for payments, and the second for refunds:
 //
 //	payment     accepted    succeeded  failed  unknown  not_found  nothing  closed
 //	CREATED     PROCESSING  SUCCEEDED  FAILED  UNKNOWN  -          -        CLOSED
@@ -24,13 +30,15 @@
 //	FAILED      late        SUCCEEDED  =       late     =          -        =
 //	CLOSED      late        SUCCEEDED  =       late     =          -        =
 //
+// Two results are subject to further conditions:
+//
 //	not_found   is inconclusive until the channel's not-found window has passed
 //	succeeded   opens a case if the amount differs; after a failure it is applied only if the
 //	            channel's late_success setting or an operator accepts it
 //
-// If a refund fails after it had succeeded, its benefit refunds are reinstated and the money can be refunded under a
-// new ID. The status of a succeeded payment reflects its refunds: REFUNDING, REFUND_UNKNOWN, REFUNDED, or REVOKED
-// after a chargeback.
+// If a refund fails after it had succeeded, the benefit amounts that it refunded are spent again, and the money can be
+// refunded under a new ID. The status of a succeeded payment reflects its refunds: REFUNDING, REFUND_UNKNOWN, REFUNDED,
+// or REVOKED after a chargeback.
 //
 // A payment's statement bookings are stored as a list of credits and debits, so the result does not depend on their
 // order ([View.Booking]). A debit counts as a refund unless it reverses an extra credit.
@@ -40,5 +48,5 @@
 // queries continue daily.
 //
 // Facts and cases are derived from state by [Payment.Facts] and [Cases], so no code path can forget one. Code that
-// writes a payment also writes the difference between their results before and after.
+// writes a payment calls both functions before and after the change, and stores the differences.
 package payment

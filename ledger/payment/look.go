@@ -21,7 +21,7 @@ type Question struct {
 	Number uint32 `json:"number"`
 }
 
-// Answer is an endpoint's response to a Question. Any other response is inconclusive.
+// Answer is an endpoint's response to a Question. A response that is not a valid Answer is inconclusive.
 type Answer struct {
 	// Result is accepted, succeeded, failed or not_found.
 	Result    string `json:"result"`
@@ -45,8 +45,8 @@ func (a *Answer) Report(refund string) (Report, error) {
 	return Report{}, fmt.Errorf("the result is %.40q (allowed: accepted, succeeded, failed, not_found)", a.Result)
 }
 
-// schedule sets the time of the next status check. restart resets the query schedule, for a payment or refund that
-// was just sent or became unknown.
+// schedule sets the time of the next status check. If restart is set, the query schedule starts over, as it must when a
+// payment or refund was just sent or became unknown.
 func (p *Payment) schedule(v *View, restart bool) {
 	switch {
 	case !p.hasOpenTransfer():
@@ -66,8 +66,9 @@ func (p *Payment) scheduleExhausted(v *View) bool {
 	return overdue(&p.Transfer) || slices.ContainsFunc(p.Refunds, func(r Refund) bool { return overdue(&r.Transfer) })
 }
 
-// CheckStatus runs a payment's status check if it is due. It marks the payment and its in-flight refunds as unknown,
-// and returns a status query for each open one. Several missed checks result in a single query.
+// CheckStatus runs a payment's status check if it is due. It marks the payment and its refunds as unknown if they are
+// still in flight, and returns a status query for each of them that has no outcome yet. Several missed checks result in
+// a single query.
 func (v *View) CheckStatus(p *Payment) Change {
 	if p.Due.IsZero() || v.Now.Before(p.Due) {
 		return Change{Payment: *p, Replayed: true}
@@ -122,8 +123,8 @@ func (v *View) Postpone(p *Payment, d time.Duration) Change {
 	return Change{Payment: next}
 }
 
-// ResetDue makes a payment's status check due now, to recover from a clock that ran ahead. It also moves correctly
-// scheduled checks, which costs only an extra query.
+// ResetDue makes a payment's status check due now. It is used to recover after a clock ran ahead and scheduled checks
+// too far in the future. A correctly scheduled check is brought forward too, which costs only an extra query.
 func (v *View) ResetDue(p *Payment) Change {
 	if p.Due.IsZero() || !p.Due.After(v.Now) {
 		return Change{Payment: *p, Replayed: true}

@@ -7,9 +7,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// This file matches statement debits with the refunds and chargebacks that the merchant reports, so that each counts
-// once. It matches by refund ID or channel reference, and otherwise by amount. Matching by amount can be wrong, but a
-// later statement corrects a wrong match, whereas nothing would correct a refund that was counted twice.
+// This file matches statement debits with the refunds and chargebacks that the merchant reports, so that each is
+// counted only once. It matches by refund ID or channel reference, and otherwise by amount. A match by amount can be
+// wrong, but it is better than no match: a later statement corrects a wrong match, whereas nothing would correct a
+// refund that was counted twice.
 
 // placeholderPrefix starts the IDs of placeholders: refunds known only from a statement.
 const placeholderPrefix = "statement:"
@@ -24,11 +25,11 @@ func (p *Payment) namedPlaceholderID(refund string) string {
 	return fmt.Sprintf("%s%016x", placeholderPrefix, ledger.Hash64(0, p.ID, refund))
 }
 
-// references returns the channel references of the payment itself: from statements if booked is set, and otherwise
-// from all other sources.
-func (p *Payment) references(booked bool) (refs []string) {
+// references returns the channel references reported for the payment itself, not for its refunds. If fromStatements is
+// set, it returns those found in statements, and otherwise those from all other sources.
+func (p *Payment) references(fromStatements bool) (refs []string) {
 	for i := range p.Reports {
-		if r := &p.Reports[i]; r.Refund == "" && r.Ref != "" && (r.Source == ByStatement) == booked {
+		if r := &p.Reports[i]; r.Refund == "" && r.Ref != "" && (r.Source == ByStatement) == fromStatements {
 			refs = append(refs, r.Ref)
 		}
 	}
@@ -39,8 +40,9 @@ func (p *Payment) isPaymentReference(ref string) bool {
 	return slices.ContainsFunc(p.Reports, func(r Report) bool { return r.Refund == "" && r.Ref == ref })
 }
 
-// provesDistinct reports whether a statement's reference and a reported reference identify different refunds. It
-// returns false if the two sources also use different references for the payment itself, as a bank and a gateway do.
+// provesDistinct reports whether a reference from a statement (booked) and a reference from another source (reported)
+// prove that two refunds are different. Unequal references prove nothing if the two sources also use different
+// references for the payment itself, as a bank and a gateway do.
 func (p *Payment) provesDistinct(booked, reported string) bool {
 	if booked == "" || reported == "" || booked == reported || p.isPaymentReference(booked) || p.isPaymentReference(reported) {
 		return false
@@ -88,8 +90,8 @@ func (p *Payment) refundForDebit(amount int64, report *Report) *Refund {
 	})
 }
 
-// unreversed returns the number of debits of amount that no credit cancels, and the number of booked refunds of that
-// amount.
+// unreversed counts two things for the given amount: the debits that no credit cancels, and the refunds that are marked
+// as booked. The two counts are equal once the payment is reconciled.
 func (p *Payment) unreversed(amount int64) (debits, refunds int) {
 	for i := range p.Refunds {
 		if p.Refunds[i].Booked && p.Refunds[i].Amount == amount {
@@ -99,8 +101,8 @@ func (p *Payment) unreversed(amount int64) (debits, refunds int) {
 	return max(0, p.countBooked(-amount)-p.extraCredits(amount)), refunds
 }
 
-// reconcile matches each debit with a refund, unless a credit of the same amount cancels the debit. Such pairs arise
-// from a returned double charge, a bounced refund or a won dispute.
+// reconcile matches each debit with a refund, unless a credit of the same amount cancels the debit. A debit and a
+// credit cancel out when a double charge is returned, a refund bounces or the merchant wins a dispute.
 func (v *View) reconcile(p *Payment, report *Report) {
 	if p.State != Succeeded {
 		return
@@ -117,8 +119,8 @@ func (v *View) reconcile(p *Payment, report *Report) {
 	}
 }
 
-// matchEarlierReversal handles a debit whose reversing credit was imported first. It marks the matching chargeback as
-// booked, so that reconcile then reverses it as if the bookings had arrived in order.
+// matchEarlierReversal handles a chargeback's debit that is imported after the credit that reverses it. It marks the
+// chargeback as booked, so that reconcile then reverses the chargeback as if the bookings had arrived in order.
 func (v *View) matchEarlierReversal(p *Payment, amount int64, report *Report) {
 	if want, have := p.unreversed(amount); want == have {
 		if r := p.refundForDebit(amount, report); r != nil && r.Taken {
@@ -199,8 +201,8 @@ func (p *Payment) placeholderFor(r *Return) *Refund {
 	return nil
 }
 
-// rematch reassigns a refund's booking if report r shows that the booking belongs to another refund. It may append to
-// p.Refunds.
+// rematch corrects a wrong match. If report r shows that the debit matched with this refund belongs to another refund,
+// rematch moves the debit there. It may append to p.Refunds, which invalidates pointers into that slice.
 func (v *View) rematch(p *Payment, refund *Refund, r *Report) {
 	named := p.namedPlaceholderID(refund.ID)
 	reported := func(match func(Report) bool) bool { return slices.ContainsFunc(p.Reports, match) }
@@ -211,8 +213,8 @@ func (v *View) rematch(p *Payment, refund *Refund, r *Report) {
 	if reported(func(o Report) bool { return o.Source == ByStatement && o.Ref == refund.Ref }) {
 		bookedRef = refund.Ref
 	}
-	// If a refund replaced a placeholder and then fails without a reported success, the placeholder was a different
-	// refund.
+	// The refund may have taken over the debit of a placeholder when it was registered. If it now fails without ever
+	// having been reported as successful, that debit must belong to a different refund.
 	differentRefund := !refund.Taken && r.Result == ResultFailed &&
 		!reported(func(o Report) bool { return o.Refund == refund.ID && o.Result == ResultSucceeded })
 	if !differentRefund && !p.provesDistinct(bookedRef, r.Ref) {

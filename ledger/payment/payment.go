@@ -43,7 +43,7 @@ type Request struct {
 	Channel  string
 	// Supersedes is the ID of an earlier payment of the same part whose outcome is unknown.
 	Supersedes string
-	// Waits defers sending: it is set if the payment still requires customer action.
+	// Waits is set if the payment has not been sent to the channel yet, because it still requires customer action.
 	Waits       bool
 	Correlation string
 }
@@ -77,7 +77,7 @@ type Refund struct {
 	Amount int64
 	// Taken is set for a chargeback.
 	Taken bool
-	// Lines lists the benefit amounts that are refunded with it.
+	// Lines lists the benefits, with their amounts, that are refunded together with the money.
 	Lines []fact.Line
 	// Undone is set if the refund failed after it had succeeded.
 	Undone bool
@@ -158,7 +158,8 @@ type Payment struct {
 	// statements that cover its booking window.
 	Booked []Booked
 	Absent bool
-	// Accepted lists reviewed cases, which stay closed while their amount is unchanged.
+	// Accepted lists the cases that an operator has accepted. Such a case is not raised again unless its amount
+	// changes.
 	Accepted []Accepted
 }
 
@@ -253,7 +254,7 @@ func (p *Payment) RefundedAmount() (sum int64) {
 	return sum
 }
 
-// Holds reports whether the payment is in flight or unknown, in which case the order's holds must not expire.
+// Holds reports whether the payment keeps the order's holds from expiring. It does so while it is in flight or unknown.
 func (p *Payment) Holds() bool { return p.State.open() }
 
 // hasOpenTransfer reports whether the payment or one of its refunds is open.

@@ -16,7 +16,7 @@ type Return struct {
 	Amount int64
 	// Taken is set for a chargeback, which the channel has already executed.
 	Taken bool
-	// Lines lists the benefit amounts to refund with it.
+	// Lines lists the benefits, with their amounts, to refund together with the money.
 	Lines []fact.Line
 }
 
@@ -43,8 +43,8 @@ func (r *Return) validate(attempt uint32) *ledger.Rejection {
 	return probe.Validate()
 }
 
-// Refund starts a refund or records a chargeback. A refund's outcome arrives through Report. Until then, its amount
-// cannot be refunded under another ID.
+// Refund starts a refund or records a chargeback. A refund's outcome arrives later, through Report. While the refund is
+// pending, its amount cannot be refunded again under another ID.
 func (v *View) Refund(p *Payment, r Return) (Change, *ledger.Rejection) {
 	if rej := r.validate(p.Attempt); rej != nil {
 		return Change{}, rej
@@ -57,7 +57,7 @@ func (v *View) Refund(p *Payment, r Return) (Change, *ledger.Rejection) {
 	}
 	next := p.clone()
 	for i := range v.All {
-		if v.All[i].refund(r.ID) != nil { // the ledger keys benefit refunds by ID, across payments
+		if v.All[i].refund(r.ID) != nil { // a refund ID must be unique across the order's payments
 			return Change{}, Conflict(r.ID, "payment_id")
 		}
 	}
@@ -107,8 +107,8 @@ func (p *Payment) checkRefund(r *Return) *ledger.Rejection {
 	return nil
 }
 
-// chargeback records a chargeback in next, the next version of p. It never rejects one: a chargeback that exceeds the
-// payment or does not fit in the row opens a case.
+// chargeback records a chargeback in next, which is a clone of p. A chargeback is never rejected, because the channel
+// has already executed it. If it exceeds the payment or does not fit in the row, it opens a case.
 func (v *View) chargeback(p *Payment, next Payment, r Return) Change {
 	r.Amount = cmp.Or(r.Amount, p.Unrefunded(), max(0, p.Amount-p.RefundedAmount()), p.Amount)
 	if !p.hasRoom(len(r.Lines)) {
@@ -125,7 +125,8 @@ func (v *View) chargeback(p *Payment, next Payment, r Return) Change {
 }
 
 const (
-	// maxLines bounds the total lines of a payment's refunds and chargebacks, so that it fits in one store value.
+	// maxLines bounds the total number of lines in a payment's refunds and chargebacks, so that the payment fits in one
+	// store value.
 	maxLines    = (MaxRefunds + 4) * MaxRefundLines
 	refundsFull = "the payment has no room for another chargeback"
 )

@@ -123,7 +123,7 @@ func (v *View) evaluate(p *Payment, refund *Refund, r *Report) effect {
 	return e
 }
 
-// apply applies a report's effect to the payment, or to refund if that is not nil.
+// apply applies the effect e of report r. It changes the given refund, or the payment itself if refund is nil.
 func (v *View) apply(p *Payment, refund *Refund, e effect, r *Report) {
 	t := &p.Transfer
 	if refund != nil {
@@ -187,7 +187,7 @@ func (v *View) updateFacts(p *Payment) {
 }
 
 // recordReport stores a report, or counts it if it is a duplicate. If the list is full, it evicts the oldest report
-// that changed nothing, or else the oldest.
+// that did not change the state or, if there is no such report, the oldest of all.
 func (p *Payment) recordReport(now time.Time, r Report) {
 	r.At, r.Last, r.Count = now, now, 1
 	for i := range p.Reports {

@@ -63,9 +63,9 @@ func (s *Statement) Cases() []casefile.Case {
 // Day returns the start of t's day in UTC.
 func Day(t time.Time) time.Time { return t.UTC().Truncate(24 * time.Hour) }
 
-// Covered reports whether statements cover a payment's whole booking window. The window runs from the day before start,
-// to allow for time zones, until start plus within. A statement with unresolved unmatched bookings does not count,
-// because one of them may be the payment.
+// Covered reports whether statements cover the whole booking window of a payment that started at the given time. The
+// window begins one day earlier, to allow for time zones, and ends at start.Add(within). A statement with unresolved
+// unmatched bookings does not count, because one of those bookings may be the payment.
 func Covered(all []Statement, start time.Time, within time.Duration) bool {
 	for d, last := Day(start).AddDate(0, 0, -1), Day(start.Add(within)); !d.After(last); d = d.AddDate(0, 0, 1) {
 		if !slices.ContainsFunc(all, func(s Statement) bool { return len(s.Cases()) == 0 && !d.Before(s.From) && !d.After(s.To) }) {
