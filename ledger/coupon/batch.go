@@ -11,7 +11,7 @@ import (
 
 // Bounds of batches.
 const (
-	// MaxBatchCodes is the maximum number of codes in a batch, and MaxUploadRows of rows in one call.
+	// MaxBatchCodes is the maximum number of codes in a batch. MaxUploadRows is the maximum number of rows per call.
 	MaxBatchCodes = 100_000_000
 	MaxUploadRows = 1000
 	// UploadTimeout is how long an incomplete upload may be idle before its batch is cancelled.
@@ -65,13 +65,14 @@ type Batch struct {
 	Uploaded, Done, Revoked int64
 	// Cursor is the ID of the last code that the current pass over the batch has processed.
 	Cursor string
-	// Due is the time of the next step, or zero if there is none.
+	// Due is when the batch must be processed next, or zero if no work remains.
 	Created, Due, Ended time.Time
 	// Reason is why the batch was cancelled or failed.
 	Reason string
 }
 
-// Row is an uploaded row. An import has a code and optionally a customer, and an issue has only a customer.
+// Row is a row of an uploaded list. In an Import batch, it has a code and optionally a customer. In an Issue batch, it
+// has only a customer.
 type Row struct {
 	Text, Customer string
 	// Line identifies the row in errors.
@@ -98,7 +99,8 @@ func (s *BatchSpec) ParsedPattern() Pattern {
 	return p
 }
 
-// CheckRows validates uploaded rows and rejects duplicates among them. offset is the number of rows that precede them.
+// CheckRows validates uploaded rows and rejects duplicates among them. The argument offset is the number of rows
+// uploaded earlier.
 func (s *BatchSpec) CheckRows(offset int64, rows []Row) *ledger.Rejection {
 	switch n := int64(len(rows)); {
 	case s.Kind == Generate:
@@ -117,8 +119,8 @@ func (s *BatchSpec) CheckRows(offset int64, rows []Row) *ledger.Rejection {
 	return nil
 }
 
-// RowSet detects duplicate rows. It maps the canonical codes of an import, or the customers of an issue, to their line
-// numbers.
+// RowSet detects duplicate rows. It maps each row's identity to its line number. The identity is the canonical code in
+// an Import batch, and the customer in an Issue batch.
 type RowSet map[string]uint32
 
 // Add validates a row and rejects it if it repeats an earlier one.
@@ -156,8 +158,8 @@ func (r Row) Repeats(kind BatchKind, line uint32) *ledger.Rejection {
 	return rej
 }
 
-// Start returns a new batch for a normalized spec. If existing is not nil, it returns a copy of that batch, or a
-// conflict if the specs differ.
+// Start returns a new batch for a normalized spec. The argument existing is the stored batch with the same ID, or nil.
+// If there is such a batch, Start returns a copy of it, or a conflict if the specs differ.
 func Start(now time.Time, s *BatchSpec, b *ledger.Budget, existing *Batch) (*Batch, *ledger.Rejection) {
 	if existing == nil {
 		batch := &Batch{BatchSpec: *s, Created: now}
@@ -185,8 +187,8 @@ func (b *Batch) Conflict(fields ...string) *ledger.Rejection {
 	}
 }
 
-// CheckUpload checks n rows at offset. It reports whether they were already received, and rejects them if the batch is
-// cancelled or they do not continue the upload.
+// CheckUpload checks an upload of n rows at the given offset, and reports whether the rows were already received. It
+// rejects the upload if the batch is cancelled, or if new rows do not directly follow those received so far.
 func (b *Batch) CheckUpload(offset, n int64) (received bool, rej *ledger.Rejection) {
 	switch {
 	case b.State == Cancelling || b.State == Cancelled:

@@ -58,10 +58,10 @@ type Terms struct {
 	ValidFor time.Duration
 	// Notice, if positive, is how long before the expiry the event code.expiring is published.
 	Notice time.Duration
-	// ClaimLimit is the maximum number of codes that one customer may claim from the budget's stock, including this
-	// one.
+	// ClaimLimit is the maximum number of codes that one customer may claim from the budget's stock. It is checked when
+	// this code is claimed, and this code counts towards it.
 	ClaimLimit int64
-	// Events enables events for the code being claimed, issued or expiring.
+	// Events enables publishing an event when the code is claimed, is issued or expires.
 	Events bool
 	// Payload is opaque data for the pricing engine.
 	Payload string
@@ -85,7 +85,7 @@ type Code struct {
 	Kind  Kind
 	State State
 	Terms
-	// Holder is the only customer who may redeem the code, or empty. Assigned is when it got its holder.
+	// Holder is the only customer who may redeem the code, or empty. Assigned is when the code was given to Holder.
 	Holder   string
 	Assigned time.Time
 	Claim    Claim
@@ -101,7 +101,8 @@ type Code struct {
 	Version uint64
 }
 
-// Masked returns the text of a shared code, and the last characters of any other.
+// Masked returns the code's text in a form that is safe to display: in full for a shared code, and otherwise only the
+// last characters.
 func (c *Code) Masked() string {
 	if c.Kind == Shared {
 		return c.Text

@@ -22,7 +22,8 @@ const (
 	NoteBatchFailed    = "code_batch.failed"
 )
 
-// Note returns a note about the code. Its subject is the code's ID and, after a space, its holder.
+// Note returns a note about the code. The note's subject is the code's ID, followed by a space and the holder if the
+// code has one.
 func (c *Code) Note(now time.Time, noteType string) *ledger.Noted {
 	return &ledger.Noted{Budget: c.Budget, What: noteType, About: strings.TrimSpace(c.ID + " " + c.Holder), At: now}
 }
@@ -41,7 +42,8 @@ func (r *ClaimRequest) Check() *ledger.Rejection {
 		ledger.CheckOptionalID("eligibility.rule_version", r.RuleVersion), checkSize("eligibility.inputs", r.Inputs, MaxInputsBytes))
 }
 
-// CheckClaimable rejects new claims on a budget that is frozen or can no longer pay. Claims may precede its start.
+// CheckClaimable rejects new claims on a budget that is frozen or can no longer pay. Codes may be claimed before the
+// budget's start time.
 func CheckClaimable(now time.Time, b *ledger.Budget) *ledger.Rejection {
 	if b.State == ledger.BudgetFrozen {
 		return &ledger.Rejection{
@@ -51,16 +53,16 @@ func CheckClaimable(now time.Time, b *ledger.Budget) *ledger.Rejection {
 	return checkBudget(now, b, Unique)
 }
 
-// Assign returns a copy of c, a code in stock, with the request's customer as its holder. earlier is the number of that
-// customer's earlier claims on the budget. c is nil if the stock is empty.
-func Assign(now time.Time, r *ClaimRequest, c *Code, earlier int) (*Code, *ledger.Rejection) {
+// Assign returns a copy of c with the request's customer as its holder. The code c is in stock, or nil if the stock is
+// empty. earlierClaims is the number of codes that the customer has already claimed from the budget.
+func Assign(now time.Time, r *ClaimRequest, c *Code, earlierClaims int) (*Code, *ledger.Rejection) {
 	if c == nil {
 		return nil, &ledger.Rejection{Code: ledger.OutOfStock, Field: "budget", Value: r.Budget.String(), Message: "has no codes in stock"}
 	}
-	if int64(earlier) >= c.ClaimLimit {
+	if int64(earlierClaims) >= c.ClaimLimit {
 		return nil, &ledger.Rejection{
 			Code: ledger.ClaimLimit, Field: "customer", Value: r.Customer, Limit: fmt.Sprintf("%d per customer", c.ClaimLimit),
-			Message: fmt.Sprintf("has already claimed %d of the codes of budget %s", earlier, r.Budget),
+			Message: fmt.Sprintf("has already claimed %d of the codes of budget %s", earlierClaims, r.Budget),
 		}
 	}
 	next := *c
@@ -68,8 +70,8 @@ func Assign(now time.Time, r *ClaimRequest, c *Code, earlier int) (*Code, *ledge
 	return &next, nil
 }
 
-// Revoke returns a revoked copy of c. used is its number of uses so far, which are not undone. A secret code that is
-// used up cannot be revoked.
+// Revoke returns a revoked copy of c. The argument used is the number of times c has been used; revoking does not undo
+// those uses. A secret code that is used up cannot be revoked.
 func Revoke(now time.Time, c Code, used int64, reason string) (*Code, *ledger.Rejection) {
 	r := &ledger.Rejection{Code: ledger.CodeIllegalState, Field: "code", Value: c.Masked(), State: c.StateAt(now).String()}
 	switch {

@@ -5,9 +5,9 @@
 //	                 generate ┘      │                             │
 //	                                 └────▶ EXPIRED or REVOKED ◀───┘
 //
-// A budget's stock consists of its codes in state IN_STOCK, which are batch codes without a holder. A reserve never
-// writes a code's row, so a redeemed code stays in that state until a claim encounters and skips it. A code that is
-// uploaded with a holder goes from PENDING to ACTIVE.
+// A budget's stock consists of its codes in state IN_STOCK, which are batch codes without a holder. Redeeming a code
+// does not write the code's row. A redeemed code therefore stays IN_STOCK until a later claim finds that it has been
+// used and skips it. A code that is uploaded with a holder goes from PENDING to ACTIVE.
 //
 // # Design decisions
 //
@@ -15,6 +15,6 @@
 //     spelling has the same ID, and the ID can appear in receipts and events without revealing the code.
 //   - An uploaded code is stored at once as PENDING, which reserves its text. A batch whose upload is complete therefore
 //     cannot fail on a duplicate, and an upload that is cancelled leaves nothing.
-//   - Other codes are never deleted, so an old code cannot be created again.
+//   - Only PENDING codes are ever deleted, so the text of an expired or revoked code cannot be reused.
 //   - At most half of a pattern's codes may be used, so a free code is found in two tries on average.
 package coupon

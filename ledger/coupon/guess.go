@@ -47,8 +47,8 @@ type Subject struct {
 	Hash uint64
 }
 
-// Subjects returns a subject for each of the command's attributes that the policy names. If there is none, the subject
-// is the command's order.
+// Subjects returns a subject for each of the command's attributes that the policy names. If the command has none of
+// those attributes, its order ID is the only subject.
 func (p GuessPolicy) Subjects(c *ledger.Command) (subjects []Subject) {
 	for name := range strings.SplitSeq(p.Attributes, ",") {
 		if value := ledger.AttributeValue(c.Attributes, name); value != "" {
@@ -67,8 +67,8 @@ type Guess struct {
 	At            time.Time
 }
 
-// Wait returns how long a subject must wait before it may present another code, or 0. guesses is ordered by time and
-// may include other subjects.
+// Wait returns how long a subject must wait before it may present another code, or 0. The guesses must be ordered by
+// time, and may include guesses of other subjects.
 func (p GuessPolicy) Wait(guesses []Guess, subject uint64, now time.Time) time.Duration {
 	n := 0
 	for _, g := range slices.Backward(guesses) {
@@ -82,8 +82,8 @@ func (p GuessPolicy) Wait(guesses []Guess, subject uint64, now time.Time) time.D
 	return 0
 }
 
-// Add returns guesses with a refused code added and expired guesses removed. A code counts once per subject, so a
-// retried request is not another guess.
+// Add records a refused code in the list of guesses, drops the expired guesses and returns the new list. A code counts
+// once per subject, so a retried request does not count as another guess.
 func (p GuessPolicy) Add(guesses []Guess, subject uint64, codeID string, now time.Time) (updated []Guess, changed bool) {
 	guess := Guess{Subject: subject, Code: ledger.Hash64(0, codeID), At: now}
 	for _, g := range guesses {

@@ -56,8 +56,8 @@ func (p Pattern) Capacity() int64 {
 	return combinations / 2
 }
 
-// CheckCapacity rejects a request for count more codes if the pattern has no room for them. taken is the number of
-// codes that already match it.
+// CheckCapacity rejects a request for count more codes if the pattern has no room for them. The argument taken is the
+// number of existing codes that match the pattern.
 func (p Pattern) CheckCapacity(taken, count int64) *ledger.Rejection {
 	room := p.Capacity()
 	if count <= room-taken {
@@ -75,6 +75,8 @@ func (p Pattern) Matches(text string) bool { return p.intersects(fold(text), fal
 // Overlaps reports whether both patterns can generate the same code.
 func (p Pattern) Overlaps(q Pattern) bool { return p.intersects(q.canonical, true) }
 
+// intersects reports whether p can generate the canonical code other or, if isPattern is set, any code that matches the
+// canonical pattern other.
 func (p Pattern) intersects(other string, isPattern bool) bool {
 	if len(other) != len(p.canonical) {
 		return false

@@ -13,19 +13,19 @@ func (c *Code) Refusal(cmd *ledger.Command, now time.Time) ledger.CodeReason {
 		return ledger.CodeUnknown
 	}
 	customer := ledger.AttributeValue(cmd.Attributes, ledger.CustomerAttribute)
-	held := cmd.Step != nil && cmd.Step.Continues != nil
+	replacesHold := cmd.Step != nil && cmd.Step.Continues != nil
 	switch state := c.StateAt(now); {
-	case state == Revoked && !held:
+	case state == Revoked && !replacesHold:
 		return ledger.CodeRevoked
-	case state == Expired && !held:
+	case state == Expired && !replacesHold:
 		return ledger.CodeExpired
-	case !state.Live() && !held:
+	case !state.Live() && !replacesHold:
 		return ledger.CodeUnknown
 	case cmd.Budget != c.Budget:
 		return ledger.CodeOtherBudget
 	case customer == "" && (c.Holder != "" || c.limitsCustomers()):
 		return ledger.CodeNeedsCustomer
-	case !c.heldBy(customer):
+	case !c.usableBy(customer):
 		return ledger.CodeOtherHolder
 	case now.Before(c.Starts):
 		return ledger.CodeNotStarted
@@ -33,16 +33,19 @@ func (c *Code) Refusal(cmd *ledger.Command, now time.Time) ledger.CodeReason {
 	return ""
 }
 
-func (c *Code) heldBy(customer string) bool { return c.Holder == "" || c.Holder == customer }
+// usableBy reports whether the code has no holder or is held by the customer.
+func (c *Code) usableBy(customer string) bool { return c.Holder == "" || c.Holder == customer }
 
-// limitsCustomers reports whether the per-customer maximum needs its own counter, because it can be reached before the
-// total. That is always true of a shared code, since a region may hold only part of its total.
+// limitsCustomers reports whether the code needs a counter per customer. It does if a customer can reach PerCustomer
+// before the code reaches Uses. For a shared code that is always assumed, because Uses may be only this region's part
+// of the total.
 func (c *Code) limitsCustomers() bool {
 	return c.PerCustomer > 0 && (c.Kind == Shared || c.Uses == Unlimited || c.PerCustomer < c.Uses)
 }
 
 // Counters returns the counters that a redemption with the given attributes increases. The customer's counter comes
-// first, because checking the total may move capacity between shares.
+// before the counter of total uses, because checking the total has a side effect: it may move capacity between the
+// shares into which that counter is split.
 func (c *Code) Counters(attributes []ledger.Attribute) []ledger.Use {
 	total := ledger.CodeUse(c.ID, c.Kind == Shared)
 	if customer, ok := ledger.CustomerCodeUse(c.ID, attributes); ok && c.limitsCustomers() {
@@ -63,8 +66,9 @@ func (c *Code) Limit(u *ledger.Use) *ledger.Limit {
 	return l
 }
 
-// CanRedeemAgain reports whether an attempt that released the code may redeem it again, as in a late commit, provided
-// that a use is left. The code's expiry is ignored, because the order was placed in time.
+// CanRedeemAgain reports whether attempt a, which has released the code, may redeem it again, for example in a late
+// commit. The caller must still check that a use is left. The code's expiry is ignored, because the order was placed
+// before the code expired.
 func (c *Code) CanRedeemAgain(a *ledger.Attempt) bool {
-	return c.State != Revoked && c.heldBy(ledger.AttributeValue(a.Attributes, ledger.CustomerAttribute))
+	return c.State != Revoked && c.usableBy(ledger.AttributeValue(a.Attributes, ledger.CustomerAttribute))
 }

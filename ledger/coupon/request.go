@@ -25,7 +25,8 @@ const (
 	minDerivedPlaceholders = 12
 )
 
-// NoUses is the value of Terms.Uses that requests a shared code with no uses. The value 0 selects the default instead.
+// NoUses is the value of Terms.Uses that requests a shared code with zero uses. It exists because a value of 0 in a
+// request selects the default.
 const NoUses = -2
 
 // withDefaults returns the terms as they are stored for a code of the given kind.
@@ -121,8 +122,8 @@ type Request struct {
 	Terms Terms
 }
 
-// derive returns the text of the requested code. A generated code depends only on the secret and the request's key, so
-// a repeated request needs no receipt.
+// derive returns the text of the requested code. A generated text is a deterministic function of the secret and the
+// request, so a repeated request yields the same code without a stored receipt.
 func (r *Request) derive(secret *Secret) (string, *ledger.Rejection) {
 	if r.Key == "" && r.Pattern == "" {
 		return r.Text, nil
@@ -151,8 +152,9 @@ func (r *Request) Identify(secret *Secret) (id, text string, rej *ledger.Rejecti
 	return secret.ID(r.Budget.Tenant, canonical), text, rej
 }
 
-// Create validates r and returns the code to store. id and text come from [Request.Identify], and existing is the code
-// with that ID, or nil. If the same request created it, Create returns it with replayed set.
+// Create validates r and returns the code to store. The arguments id and text come from [Request.Identify], and
+// existing is the stored code with that ID, or nil. If an identical request created the stored code, Create returns
+// that code and sets replayed.
 func Create(now time.Time, r *Request, id, text string, b *ledger.Budget, existing *Code) (c *Code, replayed bool, rej *ledger.Rejection) {
 	kind := r.Kind
 	switch {
@@ -185,7 +187,8 @@ func Create(now time.Time, r *Request, id, text string, b *ledger.Budget, existi
 	return c, false, cmp.Or(c.checkNew(now), checkBudget(now, b, kind))
 }
 
-// createdWith reports whether c has the terms t, ignoring uses that have since moved between regions.
+// createdWith reports whether c was created with the terms t. It does not compare Uses if that field has changed since,
+// as it does when uses move between regions.
 func (c *Code) createdWith(t Terms) bool {
 	if c.Version > 1 {
 		t.Uses = c.Uses
@@ -193,7 +196,7 @@ func (c *Code) createdWith(t Terms) bool {
 	return c.Terms == t
 }
 
-// Exists returns the rejection for a new code whose canonical form is already used by owner.
+// Exists returns the rejection for a new code that has the same canonical form as the existing code owner.
 func Exists(field string, owner *Code) *ledger.Rejection {
 	r := &ledger.Rejection{Code: ledger.CodeExists, Field: field, Value: owner.Masked(), State: owner.State.String(), Message: "already belongs to budget " + owner.Budget.String()}
 	if owner.Batch != "" {

@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	// MaxTextBytes is the maximum length of a code as typed, and MaxCanonicalBytes of its canonical form.
+	// MaxTextBytes is the maximum length of a code as typed. MaxCanonicalBytes is the maximum length of its canonical
+	// form.
 	MaxTextBytes      = 128
 	MaxCanonicalBytes = 64
 
@@ -26,7 +27,8 @@ const (
 )
 
 // Canonical returns the form of a code used for lookup, uniqueness and counting: Unicode NFKC in upper case, without
-// white space, dashes and invisible formatting characters. A rejection names field and never quotes the text.
+// white space, dashes and invisible formatting characters. A rejection names the given request field, but never quotes
+// the text.
 func Canonical(field, text string) (string, *ledger.Rejection) {
 	if len(text) > MaxTextBytes {
 		return "", ledger.Invalid(field, fmt.Sprintf("of %d bytes", len(text)), fmt.Sprintf("%d bytes", MaxTextBytes), "is too long")
@@ -47,12 +49,13 @@ func Canonical(field, text string) (string, *ledger.Rejection) {
 	return canonical, nil
 }
 
+// fold converts text to its canonical form without validating it.
 func fold(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '-' || unicode.IsSpace(r) || r > unicode.MaxASCII && unicode.In(r, unicode.Dash, unicode.Cf) {
 			return -1
 		}
-		return unicode.ToUpper(unicode.ToLower(r)) // both directions, so that İ and ı match I
+		return unicode.ToUpper(unicode.ToLower(r)) // lower case first, so that both İ and ı become I
 	}, norm.NFKC.String(text))
 }
 

@@ -47,9 +47,9 @@ func (o *Order) beginHold(c *ledger.Command, digest string) (*Change, *ledger.Re
 	return p, nil
 }
 
-// rejectedDigest returns the digest of a rejected cart. It ignores the currency and amount of benefits with coupon
-// codes. A caller cannot learn the currency of a rejected code, so its retry may name another currency and must still
-// get the same rejection.
+// rejectedDigest returns the digest to store for a rejected cart. It ignores the currency and amount of benefits with
+// coupon codes. A caller cannot learn the currency of a rejected code, so a retry may name a different currency. Such a
+// retry must get the same rejection as the original request.
 func rejectedDigest(c *ledger.Command) string {
 	masked := *c
 	masked.Cart = &ledger.Cart{Benefits: slices.Clone(c.Cart.Benefits)}
@@ -80,7 +80,7 @@ func (o *Order) checkBenefit(c *ledger.Command, b *ledger.CartBenefit, res *ledg
 			Code: ledger.OperationLimit, Message: fmt.Sprintf("its hold has expired, been released or been replaced %d times", ledger.MaxAttempts),
 			Instead: "continue with a new benefit key or order id",
 		}
-	case b.CodeID != a.CodeID(): // check the code first, because a budget mismatch would reveal whether it exists
+	case b.CodeID != a.CodeID(): // before the budget check, whose error would reveal whether the code exists
 		return &ledger.Rejection{
 			Code: ledger.IllegalState, State: a.State.String(), Field: "code", Message: "is not the code that the benefit was paid with",
 			Instead: "refund the benefit first, or use another benefit key",
@@ -129,8 +129,8 @@ func sameSource(b *ledger.CartBenefit, a *ledger.Attempt) bool {
 	return b.Budget == a.Leg.Bucket.Budget && b.CodeID == a.CodeID()
 }
 
-// nextAttempt returns the attempt number for opening b. It reuses the last attempt if that was removed and is
-// compatible with b.
+// nextAttempt returns the attempt number under which to reserve b. It reuses the number of the last attempt if that
+// attempt was removed from the cart and has the same budget, code and attributes as b.
 func nextAttempt(c *ledger.Command, b *ledger.CartBenefit, res *ledger.Reservation) uint32 {
 	last := uint32(0)
 	for i := range res.Attempts {
@@ -142,8 +142,8 @@ func nextAttempt(c *ledger.Command, b *ledger.CartBenefit, res *ledger.Reservati
 	return last + 1
 }
 
-// continuing returns the benefit of the pending cart that continues the hold a, or nil if the revision removes or
-// replaces a.
+// continuing returns the benefit of the pending cart that continues the hold a. It returns nil if the revision removes
+// or replaces that hold.
 func (p *Change) continuing(res *ledger.Reservation, a *ledger.Attempt) *ledger.CartBenefit {
 	if b := p.requested(res.Key.Benefit); b != nil && (a.Paid() || !replaces(&p.Command, b, a)) {
 		return b
@@ -170,8 +170,9 @@ func (o *Order) restore(res *ledger.Reservation, a *ledger.Attempt, h Hold) ledg
 	return c
 }
 
-// increaseSteps returns the steps that open or increase holds: those of the Swap phase if swap is set, and otherwise
-// those of the Raise phase. An increase that a decrease could pay for is in both.
+// increaseSteps returns the steps that open or increase holds. If swap is set, it returns the steps of the Swap phase,
+// and otherwise those of the Raise phase. An increase in a budget that one of the revision's decreases returns money to
+// belongs to both phases: it is tried in Raise and, if it is still needed, again in Swap.
 func (o *Order) increaseSteps(swap bool) (steps []ledger.Command) {
 	p, credits := o.Pending, o.credits()
 	for i := range p.Command.Cart.Benefits {
@@ -203,8 +204,8 @@ func (o *Order) increaseSteps(swap bool) (steps []ledger.Command) {
 	return steps
 }
 
-// decreases calls visit for each hold that the pending revision lowers or removes. after is the attempt with that
-// change applied.
+// decreases calls visit for each hold that the pending revision lowers or removes. It passes the attempt as it is now
+// (a) and a copy with the change applied (after).
 func (o *Order) decreases(visit func(res *ledger.Reservation, a, after *ledger.Attempt)) {
 	for _, res := range o.Benefits {
 		a := activeAttempt(res)
@@ -247,14 +248,16 @@ func (o *Order) returnsTo(budget ledger.BudgetID) (found bool) {
 	return found
 }
 
-// isFinal reports whether a rejection in the Raise phase would also occur in the Swap phase.
+// isFinal reports whether a rejection in the Raise phase is final, meaning that a retry in the Swap phase could not
+// succeed either.
 func (o *Order) isFinal(f ledger.Refusal) bool {
 	b := o.Pending.requested(f.Benefit)
 	return b == nil || f.Rejection.Code != ledger.InsufficientBudget || !o.returnsTo(b.Budget)
 }
 
-// swap runs the decreases that the given increases depend on, and then the increases. If an increase is rejected, it
-// rolls all of them back in the same transaction, before another order can take the released funds.
+// swap runs the decreases that the given increases depend on, and then the increases. If an increase is rejected, swap
+// rolls back both the increases and the decreases in the same transaction, before another order can take the released
+// funds.
 func (o *Order) swap(increases []ledger.Command, tx Transaction) ([]ledger.Refusal, error) {
 	var lower, restore, retract []ledger.Command
 	undo := func(res *ledger.Reservation, a *ledger.Attempt) ledger.Command {

@@ -15,7 +15,7 @@ const (
 	MaxBenefits = 128
 	// ResumeAfter is how long a change may be pending before the scanner completes it.
 	ResumeAfter = 5 * time.Second
-	// MaxCommits is the number of completed commits whose retries an order recognizes.
+	// MaxCommits is the number of completed commits that an order remembers in order to recognize their retries.
 	MaxCommits = 128
 )
 
@@ -33,7 +33,8 @@ type Row struct {
 	Released bool
 	// Fence is the fencing token of the latest phase.
 	Fence uint64
-	// Due is when the scanner completes Pending. Both are zero if no change is in progress.
+	// Pending is the change in progress, and Due is when the scanner will complete it if nobody else has. Both are zero
+	// if there is no such change.
 	Due     time.Time
 	Pending *Change
 	// Commits lists the completed CommitOrder commands that named a payment or a revision, oldest first.
@@ -81,7 +82,7 @@ type Hold struct {
 
 // Transaction runs steps in the transaction that has read an order.
 type Transaction interface {
-	// Has reports whether the transaction may change the buckets of all steps.
+	// Has reports whether the transaction may write to the buckets of all the given steps.
 	Has(steps []ledger.Command) (bool, error)
 	// Run applies the steps, regardless of their buckets, and returns the rejections.
 	Run(steps []ledger.Command) ([]ledger.Refusal, error)
@@ -96,17 +97,17 @@ type Order struct {
 	Benefits []*ledger.Reservation
 }
 
-// Run advances a command as far as tx allows, after completing any earlier change. The result has Order.Pending set if
-// there is more to do. The error is a *ledger.Rejection or an error of tx. In either case the caller must store o.Row
-// and set the fences of the reservations to [Order.FenceOf].
+// Run first completes any earlier change, and then advances the command c as far as tx allows. If there is more to do,
+// the result has Order.Pending set. The error is a *ledger.Rejection or an error of tx. Even if c is rejected, the
+// caller must store o.Row and set the fence of each reservation to [Order.FenceOf].
 func (o *Order) Run(c *ledger.Command, tx Transaction) (ledger.Result, error) {
 	digest := c.CartDigest()
 	if p := o.Pending; p != nil {
-		own := !c.Cart.Resume && p.Digest == digest && c.Cart.Revision == p.Command.Cart.Revision
+		ownChange := !c.Cart.Resume && p.Digest == digest && c.Cart.Revision == p.Command.Cart.Revision
 		if c.Cart.Done == o.Fence && p.Phase != Swap {
 			o.advance(c.Cart.Refusals)
 		}
-		if res, err := o.runPhases(c, p, tx, own); own || err != nil || res.Order.Pending != nil {
+		if res, err := o.runPhases(c, p, tx, ownChange); ownChange || err != nil || res.Order.Pending != nil {
 			return res, err
 		}
 	}
@@ -126,9 +127,9 @@ func (o *Order) Run(c *ledger.Command, tx Transaction) (ledger.Result, error) {
 	return o.runPhases(c, p, tx, true)
 }
 
-// runPhases runs the phases of p until it is complete or needs another transaction. own is set if c is the command that
-// started p; only then are p's rejections returned.
-func (o *Order) runPhases(c *ledger.Command, p *Change, tx Transaction, own bool) (ledger.Result, error) {
+// runPhases runs the phases of p until p is complete or needs another transaction. ownChange is set if c is the command
+// that started p. Otherwise c merely helps to complete p, and does not receive p's rejections.
+func (o *Order) runPhases(c *ledger.Command, p *Change, tx Transaction, ownChange bool) (ledger.Result, error) {
 	for o.Pending != nil {
 		steps := o.steps()
 		local, err := tx.Has(steps)
@@ -136,11 +137,11 @@ func (o *Order) runPhases(c *ledger.Command, p *Change, tx Transaction, own bool
 		switch {
 		case err != nil:
 		case p.Phase == Swap && len(steps) > 0 && !local && c.Budget != steps[0].Budget:
-			return o.pending(&ledger.PendingSteps{Budget: steps[0].Budget, Via: steps[0].Key.Benefit, Own: own}), nil
+			return o.pending(&ledger.PendingSteps{Budget: steps[0].Budget, Via: steps[0].Key.Benefit, Own: ownChange}), nil
 		case p.Phase == Swap:
 			refusals, err = o.swap(steps, tx)
 		case !local:
-			return o.pending(&ledger.PendingSteps{Steps: steps, Fence: o.Fence, Own: own}), nil
+			return o.pending(&ledger.PendingSteps{Steps: steps, Fence: o.Fence, Own: ownChange}), nil
 		default:
 			refusals, err = tx.Run(steps)
 		}
@@ -149,7 +150,7 @@ func (o *Order) runPhases(c *ledger.Command, p *Change, tx Transaction, own bool
 		}
 		o.advance(refusals)
 	}
-	if own && len(p.Refusals) > 0 {
+	if ownChange && len(p.Refusals) > 0 {
 		return ledger.Result{}, refuse(p.Command.Op, p.Refusals)
 	}
 	return o.result(false), nil
@@ -159,7 +160,8 @@ func (o *Order) runPhases(c *ledger.Command, p *Change, tx Transaction, own bool
 func (o *Order) begin(c *ledger.Command, digest string) (*Change, *ledger.Rejection) {
 	archived := slices.IndexFunc(o.Benefits, func(r *ledger.Reservation) bool { return r.Archive != 0 })
 	if archived >= 0 && !slices.ContainsFunc(o.Benefits, func(r *ledger.Reservation) bool { return len(r.Attempts) > 0 }) {
-		return nil, o.Benefits[archived].Archived() // the order's row is gone too, so a duplicate would look new
+		// The whole order is archived, including its row, so a duplicate command could not be told from a new one.
+		return nil, o.Benefits[archived].Archived()
 	}
 	switch c.Op {
 	case ledger.OpHoldOrder:
@@ -217,7 +219,8 @@ func (o *Order) advance(refusals []ledger.Refusal) {
 			o.Revision, o.Digest, o.Refusals, o.Released = p.Revision, rejectedDigest(&p.Command), p.Refusals, false
 		}
 	case Release:
-		// Releasing a hold that has already ended is rejected, but still removes it from the cart.
+		// The ledger rejects the release of a hold that has already ended, but still removes the hold from the cart, so
+		// that rejection is not a failure.
 		p.Refusals = slices.DeleteFunc(slices.Clone(refusals), func(f ledger.Refusal) bool { return f.Rejection.Code == ledger.IllegalState })
 		o.Revision, o.Digest, o.Refusals, o.Released = p.Revision, "", nil, len(p.Refusals) == 0
 	}

@@ -56,7 +56,8 @@ func (o *Order) repeatsCommit(c *ledger.Command) bool {
 	})
 }
 
-// recordCommit records that c is complete. It takes a new fence, which tells the store that the row has changed.
+// recordCommit records that c is complete. It also increments the fence, because the store uses the fence to detect
+// that the row has changed.
 func (o *Order) recordCommit(c *ledger.Command) {
 	if identifiesCommit(c) {
 		kept := slices.Clip(o.Commits[max(0, len(o.Commits)+1-MaxCommits):])
@@ -65,7 +66,8 @@ func (o *Order) recordCommit(c *ledger.Command) {
 	}
 }
 
-// identifiesCommit reports whether a CommitOrder names a payment or revision, which distinguishes it from later ones.
+// identifiesCommit reports whether a CommitOrder names a payment or a revision. Without either, a retry of the command
+// cannot be told from a new commit.
 func identifiesCommit(c *ledger.Command) bool { return c.ID != "" || c.Cart.Revision != 0 }
 
 // checkCommit returns a rejection if a benefit cannot be committed. a is its attempt in the cart, or nil.
@@ -95,9 +97,12 @@ func checkCommit(p *Change, res *ledger.Reservation, a *ledger.Attempt) *ledger.
 	return nil
 }
 
-// commitID returns the command ID with which the change commits attempt a, and whether there is anything to commit. a
-// may be nil. The ID is normally the payment ID. If that ID was already used, the command is a duplicate, unless it
-// names a revision or has no payment ID; it then pays for a later increase.
+// commitID returns the command ID under which the change commits attempt a, and whether there is anything to commit.
+// The attempt may be nil.
+//
+// The ID is normally the payment ID. If the attempt was already committed under that ID, the command is a duplicate and
+// commits nothing. The exception is a command that names a revision or has no payment ID: it pays for a later increase
+// of the hold, under an ID derived from the revision.
 func (p *Change) commitID(a *ledger.Attempt) (string, bool) {
 	if a == nil || a.State != ledger.StateReserved && a.State != ledger.StateExpired && a.Leg.Lapsed == 0 {
 		return "", false
@@ -109,8 +114,8 @@ func (p *Change) commitID(a *ledger.Attempt) (string, bool) {
 	return fmt.Sprint("revision ", p.Revision), c.ID == "" || c.Cart.Revision != 0
 }
 
-// commitSteps returns the steps of a commit phase. Expired holds are committed first, in CommitLate, because only they
-// can be rejected.
+// commitSteps returns the steps of a commit phase. Expired holds are committed first, in CommitLate, because only their
+// commits can be rejected.
 func (o *Order) commitSteps(p *Change) (steps []ledger.Command) {
 	for _, res := range o.Benefits {
 		a := inCart(res)
@@ -153,12 +158,12 @@ func (o *Order) beginRelease(c *ledger.Command) (*Change, *ledger.Rejection) {
 	return &Change{Revision: max(revision, o.Revision), Phase: Release}, nil
 }
 
-// releasable reports whether a release would change a, an attempt in the cart.
+// releasable reports whether a release would have any effect on attempt a, which must be in the cart.
 func releasable(a *ledger.Attempt) bool {
 	return a.State == ledger.StateReserved || a.Lapsed() || editExpired(a)
 }
 
-// editExpired reports whether a has an expired edit, which a late commit could still spend.
+// editExpired reports whether attempt a has an expired edit, which a late commit could still spend.
 func editExpired(a *ledger.Attempt) bool { return a.Leg.Lapsed > 0 && a.Edit() != nil }
 
 // releaseSteps returns the steps of the Release phase.

@@ -1,11 +1,13 @@
 // Package region defines budgets that are shared by several regions. Each region has its own cluster and a budget of
 // the same name with separate funds, called its share. Transfers move funds between shares. The package is pure.
 //
-//	region eu                                                   region us
-//	share 700 ── DEFUND transfer:eu>us:k, and a row ──▶ FUND transfer:eu>us:k ──▶ share 300
-//	                                       │                     │
-//	                        in transit: the row is resent        │
-//	                        until it is confirmed  ◀─────────────┘
+// A transfer with key k from region eu to region us takes three steps:
+//
+//  1. Region eu runs DEFUND with the key "transfer:eu>us:k", and stores a [Pending] row.
+//  2. Region us receives the transfer and runs FUND with the same key.
+//  3. Region eu receives the confirmation and deletes the row.
+//
+// The funds are in transit between steps 1 and 2. Region eu resends the transfer until it is confirmed.
 //
 // # Design decisions
 //
@@ -16,8 +18,9 @@
 //   - Regions cannot be read atomically. Each reports its cumulative totals sent to and received from every other
 //     region. [Add] uses these totals to reconcile snapshots from different times, so that the shares and the funds
 //     in transit always add up to the funded total.
-//   - A budget's state and the changes to its limits are last-writer-wins registers ([Settings]). Each region pulls
-//     them along with the other shares, so it trusts only configured addresses.
-//   - Each order names its home region, where the customer's limits are counted. The caller chooses it because the
-//     caller routes the requests, whereas two regions could guess differently.
+//   - A budget's state and the changes to its limits are last-writer-wins registers ([Settings]). Each region fetches
+//     them from its peers when it fetches their shares. It therefore accepts settings only from the addresses that are
+//     configured for those peers.
+//   - Each order names its home region, where the customer's limits are counted. The caller chooses the home region,
+//     because the caller routes the requests. If the regions had to infer it, two of them could disagree.
 package region

@@ -7,7 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// LimitChanges returns the settings in which next differs from old.
+// LimitChanges returns a setting for each difference between the old and the next version of a limit.
 func LimitChanges(old, next *ledger.Limit) (changes Settings) {
 	add := func(changed bool, name SettingName, value int64, subject ...ledger.Attribute) {
 		if changed {
@@ -36,9 +36,9 @@ func exceptionIndex(l *ledger.Limit, subject []ledger.Attribute) int {
 	return slices.IndexFunc(l.Exceptions, func(e ledger.Exception) bool { return slices.Equal(e.Subject, subject) })
 }
 
-// Apply updates a limit with the given settings, and returns a rejection if the result is invalid. It leaves the
-// maximum of a global limit (one without attributes) unchanged, because that is only this region's part; see
-// [Resize].
+// Apply updates a limit with the settings, and returns a rejection if the result is invalid. It does not change the
+// maximum of a global limit (one without attributes): the setting is the total for all regions, whereas l.Max is only
+// this region's part. See [Resize].
 func (settings Settings) Apply(l *ledger.Limit) *ledger.Rejection {
 	part := l.Max
 	for _, s := range settings {
@@ -70,16 +70,20 @@ func (settings Settings) Apply(l *ledger.Limit) *ledger.Rejection {
 	return r
 }
 
-// Resize returns the amount to add to the local region's part of a global limit, parts[0], so that all parts add up
-// to total. parts is the result of [Limit].
+// Resize returns the amount to add to the local region's part of a global limit, so that the parts of all regions add
+// up to the given total. The result is negative if the part must shrink. The argument parts is the result of [Limit],
+// with the local region first.
 //
-// Regions reduce their parts concurrently. Each gives up its unused allowance first, and then any excess that the other
-// regions' unused allowance cannot cover. Only one region may increase its part, or the total would be exceeded; raise
-// is true for that region.
-func Resize(parts []Share, total int64, raise bool) int64 {
+// If the total was lowered, all regions shrink their parts concurrently. A region gives up its unused allowance, up to
+// the excess over the new total. It gives up more only if the other regions' unused allowance cannot cover the rest of
+// the excess.
+//
+// If the total was raised, only one region may grow its part, or the total would be exceeded. mayRaise must be true for
+// that region only.
+func Resize(parts []Share, total int64, mayRaise bool) int64 {
 	excess := Add(parts).Funded - total
 	if excess <= 0 {
-		if raise {
+		if mayRaise {
 			return -excess
 		}
 		return 0

@@ -9,9 +9,11 @@ import (
 
 // Sizing is the policy for rebalancing a budget's shares.
 type Sizing struct {
-	// Floor is the percentage of the remaining funds that is divided evenly. The rest is divided by spending rate.
+	// Floor is the percentage of the remaining funds that is divided evenly among the regions. The rest is divided in
+	// proportion to their spending rates.
 	Floor int
-	// Slack is how many percent a share may fall below its target before funds are sent. It prevents oscillation.
+	// Slack is the percentage by which a share may fall below its target before funds are sent to it. It keeps funds
+	// from moving back and forth.
 	Slack int
 }
 
@@ -34,10 +36,10 @@ type Part struct {
 	Drained, Away bool
 }
 
-// Plan plans the rebalancing transfers that the region named from should send now, usually none. Each region plans
-// only its own transfers, and covers the others' shortfalls in proportion to its part of the total surplus.
-// Unreachable regions and their funds are ignored.
-func (z Sizing) Plan(from string, parts []Part) (moves []Move) {
+// Plan returns the rebalancing transfers that the given sender region should make now, usually none. Each region plans
+// only its own transfers. A region that has, say, a third of the total surplus covers a third of each other region's
+// shortfall. Unreachable regions and their funds are ignored.
+func (z Sizing) Plan(sender string, parts []Part) (moves []Move) {
 	var left, totalSurplus, ownSurplus, rate, active float64
 	for i := range parts {
 		if p := &parts[i]; !p.Away {
@@ -62,7 +64,7 @@ func (z Sizing) Plan(from string, parts []Part) (moves []Move) {
 		if p := &parts[i]; !p.Away {
 			surplus := max(0, float64(p.Left)-target(p))
 			totalSurplus += surplus
-			if p.Region == from {
+			if p.Region == sender {
 				ownSurplus = surplus
 			}
 		}
@@ -73,11 +75,11 @@ func (z Sizing) Plan(from string, parts []Part) (moves []Move) {
 	for i := range parts {
 		p := &parts[i]
 		part := target(p)
-		if p.Region == from || p.Away || p.Drained || float64(p.Left) >= part*float64(100-z.Slack)/100 {
+		if p.Region == sender || p.Away || p.Drained || float64(p.Left) >= part*float64(100-z.Slack)/100 {
 			continue
 		}
 		if amount := int64(math.Floor((part - float64(p.Left)) * ownSurplus / totalSurplus)); amount > 0 {
-			moves = append(moves, Move{From: from, To: p.Region, Amount: amount})
+			moves = append(moves, Move{From: sender, To: p.Region, Amount: amount})
 		}
 	}
 	return moves

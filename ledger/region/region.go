@@ -11,8 +11,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
-// MaxRegions is the maximum number of registered peer regions. MaxMoved is the maximum number of regions that funds
-// were ever exchanged with.
+// MaxRegions is the maximum number of registered peer regions. MaxMoved is the maximum number of distinct regions that
+// this region may exchange funds with over its lifetime.
 const (
 	MaxRegions = 32
 	MaxMoved   = 1024
@@ -45,7 +45,7 @@ func (r *Region) Check() *ledger.Rejection {
 	return nil
 }
 
-// Backoff for resending a transfer, and the delay after which it opens a case.
+// The backoff for resending a transfer, and the time after which an unconfirmed transfer opens a case.
 const (
 	initialBackoff = time.Second
 	maxBackoff     = time.Minute

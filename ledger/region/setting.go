@@ -21,8 +21,9 @@ const (
 	SettingException SettingName = "exception"  // the subject's maximum; -1 removes the exception
 )
 
-// MaxSettings bounds the settings that are kept for one limit, and maxSettingBytes their stored size. Beyond that the
-// oldest exceptions are dropped, which affects only a region that has not fetched them yet.
+// MaxSettings bounds the number of settings that are kept for one limit, and maxSettingBytes bounds their stored size.
+// Beyond these bounds, the settings of the oldest exceptions are dropped. That affects only a region that has not
+// fetched those settings yet.
 const (
 	MaxSettings     = 2 * ledger.MaxExceptions
 	maxSettingBytes = 90_000
@@ -82,7 +83,7 @@ func (settings Settings) Of(limit string) Settings {
 	return slices.DeleteFunc(slices.Clone(settings), func(s Setting) bool { return s.Limit != limit })
 }
 
-// Find returns the first setting with a name, or nil.
+// Find returns the first setting with the given name, or nil.
 func (settings Settings) Find(name SettingName) *Setting {
 	if i := slices.IndexFunc(settings, func(s Setting) bool { return s.Name == name }); i >= 0 {
 		return &settings[i]
@@ -90,7 +91,7 @@ func (settings Settings) Find(name SettingName) *Setting {
 	return nil
 }
 
-// Missing returns the settings in other that are new or supersede those in the receiver.
+// Missing returns the settings in the argument that the receiver lacks or has only an older value for.
 func (settings Settings) Missing(other Settings) (missing Settings) {
 	for _, s := range other {
 		if i := settings.index(&s); i < 0 || s.supersedes(&settings[i]) {
@@ -100,7 +101,8 @@ func (settings Settings) Missing(other Settings) (missing Settings) {
 	return missing
 }
 
-// Merge returns the latest value of each setting. The receiver and other must belong to the same budget or limit.
+// Merge combines two lists of settings, keeping the latest value of each setting. Both lists must belong to the same
+// budget or limit.
 func (settings Settings) Merge(other Settings) Settings {
 	merged := slices.Clone(settings)
 	for _, s := range other {

@@ -19,16 +19,17 @@ type Share struct {
 	Balances ledger.Balances
 	// Sent and Received are the cumulative transfers to and from each other region.
 	Sent, Received map[string]int64
-	// Rate is the region's spending in minor units per hour. It is self-reported, so all regions plan with the same
-	// figure.
+	// Rate is the region's spending in minor units per hour. Each region reports its own rate, so all regions plan with
+	// the same figure.
 	Rate int64
 	// Drained lists the regions to which this region sends no funds.
 	Drained []string
-	// Limits holds the region's parts of the budget's global limits and shared codes, by name. They are divided like
-	// funds: Funded is the local maximum, and Available the remaining allowance.
+	// Limits holds the region's parts of the budget's global limits and shared codes, by name. Such a limit is divided
+	// among the regions as funds are: in its Balances, Funded is the region's maximum and Available is the region's
+	// remaining allowance.
 	Limits map[string]Share
-	// Settings holds the cross-region settings of the budget and its limits. It is not stored with another region's
-	// share.
+	// Settings holds the cross-region settings of the budget and its limits. This field is omitted when a region stores
+	// its copy of another region's share.
 	Settings Settings
 }
 
@@ -63,8 +64,9 @@ func Limit(shares []Share, name string) (all []Share) {
 	return all
 }
 
-// Add totals the shares of a budget, which may have been read at different times. If one region has received more
-// from another than the sender's snapshot shows, the difference is deducted from the sender.
+// Add totals the shares of a budget, which may have been read at different times. If a receiver's snapshot shows more
+// funds from a sender than the sender's snapshot shows as sent, the sender's snapshot is out of date, and Add deducts
+// the difference from it.
 func Add(shares []Share) Sum {
 	sum := Sum{Shares: slices.Clone(shares)}
 	slices.SortFunc(sum.Shares, func(a, b Share) int { return cmp.Compare(a.Region, b.Region) })
@@ -92,8 +94,9 @@ func Add(shares []Share) Sum {
 	return sum
 }
 
-// settleInTransit treats funds in transit to a region as arrived if they are needed to cover its negative balance, up
-// to the amount sent since its snapshot. This happens after a takeover, which includes funds in transit.
+// settleInTransit corrects a share whose balance became negative when Add deducted sentSince, the amount that left the
+// region after its snapshot. It covers the shortfall by treating funds in transit to that region as arrived. This is
+// needed after a takeover, because the heir also takes over the funds in transit to the lost region.
 func (s *Sum) settleInTransit(to *Share, sentSince int64) {
 	shortfall := min(sentSince, -to.Balances.Available)
 	for i := range s.InTransit {
@@ -122,8 +125,9 @@ func (s Sum) Left(name string) (left int64) {
 	return left
 }
 
-// Drained reports whether the named region is drained according to the local region, shares[0], or to any region that
-// the local one has not drained. The settings of a lost region are thus ignored.
+// Drained reports whether the named region is drained. It is if the local region, shares[0], says so, or if another
+// region says so and is not itself drained in the local region's view. The second condition keeps the outdated settings
+// of a lost region from counting.
 func Drained(shares []Share, name string) bool {
 	own := shares[0].Drained
 	return slices.Contains(own, name) || slices.ContainsFunc(shares[1:], func(s Share) bool {
@@ -131,8 +135,8 @@ func Drained(shares []Share, name string) bool {
 	})
 }
 
-// Heir returns the region that takes over the funds of lost regions: the first by name that is not drained, or "". A
-// single heir ensures that funds are not taken over twice.
+// Heir returns the region that takes over the funds of lost regions: the alphabetically first region that is not
+// drained, or "" if there is none. Having a single heir ensures that funds are not taken over twice.
 func Heir(shares []Share) (name string) {
 	for i := range shares {
 		if r := shares[i].Region; !Drained(shares, r) && (name == "" || r < name) {
@@ -142,10 +146,11 @@ func Heir(shares []Share) (name string) {
 	return name
 }
 
-// received returns the total that region to had received from region from at its snapshot.
-func received(shares []Share, from, to string) int64 {
-	if i := slices.IndexFunc(shares, func(s Share) bool { return s.Region == to }); i >= 0 {
-		return shares[i].Received[from]
+// received returns the total that the receiver region had received from the sender region, according to the receiver's
+// snapshot.
+func received(shares []Share, sender, receiver string) int64 {
+	if i := slices.IndexFunc(shares, func(s Share) bool { return s.Region == receiver }); i >= 0 {
+		return shares[i].Received[sender]
 	}
 	return 0
 }

@@ -20,8 +20,8 @@ func TakenOver(shares []Share) (amount int64) {
 	return amount
 }
 
-// Overspent returns the case for funds that a region spent after another took them over, or nil. Both regions raise
-// the case.
+// Overspent returns a case if a region has spent funds that another region had taken over from it, and nil otherwise.
+// Both regions raise the case.
 func Overspent(id ledger.BudgetID, shares []Share) []casefile.Case {
 	own, sum := &shares[0], Add(shares)
 	c := casefile.Case{Tenant: id.Tenant, Kind: casefile.RegionOverspent, Subject: id.String(), Budget: id, Currency: own.Currency}

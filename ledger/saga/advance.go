@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// retention is how long a finished saga is kept, and so how long a duplicate Start is recognized.
+// retention is how long a finished saga is kept. A duplicate Start is recognized only during that time.
 const retention = 30 * 24 * time.Hour
 
 // Advance runs the saga until it has to wait for a response, and returns the calls to send now. It marks them as
@@ -127,7 +127,8 @@ func (s *Saga) nextState(i int) State {
 	return p.State
 }
 
-// undone reports whether compensation has finished with a step or given up on it.
+// undone reports whether compensation has nothing more to do for step i: the step had no effect, was cancelled, is
+// stuck, or is final and cannot be cancelled.
 func (s *Saga) undone(i int) bool {
 	switch s.Steps[i].State {
 	case Refused, Cancelled, Skipped, Stuck:
@@ -186,8 +187,8 @@ func (s *Saga) nextDue() (due time.Time) {
 	return due
 }
 
-// ResetDue limits each step's due time to now plus the step's longest timeout or backoff. It recovers from a clock that
-// ran ahead.
+// ResetDue brings forward due times that are too far in the future, as they are after a clock ran ahead. A step becomes
+// due no later than its timeout, or its longest backoff, from now.
 func (s *Saga) ResetDue(now time.Time) {
 	for i := range s.Steps {
 		p, d := &s.Steps[i], &s.Definition.Steps[i]

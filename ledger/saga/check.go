@@ -17,7 +17,8 @@ import (
 const (
 	MaxDefinition = 16 << 10
 	MaxSteps      = 16
-	// MaxID is the maximum length of a saga ID. It leaves room for the step and message in task IDs.
+	// MaxID is the maximum length of a saga ID. It is short enough that a task ID can hold the saga ID, a step name and
+	// a message type.
 	MaxID    = 80
 	MaxInput = 4 << 10
 	// MaxWith is the maximum size of a message's "with" object after substitution.
@@ -129,7 +130,8 @@ func (s *Step) checkTimes() *ledger.Rejection {
 	return nil
 }
 
-// checkWith checks that a step's references name known sources. Their values are checked later.
+// checkWith checks that each reference in a step's "with" object names the saga's ID, an input or a preceding step.
+// Whether the referenced value exists is checked later.
 func (d *Definition) checkWith(s *Step) *ledger.Rejection {
 	if len(s.With) > 0 && json.Unmarshal(s.With, &map[string]any{}) != nil {
 		return invalid("with", "given", "an object", "is not a JSON object")

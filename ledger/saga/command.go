@@ -100,8 +100,9 @@ func (c *Call) Command() (ledger.Command, *ledger.Rejection) {
 	return cmd.Normalize(), nil
 }
 
-// Settle returns a Resolve command that reports the outcome of the step's original command, or voids it if it never
-// ran. The result determines whether the compensating command, cancel, must run.
+// Settle returns a Resolve command that reports the outcome of the step's try command, or voids that command if it
+// never ran. The argument is the step's compensating command, and the result of the Resolve determines whether it must
+// run.
 func (c *Call) Settle(cancel ledger.Command) ledger.Command {
 	ops := commands[c.Step.Command]
 	r := ledger.Command{Op: ledger.OpResolve, Key: cancel.Key, Attempt: cancel.Attempt, Target: ops.try, Correlation: c.ID}

@@ -29,7 +29,7 @@ type Definition struct {
 // Text returns the definition as JSON, with defaults filled in.
 func (d *Definition) Text() string { return d.text }
 
-// RedactedText is Text without the query values of the steps' URLs.
+// RedactedText is like Text, but hides the query values in the steps' URLs.
 func (d *Definition) RedactedText() string {
 	redacted := *d
 	redacted.Steps = slices.Clone(d.Steps)
@@ -167,11 +167,12 @@ func (k *definitionCache) put(text string, d *Definition) {
 	k.byText[strings.Clone(text)] = d
 }
 
-func (s *Step) normalize(before []Step) {
+// normalize fills in the step's defaults, given the steps that precede it in the definition.
+func (s *Step) normalize(earlier []Step) {
 	if s.After == nil {
 		s.After = []string{}
-		if len(before) > 0 {
-			s.After = append(s.After, before[len(before)-1].Name)
+		if len(earlier) > 0 {
+			s.After = append(s.After, earlier[len(earlier)-1].Name)
 		}
 	}
 	fill := func(d *Duration, def time.Duration) {
@@ -189,7 +190,8 @@ func (s *Step) normalize(before []Step) {
 		s.Retry.Attempts = defaultAttempts
 	}
 	if v, err := decode(s.With); err == nil { // re-encode, so that escapes cannot hide a reference
-		if with, ok := v.(map[string]any); ok && s.Command != "" { // release 0.2.0 cannot parse the unit "d"
+		// Rewrite a TTL given in days, because release 0.2.0 cannot parse the unit "d" in a stored saga.
+		if with, ok := v.(map[string]any); ok && s.Command != "" {
 			ttl, _ := with["ttl"].(string)
 			if d, err := bounds.ParseDuration(ttl); err == nil && strings.Contains(ttl, "d") {
 				with["ttl"] = d.String()

@@ -15,8 +15,8 @@ type Effect struct {
 	Opener *Saga
 }
 
-// Foreign reports whether the reservation or charge of the call's step was made by another saga. If so, cancelling
-// the step must leave it in place.
+// Foreign reports whether the reservation or charge of the call's step was made by another saga. If so, cancelling the
+// step must not undo that reservation or charge.
 func (e Effect) Foreign(c *Call) bool {
 	try := commands[c.Step.Command].try
 	return (try.Opens() || try == ledger.OpHoldOrder) && e.Opener != nil && e.Opener.Key != c.Key

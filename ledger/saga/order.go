@@ -33,8 +33,8 @@ type cartBenefit struct {
 // OnOrder reports whether the step is a command on a whole order.
 func (s *Step) OnOrder() bool { return commands[s.Command].try.OnOrder() }
 
-// orderCommand is Command for a step on a whole order. The cancel message of commit_order has no single command; see
-// [Call.ForBenefit].
+// orderCommand implements [Call.Command] for a step on a whole order. Cancelling a commit_order step takes one command
+// per benefit instead of a single command; see [Call.ForBenefit].
 func (c *Call) orderCommand() (ledger.Command, *ledger.Rejection) {
 	var r orderRequest
 	if err := decodeStrict(c.With, &r); err != nil {

@@ -20,8 +20,8 @@ type Request struct {
 	By string
 }
 
-// Start validates r and returns a new saga. Values that depend on step results are checked later. cur is the stored
-// saga with the same key, or nil. The bool result reports that the saga already exists.
+// Start validates r and returns a new saga. Values that depend on step results are checked later. The argument cur is
+// the stored saga with the same key, or nil. The bool result reports whether the saga already exists.
 func Start(now time.Time, cur *Saga, r Request) (*Saga, bool, *ledger.Rejection) {
 	if cur != nil {
 		return cur, true, r.checkDuplicate(cur)
@@ -113,8 +113,8 @@ func (s *Saga) Compensate(now time.Time, reason, by string) *ledger.Rejection {
 	return nil
 }
 
-// Retry makes stuck steps and steps in backoff due now. A final step with an unknown outcome is not resent, because
-// the steps before it are undone; it requires Settle.
+// Retry makes stuck steps and steps in backoff due now. It does not resend a final step with an unknown outcome,
+// because the steps before that one have already been compensated. An operator must end such a step with Settle.
 func (s *Saga) Retry(now time.Time) *ledger.Rejection {
 	if s.Finished() {
 		return s.illegalState("be retried: it has finished")

@@ -122,7 +122,7 @@ func (s *Saga) Status() Status {
 // Finished reports whether the saga has reached a terminal state.
 func (s *Saga) Finished() bool { return !s.Ended.IsZero() }
 
-// State is the state of a step; doc.go has the diagram.
+// State is the state of a step; doc.go lists the transitions.
 type State uint8
 
 // Step states. Their numbers are stored.

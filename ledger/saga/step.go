@@ -19,13 +19,14 @@ const (
 	Cancel  Message = "cancel"
 )
 
-// transition holds a state's outgoing message and the next state for each response.
+// transition describes a state in which a step awaits a response: the message that is sent, and the next state if the
+// message is accepted, is rejected or runs out of retries.
 type transition struct {
 	message                       Message
 	accepted, rejected, exhausted State
 }
 
-// transitions covers the states in which a step awaits a response. exhausted is the next state once retries run out.
+// transitions has an entry for each state in which a step awaits a response.
 var transitions = map[State]transition{
 	Trying:     {Try, Done, Refused, Uncertain},
 	Confirming: {Confirm, Confirmed, Stuck, Stuck},
@@ -57,7 +58,8 @@ func (a Answer) String() string {
 type Reply struct {
 	Step    string
 	Message Message
-	// Attempt is copied from the call. A reply other than Accepted or Rejected is ignored after a later attempt.
+	// Attempt is copied from the call. If the message has been resent since that attempt, the reply is ignored unless
+	// it is Accepted or Rejected.
 	Attempt uint32
 	Answer  Answer
 	// Last is set if the message must not be retried, because a retry cannot succeed or a queue has already retried it.

@@ -18,7 +18,7 @@ type Line struct {
 	Text   string
 }
 
-// appendHistory adds a line. If the history is full, it drops the oldest line after the first.
+// appendHistory adds a line. If the history is full, it drops the second line, so that the first line is always kept.
 func (s *Saga) appendHistory(now time.Time, l Line) {
 	l.At = now
 	if len(s.Story) >= MaxStory {
@@ -59,7 +59,7 @@ func (s *Saga) outcomeUnknown(i int) bool {
 	return s.Phase == PhaseCompensate && s.Steps[i].State == Stuck && s.Definition.Steps[i].Final
 }
 
-// stuckMessage returns the message on which steps get stuck in the current phase.
+// stuckMessage returns the message whose failure makes a step stuck in the current phase.
 func (s *Saga) stuckMessage() Message {
 	if s.Phase == PhaseCompensate {
 		return Cancel

@@ -20,8 +20,8 @@ func references(with []byte) (refs []string) {
 	return refs
 }
 
-// expand substitutes the references in with. A string that consists of a single reference is replaced by the value
-// itself, keeping its JSON type and precision.
+// expand substitutes the references in a step's "with" object. A string that consists of a single reference is replaced
+// by the value itself, which keeps its JSON type and precision.
 func (s *Saga) expand(with json.RawMessage) (json.RawMessage, error) {
 	if !bytes.Contains(with, []byte("${")) {
 		return with, nil
@@ -49,8 +49,9 @@ func decode(raw []byte) (v any, err error) {
 	return v, d.Decode(&v)
 }
 
-// expander substitutes the references of one message. remaining is the number of bytes that values may still add; a
-// short definition could otherwise repeat a long value many times.
+// expander substitutes the references of one message. Its field remaining is the number of bytes that substituted
+// values may still add. Without that limit, a short definition could expand to a huge message by repeating a long
+// value.
 type expander struct {
 	*Saga
 	remaining int
@@ -95,7 +96,8 @@ func (f *expander) text(t string) (any, error) {
 	return out, firstErr
 }
 
-// value resolves a reference to a string, or to the JSON encoding of any other type.
+// value returns the value of a reference. A string is returned as is. Any other value is returned as JSON, with isJSON
+// set.
 func (f *expander) value(ref string) (text string, isJSON bool, err error) {
 	name, field, _ := strings.Cut(ref, ".")
 	switch name {
