@@ -25,7 +25,8 @@ func (v *envelope) attributes() []struct {
 	}
 }
 
-// Attributes returns the event's non-empty attributes, in a fixed order, and its data, which has DataContentType.
+// Attributes returns the event's non-empty attributes, in a fixed order, and its encoded data. The content type of the
+// data is DataContentType.
 func (e *Event) Attributes() ([]Attribute, []byte, error) {
 	v, err := e.envelope()
 	if err != nil {
@@ -40,8 +41,8 @@ func (e *Event) Attributes() ([]Attribute, []byte, error) {
 	return out, v.Data, nil
 }
 
-// FromAttributes is the inverse of [Event.Attributes]. get returns an attribute's value, or "" if it is absent. The
-// errors are those of Parse.
+// FromAttributes is the inverse of [Event.Attributes]. The function get must return an attribute's value, or "" if the
+// attribute is absent. FromAttributes returns the same errors as Parse.
 func FromAttributes(get func(name string) string, data []byte) (*Event, error) {
 	v := envelope{Data: data}
 	for _, a := range v.attributes() {

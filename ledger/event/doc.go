@@ -5,9 +5,9 @@
 //
 // Every entry is one event. Its [Position] in the outbox consists of the store's incarnation, the partition, the
 // commit stamp of its block and its index in the block. The position is both the event's ID, which is stable across
-// redeliveries, and the cursor for resuming. A store restored from a backup uses a new incarnation, so an
-// installation never reuses an ID. Different installations may, so a consumer of several must also compare
-// [Event.Source].
+// redeliveries, and the cursor for resuming. A store restored from a backup uses a new incarnation, so an installation
+// never reuses an ID. Two installations may use the same ID, so a consumer that reads from several installations must
+// also compare [Event.Source].
 //
 // Positions are ordered only within one partition and incarnation. Consumers should order events by key and sequence:
 //
@@ -17,14 +17,16 @@
 //	a budget           tenant, budget and bucket                   entry number  no
 //	the control plane  tenant, budget and bucket                   entry number  no
 //
-// In a dense sequence, the first event has sequence 1 and [Event.Next] gives the sequence of the following event, so
-// a consumer can detect gaps. Next is sequence + 1, except after a refund that moved money to another bucket (its
-// peer): the internal entry in that bucket takes the number in between. Entry numbers are shared by everything in a
-// bucket, so they increase with gaps. A budget command may write to many buckets, as FUND does, and each entry is a
-// separate event.
+// A dense sequence lets a consumer detect missing events: the first event has sequence 1, and [Event.Next] gives the
+// sequence of the following event. Next is normally sequence + 1. After a refund that moved money to another bucket
+// (the entry's peer), it is sequence + 2, because the internal entry in the peer bucket uses a number too.
+//
+// Entry numbers count all entries of a bucket, so the numbers of one key increase with gaps. A budget command may write
+// to many buckets, as FUND does, and each entry is a separate event.
 //
 // A reservation stays in one bucket and therefore one partition, so its events arrive in order. A later attempt on a
-// different budget is in another partition. Its events may overtake earlier ones, which the sequence reveals.
+// different budget is in another partition, so its events may overtake those of the earlier attempt. A consumer can
+// detect this from the sequence numbers.
 //
 // # Types
 //

@@ -22,11 +22,12 @@ type Event struct {
 	Time   time.Time
 	Writer string
 	Entry  ledger.Entry
-	// Order is nil unless the sink or stream requested attributes and the event's order or charge has some.
+	// Order is set only if the sink or stream requested attributes and the event's order or charge has attributes.
 	Order *Order
 }
 
-// Order holds data of an event's order or charge that is not part of the entry. The digest does not cover it.
+// Order holds the attributes of an event's order or charge. They are not part of the entry, so the entry's digest does
+// not cover them.
 type Order struct {
 	Attributes map[string]string `json:"attributes"`
 }

@@ -20,9 +20,9 @@ type Filter struct {
 	Budgets []ledger.BudgetID
 	// Types holds event types, or prefixes that end in ".*", such as coffer.reservation.*.
 	Types []string
-	// Internal includes control plane events.
+	// Internal, if set, includes control plane events.
 	Internal bool
-	// Attributes adds the order's attributes to each event; see [Event.Order].
+	// Attributes, if set, adds the order's attributes to each event; see [Event.Order].
 	Attributes bool
 }
 

@@ -43,7 +43,8 @@ type Data struct {
 	BenefitKey string `json:"benefit_key,omitempty"`
 	JobID      string `json:"job_id,omitempty"`
 	Attempt    uint32 `json:"attempt,omitempty"`
-	// Sequence increases within a key. NextSequence is the sequence of the key's next event, absent if unknown.
+	// Sequence increases among the events with the same ordering key; see [Event.Key]. NextSequence is the sequence of
+	// the next such event, and is absent if unknown.
 	Sequence     uint64 `json:"sequence,string"`
 	NextSequence uint64 `json:"next_sequence,omitempty,string"`
 	// EntrySeq numbers the bucket's entries, and EventSeq those of the reservation or charge.
@@ -52,7 +53,8 @@ type Data struct {
 	// Delta is the change in the bucket's balances, and After is the result, in minor units.
 	Delta Balances `json:"delta"`
 	After Balances `json:"after"`
-	// RefersTo is the entry_seq of the entry that this entry undoes, or of the entry that created the affected grant.
+	// RefersTo is the entry_seq of a related entry: the one that this entry undoes, or the one that created the grant
+	// that this entry affects.
 	RefersTo uint64 `json:"refers_to,omitempty,string"`
 	// Cause is the command's payment ID, refund ID or idempotency key, or the reason for an internal command.
 	Cause         string `json:"cause,omitempty"`
@@ -68,7 +70,7 @@ type Data struct {
 	// Threshold is the alert threshold reached, derived from Cause. "spent:80" means 80% of the funds are spent, and
 	// "dry:2h0m0s" that the budget will be exhausted within two hours at the current rate.
 	Threshold string `json:"threshold,omitempty"`
-	// Note is the type of a note, such as "case.opened", derived from Cause. Its subject is in correlation_id.
+	// Note is the type of a note, such as "case.opened", derived from Cause. CorrelationID holds the note's subject.
 	Note string `json:"note,omitempty"`
 	// Digest is the entry's fingerprint, which the API also returns with the entry.
 	Digest string `json:"digest"`
@@ -89,7 +91,7 @@ type Peer struct {
 	Bucket uint16 `json:"bucket"`
 }
 
-// Data returns the event's payload, which omits Writer.
+// Data returns the event's payload. Event.Writer is not part of it.
 func (e *Event) Data() *Data {
 	en := &e.Entry
 	d := &Data{
@@ -185,7 +187,8 @@ func Parse(b []byte) (*Event, error) {
 	return v.event()
 }
 
-// plainNumbers matches the unquoted integers of older events, which may remain in external queues for a long time.
+// plainNumbers matches the unquoted integers in events that older releases wrote. Such events may remain in external
+// queues for a long time.
 var plainNumbers = regexp.MustCompile(`"(sequence|next_sequence|entry_seq|refers_to|[a-z]+_minor)":\s*(-?[0-9]+)`)
 
 func (v *envelope) event() (*Event, error) {

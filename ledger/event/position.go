@@ -25,8 +25,8 @@ type Position struct {
 	Index uint32
 }
 
-// Compare returns a negative number if p sorts before q. It sorts by incarnation and partition first, and reflects
-// commit order only if both are equal.
+// Compare returns a negative number if p sorts before q. Positions sort by incarnation and partition first, so the
+// result reflects commit order only if p and q have the same incarnation and partition.
 func (p Position) Compare(q Position) int {
 	return cmp.Or(
 		cmp.Compare(p.Incarnation, q.Incarnation),

@@ -10,8 +10,8 @@ import (
 
 const prefix = "coffer."
 
-// types maps each entry type to its event type; a test checks that it is complete. jobTypes overrides it for charges,
-// where they share an entry type with reservations.
+// types maps each entry type to its event type; a test checks that it is complete. Some entry types are used by both
+// reservations and charges, and jobTypes holds the event types that apply to charges.
 var (
 	types = map[ledger.EntryType]string{
 		ledger.EntryReserve:    prefix + "reservation.reserved.v1",

@@ -2,8 +2,8 @@
 
 package invariant
 
-// Enabled reports whether this build checks invariants. Guard code that only prepares a check with "if
-// invariant.Enabled".
+// Enabled reports whether this build checks invariants. Code whose only purpose is to prepare a check belongs inside an
+// "if invariant.Enabled" block.
 const Enabled = false
 
 // Check does nothing in this build. Its arguments are still evaluated.

@@ -4,8 +4,8 @@ package invariant
 
 import "fmt"
 
-// Enabled reports whether this build checks invariants. Guard code that only prepares a check with "if
-// invariant.Enabled".
+// Enabled reports whether this build checks invariants. Code whose only purpose is to prepare a check belongs inside an
+// "if invariant.Enabled" block.
 const Enabled = true
 
 // Check panics if holds is false. The message should give the expected and actual values.
@@ -15,8 +15,8 @@ func Check(holds bool, format string, args ...any) {
 	}
 }
 
-// Locked panics if l is not locked. The string names the function that requires the lock. Locked cannot tell which
-// goroutine holds the lock, or a read lock from a write lock.
+// Locked panics if l is not locked. The argument caller names the function that requires the lock. Locked cannot tell
+// which goroutine holds the lock, nor whether it is held for reading or writing.
 func Locked(l Locker, caller string) {
 	if l.TryLock() {
 		l.Unlock()

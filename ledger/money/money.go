@@ -12,7 +12,8 @@ import (
 )
 
 // Parse converts an amount in major units, such as 12.34, to minor units exactly. It accepts digits and at most one
-// decimal point, but no sign, grouping or exponent. It accepts zero. field is the name to use in errors.
+// decimal point, but no sign, grouping or exponent. It accepts zero. Errors refer to the amount by the given field
+// name.
 func Parse(field, s, currency string) (int64, error) {
 	digits := ledger.Digits(currency)
 	fail := func(problem string) (int64, error) {

@@ -16,8 +16,8 @@ var (
 )
 
 // Reword converts the amounts in a rejection message to major units: "amount_minor 1500 is too much (allowed: 750)"
-// becomes "amount 15.00 BRL is too much (allowed: 7.50 BRL)". If currency is empty, it converts only amounts that
-// name their own currency. A field's valid range stays in minor units.
+// becomes "amount 15.00 BRL is too much (allowed: 7.50 BRL)". If currency is empty, it converts only amounts that name
+// their own currency. A range of the form "1 to 500 minor units" is left unchanged.
 func Reword(text, currency string) string {
 	text = replace(limitPattern, text, func(m []string) string { return major(m[1], m[3]) + " of " + major(m[2], m[3]) + " " + m[3] })
 	if currency == "" {

@@ -9,8 +9,8 @@ import (
 
 var tabIndent = regexp.MustCompile(`(?m)^ *\t\s*[-\w]`)
 
-// Explain adds a likely cause to an error from parsing the YAML or JSON text. It returns err unchanged if it finds
-// none.
+// Explain takes an error from parsing the given YAML or JSON text, and adds a likely cause to it. It returns err
+// unchanged if it finds no likely cause.
 func Explain(err error, text []byte) error {
 	switch {
 	case bytes.HasPrefix(bytes.TrimSpace(text), []byte("```")):

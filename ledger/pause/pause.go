@@ -18,8 +18,8 @@ func For(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// Backoff returns the delay after failure n, counted from 0. The delay is random between half of [Ceiling] and all of
-// it, so that callers who failed together do not retry together.
+// Backoff returns the delay after failure n, counted from 0. The delay is a random duration between 50% and 100% of
+// [Ceiling], so that callers who failed together do not retry together.
 func Backoff(first, limit time.Duration, n int) time.Duration {
 	c := Ceiling(first, limit, n)
 	return c/2 + rand.N(c/2+1)

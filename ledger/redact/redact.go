@@ -9,7 +9,7 @@ import (
 // Placeholder replaces a hidden value.
 const Placeholder = "***"
 
-// Advice describes the allowed value in the rejection of a URL for which [Redacted] is true.
+// Advice tells a caller what to send instead of a URL that was rejected because it is [Redacted].
 const Advice = "the full URL, with its password and query values in place of " + Placeholder
 
 // URL replaces the password and every query value of a URL with Placeholder, and leaves the rest unchanged. A user
@@ -28,13 +28,14 @@ func Redacted(s string) (found bool) {
 	return found
 }
 
-// Restore returns stored if given is its redacted form, and otherwise given. A secret is never restored
-// into a changed URL, which could send it to another receiver.
-func Restore(given, stored string) string {
-	if given == URL(stored) {
-		return stored
+// Restore undoes redaction when a caller sends back a URL that it has read. If givenURL is the redacted form of
+// storedURL, Restore returns storedURL. Otherwise it returns givenURL: a secret is never restored into a changed URL,
+// because that could send the secret to another receiver.
+func Restore(givenURL, storedURL string) string {
+	if givenURL == URL(storedURL) {
+		return storedURL
 	}
-	return given
+	return givenURL
 }
 
 var urlInText = regexp.MustCompile(`https?://[^\s"]+`)
@@ -55,8 +56,8 @@ type redactedError struct{ error }
 func (e redactedError) Error() string { return Text(e.error.Error()) }
 func (e redactedError) Unwrap() error { return e.error }
 
-// userinfo splits a URL as net/url does. Group 2 is the password, or the user if there is no password; group 1 is
-// everything before it.
+// userinfo matches the start of a URL that has user information, splitting it as net/url does. Group 2 is the password,
+// or the user name if there is no password. Group 1 is everything before group 2.
 var userinfo = regexp.MustCompile(`^([^/?#]*//(?:[^/?#:]*:)?)([^/?#]*)@`)
 
 // rewrite passes each non-empty secret of a URL through replace.

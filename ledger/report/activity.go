@@ -16,7 +16,7 @@ type Activity struct {
 	// Time is when the call began. ID distinguishes calls of the same millisecond.
 	Time time.Time
 	ID   string
-	// Actor is the holder of the token, and Action the service and method.
+	// Actor is the holder of the API token that made the call. Action names the service and method that were called.
 	Actor, Action string
 	// Subject is a JSON object with the identifying fields of the request, or empty.
 	Subject string

@@ -16,15 +16,15 @@ const monthLayout = "2006-01"
 
 // Period is a time range in whole milliseconds. Both bounds are inclusive.
 type Period struct {
-	// From is zero if the period starts with the ledger.
+	// From is zero if the period has no lower bound.
 	From, Cutoff time.Time
 	// Zone is the time zone of calendar days and months.
 	Zone *time.Location
 }
 
-// ParsePeriod returns the period from start through end. Each is a month (2026-04), a day (2026-04-15), an RFC 3339
-// time or empty. zone is an IANA name, or empty for UTC. The cutoff is now if end is empty or is a month or day that
-// has not ended.
+// ParsePeriod returns the period from start through end. Each of the two is a month (2026-04), a day (2026-04-15), an
+// RFC 3339 time or empty. The zone is an IANA name, or empty for UTC. If end is empty, or is a month or day that is not
+// over yet, the cutoff is the current time.
 func ParsePeriod(start, end, zone string, now time.Time) (Period, *ledger.Rejection) {
 	loc, err := time.LoadLocation(zone)
 	if err != nil || loc == time.Local {
@@ -52,7 +52,8 @@ func ParsePeriod(start, end, zone string, now time.Time) (Period, *ledger.Reject
 	return p, nil
 }
 
-// bounds returns the first instant of a month or day and that of the next one. For a time, next is zero.
+// bounds parses a month, a day or a time. For a month or day, it returns its first instant and the first instant of the
+// following one. For a time, it returns that time and the zero time.
 func (p Period) bounds(field, text string) (first, next time.Time, r *ledger.Rejection) {
 	for layout, unit := range map[string]ledger.Period{monthLayout: ledger.PerMonth, time.DateOnly: ledger.PerDay, time.RFC3339: ledger.PerLifetime} {
 		t, err := time.Parse(layout, text)

@@ -32,8 +32,8 @@ type Figures struct {
 	Outstanding, Debt int64
 }
 
-// RollForward returns the figures of one budget from its balances at both ends of a period and the sum of [Expired]
-// over the entries between them.
+// RollForward returns the figures of one budget from its balances at the start and the end of a period. The argument
+// expired is the sum of [Expired] over the period's entries.
 func RollForward(opening, closing ledger.Balances, expired int64) Figures {
 	balance := closing.Available + closing.Reserved
 	return Figures{
