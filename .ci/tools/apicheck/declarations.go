@@ -93,8 +93,8 @@ func (p printer) object(o types.Object) string {
 	return text
 }
 
-// underlying formats a type's underlying type. It omits a struct's unexported fields; if they make the
-// struct incomparable, it adds a blank func field to preserve that.
+// underlying formats a type's underlying type. It omits a struct's unexported fields. If such a struct is
+// incomparable, it gets a blank func field so that it stays incomparable.
 func (p printer) underlying(named *types.Named) string {
 	s, ok := named.Underlying().(*types.Struct)
 	if !ok {

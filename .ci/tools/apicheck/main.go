@@ -106,8 +106,9 @@ func check(file string) error {
 // release is a parsed API snapshot. As a types.Importer, it resolves its own packages from the snapshot's
 // declarations, and all others from the current build.
 type release struct {
-	fset             *token.FileSet
-	files            map[string]*ast.File
+	fset  *token.FileSet
+	files map[string]*ast.File
+	// checked caches the type-checked packages of the snapshot. current holds the packages of the current build.
 	checked, current map[string]*types.Package
 }
 
@@ -123,7 +124,7 @@ func read(file string) (*release, error) {
 		}
 		for _, d := range r.files[f.Name].Decls {
 			if fn, ok := d.(*ast.FuncDecl); ok {
-				fn.Body = &ast.BlockStmt{} // a generic function must have one
+				fn.Body = &ast.BlockStmt{} // the type checker requires a body for generic functions
 			}
 		}
 	}

@@ -11,10 +11,11 @@ import (
 
 // movedPrefix is prepended to the name of a snapshot type that has moved to another package and left an alias
 // behind. apidiff compares one package at a time and would report every use of such a type. To avoid that, the
-// snapshot gets the same alias, and the renamed declaration is compared separately.
+// alias is added to the snapshot too. The snapshot's own declaration is renamed, and movedChanges compares it.
 const movedPrefix = "moved_"
 
-// followAliases declares each moved type of file as an alias in pkg, and renames its declaration in file.
+// followAliases finds the types in a snapshot file that the current package declares as aliases of another package's
+// types. It adds each such alias to pkg, and prepends movedPrefix to the type's declaration in the file.
 func followAliases(pkg *types.Package, file *ast.File, current *types.Package) {
 	if current == nil {
 		return
