@@ -32,7 +32,7 @@ type StoreCost struct {
 }
 
 const (
-	// scannerPeriod is the longest default interval of the scanners that follow new entries.
+	// scannerPeriod is the longest default interval of the background scanners that process new entries.
 	scannerPeriod = 10 * time.Second
 	// settleTime covers one scanner pass and the delay in the cluster's counters.
 	settleTime = 2 * time.Second
@@ -44,7 +44,7 @@ type usageSample struct {
 	at time.Time
 }
 
-// readUsage reads the cluster's counters after a wait.
+// readUsage reports the stage as progress, sleeps for the given time and then reads the cluster's counters.
 func (b *Bench) readUsage(ctx context.Context, stage string, wait time.Duration) (usageSample, error) {
 	b.deps.progress(Progress{What: stage})
 	if !pause.For(ctx, wait) {

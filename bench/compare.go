@@ -20,8 +20,8 @@ type CompareConfig struct {
 	Sides []string
 	// Rounds is the number of runs per side.
 	Rounds int
-	// Against, if set, is another coffer binary. Each side then also runs with that binary instead of Base.Binary, and
-	// ratios compare each side with its counterpart.
+	// Against, if set, is the path of a second coffer binary. Each side then runs twice, once with Base.Binary and once
+	// with this binary, and each ratio compares those two runs.
 	Against string
 }
 
@@ -41,8 +41,8 @@ type Side struct {
 	Results   []*Result `json:"results"`
 	Audit     *Audit    `json:"audit"`
 
-	// group is shared by sides that differ only in their number of callers, so that the best can be reported. It is
-	// empty for other sides.
+	// group is the common name of PostgreSQL sides that differ only in their number of callers. The fastest side of a
+	// group gets its own ratio. group is empty for other targets.
 	group string
 }
 
@@ -238,12 +238,12 @@ func (b *Bench) runSide(ctx context.Context, sides []Side, i int, audit bool) er
 }
 
 // openSide opens a side. PostgreSQL sides that differ only in callers share one server.
-func openSide(ctx context.Context, cfg *Config, before []Config, open []*Bench, deps Deps) (*Bench, error) {
-	for i := range before {
+func openSide(ctx context.Context, cfg *Config, openCfgs []Config, openBenches []*Bench, deps Deps) (*Bench, error) {
+	for i := range openCfgs {
 		same := *cfg
-		same.Callers, same.RunID = before[i].Callers, before[i].RunID
-		if cfg.Target == "postgres" && same == before[i] {
-			return open[i], nil
+		same.Callers, same.RunID = openCfgs[i].Callers, openCfgs[i].RunID
+		if cfg.Target == "postgres" && same == openCfgs[i] {
+			return openBenches[i], nil
 		}
 	}
 	first := *cfg

@@ -16,7 +16,7 @@ import (
 type Conditions struct {
 	CPU   string `json:"cpu"`
 	Cores int    `json:"cores"`
-	// GoProcs is GOMAXPROCS, which may differ from the cores.
+	// GoProcs is GOMAXPROCS, which may differ from Cores.
 	GoProcs int    `json:"gomaxprocs"`
 	OS      string `json:"os"`
 	Go      string `json:"go"`

@@ -27,11 +27,11 @@ type Config struct {
 	Target   string `json:"target"`
 	// Rate is in tasks per second. Zero means "max": each caller sends again as soon as it has a response.
 	Rate float64 `json:"rate_per_second"`
-	// PeakShare, if not 0, runs one round at "max" and then a second round at this fraction of the measured
-	// throughput, with PeakCallers callers.
+	// PeakShare, if not 0, sets the rate to a fraction of the peak throughput. A first round at "max" measures the
+	// peak, and a second round runs at the resulting rate with at least PeakCallers callers.
 	PeakShare float64  `json:"peak_share,omitempty"`
 	Arrivals  Arrivals `json:"arrivals"`
-	// Callers is the number of callers at the rate "max", and otherwise the maximum number of concurrent tasks. An
+	// Callers is the maximum number of concurrent tasks. At the rate "max", all callers are always busy. Otherwise, an
 	// arrival that finds no free caller starts late, and the wait counts as latency.
 	Callers int `json:"callers"`
 	// Warmup is the unmeasured time before the measured Duration.
@@ -48,8 +48,8 @@ type Config struct {
 	// Budgets and Exponent configure the zipf workload: P(k) ∝ 1/(1+k)^Exponent. Exponent must exceed 1.
 	Budgets  int     `json:"budgets"`
 	Exponent float64 `json:"exponent"`
-	// Preload is the number of reservations stored in advance (grown), of codes (claims, unique-codes), or of holds that expire
-	// (expiry-storm).
+	// Preload is the number of items stored before the load: reservations for the workload "grown", coupon codes for
+	// "claims" and "unique-codes", and expiring holds for "expiry-storm".
 	Preload int `json:"preload"`
 	// Orders is the number of orders in the exhaust workload.
 	Orders int `json:"orders"`
@@ -137,7 +137,7 @@ func (c Config) Validate() error {
 // storeTargets lists the targets that use the storage engine supplied by Deps.
 var storeTargets = []string{"node", "http", "executor", "raw", "rmw"}
 
-// targetWorkloads lists the workloads of the targets that support only a few.
+// targetWorkloads maps a target to the only workloads that it supports. Unlisted targets are not restricted here.
 var targetWorkloads = map[string][]string{
 	"noop":        {"hot", "spread", "batch", "zipf"},
 	"tigerbeetle": {"hot", "spread", "batch", "zipf"},

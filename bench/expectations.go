@@ -14,8 +14,8 @@ import (
 type expectations struct {
 	mu      sync.Mutex
 	budgets map[ledger.BudgetID]*expectedBalances
-	// replays counts the responses that reported a duplicate. Each is a command that counted as throughput but had no
-	// effect.
+	// replays counts the responses that reported a duplicate. Any replay fails the audit, because the command counted
+	// toward throughput but had no effect.
 	replays int
 }
 

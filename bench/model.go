@@ -14,12 +14,12 @@ import (
 
 // Figures holds the inputs of the multi-region latency model: a budget's load and the network's round-trip times.
 type Figures struct {
-	// Local is the round-trip time within a datacenter, Satellite to the satellite that replicates the log, and
-	// Between to another region.
+	// Local is the round-trip time within a datacenter. Satellite is the round-trip time to the satellite datacenter,
+	// which replicates FoundationDB's log. Between is the round-trip time between two regions.
 	Local     time.Duration `json:"local_ns"`
 	Satellite time.Duration `json:"satellite_ns"`
 	Between   time.Duration `json:"between_ns"`
-	// Store is the time per batch besides round trips, mainly a synced write.
+	// Store is the time that a batch spends in the store, excluding round trips. It is mainly one synced write.
 	Store time.Duration `json:"store_ns"`
 	// Command is the time that each command adds to its batch.
 	Command time.Duration `json:"command_ns"`
@@ -79,7 +79,7 @@ type Forecast struct {
 	Bucket float64 `json:"bucket_commands_per_second"`
 	Budget float64 `json:"budget_commands_per_second"`
 	// Arrival is the maximum time for funds to reach a region that is running low, while all regions are reachable.
-	// Keep is the number of orders that arrive in that time, which the region's balance should cover.
+	// Keep is the number of orders that a region receives in that time. The region should keep enough funds for them.
 	Arrival float64 `json:"arrival_seconds,omitempty"`
 	Keep    int     `json:"keep_orders,omitempty"`
 }
@@ -88,8 +88,8 @@ type Forecast struct {
 //
 // Each bucket has one batch in flight, which contains the commands that arrived during the previous one
 // (shard/doc.go). A batch is one transaction: a read version, parallel reads and a commit (ledger/store/doc.go). With
-// regions, FoundationDB also contacts the satellite's logs for a read version, so a command pays the satellite round
-// trip twice. A node in another region likewise pays its distance twice, because its reads are local.
+// regions, both the read version and the commit need the satellite's logs, so a batch makes two satellite round trips.
+// A node in another region adds two round trips to the home region for the same two steps; its reads stay local.
 //
 //	trips  = 3 Local + 2 Satellite with one cluster, 3 Local with shares
 //	batch  = (1 + Conflicts) · (trips + Store + n · Command)
@@ -97,8 +97,8 @@ type Forecast struct {
 //	busy   = n / (n + e⁻ⁿ), the fraction of time in which a batch runs
 //	median = batch · (2 − 1 / (2 busy)), at least one batch
 //
-// The last two lines assume Poisson arrivals. A bucket is idle after a batch with no arrivals, and a command that
-// arrives during a batch waits for the rest of it, half on average, and then for its own.
+// The last two lines assume Poisson arrivals. A bucket becomes idle if nothing arrives during a batch. A command that
+// arrives during a batch waits for that batch to end (half a batch on average), and then for its own batch.
 //
 // TestModelAgainstCluster in cmd/coffer checks Home against a cluster 10 and 30 ms away and a satellite 100 ms away.
 // The model predicts 2 to 15% less than the measured latency.

@@ -27,7 +27,7 @@ type (
 	curveKey struct{ Name, Color string }
 )
 
-// axis maps the values from low to high onto an edge of a plot.
+// axis maps the value range [low, high] onto an edge of a plot.
 type axis struct {
 	title     string
 	low, high float64
@@ -35,7 +35,7 @@ type axis struct {
 	ticks     []axisTick
 }
 
-// position returns the coordinate of v on an edge that runs between from and to.
+// position returns the coordinate of v on an edge that spans the coordinates [from, to].
 func (a *axis) position(v, from, to float64) float64 {
 	fraction := (v - a.low) / (a.high - a.low)
 	if a.log {
@@ -44,7 +44,7 @@ func (a *axis) position(v, from, to float64) float64 {
 	return from + fraction*(to-from)
 }
 
-// linearAxis returns an axis from 0 to the first tick that is not below high.
+// linearAxis returns an axis that covers [0, high], extended to the next tick.
 func linearAxis(title string, high float64) axis {
 	if high <= 0 {
 		high = 1
@@ -57,7 +57,7 @@ func linearAxis(title string, high float64) axis {
 	return a
 }
 
-// logAxis returns a logarithmic axis that covers low to high. low must be positive.
+// logAxis returns a logarithmic axis that covers [low, high]. Both bounds must be positive.
 func logAxis(title string, low, high float64) axis {
 	a := axis{title: title, low: roundUp(low / 2.5), log: true}
 	for v := a.low; v <= 2.5*high; v = roundUp(1.5 * v) {

@@ -24,14 +24,14 @@ type pooledConn[C any] struct {
 	deadline time.Time
 }
 
-// use calls do with a connection that no other caller uses. The call may take at least drainTimeout. If do fails, the
-// connection is closed.
-func (p *connPool[C]) use(ctx context.Context, do func(C) error) error {
+// use calls fn with a connection that no other caller is using. The connection's deadline is at least drainTimeout
+// away. If fn fails, the connection is closed.
+func (p *connPool[C]) use(ctx context.Context, fn func(C) error) error {
 	c, err := p.take(ctx)
 	if err != nil {
 		return err
 	}
-	if err := do(c.client); err != nil {
+	if err := fn(c.client); err != nil {
 		_ = c.client.Close()
 		return err
 	}
@@ -41,8 +41,8 @@ func (p *connPool[C]) use(ctx context.Context, do func(C) error) error {
 	return nil
 }
 
-// take returns an idle connection or a new one. Connections that have been idle for long are closed, because the
-// server may have closed them.
+// take returns an idle connection or a new one. An idle connection whose deadline has passed is replaced, because the
+// server may have closed it.
 func (p *connPool[C]) take(ctx context.Context) (c pooledConn[C], err error) {
 	p.mu.Lock()
 	if n := len(p.idle); n > 0 {
@@ -62,8 +62,8 @@ func (p *connPool[C]) take(ctx context.Context) (c pooledConn[C], err error) {
 		}
 		c.client = p.wrap(c.socket)
 	}
-	c.deadline = time.Now().Add(drainTimeout + time.Second) // renewed once a second instead of for each call
-	_ = c.socket.SetDeadline(c.deadline)                    // fails only on a closed connection, as the call then does
+	c.deadline = time.Now().Add(drainTimeout + time.Second) // the extra second avoids a renewal on every call
+	_ = c.socket.SetDeadline(c.deadline)                    // if the connection is closed, the next write reports it
 	return c, nil
 }
 

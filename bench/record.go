@@ -16,8 +16,8 @@ const (
 	histDigits  = 3
 )
 
-// recorders is the number of recorders. Callers are spread across them to reduce lock contention.
-const recorders = 16
+// recorderCount is the number of recorders. Callers are spread across them to reduce lock contention.
+const recorderCount = 16
 
 func newHist() *hdr.Histogram { return hdr.New(histLowest, histHighest, histDigits) }
 
@@ -26,12 +26,12 @@ func record(h *hdr.Histogram, d time.Duration) {
 	_ = h.RecordValue(min(max(int64(d/time.Microsecond), histLowest), histHighest)) // cannot fail after clamping
 }
 
-// recorder collects the measurements of some callers. It is safe for concurrent use.
+// recorder collects the measurements of a subset of the callers. It is safe for concurrent use.
 type recorder struct {
 	mu     sync.Mutex
 	hists  map[string]*hdr.Histogram // by operation or by "phase:NAME"
-	all    *hdr.Histogram
-	counts map[string]uint64 // commands by outcome
+	all    *hdr.Histogram            // latency of whole tasks
+	counts map[string]uint64         // commands by outcome
 	calls  uint64
 	tasks  uint64
 	// tasksInWindow and commandsInWindow count completions within the measured window.
@@ -39,7 +39,7 @@ type recorder struct {
 	late                            uint64 // arrivals that found no free caller
 	ticks                           []tick
 	tally                           tally
-	keys                            map[bucketKey]uint64
+	keys                            map[bucketKey]uint64 // accepted commands by bucket
 	problems                        []string
 }
 
@@ -57,12 +57,12 @@ type tally struct {
 	budgets map[ledger.BudgetID]*budgetTally
 }
 
-// budgetTally sums the reserve responses for one budget. granted and refused count orders; accepted and minRejected are
-// amounts in minor units.
+// budgetTally sums the reserve responses for one budget. Amounts are in minor units.
 type budgetTally struct {
-	granted, refused      uint64
-	accepted, minRejected int64
-	// spurious counts rejections that reported the requested amount as available.
+	granted, refused uint64 // numbers of orders
+	accepted         int64  // total amount of the granted orders
+	minRejected      int64  // smallest amount of a refused order
+	// spurious counts INSUFFICIENT_BUDGET rejections that nevertheless reported enough available funds.
 	spurious uint64
 }
 

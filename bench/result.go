@@ -34,8 +34,8 @@ type Result struct {
 	Late float64 `json:"late_share"`
 	// Latency covers whole tasks, from the intended start to the last response.
 	Latency Percentiles `json:"latency"`
-	// Operations holds the latency of each call in a task. The first counts from the intended start, and later ones
-	// from the previous response.
+	// Operations holds the latency of calls by operation. A task's first call is timed from the task's intended start,
+	// and each later call from the previous response.
 	Operations map[string]Percentiles `json:"operations"`
 	Phases     map[string]Percentiles `json:"phases,omitempty"`
 	// Batches describes the target's batches, or is nil if it reports none.
@@ -105,7 +105,7 @@ type Batches struct {
 	Sizes []BatchSize `json:"sizes"`
 }
 
-// BatchSize counts the batches that have at most UpTo commands and exceed the previous size.
+// BatchSize is one histogram bin. It counts the batches with at most UpTo commands that fit in no smaller bin.
 type BatchSize struct {
 	UpTo  int    `json:"up_to"`
 	Count uint64 `json:"count"`
@@ -190,7 +190,7 @@ func (r *runner) result(rec *recorder, before, now Counters) (*Result, error) {
 	return out, nil
 }
 
-// hottest returns the busiest bucket and its fraction of accepted commands.
+// hottest returns the busiest bucket and the fraction of all accepted commands that it received.
 func (r *recorder) hottest() (name string, share float64) {
 	if len(r.keys) == 0 {
 		return "", 0

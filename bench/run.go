@@ -21,7 +21,7 @@ type Bench struct {
 	target Target
 	cond   Conditions
 	round  int
-	// metered makes Drive report the private cluster's work.
+	// metered makes Drive report the work done by the private FoundationDB cluster (Result.Store).
 	metered bool
 }
 
@@ -40,7 +40,7 @@ func Run(ctx context.Context, cfg Config, deps Deps) (res *Result, err error) {
 		peak = res.TasksPerSecond
 		b.cfg.Rate, b.cfg.Callers = peak*cfg.PeakShare, max(cfg.Callers, PeakCallers)
 	}
-	// Metering adds waits, so skip it for expiry-storm, whose holds expire at a time fixed during the preload.
+	// Metering delays the start of the load. Skip it for expiry-storm, whose holds would expire during the delay.
 	b.metered = deps.Cluster != nil && cfg.Workload != "expiry-storm"
 	if res, err = b.Drive(ctx); err != nil {
 		return nil, err

@@ -19,11 +19,11 @@ type runner struct {
 	begin, end time.Time // the measured window
 	tick       time.Duration
 	start      time.Time
-	recs       [recorders]*recorder
+	recs       [recorderCount]*recorder
 	completed  atomic.Uint64
 }
 
-// lateAfter is the delay after which an arrival counts as late. It exceeds timer jitter.
+// lateAfter is the delay after which an arrival counts as late. It is long enough to ignore timer jitter.
 const lateAfter = 2 * time.Millisecond
 
 // drainTimeout is how long a run waits for its last responses.
@@ -60,7 +60,7 @@ func (r *runner) run(ctx context.Context) (*recorder, error) {
 		r.pace(ctx, s, &wg)
 	} else {
 		for c := range r.cfg.Callers {
-			wg.Go(func() { r.caller(ctx, s, r.recs[c%recorders]) })
+			wg.Go(func() { r.caller(ctx, s, r.recs[c%recorderCount]) })
 		}
 	}
 	wg.Wait()
@@ -100,10 +100,10 @@ func (r *runner) caller(ctx context.Context, s *schedule, rec *recorder) {
 	}
 }
 
-// sleeperFactory is replaced in tests, because newSleeper's timer ignores their fake clock.
+// sleeperFactory is replaced in tests, because newSleeper's timer ignores the fake clock that tests use.
 var sleeperFactory = newSleeper
 
-// maxSleep bounds how late a cancellation is noticed.
+// maxSleep is the longest single sleep between arrivals, so that pace notices cancellation promptly.
 const maxSleep = 100 * time.Millisecond
 
 // arrival is a task and its due time.
@@ -138,7 +138,7 @@ func (r *runner) pace(ctx context.Context, s *schedule, wg *sync.WaitGroup) {
 		default:
 		}
 		if started < r.cfg.Callers {
-			rec := r.recs[started%recorders]
+			rec := r.recs[started%recorderCount]
 			started++
 			wg.Go(func() {
 				r.do(ctx, a.task, a.due, rec)
@@ -164,7 +164,7 @@ func (r *runner) do(ctx context.Context, t task, due time.Time, rec *recorder) {
 	if p, ok := r.w.(phasedWorkload); ok {
 		phase = p.phase(due)
 	}
-	from := due // later calls count from the previous response
+	from := due // the first call is timed from its due time, later calls from the previous response
 	for i := range t {
 		responses := r.send(ctx, &t[i])
 		done := time.Now()

@@ -30,7 +30,8 @@ type roundResult struct {
 	Error  string     `json:"error,omitempty"`
 }
 
-// Serve reads Configs from in until EOF. For each, it runs and audits a round and writes the result to out.
+// Serve reads JSON-encoded Configs until EOF. For each Config, it runs and audits a round against l and writes the
+// result as one line of JSON.
 func Serve(ctx context.Context, in io.Reader, out io.Writer, l Ledger) error {
 	b := &Bench{target: &externalTarget{Ledger: l}}
 	configs, rounds := json.NewDecoder(in), json.NewEncoder(out)

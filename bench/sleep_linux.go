@@ -7,9 +7,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// newSleeper returns a precise sleep function for pacing arrivals, and a function that releases it. It uses a timerfd
-// with the network poller and is accurate to tens of microseconds; runtime timers can be a millisecond late on an
-// idle machine or during garbage collection. It is not safe for concurrent use.
+// newSleeper returns a precise sleep function for pacing arrivals, and a cleanup function. The sleep function reads a
+// timerfd through the network poller and is accurate to tens of microseconds; runtime timers can be a millisecond
+// late on an idle machine or during garbage collection. The sleep function is not safe for concurrent use.
 func newSleeper() (sleep func(time.Duration), end func()) {
 	fd, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
 	if err != nil {

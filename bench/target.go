@@ -79,11 +79,11 @@ type Audit struct {
 
 // Deps supplies the engines and nodes that this package may not import.
 type Deps struct {
-	// Shared names an external engine such as "FoundationDB", or is empty for the embedded engine. If it is set,
+	// Shared is the name of an external engine such as "FoundationDB", or empty for the embedded engine. If it is set,
 	// OpenEngine ignores dir, and a run removes its data on a best-effort basis.
 	Shared string
-	// Cluster, if not nil, controls the shared engine, which then belongs to the benchmark alone. Opening a target
-	// deletes all its data.
+	// Cluster, if not nil, controls the external engine. Only the benchmark may use that engine, because opening a
+	// target deletes all data in it.
 	Cluster Cluster
 	// Store returns the --store argument for a node started from Config.Binary. An embedded store is placed in dir.
 	Store func(dir string) string
@@ -93,10 +93,10 @@ type Deps struct {
 	// OpenEngine opens the storage engine in dir.
 	OpenEngine func(ctx context.Context, dir string) (kv.Store, error)
 	// StartNode runs a node on a free loopback port with its store in dir,
-	// and returns its base URL. stop drains it.
+	// and returns its base URL and a function that drains the node.
 	StartNode func(ctx context.Context, dir string) (url string, stop func() error, err error)
-	// ServeAPI serves h on a free loopback port with a node's HTTP settings, and returns the base URL. stop shuts it
-	// down.
+	// ServeAPI serves h on a free loopback port with a node's HTTP settings, and returns the base URL and a function
+	// that shuts the server down.
 	ServeAPI func(ctx context.Context, h http.Handler) (url string, stop func() error, err error)
 	// Expire runs the expiry scanner until ctx ends.
 	Expire func(ctx context.Context, st *store.Store, exec *shard.Executor) error
@@ -114,7 +114,7 @@ type Deps struct {
 type Progress struct {
 	// What is the current phase, such as "create budgets", "preload", "warm up", "run" or "audit".
 	What string
-	// Done is the completed amount, and Of the total, or 0 if unknown.
+	// Done is the amount of work completed. Of is the total amount, or 0 if unknown.
 	Done, Of uint64
 	// Commands is the number of commands completed so far in this round.
 	Commands uint64
@@ -182,7 +182,7 @@ func openTarget(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 	return nil, fmt.Errorf("target %q is unknown", cfg.Target)
 }
 
-// makeBudget creates and funds a budget, running the commands with do.
+// makeBudget creates and funds a budget by passing each command to the given function.
 func makeBudget(b budgetSpec, do func(ledger.Command) error) error {
 	create := ledger.Command{Op: ledger.OpCreate, Budget: b.id, Currency: currency, Buckets: b.buckets, Policy: b.policy}
 	for _, l := range b.limits {
@@ -197,7 +197,7 @@ func makeBudget(b budgetSpec, do func(ledger.Command) error) error {
 	return nil
 }
 
-// replyOf converts a domain reply.
+// replyOf converts a ledger.Reply to a Reply.
 func replyOf(r *ledger.Reply) Reply {
 	if r.Err == nil {
 		o := &r.Result.Outcome

@@ -8,7 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// bulkStep labels a step whose reserves differ only in order and amount.
+// bulkStep labels a step whose reserves differ only in their order IDs and amounts.
 const bulkStep = "execute"
 
 // bulkTarget is a target with a compact call for the commands of a bulkStep.

@@ -20,13 +20,14 @@ type executor struct {
 	store   *store.Store
 	exec    *shard.Executor
 	deps    Deps
-	scanned chan error
-	stop    context.CancelFunc
+	scanned chan error         // receives the expiry scanner's result when it exits
+	stop    context.CancelFunc // stops the expiry scanner
 	remove  func() error
 	prefix  []byte // key prefix to clear on close; nil if the whole engine is removed
 }
 
-// tempDir creates a directory for a target's data, inside cfg.Dir if it is set. remove deletes it.
+// tempDir creates a directory for a target's data, inside cfg.Dir if that is set. The returned function deletes
+// the new directory.
 func tempDir(cfg Config) (dir string, remove func() error, err error) {
 	if cfg.Dir == "" {
 		if dir, err = os.MkdirTemp("", "coffer-bench-"); err != nil {

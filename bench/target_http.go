@@ -91,7 +91,7 @@ func (t *httpTarget) Close() error {
 type httpConn struct {
 	net.Conn
 	in            *bufio.Reader
-	headers       string // from the end of the path to the value of Content-Length
+	headers       string // the constant request text between the URL path and the Content-Length value
 	body, request []byte // reused buffers
 }
 

@@ -14,13 +14,13 @@ import (
 )
 
 // kvOnly benchmarks a storage engine through the kv interface, with no ledger logic. For the "raw" target, it writes
-// the same rows that type raw writes to Pebble. For the "rmw" (read-modify-write) target, every call updates one key
-// per budget, which is the conventional way to store a balance.
+// the same rows as the Pebble-only target in target_raw.go. For the "rmw" (read-modify-write) target, every call
+// updates the budget's single balance key, as a conventional ledger would.
 type kvOnly struct {
 	engine kv.Store
 	rmw    bool
 	prefix string
-	free   chan *rawBucket
+	free   chan *rawBucket // buckets with no batch in flight
 	remove func() error
 	seed   [sha256.Size]byte
 

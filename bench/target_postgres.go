@@ -53,7 +53,8 @@ const (
 // pgSpareConns is the number of connections in addition to the callers'.
 const pgSpareConns = 4
 
-// startPostgres starts a private server in a new directory. stop stops it and removes the directory.
+// startPostgres starts a private server in a new directory. The returned function stops the server and removes the
+// directory.
 func startPostgres(ctx context.Context, cfg Config) (dsn string, stop func() error, err error) {
 	dir, remove, err := tempDir(cfg)
 	if err != nil {

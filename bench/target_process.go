@@ -18,9 +18,10 @@ import (
 // processStartTimeout bounds the start of a node in another process.
 const processStartTimeout = time.Minute
 
-// startProcess runs "binary serve" on store with default settings, and returns the node's base URL once it serves.
+// startProcess runs the serve command of a coffer binary with the given --store argument and default settings. It
+// returns the node's base URL once the node is serving.
 func startProcess(ctx context.Context, binary, store string) (url string, stop func() error, err error) {
-	// Ignore cancellation of ctx so that in-flight calls complete. Only stop ends the node.
+	// Ignore cancellation of ctx so that in-flight calls complete. Only the returned function ends the node.
 	processCtx, terminate := context.WithCancel(context.WithoutCancel(ctx))
 	cmd := exec.CommandContext(processCtx, binary, "serve", "--listen", "127.0.0.1:0", "--store", store, "--node-id", "bench", "--log-format", "json")
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
@@ -60,8 +61,8 @@ func startProcess(ctx context.Context, binary, store string) (url string, stop f
 	return "", nil, errors.Join(err, stop())
 }
 
-// followLog reads a node's log to its end and returns the last line. It sends the node's URL on serving, and closes
-// serving at the end.
+// followLog reads a node's log to its end and returns the last line. It sends the node's URL on the channel when
+// the node starts serving, and closes the channel when the log ends.
 func followLog(log io.Reader, serving chan<- string) (last string) {
 	defer close(serving)
 	found := false

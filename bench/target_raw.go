@@ -32,7 +32,7 @@ const (
 // block, an expiry row, an outbox pointer and a balance row.
 type raw struct {
 	db      *pebble.DB
-	free    chan *rawBucket
+	free    chan *rawBucket // buckets with no batch in flight
 	mu      sync.Mutex
 	buckets int
 	filler  []byte

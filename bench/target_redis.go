@@ -18,7 +18,7 @@ import (
 //go:embed redis.lua
 var redisScript string
 
-// Keys of the expiry index, a sorted set, and of the ledger, a stream.
+// Redis keys of the expiry index (a sorted set) and the ledger (a stream).
 const redisExpiry, redisLedger = "expiry", "ledger"
 
 // redisTarget is a ledger on a private Redis server, with one script call per reserve. It supports only reserves.

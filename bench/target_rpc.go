@@ -35,8 +35,8 @@ type remote struct {
 	epochs sync.Map
 }
 
-// newRemote returns a target that calls the server at url with the default client, except for the protocol and
-// batching in cfg. token may be empty.
+// newRemote returns a target that calls the server at url through the Go client. The protocol and batching come from
+// cfg; all other client options keep their defaults. The token may be empty.
 func newRemote(url string, cfg Config, tlsConfig *tls.Config, token string) *remote {
 	p := map[string]client.Protocol{"connect": client.ProtocolConnect, "grpc": client.ProtocolGRPC, "grpcweb": client.ProtocolGRPCWeb}[cfg.Protocol]
 	opts := []client.Option{client.WithTenant(tenant), client.WithProtocol(p), client.WithTLS(tlsConfig)}

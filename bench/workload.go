@@ -36,15 +36,15 @@ type budgetSpec struct {
 type step struct {
 	op       string // label for its latency
 	commands []ledger.Command
-	// duplicate sends the call twice concurrently; lost drops its response and retries. Each command must still take
-	// effect once.
+	// If duplicate is set, the call is sent twice concurrently. If lost is set, the response is dropped and the call is
+	// retried. Each command must still take effect only once.
 	duplicate, lost bool
 }
 
 // task is the sequence of calls for one arrival. It stops at the first rejection.
 type task []step
 
-// workload generates tasks. All methods except expect and check are pure functions of the config and the round.
+// workload generates tasks. All methods except "expect" and "check" are pure functions of the config and the round.
 type workload interface {
 	// budgets returns the budgets to create and fund before the load.
 	budgets() []budgetSpec
@@ -63,8 +63,9 @@ type preloader interface {
 	preload(ctx context.Context, t Target, progress func(done, total int)) error
 }
 
-// phasedWorkload is a workload whose phases are measured separately. phase is called with a task's intended start.
+// phasedWorkload is a workload whose phases are measured separately.
 type phasedWorkload interface {
+	// phase returns the name of the phase for a task's intended start time, or "" if it belongs to none.
 	phase(at time.Time) string
 	// until returns the end time of the load.
 	until() time.Time

@@ -17,8 +17,8 @@ const importBatch = 1000
 type codeTarget interface {
 	// createShared creates a shared code with more uses than any run needs.
 	createShared(ctx context.Context, budget ledger.BudgetID, text string) error
-	// upload sends one chunk of an import of count unique codes, starting at offset. After the last chunk, it waits
-	// until all codes are usable.
+	// upload sends one chunk of an import of unique codes. count is the size of the whole import, and offset is the
+	// index of the chunk's first code. After the last chunk, upload waits until all codes are usable.
 	upload(ctx context.Context, budget ledger.BudgetID, count, offset int, texts []string) error
 }
 

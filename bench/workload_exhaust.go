@@ -9,7 +9,7 @@ import (
 )
 
 // Order amounts of the exhaust workload, in minor units. Demand exceeds the balance, and the last orders use the
-// smallest amount, so the final balance is less than any order.
+// smallest amount, so the final balance is too small for any order.
 const (
 	exhaustMin       = 5
 	exhaustMax       = 45
@@ -115,7 +115,7 @@ func (e *exhaust) check(ctx context.Context, t Target, tally *tally) ([]Check, e
 type storm struct {
 	baseWorkload
 	now func() time.Time
-	due time.Time
+	due time.Time // when the preloaded holds expire
 }
 
 func newStorm(cfg Config, round int) (workload, error) {
@@ -131,7 +131,7 @@ func (s *storm) task(i uint64) task { return s.single(i) }
 // stormPreloadRate is a conservative estimate of the preload rate, in holds per second.
 const stormPreloadRate = 5000
 
-// preload stores holds that all expire together, after the preload, the warm-up and the quiet phase.
+// preload stores holds that all expire at s.due. That time leaves room for the preload, the warm-up and the quiet phase.
 func (s *storm) preload(ctx context.Context, t Target, progress func(done, total int)) error {
 	s.due = s.now().Add(time.Second + time.Duration(s.cfg.Preload)*time.Second/stormPreloadRate + s.cfg.Warmup + s.cfg.Duration)
 	err := fill(ctx, t, s.cfg.Preload, func(i int) ledger.Command {

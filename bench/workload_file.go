@@ -96,8 +96,8 @@ func (f *file) read(in io.Reader) error {
 	return nil
 }
 
-// task returns order i, cycling through the file. A duplicate row is a duplicate order, but each pass creates new
-// orders.
+// task returns order i, cycling through the file. Each pass over the file uses new order IDs. Within a pass, a repeated
+// row is sent as a duplicate request.
 func (f *file) task(i uint64) task {
 	n := uint64(len(f.rows))
 	c := f.rows[i%n]

@@ -8,12 +8,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Order outcomes of the lifecycle workload, in percent; the remaining holds expire. refundPercent of paid orders are
-// partly refunded, and refundPercent of those are then fully refunded.
+// Order outcomes of the lifecycle workload, in percent. Holds that are neither paid nor released expire.
 const (
 	paidPercent     = 75
 	releasedPercent = 15
-	refundPercent   = 30
+	// refundPercent is the chance that a paid order is partly refunded, and also the chance that a second refund then
+	// returns the rest.
+	refundPercent = 30
 )
 
 // abandonedTTL is the TTL of lifecycle holds that are left to expire.

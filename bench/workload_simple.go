@@ -103,7 +103,7 @@ func newGrown(cfg Config, round int) (workload, error) {
 	return &grown{spread{newBaseWorkload(cfg, round, 16, ledger.Policy{})}, round}, nil
 }
 
-// preload stores the reservations once, or every round if the target resets.
+// preload stores the reservations in the first round, or in every round if the target starts each round empty.
 func (g *grown) preload(ctx context.Context, t Target, progress func(done, total int)) error {
 	if _, resets := t.(resetter); g.round > 0 && !resets {
 		return nil

@@ -91,7 +91,7 @@ func (s *Server) ClusterFile() string { return filepath.Join(s.dir, "fdb.cluster
 func (s *Server) Stop() error {
 	if s.process != nil {
 		_ = s.process.Process.Kill() // it may have exited already
-		_ = s.process.Wait()         // reports the kill
+		_ = s.process.Wait()         // the error only says that the process was killed
 	}
 	if s.Proxy != nil {
 		s.Close()
@@ -164,7 +164,7 @@ func ParseUsage(status []byte) (Usage, error) {
 	return u, errors.Join(errs...)
 }
 
-// Sub returns u minus v. No field falls below zero, which it could if v is an estimate.
+// Sub returns u minus v. Each field is clamped at zero, because v may be an estimate that exceeds u.
 func (u Usage) Sub(v Usage) Usage {
 	sub := func(a, b float64) float64 { return max(0, a-b) }
 	return Usage{

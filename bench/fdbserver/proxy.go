@@ -25,9 +25,9 @@ type Proxy struct {
 	wg       sync.WaitGroup
 }
 
-// NewProxy listens on the address listen and forwards to server, initially without delay.
-func NewProxy(listen, server string) (*Proxy, error) {
-	listener, err := net.Listen("tcp", listen)
+// NewProxy listens on listenAddr and forwards connections to serverAddr, initially without delay.
+func NewProxy(listenAddr, serverAddr string) (*Proxy, error) {
+	listener, err := net.Listen("tcp", listenAddr)
 	if err != nil {
 		return nil, fmt.Errorf("start proxy: %w", err)
 	}
@@ -39,7 +39,7 @@ func NewProxy(listen, server string) (*Proxy, error) {
 			if err != nil {
 				return
 			}
-			p.wg.Go(func() { p.connect(ctx, client, server) })
+			p.wg.Go(func() { p.connect(ctx, client, serverAddr) })
 		}
 	})
 	return p, nil

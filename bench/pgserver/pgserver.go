@@ -44,8 +44,9 @@ func findBinDir() (string, error) {
 	return "", ErrMissing
 }
 
-// Start runs PostgreSQL on a free loopback port with its data in dir. PostgreSQL refuses to run as root, so root runs
-// it as the user postgres, who becomes the owner of dir. stop stops the server; the caller must remove dir.
+// Start runs PostgreSQL on a free loopback port with its data in dir. PostgreSQL refuses to run as root, so if the
+// caller is root, the server runs as the user postgres, who becomes the owner of dir. The returned function stops the
+// server; the caller must remove dir.
 func Start(ctx context.Context, dir string) (dsn string, stop func() error, err error) {
 	bin, err := findBinDir()
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 // externalAccount funds budgets and receives benefit payments.
 var externalAccount = tb.ToUint128(1)
 
-// ledgerID is the TigerBeetle ledger ID of all accounts and transfers. It also serves as their code.
+// ledgerID is the TigerBeetle ledger ID of all accounts and transfers. It is also used for their required Code field.
 const ledgerID = 1
 
 // tbLedger implements bench.Ledger on TigerBeetle.
@@ -110,9 +110,10 @@ func amountOf(v tb.Uint128) int64 {
 
 func accountOf(id ledger.BudgetID) tb.Uint128 { return uint128(hash(id.Key), 0) }
 
-// transferOf converts a reserve to a pending transfer, and a commit to a transfer that posts it in full.
+// transferOf converts a reserve to a pending transfer, and a commit to a transfer that posts the full pending amount.
 func transferOf(c *ledger.Command) tb.Transfer {
-	// An order's name ends in its index within the round. TigerBeetle is fastest with increasing IDs.
+	// TigerBeetle is fastest with increasing IDs, so build the ID from the last ten digits of the order's name. They
+	// are the order's index within the round.
 	digits := len(c.Key.Order) - 10
 	n, _ := strconv.ParseUint(c.Key.Order[digits:], 10, 64) // package bench guarantees the digits
 	round := hash(c.Key.Order[:digits])

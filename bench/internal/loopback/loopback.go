@@ -9,8 +9,8 @@ import (
 	"strconv"
 )
 
-// FreePort finds a free loopback port below the ephemeral range, so that the system does not assign it before the
-// server binds it.
+// FreePort finds a free loopback port. The port is below the ephemeral range, so that the kernel does not give it to
+// another socket before the server binds it.
 func FreePort(ctx context.Context) (int, error) {
 	const from, to, tries = 20_000, 32_000, 100
 	var lc net.ListenConfig

@@ -23,7 +23,7 @@ var ErrMissing = errors.New("redis-server is not on PATH; install it (Debian: re
 const startTimeout = time.Minute
 
 // Start runs Redis on a free loopback port with its data in dir. The server syncs its append-only file before each
-// response. stop kills the server; the caller must remove dir.
+// response. The returned function kills the server; the caller must remove dir.
 func Start(ctx context.Context, dir string) (addr string, stop func(), err error) {
 	bin, err := exec.LookPath("redis-server")
 	if err != nil {
@@ -34,7 +34,7 @@ func Start(ctx context.Context, dir string) (addr string, stop func(), err error
 		return "", nil, err
 	}
 	port := strconv.Itoa(n)
-	// Only stop ends the server, so that in-flight calls complete after ctx is canceled.
+	// Canceling ctx does not end the server, so that in-flight calls can complete.
 	cmd := exec.CommandContext(context.WithoutCancel(ctx), bin, //nolint:gosec // our own directory
 		"--bind", "127.0.0.1", "--port", port, "--dir", dir, "--save", "", "--appendonly", "yes", "--appendfsync", "always")
 	log, err := cmd.StdoutPipe()
@@ -54,7 +54,7 @@ func Start(ctx context.Context, dir string) (addr string, stop func(), err error
 	stop = func() {
 		_ = cmd.Process.Kill() // the data is discarded, so a clean shutdown is not needed
 		<-exited
-		_ = cmd.Wait() // reports the kill
+		_ = cmd.Wait() // the error only says that the process was killed
 	}
 	select {
 	case err = <-ready:
@@ -70,8 +70,8 @@ func Start(ctx context.Context, dir string) (addr string, stop func(), err error
 	return net.JoinHostPort("127.0.0.1", port), stop, nil
 }
 
-// waitReady reads the server's log until it accepts connections. The log, unlike a probe of the port, cannot come
-// from another process.
+// waitReady reads the server's log until the server reports that it accepts connections. Probing the port instead
+// could reach another process that took the same port.
 func waitReady(log io.Reader) error {
 	last := ""
 	for lines := bufio.NewScanner(log); lines.Scan(); {
