@@ -14,8 +14,8 @@ import (
 )
 
 // spareProcs is added to the default GOMAXPROCS. A goroutine blocked on disk I/O keeps its P (scheduler slot) until
-// the runtime retakes it, which can take 10 ms. Log syncs last about 0.2 ms and run back to back, so they occupy one
-// P; flushes and compactions occupy two more. On two cores this adds 10% throughput and halves p99 latency.
+// the runtime retakes it, which can take 10 ms. WAL syncs last about 0.2 ms and run back to back, so they occupy one
+// P; flushes and compactions occupy two more. On two cores, the spare Ps add 10% throughput and halve p99 latency.
 const spareProcs = 3
 
 func main() {

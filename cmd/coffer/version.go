@@ -5,7 +5,7 @@ import "runtime/debug"
 // release is the version of this source tree. deploy/release reads this line.
 const release = "0.3.0"
 
-// The linker may set version and commit, to label a build or to record the commit without -buildvcs.
+// version and commit can be set with -ldflags -X. They override the constant release and the commit that Go records.
 var version, commit string
 
 // buildCommit returns the commit that this binary was built from, or "" if the build did not record it.

@@ -10,8 +10,8 @@ import (
 // Candidate is a shell completion with its help text.
 type Candidate struct{ Word, Help string }
 
-// Next returns the completions for the last of words, which may be partial or empty: commands, unused flags and enum
-// values. It returns nil where free text, such as a file name, is expected.
+// Next returns the completions for the last word of a command line: commands, unused flags and enum values. The last
+// word may be partial or empty. Next returns nil where free text, such as a file name, is expected.
 func Next(parser *kong.Kong, words []string) (next []Candidate) {
 	if len(words) == 0 {
 		words = []string{""}

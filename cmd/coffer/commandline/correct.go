@@ -22,14 +22,14 @@ func (l *line) correct() *kong.Context {
 			return k
 		}
 		// The remainder starts with the word that the parser failed on.
-		at := len(l.args) - len(k.Path[len(k.Path)-1].Remainder())
+		pos := len(l.args) - len(k.Path[len(k.Path)-1].Remainder())
 		terminator := slices.Index(l.args, "--")
-		if at == terminator {
-			at++
+		if pos == terminator {
+			pos++
 		}
-		if isFlag(l.args[at]) && (terminator < 0 || at < terminator) {
-			l.correctFlag(k, at)
-		} else if !l.correctWord(k, at) {
+		if isFlag(l.args[pos]) && (terminator < 0 || pos < terminator) {
+			l.correctFlag(k, pos)
+		} else if !l.correctWord(k, pos) {
 			return nil
 		}
 	}
@@ -62,10 +62,10 @@ func selected(k *kong.Context) *kong.Node {
 
 func isFlag(word string) bool { return len(word) > 1 && word[0] == '-' }
 
-// correctFlag records the error in the flag at index at, and fixes or removes the flag.
-func (l *line) correctFlag(k *kong.Context, at int) {
-	name, value, hasValue := strings.Cut(l.args[at], "=")
-	valueFollows := !hasValue && at+1 < len(l.args) && !isFlag(l.args[at+1])
+// correctFlag records an error for the flag l.args[pos], and fixes or removes the flag.
+func (l *line) correctFlag(k *kong.Context, pos int) {
+	name, value, hasValue := strings.Cut(l.args[pos], "=")
+	valueFollows := !hasValue && pos+1 < len(l.args) && !isFlag(l.args[pos+1])
 	flags := flagsOf(l.node)
 	if f := flagNamed(flags, name); f != nil {
 		l.given[f.Name] = true
@@ -74,7 +74,7 @@ func (l *line) correctFlag(k *kong.Context, at int) {
 		} else {
 			l.errorf("--%s has no value%s", f.Name, allowed(f.Value))
 		}
-		l.remove(at, valueFollows && !f.IsBool())
+		l.remove(pos, valueFollows && !f.IsBool())
 		return
 	}
 	if suggested := l.suggestFlag(flags, name); suggested != "" {
@@ -82,11 +82,11 @@ func (l *line) correctFlag(k *kong.Context, at int) {
 		if l.corrected++; hasValue {
 			suggested += "=" + value
 		}
-		l.args[at] = suggested
+		l.args[pos] = suggested
 		return
 	}
 	if f := flagNamed(flagsBelow(l.node), name); f != nil {
-		misplaced := l.remove(at, valueFollows && !f.IsBool())
+		misplaced := l.remove(pos, valueFollows && !f.IsBool())
 		if !l.moved[f.Name] { // move a flag only once; if it fails again, the command does not accept it
 			l.moved[f.Name] = true
 			l.errorf("unknown flag %s; put flags after the command", name)
@@ -96,37 +96,37 @@ func (l *line) correctFlag(k *kong.Context, at int) {
 		return
 	}
 	l.errorf("unknown flag %s", name)
-	l.remove(at, false)
+	l.remove(pos, false)
 	if valueFollows {
 		l.strayValues++
 	}
 }
 
-// correctWord records the error in the argument or command name at index at, and fixes or removes it. It reports
+// correctWord records an error for the argument or command name l.args[pos], and fixes or removes it. It reports
 // whether parsing can continue.
-func (l *line) correctWord(k *kong.Context, at int) bool {
-	word := l.args[at]
+func (l *line) correctWord(k *kong.Context, pos int) bool {
+	word := l.args[pos]
 	if n := countPositionals(k); n < len(l.node.Positional) {
 		l.given[nameOf(l.node.Positional[n])] = true
 		l.reportParseError(k.Error)
-		l.remove(at, false)
+		l.remove(pos, false)
 		return true
 	}
 	if l.strayValues > 0 {
 		l.strayValues--
-		l.remove(at, false)
+		l.remove(pos, false)
 		return true
 	}
-	if f := flagNamed(flagsOf(l.node), l.args[max(at, 1)-1]); f != nil && f.Tag.Has(implicitValueTag) {
-		l.args[at-1] += "=" + word
-		l.errorf("%s requires an equals sign before its value: %s", nameOf(f.Value), Quote(l.args[at-1]))
+	if f := flagNamed(flagsOf(l.node), l.args[max(pos, 1)-1]); f != nil && f.Tag.Has(implicitValueTag) {
+		l.args[pos-1] += "=" + word
+		l.errorf("%s requires an equals sign before its value: %s", nameOf(f.Value), Quote(l.args[pos-1]))
 		l.corrected++
-		l.remove(at, false)
+		l.remove(pos, false)
 		return true
 	}
 	if len(l.node.Children) == 0 {
 		l.errorf("unexpected argument %s; %s takes %s", Quote(word), l.fullName(l.node), describeArgs(l.node))
-		l.remove(at, false)
+		l.remove(pos, false)
 		return true
 	}
 	suggested := l.suggestCommands(word)
@@ -143,7 +143,7 @@ func (l *line) correctWord(k *kong.Context, at int) bool {
 		return false
 	}
 	l.corrected++
-	l.args = slices.Replace(l.args, at, at+1, strings.Fields(subcommand)...)
+	l.args = slices.Replace(l.args, pos, pos+1, strings.Fields(subcommand)...)
 	return true
 }
 
@@ -156,14 +156,14 @@ func (l *line) reportParseError(err error) {
 	l.errorf("%v", err)
 }
 
-// remove deletes and returns the word at index at, and also the next word if hasValue is set.
-func (l *line) remove(at int, hasValue bool) (removed []string) {
-	end := at + 1
+// remove deletes and returns the word l.args[pos], and also the next word if hasValue is set.
+func (l *line) remove(pos int, hasValue bool) (removed []string) {
+	end := pos + 1
 	if hasValue {
 		end++
 	}
-	removed = slices.Clone(l.args[at:end])
-	l.args = slices.Delete(l.args, at, end)
+	removed = slices.Clone(l.args[pos:end])
+	l.args = slices.Delete(l.args, pos, end)
 	return removed
 }
 
@@ -193,7 +193,7 @@ func flagsBelow(n *kong.Node) (flags []*kong.Flag) {
 	return flags
 }
 
-// flagNamed returns the flag that matches typed, such as "--name" or "-n", or nil.
+// flagNamed returns the flag that the user typed, such as "--name" or "-n", or nil.
 func flagNamed(flags []*kong.Flag, typed string) *kong.Flag {
 	for _, f := range flags {
 		if name, long := strings.CutPrefix(typed, "--"); long && (name == f.Name || slices.Contains(f.Aliases, name)) || f.Short != 0 && typed == "-"+string(f.Short) {

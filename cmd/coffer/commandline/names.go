@@ -7,13 +7,14 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// Rename rewrites the command lines in app's help to use the program name as the user typed it, such as ./coffer for
-// coffer. It returns a replacer that does the same for other strings, or nil if the names are equal.
+// Rename rewrites the example commands in app's help to use the program name that the user typed, such as "./coffer"
+// instead of "coffer". It returns a replacer that does the same for other strings, or nil if the names are equal.
 func Rename(app *kong.Application, name, typed string) *strings.Replacer {
 	if name == typed {
 		return nil
 	}
-	pairs := []string{typed, typed, name + " --", typed + " --"} // the first pair keeps names that are already correct from being rewritten
+	// The first pair maps the typed name to itself, so that "./coffer" does not become "././coffer".
+	pairs := []string{typed, typed, name + " --", typed + " --"}
 	for _, child := range app.Children {
 		pairs = append(pairs, name+" "+child.Name, typed+" "+child.Name)
 	}

@@ -15,7 +15,7 @@ type Reader struct {
 	Synonyms []Synonym
 	// Flags maps flag names from other tools, written with underscores, to the flags to suggest instead.
 	Flags map[string][]string
-	// Grammar returns all commands, for suggestions. Set it if Parser has only some of them.
+	// Grammar returns the full command tree, from which suggestions are drawn. Set it if Parser lacks some commands.
 	Grammar func() *kong.Application
 }
 
@@ -33,7 +33,7 @@ type Mistakes struct {
 func (m *Mistakes) Error() string { return strings.Join(m.All, "\n") }
 
 // Checked is implemented by commands whose flags depend on each other. Check receives the names of the flags that
-// were given. It is also called for lines with other mistakes, so a given flag may have no value.
+// were given. It is also called for lines with other mistakes, so a flag in the map may lack a valid value.
 type Checked interface {
 	Check(given map[string]bool) error
 }
@@ -72,7 +72,7 @@ type line struct {
 }
 
 func (l *line) errorf(format string, args ...any) {
-	if m := fmt.Sprintf(format, args...); !slices.Contains(l.errs, m) { // a repeated flag would be reported twice
+	if m := fmt.Sprintf(format, args...); !slices.Contains(l.errs, m) { // report a repeated flag only once
 		l.errs = append(l.errs, m)
 	}
 }

@@ -15,8 +15,8 @@ const maxEditDistance = 2
 // ambiguous to be useful.
 const maxGlobalMatches = 2
 
-// nearest returns the names with the smallest edit distance to word. A name that starts with word has a distance of
-// at most 1.
+// nearest returns the names with the smallest edit distance to word. If word is a prefix of a name, the distance counts
+// as at most 1.
 func nearest(word string, names []string) (near []string) {
 	closest := min(maxEditDistance, len(word)/2)
 	for _, name := range names {

@@ -17,7 +17,7 @@ import (
 // Struct tags for flags and arguments.
 const (
 	// RangeTag declares the allowed range of a number or duration: "1 to 16", "0 or more" or "more than 0". The
-	// Reader enforces it and quotes it in errors. Commands validate flags without this tag themselves.
+	// Reader enforces it and quotes it in errors. If a flag has no such tag, its command must check the range.
 	RangeTag = "range"
 	// emptyTag holds the hint to show when a string flag is empty.
 	emptyTag = "empty"
@@ -91,8 +91,8 @@ func flagValues(v reflect.Value) (out []reflect.Value) {
 	}
 }
 
-// Within reports whether v is in the range allowed, which has the syntax of RangeTag. A non-numeric string is
-// accepted, so that its parser can report a better error.
+// Within reports whether v is in the given range, which is written as in a RangeTag. It returns true for a
+// non-numeric string, so that the code that later parses the string can report a better error.
 func Within(v reflect.Value, allowed string) bool {
 	m := rangePattern.FindStringSubmatch(allowed)
 	if m == nil {
@@ -195,7 +195,7 @@ func Values() kong.Option {
 	})
 }
 
-// newMapper adapts a parse function to a kong.Mapper. form describes the expected format in errors.
+// newMapper adapts a parse function to a kong.Mapper. Error messages quote form as the expected format.
 func newMapper[T any](parse func(string) (T, error), form string) kong.Mapper {
 	return kong.MapperFunc(func(k *kong.DecodeContext, target reflect.Value) error {
 		t, err := k.Scan.PopValue("text")

@@ -79,7 +79,7 @@ func newMember(id string) *member {
 // raftAddr returns the node's in-memory Raft address, which is never dialed.
 func (n *member) raftAddr() string { return n.id + ":1" }
 
-// link connects or disconnects a node's Raft transport and those of its peers.
+// link connects a node's Raft transport to all of its peers in both directions, or disconnects it if on is false.
 func (d *cluster) link(n *member, on bool) {
 	for _, o := range d.nodes {
 		switch {

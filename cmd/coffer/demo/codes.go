@@ -9,8 +9,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// contestedCode redeems one single-use code for two customers concurrently, in different spellings. Exactly one must
-// succeed. That order is then cancelled, which frees the code for the other.
+// contestedCode redeems one single-use code for two customers concurrently, each with a different spelling of the code.
+// Exactly one order must succeed. The winning order is then cancelled, which frees the code for the other customer.
 func (d *runner) contestedCode(ctx context.Context, o *order) error {
 	created, err := d.client.CreateCode(ctx, &cofferv1.CreateCodeRequest{Budget: o.budget, IdempotencyKey: o.id})
 	if err != nil {

@@ -23,7 +23,7 @@ const sampleOrderInterval = 150 * time.Millisecond
 // sample data, such as a wallet, a queue and a sink, and keeps sending orders.
 func (d *runner) serveConsole(ctx context.Context, r *Report) error {
 	for _, populate := range []func(context.Context) error{
-		d.sendEvents, d.updateBudget, d.sellWithQuote, d.sellCredits, d.createDeadLetters, d.payInWrongCurrency, d.checkouts, d.payOnline,
+		d.createWebhookSink, d.updateBudget, d.sellWithQuote, d.sellCredits, d.createDeadLetters, d.payInWrongCurrency, d.startCheckoutSagas, d.payOnline,
 	} {
 		if err := populate(ctx); err != nil {
 			return fmt.Errorf("create sample data: %w", err)
@@ -101,7 +101,8 @@ func startShop(ctx context.Context) (address string, err error) {
 	return s.Addr, nil
 }
 
-func (d *runner) sendEvents(ctx context.Context) error {
+// createWebhookSink creates a sink that delivers ledger events to the mock shop.
+func (d *runner) createWebhookSink(ctx context.Context) error {
 	_, err := d.client.CreateSink(ctx, &cofferv1.CreateSinkRequest{Name: "shop", Config: &cofferv1.SinkConfig{Receiver: &cofferv1.SinkConfig_Webhook{
 		Webhook: &cofferv1.WebhookSink{
 			Url: "http://" + d.shop + "/hooks/coffer", Insecure: true, Keys: []*cofferv1.WebhookKey{{Id: "demo", Secret: receiver.NewSecret()}},

@@ -26,14 +26,16 @@ type runner struct {
 	nodes     *cluster
 	transport *lossyTransport
 	tally     *tally
-	// client batches calls and retries until it gets a response. unbatched sends each call separately, so that a lost
-	// request affects one call and duplicates race on the server. noRetry is unbatched and never retries; its callers
-	// resolve unknown outcomes themselves.
-	client, unbatched, noRetry countingClient
-	commands                   atomic.Int64
-	shop                       string // address of the mock shop
-	polls                      int64  // HTTP calls made only to poll for expiry
-	done                       atomic.Int64
+	// client batches calls and retries until it gets a response.
+	client countingClient
+	// unbatched sends each call separately, so that a lost request affects one call and duplicates race on the server.
+	unbatched countingClient
+	// noRetry is like unbatched but never retries; its callers resolve unknown outcomes themselves.
+	noRetry  countingClient
+	commands atomic.Int64
+	shop     string       // address of the mock shop
+	polls    int64        // HTTP calls made only to poll for expiry
+	done     atomic.Int64 // number of finished orders
 	// baseline is the audit of the store before the run, or nil for a temporary store.
 	baseline *cofferv1.AuditReport
 	// screenMu serializes terminal output, whose last line may be a progress bar.
@@ -51,8 +53,8 @@ type Options struct {
 	Kept    bool
 	Version string // version that the nodes report
 	Screen  *terminal.Screen
-	// Visit, if not nil, keeps the nodes running after the audit until the context is cancelled. It is called with
-	// the report and the console's URL.
+	// Visit, if not nil, is called after the audit with the report and the web console's URL. The nodes then keep
+	// running until the context is cancelled, so that the user can explore the console.
 	Visit func(r *Report, url string)
 }
 
@@ -187,7 +189,7 @@ func (d *runner) runTraffic(ctx context.Context) (*Report, error) {
 		return nil, err
 	}
 	start = time.Now()
-	if err := d.forEachOrder(ctx, "late commits", due, func(o *order) error { return o.scenario.after(d, ctx, o) }); err != nil {
+	if err := d.forEachOrder(ctx, "late commits", due, func(o *order) error { return o.scenario.afterExpiry(d, ctx, o) }); err != nil {
 		return nil, err
 	}
 	took += time.Since(start)
@@ -195,10 +197,10 @@ func (d *runner) runTraffic(ctx context.Context) (*Report, error) {
 	return d.collect(ctx, plan, took, faults)
 }
 
-// forEachOrder runs work on the orders concurrently and shows progress. A failed order is recorded in the tally; only
-// cancellation of ctx stops the run.
-func (d *runner) forEachOrder(ctx context.Context, what string, list []*order, work func(*order) error) error {
-	bar := d.opt.Screen.CountBar(len(list), what)
+// forEachOrder calls the function for each order concurrently and shows progress.
+// A failed order is recorded in the tally; only cancellation of ctx stops the run.
+func (d *runner) forEachOrder(ctx context.Context, label string, list []*order, work func(*order) error) error {
+	bar := d.opt.Screen.CountBar(len(list), label)
 	d.withScreenLock(func() { d.bar = bar })
 	var g errgroup.Group
 	g.SetLimit(d.opt.Callers)

@@ -69,7 +69,7 @@ func TestWaitsInSpiteOfFault(t *testing.T) {
 	}
 	due := 0
 	for _, o := range d.plan() {
-		if o.scenario.after != nil {
+		if o.scenario.afterExpiry != nil {
 			due++
 		}
 	}

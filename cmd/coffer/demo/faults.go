@@ -19,17 +19,16 @@ const (
 
 // Failover describes the faults injected into the cluster and the resulting failover.
 type Failover struct {
-	Nodes  int    `json:"nodes"`
-	Paused string `json:"paused"`
-	// Next is the new leader and Term its term. Without is the time without a leader, in seconds.
-	Next    string  `json:"next_leader"`
-	Term    uint64  `json:"term"`
-	Without float64 `json:"seconds_without_leader"`
-	Killed  string  `json:"killed"`
+	Nodes   int     `json:"nodes"`
+	Paused  string  `json:"paused"`                 // ID of the leader that was paused
+	Next    string  `json:"next_leader"`            // ID of the leader that took over
+	Term    uint64  `json:"term"`                   // Raft term of the new leader
+	Without float64 `json:"seconds_without_leader"` // seconds during which there was no leader
+	Killed  string  `json:"killed"`                 // ID of the node that was killed
 }
 
-// injectFaults pauses the leader after a third of the orders until another node takes over, and kills a node after
-// two thirds.
+// injectFaults injects two faults. When a third of the orders are done, it pauses the leader until another node takes
+// over. When two thirds are done, it kills a node.
 func (d *runner) injectFaults(ctx context.Context) (*Failover, error) {
 	st, err := store.Open(ctx, d.nodes.engine, store.Options{Prefix: d.opt.Store.KeyPrefix()})
 	if err != nil {
@@ -82,7 +81,7 @@ func (d *runner) pauseLeader(ctx context.Context, st *store.Store, n *member, te
 	return next, took, ctx.Err()
 }
 
-// awaitProgress waits until thirds/3 of the orders are done.
+// awaitProgress waits until the given number of thirds of all orders are done.
 func (d *runner) awaitProgress(ctx context.Context, thirds int64) error {
 	return d.pollUntil(ctx, func() bool { return d.done.Load() >= thirds*int64(d.opt.Orders)/3 })
 }

@@ -92,8 +92,8 @@ func (d *runner) concurrentRedemption(ctx context.Context, o *order) error {
 	return d.pay(ctx, &orders[winner], 1)
 }
 
-// metered bills an AI request: it holds an estimate against the team, user and key limits, then settles the actual
-// cost.
+// metered bills an AI request: it holds the estimated cost, which counts toward the limits per team, user and API key,
+// and then settles the actual cost.
 func (d *runner) metered(ctx context.Context, o *order) error {
 	d.tally.expectRow()
 	if _, err := d.client.Hold(ctx, &cofferv1.HoldRequest{

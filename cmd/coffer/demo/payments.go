@@ -21,8 +21,8 @@ const (
 	queryPath = "/payments"
 	// statementAfterOrders is the number of sample orders after which the channel's statement is imported.
 	statementAfterOrders = 60
-	// paymentCount is the number of payments. unansweredPayment and deniedPayment are the indexes of the two that go
-	// wrong.
+	// paymentCount is the number of payments. unansweredPayment and deniedPayment are the numbers of the two payments
+	// that go wrong, counting from 1.
 	paymentCount, unansweredPayment, deniedPayment = 9, 5, 9
 )
 

@@ -41,8 +41,8 @@ type scenario struct {
 	run    func(*runner, context.Context, *order) error
 	// duplicated is true if several callers send the same commands concurrently.
 	duplicated bool
-	// after runs once all abandoned holds have expired.
-	after func(*runner, context.Context, *order) error
+	// afterExpiry, if set, is the scenario's second part. It runs when all abandoned holds have expired.
+	afterExpiry func(*runner, context.Context, *order) error
 }
 
 // scenarios lists the scenarios with their relative frequencies.
@@ -54,8 +54,8 @@ var scenarios = []*scenario{
 	{name: "lost answer", weight: 8, run: (*runner).lostCall},
 	{name: "cancelled", weight: 6, run: (*runner).cancelled},
 	{name: "cancelled first", weight: 4, run: (*runner).cancelledFirst},
-	{name: "expired", weight: 4, run: (*runner).hold, after: (*runner).checkStaysExpired},
-	{name: "late commit", weight: 5, run: (*runner).hold, after: (*runner).lateCommit},
+	{name: "expired", weight: 4, run: (*runner).hold, afterExpiry: (*runner).checkStaysExpired},
+	{name: "late commit", weight: 5, run: (*runner).hold, afterExpiry: (*runner).lateCommit},
 	{name: "refund", weight: 6, run: (*runner).refund},
 	{name: "refund undone", weight: 4, run: (*runner).reinstatedRefund},
 	{name: "dry", weight: 5, run: (*runner).exhausted},
@@ -96,8 +96,8 @@ func (d *runner) plan() []*order {
 	return out
 }
 
-// smallBudgetCapacity returns the number of benefits that the small budget can pay: half of the number that
-// the planned orders request.
+// smallBudgetCapacity returns the number of orders that the small budget can pay, which is half of the orders planned
+// for that budget.
 func (d *runner) smallBudgetCapacity() int {
 	wanted := 0
 	for _, o := range d.plan() {

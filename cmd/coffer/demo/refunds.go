@@ -27,7 +27,7 @@ func (d *runner) hold(ctx context.Context, o *order) error {
 }
 
 // awaitExpiries waits for the scanner to expire the short holds and returns the orders whose holds expired. The
-// others are recorded as failures.
+// other orders are recorded as failures.
 func (d *runner) awaitExpiries(ctx context.Context, due []*order) (expired []*order, err error) {
 	deadline := time.Now().Add(expiryTimeout)
 	before := d.transport.calls.Load()

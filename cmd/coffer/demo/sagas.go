@@ -59,9 +59,10 @@ func shopKey() *cofferv1.WebhookKey {
 	return &cofferv1.WebhookKey{Id: "demo", Secret: receiver.NewSecret()}
 }
 
-// checkouts starts sagas with ledger, payment and shipment steps; the shop serves the last two. Every fourth shipment
-// fails and is compensated. In one of those sagas, the payment cannot be cancelled, which leaves the saga stuck.
-func (d *runner) checkouts(ctx context.Context) error {
+// startCheckoutSagas starts sagas with three steps: a reserve, a payment and a shipment. The mock shop serves the
+// payment and the shipment. Every fourth shipment fails, and its saga is compensated. In one failed saga, the payment
+// cannot be cancelled, which leaves the saga stuck.
+func (d *runner) startCheckoutSagas(ctx context.Context) error {
 	const definition = `{"name": "checkout", "steps": [
 		{"name": "benefit", "command": "reserve", "confirm": true, "with": {"benefit_key": "welcome", "budget": %q, "amount_minor": 1250, "currency": %q,
 			"ttl": "1h", "attributes": {"customer": "${id}"}}},

@@ -75,7 +75,7 @@ func (d *runner) plain(ctx context.Context, o *order) error {
 	return d.pay(ctx, o, 1)
 }
 
-// partial commits less than the hold in two payments. The remainder returns to the budget.
+// partial commits two payments that total less than the hold. The remainder returns to the budget.
 func (d *runner) partial(ctx context.Context, o *order) error {
 	d.tally.expectRow()
 	if err := d.reserve(ctx, o, 1, longTTL); err != nil {
@@ -141,8 +141,9 @@ func (d *runner) callConcurrently(call func() (*cofferv1.Outcome, error)) error 
 	return nil
 }
 
-// reservedAndPaidOnce counts the orders with exactly one RESERVE and one COMMIT entry in the ledger. The responses
-// cannot show this: when forwarding times out, a node reruns the command, and every caller may then see a replay.
+// reservedAndPaidOnce counts the orders with exactly one RESERVE and one COMMIT entry in the ledger. It reads the
+// ledger because responses cannot prove that a command took effect: when forwarding times out, a node reruns the
+// command, and every caller may then see a replay.
 func (d *runner) reservedAndPaidOnce(ctx context.Context, orders []*order) (int, error) {
 	type effects struct{ reserves, commits int }
 	found := map[string]*effects{}

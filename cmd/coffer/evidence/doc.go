@@ -2,7 +2,7 @@
 // ledger/store/audit, schema and views, proto/gen, rpc/client and rpc/convert.
 //
 //	case.json         the GetCase response: the case and its order's reservations, timeline and payments
-//	ledger-1.jsonl    the first ledger involved: the bucket's row, then its blocks, one row per line
+//	ledger-1.jsonl    one file per bucket involved: the bucket's row, then its ledger blocks, one row per line
 //	SHA256SUMS        the checksums of the other files, in the format of sha256sum -c
 //
 // Each block's hash covers the previous block's hash, so changing an entry changes all later blocks. Anyone who can

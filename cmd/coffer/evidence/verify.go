@@ -37,8 +37,8 @@ type Ledger struct {
 	audit.BucketReplay
 }
 
-// Problem returns the first inconsistency in the ledgers, or "". It describes the ledger as it was exported, and does
-// not mean that the export is damaged.
+// Problem returns the first inconsistency in the ledgers, or "". Such an inconsistency was already in the store at the
+// time of the export; Verify reports damage to the export itself as an error.
 func (r *Report) Problem() string {
 	for i := range r.Ledgers {
 		if l := &r.Ledgers[i]; l.Problem != "" {

@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/bulk"
 )
 
-// send sends a batch, in one part per currency.
+// send splits a batch by currency and sends each part.
 func (imp *Importer) send(ctx context.Context, batch []row) error {
 	for len(batch) > 0 {
 		currency := batch[0].currency

@@ -32,13 +32,13 @@ type camtParser struct {
 	entries   int
 	dates     table.Dates
 	// net is the sum of the current statement's booked entries. balances holds its stated balances by code.
-	net      int64
-	balances map[string]int64
-	// declaredPeriod is the period that the statements declare. openingPeriod starts on the day after the previous
-	// closing balance. closingPeriod spans the dates of the closing balances.
-	declaredPeriod, openingPeriod, closingPeriod period
-	hasUndeclaredPeriod                          bool // some statement declares no period
-	messagePages, pages                          pagination
+	net                 int64
+	balances            map[string]int64
+	declaredPeriod      period     // the period that the statements declare
+	openingPeriod       period     // has only a start: the day after the earliest previous closing balance (PRCD)
+	closingPeriod       period     // spans the dates of the closing balances (CLBD)
+	hasUndeclaredPeriod bool       // some statement declares no period
+	messagePages, pages pagination // page numbers of messages and of statements
 }
 
 // limitReader fails once its remaining byte allowance is used up.
@@ -113,7 +113,7 @@ func (a *camtAmount) minor() (int64, error) {
 type camtDate struct{ Dt, DtTm string }
 
 // readCAMT parses a camt.053 file and returns the numbers of its unclear entries, whose transactions do not add up.
-// Pass nil for unclear on the first pass, and the first pass's result on later passes.
+// The argument unclear must be nil on the first pass over a file, and the first pass's result on later passes.
 func readCAMT(text io.Reader, unclear map[int]bool, sum *StatementSum, emit func(booking) error) (map[int]bool, error) {
 	c := &camtParser{in: &limitReader{r: text}, sum: sum, emit: emit, firstPass: unclear == nil, unclear: unclear}
 	c.d = xml.NewDecoder(c.in)
@@ -177,7 +177,7 @@ func (c *camtParser) parseDocument() error {
 	}
 }
 
-// token returns the next token. The token and its content may take up to maxElementBytes.
+// token returns the next token and resets the read limit, so that the token and its content can use maxElementBytes.
 func (c *camtParser) token() (xml.Token, error) {
 	c.in.remaining = maxElementBytes
 	return c.d.Token()
@@ -219,7 +219,8 @@ func (c *camtParser) parseStatement() error {
 		return c.d.Skip()
 	})
 	c.hasUndeclaredPeriod = c.hasUndeclaredPeriod || !declaredPeriod
-	if err != nil || c.pages.split || c.messagePages.split { // a page may carry the balances of the whole statement
+	// Skip the balance check for a statement with several pages: one page may state the balances of all of them.
+	if err != nil || c.pages.split || c.messagePages.split {
 		return err
 	}
 	opened, hasOpening := c.balances["OPBD"]
@@ -246,8 +247,8 @@ func (c *camtParser) day(s string) (time.Time, error) {
 	return day, nil
 }
 
-// parsePeriod records the period that the statement declares. An end time of midnight excludes that
-// day.
+// parsePeriod records the period that the statement declares. A period that ends at 00:00:00 does not include
+// the day that starts at that time.
 func (c *camtParser) parsePeriod(e *xml.StartElement) error {
 	var p struct{ FrDtTm, ToDtTm string }
 	if err := c.d.DecodeElement(&p, e); err != nil {
@@ -268,8 +269,8 @@ func (c *camtParser) parsePeriod(e *xml.StartElement) error {
 	return nil
 }
 
-// parseBalance records a balance. The previous closing balance (PRCD) extends the statement back to the day after its
-// date, because nothing was booked in between, for example over a weekend.
+// parseBalance records a balance. If it is the previous statement's closing balance (PRCD), this statement's period
+// starts on the day after the balance's date. The period then also covers days without bookings, such as a weekend.
 func (c *camtParser) parseBalance(e *xml.StartElement) error {
 	var b struct {
 		Code   string     `xml:"Tp>CdOrPrtry>Cd"`

@@ -43,10 +43,10 @@ type camtEntry struct {
 	status       string // empty if the entry is booked
 	family       string // description from bankEntries, if any
 	day          time.Time
-	first        *camtTx // deferred, because a sole transaction uses the entry's amount
+	first        *camtTx // not booked until a second one appears; a sole transaction uses the entry's amount
 	txCount      int
-	sum          int64
-	problem      string
+	sum          int64  // net amount of the transactions so far, in minor units
+	problem      string // why the transactions cannot be booked, if known
 }
 
 // bankReference returns an id for the entry that is unique across statements, or "". Purely numeric entry references
@@ -201,8 +201,8 @@ func (c *camtParser) bookTx(e *camtEntry, p *camtTx) error {
 	return c.book(e, p, minor)
 }
 
-// isDebit reports whether the transaction is a debit. It may differ from its entry, which can offset payments
-// against refunds.
+// isDebit reports whether the transaction is a debit. A transaction's side may differ from its entry's side, because
+// one entry can net payments against refunds.
 func (p *camtTx) isDebit(e *camtEntry) bool {
 	if side := strings.TrimSpace(p.Side); side != "" {
 		return side == "DBIT"

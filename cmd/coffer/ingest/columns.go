@@ -19,7 +19,7 @@ import (
 // columnKinds lists the column keys of a statement layout.
 var columnKinds = []string{"payment", "refund", "reference", "modification", "amount", "credit", "debit", "currency", "date", "type", "status"}
 
-// rowClass classifies a row's type or status. Lower values take precedence.
+// rowClass classifies a row's type or status. If a layout lists a value in several classes, the lowest wins.
 type rowClass int
 
 const (
@@ -55,7 +55,8 @@ func (l *Layout) check() error {
 
 func (l *Layout) options() table.Options {
 	opt := table.Options{BareQuotes: true, MaxLines: maxLines}
-	opt.IsData = func(r *table.Row) bool { // a summary row may have a row count in the date column
+	// A data row has a date. The minimum length rules out summary rows, which may have a row count in that column.
+	opt.IsData = func(r *table.Row) bool {
 		return len(r.Get("date")) >= len("4.3.26") && strings.ContainsFunc(r.Get("date"), unicode.IsDigit)
 	}
 	for _, kind := range columnKinds {
@@ -80,7 +81,7 @@ type bookingRows struct {
 	sum             *StatementSum
 	types, statuses map[string]rowClass
 	unknown         map[string]valueCounts // unrecognized values, by column
-	shortest        map[string]int         // shortest id or decimal part seen so far, by column
+	shortest        map[string]int         // length of the shortest id or decimal part so far, by column
 	skippedDays     period                 // period spanned by skipped rows
 }
 
@@ -125,8 +126,8 @@ func readColumns(text io.Reader, l *Layout, n *valueFormats, sum *StatementSum, 
 	return err
 }
 
-// eachRow calls visit for each row. It stops at a malformed row or an error from visit, except that the first
-// ErrAmbiguous is returned only after the last row.
+// eachRow calls visit for each row. It stops at a malformed row or an error from visit. ErrAmbiguous is an exception:
+// eachRow continues to the last row and then returns the first such error.
 func eachRow(t *table.Reader, visit func(*table.Row) error) (ambiguous error) {
 	for {
 		row, err := t.Next()
@@ -241,8 +242,9 @@ func (r *bookingRows) amount(row *table.Row, currency string, returned bool) (mi
 	return minor, isReturn, nil
 }
 
-// checkTruncation rejects a file that has no final line break and whose last cell is shorter than all others in its
-// column. Only id and amount columns are checked, because a truncated value in another column fails to parse.
+// checkTruncation rejects a file that looks truncated: it has no final line break, and its last cell is shorter than
+// all others in that column. Only id and amount columns are checked, because a truncated value in another column
+// fails to parse.
 func (r *bookingRows) checkTruncation(row *table.Row) error {
 	for i, kind := range [...]string{"payment", "amount", "credit", "debit"} {
 		text := row.Get(kind)

@@ -22,7 +22,7 @@ import (
 type Dialect struct {
 	// Encoding names the character set, such as windows-1252. UTF-8 and UTF-16 are recognized without it.
 	Encoding string
-	// DecimalPoint declares that amounts use a decimal point, so 1.250 has decimals and 1,250 has none.
+	// DecimalPoint declares that amounts use a decimal point, so 1.250 means 1.25 and 1,250 means 1250.
 	DecimalPoint bool
 	// KeepIDs accepts ids that look corrupted, such as 1.23457E+17.
 	KeepIDs bool
@@ -69,8 +69,8 @@ type headings struct {
 	optional []string
 }
 
-// column returns the table column for key. If name is the layout file's preferred heading, the alternatives are
-// accepted too; otherwise only name is.
+// column returns the table column for key. The column matches the heading given by name. If that heading is the layout
+// file's first choice for the key, the column also matches the file's alternative headings.
 func (h headings) column(key, name string) table.Column {
 	if names := h.names[key]; len(names) > 0 && names[0] == name {
 		return table.Column{Key: key, Names: names, Optional: slices.Contains(h.optional, key)}
@@ -114,7 +114,7 @@ var builtIn embed.FS
 var Layouts = func() map[string]Layout {
 	all := map[string]Layout{}
 	for _, name := range LayoutNames() {
-		if l, err := LoadLayout(name); err == nil { // order file layouts fail to load here
+		if l, err := LoadLayout(name); err == nil { // the error skips layouts for order files
 			all[name] = l
 		}
 	}
@@ -216,7 +216,7 @@ func LoadLayout(name string) (Layout, error) {
 	}, nil
 }
 
-// LoadOrdersLayout is LoadLayout for an order file. The caller sets the result's Path.
+// LoadOrdersLayout is like LoadLayout but loads the layout of an order file. The caller sets the result's Path.
 func LoadOrdersLayout(name string) (Orders, error) {
 	f, err := loadLayoutFile(name, "orders")
 	if err != nil {
@@ -228,7 +228,7 @@ func LoadOrdersLayout(name string) (Orders, error) {
 	}, nil
 }
 
-// checkKeys returns an error if a column key is not in allowed.
+// checkKeys returns an error if a column key is not one of the allowed keys.
 func checkKeys(columns map[string]string, allowed []string) error {
 	for _, key := range slices.Sorted(maps.Keys(columns)) {
 		if !slices.Contains(allowed, key) {
@@ -238,7 +238,7 @@ func checkKeys(columns map[string]string, allowed []string) error {
 	return nil
 }
 
-// classify maps each folded value to the 1-based index of the first list that contains it.
+// classify maps each value, normalized with table.Fold, to the 1-based index of the first list that contains it.
 func classify[T ~int](lists ...[]string) map[string]T {
 	classes := map[string]T{}
 	for i, values := range slices.Backward(lists) {

@@ -56,7 +56,7 @@ func (s *OrdersSum) Skipped() map[string]int {
 	return *s.skipped
 }
 
-// orderState classifies a value of the state column. Lower values take precedence.
+// orderState classifies a value of the state column. If a state is listed in several classes, the lowest wins.
 type orderState int
 
 const (
@@ -103,8 +103,8 @@ func (f *Orders) open(in io.Reader) (*table.Reader, error) {
 	return t, nil
 }
 
-// Read validates the whole file and then calls visit, which may be nil, for each order. It copies the bytes it reads
-// to progress.
+// Read validates the whole file and then calls visit, which may be nil, for each order. All bytes read from the file
+// are also written to the progress writer.
 func (f *Orders) Read(progress io.Writer, visit func(*cofferv1.OrderLine) error) (*OrdersSum, error) {
 	if f.numbers == nil || visit == nil {
 		numbers := table.NewNumbers(f.DecimalComma, f.DecimalPoint)
@@ -229,7 +229,8 @@ func (r *orderRows) line(row *table.Row) (l *cofferv1.OrderLine, err error) {
 	l.Benefits, err = r.benefits(row, l.Currency)
 	state := r.states[table.Fold(row.Get("state"))]
 	switch state {
-	case orderRefunded: // the server only checks for a full refund, so a missing amount can be any placeholder
+	case orderRefunded:
+		// The server only checks whether the refund covers the payment. If the file has no amounts, use 1 for both.
 		paid = max(paid, refunded, 1)
 		refunded = cmp.Or(refunded, paid)
 		fallthrough

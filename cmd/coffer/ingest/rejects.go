@@ -21,7 +21,7 @@ var rejectColumns = []string{"line", "code", "reason"}
 // Rejected rows are held in memory until they are sorted and written.
 const (
 	maxRejectBytes = 512 << 20
-	rejectOverhead = 256
+	rejectOverhead = 256 // estimated bytes per row in addition to its text
 )
 
 // Reason counts the rows that were rejected with the same code and field.
@@ -69,7 +69,7 @@ func (l *Rejects) add(r Reject) {
 	for _, cell := range r.record {
 		cells += len(cell)
 	}
-	l.bytes += max(len(r.raw), cells) + len(r.Reason) + rejectOverhead // raw is only the first line
+	l.bytes += max(len(r.raw), cells) + len(r.Reason) + rejectOverhead // r.raw lacks the later lines of a multi-line row
 	key := [2]string{r.Code, r.Field}
 	f := l.byReason[key]
 	if f == nil {

@@ -14,7 +14,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// maxWaiting limits the rows that are deferred because their key is in flight.
+// maxWaiting limits the rows that wait for an earlier row with the same key (order and benefit) to get its response.
 const maxWaiting = 10_000
 
 // maxKeys limits the keys in one sendGroup.
@@ -177,7 +177,8 @@ func (imp *Importer) sendGroup(ctx context.Context) *sendGroup {
 	return &sendGroup{imp: imp, ctx: ctx, group: g, keys: map[uint64]struct{}{}}
 }
 
-// add adds a row and returns true, unless its key is already in the group. A hash collision only defers the row.
+// add adds a row and reports whether it did. It returns false if the row's key is already in the group; the caller then
+// defers the row. Keys are hashed, and a collision is harmless because it only causes a needless deferral.
 func (w *sendGroup) add(r row) bool {
 	k := w.imp.key(r)
 	if _, ok := w.keys[k]; ok {
@@ -225,7 +226,8 @@ func (imp *Importer) update(fn func(*Summary)) {
 
 func (imp *Importer) countRow() { imp.update(func(s *Summary) { s.Rows++ }) }
 
-// recordAccepted counts an accepted row. reserved and committed are true if that command was not a replay.
+// recordAccepted counts an accepted row. The flags report whether its Reserve and its Commit took effect in this
+// run, as opposed to being replayed or not sent.
 func (imp *Importer) recordAccepted(r row, reserved, committed bool) {
 	key := imp.key(r)
 	imp.update(func(s *Summary) {

@@ -52,8 +52,8 @@ type StatementSum struct {
 	// the first MaxShown of them.
 	Unclear  int
 	Problems []Reject
-	// Partial is set if pages of the statement are missing. A partial statement cannot prove that a payment is
-	// missing.
+	// Partial is set if pages of the statement are missing. The absence of a payment from a partial statement proves
+	// nothing.
 	Partial bool
 }
 
@@ -61,8 +61,8 @@ type StatementSum struct {
 type Booking struct {
 	*cofferv1.StatementBooking
 	Line int
-	// Otherwise is the same booking with an alternative payment id, or nil. The caller tries it if the booking
-	// itself matches no payment.
+	// Otherwise is a fallback: the same booking with an alternative payment id, or nil. The caller tries it if the
+	// first id matches no payment.
 	Otherwise *cofferv1.StatementBooking
 }
 
@@ -77,8 +77,8 @@ type booking struct {
 // codeUnclear is the code for an entry or row that may belong to a payment but cannot be booked.
 const codeUnclear = "UNCLEAR_ENTRY"
 
-// Read validates the whole file and then calls visit, which may be nil, for each booking. It copies the bytes it
-// reads to progress.
+// Read validates the whole file and then calls visit, which may be nil, for each booking. All bytes read from the
+// file are also written to the progress writer.
 func (f *Statement) Read(progress io.Writer, visit func(line int, b *cofferv1.StatementBooking) error) (*StatementSum, error) {
 	if !f.checked || visit == nil {
 		if sum, err := f.Check(progress, nil); err != nil || visit == nil {

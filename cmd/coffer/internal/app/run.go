@@ -91,13 +91,13 @@ func Reader() *commandline.Reader {
 }
 
 // grammar returns the options that add the commands to a parser. Building the whole grammar dominates startup time,
-// so if first names a command, the other commands are added as empty stubs. Shell completion is the exception: it
-// needs all of them.
-func grammar(first string) (options []kong.Option) {
+// so if firstArg names a command, the other commands are added as empty stubs. Shell completion is the exception: it
+// needs the whole grammar.
+func grammar(firstArg string) (options []kong.Option) {
 	all := commands()
-	named := first != "completion" && slices.ContainsFunc(all, func(c command) bool { return c.name == first })
+	named := firstArg != "completion" && slices.ContainsFunc(all, func(c command) bool { return c.name == firstArg })
 	for _, c := range all {
-		if named && c.name != first {
+		if named && c.name != firstArg {
 			c.grammar = new(struct{})
 		}
 		options = append(options, kong.DynamicCommand(c.name, c.help, c.group, c.grammar))
@@ -105,9 +105,9 @@ func grammar(first string) (options []kong.Option) {
 	return options
 }
 
-// newReader returns a reader for command lines whose first word is first.
-func newReader(c *cli.Context, program, first string) *commandline.Reader {
-	parser, err := kong.New(&c.Globals, append(grammar(first),
+// newReader returns a reader for command lines that start with firstArg.
+func newReader(c *cli.Context, program, firstArg string) *commandline.Reader {
+	parser, err := kong.New(&c.Globals, append(grammar(firstArg),
 		kong.Name(program),
 		kong.Description(description),
 		kong.Bind(c),

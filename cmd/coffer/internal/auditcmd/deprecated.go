@@ -11,7 +11,7 @@ import (
 
 // This file keeps the commands of release 0.1.0 working. That release's --limit flag remains as an alias of --rows.
 
-// ledgerCases is the case list of release 0.1.0. It is hidden from help and completion.
+// ledgerCases is the command "coffer ledger cases" of release 0.1.0. It is hidden from help and completion.
 type ledgerCases struct {
 	cli.PageFlags `embed:""`
 }

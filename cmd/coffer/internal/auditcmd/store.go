@@ -158,12 +158,12 @@ func (s *storeCheck) verify(c *cli.Context, loc storage.Location, rep *storeRepo
 
 func (s *StoreFlags) location() (storage.Location, error) { return cli.ParseStore(s.Store) }
 
-// HangGrace is how long WithTimeout waits after the timeout before it abandons the work.
+// HangGrace is how long WithTimeout keeps waiting for its function after the timeout has passed.
 const HangGrace = time.Second
 
-// WithTimeout runs work under --timeout. It abandons work that ignores cancellation, for example on a hung file
-// system.
-func (s *StoreFlags) WithTimeout(c *cli.Context, work func(c *cli.Context, step func(string)) error) error {
+// WithTimeout calls fn with a context that --timeout limits. If fn ignores the cancellation, for example on a hung file
+// system, WithTimeout returns without it. The error then names the last step that fn reported through its callback.
+func (s *StoreFlags) WithTimeout(c *cli.Context, fn func(c *cli.Context, step func(string)) error) error {
 	ctx, cancel := context.WithTimeout(c.Ctx, s.Timeout)
 	defer cancel()
 	inner := *c
@@ -171,7 +171,7 @@ func (s *StoreFlags) WithTimeout(c *cli.Context, work func(c *cli.Context, step 
 	var lastStep atomic.Value
 	lastStep.Store("open")
 	done := make(chan error, 1)
-	go func() { done <- work(&inner, func(step string) { lastStep.Store(step) }) }()
+	go func() { done <- fn(&inner, func(step string) { lastStep.Store(step) }) }()
 	watchdog := time.NewTimer(s.Timeout + HangGrace)
 	defer watchdog.Stop()
 	select {

@@ -50,7 +50,7 @@ func sharedStore(c *cli.Context, l *benchLoad, addsLatency bool) (*storage.Locat
 }
 
 // benchDeps returns the engine and node constructors for a benchmark. addsLatency is true if any run simulates
-// network latency (--distance). stop shuts down the private cluster, if one was started.
+// network latency (--distance). The returned function shuts down the private cluster, if one was started.
 func benchDeps(c *cli.Context, l *benchLoad, addsLatency bool) (deps bench.Deps, stop func() error, err error) {
 	tlsConfig, err := l.CAFlag.TLSConfig(c, l.Server)
 	if err != nil {
@@ -121,7 +121,8 @@ func benchNode(ctx context.Context, loc storage.Location, version string, log ze
 	if err != nil {
 		return "", nil, err
 	}
-	// The node ignores cancellation of ctx so that in-flight responses complete. Only stop shuts it down.
+	// The node ignores cancellation of ctx so that in-flight responses complete. Only the returned function
+	// shuts it down.
 	nctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	done := make(chan error, 1)
 	go func() { done <- n.Run(nctx) }()

@@ -39,7 +39,8 @@ func onWorkload(names ...string) func(*bench.Config) bool {
 	return func(cfg *bench.Config) bool { return slices.Contains(names, cfg.Workload) }
 }
 
-// checkUnused returns an error for a flag that no side would use. Invalid sides are left for Validate to report.
+// checkUnused returns an error for a flag that no side would use. A side is one target with its settings. If a side
+// is invalid, checkUnused returns nil, because Validate reports that error later.
 func (l *benchLoad) checkUnused(given map[string]bool, sides ...string) error {
 	base, err := l.config("")
 	if err != nil {

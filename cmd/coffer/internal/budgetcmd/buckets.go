@@ -59,7 +59,8 @@ func (b *budgetReshard) isNoOp(err error) bool {
 	return errors.As(err, &e) && e.Reason() == ledger.BudgetIllegalState && e.Detail.GetField() == "buckets"
 }
 
-// printUnchanged prints the current budget. The idempotency key was not consumed.
+// printUnchanged prints the current budget after a reshard that changed nothing. Such a reshard does not consume its
+// idempotency key.
 func (b *budgetReshard) printUnchanged(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetBudgetResponse, error) {
 		return s.GetBudget(ctx, b.Budget)

@@ -23,7 +23,7 @@ type budgetSettings struct {
 	AlertDry   *time.Duration `help:"Emit an alert event when the budget will be exhausted within this time at the current rate; 0s disables the alert." placeholder:"2h" range:"0s to 9600h"`
 }
 
-// alerts returns current with the alert flags applied, or nil if neither flag is set.
+// alerts returns a copy of the current alert settings with the two alert flags applied, or nil if neither is set.
 func (t *budgetSettings) alerts(current *cofferv1.BudgetAlerts) *cofferv1.BudgetAlerts {
 	if t.AlertSpent == nil && t.AlertDry == nil {
 		return nil

@@ -156,7 +156,8 @@ func (l *limitUpdate) Run(c *cli.Context) error {
 	return err
 }
 
-// maxOf returns the subject's exception if it has one, and otherwise the limit's maximum.
+// maxOf returns the maximum that applies to a subject: its own if the limit has an exception for it, and otherwise the
+// limit's general maximum.
 func maxOf(l *cofferv1.Limit, subject map[string]string) int64 {
 	for _, e := range l.GetExceptions() {
 		if maps.Equal(e.GetAttributes(), subject) {
@@ -166,14 +167,14 @@ func maxOf(l *cofferv1.Limit, subject map[string]string) int64 {
 	return l.GetMax()
 }
 
-// changeLimit fetches a limit, sends the update that change builds and prints the result.
-func changeLimit(c *cli.Context, name string, change func(*cofferv1.Limit) (*cofferv1.UpdateLimitRequest, error)) error {
+// changeLimit fetches a limit, passes it to buildUpdate, sends the resulting request and prints the response.
+func changeLimit(c *cli.Context, name string, buildUpdate func(*cofferv1.Limit) (*cofferv1.UpdateLimitRequest, error)) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		current, err := s.GetLimit(ctx, name)
 		if err != nil {
 			return s.ExplainError(err)
 		}
-		req, err := change(current.GetLimit())
+		req, err := buildUpdate(current.GetLimit())
 		if err != nil {
 			return err
 		}

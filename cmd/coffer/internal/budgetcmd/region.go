@@ -144,7 +144,7 @@ func (r *regionStatus) Run(c *cli.Context) error {
 	})
 }
 
-// sharedBudgets returns the selected budget or, if selected is empty, the names of all shared budgets.
+// sharedBudgets returns the name that the user selected or, if there is none, the names of all shared budgets.
 func sharedBudgets(ctx context.Context, s *cli.Server, selected string) (names []string, err error) {
 	if selected != "" {
 		return []string{selected}, nil

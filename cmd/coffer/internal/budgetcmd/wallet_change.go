@@ -27,8 +27,7 @@ type walletResponse interface {
 	GetReplayed() bool
 }
 
-// sendChange previews req, or sends it and prints the wallet under the heading that the heading
-// function returns.
+// sendChange sends req and prints a heading followed by the updated wallet. With --dry-run, it prints a preview instead.
 func sendChange[Req proto.Message, Res walletResponse](ctx context.Context, c *cli.Context, s *cli.Server, f *changeFlags, send func(context.Context, Req) (Res, error), req Req, heading func(Res) string) error {
 	if f.DryRun {
 		return display.Preview(ctx, c, s, req)
@@ -182,7 +181,7 @@ func (w *walletUpdate) request(current *cofferv1.Wallet) (req *cofferv1.UpdateWa
 			return nil, err
 		}
 	}
-	over := current.GetPolicy().GetOverCommit() // the API replaces it as a whole
+	over := current.GetPolicy().GetOverCommit() // the API replaces both fields at once, so start from the current values
 	if w.OverPercent != nil {
 		over.Percent, req.OverCommit = *w.OverPercent, over
 	}

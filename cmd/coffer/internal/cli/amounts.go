@@ -16,7 +16,7 @@ type AmountFlags struct {
 	Minor  *int64 `help:"Amount in minor units, such as 1234." xor:"amount" placeholder:"1234" range:"1 to 9223372036854775807"`
 }
 
-// RequiredAmount is AmountFlags for commands that require an amount.
+// RequiredAmount is like AmountFlags, but one of the two flags must be given.
 type RequiredAmount struct {
 	AmountFlags `embed:""`
 }

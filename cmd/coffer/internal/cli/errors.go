@@ -93,10 +93,11 @@ func JSONError(err error) map[string]any {
 	return out
 }
 
-// ItemError is the server's rejection of the only item in a batch request.
+// ItemError is a rejection that the server returned inside a successful response, such as the result of a batch item
+// or of a preview.
 type ItemError struct{ Detail *cofferv1.ErrorDetail }
 
-// Error returns the reason, the message and the next step.
+// Error returns the reason, the message and the server's advice on what to do next.
 func (e ItemError) Error() string {
 	d := e.Detail
 	return d.GetReason() + ": " + terminal.RejectionInMajor(d) + "; " + d.GetNext()

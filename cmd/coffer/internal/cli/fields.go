@@ -9,9 +9,9 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// FieldFlags maps request fields to the flags that may set them; the first flag that the command has is used. A
-// field that is not listed has a flag of the same name, or no flag. The parser also uses the map to suggest a flag
-// when a user types a field name.
+// FieldFlags maps a request field to the flags that may set it. An error hint names the first of these flags that the
+// command accepts. A field that is not listed has a flag of the same name, or no flag. The parser also uses the map
+// to suggest a flag when a user types a field name.
 var FieldFlags = map[string][]string{
 	"page_size": {"rows"}, "limit": {"rows"}, "page_token": {"page"}, "cutoff_time": {"cutoff"}, "from_time": {"from"},
 	"idempotency_key": {"key"}, "correlation_id": {"correlation"}, "payment_id": {"payment", "id"}, "refund_id": {"refund", "id"},
@@ -25,7 +25,7 @@ var FieldFlags = map[string][]string{
 // fieldPath extracts the field name from a path such as "a.b[2]".
 var fieldPath = regexp.MustCompile(`^(?:.*\.)?(\w+?)(?:\[\d+\])?$`)
 
-// WithFlagHint rewrites a server error to name the flag to correct instead of the request field. With --json it
+// WithFlagHint rewrites a server error about a request field so that it names the corresponding flag. With --json it
 // returns err unchanged.
 func (c *Context) WithFlagHint(err error, d *cofferv1.ErrorDetail) error {
 	const genericHint = "correct the named field"

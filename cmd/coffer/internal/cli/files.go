@@ -20,7 +20,7 @@ func (c *Context) ArchiveFiles(where string) (*files.Files, error) {
 	})
 }
 
-// ErrTooLarge reports a file that exceeds its size limit.
+// ErrTooLarge reports a file that exceeds its size limit. Its text is the middle of "FILE is larger than N bytes".
 var ErrTooLarge = errors.New("is larger than")
 
 // ReadBounded reads a file, or standard input for "-". It returns ErrTooLarge if the input exceeds limit bytes.

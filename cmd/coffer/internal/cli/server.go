@@ -25,18 +25,18 @@ type Server struct {
 	*client.Client
 	url, ca    string
 	currencies map[string]string
-	// KnownCurrency is the currency of the command's target, once it has been looked up. KeepMinor is set with
-	// --json; amounts in error messages then stay in minor units.
+	// KnownCurrency is the currency of the budget or wallet that the command acts on, once it has been looked up.
 	KnownCurrency string
-	KeepMinor     bool
-	timeout       time.Duration
-	withFlagHint  func(error, *cofferv1.ErrorDetail) error
+	// KeepMinor leaves the amounts in error messages in minor units. It is set with --json.
+	KeepMinor    bool
+	timeout      time.Duration
+	withFlagHint func(error, *cofferv1.ErrorDetail) error
 }
 
 // defaultTenant is used if neither a flag nor a token specifies a tenant.
 const defaultTenant = "default"
 
-// TenantName describes the tenant for messages. Call it after Dial, which sets the default.
+// TenantName describes the tenant for messages. Call it after Dial, which fills in the default tenant.
 func (c *Context) TenantName() string {
 	if c.Tenant == "" {
 		return "the token's tenant (default, if the token covers all tenants)"
@@ -104,16 +104,16 @@ func (s *Server) ExplainError(err error) error {
 	return fmt.Errorf("%s: %w", s.url, err)
 }
 
-// ExplainUnsent explains the failure of a lookup that precedes a command. Unless the cause is already clear, the
-// error adds that the command itself was not sent and so had no effect.
-func (s *Server) ExplainUnsent(what string, err error) error {
+// ExplainUnsent is like ExplainError, for a failed lookup that precedes a command. Unless the server rejected the
+// lookup or could not be dialed, the message names the lookup's subject and says that the command was not sent.
+func (s *Server) ExplainUnsent(subject string, err error) error {
 	explained := s.ExplainError(err)
 	var e *client.Error
 	var op *net.OpError
 	if (errors.As(err, &e) && e.Detail != nil) || (errors.As(err, &op) && op.Op == "dial") {
 		return explained // a server error or a failed dial is already clear
 	}
-	return fmt.Errorf("the command was not sent because %s could not be read: %w", what, explained)
+	return fmt.Errorf("the command was not sent because %s could not be read: %w", subject, explained)
 }
 
 // CallContext returns a context that is limited by --timeout.
@@ -121,8 +121,8 @@ func (c *Context) CallContext() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(c.Ctx, c.Timeout)
 }
 
-// WithServer dials the server and calls run with a context that is limited by --timeout.
-func (c *Context) WithServer(run func(context.Context, *Server) error) error {
+// WithServer dials the server and calls fn with a context that is limited by --timeout.
+func (c *Context) WithServer(fn func(context.Context, *Server) error) error {
 	s, err := c.Dial()
 	if err != nil {
 		return err
@@ -130,7 +130,7 @@ func (c *Context) WithServer(run func(context.Context, *Server) error) error {
 	defer s.Close()
 	ctx, cancel := c.CallContext()
 	defer cancel()
-	return run(ctx, s)
+	return fn(ctx, s)
 }
 
 // OnServer dials the server, makes one call and passes its error through ExplainError.
@@ -142,7 +142,8 @@ func OnServer[T any](c *Context, call func(context.Context, *Server) (T, error))
 	return res, err
 }
 
-// Call makes one of a command's many calls, with its own timeout, and passes its error through ExplainError.
+// Call makes one call on an open connection and passes its error through ExplainError. Each call gets the full
+// --timeout, which suits commands that make many calls.
 func Call[Req, Res any](c *Context, s *Server, call func(context.Context, Req) (Res, error), req Req) (Res, error) {
 	ctx, cancel := c.CallContext()
 	defer cancel()

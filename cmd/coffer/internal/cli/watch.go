@@ -21,12 +21,12 @@ func (w WatchFlag) AfterApply(c *Context) error {
 	return nil
 }
 
-// Repeat calls show once or, with --watch, repeatedly until interrupted. Output is redrawn in place on a terminal and
+// Repeat calls render once or, with --watch, repeatedly until interrupted. Output is redrawn in place on a terminal and
 // appended otherwise. An error in the first run is returned; later errors are only printed, because the server may
 // recover.
-func (c *Context) Repeat(show func() error) error {
+func (c *Context) Repeat(render func() error) error {
 	if c.WatchInterval == 0 {
-		return show()
+		return render()
 	}
 	frame, out := terminal.NewFrame(c.Out), c.Out
 	defer func() { c.Out = out }()
@@ -37,7 +37,7 @@ func (c *Context) Repeat(show func() error) error {
 		if !c.JSON {
 			c.Printf("%s, every %s until Ctrl-C\n\n", terminal.Timestamp(timestamppb.Now()), c.WatchInterval)
 		}
-		err := show()
+		err := render()
 		switch {
 		case c.Ctx.Err() != nil:
 			return nil

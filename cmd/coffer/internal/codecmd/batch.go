@@ -9,7 +9,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// waitFlag holds the flag of commands whose batch continues in the background.
+// waitFlag holds the --no-wait flag of commands that start a batch, which the server processes in the background.
 type waitFlag struct {
 	NoWait bool `help:"Return once the server has accepted the batch, instead of waiting for it."`
 }
@@ -21,8 +21,7 @@ type batchFlags struct {
 	waitFlag  `embed:""`
 }
 
-// stockFlag holds the flag that applies only to codes that go into a budget's stock for customers
-// to claim.
+// stockFlag holds the flag of commands that add codes to a budget's stock, from which customers claim them.
 type stockFlag struct {
 	ClaimsPerCustomer int64 `help:"Maximum codes that one customer may claim from the budget." default:"1" range:"1 to 100"`
 }
@@ -63,8 +62,8 @@ func (l *codeGenerate) Run(c *cli.Context) error {
 }
 
 // run starts a batch and prints it. Unless --no-wait is set, it first waits for the batch to end, and fails if the
-// final state is not want.
-func (f waitFlag) run(c *cli.Context, start func(*cli.Server) (*cofferv1.CodeBatch, error), want cofferv1.CodeBatchState) error {
+// batch ends in a state other than wantState.
+func (f waitFlag) run(c *cli.Context, start func(*cli.Server) (*cofferv1.CodeBatch, error), wantState cofferv1.CodeBatchState) error {
 	s, err := c.Dial()
 	if err != nil {
 		return err
@@ -77,7 +76,7 @@ func (f waitFlag) run(c *cli.Context, start func(*cli.Server) (*cofferv1.CodeBat
 	if err != nil {
 		return err
 	}
-	if err := showBatch(c, b); err != nil || f.NoWait || b.GetState() == want {
+	if err := showBatch(c, b); err != nil || f.NoWait || b.GetState() == wantState {
 		return err
 	}
 	return cli.ErrFailed

@@ -72,7 +72,7 @@ type codeCreate struct {
 	Key       string `help:"Idempotency key of a generated code (default: a random key)." placeholder:"KEY"`
 	termFlags `embed:""`
 
-	generate bool
+	generate bool // no code was given, so the server generates one; set by Check
 }
 
 // Help returns the extended help text.
@@ -101,8 +101,8 @@ func (l *codeCreate) Run(c *cli.Context) error {
 	return showCoupon(c, res, err)
 }
 
-// Check rejects --pattern and --key if a code is specified. An empty argument counts as specified, because it often
-// comes from an unset shell variable.
+// Check rejects --pattern and --key if a code is specified. An empty <code> counts as specified: it often comes
+// from an unset shell variable, and must not silently generate a random code.
 func (l *codeCreate) Check(given map[string]bool) error {
 	if l.generate = !given["<code>"]; !l.generate && (given["pattern"] || given["key"]) {
 		return errors.New("--pattern and --key apply only to a generated code; leave out <code>")

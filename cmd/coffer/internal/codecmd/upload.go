@@ -86,7 +86,7 @@ type uploadChunk struct {
 	rows          []*cofferv1.CodeRow
 }
 
-// upload reads the file twice: to validate and count its rows, and to send them.
+// upload reads the file twice: first to validate and count its rows, and then to send them.
 func (f *uploadFlags) upload(c *cli.Context, kind coupon.BatchKind, send func(*cli.Server, uploadChunk) (*cofferv1.CodeBatch, error)) error {
 	path, remove, err := table.Spool(f.File)
 	if err != nil {

@@ -91,8 +91,8 @@ func previewLimits(c *cli.Context, changes []*cofferv1.LimitChange) {
 	t.Print()
 }
 
-// previewEvents prints the number and types of events that a command would emit. It does not list them, because a
-// budget command may emit one per bucket.
+// previewEvents prints the number and types of events that a command would emit. It does not print each event,
+// because a budget command may emit one per bucket.
 func previewEvents(c *cli.Context, events []*cofferv1.Event) {
 	if len(events) == 0 {
 		return
@@ -104,7 +104,8 @@ func previewEvents(c *cli.Context, events []*cofferv1.Event) {
 	c.Printf("\nit would emit %s: %s\n", terminal.Count(int64(len(events)), "event"), strings.Join(slices.Compact(types), ", "))
 }
 
-// setFieldByType stores part in the first field of msg that has its type, and reports whether there is one.
+// setFieldByType stores value in the first field of msg that has the same message type as value. It reports whether
+// msg has such a field.
 func setFieldByType(msg, value proto.Message) bool {
 	m, p := msg.ProtoReflect(), value.ProtoReflect()
 	for i := range m.Descriptor().Fields().Len() {

@@ -254,8 +254,8 @@ func (k *sinkGet) Run(c *cli.Context) error {
 	return nil
 }
 
-// DeliveryErrors formats each distinct error that blocks a sink, with the affected partitions and the time it first
-// occurred.
+// DeliveryErrors formats each distinct error that blocks a sink, with the affected partitions and the time when the
+// error first occurred.
 func DeliveryErrors(cursors []*cofferv1.SinkCursor) []string {
 	var order []string
 	partitions, since := map[string][]string{}, map[string]time.Time{}

@@ -39,8 +39,8 @@ func showSink(c *cli.Context, s *sinkSettings, resp proto.Message, sink *cofferv
 	return nil
 }
 
-// IsPrivateURL reports whether the URL's host is localhost or a private IP address. It does not resolve names; the
-// server checks those.
+// IsPrivateURL reports whether the URL's host is localhost or a private IP address. It does not resolve other host
+// names; the server does that.
 func IsPrivateURL(webhook string) bool {
 	u, err := url.Parse(webhook)
 	if err != nil {

@@ -17,7 +17,8 @@ import (
 // heap is large, for example while an archive file is written.
 const gcPercent = 400
 
-// maxGarbage caps heap growth between collections, in bytes. A larger live heap may still double.
+// maxGarbage caps heap growth between collections, in bytes. GOGC never drops below 100, so a live heap that is larger
+// than maxGarbage may still double.
 const maxGarbage = 96 << 20
 
 // GCPercentFor returns the GOGC value for a live heap of the given size in bytes.
@@ -25,10 +26,10 @@ func GCPercentFor(live uint64) int {
 	return int(min(max(100*maxGarbage/max(live, 1), 100), gcPercent)) //nolint:gosec // up to gcPercent
 }
 
-// gcFixed stops TuneGC after a command has set its own GOGC.
+// gcFixed is set once SaveMemory has chosen a fixed GOGC. TuneGC then stops adjusting it.
 var gcFixed atomic.Bool
 
-// TuneGC sets GOGC for the live heap, now and after every collection.
+// TuneGC sets GOGC according to the size of the live heap, now and after every collection.
 func TuneGC() {
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	metrics.Read(live)
@@ -39,7 +40,7 @@ func TuneGC() {
 	runtime.AddCleanup(new(*byte), func(struct{}) { TuneGC() }, struct{}{})
 }
 
-// OwnsGC is true if GOGC is not set in the environment, so that commands may change it.
+// OwnsGC reports whether commands may change GOGC. It is true unless the user has set GOGC in the environment.
 var OwnsGC bool
 
 // SaveMemory lowers GOGC for commands whose memory use grows with the input file.
