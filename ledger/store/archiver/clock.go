@@ -20,7 +20,7 @@ const (
 //
 // A clock that is years ahead would make every order look old, and archiving is irreversible. A jump of more than
 // maxStep in either direction between two calls therefore pauses archiving for ClockJumpPause, so that operators can
-// fix the clock. Downtime of that length has the same effect.
+// fix the clock. Downtime longer than maxStep looks like a jump and also pauses archiving.
 func (a *Archiver) CheckClock(ctx context.Context, maxStep time.Duration) (from time.Time, err error) {
 	err = a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		from = time.Time{}

@@ -4,16 +4,17 @@
 //
 //	Plan ──▶ Start ──▶ PLANNED ──▶ Write ──▶ WRITTEN ──▶ CHECKPOINT ──▶ Cut ──▶ CUT ──▶ Clear ──▶ DONE
 //
-// Write creates the file, a CHECKPOINT entry records it in the budget's ledger, Cut deletes its blocks, and Clear
-// deletes its orders in small transactions. A store works on one file at a time and records the current step in the
-// file's row. Every step is idempotent, so any leader can resume: Write reuses an existing file, and the CHECKPOINT has
-// a fixed key. A file that fails is set aside (parked) and retried in every pass, while other budgets proceed.
+// Write creates the file, and a CHECKPOINT entry records the file in the budget's ledger. Cut then deletes the
+// archived blocks from the store, and Clear deletes the archived orders in small transactions. A store works on one
+// file at a time and records the current step in the file's row. Every step is idempotent, so any leader can resume:
+// Write reuses an existing file, and the CHECKPOINT has a fixed key. A file that fails is set aside (parked) and
+// retried in every pass, while other budgets proceed.
 //
 // # Eligibility
 //
 //   - Blocks are archived by age, with one cutoff for all buckets of a budget. All blocks of a transaction share one
-//     timestamp, so a cutoff cannot split a move. If a clock stepped back, the cutoff is moved to a time that splits
-//     every bucket cleanly.
+//     timestamp, so a cutoff cannot split a move. If a clock stepped back, the cutoff is moved earlier until, in every
+//     bucket, the blocks to archive all precede the blocks to keep.
 //   - An order is archived with its last entry unless it has a pending hold, case, payment, saga, fact or task. Such
 //     orders are recorded in [schema.Keys.LateOrders] and rechecked with each file. A rejected order has no entries;
 //     Sweep finds it and adds it to the next file of the budget that rejected it. Orders with entries in two budgets,

@@ -37,12 +37,12 @@ type candidate struct {
 	*ledger.Reservation // nil if missing or unreadable
 	archive.Order
 	eligibility eligibility
-	// facts are archived with the order's last benefit.
+	// facts are the order's facts, which are archived together with the order's last benefit.
 	facts []fact.Row
 }
 
-// sharesRows reports whether the candidate's order has rows (facts or a cart) that all its benefits share. They are
-// deleted with the last benefit.
+// sharesRows reports whether the candidate's order has rows (facts or a cart) that all its benefits share. Those rows
+// are deleted when the order's last benefit is archived.
 func (c *candidate) sharesRows() bool { return len(c.facts) > 0 || c.Reservation != nil && c.InCart }
 
 // readCandidates reads reservations and decides which can be archived with f.
@@ -77,7 +77,7 @@ func (a *Archiver) readCandidates(r kv.Reader, f *fileScope, keys []ledger.Order
 		}
 		res, err := schema.DecodeReservation(k, raw)
 		if err != nil {
-			return nil //nolint:nilerr // the audit reports it; keep it for inspection
+			return nil //nolint:nilerr // the audit reports an unreadable row, which stays in the store for inspection
 		}
 		cand.Reservation, cand.Order.Reservation = res, res
 		cand.Row = archive.Row{Key: a.keys.Relative(a.keys.Reservation(k)), Value: slices.Clone(raw)}
@@ -102,9 +102,10 @@ func (a *Archiver) readCandidates(r kv.Reader, f *fileScope, keys []ledger.Order
 	})
 }
 
-// fileScope is a file with the last sequence number, per bucket, that it or an earlier file covers.
+// fileScope is an archive file together with the state needed to decide which orders belong in it.
 type fileScope struct {
 	*schema.ArchiveFile
+	// ends holds, by bucket index, the sequence number of the last entry in this file or an earlier one.
 	ends map[uint16]uint64
 	// queued marks the charges whose task is open or a dead letter. collectOrders sets it.
 	queued map[ledger.OrderKey]bool
@@ -149,7 +150,7 @@ func ledgerEligibility(f *fileScope, res *ledger.Reservation) eligibility {
 			rc := &at.Receipts[j]
 			o := &rc.Outcome
 			switch {
-			case o.Seq == 0 && !o.At.Before(f.Until): // a receipt without an entry is too recent
+			case o.Seq == 0 && !o.At.Before(f.Until): // the receipt has no entry and is not older than the cutoff
 				v = deferred
 			case o.Seq == 0:
 			case o.Bucket.Budget != f.Budget, rc.Sink != nil && rc.Sink.Budget != f.Budget, o.Seq > f.ends[o.Bucket.Index]:
@@ -162,7 +163,7 @@ func ledgerEligibility(f *fileScope, res *ledger.Reservation) eligibility {
 
 // hasPendingActivity reports whether any payment, fact, case or saga of an order is open or was settled after the
 // file's cutoff.
-func (a *Archiver) hasPendingActivity(r kv.Reader, f *fileScope, cand *candidate, reads pendingOrder) (bool, error) {
+func (a *Archiver) hasPendingActivity(r kv.Reader, f *fileScope, cand *candidate, reads orderReads) (bool, error) {
 	order := &difference.Order{Tenant: cand.Reservation.Key.Tenant, ID: cand.Reservation.Key.Order}
 	var cases []casefile.Case
 	caseIndex, _, err := reads.cases.Wait()
@@ -201,8 +202,8 @@ func settledBefore(p *payment.Payment, t time.Time) bool {
 		!slices.ContainsFunc(p.Refunds, func(r payment.Refund) bool { return !r.Settled.Before(t) })
 }
 
-// queuedCharges marks the charges in keys whose task is open or a replayable dead letter. The task's result may still
-// refund or reclaim the charge.
+// queuedCharges reports, for each charge in keys, whether its task is open or is a dead letter that can be replayed.
+// Such a charge must stay in the store, because the task's result may still refund or reclaim it.
 func (a *Archiver) queuedCharges(ctx context.Context, tenant string, keys []ledger.OrderKey) (map[ledger.OrderKey]bool, error) {
 	queued := map[ledger.OrderKey]bool{}
 	for _, k := range keys {
@@ -221,8 +222,8 @@ func (a *Archiver) queuedCharges(ctx context.Context, tenant string, keys []ledg
 	})
 }
 
-// inSaga reports whether a running saga involves the order, matching the saga's ID against the order ID and the IDs
-// of its commands.
+// inSaga reports whether a running saga involves the order. It looks for a saga whose ID is the order's ID, the
+// correlation ID of an attempt, or the part of a receipt's ID before the last slash.
 func (a *Archiver) inSaga(r kv.Reader, res *ledger.Reservation) (bool, error) {
 	ids := []string{res.Key.Order}
 	for i := range res.Attempts {

@@ -11,7 +11,8 @@ import (
 )
 
 // Park sets an unfinished file aside so that other budgets can be archived. The file's own budget starts no new file
-// until it is finished. Park reports false below store format 3, where only the newest file may be unfinished.
+// until the parked file is finished. Below store format 3, which allows only the newest file to be unfinished, Park
+// does nothing and returns false.
 func (a *Archiver) Park(ctx context.Context, number uint64) (parked bool, err error) {
 	err = a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		gate := a.db.Format3(tx)
@@ -85,13 +86,13 @@ func (a *Archiver) nextNumber(r kv.Reader, id ledger.BudgetID) (uint64, error) {
 	return last.Number + 1, nil
 }
 
-// lastDone returns the number of the newest finished file before a file, or 0.
-func (a *Archiver) lastDone(ctx context.Context, before uint64) (uint64, error) {
+// lastDone returns the highest number of a finished file that is less than limit, or 0 if there is none.
+func (a *Archiver) lastDone(ctx context.Context, limit uint64) (uint64, error) {
 	const page = 64
-	for before > 1 {
+	for limit > 1 {
 		var done uint64
 		err := a.db.Read(ctx, func(r kv.Reader) error {
-			rows, _, err := r.Range(kv.Range{Begin: a.keys.ArchiveFile(1), End: a.keys.ArchiveFile(before)}, kv.RangeOptions{Limit: page, Reverse: true}).Wait()
+			rows, _, err := r.Range(kv.Range{Begin: a.keys.ArchiveFile(1), End: a.keys.ArchiveFile(limit)}, kv.RangeOptions{Limit: page, Reverse: true}).Wait()
 			for i := 0; err == nil && done == 0 && i < len(rows); i++ {
 				var f *schema.ArchiveFile
 				if f, err = a.keys.ReadArchiveFile(rows[i].Key, rows[i].Value); err == nil && f.Step == schema.ArchiveDone {
@@ -103,7 +104,7 @@ func (a *Archiver) lastDone(ctx context.Context, before uint64) (uint64, error) 
 		if err != nil || done != 0 {
 			return done, err
 		}
-		before -= min(before, page)
+		limit -= min(limit, page)
 	}
 	return 0, nil
 }

@@ -41,8 +41,8 @@ func New(d *db.DB, v *views.Views, j *jobs.Jobs, o *outbox.Outbox, l *lists.List
 // Plan describes the next file of a budget.
 type Plan struct {
 	archive.Header
-	// Waits describes what blocks the archiving of entries that are past the retention period. It is empty if nothing
-	// does.
+	// Waits is the reason why some entries cannot be archived yet although they are past the retention period. It is
+	// empty if no entries are held back.
 	Waits string
 	// Refused is the number of old rejected orders, which have no entries and are archived with the budget's next
 	// file.
@@ -54,7 +54,7 @@ type Forecast struct {
 	// Enabled reports whether an archive location is configured.
 	Enabled bool
 	Plans   []ForecastItem
-	// OldestRepeat is the greatest age at which a command was retried.
+	// OldestRepeat is the longest time that this node has seen between a command and a retry of that command.
 	OldestRepeat time.Duration
 }
 
@@ -76,8 +76,9 @@ type bucket struct {
 // clockStep holds the times of the blocks before and after a backward step of a bucket's clock.
 type clockStep struct{ before, after time.Time }
 
-// Plan returns a plan for archiving the budget's data written before the given time. It is read-only, and the plan
-// has no cuts if nothing qualifies. If trimmedOnly is true, blocks whose events are still in the outbox are excluded.
+// Plan returns a plan for archiving the budget's data written before the given time. It writes nothing. If no entry is
+// old enough, the plan's Cuts are empty. If trimmedOnly is true, blocks whose events are still in the outbox are
+// excluded.
 func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Time, trimmedOnly bool) (p *Plan, err error) {
 	err = a.db.Read(ctx, func(r kv.Reader) error {
 		buckets := r.Range(a.keys.BucketsOf(id), kv.RangeOptions{})
@@ -140,7 +141,8 @@ func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Tim
 // Size returns the number of entries and rejected orders that the plan would archive.
 func (p *Plan) Size() int { return int(p.Entries()) + p.Refused } //nolint:gosec // bounded by MaxEntries or by the entries of one timestamp
 
-// excludeUnread moves the plan's cutoff before the bucket's first block with undelivered events.
+// excludeUnread moves the plan's cutoff earlier, if necessary, so that the file excludes the bucket's first block with
+// undelivered events.
 func (a *Archiver) excludeUnread(r kv.Reader, b *bucket, trimmedOnly bool, parked map[ledger.BucketID]uint64, p *Plan) error {
 	raw, ok, err := r.Get(a.keys.TrimmedBlock(b.ID)).Wait()
 	if err != nil {
@@ -181,8 +183,8 @@ func (a *Archiver) excludeUnread(r kv.Reader, b *bucket, trimmedOnly bool, parke
 	return nil
 }
 
-// chooseCutoff lowers the plan's cutoff until it covers at most MaxEntries and, in every bucket, all older blocks
-// precede all newer ones.
+// chooseCutoff moves the plan's cutoff earlier until the file has at most MaxEntries entries and, in every bucket, the
+// blocks older than the cutoff all precede the other blocks.
 func (a *Archiver) chooseCutoff(r kv.Reader, all []bucket, p *Plan) error {
 	for {
 		p.Until = cutoffBeforeClockSteps(all, p.Until)
@@ -222,19 +224,20 @@ func (a *Archiver) chooseCutoff(r kv.Reader, all []bucket, p *Plan) error {
 	}
 }
 
-// cutoffBeforeClockSteps moves until earlier so that it does not fall within any bucket's backward clock step.
-func cutoffBeforeClockSteps(all []bucket, until time.Time) time.Time {
+// cutoffBeforeClockSteps returns the latest time, no later than cutoff, that is not within a backward step of any
+// bucket's clock.
+func cutoffBeforeClockSteps(all []bucket, cutoff time.Time) time.Time {
 	for moved := true; moved; {
 		moved = false
 		for i := range all {
 			for _, step := range all[i].steps {
-				if step.after.Before(until) && !step.before.Before(until) {
-					until, moved = step.after, true
+				if step.after.Before(cutoff) && !step.before.Before(cutoff) {
+					cutoff, moved = step.after, true
 				}
 			}
 		}
 	}
-	return until
+	return cutoff
 }
 
 // readClockSteps reads the backward clock steps between a bucket's stored blocks.

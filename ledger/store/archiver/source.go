@@ -21,7 +21,7 @@ const maxDeferred = 1 << 15
 type source struct {
 	a *Archiver
 	f *fileScope
-	// throttle throttles the reading of orders, which is most of the work.
+	// throttle limits the rate at which orders are read, which is most of the work.
 	throttle Throttle
 }
 
@@ -89,10 +89,10 @@ func (s *source) Orders(ctx context.Context) iter.Seq2[*archive.Order, error] {
 	}
 }
 
-// orderSet holds, in key order, the orders that a file's entries refer to and those deferred from earlier files.
+// orderSet holds, in key order, the orders that a file's entries refer to and the orders deferred from earlier files.
 type orderSet struct {
 	keys []ledger.OrderKey
-	// correlations holds the correlation IDs from the orders' entries, which their rows may lack.
+	// correlations holds the correlation IDs found in each order's entries. The order's row may not have all of them.
 	correlations map[ledger.OrderKey][]string
 	// deferred marks the orders deferred from earlier files.
 	deferred map[ledger.OrderKey]bool

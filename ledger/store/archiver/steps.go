@@ -21,9 +21,10 @@ import (
 // block.
 type Throttle func(ctx context.Context, rows int) error
 
-// Write writes a planned file, or reuses an existing one, and verifies its blocks. It fails if the location lacks the
-// previous file, as with an unmounted volume. If the store's incarnation has changed since planning, the file is
-// named after the new incarnation, because the original store may have written the old name.
+// Write writes a planned file, or reuses an existing one, and verifies its blocks. It fails if the previous file is
+// missing from the archive location, as happens when a volume is not mounted. If the store's incarnation has changed
+// since planning (the store was restored), the file is named after the new incarnation, because the original store may
+// have written a file with the old name.
 func (a *Archiver) Write(ctx context.Context, f *schema.ArchiveFile, throttle Throttle) error {
 	last, err := a.lastDone(ctx, f.Number)
 	if err != nil {
@@ -52,7 +53,7 @@ func (a *Archiver) Write(ctx context.Context, f *schema.ArchiveFile, throttle Th
 		return err
 	}
 	sealed, err := a.Archive().Write(ctx, f.Name(), &source{a, scope, throttle})
-	if errors.Is(err, fs.ErrExist) { // written before a crash; orders that changed since stay in the store
+	if errors.Is(err, fs.ErrExist) { // reuse a file written before a crash; Clear skips orders that have changed since
 		sealed, err = a.Archive().Sum(ctx, f.Name())
 	}
 	if err != nil {
@@ -141,8 +142,9 @@ func (a *Archiver) checkNotPaused(tx kv.Tx) error {
 	return nil
 }
 
-// Cut atomically deletes the blocks of a written file after its CHECKPOINT. It first verifies the file's checksum
-// again, because the file may have been written long ago. A missing file is reset to PLANNED.
+// Cut atomically deletes a written file's blocks from the store. The file's CHECKPOINT must already be in the ledger.
+// Cut first verifies the file's checksum again, because the file may have been written long ago. If the file is
+// missing, Cut resets its step to PLANNED and returns an error.
 func (a *Archiver) Cut(ctx context.Context, f *schema.ArchiveFile) error {
 	sealed, err := a.Archive().Sum(ctx, f.Name())
 	if err == nil && sealed != f.Sealed {
@@ -257,7 +259,8 @@ func blocksOf(ctx context.Context, file archive.File) iter.Seq2[*archive.Block, 
 	}
 }
 
-// clearBatch replaces the orders that still match the file with stubs, and records the deferred ones.
+// clearBatch replaces each eligible order with a stub if the order still equals its copy in the file, which is in
+// written. It records the orders that have changed or have pending activity as deferred.
 func (a *Archiver) clearBatch(ctx context.Context, f *fileScope, orders *orderSet, keys []ledger.OrderKey, written []*archive.Order) error {
 	return a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		if err := a.checkNotPaused(tx); err != nil {
@@ -283,7 +286,7 @@ func (a *Archiver) clearBatch(ctx context.Context, f *fileScope, orders *orderSe
 					archived[leg.Bucket] = sum
 				}
 				tx.Set(a.keys.Reservation(keys[i]), schema.EncodeArchived(f.Number))
-				for _, row := range cand.More { // clear single keys, because a cleared range slows down readers for a while
+				for _, row := range cand.More { // clear each key, because ClearRange would slow down readers for a while
 					if k := a.keys.Absolute(row.Key); a.keys.IsAllocation(k) {
 						tx.Clear(k)
 					}
@@ -322,7 +325,7 @@ func (a *Archiver) deleteFacts(tx kv.Tx, all []candidate) error {
 	for i := range all {
 		cand := &all[i]
 		if !cand.sharesRows() || i > 0 && all[i-1].sharesRows() && all[i-1].Reservation.Key.Order == cand.Reservation.Key.Order {
-			continue // all benefits of an order share its facts
+			continue // no shared rows, or the previous candidate is a benefit of the same order
 		}
 		benefits[i] = tx.Range(a.keys.OrderPrefix(cand.Reservation.Key.Tenant, cand.Reservation.Key.Order).All(), kv.RangeOptions{})
 	}
@@ -364,7 +367,8 @@ func (a *Archiver) Quiet(ctx context.Context) (quiet bool, err error) {
 // trimmed.
 type Followers struct{ Lists, Reconciler bool }
 
-// Trim deletes the events before the given time that all consumers have read, so that their blocks can be archived.
+// Trim deletes the events that are older than the given time and that all consumers have read, so that their blocks
+// can be archived.
 func (a *Archiver) Trim(ctx context.Context, before time.Time, followers Followers) error {
 	for p := range uint64(schema.Partitions) {
 		var cursors []schema.Key

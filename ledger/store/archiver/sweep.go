@@ -14,10 +14,11 @@ import (
 // sweepRows is the number of reservations scanned per Sweep call.
 const sweepRows = 4096
 
-// Sweep scans a page of reservations, starting at the cursor from (nil for the start), for rejected orders. These have
-// no ledger entries, so archiving would not otherwise find them. An order rejected earlier than before(budget) is
-// marked for the budget's next file. Sweep returns the next cursor (nil at the end) and the number of rows scanned.
-func (a *Archiver) Sweep(ctx context.Context, from []byte, before func(*ledger.Budget) time.Time) (next []byte, scanned int, err error) {
+// Sweep scans one page of reservations for rejected orders, which have no ledger entries and so would not otherwise be
+// archived. The parameter from is the cursor to start at, or nil for the first page. An order that was rejected
+// earlier than cutoffOf(budget) is marked for the budget's next file. Sweep returns the next cursor (nil at the end)
+// and the number of rows scanned.
+func (a *Archiver) Sweep(ctx context.Context, from []byte, cutoffOf func(*ledger.Budget) time.Time) (next []byte, scanned int, err error) {
 	rng := a.keys.Table(schema.TableReservation).All()
 	if from != nil {
 		rng.Begin = from
@@ -32,7 +33,7 @@ func (a *Archiver) Sweep(ctx context.Context, from []byte, before func(*ledger.B
 		if scanned = len(rows); more {
 			next = kv.After(bytes.Clone(rows[len(rows)-1].Key))
 		}
-		found, err = a.oldRejections(r, rows, before)
+		found, err = a.oldRejections(r, rows, cutoffOf)
 		return err
 	})
 	if err != nil || len(found) == 0 {
@@ -46,7 +47,7 @@ func (a *Archiver) Sweep(ctx context.Context, from []byte, before func(*ledger.B
 		for i, k := range found {
 			if _, ok, err := markers[i].Wait(); err != nil {
 				return err
-			} else if !ok { // an existing row marks a deferred order
+			} else if !ok { // do not overwrite a marker, which may record that the order is deferred
 				tx.Set(k, []byte{schema.CodecVersion})
 			}
 		}
@@ -54,8 +55,8 @@ func (a *Archiver) Sweep(ctx context.Context, from []byte, before func(*ledger.B
 	})
 }
 
-// oldRejections returns the marker key of each order in rows that was rejected earlier than before(budget).
-func (a *Archiver) oldRejections(r kv.Reader, rows []kv.KeyValue, before func(*ledger.Budget) time.Time) (found []schema.Key, err error) {
+// oldRejections returns the marker key of each order in rows that was rejected earlier than cutoffOf(budget).
+func (a *Archiver) oldRejections(r kv.Reader, rows []kv.KeyValue, cutoffOf func(*ledger.Budget) time.Time) (found []schema.Key, err error) {
 	type rejection struct {
 		order  ledger.OrderKey
 		budget ledger.BudgetID
@@ -66,7 +67,7 @@ func (a *Archiver) oldRejections(r kv.Reader, rows []kv.KeyValue, before func(*l
 	names, budgets := schema.Names{}, map[ledger.BudgetID]kv.Value{}
 	for _, row := range rows {
 		if a.keys.ReadReservation(row, names, &res) != nil {
-			continue // the audit reports it
+			continue // the audit reports unreadable rows
 		}
 		if id, at := rejectedBy(&res); !id.IsZero() {
 			if all = append(all, rejection{res.Key, id, at}); budgets[id] == nil {
@@ -77,13 +78,13 @@ func (a *Archiver) oldRejections(r kv.Reader, rows []kv.KeyValue, before func(*l
 	cutoffs := map[ledger.BudgetID]time.Time{}
 	for id, row := range budgets {
 		b, err := views.AwaitBudget(row, id)
-		if schema.IsCorrupt(err) { // the audit reports it
+		if schema.IsCorrupt(err) { // the audit reports unreadable rows
 			continue
 		}
 		if err != nil {
 			return nil, err
 		}
-		cutoffs[id] = before(b)
+		cutoffs[id] = cutoffOf(b)
 	}
 	for _, o := range all {
 		if o.at.Before(cutoffs[o.budget]) {

@@ -12,18 +12,18 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// pendingOrder holds the in-flight reads of an order's rows. Reservations and Carts are nil for an order without
+// orderReads holds the in-flight reads of an order's rows. Reservations and Carts are nil for an order without
 // payments.
-type pendingOrder struct {
+type orderReads struct {
 	schema.OrderRows
 	cases kv.Rows
 }
 
 // readOrderRows starts the reads of reservations and carts for those orders that have payments.
-func (a *Archiver) readOrderRows(r kv.Reader, keys []ledger.OrderKey, payments, facts, cases []kv.Rows) ([]pendingOrder, error) {
-	orders := make([]pendingOrder, len(keys))
+func (a *Archiver) readOrderRows(r kv.Reader, keys []ledger.OrderKey, payments, facts, cases []kv.Rows) ([]orderReads, error) {
+	orders := make([]orderReads, len(keys))
 	for i, k := range keys {
-		orders[i] = pendingOrder{schema.OrderRows{Payments: payments[i], Facts: facts[i]}, cases[i]}
+		orders[i] = orderReads{schema.OrderRows{Payments: payments[i], Facts: facts[i]}, cases[i]}
 		rows, _, err := payments[i].Wait()
 		if err != nil {
 			return nil, err
@@ -36,8 +36,8 @@ func (a *Archiver) readOrderRows(r kv.Reader, keys []ledger.OrderKey, payments, 
 	return orders, nil
 }
 
-// unreconciled reports whether an order disagrees with its payments in a way that no operator has accepted. The
-// reconciler may lag behind the archiver, and an archived order cannot be repaired.
+// unreconciled reports whether an order disagrees with its payments in a way that no operator has accepted. Such an
+// order must stay in the store: the reconciler may not have seen it yet, and an archived order cannot be repaired.
 func unreconciled(o *difference.Order, closed []casefile.Case) bool {
 	return len(o.Payments) > 0 && slices.ContainsFunc(difference.Of(o), func(c casefile.Case) bool {
 		return !c.Budget.IsZero() && !slices.ContainsFunc(closed, func(prev casefile.Case) bool { return prev.ID() == c.ID() && c.Settled(&prev) })

@@ -66,12 +66,14 @@ func (a *audit) receiptAbove(id ledger.BucketID, k *bucketAudit, order ledger.Or
 	}
 }
 
-// checkAbove rereads each bucket that is referenced above its cut and checks that its ledger extends that far. This is
-// the only check that detects the loss of both the newest blocks and their updates to the bucket's row.
+// checkAbove rereads each bucket that is referenced above its cut and checks that the bucket's ledger contains the
+// referenced entries. No other check notices if the newest blocks are lost together with their updates to the bucket's
+// row.
 //
-// Concurrent writes cause no false positives: a receipt or pointer commits together with its block and the bucket
-// row, the head never decreases, and the bucket is read after the reference. If the head still equals the cut, there
-// must be no references above it. Otherwise there is at most one pointer and one receipt per entry above the cut.
+// Concurrent writes cause no false positives: a receipt or pointer commits together with its block and the bucket row,
+// the head (the bucket's last sequence number) never decreases, and the bucket is read after the reference. If the
+// head still equals the cut, there must be no references above it. Otherwise there is at most one pointer and one
+// receipt per entry above the cut.
 func (a *audit) checkAbove(ctx context.Context) error {
 	buckets, err := db.ReadEach(ctx, a.s.db, a.aboveList, bucketsPerTx, a.s.readCurrentBucket)
 	if err != nil {

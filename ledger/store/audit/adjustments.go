@@ -58,8 +58,8 @@ func (a *audit) compareAdjustments(k *bucketAudit) {
 }
 
 // rewindAdjustments handles a cart that changed during the audit, so that one receipt covers entries both before and
-// after the bucket's cut. It follows the chain of entries back to the cut and reduces the receipt's step to the part
-// that is in the snapshot.
+// after the bucket's cut. It follows the chain of entries back to the cut and replaces the receipt in steps with a
+// copy that covers only the entries in the snapshot.
 func (a *audit) rewindAdjustments(ctx context.Context, k *bucketAudit, steps []step) error {
 	for i := range steps {
 		st := &steps[i]
@@ -88,7 +88,8 @@ func (a *audit) rewindAdjustments(ctx context.Context, k *bucketAudit, steps []s
 	return nil
 }
 
-// visitAdjustStep records the receipt of adjustments in the snapshot for matching.
+// visitAdjustStep records a receipt for one or more ADJUST entries in the snapshot, so that it can be matched with
+// them.
 func (a *audit) visitAdjustStep(res *ledger.Reservation, k *bucketAudit, st *step, cut *rowCut) {
 	adj := st.receipt.Adjustment
 	cut.events, cut.newer = cut.events+st.later, cut.newer+st.later
@@ -98,8 +99,8 @@ func (a *audit) visitAdjustStep(res *ledger.Reservation, k *bucketAudit, st *ste
 	a.sumAdjustment(k, res.Key, st.entry.Attempt, -st.entry.Delta.Reserved)
 }
 
-// isAdjustment reports whether event n of the reservation is an ADJUST entry. matchAdjustment checks the event numbers
-// of those entries.
+// isAdjustment reports whether event n of the reservation is an ADJUST entry. The event numbers of ADJUST entries are
+// checked separately, by matchAdjustment.
 func (c *rowCut) isAdjustment(n uint32) bool {
 	for _, adj := range c.adjusted {
 		if n <= adj.Event && n+adj.Entries > adj.Event {

@@ -20,7 +20,8 @@ func (a *audit) readApprovals(ctx context.Context) error {
 	}.run(ctx, a)
 }
 
-// visitPolicy checks that a policy row, or a row of recent fund movements, can be decoded.
+// visitPolicy checks the rows of the approvals table that are not requests: each approval policy, and each record of a
+// user's recent fund movements, must be decodable.
 func (a *audit) visitPolicy(_ kv.Reader, row kv.KeyValue, f *findings) (known bool, _ error) {
 	f.checked(checkApprovals)
 	tenant, id, sub, err := a.s.keys.ReadApproval(row.Key)
@@ -52,7 +53,8 @@ func (a *audit) visitApproval(r kv.Reader, q *approval.Request, f *findings) err
 	return nil
 }
 
-// hasReceipt reports whether a command has a receipt. Unreadable rows count as true, since other checks report them.
+// hasReceipt reports whether a command has a receipt. It returns true if the reservation is archived, or is unreadable
+// (which other checks report).
 func (a *audit) hasReceipt(r kv.Reader, c *ledger.Command) (bool, error) {
 	if c.Op.OnBudget() {
 		_, ok, err := r.Get(a.s.keys.Receipt(c.Budget.Tenant, c.ID)).Wait()

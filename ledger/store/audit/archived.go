@@ -80,13 +80,13 @@ func (s *Auditor) decodeLedgerStarts(rows kv.Rows) (map[uint16]schema.Begin, err
 	return out, nil
 }
 
-// begin positions the walker after the archived entries.
+// begin positions the walker at b, the start of the bucket's ledger in the store, just after the archived entries.
 func (w *walker) begin(b *schema.Begin) {
 	w.seq, w.hash, w.time, w.sum, w.after = b.Seq, b.Hash, schema.UnixMilli(b.Time), b.Balances, b.Balances
 }
 
 // readArchive compares the archive file records with the CHECKPOINT receipts, the buckets' Begin rows and the files
-// themselves. An absent file is listed in Report.Missing and is not a ledger error.
+// themselves. A file that cannot be opened is listed in Report.Missing and does not fail a check.
 func (a *audit) readArchive(ctx context.Context) error {
 	last := map[ledger.BucketID]archive.Cut{}
 	var n uint64
@@ -117,8 +117,8 @@ func (a *audit) readArchive(ctx context.Context) error {
 		a.report(checkReadable, "%v: %v", err, schema.Unwrapped(err))
 		return nil
 	}
-	a.count(uint64(len(a.order)), checkArchive)
-	for _, k := range a.order {
+	a.count(uint64(len(a.sortedBuckets)), checkArchive)
+	for _, k := range a.sortedBuckets {
 		if c := last[k.ID]; c.To != k.begin.Seq || c.After != k.begin.Point {
 			a.report(checkArchive, "the ledger of bucket %s begins after entry %d, but its last archive file ends with entry %d or has different balances or a different hash", k.ID, k.begin.Seq, c.To)
 		}
@@ -168,12 +168,11 @@ func (s *Auditor) replayArchive(ctx context.Context, w *walker, cutoff time.Time
 	})
 }
 
-// isArchived reports whether the budget's entries with the given timestamp are archived. Both ends of a move share a
-// timestamp.
+// isArchived reports whether the budget's entries with timestamp ms, in Unix milliseconds, are archived.
 func (b *budgetAudit) isArchived(ms int64) bool { return ms < schema.UnixMilli(b.until) }
 
-// mayBeIn reports whether the budget can be in state s at this point of the replay. After archiving, the state is
-// unknown until an entry sets it.
+// mayBeIn reports whether the budget can be in state s at this point of the replay. If earlier entries are archived,
+// any state is possible until a replayed entry sets the state.
 func (b *budgetAudit) mayBeIn(s ledger.BudgetState) bool {
 	return b.state == s || b.state == 0 && !b.until.IsZero()
 }

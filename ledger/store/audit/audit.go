@@ -28,7 +28,7 @@ const (
 	checkUnique
 	checkLimits
 	checkTransition
-	checkAfter
+	checkEntryBalances
 	checkReplay
 	checkNoGaps
 	checkChain
@@ -37,7 +37,7 @@ const (
 	checkOutboxOrder
 	checkEventSeq
 	checkState
-	checkHolder
+	checkOneAttemptHolds
 	checkLegSums
 	checkMoves
 	checkBudgetReceipts
@@ -60,49 +60,49 @@ const (
 	checkRegions
 	checkCodes
 	checkOrders
-	checkCount
+	numChecks
 )
 
-var checkTable = [checkCount]struct{ name, statement string }{
-	checkReadable:       {"rows_readable", "every stored row has an encoding that this version can read"},
-	checkParentExists:   {"rows_belong", "every bucket, block, reservation, receipt and pointer belongs to a budget and bucket that exist, and every budget has all its buckets"},
-	checkLegal:          {"balances_legal", "available, reserved, committed and reversed are never negative (except a wallet's available, within its policy) and reversed never exceeds committed, in every bucket and after every entry"},
-	checkAddUp:          {"balances_add_up", "available + reserved + committed - reversed = funded, per bucket, per budget and after every entry"},
-	checkUnique:         {"receipts_unique", "one receipt per operation and id of an attempt, one attempt per number"},
-	checkLimits:         {"reservation_limits", "the commits of a reservation are at most what was reserved plus what over_commit allows, and its refunds at most what was committed"},
-	checkTransition:     {"one_entry_per_transition", "each receipt that references an entry matches that entry and its change, and each entry of an order has exactly one receipt"},
-	checkAfter:          {"entry_balances", "the balances of an entry equal the previous balances plus its change"},
-	checkReplay:         {"replay_equals_balances", "the entries of a bucket add up to its balances"},
-	checkNoGaps:         {"seq_dense", "the entries of a bucket are numbered from 1 without gaps, up to the number in its row"},
-	checkChain:          {"chain_intact", "each block carries the hash of the previous block, and the bucket's row carries the hash of the last block"},
-	checkTime:           {"time_forward", "the blocks of a bucket never go back in time, except where a wrong clock was corrected"},
-	checkOutbox:         {"outbox_complete", "each block has exactly one outbox pointer, unless it was delivered and trimmed, and each pointer its block: an event exists if and only if its transition does"},
-	checkOutboxOrder:    {"outbox_order", "the pointers of a bucket are in its partition, in block order"},
-	checkEventSeq:       {"event_seq", "the entries of a reservation are numbered from 1 without gaps, up to the count in its row"},
-	checkState:          {"reservation_state", "replaying the receipts of each attempt yields its state and amounts, and each outcome matches its stored request"},
-	checkHolder:         {"one_attempt_holds", "at most one attempt of a benefit of an order holds money"},
-	checkLegSums:        {"reservations_equal_buckets", "the amounts that reservations hold, committed and reversed add up to the balances of their bucket"},
-	checkMoves:          {"moves_conserve", "each move has matching entries in both buckets, and moves within a budget add up to zero"},
-	checkBudgetReceipts: {"budget_receipts", "each receipt of a command on a budget has its entries, and each such entry its receipt"},
-	checkBudgetState:    {"budget_state", "the CREATE, FREEZE, UNFREEZE and CLOSE entries of a budget lead to its state"},
-	checkDefinition:     {"budget_definition", "each budget's currency and policy match its creation and UPDATE commands, and its buckets and routing epoch match its RESHARD entries"},
-	checkGrants:         {"wallet_grants", "each wallet grant's remainder matches the amounts granted, spent, refunded and expired, its terms are unchanged, and its expiry is indexed (remedy: coffer expiry rebuild)"},
-	checkCases:          {"cases_match", "each open case has an existing subject, and each payment discrepancy and each uncollected late commit or charge has a case"},
-	checkExpiry:         {"expiry_index_complete", "each hold is listed in an expiry row that is due on time (remedy: coffer expiry rebuild)"},
-	checkSinks:          {"sinks_complete", "no event was trimmed before every sink received it"},
-	checkLines:          {"refund_lines", "the amounts that a quoted benefit paid and refunded per line and funder match its quote and its effective refunds, and add up to the amounts that its reservation committed and reversed"},
-	checkJobs:           {"queue_jobs", "each job of a queue is valid and has exactly the due-index or dead-letter row that its state requires"},
-	checkFacts:          {"facts_kept", "each fact has an inbox row and each inbox row a fact, and each fact has exactly the index rows that its state requires"},
-	checkEffects:        {"fact_effects", "each effect of a fact has a receipt in its reservation"},
-	checkPayments:       {"payments", "each payment is indexed by id, by status and, while it is open, by due time, has no stale index rows, and has a fact for each settled outcome"},
-	checkSagas:          {"sagas", "each saga is in a reachable state and is indexed by status and, while it has work left, by due time"},
-	checkApprovals:      {"approvals", "each approval request matches what its approvers saw, no requester approved their own request, and each completed request has a receipt"},
-	checkCounters:       {"work_counters", "the counters of queues, tenants, facts, sagas, payments, code stocks and claims match their rows (checked up to 10,000 rows, and for all codes of budgets whose codes are not changing; remedy: coffer store recount, while no server runs)"},
-	checkArchive:        {"archive_files", "each ledger continues in the store where its last archive file ends, each file follows the previous one, and a CHECKPOINT records each file's digest"},
-	checkRegions:        {"region_transfers", "a shared budget's totals sent to and received from each other region match its receipts (checked up to 10,000 transfers)"},
-	checkCodes:          {"coupon_codes", "each coupon code and batch has exactly the index rows that its state requires, and each claim key has one code"},
-	checkOrders:         {"orders", "each order with a pending change is indexed by due time, and no reservation waits for a change that is not pending"},
-	checkLimitCounts:    {"limit_counts", "limit counters match the usage of reservations, and the shares of each global limit add up to its allotted total"},
+var checkTable = [numChecks]struct{ name, statement string }{
+	checkReadable:        {"rows_readable", "every stored row has an encoding that this version can read"},
+	checkParentExists:    {"rows_belong", "every bucket, block, reservation, receipt and pointer belongs to a budget and bucket that exist, and every budget has all its buckets"},
+	checkLegal:           {"balances_legal", "available, reserved, committed and reversed are never negative (except a wallet's available, within its policy) and reversed never exceeds committed, in every bucket and after every entry"},
+	checkAddUp:           {"balances_add_up", "available + reserved + committed - reversed = funded, per bucket, per budget and after every entry"},
+	checkUnique:          {"receipts_unique", "one receipt per operation and id of an attempt, one attempt per number"},
+	checkLimits:          {"reservation_limits", "the commits of a reservation are at most what was reserved plus what over_commit allows, and its refunds at most what was committed"},
+	checkTransition:      {"one_entry_per_transition", "each receipt that references an entry matches that entry and its change, and each entry of an order has exactly one receipt"},
+	checkEntryBalances:   {"entry_balances", "the balances of an entry equal the previous balances plus its change"},
+	checkReplay:          {"replay_equals_balances", "the entries of a bucket add up to its balances"},
+	checkNoGaps:          {"seq_dense", "the entries of a bucket are numbered from 1 without gaps, up to the number in its row"},
+	checkChain:           {"chain_intact", "each block carries the hash of the previous block, and the bucket's row carries the hash of the last block"},
+	checkTime:            {"time_forward", "the blocks of a bucket never go back in time, except where a wrong clock was corrected"},
+	checkOutbox:          {"outbox_complete", "each block has exactly one outbox pointer, unless it was delivered and trimmed, and each pointer its block: an event exists if and only if its transition does"},
+	checkOutboxOrder:     {"outbox_order", "the pointers of a bucket are in its partition, in block order"},
+	checkEventSeq:        {"event_seq", "the entries of a reservation are numbered from 1 without gaps, up to the count in its row"},
+	checkState:           {"reservation_state", "replaying the receipts of each attempt yields its state and amounts, and each outcome matches its stored request"},
+	checkOneAttemptHolds: {"one_attempt_holds", "at most one attempt of a benefit of an order holds money"},
+	checkLegSums:         {"reservations_equal_buckets", "the amounts that reservations hold, committed and reversed add up to the balances of their bucket"},
+	checkMoves:           {"moves_conserve", "each move has matching entries in both buckets, and moves within a budget add up to zero"},
+	checkBudgetReceipts:  {"budget_receipts", "each receipt of a command on a budget has its entries, and each such entry its receipt"},
+	checkBudgetState:     {"budget_state", "the CREATE, FREEZE, UNFREEZE and CLOSE entries of a budget lead to its state"},
+	checkDefinition:      {"budget_definition", "each budget's currency and policy match its creation and UPDATE commands, and its buckets and routing epoch match its RESHARD entries"},
+	checkGrants:          {"wallet_grants", "each wallet grant's remainder matches the amounts granted, spent, refunded and expired, its terms are unchanged, and its expiry is indexed (remedy: coffer expiry rebuild)"},
+	checkCases:           {"cases_match", "each open case has an existing subject, and each payment discrepancy and each uncollected late commit or charge has a case"},
+	checkExpiry:          {"expiry_index_complete", "each hold is listed in an expiry row that is due on time (remedy: coffer expiry rebuild)"},
+	checkSinks:           {"sinks_complete", "no event was trimmed before every sink received it"},
+	checkLines:           {"refund_lines", "the amounts that a quoted benefit paid and refunded per line and funder match its quote and its effective refunds, and add up to the amounts that its reservation committed and reversed"},
+	checkJobs:            {"queue_jobs", "each job of a queue is valid and has exactly the due-index or dead-letter row that its state requires"},
+	checkFacts:           {"facts_kept", "each fact has an inbox row and each inbox row a fact, and each fact has exactly the index rows that its state requires"},
+	checkEffects:         {"fact_effects", "each effect of a fact has a receipt in its reservation"},
+	checkPayments:        {"payments", "each payment is indexed by id, by status and, while it is open, by due time, has no stale index rows, and has a fact for each settled outcome"},
+	checkSagas:           {"sagas", "each saga is in a reachable state and is indexed by status and, while it has work left, by due time"},
+	checkApprovals:       {"approvals", "each approval request matches what its approvers saw, no requester approved their own request, and each completed request has a receipt"},
+	checkCounters:        {"work_counters", "the counters of queues, tenants, facts, sagas, payments, code stocks and claims match their rows (checked up to 10,000 rows, and for all codes of budgets whose codes are not changing; remedy: coffer store recount, while no server runs)"},
+	checkArchive:         {"archive_files", "each ledger continues in the store where its last archive file ends, each file follows the previous one, and a CHECKPOINT records each file's digest"},
+	checkRegions:         {"region_transfers", "a shared budget's totals sent to and received from each other region match its receipts (checked up to 10,000 transfers)"},
+	checkCodes:           {"coupon_codes", "each coupon code and batch has exactly the index rows that its state requires, and each claim key has one code"},
+	checkOrders:          {"orders", "each order with a pending change is indexed by due time, and no reservation waits for a change that is not pending"},
+	checkLimitCounts:     {"limit_counts", "limit counters match the usage of reservations, and the shares of each global limit add up to its allotted total"},
 }
 
 // rowsPerTx is the number of small rows that one transaction of the audit examines together.
@@ -116,15 +116,15 @@ type audit struct {
 	s        *Auditor
 	progress func(phase string, done uint64)
 	rep      Report
-	checks   [checkCount]Check
+	checks   [numChecks]Check
 	// exact is set during an exact pass, which rereads the data to identify unmatched rows. All other checks are muted
 	// during such a pass.
 	exact bool
 
-	budgets     map[ledger.BudgetID]*budgetAudit
-	buckets     map[ledger.BucketID]*bucketAudit
-	order       []*bucketAudit // in key order
-	existsCache map[string]bool
+	budgets       map[ledger.BudgetID]*budgetAudit
+	buckets       map[ledger.BucketID]*bucketAudit
+	sortedBuckets []*bucketAudit // in key order
+	existsCache   map[string]bool
 	// above and aboveList hold the references above each bucket's cut; aboveList is in discovery order.
 	above     map[ledger.BucketID]*aboveCut
 	aboveList []*aboveCut
@@ -134,7 +134,7 @@ type audit struct {
 	interned schema.Names
 	row      ledger.Reservation
 	steps    []step
-	old      []oldEntry
+	entries  []snapshotEntry
 	// The matchers pair entries with receipts (transitions), the event numbers of entries with those of reservations
 	// (events), the two ends of each move (moves), and blocks with outbox pointers (pointers). The ledger is always
 	// the left side.
@@ -163,9 +163,9 @@ type budgetAudit struct {
 	epoch          ledger.Epoch // derived from the entries
 	// resharded holds the keys of the RESHARD entries, which moves may reference.
 	resharded map[string]bool
-	// changes lists the entries that changed the budget's definition or state. changeKeys lists the keys of those
-	// commands according to the budget's row and receipts. maxOverCommit is the largest over-commit that the policy
-	// ever allowed.
+	// changes lists the entries that changed the budget's definition or state. changeKeys lists the idempotency keys
+	// of the same changes according to the budget's row and receipts. maxOverCommit is the largest over-commit that
+	// the policy ever allowed.
 	changes       []change
 	changeKeys    []string
 	maxOverCommit ledger.OverCommit
@@ -184,9 +184,9 @@ type bucketAudit struct {
 	blockTime int64 // timestamp of the block being replayed
 	// legs sums the held, committed and reversed amounts of the bucket's reservations as of the snapshot.
 	legs ledger.Balances
-	// adjusted is the fingerprint sum of ADJUST entries minus that of their receipts, which must be zero. grantsUnknown
-	// is set if a cart that changed during the audit used the wallet's grants, so that their totals at the cut are
-	// unknown.
+	// adjusted is the fingerprint sum of the ADJUST entries minus the fingerprint sum of their receipts. It must end
+	// at zero. grantsUnknown is set if the grants' totals at the cut cannot be determined, because a cart that used
+	// the grants changed during the audit.
 	adjusted      fingerprint
 	grantsUnknown bool
 	// grants holds a wallet's grant totals as of the cut, by sequence number.
@@ -197,7 +197,7 @@ type bucketAudit struct {
 	// rolledOver is the sum of the ROLLOVER entries, which come in pairs that cancel out.
 	rolledOver int64
 	// lastPointer is the block referenced by the most recent outbox pointer. trimmed is the last block whose pointer
-	// was trimmed before the audit. Both are first sequence numbers.
+	// was trimmed before the audit. Both identify a block by the sequence number of its first entry.
 	lastPointer, trimmed uint64
 	// damaged lists the entries that an operator acknowledged as missing or altered.
 	damaged []span
@@ -216,7 +216,7 @@ func (s *Auditor) Audit(ctx context.Context, progress func(phase string, done ui
 			rep, err = nil, db.Rejection(resumeErr)
 		}
 	}()
-	ctx = kv.WithPriority(ctx, kv.PriorityBatch) // renewals of the pause keep the caller's priority, so that they are not delayed
+	ctx = kv.WithPriority(ctx, kv.PriorityBatch) // set after pauseArchiver, so that renewals of the pause are not delayed
 	for _, phase := range []func(context.Context) error{
 		a.readSnapshot, a.readArchive, a.readOrphans, a.readTrimmed, a.readLedger, a.readReservations, a.checkGrants, a.readLimits, a.checkHolds, a.readReceipts, a.readOutbox, a.readCases, a.readAllocations, a.readJobs, a.readFacts, a.readPayments, a.readSagas, a.readOrders, a.readCodes, a.readApprovals, a.readRegions, a.readChanged, a.checkAbove, a.readSinks, a.compare,
 	} {

@@ -28,8 +28,8 @@ func (a *audit) expectCase(k ledger.OrderKey, attempt uint32) {
 	}
 }
 
-// readCases checks cases against their subjects, and checks that each attempt flagged as having a case has one.
-// Reservations were read earlier, so their cases must exist by now.
+// readCases checks cases against their subjects, and checks that each attempt flagged as having a case has one. The
+// flags were read in an earlier phase, so a missing case cannot be the result of a race.
 func (a *audit) readCases(ctx context.Context) error {
 	err := tableAudit[casefile.Case]{
 		Table: schema.Cases, phase: "cases", check: checkCases, valid: (*casefile.Case).Check, related: a.visitCase, other: a.visitLegacyCase,
@@ -47,7 +47,7 @@ func (a *audit) readCases(ctx context.Context) error {
 	return nil
 }
 
-// visitLegacyCase records a late-commit case of an earlier release.
+// visitLegacyCase marks a late-commit case that is stored in the format of an earlier release as found.
 func (a *audit) visitLegacyCase(_ kv.Reader, row kv.KeyValue, f *findings) (bool, error) {
 	f.checked(checkCases)
 	k, attempt, _, ok := a.s.keys.ReadLegacyCase(row.Key)
@@ -73,8 +73,8 @@ func (a *audit) visitCase(r kv.Reader, c *casefile.Case, f *findings) error {
 	return err
 }
 
-// subjectExists reports whether the subject of a case still exists. It returns true for kinds that only
-// reconciliation can verify.
+// subjectExists reports whether the subject of a case still exists. It returns true for the kinds of case whose
+// subject only reconciliation can verify.
 func (a *audit) subjectExists(r kv.Reader, c *casefile.Case) (bool, error) {
 	var all []casefile.Case
 	hasRows := func(rng kv.Range) (bool, error) {
@@ -144,8 +144,8 @@ func (a *audit) subjectExists(r kv.Reader, c *casefile.Case) (bool, error) {
 	return slices.ContainsFunc(all, func(o casefile.Case) bool { return o.ID() == c.ID() }), nil
 }
 
-// statementCases returns the cases of every statement that c may refer to. The subject is CHANNEL/STATEMENT, and both
-// parts may contain slashes.
+// statementCases returns the cases of every statement that c may refer to. The subject of c has the form
+// CHANNEL/STATEMENT. Both parts may contain slashes, so every slash is tried as the separator.
 func (a *audit) statementCases(r kv.Reader, c *casefile.Case) (all []casefile.Case, err error) {
 	for i := range c.Subject {
 		if c.Subject[i] != '/' {

@@ -34,13 +34,13 @@ func (a *audit) readCodes(ctx context.Context) error {
 	return err
 }
 
-// visitCode checks that a code's budget exists and that its customer was within the limit on claims.
+// visitCode checks that a code's budget exists and that its customer claimed no other code with the same claim key.
 func (a *audit) visitCode(r kv.Reader, c *coupon.Code, f *findings) error {
 	var claims kv.Rows
 	if b := c.Budget; c.Claim.Key != "" {
 		claims = r.Range(schema.CodesByHolder.Prefix(a.s.keys, b.Tenant, c.Holder, b.Funder, b.Key, c.Claim.Key).All(), kv.RangeOptions{Limit: 2})
 	}
-	if budget := a.s.keys.Budget(c.Budget); f.first(budget) {
+	if budget := a.s.keys.Budget(c.Budget); f.firstVisit(budget) {
 		if _, ok, err := r.Get(budget).Wait(); err != nil {
 			return err
 		} else if !ok {
@@ -60,10 +60,10 @@ func (a *audit) visitCode(r kv.Reader, c *coupon.Code, f *findings) error {
 // recountCodes compares a tenant's counters with its codes. The codes do not fit in one transaction, so it reads the
 // counters before and after the scan and skips the counters that changed in between.
 func (a *audit) recountCodes(ctx context.Context, tenant string) error {
-	before, after := newRecount(a.s), newRecount(a.s)
+	withRows, reread := newRecount(a.s), newRecount(a.s)
 	damaged := false
 	scan := func(c *recount, prefixes ...schema.Key) error {
-		count := counterOf(c, schema.Codes)
+		count := rowCounterFor(c, schema.Codes)
 		for _, prefix := range prefixes {
 			err := a.s.db.Scan(ctx, prefix.All(), func(rows []kv.KeyValue) error {
 				for _, row := range rows {
@@ -78,20 +78,20 @@ func (a *audit) recountCodes(ctx context.Context, tenant string) error {
 		return nil
 	}
 	counters := []schema.Key{schema.CodesInState.Prefix(a.s.keys, tenant), schema.CodesClaimed.Prefix(a.s.keys, tenant)}
-	if err := scan(before, append(counters, schema.Codes.Prefix(a.s.keys, tenant))...); err != nil {
+	if err := scan(withRows, append(counters, schema.Codes.Prefix(a.s.keys, tenant))...); err != nil {
 		return err
 	}
-	if err := scan(after, counters...); err != nil || damaged {
+	if err := scan(reread, counters...); err != nil || damaged {
 		return err
 	}
-	a.compareCodeCounters(before, after)
+	a.compareCodeCounters(withRows, reread)
 	return nil
 }
 
-// compareCodeCounters reports the counters in before that differ from the number of rows counted. It skips budgets
-// whose counters changed between before and after. A code never returns to an earlier state, so unchanged counters mean
-// unchanged codes.
-func (a *audit) compareCodeCounters(before, after *recount) {
+// compareCodeCounters reports the counters that differ from the number of rows counted. withRows holds the first
+// reading of the counters and the row counts; reread holds the second reading. A budget whose counters differ between
+// the readings is skipped. A code never returns to an earlier state, so unchanged counters mean unchanged codes.
+func (a *audit) compareCodeCounters(withRows, reread *recount) {
 	parse := func(key string) (*coupon.Code, *schema.Index[coupon.Code]) {
 		x := schema.Match(a.s.keys, []*schema.Index[coupon.Code]{schema.CodesInState, schema.CodesClaimed}, []byte(key))
 		if x == nil {
@@ -101,12 +101,12 @@ func (a *audit) compareCodeCounters(before, after *recount) {
 		return c, x
 	}
 	changed := map[string]bool{}
-	for key := range maps.Keys(after.stored) {
-		if c, _ := parse(key); c != nil && before.stored[key] != after.stored[key] {
+	for key := range maps.Keys(reread.stored) {
+		if c, _ := parse(key); c != nil && withRows.stored[key] != reread.stored[key] {
 			changed[c.Budget.String()] = true
 		}
 	}
-	for _, key := range before.counters() {
+	for _, key := range withRows.counters() {
 		c, x := parse(key)
 		if c == nil || changed[c.Budget.String()] || c.State == coupon.Pending { // pending codes can be deleted, so their count may change and change back
 			continue
@@ -115,8 +115,8 @@ func (a *audit) compareCodeCounters(before, after *recount) {
 		if x == schema.CodesInState {
 			what = c.State.String()
 		}
-		if a.count(1, checkCounters); before.stored[key] != before.actual[key] {
-			a.report(checkCounters, "budget %s of tenant %s counts %d codes that are %s, and has %d", c.Budget, c.Budget.Tenant, before.stored[key], what, before.actual[key])
+		if a.count(1, checkCounters); withRows.stored[key] != withRows.actual[key] {
+			a.report(checkCounters, "budget %s of tenant %s counts %d codes that are %s, and has %d", c.Budget, c.Budget.Tenant, withRows.stored[key], what, withRows.actual[key])
 		}
 	}
 }

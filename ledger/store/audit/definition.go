@@ -17,8 +17,8 @@ type change struct {
 }
 
 // checkDefinition replays a budget's definition from its stored Create command through the receipts of all later
-// changes, and compares the result with the budget's row. checkBudgets compares the changes and the bucket count with
-// the ledger.
+// changes, and compares the result with the budget's row. The changes and the bucket count are compared with the
+// ledger later, by checkBudgets.
 func (a *audit) checkDefinition(ctx context.Context, b *ledger.Budget) error {
 	a.count(1, checkDefinition)
 	ba := a.budgets[b.ID]
@@ -72,8 +72,8 @@ func (a *audit) changesOf(ctx context.Context, b *ledger.Budget) (all []views.Ch
 	return all, nil
 }
 
-// changesMatch reports whether the changes linked from the budget's row match its entries. Releases without UPDATE
-// did not link changes.
+// changesMatch reports whether the chain of changes that starts at the budget's row matches the budget's entries. The
+// oldest entries may be missing from the chain, because releases that predate the UPDATE command did not link changes.
 func (b *budgetAudit) changesMatch() bool {
 	if archived := len(b.changeKeys) - len(b.changes); !b.until.IsZero() && archived > 0 {
 		return slices.EqualFunc(b.changes, b.changeKeys[archived:], func(c change, key string) bool { return c.key == key })

@@ -25,7 +25,7 @@
 // of 128-bit fingerprints, so memory use is constant. If a shard's sums differ, an exact pass rereads the same cut
 // and identifies the rows. See matcher.
 //
-// Some mismatches can be races: a move between budgets that were read in different transactions, a budget command
-// during the audit, or a hold settled between two reads. These rows are reread in a race-free order before a problem
-// is reported.
+// Some mismatches can be caused by races: a move between budgets that were read in different transactions, a budget
+// command during the audit, or a hold settled between two reads. Before it reports such a mismatch, the audit rereads
+// the rows involved in an order that excludes the race.
 package audit

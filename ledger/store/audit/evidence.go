@@ -58,8 +58,9 @@ func (s *Auditor) Evidence(ctx context.Context, id ledger.BucketID, seq uint64, 
 }
 
 // VerifyEvidence replays the output of Evidence without a store. If the rows start mid-ledger, the first block's
-// starting state is trusted. If block is not nil, it is called for each readable block. It returns an error if reading
-// fails or the rows are not a valid export; ledger inconsistencies are reported in the result's Problem.
+// starting state is trusted. The function block, if not nil, is called for each readable block. VerifyEvidence returns
+// an error if reading fails or the rows are not a valid export; ledger inconsistencies are reported in the result's
+// Problem.
 func VerifyEvidence(rows iter.Seq2[Row, error], block func(*ledger.Block)) (out BucketReplay, err error) {
 	var keys schema.Keys
 	var w *walker

@@ -12,7 +12,7 @@ func (a *audit) compare(ctx context.Context) error {
 	matchers := []struct {
 		m     *matcher
 		check checkID
-		rest  []int
+		rest  []int // the differing shards that no exact pass has examined yet
 	}{
 		{m: &a.transitions, check: checkTransition},
 		{m: &a.events, check: checkEventSeq},

@@ -90,7 +90,8 @@ func (a *audit) checkFactEffects(r kv.Reader, row *fact.Row, f *findings) error 
 	return nil
 }
 
-// countFacts compares the gauges with the state index, if it fits in one transaction.
+// countFacts compares the gauges that count facts by state with the state index. It does nothing if the index is too
+// large for one transaction.
 func (a *audit) countFacts(ctx context.Context) error {
 	tenants, err := a.tenantsIn(ctx, schema.TableFact)
 	if err != nil || len(tenants) > maxCounted {
@@ -113,7 +114,8 @@ func (a *audit) countFacts(ctx context.Context) error {
 }
 
 // countIndexedFacts counts the entries of the state index by state. tenants lists, in key order, the tenants of the
-// fact table. It returns nil if the entries may number more than maxCounted, or if a tenant has been added.
+// fact table. It returns nil if there may be more than maxCounted entries, or if the table now has a tenant that is
+// not in the list.
 func (a *audit) countIndexedFacts(r kv.Reader, tenants []string) (map[fact.State]int64, error) {
 	gap := a.s.keys.Table(schema.TableFact).All()
 	var gaps []kv.Rows

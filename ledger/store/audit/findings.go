@@ -33,8 +33,8 @@ func (f *findings) reset() {
 	*f = findings{list: f.list[:0], n: map[checkID]uint64{}, seen: map[string]bool{}, reservations: reservationCache{}}
 }
 
-// first reports whether this is the first call with key in the current transaction attempt.
-func (f *findings) first(key []byte) bool {
+// firstVisit reports whether this is the first call with key in the current transaction attempt.
+func (f *findings) firstVisit(key []byte) bool {
 	seen := f.seen[string(key)]
 	f.seen[string(key)] = true
 	return !seen

@@ -17,11 +17,12 @@ import (
 // grantSum holds a grant's totals from the entries and receipts in the audit's snapshot.
 type grantSum struct {
 	remaining int64
-	// lost is the total expired amount (breakage) and voided amount, minus the amounts that late commits restored.
+	// lost is the sum of the expired amounts (breakage) and the voided amounts, minus the amounts that late commits
+	// restored.
 	lost int64
 	// refundExpiry is the latest expiry among refunds to the grant.
 	refundExpiry time.Time
-	// issued is set if a plan or schedule created the grant, so that no FUND receipt describes it.
+	// issued is set if a plan or schedule created the grant. Such a grant has no FUND receipt.
 	issued bool
 }
 
@@ -109,7 +110,7 @@ func (k *bucketAudit) applyGrantUsage(rc *ledger.Receipt) {
 // checkGrants compares each wallet's grants with the amounts granted, spent, refunded and expired.
 func (a *audit) checkGrants(ctx context.Context) error {
 	var held []walletGrant
-	for _, k := range a.order {
+	for _, k := range a.sortedBuckets {
 		for _, seq := range slices.Sorted(maps.Keys(k.overdrawn)) {
 			a.reportOverdrawn(k, seq, k.overdrawn[seq])
 		}
@@ -207,8 +208,8 @@ func awaitReceipt(v kv.Value, tenant string) (*ledger.BudgetReceipt, error) {
 	return rc, schema.CorruptIf("budget receipt", err)
 }
 
-// isIndexed reports whether a grant's expiry or a plan's renewal has a row in the expiry index, or no longer needs one
-// according to the wallet's current row.
+// isIndexed reports whether a grant's expiry or a plan's renewal has a row in the expiry index. It also returns true
+// if the wallet's current row, read by the parameter row, no longer has that due time.
 func (a *audit) isIndexed(r kv.Reader, row kv.Value, id ledger.BucketID, due ledger.Due) (bool, error) {
 	raw, err := db.RequireRow(row, "bucket "+id.String())
 	if err != nil {

@@ -34,8 +34,8 @@ type openHolds struct {
 	begin, end []byte
 }
 
-// collectHolds records a reservation's open holds. Reservations are read before the index, so each hold's index row
-// already exists. The row disappears only if the hold is settled or extended.
+// collectHolds records a reservation's open holds. The audit reads reservations before the expiry index, so it will
+// find each hold in the index unless the hold is settled or extended in between.
 func (a *audit) collectHolds(res *ledger.Reservation) {
 	if a.exact {
 		return

@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// tableAudit checks a declared table in both directions: each row has its index entries, and each index entry matches
+// tableAudit checks a [schema.Table] in both directions: each row has its index entries, and each index entry matches
 // a row. These checks do not use the audit's snapshot. Each page is checked in one transaction with its related rows,
 // so concurrent writes cause no false positives.
 type tableAudit[R any] struct {
@@ -25,7 +25,8 @@ type tableAudit[R any] struct {
 	valid func(*R) error
 	// related checks a row against other tables.
 	related func(r kv.Reader, row *R, f *findings) error
-	// other, if set, checks a key that the declaration does not cover. It reports whether it recognized the key.
+	// other, if set, checks a key that is not one of the table's rows, index entries or counters. It reports whether
+	// it recognized the key.
 	other func(r kv.Reader, row kv.KeyValue, f *findings) (bool, error)
 }
 
@@ -145,7 +146,7 @@ func recountSmall[R any](ctx context.Context, a *audit, t *schema.Table[R], comp
 			return err
 		}
 		c := newRecount(a.s)
-		count := counterOf(c, t)
+		count := rowCounterFor(c, t)
 		if !slices.ContainsFunc(rows, func(row kv.KeyValue) bool { return count(row) != nil }) {
 			compare(c, f)
 		}

@@ -11,9 +11,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// A tampered ledger is never repaired. Once an operator acknowledges the exact damage, the audit lists it as known
-// and ignores the receipts, pointers and moves that reference the affected entries. All other checks on the bucket
-// still apply.
+// A tampered ledger is never repaired. Once an operator acknowledges the exact damage, the audit lists the damage in
+// Report.Known and ignores the receipts, pointers and moves that reference the affected entries. All other checks on
+// the bucket still apply.
 
 // span is an inclusive range of sequence numbers.
 type span struct{ first, last uint64 }
@@ -39,7 +39,8 @@ func (a *audit) dismissedCases(r kv.Reader, k *bucketAudit) ([]casefile.Case, er
 }
 
 // reporterFor returns the function that reports problems in a bucket's ledger. If one of the bucket's dismissed cases
-// acknowledges exactly these problems, it adds a line to Report.Known and returns a no-op.
+// acknowledges exactly the problems that the ledger has, reporterFor adds a line to Report.Known and returns a
+// function that does nothing.
 func (a *audit) reporterFor(ctx context.Context, k *bucketAudit, dismissed []casefile.Case) (func(checkID, string, ...any), error) {
 	if len(dismissed) == 0 || a.exact {
 		return a.report, nil

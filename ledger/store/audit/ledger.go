@@ -46,14 +46,15 @@ func (a *audit) readLedger(ctx context.Context) error {
 		return nil
 	}
 	a.rep.Blocks, a.rep.Entries = blocks, entries
-	a.count(uint64(len(a.order)), checkReplay)
-	a.count(entries, checkAfter, checkLegal, checkAddUp, checkNoGaps)
+	a.count(uint64(len(a.sortedBuckets)), checkReplay)
+	a.count(entries, checkEntryBalances, checkLegal, checkAddUp, checkNoGaps)
 	a.count(blocks, checkChain, checkTime, checkReadable, checkOutbox)
 	a.checkBudgets()
 	return nil
 }
 
-// checkRewinds checks that each block whose time goes backward has a rewind marker, which cutoff lookups depend on.
+// checkRewinds checks that each block that is older than its predecessor has a rewind marker. Finding a block by time
+// depends on these markers.
 func (a *audit) checkRewinds(ctx context.Context, w *walker) error {
 	for _, first := range w.rewinds {
 		ok, err := a.exists(ctx, a.s.keys.Rewind(w.bucket, first))
@@ -140,8 +141,8 @@ func (a *audit) visitTransition(k *bucketAudit, e *schema.RawEntry) {
 	if e.Place == nil {
 		return
 	}
-	// A refund to a reversal sink also writes an entry in the sink, which is the reservation's next event. That entry
-	// is verified by matching the two ends of the move.
+	// A refund that is paid into a reversal sink (another budget) also writes an entry in that budget, and that entry
+	// is the reservation's next event. The entry is verified by matching the two ends of the move.
 	a.visitEvent(k, e, e.EventSeq+1)
 	if e.Kind != ledger.EntryReverse && e.Kind != ledger.EntryReinstate {
 		a.report(checkMoves, "entry %d of bucket %s is a %s but refers to another bucket", e.Seq, k.ID, e.Kind)
@@ -157,7 +158,7 @@ func (a *audit) visitOverdraft(k *bucketAudit, e *schema.RawEntry) {
 	case ledger.EntryCharge, ledger.EntryHold, ledger.EntrySettle:
 	case ledger.EntryReserve, ledger.EntryCommit:
 		if k.budget.Kind != ledger.KindWallet {
-			return // for other budgets, the check of the minimum balance covers this
+			return // only wallets have an overdraft; the walker checks the minimum balance of other budgets
 		}
 	default:
 		return
@@ -230,7 +231,8 @@ func (a *audit) visitMoveCause(k *bucketAudit, e *schema.RawEntry) {
 }
 
 // visitMoveEnd adds one end of a move to m: the debit on the left, the credit on the right. Both ends have the same
-// fingerprint of source, destination, amount and cause.
+// fingerprint, which covers the source, destination, amount and cause. peer is the hash of the other end's bucket.
+// group is the entry type of the refund or reinstatement that caused the move, or 0 for other moves.
 func (a *audit) visitMoveEnd(m *matcher, k *bucketAudit, e *schema.RawEntry, peer, group uint64, event uint32) {
 	if a.hasArchive {
 		if other := a.budgets[e.Peer(k.ID.Budget.Tenant).Budget]; other != nil && other.isArchived(k.blockTime) {
@@ -315,8 +317,8 @@ func (a *audit) visitBudgetCommand(k *bucketAudit, e *schema.RawEntry) {
 	}
 }
 
-// visitReshard advances the routing epoch and reports whether the entry is valid. Its peer must be the budget's new
-// last bucket.
+// visitReshard advances the routing epoch for a RESHARD entry and reports whether the entry is valid. The entry's peer
+// field must name the last bucket that the budget has after the reshard.
 func (a *audit) visitReshard(b *budgetAudit, e *schema.RawEntry) bool {
 	n := e.PeerIndex + 1
 	if e.Place == nil || e.PeerIndex >= ledger.MaxBuckets || string(e.PeerKey) != b.ID.Key || string(e.PeerFunder) != b.ID.Funder || n == b.epoch.Buckets {
@@ -331,23 +333,26 @@ func (a *audit) visitReshard(b *budgetAudit, e *schema.RawEntry) bool {
 	return true
 }
 
-// commandOfEntry returns the kind and key of the budget command that an entry belongs to, and the entry's weight.
+// commandOfEntry returns the kind and key of the budget command that an entry belongs to, and the entry's
+// commandWeight.
 func commandOfEntry(e *schema.RawEntry) (kind ledger.EntryType, key string, weight int64, ok bool) {
 	switch {
 	case e.Kind == ledger.EntryMoveOut && len(e.Order) == 0:
 		key, ok = strings.CutPrefix(string(e.Cause), ledger.CauseMove)
-	case e.Kind.OfBudget() && e.Kind != ledger.EntryCreate && !isAutomatic(e.Kind): // these have no receipt
+	case e.Kind.OfBudget() && e.Kind != ledger.EntryCreate && !isAutomatic(e.Kind): // CREATE and automatic entries have no receipt
 		key, ok = string(e.Cause), true
 	}
 	return e.Kind, key, commandWeight(e), ok
 }
 
-// commandFingerprint returns the fingerprint of a budget command. It excludes the amount, by which callers multiply
-// the fingerprint.
+// commandFingerprint returns the fingerprint of a budget command, excluding its amount. Callers multiply the
+// fingerprint by the amount, so that the entries of a command add up to the same value as its receipt.
 func (a *audit) commandFingerprint(kind ledger.EntryType, id string) fingerprint {
 	return a.fp.start('C').num(uint64(kind)).str(id).sum()
 }
 
+// commandWeight returns the factor by which an entry's commandFingerprint is multiplied: the amount if the command has
+// one, the new bucket count for a RESHARD, and otherwise 1.
 func commandWeight(e *schema.RawEntry) int64 {
 	switch e.Kind {
 	case ledger.EntryFund:

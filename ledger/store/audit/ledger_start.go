@@ -16,11 +16,11 @@ const (
 	startBlocks  = 8
 )
 
-// ledgerStart holds the results of the first reads of a bucket's replay.
+// ledgerStart holds the data that is read ahead for a bucket's replay: its dismissed cases and its first blocks.
 type ledgerStart struct {
 	dismissed []casefile.Case
 	blocks    []kv.KeyValue
-	// rest holds the remaining blocks up to the last audited entry. It is nil if there are none.
+	// rest is the key range of the remaining blocks, up to the last audited entry. It is nil if there are none.
 	rest *kv.Range
 }
 
@@ -46,8 +46,8 @@ func (a *audit) readLedgerStart(r kv.Reader, k *bucketAudit) (start ledgerStart,
 
 // eachLedger calls visit for every bucket in order, with the start of its ledger.
 func (a *audit) eachLedger(ctx context.Context, visit func(*bucketAudit, *ledgerStart) error) error {
-	for from := 0; from < len(a.order); from += bucketsPerTx {
-		buckets := a.order[from:min(from+bucketsPerTx, len(a.order))]
+	for from := 0; from < len(a.sortedBuckets); from += bucketsPerTx {
+		buckets := a.sortedBuckets[from:min(from+bucketsPerTx, len(a.sortedBuckets))]
 		starts, err := db.ReadEach(ctx, a.s.db, buckets, bucketsPerTx, a.readLedgerStart)
 		for i := 0; err == nil && i < len(buckets); i++ {
 			err = visit(buckets[i], &starts[i])
@@ -59,13 +59,13 @@ func (a *audit) eachLedger(ctx context.Context, visit func(*bucketAudit, *ledger
 	return nil
 }
 
-// walkFrom replays a ledger, beginning with the blocks in start. It calls page after each page of blocks.
-func (w *walker) walkFrom(ctx context.Context, start *ledgerStart, page func()) error {
+// walkFrom replays a ledger, beginning with the blocks in start. It calls afterPage after each page of blocks.
+func (w *walker) walkFrom(ctx context.Context, start *ledgerStart, afterPage func()) error {
 	visit := func(rows []kv.KeyValue) error {
 		for _, row := range rows {
 			w.block(row.Key, row.Value)
 		}
-		page()
+		afterPage()
 		return nil
 	}
 	if err := visit(start.blocks); err != nil || start.rest == nil {

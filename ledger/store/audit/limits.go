@@ -15,8 +15,8 @@ import (
 // reported. Concurrent commands cause transient mismatches.
 const stableRounds = 3
 
-// limitSums compares the limit usage of reservations with the counters. Like a matcher, it keeps a sum of
-// fingerprints per shard, here weighted by usage.
+// limitSums compares the limit usage of reservations with the counters. Like a matcher, it keeps a sum of fingerprints
+// per shard. Each fingerprint identifies a counter and is multiplied by the amount used.
 type limitSums struct {
 	shards [matchShards][2]fingerprint
 	// picked holds the shards that an exact pass examines. counters holds the results of that pass by counter key.
@@ -69,8 +69,8 @@ func (l *limitSums) add(a *audit, s side, k []byte, n int64) {
 	}
 }
 
-// readLimits compares limit counters with the reservations read earlier, and the shares of each global limit with
-// their total.
+// readLimits compares limit counters with the reservations read earlier. It also checks that the shares of each global
+// limit add up to the limit's total.
 func (a *audit) readLimits(ctx context.Context) error {
 	if err := a.readCounts(ctx); err != nil {
 		return err
@@ -85,7 +85,7 @@ func (a *audit) readLimits(ctx context.Context) error {
 			l.picked[i] = true
 		}
 	}
-	before := map[string]*counterState{}
+	lastRound := map[string]*counterState{}
 	for round := 0; round < stableRounds && len(l.picked) > 0; round++ {
 		l.counters = map[string]*counterState{}
 		if err := a.recountLimits(ctx); err != nil {
@@ -94,13 +94,13 @@ func (a *audit) readLimits(ctx context.Context) error {
 		for k, c := range l.counters {
 			if c.stored == c.used {
 				delete(l.counters, k)
-			} else if old := before[k]; old != nil && old.stored == c.stored && old.used == c.used {
+			} else if old := lastRound[k]; old != nil && old.stored == c.stored && old.used == c.used {
 				c.stable = old.stable + 1
 			}
 		}
-		before = l.counters
+		lastRound = l.counters
 	}
-	for k, c := range before {
+	for k, c := range lastRound {
 		if c.stable == stableRounds-1 {
 			tenant, u, subject, err := a.s.keys.CountOf([]byte(k))
 			if err != nil {

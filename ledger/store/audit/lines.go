@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// hasQuote reports whether any attempt of a reservation has a quote, and thus an allocation.
+// hasQuote reports whether any attempt of a reservation has a quote. Every such attempt has an allocation.
 func hasQuote(res *ledger.Reservation) bool {
 	for i := range res.Attempts {
 		if res.Attempts[i].Quoted() {
@@ -35,7 +35,7 @@ func (a *audit) checkAllocations(ctx context.Context, keys []ledger.OrderKey) er
 }
 
 // validateAllocations describes the first mismatch between a reservation and its allocations. It rereads the
-// reservation so that both come from the same transaction.
+// reservation so that the reservation and the allocations come from the same transaction.
 func (a *audit) validateAllocations(r kv.Reader, k ledger.OrderKey) (string, error) {
 	row := r.Get(a.s.keys.Reservation(k))
 	allocations, allocationsErr := a.s.AllocationsOf(r, k)
@@ -142,7 +142,7 @@ func validateAttempt(at *ledger.Attempt, v *views.Allocation) string {
 }
 
 // validateShares recomputes each funder's payments and refunds from the quote and receipts, and describes the first
-// mismatch. legacy selects the rules of earlier releases.
+// mismatch. If legacy is true, it divides amounts among funders as earlier releases did.
 func validateShares(at *ledger.Attempt, v *views.Allocation, splits map[string]*ledger.Split, legacy bool) string {
 	want, taken, err := ledger.Retrace(at, &v.Quote, splits, legacy)
 	if err != nil {

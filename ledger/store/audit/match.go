@@ -150,7 +150,7 @@ func (m *matcher) differing() []int {
 	return out
 }
 
-// pick prepares an exact pass over as many of the shards as fit in memory, and returns the rest.
+// pick selects as many of the given shards as fit in memory for the next exact pass, and returns the other shards.
 func (m *matcher) pick(shards []int) (rest []int) {
 	m.picked, m.items = map[int]bool{}, map[fingerprint]*matchItem{}
 	total := uint64(0)

@@ -32,7 +32,8 @@ func (a *audit) readPayments(ctx context.Context) error {
 	})
 }
 
-// visitPayment checks that each outcome of a payment has a fact, and each discrepancy in its order a case.
+// visitPayment checks that each outcome of a payment has a fact, and that each discrepancy in the payment's order has
+// a case.
 func (a *audit) visitPayment(r kv.Reader, p *payment.Payment, f *findings) error {
 	generated := p.Facts()
 	err := db.Interleave(r, len(generated), func(r kv.Reader, i int) error {
@@ -42,7 +43,7 @@ func (a *audit) visitPayment(r kv.Reader, p *payment.Payment, f *findings) error
 		}
 		return err
 	})
-	if err != nil || !f.first(a.s.keys.PaymentsOf(p.Tenant, p.Order)) {
+	if err != nil || !f.firstVisit(a.s.keys.PaymentsOf(p.Tenant, p.Order)) {
 		return err
 	}
 	all, err := a.paymentsOf(r, p.Tenant, p.Order)
@@ -52,7 +53,8 @@ func (a *audit) visitPayment(r kv.Reader, p *payment.Payment, f *findings) error
 	return a.expectOpenCases(r, payment.Cases(all), f)
 }
 
-// visitOtherPaymentRow checks carts, statements and backlogs. It accepts channel rows and unknown row kinds.
+// visitOtherPaymentRow checks the rows of the payment table that hold carts, statements and backlogs. Channel rows and
+// rows of an unknown kind pass without a check.
 func (a *audit) visitOtherPaymentRow(t tableAudit[payment.Payment], r kv.Reader, row kv.KeyValue, f *findings) (known bool, err error) {
 	var open []casefile.Case
 	switch sub, _ := a.s.keys.InPaymentTable(row.Key); sub {

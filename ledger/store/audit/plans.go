@@ -17,11 +17,11 @@ type walletPlan struct {
 	due ledger.Due
 }
 
-// checkPlans compares each plan with the receipt of the command that last changed it, and checks that its next renewal
-// is indexed and that rollovers created no credits.
+// checkPlans compares each plan with the receipt of the command that last changed it. It also checks that each plan's
+// next renewal is indexed, and that each wallet's ROLLOVER entries add up to zero.
 func (a *audit) checkPlans(ctx context.Context) error {
 	var plans []walletPlan
-	for _, k := range a.order {
+	for _, k := range a.sortedBuckets {
 		if id := k.ID.Budget; k.rolledOver != 0 && k.begin.Seq == 0 && len(k.damaged) == 0 {
 			a.report(checkGrants, "the rollovers of wallet %s of tenant %s add up to %d", id, id.Tenant, k.rolledOver)
 		}

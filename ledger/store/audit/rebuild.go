@@ -14,14 +14,15 @@ import (
 // RebuildExpiry drops the expiry index and rebuilds it from the reservations and wallet grants. Run it again if it is
 // interrupted.
 //
-// It is safe under traffic. A hold created or extended after the drop writes its own row, every other hold is found
-// by the scan, and a row for a settled hold is harmless. Its keys end with a random run number while those of
-// commands end with 0, so writers never collide.
+// It is safe to run while commands run. A hold that is created or extended after the drop gets its index row from its
+// own command, the scan finds every other hold, and a row for a settled hold is harmless. The keys that RebuildExpiry
+// writes end with a random nonzero run number, and the keys that commands write end with 0, so neither overwrites the
+// other.
 //
 // Unreadable reservations are skipped, and the first such error is returned at the end.
 //
-// RebuildExpiry also reschedules tasks, leases and facts that were delayed by a clock running far ahead. Holds keep
-// the expiry that was returned to their callers.
+// RebuildExpiry also reschedules tasks, leases and facts that were delayed by a clock running far ahead. It does not
+// change the expiry of any hold, because callers have already been told that expiry.
 func (s *Auditor) RebuildExpiry(ctx context.Context, progress func(scanned, written uint64)) error {
 	err := s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		tx.ClearRange(s.keys.Table(schema.TableExpiry).All())
@@ -57,7 +58,8 @@ func (s *Auditor) RebuildExpiry(ctx context.Context, progress func(scanned, writ
 	return errors.Join(unreadable, s.jobs.RepairDueTimes(ctx))
 }
 
-// writeDue writes expiry rows for holds. They match the rows of batch.addDue except for the last key element.
+// writeDue writes expiry rows for holds. The rows are the same as those that commands write, except that their keys
+// end with the run number.
 func (s *Auditor) writeDue(ctx context.Context, held []Hold, run uint64) error {
 	if len(held) == 0 {
 		return nil

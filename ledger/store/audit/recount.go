@@ -28,9 +28,9 @@ type recount struct {
 	unreadable error
 }
 
-// Recount recomputes the counters that are maintained by atomic adds: tasks per queue and state, open tasks per
-// tenant, facts, sagas, payments and codes per state, and sink changes. The store must have no other writers, because
-// the rows do not fit in one transaction.
+// Recount recomputes the counters that are maintained by atomic adds. They count tasks per queue and state; open tasks
+// per tenant; facts, sagas, payments and codes per state; and changes to sinks. The store must have no other writers,
+// because the rows do not fit in one transaction.
 //
 // Unreadable rows are skipped, and the first such error is returned at the end.
 func (s *Auditor) Recount(ctx context.Context, progress func(rows uint64)) (RecountResult, error) {
@@ -39,13 +39,13 @@ func (s *Auditor) Recount(ctx context.Context, progress func(rows uint64)) (Reco
 		rows  kv.Range
 		count func(kv.KeyValue) error
 	}{
-		{s.keys.Table(schema.TableJob).All(), counterOf(r, schema.Jobs)},
-		{s.keys.Table(schema.TableFact).All(), counterOf(r, schema.Facts)},
-		{s.keys.Table(schema.TableSaga).All(), counterOf(r, schema.Sagas)},
-		{s.keys.Table(schema.TablePayment).All(), counterOf(r, schema.Payments)},
-		{s.keys.Table(schema.TableCode).All(), counterOf(r, schema.Codes)},
-		{kv.KeyRange(s.keys.SinkChanges()), r.changes},
-		{s.keys.Table(schema.TableCursor).All(), r.cursor},
+		{s.keys.Table(schema.TableJob).All(), rowCounterFor(r, schema.Jobs)},
+		{s.keys.Table(schema.TableFact).All(), rowCounterFor(r, schema.Facts)},
+		{s.keys.Table(schema.TableSaga).All(), rowCounterFor(r, schema.Sagas)},
+		{s.keys.Table(schema.TablePayment).All(), rowCounterFor(r, schema.Payments)},
+		{s.keys.Table(schema.TableCode).All(), rowCounterFor(r, schema.Codes)},
+		{kv.KeyRange(s.keys.SinkChanges()), r.visitSinkChanges},
+		{s.keys.Table(schema.TableCursor).All(), r.visitCursor},
 	} {
 		err := s.db.Scan(ctx, t.rows, func(rows []kv.KeyValue) error {
 			for _, row := range rows {
@@ -72,8 +72,10 @@ func newRecount(s *Auditor) *recount {
 	return &recount{s: s, stored: map[string]int64{}, actual: map[string]int64{}}
 }
 
-// counterOf returns a function that counts a row of t, records a counter of t, and skips any other key.
-func counterOf[R any](r *recount, t *schema.Table[R]) func(kv.KeyValue) error {
+// rowCounterFor returns a function to call for each key of table t. If the key is a counter, the function records its
+// value in r.stored. If the key is a row, the function increments the row's counters in r.actual. Other keys are
+// ignored.
+func rowCounterFor[R any](r *recount, t *schema.Table[R]) func(kv.KeyValue) error {
 	return func(stored kv.KeyValue) error {
 		if schema.Match(r.s.keys, t.Counters, stored.Key) != nil {
 			r.stored[string(stored.Key)] = schema.DecodeCount(stored.Value)
@@ -104,15 +106,15 @@ func (r *recount) counters() []string {
 	return slices.Sorted(maps.Keys(r.actual))
 }
 
-// changes records the sink change counter. Its exact value cannot be derived from rows; it only has to exceed every
-// cursor's Moves.
-func (r *recount) changes(row kv.KeyValue) error {
+// visitSinkChanges records the counter of changes to sinks. Its exact value cannot be derived from rows; it only has to exceed
+// the Moves field of every sink cursor.
+func (r *recount) visitSinkChanges(row kv.KeyValue) error {
 	r.stored[string(row.Key)] = schema.DecodeCount(row.Value)
 	r.actual[string(row.Key)] = schema.DecodeCount(row.Value)
 	return nil
 }
 
-func (r *recount) cursor(row kv.KeyValue) error {
+func (r *recount) visitCursor(row kv.KeyValue) error {
 	_, partition, err := r.s.keys.ReadCursor(row.Key)
 	if err != nil {
 		return schema.Corrupt("cursor key", err)

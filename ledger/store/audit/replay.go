@@ -21,8 +21,9 @@ import (
 // each row's head must add up to its balances. Traffic may continue meanwhile.
 //
 // With a cutoff, Replay sums the entries up to that time and compares them with the balances in the last such entry.
-// The result is final, because the cutoff is first recorded in the budget's row, after which no node writes an entry
-// at or before it. A cutoff is rejected with CUTOFF_TOO_RECENT until its second has ended.
+// The result is final: Replay first records the cutoff in the budget's row, and from then on no node writes an entry
+// with a time at or before the cutoff. The cutoff must lie in a second that has ended, or Replay fails with
+// CUTOFF_TOO_RECENT.
 //
 // An error means that the replay could not run. Inconsistencies are reported in each bucket's Problem.
 func (s *Auditor) Replay(ctx context.Context, id ledger.BudgetID, cutoff time.Time) (*Replay, error) {
@@ -35,8 +36,8 @@ func (s *Auditor) VerifyChain(ctx context.Context, id ledger.BudgetID) (*Replay,
 	return s.replay(ctx, id, replayScope{withArchive: true})
 }
 
-// replayScope selects the entries to replay: those up to cutoff (all if it is zero), including archived ones if
-// withArchive is set.
+// replayScope selects the entries to replay. If cutoff is not zero, later entries are left out. If withArchive is set,
+// archived entries are included.
 type replayScope struct {
 	cutoff      time.Time
 	withArchive bool
@@ -154,15 +155,15 @@ func (s *Auditor) replayFrom(ctx context.Context, begin *schema.Begin, b *ledger
 	return nil
 }
 
-// checkTail reports a block beyond the head in a bucket's row, which means that the row is stale. tail is 0 if there
-// is no such block.
+// checkTail reports a problem if the bucket has a block after the last entry that its row records, which means that
+// the row is stale. tail is the first sequence number of that block, or 0 if there is no such block.
 func (w *walker) checkTail(row *ledger.Bucket, tail uint64) {
 	if tail != 0 {
 		w.report(checkNoGaps, "bucket %s has block %d, but its row says that entry %d is its last", w.bucket, tail, row.Seq)
 	}
 }
 
-// snapshot reads a budget, its bucket rows and their tails in one transaction.
+// snapshot reads a budget and its bucket rows, and calls [Auditor.tails] for the buckets, all in one transaction.
 func (s *Auditor) snapshot(ctx context.Context, id ledger.BudgetID) (view *views.Budget, tails []uint64, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		def := r.Get(s.keys.Budget(id))
@@ -180,8 +181,8 @@ func (s *Auditor) snapshot(ctx context.Context, id ledger.BudgetID) (view *views
 	return view, tails, err
 }
 
-// tails returns, for each bucket, the first block beyond the head in its row. The value is 0 for a consistent bucket,
-// which has no such block.
+// tails returns, for each bucket, the sequence number of the first block after the last entry that the bucket's row
+// records. The value is 0 for a consistent bucket, which has no such block.
 func (s *Auditor) tails(r kv.Reader, buckets []ledger.Bucket) ([]uint64, error) {
 	pending := make([]kv.Rows, len(buckets))
 	for i := range buckets {
@@ -264,7 +265,8 @@ type BucketReplay struct {
 type Replay struct {
 	Budget ledger.Budget
 	Cutoff time.Time
-	// Snapshot is set if no cutoff was given, so more entries with the same timestamp may follow.
+	// Snapshot is set if no cutoff was given. Cutoff is then the time of the replay, and more entries with that
+	// timestamp may still be written.
 	Snapshot bool
 	Buckets  []BucketReplay
 	Total    ledger.Balances

@@ -18,22 +18,22 @@ type step struct {
 }
 
 // trace is an attempt's state while its receipts are replayed. It reimplements the state machine independently of
-// Decide, so the audit can detect bugs in Decide.
+// package ledger, so that the audit can detect bugs in that package's decisions.
 type trace struct {
 	state                             ledger.State
 	held, lapsed, committed, reversed int64
-	released                          int64 // not yet reclaimed
+	released                          int64 // the released amount that has not been reclaimed
 	commitSeq                         uint64
 	expires                           time.Time
 	removed                           bool  // an adjustment took the hold out of the cart
-	amount                            int64 // as of the reserve or the last adjustment
-	failed                            int64 // refunded because the work failed
+	amount                            int64 // the amount set by the reserve or by the last adjustment
+	failed                            int64 // the amount refunded because the charged work failed
 	delivered                         bool  // the charged work was done
 }
 
-// replayReceipts replays an attempt's receipts. It appends the expected entries to steps, which must be empty, and describes
-// the first rule violation. Entry deltas come from the recorded outcomes, so one violation does not make all later
-// entries look wrong.
+// replayReceipts replays an attempt's receipts. It appends the expected entries to steps, which must be empty, and
+// describes the first rule violation. Each expected entry is computed from the outcome that its receipt records, even
+// if that outcome violates a rule, so that one violation does not make all later entries look wrong.
 func replayReceipts(a *ledger.Attempt, steps []step) (_ []step, problem string) {
 	var t trace
 	opened := a.AsOpened()
@@ -211,8 +211,8 @@ func (t *trace) charged() bool {
 	return t.state == ledger.StateCommitted || t.state == ledger.StatePartlyReversed || t.state == ledger.StateReversed
 }
 
-// refundCharge applies a refund of a charge. A refund with an ID is partial. One without an ID reports failed work and
-// returns the remainder.
+// refundCharge applies a refund of a charge. A refund with an ID may be for any part of the charge. A refund without
+// an ID means that the work failed, and must be for the whole amount not yet refunded.
 func (t *trace) refundCharge(rc *ledger.Receipt) (violation string) {
 	amount, left := rc.Outcome.Amount, t.committed-t.reversed
 	if !t.charged() || amount <= 0 || amount > left || rc.ID == "" && (t.delivered || amount != left) {
@@ -278,6 +278,7 @@ func (t *trace) reclaim(rc *ledger.Receipt) (violation string) {
 	return violation
 }
 
+// refund adds amount, which may be zero or negative, to the refunded total, and derives the state from that total.
 func (t *trace) refund(amount int64) {
 	t.reversed += amount
 	switch {

@@ -6,7 +6,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// commitBenefit applies the commit of an order's benefit, which may be an increase or cost nothing.
+// commitBenefit applies the commit of an order's benefit. Unlike trace.commit, it also handles an increase of an
+// amount that is already committed, and a benefit that costs nothing.
 func (t *trace) commitBenefit(rc *ledger.Receipt) (violation string) {
 	amount := rc.Outcome.Amount
 	switch {
@@ -24,7 +25,8 @@ func (t *trace) commitBenefit(rc *ledger.Receipt) (violation string) {
 	return violation
 }
 
-// reclaimBenefit applies a reclaim or a late commit, which takes no money if the benefit costs nothing.
+// reclaimBenefit applies a reclaim or a late commit. Unlike trace.reclaim, it also handles a benefit that costs
+// nothing.
 func (t *trace) reclaimBenefit(rc *ledger.Receipt) (violation string) {
 	ended := t.state == ledger.StateExpired || t.state == ledger.StateReleased && !rc.Outcome.Late
 	if rc.Outcome.Amount == 0 && t.amount == 0 && ended {
@@ -34,9 +36,9 @@ func (t *trace) reclaimBenefit(rc *ledger.Receipt) (violation string) {
 	return t.reclaim(rc)
 }
 
-// increases returns the total added to an attempt after it was committed. The over-commit policy does not limit this
+// sumIncreases returns the total added to an attempt after it was committed. The over-commit policy does not limit this
 // amount.
-func increases(a *ledger.Attempt) (sum int64) {
+func sumIncreases(a *ledger.Attempt) (sum int64) {
 	for i := range a.Receipts {
 		if rc := &a.Receipts[i]; rc.Increases() {
 			sum += rc.Outcome.Amount

@@ -17,7 +17,7 @@ func (a *audit) readReservations(ctx context.Context) error {
 		var quoted []ledger.OrderKey
 		for _, row := range rows {
 			n++
-			a.count(1, checkReadable, checkParentExists, checkState, checkHolder, checkUnique, checkLimits, checkEventSeq)
+			a.count(1, checkReadable, checkParentExists, checkState, checkOneAttemptHolds, checkUnique, checkLimits, checkEventSeq)
 			if err := a.s.keys.ReadReservation(row, a.interned, &a.row); err != nil {
 				a.report(checkReadable, "reservation row %q cannot be read: %v", row.Key, schema.Unwrapped(err))
 				continue
@@ -51,7 +51,7 @@ func (a *audit) readReservations(ctx context.Context) error {
 
 // compareReservationSums compares the sums over reservations with each bucket's balances.
 func (a *audit) compareReservationSums() {
-	for _, k := range a.order {
+	for _, k := range a.sortedBuckets {
 		a.count(1, checkLegSums)
 		a.compareAdjustments(k)
 		if k.legs.Reserved != k.Reserved || k.legs.Committed != k.Committed || k.legs.Reversed != k.Reversed {
@@ -61,25 +61,35 @@ func (a *audit) compareReservationSums() {
 	}
 }
 
+// Special values of rowCut.page.
+const (
+	pageNone  = -1 // the bucket was created after the snapshot
+	pageUnset = -2 // no attempt has been visited yet
+)
+
 // rowCut classifies a reservation's entries as older or newer than the audit's snapshot.
 type rowCut struct {
-	events, newer   uint32
-	page            int                  // index of the snapshot page of its budgets; -1 if they were created later, -2 if unset
-	spread, damaged bool                 // spread is set if its budgets are in several snapshot pages, damaged if it has damaged entries
-	archived        uint32               // number of archived entries
-	old             []oldEntry           // unarchived entries in the snapshot
-	adjusted        []*ledger.Adjustment // adjustments in the snapshot
+	events    uint32               // number of entries
+	newer     uint32               // number of entries that are newer than the snapshot
+	page      int                  // budgetAudit.page of the last visited attempt's budget
+	multiPage bool                 // the reservation's budgets were read in different transactions
+	damaged   bool                 // some entries are known to be missing or altered
+	archived  uint32               // number of archived entries
+	entries   []snapshotEntry      // unarchived entries in the snapshot
+	adjusted  []*ledger.Adjustment // adjustments in the snapshot
 }
 
-type oldEntry struct {
+// snapshotEntry identifies an entry in the audit's snapshot. peer is set if the entry moved funds to or from another
+// bucket.
+type snapshotEntry struct {
 	bucket *bucketAudit
 	seq    uint64
 	peer   *ledger.BucketID
 }
 
 func (a *audit) visitReservation(ctx context.Context, res *ledger.Reservation) error {
-	cut := rowCut{page: -2, old: a.old[:0]}
-	defer func() { a.old = cut.old }()
+	cut := rowCut{page: pageUnset, entries: a.entries[:0]}
+	defer func() { a.entries = cut.entries }()
 	for i := range res.Attempts {
 		at := &res.Attempts[i]
 		steps, problem := replayReceipts(at, a.steps[:0])
@@ -111,15 +121,15 @@ func (a *audit) visitReservation(ctx context.Context, res *ledger.Reservation) e
 	return a.visitEvents(ctx, res, &cut)
 }
 
-// visitSteps matches an attempt's receipts with the entries in the snapshot, and adds the last outcome to the
-// bucket's sums.
+// visitSteps matches an attempt's receipts with the entries in the snapshot. It also adds the attempt's amounts, as of
+// its last receipt in the snapshot, to the bucket's sums.
 func (a *audit) visitSteps(res *ledger.Reservation, k *bucketAudit, steps []step, cut *rowCut) {
-	head, page := uint64(0), -1
+	head, page := uint64(0), pageNone
 	if k != nil {
 		head, page = k.Seq, k.budget.page
 	}
-	if cut.page != -2 && cut.page != page {
-		cut.spread = true
+	if cut.page != pageUnset && cut.page != page {
+		cut.multiPage = true
 	}
 	cut.page = page
 	var last *ledger.Outcome
@@ -152,7 +162,7 @@ func (a *audit) visitSteps(res *ledger.Reservation, k *bucketAudit, steps []step
 			cut.damaged = true
 			continue
 		}
-		cut.old = append(cut.old, oldEntry{k, st.entry.Seq, st.entry.Peer})
+		cut.entries = append(cut.entries, snapshotEntry{k, st.entry.Seq, st.entry.Peer})
 		a.visitStep(res, k, st)
 	}
 	if last != nil && !a.exact {
@@ -186,13 +196,13 @@ func (a *audit) visitStep(res *ledger.Reservation, k *bucketAudit, st *step) {
 	}
 }
 
-// checkAttempt checks the bounds of one attempt.
+// checkAttempt checks that an attempt's amounts are within their bounds and that its currency is its budget's.
 func (a *audit) checkAttempt(res *ledger.Reservation, at *ledger.Attempt, k *bucketAudit) {
 	if a.exact || k == nil {
 		return
 	}
 	l := &at.Leg
-	if limit := k.budget.maxOverCommit.Limit(l.Amount); l.Committed-l.Amount-increases(at) > limit {
+	if limit := k.budget.maxOverCommit.Limit(l.Amount); l.Committed-l.Amount-sumIncreases(at) > limit {
 		a.report(checkLimits, "reservation %s of tenant %s, attempt %d committed %d of %d; over_commit allows %d more",
 			res.Key, res.Key.Tenant, at.Number, l.Committed, l.Amount, limit)
 	}
@@ -215,7 +225,7 @@ func (a *audit) checkRow(res *ledger.Reservation, cut *rowCut) {
 		at := &res.Attempts[i]
 		if at.State.HoldsMoney() || at.Leg.Held > 0 || at.Leg.Committed > at.Leg.Reversed {
 			if holder != 0 {
-				a.report(checkHolder, "attempts %d and %d of reservation %s of tenant %s both hold money", holder, at.Number, res.Key, res.Key.Tenant)
+				a.report(checkOneAttemptHolds, "attempts %d and %d of reservation %s of tenant %s both hold money", holder, at.Number, res.Key, res.Key.Tenant)
 			}
 			holder = at.Number
 		}
@@ -237,11 +247,12 @@ func (a *audit) checkRow(res *ledger.Reservation, cut *rowCut) {
 	}
 }
 
-// visitEvents matches a reservation's event numbers with those in the snapshot's entries. The numbers are 1 to n if all
-// of the reservation's budgets were read in one transaction. Otherwise, or if entries are archived or damaged, there
-// may be gaps, so the numbers are read from the entries.
+// visitEvents matches a reservation's event numbers with the event numbers of the entries in the snapshot. Normally
+// the snapshot has the reservation's first n events, numbered 1 to n. There may be gaps if the reservation's budgets
+// were read in different transactions, or if entries are archived or damaged. In these cases visitEvents reads the
+// numbers from the entries.
 func (a *audit) visitEvents(ctx context.Context, res *ledger.Reservation, cut *rowCut) error {
-	if cut.archived == 0 && !cut.damaged && (!cut.spread || cut.newer == 0) {
+	if cut.archived == 0 && !cut.damaged && (!cut.multiPage || cut.newer == 0) {
 		for n := uint32(1); n <= cut.events-cut.newer; n++ {
 			if !cut.isAdjustment(n) {
 				a.visitEventNumber(res, n)
@@ -249,9 +260,9 @@ func (a *audit) visitEvents(ctx context.Context, res *ledger.Reservation, cut *r
 		}
 		return nil
 	}
-	for from := 0; from < len(cut.old); from += views.EntriesPerTx {
+	for from := 0; from < len(cut.entries); from += views.EntriesPerTx {
 		var want []*views.Entry
-		for _, o := range cut.old[from:min(from+views.EntriesPerTx, len(cut.old))] {
+		for _, o := range cut.entries[from:min(from+views.EntriesPerTx, len(cut.entries))] {
 			want = append(want, &views.Entry{Bucket: o.bucket.ID, Entry: ledger.Entry{Seq: o.seq, Peer: o.peer}})
 		}
 		err := a.s.db.Read(ctx, func(r kv.Reader) error { return a.s.EntriesAt(r, want) })

@@ -61,8 +61,8 @@ func (a *audit) resolveTrimmed(ctx context.Context) error {
 	return nil
 }
 
-// readSinks checks that no undelivered event was trimmed. It reads the trim markers before the cursors, which never
-// move behind them.
+// readSinks checks that no undelivered event was trimmed. It reads the trim markers first and the sinks' cursors
+// afterwards, so a concurrent trim cannot make a cursor appear to be behind a marker.
 func (a *audit) readSinks(ctx context.Context) error {
 	var marks [schema.Partitions]event.Position
 	a.count(schema.Partitions, checkSinks)

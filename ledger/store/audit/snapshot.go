@@ -11,8 +11,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// budgetsPerTx is the number of budgets snapshotted per transaction. At 257 buckets each, that is a few hundred
-// kilobytes.
+// budgetsPerTx is the number of budgets that one transaction of the snapshot reads. A budget has at most 257 bucket
+// rows, so the transaction reads at most a few hundred kilobytes.
 const budgetsPerTx = 8
 
 // snapshotPage is the result of one readSnapshot transaction.
@@ -134,7 +134,7 @@ func (a *audit) addBudget(b *ledger.Budget, buckets []ledger.Bucket, tails []uin
 		a.hasArchive = a.hasArchive || !ba.until.IsZero()
 		k.hash = a.bucketHash(k.ID)
 		a.buckets[k.ID] = k
-		a.order = append(a.order, k)
+		a.sortedBuckets = append(a.sortedBuckets, k)
 		a.rep.Buckets++
 		if int(k.ID.Index) < b.TotalBuckets() {
 			allocated++
@@ -179,7 +179,7 @@ func (a *audit) bucketHash(b ledger.BucketID) uint64 {
 }
 
 // bucketOf returns a bucket's snapshot, or nil if the bucket is not in the snapshot. ok reports whether the bucket
-// exists, since it may have been created later.
+// exists now; it is also true for a bucket created after the snapshot.
 func (a *audit) bucketOf(ctx context.Context, id ledger.BucketID) (b *bucketAudit, ok bool, err error) {
 	if b := a.buckets[id]; b != nil {
 		return b, true, nil
@@ -216,7 +216,7 @@ func (a *audit) readOrphans(ctx context.Context) error {
 	}
 	table := a.s.keys.Table(schema.TableBlock).All()
 	gaps := []kv.Range{table}
-	for _, k := range a.order {
+	for _, k := range a.sortedBuckets {
 		own := a.s.keys.Table(schema.TableBlock).Bucket(k.ID).All()
 		gaps[len(gaps)-1].End = own.Begin
 		gaps = append(gaps, kv.Range{Begin: own.End, End: table.End})
@@ -239,7 +239,8 @@ func firstKey(r kv.Reader, rng kv.Range) ([]byte, error) {
 	return bytes.Clone(rows[0].Key), err
 }
 
-// checkGap scans a range between known buckets, reading one block per bucket, and reports orphans.
+// checkGap reports the blocks in rng whose bucket does not exist. rng is a key range between the blocks of two buckets
+// in the snapshot. checkGap reads only one block per bucket.
 func (a *audit) checkGap(ctx context.Context, rng kv.Range) error {
 	for {
 		var first []byte

@@ -11,8 +11,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// readReceipts matches the receipts of budget commands with their entries. These receipts have no sequence numbers,
-// so those newer than the snapshot also cause a mismatch; matchBudget resolves it.
+// readReceipts matches the receipts of budget commands with their entries. These receipts have no sequence numbers, so
+// a receipt that is newer than the snapshot cannot be recognized and makes the sums differ. If they differ,
+// matchBudget compares the budget's receipts one by one.
 func (a *audit) readReceipts(ctx context.Context) error {
 	var n uint64
 	err := a.s.db.Scan(ctx, a.s.keys.Table(schema.TableReceipt).All(), func(rows []kv.KeyValue) error {
@@ -63,7 +64,7 @@ func (a *audit) visitReceipt(ctx context.Context, row kv.KeyValue) error {
 		a.report(checkReadable, "receipt %s of tenant %s: %v", id, tenant, err)
 		return nil
 	}
-	if !rc.At.Before(b.until) { // older entries are archived, or left to matchBudget
+	if !rc.At.Before(b.until) { // skip receipts from before the archive cutoff
 		b.commandReceipts.addTimes(a.commandFingerprint(kind, id), weight)
 	}
 	return nil
@@ -126,9 +127,9 @@ type commandSummary struct {
 	weight int64
 }
 
-// matchBudget compares a budget's receipts and entries individually, in a race-free order. It reads the receipts,
-// then the entries up to each bucket's current head, which include the entries of all those receipts, and finally the
-// receipts of any remaining entries.
+// matchBudget compares a budget's receipts and entries individually. It reads in an order that excludes races: first
+// the receipts; then the entries up to each bucket's current head, which include the entries of all those receipts;
+// and finally the receipt of each entry that is still unmatched.
 func (a *audit) matchBudget(ctx context.Context, id ledger.BudgetID) error {
 	receipts := map[string]commandSummary{}
 	err := a.s.db.Scan(ctx, a.s.keys.Table(schema.TableReceipt).Str(id.Tenant).All(), func(rows []kv.KeyValue) error {

@@ -10,9 +10,10 @@ import (
 )
 
 // Unverified reports, for each bucket row, whether VerifyNext has entries to replay or a problem to report. It checks
-// all buckets in one round trip, so unchanged buckets are cheap. buckets must be in key order, and should be adjacent
-// because the checkpoints between them are read too.
-func (s *Auditor) Unverified(ctx context.Context, buckets []ledger.Bucket, round schema.Round, every time.Duration) ([]bool, error) {
+// all buckets in one round trip, so unchanged buckets are cheap. buckets must be in key order. They should also be
+// adjacent, because Unverified reads the checkpoints of all buckets from the first to the last. The parameters round
+// and interval are as for VerifyNext.
+func (s *Auditor) Unverified(ctx context.Context, buckets []ledger.Bucket, round schema.Round, interval time.Duration) ([]bool, error) {
 	if len(buckets) == 0 {
 		return nil, nil
 	}
@@ -38,7 +39,7 @@ func (s *Auditor) Unverified(ctx context.Context, buckets []ledger.Bucket, round
 				v = schema.Verified{}
 			}
 			if round == schema.RoundAll {
-				out[i] = !v.Through || beginStep(v, round, s.db.Now(), every) != v
+				out[i] = !v.Through || beginStep(v, round, s.db.Now(), interval) != v
 				continue
 			}
 			blocks, _, err := later[i].Wait()

@@ -10,8 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// VerifyBlocks is the number of blocks that one VerifyNext call replays: a few seconds of a busy bucket, at most 2
-// MB.
+// VerifyBlocks is the maximum number of blocks that one VerifyNext call replays. They amount to at most 2 MB, or a few
+// seconds of a busy bucket's traffic.
 const VerifyBlocks = 32
 
 // Verification is the result of one verification step.
@@ -30,13 +30,14 @@ type Verification struct {
 	Unreadable bool
 }
 
-// VerifyNext replays up to VerifyBlocks blocks from a bucket's checkpoint and, on reaching the head, compares the
-// result with the bucket's row. It reads in one transaction, so concurrent writes cause no false positives. floor is
-// the bucket's lowest legal available balance. every is the minimum interval between the starts of RoundAll rounds.
+// VerifyNext replays up to VerifyBlocks blocks from a bucket's checkpoint (the point up to which it was last verified)
+// and, on reaching the head, compares the result with the bucket's row. It reads in one transaction, so concurrent
+// writes cause no false positives. floor is the bucket's lowest legal available balance. round selects the pass:
+// RoundNew verifies new entries, and RoundAll verifies the whole ledger again, starting at most once per interval.
 //
 // The checkpoint is not written if ctx carries a leader term that has ended. Concurrent calls for one bucket are safe
 // but duplicate work.
-func (s *Auditor) VerifyNext(ctx context.Context, id ledger.BucketID, floor int64, round schema.Round, every time.Duration) (Verification, error) {
+func (s *Auditor) VerifyNext(ctx context.Context, id ledger.BucketID, floor int64, round schema.Round, interval time.Duration) (Verification, error) {
 	var out Verification
 	var prev, current schema.Verified
 	err := s.db.Read(ctx, func(r kv.Reader) error {
@@ -46,7 +47,7 @@ func (s *Auditor) VerifyNext(ctx context.Context, id ledger.BucketID, floor int6
 		if prev, err = s.verifiedUpTo(r, round, id); err != nil {
 			return err
 		}
-		if current = beginStep(prev, round, s.db.Now(), every); current.Through {
+		if current = beginStep(prev, round, s.db.Now(), interval); current.Through {
 			return nil
 		}
 		return s.verifyStep(r, pending, floor, &current, &out)
@@ -61,30 +62,30 @@ func (s *Auditor) VerifyNext(ctx context.Context, id ledger.BucketID, floor int6
 	})
 }
 
-// VerifyUpTo replays a bucket from its first unarchived entry through entry, and checks that the next block links to
-// it. It neither reads nor writes checkpoints.
-func (s *Auditor) VerifyUpTo(ctx context.Context, id ledger.BucketID, entry uint64, floor int64) (out Verification, err error) {
+// VerifyUpTo replays a bucket from its first unarchived entry through the entry with sequence number seq, and checks
+// that the next block continues the hash chain. It neither reads nor writes checkpoints.
+func (s *Auditor) VerifyUpTo(ctx context.Context, id ledger.BucketID, seq uint64, floor int64) (out Verification, err error) {
 	for at := (schema.Verified{}); ; {
 		from := at
 		err = s.db.Read(ctx, func(r kv.Reader) error {
 			at, out = from, Verification{Bucket: id}
 			return s.verifyStep(r, r.Get(s.keys.Bucket(id)), floor, &at, &out)
 		})
-		if err != nil || out.Problem != "" || !out.More || out.To > entry {
+		if err != nil || out.Problem != "" || !out.More || out.To > seq {
 			return out, err
 		}
 	}
 }
 
-// beginStep returns the checkpoint that a step starts from, with Through set if there is nothing to do. The first
-// full pass (RoundAll) starts one interval after a bucket is first seen, since the incremental pass initially covers
-// everything.
-func beginStep(v schema.Verified, round schema.Round, now time.Time, every time.Duration) schema.Verified {
+// beginStep returns the checkpoint that a step starts from, with Through set if there is nothing to do. The first full
+// pass (RoundAll) starts only one interval after a bucket is first seen, because the first incremental pass (RoundNew)
+// already verifies the whole ledger.
+func beginStep(v schema.Verified, round schema.Round, now time.Time, interval time.Duration) schema.Verified {
 	switch {
 	case round == schema.RoundNew:
 	case v.Began.IsZero():
 		return schema.Verified{Began: now, Through: true}
-	case v.Through && now.Sub(v.Began) >= every:
+	case v.Through && now.Sub(v.Began) >= interval:
 		return schema.Verified{Began: now}
 	}
 	return v
@@ -161,8 +162,8 @@ func (s *Auditor) verifyStep(r kv.Reader, row kv.Value, floor int64, v *schema.V
 	return nil
 }
 
-// PassOver moves a bucket's checkpoints to its head without verifying it. Use it after an operator has reviewed the
-// bucket.
+// PassOver skips the verification of a bucket's existing entries by moving its checkpoints to its head. Use it after
+// an operator has reviewed the bucket.
 func (s *Auditor) PassOver(ctx context.Context, id ledger.BucketID) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		raw, ok, err := tx.Get(s.keys.Bucket(id)).Wait()

@@ -33,14 +33,15 @@ type walker struct {
 	seq             uint64
 	hash            [32]byte
 	time            int64
-	rewinds         []uint64 // first entries of the blocks whose time went backward
-	sum, after      ledger.Balances
+	rewinds         []uint64        // first entries of the blocks whose time went backward
+	sum             ledger.Balances // sum of the entries' changes
+	after           ledger.Balances // balances recorded in the last entry
 	blocks, entries uint64
 	lost            bool // the last block was unreadable; adopt the next block's state
-	// afterGap is set if entries directly before the next one are missing. hasGaps is set if any are, which makes sum
-	// incomparable with the row.
+	// afterGap is set if the entries directly before the next entry are missing. hasGaps is set if any entries have
+	// been missing so far; the field sum then cannot be compared with the balances in the bucket's row.
 	afterGap, hasGaps bool
-	last              uint64 // first entry of the last block
+	last              uint64 // sequence number of the first entry of the last block
 	// damaged lists the missing or altered entries.
 	damaged []span
 	digest  hash.Hash
@@ -121,8 +122,8 @@ func (w *walker) checkHeader(first uint64, h *schema.BlockHeader) {
 	w.time = h.Time
 }
 
-// reportGap reports that the entries up to last are missing. The message is the same whether or not more entries
-// follow, so the problem keeps its identity as the ledger grows.
+// reportGap reports that the entries after w.seq, up to and including the entry numbered last, are missing. The
+// message is the same whether or not more entries follow, so it still matches its stored case after the ledger grows.
 func (w *walker) reportGap(last uint64) {
 	w.report(checkNoGaps, "entries %d to %d of bucket %s are missing", w.seq+1, last, w.bucket)
 	w.damaged = append(w.damaged, span{w.seq + 1, last})
@@ -172,7 +173,7 @@ func (w *walker) applyEntry(e *schema.RawEntry) {
 	if w.afterGap {
 		w.afterGap = false
 	} else if !ok || next != e.After {
-		w.report(checkAfter, "entry %d of bucket %s leaves %s, but %s and its change of %s make %s",
+		w.report(checkEntryBalances, "entry %d of bucket %s leaves %s, but %s and its change of %s make %s",
 			e.Seq, w.bucket, formatBalances(e.After), formatBalances(w.after), formatBalances(e.Delta), formatBalances(next))
 	}
 	if next, ok = w.sum.Add(e.Delta); ok {
@@ -213,7 +214,7 @@ func (v *Verdict) addProblem(check checkID, format string, args ...any) {
 		v.Problem, v.Kind = fmt.Sprintf(format, args...), casefile.BalanceDrift
 	}
 	switch check {
-	case checkReplay, checkAfter, checkLegal, checkAddUp:
+	case checkReplay, checkEntryBalances, checkLegal, checkAddUp:
 	default:
 		v.Kind = casefile.ChainBreak
 	}

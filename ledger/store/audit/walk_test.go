@@ -52,7 +52,7 @@ func TestWalkerAddsUp(t *testing.T) {
 	var found []checkID
 	w = walkerOver(func(c checkID, _ string, _ ...any) { found = append(found, c) })
 	w.block(block(es))
-	if len(found) != 3 || found[0] != checkAfter || found[1] != checkAddUp || found[2] != checkAfter {
+	if len(found) != 3 || found[0] != checkEntryBalances || found[1] != checkAddUp || found[2] != checkEntryBalances {
 		t.Errorf("an entry with a wrong balance was reported as %v", found)
 	}
 }

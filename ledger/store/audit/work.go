@@ -32,7 +32,8 @@ func (a *audit) readJobs(ctx context.Context) error {
 	return a.countQueues(ctx)
 }
 
-// visitJob checks that a task is counted and that its end was reported to the wallet that paid for it.
+// visitJob checks that a task is counted in its queue's counters. If the task has ended and a wallet paid for it, a
+// fact must report the outcome.
 func (a *audit) visitJob(r kv.Reader, j *work.Job, f *findings) error {
 	if generated, ok := fact.OfWork(j); ok {
 		if _, ok, err := r.Get(a.s.keys.Inbox(generated.ID)).Wait(); err != nil {
@@ -42,7 +43,7 @@ func (a *audit) visitJob(r kv.Reader, j *work.Job, f *findings) error {
 		}
 	}
 	counter := a.s.keys.JobCount(j.Key.Place(), j.State)
-	if !f.first(counter) {
+	if !f.firstVisit(counter) {
 		return nil
 	}
 	v, _, err := r.Get(counter).Wait()
@@ -120,7 +121,8 @@ func (a *audit) countTenant(r kv.Reader, tenant string, f *findings) error {
 	return nil
 }
 
-// countQueue compares a queue's counters with its index rows. Done and discarded tasks share a lane.
+// countQueue compares a queue's counters with its index rows. Done and discarded tasks are in the same part of the
+// index, so they are counted together.
 func (a *audit) countQueue(r kv.Reader, p work.Place, f *findings) error {
 	st, _, err := a.s.jobs.QueueStats(r, p)
 	if err != nil {
