@@ -26,7 +26,8 @@ type allocKey struct {
 	attempt uint32
 }
 
-// loadAllocation loads a quoted attempt's allocation into v, plus the refund's split for a reinstatement.
+// loadAllocation loads the allocation of an attempt that has a quote into v. For a reinstatement, it also loads the
+// split of the refund that is being reinstated.
 func (b *batch) loadAllocation(c *ledger.Command, v *ledger.View) error {
 	st := b.allocationState(c.Key, c.Attempt)
 	var state, split kv.Value
@@ -85,8 +86,8 @@ func (b *batch) checkFeatureFormat(c *ledger.Command) error {
 	return nil
 }
 
-// checkQuoteFormat rejects a commit with a quote if the store's format is below 3, since older releases cannot audit
-// it.
+// checkQuoteFormat rejects a commit with a quote if the store's format is below 3, because older releases cannot audit
+// such a commit.
 func (b *batch) checkQuoteFormat(c *ledger.Command, d *ledger.Decision) error {
 	if b.format3 || c.Op != ledger.OpCommit || d.Allocation == nil {
 		return nil

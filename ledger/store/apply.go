@@ -27,9 +27,10 @@ type Applied struct {
 // results. Each command sees the effects of earlier ones. A command that is rejected or panics does not affect the
 // others. If a command is rerouted, so are later commands for the same benefit, which preserves their order.
 //
-// at lists the buckets that the batch may modify; commands for other buckets are rerouted. Commands for orders
-// without a bucket, such as a release before the reserve, need none. Commands must be normalized and valid, and
-// their codes identified (see [Store.IdentifyCode]). Apply neither modifies nor retains them.
+// The parameter at lists the buckets that the batch may modify; commands for other buckets are rerouted. A command
+// whose order has no bucket yet, such as a release that arrives before the reserve, can run in any batch. Commands
+// must be normalized and valid, and their codes identified (see [Store.IdentifyCode]). Apply neither modifies nor
+// retains the commands.
 //
 // If the transaction commits, the error is nil and every command has a result. Otherwise the error is a
 // *ledger.Rejection that applies to all commands. Unless its code is OUTCOME_UNKNOWN, nothing was written. If it
@@ -37,7 +38,7 @@ type Applied struct {
 func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.Command) ([]Applied, error) {
 	now := s.db.Now()
 	var out []Applied
-	var marks []attemptWrites
+	var earlier []attemptWrites
 	var codeSteps []ledger.Reply
 	attempts := 0
 	err := s.transact(ctx, at, cmds, func(tx kv.Tx, a kv.Attempt) error {
@@ -46,7 +47,7 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 			s.retries.Add(1)
 		}
 		if a.MayHaveCommitted {
-			committed, err := s.findCommitted(tx, marks)
+			committed, err := s.findCommitted(tx, earlier)
 			if err != nil {
 				return err
 			}
@@ -68,12 +69,13 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 		}
 		writes := b.flush()
 		if len(b.orders) > 0 || a.Stale && len(writes.rows) < len(cmds) {
-			// Another attempt may have stored the same rows. That does not validate results that depend on other rows:
-			// those of a whole order, and, with a stale read version, those of commands that wrote no row.
+			// findCommitted cannot rely on matching rows here. Another attempt may have stored the same rows, and some
+			// results also depend on rows that were only read: the results of commands on a whole order and, if the
+			// read version was stale, the results of commands that wrote nothing.
 			writes.rows = nil
 		}
 		writes.replies, codeSteps = out, b.codes.steps
-		marks = append(marks, writes)
+		earlier = append(earlier, writes)
 		return nil
 	})
 	if err != nil {
@@ -107,15 +109,15 @@ type blockRef struct {
 	hash [32]byte
 }
 
-// findCommitted returns the results of an earlier attempt with an unknown outcome that turns out to have committed,
-// or nil. Callers then get the original results instead of replays.
+// findCommitted checks whether an earlier attempt whose outcome was unknown has committed. If so, it returns that
+// attempt's results, so that callers get the original results instead of replays. Otherwise it returns nil.
 //
 // Blocks are immutable and their hash covers the writer, time and entries, so matching hashes at the same keys
 // identify the attempt. An attempt without blocks committed if all its rows match. If another writer wrote identical
 // rows, the results are equally valid.
-func (s *Store) findCommitted(tx kv.Tx, marks []attemptWrites) ([]Applied, error) {
-	pending := make([][]kv.Value, len(marks))
-	for i, m := range marks {
+func (s *Store) findCommitted(tx kv.Tx, earlier []attemptWrites) ([]Applied, error) {
+	pending := make([][]kv.Value, len(earlier))
+	for i, m := range earlier {
 		for _, bl := range m.blocks {
 			pending[i] = append(pending[i], tx.Get(bl.key))
 		}
@@ -123,7 +125,7 @@ func (s *Store) findCommitted(tx kv.Tx, marks []attemptWrites) ([]Applied, error
 			pending[i] = append(pending[i], tx.Get(m.rows[j].Key))
 		}
 	}
-	for i, m := range slices.Backward(marks) { // if two attempts wrote the same, the later one had the fresher reads
+	for i, m := range slices.Backward(earlier) { // if two attempts match, prefer the later one: its reads are newer
 		same := len(pending[i]) > 0
 		for j, p := range pending[i] {
 			v, ok, err := p.Wait()

@@ -51,7 +51,8 @@ type batch struct {
 	dryRun bool
 	// stale is set if the transaction reused an earlier read version; see kv.Attempt.Stale.
 	stale bool
-	// routed is the last bucket that findBucket returned and routedBudget is its budget. Most commands use them again.
+	// routed is the last bucket that findBucket returned, and routedBudget is its budget. They save a lookup, because
+	// consecutive commands usually use the same bucket.
 	routed       *bucketState
 	routedBudget *budgetState
 	scratch      ledger.Scratch
@@ -60,8 +61,8 @@ type batch struct {
 type budgetState struct {
 	budget *ledger.Budget // nil if the budget does not exist
 	dirty  bool
-	// allLoaded is set once all buckets of the budget are loaded. allPinned is set once their key range has a read
-	// conflict, which also detects newly created buckets.
+	// allLoaded is set once all buckets of the budget are loaded. allPinned is set once the transaction has a read
+	// conflict on the key range of those buckets, so that it also conflicts with the creation of a bucket.
 	allLoaded, allPinned bool
 }
 
@@ -236,9 +237,9 @@ func (b *batch) pin(st *bucketState) {
 	}
 }
 
-// allBuckets loads all buckets of a budget in index order. If snapshot is set, it adds no read conflicts. A rejection
-// based on such a read is valid at the transaction's read version, and callers pin a bucket before taking funds from
-// it.
+// allBuckets loads all buckets of a budget in index order. If snapshot is set, it adds no read conflicts. That is safe
+// for two reasons: a rejection based on these rows is correct as of the transaction's read version, and callers call
+// pin on a bucket before they take funds from it.
 func (b *batch) allBuckets(id ledger.BudgetID, snapshot bool) ([]*bucketState, error) {
 	st, err := b.budget(id)
 	if err != nil {
@@ -328,7 +329,7 @@ func (b *batch) loadIncarnation(v kv.Value, start time.Time) error {
 	if err != nil {
 		return err
 	}
-	if b.stale { // the engine is remote and no read version was requested, so this measures one round trip
+	if b.stale { // the attempt reused a read version, so the time since start is one round trip to the engine
 		b.s.remoteHints.observe(time.Since(start))
 	}
 	if !ok {

@@ -56,7 +56,7 @@ func (b *batch) checkApproval(c *ledger.Command, budget *ledger.Budget, subject 
 		return err
 	}
 	next, rej := approval.Admit(b.now, p, cur, proposed)
-	if next != nil && c.UsesSharedPrefix() { // a 0.2.0 node would run the command without its request
+	if next != nil && c.UsesSharedPrefix() { // a 0.2.0 node would not find the request and would run the command unapproved
 		if err := b.s.db.RequireFormat3(b.tx, "a request for approval with this idempotency key"); err != nil {
 			return err
 		}
@@ -101,8 +101,8 @@ func resolveTarget(c *ledger.Command) *ledger.Command {
 	return &ledger.Command{Op: c.Target, Key: c.Key, Attempt: c.Attempt, ID: c.ID}
 }
 
-// closeApprovalRequest closes the open approval request of a command that can never take effect. c is either the Resolve that
-// voided the command or the command itself, with a final rejection.
+// closeApprovalRequest closes the open approval request of a command that can never take effect. c is either a Resolve
+// that voided the command (voided is true), or the command itself, which was finally rejected with rej.
 func (b *batch) closeApprovalRequest(c *ledger.Command, rej *ledger.Rejection, voided bool) error {
 	reason := ""
 	switch target := resolveTarget(c); {
@@ -122,9 +122,10 @@ func (b *batch) closeApprovalRequest(c *ledger.Command, rej *ledger.Rejection, v
 	return b.putRequest(cur, cur.End(b.now, reason))
 }
 
-// addRecentMovements adds the same user's recent movements of the same kind to proposed.Total, if an approval rule
-// covers the amount of a fund or defund. It returns the key of the row that tracks those movements, or nil, and the
-// value to store once the command takes effect.
+// addRecentMovements adds the amounts that the same user recently funded, or defunded, to proposed.Total. It does so
+// only if an approval rule applies to the total over a time window. It returns the key of the row that tracks the
+// user's movements, and the value to store there once the command takes effect. The key is nil if no such rule
+// applies.
 func (b *batch) addRecentMovements(p *approval.Policy, proposed *approval.Request) (row schema.Key, recent approval.Recent, err error) {
 	c := &proposed.Command
 	window := p.Window(c.Op.ApprovedAs(), proposed.Currency)
@@ -146,9 +147,10 @@ func (b *batch) addRecentMovements(p *approval.Policy, proposed *approval.Reques
 	return row, recent.With(approval.Movement{At: b.now, Amount: proposed.Amount}, since), nil
 }
 
-// approvalVersion returns the reservation version that an approval applies to. The version is one higher if the funds
-// would go to a closed budget's reversal sink. An approval given while the budget was open then no longer matches. The
-// higher version is unambiguous because closed budgets never reopen.
+// approvalVersion returns the reservation version that an approval applies to. If the budget is closed and the funds
+// would therefore go to its reversal sink, the version is increased by one, so that an approval given while the budget
+// was open no longer matches. The increased version cannot be mistaken for a later version of an open budget, because
+// closed budgets never reopen.
 func approvalVersion(row *rowState, d *ledger.Decision) uint64 {
 	version := uint64(row.EventSeq)
 	if d.SinkEntry != nil {
@@ -157,9 +159,9 @@ func approvalVersion(row *rowState, d *ledger.Decision) uint64 {
 	return version
 }
 
-// cumulativeAmount returns the cumulative amount of a benefit's refunds or reclaims, including this one. Rules apply to
-// the total, so that approval cannot be evaded by splitting a refund, or by undoing each refund in the ledger after the
-// customer has received the money.
+// cumulativeAmount returns the total of a benefit's refunds or reclaims, including command c. Approval rules apply to
+// this total. Otherwise a user could evade approval by splitting a refund into small ones, even if each is undone in
+// the ledger after the customer has received the money.
 func cumulativeAmount(c *ledger.Command, row *rowState, o *ledger.Outcome) int64 {
 	if c.Op == ledger.OpReclaim {
 		return o.Committed

@@ -7,8 +7,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// changeCases opens a review case when funds that are owed, such as a late commit, cannot be collected, and closes
-// the case once they have been.
+// changeCases opens a review case when funds that are owed, such as a late commit, cannot be collected. It closes the
+// case when the funds are collected.
 func (b *batch) changeCases(row *rowState, d *ledger.Decision) error {
 	if d.Attempt == nil || !d.Attempt.CaseOpened {
 		return nil

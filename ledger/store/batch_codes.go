@@ -7,16 +7,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// A coupon code's uses are limit counters, listed in Attempt.Uses like those of the budget's limits. A use is therefore
-// returned together with the money on release, expiry and full refund, and the audit recounts it. A unique code has one
-// counter. A shared code's total is divided into shares like a global limit (see batch_shares.go). A batch reads a
-// code's row but never writes it.
+// A coupon code's uses are counted by limit counters, which Attempt.Uses lists along with the counters of the budget's
+// limits. A use is therefore returned together with the money on release, expiry and full refund, and the audit
+// recounts it. A unique code has one counter. A shared code's total is divided into shares like a global limit (see
+// batch_shares.go). A batch reads a code's row but never writes it.
 
 // codesState caches the codes and failed guesses that a batch has read. It stays empty if no command has a code.
 type codesState struct {
 	rows    map[codeKey]*codeState
 	guesses map[string]*guessState // keyed by store key
-	// evaluated is set once a decision has depended on a coupon code, which makes the command count as a guess.
+	// evaluated is set once a decision has depended on a coupon code. The command is then subject to the rate limit on
+	// guesses.
 	evaluated bool
 	// refused lists the IDs of the codes that were rejected.
 	refused []string
@@ -79,8 +80,9 @@ func reservesWithCodes(cmds []*ledger.Command) (reserves []*ledger.Command) {
 	return reserves
 }
 
-// predictCodes prefetches the commands' codes and failed guesses in the batch's first round trip. On a remote engine it
-// also prefetches the counters that the codes probably have, so that a code adds no round trip.
+// predictCodes prefetches the commands' codes and failed guesses in the batch's first round trip. On a remote engine
+// it also prefetches the counters that the codes will probably need, so that a command with a code takes no extra
+// round trip.
 func (b *batch) predictCodes(bucketIDs []ledger.BucketID, cmds []*ledger.Command) {
 	for _, c := range reservesWithCodes(cmds) {
 		tenant := c.Key.Tenant
@@ -136,9 +138,9 @@ func (b *batch) prefetchCodeTotal(st *codeState, shared bool, bucketIDs []ledger
 	}
 }
 
-// withCodeBudget returns c with the budget of its coupon code filled in. A retry gets the budget of its existing
-// attempt, so that an idempotency conflict reveals nothing about another code. A cart step keeps the budget that its
-// cart recorded.
+// withCodeBudget returns c with the budget of its coupon code filled in. If the attempt already exists, c is a retry
+// and gets the attempt's budget instead, so that a retry with a different code reveals nothing about that code. A cart
+// step keeps the budget that its cart recorded.
 func (b *batch) withCodeBudget(c *ledger.Command, row *rowState) (*ledger.Command, error) {
 	if c.CodeID == "" || c.Step != nil {
 		return c, nil
@@ -237,8 +239,8 @@ func (b *batch) exhaustedCounter(c *ledger.Command, code *coupon.Code, uses []le
 	return "", nil
 }
 
-// codeRefusal returns the rejection for an unusable code. If the order's home region is another one, the code may be
-// valid there, so the rejection redirects the caller regardless of the reason.
+// codeRefusal returns the rejection for an unusable code. If the order names a different region as its home, the code
+// may be valid there, so the rejection is WRONG_REGION, whatever makes the code unusable here.
 func (b *batch) codeRefusal(c *ledger.Command, reason ledger.CodeReason) (*ledger.Rejection, error) {
 	if home := ledger.AttributeValue(c.Attributes, ledger.HomeAttribute); home != "" {
 		_, known, err := b.tx.Snapshot().Get(b.s.keys.Region(home)).Wait()
@@ -252,8 +254,8 @@ func (b *batch) codeRefusal(c *ledger.Command, reason ledger.CodeReason) (*ledge
 	return ledger.RefuseCode(reason), nil
 }
 
-// loadReacquiredCode fills in the view of a code's counter for a command, such as a late commit, that reacquires a use
-// that the attempt had released.
+// loadReacquiredCode fills in the view of a code's counter. It is for a command, such as a late commit, that takes
+// back a use of the code after the attempt has released that use.
 func (b *batch) loadReacquiredCode(c *ledger.Command, view *ledger.LimitView, a *ledger.Attempt, bucket ledger.BucketID) error {
 	code, err := b.code(bucket.Budget.Tenant, view.Use.CodeID()).wait()
 	if err != nil || code == nil {

@@ -83,7 +83,7 @@ func (b *batch) flush() attemptWrites {
 		}
 	}
 	if b.flushOrders() {
-		writes.rows = nil // matching reservations would not identify this attempt: another cart change could write the same rows
+		writes.rows = nil // another cart change could write the same rows, so they do not identify this attempt
 	}
 	for id, st := range b.budgets {
 		if st.dirty {
@@ -103,7 +103,7 @@ func (b *batch) flush() attemptWrites {
 	}
 	at := b.commitTimestamp()
 	signals := map[uint64]bool{}
-	user := uint16(0)
+	pointerIndex := uint16(0)
 	for _, st := range b.modified {
 		st.Time = at
 		blocks := b.seal(st)
@@ -114,9 +114,9 @@ func (b *batch) flush() attemptWrites {
 		partition := schema.PartitionOf(st.ID)
 		for i, bl := range blocks {
 			b.tx.Set(bl.key, bl.value)
-			k, offset := b.s.keys.Outbox(b.incarnation, partition, user)
+			k, offset := b.s.keys.Outbox(b.incarnation, partition, pointerIndex)
 			b.tx.SetStampedKey(k, offset, b.pointerTo(st, blocks, i))
-			user++
+			pointerIndex++
 			writes.blocks = append(writes.blocks, blockRef{bl.key, bl.hash})
 		}
 		if !signals[partition] {

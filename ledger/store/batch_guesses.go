@@ -25,7 +25,8 @@ func (b *batch) guessesOf(tenant string, subject coupon.Subject) *guessState {
 	return getOrCreate(&b.codes.guesses, string(k), func() *guessState { return &guessState{key: k, stored: b.tx.Get(k)} })
 }
 
-// wait reads the row. An unreadable row counts as empty: it holds no money, and the next guess replaces it.
+// wait waits for the read of the row. An unreadable row is treated as empty, which is safe because it holds no money
+// and the next guess replaces it.
 func (st *guessState) wait() error {
 	if st.read {
 		return nil
@@ -82,8 +83,8 @@ func (s *codesState) flush(tx kv.Tx) {
 // commitGuess applies the rate limit on guesses to a dry run that evaluated codes, and records the rejected codes. It
 // returns TOO_MANY_GUESSES if the caller must not learn the result.
 //
-// A correct guess must commit a transaction too. Otherwise, in a burst of concurrent guesses, it would return before
-// the wrong ones were counted and evade the limit.
+// A correct guess must commit a transaction too. Otherwise, in a burst of concurrent guesses, the correct guess would
+// be answered before the wrong guesses were counted, and so would evade the limit.
 func (s *Store) commitGuess(ctx context.Context, c *ledger.Command, refused []string) error {
 	return s.db.TransactRecent(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		b := s.newBatch(tx, s.db.Now())

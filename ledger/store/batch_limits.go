@@ -30,7 +30,7 @@ func periodOf(u *ledger.Use, tenant string) periodID {
 	return periodID{limitID{tenant, u.Limit}, schema.UnixMilli(u.Created), schema.UnixMilli(u.Window)}
 }
 
-// counterID identifies a counter as its key does, but is cheaper to build.
+// counterID identifies a counter. It has the same fields as the counter's store key, but is cheaper to build.
 type counterID struct {
 	periodID
 	subject string
@@ -66,9 +66,9 @@ func getOrCreate[K comparable, V any](m *map[K]*V, k K, create func() *V) *V {
 	return v
 }
 
-// predictLimits prefetches a budget's limits and counters using the definitions cached from its previous batch, so that
-// they are read in the first round trip. Decisions use only the definitions that this batch reads; if those differ,
-// prefetchLimits reads the right counters in a further round trip.
+// predictLimits prefetches a budget's limits and counters in the first round trip. It predicts the keys from the limit
+// definitions that the budget's previous batch cached. Decisions never use the cached definitions. If the stored
+// definitions have changed, prefetchLimits reads the right counters in a further round trip.
 func (b *batch) predictLimits(id ledger.BudgetID, cmds []*ledger.Command) {
 	h := b.s.remoteHints.hint(id)
 	if h.budget == nil {
@@ -233,8 +233,8 @@ func (b *batch) limitsNamed(tenant string, names []string) ([]*ledger.Limit, err
 	return defs, nil
 }
 
-// markLimitsAttached records that a command attaches limits to a budget, so that a concurrent deletion of one of those limits
-// can detect it. It also invalidates the cached limit views.
+// markLimitsAttached increments a marker for each limit that a command attaches to a budget, so that a concurrent
+// deletion of the limit notices the attachment. It also invalidates the cached limit views.
 func (b *batch) markLimitsAttached(c *ledger.Command) {
 	if c.Op == ledger.OpCreate || c.Changes&ledger.ChangeLimits != 0 {
 		for _, name := range c.Limits {
@@ -259,7 +259,7 @@ func (b *batch) loadLimits(c *ledger.Command, bucket *bucketState, d *ledger.Dec
 	for i := range views {
 		l, want := &views[i], views[i].Use.Opening(c.Amount)
 		l.Left, err = b.remaining(c, l, c.Attributes, bucket.ID, want, false)
-		if err == nil && c.UpTo && l.Left > 0 && l.Left < want { // a global limit allocates all of want or nothing, so ask again for what is left
+		if err == nil && c.UpTo && l.Left > 0 && l.Left < want { // a global limit allocates nothing if the request is too large, so request the smaller amount
 			l.Left, err = b.remaining(c, l, c.Attributes, bucket.ID, l.Left, false)
 		}
 		if err != nil {
@@ -270,8 +270,8 @@ func (b *batch) loadLimits(c *ledger.Command, bucket *bucketState, d *ledger.Dec
 	return nil
 }
 
-// loadReacquiredLimits loads the limits for a command, such as a late commit, that reacquires usage that the attempt
-// had released. The usage counts in the attempt's original period.
+// loadReacquiredLimits loads the limits for a command, such as a late commit, that takes back usage after the attempt
+// has released it. The usage counts in the attempt's original period.
 func (b *batch) loadReacquiredLimits(c *ledger.Command, bucket *bucketState, d *ledger.Decision, v *ledger.View) error {
 	a := v.Row.Attempt(c.Attempt)
 	views := make([]ledger.LimitView, len(a.Uses))
@@ -296,7 +296,7 @@ func (b *batch) loadReacquiredLimits(c *ledger.Command, bucket *bucketState, d *
 		views[i].Limit = l
 		force := c.Op == ledger.OpReclaimCharge || !l.Active(b.now) // the limit cannot reject this command
 		views[i].Left, err = b.remaining(c, &views[i], a.Attributes, bucket.ID, d.Counts[i], force)
-		if left := views[i].Left; err == nil && c.UpTo && left > 0 && left < d.Counts[i] { // a global limit allocates all or nothing, so ask again for what is left
+		if left := views[i].Left; err == nil && c.UpTo && left > 0 && left < d.Counts[i] { // a global limit allocates nothing if the request is too large, so request the smaller amount
 			views[i].Left, err = b.remaining(c, &views[i], a.Attributes, bucket.ID, left, force)
 		}
 		if err != nil {
@@ -307,8 +307,8 @@ func (b *batch) loadReacquiredLimits(c *ledger.Command, bucket *bucketState, d *
 	return nil
 }
 
-// remaining returns how much of a limit the command's subject may still use. want is the requested amount; if force
-// is set, it is granted even above the limit.
+// remaining returns how much of a limit the command's subject may still use. want is the requested amount. If force is
+// set, a global limit allocates that amount even if doing so exceeds the limit.
 func (b *batch) remaining(c *ledger.Command, v *ledger.LimitView, attributes []ledger.Attribute, bucket ledger.BucketID, want int64, force bool) (int64, error) {
 	credit := c.Step.Credit(&v.Use, attributes)
 	if v.Use.Pooled() && credit > 0 && !force {

@@ -20,9 +20,9 @@ type orderState struct {
 	key          schema.Key
 	stored       kv.Value
 	reservations kv.Rows
-	// before is the row as read, or nil if there is none.
+	// before is the order's row as it was read from the store, or nil if there is none.
 	before *order.Row
-	// err, if not nil, is the rejection for all of the order's commands, because its rows cannot be used.
+	// err is set if the order's rows cannot be used. All commands on the order are then rejected with it.
 	err error
 }
 
@@ -37,8 +37,8 @@ func (b *batch) readOrder(k ledger.OrderKey) {
 	})
 }
 
-// maxOrderRows is the maximum number of reservations that a whole-order command reads. It allows for the placeholder
-// rows of a pending revision, and for a wallet charge with the same ID.
+// maxOrderRows is the maximum number of reservations that a whole-order command reads: the order's benefits, the
+// placeholder rows of a pending revision, and one wallet charge that has the same ID as the order.
 const maxOrderRows = order.MaxBenefits + ledger.MaxCartBenefits + 1
 
 // decodeOrders waits for the reads that readOrder issued. Call it after decodeRows, so that whole-order commands and
@@ -65,15 +65,16 @@ func (b *batch) decodeOrders(cmds []*ledger.Command) error {
 	for _, st := range b.orders {
 		slices.SortFunc(st.Benefits, func(x, y *ledger.Reservation) int { return cmp.Compare(x.Key.Benefit, y.Key.Benefit) })
 	}
-	slices.SortFunc(b.read, func(x, y pendingRead) int { return bytes.Compare(x.key, y.key) }) // as in readRows
+	slices.SortFunc(b.read, func(x, y pendingRead) int { return bytes.Compare(x.key, y.key) }) // restore the key order that readRows established
 	return nil
 }
 
-// captureRejection stores err in *to and returns nil if err is a rejection. It returns any other error.
-func captureRejection(err error, to *error) error {
+// captureRejection separates rejections from other errors. If err is a rejection, it stores err in *dst and returns
+// nil. Otherwise it returns err.
+func captureRejection(err error, dst *error) error {
 	var out Applied
 	err = rejectOrAbort(err, &out)
-	*to = out.Err
+	*dst = out.Err
 	return err
 }
 
@@ -215,7 +216,8 @@ func (t orderTransaction) Run(steps []ledger.Command) (refusals []ledger.Refusal
 	return refusals, nil
 }
 
-// needsReads reports whether a step may read more than the batch has: its budget, its bucket, a code or limits.
+// needsReads reports whether a step may need rows that the batch has not read: its budget, its bucket, a code or
+// limits.
 func (b *batch) needsReads(c ledger.Command) bool {
 	st := b.budgets[c.Budget]
 	if st == nil || st.budget == nil || len(st.budget.Limits) > 0 || c.CodeID != "" || c.Op == ledger.OpAdjust {
@@ -225,8 +227,9 @@ func (b *batch) needsReads(c ledger.Command) bool {
 	return b.buckets[id] == nil || !b.buckets[id].inBatch || b.buckets[id].snapshotOnly
 }
 
-// loadSteps adds the steps' buckets to the batch. Buckets are missing only for a preview, or for a change that swaps
-// one benefit for another. It then reads the budgets, buckets and limits of all steps in one round trip each.
+// loadSteps reads the budgets, buckets and limits of all steps, in one round trip per kind of row, and adds the steps'
+// buckets to the batch. A bucket is new to the batch only in a preview, or in a change that swaps one benefit for
+// another.
 func (b *batch) loadSteps(steps []ledger.Command) error {
 	cmds := make([]*ledger.Command, len(steps))
 	for i := range steps {
@@ -293,8 +296,9 @@ func (b *batch) remainingWithCredit(v *ledger.LimitView, bucket ledger.BucketID,
 	if _, err := b.remainingGlobal(v, bucket, want, true); err != nil {
 		return 0, err
 	}
-	// The shares now add up to more than the maximum. Mark them as outdated so that each rechecks the total before its
-	// next use. Otherwise the usage that the cart change returns could be allocated twice.
+	// The shares now add up to more than the limit's maximum. Mark them as outdated, so that each share is checked
+	// against the total before its next use. Otherwise the usage that the cart change returns could be allocated
+	// twice.
 	for _, st := range b.pool(&v.Use, bucket.Budget.Tenant).shares {
 		if st != nil && st.read && st.Given > 0 {
 			if err := st.pin(b.tx); err != nil {

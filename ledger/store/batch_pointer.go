@@ -14,15 +14,16 @@ func (st *bucketState) noteAttributes(d *ledger.Decision) {
 	}
 }
 
-// pointerTo encodes the outbox pointer to block i of a bucket's new blocks. If it can, the pointer tells the order index
-// everything about the block's new attempts that their entries do not.
+// pointerTo encodes the outbox pointer to block i of a bucket's new blocks. The order index needs the attributes and
+// start time of each attempt that the block opens, and the entries do not contain them. Where possible, the pointer
+// supplies this information, which saves the index from reading the reservations.
 func (b *batch) pointerTo(st *bucketState, blocks []sealedBlock, i int) []byte {
 	first, attributes := blocks[i].first, attributesFrom(st.attributes, blocks[i].first)
 	if i+1 < len(blocks) {
 		attributes = attributes[:len(attributes)-len(attributesFrom(attributes, blocks[i+1].first))]
 	}
 	switch {
-	case !st.Time.Equal(b.now): // the attempts are older than the block
+	case !st.Time.Equal(b.now): // the block's time is not the attempts' start time
 	case len(attributes) == 0:
 		return schema.EncodePlainPointer(st.ID, first)
 	case b.format3:

@@ -15,8 +15,8 @@ func addCurrency(r *ledger.Rejection, b *ledger.Budget) {
 	}
 }
 
-// clarify rewords r if its generic message would be misleading for c. r may be nil.
-func (b *batch) clarify(r *ledger.Rejection, c *ledger.Command, v *ledger.View) {
+// clarifyRejection rewords r if its generic message would be misleading for c. r may be nil.
+func (b *batch) clarifyRejection(r *ledger.Rejection, c *ledger.Command, v *ledger.View) {
 	switch {
 	case r == nil:
 	case r.Code == ledger.InsufficientBudget && c.Op == ledger.OpAdjust:
@@ -26,8 +26,8 @@ func (b *batch) clarify(r *ledger.Rejection, c *ledger.Command, v *ledger.View) 
 	}
 }
 
-// clarifyUnusableCode rewords r if an attempt cannot reacquire its code because the code was revoked or reassigned. The
-// attempt has held the code before, so the message reveals nothing new about its existence.
+// clarifyUnusableCode rewords r if an attempt cannot reacquire its code because the code was revoked or reassigned.
+// The attempt has held the code before, so the message does not reveal a code that the caller did not know.
 func (b *batch) clarifyUnusableCode(r *ledger.Rejection, tenant string, a *ledger.Attempt) {
 	if a == nil {
 		return

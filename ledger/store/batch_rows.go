@@ -15,8 +15,8 @@ type pendingRead struct {
 	stored  kv.Value
 	row     *rowState
 	receipt *receiptState
-	// unescaped is set if key is the legacy location of the receipt: release 0.1.0 did not escape idempotency keys.
-	unescaped bool
+	// legacyKey is set if key is the legacy location of the receipt: release 0.1.0 did not escape idempotency keys.
+	legacyKey bool
 }
 
 // newRow is a row with room for its first attempt.
@@ -25,7 +25,8 @@ type newRow struct {
 	first [1]ledger.Attempt
 }
 
-// rowsPerAllocation is the number of rows that share an allocation. It keeps them in the allocator's small size classes.
+// rowsPerAllocation is the number of rows that readRows allocates at once. It is low enough for the allocation to fit
+// in one of the Go allocator's small size classes.
 const rowsPerAllocation = 64
 
 // readRows issues the reads of each command's reservation or receipt, and of its approval rows.
@@ -80,7 +81,7 @@ func (b *batch) appendReceipt(reads []pendingRead, c *ledger.Command) []pendingR
 	b.receipts[id] = r
 	reads = append(reads, pendingRead{key: r.key, receipt: r})
 	if c.CallerKey != "" {
-		reads = append(reads, pendingRead{key: b.s.keys.Receipt(id.tenant, c.CallerKey), receipt: r, unescaped: true})
+		reads = append(reads, pendingRead{key: b.s.keys.Receipt(id.tenant, c.CallerKey), receipt: r, legacyKey: true})
 	}
 	return reads
 }
@@ -105,7 +106,7 @@ func decodeRows(reads []pendingRead) error {
 		if err != nil {
 			return schema.Corrupt("budget receipt", err)
 		}
-		if !p.unescaped || receipt.FromFormat1() { // otherwise the receipt belongs to an internal command
+		if !p.legacyKey || receipt.FromFormat1() { // a newer receipt at the legacy key belongs to an internal command
 			p.receipt.receipt = receipt
 		}
 	}

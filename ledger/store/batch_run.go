@@ -88,7 +88,7 @@ func (b *batch) finalizeDecision(c *ledger.Command, row *rowState, v *ledger.Vie
 		return err
 	}
 	addCurrency(d.Rejection, v.Budget)
-	b.clarify(d.Rejection, c, v)
+	b.clarifyRejection(d.Rejection, c, v)
 	if r := d.Rejection; r != nil && r.Code == ledger.WrongRegion {
 		var err error
 		if d.Rejection, err = b.s.Regions.Redirect(b.tx.Snapshot(), r); err != nil {
@@ -157,20 +157,20 @@ func (b *batch) findBucket(c *ledger.Command, row *rowState, v *ledger.View) (st
 	return st, nil, nil
 }
 
-// pull moves the missing funds from the budget's other buckets into to, and updates v. If partial is set and they
-// cannot cover the amount, it moves whatever is available.
-func (b *batch) pull(to *bucketState, missing int64, partial bool, v *ledger.View) (err error) {
+// pull moves the amount shortfall from the budget's other buckets into the bucket dst, and updates v. If the other
+// buckets cannot cover the amount and partial is set, it moves whatever they have.
+func (b *batch) pull(dst *bucketState, shortfall int64, partial bool, v *ledger.View) (err error) {
 	v.Pulled = true
-	v.TotalAvailable = to.Available
+	v.TotalAvailable = dst.Available
 	if v.Budget.TotalBuckets() == 1 && v.Budget.State != ledger.BudgetClosed {
 		return nil // there is no other bucket
 	}
-	v.TotalAvailable, err = b.coverShortfall(to, missing, partial)
+	v.TotalAvailable, err = b.coverShortfall(dst, shortfall, partial)
 	return err
 }
 
-// coverShortfall moves the missing amount into a bucket if the budget's other buckets can cover it, writing one MOVE_OUT and
-// one MOVE_IN entry per donor in this transaction. It returns the budget's total available amount.
+// coverShortfall moves the missing amount into a bucket if the budget's other buckets can cover it. It writes one
+// MOVE_OUT and one MOVE_IN entry for each bucket that contributes, and returns the budget's total available amount.
 func (b *batch) coverShortfall(to *bucketState, missing int64, partial bool) (total int64, err error) {
 	all, err := b.allBuckets(to.ID.Budget, true)
 	if err != nil {
@@ -202,8 +202,9 @@ func (b *batch) coverShortfall(to *bucketState, missing int64, partial bool) (to
 	return total, nil
 }
 
-// sink returns the reversal sink: the bucket that receives a closed budget's refund, or repays it when the refund is
-// undone. For a repayment, it pulls any shortfall from the sink budget's other buckets.
+// sink returns the bucket of the reversal sink. This bucket receives a refund to a closed budget, and pays the amount
+// back if the refund is undone. If it has too little to pay back, sink pulls the shortfall from the other buckets of
+// the same budget.
 func (b *batch) sink(v *ledger.View, d *ledger.Decision) (*bucketState, error) {
 	if d.SinkBucket != nil {
 		st, err := b.bucket(*d.SinkBucket)
@@ -403,12 +404,12 @@ func (b *batch) writeBudget(c *ledger.Command, st *budgetState, rs *receiptState
 	return nil
 }
 
-// addBuckets creates the empty buckets added by a reshard, starting at index existing.
-func (b *batch) addBuckets(bg *ledger.Budget, existing int) error {
-	for i := existing; i < bg.TotalBuckets(); i++ {
+// addBuckets creates the empty buckets added by a reshard. oldCount is the number of buckets before the reshard.
+func (b *batch) addBuckets(bg *ledger.Budget, oldCount int) error {
+	for i := oldCount; i < bg.TotalBuckets(); i++ {
 		db.Prefetch(b.tx, b.s.keys.Bucket(ledger.BucketID{Budget: bg.ID, Index: uint16(i)}))
 	}
-	for i := existing; i < bg.TotalBuckets(); i++ {
+	for i := oldCount; i < bg.TotalBuckets(); i++ {
 		st, err := b.bucket(ledger.BucketID{Budget: bg.ID, Index: uint16(i)})
 		if err != nil {
 			return err

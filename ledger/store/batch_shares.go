@@ -7,14 +7,14 @@ import (
 )
 
 // A global limit (one counter for all subjects) would be a hot key for every budget that lists it. It is therefore
-// divided into shares, and each bucket uses a share that few other buckets use:
+// divided into shares, and each bucket uses a share that few other buckets use. Part of the limit's maximum is
+// allocated to shares, and the rest is kept for later requests. Each share has a counter of how much of its allocation
+// is used.
 //
-//	maximum ──▶ allocated to shares ──▶ one share ──▶ used (a counter)
-//	   └─ unallocated: for later requests   └─ unused: reclaimed when the maximum is fully allocated
-//
-// A share receives an eighth of the unallocated amount, so shares shrink as the limit fills up, and finally the
-// unused parts of other shares are reclaimed. No command is rejected while capacity remains, and usage never exceeds
-// the maximum. After the limit changes, a share returns its unused part before its next use.
+// A share that runs out receives an eighth of the unallocated amount, so allocations get smaller as the limit fills
+// up. When too little is unallocated, the unused parts of the other shares are reclaimed. No command is rejected while
+// capacity remains, and usage never exceeds the maximum. After the limit changes, each share returns its unused part
+// before its next use.
 
 // shareDivisor determines the fraction of the unallocated amount that a share receives.
 const shareDivisor = 8
@@ -23,7 +23,7 @@ const shareDivisor = 8
 type poolState struct {
 	use       ledger.Use
 	tenant    string
-	all       shareState // total allocated to all shares
+	total     shareState // total allocated to all shares
 	shares    [schema.Shares]*shareState
 	allLoaded bool // all shares have been read
 }
@@ -40,13 +40,13 @@ type shareState struct {
 
 func (b *batch) pool(u *ledger.Use, tenant string) *poolState {
 	return getOrCreate(&b.limits.pools, periodOf(u, tenant), func() *poolState {
-		return &poolState{use: *u, tenant: tenant, all: shareState{key: b.s.keys.Shares(tenant, u)}}
+		return &poolState{use: *u, tenant: tenant, total: shareState{key: b.s.keys.Shares(tenant, u)}}
 	})
 }
 
-// remainingGlobal tops up a bucket's share of a global limit to cover want, if possible, and returns the amount that
-// the bucket may use. If force is set, want is granted even above the limit, and other buckets get nothing until the
-// excess has been returned.
+// remainingGlobal returns how much of a global limit a bucket may use. want is the requested amount; if possible, the
+// bucket's share is first increased to cover it. If force is set, the amount is allocated even if that exceeds the
+// limit, and other buckets get nothing until the excess has been returned.
 func (b *batch) remainingGlobal(v *ledger.LimitView, bucket ledger.BucketID, want int64, force bool) (int64, error) {
 	p := b.pool(&v.Use, bucket.Budget.Tenant)
 	own := b.share(p, schema.ShareOf(bucket))
@@ -61,33 +61,33 @@ func (b *batch) remainingGlobal(v *ledger.LimitView, bucket ledger.BucketID, wan
 	if own.Version == v.Limit.Version && own.Given-used >= want {
 		return own.Given - used, nil
 	}
-	if err := p.all.pin(b.tx); err != nil {
+	if err := p.total.pin(b.tx); err != nil {
 		return 0, err
 	}
 	if own.Version != v.Limit.Version {
 		own.setAllocated(p, used)
 	}
-	if want > own.Given-used+v.Limit.Max-p.all.Given {
+	if want > own.Given-used+v.Limit.Max-p.total.Given {
 		left, err := b.reclaimShares(p, v.Limit.Max, want, force)
 		if err != nil || (left < want && !force) {
 			return left, err
 		}
 	}
-	unallocated := v.Limit.Max - p.all.Given
+	unallocated := v.Limit.Max - p.total.Given
 	own.setAllocated(p, own.Given+max(want-(own.Given-used), unallocated/shareDivisor))
 	own.Version = v.Limit.Version
 	return own.Given - used, nil
 }
 
-// reclaimShares returns the total unused capacity of the limit. If that covers want, or force is set, it also takes
-// the unused part of each share back into the pool. Shares that are only inspected add no read conflicts; a rejection
-// is valid at the read version.
+// reclaimShares returns the total unused capacity of the limit. If that capacity covers the amount want, or if force
+// is set, it also takes the unused part of each share back into the pool. It adds read conflicts only for the shares
+// that it changes. A rejection needs none, because it is correct as of the transaction's read version.
 func (b *batch) reclaimShares(p *poolState, maximum, want int64, force bool) (left int64, err error) {
 	if err := b.readShares(p); err != nil {
 		return 0, err
 	}
 	var used [schema.Shares]int64
-	left = maximum - p.all.Given
+	left = maximum - p.total.Given
 	for i, st := range p.shares {
 		if st != nil {
 			if used[i], err = st.used.wait(b.tx, true); err != nil {
@@ -116,7 +116,7 @@ func (b *batch) readShares(p *poolState) error {
 	if p.allLoaded {
 		return nil
 	}
-	rows, _, err := b.tx.Snapshot().Range(p.all.key.All(), kv.RangeOptions{}).Wait()
+	rows, _, err := b.tx.Snapshot().Range(p.total.key.All(), kv.RangeOptions{}).Wait()
 	if err != nil {
 		return err
 	}
@@ -172,13 +172,13 @@ func (st *shareState) pin(tx kv.Tx) (err error) {
 // setAllocated sets a share's allocation and adjusts the pool's total.
 func (st *shareState) setAllocated(p *poolState, given int64) {
 	if given != st.Given {
-		p.all.Given += given - st.Given
-		st.Given, st.dirty, p.all.dirty = given, true, true
+		p.total.Given += given - st.Given
+		st.Given, st.dirty, p.total.dirty = given, true, true
 	}
 }
 
 func (p *poolState) flush(tx kv.Tx) {
-	for _, st := range append(p.shares[:], &p.all) {
+	for _, st := range append(p.shares[:], &p.total) {
 		if st != nil && st.dirty {
 			tx.Set(st.key, schema.EncodeShare(&st.Share))
 		}

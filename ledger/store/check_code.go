@@ -13,8 +13,8 @@ type CodeQuery struct {
 	Tenant, Code string
 	// Budget, if not zero, is the budget that the code must belong to.
 	Budget ledger.BudgetID
-	// Attributes are the attributes that the reserve would have. Failed guesses are rate limited per customer, who is
-	// identified by an attribute or else by Order.
+	// Attributes are the attributes that the reserve would have. Failed guesses are rate limited per customer. The
+	// customer is identified by one of the attributes or, failing that, by the order ID in Order.
 	Attributes []ledger.Attribute
 	Order      string
 	// Anonymous permits a query that identifies no customer. Its failed guesses cannot be rate limited.
@@ -104,7 +104,8 @@ func (b *batch) checkCode(c ledger.Command) (check CodeCheck, reply ledger.Reply
 	}
 	if r := rejectionOf(&out.Reply); r != nil {
 		r.Attempt = 0
-		// Under the STRICT policy, the trial's bucket may be empty while the real order's bucket has funds.
+		// Under the STRICT policy, the trial's bucket may be empty while the real order's bucket has funds. The check
+		// therefore ignores INSUFFICIENT_BUDGET under that policy as long as the budget as a whole has funds.
 		if r.Code != ledger.InsufficientBudget || before.Policy.Exhaustion != ledger.Strict || before.Total.Available <= 0 {
 			return check, out.Reply, nil
 		}

@@ -38,7 +38,7 @@ func (s *Store) identify(ctx context.Context, tenant, field string, text, id *st
 	if *id, err = s.Coupons.ID(ctx, tenant, canonical); err != nil {
 		return err
 	}
-	if *text = ""; *id == "" { // the store has no codes, but the guess still counts
+	if *text = ""; *id == "" { // the store has no codes; derive an ID anyway, so that the guess is counted
 		*id = new(coupon.Secret).ID(tenant, canonical)
 	}
 	return nil
@@ -56,7 +56,7 @@ func cloneBenefits(c *ledger.Command) []*ledger.CartBenefit {
 	return benefits
 }
 
-// impliedBudget is an empty budget field of a command, and the code whose budget belongs in it.
+// impliedBudget pairs an empty budget field of a command with the coupon code whose budget should fill it.
 type impliedBudget struct {
 	code   codeKey
 	budget *ledger.BudgetID
@@ -114,7 +114,8 @@ func (s *Store) CodeBudgets(ctx context.Context, cmds []*ledger.Command) {
 	})
 }
 
-// sharedCodes caches the budgets of shared codes, which never change. It is cleared when it has maxHints entries.
+// sharedCodes caches the budget of each shared code. A code's budget never changes. The cache is cleared when it has
+// maxHints entries.
 type sharedCodes struct {
 	mu      sync.RWMutex
 	budgets map[codeKey]ledger.BudgetID

@@ -19,7 +19,8 @@ const (
 	// contentionPause is how long a budget's batches use fresh read versions after a conflict. While another node is
 	// writing the same rows, an attempt from an old read version would only conflict.
 	contentionPause = time.Second
-	// interruptEvery is the number of attempts of a conflicting batch between calls of [Store.interrupt].
+	// interruptEvery sets how often a batch that keeps conflicting calls [Store.interrupt]: once per this many
+	// attempts.
 	interruptEvery = 3
 )
 
@@ -120,21 +121,24 @@ func (s *Store) transact(ctx context.Context, bucketIDs []ledger.BucketID, cmds 
 	})
 }
 
-// interrupt prevents starvation by adding write conflicts on the batch's rows, without storing anything. A node with
-// a busy bucket commits every two round trips, which leaves no gap for another node's transaction. The conflicts
-// force that node to retry, so the caller, whose attempt has not read yet, commits first.
+// interrupt keeps a batch from being starved by another node. A node with a busy bucket commits every two round trips,
+// which leaves no gap in which this batch could read and commit. interrupt commits a transaction that stores nothing
+// but has write conflicts on the batch's rows. The other node must then retry, so the caller, whose attempt has not
+// read anything yet, commits first.
 func (s *Store) interrupt(ctx context.Context, bucketIDs []ledger.BucketID, cmds []*ledger.Command) {
 	// The caller already holds one of the engine's limited transaction slots, so it must not wait long for another.
 	ctx, cancel := context.WithTimeout(ctx, 50*time.Millisecond+4*s.RoundTrip())
 	defer cancel()
-	_ = s.db.RunRecent(ctx, func(tx kv.Tx, _ kv.Attempt) error { // on failure, the caller merely conflicts again
+	_ = s.db.RunRecent(ctx, func(tx kv.Tx, _ kv.Attempt) error { // if this fails, the batch just retries as usual
 		for _, id := range bucketIDs {
 			tx.AddWriteConflict(kv.KeyRange(s.keys.Bucket(id)))
 		}
 		for _, c := range cmds {
 			if c.Op == ledger.OpMove {
 				tx.AddWriteConflict(kv.KeyRange(s.keys.Bucket(ledger.BucketID{Budget: c.Budget, Index: c.To})))
-			} else if c.Op.OnBudget() { // a budget command reads all buckets, and every batch on those buckets reads the budget row
+			} else if c.Op.OnBudget() {
+				// A budget command reads all buckets. One conflict on the budget's row interrupts the batches of all
+				// those buckets, because every batch reads that row.
 				tx.AddWriteConflict(kv.KeyRange(s.keys.Budget(c.Budget)))
 			}
 		}

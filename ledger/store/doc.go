@@ -36,8 +36,9 @@
 //   - A batch that repeatedly conflicts with another node's batches forces that node to retry once, by committing a
 //     write conflict range without data.
 //
-// A batch does not read while its predecessor commits. FoundationDB gives one version to several commits, so values
-// carried over from the predecessor could miss a write with the same version.
+// Batches are not pipelined: a batch does not start from the values of a predecessor that is still committing.
+// FoundationDB can give the same version to several commits, so those values could miss another node's write with the
+// same version.
 //
 // # Events
 //
@@ -57,16 +58,18 @@
 // # Time
 //
 // All timestamps come from [db.Clock], the executing node's wall clock checked against its monotonic clock. Due times
-// are compared with it directly. Timestamps within a bucket never decrease, even if another node's clock is ahead by
-// up to db.MaxClockLead. A timestamp further ahead is treated as wrong: the next entry gets the correct time, and a
-// rewind mark (table U) records the backward step.
+// are compared with it directly. Timestamps within a bucket normally never decrease, even if the previous entry came
+// from a node whose clock is ahead by up to db.MaxClockLead. A timestamp that is further ahead is treated as wrong:
+// the next entry gets the correct time, and a rewind marker ([schema.TableRewind]) records the backward step.
 //
-// A cutoff selects all entries up to the last one whose time is not after the cutoff. To make the result final, a
-// reader first stores the cutoff in the budget row (Budget.Final), and all later entries get a later time. Every batch
-// reads that row anyway, so this adds no cost. Batches in flight conflict and retry, and the nodes' clocks may differ
-// by up to a day. Stored cutoffs are rounded up to whole seconds, so they cause at most one conflict per second, and a
-// cutoff is rejected until its second has passed. If a clock was hours ahead during a move between buckets, a cutoff
-// within those hours may include only one side of the move.
+// A cutoff is a time at which balances are read. It selects all entries up to the last one whose time is not after the
+// cutoff. To make the result final, a reader first stores the cutoff in the budget row (Budget.Final), and all later
+// entries get a later time. Every batch reads that row anyway, so this adds no cost. Batches in flight conflict with
+// the write and retry. A node honors a stored cutoff that is up to a day ahead of its own clock.
+//
+// Stored cutoffs are rounded up to whole seconds, so they cause at most one conflict per second, and a cutoff is
+// rejected until its second has passed. If a clock was hours ahead during a move between buckets, a cutoff within
+// those hours may include only one side of the move.
 //
 // Multiple processes may share a store, because every transaction's reads are validated at commit.
 package store

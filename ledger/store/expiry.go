@@ -16,8 +16,8 @@ const (
 )
 
 // DueBlocks returns up to limit due rows of an expiry slot, oldest first. It starts after the given row, or at the
-// beginning if that is zero. Fewer than limit rows indicate the end. Undecodable rows are skipped so that they cannot
-// block expiry; OldestDue keeps reporting them until RebuildExpiry removes them.
+// beginning if the given row is the zero value. If it returns fewer than limit rows, no more are due. Undecodable rows
+// are skipped so that they cannot block expiry; OldestDue keeps reporting them until RebuildExpiry removes them.
 func (s *Store) DueBlocks(ctx context.Context, slot uint64, after schema.DueBlock, limit int) ([]schema.DueBlock, error) {
 	var blocks []schema.DueBlock
 	err := s.db.Read(ctx, func(r kv.Reader) error {

@@ -7,14 +7,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// applyGrants replaces a wallet's grants with those of a decision, unless grants is nil.
+// applyGrants replaces a wallet's active and lapsed grants with the given lists. It does nothing if grants is nil.
 func (b *batch) applyGrants(st *bucketState, grants, lapsed []ledger.Grant) {
 	b.applyWallet(st, grants, lapsed, nil)
 }
 
-// applyWallet is like applyGrants, and also replaces the wallet's state unless that is nil. Each new due time gets an
-// expiry index row, keyed by the decision's last entry. A grant therefore has an index row until it expires, and a plan
-// has one until it ends.
+// applyWallet is like applyGrants, and also replaces the wallet's state if the parameter state is not nil. For each
+// new due time (a grant's expiry or a plan's renewal), it writes an expiry index row whose key includes the bucket's
+// last sequence number. A grant therefore has an index row until it expires, and a plan has one until it ends.
 func (b *batch) applyWallet(st *bucketState, grants, lapsed []ledger.Grant, state *ledger.WalletState) {
 	if grants == nil {
 		return
@@ -46,8 +46,8 @@ func (b *batch) renew(st *bucketState) {
 }
 
 // prepareWallet renews the plans of the wallet that a budget command targets. If the command refers to a grant, it adds
-// the grant's receipt to v and returns the receipt's state; otherwise it returns nil. It skips BREAKAGE commands, which
-// perform the renewal themselves so that their result includes it.
+// the grant's receipt to v and returns the receipt's state; otherwise it returns nil. It does nothing for a BREAKAGE
+// command, which renews the plans itself so that the renewal appears in the command's result.
 func (b *batch) prepareWallet(c *ledger.Command, v *ledger.BudgetView) *receiptState {
 	if len(v.Buckets) == 0 || v.Budget.Kind != ledger.KindWallet || c.Op == ledger.OpBreakage {
 		return nil

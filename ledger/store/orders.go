@@ -28,7 +28,7 @@ func (s *Store) DueOrders(ctx context.Context, tenant string, n int) (ids []stri
 }
 
 // routeOrders starts looking up a bucket for each whole-order command, and returns a function that waits for the
-// result. It prefers the bucket of an open hold, so an order with one benefit is settled in one transaction.
+// result. It prefers the bucket of an open hold, so that an order with one benefit is settled in one transaction.
 func (s *Store) routeOrders(r kv.Reader, cmds []*ledger.Command, routes []ledger.BucketID) func() error {
 	var pending map[int]kv.Rows
 	for i, c := range cmds {

@@ -54,9 +54,9 @@ func (s *Store) Preview(ctx context.Context, c ledger.Command) (p Preview, err e
 	return p, nil
 }
 
-// dryRun calls try with a new batch, in a transaction that it then aborts. try must run c. If c has a coupon code,
+// dryRun calls fn with a new batch, in a transaction that it then aborts. fn must run c. If c has a coupon code,
 // dryRun resolves the code's ID first and records the guess afterwards.
-func (s *Store) dryRun(ctx context.Context, c *ledger.Command, try func(*batch) (ledger.Reply, error)) (reply ledger.Reply, err error) {
+func (s *Store) dryRun(ctx context.Context, c *ledger.Command, fn func(*batch) (ledger.Reply, error)) (reply ledger.Reply, err error) {
 	if err := s.IdentifyCode(ctx, c); err != nil {
 		return reply, err
 	}
@@ -64,7 +64,7 @@ func (s *Store) dryRun(ctx context.Context, c *ledger.Command, try func(*batch) 
 	err = s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
 		b = s.newBatch(tx, s.db.Now())
 		b.dryRun = true
-		if reply, err = try(b); err != nil {
+		if reply, err = fn(b); err != nil {
 			return err
 		}
 		return errPreviewAbort

@@ -14,7 +14,9 @@ func (b *batch) setMinTimestamp(st *bucketState) {
 	if bs := b.budgets[st.ID.Budget]; bs != nil && bs.budget != nil {
 		created, final = bs.budget.Created, bs.budget.Final
 	}
-	if st.Time.Sub(b.now) > db.MaxClockLead && !b.now.Before(created) { // distrust the local clock if it is earlier than the budget's creation
+	// Ignore the time of a last block that is too far ahead, unless the local clock is evidently the wrong one because
+	// it shows a time before the budget's creation.
+	if st.Time.Sub(b.now) > db.MaxClockLead && !b.now.Before(created) {
 		st.Time = b.now
 	}
 	if !final.IsZero() && final.Sub(b.now) <= db.MaxFinalLead {
@@ -22,8 +24,9 @@ func (b *batch) setMinTimestamp(st *bucketState) {
 	}
 }
 
-// commitTimestamp returns the timestamp shared by all blocks of the transaction, so that a cutoff cannot split a move. It
-// precedes a bucket's last block only if that block is more than MaxClockLead ahead.
+// commitTimestamp returns the timestamp for the transaction's blocks. They all share one timestamp, so that a cutoff
+// cannot split a move. The timestamp is no earlier than the last block of any modified bucket, unless that block is
+// more than MaxClockLead ahead.
 func (b *batch) commitTimestamp() time.Time {
 	at := b.now
 	for _, st := range b.modified {

@@ -66,7 +66,7 @@ func (s *Approvals) Put(tx kv.Tx, now time.Time, old, r *approval.Request) error
 	}
 	before := old.Cases()
 	if r.State == approval.Open {
-		before = nil // reopen the case if it was closed when the request expired
+		before = nil // treat the case as new, so that it is reopened if Expire closed it
 	}
 	return s.cases.Change(tx, now, before, r.Cases(), "the request is "+r.State.String())
 }
@@ -96,7 +96,7 @@ func (s *Approvals) SetPolicy(ctx context.Context, p approval.Policy, by ledger.
 			return err
 		}
 		active, rejection, err = s.setPolicy(tx, now, active, request, p, by)
-		return err // commit the request even if the change is rejected
+		return err // a rejection is returned after the commit, so that the approval request is stored
 	})
 	if err == nil && rejection != nil {
 		err = rejection
@@ -196,8 +196,8 @@ func (s *Approvals) Expire(ctx context.Context, tenant string, n int) (expired i
 	return expired, err
 }
 
-// List returns a page of a tenant's requests with status st, by expiry time. If st is zero, it lists all requests by
-// ID. Approved requests are listed with the open ones.
+// List returns a page of a tenant's requests with status st, ordered by expiry time. If st is zero, it lists all
+// requests, ordered by ID. Open and Approved select the same list, which contains the requests of both statuses.
 func (s *Approvals) List(ctx context.Context, tenant string, st approval.State, page db.Page) (all []*approval.Request, next string, err error) {
 	l := db.List[approval.Request]{Name: "approvals/" + st.String() + "/" + tenant, Range: s.keys.Approvals(tenant).All(), Read: db.Rows(s.db, schema.Approvals, nil)}
 	switch st {

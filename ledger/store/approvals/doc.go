@@ -2,6 +2,6 @@
 // ledger/store/cases, db and schema, and ledger/work.
 //
 // Package store checks for approval, and writes the request, in the transaction that would apply a command. Other
-// changes, such as limit updates, use [Approvals.Change]. Each request is noted in its budget's ledger and has a case
-// for as long as it can be approved.
+// changes, such as limit updates, use [Approvals.Change]. Each request is recorded as a note in its budget's ledger,
+// and has an open case for as long as the request can be approved.
 package approvals

@@ -106,8 +106,8 @@ func (r *recount) counters() []string {
 	return slices.Sorted(maps.Keys(r.actual))
 }
 
-// visitSinkChanges records the counter of changes to sinks. Its exact value cannot be derived from rows; it only has to exceed
-// the Moves field of every sink cursor.
+// visitSinkChanges records the counter of changes to sinks. Its exact value cannot be derived from rows;
+// it only has to exceed the Moves field of every sink cursor.
 func (r *recount) visitSinkChanges(row kv.KeyValue) error {
 	r.stored[string(row.Key)] = schema.DecodeCount(row.Value)
 	r.actual[string(row.Key)] = schema.DecodeCount(row.Value)

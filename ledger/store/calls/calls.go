@@ -14,7 +14,7 @@ import (
 const (
 	// MaxAdded is the maximum number of rows per Add call.
 	MaxAdded = 256
-	// generationBytes is the size at which a generation (log segment) is full. All generations total 512 MiB.
+	// generationBytes is the size at which a generation (log segment) is full. All generations together hold 512 MiB.
 	generationBytes = 64 << 20
 	// maxRead limits the rows read per generation.
 	maxRead = 256
@@ -55,9 +55,9 @@ func (c *Calls) Add(ctx context.Context, calls []schema.Calls) error {
 	})
 }
 
-// ring reads the position of the log, a ring buffer of segments called generations. It returns the generation to write
-// to, starting a new one if the current one is full. Every writer reads the ring row, so each generation is started
-// only once.
+// ring returns the log's write position. The log is a ring buffer of segments called generations; if the current
+// generation is full, ring starts the next one. Every writer reads the row with the position, so two writers cannot
+// both start the same generation.
 func (c *Calls) ring(tx kv.Tx) (ring schema.CallRing, err error) {
 	v, ok, err := tx.Get(c.keys.CallRing()).Wait()
 	if err != nil || !ok {
@@ -71,7 +71,8 @@ func (c *Calls) ring(tx kv.Tx) (ring schema.CallRing, err error) {
 	return ring, nil
 }
 
-// put merges delta into the stored row prev and writes the ID index rows that point to its order.
+// put merges delta into prev, the stored value of its row. It also writes the index rows that map the call's command
+// ID and correlation IDs to its order.
 func (c *Calls) put(tx kv.Tx, ring *schema.CallRing, prev []byte, delta *schema.Calls, isRetry bool) {
 	merged, err := schema.DecodeCalls(delta.CallKey, prev)
 	if err != nil { // absent or corrupt
@@ -116,7 +117,7 @@ func (c *Calls) Of(ctx context.Context, tenant, order, benefit string) (calls []
 		if keyErr != nil || valueErr != nil {
 			continue
 		}
-		if i, seen := indexByKey[k]; seen { // in another generation
+		if i, seen := indexByKey[k]; seen { // the same call also has a row in another generation
 			calls[i].Join(&record)
 			continue
 		}

@@ -15,7 +15,7 @@ import (
 // MaxRefusals is the maximum number of rejections that RefusalsOf returns.
 const MaxRefusals = 50
 
-// Refusal records one rejection of a customer's order. If Customer is empty, it is instead a count of a budget's
+// Refusal records one rejection of a customer's order. A Refusal with an empty Customer instead counts a budget's
 // rejections.
 type Refusal struct {
 	schema.RefusalKey
@@ -41,7 +41,7 @@ func (c *Calls) AddRefusals(ctx context.Context, all []Refusal) error {
 		if err != nil {
 			return err
 		}
-		merged := map[schema.RefusalKey]*schema.Calls{} // several codes may belong to one budget
+		merged := map[schema.RefusalKey]*schema.Calls{} // rejections of different coupon codes can have the same key
 		for i := range all {
 			r := &all[i]
 			if r.Customer != "" {
@@ -64,8 +64,9 @@ func (c *Calls) AddRefusals(ctx context.Context, all []Refusal) error {
 	})
 }
 
-// mergeCounts returns the stored count for k plus those in all, or nil if k's budget does not exist.
-func mergeCounts(all []Refusal, k schema.RefusalKey, budget, stored kv.Value, isRetry bool) (*schema.Calls, error) {
+// mergeCounts returns the stored count for key k plus the counts of the refusals with that key. It returns nil if the
+// key's budget does not exist.
+func mergeCounts(refusals []Refusal, k schema.RefusalKey, budget, stored kv.Value, isRetry bool) (*schema.Calls, error) {
 	if _, exists, err := budget.Wait(); err != nil || !exists {
 		return nil, err
 	}
@@ -78,12 +79,12 @@ func mergeCounts(all []Refusal, k schema.RefusalKey, budget, stored kv.Value, is
 		count = schema.Calls{}
 	}
 	var delta schema.Calls
-	for i := range all {
-		if all[i].RefusalKey == k {
-			delta.Join(&all[i].Calls)
+	for i := range refusals {
+		if refusals[i].RefusalKey == k {
+			delta.Join(&refusals[i].Calls)
 		}
 	}
-	if !isRetry || !count.Last.Equal(delta.Last) { // otherwise an earlier attempt of this transaction committed
+	if !isRetry || !count.Last.Equal(delta.Last) { // do not count twice if an earlier attempt of this transaction committed
 		count.Join(&delta)
 	}
 	return &count, nil

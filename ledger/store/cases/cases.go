@@ -21,33 +21,35 @@ type Cases struct {
 // New returns a Cases backed by d.
 func New(d *db.DB) *Cases { return &Cases{db: d, keys: &d.Keys} }
 
-// Change opens or updates the cases in after that are not in before, and closes those that are only in before, with
-// reason as their resolution. Only Change and Dismiss modify cases. If the lists are equal, Change reads nothing.
-func (s *Cases) Change(tx kv.Tx, now time.Time, before, after []casefile.Case, reason string) error {
-	if err := s.Prefetch(tx, before, after); err != nil {
+// Change updates the stored cases of a subject whose state changed. oldCases and newCases are the cases that the old
+// and the new state call for. Change opens or updates the cases that are only in newCases. It closes the cases that
+// are only in oldCases, with reason as their resolution. If the lists are equal, it reads nothing. Only Change and
+// Dismiss modify cases.
+func (s *Cases) Change(tx kv.Tx, now time.Time, oldCases, newCases []casefile.Case, reason string) error {
+	if err := s.Prefetch(tx, oldCases, newCases); err != nil {
 		return err
 	}
-	for i := range after {
-		if slices.Contains(before, after[i]) {
+	for i := range newCases {
+		if slices.Contains(oldCases, newCases[i]) {
 			continue
 		}
-		cur, err := s.Find(tx, after[i].Tenant, after[i].ID())
+		cur, err := s.Find(tx, newCases[i].Tenant, newCases[i].ID())
 		if err != nil {
 			return err
 		}
-		if next, changed, opened := after[i].Find(now, cur); changed {
+		if next, changed, opened := newCases[i].Find(now, cur); changed {
 			schema.Cases.Put(s.keys, tx, cur, &next)
 			if opened {
 				s.queueNote(tx, &next, casefile.NoteOpened, now)
 			}
 		}
 	}
-	for i := range before {
-		id := before[i].ID()
-		if slices.ContainsFunc(after, func(o casefile.Case) bool { return o.ID() == id }) {
+	for i := range oldCases {
+		id := oldCases[i].ID()
+		if slices.ContainsFunc(newCases, func(o casefile.Case) bool { return o.ID() == id }) {
 			continue
 		}
-		cur, err := s.Find(tx, before[i].Tenant, id)
+		cur, err := s.Find(tx, oldCases[i].Tenant, id)
 		if err != nil {
 			return err
 		}
@@ -63,11 +65,11 @@ func (s *Cases) Change(tx kv.Tx, now time.Time, before, after []casefile.Case, r
 	return nil
 }
 
-// Prefetch reads the cases that differ between before and after, all at once. The transaction caches them, so a
-// following Change of any of them takes no round trip.
-func (s *Cases) Prefetch(tx kv.Tx, before, after []casefile.Case) error {
-	changed := slices.DeleteFunc(slices.Concat(before, after), func(c casefile.Case) bool {
-		return slices.Contains(before, c) && slices.Contains(after, c)
+// Prefetch reads, all at once, the cases that differ between oldCases and newCases. The transaction caches them, so a
+// later call of Change for any of them takes no round trip.
+func (s *Cases) Prefetch(tx kv.Tx, oldCases, newCases []casefile.Case) error {
+	changed := slices.DeleteFunc(slices.Concat(oldCases, newCases), func(c casefile.Case) bool {
+		return slices.Contains(oldCases, c) && slices.Contains(newCases, c)
 	})
 	if len(changed) < 2 {
 		return nil
@@ -76,7 +78,7 @@ func (s *Cases) Prefetch(tx kv.Tx, before, after []casefile.Case) error {
 	return err
 }
 
-// Reindex rebuilds the index rows of the case that an earlier version stored under k.
+// Reindex rebuilds the index rows of the case with key k, which was stored by an earlier release.
 func (s *Cases) Reindex(tx kv.Tx, k []byte) error {
 	c, err := schema.Cases.Get(s.keys, tx, k)
 	if c != nil {

@@ -8,8 +8,9 @@ import (
 // maxCurrencyRows limits the reservations read to determine an order's currency.
 const maxCurrencyRows = 32
 
-// addCurrency fills in the missing currency of a FACT_EXCEPTION case with an amount, if the case's order uses exactly
-// one currency. It runs at read time because the order may be reserved after the case was opened.
+// addCurrency fills in the currency of a FACT_EXCEPTION case that has an amount but no currency, if the case's order
+// uses exactly one currency. It runs when the case is read, because the order may not have existed when the case was
+// opened.
 func (s *Cases) addCurrency(r kv.Reader, c *casefile.Case) error {
 	if c.Kind != casefile.FactException || c.Amount == 0 || c.Currency != "" || c.Order == "" {
 		return nil

@@ -11,8 +11,9 @@ import (
 )
 
 // Dismiss closes a case on behalf of an operator, with the reason why no action is needed. digest identifies the
-// version that the operator reviewed; it is optional except for tampering cases. The same discrepancy does not reopen
-// a dismissed case. Dismiss is idempotent. It rejects cases that close automatically when their subject is settled.
+// version that the operator reviewed; it is optional except for tampering cases. A dismissed case stays closed if the
+// same discrepancy is found again. Dismiss is idempotent. Kinds of case that close automatically when their subject is
+// settled cannot be dismissed.
 func (s *Cases) Dismiss(ctx context.Context, tenant, id, digest, reason string) (c casefile.Case, replayed bool, err error) {
 	now := s.db.Now()
 	wrote := false

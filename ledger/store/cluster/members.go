@@ -10,10 +10,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Heartbeat writes heartbeat m and returns the heartbeat that is stored afterwards. It overwrites only a heartbeat from
-// the same process (Member.Run) or one equal to stale, which the caller has seen stop changing. Any other heartbeat
-// belongs to a live process with the same node ID and is returned unchanged. A new node is rejected if the cluster is
-// full.
+// Heartbeat writes heartbeat m and returns the heartbeat that is stored afterwards. It overwrites a stored heartbeat
+// in two cases: the same process (Member.Run) wrote it, or it equals the parameter stale, a heartbeat that the caller
+// has seen stop changing. Any other stored heartbeat belongs to a live process with the same node ID and is returned
+// unchanged. A new node is rejected if the cluster is full.
 func (s *Cluster) Heartbeat(ctx context.Context, m, stale schema.Member) (stored schema.Member, err error) {
 	if m.Node == "" || len(m.Node) > ledger.MaxIDBytes || len(m.Address) > schema.MaxAddress || len(m.Sees) > schema.MaxMembers {
 		return schema.Member{}, &ledger.Rejection{
@@ -78,7 +78,7 @@ func (s *Cluster) Leave(ctx context.Context, node string, run uint64) error {
 	})
 }
 
-// Forget removes a node's heartbeat and drain request, unless the heartbeat has changed since m.
+// Forget removes the heartbeat and drain request of m's node, unless the stored heartbeat is no longer m.
 func (s *Cluster) Forget(ctx context.Context, m schema.Member) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		cur, exists, err := s.readMember(tx, m.Node)

@@ -94,8 +94,8 @@ func (s *Cluster) Probe(ctx context.Context) (write, read time.Duration, err err
 var errProbeMissing = errors.New("row not found")
 
 // SetIncarnation raises the store's incarnation, which prefixes the key of every outbox pointer, and returns the
-// previous value. It is required whenever commit stamps may restart lower: after a restore from backup or a move to
-// another cluster. Running nodes pick up the change with their next transaction.
+// previous value. Call it whenever the engine's commit versions may restart from a lower value: after a restore from
+// backup or a move to another cluster. Running nodes pick up the change with their next transaction.
 //
 // The store is then in standby until GoLive is called. Setting the current value has no effect, and a lower value is
 // rejected.
@@ -107,8 +107,8 @@ func (s *Cluster) SetIncarnation(ctx context.Context, n uint64) (prev uint64, er
 	return prev, err
 }
 
-// NextIncarnation is like SetIncarnation but picks an unused value. An old copy cannot know which values were used
-// later, so the value is based on the current Unix time in seconds.
+// NextIncarnation is like SetIncarnation but picks an unused value. A restored backup does not know which values were
+// used after the backup was taken, so the value is based on the current Unix time in seconds.
 func (s *Cluster) NextIncarnation(ctx context.Context) (prev, cur uint64, err error) {
 	return s.raiseIncarnation(ctx, func(prev uint64) uint64 { return max(prev+1, uint64(max(0, s.db.Now().Unix()))) })
 }

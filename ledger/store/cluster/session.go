@@ -10,9 +10,9 @@ import (
 // sessionSweepSize is the number of sessions that each OpenSession call checks for expiry.
 const sessionSweepSize = 256
 
-// OpenSession stores a login session under the hash of its secret, so that read access to the store does not allow
-// using it. It also removes expired sessions among those that follow in hash order. Hashes are random, so every
-// session is eventually checked.
+// OpenSession stores a login session under the hash of its secret, so that someone who can read the store cannot use
+// the session. It also checks the sessions that follow in hash order and removes the expired ones. Hashes are random,
+// so every session is eventually checked.
 func (s *Cluster) OpenSession(ctx context.Context, hash [32]byte, v schema.Session) error {
 	now := s.db.Now()
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {

@@ -13,14 +13,15 @@ import (
 )
 
 const (
-	// minStepCodes and maxStepCodes bound the number of codes that one step of a batch writes. On a local store, other
-	// commits wait behind a step, so it is small. On a distant store, a larger step makes up for its round trips.
+	// minStepCodes and maxStepCodes bound the number of codes that one step of a batch writes. On a local store, steps
+	// are small, because other commits wait while a step commits. On a distant store, steps are larger, so that the
+	// cost of the round trips is spread over more codes.
 	minStepCodes, maxStepCodes = 40, 500
-	// codeCost is the approximate processor time of one code.
+	// codeCost is the approximate CPU time that a step spends on one code.
 	codeCost = 25 * time.Microsecond
-	// turnLength is how long a batch keeps its place in the due index. Moving it at every step would leave thousands
-	// of deleted keys for each read of the index to skip.
-	turnLength = time.Second
+	// dueUpdateInterval is the minimum time between updates of a batch's entry in the due index. Updating the entry
+	// at every step would leave thousands of deleted keys for each read of the index to skip.
+	dueUpdateInterval = time.Second
 	// maxGenerateRounds limits how many times a transaction generates candidate codes and checks whether they exist.
 	maxGenerateRounds = 4
 )
@@ -43,8 +44,9 @@ func (s *Store) Advance(ctx context.Context, tenant string, n int) (int, error) 
 		if err != nil {
 			return err
 		}
-		stepCodes := min(max(int(time.Since(start)/codeCost), minStepCodes), maxStepCodes) // as costly as that read
-		if before = *b; now.Sub(b.Due) >= turnLength {
+		// Size the step so that its CPU time is about as long as the preceding read took.
+		stepCodes := min(max(int(time.Since(start)/codeCost), minStepCodes), maxStepCodes)
+		if before = *b; now.Sub(b.Due) >= dueUpdateInterval {
 			b.Due = now
 		}
 		switch size := db.BatchSize(ctx, stepCodes); {

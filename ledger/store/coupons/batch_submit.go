@@ -10,9 +10,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Submit creates a batch unless it exists, and appends rows at the given offset. A batch that generates codes has no
-// rows. The batch runs in the background once all rows are uploaded. replayed reports that the call was a duplicate and
-// changed nothing.
+// Submit creates a batch unless it exists, and appends the uploaded rows at the given offset. A batch that generates
+// its codes takes no rows. The batch runs in the background once all rows are uploaded. replayed reports that the call
+// was a duplicate and changed nothing.
 func (s *Store) Submit(ctx context.Context, spec coupon.BatchSpec, offset int64, rows []coupon.Row) (b *coupon.Batch, replayed bool, err error) {
 	if rej := spec.Normalize(); rej != nil {
 		return nil, false, rej
@@ -112,8 +112,8 @@ func (s *Store) upload(tx kv.Tx, now time.Time, secret *coupon.Secret, b *coupon
 	return false, nil
 }
 
-// duplicateOf returns the stored code that has c's ID or, if c has no ID yet, c's batch and holder. It returns nil if
-// there is none.
+// duplicateOf returns the stored code with the same ID as c. If c has no ID yet, it returns the stored code with the
+// same batch and holder. It returns nil if there is none.
 func (s *Store) duplicateOf(r kv.Reader, c *coupon.Code) (*coupon.Code, error) {
 	b := c.Budget
 	if c.ID != "" {
@@ -128,8 +128,8 @@ func (s *Store) duplicateOf(r kv.Reader, c *coupon.Code) (*coupon.Code, error) {
 }
 
 // checkPatternCapacity rejects a new batch if too few codes of its pattern are left, given the tenant's existing codes
-// and unfinished batches. It first uses the number of codes of the same length as an upper bound, and scans the codes
-// only if that bound is too high.
+// and unfinished batches. It first assumes that every existing code of the pattern's length matches the pattern. Only
+// if too few codes are left under that assumption does it scan the codes for an exact count.
 func (s *Store) checkPatternCapacity(ctx context.Context, spec *coupon.BatchSpec) error {
 	tenant, p := spec.Budget.Tenant, spec.ParsedPattern()
 	var exists bool

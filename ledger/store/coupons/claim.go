@@ -20,8 +20,8 @@ type claimTx struct {
 	s      *Store
 	budget ledger.BudgetID
 	claims []*claim
-	cursor []byte
-	spare  int
+	cursor []byte // copied from claimQueue
+	spare  int    // copied from claimQueue
 
 	// The remaining fields are reset on each transaction attempt.
 	now time.Time
@@ -33,9 +33,11 @@ type claimTx struct {
 	// were already used.
 	last    []byte
 	skipped int
-	// held maps each customer to the codes claimed from the budget. Codes that were not read have only their key fields.
+	// held maps each customer to the codes that they have claimed from the budget. Unless a code's row was read, only
+	// the fields that appear in its index key are set.
 	held map[string][]*View
-	// first is the first code read from the index. It is still set when the transaction is retried.
+	// first holds the budget and terms of the first code read from the index. If the transaction is retried, the next
+	// attempt uses them to build a random cursor.
 	first *coupon.Code
 }
 
@@ -86,7 +88,8 @@ func (t *claimTx) run(tx kv.Tx, a kv.Attempt) error {
 	return nil
 }
 
-// startClaimReads issues a read of each customer's claims. Their conflict ranges enforce the limit across nodes.
+// startClaimReads issues a read of each customer's claims. The reads conflict with concurrent claims by the same
+// customer, so the limit on claims per customer holds across nodes.
 func (t *claimTx) startClaimReads(tx kv.Tx) map[string]kv.Rows {
 	reads := make(map[string]kv.Rows, len(t.claims))
 	for _, c := range t.claims {
@@ -137,17 +140,17 @@ func (t *claimTx) previousClaim(c *claim) *View {
 // readStock returns an index entry for each claim, starting at the cursor and wrapping around. Starting at the cursor
 // avoids conflicts with other nodes and skips the tombstones of claimed codes.
 func (t *claimTx) readStock(r kv.Reader) ([]kv.KeyValue, error) {
-	after, n := t.s.keys.StockAt(t.budget, t.now), len(t.claims)+t.spare
-	before := kv.Range{Begin: after.Begin}
-	if bytes.Compare(t.cursor, after.Begin) > 0 {
-		after.Begin = kv.After(t.cursor)
-		before.End = after.Begin
+	fromCursor, n := t.s.keys.StockAt(t.budget, t.now), len(t.claims)+t.spare
+	toCursor := kv.Range{Begin: fromCursor.Begin}
+	if bytes.Compare(t.cursor, fromCursor.Begin) > 0 {
+		fromCursor.Begin = kv.After(t.cursor)
+		toCursor.End = fromCursor.Begin
 	}
-	entries, more, err := r.Range(after, kv.RangeOptions{Limit: n}).Wait()
-	if t.more = more; err != nil || len(entries) == n || before.End == nil {
+	entries, more, err := r.Range(fromCursor, kv.RangeOptions{Limit: n}).Wait()
+	if t.more = more; err != nil || len(entries) == n || toCursor.End == nil {
 		return entries, err
 	}
-	wrapped, more, err := r.Range(before, kv.RangeOptions{Limit: n - len(entries)}).Wait()
+	wrapped, more, err := r.Range(toCursor, kv.RangeOptions{Limit: n - len(entries)}).Wait()
 	t.more = more
 	return slices.Concat(entries, wrapped), err
 }
@@ -194,7 +197,8 @@ func (t *claimTx) loadStock(tx kv.Tx, entries []kv.KeyValue) error {
 	return nil
 }
 
-// decide sets a claim's result. If rejectAll is not nil, it is returned for every new claim.
+// decide sets a claim's result. If rejectAll is not nil, every claim that is not a duplicate fails with it. If the
+// codes that were read have run out but the index may have more, the result stays empty and the claim is retried.
 func (t *claimTx) decide(tx kv.Tx, c *claim, rejectAll *ledger.Rejection, mayHaveCommitted bool) {
 	c.Claimed = Claimed{View: t.previousClaim(c)}
 	var code *coupon.Code

@@ -15,8 +15,8 @@ import (
 // maxClaims is the maximum number of claims, and of extra codes read, per transaction.
 const maxClaims = 256
 
-// claimQueue combines this process's concurrent claims on one budget into transactions. A waiting caller runs each
-// transaction, so the queue has no goroutine of its own.
+// claimQueue combines this process's concurrent claims on one budget into transactions. The queue has no goroutine of
+// its own: one of the waiting callers runs each transaction.
 type claimQueue struct {
 	// waiting and callers are guarded by Store.mu.
 	waiting []*claim
@@ -53,13 +53,13 @@ type claim struct {
 
 // Claim assigns a code from a budget's stock to the customer of each request, and returns the results in order.
 func (s *Store) Claim(ctx context.Context, reqs ...coupon.ClaimRequest) []Claimed {
-	results, byBudget, abandoned := make([]Claimed, len(reqs)), map[ledger.BudgetID][]*claim{}, ctx.Err
+	results, byBudget, ctxErr := make([]Claimed, len(reqs)), map[ledger.BudgetID][]*claim{}, ctx.Err
 	for i, req := range reqs {
 		if rej := req.Check(); rej != nil {
 			results[i].Err = rej
 			continue
 		}
-		byBudget[req.Budget] = append(byBudget[req.Budget], &claim{ClaimRequest: req, done: make(chan struct{}), ctxErr: abandoned, index: i})
+		byBudget[req.Budget] = append(byBudget[req.Budget], &claim{ClaimRequest: req, done: make(chan struct{}), ctxErr: ctxErr, index: i})
 	}
 	var g errgroup.Group
 	g.SetLimit(db.MaxParallel)
@@ -80,7 +80,8 @@ func (s *Store) Claim(ctx context.Context, reqs ...coupon.ClaimRequest) []Claime
 	return results
 }
 
-// await returns the result of c, and runs the queue's transactions while no other caller does.
+// await waits for the result of c. While it waits, it runs the queue's next transaction whenever no other caller is
+// running one.
 func (s *Store) await(ctx context.Context, q *claimQueue, c *claim) Claimed {
 	for !c.finished() {
 		select {
@@ -121,8 +122,8 @@ func (s *Store) join(b ledger.BudgetID, claims []*claim) *claimQueue {
 	return q
 }
 
-// leave unregisters a caller. It deletes an idle queue unless the queue has a cursor, so budgets without codes use no
-// memory.
+// leave unregisters a caller. When the last caller leaves, the queue is kept only if it has a cursor to remember, so
+// that claims on budgets without codes leave nothing in memory.
 func (s *Store) leave(b ledger.BudgetID, q *claimQueue) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

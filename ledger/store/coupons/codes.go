@@ -36,8 +36,8 @@ func New(d *db.DB, l *limits.Limits) *Store {
 // Totals counts the codes that this process has changed since it started.
 type Totals struct{ Created, Claimed, Revoked, Expired atomic.Int64 }
 
-// View is a code with its use count. State is Expired as soon as the code's expiry time passes, even before that is
-// stored.
+// View is a code with its use count. State is Expired as soon as the code's expiry time passes, even if the stored row
+// has not been updated yet.
 type View struct {
 	coupon.Code
 	// Used is the number of uses that are held or committed.

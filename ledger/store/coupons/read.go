@@ -23,7 +23,7 @@ func (s *Store) Get(ctx context.Context, tenant, id string) (v *View, err error)
 }
 
 // List returns one page of the codes of a budget or, if batch is not empty, of one of its batches. Shared codes come
-// first. keep selects the codes.
+// first. Only the codes for which the function keep returns true are included.
 func (s *Store) List(ctx context.Context, b ledger.BudgetID, batch string, keep func(*View) bool, p db.Page) ([]View, string, error) {
 	prefix := schema.CodesByBudget.Prefix(s.keys, b.Tenant, b.Funder, b.Key)
 	if batch != "" {
@@ -42,7 +42,8 @@ func (s *Store) List(ctx context.Context, b ledger.BudgetID, batch string, keep 
 	})
 }
 
-// ListHeld returns one page of the codes that a customer holds, ordered by budget. keep selects the codes.
+// ListHeld returns one page of the codes that a customer holds, ordered by budget. Only the codes for which the
+// function keep returns true are included.
 func (s *Store) ListHeld(ctx context.Context, tenant, customer string, keep func(*View) bool, p db.Page) ([]View, string, error) {
 	return s.page(ctx, schema.CodesByHolder.Prefix(s.keys, tenant, customer), keep, p)
 }

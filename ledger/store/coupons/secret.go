@@ -48,7 +48,8 @@ func (s *Store) SecretIn(r kv.Reader) (*coupon.Secret, error) {
 }
 
 // secretForWriting returns the store's secret, and creates it in tx if there is none. A new secret is not cached,
-// because tx may not commit. Every transaction that creates codes calls it first, so it also checks the format.
+// because tx may not commit. Creating the secret requires store format 3. Every transaction that creates codes calls
+// secretForWriting first, so no code can be created in an older format.
 func (s *Store) secretForWriting(tx kv.Tx) (*coupon.Secret, error) {
 	if secret, err := s.SecretIn(tx); err != nil || secret != nil {
 		return secret, err

@@ -4,7 +4,8 @@ import "context"
 
 type actorKey struct{}
 
-// WithActor returns a context for a change that person makes. The facts that a payment's change produces record them.
+// WithActor returns a context that names the person who is making a change. If a payment is changed with this context,
+// the resulting facts record that person.
 func WithActor(ctx context.Context, person string) context.Context {
 	return context.WithValue(ctx, actorKey{}, person)
 }

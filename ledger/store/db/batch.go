@@ -10,8 +10,9 @@ func WithSmallerBatches(ctx context.Context, n int) context.Context {
 	return context.WithValue(ctx, halvingsKey{}, n)
 }
 
-// BatchSize returns the number of items, from 1 to full, that one transaction of a scan may process.
-func BatchSize(ctx context.Context, full int) int {
+// BatchSize returns the number of items that one transaction of a scan may process. The result is normalSize, halved
+// as often as [WithSmallerBatches] requested for ctx, and at least 1.
+func BatchSize(ctx context.Context, normalSize int) int {
 	n, _ := ctx.Value(halvingsKey{}).(int)
-	return max(1, full>>n)
+	return max(1, normalSize>>n)
 }

@@ -6,8 +6,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// MarkChanged schedules the reconciliation of an order whose payments or facts changed at the given time. The cached
-// store format is enough to choose the key, because a format 3 store accepts both key layouts.
+// MarkChanged schedules the reconciliation of an order whose payments or facts changed at the given time. The layout
+// of the key depends on the store format. The cached format may be out of date, but that is harmless because a format
+// 3 store also accepts the older layout.
 func (s *DB) MarkChanged(tx kv.Tx, at time.Time, tenant, order string) {
 	if s.KnownFormat3() {
 		tx.Set(s.Keys.SpreadChangedOrder(at, tenant, order), nil)

@@ -12,8 +12,9 @@ const (
 	ClockTolerance = time.Second
 	// ClockSettleTime is how long a step larger than ClockTolerance must persist before it is accepted.
 	ClockSettleTime = time.Minute
-	// MaxClockLead is how far a bucket's last block may be ahead of the local clock and still be a lower bound for
-	// the next timestamp. A block further ahead is assumed to come from a wrong clock.
+	// MaxClockLead limits how far a bucket's last block may be ahead of the local clock. Within the limit, the next
+	// block gets a time no earlier than the last block's. A block that is further ahead is assumed to come from a
+	// wrong clock, and its time is ignored.
 	MaxClockLead = time.Minute
 	// MaxFinalLead is how far a budget's finalized cutoff (Budget.Final) may be ahead of the local clock and still be
 	// honored. A cutoff further ahead is assumed to come from a wrong clock and must not push entries into the
@@ -36,9 +37,9 @@ type Clock struct {
 	// lastSuspendTime is the suspend time already included in the ledger time.
 	lastSuspendTime time.Duration
 	// epoch is the ledger time at monotonic time 0. candidate is the epoch implied by an unconfirmed wall clock jump,
-	// first seen at monotonic time since.
+	// and candidateSince is the monotonic time at which that jump was first seen.
 	epoch, candidate time.Time
-	since            time.Duration
+	candidateSince   time.Duration
 	status           ClockStatus
 }
 
@@ -108,9 +109,9 @@ func (c *Clock) update() (time.Time, ClockStatus) {
 	case c.epoch.IsZero(), off.Abs() <= ClockTolerance:
 		c.epoch, c.candidate, c.status.Off = epoch, time.Time{}, 0
 	case c.candidate.IsZero(), epoch.Sub(c.candidate).Abs() > ClockTolerance:
-		c.candidate, c.since, c.status.Off = epoch, mono, off
+		c.candidate, c.candidateSince, c.status.Off = epoch, mono, off
 		c.status.Jumps++
-	case mono-c.since >= ClockSettleTime:
+	case mono-c.candidateSince >= ClockSettleTime:
 		c.epoch, c.candidate, c.status.Off = epoch, time.Time{}, 0
 		c.status.Followed++
 	}

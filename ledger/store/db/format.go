@@ -14,8 +14,8 @@ import (
 // encodings that release 0.2.0 cannot read or audit, because nodes of that release may be running until the store's
 // format is raised.
 //
-// Existing operations keep their format 2 behavior until then. Issue the check together with the transaction's other
-// reads:
+// Until the format is raised, existing operations must keep their format 2 behavior. Issue the check together with the
+// transaction's other reads:
 //
 //	gate, row := s.db.Format3(tx), tx.Get(key)
 //	raised, err := gate.Wait()
@@ -36,7 +36,7 @@ func (s *DB) Format3(r kv.Reader) Gate {
 	return Gate{db: s, row: r.Get(s.Keys.Meta(schema.MetaFormat))}
 }
 
-// Gate is the pending result of [DB.Format3]. The rules of kv.Value apply.
+// Gate is the pending result of [DB.Format3]. Like a kv.Value, it is valid only within its transaction.
 type Gate struct {
 	db  *DB
 	row kv.Value // nil if the store is known to have format 3
@@ -66,8 +66,8 @@ func (s *DB) ObserveFormat(format uint64) bool {
 	return format >= schema.Format3
 }
 
-// KnownFormat3 reports whether this process has seen format 3. It reads nothing, so false
-// may be out of date.
+// KnownFormat3 reports whether this process has seen the store in format 3. It reads nothing, so it may still return
+// false after the format has been raised.
 func (s *DB) KnownFormat3() bool { return s.format3.Load() }
 
 // RequireFormat3 returns nil if format 3 may be written. Otherwise it returns a read error or an UPGRADE_REQUIRED
@@ -122,8 +122,8 @@ func (s *DB) AllowedFormat() uint64 {
 	return min(max(s.MaxFormat, schema.Format2), schema.MaxFormat)
 }
 
-// NodeFormats returns the formats of all nodes that have a heartbeat, ordered by ID. A node that advertises no format
-// for its current run is assumed to run release 0.2.0 or earlier.
+// NodeFormats returns the formats of all nodes that have a heartbeat, ordered by ID. If a node's current process has
+// not advertised its formats, the node is assumed to run release 0.2.0 or earlier.
 func (s *DB) NodeFormats(r kv.Reader) ([]schema.NodeFormat, error) {
 	heartbeats := r.Range(s.Keys.MembersOf(schema.MemberRows).All(), kv.RangeOptions{})
 	formats := r.Range(s.Keys.MembersOf(schema.MemberFormat).All(), kv.RangeOptions{})

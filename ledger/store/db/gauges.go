@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Counts reads one counter per state, from first through the last valid state.
+// Counts reads one counter for each state, starting with the state first and ending with the last valid state.
 func Counts[S interface {
 	~uint8
 	Valid() bool
@@ -49,8 +49,8 @@ func (s *DB) Tenants(ctx context.Context, prefix schema.Key) (tenants []string, 
 	return tenants, err
 }
 
-// Oldest returns the earliest time among the named tenants' entries with the given state, or zero if there is none. x
-// must be keyed by tenant, state and time. timeOf extracts the time from an entry.
+// Oldest returns the earliest time among the given tenants' entries with the given state in index x, or zero if there
+// is none. The index must be keyed by tenant, state and time. timeOf extracts the time from an entry.
 func Oldest[R any](ctx context.Context, s *DB, tenants []string, x *schema.Index[R], state uint64, timeOf func(*R) time.Time) (oldest time.Time, err error) {
 	if len(tenants) == 0 {
 		return oldest, nil

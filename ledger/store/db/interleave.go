@@ -13,12 +13,13 @@ import (
 // total.
 const MaxParallel = 8
 
-// Interleave calls read for each i below n and overlaps the reads of all calls, so that together they take as many
-// round trips as the longest call alone. Use it where each item needs a chain of dependent reads.
+// Interleave calls the function read for each i below n and overlaps the reads of all calls, so that together they
+// take as many round trips as the longest call alone. Use it where each item needs a chain of dependent reads.
 //
-// The calls run as coroutines, never concurrently, so they need no locks. Each runs until it waits for a read that it
-// issued through its own r, and resumes when all others have done the same. They therefore finish in no particular
-// order, and must not read keys that another call writes. The first error ends all calls. Interleave may be nested.
+// The calls run as coroutines, never concurrently, so they need no locks. A call is suspended when it waits for a read
+// that it issued through the Reader passed to it. It resumes when every other call is also waiting or has returned.
+// The calls therefore finish in no particular order, and must not read keys that another call writes. The first error
+// ends all calls. Interleave may be nested.
 func Interleave(r kv.Reader, n int, read func(r kv.Reader, i int) error) error {
 	if n == 1 {
 		return read(r, 0)
@@ -107,7 +108,8 @@ type Lookup[K any] struct {
 	Range func(K) kv.Range
 }
 
-// MultiTableRanges returns the result of [Ranges] for each table. It probes all tables in one round.
+// MultiTableRanges returns the result of [Ranges] for each table. The initial reads that Ranges makes for the tables
+// share one round trip.
 func MultiTableRanges[K any](r kv.Reader, keys []K, tables ...Lookup[K]) ([][]kv.Rows, error) {
 	return Gather(r, tables, func(r kv.Reader, t Lookup[K]) ([]kv.Rows, error) {
 		return Ranges(r, keys, kv.RangeOptions{Limit: t.Limit}, t.Range), nil
@@ -134,9 +136,10 @@ type interleaver struct {
 	yield func(struct{}) bool
 }
 
-// await suspends the running call if the read that it waits for was issued in the current round.
-func (in *interleaver) await(issued int) error {
-	if issued == in.round && in.yield != nil && !in.yield(struct{}{}) {
+// await suspends the running call if the read that it waits for was issued in the current round. issuedRound is the
+// round in which the read was issued.
+func (in *interleaver) await(issuedRound int) error {
+	if issuedRound == in.round && in.yield != nil && !in.yield(struct{}{}) {
 		return errAbandoned
 	}
 	return nil

@@ -15,7 +15,7 @@ const (
 	maxPageBytes   = 1 << 20
 	maxPageScan    = 4 * MaxPageSize
 	maxPageBatches = 3
-	// probeRows is the number of rows read before their sizes are known.
+	// probeRows is the number of rows in a page's first read, when the size of the items is not known yet.
 	probeRows = DefaultPageSize
 )
 
@@ -34,7 +34,8 @@ type List[T any] struct {
 }
 
 // Rows returns a Read function for the rows of t or the entries of one of its indexes. keep, if not nil, filters the
-// rows. An entry without a row is omitted, so that the rest stays readable; the audit reports it.
+// rows. An index entry whose row is missing is omitted, so that the rest of the list stays readable; the audit reports
+// such entries.
 func Rows[R any](s *DB, t *schema.Table[R], keep func(*R) bool) func(kv.Reader, kv.KeyValue) (R, bool, error) {
 	return func(r kv.Reader, row kv.KeyValue) (zero R, _ bool, _ error) {
 		found, err := t.Resolve(&s.Keys, r, row)
@@ -48,7 +49,8 @@ func Rows[R any](s *DB, t *schema.Table[R], keep func(*R) bool) func(kv.Reader, 
 	}
 }
 
-// Pointers returns pointers to the items of a page.
+// Pointers converts the items of a page to pointers. It passes next and err through, so that it can wrap a call of
+// [List.Page].
 func Pointers[T any](items []T, next string, err error) ([]*T, string, error) {
 	var all []*T
 	for i := range items {
@@ -83,7 +85,8 @@ func (l List[T]) Page(ctx context.Context, s *DB, p Page) (items []T, next strin
 	return items, next, nil
 }
 
-// read returns up to size items that follow the key last and, if rows remain, the key of the last row that it used.
+// read returns up to size items that follow the key last. If more rows remain, end is the key of the last row that was
+// examined; otherwise end is nil.
 func (l List[T]) read(r kv.Reader, last []byte, size int) (items []T, end []byte, err error) {
 	var scanned, scannedBytes, pageBytes int
 	for range maxPageBatches {
@@ -131,7 +134,7 @@ func (l List[T]) read(r kv.Reader, last []byte, size int) (items []T, end []byte
 func (l List[T]) rowsAfter(r kv.Reader, last []byte, n int) (rows []kv.KeyValue, err error) {
 	parts := slices.Clone(l.Parts)
 	if last != nil {
-		// The bounds of a single part may depend on the current time, so it may no longer contain last.
+		// The bounds of a single part may depend on the current time, so the part may no longer contain the key last.
 		if parts = parts[max(l.partOf(last), 0):]; l.Reverse {
 			parts[0].End = slices.MinFunc([][]byte{parts[0].End, last}, bytes.Compare)
 		} else {

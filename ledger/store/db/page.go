@@ -24,9 +24,9 @@ const (
 	MaxPageSize     = 1000
 )
 
-// PageToken returns the token for the page after key k. It contains the key without the store prefix and a checksum
-// that binds it to list, so that malformed tokens and tokens from other lists or tenants are rejected. In any case, a
-// token cannot reach outside the list's key range.
+// PageToken returns the token for the page after key k. The token contains the key without the store prefix, and a
+// checksum of the key and the list's name, so that malformed tokens and tokens from other lists or tenants are
+// rejected. Even a forged token cannot reach outside the list's key range, which ParsePage checks.
 func (s *DB) PageToken(list string, k []byte) string {
 	body := s.Keys.Relative(k)
 	sum := crc32.NewIEEE()

@@ -20,8 +20,8 @@ type lastCommit struct {
 	at      time.Time
 }
 
-// observe records a commit. A lower version replaces an expired one, because versions may restart when a cluster is
-// replaced.
+// observe records a commit with version v. Normally the highest version is kept. Once the recorded commit is older
+// than maxRecentAge, even a lower version replaces it, because versions may restart when a cluster is replaced.
 func (l *lastCommit) observe(v kv.Version) {
 	now := time.Now()
 	l.mu.Lock()
@@ -58,8 +58,8 @@ func (s *DB) ReadStale(ctx context.Context, fn func(kv.Reader) error) (stale boo
 	return stale, nil
 }
 
-// TransactRecent is like Transact but starts like RunRecent. If ctx comes from [WithFollowUp], it records its commit
-// there.
+// TransactRecent is like Transact but, like RunRecent, may start from the version of this process's latest commit. If
+// ctx comes from [WithFollowUp], TransactRecent stores the version of its own commit in ctx.
 func (s *DB) TransactRecent(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) error {
 	committed, err := s.run(ctx, s.last.recent(), s.fence(ctx, fn))
 	followUpVersion(ctx).Store(uint64(committed))
@@ -71,8 +71,8 @@ func (s *DB) TransactRecent(ctx context.Context, fn func(kv.Tx, kv.Attempt) erro
 
 type followUpKey struct{}
 
-// WithFollowUp returns a context for one sequence of steps, in which [DB.ReadFollowUp] continues from the preceding
-// [DB.TransactRecent].
+// WithFollowUp returns a context in which [DB.TransactRecent] stores its commit version, so that the next
+// [DB.ReadFollowUp] can read at that version. Use the context for one sequence of calls.
 func WithFollowUp(ctx context.Context) context.Context {
 	return context.WithValue(ctx, followUpKey{}, new(atomic.Uint64))
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// Limits on a scan page. Each page is one transaction, and its row count adapts to the size of the previous page so
-// that it stays well below one second and one megabyte.
+// Limits on a scan page. Each page is one transaction. Its row count is derived from the size of the previous page, so
+// that the transaction stays well below one second and one megabyte.
 const (
 	scanFirstRows = 64
 	scanMaxRows   = 4096
@@ -70,9 +70,10 @@ func copyRows(arena []byte, page, rows []kv.KeyValue) ([]byte, []kv.KeyValue) {
 	return arena, page
 }
 
-// Ranges issues one small range read per key, all within one table, such as the payments of several orders. It first
-// probes the span of all ranges and waits for the result, so an unused table costs one read. Unless r is a snapshot,
-// the probe conflicts with any write before the first row it finds.
+// Ranges issues one small range read per key, such as a read of the payments of each of several orders. All ranges
+// must be in one table. Ranges first reads one row from the span that covers all ranges, and waits for the result. If
+// the span is empty, as in an unused table, no further reads are needed. Unless r is a snapshot, that first read
+// conflicts with any write between the start of the span and the row it finds.
 func Ranges[K any](r kv.Reader, keys []K, opt kv.RangeOptions, rangeOf func(K) kv.Range) []kv.Rows {
 	n := len(keys)
 	ranges, out := make([]kv.Range, n), make([]kv.Rows, n)
@@ -105,9 +106,10 @@ const (
 	skipRounds    = 8
 )
 
-// SkipScan calls visit with the first key of each group of adjacent keys in some ranges, such as the rows of each
-// tenant. visit returns the end of the key's group, or nil to stop. Small groups share a read, and a large group costs
-// one read whatever its size. The scan may take several transactions, but visits each group once.
+// SkipScan calls visit with the first key of each group of adjacent keys in the given ranges; a group might be the
+// rows of one tenant. visit returns the key at which the group ends, or nil to stop the scan. One read can cover
+// several small groups, and a large group costs one read whatever its size. The scan may take several transactions,
+// but visits each group once.
 func (s *DB) SkipScan(ctx context.Context, visit func(key []byte) (end []byte, err error), ranges ...kv.Range) error {
 	ranges, limit := slices.Clone(ranges), skipFirstRows
 	step := func(r kv.Reader) error {

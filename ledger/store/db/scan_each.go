@@ -8,8 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// ScanEach reads the first scanEachRows rows of scanEachRanges ranges in one transaction. With values of up to 64 KiB,
-// that is at most 16 MiB.
+// Limits on one transaction of ScanEach, which reads the first scanEachRows rows of scanEachRanges ranges. With values
+// of up to 64 KiB, that is at most 16 MiB.
 const (
 	scanEachRanges = 32
 	scanEachRows   = 8
@@ -18,8 +18,8 @@ const (
 // Scanner passes the rows of a range to visit, page by page, as [DB.Scan] does.
 type Scanner func(visit func(rows []kv.KeyValue) error) error
 
-// ScanEach calls each for every range in order, with a Scanner for that range. Short ranges share a transaction.
-func (s *DB) ScanEach(ctx context.Context, ranges []kv.Range, each func(i int, scan Scanner) error) error {
+// ScanEach calls fn for every range in order, with a Scanner for that range. Short ranges share a transaction.
+func (s *DB) ScanEach(ctx context.Context, ranges []kv.Range, fn func(i int, scan Scanner) error) error {
 	type firstPage struct {
 		rows []kv.KeyValue
 		more bool
@@ -37,7 +37,7 @@ func (s *DB) ScanEach(ctx context.Context, ranges []kv.Range, each func(i int, s
 			return err
 		}
 		for _, p := range pages {
-			err := each(i, func(visit func([]kv.KeyValue) error) error {
+			err := fn(i, func(visit func([]kv.KeyValue) error) error {
 				if len(p.rows) == 0 {
 					return nil
 				}

@@ -53,15 +53,15 @@ func (s *DB) Read(ctx context.Context, fn func(kv.Reader) error) error {
 	return nil
 }
 
-// RequireRow waits for a row that must exist and reports corruption if it is absent. what describes the row in the
-// error.
-func RequireRow(v kv.Value, what string) ([]byte, error) {
+// RequireRow waits for a row that must exist and reports corruption if it is absent. The error refers to the row by
+// the given description.
+func RequireRow(v kv.Value, description string) ([]byte, error) {
 	raw, ok, err := v.Wait()
 	if err != nil {
 		return nil, err
 	}
 	if !ok {
-		return nil, schema.Corrupt(what, errors.New("row is missing"))
+		return nil, schema.Corrupt(description, errors.New("row is missing"))
 	}
 	return raw, nil
 }
@@ -72,11 +72,11 @@ func (s *DB) Run(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) error {
 	return err
 }
 
-// run runs a transaction that may start from the version recent, and records its commit. It returns the commit
-// version, or 0 if the last attempt committed nothing.
-func (s *DB) run(ctx context.Context, recent kv.Version, fn func(kv.Tx, kv.Attempt) error) (kv.Version, error) {
+// run runs a transaction and records its commit in s.last. If recentVersion is not 0, the transaction may use it as
+// its read version. run returns the commit version, or 0 if the last attempt committed nothing.
+func (s *DB) run(ctx context.Context, recentVersion kv.Version, fn func(kv.Tx, kv.Attempt) error) (kv.Version, error) {
 	opt := s.Tx
-	opt.Recent = recent
+	opt.Recent = recentVersion
 	stamp, err := kv.Transact(ctx, s.KV, opt, fn)
 	s.last.observe(stamp.Version())
 	return stamp.Version(), err

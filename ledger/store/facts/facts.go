@@ -130,8 +130,7 @@ func (s *Store) putFact(tx kv.Tx, old, next *fact.Row) error {
 	return s.cases.Change(tx, s.db.Now(), before, next.Cases(), cmp.Or(next.Resolution, "the fact was later applied"))
 }
 
-// putFacts replaces each fact of old with the fact at the same index of next. It prefetches their cases in one round
-// trip.
+// putFacts replaces each fact old[i] with next[i]. It prefetches the facts' cases in one round trip.
 func (s *Store) putFacts(tx kv.Tx, old, next []fact.Row) error {
 	var before, after []casefile.Case
 	for i := range old {
@@ -148,17 +147,17 @@ func (s *Store) putFacts(tx kv.Tx, old, next []fact.Row) error {
 	return nil
 }
 
-// DeleteFact deletes a settled fact of an archived order. If the fact is submitted again, it is treated as new and
-// rejected.
+// DeleteFact deletes a settled fact of an archived order. If the fact is submitted again, it is no longer recognized
+// as a duplicate, but it cannot be applied, because its order is archived.
 func (s *Store) DeleteFact(tx kv.Tx, row *fact.Row) { schema.Facts.Put(s.keys, tx, row, nil) }
 
 // markBatchSize is the number of facts updated per transaction. It keeps the transaction small even with the largest
 // facts.
 const markBatchSize = 32
 
-// MarkFacts stores the verdicts of fact.Plan on the facts of one order. It skips facts that changed after planning,
-// because the writer that changed them runs its own plan. It returns the number of rows that changed or may have
-// changed; zero means that the facts were up to date.
+// MarkFacts stores the verdicts that fact.Plan returned for the facts of one order. It skips a fact that changed after
+// planning, because the writer that changed the fact plans it again. It returns the number of rows that changed or may
+// have changed; zero means that the facts were up to date.
 func (s *Store) MarkFacts(ctx context.Context, order string, verdicts []fact.Verdict, schedule fact.Schedule) (changed int, err error) {
 	for batch := range slices.Chunk(verdicts, markBatchSize) {
 		n, err := s.markFacts(ctx, order, batch, schedule)
@@ -233,12 +232,13 @@ func (s *Store) SubmitInternal(tx kv.Tx, now time.Time, f fact.Fact) error {
 	return s.putFact(tx, nil, &row)
 }
 
-// RepairFactDueTimes makes facts due immediately if their due time is later than until, as after a clock error.
-func (s *Store) RepairFactDueTimes(ctx context.Context, until time.Time) error {
+// RepairFactDueTimes makes every fact whose due time is later than latest due immediately. Such due times are left
+// behind by a clock that ran ahead.
+func (s *Store) RepairFactDueTimes(ctx context.Context, latest time.Time) error {
 	return s.db.Scan(ctx, s.keys.LaneOf(schema.LaneFact).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
 			order, id, due, err := s.keys.ReadFactDue(row.Key)
-			if err != nil || !due.After(until) {
+			if err != nil || !due.After(latest) {
 				continue
 			}
 			if err := s.makeDue(ctx, order, id); err != nil {

@@ -10,7 +10,8 @@ import (
 )
 
 // MarkOrder reads an order, runs fact.Plan and stores the new states of its facts in one transaction (two round
-// trips). It is the usual last step after an order's commands have run; rejected holds their rejections.
+// trips). It is the usual last step after an order's commands have run. The map rejected holds the rejections of those
+// commands.
 //
 // If the order is then settled, MarkOrder returns its final view. It returns nil if more work remains, such as
 // further commands; the caller must then continue with OrderFacts and MarkFacts.
@@ -19,7 +20,7 @@ func (s *Store) MarkOrder(ctx context.Context, tenant, order string, rejected ma
 		settled = nil
 		v, err := s.orderFactsIn(tx, tenant, order)
 		if err != nil || slices.ContainsFunc(v.Reservations, func(r ledger.Reservation) bool { return r.Archive != 0 }) {
-			return err // archived rows cannot be read in a transaction
+			return err // archived reservations are in files, which a transaction cannot read
 		}
 		v.Refused = rejected
 		updated, ok := planUpdates(v, schedule)

@@ -10,8 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// ReopenPaymentFacts moves an order's payment facts from EXCEPTION back to PENDING, due at now, so that the fact
-// scanner retries them. Call it after the cause of the exceptions is resolved.
+// ReopenPaymentFacts moves an order's payment facts from EXCEPTION back to PENDING and makes them due immediately, so
+// that the fact scanner retries them. Call it after the cause of the exceptions is resolved.
 func (s *Store) ReopenPaymentFacts(tx kv.Tx, now time.Time, tenant, order string) error {
 	rows, err := schema.Facts.DecodeAll(s.keys, s.factRows(tx, tenant, order))
 	if err != nil {

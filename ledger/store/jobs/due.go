@@ -31,17 +31,18 @@ const (
 	LaneOrders Lane = schema.LaneOrder
 )
 
-// resumePoint records where a DueOwners call stopped: it found no due work between the owners after and last.
-type resumePoint struct{ after, last work.Place }
+// resumePoint records where a DueOwners call stopped without finding due work. cursor is the argument of that call,
+// and last is the last owner that it examined.
+type resumePoint struct{ cursor, last work.Place }
 
 // DueOwners returns up to limit queues (or tenants, in lanes without queues) that have due work in a lane. It starts
-// at the owner following after, wraps around, and examines one row each of at most 4*limit owners. If none is due,
-// the next call with the same after resumes where this one stopped. In a standby store, payments and sagas are never
-// due.
-func (s *Jobs) DueOwners(ctx context.Context, l Lane, after work.Place, limit int) ([]Owner, error) {
-	now, start, scanned := s.db.Now(), after, 0
+// at the owner that follows cursor and wraps around at the end of the lane. It examines at most 4*limit owners,
+// reading one row for each. If none of them has due work, the next call with the same cursor resumes where this call
+// stopped. In a standby store, payments and sagas are never due.
+func (s *Jobs) DueOwners(ctx context.Context, l Lane, cursor work.Place, limit int) ([]Owner, error) {
+	now, start, scanned := s.db.Now(), cursor, 0
 	if r, ok := s.resume.LoadAndDelete(l); ok {
-		if r, _ := r.(resumePoint); r.after == after {
+		if r, _ := r.(resumePoint); r.cursor == cursor {
 			start = r.last
 		}
 	}
@@ -57,7 +58,7 @@ func (s *Jobs) DueOwners(ctx context.Context, l Lane, after work.Place, limit in
 			out = append(out, Owner{Place: p, Due: due})
 		}
 		if scanned++; scanned >= 4*limit && len(out) == 0 {
-			s.resume.Store(l, resumePoint{after, p})
+			s.resume.Store(l, resumePoint{cursor, p})
 		}
 		if len(out) >= limit || scanned >= 4*limit {
 			return nil, nil

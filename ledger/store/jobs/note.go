@@ -40,7 +40,7 @@ func (s *Jobs) Notes(ctx context.Context, tenant string, n int) (notes []ledger.
 	return notes, err
 }
 
-// Told dequeues notes that have been appended to their ledgers.
+// Told removes notes from the queue. Call it once they have been appended to their ledgers.
 func (s *Jobs) Told(ctx context.Context, notes []ledger.Noted) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		for i := range notes {

@@ -6,8 +6,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// CodeUses returns how many reservations hold or have spent a coupon code, not counting those refunded in full. It
-// takes one read for a unique code or gift card, and two rounds of reads for a shared code.
+// CodeUses returns how many reservations hold or have spent a coupon code, not counting reservations that were
+// refunded in full. It takes one read for a unique code or gift card, and two rounds of reads for a shared code.
 func (s *Limits) CodeUses(r kv.Reader, tenant, id string, shared bool) (int64, error) {
 	u := ledger.CodeUse(id, shared)
 	if shared {

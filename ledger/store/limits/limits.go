@@ -28,11 +28,11 @@ func New(d *db.DB, a *approvals.Approvals) *Limits {
 	return &Limits{db: d, keys: &d.Keys, approvals: a}
 }
 
-// changeRequest returns the approval request for changing a limit from old to next. old is nil for a creation, and
-// next is nil for a deletion.
+// changeRequest returns the approval request for changing a limit. old and next are the limit before and after the
+// change. old is nil for a creation, and next is nil for a deletion.
 func changeRequest(tenant, name string, by ledger.Caller, old, next *ledger.Limit) *approval.Request {
 	version, change := uint64(0), []byte(nil)
-	if old != nil { // grows even if the limit is deleted and recreated
+	if old != nil { // include the creation time, so that a recreated limit does not start again at the same version
 		version = uint64(old.Created.UnixMilli()) + old.Version //nolint:gosec // after 1970
 	}
 	if next != nil {
@@ -60,8 +60,8 @@ func Find(v kv.Value, tenant, name string) (*ledger.Limit, error) {
 	return schema.DecodeLimit(tenant, name, raw)
 }
 
-// Create creates a limit on behalf of by. If an identical limit exists, Create returns it with replayed set. Creating
-// or changing a limit may require approval.
+// Create creates a limit on behalf of the given caller. If an identical limit exists, Create returns it and reports
+// replayed as true. Creating or changing a limit may require approval.
 func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) (created *ledger.Limit, replayed bool, err error) {
 	if r := ledger.CheckTenant("tenant", l.Tenant); r != nil {
 		return nil, false, r
@@ -89,7 +89,9 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 		if err != nil {
 			return nil, nil, err
 		}
-		next := *l // Created must follow that of any deleted limit with this name, so that old counters are not inherited
+		next := *l
+		// Counters are keyed by the limit's creation time. Make that time later than the creation time of any deleted
+		// limit with this name, so that the new limit does not inherit the old counters.
 		next.Created, next.Version = ledger.Later(s.db.Now(), time.UnixMilli(schema.DecodeCount(lastDeleted)+1)), 1
 		if created, replayed = &next, ok && (!wrote || !a.MayHaveCommitted); !ok {
 			if r := checkPortableZone(l.Zone); r != nil {
@@ -297,8 +299,8 @@ type Usage struct {
 	Start, End time.Time
 }
 
-// Usage returns the usage of the subject identified by attributes, in the period that contains at. A zero time means
-// now.
+// Usage returns the usage of the subject identified by attributes, in the period that contains the given time. A zero
+// time means now.
 func (s *Limits) Usage(ctx context.Context, tenant, name string, attributes []ledger.Attribute, at time.Time) (*Usage, error) {
 	if r := ledger.CheckAttributes(attributes); r != nil {
 		return nil, r
@@ -325,21 +327,21 @@ func (s *Limits) Usage(ctx context.Context, tenant, name string, attributes []le
 	return u, err
 }
 
-// UsageIn returns the usage for the subject and period of use.
+// UsageIn returns the usage of limit l by the subject that attributes identify, in the period that use.Window names.
 func (s *Limits) UsageIn(r kv.Reader, l *ledger.Limit, use *ledger.Use, attributes []ledger.Attribute) (u *Usage, err error) {
-	version := use.Subject(attributes)
-	u = &Usage{Limit: l, Max: l.MaxOf(version)}
+	subject := use.Subject(attributes)
+	u = &Usage{Limit: l, Max: l.MaxOf(subject)}
 	u.Start, u.End = l.Window(use.Window)
 	if use.Of == 0 {
 		u.Taken, err = s.globalUsage(r, l.Tenant, use)
 		return u, err
 	}
-	raw, _, err := r.Get(s.keys.Count(l.Tenant, use, version)).Wait()
+	raw, _, err := r.Get(s.keys.Count(l.Tenant, use, subject)).Wait()
 	u.Taken = schema.DecodeCount(raw)
 	return u, err
 }
 
-// GlobalUsageAt returns the usage of a global limit in the period that contains at.
+// GlobalUsageAt returns the usage of a global limit in the period that contains the given time.
 func (s *Limits) GlobalUsageAt(r kv.Reader, l *ledger.Limit, at time.Time) (int64, error) {
 	start, _ := l.Window(at)
 	return s.globalUsage(r, l.Tenant, &ledger.Use{Limit: l.Name, Created: l.Created, Window: start, Money: l.Currency != ""})

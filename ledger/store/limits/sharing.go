@@ -14,9 +14,9 @@ import (
 type Sharing interface {
 	// SharedBudget returns a shared budget that lists the limit, or the zero id.
 	SharedBudget(ctx context.Context, tenant, limit string) (ledger.BudgetID, error)
-	// Whole replaces the local limit l, in place, with the combined limit of all regions. The returned split function
-	// records a change to the combined limit for the other regions and returns the limit to store locally. If split is
-	// nil, l is unchanged and changes stay local.
+	// Whole replaces the local limit l, in place, with the combined limit of all regions. The caller passes the
+	// changed limit to the returned function split, which records the change for the other regions and returns the
+	// limit to store locally. If split is nil, l is unchanged and changes stay local.
 	Whole(tx kv.Tx, budget ledger.BudgetID, l *ledger.Limit) (split func(next ledger.Limit) *ledger.Limit, err error)
 }
 
@@ -30,7 +30,8 @@ func (s *Limits) sharedBudget(ctx context.Context, tenant, name string) (ledger.
 	return s.sharing.SharedBudget(ctx, tenant, name)
 }
 
-// combineRegions is like Sharing.Whole but also accepts unshared limits, and never returns a nil split.
+// combineRegions is like Sharing.Whole, but it also accepts a limit that is not shared (a zero budget ID), and the
+// function that it returns is never nil.
 func (s *Limits) combineRegions(tx kv.Tx, shared ledger.BudgetID, l *ledger.Limit) (split func(ledger.Limit) *ledger.Limit, err error) {
 	if !shared.IsZero() {
 		split, err = s.sharing.Whole(tx, shared, l)
@@ -44,8 +45,8 @@ func (s *Limits) combineRegions(tx kv.Tx, shared ledger.BudgetID, l *ledger.Limi
 // errFound ends a scan early.
 var errFound = errors.New("found")
 
-// ListedBy scans the tenant's budgets and wallets and returns the first that lists the limit, is not closed and
-// satisfies matches. It returns nil if there is none.
+// ListedBy scans the tenant's budgets and wallets and returns the first one that lists the limit, is not closed, and
+// for which the function matches returns true. It returns nil if there is none.
 func (s *Limits) ListedBy(ctx context.Context, tenant, name string, matches func(*ledger.Budget) bool) (found *ledger.Budget, err error) {
 	err = s.db.Scan(ctx, s.keys.Table(schema.TableBudget).Str(tenant).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {

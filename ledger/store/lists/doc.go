@@ -7,11 +7,11 @@
 // reservations and omit those that no longer match. If the index is missing or was dropped, Follow backfills it from
 // the blocks, and results are incomplete until then.
 //
-// Each attempt has one row, under its current state. An attempt that is created and settled between two Follow calls is
-// written once; otherwise the rows of its earlier states are deleted.
+// Each attempt has one row, under its current state. When the state changes, Follow writes a new row and deletes the
+// rows of earlier states. An attempt that is created and settled between two Follow calls is written only once.
 //
-// Follow normally reads the state from the reservation. For a new attempt, the opening entry and the attributes in the
-// block's outbox pointer are sufficient, so a sale is indexed without reading its reservations. The pointer does not
-// describe the attempts if a clock step gave the block a later time, if their attributes exceed
-// schema.MaxPointerBytes, or if they have attributes and the store has format 2.
+// Follow normally reads an attempt's state from its reservation. For a new attempt, it can usually skip that read,
+// because the opening entry and the block's outbox pointer together describe the attempt. Follow must still read the
+// reservation in three cases: a clock step gave the block a later time than the attempt, the attributes in the block
+// exceed schema.MaxPointerBytes, or the block has attributes and the store has format 2.
 package lists

@@ -15,8 +15,9 @@ import (
 )
 
 const (
-	// pageEntries is the maximum number of entries indexed per transaction, unless a single block has more. It stays
-	// below the 485 entries that fill a transaction at maximum field sizes, and bounds the delay to concurrent commits.
+	// pageEntries is the maximum number of entries indexed per transaction, unless a single block has more. With
+	// fields of the maximum size, 485 entries would fill a transaction. The limit also bounds how long other commits
+	// wait for this one.
 	pageEntries = 400
 	// maxPagesPerCall is the maximum number of transactions per partition in one Follow call.
 	maxPagesPerCall = 16
@@ -43,8 +44,8 @@ func New(d *db.DB, v *views.Views, o *outbox.Outbox, c *calls.Calls) *Lists {
 // errCursorMoved means that another process advanced the index concurrently.
 var errCursorMoved = errors.New("another process advanced the index")
 
-// Follow indexes a batch of new entries. It returns their number and whether more are waiting. Of several concurrent
-// calls, only one makes progress.
+// Follow indexes a batch of new entries. It returns the number indexed and whether more are waiting. If several calls
+// run concurrently, only one makes progress.
 func (x *Lists) Follow(ctx context.Context) (entries int, more bool, err error) {
 	b, err := x.backlog(ctx)
 	if err != nil {
@@ -139,7 +140,7 @@ func (x *Lists) initIndex(ctx context.Context) error {
 	})
 }
 
-// followPartition indexes up to maxPagesPerCall pages after at.
+// followPartition indexes up to maxPagesPerCall pages of a partition, starting from the given position.
 func (x *Lists) followPartition(ctx context.Context, at event.Position) (entries int, more bool, err error) {
 	for range maxPagesPerCall {
 		page, err := x.outbox.ReadBlocks(ctx, at, db.BatchSize(ctx, pageEntries))
@@ -180,7 +181,8 @@ func (x *Lists) advance(ctx context.Context, from event.Position, page *outbox.B
 	return entries, err
 }
 
-// backfill indexes up to limit of the blocks that predate the index, or fewer if their rows exceed a transaction.
+// backfill indexes up to limit of the blocks that predate the index, or fewer if their index rows do not fit in one
+// transaction.
 func (x *Lists) backfill(ctx context.Context, limit int) (entries int, more bool, err error) {
 	err = x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		from, ok, err := tx.Get(x.keys.IndexBackfill()).Wait()
@@ -203,8 +205,8 @@ func (x *Lists) backfill(ctx context.Context, limit int) (entries int, more bool
 		} else {
 			tx.Clear(x.keys.IndexBackfill())
 		}
-		// The blocks' outbox pointers are unknown here, so every reservation is read. A concurrent change to one
-		// causes a retry.
+		// The blocks' outbox pointers are unknown here, so every reservation is read. A concurrent change to one of
+		// the reservations makes the transaction retry.
 		entries, err = x.indexBlocks(tx, tx, blocks, make([][]byte, len(blocks)))
 		return err
 	})
@@ -217,7 +219,8 @@ func (x *Lists) backfill(ctx context.Context, limit int) (entries int, more bool
 	return entries, more, nil
 }
 
-// Reindex indexes one block. Without an index it does nothing, because a new index is backfilled.
+// Reindex indexes one block. If there is no index, it does nothing, because the backfill of a new index covers every
+// block.
 func (x *Lists) Reindex(ctx context.Context, b *ledger.Block) error {
 	return x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		_, exists, err := tx.Get(x.keys.IndexCursor(0)).Wait()

@@ -57,7 +57,7 @@ func (x *Lists) List(ctx context.Context, q Query, p db.Page) (page Page, err er
 		return page, r
 	}
 	list := fmt.Sprintf("orders/%s/%s/%q/%d/%t", q.Budget.Tenant, q.Budget, q.Attributes, q.State, q.NewestFirst)
-	all := x.keys.InState(q.Budget, ledger.StateNone) // prefix of page token keys, for every state
+	all := x.keys.InState(q.Budget, ledger.StateNone) // the key in a page token has this prefix, whatever state is listed
 	last, size, err := x.db.ParsePage(p, list, all.All())
 	if err != nil {
 		return page, err

@@ -12,12 +12,12 @@ import (
 type entryGroup struct {
 	key     ledger.OrderKey
 	entries []*ledger.Entry
-	// plainBlock is the group's block if the group's only entry opens an attempt that the block's outbox pointer
-	// describes (see the package comment). The reservation then need not be read, and attributes are those of the
-	// attempt.
-	plainBlock *ledger.Block
-	attributes []ledger.Attribute
-	stored     kv.Value
+	// describedBlock is set if the reservation need not be read: the group's only entry opens an attempt, and the block's
+	// outbox pointer describes that attempt (see the package comment). describedBlock is then the entry's block, and
+	// attributes holds the attempt's attributes.
+	describedBlock *ledger.Block
+	attributes     []ledger.Attribute
+	stored         kv.Value
 }
 
 // groupEntries groups the entries of blocks by reservation. pointers[i] is the outbox pointer to blocks[i], or nil if
@@ -26,7 +26,7 @@ func groupEntries(blocks []*ledger.Block, pointers [][]byte, entries int) []entr
 	all, backing := make([]entryGroup, 0, entries), make([]*ledger.Entry, 0, entries) // never reallocated, so pointers stay valid
 	byKey := make(map[ledger.OrderKey]*entryGroup, entries)
 	for n, b := range blocks {
-		listed, _ := schema.DecodePointerAttributes(pointers[n]) // without them, the reservations are read
+		listed, _ := schema.DecodePointerAttributes(pointers[n]) // if this fails, the reservations are read instead
 		described := len(listed) > 0 || schema.IsPlainPointer(pointers[n])
 		for i := range b.Entries {
 			en := &b.Entries[i]
@@ -39,13 +39,13 @@ func groupEntries(blocks []*ledger.Block, pointers [][]byte, entries int) []entr
 			}
 			key := ledger.OrderKey{Tenant: b.Bucket.Budget.Tenant, Order: en.Order, Benefit: en.Benefit}
 			if group := byKey[key]; group != nil {
-				group.entries, group.plainBlock = append(group.entries, en), nil
+				group.entries, group.describedBlock = append(group.entries, en), nil
 				continue
 			}
 			backing = append(backing, en)
 			group := entryGroup{key: key, entries: slices.Clip(backing[len(backing)-1:])}
 			if described && en.Type.Opens() {
-				group.plainBlock, group.attributes = b, attributes
+				group.describedBlock, group.attributes = b, attributes
 			}
 			all = append(all, group)
 			byKey[key] = &all[len(all)-1]
@@ -61,14 +61,14 @@ func (x *Lists) indexBlocks(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, point
 	}
 	all := groupEntries(blocks, pointers, entries)
 	for i := range all {
-		if group := &all[i]; group.plainBlock == nil {
+		if group := &all[i]; group.describedBlock == nil {
 			group.stored = r.Get(x.keys.Reservation(group.key))
 		}
 	}
 	var res ledger.Reservation // reused across rows to save allocations
 	names := schema.Names{}
 	for _, group := range all {
-		if group.plainBlock != nil {
+		if group.describedBlock != nil {
 			x.put(tx, &ledger.Reservation{Key: group.key, Attempts: []ledger.Attempt{group.openedAttempt()}}, group.entries)
 			continue
 		}
@@ -85,7 +85,7 @@ func (x *Lists) indexBlocks(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, point
 
 // openedAttempt derives the indexed fields of the attempt that the group's only entry opens.
 func (g *entryGroup) openedAttempt() ledger.Attempt {
-	b, en := g.plainBlock, g.entries[0]
+	b, en := g.describedBlock, g.entries[0]
 	a := ledger.Attempt{Number: en.Attempt, State: ledger.StateReserved, Created: b.Time, Leg: ledger.Leg{Bucket: b.Bucket}, Attributes: g.attributes}
 	if en.Type == ledger.EntryCharge {
 		a.State = ledger.StateCommitted
@@ -109,7 +109,8 @@ func (x *Lists) put(tx kv.Tx, res *ledger.Reservation, entries []*ledger.Entry) 
 	}
 }
 
-// putState indexes an attempt under its current state and, unless it is new, deletes the rows of its earlier states.
+// putState indexes an attempt under its current state. For a new attempt, it also indexes the attributes. For any
+// other attempt, it deletes the rows of earlier states.
 func (x *Lists) putState(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, isNew bool) {
 	budget := a.Leg.Bucket.Budget
 	tx.Set(x.keys.InState(budget, a.State).Attempt(key, a), nil)
@@ -133,8 +134,8 @@ func (x *Lists) putState(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, isNew
 	}
 }
 
-// putIDs indexes a reservation by the payment, refund or operation ID of an entry's command, and by its correlation ID
-// unless the attempt's first entry has the same one.
+// putIDs indexes a reservation by the payment, refund or operation ID of an entry's command, and by the entry's
+// correlation ID. It skips a correlation ID that was already indexed with the attempt's first entry.
 func (x *Lists) putIDs(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, en *ledger.Entry) {
 	put := func(id string) {
 		if id != "" {

@@ -14,11 +14,12 @@ import (
 // reservationsPerTx is the number of reservations that AddAttributes reads in one transaction.
 const reservationsPerTx = 1024
 
-// AddAttributes replaces each event whose attempt has attributes with a copy that carries them.
+// AddAttributes adds order attributes to events. Each event whose attempt has attributes is replaced, in the slice, by
+// a copy that includes them.
 //
-// Attributes may be personal data, so blocks do not store them and they are read from the reservations. An order is
-// archived only after its events, so its row is still in the store. An unreadable row adds nothing; the audit reports
-// it.
+// Attributes may be personal data, so blocks do not store them, and AddAttributes reads them from the reservations. An
+// order is archived only after its events have been delivered, so its row is still in the store. If a row is
+// unreadable, its events get no attributes; the audit reports the row.
 func (s *Outbox) AddAttributes(ctx context.Context, events []*event.Event) error {
 	for batch := range slices.Chunk(events, reservationsPerTx) {
 		var orders []*event.Order

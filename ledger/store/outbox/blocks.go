@@ -26,8 +26,8 @@ type BlockPage struct {
 	More bool
 }
 
-// pageBlocks is the maximum number of blocks per page. Under load a few blocks fill a page, so reading more pointers
-// would be wasted.
+// pageBlocks is the maximum number of blocks per page. Under load, a few blocks reach a page's limit on entries, so a
+// higher value would only read pointers that are not used.
 const pageBlocks = 8 * BlockReadAhead
 
 // ReadBlocks returns the blocks of all tenants after a cursor in its partition, with at most limit entries in total
@@ -67,8 +67,8 @@ func (s *Outbox) blocksAt(r kv.Reader, pointers []pointer, limit int) (blocks []
 	var rows []kv.Value
 	for i, entries := 0, 0; i < len(pointers) && entries < limit; i++ {
 		if i == len(rows) {
-			// Use the average size of the blocks read so far to estimate how many more fit. Read at least as many
-			// again, so that a low estimate cannot cause many round trips.
+			// Use the average size of the blocks read so far to estimate how many more fit. At least double the number
+			// of blocks read, so that a low estimate cannot cause many round trips.
 			ahead := max(i, 1+min(BlockReadAhead*i, (limit-entries)*i/max(1, entries)))
 			for _, p := range pointers[i:min(len(pointers), i+ahead)] {
 				rows = append(rows, r.Get(s.keys.Block(p.bucket, p.first)))

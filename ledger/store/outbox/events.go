@@ -17,8 +17,8 @@ import (
 const (
 	// MaxEventBlocks is the maximum number of blocks read for one page of events.
 	MaxEventBlocks = 64
-	// BlockReadAhead is the number of blocks read concurrently, unless they are small. A page ends after such a read if
-	// it has at least TargetPageEvents events.
+	// BlockReadAhead is the number of blocks that ReadEvents reads concurrently; it reads more if the blocks are
+	// small. After each such group of blocks, the page ends if it has at least TargetPageEvents events.
 	BlockReadAhead   = 8
 	TargetPageEvents = 1024
 	// maxIncarnations limits the incarnations that one read traverses.
@@ -50,8 +50,9 @@ func (s *Outbox) Now() time.Time { return s.db.Now() }
 type EventPage struct {
 	// Events holds the events that match the filter.
 	Events []*event.Event
-	// Next is the cursor after everything scanned, including filtered-out events. If there was nothing to scan, it is
-	// the starting cursor, or the trim point when reading from the start.
+	// Next is the cursor after all events that were scanned, including events that the filter excluded. If there was
+	// nothing to scan, Next is the starting cursor or, for a read from the start, the position up to which events have
+	// been trimmed.
 	Next event.Position
 	// More reports whether events after Next are already available.
 	More bool
@@ -91,8 +92,9 @@ func badCursor(p event.Position, msg string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.BadCursor, Field: "cursor", Value: p.String(), Message: msg}
 }
 
-// checkCursor rejects a cursor that this store cannot have issued or that is before the trim point. It returns the
-// store's incarnation and the position to read from, which for the start cursor is the trim point.
+// checkCursor rejects a cursor that this store cannot have issued or that is before the trim point (the position up to
+// which events have been deleted). It returns the store's incarnation and the position to read from. That position is
+// p, or the trim point if p is the result of StartOfEvents.
 func (s *Outbox) checkCursor(tx kv.Tx, r kv.Reader, p event.Position) (current uint64, from event.Position, err error) {
 	mark := r.Get(s.keys.Trimmed(p.Partition))
 	if current, err = s.db.Incarnation(r); err != nil {
@@ -141,8 +143,9 @@ type pointer struct {
 	value  []byte // valid until the transaction ends
 }
 
-// pointersAfter reads the next pointers of one incarnation and advances the page's cursor past them. It moves on from
-// an exhausted older incarnation, which cannot gain pointers because every commit reads the current one.
+// pointersAfter reads up to limit pointers that follow the page's cursor, all from one incarnation, and advances the
+// cursor past them. current is the store's incarnation. If the cursor is at the end of an older incarnation,
+// pointersAfter moves on to the next one. That is safe because commits add pointers only to the current incarnation.
 func (s *Outbox) pointersAfter(r kv.Reader, page *EventPage, current uint64, limit int) ([]pointer, error) {
 	for range maxIncarnations {
 		from := s.keys.PointersFrom(page.Next)
@@ -180,7 +183,8 @@ func (s *Outbox) pointersAfter(r kv.Reader, page *EventPage, current uint64, lim
 	return nil, nil
 }
 
-// nextIncarnation returns the first incarnation >= from in which the partition has pointers.
+// nextIncarnation returns the lowest incarnation in which the partition has pointers, starting the search at the
+// incarnation numbered from.
 func (s *Outbox) nextIncarnation(r kv.Reader, from, partition uint64) (inc uint64, ok bool, err error) {
 	all := s.keys.Table(schema.TableOutbox).All()
 	for range maxIncarnations {
@@ -216,8 +220,8 @@ func (s *Outbox) decodePointerRow(row kv.KeyValue) (p pointer, err error) {
 	return p, nil
 }
 
-// appendEvents reads the blocks that may match f, in batches, and appends their events to page. It stops early after
-// TargetPageEvents.
+// appendEvents reads the blocks that may match f, in batches, and appends their events to page. It stops early once
+// the page has TargetPageEvents events.
 func (s *Outbox) appendEvents(r kv.Reader, pointers []pointer, after event.Position, f *event.Filter, page *EventPage) error {
 	for read, entries := 0, 0; len(pointers) > 0; {
 		n := min(len(pointers), max(BlockReadAhead, (TargetPageEvents-len(page.Events))*read/max(1, entries)))

@@ -17,7 +17,8 @@ import (
 const searchProbes = 8
 
 // EventsAt returns the cursor before the first event of a partition written at or after t, subject to clock skew
-// between nodes. It searches over commit versions. Pointers never change, so each step has its own transaction.
+// between nodes. It finds the event by repeatedly narrowing a range of commit versions. Pointers never change, so each
+// step of the search can use its own transaction.
 func (s *Outbox) EventsAt(ctx context.Context, partition uint64, t time.Time) (event.Position, error) {
 	var best event.Position
 	for from := uint64(0); ; {

@@ -60,7 +60,8 @@ func (s *Outbox) ParkedNames(ctx context.Context, id schema.SinkID, partition ui
 	return names, err
 }
 
-// ParkedEvents returns a parked key and its first events, in delivery order and as the sink receives them.
+// ParkedEvents returns a parked key and up to limit of its events, in delivery order and in the form in which the sink
+// receives them.
 func (s *Outbox) ParkedEvents(ctx context.Context, id schema.SinkID, partition uint64, name string, limit int) (k schema.ParkedKey, events []*event.Event, err error) {
 	limit = min(max(limit, 1), MaxParkedPage)
 	var sink *schema.Sink
@@ -181,8 +182,8 @@ func (s *Outbox) ParkedRetries(ctx context.Context, id schema.SinkID, partition 
 	return retries, err
 }
 
-// SkipParked discards the first event of a parked key, or up to MaxParkedPage events if all is true, and records the
-// reason. The remaining events are retried.
+// SkipParked discards the first event of a parked key and records the reason. If the parameter all is true, it
+// discards up to MaxParkedPage events. The remaining events are retried.
 func (s *Outbox) SkipParked(ctx context.Context, id schema.SinkID, partition uint64, name, reason string, all bool) (skipped []event.Position, err error) {
 	limit := 1
 	if all {
@@ -197,7 +198,8 @@ func (s *Outbox) SkipEvent(ctx context.Context, id schema.SinkID, name, reason s
 	return err
 }
 
-// skipParked discards up to limit events of a key. If want is not nil, the first event must be at that position.
+// skipParked discards up to limit events of a key. If the position want is not nil, the first event must be at that
+// position.
 func (s *Outbox) skipParked(
 	ctx context.Context, id schema.SinkID, partition uint64, name, reason string, limit int, want *event.Position,
 ) (skipped []event.Position, err error) {

@@ -30,8 +30,8 @@ var (
 // Park is a request to park an event.
 type Park struct {
 	Event *event.Event
-	// First reports that this event itself failed, with Reason after Tries attempts, so its key becomes parked.
-	// Otherwise the event is appended to a key that is already parked.
+	// First is set if this event's own delivery failed, which parks its key. Reason is then the last error and Tries
+	// is the number of attempts. If First is not set, the event is appended to a key that is already parked.
 	First  bool
 	Reason string
 	Tries  int
@@ -193,7 +193,7 @@ type Released struct {
 	Reason         string
 }
 
-// ReleaseParked removes delivered events from a parked key, and unparks the key once it is empty.
+// ReleaseParked removes delivered events from a parked key, and unparks the key once it has no events left.
 func (s *Outbox) ReleaseParked(ctx context.Context, f Fence, id schema.SinkID, rel Released) error {
 	return s.relayTx(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		if err := s.checkLease(tx, f); err != nil {
@@ -232,7 +232,7 @@ func (s *Outbox) ReleaseParked(ctx context.Context, f Fence, id schema.SinkID, r
 	})
 }
 
-// unpark removes events from a parked key and returns how many existed.
+// unpark removes events from a parked key and returns how many of them were still parked.
 func (s *Outbox) unpark(tx kv.Tx, id schema.SinkID, k *schema.ParkedKey, events []event.Position) (n uint64, err error) {
 	db.Prefetch(tx, s.keys.Cursor(id, k.Partition)) // for putParked
 	for _, at := range events {

@@ -11,10 +11,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Relays own partitions through leases that contain no timestamp. The holder increments a heartbeat counter. A relay
-// that sees the counter unchanged for long enough on its own clock takes over with the next epoch, so clocks are
-// never compared across machines. A mistaken takeover is safe, because every transaction that moves a cursor checks
-// the lease.
+// Relays own partitions through leases that contain no timestamp. The holder increments a heartbeat counter. If
+// another relay sees the counter stay unchanged for long enough, as measured by its own clock, it takes over the lease
+// with the next epoch. Clocks are therefore never compared across machines. A mistaken takeover is safe, because every
+// transaction that moves a cursor checks the lease.
 
 // maxMembers limits the relays that RelayView returns.
 const maxMembers = 256
@@ -81,7 +81,7 @@ type RelayBeat struct {
 	Token, Node string
 	// Keep lists the partitions whose leases to renew.
 	Keep []uint64
-	// Take lists the leases to acquire, provided that they are unchanged.
+	// Take lists the leases to acquire, as the relay last read them. A lease that has changed since is not acquired.
 	Take []schema.RelayLease
 	// Drop lists the partitions to release. Gone, if set, deregisters the relay.
 	Drop []uint64

@@ -15,30 +15,30 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Restore recreates a bucket's missing events, from sequence number from up to the next entry that has an event, and
-// returns the number created. The events are inserted in order. A sink that has already passed their position gets them
-// as parked events, which are retried immediately and before the key's later parked events. Restore is idempotent and
-// safe to call concurrently.
+// Restore recreates a bucket's missing events and returns the number created. It starts at the given sequence number
+// and stops at the next entry that has an event. The events are inserted in order. A sink that has already passed
+// their position gets them as parked events. These are retried immediately, ahead of any later parked events with the
+// same key. Restore is idempotent and safe to call concurrently.
 func (s *Outbox) Restore(ctx context.Context, id ledger.BucketID, from uint64) (events int, err error) {
 	for {
-		before, b, err := s.adjacentBlocks(ctx, id, from)
+		prev, b, err := s.adjacentBlocks(ctx, id, from)
 		if err != nil || b == nil {
 			return events, err
 		}
 		if _, exists, err := s.findPointer(ctx, b); err != nil || exists {
 			return events, err
 		}
-		after, exists, err := s.findPointer(ctx, before)
+		prevPos, exists, err := s.findPointer(ctx, prev)
 		if err == nil && !exists {
-			err = schema.Corrupt("outbox", fmt.Errorf("the preceding block %d of bucket %s has no outbox pointer either", before.First, id))
+			err = schema.Corrupt("outbox", fmt.Errorf("the preceding block %d of bucket %s has no outbox pointer either", prev.First, id))
 		}
-		if err == nil && s.indexer != nil { // index first, so that a retry after an interruption here repeats both steps
+		if err == nil && s.indexer != nil { // index before writing the pointer, because a retry skips blocks that have one
 			err = s.indexer.Reindex(ctx, b)
 		}
 		if err != nil {
 			return events, err
 		}
-		created, err := s.restorePointer(ctx, b, after)
+		created, err := s.restorePointer(ctx, b, prevPos)
 		if err != nil {
 			return events, err
 		}
@@ -49,18 +49,18 @@ func (s *Outbox) Restore(ctx context.Context, id ledger.BucketID, from uint64) (
 	}
 }
 
-// adjacentBlocks returns b, the first block that starts at or after from (nil if none), and the block before it. If
-// that block was archived, before is an empty block.
-func (s *Outbox) adjacentBlocks(ctx context.Context, id ledger.BucketID, from uint64) (before, b *ledger.Block, err error) {
+// adjacentBlocks returns the first block b that starts at or after sequence number seq (nil if there is none), and its
+// predecessor prev. If the predecessor was archived, prev is an empty block.
+func (s *Outbox) adjacentBlocks(ctx context.Context, id ledger.BucketID, seq uint64) (prev, b *ledger.Block, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		before, b = &ledger.Block{Bucket: id}, nil
+		prev, b = &ledger.Block{Bucket: id}, nil
 		all := s.keys.Table(schema.TableBlock).Bucket(id).All()
-		earlier := r.Range(kv.Range{Begin: all.Begin, End: s.keys.Block(id, from)}, kv.RangeOptions{Limit: 1, Reverse: true})
-		later := r.Range(kv.Range{Begin: s.keys.Block(id, from), End: all.End}, kv.RangeOptions{Limit: 1})
+		earlier := r.Range(kv.Range{Begin: all.Begin, End: s.keys.Block(id, seq)}, kv.RangeOptions{Limit: 1, Reverse: true})
+		later := r.Range(kv.Range{Begin: s.keys.Block(id, seq), End: all.End}, kv.RangeOptions{Limit: 1})
 		for _, q := range []struct {
 			rows kv.Rows
 			to   **ledger.Block
-		}{{earlier, &before}, {later, &b}} {
+		}{{earlier, &prev}, {later, &b}} {
 			rows, _, err := q.rows.Wait()
 			if err != nil {
 				return err
@@ -74,7 +74,7 @@ func (s *Outbox) adjacentBlocks(ctx context.Context, id ledger.BucketID, from ui
 		}
 		return nil
 	})
-	return before, b, err
+	return prev, b, err
 }
 
 // findPointer searches for b's pointer near the block's time. For a trimmed pointer it returns the partition's trim
@@ -135,14 +135,14 @@ func pointerTo(b *ledger.Block, pointers []pointer) int {
 	return slices.IndexFunc(pointers, func(p pointer) bool { return p.bucket == b.Bucket && p.first == b.First })
 }
 
-// restorePointer writes an outbox pointer to b at the first free position following after. Such a position exists
-// before the next block's pointer, because the lost pointer was there. created is false if another process restored the
-// pointer first.
-func (s *Outbox) restorePointer(ctx context.Context, b *ledger.Block, after event.Position) (created bool, err error) {
+// restorePointer writes an outbox pointer to b at the first free position after prevPos, the position of the previous
+// block's pointer. There must be a free position before the next block's pointer, because the lost pointer occupied
+// one. created is false if another process restored the pointer first.
+func (s *Outbox) restorePointer(ctx context.Context, b *ledger.Block, prevPos event.Position) (created bool, err error) {
 	tenant := b.Bucket.Budget.Tenant
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		page := EventPage{Next: EndOfBlock(after)}
-		pointers, err := s.pointersAfter(tx.Snapshot(), &page, after.Incarnation, TrimPage)
+		page := EventPage{Next: EndOfBlock(prevPos)}
+		pointers, err := s.pointersAfter(tx.Snapshot(), &page, prevPos.Incarnation, TrimPage)
 		if err != nil {
 			return err
 		}
@@ -150,7 +150,7 @@ func (s *Outbox) restorePointer(ctx context.Context, b *ledger.Block, after even
 			created = created && a.MayHaveCommitted // an earlier attempt may have committed
 			return nil
 		}
-		free := nextPosition(after)
+		free := nextPosition(prevPos)
 		for _, p := range pointers {
 			if p.at != free {
 				break

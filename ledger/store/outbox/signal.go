@@ -8,16 +8,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// WaitEvents blocks until the partition's write counter differs from since or limit elapses, and returns the counter
-// to pass next time (initially 0). It may return spuriously. If watch is false or watches are unavailable, limit acts
-// as the polling interval.
-func (s *Outbox) WaitEvents(ctx context.Context, partition, since uint64, limit time.Duration, watch bool) (uint64, error) {
-	return s.waitChange(ctx, s.keys.Signal(partition), since, limit, watch)
+// WaitEvents blocks until the partition's write counter differs from lastSeen or the timeout elapses. It returns the
+// counter's value, which is the lastSeen for the next call; pass 0 at first. It may return spuriously. If watch is
+// false or the engine has no watches, it does not notice a change while it waits, so the timeout acts as the polling
+// interval.
+func (s *Outbox) WaitEvents(ctx context.Context, partition, lastSeen uint64, timeout time.Duration, watch bool) (uint64, error) {
+	return s.waitChange(ctx, s.keys.Signal(partition), lastSeen, timeout, watch)
 }
 
 // WaitSinks is like WaitEvents for changes to sinks and their parked events.
-func (s *Outbox) WaitSinks(ctx context.Context, since uint64, limit time.Duration, watch bool) (uint64, error) {
-	return s.waitChange(ctx, s.keys.SinkChanges(), since, limit, watch)
+func (s *Outbox) WaitSinks(ctx context.Context, lastSeen uint64, timeout time.Duration, watch bool) (uint64, error) {
+	return s.waitChange(ctx, s.keys.SinkChanges(), lastSeen, timeout, watch)
 }
 
 // Quiet reports whether delivery is suspended because the store is a restored copy in standby; see [db.DB.InStandby].
@@ -30,8 +31,9 @@ func (s *Outbox) Quiet(ctx context.Context) (standby bool, err error) {
 	return standby, err
 }
 
-// waitChange sets the watch before reading, so that it misses no change.
-func (s *Outbox) waitChange(ctx context.Context, k schema.Key, since uint64, limit time.Duration, watch bool) (current uint64, err error) {
+// waitChange implements WaitEvents and WaitSinks for the counter at key k. It sets the watch before it reads the
+// counter, so that it misses no change.
+func (s *Outbox) waitChange(ctx context.Context, k schema.Key, lastSeen uint64, timeout time.Duration, watch bool) (current uint64, err error) {
 	wctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var changed <-chan struct{}
@@ -47,10 +49,10 @@ func (s *Outbox) waitChange(ctx context.Context, k schema.Key, since uint64, lim
 			return err
 		})
 	}
-	if err := read(); err != nil || current != since || limit <= 0 {
+	if err := read(); err != nil || current != lastSeen || timeout <= 0 {
 		return current, err
 	}
-	t := time.NewTimer(limit)
+	t := time.NewTimer(timeout)
 	defer t.Stop()
 	select {
 	case <-ctx.Done():

@@ -33,8 +33,8 @@ type From struct {
 	Now bool
 	// Time starts at the events written at that time, subject to clock skew.
 	Time time.Time
-	// Cursors sets the start of individual partitions. The other partitions follow the fields above or, in a rewind
-	// without those, stay unchanged.
+	// Cursors sets the start of individual partitions. The other partitions start as Now and Time specify. In a rewind
+	// that sets only Cursors, the other partitions stay unchanged.
 	Cursors []event.Position
 }
 
@@ -73,10 +73,12 @@ func (s *Outbox) CreateSink(ctx context.Context, in schema.Sink, from From) (out
 		out, replayed = in, false
 		out.State, out.Version, out.Reason = schema.SinkRunning, 1, ""
 		out.Created, out.Changed = s.db.Now(), s.db.Now()
-		changes, _, err := tx.Snapshot().Get(s.keys.SinkChanges()).Wait() // initial Moves: higher than in any earlier cursor, which fences the relays of a deleted sink with this name
+		changes, _, err := tx.Snapshot().Get(s.keys.SinkChanges()).Wait()
 		if err != nil {
 			return err
 		}
+		// The change counter exceeds the Moves of every earlier cursor. Starting Moves at that value keeps a relay
+		// that still serves a deleted sink with this name from advancing the new cursors.
 		err = db.Interleave(tx, schema.Partitions, func(r kv.Reader, p int) error {
 			return s.placeCursor(tx, r, in.SinkID, schema.Cursor{At: start[p], Moves: uint64(schema.DecodeCount(changes))})
 		})
@@ -138,7 +140,7 @@ func (s *Outbox) checkSinkLimits(tx kv.Tx, tenant string) error {
 	return nil
 }
 
-// startOf resolves from to a position in each partition.
+// startOf converts a starting point to a position in each partition.
 func (s *Outbox) startOf(ctx context.Context, from From) (start [schema.Partitions]event.Position, err error) {
 	var g errgroup.Group
 	g.SetLimit(db.MaxParallel)
@@ -248,8 +250,8 @@ func (s *Outbox) Sinks(ctx context.Context, tenant string) (sinks []schema.Sink,
 	return sinks, err
 }
 
-// ChangeSink updates a sink's configuration, filter, state or reason by calling change on a copy. version must match
-// the current version unless it is 0.
+// ChangeSink updates a sink's configuration, filter, state or reason by calling the function change on a copy of the
+// sink. If version is not 0, it must be the sink's current version.
 func (s *Outbox) ChangeSink(ctx context.Context, id schema.SinkID, version uint64, change func(*schema.Sink)) (out schema.Sink, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		sink, err := s.awaitSink(id, tx.Get(s.keys.Sink(id)))

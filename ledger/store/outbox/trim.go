@@ -16,9 +16,10 @@ import (
 const TrimPage = 256
 
 // TrimOutbox deletes a page of a partition's oldest pointers, if all sinks have passed them and their blocks were
-// written before the given time. It returns the number deleted; the blocks stay. A partial page is trimmed only in a
-// past incarnation. Paused sinks hold back trimming indefinitely. Nothing is trimmed while there is no sink, so that
-// the first sink can start from the beginning.
+// written before the given time. It returns the number of pointers deleted; the blocks stay. It waits until there is a
+// full page, except at the end of an earlier incarnation, which cannot gain more pointers. Paused sinks hold back
+// trimming indefinitely. Nothing is trimmed while there is no sink, so that the first sink can start from the
+// beginning.
 //
 // The trim point is recorded per partition and per bucket, so that lagging readers get an error and the audit knows
 // which blocks have no pointer.
@@ -53,7 +54,8 @@ func (s *Outbox) TrimOutbox(ctx context.Context, f Fence, before time.Time) (tri
 }
 
 // slowestCursor returns the partition's earliest sink cursor. Relays only move cursors forward, so a snapshot read
-// suffices. Operator changes to sinks conflict with the transaction through the change counter.
+// suffices. An operator can move a cursor backward or add a sink, but doing so updates the counter of sink changes, on
+// which slowestCursor adds a read conflict.
 func (s *Outbox) slowestCursor(tx kv.Tx, partition uint64) (slowest event.Position, ok bool, err error) {
 	tx.AddReadConflict(kv.KeyRange(s.keys.SinkChanges()))
 	rows, _, err := tx.Snapshot().Range(s.keys.CursorsOf(partition).All(), kv.RangeOptions{}).Wait()
@@ -89,9 +91,9 @@ func (s *Outbox) trim(tx kv.Tx, pointers []pointer) {
 	}
 }
 
-// TrimConsumed deletes a page of outbox pointers that all consumers have read. It is the archiver's variant of
-// TrimOutbox, and also trims partial pages and partitions without sinks. consumers are the keys of the cursors of
-// internal consumers, which it must not pass either.
+// TrimConsumed deletes a page of outbox pointers that all sinks and internal consumers have read and whose blocks were
+// written before the given time. consumers holds the keys of the internal consumers' cursors. It is the archiver's
+// variant of TrimOutbox: it also trims partial pages, and partitions without sinks.
 func (s *Outbox) TrimConsumed(ctx context.Context, partition uint64, before time.Time, consumers ...schema.Key) (trimmed int, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		trimmed = 0
