@@ -41,7 +41,8 @@ var actions = map[string]action{
 	"attach-limit": {cofferv1connect.BudgetServiceUpdateBudgetProcedure, (*visit).confirmAttachLimit, (*visit).attachLimit, "The limit was attached."},
 	"detach-limit": {cofferv1connect.BudgetServiceUpdateBudgetProcedure, (*visit).confirmDetachLimit, (*visit).detachLimit, "The limit was detached."},
 
-	// Services may call CreateCode, but only for gift cards, so issue-code needs the permission of GenerateCodes.
+	// issue-code calls CreateCode, but requires the permission for GenerateCodes. The permission for CreateCode would
+	// also admit service tokens, which may only create gift cards.
 	"add-codes":   {cofferv1connect.CouponServiceGenerateCodesProcedure, (*visit).confirmAddCodes, (*visit).addCodes, "The codes were added."},
 	"issue-code":  {cofferv1connect.CouponServiceGenerateCodesProcedure, (*visit).confirmIssueCode, (*visit).issueCode, "The code was issued. It is listed under Coupons."},
 	"revoke-code": {cofferv1connect.CouponServiceRevokeCodeProcedure, (*visit).confirmRevokeCode, (*visit).revokeCode, "The code was revoked."},
@@ -109,7 +110,8 @@ type confirmation struct {
 	Title, Area, Text string
 	// Changes lists the values that the command would change.
 	Changes []change
-	// Summary describes what the action would create or affect. It replaces the display of hidden fields.
+	// Summary describes what the action would create or affect. If it is set, the page shows it instead of the values
+	// of the hidden fields.
 	Summary []labeledText
 	// Events describes the events that the command would emit.
 	Events string
@@ -131,14 +133,14 @@ type confirmation struct {
 	Error *userError
 }
 
-// change is a value before and after.
+// change is a named value, as it is now and as it would be after an action.
 type change struct{ Name, Now, After string }
 
 // field is a form input. A Hidden field carries a value from an earlier step.
 type field struct {
 	Name, Label, Hint, Value string
 	Kind                     string   // input type; empty for text
-	Group                    string   // heading of the group that the field starts
+	Group                    string   // if set, the field starts a new group with this heading
 	Options                  []string // the only values allowed
 	Suggestions              []string
 	Hidden, Optional         bool
@@ -195,7 +197,8 @@ func (v *visit) submit(a action) {
 	if problem.outcomeUnknown {
 		problem.Next = "Submit the form again. It takes effect only once."
 	}
-	if form.Error == nil || !ok || problem.outcomeUnknown { // otherwise keep the preview's error
+	// An error from the preview takes precedence, unless the form token was invalid or the outcome is unknown.
+	if form.Error == nil || !ok || problem.outcomeUnknown {
 		form.Error = &problem
 	}
 	v.renderConfirmation(form, problem.status)
@@ -246,7 +249,8 @@ func (v *visit) renderForbidden() {
 	})
 }
 
-// successURL returns the URL of the page that shows the action's success message, or err if it is not nil.
+// successURL returns the URL to redirect to after an action: the given page, with pairs as its query parameters and
+// with the action's success message. If err is not nil, successURL returns err instead.
 func (v *visit) successURL(err error, page string, pairs ...string) (string, error) {
 	if err != nil {
 		return "", err
@@ -262,8 +266,8 @@ func reasonField(v *visit, hint string) field {
 	return field{Name: "reason", Label: "Reason", Hint: hint, Value: v.arg("reason"), Max: 80}
 }
 
-// attributedReason returns the form's reason, followed by the user's name and the form key. Budget commands use it as
-// their idempotency key.
+// attributedReason returns the form's reason, followed by the user's name and the form key. Budget commands use the
+// result as their idempotency key.
 func (v *visit) attributedReason() (string, error) {
 	reason := v.arg("reason")
 	suffix := fmt.Sprintf(" (%s, %s)", cmp.Or(v.person.Name, "console"), v.key)

@@ -139,8 +139,8 @@ func (v *visit) confirmUpdate() (*confirmation, error) {
 	}), nil
 }
 
-// updateRequest builds the request from the form. The server rejects it if the budget has changed since the form was
-// rendered.
+// updateRequest builds the request from the form. The server rejects the request if the budget has changed since the
+// form was rendered.
 func (v *visit) updateRequest() (m *cofferv1.UpdateBudgetRequest, err error) {
 	name, late := v.arg("name"), slices.Index(lateCommitLabels, v.arg("late"))
 	m = &cofferv1.UpdateBudgetRequest{
@@ -171,7 +171,8 @@ func (v *visit) versionArg() (uint64, error) {
 	return version, nil
 }
 
-// scheduleArg parses a budget's start or end time. Empty input yields the Unix epoch, which clears the bound.
+// scheduleArg parses a budget's start or end time. Empty input yields the Unix epoch, which tells the server to remove
+// the start or end time.
 func (v *visit) scheduleArg(name string) (*timestamppb.Timestamp, error) {
 	if v.arg(name) == "" {
 		return &timestamppb.Timestamp{}, nil

@@ -15,7 +15,7 @@ import (
 const (
 	// customerAttribute is the order attribute that identifies a customer.
 	customerAttribute = "customer"
-	// totalSuffix and perCustomerSuffix follow a campaign's ID in the names of its limits.
+	// totalSuffix and perCustomerSuffix are appended to a campaign's ID to form the names of its limits.
 	totalSuffix       = "-total"
 	perCustomerSuffix = "-per-customer"
 	// maxGenerated is the maximum number of codes per batch.
@@ -23,7 +23,8 @@ const (
 )
 
 // campaign holds the requests that launch a campaign, in the order in which they are sent. Each is idempotent, so
-// submitting the form again completes an interrupted launch. Funding comes last, so nothing is spent before that.
+// submitting the form again completes an interrupted launch. Funding comes last, so an incomplete campaign cannot spend
+// anything.
 //
 // Uses are capped by limits rather than by the code's terms, because only a limit can be raised, paused, or given an
 // exception for one customer.
@@ -112,8 +113,9 @@ func (v *visit) checkCampaign(c campaign) error {
 		return err
 	}
 	if b := res.GetBudget(); b != nil {
-		unfinished := b.GetBalances().GetFundedMinor() == 0 || v.r.Method == http.MethodPost // a repeated submission replays every step
-		if !unfinished || b.GetCurrency() != c.budget.GetCurrency() || !slices.Equal(slices.Sorted(slices.Values(b.GetLimits())), slices.Sorted(slices.Values(c.budget.GetLimits()))) {
+		// The budget may be left from an interrupted launch, or from an earlier submission of the same form.
+		mayResume := b.GetBalances().GetFundedMinor() == 0 || v.r.Method == http.MethodPost
+		if !mayResume || b.GetCurrency() != c.budget.GetCurrency() || !slices.Equal(slices.Sorted(slices.Values(b.GetLimits())), slices.Sorted(slices.Values(c.budget.GetLimits()))) {
 			return idInUseError(id)
 		}
 	}

@@ -10,7 +10,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// caseBatch is an action on one page of the open cases that match the list's filters, which must name a kind.
+// caseBatch is an action on several cases at once. It applies to the first page of open cases that match the filters of
+// the case list. The filters must include a kind of case.
 type caseBatch struct {
 	verb, text  string
 	needsReason bool
@@ -111,7 +112,7 @@ func (b caseBatch) confirm(v *visit) (*confirmation, error) {
 	return form, err
 }
 
-// submit applies the action to the reviewed cases. A failure does not stop the others.
+// submit applies the action to the reviewed cases. If the action fails for one case, submit continues with the next.
 func (b caseBatch) submit(v *visit) (string, error) {
 	var reviewed []reviewedCase
 	if json.Unmarshal([]byte(v.arg("seen")), &reviewed) != nil || len(reviewed) == 0 || len(reviewed) > pageSize {

@@ -20,7 +20,8 @@ func (v *visit) chargeForm(verb, cli, text string, command func(*cofferv1.Reserv
 	return form, v.preview(form, r, orderPreview(command(r)))
 }
 
-// doChargeAction calls send with the charge attempt and the attributed reason.
+// doChargeAction performs an action on the charge attempt that the form names. It calls send with that attempt and the
+// result of attributedReason, and returns the URL to redirect to.
 func (v *visit) doChargeAction(send func(r *cofferv1.Reservation, reason string) error) (string, error) {
 	r, err := v.reservation()
 	if err != nil {

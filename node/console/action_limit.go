@@ -109,7 +109,8 @@ func (v *visit) limitForm(verb, cli string) (*confirmation, *cofferv1.Limit, err
 	}, res.GetLimit(), nil
 }
 
-// updateLimit sends m for the form's limit and returns the URL of the given page.
+// updateLimit applies the update m to the limit that the form names. It returns the URL to redirect to, which is built
+// from page and id.
 func (v *visit) updateLimit(m *cofferv1.UpdateLimitRequest, page, id string) (string, error) {
 	m.Limit = v.arg("id")
 	res, err := v.limits.UpdateLimit(v.ctx, m)
@@ -173,8 +174,8 @@ func (v *visit) resumeLimit() (string, error) {
 	return v.updateLimit(&cofferv1.UpdateLimitRequest{Paused: new(false)}, "limit", v.arg("id"))
 }
 
-// confirmExtraUse previews an exception that gives a customer one more use. The form carries the new maximum, so
-// submitting it twice adds one use.
+// confirmExtraUse previews an exception that gives a customer one more use. The form carries the new maximum rather
+// than an increment, so submitting it twice still adds only one use.
 func (v *visit) confirmExtraUse() (*confirmation, error) {
 	form, l, err := v.limitForm("", "update")
 	if err != nil {
@@ -190,7 +191,8 @@ func (v *visit) confirmExtraUse() (*confirmation, error) {
 	}
 	u := res.GetUsage()
 	used := u.GetMax() - u.GetLeft()
-	raised, err := v.maxArg("") // a form shown again keeps its maximum, because the first submission may have taken effect
+	// If the form is shown again after a submission, keep the submitted maximum: it may already have taken effect.
+	raised, err := v.maxArg("")
 	if err != nil || v.r.Method != http.MethodPost {
 		raised = max(used, u.GetMax()) + 1
 	}
@@ -255,8 +257,8 @@ func (v *visit) withLimitsPreview(form *confirmation, b *cofferv1.Budget, attach
 	})
 }
 
-// limitsRequest builds the request that attaches or detaches the form's limit. The server rejects it if the budget has
-// changed since the form was rendered.
+// limitsRequest builds the request that attaches or detaches the form's limit. The server rejects the request if the
+// budget has changed since the form was rendered.
 func (v *visit) limitsRequest(attach bool) (*cofferv1.UpdateBudgetRequest, error) {
 	res, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: v.arg("id")})
 	if err != nil {

@@ -95,7 +95,7 @@ func (v *visit) orderForm(title string, r *cofferv1.Reservation) *confirmation {
 	}
 }
 
-// isFreeUse reports whether r is a zero-cost benefit that was paid and not refunded.
+// isFreeUse reports whether r is a benefit that was committed with an amount of zero and has not been refunded.
 func isFreeUse(r *cofferv1.Reservation) bool {
 	return r.GetState() == cofferv1.ReservationState_RESERVATION_STATE_COMMITTED && r.GetCommittedMinor() == 0
 }

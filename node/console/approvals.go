@@ -9,7 +9,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// approvalStates lists the state filters. The open state includes approved requests.
+// approvalStates lists the state filters. The filter for open requests also matches approved ones.
 var approvalStates = []cofferv1.ApprovalState{
 	cofferv1.ApprovalState_APPROVAL_STATE_OPEN, cofferv1.ApprovalState_APPROVAL_STATE_DONE,
 	cofferv1.ApprovalState_APPROVAL_STATE_REJECTED, cofferv1.ApprovalState_APPROVAL_STATE_EXPIRED,
@@ -125,7 +125,7 @@ func (v *visit) approvalForm(verb, cli string) (*confirmation, *cofferv1.Approva
 	return form, r, nil
 }
 
-// reviewedVersion returns the request version shown on the page that linked here.
+// reviewedVersion returns the version of the approval request that the user saw before choosing the action.
 func (v *visit) reviewedVersion() uint64 {
 	n, _ := strconv.ParseUint(v.arg("seen"), 10, 64) // on error n is 0, which the server rejects
 	return n

@@ -21,7 +21,7 @@ type listPage[T any] struct {
 	Next string // URL of the next page; empty on the last
 }
 
-// newListPage returns rows with a link to the page with token next.
+// newListPage returns a page that holds rows. next is the page token of the following page, or "" if there is none.
 func newListPage[T any](v *visit, rows []T, next string) listPage[T] {
 	l := listPage[T]{Rows: rows}
 	if next != "" {
@@ -42,7 +42,8 @@ func (v *visit) budgetList() (*page, error) {
 	return &page{Title: "Campaigns", Area: "Campaigns", Name: "budgets", Data: newListPage(v, rows, res.GetNextPageToken()), CLI: budgetListCLI(rows)}, nil
 }
 
-// budgetListCLI returns the command that lists budgets, or "" for an empty tenant, whose page leads to a form instead.
+// budgetListCLI returns the command that lists budgets, or "" if the tenant has none. In that case the page links to
+// the form for a new campaign instead.
 func budgetListCLI(rows []budgetRow) string {
 	if len(rows) == 0 {
 		return ""
@@ -140,7 +141,8 @@ func (v *visit) loadRedemptions(b *cofferv1.Budget, d *budgetData) (err error) {
 	}
 	for _, l := range d.Limits {
 		if u := l.usage; l.Name == b.GetBudget()+totalSuffix && u != nil && u.GetCurrency() == "" && u.GetRenewTime() == nil {
-			d.CountsAll, d.Redemptions = true, max(d.Redemptions, u.GetMax()-u.GetLeft()) // a limit does not count uses while it is paused
+			// Take the larger count, because the limit misses the uses made while it was paused.
+			d.CountsAll, d.Redemptions = true, max(d.Redemptions, u.GetMax()-u.GetLeft())
 		}
 	}
 	return nil

@@ -127,8 +127,8 @@ func (v *visit) casePage() (*page, error) {
 	return &page{Title: "Case " + id, Area: "Cases", Name: "case", Data: d, CLI: "coffer case get " + shellQuote(id)}, nil
 }
 
-// factOf finds the fact of a FACT_EXCEPTION case. The subject is SOURCE/EVENT and both may contain slashes, so each
-// candidate is looked up.
+// factOf finds the fact of a FACT_EXCEPTION case. The case's subject has the form SOURCE/EVENT. Both parts may contain
+// slashes, so factOf tries each slash as the separator.
 func (v *visit) factOf(c *cofferv1.Case) (source, event string) {
 	subject := c.GetSubject()
 	for i := range subject {

@@ -35,9 +35,9 @@ type growthRate struct {
 	span   time.Duration
 }
 
-// recentGrowth returns the growth of sum over the last rateWindow of points, excluding time before the budget was
-// created.
-func recentGrowth(sum func(*cofferv1.SpendingPoint) int64, points []*cofferv1.SpendingPoint, created time.Time) growthRate {
+// recentGrowth returns how much an amount grew during the last rateWindow that points cover. amountAt returns the
+// amount at a point. Time before the budget was created does not count.
+func recentGrowth(amountAt func(*cofferv1.SpendingPoint) int64, points []*cofferv1.SpendingPoint, created time.Time) growthRate {
 	if len(points) < 2 {
 		return growthRate{}
 	}
@@ -51,7 +51,7 @@ func recentGrowth(sum func(*cofferv1.SpendingPoint) int64, points []*cofferv1.Sp
 	if created.After(since) {
 		since = created
 	}
-	return growthRate{max(0, sum(last)-sum(from)), to.Sub(since)}
+	return growthRate{max(0, amountAt(last)-amountAt(from)), to.Sub(since)}
 }
 
 // perMinute returns the growth per minute. For a span under a minute it returns the total growth.
@@ -59,7 +59,8 @@ func (r growthRate) perMinute() int64 {
 	return int64(math.Round(float64(r.growth) * float64(time.Minute) / float64(max(r.span, time.Minute))))
 }
 
-// timeToExhaust estimates when available runs out. ok is false if there is too little data, or if it takes 400 days or more.
+// timeToExhaust estimates how long the available amount lasts at rate r. ok is false if there is too little data, or if
+// the estimate is 400 days or more.
 func (r growthRate) timeToExhaust(available int64) (in time.Duration, ok bool) {
 	if r.span < time.Minute || r.growth <= 0 || available <= 0 {
 		return 0, false

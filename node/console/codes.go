@@ -13,8 +13,8 @@ const topCodes = 8
 
 // campaignCodes summarizes a budget's codes.
 type campaignCodes struct {
-	// Top holds the shared and the used codes, most used first. It is taken from the first page of the list, which
-	// starts with the shared codes.
+	// Top holds up to topCodes codes that are shared or have been used, most used first. Only the first page of
+	// ListCodes is considered; ListCodes returns shared codes first.
 	Top []*cofferv1.Coupon
 	// Total is the number of codes. Uses is the sum of their uses, or -1 if there are too many codes to add up.
 	Total, Uses int64

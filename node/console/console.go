@@ -72,7 +72,7 @@ func New(server *rpc.Server, tenant string, log zerolog.Logger) (*Console, error
 	return c, nil
 }
 
-// view builds a page.
+// view builds a read-only page. It returns a nil page if it has written the response itself.
 type view func(*visit) (*page, error)
 
 // views holds the read-only pages by path.

@@ -12,7 +12,7 @@ import (
 const (
 	// customerRows limits the orders and coupons on a customer's page.
 	customerRows = 20
-	// maxCustomerLimits and maxCustomerWallets limit the lookups of that page.
+	// maxCustomerLimits and maxCustomerWallets are the most limits and wallets that a customer's page looks up.
 	maxCustomerLimits  = 40
 	maxCustomerWallets = 8
 )
@@ -24,8 +24,8 @@ type customerData struct {
 	Orders   []orderRow
 	Coupons  []*cofferv1.Coupon
 	Wallets  []*cofferv1.Wallet
-	// Limits lists the limits that the customer has used or has an exception to, or that refused them. Unused lists the
-	// others.
+	// Limits lists the limits that the customer has used, has an exception to, or was refused by. Unused lists the
+	// other per-customer limits.
 	Limits, Unused []allowance
 	// MoreOrders, MoreCoupons and MoreLimits are set if a list is incomplete. Archived is set if older orders may be in
 	// the archive.
@@ -125,8 +125,8 @@ func (v *visit) customerHistory(id string) (*customerData, error) {
 	return d, g.Wait()
 }
 
-// loadAllowances reads what the customer has left of the limits that count by customer, starting with those that have
-// refused them.
+// loadAllowances reads what the customer has left of each per-customer limit. Limits that have refused one of the
+// customer's orders come first.
 func (v *visit) loadAllowances(d *customerData) error {
 	res, err := v.limits.ListLimits(v.ctx, &cofferv1.ListLimitsRequest{PageSize: 1000})
 	if err != nil {
@@ -167,7 +167,8 @@ func (v *visit) loadAllowances(d *customerData) error {
 	return err
 }
 
-// loadWallets reads the wallet that has the customer's ID, their gift cards, and the wallets that their orders charged.
+// loadWallets reads the customer's wallets: the one with the same ID as the customer, the customer's gift cards, and
+// any that the customer's orders charged.
 func (v *visit) loadWallets(d *customerData) error {
 	ids := []string{d.ID}
 	add := func(id string) {

@@ -13,17 +13,18 @@
 //     configuration.
 //   - A URL holds the whole page state, including the tenant, so it can be shared. Recipients see only what their
 //     roles allow.
-//   - Each action has its own page, which works without JavaScript. Its preview comes from the ledger, for the exact
-//     command. An action needs the same permission as its RPC.
+//   - Each action has its own page, which works without JavaScript. The ledger computes the preview from the exact
+//     command that will be sent. An action needs the same permission as its RPC.
 //   - A form carries its idempotency key and an HMAC of that key under the cookie's secret. Nodes keep no form state,
 //     so any node accepts any form, even after a restart. Submitting twice takes effect once.
 //   - Cookies are SameSite=Strict, so a cross-site link arrives without one. The response is a page that redirects to
-//     /login; that request is same-site and carries the cookie.
-//   - Live sections are polled every few seconds while the tab is visible. One stream per tab would exhaust the
-//     browser's six HTTP/1.1 connections per server.
+//     /login. The browser's request for /login is same-site, so it carries the cookie.
+//   - Live sections are polled every few seconds while the tab is visible. They are not streamed, because one stream
+//     per tab would exhaust the browser's six HTTP/1.1 connections per server.
 //   - A campaign is a budget with its limits and codes; the server has no such object. Launching one takes several
 //     idempotent calls, with the funding last, so submitting the form again completes an interrupted launch.
-//   - The time zone is a cookie of its own. Forms with dates carry their zone, so a shared URL has one meaning for all users.
+//   - The user's time zone is stored in a separate cookie. Forms with dates carry their zone, so a shared URL means
+//     the same to all users.
 //   - Downloads are streamed. One that fails midway aborts the connection, so the browser keeps no partial file.
 //   - Amounts are formatted on the server, and scripts never parse them.
 //   - Without tokens there is no access control, so the console serves only loopback connections with a loopback Host

@@ -34,7 +34,7 @@ var (
 	}
 )
 
-// optionArg returns the value of the option that a parameter names.
+// optionArg returns the value of the option that the request parameter with the given name selects.
 func optionArg[T any](v *visit, name string, options []option[T]) (value T, err error) {
 	key := v.argOr(name, options[0].Key)
 	i := slices.IndexFunc(options, func(o option[T]) bool { return o.Key == key })
@@ -93,8 +93,8 @@ func (v *visit) download() (*page, error) {
 	}
 }
 
-// attachment writes a file to the response. It sends the headers with the first bytes, so an earlier error can still
-// be shown as a page.
+// attachment writes a file to the response. It delays the headers until the first Write, so an error before then can
+// still be shown as a page.
 type attachment struct {
 	*visit
 	name, contentType string

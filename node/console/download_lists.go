@@ -10,11 +10,11 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/tabular"
 )
 
-// downloadPageSize is the number of rows per call of a list's download.
+// downloadPageSize is the number of rows that each RPC fetches while a list is downloaded.
 const downloadPageSize = 500
 
-// sendList sends a list that ReportService does not export, with the filters of its page. The rows are current, and
-// have no common cutoff.
+// sendList sends one of the console's lists as a CSV file, filtered as on the list's page. It serves the lists that
+// ReportService does not export. Unlike an export, the file is not a snapshot of a single point in time.
 func (v *visit) sendList(f *attachment) error {
 	list := v.arg("list")
 	f.name, f.contentType = v.fileName(list), tabular.Spreadsheet.ContentType()

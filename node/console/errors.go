@@ -36,7 +36,8 @@ var statuses = map[connect.Code]int{
 	connect.CodeCanceled: http.StatusRequestTimeout,
 }
 
-// errorWording overrides the title and next step by error code, where the server's wording addresses API callers.
+// errorWording replaces the title and next step of errors whose wording from the server is meant for API callers rather
+// than console users. It is keyed by error code.
 var errorWording = map[string]userError{
 	"INVALID_ARGUMENT":         {Title: "Invalid value"},
 	"INSUFFICIENT_BUDGET":      {Title: "Not enough funds"},
@@ -112,7 +113,8 @@ func ignoreNotFound(err error) error {
 	return err
 }
 
-// ignoreFailedLookup returns err, or nil if it only means that a lookup by a guessed ID was invalid, forbidden or empty.
+// ignoreFailedLookup returns err, or nil if err says that the ID is invalid, access is denied or the item does not
+// exist. It is for speculative lookups, in which the ID may belong to another kind of item.
 func ignoreFailedLookup(err error) error {
 	if code := codeOf(err); code == connect.CodeInvalidArgument || code == connect.CodePermissionDenied {
 		return nil

@@ -14,7 +14,7 @@ type sinkRow struct {
 	*cofferv1.Sink
 	Kind, Address, State string
 	Delivered, Parked    uint64
-	Behind               uint32 // blocks, in all partitions
+	Behind               uint32 // number of ledger blocks not yet delivered, summed over all partitions
 	OldestPending        *timestamppb.Timestamp
 	Failure              string
 	FailingSince         *timestamppb.Timestamp

@@ -160,8 +160,8 @@ func caseLabel(kind string) string { return cmp.Or(caseLabels[kind], capitalize(
 // approvalEvidence matches the evidence of an APPROVAL_ASKED case.
 var approvalEvidence = regexp.MustCompile(`^(.+) requested ([A-Z_]+) \(`)
 
-// caseEvidence returns a case's evidence as a sentence. It keeps the case of a user's name, and replaces the name of a
-// requested command with its label.
+// caseEvidence returns a case's evidence as a sentence. For an approval request, it leaves the requester's name
+// uncapitalized and replaces the command's API name with its label.
 func caseEvidence(c *cofferv1.Case) string {
 	m := approvalEvidence.FindStringSubmatch(c.GetEvidence())
 	if c.GetKind() != "APPROVAL_ASKED" || m == nil {

@@ -10,11 +10,11 @@ import (
 // limitRow is a limit formatted for display.
 type limitRow struct {
 	Name, Text, Left string
-	// usage is nil unless the limit is global and not paused.
+	// usage is nil if the limit is paused or counts separately by attribute.
 	usage *cofferv1.LimitUsage
 }
 
-// limitRows reads the limits of a budget or wallet, of which there are at most 8.
+// limitRows reads the named limits. A budget or wallet has at most 8.
 func (v *visit) limitRows(names []string) ([]limitRow, error) {
 	out := make([]limitRow, len(names))
 	for i, name := range names {
@@ -91,7 +91,8 @@ func (v *visit) limitList() (*page, error) {
 type limitData struct {
 	*cofferv1.Limit
 	Text string
-	// By holds the attributes of the queried subject, and Usage its usage.
+	// By holds the attribute values that the user entered to select a subject, such as one customer. Usage is how much
+	// of the limit that subject has used.
 	By         []labeledText
 	Usage      *cofferv1.LimitUsage
 	Used, Left string

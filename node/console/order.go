@@ -137,7 +137,7 @@ func (v *visit) order() (*page, error) {
 	}
 	d := &orderData{ExplainOrderResponse: res, Attributes: map[string]string{}, Timeline: timelineRows(res.GetTimeline(), res.GetReservations())}
 	seen := map[string]bool{}
-	for _, r := range res.GetReservations() { // an order with only rejected commands has none
+	for _, r := range res.GetReservations() { // empty if all of the order's commands were rejected
 		maps.Copy(d.Attributes, r.GetAttributes())
 	}
 	for _, e := range res.GetTimeline() {

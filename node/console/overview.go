@@ -140,8 +140,9 @@ func (v *visit) overview() (*page, error) {
 	return &page{Title: "Overview", Area: "Overview", Name: "overview", Data: d, CLI: budgetListCLI(d.Budgets)}, nil
 }
 
-// chartIntervals returns the number of chart intervals for a bucket count. More buckets get fewer intervals, because each
-// interval costs one ledger search per bucket and a page should load in 100 ms.
+// chartIntervals returns the number of intervals in a chart of budgets that have the given total number of buckets.
+// More buckets get fewer intervals, because each interval costs one ledger search per bucket and a page should load in
+// 100 ms.
 func chartIntervals(buckets uint32) uint32 {
 	for _, n := range []uint32{30, 12} {
 		if n*buckets <= 1000 {

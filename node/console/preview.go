@@ -20,7 +20,8 @@ type rejection struct {
 // Error returns the message.
 func (r rejection) Error() string { return r.GetMessage() }
 
-// rejectionOf converts a command's error. currency applies to its amounts unless the error names one.
+// rejectionOf converts a command's error. If the error names no currency, its amounts are taken to be in the given
+// currency.
 func rejectionOf(e *cofferv1.CommandError, currency string) error {
 	r := rejection{ErrorDetail: e.GetDetail()}
 	if err := r.code.UnmarshalText([]byte(e.GetCode())); err != nil {

@@ -71,8 +71,8 @@ func (v *visit) setDrainRegion(undo bool) (string, error) {
 	return v.successURL(err, "cluster")
 }
 
-// regionList matches a comma-separated list of region names. Validating the URL parameter keeps a crafted link from
-// putting arbitrary text on a page.
+// regionList matches a comma-separated list of region names. The "unconfirmed" URL parameter must match it, so that a
+// crafted link cannot put arbitrary text on a page.
 var regionList = regexp.MustCompile(`^[a-z0-9-]{1,32}(,[a-z0-9-]{1,32})*$`)
 
 // unconfirmed returns the regions that have not confirmed a change, as a comma-separated URL parameter.

@@ -21,14 +21,16 @@ const (
 type reportData struct {
 	*cofferv1.GetReportResponse
 	From, To, Funder, Kind string
-	// Cutoff is the report's cutoff in RFC 3339. The download passes it on to get the same figures.
+	// Cutoff is the report's cutoff in RFC 3339. The page's download link includes it, so that the file has the same
+	// figures as the page.
 	Cutoff string
 	Kinds  []link
 	Tables []reportTable
 	Error  *userError
 }
 
-// reportTable is a roll-forward table.
+// reportTable is a roll-forward table: each row leads from an opening balance, through the period's movements, to a
+// closing balance.
 type reportTable struct {
 	Title string
 	// RowLabel is the heading of the first column: Campaign, Funder or Kind.
@@ -41,8 +43,8 @@ type reportTable struct {
 // reportKinds maps the kind parameter of reports and downloads to a budget kind.
 var reportKinds = map[string]cofferv1.BudgetKind{"campaigns": cofferv1.BudgetKind_BUDGET_KIND_PROMOTION, "wallets": cofferv1.BudgetKind_BUDGET_KIND_WALLET}
 
-// report serves the roll-forward of campaigns or of wallets. They are separate tabs because the report on
-// wallets reads every wallet.
+// report serves the roll-forward of campaigns or of wallets. The two reports are on separate tabs, because the wallet
+// report is slow: it reads every wallet.
 func (v *visit) report() (*page, error) {
 	d := &reportData{From: v.arg("from"), To: cmp.Or(v.arg("to"), v.arg("from")), Funder: v.arg("funder"), Kind: "campaigns"}
 	if v.arg("kind") == "wallets" {
@@ -84,7 +86,7 @@ func (v *visit) reportUntilNow(scope *cofferv1.ReportScope) (*cofferv1.GetReport
 		scope.PeriodEnd = v.now.Truncate(time.Second).Format(time.RFC3339)
 	}
 	res, err := v.reports.GetReport(v.ctx, &cofferv1.GetReportRequest{Scope: scope})
-	if detailOf(err).GetReason() == "CUTOFF_IN_FUTURE" && scope.GetPeriodEnd() != end { // the ledger's clock is behind this one
+	if detailOf(err).GetReason() == "CUTOFF_IN_FUTURE" && scope.GetPeriodEnd() != end { // the ledger's clock is behind this node's
 		scope.PeriodEnd = end
 		return v.reports.GetReport(v.ctx, &cofferv1.GetReportRequest{Scope: scope})
 	}

@@ -22,7 +22,7 @@ type searchData struct {
 }
 
 // search finds customers, codes, budgets, wallets and limits by their IDs, and orders and charges by any related ID or
-// by an attribute such as email=a@example.com. It redirects to a single result.
+// by an attribute such as email=a@example.com. If there is exactly one result, search redirects to it.
 func (v *visit) search() (*page, error) {
 	q := v.arg("q")
 	d := &searchData{Query: q}
@@ -43,8 +43,8 @@ func (v *visit) search() (*page, error) {
 		})
 	}
 	res, err := v.reservations.FindReservations(v.ctx, &cofferv1.FindReservationsRequest{Id: q, PageSize: pageSize, PageToken: v.arg("page")})
-	if others := g.Wait(); err == nil || detailOf(err).GetField() == "id" { // an invalid ID matches no order
-		err = others
+	if findersErr := g.Wait(); err == nil || detailOf(err).GetField() == "id" { // q need not be a valid order ID either
+		err = findersErr
 	}
 	found[len(finders)] = v.orderResults(res)
 	d.listPage = newListPage(v, slices.Concat(found...), res.GetNextPageToken())

@@ -21,8 +21,8 @@ const (
 	maxFormBytes = 64 << 10
 )
 
-// public wraps a handler that needs no session. It sets the security headers and, without tokens, rejects remote
-// requests.
+// public wraps a handler that needs no session. It sets the security headers and, if the server requires no tokens,
+// rejects remote requests.
 func (c *Console) public(h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		header := w.Header()
@@ -108,7 +108,7 @@ func isSecure(r *http.Request) bool {
 	return r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https"
 }
 
-// formToken returns a CSRF token: key and its HMAC under the browser's secret.
+// formToken returns a CSRF token, which consists of the form's key and the HMAC of that key under the browser's secret.
 func formToken(secret, key string) string {
 	mac := hmac.New(sha256.New, []byte(secret))
 	_, _ = mac.Write([]byte(key))
@@ -173,9 +173,10 @@ func (c *Console) logout(w http.ResponseWriter, r *http.Request) {
 	seeOther(w, "login")
 }
 
-// safeRedirect returns the URL to if it names a console page, and the URL of the overview otherwise.
-func safeRedirect(to string) string {
-	u, err := url.Parse(to)
+// safeRedirect returns target if it is the relative URL of a console page. Otherwise it returns the URL of the
+// overview.
+func safeRedirect(target string) string {
+	u, err := url.Parse(target)
 	if err != nil || u.IsAbs() || u.Host != "" || strings.ContainsAny(u.Path, `/\:`) {
 		return "./"
 	}

@@ -98,7 +98,7 @@ type historyRow struct {
 	Fields []change
 }
 
-// settingLabels holds the form labels of the budget fields whose API names differ.
+// settingLabels maps the API names of budget fields to their labels in forms, where the two differ.
 var settingLabels = map[string]string{
 	"display_name": "Name", "start_time": "New orders from", "end_time": "New orders until", "late_commit": "A payment after the hold expires",
 	"alert_spent_percent": "Alert at percent spent or held", "alert_dry_within": "Alert before funds run out",

@@ -32,7 +32,7 @@ func timelineRows(events []*cofferv1.TimelineEvent, reservations []*cofferv1.Res
 		}
 		marker, effect := effectOf(e, currency)
 		text := withoutErrorCode(e.GetText())
-		if e.GetAbout() == "case" { // the row links to the case, whose ID means nothing to support staff
+		if e.GetAbout() == "case" { // omit the case ID, since the row links to the case
 			text = strings.Replace(text, "case "+e.GetAboutId(), "a case", 1)
 		}
 		rows = append(rows, timelineRow{e, text, marker, effect})
@@ -59,7 +59,8 @@ var (
 	selfExplanatory = []string{"LIMIT_REACHED", "CODE_REFUSED", "INVALID_ARGUMENT", "REFUND_EXCEEDS_COMMITTED", approvalRequired}
 )
 
-// withoutErrorCode replaces the error code in the description of a refusal with its label, or removes it.
+// withoutErrorCode replaces the error code in the description of a refusal with the code's label. A code that is listed
+// in selfExplanatory is removed instead.
 func withoutErrorCode(text string) string {
 	m := errorCode.FindStringSubmatch(text)
 	if m == nil || !strings.Contains(text, "refused") && !strings.Contains(text, "rejected") {

@@ -2,17 +2,17 @@ package console
 
 import cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 
-// maxQuickReplay is the number of entries up to which a link starts a replay without asking.
+// maxQuickReplay is the largest number of ledger entries that the console replays without asking for confirmation.
 const maxQuickReplay = 10_000
 
-// longReplay is the template data of the page that asks before a long replay.
+// longReplay is the template data of the page that asks the user to confirm a long replay.
 type longReplay struct {
 	Budget  string
 	Entries uint64
 }
 
-// verification replays a budget's ledger and compares it with the stored balances. Its cost grows with the ledger, so
-// it asks first if the ledger is long.
+// verification replays a budget's ledger and compares it with the stored balances. If the ledger is long, the replay is
+// expensive, so the user is asked to confirm it first.
 func (v *visit) verification() (*page, error) {
 	id := v.arg("id")
 	p := &page{Title: "Verification of " + id, Area: "Campaigns", Name: "proof", CLI: "coffer ledger replay " + shellQuote(id)}
@@ -21,7 +21,8 @@ func (v *visit) verification() (*page, error) {
 	for _, b := range buckets.GetBuckets() {
 		entries += b.GetBalances().GetLastSeq()
 	}
-	if err == nil && entries > maxQuickReplay && v.arg("start") == "" { // a replay also explains unreadable buckets
+	// An error from GetBuckets is not returned: the replay runs anyway and reports why the buckets are unreadable.
+	if err == nil && entries > maxQuickReplay && v.arg("start") == "" {
 		p.Name, p.Data = "long-replay", longReplay{id, entries}
 		return p, nil
 	}

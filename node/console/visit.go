@@ -55,7 +55,8 @@ func (v *visit) May(procedure string) bool { return v.person.May(procedure) }
 // Can reports whether the user may perform the named action.
 func (v *visit) Can(action string) bool { return v.May(actions[action].procedure) }
 
-// CanSee reports whether the user may open a page that not every reader may. It is false for any other page.
+// CanSee reports whether the user may open one of the restricted pages listed below. It returns false for a page that
+// is not listed.
 func (v *visit) CanSee(page string) bool {
 	return v.May(map[string]string{
 		"entries": cofferv1connect.LedgerServiceListEntriesProcedure, "proof": cofferv1connect.LedgerServiceReplayProcedure,
@@ -90,7 +91,7 @@ func (v *visit) OtherTenant() string {
 // UserName returns the user's name, or "" if authentication is off.
 func (v *visit) UserName() string { return v.person.Name }
 
-// AnyTenant reports whether the user may choose a tenant.
+// AnyTenant reports whether the user's token is valid for all tenants, so that the user may choose one.
 func (v *visit) AnyTenant() bool { return v.person.Tenant == "" }
 
 // newKey returns a random idempotency key.
@@ -243,7 +244,7 @@ func (v *visit) show(build view) {
 	switch {
 	case err != nil:
 		v.renderError(err)
-	case p == nil: // the view has redirected
+	case p == nil: // the view has written the response itself
 	default:
 		v.render(p)
 	}

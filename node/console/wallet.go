@@ -21,9 +21,9 @@ type walletData struct {
 	*cofferv1.Wallet
 	From, To  string // dates as entered in the form
 	Statement *cofferv1.StatementResponse
-	Next      string
+	Next      string // URL of the statement's next page; empty on the last
 	Limits    []limitRow
-	Codes     []*cofferv1.Coupon // the first gift card codes
+	Codes     []*cofferv1.Coupon // the wallet's gift card codes, up to topCodes
 }
 
 func (v *visit) wallet() (*page, error) {
@@ -54,7 +54,8 @@ func (v *visit) wallet() (*page, error) {
 		if err != nil {
 			return nil, err
 		}
-		if end := to.AddDate(0, 0, 1).Add(-time.Millisecond); end.Before(v.now.Add(-time.Minute)) { // otherwise the day is not over, so report up to now
+		// Set a cutoff only for a day that is over. Without a cutoff, the statement runs up to the present.
+		if end := to.AddDate(0, 0, 1).Add(-time.Millisecond); end.Before(v.now.Add(-time.Minute)) {
 			req.CutoffTime = timestamppb.New(end)
 		}
 	}

@@ -30,7 +30,8 @@ var commonZones = []string{
 }
 
 var (
-	// zoneName matches IANA names. It excludes other spellings of a zone file's path, which would grow the cache.
+	// zoneName matches IANA names. time.LoadLocation also accepts variants such as Europe//Berlin; these are excluded
+	// so that they cannot fill the cache.
 	zoneName = regexp.MustCompile(`^[A-Z][\w+-]*(/[A-Z][\w+-]*){0,2}$`)
 	// zones caches locations by name.
 	zones sync.Map
