@@ -21,8 +21,8 @@ type activeSink struct {
 	driver sink.Sink
 	totals *totals
 	health *health
-	// slots is a semaphore for events in flight. Redeliveries of parked events must also acquire the retries
-	// semaphore.
+	// slots is a semaphore for events in flight. retries is a second, smaller semaphore that redeliveries of parked
+	// events must acquire as well.
 	slots, retries chan struct{}
 	events         atomic.Int64  // events in the windows of all pumps
 	running        *atomic.Int64 // number of running sinks; points to Relay.running
@@ -94,8 +94,8 @@ func (a *activeSink) count(err error) {
 	a.health.recordSuccess()
 }
 
-// redeliver sends an event of a parked key, that is, a key whose events were set aside after a failure. Parked keys
-// may use only a quarter of the slots, so a receiver that hangs on them still gets other events.
+// redeliver sends an event of a parked key, that is, a key whose events were set aside after a failure. Parked keys may
+// use only a quarter of the slots, so other events are still delivered if the receiver hangs on the parked ones.
 func (a *activeSink) redeliver(ctx context.Context, e *event.Event, timeout time.Duration) error {
 	for _, slots := range []chan struct{}{a.retries, a.slots} {
 		select {

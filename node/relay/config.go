@@ -23,9 +23,9 @@ type Config struct {
 	DeliverTimeout time.Duration `yaml:"deliver_timeout"`
 	// Tries is the number of rejections after which an event's key needs manual review.
 	Tries int `yaml:"tries"`
-	// FailingTries is the number of other failures, such as timeouts, after which an event's key needs manual review.
-	// Failures count only while the sink accepts other events. The backoff grows to an hour, so the default allows
-	// about six hours.
+	// FailingTries is the number of other failures, such as timeouts, after which an event's key needs manual review. A
+	// failure counts only if the sink accepts other events meanwhile. The delay between attempts grows to an hour, so
+	// the default number of attempts takes about six hours.
 	FailingTries int `yaml:"failing_tries"`
 	// MaxParked limits the parked events per sink and partition. At the limit, delivery of that partition stops.
 	MaxParked int `yaml:"max_parked"`
@@ -80,16 +80,16 @@ const (
 	// failureGracePeriod is how long the relay waits for other deliveries to show whether a failure is specific to a
 	// key or affects the whole sink.
 	failureGracePeriod = time.Second
-	// overtakeThreshold is the number of later events that must be delivered while an event is in flight before
-	// that event's key is parked to unblock the cursor.
+	// overtakeThreshold detects stalled deliveries. If this many later events are delivered while one event is still in
+	// flight, that event's key is parked so that the cursor can advance.
 	overtakeThreshold = 256
 	// maxWindow is a soft limit on the events in memory per partition and sink. maxEvents is the limit for the whole
 	// node, divided equally among the sinks. A sink that has used its share still reads one block at a time per
 	// partition.
 	maxWindow = 4096
 	maxEvents = 1 << 16
-	// saveInterval is how often the cursor is written during deliveries, so that many share one transaction.
-	// idleSaveInterval applies while the cursor only passes filtered-out events.
+	// saveInterval is how often the cursor is written during deliveries, so that many deliveries share one transaction.
+	// idleSaveInterval applies instead while the cursor moves only past events that the sink's filter excludes.
 	saveInterval     = 50 * time.Millisecond
 	idleSaveInterval = time.Second
 	// errorSaveInterval is how often a sink's error status is saved if only the message has changed.

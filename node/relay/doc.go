@@ -15,20 +15,20 @@
 //	HELD    ─▶ PARKED    the sink accepts other events, or stays healthy for a second
 //	PARKED  ─▶ FLOWING   all parked events are delivered or skipped
 //
-// HELD exists only in memory. PARKED is stored: the transaction that advances the cursor past a key's events sets
-// them aside, and later events of the key queue behind them. They are retried separately, with a backoff of up to an
-// hour. An event that stalls while many others succeed is parked with its request still in flight. After Config.Tries
-// rejections, or Config.FailingTries other failures while other keys succeed, an operator must retry or skip the
-// event. See keyState for the full state machine.
+// HELD exists only in memory. PARKED is stored: the transaction that advances the cursor past a key's events sets them
+// aside, and later events of the key queue behind them. Parked events are retried separately, with a backoff of up to
+// an hour. An event that stalls while many others succeed is parked with its request still in flight. After
+// Config.Tries rejections, or Config.FailingTries other failures while other keys succeed, an operator must retry or
+// skip the event. See keyState for the full state machine.
 //
 // # Sinks
 //
 // A sink backs off when several keys in a row have failed and nothing has succeeded for a second. The backoff grows
-// from 100 ms to Config.MaxBackoff, or longer if the receiver asks for it. Each partition then probes the sink with
-// one event (see health). Probes prefer keys that have not failed, since a success shows that the failures were
-// specific to the other keys. This requires room in the window for such keys. No key is parked during a backoff. A
-// sink with Config.MaxParked parked events in a partition gets no more events from that partition until an operator
-// retries or skips some. Its status reports this, and nothing is lost.
+// from 100 ms to Config.MaxBackoff, or longer if the receiver asks for it. Each partition then probes the sink with one
+// event (see health). A probe uses a key that has not failed, if the window (the events in memory) holds one. If that
+// probe succeeds, the sink works, and the earlier failures were specific to their keys. No key is parked during a
+// backoff. A sink with Config.MaxParked parked events in a partition gets no more events from that partition until an
+// operator retries or skips some. The sink's status reports that it is blocked, and no event is lost.
 //
 // # Guarantees
 //
@@ -39,16 +39,17 @@
 //
 // # Cost
 //
-// Without a running sink, the relay reads one key per second and holds no lease or watch. Otherwise it needs one
-// watch and one read per second for each idle partition, regardless of the number of sinks, and one transaction per
-// Config.Batch deliveries or per 50 ms. A crash repeats the deliveries since the last such transaction, and those
-// that overtook an event in flight. The sink's limits bound the events in flight; maxWindow and maxEvents bound those
-// in memory. A slow sink does not delay other sinks.
+// Without a running sink, the relay reads one key per second and holds no lease or watch. Otherwise it needs one watch
+// and one read per second for each idle partition, regardless of the number of sinks, and one transaction per
+// Config.Batch deliveries or per 50 ms. After a crash, all events beyond the stored cursor are delivered again: those
+// delivered since the last such transaction, and those delivered while an earlier event was still in flight. The sink's
+// limits bound the events in flight; maxWindow and maxEvents bound the events in memory. A slow sink does not delay
+// other sinks.
 //
 // # Retention
 //
-// Outbox pointers are trimmed once every sink has passed them and their blocks are older than Config.Retention, which
-// is therefore how far a subscriber may lag. A paused sink prevents trimming indefinitely: it loses nothing, and the
-// outbox grows by about 60 bytes per block until the sink is resumed or deleted. Without any sink, only archiving
-// (node/scan) trims the outbox. Ledger blocks stay until they are archived.
+// Outbox pointers are trimmed once every sink has passed them and their blocks are older than Config.Retention. A
+// subscriber may therefore lag by up to Config.Retention. A paused sink prevents trimming indefinitely: it loses
+// nothing, and the outbox grows by about 60 bytes per block until the sink is resumed or deleted. Without any sink,
+// only archiving (node/scan) trims the outbox. Ledger blocks stay until they are archived.
 package relay

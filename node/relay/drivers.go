@@ -32,8 +32,8 @@ func (d *Drivers) Open(_ context.Context, s *schema.Sink) (sink.Sink, error) {
 	return sink.Open(c, deps)
 }
 
-// Parse converts a JSON configuration to its stored form. Redacted secrets are taken from old, the stored
-// configuration being replaced, which may be nil.
+// Parse converts a JSON configuration to its stored form. old is the stored configuration that is being replaced, or
+// nil. Secrets that are redacted in config are copied from it.
 func (d *Drivers) Parse(config, old []byte) ([]byte, error) {
 	c, err := sink.ParseConfig(config)
 	if err != nil {

@@ -20,7 +20,7 @@ type flow struct {
 	synced time.Time     // when operator changes were last read
 
 	window     []*entry        // events read but not yet passed by the cursor, in order
-	at         event.Position  // all events up to here are delivered or parked
+	donePos    event.Position  // all events up to here are delivered or parked
 	readPos    event.Position  // all events up to here are read
 	moreToRead bool            // there may be events after readPos
 	newEvents  <-chan struct{} // closed when new events arrive; nil if not subscribed
@@ -56,7 +56,7 @@ type deliveryResult struct {
 
 func newFlow(p *pump, c schema.Cursor) *flow {
 	f := &flow{
-		pump: p, cursor: c, at: c.At, readPos: c.At, moreToRead: true, keys: map[string]*key{},
+		pump: p, cursor: c, donePos: c.At, readPos: c.At, moreToRead: true, keys: map[string]*key{},
 		results: make(chan deliveryResult, p.r.cfg.Batch), retryResults: make(chan retryResult, maxConcurrentRetries),
 	}
 	p.position.Store(&c.At)
@@ -121,7 +121,8 @@ func (f *flow) enqueue(k *key) {
 // hasReady reports whether any key is waiting to send.
 func (f *flow) hasReady() bool { return len(f.ready)+len(f.failed) > 0 }
 
-// next dequeues the next key. Failed keys come last, because other keys are better probes of an unhealthy sink.
+// next dequeues the next key. Keys that have failed come last: when probing an unhealthy sink, another failure of such
+// a key would not show whether the key or the sink is at fault.
 func (f *flow) next() *key {
 	from := &f.ready
 	if len(*from) == 0 {
@@ -206,7 +207,7 @@ func (f *flow) handleResult(ctx context.Context, res deliveryResult) {
 }
 
 // triage decides for each held key whether the key or the whole sink is failing. It parks the key if the sink has
-// accepted other events since, or is still healthy after failureGracePeriod.
+// accepted other events since the key failed, or if the sink is still healthy after failureGracePeriod.
 func (f *flow) triage(now time.Time) {
 	if f.sinkHealth.healthy && len(f.failed) > 0 {
 		f.ready, f.failed = append(f.ready, f.failed...), nil
@@ -229,8 +230,8 @@ func (f *flow) triage(now time.Time) {
 	f.held = undecided
 }
 
-// park moves a key to state parking or stalled. The next save stores the key's events as parked, and they are
-// then retried separately.
+// park moves a key to the given state, which must be parking or stalled. The next save stores the key's events as
+// parked, and they are then retried separately.
 func (f *flow) park(k *key, to keyState, cause error) {
 	k.setState(to)
 	k.err = cause
@@ -254,14 +255,14 @@ func (f *flow) popDelivered() {
 		n++
 	}
 	if n > 0 {
-		f.at = f.window[n-1].At
+		f.donePos = f.window[n-1].At
 		f.unsaved += n
 		f.pop(n)
 	}
 	if len(f.window) == 0 {
-		f.at = f.readPos
+		f.donePos = f.readPos
 	}
-	at := f.at
+	at := f.donePos
 	f.position.Store(&at)
 	f.caughtUp.Store(len(f.window) == 0 && !f.moreToRead)
 }

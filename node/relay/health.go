@@ -24,7 +24,7 @@ type health struct {
 	accepted   atomic.Uint64 // successful deliveries
 
 	mu        sync.Mutex
-	failing   map[string]bool // keys that failed since the last success, up to limit
+	failing   map[string]bool // keys that failed since the last success; at most h.limit of them
 	since     time.Time       // time of the first of these failures
 	lastErr   error           // the last failure
 	backoffs  int             // consecutive backoffs; 0 if healthy

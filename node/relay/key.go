@@ -30,8 +30,8 @@ type key struct {
 	next         time.Time // time of the next retry; zero if not in flow.due
 }
 
-// keyState is the delivery state of a key. It refines the three states of the package comment: idle, ready and
-// sending are FLOWING, held is HELD, and the remaining states are PARKED.
+// keyState is the delivery state of a key. It subdivides the three states in the package comment. FLOWING consists of
+// idle, ready and sending; HELD is held; and PARKED consists of the remaining states.
 type keyState uint8
 
 const (
@@ -47,8 +47,8 @@ const (
 	emptied                       // no parked events left; becomes idle when its delivery in flight ends
 )
 
-// predecessors lists the valid previous states of each state. A key that is stored as parked starts a session in
-// state parked.
+// predecessors lists the valid previous states of each state. When a session starts, keys with parked events in the
+// store are created directly in the state parked, without a transition.
 var predecessors = [...][]keyState{
 	idle:          {sending, held, stalled, parked, retrying, emptied},
 	ready:         {idle},
@@ -62,7 +62,7 @@ var predecessors = [...][]keyState{
 	emptied:       {stalledParked, retrying},
 }
 
-// setState moves the key to state next.
+// setState changes the key's state, and asserts that the transition is valid.
 func (k *key) setState(next keyState) {
 	if invariant.Enabled {
 		invariant.Check(slices.Contains(predecessors[next], k.state), "key %s: invalid transition from state %d to %d", k.name, k.state, next)

@@ -233,8 +233,8 @@ func (f *flow) sync(ctx context.Context) error {
 	return f.readRetries(ctx)
 }
 
-// finish ends a session. It waits for the deliveries in flight and writes the cursor, so that the next relay does not
-// repeat them.
+// finish ends a session. It waits for the deliveries in flight and writes the cursor, so that the next session does not
+// repeat those deliveries.
 func (f *flow) finish(ctx context.Context) {
 	canceled, cancel := context.WithCancel(ctx)
 	cancel()
@@ -254,7 +254,7 @@ func (f *flow) finish(ctx context.Context) {
 	if f.unsaved > 0 {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 		defer cancel()
-		err := f.advance(ctx, outbox.Advance{To: f.at, Trouble: f.cursor.Trouble})
+		err := f.advance(ctx, outbox.Advance{To: f.donePos, Trouble: f.cursor.Trouble})
 		if err != nil && !errors.Is(err, outbox.ErrLeaseLost) && !errors.Is(err, outbox.ErrCursorMoved) {
 			f.log().Warn().Err(err).Msg("could not save the cursor; some events will be delivered again")
 		}

@@ -55,15 +55,15 @@ type Relay struct {
 	signals *Signals
 	log     zerolog.Logger
 	node    string
-	token   string
+	token   string // random ID of this relay, stored in its leases
 	now     func() time.Time
 
 	// These fields are owned by Run's goroutine.
 	sinks         map[schema.SinkID]*activeSink
 	pumps         map[pumpID]*pump
 	observer      observer
-	held          []schema.RelayLease
-	lastHeartbeat time.Time // time of the last successful heartbeat
+	held          []schema.RelayLease // partition leases that this relay holds
+	lastHeartbeat time.Time           // time of the last successful heartbeat
 
 	running atomic.Int64 // number of running sinks, which share maxEvents equally
 
@@ -78,7 +78,7 @@ type pumpID struct {
 	partition uint64
 }
 
-// New returns a relay. The caller must run signals, and may share it with other event consumers.
+// New returns a relay. The caller must call signals.Run, and may share the Signals with other event consumers.
 func New(cfg Config, st Store, signals *Signals, open Opener, node string, log zerolog.Logger) (*Relay, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("relay config: %w", err)

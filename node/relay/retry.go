@@ -71,12 +71,12 @@ func (f *flow) retry(ctx context.Context, now time.Time) {
 	}
 }
 
-// startRetry delivers a parked key's events in a new goroutine. If the first event was in flight when the key was
-// parked, first is its result; otherwise first is nil.
-func (f *flow) startRetry(ctx context.Context, k *key, first *deliveryResult) {
+// startRetry delivers a parked key's events in a new goroutine. If the key was parked with an event in flight,
+// firstResult is the result of that delivery; otherwise it is nil.
+func (f *flow) startRetry(ctx context.Context, k *key, firstResult *deliveryResult) {
 	k.setState(retrying)
 	f.retries++
-	t := retry{pump: f.pump, request: outbox.Retry{Key: k.name, Asked: k.retryRequest}, first: first, acceptedAtFailure: k.acceptedAtFailure}
+	t := retry{pump: f.pump, request: outbox.Retry{Key: k.name, Asked: k.retryRequest}, first: firstResult, acceptedAtFailure: k.acceptedAtFailure}
 	go func() {
 		r := t.run(ctx)
 		r.key, r.retryRequest = k, t.request.Asked
@@ -110,9 +110,9 @@ func (f *flow) handleRetry(r retryResult) error {
 	return nil
 }
 
-// keyBackoff counts a failure and returns the key's backoff, which is at least the delay that the receiver
-// requested. The backoff grows to maxKeyBackoff, or only to Config.MaxBackoff if nothing else has succeeded since
-// the key's last failure, because then the whole sink may be down.
+// keyBackoff counts a failure and returns the key's backoff, which is at least the delay that the receiver requested.
+// The backoff normally grows to maxKeyBackoff. If no delivery has succeeded since the key's last failure, the whole
+// sink may be down, so the backoff is capped at Config.MaxBackoff instead.
 func (f *flow) keyBackoff(k *key, err error) time.Duration {
 	limit := f.r.cfg.MaxBackoff
 	if accepted := f.sink.health.accepted.Load(); accepted > k.acceptedAtFailure {

@@ -9,9 +9,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 )
 
-// saveAfter reports whether the cursor must be saved, and how long after the last save. Progress over delivered
-// events is saved sooner than progress over filtered-out events, because a crash would deliver the former again but
-// only reread the latter.
+// saveAfter reports whether the cursor must be saved, and how long after the last save. The cursor is saved sooner if
+// events were delivered, because a crash would cause them to be delivered again. Events that the sink's filter excluded
+// would only be read again.
 func (f *flow) saveAfter() (after time.Duration, needed bool) {
 	blockedReason := f.blockedReason()
 	switch {
@@ -21,7 +21,7 @@ func (f *flow) saveAfter() (after time.Duration, needed bool) {
 		return saveInterval, true
 	case f.headMustPark():
 		return idleSaveInterval, true
-	case f.at != f.cursor.At:
+	case f.donePos != f.cursor.At:
 		return idleSaveInterval, true
 	case blockedReason != f.cursor.Trouble:
 		return errorSaveInterval, true
@@ -66,7 +66,7 @@ func (f *flow) save(ctx context.Context, now time.Time) error {
 	}
 	f.checkCounts()
 	n, parks := f.advanceable()
-	a := outbox.Advance{To: f.at, Park: parks, Room: uint64(f.r.cfg.MaxParked), Trouble: f.blockedReason()}
+	a := outbox.Advance{To: f.donePos, Park: parks, Room: uint64(f.r.cfg.MaxParked), Trouble: f.blockedReason()}
 	if n > 0 {
 		a.To, a.Delivered = f.window[n-1].At, n-len(parks)
 	}
@@ -82,7 +82,7 @@ func (f *flow) save(ctx context.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	f.at = a.To
+	f.donePos = a.To
 	f.sink.totals.parked.Add(uint64(len(parks)))
 	for _, en := range f.window[:n] {
 		if !en.done {
@@ -93,7 +93,8 @@ func (f *flow) save(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// advanceable returns the number of events that the cursor can pass, and those among them to park.
+// advanceable returns the number of events that the cursor can pass, and a park request for each of those events that
+// is undelivered.
 func (f *flow) advanceable() (n int, parks []outbox.Park) {
 	limit := min(maxBatch, f.parkCapacity())
 	for _, en := range f.window {
@@ -154,8 +155,9 @@ func (f *flow) advance(ctx context.Context, a outbox.Advance) error {
 	return nil
 }
 
-// findEmptied finds keys that no longer have parked events in the store, and resumes their normal delivery. This
-// happens if a key's last parked event is delivered or skipped just before another is parked behind it.
+// findEmptied finds keys that no longer have parked events in the store, and resumes their normal delivery. save calls
+// it after an attempt to park an event behind a key's earlier events, if the last of those had just been delivered or
+// skipped.
 func (f *flow) findEmptied(ctx context.Context) error {
 	names, err := f.r.st.ParkedNames(ctx, f.sink.SinkID, f.partition)
 	if err != nil {

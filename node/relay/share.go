@@ -53,8 +53,8 @@ func (o *observer) plan(now time.Time, view outbox.RelayView) (b outbox.RelayBea
 	return b
 }
 
-// countAlive counts the other live relays. It adds those that have been silent for ten lease periods to
-// b.Forget.
+// countAlive counts the other live relays. It also adds to b.Forget every relay that has sent no heartbeat for ten
+// lease periods.
 func (o *observer) countAlive(now time.Time, all []schema.RelayMember, b *outbox.RelayBeat) (alive int) {
 	known := map[string]observed[schema.RelayMember]{}
 	for _, m := range all {

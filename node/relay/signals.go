@@ -28,7 +28,8 @@ type Signals struct {
 // maxIdlePolls is the number of polls without a change after which waiters are woken anyway.
 const maxIdlePolls = 30
 
-// NewSignals returns Signals that detect a change within poll.
+// NewSignals returns Signals that check for new events at the interval poll. If watch is set, they also use store
+// watches.
 func NewSignals(st Waiter, poll time.Duration, watch bool) *Signals {
 	s := &Signals{st: st, poll: poll, watch: watch}
 	for p := range s.demand {
@@ -85,20 +86,20 @@ func (s *Signals) run(ctx context.Context, partition uint64) {
 	}
 }
 
-// waitForChange returns when a partition's change counter differs from last, or after maxIdlePolls polls.
-// Returning wakes the waiters; the watch resumes only if one of them calls Wait again.
-func (s *Signals) waitForChange(ctx context.Context, partition, last uint64) uint64 {
+// waitForChange waits until a partition's change counter differs from lastSeen, but for at most maxIdlePolls polls, and
+// returns the counter. The caller then wakes the waiters, and resumes watching only if one of them calls Wait again.
+func (s *Signals) waitForChange(ctx context.Context, partition, lastSeen uint64) uint64 {
 	for range maxIdlePolls {
-		current, err := s.st.WaitEvents(ctx, partition, last, s.poll, s.watch)
+		current, err := s.st.WaitEvents(ctx, partition, lastSeen, s.poll, s.watch)
 		switch {
 		case ctx.Err() != nil:
-			return last
+			return lastSeen
 		case err != nil:
 			pause.For(ctx, s.poll) // fall back to polling
-			return last
-		case current != last:
+			return lastSeen
+		case current != lastSeen:
 			return current
 		}
 	}
-	return last
+	return lastSeen
 }

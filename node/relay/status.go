@@ -25,15 +25,15 @@ type SinkStatus struct {
 	schema.SinkID
 	// Delivered and Parked count events, and Failed counts attempts, since the relay started.
 	Delivered, Failed, Parked uint64
-	// Behind counts undelivered blocks, up to 1,000 per partition. Lag is the age of the oldest.
+	// Behind counts undelivered blocks, up to 1,000 per partition. Lag is the age of the oldest such block.
 	Behind int
 	Lag    time.Duration
 }
 
 // Status is a snapshot of a relay's counters.
 type Status struct {
-	Partitions int
-	Trimmed    uint64
+	Partitions int    // number of partitions that the relay holds
+	Trimmed    uint64 // outbox rows deleted since the relay started
 	Sinks      []SinkStatus
 }
 

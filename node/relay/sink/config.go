@@ -47,8 +47,8 @@ type Webhook struct {
 	Keys []Key `json:"keys"`
 	// Timeout bounds one request. 0 means DefaultTimeout.
 	Timeout Duration `json:"timeout,omitempty"`
-	// Concurrency limits a node's requests in flight, each for a different event key. 0 means DefaultConcurrency.
-	// With a low limit, a few hanging keys block the others until the timeout.
+	// Concurrency limits a node's requests in flight, each for a different event key. 0 means DefaultConcurrency. With
+	// a low limit, a few hanging requests can block all other deliveries until they time out.
 	Concurrency int     `json:"concurrency,omitempty"`
 	Circuit     Circuit `json:"circuit,omitzero"`
 	TLS         TLS     `json:"tls,omitzero"`
@@ -60,10 +60,10 @@ type Key struct {
 	Secret Secret `json:"secret"`
 }
 
-// Circuit configures the circuit breaker. After Failures consecutive event keys fail, the receiver is probed with
-// exponential backoff.
+// Circuit configures the circuit breaker. When deliveries for several event keys fail in a row, the receiver counts as
+// down and is probed with exponential backoff.
 type Circuit struct {
-	// Failures defaults to DefaultFailures.
+	// Failures is the number of failing keys in a row that opens the circuit. It defaults to DefaultFailures.
 	Failures int `json:"failures,omitempty"`
 	// Open is the maximum backoff. It defaults to relay.max_backoff.
 	Open Duration `json:"open,omitempty"`

@@ -44,7 +44,8 @@ func (s Secret) GoString() string { return s.String() }
 // MarshalText redacts s like String.
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// secrets returns pointers to all secrets, keyed by names that do not depend on the order of the signing keys.
+// secrets returns pointers to all secrets, by name. A signing key is named by its ID, not by its position, so
+// reordering the keys does not change the names.
 func (c *Config) secrets() map[string]*Secret {
 	m := map[string]*Secret{}
 	if w := c.Webhook; w != nil {
@@ -122,9 +123,10 @@ func decodeStrict(b []byte, v any) error {
 	return nil
 }
 
-// KeepSecrets replaces Hidden placeholders in c with the secrets of old, so that a redacted configuration can be
-// edited and sent back. Secrets that are sent to the receiver must be supplied again if the receiver or its transport
-// security changes. Otherwise anyone who can edit a sink could capture its password.
+// KeepSecrets replaces Hidden placeholders in c with the secrets of the configuration old, so that a redacted
+// configuration can be edited and sent back. If the receiver or its transport security changes, the secrets that are
+// sent to the receiver are not kept and must be supplied again. Otherwise anyone who can edit a sink could capture its
+// password by pointing the sink at their own server.
 func (c *Config) KeepSecrets(old *Config) {
 	oldSecrets := old.secrets()
 	if w, o := c.Webhook, old.Webhook; w != nil && o != nil && w.TLS.sameTrust(&o.TLS) {

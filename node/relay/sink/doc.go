@@ -5,7 +5,7 @@
 // other error to request a retry. The relay handles ordering, retries, parking and backoff uniformly for all sinks. A
 // response can be lost, so an event may arrive twice.
 //
-//	         event format                       acknowledged by       deduplicated by
+//	driver   event format                       acknowledged by       deduplicated by
 //	webhook  signed POST, structured JSON       2xx                   webhook-id
 //	nats     message, binary mode, ce- headers  the stream's ack      Nats-Msg-Id, in the server
 //	kafka    record, binary mode, ce_ headers   all in-sync replicas  ce_id; the broker drops producer retries

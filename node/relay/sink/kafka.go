@@ -28,8 +28,9 @@ const metadataMinAge = 500 * time.Millisecond
 type kafka struct {
 	topic  string
 	client *kgo.Client
-	// capacity is a semaphore of maxPending units that limits the records in flight. A record normally takes one
-	// unit. A rejected record is retried with more, which excludes other records and so shrinks its batch.
+	// capacity is a semaphore of maxPending units that limits the records in flight. A record normally takes one unit.
+	// A rejected record takes more units on each retry. That leaves room for fewer other records, so the record is sent
+	// in a smaller batch.
 	capacity *semaphore.Weighted
 }
 

@@ -106,8 +106,8 @@ type attempt struct {
 
 var errClosed = errors.New("nats: the sink is closed")
 
-// stream returns the JetStream client, connecting on first use and waiting until ctx is done. The client then
-// reconnects automatically.
+// stream returns the JetStream client, connecting on first use. It waits for the connection until ctx is done. Once
+// connected, the client reconnects automatically.
 func (s *natsSink) stream(ctx context.Context) (jetstream.JetStream, error) {
 	s.mu.Lock()
 	if s.ctx.Err() != nil || s.js != nil {
@@ -219,8 +219,8 @@ func (s *natsSink) message(e *event.Event) (*nats.Msg, error) {
 	return msg, nil
 }
 
-// msgID returns the id by which the server deduplicates: [SOURCE/]EVENT[/SCOPE]. SOURCE and SCOPE keep the
-// server from dropping the event when several installations or sinks share a stream, or after a rewind.
+// msgID returns the id by which the server deduplicates: [SOURCE/]EVENT[/SCOPE]. Without SOURCE and SCOPE, the server
+// would mistake an event for a duplicate when several installations or sinks share a stream, or when a sink is rewound.
 func msgID(ctx context.Context, e *event.Event) string {
 	id := e.ID()
 	if e.Source != "" {
@@ -255,8 +255,8 @@ func subjectOf(template, tenant, typ string) string {
 	return strings.NewReplacer("{tenant}", token, "{type}", strings.TrimPrefix(typ, "coffer.")).Replace(template)
 }
 
-// Ping connects and checks that a stream covers the tenant's ping subject. It publishes nothing, since consumers
-// would receive it.
+// Ping connects and checks that a stream covers the tenant's ping subject. It does not publish a test message, because
+// consumers would receive that message.
 func (s *natsSink) Ping(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()

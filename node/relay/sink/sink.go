@@ -25,8 +25,8 @@ type Sink interface {
 
 type scopeKey struct{}
 
-// WithScope sets the deduplication scope of the deliveries that use ctx, such as one sink since its last rewind. A
-// receiver that deduplicates drops a repeated event only within the same scope.
+// WithScope sets the deduplication scope of the deliveries that use ctx. A receiver that deduplicates drops a repeated
+// event only within the same scope. The relay uses one scope per sink, and starts a new one after each rewind.
 func WithScope(ctx context.Context, scope string) context.Context {
 	return context.WithValue(ctx, scopeKey{}, scope)
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// PingType is the event type used to test a webhook. It has no data, so any receiver that acknowledges unknown types
-// passes.
+// PingType is the event type used to test a webhook. The event has no data, so any receiver that acknowledges unknown
+// event types passes the test.
 const PingType = "coffer.sink.ping.v1"
 
 // webhook posts each event as a structured JSON CloudEvent, signed as described in rpc/receiver. Responses map to

@@ -5,7 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
-	"log" //nolint:depguard // http.Server.ErrorLog is one
+	"log" //nolint:depguard // http.Server.ErrorLog requires a *log.Logger
 	"net"
 	"net/http"
 	"sync"
