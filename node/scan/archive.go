@@ -53,7 +53,8 @@ var duplicateAges = [...]time.Duration{time.Minute, time.Hour, 24 * time.Hour, 7
 type ArchiveStatus struct {
 	// Failed counts failed passes. Files and Entries count the archived files and entries.
 	Failed, Files, Entries uint64
-	// Repeats is a cumulative histogram of duplicate commands by the age of the original.
+	// Repeats is a cumulative histogram of duplicate commands by the age of the original command. OldestRepeat is the
+	// greatest such age.
 	Repeats      map[time.Duration]uint64
 	OldestRepeat time.Duration
 	// Gone counts commands that arrived after their order was archived.
@@ -82,7 +83,7 @@ type Archive struct {
 	mu        sync.Mutex
 	status    ArchiveStatus
 	repeats   [len(duplicateAges) + 1]uint64
-	warnedAge time.Duration
+	warnedAge time.Duration // greatest age of a duplicate that warnLateRetries has logged
 }
 
 // NewArchive returns an archive scanner.
@@ -99,8 +100,8 @@ func NewArchive(cfg ArchiveConfig, eventRetention time.Duration, indexers archiv
 // archivePassLimit is the maximum number of budgets scanned per pass and per second.
 const archivePassLimit = 1024
 
-// Run runs passes until ctx is done and returns nil, immediately if no archive is configured. If ctx carries a leader
-// term (db.WithTerm), Run fails with FENCED once that term is superseded. Run may be called again.
+// Run runs passes until ctx is done, then returns nil. If no archive is configured, it returns nil at once. If ctx
+// carries a leader term (db.WithTerm), Run fails with FENCED once that term is superseded. Run may be called again.
 func (a *Archive) Run(ctx context.Context) error {
 	if a.archiver.Archive() == nil {
 		return nil
@@ -155,7 +156,8 @@ func (a *Archive) retention(b *ledger.Budget) time.Duration {
 	return a.cfg.Retention
 }
 
-// cutoff returns the time before which b's data may be archived. Blocks stay while their events can be replayed.
+// cutoff returns the time before which b's data may be archived. Blocks are not archived while their events must stay
+// available for replay.
 func (a *Archive) cutoff(b *ledger.Budget) time.Time {
 	return a.archiver.Now().Add(-max(a.retention(b), a.eventRetention))
 }
@@ -213,6 +215,7 @@ func (a *Archive) retryParked(ctx context.Context) (stuck map[ledger.BudgetID]bo
 	return stuck, errors.Join(errs...)
 }
 
+// finishOrPark finishes a file. After a lasting failure, it parks the file so that other files can proceed.
 func (a *Archive) finishOrPark(ctx context.Context, number uint64) (parked bool, err error) {
 	if _, err = a.finish(ctx, number); ignoreTransient(err) == nil || ctx.Err() != nil || isFenced(err) {
 		return false, err
@@ -221,7 +224,7 @@ func (a *Archive) finishOrPark(ctx context.Context, number uint64) (parked bool,
 	return parked && opErr == nil, errors.Join(err, opErr)
 }
 
-// startFiles archives each budget that has enough old entries and is not in stuck.
+// startFiles archives each budget that has enough old entries and is not in the set stuck.
 func (a *Archive) startFiles(ctx context.Context, stuck map[ledger.BudgetID]bool) error {
 	if stable, err := a.clockStable(ctx); err != nil || !stable {
 		return err
@@ -258,10 +261,11 @@ func (a *Archive) clockStable(ctx context.Context) (bool, error) {
 	return err == nil && resumeAt.IsZero(), err
 }
 
-// sweepsPerPass is the number of pages that one pass searches for old rejected orders. For the rate limit, 16
-// scanned rows count as one order.
+// sweepsPerPass is the maximum number of pages of rows that one pass sweeps.
 const sweepsPerPass = 64
 
+// sweep continues the search for expired records of rejected orders. For the rate limit, 16 scanned rows count as one
+// order.
 func (a *Archive) sweep(ctx context.Context) error {
 	start, scanned := time.Now(), 0
 	for range sweepsPerPass {

@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// maxHalvings reduces the largest batch, 1,024 items, to one.
+	// maxHalvings is the most times that a batch is halved. It is enough to reduce the largest batch, 1,024 items, to
+	// one item.
 	maxHalvings = 10
 	// growAfter is the number of consecutive completed passes after which a reduced batch doubles.
 	growAfter = 4
@@ -32,8 +33,8 @@ func (b *batchSizer) observe(err error) {
 	}
 }
 
-// batchTooLarge reports whether a smaller batch might have avoided err. Other failures, such as a corrupt row, must
-// not slow down the remaining work.
+// batchTooLarge reports whether a smaller batch might have avoided err. It is false for failures such as a corrupt row,
+// after which smaller batches would only slow down the remaining work.
 func batchTooLarge(err error) bool {
 	return errors.Is(err, kv.ErrTimedOut) || errors.Is(err, kv.ErrTooOld) || errors.Is(err, kv.ErrTxTooLarge) || errors.Is(err, kv.ErrRetriesExhausted)
 }

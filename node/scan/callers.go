@@ -38,7 +38,7 @@ type callerStats struct {
 	count    int
 	baseline ledger.Baseline
 	budget   ledger.BudgetID // of the most recent duplicate
-	reported bool
+	reported bool            // the current anomaly has already been reported
 }
 
 // Callers detects unusual rates of reused idempotency keys and duplicate requests, by comparing each tenant and
@@ -51,13 +51,13 @@ type Callers struct {
 	loop loop
 
 	mu      sync.Mutex
-	windows int // since the process started
+	windows int // number of windows closed since the process started
 	stats   map[callerKey]*callerStats
 	total   map[ledger.Again]uint64
 	unusual map[ledger.Again]int
 }
 
-// NewCallers returns a Callers that reads the ledger's time from now.
+// NewCallers returns a Callers. The function now must return the ledger's current time.
 func NewCallers(exec Executor, now func() time.Time, log zerolog.Logger) *Callers {
 	c := &Callers{exec: exec, now: now, log: log, stats: map[callerKey]*callerStats{}, total: map[ledger.Again]uint64{}, unusual: map[ledger.Again]int{}}
 	c.loop = newLoop("callers", window, noStall, c.pass, log)

@@ -10,8 +10,8 @@ import (
 
 // Config configures the expiry scanner.
 type Config struct {
-	// Interval is the time between passes, which are aligned to multiples of it. A pass with a backlog is followed
-	// immediately by the next.
+	// Interval is the time between passes. Passes start at whole multiples of Interval. A pass with a backlog is
+	// followed immediately by the next.
 	Interval time.Duration `yaml:"interval"`
 	// PageRows is the maximum number of index rows per read.
 	PageRows int `yaml:"page_rows"`

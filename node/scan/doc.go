@@ -3,7 +3,9 @@
 // from an earlier term fail with FENCED. The package imports ledger, ledger/store, ledger/work and shard.
 //
 //	Expiry     due index rows ──▶ EXPIRE per reservation, BREAKAGE per wallet ──▶ drop the settled rows
-//	Work       expired leases ──▶ requeue or dead-letter; pending facts ──▶ settle; finished tasks ──▶ delete
+//	Work       expired leases ──▶ requeue or dead-letter
+//	           pending facts ──▶ settle
+//	           finished tasks ──▶ delete
 //	Rebalance  budgets ──▶ MOVE (shard.PlanRebalance) or RESHARD (shard.Adapting)
 //	Spending   budgets ──▶ spend rate metrics, THRESHOLD
 //	Integrity  incremental and full replay ──▶ on a mismatch: log, metric, case, FREEZE
@@ -15,10 +17,12 @@
 // A stale rebalancing plan is rejected, and plans made from the same state share idempotency keys.
 //
 // Scanners whose work can wait use batch priority, which a saturated cluster serves last: the full replay, Archive,
-// Reconcile and Lists. The others keep the default priority, because they matter most at peak load. Expiry, Work and
-// payments return held funds; Rebalance, Shares and transfers move funds to where orders need them; Spending warns
-// before a budget is exhausted; and the incremental replay bounds how long a corrupt budget keeps selling. Heartbeats
-// and leases are not scanners and also keep it, since a starved lease causes a failover.
+// Reconcile and Lists. The other scanners keep the default priority, because they matter most at peak load. Expiry,
+// Work and payments return held funds; Rebalance, Shares and transfers move funds to where orders need them; Spending
+// warns before a budget is exhausted; and the incremental replay bounds how long a corrupt budget keeps selling.
+// Heartbeats and lease renewals, which are not scanners, also use the default priority, since delaying them would cause
+// a failover.
 //
-// A pass that times out or is too large halves its scanner's batches (db.BatchSize) until passes succeed again.
+// If a pass times out or its transaction is too large, the scanner halves its batch size (db.BatchSize). The size grows
+// back once passes succeed again.
 package scan

@@ -21,8 +21,8 @@ type Executor interface {
 type Index interface {
 	// Now returns the time against which due times are compared.
 	Now() time.Time
-	// DueBlocks returns up to limit due rows of a slot, oldest first, that follow the given row. The zero row starts
-	// at the beginning. A short result means there are no more.
+	// DueBlocks returns up to limit due rows of a slot, oldest first, that follow the given row. If that row is the
+	// zero value, it starts at the beginning of the slot. Fewer than limit rows mean that there are no more.
 	DueBlocks(ctx context.Context, slot uint64, after schema.DueBlock, limit int) ([]schema.DueBlock, error)
 	// DropDue deletes rows, ignoring missing ones.
 	DropDue(ctx context.Context, blocks []schema.DueBlock) error
@@ -96,9 +96,9 @@ func (e *Expiry) BeforeExpire(keep func(ctx context.Context, holds []schema.DueK
 	e.beforeExpire = keep
 }
 
-// Run runs passes until ctx is done and returns nil. Failed passes are logged and retried, and surface through Ready.
-// If ctx carries a leader term (db.WithTerm), Run fails with FENCED once that term is superseded. Run may be called
-// again.
+// Run runs passes until ctx is done and returns nil. Failed passes are logged and retried, and Ready reports them if
+// they persist. If ctx carries a leader term (db.WithTerm), Run fails with FENCED once that term is superseded. Run may
+// be called again.
 func (e *Expiry) Run(ctx context.Context) error { return e.loop.run(ctx) }
 
 // Pass runs a single pass, for tests and tools.

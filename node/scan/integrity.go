@@ -78,7 +78,7 @@ type Integrity struct {
 	mu       sync.Mutex
 	known    map[string]difference // by tenant and location
 	counters IntegrityCounters
-	lag      uint64 // accumulated in the current round
+	lag      uint64 // unverified entries counted so far in the current round over all budgets
 }
 
 // sweep is a loop over all budgets that runs either the incremental or the full replay.
@@ -102,7 +102,7 @@ type IntegrityCounters struct {
 	Looks, Entries uint64
 	// Frozen and FreezeFailed count successful and failed attempts to freeze a budget.
 	Frozen, FreezeFailed uint64
-	// Took is the total time between writing bad entries and freezing their budgets.
+	// Took is the time from the writing of a bad entry to the freezing of its budget, summed over all freezes.
 	Took time.Duration
 	// Lag is the number of unverified entries at the end of the last round.
 	Lag uint64
@@ -132,8 +132,8 @@ func NewIntegrity(cfg IntegrityConfig, v Verifier, cases Cases, exec Executor, l
 	return g, nil
 }
 
-// Run runs passes until ctx is done and returns nil, immediately if the scanner is disabled. If ctx carries a leader
-// term (db.WithTerm), Run fails with FENCED once that term is superseded. Run may be called again.
+// Run runs passes until ctx is done, then returns nil. If the scanner is disabled, it returns nil at once. If ctx
+// carries a leader term (db.WithTerm), Run fails with FENCED once that term is superseded. Run may be called again.
 func (g *Integrity) Run(ctx context.Context) error {
 	if !g.cfg.Enabled {
 		return nil
@@ -292,8 +292,8 @@ func location(id ledger.BucketID, round schema.Round) string {
 	return fmt.Sprintf("%s/%d", id, round)
 }
 
-// confirmDifference replays the whole bucket before reporting a failed step, because the saved verification state may
-// itself be wrong.
+// confirmDifference handles a verification step that found a problem. It replays the whole bucket before reporting a
+// difference, because the saved verification state may itself be wrong.
 func (g *Integrity) confirmDifference(ctx context.Context, v *views.Budget, step *audit.Verification, round schema.Round) error {
 	key, err := g.differenceKey(ctx, step, v.Policy.Floor(), round)
 	if err != nil {
@@ -348,8 +348,9 @@ func (g *Integrity) forget(id ledger.BudgetID, at string) (existed bool) {
 	return existed
 }
 
-// freeze freezes an open budget. If the budget is not open, applied is false, and the caller retries after it
-// reopens. frozen is true if this call, rather than an earlier one, froze the budget.
+// freeze freezes an open budget. applied reports whether the FREEZE with this key has taken effect, now or earlier, and
+// frozen whether this call made it take effect. If the budget is not open, both are false, and the caller tries again
+// in later passes.
 func (g *Integrity) freeze(ctx context.Context, id ledger.BudgetID, v *views.Budget, key, problem string) (applied, frozen bool, err error) {
 	if v == nil || !g.cfg.Freeze || v.State != ledger.BudgetOpen {
 		return false, false, nil

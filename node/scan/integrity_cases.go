@@ -21,7 +21,7 @@ type difference struct {
 	location string // bucket and kind of replay, or budget
 	key      string // distinguishes differences at the same location
 	caseFile casefile.Case
-	// problemCount is the number of problems at the location. Each additional one freezes the budget again.
+	// problemCount is the number of problems at the location. If the number grows, the budget is frozen again.
 	problemCount int
 	// since is the time of the first entry in the range that failed, or zero if unknown.
 	since time.Time

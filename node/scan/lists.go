@@ -65,8 +65,8 @@ func NewLists(cfg ListsConfig, idx Follower, log zerolog.Logger) (*Lists, error)
 	return x, nil
 }
 
-// Run indexes the ledger until ctx is done and returns nil, immediately if the scanner is disabled. Run may be called
-// again.
+// Run indexes the ledger until ctx is done, then returns nil. If the scanner is disabled, it returns nil at once. Run
+// may be called again.
 func (x *Lists) Run(ctx context.Context) error {
 	if !x.cfg.Enabled {
 		return nil

@@ -45,8 +45,8 @@ type loop struct {
 	// pass runs one pass. more reports whether a backlog remains.
 	pass func(ctx context.Context) (more bool, err error)
 	log  zerolog.Logger
-	// now, if not nil, aligns passes to multiples of interval on that clock, so that work due on a whole second is
-	// found without delay.
+	// now is an optional clock. If it is set, passes start at whole multiples of interval on that clock, so that work
+	// due on a whole second is found without delay.
 	now func() time.Time
 
 	// passLock is a semaphore that serializes passes.
@@ -57,7 +57,8 @@ type loop struct {
 	started        time.Time
 	lastPass       time.Time // start of the last completed pass
 	passes, failed uint64
-	// firstFailure and lastFailure span the failed passes since the last complete one; zero if there are none.
+	// firstFailure and lastFailure are the times of the first and the last failed pass since the last completed pass.
+	// They are zero if no pass has failed since.
 	firstFailure, lastFailure time.Time
 	// reason describes the last failure without naming any tenant's data.
 	reason string
@@ -196,7 +197,8 @@ func (l *loop) finish(start time.Time, err error) {
 	}
 }
 
-// publicReason describes err for health checks, which need no token, so it omits the names of tenants and budgets.
+// publicReason describes err for health checks. Anyone can read those without a token, so the description omits the
+// names of tenants and budgets.
 func publicReason(err error) string {
 	if reason := kv.Summary(err); reason != "" {
 		return reason
@@ -240,7 +242,8 @@ func (l *loop) ready() error {
 	return err
 }
 
-// throttle sleeps until n operations since start fit the per-second rate.
+// throttle limits work to rate operations per second. Given that n operations have run since the time start, it sleeps
+// until n/rate seconds after that time.
 func throttle(ctx context.Context, start time.Time, n, rate int) error {
 	pause.For(ctx, time.Duration(n)*time.Second/time.Duration(rate)-time.Since(start))
 	return ctx.Err()

@@ -23,8 +23,8 @@ func withBudget(line *zerolog.Event, id ledger.BudgetID, v *views.Budget) *zerol
 // stuckLogInterval is the minimum time between log messages about stuck holds.
 const stuckLogInterval = time.Minute
 
-// logStuck logs the budget, amount and error of long-overdue holds that failed to expire again. It logs at most
-// once per stuckLogInterval; a metric tracks the oldest hold continuously.
+// logStuck logs the budget, amount and error of holds that are long overdue and still cannot be expired. It logs at
+// most once per stuckLogInterval; a metric tracks the oldest hold continuously.
 func (e *Expiry) logStuck(ctx context.Context, b schema.DueBlock, cause error) {
 	overdue := e.idx.Now().Sub(b.Due)
 	if overdue < e.cfg.StallAfter || time.Since(e.reported) < stuckLogInterval {

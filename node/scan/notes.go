@@ -22,9 +22,9 @@ type NoteIndex interface {
 	Told(ctx context.Context, notes []ledger.Noted) error
 }
 
-// Notes writes NOTE entries, and freezes a budget when a newly opened case requires it for the budget's risk class.
-// Commands are idempotent per note, so each opening of a case freezes the budget at most once and does not undo an
-// operator's unfreeze. Notes is safe for concurrent use.
+// Notes writes NOTE entries, and freezes a budget when a case is opened whose kind calls for a freeze under the
+// budget's risk class. Commands are idempotent per note, so each opening of a case freezes the budget at most once and
+// does not undo an operator's unfreeze. Notes is safe for concurrent use.
 type Notes struct {
 	idx  NoteIndex
 	exec Executor
@@ -36,7 +36,8 @@ type Notes struct {
 
 // NotesStatus holds totals since the process started.
 type NotesStatus struct {
-	// Frozen counts frozen budgets. Took is the total time between opening their cases and freezing them.
+	// Frozen counts frozen budgets. Took is the time from the opening of a case to the freezing of its budget, summed
+	// over all freezes.
 	Frozen uint64
 	Took   time.Duration
 }

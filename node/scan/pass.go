@@ -13,25 +13,28 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// maxCommands limits the reservations in a group of rows and in one executor call.
+// maxCommands is the maximum number of reservations in one group of index rows (see groupRows), and in one executor
+// call.
 const maxCommands = 512
 
 // batchesPerSecond is the number of batches into which one second's expiries are split. Small batches interleave with
 // client requests, whereas a large one would monopolize the CPU, the log and the bucket's queue.
 const batchesPerSecond = 100
 
-// walletCost is the number of expiries that a visit to a wallet counts as. Holds share transactions, but wallets do
-// not. The default rate then just exceeds a million renewals in ledger.RenewalSpread.
+// walletCost is the weight of a wallet's BREAKAGE command in the rate limit, where the expiry of a hold has weight 1. A
+// wallet weighs more because it needs its own transaction, whereas many holds share one. At the default rate, this
+// weight lets the scanner renew 1.2 million wallets within ledger.RenewalSpread.
 const walletCost = 3
 
-// minBuckets is the number of buckets that a batch may always have.
-const minBuckets = 2
+// baseBucketLimit is the limit on the number of buckets in a batch when executor calls are fast. nextBatch raises the
+// limit when they are slow.
+const baseBucketLimit = 2
 
 // pass visits the slots round-robin until it has processed PassLimit reservations, so that an overloaded slot cannot
 // starve the others. more reports whether due rows remain.
 func (e *Expiry) pass(ctx context.Context) (more bool, err error) {
-	// Usually nothing is due, which a single read shows. If that read fails, scan the slots anyway: one corrupt row
-	// must not block the others.
+	// Usually nothing is due, and reading the oldest row is enough to find that out. If that read fails, scan the slots
+	// anyway: one corrupt row must not block the others.
 	if err := e.refreshOldest(ctx); err == nil && !e.hasDueRows() {
 		return false, nil
 	}
@@ -62,10 +65,10 @@ func (e *Expiry) pass(ctx context.Context) (more bool, err error) {
 	return more, errors.Join(errs...)
 }
 
-// expireSlot expires about limit reservations of one index slot, starting at the slot's cursor. hasMore reports whether
-// the slot has due rows that were not tried. Rows that failed or whose holds were extended are retried only after the
-// cursor wraps around, so they cannot block later rows. The pass that wraps around retries the failed rows at once, so
-// that it does not succeed while they still fail.
+// expireSlot expires the due reservations of one index slot, starting at the slot's cursor. It stops once their number
+// reaches limit. hasMore reports whether the slot has due rows that were not tried. Rows that failed or whose holds
+// were extended are retried only after the cursor wraps around, so they cannot block later rows. If any row has failed,
+// the call that wraps around starts over at once, so that a pass cannot report success while that row still fails.
 func (e *Expiry) expireSlot(ctx context.Context, slot uint64, limit int) (done int, hasMore bool, err error) {
 	pageRows := db.BatchSize(ctx, e.cfg.PageRows)
 	for {
@@ -201,12 +204,12 @@ func (e *Expiry) send(ctx context.Context, blocks []schema.DueBlock) ([]ledger.R
 	return replies, nil
 }
 
-// nextBatch returns the commands of the next executor call. Each bucket takes a transaction of its own, and many at
-// once delay client requests. A batch therefore has only as many buckets as keep up the rate, given the duration of the
-// last call: a few on a local store, and more on a distant one.
+// nextBatch returns the commands of the next executor call. It limits the number of buckets in the batch, because each
+// bucket needs its own transaction, and many concurrent transactions delay client requests. The limit grows with the
+// duration of the last call, so that the scanner still reaches its rate when the store has a high latency.
 func (e *Expiry) nextBatch(queue []pendingExpiry, rate int) []pendingExpiry {
 	batch := queue[:min(max(1, rate/batchesPerSecond), maxCommands, len(queue))]
-	buckets := minBuckets + int(e.lastCall.Seconds()*float64(rate))/walletCost
+	buckets := baseBucketLimit + int(e.lastCall.Seconds()*float64(rate))/walletCost
 	for i := 1; i < len(batch); i++ {
 		if batch[i].bucket != batch[i-1].bucket {
 			if buckets--; buckets == 0 {
@@ -217,7 +220,7 @@ func (e *Expiry) nextBatch(queue []pendingExpiry, rate int) []pendingExpiry {
 	return batch
 }
 
-// cost returns the number of expiries that the commands count as.
+// cost returns the total weight of the commands in the rate limit; see walletCost.
 func cost(batch []pendingExpiry) int {
 	n := len(batch)
 	for i := range batch {
@@ -228,8 +231,8 @@ func cost(batch []pendingExpiry) int {
 	return n
 }
 
-// stuckBuckets returns the buckets whose commands in batch all failed with a retryable error, with one such error
-// each.
+// stuckBuckets returns the buckets whose commands in batch all failed with a retryable error, mapped to one of those
+// errors.
 func stuckBuckets(batch []pendingExpiry) map[ledger.BucketID]error {
 	stuck, progressed := map[ledger.BucketID]error{}, map[ledger.BucketID]bool{}
 	for _, x := range batch {
@@ -264,7 +267,7 @@ func failStuck(queue []pendingExpiry, stuck map[ledger.BucketID]error) []pending
 func (e *Expiry) recordReplies(ctx context.Context, b schema.DueBlock, replies []ledger.Reply) (bool, error) {
 	var expired, skipped, deferred uint64
 	var notDue []int
-	var lastErr error // last error of a hold that may be deferred
+	var lastErr error // error to log if any hold is deferred
 	for i, r := range replies {
 		var rej *ledger.Rejection
 		switch {

@@ -22,8 +22,8 @@ type Progress struct {
 	Passes, Failed uint64
 	// SincePass is the time since the last completed pass began, or zero if the scanner does not run.
 	SincePass time.Duration
-	// Failing is how long every pass has failed, and Reason describes the last failure without naming any tenant's
-	// data.
+	// Failing is how long passes have been failing without a success, and Reason describes the last failure without
+	// naming any tenant's data.
 	Failing time.Duration
 	Reason  string
 	// WarnOnly is set if the failure lies outside the node and its store, and so does not affect readiness.

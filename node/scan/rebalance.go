@@ -35,7 +35,7 @@ type Rebalance struct {
 
 	mu       sync.Mutex
 	counters RebalanceCounters
-	maxSkew  float64 // in the current round
+	maxSkew  float64 // largest skew so far in the current scan of all budgets
 }
 
 // loadSample is a budget's entry count at the start of a measurement window.
@@ -54,7 +54,8 @@ type RebalanceCounters struct {
 	Budgets, Moves, Refused, Deferred uint64
 	// Resharded counts changes to a budget's number of buckets.
 	Resharded uint64
-	// WidestSkew is the largest skew of the last round over all budgets.
+	// WidestSkew is the largest imbalance between a budget's buckets (shard.Skew) found in the last complete scan of
+	// all budgets.
 	WidestSkew float64
 }
 
@@ -78,8 +79,8 @@ func NewRebalance(cfg RebalanceConfig, adapt shard.Adapting, nodes func() int, s
 	return r, nil
 }
 
-// Run runs passes until ctx is done and returns nil, immediately if the scanner is disabled. If ctx carries a leader
-// term (db.WithTerm), Run fails with FENCED once that term is superseded. Run may be called again.
+// Run runs passes until ctx is done, then returns nil. If the scanner is disabled, it returns nil at once. If ctx
+// carries a leader term (db.WithTerm), Run fails with FENCED once that term is superseded. Run may be called again.
 func (r *Rebalance) Run(ctx context.Context) error {
 	if !r.cfg.Enabled && !r.adapt.Enabled {
 		return nil
@@ -152,7 +153,7 @@ func (r *Rebalance) rebalanceBudget(ctx context.Context, v *views.Budget) (int, 
 	return len(moves), r.send(ctx, shard.MoveCommands(v, moves), &r.counters.Moves)
 }
 
-// send runs cmds and counts their outcomes.
+// send runs cmds and counts their outcomes. It increments *done for each command that takes effect.
 func (r *Rebalance) send(ctx context.Context, cmds []ledger.Command, done *uint64) error {
 	replies := r.exec.DoAll(ctx, cmds)
 	r.mu.Lock()

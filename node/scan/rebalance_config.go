@@ -16,7 +16,7 @@ type RebalanceConfig struct {
 	Interval time.Duration `yaml:"interval"`
 	// PassLimit is the maximum number of budgets per pass. The next pass resumes after them.
 	PassLimit int `yaml:"pass_limit"`
-	// Rate limits the budgets scanned plus the moves made per second.
+	// Rate limits the operations per second. Scanning a budget and making a move each count as one operation.
 	Rate int `yaml:"rate"`
 	// SkewLimit, LowWater and MaxMoves are documented in shard.Rebalancing.
 	SkewLimit int `yaml:"skew_limit"`

@@ -49,7 +49,8 @@ const compareBatchSize = 16
 // Orders compares orders and maintains their cases. *reconciler.Reconciler implements it.
 type Orders interface {
 	Now() time.Time
-	// Entries returns the orders of a partition's next ledger entries before the given time.
+	// Entries reads a partition's next ledger entries that were written before the given time, and returns the orders
+	// that they belong to.
 	Entries(ctx context.Context, partition uint64, before time.Time) (reconciler.Part, error)
 	// Changed returns the next orders whose payments or facts changed before the given time.
 	Changed(ctx context.Context, before time.Time) (reconciler.Part, error)
@@ -66,7 +67,7 @@ type Orders interface {
 // Reconcile is the scanner that compares orders with their payments and with facts from other systems. It checks an
 // order once the order has been unchanged for the grace period, and keeps rechecking orders with open cases so that
 // resolved cases close promptly. Call Run on the leader; the other methods are safe for concurrent use. Concurrent
-// scanners open the same cases.
+// scanners are safe, because they open identical cases.
 type Reconcile struct {
 	cfg    ReconcileConfig
 	orders Orders
@@ -167,8 +168,8 @@ func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
 	return more, err
 }
 
-// unreadPartitions reports which partitions have new entries. It returns nil if that is unknown: each partition is
-// then read, and reports its own error.
+// unreadPartitions reports which partitions have new entries. It returns nil if it cannot tell, for example after a
+// store error. The caller then reads every partition, and any error surfaces there.
 func (x *Reconcile) unreadPartitions(ctx context.Context) []bool {
 	if o, ok := x.orders.(interface {
 		Unread(ctx context.Context) ([]bool, error)

@@ -57,7 +57,7 @@ type Shares struct {
 	unreachable []string // regions that did not respond in this pass
 
 	mu   sync.Mutex
-	last map[ledger.BudgetID]region.Sum
+	last map[ledger.BudgetID]region.Sum // each budget's totals as of the last pass
 }
 
 // NewShares returns a scanner for shared budgets.
@@ -77,7 +77,7 @@ func NewShares(cfg SharesConfig, source Budgets, store RegionStore, remote Regio
 // FENCED once that term is superseded. Run may be called again.
 func (s *Shares) Run(ctx context.Context) error {
 	s.mu.Lock()
-	clear(s.last) // another leader may have made these stale
+	clear(s.last) // the totals are stale if another node has been the leader since the last Run
 	s.mu.Unlock()
 	return s.loop.run(ctx)
 }
@@ -170,9 +170,9 @@ func (s *Shares) runTransfers(ctx context.Context, cmds []ledger.Command) error 
 	return errors.Join(errs...)
 }
 
-// collectInTransit credits funds that are in transit to this region. After another region has taken over this
-// region's share, the senders no longer deliver them. Crediting them lets planSurrender release them to the region
-// that took over. It returns the updated shares.
+// collectInTransit credits funds that are in transit to this region. It acts only after another region has taken over
+// this region's share, because the senders then stop delivering such funds. Once the funds are credited, planSurrender
+// can give them up to the region that took over. collectInTransit returns the updated shares.
 func (s *Shares) collectInTransit(ctx context.Context, id ledger.BudgetID, shares []region.Share) ([]region.Share, error) {
 	local := &shares[0]
 	shortfall := region.TakenOver(shares) - local.Balances.Available
@@ -218,9 +218,9 @@ func (s *Shares) publishRate(ctx context.Context, id ledger.BudgetID, local *reg
 	return s.store.Heard(ctx, id, *local)
 }
 
-// planSurrender returns commands that remove the funds that another region took over while this region was presumed
-// lost. If some of those funds are already spent, the budget is overspent: it is frozen, and funds that return later
-// are removed too.
+// planSurrender handles funds that another region took over while this region was presumed lost. It returns the
+// commands that remove those funds from the local budget. If some of those funds are already spent, the budget is
+// overspent: it is frozen, and funds that return later are removed too.
 func (s *Shares) planSurrender(id ledger.BudgetID, shares []region.Share) (cmds []ledger.Command) {
 	local := &shares[0]
 	remaining := max(0, local.Balances.Available)

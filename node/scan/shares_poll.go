@@ -19,7 +19,7 @@ type poll struct {
 	unreachable []string
 }
 
-// complete reports whether every region responded, ignoring regions whose share has been drained.
+// complete reports whether every region that is not drained has responded.
 func (p poll) complete(shares []region.Share) bool {
 	return !slices.ContainsFunc(p.unreachable, func(name string) bool { return !region.Drained(shares, name) })
 }

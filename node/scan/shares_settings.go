@@ -31,8 +31,9 @@ type settingStore interface {
 // RegionSyncer is the optional part of a RegionCaller that makes another region fetch changes at once. Without it,
 // the other region gets them with its next poll.
 type RegionSyncer interface {
-	// Sync is like RegionCaller.Share, but the other region first applies the changes made in region from.
-	Sync(ctx context.Context, target region.Region, id ledger.BudgetID, from string) (region.Share, error)
+	// Sync is like RegionCaller.Share, but the other region first applies the changes made in the region that
+	// sourceRegion names.
+	Sync(ctx context.Context, target region.Region, id ledger.BudgetID, sourceRegion string) (region.Share, error)
 }
 
 // applySettings applies the changes that other regions reported in a poll.
@@ -63,7 +64,8 @@ func (s *Shares) Sync(ctx context.Context, id ledger.BudgetID, name string) erro
 	return s.applySettings(ctx, id, p, false)
 }
 
-// ConfirmState makes the other regions fetch the state of a shared budget, and reports which of them have it.
+// ConfirmState makes the other regions fetch the state of a shared budget, and reports which regions now have that
+// state.
 func (s *Shares) ConfirmState(ctx context.Context, id ledger.BudgetID) (confirmed, unconfirmed []string, err error) {
 	return s.confirm(ctx, id, func(own, other *region.Share) bool {
 		return own.State == other.State || own.State == ledger.BudgetFrozen && other.State == ledger.BudgetClosed
@@ -87,9 +89,9 @@ func (s *Shares) ConfirmLimit(ctx context.Context, tenant, name string) (confirm
 	})
 }
 
-// confirm polls the other regions and groups them by whether they have applied a change, omitting those without a
-// share of the budget. The change is already applied locally, so a failure yields an unconfirmed region, not an
-// error.
+// confirm polls the other regions and groups them by whether they have applied a change, omitting those without a share
+// of the budget. The change has already been applied locally, so a region that cannot be polled is listed as
+// unconfirmed instead of causing an error.
 func (s *Shares) confirm(ctx context.Context, id ledger.BudgetID, applied func(own, other *region.Share) bool) (confirmed, unconfirmed []string, err error) {
 	known, err := s.store.All(ctx)
 	if err != nil || len(known) == 0 {

@@ -122,8 +122,8 @@ func NewSpending(cfg SpendingConfig, source Budgets, exec Executor, log zerolog.
 	return s, nil
 }
 
-// Run runs passes until ctx is done and returns nil, immediately if the scanner is disabled. If ctx carries a leader
-// term (db.WithTerm), Run fails with FENCED once that term is superseded. Run may be called again.
+// Run runs passes until ctx is done, then returns nil. If the scanner is disabled, it returns nil at once. If ctx
+// carries a leader term (db.WithTerm), Run fails with FENCED once that term is superseded. Run may be called again.
 func (s *Spending) Run(ctx context.Context) error {
 	if !s.cfg.Enabled {
 		return nil
@@ -174,7 +174,8 @@ func (s *Spending) pass(ctx context.Context) (more bool, err error) {
 	return false, s.walker.pass(ctx, isMonitored, s.checkThresholds, func(int, bool) {})
 }
 
-// checkThresholds records the thresholds that a budget has reached, once per funded amount.
+// checkThresholds writes a THRESHOLD entry for each alert threshold that a budget has reached. A threshold is recorded
+// again only after the budget's funded amount has changed.
 func (s *Spending) checkThresholds(ctx context.Context, v *views.Budget) (int, error) {
 	b := s.observe(v, time.Now())
 	n := 0

@@ -40,7 +40,8 @@ type RegionStore interface {
 	Answered(ctx context.Context, name, reason string) error
 	// GiveLimit transfers capacity of a global limit to another region.
 	GiveLimit(ctx context.Context, tenant, name, to string, amount int64) error
-	// TakeLimit accepts capacity of a global limit from another region. given is the cumulative amount sent.
+	// TakeLimit accepts capacity of a global limit from another region. The argument given is the total that the region
+	// has sent so far.
 	TakeLimit(ctx context.Context, tenant, name, from string, given int64) error
 }
 

@@ -19,15 +19,17 @@ type Budgets interface {
 // budgetWalker iterates over all budgets across successive passes.
 type budgetWalker struct {
 	source Budgets
-	// limit is the maximum number of budgets per pass. rate limits budgets plus commands per second.
+	// limit is the maximum number of budgets per pass. rate is the maximum number of operations per second, where each
+	// budget scanned and each command sent counts as one.
 	limit, rate int
 	// page is the number of budgets read at once; 0 means views.LargeBudgetPage.
 	page int
 	next []byte // cursor of the next pass; nil for the first budget
 }
 
-// pass calls visit for each budget that matches filter, from the cursor up to the limit or the last budget. visit
-// returns the number of commands it sent; an error does not stop the other budgets. onPage is called after each page.
+// pass calls visit for each budget that matches filter, starting at w.next. It stops after scanning w.limit budgets, or
+// after the last budget. visit returns the number of commands it sent. If visit fails for one budget, pass continues
+// with the next. onPage is called after each page.
 func (w *budgetWalker) pass(
 	ctx context.Context, filter func(*ledger.Budget) bool, visit func(context.Context, *views.Budget) (int, error), onPage func(n int, last bool),
 ) error {

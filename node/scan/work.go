@@ -79,8 +79,8 @@ type Work struct {
 	lanes   []jobs.Lane // built-in lanes
 	loop    loop
 
-	after    map[jobs.Lane]work.Place
-	rotation int
+	after    map[jobs.Lane]work.Place // last owner visited in each lane; the next pass resumes after it
+	rotation int                      // grows with each pass, to vary which owners get the remainder when PassLimit is divided
 	// handlers serve the lanes registered with Handle.
 	handlers map[jobs.Lane]Handler
 
@@ -144,9 +144,9 @@ func newWork(name string, cfg WorkConfig, idx WorkIndex, settler Settler, log ze
 	return w, nil
 }
 
-// Run runs passes until ctx is done and returns nil. Failed passes are logged and retried, and surface through Ready.
-// If ctx carries a leader term (db.WithTerm), Run fails with FENCED once that term is superseded. Run may be called
-// again.
+// Run runs passes until ctx is done and returns nil. Failed passes are logged and retried, and Ready reports them if
+// they persist. If ctx carries a leader term (db.WithTerm), Run fails with FENCED once that term is superseded. Run may
+// be called again.
 func (w *Work) Run(ctx context.Context) error { return w.loop.run(ctx) }
 
 // Pass runs a single pass, for tests and tools.
@@ -172,8 +172,8 @@ func (w *Work) pass(ctx context.Context) (more bool, err error) {
 	return more, errors.Join(errs...)
 }
 
-// lanesToScan returns the scanner's lanes, skipping empty ones if the index supports that check. If the check fails,
-// every lane is scanned and reports its own error.
+// lanesToScan returns the scanner's lanes, skipping empty ones if the index supports that check. If the check fails, it
+// returns every lane, and any error surfaces when the lane is scanned.
 func (w *Work) lanesToScan(ctx context.Context) []jobs.Lane {
 	lanes := slices.Concat(w.lanes, slices.Sorted(maps.Keys(w.handlers)))
 	if idx, ok := w.idx.(interface {
