@@ -18,7 +18,7 @@ const internalService = "ClusterService"
 // service lists a service's calls in schema order.
 type service struct {
 	Name, Text string
-	Calls      []string // paths, without the deprecated ones
+	Calls      []string // URL paths of the unary calls that are not deprecated
 	Streams    []string // streaming calls, which plain HTTP cannot make
 }
 

@@ -25,7 +25,7 @@ type page struct {
 	Services []service
 	Shared   []string // messages that are not a call's request or response
 
-	order map[string][]string
+	order map[string][]string // field names of each message, in schema order
 }
 
 // write renders the self-contained HTML page.

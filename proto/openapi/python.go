@@ -215,7 +215,7 @@ func docstring(indent, text string) string {
 	return wrap(indent, `"""`+strings.ReplaceAll(text, `\`, `\\`)) + indent + `"""` + "\n"
 }
 
-// wrap breaks text into lines of up to pythonWidth characters that start with the prefix.
+// wrap breaks text into lines of up to pythonWidth characters. Each line starts with prefix.
 func wrap(prefix, text string) string {
 	var out strings.Builder
 	for paragraph := range strings.Lines(text) {
