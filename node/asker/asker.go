@@ -1,6 +1,6 @@
-// Package asker queries payment channels for the outcome of payments. It posts a request, signed like a webhook, to
-// the channel's configured endpoint. It imports ledger, ledger/payment, node/internal/outbound and rpc/receiver, which
-// implements the receiving side.
+// Package asker queries payment channels for the outcome of payments. It posts a request, signed like a webhook, to the
+// channel's configured endpoint. Package rpc/receiver implements the channel's side. Besides that package, asker
+// imports ledger, ledger/payment and node/internal/outbound.
 //
 //	request:  {"payment_id": "p-1", "amount_minor": "9990", "currency": "BRL", "order_id": "o-1", …}
 //	response: 200 {"result": "succeeded", "channel_reference": "ch_17"}
@@ -49,7 +49,7 @@ type Asker struct {
 // channelState holds a channel's rate limiter and backoff.
 type channelState struct {
 	rate        *rate.Limiter
-	failed      int
+	failed      int // number of consecutive failed queries
 	pausedUntil time.Time
 }
 
@@ -79,8 +79,8 @@ func (a *Asker) stateOf(c *payment.Channel) *channelState {
 	return state
 }
 
-// Wait returns how long to wait before querying c, given its rate limit and backoff. A zero result consumes one token
-// of the rate limit.
+// Wait returns how long the caller must wait before querying c, given the channel's rate limit and backoff. If Wait
+// returns 0, the query may be sent now and has been counted against the rate limit.
 func (a *Asker) Wait(c *payment.Channel) time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -110,7 +110,8 @@ func (a *Asker) recordResult(c *payment.Channel, ok bool) {
 	}
 }
 
-// Ask queries a channel and returns the response as a report, even if it is inconclusive.
+// Ask queries a channel and returns its response as a report. If there is no usable response, the report has the result
+// payment.ResultNothing, and the error as its text.
 func (a *Asker) Ask(ctx context.Context, c *payment.Channel, q *payment.Question) payment.Report {
 	r, err := a.ask(ctx, c, q)
 	a.recordResult(c, err == nil)

@@ -17,7 +17,7 @@ const (
 
 // leaderlessTracker tracks a period without a leader and schedules warnings about it.
 type leaderlessTracker struct {
-	after time.Duration // delay before the first warning; 0 disables warnings
+	warnAfter time.Duration // delay before the first warning; 0 disables warnings
 
 	since       time.Time // zero while there is a leader
 	nextWarning time.Time // time of the next warning
@@ -25,17 +25,17 @@ type leaderlessTracker struct {
 	warned      bool
 }
 
-// observe records the current leader ("" for none) and reports whether to warn now. Warnings start after a.after and
-// back off exponentially.
+// observe records the current leader ("" for none) and reports whether to warn now. The first warning is due after
+// a.warnAfter without a leader, and the interval between warnings then doubles.
 func (a *leaderlessTracker) observe(leader string, now time.Time) (warn bool) {
 	switch {
 	case leader != "":
-		*a = leaderlessTracker{after: a.after}
+		*a = leaderlessTracker{warnAfter: a.warnAfter}
 		return false
 	case a.since.IsZero():
-		a.since, a.nextWarning, a.backoff = now, now.Add(a.after), a.after
+		a.since, a.nextWarning, a.backoff = now, now.Add(a.warnAfter), a.warnAfter
 	}
-	if a.after <= 0 || now.Before(a.nextWarning) {
+	if a.warnAfter <= 0 || now.Before(a.nextWarning) {
 		return false
 	}
 	a.backoff = min(2*a.backoff, maxWarnInterval)

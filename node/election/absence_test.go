@@ -52,7 +52,7 @@ func TestNoLeader(t *testing.T) {
 
 // Warnings back off, and the backoff resets after a leader is seen.
 func TestAbsence(t *testing.T) {
-	a := leaderlessTracker{after: time.Minute}
+	a := leaderlessTracker{warnAfter: time.Minute}
 	begin := time.Now()
 	for i, want := range []struct {
 		after        time.Duration

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// heartbeatInterval is the time between the leader's heartbeats, and between a standby process's
-	// polls.
+	// heartbeatInterval is the time between the leader's heartbeats, and also the interval at which a standby process
+	// checks for them.
 	heartbeatInterval = 3 * time.Second
 	// takeoverAfter is how long a standby process waits without a heartbeat before taking over.
 	takeoverAfter = 15 * time.Second

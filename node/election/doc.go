@@ -8,10 +8,11 @@
 //
 // There are two electors. Alone is for a node without peers and claims the store's next term at startup. Raft holds
 // elections among the configured peers and uses the Raft term as the fencing term. Raft replicates nothing else; all
-// cluster state is in the store. Both kinds of leader write heartbeats to the store, so a process mistakenly started
-// without peers takes the lead once and then stands by.
+// cluster state is in the store. Both kinds of leader write heartbeats to the store, and an Alone elector stands by
+// while it sees them. A process that is mistakenly started without peers therefore takes the lead only once, at
+// startup, and stands by after the cluster has taken the lead back.
 //
-// Before joining elections, a Raft node raises its term to the store's, as if it had learned it from a message.
-// Otherwise a cluster with fresh Raft data, or one that inherits a single node's store, would elect leaders whose
-// terms the fence rejects.
+// Before joining elections, a Raft node raises its Raft term to the term in the store, just as it would on receiving a
+// message with that term. Otherwise a cluster with fresh Raft data, or one that inherits a single node's store, would
+// elect leaders whose terms the fence rejects.
 package election

@@ -10,7 +10,8 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// boltOptions makes opening a log that another process has locked fail instead of blocking.
+// boltOptions sets a lock timeout. Without one, opening the Raft log would block for as long as another process has it
+// open.
 var boltOptions = &bbolt.Options{Timeout: 2 * time.Second}
 
 // layer is Raft's stream layer: TCP, with TLS if configured.

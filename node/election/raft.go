@@ -72,8 +72,8 @@ func (r *Raft) Run(ctx context.Context, lead Lead) error {
 		if ctx.Err() != nil || !Fenced(err) {
 			return ignoreIfDone(ctx, err)
 		}
-		// Raft elected this node, but a node outside the cluster holds a later term in the store. Restart Raft above
-		// that term.
+		// Raft elected this node, but a node outside the cluster holds a later term in the store. Restart Raft, so that
+		// its next election has a higher term than the store's.
 		r.log.Warn().Err(err).Msg(externalLeaderMessage)
 		pause.For(ctx, reopenAfter)
 	}
@@ -150,7 +150,7 @@ func (r *Raft) start(ctx context.Context, p Parts) (*raft.Raft, error) {
 func (r *Raft) watchLeadership(ctx context.Context, node *raft.Raft, t raft.Transport, lead Lead) error {
 	var cur *leaderTerm
 	defer func() { cur.end() }()
-	leaderless := leaderlessTracker{after: r.cfg.WarnAfter}
+	leaderless := leaderlessTracker{warnAfter: r.cfg.WarnAfter}
 	unreachable := make(chan []string, 1) // receives the result of probing the peers
 	var probes sync.WaitGroup
 	defer probes.Wait()
@@ -209,10 +209,10 @@ func (r *Raft) refreshStatus(node *raft.Raft, leaderless *leaderlessTracker) (wa
 	return leaderless.observe(string(id), time.Now())
 }
 
-// warnNoLeader logs a warning unless a leader appeared while the peers were probed. Readiness is unaffected, because
-// rejecting all commands would be worse than expiring holds late.
+// warnNoLeader logs a warning unless a leader appeared while the peers were probed. The node still reports itself as
+// ready, because rejecting all commands would be worse than expiring holds late.
 func (r *Raft) warnNoLeader(leaderless *leaderlessTracker, unreachable []string) {
-	if leaderless.since.IsZero() || time.Since(leaderless.since) < leaderless.after {
+	if leaderless.since.IsZero() || time.Since(leaderless.since) < leaderless.warnAfter {
 		return
 	}
 	leaderless.warned = true
@@ -226,7 +226,7 @@ func isLeader(node *raft.Raft, term uint64) bool {
 		node.State() == raft.Leader && node.CurrentTerm() == term
 }
 
-// leaderTerm is one term of this node's leadership. A nil *leaderTerm has ended.
+// leaderTerm is one term of this node's leadership. The methods treat a nil *leaderTerm as a term that has ended.
 type leaderTerm struct {
 	term uint64
 	stop context.CancelFunc
@@ -264,8 +264,8 @@ func (r *Raft) startTerm(ctx context.Context, node *raft.Raft, lead Lead) *leade
 	return g
 }
 
-// claimAndLead claims term and runs lead. It does nothing if the node has already lost that term, because Raft
-// reports the loss separately.
+// claimAndLead claims term and runs lead. If the node is no longer Raft's leader in that term, it returns nil at once;
+// watchLeadership learns of the loss from Raft.
 func (r *Raft) claimAndLead(ctx context.Context, node *raft.Raft, term uint64, lead Lead) error {
 	if !isLeader(node, term) {
 		return nil

@@ -149,9 +149,9 @@ func (c *call) delay() {
 // dropsConnection reports whether a fault ends the connection.
 func (k Kind) dropsConnection() bool { return k == RequestLost || k == AnswerLost || k == StreamCut }
 
-// rejection returns the API error that represents the fault. For a command in a batch, the error replaces
-// dropping the connection, which would affect the other commands. It returns nil if the fault does not affect
-// the response.
+// rejection returns the API error that represents the fault. It returns nil if the fault does not affect the response.
+// A lost request or answer becomes OUTCOME_UNKNOWN. That error is used for a command in a batch, where dropping the
+// connection would also affect the other commands.
 func (f *Fault) rejection() *ledger.Rejection {
 	switch f.Kind {
 	case Refused:

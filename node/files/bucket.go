@@ -80,12 +80,13 @@ func (b *bucket) create(ctx context.Context, key string, body io.Reader, size in
 // markerName is the name of a text object that describes the bucket's contents.
 const markerName = "coffer-archive.txt"
 
-const markerText = "Files of a coffer archive. Never change or remove them: a ledger goes on where they end.\n"
+const markerText = "Files of a coffer archive. Never change or remove them: they hold the older entries of each ledger.\n"
 
 // errOverwrites rejects a server on which two nodes could overwrite each other's files.
 var errOverwrites = errors.New("the server ignores If-None-Match and could overwrite files; use a server that honors it, or a directory")
 
-// check verifies once that the server does not overwrite objects, by uploading the marker twice.
+// check verifies that the server refuses to overwrite objects. It uploads the marker object up to twice and expects a
+// refusal. After the first success, check does nothing.
 func (b *bucket) check(ctx context.Context) error {
 	if b.verified.Load() {
 		return nil

@@ -25,9 +25,9 @@ type Checked struct {
 // ErrChanged means that a file was modified after it was written.
 var ErrChanged = errors.New("the file was changed")
 
-// Check verifies a file without the store: its digest matches, its blocks form an unbroken chain, its balances add
-// up, and its columns match the stored blocks and orders. A zero digest is not compared, so only internal consistency
-// is checked. Verification failures wrap ErrChanged.
+// Check verifies a file without the store: its digest matches, its blocks form an unbroken chain, its balances add up,
+// and its columns match the stored blocks and orders. If the digest argument is zero, Check verifies only the file's
+// internal consistency. Verification failures wrap ErrChanged.
 func (f *Files) Check(ctx context.Context, name string, digest [32]byte) (c Checked, err error) {
 	src, size, err := f.get(ctx, name)
 	if err != nil {
@@ -63,12 +63,12 @@ func (f *Files) Check(ctx context.Context, name string, digest [32]byte) (c Chec
 type verifier struct {
 	Checked
 	keys  schema.Keys
-	lines []line // lines read since the last raw store row
-	want  []line // expected values of lines
-	cut   int    // index in Header.Cuts of the bucket range being checked
-	seq   uint64 // sequence number of the last entry
-	at    archive.Point
-	order []byte // the key of the last order
+	lines []line        // lines read since the last raw store row
+	want  []line        // what those lines should be, derived from the raw store row
+	cut   int           // index in Header.Cuts of the bucket range being checked
+	seq   uint64        // sequence number of the last entry
+	at    archive.Point // hash, time and balances of the chain after the last block
+	order []byte        // the key of the last order
 }
 
 func (p *verifier) checkLine(l *line) (err error) {

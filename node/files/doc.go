@@ -9,11 +9,13 @@
 // A file has one row ([line]) per entry, bucket by bucket, followed by one row per attempt of each order. An entry's
 // row number can therefore be computed, and an order is found through Parquet's page index.
 //
-// Each raw block or order from the store is kept in the last row derived from it, so a scan that starts at an entry
-// reaches that entry's block first. [Files.Check] derives the columns from the raw rows again and compares them.
+// A file also keeps each block and order in the store's raw encoding, in the last of the rows derived from it. The
+// first raw block that a scan finds at or after an entry's row is therefore the block that contains the entry.
+// [Files.Check] derives the columns from the raw rows again and compares them.
 //
-// Only order rows have attributes. An order is archived with its last entry, and earlier entries may be in earlier
-// files. Attributes on entries would thus be incomplete, and sums by campaign wrong.
+// Only order rows have attributes; entry rows do not. An order is archived with its last entry, so its attributes are
+// not at hand when its earlier entries go into earlier files. If only some entries had attributes, sums of entries by
+// attribute would be wrong.
 //
 // # Determinism
 //

@@ -15,8 +15,8 @@ type localDir string
 // maxSegment is the longest directory name on common file systems, in bytes.
 const maxSegment = 255
 
-// path returns a file's path, truncating overlong segments. Names are ASCII, and the file number keeps the path
-// unique.
+// path returns a file's path, truncating overlong segments. Truncation is safe, because names are ASCII and each
+// includes a unique file number.
 func (d localDir) path(name string) string {
 	segments := strings.Split(name, "/")
 	for i, s := range segments {
@@ -46,7 +46,8 @@ func (d localDir) put(_ context.Context, name string, f *os.File) error {
 	if linkErr != nil && !errors.Is(linkErr, fs.ErrExist) {
 		return linkErr
 	}
-	// Sync every directory on the path: each may be new, and an existing link may predate a crash.
+	// Sync every directory on the path, because each may be new. Do so even if the link already existed: the process
+	// that created it may have crashed before syncing.
 	for at := filepath.Dir(path); ; at = filepath.Dir(at) {
 		if err := syncDir(at); err != nil {
 			return err

@@ -24,8 +24,8 @@ type archivedBenefit struct {
 	*archive.Order
 }
 
-// olderThan reports whether t's file precedes the file with header h. An order can be in two files: if it changes
-// while the first is written, it stays in the store and is archived again.
+// olderThan reports whether t's file precedes the file with header h. An order can be in two files: an order that
+// changes while its file is being written stays in the store and is archived again later.
 func (t *archivedBenefit) olderThan(h *archive.Header) bool {
 	return cmp.Or(cmp.Compare(t.Incarnation, h.Incarnation), cmp.Compare(t.Number, h.Number)) < 0
 }

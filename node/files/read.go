@@ -16,7 +16,7 @@ import (
 const (
 	// readBatchLines is the number of lines per read.
 	readBatchLines = 64
-	// readBytes is the read buffer size. For a bucket, each refill is a request.
+	// readBytes is the read buffer size. With an S3 bucket, each refill of the buffer costs one request.
 	readBytes = 1 << 20
 )
 
@@ -114,7 +114,8 @@ func orderOf(s *rawRow) *archive.Order {
 	return o
 }
 
-// firstOrder returns a line at or before the first order whose key has prefix, using the page index.
+// firstOrder returns the line number at which to start searching for orders whose keys have the given prefix. It uses
+// Parquet's page index, so the line may be somewhat before the first match.
 func (r *reader) firstOrder(prefix []byte) (pos int64, err error) {
 	key, _ := r.file.Schema().Lookup("stored_key")
 	entries := int64(r.header.Entries()) // entry lines precede the orders
@@ -139,8 +140,8 @@ func (r *reader) firstOrder(prefix []byte) (pos int64, err error) {
 	return pos, nil
 }
 
-// lines iterates over the lines from at to end, reading only T's columns. Each value is valid until the next
-// iteration.
+// lines iterates over the lines with numbers in [pos, end), reading only T's columns. Each value is valid until the
+// next iteration.
 func lines[T any](ctx context.Context, r *reader, pos, end int64) iter.Seq2[*T, error] {
 	return func(yield func(*T, error) bool) {
 		in := parquet.NewGenericReader[T](r.file)

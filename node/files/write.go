@@ -13,7 +13,8 @@ import (
 const (
 	// maxGroupBytes is the approximate size of raw store rows buffered per row group.
 	maxGroupBytes = 16 << 20
-	// maxKeyBytes bounds an order's key, allowing for separators and for escaping that can double each byte.
+	// maxKeyBytes is an upper bound on the length of an order's key, so that the page index holds keys untruncated. It
+	// allows for separators, and for escaping that can double each byte.
 	maxKeyBytes = 1 << 10
 )
 

@@ -20,7 +20,8 @@ type InUseError struct {
 	Node string
 	// Address is the other process's address, or empty if unknown.
 	Address string
-	// Lost reports that this process held the ID, and the other one took it after missed heartbeats.
+	// Lost reports that this process held the ID, and that the other process took it over because this one missed
+	// heartbeats.
 	Lost bool
 }
 
@@ -87,10 +88,10 @@ func (w *claimObserver) observe(stored schema.Member) {
 	}
 }
 
-// dead returns the observed heartbeat if it has been unchanged for the given time, or else the zero
-// value.
-func (w *claimObserver) dead(after time.Duration) schema.Member {
-	if w == nil || time.Since(w.since) < after {
+// dead returns the observed heartbeat if it has been unchanged for at least the duration deadAfter. Otherwise it
+// returns the zero value.
+func (w *claimObserver) dead(deadAfter time.Duration) schema.Member {
+	if w == nil || time.Since(w.since) < deadAfter {
 		return schema.Member{}
 	}
 	return w.member
@@ -110,8 +111,8 @@ func isRetryable(err error) bool {
 	return !errors.As(err, &r) || r.Code.Retryable()
 }
 
-// claim writes a heartbeat that reserves the node's ID but does not yet advertise the node for
-// forwarding.
+// claim writes a heartbeat that reserves the node's ID but does not yet advertise the node for forwarding. It may
+// replace the heartbeat dead, and returns the heartbeat that is stored afterwards.
 func (m *Members) claim(ctx context.Context, address string, dead schema.Member) (schema.Member, error) {
 	ctx, cancel := context.WithTimeout(ctx, m.cfg.DeadAfter)
 	defer cancel()

@@ -5,21 +5,24 @@
 // recently on the observer's clock; clocks are never compared across machines. shard.Prefer maps each bucket to a
 // live node.
 //
-// Nodes may briefly disagree about which nodes are live. That can cause conflicts or one needless hop, but never a
-// second hop or a wrong result, because the transaction decides. If the preferred node does not respond in time, the
-// forwarding node runs the commands itself; package shard explains why that is safe.
+// Nodes may briefly disagree about which nodes are live. That can cause transaction conflicts or needless forwarding.
+// However, a command is never forwarded twice, and its result is correct on any node, because it runs in a store
+// transaction. If the preferred node does not respond in time, the forwarding node runs the commands itself; package
+// shard explains why that is safe.
 //
 // A draining node announces this in its heartbeat, and the others stop preferring it. Each heartbeat lists the nodes
-// that its sender forwards to, and the draining node waits, up to a deadline, until none lists it.
+// that its sender forwards to, and the draining node waits, up to a deadline, until no heartbeat lists it.
 //
 // Only one process can hold a node ID. Each process has a random run number in its heartbeat, and transactionally
 // overwrites only a heartbeat of the same run:
 //
-//	at startup: no heartbeat                            ──▶ take the ID
-//	            another run's, unchanged for DeadAfter  ──▶ replace exactly that heartbeat
-//	            another run's, still changing           ──▶ refuse to start
-//	later:      another run's                           ──▶ the ID was taken over; exit
+//	when        stored heartbeat                           action
+//	at startup  none                                       take the ID
+//	at startup  from another run, unchanged for DeadAfter  replace exactly that heartbeat
+//	at startup  from another run, still changing           refuse to start
+//	later       from another run                           exit, because the ID was taken over
 //
 // A restart after a crash therefore waits for DeadAfter, while a clean shutdown deletes the heartbeat and causes no
-// wait. The incumbent keeps the ID because two supervised processes would otherwise take it from each other forever.
+// wait. A new process never takes the ID from a live one. If it did, two processes that are restarted automatically
+// would take the ID from each other forever.
 package members

@@ -47,19 +47,19 @@ func (c Config) Validate() error {
 
 // Table stores heartbeats. *cluster.Cluster implements it.
 type Table interface {
-	// Heartbeat writes m if the stored heartbeat is absent, comes from the same process, or equals dead. It returns
-	// the heartbeat that is stored afterwards.
+	// Heartbeat writes m if the stored heartbeat is absent, comes from the same process, or equals the argument dead, a
+	// heartbeat that the caller has found to be stale. It returns the heartbeat that is stored afterwards.
 	Heartbeat(ctx context.Context, m, dead schema.Member) (schema.Member, error)
 	Leave(ctx context.Context, node string, run uint64) error
 	MarkDrain(ctx context.Context, node string, drain bool) error
 	Members(ctx context.Context) ([]schema.Member, map[string]bool, error)
-	// Forget deletes a node's rows unless it has sent a heartbeat since m.
+	// Forget deletes a node's rows unless the node has sent a newer heartbeat than m.
 	Forget(ctx context.Context, m schema.Member) error
 }
 
-// Caller runs commands on the process that wrote the heartbeat to, and returns one reply per command. A different
-// process at the same address must not run them.
-type Caller func(ctx context.Context, to schema.Member, cmds []ledger.Command) ([]ledger.Reply, error)
+// Caller runs commands on another process, and returns one reply per command. target is that process's heartbeat. A
+// different process at the same address must not run them.
+type Caller func(ctx context.Context, target schema.Member, cmds []ledger.Command) ([]ledger.Reply, error)
 
 // NodeStatus is this node's view of a member.
 type NodeStatus struct {
@@ -122,9 +122,9 @@ func New(cfg Config, self string, table Table, call Caller, localInfo func() (in
 	return m, nil
 }
 
-// Run sends heartbeats with address and watches those of other nodes until ctx is done, and returns nil. It calls
-// Claim if the caller has not, and returns an *InUseError if another process holds the ID. Run may be called only
-// once.
+// Run sends heartbeats that advertise the given address, and watches the heartbeats of other nodes. It returns nil when
+// ctx is done. It calls Claim if the caller has not, and returns an *InUseError if another process holds the ID. Run
+// may be called only once.
 func (m *Members) Run(ctx context.Context, address string) error {
 	m.started.Store(true)
 	defer close(m.done)
@@ -160,7 +160,8 @@ func (m *Members) Run(ctx context.Context, address string) error {
 	}
 }
 
-// tick writes this node's heartbeat and reads all heartbeats. If the read fails, the known ones keep aging.
+// tick writes this node's heartbeat and reads all heartbeats. If the read fails, the heartbeats read earlier stay in
+// effect, so their nodes eventually count as dead.
 func (m *Members) tick(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, m.cfg.DeadAfter)
 	defer cancel()

@@ -42,8 +42,8 @@ type clientKey struct{ address, token string }
 // maxClients limits the client cache.
 const maxClients = 4 * region.MaxRegions
 
-// New returns a Regions. tokenDir is a directory with one token file per region, named after the region, or empty
-// to send no tokens. t may be nil. insecure allows sending tokens to other hosts without TLS.
+// New returns a Regions. tokenDir is a directory with one token file per region, named after the region, or empty to
+// send no tokens. t configures TLS and may be nil. insecure allows sending tokens to other hosts without TLS.
 func New(tokenDir string, t *tls.Config, insecure bool) *Regions {
 	return &Regions{tokenDir: tokenDir, tls: t, insecure: insecure, clients: map[clientKey]*client.Client{}}
 }
@@ -103,13 +103,14 @@ func (r *Regions) Share(ctx context.Context, target region.Region, id ledger.Bud
 	return r.Sync(ctx, target, id, "")
 }
 
-// Sync is like Share, but the target first applies the changes made in region from. It implements scan.RegionSyncer.
-func (r *Regions) Sync(ctx context.Context, target region.Region, id ledger.BudgetID, from string) (region.Share, error) {
+// Sync is like Share, but the target first applies the changes made in the region that sourceRegion names. It
+// implements scan.RegionSyncer.
+func (r *Regions) Sync(ctx context.Context, target region.Region, id ledger.BudgetID, sourceRegion string) (region.Share, error) {
 	c, err := r.clientFor(target)
 	if err != nil {
 		return region.Share{}, err
 	}
-	res, err := c.ForTenant(id.Tenant).SyncShares(ctx, id.String(), from)
+	res, err := c.ForTenant(id.Tenant).SyncShares(ctx, id.String(), sourceRegion)
 	if err != nil {
 		return region.Share{}, redact.Error(err)
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// maxHeads is the number of parsed heads that a connection keeps.
+	// maxHeads is the number of parsed request heads (request line and headers) that a connection caches.
 	maxHeads = 4
 	// watchAfter is how long a handler runs before its connection is watched for a disconnect.
 	watchAfter = 50 * time.Millisecond
@@ -25,12 +25,12 @@ type conn struct {
 	server *Server
 	// unread is the part of buf that is received but not yet served.
 	buf, unread []byte
-	heads       []*head // the most recently parsed last
+	heads       []*head // cache of parsed heads, oldest first
 	response    response
 
 	// cancel ends the context of the connection's requests.
 	cancel context.CancelFunc
-	// watchTimer starts watch, which sends on watched when it returns.
+	// watchTimer calls the watch method when it fires. That method signals on the channel watched before it returns.
 	watchTimer *time.Timer
 	watched    chan struct{}
 }
@@ -41,8 +41,8 @@ func newConn(s *Server, raw net.Conn, received ...[]byte) *conn {
 	return &conn{Conn: raw, server: s, buf: buf, unread: buf, response: response{header: http.Header{}}, watched: make(chan struct{})}
 }
 
-// serve serves first, whose head has been read, and the requests that follow it. It returns true if the next request
-// is for net/http, and false if the connection must be closed.
+// serve serves the connection's requests, starting with the request first, whose head has already been read. It returns
+// true if net/http must serve the next request, and false if the connection must be closed.
 func (c *conn) serve(first *http.Request) (giveBack bool) {
 	ctx, cancel := context.WithCancel(first.Context())
 	defer cancel()
@@ -89,12 +89,13 @@ func (c *conn) awaitRequest() bool {
 	return false
 }
 
-// receive reads until n bytes are unread. It reports false after an error, the timeout or the start of a shutdown.
+// receive reads from the connection until c.unread holds at least n bytes. It reports false after an error, the timeout
+// or the start of a shutdown.
 func (c *conn) receive(n int, timeout time.Duration) bool {
 	if len(c.unread) >= n {
 		return true
 	}
-	// Check for a shutdown after setting the deadline, which would undo an earlier interruptRead.
+	// Setting the deadline undoes any earlier interruptRead, so check for a shutdown only afterwards.
 	if c.SetReadDeadline(time.Now().Add(timeout)) != nil || c.server.draining.Err() != nil {
 		return false
 	}
@@ -107,7 +108,7 @@ func (c *conn) receive(n int, timeout time.Duration) bool {
 	return true
 }
 
-// readMore appends the bytes of one read to unread.
+// readMore appends the bytes of one read to c.unread.
 func (c *conn) readMore() error {
 	n, err := c.Read(c.unread[len(c.unread):cap(c.unread)])
 	c.unread = c.unread[:len(c.unread)+n]
@@ -116,8 +117,9 @@ func (c *conn) readMore() error {
 
 func (c *conn) interruptRead() { _ = c.SetReadDeadline(time.Unix(1, 0)) }
 
-// nextRequest consumes the head of the next request, which shares the context and the peer of first. It returns nil,
-// and consumes nothing, if the request is for net/http.
+// nextRequest consumes the head of the next request and returns that request. The request inherits its context, remote
+// address and TLS state from the request first. If net/http must serve the request, nextRequest consumes nothing and
+// returns nil.
 func (c *conn) nextRequest(first *http.Request) *http.Request {
 	i := slices.IndexFunc(c.heads, func(h *head) bool {
 		_, _, ok := h.match(c.unread)
@@ -145,7 +147,8 @@ func (c *conn) nextRequest(first *http.Request) *http.Request {
 	return r
 }
 
-// handle runs the handler. If that takes long, it watches the connection meanwhile.
+// handle runs the handler. If the handler runs for longer than watchAfter, the connection is watched for a disconnect
+// until the handler returns.
 func (c *conn) handle(r *http.Request) {
 	c.watchTimer.Reset(watchAfter)
 	defer func() {

@@ -12,17 +12,18 @@ import (
 // maxHeadBytes and maxBodyBytes bound an eligible request.
 const maxHeadBytes, maxBodyBytes = 2 << 10, 4 << 10
 
-// isSimple reports whether r is a small POST request that keeps its connection open and asks for nothing else.
+// isSimple reports whether r is a small POST request that keeps its connection open and uses no special HTTP feature,
+// such as a query string, chunked encoding, Expect or Upgrade.
 func isSimple(r *http.Request) bool {
 	return r.Method == http.MethodPost && r.Proto == "HTTP/1.1" && r.RequestURI == r.URL.Path && !r.Close &&
 		r.TransferEncoding == nil && r.ContentLength > 0 && r.ContentLength <= maxBodyBytes &&
 		r.Header["Expect"] == nil && r.Header["Upgrade"] == nil
 }
 
-// head is the parsed request line and headers of a simple request. It stands for every request that differs only in
-// the value of Content-Length.
+// head is the parsed request line and headers of a simple request. It matches every request whose head is the same
+// except for the value of Content-Length.
 type head struct {
-	before, after []byte        // the bytes before and after that value
+	before, after []byte        // the raw bytes before and after the value of Content-Length
 	request       *http.Request // without a Content-Length header
 }
 
@@ -45,7 +46,7 @@ func parseHead(b []byte) *head {
 		}
 	}
 	lower := bytes.Clone(b)
-	for i, c := range lower { // bytes.ToLower may change the length
+	for i, c := range lower { // not bytes.ToLower, which may change the length and so shift offsets
 		if 'A' <= c && c <= 'Z' {
 			lower[i] += 'a' - 'A'
 		}
@@ -61,7 +62,8 @@ func parseHead(b []byte) *head {
 	return &head{before: b[:at], after: b[at+len(value):], request: r}
 }
 
-// match returns the sizes of the head and the body of the request at the start of b, if h stands for that request.
+// match reports whether h matches the request at the start of b. If so, it also returns the sizes of that request's
+// head and body.
 func (h *head) match(b []byte) (headSize, bodySize int, ok bool) {
 	if !bytes.HasPrefix(b, h.before) {
 		return 0, 0, false

@@ -5,7 +5,8 @@ import (
 	"net"
 )
 
-// giveBack returns a connection to net/http, which reads unread first. It reports false if the server is shut down.
+// giveBack returns a hijacked connection to net/http. unread holds the bytes that were received but not yet served;
+// net/http reads them before any new ones. It reports false if the server is shut down.
 func (s *Server) giveBack(raw net.Conn, unread []byte) bool {
 	c := &returnedConn{Conn: raw, unread: unread}
 	ln := &singleListener{conn: c, addr: raw.LocalAddr()}
@@ -31,7 +32,8 @@ func (c *returnedConn) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// CloseWrite lets net/http deliver its response to a request that it does not read to the end.
+// CloseWrite half-closes the connection. net/http calls it after responding to a request that it has not read to the
+// end, so that the client receives the response before the connection is reset.
 func (c *returnedConn) CloseWrite() error {
 	if w, ok := c.Conn.(interface{ CloseWrite() error }); ok {
 		return w.CloseWrite()
@@ -39,7 +41,7 @@ func (c *returnedConn) CloseWrite() error {
 	return nil
 }
 
-// returnedTLSConn is a returnedConn from which net/http sets Request.TLS.
+// returnedTLSConn is a returnedConn that uses TLS. net/http calls its ConnectionState method to set Request.TLS.
 type returnedTLSConn struct {
 	*returnedConn
 	tls *tls.Conn
@@ -47,7 +49,8 @@ type returnedTLSConn struct {
 
 func (c returnedTLSConn) ConnectionState() tls.ConnectionState { return c.tls.ConnectionState() }
 
-// unwrap returns the connection as it was first accepted, and any bytes that precede its next read.
+// unwrap returns the connection as it was first accepted, and any bytes that were already received from it but not yet
+// read.
 func unwrap(c net.Conn) (raw net.Conn, unread []byte) {
 	switch c := c.(type) {
 	case *returnedConn:

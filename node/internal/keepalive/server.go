@@ -1,10 +1,11 @@
-// Package keepalive serves runs of small requests on an HTTP/1.1 connection with less work than net/http, which
+// Package keepalive serves long sequences of small requests on an HTTP/1.1 connection more cheaply than net/http, which
 // parses each request's headers anew and starts a goroutine to watch its connection.
 //
-// After a run of eligible requests, the package hijacks the connection. Clients repeat their headers byte for byte,
-// so it parses them once, with net/http's parser, and afterwards only compares them. At the first request that is not
-// eligible or is in any way unusual, it returns the connection to net/http with that request unread. net/http thus
-// serves every stream, upload and upgrade, and rejects every malformed request.
+// After a run of consecutive eligible requests (see Config.Eligible), the package hijacks the connection. Clients
+// repeat their headers byte for byte, so the package parses the headers once, with net/http's parser, and afterwards
+// only compares bytes. At the first request that is not eligible or is in any way unusual, it returns the connection to
+// net/http with that request unread. net/http thus serves every stream, upload and upgrade, and rejects every malformed
+// request.
 package keepalive
 
 import (
@@ -15,8 +16,8 @@ import (
 	"time"
 )
 
-// minRun is the number of consecutive eligible requests after which a connection is hijacked. It spreads the cost of
-// moving a connection, which is that of about one request.
+// minRun is the number of consecutive eligible requests after which a connection is hijacked. Hijacking a connection
+// and returning it costs about as much as one request, so it pays off only for long runs.
 const minRun = 16
 
 // Config selects and serves the eligible requests.
@@ -37,7 +38,7 @@ type Server struct {
 	cfg       Config
 	connState func(net.Conn, http.ConnState)
 
-	// draining ends at Shutdown or Close, and closed at Close.
+	// The context draining is canceled by Shutdown or Close. The context closed is canceled only by Close.
 	draining, closed context.Context //nolint:containedctx // signals for context.AfterFunc
 	drain, close     context.CancelFunc
 	hijacked         sync.WaitGroup
@@ -46,8 +47,9 @@ type Server struct {
 // runKey is the context key of a connection's count of consecutive eligible requests.
 type runKey struct{}
 
-// New extends srv, which must have a Handler, ConnState, ConnContext and IdleTimeout, and must not be serving yet. Its
-// handlers must not hijack connections. Its hooks see each connection as if net/http served it throughout.
+// New extends srv, which must have a Handler, ConnState, ConnContext and IdleTimeout, and must not be serving yet. The
+// handlers of srv must not hijack connections. The ConnState and ConnContext hooks see each connection as if net/http
+// served it throughout.
 func New(srv *http.Server, cfg Config) *Server {
 	s := &Server{Server: srv, cfg: cfg, connState: srv.ConnState}
 	s.closed, s.close = context.WithCancel(context.Background())

@@ -29,7 +29,7 @@ type Deps struct {
 	Private bool
 	// Source is the CloudEvents source of pings. It defaults to event.DefaultSource.
 	Source string
-	// Tenant owns the sink. NATS pings use it in their subject, as events do.
+	// Tenant is the tenant that owns the sink. NATS pings use it in their subject, as events do.
 	Tenant string
 	// Now returns the time for signatures and pings. It defaults to time.Now.
 	Now func() time.Time
@@ -39,14 +39,16 @@ type Deps struct {
 	// http.ProxyFromEnvironment is such a function. If Proxy is nil, no proxy is used.
 	Proxy func(*http.Request) (*url.URL, error)
 
-	// Lookup replaces the resolver that checks a proxied target, for tests.
+	// Lookup, if set, replaces the DNS resolver in tests. It is used only to check the target of a request that goes
+	// through a proxy.
 	Lookup func(ctx context.Context, network, host string) ([]netip.Addr, error)
 }
 
 // ErrPrivate is returned for a non-public address unless Deps.Private is set.
 var ErrPrivate = errors.New("the address is not public, and this node delivers only to public addresses (relay.private_webhooks allows others)")
 
-// Dialer returns the dial function for all drivers.
+// Dialer returns the dial function for outbound connections. Unless d.Private is set, the function refuses addresses
+// that are not public.
 func (d Deps) Dialer() func(ctx context.Context, network, address string) (net.Conn, error) {
 	if d.Dial != nil {
 		return d.Dial

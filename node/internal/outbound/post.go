@@ -98,9 +98,10 @@ const (
 // ErrNotSent means that a message never left this node.
 var ErrNotSent = errors.New("not sent")
 
-// Call posts JSON and returns the response body. A *RejectedError is a definite rejection: status 409 or 422, which
-// intermediaries do not generate. After any other error except ErrNotSent the outcome is unknown. Wait for RetryAfter
-// before retrying.
+// Call posts JSON and returns the response body. Only status 409 or 422 yields a *RejectedError: proxies do not
+// generate these statuses, so the rejection certainly comes from the service. ErrNotSent means that the service
+// received nothing. After any other error the outcome is unknown. Callers should wait for RetryAfter(err) before
+// retrying.
 func (c *Caller) Call(ctx context.Context, to string, key receiver.Key, id string, body []byte) (string, error) {
 	a, err := post(ctx, c.client, Message{To: to, ContentType: "application/json", Keys: []receiver.Key{key}, ID: id, Body: body, At: c.now()})
 	var op *net.OpError

@@ -53,7 +53,7 @@ func (d Deps) httpDialer() DialFunc {
 	}
 }
 
-// dialThrough opens a tunnel to the first address of the target that the proxy can reach.
+// dialThrough opens a tunnel through the proxy to address. It tries the host's allowed IP addresses in turn.
 func (d Deps) dialThrough(ctx context.Context, proxy *url.URL, address string) (conn net.Conn, err error) {
 	targets, err := d.allowedTargets(ctx, address)
 	if err != nil {
@@ -127,8 +127,8 @@ func (d Deps) tunnel(ctx context.Context, proxy *url.URL, target string) (net.Co
 	return conn, nil
 }
 
-// connect sends CONNECT and reads the response. A TLS server never sends first, so no tunnel data is left in the
-// buffer.
+// connect sends CONNECT and reads the response. Its buffered reader cannot swallow data from the tunnel, because a TLS
+// server sends nothing until the client has.
 func connect(conn net.Conn, user *url.Userinfo, target string) error {
 	req := &http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: target}, Host: target, Header: http.Header{"User-Agent": {userAgent}}}
 	if user != nil {

@@ -61,11 +61,13 @@ func QuoteReason(s string) string {
 // response is a receiver's HTTP response.
 type response struct {
 	status  int
-	after   time.Duration
+	after   time.Duration // delay from the Retry-After header, or 0
 	body    string
 	readErr error // set if body is incomplete
 }
 
+// refused reports whether the status permanently rejects this message. Client errors that point to the receiver's
+// configuration or load, rather than to the message, do not count.
 func (a *response) refused() bool {
 	switch a.status {
 	case http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusProxyAuthRequired,
