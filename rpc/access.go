@@ -46,8 +46,8 @@ func (t Tokens) authenticate(values []string) (*access.Entry, *ledger.Rejection)
 	return e, nil
 }
 
-// reauthenticate returns the current token entry of a call in progress. A console call has a session instead of a
-// header.
+// reauthenticate returns the current token entry of a call in progress. values are the values of the Authorization
+// header. A console call has no such header, so its token comes from the session.
 func (t Tokens) reauthenticate(ctx context.Context, values []string) (*access.Entry, *ledger.Rejection) {
 	a := actorFrom(ctx)
 	if a.Person == nil {
@@ -88,8 +88,8 @@ func (p permission) check(e *access.Entry, procedure string) *ledger.Rejection {
 	return nil
 }
 
-// callerOf returns the caller for an authorized token. The caller is a proposer only if no other role permits the
-// call.
+// callerOf returns the caller for an authorized token. If Proposer is the token's only role that permits the call, the
+// caller is marked as a proposer, whose changes need approval.
 func (p permission) callerOf(e *access.Entry, tenant string) *caller {
 	return &caller{tenant, ledger.Caller{Person: e.Holder(), Proposes: e.Roles&(p.roles&^access.Proposer|access.Operator) == 0}, e.Roles}
 }
@@ -127,8 +127,8 @@ func (t Tokens) caller(ctx context.Context, h *connect.Header, procedure, fallba
 	return e, tenant, r
 }
 
-// tenantFor returns a call's tenant: the token's tenant, which the header may repeat, or the header's tenant if the
-// token covers all tenants.
+// tenantFor returns a call's tenant, given the values of the tenant header. If token e covers all tenants, the header
+// selects the tenant. Otherwise the tenant is that of the token, and the header must be absent or name the same tenant.
 func tenantFor(e *access.Entry, values []string, fallback string) (string, *ledger.Rejection) {
 	if e.Everywhere() {
 		return tenantFrom(values, fallback)
@@ -151,8 +151,8 @@ func mayActFor(e *access.Entry, tenant string) *ledger.Rejection {
 	}
 }
 
-// accessInterceptor authorizes a call and determines its tenant before the payload is read. It replaces
-// tenantInterceptor. Operator-only calls are logged with the token's ID.
+// accessInterceptor authorizes a call and determines its tenant before the payload is read. A server with tokens uses
+// it instead of tenantInterceptor. Operator-only calls are logged with the token's ID.
 func accessInterceptor(tokens Tokens, fallback string, onAuth func(ctx context.Context, valid bool), log zerolog.Logger) connect.ServerInterceptor {
 	return func(next connect.ServerFunc) connect.ServerFunc {
 		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {

@@ -14,10 +14,10 @@ import (
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
 
-// callLimits limits concurrent calls by kind, so that no tenant or kind can starve another. The kinds are command
-// calls (which also take executor slots), each kind of long-running call, and all other calls. Calls that cover all
-// tenants count under the empty tenant name, so an operator is admitted even if their tenant is at its limit.
-// Forwarded calls are not limited, because the forwarding node has admitted them.
+// callLimits limits concurrent calls by kind, so that no tenant or kind can starve another. Commands, event streams,
+// work streams and scans each have a limit, and all other calls share one more. Calls that cover all tenants count
+// under the empty tenant name, so an operator is admitted even if their own tenant is at its limit. Forwarded calls are
+// not limited, because the forwarding node has admitted them.
 type callLimits struct {
 	others      *admission.Limit
 	byProcedure map[string]*admission.Limit

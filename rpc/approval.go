@@ -21,7 +21,7 @@ type Approvals interface {
 	SetPolicy(ctx context.Context, p approval.Policy, by ledger.Caller) (*approval.Policy, error)
 	Get(ctx context.Context, tenant, id string) (*approval.Request, error)
 	List(ctx context.Context, tenant string, st approval.State, p db.Page) (all []*approval.Request, next string, err error)
-	// Vote records an approval or rejection. The caller must run the command once it has enough approvals.
+	// Vote records an approval or rejection. Once the request has enough approvals, the caller must run its command.
 	Vote(ctx context.Context, tenant, id string, v *approval.Vote) (*approval.Request, error)
 }
 
@@ -112,8 +112,8 @@ func (s *approvalService) vote(ctx context.Context, id string, v approval.Vote) 
 	return s.approvals.Vote(ctx, by.tenant, id, &v)
 }
 
-// Approve records an approval and runs the command once it has enough approvals. The command is idempotent, so
-// concurrent or later approvers get the first result.
+// Approve records an approval and, once the request has enough approvals, runs its command. The command is idempotent,
+// so concurrent or later approvers get the first result.
 func (s *approvalService) Approve(ctx context.Context, m *cofferv1.ApproveRequest) (*cofferv1.ApproveResponse, error) {
 	r, err := s.vote(ctx, m.GetApprovalId(), approval.Vote{Version: m.GetVersion(), Reason: m.GetReason()})
 	if err != nil {
@@ -138,7 +138,7 @@ func (s *approvalService) Approve(ctx context.Context, m *cofferv1.ApproveReques
 	return res, nil
 }
 
-// confirm asks the other regions to apply an approved change, if it concerns them.
+// confirm asks the other regions to apply an approved change that affects them, and returns their confirmations.
 func (s *approvalService) confirm(ctx context.Context, r *approval.Request, b *cofferv1.Budget) (*cofferv1.RegionConfirmations, error) {
 	switch op := r.Command.Op; {
 	case op == ledger.OpUnfreeze, op == ledger.OpClose:
@@ -176,8 +176,8 @@ func (s *approvalService) applyApproved(ctx context.Context, r *approval.Request
 	return nil
 }
 
-// explainRejection annotates the rejection of an approved command with whether the request has ended or can be
-// approved again.
+// explainRejection adds advice to the error of a command that was approved but then failed. The advice says either that
+// the approval request has ended or that it can be approved again.
 func explainRejection(err error) error {
 	r := *convert.RejectionOf(err)
 	if reason := approval.TerminalReason(&r); reason != "" {

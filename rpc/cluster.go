@@ -23,13 +23,15 @@ type Cluster interface {
 type ClusterStatus struct {
 	NodeID string
 	// Term and Leader are read from the store. Term is 0 if there has been no leader yet.
-	Term          uint64
-	Leader        string
-	Nodes         []ClusterNode
+	Term   uint64
+	Leader string
+	Nodes  []ClusterNode
+	// OldestOverdue is how long ago the oldest hold that still awaits expiry was due to expire.
 	OldestOverdue time.Duration
 	// Quiet reports that the store is a restored copy in standby, which makes no outbound calls.
 	Quiet bool
-	// Format is the store's format version. FormatSteps describes what an operator must do before it can be upgraded.
+	// Format is the store's format version. FormatSteps describes what an operator must do before the format can be
+	// upgraded.
 	Format      uint64
 	FormatSteps string
 }
@@ -41,7 +43,7 @@ type ClusterNode struct {
 	// LeadsTerm is the term in which the node is the leader, or 0.
 	LeadsTerm uint64
 	Buckets   uint64
-	LastSeen  time.Duration
+	LastSeen  time.Duration // time since the node's last heartbeat
 	// Format is the highest store format that the node supports, or 0 if unknown.
 	Format uint64
 }

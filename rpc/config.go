@@ -8,8 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 )
 
-// compressMinBytes is the smallest response that is compressed. A typical full batch stays below it, because gzip
-// would take longer than sending the bytes within a datacenter.
+// compressMinBytes is the smallest response that is compressed. It is set above the response size of a typical full
+// batch, because within a datacenter gzip would take longer than sending those bytes uncompressed.
 const compressMinBytes = 256 << 10
 
 // minMemory is the smallest allowed memory limit for messages or events.
@@ -29,15 +29,16 @@ type Config struct {
 	//   - MaxCalls: all others, each of which takes one or two transactions
 	//
 	// A tenant may use half of the slots that other tenants are not using. MaxCommandCalls should exceed the
-	// executor's total limit, because only the executor can apply a budget's skip-benefit policy on overload.
+	// executor's total limit, so that an overload is detected by the executor: only the executor can apply a budget's
+	// skip-benefit policy.
 	MaxCommandCalls int `yaml:"max_command_calls"`
 	MaxCalls        int `yaml:"max_calls"`
 	MaxEventStreams int `yaml:"max_event_streams"`
 	MaxWorkStreams  int `yaml:"max_work_streams"`
 	MaxScans        int `yaml:"max_scans"`
-	// MaxMessageMemory limits the memory of all request messages, and MaxEventMemory that of the event pages being
-	// sent, in bytes. A tenant may use half of what other tenants are not using. Zero means a quarter and an eighth
-	// of GOMEMLIMIT, respectively.
+	// MaxMessageMemory limits the memory of all request messages, and MaxEventMemory limits the memory of the event
+	// pages being sent. Both are in bytes. A tenant may use half of what other tenants are not using. Zero means a
+	// quarter of GOMEMLIMIT for messages and an eighth for events.
 	MaxMessageMemory int `yaml:"max_message_memory"`
 	MaxEventMemory   int `yaml:"max_event_memory"`
 	// Reflection enables gRPC reflection.

@@ -19,7 +19,8 @@ type couponService struct {
 	metrics *metrics
 }
 
-// hasRoleOrIsOperator reports whether the caller is an operator or has one of roles. If authentication is off, it returns true.
+// hasRoleOrIsOperator reports whether the caller is an operator or has one of the given roles. If authentication is
+// off, it returns true.
 func hasRoleOrIsOperator(ctx context.Context, roles access.Roles) bool {
 	granted := callerFrom(ctx).roles
 	return granted == 0 || granted&(access.Operator|roles) != 0
@@ -54,8 +55,8 @@ func roleDenied(ctx context.Context, message string, allowed access.Roles) *ledg
 	return &ledger.Rejection{Code: ledger.PermissionDenied, Field: "role", Value: callerFrom(ctx).roles.String(), Limit: allowed.String(), Message: message}
 }
 
-// codeID returns the ID of the code that a request identifies by ID or by text. Lookups by text are not throttled, so
-// roles that could use them to guess codes are denied.
+// codeID returns the ID of the code that a request identifies by ID or by text. Only operators and proposers may look
+// up a code by text: such lookups are not throttled and could be used to guess codes.
 func (s *couponService) codeID(ctx context.Context, id, text string) (string, error) {
 	switch {
 	case id != "" && text != "":

@@ -18,7 +18,9 @@ type CodeChecker interface {
 func (s *couponService) CheckCode(ctx context.Context, m *cofferv1.CheckCodeRequest) (*cofferv1.CheckCodeResponse, error) {
 	q := store.CodeQuery{
 		Tenant: tenantOf(ctx), Code: m.GetCode(), Attributes: convert.AttributesOf(m.GetAttributes()), Order: m.GetOrderId(),
-		Anonymous: hasRoleOrIsOperator(ctx, proposerRole), // these roles can also look a code up with GetCode
+		// Operators and proposers are exempt from identifying a customer for rate limiting, because they can already
+		// look up any code with GetCode.
+		Anonymous: hasRoleOrIsOperator(ctx, proposerRole),
 	}
 	if m.GetBudget() != "" {
 		budget, r := parseBudgetName(ctx, m.GetBudget())

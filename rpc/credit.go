@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// creditService serves wallets and charges, which are implemented as budgets and orders.
+// creditService serves wallets and charges. Internally, a wallet is a budget and a charge is an order.
 type creditService struct {
 	exec    Executor
 	reads   Reader

@@ -24,7 +24,8 @@ import (
 // maxConcurrentReads limits the concurrent reservation reads of one case listing.
 const maxConcurrentReads = 16
 
-// attemptKinds lists the case kinds that concern a single reservation attempt. Release 0.1.0 had no others.
+// attemptKinds lists the case kinds that concern a single reservation attempt. They are the only kinds that release
+// 0.1.0 had.
 var attemptKinds = []casefile.Kind{casefile.LateCommit, casefile.UnpaidWork}
 
 // ListCases lists the cases whose kind is in attemptKinds, grouped by kind. A page token has the form KIND:TOKEN.
@@ -87,10 +88,11 @@ func casesWithAttempts(ctx context.Context, reads Reader, found []casefile.Case)
 	return out
 }
 
-// setAttempt sets the benefit, attempt and state of a case. They stay unset if the reservation cannot be read, so
-// that listing cases still works on a damaged store.
+// setAttempt sets the benefit, attempt and state of a case. These fields stay unset if the reservation cannot be read,
+// so that listing cases still works on a damaged store.
 func setAttempt(ctx context.Context, reads Reader, c *casefile.Case, m *cofferv1.Case) {
-	// A benefit's key may itself end in "/2", so the subject can name either of two reservations.
+	// A subject such as "order/gift/2" is ambiguous: it names attempt 2 of the benefit "gift", or the benefit "gift/2".
+	// Try both.
 	benefits := []string{ledger.JobBenefit}
 	if c.Kind == casefile.LateCommit {
 		benefit := strings.TrimPrefix(c.Subject, c.Order+"/")

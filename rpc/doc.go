@@ -31,12 +31,12 @@
 // # Access control
 //
 //   - The tenant is a header, never a field, so no message can name another tenant's data. A single-tenant token
-//     fixes the tenant; the header may only repeat it.
+//     determines the tenant; the header, if present, must name the same tenant.
 //   - One table (permissions.go) lists every procedure, and unlisted procedures are denied. Node-to-node calls are
 //     authenticated by certificate; the forwarding node has checked the token. Health checks need no token,
-//     reflection accepts any, and metrics require a token for all tenants.
-//   - Callers are authenticated before the payload is read. An access error says nothing about the command, so an
-//     unknown outcome stays unknown.
+//     reflection accepts any valid token, and metrics require a token for all tenants.
+//   - Callers are authenticated before the payload is read. An access error therefore does not show whether an
+//     earlier attempt of the same command took effect.
 //   - Streams are reauthorized before each message.
 //   - The web console calls in process through the same interceptors (session.go). A session stores a token's ID and
 //     hash, never the token, and is checked against the current tokens on every request.
@@ -46,22 +46,22 @@
 //   - Each call holds one of its tenant's slots for its kind (admission.go), or is rejected before its message is
 //     read. Commands also take executor slots, one per command.
 //   - A message counts against its tenant's share of memory at its worst-case size before it is read, decompressed or
-//     decoded, and at its actual size afterwards. The transport decompresses without a hook, so both the request body
-//     and the codec do the accounting. Calls over the limit are rejected rather than queued, because a retry costs
-//     the node less.
+//     decoded, and at its actual size afterwards. The request body's reader accounts for the worst case, and the
+//     codec for the actual size. Calls over the limit are rejected, because a queued call would cost the node more
+//     than a retry does.
 //
 // # Streams
 //
-//   - A worker's stream only delivers tasks; results are separate calls. It therefore works over HTTP/1.1, and
-//     results outlive the stream. The server counts a worker's leases from the store, which includes results reported
-//     to other nodes.
-//   - An event stream buffers only the page it is sending; the subscriber owns the cursor. A tenant's streams share one
-//     outbox reader (event_feed.go), its cached pages and a CPU limit, so they cannot slow down other tenants. A stream
-//     that is not read is closed.
+//   - A worker's stream only delivers tasks, and the worker reports each result in a separate call. The stream
+//     therefore works over HTTP/1.1, and a result can be reported after the stream has broken. The server counts a
+//     worker's leases in the store, so the count also reflects results that were reported to other nodes.
+//   - An event stream buffers only the page that it is sending, and the subscriber stores the cursor. A tenant's
+//     streams share one outbox reader (event_feed.go), a page cache and a CPU limit, so they cannot slow down other
+//     tenants. The server closes a stream whose subscriber stops reading.
 //
 // # Tracing
 //
-// With a tracer, each call gets a span under the caller's W3C Trace Context. Rejections are not span errors, and causes
-// are omitted. The caller's sampling flag is honored only for authorized calls, so that unauthenticated callers cannot
-// flood the collector. Trace IDs are logged either way.
+// With a tracer, each call gets a span under the caller's W3C Trace Context. A rejection does not mark the span as
+// failed, and the span omits its underlying cause. The caller's sampling flag is honored only for authorized calls, so
+// that unauthenticated callers cannot flood the collector. Trace IDs are logged either way.
 package rpc

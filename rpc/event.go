@@ -123,7 +123,7 @@ type subscription struct {
 	stream  interface {
 		Send(*cofferv1.SubscribeResponse) error
 	}
-	at            [schema.Partitions]event.Position
+	cursors       [schema.Partitions]event.Position
 	lastHeartbeat time.Time
 }
 
@@ -135,11 +135,11 @@ func (s *subscription) seek(ctx context.Context, from outbox.From) error {
 		g.Go(func() (err error) {
 			switch {
 			case !from.Time.IsZero():
-				s.at[p], err = s.service.events.EventsAt(ctx, p, from.Time)
+				s.cursors[p], err = s.service.events.EventsAt(ctx, p, from.Time)
 			case from.Now:
-				s.at[p], err = s.service.events.EndOfEvents(ctx, p)
+				s.cursors[p], err = s.service.events.EndOfEvents(ctx, p)
 			default:
-				s.at[p] = outbox.StartOfEvents(p)
+				s.cursors[p] = outbox.StartOfEvents(p)
 			}
 			return err
 		})
@@ -148,7 +148,7 @@ func (s *subscription) seek(ctx context.Context, from outbox.From) error {
 		return err
 	}
 	for _, c := range from.Cursors {
-		s.at[c.Partition] = c
+		s.cursors[c.Partition] = c
 	}
 	return nil
 }
@@ -165,15 +165,15 @@ func (s *subscription) run(ctx context.Context) error {
 			return err
 		}
 		more := false
-		for p := range s.at {
-			before := s.at[p]
+		for p := range s.cursors {
+			before := s.cursors[p]
 			if first || before.Before(ends[p].event) {
 				if err := s.deliver(ctx, p); err != nil {
 					return err
 				}
-				more = more || s.at[p] != before
+				more = more || s.cursors[p] != before
 			} else if before.Before(ends[p].scanned) {
-				s.at[p] = ends[p].scanned
+				s.cursors[p] = ends[p].scanned
 			}
 			if err := s.sendHeartbeat(); err != nil {
 				return err
@@ -193,13 +193,14 @@ var closedChan = func() chan struct{} { c := make(chan struct{}); close(c); retu
 
 // deliver sends one page of a partition.
 func (s *subscription) deliver(ctx context.Context, partition int) error {
-	page, err := s.feed.read(ctx, s.at[partition])
+	page, err := s.feed.read(ctx, s.cursors[partition])
 	if err != nil {
 		return err
 	}
 	defer s.feed.release(page)
 	all := page.Events
-	if s.filter.Attributes { // the page is shared with other streams
+	if s.filter.Attributes {
+		// Filter a copy, because the page is shared with other streams.
 		all = slices.DeleteFunc(slices.Clone(all), func(e *event.Event) bool { return !s.filter.Wants(e) })
 		if err := s.service.addAttributes(ctx, all); err != nil {
 			return err
@@ -216,7 +217,7 @@ func (s *subscription) deliver(ctx context.Context, partition int) error {
 			return err
 		}
 	}
-	s.at[partition] = page.Next
+	s.cursors[partition] = page.Next
 	return nil
 }
 
@@ -232,7 +233,7 @@ func (s *subscription) send(events []*event.Event) error {
 	return nil
 }
 
-// sendKeepalive sends a heartbeat if one is due.
+// sendHeartbeat sends a heartbeat if one is due.
 func (s *subscription) sendHeartbeat() error {
 	now := time.Now()
 	if now.Sub(s.lastHeartbeat) < heartbeatInterval {
@@ -240,7 +241,7 @@ func (s *subscription) sendHeartbeat() error {
 	}
 	s.lastHeartbeat = now
 	h := &cofferv1.Heartbeat{}
-	for _, at := range s.at {
+	for _, at := range s.cursors {
 		h.Cursors = append(h.Cursors, at.String())
 	}
 	return s.stream.Send(&cofferv1.SubscribeResponse{Message: &cofferv1.SubscribeResponse_Heartbeat{Heartbeat: h}})

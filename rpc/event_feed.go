@@ -16,8 +16,9 @@ import (
 const (
 	// eventBytes is the estimated memory of one event with its balances and typical names.
 	eventBytes = 1 << 10
-	// maxSlotTime is how long a stream may hold one of its tenant's slots (see feed.acquireSlot). After that, a stream with a
-	// slow reader continues without the slot, so that it does not block the others.
+	// maxSlotTime is how long a stream may hold one of its tenant's slots (see feed.acquireSlot). A stream that takes
+	// longer loses the slot and continues without it, so that a slow subscriber does not block the tenant's other
+	// streams.
 	maxSlotTime = 5 * time.Millisecond
 	// cacheTTL is how long a feed caches its latest page.
 	cacheTTL = time.Second
@@ -51,14 +52,17 @@ type feed struct {
 	pages   map[event.Position]*page // pages in use by streams that are catching up
 }
 
-// feedPosition records a feed's progress in a partition. scanned is how far the feed has read. event is the end of the
-// last page that had events for the tenant.
-type feedPosition struct{ event, scanned event.Position }
+// feedPosition records a feed's progress in a partition.
+type feedPosition struct {
+	event   event.Position // end of the last page that had events for the tenant
+	scanned event.Position // how far the feed has read
+}
 
 // page is a page of a tenant's events, shared by the streams that send it.
 type page struct {
 	outbox.EventPage
-	// after is the position that the page follows. The tenant has no events between emptySince and after.
+	// The page starts just past the position in the field after. The tenant has no events from emptySince up to that
+	// position, so the page also serves a stream whose cursor is in that range.
 	after, emptySince event.Position
 	ready             chan struct{} // closed once the page is loaded or err is set
 	err               error
@@ -261,7 +265,7 @@ func (f *feed) reserveMemory(p *page) *ledger.Rejection {
 	return r
 }
 
-// release drops a reference to p and frees its memory after the last one.
+// release drops a reference to p and frees the page's memory if no references remain.
 func (f *feed) release(p *page) {
 	f.mu.Lock()
 	p.readers--

@@ -108,11 +108,12 @@ func checkDuplicate(seen map[commandKey]int, c *ledger.Command, i int) *ledger.R
 	return duplicateKey(c, commandField(i), commandField(first))
 }
 
-// duplicateKey returns the rejection of c, whose key is that of the batch item named first.
-func duplicateKey(c *ledger.Command, field, first string) *ledger.Rejection {
+// duplicateKey returns the rejection for command c, which repeats the key of an earlier command in its batch. The
+// arguments field and firstField are the field paths of c and of the earlier command.
+func duplicateKey(c *ledger.Command, field, firstField string) *ledger.Rejection {
 	return &ledger.Rejection{
 		Code: ledger.DuplicateInBatch, Field: field, Value: keyOf(c).String(), Limit: "each key once per batch",
-		Message: "has the same key as " + first,
+		Message: "has the same key as " + firstField,
 	}
 }
 

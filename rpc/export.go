@@ -13,8 +13,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/tabular"
 )
 
-// exportChunkBytes is the maximum number of file bytes in one response. It is below compressMinBytes, because gzip
-// would limit the export's throughput and Parquet files are already compressed.
+// exportChunkBytes is the maximum number of file bytes in one response. It is below compressMinBytes, so that responses
+// are not compressed: gzip would limit the export's throughput and Parquet files are already compressed.
 const exportChunkBytes = 128 << 10
 
 var exportFormats = map[cofferv1.ExportFormat]tabular.Format{

@@ -18,6 +18,7 @@ type Limits interface {
 	Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) (created *ledger.Limit, replayed bool, err error)
 	Update(ctx context.Context, tenant, name string, c limits.Change, by ledger.Caller) (*ledger.Limit, error)
 	Delete(ctx context.Context, tenant, name string, by ledger.Caller) error
+	// Redo applies a limit change that was held for approval and has now been approved.
 	Redo(ctx context.Context, r *approval.Request) error
 	Get(ctx context.Context, tenant, name string) (*ledger.Limit, error)
 	List(ctx context.Context, tenant string, p db.Page) (all []*ledger.Limit, next string, err error)

@@ -61,7 +61,7 @@ func (m *metrics) rejected(r *ledger.Rejection) {
 	m.rejections.WithLabelValues(string(reason)).Inc()
 }
 
-// observeInterceptor counts and logs every call. It is the outermost one and
+// observeInterceptor counts and logs every call. It is the outermost interceptor and
 // the only place where errors are logged.
 func observeInterceptor(m *metrics, log zerolog.Logger) connect.ServerInterceptor {
 	return func(next connect.ServerFunc) connect.ServerFunc {

@@ -20,9 +20,11 @@ type Payments interface {
 	Start(ctx context.Context, r payment.Request) (payment.Change, error)
 	Report(ctx context.Context, k jobs.PaymentKey, r payment.Report) (payment.Change, error)
 	Refund(ctx context.Context, k jobs.PaymentKey, r payment.Return) (payment.Change, error)
-	// Settle records an operator's decision, which may require approval. Redo applies it once approved.
+	// Settle records an operator's decision on a payment. The decision may be held for approval.
 	Settle(ctx context.Context, k jobs.PaymentKey, r payment.Report, by ledger.Caller) (payment.Change, error)
+	// Redo applies a decision that was held for approval and has now been approved.
 	Redo(ctx context.Context, r *approval.Request) error
+	// BookAll matches the bookings of a channel's statement with payments, and returns one result per booking.
 	BookAll(ctx context.Context, tenant, channel string, all []payment.Booking, dryRun bool) []payments.Booked
 	CloseStatement(ctx context.Context, st payment.Statement, token string) (missing int, next string, err error)
 }
@@ -35,6 +37,7 @@ type PaymentStore interface {
 	Channel(ctx context.Context, tenant, name string) (*jobs.ChannelView, error)
 	Channels(ctx context.Context, tenant string, p db.Page) (all []payment.Channel, next string, err error)
 	DeleteChannel(ctx context.Context, tenant, name string, by ledger.Caller) error
+	// RedoChannel applies a channel change that was held for approval and has now been approved.
 	RedoChannel(ctx context.Context, r *approval.Request) error
 	Statements(ctx context.Context, tenant, channel string, p db.Page) (all []payment.Statement, next string, err error)
 	ResolveStatement(ctx context.Context, tenant, channel, id, reason string) (payment.Statement, error)

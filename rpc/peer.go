@@ -93,8 +93,8 @@ type PeerClient struct {
 	clients map[string]cofferv1connect.ClusterServiceClient // by address
 }
 
-// NewPeerClient returns a client for the node named from. If t is not nil, its certificate authenticates the node to
-// its peers.
+// NewPeerClient returns a client that calls other nodes. The argument from is the ID of the calling node. If t is not
+// nil, its certificate authenticates the calling node.
 func NewPeerClient(from string, t *tls.Config) *PeerClient {
 	return NewPeerClientWithTransport(from, &http.Transport{
 		TLSClientConfig: t, MaxIdleConnsPerHost: 4, IdleConnTimeout: 90 * time.Second, TLSHandshakeTimeout: 10 * time.Second,
@@ -125,7 +125,7 @@ func (p *PeerClient) client(address string) cofferv1connect.ClusterServiceClient
 }
 
 // Forward runs commands on the node at address, without retries, and returns one reply per command. The node rejects
-// the call unless run matches its Peers.Run. After an error, the commands' outcomes are unknown.
+// the call unless the argument run equals the node's Peers.Run. After an error, the commands' outcomes are unknown.
 func (p *PeerClient) Forward(ctx context.Context, address string, run uint64, cmds []ledger.Command) ([]ledger.Reply, error) {
 	m := &cofferv1.ForwardCommandsRequest{From: p.from, ToRun: run, Commands: make([]*cofferv1.ForwardedCommand, len(cmds))}
 	for i := range cmds {

@@ -9,7 +9,7 @@ import (
 type permission struct {
 	// roles are the permitted roles in addition to operator.
 	roles access.Roles
-	// allTenants is set if the procedure covers all tenants and so requires a token for all of them.
+	// allTenants is set if the procedure covers all tenants and so requires a token for all tenants.
 	allTenants bool
 }
 
@@ -27,8 +27,8 @@ const (
 
 // permissions lists every procedure. Unlisted procedures are denied. The table follows these rules:
 //
-//   - Operators may call everything, so no entry lists them. That includes spending, which resolving a case requires,
-//     and which gives no extra power to someone who can fund a budget.
+//   - Operators may call everything, so no entry lists them. They may even spend from budgets, because resolving a
+//     case can require it. Operators already control the funding of budgets, so spending gives them no extra power.
 //   - Services handle orders, queues and facts without human involvement. They spend from budgets but cannot change
 //     them. They may create and fund wallets, which belong to customers.
 //   - Only operators may resolve dead letters, fact exceptions and unsettled payments. Only operators may configure
@@ -36,8 +36,8 @@ const (
 //   - Auditors read everything and change nothing.
 //   - Monitors see node status but no tenant data.
 //   - Regions deliver transfers of shared budgets and read their shares.
-//   - Proposers may send commands that can require approval; a proposer's command always requires it. Approvers approve
-//     those commands. Both roles can read what services can.
+//   - Proposers may send the commands that support approval, and each command that they send waits for an approver.
+//     Proposers and approvers can read everything that services can read.
 var permissions = map[string]permission{
 	cofferv1connect.BudgetServiceCreateBudgetProcedure:      {operatorOnly, false},
 	cofferv1connect.BudgetServiceGetBudgetProcedure:         {readerRoles, false},

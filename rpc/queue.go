@@ -162,7 +162,7 @@ func (s *queueService) change(ctx context.Context, queue, job string, do func(wo
 		return nil, false, r
 	}
 	d, err := do(k)
-	s.notifier.notify(k.Place()) // even on rejection: a lost lease frees a slot
+	s.notifier.notify(k.Place()) // even after an error: if the lease was lost, its worker has room for another task
 	if err != nil {
 		return nil, false, err
 	}

@@ -21,8 +21,8 @@ const (
 	// keepaliveInterval is the interval between keepalives on an idle stream. A failed keepalive reveals that the
 	// worker has disconnected.
 	keepaliveInterval = 15 * time.Second
-	// deliveryWindow is the period before a disconnect in which sent tasks may have been lost, because disconnects
-	// are detected late. Such tasks are requeued.
+	// deliveryWindow allows for the delay in detecting a disconnect. Tasks that were sent within this period before the
+	// disconnect was detected may not have arrived, so they are requeued.
 	deliveryWindow = time.Second
 	// returnTimeout bounds the return of leases that could not be delivered.
 	returnTimeout = 5 * time.Second
@@ -70,8 +70,8 @@ func (b *notifier) notify(p work.Place) {
 	}
 }
 
-// Work streams tasks as they become due. Its only state is the leases it has issued; a slot is freed when the store
-// shows that a lease has ended.
+// Work streams tasks as they become due. It tracks the leases that the worker holds, so that the worker never has more
+// than max_jobs tasks. A lease stops counting once the store shows that it has ended.
 func (s *queueService) Work(ctx context.Context, m *cofferv1.WorkRequest, stream cofferv1connect.QueueServiceWorkServerStream) error {
 	l, r := leaseParamsOf(ctx, m)
 	if r != nil {
@@ -91,9 +91,9 @@ type workStream struct {
 	stream  interface {
 		Send(*cofferv1.WorkResponse) error
 	}
-	held   map[work.Key]string
-	sent   time.Time
-	recent []sentJob
+	held     map[work.Key]string // the worker's lease tokens, by task
+	lastSent time.Time
+	recent   []sentJob
 	// deliveryWindow defaults to the package constant; tests override it.
 	deliveryWindow time.Duration
 }
@@ -128,8 +128,8 @@ func (w *workStream) step(ctx context.Context) error {
 	return w.wait(ctx, signal, free)
 }
 
-// returnUndelivered requeues the tasks that a disconnected worker may not have received. It requeues nothing on a
-// drain, because the worker still reads what was sent.
+// returnUndelivered requeues the tasks that a disconnected worker may not have received. If the stream ended for
+// another reason, such as the node draining, the worker can still read every task that was sent, so none is requeued.
 func (w *workStream) returnUndelivered(ctx context.Context) {
 	if ctx.Err() == nil {
 		return
@@ -145,8 +145,8 @@ func (w *workStream) returnUndelivered(ctx context.Context) {
 
 // sendKeepalive sends a keepalive when the stream opens and whenever it has been idle for keepaliveInterval.
 func (w *workStream) sendKeepalive() error {
-	if now := time.Now(); now.Sub(w.sent) >= keepaliveInterval {
-		w.sent = now
+	if now := time.Now(); now.Sub(w.lastSent) >= keepaliveInterval {
+		w.lastSent = now
 		return w.stream.Send(&cofferv1.WorkResponse{})
 	}
 	return nil
@@ -177,8 +177,8 @@ func (w *workStream) deliver(ctx context.Context) (free int, err error) {
 	}
 	w.recent = slices.DeleteFunc(w.recent, func(r sentJob) bool { return time.Since(r.at) >= w.deliveryWindow })
 	for i := range jobs {
-		w.sent = time.Now()
-		w.recent = append(w.recent, sentJob{jobs[i], w.sent})
+		w.lastSent = time.Now()
+		w.recent = append(w.recent, sentJob{jobs[i], w.lastSent})
 		if err := w.stream.Send(&cofferv1.WorkResponse{Job: convert.JobOf(&jobs[i], true)}); err != nil {
 			w.returnLeases(ctx, jobs[i:])
 			return 0, err
@@ -188,8 +188,8 @@ func (w *workStream) deliver(ctx context.Context) (free int, err error) {
 	return free - len(jobs), nil
 }
 
-// returnLeases requeues tasks that did not reach the worker. This is safe if a task did arrive, and a lease that
-// cannot be returned expires.
+// returnLeases requeues tasks that did not reach the worker. Requeuing a task that did arrive is harmless, because
+// handlers must be idempotent. A lease that cannot be returned eventually expires.
 func (w *workStream) returnLeases(ctx context.Context, jobs []work.Job) {
 	if len(jobs) == 0 {
 		return

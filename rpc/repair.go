@@ -88,7 +88,8 @@ func (g repairGuard) check(ctx context.Context, c *ledger.Command) error {
 	if err != nil {
 		return err
 	}
-	// Read the order after the cases. If a concurrent duplicate has closed the case, its receipt is then visible.
+	// Read the order after the cases: if a concurrent duplicate of c has closed the case, the order then shows that
+	// duplicate's receipt.
 	explanation, err := g.reads.Explain(ctx, order.Tenant, order.Order, c.Key.Benefit)
 	if errors.Is(err, &ledger.Rejection{Code: ledger.ReservationNotFound}) {
 		return nil // the ledger will reject the command
@@ -110,7 +111,7 @@ func (g repairGuard) check(ctx context.Context, c *ledger.Command) error {
 	if strings.HasPrefix(c.ID, casefile.RepairPrefix) { // voiding the repair also ends its approval request
 		void := ledger.Command{Op: ledger.OpResolve, Target: c.Op, Key: c.Key, Attempt: c.Attempt, ID: c.ID, Correlation: c.Correlation, By: c.By}
 		if res, err := execute(ctx, g.Executor, void); err != nil || !res.Void {
-			return err // nil if a duplicate ran meanwhile
+			return err // err is nil if a duplicate of c was applied before the repair could be voided
 		}
 	}
 	return &ledger.Rejection{

@@ -19,7 +19,7 @@ import (
 )
 
 // rules holds the schema's buf.validate rules by message name. The schema uses only simple bounds, so this file checks
-// them directly; the protovalidate library and its expression evaluator would make a clean build a tenth slower.
+// them directly; the protovalidate library and its expression evaluator would make a clean build about 10% slower.
 type rules map[protoreflect.FullName]*messageRules
 
 type messageRules struct {
@@ -30,12 +30,12 @@ type messageRules struct {
 
 // fieldRule bounds a field, or each item of a list.
 type fieldRule struct {
-	field                      protoreflect.FieldDescriptor
-	required, ignored, defined bool
+	field                          protoreflect.FieldDescriptor
+	required, ignored, definedOnly bool
 	// lower and upper bound a number, a duration in nanoseconds or an item count. For strings, lower counts characters and
 	// upper counts bytes.
 	lower, upper int64
-	enumValues   []int32       // allowed enum values; if empty, see defined
+	enumValues   []int32       // allowed enum values; empty means no such restriction
 	item         *fieldRule    // rule for list items, or nil
 	nested       *messageRules // rules for a message value, or for the values of a map; or nil
 }
@@ -121,7 +121,7 @@ func (f *fieldRule) read(schemaRules protoreflect.Message) (err error) {
 		case "lte", "max_bytes", "max_items", "max_pairs":
 			f.upper = numberOf(v)
 		case "defined_only":
-			f.defined = v.Bool()
+			f.definedOnly = v.Bool()
 		case "in":
 			for i := range v.List().Len() {
 				f.enumValues = append(f.enumValues, int32(numberOf(v.List().Get(i)))) //nolint:gosec // enum numbers fit in an int32
@@ -243,7 +243,7 @@ func (f *fieldRule) violation(v protoreflect.Value) (message, limit string) {
 	case f.field.Kind() == protoreflect.StringKind:
 		return f.stringViolation(v.String())
 	case f.field.Kind() == protoreflect.EnumKind:
-		if f.defined && f.field.Enum().Values().ByNumber(v.Enum()) == nil || len(f.enumValues) > 0 && !slices.Contains(f.enumValues, int32(v.Enum())) {
+		if f.definedOnly && f.field.Enum().Values().ByNumber(v.Enum()) == nil || len(f.enumValues) > 0 && !slices.Contains(f.enumValues, int32(v.Enum())) {
 			return "is unknown", codec.EnumNames(f.field.Enum(), f.enumValues)
 		}
 		return "", ""

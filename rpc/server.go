@@ -39,8 +39,8 @@ type Executor interface {
 	DoAll(ctx context.Context, cs []ledger.Command) []ledger.Reply
 }
 
-// Reader serves reads. *audit.Auditor implements it. Errors are *ledger.Rejection or internal errors, whose cause is
-// hidden from callers. Implementations must be safe for concurrent use.
+// Reader serves reads. *audit.Auditor implements it. An error is either a *ledger.Rejection or an internal error. API
+// callers never see the cause of an internal error. Implementations must be safe for concurrent use.
 type Reader interface {
 	// Now returns the store's current time.
 	Now() time.Time
@@ -123,7 +123,7 @@ type Deps struct {
 	FlushCalls func(ctx context.Context, tenant, order string)
 	// Approvals serves ApprovalService.
 	Approvals Approvals
-	// Reports serves ReportService and, with Tokens, records administrative calls. Nil disables both.
+	// Reports serves ReportService and, if Tokens is set, records administrative calls. Nil disables both.
 	Reports *reports.Reports
 	// Cluster serves GetCluster, DrainNode and GoLive. It is nil for a standalone node.
 	Cluster Cluster
@@ -133,11 +133,11 @@ type Deps struct {
 	Tokens Tokens
 	// Sessions stores login sessions. If Tokens is set, Server.Login and Server.Person require it.
 	Sessions Sessions
-	// Called, if not nil, is an authentication hook. It receives the request's context and whether its token is valid,
-	// before each response. It requires Tokens.
+	// Called, if not nil, is a hook that runs after each call's token is checked. Its argument valid reports whether
+	// the token was valid. It is not used unless Tokens is set.
 	Called func(ctx context.Context, valid bool)
-	// Peers, if not nil, enables forwarded commands from other nodes. They carry no token, so Peers.Allow is required
-	// if Tokens is set.
+	// Peers, if not nil, enables forwarded commands from other nodes. Forwarded commands carry no token, so Peers.Allow
+	// is required if Tokens is set.
 	Peers *Peers
 	// Events and EventSignals serve EventService; Sinks and SinkDrivers serve SinkService.
 	Events       Events
@@ -155,12 +155,12 @@ type Deps struct {
 	// Outermost, if not nil, wraps every external API call, including the other interceptors. If it panics with
 	// http.ErrAbortHandler, the caller gets no response.
 	Outermost connect.ServerInterceptor
-	// Tracer, if not nil, creates a span for each call. It should use a parent-based sampler: with Tokens,
-	// unauthorized calls get an unsampled parent.
+	// Tracer, if not nil, creates a span for each call. It should use a parent-based sampler, because the server keeps
+	// unauthorized calls from being sampled by clearing the sampling flag of their parent span.
 	Tracer trace.Tracer
 	// Registerer registers the metrics. It may be nil.
 	Registerer prometheus.Registerer
-	// Log receives a debug line per call, an error for each internal failure and, with Tokens, a line for each
+	// Log receives a debug line per call, an error for each internal failure and, if Tokens is set, a line for each
 	// operator-only call.
 	Log zerolog.Logger
 }
@@ -299,8 +299,9 @@ func (s *Server) registerWorkServices(deps *Deps, m *metrics) {
 	}
 }
 
-// registerApprovalsAndWrapExecutor registers the approval service and wraps the executor for the other services. All
-// services check repairs with repairGuard, but the approval service does not attribute commands to the caller.
+// registerApprovalsAndWrapExecutor registers the approval service and wraps the executor for the other services. Every
+// service's executor is wrapped in repairGuard. The executor of the other services is also wrapped in
+// attributingExecutor.
 func (s *Server) registerApprovalsAndWrapExecutor(deps *Deps) {
 	if deps.Orders != nil && deps.Cases != nil {
 		deps.Executor = repairGuard{deps.Executor, deps.Orders, deps.Cases, deps.Reader}
@@ -309,8 +310,8 @@ func (s *Server) registerApprovalsAndWrapExecutor(deps *Deps) {
 	deps.Executor = attributingExecutor{deps.Executor}
 }
 
-// registerApprovals registers the approval service. It runs commands on behalf of their proposers, so it does not use
-// attributingExecutor.
+// registerApprovals registers the approval service. That service runs commands on behalf of their proposers, not of the
+// caller, so it does not use attributingExecutor.
 func (s *Server) registerApprovals(deps *Deps) {
 	if deps.Approvals == nil {
 		return

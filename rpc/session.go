@@ -21,13 +21,13 @@ const sessionLifetime = 12 * time.Hour
 // Implementations must be safe for concurrent use.
 type Sessions interface {
 	OpenSession(ctx context.Context, hash [32]byte, s schema.Session) error
-	// Session returns a session. known is false if it does not exist or has ended.
+	// Session returns a session. The result known is false if the session does not exist or has ended.
 	Session(ctx context.Context, hash [32]byte) (s schema.Session, known bool, err error)
 	CloseSession(ctx context.Context, hash [32]byte) error
 }
 
-// Person is a user of an in-process front end such as the web console. Their calls pass through the same interceptors
-// as external calls, with the roles of their token.
+// Person is a user of an in-process front end such as the web console. The user's calls pass through the same
+// interceptors as external calls, with the roles of the user's token.
 type Person struct {
 	// Name is the token's ID, or empty if authentication is off.
 	Name string
@@ -38,7 +38,7 @@ type Person struct {
 }
 
 // Login exchanges a token for a session secret that is valid on every node for 12 hours, or until Logout or the
-// token's expiry or revocation. known is false if the token is invalid. The server must have Tokens.
+// token's expiry or revocation. The result known is false if the token is invalid. The server must have Tokens.
 func (s *Server) Login(ctx context.Context, token string) (secret string, known bool, err error) {
 	e, r := s.tokens.authenticate([]string{bearer + token})
 	if s.onAuth != nil {
@@ -59,8 +59,8 @@ func (s *Server) Logout(ctx context.Context, secret string) error {
 // AsksForTokens reports whether users must log in.
 func (s *Server) AsksForTokens() bool { return s.tokens != nil }
 
-// Person returns the user of a session, with their token's current roles. known is false if the session has ended or
-// the token is no longer valid.
+// Person returns the user of a session, with their token's current roles. The result known is false if the session has
+// ended or the token is no longer valid.
 func (s *Server) Person(ctx context.Context, secret string) (p *Person, known bool, err error) {
 	if s.tokens == nil {
 		return &Person{}, true, nil

@@ -94,7 +94,7 @@ func (s *budgetService) SendShare(ctx context.Context, m *cofferv1.SendShareRequ
 		return nil, err
 	}
 	transit, err := s.inTransit(ctx, id, t)
-	if err == nil && replayed && transit > 0 && s.refreshShare != nil { // it may have arrived since the last poll
+	if err == nil && replayed && transit > 0 && s.refreshShare != nil { // the transfer may have arrived since the last poll
 		arrivalCtx, cancel := context.WithTimeout(ctx, arrivalTimeout)
 		defer cancel()
 		if s.refreshShare(arrivalCtx, id, t.To) == nil {
@@ -147,9 +147,10 @@ func (s *budgetService) ReceiveShare(ctx context.Context, m *cofferv1.ReceiveSha
 	return &cofferv1.ReceiveShareResponse{Replayed: replayed}, nil
 }
 
-// refreshAndReceive refreshes the sender's share and retries the transfer. If part of the amount was taken over while the
-// sender was presumed lost, only the remainder is credited, under a separate key. The call then keeps failing until the
-// sender learns that nothing is in transit.
+// refreshAndReceive refreshes the sender's share and retries the transfer. Part of the amount may already have been
+// credited by RecoverShare while the sender was presumed lost. In that case refreshAndReceive credits only the
+// remainder, under a separate idempotency key, and still returns the rejection of the full transfer. The sender stops
+// retrying once it learns that nothing is in transit.
 func (s *budgetService) refreshAndReceive(ctx context.Context, c ledger.Command, t ledger.Transfer) (replayed bool, err error) {
 	if err := s.refreshShare(ctx, c.Budget, t.From); err != nil {
 		return false, err

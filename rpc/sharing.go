@@ -45,7 +45,7 @@ func confirmations(confirmed, unconfirmed []string, err error) (*cofferv1.Region
 	return &cofferv1.RegionConfirmations{Confirmed: confirmed, Unconfirmed: unconfirmed}, nil
 }
 
-// sync fetches a region's changes. Read-only callers may not use it, because it makes an outbound call.
+// sync fetches a region's changes. It makes an outbound call, so the caller must have the region or operator role.
 func (s sharing) sync(ctx context.Context, id ledger.BudgetID, region string) error {
 	if roles := callerFrom(ctx).roles; roles != 0 && roles&(access.Region|access.Operator) == 0 {
 		return &ledger.Rejection{Code: ledger.PermissionDenied, Field: "sync_region", Value: region, Message: "requires the role region or operator"}

@@ -50,8 +50,8 @@ type Sinks interface {
 
 // SinkDrivers parses and tests sink configurations. relay.Drivers implements it.
 type SinkDrivers interface {
-	// Parse converts a JSON configuration to its stored form. Redacted secrets are taken from old, the previous
-	// stored form, which may be nil. Validation errors are *ledger.Rejection.
+	// Parse converts a JSON configuration to its stored form. The argument old is the previous stored form, or nil.
+	// Secrets that are redacted in config keep their previous values. Validation errors are *ledger.Rejection.
 	Parse(config, old []byte) ([]byte, error)
 	// Show converts a stored configuration to JSON without secrets.
 	Show(stored []byte) ([]byte, error)
@@ -75,7 +75,7 @@ func (s *sinkService) sinkOf(k *schema.Sink) (*cofferv1.Sink, error) {
 		return nil, err
 	}
 	config := new(cofferv1.SinkConfig)
-	if err := (protojson.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(raw, config); err != nil { // the oneof replaces the kind field
+	if err := (protojson.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(raw, config); err != nil { // discards "kind", which the message expresses as a oneof
 		return nil, fmt.Errorf("show sink configuration: %w", err)
 	}
 	f := &cofferv1.EventFilter{Types: k.Filter.Types, Internal: k.Filter.Internal, Attributes: k.Filter.Attributes}
@@ -134,7 +134,7 @@ func (s *sinkService) UpdateSink(ctx context.Context, m *cofferv1.UpdateSinkRequ
 			return nil, err
 		}
 		if version == 0 {
-			version = old.Version // the retained secrets belong to this version
+			version = old.Version // config may reuse secrets from old, so fail if the sink has changed since
 		}
 	}
 	k, err := s.sinks.ChangeSink(ctx, id, version, func(k *schema.Sink) {

@@ -26,7 +26,7 @@ type streamMux struct {
 	writeTimeout time.Duration
 }
 
-// newStreamMux returns a streamMux for the procedures of rpc.
+// newStreamMux returns a streamMux for the procedures of the given server.
 func newStreamMux(mux connecthttp.ServeMux, rpc *connect.Server, draining <-chan struct{}, grace, writeTimeout time.Duration) streamMux {
 	m := streamMux{mux, map[string]bool{}, draining, grace, writeTimeout}
 	for spec := range rpc.Specs() {
@@ -44,7 +44,8 @@ func (m streamMux) Handle(pattern string, h http.Handler) {
 
 // withWriteTimeout keeps a response from blocking forever on a caller that does not read. It aborts a write that has
 // blocked for writeTimeout. Once the node starts draining, it aborts all writes after the grace period, so that
-// shutdown does not hang. Subscribers resume after their last event.
+// shutdown does not hang. No events are lost, because a subscriber reconnects and resumes from the last event that it
+// received.
 func withWriteTimeout(next http.Handler, draining <-chan struct{}, grace, writeTimeout time.Duration) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		out := &timedWriter{ResponseWriter: w}
@@ -68,7 +69,7 @@ func withWriteTimeout(next http.Handler, draining <-chan struct{}, grace, writeT
 				}
 			}
 		})
-		defer watch.Wait() // w must not be used once this returns
+		defer watch.Wait() // the goroutine must not use w after the handler returns
 		defer close(ended)
 		next.ServeHTTP(out, r)
 	})

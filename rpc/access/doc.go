@@ -9,8 +9,8 @@
 //   - The ID lets the server find the hash with one map lookup; hashes are compared in constant time. The ID is not
 //     secret and appears in logs and errors.
 //   - The prefix lets secret scanners find leaked tokens.
-//   - A token covers one tenant, or all tenants ("*"), in which case a header selects the tenant. Use two tokens for
-//     two tenants: a tenant list would also need the header and grant more than its holder needs.
+//   - A token covers one tenant, or all tenants ("*"), in which case a header selects the tenant. A client of two
+//     tenants uses two tokens, so that neither token grants more access than it needs to.
 //   - A token may name its owner. For approvals, all tokens of one person count as that person, and a token without
 //     an owner counts as a separate person.
 //   - One invalid entry rejects the whole file, so a partial list never takes effect.

@@ -101,7 +101,7 @@ func (s *Set) Find(token string) *Entry {
 	if !ok {
 		return nil
 	}
-	var text [secretLen]byte // a conversion would allocate
+	var text [secretLen]byte // []byte(secret) would allocate
 	copy(text[:], secret)
 	sum := sha256.Sum256(text[:])
 	e := s.byID[id]

@@ -20,7 +20,8 @@ const MaxRows = 1000
 // maxTemplateBytes bounds the encoded template, which is validated once per row. Every valid template is smaller.
 const maxTemplateBytes = 4 << 10
 
-// template holds the fields of a request's template that a column can replace, and its quote.
+// template holds the fields of a request's template command that can be given as columns instead. It also holds the
+// command's price quote, which Check requires to be unset.
 type template struct {
 	order, benefit, id string
 	amount             int64
@@ -28,7 +29,7 @@ type template struct {
 	quote              *cofferv1.Quote
 }
 
-// templateOf returns false unless c is a reserve, commit or release.
+// templateOf extracts the template fields from c. It returns false unless c is a reserve, commit or release.
 func templateOf(c *cofferv1.Command) (template, bool) {
 	if m := c.GetReserve(); m != nil {
 		return template{order: m.GetOrderId(), benefit: m.GetBenefitKey(), amount: m.GetAmountMinor(), attributes: m.GetAttributes(), quote: m.GetQuote()}, true
@@ -40,7 +41,8 @@ func templateOf(c *cofferv1.Command) (template, bool) {
 	return template{order: m.GetOrderId(), benefit: m.GetBenefitKey(), id: m.GetOperationId()}, m != nil
 }
 
-// Check rejects a request whose template and columns do not form rows. It does not validate the rows' values.
+// Check rejects a request whose template is unsupported or whose columns do not match the template or the row count. It
+// does not validate the rows' values.
 func Check(m *cofferv1.ExecuteBulkRequest) *ledger.Rejection {
 	t, ok := templateOf(m.GetTemplate())
 	rows, reserve := len(m.GetOrderIds()), m.GetTemplate().GetReserve() != nil
@@ -86,7 +88,7 @@ func Check(m *cofferv1.ExecuteBulkRequest) *ledger.Rejection {
 	return nil
 }
 
-// Cell returns the value of a column in a row, or common if the column is empty.
+// Cell returns the value of a column in a row, or the default value common if the column is empty.
 func Cell[T any](column []T, row int, common T) T {
 	if len(column) == 0 {
 		return common
@@ -150,7 +152,8 @@ func Reject(res *cofferv1.ExecuteBulkResponse, row int, e *cofferv1.CommandError
 	res.Errors = append(res.Errors, &cofferv1.RowError{Row: uint32(row), Error: e}) //nolint:gosec // below MaxRows
 }
 
-// Record records the result that Execute returned for a row, and rewrites the batch indexes in its error.
+// Record records the result that Execute returned for a row, and rewrites any "commands[i]" in its error to use the
+// field names of a bulk request.
 func Record(res *cofferv1.ExecuteBulkResponse, row int, r *cofferv1.CommandResult) {
 	if o := r.GetOutcome(); o != nil {
 		Accept(res, row, o.GetAmountMinor(), o.GetReplayed(), o.GetSkipped())

@@ -27,9 +27,10 @@ const (
 	maxSharedCommands = 16
 	// slowAfter is the time after which an in-flight batch counts as stuck and stops delaying queued commands.
 	slowAfter = 100 * time.Millisecond
-	// distantAfter is the response time from which the server or its store counts as distant.
+	// distantAfter is the response time at or above which the server counts as distant; see batcher.
 	distantAfter = 16 * time.Millisecond
-	// lingerDivisor is the ratio of a distant server's response time to the time for which a batch collects calls.
+	// lingerDivisor sets how long a batch for a distant server collects calls: the response time divided by
+	// lingerDivisor.
 	lingerDivisor = 64
 )
 
@@ -45,25 +46,25 @@ var errNotSent = errors.New("the command was not sent")
 // batcher combines small concurrent calls into batches, because HTTP and framing cost many times more than a command.
 //
 // If no batch is in flight, a call is sent immediately. While batches are in flight, the next batch is sent when a
-// batch returns or when as many commands are queued as are in flight. Sending earlier would split callers into ever
-// smaller batches. A batch older than slowAfter does not count as in flight. A batch's request ends when its response
+// batch returns or when as many commands are queued as are in flight. Sending earlier would make the batches smaller
+// and smaller. A batch older than slowAfter does not count as in flight. A batch's request ends when its response
 // arrives or all its callers have stopped waiting.
 //
-// With a distant server, waiting for a batch to return costs far more than another request. A batch then collects
-// calls for a small fraction of the response time, and is sent regardless of its size.
+// With a distant server, waiting for a batch to return costs far more than another request. A batch then lingers: it
+// collects calls for a small fraction of the response time, and is then sent regardless of its size.
 //
 // Each caller keeps its own deadline, cancellation and results. Two calls for the same benefit never share a batch
 // and are sent in order. The commands of one call stay together and in order.
 type batcher struct {
 	limit   int           // maximum batches in flight, excluding those older than slowAfter
 	timeout time.Duration // per call, including queue time; 0 for none
-	distant time.Duration // response time from which batches linger; 0 for never
+	distant time.Duration // batches linger if responses take at least this long; 0 for never
 	execute func(context.Context, *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error)
 
 	mu       sync.Mutex
 	queue    []*sharedCall
 	waiting  int // commands in the queue
-	batches  int // in flight for less than slowAfter, or about to be sent
+	batches  int // batches that are about to be sent, or in flight for less than slowAfter
 	inFlight int // commands in these batches
 	// linger is how long a batch collects calls. It is 0 unless the server is distant and calls are concurrent.
 	linger    time.Duration
@@ -313,7 +314,7 @@ func (b *batcher) deliver(ctx context.Context, calls []*sharedCall) {
 	for _, c := range calls {
 		close(c.done)
 	}
-	calls[0].batch.cancelIfAbandoned() // the callers of the other half may have stopped waiting
+	calls[0].batch.cancelIfAbandoned() // if the batch was split, its remaining callers may have stopped waiting
 }
 
 // shouldSplit reports whether err means that no command of the batch was applied and that a single command may be the

@@ -18,8 +18,9 @@ import (
 // temporarily or get no response are retried with the same keys. With a server before release 0.3.0, it sends the rows
 // through Execute.
 //
-// Rejected rows are reported only in the response; those that the client gave up on have the reason OUTCOME_UNKNOWN or
-// UNAVAILABLE. If the error is not nil, the response may be nil. It is always safe to send the request again.
+// Rejected rows are reported in the response, not as an error. Rows that the client stopped retrying have the reason
+// OUTCOME_UNKNOWN or UNAVAILABLE. If the error is not nil, the response may be nil. It is always safe to send the
+// request again.
 func (c *Client) ExecuteBulk(ctx context.Context, req *cofferv1.ExecuteBulkRequest) (*cofferv1.ExecuteBulkResponse, error) {
 	if r := bulk.Check(req); r != nil {
 		return nil, &Error{Code: connect.CodeInvalidArgument, Detail: localDetail(r), Cause: r}

@@ -8,7 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
-// kind distinguishes reads from commands for retries.
+// kind says whether a call is a read or a command. Only a failed command can have an unknown outcome.
 type kind uint8
 
 const (
@@ -24,9 +24,9 @@ func call[Req, Res any](
 	return res, err
 }
 
-// callWithAttempts is like call but adds its attempts to *attempts. On success, unknown reports whether an earlier
-// attempt may have taken effect; a "not applied" result in the response refers only to the last attempt. send must
-// enforce the attempt timeout.
+// callWithAttempts is like call but adds its attempts to *attempts. The function send must enforce the attempt timeout.
+// On success, the result unknown reports whether an earlier attempt may have taken effect, which is possible even if
+// res says that the last attempt did not apply a command.
 func callWithAttempts[Req, Res any](
 	ctx context.Context, c *Client, k kind, send func(context.Context, Req) (*Res, error), req Req, attempts *int,
 ) (res *Res, unknown bool, err error) {

@@ -79,7 +79,7 @@ type clientOptions struct {
 	attemptTimeout time.Duration
 	firstDelay     time.Duration
 	maxMessage     int
-	unary          bool
+	noBatching     bool
 }
 
 // Option configures a Client.
@@ -102,8 +102,7 @@ func WithHTTPClient(c *http.Client) Option { return func(o *clientOptions) { o.h
 // WithMaxAttempts sets the maximum number of attempts per call, including the first. A value of 1 disables retries.
 func WithMaxAttempts(n int) Option { return func(o *clientOptions) { o.maxAttempts = max(n, 1) } }
 
-// WithAttemptTimeout sets the timeout of each attempt. A batched attempt may take up to 1% longer. The call's context
-// bounds the total time of all attempts.
+// WithAttemptTimeout sets the timeout of each attempt. The call's context bounds the total time of all attempts.
 func WithAttemptTimeout(d time.Duration) Option {
 	return func(o *clientOptions) { o.attemptTimeout = d }
 }
@@ -112,9 +111,9 @@ func WithAttemptTimeout(d time.Duration) Option {
 //
 // By default, the client batches concurrent commands and Execute calls of up to 16 commands; a command is sent
 // immediately if no batch is in flight. A batch does not use any caller's context, so context values such as trace
-// spans do not reach the HTTP client. Use this option if they must. Calls that set their own headers
-// (connect.NewClientContext) are never batched.
-func WithoutBatching() Option { return func(o *clientOptions) { o.unary = true } }
+// spans do not reach the HTTP client. Use this option if the HTTP client needs such values. Calls that set their own
+// headers (connect.NewClientContext) are never batched.
+func WithoutBatching() Option { return func(o *clientOptions) { o.noBatching = true } }
 
 // New returns a client for the server at baseURL, such as "http://localhost:7420". It does not connect until the
 // first call. If baseURL is invalid, every call fails without being sent.
@@ -166,7 +165,7 @@ func newClient(baseURL string, o clientOptions) *Client {
 		claims:       new(claimQueue),
 		opt:          o, base: baseURL,
 	}
-	if !o.unary {
+	if !o.noBatching {
 		client.batcher = &batcher{limit: maxBatches, distant: distantAfter, timeout: o.attemptTimeout, execute: withTimeout(o.attemptTimeout, client.reservations.Execute)}
 	}
 	return client
@@ -190,8 +189,8 @@ func newHTTPClient(p Protocol, c *tls.Config) *http.Client {
 	return &http.Client{Transport: t}
 }
 
-// validateBaseURL returns an interceptor that fails all calls if baseURL is invalid. The transport would fail on
-// every attempt without reporting that nothing was sent.
+// validateBaseURL returns an interceptor that fails all calls if baseURL is invalid. Without this check, the client
+// would retry each call and then report an unknown outcome, although nothing was sent.
 func validateBaseURL(baseURL string) connect.ClientInterceptor {
 	u, err := url.Parse(baseURL)
 	ok := err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""

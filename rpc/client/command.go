@@ -38,8 +38,8 @@ func encodeCommands(msgs ...*cofferv1.Command) *encodedCommands {
 	return p
 }
 
-// mergeCalls combines encoded calls into one request. Concatenated protobuf messages decode as one message with
-// the repeated fields of all.
+// mergeCalls combines encoded calls into one request. Concatenated protobuf messages decode as one message whose
+// repeated fields are concatenated too.
 func mergeCalls(calls []*sharedCall) *cofferv1.ExecuteRequest {
 	size := 0
 	for _, c := range calls {
@@ -138,8 +138,8 @@ func command[Req proto.Message, Res interface{ GetOutcome() *cofferv1.Outcome }]
 	return sendCommand(ctx, c, unary, req, (*cofferv1.CommandResult).GetOutcome, Res.GetOutcome)
 }
 
-// sendCommand runs one command. It uses a shared batch if possible, and calls unary otherwise. The last two arguments
-// extract the result in each case.
+// sendCommand runs one command. It uses a shared batch if possible, and otherwise calls the command's own RPC, unary.
+// The function fromBatch or fromUnary then extracts the result from the response.
 func sendCommand[Req proto.Message, Res, Out any](
 	ctx context.Context, c *Client, unary func(context.Context, Req) (Res, error), req Req, fromBatch func(*cofferv1.CommandResult) *Out, fromUnary func(Res) *Out,
 ) (*Out, error) {

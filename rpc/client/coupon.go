@@ -60,7 +60,7 @@ func (c *Client) ImportCodes(ctx context.Context, req *cofferv1.ImportCodesReque
 	return call(ctx, c, kindCommand, c.coupons.ImportCodes, req)
 }
 
-// IssueCodes uploads up to 1,000 customers of a batch. The batch issues a random code to each
+// IssueCodes uploads up to 1,000 customer IDs for a batch of codes. The batch issues a random code to each
 // customer.
 func (c *Client) IssueCodes(ctx context.Context, req *cofferv1.IssueCodesRequest) (*cofferv1.IssueCodesResponse, error) {
 	return call(ctx, c, kindCommand, c.coupons.IssueCodes, req)

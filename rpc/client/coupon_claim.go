@@ -14,8 +14,8 @@ import (
 // MaxClaims is the maximum number of claims in one ClaimCodes request.
 const MaxClaims = 256
 
-// ClaimCode assigns a code from a budget's stock to a customer. A repeated key returns the same code. Concurrent calls
-// share a request, as commands do; see [WithoutBatching].
+// ClaimCode assigns a code from a budget's stock to a customer. A call that repeats an idempotency key returns the same
+// code. Concurrent calls share a request, as commands do; see [WithoutBatching].
 func (c *Client) ClaimCode(ctx context.Context, req *cofferv1.ClaimCodeRequest) (*cofferv1.ClaimCodeResponse, error) {
 	if !c.canBatch(ctx) || c.opt.attemptTimeout <= 0 { // without a timeout, a shared request could hang forever
 		return call(ctx, c, kindCommand, c.coupons.ClaimCode, req)
@@ -71,7 +71,7 @@ func (c *Client) queueClaim(ctx context.Context, req *cofferv1.ClaimCodeRequest)
 func (c *Client) sendClaims() {
 	send := withTimeout(c.opt.attemptTimeout, c.coupons.ClaimCodes)
 	for {
-		runtime.Gosched() // the callers of the previous request probably have more claims
+		runtime.Gosched() // let the callers of the previous request queue their next claims
 		claims := c.claims.take()
 		if len(claims) == 0 {
 			return
@@ -90,8 +90,8 @@ func (c *Client) sendClaims() {
 	}
 }
 
-// take dequeues the claims for the next request. If there are none, it decrements q.senders, and the
-// caller must exit.
+// take dequeues the claims for the next request. If there are none, it decrements q.senders, and the calling goroutine
+// must exit.
 func (q *claimQueue) take() []*queuedClaim {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -75,7 +75,8 @@ func (c *Client) Refund(ctx context.Context, req *cofferv1.RefundRequest) (*coff
 	return command(ctx, c, c.credits.Refund, req)
 }
 
-// ReclaimCharge undoes the refund of a charge. Call it whenever the charged work succeeds.
+// ReclaimCharge undoes the refund of a charge, if there was one. Call it whenever the charged work succeeds, because an
+// earlier failure of the same work may have caused a refund.
 func (c *Client) ReclaimCharge(ctx context.Context, req *cofferv1.CreditServiceReclaimRequest) (*cofferv1.Outcome, error) {
 	return command(ctx, c, c.credits.Reclaim, req)
 }

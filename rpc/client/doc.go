@@ -16,5 +16,5 @@
 //
 // The package does not import the server. From this module it imports only the generated messages, ledger (rejection
 // codes), ledger/work (queue limits), rpc/bulk and three small utility packages. Constants shared with the server, such
-// as [TenantHeader] and [MaxBatch], are defined here for that reason.
+// as [TenantHeader] and [MaxBatch], are therefore defined here and imported by the server.
 package client

@@ -90,13 +90,14 @@ func (e *Error) Is(target error) bool {
 // Reason returns the machine-readable error code, or "" if no Coffer server responded.
 func (e *Error) Reason() ledger.Code { return ledger.Code(e.Detail.GetReason()) }
 
-// ApprovalID returns the ID of the approval request that is pending (APPROVAL_REQUIRED) or was rejected, or "".
+// ApprovalID returns the ID of the call's pending (APPROVAL_REQUIRED) or rejected approval request, or "" if it has
+// none.
 func (e *Error) ApprovalID() string { return e.Detail.GetApprovalId() }
 
-// Address returns the base URL of the order's region (WRONG_REGION), or "".
+// Address returns the base URL of the order's region if the reason is WRONG_REGION, and "" otherwise.
 func (e *Error) Address() string { return e.Detail.GetAddress() }
 
-// Limits returns the limits that the command would exceed (LIMIT_REACHED).
+// Limits returns the limits that the command would exceed, if the reason is LIMIT_REACHED.
 func (e *Error) Limits() []*cofferv1.LimitUsage { return e.Detail.GetLimits() }
 
 // ReasonOf returns the error code of the *[Error] in err's chain, or "" if there is none.
@@ -119,8 +120,8 @@ type errorClass struct {
 	accessErr bool
 }
 
-// classify classifies the error of one attempt. ctxLive means that the call's context is not done, so any expired
-// deadline was the attempt's.
+// classify classifies the error of one attempt. ctxLive is true if the call's context is not done; a deadline error
+// then means that only this attempt timed out, and the call can be retried.
 func classify(err error, ctxLive bool) errorClass {
 	e := &Error{Code: connect.CodeOf(err), Cause: err}
 	var wire *connect.Error

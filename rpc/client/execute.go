@@ -24,8 +24,8 @@ const MaxBatch = 1000
 // reason OUTCOME_UNKNOWN or UNAVAILABLE, and the error explains why. Commands that the server rejects or that cannot
 // be encoded are reported only in their results.
 //
-// Commands for the same benefit of an order take effect in order. If Execute gives up on one, it also gives up on
-// those that follow.
+// Commands for the same benefit of an order take effect in order. If Execute gives up on a command, it also gives up on
+// the later commands for that benefit.
 func (c *Client) Execute(ctx context.Context, commands []*cofferv1.Command) ([]*cofferv1.CommandResult, error) {
 	results := make([]*cofferv1.CommandResult, len(commands))
 	abandoned := map[ledger.OrderKey]bool{}
@@ -51,7 +51,8 @@ func (c *Client) Execute(ctx context.Context, commands []*cofferv1.Command) ([]*
 }
 
 // executeBatch sends the commands at the given indexes and retries until each has a final result, or attempts or time
-// run out. attempts is the number already made. It returns the indexes of the commands without a final result.
+// run out. The argument attempts is the number of attempts already made. executeBatch returns the indexes of the
+// commands without a final result.
 func (c *Client) executeBatch(ctx context.Context, commands []*cofferv1.Command, results []*cofferv1.CommandResult, index []int, attempts int) (pending []int, err error) {
 	for len(index) > 0 {
 		req := &cofferv1.ExecuteRequest{Commands: make([]*cofferv1.Command, len(index))}
@@ -96,9 +97,9 @@ func (c *Client) executeBatch(ctx context.Context, commands []*cofferv1.Command,
 	return nil, nil
 }
 
-// retryIndexes returns the indexes, in the caller's list, of the commands to retry: those that failed temporarily,
-// and those rejected after such a command for the same benefit (for example, a commit whose reserve was not applied).
-// slowest carries the longest delay that the server requested.
+// retryIndexes returns the indexes, in the caller's list, of the commands to retry: every command that failed
+// temporarily, and every later command for the same benefit that was rejected (for example, a commit whose reserve was
+// not applied). The result slowest is the error with the longest delay that the server requested.
 func retryIndexes(msgs []*cofferv1.Command, got []*cofferv1.CommandResult, index []int) (retry []int, slowest *Error) {
 	slowest = &Error{}
 	retrying := map[ledger.OrderKey]bool{}

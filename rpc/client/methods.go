@@ -42,7 +42,7 @@ func (c *Client) RefundOrder(ctx context.Context, req *cofferv1.ReverseRequest) 
 	return c.Reverse(ctx, req)
 }
 
-// Reinstate undoes a refund that was cancelled.
+// Reinstate undoes a Reverse, for example because the customer's refund was cancelled.
 func (c *Client) Reinstate(ctx context.Context, req *cofferv1.ReinstateRequest) (*cofferv1.Outcome, error) {
 	return command(ctx, c, c.reservations.Reinstate, req)
 }
@@ -137,8 +137,8 @@ func (c *Client) GetShares(ctx context.Context, budget string) (*cofferv1.GetSha
 	return call(ctx, c, kindRead, c.budgets.GetShares, &cofferv1.GetSharesRequest{Budget: budget})
 }
 
-// SyncShares is like GetShares, but the server first fetches and applies the changes of the given region. It is
-// called by that region's nodes.
+// SyncShares is like GetShares, but the server first fetches and applies the changes of the given region. The nodes of
+// that region call it.
 func (c *Client) SyncShares(ctx context.Context, budget, region string) (*cofferv1.GetSharesResponse, error) {
 	return call(ctx, c, kindRead, c.budgets.GetShares, &cofferv1.GetSharesRequest{Budget: budget, SyncRegion: region})
 }

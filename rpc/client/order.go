@@ -9,7 +9,7 @@ import (
 )
 
 // HoldOrder replaces an order's holds with the given benefits, atomically: if any is rejected, the order is
-// unchanged. The [Error]'s Detail then lists the rejected benefits. Give each change of the cart a higher
+// unchanged. [Error.Detail] then lists the rejected benefits. Give each change of the cart a higher
 // revision, so that a delayed call cannot undo a later one.
 func (c *Client) HoldOrder(ctx context.Context, req *cofferv1.HoldOrderRequest) (*cofferv1.Order, error) {
 	return wholeOrder(ctx, c, c.reservations.HoldOrder, req)

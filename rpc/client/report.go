@@ -8,8 +8,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// GetReport returns the monthly roll-forward of the budgets in scope, and the liability of wallets and gift cards. A
-// tenant with many wallets may need a longer [WithAttemptTimeout].
+// GetReport returns the monthly roll-forward (opening balance, movements and closing balance) of the selected budgets,
+// and the liability of wallets and gift cards. A tenant with many wallets may need a longer [WithAttemptTimeout].
 func (c *Client) GetReport(ctx context.Context, scope *cofferv1.ReportScope) (*cofferv1.GetReportResponse, error) {
 	return call(ctx, c, kindRead, c.reports.GetReport, &cofferv1.GetReportRequest{Scope: scope})
 }

@@ -34,14 +34,15 @@ func drain[M any](stream receiver[M], onMessage func(M)) error {
 	}
 }
 
+// streamError converts the error of a call that is not retried to an *Error.
 func streamError(err error) error {
 	e := classify(err, true).err
 	e.Attempts = 1
 	return e
 }
 
-// Audit checks every invariant on the live store and returns the report. If progress is not nil, it is called on the
-// calling goroutine.
+// Audit checks every invariant on the live store and returns the report. If the callback progress is not nil, Audit
+// calls it with each progress update, on the calling goroutine.
 func (c *Client) Audit(ctx context.Context, progress func(*cofferv1.AuditProgress)) (*cofferv1.AuditReport, error) {
 	stream, err := c.operator.Audit(ctx, &cofferv1.AuditRequest{})
 	if err != nil {
@@ -66,8 +67,8 @@ func (c *Client) Audit(ctx context.Context, progress func(*cofferv1.AuditProgres
 	return report, nil
 }
 
-// TakeSnapshot copies the server's store while the server keeps serving, and returns a description of the snapshot.
-// progress may be nil.
+// TakeSnapshot copies the server's store while the server keeps serving, and returns a description of the snapshot. The
+// callback progress may be nil.
 func (c *Client) TakeSnapshot(ctx context.Context, progress func(done, total uint64)) (*cofferv1.Snapshot, error) {
 	stream, err := c.operator.TakeSnapshot(ctx, &cofferv1.TakeSnapshotRequest{})
 	if err != nil {
@@ -107,8 +108,8 @@ func (c *Client) ExportCase(ctx context.Context, id string, onPart func(*cofferv
 	}
 }
 
-// RebuildExpiry rebuilds the expiry index and returns the number of reservations scanned and rows written. progress
-// may be nil.
+// RebuildExpiry rebuilds the expiry index and returns the number of reservations scanned and rows written. The callback
+// progress may be nil.
 func (c *Client) RebuildExpiry(ctx context.Context, progress func(scanned, written uint64)) (scanned, written uint64, err error) {
 	stream, err := c.operator.RebuildExpiry(ctx, &cofferv1.RebuildExpiryRequest{})
 	if err != nil {

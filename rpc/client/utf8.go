@@ -45,8 +45,8 @@ func encodingError(req any) *Error {
 	return nil
 }
 
-// rejectUnencodable sets a rejection result for each command in index that cannot be encoded, and returns the
-// remaining indexes.
+// rejectUnencodable sets a rejection result for each command at the given indexes that cannot be encoded, and returns
+// the indexes of the other commands.
 func rejectUnencodable(commands []*cofferv1.Command, results []*cofferv1.CommandResult, index []int) (others []int) {
 	for _, at := range index {
 		r := findInvalidUTF8(commands[at])

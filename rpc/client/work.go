@@ -16,8 +16,8 @@ func (c *Client) Enqueue(ctx context.Context, queue string, jobs ...*cofferv1.Ne
 	return res.GetResults(), nil
 }
 
-// Lease leases tasks that are due. If a response is lost, the retry leases other tasks; those in the lost response
-// become available again when their leases expire.
+// Lease leases tasks that are due. If a response is lost, the retry leases other tasks, and the tasks in the lost
+// response become available again when their leases expire.
 func (c *Client) Lease(ctx context.Context, req *cofferv1.LeaseRequest) ([]*cofferv1.QueueJob, error) {
 	res, err := call(ctx, c, kindCommand, c.queue.Lease, req)
 	if err != nil {

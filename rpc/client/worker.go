@@ -21,8 +21,8 @@ import (
 // Handler processes one task. Returning nil completes the task. An error or a panic fails it, and it is retried after
 // its backoff. A task may be delivered more than once, so handlers must be idempotent, as Coffer's commands are.
 //
-// The context is cancelled when the lease is lost, when JobTime elapses, or when the worker is stopping and Grace has
-// elapsed. Its cause is then [ErrLeaseLost], [ErrJobTime] or [ErrStopping].
+// The context is cancelled when the lease is lost, when WorkerConfig.JobTime elapses, or when the worker is stopping
+// and WorkerConfig.Grace has elapsed. The context's cause is then [ErrLeaseLost], [ErrJobTime] or [ErrStopping].
 type Handler func(ctx context.Context, job *cofferv1.QueueJob) error
 
 // Cancellation causes of a handler's context.
@@ -122,7 +122,7 @@ func NewWorker(c *Client, cfg WorkerConfig, h Handler) (*Worker, error) {
 func (w *Worker) Run(ctx context.Context) error {
 	taskCtx, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer stop(nil)
-	grace := context.AfterFunc(ctx, func() {
+	cancelGrace := context.AfterFunc(ctx, func() {
 		t := time.NewTimer(w.cfg.Grace)
 		defer t.Stop()
 		select {
@@ -131,7 +131,7 @@ func (w *Worker) Run(ctx context.Context) error {
 		case <-taskCtx.Done():
 		}
 	})
-	defer grace()
+	defer cancelGrace()
 	var err error
 	for failures := 0; ctx.Err() == nil; failures++ {
 		var received bool
@@ -190,9 +190,9 @@ func (w *Worker) held() []*cofferv1.HeldLease {
 	return out
 }
 
-// start runs a task in a new goroutine. The server respects the worker's concurrency, but may send a new task before
-// the previous one has freed its slot here, so up to Concurrency extra tasks wait for a slot. Any further tasks are
-// returned to the queue. A duplicate lease is ignored.
+// start runs a task in a new goroutine. The server respects the worker's concurrency, but may send a new task just
+// before the worker frees the slot of a finished task. Up to Concurrency extra tasks may therefore wait for a slot; any
+// further tasks are returned to the queue. A duplicate lease is ignored.
 func (w *Worker) start(ctx context.Context, job *cofferv1.QueueJob) {
 	l := lease{job.GetJobId(), job.GetLeaseToken()}
 	w.mu.Lock()
@@ -264,7 +264,7 @@ func (w *Worker) callHandler(ctx context.Context, job *cofferv1.QueueJob) (err e
 
 // renewLease extends the lease until stop is closed. It cancels the handler if the lease is lost or expires.
 func (w *Worker) renewLease(ctx context.Context, job *cofferv1.QueueJob, stop <-chan struct{}, cancel context.CancelCauseFunc) {
-	until := time.Now().Add(w.cfg.Lease)
+	leaseEnd := time.Now().Add(w.cfg.Lease)
 	tick := time.NewTicker(w.cfg.Lease / 3)
 	defer tick.Stop()
 	for {
@@ -283,8 +283,8 @@ func (w *Worker) renewLease(ctx context.Context, job *cofferv1.QueueJob, stop <-
 		done()
 		switch reason := ReasonOf(err); {
 		case err == nil:
-			until = start.Add(w.cfg.Lease)
-		case reason == ledger.LeaseLost, reason == ledger.JobNotFound, time.Now().After(until):
+			leaseEnd = start.Add(w.cfg.Lease)
+		case reason == ledger.LeaseLost, reason == ledger.JobNotFound, time.Now().After(leaseEnd):
 			cancel(ErrLeaseLost)
 			return
 		}

@@ -28,7 +28,7 @@ type binaryCodec struct{ *connectproto.BinaryCodec }
 
 type jsonCodec struct {
 	*connectproto.JSONCodec
-	// fast handles the common messages of orders and charges. Whatever it declines goes to JSONCodec.
+	// fast handles the common messages of orders and charges. Messages that it cannot handle go to JSONCodec.
 	fast *fastjson.Codec
 }
 
@@ -48,8 +48,8 @@ func codecs() []connect.Codec {
 	return []connect.Codec{binaryCodec{connectproto.NewBinaryCodec()}, jsonCodec{strict, fast}}
 }
 
-// read passes the contents of src to decode, throttling large messages. The transport normally supplies a
-// buffer.
+// read passes the contents of src to decode, throttling large messages. The data is not copied if src is a
+// *bytes.Buffer, as it normally is.
 func read(src io.Reader, decode func([]byte) error) error {
 	buf, ok := src.(*bytes.Buffer)
 	if !ok {
@@ -118,11 +118,12 @@ func (c jsonCodec) MarshalWrite(ctx context.Context, dst io.Writer, msg any) err
 }
 
 // maxMessages bounds the nested messages in a request, since two bytes can decode to a message that takes a hundred
-// times as much memory. It exceeds the largest valid request: 1,000 facts with 128 lines each.
+// times as much memory. The limit leaves room for the largest valid request: 1,000 facts with 128 lines each.
 const maxMessages = 1 << 17
 
-// checkMemory accounts for a message's decoded size before it is decoded. Nested messages are counted only in large
-// requests; small ones decode too quickly to matter.
+// checkMemory accounts for a message's decoded size before it is decoded. The function count returns the number of
+// nested messages in b. It is called only for a large request, because a small request holds its memory too briefly to
+// matter.
 func checkMemory(ctx context.Context, b []byte, count func() int) *ledger.Rejection {
 	n := 0
 	if len(b) >= largeBytes {
@@ -137,7 +138,8 @@ func checkMemory(ctx context.Context, b []byte, count func() int) *ledger.Reject
 	return MemoryOf(ctx).setActualSize(len(b), n)
 }
 
-// countMessages counts the nested messages in b. Beyond the maximum depth it assumes one per two bytes.
+// countMessages counts the nested messages in b. Once depth reaches 0, it stops parsing and assumes the worst case of
+// one message for every two bytes.
 func countMessages(md protoreflect.MessageDescriptor, b []byte, depth int) (total int) {
 	if depth == 0 {
 		return len(b) / 2
@@ -172,8 +174,9 @@ func notUTF8(field string, value []byte) *ledger.Rejection {
 // maxDepth bounds recursion. No message in the schema is nested deeper.
 const maxDepth = 8
 
-// invalidString finds the first string field with invalid UTF-8 in an encoded message. Like the field paths of other
-// batch errors, its path omits oneof members.
+// invalidString finds the first string field with invalid UTF-8 in an encoded message. The returned field path omits
+// the names of oneof members, as the paths in other errors do: "commands[3].order_id", not
+// "commands[3].reserve.order_id".
 func invalidString(md protoreflect.MessageDescriptor, b []byte, path string, depth int) (field string, value []byte, found bool) {
 	seen := map[protowire.Number]int{}
 	for len(b) > 0 && depth > 0 {

@@ -17,8 +17,8 @@ func withSinkDurations(raw []byte, msg any) []byte {
 	return raw
 }
 
-// sinkDuration matches the two JSON members of a sink's configuration that hold a duration. Quotes inside a JSON string are escaped,
-// so it cannot match there.
+// sinkDuration matches the two JSON members of a sink's configuration that hold a duration. It cannot match inside a
+// JSON string, where quotes are escaped.
 var sinkDuration = regexp.MustCompile(`([{,]\s*"(?:timeout|open)"\s*:\s*")([0-9.a-zµμ+]+)"`)
 
 // SinkDurations converts durations such as "500ms" or "1m30s" in a sink's JSON configuration to seconds, the only

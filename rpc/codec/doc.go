@@ -2,9 +2,9 @@
 // memory before it is allocated. It is internal to the server and not public API.
 //
 // [CallMemory] counts the request body as it is read, gzip decompresses it, and the binary or JSON codec decodes it.
-// Large messages are throttled. This bounds amplification: a kilobyte of gzip can expand to a megabyte, and two bytes
-// can decode to a nested message.
+// Large messages are throttled. These measures are needed because a small request can use a lot of memory: a kilobyte
+// of gzip can expand to a megabyte, and two bytes can decode to a nested message.
 //
-// The JSON of orders and charges first goes to package rpc/internal/fastjson. Whatever that declines, including every
-// invalid message, goes to protojson, so errors do not depend on the codec.
+// JSON messages for orders and charges are first passed to package rpc/internal/fastjson. Messages that fastjson cannot
+// handle, including every invalid message, go to protojson, so all decoding errors come from protojson.
 package codec

@@ -14,8 +14,8 @@ const (
 )
 
 // suggestFields suggests replacements for an unknown field: fields at any depth whose name is a substring or
-// superstring of the unknown name. If there are none, it lists the message's own fields, unless the message
-// has only one.
+// superstring of the unknown name. If no name matches and md has more than one field, it suggests the top-level fields
+// of md.
 func suggestFields(md protoreflect.MessageDescriptor, unknown string) string {
 	normalized := strings.ToLower(strings.ReplaceAll(unknown, "_", ""))
 	var matches []string
@@ -51,8 +51,8 @@ func allFields(md protoreflect.MessageDescriptor) (all []protoreflect.FieldDescr
 	return all
 }
 
-// EnumNames returns the comma-separated names of the given enum values. If none are given, it lists all values but
-// the first.
+// EnumNames returns the comma-separated names of the given enum values. If none are given, it lists all values of e
+// except the first, which is the UNSPECIFIED value.
 func EnumNames(e protoreflect.EnumDescriptor, in []int32) string {
 	var names []string
 	if len(in) == 0 {

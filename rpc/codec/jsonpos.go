@@ -21,8 +21,9 @@ func prefixBefore(b []byte, line, column int) []byte {
 	return b[:at]
 }
 
-// enclosingField returns the innermost open message in a JSON prefix, and the field whose value comes next, or nil.
-// All fields in prefix must exist in md.
+// enclosingField locates the end of prefix, which is the beginning of a JSON message of type md. It returns the type of
+// the innermost message that is still open there, and the field whose value comes next, or nil if no value is expected.
+// All fields in prefix must exist in the schema.
 func enclosingField(md protoreflect.MessageDescriptor, prefix []byte) (in protoreflect.MessageDescriptor, next protoreflect.FieldDescriptor) {
 	type level struct {
 		list bool

@@ -7,8 +7,8 @@ import (
 	"connectrpc.com/connect/v2/connectgzip"
 )
 
-// largeBytes is the size from which decompression and decoding are throttled. Such a message costs as much CPU as a
-// hundred typical calls.
+// largeBytes is the message size at or above which decompression and decoding are throttled. Such a message costs as
+// much CPU as a hundred typical calls.
 const largeBytes = 64 << 10
 
 // largeSlots is a semaphore that limits large messages to half of the CPUs.

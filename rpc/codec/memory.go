@@ -16,7 +16,7 @@ const (
 	callBytes = 16 << 10
 	// messageCopies is the number of copies of a message in memory: received, decompressed and decoded.
 	messageCopies = 3
-	// readBytes is the maximum number of bytes read before they are accounted.
+	// readBytes is the maximum size of one read from the body. Memory is accounted after each read.
 	readBytes = 64 << 10
 	// maxGzipRatio is gzip's maximum expansion ratio.
 	maxGzipRatio = 1032
@@ -81,7 +81,7 @@ func (c *CallMemory) Begin(limit *admission.Limit, tenant string) *ledger.Reject
 	}
 	c.limit, c.tenant = limit, tenant
 	declared := min(c.contentLength, c.maxSize)
-	c.maxSize = min(c.maxSize, int(limit.Size())/messageCopies) // an estimate alone must never exceed the whole limit
+	c.maxSize = min(c.maxSize, int(limit.Size())/messageCopies) // keep Read's worst-case estimate within the total limit
 	return c.reserve(max(callBytes, messageCopies*declared))
 }
 

@@ -45,7 +45,8 @@ type jsonDetail struct {
 	Debug json.RawMessage `json:"debug,omitempty"` // the full detail
 }
 
-// readableError adds the decoded detail to a Connect error body. It returns a body that it cannot parse unchanged.
+// readableError adds the decoded detail to a Connect error body. If it cannot parse the body, it returns the body
+// unchanged.
 func readableError(body []byte) []byte {
 	e := jsonError{jsonReason: jsonReason{DifferingFields: []string{}, Limits: []json.RawMessage{}}}
 	if json.Unmarshal(body, &e) != nil {

@@ -28,13 +28,13 @@ func Unreadable(md protoreflect.MessageDescriptor, reason string) *ledger.Reject
 
 // cleanReason removes noise from a decoder's error message.
 func cleanReason(reason string) string {
-	reason = strings.ReplaceAll(reason, "\u00a0", " ") // protobuf inserts these at random
+	reason = strings.ReplaceAll(reason, "\u00a0", " ") // protobuf randomly uses non-breaking spaces in errors
 	return strings.TrimPrefix(strings.TrimPrefix(reason, "unmarshal message: "), "proto: ")
 }
 
 // unreadableJSON is like Unreadable for JSON. It parses protojson's error so that the rejection can give the expected
-// format, such as "900s" instead of "15m". That error text is not stable; if it changes, the rejection quotes it
-// unparsed.
+// format, such as "900s" instead of "15m". The wording of protojson's errors is not stable, so the rejection simply
+// quotes an error that cannot be parsed.
 func unreadableJSON(md protoreflect.MessageDescriptor, b []byte, err error) *ledger.Rejection {
 	r := Unreadable(md, err.Error())
 	r.Cause = err

@@ -34,7 +34,7 @@ func UpdateOf(tenant string, m *cofferv1.UpdateBudgetRequest) (ledger.Command, *
 		changes |= ledger.ChangeLimits
 		c.Limits = sortedNames(m.GetLimits().GetNames())
 	}
-	if c.Policy.ReversalSink == c.Budget { // means the budget's own unallocated bucket
+	if c.Policy.ReversalSink == c.Budget { // a budget that names itself gets the default sink
 		c.Policy.ReversalSink = ledger.BudgetID{}
 	}
 	c.Changes = changes
@@ -50,8 +50,8 @@ type policyRequest interface {
 	GetAlerts() *cofferv1.BudgetAlerts
 }
 
-// readPolicy copies a request's policy into c and returns the fields that were set, excluding the display name and
-// limits.
+// readPolicy copies a request's policy into c and returns the set of fields that the request specifies. That set never
+// includes the display name or the limits; UpdateOf adds those two.
 func readPolicy(c *ledger.Command, m policyRequest) (changes ledger.Changes, r *ledger.Rejection) {
 	in, out := m.GetPolicy(), &c.Policy
 	out.LateCommit, out.Exhaustion = lateCommits.From(in.GetLateCommit()), exhaustions.From(in.GetExhaustion())

@@ -73,7 +73,7 @@ func CodeTermsOf(m *cofferv1.CodeTerms) (coupon.Terms, *ledger.Rejection) {
 	return t, cmp.Or(r[:]...)
 }
 
-// CodeRowsOf converts uploaded rows. offset is the number of rows uploaded before them.
+// CodeRowsOf converts uploaded rows. The argument offset is the number of rows uploaded earlier.
 func CodeRowsOf(offset int64, all []*cofferv1.CodeRow) []coupon.Row {
 	rows := make([]coupon.Row, len(all))
 	for i, m := range all {
@@ -104,7 +104,8 @@ func CodeState(v *coupons.View) cofferv1.CodeState {
 	return codeStates.To(v.State)
 }
 
-// CouponMessage converts a code to a message. It masks a bearer code unless reveal is set.
+// CouponMessage converts a code to a message. Unless reveal is set, it masks the text of a unique code or gift card,
+// which anyone who knows the text could redeem.
 func CouponMessage(v *coupons.View, reveal bool) *cofferv1.Coupon {
 	m := &cofferv1.Coupon{
 		CodeId: v.ID, Code: v.Text, Budget: v.Budget.String(), Kind: codeKinds.To(v.Kind), State: CodeState(v), Terms: codeTermsMessage(&v.Terms), Used: v.Used,

@@ -25,7 +25,7 @@ func JobCommand(op ledger.Op, tenant string, m chargeRequest) ledger.Command {
 	c := ledger.Command{Op: op, Key: ledger.JobKey(tenant, m.GetJobId()), Attempt: m.GetAttempt(), Correlation: m.GetCorrelationId()}
 	c.Budget = optionalBudget(tenant, m.GetWallet())
 	if op.Opens() {
-		c.Budget.Tenant = tenant // set even without a wallet, so that validation reports the missing key
+		c.Budget.Tenant = tenant // set even without a wallet, so that validation reports the wallet as missing
 	}
 	return c
 }
@@ -161,8 +161,8 @@ func jobsOf(r *ledger.Reservation, attempts []*cofferv1.Reservation) []*cofferv1
 	return out
 }
 
-// ListedOf converts a reservation's attempts, without receipts. It returns jobs for a wallet charge and orders
-// otherwise.
+// ListedOf converts a reservation's attempts, without receipts. It sets the result jobs if r is a wallet charge, and
+// the result orders otherwise.
 func ListedOf(now time.Time, r *ledger.Reservation) (orders []*cofferv1.Reservation, jobs []*cofferv1.Job) {
 	orders = withoutReceipts(now, r)
 	if r.Key.IsJob() {

@@ -4,6 +4,6 @@
 // Conversions are pure. A value that the domain cannot represent, such as a time before 1970, is rejected with the
 // field's name. Package ledger does all other validation.
 //
-// Functions are named after their result: ReserveOf converts a ReserveRequest to a command, and BudgetOf converts a
-// budget to a message. Each enum has one table for both directions (enums.go).
+// Most functions are named XOf, where X is the value being converted: ReserveOf converts a ReserveRequest to a command,
+// and BudgetOf converts a budget to a message. Each enum has one table for both directions (enums.go).
 package convert

@@ -12,7 +12,7 @@ import (
 // enumMap maps wire values to domain values and back. Unlisted values map to zero.
 type enumMap[W, D comparable] []struct {
 	wire W
-	own  D // the domain value; the name is part of the released API
+	own  D // the domain value
 }
 
 func (p enumMap[W, D]) From(w W) (d D) {

@@ -198,7 +198,8 @@ func ForwardedReplyOf(op ledger.Op, r *ledger.Reply) *cofferv1.CommandResult {
 	return m
 }
 
-// ReadReply decodes a reply that ReplyOf encoded. A rejection's cause is not transmitted; the remote node logs it.
+// ReadReply decodes a reply that ReplyOf or ForwardedReplyOf encoded. A rejection's cause is not transmitted; the
+// remote node logs it.
 func ReadReply(c *ledger.Command, m *cofferv1.CommandResult) (r ledger.Reply, err error) {
 	tenant := c.Key.Tenant
 	switch m := m.GetResult().(type) {

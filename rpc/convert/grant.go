@@ -102,8 +102,8 @@ func walletPreviewOf(tenant string, m *cofferv1.PreviewRequest) (ledger.Command,
 	}
 }
 
-// RefundOf converts a Refund request to a command. It rejects an amount without a refund ID, which the ledger would
-// ignore and refund the whole charge.
+// RefundOf converts a Refund request to a command. It rejects an amount without a refund ID, because the ledger would
+// ignore that amount and refund the whole charge.
 func RefundOf(tenant string, m *cofferv1.RefundRequest) (ledger.Command, *ledger.Rejection) {
 	c := JobCommand(ledger.OpRefund, tenant, m)
 	c.ID, c.Amount = m.GetRefundId(), m.GetAmountMinor()

@@ -39,7 +39,7 @@ func HoldOrderOf(tenant string, m *cofferv1.HoldOrderRequest) (ledger.Command, *
 			}
 			benefit.Budget, benefit.Wallet = optionalBudget(tenant, b.GetWallet()), true
 		}
-		benefit.Budget.Tenant = tenant // set even without a budget, so that validation reports the missing key
+		benefit.Budget.Tenant = tenant // set even without a budget, so that validation reports the budget as missing
 		c.Cart.Benefits = append(c.Cart.Benefits, benefit)
 	}
 	var r *ledger.Rejection

@@ -39,7 +39,8 @@ var PaymentResults = enumMap[cofferv1.PaymentResult, payment.Result]{
 	{cofferv1.PaymentResult_PAYMENT_RESULT_CLOSED, payment.ResultClosed},
 }
 
-// PaymentStandings maps the standings of reports, which describe how a report relates to the payment's known state.
+// PaymentStandings maps the standings of payment reports. A standing says how a report relates to the payment's known
+// state, for example that it agrees with that state or contradicts it.
 var PaymentStandings = enumMap[cofferv1.PaymentStanding, payment.Standing]{
 	{cofferv1.PaymentStanding_PAYMENT_STANDING_APPLIED, payment.Applied},
 	{cofferv1.PaymentStanding_PAYMENT_STANDING_AGREES, payment.Agrees},
@@ -72,7 +73,7 @@ func PaymentRequestOf(tenant string, m *cofferv1.StartPaymentRequest) payment.Re
 	}
 }
 
-// ReturnOf converts a RefundPayment request.
+// ReturnOf converts a RefundPayment request to a payment.Return, which is a refund or a chargeback.
 func ReturnOf(m *cofferv1.RefundPaymentRequest) payment.Return {
 	return payment.Return{ID: m.GetRefundId(), Amount: m.GetAmountMinor(), Taken: m.GetChargeback(), Lines: factLinesOf(m.GetLines())}
 }

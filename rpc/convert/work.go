@@ -61,9 +61,9 @@ func NewJobOf(p work.Place, m *cofferv1.NewJob) (work.Request, *ledger.Rejection
 	return r, r.Validate()
 }
 
-// JobOf converts a task to a message. Set holder if the recipient holds the lease; only then is the lease token
-// included.
-func JobOf(j *work.Job, holder bool) *cofferv1.QueueJob {
+// JobOf converts a task to a message. The message includes the lease token only if withLeaseToken is true. Pass true
+// only if the recipient holds the lease.
+func JobOf(j *work.Job, withLeaseToken bool) *cofferv1.QueueJob {
 	m := &cofferv1.QueueJob{
 		Queue: j.Key.Queue, JobId: j.Key.ID, State: QueueJobStates.To(j.State), Payload: j.Payload,
 		Policy: &cofferv1.JobPolicy{
@@ -77,17 +77,17 @@ func JobOf(j *work.Job, holder bool) *cofferv1.QueueJob {
 	if j.Delay > 0 {
 		m.Delay = durationpb.New(j.Delay)
 	}
-	if holder {
+	if withLeaseToken {
 		m.LeaseToken = j.Token
 	}
 	return m
 }
 
 // QueueJobsOf applies JobOf to each task.
-func QueueJobsOf(jobs []work.Job, holder bool) []*cofferv1.QueueJob {
+func QueueJobsOf(jobs []work.Job, withLeaseToken bool) []*cofferv1.QueueJob {
 	out := make([]*cofferv1.QueueJob, len(jobs))
 	for i := range jobs {
-		out[i] = JobOf(&jobs[i], holder)
+		out[i] = JobOf(&jobs[i], withLeaseToken)
 	}
 	return out
 }

@@ -6,18 +6,17 @@
 //
 // Of all committed transactions that call [Inbox.First] with the same consumer and event ID, exactly one gets true.
 // This guarantee relies only on the table's primary key and covers only effects inside that transaction. Emails and
-// calls to other services are not rolled back, so make them idempotent by event ID. A remote inbox service could not
-// give a stronger guarantee, so Coffer does not offer one.
+// calls to other services are not rolled back, so make them idempotent by event ID.
 //
 // Use [Inbox.DoInOrder] for ordered events. A second table holds the next sequence number of each key and is updated
 // in the same transaction; its rows are never purged. An event that arrives too early fails with a [Gap] and must be
-// redelivered. Because it is not acknowledged, the sender keeps it.
+// redelivered. The consumer does not acknowledge that event, so the sender keeps it.
 //
 // If the result of a commit is lost, the event is not acknowledged, and on redelivery the row shows whether it was
 // applied. Of two concurrent deliveries, the second waits for the first and gets true only if the first rolled back.
 // (At the repeatable read and serializable isolation levels, PostgreSQL fails the second with a serialization error
-// instead, and it is redelivered.)
+// instead, and the event is redelivered.)
 //
-// Purge rows only when their events cannot be redelivered: keep them longer than the sender retries, including manual
-// replays.
+// Purge rows only when their events cannot be redelivered: keep them for as long as the sender may retry an event or an
+// operator may replay it.
 package inbox

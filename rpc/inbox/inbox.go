@@ -50,9 +50,9 @@ type Config struct {
 	// Table is "table" or "schema.table", using letters, digits and underscores.
 	Table   string
 	Dialect Dialect
-	// FromStart declares that the consumer receives every event of each key, so DoInOrder reports a gap if the first
-	// event of a consecutively numbered key does not have sequence 1. If FromStart is false or Message.Midway is set,
-	// a key may start at any sequence number.
+	// FromStart declares that the consumer receives each key's events from the very first. DoInOrder then reports a gap
+	// if the first event that it sees for a key has a sequence number above 1 and a nonzero Message.Next. If FromStart
+	// is false or Message.Midway is set, a key may start at any sequence number.
 	FromStart bool
 }
 
@@ -89,8 +89,7 @@ func New(cfg Config) (*Inbox, error) {
 	if !ok {
 		tableName = cfg.Table
 	}
-	on := cfg.Table
-	in.index = fmt.Sprintf("CREATE INDEX IF NOT EXISTS %s_seen ON %s (consumer, seen_ms)", tableName, on)
+	in.index = fmt.Sprintf("CREATE INDEX IF NOT EXISTS %s_seen ON %s (consumer, seen_ms)", tableName, cfg.Table)
 	if ok && cfg.Dialect == SQLite { // SQLite qualifies the index name with the schema, not the table name
 		in.index = fmt.Sprintf("CREATE INDEX IF NOT EXISTS %s_seen ON %s (consumer, seen_ms)", cfg.Table, tableName)
 	}
@@ -127,7 +126,7 @@ func (in *Inbox) First(ctx context.Context, tx *sql.Tx, eventID string) (bool, e
 // error, either nothing changed or, if the commit failed, the outcome is unknown. In both cases do not acknowledge
 // the event; redelivery is safe.
 //
-// effect must make all its changes in the transaction and must not commit or roll back.
+// The function effect must make all its changes in the transaction and must not commit or roll back.
 func (in *Inbox) Do(ctx context.Context, db *sql.DB, eventID string, effect func(context.Context, *sql.Tx) error) (ran bool, err error) {
 	err = transact(ctx, db, func(tx *sql.Tx) (err error) {
 		if ran, err = in.First(ctx, tx, eventID); err == nil && ran {
@@ -159,7 +158,7 @@ func transact(ctx context.Context, db *sql.DB, f func(*sql.Tx) error) (err error
 }
 
 // Purge deletes up to 10,000 events recorded before the given time and returns how many it deleted. Repeat the call
-// until it returns fewer. If a purged event is redelivered, its effect runs again.
+// until it deletes fewer than 10,000. If a purged event is redelivered, its effect runs again.
 func (in *Inbox) Purge(ctx context.Context, db *sql.DB, before time.Time) (int64, error) {
 	res, err := db.ExecContext(ctx, in.purge, in.cfg.Consumer, before.UnixMilli())
 	if err != nil {

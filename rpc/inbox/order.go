@@ -18,8 +18,8 @@ type Message struct {
 	// Key identifies the sequence. Seq is the event's increasing sequence number, starting at 1.
 	Key string
 	Seq uint64
-	// Next is the sequence number of the key's next event. Zero means unknown, because numbers may be skipped, and
-	// disables gap detection.
+	// Next is the sequence number of the key's next event. Leave it zero if that number is unknown, as when the sender
+	// may skip numbers. Zero disables gap detection.
 	Next uint64
 	// Midway allows the key to start at this event even if Config.FromStart is set.
 	Midway bool

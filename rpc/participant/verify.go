@@ -106,13 +106,14 @@ var requirements = []requirement{
 	}},
 }
 
-// Verify checks s against each requirement of the contract, using a new key for each. It cancels every try except the
-// one it confirms. Contract violations are reported as findings; the error is non-nil only if ctx is done.
+// Verify checks s against each requirement of the contract, using a new key for each. It cancels every try that it
+// sends, except the one try that it confirms if s.Confirms is set. Contract violations are reported as findings; the
+// error is non-nil only if ctx is done.
 func Verify(ctx context.Context, s Service) ([]Finding, error) {
 	if s.Client == nil {
 		s.Client = http.DefaultClient
 	}
-	httpClient := *s.Client // do not follow redirects, like a Coffer node
+	httpClient := *s.Client // a Coffer node does not follow redirects, so neither does Verify
 	httpClient.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	s.Client = &httpClient
 	var out []Finding

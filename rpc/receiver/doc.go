@@ -16,12 +16,12 @@
 // all other keys are still delivered.
 //
 // Return an ordinary error for a temporary failure, such as a database outage, and [ErrRefused] for a permanent one,
-// such as an unknown order. If a consumer fails on every event, the sender pauses and retries at least every 30 s. No
-// event is lost and no key is parked.
+// such as an unknown order. If the consumer fails on every event, the sender treats it as down: it parks no key, loses
+// no event, and retries at intervals of at most 30 s.
 //
 // [InOrder] builds a handler that applies an SQL effect once per event, in order per key. InOrder and [Message] also
-// work for events from NATS, Kafka or Subscribe. Events of an unknown type, from a later version or a webhook ping,
-// are acknowledged.
+// work for events from NATS, Kafka or Subscribe. A Receiver acknowledges events of an unknown type, such as webhook
+// pings and types added in a later version, without calling the handler.
 //
 // A sink that filters out event types creates sequence gaps. A consumer that relies on order must receive all types
 // except the internal ones.
@@ -36,9 +36,9 @@
 //	webhook-signature: v1,BASE64 of HMAC-SHA256(secret, "ID.TIMESTAMP.BODY"), one per key
 //	webhook-key-id:    the key of the first signature (not part of the standard)
 //
-// A secret is "whsec_" followed by 24 to 64 random bytes in base64. To rotate keys, add the new key to the sink after
-// the old one, add it to the receiver, and then remove the old key from the sink.
+// A secret is "whsec_" followed by 24 to 64 random bytes in base64. To rotate keys, list the new key second in the
+// sink's configuration, add the new key to the receiver, and then remove the old key from the sink.
 //
-// The signature covers the ID and the timestamp. A replayed request is rejected once the tolerance has passed; before
-// that, its ID identifies it as a duplicate.
+// The signature covers the ID and the timestamp. A replayed request is rejected once its timestamp is older than
+// Config.Tolerance. Until then, the consumer can recognize it as a duplicate by its ID.
 package receiver

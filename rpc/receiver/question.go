@@ -12,8 +12,8 @@ import (
 )
 
 // NewStatusHandler returns the HTTP handler for a payment channel's status queries. The handler verifies each query
-// with the active keys and responds with the status that lookup returns for the payment, or for its refund if the query
-// names one. If lookup returns an error, the status stays unknown and Coffer retries.
+// with the given keys, calls the function lookup, and responds with its result. A query asks for the status of a
+// payment or of one of its refunds. If lookup returns an error, the status stays unknown and Coffer retries.
 func NewStatusHandler(lookup func(context.Context, payment.Question) (payment.Answer, error), keys ...Key) (http.Handler, error) {
 	v, err := NewVerifier(0, keys...)
 	if err != nil {

@@ -37,8 +37,8 @@ type Config struct {
 	// see [InOrder]. While an event fails, only later events of the same key wait. Wrap ErrRefused for permanent
 	// failures, so that operators find out in seconds rather than after hours of retries.
 	Handle func(context.Context, *event.Event) error
-	// Failed, if not nil, is called with the error of each failed request. id is empty if the signature was not
-	// verified.
+	// Failed, if not nil, is called with the error of each failed request. The argument id is the event ID, or empty if
+	// the signature was not verified.
 	Failed func(ctx context.Context, id string, err error)
 }
 
@@ -126,15 +126,16 @@ func (r *Receiver) receive(w http.ResponseWriter, req *http.Request) (id string,
 	return id, r.cfg.Handle(req.Context(), e)
 }
 
-// Message converts an event to an inbox message. The ordering key includes the store's incarnation, because a store
-// restored from an older copy reuses the sequence numbers issued after that copy. A key's earlier events may belong
-// to a previous incarnation, so after the first incarnation a key may start at any sequence number.
+// Message converts an event to an inbox message. The ordering key includes the store's incarnation, a number that
+// increases when the store is restored from a backup, because a restored store issues some sequence numbers a second
+// time. A key's earlier events may belong to a previous incarnation, so after the first incarnation a key may start at
+// any sequence number.
 func Message(e *event.Event) inbox.Message {
 	return inbox.Message{ID: e.ID(), Key: strconv.FormatUint(e.At.Incarnation, 10) + "/" + e.Key(), Seq: e.Sequence(), Next: e.Next(), Midway: e.At.Incarnation > 1}
 }
 
-// InOrder returns a Config.Handle function that runs effect once per event, in order per key. effect must make all
-// its changes in the given transaction. Internal events are ignored.
+// InOrder returns a Config.Handle function that runs effect once per event, in order per key. The function effect must
+// make all its changes in the given transaction. Internal events are ignored.
 func InOrder(in *inbox.Inbox, db *sql.DB, effect func(context.Context, *sql.Tx, *event.Event) error) func(context.Context, *event.Event) error {
 	return func(ctx context.Context, e *event.Event) error {
 		if e.Internal() {

@@ -101,8 +101,8 @@ func (k Key) Cosign(h http.Header, body []byte) {
 }
 
 // headerSafe returns id unchanged if it is printable ASCII without a space at either end. HTTP libraries trim such
-// spaces and disagree on other bytes, so any other id is percent-encoded. Slashes are encoded too, so the result
-// cannot collide with the id of a saga step, which contains slashes.
+// spaces and disagree on other bytes, so any other id is percent-encoded. An encoded id contains no slashes, so it
+// cannot collide with the unencoded id of another saga step, which always contains slashes.
 func headerSafe(id string) string {
 	if strings.Trim(id, " ") == id && !strings.ContainsFunc(id, func(r rune) bool { return r < ' ' || r > '~' }) {
 		return id

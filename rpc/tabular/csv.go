@@ -20,19 +20,22 @@ const (
 	decimalsColumn = "decimals"
 	// escapedStarts are the characters that start a formula, their full-width forms, and the escape character itself.
 	escapedStarts = "=+-@＝＋－＠'"
-	// numberChars are the characters of text that a spreadsheet may convert to a number, a date or a time.
+	// numberChars are the characters that occur in numbers, dates and times. A spreadsheet may convert text that
+	// consists only of these characters.
 	numberChars = "0123456789.,-+/:eE% "
 )
 
-// afterSemicolon matches a formula that would start a cell in a spreadsheet whose locale splits lines at semicolons.
+// afterSemicolon matches the start of a formula after a semicolon. In some locales, spreadsheets split cells at
+// semicolons and would run that formula.
 var afterSemicolon = regexp.MustCompile(`;([\s"]*[=+\-@＝＋－＠])`)
 
 // column describes how one struct field becomes a cell.
 type column struct {
-	field int
-	// optional leaves zero values empty. major converts an amount to major units. protect escapes text that looks
-	// like a number. timestamp formats Unix milliseconds as a time.
-	optional, major, protect, timestamp bool
+	field         int
+	optional      bool // write a zero value as an empty cell
+	majorUnits    bool // convert an amount from minor to major units
+	escapeNumbers bool // escape text that looks like a number
+	timestamp     bool // format Unix milliseconds as a time
 	// lastTime and lastText cache a time column's previous cell, since neighboring rows often share it.
 	lastTime int64
 	lastText string
@@ -41,7 +44,7 @@ type column struct {
 type csvWriter[T any] struct {
 	to       *csv.Writer
 	columns  []column
-	decimals int // index of the decimals field, if any column is major
+	decimals int // index of the decimals field, if any column has majorUnits set
 	zone     *time.Location
 	layout   string
 	cells    []string
@@ -59,8 +62,8 @@ func newCSVWriter[T any](to io.Writer, spreadsheet bool, zone *time.Location) *c
 				w.decimals = i
 				continue
 			}
-			name, c.major = strings.CutSuffix(name, amountSuffix)
-			c.protect = t.Field(i).Tag.Get("tabular") != "plain"
+			name, c.majorUnits = strings.CutSuffix(name, amountSuffix)
+			c.escapeNumbers = t.Field(i).Tag.Get("tabular") != "plain"
 		}
 		w.columns, w.cells = append(w.columns, c), append(w.cells, name)
 	}
@@ -78,7 +81,7 @@ func (w *csvWriter[T]) Write(row *T) error {
 		c := &w.columns[i]
 		switch v := fields.Field(c.field); {
 		case v.Kind() == reflect.String:
-			if w.cells[i] = escape(v.String(), c.protect); c.protect && strings.Contains(w.cells[i], ";") {
+			if w.cells[i] = escape(v.String(), c.escapeNumbers); c.escapeNumbers && strings.Contains(w.cells[i], ";") {
 				w.cells[i] = afterSemicolon.ReplaceAllString(w.cells[i], ";'$1")
 			}
 		case c.optional && v.Int() == 0:
@@ -88,7 +91,7 @@ func (w *csvWriter[T]) Write(row *T) error {
 				c.lastTime, c.lastText = v.Int(), time.UnixMilli(v.Int()).In(w.zone).Format(w.layout)
 			}
 			w.cells[i] = c.lastText
-		case c.major:
+		case c.majorUnits:
 			w.cells[i] = decimal(v.Int(), int(fields.Field(w.decimals).Int()))
 		default:
 			w.cells[i] = strconv.FormatInt(v.Int(), 10)
@@ -103,15 +106,15 @@ func (w *csvWriter[T]) Close() error {
 	return w.to.Error()
 }
 
-// escape prefixes an apostrophe to text that a spreadsheet would run as a formula or, if protect is set, convert to a
-// number. Removing one leading apostrophe always restores the text.
-func escape(text string, protect bool) string {
+// escape prefixes an apostrophe to text that a spreadsheet would run as a formula or, if escapeNumbers is set, convert
+// to a number. Removing one leading apostrophe always restores the text.
+func escape(text string, escapeNumbers bool) string {
 	trimmed := strings.TrimLeftFunc(text, unicode.IsSpace)
 	if trimmed == "" {
 		return text
 	}
 	first, _ := utf8.DecodeRuneInString(trimmed)
-	if strings.ContainsRune(escapedStarts, first) || protect && strings.Trim(trimmed, numberChars) == "" && strings.ContainsFunc(trimmed, unicode.IsDigit) {
+	if strings.ContainsRune(escapedStarts, first) || escapeNumbers && strings.Trim(trimmed, numberChars) == "" && strings.ContainsFunc(trimmed, unicode.IsDigit) {
 		return "'" + text
 	}
 	return text

@@ -21,7 +21,7 @@ import (
 type Format uint8
 
 // File formats. In both CSV formats, text that a spreadsheet would run as a formula gets a leading apostrophe, and so
-// does text that already starts with one.
+// does text that already starts with an apostrophe.
 const (
 	// CSV follows RFC 4180, with amounts in minor units and RFC 3339 times.
 	CSV Format = iota
@@ -29,7 +29,8 @@ const (
 	Parquet
 	// Spreadsheet is CSV for opening in a spreadsheet application. It has a byte order mark, amounts in major units
 	// and local times. Text that looks like a number or a date also gets an apostrophe, unless its field has the tag
-	// `tabular:"plain"`. So does a formula after a semicolon, because some locales split cells there.
+	// `tabular:"plain"`. An apostrophe is also inserted between a semicolon and a formula, because some locales split
+	// cells there.
 	Spreadsheet
 )
 

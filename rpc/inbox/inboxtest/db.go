@@ -37,7 +37,7 @@ type DB struct {
 	logged []string
 }
 
-// row is a primary key: table, consumer, event id or event key.
+// row is a primary key. Its elements are the table, the consumer, and the event's ID or ordering key.
 type row [3]string
 
 // New returns an empty database and an sql.DB connected to it.

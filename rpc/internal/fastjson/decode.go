@@ -22,11 +22,12 @@ type decoder struct {
 
 var decoders = sync.Pool{New: func() any { return new(decoder) }}
 
-// skipNameCheck turns off the tokenizer's search for duplicate names. The decoder detects duplicates itself, because a
-// field has both a JSON name and a Protobuf name.
+// skipNameCheck turns off the tokenizer's search for duplicate names. The decoder detects duplicates itself, because
+// the same field could appear once under its JSON name and once under its Protobuf name.
 var skipNameCheck = jsontext.AllowDuplicateNames(true)
 
-// Unmarshal decodes b into m, which must be empty. If it returns false, m may be partly set. The result does not refer to b.
+// Unmarshal decodes b into m, which must be empty. If it returns false, m may be partly set. The decoded message shares
+// no memory with b.
 func (c *Codec) Unmarshal(b []byte, m proto.Message) bool {
 	msg := m.ProtoReflect()
 	p := c.plans[msg.Descriptor()]
@@ -135,7 +136,7 @@ func (d *decoder) value(f *field, newMessage func() protoreflect.Value) (protore
 	return protoreflect.Value{}, false
 }
 
-// scalar converts a JSON value. It declines negative numbers, fractions, exponents, escapes, enum numbers and
+// scalar converts a JSON value. It returns false for negative numbers, fractions, exponents, escapes, enum numbers and
 // timestamps.
 func (f *field) scalar(raw []byte) (protoreflect.Value, bool) {
 	text, quoted := raw, raw[0] == '"'
@@ -146,16 +147,16 @@ func (f *field) scalar(raw []byte) (protoreflect.Value, bool) {
 	case kindBool:
 		return protoreflect.ValueOfBool(string(raw) == "true"), string(raw) == "true" || string(raw) == "false"
 	case kindInt32:
-		n, ok := natural(text)
+		n, ok := parseNonNegative(text)
 		return protoreflect.ValueOfInt32(int32(n)), ok && n <= math.MaxInt32 //nolint:gosec // checked here
 	case kindUint32:
-		n, ok := natural(text)
+		n, ok := parseNonNegative(text)
 		return protoreflect.ValueOfUint32(uint32(n)), ok && n <= math.MaxUint32 //nolint:gosec // checked here
 	case kindInt64:
-		n, ok := natural(text)
+		n, ok := parseNonNegative(text)
 		return protoreflect.ValueOfInt64(n), ok
 	case kindUint64:
-		n, ok := natural(text)
+		n, ok := parseNonNegative(text)
 		return protoreflect.ValueOfUint64(uint64(n)), ok //nolint:gosec // not negative
 	case kindEnum:
 		if value := f.enum.ByName(protoreflect.Name(text)); value != nil && quoted {
@@ -163,7 +164,7 @@ func (f *field) scalar(raw []byte) (protoreflect.Value, bool) {
 		}
 	case kindDuration:
 		seconds, hasUnit := bytes.CutSuffix(text, []byte("s"))
-		n, ok := natural(seconds)
+		n, ok := parseNonNegative(seconds)
 		d := &durationpb.Duration{Seconds: n}
 		return protoreflect.ValueOfMessage(d.ProtoReflect()), ok && hasUnit && d.IsValid()
 	default:
@@ -171,8 +172,8 @@ func (f *field) scalar(raw []byte) (protoreflect.Value, bool) {
 	return protoreflect.Value{}, false
 }
 
-// natural parses a decimal number without sign or leading zeros.
-func natural(text []byte) (int64, bool) {
+// parseNonNegative parses a decimal number without sign or leading zeros.
+func parseNonNegative(text []byte) (int64, bool) {
 	n, err := strconv.ParseInt(string(text), 10, 64)
 	return n, err == nil && (len(text) == 1 || text[0] >= '1')
 }

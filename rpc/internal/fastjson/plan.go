@@ -1,9 +1,9 @@
 // Package fastjson encodes and decodes the common forms of Protobuf JSON several times faster than protojson, by
 // resolving each message's fields once instead of on every call.
 //
-// It is a shortcut and never the judge: it reports no errors, and declines any input that is invalid or unusual. The
-// caller then uses protojson. Whatever it accepts has the same result as with protojson, where unknown fields are
-// rejected, and fields are written by their schema names, including default values.
+// The package is only a fast path. It reports no errors: for invalid or unusual input it returns false, and the caller
+// falls back to protojson. For all other input, the result is the same as that of protojson with the options
+// UseProtoNames and EmitDefaultValues, and without DiscardUnknown.
 package fastjson
 
 import (
