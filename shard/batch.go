@@ -54,8 +54,8 @@ func (b *batcher) execute(batch []segment) {
 	}
 }
 
-// splitBatch splits a batch in two, or returns nil for a single command. Batches are ordered by bucket, so splitting
-// quickly isolates a damaged bucket.
+// splitBatch splits a batch in two, or returns nil for a single command. A batch's segments are grouped by bucket, so a
+// few splits are enough to isolate a damaged bucket.
 func splitBatch(batch []segment) (first, second []segment) {
 	if n := len(batch) / 2; n > 0 {
 		return batch[:n], batch[n:]
@@ -98,8 +98,8 @@ func (b *batcher) reroute(c *chain, tasks []*task, to ledger.BucketID) {
 	}
 }
 
-// apply runs the store transaction. It uses its own context because a batch serves many callers. A panic outside a
-// command's decision can occur at any stage, so it is reported as an unknown outcome.
+// apply runs the store transaction. It uses its own context because a batch serves many callers. If the store panics,
+// the transaction may already have committed, so apply reports an unknown outcome.
 func (b *batcher) apply(batch []segment) (out []store.Applied, err error) {
 	cmds := make([]*ledger.Command, 0, len(batch))
 	commands := map[ledger.BucketID]int{} // count per bucket
@@ -146,11 +146,12 @@ func (b *batcher) apply(batch []segment) (out []store.Applied, err error) {
 }
 
 // lockBudget acquires the budget's lock and returns a function that releases it. Ordinary batches share the lock. A
-// batch with a budget-level command (freeze, reshard, move between buckets) takes it exclusively, because it would
-// otherwise conflict with another batch on every attempt. The lock is FIFO, so neither kind starves. Conflicts with
-// other nodes are resolved by the transaction.
+// batch with a budget-level command (freeze, reshard, move between buckets) takes the lock exclusively, because its
+// transaction would otherwise conflict with another batch on every attempt. The lock is FIFO, so neither kind of batch
+// starves. Conflicts with other nodes are resolved by the transaction.
 //
-// A sync.RWMutex would work, but the fake clock in tests does not advance while a goroutine waits for a mutex.
+// The lock is a semaphore rather than a sync.RWMutex, because the fake clock in tests does not advance while a
+// goroutine waits for a mutex.
 func (b *batcher) lockBudget(exclusive bool) (unlock func()) {
 	weight := int64(1)
 	if exclusive {
@@ -173,7 +174,7 @@ func attemptsOf(out []store.Applied, err error) int {
 }
 
 // shouldSplit reports whether a smaller batch might succeed: either the batch was too large, or a single command may
-// have caused the error. A damaged store rejects batches of any size.
+// have caused the error. It returns false if the store itself is damaged, because batches of any size would fail.
 func shouldSplit(err error) bool {
 	var r *ledger.Rejection
 	if !errors.As(err, &r) || errors.Is(err, kv.ErrDamaged) {

@@ -52,12 +52,13 @@ func (c *call) run(ctx context.Context, cmds []ledger.Command) {
 	}
 }
 
-// tasks returns a task for each valid command and rejects the invalid ones. The argument tasks provides their storage.
-func (c *call) tasks(ctx context.Context, cmds []ledger.Command, tasks []task) []*task {
+// tasks returns a task for each valid command and rejects the invalid ones. The returned pointers point into the slice
+// storage, which must be as long as cmds.
+func (c *call) tasks(ctx context.Context, cmds []ledger.Command, storage []task) []*task {
 	term := db.TermOf(ctx)
 	valid := make([]*task, 0, len(cmds))
 	for i := range cmds {
-		t := &tasks[i]
+		t := &storage[i]
 		t.cmd, t.index = cmds[i].Normalize(), i
 		if term != 0 {
 			t.cmd.Term = term

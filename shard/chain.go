@@ -24,13 +24,14 @@ type task struct {
 //
 //	advance ──▶ queue ──▶ start ──▶ batch ──▶ reply to each command ──▶ advance …
 //
-// Two increasing indexes determine the state of every command:
+// Two indexes, which only increase, determine the state of every command:
 //
-//	tasks:  replied … │ started: may take effect … │ waiting …
-//	                 done                       started
+//	tasks[:done]         have a reply
+//	tasks[done:started]  have started and may take effect
+//	tasks[started:]      are waiting
 //
-// The owner updates them with mu held and may read them without it. The caller may abandon the call at any time,
-// after which waiting commands never start.
+// The owner updates the indexes with mu held and may read them without holding mu. The caller of DoAll may abandon the
+// call at any time, after which waiting commands never start.
 type chain struct {
 	call  *call
 	tasks []*task
@@ -39,7 +40,7 @@ type chain struct {
 	done, started int
 	abandoned     bool // the caller has returned; a late reply only releases its slot
 	// retryErr is the last reply if it was a retryable rejection. The rest of the chain is then rejected too, so that
-	// it cannot take effect before the retry.
+	// no later command takes effect before the rejected one is retried.
 	retryErr *ledger.Rejection
 	// admitted is the number of commands that have already passed a queue limit. They bypass the limit when they are
 	// requeued after a full batch or a reroute.
@@ -71,8 +72,8 @@ func (c *chain) advance() {
 	}
 }
 
-// isAbandoned reports whether the caller returned before the next command started, in which case the rest of the
-// chain never runs.
+// isAbandoned reports whether the caller of DoAll returned before the next command started, in which case the rest of
+// the chain never runs.
 func (c *chain) isAbandoned() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -111,8 +112,8 @@ func (c *chain) markDequeued() {
 	c.queued = false
 }
 
-// start dequeues the chain and returns up to limit commands for a batch. It starts no new commands if the caller has
-// returned.
+// start dequeues the chain and returns up to limit commands for a batch. It starts no new commands if the call was
+// abandoned.
 func (c *chain) start(limit int) segment {
 	c.markDequeued()
 	tasks := c.ready()
@@ -175,7 +176,7 @@ func (c *chain) abandon(cause error) (running int) {
 
 // retryableRejection returns err as a rejection if a retry may have a different result, and nil otherwise.
 func retryableRejection(err error) *ledger.Rejection {
-	if r, ok := err.(*ledger.Rejection); ok && r.Code.Retryable() { //nolint:errorlint // replies hold rejections as they are
+	if r, ok := err.(*ledger.Rejection); ok && r.Code.Retryable() { //nolint:errorlint // rejections in replies are never wrapped
 		return r
 	}
 	return nil

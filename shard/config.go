@@ -21,11 +21,11 @@ type Config struct {
 	// count as one command in a peer queue.
 	QueueLimit int `yaml:"queue_limit"`
 	// TotalLimit is the maximum number of pending commands across all buckets and tenants. A tenant may use half of
-	// the slots that other tenants are not using, even if it is the only tenant. Leader commands and forwarded
-	// commands count toward the limit but may exceed it.
+	// the slots that other tenants are not using, even if it is the only tenant. Commands from the leader's background
+	// tasks and commands forwarded by other nodes count toward the limit but may exceed it.
 	TotalLimit int `yaml:"total_limit"`
-	// TenantLimit further limits the pending commands of each tenant; 0 means no additional limit. A tenant's only
-	// pending call is accepted regardless of its size.
+	// TenantLimit further limits the pending commands of each tenant; 0 means no additional limit. If a tenant has no
+	// pending commands, its next call may exceed this limit.
 	TenantLimit int `yaml:"tenant_limit"`
 	// TenantRate limits each tenant's average commands per second, with bursts of twice that after an idle period; 0
 	// means unlimited.

@@ -14,8 +14,8 @@
 // A call's commands for one benefit take effect in call order, across batches, queues and nodes. They form a chain,
 // and queues hold chains: a command is queued either together with its predecessor or after the predecessor has been
 // decided. If a command fails with a retryable error (the store or a peer is unavailable, or a queue is full), the
-// rest of its chain is rejected too and the caller retries them all. Otherwise a release could overtake the commit
-// that precedes it.
+// rest of its chain is rejected too and the caller retries them all. Without this rule, a release could overtake the
+// commit that precedes it.
 //
 // # Batches
 //
@@ -23,15 +23,15 @@
 // immediately, and concurrent callers share a commit.
 //
 // If store latency is high and a budget's callers send their next command as soon as they have a reply, a batch waits
-// up to one round trip for them (see gather.go). Each of their commands then takes one batch instead of two. Callers
-// that arrive independently never cause this wait; they wait for the batch in progress, and then for their own.
+// up to one round trip for them (see gather.go). Without this delay, their commands would just miss the batch and would
+// have to wait for two commits instead of one. If commands arrive independently of replies, batches are not delayed.
 //
 // Each bucket has a queue, and a budget's batcher takes queues until the batch is large enough. Under light load, the
 // buckets share one transaction. Under heavy load or after a slow commit, several batches with disjoint buckets
 // commit concurrently.
 //
 // A budget-level command or a move between buckets excludes all other batches of that budget (see lockBudget).
-// Otherwise it would conflict with some busy bucket on every attempt.
+// Without exclusive access, its transaction would conflict with some busy bucket on every attempt.
 //
 // A route is only a hint, and the store validates it. The store returns a misrouted command, and its chain moves to
 // the correct queue. If two nodes serve the same bucket, they are slow but still correct, because the transaction
@@ -42,20 +42,21 @@
 //
 // A node limits its pending commands, and each tenant's share leaves room for other tenants (see package admission).
 // A command acquires its slot on the node that the client calls, before it is queued or forwarded. Forwarded commands
-// and leader commands count against no tenant and are admitted even if no slot is free. Leader commands also bypass
-// queue limits.
+// and leader commands count against no tenant and are admitted even if no slot is free. Leader commands are those that
+// the cluster's leader issues for background work, such as expiring holds. They also bypass queue limits.
 //
-// Queuing is fair as well. Each budget has its own queues, and each tenant has a few for orders that have no bucket
-// yet. Forwarded commands are sent round-robin by tenant. The number of concurrent batches is bounded, and waiting
-// batches also run round-robin by tenant (see batchLimiter).
+// Queuing is fair as well. Each budget has its own queues, and each tenant has a few queues for orders that have no
+// bucket yet. Forwarded commands are sent round-robin by tenant. The number of concurrent batches is bounded, and
+// waiting batches also run round-robin by tenant (see batchLimiter).
 //
 // # Multiple nodes
 //
 // Each bucket has a preferred node (see Prefer). A command whose bucket prefers a peer is queued for that peer. One
-// request per peer is in flight, and commands that arrive meanwhile are sent with the next. If the peer does not
+// request per peer is in flight, and commands that arrive meanwhile are sent in the next request. If the peer does not
 // respond in time, the commands run locally. This is safe because a command that already took effect finds its
 // receipt. Commands that a peer of another version does not understand also run locally, so a cluster can mix two
-// versions. A forwarded command is never forwarded again (see Local). Preference therefore affects only performance.
+// versions. A forwarded command is never forwarded again (see Local). The choice of a preferred node affects only
+// performance, never correctness.
 //
 // # The path of a reserve
 //
@@ -68,10 +69,10 @@
 //
 //	handler ──▶ batch ──▶ engine: check, apply ──▶ engine: sync ──▶ batch ──▶ handler
 //
-// A batch has its own goroutine because callers may cancel during a commit. The engine has two, so that it can apply
-// one group while the previous one is being synced. The command is never copied; batches and the store hold
-// pointers to it.
+// A batch has its own goroutine because callers may cancel during a commit. The engine has two goroutines, so that it
+// can apply one group of transactions while the previous group is being synced. The command is never copied; batches
+// and the store hold pointers to it.
 //
-// Batching happens at three levels: the client shares an HTTP request, the executor shares a transaction and a block
-// of entries, and the engine shares a log sync among the transactions of all buckets.
+// Batching happens at three levels: the client combines commands into one HTTP request, the executor combines them into
+// one transaction and one block of entries, and the engine combines the transactions of all buckets into one log sync.
 package shard

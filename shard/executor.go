@@ -31,16 +31,18 @@ type Executor struct {
 
 	mu         sync.Mutex
 	batchers   map[ledger.BudgetID]*batcher
-	peerQueues map[string]*peerQueue             // keyed by node name
-	returns    map[ledger.BudgetID]returnTracker // saved for idle budgets, which have no batcher
+	peerQueues map[string]*peerQueue // keyed by node name
+	// returningCallers keeps the trackers of idle budgets, which have no batcher to hold them.
+	returningCallers map[ledger.BudgetID]returnTracker
 
 	draining atomic.Bool
 	idle     chan struct{} // closed when draining and nothing is pending
 	ended    sync.Once     // closes idle
 }
 
-// minPerBudget is the lower bound on the concurrent batches allowed per budget. Large machines allow one batch per
-// two processors. With fewer, processors sit idle while commands wait for the store, especially a remote one.
+// minPerBudget is the smallest value of Executor.perBudget, the limit on a budget's concurrent batches. That limit is
+// half the number of processors, but at least minPerBudget, so that a small machine does not sit idle while its few
+// batches wait for the store.
 const minPerBudget = 4
 
 // unroutedQueues is the number of queues per tenant for orders that have no bucket. Multiple queues allow concurrent
@@ -59,7 +61,7 @@ func New(cfg Config, st *store.Store) (*Executor, error) {
 	}
 	e := &Executor{cfg: cfg, store: st, pending: cfg.admission(), batchers: map[ledger.BudgetID]*batcher{}, peerQueues: map[string]*peerQueue{}, idle: make(chan struct{})}
 	e.router.store, e.limiter.limit = st, maxBatches
-	// In a container, NumCPU and GOMAXPROCS can each exceed the usable processors.
+	// In a container, either NumCPU or GOMAXPROCS can exceed the number of usable processors, so take the smaller.
 	processors := min(runtime.NumCPU(), runtime.GOMAXPROCS(0))
 	e.perBudget = max(processors/2, minPerBudget)
 	return e, nil
@@ -82,8 +84,8 @@ func (e *Executor) Do(ctx context.Context, c ledger.Command) (ledger.Result, err
 // db.WithTerm) applies to all commands.
 //
 // If the node or the tenant lacks slots for the whole call, all commands are rejected with OVERLOADED. Calls that
-// span tenants are limited together as one extra tenant. Leader commands count against no tenant and are always
-// admitted.
+// span tenants are limited together as one extra tenant. Commands with a leader term count against no tenant and are
+// always admitted.
 func (e *Executor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
 	return e.doAll(ctx, cmds, false)
 }
@@ -100,7 +102,7 @@ func (e *Executor) doAll(ctx context.Context, cmds []ledger.Command, localOnly b
 		if refused != nil {
 			c.replies[i].Err = refused
 		}
-		if !localOnly { // the forwarding node may still run the command locally
+		if !localOnly { // for a forwarded command, the forwarding node decides whether to skip
 			e.maybeSkipBenefit(&cmds[i], &c.replies[i])
 		}
 	}
@@ -174,7 +176,7 @@ func (e *Executor) maybeSkipBenefit(c *ledger.Command, r *ledger.Reply) {
 	if c.Op != ledger.OpReserve || r.Err == nil || c.Step != nil {
 		return
 	}
-	rej, ok := r.Err.(*ledger.Rejection) //nolint:errorlint // replies hold rejections as they are
+	rej, ok := r.Err.(*ledger.Rejection) //nolint:errorlint // rejections in replies are never wrapped
 	if !ok || !skippable(rej) {
 		return
 	}

@@ -34,7 +34,7 @@ type Peers interface {
 }
 
 // peerQueue holds the chains waiting to be forwarded to one peer. One request is in flight at a time; chains that
-// arrive meanwhile are sent with the next, round-robin by tenant. Each tenant may queue up to Config.QueueLimit
+// arrive meanwhile are sent in the next request, round-robin by tenant. Each tenant may queue up to Config.QueueLimit
 // chains.
 type peerQueue struct {
 	e    *Executor
@@ -45,9 +45,10 @@ type peerQueue struct {
 	running      bool
 	backoffUntil time.Time // forwarding is suspended until this time
 	failures     int       // consecutive failures
-	returns      returnTracker
 
-	requests int // used only by the running goroutine
+	returningCallers returnTracker // decides whether a request waits for more commands
+
+	requests int // number of requests sent; used only by the goroutine in run
 }
 
 // dispatch queues a chain either for the preferred peer of its next command or for the local bucket. It returns an
@@ -111,7 +112,7 @@ func (p *peerQueue) add(c *chain) error {
 		}
 	}
 	c.markQueued()
-	p.returns.arrive(len(c.ready()))
+	p.returningCallers.arrive(len(c.ready()))
 	if !p.running {
 		p.running = true
 		go p.run()
@@ -132,13 +133,13 @@ func (p *peerQueue) run() {
 	}
 }
 
-// next dequeues up to ForwardLimit commands, skipping abandoned ones. If the queue was empty, more is false and the
-// goroutine must exit.
+// next dequeues up to ForwardLimit commands, skipping abandoned ones. If the queue was empty, the result more is false,
+// and the calling goroutine must exit.
 func (p *peerQueue) next() (batch []segment, more bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if n := p.chains.Len(); n > 0 && n < ForwardLimit {
-		p.returns.wait(&p.mu)
+		p.returningCallers.wait(&p.mu)
 	}
 	for room := ForwardLimit; room > 0; more = true {
 		c, ok := p.chains.Take()
@@ -155,8 +156,9 @@ func (p *peerQueue) next() (batch []segment, more bool) {
 }
 
 // send forwards one batch, replies to its commands and advances their chains. Commands that the peer did not accept,
-// or whose outcome is unknown, run locally; any that already took effect find their receipts. Later commands for the
-// same benefit also run locally, regardless of the peer's reply, as do all commands still queued for the peer.
+// or whose outcome is unknown, run locally. This is safe: a command that already took effect on the peer finds its
+// receipt and is not applied twice. After such a failure, the later commands for the same benefit and all commands
+// still queued for the peer also run locally.
 func (p *peerQueue) send(batch []segment) {
 	e := p.e
 	var cmds []ledger.Command
@@ -231,14 +233,14 @@ func (p *peerQueue) startBackoff() (waiting []*chain) {
 
 // peerUnavailable reports whether err shows that the peer is draining or that its store did not respond.
 func peerUnavailable(err error) bool {
-	r, ok := err.(*ledger.Rejection) //nolint:errorlint // replies hold rejections as they are
+	r, ok := err.(*ledger.Rejection) //nolint:errorlint // rejections in replies are never wrapped
 	return ok && (r.Code == ledger.Draining || r.Code == ledger.Unavailable || r.Code == ledger.OutcomeUnknown)
 }
 
-// notDueOnPeer reports whether the peer rejected an expiry because the hold is not yet due by its clock. The sender
-// used the local clock and would keep finding the hold due, so the command must run locally.
+// notDueOnPeer reports whether the peer rejected an expiry because the hold is not yet due by the peer's clock. The
+// expiry scanner uses this node's clock and would keep resending the command, so the command must run locally.
 func notDueOnPeer(c *ledger.Command, err error) bool {
-	r, ok := err.(*ledger.Rejection) //nolint:errorlint // replies hold rejections as they are
+	r, ok := err.(*ledger.Rejection) //nolint:errorlint // rejections in replies are never wrapped
 	return ok && c.Op == ledger.OpExpire && r.Code == ledger.NotDue
 }
 

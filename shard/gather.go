@@ -9,11 +9,13 @@ import (
 )
 
 const (
-	// minGatherTrip is the minimum round-trip time to the store at which a batch waits for returning callers. With a
-	// closer store, processing time dominates, and it is faster to start the next batch immediately.
+	// minGatherTrip is the minimum round-trip time to the store at which a batch waits for the previous batch's callers
+	// to send their next commands (see returnTracker). With a shorter round trip, processing time dominates, and it is
+	// faster to start the next batch immediately.
 	minGatherTrip = 2 * time.Millisecond
-	// minReturnRate is the fraction of replies that must be followed by a new command within one round trip for a batch
-	// to wait. Independent callers reach only one half, because a batch takes two round trips.
+	// A batch waits only if at least the fraction minReturnRate of recent replies were followed by a new command within
+	// one round trip. Commands that arrive independently of replies yield a fraction of about 0.5, because they are
+	// spread over the two round trips that a batch takes.
 	minReturnRate = 0.75
 	// returnRateWeight is the weight of the latest window in the moving average of returnTracker.rate.
 	returnRateWeight = 0.25
@@ -24,9 +26,9 @@ const (
 )
 
 // returnTracker detects returning callers: those that send their next command as soon as they get a reply, as a
-// worker pool does. A batch that started immediately would miss their commands, and they would wait for two batches.
-// The tracker counts commands in a window of one round trip after each batch. The mutex of its batcher or peerQueue
-// guards it.
+// worker pool does. A batch that started immediately would miss their commands, so each command would wait for that
+// batch and then for its own. The tracker counts the commands that arrive in a window of one round trip after each
+// batch. It is guarded by the mutex of the batcher or peerQueue that contains it.
 type returnTracker struct {
 	trip              time.Duration // length of the window
 	until             time.Time     // end of the window
@@ -36,7 +38,7 @@ type returnTracker struct {
 	timer             *time.Timer // non-nil while a batch waits
 }
 
-// expect records that a batch is about to send n replies. trip is the round trip to the store.
+// expect records that a batch is about to send n replies. The argument trip is the round-trip time to the store.
 func (r *returnTracker) expect(n int, trip time.Duration) {
 	if trip < minGatherTrip {
 		return
@@ -67,8 +69,9 @@ func (r *returnTracker) arrive(n int) {
 	}
 }
 
-// remaining returns how much longer the next batch should wait. Once most commands have arrived, a pause ends the
-// wait: the other callers have finished, or their client is buffering the commands for its next request.
+// remaining returns how much longer the next batch should wait. Once most of the expected commands have arrived, a
+// short pause in arrivals ends the wait. Such a pause suggests that the other callers have finished, or that their
+// client is holding their commands for a later request.
 func (r *returnTracker) remaining() time.Duration {
 	switch {
 	case r.rate < minReturnRate || r.arrived == r.expected:
@@ -79,7 +82,7 @@ func (r *returnTracker) remaining() time.Duration {
 	return time.Until(r.until)
 }
 
-// wait blocks until remaining reaches zero. It unlocks mu while it waits.
+// wait blocks until r.remaining() reaches zero. It unlocks mu while it waits.
 func (r *returnTracker) wait(mu *sync.Mutex) {
 	d := r.remaining()
 	if d <= 0 {
@@ -98,20 +101,21 @@ func (r *returnTracker) wait(mu *sync.Mutex) {
 func (b *batcher) expect(n int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.returns.expect(n, b.e.store.RoundTrip())
+	b.returningCallers.expect(n, b.e.store.RoundTrip())
 }
 
 // gather waits for the previous batch's callers to send their next commands, unless a full batch is ready.
 func (b *batcher) gather() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.returns.remaining() > 0 && b.readyCommands() < b.e.cfg.BatchLimit {
-		b.returns.wait(&b.mu)
+	if b.returningCallers.remaining() > 0 && b.readyCommands() < b.e.cfg.BatchLimit {
+		b.returningCallers.wait(&b.mu)
 	}
 }
 
 // forward sends commands to the peer and records that their replies are about to be delivered. A node that only
-// forwards runs no batches, so it measures the round trip to the store alongside some of its requests.
+// forwards runs no batches, which normally measure the round trip to the store. So forward takes that measurement
+// itself, once in every measureEvery requests.
 func (p *peerQueue) forward(cmds []ledger.Command) ([]ledger.Reply, error) {
 	if p.requests++; p.requests%measureEvery == 0 {
 		var measuring sync.WaitGroup
@@ -123,7 +127,7 @@ func (p *peerQueue) forward(cmds []ledger.Command) ([]ledger.Reply, error) {
 	replies, err := p.e.peers.Forward(context.Background(), p.node, cmds)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.returns.expect(len(replies), p.e.store.RoundTrip())
+	p.returningCallers.expect(len(replies), p.e.store.RoundTrip())
 	return replies, err
 }
 
@@ -135,13 +139,13 @@ func (b *batcher) readyCommands() (n int) {
 	return n
 }
 
-// saveReturns saves an idle budget's returnTracker for its next batcher. The caller must hold e.mu.
-func (e *Executor) saveReturns(id ledger.BudgetID, r returnTracker) {
+// saveTracker saves an idle budget's returnTracker for its next batcher. The caller must hold e.mu.
+func (e *Executor) saveTracker(id ledger.BudgetID, r returnTracker) {
 	if r.expected == 0 {
 		return
 	}
-	if e.returns == nil || len(e.returns) >= maxCached {
-		e.returns = map[ledger.BudgetID]returnTracker{}
+	if e.returningCallers == nil || len(e.returningCallers) >= maxCached {
+		e.returningCallers = map[ledger.BudgetID]returnTracker{}
 	}
-	e.returns[id] = r
+	e.returningCallers[id] = r
 }

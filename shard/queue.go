@@ -19,11 +19,12 @@ import (
 const minTargetSize = 64
 
 // slowBatch is the duration above which a batch counts as slow, including its wait for the budget lock. After a slow
-// batch, its buckets are spread over separate batches: one bucket may be the cause, and sharing a transaction saves
-// little at that latency.
+// batch, its buckets are spread over separate batches. A single bucket may have delayed all the others, and sharing a
+// transaction saves little when commits are this slow.
 const slowBatch = 20 * time.Millisecond
 
-// scanPerAbandoned is the maximum number of queued commands that sweep scans per abandoned command.
+// scanPerAbandoned bounds the cost of sweep: a queue is scanned only once at least 1/scanPerAbandoned of its commands
+// have been abandoned.
 const scanPerAbandoned = 16
 
 // queue holds the chains waiting for one bucket. It is guarded by its batcher's mutex.
@@ -54,7 +55,8 @@ type batcher struct {
 	batches int      // running batches, each with its own goroutine
 	forming bool     // a running batch has not taken its queues yet
 	ended   bool
-	returns returnTracker
+
+	returningCallers returnTracker // decides whether a batch waits for more commands
 }
 
 func newBatcher(e *Executor, id ledger.BudgetID) *batcher {
@@ -75,8 +77,8 @@ func (e *Executor) lockBatcher(id ledger.BudgetID) *batcher {
 		b := e.batchers[id]
 		if b == nil {
 			b = newBatcher(e, id)
-			b.returns = e.returns[id]
-			delete(e.returns, id)
+			b.returningCallers = e.returningCallers[id]
+			delete(e.returningCallers, id)
 			e.batchers[id] = b
 		}
 		e.mu.Unlock()
@@ -114,7 +116,7 @@ func (e *Executor) enqueue(c *chain) error {
 	q.chains = append(q.chains, c)
 	n := len(c.ready())
 	q.commands += n
-	b.returns.arrive(n)
+	b.returningCallers.arrive(n)
 	return nil
 }
 
@@ -140,8 +142,8 @@ func (b *batcher) reserveBatch() bool {
 // run commits the batch reserved by reserveBatch, then further batches as needed.
 func (b *batcher) run() {
 	for more := true; more; {
-		// Yield so that callers that just got a reply, and commands about to be queued, can join this batch. This is
-		// free if no other goroutine is runnable.
+		// Yield so that callers that just got a reply, and commands about to be queued, can join this batch. Yielding
+		// costs nothing if no other goroutine is runnable.
 		runtime.Gosched()
 		b.gather()
 		b.e.limiter.acquire(b.budget.Tenant)
@@ -177,8 +179,9 @@ func (b *batcher) take() (batch []segment, from []*queue) {
 	return batch, from
 }
 
-// targetSize returns the size at which the batch being formed stops taking queues: the ready commands divided evenly
-// among the available batches. The result is at least minTargetSize unless a queue was slow. The caller must hold mu.
+// targetSize returns the size at which the batch being formed stops taking queues: the number of ready commands divided
+// by the number of batches that may still start, including this one. The result is at least minTargetSize unless a
+// queue was slow. The caller must hold mu.
 func (b *batcher) targetSize() int {
 	ready, minSize := 0, minTargetSize
 	for _, q := range b.ready {
@@ -210,7 +213,8 @@ func (q *queue) take(batch []segment, limit int) []segment {
 	return batch
 }
 
-// release finishes a batch and returns its queues. It reports whether the caller must run another batch.
+// release finishes a batch. Each of the batch's queues becomes ready again, or is removed if it is empty. It reports
+// whether the caller must run another batch.
 func (b *batcher) release(from []*queue, slow bool) (more bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -232,13 +236,13 @@ func (b *batcher) release(from []*queue, slow bool) (more bool) {
 	defer b.e.mu.Unlock()
 	invariant.Check(b.batches == 0 && b.e.batchers[b.budget] == b, "batcher of budget %v is removed while another batch is running", b.budget)
 	delete(b.e.batchers, b.budget)
-	b.e.saveReturns(b.budget, b.returns)
+	b.e.saveTracker(b.budget, b.returningCallers)
 	return false
 }
 
-// sweep removes abandoned chains from their queues. Their slots are already released, so during a slow commit,
-// callers that time out and retry could otherwise fill the queue and use unbounded memory. To amortize the cost, a
-// queue is scanned only after enough commands have been abandoned.
+// sweep removes abandoned chains from their queues. An abandoned chain no longer holds admission slots, so without
+// sweeping, callers that time out and retry during a slow commit could fill the queue and use unbounded memory. To
+// amortize the cost, a queue is scanned only after enough commands have been abandoned.
 func (e *Executor) sweep(chains []chain) {
 	for i := range chains {
 		c := &chains[i]

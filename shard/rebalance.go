@@ -14,18 +14,18 @@ import (
 
 // Rebalancing configures when funds move between the buckets of a budget.
 type Rebalancing struct {
-	// SkewLimit is the difference between the fullest and the emptiest active bucket, in percent of an equal share,
-	// above which the budget is rebalanced. See Skew.
+	// SkewLimit is the difference between the fullest and the emptiest active bucket, as a percentage of their mean
+	// balance, above which the budget is rebalanced. See Skew.
 	SkewLimit int `yaml:"skew_limit"`
-	// LowWater is the percentage of a budget's funds below which the remainder is consolidated into proportionally
-	// fewer buckets; 0 disables consolidation. It applies only to EXACT budgets, because a STRICT budget needs funds
-	// in every bucket.
+	// LowWater is a percentage of a budget's funds. Once less than that is available, the available funds are
+	// consolidated into fewer buckets, in proportion to how little remains; 0 disables consolidation. It applies only
+	// to EXACT budgets, because a STRICT budget needs funds in every bucket.
 	LowWater int `yaml:"low_water"`
 	// MaxMoves is the maximum number of moves per plan. The largest moves are kept.
 	MaxMoves int `yaml:"max_moves"`
 }
 
-// DefaultRebalancing returns settings that rebalance a budget once its buckets differ by more than one equal share.
+// DefaultRebalancing returns settings that rebalance a budget once its buckets differ by more than their mean balance.
 func DefaultRebalancing() Rebalancing {
 	return Rebalancing{SkewLimit: 100, LowWater: 1, MaxMoves: 32}
 }
@@ -39,16 +39,16 @@ func (p Rebalancing) Validate() error {
 	)
 }
 
-// minMoveDivisor sets the minimum size of a rebalancing move to an eighth of an equal share. Smaller moves are not
-// worth a transaction.
+// minMoveDivisor sets the minimum size of a rebalancing move to an eighth of a bucket's target balance. Smaller moves
+// are not worth a transaction.
 const minMoveDivisor = 8
 
 // PlanRebalance returns the moves that a budget currently needs, usually none. It empties retired buckets and evens
-// out active buckets once their skew exceeds the limit. Below the low-water mark, it consolidates funds once they are
-// spread over twice the target number of buckets. Budgets that are not open get no moves.
+// out active buckets once their skew exceeds the limit. Below the low-water mark, it consolidates the funds into fewer
+// buckets, but only if that at least halves the number of buckets with funds. Budgets that are not open get no moves.
 //
 // PlanRebalance is a pure function. The moves preserve the total, each is valid on its own, and there are at most
-// MaxMoves.
+// p.MaxMoves of them.
 func PlanRebalance(v *views.Budget, p Rebalancing) []ledger.Move {
 	if v.State != ledger.BudgetOpen || v.Kind != ledger.KindPromotion {
 		return nil

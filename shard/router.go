@@ -24,8 +24,9 @@ type router struct {
 }
 
 // route sets the queue or the routing error of every task. Budget-level commands go to bucket 0, and moves to their
-// source bucket. Commands that specify a budget are routed by its current epoch, as are later commands of the same
-// call and attempt. All others go to their reservation's bucket, which takes one read to look up.
+// source bucket. A command that specifies a budget goes to the bucket that the budget's current epoch assigns to it. So
+// do the later commands in its chain that have the same attempt number. All other commands go to their reservation's
+// bucket, which takes one read to look up.
 func (r *router) route(ctx context.Context, chains []chain) {
 	var noBudget []*task
 	var def *ledger.Budget // the previous task's budget, if any

@@ -17,7 +17,8 @@ func newTaskBuffer(n int) *taskBuffer {
 	return b
 }
 
-// release returns b to the pool. Every task must have its reply; a batch may still be using an abandoned task.
+// release returns b to the pool. Call it only once every task has a reply. The buffer of an abandoned call must not be
+// released, because a batch may still be using its tasks.
 func (b *taskBuffer) release() {
 	clear(b.tasks)
 	taskBuffers.Put(b)

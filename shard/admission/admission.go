@@ -5,10 +5,11 @@
 //	Acquire ──▶ within the tenant's share? ──▶ slots free? ──▶ within the rate? ──▶ admitted
 //	            otherwise OVERLOADED, with the tenant, value, limit and retry delay
 //
-// A [Limit] has a fixed number of slots. A tenant may use half of the slots that other tenants are not using. With n
-// saturating tenants, each gets 1/(n+1) of the slots and the same amount stays free, so a few busy tenants cannot
-// starve another. A single tenant can use only half of the slots; configure more to compensate. This is the dynamic
-// threshold rule for shared buffers (A. Choudhury and E. Hahne, 1998) with a factor of 1.
+// A [Limit] has a fixed number of slots. A tenant may use half of the slots that other tenants are not using. If n
+// tenants each use as many slots as they can, each gets 1/(n+1) of the slots and another 1/(n+1) stays free, so a few
+// busy tenants cannot starve another. Even a sole tenant gets only half of the slots, so configure twice as many as one
+// tenant needs. This is the dynamic threshold rule for shared buffers (A. Choudhury and E. Hahne, 1998) with a factor
+// of 1.
 //
 // A tenant that holds no slots is admitted whenever enough slots are free, even if the call exceeds its share, so
 // large calls are not rejected indefinitely.
@@ -16,8 +17,8 @@
 // Work that must wait goes in a [FairQueue], which serves tenants round-robin.
 //
 // Internal work and work already admitted by another node count against no tenant and are admitted even if no slot is
-// free (see AcquireExempt). This keeps tenant load from blocking hold expiry and avoids counting work twice. The sender
-// must bound such work.
+// free (see AcquireExempt). This keeps tenant load from blocking hold expiry and avoids counting work twice. The code
+// that submits such work must bound it.
 package admission
 
 import (
@@ -35,8 +36,8 @@ import (
 type TenantLimits struct {
 	// Open is the maximum number of slots held at once.
 	Open int64
-	// Rate is the average number of slots acquired per second, with bursts of twice that after an idle period. A call
-	// that starts within the rate is admitted in full.
+	// Rate is the average number of slots acquired per second, with bursts of twice that after an idle period. If the
+	// tenant is within its rate when a call arrives, the whole call is admitted, even if it then exceeds the rate.
 	Rate int64
 }
 
@@ -87,8 +88,9 @@ func (p *Limit) Acquire(tenant string, n int) (*Share, *ledger.Rejection) {
 	return p.AcquireMore(tenant, 0, n)
 }
 
-// AcquireMore acquires n more slots for a call that already holds some. If the tenant has no other calls, its share
-// does not apply, so the call can grow as large as if it had acquired all slots at once.
+// AcquireMore acquires n more slots for a call; the argument held is the number that the call already holds. If the
+// tenant has no other calls, the tenant's fair share is not enforced, so the call can grow as large as if it had
+// acquired all slots at once.
 func (p *Limit) AcquireMore(tenant string, held, n int) (*Share, *ledger.Rejection) {
 	s, result, value, limit, wait := p.take(tenant, int64(held), int64(n))
 	switch result {
@@ -132,7 +134,7 @@ func (p *Limit) AcquireExempt(n int) { p.taken.Add(int64(n)) }
 // Release releases n slots and returns the total number still in use.
 func (p *Limit) Release(s *Share, n int) int64 {
 	if s != nil {
-		p.mu.Lock() // so that take sees both counters change atomically
+		p.mu.Lock() // so that Limit.take sees both counters change atomically
 		defer p.mu.Unlock()
 		s.taken -= int64(n)
 		invariant.Check(s.taken >= 0, "a tenant released %d more %s slots than it acquired", -s.taken, p.cfg.Name)

@@ -7,7 +7,7 @@ import "slices"
 type FairQueue[T any] struct {
 	byTenant map[string]*tenantQueue[T]
 	order    []*tenantQueue[T] // non-empty queues in round-robin order
-	next     int               // index in order of the next tenant to serve
+	next     int               // order[next] is the next queue to serve
 }
 
 type tenantQueue[T any] struct {
@@ -15,8 +15,8 @@ type tenantQueue[T any] struct {
 	items  []T
 }
 
-// Add appends an item to its tenant's queue unless that would exceed limit. It returns the queue length including the
-// item, and whether the item was added.
+// Add appends an item to its tenant's queue unless the queue would then have more than limit items. It reports whether
+// the item was added. The result n is the length of the tenant's queue, counting the item even if it was not added.
 func (l *FairQueue[T]) Add(tenant string, item T, limit int) (n int, ok bool) {
 	w := l.byTenant[tenant]
 	if w == nil {

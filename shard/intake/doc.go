@@ -8,8 +8,9 @@
 //	read facts and reservations ──▶ fact.Plan ──▶ commands ──▶ Executor
 //
 // An order is settled when one of its facts arrives, when this node accepts a command for it while it has pending
-// facts ([Intake.Wrap]), on operator request, and by the due-index scan. The scan alone is sufficient; the other
-// triggers reduce latency. Orders triggered by commands are settled round-robin by tenant.
+// facts ([Intake.Wrap]), on operator request, and by a periodic scan of the facts that are due. The scan alone would
+// eventually settle every order; the other triggers only reduce latency. Orders triggered by commands are settled
+// round-robin by tenant.
 //
 // All state between steps is in the store, so the next pass recovers from a crash at any point, and concurrent passes
 // send the same commands with the same idempotency keys. If a command's outcome is unknown, its fact stays pending,

@@ -71,8 +71,9 @@ const (
 	maxRounds = 32
 	// settleConcurrency is the number of orders that one Submit settles concurrently.
 	settleConcurrency = 16
-	// maxWatched is the maximum number of watched orders. A tenant may use half of the slots that other tenants are
-	// not using. Beyond that, a new order evicts an existing one, which the periodic fact scanner then settles.
+	// maxWatched is the maximum number of orders with pending facts that the Intake tracks in memory. A tenant may use
+	// half of the slots that other tenants are not using. Beyond that, a new order evicts another, and the evicted
+	// order is left to the periodic fact scanner.
 	maxWatched = 200_000
 	// maxEvictionProbes is the number of watched orders examined to find one to evict.
 	maxEvictionProbes = 64
@@ -232,7 +233,7 @@ func commandsOf(verdicts []fact.Verdict) []ledger.Command {
 }
 
 // send runs commands and records their rejections, so that the next plan does not repeat them. If any command changed
-// state, transient rejections are cleared.
+// state, send forgets the transient rejections, because the rejected commands may now succeed.
 func (in *Intake) send(ctx context.Context, cmds []ledger.Command, rejected map[fact.CommandKey]*ledger.Rejection) {
 	replies := in.exec.DoAll(ctx, cmds)
 	progress := false

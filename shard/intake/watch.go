@@ -118,8 +118,9 @@ func (w watchingExecutor) DoAll(ctx context.Context, cmds []ledger.Command) []le
 	return replies
 }
 
-// onAccepted queues the order of an accepted command if it is watched. A reclaim that moved funds always queues its
-// order: the periodic scanner skips facts in state EXCEPTION, and another process may have recorded some.
+// onAccepted queues the order of an accepted command if the order is watched. After a reclaim that moved funds, it
+// queues the order even if it is not watched. The reclaim may unblock facts that another process put in state
+// EXCEPTION, and the periodic scanner does not revisit such facts.
 func (in *Intake) onAccepted(c *ledger.Command, moved int64) {
 	if c.Op.OnBudget() {
 		return

@@ -7,7 +7,7 @@
 //	HoldOrder ──▶ steps ──▶ HoldOrder ──▶ steps ──▶ HoldOrder ──▶ reply
 //
 // The package keeps no state. If a node stops midway, the next command on the order or on one of its benefits completes
-// the change. Otherwise the work scanner does, through [Executor.Due].
+// the change. If no such command arrives, the work scanner completes the change through [Executor.Due].
 package orders
 
 import (
@@ -20,10 +20,10 @@ import (
 )
 
 const (
-	// maxRounds is the maximum number of times that a command is sent. A change needs up to five; the rest allow for
-	// concurrent changes by other callers.
+	// maxRounds is the maximum number of times that a command is sent. A change needs up to five rounds. The extra
+	// rounds allow for concurrent changes by other callers.
 	maxRounds = 64
-	// maxSteps is the maximum number of steps per call to the next executor.
+	// maxSteps is the maximum number of steps per call to the wrapped executor.
 	maxSteps = 1000
 )
 
@@ -43,7 +43,7 @@ type Executor struct {
 	index Index
 }
 
-// New returns an executor that runs commands on next.
+// New returns an executor that wraps the executor next.
 func New(next Next, index Index) *Executor { return &Executor{next: next, index: index} }
 
 // call is a command that has no final reply yet.
@@ -201,6 +201,6 @@ func pending(r *ledger.Reply) *ledger.PendingSteps {
 }
 
 func isCode(err error, code ledger.Code) bool {
-	r, ok := err.(*ledger.Rejection) //nolint:errorlint // replies hold rejections as they are
+	r, ok := err.(*ledger.Rejection) //nolint:errorlint // rejections in replies are never wrapped
 	return ok && r.Code == code
 }

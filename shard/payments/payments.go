@@ -2,11 +2,14 @@
 // its payments is open, and polls channels for missing outcomes. It imports ledger, ledger/payment and ledger/store.
 // Its commands go through the executor like any others.
 //
-//	Start, Report, Refund ──▶ store payment, facts, cases ──▶ settle the order ──▶ Executor
-//	due-index ──▶ PollDue ──▶ mark unknown, schedule next poll ──▶ query the channel ──▶ Report
-//	expiring holds ──▶ ExtendHolds ──▶ extend ──▶ Executor
+// There are three flows:
 //
-// Settling is best effort and does not affect the response, because facts are also scheduled in the due-index. Holds
+//   - Start, Report and Refund store the payment with its facts and cases. They then settle the order, which applies
+//     the facts as ledger commands.
+//   - PollDue marks each due payment as unknown, schedules its next poll, queries its channel and calls Report.
+//   - ExtendHolds extends the expiring holds of orders with an open payment.
+//
+// A failure to settle does not affect the response, because the periodic fact scanner applies the facts later. Holds
 // are extended only once they are due. An overdue hold stays valid until it is explicitly expired, so an outage
 // cannot end a hold whose payment may still succeed.
 package payments
@@ -46,17 +49,22 @@ type Store interface {
 	StartPayment(ctx context.Context, r payment.Request) (payment.Change, error)
 	ReportPayment(ctx context.Context, k jobs.PaymentKey, r payment.Report) (payment.Change, error)
 	SettlePayment(ctx context.Context, k jobs.PaymentKey, r payment.Report, by ledger.Caller) (payment.Change, error)
+	// RedoSettlement applies an operator's decision that was held for approval and has now been approved.
 	RedoSettlement(ctx context.Context, r *approval.Request) (payment.Change, error)
 	RefundPayment(ctx context.Context, k jobs.PaymentKey, r payment.Return) (payment.Change, error)
+	// LookAtPayment advances a due payment and returns, in Change.Questions, the status queries to send.
 	LookAtPayment(ctx context.Context, k jobs.PaymentKey) (payment.Change, error)
 	PostponePayment(ctx context.Context, k jobs.PaymentKey, d time.Duration) (payment.Change, error)
 	DuePayments(ctx context.Context, tenant string, n int) ([]jobs.PaymentView, error)
+	// HoldsAsked returns the given holds whose order has a payment that may still succeed.
 	HoldsAsked(ctx context.Context, holds []schema.DueKey) ([]jobs.Asked, error)
 
 	BookPayment(ctx context.Context, tenant, channel string, k payment.Booking) (payment.Change, error)
+	// TryBookings returns the results that the bookings would have, without storing anything.
 	TryBookings(ctx context.Context, tenant, channel string, bookings []payment.Booking) (changes []payment.Change, rejections []*ledger.Rejection, err error)
 	PutStatement(ctx context.Context, st payment.Statement) error
 	MissingPayments(ctx context.Context, st *payment.Statement, token string) (missing []jobs.PaymentKey, next string, err error)
+	// MissPayment records that a payment is missing from the statements that should contain it.
 	MissPayment(ctx context.Context, k jobs.PaymentKey) (payment.Change, error)
 }
 
@@ -99,7 +107,7 @@ func (p *Payments) Start(ctx context.Context, r payment.Request) (payment.Change
 		return payment.Change{}, rej
 	}
 	c, err := p.store.StartPayment(ctx, r)
-	if errors.Is(err, &ledger.Rejection{Code: ledger.OrderPending}) { // complete the pending revision first, so that the payment covers a whole cart
+	if errors.Is(err, &ledger.Rejection{Code: ledger.OrderPending}) { // a change to the order's cart is unfinished; complete it first
 		if p.exec.DoAll(ctx, []ledger.Command{ledger.ResumeOrder(r.Tenant, r.Order)})[0].Err == nil {
 			c, err = p.store.StartPayment(ctx, r)
 		}
@@ -175,8 +183,8 @@ func (p *Payments) ExtendHolds(ctx context.Context, holds []schema.DueKey) error
 	return err
 }
 
-// extensionTTL returns the new TTL of a hold, or 0 if it is not due or cannot be extended. Each extension doubles the
-// hold's age, so a year takes few extensions.
+// extensionTTL returns the new TTL of a hold, or 0 if it is not due or cannot be extended. Each extension is as long as
+// the hold's current age, so even a hold that lasts a year needs only a few extensions.
 func extensionTTL(now time.Time, h *jobs.Asked) time.Duration {
 	a := &h.Attempt
 	if h.Budget == nil || a.Expires.After(now) {

@@ -76,8 +76,8 @@ func (p *Payments) book(ctx context.Context, tenant, channel string, bookings []
 	return out
 }
 
-// CloseStatement marks a statement as fully imported and flags payments that are missing from it. It checks one page
-// of payments; pass next as token to continue.
+// CloseStatement marks a statement as fully imported and flags payments that are missing from it. Each call checks one
+// page of payments. Pass an empty token for the first page, and the returned token next for each further page.
 func (p *Payments) CloseStatement(ctx context.Context, st payment.Statement, token string) (missing int, next string, err error) {
 	if rej := st.Validate(); rej != nil {
 		return 0, "", rej

@@ -64,7 +64,7 @@ type pendingRow struct {
 	share *admission.Share
 }
 
-// New returns a Record that writes to st. now returns the ledger time.
+// New returns a Record that writes to st. The function now must return the ledger's current time.
 func New(st Store, now func() time.Time, log zerolog.Logger) *Record {
 	return &Record{
 		store: st, now: now, log: log, observe: func(*ledger.Command, *ledger.Reply) {}, pending: map[schema.CallKey]*pendingRow{},
@@ -83,7 +83,7 @@ func (r *Record) Dropped() uint64 {
 	return r.dropped
 }
 
-// Wrap returns an executor that calls next and records its replies. It never waits for the store.
+// Wrap returns an executor that wraps the executor next and records its replies. It never waits for the store.
 func (r *Record) Wrap(next Executor) Executor { return recordingExecutor{next, r} }
 
 type recordingExecutor struct {
@@ -129,8 +129,8 @@ func (r *Record) record(c *ledger.Command, err error) {
 	r.add(&row)
 }
 
-// detailOf returns the message to store for a rejection. A coupon code's internal reason appears only under
-// CODE_REFUSED, so that readers can hide it.
+// detailOf returns the message to store for a rejection. The confidential reason why a coupon code was refused is
+// stored only if the rejection code is CODE_REFUSED, so that readers can tell from the code which messages to hide.
 func detailOf(c *ledger.Command, r *ledger.Rejection) string {
 	if r.Code == ledger.CodeRefused && r.CodeReason != "" {
 		return r.CodeReason.Describe(refusedCode(c, r))
@@ -164,7 +164,7 @@ func worthRecording(c *ledger.Command, r *ledger.Rejection) bool {
 	info := r.Code.Info()
 	switch info.Class {
 	case ledger.ClassInvalid, ledger.ClassNotFound, ledger.ClassConflict, ledger.ClassState, ledger.ClassUnknown:
-		recorded := info.Recorded && c.Op.Opens() && r.CodeReason == "" // a rejected coupon code may or may not have a receipt
+		recorded := info.Recorded && c.Op.Opens() && r.CodeReason == "" // a refused coupon code may lack a receipt, so always record it
 		return !recorded || r.Replayed
 	default:
 		return r.Code == ledger.TooManyGuesses

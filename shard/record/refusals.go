@@ -24,8 +24,8 @@ const (
 	maxExplanation = 500
 )
 
-// refusalKey identifies a buffered rejection. code is the coupon code if the command named no budget; the budget is
-// then looked up during the flush.
+// refusalKey identifies a buffered rejection. If the command named no budget, the field code holds its coupon code,
+// from which flush looks up the budget.
 type refusalKey struct {
 	schema.RefusalKey
 	code string

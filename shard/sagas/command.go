@@ -46,7 +46,7 @@ func (r *Runner) command(ctx context.Context, c *saga.Call, reply *saga.Reply) {
 	res, err := r.do(ctx, cmd)
 	var rejected *ledger.Rejection
 	if errors.As(err, &rejected) && rejected.Code == ledger.RefundExceedsCommit && rejected.Available > 0 {
-		cmd.Amount = rejected.Available // another client has already refunded part of it
+		cmd.Amount = rejected.Available // another client has already refunded part of the amount
 		res, err = r.do(ctx, cmd)
 	}
 	if err == nil && res.Replayed && c.Message == saga.Try && !r.stillInEffect(ctx, c, cmd, reply) {
@@ -56,20 +56,24 @@ func (r *Runner) command(ctx context.Context, c *saga.Call, reply *saga.Reply) {
 	case err == nil:
 		reply.Result = fmt.Appendf(nil, `{"amount_minor":%q}`, strconv.FormatInt(res.Outcome.Amount, 10))
 	case errors.As(err, &rejected) && rejected.Code == ledger.IllegalState && slices.Contains(doneStates[c.Message], rejected.State):
-	case c.Message == saga.Cancel && errors.Is(err, errConflict): // the step already refunded the amount that remained at the time
+		// The message has nothing left to do, which counts as success.
+	case c.Message == saga.Cancel && errors.Is(err, errConflict):
+		// An earlier attempt at this cancel already succeeded. It refunded less than the full amount, because another
+		// client had refunded the rest.
 	default:
 		setErrorReply(err, reply)
 		reply.Text = money.Reword(reply.Text, cmd.Currency)
 	}
 }
 
-// stillInEffect reports whether the effect of a replayed try is still in place. If not, it sets the reply.
+// stillInEffect reports whether the effect of a replayed try is still in place. If the effect is gone or cannot be
+// read, it records the failure in reply.
 func (r *Runner) stillInEffect(ctx context.Context, c *saga.Call, cmd ledger.Command, reply *saga.Reply) bool {
 	if r.effects == nil {
 		return true
 	}
 	e, err := r.effects.StepEffect(ctx, cmd.Key, cmd.Attempt)
-	if err != nil { // the command did take effect, so this is not a rejection
+	if err != nil { // only the read failed, so retry the step instead of rejecting it
 		reply.Answer, reply.Text = saga.NoResponse, err.Error()
 		return false
 	}
@@ -87,7 +91,8 @@ func (r *Runner) resolveStep(ctx context.Context, c *saga.Call, cancel ledger.Co
 	resolve := c.Settle(cancel)
 	prev, err := r.do(ctx, resolve)
 	if resolve.Target.Opens() && errors.Is(err, &ledger.Rejection{Code: ledger.Gone}) {
-		return nil, nil // a running saga's reservations are never archived, so another client made this one
+		// The reservation is archived. A running saga's reservations are never archived, so another client made it.
+		return nil, nil
 	}
 	if err != nil || prev.Void || prev.Refusal != nil {
 		return nil, err

@@ -1,7 +1,9 @@
 // Package sagas runs saga steps: it makes the calls that ledger/saga requests and stores the replies. It imports the
-// domain packages, the store and shard/admission. node/sagas makes its HTTP calls. It is not public API.
+// domain packages, the store and shard/admission. HTTP calls are delegated to package node/sagas. This package is not
+// public API.
 //
-//	Start, Change, Due ──▶ transaction: advance the saga, mark its calls as sent ──▶ calls ──▶ replies ──▶ next transaction
+// Start, Change and Due each run a transaction that advances the saga and marks its next calls as sent. The Runner then
+// makes those calls. Each reply is stored by another such transaction, which may produce further calls.
 //
 // The node that starts a saga drives it for as long as replies arrive. The leader's scan of the due index (scan.Work)
 // picks up everything else: retries, lost replies and crashed nodes. The scan alone is sufficient for progress.
@@ -11,9 +13,10 @@
 // limits. A call counts as in flight until it times out, much like a lease. No fencing token is needed, because
 // duplicate calls share an idempotency key.
 //
-// A step's ledger entry is committed before the saga's row is updated, because only a bucket's own batches change its
-// balances and sagas would conflict with them. A crash between the two is safe. The row already records that the step
-// needs compensation, and only a reply or a timeout advances the step. After the timeout the command is resent with
-// the same key, and its receipt yields the original reply or, if the saga has been aborted, the amount to return. The
-// only visible effect is a delay of one step timeout. TestKilledAtEveryWrite crashes a node at each write.
+// A step's ledger entry is committed before the saga's row is updated, in a separate transaction: a saga transaction
+// that changed a bucket's balances would conflict with the bucket's batches. A crash between the two transactions is
+// safe. The row already records that the step would need compensation if the saga were aborted, and only a reply or a
+// timeout advances the step. After the timeout the command is resent with the same key, and the ledger responds from
+// the command's receipt. The response gives the step's original result or, if the saga has been aborted, the amount to
+// refund. The only visible effect is a delay of one step timeout. TestKilledAtEveryWrite crashes a node at each write.
 package sagas

@@ -18,7 +18,7 @@ func (r *Runner) orderCommand(ctx context.Context, c *saga.Call, cmd ledger.Comm
 		return
 	}
 	if c.Message == saga.Cancel {
-		if own, err := r.holdsOrder(ctx, c); err != nil || !own {
+		if held, err := r.holdsOrder(ctx, c); err != nil || !held {
 			if err != nil {
 				setErrorReply(err, reply)
 			}
@@ -28,7 +28,8 @@ func (r *Runner) orderCommand(ctx context.Context, c *saga.Call, cmd ledger.Comm
 	res, err := r.do(ctx, cmd)
 	var rejected *ledger.Rejection
 	if c.Message == saga.Try && cmd.Op == ledger.OpCommitOrder && errors.As(err, &rejected) && len(rejected.Refusals) > 0 {
-		// A rejected step is not compensated, so refund here any expired holds that it committed before the rejection.
+		// The command may have committed some expired holds before it was rejected. The saga does not compensate a
+		// rejected step, so refund those commits here.
 		cancel, refunded := *c, *reply
 		cancel.Message = saga.Cancel
 		if r.refundOrder(ctx, &cancel, cmd.Key, &refunded); refunded.Answer != reply.Answer {
@@ -56,8 +57,9 @@ func (r *Runner) orderCommand(ctx context.Context, c *saga.Call, cmd ledger.Comm
 	reply.Result, _ = json.Marshal(map[string]any{"amount_minor": strconv.FormatInt(total, 10), "benefits": amounts}) // cannot fail
 }
 
-// holdsOrder reports whether the order holds the cart of a hold_order step. It resends the step's revision, which
-// resolves an unknown outcome and reveals whether the revision is the step's own.
+// holdsOrder reports whether the order's current holds were made by the hold_order step of c. It finds out by resending
+// the step's command. The reply settles any unknown outcome and shows whether this step or another client created the
+// order's revision.
 func (r *Runner) holdsOrder(ctx context.Context, c *saga.Call) (bool, error) {
 	try := *c
 	try.Message = saga.Try
@@ -84,8 +86,8 @@ func (r *Runner) refundOrder(ctx context.Context, c *saga.Call, order ledger.Ord
 		setErrorReply(err, reply)
 		return
 	}
-	done := reply.Answer
-	for i := 0; i < len(res.Order.Benefits) && reply.Answer == done; i++ {
+	success := reply.Answer
+	for i := 0; i < len(res.Order.Benefits) && reply.Answer == success; i++ {
 		r.command(ctx, c.ForBenefit(order.Order, &res.Order.Benefits[i]), reply)
 	}
 }

@@ -65,7 +65,7 @@ type Runner struct {
 
 	ctx     context.Context //nolint:containedctx // parent of all calls; canceled when Run returns
 	stop    context.CancelFunc
-	mu      sync.Mutex // orders running.Go before running.Wait at shutdown
+	mu      sync.Mutex // ensures that running.Go is not called after running.Wait has begun
 	running sync.WaitGroup
 	sent    map[Message]uint64 // guarded by mu
 }
@@ -106,7 +106,7 @@ func (r *Runner) Run(ctx context.Context) error {
 	return nil
 }
 
-// Start starts a saga. If it already exists, replayed is true.
+// Start starts a saga. If the saga already exists, the result replayed is true.
 func (r *Runner) Start(ctx context.Context, req saga.Request) (s *saga.Saga, replayed bool, err error) {
 	if err := r.remote.CheckSigner(req.Signer); err != nil && req.Signer != (saga.Signer{}) {
 		return nil, false, &ledger.Rejection{Code: ledger.InvalidArgument, Field: "signing_key", Value: "given", Message: "cannot sign: " + err.Error()}
@@ -177,7 +177,7 @@ func (r *Runner) launch(k saga.Key, share *admission.Share, calls []saga.Call) {
 	})
 }
 
-// run makes calls and stores their replies until no further call results.
+// run makes calls and stores their replies until the saga requests no more calls.
 func (r *Runner) run(ctx context.Context, k saga.Key, calls []saga.Call) {
 	replies := make(chan saga.Reply)
 	for inFlight := 0; ; {
