@@ -22,7 +22,7 @@ type Options struct {
 	// if its commit confirms that nothing it read, even through Snapshot, has changed since. Retries use a new version.
 	Recent Version
 
-	unvalidated bool // see ReadAt
+	unvalidated bool // set by ReadAt: do not confirm that reads at Recent are still current
 }
 
 // DefaultOptions returns the values used for zero Options fields.

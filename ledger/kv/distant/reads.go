@@ -124,6 +124,7 @@ func (r *rows) Wait() ([]kv.KeyValue, bool, error) {
 		for _, row := range got {
 			size += len(row.Key) + len(row.Value)
 		}
+		// Each full response of replyBytes delays the result by another round trip.
 		r.arrived, r.at = true, r.at.Add(time.Duration(size/replyBytes)*r.tx.trip)
 		if r.err = r.tx.await("range", r.arrival); r.err != nil {
 			return nil, false, r.err

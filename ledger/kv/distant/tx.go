@@ -15,12 +15,12 @@ type tx struct {
 	kv.Tx
 	store    *Store
 	ctx      context.Context
-	trip     time.Duration
+	trip     time.Duration // the duration of one round trip
 	deadline time.Time
 
 	versionAt time.Time // when the read version arrives; zero until it is requested
 	expires   time.Time // when an offered read version becomes too old; zero if there is none
-	rounds    int       // rounds of reads waited for
+	rounds    int       // the number of rounds of reads that the transaction has waited for
 	reads     []pending
 	// cached holds the keys that the client library would serve from memory, and when their values arrive.
 	cached map[string]arrival
@@ -71,6 +71,7 @@ func (t *tx) ReadVersion() (kv.Version, error) {
 	return v, t.sleepUntil(t.ctx, "read version", t.requestVersion())
 }
 
+// remember records that key is cached, and when its value arrives.
 func (t *tx) remember(key []byte, a arrival) {
 	if t.cached == nil {
 		t.cached = map[string]arrival{}

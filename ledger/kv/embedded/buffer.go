@@ -11,7 +11,7 @@ import (
 // arena copies many small byte slices into few allocations. Returned slices never move and stay valid until reset.
 type arena struct {
 	chunk []byte
-	size  int
+	size  int // the regular chunk size, which doubles with each new chunk
 }
 
 // arenaChunk is the size of the first chunk, enough for the reads of a small batch. Each later chunk doubles in size.

@@ -27,7 +27,7 @@ func (engineLog) Errorf(string, ...any) {}
 // manifest still needs.
 //
 // Fatalf must not be called while a compaction is reading a file, because exiting the goroutine there makes Pebble's
-// cleanup panic. Pebble would do so only for a damaged file, and the onCorruption handler prevents that call.
+// cleanup panic. Pebble would make such a call only for a damaged file, and the onCorruption handler prevents it.
 func (l engineLog) Fatalf(format string, args ...any) {
 	e := fatalError{text: fmt.Sprintf(format, args...)}
 	for _, a := range args {

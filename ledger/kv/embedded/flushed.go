@@ -10,8 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// flushed lets point reads skip the memtable. It holds the data flushed to tables, and Bloom filters of the keys
-// written since. See "Bypassing the memtable" in the package comment.
+// flushed lets point reads skip the memtable. It holds iterators over the data flushed to tables, and Bloom filters of
+// the keys written since. See "Bypassing the memtable" in the package comment.
 //
 // Without it, executor throughput with batches of 100 drops by 40%, BenchmarkBlock throughput drops by 40 to 60%, and
 // reads of absent keys take 3 times as long (BenchmarkAbsent).
@@ -24,7 +24,8 @@ type flushed struct {
 
 // covers reports whether the value of key at the given version can be read from the tables, without the memtable.
 func (f *flushed) covers(version kv.Version, hash uint64, key []byte) bool {
-	if version < f.through || len(key) == 0 { // Pebble built with -race cannot seek to an empty key
+	// The empty key is never read from the tables, because an iterator cannot seek to it in a build with -race.
+	if version < f.through || len(key) == 0 {
 		return false
 	}
 	for _, w := range f.written {

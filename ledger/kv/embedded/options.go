@@ -48,7 +48,7 @@ const (
 	// maxSyncing is the maximum number of groups that are applied but not yet synced.
 	maxSyncing = 4
 	// versionBlock is the number of versions reserved on disk at once. A reopened store skips the rest of its block.
-	// Versions must not overtake the clock in microseconds, so a block must be no larger than the number of
+	// A version must not exceed the current time in microseconds, so a block must be no larger than the number of
 	// microseconds that reopening takes.
 	versionBlock = 1 << 14
 	// maxPooledBytes is the largest buffer kept for reuse.

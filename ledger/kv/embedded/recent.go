@@ -15,9 +15,9 @@ import (
 // length. The hash has 64 bits and a per-process seed; a collision can cause a false conflict but never hide a real
 // one. Range reads are rare and are checked against each write set's keys, which are sorted on demand.
 type recentWrites struct {
-	points map[uint64]kv.Version
-	log    []*writeSet // in version order
-	ranges []rangeWrite
+	points map[uint64]kv.Version // the version of the last write, by key hash
+	log    []*writeSet           // in version order
+	ranges []rangeWrite          // cleared ranges and explicit write conflict ranges, in version order
 	// floor is the highest version dropped from the history. A transaction with a lower read version is too old.
 	floor kv.Version
 }

@@ -90,10 +90,10 @@ func (s *Store) guardCheckpoint(err *error) {
 	}
 }
 
-// truncateLogs empties every WAL file in the directory data. It does not delete them, because a store must have at
+// truncateLogs empties every WAL file in dataDir. It does not delete them, because a store must have at
 // least one.
-func truncateLogs(fs vfs.FS, data string) error {
-	names, err := fs.List(data)
+func truncateLogs(fs vfs.FS, dataDir string) error {
+	names, err := fs.List(dataDir)
 	if err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func truncateLogs(fs vfs.FS, data string) error {
 		if !isLogFile(n) {
 			continue
 		}
-		f, err := fs.Create(fs.PathJoin(data, n), vfs.WriteCategoryUnspecified)
+		f, err := fs.Create(fs.PathJoin(dataDir, n), vfs.WriteCategoryUnspecified)
 		if err != nil {
 			return err
 		}
@@ -109,5 +109,5 @@ func truncateLogs(fs vfs.FS, data string) error {
 			return err
 		}
 	}
-	return folder.Sync(fs, data)
+	return folder.Sync(fs, dataDir)
 }

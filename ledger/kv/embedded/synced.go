@@ -21,8 +21,8 @@ import (
 // Pebble treats a truncated WAL as a torn write and does not notice a missing WAL file. Open therefore uses two records
 // to detect the loss of acknowledged commits:
 //
-//   - Each group writes a row keyed by its version and deletes the previous group's row. Exactly one such row exists,
-//     so a second row shows that the group that should have deleted it was lost.
+//   - Each commit group writes a row keyed by its version and deletes the previous group's row. Exactly one such row
+//     exists, so a second row shows that the group that should have deleted it was lost.
 //   - The SYNCED file holds a version up to which everything was synced. If the store's last group is older than that
 //     version, commits were lost. The file is overwritten in place at most once per markEvery, and is synced only on
 //     Close.
@@ -45,7 +45,7 @@ func lastKey(v kv.Version) []byte {
 }
 
 // lastGroupVersions returns the versions of all rows under lastPrefix.
-func lastGroupVersions(db *pebble.DB) (last []kv.Version, err error) {
+func lastGroupVersions(db *pebble.DB) (versions []kv.Version, err error) {
 	end := slices.Clone(lastPrefix)
 	end[len(end)-1]++
 	it, err := db.NewIter(&pebble.IterOptions{LowerBound: lastPrefix, UpperBound: end})
@@ -53,9 +53,9 @@ func lastGroupVersions(db *pebble.DB) (last []kv.Version, err error) {
 		return nil, err
 	}
 	for it.First(); it.Valid(); it.Next() {
-		last = append(last, kv.Version(binary.BigEndian.Uint64(it.Key()[len(lastPrefix):])))
+		versions = append(versions, kv.Version(binary.BigEndian.Uint64(it.Key()[len(lastPrefix):])))
 	}
-	return last, errors.Join(it.Error(), it.Close())
+	return versions, errors.Join(it.Error(), it.Close())
 }
 
 // linkGroup adds to b the write of a group's row and the deletion of the previous group's row.
@@ -90,42 +90,42 @@ func (s *Store) beginGroups(lastIssued kv.Version) error {
 // reasons. A read-write open would flush the WAL, and after that an operator could no longer repair the store by
 // putting a missing WAL file back. Also, an error from a read-only open means that files are unreadable, and not merely
 // that the directory is unwritable.
-func (s *Store) checkSynced(data string) error {
+func (s *Store) checkSynced(dataDir string) error {
 	synced, exists, err := readSynced(s.opt.FS, s.opt.Dir)
 	if err != nil {
 		return err
 	}
-	db, err := s.openPebble(data, true)
+	db, err := s.openPebble(dataDir, true)
 	if err != nil {
 		return err
 	}
-	last, err := lastGroupVersions(db)
+	lastGroups, err := lastGroupVersions(db)
 	if err = errors.Join(err, db.Close()); err != nil {
 		return s.checkCorruption(err)
 	}
 	switch {
 	case !exists:
 		return nil
-	case len(last) > 1:
-		return fmt.Errorf("%w: %s is missing the *.log file for versions after %d and before %d", ErrLost, data, last[0], last[1])
-	case len(last) == 0 || last[0] >= synced:
+	case len(lastGroups) > 1:
+		return fmt.Errorf("%w: %s is missing the *.log file for versions after %d and before %d", ErrLost, dataDir, lastGroups[0], lastGroups[1])
+	case len(lastGroups) == 0 || lastGroups[0] >= synced:
 		return nil
 	}
-	newest, err := newestLog(s.opt.FS, data)
+	newest, err := newestLog(s.opt.FS, dataDir)
 	if err != nil {
 		return err
 	}
-	return fmt.Errorf("%w: %s is truncated, or a later log is missing: it ends at version %d of %d", ErrLost, newest, last[0], synced)
+	return fmt.Errorf("%w: %s is truncated, or a later log is missing: it ends at version %d of %d", ErrLost, newest, lastGroups[0], synced)
 }
 
 // newestLog returns the path of the most recent WAL file.
-func newestLog(fs vfs.FS, data string) (string, error) {
-	names, err := fs.List(data)
+func newestLog(fs vfs.FS, dataDir string) (string, error) {
+	names, err := fs.List(dataDir)
 	if err != nil {
 		return "", err
 	}
 	names = slices.DeleteFunc(names, func(n string) bool { return !isLogFile(n) })
-	return fs.PathJoin(data, slices.Max(names)), nil // requireLog has checked that one exists
+	return fs.PathJoin(dataDir, slices.Max(names)), nil // requireLog has checked that one exists
 }
 
 // syncedFormat is the format of the SYNCED file. A checksum of the text follows it.

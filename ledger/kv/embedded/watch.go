@@ -13,7 +13,7 @@ import (
 type watches struct {
 	mu     sync.Mutex
 	limit  int
-	n      int
+	n      int // the number of open watches
 	closed bool
 	byHash map[uint64]map[*watch]struct{}
 }

@@ -67,8 +67,8 @@ type writeSet struct {
 	points []point
 	ranges []span
 	sorted []int32 // indexes into written, in key order; stale if shorter than written
-	bytes  int
-	idle   bool // in the pool
+	bytes  int     // the size of the writes, as counted towards kv.MaxTxBytes
+	idle   bool    // set while the write set is in the pool
 
 	// resolved holds the stamped keys with their stamps filled in. Set by the committer.
 	resolved []resolvedKey
@@ -196,7 +196,7 @@ func (w *writeSet) set(hash uint64, key, value []byte) {
 func (w *writeSet) clear(hash uint64, key []byte) {
 	k := w.keys.copy(key)
 	w.ops = append(w.ops, op{kind: opClear, hash: hash, key: k})
-	w.bytes += opBytes(key, nil) + len(key) + 1 // counted as a range, including its end key
+	w.bytes += opBytes(key, nil) + len(key) + 1 // FoundationDB counts a clear as a range, so add the end key
 	o, _ := w.findOrAdd(hash, k)
 	o.state, o.value, o.adds = stateAbsent, nil, nil
 }
@@ -242,7 +242,8 @@ func (w *writeSet) add(hash uint64, key, operand []byte) {
 func (w *writeSet) stampedKey(key []byte, offset int, value []byte, readAt kv.Version) {
 	k, v := w.keys.copy(key), w.values.copy(value)
 	w.ops = append(w.ops, op{kind: opStampedKey, offset: int32(offset), key: k, value: v})
-	w.bytes += mutationBytes + len(key) + kv.StampOffsetBytes + len(value) // no conflict range yet
+	// Unlike opBytes, this counts no write conflict range, because the final key is not known until the commit.
+	w.bytes += mutationBytes + len(key) + kv.StampOffsetBytes + len(value)
 	low, high := w.keys.copy(key), w.keys.grow(len(key)+1)
 	var stamp [stampLen]byte
 	binary.BigEndian.PutUint64(stamp[:], uint64(readAt))
@@ -263,7 +264,7 @@ func (w *writeSet) stampedValue(hash uint64, key, value []byte, offset int) {
 	o.state, o.value, o.adds = stateUnreadable, nil, nil
 }
 
-// unreadable reports whether a stamped key may resolve to key.
+// unreadable reports whether the transaction cannot read key, because one of its stamped keys may resolve to it.
 func (w *writeSet) unreadable(key []byte) bool {
 	return slices.ContainsFunc(w.stamped, func(sp span) bool { return sp.contains(key) })
 }

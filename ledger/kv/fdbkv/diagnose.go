@@ -38,7 +38,7 @@ type coordinator struct {
 
 // diagnosis collects information about an unresponsive cluster.
 type diagnosis struct {
-	file            string
+	file            string // the path of the cluster file
 	incompatible    bool   // the client library refused the cluster's protocol
 	client, cluster []byte // status documents; empty if unavailable
 	coordinators    []coordinator
@@ -64,7 +64,7 @@ func (d diagnosis) explain() error {
 	haveCluster := json.Unmarshal(d.cluster, &st) == nil
 	if up := d.countReachable(); 2*up <= len(d.coordinators) || (haveCluster && !st.Client.Coordinators.Reachable) {
 		return fmt.Errorf("%w: %s of %s; a majority must respond: check that fdbserver runs there, that this machine reaches it, "+
-			"and that the file matches the cluster's current cluster file", ErrUnreachable, d.list(), d.file)
+			"and that the file matches the cluster's current cluster file", ErrUnreachable, d.describeCoordinators(), d.file)
 	}
 	if r := st.Cluster.Recovery; r.Name == "configuration_never_created" {
 		return fmt.Errorf(`%w: it was never configured; on a cluster without data run: fdbcli -C %s --exec "configure new double ssd"`, ErrUnavailable, d.file)
@@ -88,8 +88,8 @@ func (d diagnosis) countReachable() (n int) {
 	return n
 }
 
-// list formats the coordinators with their connection status.
-func (d diagnosis) list() string {
+// describeCoordinators formats the coordinators with their connection status.
+func (d diagnosis) describeCoordinators() string {
 	var out []string
 	for _, c := range d.coordinators {
 		out = append(out, c.address+" "+describeDial(c.err))

@@ -31,7 +31,7 @@ func (t *tx) readAt(v kv.Version, timeout time.Duration) error {
 	}
 	t.tr.SetReadVersion(int64(v)) //nolint:gosec // FoundationDB issued it as an int64
 	t.ticket = &ticket{tr: tr, granted: tr.GetReadVersion()}
-	t.nativeObjects += 2
+	t.nativeObjects += 2 // the ticket's transaction and its future
 	return nil
 }
 

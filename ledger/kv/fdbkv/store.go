@@ -42,11 +42,11 @@ func (o Options) withDefaults() Options {
 type Store struct {
 	db                                             fdb.Database
 	opt                                            Options
-	slots                                          chan struct{}
-	watches                                        atomic.Int64
+	slots                                          chan struct{} // holds one element for each open transaction
+	watches                                        atomic.Int64  // the number of open watches
 	commits, conflicts, tooOld, unknown, throttled atomic.Uint64
 	closed                                         chan struct{}
-	once                                           sync.Once
+	once                                           sync.Once // makes Close idempotent
 
 	// dbs holds one connection per client thread, starting with db. turn is the round-robin counter.
 	dbs  []fdb.Database
@@ -57,7 +57,7 @@ type Store struct {
 
 	// nativeObjects counts the client library objects released since the last forced garbage collection.
 	nativeObjects atomic.Int64
-	collecting    atomic.Bool
+	collecting    atomic.Bool // set while a forced garbage collection runs
 }
 
 // Open connects to a cluster. It validates the cluster file and fetches a read version, so that an unresponsive
@@ -110,12 +110,12 @@ const (
 // ping checks that the cluster responds by fetching a read version, and diagnoses the cause if it does not. If ctx has
 // a short deadline, a third of the time is reserved for the diagnosis.
 func (s *Store) ping(ctx context.Context) error {
-	limit := s.opt.Timeout
-	end := time.Now().Add(limit + diagnosisTime)
-	if d, ok := ctx.Deadline(); ok && d.Before(end) {
-		end, limit = d, min(limit, 2*time.Until(d)/3)
+	versionTimeout := s.opt.Timeout
+	diagnosisDeadline := time.Now().Add(versionTimeout + diagnosisTime)
+	if d, ok := ctx.Deadline(); ok && d.Before(diagnosisDeadline) {
+		diagnosisDeadline, versionTimeout = d, min(versionTimeout, 2*time.Until(d)/3)
 	}
-	pctx, cancel := context.WithTimeout(ctx, limit)
+	pctx, cancel := context.WithTimeout(ctx, versionTimeout)
 	defer cancel()
 	// The first contact with a cluster fails pending requests with the retryable error cluster_version_changed.
 	var err error
@@ -133,9 +133,9 @@ func (s *Store) ping(ctx context.Context) error {
 	case errors.Is(ctx.Err(), context.Canceled):
 		return err
 	}
-	dctx, stop := context.WithDeadline(context.WithoutCancel(ctx), end)
+	dctx, stop := context.WithDeadline(context.WithoutCancel(ctx), diagnosisDeadline)
 	defer stop()
-	return fmt.Errorf("%w (no read version within %s: %w)", s.diagnose(dctx, err).explain(), limit.Round(time.Millisecond), err)
+	return fmt.Errorf("%w (no read version within %s: %w)", s.diagnose(dctx, err).explain(), versionTimeout.Round(time.Millisecond), err)
 }
 
 // readVersion fetches a read version with the default priority.
@@ -180,8 +180,8 @@ func (s *Store) diagnose(ctx context.Context, err error) diagnosis {
 	// Ask for the cluster's status only if the client has connected. If the client's status is missing, assume that it
 	// has connected if most coordinators are reachable.
 	var cl clientStatus
-	missing := json.Unmarshal(d.client, &cl) != nil
-	if cl.State == "created" || missing && !d.incompatible && 2*d.countReachable() > len(d.coordinators) {
+	noClientStatus := json.Unmarshal(d.client, &cl) != nil
+	if cl.State == "created" || noClientStatus && !d.incompatible && 2*d.countReachable() > len(d.coordinators) {
 		d.cluster = s.clusterStatus(ctx)
 	}
 	return d
@@ -258,7 +258,7 @@ func (s *Store) Begin(ctx context.Context) (kv.Tx, error) {
 
 func (s *Store) begin(ctx context.Context) (*tx, error) {
 	began := time.Now()
-	if ctx.Err() != nil { // select might pick a free slot even though ctx is done
+	if ctx.Err() != nil { // check first, because the select below might pick a free slot even though ctx is done
 		return nil, kv.ContextError(ctx, "begin")
 	}
 	select {
@@ -300,7 +300,7 @@ func (s *Store) newTx(ctx context.Context) (*tx, error) {
 		return nil, fmt.Errorf("set transaction options: %w", err)
 	}
 	t := &tx{s: s, tr: tr, ctx: ctx, began: time.Now()}
-	if !batch { // batch priority takes effect only through a new read version
+	if !batch { // reusing a read version would bypass the throttling of batch priority
 		if v, ok := kv.AcceptReadVersion(ctx); ok {
 			if err := t.readAt(v, timeout); err != nil {
 				return nil, err
@@ -345,6 +345,7 @@ func wrap(op string, err error) error {
 	e := &kv.Error{Code: kv.Code(fe.Code), Op: op}
 	switch fe.Code {
 	case 1007, 1009, 1020, 1021, 1025, 1031, 1032, 1036, 1037, 1038, 2000, 2004, 2005, 2017, 2101, 2102, 2103:
+		// Package kv defines these codes under the same numbers.
 	case 1039: // cluster_version_changed: the commit may have been in flight
 		e.Code, e.Cause = kv.CodeCommitUnknown, fe
 	case 1042, 1051, 1078, 1213, 1223, 1235: // memory limits and throttling of the proxies

@@ -22,8 +22,8 @@ type tx struct {
 	tr    fdb.Transaction
 	ctx   context.Context
 	began time.Time
-	stop  func() bool
-	err   *kv.Error // the first argument error, returned by Commit
+	stop  func() bool // stops ctx from cancelling tr
+	err   *kv.Error   // the first argument error, returned by Commit
 	wrote bool
 	ended bool
 	// nativeObjects counts the client library objects of this transaction that only the garbage collector frees.
@@ -75,9 +75,9 @@ func (t *tx) check(e *kv.Error) bool {
 	return e == nil
 }
 
-// usable returns the error that prevents a read, or nil. The argument e is the result of validating the read's
+// checkRead returns the error that prevents a read, or nil. The argument e is the result of validating the read's
 // arguments, and is returned unless the transaction has ended.
-func (t *tx) usable(op string, e *kv.Error) error {
+func (t *tx) checkRead(op string, e *kv.Error) error {
 	if t.ended {
 		return &kv.Error{Code: kv.CodeUsedTx, Op: op}
 	}
@@ -99,7 +99,7 @@ func (v *value) Wait() ([]byte, bool, error) {
 		return nil, false, v.err
 	}
 	b, err := v.f.Get()
-	if v.t.ctx.Err() != nil { // the cancellation may not have reached the transaction yet
+	if v.t.ctx.Err() != nil { // fail even if the read finished before the cancellation reached the transaction
 		err = v.t.ctx.Err()
 	}
 	if err != nil {
@@ -121,7 +121,7 @@ func (t *tx) readError(op string, err error) error {
 }
 
 func (t *tx) Get(k []byte) kv.Value {
-	if err := t.usable("get", checkKey("get", k)); err != nil {
+	if err := t.checkRead("get", checkKey("get", k)); err != nil {
 		return &value{err: err}
 	}
 	t.nativeObjects++
@@ -129,7 +129,7 @@ func (t *tx) Get(k []byte) kv.Value {
 }
 
 func (s snapshot) Get(k []byte) kv.Value {
-	if err := s.t.usable("get", checkKey("get", k)); err != nil {
+	if err := s.t.checkRead("get", checkKey("get", k)); err != nil {
 		return &value{err: err}
 	}
 	s.t.nativeObjects++
@@ -177,7 +177,7 @@ func rangeOptions(o kv.RangeOptions) fdb.RangeOptions {
 }
 
 func (t *tx) Range(r kv.Range, o kv.RangeOptions) kv.Rows {
-	if err := t.usable("range", checkRange("range", r)); err != nil {
+	if err := t.checkRead("range", checkRange("range", r)); err != nil {
 		return &rows{err: err}
 	}
 	t.nativeObjects++
@@ -185,7 +185,7 @@ func (t *tx) Range(r kv.Range, o kv.RangeOptions) kv.Rows {
 }
 
 func (s snapshot) Range(r kv.Range, o kv.RangeOptions) kv.Rows {
-	if err := s.t.usable("range", checkRange("range", r)); err != nil {
+	if err := s.t.checkRead("range", checkRange("range", r)); err != nil {
 		return &rows{err: err}
 	}
 	s.t.nativeObjects++
@@ -194,8 +194,8 @@ func (s snapshot) Range(r kv.Range, o kv.RangeOptions) kv.Rows {
 
 func (t *tx) Snapshot() kv.Reader { return snapshot{t} }
 
-// write validates a key and value and reports whether the write may proceed.
-func (t *tx) write(op string, k, v []byte) bool {
+// checkWrite validates a key and value and reports whether the write may proceed. If so, it also sets t.wrote.
+func (t *tx) checkWrite(op string, k, v []byte) bool {
 	e := checkKey(op, k)
 	if e == nil {
 		e = checkLength(op, kv.CodeValueTooLarge, v, kv.MaxValueBytes)
@@ -208,13 +208,13 @@ func (t *tx) write(op string, k, v []byte) bool {
 }
 
 func (t *tx) Set(k, v []byte) {
-	if t.write("set", k, v) {
+	if t.checkWrite("set", k, v) {
 		t.tr.Set(fdb.Key(k), v)
 	}
 }
 
 func (t *tx) Clear(k []byte) {
-	if t.write("clear", k, nil) {
+	if t.checkWrite("clear", k, nil) {
 		t.tr.Clear(fdb.Key(k))
 	}
 }
@@ -227,13 +227,14 @@ func (t *tx) ClearRange(r kv.Range) {
 }
 
 func (t *tx) Add(k, operand []byte) {
-	if t.write("add", k, operand) {
+	if t.checkWrite("add", k, operand) {
 		t.tr.Add(fdb.Key(k), operand)
 	}
 }
 
-// stamped appends the stamp offset in the format that the client library expects.
-func (t *tx) stamped(op string, b []byte, offset int) ([]byte, bool) {
+// appendOffset returns a copy of b followed by the stamp offset, in the format that the client library expects. It
+// returns false if the stamp does not fit in b.
+func (t *tx) appendOffset(op string, b []byte, offset int) ([]byte, bool) {
 	if offset < 0 || offset+10 > len(b) {
 		return nil, t.check(&kv.Error{Code: kv.CodeBadStampOffset, Op: op, Detail: fmt.Sprintf("offset %d in %d bytes", offset, len(b))})
 	}
@@ -243,14 +244,14 @@ func (t *tx) stamped(op string, b []byte, offset int) ([]byte, bool) {
 
 func (t *tx) SetStampedKey(k []byte, offset int, v []byte) {
 	const op = "set stamped key"
-	if p, ok := t.stamped(op, k, offset); ok && t.check(checkLength(op, kv.CodeKeyTooLarge, p, kv.MaxKeyBytes)) && t.write(op, k, v) {
+	if p, ok := t.appendOffset(op, k, offset); ok && t.check(checkLength(op, kv.CodeKeyTooLarge, p, kv.MaxKeyBytes)) && t.checkWrite(op, k, v) {
 		t.tr.SetVersionstampedKey(fdb.Key(p), v)
 	}
 }
 
 func (t *tx) SetStampedValue(k, v []byte, offset int) {
 	const op = "set stamped value"
-	if p, ok := t.stamped(op, v, offset); ok && t.check(checkLength(op, kv.CodeValueTooLarge, p, kv.MaxValueBytes)) && t.write(op, k, v) {
+	if p, ok := t.appendOffset(op, v, offset); ok && t.check(checkLength(op, kv.CodeValueTooLarge, p, kv.MaxValueBytes)) && t.checkWrite(op, k, v) {
 		t.tr.SetVersionstampedValue(fdb.Key(k), p)
 	}
 }
@@ -279,7 +280,7 @@ func (t *tx) recordError(op string, err error) {
 }
 
 func (t *tx) ReadVersion() (kv.Version, error) {
-	if err := t.usable("read version", nil); err != nil {
+	if err := t.checkRead("read version", nil); err != nil {
 		return 0, err
 	}
 	v, err := t.tr.GetReadVersion().Get()
@@ -300,7 +301,7 @@ func (t *tx) Commit(ctx context.Context) (kv.Stamp, error) {
 	if t.err != nil {
 		return kv.Stamp{}, t.err
 	}
-	if ctx.Err() != nil { // nothing was sent
+	if ctx.Err() != nil { // fail before sending the commit
 		return kv.Stamp{}, kv.ContextError(ctx, "commit")
 	}
 	var stamp fdb.FutureKey
@@ -359,6 +360,6 @@ func (t *tx) Cancel() {
 	t.ticket.cancel()
 	// The library's object lives until it is garbage collected, so free its contents now.
 	t.tr.Reset()
-	t.s.collect(t.nativeObjects + 4) // the transaction and its read version, commit and stamp futures
+	t.s.collect(t.nativeObjects + 4) // 4 more objects: the transaction and its read version, commit and stamp futures
 	<-t.s.slots
 }

@@ -40,7 +40,7 @@ func (s *Store) Watch(ctx context.Context, key []byte) (kv.Watch, error) {
 		s.watches.Add(-1)
 		return nil, &kv.Error{Code: kv.CodeTooManyWatches, Op: "watch"}
 	}
-	future, base, err := s.setWatch(ctx, key)
+	future, initial, err := s.setWatch(ctx, key)
 	if err != nil {
 		s.watches.Add(-1)
 		return nil, err
@@ -55,7 +55,7 @@ func (s *Store) Watch(ctx context.Context, key []byte) (kv.Watch, error) {
 	go func() {
 		defer s.watches.Add(-1)
 		defer stop()
-		s.poll(wctx, key, base)
+		s.poll(wctx, key, initial)
 		cancel()
 		future.Cancel()
 		w.fire()
@@ -63,15 +63,15 @@ func (s *Store) Watch(ctx context.Context, key []byte) (kv.Watch, error) {
 	return w, nil
 }
 
-// setWatch reads the key and sets the watch at the same version.
+// setWatch reads the key and sets the watch at the same version. It returns the watch and the key's value.
 func (s *Store) setWatch(ctx context.Context, key []byte) (fdb.FutureNil, []byte, error) {
-	b, err := s.Begin(ctx)
+	begun, err := s.Begin(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	defer b.Cancel()
-	t := b.(*tx)
-	base, err := t.tr.Snapshot().Get(fdb.Key(key)).Get()
+	defer begun.Cancel()
+	t := begun.(*tx)
+	initial, err := t.tr.Snapshot().Get(fdb.Key(key)).Get()
 	if err != nil {
 		return nil, nil, t.readError("watch", err)
 	}
@@ -80,11 +80,12 @@ func (s *Store) setWatch(ctx context.Context, key []byte) (fdb.FutureNil, []byte
 		future.Cancel()
 		return nil, nil, t.readError("watch", err)
 	}
-	return future, base, nil
+	return future, initial, nil
 }
 
-// poll returns when the key's value differs from base, the watch fires or is canceled, or the store is closed.
-func (s *Store) poll(ctx context.Context, key, base []byte) {
+// poll returns when the key's value differs from its initial value, the watch fires or is canceled, or the store is
+// closed.
+func (s *Store) poll(ctx context.Context, key, initial []byte) {
 	tick := time.NewTicker(s.opt.WatchPoll)
 	defer tick.Stop()
 	for {
@@ -104,7 +105,7 @@ func (s *Store) poll(ctx context.Context, key, base []byte) {
 			}
 			return err
 		})
-		if err == nil && (!bytes.Equal(current, base) || (current == nil) != (base == nil)) {
+		if err == nil && (!bytes.Equal(current, initial) || (current == nil) != (initial == nil)) {
 			return
 		}
 	}

@@ -41,12 +41,12 @@ var conflictCases = []testCase{
 		e.wantCommitErr(tx, kv.ErrConflict)
 	}},
 	{"conflict by clear", func(e *env) {
-		for _, whole := range []bool{false, true} {
+		for _, byRange := range []bool{false, true} {
 			e.set("a", "1")
 			tx, other := e.beginWithVersion(), e.begin()
 			e.want(tx, "a", "1")
 			tx.Set(e.key("b"), nil)
-			if whole {
+			if byRange {
 				other.ClearRange(e.keyRange("", "zz"))
 			} else {
 				other.Clear(e.key("a"))
@@ -232,38 +232,41 @@ type limitedRead struct {
 	rows    string
 	more    bool
 	// A concurrent write to a key listed in conflict must make the reader's commit fail. A write to a key listed in
-	// free must not.
-	conflict, free []string
+	// noConflict must not.
+	conflict, noConflict []string
 }
 
 var rangeConflictCases = []testCase{
 	{"limited range read conflicts through the last key returned, forward", func(e *env) {
 		e.limitedConflicts(limitedRead{
 			limit: 2, rows: "r1=1 r2=2", more: true,
-			conflict: []string{"r", "r1", "r1x", "r2"}, free: []string{"r2\x00", "r3", "r9", "q"},
+			conflict: []string{"r", "r1", "r1x", "r2"}, noConflict: []string{"r2\x00", "r3", "r9", "q"},
 		})
 	}},
 	{"limited range read conflicts through the last key returned, reverse", func(e *env) {
 		e.limitedConflicts(limitedRead{
 			reverse: true, limit: 2, rows: "r5=5 r4=4", more: true,
-			conflict: []string{"r4", "r4x", "r5", "r9"}, free: []string{"r", "r1", "r3", "r3\xff", "s"},
+			conflict: []string{"r4", "r4x", "r5", "r9"}, noConflict: []string{"r", "r1", "r3", "r3\xff", "s"},
 		})
 	}},
 	{"limit that is not reached conflicts with the whole range", func(e *env) {
 		e.limitedConflicts(limitedRead{
 			limit: 6, rows: "r1=1 r2=2 r3=3 r4=4 r5=5",
-			conflict: []string{"r", "r6", "r9"}, free: []string{"q", "s"},
+			conflict: []string{"r", "r6", "r9"}, noConflict: []string{"q", "s"},
 		})
 		e.limitedConflicts(limitedRead{
 			limit: 6, reverse: true, rows: "r5=5 r4=4 r3=3 r2=2 r1=1",
-			conflict: []string{"r", "r6", "r9"}, free: []string{"q", "s"},
+			conflict: []string{"r", "r6", "r9"}, noConflict: []string{"q", "s"},
 		})
 	}},
 }
 
+// limitedConflicts checks which concurrent writes conflict with the read l.
 func (e *env) limitedConflicts(l limitedRead) {
 	e.Helper()
-	try := func(name string) kv.Tx {
+	// readThenWrite makes the limited read in a transaction, writes the named key in another, and returns the first
+	// transaction uncommitted.
+	readThenWrite := func(name string) kv.Tx {
 		reset := e.begin()
 		reset.ClearRange(e.all())
 		for _, n := range []string{"1", "2", "3", "4", "5"} {
@@ -277,14 +280,14 @@ func (e *env) limitedConflicts(l limitedRead) {
 		return tx
 	}
 	for _, name := range l.conflict {
-		_, err := try(name).Commit(e.ctx)
+		_, err := readThenWrite(name).Commit(e.ctx)
 		if err == nil {
 			e.Fatalf("write of %q did not conflict", name)
 		}
 		e.wantErr(err, kv.ErrConflict)
 	}
-	for _, name := range l.free {
-		if _, err := try(name).Commit(e.ctx); err != nil {
+	for _, name := range l.noConflict {
+		if _, err := readThenWrite(name).Commit(e.ctx); err != nil {
 			e.Fatalf("write of %q: %v", name, err)
 		}
 	}

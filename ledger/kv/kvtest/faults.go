@@ -195,16 +195,16 @@ func (e *env) crashRound(round int, lastStamp kv.Stamp) kv.Stamp {
 		}
 	}
 	mu.Lock()
-	before := map[string]kv.Stamp{}
+	ackedBeforeCrash := map[string]kv.Stamp{}
 	for k, v := range acked {
-		before[k] = v
+		ackedBeforeCrash[k] = v
 	}
 	mu.Unlock()
 	crashed := e.h.Crash(e.T)
 	close(stop)
 	wg.Wait()
 	e.s = crashed
-	return e.checkPairs(round, before, lastStamp)
+	return e.checkPairs(round, ackedBeforeCrash, lastStamp)
 }
 
 // commitPair writes two rows with the same stamp and increments a counter.
@@ -238,7 +238,7 @@ func (e *env) checkPairs(round int, acked map[string]kv.Stamp, lastStamp kv.Stam
 		return out
 	}
 	xs, ys := read("x"), read("y")
-	high := lastStamp
+	highest := lastStamp
 	for name, st := range acked {
 		if xs[name] != string(st[:]) {
 			e.Errorf("%s was acknowledged with stamp %v; after the crash it is %x", name, st, xs[name])
@@ -251,8 +251,8 @@ func (e *env) checkPairs(round int, acked map[string]kv.Stamp, lastStamp kv.Stam
 		if ys[name] != x {
 			e.Errorf("%s: half a batch: %x and %x", name, x, ys[name])
 		}
-		if st := kv.Stamp([]byte(x)); st.Compare(high) > 0 {
-			high = st
+		if st := kv.Stamp([]byte(x)); st.Compare(highest) > 0 {
+			highest = st
 		}
 	}
 	count := e.get(tx, fmt.Sprint("count/", round))
@@ -263,5 +263,5 @@ func (e *env) checkPairs(round int, acked map[string]kv.Stamp, lastStamp kv.Stam
 	if e.Failed() {
 		e.FailNow()
 	}
-	return high
+	return highest
 }

@@ -45,7 +45,7 @@ var limitCases = []testCase{
 		}
 		for name, write := range writesWithKeySize(e, kv.MaxKeyBytes+1) {
 			if name == "clear" {
-				continue // engines may clear a key that cannot exist
+				continue // an engine may accept the clear of an oversized key, because no such key can exist
 			}
 			tx := e.begin()
 			tx.Set(e.key("beside"), nil)
@@ -57,14 +57,14 @@ var limitCases = []testCase{
 	}},
 	{"value size at and over the limit", func(e *env) {
 		big := bytes.Repeat([]byte{7}, kv.MaxValueBytes+1)
-		at := big[:kv.MaxValueBytes]
+		atLimit := big[:kv.MaxValueBytes]
 		tx := e.begin()
-		tx.Set(e.key("a"), at)
-		tx.Add(e.key("b"), at)
+		tx.Set(e.key("a"), atLimit)
+		tx.Add(e.key("b"), atLimit)
 		stamped := big[:kv.MaxValueBytes-kv.StampOffsetBytes] // the offset counts toward the size
 		tx.SetStampedValue(e.key("c"), stamped, 0)
 		st := e.commit(tx)
-		e.wantStored("a", string(at), "b", string(at), "c", string(st[:10])+string(stamped[10:]))
+		e.wantStored("a", string(atLimit), "b", string(atLimit), "c", string(st[:10])+string(stamped[10:]))
 		for _, write := range []func(kv.Tx){
 			func(tx kv.Tx) { tx.Set(e.key("d"), big) },
 			func(tx kv.Tx) { tx.Add(e.key("d"), big) },
@@ -103,11 +103,11 @@ var limitCases = []testCase{
 		// FoundationDB 7.3's overhead per mutation and per conflict range.
 		const mutation, conflict = 44, 24
 		k := len(e.key("a"))
-		point, span := conflict+2*k+1, conflict+2*k
-		set := mutation + k + point
+		point, span := conflict+2*k+1, conflict+2*k // the size of a conflict range over one key, and between two keys
+		set := mutation + k + point                 // the size of a Set, without its value
 		value := make([]byte, kv.MaxValueBytes)
 		stamp := value[:10]
-		stamped := len(stamp) + kv.StampOffsetBytes
+		stamped := len(stamp) + kv.StampOffsetBytes // the size of a stamp with its offset
 		// No ranges overlap or touch, because FoundationDB would merge them.
 		ops := []struct {
 			size int
@@ -122,6 +122,7 @@ var limitCases = []testCase{
 			{set + stamped, func(tx kv.Tx) { tx.SetStampedValue(e.key("j"), stamp, 0) }},
 			{mutation + k + stamped, func(tx kv.Tx) { tx.SetStampedKey(append(e.key("k"), stamp...), k, nil) }},
 		}
+		// write returns a transaction that runs ops and is padded with Sets to exactly the given size.
 		write := func(size int) kv.Tx {
 			tx := e.begin()
 			for _, op := range ops {
@@ -241,7 +242,7 @@ var lifecycleCases = []testCase{
 		e.h.Advance(kv.MaxTxAge - 100*time.Millisecond)
 		e.want(tx, "a", "1")
 		e.h.Advance(200 * time.Millisecond)
-		e.set("b", "other") // an engine need not notice the age before its next commit
+		e.set("b", "other") // commit something, because an engine may not notice the age until it commits
 		_, _, err := tx.Get(e.key("a")).Wait()
 		e.wantErr(err, kv.ErrTooOld)
 		_, _, err = tx.Snapshot().Range(e.all(), kv.RangeOptions{}).Wait()
@@ -273,7 +274,7 @@ var lifecycleCases = []testCase{
 		tx.Set(e.key("b"), nil)
 		e.set("a", "1")
 		e.h.Advance(kv.MaxTxAge / 2)
-		for range 20 { // the conflict history must still cover the read version
+		for range 20 { // further commits must not drop the write of "a" from the conflict history
 			e.set("c", "")
 		}
 		e.h.Advance(kv.MaxTxAge/2 - time.Second) // leave a second of slack for a slow disk

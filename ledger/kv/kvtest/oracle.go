@@ -51,7 +51,7 @@ func (m model) show(from, to string, opt kv.RangeOptions) string {
 // step is one operation of a random transaction, with its result if it is a read.
 type step struct {
 	op       string
-	a, b     string
+	a, b     string // a key and a value or operand, or the bounds of a range
 	opt      kv.RangeOptions
 	snapshot bool
 	got      string
@@ -61,20 +61,20 @@ type step struct {
 type source func(n int) int
 
 // randomStep returns a random step over a small key space, so that steps collide.
-func randomStep(n source) step {
-	name := func() string { return string(rune('a'+n(6))) + []string{"", "", "1", "\x00"}[n(4)] }
-	s := step{a: name(), b: name(), snapshot: n(4) == 0}
+func randomStep(intN source) step {
+	name := func() string { return string(rune('a'+intN(6))) + []string{"", "", "1", "\x00"}[intN(4)] }
+	s := step{a: name(), b: name(), snapshot: intN(4) == 0}
 	if s.a > s.b {
 		s.a, s.b = s.b, s.a
 	}
-	s.op = []string{"get", "get", "get", "range", "range", "set", "set", "set", "add", "add", "clear", "clear range"}[n(12)]
+	s.op = []string{"get", "get", "get", "range", "range", "set", "set", "set", "add", "add", "clear", "clear range"}[intN(12)]
 	switch s.op {
 	case "range":
-		s.opt = kv.RangeOptions{Limit: n(4), Reverse: n(2) == 0}
+		s.opt = kv.RangeOptions{Limit: intN(4), Reverse: intN(2) == 0}
 	case "set":
-		s.b = fmt.Sprintf("%03d", n(1000))[:n(4)]
+		s.b = fmt.Sprintf("%03d", intN(1000))[:intN(4)]
 	case "add":
-		s.b = string(binary.LittleEndian.AppendUint32(nil, uint32(n(1<<20)))[:1+n(4)])
+		s.b = string(binary.LittleEndian.AppendUint32(nil, uint32(intN(1<<20)))[:1+intN(4)])
 	}
 	return s
 }
@@ -150,9 +150,9 @@ func (s *step) replay(m model) (want string, isRead bool) {
 
 // history records one executed transaction.
 type history struct {
-	at    kv.Version
-	stamp kv.Stamp // zero if read-only
-	steps []step
+	readVersion kv.Version
+	stamp       kv.Stamp // zero if read-only
+	steps       []step
 }
 
 var oracleCases = []testCase{
@@ -238,7 +238,7 @@ func (e *env) randomTx(rng *rand.Rand) (history, error) {
 		return h, err
 	}
 	defer tx.Cancel()
-	if h.at, err = tx.ReadVersion(); err != nil {
+	if h.readVersion, err = tx.ReadVersion(); err != nil {
 		return h, err
 	}
 	readOnly := rng.IntN(4) == 0
@@ -269,17 +269,17 @@ func (e *env) checkSerial(seed uint64, done []history) {
 		m     model
 	}
 	states := []state{{m: model{}}}
-	// at returns the state at a read version.
-	at := func(v kv.Version) model {
+	// stateAt returns the state at a read version.
+	stateAt := func(v kv.Version) model {
 		i := sort.Search(len(states), func(i int) bool { return states[i].stamp.Version() > v })
 		return states[i-1].m
 	}
-	check := func(h history, m model, snapshots bool, order string) {
+	check := func(h history, m model, checkSnapshotReads bool, order string) {
 		for _, s := range h.steps {
 			want, isRead := s.replay(m)
-			if isRead && (!s.snapshot || snapshots) && s.got != want {
+			if isRead && (!s.snapshot || checkSnapshotReads) && s.got != want {
 				e.Fatalf("seed %d: transaction with read version %d, stamp %v, replayed %s: %+v: want %q",
-					seed, h.at, h.stamp, order, s, want)
+					seed, h.readVersion, h.stamp, order, s, want)
 			}
 		}
 	}
@@ -289,13 +289,13 @@ func (e *env) checkSerial(seed uint64, done []history) {
 			readers = append(readers, h)
 			continue
 		}
-		check(h, at(h.at).clone(), true, "at its read version")
+		check(h, stateAt(h.readVersion).clone(), true, "at its read version")
 		m := states[len(states)-1].m.clone()
 		check(h, m, false, "in commit order")
 		states = append(states, state{h.stamp, m})
 	}
 	for _, h := range readers {
-		check(h, at(h.at).clone(), true, "at its read version")
+		check(h, stateAt(h.readVersion).clone(), true, "at its read version")
 	}
 	got, _ := e.rows(e.begin(), e.all(), kv.RangeOptions{})
 	if want := states[len(states)-1].m.show("", "zz", kv.RangeOptions{}); got != want {

@@ -124,7 +124,7 @@ var readCases = []testCase{
 		e.wantRows(tx, below("d\x00"), last, "d=2", true)                     // last at or before
 		e.wantRows(tx, from("f\x00"), first, "", false)                       // none after
 		e.wantRows(tx, below("b"), last, "", false)                           // none before
-		rows, _, err := tx.Range(from("b"), kv.RangeOptions{Limit: 2}).Wait() // offset by one
+		rows, _, err := tx.Range(from("b"), kv.RangeOptions{Limit: 2}).Wait() // second at or after
 		if err != nil || len(rows) != 2 || !bytes.Equal(rows[1].Key, e.key("d")) {
 			e.Fatalf("second key from b: %v %v", rows, err)
 		}
@@ -176,12 +176,12 @@ var addCases = []testCase{
 			{"", "\x05", "\x05"},
 			{"\xff\xff", "\x01\x00", "\x00\x00"},                         // wraps
 			{"\xff\x00", "\x01\x00", "\x00\x01"},                         // carries
-			{"\xff\xff\xff", "\x02", "\x01"},                             // longer: truncated to the operand
-			{"\xff", "\x01\x00\x00", "\x00\x01\x00"},                     // shorter: extended by zeros
+			{"\xff\xff\xff", "\x02", "\x01"},                             // a longer base is truncated
+			{"\xff", "\x01\x00\x00", "\x00\x01\x00"},                     // a shorter base is extended with zeros
 			{"\x00\x01\x00\x00", "\xff\xff\xff\xff", "\xff\x00\x00\x00"}, // minus one
 			{"\x05\x06", "", ""},
 		} {
-			for _, seen := range []bool{false, true} { // with and without reading the sum before commit
+			for _, readBeforeCommit := range []bool{false, true} {
 				tx := e.begin()
 				if c.base == absent {
 					tx.Clear(e.key("n"))
@@ -191,7 +191,7 @@ var addCases = []testCase{
 				e.commit(tx)
 				tx = e.begin()
 				tx.Add(e.key("n"), []byte(c.operand))
-				if seen {
+				if readBeforeCommit {
 					e.want(tx, "n", c.sum)
 				}
 				e.commit(tx)

@@ -11,6 +11,7 @@ import (
 // engines must work with either behavior.
 var remoteCases = []testCase{
 	{"read conflict on an overwritten key", func(e *env) {
+		// The map says for each key whether FoundationDB drops its read conflict, because the transaction overwrote it.
 		for other, dropped := range map[string]bool{"a": false, "b": true, "b\x00": false, "c": true, "d": false, "e1": true, "f": false} {
 			tx := e.beginWithVersion()
 			tx.Set(e.key("b"), nil)

@@ -9,8 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// stamped returns a key template (name, ten stamp bytes and a user version) and the stamp's offset.
-func (e *env) stamped(name string, user uint16) (key []byte, offset int) {
+// stampedKey returns a key template (name, ten stamp bytes and a user version) and the stamp's offset.
+func (e *env) stampedKey(name string, user uint16) (key []byte, offset int) {
 	key = e.key(name)
 	offset = len(key)
 	key = append(key, make([]byte, 10)...)
@@ -39,7 +39,7 @@ var stampCases = []testCase{
 	{"stamped ops of one transaction share 10 bytes", func(e *env) {
 		tx := e.begin()
 		for _, user := range []uint16{7, 1} {
-			k, at := e.stamped("k/", user)
+			k, at := e.stampedKey("k/", user)
 			tx.SetStampedKey(k, at, fmt.Appendf(nil, "v%d", user))
 		}
 		tx.SetStampedValue(e.key("v"), []byte("<0123456789\x00\x09>"), 1)
@@ -77,7 +77,7 @@ var stampCases = []testCase{
 		e.set("v", "old", "k", "before", "l", "after")
 		tx := e.beginWithVersion()
 		version, _ := tx.ReadVersion()
-		k, at := e.stamped("k/", 0)
+		k, at := e.stampedKey("k/", 0)
 		tx.SetStampedKey(k, at, nil)
 		tx.SetStampedValue(e.key("v"), make([]byte, 12), 0)
 		candidate := bytes.Clone(k) // a key that the stamped key could become
@@ -125,7 +125,7 @@ var stampCases = []testCase{
 		e.wantRows(adjacent, e.keyRange("k0", "l"), kv.RangeOptions{}, "", false)
 		tx.Set(e.key("x"), nil)
 		adjacent.Set(e.key("y"), nil)
-		k, at := e.stamped("k/", 0)
+		k, at := e.stampedKey("k/", 0)
 		other.SetStampedKey(k, at, nil)
 		e.commit(other)
 		e.wantCommitErr(tx, kv.ErrConflict)
@@ -159,7 +159,7 @@ var stampOrderCases = []testCase{
 		last := kv.Stamp{}
 		for i := range 3 {
 			tx := e.begin()
-			k, at := e.stamped("k/", 0)
+			k, at := e.stampedKey("k/", 0)
 			tx.SetStampedKey(k, at, nil)
 			st := e.commit(tx)
 			if st.Compare(last) <= 0 {
@@ -227,7 +227,7 @@ var stampOrderCases = []testCase{
 		}
 		var polls []poll
 		seen := map[kv.Stamp]bool{}
-		after := e.key("k/") // cursor; earlier keys are not read again
+		cursor := e.key("k/") // earlier keys are not read again
 		for ended := false; !ended; {
 			select {
 			case <-done:
@@ -236,14 +236,14 @@ var stampOrderCases = []testCase{
 			}
 			tx := e.beginWithVersion()
 			at, _ := tx.ReadVersion()
-			rows, _, err := tx.Snapshot().Range(kv.Range{Begin: after, End: e.key("k0")}, kv.RangeOptions{}).Wait()
+			rows, _, err := tx.Snapshot().Range(kv.Range{Begin: cursor, End: e.key("k0")}, kv.RangeOptions{}).Wait()
 			if err != nil {
 				e.Fatalf("range: %v", err)
 			}
 			p := poll{at, map[kv.Stamp]bool{}}
 			for _, row := range rows {
 				seen[kv.Stamp(bytes.TrimPrefix(row.Key, e.key("k/")))] = true
-				after = kv.KeyRange(row.Key).End
+				cursor = kv.KeyRange(row.Key).End
 			}
 			for s := range seen {
 				p.seen[s] = true
@@ -269,7 +269,7 @@ var stampOrderCases = []testCase{
 func (e *env) appendStamped(n int) {
 	for range n {
 		_, err := kv.Transact(e.ctx, e.s, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
-			k, at := e.stamped("k/", 0)
+			k, at := e.stampedKey("k/", 0)
 			tx.SetStampedKey(k, at, nil)
 			return nil
 		})

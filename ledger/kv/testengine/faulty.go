@@ -21,7 +21,7 @@ func Faulty(t TB, s kv.Store, onCommit func() embedded.Fault) kv.Store {
 type faulty struct {
 	kv.Store
 	onCommit func() embedded.Fault
-	ending   chan struct{}
+	ending   chan struct{}  // closed when the test ends
 	late     sync.WaitGroup // delayed commits that have not been applied yet
 }
 
@@ -40,10 +40,11 @@ func (f *faulty) Begin(ctx context.Context) (kv.Tx, error) {
 
 type faultyTx struct {
 	kv.Tx
-	f           *faulty
-	stop        func() bool
-	cancel      func()
-	wrote, late bool
+	f      *faulty
+	stop   func() bool // detaches the transaction from the caller's context
+	cancel func()      // cancels the transaction's own context
+	wrote  bool
+	late   bool // set once the commit is delayed; commitLate then ends the transaction
 }
 
 func (t *faultyTx) Set(k, v []byte)       { t.wrote = true; t.Tx.Set(k, v) }

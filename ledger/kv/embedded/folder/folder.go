@@ -40,7 +40,7 @@ type Folder struct {
 	fs    vfs.FS
 	dir   string
 	lock  io.Closer // nil if no process can write to the store
-	fresh bool
+	fresh bool      // set if this Open is creating the store
 }
 
 // Open locks the store in dir, creating it if it does not exist and readOnly is false. It validates the directory

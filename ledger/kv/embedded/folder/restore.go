@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Restore creates a store from the snapshot in the directory dir, which must be empty or absent. Restore verifies all
+// Restore copies the snapshot to a new store in dir. The directory must be empty or absent. Restore verifies all
 // files before writing any. The new store is marked as a copy; see [Folder.Settle].
 //
 // Until the last step, the directory contains SNAPSHOT instead of STORE, so an interrupted restore cannot be mistaken

@@ -221,9 +221,9 @@ type readerFunc func(p []byte) (int, error)
 
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
-// Snapshots returns the snapshots in dir, newest first. problems[i] is the error for all[i], or nil. Entries that are
-// not snapshots are skipped.
-func Snapshots(fsys vfs.FS, dir string) (all []*Snapshot, problems []error, err error) {
+// Snapshots returns the snapshots in dir, newest first. problems[i] is the error for snapshots[i], or nil. Entries that
+// are not snapshots are skipped.
+func Snapshots(fsys vfs.FS, dir string) (snapshots []*Snapshot, problems []error, err error) {
 	names, err := fsys.List(dir)
 	if err != nil {
 		return nil, nil, err
@@ -232,8 +232,8 @@ func Snapshots(fsys vfs.FS, dir string) (all []*Snapshot, problems []error, err 
 	slices.Reverse(names)
 	for _, n := range names {
 		if s, problem := OpenSnapshot(fsys, fsys.PathJoin(dir, n)); s != nil {
-			all, problems = append(all, s), append(problems, problem)
+			snapshots, problems = append(snapshots, s), append(problems, problem)
 		}
 	}
-	return all, problems, nil
+	return snapshots, problems, nil
 }
