@@ -27,6 +27,7 @@ type Booking struct {
 	Occurrence uint32
 }
 
+// id returns the booking's fingerprint, which is stored as Booked.ID.
 func (booking *Booking) id() uint64 {
 	return ledger.Hash64(uint64(max(booking.Occurrence, 1)), booking.Payment, booking.Refund, booking.Ref, strconv.FormatInt(booking.Amount, 10), booking.Currency, booking.Day.Format(time.DateOnly), strconv.FormatBool(booking.Back))
 }
@@ -40,21 +41,22 @@ type Booked struct {
 
 // Bookings applies several bookings of one payment as a unit. It returns the result of each booking and the combined
 // change. Only the final state counts: for example, a chargeback followed by its reversal opens no case.
-func (v *View) Bookings(p *Payment, channel string, all []Booking) (changes []Change, rejections []*ledger.Rejection, total Change) {
-	changes, rejections = make([]Change, len(all)), make([]*ledger.Rejection, len(all))
+func (v *View) Bookings(p *Payment, channel string, bookings []Booking) (changes []Change, rejections []*ledger.Rejection, total Change) {
+	changes, rejections = make([]Change, len(bookings)), make([]*ledger.Rejection, len(bookings))
 	total = Change{Payment: *p, Replayed: true}
 	view := *v
-	for _, i := range p.bookingOrder(all) {
-		if changes[i], rejections[i] = view.Booking(&total.Payment, channel, all[i]); rejections[i] == nil && !changes[i].Replayed {
+	for _, i := range p.bookingOrder(bookings) {
+		if changes[i], rejections[i] = view.Booking(&total.Payment, channel, bookings[i]); rejections[i] == nil && !changes[i].Replayed {
 			total = changes[i]
 			view.All = view.With(&total.Payment)
 		}
 	}
+	// If these bookings both paid and fully refunded the payment, do not publish its success.
 	if next := &total.Payment; next.Told&^p.Told&ToldSucceeded != 0 && next.Unrefunded() == 0 {
 		next.Told = p.Told
 		v.updateFacts(next)
 	}
-	consistent := v.standing(p, &total.Payment) != Contrary
+	consistent := v.bookingStanding(p, &total.Payment) != Contrary
 	for i := range changes {
 		if changes[i].Payment = total.Payment; consistent && changes[i].Standing == Contrary {
 			changes[i].Standing = Agrees
@@ -65,13 +67,13 @@ func (v *View) Bookings(p *Payment, channel string, all []Booking) (changes []Ch
 
 // bookingOrder returns the indexes of the bookings in the order in which to apply them: by day, except that the credit
 // for the payment itself comes first.
-func (p *Payment) bookingOrder(all []Booking) []int {
-	order := make([]int, len(all))
+func (p *Payment) bookingOrder(bookings []Booking) []int {
+	order := make([]int, len(bookings))
 	for i := range order {
 		order[i] = i
 	}
-	slices.SortStableFunc(order, func(i, j int) int { return all[i].Day.Compare(all[j].Day) })
-	if n := slices.IndexFunc(order, func(i int) bool { return !all[i].Back && all[i].Amount == p.Amount }); n > 0 && p.countBooked(p.Amount) == 0 {
+	slices.SortStableFunc(order, func(i, j int) int { return bookings[i].Day.Compare(bookings[j].Day) })
+	if n := slices.IndexFunc(order, func(i int) bool { return !bookings[i].Back && bookings[i].Amount == p.Amount }); n > 0 && p.countBooked(p.Amount) == 0 {
 		charge := order[n]
 		order = slices.Insert(slices.Delete(order, n, n+1), 0, charge)
 	}
@@ -114,7 +116,7 @@ func (v *View) Booking(p *Payment, channel string, booking Booking) (Change, *le
 		v.postBooking(&next, booked, &report)
 	}
 	next.Version++
-	return Change{Payment: next, Standing: v.standing(p, &next), Why: "it appears in the statement of " + day}, nil
+	return Change{Payment: next, Standing: v.bookingStanding(p, &next), Why: "it appears in the statement of " + day}, nil
 }
 
 // postBooking records a booking, and updates the state of the payment and its refunds to match.
@@ -138,7 +140,7 @@ func (v *View) postBooking(p *Payment, booking Booked, report *Report) {
 	}
 	v.reconcile(p, report)
 	if p.State != Succeeded && p.netBooked() == 0 && p.Doubt.Currency == "" {
-		p.Doubt = Doubt{} // the unexpected credit has been reversed
+		p.Doubt = Doubt{} // the bookings cancel out, so they no longer contradict the payment's state
 	}
 }
 
@@ -208,9 +210,9 @@ func (p *Payment) recordUnapplied(now time.Time, amount int64, r Report) {
 	p.Doubt = Doubt{Result: ResultSucceeded, Amount: amount, Currency: p.Currency, At: now}
 }
 
-// standing classifies the effect of a booking: Contrary if it opens a case, Applied if it changes the payment, and
-// otherwise Agrees.
-func (v *View) standing(old, next *Payment) Standing {
+// bookingStanding classifies the effect of a booking: Contrary if it opens a case, Applied if it changes the payment,
+// and otherwise Agrees.
+func (v *View) bookingStanding(old, next *Payment) Standing {
 	before := Cases(v.All)
 	for _, c := range Cases(v.With(next)) {
 		if !slices.Contains(before, c) {

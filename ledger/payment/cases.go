@@ -47,13 +47,14 @@ func (f *caseFinder) add(kind casefile.Kind, refund string, amount int64, format
 
 func (p *Payment) money(minor int64) string { return money.Text(minor, p.Currency) }
 
-// checkContradiction adds a case for a contradicting report about the payment or one of its refunds.
+// checkContradiction adds a case if a report contradicts t, which is the state of the refund with the given ID, or of
+// the payment itself if the ID is empty.
 func (f *caseFinder) checkContradiction(refund string, amount int64, t *Transfer) {
 	d := &t.Doubt
 	at := d.At.UTC().Format("2006-01-02 15:04:05 UTC")
 	switch {
 	case d.Result == 0:
-	case d.Currency == f.Currency:
+	case d.Currency == f.Currency: // an amount that could not be applied; see recordUnapplied
 		detail := "see the payment's history"
 		for _, r := range f.Reports {
 			if r.Standing == Contrary && r.Last.Equal(d.At) {
@@ -111,8 +112,8 @@ func (f *caseFinder) checkConsistency(all []Payment) {
 // addUnlessAccepted adds a case, unless an operator has accepted the same case or the payment already has a case of
 // this kind.
 func (f *caseFinder) addUnlessAccepted(kind casefile.Kind, amount int64, format string, args ...any) {
-	known := slices.ContainsFunc(f.out, func(c casefile.Case) bool { return c.Kind == kind && c.Subject == f.ID })
-	if !known && !slices.Contains(f.Accepted, Accepted{kind, amount}) {
+	hasCase := slices.ContainsFunc(f.out, func(c casefile.Case) bool { return c.Kind == kind && c.Subject == f.ID })
+	if !hasCase && !slices.Contains(f.Accepted, Accepted{kind, amount}) {
 		f.add(kind, "", amount, format, args...)
 	}
 }

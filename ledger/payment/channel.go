@@ -11,7 +11,8 @@ import (
 // Bounds and defaults of channels.
 const (
 	// MaxRungs is the maximum length of a status query schedule (Channel.Ladder).
-	MaxRungs  = 16
+	MaxRungs = 16
+	// MaxURL and MaxSecret are the maximum lengths in bytes of Channel.URL and Channel.Secret.
 	MaxURL    = 2048
 	MaxSecret = 512
 	// DefaultRate is the default number of status queries per second.
@@ -118,12 +119,12 @@ func (c *Channel) Validate() *ledger.Rejection {
 }
 
 func (c *Channel) validateSchedule() *ledger.Rejection {
-	last := time.Second - 1
+	previous := time.Second - 1 // so that the first offset must be at least 1 s
 	for i, d := range c.Ladder {
-		if d <= last || d > MaxWait || i == MaxRungs {
+		if d <= previous || d > MaxWait || i == MaxRungs {
 			return invalid("ladder", fmt.Sprint(c.Ladder), fmt.Sprintf("up to %d times from 1s to %s, each later than the one before", MaxRungs, MaxWait), "is not a valid query schedule")
 		}
-		last = d
+		previous = d
 	}
 	return nil
 }

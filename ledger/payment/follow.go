@@ -13,7 +13,8 @@ import (
 func (p *Payment) Facts() []fact.Fact {
 	var out []fact.Fact
 	add := func(kind fact.Kind, refund, suffix string, lines []fact.Line) {
-		digest := sha256.Sum256(fmt.Appendf(nil, "%d/%s/%s", len(p.ID), p.ID, refund)) // the two IDs together may exceed MaxIDBytes
+		// Hash the payment ID and the refund ID, because together they could be too long for an event ID.
+		digest := sha256.Sum256(fmt.Appendf(nil, "%d/%s/%s", len(p.ID), p.ID, refund))
 		out = append(out, fact.Fact{
 			ID:   fact.ID{Tenant: p.Tenant, Source: fact.SourcePayment, Event: fmt.Sprintf("%x-%s", digest[:16], suffix)},
 			Kind: kind, Order: p.Order, Ref: cmp.Or(refund, p.ID), Attempt: p.Attempt, Lines: lines, Correlation: p.Correlation,

@@ -79,7 +79,7 @@ func (p *Payment) refundForDebit(amount int64, report *Report) *Refund {
 			return 5
 		case report.Refund != "" || p.provesDistinct(report.Ref, r.Ref):
 			return 0
-		case r.Undone: // a failed refund was debited before any refund that replaced it
+		case r.Undone: // prefer a refund that later failed, because it was debited before its replacement
 			return 4
 		case r.State == Succeeded:
 			return 3
@@ -90,9 +90,9 @@ func (p *Payment) refundForDebit(amount int64, report *Report) *Refund {
 	})
 }
 
-// unreversed counts two things for the given amount: the debits that no credit cancels, and the refunds that are marked
+// countDebitsAndRefunds counts, for the given amount, the debits that no credit cancels and the refunds that are marked
 // as booked. The two counts are equal once the payment is reconciled.
-func (p *Payment) unreversed(amount int64) (debits, refunds int) {
+func (p *Payment) countDebitsAndRefunds(amount int64) (debits, refunds int) {
 	for i := range p.Refunds {
 		if p.Refunds[i].Booked && p.Refunds[i].Amount == amount {
 			refunds++
@@ -107,14 +107,14 @@ func (v *View) reconcile(p *Payment, report *Report) {
 	if p.State != Succeeded {
 		return
 	}
-	for _, k := range p.Booked {
-		amount := max(k.Amount, -k.Amount)
-		want, have := p.unreversed(amount)
-		for ; have < want; have++ {
-			v.debit(p, amount, report)
+	for _, booked := range p.Booked {
+		amount := max(booked.Amount, -booked.Amount)
+		debits, refunds := p.countDebitsAndRefunds(amount)
+		for ; refunds < debits; refunds++ {
+			v.matchDebit(p, amount, report)
 		}
-		for ; have > want; have-- {
-			v.credit(p, amount, report)
+		for ; refunds > debits; refunds-- {
+			v.matchCredit(p, amount, report)
 		}
 	}
 }
@@ -122,15 +122,15 @@ func (v *View) reconcile(p *Payment, report *Report) {
 // matchEarlierReversal handles a chargeback's debit that is imported after the credit that reverses it. It marks the
 // chargeback as booked, so that reconcile then reverses the chargeback as if the bookings had arrived in order.
 func (v *View) matchEarlierReversal(p *Payment, amount int64, report *Report) {
-	if want, have := p.unreversed(amount); want == have {
+	if debits, refunds := p.countDebitsAndRefunds(amount); debits == refunds {
 		if r := p.refundForDebit(amount, report); r != nil && r.Taken {
-			v.debit(p, amount, report)
+			v.matchDebit(p, amount, report)
 		}
 	}
 }
 
-// debit marks the refund that matches a debit as booked. If none matches, it adds a placeholder.
-func (v *View) debit(p *Payment, amount int64, report *Report) {
+// matchDebit marks the refund that matches a debit as booked. If none matches, it adds a placeholder.
+func (v *View) matchDebit(p *Payment, amount int64, report *Report) {
 	if r := p.refundForDebit(amount, report); r != nil {
 		r.Booked = true
 		v.applyBookedResult(p, r, ResultSucceeded, report)
@@ -153,8 +153,8 @@ func (v *View) addPlaceholder(p *Payment, amount int64, report *Report) {
 	v.applyBookedResult(p, &p.Refunds[len(p.Refunds)-1], ResultSucceeded, report)
 }
 
-// credit reverses the booked refund that a credit most likely belongs to.
-func (v *View) credit(p *Payment, amount int64, report *Report) {
+// matchCredit reverses the booked refund that a credit most likely belongs to.
+func (v *View) matchCredit(p *Payment, amount int64, report *Report) {
 	r := p.bestRefund(func(r *Refund) int {
 		switch {
 		case !r.Booked || r.Amount != amount:
@@ -179,7 +179,7 @@ func (v *View) applyBookedResult(p *Payment, refund *Refund, result Result, repo
 	case refund.State == e.to:
 		e = agrees
 	case refund.Undone:
-		e = late // the failure is already known; a later statement will have the credit
+		e = late // the refund is known to have failed after this debit, so do not mark it as succeeded again
 	}
 	r := *report
 	r.Refund, r.Result, r.Standing = refund.ID, result, e.standing
@@ -204,19 +204,19 @@ func (p *Payment) placeholderFor(r *Return) *Refund {
 // rematch corrects a wrong match. If report r shows that the debit matched with this refund belongs to another refund,
 // rematch moves the debit there. It may append to p.Refunds, which invalidates pointers into that slice.
 func (v *View) rematch(p *Payment, refund *Refund, r *Report) {
-	named := p.namedPlaceholderID(refund.ID)
-	reported := func(match func(Report) bool) bool { return slices.ContainsFunc(p.Reports, match) }
-	if !refund.Booked || r.Ref != "" && r.Ref == refund.Ref || reported(func(o Report) bool { return o.Refund == named }) {
+	namedID := p.namedPlaceholderID(refund.ID)
+	hasReport := func(match func(Report) bool) bool { return slices.ContainsFunc(p.Reports, match) }
+	if !refund.Booked || r.Ref != "" && r.Ref == refund.Ref || hasReport(func(o Report) bool { return o.Refund == namedID }) {
 		return
 	}
 	bookedRef := ""
-	if reported(func(o Report) bool { return o.Source == ByStatement && o.Ref == refund.Ref }) {
+	if hasReport(func(o Report) bool { return o.Source == ByStatement && o.Ref == refund.Ref }) {
 		bookedRef = refund.Ref
 	}
 	// The refund may have taken over the debit of a placeholder when it was registered. If it now fails without ever
 	// having been reported as successful, that debit must belong to a different refund.
 	differentRefund := !refund.Taken && r.Result == ResultFailed &&
-		!reported(func(o Report) bool { return o.Refund == refund.ID && o.Result == ResultSucceeded })
+		!hasReport(func(o Report) bool { return o.Refund == refund.ID && o.Result == ResultSucceeded })
 	if !differentRefund && !p.provesDistinct(bookedRef, r.Ref) {
 		return
 	}
@@ -231,6 +231,6 @@ func (v *View) rematch(p *Payment, refund *Refund, r *Report) {
 	if differentRefund {
 		v.addPlaceholder(p, refund.Amount, &report)
 	} else {
-		v.debit(p, refund.Amount, &report)
+		v.matchDebit(p, refund.Amount, &report)
 	}
 }

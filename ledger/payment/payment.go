@@ -178,9 +178,10 @@ const (
 	ToldFailed    Told = 2
 )
 
+// clone returns a copy of p that may be modified. The copy shares p.Accepted, which is never modified in place.
 func (p *Payment) clone() Payment {
 	next := *p
-	next.Refunds, next.Reports, next.Booked = slices.Clone(p.Refunds), slices.Clone(p.Reports), slices.Clone(p.Booked) // Accepted is replaced as a whole
+	next.Refunds, next.Reports, next.Booked = slices.Clone(p.Refunds), slices.Clone(p.Reports), slices.Clone(p.Booked)
 	return next
 }
 

@@ -20,6 +20,7 @@ type Return struct {
 	Lines []fact.Line
 }
 
+// validate checks the request. It also fills in the given attempt in the lines that have none.
 func (r *Return) validate(attempt uint32) *ledger.Rejection {
 	if rej := ledger.CheckID("refund_id", r.ID); rej != nil {
 		return rej
@@ -67,7 +68,7 @@ func (v *View) Refund(p *Payment, r Return) (Change, *ledger.Rejection) {
 		}
 	}
 	next.Version++
-	if o := next.placeholderFor(&r); o != nil && p.lines()+len(r.Lines) <= maxLines {
+	if o := next.placeholderFor(&r); o != nil && p.countLines()+len(r.Lines) <= maxLines {
 		o.ID, o.Taken, o.Lines = r.ID, r.Taken, r.Lines
 		return Change{Payment: next}, nil
 	}
@@ -110,6 +111,8 @@ func (p *Payment) checkRefund(r *Return) *ledger.Rejection {
 // chargeback records a chargeback in next, which is a clone of p. A chargeback is never rejected, because the channel
 // has already executed it. If it exceeds the payment or does not fit in the row, it opens a case.
 func (v *View) chargeback(p *Payment, next Payment, r Return) Change {
+	// The amount defaults to the unrefunded amount. If that is 0, it is the amount that only pending refunds cover, or
+	// else the payment's full amount.
 	r.Amount = cmp.Or(r.Amount, p.Unrefunded(), max(0, p.Amount-p.RefundedAmount()), p.Amount)
 	if !p.hasRoom(len(r.Lines)) {
 		if slices.ContainsFunc(p.Reports, func(o Report) bool { return o.Refund == r.ID && o.Text == refundsFull }) {
@@ -127,11 +130,13 @@ func (v *View) chargeback(p *Payment, next Payment, r Return) Change {
 const (
 	// maxLines bounds the total number of lines in a payment's refunds and chargebacks, so that the payment fits in one
 	// store value.
-	maxLines    = (MaxRefunds + 4) * MaxRefundLines
+	maxLines = (MaxRefunds + 4) * MaxRefundLines
+	// refundsFull is the text of the report that records a chargeback for which the payment has no room.
 	refundsFull = "the payment has no room for another chargeback"
 )
 
-func (p *Payment) lines() (n int) {
+// countLines returns the total number of lines in the payment's refunds and chargebacks.
+func (p *Payment) countLines() (n int) {
 	for i := range p.Refunds {
 		n += len(p.Refunds[i].Lines)
 	}
@@ -140,5 +145,5 @@ func (p *Payment) lines() (n int) {
 
 // hasRoom reports whether the row can hold another refund with the given number of lines.
 func (p *Payment) hasRoom(lines int) bool {
-	return len(p.Refunds) < MaxRefunds+MaxBooked && p.lines()+lines <= maxLines
+	return len(p.Refunds) < MaxRefunds+MaxBooked && p.countLines()+lines <= maxLines
 }

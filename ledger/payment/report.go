@@ -12,6 +12,7 @@ import (
 // View is the input of a decision: all payments of one order, read in one transaction.
 type View struct {
 	Now time.Time
+	// All holds the order's payments.
 	All []Payment
 	// Channel is the channel of the payment being decided.
 	Channel Channel
@@ -162,24 +163,25 @@ func (v *View) apply(p *Payment, refund *Refund, e effect, r *Report) {
 	}
 }
 
-// updateFacts records in p.Told whether p publishes the order's success or failure fact.
+// updateFacts records in p.Told whether p publishes the order's success or failure fact. The order has succeeded once
+// all its parts are paid, and has failed once none of its payments is paid or may still be paid.
 func (v *View) updateFacts(p *Payment) {
-	all, paid, anyActive := v.With(p), map[string]bool{}, false
-	for i := range all {
-		o := &all[i]
+	payments, paidParts, anyActive := v.With(p), map[string]bool{}, false
+	for i := range payments {
+		o := &payments[i]
 		switch {
 		case o.Told&ToldSucceeded == 0:
 		case o.ID == p.ID, o.Attempt >= p.Attempt && o.Unrefunded() > 0:
-			return // the order is already reported as paid; a double payment opens a case
+			return // the success fact is already published; if p is a duplicate payment, Cases reports it
 		case p.State == Succeeded && p.Unrefunded() == 0:
-			return // refunding one part or a duplicate payment does not make the order unpaid
+			return // p was refunded, but another payment published the success, so p must not publish a failure
 		}
 		if anyActive = anyActive || o.active(); o.Unrefunded() > 0 {
-			paid[o.Part] = true
+			paidParts[o.Part] = true
 		}
 	}
 	switch {
-	case p.Unrefunded() > 0 && len(paid) >= int(p.Parts):
+	case p.Unrefunded() > 0 && len(paidParts) >= int(p.Parts):
 		p.Told |= ToldSucceeded
 	case !anyActive:
 		p.Told |= ToldFailed

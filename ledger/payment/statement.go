@@ -66,9 +66,9 @@ func Day(t time.Time) time.Time { return t.UTC().Truncate(24 * time.Hour) }
 // Covered reports whether statements cover the whole booking window of a payment that started at the given time. The
 // window begins one day earlier, to allow for time zones, and ends at start.Add(within). A statement with unresolved
 // unmatched bookings does not count, because one of those bookings may be the payment.
-func Covered(all []Statement, start time.Time, within time.Duration) bool {
+func Covered(statements []Statement, start time.Time, within time.Duration) bool {
 	for d, last := Day(start).AddDate(0, 0, -1), Day(start.Add(within)); !d.After(last); d = d.AddDate(0, 0, 1) {
-		if !slices.ContainsFunc(all, func(s Statement) bool { return len(s.Cases()) == 0 && !d.Before(s.From) && !d.After(s.To) }) {
+		if !slices.ContainsFunc(statements, func(s Statement) bool { return len(s.Cases()) == 0 && !d.Before(s.From) && !d.After(s.To) }) {
 			return false
 		}
 	}
