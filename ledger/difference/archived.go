@@ -16,9 +16,9 @@ var causes = map[casefile.Kind][]fact.Kind{
 	casefile.ReversedNotRefunded: {fact.RefundCancelled},
 }
 
-// reportedByFacts returns how much of the discrepancy amount of the archived benefit b is already reported in the cases
-// of rejected facts. An operator corrects each case manually, so an amount reported in two cases would be corrected
-// twice.
+// reportedByFacts takes the amount of a discrepancy in the archived benefit b, and returns the part of it that the
+// cases of rejected facts already report. An operator corrects each case manually, so an amount reported in two cases
+// would be corrected twice.
 func (f *finder) reportedByFacts(kind casefile.Kind, b *benefit, amount int64) (sum int64) {
 	counted := map[string]bool{}
 	for i := range f.Facts {
@@ -33,7 +33,8 @@ func (f *finder) reportedByFacts(kind casefile.Kind, b *benefit, amount int64) (
 			case l.Amount == 0: // the fact's case covers the whole benefit
 				return amount
 			case !counted[row.Ref]:
-				counted[row.Ref] = row.Ref != "" // several sources may report the same payment or refund
+				// Count each payment or refund ID once, even if several sources report it.
+				counted[row.Ref] = row.Ref != ""
 				sum += l.Amount
 			}
 		}

@@ -13,9 +13,9 @@
 //	identical to another    the records name only the other benefit,     HELD_TWICE
 //	                        or both have the same quote
 //
-// [fact.View.Select] determines the attempts that a payment or fact applies to. No benefit of a fully refunded order
-// has to be committed. If the tenant registers its payments, the amounts in an order file must match them
-// (PAYMENT_DIFFERS).
+// [fact.View.Select] determines the attempts that a payment or fact applies to. If an order was fully refunded, its
+// uncommitted benefits are not reported as PAID_NOT_COMMITTED. If the tenant registers its payments, the amounts in an
+// order file must match them (PAYMENT_DIFFERS).
 //
 // A missing record is not a discrepancy: an order without payments may have been paid elsewhere. Nor are two vouchers
 // with the same amount. No conclusion is drawn from a payment or refund that is still in flight.

@@ -32,17 +32,17 @@ func (f *finder) checkPayments() {
 		return r.Kind == fact.PaymentSucceeded && r.Source != fact.SourcePayment &&
 			!slices.ContainsFunc(f.Payments, func(p payment.Payment) bool { return p.ID == r.Ref })
 	})
-	want, fileCurrency := l.Paid-l.Refunded, cmp.Or(l.Currency, currency)
-	discrepancy := max(want-netPaid, netPaid-want)
+	fileNetPaid, fileCurrency := l.Paid-l.Refunded, cmp.Or(l.Currency, currency)
+	discrepancy := max(fileNetPaid-netPaid, netPaid-fileNetPaid)
 	if fileCurrency != currency {
-		discrepancy = max(want, netPaid)
+		discrepancy = max(fileNetPaid, netPaid)
 	}
 	if discrepancy == 0 || paidElsewhere && netPaid == 0 {
 		return
 	}
-	order := &benefit{Attempt: &ledger.Attempt{Leg: ledger.Leg{Currency: fileCurrency}}}
-	f.add(casefile.PaymentDiffers, order, discrepancy, "the order file says that %s was paid and not refunded, but the registered payments total %s",
-		money.Text(want, fileCurrency), money.Text(netPaid, currency))
+	wholeOrder := &benefit{Attempt: &ledger.Attempt{Leg: ledger.Leg{Currency: fileCurrency}}}
+	f.add(casefile.PaymentDiffers, wholeOrder, discrepancy, "the order file says that %s was paid and not refunded, but the registered payments total %s",
+		money.Text(fileNetPaid, fileCurrency), money.Text(netPaid, currency))
 }
 
 // paymentPending reports whether a payment of the order may still succeed.

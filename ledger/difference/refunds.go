@@ -13,17 +13,17 @@ import (
 // checkRefunds compares the customer's refunds with the benefit's reversals.
 func (f *finder) checkRefunds(b *benefit) {
 	refunded, source := f.refunded(b)
-	all, none := f.refundStatus(b)
+	allRefunded, noneRefunded := f.refundStatus(b)
 	spent, currency := b.spent(), b.Leg.Currency
 	// A full refund is reported in two rounds. The first case covers the amounts that the refunds list for this
 	// benefit. Once that case is repaired, a second case covers whatever is still spent. An archived benefit cannot be
 	// repaired, so a single case reports its total.
 	switch {
-	case refunded > b.Leg.Reversed && spent > 0 && (!all || !b.archived):
+	case refunded > b.Leg.Reversed && spent > 0 && (!allRefunded || !b.archived):
 		f.add(casefile.RefundNotReversed, b, min(refunded-b.Leg.Reversed, spent), "%s refunded %s of it to the customer, and %s", source, money.Text(refunded, currency), b.describe())
-	case all && spent > 0:
+	case allRefunded && spent > 0:
 		f.add(casefile.RefundNotReversed, b, spent, "the order was fully refunded to the customer, and %s", b.describe())
-	case none && refunded == 0 && b.Leg.Reversed > 0:
+	case noneRefunded && refunded == 0 && b.Leg.Reversed > 0:
 		f.add(casefile.ReversedNotRefunded, b, b.Leg.Reversed, "%s was returned to budget %s, but the customer was not refunded",
 			money.Text(b.Leg.Reversed, currency), b.Leg.Bucket.Budget)
 	}
@@ -50,14 +50,14 @@ func (f *finder) refunded(b *benefit) (sum int64, source string) {
 	return sum, source
 }
 
-// refundStatus reports whether the payments for b were all refunded in full (all), or not refunded at all (none). Both
-// results are false if no payment is known or a refund is pending.
-func (f *finder) refundStatus(b *benefit) (all, none bool) {
+// refundStatus reports whether the payments for b were all refunded in full, or not refunded at all. Both results are
+// false if no payment is known or a refund is pending.
+func (f *finder) refundStatus(b *benefit) (allRefunded, noneRefunded bool) {
 	if l := f.File; l != nil && l.Money && b.current {
 		return l.Paid > 0 && l.Refunded >= l.Paid, l.Paid > 0 && l.Refunded == 0
 	}
 	paid := false
-	all, none = true, true
+	allRefunded, noneRefunded = true, true
 	for i := range f.Payments {
 		p := &f.Payments[i]
 		if p.State != payment.Succeeded || !f.paidFor(p, b) {
@@ -67,9 +67,9 @@ func (f *finder) refundStatus(b *benefit) (all, none bool) {
 		if refundPending(p) {
 			return false, false
 		}
-		all, none = all && p.RefundedAmount() >= p.Amount, none && p.RefundedAmount() == 0
+		allRefunded, noneRefunded = allRefunded && p.RefundedAmount() >= p.Amount, noneRefunded && p.RefundedAmount() == 0
 	}
-	return paid && all, paid && none
+	return paid && allRefunded, paid && noneRefunded
 }
 
 // paidFor reports whether the successful payment p may have paid for b. An attempt that was reserved after p settled is

@@ -78,9 +78,9 @@ func (s *claim) appliesTo(b *benefit) (amount int64, ok bool) {
 }
 
 // collectClaims returns all claims about the order, except facts that an operator resolved.
-func (f *finder) collectClaims() (all []claim) {
+func (f *finder) collectClaims() (claims []claim) {
 	add := func(m fact.Fact, source string, at time.Time) {
-		all = append(all, claim{Fact: m, source: source, at: at, selected: f.view.Select(&fact.Row{Fact: m, Received: at}).Lines})
+		claims = append(claims, claim{Fact: m, source: source, at: at, selected: f.view.Select(&fact.Row{Fact: m, Received: at}).Lines})
 	}
 	resolved := map[fact.ID]bool{}
 	for i := range f.Facts {
@@ -105,7 +105,7 @@ func (f *finder) collectClaims() (all []claim) {
 			}
 		}
 	}
-	return append(all, f.File.collectClaims()...)
+	return append(claims, f.File.collectClaims()...)
 }
 
 func (l *Line) collectClaims() []claim {
@@ -120,7 +120,7 @@ func (l *Line) collectClaims() []claim {
 	}
 	completed := s
 	s.Kind, completed.Kind = fact.PaymentSucceeded, fact.OrderCompleted
-	if _, unnamed := l.benefitTotal(); unnamed {
+	if _, totalOnly := l.benefitTotal(); totalOnly {
 		return []claim{completed} // checkTotal compares the total with the ledger
 	}
 	s.Lines, s.selected = l.Benefits, l.Benefits

@@ -14,8 +14,8 @@ import (
 
 // checkSpending compares the order's payment state with the benefit's spent and held amounts.
 func (f *finder) checkSpending(b *benefit) {
-	if owed, by := f.owed(b); owed > 0 {
-		f.add(casefile.PaidNotCommitted, b, owed, "%s says that the order is paid, and %s", by.source, b.describe())
+	if owed, evidence := f.owed(b); owed > 0 {
+		f.add(casefile.PaidNotCommitted, b, owed, "%s says that the order is paid, and %s", evidence.source, b.describe())
 		return
 	}
 	if unpaid, reason := f.unpaid(b); unpaid > 0 {
@@ -31,7 +31,7 @@ func (f *finder) owed(b *benefit) (owed int64, evidence *claim) {
 	if b.replaced || b.CaseOpened {
 		return 0, nil // duplicate payments and late commits have their own cases
 	}
-	if all, _ := f.refundStatus(b); all {
+	if allRefunded, _ := f.refundStatus(b); allRefunded {
 		return 0, nil
 	}
 	if owed = b.missing; owed > 0 {
@@ -52,7 +52,7 @@ func (f *finder) owed(b *benefit) (owed int64, evidence *claim) {
 		case s.fromFile:
 			uncommitted = amount - b.Leg.Committed
 		case !counted[s.Ref]:
-			counted[s.Ref] = s.Ref != "" // the same payment may appear in several claims
+			counted[s.Ref] = s.Ref != "" // count each payment ID once, even if several claims name it
 			claimed += amount
 			uncommitted = claimed - b.Leg.Committed
 		}
@@ -118,8 +118,8 @@ func (f *finder) spentOnFailedPayment(b *benefit, s *claim) bool {
 		if !tookEffect(r) || r.Op != ledger.OpCommit && r.Op != ledger.OpReclaim {
 			continue
 		}
-		attempted := r.ID == "" || slices.ContainsFunc(f.Payments, func(p payment.Payment) bool { return p.ID == r.ID })
-		if r.ID != s.Ref && (s.Source != fact.SourcePayment || !attempted) && !strings.HasPrefix(r.ID, "fact:") {
+		registeredOrNoID := r.ID == "" || slices.ContainsFunc(f.Payments, func(p payment.Payment) bool { return p.ID == r.ID })
+		if r.ID != s.Ref && (s.Source != fact.SourcePayment || !registeredOrNoID) && !strings.HasPrefix(r.ID, "fact:") {
 			return false // paid in another way
 		}
 	}
@@ -149,7 +149,7 @@ func (f *finder) closingClaim(b *benefit) *claim {
 			if f.view.CoveredBy(b.key, b.Attempt, "") == "" {
 				return s
 			}
-		case fact.PaymentFailed: // a partly paid hold stays for further payments
+		case fact.PaymentFailed: // a partly committed hold is not closed, because further payments may follow
 			if b.Leg.Committed == 0 && !f.paymentPending() && f.view.CoveredBy(b.key, b.Attempt, s.Ref) == "" {
 				return s
 			}

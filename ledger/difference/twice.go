@@ -10,8 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// looksDuplicate reports whether a is held or spent, and b is another benefit with the same amount and budget. That
-// alone does not prove a duplicate, since an order may have several equal vouchers.
+// looksDuplicate reports whether a and b are different benefits with the same amount and budget, and a is held or
+// spent. That alone does not prove a duplicate, since an order may have several equal vouchers.
 func looksDuplicate(a, b *benefit) bool {
 	return a.key != b.key && a.Leg.Bucket.Budget == b.Leg.Bucket.Budget && a.Leg.Amount == b.Leg.Amount && a.heldAndSpent() > 0
 }
@@ -24,7 +24,7 @@ func isOriginal(a, b *benefit) bool {
 
 // duplicateReason returns a message that names the benefit of which b is a duplicate, or "" if b is not a duplicate.
 func (f *finder) duplicateReason(b *benefit) string {
-	listed := false // some claim lists the order's benefits
+	listed := false // whether any claim lists the order's benefits
 	for i := range f.claims {
 		s := &f.claims[i]
 		if s.Kind != fact.PaymentSucceeded || len(s.Lines) == 0 {
@@ -54,39 +54,39 @@ func (f *finder) duplicateReason(b *benefit) string {
 
 // checkTotal compares the benefits with an order file that gives only their total.
 func (f *finder) checkTotal() {
-	want, ok := f.File.benefitTotal()
+	fileTotal, ok := f.File.benefitTotal()
 	if !ok || f.File.State != Paid {
 		return
 	}
-	spent, heldAndSpent := int64(0), int64(0)
+	committed, heldAndCommitted := int64(0), int64(0)
 	for _, b := range f.benefits {
 		if b.duplicate == "" {
-			spent, heldAndSpent = spent+b.Leg.Committed, heldAndSpent+b.Leg.Committed+b.Leg.Held
+			committed, heldAndCommitted = committed+b.Leg.Committed, heldAndCommitted+b.Leg.Committed+b.Leg.Held
 		}
 	}
 	for _, b := range f.benefits { // attribute any excess to duplicates
 		for _, o := range f.benefits {
-			if b.duplicate == "" && o.duplicate == "" && looksDuplicate(o, b) && isOriginal(o, b) && b.heldAndSpent() <= heldAndSpent-want {
-				b.duplicate = fmt.Sprintf("%s, in addition to %s, and the order file's benefits total %s", b.describe(), quote(o.key), money.Text(want, b.Leg.Currency))
-				spent, heldAndSpent = spent-b.Leg.Committed, heldAndSpent-b.Leg.Committed-b.Leg.Held
+			if b.duplicate == "" && o.duplicate == "" && looksDuplicate(o, b) && isOriginal(o, b) && b.heldAndSpent() <= heldAndCommitted-fileTotal {
+				b.duplicate = fmt.Sprintf("%s, in addition to %s, and the order file's benefits total %s", b.describe(), quote(o.key), money.Text(fileTotal, b.Leg.Currency))
+				committed, heldAndCommitted = committed-b.Leg.Committed, heldAndCommitted-b.Leg.Committed-b.Leg.Held
 			}
 		}
 	}
 	for _, b := range f.benefits { // attribute any shortfall to held or expired benefits
-		if at, released := b.holdEnded(); b.duplicate == "" && !b.replaced && spent < want {
+		if at, released := b.holdEnded(); b.duplicate == "" && !b.replaced && committed < fileTotal {
 			b.missing = b.Leg.Held
 			if !at.IsZero() && !released {
 				b.missing += b.Returned()
 			}
-			b.missing = min(b.missing, want-spent)
-			spent += b.missing
+			b.missing = min(b.missing, fileTotal-committed)
+			committed += b.missing
 		}
 	}
-	order := &benefit{Attempt: &ledger.Attempt{Number: 1, Leg: ledger.Leg{Currency: f.File.Currency}}}
+	wholeOrder := &benefit{Attempt: &ledger.Attempt{Number: 1, Leg: ledger.Leg{Currency: f.File.Currency}}}
 	switch {
-	case spent > want:
-		f.add(casefile.CommittedNotPaid, order, spent-want, "%s is spent, and the order file has benefits of %s", money.Text(spent, f.File.Currency), money.Text(want, f.File.Currency))
-	case spent < want:
-		f.add(casefile.PaidNotCommitted, order, want-spent, "the order file has benefits of %s, of which the ledger has %s", money.Text(want, f.File.Currency), money.Text(spent, f.File.Currency))
+	case committed > fileTotal:
+		f.add(casefile.CommittedNotPaid, wholeOrder, committed-fileTotal, "%s is spent, and the order file has benefits of %s", money.Text(committed, f.File.Currency), money.Text(fileTotal, f.File.Currency))
+	case committed < fileTotal:
+		f.add(casefile.PaidNotCommitted, wholeOrder, fileTotal-committed, "the order file has benefits of %s, of which the ledger has %s", money.Text(fileTotal, f.File.Currency), money.Text(committed, f.File.Currency))
 	}
 }

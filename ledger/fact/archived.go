@@ -6,8 +6,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// archived returns a rejection if the fact concerns an archived reservation, and nil otherwise.
-func (p *planner) archived(f *Row) *ledger.Rejection {
+// archivedRejection returns a rejection if the fact concerns an archived reservation, and nil otherwise.
+func (p *planner) archivedRejection(f *Row) *ledger.Rejection {
 	for i := range p.view.Reservations {
 		res := &p.view.Reservations[i]
 		affected := len(f.Lines) == 0 || slices.ContainsFunc(f.Lines, func(l Line) bool { return l.Benefit == res.Key.Benefit })

@@ -42,6 +42,7 @@ const (
 
 // Payment summarizes a registered payment for planning.
 type Payment struct {
+	// Part names the part of the order's price that the payment covers, if the order is paid in several parts.
 	ID, Part string
 	Outcome  Outcome
 	// Settled is zero while the payment may succeed.
@@ -76,6 +77,7 @@ func (v *View) Revising() bool {
 func (p *planner) awaitRevision(f *Row) Verdict {
 	v := Verdict{ID: f.ID, Version: f.Version, State: Pending, Reason: "the order is being changed", Code: ledger.OrderPending}
 	if resume := ledger.ResumeOrder(f.Tenant, f.Order); p.view.Refused[KeyOf(&resume)] == nil {
+		// The empty benefit key stands for the whole order, so only the first fact sends the command.
 		if v.Blocked = p.busy[""]; !v.Blocked {
 			v.Send, p.busy[""] = []ledger.Command{resume}, true
 		}

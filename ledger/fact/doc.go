@@ -68,8 +68,8 @@
 //     later. A hold in that cart may since have been replaced by one with a different amount or budget, or swapped for
 //     another benefit. Then only the holds that are in both the recorded and the current cart are committed, and the
 //     fact becomes an exception that shows both carts.
-//   - Any other success applies to the current cart. A benefit that the caller released counts only if that release
-//     cancelled the whole order.
+//   - Any other success applies to the current cart. If the caller released a benefit, the success applies to it only
+//     if that release cancelled the whole order.
 //   - A failure releases only holds that existed when the fact was received. The failure of a registered payment
 //     releases only that payment's cart. A cancellation waits for a delayed reserve, but a failure does not. Neither
 //     releases a hold that an open or succeeded payment covers.
@@ -78,8 +78,8 @@
 //   - If a revision of the order changed the amount of a hold, the hold counts as replaced. A pending revision is
 //     completed before any fact is planned.
 //   - If a paid benefit was edited, only a new payment commits the edit; see [View.ExcludesEdit]. If the benefit was
-//     committed without a payment ID, the first payment reported is taken to be the one behind that commit, and so is
-//     not new.
+//     committed without a payment ID, that commit is attributed to the first payment reported, so that payment does
+//     not count as new.
 //   - A fully refunded payment commits nothing further.
 //
 // Facts also come from settled payments (package payment), and from finished queue tasks that a wallet charge paid

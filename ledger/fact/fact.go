@@ -307,7 +307,7 @@ func Differing(a, b *Fact) []string {
 		index[Line{Benefit: l.Benefit, Attempt: l.Attempt}] = i
 	}
 	same := len(a.Lines) == len(b.Lines)
-	for _, l := range b.Lines { // in any order
+	for _, l := range b.Lines { // the order of the lines does not matter
 		i, ok := index[Line{Benefit: l.Benefit, Attempt: l.Attempt}]
 		if same = same && ok; ok {
 			d.Add(fmt.Sprintf("lines[%d].amount_minor", i), a.Lines[i].Amount == l.Amount)

@@ -18,8 +18,8 @@ type View struct {
 	// Reservations holds up to MaxLines of the order's reservations. More is set if there are others.
 	Reservations []ledger.Reservation
 	More         bool
-	// Archived holds the full rows, read from the archive, of those Reservations that archiving has reduced to stubs.
-	// They are used to detect duplicates and to compute Verdict.Stake, never to send commands.
+	// Archived holds full rows read from the archive, because Reservations has only a stub for an archived benefit.
+	// The full rows are used to detect duplicates and to compute Verdict.Stake, never to send commands.
 	Archived []ledger.Reservation
 	// Payments are the order's registered payments.
 	Payments []Payment
@@ -91,11 +91,12 @@ func Plan(v *View) []Verdict {
 	return out
 }
 
+// planner holds the state of one call to Plan.
 type planner struct {
 	view           *View
 	facts          []Row // in planning order, with updated states
 	benefits       map[string]*ledger.Reservation
-	busy           map[string]bool     // benefits with a command in this plan
+	busy           map[string]bool     // benefits for which this plan already sends a command
 	succeeded      map[uint32]bool     // charge attempts known to have succeeded
 	cancelled      map[refundLine]bool // refunds known to be cancelled
 	orderCancelled map[Line]bool       // lines cancelled by an applied ORDER_CANCELLED; an empty benefit means all
@@ -148,7 +149,7 @@ func (p *planner) plan(f *Row) Verdict {
 	sel := p.view.Select(f)
 	lines := sel.Lines
 	var wait, permanent, done []step
-	if r := p.archived(f); r != nil { // the order's other benefits are still planned
+	if r := p.archivedRejection(f); r != nil { // skip the archived benefits, and plan the others below
 		if p.doneInArchive(f) {
 			done = append(done, step{reason: "the order is archived and already reflects this fact"})
 		} else {
@@ -234,17 +235,17 @@ const maxReasonText = 1024
 
 // summarizeReasons returns the first reason, followed by a count of the others.
 func summarizeReasons(steps []step) string {
-	var all []string
+	var reasons []string
 	for _, s := range steps {
 		if s.reason != "" {
-			all = append(all, s.reason)
+			reasons = append(reasons, s.reason)
 		}
 	}
-	switch len(all) {
+	switch len(reasons) {
 	case 0:
 		return ""
 	case 1:
-		return all[0]
+		return reasons[0]
 	}
-	return fmt.Sprintf("%s (and %d more)", all[0], len(all)-1)
+	return fmt.Sprintf("%s (and %d more)", reasons[0], len(reasons)-1)
 }

@@ -19,7 +19,7 @@ var transientCodes = map[ledger.Code]bool{
 	ledger.ApprovalRequired: true, // waits without a deadline; see ignoresDeadline
 	ledger.OrderPending:     true,
 	ledger.Fenced:           true, // the new leader will process the fact
-	ledger.UpgradeRequired:  true, // until the store's format is raised
+	ledger.UpgradeRequired:  true, // clears when the store's format is raised
 	ledger.Overloaded:       true, ledger.Draining: true, ledger.Unavailable: true, ledger.OutcomeUnknown: true, ledger.Internal: true,
 }
 
@@ -29,7 +29,8 @@ func Transient(c ledger.Code) bool { return transientCodes[c] }
 // rejectionText formats a rejection without its advice, which is meant for direct callers.
 func rejectionText(r *ledger.Rejection) string {
 	s := string(r.Code) + ": "
-	if r.Field == "amount_minor" { // money.Reword converts the limit only if the text names an amount
+	// Include the amount field: money.Reword formats the "allowed" value as money only if the text has an amount.
+	if r.Field == "amount_minor" {
 		s += r.Field + " " + r.Value + " "
 	}
 	s += r.Message

@@ -129,7 +129,7 @@ var rules = map[Kind]rule{
 		on: [...]action{
 			ledger.StateNone:           waitWith("nothing is charged yet"),
 			ledger.StateReserved:       waitWith("its hold is not settled yet"),
-			ledger.StateCommitted:      send(ledger.OpReclaimCharge), // records the delivery
+			ledger.StateCommitted:      send(ledger.OpReclaimCharge), // moves no money here, but records the delivery
 			ledger.StatePartlyReversed: send(ledger.OpReclaimCharge),
 			ledger.StateReversed:       send(ledger.OpReclaimCharge),
 			ledger.StateReleased:       send(ledger.OpReclaimCharge),
@@ -164,18 +164,19 @@ var fullyRefundedRule = rule{
 		if s.fact.Kind != PaymentSucceeded || s.attempt == nil || released {
 			return st, true
 		}
-		spend := ledger.OpCommit
+		spendOp := ledger.OpCommit
 		switch s.attempt.State {
 		case ledger.StateReserved:
 			return releaseUnpaid(s), true
 		case ledger.StateReleased:
-			spend = ledger.OpReclaim
+			spendOp = ledger.OpReclaim
 		case ledger.StateExpired:
 		default:
 			return st, true
 		}
-		if rc, _ := s.receipt(spend, s.id(spend)); rc == nil { // void the command, which may be awaiting approval
-			return step{send: s.void(spend)}, true
+		// The payment's commit or reclaim may be awaiting approval. Void it, so that it can never take effect.
+		if rc, _ := s.receipt(spendOp, s.id(spendOp)); rc == nil {
+			return step{send: s.void(spendOp)}, true
 		}
 		return st, true
 	},
@@ -262,6 +263,7 @@ func releaseRemainder(s *subject) step {
 	return step{send: s.command(ledger.OpRelease)}
 }
 
+// reinstate handles the cancellation of a refund. It undoes the refund's reversal, or waits until there is one.
 func reinstate(s *subject) step {
 	if _, refunded := s.receipt(ledger.OpReverse, s.fact.Ref); refunded {
 		return step{send: s.command(ledger.OpReinstate)}
@@ -366,7 +368,7 @@ func findReinstatement(s *subject) (step, bool) {
 	if s.voided(s.fact.Ref) {
 		return step{reason: fmt.Sprintf("%s: refund %.40q was voided", s.name(), s.fact.Ref)}, true
 	}
-	if _, reversed := s.receipt(ledger.OpReverse, s.fact.Ref); s.skipped && !reversed {
+	if _, reversed := s.receipt(ledger.OpReverse, s.fact.Ref); s.refundApplied && !reversed {
 		return step{reason: fmt.Sprintf("%s: refund %.40q had no amount to reverse", s.name(), s.fact.Ref)}, true
 	}
 	return s.doneStep(ledger.OpReinstate, s.fact.Ref)

@@ -46,7 +46,7 @@ func (v *View) Select(f *Row) Selection {
 	switch {
 	case f.Kind.isJob():
 		return Selection{Lines: []Line{{Benefit: ledger.JobBenefit, Attempt: f.Attempt}}}
-	case len(f.Lines) > 0 && rules[f.Kind].ref:
+	case len(f.Lines) > 0 && rules[f.Kind].ref: // a refund or its cancellation
 		return Selection{Lines: v.refundLines(f)}
 	case len(f.Lines) > 0:
 		return Selection{Lines: v.cartLines(f.Lines)}
@@ -119,26 +119,27 @@ func (v *View) selectCart(f *Row, cart Cart) Selection {
 	var sel, removed, added Selection
 	replaced, addedUnpaid := false, false
 	for res := range v.benefits {
-		covered, cur := res.Attempt(cart.attempt(res.Key.Benefit)), v.current(res)
+		// recorded is the benefit's attempt in the payment's cart, and cur its attempt in the current cart.
+		recorded, cur := res.Attempt(cart.attempt(res.Key.Benefit)), v.current(res)
 		switch spent := committedAttempt(f, res); {
 		case spent != nil:
 			sel.add(res, spent)
-		case covered != nil && covered.State == ledger.StateReversed:
-			sel.add(res, covered)
-		case covered == nil:
+		case recorded != nil && recorded.State == ledger.StateReversed:
+			sel.add(res, recorded)
+		case recorded == nil:
 			added.add(res, cur)
 			addedUnpaid = addedUnpaid || cur != nil && !cur.Paid()
-		case cur == covered && cart.repriced(res.Key.Benefit, cur) && !v.ExcludesEdit(f, res.Key.Benefit, cur):
+		case cur == recorded && cart.repriced(res.Key.Benefit, cur) && !v.ExcludesEdit(f, res.Key.Benefit, cur):
 			replaced = true
-		case cur == nil || cur == covered:
-			if v.removedByCaller(covered) || cur == nil {
-				removed.add(res, covered)
+		case cur == nil || cur == recorded:
+			if v.removedByCaller(recorded) || cur == nil {
+				removed.add(res, recorded)
 			} else {
-				sel.add(res, covered)
+				sel.add(res, recorded)
 			}
 		case cur.Paid(), cur.Number == f.Attempt,
-			cur.Leg.Amount == cart.amount(res.Key.Benefit) && cur.Leg.Bucket.Budget == covered.Leg.Bucket.Budget:
-			sel.add(res, cur) // already committed, named by the fact, or same amount and budget
+			cur.Leg.Amount == cart.amount(res.Key.Benefit) && cur.Leg.Bucket.Budget == recorded.Leg.Bucket.Budget:
+			sel.add(res, cur) // the newer attempt is committed, is named by the fact, or has the same amount and budget
 		default:
 			replaced = true
 		}
@@ -146,7 +147,7 @@ func (v *View) selectCart(f *Row, cart Cart) Selection {
 	swapped := len(removed.Lines) > 0 && len(added.Lines) > 0
 	switch {
 	case replaced, swapped && addedUnpaid:
-		v.conflict(f, cart, &sel)
+		v.recordConflict(f, cart, &sel)
 	case swapped: // the new benefits were already committed in place of the old ones
 		sel.Lines = append(sel.Lines, added.Lines...)
 	default:
@@ -155,8 +156,8 @@ func (v *View) selectCart(f *Row, cart Cart) Selection {
 	return sel
 }
 
-// conflict records in sel that the cart changed during a payment.
-func (v *View) conflict(f *Row, paid Cart, sel *Selection) {
+// recordConflict records in sel that the cart changed during a payment.
+func (v *View) recordConflict(f *Row, paid Cart, sel *Selection) {
 	sel.Conflict = fmt.Sprintf("the cart changed after payment %s started. It paid for %s; the order now has %s. "+
 		"Commit the new benefits if the customer received them, or release them if not", excerpt(f.Ref), v.describe(paid), v.describe(v.Cart()))
 	for _, l := range paid {
@@ -193,23 +194,25 @@ func (v *View) releasedWithOrder(a *ledger.Attempt) bool {
 	if release == nil {
 		return false
 	}
-	later := func(rc *ledger.Receipt) bool {
+	afterRelease := func(rc *ledger.Receipt) bool {
 		x, y := &rc.Outcome, &release.Outcome
 		return x.At.After(y.At) || x.At.Equal(y.At) && x.Bucket == y.Bucket && x.Seq > y.Seq
 	}
 	for res := range v.benefits {
 		for i := range res.Attempts {
 			other := &res.Attempts[i]
-			if slices.ContainsFunc(other.Receipts, func(rc ledger.Receipt) bool { return rc.Op == ledger.OpReserve && later(&rc) }) {
+			if slices.ContainsFunc(other.Receipts, func(rc ledger.Receipt) bool { return rc.Op == ledger.OpReserve && afterRelease(&rc) }) {
 				return false
 			}
 			if other == a || !tookEffect(other) || v.removedByCaller(other) {
 				continue
 			}
-			if release.Void && other == v.current(res) { // the caller removed one expired or released benefit from the cart and kept another
+			// A void receipt means that the caller removed the benefit from the cart after its hold had ended. If
+			// another benefit is still in the cart, the order was not cancelled.
+			if release.Void && other == v.current(res) {
 				return false
 			}
-			if end := firstAccepted(other, ledger.OpRelease, ledger.OpExpire); end == nil || end.Outcome.Committed > 0 || later(end) {
+			if end := firstAccepted(other, ledger.OpRelease, ledger.OpExpire); end == nil || end.Outcome.Committed > 0 || afterRelease(end) {
 				return false
 			}
 		}
@@ -263,14 +266,14 @@ func (v *View) cartLines(lines []Line) []Line {
 // refundLines resolves the lines of a refund, or of its cancellation, to the attempts that were paid. Lines that name
 // several attempts of one benefit are left unchanged.
 func (v *View) refundLines(f *Row) []Line {
-	named := make(map[string]int, len(f.Lines))
+	linesPerBenefit := make(map[string]int, len(f.Lines))
 	for _, l := range f.Lines {
-		named[l.Benefit]++
+		linesPerBenefit[l.Benefit]++
 	}
 	lines := slices.Clone(f.Lines)
 	for i, l := range lines {
 		res := v.reservation(l.Benefit)
-		if res == nil || named[l.Benefit] > 1 {
+		if res == nil || linesPerBenefit[l.Benefit] > 1 {
 			continue
 		}
 		if a := res.Attempt(l.Attempt); l.Attempt > 1 && a != nil && a.Leg.Committed > 0 {

@@ -21,8 +21,10 @@ type subject struct {
 	cancelled      bool // the fact is a refund that is known to be cancelled
 	orderCancelled bool // an applied ORDER_CANCELLED covers the line
 	refunded       bool // the payment was fully refunded before anything was committed
-	skipped        bool // the fact cancels a registered refund that may have had nothing to reverse
 	inCart         bool // the benefit was held with HoldOrder
+	// refundApplied is set if the fact cancels a registered refund whose own fact is APPLIED. If the attempt
+	// nevertheless has no reversal, that refund had nothing to reverse.
+	refundApplied bool
 	// coveredBy is the ID of another payment, open or succeeded, whose cart includes the hold. It is empty if there is
 	// none.
 	coveredBy string
@@ -39,7 +41,7 @@ func (p *planner) subject(f *Row, l Line) *subject {
 		attempt:        p.benefits[l.Benefit].Attempt(l.Attempt),
 	}
 	s.refunded = (s.attempt == nil || !s.attempt.Paid()) && p.refunded(f)
-	s.skipped = f.Kind == RefundCancelled && f.Source == SourcePayment && slices.ContainsFunc(p.facts, func(r Row) bool {
+	s.refundApplied = f.Kind == RefundCancelled && f.Source == SourcePayment && slices.ContainsFunc(p.facts, func(r Row) bool {
 		return r.Kind == RefundSucceeded && r.Source == SourcePayment && r.Ref == f.Ref && r.State == Applied
 	})
 	if s.attempt != nil {
@@ -70,8 +72,8 @@ func (p *planner) unattributed(s *subject) int64 {
 	sum := int64(0)
 	for i := range s.attempt.Receipts {
 		rc := &s.attempt.Receipts[i]
-		edit := rc.Increases() && !slices.ContainsFunc(p.facts, func(f Row) bool { return f.Ref == rc.ID })
-		if edit || rc.ID == "" && (rc.Op == ledger.OpCommit || rc.Op == ledger.OpReclaim) && !rc.Void {
+		unmatchedIncrease := rc.Increases() && !slices.ContainsFunc(p.facts, func(f Row) bool { return f.Ref == rc.ID })
+		if unmatchedIncrease || rc.ID == "" && (rc.Op == ledger.OpCommit || rc.Op == ledger.OpReclaim) && !rc.Void {
 			sum += rc.Outcome.Amount
 		}
 	}
@@ -80,7 +82,7 @@ func (p *planner) unattributed(s *subject) int64 {
 		if f := &p.facts[i]; sum > 0 && f.Kind == PaymentSucceeded && f.State == Applied {
 			other := subject{fact: f, attempt: s.attempt}
 			id := other.id(ledger.OpCommit)
-			if _, counted := other.findCommit(); counted || seen[id] {
+			if _, hasOwnCommit := other.findCommit(); hasOwnCommit || seen[id] {
 				continue
 			}
 			seen[id] = true
@@ -149,6 +151,7 @@ func (p *planner) step(s *subject, r *rule) step {
 	return st
 }
 
+// name describes the line's benefit and attempt for messages.
 func (s *subject) name() string {
 	return fmt.Sprintf("benefit %.40q attempt %d", s.line.Benefit, s.line.Attempt)
 }
@@ -207,7 +210,8 @@ func (s *subject) command(op ledger.Op) *ledger.Command {
 		c.Partial = op == ledger.OpCommit && c.Amount > 0 // keep the remainder for further payments
 	}
 	if op == ledger.OpCommit && c.Amount == 0 && s.inCart {
-		c.Amount = s.attempt.Leg.Held // a revision may change the hold before the commit runs
+		// Send an explicit amount. An amount of 0 would commit the whole hold, which a revision may change meanwhile.
+		c.Amount = s.attempt.Leg.Held
 	}
 	if s.attempt != nil {
 		c.Budget = s.attempt.Leg.Bucket.Budget
@@ -222,9 +226,9 @@ func (s *subject) void(op ledger.Op) *ledger.Command {
 	return c
 }
 
-// voided reports whether the refund was voided.
-func (s *subject) voided(refund string) bool {
-	rc, _ := s.receipt(ledger.OpReverse, refund)
+// voided reports whether the refund with the given ID was voided.
+func (s *subject) voided(refundID string) bool {
+	rc, _ := s.receipt(ledger.OpReverse, refundID)
 	return rc != nil && rc.Void
 }
 

@@ -34,7 +34,7 @@ func OfWork(j *work.Job) (Fact, bool) {
 	default:
 		return Fact{}, false
 	}
-	// Hash the job ID, which may already have the maximum length.
+	// The event ID contains a hash of the job ID, because the job ID itself could make the event ID too long.
 	digest := sha256.Sum256(fmt.Appendf(nil, "%d/%s", j.Charge.Attempt, j.Charge.Job))
 	return Fact{
 		ID:   ID{Tenant: j.Key.Tenant, Source: SourceWork, Event: fmt.Sprintf("%x-%s", digest[:16], suffix)},
