@@ -46,11 +46,11 @@ func (s *Saga) advancePhase(now time.Time) bool {
 		s.startCompensation(now, "step "+s.Definition.Steps[failed].Name+" failed", "")
 	case s.Phase == PhaseTry && s.Definition.Timeout > 0 && !now.Before(s.deadline()):
 		s.startCompensation(now, fmt.Sprintf("it did not finish within %s", time.Duration(s.Definition.Timeout)), "")
-	case s.Phase == PhaseTry && s.all(func(i int) bool { return s.Steps[i].State == Done }):
+	case s.Phase == PhaseTry && s.allSteps(func(i int) bool { return s.Steps[i].State == Done }):
 		s.Phase = PhaseConfirm
-	case s.Phase == PhaseConfirm && s.all(func(i int) bool { return s.Steps[i].State == Confirmed || !s.Definition.Steps[i].Confirm }):
+	case s.Phase == PhaseConfirm && s.allSteps(func(i int) bool { return s.Steps[i].State == Confirmed || !s.Definition.Steps[i].Confirm }):
 		s.end(now)
-	case s.Phase == PhaseCompensate && s.all(func(i int) bool { return s.Steps[i].State != Stuck && s.undone(i) }):
+	case s.Phase == PhaseCompensate && s.allSteps(func(i int) bool { return s.Steps[i].State != Stuck && s.nothingToUndo(i) }):
 		s.end(now)
 	default:
 		return false
@@ -63,6 +63,7 @@ func (s *Saga) startCompensation(now time.Time, reason, by string) {
 	s.appendHistory(now, Line{Status: Compensating, Text: reason})
 }
 
+// end marks the saga as finished and erases its signing key.
 func (s *Saga) end(now time.Time) {
 	s.Ended, s.Signer = now, Signer{}
 	line := Line{Status: s.Status()}
@@ -80,7 +81,7 @@ func (s *Saga) end(now time.Time) {
 
 func (s *Saga) deadline() time.Time { return s.Created.Add(time.Duration(s.Definition.Timeout)) }
 
-func (s *Saga) all(match func(i int) bool) bool {
+func (s *Saga) allSteps(match func(i int) bool) bool {
 	for i := range s.Steps {
 		if !match(i) {
 			return false
@@ -119,17 +120,17 @@ func (s *Saga) nextState(i int) State {
 		return Refused
 	case p.State == Uncertain && d.Final: // cannot be cancelled, so an operator must check the outcome
 		return Stuck
-	case (p.State == Done || p.State == Uncertain) && !d.Final && s.all(func(j int) bool {
-		return s.undone(j) || !slices.Contains(s.Definition.predecessors(&s.Definition.Steps[j]), d.Name)
+	case (p.State == Done || p.State == Uncertain) && !d.Final && s.allSteps(func(j int) bool {
+		return s.nothingToUndo(j) || !slices.Contains(s.Definition.predecessors(&s.Definition.Steps[j]), d.Name)
 	}):
-		return Cancelling
+		return Cancelling // all steps that depend on this one have been undone
 	}
 	return p.State
 }
 
-// undone reports whether compensation has nothing more to do for step i: the step had no effect, was cancelled, is
-// stuck, or is final and cannot be cancelled.
-func (s *Saga) undone(i int) bool {
+// nothingToUndo reports whether compensation has nothing more to do for step i: the step had no effect, was cancelled,
+// is stuck, or is final and cannot be cancelled.
+func (s *Saga) nothingToUndo(i int) bool {
 	switch s.Steps[i].State {
 	case Refused, Cancelled, Skipped, Stuck:
 		return true
@@ -154,7 +155,7 @@ func (s *Saga) send(now time.Time) (calls []Call) {
 			p.Due = time.Time{} // the task's own retry policy applies
 		}
 		with, err := s.expand(d.With)
-		if err != nil { // an earlier result does not match the definition
+		if err != nil { // for example, an earlier step's response lacks a field that this step refers to
 			s.ApplyReply(now, Reply{Step: d.Name, Message: m.message, Answer: Rejected, Text: err.Error()})
 			return append(calls, s.Advance(now)...)
 		}

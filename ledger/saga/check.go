@@ -15,11 +15,13 @@ import (
 
 // Bounds of a saga. Together they ensure that its row fits in one store value.
 const (
+	// MaxDefinition is the maximum size in bytes of a definition's JSON.
 	MaxDefinition = 16 << 10
 	MaxSteps      = 16
 	// MaxID is the maximum length of a saga ID. It is short enough that a task ID can hold the saga ID, a step name and
 	// a message type.
-	MaxID    = 80
+	MaxID = 80
+	// MaxInput is the maximum total size in bytes of the names and values in a saga's input.
 	MaxInput = 4 << 10
 	// MaxWith is the maximum size of a message's "with" object after substitution.
 	MaxWith = 32 << 10

@@ -100,9 +100,8 @@ func (c *Call) Command() (ledger.Command, *ledger.Rejection) {
 	return cmd.Normalize(), nil
 }
 
-// Settle returns a Resolve command that reports the outcome of the step's try command, or voids that command if it
-// never ran. The argument is the step's compensating command, and the result of the Resolve determines whether it must
-// run.
+// Settle returns the Resolve command to send before the step's compensating command, cancel. The Resolve reports the
+// outcome of the step's try command, or voids the try if it never ran. That outcome determines whether cancel must run.
 func (c *Call) Settle(cancel ledger.Command) ledger.Command {
 	ops := commands[c.Step.Command]
 	r := ledger.Command{Op: ledger.OpResolve, Key: cancel.Key, Attempt: cancel.Attempt, Target: ops.try, Correlation: c.ID}

@@ -68,9 +68,11 @@ type Step struct {
 
 // Retry is the retry policy for a try message that gets no response.
 type Retry struct {
-	Attempts uint32   `json:"attempts,omitzero"`
-	First    Duration `json:"first,omitzero"`
-	Longest  Duration `json:"longest,omitzero"`
+	// Attempts is the maximum number of times that the message is sent.
+	Attempts uint32 `json:"attempts,omitzero"`
+	// First is the backoff delay before the first retry. The delay then doubles, up to Longest.
+	First   Duration `json:"first,omitzero"`
+	Longest Duration `json:"longest,omitzero"`
 }
 
 // Duration is a time.Duration that is encoded as a string, such as "15m".
@@ -189,7 +191,8 @@ func (s *Step) normalize(earlier []Step) {
 	if s.Retry.Attempts == 0 {
 		s.Retry.Attempts = defaultAttempts
 	}
-	if v, err := decode(s.With); err == nil { // re-encode, so that escapes cannot hide a reference
+	// Re-encode With, so that a JSON escape cannot hide a ${...} reference from validation.
+	if v, err := decode(s.With); err == nil {
 		// Rewrite a TTL given in days, because release 0.2.0 cannot parse the unit "d" in a stored saga.
 		if with, ok := v.(map[string]any); ok && s.Command != "" {
 			ttl, _ := with["ttl"].(string)

@@ -33,7 +33,7 @@
 //   - A replayed ledger command counts as done only if its effect has not been undone since; see [Effect].
 //   - A step that exhausts its retries stays STUCK until an operator acts.
 //
-// The backoff doubles up to five minutes. After an outage, a participant is therefore retried within five minutes, or
-// sooner if the outage was shorter. Adaptive backoff could reduce that delay, but would require per-step statistics,
-// which are not kept.
+// The backoff of a confirm or cancel doubles up to five minutes; that of a try follows the step's [Retry]. After an
+// outage, a confirm or cancel is therefore resent within five minutes, or sooner if the outage was shorter. Adaptive
+// backoff could reduce that delay, but would require per-step statistics, which are not kept.
 package saga

@@ -38,7 +38,7 @@ func (s *Saga) AwaitedJob(i int) (work.Key, bool) {
 func (s *Saga) ApplyJob(now time.Time, i int, j *work.Job) (remove bool) {
 	p := &s.Steps[i]
 	r := Reply{Step: s.Definition.Steps[i].Name, Message: transitions[p.State].message, Attempt: p.Tries, Answer: NoResponse, Last: true}
-	late := !p.Due.IsZero() && !p.Due.After(now) || s.Phase == PhaseCompensate && r.Message == Try
+	stopWaiting := !p.Due.IsZero() && !p.Due.After(now) || s.Phase == PhaseCompensate && r.Message == Try
 	switch {
 	case j == nil:
 		r.Text = "its job no longer exists"
@@ -49,7 +49,7 @@ func (s *Saga) ApplyJob(now time.Time, i int, j *work.Job) (remove bool) {
 		remove, r.Text = r.Message == Try, j.LastError
 	case j.State == work.Discarded:
 		r.Text = "its job was discarded: " + j.Reason
-	case !late:
+	case !stopWaiting:
 		return false
 	case j.State == work.Leased: // wait for the current worker
 		p.Due = j.Due.Add(time.Second)

@@ -120,6 +120,7 @@ func (s *Saga) ApplyReply(now time.Time, r Reply) {
 	}
 	p := &s.Steps[i]
 	m, awaiting := transitions[p.State]
+	// An answer other than Accepted and Rejected is inconclusive, so it counts only if it is for the latest attempt.
 	if !awaiting || m.message != r.Message || (r.Answer > Rejected && r.Attempt != p.Tries) {
 		return
 	}
@@ -135,7 +136,7 @@ func (s *Saga) ApplyReply(now time.Time, r Reply) {
 			p.Error = fmt.Sprintf("its response exceeded %d bytes and was not stored", MaxResult)
 		}
 		s.setState(now, i, m.accepted)
-	case r.Answer == Rejected && !(p.Doubt && r.Message == Try):
+	case r.Answer == Rejected && !(p.Doubt && r.Message == Try): // a try in doubt may have taken effect, so it cannot count as rejected
 		s.setState(now, i, m.rejected)
 	case r.Answer != AwaitingApproval && (r.Answer == Rejected || r.Last || p.Tries >= policy.MaxAttempts):
 		s.giveUp(now, i)

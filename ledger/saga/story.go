@@ -11,11 +11,14 @@ import (
 
 // Line is an entry in a saga's history: a state change of a step or of the saga.
 type Line struct {
-	At     time.Time
-	Step   string
-	State  State
+	At time.Time
+	// Step and State are the name and the new state of a step. Step is empty if the line is about the whole saga.
+	Step  string
+	State State
+	// Status is the saga's new status, or 0 if the line does not record one.
 	Status Status
-	Text   string
+	// Text is an error, a reason or another detail, if any.
+	Text string
 }
 
 // appendHistory adds a line. If the history is full, it drops the second line, so that the first line is always kept.
@@ -38,20 +41,20 @@ func (s *Saga) LastStep() string {
 }
 
 // Cases returns a case for each stuck step.
-func (s *Saga) Cases() (all []casefile.Case) {
+func (s *Saga) Cases() (cases []casefile.Case) {
 	for i := range s.Steps {
 		if p := &s.Steps[i]; p.State == Stuck {
 			evidence := fmt.Sprintf("the %s was abandoned", s.stuckMessage())
 			if s.outcomeUnknown(i) {
 				evidence = "the final step may have taken effect and cannot be undone; check it, then run coffer saga settle"
 			}
-			all = append(all, casefile.Case{
+			cases = append(cases, casefile.Case{
 				Tenant: s.Tenant, Kind: casefile.SagaStuck, Subject: s.ID + "/" + s.Definition.Steps[i].Name, Order: s.ID,
 				Evidence: strings.TrimSuffix(evidence+": "+p.Error, ": "),
 			})
 		}
 	}
-	return all
+	return cases
 }
 
 // outcomeUnknown reports whether a step is stuck because it is final and its try has no known outcome.

@@ -13,6 +13,7 @@ import (
 // reference matches a placeholder that is substituted at send time: ${id}, ${input.NAME} or ${STEP.FIELD}.
 var reference = regexp.MustCompile(`\$\{([^{}]*)\}`)
 
+// references returns the names of the references in a "with" object, without the surrounding ${ and }.
 func references(with []byte) (refs []string) {
 	for _, m := range reference.FindAllSubmatch(with, -1) {
 		refs = append(refs, string(m[1]))
@@ -57,6 +58,7 @@ type expander struct {
 	remaining int
 }
 
+// walk substitutes the references in all strings within the decoded JSON value v.
 func (f *expander) walk(v any) (_ any, err error) {
 	switch v := v.(type) {
 	case map[string]any:
@@ -72,12 +74,13 @@ func (f *expander) walk(v any) (_ any, err error) {
 			}
 		}
 	case string:
-		return f.text(v)
+		return f.expandString(v)
 	}
 	return v, nil
 }
 
-func (f *expander) text(t string) (any, error) {
+// expandString substitutes the references in one string.
+func (f *expander) expandString(t string) (any, error) {
 	if m := reference.FindStringSubmatch(t); m != nil && m[0] == t {
 		v, isJSON, err := f.value(m[1])
 		if isJSON {
