@@ -42,7 +42,7 @@ const (
 )
 
 func (s BatchState) String() string {
-	return name(s, "UPLOADING", "RUNNING", "COMPLETED", "CANCELLING", "CANCELLED", "FAILED")
+	return enumName(s, "UPLOADING", "RUNNING", "COMPLETED", "CANCELLING", "CANCELLED", "FAILED")
 }
 
 // BatchSpec defines a batch. Reusing its ID with other values is a conflict.
@@ -65,7 +65,8 @@ type Batch struct {
 	Uploaded, Done, Revoked int64
 	// Cursor is the ID of the last code that the current pass over the batch has processed.
 	Cursor string
-	// Due is when the batch must be processed next, or zero if no work remains.
+	// Due is when the batch must be processed next, or zero if no work remains. Ended is when the batch reached a final
+	// state, or zero.
 	Created, Due, Ended time.Time
 	// Reason is why the batch was cancelled or failed.
 	Reason string
@@ -163,7 +164,7 @@ func (r Row) Repeats(kind BatchKind, line uint32) *ledger.Rejection {
 func Start(now time.Time, s *BatchSpec, b *ledger.Budget, existing *Batch) (*Batch, *ledger.Rejection) {
 	if existing == nil {
 		batch := &Batch{BatchSpec: *s, Created: now}
-		batch.Received(now, 0)
+		batch.Received(now, 0) // sets the initial State and Due
 		return batch, cmp.Or(s.Terms.checkNew(now), checkBudget(now, b, Unique))
 	}
 	var diff ledger.Diff

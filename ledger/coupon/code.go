@@ -16,7 +16,7 @@ const (
 	GiftCard                 // a bearer secret whose budget is a wallet
 )
 
-func (k Kind) String() string { return name(k, "SHARED", "UNIQUE", "GIFT_CARD") }
+func (k Kind) String() string { return enumName(k, "SHARED", "UNIQUE", "GIFT_CARD") }
 
 // State is the stored state of a code. Remaining uses are tracked separately, in counters.
 type State uint8
@@ -30,13 +30,15 @@ const (
 	Revoked
 )
 
-func (s State) String() string { return name(s, "PENDING", "IN_STOCK", "ACTIVE", "EXPIRED", "REVOKED") }
+func (s State) String() string {
+	return enumName(s, "PENDING", "IN_STOCK", "ACTIVE", "EXPIRED", "REVOKED")
+}
 
 // Live reports whether a code in this state can be redeemed within its validity period.
 func (s State) Live() bool { return s == InStock || s == Active }
 
-// name returns the name of an enum value that counts from 1.
-func name[T ~uint8](v T, names ...string) string {
+// enumName returns the name of an enum value that counts from 1.
+func enumName[T ~uint8](v T, names ...string) string {
 	if v == 0 || int(v) > len(names) {
 		return "UNKNOWN"
 	}

@@ -37,8 +37,9 @@ type ClaimRequest struct {
 
 // Check validates the request's fields.
 func (r *ClaimRequest) Check() *ledger.Rejection {
-	onBudget := ledger.Command{Op: ledger.OpFreeze, Budget: r.Budget, ID: "-"} // reuse the command validation for the budget's name
-	return cmp.Or(onBudget.Validate(), ledger.CheckID("customer", r.Customer), ledger.CheckID("idempotency_key", r.Key),
+	// The dummy command is never run. Validating it checks the budget's name.
+	dummy := ledger.Command{Op: ledger.OpFreeze, Budget: r.Budget, ID: "-"}
+	return cmp.Or(dummy.Validate(), ledger.CheckID("customer", r.Customer), ledger.CheckID("idempotency_key", r.Key),
 		ledger.CheckOptionalID("eligibility.rule_version", r.RuleVersion), checkSize("eligibility.inputs", r.Inputs, MaxInputsBytes))
 }
 

@@ -93,7 +93,8 @@ func (p GuessPolicy) Add(guesses []Guess, subject uint64, codeID string, now tim
 		if g.Subject == guess.Subject && g.Code == guess.Code {
 			return guesses, false
 		}
-		updated, guess.At = append(updated, g), ledger.Later(guess.At, g.At) // node clocks may differ
+		// A node with a faster clock may have written g. Moving the new guess forward keeps the list ordered by time.
+		updated, guess.At = append(updated, g), ledger.Later(guess.At, g.At)
 	}
 	updated = append(updated, guess)
 	return updated[max(0, len(updated)-MaxGuesses):], true

@@ -28,7 +28,7 @@ func ParsePattern(s string) (Pattern, *ledger.Rejection) {
 	p := Pattern{text: norm.NFKC.String(strings.TrimSpace(s))}
 	var rej *ledger.Rejection
 	if _, rej = Canonical("pattern", s); rej == nil {
-		p.canonical, rej = Canonical("pattern", p.text) // normalization can lengthen the text
+		p.canonical, rej = Canonical("pattern", p.text) // check again: the normalized text may exceed the length limit
 	}
 	if rej == nil && p.Placeholders() == 0 {
 		rej = ledger.Invalid("pattern", ledger.Excerpt(s), "a # for each random character, such as SP-####-####", "has no placeholder")
@@ -75,16 +75,16 @@ func (p Pattern) Matches(text string) bool { return p.intersects(fold(text), fal
 // Overlaps reports whether both patterns can generate the same code.
 func (p Pattern) Overlaps(q Pattern) bool { return p.intersects(q.canonical, true) }
 
-// intersects reports whether p can generate the canonical code other or, if isPattern is set, any code that matches the
-// canonical pattern other.
+// intersects reports whether p can generate the given code, which must be in canonical form. If isPattern is set, that
+// string is a pattern instead, and intersects reports whether the two patterns have a code in common.
 func (p Pattern) intersects(other string, isPattern bool) bool {
 	if len(other) != len(p.canonical) {
 		return false
 	}
-	random := func(c byte) bool { return strings.IndexByte(Alphabet, c) >= 0 }
+	inAlphabet := func(c byte) bool { return strings.IndexByte(Alphabet, c) >= 0 }
 	for i := range len(other) {
 		switch a, b := p.canonical[i], other[i]; {
-		case a == placeholder && random(b), isPattern && b == placeholder && random(a):
+		case a == placeholder && inAlphabet(b), isPattern && b == placeholder && inAlphabet(a):
 		case a != b, a == placeholder && !isPattern:
 			return false
 		}

@@ -37,8 +37,8 @@ func (c *Code) Refusal(cmd *ledger.Command, now time.Time) ledger.CodeReason {
 func (c *Code) usableBy(customer string) bool { return c.Holder == "" || c.Holder == customer }
 
 // limitsCustomers reports whether the code needs a counter per customer. It does if a customer can reach PerCustomer
-// before the code reaches Uses. For a shared code that is always assumed, because Uses may be only this region's part
-// of the total.
+// before the code reaches Uses. A shared code that sets PerCustomer always needs the counter, because its Uses may be
+// only this region's part of the total.
 func (c *Code) limitsCustomers() bool {
 	return c.PerCustomer > 0 && (c.Kind == Shared || c.Uses == Unlimited || c.PerCustomer < c.Uses)
 }
@@ -58,7 +58,7 @@ func (c *Code) Counters(attributes []ledger.Attribute) []ledger.Use {
 func (c *Code) Limit(u *ledger.Use) *ledger.Limit {
 	l := &ledger.Limit{Tenant: c.Budget.Tenant, Max: c.Uses, Version: c.Version}
 	switch {
-	case u.Of != 0:
+	case u.Of != 0: // u is a per-customer counter
 		l.Max = c.PerCustomer
 	case c.Uses == Unlimited:
 		l.Max = ledger.MaxSum

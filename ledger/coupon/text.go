@@ -63,6 +63,7 @@ func fold(text string) string {
 // characters, but never more than half of the code.
 func Mask(text string) string { return "…" + tail(fold(text)) }
 
+// tail returns the last characters of a canonical code, which may be shown without revealing the code.
 func tail(canonical string) string {
 	runes := []rune(canonical)
 	return string(runes[len(runes)-min(visibleRunes, len(runes)/2):])

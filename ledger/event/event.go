@@ -14,6 +14,7 @@ import (
 type Event struct {
 	// Source identifies the installation; see CheckSource. Empty means DefaultSource.
 	Source string
+	// At is the event's position in the outbox.
 	At     Position
 	Bucket ledger.BucketID
 	// Currency is the budget's currency.
@@ -41,8 +42,8 @@ const maxSource = 256
 // CheckSource returns an error unless s is a valid Source: a URI reference to which "/TENANT" can be appended.
 func CheckSource(s string) error {
 	u, err := url.Parse(s)
-	plain := strings.IndexFunc(s, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune("\"<>\\^`{|}?#", r) }) < 0
-	if err != nil || !plain || s == "" || len(s) > maxSource || strings.HasSuffix(s, "/") || strings.HasSuffix(s, ":") || u.Path+u.Opaque+u.Host == "" {
+	validChars := strings.IndexFunc(s, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune("\"<>\\^`{|}?#", r) }) < 0
+	if err != nil || !validChars || s == "" || len(s) > maxSource || strings.HasSuffix(s, "/") || strings.HasSuffix(s, ":") || u.Path+u.Opaque+u.Host == "" {
 		return fmt.Errorf("source is %.80q (allowed: a URI such as https://ledger.example.com/eu or %s, up to %d bytes, without a query, fragment or trailing slash)",
 			s, DefaultSource, maxSource)
 	}
@@ -63,7 +64,7 @@ func (e *Event) ID() string { return e.At.String() }
 
 // Type returns the event's type, or "" for an unknown entry type.
 func (e *Event) Type() string {
-	if name, ok := jobTypes[e.Entry.Type]; ok && e.order().IsJob() {
+	if name, ok := jobTypes[e.Entry.Type]; ok && e.orderKey().IsJob() {
 		return name
 	}
 	return types[e.Entry.Type]
@@ -75,14 +76,14 @@ func (e *Event) Internal() bool { return InternalType(types[e.Entry.Type]) }
 // isOrderEvent reports whether the event belongs to a reservation or charge.
 func (e *Event) isOrderEvent() bool { return e.Entry.Order != "" && !e.Internal() }
 
-func (e *Event) order() ledger.OrderKey {
+func (e *Event) orderKey() ledger.OrderKey {
 	return ledger.OrderKey{Tenant: e.Bucket.Budget.Tenant, Order: e.Entry.Order, Benefit: e.Entry.Benefit}
 }
 
 // Subject returns the event's subject within its tenant, as a path of escaped segments: reservations/ORDER/BENEFIT,
 // jobs/JOB or budgets/[FUNDER/]KEY/BUCKET.
 func (e *Event) Subject() string {
-	k := e.order()
+	k := e.orderKey()
 	switch {
 	case !e.isOrderEvent():
 		s := "budgets/"

@@ -70,7 +70,8 @@ type Data struct {
 	// Threshold is the alert threshold reached, derived from Cause. "spent:80" means 80% of the funds are spent, and
 	// "dry:2h0m0s" that the budget will be exhausted within two hours at the current rate.
 	Threshold string `json:"threshold,omitempty"`
-	// Note is the type of a note, such as "case.opened", derived from Cause. CorrelationID holds the note's subject.
+	// Note is set for a budget.noted event. It says what happened, such as "case.opened", and is derived from Cause.
+	// CorrelationID then identifies the case, code or other object that the note is about.
 	Note string `json:"note,omitempty"`
 	// Digest is the entry's fingerprint, which the API also returns with the entry.
 	Digest string `json:"digest"`
@@ -100,7 +101,7 @@ func (e *Event) Data() *Data {
 		Delta: Balances(en.Delta), After: Balances(en.After), RefersTo: en.RefersTo, Cause: en.Cause, CorrelationID: en.Correlation,
 		CodeID: en.CodeID, Actor: en.Actor, Order: e.Order, Digest: en.Digest(e.Bucket),
 	}
-	if e.order().IsJob() {
+	if e.orderKey().IsJob() {
 		d.JobID = en.Order
 	} else {
 		d.OrderID, d.BenefitKey = en.Order, en.Benefit
@@ -191,6 +192,7 @@ func Parse(b []byte) (*Event, error) {
 // queues for a long time.
 var plainNumbers = regexp.MustCompile(`"(sequence|next_sequence|entry_seq|refers_to|[a-z]+_minor)":\s*(-?[0-9]+)`)
 
+// event decodes and validates the event in v.
 func (v *envelope) event() (*Event, error) {
 	if v.SpecVersion != specVersion {
 		return nil, fmt.Errorf("%w: specversion is %.20q (allowed: %s)", ErrMalformed, v.SpecVersion, specVersion)

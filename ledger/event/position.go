@@ -69,17 +69,17 @@ func ParsePosition(s string) (Position, error) {
 }
 
 func parsePosition(s string) (p Position, ok bool) {
-	part := strings.Split(s, "-")
-	if len(part) != 4 || len(part[2]) != 2*StampSize {
+	parts := strings.Split(s, "-")
+	if len(parts) != 4 || len(parts[2]) != 2*StampSize {
 		return p, false
 	}
-	var err [4]error
-	p.Incarnation, err[0] = strconv.ParseUint(part[0], 10, 64)
-	p.Partition, err[1] = strconv.ParseUint(part[1], 10, 64)
-	_, err[2] = hex.Decode(p.Stamp[:], []byte(part[2]))
-	index, e := strconv.ParseUint(part[3], 10, 32)
-	p.Index, err[3] = uint32(index), e
-	return p, err == [4]error{}
+	var errs [4]error
+	p.Incarnation, errs[0] = strconv.ParseUint(parts[0], 10, 64)
+	p.Partition, errs[1] = strconv.ParseUint(parts[1], 10, 64)
+	_, errs[2] = hex.Decode(p.Stamp[:], []byte(parts[2]))
+	index, err := strconv.ParseUint(parts[3], 10, 32)
+	p.Index, errs[3] = uint32(index), err
+	return p, errs == [4]error{}
 }
 
 // MarshalText implements encoding.TextMarshaler.

@@ -19,8 +19,8 @@ func Parse(field, s, currency string) (int64, error) {
 	fail := func(problem string) (int64, error) {
 		return 0, fmt.Errorf("%s %.40q %s (allowed: %s)", field, s, problem, describeFormat(currency, digits))
 	}
-	whole, frac, point := strings.Cut(s, ".")
-	if whole == "" || (point && frac == "") || !allDigits(whole) || !allDigits(frac) {
+	whole, frac, hasPoint := strings.Cut(s, ".")
+	if whole == "" || (hasPoint && frac == "") || !allDigits(whole) || !allDigits(frac) {
 		return fail("is not an amount")
 	}
 	if len(frac) > digits {

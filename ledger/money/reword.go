@@ -26,7 +26,7 @@ func Reword(text, currency string) string {
 	original := text
 	text = replace(fieldPattern, text, func(m []string) string { return m[1] + " " + major(m[2], currency) + " " + currency + " " })
 	text = replace(minorUnitsPattern, text, func(m []string) string {
-		if m[1] != "" {
+		if m[1] != "" { // the end of a range
 			return m[0]
 		}
 		return major(m[2], currency) + " " + currency
@@ -42,9 +42,9 @@ func Reword(text, currency string) string {
 // Field formats a request field for display. If currency is set, a field named max or ending in _minor is formatted
 // as an amount. Other fields are returned unchanged.
 func Field(name, value, currency string) (label, text string) {
-	label, amount := strings.CutSuffix(name, "_minor")
+	label, isMinor := strings.CutSuffix(name, "_minor")
 	v, err := strconv.ParseInt(value, 10, 64)
-	if err != nil || currency == "" || !amount && name != "max" {
+	if err != nil || currency == "" || !isMinor && name != "max" {
 		return name, value
 	}
 	return label, Text(v, currency)
@@ -54,6 +54,7 @@ func replace(re *regexp.Regexp, text string, with func(match []string) string) s
 	return re.ReplaceAllStringFunc(text, func(s string) string { return with(re.FindStringSubmatch(s)) })
 }
 
+// major is like Major for a number in text form. It returns digits unchanged if they are not a valid int64.
 func major(digits, currency string) string {
 	v, err := strconv.ParseInt(digits, 10, 64)
 	if err != nil {

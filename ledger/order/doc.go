@@ -35,7 +35,7 @@
 //
 // # Retries
 //
-// A retried CommitOrder must not spend a benefit that was added after the original commit. The benefits' receipts
-// cannot reveal that case, so the order's row lists the completed commits. A commit that is rejected halfway is not
-// listed, so a retry with the same payment can finish it.
+// A retried CommitOrder must not spend a benefit that was added after the original commit. Such a benefit has no
+// receipt that would identify the command as a retry, so the order's row lists the completed commits. A commit that is
+// rejected halfway is not listed, so a retry with the same payment can finish it.
 package order

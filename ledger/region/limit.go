@@ -40,7 +40,7 @@ func exceptionIndex(l *ledger.Limit, subject []ledger.Attribute) int {
 // maximum of a global limit (one without attributes): the setting is the total for all regions, whereas l.Max is only
 // this region's part. See [Resize].
 func (settings Settings) Apply(l *ledger.Limit) *ledger.Rejection {
-	part := l.Max
+	localMax := l.Max
 	for _, s := range settings {
 		switch s.Name {
 		case SettingMax:
@@ -65,7 +65,7 @@ func (settings Settings) Apply(l *ledger.Limit) *ledger.Rejection {
 	}
 	r := l.Check()
 	if len(l.By) == 0 {
-		l.Max = part
+		l.Max = localMax
 	}
 	return r
 }
@@ -88,9 +88,9 @@ func Resize(parts []Share, total int64, mayRaise bool) int64 {
 		}
 		return 0
 	}
-	rest := excess
+	uncovered := excess // the part of the excess that the other regions' unused allowance cannot cover
 	for i := range parts[1:] {
-		rest -= max(0, parts[i+1].Balances.Available)
+		uncovered -= max(0, parts[i+1].Balances.Available)
 	}
-	return -max(0, min(excess, parts[0].Balances.Available), rest)
+	return -max(0, min(excess, parts[0].Balances.Available), uncovered)
 }

@@ -40,25 +40,25 @@ type Part struct {
 // only its own transfers. A region that has, say, a third of the total surplus covers a third of each other region's
 // shortfall. Unreachable regions and their funds are ignored.
 func (z Sizing) Plan(sender string, parts []Part) (moves []Move) {
-	var left, totalSurplus, ownSurplus, rate, active float64
+	var totalLeft, totalSurplus, ownSurplus, totalRate, activeRegions float64
 	for i := range parts {
 		if p := &parts[i]; !p.Away {
-			left += float64(p.Left)
+			totalLeft += float64(p.Left)
 			if !p.Drained {
-				rate += float64(p.Rate)
-				active++
+				totalRate += float64(p.Rate)
+				activeRegions++
 			}
 		}
 	}
 	target := func(p *Part) float64 {
 		switch {
-		case p.Drained || active == 0:
+		case p.Drained || activeRegions == 0:
 			return 0
-		case rate == 0:
-			return left / active
+		case totalRate == 0:
+			return totalLeft / activeRegions
 		}
 		evenFraction := float64(z.Floor) / 100
-		return left * (evenFraction/active + (1-evenFraction)*float64(p.Rate)/rate)
+		return totalLeft * (evenFraction/activeRegions + (1-evenFraction)*float64(p.Rate)/totalRate)
 	}
 	for i := range parts {
 		if p := &parts[i]; !p.Away {
@@ -74,11 +74,11 @@ func (z Sizing) Plan(sender string, parts []Part) (moves []Move) {
 	}
 	for i := range parts {
 		p := &parts[i]
-		part := target(p)
-		if p.Region == sender || p.Away || p.Drained || float64(p.Left) >= part*float64(100-z.Slack)/100 {
+		targetBalance := target(p)
+		if p.Region == sender || p.Away || p.Drained || float64(p.Left) >= targetBalance*float64(100-z.Slack)/100 {
 			continue
 		}
-		if amount := int64(math.Floor((part - float64(p.Left)) * ownSurplus / totalSurplus)); amount > 0 {
+		if amount := int64(math.Floor((targetBalance - float64(p.Left)) * ownSurplus / totalSurplus)); amount > 0 {
 			moves = append(moves, Move{From: sender, To: p.Region, Amount: amount})
 		}
 	}

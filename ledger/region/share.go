@@ -52,16 +52,16 @@ type Sum struct {
 	InTransit []Move
 }
 
-// Limit returns the shares of the named limit in the regions that have it.
-func Limit(shares []Share, name string) (all []Share) {
+// Limit returns each region's part of the named limit, as a Share. It skips the regions that do not have the limit.
+func Limit(shares []Share, name string) (parts []Share) {
 	for i := range shares {
 		s := shares[i]
 		if l, ok := s.Limits[name]; ok {
 			s.Balances, s.Sent, s.Received, s.Limits = l.Balances, l.Sent, l.Received, nil
-			all = append(all, s)
+			parts = append(parts, s)
 		}
 	}
-	return all
+	return parts
 }
 
 // Add totals the shares of a budget, which may have been read at different times. If a receiver's snapshot shows more
@@ -100,14 +100,14 @@ func Add(shares []Share) Sum {
 func (s *Sum) settleInTransit(to *Share, sentSince int64) {
 	shortfall := min(sentSince, -to.Balances.Available)
 	for i := range s.InTransit {
-		if w := &s.InTransit[i]; w.To == to.Region && shortfall > 0 {
-			n := min(shortfall, w.Amount)
-			w.Amount, shortfall = w.Amount-n, shortfall-n
+		if move := &s.InTransit[i]; move.To == to.Region && shortfall > 0 {
+			n := min(shortfall, move.Amount)
+			move.Amount, shortfall = move.Amount-n, shortfall-n
 			to.Balances.Funded += n
 			to.Balances.Available += n
 		}
 	}
-	s.InTransit = slices.DeleteFunc(s.InTransit, func(w Move) bool { return w.Amount == 0 })
+	s.InTransit = slices.DeleteFunc(s.InTransit, func(move Move) bool { return move.Amount == 0 })
 }
 
 // Left returns a region's available balance, including inbound transfers.
@@ -117,17 +117,16 @@ func (s Sum) Left(name string) (left int64) {
 			left += s.Shares[i].Balances.Available
 		}
 	}
-	for _, w := range s.InTransit {
-		if w.To == name {
-			left += w.Amount
+	for _, move := range s.InTransit {
+		if move.To == name {
+			left += move.Amount
 		}
 	}
 	return left
 }
 
-// Drained reports whether the named region is drained. It is if the local region, shares[0], says so, or if another
-// region says so and is not itself drained in the local region's view. The second condition keeps the outdated settings
-// of a lost region from counting.
+// Drained reports whether any region lists the named region as drained. It ignores the lists of the regions that the
+// local region, shares[0], lists as drained, because such a region may be lost and its list out of date.
 func Drained(shares []Share, name string) bool {
 	own := shares[0].Drained
 	return slices.Contains(own, name) || slices.ContainsFunc(shares[1:], func(s Share) bool {

@@ -25,21 +25,21 @@ func TakenOver(shares []Share) (amount int64) {
 func Overspent(id ledger.BudgetID, shares []Share) []casefile.Case {
 	own, sum := &shares[0], Add(shares)
 	c := casefile.Case{Tenant: id.Tenant, Kind: casefile.RegionOverspent, Subject: id.String(), Budget: id, Currency: own.Currency}
-	var found []string
+	var evidence []string
 	for i := range shares {
 		s := &shares[i]
-		taken := own.Received[s.Region] - s.Sent[own.Region]
+		takenOver := own.Received[s.Region] - s.Sent[own.Region]
 		if i == 0 {
-			taken = TakenOver(shares)
+			takenOver = TakenOver(shares)
 		}
-		if missing := min(taken, -sum.Left(s.Region)); missing > 0 {
+		if missing := min(takenOver, -sum.Left(s.Region)); missing > 0 {
 			c.Amount += missing
-			found = append(found, fmt.Sprintf("region %s has spent or holds %s that another region took over", s.Region, money.Text(missing, own.Currency)))
+			evidence = append(evidence, fmt.Sprintf("region %s has spent or holds %s that another region took over", s.Region, money.Text(missing, own.Currency)))
 		}
 	}
-	if found == nil {
+	if evidence == nil {
 		return nil
 	}
-	c.Evidence = strings.Join(found, "; ") + "; send that amount back (coffer region send), or fund the budget there"
+	c.Evidence = strings.Join(evidence, "; ") + "; send that amount back (coffer region send), or fund the budget there"
 	return []casefile.Case{c}
 }

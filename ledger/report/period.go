@@ -59,9 +59,10 @@ func (p Period) bounds(field, text string) (first, next time.Time, r *ledger.Rej
 		t, err := time.Parse(layout, text)
 		switch {
 		case err != nil || t.Unix() < 0:
-		case unit == ledger.PerLifetime:
+		case unit == ledger.PerLifetime: // text is a time, not a month or day
 			return t.UTC().Truncate(time.Millisecond), next, nil
 		default:
+			// Use noon, because a change to daylight saving time may skip midnight.
 			first, next = p.window(unit, time.Date(t.Year(), t.Month(), t.Day(), 12, 0, 0, 0, p.Zone))
 			return first, next, nil
 		}
@@ -87,9 +88,9 @@ func (p Period) Contains(t time.Time) bool { return !t.Before(p.From) && !t.Afte
 // Months splits the period into calendar months. The first and the last may be partial. Without a start, it returns
 // only the month of the cutoff.
 func (p Period) Months() ([]Period, *ledger.Rejection) {
-	last, _ := p.window(ledger.PerMonth, p.Cutoff)
+	lastMonthStart, _ := p.window(ledger.PerMonth, p.Cutoff)
 	var months []Period
-	for from := cmp.Or(p.From, last); !from.After(p.Cutoff); {
+	for from := cmp.Or(p.From, lastMonthStart); !from.After(p.Cutoff); {
 		if len(months) == MaxMonths {
 			return nil, ledger.Invalid("period_start", p.From.In(p.Zone).Format(time.DateOnly), fmt.Sprintf("%d months", MaxMonths), "makes the report too long")
 		}

@@ -127,6 +127,7 @@ func (r *Report) Add(row *Row) error {
 	return nil
 }
 
+// addTotal adds row to the total of its group, which it creates if necessary. It returns false if a sum overflows.
 func addTotal(totals *[]Row, index map[Group]int, row *Row) bool {
 	i, ok := index[row.Group]
 	if !ok {
