@@ -22,7 +22,7 @@ var (
 // printer writes the declarations of one package.
 type printer struct {
 	pkg     *types.Package
-	imports map[string]string // paths by name
+	imports map[string]string // maps each import name to its package path
 }
 
 // declarations returns a package's exported declarations, and the unexported types that they mention, as Go source.

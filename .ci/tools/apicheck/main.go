@@ -42,7 +42,7 @@ func main() {
 	}
 }
 
-// load returns the types of packages, by path.
+// load type-checks the packages that match patterns and returns them by import path.
 func load(patterns ...string) (map[string]*types.Package, error) {
 	loaded, err := packages.Load(&packages.Config{Mode: packages.NeedName | packages.NeedTypes}, patterns...)
 	if err != nil {
@@ -51,27 +51,29 @@ func load(patterns ...string) (map[string]*types.Package, error) {
 	if packages.PrintErrors(loaded) > 0 {
 		return nil, errors.New("packages do not compile")
 	}
-	all := map[string]*types.Package{}
+	byPath := map[string]*types.Package{}
 	for _, p := range loaded {
-		all[p.PkgPath] = p.Types
+		byPath[p.PkgPath] = p.Types
 	}
-	return all, nil
+	return byPath, nil
 }
 
+// snapshot writes the exported API of the module's public packages to file.
 func snapshot(file string) error {
-	all, err := load("./...")
+	byPath, err := load("./...")
 	if err != nil {
 		return err
 	}
 	out := txtar.Archive{Comment: []byte("The exported Go API of the last release. Written by .ci/compat snapshot; do not edit.\n")}
-	for _, path := range slices.Sorted(maps.Keys(all)) {
-		if p := all[path]; p.Name() != "main" && !strings.Contains(path+"/", "/internal/") {
+	for _, path := range slices.Sorted(maps.Keys(byPath)) {
+		if p := byPath[path]; p.Name() != "main" && !strings.Contains(path+"/", "/internal/") {
 			out.Files = append(out.Files, txtar.File{Name: path, Data: declarations(p)})
 		}
 	}
 	return os.WriteFile(file, txtar.Format(&out), 0o600)
 }
 
+// check returns an error that lists the changes in the current build that are incompatible with the snapshot in file.
 func check(file string) error {
 	old, err := read(file)
 	if err != nil {
