@@ -9,11 +9,11 @@ import (
 // schedule assigns each arrival its index and due time. It is safe for concurrent use.
 type schedule struct {
 	mu    sync.Mutex
-	next  time.Time
-	end   time.Time // exclusive
-	n     uint64
-	limit uint64 // 0 for no limit
-	gap   func() time.Duration
+	next  time.Time            // due time of the next arrival
+	end   time.Time            // exclusive
+	n     uint64               // number of arrivals taken so far
+	limit uint64               // maximum number of arrivals, or 0 for no limit
+	gap   func() time.Duration // returns the time between two arrivals; nil at the rate "max"
 }
 
 // newSchedule returns a schedule from start to end. With a rate of 0, an arrival is due whenever a caller is free.

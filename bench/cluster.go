@@ -34,7 +34,7 @@ type StoreCost struct {
 const (
 	// scannerPeriod is the longest default interval of the background scanners that process new entries.
 	scannerPeriod = 10 * time.Second
-	// settleTime covers one scanner pass and the delay in the cluster's counters.
+	// settleTime is long enough for a scanner to finish a pass and for the cluster to refresh its counters.
 	settleTime = 2 * time.Second
 )
 
@@ -60,15 +60,15 @@ func (b *Bench) startMeter(ctx context.Context) (func(*tally) (*StoreCost, error
 	if !b.metered {
 		return func(*tally) (*StoreCost, error) { return nil, nil }, nil
 	}
-	first, err := b.readUsage(ctx, "measure idle work", settleTime)
+	idleStart, err := b.readUsage(ctx, "measure idle work", settleTime)
 	if err != nil {
 		return nil, err
 	}
-	start, err := b.readUsage(ctx, "measure idle work", scannerPeriod)
+	loadStart, err := b.readUsage(ctx, "measure idle work", scannerPeriod)
 	if err != nil {
 		return nil, err
 	}
-	cost := &StoreCost{Idle: start.Sub(first.Usage).Scale(1 / start.at.Sub(first.at).Seconds())}
+	cost := &StoreCost{Idle: loadStart.Sub(idleStart.Usage).Scale(1 / loadStart.at.Sub(idleStart.at).Seconds())}
 	return func(t *tally) (*StoreCost, error) {
 		for _, budget := range t.budgets {
 			cost.Orders += budget.granted
@@ -77,8 +77,8 @@ func (b *Bench) startMeter(ctx context.Context) (func(*tally) (*StoreCost, error
 		if err != nil || cost.Orders == 0 {
 			return nil, err
 		}
-		idle := cost.Idle.Scale(end.at.Sub(start.at).Seconds())
-		cost.PerOrder = end.Sub(start.Usage).Sub(idle).Scale(1 / float64(cost.Orders))
+		idle := cost.Idle.Scale(end.at.Sub(loadStart.at).Seconds())
+		cost.PerOrder = end.Sub(loadStart.Usage).Sub(idle).Scale(1 / float64(cost.Orders))
 		return cost, nil
 	}, nil
 }

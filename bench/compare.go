@@ -54,7 +54,8 @@ func (s *Side) Spread() (low, high float64) {
 	return slices.Min(s.PerSecond), slices.Max(s.PerSecond)
 }
 
-// Ratio is the first side's throughput divided by another's, per round, with the median, minimum and maximum.
+// Ratio compares the sides named Of and To. Rounds holds the throughput of side Of divided by that of side To, for
+// each round. Median, Low and High summarize those quotients.
 type Ratio struct {
 	Of     string    `json:"of"`
 	To     string    `json:"to"`
@@ -240,25 +241,25 @@ func (b *Bench) runSide(ctx context.Context, sides []Side, i int, audit bool) er
 // openSide opens a side. PostgreSQL sides that differ only in callers share one server.
 func openSide(ctx context.Context, cfg *Config, openCfgs []Config, openBenches []*Bench, deps Deps) (*Bench, error) {
 	for i := range openCfgs {
-		same := *cfg
-		same.Callers, same.RunID = openCfgs[i].Callers, openCfgs[i].RunID
-		if cfg.Target == "postgres" && same == openCfgs[i] {
+		candidate := *cfg
+		candidate.Callers, candidate.RunID = openCfgs[i].Callers, openCfgs[i].RunID
+		if cfg.Target == "postgres" && candidate == openCfgs[i] {
 			return openBenches[i], nil
 		}
 	}
-	first := *cfg
+	openCfg := *cfg
 	if cfg.Target == "postgres" { // enough connections for the largest caller count
-		first.Callers = max(cfg.Callers, slices.Max(postgresCallers))
+		openCfg.Callers = max(cfg.Callers, slices.Max(postgresCallers))
 	}
-	b, err := Open(ctx, first, deps)
+	b, err := Open(ctx, openCfg, deps)
 	if err == nil {
 		cfg.RunID = b.cfg.RunID
 	}
 	return b, err
 }
 
-// matchExecutor configures the raw target with the first side's mean batch size in this round, and one caller per
-// bucket.
+// matchExecutor makes the raw target batch as Coffer's executor does: it uses one caller per bucket, and the mean
+// batch size that the first side had in this round.
 func (b *Bench) matchExecutor(sides []Side) {
 	if rs := sides[0].Results; len(rs) > 0 && rs[len(rs)-1].Batches != nil {
 		b.cfg.Batch = min(max(1, int(math.Round(rs[len(rs)-1].Batches.Mean))), maxBatch)

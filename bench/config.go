@@ -21,7 +21,8 @@ const (
 	Constant Arrivals = "constant" // equal gaps
 )
 
-// Config configures one run.
+// Config configures one run. The unit of load is a task: the calls that one arrival makes, such as a reserve and its
+// commit. A caller is a goroutine that runs one task at a time.
 type Config struct {
 	Workload string `json:"workload"`
 	Target   string `json:"target"`
@@ -53,8 +54,8 @@ type Config struct {
 	Preload int `json:"preload"`
 	// Orders is the number of orders in the exhaust workload.
 	Orders int `json:"orders"`
-	// Duplicates is the fraction of lifecycle calls sent twice concurrently. Lost is the fraction whose response is
-	// dropped and that are retried.
+	// Duplicates is the fraction of the lifecycle workload's calls that are sent twice concurrently. Lost is the
+	// fraction that are retried as if their response had been lost.
 	Duplicates float64 `json:"duplicates"`
 	Lost       float64 `json:"lost"`
 	// Apart sends a reserve and its commit as two calls instead of one.
@@ -92,7 +93,7 @@ const (
 	maxPreload  = 100_000_000
 	maxOrders   = 10_000_000
 	maxDuration = 24 * time.Hour
-	maxDistance = 500 * time.Millisecond // a transaction must end within four seconds
+	maxDistance = 500 * time.Millisecond // leaves time for several round trips within a transaction's 4 s limit
 )
 
 // DefaultConfig returns a short run of the hot workload at the rate "max".
@@ -254,18 +255,18 @@ func (c Config) With(side string) (Config, error) {
 }
 
 func (c *Config) set(name, v string) (err error) {
-	numbers := map[string]*int{
+	intFields := map[string]*int{
 		"callers": &c.Callers, "batch": &c.Batch, "buckets": &c.Buckets, "budgets": &c.Budgets, "preload": &c.Preload, "orders": &c.Orders,
 	}
-	flags := map[string]*bool{"apart": &c.Apart, "pipeline": &c.Pipeline, "unary": &c.Unary}
-	texts := map[string]*string{"workload": &c.Workload, "target": &c.Target, "url": &c.URL, "protocol": &c.Protocol, "file": &c.File}
+	boolFields := map[string]*bool{"apart": &c.Apart, "pipeline": &c.Pipeline, "unary": &c.Unary}
+	stringFields := map[string]*string{"workload": &c.Workload, "target": &c.Target, "url": &c.URL, "protocol": &c.Protocol, "file": &c.File}
 	switch {
-	case numbers[name] != nil:
-		*numbers[name], err = strconv.Atoi(v)
-	case flags[name] != nil:
-		*flags[name], err = strconv.ParseBool(v)
-	case texts[name] != nil:
-		*texts[name] = v
+	case intFields[name] != nil:
+		*intFields[name], err = strconv.Atoi(v)
+	case boolFields[name] != nil:
+		*boolFields[name], err = strconv.ParseBool(v)
+	case stringFields[name] != nil:
+		*stringFields[name] = v
 	case name == "rate":
 		err = c.ParseRate(v)
 	case name == "distance":

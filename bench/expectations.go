@@ -33,7 +33,7 @@ func (t *expectedBalances) matches(b *ledger.Balances) bool {
 		(t.commits != t.reserves || b.Reserved == 0) && (t.commits != 0 || b.Committed == 0)
 }
 
-// fund adds a budget.
+// fund starts tracking a budget with its initial funds.
 func (e *expectations) fund(b budgetSpec) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -43,7 +43,7 @@ func (e *expectations) fund(b budgetSpec) {
 	e.budgets[b.id] = &expectedBalances{funded: b.funded}
 }
 
-// record adds the replies to a call.
+// record updates the expected balances from one call's commands and their replies.
 func (e *expectations) record(cmds []ledger.Command, replies []Reply) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -36,13 +36,13 @@ type Figures struct {
 
 // Validate returns an error that lists every invalid field.
 func (f *Figures) Validate() error {
-	const longest = 10 * time.Second
+	const maxTime = 10 * time.Second
 	return errors.Join(
-		bounds.Check("local", f.Local, 0, longest),
-		bounds.Check("satellite", f.Satellite, 0, longest),
-		bounds.Check("between", f.Between, 0, longest),
-		bounds.Check("store", f.Store, time.Microsecond, longest),
-		bounds.Check("command", f.Command, 0, longest),
+		bounds.Check("local", f.Local, 0, maxTime),
+		bounds.Check("satellite", f.Satellite, 0, maxTime),
+		bounds.Check("between", f.Between, 0, maxTime),
+		bounds.Check("store", f.Store, time.Microsecond, maxTime),
+		bounds.Check("command", f.Command, 0, maxTime),
 		bounds.Check("conflicts", f.Conflicts, 0, 100),
 		bounds.Check("rate", f.Rate, 0, maxRate),
 		bounds.Check("buckets", f.Buckets, 1, ledger.MaxBuckets),
@@ -104,18 +104,18 @@ type Forecast struct {
 // The model predicts 2 to 15% less than the measured latency.
 func (f *Figures) Forecast(regions int) (cluster, shares Forecast) {
 	localLatency, remoteLatency := 3*f.Local, 2*f.Between
-	clusterTrips := localLatency + 2*f.Satellite
+	clusterLatency := localLatency + 2*f.Satellite
 	cluster = Forecast{Regions: regions, Way: OneCluster, Elsewhere: 1 - 1/float64(regions)}
-	cluster.Home, cluster.Bucket = f.bucket(clusterTrips, f.Rate)
-	cluster.FarNode, _ = f.bucket(clusterTrips+remoteLatency, f.Rate)
+	cluster.Home, cluster.Bucket = f.predict(clusterLatency, f.Rate)
+	cluster.FarNode, _ = f.predict(clusterLatency+remoteLatency, f.Rate)
 	cluster.Budget = cluster.Bucket * float64(f.Buckets)
 
 	shares = Forecast{Regions: regions, Way: Shares}
 	rate := f.Rate / float64(regions)
-	shares.Home, shares.Bucket = f.bucket(localLatency, rate)
+	shares.Home, shares.Bucket = f.predict(localLatency, rate)
 	shares.Budget = shares.Bucket * float64(f.Buckets*regions)
-	// The sender's poll and the transfer each take one round trip. Each of the transfer's two commands takes one
-	// batch.
+	// The sending region needs one round trip to poll the receiving region and one to deliver the funds. The transfer
+	// also runs two commands, which take one batch each.
 	if !math.IsInf(shares.Home, 1) {
 		shares.Arrival = (f.Transfer + remoteLatency).Seconds() + 2*shares.Home
 		shares.Keep = int(math.Ceil(rate * shares.Arrival))
@@ -131,12 +131,12 @@ func (f *Figures) Forecast(regions int) (cluster, shares Forecast) {
 	return cluster, shares
 }
 
-// bucket returns a command's median latency, which is infinite on overload, and one bucket's capacity in commands per
-// second.
-func (f *Figures) bucket(trips time.Duration, rate float64) (median, capacity float64) {
+// predict returns a command's median latency in seconds, which is infinite on overload, and one bucket's capacity in
+// commands per second. networkTime is the total time of a batch's round trips, and rate is the load on all buckets.
+func (f *Figures) predict(networkTime time.Duration, rate float64) (median, capacity float64) {
 	limit := float64(shard.DefaultConfig().BatchLimit)
-	runs := 1 + f.Conflicts
-	fixed, perCommand := runs*(trips+f.Store).Seconds(), runs*f.Command.Seconds()
+	attempts := 1 + f.Conflicts
+	fixed, perCommand := attempts*(networkTime+f.Store).Seconds(), attempts*f.Command.Seconds()
 	capacity = limit / (fixed + limit*perCommand)
 	if rate /= float64(f.Buckets); rate >= capacity {
 		return math.Inf(1), capacity
@@ -158,7 +158,7 @@ func (f *Figures) Fit(r *Result) error {
 	median := time.Duration(r.Latency.P50 * float64(time.Second))
 	micros := sort.Search(int(median.Microseconds()), func(us int) bool {
 		trial.Store = time.Duration(us) * time.Microsecond
-		p50, _ := trial.bucket(3*trial.Local, r.Config.Rate)
+		p50, _ := trial.predict(3*trial.Local, r.Config.Rate)
 		return p50 >= median.Seconds()
 	})
 	if micros == 0 {

@@ -24,7 +24,7 @@ type (
 		at    float64
 		label string
 	}
-	curveKey struct{ Name, Color string }
+	legendEntry struct{ Name, Color string }
 )
 
 // axis maps the value range [low, high] onto an edge of a plot.
@@ -86,7 +86,7 @@ func numberTick(v float64) axisTick {
 
 // figure is a plot and its legend. The legend goes above the plot, where no curve can cross it.
 type figure struct {
-	Keys []curveKey
+	Keys []legendEntry // the legend, with one entry per curve
 	x, y axis
 	body strings.Builder
 }
@@ -139,7 +139,7 @@ func (f *figure) curve(name, color string, points ...xy) {
 		placed[i] = f.place(p)
 	}
 	f.path(color, 1.5, placed...)
-	f.Keys = append(f.Keys, curveKey{name, color})
+	f.Keys = append(f.Keys, legendEntry{name, color})
 }
 
 // SVG returns the plot as an SVG element.
@@ -157,11 +157,11 @@ func throughputPlot(r *Result) *figure {
 		failed = append(failed, xy{pt.At, float64(pt.Refused+pt.Failed) / r.IntervalSeconds})
 		peak, peakFailed, end = max(peak, accepted[i].y), max(peakFailed, failed[i].y), max(end, pt.At)
 	}
-	seconds := linearAxis("seconds", end)
+	timeAxis := linearAxis("seconds", end)
 	if end > 0 {
-		seconds.high = end
+		timeAxis.high = end
 	}
-	f := newFigure(seconds, linearAxis("commands/s", max(peak, peakFailed)))
+	f := newFigure(timeAxis, linearAxis("commands/s", max(peak, peakFailed)))
 	f.curve("accepted", plotBlue, accepted...)
 	if peakFailed > 0 {
 		f.curve("refused or failed", plotRed, failed...)

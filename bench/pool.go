@@ -12,7 +12,7 @@ import (
 // cost about the same. It is safe for concurrent use.
 type connPool[C io.Closer] struct {
 	addr string
-	wrap func(net.Conn) C
+	wrap func(net.Conn) C // creates the protocol client for a new socket
 
 	mu   sync.Mutex
 	idle []pooledConn[C]

@@ -28,18 +28,18 @@ func record(h *hdr.Histogram, d time.Duration) {
 
 // recorder collects the measurements of a subset of the callers. It is safe for concurrent use.
 type recorder struct {
-	mu     sync.Mutex
-	hists  map[string]*hdr.Histogram // by operation or by "phase:NAME"
-	all    *hdr.Histogram            // latency of whole tasks
-	counts map[string]uint64         // commands by outcome
-	calls  uint64
-	tasks  uint64
+	mu          sync.Mutex
+	hists       map[string]*hdr.Histogram // latency of calls, keyed by operation or by "phase:NAME"
+	taskLatency *hdr.Histogram            // latency of whole tasks
+	counts      map[string]uint64         // commands by outcome
+	calls       uint64
+	tasks       uint64
 	// tasksInWindow and commandsInWindow count completions within the measured window.
 	tasksInWindow, commandsInWindow uint64
 	late                            uint64 // arrivals that found no free caller
 	ticks                           []tick
 	tally                           tally
-	keys                            map[bucketKey]uint64 // accepted commands by bucket
+	byBucket                        map[bucketKey]uint64 // number of accepted commands per bucket
 	problems                        []string
 }
 
@@ -117,7 +117,7 @@ func (t *tally) merge(o *tally) {
 }
 
 func newRecorder() *recorder {
-	return &recorder{hists: map[string]*hdr.Histogram{}, all: newHist(), counts: map[string]uint64{}, keys: map[bucketKey]uint64{}}
+	return &recorder{hists: map[string]*hdr.Histogram{}, taskLatency: newHist(), counts: map[string]uint64{}, byBucket: map[bucketKey]uint64{}}
 }
 
 func (r *recorder) hist(name string) *hdr.Histogram {
@@ -145,12 +145,12 @@ func (r *recorder) merge(o *recorder) {
 	for name, h := range o.hists {
 		r.hist(name).Merge(h)
 	}
-	r.all.Merge(o.all)
+	r.taskLatency.Merge(o.taskLatency)
 	for name, n := range o.counts {
 		r.counts[name] += n
 	}
-	for k, n := range o.keys {
-		r.keys[k] += n
+	for k, n := range o.byBucket {
+		r.byBucket[k] += n
 	}
 	r.calls += o.calls
 	r.tasks += o.tasks

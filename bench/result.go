@@ -69,13 +69,14 @@ type Result struct {
 // Point is one interval of a timeline.
 type Point struct {
 	// At is the end of the interval, in seconds from the start.
-	At       float64 `json:"at_seconds"`
-	Commands uint64  `json:"commands"`
-	Refused  uint64  `json:"refused,omitempty"`
-	Failed   uint64  `json:"failed,omitempty"`
+	At float64 `json:"at_seconds"`
+	// Commands counts the accepted commands, Refused the rejections that the workload expects, and Failed all others.
+	Commands uint64 `json:"commands"`
+	Refused  uint64 `json:"refused,omitempty"`
+	Failed   uint64 `json:"failed,omitempty"`
 }
 
-// Check is the result of one of a workload's correctness checks. Says describes the observed values.
+// Check is the result of one of a workload's correctness checks. The field Says describes the observed values.
 type Check struct {
 	Name string `json:"name"`
 	OK   bool   `json:"ok"`
@@ -93,7 +94,7 @@ type Counters struct {
 	Batches   map[int]uint64
 	Commands  uint64
 	Conflicts uint64
-	// NoConflicts is set if the target does not count conflicts, in which case Conflicts is meaningless.
+	// NoConflicts means that Conflicts is unknown, because the target does not count them.
 	NoConflicts bool
 }
 
@@ -152,8 +153,8 @@ func (e *VoidError) Error() string {
 // errNoResults indicates that no command completed in the measured window.
 var errNoResults = errors.New("no command completed in the measured time; try a longer run")
 
-// result summarizes a round, without its audit.
-func (r *runner) result(rec *recorder, before, now Counters) (*Result, error) {
+// result summarizes a round, without its audit. It takes the target's counters from before and after the load.
+func (r *runner) result(rec *recorder, before, after Counters) (*Result, error) {
 	secs := r.end.Sub(r.begin).Seconds()
 	if rec.commandsInWindow == 0 || rec.tasks == 0 || secs <= 0 {
 		return nil, errNoResults
@@ -161,8 +162,8 @@ func (r *runner) result(rec *recorder, before, now Counters) (*Result, error) {
 	out := &Result{
 		Config: r.cfg, Seconds: secs, Tasks: rec.tasks, Calls: rec.calls, Commands: rec.commandsInWindow,
 		CommandsPerSecond: float64(rec.commandsInWindow) / secs, TasksPerSecond: float64(rec.tasksInWindow) / secs, Outcomes: rec.counts,
-		Late: float64(rec.late) / float64(rec.tasks), Latency: percentiles(rec.all),
-		Operations: map[string]Percentiles{}, IntervalSeconds: r.tick.Seconds(), hist: rec.all,
+		Late: float64(rec.late) / float64(rec.tasks), Latency: percentiles(rec.taskLatency),
+		Operations: map[string]Percentiles{}, IntervalSeconds: r.tick.Seconds(), hist: rec.taskLatency,
 	}
 	for name, h := range rec.hists {
 		if phase, ok := strings.CutPrefix(name, "phase:"); ok {
@@ -185,22 +186,22 @@ func (r *runner) result(rec *recorder, before, now Counters) (*Result, error) {
 	if quiet := out.Phases["quiet"]; quiet.P99 > 0 {
 		out.StormRatio = out.Phases["storm"].P99 / quiet.P99
 	}
-	out.Batches, out.ConflictRate = now.since(before)
+	out.Batches, out.ConflictRate = after.since(before)
 	out.HotKey, out.HotKeyShare = rec.hottest()
 	return out, nil
 }
 
 // hottest returns the busiest bucket and the fraction of all accepted commands that it received.
 func (r *recorder) hottest() (name string, share float64) {
-	if len(r.keys) == 0 {
+	if len(r.byBucket) == 0 {
 		return "", 0
 	}
-	var all uint64
-	for _, n := range r.keys {
-		all += n
+	var total uint64
+	for _, n := range r.byBucket {
+		total += n
 	}
-	hot := slices.MaxFunc(slices.Collect(maps.Keys(r.keys)), func(a, b bucketKey) int {
-		return cmp.Or(cmp.Compare(r.keys[a], r.keys[b]), cmp.Compare(b.budget, a.budget), cmp.Compare(b.bucket, a.bucket))
+	hot := slices.MaxFunc(slices.Collect(maps.Keys(r.byBucket)), func(a, b bucketKey) int {
+		return cmp.Or(cmp.Compare(r.byBucket[a], r.byBucket[b]), cmp.Compare(b.budget, a.budget), cmp.Compare(b.bucket, a.bucket))
 	})
-	return fmt.Sprintf("%s#%d", hot.budget, hot.bucket), float64(r.keys[hot]) / float64(all)
+	return fmt.Sprintf("%s#%d", hot.budget, hot.bucket), float64(r.byBucket[hot]) / float64(total)
 }

@@ -108,7 +108,7 @@ func (b *Bench) Drive(ctx context.Context) (*Result, error) {
 
 // measure runs a prepared workload and its checks.
 func (b *Bench) measure(ctx context.Context, w workload) (*Result, error) {
-	storeCost, err := b.startMeter(ctx)
+	stopMeter, err := b.startMeter(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -127,11 +127,11 @@ func (b *Bench) measure(ctx context.Context, w workload) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	now, err := b.target.Counters(ctx)
+	after, err := b.target.Counters(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("counters of %s: %w", b.cfg.Target, err)
 	}
-	cost, err := storeCost(&rec.tally)
+	cost, err := stopMeter(&rec.tally)
 	if err != nil {
 		return nil, err
 	}
@@ -142,7 +142,7 @@ func (b *Bench) measure(ctx context.Context, w workload) (*Result, error) {
 	if err := b.voidError(rec.problems, checks, nil); err != nil {
 		return nil, err
 	}
-	res, err := r.result(rec, before, now)
+	res, err := r.result(rec, before, after)
 	if err != nil {
 		return nil, err
 	}

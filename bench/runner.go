@@ -16,11 +16,11 @@ type runner struct {
 	w      workload
 	target Target
 
-	begin, end time.Time // the measured window
-	tick       time.Duration
-	start      time.Time
+	start      time.Time     // start of the load, including the warm-up
+	begin, end time.Time     // the measured window, which excludes the warm-up
+	tick       time.Duration // length of one timeline interval
 	recs       [recorderCount]*recorder
-	completed  atomic.Uint64
+	completed  atomic.Uint64 // commands that have received a reply
 }
 
 // lateAfter is the delay after which an arrival counts as late. It is long enough to ignore timer jitter.
@@ -116,8 +116,8 @@ type arrival struct {
 // of idle goroutines would add garbage collection work to the measured process. If all callers are busy, arrivals
 // wait, and the wait counts as latency.
 func (r *runner) pace(ctx context.Context, s *schedule, wg *sync.WaitGroup) {
-	sleep, end := sleeperFactory()
-	defer end()
+	sleep, cleanup := sleeperFactory()
+	defer cleanup()
 	arrivals := make(chan arrival)
 	defer close(arrivals)
 	for started := 0; ; {
@@ -158,7 +158,7 @@ func (r *runner) pace(ctx context.Context, s *schedule, wg *sync.WaitGroup) {
 
 // do runs a task and records its latency from the due time.
 func (r *runner) do(ctx context.Context, t task, due time.Time, rec *recorder) {
-	counted := !due.Before(r.begin)
+	measured := !due.Before(r.begin)
 	late := time.Since(due) > lateAfter
 	phase := ""
 	if p, ok := r.w.(phasedWorkload); ok {
@@ -174,15 +174,15 @@ func (r *runner) do(ctx context.Context, t task, due time.Time, rec *recorder) {
 		rec.mu.Lock()
 		ok := r.recordResponses(rec, &t[i], responses, done)
 		last := i == len(t)-1 || !ok
-		if counted {
+		if measured {
 			rec.calls += uint64(len(responses))
 			record(rec.hist(t[i].op), done.Sub(from))
 			if phase != "" {
 				record(rec.hist("phase:"+phase), done.Sub(from))
 			}
 		}
-		if counted && last {
-			record(rec.all, done.Sub(due))
+		if measured && last {
+			record(rec.taskLatency, done.Sub(due))
 			rec.tasks++
 			if late {
 				rec.late++
@@ -277,8 +277,8 @@ func (r *runner) recordReply(rec *recorder, s *step, c *ledger.Command, reply *R
 		if completed {
 			rec.commandsInWindow++
 		}
-		if reply.Code == "" { // rejections have no bucket
-			rec.keys[bucketKey{c.Budget.Key, reply.Bucket}]++
+		if reply.Code == "" { // only an accepted command's reply names a bucket
+			rec.byBucket[bucketKey{c.Budget.Key, reply.Bucket}]++
 		}
 	}
 	switch {

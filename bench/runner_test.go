@@ -191,10 +191,10 @@ func TestRecordersMerge(t *testing.T) {
 			part = b
 		}
 		for _, r := range []*recorder{one, part} {
-			record(r.all, d)
+			record(r.taskLatency, d)
 			record(r.hist("reserve"), d)
 			r.counts["accepted"]++
-			r.keys[bucketKey{"b", uint16(i % 2)}]++
+			r.byBucket[bucketKey{"b", uint16(i % 2)}]++
 			r.tasks++
 			r.commandsInWindow += 2
 			r.tally.add(&ledger.Command{Op: ledger.OpReserve, Amount: int64(i) + 1}, &Reply{})
@@ -203,21 +203,21 @@ func TestRecordersMerge(t *testing.T) {
 	sum := newRecorder()
 	sum.merge(a)
 	sum.merge(b)
-	if got, want := percentiles(sum.all), percentiles(one.all); got != want {
+	if got, want := percentiles(sum.taskLatency), percentiles(one.taskLatency); got != want {
 		t.Errorf("merged %+v, want %+v", got, want)
 	}
 	if got, want := percentiles(sum.hist("reserve")), percentiles(one.hist("reserve")); got != want {
 		t.Errorf("merged %+v, want %+v", got, want)
 	}
-	if sum.tasks != 1000 || sum.commandsInWindow != 2000 || sum.counts["accepted"] != 1000 || sum.keys[bucketKey{"b", 1}] != 500 {
+	if sum.tasks != 1000 || sum.commandsInWindow != 2000 || sum.counts["accepted"] != 1000 || sum.byBucket[bucketKey{"b", 1}] != 500 {
 		t.Errorf("merged counts: %+v", sum)
 	}
 	if got := sum.tally.budget(ledger.BudgetID{}); got.granted != 1000 || got.accepted != 500_500 {
 		t.Errorf("merged tally: %+v", got)
 	}
-	record(one.all, 24*time.Hour) // beyond the histogram's range
-	record(one.all, -time.Second)
-	if got := one.all.TotalCount(); got != 1002 {
+	record(one.taskLatency, 24*time.Hour) // beyond the histogram's range
+	record(one.taskLatency, -time.Second)
+	if got := one.taskLatency.TotalCount(); got != 1002 {
 		t.Errorf("%d recorded, want 1002", got)
 	}
 }

@@ -84,10 +84,10 @@ func (o *externalTarget) Audit(ctx context.Context, _ func(string, uint64)) (*Au
 	return o.expected.audit(ctx, o.Balances)
 }
 
-// Counters implements Target. It reports no transactions.
+// Counters implements Target. An external ledger provides no batch or conflict counts.
 func (o *externalTarget) Counters(context.Context) (Counters, error) {
 	return Counters{NoConflicts: true}, nil
 }
 
-// Close implements Target. The caller of Serve closes the ledger.
+// Close implements Target. It does nothing, because the caller of Serve closes the ledger.
 func (o *externalTarget) Close() error { return nil }

@@ -10,7 +10,7 @@ import (
 // newSleeper returns a precise sleep function for pacing arrivals, and a cleanup function. The sleep function reads a
 // timerfd through the network poller and is accurate to tens of microseconds; runtime timers can be a millisecond
 // late on an idle machine or during garbage collection. The sleep function is not safe for concurrent use.
-func newSleeper() (sleep func(time.Duration), end func()) {
+func newSleeper() (sleep func(time.Duration), cleanup func()) {
 	fd, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
 	if err != nil {
 		return time.Sleep, func() {}
@@ -27,5 +27,5 @@ func newSleeper() (sleep func(time.Duration), end func()) {
 			time.Sleep(d)
 		}
 	}
-	return sleep, func() { _ = f.Close() } // read-only, so the error is irrelevant
+	return sleep, func() { _ = f.Close() } // a timer holds no data that a failed Close could lose
 }

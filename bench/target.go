@@ -77,10 +77,10 @@ type Audit struct {
 	Seconds float64 `json:"seconds"`
 }
 
-// Deps supplies the engines and nodes that this package may not import.
+// Deps supplies storage engines and nodes, whose packages this package must not import.
 type Deps struct {
-	// Shared is the name of an external engine such as "FoundationDB", or empty for the embedded engine. If it is set,
-	// OpenEngine ignores dir, and a run removes its data on a best-effort basis.
+	// Shared is the name of an external engine that may hold other data too, such as "FoundationDB". It is empty for
+	// the embedded engine. If it is set, OpenEngine ignores dir, and a run removes its data on a best-effort basis.
 	Shared string
 	// Cluster, if not nil, controls the external engine. Only the benchmark may use that engine, because opening a
 	// target deletes all data in it.

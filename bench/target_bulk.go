@@ -32,7 +32,7 @@ func (r *remote) doBulk(ctx context.Context, cmds []ledger.Command) []Reply {
 		}
 		return out
 	}
-	// The response names no buckets, so they are derived from the budget's first epoch.
+	// The response does not say which bucket took each reserve, so compute that from the budget's initial bucket layout.
 	budget := ledger.Budget{ID: template.Budget}
 	if epoch, ok := r.epochs.Load(budget.ID); ok {
 		budget.Epoch, _ = epoch.(ledger.Epoch)

@@ -16,14 +16,14 @@ import (
 
 // executor runs commands in this process, without RPC.
 type executor struct {
-	engine  kv.Store
-	store   *store.Store
-	exec    *shard.Executor
-	deps    Deps
-	scanned chan error         // receives the expiry scanner's result when it exits
-	stop    context.CancelFunc // stops the expiry scanner
-	remove  func() error
-	prefix  []byte // key prefix to clear on close; nil if the whole engine is removed
+	engine      kv.Store
+	store       *store.Store
+	exec        *shard.Executor
+	deps        Deps
+	scannerDone chan error         // receives the expiry scanner's result when it exits
+	stop        context.CancelFunc // stops the expiry scanner
+	remove      func() error       // deletes the store's directory
+	prefix      []byte             // key prefix to clear on close; nil if the whole engine is removed
 }
 
 // tempDir creates a directory for a target's data, inside cfg.Dir if that is set. The returned function deletes
@@ -74,8 +74,8 @@ func openExecutor(ctx context.Context, cfg Config, deps Deps) (_ Target, err err
 	}
 	if deps.Expire != nil {
 		sctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-		e.stop, e.scanned = cancel, make(chan error, 1)
-		go func() { e.scanned <- deps.Expire(sctx, e.store, e.exec) }()
+		e.stop, e.scannerDone = cancel, make(chan error, 1)
+		go func() { e.scannerDone <- deps.Expire(sctx, e.store, e.exec) }()
 	}
 	return e, nil
 }
@@ -139,8 +139,8 @@ func (e *executor) Engine() string { return e.deps.engineName() }
 func (e *executor) Close() error {
 	var errs []error
 	e.stop()
-	if e.scanned != nil {
-		errs = append(errs, <-e.scanned)
+	if e.scannerDone != nil {
+		errs = append(errs, <-e.scannerDone)
 	}
 	if e.exec != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)

@@ -69,7 +69,7 @@ func (t *httpTarget) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 
 // Audit implements Target. It runs the node's audit and compares the balances with the responses.
 func (t *httpTarget) Audit(ctx context.Context, progress func(string, uint64)) (*Audit, error) {
-	responses, err := t.expected.audit(ctx, t.Balances)
+	balanceAudit, err := t.expected.audit(ctx, t.Balances)
 	if err != nil {
 		return nil, err
 	}
@@ -77,7 +77,7 @@ func (t *httpTarget) Audit(ctx context.Context, progress func(string, uint64)) (
 	if err != nil {
 		return nil, err
 	}
-	a.OK, a.Problems = a.OK && responses.OK, append(a.Problems, responses.Problems...)
+	a.OK, a.Problems = a.OK && balanceAudit.OK, append(a.Problems, balanceAudit.Problems...)
 	return a, nil
 }
 
@@ -120,12 +120,12 @@ func appendAll(b []byte, parts ...string) []byte {
 
 // receive reads one response.
 func (c *httpConn) receive() (Reply, error) {
-	const ok = "HTTP/1.1 200"
-	status, err := c.in.Peek(len(ok))
+	const okStatusLine = "HTTP/1.1 200"
+	status, err := c.in.Peek(len(okStatusLine))
 	if err != nil {
 		return Reply{}, err
 	}
-	if string(status) != ok {
+	if string(status) != okStatusLine {
 		return c.receiveError()
 	}
 	size := 0

@@ -20,13 +20,13 @@ type kvOnly struct {
 	engine kv.Store
 	rmw    bool
 	prefix string
-	free   chan *rawBucket // buckets with no batch in flight
-	remove func() error
-	seed   [sha256.Size]byte
+	free   chan *rawBucket   // buckets with no batch in flight
+	remove func() error      // deletes the store's directory
+	seed   [sha256.Size]byte // filler bytes for the rows
 
 	mu      sync.Mutex
-	buckets int
-	sizes   map[int]uint64
+	buckets int            // number of buckets in all budgets
+	sizes   map[int]uint64 // number of batches of each size
 
 	commands, attempts, batches atomic.Uint64
 }
@@ -111,9 +111,9 @@ func (k *kvOnly) increment(ctx context.Context, c *ledger.Command) error {
 	return err
 }
 
-// commit performs one group commit in the block layout.
+// commit reads and writes, in one transaction, rows of the number and size that the ledger would use for cmds.
 func (k *kvOnly) commit(ctx context.Context, b *rawBucket, cmds []ledger.Command) error {
-	hot := []byte(k.prefix + "bal/" + b.name)
+	balanceKey := []byte(k.prefix + "bal/" + b.name)
 	row := make([]byte, rawRow)
 	for i := range row {
 		row[i] = k.seed[i%len(k.seed)]
@@ -122,7 +122,7 @@ func (k *kvOnly) commit(ctx context.Context, b *rawBucket, cmds []ledger.Command
 	_, err := kv.Transact(ctx, k.engine, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
 		k.attempts.Add(1)
 		reads := make([]kv.Value, 0, len(cmds)+1)
-		reads = append(reads, tx.Get(hot))
+		reads = append(reads, tx.Get(balanceKey))
 		keys := make([][]byte, len(cmds))
 		for i := range cmds {
 			keys[i] = rawKey([]byte(k.prefix), &cmds[i].Key)
@@ -141,7 +141,7 @@ func (k *kvOnly) commit(ctx context.Context, b *rawBucket, cmds []ledger.Command
 		tx.Set(fmt.Appendf(nil, "%sled/%s/%016x", k.prefix, b.name, b.seq), block[:min(len(block), kv.MaxValueBytes)])
 		tx.Set(fmt.Appendf(nil, "%sexp/%s/%016x", k.prefix, b.name, b.seq), block[:len(cmds)*rawExpiryLine])
 		tx.Set(fmt.Appendf(nil, "%sout/%s/%016x", k.prefix, b.name, b.seq), sum[:])
-		tx.Set(hot, row[:rawBalance])
+		tx.Set(balanceKey, row[:rawBalance])
 		return nil
 	})
 	return err

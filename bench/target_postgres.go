@@ -37,11 +37,12 @@ type postgres struct {
 }
 
 type pgBudget struct {
-	number int
-	route  ledger.Budget // routes orders to buckets as Coffer does
+	number int           // identifies the budget in the PostgreSQL tables
+	route  ledger.Budget // used only for its Route method, which assigns orders to buckets as Coffer does
 }
 
-// Calls of the schema's functions. pgx prepares each once per connection.
+// Statements that call the schema's functions. pgBuy reserves and commits in one call, and pgSettle commits or
+// releases. pgx prepares each statement once per connection.
 const (
 	pgReserve = "SELECT coffer_bench.reserve($1, $2, $3, $4, $5, $6::bigint * interval '1 ms')"
 	pgBuy     = "SELECT coffer_bench.buy($1, $2, $3, $4, $5, $6::bigint * interval '1 ms')"
@@ -60,11 +61,11 @@ func startPostgres(ctx context.Context, cfg Config) (dsn string, stop func() err
 	if err != nil {
 		return "", nil, err
 	}
-	dsn, end, err := pgserver.Start(ctx, dir)
+	dsn, stopServer, err := pgserver.Start(ctx, dir)
 	if err != nil {
 		return "", nil, errors.Join(err, remove())
 	}
-	return dsn, func() error { return errors.Join(end(), remove()) }, nil
+	return dsn, func() error { return errors.Join(stopServer(), remove()) }, nil
 }
 
 func openPostgres(ctx context.Context, cfg Config, _ Deps) (_ Target, err error) {
@@ -150,12 +151,12 @@ func (p *postgres) Make(ctx context.Context, b budgetSpec) error {
 		return errors.New("the PostgreSQL schema does not support EXACT budgets: buckets cannot borrow from each other")
 	}
 	p.mu.Lock()
-	n := pgBudget{number: len(p.budgets) + 1, route: ledger.Budget{ID: b.id, Epoch: ledger.Epoch{Buckets: uint16(b.buckets)}}}
-	p.budgets[b.id] = n
+	budget := pgBudget{number: len(p.budgets) + 1, route: ledger.Budget{ID: b.id, Epoch: ledger.Epoch{Buckets: uint16(b.buckets)}}}
+	p.budgets[b.id] = budget
 	p.mu.Unlock()
 	_, err := p.pool.Exec(ctx, `INSERT INTO coffer_bench.balance (budget, bucket, funded, available)
 		SELECT $1, i, m, m FROM (SELECT i, $3::bigint / $2 + CASE WHEN i < $3::bigint % $2 THEN 1 ELSE 0 END AS m FROM generate_series(0, $2::int - 1) i) s`,
-		n.number, b.buckets, b.funded)
+		budget.number, b.buckets, b.funded)
 	return err
 }
 
@@ -163,7 +164,7 @@ func (p *postgres) Make(ctx context.Context, b budgetSpec) error {
 // separate transactions, so that each can fail independently.
 func (p *postgres) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	if len(cmds) == 2 && cmds[0].Op == ledger.OpReserve && cmds[1].Op == ledger.OpCommit && cmds[0].Key == cmds[1].Key {
-		r := p.single(ctx, &cmds[0], pgBuy)
+		r := p.doOne(ctx, &cmds[0], pgBuy)
 		return []Reply{r, r}
 	}
 	if p.pipeline && len(cmds) > 1 {
@@ -171,13 +172,14 @@ func (p *postgres) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	}
 	out := make([]Reply, len(cmds))
 	for i := range cmds {
-		out[i] = p.single(ctx, &cmds[i], pgReserve)
+		out[i] = p.doOne(ctx, &cmds[i], pgReserve)
 	}
 	return out
 }
 
-func (p *postgres) single(ctx context.Context, c *ledger.Command, reserve string) Reply {
-	sql, args, bucket := p.query(c, reserve)
+// doOne runs one command in its own transaction. reserveSQL is the statement to use if the command is a reserve.
+func (p *postgres) doOne(ctx context.Context, c *ledger.Command, reserveSQL string) Reply {
+	sql, args, bucket := p.statement(c, reserveSQL)
 	var outcome string
 	err := p.pool.QueryRow(ctx, sql, args...).Scan(&outcome)
 	return pgReply(c, outcome, bucket, err)
@@ -188,7 +190,7 @@ func (p *postgres) doPipelined(ctx context.Context, cmds []ledger.Command) []Rep
 	out := make([]Reply, len(cmds))
 	b := &pgx.Batch{}
 	for i := range cmds {
-		sql, args, bucket := p.query(&cmds[i], pgReserve)
+		sql, args, bucket := p.statement(&cmds[i], pgReserve)
 		b.Queue(sql, args...).QueryRow(func(row pgx.Row) error {
 			var outcome string
 			err := row.Scan(&outcome)
@@ -202,7 +204,8 @@ func (p *postgres) doPipelined(ctx context.Context, cmds []ledger.Command) []Rep
 	return out
 }
 
-func (p *postgres) query(c *ledger.Command, reserve string) (sql string, args []any, bucket uint16) {
+// statement returns the SQL and the arguments for a command, and the bucket that its order belongs to.
+func (p *postgres) statement(c *ledger.Command, reserveSQL string) (sql string, args []any, bucket uint16) {
 	p.mu.RLock()
 	b := p.budgets[c.Budget]
 	p.mu.RUnlock()
@@ -216,16 +219,16 @@ func (p *postgres) query(c *ledger.Command, reserve string) (sql string, args []
 	case ledger.OpReverse:
 		return pgRefund, []any{key, c.ID, c.Amount}, bucket
 	default:
-		return reserve, []any{key, pgHash(c), b.number, int(bucket), c.Amount, c.TTL.Milliseconds()}, bucket
+		return reserveSQL, []any{key, pgHash(c), b.number, int(bucket), c.Amount, c.TTL.Milliseconds()}, bucket
 	}
 }
 
 // pgHash returns the hash that distinguishes a retry from a different request with the same key.
 func pgHash(c *ledger.Command) []byte {
-	form := append([]byte(c.Budget.String()+"\x00"+c.Currency+"\x00"), make([]byte, 16)...)
-	binary.BigEndian.PutUint64(form[len(form)-16:], uint64(c.Amount))
-	binary.BigEndian.PutUint64(form[len(form)-8:], uint64(c.TTL))
-	sum := sha256.Sum256(form)
+	encoded := append([]byte(c.Budget.String()+"\x00"+c.Currency+"\x00"), make([]byte, 16)...)
+	binary.BigEndian.PutUint64(encoded[len(encoded)-16:], uint64(c.Amount))
+	binary.BigEndian.PutUint64(encoded[len(encoded)-8:], uint64(c.TTL))
+	sum := sha256.Sum256(encoded)
 	return sum[:]
 }
 
@@ -252,7 +255,7 @@ func (p *postgres) Balances(ctx context.Context, id ledger.BudgetID) (b ledger.B
 	return b, err
 }
 
-// Counters implements Target. Each transaction is one command.
+// Counters implements Target. PostgreSQL provides no batch or conflict counts.
 func (p *postgres) Counters(context.Context) (Counters, error) {
 	return Counters{NoConflicts: true}, nil
 }

@@ -23,8 +23,8 @@ const (
 	rawRow        = 250 // a reservation
 	rawEntry      = 180 // one entry of a block
 	rawExpiryLine = 30  // one line of an expiry row
-	rawBalance    = 80
-	rawPointer    = 32
+	rawBalance    = 80  // a bucket's balances
+	rawPointer    = 32  // an outbox row that points to a block
 )
 
 // raw is Pebble with the ledger's block layout and no ledger logic. It is the upper bound for the executor's
@@ -35,8 +35,8 @@ type raw struct {
 	free    chan *rawBucket // buckets with no batch in flight
 	mu      sync.Mutex
 	buckets int
-	filler  []byte
-	remove  func() error
+	filler  []byte       // incompressible bytes from which row values are cut
+	remove  func() error // deletes the store's directory
 
 	commands atomic.Uint64
 	sizes    map[int]uint64 // batch counts by size; guarded by mu
@@ -45,7 +45,7 @@ type raw struct {
 // rawBucket is a bucket with at most one batch in flight.
 type rawBucket struct {
 	name string
-	seq  uint64
+	seq  uint64 // number of commands written so far
 }
 
 // maxRawBuckets bounds the buckets of a run on the raw engine.
@@ -75,7 +75,7 @@ func openRaw(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 		return nil, errors.Join(fmt.Errorf("open pebble: %w", err), remove())
 	}
 	r := &raw{db: db, free: make(chan *rawBucket, maxRawBuckets), remove: remove, sizes: map[int]uint64{}, filler: make([]byte, 1<<18)}
-	for i := range r.filler { // incompressible data
+	for i := range r.filler {
 		if i%sha256.Size == 0 {
 			sum := sha256.Sum256(binary.BigEndian.AppendUint64(nil, uint64(i)))
 			copy(r.filler[i:], sum[:])
@@ -84,7 +84,7 @@ func openRaw(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 	return r, nil
 }
 
-// nopLogger discards Pebble's log. Errors are also returned to the caller.
+// nopLogger discards Pebble's log. Pebble's methods still return their errors.
 type nopLogger struct{}
 
 func (nopLogger) Infof(string, ...any)           {}
@@ -165,14 +165,14 @@ func (r *raw) commit(b *rawBucket, cmds []ledger.Command) error {
 			return err
 		}
 	}
-	hot := []byte("bal/" + b.name)
-	if err := errors.Join(r.read(hot), batch.Set(hot, r.filler[:rawBalance], nil)); err != nil {
+	balanceKey := []byte("bal/" + b.name)
+	if err := errors.Join(r.read(balanceKey), batch.Set(balanceKey, r.filler[:rawBalance], nil)); err != nil {
 		return err
 	}
 	return batch.Commit(pebble.Sync)
 }
 
-// rawKey appends a reservation's key to b: a hash byte that spreads the load, then the names.
+// rawKey appends a reservation's key to b: a hash byte that spreads the load, then the tenant, order and benefit.
 func rawKey(b []byte, k *ledger.OrderKey) []byte {
 	h := fnv.New32a()
 	_, _ = io.WriteString(h, k.Order)
@@ -182,6 +182,7 @@ func rawKey(b []byte, k *ledger.OrderKey) []byte {
 	return append(b, k.Benefit...)
 }
 
+// read looks up a key and discards the result. Only the cost of the lookup matters.
 func (r *raw) read(key []byte) error {
 	_, closer, err := r.db.Get(key)
 	if errors.Is(err, pebble.ErrNotFound) {

@@ -25,7 +25,7 @@ const redisExpiry, redisLedger = "expiry", "ledger"
 type redisTarget struct {
 	pool     connPool[redis.Conn]
 	expected expectations
-	script   string // the script's hash
+	script   string // hash of the loaded script, for EVALSHA
 	engine   string
 	stop     func() error
 }
@@ -63,8 +63,8 @@ func (r *redisTarget) describe(ctx context.Context) (string, error) {
 	}
 	_, version, _ := strings.Cut(info, "redis_version:")
 	version, _, _ = strings.Cut(version, "\r")
-	set, err := redis.StringMap(r.call(ctx, "CONFIG", "GET", "append*"))
-	return fmt.Sprintf("Redis %s, appendonly %s, appendfsync %s, over loopback", version, set["appendonly"], set["appendfsync"]), err
+	settings, err := redis.StringMap(r.call(ctx, "CONFIG", "GET", "append*"))
+	return fmt.Sprintf("Redis %s, appendonly %s, appendfsync %s, over loopback", version, settings["appendonly"], settings["appendfsync"]), err
 }
 
 func (r *redisTarget) call(ctx context.Context, command string, args ...any) (reply any, err error) {
@@ -126,7 +126,7 @@ func (r *redisTarget) Audit(ctx context.Context, _ func(string, uint64)) (*Audit
 	return a, nil
 }
 
-// Counters implements Target. It reports no transactions.
+// Counters implements Target. Redis provides no batch or conflict counts.
 func (r *redisTarget) Counters(context.Context) (Counters, error) {
 	return Counters{NoConflicts: true}, nil
 }

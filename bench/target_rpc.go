@@ -20,7 +20,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// remote is a server, called through the Go client.
+// remote is a Target that calls a Coffer server through the Go client.
 type remote struct {
 	client *client.Client
 	// metricsClient fetches the server's metrics.
@@ -121,7 +121,7 @@ func (r *remote) Make(ctx context.Context, b budgetSpec) error {
 // Do implements Target. It uses a unary call for one command and Execute for more.
 func (r *remote) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	if len(cmds) == 1 {
-		return []Reply{r.single(ctx, &cmds[0])}
+		return []Reply{r.doOne(ctx, &cmds[0])}
 	}
 	msgs := make([]*cofferv1.Command, len(cmds))
 	for i := range cmds {
@@ -142,7 +142,7 @@ func (r *remote) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	return out
 }
 
-func (r *remote) single(ctx context.Context, c *ledger.Command) Reply {
+func (r *remote) doOne(ctx context.Context, c *ledger.Command) Reply {
 	var o *cofferv1.Outcome
 	var err error
 	switch m := convert.MessageOf(c).GetCommand().(type) {
@@ -168,7 +168,7 @@ func (r *remote) single(ctx context.Context, c *ledger.Command) Reply {
 	return failureOf(err)
 }
 
-// failureOf converts the error of a call.
+// failureOf converts a client error to a Reply.
 func failureOf(err error) Reply {
 	var e *client.Error
 	if errors.As(err, &e) {

@@ -16,7 +16,7 @@ import (
 // cgo and a native library.
 const tigerbeetleModule = "bench/tigerbeetle"
 
-// driver is a target that runs its own rounds.
+// driver is a target that generates and measures the load itself, so Bench.Drive delegates whole rounds to it.
 type driver interface {
 	drive(ctx context.Context, cfg Config) (*Result, error)
 }
@@ -24,13 +24,13 @@ type driver interface {
 // tigerbeetle runs the TigerBeetle driver as a subprocess. The driver uses Serve, so it is measured like every other
 // target.
 type tigerbeetle struct {
-	Target  // nil; a driver needs only the methods defined below
+	Target  // always nil; Bench calls only the methods that this file defines
 	program *exec.Cmd
-	configs io.WriteCloser
-	rounds  *json.Decoder
-	log     bytes.Buffer
-	remove  func() error
-	audit   *Audit
+	configs io.WriteCloser // the subprocess's standard input, which takes one Config per round
+	rounds  *json.Decoder  // decodes one roundResult per round from its standard output
+	log     bytes.Buffer   // its standard error
+	remove  func() error   // deletes the data directory
+	audit   *Audit         // from the latest round
 }
 
 func openTigerbeetle(ctx context.Context, cfg Config, _ Deps) (Target, error) {
@@ -70,7 +70,7 @@ func (t *tigerbeetle) drive(ctx context.Context, cfg Config) (*Result, error) {
 	}
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("the TigerBeetle driver exited: %w", errors.Join(ctx.Err(), err, t.end()))
+		return nil, fmt.Errorf("the TigerBeetle driver exited: %w", errors.Join(ctx.Err(), err, t.stop()))
 	case r.Void != nil:
 		return nil, r.Void
 	case r.Error != "":
@@ -89,10 +89,10 @@ func (t *tigerbeetle) Audit(context.Context, func(string, uint64)) (*Audit, erro
 func (t *tigerbeetle) Engine() string { return "TigerBeetle" }
 
 // Close implements Target.
-func (t *tigerbeetle) Close() error { return errors.Join(t.end(), t.remove()) }
+func (t *tigerbeetle) Close() error { return errors.Join(t.stop(), t.remove()) }
 
-// end stops the driver and TigerBeetle. An error includes the driver's output.
-func (t *tigerbeetle) end() error {
+// stop ends the driver and TigerBeetle. An error includes the driver's output.
+func (t *tigerbeetle) stop() error {
 	if t.program == nil {
 		return nil
 	}

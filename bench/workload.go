@@ -34,7 +34,7 @@ type budgetSpec struct {
 
 // step is one call of a task, with one or more commands.
 type step struct {
-	op       string // label for its latency
+	op       string // name under which the call's latency is reported
 	commands []ledger.Command
 	// If duplicate is set, the call is sent twice concurrently. If lost is set, the response is dropped and the call is
 	// retried. Each command must still take effect only once.
@@ -52,7 +52,7 @@ type workload interface {
 	task(i uint64) task
 	// tasks returns the number of tasks, or 0 if unlimited.
 	tasks() uint64
-	// expect reports whether a rejection code is expected.
+	// expect reports whether a rejection with this code is a normal outcome of the workload rather than a failure.
 	expect(code ledger.Code) bool
 	// check verifies the outcome after the load.
 	check(ctx context.Context, t Target, tally *tally) ([]Check, error)
@@ -154,12 +154,13 @@ func (p *baseWorkload) reserve(b ledger.BudgetID, order string, minor int64, ttl
 	}
 }
 
+// followUp returns a command that applies op to the reservation that the given reserve command creates.
 func followUp(op ledger.Op, reserve ledger.Command) ledger.Command {
 	return ledger.Command{Op: op, Key: reserve.Key, Budget: reserve.Budget}
 }
 
-// pair returns a task that reserves and commits, in one or two calls.
-func (p *baseWorkload) pair(r ledger.Command) task {
+// reserveAndCommit returns a task that sends the reserve r and its commit, in one call or, with Config.Apart, in two.
+func (p *baseWorkload) reserveAndCommit(r ledger.Command) task {
 	c := followUp(ledger.OpCommit, r)
 	if p.cfg.Apart {
 		return task{{op: "reserve", commands: []ledger.Command{r}}, {op: "commit", commands: []ledger.Command{c}}}

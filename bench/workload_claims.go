@@ -19,6 +19,7 @@ const claimStep = "claim"
 type stockTarget interface {
 	// generate adds n codes to a budget's stock and waits until they are usable.
 	generate(ctx context.Context, budget ledger.BudgetID, n int, progress func(done, total int)) error
+	// claim takes one code from the stock, with the arguments that claimStep describes.
 	claim(ctx context.Context, c *ledger.Command) Reply
 }
 

@@ -22,7 +22,7 @@ type codeTarget interface {
 	upload(ctx context.Context, budget ledger.BudgetID, count, offset int, texts []string) error
 }
 
-// redemptions is the hot workload with a coupon code in place of the budget, and a customer for each order.
+// redemptions is like the hot workload, but each reserve names a coupon code instead of a budget, and a new customer.
 type redemptions struct {
 	baseWorkload
 	// unique gives each order its own code. The run then ends when the Preload codes are used or its time is up.
@@ -59,7 +59,7 @@ func (w *redemptions) code(i uint64) string {
 }
 
 func (w *redemptions) task(i uint64) task {
-	t := w.single(i)
+	t := w.singleReserve(i)
 	c := &t[0].commands[0]
 	c.Budget, c.Code = ledger.BudgetID{}, w.code(i)
 	c.Attributes = []ledger.Attribute{{Name: ledger.CustomerAttribute, Value: "c-" + strconv.FormatUint(i, 10)}}

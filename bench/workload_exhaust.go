@@ -61,10 +61,10 @@ func (e *exhaust) task(i uint64) task {
 func (e *exhaust) preload(ctx context.Context, t Target, progress func(done, total int)) error {
 	for n, s := range e.specs {
 		progress(n, len(e.specs))
-		spend, holdAmount := s.funded-e.left, max(1, (s.funded-e.left)/int64(holdsPerBucket*s.buckets))
-		for next := uint64(n+1) << 32; spend > 0; {
+		toSpend, holdAmount := s.funded-e.left, max(1, (s.funded-e.left)/int64(holdsPerBucket*s.buckets))
+		for next := uint64(n+1) << 32; toSpend > 0; {
 			var cmds []ledger.Command
-			for rest := spend; rest > 0 && len(cmds) < fillBatch; next++ {
+			for rest := toSpend; rest > 0 && len(cmds) < fillBatch; next++ {
 				r := e.reserve(s.id, e.names.order(next), min(holdAmount, rest), holdTTL)
 				rest -= r.Amount
 				cmds = append(cmds, r)
@@ -72,7 +72,7 @@ func (e *exhaust) preload(ctx context.Context, t Target, progress func(done, tot
 			for i, reply := range doWithRetries(ctx, t, cmds) {
 				switch reply.Code {
 				case "":
-					spend -= cmds[i].Amount
+					toSpend -= cmds[i].Amount
 				case ledger.InsufficientBudget:
 				default:
 					return fmt.Errorf("preload %s: %w", s.id, reply.err())
@@ -91,22 +91,22 @@ func (e *exhaust) check(ctx context.Context, t Target, tally *tally) ([]Check, e
 		if err != nil {
 			return nil, fmt.Errorf("balances of %s: %w", s.id, err)
 		}
-		g := tally.budget(s.id)
+		responses := tally.budget(s.id)
 		name := s.policy.Exhaustion.String()
 		taken := b.Reserved + b.Committed - b.Reversed
 		out = append(out,
 			checkf(name+": never oversold", b.Available >= 0 && taken <= s.funded && b.Funded == s.funded,
 				"%d of %d minor units are held or spent, %d are left", taken, s.funded, b.Available),
-			checkf(name+": responses match the stored balance", g.accepted == e.left-b.Available,
-				"callers were granted %d, the budget went from %d to %d", g.accepted, e.left, b.Available),
-			checkf(name+": orders were refused", g.refused > 0, "%d orders accepted, %d refused", g.granted, g.refused))
+			checkf(name+": responses match the stored balance", responses.accepted == e.left-b.Available,
+				"callers were granted %d, the budget went from %d to %d", responses.accepted, e.left, b.Available),
+			checkf(name+": orders were refused", responses.refused > 0, "%d orders accepted, %d refused", responses.granted, responses.refused))
 		if s.policy.Exhaustion != ledger.Exact {
 			continue
 		}
 		out = append(out,
 			checkf(name+": less than the smallest order is left", b.Available < exhaustMin, "%d left, the smallest order is %d", b.Available, exhaustMin),
-			checkf(name+": no order was refused while funds were sufficient", g.spurious == 0 && (g.refused == 0 || g.minRejected > b.Available),
-				"%d rejections reported enough funds; the smallest rejected amount is %d, %d are left", g.spurious, g.minRejected, b.Available))
+			checkf(name+": no order was refused while funds were sufficient", responses.spurious == 0 && (responses.refused == 0 || responses.minRejected > b.Available),
+				"%d rejections reported enough funds; the smallest rejected amount is %d, %d are left", responses.spurious, responses.minRejected, b.Available))
 	}
 	return out, nil
 }
@@ -126,7 +126,7 @@ func newStorm(cfg Config, round int) (workload, error) {
 	return s, nil
 }
 
-func (s *storm) task(i uint64) task { return s.single(i) }
+func (s *storm) task(i uint64) task { return s.singleReserve(i) }
 
 // stormPreloadRate is a conservative estimate of the preload rate, in holds per second.
 const stormPreloadRate = 5000
@@ -162,6 +162,6 @@ func (s *storm) check(ctx context.Context, t Target, _ *tally) ([]Check, error) 
 	if err != nil {
 		return nil, fmt.Errorf("balances of %s: %w", s.specs[1].id, err)
 	}
-	all := int64(s.cfg.Preload) * 100
-	return []Check{checkf("holds expired during the storm", b.Reserved < all || all == 0, "%d of %d holds expired", (all-b.Reserved)/100, s.cfg.Preload)}, nil
+	preloaded := int64(s.cfg.Preload) * 100
+	return []Check{checkf("holds expired during the storm", b.Reserved < preloaded || preloaded == 0, "%d of %d holds expired", (preloaded-b.Reserved)/100, s.cfg.Preload)}, nil
 }

@@ -55,7 +55,7 @@ func (f *file) read(in io.Reader) error {
 			return fmt.Errorf("header has no column %s (allowed: order_id, benefit_key, amount_minor and, if there are several, budget)", name)
 		}
 	}
-	main := f.specs[0]
+	template := f.specs[0]
 	seen := map[string]bool{}
 	f.specs = nil
 	for {
@@ -77,14 +77,14 @@ func (f *file) read(in io.Reader) error {
 		}
 		c := f.reserve(f.names.budget(name), rec[columns[0]], minor, holdTTL)
 		c.Key.Benefit = rec[columns[1]]
-		n := c.Normalize()
-		n.Key.Order = f.names.order(0) + "-" + c.Key.Order
-		if rej := n.Validate(); rej != nil {
+		normalized := c.Normalize()
+		normalized.Key.Order = f.names.order(0) + "-" + c.Key.Order
+		if rej := normalized.Validate(); rej != nil {
 			return fmt.Errorf("line %d: %w", line, rej)
 		}
 		if !seen[name] {
 			seen[name] = true
-			s := main
+			s := template
 			s.id = c.Budget
 			f.specs = append(f.specs, s)
 		}
@@ -102,5 +102,5 @@ func (f *file) task(i uint64) task {
 	n := uint64(len(f.rows))
 	c := f.rows[i%n]
 	c.Key.Order = f.names.order(i/n) + "-" + c.Key.Order
-	return f.pair(c)
+	return f.reserveAndCommit(c)
 }

@@ -31,17 +31,17 @@ func newLifecycle(cfg Config, round int) (workload, error) {
 func (l *lifecycle) task(i uint64) task {
 	r := l.rand(i)
 	minor := amount(r)
-	percentile := r.IntN(100)
+	roll := r.IntN(100)
 	ttl := holdTTL
-	if percentile >= paidPercent+releasedPercent {
+	if roll >= paidPercent+releasedPercent {
 		ttl = abandonedTTL
 	}
 	hold := l.reserve(l.specs[0].id, l.names.order(i), minor, ttl)
 	t := task{l.step(r, "reserve", hold)}
 	switch {
-	case percentile < paidPercent:
+	case roll < paidPercent:
 		t = append(t, l.step(r, "commit", followUp(ledger.OpCommit, hold)))
-	case percentile < paidPercent+releasedPercent:
+	case roll < paidPercent+releasedPercent:
 		return append(t, l.step(r, "release", followUp(ledger.OpRelease, hold)))
 	default:
 		return t

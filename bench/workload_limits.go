@@ -25,7 +25,7 @@ func newLimited(cfg Config, round int) (workload, error) {
 }
 
 func (l *limited) task(i uint64) task {
-	t, r := l.single(i), l.rand(^i)
+	t, r := l.singleReserve(i), l.rand(^i)
 	t[0].commands[0].Attributes = []ledger.Attribute{
 		{Name: "code", Value: "SPRING" + strconv.Itoa(r.IntN(10))},
 		{Name: "customer", Value: "c-" + strconv.Itoa(r.IntN(limitedCustomers))},

@@ -22,11 +22,11 @@ func (h *hot) task(i uint64) task {
 	if h.cfg.Target == "raw" {
 		return h.batchReserve(i)
 	}
-	return h.single(i)
+	return h.singleReserve(i)
 }
 
-// single returns a task with one reserve.
-func (p *baseWorkload) single(i uint64) task {
+// singleReserve returns a task with one reserve.
+func (p *baseWorkload) singleReserve(i uint64) task {
 	return task{{op: "reserve", commands: []ledger.Command{p.reserve(p.specs[0].id, p.names.order(i), amount(p.rand(i)), holdTTL)}}}
 }
 
@@ -51,7 +51,7 @@ func (s *spread) task(i uint64) task {
 	if s.cfg.Target == "raw" {
 		return s.batchReserve(i)
 	}
-	return s.pair(s.reserve(s.specs[0].id, s.names.order(i), amount(s.rand(i)), holdTTL))
+	return s.reserveAndCommit(s.reserve(s.specs[0].id, s.names.order(i), amount(s.rand(i)), holdTTL))
 }
 
 // batch sends many reserves per call over 16 buckets. PostgreSQL gets them as single calls unless Pipeline is set.
@@ -63,7 +63,7 @@ func newBatch(cfg Config, round int) (workload, error) {
 
 func (b *batch) task(i uint64) task {
 	if b.cfg.Target == "postgres" && !b.cfg.Pipeline {
-		return b.single(i)
+		return b.singleReserve(i)
 	}
 	return b.batchReserve(i)
 }
@@ -73,10 +73,10 @@ type zipf struct{ baseWorkload }
 
 func newZipf(cfg Config, round int) (workload, error) {
 	z := &zipf{newBaseWorkload(cfg, round, 1, ledger.Policy{})}
-	first := z.specs[0]
+	template := z.specs[0]
 	z.specs = nil
 	for i := range cfg.Budgets {
-		s := first
+		s := template
 		s.id, s.funded = z.names.budget(fmt.Sprintf("z%05d", i)), ampleFunds/1024
 		z.specs = append(z.specs, s)
 	}

@@ -20,7 +20,7 @@ const (
 // for concurrent use.
 type Proxy struct {
 	listener net.Listener
-	oneWay   atomic.Int64
+	oneWay   atomic.Int64 // delay in each direction, in nanoseconds
 	cancel   func()
 	wg       sync.WaitGroup
 }
@@ -91,7 +91,7 @@ func (p *Proxy) forward(dst, src net.Conn) {
 	}()
 	for c := range inTransit {
 		time.Sleep(time.Until(c.due))
-		_, _ = dst.Write(c.data) // the opposite direction detects a closed connection
+		_, _ = dst.Write(c.data) // if dst is closed, the forward call that reads from dst handles it
 	}
 	_ = dst.Close()
 }

@@ -64,7 +64,7 @@ type server struct {
 	bin, dir, dsn string
 	cmd           *exec.Cmd
 	log           bytes.Buffer
-	done          chan error
+	done          chan error // receives the result of cmd.Wait
 }
 
 func (s *server) start(ctx context.Context) error {
@@ -118,10 +118,10 @@ func (s *server) waitReady(ctx context.Context) error {
 	}
 }
 
-// stop shuts the server down, and kills it after startStopTimeout.
+// stop asks the server to shut down, and kills it if it is still running after startStopTimeout.
 func (s *server) stop() error {
 	if s.cmd != nil {
-		_ = s.cmd.Process.Signal(os.Interrupt) // "fast shutdown"
+		_ = s.cmd.Process.Signal(os.Interrupt) // SIGINT requests PostgreSQL's fast shutdown mode
 		kill := time.AfterFunc(startStopTimeout, func() { _ = s.cmd.Process.Kill() })
 		err := <-s.done // an exit error is expected after a signal
 		kill.Stop()

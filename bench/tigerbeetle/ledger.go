@@ -28,10 +28,10 @@ type tbLedger struct {
 
 func newTBLedger(client tb.Client, version string) (*tbLedger, error) {
 	b := &tbLedger{client, version}
-	return b, b.open(tb.Account{ID: externalAccount})
+	return b, b.createAccount(tb.Account{ID: externalAccount})
 }
 
-func (b *tbLedger) open(a tb.Account) error {
+func (b *tbLedger) createAccount(a tb.Account) error {
 	a.Ledger, a.Code = ledgerID, ledgerID
 	results, err := b.client.CreateAccounts([]tb.Account{a})
 	if err != nil {
@@ -49,7 +49,7 @@ func (b *tbLedger) Engine() string { return b.version + ", one replica, synced, 
 // Make implements bench.Ledger.
 func (b *tbLedger) Make(_ context.Context, id ledger.BudgetID, funded int64) error {
 	account := accountOf(id)
-	if err := b.open(tb.Account{ID: account, Flags: tb.AccountFlags{DebitsMustNotExceedCredits: true}.ToUint16()}); err != nil {
+	if err := b.createAccount(tb.Account{ID: account, Flags: tb.AccountFlags{DebitsMustNotExceedCredits: true}.ToUint16()}); err != nil {
 		return err
 	}
 	replies := b.send([]tb.Transfer{{ID: tb.ID(), DebitAccountID: externalAccount, CreditAccountID: account, Amount: tb.ToUint128(uint64(funded)), Ledger: ledgerID, Code: ledgerID}})
@@ -114,19 +114,19 @@ func accountOf(id ledger.BudgetID) tb.Uint128 { return uint128(hash(id.Key), 0) 
 func transferOf(c *ledger.Command) tb.Transfer {
 	// TigerBeetle is fastest with increasing IDs, so build the ID from the last ten digits of the order's name. They
 	// are the order's index within the round.
-	digits := len(c.Key.Order) - 10
-	n, _ := strconv.ParseUint(c.Key.Order[digits:], 10, 64) // package bench guarantees the digits
-	round := hash(c.Key.Order[:digits])
-	reserve := uint128(round, 2*n)
+	prefixLen := len(c.Key.Order) - 10
+	n, _ := strconv.ParseUint(c.Key.Order[prefixLen:], 10, 64) // cannot fail: every order name ends in ten digits
+	round := hash(c.Key.Order[:prefixLen])
+	reserveID := uint128(round, 2*n)
 	if c.Op == ledger.OpCommit {
 		return tb.Transfer{
-			ID: uint128(round, 2*n+1), PendingID: reserve, Amount: tb.AmountMax, Ledger: ledgerID, Code: ledgerID,
+			ID: uint128(round, 2*n+1), PendingID: reserveID, Amount: tb.AmountMax, Ledger: ledgerID, Code: ledgerID,
 			Flags: tb.TransferFlags{PostPendingTransfer: true}.ToUint16(),
 		}
 	}
 	return tb.Transfer{
-		ID: reserve, DebitAccountID: accountOf(c.Budget), CreditAccountID: externalAccount, Amount: tb.ToUint128(uint64(c.Amount)), //nolint:gosec // positive
-		Timeout: uint32(c.TTL / time.Second), Ledger: ledgerID, Code: ledgerID, Flags: tb.TransferFlags{Pending: true}.ToUint16(), //nolint:gosec // an hour
+		ID: reserveID, DebitAccountID: accountOf(c.Budget), CreditAccountID: externalAccount, Amount: tb.ToUint128(uint64(c.Amount)), //nolint:gosec // amounts are positive
+		Timeout: uint32(c.TTL / time.Second), Ledger: ledgerID, Code: ledgerID, Flags: tb.TransferFlags{Pending: true}.ToUint16(), //nolint:gosec // the TTL is one hour
 	}
 }
 

@@ -49,7 +49,8 @@ func Start(ctx context.Context, dir string) (addr string, stop func(), err error
 	go func() {
 		defer close(exited)
 		ready <- waitReady(log)
-		_, _ = io.Copy(io.Discard, log) // ends when the server and any process that rewrites its log have exited
+		// The output ends only when the server and its child processes, which inherit the pipe, have all exited.
+		_, _ = io.Copy(io.Discard, log)
 	}()
 	stop = func() {
 		_ = cmd.Process.Kill() // the data is discarded, so a clean shutdown is not needed
