@@ -5,7 +5,8 @@ import "runtime/debug"
 // release is the version of this source tree. deploy/release reads this line.
 const release = "0.3.0"
 
-// version and commit can be set with -ldflags -X. They override the constant release and the commit that Go records.
+// version and commit can be set with -ldflags -X. If set, version overrides the release constant above, and commit
+// overrides the revision in Go's build information.
 var version, commit string
 
 // buildCommit returns the commit that this binary was built from, or "" if the build did not record it.

@@ -88,16 +88,16 @@ func (l *line) checkValue(v *kong.Value) {
 
 // checkExclusive records mutually exclusive flags that are used together.
 func (l *line) checkExclusive(k *kong.Context) {
-	first := map[string]string{}
+	givenInGroup := map[string]string{}
 	for _, f := range k.Flags() {
 		for _, group := range f.Xor {
 			if !l.given[f.Name] {
 				continue
 			}
-			if other := first[group]; other != "" {
+			if other := givenInGroup[group]; other != "" {
 				l.errorf("--%s and --%s can't be used together", other, f.Name)
 			}
-			first[group] = f.Name
+			givenInGroup[group] = f.Name
 		}
 	}
 }

@@ -42,7 +42,7 @@ func trace(parser *kong.Kong, args []string) *kong.Context {
 	return k
 }
 
-// resetParser clears the flags set by the previous parse.
+// resetParser marks every flag and argument as not given, so that an earlier parse does not affect the next one.
 func resetParser(parser *kong.Kong) {
 	_ = kong.Visit(parser.Model, func(v kong.Visitable, next kong.Next) error {
 		if v, ok := v.(*kong.Value); ok {
@@ -149,9 +149,9 @@ func (l *line) correctWord(k *kong.Context, pos int) bool {
 
 // reportParseError records a value that could not be parsed.
 func (l *line) reportParseError(err error) {
-	var u parseError
-	if errors.As(err, &u) {
-		err = u
+	var invalid parseError
+	if errors.As(err, &invalid) {
+		err = invalid
 	}
 	l.errorf("%v", err)
 }

@@ -24,7 +24,7 @@ type Synonym struct{ Words, Commands []string }
 
 // Mistakes is an error that lists every problem in a command line.
 type Mistakes struct {
-	All []string
+	All []string // one message per mistake
 	// Next is the suggested command: the corrected command line, or the command that prints help.
 	Next string
 }
@@ -65,9 +65,9 @@ type line struct {
 	args        []string
 	errs        []string
 	corrected   int             // number of mistakes that were corrected in args
-	given       map[string]bool // keyed by flag name, or by <name> for arguments
+	given       map[string]bool // flags and arguments that the user typed, keyed by flag name or by "<argument>"
 	moved       map[string]bool // flags that preceded their command and were moved to the end
-	strayValues int             // number of words that may be values of unknown flags
+	strayValues int             // number of extra words to drop silently, as probable values of unknown flags
 	node        *kong.Node      // the command selected so far
 }
 

@@ -56,11 +56,11 @@ func (l *line) suggestFlag(flags []*kong.Flag, typed string) string {
 // suggestCommands returns the full paths of the commands that an unknown word probably refers to. It prefers exact or
 // synonym matches in the current group, then those in other groups, then similar spellings in the current group.
 func (l *line) suggestCommands(word string) []string {
-	var local, global []string
+	var inGroup, elsewhere []string
 	add := func(command string) {
-		list := &global
+		list := &elsewhere
 		if strings.HasPrefix(command+" ", path(l.node)+" ") || l.node.Parent == nil {
-			list = &local
+			list = &inGroup
 		}
 		if !slices.Contains(*list, command) {
 			*list = append(*list, command)
@@ -82,18 +82,18 @@ func (l *line) suggestCommands(word string) []string {
 			add(path(leaf))
 		}
 	}
-	if len(local) > 0 {
-		return local
+	if len(inGroup) > 0 {
+		return inGroup
 	}
-	if n := len(global); n > 0 && n <= maxGlobalMatches {
-		return global
+	if n := len(elsewhere); n > 0 && n <= maxGlobalMatches {
+		return elsewhere
 	}
 	var names []string
 	for _, child := range l.node.Children {
 		names = append(names, child.Name)
 	}
 	for _, name := range nearest(word, names) {
-		local = append(local, strings.TrimSpace(path(l.node)+" "+name))
+		inGroup = append(inGroup, strings.TrimSpace(path(l.node)+" "+name))
 	}
-	return local
+	return inGroup
 }

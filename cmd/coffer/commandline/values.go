@@ -21,13 +21,14 @@ const (
 	RangeTag = "range"
 	// emptyTag holds the hint to show when a string flag is empty.
 	emptyTag = "empty"
-	// implicitValueTag holds the value used when an "interval" flag is given without one.
+	// implicitValueTag holds the duration to use when a flag of type "interval" is given with no value, as in --watch.
 	implicitValueTag = "alone"
 	// mayBeEmptyTag marks string flags for which an empty value means "none".
 	mayBeEmptyTag = "may-be-empty"
 )
 
-// rangePattern matches the value of a RangeTag.
+// rangePattern matches the value of a RangeTag. Group 1 is present if the lower bound is exclusive, group 2 is the
+// lower bound, and group 4 is the upper bound.
 var rangePattern = regexp.MustCompile(`^(more than )?(\S+?)( or more)?(?: to (\S+))?$`)
 
 // nameOf returns the name of a flag or argument as shown in help.
@@ -105,11 +106,11 @@ func Within(v reflect.Value, allowed string) bool {
 		}
 		v = reflect.ValueOf(n)
 	}
-	low, high := compare(v, m[2]), -1
+	cmpLow, cmpHigh := compare(v, m[2]), -1
 	if m[4] != "" {
-		high = compare(v, m[4])
+		cmpHigh = compare(v, m[4])
 	}
-	return (low > 0 || (low == 0 && m[1] == "")) && high <= 0
+	return (cmpLow > 0 || (cmpLow == 0 && m[1] == "")) && cmpHigh <= 0
 }
 
 // compare returns -1, 0 or +1 as the number or duration v is less than, equal to or greater than bound.
@@ -195,8 +196,8 @@ func Values() kong.Option {
 	})
 }
 
-// newMapper adapts a parse function to a kong.Mapper. Error messages quote form as the expected format.
-func newMapper[T any](parse func(string) (T, error), form string) kong.Mapper {
+// newMapper adapts a parse function to a kong.Mapper. formatHint describes the expected format in error messages.
+func newMapper[T any](parse func(string) (T, error), formatHint string) kong.Mapper {
 	return kong.MapperFunc(func(k *kong.DecodeContext, target reflect.Value) error {
 		t, err := k.Scan.PopValue("text")
 		if err != nil {
@@ -204,9 +205,9 @@ func newMapper[T any](parse func(string) (T, error), form string) kong.Mapper {
 		}
 		v, err := parse(t.String())
 		if err != nil {
-			allowed := form
+			allowed := formatHint
 			if within := k.Value.Tag.Get(RangeTag); within != "" {
-				allowed = within + ", " + form
+				allowed = within + ", " + formatHint
 			}
 			return newParseError(k.Value, t.String(), allowed)
 		}
@@ -254,7 +255,7 @@ func decodeNumber(k *kong.DecodeContext, target reflect.Value) error {
 	if err != nil {
 		return err
 	}
-	s, form := t.String(), "a whole number"
+	s, formatHint := t.String(), "a whole number"
 	digits := strings.ReplaceAll(decimalNumber.FindString(s), "_", "")
 	switch {
 	case target.CanInt():
@@ -269,10 +270,10 @@ func decodeNumber(k *kong.DecodeContext, target reflect.Value) error {
 		var n float64
 		n, err = strconv.ParseFloat(digits, target.Type().Bits())
 		target.SetFloat(n)
-		form = "a number"
+		formatHint = "a number"
 	}
 	if err != nil {
-		return newParseError(k.Value, s, cmp.Or(k.Value.Tag.Get(RangeTag), form))
+		return newParseError(k.Value, s, cmp.Or(k.Value.Tag.Get(RangeTag), formatHint))
 	}
 	return nil
 }

@@ -32,15 +32,16 @@ type cluster struct {
 	nodes  []*member
 	// byHost maps a host:port to its *member.
 	byHost     sync.Map
-	roundRobin atomic.Uint64
+	roundRobin atomic.Uint64 // counts the balancer's attempts, to pick the next node
 }
 
+// member is one node of the cluster.
 type member struct {
 	id, url       string
 	raftTransport *raft.InmemTransport
-	data          *raft.InmemStore
-	stop          context.CancelFunc
-	done          chan error
+	raftStore     *raft.InmemStore
+	stop          context.CancelFunc // shuts the node down; nil until it has started
+	done          chan error         // receives the node's exit error
 
 	dead    context.Context // cancelled when the node is killed
 	kill    context.CancelFunc
@@ -70,7 +71,7 @@ func start(ctx context.Context, opt Options, abort context.CancelCauseFunc) (*cl
 }
 
 func newMember(id string) *member {
-	n := &member{id: id, data: raft.NewInmemStore(), done: make(chan error, 1)}
+	n := &member{id: id, raftStore: raft.NewInmemStore(), done: make(chan error, 1)}
 	_, n.raftTransport = raft.NewInmemTransportWithTimeout(raft.ServerAddress(n.raftAddr()), 100*time.Millisecond)
 	n.dead, n.kill = context.WithCancel(context.Background())
 	return n
@@ -108,13 +109,13 @@ func (d *cluster) start(ctx context.Context, n *member, abort context.CancelCaus
 	// Nothing listens on the peer addresses, because Raft uses an in-memory transport.
 	cfg.Cluster.Peers, cfg.Cluster.RaftListen = strings.Join(peers, ","), "127.0.0.1:0"
 	ready := make(chan string, 1)
-	run, err := node.New(cfg, node.Deps{
+	server, err := node.New(cfg, node.Deps{
 		OpenStore: func(context.Context) (kv.Store, error) { return memberStore{d.engine, n}, nil },
 		StoreKind: d.opt.Store.Kind, Prefix: d.opt.Store.KeyPrefix(), Version: d.opt.Version,
 		Log:     zerolog.New(d.opt.Screen.Err).Level(zerolog.ErrorLevel).With().Timestamp().Logger(),
 		OnReady: func(url string) { ready <- url },
 		Raft: func() (election.Parts, error) {
-			return election.Parts{Transport: n.raftTransport, Logs: n.data, Stable: n.data}, nil
+			return election.Parts{Transport: n.raftTransport, Logs: n.raftStore, Stable: n.raftStore}, nil
 		},
 		PeerTransport: &peerTransport{d: d, from: n, next: &http.Transport{MaxIdleConnsPerHost: 4}},
 	})
@@ -123,7 +124,7 @@ func (d *cluster) start(ctx context.Context, n *member, abort context.CancelCaus
 	}
 	ctx, n.stop = context.WithCancel(ctx)
 	go func() {
-		err := run.Run(ctx)
+		err := server.Run(ctx)
 		if n.dead.Err() == nil {
 			abort(err)
 		} else {
@@ -298,7 +299,7 @@ func (b *balancer) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 		_ = r.Body.Close()
 	}
-	var last error
+	var lastErr error
 	for range 2 * nodeCount {
 		n := b.d.nodes[b.d.roundRobin.Add(1)%nodeCount]
 		if n.dead.Err() != nil {
@@ -308,9 +309,9 @@ func (b *balancer) RoundTrip(r *http.Request) (*http.Response, error) {
 		if err == nil || r.Context().Err() != nil {
 			return res, err
 		}
-		last = err
+		lastErr = err
 	}
-	return nil, fmt.Errorf("no node responded: %w", last)
+	return nil, fmt.Errorf("no node responded: %w", lastErr)
 }
 
 // try sends a request to one node. It buffers a unary response, so that a truncated body counts as a failure.

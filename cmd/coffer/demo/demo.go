@@ -32,7 +32,7 @@ type runner struct {
 	unbatched countingClient
 	// noRetry is like unbatched but never retries; its callers resolve unknown outcomes themselves.
 	noRetry  countingClient
-	commands atomic.Int64
+	commands atomic.Int64 // commands sent through all three clients
 	shop     string       // address of the mock shop
 	polls    int64        // HTTP calls made only to poll for expiry
 	done     atomic.Int64 // number of finished orders
@@ -93,10 +93,10 @@ func newRunner(opt Options, nodes *cluster) *runner {
 	}
 	transport := &lossyTransport{next: &balancer{nodes, &http.Transport{MaxIdleConnsPerHost: opt.Callers * 2, MaxConnsPerHost: opt.Callers * 2}}}
 	run := &runner{opt: opt, tenant: tenant, nodes: nodes, transport: transport, tally: newTally()}
-	with := func(opts ...client.Option) countingClient {
+	newClient := func(opts ...client.Option) countingClient {
 		return countingClient{client.New(nodes.nodes[0].url, append(opts, client.WithTenant(tenant), client.WithHTTPClient(&http.Client{Transport: transport}))...), &run.commands}
 	}
-	run.client, run.unbatched, run.noRetry = with(), with(client.WithoutBatching()), with(client.WithoutBatching(), client.WithMaxAttempts(1))
+	run.client, run.unbatched, run.noRetry = newClient(), newClient(client.WithoutBatching()), newClient(client.WithoutBatching(), client.WithMaxAttempts(1))
 	return run
 }
 
@@ -104,10 +104,10 @@ func newRunner(opt Options, nodes *cluster) *runner {
 type Report struct {
 	Orders   int     `json:"orders"`
 	Seed     uint64  `json:"seed"`
-	Seconds  float64 `json:"seconds"`
-	PerSec   float64 `json:"orders_per_second"`
+	Seconds  float64 `json:"seconds"`           // time spent sending traffic
+	PerSec   float64 `json:"orders_per_second"` // orders per second
 	Commands int64   `json:"commands"`
-	CmdsSec  float64 `json:"commands_per_second"`
+	CmdsSec  float64 `json:"commands_per_second"` // commands per second
 	Calls    int64   `json:"http_calls"`
 	// Happened counts the outcomes of the scenarios by name.
 	Happened map[string]int `json:"happened"`
@@ -138,7 +138,7 @@ type Budget struct {
 
 // Check compares a value that the client expects with the server's value.
 type Check struct {
-	What string `json:"what"`
+	What string `json:"what"` // describes the compared value
 	Want string `json:"want"`
 	Got  string `json:"got"`
 	OK   bool   `json:"ok"`
@@ -158,10 +158,10 @@ func (d *runner) runTraffic(ctx context.Context) (*Report, error) {
 	}
 	start := time.Now()
 	plan := d.plan()
-	var faults *Failover
+	var failover *Failover
 	var g errgroup.Group
 	g.Go(func() (err error) {
-		faults, err = d.injectFaults(ctx)
+		failover, err = d.injectFaults(ctx)
 		return err
 	})
 	if err := d.forEachOrder(ctx, "orders", plan, func(o *order) error {
@@ -177,24 +177,24 @@ func (d *runner) runTraffic(ctx context.Context) (*Report, error) {
 	if err := d.awaitSagas(ctx); err != nil {
 		return nil, err
 	}
-	var due []*order
+	var expiring []*order
 	for _, o := range plan {
 		if o.held {
-			due = append(due, o)
+			expiring = append(expiring, o)
 		}
 	}
-	d.logf("waiting for the expiry scanner to return %d holds\n", len(due))
-	due, err := d.awaitExpiries(ctx, due)
+	d.logf("waiting for the expiry scanner to return %d holds\n", len(expiring))
+	expiring, err := d.awaitExpiries(ctx, expiring)
 	if err != nil {
 		return nil, err
 	}
 	start = time.Now()
-	if err := d.forEachOrder(ctx, "late commits", due, func(o *order) error { return o.scenario.afterExpiry(d, ctx, o) }); err != nil {
+	if err := d.forEachOrder(ctx, "late commits", expiring, func(o *order) error { return o.scenario.afterExpiry(d, ctx, o) }); err != nil {
 		return nil, err
 	}
 	took += time.Since(start)
 	d.logf("auditing\n")
-	return d.collect(ctx, plan, took, faults)
+	return d.collect(ctx, plan, took, failover)
 }
 
 // forEachOrder calls the function for each order concurrently and shows progress.

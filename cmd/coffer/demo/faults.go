@@ -34,7 +34,7 @@ func (d *runner) injectFaults(ctx context.Context) (*Failover, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Failover{Nodes: nodeCount}
+	failover := &Failover{Nodes: nodeCount}
 	if err := d.awaitProgress(ctx, 1); err != nil {
 		return nil, err
 	}
@@ -44,24 +44,24 @@ func (d *runner) injectFaults(ctx context.Context) (*Failover, error) {
 	}
 	for _, n := range d.nodes.nodes {
 		if n.id == prev.Node {
-			t.Paused = n.id
+			failover.Paused = n.id
 			next, took, err := d.pauseLeader(ctx, st, n, prev.Term)
 			if err != nil {
 				return nil, err
 			}
-			t.Next, t.Term, t.Without = next.Node, next.Term, took.Seconds()
+			failover.Next, failover.Term, failover.Without = next.Node, next.Term, took.Seconds()
 		}
 	}
 	if err := d.awaitProgress(ctx, 2); err != nil {
 		return nil, err
 	}
-	dead := d.nodes.nodes[d.opt.Seed%nodeCount]
-	t.Killed = dead.id
-	d.logf("killing node %s\n", dead.id)
-	dead.kill()
-	d.nodes.link(dead, false)
-	dead.stop()
-	return t, nil
+	victim := d.nodes.nodes[d.opt.Seed%nodeCount]
+	failover.Killed = victim.id
+	d.logf("killing node %s\n", victim.id)
+	victim.kill()
+	d.nodes.link(victim, false)
+	victim.stop()
+	return failover, nil
 }
 
 // pauseLeader pauses n until another node is the leader, and for at least minPause.

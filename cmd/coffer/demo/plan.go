@@ -17,8 +17,8 @@ const (
 	couponBudget = "COUPON"   // high traffic, one bucket; late commits open a case
 	smallBudget  = "FIRST100" // small enough to be exhausted
 
-	smallAmount  = 777
-	smallBuckets = 4
+	smallAmount  = 777 // amount of every order on smallBudget, in minor units
+	smallBuckets = 4   // number of buckets of smallBudget
 
 	longTTL  = 15 * time.Minute
 	shortTTL = time.Second
@@ -30,7 +30,7 @@ type order struct {
 	budget      string
 	amount      int64
 	scenario    *scenario
-	held        bool // the hold was left to expire
+	held        bool // set by the scenario when it leaves the order's hold to expire
 	rnd         *rand.Rand
 }
 
@@ -99,13 +99,13 @@ func (d *runner) plan() []*order {
 // smallBudgetCapacity returns the number of orders that the small budget can pay, which is half of the orders planned
 // for that budget.
 func (d *runner) smallBudgetCapacity() int {
-	wanted := 0
+	planned := 0
 	for _, o := range d.plan() {
 		if o.budget == smallBudget {
-			wanted++
+			planned++
 		}
 	}
-	return max(2, wanted/2)
+	return max(2, planned/2)
 }
 
 // setUp creates and funds the budgets and starts the shop.

@@ -28,11 +28,11 @@ func (d *runner) hold(ctx context.Context, o *order) error {
 
 // awaitExpiries waits for the scanner to expire the short holds and returns the orders whose holds expired. The
 // other orders are recorded as failures.
-func (d *runner) awaitExpiries(ctx context.Context, due []*order) (expired []*order, err error) {
+func (d *runner) awaitExpiries(ctx context.Context, expiring []*order) (expired []*order, err error) {
 	deadline := time.Now().Add(expiryTimeout)
-	before := d.transport.calls.Load()
+	callsBefore := d.transport.calls.Load()
 	var mu sync.Mutex
-	err = d.forEachOrder(ctx, "expiries", due, func(o *order) error {
+	err = d.forEachOrder(ctx, "expiries", expiring, func(o *order) error {
 		if err := d.awaitExpiry(ctx, o, deadline); err != nil {
 			return err
 		}
@@ -43,7 +43,7 @@ func (d *runner) awaitExpiries(ctx context.Context, due []*order) (expired []*or
 		expired = append(expired, o)
 		return nil
 	})
-	d.polls = d.transport.calls.Load() - before
+	d.polls = d.transport.calls.Load() - callsBefore
 	return expired, err
 }
 

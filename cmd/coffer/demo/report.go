@@ -10,11 +10,11 @@ import (
 )
 
 // collect audits the store and compares its contents with the tally.
-func (d *runner) collect(ctx context.Context, plan []*order, took time.Duration, faults *Failover) (*Report, error) {
+func (d *runner) collect(ctx context.Context, plan []*order, took time.Duration, failover *Failover) (*Report, error) {
 	t := d.tally
 	r := &Report{
 		Orders: d.opt.Orders, Seed: d.opt.Seed, Seconds: took.Seconds(), Calls: d.transport.calls.Load() - d.polls,
-		PerSec: float64(d.opt.Orders) / took.Seconds(), Commands: d.commands.Load(), CmdsSec: float64(d.commands.Load()) / took.Seconds(), Happened: t.counts, Faults: t.failures, Cluster: faults,
+		PerSec: float64(d.opt.Orders) / took.Seconds(), Commands: d.commands.Load(), CmdsSec: float64(d.commands.Load()) / took.Seconds(), Happened: t.counts, Faults: t.failures, Cluster: failover,
 	}
 	r.check("orders that behaved as expected", d.opt.Orders, d.opt.Orders-t.failureCount)
 	for _, name := range []string{flashBudget, couponBudget, smallBudget, onceBudget, aiWallet} {
@@ -32,7 +32,7 @@ func (d *runner) collect(ctx context.Context, plan []*order, took time.Duration,
 		r.Budgets = append(r.Budgets, Budget{name, currency, got.Funded, got.Available, got.Reserved, got.Committed, got.Reversed})
 	}
 	r.check("benefits paid by "+smallBudget+" until it was exhausted", min(d.smallBudgetCapacity(), t.count("dry_budget_paid")+t.count("dry_budget_refused")), t.count("dry_budget_paid"))
-	r.check("another node took over while the leader was paused", true, faults.Next != faults.Paused && faults.Term > 1)
+	r.check("another node took over while the leader was paused", true, failover.Next != failover.Paused && failover.Term > 1)
 	var err error
 	if r.Proof, err = d.client.Audit(ctx, nil); err != nil {
 		return nil, err
@@ -43,11 +43,11 @@ func (d *runner) collect(ctx context.Context, plan []*order, took time.Duration,
 			duplicated = append(duplicated, o)
 		}
 	}
-	once, err := d.reservedAndPaidOnce(ctx, duplicated)
+	recordedOnce, err := d.reservedAndPaidOnce(ctx, duplicated)
 	if err != nil {
 		return nil, err
 	}
-	r.check(fmt.Sprintf("orders sent by %d concurrent callers and recorded once", duplicateCallers), len(duplicated), once)
+	r.check(fmt.Sprintf("orders sent by %d concurrent callers and recorded once", duplicateCallers), len(duplicated), recordedOnce)
 	r.check("reservations in the store", t.expectedRows, int(r.Proof.Reservations-d.baseline.GetReservations()))
 	r.check("cases of late commits", t.count("late_commit_case"), int(r.Proof.Cases-d.baseline.GetCases()))
 	r.check("one event per ledger entry", r.Proof.Entries, r.Proof.Events)
@@ -59,6 +59,7 @@ func (d *runner) collect(ctx context.Context, plan []*order, took time.Duration,
 	return r, nil
 }
 
+// check adds a Check that passes if want and got print the same.
 func (r *Report) check(what string, want, got any) {
 	w, g := fmt.Sprint(want), fmt.Sprint(got)
 	r.Checks = append(r.Checks, Check{What: what, Want: w, Got: g, OK: w == g})

@@ -42,16 +42,16 @@ func (d *runner) payWithSaga(ctx context.Context, o *order) error {
 func (d *runner) awaitSagas(ctx context.Context) error {
 	d.logf("waiting for the last sagas\n")
 	var err error
-	werr := d.pollUntil(ctx, func() bool {
+	pollErr := d.pollUntil(ctx, func() bool {
 		for _, open := range []cofferv1.SagaState{cofferv1.SagaState_SAGA_STATE_RUNNING, cofferv1.SagaState_SAGA_STATE_COMPENSATING} {
 			var res *cofferv1.ListSagasResponse
 			if res, err = d.client.ListSagas(ctx, &cofferv1.ListSagasRequest{State: open, PageSize: 1}); err != nil || len(res.GetSagas()) > 0 {
-				return err != nil
+				return err != nil // stop polling on an error, and keep polling while a saga is open
 			}
 		}
 		return true
 	})
-	return errors.Join(err, werr)
+	return errors.Join(err, pollErr)
 }
 
 // shopKey returns a new key for signing requests to the shop.

@@ -17,6 +17,7 @@ import (
 // duplicateCallers is the number of callers that send the same command concurrently.
 const duplicateCallers = 8
 
+// reserve returns the order's Reserve request. Like commit and reverse, it sends nothing.
 func (o *order) reserve(attempt uint32, ttl time.Duration) *cofferv1.ReserveRequest {
 	return &cofferv1.ReserveRequest{
 		OrderId: o.id, BenefitKey: o.benefit, Attempt: attempt, Budget: o.budget,
@@ -126,7 +127,8 @@ func (d *runner) callConcurrently(call func() (*cofferv1.Outcome, error)) error 
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	originals := 0 // responses that are not replays; stays 0 if the original response was lost and the call was retried
+	// Count the responses that are not replays. There may be none, if the original was lost and its call was retried.
+	originals := 0
 	for _, r := range out {
 		if !r.GetReplayed() {
 			originals++
@@ -212,12 +214,13 @@ func (d *runner) lostCall(ctx context.Context, o *order) error {
 	return d.pay(ctx, o, 1)
 }
 
-// resolvedVoid checks that a voided Reserve stays void, then pays with a second attempt.
+// resolvedVoid checks that Resolve voided the lost Reserve and that a late copy of it is rejected. It then reserves
+// and pays with a second attempt.
 func (d *runner) resolvedVoid(ctx context.Context, o *order, res *cofferv1.ResolveResponse) error {
 	if res.GetResolution() != cofferv1.Resolution_RESOLUTION_VOID {
 		return fmt.Errorf("the server never received the command, but Resolve returned %s", res.GetResolution())
 	}
-	_, err := d.client.Reserve(ctx, o.reserve(1, longTTL)) // the lost request arrives late
+	_, err := d.client.Reserve(ctx, o.reserve(1, longTTL)) // simulates the late arrival of the lost request
 	if err := expectRejection(err, ledger.Voided); err != nil {
 		return err
 	}

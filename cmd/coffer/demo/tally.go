@@ -14,8 +14,8 @@ const maxFailures = 20
 type tally struct {
 	mu           sync.Mutex
 	budgets      map[string]*ledger.Balances
-	counts       map[string]int
-	expectedRows int // number of reservation rows expected in the store
+	counts       map[string]int // occurrences of each event in summaryLines
+	expectedRows int            // number of reservation rows expected in the store
 	failures     []string
 	failureCount int
 }
@@ -57,6 +57,7 @@ func (t *tally) expectRow() {
 	t.expectedRows++
 }
 
+// fail records an order that did not behave as expected.
 func (t *tally) fail(text string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

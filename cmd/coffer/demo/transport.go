@@ -67,21 +67,21 @@ func (c countingClient) Settle(ctx context.Context, m *cofferv1.SettleRequest) (
 // lossyTransport drops the first request or response of a call whose context comes from withLoss.
 type lossyTransport struct {
 	next  http.RoundTripper
-	calls atomic.Int64
+	calls atomic.Int64 // number of requests passed on to next
 }
 
 // loss describes the failure to inject into the first attempt of a call.
 type loss struct {
-	request  bool // drop the request instead of the response
-	done     atomic.Bool
-	accepted atomic.Bool // the dropped response was a success
+	dropRequest bool        // drop the request instead of the response
+	done        atomic.Bool // the loss was injected, so later attempts pass through
+	accepted    atomic.Bool // the dropped response was a success
 }
 
 type lossKey struct{}
 
 // withLoss returns a context that makes the first attempt of a call lose its request or its response.
-func withLoss(ctx context.Context, request bool) (context.Context, *loss) {
-	l := &loss{request: request}
+func withLoss(ctx context.Context, dropRequest bool) (context.Context, *loss) {
+	l := &loss{dropRequest: dropRequest}
 	return context.WithValue(ctx, lossKey{}, l), l
 }
 
@@ -91,7 +91,7 @@ var errLost = errors.New("connection lost (injected by the demo)")
 func (l *lossyTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	lost, _ := r.Context().Value(lossKey{}).(*loss)
 	lose := lost != nil && lost.done.CompareAndSwap(false, true)
-	if lose && lost.request {
+	if lose && lost.dropRequest {
 		if r.Body != nil {
 			_ = r.Body.Close()
 		}

@@ -6,6 +6,6 @@
 //	SHA256SUMS        the checksums of the other files, in the format of sha256sum -c
 //
 // Each block's hash covers the previous block's hash, so changing an entry changes all later blocks. Anyone who can
-// rewrite the whole directory can still forge it. To detect that, record the fingerprint of SHA256SUMS elsewhere, or
-// compare the last block's hash with the live ledger.
+// rewrite the whole directory can still forge it. To detect that, keep the export's fingerprint (the SHA-256 of
+// SHA256SUMS) elsewhere, or compare the last block's hash with the live ledger.
 package evidence

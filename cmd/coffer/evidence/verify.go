@@ -24,7 +24,7 @@ import (
 // Report is the result of verifying an export.
 type Report struct {
 	Case        *cofferv1.GetCaseResponse
-	Fingerprint string
+	Fingerprint string // SHA-256 of the checksum file, as returned by Writer.Close
 	// Ledgers lists the ledgers involved in the case.
 	Ledgers []Ledger
 	// Entries is the number of entries in the order's timeline that were matched against the ledgers.

@@ -32,11 +32,11 @@ type row struct {
 // Writer writes an export to a directory. Call Create, then Add for each message of the stream, then Close.
 type Writer struct {
 	dir     string
-	ledgers int
+	ledgers int      // number of ledger files started
 	file    *os.File // the file being written
 	buf     *bufio.Writer
-	sum     hash.Hash
-	sums    strings.Builder
+	sum     hash.Hash       // checksum of the file being written
+	sums    strings.Builder // content of sumsFile, with one line per finished file
 }
 
 // Create creates the directory and returns a Writer for it. The directory must not exist, so that exports are never
@@ -57,7 +57,7 @@ func (w *Writer) Add(part *cofferv1.ExportCaseResponse) error {
 		if err := errors.Join(err, w.startFile(caseFile)); err != nil {
 			return err
 		}
-		_, _ = w.buf.Write(append(raw, '\n')) // finishFile reports any write error
+		_, _ = w.buf.Write(append(raw, '\n')) // a write error is reported later, when finishFile flushes
 	}
 	for _, r := range part.GetRows() {
 		if isBucket(r.GetKey()) { // a bucket row starts a new ledger

@@ -51,24 +51,24 @@ func (imp *Importer) reserve(ctx context.Context, rows []row) error {
 		return err
 	}
 	var accepted []row
-	var reserved []bool
+	var newlyReserved []bool
 	for i, r := range rows {
 		switch applied := statuses[i] == cofferv1.RowStatus_ROW_STATUS_APPLIED; {
 		case statuses[i] == cofferv1.RowStatus_ROW_STATUS_REJECTED:
 		case statuses[i] == cofferv1.RowStatus_ROW_STATUS_SKIPPED:
 			imp.update(func(s *Summary) { s.Skipped++; imp.answered++ })
 		case imp.opt.Commit:
-			accepted, reserved = append(accepted, r), append(reserved, applied)
+			accepted, newlyReserved = append(accepted, r), append(newlyReserved, applied)
 		default:
 			imp.recordAccepted(r, applied, false)
 		}
 	}
-	return imp.commit(ctx, accepted, reserved)
+	return imp.commit(ctx, accepted, newlyReserved)
 }
 
 // commit commits rows whose Reserve was accepted. Other rows must not be committed, because a commit would spend any
-// earlier hold for the same order and benefit. reserved[i] is true if the Reserve of rows[i] was not a replay.
-func (imp *Importer) commit(ctx context.Context, rows []row, reserved []bool) error {
+// earlier hold for the same order and benefit. newlyReserved[i] is false if the Reserve of rows[i] was a replay.
+func (imp *Importer) commit(ctx context.Context, rows []row, newlyReserved []bool) error {
 	if len(rows) == 0 {
 		return nil
 	}
@@ -77,7 +77,7 @@ func (imp *Importer) commit(ctx context.Context, rows []row, reserved []bool) er
 	}}))
 	for i, status := range statuses {
 		if status != cofferv1.RowStatus_ROW_STATUS_REJECTED {
-			imp.recordAccepted(rows[i], reserved[i], status == cofferv1.RowStatus_ROW_STATUS_APPLIED)
+			imp.recordAccepted(rows[i], newlyReserved[i], status == cofferv1.RowStatus_ROW_STATUS_APPLIED)
 		}
 	}
 	return err

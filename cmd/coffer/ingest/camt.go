@@ -27,15 +27,15 @@ type camtParser struct {
 	in        *limitReader
 	sum       *StatementSum
 	emit      func(booking) error
-	firstPass bool         // the first pass only finds entries whose transactions do not add up
+	firstPass bool         // this is the first pass over the file, which fills the map named unclear
 	unclear   map[int]bool // numbers of the entries whose transactions do not add up
-	entries   int
+	entries   int          // number of entries read so far, in all statements
 	dates     table.Dates
 	// net is the sum of the current statement's booked entries. balances holds its stated balances by code.
 	net                 int64
 	balances            map[string]int64
 	declaredPeriod      period     // the period that the statements declare
-	openingPeriod       period     // has only a start: the day after the earliest previous closing balance (PRCD)
+	openingPeriod       period     // starts the day after the earliest PRCD (previous closing) balance; has no end
 	closingPeriod       period     // spans the dates of the closing balances (CLBD)
 	hasUndeclaredPeriod bool       // some statement declares no period
 	messagePages, pages pagination // page numbers of messages and of statements
@@ -81,6 +81,7 @@ func (p *pagination) read(d *xml.Decoder, e *xml.StartElement) error {
 	return nil
 }
 
+// partial reports whether a page was skipped or the last page has not been seen.
 func (p *pagination) partial() bool { return p.missing || p.last > 0 }
 
 // camtAmount is an amount with its currency.
@@ -130,7 +131,7 @@ func readCAMT(text io.Reader, unclear map[int]bool, sum *StatementSum, emit func
 		return nil, err
 	}
 	switch {
-	case !c.hasUndeclaredPeriod: // a booking with an earlier date does not extend the declared period
+	case !c.hasUndeclaredPeriod: // every statement declares its period, which overrides the dates of the bookings
 		sum.From, sum.To = c.declaredPeriod.from, c.declaredPeriod.to
 	case sum.To.IsZero():
 		sum.extendPeriod(c.closingPeriod.from, c.closingPeriod.to)
@@ -203,13 +204,13 @@ func (c *camtParser) children(visit func(e xml.StartElement) error) error {
 
 func (c *camtParser) parseStatement() error {
 	c.net, c.balances, c.pages.split = 0, map[string]int64{}, false
-	declaredPeriod := false
+	hasPeriod := false
 	err := c.children(func(e xml.StartElement) error {
 		switch e.Name.Local {
 		case "StmtPgntn":
 			return c.pages.read(c.d, &e)
 		case "FrToDt":
-			declaredPeriod = true
+			hasPeriod = true
 			return c.parsePeriod(&e)
 		case "Bal":
 			return c.parseBalance(&e)
@@ -218,18 +219,18 @@ func (c *camtParser) parseStatement() error {
 		}
 		return c.d.Skip()
 	})
-	c.hasUndeclaredPeriod = c.hasUndeclaredPeriod || !declaredPeriod
+	c.hasUndeclaredPeriod = c.hasUndeclaredPeriod || !hasPeriod
 	// Skip the balance check for a statement with several pages: one page may state the balances of all of them.
 	if err != nil || c.pages.split || c.messagePages.split {
 		return err
 	}
-	opened, hasOpening := c.balances["OPBD"]
+	opening, hasOpening := c.balances["OPBD"]
 	if !hasOpening {
-		opened, hasOpening = c.balances["PRCD"]
+		opening, hasOpening = c.balances["PRCD"]
 	}
-	if closed, hasClosing := c.balances["CLBD"]; hasOpening && hasClosing && opened+c.net != closed {
+	if closing, hasClosing := c.balances["CLBD"]; hasOpening && hasClosing && opening+c.net != closing {
 		return fmt.Errorf("a statement that ends at line %d opens with %d and closes with %d minor units, and its entries add up to %d: some are missing",
-			c.line(), opened, closed, c.net)
+			c.line(), opening, closing, c.net)
 	}
 	return nil
 }

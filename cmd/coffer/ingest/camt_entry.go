@@ -14,36 +14,36 @@ import (
 // notProvided is the placeholder for a missing reference.
 const notProvided = "NOTPROVIDED"
 
-// bankEntries maps the ISO 20022 sub-family codes of bank-initiated entries to descriptions.
-var bankEntries = map[string]string{"CHRG": "bank charge", "FEES": "bank charge", "COMM": "bank charge", "INTR": "interest", "TAXE": "tax"}
+// bankEntryKinds maps the ISO 20022 sub-family codes of bank-initiated entries to descriptions.
+var bankEntryKinds = map[string]string{"CHRG": "bank charge", "FEES": "bank charge", "COMM": "bank charge", "INTR": "interest", "TAXE": "tax"}
 
 // camtTx is one transaction of an entry. The location of its amount depends on the schema version.
 type camtTx struct {
 	EndToEnd     string     `xml:"Refs>EndToEndId"`
-	Side         string     `xml:"CdtDbtInd"` // defaults to the entry's side
-	Servicer     string     `xml:"Refs>AcctSvcrRef"`
+	Side         string     `xml:"CdtDbtInd"`        // CRDT or DBIT; if empty, the entry's side applies
+	Servicer     string     `xml:"Refs>AcctSvcrRef"` // the bank's reference
 	Amount       camtAmount `xml:"Amt"`
 	LegacyAmount camtAmount `xml:"AmtDtls>TxAmt>Amt"` // the amount in older schema versions
 	// Creditor holds the structured references that the payee gave to the payer.
 	Creditor []string  `xml:"RmtInf>Strd>CdtrRefInf>Ref"`
-	Return   *struct{} `xml:"RtrInf"`
+	Return   *struct{} `xml:"RtrInf"` // not nil if the transaction returns an earlier payment
 	line     int
 }
 
 // camtEntry is the state of the entry being parsed.
 type camtEntry struct {
 	number, line int
-	ref          string
+	ref          string // the entry reference (NtryRef), or else the bank's reference
 	amount       camtAmount
-	minor        int64
+	minor        int64 // amount in minor units
 	isDebit      bool
 	hasSide      bool // the entry has a valid credit/debit indicator
 	reversal     bool
 	servicer     string // the bank's reference (AcctSvcrRef)
 	status       string // empty if the entry is booked
-	family       string // description from bankEntries, if any
+	bankKind     string // for a bank-initiated entry, its description in bankEntryKinds
 	day          time.Time
-	first        *camtTx // not booked until a second one appears; a sole transaction uses the entry's amount
+	first        *camtTx // the first transaction, while addTx defers it
 	txCount      int
 	sum          int64  // net amount of the transactions so far, in minor units
 	problem      string // why the transactions cannot be booked, if known
@@ -78,12 +78,12 @@ func (c *camtParser) parseEntry() error {
 
 // parseField parses one child element of an entry.
 func (c *camtParser) parseField(e *camtEntry, x xml.StartElement) error {
-	text := func(into *string) error { return c.d.DecodeElement(into, &x) }
+	decodeText := func(into *string) error { return c.d.DecodeElement(into, &x) }
 	switch x.Name.Local {
 	case "NtryRef":
-		return text(&e.ref)
+		return decodeText(&e.ref)
 	case "AcctSvcrRef":
-		err := text(&e.servicer)
+		err := decodeText(&e.servicer)
 		e.ref = cmp.Or(e.ref, e.servicer)
 		return err
 	case "Amt":
@@ -97,7 +97,7 @@ func (c *camtParser) parseField(e *camtEntry, x xml.StartElement) error {
 		return nil
 	case "CdtDbtInd":
 		var side string
-		err := text(&side)
+		err := decodeText(&side)
 		side = strings.TrimSpace(side)
 		e.isDebit, e.hasSide = side == "DBIT", side == "DBIT" || side == "CRDT"
 		return err
@@ -108,11 +108,11 @@ func (c *camtParser) parseField(e *camtEntry, x xml.StartElement) error {
 			Kind string `xml:"Domn>Fmly>SubFmlyCd"`
 		}
 		err := c.d.DecodeElement(&code, &x)
-		e.family = bankEntries[strings.TrimSpace(code.Kind)]
+		e.bankKind = bankEntryKinds[strings.TrimSpace(code.Kind)]
 		return err
 	case "Sts":
 		return c.parseStatus(e, &x)
-	case "BookgDt", "ValDt": // the first date wins
+	case "BookgDt", "ValDt": // booking date or value date; whichever comes first in the file is used
 		if !e.day.IsZero() {
 			return c.d.Skip()
 		}
@@ -153,18 +153,19 @@ func (c *camtParser) parseDetails(e *camtEntry) error {
 		if x.Name.Local != "TxDtls" {
 			return c.d.Skip()
 		}
-		p := &camtTx{line: c.line()}
-		if err := c.d.DecodeElement(p, &x); err != nil {
+		tx := &camtTx{line: c.line()}
+		if err := c.d.DecodeElement(tx, &x); err != nil {
 			return err
 		}
-		return c.addTx(e, p)
+		return c.addTx(e, tx)
 	})
 }
 
-// addTx adds a transaction to an entry. The first one is deferred until it is known whether others follow.
-func (c *camtParser) addTx(e *camtEntry, p *camtTx) error {
+// addTx adds a transaction to an entry. It defers the first transaction until it knows whether others follow, because
+// a sole transaction is booked with the entry's amount instead of its own.
+func (c *camtParser) addTx(e *camtEntry, tx *camtTx) error {
 	if e.txCount++; e.txCount == 1 {
-		e.first = p
+		e.first = tx
 		return nil
 	}
 	if first := e.first; first != nil {
@@ -173,13 +174,14 @@ func (c *camtParser) addTx(e *camtEntry, p *camtTx) error {
 			return err
 		}
 	}
-	return c.bookTx(e, p)
+	return c.bookTx(e, tx)
 }
 
-func (c *camtParser) bookTx(e *camtEntry, p *camtTx) error {
-	a := p.Amount
+// bookTx books one of several transactions of an entry with its own amount, and adds that amount to e.sum.
+func (c *camtParser) bookTx(e *camtEntry, tx *camtTx) error {
+	a := tx.Amount
 	if a.Text == "" {
-		a = p.LegacyAmount
+		a = tx.LegacyAmount
 	}
 	switch {
 	case a.Text == "":
@@ -191,20 +193,20 @@ func (c *camtParser) bookTx(e *camtEntry, p *camtTx) error {
 	}
 	minor, err := a.minor()
 	if err != nil {
-		return fmt.Errorf("line %d: a transaction of entry %.40q: %w", p.line, e.ref, err)
+		return fmt.Errorf("line %d: a transaction of entry %.40q: %w", tx.line, e.ref, err)
 	}
-	if isDebit := p.isDebit(e); isDebit == e.isDebit {
+	if isDebit := tx.isDebit(e); isDebit == e.isDebit {
 		e.sum += minor
 	} else {
 		e.sum -= minor
 	}
-	return c.book(e, p, minor)
+	return c.book(e, tx, minor)
 }
 
 // isDebit reports whether the transaction is a debit. A transaction's side may differ from its entry's side, because
 // one entry can net payments against refunds.
-func (p *camtTx) isDebit(e *camtEntry) bool {
-	if side := strings.TrimSpace(p.Side); side != "" {
+func (tx *camtTx) isDebit(e *camtEntry) bool {
+	if side := strings.TrimSpace(tx.Side); side != "" {
 		return side == "DBIT"
 	}
 	return e.isDebit
@@ -212,12 +214,12 @@ func (p *camtTx) isDebit(e *camtEntry) bool {
 
 // references returns up to two candidates for the payment id. The creditor reference of an ordinary debit belongs to
 // a supplier and is ignored.
-func (p *camtTx) references(e *camtEntry) (id, other string) {
-	if id = strings.TrimSpace(p.EndToEnd); strings.EqualFold(id, notProvided) {
+func (tx *camtTx) references(e *camtEntry) (id, other string) {
+	if id = strings.TrimSpace(tx.EndToEnd); strings.EqualFold(id, notProvided) {
 		id = ""
 	}
-	if len(p.Creditor) == 1 && (!p.isDebit(e) || e.reversal || p.Return != nil) {
-		other = strings.TrimSpace(p.Creditor[0])
+	if len(tx.Creditor) == 1 && (!tx.isDebit(e) || e.reversal || tx.Return != nil) {
+		other = strings.TrimSpace(tx.Creditor[0])
 	}
 	if id == "" || id == other {
 		return other, ""
@@ -228,11 +230,11 @@ func (p *camtTx) references(e *camtEntry) (id, other string) {
 // finish books an entry's sole transaction, or checks that its transactions add up to its amount.
 func (c *camtParser) finish(e *camtEntry) error {
 	if e.txCount <= 1 {
-		p := e.first
-		if p == nil {
-			p = &camtTx{line: e.line}
+		tx := e.first
+		if tx == nil {
+			tx = &camtTx{line: e.line}
 		}
-		return c.book(e, p, e.minor)
+		return c.book(e, tx, e.minor)
 	}
 	if e.sum != e.minor && e.problem == "" {
 		e.problem = fmt.Sprintf("its transactions add up to %s", terminal.Money(e.sum, e.amount.Currency))
@@ -249,8 +251,8 @@ func (c *camtParser) finish(e *camtEntry) error {
 }
 
 // book emits a transaction as a booking, unless the first pass found its entry to be unclear.
-func (c *camtParser) book(e *camtEntry, p *camtTx, minor int64) error {
-	id, other := p.references(e)
+func (c *camtParser) book(e *camtEntry, tx *camtTx, minor int64) error {
+	id, other := tx.references(e)
 	switch {
 	case c.unclear[e.number] || e.status != "":
 		return nil
@@ -258,15 +260,15 @@ func (c *camtParser) book(e *camtEntry, p *camtTx, minor int64) error {
 		return fmt.Errorf("line %d: entry %.40q has no booking date", e.line, e.ref)
 	case !e.hasSide || e.amount.Currency == "":
 		return fmt.Errorf("line %d: entry %.40q requires an amount (Amt) and CRDT or DBIT (CdtDbtInd)", e.line, e.ref)
-	case minor == 0, id == "" && e.family != "":
-		c.sum.ignore(cmp.Or(e.family, "zero amount"))
+	case minor == 0, id == "" && e.bankKind != "":
+		c.sum.ignore(cmp.Or(e.bankKind, "zero amount"))
 		c.sum.extendPeriod(e.day, e.day)
 		return nil
 	}
 	return c.emit(booking{
 		StatementBooking: &cofferv1.StatementBooking{
-			PaymentId: id, ChannelReference: cmp.Or(p.Servicer, e.bankReference()), AmountMinor: minor, Currency: e.amount.Currency, Returned: p.isDebit(e),
+			PaymentId: id, ChannelReference: cmp.Or(tx.Servicer, e.bankReference()), AmountMinor: minor, Currency: e.amount.Currency, Returned: tx.isDebit(e),
 		},
-		line: p.line, day: e.day, otherID: other,
+		line: tx.line, day: e.day, otherID: other,
 	})
 }

@@ -19,7 +19,8 @@ import (
 // columnKinds lists the column keys of a statement layout.
 var columnKinds = []string{"payment", "refund", "reference", "modification", "amount", "credit", "debit", "currency", "date", "type", "status"}
 
-// rowClass classifies a row's type or status. If a layout lists a value in several classes, the lowest wins.
+// rowClass classifies a row's type or status. If a layout lists a value in several classes, the class that
+// comes first below applies.
 type rowClass int
 
 const (
@@ -85,15 +86,15 @@ type bookingRows struct {
 	skippedDays     period                 // period spanned by skipped rows
 }
 
-// readColumns parses a CSV statement. It continues after an ambiguous value so that the formats in n are inferred
-// from all rows.
-func readColumns(text io.Reader, l *Layout, n *valueFormats, sum *StatementSum, emit func(booking) error) error {
+// readColumns parses a CSV statement. It continues after an ambiguous value so that the amount and date formats
+// are inferred from all rows.
+func readColumns(text io.Reader, l *Layout, formats *valueFormats, sum *StatementSum, emit func(booking) error) error {
 	t, err := table.NewReader(text, l.options())
 	if err != nil {
 		return err
 	}
 	r := &bookingRows{
-		Layout: l, valueFormats: n, table: t, sum: sum, unknown: map[string]valueCounts{"type": {}, "status": {}}, shortest: map[string]int{},
+		Layout: l, valueFormats: formats, table: t, sum: sum, unknown: map[string]valueCounts{"type": {}, "status": {}}, shortest: map[string]int{},
 		types:    classify[rowClass](l.Paid, l.Returned, l.Reversed, l.Review, l.Ignored),
 		statuses: classify[rowClass](l.statuses.Booked, nil, nil, l.statuses.Review, l.statuses.Ignored),
 	}
@@ -154,17 +155,17 @@ func (r *bookingRows) isBooking(row *table.Row) bool {
 		if !r.table.Has(column) {
 			continue
 		}
-		value, classes, name := row.Get(column), r.types, row.Get("type")
+		value, classes, label := row.Get(column), r.types, row.Get("type")
 		if column == "status" {
-			classes, name = r.statuses, strings.TrimSpace(name+" ("+value+")")
+			classes, label = r.statuses, strings.TrimSpace(label+" ("+value+")")
 		}
 		switch class := classes[table.Fold(value)]; {
 		case class == rowUnknown:
 			r.unknown[column].add(value)
 		case class == rowReview && row.Get("payment") != "":
-			r.sum.addUnclear(Reject{Line: row.Line, Order: strings.Clone(row.Get("payment")), Reason: fmt.Sprintf("a row of type %.60q refers to the payment but was not booked", name)})
+			r.sum.addUnclear(Reject{Line: row.Line, Order: strings.Clone(row.Get("payment")), Reason: fmt.Sprintf("a row of type %.60q refers to the payment but was not booked", label)})
 		case class >= rowReview:
-			r.skip(row, name)
+			r.skip(row, label)
 		default:
 			continue
 		}
@@ -173,8 +174,9 @@ func (r *bookingRows) isBooking(row *table.Row) bool {
 	return true
 }
 
-func (r *bookingRows) skip(row *table.Row, name string) {
-	r.sum.ignore(name)
+// skip records a row that is not booked: it counts the row under the given label and notes its date.
+func (r *bookingRows) skip(row *table.Row, label string) {
+	r.sum.ignore(label)
 	if day, err := r.dates.Day(row.Get("date")); err == nil {
 		r.skippedDays.add(day, day)
 	}
@@ -224,9 +226,9 @@ func (r *bookingRows) amount(row *table.Row, currency string, returned bool) (mi
 	if !r.table.Has("amount") {
 		kinds = []string{"credit", "debit"}
 	}
-	blank := row.Get(kinds[0])+row.Get("debit") == ""
+	allEmpty := row.Get(kinds[0])+row.Get("debit") == ""
 	for _, kind := range kinds {
-		if row.Get(kind) == "" && !blank {
+		if row.Get(kind) == "" && !allEmpty {
 			continue
 		}
 		n, negative, err := r.numbers.Amount("amount", row.Get(kind), currency)
@@ -251,7 +253,7 @@ func (r *bookingRows) checkTruncation(row *table.Row) error {
 		if text == "" {
 			continue
 		}
-		if i > 0 {
+		if i > 0 { // for an amount, measure only the decimal part
 			text = strings.TrimLeft(text, "+-0123456789")
 			text = text[max(0, strings.LastIndexAny(text, ".,")):]
 		}

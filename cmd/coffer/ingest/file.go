@@ -17,7 +17,7 @@ import (
 // columns is required. Other columns are ignored.
 var importColumns = []string{"order_id", "benefit_key", "amount_minor", "currency", "amount"}
 
-// attributePrefix starts the key and the default heading of an attribute column.
+// attributePrefix is the prefix of an attribute column's key and default heading, as in "attribute.customer".
 const attributePrefix = "attribute."
 
 // row is a parsed record that the server has not yet validated.
@@ -28,7 +28,7 @@ type row struct {
 	currency       string
 	attributes     map[string]string
 	record         []string // all cells
-	raw            string
+	raw            string   // the row's first line
 }
 
 // Reject describes a rejected row and the reason.
@@ -38,7 +38,7 @@ type Reject struct {
 	Code   string `json:"code"`
 	Reason string `json:"reason"`
 	Order  string `json:"order_id,omitempty"`
-	Key    string `json:"benefit_key,omitempty"`
+	Key    string `json:"benefit_key,omitempty"` // the benefit key
 
 	record []string // all cells; nil if the row could not be split
 	raw    string   // the row's first line
@@ -175,7 +175,7 @@ func (f *File) parseFields(out *row, in *table.Row) (field string, err error) {
 	if !f.table.Has("amount_minor") {
 		var negative bool
 		if out.amount, negative, err = f.numbers.Amount("amount", in.Get("amount"), out.currency); negative {
-			out.amount = -out.amount // the server rejects negative amounts
+			out.amount = -out.amount // keep the sign, so that the server rejects the row
 		}
 		return "amount", err
 	}

@@ -27,7 +27,7 @@ type Dialect struct {
 	// KeepIDs accepts ids that look corrupted, such as 1.23457E+17.
 	KeepIDs bool
 
-	defaultEncoding, zipSkip string // set by a layout file
+	defaultEncoding, zipSkip string // come from a layout file; see the fields of table.Format
 }
 
 func (d Dialect) format() table.Format {
@@ -66,7 +66,7 @@ type statuses struct{ Booked, Review, Ignored list }
 // headings holds the alternative names of each column in a layout file.
 type headings struct {
 	names    map[string]list
-	optional []string
+	optional []string // keys of the columns that a file may lack
 }
 
 // column returns the table column for key. The column matches the heading given by name. If that heading is the layout
@@ -114,7 +114,7 @@ var builtIn embed.FS
 var Layouts = func() map[string]Layout {
 	all := map[string]Layout{}
 	for _, name := range LayoutNames() {
-		if l, err := LoadLayout(name); err == nil { // the error skips layouts for order files
+		if l, err := LoadLayout(name); err == nil { // layouts for order files fail to load and are left out
 			all[name] = l
 		}
 	}
@@ -191,7 +191,8 @@ func plainYAMLError(err error) error {
 	return errors.New(text + "; coffer statement layout prints examples")
 }
 
-func (f *layoutFile) columns() map[string]string {
+// firstHeadings maps each column key to the first of its alternative headings.
+func (f *layoutFile) firstHeadings() map[string]string {
 	first := map[string]string{}
 	for key, names := range f.Columns {
 		first[key] = names[0]
@@ -210,7 +211,7 @@ func LoadLayout(name string) (Layout, error) {
 		return Layout{}, err
 	}
 	return Layout{
-		Columns: f.columns(), Paid: f.Types.Paid, Returned: f.Types.Returned, Reversed: f.Types.Reversed, Ignored: f.Types.Ignored, Review: f.Types.Review,
+		Columns: f.firstHeadings(), Paid: f.Types.Paid, Returned: f.Types.Returned, Reversed: f.Types.Reversed, Ignored: f.Types.Ignored, Review: f.Types.Review,
 		DecimalComma: f.Decimal == "comma", Currency: f.Currency, DateOrder: f.DateOrder, Dialect: f.dialect(),
 		headings: headings{f.Columns, f.Optional}, statuses: f.Statuses,
 	}, nil
@@ -223,7 +224,7 @@ func LoadOrdersLayout(name string) (Orders, error) {
 		return Orders{}, err
 	}
 	return Orders{
-		Columns: f.columns(), Paid: f.States.Paid, Refunded: f.States.Refunded, Cancelled: f.States.Cancelled, Open: append([]string{}, f.States.Open...),
+		Columns: f.firstHeadings(), Paid: f.States.Paid, Refunded: f.States.Refunded, Cancelled: f.States.Cancelled, Open: append([]string{}, f.States.Open...),
 		DecimalComma: f.Decimal == "comma", Currency: f.Currency, Dialect: f.dialect(), headings: headings{f.Columns, f.Optional},
 	}, nil
 }

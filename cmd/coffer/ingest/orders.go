@@ -17,7 +17,8 @@ import (
 // maxBenefits is the server's limit on benefits per reconciled order.
 const maxBenefits = 128
 
-// Orders reads an order export from another system: a regular CSV file with one row per order, benefit or item.
+// Orders reads an order export from another system: a CSV file with one row per order, benefit or item. The file is
+// read more than once, so it cannot be a pipe.
 type Orders struct {
 	Path string
 	// Columns maps column keys to headings. Omitted keys use their default headings.
@@ -45,7 +46,7 @@ type OrdersSum struct {
 	// Open is the number of open orders, which are not compared.
 	Open int
 
-	skipped *valueCounts // a pointer keeps the type comparable
+	skipped *valueCounts // a pointer instead of a map, so that OrdersSum values can be compared with ==
 }
 
 // Skipped returns the counts of open orders by state and of non-data rows by kind.
@@ -56,7 +57,8 @@ func (s *OrdersSum) Skipped() map[string]int {
 	return *s.skipped
 }
 
-// orderState classifies a value of the state column. If a state is listed in several classes, the lowest wins.
+// orderState classifies a value of the state column. If a state is listed in several classes, the class that comes
+// first below applies.
 type orderState int
 
 const (
@@ -131,10 +133,10 @@ type orderRows struct {
 	states  map[string]orderState
 	visit   func(*cofferv1.OrderLine) error
 	sum     OrdersSum
-	unknown valueCounts
-	known   int // number of orders with a recognized state
-	seen    map[uint64]struct{}
-	current *cofferv1.OrderLine
+	unknown valueCounts         // number of orders in each unrecognized state
+	known   int                 // number of orders with a recognized state
+	seen    map[uint64]struct{} // hashes of the order IDs so far
+	current *cofferv1.OrderLine // the latest order, which further rows may still extend
 }
 
 func (f *Orders) read(progress io.Writer, numbers *table.Numbers, visit func(*cofferv1.OrderLine) error) (*OrdersSum, error) {
@@ -178,7 +180,7 @@ func (r *orderRows) add(row *table.Row) error {
 		benefits, err := r.benefits(row, cur.Currency)
 		return cmp.Or(err, r.appendBenefits(row, benefits))
 	}
-	line, err := r.line(row)
+	line, err := r.parseOrder(row)
 	switch {
 	case err != nil:
 		return err
@@ -215,8 +217,8 @@ func (r *orderRows) appendBenefits(row *table.Row, benefits []*cofferv1.OrderBen
 	return nil
 }
 
-// line parses a row as a complete order.
-func (r *orderRows) line(row *table.Row) (l *cofferv1.OrderLine, err error) {
+// parseOrder parses a row as a complete order.
+func (r *orderRows) parseOrder(row *table.Row) (l *cofferv1.OrderLine, err error) {
 	l = &cofferv1.OrderLine{OrderId: strings.Clone(row.Get("order")), Currency: currencyOf(row, r.Currency)}
 	if err := table.CheckID("order", l.OrderId, r.KeepIDs); err != nil {
 		return nil, row.Annotate("order", err)

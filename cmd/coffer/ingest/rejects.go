@@ -36,11 +36,11 @@ type Reason struct {
 // and otherwise only the rows that are displayed. Rows may be added in any order; the output is sorted by
 // line.
 type Rejects struct {
-	n            int
+	count        int                   // number of rejected rows, including those not kept
 	bytes        int                   // approximate memory used by the rejected rows
 	byReason     map[[2]string]*Reason // keyed by code and field
-	all          []Reject
-	inputColumns int // number of input columns copied to the rejects file
+	rows         []Reject              // the rejected rows that are kept
+	inputColumns int                   // number of input columns copied to the rejects file
 	header       []string
 	file         *os.File
 }
@@ -64,39 +64,40 @@ func NewRejects(path string, header []string) (*Rejects, error) {
 }
 
 func (l *Rejects) add(r Reject) {
-	l.n++
-	cells := 0
+	l.count++
+	cellBytes := 0
 	for _, cell := range r.record {
-		cells += len(cell)
+		cellBytes += len(cell)
 	}
-	l.bytes += max(len(r.raw), cells) + len(r.Reason) + rejectOverhead // r.raw lacks the later lines of a multi-line row
+	// r.raw is only the row's first line, so the cells of a multi-line row can be larger.
+	l.bytes += max(len(r.raw), cellBytes) + len(r.Reason) + rejectOverhead
 	key := [2]string{r.Code, r.Field}
-	f := l.byReason[key]
-	if f == nil {
-		f = &Reason{Code: r.Code, Field: r.Field, Example: r}
-		l.byReason[key] = f
+	reason := l.byReason[key]
+	if reason == nil {
+		reason = &Reason{Code: r.Code, Field: r.Field, Example: r}
+		l.byReason[key] = reason
 	}
-	f.Rows++
-	if r.Line < f.Example.Line {
-		f.Example = r
+	reason.Rows++
+	if r.Line < reason.Example.Line {
+		reason.Example = r
 	}
-	l.all = append(l.all, r)
-	if l.file == nil && len(l.all) >= 2*MaxShown { // only the first rows are displayed
-		l.all = l.first()
+	l.rows = append(l.rows, r)
+	if l.file == nil && len(l.rows) >= 2*MaxShown { // only the first rows are displayed
+		l.rows = l.shown()
 	}
 }
 
-// first returns the rejected rows to display.
-func (l *Rejects) first() []Reject {
+// shown returns the rejected rows to display.
+func (l *Rejects) shown() []Reject {
 	l.sort()
-	return l.all[:min(len(l.all), MaxShown)]
+	return l.rows[:min(len(l.rows), MaxShown)]
 }
 
 // reasons returns the rejection reasons, most frequent first.
 func (l *Rejects) reasons() []Reason {
 	var out []Reason
-	for _, f := range l.byReason {
-		out = append(out, *f)
+	for _, reason := range l.byReason {
+		out = append(out, *reason)
 	}
 	slices.SortFunc(out, func(a, b Reason) int {
 		return cmp.Or(b.Rows-a.Rows, strings.Compare(a.Code, b.Code), strings.Compare(a.Field, b.Field))
@@ -105,7 +106,7 @@ func (l *Rejects) reasons() []Reason {
 }
 
 func (l *Rejects) sort() {
-	slices.SortStableFunc(l.all, func(a, b Reject) int { return a.Line - b.Line })
+	slices.SortStableFunc(l.rows, func(a, b Reject) int { return a.Line - b.Line })
 }
 
 // Close writes the rejects file. Cells are escaped so that spreadsheets do not run them as formulas.
@@ -126,7 +127,7 @@ func (l *Rejects) Close() error {
 		_ = w.Write(cells)
 	}
 	write(slices.Concat(l.header[:l.inputColumns], rejectColumns))
-	for _, r := range l.all {
+	for _, r := range l.rows {
 		write(l.fields(r))
 	}
 	w.Flush()
@@ -146,7 +147,7 @@ func (l *Rejects) needsBOM() bool {
 		}
 	}
 	scan(l.header)
-	for _, r := range l.all {
+	for _, r := range l.rows {
 		scan(r.record)
 	}
 	return nonASCII && valid

@@ -14,8 +14,8 @@ func TestRejectsKeepFirstLines(t *testing.T) {
 	for line := 1000; line > 0; line-- {
 		l.add(Reject{Line: line})
 	}
-	if got := l.first(); len(got) != MaxShown || got[0].Line != 1 || got[MaxShown-1].Line != MaxShown || l.n != 1000 {
-		t.Errorf("%d rejects, %d shown: %v", l.n, len(got), got)
+	if got := l.shown(); len(got) != MaxShown || got[0].Line != 1 || got[MaxShown-1].Line != MaxShown || l.count != 1000 {
+		t.Errorf("%d rejects, %d shown: %v", l.count, len(got), got)
 	}
 }
 
@@ -34,6 +34,6 @@ func TestRejectsCountAllLinesOfARow(t *testing.T) {
 		t.Errorf("below the limit: %v", err)
 	}
 	if l.add(row); l.checkMemory() == nil {
-		t.Errorf("%d rows of 1 MiB count as %d bytes", l.n, l.bytes)
+		t.Errorf("%d rows of 1 MiB count as %d bytes", l.count, l.bytes)
 	}
 }

@@ -14,8 +14,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// maxWaiting limits the rows that wait for an earlier row with the same key (order and benefit) to get its response.
-const maxWaiting = 10_000
+// maxDeferred limits the deferred rows, which wait for the response to an earlier row with the same order and benefit.
+const maxDeferred = 10_000
 
 // maxKeys limits the keys in one sendGroup.
 const maxKeys = 1 << 20
@@ -40,8 +40,8 @@ type Options struct {
 // Importer sends rows in concurrent batches. It reserves each batch and then, if configured, commits the accepted
 // rows.
 //
-// A row whose key has already occurred is deferred until all earlier rows have a response. The first row for a key
-// therefore always wins, and a batch never contains a key twice.
+// A row's key is its order and benefit. A row whose key has already occurred is deferred until all earlier rows have a
+// response. The first row for a key therefore always wins, and a batch never contains a key twice.
 type Importer struct {
 	opt   Options
 	start time.Time
@@ -77,7 +77,7 @@ func (imp *Importer) Summary(stopped bool) Summary {
 		sum.Unsent = sum.Rows - sum.Rejected - imp.accepted - sum.Skipped - sum.Unanswered
 	}
 	sum.Reasons = imp.rejects.reasons()
-	sum.Rejects, sum.Truncated = imp.rejects.first(), imp.rejects.n > MaxShown
+	sum.Rejects, sum.Truncated = imp.rejects.shown(), imp.rejects.count > MaxShown
 	return sum
 }
 
@@ -90,8 +90,8 @@ func (imp *Importer) Sent() bool {
 
 // Run sends all rows of the file.
 func (imp *Importer) Run(ctx context.Context, src *File) error {
-	w := imp.sendGroup(ctx)
-	var waiting []row
+	w := imp.newSendGroup(ctx)
+	var deferred []row
 	for {
 		r, rej, err := src.next()
 		if errors.Is(err, io.EOF) {
@@ -110,17 +110,17 @@ func (imp *Importer) Run(ctx context.Context, src *File) error {
 			continue
 		}
 		if !w.add(r) {
-			waiting = append(waiting, r)
+			deferred = append(deferred, r)
 		}
-		if len(waiting) >= maxWaiting {
+		if len(deferred) >= maxDeferred {
 			if err := w.wait(); err != nil {
 				return err
 			}
-			if waiting, err = imp.sendDeferred(ctx, waiting); err != nil {
+			if deferred, err = imp.sendDeferred(ctx, deferred); err != nil {
 				return err
 			}
-			w = imp.sendGroup(ctx)
-			w.blockKeys(waiting)
+			w = imp.newSendGroup(ctx)
+			w.blockKeys(deferred)
 		}
 		if w.failed() {
 			break
@@ -129,13 +129,13 @@ func (imp *Importer) Run(ctx context.Context, src *File) error {
 			if err := w.wait(); err != nil {
 				return err
 			}
-			w = imp.sendGroup(ctx)
-			w.blockKeys(waiting)
+			w = imp.newSendGroup(ctx)
+			w.blockKeys(deferred)
 		}
 	}
 	err := w.wait()
-	for err == nil && len(waiting) > 0 {
-		waiting, err = imp.sendDeferred(ctx, waiting)
+	for err == nil && len(deferred) > 0 {
+		deferred, err = imp.sendDeferred(ctx, deferred)
 	}
 	return err
 }
@@ -152,14 +152,14 @@ func (imp *Importer) SkipRest(src *File) {
 }
 
 // sendDeferred sends deferred rows in a new group and returns those that must be deferred again.
-func (imp *Importer) sendDeferred(ctx context.Context, rows []row) (waiting []row, err error) {
-	w := imp.sendGroup(ctx)
+func (imp *Importer) sendDeferred(ctx context.Context, rows []row) (deferred []row, err error) {
+	w := imp.newSendGroup(ctx)
 	for _, r := range rows {
 		if !w.add(r) {
-			waiting = append(waiting, r)
+			deferred = append(deferred, r)
 		}
 	}
-	return waiting, w.wait()
+	return deferred, w.wait()
 }
 
 // sendGroup is a group of rows with distinct keys, which can be sent concurrently.
@@ -171,13 +171,13 @@ type sendGroup struct {
 	batch []row
 }
 
-func (imp *Importer) sendGroup(ctx context.Context) *sendGroup {
+func (imp *Importer) newSendGroup(ctx context.Context) *sendGroup {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(imp.opt.Concurrency)
 	return &sendGroup{imp: imp, ctx: ctx, group: g, keys: map[uint64]struct{}{}}
 }
 
-// add adds a row and reports whether it did. It returns false if the row's key is already in the group; the caller then
+// add adds a row and returns true. It returns false if the row's key is already in the group; the caller then
 // defers the row. Keys are hashed, and a collision is harmless because it only causes a needless deferral.
 func (w *sendGroup) add(r row) bool {
 	k := w.imp.key(r)
@@ -218,6 +218,7 @@ func (w *sendGroup) wait() error {
 	return w.group.Wait()
 }
 
+// update calls fn while holding imp.mu, so fn may also access the Importer's other guarded fields.
 func (imp *Importer) update(fn func(*Summary)) {
 	imp.mu.Lock()
 	defer imp.mu.Unlock()

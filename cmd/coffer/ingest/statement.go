@@ -22,8 +22,9 @@ import (
 // maxLines bounds memory use by limiting the lines of a statement or order file, and the bookings of a statement.
 const maxLines = 10_000_000
 
-// Statement reads a payment channel's statement from a regular file: ISO 20022 camt.053 or CSV, optionally in a gzip
-// or zip file. The whole file is validated before the first booking is emitted, so an invalid file books nothing.
+// Statement reads a payment channel's statement in ISO 20022 camt.053 or CSV format, optionally in a gzip or zip file.
+// The whole file is validated before the first booking is emitted, so an invalid file books nothing. The file is
+// therefore read more than once, and cannot be a pipe.
 type Statement struct {
 	Path string
 	// Layout describes the columns of a CSV file.
@@ -31,7 +32,7 @@ type Statement struct {
 	// From and To, if set, override the period in the file.
 	From, To time.Time
 
-	checked      bool
+	checked      bool // Check has validated the file
 	valueFormats valueFormats
 	unclear      map[int]bool // numbers of the entries whose transactions do not add up
 }
@@ -71,7 +72,7 @@ type booking struct {
 	*cofferv1.StatementBooking
 	line    int
 	day     time.Time
-	otherID string
+	otherID string // alternative payment id, for Booking.Otherwise
 }
 
 // codeUnclear is the code for an entry or row that may belong to a payment but cannot be booked.
@@ -162,8 +163,8 @@ func (f *Statement) read(progress io.Writer, visit func(Booking) error) (*Statem
 		return nil, err
 	}
 	sum := &StatementSum{Came: map[string]int64{}, WentBack: map[string]int64{}, Skipped: map[string]int{}}
-	seen := map[uint64]uint32{}
-	err = f.parse(text, sum, func(b booking) error { return sum.add(b, seen, visit) })
+	occurrences := map[uint64]uint32{}
+	err = f.parse(text, sum, func(b booking) error { return sum.add(b, occurrences, visit) })
 	if !f.From.IsZero() {
 		sum.From = f.From
 	}
@@ -184,7 +185,7 @@ func (f *Statement) read(progress io.Writer, visit func(Booking) error) (*Statem
 
 // parse parses the whole input as XML or as a table.
 func (f *Statement) parse(text *bufio.Reader, sum *StatementSum, emit func(booking) error) (err error) {
-	head, _ := text.Peek(4 << 10) // the next read returns the same error
+	head, _ := text.Peek(4 << 10) // a read error is reported later, by the parser
 	start := bytes.TrimSpace(head)
 	if bytes.HasPrefix(start, []byte("<")) {
 		f.unclear, err = readCAMT(text, f.unclear, sum, emit)
@@ -202,8 +203,9 @@ func (f *Statement) parse(text *bufio.Reader, sum *StatementSum, emit func(booki
 	return readColumns(text, &f.Layout, &f.valueFormats, sum, emit)
 }
 
-// add adds a booking to the totals, assigns its occurrence number and passes it to visit.
-func (s *StatementSum) add(b booking, seen map[uint64]uint32, visit func(Booking) error) error {
+// add adds a booking to the totals, assigns its occurrence number and passes it to visit. The occurrences map counts
+// the identical bookings so far, by hash.
+func (s *StatementSum) add(b booking, occurrences map[uint64]uint32, visit func(Booking) error) error {
 	direction := "came"
 	sums := s.Came
 	if b.Returned {
@@ -221,8 +223,8 @@ func (s *StatementSum) add(b booking, seen map[uint64]uint32, visit func(Booking
 	b.Date = b.day.Format(time.DateOnly)
 	occurrence := func(id string) uint32 {
 		key := ledger.Hash64(uint64(b.AmountMinor), direction, id, b.RefundId, b.ChannelReference, b.Currency, b.Date) //nolint:gosec // a hash
-		seen[key]++
-		return seen[key]
+		occurrences[key]++
+		return occurrences[key]
 	}
 	b.Occurrence = occurrence(b.PaymentId)
 	out := Booking{StatementBooking: b.StatementBooking, Line: b.line}

@@ -13,7 +13,7 @@ type Summary struct {
 	Replayed  int `json:"replayed"`
 	// Doubles counts replayed rows that duplicate an earlier row of the file. They are not included in Totals.
 	Doubles  int `json:"doubles"`
-	Skipped  int `json:"skipped"`
+	Skipped  int `json:"skipped"` // rows not reserved because the store was unavailable (SKIP_BENEFIT)
 	Rejected int `json:"rejected"`
 	// NotData counts title, comment and summary rows by kind. They are not included in Rows.
 	NotData map[string]int `json:"not_data,omitempty"`
@@ -23,9 +23,9 @@ type Summary struct {
 	// rows that were not sent.
 	Unanswered int              `json:"unanswered"`
 	Unsent     int              `json:"unsent"`
-	Totals     map[string]int64 `json:"totals_minor"`
+	Totals     map[string]int64 `json:"totals_minor"` // amounts of the accepted rows by currency, in minor units
 	Rejects    []Reject         `json:"rejects,omitempty"`
-	Truncated  bool             `json:"rejects_truncated,omitempty"`
+	Truncated  bool             `json:"rejects_truncated,omitempty"` // Rejects omits some rejected rows
 	Seconds    float64          `json:"seconds"`
 	// Error describes why the import stopped early.
 	Error map[string]any `json:"error,omitempty"`

@@ -95,9 +95,9 @@ func Reader() *commandline.Reader {
 // needs the whole grammar.
 func grammar(firstArg string) (options []kong.Option) {
 	all := commands()
-	named := firstArg != "completion" && slices.ContainsFunc(all, func(c command) bool { return c.name == firstArg })
+	stubOthers := firstArg != "completion" && slices.ContainsFunc(all, func(c command) bool { return c.name == firstArg })
 	for _, c := range all {
-		if named && c.name != firstArg {
+		if stubOthers && c.name != firstArg {
 			c.grammar = new(struct{})
 		}
 		options = append(options, kong.DynamicCommand(c.name, c.help, c.group, c.grammar))

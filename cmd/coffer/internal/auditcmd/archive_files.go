@@ -20,11 +20,11 @@ type archiveFlag struct {
 }
 
 func (f *archiveFlag) open(c *cli.Context) (*files.Files, error) {
-	all, err := c.ArchiveFiles(f.Files)
+	archive, err := c.ArchiveFiles(f.Files)
 	if err != nil {
 		return nil, cli.Usage(err)
 	}
-	return all, nil
+	return archive, nil
 }
 
 // archiveFileJSON is the JSON output for one archive file.
@@ -114,8 +114,8 @@ func (a *archiveVerify) Run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	a.File = strings.TrimSuffix(a.File, ".parquet") // shell completion adds the suffix
-	var all []files.CheckResult
+	a.File = strings.TrimSuffix(a.File, ".parquet") // also accept the file's name on disk, as a shell completes it
+	var results []files.CheckResult
 	progress := c.Progress()
 	if a.File != "" {
 		var digest [32]byte
@@ -128,20 +128,20 @@ func (a *archiveVerify) Run(c *cli.Context) error {
 		}
 		result := files.CheckResult{Name: a.File}
 		result.Checked, result.Fault = arch.Check(c.Ctx, a.File, digest)
-		all = append(all, result)
-	} else if all, err = arch.CheckAll(c.Ctx, func(name string) { progress(name, 0) }); err != nil {
+		results = append(results, result)
+	} else if results, err = arch.CheckAll(c.Ctx, func(name string) { progress(name, 0) }); err != nil {
 		return err
 	}
-	progress("", 0)
-	return printVerified(c, all)
+	progress("", 0) // clears the progress line
+	return printVerified(c, results)
 }
 
 // printVerified prints the result for each file and returns ErrFailed if any file is invalid.
-func printVerified(c *cli.Context, all []files.CheckResult) error {
-	out, ok := make([]archiveFileJSON, len(all)), true
+func printVerified(c *cli.Context, results []files.CheckResult) error {
+	out, ok := make([]archiveFileJSON, len(results)), true
 	t := c.Table([]string{"file", "entries", "orders", "size", "SHA-256", "verdict"}, "entries", "orders", "size")
-	for i := range all {
-		f := &all[i]
+	for i := range results {
+		f := &results[i]
 		out[i] = archiveFileJSON{Name: f.Name, Entries: f.Entries, Orders: f.Orders, Bytes: f.Size, Digest: hex.EncodeToString(f.Digest[:])}
 		if f.Header != nil {
 			out[i].Tenant, out[i].Budget, out[i].Until = f.Budget.Tenant, f.Budget.String(), f.Until

@@ -62,7 +62,7 @@ func (a *Audit) audit(c *cli.Context) (*cofferv1.AuditReport, error) {
 	defer s.Close()
 	progress := c.Progress()
 	report, err := s.Audit(c.Ctx, func(p *cofferv1.AuditProgress) { progress(p.GetPhase(), p.GetDone()) })
-	progress("", 0)
+	progress("", 0) // clears the progress line
 	return report, s.ExplainError(err)
 }
 
@@ -79,7 +79,7 @@ func auditStore(c *cli.Context, location string) (report *cofferv1.AuditReport, 
 	defer func() { err = errors.Join(err, engine.Close()) }()
 	progress := c.Progress()
 	r, err := st.Auditor().Audit(c.Ctx, progress)
-	progress("", 0)
+	progress("", 0) // clears the progress line
 	if err != nil {
 		return nil, fmt.Errorf("audit %s: %w", location, err)
 	}

@@ -9,7 +9,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// This file keeps the commands of release 0.1.0 working. That release's --limit flag remains as an alias of --rows.
+// This file keeps the commands of release 0.1.0 working. Their --limit flag is an alias of --rows in cli.PageFlags.
 
 // ledgerCases is the command "coffer ledger cases" of release 0.1.0. It is hidden from help and completion.
 type ledgerCases struct {

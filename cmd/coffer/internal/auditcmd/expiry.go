@@ -37,9 +37,9 @@ func (e *expiryRebuild) Run(c *cli.Context) error {
 	var scanned, written uint64
 	var err error
 	if e.Store != "" {
-		scanned, written, err = rebuildStore(c, e.Store)
+		scanned, written, err = rebuildInStore(c, e.Store)
 	} else {
-		scanned, written, err = rebuildServer(c)
+		scanned, written, err = rebuildThroughServer(c)
 	}
 	if err != nil {
 		return err
@@ -51,8 +51,8 @@ func (e *expiryRebuild) Run(c *cli.Context) error {
 	return nil
 }
 
-func rebuildStore(c *cli.Context, where string) (scanned, written uint64, err error) {
-	loc, err := cli.ParseStore(where)
+func rebuildInStore(c *cli.Context, location string) (scanned, written uint64, err error) {
+	loc, err := cli.ParseStore(location)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -67,14 +67,14 @@ func rebuildStore(c *cli.Context, where string) (scanned, written uint64, err er
 		scanned, written = s, w
 		progress("reservations", s)
 	})
-	progress("", 0)
+	progress("", 0) // clears the progress line
 	if err != nil {
-		return 0, 0, fmt.Errorf("rebuild expiry index of %s: %w", where, err)
+		return 0, 0, fmt.Errorf("rebuild expiry index of %s: %w", location, err)
 	}
 	return scanned, written, nil
 }
 
-func rebuildServer(c *cli.Context) (scanned, written uint64, err error) {
+func rebuildThroughServer(c *cli.Context) (scanned, written uint64, err error) {
 	s, err := c.Dial()
 	if err != nil {
 		return 0, 0, err
@@ -82,6 +82,6 @@ func rebuildServer(c *cli.Context) (scanned, written uint64, err error) {
 	defer s.Close()
 	progress := c.Progress()
 	scanned, written, err = s.RebuildExpiry(c.Ctx, func(scanned, _ uint64) { progress("reservations", scanned) })
-	progress("", 0)
+	progress("", 0) // clears the progress line
 	return scanned, written, s.ExplainError(err)
 }

@@ -125,16 +125,16 @@ func replayTable(c *cli.Context, res *cofferv1.ReplayResponse) {
 	cur := res.Currency
 	t := c.Table([]string{"bucket", "entries", "last", "funded", "available", "reserved", "committed", "reversed", "hash", "problem"},
 		"bucket", "entries", "last", "funded", "available", "reserved", "committed", "reversed")
-	cells := func(name string, entries, last any, m *cofferv1.Balances, hash, problem string) {
-		t.Row(name, entries, last, terminal.Major(m.GetFundedMinor(), cur), terminal.Major(m.GetAvailableMinor(), cur),
+	addRow := func(name string, entries, lastSeq any, m *cofferv1.Balances, hash, problem string) {
+		t.Row(name, entries, lastSeq, terminal.Major(m.GetFundedMinor(), cur), terminal.Major(m.GetAvailableMinor(), cur),
 			terminal.Major(m.GetReservedMinor(), cur), terminal.Major(m.GetCommittedMinor(), cur), terminal.Major(m.GetReversedMinor(), cur), hash, problem)
 	}
 	var entries uint64
 	for _, b := range res.Buckets {
 		entries += b.Entries
-		cells(display.BucketName(b.Bucket, b.Unallocated), b.Entries, b.Seq, b.Replayed, fmt.Sprintf("%.16x", b.HeadHash), b.Problem)
+		addRow(display.BucketName(b.Bucket, b.Unallocated), b.Entries, b.Seq, b.Replayed, fmt.Sprintf("%.16x", b.HeadHash), b.Problem)
 	}
-	cells("total", entries, "", res.Total, "", "")
+	addRow("total", entries, "", res.Total, "", "")
 	t.Print()
 	at := "up to " + terminal.Timestamp(res.CutoffTime) + ", final"
 	if res.Snapshot {
@@ -170,11 +170,11 @@ func (l *ledgerVerify) Run(c *cli.Context) error {
 	if err != nil {
 		return s.ExplainError(err)
 	}
-	missing := ""
+	missingFile := ""
 	for _, b := range res.Buckets {
-		missing = cmp.Or(missing, b.Missing)
+		missingFile = cmp.Or(missingFile, b.Missing)
 	}
-	ok := res.Ok && missing == "" // servers of release 0.2.0 report ok even if a file is missing
+	ok := res.Ok && missingFile == "" // servers of release 0.2.0 report ok even if a file is missing
 	switch {
 	case c.JSON:
 		err = c.PrintMessage(res)
@@ -185,8 +185,8 @@ func (l *ledgerVerify) Run(c *cli.Context) error {
 		}
 		t.Print()
 		c.Printf("\n")
-		if missing != "" {
-			c.Printf("missing: %s; older entries were not verified\n", missing)
+		if missingFile != "" {
+			c.Printf("missing: %s; older entries were not verified\n", missingFile)
 		}
 		c.Verdict("chain", ok)
 	}

@@ -145,14 +145,14 @@ func (s *storeCheck) verify(c *cli.Context, loc storage.Location, rep *storeRepo
 	if !ok {
 		return engine.Close()
 	}
-	var read int64
-	progress, end := checksumProgress(c)
-	defer end()
+	var verified int64
+	progress, clearProgress := checksumProgress(c)
+	defer clearProgress()
 	err = v.Verify(c.Ctx, func(done, total int64) {
-		read = done
+		verified = done
 		progress(done, total)
 	})
-	rep.VerifiedBytes = &read
+	rep.VerifiedBytes = &verified
 	return errors.Join(err, engine.Close())
 }
 
@@ -162,7 +162,8 @@ func (s *StoreFlags) location() (storage.Location, error) { return cli.ParseStor
 const HangGrace = time.Second
 
 // WithTimeout calls fn with a context that --timeout limits. If fn ignores the cancellation, for example on a hung file
-// system, WithTimeout returns without it. The error then names the last step that fn reported through its callback.
+// system, WithTimeout returns after HangGrace while fn is still running. The error then names the last step that fn
+// reported through its callback.
 func (s *StoreFlags) WithTimeout(c *cli.Context, fn func(c *cli.Context, step func(string)) error) error {
 	ctx, cancel := context.WithTimeout(c.Ctx, s.Timeout)
 	defer cancel()
@@ -191,11 +192,11 @@ func inspect(c *cli.Context, l storage.Location, rep *storeReport, step func(str
 	defer func() { err = errors.Join(err, engine.Close()) }()
 	rep.Version = engineVersion(l.Kind, engine)
 	step("read the store's metadata")
-	in, err := st.Cluster.Info(c.Ctx)
+	info, err := st.Cluster.Info(c.Ctx)
 	if err != nil {
 		return err
 	}
-	rep.Info = &in
+	rep.Info = &info
 	step("write and read a row")
 	write, read, err := st.Cluster.Probe(c.Ctx)
 	if err != nil {
@@ -265,8 +266,8 @@ func (s *storeIncarnation) Run(c *cli.Context) error {
 			return err
 		}
 		step("read the incarnation")
-		in, err := st.Cluster.Info(c.Ctx)
-		if prev, current = in.Incarnation, in.Incarnation; err != nil || s.Set == 0 {
+		info, err := st.Cluster.Info(c.Ctx)
+		if prev, current = info.Incarnation, info.Incarnation; err != nil || s.Set == 0 {
 			return err
 		}
 		step("set the incarnation")

@@ -57,7 +57,7 @@ func recount(c *cli.Context, loc storage.Location) (out audit.RecountResult, err
 	defer func() { err = errors.Join(err, engine.Close()) }()
 	progress := c.Progress()
 	out, err = st.Auditor().Recount(c.Ctx, func(rows uint64) { progress("rows", rows) })
-	progress("", 0)
+	progress("", 0) // clears the progress line
 	if err != nil {
 		return out, fmt.Errorf("recount %s: %w", loc, err)
 	}

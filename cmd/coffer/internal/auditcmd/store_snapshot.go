@@ -12,20 +12,20 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 )
 
-// clusterBackup is the advice shown when a snapshot command is given a FoundationDB store.
-const clusterBackup = "an embedded store; for a cluster, use fdbbackup and fdbrestore"
+// embeddedOnlyHint is the advice shown when a snapshot command is given a FoundationDB store.
+const embeddedOnlyHint = "an embedded store; for a cluster, use fdbbackup and fdbrestore"
 
 // embeddedStore parses a store location and requires it to be embedded.
 func embeddedStore(flag, name string) (storage.Location, error) {
 	loc, err := cli.ParseStore(name)
 	if err == nil && loc.Kind != "embedded" {
-		err = cli.Usagef("%s is %s (allowed: %s)", flag, loc, clusterBackup)
+		err = cli.Usagef("%s is %s (allowed: %s)", flag, loc, embeddedOnlyHint)
 	}
 	return loc, err
 }
 
 // checksumProgress returns a callback that shows checksum progress, and a function that clears the display.
-func checksumProgress(c *cli.Context) (progress func(done, total int64), end func()) {
+func checksumProgress(c *cli.Context) (progress func(done, total int64), clearProgress func()) {
 	show := c.Progress()
 	return func(done, total int64) { show(fmt.Sprintf("checksums, KiB of %d:", total>>10), uint64(done>>10)) }, func() { show("", 0) }
 }
@@ -64,28 +64,28 @@ Examples:
 
 // Run takes a snapshot. The run time grows with the store, so --timeout does not apply.
 func (s *storeSnapshot) Run(c *cli.Context) error {
-	path, n, err := s.takeSnapshot(c)
+	path, size, err := s.takeSnapshot(c)
 	if err != nil {
 		return err
 	}
 	if c.JSON {
-		return c.PrintJSON(map[string]any{"path": path, "bytes": n})
+		return c.PrintJSON(map[string]any{"path": path, "bytes": size})
 	}
 	c.Printf("%s\n", path)
-	c.Hintf("the snapshot is %s and complete; copy it to another machine, and restore it with \"coffer store restore\"\n", terminal.Bytes(n))
+	c.Hintf("the snapshot is %s and complete; copy it to another machine, and restore it with \"coffer store restore\"\n", terminal.Bytes(size))
 	return nil
 }
 
-func (s *storeSnapshot) takeSnapshot(c *cli.Context) (path string, n int64, err error) {
-	progress, end := checksumProgress(c)
-	defer end()
+func (s *storeSnapshot) takeSnapshot(c *cli.Context) (path string, size int64, err error) {
+	progress, clearProgress := checksumProgress(c)
+	defer clearProgress()
 	if s.Store != "" {
 		loc, err := embeddedStore("--store", s.Store)
 		if err != nil {
 			return "", 0, err
 		}
-		path, n, err = loc.TakeSnapshot(c.Ctx, s.To, progress)
-		return path, n, loc.Explain(err)
+		path, size, err = loc.TakeSnapshot(c.Ctx, s.To, progress)
+		return path, size, loc.Explain(err)
 	}
 	srv, err := c.Dial()
 	if err != nil {
@@ -123,22 +123,22 @@ type snapshotJSON struct {
 
 // Run executes "coffer store snapshots".
 func (s *storeSnapshots) Run(c *cli.Context) error {
-	progress, end := checksumProgress(c)
-	all, err := storage.Snapshots(c.Ctx, s.Dir, s.Verify, progress)
-	end()
+	progress, clearProgress := checksumProgress(c)
+	snapshots, err := storage.Snapshots(c.Ctx, s.Dir, s.Verify, progress)
+	clearProgress()
 	if err != nil {
 		return err
 	}
-	lines, unusable := make([]snapshotJSON, len(all)), 0
+	lines, unusable := make([]snapshotJSON, len(snapshots)), 0
 	t := c.Table([]string{"taken", "size", "state", "snapshot"}, "size")
-	for i, n := range all {
-		lines[i] = snapshotJSON{Path: n.Path, Taken: n.Taken, Bytes: n.Bytes, Complete: n.Fault == nil}
+	for i, snap := range snapshots {
+		lines[i] = snapshotJSON{Path: snap.Path, Taken: snap.Taken, Bytes: snap.Bytes, Complete: snap.Fault == nil}
 		state := "complete"
-		if n.Fault != nil {
-			state, lines[i].Fault = "unusable", n.Fault.Error()
+		if snap.Fault != nil {
+			state, lines[i].Fault = "unusable", snap.Fault.Error()
 			unusable++
 		}
-		t.Row(terminal.Timestamp(timestamppb.New(n.Taken)), terminal.Bytes(n.Bytes), c.Colourize(state), n.Path)
+		t.Row(terminal.Timestamp(timestamppb.New(snap.Taken)), terminal.Bytes(snap.Bytes), c.Colourize(state), snap.Path)
 	}
 	if c.JSON {
 		err = c.PrintJSON(map[string]any{"snapshots": lines})
@@ -198,9 +198,9 @@ func (s *storeRestore) Run(c *cli.Context) error {
 			return fmt.Errorf("%s was not restored: its ledger failed the audit; restore an older snapshot", s.Snapshot)
 		}
 	}
-	progress, end := checksumProgress(c)
+	progress, clearProgress := checksumProgress(c)
 	r, err := loc.Restore(c.Ctx, s.Snapshot, progress)
-	end()
+	clearProgress()
 	if err != nil {
 		return loc.Explain(err)
 	}

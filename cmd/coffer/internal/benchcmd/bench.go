@@ -115,13 +115,13 @@ func (b *benchRun) Run(c *cli.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, stopStore()) }()
-	stop, err := profile(b.Profile)
+	stopProfile, err := profile(b.Profile)
 	if err != nil {
 		return err
 	}
 	res, err := bench.Run(c.Ctx, cfg, deps)
 	clearProgress(c)
-	if err := errors.Join(err, stop()); err != nil {
+	if err := errors.Join(err, stopProfile()); err != nil {
 		return BenchFailed(c, err)
 	}
 	if b.Report != "" {
@@ -166,7 +166,8 @@ func writeBenchReport(path string, res *bench.Result) (err error) {
 	return bench.WriteReport(f, res)
 }
 
-// BenchFailed reports why a run produced no results.
+// BenchFailed handles the error of a failed run and returns the error for the command. If the run is void because a
+// check or the audit failed, BenchFailed prints the problems and returns cli.ErrFailed.
 func BenchFailed(c *cli.Context, err error) error {
 	var void *bench.VoidError
 	if errors.Is(err, context.Canceled) && c.Ctx.Err() != nil {

@@ -59,21 +59,21 @@ func (b *benchCompare) Run(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	cmp := bench.CompareConfig{Base: cfg, Sides: b.allSides(), Rounds: b.Rounds, Against: b.Against}
+	comparison := bench.CompareConfig{Base: cfg, Sides: b.allSides(), Rounds: b.Rounds, Against: b.Against}
 	if b.Against != "" {
-		if cmp.Base.Binary, err = b.currentBinary(); err != nil {
+		if comparison.Base.Binary, err = b.currentBinary(); err != nil {
 			return err
 		}
 	}
-	if err := cmp.Validate(); err != nil {
+	if err := comparison.Validate(); err != nil {
 		return cli.Usagef("bench compare: %w", err)
 	}
-	deps, stopStore, err := benchDeps(c, &b.benchLoad, cmp.Distant())
+	deps, stopStore, err := benchDeps(c, &b.benchLoad, comparison.Distant())
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, stopStore()) }()
-	res, err := bench.Compare(c.Ctx, cmp, deps)
+	res, err := bench.Compare(c.Ctx, comparison, deps)
 	clearProgress(c)
 	if err != nil {
 		return BenchFailed(c, err)
@@ -130,6 +130,6 @@ func compareTables(c *cli.Context, res *bench.Comparison) {
 			c.Printf("%s: %s\n", res.Sides[i].Name, engine)
 		}
 	}
-	k := res.Sides[0].Results[0].Conditions
-	c.Printf("medians of %s; %s, %d cores, %s, %s\naudit: ok\n", terminal.Count(int64(res.Rounds), "round"), k.CPU, k.Cores, k.OS, k.Go)
+	conditions := res.Sides[0].Results[0].Conditions
+	c.Printf("medians of %s; %s, %d cores, %s, %s\naudit: ok\n", terminal.Count(int64(res.Rounds), "round"), conditions.CPU, conditions.Cores, conditions.OS, conditions.Go)
 }

@@ -82,11 +82,11 @@ func benchDeps(c *cli.Context, l *benchLoad, addsLatency bool) (deps bench.Deps,
 			return node.Bare(ctx, benchNodeConfig("embedded:none"), h, log)
 		},
 		Expire: func(ctx context.Context, st *store.Store, exec *shard.Executor) error {
-			x, err := scan.New(scan.DefaultConfig(), st, exec, log)
+			scanner, err := scan.New(scan.DefaultConfig(), st, exec, log)
 			if err != nil {
 				return err
 			}
-			return x.Run(ctx)
+			return scanner.Run(ctx)
 		},
 		Token: c.AccessToken, TLS: tlsConfig,
 		Version: c.Version, Progress: benchProgress(c),
@@ -103,9 +103,9 @@ func benchDeps(c *cli.Context, l *benchLoad, addsLatency bool) (deps bench.Deps,
 
 // benchNodeConfig returns the default configuration with a free loopback port. The node ID is unique because the
 // sides of a comparison may share a store.
-func benchNodeConfig(where string) node.Config {
+func benchNodeConfig(location string) node.Config {
 	cfg := node.DefaultConfig()
-	cfg.Listen, cfg.Store, cfg.NodeID = "127.0.0.1:0", where, "bench-"+rand.Text()
+	cfg.Listen, cfg.Store, cfg.NodeID = "127.0.0.1:0", location, "bench-"+rand.Text()
 	cfg.Shutdown.Delay = 0
 	return cfg
 }

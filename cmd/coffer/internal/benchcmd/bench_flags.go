@@ -10,8 +10,8 @@ import (
 // conditionalFlags lists the flags that apply only to certain targets or workloads.
 var conditionalFlags = []struct {
 	flag  string
-	where string
-	used  func(cfg *bench.Config) bool
+	where string                       // tells the user when the flag applies
+	used  func(cfg *bench.Config) bool // reports whether the flag applies to cfg
 }{
 	{"server", "with the target server", onTarget("server")},
 	{"ca", "with the target server", onTarget("server")},

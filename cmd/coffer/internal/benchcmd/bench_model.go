@@ -79,55 +79,55 @@ func (b *benchModel) Run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	var all []bench.Forecast
+	var forecasts []bench.Forecast
 	for _, regions := range []int{2, 3, 5} {
 		cluster, shares := f.Forecast(regions)
-		all = append(all, cluster, shares)
+		forecasts = append(forecasts, cluster, shares)
 	}
 	if c.JSON {
-		return c.PrintJSON(map[string]any{"figures": f, "forecasts": all})
+		return c.PrintJSON(map[string]any{"figures": f, "forecasts": forecasts})
 	}
-	modelTable(c, all)
-	modelNotes(c, &f, all)
+	modelTable(c, forecasts)
+	modelNotes(c, &f, forecasts)
 	return nil
 }
 
-func modelTable(c *cli.Context, all []bench.Forecast) {
-	numbers := []string{"regions", "home ms", "remote ms", "remote callers", "bucket/s", "budget/s", "refill time", "buffer orders"}
-	t := c.Table(slices.Insert(slices.Clone(numbers), 1, "way"), numbers...)
-	for i := range all {
-		w := &all[i]
-		home, remote, refillTime, bufferOrders := twoDigits(w.Home*1000), twoDigits(w.Away*1000), "", ""
-		if w.Overloaded {
+func modelTable(c *cli.Context, forecasts []bench.Forecast) {
+	numericColumns := []string{"regions", "home ms", "remote ms", "remote callers", "bucket/s", "budget/s", "refill time", "buffer orders"}
+	t := c.Table(slices.Insert(slices.Clone(numericColumns), 1, "way"), numericColumns...)
+	for i := range forecasts {
+		f := &forecasts[i]
+		home, remote, refillTime, bufferOrders := twoDigits(f.Home*1000), twoDigits(f.Away*1000), "", ""
+		if f.Overloaded {
 			home, remote = "too many", "too many"
 		}
-		if w.Arrival > 0 {
-			refillTime = twoDigits(w.Arrival) + " s"
+		if f.Arrival > 0 {
+			refillTime = twoDigits(f.Arrival) + " s"
 		}
-		if w.Keep > 0 {
-			bufferOrders = twoDigits(float64(w.Keep))
+		if f.Keep > 0 {
+			bufferOrders = twoDigits(float64(f.Keep))
 		}
-		t.Row(w.Regions, w.Way, home, remote, fmt.Sprintf("%.0f %%", 100*w.Elsewhere), twoDigits(w.Bucket), twoDigits(w.Budget), refillTime, bufferOrders)
+		t.Row(f.Regions, f.Way, home, remote, fmt.Sprintf("%.0f %%", 100*f.Elsewhere), twoDigits(f.Bucket), twoDigits(f.Budget), refillTime, bufferOrders)
 	}
 	t.Print()
 }
 
 // modelNotes prints the assumptions and limits of the estimate.
-func modelNotes(c *cli.Context, f *bench.Figures, all []bench.Forecast) {
+func modelNotes(c *cli.Context, f *bench.Figures, forecasts []bench.Forecast) {
 	load := "with a single closed-loop caller"
 	if f.Rate > 0 {
 		load = fmt.Sprintf("at %g per second, spread evenly across regions", f.Rate)
 	}
 	c.Printf("\nTimes are median reserve latencies, %s. Tail latency is not modeled.\n", load)
 	c.Printf("A single cluster runs all commands in its home region. Callers in other regions call it remotely.\n")
-	if viaLocalNode := all[0].FarNode; viaLocalNode > 0 {
+	if viaLocalNode := forecasts[0].FarNode; viaLocalNode > 0 {
 		c.Printf("Through a node in their own region they would wait %s ms.\n", twoDigits(viaLocalNode*1000))
 	}
 	c.Printf("Commands/s is an upper bound set by round trips; busy CPUs reduce it.\n")
-	if all[1].Arrival > 0 {
+	if forecasts[1].Arrival > 0 {
 		c.Printf("With shares, a region that runs low is refilled within the refill time, and needs funds for\nthe buffer orders until then.\n")
 	}
-	if slices.ContainsFunc(all, func(w bench.Forecast) bool { return w.Overloaded }) {
+	if slices.ContainsFunc(forecasts, func(w bench.Forecast) bool { return w.Overloaded }) {
 		c.Printf("If a row shows too many commands, try more --buckets.\n")
 	}
 }

@@ -33,7 +33,7 @@ Example:
 
 // Run executes "coffer budget reshard".
 func (b *budgetReshard) Run(c *cli.Context) error {
-	req := &cofferv1.ReshardBudgetRequest{Budget: b.Budget, Buckets: b.Buckets, IdempotencyKey: b.Value()}
+	req := &cofferv1.ReshardBudgetRequest{Budget: b.Budget, Buckets: b.Buckets, IdempotencyKey: b.IdempotencyKey()}
 	if b.DryRun {
 		return c.WithServer(func(ctx context.Context, s *cli.Server) error { return display.Preview(ctx, c, s, req) })
 	}
@@ -44,7 +44,7 @@ func (b *budgetReshard) Run(c *cli.Context) error {
 		return b.printUnchanged(c)
 	}
 	if err != nil {
-		return b.Hint(err)
+		return b.WithKeyHint(err)
 	}
 	if c.JSON {
 		return c.PrintMessage(res)

@@ -94,8 +94,8 @@ func (b *budgetCreate) Run(c *cli.Context) error {
 		if c.JSON {
 			return c.PrintMessage(res)
 		}
-		if res.Replayed { // the replayed response has the balances at creation, so omit them
-			c.Hintf("budget %s created\n%s\n", b.Budget, replayedBudget(b.Budget))
+		if res.Replayed { // print no balances: a replayed response has those from the time of creation
+			c.Hintf("budget %s created\n%s\n", b.Budget, replayNotice(b.Budget))
 			return nil
 		}
 		printBudgetResult(c, "created", res.Budget, false)
@@ -147,7 +147,7 @@ func (b *budgetDefund) Run(c *cli.Context) error {
 }
 
 // moveMoney funds or defunds a budget.
-func moveMoney(c *cli.Context, budget, currency string, in cli.AmountFlags, k cli.KeyFlag, dryRun, fund bool) error {
+func moveMoney(c *cli.Context, budget, currency string, amountFlags cli.AmountFlags, k cli.KeyFlag, dryRun, fund bool) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		if currency == "" {
 			got, err := s.GetBudget(ctx, budget)
@@ -157,25 +157,25 @@ func moveMoney(c *cli.Context, budget, currency string, in cli.AmountFlags, k cl
 			currency = got.Budget.Currency
 		}
 		s.KnownCurrency = currency
-		amount, err := in.MinorUnits(currency)
+		amount, err := amountFlags.MinorUnits(currency)
 		if err != nil {
 			return err
 		}
 		if fund {
-			req := &cofferv1.FundBudgetRequest{Budget: budget, AmountMinor: amount, Currency: currency, IdempotencyKey: k.Value()}
+			req := &cofferv1.FundBudgetRequest{Budget: budget, AmountMinor: amount, Currency: currency, IdempotencyKey: k.IdempotencyKey()}
 			if dryRun {
 				return display.Preview(ctx, c, s, req)
 			}
 			res, err := s.FundBudget(ctx, req)
-			k.Warn(c, err)
+			k.WarnIfNoKey(c, err)
 			return printBudgetChange(c, s, k, "funded with "+terminal.Money(amount, currency), res, err)
 		}
-		req := &cofferv1.DefundBudgetRequest{Budget: budget, AmountMinor: amount, Currency: currency, IdempotencyKey: k.Value()}
+		req := &cofferv1.DefundBudgetRequest{Budget: budget, AmountMinor: amount, Currency: currency, IdempotencyKey: k.IdempotencyKey()}
 		if dryRun {
 			return display.Preview(ctx, c, s, req)
 		}
 		res, err := s.DefundBudget(ctx, req)
-		k.Warn(c, err)
+		k.WarnIfNoKey(c, err)
 		return printBudgetChange(c, s, k, "defunded by "+terminal.Money(amount, currency), res, err)
 	})
 }
@@ -199,7 +199,7 @@ Example:
 // Run executes "coffer budget freeze".
 func (b *budgetFreeze) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		req := &cofferv1.FreezeBudgetRequest{Budget: b.Budget, IdempotencyKey: b.Value()}
+		req := &cofferv1.FreezeBudgetRequest{Budget: b.Budget, IdempotencyKey: b.IdempotencyKey()}
 		if b.DryRun {
 			return display.Preview(ctx, c, s, req)
 		}
@@ -220,7 +220,7 @@ func (budgetUnfreeze) Help() string { return "Example:\n  coffer budget unfreeze
 // Run executes "coffer budget unfreeze".
 func (b *budgetUnfreeze) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		req := &cofferv1.UnfreezeBudgetRequest{Budget: b.Budget, IdempotencyKey: b.Value()}
+		req := &cofferv1.UnfreezeBudgetRequest{Budget: b.Budget, IdempotencyKey: b.IdempotencyKey()}
 		if b.DryRun {
 			return display.Preview(ctx, c, s, req)
 		}
@@ -247,7 +247,7 @@ Example:
 // Run executes "coffer budget close".
 func (b *budgetClose) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		req := &cofferv1.CloseBudgetRequest{Budget: b.Budget, IdempotencyKey: b.Value()}
+		req := &cofferv1.CloseBudgetRequest{Budget: b.Budget, IdempotencyKey: b.IdempotencyKey()}
 		if b.DryRun {
 			return display.Preview(ctx, c, s, req)
 		}
@@ -270,14 +270,14 @@ type budgetChange interface {
 }
 
 // printBudgetChange prints the result of a command that modifies a budget, or returns its error with a retry hint.
-func printBudgetChange(c *cli.Context, s *cli.Server, k cli.KeyFlag, what string, res budgetChange, err error) error {
+func printBudgetChange(c *cli.Context, s *cli.Server, k cli.KeyFlag, action string, res budgetChange, err error) error {
 	switch {
 	case err != nil:
-		return k.Hint(s.ExplainError(err))
+		return k.WithKeyHint(s.ExplainError(err))
 	case c.JSON:
 		return c.PrintMessage(res)
 	}
-	printBudgetResult(c, what, res.GetBudget(), res.GetReplayed())
+	printBudgetResult(c, action, res.GetBudget(), res.GetReplayed())
 	if shared, ok := res.(interface {
 		GetRegions() *cofferv1.RegionConfirmations
 	}); ok {
@@ -286,17 +286,17 @@ func printBudgetChange(c *cli.Context, s *cli.Server, k cli.KeyFlag, what string
 	return nil
 }
 
-// printBudgetResult prints a one-line summary followed by the budget.
-func printBudgetResult(c *cli.Context, what string, b *cofferv1.Budget, replayed bool) {
-	c.Printf("budget %s %s\n", b.GetBudget(), what)
+// printBudgetResult prints a line such as "budget SPRING frozen", which ends with the given action, and then the budget.
+func printBudgetResult(c *cli.Context, action string, b *cofferv1.Budget, replayed bool) {
+	c.Printf("budget %s %s\n", b.GetBudget(), action)
 	if replayed {
-		c.Hintf("%s\n", replayedBudget(b.GetBudget()))
+		c.Hintf("%s\n", replayNotice(b.GetBudget()))
 	}
 	c.Printf("\n")
 	display.BudgetTable(c, []*cofferv1.Budget{b})
 }
 
-// replayedBudget returns the notice for a replayed response.
-func replayedBudget(name string) string {
+// replayNotice returns the notice for a replayed response.
+func replayNotice(name string) string {
 	return "already done; this is the original response, the budget may have changed since (coffer budget get " + name + ")"
 }

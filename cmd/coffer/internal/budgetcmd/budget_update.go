@@ -72,7 +72,7 @@ Examples:
 func (b *budgetUpdate) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		req := &cofferv1.UpdateBudgetRequest{
-			Budget: b.Budget, IdempotencyKey: b.Value(), Version: b.Version, StartTime: cli.OptionalTime(b.Starts), EndTime: cli.OptionalTime(b.Ends),
+			Budget: b.Budget, IdempotencyKey: b.IdempotencyKey(), Version: b.Version, StartTime: cli.OptionalTime(b.Starts), EndTime: cli.OptionalTime(b.Ends),
 			Policy: &cofferv1.BudgetPolicy{
 				LateCommit:    cofferv1.LateCommit(cofferv1.LateCommit_value["LATE_COMMIT_"+cli.EnumName(b.LateCommit)]),
 				Exhaustion:    cofferv1.Exhaustion(cofferv1.Exhaustion_value["EXHAUSTION_"+cli.EnumName(b.Exhaustion)]),

@@ -196,7 +196,7 @@ type limitPause struct {
 func (limitPause) Help() string { return "Example:\n  coffer limit pause once" }
 
 // Run executes "coffer limit pause".
-func (l *limitPause) Run(c *cli.Context) error { return pauseLimit(c, l.Limit, true) }
+func (l *limitPause) Run(c *cli.Context) error { return setLimitPaused(c, l.Limit, true) }
 
 type limitResume struct {
 	Limit string `arg:"" help:"Name of the limit."`
@@ -206,9 +206,9 @@ type limitResume struct {
 func (limitResume) Help() string { return "Example:\n  coffer limit resume once" }
 
 // Run executes "coffer limit resume".
-func (l *limitResume) Run(c *cli.Context) error { return pauseLimit(c, l.Limit, false) }
+func (l *limitResume) Run(c *cli.Context) error { return setLimitPaused(c, l.Limit, false) }
 
-func pauseLimit(c *cli.Context, name string, paused bool) error {
+func setLimitPaused(c *cli.Context, name string, paused bool) error {
 	return changeLimit(c, name, func(*cofferv1.Limit) (*cofferv1.UpdateLimitRequest, error) {
 		return &cofferv1.UpdateLimitRequest{Limit: name, Paused: &paused}, nil
 	})
@@ -307,9 +307,9 @@ func showLimit(c *cli.Context, resp proto.Message, l *cofferv1.Limit) error {
 	return nil
 }
 
-func limitTable(c *cli.Context, all []*cofferv1.Limit) {
+func limitTable(c *cli.Context, limits []*cofferv1.Limit) {
 	t := c.Table([]string{"limit", "by", "maximum", "per", "time zone", "state"}, "maximum")
-	for _, l := range all {
+	for _, l := range limits {
 		state := "active"
 		if l.GetPaused() {
 			state = "paused"

@@ -179,8 +179,8 @@ func printShares(c *cli.Context, name string, res *cofferv1.GetSharesResponse) {
 			terminal.Major(m.GetReservedMinor(), cur), terminal.Major(m.GetCommittedMinor()-m.GetReversedMinor(), cur), terminal.Major(s.GetSpentPerHourMinor(), cur), seen)
 	}
 	t.Print()
-	for _, w := range res.GetInTransit() {
-		c.Printf("%s in transit from %s to %s\n", terminal.Money(w.GetAmountMinor(), cur), w.GetFromRegion(), w.GetToRegion())
+	for _, transfer := range res.GetInTransit() {
+		c.Printf("%s in transit from %s to %s\n", terminal.Money(transfer.GetAmountMinor(), cur), transfer.GetFromRegion(), transfer.GetToRegion())
 	}
 }
 
@@ -209,7 +209,7 @@ func (r *regionSend) Run(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		res, err := s.SendShare(ctx, &cofferv1.SendShareRequest{Budget: r.Budget, ToRegion: r.Region, AmountMinor: amount, IdempotencyKey: r.Value()})
+		res, err := s.SendShare(ctx, &cofferv1.SendShareRequest{Budget: r.Budget, ToRegion: r.Region, AmountMinor: amount, IdempotencyKey: r.IdempotencyKey()})
 		if transit := res.GetInTransitMinor(); res.GetReplayed() && transit > 0 && !c.JSON {
 			c.Hintf("this transfer was already sent and was not repeated; %s is still in transit to region %s (coffer region status %s)\n",
 				terminal.Money(transit, s.KnownCurrency), r.Region, r.Budget)

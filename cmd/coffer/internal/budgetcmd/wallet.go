@@ -85,7 +85,7 @@ func (w *walletCreate) Run(c *cli.Context) error {
 	if c.JSON {
 		return c.PrintMessage(res)
 	}
-	if res.Replayed { // the replayed response has the balances at creation, so omit them
+	if res.Replayed { // print no balances: a replayed response has those from the time of creation
 		c.Hintf("wallet %s created\nalready done; \"coffer wallet get %s\" shows its current balance\n", w.Wallet, w.Wallet)
 		return nil
 	}
@@ -131,14 +131,14 @@ func (w *walletGrant) Run(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		req := w.applyTo(&cofferv1.GrantRequest{Wallet: w.Wallet, AmountMinor: amount, Currency: w.Currency, IdempotencyKey: w.Value()})
+		req := w.applyTo(&cofferv1.GrantRequest{Wallet: w.Wallet, AmountMinor: amount, Currency: w.Currency, IdempotencyKey: w.IdempotencyKey()})
 		if w.DryRun {
 			return display.Preview(ctx, c, s, req)
 		}
 		res, err := s.Grant(ctx, req)
-		w.Warn(c, err)
+		w.WarnIfNoKey(c, err)
 		if err != nil {
-			return w.Hint(s.ExplainError(err))
+			return w.WithKeyHint(s.ExplainError(err))
 		}
 		if c.JSON {
 			return c.PrintMessage(res)

@@ -34,7 +34,7 @@ func sendChange[Req proto.Message, Res walletResponse](ctx context.Context, c *c
 	}
 	res, err := send(ctx, req)
 	if err != nil {
-		return f.Hint(s.ExplainError(err))
+		return f.WithKeyHint(s.ExplainError(err))
 	}
 	if c.JSON {
 		return c.PrintMessage(res)
@@ -89,7 +89,7 @@ Examples:
 // Run executes "coffer wallet void".
 func (w *walletVoid) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		req := &cofferv1.VoidGrantRequest{Wallet: w.Wallet, IdempotencyKey: w.Value(), Grant: w.Grant, KeepSpent: w.KeepSpent}
+		req := &cofferv1.VoidGrantRequest{Wallet: w.Wallet, IdempotencyKey: w.IdempotencyKey(), Grant: w.Grant, KeepSpent: w.KeepSpent}
 		return sendChange(ctx, c, s, &w.changeFlags, s.VoidGrant, req, func(res *cofferv1.VoidGrantResponse) string {
 			return "grant " + w.Grant + " voided, " + terminal.Money(res.GetRemovedMinor(), res.GetWallet().GetCurrency()) + " removed"
 		})
@@ -123,7 +123,7 @@ Example:
 // Run executes "coffer wallet extend".
 func (w *walletExtend) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		req := &cofferv1.UpdateGrantRequest{Wallet: w.Wallet, IdempotencyKey: w.Value(), Grant: w.Grant, ExpireTime: cli.OptionalTime(w.Expires), NeverExpires: w.Forever}
+		req := &cofferv1.UpdateGrantRequest{Wallet: w.Wallet, IdempotencyKey: w.IdempotencyKey(), Grant: w.Grant, ExpireTime: cli.OptionalTime(w.Expires), NeverExpires: w.Forever}
 		return sendChange(ctx, c, s, &w.changeFlags, s.UpdateGrant, req, func(*cofferv1.UpdateGrantResponse) string { return "grant " + w.Grant + " updated" })
 	})
 }
@@ -170,7 +170,7 @@ func (w *walletUpdate) Run(c *cli.Context) error {
 
 func (w *walletUpdate) request(current *cofferv1.Wallet) (req *cofferv1.UpdateWalletRequest, err error) {
 	req = &cofferv1.UpdateWalletRequest{
-		Wallet: w.Wallet, IdempotencyKey: w.Value(), LateSettle: cofferv1.LateCommit(cofferv1.LateCommit_value["LATE_COMMIT_"+cli.EnumName(w.LateSettle)]),
+		Wallet: w.Wallet, IdempotencyKey: w.IdempotencyKey(), LateSettle: cofferv1.LateCommit(cofferv1.LateCommit_value["LATE_COMMIT_"+cli.EnumName(w.LateSettle)]),
 	}
 	var overAmount *int64
 	for _, f := range []struct {
@@ -181,7 +181,8 @@ func (w *walletUpdate) request(current *cofferv1.Wallet) (req *cofferv1.UpdateWa
 			return nil, err
 		}
 	}
-	over := current.GetPolicy().GetOverCommit() // the API replaces both fields at once, so start from the current values
+	// The API replaces the over-commit percentage and amount together, so start from their current values.
+	over := current.GetPolicy().GetOverCommit()
 	if w.OverPercent != nil {
 		over.Percent, req.OverCommit = *w.OverPercent, over
 	}

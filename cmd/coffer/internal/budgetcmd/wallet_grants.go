@@ -75,7 +75,7 @@ func grantTable(c *cli.Context, w *cofferv1.Wallet) {
 	t.Print()
 }
 
-// sharesText formats the amount per grant, as in "gift -30, bought -40".
+// sharesText formats each grant's name and its share of an amount, as in "welcome -30, invoice-7 -40".
 func sharesText(shares []*cofferv1.GrantShare, currency string) string {
 	words := make([]string, len(shares))
 	for i, s := range shares {

@@ -54,7 +54,7 @@ func (p *planSet) Run(c *cli.Context) error {
 			return err
 		}
 		req := &cofferv1.SetPlanRequest{
-			Wallet: p.Wallet, IdempotencyKey: p.Value(), Plan: p.Plan, Currency: w.GetCurrency(), AnchorTime: cli.OptionalTime(anchor), TimeZone: p.TimeZone,
+			Wallet: p.Wallet, IdempotencyKey: p.IdempotencyKey(), Plan: p.Plan, Currency: w.GetCurrency(), AnchorTime: cli.OptionalTime(anchor), TimeZone: p.TimeZone,
 			Period:   cofferv1.PlanPeriod(cofferv1.PlanPeriod_value["PLAN_PERIOD_"+cli.EnumName(p.Every)]),
 			Priority: p.Priority, Kinds: p.For, EndTime: cli.OptionalTime(p.Ends), Immediate: p.Immediate,
 		}
@@ -86,7 +86,7 @@ Example:
 // Run executes "coffer wallet plan end".
 func (p *planEnd) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		req := &cofferv1.EndPlanRequest{Wallet: p.Wallet, IdempotencyKey: p.Value(), Plan: p.Plan}
+		req := &cofferv1.EndPlanRequest{Wallet: p.Wallet, IdempotencyKey: p.IdempotencyKey(), Plan: p.Plan}
 		return sendChange(ctx, c, s, &p.changeFlags, s.EndPlan, req, func(*cofferv1.EndPlanResponse) string { return "plan " + p.Plan + " ended" })
 	})
 }

@@ -54,23 +54,25 @@ type KeyFlag struct {
 	generated bool // true if Key was generated
 }
 
-// Value returns the key, generating one if --key was omitted.
-func (k *KeyFlag) Value() string {
+// IdempotencyKey returns the key, generating one if --key was omitted.
+func (k *KeyFlag) IdempotencyKey() string {
 	if k.Key == "" {
 		k.Key, k.generated = "cli-"+rand.Text(), true
 	}
 	return k.Key
 }
 
-// Warn prints a warning if a command moved money without --key, because repeating it would move the money again.
-func (k *KeyFlag) Warn(c *Context, err error) {
+// WarnIfNoKey prints a warning if a command succeeded (err is nil) without --key, because repeating it would move the
+// money again.
+func (k *KeyFlag) WarnIfNoKey(c *Context, err error) {
 	if k.generated && err == nil {
 		c.Notef("warning: without --key, repeating this command moves the money again; use --key %s to retry it safely\n", k.Key)
 	}
 }
 
-// Hint adds the key to err if the caller will have to resend the command.
-func (k *KeyFlag) Hint(err error) error {
+// WithKeyHint adds the key to err if the user will have to resend the command: its outcome is unknown, or it needs
+// approval.
+func (k *KeyFlag) WithKeyHint(err error) error {
 	if !errors.Is(err, client.ErrOutcomeUnknown) && client.ReasonOf(err) != ledger.ApprovalRequired {
 		return err
 	}

@@ -20,7 +20,8 @@ func (c *Context) ArchiveFiles(where string) (*files.Files, error) {
 	})
 }
 
-// ErrTooLarge reports a file that exceeds its size limit. Its text is the middle of "FILE is larger than N bytes".
+// ErrTooLarge reports a file that exceeds its size limit. Its text is a fragment, which ReadBounded completes to
+// "FILE is larger than N bytes".
 var ErrTooLarge = errors.New("is larger than")
 
 // ReadBounded reads a file, or standard input for "-". It returns ErrTooLarge if the input exceeds limit bytes.
@@ -59,13 +60,13 @@ const MaxTokenFile = 4 << 10
 // AccessToken returns the access token from the token file or the environment, or "" if there is none. No flag takes the
 // token itself, because command lines are visible to other users of the machine.
 func (c *Context) AccessToken() (string, error) {
-	from, file := "COFFER_TOKEN", c.TokenFile
+	source, file := "COFFER_TOKEN", c.TokenFile
 	if file == "" {
 		file, _ = c.LookupEnv("COFFER_TOKEN_FILE")
 	}
-	token, _ := c.LookupEnv(from)
+	token, _ := c.LookupEnv(source)
 	if file != "" {
-		from = file
+		source = file
 		raw, err := ReadText(file, MaxTokenFile)
 		if err != nil {
 			return "", fmt.Errorf("read token: %w", err)
@@ -76,7 +77,7 @@ func (c *Context) AccessToken() (string, error) {
 	}
 	token = strings.TrimSpace(token)
 	if access.IDOf(token) == "" {
-		return "", Usagef("%s contains no token (allowed: coffer_ID_SECRET, as printed by coffer token new)", from)
+		return "", Usagef("%s contains no token (allowed: coffer_ID_SECRET, as printed by coffer token new)", source)
 	}
 	return token, nil
 }

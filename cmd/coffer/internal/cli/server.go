@@ -23,8 +23,8 @@ import (
 // Server is a client connection for one tenant.
 type Server struct {
 	*client.Client
-	url, ca    string
-	currencies map[string]string
+	url, ca    string            // values of --server and --ca
+	currencies map[string]string // cache for CurrencyOf, keyed by budget
 	// KnownCurrency is the currency of the budget or wallet that the command acts on, once it has been looked up.
 	KnownCurrency string
 	// KeepMinor leaves the amounts in error messages in minor units. It is set with --json.
@@ -76,12 +76,12 @@ func (c *Context) Dial(opts ...client.Option) (*Server, error) {
 func (s *Server) ExplainError(err error) error {
 	var e *client.Error
 	var op *net.OpError
-	untrusted := s.explainCertError(err)
+	certErr := s.explainCertError(err)
 	switch {
 	case err == nil:
 		return nil
-	case untrusted != nil:
-		return untrusted
+	case certErr != nil:
+		return certErr
 	case !errors.As(err, &e):
 		return err
 	case e.Detail != nil:
@@ -104,8 +104,9 @@ func (s *Server) ExplainError(err error) error {
 	return fmt.Errorf("%s: %w", s.url, err)
 }
 
-// ExplainUnsent is like ExplainError, for a failed lookup that precedes a command. Unless the server rejected the
-// lookup or could not be dialed, the message names the lookup's subject and says that the command was not sent.
+// ExplainUnsent is like ExplainError, for a failed lookup that precedes a command. The subject describes what was
+// looked up. Unless the server rejected the lookup or could not be dialed, the message says that the command was not
+// sent.
 func (s *Server) ExplainUnsent(subject string, err error) error {
 	explained := s.ExplainError(err)
 	var e *client.Error

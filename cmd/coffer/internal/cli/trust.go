@@ -73,16 +73,16 @@ func (s *Server) explainCertError(err error) error {
 	if !errors.As(err, &cert) {
 		return nil
 	}
-	var unknown x509.UnknownAuthorityError
-	var name x509.HostnameError
-	next := "check the server's certificate (tls.cert_file)"
+	var unknownCA x509.UnknownAuthorityError
+	var wrongHost x509.HostnameError
+	advice := "check the server's certificate (tls.cert_file)"
 	switch {
-	case errors.As(err, &unknown) && s.ca == "":
-		next = "specify the CA's certificate file with --ca or COFFER_CA"
-	case errors.As(err, &unknown):
-		next = "it is not signed by any certificate in " + s.ca
-	case errors.As(err, &name):
-		next = "use a host name that is listed in the server's certificate"
+	case errors.As(err, &unknownCA) && s.ca == "":
+		advice = "specify the CA's certificate file with --ca or COFFER_CA"
+	case errors.As(err, &unknownCA):
+		advice = "it is not signed by any certificate in " + s.ca
+	case errors.As(err, &wrongHost):
+		advice = "use a host name that is listed in the server's certificate"
 	}
-	return fmt.Errorf("%s: nothing was sent: %w; %s", s.url, cert, next)
+	return fmt.Errorf("%s: nothing was sent: %w; %s", s.url, cert, advice)
 }

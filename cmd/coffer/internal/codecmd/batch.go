@@ -26,9 +26,9 @@ type stockFlag struct {
 	ClaimsPerCustomer int64 `help:"Maximum codes that one customer may claim from the budget." default:"1" range:"1 to 100"`
 }
 
-func (f *batchFlags) batchTerms(claims int64) *cofferv1.CodeTerms {
+func (f *batchFlags) batchTerms(claimsPerCustomer int64) *cofferv1.CodeTerms {
 	t := f.terms()
-	t.Events, t.ClaimsPerCustomer = f.Events, claims
+	t.Events, t.ClaimsPerCustomer = f.Events, claimsPerCustomer
 	return t
 }
 
@@ -53,7 +53,7 @@ Example:
 
 // Run executes "coffer code generate".
 func (l *codeGenerate) Run(c *cli.Context) error {
-	return l.run(c, func(s *cli.Server) (*cofferv1.CodeBatch, error) {
+	return l.runBatch(c, func(s *cli.Server) (*cofferv1.CodeBatch, error) {
 		res, err := cli.Call(c, s, s.GenerateCodes, &cofferv1.GenerateCodesRequest{
 			Budget: l.Budget, BatchId: idOrRandom(c, "--id", l.ID), Count: l.Count, Pattern: l.Pattern, Terms: l.batchTerms(l.ClaimsPerCustomer),
 		})
@@ -61,9 +61,9 @@ func (l *codeGenerate) Run(c *cli.Context) error {
 	}, cofferv1.CodeBatchState_CODE_BATCH_STATE_COMPLETED)
 }
 
-// run starts a batch and prints it. Unless --no-wait is set, it first waits for the batch to end, and fails if the
-// batch ends in a state other than wantState.
-func (f waitFlag) run(c *cli.Context, start func(*cli.Server) (*cofferv1.CodeBatch, error), wantState cofferv1.CodeBatchState) error {
+// runBatch starts or cancels a batch by calling start, and prints the batch. Unless --no-wait is set, it waits for the
+// batch to end before printing, and fails if the final state is not wantState.
+func (f waitFlag) runBatch(c *cli.Context, start func(*cli.Server) (*cofferv1.CodeBatch, error), wantState cofferv1.CodeBatchState) error {
 	s, err := c.Dial()
 	if err != nil {
 		return err
@@ -107,9 +107,9 @@ func showBatch(c *cli.Context, b *cofferv1.CodeBatch) error {
 	return nil
 }
 
-func batchTable(c *cli.Context, all ...*cofferv1.CodeBatch) {
+func batchTable(c *cli.Context, batches ...*cofferv1.CodeBatch) {
 	t := c.Table([]string{"batch", "budget", "kind", "state", "codes", "uploaded", "revoked", "reason"}, "codes", "uploaded", "revoked")
-	for _, b := range all {
+	for _, b := range batches {
 		uploaded := 0
 		if b.GetState() == cofferv1.CodeBatchState_CODE_BATCH_STATE_UPLOADING {
 			uploaded = int(b.GetUploaded())
@@ -187,7 +187,7 @@ Example:
 
 // Run executes "coffer code batch cancel".
 func (l *batchCancel) Run(c *cli.Context) error {
-	return l.run(c, func(s *cli.Server) (*cofferv1.CodeBatch, error) {
+	return l.runBatch(c, func(s *cli.Server) (*cofferv1.CodeBatch, error) {
 		res, err := cli.Call(c, s, s.CancelCodeBatch, &cofferv1.CancelCodeBatchRequest{BatchId: l.Batch, Reason: l.Reason})
 		return res.GetBatch(), err
 	}, cofferv1.CodeBatchState_CODE_BATCH_STATE_CANCELLED)

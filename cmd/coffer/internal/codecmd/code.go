@@ -137,7 +137,7 @@ func (l *codeClaim) Run(c *cli.Context) error {
 	return showCoupon(c, res, err)
 }
 
-// codeArg names a code.
+// codeArg is the argument that identifies a code, by its text or its ID.
 type codeArg struct {
 	Code string `arg:"" help:"The code, or its ID."`
 }

@@ -85,6 +85,7 @@ func (l *codeList) Run(c *cli.Context) error {
 func kindOf(m *cofferv1.Coupon) string  { return terminal.Enum(m.GetKind(), "CODE_KIND_") }
 func stateOf(m *cofferv1.Coupon) string { return terminal.Enum(m.GetState(), "CODE_STATE_") }
 
+// usedOf formats how often a code has been used, such as "3 of 10", or "3" if its uses are unlimited.
 func usedOf(m *cofferv1.Coupon) string {
 	if m.GetTerms().GetUses() == coupon.Unlimited {
 		return strconv.FormatInt(m.GetUsed(), 10)

@@ -45,9 +45,9 @@ Example:
 
 // Run executes "coffer code import".
 func (l *codeImport) Run(c *cli.Context) error {
-	return l.upload(c, coupon.Import, func(s *cli.Server, p uploadChunk) (*cofferv1.CodeBatch, error) {
+	return l.upload(c, coupon.Import, func(s *cli.Server, chunk uploadChunk) (*cofferv1.CodeBatch, error) {
 		res, err := cli.Call(c, s, s.ImportCodes, &cofferv1.ImportCodesRequest{
-			Budget: l.Budget, BatchId: p.batch, Count: p.count, Offset: p.offset, Rows: p.rows, Terms: l.batchTerms(l.ClaimsPerCustomer),
+			Budget: l.Budget, BatchId: chunk.batch, Count: chunk.count, Offset: chunk.offset, Rows: chunk.rows, Terms: l.batchTerms(l.ClaimsPerCustomer),
 		})
 		return res.GetBatch(), err
 	})
@@ -71,9 +71,9 @@ Example:
 
 // Run executes "coffer code issue".
 func (l *codeIssue) Run(c *cli.Context) error {
-	return l.upload(c, coupon.Issue, func(s *cli.Server, p uploadChunk) (*cofferv1.CodeBatch, error) {
+	return l.upload(c, coupon.Issue, func(s *cli.Server, chunk uploadChunk) (*cofferv1.CodeBatch, error) {
 		res, err := cli.Call(c, s, s.IssueCodes, &cofferv1.IssueCodesRequest{
-			Budget: l.Budget, BatchId: p.batch, Count: p.count, Offset: p.offset, Rows: p.rows, Terms: l.batchTerms(0), Pattern: l.Pattern,
+			Budget: l.Budget, BatchId: chunk.batch, Count: chunk.count, Offset: chunk.offset, Rows: chunk.rows, Terms: l.batchTerms(0), Pattern: l.Pattern,
 		})
 		return res.GetBatch(), err
 	})
@@ -81,9 +81,10 @@ func (l *codeIssue) Run(c *cli.Context) error {
 
 // uploadChunk holds the rows that one call of an upload sends.
 type uploadChunk struct {
-	batch         string
-	count, offset int64
-	rows          []*cofferv1.CodeRow
+	batch  string // ID of the batch
+	count  int64  // number of rows in the whole upload
+	offset int64  // number of rows sent before this chunk
+	rows   []*cofferv1.CodeRow
 }
 
 // upload reads the file twice: first to validate and count its rows, and then to send them.
@@ -108,25 +109,25 @@ func (f *uploadFlags) upload(c *cli.Context, kind coupon.BatchKind, send func(*c
 	if len(seen) == 0 {
 		return fmt.Errorf("%s has no rows", f.File)
 	}
-	p := uploadChunk{batch: cmp.Or(f.ID, fmt.Sprintf("file-%x", digest.Sum(nil)[:6])), count: int64(len(seen))}
-	return f.run(c, func(s *cli.Server) (b *cofferv1.CodeBatch, err error) {
-		bar := c.CountBar(int(p.count), "upload")
+	chunk := uploadChunk{batch: cmp.Or(f.ID, fmt.Sprintf("file-%x", digest.Sum(nil)[:6])), count: int64(len(seen))}
+	return f.runBatch(c, func(s *cli.Server) (b *cofferv1.CodeBatch, err error) {
+		bar := c.CountBar(int(chunk.count), "upload")
 		defer bar.Finish() //nolint:errcheck // only clears the line
 		err = f.read(path, kind, func(row coupon.Row) error {
-			p.rows = append(p.rows, &cofferv1.CodeRow{Code: row.Text, Customer: row.Customer, Line: row.Line})
-			end := p.offset + int64(len(p.rows))
-			if len(p.rows) < coupon.MaxUploadRows && end < p.count {
+			chunk.rows = append(chunk.rows, &cofferv1.CodeRow{Code: row.Text, Customer: row.Customer, Line: row.Line})
+			end := chunk.offset + int64(len(chunk.rows))
+			if len(chunk.rows) < coupon.MaxUploadRows && end < chunk.count {
 				return nil
 			}
-			sent, err := send(s, p)
+			sent, err := send(s, chunk)
 			if err != nil {
 				return cancelIfFatal(c, s, b, err)
 			}
-			b, p.offset, p.rows = sent, end, nil
+			b, chunk.offset, chunk.rows = sent, end, nil
 			_ = bar.Set64(end)
 			return nil
 		})
-		if err == nil && p.offset != p.count {
+		if err == nil && chunk.offset != chunk.count {
 			err = fmt.Errorf("%s changed during the upload", f.File)
 		}
 		return b, err

@@ -10,11 +10,11 @@ import (
 func AuditTable(c *cli.Context, r *cofferv1.AuditReport, verbose bool) {
 	t := c.Table([]string{"check", "checked", "problems", "invariant"}, "checked", "problems")
 	for _, k := range r.Checks {
-		statement := ""
+		invariant := ""
 		if verbose || k.Problems > 0 {
-			statement = c.WithProgramName(k.Statement) // some statements suggest a command
+			invariant = c.WithProgramName(k.Statement) // the text may suggest a coffer command
 		}
-		t.Row(k.Name, k.Checked, k.Problems, statement)
+		t.Row(k.Name, k.Checked, k.Problems, invariant)
 	}
 	t.Print()
 	for _, k := range r.Checks {
@@ -28,9 +28,9 @@ func AuditTable(c *cli.Context, r *cofferv1.AuditReport, verbose bool) {
 	for _, f := range r.GetMissing() {
 		c.Printf("  missing: %s\n", f)
 	}
-	n := func(v uint64, noun string) string { return terminal.Count(int64(v), noun) }
-	c.Printf("\n%s, %s, %s, %s, %s, %s, %s\n", n(r.Budgets, "budget"), n(r.Buckets, "bucket"), n(r.Blocks, "block"),
-		n(r.Entries, "entry"), n(r.Reservations, "reservation"), n(r.Events, "event"), n(r.Cases, "case"))
+	count := func(v uint64, noun string) string { return terminal.Count(int64(v), noun) }
+	c.Printf("\n%s, %s, %s, %s, %s, %s, %s\n", count(r.Budgets, "budget"), count(r.Buckets, "bucket"), count(r.Blocks, "block"),
+		count(r.Entries, "entry"), count(r.Reservations, "reservation"), count(r.Events, "event"), count(r.Cases, "case"))
 	for _, m := range r.Totals {
 		b, cur := m.GetBalances(), m.GetCurrency()
 		c.Printf("%s: funded %s, available %s, reserved %s, committed %s, reversed %s\n", cur, terminal.Major(b.GetFundedMinor(), cur),

@@ -18,7 +18,7 @@ func JobOutcome(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.
 	if err != nil {
 		var e *client.Error
 		if errors.As(err, &e) && e.Detail.GetSpent() != nil {
-			walletCurrency(ctx, s, e.Detail.GetSpent().GetBudget())
+			walletCurrency(ctx, s, e.Detail.GetSpent().GetBudget()) // lets ExplainError show major units
 		}
 		return s.ExplainError(err)
 	}
@@ -51,7 +51,7 @@ func JobOutcome(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.
 	return nil
 }
 
-// walletCurrency returns a wallet's currency, or "" if the lookup fails.
+// walletCurrency returns a wallet's currency, or "" if the lookup fails. It caches the result in s.KnownCurrency.
 func walletCurrency(ctx context.Context, s *cli.Server, wallet string) string {
 	if s.KnownCurrency == "" {
 		if w, err := s.GetWallet(ctx, wallet); err == nil {

@@ -10,9 +10,9 @@ import (
 func PaymentState(s cofferv1.PaymentState) string { return terminal.Enum(s, "PAYMENT_STATE_") }
 
 // PaymentTable prints payments.
-func PaymentTable(c *cli.Context, all []*cofferv1.Payment) {
+func PaymentTable(c *cli.Context, payments []*cofferv1.Payment) {
 	t := c.Table([]string{"payment", "order", "part", "state", "amount", "left", "currency", "channel", "reference", "started", "next query"}, "amount", "left")
-	for _, p := range all {
+	for _, p := range payments {
 		left := ""
 		if p.GetRestMinor() > 0 && p.GetRestMinor() < p.GetAmountMinor() {
 			left = terminal.Major(p.GetRestMinor(), p.GetCurrency())

@@ -21,6 +21,7 @@ func Preview(ctx context.Context, c *cli.Context, s *cli.Server, command proto.M
 	if !isPreview {
 		req = &cofferv1.PreviewRequest{}
 	}
+	// If PreviewRequest has no field of the command's type, wrap the command in a Command first.
 	if !isPreview && !setFieldByType(req, command) {
 		cmd := &cofferv1.Command{}
 		setFieldByType(cmd, command)

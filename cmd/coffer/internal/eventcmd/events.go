@@ -143,9 +143,9 @@ type Tail struct {
 	c          *cli.Context
 	s          *cli.Server
 	req        *cofferv1.SubscribeRequest
-	Cursors    map[uint64]string // by partition
-	printed    uint64
-	noProgress bool // the last stream delivered nothing
+	Cursors    map[uint64]string // position to resume from, by partition
+	printed    uint64            // number of events printed
+	noProgress bool              // the last stream delivered nothing
 }
 
 // stream subscribes once, prints the events and records their cursors.

@@ -139,14 +139,14 @@ func (p *parkedRetry) retryAll(c *cli.Context) error {
 		return err
 	}
 	defer s.Close()
-	retried, show := uint64(0), c.Progress()
-	defer show("", 0)
+	retried, progress := uint64(0), c.Progress()
+	defer progress("", 0) // clears the progress line
 	for page := ""; ; {
 		ctx, cancel := c.CallContext()
 		res, err := s.ListParked(ctx, &cofferv1.ListParkedRequest{Sink: p.Sink, PageToken: page})
 		cancel()
 		if err != nil {
-			return p.withProgress(retried, s.ExplainError(err))
+			return p.withRetriedCount(retried, s.ExplainError(err))
 		}
 		for _, k := range res.GetKeys() {
 			ctx, cancel := c.CallContext()
@@ -156,16 +156,16 @@ func (p *parkedRetry) retryAll(c *cli.Context) error {
 				continue
 			}
 			if err != nil {
-				return p.withProgress(retried, s.ExplainError(err))
+				return p.withRetriedCount(retried, s.ExplainError(err))
 			}
 			retried++
-			show("keys", retried)
+			progress("keys", retried)
 		}
 		if page = res.GetNextPageToken(); page == "" {
 			break
 		}
 	}
-	show("", 0)
+	progress("", 0) // clears the progress line
 	if c.JSON {
 		return c.PrintJSON(map[string]any{"keys": retried})
 	}
@@ -173,8 +173,8 @@ func (p *parkedRetry) retryAll(c *cli.Context) error {
 	return nil
 }
 
-// withProgress adds the number of keys retried so far to err.
-func (*parkedRetry) withProgress(retried uint64, err error) error {
+// withRetriedCount adds the number of keys retried so far to err.
+func (*parkedRetry) withRetriedCount(retried uint64, err error) error {
 	if retried == 0 {
 		return err
 	}

@@ -181,17 +181,17 @@ func (sinkList) Help() string { return "Example:\n  coffer events sinks list" }
 
 // Run executes "coffer events sinks list".
 func (k *sinkList) Run(c *cli.Context) error {
-	all, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) ([]*cofferv1.Sink, error) { return s.ListSinks(ctx) })
+	sinks, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) ([]*cofferv1.Sink, error) { return s.ListSinks(ctx) })
 	if err != nil {
 		return err
 	}
 	switch {
 	case c.JSON:
-		return c.PrintMessage(&cofferv1.ListSinksResponse{Sinks: all})
-	case len(all) == 0:
+		return c.PrintMessage(&cofferv1.ListSinksResponse{Sinks: sinks})
+	case len(sinks) == 0:
 		c.Printf("no sinks\n")
 	default:
-		sinkTable(c, all)
+		sinkTable(c, sinks)
 	}
 	return nil
 }
@@ -257,7 +257,7 @@ func (k *sinkGet) Run(c *cli.Context) error {
 // DeliveryErrors formats each distinct error that blocks a sink, with the affected partitions and the time when the
 // error first occurred.
 func DeliveryErrors(cursors []*cofferv1.SinkCursor) []string {
-	var order []string
+	var messages []string
 	partitions, since := map[string][]string{}, map[string]time.Time{}
 	for _, cur := range cursors {
 		msg := cur.GetTrouble()
@@ -266,7 +266,7 @@ func DeliveryErrors(cursors []*cofferv1.SinkCursor) []string {
 		}
 		at := cur.GetTroubleTime().AsTime()
 		if partitions[msg] == nil {
-			order = append(order, msg)
+			messages = append(messages, msg)
 			since[msg] = at
 		}
 		partitions[msg] = append(partitions[msg], strconv.FormatUint(uint64(cur.GetPartition()), 10))
@@ -274,8 +274,8 @@ func DeliveryErrors(cursors []*cofferv1.SinkCursor) []string {
 			since[msg] = at
 		}
 	}
-	lines := make([]string, 0, len(order))
-	for _, msg := range order {
+	lines := make([]string, 0, len(messages))
+	for _, msg := range messages {
 		lines = append(lines, fmt.Sprintf("\nerror in partitions %s since %s:\n  %s", strings.Join(partitions[msg], ", "),
 			terminal.Timestamp(timestamppb.New(since[msg])), strings.ReplaceAll(msg, "\n", "\n  ")))
 	}

@@ -37,13 +37,14 @@ func TuneGC() {
 		return
 	}
 	debug.SetGCPercent(GCPercentFor(live[0].Value.Uint64()))
+	// The new object is unreachable at once, so the next collection runs its cleanup, which calls TuneGC again.
 	runtime.AddCleanup(new(*byte), func(struct{}) { TuneGC() }, struct{}{})
 }
 
-// OwnsGC reports whether commands may change GOGC. It is true unless the user has set GOGC in the environment.
+// OwnsGC allows SaveMemory to change GOGC. Package main sets it unless the user has set GOGC in the environment.
 var OwnsGC bool
 
-// SaveMemory lowers GOGC for commands whose memory use grows with the input file.
+// SaveMemory lowers GOGC, trading CPU time for memory. Commands call it if their memory use grows with the input file.
 func SaveMemory() {
 	if OwnsGC {
 		gcFixed.Store(true)
