@@ -6,7 +6,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/payment"
 )
 
-// PaymentCarts is the sub-table of the carts that payments cover (format 3).
+// PaymentCarts is the number of the sub-table of TablePayment that holds [Carts]. It requires store format 3.
 const PaymentCarts = 16
 
 // Carts is the table of carts: the benefits that each payment covers. A cart is written once, when its payment starts.

@@ -81,9 +81,9 @@ func (e *enc) bucketID(b ledger.BucketID) {
 
 // dec decodes a value; its methods mirror those of enc. It keeps the first error.
 type dec struct {
-	b   []byte
+	b   []byte // the bytes not yet decoded
 	err error
-	// If interned is not nil, the decoder avoids allocations: it interns common strings there, and decoded byte slices
+	// If interned is not nil, the decoder avoids allocations: it reuses the strings in that map, and decoded byte slices
 	// alias the input. The caller must then not retain the decoded row.
 	interned Names
 	// legacyEncoding is set if the value uses version 1, which predates the compact encoding.
@@ -240,6 +240,7 @@ func (d *dec) bucketID(tenant string) ledger.BucketID {
 	return b
 }
 
+// end returns the first decoding error, or ErrTrailing if bytes remain.
 func (d *dec) end() error {
 	if d.err == nil && len(d.b) != 0 {
 		return ErrTrailing
@@ -297,10 +298,10 @@ func MetaNumber(name string, v []byte) (uint64, error) {
 // Names of the store's metadata rows.
 const (
 	MetaFormat      = "format"
-	MetaIncarnation = "incarnation"
-	MetaLive        = "live" // the incarnation in which the store last went live; absent if it was never restored
-	MetaProbe       = "probe"
-	MetaCases       = "cases" // set once cases from earlier versions are indexed
+	MetaIncarnation = "incarnation" // increases each time the store is restored
+	MetaLive        = "live"        // the last incarnation that was not in standby; absent if it was never restored
+	MetaProbe       = "probe"       // a scratch row for measuring the store's latency
+	MetaCases       = "cases"       // set once the cases written by earlier releases are indexed
 )
 
 // MaxIncarnation limits the incarnation number, which is part of keys.

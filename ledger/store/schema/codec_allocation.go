@@ -40,11 +40,11 @@ func DecodeAllocation(v []byte) (*ledger.Allocation, error) {
 	for range d.bounded(ledger.MaxFunders) {
 		q.Funders = append(q.Funders, ledger.Funder{ID: d.str(), Weight: d.svarint()})
 	}
-	cells := max(1, len(q.Funders))
+	cellsPerLine := max(1, len(q.Funders))
 	a.Total = d.svarint()
 	for range d.bounded(ledger.MaxQuoteLines) {
 		q.Lines = append(q.Lines, ledger.QuoteLine{ID: d.str(), Quantity: d.svarint(), Amount: d.svarint()})
-		l := ledger.LineAllocation{Returned: d.svarint(), Cells: make([]ledger.Cell, cells)}
+		l := ledger.LineAllocation{Returned: d.svarint(), Cells: make([]ledger.Cell, cellsPerLine)}
 		for f := range l.Cells {
 			l.Cells[f] = ledger.Cell{Paid: d.svarint(), Reversed: d.svarint()}
 		}
@@ -72,7 +72,7 @@ func EncodeSplit(s *ledger.Split) []byte {
 	return e
 }
 
-// DecodeSplit decodes a refund's split, whose lines and funders refer to a.
+// DecodeSplit decodes a refund's split. The split's lines and funders are those of the given allocation.
 func DecodeSplit(v []byte, a *ledger.Allocation) (*ledger.Split, error) {
 	d := newDec(v)
 	s := &ledger.Split{}

@@ -55,7 +55,7 @@ func (d *dec) command(tenant string) ledger.Command {
 	}
 	c.ZeroCost = c.Op == ledger.OpReverse && c.Amount == 0 && len(c.Lines) == 0 // only a zero-cost refund has neither an amount nor lines
 	c.TTL, c.Priority, c.Kinds = d.duration(), uint16(d.bounded(1<<16-1)), d.strs(ledger.MaxKinds)
-	c.Buckets = int(d.bounded(ledger.MaxBuckets)) //nolint:gosec // up to 256
+	c.Buckets = int(d.bounded(ledger.MaxBuckets)) //nolint:gosec // at most ledger.MaxBuckets
 	d.policy(tenant, &c.Policy)
 	d.extendedPolicy(&c.Policy)
 	c.Limits, c.Changes, c.Version = d.strs(ledger.MaxLimits), ledger.Changes(d.bounded(1<<32-1)), d.uvarint()
@@ -74,7 +74,7 @@ func (e *enc) rule(r *approval.Rule) {
 
 func (d *dec) rule() approval.Rule {
 	return approval.Rule{
-		Op: ledger.Op(d.bounded(255)), Above: d.svarint(), Currency: d.str(), People: int(d.bounded(approval.MaxPeople)), //nolint:gosec // a small number
+		Op: ledger.Op(d.bounded(255)), Above: d.svarint(), Currency: d.str(), People: int(d.bounded(approval.MaxPeople)), //nolint:gosec // at most approval.MaxPeople
 		Valid: d.duration(), Roles: d.strs(approval.MaxPeople),
 	}
 }
@@ -135,7 +135,7 @@ func DecodeRecent(v []byte) (r approval.Recent, err error) {
 	return r, d.end()
 }
 
-// Later encoding versions of an approval request.
+// Encoding versions of an approval request, after version 1.
 const (
 	// approvalWithRegion adds a budget's retention and region.
 	approvalWithRegion = CodecVersion + 1

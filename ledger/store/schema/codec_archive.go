@@ -10,12 +10,12 @@ import (
 // ArchiveStep is the progress of an archive file.
 type ArchiveStep uint8
 
-// Archive steps, in order. Package archiver describes them.
+// Archive steps, in order. Package archiver describes them in detail.
 const (
-	ArchivePlanned ArchiveStep = iota + 1
-	ArchiveWritten
-	ArchiveCut
-	ArchiveDone
+	ArchivePlanned ArchiveStep = iota + 1 // the file's contents are chosen
+	ArchiveWritten                        // the file exists
+	ArchiveCut                            // the archived blocks are deleted from the store
+	ArchiveDone                           // the archived orders are deleted too
 )
 
 func (s ArchiveStep) String() string {
@@ -32,7 +32,8 @@ type ArchiveFile struct {
 
 // Begin is the start of a bucket's ledger in the store. Earlier entries are archived.
 type Begin struct {
-	// Seq is the last archived entry, or 0 if there is none. Point is the bucket's state after that entry.
+	// Seq is the sequence number of the last archived entry, or 0 if there is none. Point is the bucket's state after
+	// that entry.
 	Seq uint64
 	archive.Point
 	// Until is the time before which all of the budget's entries are archived.

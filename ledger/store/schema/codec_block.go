@@ -38,9 +38,9 @@ const (
 // hash is the SHA-256 of its key, without the store prefix, and its value. The hash therefore covers the block's
 // position, its content and all earlier blocks.
 type BlockWriter struct {
-	First   uint64
-	Count   uint64
-	Entries enc
+	First   uint64 // sequence number of the block's first entry
+	Count   uint64 // number of entries added so far
+	Entries enc    // the encoded entries
 	prev    prevEntry
 }
 
@@ -77,17 +77,17 @@ func (w *BlockWriter) Add(en *ledger.Entry) {
 	e.uvarint(en.RefersTo)
 	e.str(en.Cause)
 	e.str(en.Correlation)
-	var has uint64
+	var flags uint64
 	if en.Peer != nil {
-		has |= entryHasPeer
+		flags |= entryHasPeer
 	}
 	if en.CodeID != "" {
-		has |= entryHasCode
+		flags |= entryHasCode
 	}
 	if en.Actor != w.prev.actor {
-		has |= entryNewActor
+		flags |= entryNewActor
 	}
-	e.uvarint(has)
+	e.uvarint(flags)
 	if en.Peer != nil {
 		e.bucketID(*en.Peer)
 	}
@@ -105,7 +105,8 @@ func (w *BlockWriter) Full() bool {
 	return len(w.Entries) >= MaxBlockBytes-2048 || w.Count >= maxWrittenEntries
 }
 
-// Seal returns the block's value and resets the writer.
+// Seal returns the block's value and resets w. The arguments are the hash of the previous block, the new block's time
+// and the ID of the node that writes it.
 func (w *BlockWriter) Seal(prev [32]byte, at time.Time, writer string) []byte {
 	e := enc(make([]byte, 0, len(w.Entries)+64+len(writer)))
 	e.uvarint(blockCompact)
@@ -189,12 +190,12 @@ const (
 
 // Verified is a checkpoint up to which a bucket's ledger was replayed without errors.
 type Verified struct {
-	Seq     uint64
-	Hash    [32]byte
-	Time    int64
-	Sum     ledger.Balances
-	Began   time.Time // RoundAll only: when the round started
-	Through bool      // RoundAll only: the round is complete
+	Seq     uint64          // sequence number of the last verified entry
+	Hash    [32]byte        // hash of the last verified block
+	Time    int64           // time of that block, in Unix milliseconds
+	Sum     ledger.Balances // the bucket's balances after entry Seq
+	Began   time.Time       // RoundAll only: when the round started
+	Through bool            // RoundAll only: whether the round is complete
 }
 
 // EncodeVerified encodes a verification checkpoint.

@@ -9,8 +9,8 @@ import (
 // Encoding versions of a wallet's bucket.
 const (
 	bucketWithGrants = 2 // the wallet has, or had, grants
-	bucketWithLapsed = 3 // it also lists lapsed credits; store format 3
-	bucketWithState  = 4 // it also has a ledger.WalletState
+	bucketWithLapsed = 3 // adds the list of lapsed credits; requires store format 3
+	bucketWithState  = 4 // adds a ledger.WalletState
 )
 
 // EncodeBucket encodes a bucket's balances.
@@ -190,13 +190,13 @@ func DecodeBudget(id ledger.BudgetID, v []byte) (*ledger.Budget, error) {
 	b.Definition = d.raw()
 	if version == budgetWithKind || version >= budgetWithFinal {
 		if b.Kind = ledger.BudgetKind(d.bounded(uint64(ledger.KindWallet))); b.Kind == ledger.KindPromotion && version == budgetWithKind {
-			d.fail(ErrValue) // would have been encoded as version 1
+			d.fail(ErrValue) // EncodeBudget uses version 1 for such a budget
 		}
 		p.Overdraft, p.DebtCap = d.svarint(), d.svarint()
 	}
 	if version >= budgetWithRetired {
 		if b.Epoch.Retired = uint16(d.bounded(ledger.MaxBuckets - uint64(b.Epoch.Buckets))); b.Epoch.Retired == 0 && version == budgetWithRetired {
-			d.fail(ErrValue) // would have been encoded as version 1
+			d.fail(ErrValue) // EncodeBudget uses version 1 for such a budget
 		}
 	}
 	if version >= budgetWithFinal {
@@ -207,7 +207,7 @@ func DecodeBudget(id ledger.BudgetID, v []byte) (*ledger.Budget, error) {
 	}
 	if version >= budgetWithGrace {
 		if p.RefundGrace = d.duration(); p.RefundGrace == 0 && version == budgetWithGrace {
-			d.fail(ErrValue) // would have used an earlier version
+			d.fail(ErrValue) // EncodeBudget uses an earlier version for such a budget
 		}
 	}
 	if version >= budgetWithVersion {
@@ -219,7 +219,7 @@ func DecodeBudget(id ledger.BudgetID, v []byte) (*ledger.Budget, error) {
 	}
 	if version == budgetWithRegion {
 		if p.Region = d.str(); p.Region == "" {
-			d.fail(ErrValue) // would have used an earlier version
+			d.fail(ErrValue) // EncodeBudget uses an earlier version for such a budget
 		}
 	}
 	return b, d.end()

@@ -34,6 +34,7 @@ func EncodeCaseFile(c *casefile.Case) []byte {
 func (s *Keys) DecodeCaseFile(row kv.KeyValue) (casefile.Case, error) {
 	r := s.Read(row.Key, TableCase)
 	c := casefile.Case{Tenant: r.Str(), Opened: time.UnixMilli(int64(r.Uint())).UTC()} //nolint:gosec // written by this package
+	// Skip the empty string that stands where legacy keys have the order ID.
 	r.Str()
 	id := r.Str()
 	if err := r.End(); err != nil {

@@ -23,8 +23,9 @@ func (l Leader) StaleTerm(term uint64) *ledger.Rejection {
 	return l.Refuse(term, "is not the current one", fmt.Sprint(l.Term))
 }
 
-// Refuse returns a FENCED rejection for work that was started in the given term. The message names the leader, because
-// the term alone is ambiguous: processes that take part in separate elections can hold the same term.
+// Refuse returns a FENCED rejection for work that was started in the given term. reason says what is wrong with that
+// term, and allowed says which terms are accepted. The message names the leader, because the term alone is ambiguous:
+// processes that take part in separate elections can hold the same term.
 func (l Leader) Refuse(term uint64, reason, allowed string) *ledger.Rejection {
 	leader := "nobody"
 	if l.Node != "" {
@@ -66,7 +67,7 @@ type Member struct {
 	Node string
 	// Address is the base URL that the node advertises to other nodes.
 	Address string
-	// Run identifies one start of the node. Beat increases with each heartbeat.
+	// Run identifies the node's current process and changes when the node restarts. Beat increases with each heartbeat.
 	Run, Beat uint64
 	// Draining is set while the node hands its buckets over to other nodes.
 	Draining bool
@@ -112,7 +113,7 @@ type Session struct {
 	// the same ID.
 	Token string
 	Sum   [32]byte
-	Ends  time.Time
+	Ends  time.Time // when the session expires
 }
 
 // EncodeSession encodes a session.

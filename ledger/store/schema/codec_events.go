@@ -131,7 +131,7 @@ func DecodeRelayMember(token string, v []byte) (RelayMember, error) {
 	return m, d.end()
 }
 
-// EncodeParkedKey encodes a parked key.
+// EncodeParkedKey encodes a [ParkedKey].
 func EncodeParkedKey(k *ParkedKey) []byte {
 	var e enc
 	e.uvarint(CodecVersion)
@@ -142,7 +142,7 @@ func EncodeParkedKey(k *ParkedKey) []byte {
 	return e
 }
 
-// DecodeParkedKey decodes a parked key.
+// DecodeParkedKey decodes a [ParkedKey].
 func DecodeParkedKey(partition uint64, name string, v []byte) (k ParkedKey, err error) {
 	d := newDec(v)
 	k = ParkedKey{Partition: partition, Key: name, Since: d.time(), Reason: d.str()}
@@ -268,14 +268,14 @@ type RelayLease struct {
 	// Token is the random ID that the relay chose at startup, or empty if the lease is free. Node is the relay's
 	// display name.
 	Token, Node string
-	// Epoch counts lease holders. Beat counts the current holder's heartbeats.
+	// Epoch increases each time a relay acquires the lease. Beat counts the current holder's heartbeats.
 	Epoch, Beat uint64
 }
 
 // RelayMember is the heartbeat of a live relay, with or without a lease.
 type RelayMember struct {
-	Token, Node string
-	Beat        uint64
+	Token, Node string // as in RelayLease
+	Beat        uint64 // increases with each heartbeat
 }
 
 // ParkedKey is an ordering key whose events are set aside for separate retries or manual review.
@@ -293,14 +293,15 @@ type ParkedKey struct {
 
 // SkippedEvent is an event that an operator chose not to deliver.
 type SkippedEvent struct {
-	At          event.Position
-	Key, Reason string
-	Time        time.Time
+	At     event.Position
+	Key    string    // the event's ordering key
+	Reason string    // why the operator skipped the event
+	Time   time.Time // when the event was skipped
 
 	// Bucket and First locate the event's block. First is the block's first sequence number.
 	Bucket ledger.BucketID
 	First  uint64
 }
 
-// WholeBlock is the index of a cursor that is past all events of its block.
+// WholeBlock is the value of event.Position.Index for a position that is past all events of its block.
 const WholeBlock = math.MaxUint32

@@ -4,9 +4,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-func (e *enc) strs(all []string) {
-	e.uvarint(uint64(len(all)))
-	for _, s := range all {
+func (e *enc) strs(list []string) {
+	e.uvarint(uint64(len(list)))
+	for _, s := range list {
 		e.str(s)
 	}
 }
@@ -67,10 +67,10 @@ func (d *dec) uses(a *ledger.Attempt) {
 }
 
 // limitsReached writes the limits that a rejection reported.
-func (e *enc) limitsReached(all []ledger.LimitReached) {
-	e.uvarint(uint64(len(all)))
-	for i := range all {
-		r := &all[i]
+func (e *enc) limitsReached(list []ledger.LimitReached) {
+	e.uvarint(uint64(len(list)))
+	for i := range list {
+		r := &list[i]
 		e.str(r.Limit)
 		e.uvarint(uint64(len(r.Subject)))
 		for _, a := range r.Subject {
@@ -85,16 +85,16 @@ func (e *enc) limitsReached(all []ledger.LimitReached) {
 }
 
 func (d *dec) limitsReached() []ledger.LimitReached {
-	all := make([]ledger.LimitReached, d.bounded(ledger.MaxLimits))
-	for i := range all {
-		r := &all[i]
+	list := make([]ledger.LimitReached, d.bounded(ledger.MaxLimits))
+	for i := range list {
+		r := &list[i]
 		r.Limit = d.str()
 		for range d.bounded(ledger.MaxAttributes) {
 			r.Subject = append(r.Subject, ledger.Attribute{Name: d.str(), Value: d.str()})
 		}
 		r.Left, r.Max, r.Currency, r.Renews = d.svarint(), d.svarint(), d.str(), d.time()
 	}
-	return all
+	return list
 }
 
 // limitWithOptions is the encoding version of a limit that sets Fold, SkipMissing or Anchor (format 3).

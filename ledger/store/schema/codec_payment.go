@@ -156,12 +156,12 @@ func DecodeVerdict(v []byte) (payment.Report, error) {
 	return r, d.end()
 }
 
-// EncodePast encodes a payment's outcome for its channel's history.
+// EncodePast encodes the final outcome of a past payment, for its channel's history.
 func EncodePast(p payment.Past) []byte {
 	var e enc
 	e.uvarint(CodecVersion)
 	e.str(p.Code)
-	e.uvarint(uint64(p.Band)) //nolint:gosec // up to 19 digits
+	e.uvarint(uint64(p.Band)) //nolint:gosec // Band is the number of digits in an amount, so it is never negative
 	e.duration(p.Age)
 	e.flag(p.Succeeded)
 	return e

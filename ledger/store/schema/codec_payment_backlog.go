@@ -17,14 +17,14 @@ func (s *Keys) PaymentBacklogOf(tenant, id string) kv.Range {
 }
 
 // EncodeBacklog encodes a backlog.
-func EncodeBacklog(l *payment.Backlog) []byte {
+func EncodeBacklog(backlog *payment.Backlog) []byte {
 	var e enc
 	e.uvarint(CodecVersion)
-	e.str(l.Order)
-	e.str(l.Currency)
-	e.flag(l.Overflow)
-	e.uvarint(uint64(len(l.Notices)))
-	for _, n := range l.Notices {
+	e.str(backlog.Order)
+	e.str(backlog.Currency)
+	e.flag(backlog.Overflow)
+	e.uvarint(uint64(len(backlog.Notices)))
+	for _, n := range backlog.Notices {
 		e.flag(n.Report != nil)
 		if r := n.Report; r != nil {
 			e.str(r.Refund)
@@ -47,14 +47,14 @@ func EncodeBacklog(l *payment.Backlog) []byte {
 // DecodeBacklogRow decodes a backlog from a row's key and value.
 func (s *Keys) DecodeBacklogRow(row kv.KeyValue) (payment.Backlog, error) {
 	k := s.Read(row.Key, TablePayment)
-	l := payment.Backlog{Tenant: k.Str()}
+	backlog := payment.Backlog{Tenant: k.Str()}
 	k.expect(PaymentBacklogs)
-	l.Payment = k.Str()
+	backlog.Payment = k.Str()
 	if err := k.End(); err != nil {
-		return l, Corrupt("payment backlog key", err)
+		return backlog, Corrupt("payment backlog key", err)
 	}
 	d := newDec(row.Value)
-	l.Order, l.Currency, l.Overflow = d.str(), d.str(), d.flag()
+	backlog.Order, backlog.Currency, backlog.Overflow = d.str(), d.str(), d.flag()
 	for range d.bounded(payment.MaxNotices) {
 		if d.flag() {
 			r := payment.Report{
@@ -63,15 +63,15 @@ func (s *Keys) DecodeBacklogRow(row kv.KeyValue) (payment.Backlog, error) {
 			if !r.Result.Valid() || !r.Source.Valid() {
 				d.fail(ErrValue)
 			}
-			l.Notices = append(l.Notices, payment.Notice{Report: &r})
+			backlog.Notices = append(backlog.Notices, payment.Notice{Report: &r})
 			continue
 		}
 		r := payment.Return{ID: d.str(), Amount: d.svarint(), Taken: d.flag()}
 		r.Lines = d.lines(payment.MaxRefundLines)
-		l.Notices = append(l.Notices, payment.Notice{Return: &r})
+		backlog.Notices = append(backlog.Notices, payment.Notice{Return: &r})
 	}
 	if err := d.end(); err != nil {
-		return l, Corrupt("backlog of payment "+l.Payment, err)
+		return backlog, Corrupt("backlog of payment "+backlog.Payment, err)
 	}
-	return l, nil
+	return backlog, nil
 }

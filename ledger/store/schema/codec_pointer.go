@@ -6,7 +6,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Versions of an outbox pointer after the first.
+// Encoding versions of an outbox pointer, after version 1.
 const (
 	// pointerPlain has the fields of version 1 and marks the block as plain; see EncodePlainPointer.
 	pointerPlain = 2
@@ -18,7 +18,8 @@ const (
 // small.
 const MaxPointerBytes = 16 << 10
 
-// EntryAttributes holds the attributes of the attempt that the entry numbered Seq opens.
+// EntryAttributes holds the attributes of a new attempt. Seq is the sequence number of the ledger entry that opens the
+// attempt.
 type EntryAttributes struct {
 	Seq        uint64
 	Attributes []ledger.Attribute
@@ -41,22 +42,22 @@ func EncodePlainPointer(b ledger.BucketID, first uint64) []byte {
 //
 // Attributes may be personal data, so they are kept out of the block, which is permanent. The pointer is trimmed
 // before the block's orders can be archived.
-func EncodeAttributePointer(b ledger.BucketID, first uint64, all []EntryAttributes) []byte {
-	list := make(enc, 0, 32*len(all))
+func EncodeAttributePointer(b ledger.BucketID, first uint64, entries []EntryAttributes) []byte {
+	encodedAttrs := make(enc, 0, 32*len(entries))
 	seq := first
 	var names [ledger.MaxAttributes]string // names[i] is the previous name of attribute i; a repeated name is omitted
-	for _, en := range all {
-		list.uvarint(en.Seq - seq)
-		list.uvarint(uint64(len(en.Attributes)))
+	for _, en := range entries {
+		encodedAttrs.uvarint(en.Seq - seq)
+		encodedAttrs.uvarint(uint64(len(en.Attributes)))
 		for i, a := range en.Attributes {
-			list.strOrRepeat(a.Name, names[i])
-			list.str(a.Value)
+			encodedAttrs.strOrRepeat(a.Name, names[i])
+			encodedAttrs.str(a.Value)
 			names[i] = a.Name
 		}
 		seq = en.Seq
 	}
-	e := appendPointer(make(enc, 0, 96+len(list)), pointerAttributes, b, first)
-	e.raw(list)
+	e := appendPointer(make(enc, 0, 96+len(encodedAttrs)), pointerAttributes, b, first)
+	e.raw(encodedAttrs)
 	return e
 }
 
@@ -81,28 +82,28 @@ func DecodePointer(v []byte) (b ledger.BucketID, first uint64, err error) {
 }
 
 // splitPointer decodes a pointer, except for its list of attributes.
-func splitPointer(v []byte) (b ledger.BucketID, first uint64, list []byte, err error) {
+func splitPointer(v []byte) (b ledger.BucketID, first uint64, encodedAttrs []byte, err error) {
 	d, version := newVersionedDec(v, pointerAttributes)
 	tenant := d.str()
 	b = d.bucketID(tenant)
 	first = d.uvarint()
 	if version == pointerAttributes {
-		list = d.take(d.uvarint())
+		encodedAttrs = d.take(d.uvarint())
 	}
-	return b, first, list, d.end()
+	return b, first, encodedAttrs, d.end()
 }
 
 // DecodePointerAttributes returns the attributes that were passed to EncodeAttributePointer. It returns nil for other
 // pointers.
 func DecodePointerAttributes(v []byte) ([]EntryAttributes, error) {
-	_, seq, list, err := splitPointer(v)
+	_, seq, encodedAttrs, err := splitPointer(v)
 	if err != nil {
 		return nil, err
 	}
-	var all []EntryAttributes
+	var entries []EntryAttributes
 	var backing []ledger.Attribute
 	var names [ledger.MaxAttributes]string
-	d := dec{b: list}
+	d := dec{b: encodedAttrs}
 	for len(d.b) > 0 {
 		seq += d.uvarint()
 		start := len(backing)
@@ -110,10 +111,10 @@ func DecodePointerAttributes(v []byte) ([]EntryAttributes, error) {
 			names[i] = d.strOrRepeat(names[i])
 			backing = append(backing, ledger.Attribute{Name: names[i], Value: d.str()})
 		}
-		all = append(all, EntryAttributes{Seq: seq, Attributes: slices.Clip(backing[start:])})
+		entries = append(entries, EntryAttributes{Seq: seq, Attributes: slices.Clip(backing[start:])})
 	}
 	if d.err != nil {
 		return nil, d.err
 	}
-	return all, nil
+	return entries, nil
 }

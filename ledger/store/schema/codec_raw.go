@@ -19,14 +19,14 @@ type RawEntry struct {
 	RefersTo                   uint64
 	Cause, Correlation, CodeID []byte
 	Actor                      []byte
-	PeerFunder, PeerKey, Place []byte // Place is the peer's encoded bucket ID, or nil without a peer
+	PeerFunder, PeerKey, Place []byte // Place is the encoded ID of the other bucket of a move (the peer), or nil
 	PeerIndex                  uint16
 }
 
 // Reader decodes a block's entries without copying. After an error, Bad stays set and reads return zero values.
 type Reader struct {
-	B   []byte
-	Bad bool
+	B   []byte // the bytes not yet decoded
+	Bad bool   // whether decoding has failed
 
 	legacyEncoding bool // the block uses encoding version 1
 	// The previous entry's values, which the next entry may omit.
@@ -117,20 +117,20 @@ func (c *Reader) Entry(e *RawEntry) {
 	e.Cause = c.take(c.uvarint())
 	e.Correlation = c.take(c.uvarint())
 	e.Place, e.CodeID = nil, nil
-	has := c.bounded(entryHasPeer | entryHasCode | entryNewActor)
-	if has&entryHasPeer != 0 {
-		from := c.B
+	flags := c.bounded(entryHasPeer | entryHasCode | entryNewActor)
+	if flags&entryHasPeer != 0 {
+		peerStart := c.B
 		e.PeerFunder = c.take(c.uvarint())
 		e.PeerKey = c.take(c.uvarint())
 		e.PeerIndex = uint16(c.bounded(ledger.Unallocated))
 		if !c.Bad {
-			e.Place = from[:len(from)-len(c.B)]
+			e.Place = peerStart[:len(peerStart)-len(c.B)]
 		}
 	}
-	if has&entryHasCode != 0 {
+	if flags&entryHasCode != 0 {
 		e.CodeID = c.take(c.uvarint())
 	}
-	if has&entryNewActor != 0 {
+	if flags&entryNewActor != 0 {
 		c.actor = c.take(c.uvarint())
 	}
 	e.Actor = c.actor
@@ -160,10 +160,10 @@ func (e *RawEntry) entry(tenant, actor string) ledger.Entry {
 
 // BlockHeader is a block's header and a reader for its entries.
 type BlockHeader struct {
-	Count, First uint64
-	Prev         [32]byte
-	Time         int64 // Unix milliseconds; 0 if unset
-	Writer       []byte
+	Count, First uint64   // number of entries, and sequence number of the first one
+	Prev         [32]byte // hash of the previous block
+	Time         int64    // Unix milliseconds; 0 if unset
+	Writer       []byte   // ID of the node that wrote the block
 	Entries      Reader
 }
 

@@ -23,7 +23,7 @@ func EncodeRegion(r *region.Region) []byte {
 // DecodeRegion decodes a peer region's row.
 func (s *Keys) DecodeRegion(row kv.KeyValue) (region.Region, error) {
 	k := s.Read(row.Key, TableRegion)
-	k.Uint()
+	k.Uint() // sub-table
 	out := region.Region{Name: k.Str()}
 	if err := k.End(); err != nil {
 		return out, err
@@ -34,35 +34,35 @@ func (s *Keys) DecodeRegion(row kv.KeyValue) (region.Region, error) {
 }
 
 // EncodeTransfer encodes a pending transfer to another region.
-func EncodeTransfer(m *region.Pending) []byte {
+func EncodeTransfer(t *region.Pending) []byte {
 	var e enc
 	e.uvarint(CodecVersion)
-	e.str(m.Budget.Funder)
-	e.str(m.Budget.Key)
-	e.svarint(m.Amount)
-	e.str(m.Currency)
-	e.time(m.Sent)
-	e.uvarint(uint64(m.Tries))
-	e.str(m.Error)
+	e.str(t.Budget.Funder)
+	e.str(t.Budget.Key)
+	e.svarint(t.Amount)
+	e.str(t.Currency)
+	e.time(t.Sent)
+	e.uvarint(uint64(t.Tries))
+	e.str(t.Error)
 	return e
 }
 
 // DecodeTransfer decodes a pending transfer's row.
 func (s *Keys) DecodeTransfer(row kv.KeyValue) (region.Pending, error) {
-	var m region.Pending
+	var t region.Pending
 	tenant, key, due, err := s.readTransfer(row.Key)
 	if err != nil {
-		return m, err
+		return t, err
 	}
 	d := newDec(row.Value)
-	m.Budget = ledger.BudgetID{Tenant: tenant, Funder: d.str(), Key: d.str()}
-	m.Amount, m.Currency, m.Sent, m.Due = d.svarint(), d.str(), d.time(), due
-	m.Tries, m.Error = uint32(d.bounded(1<<32-1)), d.str()
+	t.Budget = ledger.BudgetID{Tenant: tenant, Funder: d.str(), Key: d.str()}
+	t.Amount, t.Currency, t.Sent, t.Due = d.svarint(), d.str(), d.time(), due
+	t.Tries, t.Error = uint32(d.bounded(1<<32-1)), d.str()
 	var ok bool
-	if m.Transfer, ok = ledger.TransferOf(key); !ok {
+	if t.Transfer, ok = ledger.TransferOf(key); !ok {
 		d.fail(ErrValue)
 	}
-	return m, d.end()
+	return t, d.end()
 }
 
 // EncodeRegionShare encodes a region's share of a budget.
@@ -112,7 +112,7 @@ func (d *dec) share(v *region.Share) {
 // DecodeRegionShare decodes the row of a region's share of a budget.
 func (s *Keys) DecodeRegionShare(row kv.KeyValue) (region.Share, error) {
 	k := s.Read(row.Key, TableRegion)
-	k.Uint()
+	k.Uint() // sub-table
 	k.Budget()
 	v := region.Share{Region: k.Str()}
 	if err := k.End(); err != nil {
@@ -169,9 +169,9 @@ func decodeLimitMoved(v []byte) (m LimitMoved, err error) {
 // DecodeLimitMoved decodes a LimitMoved row and returns the other region's name from its key.
 func (s *Keys) DecodeLimitMoved(row kv.KeyValue) (other string, m LimitMoved, err error) {
 	k := s.Read(row.Key, TableLimit)
-	k.Uint()
-	k.Str()
-	k.Str()
+	k.Uint() // sub-table
+	k.Str()  // tenant
+	k.Str()  // limit name
 	other = k.Str()
 	if err = k.End(); err == nil {
 		m, err = decodeLimitMoved(row.Value)

@@ -10,17 +10,17 @@ import (
 
 // Tags for the bucket of an encoded outcome.
 const (
-	bucketNone  = iota // no entry was written
+	bucketNone  = iota // no bucket, because the command wrote no ledger entry
 	bucketOfLeg        // the attempt's own bucket
-	bucketOther
+	bucketOther        // another bucket, whose ID follows
 )
 
 // Tags for the fields that follow an encoded attempt's correlation ID. A leg (ledger.Leg) is the attempt's bucket and
 // amounts.
 const (
-	legNone    = iota // nothing: a tombstone or void attempt
-	legPlain          // the leg
-	legLimited        // attributes and limit usage, then the leg
+	legNone    = iota // nothing follows: the attempt is a tombstone or void
+	legPlain          // the leg follows
+	legLimited        // attributes and limit usage follow, then the leg
 )
 
 // reservationCompact is the compact reservation encoding. It stores times as offsets from the attempt's own times, and

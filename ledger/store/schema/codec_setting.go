@@ -7,11 +7,11 @@ import (
 )
 
 // EncodeSettings encodes the shared settings of one budget or one limit. Such rows exist only from store format 3 on.
-func EncodeSettings(all region.Settings) []byte {
+func EncodeSettings(settings region.Settings) []byte {
 	var e enc
 	e.uvarint(CodecVersion)
-	e.uvarint(uint64(len(all)))
-	for _, s := range all {
+	e.uvarint(uint64(len(settings)))
+	for _, s := range settings {
 		e.str(string(s.Name))
 		e.uvarint(uint64(len(s.Subject)))
 		for _, a := range s.Subject {
@@ -27,7 +27,7 @@ func EncodeSettings(all region.Settings) []byte {
 
 // AwaitSettings waits for v and decodes the shared settings of a limit, or of a budget if limitName is empty. It
 // returns nil if the row is absent.
-func AwaitSettings(v kv.Value, limitName string) (all region.Settings, err error) {
+func AwaitSettings(v kv.Value, limitName string) (settings region.Settings, err error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return nil, err
@@ -39,10 +39,10 @@ func AwaitSettings(v kv.Value, limitName string) (all region.Settings, err error
 			s.Subject = append(s.Subject, ledger.Attribute{Name: d.str(), Value: d.str()})
 		}
 		s.Value, s.At, s.Region = d.svarint(), d.time(), d.str()
-		all = append(all, s)
+		settings = append(settings, s)
 	}
 	if err := d.end(); err != nil {
 		return nil, Corrupt("settings shared with other regions", err)
 	}
-	return all, nil
+	return settings, nil
 }

@@ -72,7 +72,7 @@ func DecodeJob(k work.Key, v []byte) (work.Job, error) {
 	j.Payload = d.raw()
 	if version == jobWithCharge {
 		if j.Charge = (work.Charge{Job: d.str(), Attempt: uint32(d.bounded(ledger.MaxAttempts))}); j.Charge.Job == "" {
-			d.fail(ErrValue) // would have been encoded as version 1
+			d.fail(ErrValue) // EncodeJob uses version 1 for a task without a charge
 		}
 	}
 	return j, d.end()

@@ -65,8 +65,8 @@ func DecodeIncarnation(v []byte) (incarnation, format uint64, err error) {
 // 0.2.0 rejects a heartbeat with extra bytes.
 type NodeFormat struct {
 	Node string
-	// Run matches Member.Run. If it does not, the node has since restarted with an older release that does not write
-	// this row, and the row is stale.
+	// Run is the node's Member.Run when it wrote this row. If the two differ, the row is stale: the node has since
+	// restarted with an older release that does not write the row.
 	Run uint64
 	// Reads is the highest format that the node's binary reads.
 	Reads uint64

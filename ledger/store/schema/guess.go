@@ -18,11 +18,11 @@ func (s *Keys) Guesses(tenant string, subject uint64) Key {
 }
 
 // EncodeGuesses encodes a row of failed guesses.
-func EncodeGuesses(all []coupon.Guess) []byte {
+func EncodeGuesses(guesses []coupon.Guess) []byte {
 	var e enc
 	e.uvarint(CodecVersion)
-	e.uvarint(uint64(len(all)))
-	for _, g := range all {
+	e.uvarint(uint64(len(guesses)))
+	for _, g := range guesses {
 		e.uvarint(g.Subject)
 		e.uvarint(g.Code)
 		e.time(g.At)
@@ -33,9 +33,9 @@ func EncodeGuesses(all []coupon.Guess) []byte {
 // DecodeGuesses decodes a row of failed guesses.
 func DecodeGuesses(v []byte) ([]coupon.Guess, error) {
 	d := newDec(v)
-	all := make([]coupon.Guess, d.bounded(coupon.MaxGuesses))
-	for i := range all {
-		all[i] = coupon.Guess{Subject: d.uvarint(), Code: d.uvarint(), At: d.time()}
+	guesses := make([]coupon.Guess, d.bounded(coupon.MaxGuesses))
+	for i := range guesses {
+		guesses[i] = coupon.Guess{Subject: d.uvarint(), Code: d.uvarint(), At: d.time()}
 	}
-	return all, d.end()
+	return guesses, d.end()
 }

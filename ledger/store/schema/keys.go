@@ -196,7 +196,7 @@ func (s *Keys) Member(sub uint64, node string) Key { return s.MembersOf(sub).Str
 // ReadMember parses a key built by Member.
 func (s *Keys) ReadMember(k []byte) (node string, err error) {
 	r := s.Read(k, tableMember)
-	r.Uint()
+	r.Uint() // sub-table
 	node = r.Str()
 	return node, r.End()
 }

@@ -98,12 +98,12 @@ func (s *Keys) ReadApprovalDue(k []byte) (id string, err error) {
 // OpenApprovals returns a range of the requests whose stored state is open. The expired flag selects either those that
 // have expired by now or those that have not.
 func (s *Keys) OpenApprovals(tenant string, now time.Time, expired bool) kv.Range {
-	open := s.ApprovalsIn(tenant, approval.Open)
-	all, at := open.All(), open.Uint(keyMillis(now)+1)
+	prefix := s.ApprovalsIn(tenant, approval.Open)
+	all, boundary := prefix.All(), prefix.Uint(keyMillis(now)+1)
 	if expired {
-		return kv.Range{Begin: all.Begin, End: at}
+		return kv.Range{Begin: all.Begin, End: boundary}
 	}
-	return kv.Range{Begin: at, End: all.End}
+	return kv.Range{Begin: boundary, End: all.End}
 }
 
 // Recent returns the key of the amounts that a user recently moved with op on a budget.
@@ -123,10 +123,10 @@ func (s *Keys) ReadApproval(k []byte) (tenant, id string, sub uint64, err error)
 		r.Uint() // state
 		r.Uint() // expires
 	case approvalByOrder:
-		r.Str()
+		r.Str() // order
 	case ApprovalRecents:
-		r.Uint() // op
-		_, _, _ = r.Str(), r.Str(), r.Str()
+		r.Uint()                            // op
+		_, _, _ = r.Str(), r.Str(), r.Str() // funder, budget key, user
 		return tenant, "", sub, r.End()
 	}
 	id = r.Str()

@@ -66,14 +66,15 @@ func (s *Keys) ArchivedFrom(b ledger.BucketID, seq uint64) kv.Range {
 	return kv.Range{Begin: s.ArchivedUpTo(b, seq), End: s.archived(b).All().End}
 }
 
-// ReadArchivedUpTo decodes a row of ArchivedFrom into the bucket's last entry in the file and the file's number.
+// ReadArchivedUpTo decodes a row in the range that ArchivedFrom returns. last is the sequence number of the bucket's
+// last entry in the archive file, and number is that file's number.
 func (s *Keys) ReadArchivedUpTo(row kv.KeyValue) (last, number uint64, err error) {
 	r := s.Read(row.Key, TableArchive)
 	r.expect(archiveRanges)
 	r.Bucket()
 	last = r.Uint()
 	number, err = DecodeSeen(row.Value)
-	if end := r.End(); end != nil || err != nil {
+	if keyErr := r.End(); keyErr != nil || err != nil {
 		return 0, 0, Corrupt("archive index row", ErrKey)
 	}
 	return last, number, nil
@@ -108,8 +109,8 @@ func (s *Keys) ArchivePause(token uint64) Key { return s.ArchivePauses().Uint(to
 // ArchiveSteady returns the key of the [Steady] row.
 func (s *Keys) ArchiveSteady() Key { return s.Table(TableArchive).Uint(archiveSteady) }
 
-// ParkedFiles returns the key prefix of the budgets whose unfinished archive file is parked: set aside after a failure,
-// to be retried later.
+// ParkedFiles returns the key prefix of all ParkedFile rows. A parked file is an unfinished archive file that was set
+// aside after a failure, to be retried later.
 func (s *Keys) ParkedFiles() Key { return s.Table(TableArchive).Uint(archiveParked) }
 
 // ParkedFile returns the key that holds the number of a budget's parked file.

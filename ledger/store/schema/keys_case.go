@@ -19,6 +19,7 @@ const (
 	tableCaseList = "a"
 )
 
+// Sub-tables of tableCaseList.
 const (
 	caseByKind  = 0
 	caseByOrder = 1
@@ -66,6 +67,7 @@ func caseOpened(c *casefile.Case) *time.Time { return &c.Opened }
 func caseState(c *casefile.Case) uint64      { return uint64(c.State) }
 func caseKind(c *casefile.Case) uint64       { return uint64(c.Kind) }
 
+// caseID is the key element for a case's ID, which has the form kind/subject.
 var caseID = element[casefile.Case]{
 	put: func(k Key, c *casefile.Case) Key { return k.Str(c.ID()) },
 	get: func(k *KeyReader, c *casefile.Case) {

@@ -84,8 +84,8 @@ func codeHolder(c *coupon.Code) *string   { return &c.Holder }
 func codeClaimKey(c *coupon.Code) *string { return &c.Claim.Key }
 func codeKind(c *coupon.Code) uint64      { return uint64(c.Kind) }
 
-// codeState is the key element for a code's state. The audit must read the state back from counter keys, so a plain
-// func(*coupon.Code) uint64 will not do: Layout.Parse skips such elements.
+// codeState is the key element for a code's state. It has a get function because the audit reads the state back from
+// counter keys. Layout.Parse would skip an element that is only a func(*coupon.Code) uint64.
 var codeState = element[coupon.Code]{
 	put: func(k Key, c *coupon.Code) Key { return k.Uint(uint64(c.State)) },
 	get: func(k *KeyReader, c *coupon.Code) { c.State = coupon.State(k.Uint()) }, //nolint:gosec // a state is one byte

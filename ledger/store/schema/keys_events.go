@@ -54,6 +54,7 @@ func (r *KeyReader) stamp() (s [event.StampSize]byte) {
 	return s
 }
 
+// expect reads a number and marks the key as malformed unless the number is n.
 func (r *KeyReader) expect(n uint64) { r.require(r.Uint() == n) }
 
 // PointersOf returns the key prefix of a partition's outbox pointers in one incarnation.
@@ -126,7 +127,7 @@ func (s *Keys) ReadRelayMember(k []byte) (token string, err error) {
 	return token, r.End()
 }
 
-// Trimmed returns the key of the position up to which a partition was trimmed.
+// Trimmed returns the key of the row that records how far a partition's outbox was trimmed.
 func (s *Keys) Trimmed(partition uint64) Key {
 	return s.Table(tableRelay).Uint(trimmedTo).Uint(partition)
 }
@@ -183,7 +184,7 @@ func (s *Keys) ParkedEvent(id SinkID, orderingKey string, at event.Position) Key
 // ReadParkedEvent parses a key built by ParkedEvent.
 func (s *Keys) ReadParkedEvent(k []byte) (orderingKey string, at event.Position, err error) {
 	r := s.Read(k, tableParked)
-	_, _ = r.Str(), r.Str()
+	_, _ = r.Str(), r.Str() // tenant and sink
 	r.expect(parkedEvents)
 	at.Partition, orderingKey = r.Uint(), r.Str()
 	at.Incarnation, at.Stamp = r.Uint(), r.stamp()
@@ -204,7 +205,7 @@ func (s *Keys) Retry(id SinkID, partition uint64, orderingKey string) Key {
 // ReadRetry parses a key built by Retry.
 func (s *Keys) ReadRetry(k []byte) (orderingKey string, err error) {
 	r := s.Read(k, tableParked)
-	_, _ = r.Str(), r.Str()
+	_, _ = r.Str(), r.Str() // tenant and sink
 	r.expect(parkedRetry)
 	r.Uint() // partition
 	orderingKey = r.Str()
@@ -222,7 +223,7 @@ func (s *Keys) Skip(id SinkID, at event.Position) Key {
 // ReadSkip parses a key built by Skip.
 func (s *Keys) ReadSkip(k []byte) (at event.Position, err error) {
 	r := s.Read(k, tableParked)
-	_, _ = r.Str(), r.Str()
+	_, _ = r.Str(), r.Str() // tenant and sink
 	r.expect(parkedSkips)
 	at.Partition, at.Incarnation, at.Stamp = r.Uint(), r.Uint(), r.stamp()
 	at.Index = uint32(r.Uint())

@@ -47,6 +47,7 @@ func factDue(f *fact.Row) *time.Time      { return &f.Due }
 func factState(f *fact.Row) uint64        { return uint64(f.State) }
 func factSlot(f *fact.Row) uint64         { return orderSlot(f.Tenant, f.Order) }
 
+// factConsumer is the inbox key element that holds a fact's source, after factConsumerPrefix.
 var factConsumer = element[fact.Row]{
 	put: func(k Key, f *fact.Row) Key { return k.Str(factConsumerPrefix + f.Source) },
 	get: func(k *KeyReader, f *fact.Row) {
@@ -111,11 +112,11 @@ func (s *Keys) ReadFactState(k []byte) (order string, id fact.ID, received time.
 	return f.Order, f.ID, f.Received, err
 }
 
-// ListState returns the state in a key built by FactState.
+// ListState parses a key built by FactState and returns the fact's state.
 func (s *Keys) ListState(k []byte) (st fact.State, ok bool) {
 	r := s.Read(k, TableFact)
-	r.Str()
-	r.Uint()
+	r.Str()  // tenant
+	r.Uint() // sub-table
 	st = fact.State(r.Uint())
 	return st, r.Err == nil && st.Valid()
 }

@@ -8,7 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// Limit tables. Counters are kept per period, and window is the period's start time:
+// Limit tables. Counters are kept per period. In the keys, window is the period's start time and created is the limit's
+// creation time:
 //
 //	l, tenant, limit                                                    limit
 //	c, h(…), tenant, limit, created, window, subject                    a subject's usage counter
@@ -50,8 +51,8 @@ func (s *Keys) LimitMoved(tenant, name string) Key {
 // Shares is the maximum number of shares of a global limit, regardless of how many budgets and wallets use it.
 const Shares = ledger.MaxBuckets
 
-// ShareOf returns the share of a global limit that a bucket uses. Within a budget, all buckets that serve orders get
-// different shares.
+// ShareOf returns the number of the share of a global limit that bucket b uses. Within a budget, all buckets that serve
+// orders get different shares.
 func ShareOf(b ledger.BucketID) int {
 	return int((ledger.Hash64(0, b.Budget.Tenant, b.Budget.Funder, b.Budget.Key) + uint64(b.Index)) % Shares)
 }
@@ -93,6 +94,7 @@ func (s *Keys) Share(tenant string, u *ledger.Use, share int) Key {
 	return s.Shares(tenant, u).Uint(uint64(share))
 }
 
+// window appends the limit's name, its creation time and the start of u's period.
 func (k Key) window(u *ledger.Use) Key {
 	return k.Str(u.Limit).Uint(keyMillis(u.Created)).Uint(keyMillis(u.Window))
 }
@@ -120,6 +122,7 @@ func (s *Keys) ReadShare(k []byte) (tenant string, u ledger.Use, share int, err 
 	return tenant, u, share, r.End()
 }
 
+// use reads the elements that Key.window appends.
 func (r *KeyReader) use() ledger.Use {
 	return ledger.Use{Limit: r.Str(), Created: timeFromMillis(r.Uint()), Window: timeFromMillis(r.Uint())}
 }

@@ -86,7 +86,7 @@ func (s *Keys) payments(tenant string, sub uint64) Key {
 // InPaymentTable returns the sub-table of a key in the payment table.
 func (s *Keys) InPaymentTable(k []byte) (sub uint64, err error) {
 	r := s.Read(k, TablePayment)
-	r.Str()
+	r.Str() // tenant
 	sub = r.Uint()
 	return sub, r.Err
 }
@@ -134,7 +134,7 @@ func (s *Keys) PaymentGauge(p *payment.Payment) Key { return paymentCounts.Key(s
 // ReadPaymentGauge parses a key built by PaymentGauge.
 func (s *Keys) ReadPaymentGauge(k []byte) (tenant, channel string, st payment.State, err error) {
 	r := s.Read(k, TablePayment)
-	r.Str()
+	r.Str() // empty in place of a tenant, because the counters are store-wide
 	r.expect(PaymentCounts)
 	tenant, channel, st = r.Str(), r.Str(), payment.State(r.Uint()) //nolint:gosec // written by this package
 	return tenant, channel, st, r.End()

@@ -15,7 +15,7 @@ import (
 //	r, 1, time, tenant, order             marker: the order's payments or facts changed
 //	r, 2, tenant, order                   order file line that caused a case
 //	r, 3, tenant, funder, key, bucket     last entry whose event was reconciled
-//	r, 4, h(order), time, tenant, order   the same marker, spread over ChangedSlots ranges (format 3)
+//	r, 4, h(order), time, tenant, order   marker of a changed order, spread over ChangedSlots ranges (format 3)
 const tableReconcile = "r"
 
 // Sub-tables of tableReconcile.
@@ -111,7 +111,7 @@ func (s *Keys) SeenEvents(b ledger.BucketID) Key {
 // OpenCaseFile returns the key of the case that a key under OpenCases points to.
 func (s *Keys) OpenCaseFile(k []byte) (Key, error) {
 	r := s.Read(k, tableCaseList)
-	r.Str()
+	r.Str()  // empty in place of a tenant, because the index is store-wide
 	r.Uint() // kind
 	opened, tenant, id := r.Uint(), r.Str(), r.Str()
 	return s.Table(TableCase).Str(tenant).Uint(opened).Str("").Str(id), r.End()
@@ -147,7 +147,7 @@ func DecodeOrderFile(v []byte) (*difference.Line, error) {
 	return l, d.end()
 }
 
-// EncodeSeen encodes a single number, such as the last entry seen or a progress timestamp.
+// EncodeSeen encodes a single number, such as the sequence number of the last entry seen, or a timestamp.
 func EncodeSeen(n uint64) []byte {
 	var e enc
 	e.uvarint(CodecVersion)

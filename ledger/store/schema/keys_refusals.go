@@ -13,7 +13,8 @@ type RefusalKey struct {
 	// the budget is unknown and only Budget.Tenant is set.
 	Budget ledger.BudgetID
 	Reason ledger.Code
-	// Cause is the name of the limit for LIMIT_REACHED, and the unredacted reason for CODE_REFUSED.
+	// Cause adds detail to Reason. For LIMIT_REACHED it is the name of the limit. For CODE_REFUSED it says why the code
+	// was refused, which some callers are not told.
 	Cause string
 	// Customer, Order and Benefit are empty if the key identifies a count.
 	Customer, Order, Benefit string

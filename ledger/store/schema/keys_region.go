@@ -73,7 +73,7 @@ func (s *Keys) LimitSettings(tenant, name string) Key {
 // ReadMoved parses a key under MovedOf.
 func (s *Keys) ReadMoved(k []byte) (b ledger.BudgetID, region string, direction uint64, err error) {
 	r := s.Read(k, TableRegion)
-	r.Uint()
+	r.Uint() // sub-table
 	b, region, direction = r.Budget(), r.Str(), r.Uint()
 	return b, region, direction, r.End()
 }
@@ -84,8 +84,8 @@ func (s *Keys) Transfers(tenant string) Key {
 }
 
 // Transfer returns the key of a pending transfer.
-func (s *Keys) Transfer(m *region.Pending) Key {
-	return s.Transfers(m.Budget.Tenant).Uint(keyMillis(m.Due)).Str(m.Key())
+func (s *Keys) Transfer(t *region.Pending) Key {
+	return s.Transfers(t.Budget.Tenant).Uint(keyMillis(t.Due)).Str(t.Key())
 }
 
 // readTransfer parses a key built by Transfer.

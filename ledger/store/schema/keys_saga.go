@@ -19,9 +19,11 @@ const (
 // Sagas is the table of sagas.
 var Sagas = &Table[saga.Saga]{
 	Name: "saga", Layout: layout[saga.Saga](TableSaga, sagaTenant, SagaRows, sagaID),
-	Identify: func(g *saga.Saga) (string, string) { return g.Tenant, g.ID },
+	Identify: func(sg *saga.Saga) (string, string) { return sg.Tenant, sg.ID },
 	Encode:   EncodeSaga,
-	decode:   func(_ *Keys, g *saga.Saga, row kv.KeyValue) (*saga.Saga, error) { return DecodeSaga(g.Key, row.Value) },
+	decode: func(_ *Keys, sg *saga.Saga, row kv.KeyValue) (*saga.Saga, error) {
+		return DecodeSaga(sg.Key, row.Value)
+	},
 }
 
 // Indexes and counters of sagas.
@@ -34,16 +36,16 @@ var (
 	sagasDue = Sagas.index(Index[saga.Saga]{
 		Name: dueIndex, Effect: "it will not advance", AllowStale: true,
 		Layout: lane[saga.Saga](LaneSaga, sagaTenant, "", sagaDue, sagaID),
-		When:   func(g *saga.Saga) bool { return !g.Due.IsZero() },
+		When:   func(sg *saga.Saga) bool { return !sg.Due.IsZero() },
 	})
 	sagaCounts = Sagas.counter(Index[saga.Saga]{Layout: layout[saga.Saga](TableSaga, "", sagaStatus)})
 )
 
-func sagaTenant(g *saga.Saga) *string     { return &g.Tenant }
-func sagaID(g *saga.Saga) *string         { return &g.ID }
-func sagaCreated(g *saga.Saga) *time.Time { return &g.Created }
-func sagaDue(g *saga.Saga) *time.Time     { return &g.Due }
-func sagaStatus(g *saga.Saga) uint64      { return uint64(g.Status()) }
+func sagaTenant(sg *saga.Saga) *string     { return &sg.Tenant }
+func sagaID(sg *saga.Saga) *string         { return &sg.ID }
+func sagaCreated(sg *saga.Saga) *time.Time { return &sg.Created }
+func sagaDue(sg *saga.Saga) *time.Time     { return &sg.Due }
+func sagaStatus(sg *saga.Saga) uint64      { return uint64(sg.Status()) }
 
 // SagasOf returns the key prefix of a tenant's sagas.
 func (s *Keys) SagasOf(tenant string) Key { return Sagas.Prefix(s, tenant) }
@@ -54,11 +56,11 @@ func (s *Keys) Saga(k saga.Key) Key { return s.SagasOf(k.Tenant).Str(k.ID) }
 // ReadSaga parses the key of a saga's row or of its entry in the status index. The result sub tells which: it is
 // SagaRows or SagaByStatus.
 func (s *Keys) ReadSaga(b []byte) (k saga.Key, sub uint64, err error) {
-	if g, err := SagasByStatus.Parse(s, b); err == nil {
-		return g.Key, SagaByStatus, nil
+	if sg, err := SagasByStatus.Parse(s, b); err == nil {
+		return sg.Key, SagaByStatus, nil
 	}
-	g, err := Sagas.Parse(s, b)
-	return g.Key, SagaRows, err
+	sg, err := Sagas.Parse(s, b)
+	return sg.Key, SagaRows, err
 }
 
 // SagaGauge returns the key that counts sagas with a status.
@@ -87,6 +89,6 @@ func (s *Keys) SagaDue(k saga.Key, due time.Time) Key {
 
 // ReadSagaDue parses a key built by SagaDue.
 func (s *Keys) ReadSagaDue(b []byte) (saga.Key, time.Time, error) {
-	g, err := sagasDue.Parse(s, b)
-	return g.Key, g.Due, err
+	sg, err := sagasDue.Parse(s, b)
+	return sg.Key, sg.Due, err
 }

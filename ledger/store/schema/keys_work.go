@@ -15,19 +15,19 @@ import (
 // Each lane is scanned independently. The tenant precedes the due time, which
 // spreads the load and keeps one tenant's backlog from delaying another's work.
 const (
-	LaneSignal    = iota
-	LaneReady     // ready tasks, by due time
-	LaneLeased    // leased tasks, by lease expiry
-	LaneFinished  // finished tasks, by end of retention
-	LaneFact      // pending facts, by next retry
-	LanePayment   // open payments, by next check
-	LaneSaga      // sagas, by next wake-up
-	LaneNote      // notes queued for a budget's ledger
-	LaneApproval  // approval requests, by expiry
-	LaneTransfer  // pending transfers to other regions, by next retry
-	LaneCode      // coupon codes, by expiry or expiry reminder
-	LaneCodeBatch // batches of coupon codes, by next step
-	LaneOrder     // orders with an unfinished cart change, by the time to resume the change
+	LaneSignal    = iota // a counter per queue, which workers watch for new tasks
+	LaneReady            // ready tasks, by due time
+	LaneLeased           // leased tasks, by lease expiry
+	LaneFinished         // finished tasks, by end of retention
+	LaneFact             // pending facts, by next retry
+	LanePayment          // open payments, by next check
+	LaneSaga             // sagas, by next wake-up
+	LaneNote             // notes queued for a budget's ledger
+	LaneApproval         // approval requests, by expiry
+	LaneTransfer         // pending transfers to other regions, by next retry
+	LaneCode             // coupon codes, by expiry or expiry reminder
+	LaneCodeBatch        // batches of coupon codes, by next step
+	LaneOrder            // orders with an unfinished cart change, by the time to resume the change
 	// Lanes is the number of lanes.
 	Lanes
 )
@@ -44,7 +44,8 @@ const (
 // dueIndex is the name of the due index in messages.
 const dueIndex = "due-index"
 
-// lane declares the keys of a lane. The elements are the tenant, the queue or "", the due time and the rest of the ID.
+// lane declares the keys of lane number n. The elements are the tenant, the queue ("" for rows that are not tasks), the
+// due time, and any further fields that identify the row.
 func lane[R any](n int, elements ...any) Layout[R] {
 	return layout[R](TableDue, append([]any{n}, elements...)...)
 }
@@ -167,7 +168,7 @@ func (s *Keys) InJobTable(k []byte) (tenant string, sub uint64, err error) {
 func (s *Keys) ReadJobCount(k []byte) (work.Place, work.State, error) {
 	r := s.Read(k, TableJob)
 	p := work.Place{Tenant: r.Str()}
-	r.Uint()
+	r.Uint() // sub-table
 	p.Queue = r.Str()
 	st := work.State(r.Uint())
 	return p, st, r.End()

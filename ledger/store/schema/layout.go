@@ -15,9 +15,11 @@ type Layout[R any] struct {
 
 // element is one element of a Layout.
 type element[R any] struct {
+	// put appends the element to a key.
 	put func(Key, *R) Key
 	// get reads the element from a key. If the element is a field of R, get stores the value in the row.
-	get      func(*KeyReader, *R)
+	get func(*KeyReader, *R)
+	// constant is set if the element is the same for all rows.
 	constant bool
 }
 
@@ -31,25 +33,25 @@ type element[R any] struct {
 func layout[R any](table string, elements ...any) Layout[R] {
 	l := Layout[R]{table, make([]element[R], len(elements))}
 	for i, e := range elements {
-		to := &l.elements[i]
+		dst := &l.elements[i]
 		switch e := e.(type) {
 		case string:
-			to.put, to.constant = func(k Key, _ *R) Key { return k.Str(e) }, true
-			to.get = func(k *KeyReader, _ *R) { k.require(string(k.raw()) == e) }
+			dst.put, dst.constant = func(k Key, _ *R) Key { return k.Str(e) }, true
+			dst.get = func(k *KeyReader, _ *R) { k.require(string(k.raw()) == e) }
 		case int:
-			to.put, to.constant = func(k Key, _ *R) Key { return k.Uint(uint64(e)) }, true
-			to.get = func(k *KeyReader, _ *R) { k.expect(uint64(e)) }
+			dst.put, dst.constant = func(k Key, _ *R) Key { return k.Uint(uint64(e)) }, true
+			dst.get = func(k *KeyReader, _ *R) { k.expect(uint64(e)) }
 		case func(*R) *string:
-			to.put = func(k Key, r *R) Key { return k.Str(*e(r)) }
-			to.get = func(k *KeyReader, r *R) { *e(r) = k.Str() }
+			dst.put = func(k Key, r *R) Key { return k.Str(*e(r)) }
+			dst.get = func(k *KeyReader, r *R) { *e(r) = k.Str() }
 		case func(*R) *time.Time:
-			to.put = func(k Key, r *R) Key { return k.Uint(keyMillis(*e(r))) }
-			to.get = func(k *KeyReader, r *R) { *e(r) = time.UnixMilli(int64(k.Uint())).UTC() }
+			dst.put = func(k Key, r *R) Key { return k.Uint(keyMillis(*e(r))) }
+			dst.get = func(k *KeyReader, r *R) { *e(r) = time.UnixMilli(int64(k.Uint())).UTC() }
 		case func(*R) uint64:
-			to.put = func(k Key, r *R) Key { return k.Uint(e(r)) }
-			to.get = func(k *KeyReader, _ *R) { k.Uint() }
+			dst.put = func(k Key, r *R) Key { return k.Uint(e(r)) }
+			dst.get = func(k *KeyReader, _ *R) { k.Uint() }
 		case element[R]:
-			*to = e
+			*dst = e
 		default:
 			panic(fmt.Sprintf("schema: element %d of table %s has type %T", i, table, e))
 		}

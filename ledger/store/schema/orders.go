@@ -38,7 +38,7 @@ func (s *Keys) Order(tenant, id string) Key {
 	return s.Table(TableOrder).Uint(orderSlot(tenant, id)).Str(tenant).Str(id)
 }
 
-// Later encoding versions of an order's row.
+// Encoding versions of an order's row, after version 1.
 const (
 	orderWithActor   = 2 // adds the user who sent the pending change
 	orderWithCommits = 3 // also adds the order's commits
@@ -125,9 +125,9 @@ func (e *enc) orderChange(p *order.Change) {
 func (d *dec) orderChange(key ledger.OrderKey) *order.Change {
 	p := &order.Change{Phase: order.Phase(d.bounded(uint64(order.Release))), Revision: d.uvarint(), Digest: d.str(), Started: d.time(), Refusals: d.refusals()}
 	c := ledger.Command{Key: key, Op: d.op(), ID: d.str(), Correlation: d.str(), TTL: time.Duration(d.svarint()) * time.Millisecond}
-	var attributes ledger.Attempt
-	d.uses(&attributes)
-	c.Attributes, c.Cart = attributes.Attributes, &ledger.Cart{Revision: d.uvarint()}
+	var carrier ledger.Attempt // the attributes are encoded like those of an attempt
+	d.uses(&carrier)
+	c.Attributes, c.Cart = carrier.Attributes, &ledger.Cart{Revision: d.uvarint()}
 	for range d.bounded(ledger.MaxCartBenefits) {
 		c.Cart.Benefits = append(c.Cart.Benefits, d.cartBenefit(key.Tenant))
 	}
@@ -259,7 +259,7 @@ func (d *dec) refusals() (all []ledger.Refusal) {
 // versions.
 const reservationInCart = 16
 
-// cartPrefix writes the prefix of a reservation in a cart.
+// cartPrefix writes the version reservationInCart and r.Fence if r.InCart is set, and nothing otherwise.
 func (e *enc) cartPrefix(r *ledger.Reservation) {
 	if r.InCart {
 		e.uvarint(reservationInCart)
@@ -267,7 +267,7 @@ func (e *enc) cartPrefix(r *ledger.Reservation) {
 	}
 }
 
-// readCartPrefix decodes the prefix, if v has one, and returns the rest of v.
+// readCartPrefix decodes into r the prefix that cartPrefix writes, if v has one, and returns the rest of v.
 func readCartPrefix(v []byte, r *ledger.Reservation) []byte {
 	if r.InCart, r.Fence = len(v) > 0 && v[0] == reservationInCart, 0; !r.InCart {
 		return v

@@ -16,8 +16,8 @@ type Table[R any] struct {
 	Name     string
 	Identify func(*R) (tenant, id string)
 	Encode   func(*R) []byte
-	// decode decodes a row. In the argument id, only the fields that were parsed from the row's key are set.
-	decode   func(s *Keys, id *R, row kv.KeyValue) (*R, error)
+	// decode decodes a row. keyFields has only the fields that were parsed from the row's key.
+	decode   func(s *Keys, keyFields *R, row kv.KeyValue) (*R, error)
 	Indexes  []*Index[R]
 	Counters []*Index[R]
 }
@@ -59,11 +59,11 @@ func (x *Index[R]) Entry(s *Keys, r *R) Key {
 
 // Target returns the row that an entry points to, with only the fields of its key set.
 func (x *Index[R]) Target(s *Keys, entry kv.KeyValue) (*R, error) {
-	id, err := x.Parse(s, entry.Key)
+	keyFields, err := x.Parse(s, entry.Key)
 	if err == nil && x.parseValue != nil {
-		err = x.parseValue(entry.Value, id)
+		err = x.parseValue(entry.Value, keyFields)
 	}
-	return id, err
+	return keyFields, err
 }
 
 // Match returns the first of the given indexes whose layout matches key, or nil.
@@ -147,23 +147,23 @@ func (t *Table[R]) Replace(s *Keys, tx kv.Tx, old Footprint, next *R, value []by
 
 // Decode decodes a row.
 func (t *Table[R]) Decode(s *Keys, row kv.KeyValue) (*R, error) {
-	id, err := t.Parse(s, row.Key)
+	keyFields, err := t.Parse(s, row.Key)
 	if err != nil {
 		return nil, Corrupt(t.Name+" key", err)
 	}
-	return t.decodeAs(s, id, row)
+	return t.decodeAs(s, keyFields, row)
 }
 
-func (t *Table[R]) decodeAs(s *Keys, id *R, row kv.KeyValue) (*R, error) {
-	r, err := t.decode(s, id, row)
+func (t *Table[R]) decodeAs(s *Keys, keyFields *R, row kv.KeyValue) (*R, error) {
+	r, err := t.decode(s, keyFields, row)
 	if err != nil {
-		return nil, t.corrupt(id, err)
+		return nil, t.corrupt(keyFields, err)
 	}
 	return r, nil
 }
 
-func (t *Table[R]) corrupt(id *R, err error) error {
-	_, name := t.Identify(id)
+func (t *Table[R]) corrupt(keyFields *R, err error) error {
+	_, name := t.Identify(keyFields)
 	return Corrupt(t.Name+" "+name, err)
 }
 
@@ -193,8 +193,8 @@ func (t *Table[R]) Get(s *Keys, r kv.Reader, key []byte) (*R, error) {
 	return t.Decode(s, kv.KeyValue{Key: key, Value: value})
 }
 
-// Lookup reads the entry at key and then the row that it points to, which must exist. It returns nil if there is no
-// entry.
+// Lookup reads the index entry at key and then the row that it points to, which must exist. It returns nil if there is
+// no entry.
 func (t *Table[R]) Lookup(s *Keys, r kv.Reader, key []byte) (*R, error) {
 	value, ok, err := r.Get(key).Wait()
 	if err != nil || !ok {
@@ -213,9 +213,9 @@ func (t *Table[R]) Resolve(s *Keys, r kv.Reader, row kv.KeyValue) (*R, error) {
 }
 
 // ResolveAll reads, in one round trip, the rows that index entries point to.
-func (t *Table[R]) ResolveAll(s *Keys, r kv.Reader, indexKeys []kv.KeyValue) ([]R, error) {
-	waits, all := make([]func() (*R, error), len(indexKeys)), make([]R, len(indexKeys))
-	for i, e := range indexKeys {
+func (t *Table[R]) ResolveAll(s *Keys, r kv.Reader, entries []kv.KeyValue) ([]R, error) {
+	waits, rows := make([]func() (*R, error), len(entries)), make([]R, len(entries))
+	for i, e := range entries {
 		waits[i] = t.resolve(s, r, e)
 	}
 	for i, wait := range waits {
@@ -223,9 +223,9 @@ func (t *Table[R]) ResolveAll(s *Keys, r kv.Reader, indexKeys []kv.KeyValue) ([]
 		if err != nil {
 			return nil, err
 		}
-		all[i] = *found
+		rows[i] = *found
 	}
-	return all, nil
+	return rows, nil
 }
 
 // resolve starts the read of Resolve and returns a function that waits for the result.
@@ -234,11 +234,11 @@ func (t *Table[R]) resolve(s *Keys, r kv.Reader, row kv.KeyValue) func() (*R, er
 	if x == nil {
 		return func() (*R, error) { return t.Decode(s, row) }
 	}
-	id, err := x.Target(s, row)
+	keyFields, err := x.Target(s, row)
 	if err != nil {
 		return func() (*R, error) { return nil, Corrupt(t.Name+" "+x.Name, err) }
 	}
-	key := t.Key(s, id)
+	key := t.Key(s, keyFields)
 	pending := r.Get(key)
 	return func() (*R, error) {
 		value, ok, err := pending.Wait()
@@ -246,9 +246,9 @@ func (t *Table[R]) resolve(s *Keys, r kv.Reader, row kv.KeyValue) func() (*R, er
 			return nil, err
 		}
 		if !ok {
-			return nil, t.corrupt(id, ErrDangling)
+			return nil, t.corrupt(keyFields, ErrDangling)
 		}
-		return t.decodeAs(s, id, kv.KeyValue{Key: key, Value: value})
+		return t.decodeAs(s, keyFields, kv.KeyValue{Key: key, Value: value})
 	}
 }
 
