@@ -16,10 +16,11 @@ func (s *Store) notifyPayment(ctx context.Context, k Key, n payment.Notice, deci
 	d := paymentTxn{store: s, key: k, now: s.db.Now(), actor: db.Actor(ctx), notice: n, decide: decide}
 	prefetch := false
 	err := s.db.TransactRecent(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		// Once an attempt has saved a round trip by reading at a recent version, save the channel's round trip too.
+		// An attempt is stale if it reuses a recent read version to save a round trip. From then on, also prefetch the
+		// tenant's recently used channels, which saves a second round trip.
 		if prefetch = prefetch || a.Stale; prefetch {
 			for _, name := range s.channels.get(k.Tenant) {
-				tx.Get(s.keys.Channel(k.Tenant, name)) // prefetch the likely channels; the transaction caches the reads
+				tx.Get(s.keys.Channel(k.Tenant, name)) // the transaction caches the result for readChannel
 			}
 		}
 		return d.apply(tx, a)
@@ -43,9 +44,9 @@ func (s *Store) readBacklog(r kv.Reader, k Key) func() (payment.Backlog, error) 
 	}
 }
 
-// deferNotice is called when the decision was rejected. If the only problem is that the notice arrived early, and the
-// store has format 3, deferNotice returns a function that adds the notice to the backlog. Otherwise it returns the
-// rejection. Its results are those of runDecision. p is nil if the payment is not registered.
+// deferNotice handles a rejected decision. If the only problem is that the notice arrived early, and the store has
+// format 3, deferNotice returns a function that adds the notice to the backlog. Otherwise it returns the rejection. The
+// results have the same meaning as those of runDecision. p is nil if the payment is not registered.
 func (d *paymentTxn) deferNotice(tx kv.Tx, p *payment.Payment, rejection *ledger.Rejection) (*payment.Payment, func() error, error) {
 	if !d.notice.Early(p, rejection) {
 		return nil, nil, rejection
@@ -75,13 +76,13 @@ func (d *paymentTxn) deferNotice(tx kv.Tx, p *payment.Payment, rejection *ledger
 }
 
 // applyBacklog applies the deferred notices that have become applicable and updates the backlog.
-func (d *paymentTxn) applyBacklog(tx kv.Tx, b *payment.View) error {
+func (d *paymentTxn) applyBacklog(tx kv.Tx, view *payment.View) error {
 	old, err := d.backlog()
 	if err != nil || old.Empty() {
 		return err
 	}
 	next := old
-	b.Drain(&d.result, &next)
+	view.Drain(&d.result, &next)
 	return d.putBacklog(tx, &old, &next)
 }
 

@@ -55,7 +55,7 @@ func (s *Store) DeleteChannel(ctx context.Context, tenant, name string, by ledge
 		case err != nil:
 			return nil, nil, err
 		case old.Version == 0 && a.MayHaveCommitted:
-			return nil, nil, nil
+			return nil, nil, nil // an earlier attempt of this call may have deleted the channel
 		case old.Version == 0:
 			return nil, nil, channelNotFound(name)
 		}

@@ -27,25 +27,25 @@ func (s *Store) HoldsAwaitingPayment(ctx context.Context, holds []schema.DueKey)
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		pending = nil
 		if rows, _, err := r.Range(s.keys.LaneOf(schema.LanePayment).All(), kv.RangeOptions{Limit: 1}).Wait(); err != nil || len(rows) == 0 {
-			return err // nil if no payment is open, so no hold is waiting
+			return err // if no payment at all is scheduled for a check, no hold can be waiting for one
 		}
-		payments, reservations := make([]kv.Rows, len(holds)), make([]kv.Value, len(holds))
+		paymentReads, reservationReads := make([]kv.Rows, len(holds)), make([]kv.Value, len(holds))
 		for i, h := range holds {
-			payments[i] = s.keys.OrderPayments(r, h.Tenant, h.Order)
-			reservations[i] = r.Get(s.keys.Reservation(h.OrderKey))
+			paymentReads[i] = s.keys.OrderPayments(r, h.Tenant, h.Order)
+			reservationReads[i] = r.Get(s.keys.Reservation(h.OrderKey))
 		}
 		var v fact.View // only used to load budgets
 		for i, h := range holds {
-			all, err := schema.Payments.DecodeAll(s.keys, payments[i])
+			orderPayments, err := schema.Payments.DecodeAll(s.keys, paymentReads[i])
 			if err != nil {
 				return err
 			}
-			raw, ok, err := reservations[i].Wait()
+			raw, ok, err := reservationReads[i].Wait()
 			if err != nil {
 				return err
 			}
-			open := slices.IndexFunc(all, func(p payment.Payment) bool { return p.Holds() })
-			if open < 0 || !ok {
+			inFlight := slices.IndexFunc(orderPayments, func(p payment.Payment) bool { return p.Holds() })
+			if inFlight < 0 || !ok {
 				continue
 			}
 			res, err := schema.DecodeReservation(h.OrderKey, raw)
@@ -54,7 +54,7 @@ func (s *Store) HoldsAwaitingPayment(ctx context.Context, holds []schema.DueKey)
 			}
 			if a := res.Attempt(h.Attempt); a != nil && a.State == ledger.StateReserved {
 				v.Reservations = append(v.Reservations, *res)
-				pending = append(pending, PendingHold{Key: res.Key, Attempt: *a, Payment: all[open]})
+				pending = append(pending, PendingHold{Key: res.Key, Attempt: *a, Payment: orderPayments[inFlight]})
 			}
 		}
 		if err := s.facts.LoadBudgets(r, &v); err != nil {

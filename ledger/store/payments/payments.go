@@ -45,36 +45,40 @@ type Key struct{ Tenant, ID string }
 
 // StartPayment registers a payment before it is sent to the channel. The request must be normalized and valid.
 func (s *Store) StartPayment(ctx context.Context, r payment.Request) (payment.Change, error) {
-	return s.decidePayment(ctx, Key{r.Tenant, r.ID}, &r, func(b *payment.View, _ *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Start(r) })
+	return s.decidePayment(ctx, Key{r.Tenant, r.ID}, &r, func(view *payment.View, _ *payment.Payment) (payment.Change, *ledger.Rejection) { return view.Start(r) })
 }
 
 // ReportPayment applies a status report for a payment or one of its refunds.
 func (s *Store) ReportPayment(ctx context.Context, k Key, r payment.Report) (payment.Change, error) {
-	return s.notifyPayment(ctx, k, payment.Notice{Report: &r}, func(b *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Report(p, r) })
+	return s.notifyPayment(ctx, k, payment.Notice{Report: &r}, func(view *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
+		return view.Report(p, r)
+	})
 }
 
 // RefundPayment starts a refund or records a chargeback.
 func (s *Store) RefundPayment(ctx context.Context, k Key, r payment.Return) (payment.Change, error) {
-	return s.notifyPayment(ctx, k, payment.Notice{Return: &r}, func(b *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Refund(p, r) })
+	return s.notifyPayment(ctx, k, payment.Notice{Return: &r}, func(view *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
+		return view.Refund(p, r)
+	})
 }
 
 // CheckPayment runs a payment's scheduled check. If the channel has a queue, status queries are enqueued in the same
 // transaction.
 func (s *Store) CheckPayment(ctx context.Context, k Key) (payment.Change, error) {
-	return s.changePayment(ctx, k, func(b *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
-		return b.CheckStatus(p), nil
+	return s.changePayment(ctx, k, func(view *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
+		return view.CheckStatus(p), nil
 	})
 }
 
 // PostponePayment delays a payment's scheduled check by d, for use when its channel cannot be queried.
 func (s *Store) PostponePayment(ctx context.Context, k Key, d time.Duration) (payment.Change, error) {
-	return s.changePayment(ctx, k, func(b *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
-		return b.Postpone(p, d), nil
+	return s.changePayment(ctx, k, func(view *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
+		return view.Postpone(p, d), nil
 	})
 }
 
-// paymentDecision computes a change to p. b holds all payments of p's order.
-type paymentDecision func(b *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection)
+// paymentDecision computes a change to p. view holds all payments of p's order.
+type paymentDecision func(view *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection)
 
 // changePayment applies a decision to an existing payment.
 func (s *Store) changePayment(ctx context.Context, k Key, decide paymentDecision) (payment.Change, error) {
@@ -101,7 +105,9 @@ func (d *paymentTxn) apply(tx kv.Tx, a kv.Attempt) error {
 // SettlePayment applies an operator's decision on the outcome of a payment or one of its refunds. It may require
 // approval.
 func (s *Store) SettlePayment(ctx context.Context, k Key, r payment.Report, by ledger.Caller) (payment.Change, error) {
-	d := paymentTxn{store: s, key: k, now: s.db.Now(), actor: by.Person, decide: func(b *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Report(p, r) }}
+	d := paymentTxn{store: s, key: k, now: s.db.Now(), actor: by.Person, decide: func(view *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
+		return view.Report(p, r)
+	}}
 	err := s.approvals.Change(ctx, func(tx kv.Tx, a kv.Attempt) (*approval.Request, func() error, error) {
 		p, write, err := d.runDecision(tx, a)
 		if err != nil || write == nil {
@@ -144,9 +150,9 @@ type paymentTxn struct {
 	decide paymentDecision
 	// actor is the user who reports or settles the payment, if any.
 	actor string
-	// notice is the status report or refund being applied, if it is one that may be deferred.
+	// notice is the status report or refund being applied. It is set only for calls that may defer it to the backlog.
 	notice payment.Notice
-	// backlog returns the payment's deferred notices, once they have been read.
+	// backlog waits for the read of the payment's deferred notices and returns them.
 	backlog func() (payment.Backlog, error)
 
 	result  payment.Change
@@ -170,12 +176,12 @@ func (d *paymentTxn) runDecision(tx kv.Tx, a kv.Attempt) (p *payment.Payment, wr
 	case !known:
 		order, recordCart = d.start.Order, s.recordCart(tx, d.start)
 	}
-	b := &payment.View{Now: d.now}
-	if b.All, err = s.OrderPayments(tx, k.Tenant, order); err != nil {
+	view := &payment.View{Now: d.now}
+	if view.All, err = s.OrderPayments(tx, k.Tenant, order); err != nil {
 		return nil, nil, err
 	}
 	r := d.start
-	p = b.Find(k.ID)
+	p = view.Find(k.ID)
 	switch {
 	case p != nil:
 		r = &p.Request
@@ -185,11 +191,11 @@ func (d *paymentTxn) runDecision(tx kv.Tx, a kv.Attempt) (p *payment.Payment, wr
 	if a.MayHaveCommitted && p != nil && bytes.Equal(schema.EncodePayment(p), d.written) {
 		return p, nil, nil // the previous attempt committed; keep its result
 	}
-	if b.Channel, err = s.readChannel(tx, k.Tenant, r.Channel); err != nil {
+	if view.Channel, err = s.readChannel(tx, k.Tenant, r.Channel); err != nil {
 		return nil, nil, err
 	}
 	var rej *ledger.Rejection
-	if d.result, rej = d.decide(b, p); rej != nil {
+	if d.result, rej = d.decide(view, p); rej != nil {
 		return d.deferNotice(tx, p, rej)
 	}
 	if d.result.Replayed {
@@ -199,11 +205,11 @@ func (d *paymentTxn) runDecision(tx kv.Tx, a kv.Attempt) (p *payment.Payment, wr
 		if err := recordCart(); err != nil {
 			return err
 		}
-		if err := d.applyBacklog(tx, b); err != nil {
+		if err := d.applyBacklog(tx, view); err != nil {
 			return err
 		}
 		d.written = schema.EncodePayment(&d.result.Payment)
-		return s.writePayment(tx, b, &d.result, d.written, d.actor)
+		return s.writePayment(tx, view, &d.result, d.written, d.actor)
 	}, nil
 }
 
@@ -226,47 +232,47 @@ func (s *Store) OrderPayments(r kv.Reader, tenant, order string) ([]payment.Paym
 
 // writePayment writes a payment and its index rows, submits its new facts, enqueues its status queries and updates
 // its order's cases.
-func (s *Store) writePayment(tx kv.Tx, b *payment.View, c *payment.Change, value []byte, actor string) error {
-	next, old := &c.Payment, b.Find(c.Payment.ID)
+func (s *Store) writePayment(tx kv.Tx, view *payment.View, c *payment.Change, encoded []byte, actor string) error {
+	next, old := &c.Payment, view.Find(c.Payment.ID)
 	var oldFacts []fact.Fact
 	if old != nil {
 		oldFacts = old.Facts()
 	}
-	schema.Payments.Replace(s.keys, tx, schema.Payments.Footprint(s.keys, old), next, value)
-	s.db.MarkChanged(tx, b.Now, next.Tenant, next.Order)
+	schema.Payments.Replace(s.keys, tx, schema.Payments.Footprint(s.keys, old), next, encoded)
+	s.db.MarkChanged(tx, view.Now, next.Tenant, next.Order)
 	for _, f := range next.Facts() {
 		if !slices.ContainsFunc(oldFacts, func(o fact.Fact) bool { return o.ID == f.ID }) {
 			f.By = actor
-			if err := s.facts.SubmitInternal(tx, b.Now, f); err != nil {
+			if err := s.facts.SubmitInternal(tx, view.Now, f); err != nil {
 				return err
 			}
 		}
 	}
-	all := b.With(next)
+	updatedPayments := view.With(next)
 	// A full refund resolves the order's payment facts that are in EXCEPTION, so they must be retried. They are
 	// reopened explicitly because a refund without lines creates no fact that would trigger the retry.
-	if refundedInFull(all) && !refundedInFull(b.All) {
-		if err := s.facts.ReopenPaymentFacts(tx, b.Now, next.Tenant, next.Order); err != nil {
+	if refundedInFull(updatedPayments) && !refundedInFull(view.All) {
+		if err := s.facts.ReopenPaymentFacts(tx, view.Now, next.Tenant, next.Order); err != nil {
 			return err
 		}
 	}
-	if err := s.enqueueQueries(tx, b, c); err != nil {
+	if err := s.enqueueQueries(tx, view, c); err != nil {
 		return err
 	}
-	return s.cases.Change(tx, b.Now, payment.Cases(b.All), payment.Cases(all), c.Why)
+	return s.cases.Change(tx, view.Now, payment.Cases(view.All), payment.Cases(updatedPayments), c.Why)
 }
 
-func refundedInFull(all []payment.Payment) bool {
-	return (&fact.View{Payments: payment.Summaries(all, nil)}).RefundedInFull()
+func refundedInFull(payments []payment.Payment) bool {
+	return (&fact.View{Payments: payment.Summaries(payments, nil)}).RefundedInFull()
 }
 
 // enqueueQueries enqueues a task for each status query if the channel has a queue. If the tenant's queues are full,
 // the query is dropped and the next scheduled check repeats it.
-func (s *Store) enqueueQueries(tx kv.Tx, b *payment.View, c *payment.Change) error {
-	if b.Channel.Queue == "" || len(c.Questions) == 0 {
+func (s *Store) enqueueQueries(tx kv.Tx, view *payment.View, c *payment.Change) error {
+	if view.Channel.Queue == "" || len(c.Questions) == 0 {
 		return nil
 	}
-	open, err := s.db.Count(tx, s.keys.OpenJobs(c.Payment.Tenant))
+	openTasks, err := s.db.Count(tx, s.keys.OpenJobs(c.Payment.Tenant))
 	if err != nil {
 		return err
 	}
@@ -277,26 +283,27 @@ func (s *Store) enqueueQueries(tx kv.Tx, b *payment.View, c *payment.Change) err
 			return err
 		}
 		r := work.Request{
-			Key:     work.Key{Tenant: c.Payment.Tenant, Queue: b.Channel.Queue, ID: fmt.Sprintf("%016x-%d-%d", ledger.Hash64(0, q.Payment, q.Refund), c.Payment.Version, i)},
+			Key:     work.Key{Tenant: c.Payment.Tenant, Queue: view.Channel.Queue, ID: fmt.Sprintf("%016x-%d-%d", ledger.Hash64(0, q.Payment, q.Refund), c.Payment.Version, i)},
 			Payload: payload, Correlation: c.Payment.Correlation, Policy: work.Policy{Keep: 24 * time.Hour},
 		}.Normalize()
-		if _, err := s.queues.EnqueueIn(tx, b.Now, nil, r, open+int64(i)); err != nil {
+		if _, err := s.queues.EnqueueIn(tx, view.Now, nil, r, openTasks+int64(i)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// recordCart starts reading the cart of a new payment and returns a function that waits for the result and writes the
-// cart. No cart is written below store format 3, or if the order has more than fact.MaxLines benefits.
+// recordCart starts reading the order of a new payment. The returned function waits for the read and writes the
+// payment's cart, a snapshot of the order's benefits. No cart is written below store format 3, or if the order has more
+// than fact.MaxLines benefits.
 func (s *Store) recordCart(tx kv.Tx, r *payment.Request) func() error {
-	format3, view := s.db.Format3(tx), s.facts.ReadOrder(tx, r.Tenant, r.Order)
+	format3, awaitOrder := s.db.Format3(tx), s.facts.ReadOrder(tx, r.Tenant, r.Order)
 	return func() error {
 		hasFormat3, err := format3.Wait()
 		if err != nil {
 			return err
 		}
-		v, err := view()
+		v, err := awaitOrder()
 		if err == nil && v.Revising() {
 			return ledger.OrderIsPending(r.Order)
 		}
@@ -325,8 +332,8 @@ func (s *Store) RepairPaymentDueTimes(ctx context.Context, latest time.Time) err
 }
 
 func (s *Store) repairDueTime(ctx context.Context, k Key) error {
-	_, err := s.changePayment(ctx, k, func(b *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
-		return b.ResetDue(p), nil
+	_, err := s.changePayment(ctx, k, func(view *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
+		return view.ResetDue(p), nil
 	})
 	return err
 }

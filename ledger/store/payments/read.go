@@ -81,8 +81,8 @@ type Query struct {
 }
 
 // Payments lists a tenant's payments.
-func (s *Store) Payments(ctx context.Context, tenant string, q Query, page db.Page) (all []payment.Payment, next string, err error) {
-	list, rng := "payments/"+q.Status.String()+"/"+q.Order+"/"+tenant, s.keys.AllPayments(tenant)
+func (s *Store) Payments(ctx context.Context, tenant string, q Query, page db.Page) (payments []payment.Payment, next string, err error) {
+	listName, rng := "payments/"+q.Status.String()+"/"+q.Order+"/"+tenant, s.keys.AllPayments(tenant)
 	switch {
 	case q.Order != "":
 		rng = s.keys.PaymentsOf(tenant, q.Order).All()
@@ -90,7 +90,7 @@ func (s *Store) Payments(ctx context.Context, tenant string, q Query, page db.Pa
 		rng = s.keys.PaymentsIn(tenant, q.Status).All()
 	}
 	return db.List[payment.Payment]{
-		Name: list, Range: rng, Weight: func(p *payment.Payment) int { return len(schema.EncodePayment(p)) },
+		Name: listName, Range: rng, Weight: func(p *payment.Payment) int { return len(schema.EncodePayment(p)) },
 		Read: db.Rows(s.db, schema.Payments, func(p *payment.Payment) bool { return q.Order == "" || q.Status == 0 || p.Status() == q.Status }),
 	}.Page(ctx, s.db, page)
 }
@@ -158,7 +158,7 @@ func channelNotFound(name string) *ledger.Rejection {
 }
 
 // Channels lists a tenant's channels by name.
-func (s *Store) Channels(ctx context.Context, tenant string, page db.Page) (all []payment.Channel, next string, err error) {
+func (s *Store) Channels(ctx context.Context, tenant string, page db.Page) (channels []payment.Channel, next string, err error) {
 	return db.List[payment.Channel]{
 		Name: "channels/" + tenant, Range: s.keys.Channels(tenant).All(),
 		Read: func(_ kv.Reader, row kv.KeyValue) (payment.Channel, bool, error) {

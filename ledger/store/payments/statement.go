@@ -20,9 +20,9 @@ const (
 )
 
 // BookPayment applies one booking from a channel's statement.
-func (s *Store) BookPayment(ctx context.Context, tenant, channel string, k payment.Booking) (payment.Change, error) {
-	return s.changePayment(ctx, Key{tenant, k.Payment}, func(b *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
-		return b.Booking(p, channel, k)
+func (s *Store) BookPayment(ctx context.Context, tenant, channel string, booking payment.Booking) (payment.Change, error) {
+	return s.changePayment(ctx, Key{tenant, booking.Payment}, func(view *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
+		return view.Booking(p, channel, booking)
 	})
 }
 
@@ -38,8 +38,8 @@ func (s *Store) TryBookings(ctx context.Context, tenant, channel string, booking
 }
 
 func (s *Store) book(ctx context.Context, tenant, channel string, bookings []payment.Booking, dryRun bool) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
-	_, err = s.changePayment(ctx, Key{tenant, bookings[0].Payment}, func(b *payment.View, p *payment.Payment) (total payment.Change, _ *ledger.Rejection) {
-		changes, rejections, total = b.Bookings(p, channel, bookings)
+	_, err = s.changePayment(ctx, Key{tenant, bookings[0].Payment}, func(view *payment.View, p *payment.Payment) (total payment.Change, _ *ledger.Rejection) {
+		changes, rejections, total = view.Bookings(p, channel, bookings)
 		total.Replayed = total.Replayed || dryRun // a change marked as replayed is not written
 		return total, nil
 	})
@@ -48,8 +48,8 @@ func (s *Store) book(ctx context.Context, tenant, channel string, bookings []pay
 
 // MarkPaymentMissing records that a payment is missing from the statements that cover its booking window.
 func (s *Store) MarkPaymentMissing(ctx context.Context, k Key) (payment.Change, error) {
-	return s.changePayment(ctx, k, func(b *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
-		return b.Missing(p), nil
+	return s.changePayment(ctx, k, func(view *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
+		return view.Missing(p), nil
 	})
 }
 

@@ -70,9 +70,9 @@ type leaseCall struct {
 	worker    string
 	token     string
 	now       time.Time
-	jobs      []work.Job
-	changes   []change
-	attempted []work.Key // tasks leased by an earlier attempt
+	jobs      []work.Job // tasks leased by the current attempt
+	changes   []change   // writes of the current attempt
+	attempted []work.Key // tasks that any transaction attempt of this call tried to lease
 }
 
 // committed reports whether an earlier attempt committed and, if so, stores its tasks in l.jobs.
@@ -90,6 +90,7 @@ func (l *leaseCall) committed(tx kv.Tx) (bool, error) {
 	return len(found) > 0, err
 }
 
+// run picks the tasks to lease, those with expired leases first, and fills l.jobs and l.changes. It writes nothing.
 func (l *leaseCall) run(tx kv.Tx) error {
 	l.jobs, l.changes = nil, nil
 	leased, err := l.s.db.Count(tx, l.s.keys.JobCount(l.place, work.Leased))
@@ -134,15 +135,15 @@ func (l *leaseCall) grant(old *work.Job, j work.Job) {
 	next, ok := work.Grant(l.now, j, l.worker, l.token, l.d)
 	if ok {
 		l.jobs = append(l.jobs, next)
-		if !slices.Contains(l.attempted, next.Key) { // retries mostly lease the same tasks
+		if !slices.Contains(l.attempted, next.Key) { // an earlier attempt may have listed the task already
 			l.attempted = append(l.attempted, next.Key)
 		}
 	}
 	l.changes = append(l.changes, change{old, &next})
 }
 
-// dueJobs reads up to n due tasks of a lane. Only the task rows are in the conflict range, not the index, so the
-// transaction conflicts with a competing lease but not with an enqueue.
+// dueJobs reads up to n of a queue's due tasks from a lane (an index by due time). Only the task rows are in the
+// conflict range, not the index, so the transaction conflicts with a competing lease but not with an enqueue.
 func (s *Store) dueJobs(tx kv.Tx, lane uint64, p work.Place, now time.Time, n int) ([]work.Job, error) {
 	rows, _, err := tx.Snapshot().Range(s.keys.DueBy(lane, p, now), kv.RangeOptions{Limit: n}).Wait()
 	if err != nil {
@@ -151,7 +152,7 @@ func (s *Store) dueJobs(tx kv.Tx, lane uint64, p work.Place, now time.Time, n in
 	return schema.Jobs.ResolveAll(s.keys, tx, rows)
 }
 
-// HeldJobs reports which of the given leases are still held. The map leases holds the lease token of each task.
+// HeldJobs reports which of the given leases are still held. Each lease is given as a task key and its lease token.
 func (s *Store) HeldJobs(ctx context.Context, leases map[work.Key]string) (map[work.Key]bool, error) {
 	leased := map[work.Key]bool{}
 	err := s.db.Read(ctx, func(r kv.Reader) error {

@@ -38,7 +38,7 @@ type Store struct {
 	gates  *leaseGates
 }
 
-// New returns a Store backed by d. The Store keeps the pointer limits, so later changes to *limits take effect.
+// New returns a Store backed by d. The limits are not copied, so later changes to *limits take effect.
 func New(d *db.DB, c *cases.Cases, f *facts.Store, limits *Limits) *Store {
 	return &Store{db: d, keys: &d.Keys, cases: c, facts: f, limits: limits, gates: newLeaseGates()}
 }
@@ -62,30 +62,30 @@ func (s *Store) Enqueue(ctx context.Context, reqs []work.Request) ([]Enqueued, e
 		for i := range reqs {
 			rows[i] = tx.Get(s.keys.Job(reqs[i].Key))
 		}
-		open, err := s.db.Count(tx, s.keys.OpenJobs(reqs[0].Key.Tenant))
+		openTasks, err := s.db.Count(tx, s.keys.OpenJobs(reqs[0].Key.Tenant))
 		if err != nil {
 			return err
 		}
-		seen := map[work.Key]*work.Job{}
+		createdInBatch := map[work.Key]*work.Job{}
 		for i := range reqs {
 			cur, err := s.AwaitJob(reqs[i].Key, rows[i])
 			if err != nil {
 				return err
 			}
-			if earlier := seen[reqs[i].Key]; earlier != nil {
+			if earlier := createdInBatch[reqs[i].Key]; earlier != nil {
 				cur = earlier
 			}
-			if out[i], err = s.EnqueueIn(tx, now, cur, reqs[i], open); err != nil {
+			if out[i], err = s.EnqueueIn(tx, now, cur, reqs[i], openTasks); err != nil {
 				return err
 			}
 			d := &out[i]
 			if d.Err == nil && d.Changed() {
-				open++
-				seen[reqs[i].Key] = &d.Job
+				openTasks++
+				createdInBatch[reqs[i].Key] = &d.Job
 				written[reqs[i].Key] = true
-			} else if a.MayHaveCommitted && written[reqs[i].Key] && cur != seen[reqs[i].Key] {
+			} else if a.MayHaveCommitted && written[reqs[i].Key] && cur != createdInBatch[reqs[i].Key] {
 				d.Replayed = false // written by an earlier attempt of this call
-				seen[reqs[i].Key] = &d.Job
+				createdInBatch[reqs[i].Key] = &d.Job
 			}
 		}
 		return nil

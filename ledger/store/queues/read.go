@@ -54,8 +54,8 @@ const maxCounters = 8
 
 // Queues lists a tenant's queues by name, with their statistics. A queue exists once it has had a task.
 func (s *Store) Queues(ctx context.Context, tenant string, page db.Page) (stats []Stats, next string, err error) {
-	list := "queues/" + tenant
-	from, size, err := s.db.OpenPage(page, list, s.keys.JobCountsOf(tenant).All())
+	listName := "queues/" + tenant
+	from, size, err := s.db.OpenPage(page, listName, s.keys.JobCountsOf(tenant).All())
 	if err != nil {
 		return nil, "", err
 	}
@@ -65,7 +65,7 @@ func (s *Store) Queues(ctx context.Context, tenant string, page db.Page) (stats 
 			return err
 		}
 		if next = ""; len(lastKeys) > size {
-			next = s.db.PageToken(list, lastKeys[size-1])
+			next = s.db.PageToken(listName, lastKeys[size-1])
 		}
 		return nil
 	})

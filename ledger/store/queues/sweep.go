@@ -73,7 +73,7 @@ func repairDueTime(now time.Time, j work.Job) (work.Decision, *ledger.Rejection)
 	maxWait, wait := time.Duration(0), time.Duration(0)
 	switch {
 	case j.State == work.Leased:
-		maxWait, wait = work.LimitLease, work.DefaultLease // a live worker extends the lease
+		maxWait, wait = work.LimitLease, work.DefaultLease // the default is enough, because a live worker extends its lease
 	case j.State != work.Ready:
 		return work.Decision{Job: j, Replayed: true}, nil
 	case j.Attempt > 0:

@@ -8,9 +8,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// UnfinishedWork calls visit for each of a tenant's open or dead tasks. It scans all of the tenant's tasks rather than
-// the per-state indexes, so it cannot miss a task that changes state during the scan. The scan is skipped if the tenant
-// has no open or dead task.
+// UnfinishedWork calls visit for each of a tenant's ready, leased or dead tasks. It scans all of the tenant's tasks
+// rather than the per-state indexes, so it cannot miss a task that changes state during the scan. The scan is skipped
+// if the tenant has no such task.
 func (s *Store) UnfinishedWork(ctx context.Context, tenant string, visit func(*work.Job)) error {
 	var hasUnfinished bool
 	err := s.db.Read(ctx, func(r kv.Reader) error {

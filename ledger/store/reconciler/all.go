@@ -9,14 +9,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// slotGrowth controls how far All reads ahead: each round trip reads slotGrowth times as many slots as the previous
-// one. A slot is a hash partition of the reservation table.
+// slotGrowth controls how far [Reconciler.All] reads ahead: each round trip reads slotGrowth times as many slots as the
+// previous one. A slot is a hash partition of the reservation table.
 const slotGrowth = 16
 
 // All lists, in no particular order, a tenant's orders that have a reservation, including archived ones.
 func (r *Reconciler) All(ctx context.Context, tenant string, page db.Page) (orders []Key, next string, err error) {
-	list := "reconcile/" + tenant
-	from, size, err := r.db.OpenPage(page, list, r.keys.Table(schema.TableReservation).All())
+	listName := "reconcile/" + tenant
+	from, size, err := r.db.OpenPage(page, listName, r.keys.Table(schema.TableReservation).All())
 	if err != nil {
 		return nil, "", err
 	}
@@ -27,13 +27,14 @@ func (r *Reconciler) All(ctx context.Context, tenant string, page db.Page) (orde
 	err = r.db.Read(ctx, func(tx kv.Reader) error {
 		orders, next = nil, ""
 		var pending []kv.Rows
-		for i, ahead := 0, 1; i < len(slots); i++ {
+		for i, readAhead := 0, 1; i < len(slots); i++ {
 			remaining := size - len(orders)
-			if i == len(pending) { // read ahead gradually: a large tenant fills the page from one slot, while a small one needs every slot
-				for _, rng := range slots[i:min(i+ahead, len(slots))] {
+			if i == len(pending) {
+				// Read ahead gradually: a large tenant fills the page from one slot, while a small one needs every slot.
+				for _, rng := range slots[i:min(i+readAhead, len(slots))] {
 					pending = append(pending, tx.Range(rng, kv.RangeOptions{Limit: remaining}))
 				}
-				ahead *= slotGrowth
+				readAhead *= slotGrowth
 			}
 			rows, _, err := pending[i].Wait()
 			if err != nil {
@@ -50,7 +51,7 @@ func (r *Reconciler) All(ctx context.Context, tenant string, page db.Page) (orde
 				}
 			}
 			if len(rows) == remaining {
-				next = r.db.PageToken(list, r.keys.OrderPrefix(tenant, orders[len(orders)-1].Order).All().End)
+				next = r.db.PageToken(listName, r.keys.OrderPrefix(tenant, orders[len(orders)-1].Order).All().End)
 				return nil
 			}
 		}

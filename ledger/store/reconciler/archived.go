@@ -93,11 +93,11 @@ func (r *Reconciler) readArchived(ctx context.Context, o *order) (*archivedRows,
 			}
 			res.Archive = number
 			archived.reservations = append(archived.reservations, *res)
-			for _, more := range row.More {
-				if unprefixed.IsAllocation(more.Key) {
+			for _, relatedRow := range row.More {
+				if unprefixed.IsAllocation(relatedRow.Key) {
 					continue
 				}
-				f, err := unprefixed.DecodeFactRow(kv.KeyValue(more))
+				f, err := unprefixed.DecodeFactRow(kv.KeyValue(relatedRow))
 				if err != nil {
 					return nil, err
 				}

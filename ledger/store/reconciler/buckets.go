@@ -60,8 +60,8 @@ func (r *Reconciler) BucketCases(ctx context.Context) (open []casefile.Case, err
 	err = r.db.Read(ctx, func(tx kv.Reader) error {
 		kinds := []casefile.Kind{casefile.ChainBreak, casefile.BalanceDrift}
 		byKind, err := db.Gather(tx, kinds, func(tx kv.Reader, kind casefile.Kind) ([]casefile.Case, error) {
-			all, _, err := r.readOpenCases(tx, r.keys.OpenCases(kind))
-			return all, err
+			ofKind, _, err := r.readOpenCases(tx, r.keys.OpenCases(kind))
+			return ofKind, err
 		})
 		open = slices.Concat(byKind...)
 		return err

@@ -12,8 +12,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// changedRanges returns the ranges of the changed-order markers written before the given time. The last range holds
-// markers in the layout of store format 2. A node keeps writing that layout until it learns of the format upgrade.
+// changedRanges returns the key ranges of the change markers written before the given time. A change marker records
+// that an order's payments or facts changed. The last range holds markers in the layout of store format 2. A node keeps
+// writing that layout until it learns of the format upgrade.
 func (r *Reconciler) changedRanges(before time.Time) []kv.Range {
 	return append(r.keys.SpreadChangedOrders(before), r.keys.ChangedOrders(before))
 }
@@ -32,8 +33,8 @@ func (r *Reconciler) Changed(ctx context.Context, before time.Time) (p Part, err
 			}
 			pending[i] = tx.Range(rng, kv.RangeOptions{Limit: db.BatchSize(ctx, limit)})
 		}
-		var read []kv.Range
-		since := map[Key]time.Time{}
+		var consumed []kv.Range
+		firstChange := map[Key]time.Time{}
 		for i := range pending {
 			rows, more, err := pending[i].Wait()
 			if err != nil {
@@ -45,19 +46,19 @@ func (r *Reconciler) Changed(ctx context.Context, before time.Time) (p Part, err
 					return schema.Corrupt("changed order", err)
 				}
 				k := Key{tenant, order}
-				if first, seen := since[k]; !seen || at.Before(first) {
-					since[k] = at
+				if first, seen := firstChange[k]; !seen || at.Before(first) {
+					firstChange[k] = at
 				}
 			}
 			if len(rows) > 0 {
-				read, p.More = append(read, kv.Range{Begin: ranges[i].Begin, End: kv.After(rows[len(rows)-1].Key)}), p.More || more
+				consumed, p.More = append(consumed, kv.Range{Begin: ranges[i].Begin, End: kv.After(rows[len(rows)-1].Key)}), p.More || more
 			}
 		}
-		p.Orders = slices.SortedFunc(maps.Keys(since), func(a, b Key) int {
-			return cmp.Or(since[a].Compare(since[b]), cmp.Compare(a.Tenant, b.Tenant), cmp.Compare(a.Order, b.Order))
+		p.Orders = slices.SortedFunc(maps.Keys(firstChange), func(a, b Key) int {
+			return cmp.Or(firstChange[a].Compare(firstChange[b]), cmp.Compare(a.Tenant, b.Tenant), cmp.Compare(a.Order, b.Order))
 		})
-		if len(read) > 0 {
-			p.done = clearRanges(read)
+		if len(consumed) > 0 {
+			p.done = clearRanges(consumed)
 		}
 		return nil
 	})

@@ -1,5 +1,5 @@
 // Package reconciler compares the stored records of orders and maintains a case for each difference. Four methods of
-// Reconciler find the orders to compare, and the Orders method compares them:
+// Reconciler (Entries, Changed, Open and All) list the orders to compare, and the method named Orders compares them:
 //
 //	ledger blocks ────▶ Entries ─┐
 //	payments, facts ──▶ Changed ─┤

@@ -20,7 +20,8 @@ import (
 const (
 	// pageEntries is the maximum number of entries per Entries call, unless a single block has more.
 	pageEntries = 1024
-	// pageOrders is the maximum number of orders per Open call. Changed reads up to this many markers of each format.
+	// pageOrders is the maximum number of orders that [Reconciler.Open] returns. It also limits the change markers that
+	// [Reconciler.Changed] reads in each of their two key layouts.
 	pageOrders = 1024
 )
 
@@ -99,7 +100,7 @@ func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.
 	p.done = func(tx kv.Tx) error {
 		stored, err := r.keys.AwaitPosition(tx.Get(r.keys.ReconcileCursor(partition)), partition)
 		if err != nil || stored != cursor {
-			return err // another process advanced the cursor
+			return err // if another process has advanced the cursor, there is nothing to save
 		}
 		tx.Set(r.keys.ReconcileCursor(partition), schema.EncodePosition(next))
 		return r.checkSequence(tx, blocks, trimmed)
@@ -110,30 +111,30 @@ func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.
 // checkSequence records each bucket's last seen entry and opens a case for every gap. If trimmed is true, events were
 // deleted before they were read, so a gap after a bucket's previously recorded entry is expected and opens no case.
 func (r *Reconciler) checkSequence(tx kv.Tx, blocks []*ledger.Block, trimmed bool) error {
-	last, marks := map[ledger.BucketID]uint64{}, map[ledger.BucketID]kv.Value{}
+	lastSeq, markerReads := map[ledger.BucketID]uint64{}, map[ledger.BucketID]kv.Value{}
 	for _, b := range blocks {
-		if marks[b.Bucket] == nil && !trimmed {
-			marks[b.Bucket] = tx.Get(r.keys.SeenEvents(b.Bucket))
+		if markerReads[b.Bucket] == nil && !trimmed {
+			markerReads[b.Bucket] = tx.Get(r.keys.SeenEvents(b.Bucket))
 		}
 	}
 	var gaps []gap
 	for _, b := range blocks {
-		seen, known := last[b.Bucket]
+		prevSeq, known := lastSeq[b.Bucket]
 		if !known && !trimmed {
 			var err error
-			if seen, err = lastSeen(marks[b.Bucket]); err != nil {
+			if prevSeq, err = lastSeen(markerReads[b.Bucket]); err != nil {
 				return err
 			}
 		}
-		if seen > 0 && b.First > seen+1 {
-			gaps = append(gaps, gap{b.Bucket, seen + 1, b.First - 1})
+		if prevSeq > 0 && b.First > prevSeq+1 {
+			gaps = append(gaps, gap{b.Bucket, prevSeq + 1, b.First - 1})
 		}
-		last[b.Bucket] = 0 // an unreadable block has an unknown number of entries
+		lastSeq[b.Bucket] = 0 // 0 means unknown; it stays if the block is unreadable and so has no entries
 		if n := len(b.Entries); n > 0 {
-			last[b.Bucket] = max(seen, b.Entries[n-1].Seq)
+			lastSeq[b.Bucket] = max(prevSeq, b.Entries[n-1].Seq)
 		}
 	}
-	for id, seq := range last {
+	for id, seq := range lastSeq {
 		tx.Set(r.keys.SeenEvents(id), schema.EncodeSeen(seq))
 	}
 	found, err := db.Gather(tx.Snapshot(), gaps, r.gapCase)
@@ -144,8 +145,8 @@ func (r *Reconciler) checkSequence(tx kv.Tx, blocks []*ledger.Block, trimmed boo
 }
 
 // lastSeen decodes a bucket's marker: the sequence number of the last entry whose event was seen, or 0 if unknown.
-func lastSeen(mark kv.Value) (uint64, error) {
-	raw, _, err := mark.Wait()
+func lastSeen(marker kv.Value) (uint64, error) {
+	raw, _, err := marker.Wait()
 	if err != nil {
 		return 0, err
 	}
@@ -172,7 +173,7 @@ func (r *Reconciler) gapCase(tx kv.Reader, g gap) ([]casefile.Case, error) {
 	}
 	budget, err := schema.DecodeBudget(id.Budget, budgetRow)
 	if err != nil {
-		return nil, nil //nolint:nilerr // the audit reports it
+		return nil, nil //nolint:nilerr // the audit reports corrupt budgets
 	}
 	moved := int64(0)
 	rows, _, err := tx.Range(kv.Range{Begin: r.keys.Block(id, from), End: r.keys.Block(id, to+1)}, kv.RangeOptions{Limit: outbox.BlockReadAhead}).Wait()
@@ -194,8 +195,8 @@ func (r *Reconciler) gapCase(tx kv.Reader, g gap) ([]casefile.Case, error) {
 	return []casefile.Case{c}, nil
 }
 
-// Open returns a page of orders with open cases, and the next cursor. Pass an empty cursor for the first page. After
-// the last page, the returned cursor is empty.
+// Open lists the orders that have open cases; it opens nothing. It returns one page and the next cursor. Pass an empty
+// cursor for the first page. After the last page, the returned cursor is empty.
 func (r *Reconciler) Open(ctx context.Context, cursor []byte) (orders []Key, next []byte, err error) {
 	var ranges []kv.Range
 	for _, kind := range difference.Kinds {

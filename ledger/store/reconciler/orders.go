@@ -36,7 +36,7 @@ func New(d *db.DB, c *cases.Cases, o *outbox.Outbox) *Reconciler {
 func (r *Reconciler) Now() time.Time { return r.db.Now() }
 
 const (
-	// MaxOrders is the maximum number of orders per Orders call.
+	// MaxOrders is the maximum number of orders that one call of [Reconciler.Orders] compares.
 	MaxOrders = 64
 	// maxBenefits is the maximum number of benefits in a compared order. Larger orders are skipped, with
 	// Result.Moving set.
@@ -46,7 +46,7 @@ const (
 // Key identifies an order.
 type Key struct{ Tenant, Order string }
 
-// Look holds the options of a comparison.
+// Look holds the options of one comparison of orders; see [Reconciler.Orders].
 type Look struct {
 	// Cutoff is the time as of which orders are compared. Zero means now.
 	Cutoff time.Time
@@ -64,18 +64,18 @@ type Result struct {
 	// Differences lists the differences at the cutoff. A difference that still exists now has an open case, unless an
 	// operator dismissed that case. Opened lists the newly opened cases.
 	Differences, Opened []casefile.Case
-	// Moving reports that the order is still changing: it was skipped because it changed within the grace period.
+	// Moving reports that the order was skipped, because it changed within the grace period or has too many benefits.
 	Moving bool
 	// Err is set if a row of the order is unreadable.
 	Err error
 }
 
-// Orders compares the records of each order. All orders are compared as of the same time, the returned cutoff. It opens
-// cases for new differences and closes those that are resolved. An order that changed within the grace period gets no
-// new case.
+// Orders reconciles the given orders: it compares each order's records, opens cases for new differences and closes the
+// cases of differences that are gone. All orders are compared as of the same time, the returned cutoff. An order that
+// changed within the grace period gets no new case.
 func (r *Reconciler) Orders(ctx context.Context, orders []Key, opts Look) (results []Result, cutoff time.Time, err error) {
 	results = make([]Result, len(orders))
-	changed, archived := make([]bool, len(orders)), make([]*order, len(orders))
+	casesChanged, archived := make([]bool, len(orders)), make([]*order, len(orders))
 	if now := r.db.Now(); opts.Cutoff.After(now) {
 		return nil, now, &ledger.Rejection{
 			Code: ledger.CutoffInFuture, Field: "cutoff_time", Value: opts.Cutoff.UTC().Format(time.RFC3339Nano), Limit: "up to " + now.Format(time.RFC3339Nano),
@@ -96,7 +96,7 @@ func (r *Reconciler) Orders(ctx context.Context, orders []Key, opts Look) (resul
 			v := o.compare(cutoff, opts, opts.Files[k])
 			results[i].Differences, results[i].Moving = v.found, v.unsettled
 			closing, reopening := o.lateCommits()
-			changed[i] = v.differsFrom(o.open) || len(closing)+len(reopening) > 0
+			casesChanged[i] = v.differsFrom(o.open) || len(closing)+len(reopening) > 0
 		}
 		return nil
 	})
@@ -108,7 +108,7 @@ func (r *Reconciler) Orders(ctx context.Context, orders []Key, opts Look) (resul
 	for i := range results {
 		if archived[i] != nil {
 			g.Go(func() error { return r.compareArchived(ctx, archived[i], opts, &results[i]) })
-		} else if changed[i] {
+		} else if casesChanged[i] {
 			g.Go(func() (err error) {
 				results[i].Opened, err = r.changeCases(ctx, results[i].Key, opts)
 				return err
@@ -127,24 +127,24 @@ func (r *Reconciler) Orders(ctx context.Context, orders []Key, opts Look) (resul
 // changeCases updates an order's cases in one transaction and returns those newly opened.
 func (r *Reconciler) changeCases(ctx context.Context, k Key, opts Look) (opened []casefile.Case, err error) {
 	err = r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		read, err := r.startReads(tx, opts, k)
+		pending, err := r.startReads(tx, opts, k)
 		if err != nil {
 			return err
 		}
-		stored, err := r.awaitOrder(k, read[0])
+		stored, err := r.awaitOrder(k, pending[0])
 		if err != nil {
 			return err
 		}
 		if err := r.loadCases(tx, stored); err != nil {
 			return err
 		}
-		file, now := opts.Files[k], r.db.Now()
-		v := stored.compare(now, opts, file)
+		fileLine, now := opts.Files[k], r.db.Now()
+		v := stored.compare(now, opts, fileLine)
 		switch {
 		case len(v.cases) == 0:
 			tx.Clear(r.keys.OrderFile(k.Tenant, k.Order))
-		case file != nil:
-			tx.Set(r.keys.OrderFile(k.Tenant, k.Order), schema.EncodeOrderFile(file))
+		case fileLine != nil:
+			tx.Set(r.keys.OrderFile(k.Tenant, k.Order), schema.EncodeOrderFile(fileLine))
 		}
 		current, err := r.storedCases(tx, slices.Concat(v.cases, stored.open, stored.lateCommitCases))
 		if err != nil {
@@ -173,8 +173,8 @@ func (r *Reconciler) changeCases(ctx context.Context, k Key, opts Look) (opened 
 
 // storedCases returns the stored version of each case, or nil. The transaction caches these reads, so changing the
 // cases afterwards takes no further round trips.
-func (r *Reconciler) storedCases(tx kv.Reader, all []casefile.Case) ([]*casefile.Case, error) {
-	return db.Gather(tx, all, func(tx kv.Reader, c casefile.Case) (*casefile.Case, error) {
+func (r *Reconciler) storedCases(tx kv.Reader, wanted []casefile.Case) ([]*casefile.Case, error) {
+	return db.Gather(tx, wanted, func(tx kv.Reader, c casefile.Case) (*casefile.Case, error) {
 		return r.cases.Find(tx, c.Tenant, c.ID())
 	})
 }
@@ -202,22 +202,24 @@ func (o *order) resolution(c *casefile.Case) string {
 
 // comparison is the result of comparing an order's records.
 type comparison struct {
-	// found lists the differences at the cutoff. cases lists the cases that should be open.
-	found, cases []casefile.Case
+	// found lists the differences at the cutoff.
+	found []casefile.Case
+	// cases lists the cases that should be open.
+	cases []casefile.Case
 	// unsettled reports that the order changed within the grace period or is too large to compare.
 	unsettled bool
 }
 
 // compare compares an order's records at the cutoff. A new difference gets a case if it exists both at the cutoff and
 // now. An existing case stays open while its difference persists.
-func (o *order) compare(now time.Time, opts Look, file *difference.Line) (v comparison) {
+func (o *order) compare(now time.Time, opts Look, fileLine *difference.Line) (v comparison) {
 	if o.restore(opts.archived); o.lacksArchivedRows() { // only compareArchived can compare such an order
 		return comparison{cases: o.open}
 	}
 	if len(o.Reservations) > maxBenefits {
 		return comparison{cases: o.open, unsettled: true}
 	}
-	o.File = file
+	o.File = fileLine
 	current := difference.Of(&o.Order)
 	atCutoff, cutoff, found := &o.Order, now, current
 	if !opts.Cutoff.IsZero() {
@@ -228,7 +230,7 @@ func (o *order) compare(now time.Time, opts Look, file *difference.Line) (v comp
 	if v.unsettled = atCutoff.Changed().After(cutoff.Add(-opts.Grace)); !v.unsettled {
 		v.found = found
 	}
-	if file == nil && o.file != nil { // keep the cases from an earlier order file while they still apply
+	if fileLine == nil && o.file != nil { // keep the cases from an earlier order file while they still apply
 		o.File = o.file
 		for _, c := range difference.Of(&o.Order) {
 			if containsCase(o.open, &c) && !containsCase(current, &c) {
@@ -251,6 +253,6 @@ func (v *comparison) differsFrom(open []casefile.Case) bool {
 	})
 }
 
-func containsCase(all []casefile.Case, c *casefile.Case) bool {
-	return slices.ContainsFunc(all, func(o casefile.Case) bool { return o.Kind == c.Kind && o.Subject == c.Subject })
+func containsCase(list []casefile.Case, c *casefile.Case) bool {
+	return slices.ContainsFunc(list, func(o casefile.Case) bool { return o.Kind == c.Kind && o.Subject == c.Subject })
 }

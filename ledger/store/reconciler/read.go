@@ -17,22 +17,22 @@ import (
 type pendingOrder struct {
 	schema.OrderRows
 	cases kv.Rows
-	// tenantHasPayments reports whether the tenant records payments. If it does, the imported order file is also
-	// compared with the payments. The field is nil if there is no order file.
+	// tenantHasPayments reports whether the tenant records payments. If it does, the imported order file is also compared
+	// with the payments. The function is nil if there is no order file.
 	tenantHasPayments func() (bool, error)
 }
 
 // readOrders reads orders and resets their results. It sets archived[i] if order i must be compared with its archived
 // rows. An unreadable order is returned as nil, with the error in its result.
 func (r *Reconciler) readOrders(tx kv.Reader, opts Look, keys []Key, results []Result, archived []*order) ([]*order, error) {
-	read, err := r.startReads(tx, opts, keys...)
+	pending, err := r.startReads(tx, opts, keys...)
 	if err != nil {
 		return nil, err
 	}
 	orders := make([]*order, len(keys))
 	var incomplete []int // the few orders that need further reads
 	for i, k := range keys {
-		o, err := r.awaitOrder(k, read[i])
+		o, err := r.awaitOrder(k, pending[i])
 		if err != nil && !schema.IsCorrupt(err) {
 			return nil, err
 		}
@@ -67,23 +67,23 @@ func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendi
 		return nil, err
 	}
 	payments, carts, facts, caseRows := tables[0], tables[1], tables[2], tables[3]
-	read, hasPayments := make([]pendingOrder, len(orders)), map[string]func() (bool, error){}
+	pending, hasPayments := make([]pendingOrder, len(orders)), map[string]func() (bool, error){}
 	for i, k := range orders {
 		reservations := tx.Range(r.keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: maxBenefits + 1})
 		if opts.Files[k] != nil && hasPayments[k.Tenant] == nil {
 			hasPayments[k.Tenant] = r.checkHasPayments(tx, k.Tenant)
 		}
-		read[i] = pendingOrder{schema.OrderRows{Reservations: reservations, Payments: payments[i], Facts: facts[i], Carts: carts[i]}, caseRows[i], hasPayments[k.Tenant]}
+		pending[i] = pendingOrder{schema.OrderRows{Reservations: reservations, Payments: payments[i], Facts: facts[i], Carts: carts[i]}, caseRows[i], hasPayments[k.Tenant]}
 	}
-	return read, nil
+	return pending, nil
 }
 
 // checkHasPayments starts the reads that determine whether a tenant has any payment. Below store format 3 the result is
 // always false, because such a store cannot hold a case for a payment mismatch.
 func (r *Reconciler) checkHasPayments(tx kv.Reader, tenant string) func() (bool, error) {
-	format3, first := r.db.Format3(tx), tx.Range(r.keys.AllPayments(tenant), kv.RangeOptions{Limit: 1})
+	format3, firstPayment := r.db.Format3(tx), tx.Range(r.keys.AllPayments(tenant), kv.RangeOptions{Limit: 1})
 	return sync.OnceValues(func() (bool, error) {
-		rows, _, err := first.Wait()
+		rows, _, err := firstPayment.Wait()
 		if err != nil {
 			return false, err
 		}
@@ -93,18 +93,18 @@ func (r *Reconciler) checkHasPayments(tx kv.Reader, tenant string) func() (bool,
 }
 
 // awaitOrder waits for an order's reads and decodes them. The caller adds the cases with loadCases.
-func (r *Reconciler) awaitOrder(k Key, from pendingOrder) (*order, error) {
+func (r *Reconciler) awaitOrder(k Key, pending pendingOrder) (*order, error) {
 	o := &order{Order: difference.Order{Tenant: k.Tenant, ID: k.Order}}
-	err := r.keys.DecodeOrder(&o.Order, from.OrderRows)
+	err := r.keys.DecodeOrder(&o.Order, pending.OrderRows)
 	if err != nil {
 		return nil, err
 	}
-	if from.tenantHasPayments != nil {
-		if o.RegistersPayments, err = from.tenantHasPayments(); err != nil {
+	if pending.tenantHasPayments != nil {
+		if o.RegistersPayments, err = pending.tenantHasPayments(); err != nil {
 			return nil, err
 		}
 	}
-	if o.caseIndex, _, err = from.cases.Wait(); err != nil {
+	if o.caseIndex, _, err = pending.cases.Wait(); err != nil {
 		return nil, err
 	}
 	return o, nil
@@ -112,8 +112,8 @@ func (r *Reconciler) awaitOrder(k Key, from pendingOrder) (*order, error) {
 
 // loadCases adds an order's cases and the order file line on which they are based.
 func (r *Reconciler) loadCases(tx kv.Reader, o *order) error {
-	all, err := schema.Cases.ResolveAll(r.keys, tx, o.caseIndex)
-	for _, c := range all {
+	orderCases, err := schema.Cases.ResolveAll(r.keys, tx, o.caseIndex)
+	for _, c := range orderCases {
 		switch {
 		case c.Kind == casefile.LateCommit:
 			o.lateCommitCases = append(o.lateCommitCases, c)

@@ -44,7 +44,8 @@ func (s *Regions) addCodeShares(r kv.Reader, id ledger.BudgetID, shares map[stri
 	}
 	now := s.db.Now()
 	codes = slices.DeleteFunc(codes, func(c coupon.Code) bool { return c.Uses == coupon.Unlimited || !c.StateAt(now).Live() })
-	slices.SortFunc(codes, func(a, b coupon.Code) int { return cmp.Compare(shareName(&a), shareName(&b)) }) // so that all regions report the same codes
+	// Sort before truncating to region.MaxCodes, so that all regions report the same codes.
+	slices.SortFunc(codes, func(a, b coupon.Code) int { return cmp.Compare(shareName(&a), shareName(&b)) })
 	return db.Interleave(r, min(len(codes), region.MaxCodes), func(r kv.Reader, i int) (err error) {
 		c := &codes[i]
 		shares[shareName(c)], err = s.quotaShare(r, id.Tenant, shareName(c), c.Uses, func() (int64, error) { return s.limits.CodeUses(r, id.Tenant, c.ID, true) })

@@ -19,48 +19,49 @@ import (
 
 // limitShares returns this region's share of each global limit and shared code of b.
 func (s *Regions) limitShares(r kv.Reader, b *ledger.Budget) (map[string]region.Share, error) {
-	all := map[string]region.Share{}
-	return all, db.Interleave(r, len(b.Limits)+1, func(r kv.Reader, i int) error {
+	shares := map[string]region.Share{}
+	return shares, db.Interleave(r, len(b.Limits)+1, func(r kv.Reader, i int) error {
 		if i == len(b.Limits) {
-			return s.addCodeShares(r, b.ID, all)
+			return s.addCodeShares(r, b.ID, shares)
 		}
 		name := b.Limits[i]
 		l, err := limits.Find(r.Get(s.keys.Limit(b.ID.Tenant, name)), b.ID.Tenant, name)
 		if err != nil || len(l.By) > 0 { // per-customer limits are counted in the customer's home region
 			return err
 		}
-		all[name], err = s.quotaShare(r, b.ID.Tenant, name, l.Max, func() (int64, error) { return s.limits.GlobalUsageAt(r, l, s.db.Now()) })
+		shares[name], err = s.quotaShare(r, b.ID.Tenant, name, l.Max, func() (int64, error) { return s.limits.GlobalUsageAt(r, l, s.db.Now()) })
 		return err
 	})
 }
 
 // quotaShare returns this region's share of the named limit, given its maximum and a function that reads its usage.
-func (s *Regions) quotaShare(r kv.Reader, tenant, name string, maximum int64, usage func() (int64, error)) (v region.Share, err error) {
-	moved := r.Range(s.keys.LimitMoved(tenant, name).All(), kv.RangeOptions{})
+func (s *Regions) quotaShare(r kv.Reader, tenant, name string, maximum int64, usage func() (int64, error)) (share region.Share, err error) {
+	totalsRead := r.Range(s.keys.LimitMoved(tenant, name).All(), kv.RangeOptions{})
 	used, err := usage()
 	if err != nil {
-		return v, err
+		return share, err
 	}
-	v = region.Share{Balances: ledger.Balances{Funded: maximum, Available: maximum - used}, Sent: map[string]int64{}, Received: map[string]int64{}}
-	rows, _, err := moved.Wait()
+	share = region.Share{Balances: ledger.Balances{Funded: maximum, Available: maximum - used}, Sent: map[string]int64{}, Received: map[string]int64{}}
+	rows, _, err := totalsRead.Wait()
 	if err != nil {
-		return v, err
+		return share, err
 	}
 	for _, row := range rows {
-		other, m, err := s.keys.DecodeLimitMoved(row)
+		otherRegion, totals, err := s.keys.DecodeLimitMoved(row)
 		if err != nil {
-			return v, schema.Corrupt("limit transfer totals", err)
+			return share, schema.Corrupt("limit transfer totals", err)
 		}
-		v.Sent[other], v.Received[other] = m.Given, m.Taken
-		v.Balances.Funded += m.Held // deducted from the local maximum but not yet transferred
+		share.Sent[otherRegion], share.Received[otherRegion] = totals.Given, totals.Taken
+		share.Balances.Funded += totals.Held // an amount set aside for a transfer still belongs to this region
 	}
-	return v, nil
+	return share, nil
 }
 
 // GiveLimit gives part of a global limit to another region. It uses two short transactions so as not to block orders.
-// The first lowers the local maximum and sets the amount aside. If concurrent orders have pushed usage above the
-// lowered maximum, the second restores that excess; it gives the rest to the other region. Total usage thus never
-// exceeds the combined maximum. After a crash between the two transactions, the next call completes the transfer.
+// The first lowers the local maximum and sets the amount aside. The second gives that amount to the other region,
+// except for any part that concurrent orders have used in the meantime, which it adds back to the local maximum. Total
+// usage thus never exceeds the combined maximum. After a crash between the two transactions, the next call completes
+// the transfer.
 func (s *Regions) GiveLimit(ctx context.Context, tenant, name, to string, amount int64) error {
 	if err := s.changeLimit(ctx, tenant, name, to, func(q *quota, m *schema.LimitMoved) {
 		if m.Held == 0 {

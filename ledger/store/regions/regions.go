@@ -31,7 +31,8 @@ type Regions struct {
 	secrets CodeSecrets
 }
 
-// New returns the region registry of a store and registers it with l.
+// New returns the region registry of a store. It also installs the registry in l as the [limits.Sharing]
+// implementation.
 func New(d *db.DB, c *cases.Cases, v *views.Views, l *limits.Limits) *Regions {
 	s := &Regions{db: d, keys: &d.Keys, cases: c, views: v, limits: l}
 	l.SetSharing(s)
@@ -78,11 +79,11 @@ func (s *Regions) Drain(ctx context.Context, name string, drained bool) (region.
 // region separately, so responses can be frequent.
 const seenGranularity = 5 * time.Second
 
-// Answered records the result of a call to a region. reason is the error message, or empty on success.
+// Answered records whether a call to a region succeeded or failed. reason is the error message, or empty on success.
 func (s *Regions) Answered(ctx context.Context, name, reason string) error {
 	_, err := s.change(ctx, name, func(r *region.Region) {
-		prev := r.Error
-		if r.Error = ledger.Truncate(reason, region.MaxError); reason == "" && (prev != "" || s.db.Now().Sub(r.Seen) >= seenGranularity) {
+		prevError := r.Error
+		if r.Error = ledger.Truncate(reason, region.MaxError); reason == "" && (prevError != "" || s.db.Now().Sub(r.Seen) >= seenGranularity) {
 			r.Seen = s.db.Now()
 		}
 	})

@@ -27,7 +27,7 @@ var stateOps = map[ledger.BudgetState]ledger.Op{
 }
 
 // settingsOf reads the shared settings of a budget and of its limits.
-func (s *Regions) settingsOf(r kv.Reader, b *ledger.Budget) (all region.Settings, err error) {
+func (s *Regions) settingsOf(r kv.Reader, b *ledger.Budget) (combined region.Settings, err error) {
 	rows := []kv.Value{r.Get(s.keys.BudgetSettings(b.ID))}
 	for _, name := range b.Limits {
 		rows = append(rows, r.Get(s.keys.LimitSettings(b.ID.Tenant, name)))
@@ -37,9 +37,9 @@ func (s *Regions) settingsOf(r kv.Reader, b *ledger.Budget) (all region.Settings
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, settings...)
+		combined = append(combined, settings...)
 	}
-	return all, nil
+	return combined, nil
 }
 
 // RecordStateChange records a client's freeze, unfreeze or close of a shared budget for replication, in the command's
@@ -47,21 +47,21 @@ func (s *Regions) settingsOf(r kv.Reader, b *ledger.Budget) (all region.Settings
 // replicated. The store must have format 3.
 func (s *Regions) RecordStateChange(tx kv.Tx, now time.Time, c *ledger.Command, b *ledger.Budget) error {
 	if b.Policy.Region == "" || c.Op != stateOps[b.State] || ledger.CheckCallersKey(c.ID) != nil {
-		return nil //nolint:nilerr // a reserved key marks an automatic command
+		return nil //nolint:nilerr // only automatic commands use a key that clients may not use
 	}
 	key := s.keys.BudgetSettings(b.ID)
-	all, err := schema.AwaitSettings(tx.Get(key), "")
+	settings, err := schema.AwaitSettings(tx.Get(key), "")
 	if err != nil && !schema.IsCorrupt(err) { // a corrupt row must not prevent a freeze
 		return err
 	}
-	tx.Set(key, schema.EncodeSettings(all.Set(now, b.Policy.Region, region.Setting{Name: region.SettingState, Value: int64(b.State)})))
+	tx.Set(key, schema.EncodeSettings(settings.Set(now, b.Policy.Region, region.Setting{Name: region.SettingState, Value: int64(b.State)})))
 	return nil
 }
 
-// MergeSettings stores the settings that other regions have changed, and applies the limit settings locally. The slice
-// reported holds the shares just polled from other regions. allResponded reports whether every region responded,
-// drained regions aside. MergeSettings does nothing below store format 3.
-func (s *Regions) MergeSettings(ctx context.Context, id ledger.BudgetID, reported []region.Share, allResponded bool) error {
+// MergeSettings stores the settings that other regions have changed, and applies the limit settings locally.
+// polledShares holds the shares just polled from other regions. allResponded reports whether every region that is not
+// drained responded. MergeSettings does nothing below store format 3.
+func (s *Regions) MergeSettings(ctx context.Context, id ledger.BudgetID, polledShares []region.Share, allResponded bool) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		format3, budgetRow := s.db.Format3(tx), tx.Snapshot().Get(s.keys.Budget(id))
 		b, err := views.AwaitBudget(budgetRow, id)
@@ -75,19 +75,20 @@ func (s *Regions) MergeSettings(ctx context.Context, id ledger.BudgetID, reporte
 		if err != nil {
 			return err
 		}
-		for _, a := range reported { // a concurrent poll may have stored an older response
-			shares = append(slices.DeleteFunc(shares, func(old region.Share) bool { return old.Region == a.Region }), a)
+		// Prefer the shares just polled to the stored ones, because a concurrent poll may have stored an older response.
+		for _, polled := range polledShares {
+			shares = append(slices.DeleteFunc(shares, func(old region.Share) bool { return old.Region == polled.Region }), polled)
 		}
-		own := shares[0].Settings.Of("")
+		own := shares[0].Settings.Of("") // the empty limit name selects the settings of the budget itself
 		merged := own
-		for i := range reported {
-			merged = merged.Merge(reported[i].Settings.Of(""))
+		for i := range polledShares {
+			merged = merged.Merge(polledShares[i].Settings.Of(""))
 		}
 		if len(own.Missing(merged)) > 0 {
 			s.putSettings(tx, s.keys.BudgetSettings(id), merged)
 		}
 		for _, name := range b.Limits {
-			if err := s.adoptLimit(tx, id.Tenant, name, shares, reported, allResponded); err != nil {
+			if err := s.adoptLimit(tx, id.Tenant, name, shares, polledShares, allResponded); err != nil {
 				return err
 			}
 		}
@@ -96,9 +97,9 @@ func (s *Regions) MergeSettings(ctx context.Context, id ledger.BudgetID, reporte
 }
 
 // putSettings replaces a settings row that was read at snapshot isolation, and adds a read conflict on it.
-func (s *Regions) putSettings(tx kv.Tx, key schema.Key, all region.Settings) {
+func (s *Regions) putSettings(tx kv.Tx, key schema.Key, settings region.Settings) {
 	tx.AddReadConflict(kv.KeyRange(key))
-	tx.Set(key, schema.EncodeSettings(all))
+	tx.Set(key, schema.EncodeSettings(settings))
 }
 
 // adoptLimit merges the settings that other regions report for a limit and applies them to the local limit. It reads
@@ -107,21 +108,21 @@ func (s *Regions) putSettings(tx kv.Tx, key schema.Key, all region.Settings) {
 // When the combined maximum is increased, only the region where the increase was made raises its local maximum, and
 // only after all other regions have reported the same setting. By then no other region is applying a different
 // increase, so two concurrent increases cannot both take effect.
-func (s *Regions) adoptLimit(tx kv.Tx, tenant, name string, shares, reported []region.Share, allResponded bool) error {
+func (s *Regions) adoptLimit(tx kv.Tx, tenant, name string, shares, polledShares []region.Share, allResponded bool) error {
 	local := &shares[0]
 	own := local.Settings.Of(name)
-	_, divided := local.Limits[name]
+	_, divided := local.Limits[name] // whether the limit's maximum is divided among regions
 	merged := own
-	for i := range reported {
-		if _, dividedThere := reported[i].Limits[name]; dividedThere == divided {
-			merged = merged.Merge(reported[i].Settings.Of(name))
+	for i := range polledShares {
+		if _, dividedThere := polledShares[i].Limits[name]; dividedThere == divided {
+			merged = merged.Merge(polledShares[i].Settings.Of(name))
 		}
 	}
 	adopted, delta := own.Missing(merged), int64(0)
 	if total := merged.Find(region.SettingMax); total != nil && divided {
-		raise := allResponded && total.Region == local.Region && !slices.ContainsFunc(reported, func(a region.Share) bool {
-			_, listed := a.Limits[name]
-			return listed && len(a.Settings.Missing(region.Settings{*total})) > 0
+		raise := allResponded && total.Region == local.Region && !slices.ContainsFunc(polledShares, func(polled region.Share) bool {
+			_, listed := polled.Limits[name]
+			return listed && len(polled.Settings.Missing(region.Settings{*total})) > 0
 		})
 		delta = region.Resize(region.Limit(shares, name), total.Value, raise)
 	}
@@ -151,7 +152,7 @@ func (s *Regions) StateCommands(ctx context.Context, id ledger.BudgetID) (cmds [
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		cmds = nil
 		budgetRow, row := r.Get(s.keys.Budget(id)), r.Get(s.keys.BudgetSettings(id))
-		all, err := schema.AwaitSettings(row, "")
+		settings, err := schema.AwaitSettings(row, "")
 		if err != nil {
 			return err
 		}
@@ -159,7 +160,7 @@ func (s *Regions) StateCommands(ctx context.Context, id ledger.BudgetID) (cmds [
 		if err != nil {
 			return err
 		}
-		want := all.Find(region.SettingState)
+		want := settings.Find(region.SettingState)
 		if want == nil || want.Value == int64(b.State) || b.State == ledger.BudgetClosed {
 			return nil
 		}
@@ -180,15 +181,15 @@ func (s *Regions) StateCommands(ctx context.Context, id ledger.BudgetID) (cmds [
 // automatic freeze.
 func (s *Regions) frozenByClient(r kv.Reader, b *ledger.Budget) (bool, error) {
 	key := b.Changed
-	for range maxFreezeSearch { // receipts link to their predecessors; the first is usually the freeze
-		last, err := s.views.ChangeReceipts(r, b.ID.Tenant, key, 1)
-		if err != nil || len(last) == 0 {
+	for range maxFreezeSearch { // walk back from the budget's newest change, which is usually the freeze
+		receipts, err := s.views.ChangeReceipts(r, b.ID.Tenant, key, 1)
+		if err != nil || len(receipts) == 0 {
 			return false, err
 		}
-		if last[0].Op == ledger.OpFreeze {
+		if receipts[0].Op == ledger.OpFreeze {
 			return ledger.CheckCallersKey(key) == nil || strings.HasPrefix(key, replicatedKeyPrefix), nil
 		}
-		key = last[0].Previous
+		key = receipts[0].Previous
 	}
 	return false, nil
 }
@@ -206,8 +207,9 @@ func (s *Regions) SharedBudget(ctx context.Context, tenant, limit string) (ledge
 	return b.ID, nil
 }
 
-// Whole converts l, in place, to the combined limit of all regions. The returned split function records a change to the
-// combined limit for the other regions and returns the limit to store locally. It implements limits.Sharing.
+// Whole modifies *l, turning this region's part of a limit into the combined limit of all regions. The returned split
+// function does the reverse: given the updated combined limit, it records the update for the other regions and returns
+// the limit to store locally. Whole implements limits.Sharing.
 func (s *Regions) Whole(tx kv.Tx, id ledger.BudgetID, l *ledger.Limit) (split func(next ledger.Limit) *ledger.Limit, err error) {
 	if supported, err := s.db.Format3(tx).Wait(); err != nil || !supported {
 		return nil, err

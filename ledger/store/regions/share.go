@@ -22,7 +22,7 @@ func (s *Regions) Share(ctx context.Context, id ledger.BudgetID) (v region.Share
 }
 
 func (s *Regions) share(r kv.Reader, id ledger.BudgetID) (v region.Share, err error) {
-	budgetRow, buckets, moved := r.Get(s.keys.Budget(id)), r.Range(s.keys.BucketsOf(id), kv.RangeOptions{}), r.Range(s.keys.MovedOf(id).All(), kv.RangeOptions{})
+	budgetRow, buckets, transferTotals := r.Get(s.keys.Budget(id)), r.Range(s.keys.BucketsOf(id), kv.RangeOptions{}), r.Range(s.keys.MovedOf(id).All(), kv.RangeOptions{})
 	b, err := views.AwaitBudget(budgetRow, id)
 	if err != nil {
 		return v, err
@@ -37,7 +37,7 @@ func (s *Regions) share(r kv.Reader, id ledger.BudgetID) (v region.Share, err er
 	if err != nil {
 		return v, err
 	}
-	rows, _, err := moved.Wait()
+	rows, _, err := transferTotals.Wait()
 	if err != nil {
 		return v, err
 	}
@@ -90,8 +90,8 @@ func (s *Regions) lastReported(r kv.Reader, id ledger.BudgetID, name string) (v 
 	return v, nil
 }
 
-// Heard stores the share of a budget that a region has reported, and rejects a share in another currency. The local
-// region's share may be stored too, but only its spend rate is read back.
+// Heard stores the share of a budget that a region has just reported. It rejects a share whose currency is not the
+// budget's. The local region's share may be stored too, but only its spend rate is read back.
 func (s *Regions) Heard(ctx context.Context, id ledger.BudgetID, v region.Share) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		b, err := views.AwaitBudget(tx.Snapshot().Get(s.keys.Budget(id)), id)

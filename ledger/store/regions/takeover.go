@@ -24,6 +24,6 @@ func (s *Regions) ReportOverspending(ctx context.Context, id ledger.BudgetID, sh
 
 // CompleteByTakeover completes a pending transfer to a failed region after this region has taken over the failed
 // region's funds, including the transferred amount.
-func (s *Regions) CompleteByTakeover(ctx context.Context, m region.Pending) error {
-	return s.finishAttempt(ctx, m, "", "the money was taken over with the share of region "+m.To)
+func (s *Regions) CompleteByTakeover(ctx context.Context, transfer region.Pending) error {
+	return s.finishAttempt(ctx, transfer, "", "the money was taken over with the share of region "+transfer.To)
 }

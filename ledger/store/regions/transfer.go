@@ -65,8 +65,8 @@ func (s *Regions) VerifyIncoming(tx kv.Tx, c *ledger.Command) error {
 	}
 }
 
-func (s *Regions) put(tx kv.Tx, m *region.Pending) {
-	tx.Set(s.keys.Transfer(m), schema.EncodeTransfer(m))
+func (s *Regions) put(tx kv.Tx, transfer *region.Pending) {
+	tx.Set(s.keys.Transfer(transfer), schema.EncodeTransfer(transfer))
 }
 
 // Due returns up to n of a tenant's transfers that are due, oldest first. A restored copy in standby returns none,
@@ -93,42 +93,43 @@ func (s *Regions) transfers(ctx context.Context, rng kv.Range, n int, skipStandb
 			return err
 		}
 		for _, row := range rows {
-			m, err := s.keys.DecodeTransfer(row)
+			transfer, err := s.keys.DecodeTransfer(row)
 			if err != nil {
 				return schema.Corrupt("pending transfer", err)
 			}
-			all = append(all, m)
+			all = append(all, transfer)
 		}
 		return nil
 	})
 	return all, err
 }
 
-// Arrived completes a transfer that the other region has confirmed.
-func (s *Regions) Arrived(ctx context.Context, m region.Pending) error {
-	return s.finishAttempt(ctx, m, "", "the money has arrived")
+// Arrived marks a transfer as complete after the other region has confirmed it.
+func (s *Regions) Arrived(ctx context.Context, transfer region.Pending) error {
+	return s.finishAttempt(ctx, transfer, "", "the money has arrived")
 }
 
-// Failed schedules a retry of a transfer, and opens a case if it has been failing for too long.
-func (s *Regions) Failed(ctx context.Context, m region.Pending, reason string) error {
-	return s.finishAttempt(ctx, m, reason, "")
+// Failed records a failed delivery of a transfer and schedules a retry. It opens a case if the transfer has been
+// failing for too long.
+func (s *Regions) Failed(ctx context.Context, transfer region.Pending, reason string) error {
+	return s.finishAttempt(ctx, transfer, reason, "")
 }
 
 // finishAttempt completes a transfer with the given resolution or, if failure is not empty, records that error and
 // schedules a retry. It does nothing if another node has changed the transfer.
-func (s *Regions) finishAttempt(ctx context.Context, m region.Pending, failure, resolution string) error {
+func (s *Regions) finishAttempt(ctx context.Context, transfer region.Pending, failure, resolution string) error {
 	now := s.db.Now()
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		k := s.keys.Transfer(&m)
+		k := s.keys.Transfer(&transfer)
 		if _, exists, err := tx.Get(k).Wait(); err != nil || !exists {
 			return err
 		}
 		tx.Clear(k)
-		before := m.Cases(now)
+		before := transfer.Cases(now)
 		if failure == "" {
 			return s.cases.Change(tx, now, before, nil, resolution)
 		}
-		next := m.Failed(now, failure)
+		next := transfer.Failed(now, failure)
 		s.put(tx, &next)
 		return s.cases.Change(tx, now, nil, next.Cases(now), "")
 	})

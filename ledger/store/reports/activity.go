@@ -12,8 +12,8 @@ import (
 // it stores nothing.
 func (s *Reports) Record(ctx context.Context, a *report.Activity) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		allowed, err := s.db.Format3(tx).Wait()
-		if allowed {
+		hasFormat3, err := s.db.Format3(tx).Wait()
+		if hasFormat3 {
 			schema.Activities.Put(&s.db.Keys, tx, nil, a)
 		}
 		return err

@@ -36,13 +36,13 @@ func (s *Reports) Codes(ctx context.Context, q Query, visit func(*coupons.View) 
 
 // kinds classifies budgets. A wallet is a gift card if a code points to it.
 func (s *Reports) kinds(ctx context.Context, budgets []views.Budget) ([]report.Kind, error) {
-	cards, err := s.haveRows(ctx, budgets, func(b views.Budget) kv.Range { return s.db.Keys.CodesOf(b.ID, coupon.GiftCard).All() })
+	hasGiftCard, err := s.haveRows(ctx, budgets, func(b views.Budget) kv.Range { return s.db.Keys.CodesOf(b.ID, coupon.GiftCard).All() })
 	kinds := make([]report.Kind, len(budgets))
 	for i := range kinds {
 		switch {
 		case budgets[i].Kind != ledger.KindWallet:
 			kinds[i] = report.Promotion
-		case cards[i]:
+		case hasGiftCard[i]:
 			kinds[i] = report.GiftCard
 		default:
 			kinds[i] = report.Wallet

@@ -27,8 +27,8 @@ const (
 // Order is one attempt of an order's benefit, or of a charge, as it was at the cutoff.
 type Order struct {
 	Key ledger.OrderKey
-	// Attempt is the current attempt. Use it only for immutable fields: its state and amounts may have changed since
-	// the cutoff.
+	// Attempt is the attempt as it is stored now. Use it only for immutable fields: its state and amounts may have
+	// changed since the cutoff.
 	Attempt *ledger.Attempt
 	// Budget is nil if the attempt was cancelled or voided before it was assigned a budget.
 	Budget *ledger.Budget
@@ -44,6 +44,7 @@ type Order struct {
 // completed archive files and then scans the store. During the scan it skips a stub if it has already read the stub's
 // file, and otherwise reads the order from that file.
 func (s *Reports) Orders(ctx context.Context, q Query, visit func(*Order) error) error {
+	// eachPage is called only to finalize the cutoff in every selected budget.
 	if err := s.eachPage(ctx, &q, func([]views.Budget) error { return nil }); err != nil {
 		return err
 	}
@@ -82,7 +83,7 @@ type orderReader struct {
 // budgetAtCutoff is a budget with the sequence number of each bucket's last entry at the cutoff.
 type budgetAtCutoff struct {
 	ledger.Budget
-	last map[uint16]uint64
+	lastSeq map[uint16]uint64 // by bucket index
 }
 
 // mayMatch reports whether an attempt passes the filters that need no further read.
@@ -103,7 +104,7 @@ func (o *orderReader) relevant(res *ledger.Reservation) bool {
 // readStored visits a page of reservation rows.
 func (o *orderReader) readStored(ctx context.Context, rows []kv.KeyValue) error {
 	var batch []*ledger.Reservation
-	stubs := map[uint64][][]byte{} // ascending keys by file
+	stubs := map[uint64][][]byte{} // keys of archived orders, ascending, by archive file number
 	for _, row := range rows {
 		res, err := o.db.Keys.DecodeReservationRow(row)
 		switch {
@@ -116,6 +117,7 @@ func (o *orderReader) readStored(ctx context.Context, rows []kv.KeyValue) error 
 		}
 	}
 	for number, keys := range stubs {
+		// Read only the part of the file that has the keys' longest common prefix.
 		prefix, last := keys[0], keys[len(keys)-1]
 		for !bytes.HasPrefix(last, prefix) {
 			prefix = prefix[:len(prefix)-1]
@@ -213,11 +215,11 @@ func (o *orderReader) atCutoff(key ledger.OrderKey, a *ledger.Attempt) Order {
 	}
 	for i := range a.Receipts {
 		r := &a.Receipts[i]
-		later := r.Outcome.At.After(o.q.Cutoff)
-		if r.Outcome.Seq > 0 && b != nil { // prefer sequence numbers: a receipt's time may precede its entry's
-			later = r.Outcome.Seq > b.last[r.Outcome.Bucket.Index]
+		afterCutoff := r.Outcome.At.After(o.q.Cutoff)
+		if r.Outcome.Seq > 0 && b != nil { // more exact than times: a receipt may be dated before its ledger entry
+			afterCutoff = r.Outcome.Seq > b.lastSeq[r.Outcome.Bucket.Index]
 		}
-		if later {
+		if afterCutoff {
 			break
 		}
 		if !r.Void || r.Outcome.State == ledger.StateVoid { // skip voided commands, unless they voided the attempt
@@ -247,9 +249,9 @@ func (o *orderReader) loadBudgets(ctx context.Context, batch []*ledger.Reservati
 	}
 	positions, err := o.positions(ctx, budgets, []time.Time{o.q.Cutoff})
 	for i := range positions {
-		b := &budgetAtCutoff{Budget: budgets[i].Budget, last: map[uint16]uint64{}}
+		b := &budgetAtCutoff{Budget: budgets[i].Budget, lastSeq: map[uint16]uint64{}}
 		for j, p := range positions[i] {
-			b.last[budgets[i].Buckets[j].ID.Index] = p[0].Seq
+			b.lastSeq[budgets[i].Buckets[j].ID.Index] = p[0].Seq
 		}
 		o.budgets[b.ID] = b
 	}

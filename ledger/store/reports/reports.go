@@ -85,7 +85,7 @@ func (s *Reports) eachPage(ctx context.Context, q *Query, visit func([]views.Bud
 			}
 		}
 		stale, err := s.views.FinalizeAll(ctx, page.Budgets, q.Cutoff)
-		if err == nil && !stale { // a stale page is read again
+		if err == nil && !stale { // if the page was read before finalization, the next iteration reads it again
 			err, from = visit(page.Budgets), page.Next
 		}
 		if err != nil {
@@ -118,12 +118,12 @@ func (s *Reports) positions(ctx context.Context, budgets []views.Budget, times [
 	if err != nil {
 		return nil, err
 	}
-	all := make([][][]views.Position, len(budgets))
+	byBudget := make([][][]views.Position, len(budgets))
 	for i := range budgets {
 		n := len(budgets[i].Buckets)
-		all[i], flat = flat[:n], flat[n:]
+		byBudget[i], flat = flat[:n], flat[n:]
 	}
-	return all, nil
+	return byBudget, nil
 }
 
 // Ledger is the part of one bucket's ledger that falls into a period.

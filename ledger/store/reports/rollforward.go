@@ -15,9 +15,9 @@ import (
 // Balances are found by searching each bucket's blocks, so the cost hardly grows with the number of entries. The
 // exception is a wallet with grants: all of its entries in the period are read, to find the credits that expired.
 func (s *Reports) RollForward(ctx context.Context, q Query, visit func(*report.Row) error) error {
-	months, r := q.Months()
-	if r != nil {
-		return r
+	months, rej := q.Months()
+	if rej != nil {
+		return rej
 	}
 	boundaries := []time.Time{months[0].From.Add(-time.Millisecond)}
 	for _, m := range months {
@@ -58,19 +58,20 @@ func (s *Reports) RollForward(ctx context.Context, q Query, visit func(*report.R
 	})
 }
 
-// budgetMonth holds the indexes of a budget in its page and of a month in the report.
+// budgetMonth identifies one budget in one month, by the budget's index in its page and the month's index in the
+// report.
 type budgetMonth struct{ budget, month int }
 
 // expiredCredits sums the credits that expired in each budget and month.
 func (s *Reports) expiredCredits(ctx context.Context, budgets []views.Budget, positions [][][]views.Position) (map[budgetMonth]int64, error) {
 	var spans []views.Span
-	var cells []budgetMonth
+	var spanMonths []budgetMonth
 	for i := range budgets {
 		for j, p := range positions[i] {
 			bucket := &budgets[i].Buckets[j]
 			for m := 0; bucket.Grants != nil && m+1 < len(p); m++ {
 				if p[m].Seq < p[m+1].Seq {
-					spans, cells = append(spans, views.Span{Bucket: bucket.ID, From: p[m], To: p[m+1]}), append(cells, budgetMonth{i, m})
+					spans, spanMonths = append(spans, views.Span{Bucket: bucket.ID, From: p[m], To: p[m+1]}), append(spanMonths, budgetMonth{i, m})
 				}
 			}
 		}
@@ -80,7 +81,7 @@ func (s *Reports) expiredCredits(ctx context.Context, budgets []views.Budget, po
 		return scan(func(b *ledger.Block) error {
 			for j := range b.Entries {
 				if v := report.Expired(&b.Entries[j]); v != 0 {
-					sums[cells[i]] += v
+					sums[spanMonths[i]] += v
 				}
 			}
 			return nil

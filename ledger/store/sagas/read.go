@@ -13,15 +13,15 @@ import (
 
 // Saga returns the saga with the given key.
 func (s *Store) Saga(ctx context.Context, k saga.Key) (*saga.Saga, error) {
-	var g *saga.Saga
+	var sg *saga.Saga
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
-		g, err = s.SagaIn(r, k)
-		if err == nil && g == nil {
+		sg, err = s.SagaIn(r, k)
+		if err == nil && sg == nil {
 			return saga.Missing(k)
 		}
 		return err
 	})
-	return g, err
+	return sg, err
 }
 
 // SagaIn reads a saga within a transaction. It returns nil if the saga does not exist.
@@ -29,14 +29,14 @@ func (s *Store) SagaIn(r kv.Reader, k saga.Key) (*saga.Saga, error) {
 	return schema.Sagas.Get(s.keys, r, s.keys.Saga(k))
 }
 
-// Sagas lists a tenant's sagas with the given status, oldest first. If st is zero, it lists all sagas by ID.
-func (s *Store) Sagas(ctx context.Context, tenant string, st saga.Status, page db.Page) (sagas []*saga.Saga, next string, err error) {
-	list, rng := "sagas/"+st.String()+"/"+tenant, s.keys.SagasOf(tenant).All()
-	if st != 0 {
-		rng = s.keys.SagasIn(tenant, st).All()
+// Sagas lists a tenant's sagas with the given status, oldest first. If status is zero, it lists all sagas by ID.
+func (s *Store) Sagas(ctx context.Context, tenant string, status saga.Status, page db.Page) (sagas []*saga.Saga, next string, err error) {
+	listName, rng := "sagas/"+status.String()+"/"+tenant, s.keys.SagasOf(tenant).All()
+	if status != 0 {
+		rng = s.keys.SagasIn(tenant, status).All()
 	}
 	return db.Pointers(db.List[saga.Saga]{
-		Name: list, Range: rng, Read: db.Rows(s.db, schema.Sagas, nil), Weight: func(*saga.Saga) int { return sagaWeight },
+		Name: listName, Range: rng, Read: db.Rows(s.db, schema.Sagas, nil), Weight: func(*saga.Saga) int { return sagaWeight },
 	}.Page(ctx, s.db, page))
 }
 
@@ -88,6 +88,6 @@ func (s *Store) SagaGauges(ctx context.Context) (g Gauges, err error) {
 	if err != nil {
 		return g, err
 	}
-	g.OldestStuck, err = db.Oldest(ctx, s.db, tenants, schema.SagasByStatus, uint64(saga.NeedsReview), func(g *saga.Saga) time.Time { return g.Created })
+	g.OldestStuck, err = db.Oldest(ctx, s.db, tenants, schema.SagasByStatus, uint64(saga.NeedsReview), func(sg *saga.Saga) time.Time { return sg.Created })
 	return g, err
 }

@@ -75,19 +75,19 @@ func (s *Store) changeSaga(ctx context.Context, d DueSaga, change Change) (next 
 			return nil // the previous attempt committed; keep its calls
 		}
 		var cur *saga.Saga
-		var before []casefile.Case
+		var oldCases []casefile.Case
 		if exists {
 			if cur, err = schema.Sagas.Decode(s.keys, kv.KeyValue{Key: key, Value: raw}); err != nil {
 				return err
 			}
-			before = cur.Cases()
+			oldCases = cur.Cases()
 		}
-		old := schema.Sagas.Footprint(s.keys, cur) // capture the index keys now, because change modifies cur
+		oldFootprint := schema.Sagas.Footprint(s.keys, cur) // capture the index keys now, because change modifies cur
 		if fromDueIndex && (cur == nil || cur.Finished() && !cur.Due.After(now)) {
 			next, calls = nil, nil
 			tx.Clear(s.keys.SagaDue(k, d.Due))
-			schema.Sagas.Replace(s.keys, tx, old, nil, nil)
-			return s.cases.Change(tx, now, before, nil, "")
+			schema.Sagas.Replace(s.keys, tx, oldFootprint, nil, nil)
+			return s.cases.Change(tx, now, oldCases, nil, "")
 		}
 		var rej *ledger.Rejection
 		if next, rej = change(now, cur); rej != nil {
@@ -107,8 +107,8 @@ func (s *Store) changeSaga(ctx context.Context, d DueSaga, change Change) (next 
 		if fromDueIndex && d.Due.UnixMilli() != next.Due.UnixMilli() {
 			tx.Clear(s.keys.SagaDue(k, d.Due))
 		}
-		schema.Sagas.Replace(s.keys, tx, old, next, written)
-		return s.cases.Change(tx, now, before, next.Cases(), next.LastStep())
+		schema.Sagas.Replace(s.keys, tx, oldFootprint, next, written)
+		return s.cases.Change(tx, now, oldCases, next.Cases(), next.LastStep())
 	})
 	if err != nil { // calls must not be made unless they are known to be recorded
 		return nil, nil, err
@@ -116,8 +116,8 @@ func (s *Store) changeSaga(ctx context.Context, d DueSaga, change Change) (next 
 	return next, calls, nil
 }
 
-// advance runs a saga as far as its pending tasks allow. In a standby store it only marks the saga as due, so the
-// saga resumes when standby ends.
+// advance runs a saga until it has to wait for a task or a call, and returns the calls to send. In a standby store it
+// only marks the saga as due, so the saga resumes when standby ends.
 func (s *Store) advance(tx kv.Tx, now time.Time, sg *saga.Saga) (calls []saga.Call, err error) {
 	if standby, err := s.db.InStandby(tx.Snapshot()); err != nil || standby && !sg.Finished() {
 		sg.Due = now
@@ -128,11 +128,11 @@ func (s *Store) advance(tx kv.Tx, now time.Time, sg *saga.Saga) (calls []saga.Ca
 			return nil, err
 		}
 		phase := sg.Phase
-		more, anyDone, err := s.enqueueCalls(tx, now, sg.Advance(now))
+		directCalls, anyDone, err := s.enqueueCalls(tx, now, sg.Advance(now))
 		if err != nil {
 			return nil, err
 		}
-		calls = append(calls, more...)
+		calls = append(calls, directCalls...)
 		repeat = anyDone || phase != sg.Phase // a rollback may make pending tasks obsolete
 	}
 	return calls, nil

@@ -25,7 +25,8 @@ func Create(key string, buckets int, p ledger.Policy) ledger.Command {
 	return ledger.Command{Op: ledger.OpCreate, Budget: Budget(key), Currency: currency, Buckets: buckets, Policy: p}
 }
 
-// OnBudget returns a command that funds or defunds a budget, or changes its state.
+// OnBudget returns a command that funds or defunds a budget, or changes its state. key names the budget, and id is the
+// command's idempotency key.
 func OnBudget(op ledger.Op, key, id string, amount int64) ledger.Command {
 	c := ledger.Command{Op: op, Budget: Budget(key), ID: id, Amount: amount}
 	if op == ledger.OpFund || op == ledger.OpDefund {

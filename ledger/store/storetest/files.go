@@ -17,8 +17,8 @@ import (
 
 // Files is an in-memory archive. The zero value is empty.
 type Files struct {
-	mu  sync.Mutex
-	all map[string]*file
+	mu     sync.Mutex
+	byName map[string]*file
 }
 
 // file is an archive file. Its fields are exported for the gob encoding from which its digest is computed.
@@ -33,7 +33,7 @@ type file struct {
 func (s *Files) Names() (names []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for name := range s.all {
+	for name := range s.byName {
 		names = append(names, name)
 	}
 	slices.Sort(names)
@@ -44,12 +44,12 @@ func (s *Files) Names() (names []string) {
 func (s *Files) Lose(name string) (restore func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	f := s.all[name]
-	delete(s.all, name)
+	f := s.byName[name]
+	delete(s.byName, name)
 	return func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.all[name] = f
+		s.byName[name] = f
 	}
 }
 
@@ -75,20 +75,20 @@ func (s *Files) Write(ctx context.Context, name string, content archive.Source) 
 	f.sealed = archive.Sealed{Digest: sha256.Sum256(raw.Bytes()), Size: int64(raw.Len())}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if existing := s.all[name]; existing != nil && existing.sealed != f.sealed {
+	if existing := s.byName[name]; existing != nil && existing.sealed != f.sealed {
 		return archive.Sealed{}, fmt.Errorf("write %s: %w", name, fs.ErrExist)
 	}
-	if s.all == nil {
-		s.all = map[string]*file{}
+	if s.byName == nil {
+		s.byName = map[string]*file{}
 	}
-	s.all[name] = f
+	s.byName[name] = f
 	return f.sealed, nil
 }
 
 func (s *Files) find(name string) (*file, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if f := s.all[name]; f != nil {
+	if f := s.byName[name]; f != nil {
 		return f, nil
 	}
 	return nil, fmt.Errorf("open %s: %w", name, fs.ErrNotExist)

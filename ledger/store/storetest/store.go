@@ -116,7 +116,7 @@ func (s *Store) open(t testengine.TB, engine kv.Store, clock *Clock, opt store.O
 // Start is the initial time of every Clock.
 var Start = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// Clock is a manual clock. The zero value reads Start.
+// Clock is a manual clock. The zero value shows the time [Start].
 type Clock struct{ elapsed atomic.Int64 }
 
 // Now returns the clock's current time.
@@ -125,7 +125,8 @@ func (c *Clock) Now() time.Time { return Start.Add(time.Duration(c.elapsed.Load(
 // Advance moves the clock by d.
 func (c *Clock) Advance(d time.Duration) { c.elapsed.Add(int64(d)) }
 
-// OnCommit sets a hook that runs at each commit that writes, and returns the fault to inject. A nil hook injects none.
+// OnCommit sets a hook that is called whenever a transaction with writes commits. The hook returns the fault to inject.
+// Passing nil removes the hook.
 func (s *Store) OnCommit(hook func() embedded.Fault) {
 	if hook == nil {
 		s.commitHook.Store(nil)
@@ -134,7 +135,7 @@ func (s *Store) OnCommit(hook func() embedded.Fault) {
 	s.commitHook.Store(&hook)
 }
 
-// NextCommits injects the given faults into the next writing commits, one each.
+// NextCommits injects the given faults into the next transactions that commit writes, one fault per commit.
 func (s *Store) NextCommits(faults ...embedded.FaultKind) {
 	var n atomic.Int64
 	s.OnCommit(func() embedded.Fault {

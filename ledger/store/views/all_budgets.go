@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// MaxBudgetPage is a small page size, for callers of AllBudgets that may spend a long time on each budget.
+	// MaxBudgetPage is the page size for callers of AllBudgets that may spend a long time on each budget. Other callers
+	// can use LargeBudgetPage.
 	MaxBudgetPage = 16
 	// LargeBudgetPage is the maximum number of budgets scanned per AllBudgets call.
 	LargeBudgetPage = 512
@@ -75,7 +76,7 @@ func (s *Views) AllBudgets(ctx context.Context, from []byte, limit int, filter f
 // selectBudgets decodes rows until the selected budgets have maxBuckets buckets in total. It groups them into runs of
 // adjacent budgets, so that one range read fetches the buckets of each run.
 func (s *Views) selectBudgets(page *BudgetPage, rows []kv.KeyValue, maxBuckets int, filter func(*ledger.Budget) bool) (runs [][]*ledger.Budget) {
-	last := -1 // value of page.Looked at the previous selected budget
+	lastSelected := -1 // 1-based position in rows of the most recently selected budget
 	for buckets := 0; page.Looked < len(rows) && buckets < maxBuckets; {
 		row := rows[page.Looked]
 		page.Looked++
@@ -88,11 +89,11 @@ func (s *Views) selectBudgets(page *BudgetPage, rows []kv.KeyValue, maxBuckets i
 		if err != nil {
 			page.Unreadable = append(page.Unreadable, UnreadableBudget{ID: id, Problem: fmt.Sprintf("the row of budget %s cannot be read: %v", id, err)})
 		} else if filter(b) {
-			if last != page.Looked-1 {
+			if lastSelected != page.Looked-1 {
 				runs = append(runs, nil)
 			}
 			runs[len(runs)-1] = append(runs[len(runs)-1], b)
-			last, buckets = page.Looked, buckets+b.TotalBuckets()
+			lastSelected, buckets = page.Looked, buckets+b.TotalBuckets()
 		}
 	}
 	return runs
@@ -109,8 +110,8 @@ func (s *Views) addViews(page *BudgetPage, run []*ledger.Budget, pending kv.Rows
 		return i
 	}
 	for _, b := range run {
-		own := s.keys.BucketsOf(b.ID)
-		view, err := s.View(b, fetchedRows(rows[position(own.Begin):position(own.End)]))
+		bucketRange := s.keys.BucketsOf(b.ID)
+		view, err := s.View(b, fetchedRows(rows[position(bucketRange.Begin):position(bucketRange.End)]))
 		switch {
 		case schema.IsCorrupt(err):
 			page.Unreadable = append(page.Unreadable, UnreadableBudget{ID: b.ID, Budget: b, Problem: fmt.Sprintf("%v: %v", err, schema.Unwrapped(err))})

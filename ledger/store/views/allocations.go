@@ -20,21 +20,21 @@ const maxAllocations = ledger.MaxAttempts + ledger.MaxRowReceipts
 // Allocations returns the amounts paid and refunded per funder for a benefit's quoted attempts, in attempt order. The
 // result is empty for a benefit reserved without a quote. Archived benefits are read from the archive.
 func (s *Views) Allocations(ctx context.Context, k ledger.OrderKey) ([]Allocation, error) {
-	var views []Allocation
-	var rows []*ledger.Reservation
+	var allocations []Allocation
+	var reservations []*ledger.Reservation
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
-		if views, err = s.AllocationsOf(r, k); err == nil && len(views) == 0 {
-			rows, err = s.ReservationsIn(r, []ledger.OrderKey{k})
+		if allocations, err = s.AllocationsOf(r, k); err == nil && len(allocations) == 0 {
+			reservations, err = s.ReservationsIn(r, []ledger.OrderKey{k})
 		}
 		return err
 	})
-	if err == nil && len(rows) > 0 && rows[0] != nil && rows[0].Archive != 0 {
-		_, views, err = s.readArchived(ctx, rows[0].Archive, k.Tenant, k.Order, k.Benefit)
+	if err == nil && len(reservations) > 0 && reservations[0] != nil && reservations[0].Archive != 0 {
+		_, allocations, err = s.readArchived(ctx, reservations[0].Archive, k.Tenant, k.Order, k.Benefit)
 	}
-	return views, err
+	return allocations, err
 }
 
-// AllocationsOf is Allocations within a transaction.
+// AllocationsOf is like Allocations, but runs within a transaction and does not read the archive.
 func (s *Views) AllocationsOf(r kv.Reader, k ledger.OrderKey) ([]Allocation, error) {
 	rows, _, err := r.Range(s.keys.Allocations(k).All(), kv.RangeOptions{Limit: maxAllocations}).Wait()
 	if err != nil {
@@ -44,7 +44,7 @@ func (s *Views) AllocationsOf(r kv.Reader, k ledger.OrderKey) ([]Allocation, err
 }
 
 func allocationsIn(keys *schema.Keys, k ledger.OrderKey, rows []kv.KeyValue) ([]Allocation, error) {
-	var views []Allocation
+	var allocations []Allocation
 	for _, row := range rows {
 		_, attempt, refund, err := keys.AllocationOf(row.Key)
 		if err != nil {
@@ -55,18 +55,18 @@ func allocationsIn(keys *schema.Keys, k ledger.OrderKey, rows []kv.KeyValue) ([]
 			if err != nil {
 				return nil, schema.Corrupt("allocation of "+k.String(), err)
 			}
-			views = append(views, Allocation{Key: k, Attempt: attempt, Allocation: *a})
+			allocations = append(allocations, Allocation{Key: k, Attempt: attempt, Allocation: *a})
 			continue
 		}
-		n := len(views) - 1
-		if n < 0 || views[n].Attempt != attempt {
+		last := len(allocations) - 1
+		if last < 0 || allocations[last].Attempt != attempt {
 			return nil, schema.Corrupt("split of "+k.String(), fmt.Errorf("attempt %d has refund %s but no allocation", attempt, refund))
 		}
-		sp, err := schema.DecodeSplit(row.Value, &views[n].Allocation)
+		sp, err := schema.DecodeSplit(row.Value, &allocations[last].Allocation)
 		if err != nil {
 			return nil, schema.Corrupt("split of "+k.String(), err)
 		}
-		views[n].Refunds = append(views[n].Refunds, Refund{ID: refund, Split: *sp})
+		allocations[last].Refunds = append(allocations[last].Refunds, Refund{ID: refund, Split: *sp})
 	}
-	return views, nil
+	return allocations, nil
 }

@@ -59,7 +59,7 @@ func (s *Views) ReadArchive() *Reading {
 // Close closes all open files.
 func (a *Reading) Close() {
 	for _, f := range a.open {
-		_ = f.Close() // read-only
+		_ = f.Close() // the file was only read, so a close error loses nothing
 	}
 }
 
@@ -106,7 +106,7 @@ func (a *Reading) File(ctx context.Context, number uint64) (archive.File, error)
 }
 
 // Order reads an order's reservations and allocations from an archive file.
-func (a *Reading) Order(ctx context.Context, number uint64, tenant, order string) (all []ledger.Reservation, allocations []Allocation, err error) {
+func (a *Reading) Order(ctx context.Context, number uint64, tenant, order string) (reservations []ledger.Reservation, allocations []Allocation, err error) {
 	f, err := a.File(ctx, number)
 	if err != nil {
 		return nil, nil, err
@@ -120,9 +120,9 @@ func (a *Reading) Order(ctx context.Context, number uint64, tenant, order string
 		if err != nil {
 			return nil, nil, err
 		}
-		all, allocations = append(all, *res), append(allocations, allocs...)
+		reservations, allocations = append(reservations, *res), append(allocations, allocs...)
 	}
-	return all, allocations, nil
+	return reservations, allocations, nil
 }
 
 func archivedOrder(number uint64, o *archive.Order) (*ledger.Reservation, []Allocation, error) {
@@ -218,49 +218,49 @@ func (a *Reading) loadEntry(ctx context.Context, en *Entry) error {
 
 // readArchived reads the archived reservations and allocations of one benefit of an order, or of all benefits if the
 // benefit argument is empty.
-func (s *Views) readArchived(ctx context.Context, number uint64, tenant, order, benefit string) (all []ledger.Reservation, allocations []Allocation, err error) {
+func (s *Views) readArchived(ctx context.Context, number uint64, tenant, order, benefit string) (reservations []ledger.Reservation, allocations []Allocation, err error) {
 	reader := s.ReadArchive()
 	defer reader.Close()
-	if all, allocations, err = reader.Order(ctx, number, tenant, order); err != nil {
+	if reservations, allocations, err = reader.Order(ctx, number, tenant, order); err != nil {
 		return nil, nil, err
 	}
 	isOtherBenefit := func(k ledger.OrderKey) bool { return benefit != "" && k.Benefit != benefit }
-	all = slices.DeleteFunc(all, func(r ledger.Reservation) bool { return isOtherBenefit(r.Key) })
-	return all, slices.DeleteFunc(allocations, func(a Allocation) bool { return isOtherBenefit(a.Key) }), nil
+	reservations = slices.DeleteFunc(reservations, func(r ledger.Reservation) bool { return isOtherBenefit(r.Key) })
+	return reservations, slices.DeleteFunc(allocations, func(a Allocation) bool { return isOtherBenefit(a.Key) }), nil
 }
 
 // OrderWithArchive returns an order's reservations, including archived ones. If a reservation's archive file is
 // unreadable, its stub is returned instead: the placeholder that holds only the file number.
 func (s *Views) OrderWithArchive(ctx context.Context, tenant, order string) ([]ledger.Reservation, error) {
-	all, err := s.Order(ctx, tenant, order, "")
-	for i := range all {
-		if all[i].Archive == 0 {
+	reservations, err := s.Order(ctx, tenant, order, "")
+	for i := range reservations {
+		if reservations[i].Archive == 0 {
 			continue
 		}
-		archived, _, readErr := s.readArchived(ctx, all[i].Archive, tenant, order, all[i].Key.Benefit)
+		archived, _, readErr := s.readArchived(ctx, reservations[i].Archive, tenant, order, reservations[i].Key.Benefit)
 		if readErr == nil && len(archived) > 0 {
-			all[i] = archived[0]
+			reservations[i] = archived[0]
 		}
 	}
-	return all, err
+	return reservations, err
 }
 
 // restore replaces the stubs (placeholders left by archiving) in ex with their archived reservations. An unreadable
 // file is noted in the timeline.
 func (a *Reading) restore(ctx context.Context, ex *Explanation, tenant string) error {
 	restored := ex.Reservations[:0]
-	files := map[uint64]bool{}
+	filesRead := map[uint64]bool{}
 	for i := range ex.Reservations {
 		res := &ex.Reservations[i]
 		if res.Archive == 0 {
 			restored = append(restored, *res)
 			continue
 		}
-		if files[res.Archive] {
+		if filesRead[res.Archive] {
 			continue
 		}
-		files[res.Archive] = true
-		all, allocations, err := a.Order(ctx, res.Archive, tenant, ex.Order)
+		filesRead[res.Archive] = true
+		reservations, allocations, err := a.Order(ctx, res.Archive, tenant, ex.Order)
 		var r *ledger.Rejection
 		switch {
 		case errors.As(err, &r) && r.Code == ledger.Gone:
@@ -268,7 +268,7 @@ func (a *Reading) restore(ctx context.Context, ex *Explanation, tenant string) e
 		case err != nil:
 			return err
 		}
-		restored, ex.Allocations = append(restored, all...), append(ex.Allocations, allocations...)
+		restored, ex.Allocations = append(restored, reservations...), append(ex.Allocations, allocations...)
 	}
 	ex.Reservations = restored
 	return nil

@@ -13,18 +13,18 @@ import (
 const maxListScan = 4 * db.MaxPageSize
 
 // Budgets lists a tenant's promotion budgets by name.
-func (s *Views) Budgets(ctx context.Context, tenant string, p db.Page) (views []Budget, next string, err error) {
+func (s *Views) Budgets(ctx context.Context, tenant string, p db.Page) (budgets []Budget, next string, err error) {
 	return s.budgetsOf(ctx, "budgets/"+tenant, tenant, ledger.KindPromotion, p)
 }
 
 // Wallets lists a tenant's wallets by name.
-func (s *Views) Wallets(ctx context.Context, tenant string, p db.Page) (views []Budget, next string, err error) {
+func (s *Views) Wallets(ctx context.Context, tenant string, p db.Page) (budgets []Budget, next string, err error) {
 	return s.budgetsOf(ctx, "wallets/"+tenant, tenant, ledger.KindWallet, p)
 }
 
-func (s *Views) budgetsOf(ctx context.Context, list, tenant string, kind ledger.BudgetKind, p db.Page) (views []Budget, next string, err error) {
+func (s *Views) budgetsOf(ctx context.Context, listName, tenant string, kind ledger.BudgetKind, p db.Page) (budgets []Budget, next string, err error) {
 	return db.List[Budget]{
-		Name: list, Range: s.keys.Table(schema.TableBudget).Str(tenant).All(),
+		Name: listName, Range: s.keys.Table(schema.TableBudget).Str(tenant).All(),
 		Read: func(r kv.Reader, row kv.KeyValue) (none Budget, _ bool, _ error) {
 			k := s.keys.Read(row.Key, schema.TableBudget)
 			id := k.Budget()

@@ -47,8 +47,8 @@ func (s *Views) ChangeReceipts(r kv.Reader, tenant, key string, limit int) ([]Ch
 // Changes lists the changes to a budget's definition or state, newest first. Changes made by releases that did not
 // record them are missing. A page may be short if reads are slow.
 func (s *Views) Changes(ctx context.Context, id ledger.BudgetID, p db.Page) (changes []ledger.Change, next string, err error) {
-	list := "history/" + id.Tenant + "/" + id.String()
-	from, size, err := s.db.ParsePage(p, list, s.keys.Table(schema.TableReceipt).Str(id.Tenant).All())
+	listName := "history/" + id.Tenant + "/" + id.String()
+	from, size, err := s.db.ParsePage(p, listName, s.keys.Table(schema.TableReceipt).Str(id.Tenant).All())
 	if err != nil {
 		return nil, "", err
 	}
@@ -59,7 +59,7 @@ func (s *Views) Changes(ctx context.Context, id ledger.BudgetID, p db.Page) (cha
 	key := b.Changed
 	if from != nil { // the token identifies the page's first change
 		k := s.keys.Read(from, schema.TableReceipt)
-		_, key = k.Str(), k.Str()
+		_, key = k.Str(), k.Str() // tenant, idempotency key
 	}
 	var receipts []Changed // receipts are immutable, so the reads can span several transactions
 	for start := time.Now(); key != "" && len(receipts) <= size; key = receipts[len(receipts)-1].Previous {
@@ -78,8 +78,10 @@ func (s *Views) Changes(ctx context.Context, id ledger.BudgetID, p db.Page) (cha
 		receipts = append(receipts, page...)
 	}
 	if len(receipts) > size {
-		next = s.db.PageToken(list, s.keys.Receipt(id.Tenant, receipts[size].Key))
+		next = s.db.PageToken(listName, s.keys.Receipt(id.Tenant, receipts[size].Key))
 	}
+	// Each change is derived from its receipt and the next older one. The oldest change is paired with this empty
+	// receipt.
 	receipts = append(receipts, Changed{})
 	for i := range min(size, len(receipts)-1) {
 		changes = append(changes, b.ChangeOf(receipts[i].Key, receipts[i].BudgetReceipt, receipts[i+1].BudgetReceipt))

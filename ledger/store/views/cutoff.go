@@ -39,19 +39,20 @@ func (s *Views) Finalize(ctx context.Context, id ledger.BudgetID, cutoff time.Ti
 // was read, so its buckets may since have gained entries up to the cutoff.
 func (s *Views) FinalizeAll(ctx context.Context, budgets []Budget, cutoff time.Time) (stale bool, err error) {
 	final, now := finalTime(cutoff), s.db.Now()
-	var open []ledger.BudgetID
+	var notFinal []ledger.BudgetID
 	for i := range budgets {
-		if b := &budgets[i].Budget; final.UnixMilli() > 0 && !isFinal(b, final, now) { // no entry predates the Unix epoch
-			open = append(open, b.ID)
+		// A cutoff at or before the Unix epoch needs no write, because no entry can be that old.
+		if b := &budgets[i].Budget; final.UnixMilli() > 0 && !isFinal(b, final, now) {
+			notFinal = append(notFinal, b.ID)
 		}
 	}
-	if len(open) == 0 {
+	if len(notFinal) == 0 {
 		return false, nil
 	}
 	return true, s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		return db.Interleave(tx, len(open), func(r kv.Reader, i int) error {
-			key := s.keys.Budget(open[i])
-			b, err := AwaitBudget(r.Get(key), open[i])
+		return db.Interleave(tx, len(notFinal), func(r kv.Reader, i int) error {
+			key := s.keys.Budget(notFinal[i])
+			b, err := AwaitBudget(r.Get(key), notFinal[i])
 			if err == nil && !isFinal(b, final, now) {
 				b.Final = final
 				tx.Set(key, schema.EncodeBudget(b))
@@ -76,7 +77,7 @@ func (s *Views) CheckCutoff(cutoff time.Time) error {
 	switch wait := final.Sub(now); {
 	case wait <= 0:
 		return nil
-	case wait <= 2*cutoffGranularity: // also allows for a client clock that is slightly ahead
+	case wait <= 2*cutoffGranularity: // one unit for the rounding, and one for a client clock that is slightly ahead
 		r.Code, r.RetryAfter = ledger.CutoffTooRecent, wait
 		r.Message = "is not final until " + final.Format(time.RFC3339)
 	default:
@@ -90,8 +91,8 @@ func missingEntry(bucket ledger.BucketID, seq uint64) error {
 }
 
 // awaitBlock waits for the result of LastBlock and decodes it. It returns nil if no block contains entry seq.
-func (s *Views) awaitBlock(last kv.Rows, seq uint64) (*ledger.Block, error) {
-	rows, _, err := last.Wait()
+func (s *Views) awaitBlock(pending kv.Rows, seq uint64) (*ledger.Block, error) {
+	rows, _, err := pending.Wait()
 	if err != nil || len(rows) == 0 {
 		return nil, err
 	}

@@ -82,8 +82,8 @@ func (s *Views) Explain(ctx context.Context, tenant, order, benefit string) (*Ex
 	return ex, s.fetchEntries(ctx, ex.Timeline, reader)
 }
 
-// addRelatedEvents appends, unsorted, the rejected benefits of an order's latest cart revision and, if k has no
-// benefit, the events of its payments, pending facts, approvals and sagas.
+// addRelatedEvents appends, unsorted, the rejected benefits of an order's latest cart revision and, if k.Benefit is
+// empty, the events of the order's payments, pending facts, approvals and sagas.
 func (s *Views) addRelatedEvents(ctx context.Context, ex *Explanation, k ledger.OrderKey, calls []schema.Calls) error {
 	if k.IsJob() {
 		return nil
@@ -142,11 +142,11 @@ func addReceiptEvents(ex *Explanation, res *ledger.Reservation, a *ledger.Attemp
 }
 
 // addCaseEvents appends the opening and closing of each case to the timeline.
-func addCaseEvents(ex *Explanation, all []casefile.Case) {
-	for i := range all {
-		c := &all[i]
+func addCaseEvents(ex *Explanation, orderCases []casefile.Case) {
+	for i := range orderCases {
+		c := &orderCases[i]
 		if c.Kind == casefile.ApprovalAsked {
-			continue // approvalEvents covers these
+			continue // approvalEvents already describes approval requests
 		}
 		opened := TimelineEvent{Time: c.Opened, About: "case", AboutID: c.ID(), Text: fmt.Sprintf("case %s was opened: %s", c.ID(), c.Evidence)}
 		opened.Benefit, opened.Attempt, opened.Op = rejectedCommand(c, ex.Reservations)
@@ -159,12 +159,12 @@ func addCaseEvents(ex *Explanation, all []casefile.Case) {
 
 // rejectedCommand identifies the command whose rejection opened a LATE_COMMIT or UNPAID_WORK case. It returns zero
 // values for other cases.
-func rejectedCommand(c *casefile.Case, all []ledger.Reservation) (benefit string, attempt uint32, op ledger.Op) {
+func rejectedCommand(c *casefile.Case, reservations []ledger.Reservation) (benefit string, attempt uint32, op ledger.Op) {
 	op, ok := map[casefile.Kind]ledger.Op{casefile.LateCommit: ledger.OpCommit, casefile.UnpaidWork: ledger.OpReclaimCharge}[c.Kind]
-	for i := range all {
-		for j := range all[i].Attempts {
-			if n := all[i].Attempts[j].Number; ok && casefile.SubjectOf(all[i].Key, n) == c.Subject {
-				return all[i].Key.Benefit, n, op
+	for i := range reservations {
+		for j := range reservations[i].Attempts {
+			if n := reservations[i].Attempts[j].Number; ok && casefile.SubjectOf(reservations[i].Key, n) == c.Subject {
+				return reservations[i].Key.Benefit, n, op
 			}
 		}
 	}
@@ -240,7 +240,7 @@ func describeReceipt(a *ledger.Attempt, rc *ledger.Receipt) string {
 	return describeBenefit(a, rc) + describeGrants(rc, a.Leg.Currency)
 }
 
-// describeBenefit returns the timeline text for a command on an order that took effect or was rejected.
+// describeBenefit returns the timeline text for an order command, whether the command took effect or was rejected.
 func describeBenefit(a *ledger.Attempt, rc *ledger.Receipt) string {
 	o, cur := &rc.Outcome, a.Leg.Currency
 	amount := formatMoney(o.Amount, cur)
@@ -371,14 +371,14 @@ func IDSuffix(rc *ledger.Receipt) string {
 
 // formatMoney formats minor units with their currency, as in "45.17 BRL".
 func formatMoney(v int64, currency string) string {
-	d := ledger.Digits(currency)
-	sign, u := "", uint64(v)
+	decimals := ledger.Digits(currency)
+	sign, abs := "", uint64(v)
 	if v < 0 {
-		sign, u = "-", -uint64(v)
+		sign, abs = "-", -uint64(v)
 	}
-	s := fmt.Sprintf("%0*d", d+1, u)
-	if d > 0 {
-		s = s[:len(s)-d] + "." + s[len(s)-d:]
+	s := fmt.Sprintf("%0*d", decimals+1, abs)
+	if decimals > 0 {
+		s = s[:len(s)-decimals] + "." + s[len(s)-decimals:]
 	}
 	if currency != "" {
 		s += " " + currency

@@ -18,12 +18,12 @@ func (s *Views) approvalEvents(r kv.Reader, tenant, order string) ([]TimelineEve
 	requests, err := schema.Approvals.ResolveAll(s.keys, r, rows)
 	var out []TimelineEvent
 	for n := range requests {
-		q := &requests[n]
-		for i := range q.Story {
-			if q.Story[i].Act == approval.ActExecuted {
-				continue // the command's receipt covers this
+		req := &requests[n]
+		for i := range req.Story {
+			if req.Story[i].Act == approval.ActExecuted {
+				continue // the timeline shows the execution through the command's receipt
 			}
-			out = append(out, TimelineEvent{Time: q.Story[i].At, About: "approval", AboutID: q.ID, Text: describeApproval(q, &q.Story[i])})
+			out = append(out, TimelineEvent{Time: req.Story[i].At, About: "approval", AboutID: req.ID, Text: describeApproval(req, &req.Story[i])})
 		}
 	}
 	return out, err
@@ -34,15 +34,15 @@ var actText = map[approval.Act]string{
 }
 
 // describeApproval returns text such as "ben approved refund r-1 of 40.00 BRL (request 0196…): item was damaged".
-func describeApproval(q *approval.Request, l *approval.Line) string {
-	command := describeCommand(&schema.Calls{CallKey: schema.CallKey{Op: q.Command.Op, ID: q.Command.ID}})
-	actor := cmp.Or(l.Person, "an unknown user")
-	if l.Person == "" && l.Act == approval.ActRejected {
+func describeApproval(req *approval.Request, line *approval.Line) string {
+	command := describeCommand(&schema.Calls{CallKey: schema.CallKey{Op: req.Command.Op, ID: req.Command.ID}})
+	actor := cmp.Or(line.Person, "an unknown user")
+	if line.Person == "" && line.Act == approval.ActRejected {
 		actor = "the ledger"
 	}
-	text := fmt.Sprintf("%s %s %s of %s (request %s)", actor, actText[l.Act], command, formatMoney(l.Amount, q.Currency), q.ID)
-	if l.Text != "" {
-		text += ": " + l.Text
+	text := fmt.Sprintf("%s %s %s of %s (request %s)", actor, actText[line.Act], command, formatMoney(line.Amount, req.Currency), req.ID)
+	if line.Text != "" {
+		text += ": " + line.Text
 	}
 	return text
 }

@@ -13,11 +13,11 @@ import (
 )
 
 // codeNames returns the masked text of each coupon code that the reservations redeem, by ID.
-func (s *Views) codeNames(ctx context.Context, tenant string, all []ledger.Reservation) (map[string]string, error) {
+func (s *Views) codeNames(ctx context.Context, tenant string, reservations []ledger.Reservation) (map[string]string, error) {
 	var ids []string
-	for i := range all {
-		for j := range all[i].Attempts {
-			if id := all[i].Attempts[j].CodeID(); id != "" && !slices.Contains(ids, id) {
+	for i := range reservations {
+		for j := range reservations[i].Attempts {
+			if id := reservations[i].Attempts[j].CodeID(); id != "" && !slices.Contains(ids, id) {
 				ids = append(ids, id)
 			}
 		}

@@ -15,8 +15,8 @@ import (
 // maxDescribedLines limits the lines listed in the text of a refund.
 const maxDescribedLines = 8
 
-// describeCharge returns the timeline text for a receipt of a wallet charge, or "" if the command is not specific to
-// wallets. The caller then uses describeBenefit.
+// describeCharge returns the timeline text for a receipt of a wallet charge. It returns "" for a command that is not
+// specific to wallets; describeBenefit handles those.
 func describeCharge(a *ledger.Attempt, rc *ledger.Receipt) string {
 	o, cur := &rc.Outcome, a.Leg.Currency
 	amount := formatMoney(o.Amount, cur)
@@ -70,14 +70,14 @@ func (s *Views) addLineDetails(ctx context.Context, ex *Explanation) error {
 	var stored []ledger.OrderKey
 	for i := range ex.Reservations {
 		if res := &ex.Reservations[i]; slices.ContainsFunc(res.Attempts, func(a ledger.Attempt) bool { return a.Quoted() }) {
-			if quoted = append(quoted, res); res.Archive == 0 { // archived allocations are already loaded
+			if quoted = append(quoted, res); res.Archive == 0 { // restoring an archived reservation has loaded its allocations
 				stored = append(stored, res.Key)
 			}
 		}
 	}
 	found, err := db.ReadEach(ctx, s.db, stored, EntriesPerTx, s.AllocationsOf)
 	for i := 0; err == nil && i < len(found); i++ {
-		if len(found[i]) == 0 { // archived since the reservation was read
+		if len(found[i]) == 0 { // the reservation was archived after it was read, so look in the archive
 			found[i], err = s.Allocations(ctx, stored[i])
 		}
 		ex.Allocations = append(ex.Allocations, found[i]...)
@@ -95,23 +95,23 @@ func addAllocationDetails(ex *Explanation, res *ledger.Reservation) {
 			continue
 		}
 		for j := range ex.Allocations {
-			if v := &ex.Allocations[j]; v.Key == res.Key && v.Attempt == ev.Attempt {
-				ev.Text += describeLines(res.Attempt(v.Attempt), v, ev)
+			if alloc := &ex.Allocations[j]; alloc.Key == res.Key && alloc.Attempt == ev.Attempt {
+				ev.Text += describeLines(res.Attempt(alloc.Attempt), alloc, ev)
 			}
 		}
 	}
 }
 
-func describeLines(a *ledger.Attempt, v *Allocation, ev *TimelineEvent) string {
+func describeLines(a *ledger.Attempt, alloc *Allocation, ev *TimelineEvent) string {
 	switch ev.Op {
 	case ledger.OpReserve, ledger.OpAdjust, ledger.OpCommit:
 		if rc := a.QuotedBy(); rc != nil && rc.Outcome.Seq == ev.Entry.Seq {
-			return describeQuote(v)
+			return describeQuote(alloc)
 		}
 	case ledger.OpReverse, ledger.OpReinstate:
-		for i := range v.Refunds {
-			if r := &v.Refunds[i]; r.ID == ev.id {
-				return describeSplit(a, v, &r.Split)
+		for i := range alloc.Refunds {
+			if r := &alloc.Refunds[i]; r.ID == ev.id {
+				return describeSplit(a, alloc, &r.Split)
 			}
 		}
 	}
@@ -119,8 +119,8 @@ func describeLines(a *ledger.Attempt, v *Allocation, ev *TimelineEvent) string {
 }
 
 // describeQuote returns text such as "; quote q-1: 3 lines, funded by brand 60, shop 40".
-func describeQuote(v *Allocation) string {
-	q := &v.Quote
+func describeQuote(alloc *Allocation) string {
+	q := &alloc.Quote
 	var b strings.Builder
 	b.WriteString("; quote")
 	if q.ID != "" {
@@ -139,7 +139,7 @@ func describeQuote(v *Allocation) string {
 }
 
 // describeSplit returns text such as "; line A ×1 3.33 BRL (brand 2.00, shop 1.33)".
-func describeSplit(a *ledger.Attempt, v *Allocation, s *ledger.Split) string {
+func describeSplit(a *ledger.Attempt, alloc *Allocation, s *ledger.Split) string {
 	cur := a.Leg.Currency
 	var b strings.Builder
 	for i := range s.Lines {
@@ -148,20 +148,20 @@ func describeSplit(a *ledger.Attempt, v *Allocation, s *ledger.Split) string {
 			break
 		}
 		l := &s.Lines[i]
-		fmt.Fprintf(&b, "; line %s", v.Quote.Lines[l.Index].ID)
+		fmt.Fprintf(&b, "; line %s", alloc.Quote.Lines[l.Index].ID)
 		if l.Quantity > 0 {
 			fmt.Fprintf(&b, " ×%d", l.Quantity)
 		}
 		b.WriteString(" " + formatMoney(l.Amount(), cur))
 		for f, x := range l.Amounts {
-			if f >= len(v.Quote.Funders) {
+			if f >= len(alloc.Quote.Funders) {
 				break
 			}
 			sep := ", "
 			if f == 0 {
 				sep = " ("
 			}
-			fmt.Fprintf(&b, "%s%s %s", sep, v.Quote.Funders[f].ID, strings.TrimSuffix(formatMoney(x, cur), " "+cur))
+			fmt.Fprintf(&b, "%s%s %s", sep, alloc.Quote.Funders[f].ID, strings.TrimSuffix(formatMoney(x, cur), " "+cur))
 			if f == len(l.Amounts)-1 {
 				b.WriteString(")")
 			}

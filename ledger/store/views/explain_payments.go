@@ -11,13 +11,13 @@ import (
 
 // paymentEvents returns the events of an order's payments and their reports.
 func (s *Views) paymentEvents(r kv.Reader, tenant, order string) ([]TimelineEvent, error) {
-	all, err := s.jobs.OrderPayments(r, tenant, order)
+	payments, err := s.jobs.OrderPayments(r, tenant, order)
 	if err != nil {
 		return nil, err
 	}
 	var out []TimelineEvent
-	for i := range all {
-		out = append(out, eventsOfPayment(&all[i])...)
+	for i := range payments {
+		out = append(out, eventsOfPayment(&payments[i])...)
 	}
 	return out, nil
 }
@@ -35,12 +35,12 @@ func eventsOfPayment(p *payment.Payment) []TimelineEvent {
 	}
 	out := []TimelineEvent{{Time: p.Started, Text: startText}}
 	for i := range p.Refunds {
-		f := &p.Refunds[i]
-		text := fmt.Sprintf("refund %s of %s was sent to %s, for payment %s", f.ID, formatMoney(f.Amount, p.Currency), p.Channel, p.ID)
-		if f.Taken {
-			text = fmt.Sprintf("%s charged back %s of payment %s (%s)", p.Channel, formatMoney(f.Amount, p.Currency), p.ID, f.ID)
+		refund := &p.Refunds[i]
+		text := fmt.Sprintf("refund %s of %s was sent to %s, for payment %s", refund.ID, formatMoney(refund.Amount, p.Currency), p.Channel, p.ID)
+		if refund.Taken {
+			text = fmt.Sprintf("%s charged back %s of payment %s (%s)", p.Channel, formatMoney(refund.Amount, p.Currency), p.ID, refund.ID)
 		}
-		out = append(out, TimelineEvent{Time: f.Started, Text: text})
+		out = append(out, TimelineEvent{Time: refund.Started, Text: text})
 	}
 	for i := range p.Reports {
 		out = append(out, TimelineEvent{Time: p.Reports[i].At, Text: describeReport(p, &p.Reports[i])})

@@ -61,9 +61,9 @@ func describeRefusal(r *ledger.Rejection) string {
 
 // pendingFactEvents returns an event for each fact of an order that was tried and is still pending.
 func (s *Views) pendingFactEvents(r kv.Reader, tenant, order string) (events []TimelineEvent, err error) {
-	all, err := schema.Facts.DecodeAll(s.keys, r.Range(s.keys.FactsOf(tenant, order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder}))
-	for i := range all {
-		if f := &all[i]; f.State == fact.Pending && f.Tries > 0 {
+	facts, err := schema.Facts.DecodeAll(s.keys, r.Range(s.keys.FactsOf(tenant, order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder}))
+	for i := range facts {
+		if f := &facts[i]; f.State == fact.Pending && f.Tries > 0 {
 			text := fmt.Sprintf("fact %s (%s) is pending: %s", f.ID, f.Kind, f.Reason)
 			events = append(events, TimelineEvent{Time: f.Received, About: "fact", AboutID: f.ID.String(), Text: text})
 		}
@@ -71,7 +71,8 @@ func (s *Views) pendingFactEvents(r kv.Reader, tenant, order string) (events []T
 	return events, err
 }
 
-// hasReceipt reports whether c is a single coupon code rejection that the timeline already shows from a receipt.
+// hasReceipt reports whether the timeline already shows c through a receipt. That is so only if c records exactly one
+// call, which was rejected because of its coupon code.
 func hasReceipt(ex *Explanation, c *schema.Calls) bool {
 	return c.Reason == ledger.CodeRefused && c.Count == 1 && slices.ContainsFunc(ex.Timeline, func(ev TimelineEvent) bool {
 		return ev.codeRefused && ev.Calls == nil && ev.Op == c.Op && ev.Benefit == c.Benefit && ev.Attempt == c.Attempt

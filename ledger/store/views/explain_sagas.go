@@ -24,13 +24,13 @@ func (s *Views) sagaEvents(r kv.Reader, tenant, order string, reservations []led
 		}
 	}
 	sagas, err := db.Gather(r, keys, s.jobs.SagaIn)
-	for _, g := range sagas {
-		if g == nil {
+	for _, sg := range sagas {
+		if sg == nil {
 			continue
 		}
-		for i := range g.Story {
-			l := &g.Story[i]
-			out = append(out, TimelineEvent{Time: l.At, Text: fmt.Sprintf("saga %s (%s): %s", g.ID, g.Definition.Name, l.Describe()), About: "saga", AboutID: g.ID})
+		for i := range sg.Story {
+			l := &sg.Story[i]
+			out = append(out, TimelineEvent{Time: l.At, Text: fmt.Sprintf("saga %s (%s): %s", sg.ID, sg.Definition.Name, l.Describe()), About: "saga", AboutID: sg.ID})
 		}
 	}
 	return out, err
@@ -38,9 +38,9 @@ func (s *Views) sagaEvents(r kv.Reader, tenant, order string, reservations []led
 
 // candidateSagaIDs returns the strings that may be saga IDs. A saga's reserve commands carry the saga ID as their
 // correlation ID. Its other commands have IDs of the form "<saga ID>/<step name>".
-func candidateSagaIDs(all []ledger.Reservation) (ids []string) {
-	for i := range all {
-		for _, a := range all[i].Attempts {
+func candidateSagaIDs(reservations []ledger.Reservation) (ids []string) {
+	for i := range reservations {
+		for _, a := range reservations[i].Attempts {
 			ids = append(ids, a.Correlation)
 			for _, rc := range a.Receipts {
 				ids = append(ids, rc.ID[:max(0, strings.LastIndexByte(rc.ID, '/'))])

@@ -61,12 +61,12 @@ func (s *Views) View(b *ledger.Budget, rows kv.Rows) (*Budget, error) {
 		if err := r.End(); err != nil {
 			return nil, schema.Corrupt("bucket key", err)
 		}
-		k, err := schema.DecodeBucket(bucketID, row.Value)
+		bucket, err := schema.DecodeBucket(bucketID, row.Value)
 		if err != nil {
 			return nil, schema.Corrupt("bucket "+bucketID.String(), err)
 		}
-		view.Buckets = append(view.Buckets, k)
-		total, ok := view.Total.Add(k.Balances)
+		view.Buckets = append(view.Buckets, bucket)
+		total, ok := view.Total.Add(bucket.Balances)
 		if !ok {
 			return nil, schema.Corrupt("budget "+b.ID.String(), errors.New("the sum of its buckets overflows"))
 		}
@@ -98,8 +98,8 @@ func (s *Views) Reservation(ctx context.Context, k ledger.OrderKey) (*ledger.Res
 			Message: fmt.Sprintf("has no reservation of benefit %.40q", k.Benefit),
 		}
 	}
-	if n := rows[0].Archive; n != 0 {
-		archived, _, err := s.readArchived(ctx, n, k.Tenant, k.Order, k.Benefit)
+	if fileNumber := rows[0].Archive; fileNumber != 0 {
+		archived, _, err := s.readArchived(ctx, fileNumber, k.Tenant, k.Order, k.Benefit)
 		if err == nil && len(archived) == 0 {
 			err = rows[0].Archived()
 		}
@@ -145,34 +145,34 @@ func (s *Views) ReservationsIn(r kv.Reader, keys []ledger.OrderKey) ([]*ledger.R
 // Entries lists a budget's entries by bucket and sequence number. If bucket is not nil, it lists only that bucket,
 // which must exist.
 func (s *Views) Entries(ctx context.Context, id ledger.BudgetID, bucket *uint16, p db.Page) (entries []Entry, next string, err error) {
-	list := "entries/" + id.Tenant + "/" + id.String()
+	listName := "entries/" + id.Tenant + "/" + id.String()
 	rng := s.keys.Table(schema.TableBlock).Budget(id).All()
 	if bucket != nil {
-		list = fmt.Sprintf("%s#%d", list, *bucket)
+		listName = fmt.Sprintf("%s#%d", listName, *bucket)
 		rng = s.keys.Table(schema.TableBlock).Bucket(ledger.BucketID{Budget: id, Index: *bucket}).All()
 	}
-	budgetRow, err := s.Definition(ctx, id)
+	budget, err := s.Definition(ctx, id)
 	if err == nil && bucket != nil {
-		err = s.checkBucketExists(ctx, budgetRow, *bucket)
+		err = s.checkBucketExists(ctx, budget, *bucket)
 	}
 	if err != nil {
 		return nil, "", err
 	}
-	rest, size, err := s.db.OpenPage(p, list, rng)
+	rest, size, err := s.db.OpenPage(p, listName, rng)
 	if err != nil {
 		return nil, "", err
 	}
-	var start uint64
+	var startSeq uint64
 	if p.Token != "" {
 		k := s.keys.Read(rest.Begin[:len(rest.Begin)-1], schema.TableBlock)
 		k.Bucket()
-		if start = k.Uint(); k.End() != nil {
+		if startSeq = k.Uint(); k.End() != nil {
 			return nil, "", db.BadToken(p.Token)
 		}
 	}
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		from := rest
-		if start > 0 { // start at the block that contains the token's entry
+		if startSeq > 0 { // start at the block that contains the token's entry
 			rows, _, err := r.Range(kv.Range{Begin: rng.Begin, End: rest.Begin}, kv.RangeOptions{Limit: 1, Reverse: true}).Wait()
 			if err != nil {
 				return err
@@ -182,7 +182,7 @@ func (s *Views) Entries(ctx context.Context, id ledger.BudgetID, bucket *uint16,
 			}
 			from.Begin = rows[0].Key
 		}
-		entries, next, err = s.entriesFrom(r, from, start, size, list)
+		entries, next, err = s.entriesFrom(r, from, startSeq, size, listName)
 		return err
 	})
 	return entries, next, err
@@ -210,8 +210,8 @@ func (s *Views) checkBucketExists(ctx context.Context, b *ledger.Budget, index u
 }
 
 // entriesFrom returns a page of entries from a range of blocks, and the token of the next page. In the first block it
-// skips the entries whose sequence number is below start.
-func (s *Views) entriesFrom(r kv.Reader, from kv.Range, start uint64, size int, list string) (entries []Entry, next string, err error) {
+// skips the entries whose sequence number is below startSeq.
+func (s *Views) entriesFrom(r kv.Reader, from kv.Range, startSeq uint64, size int, listName string) (entries []Entry, next string, err error) {
 	for row, err := range blockRows(r, nil, from, size+1) {
 		if err != nil {
 			return nil, "", err
@@ -221,15 +221,15 @@ func (s *Views) entriesFrom(r kv.Reader, from kv.Range, start uint64, size int, 
 			return nil, "", schema.Corrupt("ledger block", err)
 		}
 		for _, en := range b.Entries {
-			if en.Seq < start {
+			if en.Seq < startSeq {
 				continue
 			}
 			if len(entries) == size {
-				return entries, s.db.PageToken(list, s.keys.Block(b.Bucket, en.Seq)), nil
+				return entries, s.db.PageToken(listName, s.keys.Block(b.Bucket, en.Seq)), nil
 			}
 			entries = append(entries, Entry{Entry: en, Bucket: b.Bucket, Time: b.Time})
 		}
-		start = 0
+		startSeq = 0
 	}
 	return entries, "", nil
 }
@@ -240,7 +240,7 @@ func (s *Views) entriesFrom(r kv.Reader, from kv.Range, start uint64, size int, 
 func blockRows(r kv.Reader, leading kv.Rows, rng kv.Range, wantEntries int) iter.Seq2[kv.KeyValue, error] {
 	const firstLimit, growth, maxLimit = 16, 8, 1024
 	return func(yield func(kv.KeyValue, error) bool) {
-		blocks, seen := 0, 0
+		blocks, entriesSeen := 0, 0
 		for limit := min(wantEntries, firstLimit); ; {
 			pending := r.Range(rng, kv.RangeOptions{Limit: limit})
 			var rows []kv.KeyValue
@@ -258,14 +258,14 @@ func blockRows(r kv.Reader, leading kv.Rows, rng kv.Range, wantEntries int) iter
 					return
 				}
 				h, _ := schema.ReadHeader(row.Value) // cannot fail: the caller has just decoded the block
-				blocks, seen = blocks+1, seen+max(1, int(h.Count))
+				blocks, entriesSeen = blocks+1, entriesSeen+max(1, int(h.Count))
 			}
 			if !more {
 				return
 			}
 			rng.Begin, limit = kv.After(page[len(page)-1].Key), min(limit*growth, maxLimit)
-			if seen < wantEntries {
-				limit = min(limit, (wantEntries-seen)*blocks/seen+firstLimit)
+			if entriesSeen < wantEntries {
+				limit = min(limit, (wantEntries-entriesSeen)*blocks/entriesSeen+firstLimit)
 			}
 		}
 	}

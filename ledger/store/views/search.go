@@ -15,8 +15,9 @@ const (
 	runsPerRound = 16
 )
 
-// FirstSince returns the sequence number of a bucket's first entry at or after the Unix millisecond ms, or head+1 if
-// there is none. The argument head is the bucket's last entry. Archived entries count as earlier than any time.
+// FirstSince returns the sequence number of a bucket's first entry at or after the time ms (in Unix milliseconds), or
+// head+1 if there is none. The argument head is the sequence number of the bucket's last entry. Archived entries count
+// as earlier than any time.
 //
 // Block times decrease where the clock was stepped back. Those steps divide the ledger into runs of blocks with
 // nondecreasing times. FirstSince searches only the last run that starts before ms, and treats all blocks of earlier
@@ -35,25 +36,25 @@ func (s *Views) FirstSince(r kv.Reader, bucket ledger.BucketID, head uint64, ms 
 // timeSearch looks up entries by time in a bucket's ledger, within one transaction. It caches the blocks that it
 // reads.
 type timeSearch struct {
-	views  *Views
-	bucket ledger.BucketID
-	head   uint64
-	begin  schema.Begin
-	runs   []uint64           // the first entry after each backward clock step, ascending
-	blocks map[uint64]kv.Rows // block reads, keyed by the requested sequence number
+	views     *Views
+	bucket    ledger.BucketID
+	head      uint64             // sequence number of the bucket's last entry
+	begin     schema.Begin       // where the unarchived part of the ledger starts
+	runStarts []uint64           // sequence number of the first entry after each backward clock step, ascending
+	blocks    map[uint64]kv.Rows // block reads, keyed by the requested sequence number
 }
 
 func (s *Views) newSearch(r kv.Reader, bucket ledger.BucketID, head uint64) (t *timeSearch, err error) {
 	t = &timeSearch{views: s, bucket: bucket, head: head, blocks: map[uint64]kv.Rows{}}
-	marks := r.Range(kv.Range{Begin: s.keys.Table(schema.TableRewind).Bucket(bucket).All().Begin, End: kv.After(s.keys.Rewind(bucket, head))}, kv.RangeOptions{})
+	rewinds := r.Range(kv.Range{Begin: s.keys.Table(schema.TableRewind).Bucket(bucket).All().Begin, End: kv.After(s.keys.Rewind(bucket, head))}, kv.RangeOptions{})
 	if t.begin, err = s.Begin(r, bucket); err != nil {
 		return nil, err
 	}
-	rows, _, err := marks.Wait()
+	rows, _, err := rewinds.Wait()
 	for _, row := range rows {
 		k := s.keys.Read(row.Key, schema.TableRewind)
 		k.Bucket()
-		if t.runs = append(t.runs, k.Uint()); k.End() != nil {
+		if t.runStarts = append(t.runStarts, k.Uint()); k.End() != nil {
 			return nil, schema.Corrupt("rewind marker key", schema.ErrKey)
 		}
 	}
@@ -63,18 +64,18 @@ func (s *Views) newSearch(r kv.Reader, bucket ledger.BucketID, head uint64) (t *
 // firstSince implements [Views.FirstSince].
 func (t *timeSearch) firstSince(r kv.Reader, ms int64) (uint64, error) {
 	lo, hi := t.begin.Seq+1, t.head+1
-	for i := len(t.runs) - 1; i >= 0 && lo == t.begin.Seq+1; i-- {
-		for _, first := range t.runs[max(0, i+1-runsPerRound) : i+1] {
+	for i := len(t.runStarts) - 1; i >= 0 && lo == t.begin.Seq+1; i-- {
+		for _, first := range t.runStarts[max(0, i+1-runsPerRound) : i+1] {
 			t.fetch(r, first)
 		}
-		b, err := t.header(r, t.runs[i])
+		b, err := t.header(r, t.runStarts[i])
 		if err != nil {
 			return 0, err
 		}
 		if b.Time < ms {
-			lo = t.runs[i]
+			lo = t.runStarts[i]
 		} else {
-			hi = t.runs[i]
+			hi = t.runStarts[i]
 		}
 	}
 	for lo < hi {

@@ -54,26 +54,26 @@ type spanCursor struct {
 
 // run reads from the store, and from the archive wherever the store lacks the next block.
 func (c *spanCursor) run(ctx context.Context, stored db.Scanner) error {
-	err := stored(c.storedBlocks)
+	err := stored(c.visitStored)
 	for (err == nil || errors.Is(err, errBlockGap)) && c.next <= c.span.To.Seq {
-		if err = c.archivedBlocks(ctx); err == nil && c.next <= c.span.To.Seq {
-			err = c.s.db.Scan(ctx, c.s.blocksOf(c.span, c.next), c.storedBlocks)
+		if err = c.visitArchived(ctx); err == nil && c.next <= c.span.To.Seq {
+			err = c.s.db.Scan(ctx, c.s.blocksOf(c.span, c.next), c.visitStored)
 		}
 	}
 	return err
 }
 
-func (c *spanCursor) storedBlocks(rows []kv.KeyValue) error {
+func (c *spanCursor) visitStored(rows []kv.KeyValue) error {
 	for _, row := range rows {
-		if err := c.block(c.s.keys, row); err != nil {
+		if err := c.visitBlock(c.s.keys, row); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// archivedBlocks visits the span's blocks in the file that contains the next entry. It visits at least one, or fails.
-func (c *spanCursor) archivedBlocks(ctx context.Context) error {
+// visitArchived visits the span's blocks in the file that contains the next entry. It visits at least one, or fails.
+func (c *spanCursor) visitArchived(ctx context.Context) error {
 	var meta *schema.ArchiveFile
 	err := c.s.db.Read(ctx, func(r kv.Reader) (err error) {
 		meta, err = c.s.fileContaining(r, c.span.Bucket, c.next)
@@ -93,7 +93,7 @@ func (c *spanCursor) archivedBlocks(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("read file %d of the archive: %w", meta.Number, err)
 		}
-		if err = c.block(&unprefixed, kv.KeyValue(row.Row)); errors.Is(err, errBlockGap) {
+		if err = c.visitBlock(&unprefixed, kv.KeyValue(row.Row)); errors.Is(err, errBlockGap) {
 			break
 		}
 		if err != nil || c.next > c.span.To.Seq {
@@ -106,7 +106,8 @@ func (c *spanCursor) archivedBlocks(ctx context.Context) error {
 	return nil
 }
 
-func (c *spanCursor) block(keys *schema.Keys, row kv.KeyValue) error {
+// visitBlock decodes a block and passes it to c.visit. It returns errBlockGap unless the block starts at c.next.
+func (c *spanCursor) visitBlock(keys *schema.Keys, row kv.KeyValue) error {
 	b, err := keys.ReadBlock(row.Key, row.Value)
 	if err != nil {
 		return schema.Corrupt("ledger block", err)

@@ -16,8 +16,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// searchesPerTx limits how many buckets are grouped into one transaction: the number of buckets times the number of
-// requested times should not exceed it.
+// searchesPerTx limits how many buckets are grouped into one transaction. Each bucket needs one search for each
+// requested time.
 const searchesPerTx = 100
 
 // Position is a bucket's state at some time: the sequence number of its last entry up to that time (0 if there is
@@ -59,20 +59,20 @@ func Totals(id ledger.BudgetID, byBucket [][]Position, n int) ([]ledger.Balances
 // Positions returns the position of each bucket at each of the given times, which must be ascending. The buckets are
 // read in several transactions.
 //
-// Each time that precedes a bucket's last entry costs one search of the bucket's blocks. Positions in the archived
-// period are read from the archive, and an unreadable file yields GONE.
+// A requested time costs one search of a bucket's blocks if it precedes the bucket's last entry. Positions in the
+// archived period are read from the archive, and an unreadable file yields GONE.
 func (s *Views) Positions(ctx context.Context, buckets []ledger.Bucket, times []time.Time) ([][]Position, error) {
 	byBucket := make([][]Position, len(buckets))
-	var changed []int // buckets with entries after the first time
+	var toSearch []int // indexes of the buckets that have entries after times[0]
 	for i := range buckets {
 		b := &buckets[i]
 		if byBucket[i] = slices.Repeat([]Position{{b.Seq, b.Balances}}, len(times)); len(times) > 0 && b.Time.After(times[0]) {
-			changed = append(changed, i)
+			toSearch = append(toSearch, i)
 		}
 	}
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(db.MaxParallel)
-	for group := range slices.Chunk(changed, max(1, min(len(changed)/db.MaxParallel, searchesPerTx/max(1, len(times))))) {
+	for group := range slices.Chunk(toSearch, max(1, min(len(toSearch)/db.MaxParallel, searchesPerTx/max(1, len(times))))) {
 		g.Go(func() error { return s.searchPositions(ctx, buckets, group, times, byBucket) })
 	}
 	return byBucket, g.Wait()
@@ -80,22 +80,22 @@ func (s *Views) Positions(ctx context.Context, buckets []ledger.Bucket, times []
 
 // searchPositions sets byBucket[i] to the position of buckets[i] at each time, for each i in group.
 func (s *Views) searchPositions(ctx context.Context, buckets []ledger.Bucket, group []int, times []time.Time, byBucket [][]Position) error {
-	begins := make([]schema.Begin, len(group))
+	ledgerStarts := make([]schema.Begin, len(group))
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		return db.Interleave(r, len(group), func(r kv.Reader, j int) error {
 			b := &buckets[group[j]]
 			search, err := s.newSearch(r, b.ID, b.Seq)
 			if err == nil {
-				begins[j] = search.begin
+				ledgerStarts[j] = search.begin
 				byBucket[group[j]], err = search.positions(r, b.Balances, times)
 			}
 			return err
 		})
 	})
 	for j := 0; err == nil && j < len(group); j++ {
-		if i := group[j]; begins[j].Seq > 0 {
-			archived, _ := slices.BinarySearchFunc(times, begins[j].Time, time.Time.Compare)
-			err = s.archivedPositions(ctx, buckets[i].ID, times[:archived], byBucket[i])
+		if i := group[j]; ledgerStarts[j].Seq > 0 {
+			numArchived, _ := slices.BinarySearchFunc(times, ledgerStarts[j].Time, time.Time.Compare)
+			err = s.archivedPositions(ctx, buckets[i].ID, times[:numArchived], byBucket[i])
 		}
 	}
 	return err
@@ -112,8 +112,8 @@ func (t *timeSearch) positions(r kv.Reader, current ledger.Balances, times []tim
 	if err != nil {
 		return nil, err
 	}
-	earlier, _ := slices.BinarySearchFunc(times, last.At(), time.Time.Compare)
-	return out, db.Interleave(r, earlier, func(r kv.Reader, i int) error {
+	numEarlier, _ := slices.BinarySearchFunc(times, last.At(), time.Time.Compare)
+	return out, db.Interleave(r, numEarlier, func(r kv.Reader, i int) error {
 		next, err := t.firstSince(r, times[i].UnixMilli()+1)
 		if err == nil {
 			out[i].Seq = next - 1

@@ -59,18 +59,18 @@ func (s *Views) statement(ctx context.Context, id ledger.BudgetID, from, cutoff 
 		}
 	}
 	bucket := ledger.BucketID{Budget: id}
-	list := fmt.Sprintf("statement/%s/%s/%d/%d", id.Tenant, id, schema.UnixMilli(from), schema.UnixMilli(cutoff))
+	listName := fmt.Sprintf("statement/%s/%s/%d/%d", id.Tenant, id, schema.UnixMilli(from), schema.UnixMilli(cutoff))
 	if byJob {
-		list += "/jobs"
+		listName += "/jobs"
 	}
-	rest, size, err := s.db.OpenPage(p, list, s.keys.Table(schema.TableBlock).Bucket(bucket).All())
+	rest, size, err := s.db.OpenPage(p, listName, s.keys.Table(schema.TableBlock).Bucket(bucket).All())
 	if err != nil {
 		return nil, "", err
 	}
 	var view *Statement
 	var next string
 	err = s.db.Read(ctx, func(r kv.Reader) (err error) {
-		st := &statementReader{s: s, r: r, list: list, size: size, byJob: byJob, view: &Statement{Grants: map[uint64][]ledger.Grant{}, From: from.UTC(), Cutoff: cutoff.UTC(), Snapshot: cutoff.IsZero()}}
+		st := &statementReader{s: s, r: r, listName: listName, size: size, byJob: byJob, view: &Statement{Grants: map[uint64][]ledger.Grant{}, From: from.UTC(), Cutoff: cutoff.UTC(), Snapshot: cutoff.IsZero()}}
 		if cutoff.IsZero() {
 			st.view.Cutoff = now.Truncate(time.Millisecond)
 		}
@@ -102,7 +102,7 @@ func (s *Views) statement(ctx context.Context, id ledger.BudgetID, from, cutoff 
 type statementReader struct {
 	s         *Views
 	r         kv.Reader
-	list      string // the list name that page tokens are bound to
+	listName  string // page tokens are bound to this name
 	size      int    // the page size
 	next      uint64 // the next entry to read
 	last      uint64 // the statement's last entry
@@ -114,6 +114,8 @@ type statementReader struct {
 	net   int64  // the sum of the rows so far, including earlier pages
 }
 
+// run fills in st.view with the wallet, the opening and closing balances and the page's rows. It reports whether more
+// rows follow.
 func (st *statementReader) run(bucket ledger.BucketID, from, cutoff time.Time) (more bool, err error) {
 	budgetRow, row := st.r.Get(st.s.keys.Budget(bucket.Budget)), st.r.Get(st.s.keys.Bucket(bucket))
 	b, err := AwaitBudget(budgetRow, bucket.Budget)
@@ -186,14 +188,14 @@ func (st *statementReader) findBounds(search *timeSearch, from, cutoff time.Time
 }
 
 // checkNotArchived rejects a statement whose start time or cutoff lies in the archived period. Zero times are accepted.
-func checkNotArchived(b *schema.Begin, from, cutoff time.Time) error {
+func checkNotArchived(begin *schema.Begin, from, cutoff time.Time) error {
 	for _, f := range [...]struct {
 		name string
 		at   time.Time
 	}{{"from_time", from}, {"cutoff_time", cutoff}} {
-		if !f.at.IsZero() && f.at.Before(b.Until) {
+		if !f.at.IsZero() && f.at.Before(begin.Until) {
 			return &ledger.Rejection{
-				Code: ledger.Gone, Field: f.name, Value: f.at.UTC().Format(time.RFC3339Nano), Limit: "from " + b.Until.Format(time.RFC3339Nano) + " on",
+				Code: ledger.Gone, Field: f.name, Value: f.at.UTC().Format(time.RFC3339Nano), Limit: "from " + begin.Until.Format(time.RFC3339Nano) + " on",
 				Message: "is in a period whose entries are in the archive",
 			}
 		}
@@ -207,10 +209,10 @@ func (st *statementReader) readRows(r kv.Reader, bucket ledger.BucketID) (more b
 	if st.next > st.last {
 		return false, nil
 	}
-	first := st.s.LastBlock(r, bucket, st.next)
+	firstBlock := st.s.LastBlock(r, bucket, st.next)
 	rest := kv.Range{Begin: kv.After(st.s.keys.Block(bucket, st.next)), End: kv.After(st.s.keys.Block(bucket, st.last))}
 	scanned := 0
-	for row, err := range blockRows(r, first, rest, st.size+1) {
+	for row, err := range blockRows(r, firstBlock, rest, st.size+1) {
 		if err != nil {
 			return false, err
 		}
@@ -245,10 +247,10 @@ func (st *statementReader) token(bucket ledger.BucketID) string {
 	if st.byJob {
 		k = k.Uint(uint64(st.net))
 	}
-	return st.s.db.PageToken(st.list, k)
+	return st.s.db.PageToken(st.listName, k)
 }
 
-// Job returns the reservation of a wallet charge.
+// Job returns the reservation of a wallet charge. The argument job is the charge's ID; it is unrelated to queue tasks.
 func (s *Views) Job(ctx context.Context, tenant, job string) (*ledger.Reservation, error) {
 	res, err := s.Reservation(ctx, ledger.JobKey(tenant, job))
 	var r *ledger.Rejection

@@ -48,7 +48,7 @@ func (st *statementReader) groupByJob() error {
 		amount := en.Delta.Available
 		if en.Order != "" {
 			first, cost := netCost(charges[0].Attempt(en.Attempt), st.first, st.last)
-			if charges = charges[1:]; first == 0 { // the receipts are archived
+			if charges = charges[1:]; first == 0 { // the charge is archived and has no receipts here, so use this entry alone
 				first, cost = en.Seq, en.Delta.Committed-en.Delta.Reversed
 			}
 			if first != en.Seq {

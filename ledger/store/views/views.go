@@ -64,7 +64,7 @@ type TimelineEvent struct {
 	// the event is a command on a benefit.
 	About, AboutID string
 	id             string // the command's ID
-	codeRefused    bool   // Text says why a coupon code was refused
+	codeRefused    bool   // whether Text reveals why a coupon code was refused; see HideCodeReasons
 }
 
 // Explanation is the full history of an order.
