@@ -9,12 +9,13 @@ import (
 )
 
 // Backoff returns the delay after attempt n, counted from 0. The delay is between 50% and 100% of [pause.Ceiling],
-// chosen by a hash of the name and n. It is a whole number of milliseconds, at least one.
+// chosen by a hash of n and the strings in name, which identify what is being retried. It is a whole number of
+// milliseconds, at least one.
 func Backoff(base, limit time.Duration, n uint32, name ...string) time.Duration {
-	c := pause.Ceiling(base, limit, int(min(n, 64))) // more doublings change nothing
-	half := c / 2
+	ceiling := pause.Ceiling(base, limit, int(min(n, 64))) // 64 doublings reach any limit
+	half := ceiling / 2
 	jitter := ledger.Hash64(0, append(slices.Clip(name), string([]byte{byte(n), byte(n >> 8), byte(n >> 16)}))...)
-	d := half + time.Duration(jitter%uint64(c-half+1))
+	d := half + time.Duration(jitter%uint64(ceiling-half+1))
 	return max(d.Truncate(time.Millisecond), time.Millisecond)
 }
 

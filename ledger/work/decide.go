@@ -116,7 +116,7 @@ func Return(now time.Time, j Job, token string) (Decision, *ledger.Rejection) {
 func Replay(now time.Time, j Job) (Decision, *ledger.Rejection) {
 	switch {
 	case j.State == Dead:
-	case j.Replays > 0 && j.Replays == j.Deaths:
+	case j.Replays > 0 && j.Replays == j.Deaths: // already replayed since it last became a dead letter
 		return Decision{Job: j, Replayed: true}, nil
 	default:
 		return Decision{}, illegalState(&j, "replayed")

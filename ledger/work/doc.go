@@ -10,7 +10,7 @@
 //	                     │                      ▼
 //	                     └────── Replay ────── DEAD ── Discard ──▶ DISCARDED
 //
-// Fail, ExpireLease and Return take the retry edge. A DONE or DISCARDED task is deleted after policy.keep.
+// Fail, ExpireLease and Return follow the arrow labelled retry. A DONE or DISCARDED task is deleted after policy.keep.
 //
 // Only leases that end in failure count as attempts. Fail counts an attempt and delays the retry by the backoff. An
 // expired lease also counts, so that a task that crashes its workers ends up as a dead letter; its retry is due

@@ -16,7 +16,8 @@ const (
 	// payload that it may enqueue.
 	MaxBatch      = 100
 	MaxBatchBytes = 512 << 10
-	// MaxError and MaxReason are in bytes. A longer error is truncated, and a longer reason is rejected.
+	// MaxError is the maximum length in bytes of a failed attempt's error; a longer one is truncated. MaxReason is the
+	// same for the reason why a task is discarded; a longer one is rejected.
 	MaxError  = 1024
 	MaxReason = 512
 	// MaxToken is the maximum length of a lease token.
@@ -102,7 +103,7 @@ func (s State) String() string {
 // Valid reports whether s is a known state.
 func (s State) Valid() bool { return s > 0 && int(s) < len(stateNames) }
 
-// Open reports whether the task counts against the tenant's queue length.
+// Open reports whether a task in state s is unfinished, and so counts against the tenant's limit on open tasks.
 func (s State) Open() bool { return s == Ready || s == Leased || s == Dead }
 
 // End is how a lease ended.
@@ -164,6 +165,7 @@ type Job struct {
 	// LastToken and LastEnd are the token and outcome of the previous lease.
 	LastToken string
 	LastEnd   End
+	// LastError is the error of the latest failed attempt.
 	LastError string
 	// Reason is why the task was discarded.
 	Reason string
@@ -256,23 +258,23 @@ func CheckLease(d time.Duration) *ledger.Rejection {
 
 // Check returns an error if the stored task violates an invariant.
 func (j *Job) Check() error {
-	leased, settled := j.State == Leased, j.State == Done || j.State == Dead || j.State == Discarded
-	dead := uint32(0)
+	leased, ended := j.State == Leased, j.State == Done || j.State == Dead || j.State == Discarded
+	unreplayedDeaths := uint32(0)
 	if j.State == Dead || j.State == Discarded {
-		dead = 1
+		unreplayedDeaths = 1
 	}
 	switch {
 	case leased != (j.Token != "") || leased != (j.Worker != ""):
 		return fmt.Errorf("it is %s, with a lease %q of worker %q", j.State, j.Token, j.Worker)
 	case (j.State == Dead) != j.Due.IsZero():
 		return fmt.Errorf("it is %s and due at %v", j.State, j.Due.UTC())
-	case settled != !j.Ended.IsZero():
+	case ended != !j.Ended.IsZero():
 		return fmt.Errorf("it is %s and ended at %v", j.State, j.Ended.UTC())
 	case j.Attempt > j.Policy.MaxAttempts || ((j.State == Ready || leased) && j.Attempt == j.Policy.MaxAttempts):
 		return fmt.Errorf("it is %s after %d of %d attempts", j.State, j.Attempt, j.Policy.MaxAttempts)
 	case j.Attempt > j.Leases:
 		return fmt.Errorf("it had %d attempts and %d leases", j.Attempt, j.Leases)
-	case j.Deaths != j.Replays+dead:
+	case j.Deaths != j.Replays+unreplayedDeaths:
 		return fmt.Errorf("it is %s after %d dead-letterings and %d replays", j.State, j.Deaths, j.Replays)
 	case (j.State == Done) != (j.LastEnd == Completed):
 		return fmt.Errorf("it is %s, but the outcome of its last lease is %q", j.State, j.LastEnd)
