@@ -33,7 +33,7 @@ func bodyDeadline(next http.Handler, d time.Duration) http.Handler {
 type timedBody struct {
 	io.ReadCloser
 	conn    *http.ResponseController
-	cleared atomic.Bool
+	cleared atomic.Bool // whether the deadline has been cleared
 }
 
 func (b *timedBody) Read(p []byte) (int, error) {

@@ -17,7 +17,7 @@ type keyPair struct {
 
 	mu     sync.Mutex
 	cert   *tls.Certificate
-	loaded [2]os.FileInfo // the files that cert was read from
+	loaded [2]os.FileInfo // the certificate file and the key file, as they were when cert was read
 	logged string         // the last error logged, so that it is not logged again
 }
 
@@ -34,7 +34,7 @@ func (t TLS) load(log zerolog.Logger) (*tls.Config, error) {
 			if cert := p.current(); req.SupportsCertificate(cert) == nil {
 				return cert, nil
 			}
-			return &tls.Certificate{}, nil // the server would not accept it; send none and rely on a token
+			return &tls.Certificate{}, nil // the server would reject our certificate, so send none and rely on a token
 		},
 	}, nil
 }

@@ -83,27 +83,27 @@ func (c Cluster) members() members.Config {
 	return members.Config{Interval: c.Heartbeat, DeadAfter: c.DeadAfter, ForwardTimeout: c.ForwardTimeout}
 }
 
-func (c Config) validateCluster(f *configErrors) {
-	f.addSection("cluster", c.Cluster.members().Validate())
-	c.validateAdvertise(f)
-	c.Cluster.validateMaxFormat(f)
+func (c Config) validateCluster(problems *configErrors) {
+	problems.addSection("cluster", c.Cluster.members().Validate())
+	c.validateAdvertise(problems)
+	c.Cluster.validateMaxFormat(problems)
 	if c.Cluster.CAFile != "" && !c.TLS.On() {
-		f.add("cluster.ca_file", c.Cluster.CAFile, "empty unless tls.cert_file and tls.key_file are set")
+		problems.add("cluster.ca_file", c.Cluster.CAFile, "empty unless tls.cert_file and tls.key_file are set")
 	}
 	if !c.Cluster.On() {
 		return
 	}
 	ec, err := c.electionConfig()
 	if err != nil {
-		f.errs = append(f.errs, fmt.Errorf("cluster.peers: %w", err))
+		problems.errs = append(problems.errs, fmt.Errorf("cluster.peers: %w", err))
 		return
 	}
 	if err := ec.Validate(); err != nil {
-		f.addSection("cluster", err)
+		problems.addSection("cluster", err)
 		return
 	}
 	if c.Cluster.DataDir == "" {
-		f.add("cluster.data_dir", "", "a directory used only by this node")
+		problems.add("cluster.data_dir", "", "a directory used only by this node")
 	}
 	addr := c.Cluster.RaftListen
 	for _, p := range ec.Peers {
@@ -113,20 +113,20 @@ func (c Config) validateCluster(f *configErrors) {
 	}
 	host, _, err := net.SplitHostPort(addr)
 	if err != nil {
-		f.add("cluster.raft_listen", addr, "host:port")
+		problems.add("cluster.raft_listen", addr, "host:port")
 		return
 	}
 	if !isLoopback(host) && !c.Insecure && (!c.TLS.On() || c.Cluster.CAFile == "") {
-		f.add("cluster.raft_listen", addr, "a loopback address; for any other set tls.cert_file, tls.key_file and cluster.ca_file, or insecure: true if the network is already encrypted")
+		problems.add("cluster.raft_listen", addr, "a loopback address; for any other set tls.cert_file, tls.key_file and cluster.ca_file, or insecure: true if the network is already encrypted")
 	}
 }
 
 // validateAdvertise checks cluster.advertise. It rejects "auto" with a wildcard listen address, because a peer that
 // dials such an address reaches itself. It also rejects forwarding on a non-loopback address unless peers are
 // authenticated or Insecure is set.
-func (c Config) validateAdvertise(f *configErrors) {
-	a := c.Cluster.Advertise
-	if a == "" {
+func (c Config) validateAdvertise(problems *configErrors) {
+	advertise := c.Cluster.Advertise
+	if advertise == "" {
 		return
 	}
 	scheme := "http"
@@ -135,17 +135,17 @@ func (c Config) validateAdvertise(f *configErrors) {
 	}
 	host, _, err := net.SplitHostPort(c.Listen)
 	if err != nil {
-		return // reported by validateAddress
+		return // validateAddress reports an invalid listen address
 	}
 	wildcard := host == "" || net.ParseIP(host).IsUnspecified()
-	switch u, err := url.Parse(a); {
-	case a == advertiseAuto && wildcard:
-		f.add("cluster.advertise", a, scheme+"://HOST:PORT, because listen is the wildcard address "+c.Listen)
-	case a != advertiseAuto && (err != nil || u.Scheme != scheme || u.Host == "" || (u.Path != "" && u.Path != "/")):
-		f.add("cluster.advertise", a, scheme+"://HOST:PORT, auto, or empty")
+	switch u, err := url.Parse(advertise); {
+	case advertise == advertiseAuto && wildcard:
+		problems.add("cluster.advertise", advertise, scheme+"://HOST:PORT, because listen is the wildcard address "+c.Listen)
+	case advertise != advertiseAuto && (err != nil || u.Scheme != scheme || u.Host == "" || (u.Path != "" && u.Path != "/")):
+		problems.add("cluster.advertise", advertise, scheme+"://HOST:PORT, auto, or empty")
 	}
 	if !isLoopback(host) && c.Cluster.CAFile == "" && !c.Insecure {
-		f.add("cluster.ca_file", "", "the nodes' CA, required if advertise is set and listen is not loopback; or insecure: true if the network already restricts access")
+		problems.add("cluster.ca_file", "", "the nodes' CA, required if advertise is set and listen is not loopback; or insecure: true if the network already restricts access")
 	}
 }
 
@@ -193,9 +193,10 @@ func (p *components) liveNodes() int {
 // joinPeers sets up cluster membership and, if cluster.advertise is set, command forwarding.
 func (n *Node) joinPeers(p *components) (err error) {
 	if n.cfg.Cluster.Advertise == "" && n.deps.StoreKind == embeddedKind {
-		return nil // the directory lock keeps other processes out
+		return nil // there can be no peers: the embedded engine locks its directory against other processes
 	}
 	log := n.log.With().Str("part", "members").Logger()
+	// localStatus returns the number of buckets that this node serves, and its leadership term (0 unless it leads).
 	localStatus := func() (int, uint64) {
 		if s := p.leader.Status(); s.Leading {
 			return p.exec.Stats().Active, s.Term
@@ -206,10 +207,10 @@ func (n *Node) joinPeers(p *components) (err error) {
 		p.members, err = members.New(n.cfg.Cluster.members(), n.cfg.NodeID, p.ledger.Cluster, nil, localStatus, log)
 		return err
 	}
-	call := func(ctx context.Context, to schema.Member, cmds []ledger.Command) ([]ledger.Reply, error) {
+	forward := func(ctx context.Context, to schema.Member, cmds []ledger.Command) ([]ledger.Reply, error) {
 		return p.peers.Forward(ctx, to.Address, to.Run, cmds)
 	}
-	p.members, err = members.New(n.cfg.Cluster.members(), n.cfg.NodeID, p.ledger.Cluster, call, localStatus, log)
+	p.members, err = members.New(n.cfg.Cluster.members(), n.cfg.NodeID, p.ledger.Cluster, forward, localStatus, log)
 	if err != nil {
 		return err
 	}

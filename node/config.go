@@ -57,8 +57,8 @@ type Config struct {
 	Work     scan.WorkConfig    `yaml:"work"`
 	Relay    relay.Config       `yaml:"relay"`
 	Events   relay.Naming       `yaml:"events"`
-	// Rebalance evens out funds across buckets, Adapt changes the bucket count of busy budgets, and Integrity
-	// verifies ledgers by replaying their entries.
+	// Rebalance evens out funds across buckets, Adapt changes the bucket count of busy budgets, and Integrity verifies
+	// ledgers by replaying their entries.
 	Rebalance scan.RebalanceConfig `yaml:"rebalance"`
 	Adapt     shard.Adapting       `yaml:"adapt"`
 	Integrity scan.IntegrityConfig `yaml:"integrity"`
@@ -184,63 +184,63 @@ func DefaultConfig() Config {
 
 // Validate returns all configuration errors, each with the field, its value and the allowed values. It does no I/O.
 func (c Config) Validate() error {
-	f := &configErrors{}
+	problems := &configErrors{}
 	if n := len(c.NodeID); n == 0 || n > ledger.MaxIDBytes {
-		f.add("node_id", c.NodeID, fmt.Sprintf("1 to %d bytes", ledger.MaxIDBytes))
+		problems.add("node_id", c.NodeID, fmt.Sprintf("1 to %d bytes", ledger.MaxIDBytes))
 	}
 	if c.Store == "" {
-		f.add("store", "", "embedded:DIR or fdb:FILE")
+		problems.add("store", "", "embedded:DIR or fdb:FILE")
 	}
-	c.validateAddress(f)
-	f.addSection("executor", c.Executor.Validate())
-	f.addSection("expiry", c.Expiry.Validate())
-	f.addSection("guesses", c.Guesses.Validate())
-	f.addSection("facts", c.Facts.Validate())
-	f.addSection("work", c.Work.Validate())
-	f.addSection("relay", c.Relay.Validate())
-	f.addSection("events", c.Events.Validate())
-	f.addSection("rebalance", c.Rebalance.Validate())
-	f.addSection("adapt", c.Adapt.Validate())
-	f.addSection("integrity", c.Integrity.Validate())
-	f.addSection("reconcile", c.Reconcile.Validate())
-	f.addSection("lists", c.Lists.Validate())
-	f.addSection("archive", c.Archive.Validate())
-	f.addSection("spending", c.Spending.Validate())
-	f.addSection("scanners", bounds.Check("fail_after", c.Scanners.FailAfter, 0, 30*24*time.Hour))
-	f.addSection("queue", errors.Join(
+	c.validateAddress(problems)
+	problems.addSection("executor", c.Executor.Validate())
+	problems.addSection("expiry", c.Expiry.Validate())
+	problems.addSection("guesses", c.Guesses.Validate())
+	problems.addSection("facts", c.Facts.Validate())
+	problems.addSection("work", c.Work.Validate())
+	problems.addSection("relay", c.Relay.Validate())
+	problems.addSection("events", c.Events.Validate())
+	problems.addSection("rebalance", c.Rebalance.Validate())
+	problems.addSection("adapt", c.Adapt.Validate())
+	problems.addSection("integrity", c.Integrity.Validate())
+	problems.addSection("reconcile", c.Reconcile.Validate())
+	problems.addSection("lists", c.Lists.Validate())
+	problems.addSection("archive", c.Archive.Validate())
+	problems.addSection("spending", c.Spending.Validate())
+	problems.addSection("scanners", bounds.Check("fail_after", c.Scanners.FailAfter, 0, 30*24*time.Hour))
+	problems.addSection("queue", errors.Join(
 		bounds.Check("open_jobs", c.Queue.OpenJobs, 1, 1<<30),
 		bounds.Check("leases", c.Queue.Leases, 1, 1<<20),
 	))
-	f.addSection("api", c.API.Validate())
-	f.addSection("http", errors.Join(
+	problems.addSection("api", c.API.Validate())
+	problems.addSection("http", errors.Join(
 		bounds.Check("max_connections", c.HTTP.MaxConnections, 0, 1<<20),
 		bounds.Check("max_streams", c.HTTP.MaxStreams, 1, 1<<16),
 		bounds.Check("read_header_timeout", c.HTTP.ReadHeaderTimeout, 100*time.Millisecond, 5*time.Minute),
 		bounds.Check("idle_timeout", c.HTTP.IdleTimeout, time.Second, time.Hour),
 	))
 	if l, err := zerolog.ParseLevel(c.Log.Level); err != nil || l < zerolog.DebugLevel || l > zerolog.ErrorLevel {
-		f.add("log.level", c.Log.Level, "debug, info, warn or error")
+		problems.add("log.level", c.Log.Level, "debug, info, warn or error")
 	}
 	switch c.Log.Format {
 	case "auto", "json", "console":
 	default:
-		f.add("log.format", c.Log.Format, "auto, json or console")
+		problems.add("log.format", c.Log.Format, "auto, json or console")
 	}
-	c.Tracing.validate(f)
-	f.addSection("shutdown", errors.Join(
+	c.Tracing.validate(problems)
+	problems.addSection("shutdown", errors.Join(
 		bounds.Check("delay", c.Shutdown.Delay, 0, 5*time.Minute),
 		bounds.Check("timeout", c.Shutdown.Timeout, 100*time.Millisecond, 10*time.Minute),
 	))
-	c.validateCluster(f)
-	c.validateRegions(f)
-	c.validateTokens(f)
-	return errors.Join(f.errs...)
+	c.validateCluster(problems)
+	c.validateRegions(problems)
+	c.validateTokens(problems)
+	return errors.Join(problems.errs...)
 }
 
 // validateAddress checks the listen addresses. It rejects plaintext and pprof on non-loopback addresses.
-func (c Config) validateAddress(f *configErrors) {
+func (c Config) validateAddress(problems *configErrors) {
 	if (c.TLS.CertFile == "") != (c.TLS.KeyFile == "") {
-		f.errs = append(f.errs, fmt.Errorf("tls.cert_file is %q and tls.key_file is %q (allowed: both or neither)", c.TLS.CertFile, c.TLS.KeyFile))
+		problems.errs = append(problems.errs, fmt.Errorf("tls.cert_file is %q and tls.key_file is %q (allowed: both or neither)", c.TLS.CertFile, c.TLS.KeyFile))
 	}
 	for _, a := range [][2]string{{"listen", c.Listen}, {"operator_listen", c.OperatorListen}} {
 		field, address := a[0], a[1]
@@ -249,17 +249,17 @@ func (c Config) validateAddress(f *configErrors) {
 		}
 		_, port, err := net.SplitHostPort(address)
 		if _, perr := strconv.ParseUint(port, 10, 16); err != nil || perr != nil {
-			f.add(field, address, "host:port, such as "+DefaultListen)
+			problems.add(field, address, "host:port, such as "+DefaultListen)
 			continue
 		}
 		if !isExternal(address) {
 			continue
 		}
 		if !c.TLS.On() && !c.Insecure {
-			f.add(field, address, "a loopback address; for any other set tls.cert_file and tls.key_file, or insecure: true if the network is already encrypted")
+			problems.add(field, address, "a loopback address; for any other set tls.cert_file and tls.key_file, or insecure: true if the network is already encrypted")
 		}
 		if c.Debug.Pprof {
-			f.add("debug.pprof", "true", "false unless "+field+" is a loopback address")
+			problems.add("debug.pprof", "true", "false unless "+field+" is a loopback address")
 		}
 	}
 }
@@ -297,17 +297,17 @@ func isLoopback(host string) bool {
 // configErrors collects validation errors.
 type configErrors struct{ errs []error }
 
-func (f *configErrors) add(field, value, allowed string) {
-	f.errs = append(f.errs, fmt.Errorf("%s is %q (allowed: %s)", field, value, allowed))
+func (problems *configErrors) add(field, value, allowed string) {
+	problems.errs = append(problems.errs, fmt.Errorf("%s is %q (allowed: %s)", field, value, allowed))
 }
 
 // addSection adds each error in err, prefixed with the section name.
-func (f *configErrors) addSection(section string, err error) {
+func (problems *configErrors) addSection(section string, err error) {
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		for _, e := range joined.Unwrap() {
-			f.addSection(section, e)
+			problems.addSection(section, e)
 		}
 	} else if err != nil {
-		f.errs = append(f.errs, fmt.Errorf("%s.%w", section, err))
+		problems.errs = append(problems.errs, fmt.Errorf("%s.%w", section, err))
 	}
 }

@@ -37,7 +37,7 @@ func (c *Config) LoadFile(path string) error {
 	if err != nil {
 		return fmt.Errorf("read config: %w", err)
 	}
-	defer f.Close() //nolint:errcheck // read only
+	defer f.Close() //nolint:errcheck // the file is only read
 	raw, err := io.ReadAll(io.LimitReader(f, maxConfigBytes+1))
 	if err != nil {
 		return fmt.Errorf("read config %s: %w", path, err)
@@ -98,7 +98,7 @@ func (c *Config) LoadEnv(environ []string) (unknown []string, err error) {
 			unknown = append(unknown, name)
 			continue
 		}
-		if s.name == "tokens" && value == "" { // an empty value would disable authentication
+		if s.name == "tokens" && value == "" { // rejected, because it would silently disable authentication
 			errs = append(errs, fmt.Errorf("environment %s is \"\" (allowed: a tokens file; unset the variable to use the configuration file's value)", name))
 			continue
 		}

@@ -166,16 +166,16 @@ func (c Config) YAML() []byte {
 		"# are numbers with units: 500ms, 10s, 5m, 1h30m. COFFER_… variables override this file,\n# and flags override both.\n")
 	def := DefaultConfig()
 	defaults := settings(reflect.ValueOf(&def).Elem(), "")
-	group := ""
+	prevSection := ""
 	for i, s := range settings(reflect.ValueOf(&c).Elem(), "") {
 		section, key, nested := strings.Cut(s.name, ".")
 		indent := "  "
 		if !nested {
 			section, key, indent = "", s.name, ""
 		}
-		if section != group {
+		if section != prevSection {
 			fmt.Fprintf(&b, "\n%s:\n", section)
-			group = section
+			prevSection = section
 		} else {
 			b.WriteString("\n")
 		}

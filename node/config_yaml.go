@@ -59,9 +59,9 @@ func yamlError(err error) error {
 // yamlValidator validates a document against the settings. It runs before the decoder so that errors name YAML keys;
 // the decoder's own errors would name Go types.
 type yamlValidator struct {
-	leaves map[string]setting
-	groups map[string]bool
-	seen   map[visit]bool
+	leaves map[string]setting // the settings, by full name such as expiry.interval
+	groups map[string]bool    // the names of sections, such as expiry
+	seen   map[visit]bool     // the mappings that were already validated
 	errs   []error
 }
 
@@ -92,7 +92,7 @@ func (w *yamlValidator) checkMapping(n *yaml.Node, prefix string) {
 	if n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
-	if w.seen[visit{n, prefix}] { // an alias may refer to its own parent
+	if w.seen[visit{n, prefix}] { // stop here, or an alias to its own parent would recurse forever
 		return
 	}
 	w.seen[visit{n, prefix}] = true
@@ -141,11 +141,11 @@ func (w *yamlValidator) checkValue(s setting, n *yaml.Node) {
 		return // treated as absent
 	}
 	var err error
-	_, duration := s.value.Interface().(time.Duration)
+	_, isDuration := s.value.Interface().(time.Duration)
 	switch {
 	case n.Kind != yaml.ScalarNode:
 		err = errors.New(s.allowed())
-	case duration:
+	case isDuration:
 		if err = s.set(n.Value); err == nil {
 			n.SetString(fmt.Sprint(s.value.Interface()))
 		}

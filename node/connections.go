@@ -34,9 +34,9 @@ const (
 	// maxResponseWait bounds how long a read on an unauthenticated connection waits for the request in flight to
 	// finish. The bound prevents a deadlock when that request is itself waiting for the rest of its body.
 	maxResponseWait = 10 * time.Millisecond
-	// untrustedDivisor sets the share of the limit (a quarter) that untrusted connections may fill before they are
-	// evicted ahead of idle ones. Every new connection is untrusted, so without this allowance clients that connect at
-	// the same time would evict each other.
+	// untrustedDivisor sets the part of the connection limit (a quarter) that untrusted connections may fill. Beyond that
+	// part, they are evicted before idle connections; see limitListener. Every new connection is untrusted, so without
+	// this allowance clients that connect at the same time would evict each other.
 	untrustedDivisor = 4
 )
 
@@ -53,7 +53,7 @@ type limitListener struct {
 	requiresToken bool
 
 	mu   sync.Mutex
-	open int
+	open int // number of open connections
 	// untrusted and idle hold the connections that wait for a request, longest-waiting first.
 	untrusted, idle list.List
 	closed          prometheus.Counter // connections closed because of the limit
@@ -63,9 +63,9 @@ type limitListener struct {
 type connection struct {
 	*net.TCPConn
 	listener *limitListener
-	queue    *list.List // untrusted or idle; nil while a request is in flight
-	elem     *list.Element
-	removed  bool
+	queue    *list.List    // the listener's untrusted or idle list; nil while a request is in flight
+	elem     *list.Element // the connection's element in queue
+	removed  bool          // whether the listener has stopped counting the connection
 	// authenticated is true if the last request had a valid token, or if none is required.
 	authenticated atomic.Bool
 	authFailures  atomic.Int64 // consecutive requests without a valid token
@@ -134,14 +134,14 @@ func (c *limitListener) add(k *connection) bool {
 	defer c.mu.Unlock()
 	if c.open >= c.limit {
 		c.closed.Inc()
-		first := c.untrusted.Front()
+		victim := c.untrusted.Front()
 		if idle := c.idle.Front(); idle != nil && c.untrusted.Len() <= c.limit/untrustedDivisor {
-			first = idle
+			victim = idle
 		}
-		if first == nil {
+		if victim == nil {
 			return false
 		}
-		oldest, _ := first.Value.(*connection)
+		oldest, _ := victim.Value.(*connection)
 		oldest.remove()
 		_ = oldest.Close()
 	}

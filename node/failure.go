@@ -15,7 +15,9 @@ import (
 
 // failureReporter is a storage engine that can report a permanent failure.
 type failureReporter interface {
+	// Failed returns a channel that is closed when the engine fails.
 	Failed() <-chan struct{}
+	// Failure returns the cause of the failure.
 	Failure() error
 }
 

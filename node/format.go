@@ -10,9 +10,9 @@ import (
 )
 
 // validateMaxFormat rejects a format that this version cannot write.
-func (c Cluster) validateMaxFormat(f *configErrors) {
+func (c Cluster) validateMaxFormat(problems *configErrors) {
 	if c.MaxFormat != 0 && (c.MaxFormat < schema.Format2 || c.MaxFormat > schema.MaxFormat) {
-		f.add("cluster.max_format", fmt.Sprint(c.MaxFormat), fmt.Sprintf("%d to %d, or 0 for the newest", schema.Format2, schema.MaxFormat))
+		problems.add("cluster.max_format", fmt.Sprint(c.MaxFormat), fmt.Sprintf("%d to %d, or 0 for the newest", schema.Format2, schema.MaxFormat))
 	}
 }
 
@@ -28,7 +28,7 @@ func (n *Node) startFormat(ctx context.Context, p *components) error {
 		return nil
 	case upgraded:
 		return nil
-	case p.members == nil: // single-process store
+	case p.members == nil: // a single-process store, where old heartbeats would only block the upgrade
 		if err := deleteHeartbeats(ctx, c); err != nil {
 			return err
 		}
@@ -37,7 +37,7 @@ func (n *Node) startFormat(ctx context.Context, p *components) error {
 	switch {
 	case err != nil && p.members == nil:
 		return fmt.Errorf("raise the store's format: %w", err)
-	case err != nil: // watchFormat tries again
+	case err != nil: // not fatal, because watchFormat tries again
 		n.log.Warn().Err(err).Msg("the store's format could not be checked")
 	case st.Steps != "":
 		n.log.Info().Uint64("format", st.Format).Str("next", st.Steps).Msg("the store's format was not upgraded; features that need a newer format are rejected")
@@ -62,7 +62,7 @@ func deleteHeartbeats(ctx context.Context, c *cluster.Cluster) error {
 func (n *Node) watchFormat(ctx context.Context, p *components) error {
 	for p.members != nil && pause.For(ctx, n.cfg.Cluster.Heartbeat) {
 		if _, err := n.checkFormat(ctx, p.ledger.Cluster); err != nil && ctx.Err() == nil {
-			n.log.Debug().Err(err).Msg("the store's format could not be checked") // the heartbeat loop already warns about store errors
+			n.log.Debug().Err(err).Msg("the store's format could not be checked") // no warning: the heartbeat loop logs one
 		}
 	}
 	return nil
@@ -74,7 +74,7 @@ func (n *Node) checkFormat(ctx context.Context, c *cluster.Cluster) (cluster.For
 	st, err := c.FormatStatus(ctx)
 	switch {
 	case err != nil:
-	case st.Format < schema.MaxFormat && st.Steps == "":
+	case st.Format < schema.MaxFormat && st.Steps == "": // no steps remain before the upgrade
 		if st, err = c.RaiseFormat(ctx); st.Format == schema.MaxFormat {
 			n.log.Info().Uint64("format", st.Format).Msg("the store's format was raised; older releases cannot open it")
 		}

@@ -40,7 +40,7 @@ func newMeteredExecutor(next rpc.Executor) *meteredExecutor {
 		}),
 	}
 	for op := range m.applied {
-		if op := ledger.Op(op); op.Valid() { // operation numbers have gaps
+		if op := ledger.Op(op); op.Valid() { // not every number is an operation
 			m.applied[op] = m.commands.WithLabelValues(strings.ToLower(op.String()), "applied")
 		}
 	}
@@ -112,14 +112,14 @@ type stat[T any] struct {
 // stats lists the metrics of one component.
 type stats[T any] []stat[T]
 
-func (all stats[T]) describe(ch chan<- *prometheus.Desc) {
-	for _, s := range all {
+func (list stats[T]) describe(ch chan<- *prometheus.Desc) {
+	for _, s := range list {
 		ch <- s.desc
 	}
 }
 
-func (all stats[T]) collect(ch chan<- prometheus.Metric, status T, labels ...string) {
-	for _, s := range all {
+func (list stats[T]) collect(ch chan<- prometheus.Metric, status T, labels ...string) {
+	for _, s := range list {
 		ch <- prometheus.MustNewConstMetric(s.desc, s.kind, s.get(&status), labels...)
 	}
 }
@@ -246,12 +246,12 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	st := c.exec.Stats()
 	shardStats.collect(ch, st)
 	buckets := map[float64]uint64{}
-	var sum uint64
+	var batches uint64
 	for i, n := range st.BatchSizes {
-		sum += n
-		buckets[float64(uint64(1)<<i)] = sum
+		batches += n
+		buckets[float64(uint64(1)<<i)] = batches
 	}
-	ch <- prometheus.MustNewConstHistogram(batchSizes, sum, float64(st.Commands), buckets)
+	ch <- prometheus.MustNewConstHistogram(batchSizes, batches, float64(st.Commands), buckets)
 	expiryStats.collect(ch, c.expiry.Status(context.Background()))
 	workStats.collect(ch, c.work.Status(context.Background()))
 	rebalanceStats.collect(ch, c.rebalancer.Status())

@@ -48,12 +48,12 @@ func (c caseCollector) Collect(ch chan<- prometheus.Metric) {
 	if err != nil {
 		return
 	}
-	for _, w := range open {
-		kind, severity, age := strings.ToLower(w.Kind.String()), strings.ToLower(w.Kind.Severity().String()), time.Duration(0)
-		if w.Count > 0 {
-			age = max(0, c.now().Sub(w.Oldest))
+	for _, ofKind := range open {
+		kind, severity, age := strings.ToLower(ofKind.Kind.String()), strings.ToLower(ofKind.Kind.Severity().String()), time.Duration(0)
+		if ofKind.Count > 0 {
+			age = max(0, c.now().Sub(ofKind.Oldest))
 		}
-		ch <- prometheus.MustNewConstMetric(casesOpen, prometheus.GaugeValue, float64(w.Count), kind, severity)
+		ch <- prometheus.MustNewConstMetric(casesOpen, prometheus.GaugeValue, float64(ofKind.Count), kind, severity)
 		ch <- prometheus.MustNewConstMetric(casesOldest, prometheus.GaugeValue, age.Seconds(), kind, severity)
 	}
 }

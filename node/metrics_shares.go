@@ -30,12 +30,12 @@ func (shareCollector) Describe(ch chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c shareCollector) Collect(ch chan<- prometheus.Metric) {
-	for id, sum := range c.Status() {
-		for _, s := range sum.Shares {
+	for id, summary := range c.Status() {
+		for _, s := range summary.Shares {
 			shareStats.collect(ch, s, id.Tenant, id.String(), s.Currency, s.Region)
 		}
-		for _, w := range sum.InTransit {
-			ch <- prometheus.MustNewConstMetric(inTransit, prometheus.GaugeValue, float64(w.Amount), id.Tenant, id.String(), sum.Shares[0].Currency, w.From, w.To)
+		for _, transfer := range summary.InTransit {
+			ch <- prometheus.MustNewConstMetric(inTransit, prometheus.GaugeValue, float64(transfer.Amount), id.Tenant, id.String(), summary.Shares[0].Currency, transfer.From, transfer.To)
 		}
 	}
 }

@@ -43,7 +43,8 @@ type Deps struct {
 	// StoreKind names the engine: "embedded" or "fdb".
 	StoreKind string
 	// Prefix is the ledger's key prefix; empty selects the default.
-	Prefix  []byte
+	Prefix []byte
+	// Version is the binary's version, for logs, metrics and the status API.
 	Version string
 	Log     zerolog.Logger
 	// OnReady is called with the node's base URL once the node is serving.
@@ -168,7 +169,7 @@ func (n *Node) Run(ctx context.Context) (err error) {
 		n.leave(ctx, p)
 		return err
 	}
-	defer ln.Close() //nolint:errcheck // usually closed by the server already
+	defer ln.Close() //nolint:errcheck // the server has usually closed it already
 	if p.operatorServer != nil {
 		if p.operatorListener, err = listen(ctx, n.cfg.OperatorListen, "operator_listen"); err != nil {
 			n.leave(ctx, p)
@@ -225,8 +226,8 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 	if p.exec, err = shard.New(n.cfg.Executor, p.ledger); err != nil {
 		return nil, err
 	}
-	m := newMeteredExecutor(p.exec)
-	orderExec := orders.New(m, p.ledger)
+	metered := newMeteredExecutor(p.exec)
+	orderExec := orders.New(metered, p.ledger)
 	if p.facts, err = intake.New(n.cfg.Facts, p.ledger.Jobs, orderExec, n.log.With().Str("part", "facts").Logger()); err != nil {
 		return nil, err
 	}
@@ -248,17 +249,17 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 	}
 	p.signals = relay.NewSignals(p.ledger.Outbox, n.cfg.Relay.Poll, n.cfg.Relay.Watch)
 	p.drivers = relay.NewDrivers(n.outboundDeps(p))
-	open := relay.Opener(p.drivers.Open)
+	openSink := relay.Opener(p.drivers.Open)
 	if n.deps.Faults != nil {
-		open = n.deps.Faults.Sinks(open)
+		openSink = n.deps.Faults.Sinks(openSink)
 	}
-	if p.relay, err = relay.New(n.cfg.Relay, p.ledger.Outbox, p.signals, open, n.cfg.NodeID, n.log.With().Str("part", "relay").Logger()); err != nil {
+	if p.relay, err = relay.New(n.cfg.Relay, p.ledger.Outbox, p.signals, openSink, n.cfg.NodeID, n.log.With().Str("part", "relay").Logger()); err != nil {
 		return nil, err
 	}
 	if err = n.joinPeers(p); err != nil {
 		return nil, err
 	}
-	reg := n.registry(p, m)
+	reg := n.registry(p, metered)
 	handler, err := n.handler(p, p.record.Wrap(exec), reg)
 	if err != nil {
 		return nil, err
@@ -371,7 +372,8 @@ func (n *Node) serve(ctx context.Context, ln net.Listener, p *components) error 
 	}
 	memberCtx, stopMembers := context.WithCancel(context.WithoutCancel(ctx)) // heartbeats continue during the drain
 	defer stopMembers()
-	g.Go(func() error { return p.record.Run(memberCtx) }) // runs until the last command has completed
+	// The call log uses memberCtx too, so that it records the commands that complete during the drain.
+	g.Go(func() error { return p.record.Run(memberCtx) })
 	g.Go(func() error { return p.callers.Run(gctx) })
 	url := n.url(ln)
 	if p.members != nil {
@@ -405,7 +407,7 @@ func (n *Node) serve(ctx context.Context, ln net.Listener, p *components) error 
 func (n *Node) drain(ctx context.Context, stopScan, stopMembers context.CancelFunc, p *components) error {
 	n.draining.Store(true)
 	n.log.Info().Int64("pending_commands", p.exec.Stats().Pending).Dur("timeout_ms", n.cfg.Shutdown.Timeout).Msg("draining")
-	if ctx.Err() != nil { // a requested shutdown, not a failure
+	if ctx.Err() != nil { // ctx is done only if the shutdown was requested; after a failure, do not wait
 		n.announceShutdown(context.WithoutCancel(ctx), p)
 	}
 	close(n.drainStarted)

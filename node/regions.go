@@ -37,10 +37,10 @@ func (r Regions) shares() scan.SharesConfig {
 	return scan.SharesConfig{Interval: r.Interval, Sizing: region.Sizing{Floor: r.Floor, Slack: r.Slack}}
 }
 
-func (c Config) validateRegions(f *configErrors) {
-	f.addSection("regions", c.Regions.shares().Validate())
+func (c Config) validateRegions(problems *configErrors) {
+	problems.addSection("regions", c.Regions.shares().Validate())
 	if c.Regions.CAFile != "" && !c.TLS.On() {
-		f.add("regions.ca_file", c.Regions.CAFile, "empty unless tls.cert_file and tls.key_file are set")
+		problems.add("regions.ca_file", c.Regions.CAFile, "empty unless tls.cert_file and tls.key_file are set")
 	}
 }
 

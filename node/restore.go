@@ -29,7 +29,7 @@ func (n *Node) snapshot(engine kv.Store) rpc.Snapshot {
 			if path, size, err = e.Snapshot(ctx, n.cfg.Snapshots, progress); err == nil {
 				path, err = filepath.Abs(path)
 			}
-			if err != nil && ctx.Err() == nil { // only operators call this, and they need the details
+			if err != nil && ctx.Err() == nil { // include the cause: only operators take snapshots, and they need it
 				err = &ledger.Rejection{Code: ledger.Unavailable, Message: "no snapshot was taken: " + err.Error(), Instead: "fix the cause, then try again", Cause: err}
 			}
 			return err
@@ -46,7 +46,8 @@ func (n *Node) snapshot(engine kv.Store) rpc.Snapshot {
 // events distinct. It also enters standby, because the original may still be live.
 func (n *Node) detectRestore(ctx context.Context, engine kv.Store, ledger *store.Store) error {
 	e, ok := engine.(interface {
-		Settle(copied func() error) error
+		// Settle calls onCopy if the store is a copy, such as a restored backup.
+		Settle(onCopy func() error) error
 	})
 	if ok {
 		err := e.Settle(func() error {

@@ -127,9 +127,9 @@ func (p *components) tokenSource() rpc.Tokens {
 }
 
 // validateTokens requires mutual TLS in a cluster that uses tokens, because forwarded commands carry no token.
-func (c Config) validateTokens(f *configErrors) {
+func (c Config) validateTokens(problems *configErrors) {
 	if c.Tokens != "" && c.Cluster.CAFile == "" && (c.Cluster.Advertise != "" || c.Cluster.On()) {
-		f.errs = append(f.errs, errors.New(`cluster.ca_file is "" (allowed: the nodes' CA, with tls.cert_file and tls.key_file, if tokens and cluster.advertise or cluster.peers are set: `+
+		problems.errs = append(problems.errs, errors.New(`cluster.ca_file is "" (allowed: the nodes' CA, with tls.cert_file and tls.key_file, if tokens and cluster.advertise or cluster.peers are set: `+
 			`forwarded commands carry no token, so nodes must authenticate by certificate)`))
 	}
 }

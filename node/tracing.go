@@ -30,8 +30,8 @@ type Tracing struct {
 // maxOneIn bounds Tracing.OneIn.
 const maxOneIn = 1_000_000
 
-func (t Tracing) validate(f *configErrors) {
-	f.addSection("tracing", bounds.Check("one_in", t.OneIn, 1, maxOneIn))
+func (t Tracing) validate(problems *configErrors) {
+	problems.addSection("tracing", bounds.Check("one_in", t.OneIn, 1, maxOneIn))
 	if t.Endpoint == "" {
 		return
 	}
@@ -44,7 +44,7 @@ func (t Tracing) validate(f *configErrors) {
 	if err == nil {
 		shown = u.Redacted()
 	}
-	f.add("tracing.endpoint", shown, "an http:// or https:// URL without user info or a query, such as http://127.0.0.1:4318, or empty for no tracing; headers for the collector come from OTEL_EXPORTER_OTLP_HEADERS")
+	problems.add("tracing.endpoint", shown, "an http:// or https:// URL without user info or a query, such as http://127.0.0.1:4318, or empty for no tracing; headers for the collector come from OTEL_EXPORTER_OTLP_HEADERS")
 }
 
 // spanFlushTimeout bounds the final span export at shutdown.
@@ -61,25 +61,25 @@ func (n *Node) startTracing(ctx context.Context) (end func(context.Context), err
 	if err != nil {
 		return nil, fmt.Errorf("tracing.endpoint: %w", err)
 	}
-	out, err := otlptracehttp.New(ctx, otlptracehttp.WithEndpointURL(endpoint))
+	exporter, err := otlptracehttp.New(ctx, otlptracehttp.WithEndpointURL(endpoint))
 	if err != nil {
 		return nil, fmt.Errorf("tracing to %s: %w", t.Endpoint, err)
 	}
 	log := n.log.With().Str("part", "tracing").Logger()
-	otel.SetErrorHandler(&spanErrors{log: log}) // process-wide; a process runs one node
-	p := sdktrace.NewTracerProvider(
-		sdktrace.WithBatcher(out),
+	otel.SetErrorHandler(&spanErrors{log: log}) // the handler is global, which is fine because a process runs one node
+	provider := sdktrace.NewTracerProvider(
+		sdktrace.WithBatcher(exporter),
 		sdktrace.WithSampler(sdktrace.ParentBased(sdktrace.TraceIDRatioBased(1/float64(t.OneIn)))),
 		sdktrace.WithResource(resource.NewSchemaless(
 			attribute.String("service.name", "coffer"), attribute.String("service.version", n.deps.Version),
 			attribute.String("service.instance.id", n.cfg.NodeID),
 		)),
 	)
-	n.tracer = p.Tracer("github.com/coffer-ledger/coffer/rpc")
+	n.tracer = provider.Tracer("github.com/coffer-ledger/coffer/rpc")
 	return func(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), spanFlushTimeout)
 		defer cancel()
-		if err := p.Shutdown(ctx); err != nil {
+		if err := provider.Shutdown(ctx); err != nil {
 			log.Warn().Err(err).Msg("could not export the remaining spans at shutdown")
 		}
 	}, nil
@@ -92,12 +92,12 @@ const (
 )
 
 // spanErrors logs exporter errors. It limits their rate and length, because every batch can fail and an error may
-// include the collector's whole response. It does not retry; the exporter does.
+// include the collector's whole response.
 type spanErrors struct {
 	log        zerolog.Logger
 	mu         sync.Mutex
-	last       time.Time
-	suppressed int // errors since the last log line
+	last       time.Time // when an error was last logged
+	suppressed int       // errors since the last log line
 }
 
 // Handle implements otel.ErrorHandler.
