@@ -18,7 +18,7 @@ import (
 // Location identifies a store by its engine, its directory or cluster file, and the ledger's key prefix.
 type Location struct {
 	Kind   string // "embedded" or "fdb"
-	Path   string
+	Path   string // directory or cluster file
 	Prefix string // empty selects the default prefix
 	// Datacenter is the optional id of this process's datacenter. It applies only to FoundationDB.
 	Datacenter string
@@ -131,7 +131,7 @@ func (l Location) Open(ctx context.Context, readOnly bool) (kv.Store, error) {
 	}
 	st, err := embedded.Open(embedded.Options{Dir: l.Path, ReadOnly: readOnly})
 	if err != nil {
-		return nil, err // the error already names the directory and the fix
+		return nil, err // not wrapped, because the error already names the directory and the fix
 	}
 	return st, nil
 }

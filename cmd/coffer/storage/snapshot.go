@@ -16,8 +16,8 @@ import (
 // Snapshot describes a copy of an embedded store on disk.
 type Snapshot struct {
 	Path  string
-	Taken time.Time
-	Bytes int64
+	Taken time.Time // when the snapshot was taken
+	Bytes int64     // total size of its files
 	// Fault is non-nil if the snapshot is incomplete or damaged.
 	Fault error
 }
@@ -38,12 +38,12 @@ func (l Location) TakeSnapshot(ctx context.Context, dir string, progress func(do
 
 // Snapshots lists the snapshots in dir, newest first. If verify is set, it also checks the checksums of their files.
 func Snapshots(ctx context.Context, dir string, verify bool, progress func(done, total int64)) ([]Snapshot, error) {
-	all, errs, err := folder.Snapshots(vfs.Default, dir)
+	found, errs, err := folder.Snapshots(vfs.Default, dir)
 	if err != nil {
 		return nil, fmt.Errorf("list snapshots: %w", err)
 	}
-	out := make([]Snapshot, len(all))
-	for i, s := range all {
+	out := make([]Snapshot, len(found))
+	for i, s := range found {
 		if verify && errs[i] == nil {
 			errs[i] = s.Verify(ctx, progress)
 		}
@@ -75,7 +75,7 @@ func (l Location) Restore(ctx context.Context, snapshot string, progress func(do
 	if _, engine, err := (Location{Kind: l.Kind, Path: s.Path}).OpenLedger(ctx, true); errors.Is(err, schema.ErrFormat) {
 		return r, err
 	} else if err == nil {
-		_ = engine.Close() // read-only
+		_ = engine.Close() // a read-only store has nothing to flush
 	}
 	if err := s.Restore(ctx, l.Path, progress); err != nil {
 		return r, err

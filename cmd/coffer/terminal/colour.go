@@ -29,10 +29,10 @@ func (s *Screen) Colourize(state string) string {
 // PrintError prints err to stderr after the program name. Continuation lines are indented to align with the first.
 func (s *Screen) PrintError(err error) {
 	const name = "coffer:"
-	shown := name
+	prefix := name
 	if s.ErrColours && !s.Quiet {
-		shown = text.Escape(name, text.FgRed.EscapeSeq())
+		prefix = text.Escape(name, text.FgRed.EscapeSeq())
 	}
-	_, _ = io.WriteString(s.Err, shown)
+	_, _ = io.WriteString(s.Err, prefix)
 	s.Notef(" %s\n", strings.ReplaceAll(err.Error(), "\n", "\n"+strings.Repeat(" ", len(name)+1)))
 }

@@ -33,19 +33,20 @@ func escape(s, keep string) string {
 	return b.String()
 }
 
+// coloured matches text between the escape sequences that set and reset a colour, and captures the text.
 var coloured = regexp.MustCompile("\x1b\\[\\d\\dm([^\x1b]*)\x1b\\[0m")
 
 // sanitize is like escape but preserves the colour sequences produced by Colourize.
 func (s *Screen) sanitize(text, keep string) string {
 	var b strings.Builder
-	done := 0
+	copied := 0
 	for _, m := range coloured.FindAllStringSubmatchIndex(text, -1) {
-		if whole := text[m[0]:m[1]]; s.Colourize(escape(text[m[2]:m[3]], "")) == whole {
-			b.WriteString(escape(text[done:m[0]], keep) + whole)
-			done = m[1]
+		if match := text[m[0]:m[1]]; s.Colourize(escape(text[m[2]:m[3]], "")) == match {
+			b.WriteString(escape(text[copied:m[0]], keep) + match)
+			copied = m[1]
 		}
 	}
-	return b.String() + escape(text[done:], keep)
+	return b.String() + escape(text[copied:], keep)
 }
 
 // escapeJSON escapes the control characters that a JSON encoder leaves in strings, such as bidirectional overrides. The

@@ -18,8 +18,8 @@ const (
 )
 
 // fit renders the table within maxWidth. It tries, in order: tighter column spacing, moving values common to all rows
-// into a heading, wrapping a text column, and one line per value. A single row always gets one line per value, which
-// is easiest to read.
+// into a heading, wrapping a text column, and one line per value. A table with a single row goes straight to one line
+// per value, which is easiest to read.
 func (t *Table) fit(maxWidth int) []string {
 	if len(t.rows) == 1 {
 		return t.vertical()
@@ -44,7 +44,7 @@ var datePrefix = regexp.MustCompile(`^\d{4}-\d\d-\d\dT`)
 // extractCommon removes values that all rows share until the table fits, and returns the narrowed table and the
 // removed values. It removes a common date first, then constant columns from right to left.
 func (t *Table) extractCommon(maxWidth int) (narrowed *Table, shared []string) {
-	narrowed = &Table{screen: t.screen, header: slices.Clone(t.header), right: t.right}
+	narrowed = &Table{screen: t.screen, header: slices.Clone(t.header), rightAligned: t.rightAligned}
 	fits := func() bool { return widest(narrowed.render(true, nil)) <= maxWidth }
 	for _, r := range t.rows {
 		narrowed.rows = append(narrowed.rows, slices.Clone(r))
@@ -57,7 +57,7 @@ func (t *Table) extractCommon(maxWidth int) (narrowed *Table, shared []string) {
 			}
 		}
 	}
-	for i := len(t.header) - 1; i > 0 && !fits(); i-- { // the first column identifies the row
+	for i := len(t.header) - 1; i > 0 && !fits(); i-- { // keep the first column, which identifies the row
 		value := narrowed.rows[0][i]
 		if !slices.ContainsFunc(narrowed.rows, func(r []string) bool { return r[i] != value }) {
 			shared = append(shared, t.header[i]+" "+value)
@@ -102,7 +102,7 @@ func wrapLines(words string, maxWidth int) []string {
 // wrapColumn returns a configuration that makes the widest text column narrower by excess characters. It returns nil if
 // the column would become too narrow to read, or if a word would have to be split, since the word could be an amount.
 func (t *Table) wrapColumn(excess int) *table.ColumnConfig {
-	at, colWidth, longest := -1, 0, 0
+	column, colWidth, longestWord := -1, 0, 0
 	for i, h := range t.header {
 		hasSpaces, width, wordWidth := false, 0, 0
 		cells := []string{h}
@@ -114,20 +114,20 @@ func (t *Table) wrapColumn(excess int) *table.ColumnConfig {
 			width, wordWidth = max(width, widest([]string{cell})), max(wordWidth, widest(strings.Fields(cell)))
 		}
 		if hasSpaces && width > colWidth {
-			at, colWidth, longest = i, width, wordWidth
+			column, colWidth, longestWord = i, width, wordWidth
 		}
 	}
-	if at < 0 || colWidth-excess < max(minWrapWidth, colWidth/maxShrinkFactor, longest) {
+	if column < 0 || colWidth-excess < max(minWrapWidth, colWidth/maxShrinkFactor, longestWord) {
 		return nil
 	}
-	return &table.ColumnConfig{Number: at + 1, WidthMax: colWidth - excess, WidthMaxEnforcer: text.WrapSoft}
+	return &table.ColumnConfig{Number: column + 1, WidthMax: colWidth - excess, WidthMaxEnforcer: text.WrapSoft}
 }
 
 // vertical renders one line per value, with a blank line between rows. On a terminal, long values are wrapped.
 func (t *Table) vertical() []string {
-	colWidth := 0
+	labelWidth := 0
 	for _, h := range t.header {
-		colWidth = max(colWidth, len(h))
+		labelWidth = max(labelWidth, len(h))
 	}
 	var out []string
 	for n, r := range t.rows {
@@ -139,11 +139,11 @@ func (t *Table) vertical() []string {
 				continue
 			}
 			value := []string{r[i]}
-			if maxWidth := t.screen.Columns - colWidth - 3; widest(strings.Fields(r[i])) <= maxWidth {
+			if maxWidth := t.screen.Columns - labelWidth - 3; widest(strings.Fields(r[i])) <= maxWidth {
 				value = wrapLines(r[i], maxWidth)
 			}
 			for _, part := range value {
-				out = append(out, fmt.Sprintf(" %-*s  %s", colWidth, h, part))
+				out = append(out, fmt.Sprintf(" %-*s  %s", labelWidth, h, part))
 				h = ""
 			}
 		}

@@ -23,8 +23,8 @@ type Screen struct {
 	Colours, ErrColours bool
 	// Quiet suppresses progress and colours, for machine-readable output.
 	Quiet bool
-	// Called replaces "coffer" in suggested commands with the name by which the program was called, such as ./coffer.
-	// It is nil if no replacement is needed.
+	// Called is a replacer that changes "coffer" in suggested commands to the name by which the program was invoked,
+	// such as ./coffer. It is nil if no replacement is needed.
 	Called *strings.Replacer
 }
 
@@ -38,7 +38,7 @@ func NewScreen(out, errs io.Writer, plain bool) Screen {
 func (s *Screen) PrintJSON(v any) error {
 	var text strings.Builder
 	e := json.NewEncoder(&text)
-	e.SetEscapeHTML(false) // keep <budget> readable
+	e.SetEscapeHTML(false) // print < and > as they are, as in "<budget>"
 	if err := e.Encode(v); err != nil {
 		return err
 	}

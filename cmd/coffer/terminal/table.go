@@ -15,17 +15,17 @@ const MaxWidth = 100
 
 // Table collects rows and prints them to stdout. Columns that are empty in all rows are omitted.
 type Table struct {
-	screen *Screen
-	header []string
-	right  map[string]bool
-	rows   [][]string
+	screen       *Screen
+	header       []string
+	rightAligned map[string]bool // keyed by column heading
+	rows         [][]string
 }
 
 // Table returns an empty table with the given header. The columns listed in rightAligned are aligned to the right.
 func (s *Screen) Table(header []string, rightAligned ...string) *Table {
-	t := &Table{screen: s, header: slices.Clone(header), right: map[string]bool{}}
+	t := &Table{screen: s, header: slices.Clone(header), rightAligned: map[string]bool{}}
 	for _, name := range rightAligned {
-		t.right[name] = true
+		t.rightAligned[name] = true
 	}
 	return t
 }
@@ -97,7 +97,7 @@ func (t *Table) render(tight bool, wrap *table.ColumnConfig) []string {
 	w.AppendHeader(anyRow(t.header))
 	var cfg []table.ColumnConfig
 	for i, name := range t.header {
-		if t.right[name] {
+		if t.rightAligned[name] {
 			cfg = append(cfg, table.ColumnConfig{Number: i + 1, Align: text.AlignRight, AlignHeader: text.AlignRight})
 		}
 	}

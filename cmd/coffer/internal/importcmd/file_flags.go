@@ -44,10 +44,10 @@ func (f *formatFlags) reimportFlags() (flags []string) {
 
 // withColumns merges a layout's column mappings with the mappings from --column, which take precedence.
 func withColumns(layout, flags map[string]string) map[string]string {
-	all := map[string]string{}
-	maps.Copy(all, layout)
-	maps.Copy(all, flags)
-	return all
+	merged := map[string]string{}
+	maps.Copy(merged, layout)
+	maps.Copy(merged, flags)
+	return merged
 }
 
 // without returns the values that are not in exclude. Strings are compared after table.Fold.

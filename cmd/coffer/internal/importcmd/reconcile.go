@@ -74,8 +74,9 @@ type reconcileSummary struct {
 	// Differences is keyed by kind.
 	Differences map[string]*differenceTotals `json:"differences"`
 	// First holds the first maxShownDifferences differences.
-	First      []*cofferv1.Difference `json:"-"`
-	Unreadable []string               `json:"unreadable,omitempty"`
+	First []*cofferv1.Difference `json:"-"`
+	// Unreadable lists the IDs of the orders that the server could not read.
+	Unreadable []string `json:"unreadable,omitempty"`
 }
 
 // differenceTotals totals the discrepancies of one kind.
@@ -87,10 +88,11 @@ type differenceTotals struct {
 const (
 	compareBatchSize    = 64 // orders per call
 	maxShownDifferences = 20 // size limit of reconcileSummary.First
-	parallelReplays     = 8  // half of a node's default api.max_scans
+	parallelReplays     = 8  // concurrent Replay calls; leaves half of a node's default api.max_scans to other callers
 )
 
-// Check records which flags were set, because explicit flags override a layout's values and defaults do not.
+// Check rejects --layout without --orders. It also records which flags were set on the command line, because only
+// those flags override the values of a layout.
 func (r *Reconcile) Check(given map[string]bool) error {
 	if r.given = given; given["layout"] && !given["orders"] {
 		return errors.New("--layout describes an order file; specify the file with --orders")
@@ -167,7 +169,7 @@ func (r *Reconcile) Run(c *cli.Context) error {
 	if c.JSON {
 		err = c.PrintJSON(sum)
 	} else {
-		reconcileTable(c, sum)
+		printReconcileSummary(c, sum)
 	}
 	if err == nil && len(sum.Differences)+len(sum.Unreadable) > 0 {
 		return cli.ErrFailed
@@ -276,11 +278,11 @@ func (r *Reconcile) replayBudgets(c *cli.Context, s *cli.Server, sum *reconcileS
 // replayAll replays the budgets concurrently and returns the responses in the same order.
 func replayAll(c *cli.Context, s *cli.Server, budgets []string, cutoff time.Time) ([]*cofferv1.ReplayResponse, error) {
 	replays := make([]*cofferv1.ReplayResponse, len(budgets))
-	g, running := errgroup.WithContext(c.Ctx)
+	g, groupCtx := errgroup.WithContext(c.Ctx)
 	g.SetLimit(parallelReplays)
 	for i, budget := range budgets {
 		g.Go(func() (err error) {
-			ctx, cancel := context.WithTimeout(running, c.Timeout)
+			ctx, cancel := context.WithTimeout(groupCtx, c.Timeout)
 			defer cancel()
 			replays[i], err = s.Replay(ctx, &cofferv1.ReplayRequest{Budget: budget, CutoffTime: timestamppb.New(cutoff)})
 			return err
@@ -294,7 +296,7 @@ func replayAll(c *cli.Context, s *cli.Server, budgets []string, cutoff time.Time
 
 // forEachBudgetPage calls visit for each page of the tenant's budgets and wallets.
 func forEachBudgetPage(c *cli.Context, s *cli.Server, visit func(budgets []string) error) error {
-	page := func(list func(ctx context.Context, token string) (names []string, next string, err error)) error {
+	visitPages := func(list func(ctx context.Context, token string) (names []string, next string, err error)) error {
 		for token := ""; ; {
 			ctx, cancel := c.CallContext()
 			names, next, err := list(ctx, token)
@@ -310,7 +312,7 @@ func forEachBudgetPage(c *cli.Context, s *cli.Server, visit func(budgets []strin
 			}
 		}
 	}
-	err := page(func(ctx context.Context, token string) (names []string, next string, err error) {
+	err := visitPages(func(ctx context.Context, token string) (names []string, next string, err error) {
 		res, err := s.ListBudgets(ctx, &cofferv1.ListBudgetsRequest{PageToken: token})
 		for _, b := range res.GetBudgets() {
 			names = append(names, b.GetBudget())
@@ -320,7 +322,7 @@ func forEachBudgetPage(c *cli.Context, s *cli.Server, visit func(budgets []strin
 	if err != nil {
 		return err
 	}
-	return page(func(ctx context.Context, token string) (names []string, next string, err error) {
+	return visitPages(func(ctx context.Context, token string) (names []string, next string, err error) {
 		res, err := s.ListWallets(ctx, &cofferv1.ListWalletsRequest{PageToken: token})
 		for _, w := range res.GetWallets() {
 			names = append(names, w.GetWallet())
@@ -329,8 +331,8 @@ func forEachBudgetPage(c *cli.Context, s *cli.Server, visit func(budgets []strin
 	})
 }
 
-// reconcileTable prints the summary and the verdict.
-func reconcileTable(c *cli.Context, sum *reconcileSummary) {
+// printReconcileSummary prints the summary and the verdict.
+func printReconcileSummary(c *cli.Context, sum *reconcileSummary) {
 	if len(sum.First) > 0 {
 		t := c.Table([]string{"case", "amount", "currency", "discrepancy"}, "amount")
 		for _, d := range sum.First {

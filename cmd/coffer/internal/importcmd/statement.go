@@ -40,14 +40,14 @@ func (p *statementList) Run(c *cli.Context) error {
 		c.Printf("no statements\n")
 		return nil
 	}
-	statementTable(c, res.GetStatements())
+	printStatements(c, res.GetStatements())
 	c.PrintNextPage(res.GetNextPageToken())
 	return nil
 }
 
-func statementTable(c *cli.Context, all []*cofferv1.Statement) {
+func printStatements(c *cli.Context, statements []*cofferv1.Statement) {
 	t := c.Table([]string{"from", "to", "statement", "file", "bookings", "unmatched", "unmatched amount", "currency", "imported", "resolved"}, "bookings", "unmatched", "unmatched amount")
-	for _, s := range all {
+	for _, s := range statements {
 		unmatched := ""
 		if s.GetUnknown() > 0 {
 			unmatched = terminal.Major(s.GetUnknownMinor(), s.GetCurrency())
@@ -81,7 +81,7 @@ func (p *statementResolve) Run(c *cli.Context) error {
 	if err != nil || c.JSON {
 		return cli.PrintJSONOrErr(c, res, err)
 	}
-	statementTable(c, []*cofferv1.Statement{res.GetStatement()})
+	printStatements(c, []*cofferv1.Statement{res.GetStatement()})
 	return nil
 }
 

@@ -67,8 +67,11 @@ type statementSummary struct {
 	Unknown         int `json:"unknown_payment"`
 	Refused         int `json:"refused"`
 
-	Unclear  int              `json:"unclear_entries"`
-	Missing  int              `json:"missing_in_statements"`
+	// Unclear counts the entries of the file that may belong to a payment but cannot be booked.
+	Unclear int `json:"unclear_entries"`
+	// Missing counts the succeeded payments that appear in no statement.
+	Missing int `json:"missing_in_statements"`
+	// Received and Returned are the total amounts paid in and paid back, by currency.
 	Received map[string]int64 `json:"came_minor"`
 	Returned map[string]int64 `json:"went_back_minor"`
 	// GapStart is the first day of the coverage gap before this statement, or empty if there is no gap.
@@ -159,15 +162,15 @@ func (p *statementImport) Run(c *cli.Context) error {
 func (s *statementSummary) complete() bool { return s.Unclear+s.Refused == 0 }
 
 // count adds the results of a batch of bookings to s.
-func (s *statementSummary) count(all []ingest.Booking, res []*cofferv1.BookingResult) {
+func (s *statementSummary) count(bookings []ingest.Booking, results []*cofferv1.BookingResult) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for i, r := range res {
-		problem := ingest.Reject{Line: all[i].Line, Code: "DIFFERS", Order: all[i].GetPaymentId()}
+	for i, r := range results {
+		problem := ingest.Reject{Line: bookings[i].Line, Code: "DIFFERS", Order: bookings[i].GetPaymentId()}
 		switch d := r.GetError(); {
-		case d.GetReason() == string(ledger.PaymentNotFound), d != nil && all[i].GetPaymentId() == "":
+		case d.GetReason() == string(ledger.PaymentNotFound), d != nil && bookings[i].GetPaymentId() == "":
 			s.Unknown++
-			s.unknown[all[i].GetCurrency()] += all[i].GetAmountMinor()
+			s.unknown[bookings[i].GetCurrency()] += bookings[i].GetAmountMinor()
 			problem.Code, problem.Reason = string(ledger.PaymentNotFound), "it matches no known payment"
 		case d != nil:
 			s.Refused++
@@ -215,23 +218,23 @@ func (p *statementImport) closeStatement(c *cli.Context, s *cli.Server, fileSum 
 	if sum.Missing, err = s.CloseStatement(ctx, st); err != nil {
 		return s.ExplainError(err)
 	}
-	before, err := s.ListStatements(ctx, &cofferv1.ListStatementsRequest{Channel: p.Channel})
-	sum.GapStart = gapStart(before.GetStatements(), st.GetFromDate())
+	list, err := s.ListStatements(ctx, &cofferv1.ListStatementsRequest{Channel: p.Channel})
+	sum.GapStart = gapStart(list.GetStatements(), st.GetFromDate())
 	return s.ExplainError(err)
 }
 
 // gapStart returns the first day of the coverage gap that precedes a statement starting on firstDay. It returns "" if
 // the earlier statements leave no gap, or if there are none.
-func gapStart(all []*cofferv1.Statement, firstDay string) string {
-	last := ""
-	for _, st := range all {
+func gapStart(statements []*cofferv1.Statement, firstDay string) string {
+	lastCovered := ""
+	for _, st := range statements {
 		if st.GetFromDate() < firstDay {
-			last = max(last, st.GetToDate())
+			lastCovered = max(lastCovered, st.GetToDate())
 		}
 	}
-	next, err := time.Parse(time.DateOnly, last)
-	if since := next.AddDate(0, 0, 1).Format(time.DateOnly); err == nil && since < firstDay {
-		return since
+	lastDay, err := time.Parse(time.DateOnly, lastCovered)
+	if firstUncovered := lastDay.AddDate(0, 0, 1).Format(time.DateOnly); err == nil && firstUncovered < firstDay {
+		return firstUncovered
 	}
 	return ""
 }

@@ -29,17 +29,17 @@ func (p *statementImport) send(c *cli.Context, s *cli.Server, file *ingest.State
 	g.SetLimit(bookingCalls)
 	var batch []ingest.Booking
 	flush := func() {
-		all := batch
+		bookings := batch
 		batch = nil
 		g.Go(func() error {
 			ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 			defer cancel()
-			res, err := p.book(ctx, s, all)
+			res, err := p.book(ctx, s, bookings)
 			if err != nil {
 				return s.ExplainError(err)
 			}
-			sum.count(all, res)
-			_ = bar.Add(len(all))
+			sum.count(bookings, res)
+			_ = bar.Add(len(bookings))
 			return nil
 		})
 	}
@@ -51,20 +51,20 @@ func (p *statementImport) send(c *cli.Context, s *cli.Server, file *ingest.State
 			batch = append(batch, part...)
 		}
 	}
-	groups, waiting := map[uint64][]ingest.Booking{}, 0
+	groups, buffered := map[uint64][]ingest.Booking{}, 0
 	err := file.Each(func(b ingest.Booking) error {
 		key := ingest.PaymentHash(b.GetPaymentId())
 		group := append(groups[key], b)
 		// Buffer the booking until the rest of its payment's group has been read. Once maxGrouped bookings are
 		// buffered, no new group is started: the bookings of further payments are sent without waiting.
-		if len(group) < int(perPayment[key]) && (waiting < maxGrouped || len(group) > 1 && len(group) < bookingBatchSize) {
-			groups[key], waiting = group, waiting+1
+		if len(group) < int(perPayment[key]) && (buffered < maxGrouped || len(group) > 1 && len(group) < bookingBatchSize) {
+			groups[key], buffered = group, buffered+1
 			return ctx.Err()
 		}
 		if perPayment[key] > 0 {
-			perPayment[key] -= uint32(len(group)) //nolint:gosec // bounded by the count
+			perPayment[key] -= uint32(len(group)) //nolint:gosec // a group is no larger than its count in perPayment
 		}
-		waiting -= len(group) - 1
+		buffered -= len(group) - 1
 		delete(groups, key)
 		add(group)
 		return ctx.Err()
@@ -80,25 +80,25 @@ func (p *statementImport) send(c *cli.Context, s *cli.Server, file *ingest.State
 
 // book sends a batch of bookings. If a booking matches no payment and has a fallback reference, book sends it again
 // with that reference.
-func (p *statementImport) book(ctx context.Context, s *cli.Server, all []ingest.Booking) ([]*cofferv1.BookingResult, error) {
+func (p *statementImport) book(ctx context.Context, s *cli.Server, bookings []ingest.Booking) ([]*cofferv1.BookingResult, error) {
 	req := &cofferv1.BookStatementRequest{Channel: p.Channel, DryRun: p.DryRun}
-	for _, b := range all {
+	for _, b := range bookings {
 		req.Bookings = append(req.Bookings, b.StatementBooking)
 	}
 	res, err := s.BookStatement(ctx, req)
 	var fallback []ingest.Booking
 	var indexes []int
 	for i, r := range res {
-		if all[i].Otherwise != nil && r.GetError().GetReason() == string(ledger.PaymentNotFound) {
-			all[i].StatementBooking, all[i].Otherwise = all[i].Otherwise, nil
-			fallback, indexes = append(fallback, all[i]), append(indexes, i)
+		if bookings[i].Otherwise != nil && r.GetError().GetReason() == string(ledger.PaymentNotFound) {
+			bookings[i].StatementBooking, bookings[i].Otherwise = bookings[i].Otherwise, nil
+			fallback, indexes = append(fallback, bookings[i]), append(indexes, i)
 		}
 	}
 	if len(fallback) == 0 {
 		return res, err
 	}
-	second, err := p.book(ctx, s, fallback)
-	for i, r := range second {
+	retried, err := p.book(ctx, s, fallback)
+	for i, r := range retried {
 		res[indexes[i]] = r
 	}
 	return res, err

@@ -75,7 +75,7 @@ func (d *Demo) print(c *cli.Context, r *demo.Report) error {
 		return c.PrintJSON(r)
 	}
 	if d.Verbose || !r.OK {
-		d.tables(c, r)
+		d.printDetails(c, r)
 	} else {
 		printSummary(c, r)
 	}
@@ -119,7 +119,8 @@ func (d *Demo) location() (loc storage.Location, remove func(), err error) {
 	return storage.Location{Kind: "embedded", Path: dir}, func() { _ = os.RemoveAll(dir) }, nil
 }
 
-func (d *Demo) tables(c *cli.Context, r *demo.Report) {
+// printDetails prints all counts, balances and checks of a run.
+func (d *Demo) printDetails(c *cli.Context, r *demo.Report) {
 	printCounts(c, r.Lines())
 	c.Printf("\n")
 	display.BudgetTable(c, r.Server)
@@ -127,15 +128,15 @@ func (d *Demo) tables(c *cli.Context, r *demo.Report) {
 		r.Orders, r.Commands, r.Entries, r.Calls, terminal.Rounded(time.Duration(r.Seconds*float64(time.Second))), r.PerSec, r.CmdsSec)
 	c.Printf("%d nodes: leader %s was paused; %s took over %.1fs later, in term %d; %s was killed\n\n",
 		r.Cluster.Nodes, r.Cluster.Paused, r.Cluster.Next, r.Cluster.Without, r.Cluster.Term, r.Cluster.Killed)
-	k := c.Table([]string{"expected by the callers", "ok", "value"})
+	checks := c.Table([]string{"expected by the callers", "ok", "value"})
 	for _, ch := range r.Checks {
 		value, mark := ch.Got, "ok"
 		if !ch.OK {
 			value, mark = fmt.Sprintf("%s, must be %s", ch.Got, ch.Want), "WRONG"
 		}
-		k.Row(ch.What, mark, value)
+		checks.Row(ch.What, mark, value)
 	}
-	k.Print()
+	checks.Print()
 	for _, f := range r.Faults {
 		c.Printf("fault: %s\n", f)
 	}

@@ -207,19 +207,20 @@ func (d *Dev) Run(c *cli.Context) (err error) {
 	}
 	cfg := node.DefaultConfig()
 	cfg.Listen, cfg.Store, cfg.NodeID = d.Listen, "embedded:"+dir, "dev"
-	if d.Store != "" { // other dev nodes may share this store
+	if d.Store != "" { // other dev nodes may share this store, so the node needs a unique ID
 		cfg.Store, cfg.NodeID = d.Store, "dev-"+rand.Text()
 	}
 	cfg.Log = node.Log{Level: "info", Format: "console"}
 	cfg.Expiry.Interval = 500 * time.Millisecond
-	cfg.Relay.PrivateWebhooks = true // allow local receivers
+	cfg.Relay.PrivateWebhooks = true // allow webhooks to local addresses
 	cfg.Shutdown.Timeout = 10 * time.Second
 	if d.Debug {
 		cfg.Log.Level = "debug"
 	}
 	if err := cfg.Validate(); err != nil {
+		// If the configuration is valid with Insecure set, its only fault is a non-loopback address.
 		insecure := cfg
-		if insecure.Insecure = true; insecure.Validate() == nil { // only the address is invalid
+		if insecure.Insecure = true; insecure.Validate() == nil {
 			return cli.Usagef("--listen is %q (allowed: a loopback address, because dev is local only; use coffer serve for other addresses)", cfg.Listen)
 		}
 		return cli.Usage(err)

@@ -60,11 +60,12 @@ func (t *tokenNew) Run(c *cli.Context) error {
 	if t.Expires != 0 {
 		e.NotAfter = time.Now().Add(t.Expires).UTC().Truncate(time.Second)
 	}
-	token, sum, err := access.New(t.ID)
+	token, secretHash, err := access.New(t.ID)
 	if err != nil {
 		return cli.Usagef("--%w", err)
 	}
-	e.Sum = sum
+	e.Sum = secretHash
+	// Validate the entry by appending it to an empty token list.
 	if _, err := access.Append(nil, e); err != nil {
 		return cli.Usagef("invalid token entry: %w", err)
 	}

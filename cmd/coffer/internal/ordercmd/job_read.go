@@ -39,10 +39,10 @@ Example:
 // Run shows a job and its timeline.
 func (j *jobExplain) Run(c *cli.Context) error { return showJob(c, j.Job, true) }
 
-func showJob(c *cli.Context, id string, timeline bool) error {
+func showJob(c *cli.Context, id string, withTimeline bool) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		res, err := s.GetJob(ctx, id)
-		if timeline && client.ReasonOf(err) == ledger.ReservationNotFound { // a job without a charge can still have rejected commands to show
+		if withTimeline && client.ReasonOf(err) == ledger.ReservationNotFound { // a job without a charge can still have rejected commands to show
 			if explained, explainErr := s.ExplainOrder(ctx, id, ledger.JobBenefit); explainErr == nil {
 				res, err = &cofferv1.GetJobResponse{Timeline: explained.GetTimeline()}, nil
 			}
@@ -58,7 +58,7 @@ func showJob(c *cli.Context, id string, timeline bool) error {
 		} else {
 			c.Printf("job %s has no charge and no hold\n", id)
 		}
-		if !timeline {
+		if !withTimeline {
 			return nil
 		}
 		c.Printf("\n")

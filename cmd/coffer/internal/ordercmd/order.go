@@ -55,8 +55,8 @@ type attributeFlag struct {
 	Attribute map[string]string `help:"Attribute that identifies a limit's subject, such as customer=c-17; repeatable." placeholder:"NAME=VALUE" mapsep:"none"`
 }
 
-// orderOutcome prints the outcome of a command on an existing reservation, or explains its error.
-func orderOutcome(ctx context.Context, c *cli.Context, s *cli.Server, b benefitArgs, o *cofferv1.Outcome, err error) error {
+// printOutcome prints the outcome of a command on an existing reservation, or explains its error.
+func printOutcome(ctx context.Context, c *cli.Context, s *cli.Server, b benefitArgs, o *cofferv1.Outcome, err error) error {
 	if err != nil {
 		return explainOrderError(ctx, s, b, err)
 	}
@@ -104,14 +104,14 @@ Examples:
 
 // Check requires a budget or wallet, and an amount unless the benefit costs nothing.
 func (o *orderReserve) Check(given map[string]bool) error {
-	var source, amount error
+	var payerErr, amountErr error
 	if !given["budget"] && !given["wallet"] && !given["code"] {
-		source = errors.New("missing flags: --budget=BUDGET or --wallet=WALLET or --code=CODE")
+		payerErr = errors.New("missing flags: --budget=BUDGET or --wallet=WALLET or --code=CODE")
 	}
 	if !o.ZeroCost {
-		amount = cli.RequiredAmount{}.Check(given)
+		amountErr = cli.RequiredAmount{}.Check(given)
 	}
-	return errors.Join(source, amount)
+	return errors.Join(payerErr, amountErr)
 }
 
 // payerCurrency returns the currency of the wallet, or else of the budget.
@@ -246,7 +246,7 @@ func (o *orderCommit) Run(c *cli.Context) error {
 		if o.Partial {
 			op.warnIfReplayed(c, res)
 		}
-		return op.explainConflict(orderOutcome(ctx, c, s, o.benefit(), res, err))
+		return op.explainConflict(printOutcome(ctx, c, s, o.benefit(), res, err))
 	})
 }
 
@@ -324,7 +324,7 @@ func (o *orderRelease) Run(c *cli.Context) error {
 			return display.Preview(ctx, c, s, req)
 		}
 		res, err := s.Release(ctx, req)
-		return orderOutcome(ctx, c, s, o.benefit(), res, err)
+		return printOutcome(ctx, c, s, o.benefit(), res, err)
 	})
 }
 
@@ -368,6 +368,6 @@ func (o *orderReclaim) Run(c *cli.Context) error {
 		if o.Given() {
 			op.warnIfReplayed(c, res)
 		}
-		return op.explainConflict(orderOutcome(ctx, c, s, o.benefitArgs, res, err))
+		return op.explainConflict(printOutcome(ctx, c, s, o.benefitArgs, res, err))
 	})
 }

@@ -12,9 +12,9 @@ import (
 )
 
 // amountInMinorUnits converts an amount to minor units of the reservation's currency.
-func amountInMinorUnits(ctx context.Context, s *cli.Server, b benefitArgs, in cli.AmountFlags) (int64, error) {
-	if in.Amount == "" {
-		return in.MinorUnits("")
+func amountInMinorUnits(ctx context.Context, s *cli.Server, b benefitArgs, flags cli.AmountFlags) (int64, error) {
+	if flags.Amount == "" {
+		return flags.MinorUnits("")
 	}
 	a, err := getAttempt(ctx, s, b)
 	if err != nil {
@@ -27,10 +27,11 @@ func amountInMinorUnits(ctx context.Context, s *cli.Server, b benefitArgs, in cl
 		return 0, fmt.Errorf("attempt %d of benefit %s of order %s is %s and has no currency; pass the amount with --minor, or check the attempt",
 			b.Attempt, b.Benefit, b.Order, display.StateName(a.GetState()))
 	}
-	return in.MinorUnits(a.GetCurrency())
+	return flags.MinorUnits(a.GetCurrency())
 }
 
-// getAttempt returns the reservation for b's attempt, or nil if there is none.
+// getAttempt returns the reservation for b's attempt, or nil if there is none. It also sets s.KnownCurrency to the
+// reservation's currency.
 func getAttempt(ctx context.Context, s *cli.Server, b benefitArgs) (*cofferv1.Reservation, error) {
 	res, err := s.GetReservation(ctx, b.Order, b.Benefit)
 	if err != nil {
@@ -50,7 +51,7 @@ func getAttempt(ctx context.Context, s *cli.Server, b benefitArgs) (*cofferv1.Re
 func explainOrderError(ctx context.Context, s *cli.Server, b benefitArgs, err error) error {
 	var e *client.Error
 	if errors.As(err, &e) && s.KnownCurrency == "" && !s.KeepMinor && e.Detail.GetCurrency() == "" && cli.HasAmounts(e.Detail) {
-		_, _ = getAttempt(ctx, s, b) // on failure, amounts stay in minor units
+		_, _ = getAttempt(ctx, s, b) // sets s.KnownCurrency; if it fails, amounts are shown in minor units
 	}
 	return s.ExplainError(err)
 }

@@ -22,9 +22,10 @@ const noCurrency = "XXX"
 // provisionalCurrency returns the currency to use in the preview. The amount is in major units and may be empty.
 //
 // If the benefit was reserved before, the result is the currency of attempt b.Attempt, or else of the last attempt, so
-// that a retry is identical to the first request. Otherwise it is noCurrency with as many decimals as the amount.
+// that a retry is identical to the first request. Otherwise it is noCurrency followed by the number of decimals in
+// the amount, such as XXX/2.
 func provisionalCurrency(ctx context.Context, s *cli.Server, b benefitArgs, amount string) (currency string) {
-	attempts, _ := s.GetReservation(ctx, b.Order, b.Benefit) // a new benefit has none
+	attempts, _ := s.GetReservation(ctx, b.Order, b.Benefit) // fails for a new benefit, which has no attempts
 	for _, a := range attempts {
 		if currency = a.GetCurrency(); a.GetAttempt() == b.Attempt {
 			break
@@ -106,7 +107,7 @@ func (o *orderHold) resolveCurrencies(ctx context.Context, s *cli.Server, benefi
 	}
 	// The server processes a large order in phases, and a preview stops at the first phase with a
 	// rejection. Repeat the preview until it reveals no further currency.
-	for progress := true; progress && len(provisional) > 0; {
+	for revealed := true; revealed && len(provisional) > 0; {
 		req, err := o.request(benefits)
 		if err != nil {
 			return err
@@ -115,10 +116,10 @@ func (o *orderHold) resolveCurrencies(ctx context.Context, s *cli.Server, benefi
 		if err != nil {
 			return err
 		}
-		progress = false
-		for _, f := range rejection.GetBenefits() {
-			if b, currency := provisional[f.GetBenefitKey()], requiredCurrency(f.GetDetail()); b != nil && currency != "" {
-				b.options["currency"], progress = currency, true
+		revealed = false
+		for _, rejected := range rejection.GetBenefits() {
+			if b, currency := provisional[rejected.GetBenefitKey()], requiredCurrency(rejected.GetDetail()); b != nil && currency != "" {
+				b.options["currency"], revealed = currency, true
 				delete(provisional, b.key)
 			}
 		}

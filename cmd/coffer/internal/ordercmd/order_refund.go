@@ -42,11 +42,11 @@ Examples:
 
 // Check requires either an amount or order lines, but not both.
 func (o *orderRefund) Check(given map[string]bool) error {
-	lines, amount := given["line"] || given["quantity"], given["amount"] || given["minor"] || given["all"]
+	hasLines, hasAmount := given["line"] || given["quantity"], given["amount"] || given["minor"] || given["all"]
 	switch {
-	case !lines && !amount:
+	case !hasLines && !hasAmount:
 		return errors.New("a refund requires an amount; pass --amount 12.34 or --minor 1234, or --all to refund what is committed and not yet refunded")
-	case lines && amount:
+	case hasLines && hasAmount:
 		return errors.New("--line and an amount can't be used together; line amounts come from the quote")
 	case len(o.Quantity) > 0 && len(o.Quantity) != len(o.Line):
 		return fmt.Errorf("--quantity is given %d times for %d lines; pass one for each --line, or none for one unit each", len(o.Quantity), len(o.Line))
@@ -71,7 +71,7 @@ func (o *orderRefund) Run(c *cli.Context) error {
 			return display.Preview(ctx, c, s, req)
 		}
 		res, err := s.Reverse(ctx, req)
-		return orderOutcome(ctx, c, s, o.benefitArgs, res, err)
+		return printOutcome(ctx, c, s, o.benefitArgs, res, err)
 	})
 }
 
@@ -97,7 +97,8 @@ func (o *orderRefund) amount(ctx context.Context, s *cli.Server) (int64, error) 
 		return 0, s.ExplainUnsent(o.describeReservation(), err)
 	}
 	var a *cofferv1.Reservation
-	// HoldOrder chooses attempt numbers itself, so with the default --attempt 1, prefer an attempt that was committed.
+	// The user may not know the attempt number, because HoldOrder chooses it. So if --attempt has its default of 1 and
+	// that attempt was not committed, use the first attempt that was.
 	for _, candidate := range attempts {
 		if candidate.GetAttempt() == o.Attempt || o.Attempt == 1 && candidate.GetCommittedMinor() > 0 && a.GetCommittedMinor() == 0 {
 			a, s.KnownCurrency = candidate, candidate.GetCurrency()
@@ -145,7 +146,7 @@ func (o *orderReinstate) Run(c *cli.Context) error {
 			return display.Preview(ctx, c, s, req)
 		}
 		res, err := s.Reinstate(ctx, req)
-		return orderOutcome(ctx, c, s, o.benefitArgs, res, err)
+		return printOutcome(ctx, c, s, o.benefitArgs, res, err)
 	})
 }
 
@@ -176,7 +177,7 @@ func (o *orderResolve) Check(given map[string]bool) error {
 // Run executes "coffer order resolve".
 func (o *orderResolve) Run(c *cli.Context) error {
 	op := cli.EnumName(o.Op)
-	if op == "REFUND" { // in the API, REFUND applies only to jobs
+	if op == "REFUND" { // the API calls the refund of an order REVERSE, and that of a job REFUND
 		op = "REVERSE"
 	}
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {

@@ -13,9 +13,9 @@ import (
 // parseLines parses --line values of the form BENEFIT or BENEFIT=AMOUNT, splitting at the last equals sign. An amount
 // with a decimal point is in major units and requires a currency. An integer is in minor units; because --amount reads
 // integers as major units, parseLines prints a note about the difference.
-func parseLines(c *cli.Context, in []string, currency string) ([]*cofferv1.FactLine, error) {
+func parseLines(c *cli.Context, values []string, currency string) ([]*cofferv1.FactLine, error) {
 	var lines []*cofferv1.FactLine
-	for _, s := range in {
+	for _, s := range values {
 		l := &cofferv1.FactLine{BenefitKey: s}
 		if i := strings.LastIndexByte(s, '='); i >= 0 {
 			minor, err := lineAmount(c, s, s[i+1:], currency)
@@ -29,6 +29,7 @@ func parseLines(c *cli.Context, in []string, currency string) ([]*cofferv1.FactL
 	return lines, nil
 }
 
+// lineAmount parses the AMOUNT part of a --line value and returns it in minor units. Messages quote the whole line.
 func lineAmount(c *cli.Context, line, amount, currency string) (int64, error) {
 	if strings.Contains(amount, ".") {
 		if currency == "" {

@@ -88,7 +88,7 @@ func printFact(c *cli.Context, resp proto.Message, f *cofferv1.Fact, replayed bo
 	if replayed {
 		c.Printf("already submitted; showing the current fact\n\n")
 	}
-	factTable(c, []*cofferv1.Fact{f})
+	printFacts(c, []*cofferv1.Fact{f})
 	if f.GetResolution() != "" {
 		c.Printf("\nresolved: %s\n", f.GetResolution())
 	}
@@ -97,32 +97,32 @@ func printFact(c *cli.Context, resp proto.Message, f *cofferv1.Fact, replayed bo
 	}
 	c.Printf("\n")
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		effectTable(c, f.GetEffects(), func(budget string) string { return s.CurrencyOf(ctx, budget) })
+		printEffects(c, f.GetEffects(), func(budget string) string { return s.CurrencyOf(ctx, budget) })
 		return nil
 	})
 }
 
-func effectTable(c *cli.Context, effects []*cofferv1.FactEffect, currency func(budget string) string) {
+func printEffects(c *cli.Context, effects []*cofferv1.FactEffect, currencyOf func(budget string) string) {
 	t := c.Table([]string{"operation", "benefit", "attempt", "budget", "state", "moved", "entry", "time", "done"}, "attempt", "moved")
 	for _, e := range effects {
 		o := e.GetOutcome()
-		entry, done := "", "by this fact"
+		entry, doneBy := "", "by this fact"
 		if o.GetReplayed() {
-			done = "before this fact"
+			doneBy = "before this fact"
 		}
 		if o.GetEntrySeq() > 0 {
 			entry = display.EntryName(o.GetBucket(), o.GetEntrySeq())
 		}
 		t.Row(terminal.Enum(e.GetOperation(), "OPERATION_"), o.GetBenefitKey(), o.GetAttempt(), o.GetBudget(), display.StateName(o.GetState()),
-			terminal.Money(o.GetAmountMinor(), currency(o.GetBudget())), entry, terminal.Timestamp(o.GetTime()), done)
+			terminal.Money(o.GetAmountMinor(), currencyOf(o.GetBudget())), entry, terminal.Timestamp(o.GetTime()), doneBy)
 	}
 	t.Print()
 }
 
-func factTable(c *cli.Context, facts []*cofferv1.Fact) {
+func printFacts(c *cli.Context, facts []*cofferv1.Fact) {
 	t := c.Table([]string{"source", "event", "kind", "order", "reference", "state", "code", "reason", "received", "next check", "deadline"})
 	for _, f := range facts {
-		n := f.GetFact()
+		submitted := f.GetFact()
 		deadline := ""
 		if f.GetState() == cofferv1.FactState_FACT_STATE_PENDING {
 			deadline = terminal.Timestamp(f.GetDeadlineTime())
@@ -131,7 +131,7 @@ func factTable(c *cli.Context, facts []*cofferv1.Fact) {
 		if len(facts) > 1 {
 			reason = cli.TruncateLine(reason)
 		}
-		t.Row(n.GetSource(), n.GetEventId(), terminal.Enum(n.GetKind(), "FACT_KIND_"), n.GetOrderId(), n.GetReferenceId(), factState(f.GetState()), f.GetCode(), reason,
+		t.Row(submitted.GetSource(), submitted.GetEventId(), terminal.Enum(submitted.GetKind(), "FACT_KIND_"), submitted.GetOrderId(), submitted.GetReferenceId(), factState(f.GetState()), f.GetCode(), reason,
 			terminal.Timestamp(f.GetReceiveTime()), terminal.Timestamp(f.GetDueTime()), deadline)
 	}
 	t.Print()
@@ -185,7 +185,7 @@ func (f *factList) Run(c *cli.Context) error {
 			c.Hintf("pending facts: coffer fact list --state pending\n")
 		}
 	} else {
-		factTable(c, res.GetFacts())
+		printFacts(c, res.GetFacts())
 	}
 	c.PrintNextPage(res.GetNextPageToken())
 	return nil

@@ -84,7 +84,7 @@ func printPayment(c *cli.Context, resp proto.Message, p *cofferv1.Payment, repla
 	if replayed {
 		c.Printf("already done; showing the current payment\n\n")
 	}
-	if p.GetOrderId() != "" { // empty until the payment is registered
+	if p.GetOrderId() != "" { // a payment that is not registered yet has no order ID and nothing to show
 		display.PaymentTable(c, []*cofferv1.Payment{p})
 	}
 	return nil

@@ -80,7 +80,7 @@ func (p *channelSet) Run(c *cli.Context) error {
 		if err != nil {
 			return s.ExplainError(err)
 		}
-		got.Secret = m.GetSecret() // the server never returns the secret
+		got.Secret = m.GetSecret() // the response omits the secret, so copy it from the request to show it
 		if err := printChannels(c, got, []*cofferv1.Channel{got}, nil); err != nil || c.JSON || got.GetSecret() == "" {
 			return err
 		}
@@ -90,43 +90,43 @@ func (p *channelSet) Run(c *cli.Context) error {
 }
 
 // printChannels prints channels, or returns err if it is not nil. resp is the response to print with --json.
-func printChannels(c *cli.Context, resp proto.Message, all []*cofferv1.Channel, err error) error {
+func printChannels(c *cli.Context, resp proto.Message, channels []*cofferv1.Channel, err error) error {
 	if err != nil || c.JSON {
 		return cli.PrintJSONOrErr(c, resp, err)
 	}
 	t := c.Table([]string{"channel", "queried via", "schedule", "not found is final after", "not paid after", "late success", "features", "state"})
-	for _, m := range all {
+	for _, ch := range channels {
 		var schedule, features []string
-		for _, d := range m.GetLadder() {
+		for _, d := range ch.GetLadder() {
 			schedule = append(schedule, terminal.Duration(d.AsDuration()))
 		}
-		if m.GetIdempotent() {
+		if ch.GetIdempotent() {
 			features = append(features, "idempotent")
 		}
-		if m.GetStatements() {
+		if ch.GetStatements() {
 			features = append(features, "statements")
 		}
-		target, late, state := "none", "opens a case", "active"
+		target, lateSuccess, state := "none", "opens a case", "active"
 		switch {
-		case m.GetUrl() != "":
-			target = m.GetUrl()
-		case m.GetQueue() != "":
-			target = "queue " + m.GetQueue()
+		case ch.GetUrl() != "":
+			target = ch.GetUrl()
+		case ch.GetQueue() != "":
+			target = "queue " + ch.GetQueue()
 		}
-		if m.GetTakeLateSuccess() {
-			late = "accepted"
+		if ch.GetTakeLateSuccess() {
+			lateSuccess = "accepted"
 		}
-		if m.GetPaused() {
+		if ch.GetPaused() {
 			state = "paused"
 		}
-		t.Row(m.GetChannel(), target, strings.Join(schedule, ", "), spanOf(m.GetNotFoundWindow()), spanOf(m.GetNotPaidAfter()), late, strings.Join(features, ", "), state)
+		t.Row(ch.GetChannel(), target, strings.Join(schedule, ", "), durationCell(ch.GetNotFoundWindow()), durationCell(ch.GetNotPaidAfter()), lateSuccess, strings.Join(features, ", "), state)
 	}
 	t.Print()
 	return nil
 }
 
-// spanOf formats a duration for a table cell, which is left blank for zero.
-func spanOf(d *durationpb.Duration) string {
+// durationCell formats a duration for a table cell, which is left blank for zero.
+func durationCell(d *durationpb.Duration) string {
 	if d.AsDuration() == 0 {
 		return ""
 	}

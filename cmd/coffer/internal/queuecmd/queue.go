@@ -117,13 +117,13 @@ func printTask(c *cli.Context, resp proto.Message, j *cofferv1.QueueJob, replaye
 	if replayed {
 		c.Printf("already done; showing the current task\n\n")
 	}
-	taskTable(c, []*cofferv1.QueueJob{j})
+	printTaskTable(c, []*cofferv1.QueueJob{j})
 	return nil
 }
 
 func taskState(s cofferv1.QueueJobState) string { return terminal.Enum(s, "QUEUE_JOB_STATE_") }
 
-func taskTable(c *cli.Context, jobs []*cofferv1.QueueJob) {
+func printTaskTable(c *cli.Context, jobs []*cofferv1.QueueJob) {
 	t := c.Table([]string{"queue", "job", "state", "attempts", "max", "due", "worker", "token", "last error", "reason", "paid by", "bytes"}, "attempts", "max", "bytes")
 	for _, j := range jobs {
 		due := terminal.Timestamp(j.GetDueTime())
@@ -206,13 +206,13 @@ func (q *queueList) Run(c *cli.Context) error {
 	return printTasks(c, res.GetJobs(), res.GetNextPageToken(), "no tasks")
 }
 
-func printTasks(c *cli.Context, jobs []*cofferv1.QueueJob, next, emptyMessage string) error {
+func printTasks(c *cli.Context, jobs []*cofferv1.QueueJob, nextPageToken, emptyMessage string) error {
 	if len(jobs) == 0 {
 		c.Printf("%s\n", emptyMessage)
 	} else {
-		taskTable(c, jobs)
+		printTaskTable(c, jobs)
 	}
-	c.PrintNextPage(next)
+	c.PrintNextPage(nextPageToken)
 	return nil
 }
 
@@ -235,7 +235,7 @@ func (q *queueGet) Run(c *cli.Context) error {
 	if c.JSON {
 		return c.PrintMessage(j)
 	}
-	taskTable(c, []*cofferv1.QueueJob{j})
+	printTaskTable(c, []*cofferv1.QueueJob{j})
 	p := j.GetPolicy()
 	c.Printf("\nenqueued %s; leased %d times; dead %d times, replayed %d times\nbackoff %s to %s\n", terminal.Timestamp(j.GetCreateTime()), j.GetLeases(),
 		j.GetDeaths(), j.GetReplays(), p.GetBackoffBase().AsDuration(), p.GetBackoffMax().AsDuration())

@@ -39,8 +39,8 @@ type signingKeyFlags struct {
 	SecretFile string `help:"File that contains the signing secret: whsec_ followed by 24 to 64 bytes in base64." name:"secret-file" placeholder:"FILE"`
 }
 
-// read returns the key, or nil if --secret-file is not set.
-func (k *signingKeyFlags) read() (*cofferv1.WebhookKey, error) {
+// readKey returns the key, or nil if --secret-file is not set.
+func (k *signingKeyFlags) readKey() (*cofferv1.WebhookKey, error) {
 	if k.SecretFile == "" {
 		return nil, nil //nolint:nilnil // no key is not an error here; the server rejects a saga that needs one
 	}
@@ -80,7 +80,7 @@ func (s *sagaStart) Run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	key, err := s.read()
+	key, err := s.readKey()
 	if err != nil {
 		return err
 	}
@@ -101,11 +101,11 @@ func showSaga(c *cli.Context, resp proto.Message, s *cofferv1.Saga) error {
 	if c.JSON {
 		return c.PrintMessage(resp)
 	}
-	sagaTable(c, []*cofferv1.Saga{s})
+	printSagaTable(c, []*cofferv1.Saga{s})
 	c.Printf("\n")
 	t := c.Table([]string{"step", "state", "attempts", "error", "result"}, "attempts")
-	for _, p := range s.GetSteps() {
-		t.Row(p.GetStep(), terminal.Enum(p.GetState(), "SAGA_STEP_STATE_"), p.GetTries(), cli.TruncateLine(p.GetError()), cli.TruncateLine(p.GetResult()))
+	for _, step := range s.GetSteps() {
+		t.Row(step.GetStep(), terminal.Enum(step.GetState(), "SAGA_STEP_STATE_"), step.GetTries(), cli.TruncateLine(step.GetError()), cli.TruncateLine(step.GetResult()))
 	}
 	t.Print()
 	c.Printf("\n")
@@ -115,9 +115,9 @@ func showSaga(c *cli.Context, resp proto.Message, s *cofferv1.Saga) error {
 	return nil
 }
 
-func sagaTable(c *cli.Context, all []*cofferv1.Saga) {
+func printSagaTable(c *cli.Context, sagas []*cofferv1.Saga) {
 	t := c.Table([]string{"saga", "name", "state", "started", "ended", "next check", "rollback reason"})
-	for _, s := range all {
+	for _, s := range sagas {
 		t.Row(s.GetSagaId(), s.GetName(), terminal.Enum(s.GetState(), "SAGA_STATE_"), terminal.Timestamp(s.GetCreateTime()), terminal.Timestamp(s.GetEndTime()),
 			terminal.Timestamp(s.GetDueTime()), cli.TruncateLine(s.GetReason()))
 	}
@@ -135,7 +135,8 @@ func (sagaList) Help() string {
 	return "Stuck sagas require manual review.\n\nExamples:\n  coffer saga list\n  coffer saga list --state stuck"
 }
 
-// AfterApply calls the method of that name on both ServerFlags and WatchFlag, since Go promotes neither.
+// AfterApply calls the AfterApply hooks of the embedded ServerFlags and WatchFlag. Go does not promote a method that
+// two embedded structs define.
 func (s *sagaList) AfterApply(c *cli.Context) error {
 	return errors.Join(s.ServerFlags.AfterApply(c), s.WatchFlag.AfterApply(c))
 }
@@ -157,7 +158,7 @@ func (s *sagaList) Run(c *cli.Context) error {
 		c.Printf("no sagas\n")
 		return nil
 	}
-	sagaTable(c, res.GetSagas())
+	printSagaTable(c, res.GetSagas())
 	c.PrintNextPage(res.GetNextPageToken())
 	return nil
 }
@@ -172,7 +173,8 @@ func (sagaGet) Help() string {
 	return "Examples:\n  coffer saga get o-17\n  coffer saga get o-17 --watch"
 }
 
-// AfterApply calls the method of that name on both ServerFlags and WatchFlag, since Go promotes neither.
+// AfterApply calls the AfterApply hooks of the embedded ServerFlags and WatchFlag. Go does not promote a method that
+// two embedded structs define.
 func (s *sagaGet) AfterApply(c *cli.Context) error {
 	return errors.Join(s.ServerFlags.AfterApply(c), s.WatchFlag.AfterApply(c))
 }

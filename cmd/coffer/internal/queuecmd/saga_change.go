@@ -142,7 +142,7 @@ Example:
 
 // Run executes "coffer saga verify".
 func (s *sagaVerify) Run(c *cli.Context) error {
-	k, err := s.read()
+	k, err := s.readKey()
 	switch {
 	case err != nil:
 		return err

@@ -33,17 +33,18 @@ func readDefinition(file string) (string, error) {
 
 // yamlToJSON converts a single YAML document to JSON, preserving the spelling of scalars.
 func yamlToJSON(raw []byte) ([]byte, error) {
-	var doc, second yaml.Node
+	var doc, secondDoc yaml.Node
 	d := yaml.NewDecoder(bytes.NewReader(raw))
 	if err := d.Decode(&doc); errors.Is(err, io.EOF) {
 		return nil, errors.New("it is empty")
 	} else if err != nil {
 		return nil, paste.Explain(err, raw)
 	}
-	if err := d.Decode(&second); !errors.Is(err, io.EOF) && (err != nil || second.Content[0].Tag != "!!null") {
+	if err := d.Decode(&secondDoc); !errors.Is(err, io.EOF) && (err != nil || secondDoc.Content[0].Tag != "!!null") {
 		return nil, errors.New("it contains multiple YAML documents; only one is allowed")
 	}
-	if err := doc.Decode(new(any)); err != nil { // rejects cyclic aliases and unbounded alias expansion
+	// Decode the document once and discard the result, to reject cyclic aliases and unbounded alias expansion.
+	if err := doc.Decode(new(any)); err != nil {
 		return nil, err
 	}
 	var v literal

@@ -21,7 +21,7 @@ func writeCommands(p *page) {
 	p.paragraph("# Commands")
 	p.paragraph(escape(root.Help))
 	p.table("Command", "Description")
-	for _, n := range visible(root) {
+	for _, n := range visibleSubcommands(root) {
 		p.row("["+n.Name+"](#coffer-"+n.Name+")", escape(n.Help))
 	}
 	p.paragraph("## Global flags")
@@ -29,23 +29,23 @@ func writeCommands(p *page) {
 	p.paragraph("## Server flags")
 	p.paragraph("Commands that call a server accept these flags.")
 	writeArguments(p, root, nil, server.Model.Flags)
-	for _, n := range visible(root) {
+	for _, n := range visibleSubcommands(root) {
 		writeCommand(p, n, "coffer "+n.Name, server.Model.Flags)
 	}
 }
 
-func visible(n *kong.Node) []*kong.Node {
+func visibleSubcommands(n *kong.Node) []*kong.Node {
 	return slices.DeleteFunc(slices.Clone(n.Children), func(c *kong.Node) bool { return c.Hidden })
 }
 
 // writeCommand writes the sections for a command and its subcommands. If a command accepts the server flags, its
 // section links to them instead of listing them again.
 func writeCommand(p *page, n *kong.Node, path string, serverFlags []*kong.Flag) {
-	level := "### "
+	heading := "### "
 	if n.Parent.Parent == nil {
-		level = "## "
+		heading = "## "
 	}
-	p.paragraph(level + path)
+	p.paragraph(heading + path)
 	text := p.describe(path, n.Help)
 	if len(n.Aliases) > 0 {
 		text += " Also available as " + code(n.Aliases...) + "."
@@ -57,10 +57,10 @@ func writeCommand(p *page, n *kong.Node, path string, serverFlags []*kong.Flag) 
 	if n.Detail != "" {
 		p.paragraph("```text\n" + strings.ReplaceAll(strings.TrimSpace(n.Detail), "\t", "  ") + "\n```")
 	}
-	for _, child := range visible(n) {
+	for _, child := range visibleSubcommands(n) {
 		writeCommand(p, child, path+" "+child.Name, serverFlags)
 	}
-	if len(visible(n)) > 0 {
+	if len(visibleSubcommands(n)) > 0 {
 		return
 	}
 	if n.DefaultCmd != nil {
@@ -73,7 +73,7 @@ func writeCommand(p *page, n *kong.Node, path string, serverFlags []*kong.Flag) 
 	commandFlags := slices.DeleteFunc(slices.Clone(flags), func(f *kong.Flag) bool {
 		return slices.ContainsFunc(serverFlags, func(s *kong.Flag) bool { return s.Name == f.Name && s.Help == f.Help })
 	})
-	// List all flags unless the command accepts every server flag.
+	// A command that accepts only some of the server flags, or none, lists all its flags instead of linking.
 	if len(flags)-len(commandFlags) < len(serverFlags) {
 		writeArguments(p, n, n.Positional, flags)
 		return

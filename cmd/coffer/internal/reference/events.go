@@ -62,6 +62,7 @@ func writeEvents(p *page, root string) {
 
 func writeFields(p *page, s schema) {
 	p.table("Name", "Type", "Description")
+	// The content of a YAML mapping alternates between keys and values.
 	for pair := range slices.Chunk(s.Properties.Content, 2) {
 		var field schema
 		p.fail(pair[1].Decode(&field))

@@ -26,6 +26,7 @@ type constReader struct {
 	root string
 }
 
+// timeUnits replaces the units of package time with nanoseconds, so that an expression needs no imports.
 var timeUnits = strings.NewReplacer("time.Second", "1e9", "time.Minute", "60e9", "time.Hour", "3600e9")
 
 // constant returns the value of the named constant in the package directory pkg. The constant's expression may use only
@@ -85,7 +86,7 @@ func duration(d time.Duration) string {
 
 // writeFieldLimits lists the maximum sizes that the schema's validation rules set for the fields of requests.
 func writeFieldLimits(p *page) {
-	items, lengths := map[uint64][]string{}, map[uint64][]string{}
+	fieldsByMaxItems, fieldsByMaxBytes := map[uint64][]string{}, map[uint64][]string{}
 	seen := map[protoreflect.FullName]bool{}
 	var visit func(m protoreflect.MessageDescriptor)
 	visit = func(m protoreflect.MessageDescriptor) {
@@ -97,10 +98,10 @@ func writeFieldLimits(p *page) {
 			f := m.Fields().Get(i)
 			rules, _ := proto.GetExtension(f.Options(), validate.E_Field).(*validate.FieldRules)
 			if n := max(rules.GetRepeated().GetMaxItems(), rules.GetMap().GetMaxPairs()); n > 0 {
-				items[n] = append(items[n], string(m.Name()+"."+f.Name()))
+				fieldsByMaxItems[n] = append(fieldsByMaxItems[n], string(m.Name()+"."+f.Name()))
 			}
 			if n := max(rules.GetString().GetMaxBytes(), rules.GetBytes().GetMaxLen()); n > 0 && f.Name() != "page_token" {
-				lengths[n] = append(lengths[n], string(m.Name()+"."+f.Name()))
+				fieldsByMaxBytes[n] = append(fieldsByMaxBytes[n], string(m.Name()+"."+f.Name()))
 			}
 			visit(f.Message())
 		}
@@ -110,15 +111,15 @@ func writeFieldLimits(p *page) {
 	}
 	p.paragraph("## Items in request fields")
 	p.paragraph("The schema sets the limits in this table and the next. If a table above gives a lower limit, the lower one applies.")
-	writeFieldTable(p, items, count)
+	writeFieldTable(p, fieldsByMaxItems, count)
 	p.paragraph("## Length of request fields")
 	p.paragraph("A field is listed without its message if it has the same limit in every message.")
-	writeFieldTable(p, shorten(lengths), size)
+	writeFieldTable(p, dropMessageNames(fieldsByMaxBytes), size)
 }
 
-// shorten replaces "Message.field" with "field" if that field occurs in several messages and has the same limit in all
-// of them. The map is keyed by limit.
-func shorten(fields map[uint64][]string) map[uint64][]string {
+// dropMessageNames replaces "Message.field" with "field" if that field occurs in several messages and has the same
+// limit in all of them. It modifies the map, which is keyed by limit, in place.
+func dropMessageNames(fields map[uint64][]string) map[uint64][]string {
 	limits := map[string][]uint64{}
 	for n, names := range fields {
 		for _, name := range names {

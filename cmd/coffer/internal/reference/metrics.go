@@ -26,6 +26,7 @@ import (
 // because that type has no accessors.
 var descText = regexp.MustCompile(`^Desc\{fqName: "(\w+)", help: ("(?:[^"\\]|\\.)*"),.* constLabels: \{(.*)\}, variableLabels: \{(.*)\}\}$`)
 
+// constLabel matches a constant label with its value, and captures the name.
 var constLabel = regexp.MustCompile(`(\w+)="[^"]*"`)
 
 // metric describes one metric family.
@@ -45,37 +46,38 @@ func writeMetrics(ctx context.Context, p *page, scratch string) {
 		p.fail(err)
 		return
 	}
-	embedded, fdb := describe(p, registry), describe(p, storage.Collector(stubFDB{}))
-	all := maps.Clone(embedded)
-	maps.Copy(all, fdb)
+	embedded, fdb := declaredMetrics(p, registry), declaredMetrics(p, storage.Collector(stubFDB{}))
+	metrics := maps.Clone(embedded)
+	maps.Copy(metrics, fdb)
 	p.paragraph("# Metrics")
 	p.paragraph("Each node serves these metrics at `/metrics` in the Prometheus format, along with the standard `go_` and `process_` metrics.\n" +
 		"If the server has a tokens file, scraping requires a token for all tenants with the [role](roles.md) `monitor`, `auditor` or `operator`.\n" +
 		"Some metrics appear only on the leader, or only after their feature has been used.")
 	p.table("Metric", "Type", "Labels", "Description")
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		kind := "gauge" // default for a metric without samples; a counter is recognized by its name
+	for _, name := range slices.Sorted(maps.Keys(metrics)) {
+		// The registry reports no type for a metric without samples, so guess the type from the name.
+		guessedType := "gauge"
 		if strings.HasSuffix(name, "_total") {
-			kind = "counter"
+			guessedType = "counter"
 		}
-		text := p.describe(name, all[name].help)
+		text := p.describe(name, metrics[name].help)
 		if _, ok := embedded[name]; !ok {
 			text += " FoundationDB only."
 		} else if _, ok := fdb[name]; !ok && strings.HasPrefix(name, "coffer_kv_") {
 			text += " Embedded engine only."
 		}
-		p.row(code(name), cmp.Or(types[name], kind), code(all[name].labels...), text)
+		p.row(code(name), cmp.Or(types[name], guessedType), code(metrics[name].labels...), text)
 	}
 }
 
-// describe returns the coffer_ metrics that c declares, keyed by name. It includes metrics that have no samples.
-func describe(p *page, c prometheus.Collector) map[string]metric {
+// declaredMetrics returns the coffer_ metrics that c declares, keyed by name. It includes metrics that have no samples.
+func declaredMetrics(p *page, c prometheus.Collector) map[string]metric {
 	descs := make(chan *prometheus.Desc)
 	go func() {
 		defer close(descs)
 		c.Describe(descs)
 	}()
-	all := map[string]metric{}
+	metrics := map[string]metric{}
 	for d := range descs {
 		m := descText.FindStringSubmatch(d.String())
 		if m == nil {
@@ -83,10 +85,10 @@ func describe(p *page, c prometheus.Collector) map[string]metric {
 		} else if strings.HasPrefix(m[1], "coffer_") {
 			help, err := strconv.Unquote(m[2])
 			p.fail(err)
-			all[m[1]] = metric{help, strings.Split(constLabel.ReplaceAllString(m[3], "$1")+","+m[4], ",")}
+			metrics[m[1]] = metric{help, strings.Split(constLabel.ReplaceAllString(m[3], "$1")+","+m[4], ",")}
 		}
 	}
-	return all
+	return metrics
 }
 
 // runNode starts a node, makes one call and stops it. It returns the node's registry and the types of the metrics

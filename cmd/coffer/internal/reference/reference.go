@@ -44,6 +44,7 @@ type page struct {
 	err  error
 }
 
+// fail records err on the page. A nil error is ignored.
 func (p *page) fail(err error) { p.err = errors.Join(p.err, err) }
 
 // paragraph writes a block of Markdown, unless it is empty.
@@ -77,6 +78,7 @@ func (p *page) describe(item, description string) string {
 	return escape(description)
 }
 
+// escape escapes the characters of plain text that Markdown would interpret.
 var escape = strings.NewReplacer("<", "&lt;", "*", `\*`).Replace
 
 // code formats the non-empty names as a comma-separated list of inline code.
@@ -92,16 +94,16 @@ func code(names ...string) string {
 
 // methods returns the methods of the client API by their paths.
 func methods() map[string]protoreflect.MethodDescriptor {
-	all := map[string]protoreflect.MethodDescriptor{}
+	byPath := map[string]protoreflect.MethodDescriptor{}
 	protoregistry.GlobalFiles.RangeFilesByPackage("coffer.v1", func(f protoreflect.FileDescriptor) bool {
 		for i := range f.Services().Len() {
 			s := f.Services().Get(i)
 			for j := 0; s.Name() != "ClusterService" && j < s.Methods().Len(); j++ {
 				m := s.Methods().Get(j)
-				all["/"+string(s.FullName())+"/"+string(m.Name())] = m
+				byPath["/"+string(s.FullName())+"/"+string(m.Name())] = m
 			}
 		}
 		return true
 	})
-	return all
+	return byPath
 }

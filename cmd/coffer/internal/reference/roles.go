@@ -27,11 +27,11 @@ func writeRoles(p *page) {
 	for _, name := range access.Any.Names() {
 		p.row(code(name), p.describe("the role "+name, rolePurposes[name]))
 	}
-	all, service := methods(), ""
-	for _, path := range slices.Sorted(maps.Keys(all)) {
-		if name := string(all[path].Parent().Name()); name != service {
-			service = name
-			p.paragraph("## " + service)
+	methodByPath, currentService := methods(), ""
+	for _, path := range slices.Sorted(maps.Keys(methodByPath)) {
+		if name := string(methodByPath[path].Parent().Name()); name != currentService {
+			currentService = name
+			p.paragraph("## " + currentService)
 			p.table("Call", "Roles")
 		}
 		roles, allTenants := rpc.PermittedRoles(path)
@@ -42,6 +42,6 @@ func writeRoles(p *page) {
 		if allTenants {
 			text += "; the token must be for all tenants"
 		}
-		p.row(code(string(all[path].Name())), text)
+		p.row(code(string(methodByPath[path].Name())), text)
 	}
 }

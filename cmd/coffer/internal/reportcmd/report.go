@@ -69,16 +69,16 @@ func (r *Report) Run(c *cli.Context) error {
 	return nil
 }
 
-// printRows prints a table that leads from each row's opening balance to its closing balance. The columns in labels
-// come before the standard columns, and those in extra come after them. The cells function returns a row's values for
-// these two groups of columns.
-func printRows(c *cli.Context, labels []string, rows []*cofferv1.ReportRow, extra []string, cells func(*cofferv1.ReportRow) ([]any, []int64)) {
-	amounts := append([]string{"opening", "funded", "spent", "refunded", "expired", "closing"}, extra...)
-	t := c.Table(append(append(labels, "month", "currency"), amounts...), append(amounts, "count")...)
+// printRows prints a table with each row's opening balance, changes and closing balance. labelColumns are printed
+// before these standard columns, and extraColumns after them. The cells function returns a row's values for
+// labelColumns and for extraColumns.
+func printRows(c *cli.Context, labelColumns []string, rows []*cofferv1.ReportRow, extraColumns []string, cells func(*cofferv1.ReportRow) ([]any, []int64)) {
+	amountColumns := append([]string{"opening", "funded", "spent", "refunded", "expired", "closing"}, extraColumns...)
+	t := c.Table(append(append(labelColumns, "month", "currency"), amountColumns...), append(amountColumns, "count")...)
 	for _, m := range rows {
-		line, more := cells(m)
+		line, extraAmounts := cells(m)
 		line = append(line, m.GetMonth(), m.GetCurrency())
-		for _, v := range append([]int64{m.GetOpeningMinor(), m.GetFundedMinor(), m.GetSpentMinor(), m.GetRefundedMinor(), m.GetExpiredMinor(), m.GetClosingMinor()}, more...) {
+		for _, v := range append([]int64{m.GetOpeningMinor(), m.GetFundedMinor(), m.GetSpentMinor(), m.GetRefundedMinor(), m.GetExpiredMinor(), m.GetClosingMinor()}, extraAmounts...) {
 			line = append(line, terminal.Major(v, m.GetCurrency()))
 		}
 		t.Row(line...)

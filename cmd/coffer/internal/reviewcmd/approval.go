@@ -74,11 +74,12 @@ func describeApproval(r *cofferv1.Approval) string {
 	return fmt.Sprintf("%s %s of order %s", op, r.GetBenefitKey(), r.GetOrderId())
 }
 
-func approvalAmount(r *cofferv1.Approval, v int64) string {
-	if v == 0 {
+// approvalAmount formats an amount in the currency of r. It returns "" for zero.
+func approvalAmount(r *cofferv1.Approval, minor int64) string {
+	if minor == 0 {
 		return ""
 	}
-	return terminal.Money(v, r.GetCurrency())
+	return terminal.Money(minor, r.GetCurrency())
 }
 
 func requestedBy(r *cofferv1.Approval) string {

@@ -45,20 +45,21 @@ Examples:
   coffer case list --order o-1001 --state all`
 }
 
-// AfterApply calls the method of that name on both ServerFlags and WatchFlag, since Go promotes neither.
+// AfterApply calls the AfterApply hooks of the embedded ServerFlags and WatchFlag. Go does not promote a method that
+// two embedded structs define.
 func (l *caseList) AfterApply(c *cli.Context) error {
 	return errors.Join(l.ServerFlags.AfterApply(c), l.WatchFlag.AfterApply(c))
 }
 
 // Run executes "coffer case list".
 func (l *caseList) Run(c *cli.Context) error {
-	var before *timestamppb.Timestamp
+	var openedBefore *timestamppb.Timestamp
 	if l.Older > 0 {
-		before = timestamppb.New(time.Now().Add(-l.Older))
+		openedBefore = timestamppb.New(time.Now().Add(-l.Older))
 	}
 	res, err := cli.OnServer(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.ListCasesResponse, error) {
 		return srv.ListCases(ctx, &cofferv1.ListCasesRequest{
-			OpenBefore: before,
+			OpenBefore: openedBefore,
 			State:      cofferv1.CaseState(cofferv1.CaseState_value["CASE_STATE_"+cli.EnumName(l.State)]), Kind: cli.EnumName(l.Kind),
 			Severity: cofferv1.CaseSeverity(cofferv1.CaseSeverity_value["CASE_SEVERITY_"+cli.EnumName(l.Severity)]),
 			OrderId:  l.Order, Budget: l.Budget, PageSize: l.Rows, PageToken: l.Page,
@@ -101,7 +102,8 @@ type caseGet struct {
 // Help returns the extended help text.
 func (caseGet) Help() string { return "Example:\n  coffer case get HELD_TWICE/o-1001/coupon:SPRING" }
 
-// AfterApply calls the method of that name on both ServerFlags and WatchFlag, since Go promotes neither.
+// AfterApply calls the AfterApply hooks of the embedded ServerFlags and WatchFlag. Go does not promote a method that
+// two embedded structs define.
 func (s *caseGet) AfterApply(c *cli.Context) error {
 	return errors.Join(s.ServerFlags.AfterApply(c), s.WatchFlag.AfterApply(c))
 }

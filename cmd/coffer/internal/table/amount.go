@@ -54,16 +54,16 @@ func (n *Numbers) Amount(field, s, currency string) (minor int64, negative bool,
 	if rej := ledger.CheckUnit("currency", currency); rej != nil {
 		return 0, false, fmt.Errorf("currency %.40q is not a currency code (allowed: ISO 4217, such as EUR)", currency)
 	}
-	digits := ledger.Digits(currency)
-	whole, decimals, negative, err := n.splitDecimal(s, currency, digits)
+	currencyDecimals := ledger.Digits(currency)
+	whole, decimals, negative, err := n.splitDecimal(s, currency, currencyDecimals)
 	switch {
 	case err != nil:
 		return 0, false, fmt.Errorf("%s %.40q %w", field, s, err)
 	case decimals != "" && len(currency) > 3:
 		return 0, false, fmt.Errorf("currency %q is not an ISO 4217 code such as EUR, and custom units do not allow decimals, as in %.40q", currency, s)
 	}
-	if len(decimals) > digits && strings.Trim(decimals[digits:], "0") == "" {
-		decimals = decimals[:digits]
+	if len(decimals) > currencyDecimals && strings.Trim(decimals[currencyDecimals:], "0") == "" {
+		decimals = decimals[:currencyDecimals]
 	}
 	minor, err = money.Parse(field, strings.TrimSuffix(whole+"."+decimals, "."), currency)
 	return minor, negative, err
@@ -73,7 +73,7 @@ func (n *Numbers) Amount(field, s, currency string) (minor int64, negative bool,
 // unless the fraction has as many digits as the currency has decimals: 5.00 EUR is probably in major units. The caller
 // must prefix errors with the field name and value.
 func (n *Numbers) Minor(s, currency string) (int64, error) {
-	scratch := *n // a stray amount in major units must not set the file's decimal mark
+	scratch := *n // parse with a copy, so that a stray amount in major units does not set the file's decimal mark
 	whole, decimals, negative, err := scratch.splitDecimal(s, "", 0)
 	switch {
 	case errors.Is(err, ErrAmbiguous), errors.Is(err, errExponent):
@@ -91,12 +91,12 @@ func (n *Numbers) Minor(s, currency string) (int64, error) {
 }
 
 // splitDecimal returns the digits before and after the decimal mark.
-func (n *Numbers) splitDecimal(s, currency string, digits int) (whole, decimals string, negative bool, err error) {
+func (n *Numbers) splitDecimal(s, currency string, currencyDecimals int) (whole, decimals string, negative bool, err error) {
 	text, negative, err := stripAffixes(normalizeWidth(s), currency)
 	if err != nil {
 		return "", "", false, err
 	}
-	mark, err := n.markOf(text, digits)
+	mark, err := n.decimalMark(text, currencyDecimals)
 	if err != nil {
 		return "", "", false, err
 	}
@@ -153,24 +153,25 @@ func stripAffixes(s, currency string) (text string, negative bool, err error) {
 	return "", false, errNotAmount
 }
 
-// markOf returns the decimal mark, '.' or ',', with which to parse text. The text need not contain that mark. digits is
-// the number of decimals of the currency.
-func (n *Numbers) markOf(text string, digits int) (byte, error) {
+// decimalMark returns the decimal mark, '.' or ',', with which to parse text. The text need not contain that mark.
+func (n *Numbers) decimalMark(text string, currencyDecimals int) (byte, error) {
 	last := strings.LastIndexAny(text, ".,")
 	if last < 0 {
 		return '.', nil
 	}
 	mark := text[last]
-	other := '.' + ',' - mark
+	other := '.' + ',' - mark // ',' if mark is '.', and vice versa
 	switch {
 	case strings.IndexByte(text, mark) < last: // a repeated separator cannot be the decimal mark
 		mark = other
 	case len(text)-last != 4 || last == 0 || last > 3 || text[0] == '0' || !allDigits(text[:last]):
-	// In the remaining cases, the text looks like 1.250, whose separator could be a decimal mark or a thousands
-	// separator.
-	case n.mark == other, n.mark == 0 && mark == ',' && digits == 0:
+		// The separator cannot be a thousands separator, so it is the decimal mark.
+
+	// In the remaining cases, the text looks like 1.250, whose separator could be either.
+	case n.mark == other, n.mark == 0 && mark == ',' && currencyDecimals == 0:
 		mark = other
-	case n.mark == mark && n.threeDecimals, digits >= 3 && (mark == '.' || n.mark == mark):
+	case n.mark == mark && n.threeDecimals, currencyDecimals >= 3 && (mark == '.' || n.mark == mark):
+		// The file or the currency allows three decimals, so the separator is the decimal mark.
 	default:
 		return 0, fmt.Errorf("has 3 decimals or a thousands separator, so it %w; pass --decimal-point or --decimal-comma", ErrAmbiguous)
 	}

@@ -30,6 +30,7 @@ func trim(s string) string {
 // formulaStarts lists the characters that start a spreadsheet formula, and the backtick, which starts a text guard.
 const formulaStarts = "=+-@`"
 
+// needsGuard reports whether a spreadsheet could read s as a formula or a number. It ignores leading apostrophes.
 func needsGuard(s string) bool {
 	s = strings.TrimLeft(s, "'")
 	return s != "" && (strings.Contains(formulaStarts, s[:1]) || allDigits(s))
@@ -62,6 +63,7 @@ func Fold(s string) string {
 	}, normalizeWidth(s))
 }
 
+// roundedID matches a long number that a spreadsheet has rewritten in exponent notation, such as 1.23457E+17.
 var roundedID = regexp.MustCompile(`^\d([.,]\d+)?[eE]\+\d\d$`)
 
 // CheckID rejects an identifier that is not valid UTF-8. It also rejects an identifier that looks damaged by an

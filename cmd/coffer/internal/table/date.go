@@ -15,7 +15,7 @@ var dateOrders = [...]string{"dmy", "mdy", "ymd"}
 // Dates parses the dates of one file. The zero value infers the order of day and month from unambiguous dates and
 // rejects a file that uses two orders.
 type Dates struct {
-	excluded [len(dateOrders)]bool // orders that the declaration or earlier dates have ruled out
+	excluded [len(dateOrders)]bool // for each of dateOrders, whether the caller or an earlier date has ruled it out
 	declared bool                  // the caller specified the order
 }
 
@@ -34,11 +34,16 @@ func NewDates(order string) (Dates, error) {
 // timeOfDay matches an optional time and zone after a date.
 const timeOfDay = `(?:(?:T|,? +)\d\d?[:.]\d\d.*|Z|[+-]\d\d:\d\d)?$`
 
+// These patterns match the supported date formats.
 var (
+	// yearFirst matches 2026-03-13, 2026/3/13 or 20260313.
 	yearFirst = regexp.MustCompile(`^(?:(\d{4})-(\d\d)-(\d\d)|(\d{4})[/.年](\d\d?)[/.月](\d\d?)日?|(\d{4})(\d\d)(\d\d)(?:T?\d{6})?)` + timeOfDay)
-	numeric   = regexp.MustCompile(`^(\d\d?)([-/.]) ?(\d\d?)[-/.] ?(\d{4}|\d\d)` + timeOfDay)
-	named     = regexp.MustCompile(`^(?:\pL{3,9}, )?(?:(\d\d?)\.?[- ](\pL{3,9})\.?|(\pL{3,9})\.? (\d\d?)),?[- ](\d{4}|\d\d)` + timeOfDay)
-	serial    = regexp.MustCompile(`^\d{5}([.,]\d+)?$`)
+	// numeric matches three numbers whose order may be ambiguous, such as 03/04/2026.
+	numeric = regexp.MustCompile(`^(\d\d?)([-/.]) ?(\d\d?)[-/.] ?(\d{4}|\d\d)` + timeOfDay)
+	// namedMonth matches 13 Mar 2026 or Mar 13, 2026.
+	namedMonth = regexp.MustCompile(`^(?:\pL{3,9}, )?(?:(\d\d?)\.?[- ](\pL{3,9})\.?|(\pL{3,9})\.? (\d\d?)),?[- ](\d{4}|\d\d)` + timeOfDay)
+	// serial matches the day number that a spreadsheet stores for a date, such as 46094.
+	serial = regexp.MustCompile(`^\d{5}([.,]\d+)?$`)
 )
 
 // Day returns the calendar day written in s, as midnight UTC. It ignores any time of day and time zone in s, and does
@@ -48,7 +53,7 @@ func (d *Dates) Day(s string) (time.Time, error) {
 	var day time.Time
 	if m := yearFirst.FindStringSubmatch(text); m != nil {
 		day = date(m[1]+m[4]+m[7], m[2]+m[5]+m[8], m[3]+m[6]+m[9])
-	} else if m := named.FindStringSubmatch(text); m != nil {
+	} else if m := namedMonth.FindStringSubmatch(text); m != nil {
 		day = date(m[5], monthNumber(m[2]+m[3]), m[1]+m[4])
 	} else if m := numeric.FindStringSubmatch(text); m != nil {
 		return d.choose(s, m[2], [...]time.Time{date(m[4], m[3], m[1]), date(m[4], m[1], m[3]), date(m[1], m[3], m[4])})

@@ -10,8 +10,9 @@ import (
 	"unicode/utf8"
 )
 
-// headerLines is the number of lines that are searched for the header. The search also stops after MaxLineBytes.
-const headerLines = 100
+// maxHeaderSearchLines is the number of lines that are searched for the header. The search also stops after
+// MaxLineBytes.
+const maxHeaderSearchLines = 100
 
 // ErrEmpty is returned for a file without any text.
 var ErrEmpty = errors.New("it is empty")
@@ -73,16 +74,16 @@ func Identify(head string) error {
 type candidate struct {
 	record
 	syntax
-	titles  int    // number of non-blank lines above the candidate
-	rest    []line // lines below the candidate
-	missing []Column
+	titles  int      // number of non-blank lines above the candidate
+	rest    []line   // lines below the candidate
+	missing []Column // required columns that the candidate does not name
 }
 
 // readHeader finds the separator and the header: the first line that names all required columns.
 func (r *Reader) readHeader() error {
 	var lines []line
 	var text strings.Builder
-	for len(lines) < headerLines && text.Len() < MaxLineBytes {
+	for len(lines) < maxHeaderSearchLines && text.Len() < MaxLineBytes {
 		l, err := r.lines.next()
 		if errors.Is(err, io.EOF) {
 			break
@@ -148,17 +149,17 @@ func (r *Reader) bestCandidate(lines []line, s syntax) (best *candidate) {
 
 // find returns the positions of the headings that name the column. It compares headings case-insensitively first, and
 // with the looser Fold only if that finds none.
-func (c Column) find(header []string) (at []int) {
+func (c Column) find(header []string) (positions []int) {
 	for _, name := range c.Names {
 		for _, normalize := range []func(string) string{strings.ToLower, Fold} {
 			want := normalize(name)
 			for i, h := range header {
 				if h != "" && normalize(h) == want {
-					at = append(at, i)
+					positions = append(positions, i)
 				}
 			}
-			if len(at) > 0 {
-				return at
+			if len(positions) > 0 {
+				return positions
 			}
 		}
 	}
@@ -174,20 +175,20 @@ func (r *Reader) useHeader(c *candidate) error {
 		r.Skipped["title row"] = c.titles
 	}
 	r.lines.unread(c.rest)
-	// Rows may end with extra separators only if all of the rows read so far do. If only some rows have an extra
-	// separator, it may be an unquoted comma that has shifted the columns.
+	// Accept extra separators at the end of a row only if all rows that were read during the header search have them.
+	// If only some rows have an extra separator, it may be an unquoted comma that has shifted the columns.
 	r.padded = true
 	for in := (&lineReader{lookahead: c.rest}); len(in.lookahead) > 0; {
 		rec, _ := r.syntax.read(in)
 		r.padded = r.padded && len(rec.cells) != r.width
 	}
 	for _, col := range r.opt.Columns {
-		switch at := col.find(r.Header); len(at) {
+		switch positions := col.find(r.Header); len(positions) {
 		case 0:
 		case 1:
-			r.index[col.Key] = at[0]
+			r.index[col.Key] = positions[0]
 		default:
-			return fmt.Errorf("line %d: column %s appears twice; keep one", c.n, r.Header[at[0]])
+			return fmt.Errorf("line %d: column %s appears twice; keep one", c.n, r.Header[positions[0]])
 		}
 	}
 	return nil

@@ -30,10 +30,10 @@ type Reader struct {
 	opt                  Options
 	lines                *lineReader
 	syntax               syntax
-	index                map[string]int
-	width                int  // number of header cells, including trailing empty ones
-	padded               bool // rows may have extra empty cells beyond width
-	afterSummaryHeadings bool // the previous row held the column headings of a summary section
+	index                map[string]int // position of each column, by Column.Key
+	width                int            // number of header cells, including trailing empty ones
+	padded               bool           // rows may have extra empty cells beyond width
+	afterSummaryHeadings bool           // the previous row held the column headings of a summary section
 }
 
 // Row is one data row.
@@ -47,8 +47,8 @@ type Row struct {
 	Text string
 
 	reader       *Reader
-	starts       []int
-	unterminated bool
+	starts       []int // byte offset of each cell
+	unterminated bool  // the row's first line ends the file without a line break
 }
 
 // NewReader reads decoded text up to and including the header. If it finds no header, it returns ErrEmpty or a
@@ -114,6 +114,7 @@ func (r *Reader) Next() (*Row, error) {
 	}
 }
 
+// fits reports whether a row has as many cells as the header, apart from permitted padding at the end.
 func (r *Reader) fits(cells []string) bool {
 	if len(cells) < len(r.Header) {
 		return false
@@ -159,8 +160,8 @@ func (r *Row) Get(key string) string {
 	return ""
 }
 
-// EndsFile reports whether the cell for key may be truncated, because it is the last text in a file that has no final
-// line break.
+// EndsFile reports whether the cell for key is the last text in a file that has no final line break. Such a cell may
+// have been truncated.
 func (r *Row) EndsFile(key string) bool {
 	i, ok := r.reader.index[key]
 	return ok && r.unterminated && i == len(r.starts)-1 && !strings.HasSuffix(r.Text, `"`)

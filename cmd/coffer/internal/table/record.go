@@ -32,7 +32,7 @@ type record struct {
 // syntax describes how lines are split into fields.
 type syntax struct {
 	separator  byte
-	bareQuotes bool
+	bareQuotes bool // accept a quote inside an unquoted field
 }
 
 // read returns the next record. A malformed record has err set and consumes only its first line, so an unclosed quote
@@ -116,16 +116,17 @@ func unquote(text string) (field, rest string, closed bool) {
 
 // line is one line of a file, without its terminator.
 type line struct {
-	n            int
+	n            int // line number, starting at 1
 	text         string
-	unterminated bool
+	unterminated bool // the file ends without a line break after this line
 }
 
 // lineReader reads lines of bounded length that end with LF, CR LF or CR. It supports unreading lines.
 type lineReader struct {
 	in        *bufio.Scanner // if nil, only the lines in lookahead are read
-	n, limit  int
-	lookahead []line
+	n         int            // number of lines read from in
+	limit     int            // maximum number of lines; 0 means no limit
+	lookahead []line         // lines to return before reading from in
 }
 
 func newLineReader(in io.Reader, limit int) *lineReader {
@@ -161,7 +162,8 @@ func (r *lineReader) next() (line, error) {
 		return line{}, io.EOF
 	}
 	more := r.in.Scan()
-	switch err := r.in.Err(); { // after a failed read, the scanner still returns the incomplete line
+	// Check the error first: after a failed read, Scan still returns true for the incomplete line.
+	switch err := r.in.Err(); {
 	case errors.Is(err, bufio.ErrTooLong):
 		return line{}, fmt.Errorf("line %d is longer than %d bytes; expected CSV with one row per line", r.n+1, MaxLineBytes)
 	case err != nil:

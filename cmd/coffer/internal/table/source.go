@@ -19,7 +19,7 @@ const (
 	MaxLineBytes = 1 << 20
 
 	maxSpoolBytes = 4 << 30  // limits the temporary copy of a pipe
-	maxZipBytes   = 64 << 20 // a zip archive is held in memory
+	maxZipBytes   = 64 << 20 // limits a zip archive, which is held in memory
 	// Once decompressed content exceeds ratioExemptBytes, it may be at most maxRatio times its compressed size. Real
 	// exports have ratios below 50.
 	ratioExemptBytes = 16 << 20
@@ -39,10 +39,10 @@ type Format struct {
 	ZipSkip string
 }
 
-// Spool returns the path of a regular file with the named input, so that the input can be read more than once. If the
-// name is a pipe, or "-" for standard input, Spool copies the input to a temporary file. The returned function deletes
-// that copy.
-func Spool(name string) (regular string, remove func(), err error) {
+// Spool returns the path of a regular file that holds the named input, so that the input can be read more than once.
+// If the name is a pipe, or "-" for standard input, Spool copies the input to a temporary file. The returned function
+// deletes that copy.
+func Spool(name string) (regularPath string, remove func(), err error) {
 	in := os.Stdin
 	if name != "-" {
 		switch info, err := os.Stat(name); {
@@ -149,7 +149,7 @@ func (f Format) unzip(in io.Reader) (io.Reader, error) {
 		return nil, fmt.Errorf("it is not a complete zip archive: %w", err)
 	}
 	var names []string
-	var only *zip.File
+	var dataFile *zip.File
 	for _, m := range archive.File {
 		name, _ := Format{DefaultEncoding: f.DefaultEncoding}.Text([]byte(m.Name))
 		switch {
@@ -159,16 +159,16 @@ func (f Format) unzip(in io.Reader) (io.Reader, error) {
 			return nil, errors.New("it is an OpenDocument file (ods); save the sheet as CSV")
 		case m.FileInfo().IsDir(), strings.HasPrefix(path.Base(name), "."), f.ZipSkip != "" && strings.Contains(name, f.ZipSkip):
 		default:
-			names, only = append(names, name), m
+			names, dataFile = append(names, name), m
 		}
 	}
 	if len(names) != 1 {
 		return nil, fmt.Errorf("the zip archive contains %d files (%.200q); unpack it and import each file separately", len(names), strings.Join(names, ", "))
 	}
-	if only.Flags&1 != 0 {
+	if dataFile.Flags&1 != 0 {
 		return nil, errors.New("the zip archive is encrypted; unpack it first")
 	}
-	return only.Open()
+	return dataFile.Open()
 }
 
 // countingReader counts the bytes read from r.

@@ -52,8 +52,10 @@ func (f Format) Text(raw []byte) (string, error) {
 
 // encodingOf returns the encoding of a file that begins with head, or nil for UTF-8.
 func (f Format) encodingOf(head []byte) (encoding.Encoding, error) {
-	looksUTF16 := func(zeroByte int) bool { // reports whether head starts with two ASCII characters in UTF-16
-		return len(head) >= 4 && head[zeroByte] == 0 && head[zeroByte+2] == 0 && head[1-zeroByte] != 0 && head[3-zeroByte] != 0
+	// looksUTF16 reports whether head starts with two ASCII characters in UTF-16. zeroIndex is the position of the zero
+	// byte in such a character: 0 for big-endian, 1 for little-endian.
+	looksUTF16 := func(zeroIndex int) bool {
+		return len(head) >= 4 && head[zeroIndex] == 0 && head[zeroIndex+2] == 0 && head[1-zeroIndex] != 0 && head[3-zeroIndex] != 0
 	}
 	switch {
 	case bytes.HasPrefix(head, []byte("\xff\xfe\x00\x00")), bytes.HasPrefix(head, []byte("\x00\x00\xfe\xff")):
@@ -84,7 +86,7 @@ func (f Format) encodingOf(head []byte) (encoding.Encoding, error) {
 
 // looksUTF8 reports whether head is valid UTF-8 and contains non-ASCII characters.
 func looksUTF8(head []byte) bool {
-	if len(head) == sniffBytes { // the last character may be truncated
+	if len(head) == sniffBytes { // head may end inside a character, so cut it after its last ASCII byte
 		head = head[:bytes.LastIndexFunc(head, func(r rune) bool { return r < utf8.RuneSelf })+1]
 	}
 	return utf8.Valid(head) && utf8.RuneCount(head) < len(head)

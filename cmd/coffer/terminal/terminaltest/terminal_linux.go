@@ -32,8 +32,8 @@ func Run(t *testing.T, work func(tty *os.File)) []string {
 	}
 	written := make(chan string)
 	go func() {
-		all, _ := io.ReadAll(master) // returns an error once the other side is closed
-		written <- string(all)
+		output, _ := io.ReadAll(master) // the error only signals that slave was closed
+		written <- string(output)
 	}()
 	work(slave)
 	if err := slave.Close(); err != nil {
