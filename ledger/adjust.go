@@ -10,7 +10,8 @@ import (
 type Step struct {
 	// Fence is a fencing token. The step is rejected unless it equals Reservation.Fence, so a delayed step from an
 	// earlier phase or revision has no effect.
-	Fence    uint64
+	Fence uint64
+	// Revision is the revision of the order's cart that the step belongs to.
 	Revision uint64
 	// Expires is the expiry that an Adjust sets. It never shortens a hold, unless Undo is set.
 	Expires time.Time
@@ -29,15 +30,16 @@ type Step struct {
 	Continues *Attempt
 }
 
-// LimitCredit is an amount of usage to be released from one limit counter.
+// LimitCredit is an amount of usage to be released from one limit counter. The limit's name, the subject and the start
+// of the window identify the counter.
 type LimitCredit struct {
 	Limit, Subject string
 	Window         time.Time
 	Amount         int64
 }
 
-// Credit returns how much usage the step may count as already released from the limit counter of u. It returns MaxSum
-// if the step is exempt from that limit, and 0 if s is nil.
+// Credit returns how much usage the step may count as already released from the limit counter that u and the
+// attributes identify. It returns MaxSum if the step is exempt from that limit, and 0 if s is nil.
 func (s *Step) Credit(u *Use, attributes []Attribute) (n int64) {
 	switch {
 	case s == nil:
@@ -151,18 +153,18 @@ func (r *Reservation) Retarget(c *Command) *Command {
 	if op == OpReinstate {
 		op = OpReverse
 	}
-	paid := *c
+	retargeted := *c
 	for i := range r.Attempts {
 		a := &r.Attempts[i]
 		if a.receipt(op, c.ID) != nil {
-			paid.Attempt = a.Number
+			retargeted.Attempt = a.Number
 			break
 		}
 		if a.Paid() {
-			paid.Attempt = max(paid.Attempt, a.Number)
+			retargeted.Attempt = max(retargeted.Attempt, a.Number)
 		}
 	}
-	return &paid
+	return &retargeted
 }
 
 // decideInCart decides the commands that need special handling for a benefit of a cart. It returns false for all other
@@ -171,8 +173,9 @@ func decideInCart(v *View, c *Command) (Decision, bool) {
 	fence, a := uint64(0), v.Row.Attempt(c.Attempt)
 	if c.Step != nil {
 		fence = c.Step.Fence
-		w := *v
-		w.swap, v = c.Step.Swap, &w
+		viewCopy := *v
+		viewCopy.swap = c.Step.Swap
+		v = &viewCopy
 	}
 	switch {
 	case fence != v.Row.Fence:
@@ -184,14 +187,14 @@ func decideInCart(v *View, c *Command) (Decision, bool) {
 	case c.Op == OpExpire && a != nil && a.State == StateReserved && a.receipt(OpExpire, "") != nil:
 		// This attempt has expired before: it is a paid benefit that was increased again after its first increase
 		// expired. Give this expiry its own ID, so that it is not taken for a duplicate of the first.
-		keyed := *c
-		keyed.ID = fmt.Sprint("revision ", a.LastAdjustment().Adjustment.Revision)
-		return expire(v, &keyed, a), true
+		withID := *c
+		withID.ID = fmt.Sprint("revision ", a.LastAdjustment().Adjustment.Revision)
+		return expire(v, &withID, a), true
 	}
 	return Decision{}, false
 }
 
-// unchanged is the decision for a step that has already taken effect.
+// unchanged returns the decision for a step that has already taken effect.
 func unchanged(c *Command, a *Attempt) Decision {
 	return Decision{Result: resultOf(c, a.lastEntry().Outcome, true)}
 }
@@ -203,27 +206,27 @@ func reserveInCart(v *View, c *Command, a *Attempt) Decision {
 	if a != nil && a.State == StateReserved {
 		return unchanged(c, a)
 	}
-	fresh := *v
+	reserveView := *v
 	if a.Removed() {
-		fresh.Row = &Reservation{Key: v.Row.Key}
+		reserveView.Row = &Reservation{Key: v.Row.Key}
 	}
 	if c.Step.Continues != nil && v.Budget != nil {
-		open := *v.Budget
-		open.State, open.Policy.Starts, open.Policy.Ends = BudgetOpen, time.Time{}, time.Time{}
-		fresh.Budget = &open
+		openBudget := *v.Budget
+		openBudget.State, openBudget.Policy.Starts, openBudget.Policy.Ends = BudgetOpen, time.Time{}, time.Time{}
+		reserveView.Budget = &openBudget
 	}
-	d := reserve(&fresh, c)
+	d := reserve(&reserveView, c)
 	if d.Rejection != nil {
 		return reject(d.Rejection)
 	}
 	if d.Need != NeedNothing || !a.Removed() {
 		return d
 	}
-	n, step := *a, *c
-	n.State, n.Uses, n.Expires = StateReserved, d.Attempt.Uses, d.Attempt.Expires
-	n.Leg.Amount, n.Leg.Held = d.Attempt.Leg.Amount, d.Attempt.Leg.Held
-	step.Op = OpAdjust
-	return acceptAdjustment(v, &step, a, &n)
+	next, adjustCmd := *a, *c
+	next.State, next.Uses, next.Expires = StateReserved, d.Attempt.Uses, d.Attempt.Expires
+	next.Leg.Amount, next.Leg.Held = d.Attempt.Leg.Amount, d.Attempt.Leg.Held
+	adjustCmd.Op = OpAdjust
+	return acceptAdjustment(v, &adjustCmd, a, &next)
 }
 
 // adjust changes a hold so that its held and committed amounts add up to c.Amount. An amount of zero removes the hold,
@@ -232,47 +235,47 @@ func adjust(v *View, c *Command, a *Attempt) Decision {
 	if !a.State.HoldsMoney() && !a.Removed() {
 		return illegalState(c, a, "RESERVED")
 	}
-	n := adjusted(v, c, a, c.Amount)
-	if added := n.Leg.Held - a.Leg.Held; added > 0 {
-		granted, d := checkIncrease(v, c, &n, added)
+	next := adjusted(v, c, a, c.Amount)
+	if added := next.Leg.Held - a.Leg.Held; added > 0 {
+		granted, d := checkIncrease(v, c, &next, added)
 		if d != nil {
 			return *d
 		}
 		if granted < added {
-			n = adjusted(v, c, a, c.Amount-added+granted)
+			next = adjusted(v, c, a, c.Amount-added+granted)
 		}
 	}
-	if n.State == a.State && n.Leg == a.Leg && n.Expires.Equal(a.Expires) && (c.Quote == nil || a.HasQuote(c.Quote)) {
+	if next.State == a.State && next.Leg == a.Leg && next.Expires.Equal(a.Expires) && (c.Quote == nil || a.HasQuote(c.Quote)) {
 		return unchanged(c, a)
 	}
-	return acceptAdjustment(v, c, a, &n)
+	return acceptAdjustment(v, c, a, &next)
 }
 
 // adjusted returns a copy of the attempt whose held and committed amounts add up to total.
 func adjusted(v *View, c *Command, a *Attempt, total int64) Attempt {
-	n := *a
-	n.Leg.Held, n.Leg.Lapsed = max(0, total-n.Leg.Committed), 0
+	next := *a
+	next.Leg.Held, next.Leg.Lapsed = max(0, total-next.Leg.Committed), 0
 	switch {
-	case n.Leg.Held > 0, a.CommitSeq == 0 && (c.ZeroCost || c.UpTo):
-		n.State, n.Leg.Amount = StateReserved, total
-		if n.Expires = c.Step.Expires; !c.Step.Undo {
-			if latest := v.Now.Add(v.Budget.Policy.MaxLifetime); n.Expires.After(latest) {
-				n.Expires = latest
+	case next.Leg.Held > 0, a.CommitSeq == 0 && (c.ZeroCost || c.UpTo):
+		next.State, next.Leg.Amount = StateReserved, total
+		if next.Expires = c.Step.Expires; !c.Step.Undo {
+			if latest := v.Now.Add(v.Budget.Policy.MaxLifetime); next.Expires.After(latest) {
+				next.Expires = latest
 			}
-			n.Expires = Later(n.Expires, a.Expires)
+			next.Expires = Later(next.Expires, a.Expires)
 		}
 	case a.CommitSeq != 0:
-		n.State, n.Leg.Amount = refundState(&n.Leg), n.Leg.Committed
+		next.State, next.Leg.Amount = refundState(&next.Leg), next.Leg.Committed
 	default:
-		n.State = StateReleased // keep Leg.Amount: a payment already in progress may still reclaim that amount
+		next.State = StateReleased // keep Leg.Amount: a payment already in progress may still reclaim that amount
 	}
-	return n
+	return next
 }
 
 // checkIncrease returns how much of the added amount the budget allows, or a decision that rejects the increase or
-// requests more state. n is the attempt with the whole increase applied. Usage limits are checked here only for an UpTo
-// command; for other commands, the function accept checks them later.
-func checkIncrease(v *View, c *Command, n *Attempt, added int64) (int64, *Decision) {
+// asks the store to load more state. next is the attempt with the whole increase applied. Usage limits are checked here
+// only for an UpTo command; for other commands, accept checks them later.
+func checkIncrease(v *View, c *Command, next *Attempt, added int64) (int64, *Decision) {
 	if c.Step.Undo {
 		return added, checkFunds(v, added, false)
 	}
@@ -287,7 +290,7 @@ func checkIncrease(v *View, c *Command, n *Attempt, added int64) (int64, *Decisi
 	case !c.UpTo:
 		return added, checkFunds(v, added, false)
 	}
-	if counts, increased := limitDeltas(v, n); increased && v.Limits == nil {
+	if counts, increased := limitDeltas(v, next); increased && v.Limits == nil {
 		return 0, &Decision{Need: NeedLimits, Counts: counts}
 	}
 	added = v.withinLimits(added)
@@ -301,16 +304,16 @@ func checkIncrease(v *View, c *Command, n *Attempt, added int64) (int64, *Decisi
 	return max(0, min(added, v.ownFunds())), nil
 }
 
-// acceptAdjustment builds the decision that replaces the attempt a with its adjusted copy n. If the attempt's last
-// entry was also an adjustment, the new receipt replaces the previous one, so the row does not grow.
-func acceptAdjustment(v *View, c *Command, a, n *Attempt) Decision {
+// acceptAdjustment builds the decision that replaces the attempt a with its adjusted copy, next. If the attempt's
+// last entry was also an adjustment, the new receipt replaces the previous one, so the row does not grow.
+func acceptAdjustment(v *View, c *Command, a, next *Attempt) Decision {
 	prev := a.lastEntry()
 	if prev.Adjustment == nil || prev.Adjustment.Event != v.Row.EventSeq || len(prev.Grants) > MaxGrants {
 		prev = nil
 	}
-	added := n.Leg.Held - a.Leg.Held
+	added := next.Leg.Held - a.Leg.Held
 	ch := change{
-		attempt: *n, entry: EntryAdjust, amount: n.Leg.Amount, cause: fmt.Sprint("revision ", c.Step.Revision),
+		attempt: *next, entry: EntryAdjust, amount: next.Leg.Amount, cause: fmt.Sprint("revision ", c.Step.Revision),
 		delta: Balances{Available: -added, Reserved: added},
 	}
 	if c.Step.Undo {
@@ -319,17 +322,17 @@ func acceptAdjustment(v *View, c *Command, a, n *Attempt) Decision {
 	if prev != nil {
 		ch.refers = prev.Outcome.Seq
 	}
-	var pending *Quote
+	var pendingQuote *Quote
 	if a.settledBefore(nil) {
-		step := *c
-		pending, step.Quote = editQuote(c, a), nil
-		c = &step
+		withoutQuote := *c
+		pendingQuote, withoutQuote.Quote = editQuote(c, a), nil
+		c = &withoutQuote
 	}
 	d := accept(v, c, ch)
 	if d.Entry == nil {
 		return d
 	}
-	adj := &Adjustment{Revision: c.Step.Revision, Entries: 1, Event: d.Entry.EventSeq, Discarded: c.Step.Discard, Quote: pending}
+	adj := &Adjustment{Revision: c.Step.Revision, Entries: 1, Event: d.Entry.EventSeq, Discarded: c.Step.Discard, Quote: pendingQuote}
 	if v.Bucket.Grants != nil {
 		if adj.Payers = sumGrants(d.Attempt.payers()); len(adj.Payers) > MaxGrants+1 && added > 0 && !c.Step.Undo {
 			return reject(&Rejection{Code: OperationLimit, Message: fmt.Sprintf("the hold would draw on more than %d grants", MaxGrants)})
@@ -349,7 +352,7 @@ func acceptAdjustment(v *View, c *Command, a, n *Attempt) Decision {
 	adj.Entries += prev.Adjustment.Entries
 	rc.Grants = sumGrants(slices.Concat(prev.Grants, rc.Grants))
 	if c.Quote == nil {
-		rc.Request = prev.Request // the previous request may hold the current quote
+		rc.Request = prev.Request // keep the earlier request, because the attempt's quote may be stored only there
 	}
 	d.Attempt.Receipts = slices.DeleteFunc(d.Attempt.Receipts, func(r Receipt) bool { return r.Adjustment == prev.Adjustment })
 	return d
@@ -357,8 +360,8 @@ func acceptAdjustment(v *View, c *Command, a, n *Attempt) Decision {
 
 // sumGrants merges the elements that belong to the same grant. Positive and negative amounts are summed separately, so
 // a grant appears at most twice in the result.
-func sumGrants(all []Grant) (sums []Grant) {
-	for _, g := range all {
+func sumGrants(grants []Grant) (sums []Grant) {
+	for _, g := range grants {
 		i := slices.IndexFunc(sums, func(s Grant) bool { return s.Seq == g.Seq && (s.Amount > 0) == (g.Amount > 0) })
 		if i < 0 {
 			sums = append(sums, g)

@@ -25,18 +25,18 @@ func Apportion(total int64, weights []int64) []int64 {
 		return shares
 	}
 	remainders := make([]uint64, len(weights))
-	left := total
+	leftover := total
 	for i, w := range weights {
 		hi, lo := bits.Mul64(uint64(total), uint64(w))
-		q, r := bits.Div64(hi, lo, uint64(sum)) // hi < sum because w ≤ sum and total < 2⁶³
+		q, r := bits.Div64(hi, lo, uint64(sum)) // cannot overflow: hi < sum, because w ≤ sum and total < 2⁶³
 		shares[i], remainders[i] = int64(q), r
-		left -= shares[i]
+		leftover -= shares[i]
 	}
-	order := make([]int, len(weights))
-	for i := range order {
-		order[i] = i
+	byRemainder := make([]int, len(weights))
+	for i := range byRemainder {
+		byRemainder[i] = i
 	}
-	slices.SortStableFunc(order, func(a, b int) int {
+	slices.SortStableFunc(byRemainder, func(a, b int) int {
 		switch {
 		case remainders[a] > remainders[b]:
 			return -1
@@ -46,8 +46,9 @@ func Apportion(total int64, weights []int64) []int64 {
 			return 0
 		}
 	})
-	for i := range left { // there are more nonzero remainders than leftover units
-		shares[order[i]]++
+	// The leftover units are fewer than the nonzero remainders, so no share that was exact is increased.
+	for i := range leftover {
+		shares[byRemainder[i]]++
 	}
 	return shares
 }
@@ -55,16 +56,16 @@ func Apportion(total int64, weights []int64) []int64 {
 // round returns a·n/d rounded to an integer. It requires 0 ≤ n ≤ d and d > 0.
 func (r Rounding) round(a, n, d int64) int64 {
 	hi, lo := bits.Mul64(uint64(a), uint64(n))
-	q, rest := bits.Div64(hi, lo, uint64(d)) // hi < d because n ≤ d and a < 2⁶³
+	q, remainder := bits.Div64(hi, lo, uint64(d)) // cannot overflow: hi < d, because n ≤ d and a < 2⁶³
 	up := false
 	switch r {
 	case RoundUp:
-		up = rest > 0
+		up = remainder > 0
 	case RoundDown:
 	case RoundHalfEven:
-		up = rest > uint64(d)-rest || (rest == uint64(d)-rest && q%2 == 1)
+		up = remainder > uint64(d)-remainder || (remainder == uint64(d)-remainder && q%2 == 1)
 	default:
-		up = rest >= uint64(d)-rest
+		up = remainder >= uint64(d)-remainder
 	}
 	if up {
 		q++
@@ -170,12 +171,12 @@ func allocate(q *Quote, total int64) *Allocation {
 			weights = append(weights, f.Weight)
 		}
 	}
-	funds := Apportion(total, weights)
+	funderTotals := Apportion(total, weights)
 	for i := range q.Lines {
-		cells := make([]Cell, len(funds))
-		for f, v := range Apportion(q.Lines[i].Amount, funds) {
+		cells := make([]Cell, len(funderTotals))
+		for f, v := range Apportion(q.Lines[i].Amount, funderTotals) {
 			cells[f].Paid = v
-			funds[f] -= v
+			funderTotals[f] -= v
 		}
 		a.Lines[i].Cells = cells
 	}
@@ -238,12 +239,12 @@ func (a *Allocation) shortfall() (shortfall []int64) {
 // byAmount apportions a refund over the lines by their refundable amounts, and then over each line's funders. The
 // refund must not exceed the refundable total.
 func (a *Allocation) byAmount(amount int64) *Split {
-	left := make([]int64, len(a.Lines))
+	refundable := make([]int64, len(a.Lines))
 	for i := range a.Lines {
-		left[i] = sumOf(a.Lines[i].refundable())
+		refundable[i] = sumOf(a.Lines[i].refundable())
 	}
 	s := &Split{}
-	for i, v := range Apportion(amount, left) {
+	for i, v := range Apportion(amount, refundable) {
 		if v > 0 {
 			s.Lines = append(s.Lines, SplitLine{Index: i, Amounts: Apportion(v, a.Lines[i].refundable())})
 		}
@@ -284,10 +285,10 @@ func (a *Allocation) byLines(lines []RefundLine, price unitPrice) (*Split, *Reje
 			return nil, &Rejection{Code: QuoteLineNotFound, Field: field + ".line_id", Value: Excerpt(l.ID), Message: "is not a line of the quote"}
 		}
 		line := &a.Lines[index]
-		units := a.Quote.Lines[index].Quantity - line.Returned
-		if l.Quantity > units {
+		unrefunded := a.Quote.Lines[index].Quantity - line.Returned
+		if l.Quantity > unrefunded {
 			return nil, &Rejection{
-				Code: RefundExceedsCommit, Field: field + ".quantity", Value: itoa(l.Quantity), Limit: itoa(units),
+				Code: RefundExceedsCommit, Field: field + ".quantity", Value: itoa(l.Quantity), Limit: itoa(unrefunded),
 				Message: fmt.Sprintf("exceeds the unrefunded quantity of line %s", Excerpt(l.ID)),
 			}
 		}

@@ -6,28 +6,28 @@ import (
 	"strings"
 )
 
-// Checkpoint returns the command that records in a budget's ledger the number, name and digest of the archive file
-// holding its older entries. The idempotency key is derived from the file, so the command takes effect once.
-func Checkpoint(b BudgetID, file uint64, name string, digest [32]byte) Command {
+// Checkpoint returns the command that records the number, name and digest of an archive file in the ledger of budget
+// b. The idempotency key is derived from the number and the digest, so the command takes effect once.
+func Checkpoint(b BudgetID, fileNumber uint64, name string, digest [32]byte) Command {
 	return Command{
 		Op: OpCheckpoint, Budget: b, Correlation: Truncate(name, MaxIDBytes),
-		ID: fmt.Sprintf(KeyArchive+"%d:%s", file, hex.EncodeToString(digest[:])),
+		ID: fmt.Sprintf(KeyArchive+"%d:%s", fileNumber, hex.EncodeToString(digest[:])),
 	}
 }
 
 // CheckpointOf parses the file number and digest from the cause of a CHECKPOINT entry.
-func CheckpointOf(cause string) (file uint64, digest [32]byte, ok bool) {
-	number, sum, _ := strings.Cut(strings.TrimPrefix(cause, KeyArchive), ":")
-	raw, err := hex.DecodeString(sum)
-	if _, scanErr := fmt.Sscanf(number, "%d", &file); scanErr != nil || err != nil || len(raw) != len(digest) {
+func CheckpointOf(cause string) (fileNumber uint64, digest [32]byte, ok bool) {
+	number, digestHex, _ := strings.Cut(strings.TrimPrefix(cause, KeyArchive), ":")
+	raw, err := hex.DecodeString(digestHex)
+	if _, scanErr := fmt.Sscanf(number, "%d", &fileNumber); scanErr != nil || err != nil || len(raw) != len(digest) {
 		return 0, digest, false
 	}
-	return file, [32]byte(raw), true
+	return fileNumber, [32]byte(raw), true
 }
 
 // archivedAdvice explains how to refund an archived order or charge.
-func archivedAdvice(job bool) string {
-	if job {
+func archivedAdvice(isJob bool) string {
+	if isJob {
 		return "read it from the archive (coffer archive read); to refund it, grant credits with a key that names the job (coffer wallet grant)"
 	}
 	return "read it from the archive (coffer archive read); to refund it, fund its budget with a key that names the order (coffer budget fund)"

@@ -58,6 +58,7 @@ func (r *Receipt) UpTo() bool { return r.hasFlag(OpReserve, "up_to") }
 // Increases reports whether the receipt's Commit added to a benefit that was already paid.
 func (r *Receipt) Increases() bool { return r.hasFlag(OpCommit, "increase") }
 
+// hasFlag reports whether the receipt is for op and its stored request has the named optional flag set.
 func (r *Receipt) hasFlag(op Op, name string) bool {
 	return r.Op == op && len(r.Request) > 0 && r.Request[0] != canonicalVersion && requestField(op, r.Request, name) != ""
 }
@@ -68,7 +69,8 @@ func (a *Attempt) ZeroCost() bool {
 	if !a.State.HasLeg() || a.Leg.Committed != 0 {
 		return false
 	}
-	return a.Leg.Amount == 0 || a.State.spent() && a.LastAdjustment() != nil // a revision added an amount to a free benefit, but it was never paid
+	// A free benefit can have a nonzero Leg.Amount if a revision added an amount to it that was never paid.
+	return a.Leg.Amount == 0 || a.State.spent() && a.LastAdjustment() != nil
 }
 
 // Paid reports whether any part of the attempt was committed, even at zero cost or if it was refunded later.
@@ -92,7 +94,8 @@ func (a *Attempt) Usage(u *Use) int64 {
 	return u.Count(&a.Leg)
 }
 
-// Opening returns the limit usage of a new attempt with the given amount.
+// Opening returns how much a new attempt with the given amount counts toward the limit: the amount for a monetary
+// limit, and 1 otherwise.
 func (u *Use) Opening(amount int64) int64 {
 	if u.Money {
 		return amount
@@ -161,11 +164,11 @@ func increase(v *View, c *Command, a *Attempt) Decision {
 		}
 		return *d
 	}
-	n := *a
-	n.Leg.Committed += c.Amount
-	n.State = refundState(&n.Leg)
-	n.CommitSeq = v.Bucket.Seq + 1
-	return accept(v, c, change{attempt: n, entry: EntryCommit, amount: c.Amount, delta: Balances{Available: -c.Amount, Committed: c.Amount}})
+	next := *a
+	next.Leg.Committed += c.Amount
+	next.State = refundState(&next.Leg)
+	next.CommitSeq = v.Bucket.Seq + 1
+	return accept(v, c, change{attempt: next, entry: EntryCommit, amount: c.Amount, delta: Balances{Available: -c.Amount, Committed: c.Amount}})
 }
 
 // reverseZeroCost refunds a zero-cost benefit, which returns its use to the limits.
@@ -173,7 +176,7 @@ func reverseZeroCost(v *View, c *Command, a *Attempt) Decision {
 	if !a.ZeroCost() {
 		return reject(Invalid("zero_cost", "true", "false, with an amount or lines", "does not apply: "+itoa(a.Leg.Committed)+" minor units are committed"))
 	}
-	n := *a
-	n.State = StateReversed
-	return accept(v, c, change{attempt: n, entry: EntryReverse, refers: n.CommitSeq})
+	next := *a
+	next.State = StateReversed
+	return accept(v, c, change{attempt: next, entry: EntryReverse, refers: next.CommitSeq})
 }

@@ -56,10 +56,12 @@ var canonicalFields = map[Op][]string{
 // out when it has its default value and no field follows it. Adding such a field does not change the encoding of
 // existing requests.
 type addedField struct {
-	name, def    string
+	name         string
+	def          string // default value
 	omitTrailing bool
 }
 
+// canonicalAdded lists, in encoding order, the fields that version 2 appends to each operation.
 var canonicalAdded = map[Op][]addedField{
 	OpReserve: {
 		{name: "quote.id"},
@@ -121,7 +123,8 @@ func (c *Command) addedValues() []string {
 			return nil
 		}
 		values = append(c.Quote.canonical(), flagValue(c.Increase))
-	case OpAdjust: // no amount is encoded: the outcome has it, and steps are never compared with receipts
+	case OpAdjust:
+		// The amount is left out, because the receipt's outcome records it and a step is never compared with a receipt.
 		if c.Quote == nil {
 			return nil
 		}
@@ -157,7 +160,7 @@ func (c *Command) addedValues() []string {
 
 // canonicalAttributes encodes attributes as a single string.
 func canonicalAttributes(attributes []Attribute) string {
-	b := make([]byte, 0, 256) // stays on the stack
+	b := make([]byte, 0, 256) // the constant capacity lets the buffer stay on the stack
 	for i, a := range attributes {
 		if i > 0 {
 			b = append(b, subjectSeparator...)
@@ -245,7 +248,7 @@ func (c *Command) updateValues() []string {
 		if c.Changes&(1<<i) == 0 {
 			texts[i] = ""
 		} else {
-			texts[i] = strconv.QuoteToASCII(texts[i]) // unlike strconv.Quote, independent of the Unicode version
+			texts[i] = strconv.QuoteToASCII(texts[i]) // not strconv.Quote, whose output depends on the Unicode version
 		}
 	}
 	return texts
@@ -278,11 +281,11 @@ func diffFields(op Op, stored, sent []byte) []string {
 	if string(stored) == string(sent) {
 		return nil
 	}
-	a, okA := decodeFields(op, stored)
-	b, okB := decodeFields(op, sent)
+	storedValues, storedOK := decodeFields(op, stored)
+	sentValues, sentOK := decodeFields(op, sent)
 	var diff []string
 	for i, name := range fieldNames(op) {
-		if okA && okB && i < len(a) && i < len(b) && a[i] != b[i] {
+		if storedOK && sentOK && i < len(storedValues) && i < len(sentValues) && storedValues[i] != sentValues[i] {
 			diff = append(diff, name)
 		}
 	}
@@ -295,14 +298,14 @@ func diffFields(op Op, stored, sent []byte) []string {
 // describeValues formats the given fields of a stored request for an error message. It returns "" if any of them is a
 // version 2 field, because those can hold binary hashes.
 func describeValues(op Op, stored []byte, fields []string) string {
-	all, ok := splitFields(stored)
+	storedValues, ok := splitFields(stored)
 	values := make([]string, len(fields))
 	for i, f := range fields {
 		index := slices.Index(canonicalFields[op], f)
-		if !ok || index < 0 || index >= len(all) {
+		if !ok || index < 0 || index >= len(storedValues) {
 			return ""
 		}
-		values[i] = cmp.Or(all[index], "none")
+		values[i] = cmp.Or(storedValues[index], "none")
 	}
 	return " (" + strings.Join(values, ", ") + ")"
 }
@@ -327,12 +330,12 @@ func splitFields(b []byte) ([]string, bool) {
 	b = b[1:]
 	var out []string
 	for len(b) > 0 {
-		n, w := binary.Uvarint(b)
-		if w <= 0 || n > uint64(len(b)-w) {
+		length, prefixLen := binary.Uvarint(b)
+		if prefixLen <= 0 || length > uint64(len(b)-prefixLen) {
 			return out, false
 		}
-		out = append(out, string(b[w:w+int(n)]))
-		b = b[w+int(n):]
+		out = append(out, string(b[prefixLen:prefixLen+int(length)]))
+		b = b[prefixLen+int(length):]
 	}
 	return out, true
 }

@@ -227,7 +227,8 @@ func (c *Command) CartDigest() string {
 }
 
 // RefuseCart combines the rejections of several benefits into one. The result has the code and details of the first
-// rejection, and a message that names each benefit.
+// rejection, and a message that names each benefit. If that code is one that the ledger records, advice replaces the
+// default advice.
 func RefuseCart(refusals []Refusal, advice string) *Rejection {
 	r := *refusals[0].Rejection
 	messages := make([]string, len(refusals))
@@ -236,7 +237,8 @@ func RefuseCart(refusals []Refusal, advice string) *Rejection {
 	}
 	r.Field, r.Value, r.Limit, r.Attempt, r.Refusals = "", "", "", 0, refusals
 	r.Message = strings.Join(messages, "; ")
-	if r.Code.Info().Recorded { // the default advice for these codes mentions attempts, which cart callers never see
+	// The default advice for a recorded rejection mentions attempts, which the callers of HoldOrder never see.
+	if r.Code.Info().Recorded {
 		r.Instead = advice
 	}
 	return &r

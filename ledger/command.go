@@ -83,7 +83,7 @@ func (o Op) OnBudget() bool {
 func (o Op) Opens() bool { return o == OpReserve || o == OpCharge || o == OpHold }
 
 // appliesToCharges reports whether o applies to wallet charges, and whether it also applies to orders.
-func (o Op) appliesToCharges() (job, both bool) {
+func (o Op) appliesToCharges() (toCharges, toOrdersToo bool) {
 	switch o {
 	case OpExtend, OpRelease, OpExpire, OpResolve:
 		return true, true

@@ -60,11 +60,11 @@ func (a *Attempt) Delivered() bool {
 
 // checkKeyKind rejects a charge command on an order, and an order command on a charge.
 func (c *Command) checkKeyKind() *Rejection {
-	job, both := c.Op.appliesToCharges()
-	if both || job == c.Key.IsJob() {
+	toCharges, toOrdersToo := c.Op.appliesToCharges()
+	if toOrdersToo || toCharges == c.Key.IsJob() {
 		return nil
 	}
-	if job {
+	if toCharges {
 		return Invalid("benefit_key", Excerpt(c.Key.Benefit), JobBenefit, fmt.Sprintf("is not the benefit key of a job, which %s requires", c.Op))
 	}
 	return Invalid("benefit_key", Excerpt(c.Key.Benefit), "another key", fmt.Sprintf("is reserved for jobs, which do not support %s", c.Op))
@@ -77,7 +77,8 @@ func checkKind(b *Budget, c *Command) *Rejection {
 	if c.Key.IsJob() || c.Wallet {
 		want = KindWallet
 	}
-	if b.Kind == want || c.CodeID != "" && !c.Wallet { // a gift card's code implies its wallet
+	// A code may be a gift card, which selects its wallet even though Command.Wallet is not set.
+	if b.Kind == want || c.CodeID != "" && !c.Wallet {
 		return nil
 	}
 	return &Rejection{

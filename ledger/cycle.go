@@ -82,7 +82,8 @@ func (c Cycle) Window(t time.Time) (start, end time.Time) {
 // argument wall holds that date and time of day; its own zone must be UTC. If a clock change skips that time, the
 // result is the instant of the change. If the time occurs twice, the result is the first occurrence.
 func firstInstant(wall time.Time, loc *time.Location) time.Time {
-	for at := wall.Add(-24 * time.Hour).In(loc); ; { // every UTC offset is less than a day
+	// Walk forward through the zone's offsets. Starting one day early is enough, because no offset reaches a day.
+	for at := wall.Add(-24 * time.Hour).In(loc); ; {
 		_, offset := at.Zone()
 		_, end := at.ZoneBounds()
 		t := Later(wall.Add(-time.Duration(offset)*time.Second), at)

@@ -134,9 +134,9 @@ func Decide(v *View, c *Command) Decision {
 	default:
 		return reject(Invalid("operation", c.Op.String(), "a command on an order", "is not an order command"))
 	}
-	a, done := findAttempt(v, c)
-	if done != nil {
-		return *done
+	a, decided := findAttempt(v, c)
+	if decided != nil {
+		return *decided
 	}
 	switch c.Op {
 	case OpCommit, OpSettle:
@@ -198,10 +198,10 @@ func reject(r *Rejection) Decision { return Decision{Rejection: r} }
 
 // illegalState rejects a command that is not allowed in the attempt's state. If the money was spent, the rejection
 // says when and by which command, and how to refund it.
-func illegalState(c *Command, a *Attempt, want string) Decision {
+func illegalState(c *Command, a *Attempt, requiredState string) Decision {
 	r := &Rejection{
 		Code: IllegalState, State: a.State.String(), Attempt: a.Number,
-		Message: fmt.Sprintf("%s requires state %s; attempt %d is %s", c.Op, want, a.Number, a.State),
+		Message: fmt.Sprintf("%s requires state %s; attempt %d is %s", c.Op, requiredState, a.Number, a.State),
 	}
 	refundable := a.State == StateCommitted || a.State == StatePartlyReversed
 	switch {
@@ -271,8 +271,8 @@ func (r *Receipt) Refusal(attempt uint32) *Rejection {
 		rej.Message = fmt.Sprintf("exceeded what %s had available; attempt %d is permanently rejected", r.Outcome.Bucket.Budget, attempt)
 	}
 	if len(r.Limits) > 0 {
-		first := limitRejection(r.Limits)
-		rej.Limits, rej.Message = first.Limits, fmt.Sprintf("%s; attempt %d is permanently rejected", first.Message, attempt)
+		original := limitRejection(r.Limits)
+		rej.Limits, rej.Message = original.Limits, fmt.Sprintf("%s; attempt %d is permanently rejected", original.Message, attempt)
 	}
 	return rej
 }
@@ -282,34 +282,34 @@ func resultOf(c *Command, o Outcome, replayed bool) Result {
 }
 
 // Later returns the later of two times. It is used, for example, to keep a bucket's block timestamps monotonic.
-func Later(now, last time.Time) time.Time {
-	if last.After(now) {
-		return last
+func Later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
 	}
-	return now
+	return a
 }
 
 // change is an accepted command before it is turned into a Decision.
 type change struct {
 	attempt Attempt // new state, without the new receipt
 	entry   EntryType
-	delta   Balances
-	amount  int64
-	refers  uint64
-	late    bool
-	cause   string
-	sink    *BucketID // recorded in the receipt
+	delta   Balances  // change to the bucket's balances
+	amount  int64     // becomes Outcome.Amount
+	refers  uint64    // becomes Entry.RefersTo
+	late    bool      // becomes Outcome.Late
+	cause   string    // becomes Entry.Cause; empty means the command's ID
+	sink    *BucketID // becomes Receipt.Sink
 }
 
 // accept validates the new balances and builds the entry and the receipt. Every balance change of an order command
 // goes through it.
 func accept(v *View, c *Command, ch change) Decision {
-	out := v.Scratch
-	if out == nil {
-		out = new(Scratch)
+	scratch := v.Scratch
+	if scratch == nil {
+		scratch = new(Scratch)
 	}
-	out.attempt = ch.attempt
-	a := &out.attempt
+	scratch.attempt = ch.attempt
+	a := &scratch.attempt
 	if r := checkReceiptLimit(v.Row, c, a); r != nil {
 		return reject(r)
 	}
@@ -317,7 +317,8 @@ func accept(v *View, c *Command, ch change) Decision {
 	if increased && v.Limits == nil {
 		return Decision{Need: NeedLimits, Counts: counts}
 	}
-	if increased && !c.Op.Opens() && c.Op != OpReclaimCharge { // delivered work is charged even if a limit is exhausted
+	// ReclaimCharge skips the check, because delivered work is charged even if a limit is exhausted.
+	if increased && !c.Op.Opens() && c.Op != OpReclaimCharge {
 		if r := checkUsage(v.Limits, counts, a.Attributes, v.Now); r != nil {
 			r.State, r.Attempt = v.Row.Attempt(a.Number).State.String(), a.Number
 			r.Instead = "request less, or retry the command once the limit has room"
@@ -328,18 +329,18 @@ func accept(v *View, c *Command, ch change) Decision {
 	if r != nil {
 		return reject(r)
 	}
-	moved, grants := v.applyToGrants(a, ch.delta.Available)
+	movedGrants, grants := v.applyToGrants(a, ch.delta.Available)
 	at := Later(v.Now, v.Bucket.Time)
 	o := Outcome{
 		State: a.State, Amount: ch.amount, Held: a.Leg.Held, Committed: a.Leg.Committed, Reversed: a.Leg.Reversed,
 		Expires: a.Expires, At: at, Bucket: v.Bucket.ID, Seq: v.Bucket.Seq + 1, Late: ch.late,
 	}
-	a.Receipts = append(slices.Clip(a.Receipts), Receipt{Op: c.Op, ID: c.ID, Request: c.Canonical(), Outcome: o, Sink: ch.sink, Grants: moved})
+	a.Receipts = append(slices.Clip(a.Receipts), Receipt{Op: c.Op, ID: c.ID, Request: c.Canonical(), Outcome: o, Sink: ch.sink, Grants: movedGrants})
 	cause := ch.cause
 	if cause == "" {
 		cause = c.ID
 	}
-	out.entry = Entry{
+	scratch.entry = Entry{
 		Seq: o.Seq, Type: ch.entry, Order: v.Row.Key.Order, Benefit: v.Row.Key.Benefit, Attempt: a.Number,
 		EventSeq: v.Row.EventSeq + 1, Delta: ch.delta, After: after, RefersTo: ch.refers, Cause: cause, Correlation: correlation(c, a),
 		CodeID: a.CodeID(),
@@ -351,12 +352,12 @@ func accept(v *View, c *Command, ch change) Decision {
 		Grants:   grants,
 		Lapsed:   v.Bucket.Lapsed,
 		Restored: v.restored,
-		Entry:    &out.entry,
+		Entry:    &scratch.entry,
 	}
 }
 
 // limitDeltas returns the change in usage of each limit if a replaces the stored attempt, or nil if no usage changes.
-// The result increased reports whether any usage grows.
+// It also reports whether any usage grows.
 func limitDeltas(v *View, a *Attempt) (counts []int64, increased bool) {
 	prev := v.Row.Attempt(a.Number)
 	for i := range a.Uses {
@@ -401,7 +402,8 @@ func checkReceiptLimit(row *Reservation, c *Command, a *Attempt) *Rejection {
 	case c.Op != OpResolve && (c.Op != OpReverse && !c.partialRefund() || a.Leg.Reversed == a.Leg.Committed):
 		limit, rowLimit = 2*MaxReceipts, MaxRowReceipts
 	}
-	if len(a.Receipts) < limit && row.receipts() < rowLimit || c.Op == OpAdjust { // consecutive adjustments share a receipt
+	// Adjust is exempt, because consecutive adjustments share one receipt.
+	if len(a.Receipts) < limit && row.receipts() < rowLimit || c.Op == OpAdjust {
 		return nil
 	}
 	return &Rejection{
@@ -413,8 +415,8 @@ func checkReceiptLimit(row *Reservation, c *Command, a *Attempt) *Rejection {
 
 // insufficientFunds asks the store to move funds from the budget's other buckets (NeedPull), if the policy allows
 // that and it has not been tried yet. Otherwise it rejects the command.
-func insufficientFunds(v *View, want int64) Decision {
-	missing := want - v.spendable()
+func insufficientFunds(v *View, requested int64) Decision {
+	missing := requested - v.spendable()
 	if (v.Budget.Policy.Exhaustion == Exact || v.swap) && !v.Pulled {
 		return Decision{Need: NeedPull, Short: missing}
 	}
@@ -424,7 +426,7 @@ func insufficientFunds(v *View, want int64) Decision {
 	}
 	available += v.overdraftAllowance()
 	return reject(&Rejection{
-		Code: InsufficientBudget, Field: "amount_minor", Value: itoa(want), Limit: itoa(max(0, available)),
-		Requested: want, Available: available, Message: "exceeds what " + v.Budget.label() + " has available",
+		Code: InsufficientBudget, Field: "amount_minor", Value: itoa(requested), Limit: itoa(max(0, available)),
+		Requested: requested, Available: available, Message: "exceeds what " + v.Budget.label() + " has available",
 	})
 }

@@ -152,15 +152,15 @@ func replayBudget(v *BudgetView, c *Command, rc *BudgetReceipt) BudgetDecision {
 	if v.Budget == nil {
 		return BudgetDecision{Rejection: &Rejection{Code: Corrupt, Message: fmt.Sprintf("budget %s has a receipt but no row", rc.Budget)}}
 	}
-	def := *v.Budget
-	def.State = rc.State
+	original := *v.Budget
+	original.State = rc.State
 	if rc.Epoch.Number != 0 {
-		def.Epoch = rc.Epoch
+		original.Epoch = rc.Epoch
 	}
-	if rc.Policy.MaxLifetime != 0 { // zero only in old receipts, which have no policy
-		def.Policy, def.Limits, def.Version = rc.Policy, rc.Limits, rc.Version
+	if rc.Policy.MaxLifetime != 0 { // skip receipts of earlier releases, which have no policy
+		original.Policy, original.Limits, original.Version = rc.Policy, rc.Limits, rc.Version
 	}
-	res := Result{Budget: rc.Budget, Definition: &def, Totals: rc.Totals, Grants: rc.Grants, Outcome: Outcome{Amount: rc.Removed}, Replayed: true}
+	res := Result{Budget: rc.Budget, Definition: &original, Totals: rc.Totals, Grants: rc.Grants, Outcome: Outcome{Amount: rc.Removed}, Replayed: true}
 	if len(rc.Plans) > 0 {
 		res.Wallet = &WalletState{Plans: rc.Plans}
 	}
@@ -168,26 +168,26 @@ func replayBudget(v *BudgetView, c *Command, rc *BudgetReceipt) BudgetDecision {
 }
 
 func create(v *BudgetView, c *Command) BudgetDecision {
-	def := c.Canonical()
+	request := c.Canonical()
 	if b := v.Budget; b != nil {
-		if fields := diffFields(OpCreate, b.Definition, def); fields != nil {
+		if fields := diffFields(OpCreate, b.Definition, request); fields != nil {
 			return BudgetDecision{Rejection: &Rejection{
 				Code: IdempotencyConflict, Field: "budget", Value: b.ID.String(), Fields: fields,
 				State: b.State.String(), Message: fmt.Sprintf("exists with different values for %s%s",
 					strings.Join(fields, ", "), describeValues(OpCreate, b.Definition, fields)),
 			}}
 		}
-		first := *b
-		first.State, first.Policy, first.Limits, first.Version = BudgetOpen, c.Policy, c.Limits, 0
-		first.Epoch = Epoch{Number: 1, Buckets: uint16(c.Buckets)}
-		return BudgetDecision{Result: Result{Budget: b.ID, Definition: &first, Replayed: true}}
+		original := *b
+		original.State, original.Policy, original.Limits, original.Version = BudgetOpen, c.Policy, c.Limits, 0
+		original.Epoch = Epoch{Number: 1, Buckets: uint16(c.Buckets)}
+		return BudgetDecision{Result: Result{Budget: b.ID, Definition: &original, Replayed: true}}
 	}
 	if r := checkActiveCurrency("currency", c.Currency); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
 	b := &Budget{
 		ID: c.Budget, Kind: c.Kind, Currency: c.Currency, State: BudgetOpen, Policy: c.Policy, Limits: c.Limits,
-		Epoch: Epoch{Number: 1, Buckets: uint16(c.Buckets)}, Created: v.Now, Definition: def,
+		Epoch: Epoch{Number: 1, Buckets: uint16(c.Buckets)}, Created: v.Now, Definition: request,
 	}
 	r := checkSink(b, v.Sink)
 	if r == nil {
@@ -257,7 +257,8 @@ func defund(v *BudgetView, c *Command) BudgetDecision {
 	return applyShares(v, c, EntryDefund, Apportion(c.Amount, available), -1)
 }
 
-// applyShares writes an entry for each bucket that has a nonzero share.
+// applyShares writes an entry for each bucket that has a nonzero share. It adds the shares to the buckets if sign is 1,
+// and subtracts them if sign is -1.
 func applyShares(v *BudgetView, c *Command, t EntryType, shares []int64, sign int64) BudgetDecision {
 	var d BudgetDecision
 	var totals Balances
@@ -288,19 +289,19 @@ func applyShares(v *BudgetView, c *Command, t EntryType, shares []int64, sign in
 	return d
 }
 
-// finish builds the result and the receipt. def is the budget after the command. If def is the same pointer as
-// v.Budget, the budget's definition is unchanged. Otherwise def is stored as a new version.
-func (d *BudgetDecision) finish(v *BudgetView, c *Command, def *Budget, totals Balances) {
+// finish builds the result and the receipt, given the budget as the command leaves it. If that budget is the same
+// pointer as v.Budget, the definition is unchanged. Otherwise it is stored as a new version.
+func (d *BudgetDecision) finish(v *BudgetView, c *Command, updated *Budget, totals Balances) {
 	previous := ""
-	if def != v.Budget {
-		previous, def.Changed = def.Changed, c.ID
-		def.Version++
-		d.Budget = def
+	if updated != v.Budget {
+		previous, updated.Changed = updated.Changed, c.ID
+		updated.Version++
+		d.Budget = updated
 	}
-	d.Result = Result{Budget: def.ID, Definition: def, Totals: totals, Grants: v.Buckets[0].Grants, Wallet: v.Buckets[0].Wallet}
+	d.Result = Result{Budget: updated.ID, Definition: updated, Totals: totals, Grants: v.Buckets[0].Grants, Wallet: v.Buckets[0].Wallet}
 	d.Receipt = &BudgetReceipt{
-		Op: c.Op, Budget: def.ID, Request: c.Canonical(), At: v.Now,
-		State: def.State, Totals: totals, Epoch: def.Epoch, Policy: def.Policy, Limits: def.Limits, Version: def.Version, Previous: previous,
+		Op: c.Op, Budget: updated.ID, Request: c.Canonical(), At: v.Now,
+		State: updated.State, Totals: totals, Epoch: updated.Epoch, Policy: updated.Policy, Limits: updated.Limits, Version: updated.Version, Previous: previous,
 		Grants: d.Result.Grants, Plans: v.Buckets[0].Plans(),
 	}
 }
@@ -309,34 +310,35 @@ func (d *BudgetDecision) finish(v *BudgetView, c *Command, def *Budget, totals B
 // frozen budget learns that someone else already did.
 func switchState(v *BudgetView, c *Command, t EntryType, to BudgetState, from ...BudgetState) BudgetDecision {
 	b := *v.Budget
-	legal, names := false, ""
+	legal, allowedNames := false, ""
 	for _, s := range from {
 		legal = legal || b.State == s
-		if names != "" {
-			names += " or "
+		if allowedNames != "" {
+			allowedNames += " or "
 		}
-		names += s.String()
+		allowedNames += s.String()
 	}
 	if !legal {
-		return illegalBudgetState(v.Budget, c, names)
+		return illegalBudgetState(v.Budget, c, allowedNames)
 	}
 	b.State = to
 	return appendMarker(v, c, t, &b)
 }
 
-// appendMarker writes an entry that moves no money to the first bucket. def is the budget after the command.
-func appendMarker(v *BudgetView, c *Command, t EntryType, def *Budget) BudgetDecision {
+// appendMarker writes an entry that moves no money to the first bucket. It passes the updated budget on to
+// [BudgetDecision.finish].
+func appendMarker(v *BudgetView, c *Command, t EntryType, updated *Budget) BudgetDecision {
 	first := v.Buckets[0]
 	d := BudgetDecision{Entries: []BucketEntry{{Bucket: first.ID, Entry: Entry{
 		Seq: first.Seq + 1, Type: t, After: first.Balances, Cause: c.ID, Correlation: c.Correlation,
 	}}}}
-	d.finish(v, c, def, totalOf(v.Buckets))
+	d.finish(v, c, updated, totalOf(v.Buckets))
 	return d
 }
 
-func illegalBudgetState(b *Budget, c *Command, want string) BudgetDecision {
+func illegalBudgetState(b *Budget, c *Command, requiredState string) BudgetDecision {
 	return BudgetDecision{Rejection: &Rejection{
 		Code: BudgetIllegalState, State: b.State.String(),
-		Message: fmt.Sprintf("%s requires state %s; %s is %s", c.Op, want, b.label(), b.State),
+		Message: fmt.Sprintf("%s requires state %s; %s is %s", c.Op, requiredState, b.label(), b.State),
 	}}
 }

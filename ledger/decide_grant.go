@@ -37,8 +37,8 @@ func (c *Command) checkTerms() *Rejection {
 // walletDecision builds a decision that credits or debits a wallet in one or more entries.
 type walletDecision struct {
 	BudgetDecision
-	wallet workingBuckets
-	floor  int64
+	wallet workingBuckets // working copy of the wallet's only bucket, at index 0
+	floor  int64          // lowest allowed available balance
 }
 
 func newWalletDecision(v *BudgetView) *walletDecision {
@@ -48,10 +48,10 @@ func newWalletDecision(v *BudgetView) *walletDecision {
 	}
 }
 
-// add appends an entry that changes the wallet's funds by amount. The argument grant is the Seq of the affected grant,
-// or 0 for unrestricted funds.
-func (d *walletDecision) add(c *Command, t EntryType, amount int64, grant uint64, cause string) *Rejection {
-	en := Entry{Type: t, Delta: Balances{Funded: amount, Available: amount}, RefersTo: grant, Cause: cause, Correlation: c.Correlation}
+// add appends an entry that changes the wallet's funds by amount. grantSeq identifies the affected grant; it is 0 for
+// unrestricted funds.
+func (d *walletDecision) add(c *Command, t EntryType, amount int64, grantSeq uint64, cause string) *Rejection {
+	en := Entry{Type: t, Delta: Balances{Funded: amount, Available: amount}, RefersTo: grantSeq, Cause: cause, Correlation: c.Correlation}
 	var r *Rejection
 	if en.After, r = apply(d.wallet[0], en.Delta, d.floor); r == nil {
 		d.Entries = append(d.Entries, d.wallet.add(0, en))
@@ -90,18 +90,18 @@ func grant(v *BudgetView, c *Command) BudgetDecision {
 			Code: GrantLimit, Field: "wallet", Value: v.Budget.ID.String(), Limit: fmt.Sprintf("%d grants at once", MaxGrants), Message: "has the maximum number of unspent grants",
 		}}
 	}
-	d, owed := newWalletDecision(v), int64(0)
+	d, repayment := newWalletDecision(v), int64(0)
 	if len(c.Kinds) == 0 {
-		owed = min(c.Amount, max(0, -b.unrestricted()))
+		repayment = min(c.Amount, max(0, -b.unrestricted()))
 	}
-	if owed > 0 {
-		if r := d.add(c, EntryFund, owed, 0, c.ID); r != nil {
+	if repayment > 0 {
+		if r := d.add(c, EntryFund, repayment, 0, c.ID); r != nil {
 			return BudgetDecision{Rejection: r}
 		}
 	}
-	if left := c.Amount - owed; left > 0 {
-		g := Grant{Seq: d.wallet[0].Seq + 1, Key: c.ID, Priority: c.Priority, Expires: expires, Kinds: c.Kinds, Amount: left}
-		if r := d.add(c, EntryFund, left, g.Seq, c.ID); r != nil {
+	if granted := c.Amount - repayment; granted > 0 {
+		g := Grant{Seq: d.wallet[0].Seq + 1, Key: c.ID, Priority: c.Priority, Expires: expires, Kinds: c.Kinds, Amount: granted}
+		if r := d.add(c, EntryFund, granted, g.Seq, c.ID); r != nil {
 			return BudgetDecision{Rejection: r}
 		}
 		grants = append(grants, g)
@@ -115,12 +115,12 @@ func grant(v *BudgetView, c *Command) BudgetDecision {
 func withdraw(v *BudgetView, c *Command) BudgetDecision {
 	b, d := v.Buckets[0], newWalletDecision(v)
 	grants, rest := slices.Clone(b.Grants), c.Amount
-	take := func(part int64, grant uint64) *Rejection {
+	take := func(part int64, grantSeq uint64) *Rejection {
 		if part <= 0 {
 			return nil
 		}
 		rest -= part
-		return d.add(c, EntryDefund, -part, grant, c.ID)
+		return d.add(c, EntryDefund, -part, grantSeq, c.ID)
 	}
 	r := take(min(rest, b.unrestricted()), 0)
 	for i := len(grants) - 1; i >= 0 && r == nil; i-- {
@@ -128,7 +128,8 @@ func withdraw(v *BudgetView, c *Command) BudgetDecision {
 			part := min(rest, g.Amount)
 			g.Amount -= part
 			r = take(part, g.Seq)
-			if v.Format3 && part > 0 { // so that voiding the grant does not remove this amount again
+			// Record the defunded part, so that voiding the grant later does not remove it again.
+			if v.Format3 && part > 0 {
 				d.Lapsed = recordLapse(d.Lapsed, &Grant{Seq: g.Seq}, part)
 			}
 		}
@@ -160,21 +161,21 @@ func breakage(v *BudgetView, c *Command) BudgetDecision {
 		}
 		grants = append(grants, g)
 	}
-	next := b.imminentRenewal(v.Now)
+	nextDue := b.imminentRenewal(v.Now)
 	for _, due := range b.DueTimes() {
-		if due.Seq != 0 && (next.IsZero() || due.At.Before(next)) {
-			next = due.At
+		if due.Seq != 0 && (nextDue.IsZero() || due.At.Before(nextDue)) {
+			nextDue = due.At
 		}
 	}
 	switch {
 	case len(d.Entries) > 0:
-		out := d.end(v, c, append([]Grant{}, grants...)) // never nil: the wallet has had grants
+		out := d.end(v, c, append([]Grant{}, grants...)) // never nil, which would leave the grants unchanged
 		out.Receipt = nil
 		return out
-	case !next.IsZero():
+	case !nextDue.IsZero():
 		return BudgetDecision{Rejection: &Rejection{
-			Code: NotDue, State: v.Budget.State.String(), RetryAfter: next.Sub(v.Now),
-			Message: "the next grant of " + v.Budget.label() + " expires at " + formatTime(next),
+			Code: NotDue, State: v.Budget.State.String(), RetryAfter: nextDue.Sub(v.Now),
+			Message: "the next grant of " + v.Budget.label() + " expires at " + formatTime(nextDue),
 		}}
 	default:
 		return BudgetDecision{Result: Result{Budget: v.Budget.ID, Definition: v.Budget, Totals: totalOf(v.Buckets), Replayed: true}}
@@ -182,10 +183,10 @@ func breakage(v *BudgetView, c *Command) BudgetDecision {
 }
 
 // CreatedGrant reports whether the receipt's command is the FUND that created g, by comparing their terms. Because a
-// refund can extend a grant's expiry, g may expire later than the FUND specified, up to refundExpiry. That argument is
-// the latest expiry that a refund gave the grant, or zero if there was no such refund.
+// refund can extend a grant's expiry, g may expire later than the FUND specified, but no later than refundExpiry.
+// refundExpiry is the latest expiry that a refund gave the grant, or zero if there was no such refund.
 func (r *BudgetReceipt) CreatedGrant(g *Grant, refundExpiry time.Time) bool {
-	until := r.GrantExpiry()
-	return r.Op == OpFund && (g.Expires.Equal(until) || (until.Before(g.Expires) && !g.Expires.After(refundExpiry))) &&
+	fundedExpiry := r.GrantExpiry()
+	return r.Op == OpFund && (g.Expires.Equal(fundedExpiry) || (fundedExpiry.Before(g.Expires) && !g.Expires.After(refundExpiry))) &&
 		requestField(r.Op, r.Request, "priority") == itoa(int64(g.Priority)) && requestField(r.Op, r.Request, "kinds") == strings.Join(g.Kinds, ",")
 }

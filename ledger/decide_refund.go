@@ -11,11 +11,11 @@ func reverse(v *View, c *Command, a *Attempt) Decision {
 	if c.ZeroCost {
 		return reverseZeroCost(v, c, a)
 	}
-	n := *a
-	if left := n.Leg.Committed - n.Leg.Reversed; c.Amount > left {
+	next := *a
+	if refundable := next.Leg.Committed - next.Leg.Reversed; c.Amount > refundable {
 		return reject(&Rejection{
-			Code: RefundExceedsCommit, Field: "amount_minor", Value: itoa(c.Amount), Limit: itoa(left),
-			State: a.State.String(), Attempt: a.Number, Requested: c.Amount, Available: left, Message: "exceeds the committed amount not yet refunded",
+			Code: RefundExceedsCommit, Field: "amount_minor", Value: itoa(c.Amount), Limit: itoa(refundable),
+			State: a.State.String(), Attempt: a.Number, Requested: c.Amount, Available: refundable, Message: "exceeds the committed amount not yet refunded",
 		})
 	}
 	if !a.Quoted() {
@@ -25,17 +25,17 @@ func reverse(v *View, c *Command, a *Attempt) Decision {
 				Message: fmt.Sprintf("cannot be used: attempt %d was reserved without a quote", a.Number),
 			})
 		}
-		return reverseAmount(v, c, &n, c.Amount)
+		return reverseAmount(v, c, &next, c.Amount)
 	}
 	if v.Allocation == nil {
 		return Decision{Need: NeedAllocation}
 	}
-	after, split, r := v.Allocation.split(c, &n.Leg, originalShare)
+	after, split, r := v.Allocation.split(c, &next.Leg, originalShare)
 	if r != nil {
 		r.State, r.Attempt = a.State.String(), a.Number
 		return reject(r)
 	}
-	d := reverseAmount(v, c, &n, split.Amount())
+	d := reverseAmount(v, c, &next, split.Amount())
 	if d.Need == NeedNothing && d.Rejection == nil {
 		d.Allocation, d.Split = after, split
 	}
@@ -44,11 +44,11 @@ func reverse(v *View, c *Command, a *Attempt) Decision {
 
 // reverseAmount moves the money of a refund. The amount can be zero, if the price of the returned units rounds to zero;
 // such a refund is still recorded.
-func reverseAmount(v *View, c *Command, n *Attempt, amount int64) Decision {
-	n.Leg.Reversed += amount
-	n.State = refundState(&n.Leg)
+func reverseAmount(v *View, c *Command, next *Attempt, amount int64) Decision {
+	next.Leg.Reversed += amount
+	next.State = refundState(&next.Leg)
 	ch := change{
-		attempt: *n, entry: EntryReverse, amount: amount, refers: n.CommitSeq,
+		attempt: *next, entry: EntryReverse, amount: amount, refers: next.CommitSeq,
 		delta: Balances{Available: amount, Reversed: amount},
 	}
 	if v.Budget.State != BudgetClosed || v.Budget.Kind == KindWallet || amount == 0 {
@@ -100,23 +100,23 @@ func reinstate(v *View, c *Command, a *Attempt) Decision {
 
 // reinstateAmount moves the money of a reinstatement.
 func reinstateAmount(v *View, c *Command, a *Attempt, rc *Receipt) Decision {
-	n := *a
+	next := *a
 	amount := rc.Outcome.Amount
-	n.Leg.Reversed -= amount
-	n.State = refundState(&n.Leg)
+	next.Leg.Reversed -= amount
+	next.State = refundState(&next.Leg)
 	ch := change{
-		attempt: n, entry: EntryReinstate, amount: amount, refers: rc.Outcome.Seq,
+		attempt: next, entry: EntryReinstate, amount: amount, refers: rc.Outcome.Seq,
 		delta: Balances{Available: -amount, Reversed: -amount},
 	}
 	if rc.Sink == nil {
-		w, r := v.withLapsed(c, a, amount)
+		lapsedView, r := v.withLapsed(c, a, amount)
 		if r != nil {
 			return reject(r)
 		}
-		if d := checkFunds(w, amount, false); d != nil {
+		if d := checkFunds(lapsedView, amount, false); d != nil {
 			return *d
 		}
-		return accept(w, c, ch)
+		return accept(lapsedView, c, ch)
 	}
 	if v.Sink == nil {
 		return Decision{Need: NeedSink, SinkBucket: rc.Sink, Short: amount}
@@ -134,7 +134,7 @@ func reinstateAmount(v *View, c *Command, a *Attempt, rc *Receipt) Decision {
 
 // acceptWithSink accepts a reversal or reinstatement that moves amount from the reservation's bucket to the sink, or
 // back if amount is negative. It writes one entry to each bucket.
-func acceptWithSink(v *View, c *Command, ch change, amount int64, move EntryType) Decision {
+func acceptWithSink(v *View, c *Command, ch change, amount int64, sinkEntryType EntryType) Decision {
 	ch.delta.Available -= amount
 	ch.delta.Funded -= amount
 	sink := v.Sink.ID
@@ -151,7 +151,7 @@ func acceptWithSink(v *View, c *Command, ch change, amount int64, move EntryType
 	source := v.Bucket.ID
 	d.Entry.Peer = &sink
 	d.SinkEntry = &Entry{
-		Seq: v.Sink.Seq + 1, Type: move, Order: v.Row.Key.Order, Benefit: v.Row.Key.Benefit, Attempt: c.Attempt,
+		Seq: v.Sink.Seq + 1, Type: sinkEntryType, Order: v.Row.Key.Order, Benefit: v.Row.Key.Benefit, Attempt: c.Attempt,
 		EventSeq: v.Row.EventSeq + 2, Delta: delta, After: after, Cause: c.ID, Correlation: d.Entry.Correlation, Peer: &source,
 	}
 	return d

@@ -29,25 +29,25 @@ func reshard(v *BudgetView, c *Command) BudgetDecision {
 			Limit: "a different number of buckets", Message: fmt.Sprintf("is already the bucket count of budget %s", b.ID),
 		}}
 	}
-	def := *b
-	def.Epoch = b.Epoch.next(uint16(c.Buckets))
+	updated := *b
+	updated.Epoch = b.Epoch.next(uint16(c.Buckets))
 	w := newWorkingBuckets(v.Buckets)
-	for i := b.TotalBuckets(); i < def.TotalBuckets(); i++ {
+	for i := b.TotalBuckets(); i < updated.TotalBuckets(); i++ {
 		w[uint16(i)] = &Bucket{ID: BucketID{Budget: b.ID, Index: uint16(i)}}
 	}
-	last := BucketID{Budget: b.ID, Index: def.Epoch.Buckets - 1}
+	lastActive := BucketID{Budget: b.ID, Index: updated.Epoch.Buckets - 1}
 	var d BudgetDecision
-	d.Entries = append(d.Entries, w.add(0, Entry{Type: EntryReshard, After: w[0].Balances, Cause: c.ID, Correlation: c.Correlation, Peer: &last}))
-	available := make([]int64, def.TotalBuckets())
+	d.Entries = append(d.Entries, w.add(0, Entry{Type: EntryReshard, After: w[0].Balances, Cause: c.ID, Correlation: c.Correlation, Peer: &lastActive}))
+	available := make([]int64, updated.TotalBuckets())
 	for i := range available {
 		available[i] = w[uint16(i)].Available
 	}
-	for _, m := range PlanSpread(available, def.Buckets()) {
+	for _, m := range PlanSpread(available, updated.Buckets()) {
 		if r := d.move(w, m, CauseReshard+c.ID, c.Correlation); r != nil {
 			return BudgetDecision{Rejection: r}
 		}
 	}
-	d.finish(v, c, &def, totalOf(v.Buckets))
+	d.finish(v, c, &updated, totalOf(v.Buckets))
 	return d
 }
 
@@ -87,18 +87,18 @@ type workingBuckets map[uint16]*Bucket
 func newWorkingBuckets(buckets []*Bucket) workingBuckets {
 	w := make(workingBuckets, len(buckets))
 	for _, b := range buckets {
-		k := *b
-		w[b.ID.Index] = &k
+		clone := *b
+		w[b.ID.Index] = &clone
 	}
 	return w
 }
 
 // add assigns the entry's sequence number and applies the entry to the bucket.
 func (w workingBuckets) add(index uint16, en Entry) BucketEntry {
-	k := w[index]
-	en.Seq = k.Seq + 1
-	k.Seq, k.Balances = en.Seq, en.After
-	return BucketEntry{Bucket: k.ID, Entry: en}
+	b := w[index]
+	en.Seq = b.Seq + 1
+	b.Seq, b.Balances = en.Seq, en.After
+	return BucketEntry{Bucket: b.ID, Entry: en}
 }
 
 // move adds the two entries of a move.
@@ -114,8 +114,8 @@ func (d *BudgetDecision) move(w workingBuckets, m Move, cause, correlation strin
 
 // totalOf returns the sum of the buckets' balances. MaxSum rules out overflow.
 func totalOf(buckets []*Bucket) (total Balances) {
-	for _, k := range buckets {
-		total, _ = total.Add(k.Balances)
+	for _, b := range buckets {
+		total, _ = total.Add(b.Balances)
 	}
 	return total
 }

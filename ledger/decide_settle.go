@@ -17,43 +17,43 @@ func commit(v *View, c *Command, a *Attempt) Decision {
 	if a.State != StateReserved {
 		return illegalState(c, a, "RESERVED")
 	}
-	n := *a
+	next := *a
 	amount := c.Amount
 	if amount == 0 && c.Op == OpCommit {
-		amount = n.Leg.Held
+		amount = next.Leg.Held
 	}
-	taken := min(amount, n.Leg.Held)
-	over := amount - taken
-	if over > 0 {
+	fromHold := min(amount, next.Leg.Held)
+	excess := amount - fromHold
+	if excess > 0 {
 		// Committing more than the hold ends the hold, so it can happen only once per attempt. This check therefore
 		// limits the total excess of all commits.
-		if limit := v.Budget.Policy.OverCommit.Limit(n.Leg.Amount); over > limit {
+		if limit := v.Budget.Policy.OverCommit.Limit(next.Leg.Amount); excess > limit {
 			return reject(&Rejection{
-				Code: OverCommitRefused, Field: "amount_minor", Value: itoa(amount), Limit: itoa(n.Leg.Held + limit),
+				Code: OverCommitRefused, Field: "amount_minor", Value: itoa(amount), Limit: itoa(next.Leg.Held + limit),
 				State: a.State.String(), Attempt: a.Number, Message: "exceeds the reserved amount",
 			})
 		}
-		if over > v.spendable() {
-			return insufficientFunds(v, over)
+		if excess > v.spendable() {
+			return insufficientFunds(v, excess)
 		}
 	}
-	rest := n.Leg.Held - taken
+	released := next.Leg.Held - fromHold
 	if c.Partial {
-		rest = 0
+		released = 0
 	}
-	n.Leg.Held -= taken + rest
-	n.Leg.Committed += amount
-	if n.Leg.Held == 0 {
-		n.State = StateCommitted
+	next.Leg.Held -= fromHold + released
+	next.Leg.Committed += amount
+	if next.Leg.Held == 0 {
+		next.State = StateCommitted
 	}
-	n.CommitSeq = v.Bucket.Seq + 1
+	next.CommitSeq = v.Bucket.Seq + 1
 	entry := EntryCommit
 	if c.Op == OpSettle {
 		entry = EntrySettle
 	}
 	return accept(v, c, change{
-		attempt: n, entry: entry, amount: amount,
-		delta: Balances{Available: rest - over, Reserved: -(taken + rest), Committed: amount},
+		attempt: next, entry: entry, amount: amount,
+		delta: Balances{Available: released - excess, Reserved: -(fromHold + released), Committed: amount},
 	})
 }
 
@@ -75,9 +75,9 @@ func commitLate(v *View, c *Command, a *Attempt) Decision {
 		if a.CaseOpened {
 			return reject(&r)
 		}
-		n := *a
-		n.CaseOpened = true
-		return Decision{Rejection: &r, Attempt: &n}
+		next := *a
+		next.CaseOpened = true
+		return Decision{Rejection: &r, Attempt: &next}
 	default:
 		r := base
 		r.Code = LateCommitRejected
@@ -89,12 +89,12 @@ func commitLate(v *View, c *Command, a *Attempt) Decision {
 			State: a.State.String(), Attempt: a.Number, Message: "exceeds the amount that expired",
 		})
 	}
-	n := *a
-	n.Leg.Lapsed -= amount
+	next := *a
+	next.Leg.Lapsed -= amount
 	if !c.Partial { // a final commit forfeits the remainder
-		n.Leg.Lapsed = 0
+		next.Leg.Lapsed = 0
 	}
-	return commitReturned(v, c, &n, amount, true)
+	return commitReturned(v, c, &next, amount, true)
 }
 
 // reclaim commits all or part of a released or expired amount, for an order that turned out to be paid. Earlier
@@ -111,33 +111,33 @@ func reclaim(v *View, c *Command, a *Attempt) Decision {
 			State: a.State.String(), Attempt: a.Number, Message: "exceeds the released or expired amount not yet reclaimed",
 		})
 	}
-	n := *a
-	n.Leg.Lapsed = max(0, n.Leg.Lapsed-amount)
-	return commitReturned(v, c, &n, amount, false)
+	next := *a
+	next.Leg.Lapsed = max(0, next.Leg.Lapsed-amount)
+	return commitReturned(v, c, &next, amount, false)
 }
 
-// commitReturned commits money that a release or expiry had returned to the available balance. It modifies the attempt
-// n. A charge may put its wallet into debt here, because the work was delivered.
-func commitReturned(v *View, c *Command, n *Attempt, amount int64, late bool) Decision {
-	if h := v.Row.holder(n.Number); h != nil {
+// commitReturned commits money that a release or expiry had returned to the available balance. It modifies next,
+// the caller's copy of the attempt. A charge may put its wallet into debt here, because the work was delivered.
+func commitReturned(v *View, c *Command, next *Attempt, amount int64, late bool) Decision {
+	if h := v.Row.holder(next.Number); h != nil {
 		return reject(holdsMoneyRejection(h))
 	}
-	v, r := v.withLapsed(c, n, amount)
+	v, r := v.withLapsed(c, next, amount)
 	if r != nil {
 		return reject(r)
 	}
 	if c.Key.IsJob() {
-		if d := checkDebtCap(v, v.Row.Attempt(n.Number), amount); d != nil {
+		if d := checkDebtCap(v, v.Row.Attempt(next.Number), amount); d != nil {
 			return *d
 		}
 	} else if d := checkFunds(v, amount, false); d != nil {
 		return *d
 	}
-	n.Leg.Committed += amount
-	n.State = refundState(&n.Leg)
-	n.CommitSeq = v.Bucket.Seq + 1
+	next.Leg.Committed += amount
+	next.State = refundState(&next.Leg)
+	next.CommitSeq = v.Bucket.Seq + 1
 	ch := change{
-		attempt: *n, entry: EntryReclaim, amount: amount, late: late,
+		attempt: *next, entry: EntryReclaim, amount: amount, late: late,
 		delta: Balances{Available: -amount, Committed: amount},
 	}
 	if late {
@@ -151,15 +151,15 @@ func extend(v *View, c *Command, a *Attempt) Decision {
 	if a.State != StateReserved {
 		return illegalState(c, a, "RESERVED")
 	}
-	n := *a
+	next := *a
 	until := v.Now.Add(c.TTL)
 	if limit := a.Revised().Add(v.Budget.Policy.MaxLifetime); until.After(limit) {
 		return reject(ttlTooLong("ttl", c.TTL, max(0, limit.Sub(v.Now)), "0s"))
 	}
-	if until.After(n.Expires) {
-		n.Expires = until
+	if until.After(next.Expires) {
+		next.Expires = until
 	}
-	return accept(v, c, change{attempt: n, entry: EntryExtend})
+	return accept(v, c, change{attempt: next, entry: EntryExtend})
 }
 
 // expire ends a hold that is past its expiry time.

@@ -111,12 +111,12 @@ type Entry struct {
 
 // Digest returns the hex SHA-256 fingerprint of the entry in the given bucket. Events carry it so that consumers can
 // verify them against the ledger. It is independent of the storage encoding.
-func (e *Entry) Digest(at BucketID) string {
+func (e *Entry) Digest(bucket BucketID) string {
 	b := make([]byte, 0, 256)
-	for _, s := range []string{at.Budget.Tenant, at.Budget.String(), e.Order, e.Benefit, e.Cause, e.Correlation} {
+	for _, s := range []string{bucket.Budget.Tenant, bucket.Budget.String(), e.Order, e.Benefit, e.Cause, e.Correlation} {
 		b = appendField(b, s)
 	}
-	for _, n := range []uint64{uint64(at.Index), e.Seq, uint64(e.Type), uint64(e.Attempt), uint64(e.EventSeq), e.RefersTo} {
+	for _, n := range []uint64{uint64(bucket.Index), e.Seq, uint64(e.Type), uint64(e.Attempt), uint64(e.EventSeq), e.RefersTo} {
 		b = binary.AppendUvarint(b, n)
 	}
 	for _, s := range []*Balances{&e.Delta, &e.After} {
@@ -134,8 +134,8 @@ func (e *Entry) Digest(at BucketID) string {
 // Block holds the entries that one batch wrote to one bucket. Blocks form a hash chain.
 type Block struct {
 	Bucket  BucketID
-	First   uint64 // Seq of Entries[0]
-	Prev    [32]byte
+	First   uint64   // Seq of Entries[0]
+	Prev    [32]byte // hash of the bucket's previous block
 	Hash    [32]byte
 	Time    time.Time
 	Writer  string // id of the node that wrote it

@@ -95,15 +95,15 @@ func (b *Bucket) ExpiredCredits(now time.Time) (n int64) {
 func (b *Bucket) Current(now time.Time) Bucket {
 	if b.RenewalDue(now) {
 		_, after := renewed(b, now)
-		after.Seq = b.Seq // the entries are not written yet
+		after.Seq = b.Seq // keep the stored Seq, because the renewal's entries are not written yet
 		b = after
 	}
-	k := *b
-	if lost := b.ExpiredCredits(now); lost != 0 {
-		k.Funded, k.Available = k.Funded-lost, k.Available-lost
+	current := *b
+	if expired := b.ExpiredCredits(now); expired != 0 {
+		current.Funded, current.Available = current.Funded-expired, current.Available-expired
 	}
-	k.Grants = slices.DeleteFunc(slices.Clone(b.Grants), func(g Grant) bool { return g.Expired(now) })
-	return k
+	current.Grants = slices.DeleteFunc(slices.Clone(b.Grants), func(g Grant) bool { return g.Expired(now) })
+	return current
 }
 
 // withEligibility returns a copy of v in which the fields kind and ineligible are set for the command. It returns v
@@ -112,17 +112,17 @@ func (v *View) withEligibility(c *Command) *View {
 	if v.Bucket == nil || v.Bucket.Grants == nil {
 		return v
 	}
-	w, attributes := *v, c.Attributes
+	viewCopy, attributes := *v, c.Attributes
 	if a := v.Row.Attempt(c.Attempt); a != nil && !c.Op.Opens() {
 		attributes = a.Attributes
 	}
 	for _, a := range attributes {
 		if a.Name == KindAttribute {
-			w.kind = a.Value
+			viewCopy.kind = a.Value
 		}
 	}
-	w.ineligible = v.Bucket.Ineligible(w.kind, v.Now)
-	return &w
+	viewCopy.ineligible = v.Bucket.Ineligible(viewCopy.kind, v.Now)
+	return &viewCopy
 }
 
 // available returns the part of the available balance that may pay for the command.
@@ -173,17 +173,17 @@ func (v *View) applyToGrants(a *Attempt, change int64) (moved, grants []Grant) {
 
 // returnToGrants returns an attempt's money to the grants that paid for it, starting with the grant that was drawn on
 // last. Money that is not restricted to kinds first repays the wallet's debt.
-func (v *View) returnToGrants(a *Attempt, change int64, grants []Grant) (moved, _ []Grant) {
-	owed := max(0, -v.Bucket.unrestricted())
-	paid := a.payers()
-	for i := len(paid) - 1; i >= 0 && change > 0; i-- {
-		g := paid[i]
+func (v *View) returnToGrants(a *Attempt, change int64, grants []Grant) (moved, updated []Grant) {
+	debt := max(0, -v.Bucket.unrestricted())
+	payers := a.payers()
+	for i := len(payers) - 1; i >= 0 && change > 0; i-- {
+		g := payers[i]
 		g.Amount = min(change, g.Amount)
 		change -= g.Amount
 		if len(g.Kinds) == 0 {
-			debt := min(owed, g.Amount)
-			owed -= debt
-			g.Amount -= debt
+			repayment := min(debt, g.Amount)
+			debt -= repayment
+			g.Amount -= repayment
 		}
 		if g.Seq == 0 || g.Amount == 0 {
 			continue
@@ -217,12 +217,12 @@ func (v *View) creditGrant(grants []Grant, g *Grant) ([]Grant, bool) {
 		g.Expires = v.Now.Add(grace)
 	}
 	for i := range grants {
-		if o := &grants[i]; o.Seq == g.Seq && o.Expired(v.Now) == g.Expired(v.Now) {
-			if g.Expires.After(o.Expires) {
-				o.Expires = g.Expires
+		if existing := &grants[i]; existing.Seq == g.Seq && existing.Expired(v.Now) == g.Expired(v.Now) {
+			if g.Expires.After(existing.Expires) {
+				existing.Expires = g.Expires
 			}
-			g.Expires = o.Expires
-			o.Amount += g.Amount
+			g.Expires = existing.Expires
+			existing.Amount += g.Amount
 			return grants, true
 		}
 	}
@@ -244,7 +244,7 @@ func evictExhausted(grants []Grant) ([]Grant, bool) {
 // payers returns the grants that pay for the attempt's held and spent amounts, in the order in which they were drawn
 // on. It derives them from the receipts. Unrestricted funds appear as a grant with Seq 0.
 func (a *Attempt) payers() (paid []Grant) {
-	net := int64(0)
+	net := int64(0) // amount that is held or spent after the receipts so far
 	for i := range a.Receipts {
 		r := &a.Receipts[i]
 		if r.Outcome.Seq == 0 {
@@ -252,7 +252,8 @@ func (a *Attempt) payers() (paid []Grant) {
 		}
 		taken := r.Outcome.Held + r.Outcome.Committed - r.Outcome.Reversed - net
 		net += taken
-		if r.Adjustment != nil { // an adjustment receipt covers several changes, whose order is not recorded
+		// An adjustment receipt merges several changes, which cannot be replayed in order, so it stores the payers.
+		if r.Adjustment != nil {
 			if paid = slices.Clone(r.Adjustment.Payers); len(paid) == 0 && net > 0 {
 				paid = []Grant{{Amount: net}}
 			}

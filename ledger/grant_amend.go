@@ -67,7 +67,7 @@ func (v *BudgetView) findVoidable(name string) (g Grant, r *Rejection) {
 // voidStarted writes the entries that void the grant g, whose start time must have passed.
 func (d *walletDecision) voidStarted(v *BudgetView, c *Command, g Grant, keepSpent bool) *Rejection {
 	const advice = "take the amount with a defund (coffer budget defund)"
-	b, spent, left := d.wallet[0], g.Amount, int64(0)
+	b, spent, unspent := d.wallet[0], g.Amount, int64(0)
 	switch {
 	case g.Seq == 0 && keepSpent:
 		return grantStateRejection(c.Terms.Name, "went to the general balance, so its unspent part is unknown", advice)
@@ -79,22 +79,22 @@ func (d *walletDecision) voidStarted(v *BudgetView, c *Command, g Grant, keepSpe
 			return false
 		}
 		if spent -= o.Amount; o.Expired(v.Now) {
-			return false // expired credits are written off by BREAKAGE
+			return false // keep expired credits, for BREAKAGE to write off
 		}
-		left += o.Amount
+		unspent += o.Amount
 		return true
 	})
 	if g.Seq == 0 {
-		left = min(spent, max(0, b.unrestricted()))
-		spent -= left
+		unspent = min(spent, max(0, b.unrestricted()))
+		spent -= unspent
 	}
 	for _, l := range d.Lapsed {
 		if l.Seq == g.Seq {
 			spent -= l.Amount
 		}
 	}
-	if left > 0 {
-		d.record(c, EntryVoid, -left, g.Seq, c.ID)
+	if unspent > 0 {
+		d.record(c, EntryVoid, -unspent, g.Seq, c.ID)
 	}
 	if g.Seq != 0 {
 		b.amend(Amendment{Seq: g.Seq, At: v.Now, Voided: true, Collected: !keepSpent})
@@ -102,8 +102,9 @@ func (d *walletDecision) voidStarted(v *BudgetView, c *Command, g Grant, keepSpe
 	switch {
 	case !keepSpent:
 		d.recoverSpent(c, spent, v.Now)
-	case left > 0: // record them as lapsed, so that a refunded charge that later succeeds can use them
-		d.Lapsed = recordLapse(d.Lapsed, &Grant{Seq: g.Seq, Expires: v.Now}, left)
+	case unspent > 0:
+		// Record the removed credits as lapsed, so that a refunded charge that later succeeds can use them.
+		d.Lapsed = recordLapse(d.Lapsed, &Grant{Seq: g.Seq, Expires: v.Now}, unspent)
 	}
 	return nil
 }
@@ -111,16 +112,17 @@ func (d *walletDecision) voidStarted(v *BudgetView, c *Command, g Grant, keepSpe
 // lapseMayBeEvicted reports whether b.Lapsed may have dropped its record of a grant's expired credits because the list
 // was full. The grant is identified by its Seq and its creation time.
 func (b *Bucket) lapseMayBeEvicted(seq uint64, created time.Time) bool {
-	same := func(g Grant) bool { return g.Seq == seq }
-	older := func(g Grant) bool { return !g.Expires.IsZero() && g.Expires.Before(created) }
-	return len(b.Lapsed) == MaxLapsed && !slices.ContainsFunc(b.Grants, same) && !slices.ContainsFunc(b.Lapsed, same) && !slices.ContainsFunc(b.Lapsed, older)
+	isThisGrant := func(g Grant) bool { return g.Seq == seq }
+	expiredBeforeCreation := func(g Grant) bool { return !g.Expires.IsZero() && g.Expires.Before(created) }
+	return len(b.Lapsed) == MaxLapsed && !slices.ContainsFunc(b.Grants, isThisGrant) && !slices.ContainsFunc(b.Lapsed, isThisGrant) && !slices.ContainsFunc(b.Lapsed, expiredBeforeCreation)
 }
 
 // recoverSpent recovers the spent part of a voided grant from the credits that would otherwise have paid: first grants
 // without kinds, in spending order, and then the unrestricted balance, which may go into debt.
 func (d *walletDecision) recoverSpent(c *Command, spent int64, now time.Time) {
 	b := d.wallet[0]
-	spent = min(spent, b.Funded-b.Available+b.unrestricted()) // cap at what the wallet can have spent; any excess was defunded
+	// Recover at most the wallet's funded total less its remaining grants. Any excess was defunded, not spent.
+	spent = min(spent, b.Funded-b.Available+b.unrestricted())
 	for i := range b.Grants {
 		g := &b.Grants[i]
 		if part := min(spent, g.Amount); part > 0 && g.canPay("", now) {
@@ -158,7 +160,7 @@ func updateGrant(v *BudgetView, c *Command) BudgetDecision {
 	b.setExpiry(g.Seq, expires, v.Now)
 	d.record(c, EntrySchedule, 0, g.Seq, c.ID)
 	out := d.save(v, c)
-	out.Result.Outcome.Amount = g.Amount // approval thresholds compare this amount
+	out.Result.Outcome.Amount = g.Amount // reported so that an approval rule can compare it with its threshold
 	return out
 }
 

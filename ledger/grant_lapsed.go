@@ -8,8 +8,8 @@ import (
 // MaxLapsed is the maximum length of [Bucket.Lapsed].
 const MaxLapsed = MaxGrants
 
-// recordLapse adds an amount of g's expired credits to the list lapsed, and returns the list. It drops the oldest
-// element if the list is full. It may modify the list in place.
+// recordLapse adds an amount of g's expired credits to a list of lapsed credits, and returns the list. It drops the
+// oldest element if the list is full. It may modify the list in place.
 func recordLapse(lapsed []Grant, g *Grant, amount int64) []Grant {
 	for i := range lapsed {
 		if l := &lapsed[i]; l.Seq == g.Seq && l.Expires.Equal(g.Expires) {
@@ -23,49 +23,49 @@ func recordLapse(lapsed []Grant, g *Grant, amount int64) []Grant {
 
 // returnedToGrants lists the credits that a refund, release or expiry of the attempt returned to grants, less any that
 // the attempt has spent again. It also returns the time at which they were returned.
-func (a *Attempt) returnedToGrants() (returned []Grant, at time.Time) {
+func (a *Attempt) returnedToGrants() (returned []Grant, returnedAt time.Time) {
 	for i := range a.Receipts {
 		r := &a.Receipts[i]
 		if r.Op == OpRefund && r.ID != "" {
 			continue // a later success does not undo a partial refund
 		}
 		for _, g := range r.Grants {
-			known := slices.IndexFunc(returned, func(o Grant) bool { return o.Seq == g.Seq })
+			index := slices.IndexFunc(returned, func(o Grant) bool { return o.Seq == g.Seq })
 			switch {
-			case known >= 0:
-				returned[known].Amount -= g.Amount
+			case index >= 0:
+				returned[index].Amount -= g.Amount
 			case g.Amount < 0:
-				g.Amount, at = -g.Amount, r.Outcome.At
+				g.Amount, returnedAt = -g.Amount, r.Outcome.At
 				returned = append(returned, g)
 			}
 		}
 	}
 	slices.SortFunc(returned, compareGrants)
-	return returned, at
+	return returned, returnedAt
 }
 
-// withLapsed returns the view in which to charge the amount again when a refunded or released charge later succeeds.
+// withLapsed returns a view in which expired credits can pay for a refunded or released charge that later succeeds.
 // The refund or release returned credits to their grants, and some may since have expired unspent. Those credits pay
-// first, so that the customer does not pay twice. If they were already written off, a BREAKAGE entry with a positive
-// amount restores them.
+// the amount first, so that the customer does not pay twice. If they were already written off, a BREAKAGE entry with a
+// positive amount restores them.
 func (v *View) withLapsed(c *Command, a *Attempt, amount int64) (*View, *Rejection) {
 	if !v.Format3 || v.Bucket.Grants == nil {
 		return v, nil
 	}
-	w, b := *v, *v.Bucket
-	w.Bucket, b.Grants, b.Lapsed = &b, slices.Clone(b.Grants), slices.Clone(b.Lapsed)
-	returned, at := a.returnedToGrants()
+	viewCopy, b := *v, *v.Bucket
+	viewCopy.Bucket, b.Grants, b.Lapsed = &b, slices.Clone(b.Grants), slices.Clone(b.Lapsed)
+	returned, returnedAt := a.returnedToGrants()
 	for _, g := range returned {
-		if amended := b.Amendment(g.Seq); amended != nil && amended.Collected {
+		if amendment := b.Amendment(g.Seq); amendment != nil && amendment.Collected {
 			continue
-		} else if amended != nil && !at.After(amended.At) {
-			g.Expires = amended.expiry(&g)
+		} else if amendment != nil && !returnedAt.After(amendment.At) {
+			g.Expires = amendment.expiry(&g)
 		}
 		want := min(amount, g.Amount)
 		if want <= 0 || !g.Expired(v.Now) {
 			continue
 		}
-		restored, inBalance := b.takeLapsed(&g, want, at, v.Now)
+		restored, inBalance := b.takeLapsed(&g, want, returnedAt, v.Now)
 		if restored > 0 {
 			en := Entry{
 				Seq: b.Seq + 1, Type: EntryBreakage, Delta: Balances{Funded: restored, Available: restored},
@@ -75,13 +75,13 @@ func (v *View) withLapsed(c *Command, a *Attempt, amount int64) (*View, *Rejecti
 			if en.After, r = apply(&b, en.Delta, v.Budget.Policy.Floor()); r != nil {
 				return nil, r
 			}
-			b.Balances, b.Seq, w.restored = en.After, en.Seq, append(w.restored, en)
+			b.Balances, b.Seq, viewCopy.restored = en.After, en.Seq, append(viewCopy.restored, en)
 		}
 		if g.Amount = restored + inBalance; g.Amount > 0 {
-			w.ineligible, w.prepaid, amount = w.ineligible-inBalance, append(w.prepaid, g), amount-g.Amount
+			viewCopy.ineligible, viewCopy.prepaid, amount = viewCopy.ineligible-inBalance, append(viewCopy.prepaid, g), amount-g.Amount
 		}
 	}
-	return &w, nil
+	return &viewCopy, nil
 }
 
 // takeLapsed takes up to the wanted amount from the expired credits of grant g. returnedAt is when the charge returned

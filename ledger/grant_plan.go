@@ -117,7 +117,8 @@ func setPlan(v *BudgetView, c *Command) BudgetDecision {
 		}
 	case t.Immediate:
 		p.Next = v.Now
-		if b.Amendment(p.Current.Seq) == nil { // skip a voided grant; voiding is the only other way to amend a plan's grant
+		// Expire the current grant unless it was voided. An amendment of a plan's current grant can only be a void.
+		if b.Amendment(p.Current.Seq) == nil {
 			b.setExpiry(p.Current.Seq, v.Now, v.Now)
 		}
 	}

@@ -50,13 +50,13 @@ func (b *Bucket) RenewalTime(i int) Due {
 
 // duePlan returns the index of the plan whose renewal is most overdue, or -1 if none is due.
 func (b *Bucket) duePlan(now time.Time) int {
-	due, plans := -1, b.Plans()
+	earliest, plans := -1, b.Plans()
 	for i := range plans {
-		if next := plans[i].Next; !next.After(now) && (due < 0 || next.Before(plans[due].Next)) {
-			due = i
+		if next := plans[i].Next; !next.After(now) && (earliest < 0 || next.Before(plans[earliest].Next)) {
+			earliest = i
 		}
 	}
-	return due
+	return earliest
 }
 
 // RenewalDue reports whether one of the wallet's plans is due for renewal.
@@ -80,7 +80,7 @@ func renewed(b *Bucket, now time.Time) (*walletDecision, *Bucket) {
 // renew applies all plan renewals that are due by now, in time order.
 func (d *walletDecision) renew(now time.Time) {
 	b := d.wallet[0]
-	for n, i := 1, b.duePlan(now); i >= 0; n, i = n+1, b.duePlan(now) {
+	for renewals, i := 1, b.duePlan(now); i >= 0; renewals, i = renewals+1, b.duePlan(now) {
 		p := &b.Wallet.Plans[i]
 		previousSeq, carried := p.Current.Seq, d.endPeriod(p)
 		if !p.Renews() {
@@ -94,7 +94,7 @@ func (d *walletDecision) renew(now time.Time) {
 			continue
 		}
 		start := p.Next
-		if n > maxCatchUp {
+		if renewals > maxCatchUp {
 			start = now
 		}
 		_, p.Next = p.Cycle.Window(start)
@@ -135,32 +135,32 @@ func (d *walletDecision) endPeriod(p *Plan) (carried int64) {
 // As with a FUND, the amount first repays debt. The amount is reduced if it would overflow the wallet's balances. The
 // returned Grant has only its Seq, Key and total Amount set.
 func (d *walletDecision) issue(g Grant, amount, carried int64, previousSeq uint64) Grant {
-	b, c, owed := d.wallet[0], &Command{}, int64(0)
+	b, c, repayment := d.wallet[0], &Command{}, int64(0)
 	amount = min(amount, MaxSum-b.Funded)
 	if len(g.Kinds) == 0 {
-		owed = min(amount, max(0, carried-b.unrestricted()))
+		repayment = min(amount, max(0, carried-b.unrestricted()))
 	}
-	if owed > 0 {
-		d.record(c, EntryIssue, owed, 0, g.Key)
+	if repayment > 0 {
+		d.record(c, EntryIssue, repayment, 0, g.Key)
 	}
 	if g.Seq == 0 {
 		g.Seq = b.Seq + 1
 	}
-	d.record(c, EntryIssue, amount-owed, g.Seq, g.Key)
+	d.record(c, EntryIssue, amount-repayment, g.Seq, g.Key)
 	if carried > 0 {
 		d.record(c, EntryRollover, -carried, previousSeq, g.Key)
 		d.record(c, EntryRollover, carried, g.Seq, g.Key)
 	}
-	g.Amount = amount - owed + carried
-	b.Grants, _ = evictExhausted(b.Grants) // a plan's grant is added even to a full list
+	g.Amount = amount - repayment + carried
+	b.Grants, _ = evictExhausted(b.Grants) // ignore a full list: a plan's grant is added even beyond MaxGrants
 	b.Grants = append(b.Grants, g)
 	return Grant{Seq: g.Seq, Key: g.Key, Amount: amount + carried}
 }
 
 // imminentRenewal returns the time of the next plan renewal if it is within an hour, and otherwise zero.
 //
-// It distinguishes two reasons why the scanner may find no renewal due. If the renewal is imminent, the clock has
-// stepped back, and the scanner must retry. If it is further away, a command has already renewed the plan.
+// The expiry scanner may process a wallet for a renewal that turns out not to be due. If the next renewal is within an
+// hour, the clock has stepped back, and the scanner must retry. Otherwise a command has already renewed the plan.
 func (b *Bucket) imminentRenewal(now time.Time) time.Time {
 	if i := b.duePlan(now.Add(time.Hour)); i >= 0 {
 		return b.Wallet.Plans[i].Next

@@ -22,9 +22,9 @@ type FieldChange struct{ Field, From, To string }
 func (b *Budget) ChangeOf(key string, r, prevReceipt *BudgetReceipt) Change {
 	c := Change{Key: key, BudgetReceipt: *r}
 	prev := BudgetReceipt{State: BudgetOpen, Epoch: Epoch{Buckets: uint16(b.FirstBuckets())}}
-	definition := b.FirstTexts()
+	prevTexts := b.FirstTexts()
 	if prevReceipt != nil {
-		prev, definition = *prevReceipt, prevReceipt.Texts()
+		prev, prevTexts = *prevReceipt, prevReceipt.Texts()
 	}
 	addChange := func(field, from, to string) {
 		if from != to {
@@ -34,8 +34,8 @@ func (b *Budget) ChangeOf(key string, r, prevReceipt *BudgetReceipt) Change {
 	addChange("state", prev.State.String(), r.State.String())
 	addChange("buckets", itoa(int64(prev.Epoch.Buckets)), itoa(int64(r.Epoch.Buckets)))
 	for i, text := range r.Texts() {
-		if i < len(definition) {
-			addChange(budgetFields[i].name, definition[i], text)
+		if i < len(prevTexts) {
+			addChange(budgetFields[i].name, prevTexts[i], text)
 		}
 	}
 	return c
@@ -86,19 +86,19 @@ func (r *BudgetReceipt) RequestedTexts(before []string) ([]string, bool) {
 	return after, true
 }
 
-// CheckDefinition returns an error if the budget differs from what its Create request and later updates imply. The
-// argument holds the field values after those updates, in the form of [Budget.Texts].
-func (b *Budget) CheckDefinition(updated []string) error {
+// CheckDefinition returns an error if the budget differs from what its Create request and later updates imply.
+// updatedTexts holds the field values after those updates, in the form of [Budget.Texts].
+func (b *Budget) CheckDefinition(updatedTexts []string) error {
 	c := Command{Op: OpCreate, Budget: b.ID, Kind: b.Kind, Currency: b.Currency, Buckets: b.FirstBuckets(), Policy: b.Policy, Limits: b.Limits}
 	actual, _ := decodeFields(OpCreate, c.Canonical())
-	first, ok := decodeFields(OpCreate, b.Definition)
-	if !ok || len(first) != len(actual) {
+	created, ok := decodeFields(OpCreate, b.Definition)
+	if !ok || len(created) != len(actual) {
 		return fmt.Errorf("it was created by a request that cannot be read: %q", b.Definition)
 	}
 	for i, name := range fieldNames(OpCreate) {
-		want := first[i]
-		if at := slices.Index(budgetFieldNames(), name); at >= 0 && at < len(updated) {
-			want = updated[at]
+		want := created[i]
+		if index := slices.Index(budgetFieldNames(), name); index >= 0 && index < len(updatedTexts) {
+			want = updatedTexts[index]
 		}
 		if actual[i] != want {
 			return fmt.Errorf("its %s is %q, but its receipts imply %q", name, actual[i], want)

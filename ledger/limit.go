@@ -143,7 +143,7 @@ func ActiveAt(limits []*Limit, now time.Time) ActiveLimits {
 	return active
 }
 
-// Views is [ViewOf] for these limits.
+// Views returns a LimitView for each of the limits that applies to a command with these attributes; see [ViewOf].
 func (active ActiveLimits) Views(attributes []Attribute) ([]LimitView, *Rejection) {
 	views := make([]LimitView, 0, len(active))
 	for _, v := range active {
@@ -214,7 +214,8 @@ func checkUsage(limits []LimitView, additional []int64, attributes []Attribute, 
 				r.Subject = append(r.Subject, a)
 			}
 		}
-		if _, end := v.Limit.Window(v.Use.Window); end.After(now) { // a reclaim or reinstatement may count in a past period
+		// A reclaim or reinstatement may count in a period that has already ended. Report no renewal time for it.
+		if _, end := v.Limit.Window(v.Use.Window); end.After(now) {
 			r.Renews = end
 		}
 		reached = append(reached, r)

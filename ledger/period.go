@@ -64,12 +64,12 @@ func (l *Limit) Window(now time.Time) (start, end time.Time) {
 func hourWindow(local time.Time) (start, end time.Time) {
 	start = local.Truncate(time.Second).Add(-time.Duration(local.Minute())*time.Minute - time.Duration(local.Second())*time.Second)
 	end = start.Add(time.Hour)
-	from, until := local.ZoneBounds()
-	if from.After(start) {
-		start = from
+	offsetStart, offsetEnd := local.ZoneBounds()
+	if offsetStart.After(start) {
+		start = offsetStart
 	}
-	if !until.IsZero() && until.Before(end) {
-		end = until
+	if !offsetEnd.IsZero() && offsetEnd.Before(end) {
+		end = offsetEnd
 	}
 	return start.UTC(), end.UTC()
 }
@@ -78,18 +78,19 @@ func hourWindow(local time.Time) (start, end time.Time) {
 func midnight(y int, m time.Month, d int, loc *time.Location) time.Time {
 	noon := time.Date(y, m, d, 12, 0, 0, 0, loc)
 	day := noon.YearDay()
-	start, _ := noon.ZoneBounds()
-	for at := noon; ; { // walk back past the day's clock change, if any
+	offsetStart, _ := noon.ZoneBounds()
+	// Try the UTC offset that applies at noon. If it took effect after midnight, try the offset before it.
+	for at := noon; ; {
 		_, offset := at.Zone()
-		first := time.Date(noon.Year(), noon.Month(), noon.Day(), 0, 0, 0, 0, time.FixedZone("", offset))
-		if start.IsZero() || first.After(start) {
-			return first.UTC()
+		candidate := time.Date(noon.Year(), noon.Month(), noon.Day(), 0, 0, 0, 0, time.FixedZone("", offset))
+		if offsetStart.IsZero() || candidate.After(offsetStart) {
+			return candidate.UTC()
 		}
-		if before := start.Add(-time.Nanosecond).In(loc); before.YearDay() != day {
-			return start.UTC() // the clocks skipped midnight
+		if before := offsetStart.Add(-time.Nanosecond).In(loc); before.YearDay() != day {
+			return offsetStart.UTC() // the clocks skipped midnight, so the day begins at the clock change
 		}
-		at = start.Add(-time.Nanosecond).In(loc)
-		start, _ = at.ZoneBounds()
+		at = offsetStart.Add(-time.Nanosecond).In(loc)
+		offsetStart, _ = at.ZoneBounds()
 	}
 }
 
@@ -98,8 +99,8 @@ var zones sync.Map // caches locations by name, because loading one reads a file
 // zone returns the named time zone, or UTC if name is empty.
 func zone(name string) (*time.Location, error) {
 	if loc, ok := zones.Load(name); ok {
-		known, _ := loc.(*time.Location)
-		return known, nil
+		cached, _ := loc.(*time.Location)
+		return cached, nil
 	}
 	loc, err := time.LoadLocation(name)
 	if err == nil && name != "Local" {

@@ -15,20 +15,20 @@ type Pull struct {
 // last donor gives at least half of its balance, so that one pull serves many orders when a budget is nearly
 // exhausted. PlanPull returns nil if the donors together cannot cover the shortfall.
 func PlanPull(donors []Bucket, missing int64) []Pull {
-	order := make([]int, 0, len(donors))
+	largestFirst := make([]int, 0, len(donors))
 	sum := int64(0)
 	for i := range donors {
 		if donors[i].Available > 0 {
-			order = append(order, i)
+			largestFirst = append(largestFirst, i)
 			sum += donors[i].Available
 		}
 	}
 	if missing <= 0 || sum < missing {
 		return nil
 	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(donors[b].Available, donors[a].Available) })
+	slices.SortStableFunc(largestFirst, func(a, b int) int { return cmp.Compare(donors[b].Available, donors[a].Available) })
 	var pulls []Pull
-	for _, i := range order {
+	for _, i := range largestFirst {
 		d := &donors[i]
 		if d.Available >= missing {
 			return append(pulls, Pull{From: d.ID, Amount: max(missing, d.Available/2)})
@@ -45,18 +45,18 @@ type Move struct {
 	Amount   int64
 }
 
-// PlanSpread returns the moves that spread the available balances evenly over the active buckets, which come first in
-// the slice, and empty the remaining buckets. If the total does not divide evenly, the first buckets get one more unit
-// each. There are fewer moves than buckets, and none if a balance is negative.
+// PlanSpread returns the moves that spread the available balances evenly over the active buckets. The active buckets
+// come first in the slice, and the moves leave the other buckets empty. If the total does not divide evenly, the first
+// buckets get one more unit each. There are fewer moves than buckets, and none if a balance is negative.
 func PlanSpread(available []int64, active int) []Move {
 	total := int64(0)
 	for _, v := range available {
 		if v < 0 {
 			return nil
 		}
-		total += v // bounded: see MaxSum
+		total += v // cannot overflow; see MaxSum
 	}
-	excess := make([]int64, len(available)) // balance less target share
+	excess := make([]int64, len(available)) // each bucket's balance minus its target balance
 	for i, v := range available {
 		excess[i] = v
 		if i < active {
@@ -84,9 +84,9 @@ func PlanSpread(available []int64, active int) []Move {
 
 // MoveEntries returns the entries for the source and destination of a move. Total funds are unchanged.
 func MoveEntries(from, to *Bucket, amount int64, cause string) (out, in Entry, r *Rejection) {
-	f, t := from.ID, to.ID
-	out = Entry{Seq: from.Seq + 1, Type: EntryMoveOut, Cause: cause, Peer: &t, Delta: Balances{Funded: -amount, Available: -amount}}
-	in = Entry{Seq: to.Seq + 1, Type: EntryMoveIn, Cause: cause, Peer: &f, Delta: Balances{Funded: amount, Available: amount}}
+	fromID, toID := from.ID, to.ID
+	out = Entry{Seq: from.Seq + 1, Type: EntryMoveOut, Cause: cause, Peer: &toID, Delta: Balances{Funded: -amount, Available: -amount}}
+	in = Entry{Seq: to.Seq + 1, Type: EntryMoveIn, Cause: cause, Peer: &fromID, Delta: Balances{Funded: amount, Available: amount}}
 	if out.After, r = apply(from, out.Delta, 0); r != nil {
 		return
 	}

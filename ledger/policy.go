@@ -76,6 +76,7 @@ type budgetField struct {
 	copy func(to, from *Budget)
 }
 
+// fieldOf builds a budgetField from a function that returns a pointer to the field and a function that formats it.
 func fieldOf[T any](name string, field func(*Budget) *T, text func(T) string) budgetField {
 	return budgetField{name, func(b *Budget) string { return text(*field(b)) }, func(to, from *Budget) { *field(to) = *field(from) }}
 }
@@ -174,10 +175,10 @@ func update(v *BudgetView, c *Command) BudgetDecision {
 			Message: "is not the current version of " + b.label(),
 		}}
 	}
-	given := c.asBudget()
+	requested := c.asBudget()
 	for i := range budgetFields {
 		if c.Changes&(1<<i) != 0 {
-			budgetFields[i].copy(&b, given)
+			budgetFields[i].copy(&b, requested)
 		}
 	}
 	r := b.Policy.checkTimes()

@@ -219,6 +219,7 @@ func canonicalLines(lines []RefundLine) string {
 	return digest(b)
 }
 
+// digest appends the length of b to b, and returns the SHA-256 hash of the result as a string of 32 bytes.
 func digest(b []byte) string {
 	h := sha256.Sum256(binary.AppendUvarint(b, uint64(len(b))))
 	return string(h[:])
@@ -246,9 +247,9 @@ func (r *Receipt) ByLines() bool {
 	return r.Op == OpReverse && requestField(r.Op, r.Request, "lines") != ""
 }
 
-// SameQuote reports whether two attempts were reserved with identical quotes that have a quote ID. If so, the same
-// benefit is held twice: each quote covers a single benefit, so even two vouchers of equal amount have different
-// quotes.
+// SameQuote reports whether two attempts were reserved with identical quotes that have a quote ID, and with the same
+// attributes, UpTo flag and coupon code. If so, the same benefit is held twice: each quote covers a single benefit, so
+// even two vouchers of equal amount have different quotes.
 func SameQuote(a, b *Attempt) bool {
 	quoteFields := func(a *Attempt) []string {
 		rc := a.receipt(OpReserve, "")

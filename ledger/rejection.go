@@ -286,7 +286,8 @@ var codeIndex = func() map[Code]*CodeInfo {
 	return m
 }()
 
-// Retryable reports whether the error is retryable: the request was not applied, or its outcome is unknown.
+// Retryable reports whether the same request should be sent again: it was not applied because of a temporary failure,
+// or its outcome is unknown.
 func (c Code) Retryable() bool {
 	class := c.Info().Class
 	return class == ClassRetry || class == ClassUnknown
@@ -358,8 +359,8 @@ type Rejection struct {
 // Error returns the code, the reason and the advice.
 func (r *Rejection) Error() string {
 	s := string(r.Code) + ": " + r.Reason()
-	if n := r.Advice(); n != "" {
-		s += "; " + n
+	if advice := r.Advice(); advice != "" {
+		s += "; " + advice
 	}
 	return s
 }

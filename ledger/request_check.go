@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// CheckRequest returns an error if the receipt's stored request is malformed or inconsistent with its outcome. With a
-// corrupt request, the caller's retry would be rejected, or a different command would be taken for a retry.
+// CheckRequest returns an error if the receipt's stored request is malformed or inconsistent with its outcome. Such a
+// request would cause the caller's retry to be rejected, or a different command to be taken for a retry.
 func (r *Receipt) CheckRequest(a *Attempt) error {
 	if r.Void {
 		if len(r.Request) != 0 {
@@ -21,26 +21,26 @@ func (r *Receipt) CheckRequest(a *Attempt) error {
 	switch r.Op {
 	case OpReserve, OpHold, OpCharge:
 		f.expect("budget", string(f.next()) == a.Leg.Bucket.Budget.String())
-		amount := f.int()
+		amount := f.nextInt()
 		f.expect("amount_minor", (amount == a.Leg.Amount || amount > a.Leg.Amount && r.UpTo()) && (r.Rejection != "" || a.Leg.Amount == o.Amount))
 		f.expect("currency", string(f.next()) == a.Leg.Currency)
 		if r.Op != OpCharge {
-			ttl := time.Duration(f.int()) * time.Millisecond
+			ttl := time.Duration(f.nextInt()) * time.Millisecond
 			f.expect("ttl", ttl > 0 && (r.Rejection != "" || o.Expires.Equal(a.Created.Add(ttl))))
 		}
-		f.expect("attributes", f.added("attributes") == canonicalAttributes(a.Attributes))
-		f.expect("code", r.Rejection != "" || f.added("code") == a.CodeID())
+		f.expect("attributes", f.addedValue("attributes") == canonicalAttributes(a.Attributes))
+		f.expect("code", r.Rejection != "" || f.addedValue("code") == a.CodeID())
 	case OpCommit, OpSettle:
-		amount, partial := f.int(), string(f.next())
+		amount, partial := f.nextInt(), string(f.next())
 		f.expect("amount_minor", amount == o.Amount || (amount == 0 && r.Op == OpCommit && partial == "false"))
 		f.expect("partial", partial == "true" || (partial == "false" && o.Held == 0))
 	case OpExtend:
-		f.expect("ttl", f.int() > 0)
+		f.expect("ttl", f.nextInt() > 0)
 	case OpReverse:
-		amount := f.int()
+		amount := f.nextInt()
 		f.expect("amount_minor", amount == o.Amount || (amount == 0 && r.ByLines()))
 	case OpReclaim, OpRefund:
-		if amount := f.added("amount_minor"); amount != "" { // without an amount, the command moves all that it can
+		if amount := f.addedValue("amount_minor"); amount != "" { // a request without an amount matches any outcome
 			f.expect("amount_minor", amount == itoa(o.Amount))
 		}
 	}
@@ -49,8 +49,8 @@ func (r *Receipt) CheckRequest(a *Attempt) error {
 
 // requestReader decodes a canonical request field by field and records the first error.
 type requestReader struct {
-	b           []byte
-	addedValues []addedField // version 2 fields not yet read
+	b           []byte       // bytes not yet read
+	addedFields []addedField // version 2 fields not yet read
 	err         error
 }
 
@@ -59,7 +59,7 @@ func readRequest(op Op, b []byte) requestReader {
 	switch {
 	case len(b) > 0 && b[0] == canonicalVersion:
 	case len(b) > 0 && b[0] == canonicalVersionV2:
-		f.addedValues = canonicalAdded[op]
+		f.addedFields = canonicalAdded[op]
 	default:
 		f.err = fmt.Errorf("has a request with an unknown version")
 		return f
@@ -68,33 +68,35 @@ func readRequest(op Op, b []byte) requestReader {
 	return f
 }
 
+// next reads the next field and returns its value.
 func (f *requestReader) next() []byte {
-	n, w := binary.Uvarint(f.b)
-	if f.err != nil || w <= 0 || n > uint64(len(f.b)-w) {
+	length, prefixLen := binary.Uvarint(f.b)
+	if f.err != nil || prefixLen <= 0 || length > uint64(len(f.b)-prefixLen) {
 		f.fail("has a request that cannot be read")
 		return nil
 	}
-	v := f.b[w : w+int(n)]
-	f.b = f.b[w+int(n):]
+	v := f.b[prefixLen : prefixLen+int(length)]
+	f.b = f.b[prefixLen+int(length):]
 	return v
 }
 
-// added skips to the named version 2 field and returns its value, or "" if absent.
-func (f *requestReader) added(name string) string {
-	for len(f.addedValues) > 0 {
-		next := f.addedValues[0]
-		f.addedValues = f.addedValues[1:]
-		if next.omitTrailing && len(f.b) == 0 {
+// addedValue skips to the named version 2 field and returns its value, or "" if absent.
+func (f *requestReader) addedValue(name string) string {
+	for len(f.addedFields) > 0 {
+		field := f.addedFields[0]
+		f.addedFields = f.addedFields[1:]
+		if field.omitTrailing && len(f.b) == 0 {
 			continue
 		}
-		if v := f.next(); next.name == name {
+		if v := f.next(); field.name == name {
 			return string(v)
 		}
 	}
 	return ""
 }
 
-func (f *requestReader) int() int64 {
+// nextInt reads the next field as an integer.
+func (f *requestReader) nextInt() int64 {
 	v, err := strconv.ParseInt(string(f.next()), 10, 64)
 	if err != nil {
 		f.fail("has a request with a number that cannot be read")
@@ -108,6 +110,7 @@ func (f *requestReader) fail(message string) {
 	}
 }
 
+// expect records an error about the field unless ok is true.
 func (f *requestReader) expect(field string, ok bool) {
 	if !ok && f.err == nil {
 		f.err = fmt.Errorf("has a request with a %s that its outcome does not follow from", field)
@@ -116,7 +119,7 @@ func (f *requestReader) expect(field string, ok bool) {
 
 // end checks that there are no extra fields and returns the first error.
 func (f *requestReader) end() error {
-	f.added("") // skip the remaining version 2 fields
+	f.addedValue("") // skip the remaining version 2 fields
 	if len(f.b) != 0 {
 		f.fail("has a request with more fields than its operation")
 	}

@@ -10,7 +10,7 @@ type State uint8
 
 // Reservation states; doc.go has the diagram.
 const (
-	StateNone           State = iota // not reserved; may hold VOID receipts
+	StateNone           State = iota // not reserved; the attempt may have receipts of commands that Resolve voided
 	StateReserved                    // money is held
 	StateCommitted                   // money is spent
 	StatePartlyReversed              // partly refunded
@@ -155,7 +155,8 @@ type Receipt struct {
 	ID string
 	// Request is the canonical form; empty on a VOID receipt.
 	Request []byte
-	Void    bool
+	// Void is set if Resolve voided the command, so that it can never take effect. See also [Receipt.IsWithdrawal].
+	Void bool
 	// Rejection is the code of a recorded rejection, or empty if the command was accepted.
 	Rejection Code
 	// Requested and Available are the amounts of a recorded INSUFFICIENT_BUDGET.
@@ -178,9 +179,11 @@ type Receipt struct {
 type Outcome struct {
 	State State
 	// Amount is the amount that the command moved.
-	Amount                    int64
+	Amount int64
+	// Held, Committed and Reversed are the amounts of the attempt's Leg after the command.
 	Held, Committed, Reversed int64
-	Expires, At               time.Time
+	// Expires is when the hold expires, and At is when the command was decided.
+	Expires, At time.Time
 	// Bucket and Seq identify the entry that the command wrote. Seq is 0 if there is none.
 	Bucket BucketID
 	Seq    uint64

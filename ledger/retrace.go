@@ -60,8 +60,8 @@ func Retrace(attempt *Attempt, q *Quote, stored map[string]*Split, legacyGrowth 
 // hasAddedValues reports whether the request's version 2 fields start with the given values.
 func (r *Receipt) hasAddedValues(values ...string) bool {
 	fields, ok := decodeFields(r.Op, r.Request)
-	from := len(canonicalFields[r.Op])
-	return ok && len(fields) >= from+len(values) && slices.Equal(fields[from:from+len(values)], values)
+	start := len(canonicalFields[r.Op])
+	return ok && len(fields) >= start+len(values) && slices.Equal(fields[start:start+len(values)], values)
 }
 
 // Check returns an error if the cells do not add up to Total, or if more money or units were refunded than paid for.

@@ -32,8 +32,8 @@ func SecondsUntilExhausted(available int64, rate float64) float64 {
 
 // ThresholdCommand returns the command that records that a budget has reached a threshold. Its key includes the
 // threshold and the funded total, so the alert is recorded once for each value of the funded total.
-func ThresholdCommand(b BudgetID, reached string, funded int64) Command {
-	return Command{Op: OpThreshold, Budget: b, ID: fmt.Sprintf(KeyThreshold+"%s:%d:%016x", reached, funded, Hash64(0, b.Tenant, b.Funder, b.Key))}
+func ThresholdCommand(b BudgetID, threshold string, funded int64) Command {
+	return Command{Op: OpThreshold, Budget: b, ID: fmt.Sprintf(KeyThreshold+"%s:%d:%016x", threshold, funded, Hash64(0, b.Tenant, b.Funder, b.Key))}
 }
 
 // ThresholdOf returns the threshold from the cause of a THRESHOLD entry.

@@ -64,9 +64,9 @@ type Baseline struct {
 func (u *Baseline) Add(n int) {
 	u.Spans++
 	weight := 1 / float64(min(u.Spans, windowIntervals))
-	d := float64(n) - u.Mean
-	u.Mean += weight * d
-	u.Variance = (1 - weight) * (u.Variance + weight*d*d)
+	deviation := float64(n) - u.Mean
+	u.Mean += weight * deviation
+	u.Variance = (1 - weight) * (u.Variance + weight*deviation*deviation)
 }
 
 // Threshold returns the anomaly threshold: the highest count per interval that is still normal. It is the upper limit

@@ -139,14 +139,14 @@ func (c *Command) checkNoID(op Op) *Rejection {
 }
 
 func (c *Command) validateResolve() *Rejection {
-	const orders, jobs = "RESERVE, COMMIT, EXTEND, RELEASE, RECLAIM, REVERSE or REINSTATE", "CHARGE, REFUND, RECLAIM_CHARGE, HOLD, SETTLE, EXTEND or RELEASE"
-	limit := orders
+	const orderOps, chargeOps = "RESERVE, COMMIT, EXTEND, RELEASE, RECLAIM, REVERSE or REINSTATE", "CHARGE, REFUND, RECLAIM_CHARGE, HOLD, SETTLE, EXTEND or RELEASE"
+	allowed := orderOps
 	if c.Key.IsJob() {
-		limit = jobs
+		allowed = chargeOps
 	}
-	job, both := c.Target.appliesToCharges()
-	if c.Target == OpExpire || c.Target == OpResolve || !c.Target.Valid() || c.Target.OnBudget() || c.Target.OnOrder() || c.Target == OpAdjust || (!both && job != c.Key.IsJob()) {
-		return Invalid("operation", c.Target.String(), limit, "cannot be resolved")
+	toCharges, toOrdersToo := c.Target.appliesToCharges()
+	if c.Target == OpExpire || c.Target == OpResolve || !c.Target.Valid() || c.Target.OnBudget() || c.Target.OnOrder() || c.Target == OpAdjust || (!toOrdersToo && toCharges != c.Key.IsJob()) {
+		return Invalid("operation", c.Target.String(), allowed, "cannot be resolved")
 	}
 	switch c.Target {
 	case OpReverse, OpReinstate:
@@ -244,8 +244,8 @@ func (c *Command) validateCreate() *Rejection {
 	return c.validatePolicy(^Changes(0))
 }
 
-// validatePolicy checks the command's policy and limits. The argument is the set of fields that the command supplies.
-func (c *Command) validatePolicy(given Changes) *Rejection {
+// validatePolicy checks the command's policy and limits, given the set of fields that the command supplies.
+func (c *Command) validatePolicy(supplied Changes) *Rejection {
 	if r := checkLimitNames(c.Limits); r != nil {
 		return r
 	}
@@ -263,7 +263,7 @@ func (c *Command) validatePolicy(given Changes) *Rejection {
 	} else if o.Amount < 0 {
 		return Invalid("policy.over_commit.amount_minor", itoa(o.Amount), "0 or more", "is negative")
 	}
-	if d := p.MaxLifetime; given&ChangeMaxLifetime != 0 && (d < time.Second || d > MaxLifetimeLimit) {
+	if d := p.MaxLifetime; supplied&ChangeMaxLifetime != 0 && (d < time.Second || d > MaxLifetimeLimit) {
 		return Invalid("policy.max_lifetime", d.String(), "1s to "+MaxLifetimeLimit.String(), "is out of range")
 	}
 	if p.ReversalSink != (BudgetID{}) {

@@ -77,20 +77,20 @@ func (b *Bucket) amend(a Amendment) {
 
 // Floor returns the lowest available balance that any policy has ever allowed for the bucket, given the floor of the
 // current policy.
-func (b *Bucket) Floor(policy int64) int64 {
+func (b *Bucket) Floor(currentFloor int64) int64 {
 	if b.Wallet == nil {
-		return policy
+		return currentFloor
 	}
-	return min(policy, -b.Wallet.MaxDebt)
+	return min(currentFloor, -b.Wallet.MaxDebt)
 }
 
 // Overdraft returns the largest overdraft that any policy has ever allowed for the wallet, given the overdraft of the
 // current policy.
-func (b *Bucket) Overdraft(policy int64) int64 {
+func (b *Bucket) Overdraft(currentOverdraft int64) int64 {
 	if b.Wallet == nil {
-		return policy
+		return currentOverdraft
 	}
-	return max(policy, b.Wallet.MaxOverdraft)
+	return max(currentOverdraft, b.Wallet.MaxOverdraft)
 }
 
 // editWallet starts a decision that changes a wallet's grants and state. It returns the working copy to change.
@@ -113,8 +113,8 @@ func (d *walletDecision) save(v *BudgetView, c *Command) BudgetDecision {
 
 // record is like [walletDecision.add] but does not check the new balances. Use it only for an entry that the caller
 // knows to be valid.
-func (d *walletDecision) record(c *Command, t EntryType, amount int64, grant uint64, cause string) {
-	en := Entry{Type: t, Delta: Balances{Funded: amount, Available: amount}, RefersTo: grant, Cause: cause, Correlation: c.Correlation}
+func (d *walletDecision) record(c *Command, t EntryType, amount int64, grantSeq uint64, cause string) {
+	en := Entry{Type: t, Delta: Balances{Funded: amount, Available: amount}, RefersTo: grantSeq, Cause: cause, Correlation: c.Correlation}
 	en.After, _ = d.wallet[0].Add(en.Delta)
 	d.Entries = append(d.Entries, d.wallet.add(0, en))
 }
@@ -122,20 +122,20 @@ func (d *walletDecision) record(c *Command, t EntryType, amount int64, grant uin
 // walletChanges are the fields that only a wallet can update.
 const walletChanges = ChangeOverdraft | ChangeDebtCap | ChangeRefundGrace
 
-// updateWallet completes an UPDATE that changes wallet fields. def is the budget after the command. A lower overdraft
+// updateWallet completes an UPDATE that changes wallet fields, given the budget with the new values. A lower overdraft
 // or debt cap applies to new charges; existing debt stays.
-func updateWallet(v *BudgetView, c *Command, def *Budget) BudgetDecision {
-	if def.Kind != KindWallet {
-		return BudgetDecision{Rejection: notAWallet(def)}
+func updateWallet(v *BudgetView, c *Command, updated *Budget) BudgetDecision {
+	if updated.Kind != KindWallet {
+		return BudgetDecision{Rejection: notAWallet(updated)}
 	}
-	if r := (&Command{Kind: KindWallet, Buckets: 1, Policy: def.Policy}).validateKind(); r != nil {
+	if r := (&Command{Kind: KindWallet, Buckets: 1, Policy: updated.Policy}).validateKind(); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
 	edit, b := editWallet(v)
-	for _, p := range []*Policy{&v.Budget.Policy, &def.Policy} {
+	for _, p := range []*Policy{&v.Budget.Policy, &updated.Policy} {
 		b.Wallet.MaxDebt, b.Wallet.MaxOverdraft = max(b.Wallet.MaxDebt, p.Debt()), max(b.Wallet.MaxOverdraft, p.Overdraft)
 	}
-	d := appendMarker(v, c, EntryUpdate, def)
+	d := appendMarker(v, c, EntryUpdate, updated)
 	d.Wallet, d.Grants, d.Lapsed = edit.Wallet, b.Grants, edit.Lapsed
 	return d
 }

@@ -38,8 +38,8 @@ func recordLateRelease(v *View, c *Command, a *Attempt, rejection Decision) Deci
 	if !a.Lapsed() || c.Key.IsJob() || isFactCommand(c.ID) || a.receipt(OpRelease, withdrawalID) != nil || checkReceiptLimit(v.Row, c, a) != nil {
 		return rejection
 	}
-	n := *a
-	n.Receipts = append(slices.Clip(n.Receipts), Receipt{Op: OpRelease, ID: withdrawalID, Void: true, Outcome: Outcome{State: n.State, At: v.Now}})
-	rejection.Attempt = &n
+	next := *a
+	next.Receipts = append(slices.Clip(next.Receipts), Receipt{Op: OpRelease, ID: withdrawalID, Void: true, Outcome: Outcome{State: next.State, At: v.Now}})
+	rejection.Attempt = &next
 	return rejection
 }

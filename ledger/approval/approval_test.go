@@ -47,7 +47,7 @@ func TestNothingWithoutOthers(t *testing.T) {
 				subject++
 			}
 			if cur != nil && rapid.Bool().Draw(t, "votes") {
-				v := Vote{Person: who, Roles: approvers, Version: cur.Version - uint64(rapid.IntRange(0, 1).Draw(t, "has seen the one before")), Rejects: rapid.IntRange(0, 9).Draw(t, "no") == 0, Reason: "so"}
+				v := Vote{Person: who, Roles: approverRoles, Version: cur.Version - uint64(rapid.IntRange(0, 1).Draw(t, "has seen the one before")), Rejects: rapid.IntRange(0, 9).Draw(t, "no") == 0, Reason: "so"}
 				next, r := cur.Vote(now, &v)
 				if r == nil && next != nil && !v.Rejects {
 					agreed = append(agreed, consent{who, shown[v.Version].Amount, shown[v.Version].Subject, now})
@@ -186,7 +186,7 @@ func TestRejections(t *testing.T) {
 	p := Policy{Rules: []Rule{{Op: ledger.OpReverse}}}.Normalize()
 	for person, want := range map[string]ledger.Code{"ana": ledger.ApprovalRequired, "ben": ledger.ApprovalRejected} {
 		q, _ := Admit(t0, &p, nil, refund("ana", 20, 1))
-		q, r := q.Vote(t0, &Vote{Person: person, Roles: approvers, Version: 1, Rejects: true, Reason: "a mistake"})
+		q, r := q.Vote(t0, &Vote{Person: person, Roles: approverRoles, Version: 1, Rejects: true, Reason: "a mistake"})
 		if r != nil {
 			t.Fatal(r)
 		}

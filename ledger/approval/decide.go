@@ -12,20 +12,21 @@ import (
 
 // Admit decides whether the requested action may take effect now, and returns a rejection if not.
 //
-// The argument requested describes the action, its sender and the version of the object that it affects. cur is the
-// stored request with the same ID, or nil. If the result next is not nil, the caller must store it in place of cur.
+// The incoming request describes the action, its sender and the version of the object that it affects. cur is the
+// stored request with the same ID, or nil. If Admit returns a request, the caller must store it in place of cur.
 // Repeating a pending request changes nothing.
-func Admit(now time.Time, p *Policy, cur *Request, requested Request) (next *Request, rejection *ledger.Rejection) {
-	rule := p.ruleFor(&requested)
+func Admit(now time.Time, p *Policy, cur *Request, incoming Request) (next *Request, rejection *ledger.Rejection) {
+	rule := p.ruleFor(&incoming)
 	if rule == nil {
 		if cur == nil || cur.State != Open {
 			return nil, nil
 		}
-		return cur.markDone(now, requested.Command.By.Person), nil // a user who needs no approval ran the command directly
+		// A user who needs no approval has run the command directly, which completes the open request.
+		return cur.markDone(now, incoming.Command.By.Person), nil
 	}
-	requested.Rule = *rule
-	requested.Digest = requested.digest()
-	if cur != nil && cur.Digest == requested.Digest {
+	incoming.Rule = *rule
+	incoming.Digest = incoming.digest()
+	if cur != nil && cur.Digest == incoming.Digest {
 		switch cur.Status(now) {
 		case Approved:
 			return cur.markDone(now, ""), nil
@@ -33,11 +34,11 @@ func Admit(now time.Time, p *Policy, cur *Request, requested Request) (next *Req
 			return nil, cur.approvalRequired()
 		case Rejected:
 			if cur.Expires.After(now) {
-				return nil, cur.rejected()
+				return nil, cur.approvalRejected()
 			}
 		}
 	}
-	return requested.submit(now, cur)
+	return incoming.submit(now, cur)
 }
 
 // submit opens r as a new request, or as a new version of cur.
@@ -112,7 +113,8 @@ func (r *Request) approvalRequired() *ledger.Rejection {
 	}
 }
 
-func (r *Request) rejected() *ledger.Rejection {
+// approvalRejected returns the rejection for a command whose request was rejected.
+func (r *Request) approvalRejected() *ledger.Rejection {
 	last := r.Story[len(r.Story)-1]
 	return &ledger.Rejection{
 		Code: ledger.ApprovalRejected, Approval: r.ID, State: Rejected.String(),
@@ -165,16 +167,16 @@ func (r *Request) Vote(now time.Time, v *Vote) (next *Request, rejection *ledger
 	case !v.Rejects && (status == Approved || slices.Contains(r.Approvers(), v.Person)):
 		return nil, nil
 	}
-	n := *r
+	voted := *r
 	act := ActApproved
 	if v.Rejects {
-		act, n.State = ActRejected, Rejected
+		act, voted.State = ActRejected, Rejected
 	}
 	if isProposer {
-		n.Expires = now // a request withdrawn by its proposer can be resubmitted immediately
+		voted.Expires = now // expire a request that its proposer withdraws, so that it can be resubmitted immediately
 	}
-	n.appendHistory(now, act, v.Person, v.Reason)
-	return &n, nil
+	voted.appendHistory(now, act, v.Person, v.Reason)
+	return &voted, nil
 }
 
 // describeEnd describes when and by whom the request was ended.
@@ -218,8 +220,8 @@ func SetPolicy(now time.Time, cur *Policy, req *Request, p Policy, by ledger.Cal
 		return nil, nil, nil
 	}
 	p.Version = cur.Version + 1
-	requested := Request{Tenant: p.Tenant, ID: PolicyID, Policy: &p, Subject: cur.Version, Command: ledger.Command{By: by}}
-	if request, rejection = Admit(now, cur, req, requested); rejection != nil {
+	incoming := Request{Tenant: p.Tenant, ID: PolicyID, Policy: &p, Subject: cur.Version, Command: ledger.Command{By: by}}
+	if request, rejection = Admit(now, cur, req, incoming); rejection != nil {
 		return nil, request, rejection
 	}
 	return &p, request, nil

@@ -20,8 +20,8 @@ const (
 	DefaultValid = 3 * 24 * time.Hour
 )
 
-// approvers lists the roles that may approve. A rule may allow only some of them.
-var approvers = []string{"approver", "operator"}
+// approverRoles lists the roles that may approve. A rule may allow only some of them.
+var approverRoles = []string{"approver", "operator"}
 
 // Policy selects the commands of a tenant that require approval. An empty policy requires none.
 type Policy struct {
@@ -46,7 +46,7 @@ type Rule struct {
 	Roles []string
 }
 
-// defaultRule applies to propose-only callers if no other rule matches.
+// defaultRule applies if no other rule matches and the caller may only propose commands (Caller.Proposes).
 var defaultRule = Rule{People: 1, Valid: DefaultValid}
 
 // hasAmount reports whether a kind of command moves money.
@@ -103,8 +103,8 @@ func (r *Rule) check() *ledger.Rejection {
 		return invalid("valid", r.Valid, fmt.Sprintf("1m to %s", MaxValid), "is out of range")
 	}
 	for _, role := range r.Roles {
-		if !slices.Contains(approvers, role) {
-			return invalid("roles", fmt.Sprintf("%.40q", role), strings.Join(approvers, ", "), "may not approve")
+		if !slices.Contains(approverRoles, role) {
+			return invalid("roles", fmt.Sprintf("%.40q", role), strings.Join(approverRoles, ", "), "may not approve")
 		}
 	}
 	if r.Currency == "" {
@@ -114,22 +114,22 @@ func (r *Rule) check() *ledger.Rejection {
 }
 
 // appliesTo reports whether the rule requires approval for the request.
-func (r *Rule) appliesTo(requested *Request) bool {
-	return requested.Policy != nil ||
-		(r.Op == requested.Command.Op || r.Op == requested.Command.Op.ApprovedAs()) && (r.Currency == "" || r.Currency == requested.Currency) && (requested.Total > r.Above || !hasAmount(r.Op))
+func (r *Rule) appliesTo(req *Request) bool {
+	return req.Policy != nil ||
+		(r.Op == req.Command.Op || r.Op == req.Command.Op.ApprovedAs()) && (r.Currency == "" || r.Currency == req.Currency) && (req.Total > r.Above || !hasAmount(r.Op))
 }
 
 // ruleFor returns the combination of all rules that apply to the request, or nil if it needs no approval.
-func (p *Policy) ruleFor(requested *Request) (found *Rule) {
+func (p *Policy) ruleFor(req *Request) (combined *Rule) {
 	for i := range p.Rules {
-		if r := &p.Rules[i]; r.appliesTo(requested) {
-			found = r.merge(found)
+		if r := &p.Rules[i]; r.appliesTo(req) {
+			combined = r.merge(combined)
 		}
 	}
-	if found == nil && requested.Command.By.Proposes {
+	if combined == nil && req.Command.By.Proposes {
 		return &defaultRule
 	}
-	return found
+	return combined
 }
 
 // Strictest returns the combination of all rules, which governs changes to the policy. It returns nil for an empty
@@ -144,7 +144,7 @@ func (r *Rule) May(roles []string) bool {
 // Approvers returns the roles that may approve under the rule.
 func (r *Rule) Approvers() []string {
 	if len(r.Roles) == 0 {
-		return approvers
+		return approverRoles
 	}
 	return r.Roles
 }

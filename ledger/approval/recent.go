@@ -21,7 +21,7 @@ type Movement struct {
 	Amount int64
 }
 
-// Since returns the total moved after t.
+// Since returns the sum of the amounts that were moved after t, capped at math.MaxInt64.
 func (r Recent) Since(t time.Time) (sum int64) {
 	for _, m := range r {
 		if m.At.After(t) {
@@ -35,13 +35,13 @@ func (r Recent) Since(t time.Time) (sum int64) {
 // the oldest two are merged. The older amount then counts for longer, which errs on the side of requiring approval.
 func (r Recent) With(m Movement, cutoff time.Time) Recent {
 	var next Recent
-	for _, old := range append(r[:len(r):len(r)], m) {
-		if old.At.After(cutoff) {
-			next = append(next, old)
+	for _, movement := range append(r[:len(r):len(r)], m) {
+		if movement.At.After(cutoff) {
+			next = append(next, movement)
 		}
 	}
 	if len(next) > MaxRecent {
-		next[1].Amount = next[:2].Since(time.Time{})
+		next[1].Amount = next[:2].Since(time.Time{}) // the sum of the oldest two
 		next = next[1:]
 	}
 	return next

@@ -156,7 +156,7 @@ func (r *Request) Status(now time.Time) State {
 // Needs returns the number of approvals required.
 func (r *Request) Needs() int {
 	if r.Command.By.Person == "" {
-		return r.Rule.People + 1 // the unknown sender could be one of the approvers
+		return r.Rule.People + 1 // one more, because the unknown sender could be one of the approvers
 	}
 	return r.Rule.People
 }

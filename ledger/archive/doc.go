@@ -1,7 +1,7 @@
 // Package archive defines the contents of archive files and the interfaces between the store and file storage. It is
 // pure and imports only ledger.
 //
-//	the store ──▶ Source ──▶ Files.Write ──▶ a file in a folder or a bucket
+//	the store ──▶ Source ──▶ Files.Write ──▶ a file in a directory or an object store
 //	    ▲                                        │
 //	    └───────────── File ◀── Files.Open ◀─────┘
 //

@@ -13,13 +13,14 @@ func ParseDuration(s string) (time.Duration, error) {
 	if !hasDays {
 		return time.ParseDuration(s)
 	}
-	hours, err := time.ParseDuration(days + "h")
-	var more time.Duration
+	// time.ParseDuration has no unit for days, so parse them as hours and multiply by 24.
+	daysAsHours, err := time.ParseDuration(days + "h")
+	var restDuration time.Duration
 	if err == nil && rest != "" {
-		more, err = time.ParseDuration(rest)
+		restDuration, err = time.ParseDuration(rest)
 	}
-	if err != nil || strings.Trim(days, "0123456789.") != "" || strings.ContainsAny(rest, "+-") || hours > (math.MaxInt64-more)/24 {
+	if err != nil || strings.Trim(days, "0123456789.") != "" || strings.ContainsAny(rest, "+-") || daysAsHours > (math.MaxInt64-restDuration)/24 {
 		return 0, fmt.Errorf("invalid duration %.40q", s)
 	}
-	return 24*hours + more, nil
+	return 24*daysAsHours + restDuration, nil
 }

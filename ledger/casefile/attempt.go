@@ -20,8 +20,9 @@ func SubjectOf(k ledger.OrderKey, attempt uint32) string {
 	return s
 }
 
-// OfAttempt returns the case for an attempt that is still unpaid after the ledger rejected its late commit or the
-// charge for its delivered work. It returns nil for any other attempt.
+// OfAttempt returns the case for an attempt whose money the ledger refused to take and has not taken since. That
+// happens when a commit arrives too late, or when delivered work exceeds a wallet's debt limit. OfAttempt returns nil
+// for any other attempt.
 func OfAttempt(k ledger.OrderKey, a *ledger.Attempt) []Case {
 	if a == nil || !a.CaseOpened {
 		return nil
@@ -30,9 +31,9 @@ func OfAttempt(k ledger.OrderKey, a *ledger.Attempt) []Case {
 		Tenant: k.Tenant, Kind: LateCommit, Subject: SubjectOf(k, a.Number), Order: k.Order,
 		Budget: a.Leg.Bucket.Budget, Amount: a.Leg.Lapsed, Currency: a.Leg.Currency,
 	}
-	text := "the order was paid after its hold of %s had expired, and the budget requires manual review"
+	format := "the order was paid after its hold of %s had expired, and the budget requires manual review"
 	if k.IsJob() {
-		c.Kind, text = UnpaidWork, "work was delivered, and its cost of %s exceeds the wallet's debt limit"
+		c.Kind, format = UnpaidWork, "work was delivered, and its cost of %s exceeds the wallet's debt limit"
 		switch a.State {
 		case ledger.StateReversed:
 			c.Amount = a.Leg.Reversed
@@ -43,6 +44,6 @@ func OfAttempt(k ledger.OrderKey, a *ledger.Attempt) []Case {
 	if c.Amount == 0 && (!a.ZeroCost() || a.Paid()) {
 		return nil
 	}
-	c.Evidence = fmt.Sprintf(text, money.Text(c.Amount, c.Currency))
+	c.Evidence = fmt.Sprintf(format, money.Text(c.Amount, c.Currency))
 	return []Case{c}
 }

@@ -46,7 +46,7 @@ const (
 	BookedTwice                     // statements contain the payment more than once
 	MissingThere                    // a succeeded payment is missing from the statements
 	MissingHere                     // a statement has bookings that match no payment
-	UnappliedReport                 // a report, refund or chargeback waits for its payment or refund; requires format 3
+	UnappliedReport                 // a report, refund or chargeback waits for its payment or refund (store format 3)
 )
 
 // Kinds raised by reconciling the ledger with itself and with orders, payments and refunds.
@@ -62,7 +62,7 @@ const (
 	ReversedNotRefunded                  // the benefit was reversed, but the customer was not refunded
 	SagaStuck                            // a saga step is stuck
 	LateCommit                           // a commit arrived after the hold expired and needs review
-	PaymentDiffers                       // an order file and the registered payments disagree on the amount (format 3)
+	PaymentDiffers                       // an order file and the registered payments disagree on the amount (store format 3)
 )
 
 // Kinds raised by other components.
@@ -230,8 +230,8 @@ type Case struct {
 func (c *Case) ID() string { return c.Kind.String() + "/" + c.Subject }
 
 // Find records that the problem c was detected, and returns the case to store. cur is the case that is stored now, or
-// nil. The result changed reports whether the returned case differs from cur. The result opened reports whether the
-// case is new or was reopened.
+// nil. Find also reports whether the returned case differs from cur (changed), and whether it is new or reopened
+// (opened).
 func (c Case) Find(now time.Time, cur *Case) (next Case, changed, opened bool) {
 	c.State, c.Opened, c.Closed, c.Resolution, c.Dismissed = Open, now, time.Time{}, "", false
 	c.Evidence = ledger.Truncate(c.Evidence, MaxText)
@@ -261,6 +261,7 @@ func (c *Case) Acknowledge() (cmd ledger.Command, needed bool) {
 	return ledger.Acknowledge(c.Budget, c.ID(), c.Digest()), true
 }
 
+// tamperKinds lists the kinds of case that indicate a tampered ledger.
 var tamperKinds = []Kind{ChainBreak, BalanceDrift, EventGap}
 
 // Digest returns a fingerprint of the case's ID, amount and evidence.

@@ -14,7 +14,7 @@ const maxRepairID = ledger.MaxIDBytes - 8
 
 // Repair returns the command that fixes a case, and a description of that command, given the reservations of the case's
 // order. A repair is an ordinary ledger command: it only appends entries and is subject to the usual permissions and
-// approvals. The result ok is false if no command applies or nothing is left to fix.
+// approvals. Repair returns false if no command applies or nothing is left to fix.
 func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, text string, ok bool) {
 	key, a := c.attempt(reservations)
 	archived := slices.ContainsFunc(reservations, func(r ledger.Reservation) bool { return r.Key == key && r.Archive != 0 })
@@ -36,7 +36,7 @@ func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, te
 		}
 		return build(ledger.OpReverse, spent, "refund")
 	case CommittedNotPaid, RefundNotReversed:
-		if a.Leg.Held > 0 && a.Edit() != nil { // an unpaid edit blocks the refund
+		if a.Leg.Held > 0 && a.Edit() != nil { // an unpaid edit would block the refund, so release it first
 			cmd, text, ok = build(ledger.OpRelease, a.Leg.Held, "before the refund, release the unpaid edit of")
 			cmd.Amount = 0
 			return cmd, text, ok
@@ -97,14 +97,14 @@ func (c *Case) repairID(a *ledger.Attempt) string {
 	if len(id) > maxRepairID {
 		id = fmt.Sprintf("%s %016x", ledger.Truncate(id, maxRepairID-17), ledger.Hash64(0, id))
 	}
-	earlier := 0
+	earlierRepairs := 0
 	for i := range a.Receipts {
 		if a.Receipts[i].ID == id || strings.HasPrefix(a.Receipts[i].ID, id+"#") {
-			earlier++
+			earlierRepairs++
 		}
 	}
-	if earlier > 0 {
-		id += fmt.Sprintf("#%d", earlier+1)
+	if earlierRepairs > 0 {
+		id += fmt.Sprintf("#%d", earlierRepairs+1)
 	}
 	return id
 }
