@@ -15,7 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// authorization is the header that carries "Bearer TOKEN".
+// The name of the header that carries a token, and the prefix of its value, as in "Authorization: Bearer TOKEN".
 const (
 	authorization = "Authorization"
 	bearer        = "Bearer "
@@ -112,9 +112,9 @@ func bearerToken(value string) string {
 	return value[len(bearer):]
 }
 
-// caller authenticates and authorizes a call, and returns its token entry and tenant. A console call carries no
-// token; its entry comes from the session.
-func (t Tokens) caller(ctx context.Context, h *connect.Header, procedure, fallback string) (e *access.Entry, tenant string, r *ledger.Rejection) {
+// authorize authenticates a call, checks its permission, and returns its token entry and tenant. A console call carries
+// no token; its entry comes from the session.
+func (t Tokens) authorize(ctx context.Context, h *connect.Header, procedure, defaultTenant string) (e *access.Entry, tenant string, r *ledger.Rejection) {
 	if a := actorFrom(ctx); a.Person != nil {
 		e = a.entry
 	} else if e, r = t.authenticate(h.Values(authorization)); r != nil {
@@ -123,15 +123,15 @@ func (t Tokens) caller(ctx context.Context, h *connect.Header, procedure, fallba
 	if r = mayCall(e, procedure); r != nil {
 		return nil, "", r
 	}
-	tenant, r = tenantFor(e, h.Values(client.TenantHeader), fallback)
+	tenant, r = tenantFor(e, h.Values(client.TenantHeader), defaultTenant)
 	return e, tenant, r
 }
 
 // tenantFor returns a call's tenant, given the values of the tenant header. If token e covers all tenants, the header
 // selects the tenant. Otherwise the tenant is that of the token, and the header must be absent or name the same tenant.
-func tenantFor(e *access.Entry, values []string, fallback string) (string, *ledger.Rejection) {
+func tenantFor(e *access.Entry, values []string, defaultTenant string) (string, *ledger.Rejection) {
 	if e.Everywhere() {
-		return tenantFrom(values, fallback)
+		return tenantFrom(values, defaultTenant)
 	}
 	tenant, r := tenantFrom(values, e.Tenant)
 	if r == nil {
@@ -153,14 +153,14 @@ func mayActFor(e *access.Entry, tenant string) *ledger.Rejection {
 
 // accessInterceptor authorizes a call and determines its tenant before the payload is read. A server with tokens uses
 // it instead of tenantInterceptor. Operator-only calls are logged with the token's ID.
-func accessInterceptor(tokens Tokens, fallback string, onAuth func(ctx context.Context, valid bool), log zerolog.Logger) connect.ServerInterceptor {
+func accessInterceptor(tokens Tokens, defaultTenant string, onAuth func(ctx context.Context, valid bool), log zerolog.Logger) connect.ServerInterceptor {
 	return func(next connect.ServerFunc) connect.ServerFunc {
 		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 			info, ok := connect.CallInfoForServerContext(ctx)
 			if !ok {
 				return fmt.Errorf("%s: the call has no headers", spec.Procedure)
 			}
-			e, tenant, r := tokens.caller(ctx, info.RequestHeader(), spec.Procedure, fallback)
+			e, tenant, r := tokens.authorize(ctx, info.RequestHeader(), spec.Procedure, defaultTenant)
 			if onAuth != nil {
 				onAuth(ctx, r == nil || r.Code != ledger.Unauthenticated)
 			}

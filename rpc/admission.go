@@ -68,7 +68,7 @@ var commandProcedures = []string{
 
 func newCallLimits(cfg Config, reg prometheus.Registerer) *callLimits {
 	f := promauto.With(reg)
-	limit := func(kind, unit string, n int, retry time.Duration) *admission.Limit {
+	newLimit := func(kind, unit string, n int, retry time.Duration) *admission.Limit {
 		p := admission.New(admission.Config{Name: "open", Things: unit, Slots: int64(n), Retry: retry})
 		label := prometheus.Labels{"kind": kind}
 		f.NewGaugeFunc(prometheus.GaugeOpts{
@@ -81,13 +81,13 @@ func newCallLimits(cfg Config, reg prometheus.Registerer) *callLimits {
 		return p
 	}
 	const shortRetry, longRetry = 100 * time.Millisecond, time.Second
-	events := limit("event_stream", "event streams", cfg.MaxEventStreams, longRetry)
-	work := limit("work_stream", "work streams", cfg.MaxWorkStreams, longRetry)
-	scans := limit("scan", "replays, verifications and audits", cfg.MaxScans, longRetry)
-	commands := limit("command", "calls with commands", cfg.MaxCommandCalls, shortRetry)
+	events := newLimit("event_stream", "event streams", cfg.MaxEventStreams, longRetry)
+	work := newLimit("work_stream", "work streams", cfg.MaxWorkStreams, longRetry)
+	scans := newLimit("scan", "replays, verifications and audits", cfg.MaxScans, longRetry)
+	commands := newLimit("command", "calls with commands", cfg.MaxCommandCalls, shortRetry)
 	d := &callLimits{
 		memory: newMemoryLimit(f, "message", "bytes of messages", cfg.MaxMessageMemory, memoryFraction(4)),
-		others: limit("other", "calls", cfg.MaxCalls, shortRetry),
+		others: newLimit("other", "calls", cfg.MaxCalls, shortRetry),
 		byProcedure: map[string]*admission.Limit{
 			cofferv1connect.EventServiceSubscribeProcedure:        events,
 			cofferv1connect.QueueServiceWorkProcedure:             work,
@@ -109,9 +109,10 @@ func newCallLimits(cfg Config, reg prometheus.Registerer) *callLimits {
 	return d
 }
 
-// newMemoryLimit returns a limit in bytes that is shared fairly among tenants. If limit is 0, it uses defaultSize.
-func newMemoryLimit(f promauto.Factory, kind, unit string, limit int, defaultSize int64) *admission.Limit {
-	size := int64(limit)
+// newMemoryLimit returns a limit in bytes that is shared fairly among tenants. Its size is configuredSize, or
+// defaultSize if configuredSize is 0.
+func newMemoryLimit(f promauto.Factory, kind, unit string, configuredSize int, defaultSize int64) *admission.Limit {
+	size := int64(configuredSize)
 	if size == 0 {
 		size = defaultSize
 	}

@@ -120,9 +120,10 @@ func (s *approvalService) Approve(ctx context.Context, m *cofferv1.ApproveReques
 		return nil, err
 	}
 	res := &cofferv1.ApproveResponse{}
+	// A request to change the policy has no command to run: the vote itself applies the new policy.
 	if st := r.Status(s.now()); r.Policy == nil && (st == approval.Approved || st == approval.Done) {
 		if err = s.applyApproved(ctx, r, res); errors.Is(err, &ledger.Rejection{Code: ledger.ApprovalRequired}) {
-			return nil, approval.Moved(r)
+			return nil, approval.Moved(r) // the request's subject has changed, which voids its approvals
 		}
 		if err != nil {
 			return nil, explainRejection(err)
@@ -130,7 +131,7 @@ func (s *approvalService) Approve(ctx context.Context, m *cofferv1.ApproveReques
 		if r, err = s.approvals.Get(ctx, r.Tenant, r.ID); err != nil {
 			return nil, err
 		}
-		if res.Regions, err = s.confirm(ctx, r, res.GetBudget()); err != nil {
+		if res.Regions, err = s.confirmRegions(ctx, r, res.GetBudget()); err != nil {
 			return nil, err
 		}
 	}
@@ -138,8 +139,8 @@ func (s *approvalService) Approve(ctx context.Context, m *cofferv1.ApproveReques
 	return res, nil
 }
 
-// confirm asks the other regions to apply an approved change that affects them, and returns their confirmations.
-func (s *approvalService) confirm(ctx context.Context, r *approval.Request, b *cofferv1.Budget) (*cofferv1.RegionConfirmations, error) {
+// confirmRegions asks the other regions to apply an approved change that affects them, and returns their confirmations.
+func (s *approvalService) confirmRegions(ctx context.Context, r *approval.Request, b *cofferv1.Budget) (*cofferv1.RegionConfirmations, error) {
 	switch op := r.Command.Op; {
 	case op == ledger.OpUnfreeze, op == ledger.OpClose:
 		return s.sharing.confirmState(ctx, b)

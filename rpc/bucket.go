@@ -16,7 +16,7 @@ type Loads interface {
 }
 
 func (s *budgetService) ReshardBudget(ctx context.Context, m *cofferv1.ReshardBudgetRequest) (*cofferv1.ReshardBudgetResponse, error) {
-	b, replayed, err := s.do(ctx, convert.ReshardOf(tenantOf(ctx), m))
+	b, replayed, err := s.runExternal(ctx, convert.ReshardOf(tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -42,7 +42,7 @@ func (s *budgetService) GetBuckets(ctx context.Context, m *cofferv1.GetBucketsRe
 func bucketStatuses(v *views.Budget, loads map[uint16]shard.BucketLoad) *cofferv1.GetBucketsResponse {
 	res := &cofferv1.GetBucketsResponse{Budget: convert.BudgetOf(&v.Budget, v.Total), Buckets: make([]*cofferv1.BucketStatus, len(v.Buckets))}
 	balances := convert.BucketsOf(v)
-	var active []int64
+	var activeBalances []int64
 	for i := range v.Buckets {
 		b := &v.Buckets[i]
 		l := loads[b.ID.Index]
@@ -54,10 +54,10 @@ func bucketStatuses(v *views.Budget, loads map[uint16]shard.BucketLoad) *cofferv
 			st.Share = float64(b.Available) / float64(v.Total.Available)
 		}
 		if int(b.ID.Index) < v.Budget.Buckets() {
-			active = append(active, b.Available)
+			activeBalances = append(activeBalances, b.Available)
 		}
 		res.Buckets[i] = st
 	}
-	res.Skew = shard.Skew(active)
+	res.Skew = shard.Skew(activeBalances)
 	return res
 }

@@ -10,24 +10,25 @@ import (
 )
 
 type budgetService struct {
-	exec         Executor
-	reads        Reader
-	loads        Loads // nil if loads are not reported
-	regions      Regions
+	exec    Executor
+	reads   Reader
+	loads   Loads // nil if loads are not reported
+	regions Regions
+	// refreshShare fetches and applies another region's changes to a shared budget.
 	refreshShare func(ctx context.Context, id ledger.BudgetID, region string) error
 	sharing      sharing
 }
 
-// do runs a budget command with a caller-supplied idempotency key. It returns the updated budget and whether the
-// command was a duplicate.
-func (s *budgetService) do(ctx context.Context, c ledger.Command) (*cofferv1.Budget, bool, error) {
+// runExternal runs a budget command whose idempotency key was supplied by the caller. It returns the updated budget and
+// whether the command was a duplicate.
+func (s *budgetService) runExternal(ctx context.Context, c ledger.Command) (*cofferv1.Budget, bool, error) {
 	if r := c.AcceptCallerKey(); r != nil {
 		return nil, false, r
 	}
 	return s.run(ctx, c)
 }
 
-// run is like do but also accepts idempotency keys that are reserved for internal use.
+// run is like runExternal but also accepts idempotency keys that are reserved for internal use.
 func (s *budgetService) run(ctx context.Context, c ledger.Command) (*cofferv1.Budget, bool, error) {
 	res, err := execute(ctx, s.exec, c)
 	if err != nil {
@@ -44,7 +45,7 @@ func (s *budgetService) CreateBudget(ctx context.Context, m *cofferv1.CreateBudg
 	if r != nil {
 		return nil, r
 	}
-	b, replayed, err := s.do(ctx, c)
+	b, replayed, err := s.runExternal(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +77,7 @@ func (s *budgetService) ListBudgets(ctx context.Context, m *cofferv1.ListBudgets
 }
 
 func (s *budgetService) FundBudget(ctx context.Context, m *cofferv1.FundBudgetRequest) (*cofferv1.FundBudgetResponse, error) {
-	b, replayed, err := s.do(ctx, convert.MoneyCommand(ledger.OpFund, tenantOf(ctx), m))
+	b, replayed, err := s.runExternal(ctx, convert.MoneyCommand(ledger.OpFund, tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +85,7 @@ func (s *budgetService) FundBudget(ctx context.Context, m *cofferv1.FundBudgetRe
 }
 
 func (s *budgetService) DefundBudget(ctx context.Context, m *cofferv1.DefundBudgetRequest) (*cofferv1.DefundBudgetResponse, error) {
-	b, replayed, err := s.do(ctx, convert.MoneyCommand(ledger.OpDefund, tenantOf(ctx), m))
+	b, replayed, err := s.runExternal(ctx, convert.MoneyCommand(ledger.OpDefund, tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +93,7 @@ func (s *budgetService) DefundBudget(ctx context.Context, m *cofferv1.DefundBudg
 }
 
 func (s *budgetService) FreezeBudget(ctx context.Context, m *cofferv1.FreezeBudgetRequest) (*cofferv1.FreezeBudgetResponse, error) {
-	b, replayed, err := s.do(ctx, convert.BudgetCommand(ledger.OpFreeze, tenantOf(ctx), m))
+	b, replayed, err := s.runExternal(ctx, convert.BudgetCommand(ledger.OpFreeze, tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +105,7 @@ func (s *budgetService) FreezeBudget(ctx context.Context, m *cofferv1.FreezeBudg
 }
 
 func (s *budgetService) UnfreezeBudget(ctx context.Context, m *cofferv1.UnfreezeBudgetRequest) (*cofferv1.UnfreezeBudgetResponse, error) {
-	b, replayed, err := s.do(ctx, convert.BudgetCommand(ledger.OpUnfreeze, tenantOf(ctx), m))
+	b, replayed, err := s.runExternal(ctx, convert.BudgetCommand(ledger.OpUnfreeze, tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +117,7 @@ func (s *budgetService) UnfreezeBudget(ctx context.Context, m *cofferv1.Unfreeze
 }
 
 func (s *budgetService) CloseBudget(ctx context.Context, m *cofferv1.CloseBudgetRequest) (*cofferv1.CloseBudgetResponse, error) {
-	b, replayed, err := s.do(ctx, convert.BudgetCommand(ledger.OpClose, tenantOf(ctx), m))
+	b, replayed, err := s.runExternal(ctx, convert.BudgetCommand(ledger.OpClose, tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -132,7 +133,7 @@ func (s *budgetService) UpdateBudget(ctx context.Context, m *cofferv1.UpdateBudg
 	if r != nil {
 		return nil, r
 	}
-	b, replayed, err := s.do(ctx, c)
+	b, replayed, err := s.runExternal(ctx, c)
 	if err != nil {
 		return nil, err
 	}

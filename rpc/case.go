@@ -18,7 +18,9 @@ import (
 type Cases interface {
 	List(ctx context.Context, q cases.Query, p db.Page) (found []casefile.Case, next string, err error)
 	Case(ctx context.Context, tenant, id string) (*casefile.Case, error)
+	// Endings returns the resolutions of recently closed cases of kind k, most frequent first.
 	Endings(ctx context.Context, tenant string, k casefile.Kind) ([]cases.Ending, error)
+	// Dismiss closes a case that needs no action. digest identifies the version that the operator reviewed.
 	Dismiss(ctx context.Context, tenant, id, digest, reason string) (c casefile.Case, replayed bool, err error)
 }
 
@@ -99,7 +101,7 @@ func (s *caseService) CloseCase(ctx context.Context, m *cofferv1.CloseCaseReques
 	if err != nil {
 		return nil, err
 	}
-	if cur.State == casefile.Open && cur.Kind.Settle() == "" {
+	if cur.State == casefile.Open && cur.Kind.Settle() == "" { // only kinds without a settle command can be dismissed
 		if r := cur.CheckDigest(m.GetDigest()); r != nil {
 			return nil, r
 		}

@@ -11,6 +11,7 @@ import (
 
 // Cluster reports on and controls the nodes that share the store.
 type Cluster interface {
+	// Cluster returns the status of all nodes, as this node sees them.
 	Cluster(ctx context.Context) (ClusterStatus, error)
 	// Drain asks a node to drain, or cancels the drain if undo is true. It returns NODE_NOT_FOUND for an unknown
 	// node.
@@ -26,7 +27,7 @@ type ClusterStatus struct {
 	Term   uint64
 	Leader string
 	Nodes  []ClusterNode
-	// OldestOverdue is how long ago the oldest hold that still awaits expiry was due to expire.
+	// OldestOverdue is the expiry lag: how long the most overdue hold has been waiting to be expired.
 	OldestOverdue time.Duration
 	// Quiet reports that the store is a restored copy in standby, which makes no outbound calls.
 	Quiet bool
@@ -42,7 +43,7 @@ type ClusterNode struct {
 	Live, Draining  bool
 	// LeadsTerm is the term in which the node is the leader, or 0.
 	LeadsTerm uint64
-	Buckets   uint64
+	Buckets   uint64        // number of buckets that the node worked on in about the last minute
 	LastSeen  time.Duration // time since the node's last heartbeat
 	// Format is the highest store format that the node supports, or 0 if unknown.
 	Format uint64

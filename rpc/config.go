@@ -29,8 +29,8 @@ type Config struct {
 	//   - MaxCalls: all others, each of which takes one or two transactions
 	//
 	// A tenant may use half of the slots that other tenants are not using. MaxCommandCalls should exceed the
-	// executor's total limit, so that an overload is detected by the executor: only the executor can apply a budget's
-	// skip-benefit policy.
+	// executor's limit on queued commands, so that the executor is the first to detect an overload. Only the executor
+	// can then skip a benefit instead of failing it, if the budget's policy says so.
 	MaxCommandCalls int `yaml:"max_command_calls"`
 	MaxCalls        int `yaml:"max_calls"`
 	MaxEventStreams int `yaml:"max_event_streams"`
@@ -76,13 +76,14 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// checkBudget and checkKey validate a dummy command, so that reads reject names exactly as commands do.
-
+// checkBudget validates a budget ID. It does so by validating a dummy command, so that reads reject exactly the IDs
+// that commands reject.
 func checkBudget(id ledger.BudgetID) *ledger.Rejection {
 	c := ledger.Command{Op: ledger.OpFreeze, Budget: id, ID: "-"}
 	return c.Validate()
 }
 
+// checkKey is like checkBudget for an order key.
 func checkKey(k ledger.OrderKey) *ledger.Rejection {
 	c := ledger.Command{Op: ledger.OpRelease, Key: k, Attempt: 1}
 	return c.Validate()

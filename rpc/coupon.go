@@ -114,6 +114,7 @@ func (s *couponService) ListCustomerCodes(ctx context.Context, m *cofferv1.ListC
 	return &cofferv1.ListCustomerCodesResponse{Coupons: couponMessages(all, hasRoleOrIsOperator(ctx, serviceRole)), NextPageToken: next}, nil
 }
 
+// inCodeState returns a filter that accepts the codes in the given state, or all codes if the state is unspecified.
 func inCodeState(state cofferv1.CodeState) func(*coupons.View) bool {
 	return func(v *coupons.View) bool {
 		return state == cofferv1.CodeState_CODE_STATE_UNSPECIFIED || convert.CodeState(v) == state

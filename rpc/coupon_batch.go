@@ -19,6 +19,8 @@ type codeBatchRequest interface {
 	GetTerms() *cofferv1.CodeTerms
 }
 
+// submit creates a batch of codes or uploads more of its rows; offset is the number of rows uploaded earlier. It returns
+// the batch and whether the request was a duplicate.
 func (s *couponService) submit(ctx context.Context, m codeBatchRequest, kind coupon.BatchKind, pattern string, offset int64, rows []*cofferv1.CodeRow) (*cofferv1.CodeBatch, bool, error) {
 	budget, badBudget := parseBudgetName(ctx, m.GetBudget())
 	terms, badTerms := convert.CodeTermsOf(m.GetTerms())

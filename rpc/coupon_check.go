@@ -18,8 +18,8 @@ type CodeChecker interface {
 func (s *couponService) CheckCode(ctx context.Context, m *cofferv1.CheckCodeRequest) (*cofferv1.CheckCodeResponse, error) {
 	q := store.CodeQuery{
 		Tenant: tenantOf(ctx), Code: m.GetCode(), Attributes: convert.AttributesOf(m.GetAttributes()), Order: m.GetOrderId(),
-		// Operators and proposers are exempt from identifying a customer for rate limiting, because they can already
-		// look up any code with GetCode.
+		// A check normally has to name a customer, so that guesses can be rate limited. Operators and proposers need not
+		// name one, because they can already look up any code with GetCode.
 		Anonymous: hasRoleOrIsOperator(ctx, proposerRole),
 	}
 	if m.GetBudget() != "" {

@@ -15,7 +15,7 @@ import (
 type creditService struct {
 	exec    Executor
 	reads   Reader
-	charges reservationService
+	charges reservationService // runs the commands on charges
 }
 
 // jobStatements is implemented by a [Reader] that can group a statement's rows by charge.
@@ -32,9 +32,9 @@ func (s *creditService) runWalletCommand(ctx context.Context, c ledger.Command) 
 	if res.Definition == nil {
 		return nil, res, &ledger.Rejection{Code: ledger.Internal, Message: "the command returned no wallet"}
 	}
-	all := ledger.Bucket{Balances: res.Totals, Grants: res.Grants}
-	k := all.Current(s.reads.Now())
-	return convert.WithPlans(convert.WalletOf(res.Definition, k.Balances, k.Grants), &ledger.Bucket{Wallet: res.Wallet}), res, nil
+	stored := ledger.Bucket{Balances: res.Totals, Grants: res.Grants}
+	current := stored.Current(s.reads.Now())
+	return convert.WithPlans(convert.WalletOf(res.Definition, current.Balances, current.Grants), &ledger.Bucket{Wallet: res.Wallet}), res, nil
 }
 
 func walletOf(v *views.Budget) *cofferv1.Wallet {
@@ -114,7 +114,7 @@ func (s *creditService) Statement(ctx context.Context, m *cofferv1.StatementRequ
 }
 
 func (s *creditService) Charge(ctx context.Context, m *cofferv1.ChargeRequest) (*cofferv1.ChargeResponse, error) {
-	o, err := s.charges.do(ctx, convert.ChargeOf(tenantOf(ctx), m))
+	o, err := s.charges.runCommand(ctx, convert.ChargeOf(tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -126,7 +126,7 @@ func (s *creditService) Refund(ctx context.Context, m *cofferv1.RefundRequest) (
 	if r != nil {
 		return nil, r
 	}
-	o, err := s.charges.do(ctx, c)
+	o, err := s.charges.runCommand(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -134,7 +134,7 @@ func (s *creditService) Refund(ctx context.Context, m *cofferv1.RefundRequest) (
 }
 
 func (s *creditService) Reclaim(ctx context.Context, m *cofferv1.CreditServiceReclaimRequest) (*cofferv1.CreditServiceReclaimResponse, error) {
-	o, err := s.charges.do(ctx, convert.JobCommand(ledger.OpReclaimCharge, tenantOf(ctx), m))
+	o, err := s.charges.runCommand(ctx, convert.JobCommand(ledger.OpReclaimCharge, tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -146,7 +146,7 @@ func (s *creditService) Hold(ctx context.Context, m *cofferv1.HoldRequest) (*cof
 	if r != nil {
 		return nil, r
 	}
-	o, err := s.charges.do(ctx, c)
+	o, err := s.charges.runCommand(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -154,7 +154,7 @@ func (s *creditService) Hold(ctx context.Context, m *cofferv1.HoldRequest) (*cof
 }
 
 func (s *creditService) Settle(ctx context.Context, m *cofferv1.SettleRequest) (*cofferv1.SettleResponse, error) {
-	o, err := s.charges.do(ctx, convert.SettleOf(tenantOf(ctx), m))
+	o, err := s.charges.runCommand(ctx, convert.SettleOf(tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -162,7 +162,7 @@ func (s *creditService) Settle(ctx context.Context, m *cofferv1.SettleRequest) (
 }
 
 func (s *creditService) ReleaseHold(ctx context.Context, m *cofferv1.ReleaseHoldRequest) (*cofferv1.ReleaseHoldResponse, error) {
-	o, err := s.charges.do(ctx, convert.ReleaseHoldOf(tenantOf(ctx), m))
+	o, err := s.charges.runCommand(ctx, convert.ReleaseHoldOf(tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}

@@ -52,7 +52,7 @@ func (s *ledgerService) ListCases(ctx context.Context, m *cofferv1.ListCasesRequ
 	}
 	res := new(cofferv1.ListCasesResponse)
 	for _, q.Kind = range kinds {
-		if page.Size == 0 {
+		if page.Size == 0 { // the page is full, so the next page starts with this kind
 			res.NextPageToken = q.Kind.String() + ":"
 			break
 		}
@@ -110,7 +110,7 @@ func setAttempt(ctx context.Context, reads Reader, c *casefile.Case, m *cofferv1
 		}
 		for _, a := range convert.AttemptsOf(reads.Now(), res) {
 			if casefile.SubjectOf(res.Key, a.GetAttempt()) == c.Subject {
-				m.BenefitKey, m.Attempt, m.State = benefit, a.GetAttempt(), a.GetState() //nolint:staticcheck // the deprecated fields
+				m.BenefitKey, m.Attempt, m.State = benefit, a.GetAttempt(), a.GetState() //nolint:staticcheck // these fields are deprecated
 				return
 			}
 		}
@@ -118,7 +118,7 @@ func setAttempt(ctx context.Context, reads Reader, c *casefile.Case, m *cofferv1
 }
 
 // Forward always fails, which makes the calling node run its commands itself.
-func (*clusterService) Forward(context.Context, *cofferv1.ForwardRequest) (*cofferv1.ForwardResponse, error) { //nolint:staticcheck // the deprecated call
+func (*clusterService) Forward(context.Context, *cofferv1.ForwardRequest) (*cofferv1.ForwardResponse, error) { //nolint:staticcheck // this call is deprecated
 	return nil, connect.NewError(connect.CodeUnimplemented, "Forward is deprecated; use ForwardCommands")
 }
 

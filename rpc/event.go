@@ -29,8 +29,11 @@ const (
 
 // Events reads the outbox. *outbox.Outbox implements it. Implementations must be safe for concurrent use.
 type Events interface {
+	// ReadEvents returns a page of the events that follow a cursor. It reads at most the given number of ledger blocks.
 	ReadEvents(ctx context.Context, after event.Position, f *event.Filter, blocks int) (outbox.EventPage, error)
+	// EndOfEvents returns the cursor after a partition's newest event.
 	EndOfEvents(ctx context.Context, partition uint64) (event.Position, error)
+	// EventsAt returns the cursor before a partition's first event that was written at or after t.
 	EventsAt(ctx context.Context, partition uint64, t time.Time) (event.Position, error)
 }
 
@@ -43,7 +46,7 @@ type EventSignals interface {
 type eventService struct {
 	events Events
 	feeds  *feeds
-	// addAttributes is nil if the server cannot read attributes.
+	// addAttributes adds each order's attributes to its events. It is nil if the server cannot read attributes.
 	addAttributes func(context.Context, []*event.Event) error
 	// draining is closed when the node drains, which ends the streams.
 	draining <-chan struct{}
@@ -57,9 +60,9 @@ func filterOf(ctx context.Context, m *cofferv1.EventFilter) (event.Filter, *ledg
 	}
 	r := f.Validate()
 	if r != nil {
-		inner := *r
-		inner.Field = "filter." + inner.Field
-		r = &inner
+		prefixed := *r
+		prefixed.Field = "filter." + prefixed.Field
+		r = &prefixed
 	}
 	return f, r
 }
@@ -159,28 +162,28 @@ func (s *subscription) run(ctx context.Context) error {
 	if err := s.sendHeartbeat(); err != nil {
 		return err
 	}
-	for first := true; ; first = false {
+	for firstPass := true; ; firstPass = false {
 		ends, changed, err := s.feed.progress() // before reading, so that no wakeup is lost
 		if err != nil {
 			return err
 		}
-		more := false
+		advanced := false
 		for p := range s.cursors {
-			before := s.cursors[p]
-			if first || before.Before(ends[p].event) {
+			cursor := s.cursors[p]
+			if firstPass || cursor.Before(ends[p].event) {
 				if err := s.deliver(ctx, p); err != nil {
 					return err
 				}
-				more = more || s.cursors[p] != before
-			} else if before.Before(ends[p].scanned) {
+				advanced = advanced || s.cursors[p] != cursor
+			} else if cursor.Before(ends[p].scanned) { // skip a range that has no events for this tenant
 				s.cursors[p] = ends[p].scanned
 			}
 			if err := s.sendHeartbeat(); err != nil {
 				return err
 			}
 		}
-		if more {
-			changed = closedChan
+		if advanced {
+			changed = closedChan // more pages may follow, so do not wait
 		}
 		if err := s.wait(ctx, changed); err != nil {
 			return err
@@ -198,15 +201,15 @@ func (s *subscription) deliver(ctx context.Context, partition int) error {
 		return err
 	}
 	defer s.feed.release(page)
-	all := page.Events
+	pageEvents := page.Events
 	if s.filter.Attributes {
 		// Filter a copy, because the page is shared with other streams.
-		all = slices.DeleteFunc(slices.Clone(all), func(e *event.Event) bool { return !s.filter.Wants(e) })
-		if err := s.service.addAttributes(ctx, all); err != nil {
+		pageEvents = slices.DeleteFunc(slices.Clone(pageEvents), func(e *event.Event) bool { return !s.filter.Wants(e) })
+		if err := s.service.addAttributes(ctx, pageEvents); err != nil {
 			return err
 		}
 	}
-	for events := range slices.Chunk(all, eventsPerSlot) {
+	for events := range slices.Chunk(pageEvents, eventsPerSlot) {
 		release, err := s.feed.acquireSlot(ctx)
 		if err != nil {
 			return err

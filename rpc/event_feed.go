@@ -37,19 +37,19 @@ type feeds struct {
 
 // feed is the state shared by one tenant's event streams.
 type feed struct {
-	feeds   *feeds
-	tenant  string
-	streams int // guarded by feeds.mu
-	stop    context.CancelFunc
-	ended   sync.WaitGroup
-	slots   chan struct{} // semaphore for actively sending or reading streams
+	feeds     *feeds
+	tenant    string
+	streams   int // number of open streams; guarded by feeds.mu
+	stop      context.CancelFunc
+	followers sync.WaitGroup // the goroutines that run follow, one per partition
+	slots     chan struct{}  // semaphore for actively sending or reading streams
 
 	mu      sync.Mutex
-	ends    [schema.Partitions]feedPosition
-	last    [schema.Partitions]*page // the latest page, cached for cacheTTL
-	err     error                    // why the feed ended
-	changed chan struct{}            // closed when a partition has new events, or err is set
-	pages   map[event.Position]*page // pages in use by streams that are catching up
+	ends    [schema.Partitions]feedPosition // how far the feed has read each partition
+	last    [schema.Partitions]*page        // the latest page, cached for cacheTTL
+	err     error                           // why the feed ended
+	changed chan struct{}                   // closed when a partition has new events, or err is set
+	pages   map[event.Position]*page        // pages in use by streams that are catching up
 }
 
 // feedPosition records a feed's progress in a partition.
@@ -61,13 +61,15 @@ type feedPosition struct {
 // page is a page of a tenant's events, shared by the streams that send it.
 type page struct {
 	outbox.EventPage
-	// The page starts just past the position in the field after. The tenant has no events from emptySince up to that
-	// position, so the page also serves a stream whose cursor is in that range.
-	after, emptySince event.Position
-	ready             chan struct{} // closed once the page is loaded or err is set
-	err               error
-	share             *admission.Share
-	readers           int // guarded by feed.mu
+	// after is the cursor from which the page was read.
+	after event.Position
+	// emptySince is the start of a range that ends at that cursor and has no events for the tenant. The page also serves
+	// a stream whose cursor is in this range.
+	emptySince event.Position
+	ready      chan struct{} // closed once the page is loaded or err is set
+	err        error
+	share      *admission.Share
+	readers    int // reference count: streams using the page, plus one if it is cached; guarded by feed.mu
 }
 
 func (p *page) bytes() int { return len(p.Events) * eventBytes }
@@ -84,7 +86,7 @@ func (fs *feeds) join(tenant string) *feed {
 			changed: make(chan struct{}), pages: map[event.Position]*page{},
 		}
 		for p := range uint64(schema.Partitions) {
-			f.ended.Go(func() { f.follow(ctx, p) })
+			f.followers.Go(func() { f.follow(ctx, p) })
 		}
 		if fs.byTenant == nil {
 			fs.byTenant = map[string]*feed{}
@@ -99,14 +101,14 @@ func (fs *feeds) join(tenant string) *feed {
 func (f *feed) leave() {
 	f.feeds.mu.Lock()
 	f.streams--
-	last := f.streams == 0
-	if last && f.feeds.byTenant[f.tenant] == f {
+	wasLast := f.streams == 0
+	if wasLast && f.feeds.byTenant[f.tenant] == f {
 		delete(f.feeds.byTenant, f.tenant)
 	}
 	f.feeds.mu.Unlock()
-	if last {
+	if wasLast {
 		f.stop()
-		f.ended.Wait()
+		f.followers.Wait()
 		for p := range uint64(schema.Partitions) {
 			f.cache(p, nil)
 		}
@@ -186,25 +188,25 @@ func (f *feed) notify() {
 	f.changed = make(chan struct{})
 }
 
-// cache replaces the partition's cached page with p. If memory is exhausted, it caches nothing, and the streams read
-// from the store.
+// cache replaces the partition's cached page with p, or drops it if p is nil. If memory is exhausted, it caches nothing,
+// and the streams read from the store.
 func (f *feed) cache(partition uint64, p *page) {
 	if p != nil && f.reserveMemory(p) != nil {
 		p = nil
 	}
 	f.mu.Lock()
-	last := f.last[partition]
+	previous := f.last[partition]
 	if f.last[partition] = p; p != nil {
 		p.readers, p.emptySince = 1, f.ends[partition].event
 	}
 	f.mu.Unlock()
-	if last != nil {
-		f.release(last)
+	if previous != nil {
+		f.release(previous)
 	}
 }
 
 // progress returns the feed's progress in each partition and a channel that is closed when there are new events.
-func (f *feed) progress() (all [schema.Partitions]feedPosition, changed <-chan struct{}, err error) {
+func (f *feed) progress() (ends [schema.Partitions]feedPosition, changed <-chan struct{}, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.ends, f.changed, f.err
@@ -217,15 +219,15 @@ func (f *feed) read(ctx context.Context, after event.Position) (*page, error) {
 	if p == nil || after.Before(p.emptySince) || p.after.Before(after) {
 		p = f.pages[after]
 	}
-	first := p == nil
-	if first {
+	mustLoad := p == nil
+	if mustLoad {
 		p = &page{after: after, ready: make(chan struct{})}
 		f.pages[after] = p
 	}
 	p.readers++
 	f.mu.Unlock()
-	if first {
-		p.err = f.fill(context.WithoutCancel(ctx), p) // other streams may be waiting for this page
+	if mustLoad {
+		p.err = f.fill(context.WithoutCancel(ctx), p) // not cancellable, because other streams may wait for this page
 		close(p.ready)
 	}
 	<-p.ready
@@ -269,12 +271,12 @@ func (f *feed) reserveMemory(p *page) *ledger.Rejection {
 func (f *feed) release(p *page) {
 	f.mu.Lock()
 	p.readers--
-	last := p.readers == 0
-	if last && f.pages[p.after] == p {
+	wasLast := p.readers == 0
+	if wasLast && f.pages[p.after] == p {
 		delete(f.pages, p.after)
 	}
 	f.mu.Unlock()
-	if last && p.share != nil {
+	if wasLast && p.share != nil {
 		f.feeds.memory.Release(p.share, p.bytes())
 	}
 }

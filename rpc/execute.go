@@ -13,7 +13,7 @@ import (
 
 // commandKey is the business key of a command within its tenant.
 type commandKey struct {
-	op, target     ledger.Op
+	op, target     ledger.Op // target is the operation that a Resolve asks about
 	order, benefit string
 	attempt        uint32
 	id             string
@@ -65,7 +65,7 @@ func (s *reservationService) Execute(ctx context.Context, m *cofferv1.ExecuteReq
 	res := &cofferv1.ExecuteResponse{Results: make([]*cofferv1.CommandResult, n)}
 	buffer := newCommandBuffer(n)
 	defer buffer.release()
-	cmds, index := buffer.cmds[:0], make([]int, 0, n)
+	cmds, requestIndexes := buffer.cmds[:0], make([]int, 0, n)
 	seen := make(map[commandKey]int, n)
 	tenant := tenantOf(ctx)
 	for i, msg := range m.GetCommands() {
@@ -78,7 +78,7 @@ func (s *reservationService) Execute(ctx context.Context, m *cofferv1.ExecuteReq
 			res.Results[i] = s.rejectedResult(i, r)
 			continue
 		}
-		cmds, index = cmds[:len(cmds)+1], append(index, i)
+		cmds, requestIndexes = cmds[:len(cmds)+1], append(requestIndexes, i)
 	}
 	if len(cmds) == 0 {
 		return res, nil
@@ -88,7 +88,7 @@ func (s *reservationService) Execute(ctx context.Context, m *cofferv1.ExecuteReq
 		return nil, fmt.Errorf("%d commands returned %d replies", len(cmds), len(replies))
 	}
 	for j := range replies {
-		res.Results[index[j]] = s.commandResult(index[j], &cmds[j], &replies[j])
+		res.Results[requestIndexes[j]] = s.commandResult(requestIndexes[j], &cmds[j], &replies[j])
 	}
 	return res, nil
 }

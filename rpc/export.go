@@ -46,12 +46,12 @@ func (s *reportService) Export(ctx context.Context, m *cofferv1.ExportRequest, s
 
 // export sends the rows of a dataset as a file. Nothing is sent until the first chunk is full, so a rejected request
 // fails before any data.
-func export[T any](ctx context.Context, f *exportFile, dataset string, rows func(context.Context, reports.Query, func(*T) error) error) error {
+func export[T any](ctx context.Context, f *exportFile, dataset string, forEachRow func(context.Context, reports.Query, func(*T) error) error) error {
 	f.name = dataset + "-" + f.query.Cutoff.In(f.query.Zone).Format(time.DateOnly) + f.format.Extension()
 	buffer := bufio.NewWriterSize(f, exportChunkBytes)
-	w, last := tabular.NewWriter[T](buffer, f.format, f.query.Zone), f.response(nil)
-	err := rows(ctx, f.query, func(row *T) error {
-		last.Rows++
+	w, finalResponse := tabular.NewWriter[T](buffer, f.format, f.query.Zone), f.response(nil)
+	err := forEachRow(ctx, f.query, func(row *T) error {
+		finalResponse.Rows++
 		return w.Write(row)
 	})
 	if err == nil {
@@ -63,8 +63,8 @@ func export[T any](ctx context.Context, f *exportFile, dataset string, rows func
 	if err != nil {
 		return err
 	}
-	last.Done = true
-	return f.stream.Send(last)
+	finalResponse.Done = true
+	return f.stream.Send(finalResponse)
 }
 
 // exportFile is an io.Writer that sends a file to the caller.
@@ -82,7 +82,8 @@ func (f *exportFile) response(data []byte) *cofferv1.ExportResponse {
 // Write implements io.Writer.
 func (f *exportFile) Write(p []byte) (int, error) {
 	for chunk := range slices.Chunk(p, exportChunkBytes) {
-		if err := f.stream.Send(f.response(slices.Clone(chunk))); err != nil { // an in-process caller may retain the message
+		// Clone the chunk, because an in-process caller may retain the message after p has been reused.
+		if err := f.stream.Send(f.response(slices.Clone(chunk))); err != nil {
 			return 0, err
 		}
 	}

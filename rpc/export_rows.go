@@ -88,24 +88,24 @@ func (s *reportService) statementRows(ctx context.Context, q reports.Query, writ
 	return s.reports.Ledgers(ctx, q, func(l *reports.Ledger) error {
 		b := l.Budget
 		row := statementRow{Wallet: b.ID.String(), Currency: b.Currency, Decimals: decimals(b.Currency)}
-		line := func(at int64, kind string, e *ledger.Entry) error {
+		writeRow := func(at int64, kind string, e *ledger.Entry) error {
 			row.Time, row.Seq, row.Type, row.OrderID, row.Cause, row.Actor = at, int64(e.Seq), kind, e.Order, e.Cause, e.Actor
 			row.AmountMinor, row.BalanceMinor, row.ReservedMinor = e.Delta.Available+e.Delta.Reserved, e.After.Available+e.After.Reserved, e.After.Reserved
 			return write(&row)
 		}
-		if err := line(ledger.Later(q.From, b.Created).UnixMilli(), "OPENING", &ledger.Entry{After: l.From.Balances}); err != nil {
+		if err := writeRow(ledger.Later(q.From, b.Created).UnixMilli(), "OPENING", &ledger.Entry{After: l.From.Balances}); err != nil {
 			return err
 		}
 		err := eachEntry(l, func(at int64, e *ledger.Entry) error {
 			if e.Delta == (ledger.Balances{}) {
 				return nil
 			}
-			return line(at, e.Type.String(), e)
+			return writeRow(at, e.Type.String(), e)
 		})
 		if err != nil {
 			return err
 		}
-		return line(q.Cutoff.UnixMilli(), "CLOSING", &ledger.Entry{After: l.To.Balances})
+		return writeRow(q.Cutoff.UnixMilli(), "CLOSING", &ledger.Entry{After: l.To.Balances})
 	})
 }
 

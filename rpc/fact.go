@@ -47,15 +47,15 @@ func (s *factService) SubmitFacts(ctx context.Context, m *cofferv1.SubmitFactsRe
 		facts[i] = convert.NewFactOf(tenantOf(ctx), f)
 		facts[i].By = callerFrom(ctx).Person
 	}
-	got, err := s.facts.Submit(ctx, facts)
+	submitted, err := s.facts.Submit(ctx, facts)
 	if err != nil {
 		return nil, err
 	}
-	res := &cofferv1.SubmitFactsResponse{Results: make([]*cofferv1.SubmitFactsResult, len(got))}
-	for i := range got {
-		res.Results[i] = convert.SubmittedOf(&got[i])
+	res := &cofferv1.SubmitFactsResponse{Results: make([]*cofferv1.SubmitFactsResult, len(submitted))}
+	for i := range submitted {
+		res.Results[i] = convert.SubmittedOf(&submitted[i])
 		if d := res.Results[i].GetError(); d != nil {
-			s.metrics.rejected(convert.RejectionOf(got[i].Err))
+			s.metrics.rejected(convert.RejectionOf(submitted[i].Err))
 			if d.Field != "" {
 				d.Field = fmt.Sprintf("facts[%d].%s", i, d.Field)
 			}

@@ -8,8 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// changeWallet converts m to a command and runs it on a wallet. It checks that the budget is a wallet in a separate
-// read. That read cannot become stale, because a budget's kind never changes.
+// changeWallet converts m to a command and runs it on a wallet. It first reads the budget to check that it is a
+// wallet. That read cannot become stale, because a budget's kind never changes.
 func changeWallet[M any](ctx context.Context, s *creditService, m M, commandOf func(string, M) (ledger.Command, *ledger.Rejection)) (*cofferv1.Wallet, ledger.Result, error) {
 	c, r := commandOf(tenantOf(ctx), m)
 	if r == nil {

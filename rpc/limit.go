@@ -22,6 +22,7 @@ type Limits interface {
 	Redo(ctx context.Context, r *approval.Request) error
 	Get(ctx context.Context, tenant, name string) (*ledger.Limit, error)
 	List(ctx context.Context, tenant string, p db.Page) (all []*ledger.Limit, next string, err error)
+	// Usage returns how much of a limit the subject with these attributes has used in the period that contains the time.
 	Usage(ctx context.Context, tenant, name string, attributes []ledger.Attribute, at time.Time) (*limits.Usage, error)
 }
 

@@ -13,7 +13,9 @@ import (
 // Lists lists and searches orders. *lists.Lists implements it. Errors are as for Reader. Implementations must be safe
 // for concurrent use.
 type Lists interface {
+	// List returns one page of the reservations that match q.
 	List(ctx context.Context, q lists.Query, p db.Page) (lists.Page, error)
+	// Find returns the orders associated with id, which may be an order, payment, refund or correlation ID.
 	Find(ctx context.Context, tenant, id string, p db.Page) (lists.Finding, error)
 }
 

@@ -21,8 +21,8 @@ type metrics struct {
 	duration   *prometheus.HistogramVec
 	inFlight   prometheus.Gauge
 	rejections *prometheus.CounterVec
-	batch      prometheus.Histogram
-	skipped    prometheus.Counter
+	batch      prometheus.Histogram // commands per Execute or ExecuteBulk call
+	skipped    prometheus.Counter   // reserves that skipped their benefit
 }
 
 // newMetrics creates the metrics and registers them with reg, which may be nil.
@@ -55,7 +55,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 // rejected counts a rejection. Reasons unknown to the domain are counted as INTERNAL.
 func (m *metrics) rejected(r *ledger.Rejection) {
 	reason := r.Code
-	if reason.Info().Next == "" {
+	if reason.Info().Next == "" { // every known reason has advice on what to do next
 		reason = ledger.Internal
 	}
 	m.rejections.WithLabelValues(string(reason)).Inc()
@@ -100,7 +100,7 @@ func logCall(ctx context.Context, log zerolog.Logger, procedure, code string, to
 	if info, ok := connect.CallInfoForServerContext(ctx); ok {
 		ev = ev.Str("protocol", info.Protocol).Str("peer", info.PeerAddr)
 		if id := access.IDOf(bearerToken(info.RequestHeader().Get(authorization))); id != "" {
-			ev = ev.Str("token", id) // only the ID; unverified if the call was rejected
+			ev = ev.Str("token", id) // never log the secret; the ID is unverified if the call was rejected
 		}
 	}
 	if span := trace.SpanContextFromContext(ctx); span.IsValid() {

@@ -31,7 +31,7 @@ type Archive interface {
 // progressThrottle allows the first progress message of each phase, and then one per progressEvery.
 type progressThrottle struct {
 	phase string
-	last  time.Time
+	last  time.Time // when the last message was allowed
 }
 
 func (p *progressThrottle) due(phase string) bool {
@@ -77,12 +77,12 @@ func (s *operatorService) RebuildExpiry(
 	defer stop(nil)
 	var p progressThrottle
 	var scanned, written uint64
-	err := s.maintain.RebuildExpiry(ctx, func(s, w uint64) {
-		scanned, written = s, w
+	err := s.maintain.RebuildExpiry(ctx, func(scannedSoFar, writtenSoFar uint64) {
+		scanned, written = scannedSoFar, writtenSoFar
 		if !p.due("rebuild") {
 			return
 		}
-		if err := stream.Send(&cofferv1.RebuildExpiryResponse{ReservationsScanned: s, RowsWritten: w}); err != nil {
+		if err := stream.Send(&cofferv1.RebuildExpiryResponse{ReservationsScanned: scanned, RowsWritten: written}); err != nil {
 			stop(err)
 		}
 	})

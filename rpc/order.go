@@ -8,8 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// doOrder runs a command on a whole order.
-func (s *reservationService) doOrder(ctx context.Context, c ledger.Command) (*cofferv1.Order, error) {
+// runOrderCommand runs a command on a whole order.
+func (s *reservationService) runOrderCommand(ctx context.Context, c ledger.Command) (*cofferv1.Order, error) {
 	res, err := execute(ctx, s.exec, c)
 	if err != nil {
 		return nil, err
@@ -22,7 +22,7 @@ func (s *reservationService) HoldOrder(ctx context.Context, m *cofferv1.HoldOrde
 	if r != nil {
 		return nil, r
 	}
-	o, err := s.doOrder(ctx, c)
+	o, err := s.runOrderCommand(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -30,7 +30,7 @@ func (s *reservationService) HoldOrder(ctx context.Context, m *cofferv1.HoldOrde
 }
 
 func (s *reservationService) CommitOrder(ctx context.Context, m *cofferv1.CommitOrderRequest) (*cofferv1.CommitOrderResponse, error) {
-	o, err := s.doOrder(ctx, convert.CommitOrderOf(tenantOf(ctx), m))
+	o, err := s.runOrderCommand(ctx, convert.CommitOrderOf(tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func (s *reservationService) CommitOrder(ctx context.Context, m *cofferv1.Commit
 }
 
 func (s *reservationService) ReleaseOrder(ctx context.Context, m *cofferv1.ReleaseOrderRequest) (*cofferv1.ReleaseOrderResponse, error) {
-	o, err := s.doOrder(ctx, convert.ReleaseOrderOf(tenantOf(ctx), m))
+	o, err := s.runOrderCommand(ctx, convert.ReleaseOrderOf(tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}

@@ -17,8 +17,11 @@ import (
 // Payments records payments and their outcomes. payments.Payments implements it. Errors are *ledger.Rejection.
 // Implementations must be safe for concurrent use.
 type Payments interface {
+	// Start records a payment before it is sent to its channel.
 	Start(ctx context.Context, r payment.Request) (payment.Change, error)
+	// Report records the channel's response for a payment or one of its refunds.
 	Report(ctx context.Context, k jobs.PaymentKey, r payment.Report) (payment.Change, error)
+	// Refund records a refund or a chargeback.
 	Refund(ctx context.Context, k jobs.PaymentKey, r payment.Return) (payment.Change, error)
 	// Settle records an operator's decision on a payment. The decision may be held for approval.
 	Settle(ctx context.Context, k jobs.PaymentKey, r payment.Report, by ledger.Caller) (payment.Change, error)
@@ -26,6 +29,7 @@ type Payments interface {
 	Redo(ctx context.Context, r *approval.Request) error
 	// BookAll matches the bookings of a channel's statement with payments, and returns one result per booking.
 	BookAll(ctx context.Context, tenant, channel string, all []payment.Booking, dryRun bool) []payments.Booked
+	// CloseStatement marks a statement as fully imported, and checks one page of payments for those missing from it.
 	CloseStatement(ctx context.Context, st payment.Statement, token string) (missing int, next string, err error)
 }
 
@@ -40,6 +44,7 @@ type PaymentStore interface {
 	// RedoChannel applies a channel change that was held for approval and has now been approved.
 	RedoChannel(ctx context.Context, r *approval.Request) error
 	Statements(ctx context.Context, tenant, channel string, p db.Page) (all []payment.Statement, next string, err error)
+	// ResolveStatement records an operator's resolution of a statement's bookings that match no payment.
 	ResolveStatement(ctx context.Context, tenant, channel, id, reason string) (payment.Statement, error)
 }
 

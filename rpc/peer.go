@@ -54,7 +54,7 @@ func mountPeers(mux connecthttp.ServeMux, s *connect.Server, allow func(*http.Re
 
 type clusterService struct {
 	local Executor
-	run   uint64
+	run   uint64 // identifies this process; see Peers.Run
 }
 
 // ForwardCommands runs another node's commands.
@@ -86,7 +86,7 @@ func (s *clusterService) ForwardCommands(ctx context.Context, m *cofferv1.Forwar
 
 // PeerClient calls other nodes. It is safe for concurrent use.
 type PeerClient struct {
-	from string
+	from string // the ID of the calling node
 	http *http.Client
 
 	mu      sync.Mutex
@@ -125,9 +125,9 @@ func (p *PeerClient) client(address string) cofferv1connect.ClusterServiceClient
 }
 
 // Forward runs commands on the node at address, without retries, and returns one reply per command. The node rejects
-// the call unless the argument run equals the node's Peers.Run. After an error, the commands' outcomes are unknown.
-func (p *PeerClient) Forward(ctx context.Context, address string, run uint64, cmds []ledger.Command) ([]ledger.Reply, error) {
-	m := &cofferv1.ForwardCommandsRequest{From: p.from, ToRun: run, Commands: make([]*cofferv1.ForwardedCommand, len(cmds))}
+// the call unless runID equals the node's Peers.Run. After an error, the commands' outcomes are unknown.
+func (p *PeerClient) Forward(ctx context.Context, address string, runID uint64, cmds []ledger.Command) ([]ledger.Reply, error) {
+	m := &cofferv1.ForwardCommandsRequest{From: p.from, ToRun: runID, Commands: make([]*cofferv1.ForwardedCommand, len(cmds))}
 	for i := range cmds {
 		m.Commands[i] = convert.ForwardedOf(&cmds[i])
 	}

@@ -22,7 +22,7 @@ const (
 	auditorRole   = access.Auditor
 	monitorRoles  = access.Auditor | access.Monitor
 	regionRole    = access.Region
-	operatorOnly  = access.Roles(0)
+	operatorOnly  = access.Roles(0) // empty, because operators are always permitted
 )
 
 // permissions lists every procedure. Unlisted procedures are denied. The table follows these rules:

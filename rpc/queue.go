@@ -19,15 +19,22 @@ import (
 // concurrent use.
 type Queue interface {
 	Enqueue(ctx context.Context, reqs []work.Request) ([]jobs.Enqueued, error)
+	// Lease leases up to n due tasks of queue p to a worker, for the duration d.
 	Lease(ctx context.Context, p work.Place, n int, d time.Duration, worker string) ([]work.Job, error)
+	// HeldJobs reports which of the given leases are still held. The argument maps each task to its lease token.
 	HeldJobs(ctx context.Context, leases map[work.Key]string) (map[work.Key]bool, error)
-	WaitDue(ctx context.Context, p work.Place, limit time.Duration) error
+	// WaitDue blocks until a task of queue p may be due or the timeout has elapsed.
+	WaitDue(ctx context.Context, p work.Place, timeout time.Duration) error
+	// ExtendJob extends a task's lease.
 	ExtendJob(ctx context.Context, k work.Key, token string, d time.Duration) (work.Decision, error)
 	CompleteJob(ctx context.Context, k work.Key, token string) (work.Decision, error)
 	FailJob(ctx context.Context, k work.Key, token, reason string, permanent bool) (work.Decision, error)
+	// ReturnJob ends a task's lease without counting an attempt.
 	ReturnJob(ctx context.Context, k work.Key, token string) (work.Decision, error)
+	// ReplayJob requeues a dead letter.
 	ReplayJob(ctx context.Context, k work.Key) (work.Decision, error)
 	DiscardJob(ctx context.Context, k work.Key, reason string) (work.Decision, error)
+	// QueueJob returns one task. QueueJobs lists a queue's tasks, and DeadJobs lists its dead letters.
 	QueueJob(ctx context.Context, k work.Key) (*work.Job, error)
 	QueueJobs(ctx context.Context, p work.Place, state work.State, page db.Page) (jobs []work.Job, next string, err error)
 	DeadJobs(ctx context.Context, p work.Place, page db.Page) (jobs []work.Job, next string, err error)
@@ -60,14 +67,14 @@ func (s *queueService) Enqueue(ctx context.Context, m *cofferv1.EnqueueRequest) 
 	res := &cofferv1.EnqueueResponse{Results: make([]*cofferv1.EnqueueResult, len(m.GetJobs()))}
 	reject := func(i int, r *ledger.Rejection) {
 		s.metrics.rejected(r)
-		inner := *r
-		if inner.Field != "" && inner.Field != "queue" {
-			inner.Field = fmt.Sprintf("jobs[%d].%s", i, inner.Field)
+		prefixed := *r
+		if prefixed.Field != "" && prefixed.Field != "queue" {
+			prefixed.Field = fmt.Sprintf("jobs[%d].%s", i, prefixed.Field)
 		}
-		res.Results[i] = &cofferv1.EnqueueResult{Result: &cofferv1.EnqueueResult_Error{Error: convert.DetailOf(&inner)}}
+		res.Results[i] = &cofferv1.EnqueueResult{Result: &cofferv1.EnqueueResult_Error{Error: convert.DetailOf(&prefixed)}}
 	}
 	var reqs []work.Request
-	var index []int
+	var requestIndexes []int
 	payloadBytes := 0
 	for i, job := range m.GetJobs() {
 		req, r := convert.NewJobOf(p, job)
@@ -76,7 +83,7 @@ func (s *queueService) Enqueue(ctx context.Context, m *cofferv1.EnqueueRequest) 
 			continue
 		}
 		payloadBytes += len(req.Payload)
-		reqs, index = append(reqs, req), append(index, i)
+		reqs, requestIndexes = append(reqs, req), append(requestIndexes, i)
 	}
 	if payloadBytes > work.MaxBatchBytes {
 		return nil, &ledger.Rejection{
@@ -87,17 +94,17 @@ func (s *queueService) Enqueue(ctx context.Context, m *cofferv1.EnqueueRequest) 
 	if len(reqs) == 0 {
 		return res, nil
 	}
-	got, err := s.queue.Enqueue(ctx, reqs)
+	enqueued, err := s.queue.Enqueue(ctx, reqs)
 	if err != nil {
 		return nil, err
 	}
-	for j := range got {
-		if got[j].Err != nil {
-			reject(index[j], convert.RejectionOf(got[j].Err))
+	for j := range enqueued {
+		if enqueued[j].Err != nil {
+			reject(requestIndexes[j], convert.RejectionOf(enqueued[j].Err))
 			continue
 		}
-		res.Results[index[j]] = &cofferv1.EnqueueResult{
-			Result: &cofferv1.EnqueueResult_Job{Job: convert.JobOf(&got[j].Job, false)}, Replayed: got[j].Replayed,
+		res.Results[requestIndexes[j]] = &cofferv1.EnqueueResult{
+			Result: &cofferv1.EnqueueResult_Job{Job: convert.JobOf(&enqueued[j].Job, false)}, Replayed: enqueued[j].Replayed,
 		}
 	}
 	s.notifier.notify(p)
@@ -118,10 +125,10 @@ func leaseOf(m interface{ GetLease() *durationpb.Duration }) (time.Duration, *le
 
 // leaseParams holds the parameters shared by Lease and Work.
 type leaseParams struct {
-	place  work.Place
-	n      int
-	lease  time.Duration
-	worker string
+	place   work.Place // the tenant and queue
+	maxJobs int
+	lease   time.Duration // how long each lease lasts
+	worker  string
 }
 
 type leaseRequest interface {
@@ -138,7 +145,7 @@ func leaseParamsOf(ctx context.Context, m leaseRequest) (l leaseParams, r *ledge
 	if r = ledger.CheckID("worker", m.GetWorker()); r != nil {
 		return l, r
 	}
-	l.n, l.worker = int(max(m.GetMaxJobs(), 1)), m.GetWorker()
+	l.maxJobs, l.worker = int(max(m.GetMaxJobs(), 1)), m.GetWorker()
 	l.lease, r = leaseOf(m)
 	return l, r
 }
@@ -148,20 +155,21 @@ func (s *queueService) Lease(ctx context.Context, m *cofferv1.LeaseRequest) (*co
 	if r != nil {
 		return nil, r
 	}
-	jobs, err := s.queue.Lease(ctx, l.place, l.n, l.lease, l.worker)
+	jobs, err := s.queue.Lease(ctx, l.place, l.maxJobs, l.lease, l.worker)
 	if err != nil {
 		return nil, err
 	}
 	return &cofferv1.LeaseResponse{Jobs: convert.QueueJobsOf(jobs, true)}, nil
 }
 
-// change applies do to a task and wakes this node's streams for its queue.
-func (s *queueService) change(ctx context.Context, queue, job string, do func(work.Key) (work.Decision, error)) (*cofferv1.QueueJob, bool, error) {
+// change calls the function apply for a task and wakes this node's streams for its queue. It returns the updated task
+// and whether the request was a duplicate.
+func (s *queueService) change(ctx context.Context, queue, job string, apply func(work.Key) (work.Decision, error)) (*cofferv1.QueueJob, bool, error) {
 	k, r := jobKeyOf(ctx, queue, job)
 	if r != nil {
 		return nil, false, r
 	}
-	d, err := do(k)
+	d, err := apply(k)
 	s.notifier.notify(k.Place()) // even after an error: if the lease was lost, its worker has room for another task
 	if err != nil {
 		return nil, false, err
@@ -178,11 +186,11 @@ func (s *queueService) ExtendLease(ctx context.Context, m *cofferv1.ExtendLeaseR
 	if r != nil {
 		return nil, r
 	}
-	got, err := s.queue.ExtendJob(ctx, k, m.GetLeaseToken(), d)
+	decision, err := s.queue.ExtendJob(ctx, k, m.GetLeaseToken(), d)
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.ExtendLeaseResponse{Job: convert.JobOf(&got.Job, false)}, nil
+	return &cofferv1.ExtendLeaseResponse{Job: convert.JobOf(&decision.Job, false)}, nil
 }
 
 func (s *queueService) Complete(ctx context.Context, m *cofferv1.CompleteRequest) (*cofferv1.CompleteResponse, error) {

@@ -148,7 +148,7 @@ func TestWorkReturnsWhatNobodyReads(t *testing.T) {
 	service := &queueService{queue: w.store.Jobs, draining: w.draining}
 	stream := workStream{
 		service: service, held: map[work.Key]string{}, deliveryWindow: time.Hour,
-		leaseParams: leaseParams{place: work.Place{Tenant: "default", Queue: "q"}, n: 1, worker: "w1", lease: time.Hour},
+		leaseParams: leaseParams{place: work.Place{Tenant: "default", Queue: "q"}, maxJobs: 1, worker: "w1", lease: time.Hour},
 		stream: sendFunc(func(m *cofferv1.WorkResponse) error {
 			if m.GetJob() != nil {
 				sent = m.GetJob().GetJobId()

@@ -36,7 +36,7 @@ type notifier struct {
 
 type waiters struct {
 	signal  chan struct{} // closed by the next notify
-	waiting int
+	waiting int           // number of streams that wait on signal
 }
 
 // wait returns a channel that the next notify for p closes. The caller must call leave when done.
@@ -92,8 +92,8 @@ type workStream struct {
 		Send(*cofferv1.WorkResponse) error
 	}
 	held     map[work.Key]string // the worker's lease tokens, by task
-	lastSent time.Time
-	recent   []sentJob
+	lastSent time.Time           // when the last task or keepalive was sent
+	recent   []sentJob           // tasks that may not have arrived yet; see deliveryWindow
 	// deliveryWindow defaults to the package constant; tests override it.
 	deliveryWindow time.Duration
 }
@@ -165,7 +165,7 @@ func (w *workStream) deliver(ctx context.Context) (free int, err error) {
 			}
 		}
 	}
-	if free = w.n - len(w.held); free <= 0 {
+	if free = w.maxJobs - len(w.held); free <= 0 {
 		return 0, nil
 	}
 	jobs, err := w.service.queue.Lease(ctx, w.place, free, w.lease, w.worker)
@@ -205,19 +205,19 @@ func (w *workStream) returnLeases(ctx context.Context, jobs []work.Job) {
 }
 
 // wait blocks until the queue is signalled, a task becomes due or workPollInterval elapses.
-func (w *workStream) wait(ctx context.Context, signal <-chan struct{}, free int) error {
-	wctx, cancel := context.WithTimeout(ctx, workPollInterval)
+func (w *workStream) wait(ctx context.Context, signal <-chan struct{}, freeSlots int) error {
+	pollCtx, cancel := context.WithTimeout(ctx, workPollInterval)
 	due := make(chan error, 1)
-	var watching sync.WaitGroup
-	defer watching.Wait()
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
 	defer cancel()
-	watching.Go(func() {
-		if free == 0 {
-			<-wctx.Done()
+	watcher.Go(func() {
+		if freeSlots == 0 {
+			<-pollCtx.Done()
 			due <- nil
 			return
 		}
-		due <- w.service.queue.WaitDue(wctx, w.place, workPollInterval)
+		due <- w.service.queue.WaitDue(pollCtx, w.place, workPollInterval)
 	})
 	select {
 	case <-ctx.Done():
@@ -227,7 +227,7 @@ func (w *workStream) wait(ctx context.Context, signal <-chan struct{}, free int)
 	case <-signal:
 		return nil
 	case err := <-due:
-		if ctx.Err() == nil && wctx.Err() != nil {
+		if ctx.Err() == nil && pollCtx.Err() != nil {
 			return nil // workPollInterval elapsed
 		}
 		return err

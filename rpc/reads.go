@@ -18,7 +18,7 @@ type ledgerService struct {
 	orders Orders
 	// cases is nil if the node does not store cases.
 	cases Cases
-	// refusals is nil if the node does not log rejected orders.
+	// refusals reads the log of rejected orders. It is nil if the node keeps no such log.
 	refusals *calls.Calls
 	// flushCalls, if not nil, writes the node's buffered records of an order's duplicate and rejected commands.
 	flushCalls func(ctx context.Context, tenant, order string)
@@ -31,7 +31,7 @@ func (s *ledgerService) ListEntries(ctx context.Context, m *cofferv1.ListEntries
 	}
 	var bucket *uint16
 	if m.Bucket != nil {
-		b := uint16(m.GetBucket()) // the schema bounds it
+		b := uint16(m.GetBucket()) // cannot overflow: the schema's validation rules bound the bucket number
 		bucket = &b
 	}
 	entries, next, err := s.reads.Entries(ctx, id, bucket, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
@@ -75,7 +75,7 @@ func awaitCutoff(ctx context.Context, err error) bool {
 	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) <= r.RetryAfter {
 		return false
 	}
-	return pause.For(ctx, r.RetryAfter+time.Millisecond) // the ledger's clock counts whole milliseconds
+	return pause.For(ctx, r.RetryAfter+time.Millisecond) // one extra millisecond, because the ledger's clock truncates
 }
 
 func (s *ledgerService) VerifyChain(ctx context.Context, m *cofferv1.VerifyChainRequest) (*cofferv1.VerifyChainResponse, error) {
@@ -92,11 +92,11 @@ func (s *ledgerService) VerifyChain(ctx context.Context, m *cofferv1.VerifyChain
 
 func (s *ledgerService) ExplainOrder(ctx context.Context, m *cofferv1.ExplainOrderRequest) (*cofferv1.ExplainOrderResponse, error) {
 	key := ledger.OrderKey{Tenant: tenantOf(ctx), Order: m.GetOrderId(), Benefit: m.GetBenefitKey()}
-	probe := key
-	if probe.Benefit == "" {
-		probe.Benefit = "-" // all benefits: use a placeholder for validation
+	toValidate := key
+	if toValidate.Benefit == "" {
+		toValidate.Benefit = "-" // an empty benefit selects all benefits, but checkKey would reject it
 	}
-	if r := checkKey(probe); r != nil {
+	if r := checkKey(toValidate); r != nil {
 		return nil, r
 	}
 	if s.flushCalls != nil {

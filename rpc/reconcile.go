@@ -14,7 +14,10 @@ import (
 
 // Orders reconciles orders with external records. *reconciler.Reconciler implements it.
 type Orders interface {
+	// All returns one page of the keys of a tenant's orders.
 	All(ctx context.Context, tenant string, p db.Page) (orders []reconciler.Key, next string, err error)
+	// Orders compares the records of each order as of one cutoff time, which it returns. It opens cases for new
+	// differences and closes the cases that are resolved.
 	Orders(ctx context.Context, orders []reconciler.Key, opts reconciler.Look) ([]reconciler.Result, time.Time, error)
 	// RestoreEvents recreates the missing events of an EVENT_GAP case and closes the case.
 	RestoreEvents(ctx context.Context, c casefile.Case) (events int, err error)
@@ -58,15 +61,15 @@ func (s *ledgerService) Reconcile(ctx context.Context, m *cofferv1.ReconcileRequ
 	}
 	res.CutoffTime, res.Orders = convert.Timestamp(cutoff), uint32(len(results)) //nolint:gosec // bounded by the page size
 	for i := range results {
-		got := &results[i]
-		if got.Moving {
+		result := &results[i]
+		if result.Moving {
 			res.Moving++
 		}
-		if got.Err != nil {
-			res.Unreadable = append(res.Unreadable, got.Order)
+		if result.Err != nil {
+			res.Unreadable = append(res.Unreadable, result.Order)
 		}
-		for j := range got.Differences {
-			res.Differences = append(res.Differences, convert.Difference(&got.Differences[j]))
+		for j := range result.Differences {
+			res.Differences = append(res.Differences, convert.Difference(&result.Differences[j]))
 		}
 	}
 	return res, nil

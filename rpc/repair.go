@@ -27,41 +27,41 @@ type repairGuard struct {
 
 // DoAll implements Executor.
 func (g repairGuard) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
-	var repairs []int
+	var repairIndexes []int
 	for i := range cmds {
 		if casefile.IsRepair(&cmds[i]) {
-			repairs = append(repairs, i)
+			repairIndexes = append(repairIndexes, i)
 		}
 	}
-	if len(repairs) == 0 {
+	if len(repairIndexes) == 0 {
 		return g.Executor.DoAll(ctx, cmds)
 	}
 	replies := make([]ledger.Reply, len(cmds))
-	for part := range slices.Chunk(repairs, reconciler.MaxOrders) {
+	for part := range slices.Chunk(repairIndexes, reconciler.MaxOrders) {
 		g.checkAll(ctx, cmds, part, replies)
 	}
-	var rest []ledger.Command
+	var allowed []ledger.Command
 	for i := range cmds {
 		if replies[i].Err == nil {
-			rest = append(rest, cmds[i])
+			allowed = append(allowed, cmds[i])
 		}
 	}
-	if len(rest) == 0 {
+	if len(allowed) == 0 {
 		return replies
 	}
-	done := g.Executor.DoAll(ctx, rest)
+	results := g.Executor.DoAll(ctx, allowed)
 	for i := range replies {
 		if replies[i].Err == nil {
-			replies[i], done = done[0], done[1:]
+			replies[i], results = results[0], results[1:]
 		}
 	}
 	return replies
 }
 
 // checkAll reconciles the orders of the given repairs together, and sets the replies of the repairs that must not run.
-func (g repairGuard) checkAll(ctx context.Context, cmds []ledger.Command, repairs []int, replies []ledger.Reply) {
+func (g repairGuard) checkAll(ctx context.Context, cmds []ledger.Command, repairIndexes []int, replies []ledger.Reply) {
 	var orders []reconciler.Key
-	for _, i := range repairs {
+	for _, i := range repairIndexes {
 		if k := (reconciler.Key{Tenant: cmds[i].Key.Tenant, Order: cmds[i].Key.Order}); !slices.Contains(orders, k) {
 			orders = append(orders, k)
 		}
@@ -70,7 +70,7 @@ func (g repairGuard) checkAll(ctx context.Context, cmds []ledger.Command, repair
 	_, _, err := g.orders.Orders(ctx, orders, reconciler.Look{Grace: math.MaxInt64})
 	var checks errgroup.Group
 	checks.SetLimit(db.MaxParallel)
-	for _, i := range repairs {
+	for _, i := range repairIndexes {
 		checks.Go(func() error {
 			if replies[i].Err = err; err == nil {
 				replies[i].Err = g.check(ctx, &cmds[i])
@@ -84,7 +84,7 @@ func (g repairGuard) checkAll(ctx context.Context, cmds []ledger.Command, repair
 // check returns nil if an open case still needs the repair c, or if c has already run.
 func (g repairGuard) check(ctx context.Context, c *ledger.Command) error {
 	order := c.Key
-	open, _, err := g.cases.List(ctx, cases.Query{Tenant: order.Tenant, Order: order.Order, State: casefile.Open}, db.Page{Size: db.MaxPageSize})
+	openCases, _, err := g.cases.List(ctx, cases.Query{Tenant: order.Tenant, Order: order.Order, State: casefile.Open}, db.Page{Size: db.MaxPageSize})
 	if err != nil {
 		return err
 	}
@@ -103,8 +103,8 @@ func (g repairGuard) check(ctx context.Context, c *ledger.Command) error {
 			return nil
 		}
 	}
-	for i := range open {
-		if want, _, ok := open[i].Repair(explanation.Reservations); ok && want.Op == c.Op && want.ID == c.ID && want.Amount == c.Amount {
+	for i := range openCases {
+		if needed, _, ok := openCases[i].Repair(explanation.Reservations); ok && needed.Op == c.Op && needed.ID == c.ID && needed.Amount == c.Amount {
 			return nil
 		}
 	}

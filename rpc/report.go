@@ -12,7 +12,8 @@ import (
 
 type reportService struct{ reports *reports.Reports }
 
-// query validates a report's scope and waits until its cutoff is far enough in the past to be finalized.
+// query validates a report's scope and returns it as a query. If the cutoff is too recent to be final, it first waits
+// until the cutoff is final.
 func (s *reportService) query(ctx context.Context, m *cofferv1.ReportScope) (reports.Query, error) {
 	q := reports.Query{Tenant: tenantOf(ctx), Funder: m.GetFunder()}
 	switch m.GetKind() {
@@ -47,14 +48,14 @@ func (s *reportService) GetReport(ctx context.Context, m *cofferv1.GetReportRequ
 	if err != nil {
 		return nil, err
 	}
-	all := report.Report{ListWallets: !q.Budget.IsZero()}
-	if err := s.reports.RollForward(ctx, q, all.Add); err != nil {
+	rep := report.Report{ListWallets: !q.Budget.IsZero()}
+	if err := s.reports.RollForward(ctx, q, rep.Add); err != nil {
 		return nil, err
 	}
-	all.Sort()
+	rep.Sort()
 	return &cofferv1.GetReportResponse{
 		CutoffTime: convert.Timestamp(q.Cutoff), TimeZone: q.Zone.String(),
-		Budgets: reportRows(all.Budgets), Funders: reportRows(all.Funders), Liabilities: reportRows(all.Liabilities),
+		Budgets: reportRows(rep.Budgets), Funders: reportRows(rep.Funders), Liabilities: reportRows(rep.Liabilities),
 	}, nil
 }
 

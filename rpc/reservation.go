@@ -26,7 +26,8 @@ type reservationService struct {
 	metrics   *metrics
 }
 
-func (s *reservationService) do(ctx context.Context, c ledger.Command) (*cofferv1.Outcome, error) {
+// runCommand runs a command on one benefit or charge and returns its outcome.
+func (s *reservationService) runCommand(ctx context.Context, c ledger.Command) (*cofferv1.Outcome, error) {
 	res, err := execute(ctx, s.exec, c)
 	if err != nil {
 		return nil, err
@@ -42,7 +43,7 @@ func (s *reservationService) Reserve(ctx context.Context, m *cofferv1.ReserveReq
 	if r != nil {
 		return nil, r
 	}
-	o, err := s.do(ctx, c)
+	o, err := s.runCommand(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +51,7 @@ func (s *reservationService) Reserve(ctx context.Context, m *cofferv1.ReserveReq
 }
 
 func (s *reservationService) Commit(ctx context.Context, m *cofferv1.CommitRequest) (*cofferv1.CommitResponse, error) {
-	o, err := s.do(ctx, convert.CommitOf(tenantOf(ctx), m))
+	o, err := s.runCommand(ctx, convert.CommitOf(tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +63,7 @@ func (s *reservationService) Extend(ctx context.Context, m *cofferv1.ExtendReque
 	if r != nil {
 		return nil, r
 	}
-	o, err := s.do(ctx, c)
+	o, err := s.runCommand(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +71,7 @@ func (s *reservationService) Extend(ctx context.Context, m *cofferv1.ExtendReque
 }
 
 func (s *reservationService) Release(ctx context.Context, m *cofferv1.ReleaseRequest) (*cofferv1.ReleaseResponse, error) {
-	o, err := s.do(ctx, convert.ReleaseOf(tenantOf(ctx), m))
+	o, err := s.runCommand(ctx, convert.ReleaseOf(tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +79,7 @@ func (s *reservationService) Release(ctx context.Context, m *cofferv1.ReleaseReq
 }
 
 func (s *reservationService) Reclaim(ctx context.Context, m *cofferv1.ReclaimRequest) (*cofferv1.ReclaimResponse, error) {
-	o, err := s.do(ctx, convert.ReclaimOf(tenantOf(ctx), m))
+	o, err := s.runCommand(ctx, convert.ReclaimOf(tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +91,7 @@ func (s *reservationService) Refund(ctx context.Context, m *cofferv1.ReverseRequ
 }
 
 func (s *reservationService) Reverse(ctx context.Context, m *cofferv1.ReverseRequest) (*cofferv1.ReverseResponse, error) {
-	o, err := s.do(ctx, convert.ReverseOf(tenantOf(ctx), m))
+	o, err := s.runCommand(ctx, convert.ReverseOf(tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +99,7 @@ func (s *reservationService) Reverse(ctx context.Context, m *cofferv1.ReverseReq
 }
 
 func (s *reservationService) Reinstate(ctx context.Context, m *cofferv1.ReinstateRequest) (*cofferv1.ReinstateResponse, error) {
-	o, err := s.do(ctx, convert.ReinstateOf(tenantOf(ctx), m))
+	o, err := s.runCommand(ctx, convert.ReinstateOf(tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -126,11 +127,11 @@ func (s *reservationService) GetReservation(
 	}
 	attempts := convert.AttemptsOf(s.reads.Now(), row)
 	if slices.ContainsFunc(row.Attempts, func(a ledger.Attempt) bool { return a.Quoted() }) {
-		views, err := s.reads.Allocations(ctx, key)
+		allocations, err := s.reads.Allocations(ctx, key)
 		if err != nil {
 			return nil, err
 		}
-		convert.WithAllocations(attempts, views)
+		convert.WithAllocations(attempts, allocations)
 	}
 	return &cofferv1.GetReservationResponse{Attempts: attempts}, nil
 }

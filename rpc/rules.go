@@ -30,8 +30,10 @@ type messageRules struct {
 
 // fieldRule bounds a field, or each item of a list.
 type fieldRule struct {
-	field                          protoreflect.FieldDescriptor
-	required, ignored, definedOnly bool
+	field       protoreflect.FieldDescriptor
+	required    bool // the field must be set
+	ignored     bool // the items or nested message are not validated
+	definedOnly bool // an enum value must be defined in the schema
 	// lower and upper bound a number, a duration in nanoseconds or an item count. For strings, lower counts characters and
 	// upper counts bytes.
 	lower, upper int64
@@ -45,7 +47,7 @@ var durationType = new(durationpb.Duration).ProtoReflect().Descriptor()
 // newRules loads the rules of all request messages. An unsupported rule is an error, so that it fails startup instead
 // of being ignored.
 func newRules() (rules, error) {
-	all := rules{}
+	byName := rules{}
 	for _, name := range services {
 		d, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(name))
 		if err != nil {
@@ -53,16 +55,16 @@ func newRules() (rules, error) {
 		}
 		service, _ := d.(protoreflect.ServiceDescriptor)
 		for i := range service.Methods().Len() {
-			if _, err := all.of(service.Methods().Get(i).Input()); err != nil {
+			if _, err := byName.load(service.Methods().Get(i).Input()); err != nil {
 				return nil, err
 			}
 		}
 	}
-	return all, nil
+	return byName, nil
 }
 
-// of loads and caches the rules of a message and its nested messages.
-func (all rules) of(md protoreflect.MessageDescriptor) (*messageRules, error) {
+// load reads the rules of a message and its nested messages from the schema, and caches them.
+func (all rules) load(md protoreflect.MessageDescriptor) (*messageRules, error) {
 	if m := all[md.FullName()]; m != nil {
 		return m, nil
 	}
@@ -80,10 +82,10 @@ func (all rules) of(md protoreflect.MessageDescriptor) (*messageRules, error) {
 	for i := range md.Fields().Len() {
 		fd := md.Fields().Get(i)
 		f := &fieldRule{field: fd, lower: math.MinInt64, upper: math.MaxInt64}
-		value := f
+		valueRule := f
 		if fd.IsList() {
 			f.item = &fieldRule{field: fd, lower: math.MinInt64, upper: math.MaxInt64}
-			value = f.item
+			valueRule = f.item
 		}
 		schemaRules, _ := proto.GetExtension(fd.Options(), validate.E_Field).(*validate.FieldRules)
 		err := f.read(schemaRules.ProtoReflect())
@@ -91,8 +93,8 @@ func (all rules) of(md protoreflect.MessageDescriptor) (*messageRules, error) {
 		if fd.IsMap() {
 			inner = fd.MapValue().Message()
 		}
-		if err == nil && inner != nil && inner.ParentFile().Package() == md.ParentFile().Package() && !value.ignored {
-			value.nested, err = all.of(inner)
+		if err == nil && inner != nil && inner.ParentFile().Package() == md.ParentFile().Package() && !valueRule.ignored {
+			valueRule.nested, err = all.load(inner)
 		}
 		if err != nil {
 			return nil, err

@@ -66,7 +66,7 @@ func TestUnknownRule(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = rules{}.of(file.Messages().Get(0))
+	_, err = rules{}.load(file.Messages().Get(0))
 	if err == nil || err.Error() != "x.M.f has the unsupported rule buf.validate.StringRules.pattern" {
 		t.Errorf("error is %v", err)
 	}

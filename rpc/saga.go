@@ -53,13 +53,13 @@ func (s *sagaService) GetSaga(ctx context.Context, m *cofferv1.GetSagaRequest) (
 }
 
 func (s *sagaService) ListSagas(ctx context.Context, m *cofferv1.ListSagasRequest) (*cofferv1.ListSagasResponse, error) {
-	got, next, err := s.lists.Sagas(ctx, tenantOf(ctx), convert.SagaStates.From(m.GetState()), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	sagas, next, err := s.lists.Sagas(ctx, tenantOf(ctx), convert.SagaStates.From(m.GetState()), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}
 	res := &cofferv1.ListSagasResponse{NextPageToken: next}
-	for _, g := range got {
-		res.Sagas = append(res.Sagas, convert.SagaOf(g, false))
+	for _, listed := range sagas {
+		res.Sagas = append(res.Sagas, convert.SagaOf(listed, false))
 	}
 	return res, nil
 }

@@ -46,17 +46,23 @@ type Reader interface {
 	Now() time.Time
 	Budget(ctx context.Context, id ledger.BudgetID) (*views.Budget, error)
 	Budgets(ctx context.Context, tenant string, p db.Page) (views []views.Budget, next string, err error)
+	// Changes lists the changes to a budget's definition or state, newest first.
 	Changes(ctx context.Context, id ledger.BudgetID, p db.Page) (changes []ledger.Change, next string, err error)
 	Reservation(ctx context.Context, key ledger.OrderKey) (*ledger.Reservation, error)
+	// Allocations returns the amounts paid and refunded per funder for each attempt of a benefit that has a quote.
 	Allocations(ctx context.Context, key ledger.OrderKey) ([]views.Allocation, error)
 	Wallet(ctx context.Context, id ledger.BudgetID) (*views.Budget, error)
 	Wallets(ctx context.Context, tenant string, p db.Page) (views []views.Budget, next string, err error)
 	Statement(ctx context.Context, id ledger.BudgetID, from, cutoff time.Time, p db.Page) (v *views.Statement, next string, err error)
+	// Job returns the reservation of a wallet charge.
 	Job(ctx context.Context, tenant, job string) (*ledger.Reservation, error)
 	Entries(ctx context.Context, id ledger.BudgetID, bucket *uint16, p db.Page) (entries []views.Entry, next string, err error)
+	// Replay sums a budget's entries up to the cutoff and compares the sums with the stored balances.
 	Replay(ctx context.Context, id ledger.BudgetID, cutoff time.Time) (*audit.Replay, error)
 	VerifyChain(ctx context.Context, id ledger.BudgetID) (*audit.Replay, error)
+	// Spending returns a budget and its total balances at each of the given times.
 	Spending(ctx context.Context, id ledger.BudgetID, at []time.Time) (*ledger.Budget, []ledger.Balances, error)
+	// Explain returns the timeline of one benefit of an order, or of the whole order if benefit is empty.
 	Explain(ctx context.Context, tenant, order, benefit string) (*views.Explanation, error)
 }
 
@@ -186,12 +192,12 @@ type Server struct {
 	cfg   Config
 	ready func() bool
 	// tokens is nil if authentication is off.
-	tokens   Tokens
-	sessions Sessions
-	onAuth   func(ctx context.Context, valid bool)
-	rpc      *connect.Server
-	peers    func(connecthttp.ServeMux) // nil if forwarding is disabled
-	mux      *http.ServeMux
+	tokens     Tokens
+	sessions   Sessions
+	onAuth     func(ctx context.Context, valid bool)
+	rpc        *connect.Server
+	mountPeers func(connecthttp.ServeMux) // mounts the node-to-node service; nil if forwarding is disabled
+	mux        *http.ServeMux
 
 	draining <-chan struct{}
 }
@@ -230,7 +236,7 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	if p := deps.Peers; p != nil {
 		inner := connect.NewServer(observeInterceptor(m, deps.Log), edgeInterceptor)
 		cofferv1connect.RegisterClusterServiceHandler(inner, &clusterService{local: p.Here, run: p.Run})
-		s.peers = func(mux connecthttp.ServeMux) { mountPeers(mux, inner, p.Allow) }
+		s.mountPeers = func(mux connecthttp.ServeMux) { mountPeers(mux, inner, p.Allow) }
 	}
 	if deps.Events != nil && deps.EventSignals != nil {
 		cofferv1connect.RegisterEventServiceHandler(s.rpc, &eventService{
@@ -254,7 +260,7 @@ func newInterceptors(cfg Config, deps *Deps, m *metrics, rules rules) []connect.
 	if deps.Tokens != nil {
 		authInterceptor = accessInterceptor(deps.Tokens, cfg.DefaultTenant, deps.Called, deps.Log)
 		isTrusted = func(ctx context.Context, h *connect.Header, procedure string) bool {
-			_, _, r := deps.Tokens.caller(ctx, h, procedure, cfg.DefaultTenant)
+			_, _, r := deps.Tokens.authorize(ctx, h, procedure, cfg.DefaultTenant)
 			return r == nil
 		}
 	}
@@ -299,9 +305,8 @@ func (s *Server) registerWorkServices(deps *Deps, m *metrics) {
 	}
 }
 
-// registerApprovalsAndWrapExecutor registers the approval service and wraps the executor for the other services. Every
-// service's executor is wrapped in repairGuard. The executor of the other services is also wrapped in
-// attributingExecutor.
+// registerApprovalsAndWrapExecutor wraps deps.Executor in repairGuard and registers the approval service with that
+// executor. It then wraps deps.Executor again, in attributingExecutor, for the services that are registered later.
 func (s *Server) registerApprovalsAndWrapExecutor(deps *Deps) {
 	if deps.Orders != nil && deps.Cases != nil {
 		deps.Executor = repairGuard{deps.Executor, deps.Orders, deps.Cases, deps.Reader}
@@ -337,8 +342,8 @@ func (s *Server) Mount(mux connecthttp.ServeMux) {
 		connecthttp.WithCompressMinBytes(compressMinBytes),
 	}
 	connecthttp.Mount(newStreamMux(codec.MemoryMux{ServeMux: mux, Most: s.cfg.MaxMessageBytes}, s.rpc, s.draining, streamGrace, streamWriteTimeout), s.rpc, append(opts, codec.Options()...)...)
-	if s.peers != nil {
-		s.peers(mux)
+	if s.mountPeers != nil {
+		s.mountPeers(mux)
 	}
 	if s.cfg.Reflection {
 		// Reflection has its own server because tools call it without a tenant.
@@ -346,9 +351,9 @@ func (s *Server) Mount(mux connecthttp.ServeMux) {
 		if s.tokens != nil {
 			interceptors = append(interceptors, anyTokenInterceptor(s.tokens))
 		}
-		meta := connect.NewServer(interceptors...)
-		grpcreflect.Register(meta, grpcreflect.WithNamer(grpcreflect.NamerFunc(func() []string { return services })))
-		connecthttp.Mount(mux, meta, opts...)
+		reflection := connect.NewServer(interceptors...)
+		grpcreflect.Register(reflection, grpcreflect.WithNamer(grpcreflect.NamerFunc(func() []string { return services })))
+		connecthttp.Mount(mux, reflection, opts...)
 	}
 	mountAPIDocs(mux)
 	mux.Handle(grpchealth.NewHandler(healthChecker{ready: s.ready}, connectv1.WithReadMaxBytes(4<<10)))

@@ -21,7 +21,7 @@ const sessionLifetime = 12 * time.Hour
 // Implementations must be safe for concurrent use.
 type Sessions interface {
 	OpenSession(ctx context.Context, hash [32]byte, s schema.Session) error
-	// Session returns a session. The result known is false if the session does not exist or has ended.
+	// Session returns a session. The boolean result is false if the session does not exist or has ended.
 	Session(ctx context.Context, hash [32]byte) (s schema.Session, known bool, err error)
 	CloseSession(ctx context.Context, hash [32]byte) error
 }
@@ -38,14 +38,14 @@ type Person struct {
 }
 
 // Login exchanges a token for a session secret that is valid on every node for 12 hours, or until Logout or the
-// token's expiry or revocation. The result known is false if the token is invalid. The server must have Tokens.
+// token's expiry or revocation. The boolean result is false if the token is invalid. The server must have Tokens.
 func (s *Server) Login(ctx context.Context, token string) (secret string, known bool, err error) {
 	e, r := s.tokens.authenticate([]string{bearer + token})
 	if s.onAuth != nil {
 		s.onAuth(ctx, r == nil)
 	}
 	if r != nil {
-		return "", false, nil //nolint:nilerr // an invalid token is reported through known
+		return "", false, nil //nolint:nilerr // the boolean result reports an invalid token
 	}
 	secret = rand.Text()
 	return secret, true, s.sessions.OpenSession(ctx, sha256.Sum256([]byte(secret)), schema.Session{Token: e.ID, Sum: e.Sum, Ends: time.Now().Add(sessionLifetime)})
@@ -59,8 +59,8 @@ func (s *Server) Logout(ctx context.Context, secret string) error {
 // AsksForTokens reports whether users must log in.
 func (s *Server) AsksForTokens() bool { return s.tokens != nil }
 
-// Person returns the user of a session, with their token's current roles. The result known is false if the session has
-// ended or the token is no longer valid.
+// Person returns the user of a session, with their token's current roles. The boolean result is false if the session
+// has ended or the token is no longer valid.
 func (s *Server) Person(ctx context.Context, secret string) (p *Person, known bool, err error) {
 	if s.tokens == nil {
 		return &Person{}, true, nil

@@ -18,8 +18,11 @@ import (
 // Regions tracks other regions and their shares of budgets. *regions.Regions implements it. Errors are
 // *ledger.Rejection. Implementations must be safe for concurrent use.
 type Regions interface {
+	// Set adds a region or changes its address.
 	Set(ctx context.Context, name, address string) (region.Region, error)
+	// Drain sets whether a region is drained. A drained region receives no funds of shared budgets.
 	Drain(ctx context.Context, name string, drained bool) (region.Region, error)
+	// All returns the other regions by name.
 	All(ctx context.Context) (map[string]region.Region, error)
 	// Shares returns every region's share of a budget, the local share first.
 	Shares(ctx context.Context, id ledger.BudgetID) ([]region.Share, error)
@@ -51,24 +54,24 @@ func (s *budgetService) GetShares(ctx context.Context, m *cofferv1.GetSharesRequ
 // remoteShare returns the named region and its share. It rejects unknown regions and regions that have not reported a
 // share.
 func (s *budgetService) remoteShare(ctx context.Context, field, name string, shares []region.Share) (region.Region, region.Share, error) {
-	all, err := s.regions.All(ctx)
+	byName, err := s.regions.All(ctx)
 	if err != nil {
 		return region.Region{}, region.Share{}, err
 	}
-	at := slices.IndexFunc(shares[1:], func(o region.Share) bool { return o.Region == name })
-	to, known := all[name]
+	i := slices.IndexFunc(shares[1:], func(o region.Share) bool { return o.Region == name })
+	remote, known := byName[name]
 	if !known {
 		r := regions.NotFound(name)
 		r.Field = field
-		return to, region.Share{}, r
+		return remote, region.Share{}, r
 	}
-	if at < 0 {
-		return to, region.Share{}, &ledger.Rejection{
+	if i < 0 {
+		return remote, region.Share{}, &ledger.Rejection{
 			Code: ledger.WrongRegion, Field: field, Value: name, Message: "has not reported a share of the budget",
 			Instead: "create the budget there (coffer budget create --region " + name + "), and check that the region responds (coffer region list)",
 		}
 	}
-	return to, shares[at+1], nil
+	return remote, shares[i+1], nil
 }
 
 // SendShare starts a transfer to another region. It rejects a transfer that could not arrive because the region lacks
@@ -94,7 +97,8 @@ func (s *budgetService) SendShare(ctx context.Context, m *cofferv1.SendShareRequ
 		return nil, err
 	}
 	transit, err := s.inTransit(ctx, id, t)
-	if err == nil && replayed && transit > 0 && s.refreshShare != nil { // the transfer may have arrived since the last poll
+	if err == nil && replayed && transit > 0 && s.refreshShare != nil {
+		// This is a retry, and the transfer may have arrived since the receiving region was last polled, so poll it now.
 		arrivalCtx, cancel := context.WithTimeout(ctx, arrivalTimeout)
 		defer cancel()
 		if s.refreshShare(arrivalCtx, id, t.To) == nil {
@@ -116,9 +120,9 @@ func (s *budgetService) inTransit(ctx context.Context, id ledger.BudgetID, t led
 	if err != nil {
 		return 0, err
 	}
-	for _, w := range region.Add(shares).InTransit {
-		if w.From == t.From && w.To == t.To {
-			return w.Amount, nil
+	for _, transit := range region.Add(shares).InTransit {
+		if transit.From == t.From && transit.To == t.To {
+			return transit.Amount, nil
 		}
 	}
 	return 0, nil
@@ -138,7 +142,8 @@ func (s *budgetService) ReceiveShare(ctx context.Context, m *cofferv1.ReceiveSha
 		Op: ledger.OpFund, Budget: ledger.ParseBudget(tenantOf(ctx), m.GetBudget()), ID: t.Key(), Amount: m.GetAmountMinor(), Currency: m.GetCurrency(),
 	}
 	_, replayed, err := s.run(ctx, c)
-	if errors.Is(err, &ledger.Rejection{Code: ledger.InsufficientBudget}) { // the cached share may predate the transfer
+	if errors.Is(err, &ledger.Rejection{Code: ledger.InsufficientBudget}) {
+		// The cached copy of the sender's share may predate the transfer, and so not show the amount as sent.
 		replayed, err = s.refreshAndReceive(ctx, c, t)
 	}
 	if err != nil {
@@ -177,37 +182,37 @@ func (s *budgetService) RecoverShare(ctx context.Context, m *cofferv1.RecoverSha
 	if err != nil {
 		return nil, err
 	}
-	from, _, err := s.remoteShare(ctx, "from_region", m.GetFromRegion(), shares)
+	lost, _, err := s.remoteShare(ctx, "from_region", m.GetFromRegion(), shares)
 	if err != nil {
 		return nil, err
 	}
-	if !from.Drained {
+	if !lost.Drained {
 		return nil, &ledger.Rejection{
-			Code: ledger.WrongRegion, Field: "from_region", Value: from.Name, Message: "is not drained",
-			Instead: "wait for the region; if it is permanently lost, drain it first (coffer region drain " + from.Name + ")",
+			Code: ledger.WrongRegion, Field: "from_region", Value: lost.Name, Message: "is not drained",
+			Instead: "wait for the region; if it is permanently lost, drain it first (coffer region drain " + lost.Name + ")",
 		}
 	}
-	if from.Error == "" {
+	if lost.Error == "" {
 		return nil, &ledger.Rejection{
-			Code: ledger.WrongRegion, Field: "from_region", Value: from.Name, Message: "is reachable and still spends its share",
+			Code: ledger.WrongRegion, Field: "from_region", Value: lost.Name, Message: "is reachable and still spends its share",
 			Instead: "wait until it has sent its share (coffer region status); an unreachable region is detected within seconds (coffer region list)",
 		}
 	}
 	if successor := region.Heir(shares); successor != shares[0].Region {
-		at, _, err := s.remoteShare(ctx, "from_region", successor, shares)
+		heir, _, err := s.remoteShare(ctx, "from_region", successor, shares)
 		if err != nil {
 			return nil, err
 		}
 		return nil, &ledger.Rejection{
-			Code: ledger.WrongRegion, Field: "from_region", Value: from.Name, Limit: successor, Address: redact.URL(at.Address), Message: "can be recovered by only one region",
+			Code: ledger.WrongRegion, Field: "from_region", Value: lost.Name, Limit: successor, Address: redact.URL(heir.Address), Message: "can be recovered by only one region",
 			Instead: "recover it in region " + successor + "; if that region is lost too, drain it first (coffer region drain " + successor + ")",
 		}
 	}
-	amount := region.Add(shares).Left(from.Name)
+	amount := region.Add(shares).Left(lost.Name)
 	if amount <= 0 {
-		return nil, &ledger.Rejection{Code: ledger.InsufficientBudget, Field: "from_region", Value: from.Name, Message: "had no funds left at its last report", Instead: "check the shares (coffer region status)"}
+		return nil, &ledger.Rejection{Code: ledger.InsufficientBudget, Field: "from_region", Value: lost.Name, Message: "had no funds left at its last report", Instead: "check the shares (coffer region status)"}
 	}
-	t := ledger.Recovery(id, from.Name, shares[0].Region, shares[0].Received[from.Name])
+	t := ledger.Recovery(id, lost.Name, shares[0].Region, shares[0].Received[lost.Name])
 	b, _, err := s.run(ctx, ledger.Command{Op: ledger.OpFund, Budget: id, ID: t.Key(), Amount: amount, Currency: shares[0].Currency})
 	if err != nil {
 		return nil, err

@@ -38,13 +38,20 @@ type Sinks interface {
 	DeleteSink(ctx context.Context, id schema.SinkID) error
 	RewindSink(ctx context.Context, id schema.SinkID, from outbox.From) error
 	Cursors(ctx context.Context, id schema.SinkID) ([]schema.Cursor, error)
+	// Lag measures the backlog after a cursor, counting up to limit blocks.
 	Lag(ctx context.Context, after event.Position, limit int) (outbox.SinkLag, error)
+	// ParkedKeys lists the event keys whose delivery to a sink was suspended after repeated failures. In the methods
+	// below, key is such an event key.
 	ParkedKeys(ctx context.Context, id schema.SinkID, p db.Page) (keys []schema.ParkedKey, next string, err error)
-	ParkedIn(ctx context.Context, id schema.SinkID, name string) ([]uint64, error)
-	ParkedEvents(ctx context.Context, id schema.SinkID, partition uint64, name string, limit int) (schema.ParkedKey, []*event.Event, error)
-	RetryParked(ctx context.Context, id schema.SinkID, partition uint64, name string) error
-	SkipParked(ctx context.Context, id schema.SinkID, partition uint64, name, reason string, all bool) ([]event.Position, error)
-	SkipEvent(ctx context.Context, id schema.SinkID, name, reason string, at event.Position) error
+	// ParkedIn returns the partitions in which a key is parked.
+	ParkedIn(ctx context.Context, id schema.SinkID, key string) ([]uint64, error)
+	ParkedEvents(ctx context.Context, id schema.SinkID, partition uint64, key string, limit int) (schema.ParkedKey, []*event.Event, error)
+	RetryParked(ctx context.Context, id schema.SinkID, partition uint64, key string) error
+	// SkipParked discards a parked key's first event or, if all is set, a whole page of its events.
+	SkipParked(ctx context.Context, id schema.SinkID, partition uint64, key, reason string, all bool) ([]event.Position, error)
+	// SkipEvent discards the event at the given position, which must be the first event of its parked key.
+	SkipEvent(ctx context.Context, id schema.SinkID, key, reason string, at event.Position) error
+	// Skipped lists a sink's discarded events.
 	Skipped(ctx context.Context, id schema.SinkID, p db.Page) (out []schema.SkippedEvent, next string, err error)
 }
 
@@ -75,7 +82,8 @@ func (s *sinkService) sinkOf(k *schema.Sink) (*cofferv1.Sink, error) {
 		return nil, err
 	}
 	config := new(cofferv1.SinkConfig)
-	if err := (protojson.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(raw, config); err != nil { // discards "kind", which the message expresses as a oneof
+	// DiscardUnknown drops the JSON member "kind". The message has no such field; its oneof gives the kind.
+	if err := (protojson.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(raw, config); err != nil {
 		return nil, fmt.Errorf("show sink configuration: %w", err)
 	}
 	f := &cofferv1.EventFilter{Types: k.Filter.Types, Internal: k.Filter.Internal, Attributes: k.Filter.Attributes}
@@ -172,7 +180,7 @@ func (s *sinkService) GetSink(ctx context.Context, m *cofferv1.GetSinkRequest) (
 			lag, err := s.sinks.Lag(ctx, c.At, maxLagBlocks)
 			var r *ledger.Rejection
 			if errors.As(err, &r) && (r.Code == ledger.BadCursor || r.Code == ledger.EventsTrimmed) {
-				c.Trouble, err = cmp.Or(c.Trouble, r.Error()), nil // report it on this cursor and still return the others
+				c.Trouble, err = cmp.Or(c.Trouble, r.Error()), nil // report the error on this cursor, not for the call
 			}
 			res.Cursors[i] = &cofferv1.SinkCursor{
 				Partition: uint32(c.At.Partition), Cursor: c.At.String(), Delivered: c.Delivered, Parked: c.Parked, Trouble: convert.Text(c.Trouble), TroubleTime: convert.Timestamp(c.Since),
@@ -228,7 +236,7 @@ func (s *sinkService) RewindSink(ctx context.Context, m *cofferv1.RewindSinkRequ
 		return nil, r
 	}
 	if m.GetStart().GetAt() == nil && len(from.Cursors) > 0 {
-		from.Now = false // other partitions stay where they are
+		from.Now = false // only cursors were given, so the other partitions must stay where they are
 	}
 	return &cofferv1.RewindSinkResponse{}, s.sinks.RewindSink(ctx, sinkIDOf(ctx, m.GetName()), from)
 }

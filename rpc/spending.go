@@ -25,19 +25,19 @@ func (s *budgetService) GetSpending(ctx context.Context, m *cofferv1.GetSpending
 	if r != nil {
 		return nil, r
 	}
-	at := make([]time.Time, max(minPoints, cmp.Or(m.GetPoints(), defaultPoints)))
+	times := make([]time.Time, max(minPoints, cmp.Or(m.GetPoints(), defaultPoints)))
 	now := s.reads.Now()
-	for i := range at {
-		left := float64(len(at)-1-i) / float64(len(at)-1)
-		at[i] = now.Add(-time.Duration(left * float64(period)))
+	for i := range times {
+		fractionAgo := float64(len(times)-1-i) / float64(len(times)-1)
+		times[i] = now.Add(-time.Duration(fractionAgo * float64(period)))
 	}
-	budget, balances, err := s.reads.Spending(ctx, id, at)
+	budget, balances, err := s.reads.Spending(ctx, id, times)
 	if err != nil {
 		return nil, err
 	}
-	res := &cofferv1.GetSpendingResponse{Currency: budget.Currency, Points: make([]*cofferv1.SpendingPoint, len(at))}
-	for i := range at {
-		res.Points[i] = &cofferv1.SpendingPoint{Time: convert.Timestamp(at[i]), Balances: convert.BalancesOf(balances[i])}
+	res := &cofferv1.GetSpendingResponse{Currency: budget.Currency, Points: make([]*cofferv1.SpendingPoint, len(times))}
+	for i := range times {
+		res.Points[i] = &cofferv1.SpendingPoint{Time: convert.Timestamp(times[i]), Balances: convert.BalancesOf(balances[i])}
 	}
 	return res, nil
 }

@@ -20,27 +20,27 @@ func (s *paymentService) BookStatement(ctx context.Context, m *cofferv1.BookStat
 		}
 		res.Results[i] = &cofferv1.BookingResult{Error: d}
 	}
-	var all []payment.Booking
-	var index []int
+	var bookings []payment.Booking
+	var requestIndexes []int
 	for i, b := range m.GetBookings() {
-		k, r := convert.BookingOf(b)
+		booking, r := convert.BookingOf(b)
 		if r != nil {
 			reject(i, r)
 			continue
 		}
-		all, index = append(all, k), append(index, i)
+		bookings, requestIndexes = append(bookings, booking), append(requestIndexes, i)
 	}
-	for j, got := range s.payments.BookAll(ctx, tenantOf(ctx), m.GetChannel(), all, m.GetDryRun()) {
-		if got.Err != nil {
-			r := convert.RejectionOf(got.Err)
+	for j, booked := range s.payments.BookAll(ctx, tenantOf(ctx), m.GetChannel(), bookings, m.GetDryRun()) {
+		if booked.Err != nil {
+			r := convert.RejectionOf(booked.Err)
 			if r.Code.Retryable() {
-				return nil, r // the whole call can be retried
+				return nil, r // a temporary error fails the whole call, so that the caller retries it
 			}
-			reject(index[j], r)
+			reject(requestIndexes[j], r)
 			continue
 		}
-		res.Results[index[j]] = &cofferv1.BookingResult{
-			Standing: convert.PaymentStandings.To(got.Standing), State: convert.PaymentStates.To(got.Payment.Status()), Replayed: got.Replayed,
+		res.Results[requestIndexes[j]] = &cofferv1.BookingResult{
+			Standing: convert.PaymentStandings.To(booked.Standing), State: convert.PaymentStates.To(booked.Payment.Status()), Replayed: booked.Replayed,
 		}
 	}
 	return res, nil

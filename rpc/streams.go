@@ -22,8 +22,8 @@ type streamMux struct {
 	connecthttp.ServeMux
 	streams      map[string]bool // whether each procedure streams
 	draining     <-chan struct{}
-	grace        time.Duration
-	writeTimeout time.Duration
+	grace        time.Duration // see streamGrace
+	writeTimeout time.Duration // see streamWriteTimeout
 }
 
 // newStreamMux returns a streamMux for the procedures of the given server.
@@ -49,9 +49,9 @@ func (m streamMux) Handle(pattern string, h http.Handler) {
 func withWriteTimeout(next http.Handler, draining <-chan struct{}, grace, writeTimeout time.Duration) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		out := &timedWriter{ResponseWriter: w}
-		ended := make(chan struct{})
-		var watch sync.WaitGroup
-		watch.Go(func() {
+		handlerDone := make(chan struct{})
+		var watchdog sync.WaitGroup
+		watchdog.Go(func() {
 			ticker := time.NewTicker(writeTimeout / 4)
 			defer ticker.Stop()
 			for {
@@ -60,17 +60,17 @@ func withWriteTimeout(next http.Handler, draining <-chan struct{}, grace, writeT
 					_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(grace))
 					return
 				case now := <-ticker.C:
-					if since := out.since.Load(); since != 0 && now.UnixNano()-since > int64(writeTimeout) {
+					if start := out.writeStart.Load(); start != 0 && now.UnixNano()-start > int64(writeTimeout) {
 						_ = http.NewResponseController(w).SetWriteDeadline(now)
 						return
 					}
-				case <-ended:
+				case <-handlerDone:
 					return
 				}
 			}
 		})
-		defer watch.Wait() // the goroutine must not use w after the handler returns
-		defer close(ended)
+		defer watchdog.Wait() // the goroutine must not use w after the handler returns
+		defer close(handlerDone)
 		next.ServeHTTP(out, r)
 	})
 }
@@ -78,20 +78,20 @@ func withWriteTimeout(next http.Handler, draining <-chan struct{}, grace, writeT
 // timedWriter records when the current write started.
 type timedWriter struct {
 	http.ResponseWriter
-	since atomic.Int64 // Unix nanoseconds; 0 if no write is in progress
+	writeStart atomic.Int64 // Unix nanoseconds; 0 if no write is in progress
 }
 
 // Write implements http.ResponseWriter.
 func (w *timedWriter) Write(p []byte) (int, error) {
-	w.since.Store(time.Now().UnixNano())
-	defer w.since.Store(0)
+	w.writeStart.Store(time.Now().UnixNano())
+	defer w.writeStart.Store(0)
 	return w.ResponseWriter.Write(p)
 }
 
 // Flush implements http.Flusher.
 func (w *timedWriter) Flush() {
-	w.since.Store(time.Now().UnixNano())
-	defer w.since.Store(0)
+	w.writeStart.Store(time.Now().UnixNano())
+	defer w.writeStart.Store(0)
 	_ = http.NewResponseController(w.ResponseWriter).Flush()
 }
 

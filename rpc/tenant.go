@@ -52,13 +52,13 @@ func (s attributingExecutor) DoAll(ctx context.Context, cmds []ledger.Command) [
 
 // tenantInterceptor reads and checks the tenant header before any payload is
 // read.
-func tenantInterceptor(fallback string) connect.ServerInterceptor {
+func tenantInterceptor(defaultTenant string) connect.ServerInterceptor {
 	return func(next connect.ServerFunc) connect.ServerFunc {
 		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
-			tenant := fallback
+			tenant := defaultTenant
 			if info, ok := connect.CallInfoForServerContext(ctx); ok {
 				var r *ledger.Rejection
-				if tenant, r = tenantFrom(info.RequestHeader().Values(client.TenantHeader), fallback); r != nil {
+				if tenant, r = tenantFrom(info.RequestHeader().Values(client.TenantHeader), defaultTenant); r != nil {
 					return r
 				}
 			}
@@ -67,7 +67,8 @@ func tenantInterceptor(fallback string) connect.ServerInterceptor {
 	}
 }
 
-func tenantFrom(values []string, fallback string) (string, *ledger.Rejection) {
+// tenantFrom returns the tenant that the values of the tenant header name, or defaultTenant if there is no such header.
+func tenantFrom(values []string, defaultTenant string) (string, *ledger.Rejection) {
 	switch {
 	case len(values) > 1:
 		return "", &ledger.Rejection{
@@ -79,11 +80,11 @@ func tenantFrom(values []string, fallback string) (string, *ledger.Rejection) {
 			return "", r
 		}
 		return values[0], nil
-	case fallback == "":
+	case defaultTenant == "":
 		return "", &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: client.TenantHeader, Value: `""`,
 			Limit: "1 to 128 bytes", Message: "must be sent as a header",
 		}
 	}
-	return fallback, nil
+	return defaultTenant, nil
 }

@@ -72,8 +72,8 @@ func (s *validatedStream) decodeError(msg any, err error) error {
 
 // valueText formats a field's value for a rejection, with bounded length.
 func valueText(fd protoreflect.FieldDescriptor, v protoreflect.Value) string {
-	if all, ok := v.Interface().(interface{ Len() int }); ok { // a list or map
-		return fmt.Sprint(all.Len())
+	if collection, ok := v.Interface().(interface{ Len() int }); ok { // a list or map
+		return fmt.Sprint(collection.Len())
 	}
 	switch {
 	case fd.Kind() == protoreflect.StringKind:

@@ -72,8 +72,9 @@ func (r *fileParser) errorf(n *yaml.Node, format string, args ...any) {
 	r.errs = append(r.errs, fmt.Errorf("line %d: "+format, append([]any{n.Line}, args...)...))
 }
 
-// mapping calls the handler for each key of a YAML mapping, and reports unknown and duplicate keys.
-func (r *fileParser) mapping(n *yaml.Node, typeErr string, keys map[string]func(*yaml.Node)) (seen map[string]bool) {
+// mapping passes each value of a YAML mapping to the handler for its key, and reports unknown and duplicate keys. If n
+// is not a mapping, it reports the message typeErr and returns nil.
+func (r *fileParser) mapping(n *yaml.Node, typeErr string, handlers map[string]func(*yaml.Node)) (seen map[string]bool) {
 	if n.Kind != yaml.MappingNode {
 		r.errorf(n, "%s", typeErr)
 		return nil
@@ -81,7 +82,7 @@ func (r *fileParser) mapping(n *yaml.Node, typeErr string, keys map[string]func(
 	seen = map[string]bool{}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		key, value := n.Content[i], n.Content[i+1]
-		parse := keys[key.Value]
+		parse := handlers[key.Value]
 		switch {
 		case parse == nil:
 			r.errorf(key, "unknown key %s; remove it or correct its spelling", redacted(key.Value))
@@ -111,17 +112,17 @@ func (r *fileParser) list(n *yaml.Node) {
 		r.errorf(n, "the file has %d tokens (allowed: up to %d)", len(n.Content), maxTokens)
 		return
 	}
-	lines := map[string]int{}
+	lineByID := map[string]int{}
 	for _, item := range n.Content {
 		e, ok := r.entry(item)
 		if !ok {
 			continue
 		}
-		if at := lines[e.ID]; at != 0 {
-			r.errorf(item, "id %q is already used on line %d (allowed: unique ids)", e.ID, at)
+		if firstLine := lineByID[e.ID]; firstLine != 0 {
+			r.errorf(item, "id %q is already used on line %d (allowed: unique ids)", e.ID, firstLine)
 			continue
 		}
-		lines[e.ID] = item.Line
+		lineByID[e.ID] = item.Line
 		r.set.entries = append(r.set.entries, e)
 	}
 }
@@ -142,7 +143,7 @@ func (r *fileParser) entry(n *yaml.Node) (e Entry, ok bool) {
 		},
 		"tenant": func(v *yaml.Node) {
 			e.Tenant = r.scalar(v, "tenant")
-			if bad := ledger.CheckID("tenant", e.Tenant); bad != nil { // EveryTenant is a valid ID
+			if bad := ledger.CheckID("tenant", e.Tenant); bad != nil { // CheckID also accepts "*" (EveryTenant)
 				r.errorf(v, "tenant is %s (allowed: %s, or \"*\" for every tenant)", redacted(e.Tenant), bad.Limit)
 			}
 		},

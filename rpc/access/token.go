@@ -111,7 +111,8 @@ func (s *Set) Find(token string) *Entry {
 	return e
 }
 
-// Holder returns the entry with the given ID and secret hash, or nil.
+// Holder looks up a token by its ID and the hash of its secret, and returns its entry or nil. It is like Find for a
+// caller that no longer has the secret, such as a console session.
 func (s *Set) Holder(id string, sum Sum) *Entry {
 	if e := s.byID[id]; e != nil && e.Sum == sum {
 		return e

@@ -23,10 +23,11 @@ const maxTemplateBytes = 4 << 10
 // template holds the fields of a request's template command that can be given as columns instead. It also holds the
 // command's price quote, which Check requires to be unset.
 type template struct {
-	order, benefit, id string
-	amount             int64
-	attributes         map[string]string
-	quote              *cofferv1.Quote
+	order, benefit string
+	id             string // the payment ID of a commit, or the operation ID of a release
+	amount         int64
+	attributes     map[string]string
+	quote          *cofferv1.Quote
 }
 
 // templateOf extracts the template fields from c. It returns false unless c is a reserve, commit or release.
@@ -45,7 +46,7 @@ func templateOf(c *cofferv1.Command) (template, bool) {
 // does not validate the rows' values.
 func Check(m *cofferv1.ExecuteBulkRequest) *ledger.Rejection {
 	t, ok := templateOf(m.GetTemplate())
-	rows, reserve := len(m.GetOrderIds()), m.GetTemplate().GetReserve() != nil
+	rows, isReserve := len(m.GetOrderIds()), m.GetTemplate().GetReserve() != nil
 	switch {
 	case !ok:
 		return ledger.Invalid("template", "another command or none", "reserve, commit or release", "is not supported in bulk")
@@ -57,22 +58,23 @@ func Check(m *cofferv1.ExecuteBulkRequest) *ledger.Rejection {
 		return ledger.Invalid("order_ids", fmt.Sprint(rows), fmt.Sprintf("1 to %d rows", MaxRows), "is out of range")
 	}
 	type column struct {
-		name                string
-		length              int
-		applies, inTemplate bool
+		name       string
+		length     int
+		applies    bool // the template's kind of command has this field
+		inTemplate bool // the template sets this field
 	}
 	columns := []column{
 		{"order_ids", rows, true, t.order != ""},
 		{"benefit_keys", len(m.GetBenefitKeys()), true, t.benefit != ""},
 		{"amounts_minor", len(m.GetAmountsMinor()), m.GetTemplate().GetRelease() == nil, t.amount != 0},
-		{"ids", len(m.GetIds()), !reserve, t.id != ""},
+		{"ids", len(m.GetIds()), !isReserve, t.id != ""},
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.GetAttributes())) {
 		if r := ledger.CheckAttributes([]ledger.Attribute{{Name: name, Value: "any"}}); r != nil {
 			return r
 		}
 		_, inTemplate := t.attributes[name]
-		columns = append(columns, column{"attributes." + name, len(m.GetAttributes()[name].GetValues()), reserve, inTemplate})
+		columns = append(columns, column{"attributes." + name, len(m.GetAttributes()[name].GetValues()), isReserve, inTemplate})
 	}
 	for _, c := range columns {
 		switch {
@@ -88,10 +90,10 @@ func Check(m *cofferv1.ExecuteBulkRequest) *ledger.Rejection {
 	return nil
 }
 
-// Cell returns the value of a column in a row, or the default value common if the column is empty.
-func Cell[T any](column []T, row int, common T) T {
+// Cell returns the value of a column in a row, or templateValue if the column is empty.
+func Cell[T any](column []T, row int, templateValue T) T {
 	if len(column) == 0 {
-		return common
+		return templateValue
 	}
 	return column[row]
 }

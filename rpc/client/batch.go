@@ -181,7 +181,7 @@ func (b *batcher) shouldFlush() bool {
 	return b.waiting > 0 && (b.waiting >= b.inFlight || b.linger > 0)
 }
 
-// start sends a batch if one is due. The caller must hold mu.
+// start begins sending a batch in a new goroutine, if one is due. The caller must hold mu.
 func (b *batcher) start() {
 	b.check()
 	if b.batches < b.limit && !b.lingering && b.shouldFlush() {
@@ -214,14 +214,15 @@ func (b *batcher) run(linger time.Duration) {
 		return
 	}
 	began := time.Now()
-	slow := time.AfterFunc(slowAfter, func() { b.release(sent, slowAfter) })
+	slowTimer := time.AfterFunc(slowAfter, func() { b.release(sent, slowAfter) })
 	b.deliver(ctx, sent.calls)
-	if slow.Stop() {
+	if slowTimer.Stop() {
 		b.release(sent, time.Since(began))
 	}
 }
 
-// release stops counting a batch as in flight, because it has completed or exceeded slowAfter.
+// release stops counting a batch as in flight, because it has completed or exceeded slowAfter. It also recomputes
+// b.linger from the time that the batch took.
 func (b *batcher) release(sent *batch, took time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -320,6 +321,6 @@ func (b *batcher) deliver(ctx context.Context, calls []*sharedCall) {
 // shouldSplit reports whether err means that no command of the batch was applied and that a single command may be the
 // cause.
 func shouldSplit(err error) bool {
-	v := classify(err, true)
-	return !v.retry && !v.unknown && !v.accessErr
+	class := classify(err, true)
+	return !class.retry && !class.unknown && !class.accessErr
 }

@@ -15,8 +15,8 @@ import (
 
 // ExecuteBulk runs up to MaxBatch reserves, commits or releases, given as a template and columns, and returns one
 // status per row. It costs much less per command than [Client.Execute] and has the same effect. Rows that fail
-// temporarily or get no response are retried with the same keys. With a server before release 0.3.0, it sends the rows
-// through Execute.
+// temporarily or get no response are retried with the same keys. If the server is older than release 0.3.0, ExecuteBulk
+// sends the rows through Execute.
 //
 // Rejected rows are reported in the response, not as an error. Rows that the client stopped retrying have the reason
 // OUTCOME_UNKNOWN or UNAVAILABLE. If the error is not nil, the response may be nil. It is always safe to send the
@@ -26,7 +26,7 @@ func (c *Client) ExecuteBulk(ctx context.Context, req *cofferv1.ExecuteBulkReque
 		return nil, &Error{Code: connect.CodeInvalidArgument, Detail: localDetail(r), Cause: r}
 	}
 	rows, attempts := len(req.GetOrderIds()), 0
-	res, unknown, err := callWithAttempts(ctx, c, kindCommand, withTimeout(c.opt.attemptTimeout, c.reservations.ExecuteBulk), req, &attempts)
+	res, maybeApplied, err := callWithAttempts(ctx, c, kindCommand, withTimeout(c.opt.attemptTimeout, c.reservations.ExecuteBulk), req, &attempts)
 	var e *Error
 	switch {
 	case errors.As(err, &e) && (e.Code == connect.CodeUnimplemented || encodingError(req) != nil):
@@ -39,20 +39,20 @@ func (c *Client) ExecuteBulk(ctx context.Context, req *cofferv1.ExecuteBulkReque
 	case len(res.GetErrors()) == 0:
 		return res, nil
 	}
-	return res, c.retryRows(ctx, req, res, unknown, attempts)
+	return res, c.retryRows(ctx, req, res, maybeApplied, attempts)
 }
 
-// executeRows sends all rows through Execute. unknown reports whether an earlier attempt may have taken effect.
-func (c *Client) executeRows(ctx context.Context, req *cofferv1.ExecuteBulkRequest, unknown bool) (*cofferv1.ExecuteBulkResponse, error) {
+// executeRows sends all rows through Execute. maybeApplied reports whether an earlier attempt may have taken effect.
+func (c *Client) executeRows(ctx context.Context, req *cofferv1.ExecuteBulkRequest, maybeApplied bool) (*cofferv1.ExecuteBulkResponse, error) {
 	rows := len(req.GetOrderIds())
-	commands, results, index := make([]*cofferv1.Command, rows), make([]*cofferv1.CommandResult, rows), make([]int, rows)
+	commands, results, indexes := make([]*cofferv1.Command, rows), make([]*cofferv1.CommandResult, rows), make([]int, rows)
 	for row := range rows {
-		commands[row], index[row] = bulk.Command(req, row), row
-		if unknown {
+		commands[row], indexes[row] = bulk.Command(req, row), row
+		if maybeApplied {
 			markFailed(results, row, ErrOutcomeUnknown)
 		}
 	}
-	_, err := c.executeBatch(ctx, commands, results, index, 0)
+	_, err := c.executeBatch(ctx, commands, results, indexes, 0)
 	res := bulk.NewResponse(rows)
 	for row, r := range results {
 		bulk.Record(res, row, r)
@@ -61,25 +61,25 @@ func (c *Client) executeRows(ctx context.Context, req *cofferv1.ExecuteBulkReque
 }
 
 // retryRows resends the rows of res that failed temporarily, through Execute, and updates res.
-func (c *Client) retryRows(ctx context.Context, req *cofferv1.ExecuteBulkRequest, res *cofferv1.ExecuteBulkResponse, unknown bool, attempts int) (err error) {
+func (c *Client) retryRows(ctx context.Context, req *cofferv1.ExecuteBulkRequest, res *cofferv1.ExecuteBulkResponse, maybeApplied bool, attempts int) (err error) {
 	rows := len(req.GetOrderIds())
 	commands, results := make([]*cofferv1.Command, rows), make([]*cofferv1.CommandResult, rows)
 	var retry []int
-	slowest := &Error{}
+	longestDelayErr := &Error{}
 	for _, e := range res.GetErrors() {
 		row, d := int(e.GetRow()), e.GetError().GetDetail()
-		if unknown {
+		if maybeApplied {
 			markFailed(results, row, ErrOutcomeUnknown)
 		}
 		results[row] = mergeResult(results[row], &cofferv1.CommandResult{Result: &cofferv1.CommandResult_Error{Error: e.GetError()}})
 		if ledger.Code(d.GetReason()).Retryable() {
 			commands[row], retry = bulk.Command(req, row), append(retry, row)
-			if d.GetRetryAfterMs() >= slowest.Detail.GetRetryAfterMs() {
-				slowest.Detail = d
+			if d.GetRetryAfterMs() >= longestDelayErr.Detail.GetRetryAfterMs() {
+				longestDelayErr.Detail = d
 			}
 		}
 	}
-	if len(retry) > 0 && attempts < c.opt.maxAttempts && wait(ctx, c.delay(attempts, slowest)) {
+	if len(retry) > 0 && attempts < c.opt.maxAttempts && wait(ctx, c.delay(attempts, longestDelayErr)) {
 		_, err = c.executeBatch(ctx, commands, results, retry, attempts)
 	}
 	res.Errors = nil

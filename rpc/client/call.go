@@ -25,11 +25,11 @@ func call[Req, Res any](
 }
 
 // callWithAttempts is like call but adds its attempts to *attempts. The function send must enforce the attempt timeout.
-// On success, the result unknown reports whether an earlier attempt may have taken effect, which is possible even if
-// res says that the last attempt did not apply a command.
+// On success, maybeApplied reports whether an earlier attempt may have taken effect. That is possible even if res says
+// that the last attempt did not apply a command.
 func callWithAttempts[Req, Res any](
 	ctx context.Context, c *Client, k kind, send func(context.Context, Req) (*Res, error), req Req, attempts *int,
-) (res *Res, unknown bool, err error) {
+) (res *Res, maybeApplied bool, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, false, classify(err, false).err // nothing was sent
 	}
@@ -38,29 +38,29 @@ func callWithAttempts[Req, Res any](
 		*attempts++
 		res, err := send(ctx, req)
 		if err == nil {
-			return res, unknown, nil
+			return res, maybeApplied, nil
 		}
-		v := classify(err, ctx.Err() == nil)
-		if v.err.Detail == nil { // no Coffer server responded
+		class := classify(err, ctx.Err() == nil)
+		if class.err.Detail == nil { // no Coffer server responded
 			if e := encodingError(req); e != nil {
 				*attempts--
 				return nil, false, e
 			}
 		}
-		v.err.Attempts = *attempts
+		class.err.Attempts = *attempts
 		if ctx.Err() != nil {
-			v.err.Before = prevErr
+			class.err.Before = prevErr
 		}
 		prevErr = err
-		if k == kindCommand && v.unknown {
-			unknown = true
+		if k == kindCommand && class.unknown {
+			maybeApplied = true
 		}
 		// The outcome of a lost attempt stays unknown until the server has evaluated the command's key.
 		// Errors such as "overloaded" and "permission denied" show only that the last attempt was not
 		// applied.
-		v.err.Unknown = unknown && (v.retry || v.unknown || v.err.Detail == nil || v.err.Reason().Unevaluated())
-		if !v.retry || *attempts >= c.opt.maxAttempts || !wait(ctx, c.delay(*attempts, v.err)) {
-			return nil, v.err.Unknown, v.err
+		class.err.Unknown = maybeApplied && (class.retry || class.unknown || class.err.Detail == nil || class.err.Reason().Unevaluated())
+		if !class.retry || *attempts >= c.opt.maxAttempts || !wait(ctx, c.delay(*attempts, class.err)) {
+			return nil, class.err.Unknown, class.err
 		}
 	}
 }

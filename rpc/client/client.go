@@ -28,8 +28,9 @@ const (
 const (
 	DefaultMaxAttempts    = 8
 	DefaultAttemptTimeout = 5 * time.Second
-	firstDelay            = 20 * time.Millisecond
-	maxDelay              = 2 * time.Second
+	// firstDelay is the backoff before the first retry. Later backoffs grow up to maxDelay.
+	firstDelay = 20 * time.Millisecond
+	maxDelay   = 2 * time.Second
 	// idleConnsPerHost is high so that concurrent callers can reuse connections.
 	idleConnsPerHost = 256
 )
@@ -65,20 +66,20 @@ type Client struct {
 	claims  *claimQueue
 	batcher *batcher // nil if batching is disabled
 	opt     clientOptions
-	base    string
+	base    string // the server's base URL
 }
 
 type clientOptions struct {
 	tenant         string
 	token          string
-	plainToken     bool
+	plainToken     bool // the token may be sent unencrypted; see WithPlainToken
 	protocol       Protocol
 	http           *http.Client
 	tls            *tls.Config
 	maxAttempts    int
 	attemptTimeout time.Duration
-	firstDelay     time.Duration
-	maxMessage     int
+	firstDelay     time.Duration // backoff before the first retry
+	maxMessage     int           // maximum size of a response, in bytes
 	noBatching     bool
 }
 
@@ -132,19 +133,19 @@ func New(baseURL string, opts ...Option) *Client {
 }
 
 func newClient(baseURL string, o clientOptions) *Client {
-	topts := []connecthttp.Option{connecthttp.WithReadMaxBytes(o.maxMessage)}
+	transportOpts := []connecthttp.Option{connecthttp.WithReadMaxBytes(o.maxMessage)}
 	switch o.protocol {
 	case ProtocolGRPC:
-		topts = append(topts, connecthttp.WithGRPC())
+		transportOpts = append(transportOpts, connecthttp.WithGRPC())
 	case ProtocolGRPCWeb:
-		topts = append(topts, connecthttp.WithGRPCWeb())
+		transportOpts = append(transportOpts, connecthttp.WithGRPCWeb())
 	case ProtocolConnect:
 	}
-	headers := []connect.ClientInterceptor{validateBaseURL(baseURL), sendTenant(o.tenant)}
+	interceptors := []connect.ClientInterceptor{validateBaseURL(baseURL), sendTenant(o.tenant)}
 	if o.token != "" {
-		headers = append(headers, sendToken(&o, baseURL))
+		interceptors = append(interceptors, sendToken(&o, baseURL))
 	}
-	c := connect.NewClient(connecthttp.NewTransport(o.http, baseURL, topts...), headers...)
+	c := connect.NewClient(connecthttp.NewTransport(o.http, baseURL, transportOpts...), interceptors...)
 	client := &Client{
 		budgets:      cofferv1connect.NewBudgetServiceClient(c),
 		reservations: cofferv1connect.NewReservationServiceClient(c),

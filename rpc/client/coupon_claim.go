@@ -30,21 +30,21 @@ const maxClaimSenders = 2
 type claimQueue struct {
 	mu      sync.Mutex
 	waiting []*queuedClaim
-	senders int
+	senders int // goroutines that are running sendClaims
 }
 
 type queuedClaim struct {
-	req       *cofferv1.ClaimCodeRequest
-	abandoned func() error
-	done      chan struct{} // closed once result or err is set
-	result    *cofferv1.ClaimResult
-	err       error
+	req    *cofferv1.ClaimCodeRequest
+	ctxErr func() error  // returns an error once the caller has stopped waiting
+	done   chan struct{} // closed once result or err is set
+	result *cofferv1.ClaimResult
+	err    error
 }
 
 // queueClaim queues a claim for the next ClaimCodes request and waits for its result. It does not
 // retry.
 func (c *Client) queueClaim(ctx context.Context, req *cofferv1.ClaimCodeRequest) (*cofferv1.ClaimCodeResponse, error) {
-	q, claim := c.claims, &queuedClaim{req: proto.CloneOf(req), abandoned: ctx.Err, done: make(chan struct{})}
+	q, claim := c.claims, &queuedClaim{req: proto.CloneOf(req), ctxErr: ctx.Err, done: make(chan struct{})}
 	q.mu.Lock()
 	if q.waiting = append(q.waiting, claim); q.senders < maxClaimSenders {
 		q.senders++
@@ -95,7 +95,7 @@ func (c *Client) sendClaims() {
 func (q *claimQueue) take() []*queuedClaim {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.waiting = slices.DeleteFunc(q.waiting, func(c *queuedClaim) bool { return c.abandoned() != nil })
+	q.waiting = slices.DeleteFunc(q.waiting, func(c *queuedClaim) bool { return c.ctxErr() != nil })
 	claims := slices.Clone(q.waiting[:min(len(q.waiting), MaxClaims)])
 	if q.waiting = slices.Delete(q.waiting, 0, len(claims)); len(claims) == 0 {
 		q.senders--

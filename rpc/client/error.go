@@ -62,9 +62,9 @@ func (e *Error) Error() string {
 
 // message returns err's message without the status code prefix.
 func message(err error) string {
-	var wire *connect.Error
-	if errors.As(err, &wire) && wire.Message() != "" {
-		return wire.Message()
+	var connectErr *connect.Error
+	if errors.As(err, &connectErr) && connectErr.Message() != "" {
+		return connectErr.Message()
 	}
 	return err.Error()
 }
@@ -124,10 +124,10 @@ type errorClass struct {
 // then means that only this attempt timed out, and the call can be retried.
 func classify(err error, ctxLive bool) errorClass {
 	e := &Error{Code: connect.CodeOf(err), Cause: err}
-	var wire *connect.Error
-	if errors.As(err, &wire) {
-		for _, d := range wire.Details() {
-			if m, packErr := connectproto.UnmarshalErrorDetail(d); packErr == nil {
+	var connectErr *connect.Error
+	if errors.As(err, &connectErr) {
+		for _, d := range connectErr.Details() {
+			if m, decodeErr := connectproto.UnmarshalErrorDetail(d); decodeErr == nil {
 				if detail, ok := m.(*cofferv1.ErrorDetail); ok {
 					e.Detail = detail
 				}
@@ -155,6 +155,7 @@ func classify(err error, ctxLive bool) errorClass {
 	}
 }
 
+// classifyReason classifies an error that a Coffer server returned, by the reason in its detail.
 func classifyReason(e *Error) errorClass {
 	switch e.Reason().Info().Class {
 	case ledger.ClassRetry:

@@ -77,7 +77,7 @@ func (c *Client) ResumeSink(ctx context.Context, name string) (*cofferv1.Sink, e
 	return res.GetSink(), nil
 }
 
-// RewindSink moves a sink's cursors to start.
+// RewindSink moves a sink's cursors to the given position, from which delivery then continues.
 func (c *Client) RewindSink(ctx context.Context, name string, start *cofferv1.EventStart) error {
 	_, err := call(ctx, c, kindCommand, c.sinks.RewindSink, &cofferv1.RewindSinkRequest{Name: name, Start: start})
 	return err

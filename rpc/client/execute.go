@@ -29,16 +29,16 @@ const MaxBatch = 1000
 func (c *Client) Execute(ctx context.Context, commands []*cofferv1.Command) ([]*cofferv1.CommandResult, error) {
 	results := make([]*cofferv1.CommandResult, len(commands))
 	abandoned := map[ledger.OrderKey]bool{}
-	for at := 0; at < len(commands); at += MaxBatch {
-		index := make([]int, 0, min(MaxBatch, len(commands)-at))
-		for i := at; i < min(at+MaxBatch, len(commands)); i++ {
+	for first := 0; first < len(commands); first += MaxBatch {
+		indexes := make([]int, 0, min(MaxBatch, len(commands)-first))
+		for i := first; i < min(first+MaxBatch, len(commands)); i++ {
 			if len(abandoned) > 0 && abandoned[benefitOf(commands[i])] {
 				results[i] = unsentResult("an earlier command for the same benefit did not complete")
 				continue
 			}
-			index = append(index, i)
+			indexes = append(indexes, i)
 		}
-		pending, err := c.executeBatch(ctx, commands, results, index, 0)
+		pending, err := c.executeBatch(ctx, commands, results, indexes, 0)
 		if err != nil {
 			markUnsent(results, err)
 			return results, err
@@ -53,57 +53,57 @@ func (c *Client) Execute(ctx context.Context, commands []*cofferv1.Command) ([]*
 // executeBatch sends the commands at the given indexes and retries until each has a final result, or attempts or time
 // run out. The argument attempts is the number of attempts already made. executeBatch returns the indexes of the
 // commands without a final result.
-func (c *Client) executeBatch(ctx context.Context, commands []*cofferv1.Command, results []*cofferv1.CommandResult, index []int, attempts int) (pending []int, err error) {
-	for len(index) > 0 {
-		req := &cofferv1.ExecuteRequest{Commands: make([]*cofferv1.Command, len(index))}
-		for i, at := range index {
+func (c *Client) executeBatch(ctx context.Context, commands []*cofferv1.Command, results []*cofferv1.CommandResult, indexes []int, attempts int) (pending []int, err error) {
+	for len(indexes) > 0 {
+		req := &cofferv1.ExecuteRequest{Commands: make([]*cofferv1.Command, len(indexes))}
+		for i, at := range indexes {
 			req.Commands[i] = commands[at]
 		}
-		res, unknown, err := callWithAttempts(ctx, c, kindCommand, c.execute(ctx, req.Commands), req, &attempts)
-		if err == nil && len(res.GetResults()) != len(index) {
+		res, maybeApplied, err := callWithAttempts(ctx, c, kindCommand, c.senderFor(ctx, req.Commands), req, &attempts)
+		if err == nil && len(res.GetResults()) != len(indexes) {
 			err = &Error{
 				Code: connect.CodeInternal, Attempts: attempts, Unknown: true,
-				Cause: fmt.Errorf("%d commands returned %d results", len(index), len(res.GetResults())),
+				Cause: fmt.Errorf("%d commands returned %d results", len(indexes), len(res.GetResults())),
 			}
 		}
 		if err != nil {
-			if others := rejectUnencodable(commands, results, index); len(others) < len(index) {
-				index = others
+			if others := rejectUnencodable(commands, results, indexes); len(others) < len(indexes) {
+				indexes = others
 				continue
 			}
-			for _, at := range index {
+			for _, at := range indexes {
 				markFailed(results, at, err)
 			}
-			return nil, propagateUnknown(err, results, index)
+			return nil, propagateUnknown(err, results, indexes)
 		}
 		for i, r := range res.GetResults() {
 			renumber(r.GetError().GetDetail(), func(i int) int {
-				if i < 0 || i >= len(index) {
+				if i < 0 || i >= len(indexes) {
 					return i
 				}
-				return index[i]
+				return indexes[i]
 			})
-			if unknown {
-				markFailed(results, index[i], ErrOutcomeUnknown)
+			if maybeApplied {
+				markFailed(results, indexes[i], ErrOutcomeUnknown)
 			}
-			results[index[i]] = mergeResult(results[index[i]], r)
+			results[indexes[i]] = mergeResult(results[indexes[i]], r)
 		}
-		retry, slowest := retryIndexes(req.GetCommands(), res.GetResults(), index)
-		if len(retry) == 0 || attempts >= c.opt.maxAttempts || !wait(ctx, c.delay(attempts, slowest)) {
+		retry, longestDelayErr := retryIndexes(req.GetCommands(), res.GetResults(), indexes)
+		if len(retry) == 0 || attempts >= c.opt.maxAttempts || !wait(ctx, c.delay(attempts, longestDelayErr)) {
 			return retry, nil
 		}
-		index = retry
+		indexes = retry
 	}
 	return nil, nil
 }
 
 // retryIndexes returns the indexes, in the caller's list, of the commands to retry: every command that failed
 // temporarily, and every later command for the same benefit that was rejected (for example, a commit whose reserve was
-// not applied). The result slowest is the error with the longest delay that the server requested.
-func retryIndexes(msgs []*cofferv1.Command, got []*cofferv1.CommandResult, index []int) (retry []int, slowest *Error) {
-	slowest = &Error{}
+// not applied). It also returns the error for which the server requested the longest delay.
+func retryIndexes(msgs []*cofferv1.Command, results []*cofferv1.CommandResult, indexes []int) (retry []int, longestDelayErr *Error) {
+	longestDelayErr = &Error{}
 	retrying := map[ledger.OrderKey]bool{}
-	for i, r := range got {
+	for i, r := range results {
 		d := r.GetError().GetDetail()
 		if d == nil {
 			continue
@@ -111,22 +111,22 @@ func retryIndexes(msgs []*cofferv1.Command, got []*cofferv1.CommandResult, index
 		benefit := benefitOf(msgs[i])
 		if !ledger.Code(d.GetReason()).Retryable() {
 			if retrying[benefit] && ledger.Code(d.GetReason()) != ledger.DuplicateInBatch {
-				retry = append(retry, index[i])
+				retry = append(retry, indexes[i])
 			}
 			continue
 		}
 		retrying[benefit] = true
-		retry = append(retry, index[i])
-		if d.GetRetryAfterMs() >= slowest.Detail.GetRetryAfterMs() {
-			slowest.Detail = d
+		retry = append(retry, indexes[i])
+		if d.GetRetryAfterMs() >= longestDelayErr.Detail.GetRetryAfterMs() {
+			longestDelayErr.Detail = d
 		}
 	}
-	return retry, slowest
+	return retry, longestDelayErr
 }
 
-// execute returns the function that sends msgs: the batcher for a small call, or a dedicated request if the call is
+// senderFor returns the function that sends msgs: the batcher for a small call, or a dedicated request if the call is
 // large or batching is disabled.
-func (c *Client) execute(ctx context.Context, msgs []*cofferv1.Command) func(context.Context, *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error) {
+func (c *Client) senderFor(ctx context.Context, msgs []*cofferv1.Command) func(context.Context, *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error) {
 	if len(msgs) <= maxSharedCommands && c.canBatch(ctx) {
 		if p := encodeCommands(msgs...); p != nil {
 			return func(ctx context.Context, _ *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error) {
@@ -167,12 +167,12 @@ func markFailed(results []*cofferv1.CommandResult, at int, err error) {
 
 // propagateUnknown makes err match ErrOutcomeUnknown if the outcome of any command is unknown, for example because
 // the response to an earlier request was lost.
-func propagateUnknown(err error, results []*cofferv1.CommandResult, index []int) error {
+func propagateUnknown(err error, results []*cofferv1.CommandResult, indexes []int) error {
 	var e *Error
 	if !errors.As(err, &e) || e.Unknown {
 		return err
 	}
-	for _, at := range index {
+	for _, at := range indexes {
 		if ledger.Code(results[at].GetError().GetDetail().GetReason()) == ledger.OutcomeUnknown {
 			e.Unknown = true
 		}
@@ -225,6 +225,7 @@ func renumber(d *cofferv1.ErrorDetail, translate func(int) int) {
 // indexPrefix precedes a command's batch index in a field path.
 const indexPrefix = "commands["
 
+// renumberText translates the index in the first "commands[i]" of s.
 func renumberText(s string, translate func(int) int) string {
 	at := strings.Index(s, indexPrefix)
 	if at < 0 {

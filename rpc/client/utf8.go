@@ -17,7 +17,8 @@ import (
 // findInvalidUTF8 returns a rejection that names the first field of m with invalid UTF-8, or nil. Protobuf cannot
 // encode such a string. Call it only after a send has failed; scanning every request would slow down all calls.
 func findInvalidUTF8(m proto.Message) (r *ledger.Rejection) {
-	_ = protorange.Options{Stable: true}.Range(m.ProtoReflect(), func(p protopath.Values) error { // the only possible error is the callback's
+	// Range fails only if the callback does, and this callback never fails.
+	_ = protorange.Options{Stable: true}.Range(m.ProtoReflect(), func(p protopath.Values) error {
 		last := p.Index(-1)
 		s, ok := last.Value.Interface().(string)
 		if last.Step.Kind() == protopath.MapIndexStep && !utf8.ValidString(last.Step.MapIndex().String()) {
@@ -47,8 +48,8 @@ func encodingError(req any) *Error {
 
 // rejectUnencodable sets a rejection result for each command at the given indexes that cannot be encoded, and returns
 // the indexes of the other commands.
-func rejectUnencodable(commands []*cofferv1.Command, results []*cofferv1.CommandResult, index []int) (others []int) {
-	for _, at := range index {
+func rejectUnencodable(commands []*cofferv1.Command, results []*cofferv1.CommandResult, indexes []int) (others []int) {
+	for _, at := range indexes {
 		r := findInvalidUTF8(commands[at])
 		if r == nil {
 			others = append(others, at)

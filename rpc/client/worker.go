@@ -96,7 +96,7 @@ type Worker struct {
 	cfg    WorkerConfig
 	handle Handler
 
-	slots   chan struct{}
+	slots   chan struct{} // semaphore that limits running handlers to cfg.Concurrency
 	mu      sync.Mutex
 	running map[lease]bool // tasks received and not yet finished
 	wg      sync.WaitGroup
@@ -154,8 +154,8 @@ func (w *Worker) Run(ctx context.Context) error {
 	return err
 }
 
-// stream opens one stream and starts the tasks that arrive on it. received reports whether any message arrived,
-// including a keepalive.
+// stream opens one stream and starts the tasks that arrive on it. The boolean result reports whether any message
+// arrived, including a keepalive.
 func (w *Worker) stream(ctx, taskCtx context.Context) (received bool, err error) {
 	req := &cofferv1.WorkRequest{
 		Queue: w.cfg.Queue, Worker: w.cfg.Name, MaxJobs: uint32(w.cfg.Concurrency), Lease: durationpb.New(w.cfg.Lease), Held: w.held(),
@@ -225,17 +225,17 @@ func (w *Worker) start(ctx context.Context, job *cofferv1.QueueJob) {
 // process runs the handler while renewing the lease, and reports the result to the server. It returns the error from
 // the handler or from reporting.
 func (w *Worker) process(ctx context.Context, job *cofferv1.QueueJob) error {
-	jctx, cancel := context.WithCancelCause(ctx)
+	handlerCtx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	timer := time.AfterFunc(w.cfg.JobTime, func() { cancel(ErrJobTime) })
 	defer timer.Stop()
 	var renewer sync.WaitGroup
 	stopRenewer := make(chan struct{})
-	renewer.Go(func() { w.renewLease(jctx, job, stopRenewer, cancel) })
-	err := w.callHandler(jctx, job)
+	renewer.Go(func() { w.renewLease(handlerCtx, job, stopRenewer, cancel) })
+	err := w.callHandler(handlerCtx, job)
 	close(stopRenewer)
 	renewer.Wait()
-	switch cause := context.Cause(jctx); {
+	switch cause := context.Cause(handlerCtx); {
 	case errors.Is(cause, ErrLeaseLost):
 		return ErrLeaseLost // another worker owns the task, so do not report
 	case err == nil:
@@ -246,8 +246,8 @@ func (w *Worker) process(ctx context.Context, job *cofferv1.QueueJob) error {
 	case errors.Is(cause, ErrJobTime):
 		err = errors.Join(ErrJobTime, err)
 	}
-	if rerr := w.report(ctx, job, err); rerr != nil {
-		return errors.Join(err, rerr)
+	if reportErr := w.report(ctx, job, err); reportErr != nil {
+		return errors.Join(err, reportErr)
 	}
 	return err
 }
@@ -276,11 +276,11 @@ func (w *Worker) renewLease(ctx context.Context, job *cofferv1.QueueJob, stop <-
 		case <-tick.C:
 		}
 		start := time.Now()
-		ectx, done := context.WithTimeout(ctx, w.cfg.Lease/3)
-		_, err := w.client.ExtendLease(ectx, &cofferv1.ExtendLeaseRequest{
+		extendCtx, cancelExtend := context.WithTimeout(ctx, w.cfg.Lease/3)
+		_, err := w.client.ExtendLease(extendCtx, &cofferv1.ExtendLeaseRequest{
 			Queue: job.GetQueue(), JobId: job.GetJobId(), LeaseToken: job.GetLeaseToken(), Lease: durationpb.New(w.cfg.Lease),
 		})
-		done()
+		cancelExtend()
 		switch reason := ReasonOf(err); {
 		case err == nil:
 			leaseEnd = start.Add(w.cfg.Lease)

@@ -178,7 +178,7 @@ const maxDepth = 8
 // the names of oneof members, as the paths in other errors do: "commands[3].order_id", not
 // "commands[3].reserve.order_id".
 func invalidString(md protoreflect.MessageDescriptor, b []byte, path string, depth int) (field string, value []byte, found bool) {
-	seen := map[protowire.Number]int{}
+	listIndex := map[protowire.Number]int{}
 	for len(b) > 0 && depth > 0 {
 		num, typ, n := protowire.ConsumeTag(b)
 		if n < 0 {
@@ -197,18 +197,18 @@ func invalidString(md protoreflect.MessageDescriptor, b []byte, path string, dep
 		v, _ := protowire.ConsumeBytes(raw)
 		name := path + string(fd.Name())
 		if fd.IsList() {
-			name = fmt.Sprintf("%s[%d]", name, seen[num])
-			seen[num]++
+			name = fmt.Sprintf("%s[%d]", name, listIndex[num])
+			listIndex[num]++
 		}
 		switch {
 		case fd.Kind() == protoreflect.StringKind && !utf8.Valid(v):
 			return name, v, true
 		case fd.Kind() == protoreflect.MessageKind:
-			inner := name + "."
+			innerPath := name + "."
 			if fd.ContainingOneof() != nil {
-				inner = path
+				innerPath = path
 			}
-			if field, value, found = invalidString(fd.Message(), v, inner, depth-1); found {
+			if field, value, found = invalidString(fd.Message(), v, innerPath, depth-1); found {
 				return field, value, true
 			}
 		}

@@ -17,12 +17,12 @@ const (
 // superstring of the unknown name. If no name matches and md has more than one field, it suggests the top-level fields
 // of md.
 func suggestFields(md protoreflect.MessageDescriptor, unknown string) string {
-	normalized := strings.ToLower(strings.ReplaceAll(unknown, "_", ""))
+	normalizedUnknown := strings.ToLower(strings.ReplaceAll(unknown, "_", ""))
 	var matches []string
 	for _, fd := range allFields(md) {
 		name := string(fd.Name())
-		n := strings.ReplaceAll(name, "_", "")
-		similar := len(normalized) > 2 && (strings.Contains(n, normalized) || strings.Contains(normalized, n))
+		normalizedName := strings.ReplaceAll(name, "_", "")
+		similar := len(normalizedUnknown) > 2 && (strings.Contains(normalizedName, normalizedUnknown) || strings.Contains(normalizedUnknown, normalizedName))
 		if similar && !slices.Contains(matches, name) && len(matches) < maxSuggestions {
 			matches = append(matches, name)
 		}
@@ -53,14 +53,14 @@ func allFields(md protoreflect.MessageDescriptor) (all []protoreflect.FieldDescr
 
 // EnumNames returns the comma-separated names of the given enum values. If none are given, it lists all values of e
 // except the first, which is the UNSPECIFIED value.
-func EnumNames(e protoreflect.EnumDescriptor, in []int32) string {
+func EnumNames(e protoreflect.EnumDescriptor, values []int32) string {
 	var names []string
-	if len(in) == 0 {
+	if len(values) == 0 {
 		for i := 1; i < e.Values().Len(); i++ {
 			names = append(names, string(e.Values().Get(i).Name()))
 		}
 	}
-	for _, n := range in {
+	for _, n := range values {
 		if v := e.Values().ByNumber(protoreflect.EnumNumber(n)); v != nil {
 			names = append(names, string(v.Name()))
 		}

@@ -21,12 +21,12 @@ func prefixBefore(b []byte, line, column int) []byte {
 	return b[:at]
 }
 
-// enclosingField locates the end of prefix, which is the beginning of a JSON message of type md. It returns the type of
-// the innermost message that is still open there, and the field whose value comes next, or nil if no value is expected.
+// enclosingField parses prefix, a truncated JSON message of type md. It returns the type of the innermost message that
+// is still open where prefix ends, and the field whose value comes next, or nil if no value is expected.
 // All fields in prefix must exist in the schema.
-func enclosingField(md protoreflect.MessageDescriptor, prefix []byte) (in protoreflect.MessageDescriptor, next protoreflect.FieldDescriptor) {
+func enclosingField(md protoreflect.MessageDescriptor, prefix []byte) (innermost protoreflect.MessageDescriptor, next protoreflect.FieldDescriptor) {
 	type level struct {
-		list bool
+		list bool   // the level is a JSON array, not an object
 		name string // the object key whose value comes next
 	}
 	var levels []level

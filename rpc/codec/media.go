@@ -31,8 +31,8 @@ func isProtocolClient(contentType string) bool {
 // mediaWriter adds a body that lists the Accept-Post types to 415 responses, and makes JSON errors readable.
 type mediaWriter struct {
 	http.ResponseWriter
-	contentType string
-	failed      bool // the next write is an error body
+	contentType string // of the request
+	failed      bool   // the next write is an error body
 }
 
 // Write implements http.ResponseWriter.

@@ -29,7 +29,7 @@ const (
 type CallMemory struct {
 	io.ReadCloser
 	limit  *admission.Limit // nil until the call is admitted
-	share  *admission.Share
+	share  *admission.Share // the tenant's part of limit
 	tenant string
 	// reserved is the number of bytes charged to the limit, and read is the number of bytes received.
 	reserved, read int

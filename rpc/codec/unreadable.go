@@ -38,12 +38,12 @@ func cleanReason(reason string) string {
 func unreadableJSON(md protoreflect.MessageDescriptor, b []byte, err error) *ledger.Rejection {
 	r := Unreadable(md, err.Error())
 	r.Cause = err
-	at, msg, _ := strings.Cut(strings.TrimPrefix(cleanReason(err.Error()), "(line "), "): ")
+	position, msg, _ := strings.Cut(strings.TrimPrefix(cleanReason(err.Error()), "(line "), "): ")
 	var line, column int
-	if _, err := fmt.Sscanf(at, "%d:%d", &line, &column); err != nil {
+	if _, err := fmt.Sscanf(position, "%d:%d", &line, &column); err != nil {
 		line, column = 1, 1
 	}
-	in, fd := enclosingField(md, prefixBefore(b, line, column))
+	enclosing, fd := enclosingField(md, prefixBefore(b, line, column))
 	kind, value, found := strings.Cut(strings.TrimPrefix(msg, "invalid value for "), " field ")
 	if found {
 		_, value, _ = strings.Cut(value, ": ")
@@ -51,15 +51,15 @@ func unreadableJSON(md protoreflect.MessageDescriptor, b []byte, err error) *led
 		kind, value, found = strings.Cut(strings.TrimPrefix(msg, "invalid google.protobuf."), " value ")
 	}
 	if found && fd != nil && allowedByKind[kind] != "" {
-		r.Field, r.Value, r.Limit, r.Message = string(fd.Name()), truncate(value, 40), allowedByKind[kind], "cannot be read, at line "+at
+		r.Field, r.Value, r.Limit, r.Message = string(fd.Name()), truncate(value, 40), allowedByKind[kind], "cannot be read, at line "+position
 		if fd.Enum() != nil {
 			r.Limit = EnumNames(fd.Enum(), nil)
 		}
 	} else if v, ok := strings.CutPrefix(msg, "unknown field "); ok {
 		v = strings.Trim(v, `"`)
-		name := string(in.FullName())
-		r.Field, r.Value, r.Message = truncate(v, 40), "", "is not a field of "+name+", at line "+at
-		r.Limit = cmp.Or(suggestFields(in, v), "a field of "+name)
+		name := string(enclosing.FullName())
+		r.Field, r.Value, r.Message = truncate(v, 40), "", "is not a field of "+name+", at line "+position
+		r.Limit = cmp.Or(suggestFields(enclosing, v), "a field of "+name)
 	} else if v, ok := strings.CutPrefix(msg, "unexpected token "); ok && strings.IndexAny(v, "-0123456789") == 0 {
 		r.Limit += `, in which durations are strings, such as "900s"`
 	}

@@ -63,12 +63,12 @@ var approvalOperations = enumMap[cofferv1.ApprovalOperation, ledger.Op]{
 func ApprovalPolicyOf(tenant string, m *cofferv1.ApprovalPolicy) (approval.Policy, *ledger.Rejection) {
 	p := approval.Policy{Tenant: tenant}
 	for i, r := range m.GetRules() {
-		valid, rej := DurationOf(fmt.Sprintf("policy.rules[%d].valid", i), r.GetValid())
+		validFor, rej := DurationOf(fmt.Sprintf("policy.rules[%d].valid", i), r.GetValid())
 		if rej != nil {
 			return p, rej
 		}
 		p.Rules = append(p.Rules, approval.Rule{
-			Op: approvalOperations.From(r.GetOperation()), Above: r.GetAboveMinor(), Currency: r.GetCurrency(), People: int(r.GetPeople()), Valid: valid, Roles: r.GetRoles(),
+			Op: approvalOperations.From(r.GetOperation()), Above: r.GetAboveMinor(), Currency: r.GetCurrency(), People: int(r.GetPeople()), Valid: validFor, Roles: r.GetRoles(),
 		})
 	}
 	return p, nil
@@ -88,8 +88,8 @@ func ApprovalPolicyMessage(p *approval.Policy) *cofferv1.ApprovalPolicy {
 	return m
 }
 
-// valuesOf returns the proposed field values of a request that is not a ledger command, under their API names.
-func valuesOf(r *approval.Request) (all []*cofferv1.ApprovalValue) {
+// proposedValues returns the proposed field values of a request that is not a ledger command, under their API names.
+func proposedValues(r *approval.Request) (values []*cofferv1.ApprovalValue) {
 	var proposed proto.Message
 	switch r.Command.Op {
 	case ledger.OpLimit:
@@ -118,9 +118,9 @@ func valuesOf(r *approval.Request) (all []*cofferv1.ApprovalValue) {
 		if plain, err := strconv.Unquote(value); err == nil {
 			value = plain
 		}
-		all = append(all, &cofferv1.ApprovalValue{Field: name, Value: value})
+		values = append(values, &cofferv1.ApprovalValue{Field: name, Value: value})
 	}
-	return all
+	return values
 }
 
 // ApprovalOf converts an approval request to a message, with its state at now.
@@ -133,7 +133,7 @@ func ApprovalOf(now time.Time, r *approval.Request) *cofferv1.Approval {
 	}
 	switch {
 	case c.Op.Administrative():
-		m.Values = valuesOf(r)
+		m.Values = proposedValues(r)
 		for _, v := range m.Values {
 			if v.Field == "currency" { // the currency of a limit's maximum
 				m.Currency = v.Value

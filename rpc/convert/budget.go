@@ -34,7 +34,7 @@ func UpdateOf(tenant string, m *cofferv1.UpdateBudgetRequest) (ledger.Command, *
 		changes |= ledger.ChangeLimits
 		c.Limits = sortedNames(m.GetLimits().GetNames())
 	}
-	if c.Policy.ReversalSink == c.Budget { // a budget that names itself gets the default sink
+	if c.Policy.ReversalSink == c.Budget { // the zero ID, which is the default, stands for the budget itself
 		c.Policy.ReversalSink = ledger.BudgetID{}
 	}
 	c.Changes = changes
@@ -133,13 +133,13 @@ func PreviewOf(tenant string, m *cofferv1.PreviewRequest) (ledger.Command, *ledg
 	case *cofferv1.PreviewRequest_Update:
 		return UpdateOf(tenant, of.Update)
 	default:
-		return walletPreviewOf(tenant, m)
+		return nonBudgetPreviewOf(tenant, m)
 	}
 }
 
 // PreviewResponseOf converts a preview's result to a response.
 func PreviewResponseOf(op ledger.Op, p *store.Preview) *cofferv1.PreviewResponse {
-	m := &cofferv1.PreviewResponse{Before: viewOf(p.Before), After: viewOf(p.After)}
+	m := &cofferv1.PreviewResponse{Before: optionalBudgetMessage(p.Before), After: optionalBudgetMessage(p.After)}
 	if p.Err != nil || !op.OnBudget() {
 		m.Result = ReplyOf(op, &p.Reply)
 	}
@@ -155,7 +155,7 @@ func PreviewResponseOf(op ledger.Op, p *store.Preview) *cofferv1.PreviewResponse
 	return m
 }
 
-func viewOf(v *views.Budget) *cofferv1.Budget {
+func optionalBudgetMessage(v *views.Budget) *cofferv1.Budget {
 	if v == nil {
 		return nil
 	}

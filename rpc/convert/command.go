@@ -92,12 +92,12 @@ func optionalBudget(tenant, s string) ledger.BudgetID {
 func ReserveOf(tenant string, m *cofferv1.ReserveRequest) (ledger.Command, *ledger.Rejection) {
 	c := orderCommand(ledger.OpReserve, tenant, m)
 	c.UpTo, c.ZeroCost, c.Wallet = m.GetUpTo(), m.GetZeroCost(), m.GetWallet() != ""
-	switch named := m.GetBudget() != ""; {
-	case c.Wallet && named:
+	switch hasBudget := m.GetBudget() != ""; {
+	case c.Wallet && hasBudget:
 		return c, ledger.Invalid("wallet", ledger.Excerpt(m.GetWallet()), "either a budget or a wallet", "cannot be combined with budget")
 	case c.Wallet:
 		c.Budget = optionalBudget(tenant, m.GetWallet())
-	case !named && m.GetCode() == "":
+	case !hasBudget && m.GetCode() == "":
 		return c, ledger.Invalid("budget", "", "1 to 257 bytes", "must not be empty")
 	}
 	c.Budget.Tenant = tenant

@@ -63,7 +63,7 @@ func ClaimOf(tenant string, m *cofferv1.ClaimCodeRequest) coupon.ClaimRequest {
 func CodeTermsOf(m *cofferv1.CodeTerms) (coupon.Terms, *ledger.Rejection) {
 	t := coupon.Terms{Uses: m.GetUses(), PerCustomer: m.GetUsesPerCustomer(), ClaimLimit: m.GetClaimsPerCustomer(), Events: m.GetEvents(), Payload: m.GetPayload()}
 	if m != nil && m.Uses != nil && t.Uses == 0 {
-		t.Uses = coupon.NoUses
+		t.Uses = coupon.NoUses // distinguishes an explicit 0 from an unset field
 	}
 	var r [4]*ledger.Rejection
 	t.Starts, r[0] = TimeOf("terms.start_time", m.GetStartTime())

@@ -97,15 +97,16 @@ func GrantOf(tenant string, m *cofferv1.GrantRequest) (ledger.Command, *ledger.R
 
 // WalletOf converts a wallet and its balances to a message. grants must exclude expired grants.
 func WalletOf(b *ledger.Budget, total ledger.Balances, grants []ledger.Grant) *cofferv1.Wallet {
-	p, k := policyOf(&b.Policy), ledger.Bucket{Grants: grants}
-	general := total.Available - k.Ineligible("", time.Time{}) // excludes grants restricted to certain kinds of charges, because those cannot repay debt
+	policy, bucket := policyOf(&b.Policy), ledger.Bucket{Grants: grants}
+	// Grants that are restricted to certain kinds of charges cannot repay debt, so they are left out.
+	unrestricted := total.Available - bucket.Ineligible("", time.Time{})
 	m := &cofferv1.Wallet{
 		Wallet: b.ID.String(), Currency: b.Currency, State: budgetStates.To(b.State), CreateTime: Timestamp(b.Created),
 		Policy: &cofferv1.WalletPolicy{
-			OverdraftMinor: b.Policy.Overdraft, DebtCapMinor: b.Policy.Debt(), OverCommit: p.GetOverCommit(),
-			LateSettle: p.GetLateCommit(), MaxLifetime: p.GetMaxLifetime(), RefundGrace: durationpb.New(b.Policy.RefundGrace),
+			OverdraftMinor: b.Policy.Overdraft, DebtCapMinor: b.Policy.Debt(), OverCommit: policy.GetOverCommit(),
+			LateSettle: policy.GetLateCommit(), MaxLifetime: policy.GetMaxLifetime(), RefundGrace: durationpb.New(b.Policy.RefundGrace),
 		},
-		BalanceMinor: total.Available, DebtMinor: max(0, -general), SpendableMinor: max(0, general+b.Policy.Overdraft),
+		BalanceMinor: total.Available, DebtMinor: max(0, -unrestricted), SpendableMinor: max(0, unrestricted+b.Policy.Overdraft),
 		HeldMinor: total.Reserved, SpentMinor: total.Committed - total.Reversed, GrantedMinor: total.Funded, Limits: b.Limits,
 	}
 	for i := range grants {
@@ -161,8 +162,8 @@ func jobsOf(r *ledger.Reservation, attempts []*cofferv1.Reservation) []*cofferv1
 	return out
 }
 
-// ListedOf converts a reservation's attempts, without receipts. It sets the result jobs if r is a wallet charge, and
-// the result orders otherwise.
+// ListedOf converts a reservation's attempts for a list response, which omits receipts. The attempts are returned in
+// the second slice if r is a wallet charge, and in the first slice otherwise.
 func ListedOf(now time.Time, r *ledger.Reservation) (orders []*cofferv1.Reservation, jobs []*cofferv1.Job) {
 	orders = withoutReceipts(now, r)
 	if r.Key.IsJob() {

@@ -11,22 +11,24 @@ import (
 
 // enumMap maps wire values to domain values and back. Unlisted values map to zero.
 type enumMap[W, D comparable] []struct {
-	wire W
-	own  D // the domain value
+	wire   W
+	domain D
 }
 
+// From converts a wire value to a domain value.
 func (p enumMap[W, D]) From(w W) (d D) {
 	for _, e := range p {
 		if e.wire == w {
-			return e.own
+			return e.domain
 		}
 	}
 	return d
 }
 
+// To converts a domain value to a wire value.
 func (p enumMap[W, D]) To(d D) (w W) {
 	for _, e := range p {
-		if e.own == d {
+		if e.domain == d {
 			return e.wire
 		}
 	}
@@ -109,7 +111,7 @@ var roundings = enumMap[cofferv1.Rounding, ledger.Rounding]{
 	{cofferv1.Rounding_ROUNDING_UP, ledger.RoundUp},
 }
 
-// jobStates maps the states of a wallet charge. jobStateOf adds DELIVERED.
+// jobStates maps the states of a wallet charge. DELIVERED has no ledger state of its own; jobStateOf derives it.
 var jobStates = enumMap[cofferv1.JobState, ledger.State]{
 	{cofferv1.JobState_JOB_STATE_NONE, ledger.StateNone},
 	{cofferv1.JobState_JOB_STATE_HELD, ledger.StateReserved},

@@ -60,7 +60,7 @@ func DetailOf(r *ledger.Rejection) *cofferv1.ErrorDetail {
 	return d
 }
 
-// milliseconds rounds d up, so that clients never retry too early.
+// milliseconds converts a retry delay to milliseconds. It rounds up, so that clients never retry too early.
 func milliseconds(d time.Duration) uint32 {
 	return uint32(min(max(0, (d+time.Millisecond-1)/time.Millisecond), math.MaxUint32))
 }
@@ -112,7 +112,7 @@ func Within(field string, r *ledger.Rejection) *ledger.Rejection {
 	inner := *r
 	switch {
 	case inner.Field == "":
-	case strings.HasPrefix(inner.Field, "commands["):
+	case strings.HasPrefix(inner.Field, "commands["): // already prefixed
 	default:
 		inner.Field = field + "." + inner.Field
 	}

@@ -22,7 +22,7 @@ var errUnsupportedContent = errors.New("the message has content that this versio
 // command, which every node rejects.
 func ForwardedOf(c *ledger.Command) *cofferv1.ForwardedCommand {
 	m := &cofferv1.ForwardedCommand{Tenant: c.Key.Tenant, Term: c.Term, CodeId: c.CodeID}
-	if c.Approvable() { // the sender matters only for approvals
+	if c.Approvable() { // the caller's identity is needed only to request approval
 		m.Person, m.Proposes = c.By.Person, c.By.Proposes
 	}
 	forwardOrderFields(c, m)
@@ -192,7 +192,7 @@ func ReplyOf(op ledger.Op, r *ledger.Reply) *cofferv1.CommandResult {
 func ForwardedReplyOf(op ledger.Op, r *ledger.Reply) *cofferv1.CommandResult {
 	m := ReplyOf(op, r)
 	if d := m.GetError().GetDetail(); d != nil {
-		d.RetryDelay = nil //nolint:staticcheck // the deprecated field
+		d.RetryDelay = nil //nolint:staticcheck // the field is deprecated
 		d.CodeReason = string(RejectionOf(r.Err).CodeReason)
 	}
 	return m

@@ -77,8 +77,8 @@ func PendingStepsOf(replies []ledger.Reply) (out []*cofferv1.PendingSteps) {
 }
 
 // ReadPendingSteps adds the steps that PendingStepsOf encoded to their replies.
-func ReadPendingSteps(all []*cofferv1.PendingSteps, replies []ledger.Reply) error {
-	for _, m := range all {
+func ReadPendingSteps(messages []*cofferv1.PendingSteps, replies []ledger.Reply) error {
+	for _, m := range messages {
 		if int(m.GetIndex()) >= len(replies) || replies[m.GetIndex()].Result.Order == nil {
 			return errUnsupportedContent
 		}
@@ -93,7 +93,7 @@ func ReadPendingSteps(all []*cofferv1.PendingSteps, replies []ledger.Reply) erro
 		}
 		res.Order.Pending = p
 	}
-	if len(all) > 0 && !proto.Equal(&cofferv1.ForwardCommandsResponse{Pending: all}, &cofferv1.ForwardCommandsResponse{Pending: PendingStepsOf(replies)}) {
+	if len(messages) > 0 && !proto.Equal(&cofferv1.ForwardCommandsResponse{Pending: messages}, &cofferv1.ForwardCommandsResponse{Pending: PendingStepsOf(replies)}) {
 		return errUnsupportedContent
 	}
 	return nil

@@ -82,8 +82,8 @@ func UpdateWalletOf(tenant string, m *cofferv1.UpdateWalletRequest) (ledger.Comm
 	return c, cmp.Or(r, badGrace)
 }
 
-// walletPreviewOf returns the command to preview if m is for a wallet, an order or a charge.
-func walletPreviewOf(tenant string, m *cofferv1.PreviewRequest) (ledger.Command, *ledger.Rejection) {
+// nonBudgetPreviewOf returns the command to preview if m is for a wallet, an order or a charge.
+func nonBudgetPreviewOf(tenant string, m *cofferv1.PreviewRequest) (ledger.Command, *ledger.Rejection) {
 	switch of := m.GetOf().(type) {
 	case *cofferv1.PreviewRequest_Grant:
 		return GrantOf(tenant, of.Grant)

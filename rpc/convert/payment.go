@@ -85,7 +85,7 @@ func factLinesOf(all []*cofferv1.FactLine) (out []fact.Line) {
 	return out
 }
 
-func factLines(all []fact.Line) (out []*cofferv1.FactLine) {
+func factLineMessages(all []fact.Line) (out []*cofferv1.FactLine) {
 	for _, l := range all {
 		out = append(out, &cofferv1.FactLine{BenefitKey: l.Benefit, Attempt: l.Attempt, AmountMinor: l.Amount})
 	}
@@ -102,7 +102,7 @@ func PaymentOf(p *payment.Payment) *cofferv1.Payment {
 	for i := range p.Refunds {
 		r := &p.Refunds[i]
 		m.Refunds = append(m.Refunds, &cofferv1.PaymentRefund{
-			RefundId: r.ID, State: PaymentStates.To(r.State), AmountMinor: r.Amount, Chargeback: r.Taken, Lines: factLines(r.Lines), ChannelReference: r.Ref,
+			RefundId: r.ID, State: PaymentStates.To(r.State), AmountMinor: r.Amount, Chargeback: r.Taken, Lines: factLineMessages(r.Lines), ChannelReference: r.Ref,
 			StartTime: Timestamp(r.Started), SettleTime: Timestamp(r.Settled),
 		})
 	}
@@ -171,18 +171,18 @@ func ChannelMessage(c *payment.Channel) *cofferv1.Channel {
 
 // BookingOf converts and validates a statement booking.
 func BookingOf(m *cofferv1.StatementBooking) (payment.Booking, *ledger.Rejection) {
-	k := payment.Booking{
+	booking := payment.Booking{
 		Payment: m.GetPaymentId(), Refund: m.GetRefundId(), Back: m.GetReturned(), Amount: m.GetAmountMinor(), Currency: m.GetCurrency(), Ref: m.GetChannelReference(),
 		Occurrence: m.GetOccurrence(),
 	}
-	r := ledger.CheckID("payment_id", k.Payment)
-	if r == nil && k.Amount <= 0 {
-		r = &ledger.Rejection{Code: ledger.InvalidArgument, Field: "amount_minor", Value: strconv.FormatInt(k.Amount, 10), Limit: "1 or more", Message: "must be positive"}
+	r := ledger.CheckID("payment_id", booking.Payment)
+	if r == nil && booking.Amount <= 0 {
+		r = &ledger.Rejection{Code: ledger.InvalidArgument, Field: "amount_minor", Value: strconv.FormatInt(booking.Amount, 10), Limit: "1 or more", Message: "must be positive"}
 	}
 	if r == nil {
-		k.Day, r = dateOf("date", m.GetDate())
+		booking.Day, r = dateOf("date", m.GetDate())
 	}
-	return k, r
+	return booking, r
 }
 
 func dateOf(field, s string) (time.Time, *ledger.Rejection) {

@@ -53,9 +53,9 @@ func SagaOf(s *saga.Saga, full bool) *cofferv1.Saga {
 		m.DueTime = Timestamp(s.Due)
 	}
 	for i := range s.Steps {
-		p := &s.Steps[i]
+		step := &s.Steps[i]
 		m.Steps = append(m.Steps, &cofferv1.SagaStep{
-			Step: s.Definition.Steps[i].Name, State: sagaStepStates.To(p.State), Tries: p.Tries, Error: Text(p.Error), Result: string(p.Result),
+			Step: s.Definition.Steps[i].Name, State: sagaStepStates.To(step.State), Tries: step.Tries, Error: Text(step.Error), Result: string(step.Result),
 		})
 	}
 	if !full {

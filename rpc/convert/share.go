@@ -18,8 +18,8 @@ func SharesOf(shares []region.Share) *cofferv1.GetSharesResponse {
 	for i := range sum.Shares {
 		m.Shares = append(m.Shares, shareOf(&sum.Shares[i]))
 	}
-	for _, w := range sum.InTransit {
-		m.InTransit = append(m.InTransit, &cofferv1.MoneyInTransit{FromRegion: w.From, ToRegion: w.To, AmountMinor: w.Amount})
+	for _, transit := range sum.InTransit {
+		m.InTransit = append(m.InTransit, &cofferv1.MoneyInTransit{FromRegion: transit.From, ToRegion: transit.To, AmountMinor: transit.Amount})
 	}
 	return m
 }

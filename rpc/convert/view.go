@@ -121,6 +121,7 @@ func AttemptsOf(now time.Time, r *ledger.Reservation) []*cofferv1.Reservation {
 	return out
 }
 
+// withoutReceipts is like AttemptsOf but omits the receipts.
 func withoutReceipts(now time.Time, r *ledger.Reservation) []*cofferv1.Reservation {
 	out := make([]*cofferv1.Reservation, 0, len(r.Attempts))
 	for i := range r.Attempts {

@@ -39,9 +39,9 @@ var FactStates = enumMap[cofferv1.FactState, fact.State]{
 }
 
 // NewJobOf converts and validates a task to enqueue.
-func NewJobOf(p work.Place, m *cofferv1.NewJob) (work.Request, *ledger.Rejection) {
+func NewJobOf(queue work.Place, m *cofferv1.NewJob) (work.Request, *ledger.Rejection) {
 	r := work.Request{
-		Key: work.Key{Tenant: p.Tenant, Queue: p.Queue, ID: m.GetJobId()}, Payload: m.GetPayload(), Correlation: m.GetCorrelationId(),
+		Key: work.Key{Tenant: queue.Tenant, Queue: queue.Queue, ID: m.GetJobId()}, Payload: m.GetPayload(), Correlation: m.GetCorrelationId(),
 		Policy: work.Policy{MaxAttempts: m.GetPolicy().GetMaxAttempts()}, Charge: work.Charge{Job: m.GetChargeJobId(), Attempt: m.GetChargeAttempt()},
 	}
 	var rej *ledger.Rejection
@@ -112,7 +112,7 @@ func FactOf(r *fact.Row) *cofferv1.Fact {
 		State: FactStates.To(r.State), Reason: Text(r.Reason), Code: string(r.Code), ReceiveTime: Timestamp(r.Received), SettleTime: Timestamp(r.Settled),
 		DeadlineTime: Timestamp(r.Deadline), DueTime: Timestamp(r.Due), Tries: r.Tries, Resolution: r.Resolution,
 	}
-	m.Fact.Lines = factLines(r.Lines)
+	m.Fact.Lines = factLineMessages(r.Lines)
 	for i := range r.Effects {
 		e := &r.Effects[i]
 		o := outcomeOf(ledger.OrderKey{Tenant: r.Tenant, Order: r.Order, Benefit: e.Benefit}, e.Attempt, &e.Outcome)

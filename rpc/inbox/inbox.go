@@ -17,7 +17,8 @@ const (
 	MaxEventID  = 512
 	// maxPurge bounds the rows that one Purge removes.
 	maxPurge = 10_000
-	// maxName bounds each part of a table name, so that derived names fit PostgreSQL's 63-byte limit.
+	// maxName bounds each part of a table name, so that the name still fits PostgreSQL's 63-byte limit with the suffix
+	// "_order" or "_seen".
 	maxName = 57
 )
 
@@ -58,10 +59,10 @@ type Config struct {
 
 // Inbox records which events have been applied. It holds only its configuration and is safe for concurrent use.
 type Inbox struct {
-	cfg                   Config
-	insert, purge, create string
-	index                 string
-	order                 orderStatements
+	cfg Config
+	// These SQL statements record an event, purge old events, and create the table and its index.
+	insert, purge, create, index string
+	order                        orderStatements
 }
 
 // New validates cfg and returns an Inbox. It does not access the database.
@@ -85,12 +86,12 @@ func New(cfg Config) (*Inbox, error) {
 	in.purge = fmt.Sprintf("DELETE FROM %s WHERE consumer = %s AND event_id IN (SELECT event_id FROM %s WHERE consumer = %s AND seen_ms < %s LIMIT %d)",
 		cfg.Table, p(1), cfg.Table, p(1), p(2), maxPurge)
 	in.create = fmt.Sprintf("CREATE TABLE IF NOT EXISTS %s (consumer TEXT NOT NULL, event_id TEXT NOT NULL, seen_ms BIGINT NOT NULL, PRIMARY KEY (consumer, event_id))", cfg.Table)
-	_, tableName, ok := strings.Cut(cfg.Table, ".")
-	if !ok {
+	_, tableName, hasSchema := strings.Cut(cfg.Table, ".")
+	if !hasSchema {
 		tableName = cfg.Table
 	}
 	in.index = fmt.Sprintf("CREATE INDEX IF NOT EXISTS %s_seen ON %s (consumer, seen_ms)", tableName, cfg.Table)
-	if ok && cfg.Dialect == SQLite { // SQLite qualifies the index name with the schema, not the table name
+	if hasSchema && cfg.Dialect == SQLite { // SQLite qualifies the index name with the schema, not the table name
 		in.index = fmt.Sprintf("CREATE INDEX IF NOT EXISTS %s_seen ON %s (consumer, seen_ms)", cfg.Table, tableName)
 	}
 	in.order = newOrderStatements(cfg)

@@ -56,7 +56,7 @@ func (v Verdict) String() string {
 // be redelivered later. If the sender skipped the missing events, call [Inbox.Skip].
 type Gap struct {
 	Key       string
-	Want, Got uint64
+	Want, Got uint64 // sequence numbers of the first missing event and of the event that arrived
 }
 
 func (g *Gap) Error() string {
@@ -110,10 +110,10 @@ func (in *Inbox) DoInOrder(ctx context.Context, db *sql.DB, m Message, effect fu
 // advance moves the key's position past m. It returns a *Gap if earlier events are missing.
 func (in *Inbox) advance(ctx context.Context, tx *sql.Tx, m *Message) (Verdict, error) {
 	low, next, statement := m.Seq, m.Next, in.order.upsert
-	if m.Next == 0 {
+	if m.Next == 0 { // gap detection is off, so accept any stored number up to m.Seq
 		low, next = 0, m.Seq+1
 	} else if in.cfg.FromStart && m.Seq > 1 && !m.Midway {
-		statement = in.order.update
+		statement = in.order.update // the key may not start at this event, so its row must already exist
 	}
 	moved, err := in.setNext(ctx, tx, statement, m.Key, next, low, m.Seq)
 	if err != nil {
@@ -139,6 +139,8 @@ func (in *Inbox) advance(ctx context.Context, tx *sql.Tx, m *Message) (Verdict, 
 	return Late, nil
 }
 
+// setNext runs the upsert or update statement, which sets the key's next sequence number to the given value if the
+// stored number is between low and high. It reports whether a row changed.
 func (in *Inbox) setNext(ctx context.Context, tx *sql.Tx, statement, key string, next, low, high uint64) (bool, error) {
 	res, err := tx.ExecContext(ctx, statement, in.cfg.Consumer, key, int64(next), int64(low), int64(high))
 	if err != nil {

@@ -37,7 +37,7 @@ type Finding struct {
 	Err     error
 }
 
-// requirement is one part of the contract. Each is checked with its own key.
+// requirement is one part of the contract. Each is checked with its own saga ID.
 type requirement struct {
 	description string
 	check       func(*session) error
@@ -106,26 +106,27 @@ var requirements = []requirement{
 	}},
 }
 
-// Verify checks s against each requirement of the contract, using a new key for each. It cancels every try that it
+// Verify checks s against each requirement of the contract, using a new saga ID for each. It cancels every try that it
 // sends, except the one try that it confirms if s.Confirms is set. Contract violations are reported as findings; the
 // error is non-nil only if ctx is done.
 func Verify(ctx context.Context, s Service) ([]Finding, error) {
 	if s.Client == nil {
 		s.Client = http.DefaultClient
 	}
-	httpClient := *s.Client // a Coffer node does not follow redirects, so neither does Verify
+	// A Coffer node does not follow redirects, so neither does Verify.
+	httpClient := *s.Client
 	httpClient.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	s.Client = &httpClient
 	var out []Finding
-	for _, p := range requirements {
-		if p.confirms && !s.Confirms {
+	for _, req := range requirements {
+		if req.confirms && !s.Confirms {
 			continue
 		}
-		err := p.check(&session{Service: s, ctx: ctx, key: s.Key, saga: "verify-" + strings.ToLower(rand.Text())})
+		err := req.check(&session{Service: s, ctx: ctx, key: s.Key, saga: "verify-" + strings.ToLower(rand.Text())})
 		if ctx.Err() != nil {
 			return out, ctx.Err()
 		}
-		out = append(out, Finding{p.description, err})
+		out = append(out, Finding{req.description, err})
 	}
 	return out, nil
 }
@@ -134,8 +135,8 @@ func Verify(ctx context.Context, s Service) ([]Finding, error) {
 type session struct {
 	Service
 	ctx  context.Context //nolint:containedctx // a session lasts only for one call of Verify
-	key  receiver.Key
-	saga string
+	key  receiver.Key    // signs the messages; it is Service.Key unless a check replaces it
+	saga string          // the saga's ID
 }
 
 func (s *session) send(m saga.Message) (status int, response string, err error) {

@@ -94,6 +94,8 @@ type statusError struct {
 func (r *statusError) Error() string { return r.err.Error() }
 func (r *statusError) Unwrap() error { return r.err }
 
+// receive verifies and parses a request and passes its event to the handler. It returns the event's ID if the signature
+// was valid.
 func (r *Receiver) receive(w http.ResponseWriter, req *http.Request) (id string, err error) {
 	if req.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)

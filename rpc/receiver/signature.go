@@ -32,7 +32,7 @@ const (
 	// MinSecret and MaxSecret bound the decoded length of a secret, in bytes.
 	MinSecret = 24
 	MaxSecret = 64
-	// DefaultTolerance is the default maximum clock difference for a request's timestamp.
+	// DefaultTolerance is the default maximum difference between a request's timestamp and the receiver's clock.
 	DefaultTolerance = 5 * time.Minute
 	// maxSignatures is the maximum number of signatures checked per request.
 	maxSignatures = 8
@@ -162,7 +162,7 @@ func signatures(h http.Header) (all [][]byte) {
 func (v *Verifier) Verify(h http.Header, body []byte, now time.Time) (id string, err error) {
 	id, stamp := h.Get(HeaderID), h.Get(HeaderTimestamp)
 	keyID, sigs := h.Get(HeaderKeyID), signatures(h)
-	cosigned := len(sigs) > 1 // the header names only the first key
+	cosigned := len(sigs) > 1 // HeaderKeyID names only the first signer, so every active key must be tried
 	if _, ok := v.keys[keyID]; !ok && !cosigned {
 		return "", fmt.Errorf("%w: %s is %.80q, which is not an active key", ErrSignature, HeaderKeyID, keyID)
 	}

@@ -18,7 +18,8 @@ const (
 	// amountSuffix ends the name of each amount column, and decimalsColumn names the column with their scale.
 	amountSuffix   = "_minor"
 	decimalsColumn = "decimals"
-	// escapedStarts are the characters that start a formula, their full-width forms, and the escape character itself.
+	// escapedStarts are the first characters that make a cell need escaping: those that start a formula, their
+	// full-width forms, and the escape character itself.
 	escapedStarts = "=+-@＝＋－＠'"
 	// numberChars are the characters that occur in numbers, dates and times. A spreadsheet may convert text that
 	// consists only of these characters.
@@ -31,7 +32,7 @@ var afterSemicolon = regexp.MustCompile(`;([\s"]*[=+\-@＝＋－＠])`)
 
 // column describes how one struct field becomes a cell.
 type column struct {
-	field         int
+	field         int  // index of the field in the row struct
 	optional      bool // write a zero value as an empty cell
 	majorUnits    bool // convert an amount from minor to major units
 	escapeNumbers bool // escape text that looks like a number
@@ -46,8 +47,8 @@ type csvWriter[T any] struct {
 	columns  []column
 	decimals int // index of the decimals field, if any column has majorUnits set
 	zone     *time.Location
-	layout   string
-	cells    []string
+	layout   string   // time format
+	cells    []string // reused for each row
 }
 
 func newCSVWriter[T any](to io.Writer, spreadsheet bool, zone *time.Location) *csvWriter[T] {
@@ -70,7 +71,7 @@ func newCSVWriter[T any](to io.Writer, spreadsheet bool, zone *time.Location) *c
 	if spreadsheet {
 		w.layout, w.cells[0] = time.DateTime, byteOrderMark+w.cells[0]
 	}
-	_ = w.to.Write(w.cells) // buffered: later calls report a failure
+	_ = w.to.Write(w.cells) // the header is only buffered; a later Write or Close reports any error
 	return w
 }
 

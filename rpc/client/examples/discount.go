@@ -55,7 +55,7 @@ func (d *Discount) GiveBack(ctx context.Context, o Order) error {
 	}
 	spent := refused.Detail.GetSpent()
 	if spent == nil {
-		return nil // the hold has already ended
+		return nil // the hold ended without being spent, so there is nothing to refund
 	}
 	_, err = d.Coffer.RefundOrder(ctx, &cofferv1.ReverseRequest{OrderId: o.ID, BenefitKey: benefit, RefundId: o.ID, AmountMinor: spent.GetAmountMinor()})
 	return err

@@ -34,8 +34,8 @@ func main() {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
 	defer cancel()
 	c := client.New(url)
-	run := rand.Text()[:8]
-	books := []*account{{budget: "SPRING-" + run}, {budget: "WELCOME-" + run}}
+	runID := rand.Text()[:8]
+	books := []*account{{budget: "SPRING-" + runID}, {budget: "WELCOME-" + runID}}
 	for _, acct := range books {
 		_, err := c.CreateBudget(ctx, &cofferv1.CreateBudgetRequest{Budget: acct.budget, Currency: currency})
 		check(err)
@@ -43,21 +43,22 @@ func main() {
 		check(err)
 	}
 	for n := 1; n <= orders; n++ {
-		sell(ctx, c, n, fmt.Sprintf("%s-%d", run, n), books[n%2])
+		sell(ctx, c, n, fmt.Sprintf("%s-%d", runID, n), books[n%2])
 	}
 	for _, acct := range books {
 		res, err := c.GetBudget(ctx, acct.budget)
 		check(err)
 		balances := res.GetBudget().GetBalances()
-		ledger := account{acct.budget, balances.GetReservedMinor(), balances.GetCommittedMinor(), balances.GetReversedMinor()}
-		fmt.Printf("%s: reserved %d, committed %d, refunded %d\n", ledger.budget, ledger.reserved, ledger.committed, ledger.refunded)
-		if *acct != ledger {
+		inLedger := account{acct.budget, balances.GetReservedMinor(), balances.GetCommittedMinor(), balances.GetReversedMinor()}
+		fmt.Printf("%s: reserved %d, committed %d, refunded %d\n", inLedger.budget, inLedger.reserved, inLedger.committed, inLedger.refunded)
+		if *acct != inLedger {
 			check(fmt.Errorf("  but the shop's records show reserved %d, committed %d, refunded %d", acct.reserved, acct.committed, acct.refunded))
 		}
 	}
 }
 
-// sell processes one order, with a coupon if the budget allows.
+// sell processes order number n, with a coupon if the budget allows. The number decides what the simulated customer
+// does.
 func sell(ctx context.Context, c *client.Client, n int, order string, acct *account) {
 	amount := 500 + 25*int64(n%10)
 	_, err := c.Reserve(ctx, &cofferv1.ReserveRequest{

@@ -31,8 +31,8 @@ type DB struct {
 	Waits chan struct{}
 
 	mu     sync.Mutex
-	rows   map[row]int64
-	locks  map[row]chan struct{}
+	rows   map[row]int64         // the time at which an event was recorded, or a key's next sequence number
+	locks  map[row]chan struct{} // each channel is closed when its row is unlocked
 	sum    int64
 	logged []string
 }
@@ -79,12 +79,13 @@ func (f *DB) Connect(context.Context) (driver.Conn, error) { return &conn{db: f}
 // Driver implements [driver.Connector]. It returns nil.
 func (f *DB) Driver() driver.Driver { return nil }
 
+// conn is a connection and the uncommitted state of its current transaction.
 type conn struct {
 	db     *DB
-	held   []row
-	rows   map[row]int64
-	add    int64
-	logged []string
+	held   []row         // rows that the transaction has locked
+	rows   map[row]int64 // rows that the transaction has written
+	add    int64         // total of the transaction's Add statements
+	logged []string      // strings of the transaction's Log statements
 }
 
 var errUnsupported = errors.New("not supported by inboxtest")

@@ -55,9 +55,9 @@ func (d *decoder) message(p *plan, msg protoreflect.Message) bool {
 	if !d.expect('{') {
 		return false
 	}
-	var seen uint64
+	var seen uint64 // the bits of the fields read so far
 	for d.PeekKind() == '"' {
-		name, _ := d.ReadValue() // nil after an error
+		name, _ := d.ReadValue() // after an error, name is nil and matches no field
 		f := p.byName[string(name)]
 		if f == nil || f.kind == kindUnsupported || seen&f.bit != 0 || !d.field(f, msg) {
 			return false
@@ -69,7 +69,7 @@ func (d *decoder) message(p *plan, msg protoreflect.Message) bool {
 
 func (d *decoder) field(f *field, msg protoreflect.Message) bool {
 	switch oneof := f.desc.ContainingOneof(); {
-	case d.PeekKind() == 'n':
+	case d.PeekKind() == 'n': // null leaves the field unset
 		return d.expect('n')
 	case oneof != nil && msg.WhichOneof(oneof) != nil:
 		return false

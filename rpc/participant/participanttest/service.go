@@ -15,7 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// Secret is the secret of the key "k1", which a Service accepts.
+// Secret is the secret of the signing key "k1". A Service accepts messages that are signed with this key.
 const Secret = "whsec_AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="
 
 // Key returns the signing key "k1".
@@ -35,7 +35,7 @@ type Service struct {
 
 	mu      sync.Mutex
 	last    map[string]saga.Message // the last effective message per key
-	effects map[string]int
+	effects map[string]int          // the number of tries that took effect per key
 }
 
 // Take processes a message and returns the response's status and body.
@@ -50,6 +50,7 @@ func (s *Service) Take(b saga.Body) (status int, body string) {
 	return status, `{"ref":"r-` + b.Step + `"}`
 }
 
+// apply applies a message according to the participant contract and returns the HTTP status.
 func (s *Service) apply(b saga.Body) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
