@@ -10,12 +10,12 @@ import (
 // It uses rendezvous hashing (D. Thaler and C. Ravishankar, 1996): the result does not depend on the order of nodes,
 // and adding or removing a node reassigns only that node's buckets.
 func Prefer(b ledger.BucketID, nodes []string) string {
-	best, top := "", uint64(0)
+	best, bestHash := "", uint64(0)
 	index := strconv.Itoa(int(b.Index))
 	for _, n := range nodes {
 		h := ledger.Hash64(0, n, b.Budget.Tenant, b.Budget.Funder, b.Budget.Key, index)
-		if best == "" || h > top || (h == top && n < best) {
-			best, top = n, h
+		if best == "" || h > bestHash || (h == bestHash && n < best) {
+			best, bestHash = n, h
 		}
 	}
 	return best

@@ -18,10 +18,10 @@ type call struct {
 	localOnly bool       // disables forwarding
 	span      trace.Span // nil if the call is not traced
 	// share is the tenant's admission quota, or nil if the commands count against no tenant.
-	share   *admission.Share
-	replies []ledger.Reply
-	open    atomic.Int64  // number of commands without a reply
-	ended   chan struct{} // closed after the last reply
+	share      *admission.Share
+	replies    []ledger.Reply
+	unanswered atomic.Int64  // number of commands without a reply
+	ended      chan struct{} // closed after the last reply
 }
 
 // run queues the commands and waits until all have completed or ctx is done. The caller has already acquired their
@@ -34,7 +34,7 @@ func (c *call) run(ctx context.Context, cmds []ledger.Command) {
 	if len(tasks) == 0 {
 		return
 	}
-	c.open.Store(int64(len(tasks)))
+	c.unanswered.Store(int64(len(tasks)))
 	c.e.router.routeCodes(ctx, tasks)
 	chains := c.chains(tasks)
 	c.e.router.route(ctx, chains)
@@ -46,19 +46,19 @@ func (c *call) run(ctx context.Context, cmds []ledger.Command) {
 		buffer.release()
 	case <-ctx.Done():
 		for i := range chains {
-			slots -= chains[i].abandon(context.Cause(ctx))
+			slots -= chains[i].abandon(context.Cause(ctx)) // a running command keeps its slot until its reply
 		}
 		c.e.sweep(chains)
 	}
 }
 
-// tasks returns a task for each valid command and rejects the invalid ones. The returned pointers point into the slice
-// storage, which must be as long as cmds.
-func (c *call) tasks(ctx context.Context, cmds []ledger.Command, storage []task) []*task {
+// tasks returns a task for each valid command and rejects the invalid ones. The tasks are stored in buf, which
+// must be as long as cmds.
+func (c *call) tasks(ctx context.Context, cmds []ledger.Command, buf []task) []*task {
 	term := db.TermOf(ctx)
 	valid := make([]*task, 0, len(cmds))
 	for i := range cmds {
-		t := &storage[i]
+		t := &buf[i]
 		t.cmd, t.index = cmds[i].Normalize(), i
 		if term != 0 {
 			t.cmd.Term = term
@@ -93,9 +93,9 @@ func (c *call) chains(tasks []*task) []chain {
 
 // countReply records one reply and wakes the caller after the last.
 func (c *call) countReply() {
-	open := c.open.Add(-1)
-	invariant.Check(open >= 0, "call received %d more replies than it has commands", -open)
-	if open == 0 {
+	remaining := c.unanswered.Add(-1)
+	invariant.Check(remaining >= 0, "call received %d more replies than it has commands", -remaining)
+	if remaining == 0 {
 		close(c.ended)
 	}
 }

@@ -87,13 +87,13 @@ func (c Config) tenants() (map[string]admission.TenantLimits, error) {
 		if _, duplicate := overrides[name]; duplicate {
 			return nil, invalid("which repeats a tenant")
 		}
-		open, rate, _ := strings.Cut(part[eq+1:], "/")
-		o, openErr := strconv.ParseUint(strings.TrimSpace(open), 10, 24)
-		r, rateErr := strconv.ParseUint(strings.TrimSpace(rate), 10, 24)
-		if openErr != nil || rateErr != nil {
+		limitText, rateText, _ := strings.Cut(part[eq+1:], "/")
+		limit, limitErr := strconv.ParseUint(strings.TrimSpace(limitText), 10, 24)
+		rate, rateErr := strconv.ParseUint(strings.TrimSpace(rateText), 10, 24)
+		if limitErr != nil || rateErr != nil {
 			return nil, invalid("whose limit and rate must be integers up to 16777215")
 		}
-		overrides[name] = admission.TenantLimits{Open: int64(o), Rate: int64(r)}
+		overrides[name] = admission.TenantLimits{Open: int64(limit), Rate: int64(rate)}
 	}
 	return overrides, nil
 }

@@ -32,12 +32,12 @@ type Executor struct {
 	mu         sync.Mutex
 	batchers   map[ledger.BudgetID]*batcher
 	peerQueues map[string]*peerQueue // keyed by node name
-	// returningCallers keeps the trackers of idle budgets, which have no batcher to hold them.
+	// returningCallers keeps the returnTracker of each idle budget, which has no batcher to hold it.
 	returningCallers map[ledger.BudgetID]returnTracker
 
-	draining atomic.Bool
-	idle     chan struct{} // closed when draining and nothing is pending
-	ended    sync.Once     // closes idle
+	draining  atomic.Bool
+	idle      chan struct{} // closed when draining and nothing is pending
+	closeIdle sync.Once
 }
 
 // minPerBudget is the smallest value of Executor.perBudget, the limit on a budget's concurrent batches. That limit is
@@ -102,7 +102,7 @@ func (e *Executor) doAll(ctx context.Context, cmds []ledger.Command, localOnly b
 		if refused != nil {
 			c.replies[i].Err = refused
 		}
-		if !localOnly { // for a forwarded command, the forwarding node decides whether to skip
+		if !localOnly { // for a forwarded command, the forwarding node decides whether to skip the benefit
 			e.maybeSkipBenefit(&cmds[i], &c.replies[i])
 		}
 	}
@@ -151,7 +151,7 @@ func tenantOf(cmds []ledger.Command) (tenant string) {
 // releaseSlots releases n slots and wakes Drain if they were the last.
 func (e *Executor) releaseSlots(s *admission.Share, n int) {
 	if n > 0 && e.pending.Release(s, n) == 0 && e.draining.Load() {
-		e.ended.Do(func() { close(e.idle) })
+		e.closeIdle.Do(func() { close(e.idle) })
 	}
 }
 
@@ -160,7 +160,7 @@ func (e *Executor) releaseSlots(s *admission.Share, n int) {
 func (e *Executor) Drain(ctx context.Context) error {
 	e.draining.Store(true)
 	if e.pending.InUse() == 0 {
-		e.ended.Do(func() { close(e.idle) })
+		e.closeIdle.Do(func() { close(e.idle) })
 	}
 	select {
 	case <-e.idle:

@@ -42,7 +42,7 @@ type peerQueue struct {
 
 	mu           sync.Mutex
 	chains       admission.FairQueue[*chain]
-	running      bool
+	running      bool      // a goroutine is executing run
 	backoffUntil time.Time // forwarding is suspended until this time
 	failures     int       // consecutive failures
 
@@ -101,7 +101,7 @@ func (p *peerQueue) add(c *chain) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	cmd := &c.tasks[c.done].cmd
-	tenant, limit := cmd.Key.Tenant, p.e.cfg.QueueLimit // budget-level commands are never forwarded
+	tenant, limit := cmd.Key.Tenant, p.e.cfg.QueueLimit // Key is set, because budget-level commands are not forwarded
 	if cmd.Term != 0 || c.wasAdmitted() {
 		limit = math.MaxInt
 	}
@@ -133,8 +133,8 @@ func (p *peerQueue) run() {
 	}
 }
 
-// next dequeues up to ForwardLimit commands, skipping abandoned ones. If the queue was empty, the result more is false,
-// and the calling goroutine must exit.
+// next dequeues up to ForwardLimit commands, skipping abandoned ones. If the queue was empty, it returns false, and the
+// calling goroutine must exit.
 func (p *peerQueue) next() (batch []segment, more bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -193,7 +193,7 @@ func (p *peerQueue) send(batch []segment) {
 	}
 	for _, c := range waiting {
 		e.count.ranLocally.Add(uint64(len(c.ready())))
-		_ = e.enqueue(c) // admitted commands bypass the queue limit
+		_ = e.enqueue(c) // cannot fail: commands that were already admitted bypass the queue limit
 	}
 }
 

@@ -19,8 +19,8 @@ const (
 	minReturnRate = 0.75
 	// returnRateWeight is the weight of the latest window in the moving average of returnTracker.rate.
 	returnRateWeight = 0.25
-	// pausesPerTrip ends a wait early once no command has arrived for 1/pausesPerTrip of a round trip.
-	pausesPerTrip = 8
+	// A wait can end early once no command has arrived for one round trip divided by pauseDivisor.
+	pauseDivisor = 8
 	// measureEvery is the number of forwarded requests between two measurements of the round trip to the store.
 	measureEvery = 16
 )
@@ -77,7 +77,7 @@ func (r *returnTracker) remaining() time.Duration {
 	case r.rate < minReturnRate || r.arrived == r.expected:
 		return 0
 	case float64(r.arrived) >= minReturnRate*float64(r.expected):
-		return min(time.Until(r.until), time.Until(r.lastArrival.Add(r.trip/pausesPerTrip)))
+		return min(time.Until(r.until), time.Until(r.lastArrival.Add(r.trip/pauseDivisor)))
 	}
 	return time.Until(r.until)
 }

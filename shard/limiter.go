@@ -33,7 +33,7 @@ func (l *batchLimiter) acquire(tenant string) {
 		return
 	}
 	granted := make(chan struct{})
-	l.waiting.Add(tenant, granted, math.MaxInt) // bounded by the limit on pending commands
+	l.waiting.Add(tenant, granted, math.MaxInt) // needs no limit of its own: pending commands are limited
 	l.mu.Unlock()
 	<-granted
 }

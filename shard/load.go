@@ -41,7 +41,7 @@ type load struct {
 	at time.Time // time of the last batch, when Rate was computed
 }
 
-// batch records one batch.
+// batch records one batch in a bucket's load. attempts is the number of times that its transaction was tried.
 func (l *loadTracker) batch(id ledger.BucketID, commands, attempts int, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -59,15 +59,15 @@ func PlanRebalance(v *views.Budget, p Rebalancing) []ledger.Move {
 			available[index] = v.Buckets[i].Available
 		}
 	}
-	active := v.Budget.Buckets()
-	target := targetBuckets(available, active, v, p)
+	activeBuckets := v.Budget.Buckets()
+	spreadOver := targetBuckets(available, activeBuckets, v, p)
 	var moves []ledger.Move
-	if target > 0 {
-		moves = ledger.PlanSpread(available, target)
-		minAmount := v.Total.Available / int64(target) / minMoveDivisor
-		moves = slices.DeleteFunc(moves, func(m ledger.Move) bool { return int(m.From) < active && m.Amount <= minAmount })
+	if spreadOver > 0 {
+		moves = ledger.PlanSpread(available, spreadOver)
+		minAmount := v.Total.Available / int64(spreadOver) / minMoveDivisor
+		moves = slices.DeleteFunc(moves, func(m ledger.Move) bool { return int(m.From) < activeBuckets && m.Amount <= minAmount })
 	} else {
-		moves = drainRetired(available, active)
+		moves = drainRetired(available, activeBuckets)
 	}
 	if len(moves) > p.MaxMoves {
 		slices.SortStableFunc(moves, func(a, b ledger.Move) int { return cmp.Compare(b.Amount, a.Amount) })
@@ -79,15 +79,15 @@ func PlanRebalance(v *views.Budget, p Rebalancing) []ledger.Move {
 // targetBuckets returns the number of buckets to spread the funds over, or 0 if only retired buckets need to be
 // emptied.
 func targetBuckets(available []int64, active int, v *views.Budget, p Rebalancing) int {
-	if left := AvailablePercent(v.Total); left < float64(p.LowWater) && v.Policy.Exhaustion == ledger.Exact {
-		target := max(1, int(math.Ceil(float64(active)*left/float64(p.LowWater))))
-		filled := 0
+	if percentLeft := AvailablePercent(v.Total); percentLeft < float64(p.LowWater) && v.Policy.Exhaustion == ledger.Exact {
+		target := max(1, int(math.Ceil(float64(active)*percentLeft/float64(p.LowWater))))
+		nonEmpty := 0
 		for _, a := range available[:active] {
 			if a > 0 {
-				filled++
+				nonEmpty++
 			}
 		}
-		if filled >= 2*target {
+		if nonEmpty >= 2*target {
 			return target
 		}
 		return 0

@@ -33,7 +33,7 @@ func (r *router) route(ctx context.Context, chains []chain) {
 	for i := range chains {
 		for n, t := range chains[i].tasks {
 			c := &t.cmd
-			if c.Op.OnBudget() { // From is 0 except for moves
+			if c.Op.OnBudget() { // c.From is a move's source bucket, and 0 for other budget-level commands
 				t.bucket = ledger.BucketID{Budget: c.Budget, Index: c.From}
 				continue
 			}

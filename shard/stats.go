@@ -47,6 +47,7 @@ type counters struct {
 	sizes [sizeClasses]atomic.Uint64
 }
 
+// batch counts one batch of n commands.
 func (c *counters) batch(n int) {
 	c.batches.Add(1)
 	c.commands.Add(uint64(n))

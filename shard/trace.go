@@ -22,9 +22,9 @@ func recordingSpan(ctx context.Context) trace.Span {
 // child span is the call's queue wait.
 func traceBatch(batch []segment, start time.Time, out []store.Applied, err error) {
 	var calls map[trace.Span][]*task // each call's commands in this batch
-	all := 0
+	batchSize := 0
 	for _, p := range batch {
-		all += len(p.tasks)
+		batchSize += len(p.tasks)
 		if p.chain.call.span == nil {
 			continue
 		}
@@ -37,12 +37,12 @@ func traceBatch(batch []segment, start time.Time, out []store.Applied, err error
 		return
 	}
 	end := time.Now()
-	for call, tasks := range calls {
-		_, s := call.TracerProvider().Tracer(tracerName).Start(trace.ContextWithSpan(context.Background(), call), "batch",
+	for parent, tasks := range calls {
+		_, s := parent.TracerProvider().Tracer(tracerName).Start(trace.ContextWithSpan(context.Background(), parent), "batch",
 			trace.WithTimestamp(start), trace.WithAttributes(
 				attribute.String("coffer.bucket", tasks[0].bucket.String()),
 				attribute.Int("coffer.commands", len(tasks)),
-				attribute.Int("coffer.batch_commands", all),
+				attribute.Int("coffer.batch_commands", batchSize),
 				attribute.Int("coffer.attempts", attemptsOf(out, err)),
 			))
 		s.End(trace.WithTimestamp(end))

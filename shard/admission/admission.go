@@ -61,18 +61,18 @@ const minSweep = 1024
 // Limit is a pool of slots shared among tenants. Create one with New. It is safe for concurrent use.
 type Limit struct {
 	cfg       Config
-	taken     atomic.Int64 // updated with mu held, except for slots that belong to no tenant
-	full      atomic.Uint64
-	throttled atomic.Uint64
+	taken     atomic.Int64  // slots in use; updated with mu held, except for slots that belong to no tenant
+	full      atomic.Uint64 // slots denied because the pool was exhausted
+	throttled atomic.Uint64 // slots denied because a tenant exceeded its share or rate
 
 	mu      sync.Mutex
 	tenants map[string]*Share
-	sweepAt int
+	sweepAt int // idle tenants are evicted when the map reaches this size
 }
 
 // Share is one tenant's admission quota and current usage. It is guarded by the Limit's mutex.
 type Share struct {
-	taken     int64
+	taken     int64 // slots that the tenant holds
 	limits    TenantLimits
 	usedUntil time.Time // the rate allowance is used up until this time
 }
@@ -88,11 +88,10 @@ func (p *Limit) Acquire(tenant string, n int) (*Share, *ledger.Rejection) {
 	return p.AcquireMore(tenant, 0, n)
 }
 
-// AcquireMore acquires n more slots for a call; the argument held is the number that the call already holds. If the
-// tenant has no other calls, the tenant's fair share is not enforced, so the call can grow as large as if it had
-// acquired all slots at once.
-func (p *Limit) AcquireMore(tenant string, held, n int) (*Share, *ledger.Rejection) {
-	s, result, value, limit, wait := p.take(tenant, int64(held), int64(n))
+// AcquireMore acquires n more slots for a call; alreadyHeld is the number that the call has so far. If the tenant has
+// no other calls, its fair share is not enforced, so the call can grow as large as if it had acquired all slots at once.
+func (p *Limit) AcquireMore(tenant string, alreadyHeld, n int) (*Share, *ledger.Rejection) {
+	s, result, value, limit, wait := p.take(tenant, int64(alreadyHeld), int64(n))
 	switch result {
 	case poolFull:
 		p.full.Add(uint64(n))
@@ -139,9 +138,9 @@ func (p *Limit) Release(s *Share, n int) int64 {
 		s.taken -= int64(n)
 		invariant.Check(s.taken >= 0, "a tenant released %d more %s slots than it acquired", -s.taken, p.cfg.Name)
 	}
-	left := p.taken.Add(int64(-n))
-	invariant.Check(left >= 0, "%d more %s slots were released than acquired", -left, p.cfg.Name)
-	return left
+	inUse := p.taken.Add(int64(-n))
+	invariant.Check(inUse >= 0, "%d more %s slots were released than acquired", -inUse, p.cfg.Name)
+	return inUse
 }
 
 // outcome is the result of take.
@@ -155,13 +154,13 @@ const (
 )
 
 // take tries to acquire n slots. On failure, it returns the offending value, the limit and the retry delay.
-func (p *Limit) take(tenant string, held, n int64) (s *Share, o outcome, value, limit int64, wait time.Duration) {
+func (p *Limit) take(tenant string, alreadyHeld, n int64) (s *Share, o outcome, value, limit int64, wait time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	taken := p.taken.Load() + n
-	if s = p.tenants[tenant]; s != nil && s.taken > held {
+	poolTotal := p.taken.Load() + n
+	if s = p.tenants[tenant]; s != nil && s.taken > alreadyHeld {
 		tenantTotal := s.taken + n
-		share := max(0, p.cfg.Slots-(taken-tenantTotal)) / 2
+		share := max(0, p.cfg.Slots-(poolTotal-tenantTotal)) / 2
 		if s.limits.Open > 0 {
 			share = min(share, s.limits.Open)
 		}
@@ -169,8 +168,8 @@ func (p *Limit) take(tenant string, held, n int64) (s *Share, o outcome, value, 
 			return s, overShare, tenantTotal, share, p.cfg.Retry
 		}
 	}
-	if taken > p.cfg.Slots {
-		return nil, poolFull, taken, p.cfg.Slots, p.cfg.Retry
+	if poolTotal > p.cfg.Slots {
+		return nil, poolFull, poolTotal, p.cfg.Slots, p.cfg.Retry
 	}
 	if s == nil {
 		s = p.addTenant(tenant)
@@ -180,7 +179,7 @@ func (p *Limit) take(tenant string, held, n int64) (s *Share, o outcome, value, 
 		if s.usedUntil.Before(now) {
 			s.usedUntil = now
 		}
-		if wait = s.usedUntil.Sub(now) - time.Second; wait >= 0 {
+		if wait = s.usedUntil.Sub(now) - time.Second; wait >= 0 { // a burst may use one second's allowance in advance
 			return s, overRate, 0, s.limits.Rate, max(wait, time.Millisecond)
 		}
 		s.usedUntil = s.usedUntil.Add(time.Duration(n) * time.Second / time.Duration(s.limits.Rate))
@@ -237,10 +236,11 @@ func (p *Limit) Stats() Stats {
 	return st
 }
 
-// Throttled returns Stats.Held in constant time.
+// Throttled returns the number of slots denied because a tenant exceeded its share or rate. Unlike Stats, it takes
+// constant time.
 func (p *Limit) Throttled() uint64 { return p.throttled.Load() }
 
-// Full returns Stats.Full in constant time.
+// Full returns the number of slots denied because the pool was exhausted. Unlike Stats, it takes constant time.
 func (p *Limit) Full() uint64 { return p.full.Load() }
 
 // Size returns the total number of slots.

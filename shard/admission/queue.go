@@ -45,7 +45,7 @@ func (l *FairQueue[T]) Take() (item T, ok bool) {
 		l.next = 0
 	}
 	w := l.order[l.next]
-	item, w.items[0] = w.items[0], item // zero the slot for the garbage collector
+	item, w.items[0] = w.items[0], item // item is still zero, so the swap clears the slot for the garbage collector
 	if w.items = w.items[1:]; len(w.items) > 0 {
 		l.next++
 	} else {

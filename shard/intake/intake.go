@@ -25,7 +25,9 @@ type Executor interface {
 // Store persists facts. It is implemented by *jobs.Jobs.
 type Store interface {
 	SubmitFacts(ctx context.Context, facts []fact.Fact, sch fact.Schedule) ([]jobs.Submitted, error)
+	// OrderFacts reads an order's facts together with the reservations, payments and budgets that fact.Plan needs.
 	OrderFacts(ctx context.Context, tenant, order string) (*fact.View, error)
+	// MarkFacts stores the verdicts of fact.Plan. It returns 0 if the facts were already up to date.
 	MarkFacts(ctx context.Context, order string, verdicts []fact.Verdict, sch fact.Schedule) (int, error)
 	Fact(ctx context.Context, id fact.ID) (*fact.Row, error)
 	ResolveFact(ctx context.Context, id fact.ID, reason string) (fact.Row, bool, error)
@@ -34,6 +36,7 @@ type Store interface {
 // orderMarker is an optional interface of a Store. It reads an order and updates the states of its facts in one call,
 // which saves round trips. It is implemented by *jobs.Jobs.
 type orderMarker interface {
+	// MarkOrder returns the order's final view, or nil if the order needs more commands.
 	MarkOrder(ctx context.Context, tenant, order string, refused map[fact.CommandKey]*ledger.Rejection, sch fact.Schedule) (settled *fact.View, err error)
 }
 
@@ -115,14 +118,14 @@ func New(cfg Config, st Store, exec Executor, log zerolog.Logger) (*Intake, erro
 func (in *Intake) Submit(ctx context.Context, facts []fact.Fact) ([]jobs.Submitted, error) {
 	out := make([]jobs.Submitted, len(facts))
 	var valid []fact.Fact
-	var index []int
+	var inputIndexes []int
 	for i := range facts {
 		f := facts[i].Normalize()
 		if r := f.Validate(); r != nil {
 			out[i].Err = r
 			continue
 		}
-		valid, index = append(valid, f), append(index, i)
+		valid, inputIndexes = append(valid, f), append(inputIndexes, i)
 	}
 	if len(valid) == 0 {
 		return out, nil
@@ -134,7 +137,7 @@ func (in *Intake) Submit(ctx context.Context, facts []fact.Fact) ([]jobs.Submitt
 	seen := map[order]bool{}
 	var orders []order
 	for j := range stored {
-		out[index[j]] = stored[j]
+		out[inputIndexes[j]] = stored[j]
 		o := order{stored[j].Tenant, stored[j].Order}
 		if stored[j].Err == nil && stored[j].State == fact.Pending && !seen[o] {
 			seen[o] = true
@@ -200,7 +203,8 @@ func (in *Intake) settle(ctx context.Context, o order) (view *fact.View, err err
 			if ctx.Err() != nil {
 				return view, context.Cause(ctx)
 			}
-			if marker, ok := in.store.(orderMarker); ok && round == 0 { // most orders need one round of commands
+			if marker, ok := in.store.(orderMarker); ok && round == 0 {
+				// Most orders need only one round of commands, so try to finish with a single call to the store.
 				settled, err := marker.MarkOrder(ctx, o.tenant, o.id, rejected, in.cfg.schedule())
 				if err != nil {
 					return view, err
@@ -216,7 +220,7 @@ func (in *Intake) settle(ctx context.Context, o order) (view *fact.View, err err
 		if err != nil {
 			return view, err
 		}
-		if changed == 0 { // the view is current
+		if changed == 0 { // no fact changed, so there is no need to read the order again
 			return view, nil
 		}
 		// Read again, so that the caller sees the new states and any fact that arrived meanwhile can proceed.

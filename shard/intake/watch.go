@@ -13,24 +13,24 @@ import (
 // updateWatch watches or unwatches an order depending on whether it has open facts. A command for a watched order
 // triggers settling immediately.
 func (in *Intake) updateWatch(o order, facts []fact.Row) {
-	waiting := slices.ContainsFunc(facts, func(f fact.Row) bool { return f.State.Open() })
+	shouldWatch := slices.ContainsFunc(facts, func(f fact.Row) bool { return f.State.Open() })
 	in.mu.RLock()
-	_, known := in.watched[o]
+	_, isWatched := in.watched[o]
 	in.mu.RUnlock()
-	if known == waiting {
+	if isWatched == shouldWatch {
 		return
 	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	share, known := in.watched[o]
+	share, isWatched := in.watched[o]
 	switch {
-	case known == waiting:
-	case !waiting:
+	case isWatched == shouldWatch:
+	case !shouldWatch:
 		delete(in.watched, o)
 		in.watchLimit.Release(share, 1)
 	default:
-		share, full := in.watchLimit.Acquire(o.tenant, 1)
-		if full != nil {
+		share, rejection := in.watchLimit.Acquire(o.tenant, 1)
+		if rejection != nil {
 			share = in.evict(o.tenant)
 		}
 		if share != nil {

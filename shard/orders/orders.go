@@ -27,7 +27,7 @@ const (
 	maxSteps = 1000
 )
 
-// Next runs commands. *shard.Executor implements it.
+// Next is the executor that an Executor wraps. *shard.Executor implements it.
 type Next interface {
 	DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply
 }
@@ -43,7 +43,7 @@ type Executor struct {
 	index Index
 }
 
-// New returns an executor that wraps the executor next.
+// New returns an Executor that passes its commands to next and finds overdue changes in index.
 func New(next Next, index Index) *Executor { return &Executor{next: next, index: index} }
 
 // call is a command that has no final reply yet.
@@ -97,9 +97,9 @@ func (e *Executor) runSteps(ctx context.Context, open []*call) []*call {
 			results := replies[:len(p.Steps)]
 			replies = replies[len(p.Steps):]
 			return !c.attachResults(p, results)
-		case c.reply.Err != nil:
+		case c.reply.Err != nil: // ORDER_PENDING: an earlier change of the order must be completed first
 			c.sent = ledger.ResumeOrder(c.original.Key.Tenant, c.original.Key.Order)
-		default:
+		default: // the earlier change is complete
 			c.sent = *c.original
 		}
 		return false
@@ -120,7 +120,7 @@ func (c *call) attachResults(p *ledger.PendingSteps, replies []ledger.Reply) boo
 		var r *ledger.Rejection
 		switch err := replies[i].Err; {
 		case err == nil:
-		case isCode(err, ledger.OrderPending): // another caller has ended the phase
+		case isCode(err, ledger.OrderPending): // another caller has ended the phase, so these results are obsolete
 			cart.Done = 0
 		case !errors.As(err, &r), r.Code.Retryable(), r.Code == ledger.Fenced, r.Code.Info().Class == ledger.ClassInternal:
 			c.fail(err)
@@ -159,8 +159,8 @@ func (e *Executor) resend(ctx context.Context, open []*call) []*call {
 	})
 }
 
-// fail ends a call with an error. If the call's change is already stored, a "not applied" error becomes
-// OUTCOME_UNKNOWN.
+// fail ends a call with an error. If the call's change is already stored, a temporary error such as UNAVAILABLE
+// becomes OUTCOME_UNKNOWN, because the change may still complete.
 func (c *call) fail(err error) {
 	var r *ledger.Rejection
 	if c.started && errors.As(err, &r) && r.Code.Info().Class == ledger.ClassRetry {

@@ -54,15 +54,18 @@ type Store interface {
 	RefundPayment(ctx context.Context, k jobs.PaymentKey, r payment.Return) (payment.Change, error)
 	// LookAtPayment advances a due payment and returns, in Change.Questions, the status queries to send.
 	LookAtPayment(ctx context.Context, k jobs.PaymentKey) (payment.Change, error)
+	// PostponePayment delays a payment's next poll by d.
 	PostponePayment(ctx context.Context, k jobs.PaymentKey, d time.Duration) (payment.Change, error)
 	DuePayments(ctx context.Context, tenant string, n int) ([]jobs.PaymentView, error)
-	// HoldsAsked returns the given holds whose order has a payment that may still succeed.
+	// HoldsAsked filters holds: it returns those whose order has a payment that may still succeed.
 	HoldsAsked(ctx context.Context, holds []schema.DueKey) ([]jobs.Asked, error)
 
+	// BookPayment applies one booking from a channel's statement.
 	BookPayment(ctx context.Context, tenant, channel string, k payment.Booking) (payment.Change, error)
 	// TryBookings returns the results that the bookings would have, without storing anything.
 	TryBookings(ctx context.Context, tenant, channel string, bookings []payment.Booking) (changes []payment.Change, rejections []*ledger.Rejection, err error)
 	PutStatement(ctx context.Context, st payment.Statement) error
+	// MissingPayments returns one page of the payments that should have appeared in a statement but did not.
 	MissingPayments(ctx context.Context, st *payment.Statement, token string) (missing []jobs.PaymentKey, next string, err error)
 	// MissPayment records that a payment is missing from the statements that should contain it.
 	MissPayment(ctx context.Context, k jobs.PaymentKey) (payment.Change, error)
@@ -167,7 +170,7 @@ func (p *Payments) ExtendHolds(ctx context.Context, holds []schema.DueKey) error
 		if d := extensionTTL(p.store.Now(), h); d > 0 {
 			cmds = append(cmds, ledger.Command{
 				Op: ledger.OpExtend, Key: h.Key, Attempt: h.Attempt.Number, Budget: h.Budget.ID, TTL: d, Correlation: h.Payment.Correlation,
-				ID: fmt.Sprintf("payment:%d", h.Attempt.Expires.UnixMilli()), // one idempotency key per expiry time
+				ID: fmt.Sprintf("payment:%d", h.Attempt.Expires.UnixMilli()), // so that each expiry is extended only once
 			})
 		}
 	}
@@ -191,8 +194,8 @@ func extensionTTL(now time.Time, h *jobs.Asked) time.Duration {
 		return 0
 	}
 	until := now.Add(max(minExtension, now.Sub(a.Revised())))
-	if last := a.Revised().Add(h.Budget.Policy.MaxLifetime - lifetimeMargin); until.After(last) {
-		until = last
+	if latestAllowed := a.Revised().Add(h.Budget.Policy.MaxLifetime - lifetimeMargin); until.After(latestAllowed) {
+		until = latestAllowed
 	}
 	if !until.After(now) {
 		return 0
@@ -207,7 +210,7 @@ func (p *Payments) PollDue(ctx context.Context, tenant string, n int) (done int,
 	if err != nil {
 		return 0, err
 	}
-	errs := make([]error, len(due)) // one failure does not stop the others
+	errs := make([]error, len(due)) // collected here, so that the errors of all payments are returned
 	var g errgroup.Group
 	g.SetLimit(concurrency)
 	for i := range due {
@@ -222,6 +225,8 @@ func (p *Payments) PollDue(ctx context.Context, tenant string, n int) (done int,
 	return len(due), errors.Join(errs...)
 }
 
+// poll queries the channel of one due payment and records its responses. It postpones the payment if the channel is
+// paused or may not be queried yet.
 func (p *Payments) poll(ctx context.Context, due *jobs.PaymentView) error {
 	k, ch := jobs.PaymentKey{Tenant: due.Tenant, ID: due.ID}, &due.Channel
 	wait := time.Duration(0)

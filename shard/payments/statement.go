@@ -38,8 +38,8 @@ func (p *Payments) BookAll(ctx context.Context, tenant, channel string, bookings
 			for n, i := range indexes {
 				group[n] = bookings[i]
 			}
-			for n, got := range p.book(ctx, tenant, channel, group, dryRun) {
-				out[indexes[n]] = got
+			for n, result := range p.book(ctx, tenant, channel, group, dryRun) {
+				out[indexes[n]] = result
 			}
 			return nil
 		})
@@ -50,16 +50,16 @@ func (p *Payments) BookAll(ctx context.Context, tenant, channel string, bookings
 
 // book records the bookings of one payment.
 func (p *Payments) book(ctx context.Context, tenant, channel string, bookings []payment.Booking, dryRun bool) []Booked {
-	out, book := make([]Booked, len(bookings)), p.store.TryBookings
+	out, apply := make([]Booked, len(bookings)), p.store.TryBookings
 	if batch, ok := p.store.(batchBooker); ok && !dryRun {
-		book = batch.BookPayments
+		apply = batch.BookPayments
 	} else if !dryRun {
 		for i, k := range bookings {
 			out[i].Change, out[i].Err = p.settleAfter(ctx)(p.store.BookPayment(ctx, tenant, channel, k))
 		}
 		return out
 	}
-	changes, rejections, err := book(ctx, tenant, channel, bookings)
+	changes, rejections, err := apply(ctx, tenant, channel, bookings)
 	for i := range bookings {
 		switch {
 		case err != nil:
@@ -77,7 +77,7 @@ func (p *Payments) book(ctx context.Context, tenant, channel string, bookings []
 }
 
 // CloseStatement marks a statement as fully imported and flags payments that are missing from it. Each call checks one
-// page of payments. Pass an empty token for the first page, and the returned token next for each further page.
+// page of payments. Pass an empty token for the first page, and the previously returned token for each further page.
 func (p *Payments) CloseStatement(ctx context.Context, st payment.Statement, token string) (missing int, next string, err error) {
 	if rej := st.Validate(); rej != nil {
 		return 0, "", rej

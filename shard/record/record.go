@@ -54,8 +54,8 @@ type Record struct {
 
 	mu      sync.Mutex
 	pending map[schema.CallKey]*pendingRow
-	limit   *admission.Limit
-	dropped uint64
+	limit   *admission.Limit // limits the size of pending
+	dropped uint64           // commands that did not fit in pending
 }
 
 // pendingRow is a buffered row and its admission slot.
@@ -164,8 +164,9 @@ func worthRecording(c *ledger.Command, r *ledger.Rejection) bool {
 	info := r.Code.Info()
 	switch info.Class {
 	case ledger.ClassInvalid, ledger.ClassNotFound, ledger.ClassConflict, ledger.ClassState, ledger.ClassUnknown:
-		recorded := info.Recorded && c.Op.Opens() && r.CodeReason == "" // a refused coupon code may lack a receipt, so always record it
-		return !recorded || r.Replayed
+		// The refusal of a coupon code may lack a receipt, so it is always worth recording.
+		hasReceipt := info.Recorded && c.Op.Opens() && r.CodeReason == ""
+		return !hasReceipt || r.Replayed
 	default:
 		return r.Code == ledger.TooManyGuesses
 	}
@@ -175,31 +176,31 @@ func worthRecording(c *ledger.Command, r *ledger.Rejection) bool {
 func (r *Record) add(c *schema.Calls) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	w := r.pending[c.CallKey]
-	if w == nil {
-		share, full := r.limit.Acquire(c.Tenant, 1)
-		if full != nil {
+	row := r.pending[c.CallKey]
+	if row == nil {
+		share, rejection := r.limit.Acquire(c.Tenant, 1)
+		if rejection != nil {
 			r.dropped += c.Count
 			return
 		}
-		w = &pendingRow{schema.Calls{CallKey: c.CallKey}, share}
-		r.pending[c.CallKey] = w
+		row = &pendingRow{schema.Calls{CallKey: c.CallKey}, share}
+		r.pending[c.CallKey] = row
 	}
-	w.Join(c)
+	row.Join(c)
 }
 
 // take empties the buffer and returns its rows, oldest first.
 func (r *Record) take() []schema.Calls {
 	r.mu.Lock()
-	all := make([]schema.Calls, 0, len(r.pending))
-	for _, w := range r.pending {
-		all = append(all, w.Calls)
-		r.limit.Release(w.share, 1)
+	rows := make([]schema.Calls, 0, len(r.pending))
+	for _, row := range r.pending {
+		rows = append(rows, row.Calls)
+		r.limit.Release(row.share, 1)
 	}
 	clear(r.pending)
 	r.mu.Unlock()
-	slices.SortFunc(all, func(a, b schema.Calls) int { return a.First.Compare(b.First) })
-	return all
+	slices.SortFunc(rows, func(a, b schema.Calls) int { return a.First.Compare(b.First) })
+	return rows
 }
 
 // Run flushes the buffer about once a second, and a final time when ctx is done.
@@ -248,25 +249,25 @@ func (r *Record) hasOrder(tenant, order string) bool {
 }
 
 func (r *Record) flushCalls(ctx context.Context) {
-	all, done := r.take(), 0
-	for done < len(all) {
-		next := min(done+calls.MaxAdded, len(all))
-		if err := r.store.Add(ctx, all[done:next]); err != nil {
-			r.log.Warn().Err(err).Int("calls", len(all)-done).Msg("could not record duplicate and rejected commands; will retry")
+	rows, written := r.take(), 0
+	for written < len(rows) {
+		end := min(written+calls.MaxAdded, len(rows))
+		if err := r.store.Add(ctx, rows[written:end]); err != nil {
+			r.log.Warn().Err(err).Int("calls", len(rows)-written).Msg("could not record duplicate and rejected commands; will retry")
 			break
 		}
-		done = next
+		written = end
 	}
-	r.logCalls(all[:done])
-	for i := range all[done:] {
-		r.add(&all[done+i])
+	r.logCalls(rows[:written])
+	for i := range rows[written:] {
+		r.add(&rows[written+i])
 	}
 }
 
 // logCalls logs up to maxLines rows, followed by the number omitted.
-func (r *Record) logCalls(all []schema.Calls) {
-	for i := range all[:min(len(all), maxLines)] {
-		c := &all[i]
+func (r *Record) logCalls(rows []schema.Calls) {
+	for i := range rows[:min(len(rows), maxLines)] {
+		c := &rows[i]
 		e := r.log.Info().Str("tenant", c.Tenant).Str("order", c.Order).Str("benefit", c.Benefit).Uint32("attempt", c.Attempt).
 			Str("operation", c.Op.String()).Str("id", c.ID).Uint64("count", c.Count)
 		if len(c.Correlations) > 0 {
@@ -278,7 +279,7 @@ func (r *Record) logCalls(all []schema.Calls) {
 			e.Str("reason", string(c.Reason)).Str("detail", c.Detail).Msg("command refused")
 		}
 	}
-	if more := len(all) - maxLines; more > 0 {
+	if more := len(rows) - maxLines; more > 0 {
 		r.log.Info().Int("more", more).Msg("more commands were repeated or refused")
 	}
 }

@@ -44,7 +44,7 @@ type refusalBuffer struct {
 
 	mu                sync.Mutex
 	pending           map[refusalKey]*pendingRefusal
-	counts, customers *admission.Limit
+	counts, customers *admission.Limit // limit the per-budget counts and the per-customer rows in pending
 }
 
 // KeepRefusals makes r also store rejected orders by customer and count them by budget. It must be called before the
@@ -71,6 +71,8 @@ func (b *refusalBuffer) record(c *ledger.Command, err error, now time.Time) {
 	}
 }
 
+// recordBenefit buffers the rejection of one benefit: as a count for its budget, if the budget is known or can be looked
+// up, and as a row for its customer, if the command names one.
 func (b *refusalBuffer) recordBenefit(c *ledger.Command, rej *ledger.Rejection, now time.Time) {
 	if !rej.Code.Info().Recorded && rej.Code != ledger.TooManyGuesses { // skip invalid requests and server errors
 		return
@@ -117,8 +119,8 @@ func (b *refusalBuffer) add(k refusalKey, c *schema.Calls) {
 	defer b.mu.Unlock()
 	p := b.pending[k]
 	if p == nil {
-		share, full := b.limitFor(&k).Acquire(k.Budget.Tenant, 1)
-		if full != nil {
+		share, rejection := b.limitFor(&k).Acquire(k.Budget.Tenant, 1)
+		if rejection != nil {
 			return
 		}
 		p = &pendingRefusal{share: share}

@@ -14,7 +14,7 @@ func (r *Runner) call(ctx context.Context, c *saga.Call) saga.Reply {
 	defer cancel()
 	reply := saga.Reply{Answer: saga.Accepted}
 	if c.Step.Command != "" {
-		r.command(ctx, c, &reply)
+		r.runLedgerStep(ctx, c, &reply)
 	} else {
 		r.post(ctx, c, &reply)
 	}
@@ -28,10 +28,10 @@ func (r *Runner) post(ctx context.Context, c *saga.Call, reply *saga.Reply) {
 		reply.Answer, reply.Text = saga.Rejected, err.Error()
 		return
 	}
-	share, full := r.calls.Acquire(c.Tenant, 1)
-	for ; full != nil; share, full = r.calls.Acquire(c.Tenant, 1) {
-		if !pause.For(ctx, full.RetryAfter) {
-			reply.Answer, reply.Text = saga.NotSent, full.Reason()
+	share, overloaded := r.calls.Acquire(c.Tenant, 1)
+	for ; overloaded != nil; share, overloaded = r.calls.Acquire(c.Tenant, 1) {
+		if !pause.For(ctx, overloaded.RetryAfter) {
+			reply.Answer, reply.Text = saga.NotSent, overloaded.Reason()
 			return
 		}
 	}

@@ -19,15 +19,15 @@ var doneStates = map[saga.Message][]string{
 	saga.Cancel:  {ledger.StateReleased.String(), ledger.StateExpired.String(), ledger.StateReversed.String()},
 }
 
-// command runs or compensates a ledger step.
-func (r *Runner) command(ctx context.Context, c *saga.Call, reply *saga.Reply) {
+// runLedgerStep runs or compensates a step that is a ledger command, and records the result in reply.
+func (r *Runner) runLedgerStep(ctx context.Context, c *saga.Call, reply *saga.Reply) {
 	cmd, rej := c.Command()
 	if rej != nil {
 		reply.Answer, reply.Text = saga.Rejected, rej.Reason()
 		return
 	}
 	if c.Step.OnOrder() {
-		r.orderCommand(ctx, c, cmd, reply)
+		r.runOrderStep(ctx, c, cmd, reply)
 		return
 	}
 	if c.Message == saga.Cancel {
@@ -87,14 +87,14 @@ var errConflict = &ledger.Rejection{Code: ledger.IdempotencyConflict}
 
 // resolveStep returns the outcome of the command that a step has run. If the step has had no effect, it returns nil and
 // voids the step's key, so that a delayed command cannot take effect.
-func (r *Runner) resolveStep(ctx context.Context, c *saga.Call, cancel ledger.Command) (*ledger.Outcome, error) {
-	resolve := c.Settle(cancel)
-	prev, err := r.do(ctx, resolve)
+func (r *Runner) resolveStep(ctx context.Context, c *saga.Call, compensation ledger.Command) (*ledger.Outcome, error) {
+	resolve := c.Settle(compensation)
+	result, err := r.do(ctx, resolve)
 	if resolve.Target.Opens() && errors.Is(err, &ledger.Rejection{Code: ledger.Gone}) {
 		// The reservation is archived. A running saga's reservations are never archived, so another client made it.
 		return nil, nil
 	}
-	if err != nil || prev.Void || prev.Refusal != nil {
+	if err != nil || result.Void || result.Refusal != nil {
 		return nil, err
 	}
 	// The step's key is in use, but another client may have reserved the same benefit first. Resending the step's
@@ -105,7 +105,7 @@ func (r *Runner) resolveStep(ctx context.Context, c *saga.Call, cancel ledger.Co
 	if rej != nil {
 		return nil, rej
 	}
-	if prev, err = r.do(ctx, cmd); errors.Is(err, errConflict) {
+	if result, err = r.do(ctx, cmd); errors.Is(err, errConflict) {
 		return nil, nil
 	}
 	if err == nil && r.effects != nil {
@@ -113,12 +113,13 @@ func (r *Runner) resolveStep(ctx context.Context, c *saga.Call, cancel ledger.Co
 			return nil, err
 		}
 	}
-	return &prev.Outcome, err
+	return &result.Outcome, err
 }
 
+// do runs one ledger command.
 func (r *Runner) do(ctx context.Context, c ledger.Command) (ledger.Result, error) {
 	reply := r.exec.DoAll(ctx, []ledger.Command{c})[0]
-	if reply.Result.Skipped { // the budget allows skipping the benefit, but a saga has time to retry
+	if reply.Result.Skipped { // treat a skipped benefit as a temporary failure, because a saga has time to retry
 		return reply.Result, &ledger.Rejection{Code: ledger.Unavailable, Message: "the ledger could not process the command"}
 	}
 	return reply.Result, reply.Err
@@ -137,7 +138,7 @@ func setErrorReply(err error, reply *saga.Reply) {
 		reply.Answer = saga.AwaitingApproval
 	case class == ledger.ClassRetry, class == ledger.ClassExhausted:
 		reply.Answer = saga.NotSent
-	case class == ledger.ClassUnknown, class == ledger.ClassInternal:
+	case class == ledger.ClassUnknown, class == ledger.ClassInternal: // the outcome is unknown, so keep NoResponse
 	default:
 		reply.Answer = saga.Rejected
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/saga"
 )
 
-// orderCommand runs or compensates a step on a whole order.
-func (r *Runner) orderCommand(ctx context.Context, c *saga.Call, cmd ledger.Command, reply *saga.Reply) {
+// runOrderStep runs or compensates a step on a whole order.
+func (r *Runner) runOrderStep(ctx context.Context, c *saga.Call, cmd ledger.Command, reply *saga.Reply) {
 	if c.Message == saga.Cancel && cmd.Op != ledger.OpReleaseOrder {
 		r.refundOrder(ctx, c, cmd.Key, reply)
 		return
@@ -30,10 +30,10 @@ func (r *Runner) orderCommand(ctx context.Context, c *saga.Call, cmd ledger.Comm
 	if c.Message == saga.Try && cmd.Op == ledger.OpCommitOrder && errors.As(err, &rejected) && len(rejected.Refusals) > 0 {
 		// The command may have committed some expired holds before it was rejected. The saga does not compensate a
 		// rejected step, so refund those commits here.
-		cancel, refunded := *c, *reply
-		cancel.Message = saga.Cancel
-		if r.refundOrder(ctx, &cancel, cmd.Key, &refunded); refunded.Answer != reply.Answer {
-			reply.Answer, reply.Text = saga.NoResponse, refunded.Text
+		cancelCall, refundReply := *c, *reply
+		cancelCall.Message = saga.Cancel
+		if r.refundOrder(ctx, &cancelCall, cmd.Key, &refundReply); refundReply.Answer != reply.Answer { // the refund failed
+			reply.Answer, reply.Text = saga.NoResponse, refundReply.Text
 			return
 		}
 	}
@@ -86,8 +86,8 @@ func (r *Runner) refundOrder(ctx context.Context, c *saga.Call, order ledger.Ord
 		setErrorReply(err, reply)
 		return
 	}
-	success := reply.Answer
-	for i := 0; i < len(res.Order.Benefits) && reply.Answer == success; i++ {
-		r.command(ctx, c.ForBenefit(order.Order, &res.Order.Benefits[i]), reply)
+	initialAnswer := reply.Answer // runLedgerStep changes the answer only if it fails
+	for i := 0; i < len(res.Order.Benefits) && reply.Answer == initialAnswer; i++ {
+		r.runLedgerStep(ctx, c.ForBenefit(order.Order, &res.Order.Benefits[i]), reply)
 	}
 }

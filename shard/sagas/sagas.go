@@ -22,13 +22,16 @@ type Executor interface {
 
 // Store persists sagas. *jobs.Jobs implements it.
 type Store interface {
+	// ChangeSaga applies a change and advances the saga. It returns the calls that the caller must now make.
 	ChangeSaga(ctx context.Context, k saga.Key, change jobs.SagaChange) (*saga.Saga, []saga.Call, error)
+	// WakeSaga advances a saga that DueSagas returned. It returns the calls that the caller must now make.
 	WakeSaga(ctx context.Context, d jobs.DueSaga) ([]saga.Call, error)
 	DueSagas(ctx context.Context, tenant string, n int) ([]jobs.DueSaga, error)
 }
 
 // effectReader is the optional part of a Store that lets the runner check replayed commands.
 type effectReader interface {
+	// StepEffect returns an attempt of a reservation and the saga that created it, if any.
 	StepEffect(ctx context.Context, k ledger.OrderKey, attempt uint32) (saga.Effect, error)
 }
 
@@ -60,14 +63,14 @@ type Runner struct {
 	exec    Executor
 	remote  Participants
 	log     zerolog.Logger
-	slots   *admission.Limit
+	slots   *admission.Limit // sagas with calls in flight
 	calls   *admission.Limit // concurrent HTTP calls
 
 	ctx     context.Context //nolint:containedctx // parent of all calls; canceled when Run returns
 	stop    context.CancelFunc
 	mu      sync.Mutex // ensures that running.Go is not called after running.Wait has begun
 	running sync.WaitGroup
-	sent    map[Message]uint64 // guarded by mu
+	sent    map[Message]uint64 // number of messages sent; guarded by mu
 }
 
 // Message is a counter key: a kind of message and its outcome.
@@ -106,7 +109,7 @@ func (r *Runner) Run(ctx context.Context) error {
 	return nil
 }
 
-// Start starts a saga. If the saga already exists, the result replayed is true.
+// Start starts a saga and reports whether it already existed.
 func (r *Runner) Start(ctx context.Context, req saga.Request) (s *saga.Saga, replayed bool, err error) {
 	if err := r.remote.CheckSigner(req.Signer); err != nil && req.Signer != (saga.Signer{}) {
 		return nil, false, &ledger.Rejection{Code: ledger.InvalidArgument, Field: "signing_key", Value: "given", Message: "cannot sign: " + err.Error()}
@@ -127,9 +130,9 @@ func (r *Runner) change(ctx context.Context, k saga.Key, change jobs.SagaChange)
 	if r.ctx.Err() != nil {
 		return nil, &ledger.Rejection{Code: ledger.Draining, Message: "this node is shutting down", RetryAfter: time.Second}
 	}
-	share, full := r.slots.Acquire(k.Tenant, 1)
-	if full != nil {
-		return nil, full
+	share, overloaded := r.slots.Acquire(k.Tenant, 1)
+	if overloaded != nil {
+		return nil, overloaded
 	}
 	s, calls, err := r.store.ChangeSaga(ctx, k, change)
 	if err != nil {
@@ -150,8 +153,8 @@ func (r *Runner) Due(ctx context.Context, tenant string, n int) (int, error) {
 	var g errgroup.Group
 	g.SetLimit(maxConcurrentWakes)
 	for i, d := range due {
-		share, full := r.slots.Acquire(tenant, 1)
-		if full != nil {
+		share, overloaded := r.slots.Acquire(tenant, 1)
+		if overloaded != nil {
 			return i, g.Wait()
 		}
 		g.Go(func() error {
