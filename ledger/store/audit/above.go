@@ -16,7 +16,7 @@ type aboveCut struct {
 	bucket             ledger.BucketID
 	cut                uint64
 	pointers, receipts seqRefs
-	// order and attempt identify the receipt that references the highest entry.
+	// order and attempt identify the receipt that refers to the newest entry.
 	order   ledger.OrderKey
 	attempt uint32
 }
@@ -34,8 +34,8 @@ func (n *seqRefs) add(seq uint64) bool {
 	return true
 }
 
-// aboveCutOf returns a bucket's aboveCut, creating it if needed. k is nil if the bucket was created after the snapshot;
-// its cut is then 0.
+// aboveCutOf returns a bucket's aboveCut, creating it if needed. The parameter k is nil if the bucket was created after
+// the snapshot; the bucket's cut is then 0.
 func (a *audit) aboveCutOf(id ledger.BucketID, k *bucketAudit) *aboveCut {
 	ab := a.above[id]
 	if ab == nil {
@@ -83,24 +83,24 @@ func (a *audit) checkAbove(ctx context.Context) error {
 		a.count(1, checkOutbox, checkTransition)
 		current := buckets[i]
 		if current.unreadable {
-			if a.buckets[ab.bucket] != nil { // otherwise readSnapshot reported it
+			if a.buckets[ab.bucket] != nil { // a bucket that was already unreadable was reported by readSnapshot
 				a.report(checkReadable, "bucket %s of tenant %s became unreadable during the audit", ab.bucket, ab.bucket.Budget.Tenant)
 			}
 			continue
 		}
-		if n := ab.pointers.highest; n > 0 {
+		if seq := ab.pointers.highest; seq > 0 {
 			violation := ab.pointers.validate(ab.cut, "pointers", &current, &current.pointerBlock)
-			if violation == "" && current.pointerBlock.first != n {
+			if violation == "" && current.pointerBlock.first != seq {
 				violation = fmt.Sprintf("where no block begins; its head is entry %d", current.head)
 			}
 			if violation != "" {
-				a.report(checkOutbox, "an outbox pointer refers to block %d of bucket %s, %s", n, ab.bucket, violation)
+				a.report(checkOutbox, "an outbox pointer refers to block %d of bucket %s, %s", seq, ab.bucket, violation)
 			}
 		}
-		if n := ab.receipts.highest; n > 0 {
+		if seq := ab.receipts.highest; seq > 0 {
 			if violation := ab.receipts.validate(ab.cut, "receipts", &current, &current.receiptBlock); violation != "" {
 				a.report(checkTransition, "a receipt of reservation %s of tenant %s, attempt %d, refers to entry %d of bucket %s, %s",
-					ab.order, ab.order.Tenant, ab.attempt, n, ab.bucket, violation)
+					ab.order, ab.order.Tenant, ab.attempt, seq, ab.bucket, violation)
 			}
 		}
 		for _, bl := range [...]currentBlock{current.pointerBlock, current.receiptBlock} {

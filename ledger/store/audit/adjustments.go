@@ -43,6 +43,8 @@ func (a *audit) matchAdjustment(s side, k *bucketAudit, key ledger.OrderKey, att
 	}
 }
 
+// sumAdjustment adds amount times the attempt's fingerprint to k.adjusted. Entries add their amounts and receipts
+// subtract theirs, so the sum ends at zero if they agree.
 func (a *audit) sumAdjustment(k *bucketAudit, key ledger.OrderKey, attempt uint32, amount int64) {
 	if !a.exact {
 		k.adjusted.addTimes(a.fp.start('j').str(key.Order).str(key.Benefit).num(uint64(attempt)).sum(), amount)
@@ -125,7 +127,7 @@ func (t *trace) adjust(rc *ledger.Receipt) (violation string) {
 	case o.Held > 0 || t.commitSeq == 0:
 		t.state = ledger.StateReserved
 	default:
-		t.refund(0)
+		t.refund(0) // recompute the state
 	}
 	if o.Amount != t.held+t.committed {
 		violation = fmt.Sprintf("records an amount of %d, with %d held and %d committed", o.Amount, t.held, t.committed)

@@ -15,14 +15,14 @@ import (
 // taken effect if it is DONE.
 func (a *audit) readApprovals(ctx context.Context) error {
 	return tableAudit[approval.Request]{
-		Table: schema.Approvals, phase: "approvals", check: checkApprovals, valid: (*approval.Request).Check, related: a.visitApproval, other: a.visitPolicy,
+		Table: schema.Approvals, phase: "approvals", check: checkApprovals, valid: (*approval.Request).Check, related: a.visitApproval, other: a.visitNonRequest,
 		state: func(q *approval.Request) fmt.Stringer { return q.State },
 	}.run(ctx, a)
 }
 
-// visitPolicy checks the rows of the approvals table that are not requests: each approval policy, and each record of a
-// user's recent fund movements, must be decodable.
-func (a *audit) visitPolicy(_ kv.Reader, row kv.KeyValue, f *findings) (known bool, _ error) {
+// visitNonRequest checks the rows of the approvals table that are not requests: each approval policy, and each record
+// of a user's recent fund movements, must be decodable.
+func (a *audit) visitNonRequest(_ kv.Reader, row kv.KeyValue, f *findings) (known bool, _ error) {
 	f.checked(checkApprovals)
 	tenant, id, sub, err := a.s.keys.ReadApproval(row.Key)
 	if known = err == nil && id == ""; known && sub == schema.ApprovalRecents {

@@ -62,13 +62,13 @@ func (s *Auditor) pauseArchiver(ctx context.Context) (resume func() error, err e
 }
 
 // decodeLedgerStarts waits for a budget's Begin rows and returns them by bucket index.
-func (s *Auditor) decodeLedgerStarts(rows kv.Rows) (map[uint16]schema.Begin, error) {
-	all, _, err := rows.Wait()
-	if err != nil || len(all) == 0 {
+func (s *Auditor) decodeLedgerStarts(read kv.Rows) (map[uint16]schema.Begin, error) {
+	rows, _, err := read.Wait()
+	if err != nil || len(rows) == 0 {
 		return nil, err
 	}
-	out := make(map[uint16]schema.Begin, len(all))
-	for _, row := range all {
+	out := make(map[uint16]schema.Begin, len(rows))
+	for _, row := range rows {
 		id, err := s.keys.ReadBegin(row.Key)
 		if err != nil {
 			return nil, schema.Corrupt("ledger start key", err)
@@ -88,7 +88,7 @@ func (w *walker) begin(b *schema.Begin) {
 // readArchive compares the archive file records with the CHECKPOINT receipts, the buckets' Begin rows and the files
 // themselves. A file that cannot be opened is listed in Report.Missing and does not fail a check.
 func (a *audit) readArchive(ctx context.Context) error {
-	last := map[ledger.BucketID]archive.Cut{}
+	lastCut := map[ledger.BucketID]archive.Cut{}
 	var n uint64
 	err := a.s.ArchiveFiles(ctx, func(f *schema.ArchiveFile) error {
 		if n++; f.Step < schema.ArchiveCut {
@@ -105,10 +105,10 @@ func (a *audit) readArchive(ctx context.Context) error {
 		}
 		for _, c := range f.Cuts {
 			id := ledger.BucketID{Budget: f.Budget, Index: c.Bucket}
-			if before := last[id]; c.From != before.To+1 || c.Before != before.After {
+			if before := lastCut[id]; c.From != before.To+1 || c.Before != before.After {
 				a.report(checkArchive, "archive file %d covers bucket %s from entry %d, which does not continue from entry %d of the previous file", f.Number, id, c.From, before.To)
 			}
-			last[id] = c
+			lastCut[id] = c
 		}
 		a.progress("archive", n)
 		return a.visitFile(ctx, f)
@@ -119,7 +119,7 @@ func (a *audit) readArchive(ctx context.Context) error {
 	}
 	a.count(uint64(len(a.sortedBuckets)), checkArchive)
 	for _, k := range a.sortedBuckets {
-		if c := last[k.ID]; c.To != k.begin.Seq || c.After != k.begin.Point {
+		if c := lastCut[k.ID]; c.To != k.begin.Seq || c.After != k.begin.Point {
 			a.report(checkArchive, "the ledger of bucket %s begins after entry %d, but its last archive file ends with entry %d or has different balances or a different hash", k.ID, k.begin.Seq, c.To)
 		}
 	}
@@ -132,7 +132,7 @@ func (a *audit) visitFile(ctx context.Context, f *schema.ArchiveFile) error {
 	if files == nil {
 		return nil
 	}
-	got, err := files.Open(ctx, f.Name())
+	file, err := files.Open(ctx, f.Name())
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
@@ -143,8 +143,8 @@ func (a *audit) visitFile(ctx context.Context, f *schema.ArchiveFile) error {
 		a.rep.Missing = append(a.rep.Missing, views.Unreachable(f, err).Message+": "+err.Error())
 		return nil
 	}
-	defer got.Close() //nolint:errcheck // it was only read
-	if !got.Header().Equal(&f.Header) {
+	defer file.Close() //nolint:errcheck // it was only read
+	if !file.Header().Equal(&f.Header) {
 		a.report(checkArchive, "archive file %d (%s) has a different header than was recorded", f.Number, f.Name())
 	}
 	return nil

@@ -140,7 +140,7 @@ type audit struct {
 	// the left side.
 	transitions, events, moves, pointers matcher
 
-	open  openHolds
+	open  openHolds       // holds that have yet to be looked up in the expiry index
 	cases map[caseID]bool // attempts that should have a case; true once the case is found
 	// hasArchive is set if any budget has archived entries. archived counts the archived reservations.
 	hasArchive bool
@@ -152,7 +152,7 @@ type audit struct {
 // budgetAudit holds a budget's snapshot and the state accumulated while auditing it.
 type budgetAudit struct {
 	ledger.Budget
-	// page identifies the transaction that read the budget.
+	// page is the number of the transaction that read the budget. Budgets with equal numbers were read together.
 	page  int
 	state ledger.BudgetState // derived from the entries
 	// until is the time before which all entries are archived, or zero if none is.
@@ -175,13 +175,14 @@ type budgetAudit struct {
 	damaged bool
 }
 
-// bucketAudit holds a bucket's snapshot and the state accumulated while auditing it.
+// bucketAudit holds a bucket's snapshot and the state accumulated while auditing it. The bucket's cut is its last
+// entry in the snapshot; newer entries are not audited.
 type bucketAudit struct {
 	ledger.Bucket
 	budget    *budgetAudit
-	hash      uint64 // bucketHash of the ID
-	begin     schema.Begin
-	blockTime int64 // timestamp of the block being replayed
+	hash      uint64       // bucketHash of the ID
+	begin     schema.Begin // where the ledger starts in the store, after any archived entries
+	blockTime int64        // timestamp of the block being replayed
 	// legs sums the held, committed and reversed amounts of the bucket's reservations as of the snapshot.
 	legs ledger.Balances
 	// adjusted is the fingerprint sum of the ADJUST entries minus the fingerprint sum of their receipts. It must end
@@ -245,7 +246,7 @@ func (s *Auditor) newAudit(progress func(string, uint64)) *audit {
 	return a
 }
 
-// report counts a problem and keeps the first MaxExamples descriptions.
+// report counts a problem and keeps the first MaxExamples descriptions. It does nothing during an exact pass.
 func (a *audit) report(c checkID, format string, args ...any) {
 	if a.exact {
 		return
@@ -253,6 +254,7 @@ func (a *audit) report(c checkID, format string, args ...any) {
 	a.problem(c, fmt.Sprintf(format, args...))
 }
 
+// problem is like report, but also records the problem during an exact pass.
 func (a *audit) problem(c checkID, text string) {
 	ch := &a.checks[c]
 	ch.Problems++

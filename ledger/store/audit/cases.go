@@ -76,7 +76,7 @@ func (a *audit) visitCase(r kv.Reader, c *casefile.Case, f *findings) error {
 // subjectExists reports whether the subject of a case still exists. It returns true for the kinds of case whose
 // subject only reconciliation can verify.
 func (a *audit) subjectExists(r kv.Reader, c *casefile.Case) (bool, error) {
-	var all []casefile.Case
+	var expected []casefile.Case // the cases that the subject's current state calls for
 	hasRows := func(rng kv.Range) (bool, error) {
 		rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1}).Wait()
 		return len(rows) > 0, err
@@ -97,7 +97,7 @@ func (a *audit) subjectExists(r kv.Reader, c *casefile.Case) (bool, error) {
 				return true, nil //nolint:nilerr // reported as an audit problem
 			}
 			for i := range res.Attempts {
-				all = append(all, casefile.OfAttempt(res.Key, &res.Attempts[i])...)
+				expected = append(expected, casefile.OfAttempt(res.Key, &res.Attempts[i])...)
 			}
 		}
 	case c.Kind == casefile.FactException:
@@ -107,7 +107,7 @@ func (a *audit) subjectExists(r kv.Reader, c *casefile.Case) (bool, error) {
 		}
 		for _, row := range rows {
 			if got, err := a.s.keys.DecodeFactRow(row); err == nil {
-				all = append(all, got.Cases()...)
+				expected = append(expected, got.Cases()...)
 			}
 		}
 	case c.Kind == casefile.SagaStuck:
@@ -117,31 +117,31 @@ func (a *audit) subjectExists(r kv.Reader, c *casefile.Case) (bool, error) {
 			return false, err
 		}
 		if s, err := schema.DecodeSaga(k, raw); err == nil {
-			all = s.Cases()
+			expected = s.Cases()
 		}
 	case c.Kind == casefile.ApprovalAsked:
 		q, err := approvals.AwaitRequest(r.Get(a.s.keys.Approval(c.Tenant, c.Subject)), c.Tenant, c.Subject)
 		if err != nil && !schema.IsCorrupt(err) {
 			return false, err
 		}
-		all = q.Cases()
+		expected = q.Cases()
 	case c.Kind == casefile.MissingHere:
 		var err error
-		if all, err = a.statementCases(r, c); err != nil {
+		if expected, err = a.statementCases(r, c); err != nil {
 			return false, err
 		}
 	case c.Kind == casefile.UnappliedReport:
 		return hasRows(a.s.keys.PaymentBacklogOf(c.Tenant, c.Subject))
-	case c.Kind < casefile.ChainBreak:
+	case c.Kind < casefile.ChainBreak: // the remaining kinds before ChainBreak are about payments
 		payments, err := a.paymentsOf(r, c.Tenant, c.Order)
 		if err != nil {
 			return false, err
 		}
-		all = payment.Cases(payments)
+		expected = payment.Cases(payments)
 	default:
 		return true, nil
 	}
-	return slices.ContainsFunc(all, func(o casefile.Case) bool { return o.ID() == c.ID() }), nil
+	return slices.ContainsFunc(expected, func(o casefile.Case) bool { return o.ID() == c.ID() }), nil
 }
 
 // statementCases returns the cases of every statement that c may refer to. The subject of c has the form
@@ -163,9 +163,9 @@ func (a *audit) statementCases(r kv.Reader, c *casefile.Case) (all []casefile.Ca
 }
 
 // expectOpenCases checks that the given cases exist and are open or dismissed.
-func (a *audit) expectOpenCases(r kv.Reader, all []casefile.Case, f *findings) error {
-	return db.Interleave(r, len(all), func(r kv.Reader, i int) error {
-		want := &all[i]
+func (a *audit) expectOpenCases(r kv.Reader, expected []casefile.Case, f *findings) error {
+	return db.Interleave(r, len(expected), func(r kv.Reader, i int) error {
+		want := &expected[i]
 		f.checked(checkCases)
 		c, err := a.s.cases.Find(r, want.Tenant, want.ID())
 		if err != nil && !schema.IsCorrupt(err) {

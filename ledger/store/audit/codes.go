@@ -50,8 +50,8 @@ func (a *audit) visitCode(r kv.Reader, c *coupon.Code, f *findings) error {
 	if claims == nil {
 		return nil
 	}
-	same, _, err := claims.Wait()
-	if len(same) > 1 {
+	claimedCodes, _, err := claims.Wait()
+	if len(claimedCodes) > 1 {
 		f.add(checkCodes, "%s is one of several codes that customer %s claimed with key %s", describe(schema.Codes, c), c.Holder, c.Claim.Key)
 	}
 	return err
@@ -61,13 +61,13 @@ func (a *audit) visitCode(r kv.Reader, c *coupon.Code, f *findings) error {
 // counters before and after the scan and skips the counters that changed in between.
 func (a *audit) recountCodes(ctx context.Context, tenant string) error {
 	withRows, reread := newRecount(a.s), newRecount(a.s)
-	damaged := false
+	unreadable := false
 	scan := func(c *recount, prefixes ...schema.Key) error {
 		count := rowCounterFor(c, schema.Codes)
 		for _, prefix := range prefixes {
 			err := a.s.db.Scan(ctx, prefix.All(), func(rows []kv.KeyValue) error {
 				for _, row := range rows {
-					damaged = count(row) != nil || damaged // reported by tableAudit
+					unreadable = count(row) != nil || unreadable // tableAudit has reported the unreadable row
 				}
 				return nil
 			})
@@ -81,7 +81,7 @@ func (a *audit) recountCodes(ctx context.Context, tenant string) error {
 	if err := scan(withRows, append(counters, schema.Codes.Prefix(a.s.keys, tenant))...); err != nil {
 		return err
 	}
-	if err := scan(reread, counters...); err != nil || damaged {
+	if err := scan(reread, counters...); err != nil || unreadable {
 		return err
 	}
 	a.compareCodeCounters(withRows, reread)

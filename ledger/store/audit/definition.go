@@ -34,7 +34,7 @@ func (a *audit) checkDefinition(ctx context.Context, b *ledger.Budget) error {
 	if uint64(len(changes)) != b.Version {
 		a.report(checkDefinition, "budget %s of tenant %s has version %d but %d recorded changes", b.ID, b.ID.Tenant, b.Version, len(changes))
 	}
-	texts := b.FirstTexts()
+	texts := b.FirstTexts() // the budget's updatable fields as strings, starting with their values at creation
 	for _, c := range slices.Backward(changes) {
 		requested, ok := c.RequestedTexts(texts)
 		texts = c.Texts()

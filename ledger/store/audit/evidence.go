@@ -23,7 +23,7 @@ func (s *Auditor) Evidence(ctx context.Context, id ledger.BucketID, seq uint64, 
 	blocks := s.keys.BlocksUpTo(id, math.MaxUint64)
 	bucket := Row{Key: s.keys.Bucket(id)}
 	err := s.db.Read(ctx, func(r kv.Reader) error {
-		first := s.LastBlock(r, id, seq)
+		firstBlockRead := s.LastBlock(r, id, seq)
 		raw, ok, err := r.Get(bucket.Key).Wait()
 		if err != nil {
 			return err
@@ -32,10 +32,10 @@ func (s *Auditor) Evidence(ctx context.Context, id ledger.BucketID, seq uint64, 
 			return schema.Corrupt("bucket", fmt.Errorf("bucket %s has no row", id))
 		}
 		bucket.Value = bytes.Clone(raw)
-		if row, err := schema.DecodeBucket(id, raw); err == nil { // an unreadable row is exported too
+		if row, err := schema.DecodeBucket(id, raw); err == nil { // if the row is unreadable, export all blocks
 			blocks = s.keys.BlocksUpTo(id, row.Seq)
 		}
-		rows, _, err := first.Wait()
+		rows, _, err := firstBlockRead.Wait()
 		if len(rows) > 0 {
 			blocks.Begin = bytes.Clone(rows[0].Key)
 		}
@@ -64,29 +64,29 @@ func (s *Auditor) Evidence(ctx context.Context, id ledger.BucketID, seq uint64, 
 func VerifyEvidence(rows iter.Seq2[Row, error], block func(*ledger.Block)) (out BucketReplay, err error) {
 	var keys schema.Keys
 	var w *walker
-	var row Row
-	for next, err := range rows {
+	var bucketRow Row
+	for row, err := range rows {
 		if err != nil {
 			return out, err
 		}
 		if w == nil {
-			k := keys.Read(next.Key, schema.TableBucket)
+			k := keys.Read(row.Key, schema.TableBucket)
 			if out.Bucket = k.Bucket(); k.End() != nil {
 				return out, errors.New("the evidence does not begin with a bucket row")
 			}
-			row = next
+			bucketRow = row
 			w = (&Auditor{keys: &keys}).newWalker(out.Bucket, out.addProblem)
-			w.floor = math.MinInt64 // a wallet's debt cap is not in its ledger
+			w.floor = math.MinInt64 // allow any negative balance, because the evidence lacks a wallet's debt cap
 			continue
 		}
-		if !bytes.HasPrefix(next.Key, w.prefix) {
+		if !bytes.HasPrefix(row.Key, w.prefix) {
 			return out, fmt.Errorf("the evidence contains a row that is not a block of bucket %s", out.Bucket)
 		}
-		b, err := keys.ReadBlock(next.Key, next.Value)
+		b, err := keys.ReadBlock(row.Key, row.Value)
 		if w.blocks == 0 && err == nil && b.First > 1 {
 			w.lost, w.hash = true, b.Prev
 		}
-		w.block(next.Key, next.Value)
+		w.block(row.Key, row.Value)
 		if err == nil && block != nil {
 			block(b)
 		}
@@ -94,7 +94,7 @@ func VerifyEvidence(rows iter.Seq2[Row, error], block func(*ledger.Block)) (out 
 	if w == nil {
 		return out, errors.New("the evidence is empty")
 	}
-	stored, err := schema.DecodeBucket(out.Bucket, row.Value)
+	stored, err := schema.DecodeBucket(out.Bucket, bucketRow.Value)
 	if err != nil {
 		w.report(checkReadable, "the row of bucket %s cannot be read: %v", out.Bucket, err)
 	} else {

@@ -10,36 +10,36 @@ func (a *audit) compare(ctx context.Context) error {
 	a.count(a.rep.Entries, checkMoves)
 	a.rep.Events = a.rep.Entries
 	matchers := []struct {
-		m     *matcher
-		check checkID
-		rest  []int // the differing shards that no exact pass has examined yet
+		matcher    *matcher
+		check      checkID
+		unexamined []int // the differing shards that no exact pass has examined yet
 	}{
-		{m: &a.transitions, check: checkTransition},
-		{m: &a.events, check: checkEventSeq},
-		{m: &a.moves, check: checkMoves},
-		{m: &a.pointers, check: checkOutbox},
+		{matcher: &a.transitions, check: checkTransition},
+		{matcher: &a.events, check: checkEventSeq},
+		{matcher: &a.moves, check: checkMoves},
+		{matcher: &a.pointers, check: checkOutbox},
 	}
 	remaining := false
 	for i := range matchers {
-		matchers[i].rest = matchers[i].m.differing()
-		remaining = remaining || len(matchers[i].rest) > 0
+		matchers[i].unexamined = matchers[i].matcher.differing()
+		remaining = remaining || len(matchers[i].unexamined) > 0
 	}
 	for pass := 0; remaining && pass < maxExactPasses; pass++ {
 		remaining = false
 		for i := range matchers {
 			m := &matchers[i]
-			m.rest = m.m.pick(m.rest)
-			remaining = remaining || len(m.rest) > 0
+			m.unexamined = m.matcher.pick(m.unexamined)
+			remaining = remaining || len(m.unexamined) > 0
 		}
 		if err := a.exactPass(ctx); err != nil {
 			return err
 		}
 		for i := range matchers {
-			a.reportUnmatched(matchers[i].m, matchers[i].check)
+			a.reportUnmatched(matchers[i].matcher, matchers[i].check)
 		}
 	}
 	for i := range matchers {
-		for range matchers[i].rest {
+		for range matchers[i].unexamined {
 			a.problem(matchers[i].check, "there are more unmatched rows than one audit can list")
 		}
 	}

@@ -19,7 +19,7 @@ func (a *audit) readFacts(ctx context.Context) error {
 		state: func(f *fact.Row) fmt.Stringer { return f.State },
 		other: func(_ kv.Reader, row kv.KeyValue, _ *findings) (bool, error) {
 			_, _, err := a.s.keys.ReadInbox(row.Key)
-			return err == nil, nil // the inbox row of another kind of consumer
+			return err == nil, nil // accept inbox rows that belong to consumers other than facts
 		},
 	}.run(ctx, a)
 	if err != nil {
@@ -33,7 +33,7 @@ type reservationCache map[ledger.OrderKey]*cachedReservation
 
 type cachedReservation struct {
 	row        kv.Value
-	read       bool
+	decoded    bool
 	res        *ledger.Reservation // nil if absent
 	unreadable bool
 }
@@ -41,23 +41,23 @@ type cachedReservation struct {
 // get waits for and decodes a reservation whose read was already started.
 func (b reservationCache) get(k ledger.OrderKey) (*cachedReservation, error) {
 	p := b[k]
-	if p.read {
+	if p.decoded {
 		return p, nil
 	}
 	raw, ok, err := p.row.Wait()
 	if err != nil {
 		return nil, err
 	}
-	if ok && !p.read { // another fact may have decoded the row during the wait
-
+	if ok && !p.decoded { // another fact may have decoded the row during the wait
 		res, err := schema.DecodeReservation(k, raw)
 		p.res, p.unreadable = res, err != nil
 	}
-	p.read = true
+	p.decoded = true
 	return p, nil
 }
 
-// checkFactEffects checks that each effect of a fact has a receipt. Receipts are append-only.
+// checkFactEffects checks that each effect of a fact has a receipt. Receipts are append-only, so later commands cannot
+// have removed it.
 func (a *audit) checkFactEffects(r kv.Reader, row *fact.Row, f *findings) error {
 	cache := f.reservations
 	key := func(e *fact.Effect) ledger.OrderKey {
@@ -76,7 +76,7 @@ func (a *audit) checkFactEffects(r kv.Reader, row *fact.Row, f *findings) error 
 			return err
 		}
 		if p.unreadable || p.res != nil && p.res.Archive != 0 {
-			continue // reported by readReservations, or archived
+			continue // readReservations reports unreadable rows, and an archived reservation has no receipts here
 		}
 		var at *ledger.Attempt
 		if p.res != nil {
@@ -117,15 +117,16 @@ func (a *audit) countFacts(ctx context.Context) error {
 // fact table. It returns nil if there may be more than maxCounted entries, or if the table now has a tenant that is
 // not in the list.
 func (a *audit) countIndexedFacts(r kv.Reader, tenants []string) (map[fact.State]int64, error) {
+	// A row in a gap between the key ranges of the listed tenants belongs to a new tenant.
 	gap := a.s.keys.Table(schema.TableFact).All()
-	var gaps []kv.Rows
+	var gapReads []kv.Rows
 	var ranges []kv.Range
 	for _, tenant := range tenants {
-		own := a.s.keys.Table(schema.TableFact).Str(tenant).All()
-		gaps = append(gaps, r.Range(kv.Range{Begin: gap.Begin, End: own.Begin}, kv.RangeOptions{Limit: 1}))
-		gap.Begin, ranges = own.End, append(ranges, a.s.keys.FactLists(tenant).All())
+		tenantRange := a.s.keys.Table(schema.TableFact).Str(tenant).All()
+		gapReads = append(gapReads, r.Range(kv.Range{Begin: gap.Begin, End: tenantRange.Begin}, kv.RangeOptions{Limit: 1}))
+		gap.Begin, ranges = tenantRange.End, append(ranges, a.s.keys.FactLists(tenant).All())
 	}
-	for _, pending := range append(gaps, r.Range(gap, kv.RangeOptions{Limit: 1})) {
+	for _, pending := range append(gapReads, r.Range(gap, kv.RangeOptions{Limit: 1})) {
 		if rows, _, err := pending.Wait(); err != nil || len(rows) > 0 {
 			return nil, err
 		}

@@ -24,13 +24,13 @@ type finding struct {
 // findings holds the results and caches of one transaction attempt.
 type findings struct {
 	list         []finding
-	n            map[checkID]uint64
-	seen         map[string]bool
+	runs         map[checkID]uint64 // how often each check ran
+	seen         map[string]bool    // keys passed to firstVisit
 	reservations reservationCache
 }
 
 func (f *findings) reset() {
-	*f = findings{list: f.list[:0], n: map[checkID]uint64{}, seen: map[string]bool{}, reservations: reservationCache{}}
+	*f = findings{list: f.list[:0], runs: map[checkID]uint64{}, seen: map[string]bool{}, reservations: reservationCache{}}
 }
 
 // firstVisit reports whether this is the first call with key in the current transaction attempt.
@@ -46,7 +46,8 @@ func (f *findings) unreadable(format string, args ...any) {
 	f.add(checkReadable, format, args...)
 }
 
-func (f *findings) checked(c checkID) { f.n[c]++ }
+// checked records that check c ran once.
+func (f *findings) checked(c checkID) { f.runs[c]++ }
 
 func (f *findings) add(c checkID, format string, args ...any) {
 	f.list = append(f.list, finding{c, fmt.Sprintf(format, args...)})
@@ -62,7 +63,7 @@ func (a *audit) inspect(ctx context.Context, check func(r kv.Reader, f *findings
 	if err != nil {
 		return err
 	}
-	for c, n := range f.n {
+	for c, n := range f.runs {
 		a.count(n, c)
 	}
 	for _, it := range f.list {

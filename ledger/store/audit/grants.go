@@ -29,7 +29,7 @@ type grantSum struct {
 // overdrawn is a charge, hold or settlement that took a wallet past its overdraft.
 type overdrawn struct {
 	kind          ledger.EntryType
-	amount, after int64
+	amount, after int64 // the entry's amount, and the available balance after the entry
 }
 
 // maxOverdrawn limits the overdrawn entries per wallet that are compared with their receipts.
@@ -109,12 +109,13 @@ func (k *bucketAudit) applyGrantUsage(rc *ledger.Receipt) {
 
 // checkGrants compares each wallet's grants with the amounts granted, spent, refunded and expired.
 func (a *audit) checkGrants(ctx context.Context) error {
-	var held []walletGrant
+	var liveGrants []walletGrant
 	for _, k := range a.sortedBuckets {
 		for _, seq := range slices.Sorted(maps.Keys(k.overdrawn)) {
 			a.reportOverdrawn(k, seq, k.overdrawn[seq])
 		}
-		if k.Grants == nil && k.grants == nil || k.begin.Seq > 0 || len(k.damaged) > 0 || k.grantsUnknown { // usage may be archived or damaged
+		// Skip buckets without grants, and buckets whose grant totals are incomplete.
+		if k.Grants == nil && k.grants == nil || k.begin.Seq > 0 || len(k.damaged) > 0 || k.grantsUnknown {
 			continue
 		}
 		a.count(uint64(len(k.grants)), checkGrants)
@@ -124,7 +125,7 @@ func (a *audit) checkGrants(ctx context.Context) error {
 			k.grantTotals(k.Grants[i].Seq)
 		}
 		for _, l := range k.Lapsed {
-			if !l.Expires.IsZero() { // otherwise it was defunded
+			if !l.Expires.IsZero() { // a lapsed grant without an expiry was defunded, which is not breakage
 				lapsed[l.Seq] += l.Amount
 			}
 			k.grantTotals(l.Seq)
@@ -140,13 +141,13 @@ func (a *audit) checkGrants(ctx context.Context) error {
 			}
 		}
 		for i := range k.Grants {
-			held = append(held, walletGrant{k, &k.Grants[i]})
+			liveGrants = append(liveGrants, walletGrant{k, &k.Grants[i]})
 		}
 	}
 	if err := a.checkPlans(ctx); err != nil {
 		return err
 	}
-	return a.checkTerms(ctx, held)
+	return a.checkTerms(ctx, liveGrants)
 }
 
 // walletGrant is a grant in a wallet's snapshot.
@@ -174,9 +175,9 @@ func (a *audit) checkTerms(ctx context.Context, grants []walletGrant) error {
 }
 
 func (a *audit) validateTerms(r kv.Reader, k *bucketAudit, g *ledger.Grant) (string, error) {
-	row, receipt := r.Get(a.s.keys.Bucket(k.ID)), r.Get(a.s.keys.Receipt(k.ID.Budget.Tenant, g.Key))
+	walletRead, receiptRead := r.Get(a.s.keys.Bucket(k.ID)), r.Get(a.s.keys.Receipt(k.ID.Budget.Tenant, g.Key))
 	if sum := k.grants[g.Seq]; !sum.issued {
-		rc, err := awaitReceipt(receipt, k.ID.Budget.Tenant)
+		rc, err := awaitReceipt(receiptRead, k.ID.Budget.Tenant)
 		if err != nil || rc == nil {
 			return "has no receipt", err
 		}
@@ -191,7 +192,7 @@ func (a *audit) validateTerms(r kv.Reader, k *bucketAudit, g *ledger.Grant) (str
 	if g.Expires.IsZero() {
 		return "", nil
 	}
-	indexed, err := a.isIndexed(r, row, k.ID, ledger.Due{Seq: g.Seq, At: g.Expires})
+	indexed, err := a.isIndexed(r, walletRead, k.ID, ledger.Due{Seq: g.Seq, At: g.Expires})
 	if err != nil || indexed {
 		return "", err
 	}
@@ -209,9 +210,9 @@ func awaitReceipt(v kv.Value, tenant string) (*ledger.BudgetReceipt, error) {
 }
 
 // isIndexed reports whether a grant's expiry or a plan's renewal has a row in the expiry index. It also returns true
-// if the wallet's current row, read by the parameter row, no longer has that due time.
-func (a *audit) isIndexed(r kv.Reader, row kv.Value, id ledger.BucketID, due ledger.Due) (bool, error) {
-	raw, err := db.RequireRow(row, "bucket "+id.String())
+// if the wallet's current row no longer has that due time. walletRead is the pending read of that row.
+func (a *audit) isIndexed(r kv.Reader, walletRead kv.Value, id ledger.BucketID, due ledger.Due) (bool, error) {
+	raw, err := db.RequireRow(walletRead, "bucket "+id.String())
 	if err != nil {
 		return false, err
 	}
@@ -224,7 +225,7 @@ func (a *audit) isIndexed(r kv.Reader, row kv.Value, id ledger.BucketID, due led
 
 // rebuildGrants writes the expiry index rows of all wallet grants and plans.
 func (s *Auditor) rebuildGrants(ctx context.Context) error {
-	run := rand.Uint64()>>2 | 1
+	runID := rand.Uint64()>>2 | 1 // a nonzero key suffix that keeps the new rows from overwriting existing ones
 	return s.db.Scan(ctx, s.keys.Table(schema.TableBucket).All(), func(rows []kv.KeyValue) error {
 		type due struct {
 			bucket ledger.BucketID
@@ -247,7 +248,7 @@ func (s *Auditor) rebuildGrants(ctx context.Context) error {
 		}
 		return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 			for d, seq := range found {
-				tx.Set(s.keys.Expiry(d.at, d.bucket, seq, run), schema.EncodeExpiry([]schema.DueItem{schema.DueGrants}))
+				tx.Set(s.keys.Expiry(d.at, d.bucket, seq, runID), schema.EncodeExpiry([]schema.DueItem{schema.DueGrants}))
 			}
 			return nil
 		})

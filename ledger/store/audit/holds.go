@@ -177,8 +177,8 @@ func (s *Auditor) isIndexed(r kv.Reader, k ledger.OrderKey, at *ledger.Attempt) 
 
 // hasDueItem reports whether a bucket's expiry rows for the given second list an item.
 func (s *Auditor) hasDueItem(r kv.Reader, b ledger.BucketID, second int64, it schema.DueItem) (bool, error) {
-	at := s.keys.Table(schema.TableExpiry).Uint(schema.SlotOf(b)).Uint(uint64(second)).Bucket(b)
-	rows, _, err := r.Range(at.All(), kv.RangeOptions{}).Wait()
+	prefix := s.keys.Table(schema.TableExpiry).Uint(schema.SlotOf(b)).Uint(uint64(second)).Bucket(b)
+	rows, _, err := r.Range(prefix.All(), kv.RangeOptions{}).Wait()
 	if err != nil {
 		return false, err
 	}

@@ -17,8 +17,8 @@ import (
 type tableAudit[R any] struct {
 	*schema.Table[R]
 	keys  *schema.Keys
-	phase string
-	check checkID
+	phase string  // the name under which progress is reported
+	check checkID // the check under which problems are reported
 	// state returns a row's state, for messages.
 	state func(*R) fmt.Stringer
 	// valid, if set, checks a row in isolation.
@@ -76,6 +76,7 @@ func describe[R any](t *schema.Table[R], row *R) string {
 	return t.Name + " " + id + " of tenant " + tenant
 }
 
+// visitRow checks a stored row and its index entries. id has only the fields that the row's key contains.
 func (t tableAudit[R]) visitRow(r kv.Reader, id *R, stored kv.KeyValue, f *findings) error {
 	f.checked(t.check)
 	row, err := t.Decode(t.keys, stored)
@@ -89,21 +90,21 @@ func (t tableAudit[R]) visitRow(r kv.Reader, id *R, stored kv.KeyValue, f *findi
 			f.add(t.check, "%s: %v", describe(t.Table, row), err)
 		}
 	}
-	entries, values := make([]kv.KeyValue, len(t.Indexes)), make([]kv.Value, len(t.Indexes))
+	entries, entryReads := make([]kv.KeyValue, len(t.Indexes)), make([]kv.Value, len(t.Indexes))
 	for i, x := range t.Indexes {
 		if k := x.Entry(t.keys, row); k != nil && !x.AllowMissing {
-			entries[i].Key, values[i] = k, r.Get(k)
+			entries[i].Key, entryReads[i] = k, r.Get(k)
 		}
 	}
 	for i, x := range t.Indexes {
-		if values[i] == nil {
+		if entryReads[i] == nil {
 			continue
 		}
 		var ok bool
-		if entries[i].Value, ok, err = values[i].Wait(); err != nil {
+		if entries[i].Value, ok, err = entryReads[i].Wait(); err != nil {
 			return err
 		}
-		if target, bad := x.Target(t.keys, entries[i]); ok && bad == nil && bytes.Equal(t.Key(t.keys, target), stored.Key) {
+		if target, targetErr := x.Target(t.keys, entries[i]); ok && targetErr == nil && bytes.Equal(t.Key(t.keys, target), stored.Key) {
 			continue
 		}
 		effect := ""
@@ -115,6 +116,7 @@ func (t tableAudit[R]) visitRow(r kv.Reader, id *R, stored kv.KeyValue, f *findi
 	return t.related(r, row, f)
 }
 
+// visitEntry checks that an entry of index x refers to an existing row, and that the row still requires the entry.
 func (t tableAudit[R]) visitEntry(r kv.Reader, x *schema.Index[R], entry kv.KeyValue, f *findings) error {
 	f.checked(t.check)
 	id, err := x.Target(t.keys, entry)

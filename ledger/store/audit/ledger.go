@@ -127,7 +127,7 @@ func (a *audit) visitEntry(k *bucketAudit, e *schema.RawEntry) {
 // visitTransition processes the entry of an order command.
 func (a *audit) visitTransition(k *bucketAudit, e *schema.RawEntry) {
 	var peer uint64
-	if e.Place != nil {
+	if e.Place != nil { // Place encodes the other bucket, if the entry moved funds between buckets
 		peer = schema.PlaceHash(a.fp.seeds[0], k.ID.Budget.Tenant, e.Place)
 	}
 	fp := a.fp.start('T').num(k.hash).num(e.Seq).num(uint64(e.Kind)).bytes(e.Order).bytes(e.Benefit).num(uint64(e.Attempt)).
@@ -177,6 +177,7 @@ func (a *audit) visitOverdraft(k *bucketAudit, e *schema.RawEntry) {
 	}
 }
 
+// visitEvent records that e is event number n of its reservation, for matching with the reservation's row.
 func (a *audit) visitEvent(k *bucketAudit, e *schema.RawEntry, n uint32) {
 	fp := a.fp.start('E').str(k.ID.Budget.Tenant).bytes(e.Order).bytes(e.Benefit).num(uint64(n)).sum()
 	if a.events.add(left, fp) {
@@ -194,16 +195,16 @@ func (a *audit) visitMove(k *bucketAudit, e *schema.RawEntry) {
 	if (e.Delta.Funded < 0) != (e.Kind == ledger.EntryMoveOut) || e.Delta.Available != e.Delta.Funded {
 		a.report(checkMoves, "entry %d of bucket %s is a %s with a change of %s", e.Seq, k.ID, e.Kind, formatBalances(e.Delta))
 	}
-	group := uint64(0)
+	causeType := uint64(0)
 	switch {
 	case len(e.Order) == 0:
 		a.visitMoveCause(k, e)
 	case e.Kind == ledger.EntryMoveIn:
-		group = uint64(ledger.EntryReverse)
+		causeType = uint64(ledger.EntryReverse)
 	default:
-		group = uint64(ledger.EntryReinstate)
+		causeType = uint64(ledger.EntryReinstate)
 	}
-	a.visitMoveEnd(&a.moves, k, e, schema.PlaceHash(a.fp.seeds[0], k.ID.Budget.Tenant, e.Place), group, e.EventSeq)
+	a.visitMoveEnd(&a.moves, k, e, schema.PlaceHash(a.fp.seeds[0], k.ID.Budget.Tenant, e.Place), causeType, e.EventSeq)
 }
 
 // visitMoveCause checks that a move within a budget was caused by a MOVE, a RESHARD, or an order command that ran
@@ -214,7 +215,8 @@ func (a *audit) visitMoveCause(k *bucketAudit, e *schema.RawEntry) {
 	}
 	cause := string(e.Cause)
 	if key, ok := strings.CutPrefix(cause, ledger.CauseReshard); ok {
-		if !k.budget.resharded[key] && !k.budget.isArchived(k.blockTime) { // bucket 0, which has the RESHARD, is read first
+		// RESHARD entries are in bucket 0, which is replayed first, so resharded already has this move's RESHARD.
+		if !k.budget.resharded[key] && !k.budget.isArchived(k.blockTime) {
 			a.report(checkBudgetReceipts, "entry %d of bucket %s is a %s of a RESHARD with key %s, which does not exist", e.Seq, k.ID, e.Kind, key)
 		}
 		return
@@ -232,14 +234,14 @@ func (a *audit) visitMoveCause(k *bucketAudit, e *schema.RawEntry) {
 
 // visitMoveEnd adds one end of a move to m: the debit on the left, the credit on the right. Both ends have the same
 // fingerprint, which covers the source, destination, amount and cause. peer is the hash of the other end's bucket.
-// group is the entry type of the refund or reinstatement that caused the move, or 0 for other moves.
-func (a *audit) visitMoveEnd(m *matcher, k *bucketAudit, e *schema.RawEntry, peer, group uint64, event uint32) {
+// causeType is the entry type of the refund or reinstatement that caused the move, or 0 for other moves.
+func (a *audit) visitMoveEnd(m *matcher, k *bucketAudit, e *schema.RawEntry, peer, causeType uint64, event uint32) {
 	if a.hasArchive {
 		if other := a.budgets[e.Peer(k.ID.Budget.Tenant).Budget]; other != nil && other.isArchived(k.blockTime) {
 			return
 		}
 	}
-	fp, s := a.moveEnd(k, e, peer, group, event)
+	fp, s := a.moveEnd(k, e, peer, causeType, event)
 	if !a.exact && string(e.PeerFunder) == k.ID.Budget.Funder && string(e.PeerKey) == k.ID.Budget.Key {
 		k.budget.moved += e.Delta.Funded
 	}
@@ -250,12 +252,13 @@ func (a *audit) visitMoveEnd(m *matcher, k *bucketAudit, e *schema.RawEntry, pee
 	}
 }
 
-func (a *audit) moveEnd(k *bucketAudit, e *schema.RawEntry, peer, group uint64, event uint32) (fingerprint, side) {
+// moveEnd returns the fingerprint of a move and the side on which entry e belongs; see visitMoveEnd.
+func (a *audit) moveEnd(k *bucketAudit, e *schema.RawEntry, peer, causeType uint64, event uint32) (fingerprint, side) {
 	s, from, to, amount := right, peer, k.hash, e.Delta.Funded
 	if amount < 0 {
 		s, from, to, amount = left, k.hash, peer, -amount
 	}
-	fp := a.fp.start('M').num(from).num(to).num(uint64(amount)).num(group).bytes(e.Order).bytes(e.Benefit).num(uint64(e.Attempt)).
+	fp := a.fp.start('M').num(from).num(to).num(uint64(amount)).num(causeType).bytes(e.Order).bytes(e.Benefit).num(uint64(e.Attempt)).
 		bytes(e.Cause).num(uint64(event)).sum()
 	return fp, s
 }
@@ -291,7 +294,7 @@ func (a *audit) visitBudgetCommand(k *bucketAudit, e *schema.RawEntry) {
 	default:
 		b.changes = append(b.changes, change{e.Kind, string(e.Cause)})
 	}
-	legal := k.ID.Index == 0
+	legal := k.ID.Index == 0 // the remaining entry types belong in the budget's first bucket
 	switch e.Kind {
 	case ledger.EntryCreate:
 		legal = legal && e.Seq == 1
@@ -396,19 +399,20 @@ func (a *audit) resolveMoves(ctx context.Context) error {
 	return nil
 }
 
+// resolveMoveEnd drops an unmatched move if e, an entry above the cut, is its other end.
 func (a *audit) resolveMoveEnd(k *bucketAudit, e *schema.RawEntry) {
 	if e.Place == nil || e.Kind == ledger.EntryReshard {
 		return
 	}
-	group, event := uint64(0), e.EventSeq
+	causeType, event := uint64(0), e.EventSeq
 	switch {
 	case e.Kind == ledger.EntryReverse || e.Kind == ledger.EntryReinstate:
-		group, event = uint64(e.Kind), e.EventSeq+1
+		causeType, event = uint64(e.Kind), e.EventSeq+1
 	case len(e.Order) > 0 && e.Kind == ledger.EntryMoveIn:
-		group = uint64(ledger.EntryReverse)
+		causeType = uint64(ledger.EntryReverse)
 	case len(e.Order) > 0:
-		group = uint64(ledger.EntryReinstate)
+		causeType = uint64(ledger.EntryReinstate)
 	}
-	fp, s := a.moveEnd(k, e, schema.PlaceHash(a.fp.seeds[0], k.ID.Budget.Tenant, e.Place), group, event)
+	fp, s := a.moveEnd(k, e, schema.PlaceHash(a.fp.seeds[0], k.ID.Budget.Tenant, e.Place), causeType, event)
 	a.moves.cancel(s, fp)
 }

@@ -26,8 +26,8 @@ type limitSums struct {
 
 // counterState is a counter examined in an exact pass.
 type counterState struct {
-	stored, used int64
-	stable       int // consecutive rounds without a change
+	stored, used int64 // the counter's value, and the usage that the reservations add up to
+	stable       int   // consecutive rounds without a change
 }
 
 // addLimitUsage adds a reservation's limit usage.
@@ -44,6 +44,8 @@ func (a *audit) addLimitUsage(res *ledger.Reservation) {
 	}
 }
 
+// add records the amount n for the counter with key k. On the left side, n is a reservation's usage. On the right
+// side, it is the counter's stored value.
 func (l *limitSums) add(a *audit, s side, k []byte, n int64) {
 	fp := a.fp.start('l').bytes(k).sum()
 	shard := int(fp[0] % matchShards)
@@ -76,7 +78,7 @@ func (a *audit) readLimits(ctx context.Context) error {
 		return err
 	}
 	if a.archived > 0 {
-		return a.readShares(ctx) // the usage of archived orders is not in the store
+		return a.readShares(ctx) // skip the counters, because the usage of archived orders is not in the store
 	}
 	l := &a.limits
 	l.picked = map[int]bool{}
@@ -137,7 +139,7 @@ func (a *audit) recountLimits(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	checked := a.checks[checkLimitCounts].Checked
+	checked := a.checks[checkLimitCounts].Checked // restored below, so that reread counters are not counted twice
 	err = a.readCounts(ctx)
 	a.checks[checkLimitCounts].Checked = checked
 	return err
@@ -178,12 +180,12 @@ func (a *audit) readShares(ctx context.Context) error {
 
 // validateShareTotal describes a difference between a period's total and its shares, or returns "".
 func validateShareTotal(r kv.Reader, p period) (string, error) {
-	shares := r.Range(p.key.All(), kv.RangeOptions{})
-	in, err := schema.AwaitShare(r.Get(p.key))
+	sharesRead := r.Range(p.key.All(), kv.RangeOptions{})
+	total, err := schema.AwaitShare(r.Get(p.key))
 	if err != nil {
 		return "", err
 	}
-	rows, _, err := shares.Wait()
+	rows, _, err := sharesRead.Wait()
 	if err != nil {
 		return "", err
 	}
@@ -195,8 +197,8 @@ func validateShareTotal(r kv.Reader, p period) (string, error) {
 		}
 		sum += s.Given
 	}
-	if sum == in.Given {
+	if sum == total.Given {
 		return "", nil
 	}
-	return fmt.Sprintf("%s of tenant %s has allocated %d since %s, but its shares add up to %d", p.use.Label(), p.tenant, in.Given, p.use.Window, sum), nil
+	return fmt.Sprintf("%s of tenant %s has allocated %d since %s, but its shares add up to %d", p.use.Label(), p.tenant, total.Given, p.use.Window, sum), nil
 }

@@ -37,9 +37,9 @@ func (a *audit) checkAllocations(ctx context.Context, keys []ledger.OrderKey) er
 // validateAllocations describes the first mismatch between a reservation and its allocations. It rereads the
 // reservation so that the reservation and the allocations come from the same transaction.
 func (a *audit) validateAllocations(r kv.Reader, k ledger.OrderKey) (string, error) {
-	row := r.Get(a.s.keys.Reservation(k))
+	reservationRead := r.Get(a.s.keys.Reservation(k))
 	allocations, allocationsErr := a.s.AllocationsOf(r, k)
-	v, ok, err := row.Wait()
+	v, ok, err := reservationRead.Wait()
 	if err != nil || !ok {
 		return "", err
 	}
@@ -56,10 +56,10 @@ func (a *audit) validateAllocations(r kv.Reader, k ledger.OrderKey) (string, err
 // validateLines compares a reservation with its allocations and describes the first mismatch. The refunded amount per
 // line and funder must equal the sum of the refunds that were not undone.
 func validateLines(res *ledger.Reservation, allocations []views.Allocation) string {
-	seen := map[uint32]*views.Allocation{}
+	byAttempt := map[uint32]*views.Allocation{}
 	for i := range allocations {
 		v := &allocations[i]
-		seen[v.Attempt] = v
+		byAttempt[v.Attempt] = v
 		if at := res.Attempt(v.Attempt); at == nil || !at.Quoted() {
 			return fmt.Sprintf("attempt %d has an allocation, but no quote", v.Attempt)
 		}
@@ -69,7 +69,7 @@ func validateLines(res *ledger.Reservation, allocations []views.Allocation) stri
 		if !at.Quoted() {
 			continue
 		}
-		v := seen[at.Number]
+		v := byAttempt[at.Number]
 		if v == nil {
 			return fmt.Sprintf("attempt %d has a quote, but no allocation", at.Number)
 		}
@@ -144,7 +144,7 @@ func validateAttempt(at *ledger.Attempt, v *views.Allocation) string {
 // validateShares recomputes each funder's payments and refunds from the quote and receipts, and describes the first
 // mismatch. If legacy is true, it divides amounts among funders as earlier releases did.
 func validateShares(at *ledger.Attempt, v *views.Allocation, splits map[string]*ledger.Split, legacy bool) string {
-	want, taken, err := ledger.Retrace(at, &v.Quote, splits, legacy)
+	want, wantSplits, err := ledger.Retrace(at, &v.Quote, splits, legacy)
 	if err != nil {
 		return err.Error()
 	}
@@ -153,7 +153,7 @@ func validateShares(at *ledger.Attempt, v *views.Allocation, splits map[string]*
 			return fmt.Sprintf("line %s has the paid and refunded amounts %v per funder, but its quote and refunds yield %v", v.Quote.Lines[i].ID, got.Cells, want.Lines[i].Cells)
 		}
 	}
-	for id, sp := range taken {
+	for id, sp := range wantSplits {
 		if !sp.Equal(splits[id]) {
 			return fmt.Sprintf("refund %s has the split %v, but its request yields %v", id, splits[id].Lines, sp.Lines)
 		}
@@ -174,7 +174,7 @@ func (a *audit) readAllocations(ctx context.Context) error {
 				continue
 			}
 			if refund != "" {
-				continue // checked with its attempt's row
+				continue // the row is a refund's split, which is checked with its attempt's allocation
 			}
 			if _, err := schema.DecodeAllocation(row.Value); err != nil {
 				a.report(checkReadable, "allocation of %s, attempt %d, cannot be read: %v", k, attempt, err)

@@ -69,6 +69,7 @@ const (
 	maxExactPasses = 4
 )
 
+// side is one of the two sets that a matcher compares.
 type side int
 
 const (
@@ -87,14 +88,14 @@ type matcher struct {
 		sum [2]fingerprint
 		n   [2]uint64
 	}
-	picked map[int]bool
-	items  map[fingerprint]*matchItem
+	picked map[int]bool               // the shards that the exact pass examines; nil before the first exact pass
+	items  map[fingerprint]*matchItem // the rows of those shards that are unmatched so far
 }
 
 // matchItem is a row kept in an exact pass.
 type matchItem struct {
-	n    int // left occurrences minus right occurrences
-	text string
+	n    int    // left occurrences minus right occurrences
+	text string // the problem to report if the row stays unmatched
 	// For a move, peer is the bucket of the other end. For a block, peer is its bucket, first is its first sequence
 	// number and weight is its entry count.
 	peer          ledger.BucketID
@@ -130,7 +131,7 @@ func (m *matcher) keep(s side, fp fingerprint, it matchItem) {
 	m.items[fp] = &it
 }
 
-// cancel matches a row against a kept row of the other side. It never adds an item.
+// cancel is like keep, but ignores the row unless it matches a kept row of the other side.
 func (m *matcher) cancel(s side, fp fingerprint) {
 	it := m.items[fp]
 	if it == nil || (s == left) == (it.n > 0) {

@@ -59,7 +59,7 @@ func (a *audit) visitOtherPaymentRow(t tableAudit[payment.Payment], r kv.Reader,
 	var open []casefile.Case
 	switch sub, _ := a.s.keys.InPaymentTable(row.Key); sub {
 	case schema.PaymentRows, schema.PaymentNames, schema.PaymentByStatus, schema.PaymentPasts, schema.PaymentByChannel:
-		return false, nil
+		return false, nil // tableAudit handles these kinds of key, so this one is malformed
 	case schema.PaymentCarts:
 		if _, err = schema.DecodeCart(row.Value); err == nil {
 			return true, t.visitEntry(r, schema.Carts, row, f)

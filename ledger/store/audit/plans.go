@@ -46,7 +46,7 @@ func (a *audit) checkPlans(ctx context.Context) error {
 
 func (a *audit) validatePlan(r kv.Reader, p walletPlan) (string, error) {
 	id := p.wallet.ID
-	row := r.Get(a.s.keys.Bucket(id))
+	walletRead := r.Get(a.s.keys.Bucket(id))
 	rc, err := awaitReceipt(r.Get(a.s.keys.Receipt(id.Budget.Tenant, p.Key)), id.Budget.Tenant)
 	if err != nil || rc == nil {
 		return "has no receipt", err
@@ -54,7 +54,7 @@ func (a *audit) validatePlan(r kv.Reader, p walletPlan) (string, error) {
 	if rc.Budget != id.Budget || !slices.ContainsFunc(rc.Plans, func(o ledger.Plan) bool { return p.SameTerms(&o) }) {
 		return "has terms that differ from its receipt", nil
 	}
-	if indexed, err := a.isIndexed(r, row, id, p.due); err != nil || indexed {
+	if indexed, err := a.isIndexed(r, walletRead, id, p.due); err != nil || indexed {
 		return "", err
 	}
 	return "is missing from the expiry index (remedy: coffer expiry rebuild)", nil

@@ -16,7 +16,7 @@ import (
 //
 // It is safe to run while commands run. A hold that is created or extended after the drop gets its index row from its
 // own command, the scan finds every other hold, and a row for a settled hold is harmless. The keys that RebuildExpiry
-// writes end with a random nonzero run number, and the keys that commands write end with 0, so neither overwrites the
+// writes end with a random nonzero run ID, and the keys that commands write end with 0, so neither overwrites the
 // other.
 //
 // Unreadable reservations are skipped, and the first such error is returned at the end.
@@ -31,19 +31,19 @@ func (s *Auditor) RebuildExpiry(ctx context.Context, progress func(scanned, writ
 	if err != nil {
 		return db.Rejection(err)
 	}
-	run := rand.Uint64()>>2 | 1
+	runID := rand.Uint64()>>2 | 1
 	var scanned, written uint64
 	var unreadable error
 	err = s.db.Scan(ctx, s.keys.Table(schema.TableReservation).All(), func(rows []kv.KeyValue) error {
-		held, err := s.decodeHolds(rows)
+		holds, err := s.decodeHolds(rows)
 		if unreadable == nil {
 			unreadable = err
 		}
-		if err := s.writeDue(ctx, held, run); err != nil {
+		if err := s.writeDue(ctx, holds, runID); err != nil {
 			return err
 		}
 		scanned += uint64(len(rows))
-		written += uint64(len(held))
+		written += uint64(len(holds))
 		if progress != nil {
 			progress(scanned, written)
 		}
@@ -59,9 +59,9 @@ func (s *Auditor) RebuildExpiry(ctx context.Context, progress func(scanned, writ
 }
 
 // writeDue writes expiry rows for holds. The rows are the same as those that commands write, except that their keys
-// end with the run number.
-func (s *Auditor) writeDue(ctx context.Context, held []Hold, run uint64) error {
-	if len(held) == 0 {
+// end with runID.
+func (s *Auditor) writeDue(ctx context.Context, holds []Hold, runID uint64) error {
+	if len(holds) == 0 {
 		return nil
 	}
 	type groupKey struct {
@@ -70,19 +70,19 @@ func (s *Auditor) writeDue(ctx context.Context, held []Hold, run uint64) error {
 	}
 	now := s.db.Now()
 	groups := map[groupKey][]Hold{}
-	for _, h := range held {
-		p := groupKey{schema.DueAt(now, h.attempt.Expires), h.attempt.Leg.Bucket}
-		groups[p] = append(groups[p], h)
+	for _, h := range holds {
+		group := groupKey{schema.DueAt(now, h.attempt.Expires), h.attempt.Leg.Bucket}
+		groups[group] = append(groups[group], h)
 	}
 	err := s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		for p, hs := range groups {
+		for group, hs := range groups {
 			for len(hs) > 0 {
 				n := min(len(hs), schema.MaxDueItems)
 				items := make([]schema.DueItem, n)
 				for i, h := range hs[:n] {
 					items[i] = schema.DueItem{Order: h.key.Order, Benefit: h.key.Benefit, Attempt: h.attempt.Number}
 				}
-				tx.Set(s.keys.Expiry(p.due, p.bucket, hs[0].seq, run), schema.EncodeExpiry(items))
+				tx.Set(s.keys.Expiry(group.due, group.bucket, hs[0].seq, runID), schema.EncodeExpiry(items))
 				hs = hs[n:]
 			}
 		}
@@ -102,7 +102,7 @@ type Hold struct {
 }
 
 // decodeHolds returns the holds in a page of reservation rows, and the first decoding error.
-func (s *Auditor) decodeHolds(rows []kv.KeyValue) (held []Hold, unreadable error) {
+func (s *Auditor) decodeHolds(rows []kv.KeyValue) (holds []Hold, unreadable error) {
 	for _, row := range rows {
 		res, err := s.keys.DecodeReservationRow(row)
 		if err != nil {
@@ -111,13 +111,13 @@ func (s *Auditor) decodeHolds(rows []kv.KeyValue) (held []Hold, unreadable error
 			}
 			continue
 		}
-		held = append(held, holdsOf(res)...)
+		holds = append(holds, holdsOf(res)...)
 	}
-	return held, unreadable
+	return holds, unreadable
 }
 
 // holdsOf returns a reservation's holds. A valid reservation has at most one.
-func holdsOf(res *ledger.Reservation) (held []Hold) {
+func holdsOf(res *ledger.Reservation) (holds []Hold) {
 	for i := range res.Attempts {
 		a := &res.Attempts[i]
 		if a.State != ledger.StateReserved {
@@ -129,7 +129,7 @@ func holdsOf(res *ledger.Reservation) (held []Hold) {
 				h.seq = rc.Outcome.Seq
 			}
 		}
-		held = append(held, h)
+		holds = append(holds, h)
 	}
-	return held
+	return holds
 }

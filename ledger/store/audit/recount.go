@@ -25,7 +25,7 @@ type recount struct {
 	stored     map[string]int64 // stored values
 	actual     map[string]int64 // values derived from the rows
 	out        RecountResult
-	unreadable error
+	unreadable error // the first decoding error
 }
 
 // Recount recomputes the counters that are maintained by atomic adds. They count tasks per queue and state; open tasks
@@ -101,7 +101,7 @@ func rowCounterFor[R any](r *recount, t *schema.Table[R]) func(kv.KeyValue) erro
 // counters returns the keys of all counters that are stored or have rows.
 func (r *recount) counters() []string {
 	for k := range r.stored {
-		r.actual[k] += 0
+		r.actual[k] += 0 // adds the key if the counter has no rows
 	}
 	return slices.Sorted(maps.Keys(r.actual))
 }
@@ -114,6 +114,7 @@ func (r *recount) visitSinkChanges(row kv.KeyValue) error {
 	return nil
 }
 
+// visitCursor raises the expected count of changes to sinks above the cursor's Moves field.
 func (r *recount) visitCursor(row kv.KeyValue) error {
 	_, partition, err := r.s.keys.ReadCursor(row.Key)
 	if err != nil {

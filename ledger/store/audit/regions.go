@@ -24,7 +24,7 @@ func (a *audit) readRegions(ctx context.Context) error {
 
 // visitTransferTotal compares one counter with its transfers' receipts in a single transaction.
 func (a *audit) visitTransferTotal(ctx context.Context, k []byte) error {
-	id, other, direction, err := a.s.keys.ReadMoved(k)
+	id, otherRegion, direction, err := a.s.keys.ReadMoved(k)
 	if err != nil {
 		a.report(checkReadable, "key %x of another region cannot be read", k)
 		return nil //nolint:nilerr // reported as an audit problem
@@ -32,16 +32,16 @@ func (a *audit) visitTransferTotal(ctx context.Context, k []byte) error {
 	var counted, sum int64
 	var more bool
 	err = a.s.db.Read(ctx, func(r kv.Reader) error {
-		counter, def := r.Get(k), r.Get(a.s.keys.Budget(id))
-		b, err := views.AwaitBudget(def, id)
+		counterRead, budgetRead := r.Get(k), r.Get(a.s.keys.Budget(id))
+		b, err := views.AwaitBudget(budgetRead, id)
 		if err != nil {
 			return err
 		}
-		t, op := ledger.Transfer{From: b.Policy.Region, To: other}, ledger.OpDefund
+		t, op := ledger.Transfer{From: b.Policy.Region, To: otherRegion}, ledger.OpDefund
 		if direction == schema.DirectionReceived {
-			t.From, t.To, op = other, b.Policy.Region, ledger.OpFund
+			t.From, t.To, op = otherRegion, b.Policy.Region, ledger.OpFund
 		}
-		v, _, err := counter.Wait()
+		v, _, err := counterRead.Wait()
 		if err != nil {
 			return err
 		}
@@ -72,7 +72,7 @@ func (a *audit) visitTransferTotal(ctx context.Context, k []byte) error {
 	}
 	a.count(1, checkRegions)
 	if counted != sum {
-		a.report(checkRegions, "budget %s of tenant %s counts %d minor units transferred to or from region %s, but its receipts total %d", id, id.Tenant, counted, other, sum)
+		a.report(checkRegions, "budget %s of tenant %s counts %d minor units transferred to or from region %s, but its receipts total %d", id, id.Tenant, counted, otherRegion, sum)
 	}
 	return nil
 }

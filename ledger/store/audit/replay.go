@@ -51,7 +51,7 @@ func (s *Auditor) replay(ctx context.Context, id ledger.BudgetID, scope replaySc
 			return nil, err
 		}
 	}
-	view, tails, err := s.snapshot(ctx, id)
+	view, extraBlocks, err := s.snapshot(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func (s *Auditor) replay(ctx context.Context, id ledger.BudgetID, scope replaySc
 	g.SetLimit(db.MaxParallel)
 	for i := range view.Buckets {
 		g.Go(func() error {
-			return s.replayBucket(ctx, &view.Buckets[i], view.Policy.Floor(), tails[i], scope, &rep.Buckets[i])
+			return s.replayBucket(ctx, &view.Buckets[i], view.Policy.Floor(), extraBlocks[i], scope, &rep.Buckets[i])
 		})
 	}
 	if err := g.Wait(); err != nil {
@@ -80,11 +80,12 @@ func (s *Auditor) replay(ctx context.Context, id ledger.BudgetID, scope replaySc
 	return rep, nil
 }
 
-// replayBucket replays a bucket. It restarts if entries are archived during the replay.
-func (s *Auditor) replayBucket(ctx context.Context, b *ledger.Bucket, floor int64, tail uint64, scope replayScope, out *BucketReplay) error {
+// replayBucket replays a bucket. It restarts if entries are archived during the replay. floor is the lowest available
+// balance that the budget's policy allows, and extraBlock is as for checkExtraBlock.
+func (s *Auditor) replayBucket(ctx context.Context, b *ledger.Bucket, floor int64, extraBlock uint64, scope replayScope, out *BucketReplay) error {
 	begin, err := s.ledgerStartOf(ctx, b.ID)
 	for err == nil {
-		if err = s.replayFrom(ctx, &begin, b, floor, tail, scope, out); err != nil {
+		if err = s.replayFrom(ctx, &begin, b, floor, extraBlock, scope, out); err != nil {
 			return err
 		}
 		prev := begin.Seq
@@ -108,7 +109,7 @@ func (s *Auditor) ledgerStartOf(ctx context.Context, id ledger.BucketID) (begin 
 	return begin, err
 }
 
-func (s *Auditor) replayFrom(ctx context.Context, begin *schema.Begin, b *ledger.Bucket, floor int64, tail uint64, scope replayScope, out *BucketReplay) error {
+func (s *Auditor) replayFrom(ctx context.Context, begin *schema.Begin, b *ledger.Bucket, floor int64, extraBlock uint64, scope replayScope, out *BucketReplay) error {
 	*out = BucketReplay{Bucket: b.ID}
 	cutoff := scope.cutoff
 	w := s.newWalker(b.ID, out.addProblem)
@@ -148,48 +149,48 @@ func (s *Auditor) replayFrom(ctx context.Context, begin *schema.Begin, b *ledger
 	if cutoff.IsZero() {
 		out.Stored = b.Balances
 		w.finish(b)
-		w.checkTail(b, tail)
+		w.checkExtraBlock(b, extraBlock)
 	}
 	out.Seq, out.Entries, out.Replayed, out.Blocks, out.Head = w.seq, w.entries, w.sum, w.blocks, w.hash
 	out.Off, out.damaged = maxDifference(out.Stored, out.Replayed), w.damaged
 	return nil
 }
 
-// checkTail reports a problem if the bucket has a block after the last entry that its row records, which means that
-// the row is stale. tail is the first sequence number of that block, or 0 if there is no such block.
-func (w *walker) checkTail(row *ledger.Bucket, tail uint64) {
-	if tail != 0 {
-		w.report(checkNoGaps, "bucket %s has block %d, but its row says that entry %d is its last", w.bucket, tail, row.Seq)
+// checkExtraBlock reports a problem if the bucket has a block after the last entry that its row records, which means
+// that the row is stale. extraBlock is the first sequence number of that block, or 0 if there is no such block.
+func (w *walker) checkExtraBlock(row *ledger.Bucket, extraBlock uint64) {
+	if extraBlock != 0 {
+		w.report(checkNoGaps, "bucket %s has block %d, but its row says that entry %d is its last", w.bucket, extraBlock, row.Seq)
 	}
 }
 
-// snapshot reads a budget and its bucket rows, and calls [Auditor.tails] for the buckets, all in one transaction.
-func (s *Auditor) snapshot(ctx context.Context, id ledger.BudgetID) (view *views.Budget, tails []uint64, err error) {
+// snapshot reads a budget, its bucket rows and their extra blocks (see [Auditor.extraBlocks]) in one transaction.
+func (s *Auditor) snapshot(ctx context.Context, id ledger.BudgetID) (view *views.Budget, extraBlocks []uint64, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		def := r.Get(s.keys.Budget(id))
+		budgetRead := r.Get(s.keys.Budget(id))
 		rows := r.Range(s.keys.BucketsOf(id), kv.RangeOptions{})
-		b, err := views.AwaitBudget(def, id)
+		b, err := views.AwaitBudget(budgetRead, id)
 		if err != nil {
 			return err
 		}
 		if view, err = s.View(b, rows); err != nil {
 			return err
 		}
-		tails, err = s.tails(r, view.Buckets)
+		extraBlocks, err = s.extraBlocks(r, view.Buckets)
 		return err
 	})
-	return view, tails, err
+	return view, extraBlocks, err
 }
 
-// tails returns, for each bucket, the sequence number of the first block after the last entry that the bucket's row
-// records. The value is 0 for a consistent bucket, which has no such block.
-func (s *Auditor) tails(r kv.Reader, buckets []ledger.Bucket) ([]uint64, error) {
+// extraBlocks returns, for each bucket, the sequence number of the first block after the last entry that the bucket's
+// row records. The value is 0 for a consistent bucket, which has no such block.
+func (s *Auditor) extraBlocks(r kv.Reader, buckets []ledger.Bucket) ([]uint64, error) {
 	pending := make([]kv.Rows, len(buckets))
 	for i := range buckets {
 		b := &buckets[i]
 		pending[i] = r.Range(s.keys.BlocksAfter(b.ID, b.Seq), kv.RangeOptions{Limit: 1})
 	}
-	tails := make([]uint64, len(buckets))
+	extraBlocks := make([]uint64, len(buckets))
 	for i, p := range pending {
 		rows, _, err := p.Wait()
 		if err != nil {
@@ -198,10 +199,10 @@ func (s *Auditor) tails(r kv.Reader, buckets []ledger.Bucket) ([]uint64, error) 
 		if len(rows) > 0 {
 			k := s.keys.Read(rows[0].Key, schema.TableBlock)
 			k.Bucket()
-			tails[i] = k.Uint()
+			extraBlocks[i] = k.Uint()
 		}
 	}
-	return tails, nil
+	return extraBlocks, nil
 }
 
 // formatBalances formats balances for a problem description.

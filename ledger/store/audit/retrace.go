@@ -21,9 +21,9 @@ type step struct {
 // package ledger, so that the audit can detect bugs in that package's decisions.
 type trace struct {
 	state                             ledger.State
-	held, lapsed, committed, reversed int64
-	released                          int64 // the released amount that has not been reclaimed
-	commitSeq                         uint64
+	held, lapsed, committed, reversed int64  // lapsed is the expired amount that a late commit may still take
+	released                          int64  // the released amount that has not been reclaimed
+	commitSeq                         uint64 // the entry of the last commit, or 0
 	expires                           time.Time
 	removed                           bool  // an adjustment took the hold out of the cart
 	amount                            int64 // the amount set by the reserve or by the last adjustment
@@ -194,8 +194,8 @@ func settlesAtZero(rc *ledger.Receipt) bool {
 
 func (t *trace) commit(rc *ledger.Receipt) (violation string) {
 	o := &rc.Outcome
-	rest := t.held - min(o.Amount, t.held)
-	if t.state != ledger.StateReserved || (o.Amount <= 0 && !settlesAtZero(rc)) || (o.Held != 0 && o.Held != rest) {
+	stillHeld := t.held - min(o.Amount, t.held)
+	if t.state != ledger.StateReserved || (o.Amount <= 0 && !settlesAtZero(rc)) || (o.Held != 0 && o.Held != stillHeld) {
 		violation = fmt.Sprintf("commits %d of %d in state %s and still holds %d", o.Amount, t.held, t.state, o.Held)
 	}
 	t.committed += o.Amount

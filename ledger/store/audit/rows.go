@@ -110,9 +110,9 @@ func (a *audit) visitReservation(ctx context.Context, res *ledger.Reservation) e
 		if err := a.rewindAdjustments(ctx, k, steps); err != nil {
 			return err
 		}
-		newer := cut.newer
+		newerBefore := cut.newer
 		a.visitSteps(res, k, steps, &cut)
-		if ok && cut.newer > newer {
+		if ok && cut.newer > newerBefore {
 			a.visitStepsAbove(res.Key, at.Leg.Bucket, k, steps)
 		}
 		a.checkAttempt(res, at, k)
@@ -132,12 +132,12 @@ func (a *audit) visitSteps(res *ledger.Reservation, k *bucketAudit, steps []step
 		cut.multiPage = true
 	}
 	cut.page = page
-	var last *ledger.Outcome
+	var lastOutcome *ledger.Outcome
 	for i := range steps {
 		st := &steps[i]
 		n := uint32(1)
 		if st.entry.Peer != nil {
-			n = 2
+			n = 2 // one entry in each bucket
 		} else if adj := st.receipt.Adjustment; adj != nil {
 			n = adj.Entries
 		}
@@ -146,7 +146,7 @@ func (a *audit) visitSteps(res *ledger.Reservation, k *bucketAudit, steps []step
 			cut.newer += n
 			continue
 		}
-		last = &st.receipt.Outcome
+		lastOutcome = &st.receipt.Outcome
 		if !a.exact {
 			k.applyGrantUsage(st.receipt)
 		}
@@ -165,10 +165,10 @@ func (a *audit) visitSteps(res *ledger.Reservation, k *bucketAudit, steps []step
 		cut.entries = append(cut.entries, snapshotEntry{k, st.entry.Seq, st.entry.Peer})
 		a.visitStep(res, k, st)
 	}
-	if last != nil && !a.exact {
-		k.legs.Reserved += last.Held
-		k.legs.Committed += last.Committed
-		k.legs.Reversed += last.Reversed
+	if lastOutcome != nil && !a.exact {
+		k.legs.Reserved += lastOutcome.Held
+		k.legs.Committed += lastOutcome.Committed
+		k.legs.Reversed += lastOutcome.Reversed
 	}
 }
 
@@ -261,18 +261,18 @@ func (a *audit) visitEvents(ctx context.Context, res *ledger.Reservation, cut *r
 		return nil
 	}
 	for from := 0; from < len(cut.entries); from += views.EntriesPerTx {
-		var want []*views.Entry
+		var entries []*views.Entry
 		for _, o := range cut.entries[from:min(from+views.EntriesPerTx, len(cut.entries))] {
-			want = append(want, &views.Entry{Bucket: o.bucket.ID, Entry: ledger.Entry{Seq: o.seq, Peer: o.peer}})
+			entries = append(entries, &views.Entry{Bucket: o.bucket.ID, Entry: ledger.Entry{Seq: o.seq, Peer: o.peer}})
 		}
-		err := a.s.db.Read(ctx, func(r kv.Reader) error { return a.s.EntriesAt(r, want) })
+		err := a.s.db.Read(ctx, func(r kv.Reader) error { return a.s.EntriesAt(r, entries) })
 		if schema.IsCorrupt(err) {
 			continue // other checks report the missing or unreadable entry
 		}
 		if err != nil {
 			return err
 		}
-		for _, en := range want {
+		for _, en := range entries {
 			a.visitEventNumber(res, en.EventSeq)
 			if en.Peer != nil {
 				a.visitEventNumber(res, en.EventSeq+1)

@@ -44,7 +44,7 @@ func (a *audit) readTrimmed(ctx context.Context) error {
 func (a *audit) resolveTrimmed(ctx context.Context) error {
 	hasUnmatched := false
 	for _, it := range a.pointers.items {
-		hasUnmatched = hasUnmatched || it.n > 0
+		hasUnmatched = hasUnmatched || it.n > 0 // a block without a pointer
 	}
 	if !hasUnmatched {
 		return nil

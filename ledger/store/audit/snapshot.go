@@ -15,15 +15,15 @@ import (
 // rows, so the transaction reads at most a few hundred kilobytes.
 const budgetsPerTx = 8
 
-// snapshotPage is the result of one readSnapshot transaction.
+// snapshotPage is the result of one readSnapshot transaction. The first four slices have one element per budget.
 type snapshotPage struct {
-	budgets  []ledger.Budget
-	buckets  [][]ledger.Bucket
-	tails    [][]uint64
-	begins   []map[uint16]schema.Begin
-	problems []string
-	more     bool
-	last     []byte
+	budgets      []ledger.Budget
+	buckets      [][]ledger.Bucket
+	extraBlocks  [][]uint64                // see Auditor.extraBlocks
+	ledgerStarts []map[uint16]schema.Begin // by bucket index
+	problems     []string
+	more         bool   // more budgets follow
+	lastKey      []byte // the key of the page's last budget
 }
 
 // readSnapshot records each bucket's last entry (its cut), reading a budget and its buckets in one transaction.
@@ -39,7 +39,7 @@ func (a *audit) readSnapshot(ctx context.Context) error {
 			return err
 		}
 		for i := range p.budgets {
-			a.addBudget(&p.budgets[i], p.buckets[i], p.tails[i], p.begins[i], page)
+			a.addBudget(&p.budgets[i], p.buckets[i], p.extraBlocks[i], p.ledgerStarts[i], page)
 			if err := a.checkDefinition(ctx, &p.budgets[i]); err != nil {
 				return err
 			}
@@ -51,7 +51,7 @@ func (a *audit) readSnapshot(ctx context.Context) error {
 		if !p.more {
 			return nil
 		}
-		rng.Begin = kv.After(p.last)
+		rng.Begin = kv.After(p.lastKey)
 	}
 }
 
@@ -60,8 +60,8 @@ func (s *Auditor) readSnapshotPage(r kv.Reader, rng kv.Range) (p snapshotPage, e
 	if err != nil || len(rows) == 0 {
 		return p, err
 	}
-	p.more, p.last = more, append([]byte(nil), rows[len(rows)-1].Key...)
-	var pending, begins []kv.Rows
+	p.more, p.lastKey = more, append([]byte(nil), rows[len(rows)-1].Key...)
+	var bucketReads, startReads []kv.Rows
 	for _, row := range rows {
 		k := s.keys.Read(row.Key, schema.TableBudget)
 		id := k.Budget()
@@ -75,24 +75,24 @@ func (s *Auditor) readSnapshotPage(r kv.Reader, rng kv.Range) (p snapshotPage, e
 			continue
 		}
 		p.budgets = append(p.budgets, *b)
-		pending = append(pending, r.Range(s.keys.BucketsOf(id), kv.RangeOptions{}))
-		begins = append(begins, r.Range(s.keys.BeginsOf(id), kv.RangeOptions{}))
+		bucketReads = append(bucketReads, r.Range(s.keys.BucketsOf(id), kv.RangeOptions{}))
+		startReads = append(startReads, r.Range(s.keys.BeginsOf(id), kv.RangeOptions{}))
 	}
-	for i, q := range pending {
+	for i, q := range bucketReads {
 		rows, _, err := q.Wait()
 		if err != nil {
 			return p, err
 		}
-		p.buckets = append(p.buckets, s.bucketRows(rows, &p))
-		begin, err := s.decodeLedgerStarts(begins[i])
+		p.buckets = append(p.buckets, s.decodeBuckets(rows, &p))
+		starts, err := s.decodeLedgerStarts(startReads[i])
 		if schema.IsCorrupt(err) {
 			p.addProblem("%v: %v", err, schema.Unwrapped(err))
 		} else if err != nil {
 			return p, err
 		}
-		p.begins = append(p.begins, begin)
+		p.ledgerStarts = append(p.ledgerStarts, starts)
 	}
-	p.tails, err = db.Gather(r, p.buckets, s.tails)
+	p.extraBlocks, err = db.Gather(r, p.buckets, s.extraBlocks)
 	return p, err
 }
 
@@ -100,7 +100,7 @@ func (p *snapshotPage) addProblem(format string, args ...any) {
 	p.problems = append(p.problems, fmt.Sprintf(format, args...))
 }
 
-func (s *Auditor) bucketRows(rows []kv.KeyValue, p *snapshotPage) []ledger.Bucket {
+func (s *Auditor) decodeBuckets(rows []kv.KeyValue, p *snapshotPage) []ledger.Bucket {
 	var out []ledger.Bucket
 	for _, row := range rows {
 		k := s.keys.Read(row.Key, schema.TableBucket)
@@ -120,7 +120,7 @@ func (s *Auditor) bucketRows(rows []kv.KeyValue, p *snapshotPage) []ledger.Bucke
 }
 
 // addBudget stores a budget's snapshot and runs the checks that need no other rows.
-func (a *audit) addBudget(b *ledger.Budget, buckets []ledger.Bucket, tails []uint64, begins map[uint16]schema.Begin, page int) {
+func (a *audit) addBudget(b *ledger.Budget, buckets []ledger.Bucket, extraBlocks []uint64, ledgerStarts map[uint16]schema.Begin, page int) {
 	ba := &budgetAudit{Budget: *b, page: page, initialBuckets: b.FirstBuckets()}
 	ba.Definition = nil // unused here, and large
 	a.budgets[b.ID] = ba
@@ -129,7 +129,7 @@ func (a *audit) addBudget(b *ledger.Budget, buckets []ledger.Bucket, tails []uin
 	allocated := 0
 	var total ledger.Balances
 	for i := range buckets {
-		k := &bucketAudit{Bucket: buckets[i], budget: ba, begin: begins[buckets[i].ID.Index]}
+		k := &bucketAudit{Bucket: buckets[i], budget: ba, begin: ledgerStarts[buckets[i].ID.Index]}
 		k.legs, ba.until = k.begin.Gone, ledger.Later(ba.until, k.begin.Until)
 		a.hasArchive = a.hasArchive || !ba.until.IsZero()
 		k.hash = a.bucketHash(k.ID)
@@ -143,7 +143,7 @@ func (a *audit) addBudget(b *ledger.Budget, buckets []ledger.Bucket, tails []uin
 		}
 		a.checkBalances(k)
 		w := walker{bucket: k.ID, report: a.report}
-		w.checkTail(&k.Bucket, tails[i])
+		w.checkExtraBlock(&k.Bucket, extraBlocks[i])
 		var ok bool
 		if total, ok = total.Add(k.Balances); !ok {
 			a.report(checkAddUp, "the sum over the buckets of budget %s overflows", b.ID)
@@ -215,11 +215,11 @@ func (a *audit) readOrphans(ctx context.Context) error {
 		return err
 	}
 	table := a.s.keys.Table(schema.TableBlock).All()
-	gaps := []kv.Range{table}
+	gaps := []kv.Range{table} // the parts of the block table that belong to no bucket in the snapshot
 	for _, k := range a.sortedBuckets {
-		own := a.s.keys.Table(schema.TableBlock).Bucket(k.ID).All()
-		gaps[len(gaps)-1].End = own.Begin
-		gaps = append(gaps, kv.Range{Begin: own.End, End: table.End})
+		bucketBlocks := a.s.keys.Table(schema.TableBlock).Bucket(k.ID).All()
+		gaps[len(gaps)-1].End = bucketBlocks.Begin
+		gaps = append(gaps, kv.Range{Begin: bucketBlocks.End, End: table.End})
 	}
 	firstKeys, err := db.ReadEach(ctx, a.s.db, gaps, rowsPerTx, firstKey)
 	for i := 0; err == nil && i < len(gaps); i++ {

@@ -134,8 +134,8 @@ func (a *audit) matchBudget(ctx context.Context, id ledger.BudgetID) error {
 	receipts := map[string]commandSummary{}
 	err := a.s.db.Scan(ctx, a.s.keys.Table(schema.TableReceipt).Str(id.Tenant).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
-			if name, c, at, ok := a.receiptFor(id, row); ok && !at.Before(a.budgets[id].until) {
-				receipts[name] = c
+			if commandID, c, at, ok := a.receiptFor(id, row); ok && !at.Before(a.budgets[id].until) {
+				receipts[commandID] = c
 			}
 		}
 		return nil
@@ -147,28 +147,29 @@ func (a *audit) matchBudget(ctx context.Context, id ledger.BudgetID) error {
 	if err != nil {
 		return err
 	}
-	for name, c := range receipts {
-		if got := entries[name]; got != c {
-			a.report(checkBudgetReceipts, "receipt %s of budget %s records a %s of %d, but its entries are a %s totaling %d", name, id, c.kind, c.weight, got.kind, got.weight)
+	for commandID, c := range receipts {
+		if got := entries[commandID]; got != c {
+			a.report(checkBudgetReceipts, "receipt %s of budget %s records a %s of %d, but its entries are a %s totaling %d", commandID, id, c.kind, c.weight, got.kind, got.weight)
 		}
 	}
-	for name, c := range entries {
-		if _, seen := receipts[name]; seen {
+	for commandID, c := range entries {
+		if _, seen := receipts[commandID]; seen {
 			continue
 		}
-		got, err := a.readReceipt(ctx, id, name)
+		got, err := a.readReceipt(ctx, id, commandID)
 		if err != nil {
 			return err
 		}
 		if got != c {
-			a.report(checkBudgetReceipts, "the %s entries of budget %s with key %s add up to %d, but have no matching receipt", c.kind, id, name, c.weight)
+			a.report(checkBudgetReceipts, "the %s entries of budget %s with key %s add up to %d, but have no matching receipt", c.kind, id, commandID, c.weight)
 		}
 	}
 	return nil
 }
 
-func (a *audit) receiptFor(id ledger.BudgetID, row kv.KeyValue) (name string, c commandSummary, at time.Time, ok bool) {
-	tenant, name, ok := a.s.parseReceiptKey(row.Key)
+// receiptFor decodes a receipt row. ok is false if the row is unreadable or belongs to a budget other than id.
+func (a *audit) receiptFor(id ledger.BudgetID, row kv.KeyValue) (commandID string, c commandSummary, at time.Time, ok bool) {
+	tenant, commandID, ok := a.s.parseReceiptKey(row.Key)
 	if !ok {
 		return "", c, at, false
 	}
@@ -177,12 +178,12 @@ func (a *audit) receiptFor(id ledger.BudgetID, row kv.KeyValue) (name string, c 
 		return "", c, at, false
 	}
 	c.kind, c.weight, err = commandOfReceipt(rc)
-	return name, c, rc.At, err == nil
+	return commandID, c, rc.At, err == nil
 }
 
 // readReceipt reads the receipt of a budget command.
-func (a *audit) readReceipt(ctx context.Context, id ledger.BudgetID, name string) (c commandSummary, err error) {
-	k := a.s.keys.Receipt(id.Tenant, name)
+func (a *audit) readReceipt(ctx context.Context, id ledger.BudgetID, commandID string) (c commandSummary, err error) {
+	k := a.s.keys.Receipt(id.Tenant, commandID)
 	err = a.s.db.Read(ctx, func(r kv.Reader) error {
 		v, ok, err := r.Get(k).Wait()
 		if ok {
@@ -293,5 +294,6 @@ func (s *Auditor) parsePointerPartition(k []byte) (partition uint64, ok bool) {
 	r := s.keys.Read(k, schema.TableOutbox)
 	r.Uint() // incarnation
 	partition = r.Uint()
+	// The rest of the key must be a versionstamp, whose type code is 0x33.
 	return partition, r.Err == nil && len(r.B) == 1+kv.StampBytes && r.B[0] == 0x33
 }

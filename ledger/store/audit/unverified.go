@@ -21,11 +21,11 @@ func (s *Auditor) Unverified(ctx context.Context, buckets []ledger.Bucket, round
 	out := make([]bool, len(buckets))
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		pending := []kv.Rows{r.Range(kv.Range{Begin: s.keys.VerifiedKey(round, first), End: kv.After(s.keys.VerifiedKey(round, last))}, kv.RangeOptions{})}
-		var later []kv.Rows // blocks that a bucket's row does not cover
+		var extraBlockReads []kv.Rows // for each bucket, any block after the last entry that its row records
 		if round == schema.RoundNew {
 			pending = append(pending, r.Range(kv.Range{Begin: s.keys.Begin(first), End: kv.After(s.keys.Begin(last))}, kv.RangeOptions{}))
 			for i := range buckets {
-				later = append(later, r.Range(s.keys.BlocksAfter(buckets[i].ID, buckets[i].Seq), kv.RangeOptions{Limit: 1}))
+				extraBlockReads = append(extraBlockReads, r.Range(s.keys.BlocksAfter(buckets[i].ID, buckets[i].Seq), kv.RangeOptions{Limit: 1}))
 			}
 		}
 		values, err := valuesByKey(pending)
@@ -42,7 +42,7 @@ func (s *Auditor) Unverified(ctx context.Context, buckets []ledger.Bucket, round
 				out[i] = !v.Through || beginStep(v, round, s.db.Now(), interval) != v
 				continue
 			}
-			blocks, _, err := later[i].Wait()
+			blocks, _, err := extraBlockReads[i].Wait()
 			if err != nil {
 				return err
 			}

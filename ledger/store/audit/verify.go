@@ -42,7 +42,7 @@ func (s *Auditor) VerifyNext(ctx context.Context, id ledger.BucketID, floor int6
 	var prev, current schema.Verified
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		out = Verification{Bucket: id}
-		pending := r.Get(s.keys.Bucket(id))
+		bucketRead := r.Get(s.keys.Bucket(id))
 		var err error
 		if prev, err = s.verifiedUpTo(r, round, id); err != nil {
 			return err
@@ -50,7 +50,7 @@ func (s *Auditor) VerifyNext(ctx context.Context, id ledger.BucketID, floor int6
 		if current = beginStep(prev, round, s.db.Now(), interval); current.Through {
 			return nil
 		}
-		return s.verifyStep(r, pending, floor, &current, &out)
+		return s.verifyStep(r, bucketRead, floor, &current, &out)
 	})
 	if err != nil || out.Problem != "" || current == prev {
 		return out, err
@@ -65,11 +65,11 @@ func (s *Auditor) VerifyNext(ctx context.Context, id ledger.BucketID, floor int6
 // VerifyUpTo replays a bucket from its first unarchived entry through the entry with sequence number seq, and checks
 // that the next block continues the hash chain. It neither reads nor writes checkpoints.
 func (s *Auditor) VerifyUpTo(ctx context.Context, id ledger.BucketID, seq uint64, floor int64) (out Verification, err error) {
-	for at := (schema.Verified{}); ; {
-		from := at
+	for progress := (schema.Verified{}); ; {
+		stepStart := progress
 		err = s.db.Read(ctx, func(r kv.Reader) error {
-			at, out = from, Verification{Bucket: id}
-			return s.verifyStep(r, r.Get(s.keys.Bucket(id)), floor, &at, &out)
+			progress, out = stepStart, Verification{Bucket: id}
+			return s.verifyStep(r, r.Get(s.keys.Bucket(id)), floor, &progress, &out)
 		})
 		if err != nil || out.Problem != "" || !out.More || out.To > seq {
 			return out, err
@@ -106,7 +106,7 @@ func (s *Auditor) verifiedUpTo(r kv.Reader, round schema.Round, id ledger.Bucket
 }
 
 // verifyStep replays the unarchived blocks after checkpoint v and advances v.
-func (s *Auditor) verifyStep(r kv.Reader, row kv.Value, floor int64, v *schema.Verified, out *Verification) error {
+func (s *Auditor) verifyStep(r kv.Reader, bucketRead kv.Value, floor int64, v *schema.Verified, out *Verification) error {
 	id := out.Bucket
 	problem := func(_ checkID, format string, args ...any) {
 		if out.Problem == "" {
@@ -120,12 +120,12 @@ func (s *Auditor) verifyStep(r kv.Reader, row kv.Value, floor int64, v *schema.V
 	if v.Seq < begin.Seq {
 		v.Seq, v.Hash, v.Time, v.Sum = begin.Seq, begin.Hash, schema.UnixMilli(begin.Time), begin.Balances
 	}
-	rows := r.Range(s.keys.BlocksAfter(id, v.Seq), kv.RangeOptions{Limit: VerifyBlocks})
-	raw, ok, err := row.Wait()
+	blocksRead := r.Range(s.keys.BlocksAfter(id, v.Seq), kv.RangeOptions{Limit: VerifyBlocks})
+	raw, ok, err := bucketRead.Wait()
 	if err != nil {
 		return err
 	}
-	blocks, more, err := rows.Wait()
+	blocks, more, err := blocksRead.Wait()
 	if err != nil {
 		return err
 	}
@@ -187,7 +187,7 @@ func (s *Auditor) PassOver(ctx context.Context, id ledger.BucketID) error {
 func (s *Auditor) VerifyBucket(ctx context.Context, id ledger.BucketID, floor int64) (BucketReplay, error) {
 	var out BucketReplay
 	var bucket ledger.Bucket
-	var tail uint64
+	var extraBlock uint64
 	unreadable := ""
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		raw, ok, err := r.Get(s.keys.Bucket(id)).Wait()
@@ -202,9 +202,9 @@ func (s *Auditor) VerifyBucket(ctx context.Context, id ledger.BucketID, floor in
 			unreadable = fmt.Sprintf("the row of bucket %s cannot be read: %v", id, err)
 			return nil
 		}
-		tails, err := s.tails(r, []ledger.Bucket{bucket})
+		extraBlocks, err := s.extraBlocks(r, []ledger.Bucket{bucket})
 		if err == nil {
-			tail = tails[0]
+			extraBlock = extraBlocks[0]
 		}
 		return err
 	})
@@ -216,7 +216,7 @@ func (s *Auditor) VerifyBucket(ctx context.Context, id ledger.BucketID, floor in
 		out.addProblem(checkReadable, "%s", unreadable)
 		return out, nil
 	}
-	if err := s.replayBucket(ctx, &bucket, floor, tail, replayScope{}, &out); err != nil || out.Problem != "" {
+	if err := s.replayBucket(ctx, &bucket, floor, extraBlock, replayScope{}, &out); err != nil || out.Problem != "" {
 		return out, err
 	}
 	return out, s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {

@@ -30,22 +30,22 @@ type walker struct {
 	// floor is the bucket's lowest legal available balance.
 	floor int64
 
-	seq             uint64
-	hash            [32]byte
-	time            int64
+	seq             uint64          // the last entry replayed
+	hash            [32]byte        // hash of the last block
+	time            int64           // time of the last block, in Unix milliseconds
 	rewinds         []uint64        // first entries of the blocks whose time went backward
 	sum             ledger.Balances // sum of the entries' changes
 	after           ledger.Balances // balances recorded in the last entry
-	blocks, entries uint64
-	lost            bool // the last block was unreadable; adopt the next block's state
+	blocks, entries uint64          // how many have been replayed so far
+	lost            bool            // the preceding entries are unknown, so the next entry's balances are taken on trust
 	// afterGap is set if the entries directly before the next entry are missing. hasGaps is set if any entries have
 	// been missing so far; the field sum then cannot be compared with the balances in the bucket's row.
 	afterGap, hasGaps bool
 	last              uint64 // sequence number of the first entry of the last block
 	// damaged lists the missing or altered entries.
 	damaged []span
-	digest  hash.Hash
-	raw     schema.RawEntry
+	digest  hash.Hash       // reused for each block
+	raw     schema.RawEntry // reused for each entry
 }
 
 func (s *Auditor) newWalker(b ledger.BucketID, report func(checkID, string, ...any)) *walker {
@@ -140,10 +140,10 @@ func (w *walker) hashBlock(k, v []byte) {
 
 // replayEntries replays a block's entries.
 func (w *walker) replayEntries(h *schema.BlockHeader) {
-	c, e := &h.Entries, &w.raw
+	decoder, e := &h.Entries, &w.raw
 	for range h.Count {
-		c.Entry(e)
-		if c.Bad {
+		decoder.Entry(e)
+		if decoder.Bad {
 			w.report(checkReadable, "entry %d of bucket %s cannot be read", w.seq+1, w.bucket)
 			w.lost = true
 			return
@@ -162,8 +162,8 @@ func (w *walker) replayEntries(h *schema.BlockHeader) {
 			w.onEntry(e)
 		}
 	}
-	if len(c.B) != 0 {
-		w.report(checkReadable, "block %d of bucket %s has %d bytes after its last entry", h.First, w.bucket, len(c.B))
+	if len(decoder.B) != 0 {
+		w.report(checkReadable, "block %d of bucket %s has %d bytes after its last entry", h.First, w.bucket, len(decoder.B))
 	}
 }
 

@@ -98,9 +98,9 @@ func (a *audit) tenantsIn(ctx context.Context, table string) (tenants []string, 
 
 // countTenant compares a tenant's open task counter with the sum over its queues.
 func (a *audit) countTenant(r kv.Reader, tenant string, f *findings) error {
-	counts := r.Range(a.s.keys.JobCountsOf(tenant).All(), kv.RangeOptions{Limit: maxCounted})
-	open := r.Get(a.s.keys.OpenJobs(tenant))
-	rows, more, err := counts.Wait()
+	queueCountsRead := r.Range(a.s.keys.JobCountsOf(tenant).All(), kv.RangeOptions{Limit: maxCounted})
+	openCountRead := r.Get(a.s.keys.OpenJobs(tenant))
+	rows, more, err := queueCountsRead.Wait()
 	if err != nil || more {
 		return err
 	}
@@ -110,7 +110,7 @@ func (a *audit) countTenant(r kv.Reader, tenant string, f *findings) error {
 			sum += schema.DecodeCount(row.Value)
 		}
 	}
-	v, _, err := open.Wait()
+	v, _, err := openCountRead.Wait()
 	if err != nil {
 		return err
 	}
