@@ -21,28 +21,28 @@ const (
 // A clock that is years ahead would make every order look old, and archiving is irreversible. A jump of more than
 // maxStep in either direction between two calls therefore pauses archiving for ClockJumpPause, so that operators can
 // fix the clock. Downtime longer than maxStep looks like a jump and also pauses archiving.
-func (a *Archiver) CheckClock(ctx context.Context, maxStep time.Duration) (from time.Time, err error) {
+func (a *Archiver) CheckClock(ctx context.Context, maxStep time.Duration) (resumeAt time.Time, err error) {
 	err = a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		from = time.Time{}
-		now, seen := a.db.Now(), schema.Steady{}
+		resumeAt = time.Time{}
+		now, record := a.db.Now(), schema.Steady{}
 		raw, ok, err := tx.Get(a.keys.ArchiveSteady()).Wait()
 		if err != nil {
 			return err
 		}
 		if ok {
-			if seen, err = schema.DecodeSteady(raw); err != nil {
+			if record, err = schema.DecodeSteady(raw); err != nil {
 				return schema.Corrupt("archive clock record", err)
 			}
-			if now.Sub(seen.Last).Abs() > maxStep {
-				seen.Since = now
+			if now.Sub(record.Last).Abs() > maxStep {
+				record.Since = now
 			}
 		}
-		if end := seen.Since.Add(ClockJumpPause); !seen.Since.IsZero() && now.Before(end) {
-			from = end
+		if end := record.Since.Add(ClockJumpPause); !record.Since.IsZero() && now.Before(end) {
+			resumeAt = end
 		}
-		seen.Last = now
-		tx.Set(a.keys.ArchiveSteady(), schema.EncodeSteady(&seen))
+		record.Last = now
+		tx.Set(a.keys.ArchiveSteady(), schema.EncodeSteady(&record))
 		return nil
 	})
-	return from, err
+	return resumeAt, err
 }

@@ -47,9 +47,9 @@ func (c *candidate) sharesRows() bool { return len(c.facts) > 0 || c.Reservation
 
 // readCandidates reads reservations and decides which can be archived with f.
 func (a *Archiver) readCandidates(r kv.Reader, f *fileScope, keys []ledger.OrderKey) ([]candidate, error) {
-	stored := make([]kv.Value, len(keys))
+	reservationReads := make([]kv.Value, len(keys))
 	for i, k := range keys {
-		stored[i] = r.Get(a.keys.Reservation(k))
+		reservationReads[i] = r.Get(a.keys.Reservation(k))
 	}
 	tables, err := db.MultiTableRanges(r, keys,
 		db.Lookup[ledger.OrderKey]{Range: func(k ledger.OrderKey) kv.Range { return a.keys.Allocations(k).All() }},
@@ -68,7 +68,7 @@ func (a *Archiver) readCandidates(r kv.Reader, f *fileScope, keys []ledger.Order
 	out := make([]candidate, len(keys))
 	return out, db.Interleave(r, len(keys), func(r kv.Reader, i int) error {
 		cand, k := &out[i], keys[i]
-		raw, ok, err := stored[i].Wait()
+		raw, ok, err := reservationReads[i].Wait()
 		if err != nil {
 			return err
 		}
@@ -107,7 +107,7 @@ type fileScope struct {
 	*schema.ArchiveFile
 	// ends holds, by bucket index, the sequence number of the last entry in this file or an earlier one.
 	ends map[uint16]uint64
-	// queued marks the charges whose task is open or a dead letter. collectOrders sets it.
+	// queued marks the charges whose task is still open or is a dead letter. collectOrders sets it.
 	queued map[ledger.OrderKey]bool
 }
 
@@ -137,9 +137,9 @@ func ledgerEligibility(f *fileScope, res *ledger.Reservation) eligibility {
 	if res.Archive != 0 {
 		return ineligible
 	}
-	v := eligible
+	result := eligible
 	if res.Fence != 0 { // a cart change is in progress
-		v = deferred
+		result = deferred
 	}
 	for i := range res.Attempts {
 		at := &res.Attempts[i]
@@ -151,18 +151,18 @@ func ledgerEligibility(f *fileScope, res *ledger.Reservation) eligibility {
 			o := &rc.Outcome
 			switch {
 			case o.Seq == 0 && !o.At.Before(f.Until): // the receipt has no entry and is not older than the cutoff
-				v = deferred
+				result = deferred
 			case o.Seq == 0:
 			case o.Bucket.Budget != f.Budget, rc.Sink != nil && rc.Sink.Budget != f.Budget, o.Seq > f.ends[o.Bucket.Index]:
 				return ineligible
 			}
 		}
 	}
-	return v
+	return result
 }
 
 // hasPendingActivity reports whether any payment, fact, case or saga of an order is open or was settled after the
-// file's cutoff.
+// file's cutoff. It also adds to cand the facts that would be archived with the order.
 func (a *Archiver) hasPendingActivity(r kv.Reader, f *fileScope, cand *candidate, reads orderReads) (bool, error) {
 	order := &difference.Order{Tenant: cand.Reservation.Key.Tenant, ID: cand.Reservation.Key.Order}
 	var cases []casefile.Case

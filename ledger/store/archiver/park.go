@@ -15,12 +15,12 @@ import (
 // does nothing and returns false.
 func (a *Archiver) Park(ctx context.Context, number uint64) (parked bool, err error) {
 	err = a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		gate := a.db.Format3(tx)
+		isFormat3 := a.db.Format3(tx)
 		f, err := a.file(tx, number)
 		if err != nil {
 			return err
 		}
-		if parked, err = gate.Wait(); parked && f.Step != schema.ArchiveDone {
+		if parked, err = isFormat3.Wait(); parked && f.Step != schema.ArchiveDone {
 			tx.Set(a.keys.ParkedFile(f.Budget), schema.EncodeSeen(number))
 		}
 		return err
@@ -43,7 +43,7 @@ func (a *Archiver) Parked(ctx context.Context) (numbers []uint64, err error) {
 	return numbers, err
 }
 
-// Progress returns the current row of a file.
+// Progress returns the stored row of an archive file, which records the step that the file has reached.
 func (a *Archiver) Progress(ctx context.Context, number uint64) (f *schema.ArchiveFile, err error) {
 	err = a.db.Read(ctx, func(r kv.Reader) error {
 		f, err = a.file(r, number)
@@ -65,14 +65,14 @@ func (a *Archiver) file(r kv.Reader, number uint64) (*schema.ArchiveFile, error)
 // file is in progress.
 func (a *Archiver) nextNumber(r kv.Reader, id ledger.BudgetID) (uint64, error) {
 	parkedRow := r.Get(a.keys.ParkedFile(id))
-	last, err := a.newestFile(r)
+	newest, err := a.newestFile(r)
 	if err != nil {
 		return 0, err
 	}
 	_, busy, err := parkedRow.Wait()
-	if err == nil && !busy && last != nil && last.Step != schema.ArchiveDone {
+	if err == nil && !busy && newest != nil && newest.Step != schema.ArchiveDone {
 		var parked bool
-		_, parked, err = r.Get(a.keys.ParkedFile(last.Budget)).Wait()
+		_, parked, err = r.Get(a.keys.ParkedFile(newest.Budget)).Wait()
 		busy = !parked
 	}
 	switch {
@@ -80,13 +80,13 @@ func (a *Archiver) nextNumber(r kv.Reader, id ledger.BudgetID) (uint64, error) {
 		return 0, err
 	case busy:
 		return 0, ErrBusy
-	case last == nil:
+	case newest == nil:
 		return 1, nil
 	}
-	return last.Number + 1, nil
+	return newest.Number + 1, nil
 }
 
-// lastDone returns the highest number of a finished file that is less than limit, or 0 if there is none.
+// lastDone returns the highest file number below limit whose file is finished, or 0 if there is none.
 func (a *Archiver) lastDone(ctx context.Context, limit uint64) (uint64, error) {
 	const page = 64
 	for limit > 1 {

@@ -67,10 +67,10 @@ type ForecastItem struct {
 // bucket is the planning state of one bucket.
 type bucket struct {
 	ledger.Bucket
-	begin schema.Begin
-	to    uint64 // last entry to archive
-	steps []clockStep
-	cut   *archive.Cut // nil if no entry is archived
+	begin schema.Begin // where the bucket's ledger currently starts in the store
+	to    uint64       // last entry to archive
+	steps []clockStep  // the backward steps of the bucket's clock
+	cut   *archive.Cut // the range of entries to archive, or nil if there is none
 }
 
 // clockStep holds the times of the blocks before and after a backward step of a bucket's clock.
@@ -81,7 +81,7 @@ type clockStep struct{ before, after time.Time }
 // excluded.
 func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Time, trimmedOnly bool) (p *Plan, err error) {
 	err = a.db.Read(ctx, func(r kv.Reader) error {
-		buckets := r.Range(a.keys.BucketsOf(id), kv.RangeOptions{})
+		bucketRows := r.Range(a.keys.BucketsOf(id), kv.RangeOptions{})
 		b, err := views.AwaitBudget(r.Get(a.keys.Budget(id)), id)
 		if err != nil {
 			return err
@@ -91,7 +91,7 @@ func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Tim
 		if err != nil {
 			return err
 		}
-		view, err := a.View(b, buckets)
+		view, err := a.View(b, bucketRows)
 		if err != nil {
 			return err
 		}
@@ -100,10 +100,10 @@ func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Tim
 		}
 		p = &Plan{}
 		p.Budget, p.Currency, p.Planned, p.Until = id, b.Currency, a.db.Now(), before.UTC().Truncate(time.Millisecond)
-		pending := r.Range(a.keys.LateOrders(id).All(), kv.RangeOptions{Limit: maxDeferred})
-		all := make([]bucket, len(view.Buckets))
-		err = db.Interleave(r, len(all), func(r kv.Reader, i int) (err error) {
-			b := &all[i]
+		lateRead := r.Range(a.keys.LateOrders(id).All(), kv.RangeOptions{Limit: maxDeferred})
+		buckets := make([]bucket, len(view.Buckets))
+		err = db.Interleave(r, len(buckets), func(r kv.Reader, i int) (err error) {
+			b := &buckets[i]
 			b.Bucket = view.Buckets[i]
 			db.Prefetch(r, a.keys.TrimmedBlock(b.ID))
 			if b.begin, err = a.Begin(r, b.ID); err != nil {
@@ -116,20 +116,20 @@ func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Tim
 		if err != nil {
 			return err
 		}
-		if err := a.chooseCutoff(r, all, p); err != nil {
+		if err := a.chooseCutoff(r, buckets, p); err != nil {
 			return err
 		}
-		if err := db.Interleave(r, len(all), func(r kv.Reader, i int) error { return a.readCut(r, &all[i]) }); err != nil {
+		if err := db.Interleave(r, len(buckets), func(r kv.Reader, i int) error { return a.readCut(r, &buckets[i]) }); err != nil {
 			return err
 		}
-		for i := range all {
-			if cut := all[i].cut; cut != nil {
+		for i := range buckets {
+			if cut := buckets[i].cut; cut != nil {
 				p.Cuts = append(p.Cuts, *cut)
 			}
 		}
-		late, _, err := pending.Wait()
-		for _, row := range late {
-			if len(row.Value) > 0 {
+		lateOrders, _, err := lateRead.Wait()
+		for _, row := range lateOrders {
+			if len(row.Value) > 0 { // a rejected order's marker has a value; a deferred order's marker is empty
 				p.Refused++
 			}
 		}
@@ -185,11 +185,11 @@ func (a *Archiver) excludeUnread(r kv.Reader, b *bucket, trimmedOnly bool, parke
 
 // chooseCutoff moves the plan's cutoff earlier until the file has at most MaxEntries entries and, in every bucket, the
 // blocks older than the cutoff all precede the other blocks.
-func (a *Archiver) chooseCutoff(r kv.Reader, all []bucket, p *Plan) error {
+func (a *Archiver) chooseCutoff(r kv.Reader, buckets []bucket, p *Plan) error {
 	for {
-		p.Until = cutoffBeforeClockSteps(all, p.Until)
-		err := db.Interleave(r, len(all), func(r kv.Reader, i int) error {
-			b := &all[i]
+		p.Until = cutoffBeforeClockSteps(buckets, p.Until)
+		err := db.Interleave(r, len(buckets), func(r kv.Reader, i int) error {
+			b := &buckets[i]
 			next, err := a.FirstSince(r, b.ID, b.Seq, p.Until.UnixMilli())
 			b.to = max(next-1, b.begin.Seq)
 			return err
@@ -197,15 +197,16 @@ func (a *Archiver) chooseCutoff(r kv.Reader, all []bucket, p *Plan) error {
 		if err != nil {
 			return err
 		}
-		entries, largest := uint64(0), &all[0]
-		for i := range all {
-			b := &all[i]
+		entries, largest := uint64(0), &buckets[0]
+		for i := range buckets {
+			b := &buckets[i]
 			entries += b.to - b.begin.Seq
 			if b.to-b.begin.Seq > largest.to-largest.begin.Seq {
 				largest = b
 			}
 		}
-		var candidates []uint64 // candidate last entries of the largest bucket, halving its range until the file fits
+		// Halve the largest bucket's range until the file should fit. The end of each half is a candidate cutoff.
+		var candidates []uint64
 		for part := largest.to - largest.begin.Seq; entries > MaxEntries; entries /= 2 {
 			part = (part + 1) / 2
 			candidates = append(candidates, largest.begin.Seq+part)
@@ -218,7 +219,7 @@ func (a *Archiver) chooseCutoff(r kv.Reader, all []bucket, p *Plan) error {
 			}
 		}
 		if err != nil || until.Equal(p.Until) {
-			return err // the file is small enough, or its entries share a timestamp
+			return err // the file is small enough, or cannot shrink because its entries share a timestamp
 		}
 		p.Until = until
 	}
@@ -226,11 +227,11 @@ func (a *Archiver) chooseCutoff(r kv.Reader, all []bucket, p *Plan) error {
 
 // cutoffBeforeClockSteps returns the latest time, no later than cutoff, that is not within a backward step of any
 // bucket's clock.
-func cutoffBeforeClockSteps(all []bucket, cutoff time.Time) time.Time {
+func cutoffBeforeClockSteps(buckets []bucket, cutoff time.Time) time.Time {
 	for moved := true; moved; {
 		moved = false
-		for i := range all {
-			for _, step := range all[i].steps {
+		for i := range buckets {
+			for _, step := range buckets[i].steps {
 				if step.after.Before(cutoff) && !step.before.Before(cutoff) {
 					cutoff, moved = step.after, true
 				}
@@ -280,7 +281,7 @@ func (a *Archiver) timeOf(r kv.Reader, id ledger.BucketID, seq uint64) (time.Tim
 	return h.At(), nil
 }
 
-// readCut sets the bucket's range of archived entries.
+// readCut reads the last block to archive and sets b.cut, the range of entries that the file covers.
 func (a *Archiver) readCut(r kv.Reader, b *bucket) error {
 	if b.to == b.begin.Seq {
 		return nil

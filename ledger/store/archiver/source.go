@@ -67,9 +67,9 @@ func (s *source) Orders(ctx context.Context) iter.Seq2[*archive.Order, error] {
 			return
 		}
 		for batch := range slices.Chunk(orders.keys, orderBatchSize) {
-			var all []candidate
+			var candidates []candidate
 			err := s.a.db.Read(ctx, func(r kv.Reader) (err error) {
-				all, err = s.a.readCandidates(r, s.f, batch)
+				candidates, err = s.a.readCandidates(r, s.f, batch)
 				return err
 			})
 			if err != nil {
@@ -80,8 +80,8 @@ func (s *source) Orders(ctx context.Context) iter.Seq2[*archive.Order, error] {
 				yield(nil, err)
 				return
 			}
-			for i := range all {
-				if all[i].eligibility == eligible && !yield(&all[i].Order, nil) {
+			for i := range candidates {
+				if candidates[i].eligibility == eligible && !yield(&candidates[i].Order, nil) {
 					return
 				}
 			}
@@ -99,7 +99,7 @@ type orderSet struct {
 }
 
 func (a *Archiver) collectOrders(ctx context.Context, f *fileScope, blocks iter.Seq2[*archive.Block, error]) (*orderSet, error) {
-	ids := map[ledger.OrderKey][]string{}
+	correlations := map[ledger.OrderKey][]string{}
 	var unprefixed schema.Keys
 	for row, err := range blocks {
 		if err != nil {
@@ -117,10 +117,10 @@ func (a *Archiver) collectOrders(ctx context.Context, f *fileScope, blocks iter.
 				continue
 			}
 			k := ledger.OrderKey{Tenant: f.Budget.Tenant, Order: en.Order, Benefit: en.Benefit}
-			if prev := ids[k]; en.Correlation != "" && !slices.Contains(prev, en.Correlation) {
-				ids[k] = append(prev, en.Correlation)
+			if prev := correlations[k]; en.Correlation != "" && !slices.Contains(prev, en.Correlation) {
+				correlations[k] = append(prev, en.Correlation)
 			} else if prev == nil {
-				ids[k] = nil
+				correlations[k] = nil
 			}
 		}
 	}
@@ -133,8 +133,8 @@ func (a *Archiver) collectOrders(ctx context.Context, f *fileScope, blocks iter.
 				return schema.Corrupt("deferred order key", err)
 			}
 			deferredOrders[k] = true
-			if _, ok := ids[k]; !ok {
-				ids[k] = nil
+			if _, ok := correlations[k]; !ok {
+				correlations[k] = nil
 			}
 		}
 		return err
@@ -143,12 +143,12 @@ func (a *Archiver) collectOrders(ctx context.Context, f *fileScope, blocks iter.
 		row schema.Key
 		ledger.OrderKey
 	}
-	sorted := make([]sortKey, 0, len(ids))
-	for k := range ids {
+	sorted := make([]sortKey, 0, len(correlations))
+	for k := range correlations {
 		sorted = append(sorted, sortKey{unprefixed.Reservation(k), k})
 	}
 	slices.SortFunc(sorted, func(x, y sortKey) int { return bytes.Compare(x.row, y.row) })
-	set := &orderSet{keys: make([]ledger.OrderKey, len(sorted)), correlations: ids, deferred: deferredOrders}
+	set := &orderSet{keys: make([]ledger.OrderKey, len(sorted)), correlations: correlations, deferred: deferredOrders}
 	for i := range sorted {
 		set.keys[i] = sorted[i].OrderKey
 	}

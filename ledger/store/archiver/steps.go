@@ -26,14 +26,14 @@ type Throttle func(ctx context.Context, rows int) error
 // since planning (the store was restored), the file is named after the new incarnation, because the original store may
 // have written a file with the old name.
 func (a *Archiver) Write(ctx context.Context, f *schema.ArchiveFile, throttle Throttle) error {
-	last, err := a.lastDone(ctx, f.Number)
+	previous, err := a.lastDone(ctx, f.Number)
 	if err != nil {
 		return err
 	}
-	if last > 0 {
+	if previous > 0 {
 		reader := a.ReadArchive()
 		defer reader.Close()
-		if _, err := reader.File(ctx, last); err != nil {
+		if _, err := reader.File(ctx, previous); err != nil {
 			return fmt.Errorf("write file %d of the archive (%s): %w", f.Number, f.Name(), err)
 		}
 	}
@@ -217,24 +217,24 @@ func (a *Archiver) Clear(ctx context.Context, f *schema.ArchiveFile, throttle Th
 	if err != nil {
 		return err
 	}
-	next, stop := iter.Pull2(file.Orders(ctx, nil))
+	nextOrder, stop := iter.Pull2(file.Orders(ctx, nil))
 	defer stop()
-	fileOrder, err, more := next()
+	fileOrder, err, more := nextOrder()
 	for batch := range slices.Chunk(orders.keys, orderBatchSize) {
-		written := make([]*archive.Order, len(batch))
+		fileCopies := make([]*archive.Order, len(batch))
 		for i, k := range batch {
-			row := a.keys.Relative(a.keys.Reservation(k))
-			for more && err == nil && bytes.Compare(fileOrder.Key, row) < 0 {
-				fileOrder, err, more = next()
+			key := a.keys.Relative(a.keys.Reservation(k))
+			for more && err == nil && bytes.Compare(fileOrder.Key, key) < 0 {
+				fileOrder, err, more = nextOrder()
 			}
 			if err != nil {
 				return fmt.Errorf("read file %d of the archive (%s): %w", f.Number, f.Name(), err)
 			}
-			if more && bytes.Equal(fileOrder.Key, row) {
-				written[i] = fileOrder.Clone()
+			if more && bytes.Equal(fileOrder.Key, key) {
+				fileCopies[i] = fileOrder.Clone()
 			}
 		}
-		if err := a.clearBatch(ctx, scope, orders, batch, written); err != nil {
+		if err := a.clearBatch(ctx, scope, orders, batch, fileCopies); err != nil {
 			return err
 		}
 		if err := throttle(ctx, len(batch)); err != nil {
@@ -259,26 +259,29 @@ func blocksOf(ctx context.Context, file archive.File) iter.Seq2[*archive.Block, 
 	}
 }
 
-// clearBatch replaces each eligible order with a stub if the order still equals its copy in the file, which is in
-// written. It records the orders that have changed or have pending activity as deferred.
-func (a *Archiver) clearBatch(ctx context.Context, f *fileScope, orders *orderSet, keys []ledger.OrderKey, written []*archive.Order) error {
+// clearBatch replaces each eligible order with a stub if the order still equals its copy in the file. fileCopies[i]
+// is the copy of keys[i], or nil if the file has none. Orders that have changed or have pending activity are recorded
+// as deferred.
+func (a *Archiver) clearBatch(ctx context.Context, f *fileScope, orders *orderSet, keys []ledger.OrderKey, fileCopies []*archive.Order) error {
 	return a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		if err := a.checkNotPaused(tx); err != nil {
 			return err
 		}
-		all, err := a.readCandidates(tx, f, keys)
+		candidates, err := a.readCandidates(tx, f, keys)
 		if err != nil {
 			return err
 		}
 		archived := map[ledger.BucketID]ledger.Balances{}
-		for i := range all {
-			cand := &all[i]
+		for i := range candidates {
+			cand := &candidates[i]
 			deferredKey := a.keys.LateOrder(f.Budget, keys[i])
 			if orders.deferred[keys[i]] {
-				tx.Clear(deferredKey) // an ineligible order is reconsidered when its next entry is archived
+				// The marker is set again below if the order stays deferred. An ineligible order needs no marker,
+				// because it is reconsidered when its next entry is archived.
+				tx.Clear(deferredKey)
 			}
 			switch {
-			case cand.eligibility == eligible && written[i] != nil && cand.Order.Equal(written[i]):
+			case cand.eligibility == eligible && fileCopies[i] != nil && cand.Order.Equal(fileCopies[i]):
 				for j := range cand.Reservation.Attempts {
 					leg := &cand.Reservation.Attempts[j].Leg
 					sum := archived[leg.Bucket]
@@ -304,7 +307,7 @@ func (a *Archiver) clearBatch(ctx context.Context, f *fileScope, orders *orderSe
 				db.Prefetch(tx, a.keys.Begin(id))
 			}
 		}
-		if err := a.deleteFacts(tx, all); err != nil {
+		if err := a.deleteFacts(tx, candidates); err != nil {
 			return err
 		}
 		for id, sum := range archived {
@@ -320,21 +323,21 @@ func (a *Archiver) clearBatch(ctx context.Context, f *fileScope, orders *orderSe
 }
 
 // deleteFacts deletes the facts and the order rows of fully archived orders.
-func (a *Archiver) deleteFacts(tx kv.Tx, all []candidate) error {
-	benefits := make([]kv.Rows, len(all))
-	for i := range all {
-		cand := &all[i]
-		if !cand.sharesRows() || i > 0 && all[i-1].sharesRows() && all[i-1].Reservation.Key.Order == cand.Reservation.Key.Order {
+func (a *Archiver) deleteFacts(tx kv.Tx, candidates []candidate) error {
+	benefitReads := make([]kv.Rows, len(candidates))
+	for i := range candidates {
+		cand := &candidates[i]
+		if !cand.sharesRows() || i > 0 && candidates[i-1].sharesRows() && candidates[i-1].Reservation.Key.Order == cand.Reservation.Key.Order {
 			continue // no shared rows, or the previous candidate is a benefit of the same order
 		}
-		benefits[i] = tx.Range(a.keys.OrderPrefix(cand.Reservation.Key.Tenant, cand.Reservation.Key.Order).All(), kv.RangeOptions{})
+		benefitReads[i] = tx.Range(a.keys.OrderPrefix(cand.Reservation.Key.Tenant, cand.Reservation.Key.Order).All(), kv.RangeOptions{})
 	}
-	for i := range all {
-		cand := &all[i]
-		if benefits[i] == nil {
+	for i := range candidates {
+		cand := &candidates[i]
+		if benefitReads[i] == nil {
 			continue
 		}
-		rows, _, err := benefits[i].Wait()
+		rows, _, err := benefitReads[i].Wait()
 		if err != nil {
 			return err
 		}
@@ -345,7 +348,7 @@ func (a *Archiver) deleteFacts(tx kv.Tx, all []candidate) error {
 			continue
 		}
 		if k := cand.Reservation.Key; cand.InCart {
-			tx.Clear(a.keys.Order(k.Tenant, k.Order)) // nothing is pending, so the row has no index entry
+			tx.Clear(a.keys.Order(k.Tenant, k.Order)) // no change is pending, so there is no index entry to delete
 		}
 		for j := range cand.facts {
 			a.jobs.DeleteFact(tx, &cand.facts[j])

@@ -23,9 +23,9 @@ func (a *Archiver) Sweep(ctx context.Context, from []byte, cutoffOf func(*ledger
 	if from != nil {
 		rng.Begin = from
 	}
-	var found []schema.Key
+	var markerKeys []schema.Key
 	err = a.db.Read(ctx, func(r kv.Reader) error {
-		next, found = nil, nil
+		next, markerKeys = nil, nil
 		rows, more, err := r.Range(rng, kv.RangeOptions{Limit: sweepRows}).Wait()
 		if err != nil || len(rows) == 0 {
 			return err
@@ -33,19 +33,19 @@ func (a *Archiver) Sweep(ctx context.Context, from []byte, cutoffOf func(*ledger
 		if scanned = len(rows); more {
 			next = kv.After(bytes.Clone(rows[len(rows)-1].Key))
 		}
-		found, err = a.oldRejections(r, rows, cutoffOf)
+		markerKeys, err = a.oldRejections(r, rows, cutoffOf)
 		return err
 	})
-	if err != nil || len(found) == 0 {
+	if err != nil || len(markerKeys) == 0 {
 		return next, scanned, err
 	}
 	return next, scanned, a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		markers := make([]kv.Value, len(found))
-		for i, k := range found {
-			markers[i] = tx.Get(k)
+		markerReads := make([]kv.Value, len(markerKeys))
+		for i, k := range markerKeys {
+			markerReads[i] = tx.Get(k)
 		}
-		for i, k := range found {
-			if _, ok, err := markers[i].Wait(); err != nil {
+		for i, k := range markerKeys {
+			if _, ok, err := markerReads[i].Wait(); err != nil {
 				return err
 			} else if !ok { // do not overwrite a marker, which may record that the order is deferred
 				tx.Set(k, []byte{schema.CodecVersion})
@@ -55,28 +55,29 @@ func (a *Archiver) Sweep(ctx context.Context, from []byte, cutoffOf func(*ledger
 	})
 }
 
-// oldRejections returns the marker key of each order in rows that was rejected earlier than cutoffOf(budget).
-func (a *Archiver) oldRejections(r kv.Reader, rows []kv.KeyValue, cutoffOf func(*ledger.Budget) time.Time) (found []schema.Key, err error) {
+// oldRejections finds the orders in rows that were rejected earlier than cutoffOf(budget). For each, it returns the
+// key of the row that marks the order for the budget's next file.
+func (a *Archiver) oldRejections(r kv.Reader, rows []kv.KeyValue, cutoffOf func(*ledger.Budget) time.Time) (markerKeys []schema.Key, err error) {
 	type rejection struct {
 		order  ledger.OrderKey
 		budget ledger.BudgetID
 		at     time.Time
 	}
-	var all []rejection
+	var rejections []rejection
 	var res ledger.Reservation
-	names, budgets := schema.Names{}, map[ledger.BudgetID]kv.Value{}
+	names, budgetReads := schema.Names{}, map[ledger.BudgetID]kv.Value{}
 	for _, row := range rows {
 		if a.keys.ReadReservation(row, names, &res) != nil {
 			continue // the audit reports unreadable rows
 		}
 		if id, at := rejectedBy(&res); !id.IsZero() {
-			if all = append(all, rejection{res.Key, id, at}); budgets[id] == nil {
-				budgets[id] = r.Get(a.keys.Budget(id))
+			if rejections = append(rejections, rejection{res.Key, id, at}); budgetReads[id] == nil {
+				budgetReads[id] = r.Get(a.keys.Budget(id))
 			}
 		}
 	}
 	cutoffs := map[ledger.BudgetID]time.Time{}
-	for id, row := range budgets {
+	for id, row := range budgetReads {
 		b, err := views.AwaitBudget(row, id)
 		if schema.IsCorrupt(err) { // the audit reports unreadable rows
 			continue
@@ -86,12 +87,12 @@ func (a *Archiver) oldRejections(r kv.Reader, rows []kv.KeyValue, cutoffOf func(
 		}
 		cutoffs[id] = cutoffOf(b)
 	}
-	for _, o := range all {
+	for _, o := range rejections {
 		if o.at.Before(cutoffs[o.budget]) {
-			found = append(found, a.keys.LateOrder(o.budget, o.order))
+			markerKeys = append(markerKeys, a.keys.LateOrder(o.budget, o.order))
 		}
 	}
-	return found, nil
+	return markerKeys, nil
 }
 
 // rejectedBy returns the budget that rejected an order and the time of the order's last receipt. The ID is zero if

@@ -19,7 +19,8 @@ type orderReads struct {
 	cases kv.Rows
 }
 
-// readOrderRows starts the reads of reservations and carts for those orders that have payments.
+// readOrderRows groups the given reads by order. For each order that has payments, it also starts reading the order's
+// reservations and carts.
 func (a *Archiver) readOrderRows(r kv.Reader, keys []ledger.OrderKey, payments, facts, cases []kv.Rows) ([]orderReads, error) {
 	orders := make([]orderReads, len(keys))
 	for i, k := range keys {
