@@ -42,18 +42,18 @@ func (s *Outbox) AddAttributes(ctx context.Context, events []*event.Event) error
 
 // ordersOf returns the order data for each event, or nil if it has none.
 func (s *Outbox) ordersOf(r kv.Reader, events []*event.Event) ([]*event.Order, error) {
-	keys, rows := make([]ledger.OrderKey, len(events)), make([]kv.Value, len(events))
+	keys, reads := make([]ledger.OrderKey, len(events)), make([]kv.Value, len(events))
 	for i, e := range events {
 		if keys[i] = (ledger.OrderKey{Tenant: e.Bucket.Budget.Tenant, Order: e.Entry.Order, Benefit: e.Entry.Benefit}); keys[i].Order != "" {
-			rows[i] = r.Get(s.keys.Reservation(keys[i]))
+			reads[i] = r.Get(s.keys.Reservation(keys[i]))
 		}
 	}
 	orders := make([]*event.Order, len(events))
-	for i, row := range rows {
-		if row == nil {
+	for i, read := range reads {
+		if read == nil {
 			continue
 		}
-		raw, _, err := row.Wait()
+		raw, _, err := read.Wait()
 		if err != nil {
 			return nil, err
 		}

@@ -26,8 +26,8 @@ type BlockPage struct {
 	More bool
 }
 
-// pageBlocks is the maximum number of blocks per page. Under load, a few blocks reach a page's limit on entries, so a
-// higher value would only read pointers that are not used.
+// pageBlocks is the maximum number of blocks per page. Under load, it takes only a few blocks to reach a page's limit
+// on entries, so a higher value would only read pointers that are not used.
 const pageBlocks = 8 * BlockReadAhead
 
 // ReadBlocks returns the blocks of all tenants after a cursor in its partition, with at most limit entries in total
@@ -37,12 +37,12 @@ func (s *Outbox) ReadBlocks(ctx context.Context, after event.Position, limit int
 	var page BlockPage
 	err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		r := tx.Snapshot()
-		current, from, err := s.checkCursor(tx, r, after)
+		incarnation, from, err := s.checkCursor(tx, r, after)
 		if err != nil {
 			return err
 		}
 		pointerPage := EventPage{Next: from}
-		pointers, err := s.pointersAfter(r, &pointerPage, current, pageBlocks)
+		pointers, err := s.pointersAfter(r, &pointerPage, incarnation, pageBlocks)
 		if err != nil {
 			return err
 		}
@@ -64,17 +64,17 @@ func (s *Outbox) ReadBlocks(ctx context.Context, after event.Position, limit int
 
 // blocksAt reads the blocks for pointers up to a total of limit entries, but always at least one block.
 func (s *Outbox) blocksAt(r kv.Reader, pointers []pointer, limit int) (blocks []*ledger.Block, err error) {
-	var rows []kv.Value
+	var reads []kv.Value
 	for i, entries := 0, 0; i < len(pointers) && entries < limit; i++ {
-		if i == len(rows) {
+		if i == len(reads) {
 			// Use the average size of the blocks read so far to estimate how many more fit. At least double the number
 			// of blocks read, so that a low estimate cannot cause many round trips.
 			ahead := max(i, 1+min(BlockReadAhead*i, (limit-entries)*i/max(1, entries)))
 			for _, p := range pointers[i:min(len(pointers), i+ahead)] {
-				rows = append(rows, r.Get(s.keys.Block(p.bucket, p.first)))
+				reads = append(reads, r.Get(s.keys.Block(p.bucket, p.first)))
 			}
 		}
-		b, err := s.awaitBlock(&pointers[i], rows[i])
+		b, err := s.awaitBlock(&pointers[i], reads[i])
 		switch {
 		case schema.IsCorrupt(err):
 			b = &ledger.Block{Bucket: pointers[i].bucket, First: pointers[i].first}

@@ -58,25 +58,26 @@ type EventPage struct {
 	More bool
 }
 
-// ReadEvents returns the events after a cursor in its partition. A cursor is an event's position, a page's Next, or
-// the result of StartOfEvents or EndOfEvents. Events of an older incarnation precede those of a newer one.
+// ReadEvents returns the events that follow a cursor in the cursor's partition, reading at most maxBlocks blocks. A
+// cursor is an event's position, a page's Next, or the result of StartOfEvents or EndOfEvents. Events of an older
+// incarnation precede those of a newer one.
 //
 // It returns EVENTS_TRIMMED if events after the cursor have been trimmed, and BAD_CURSOR if this store cannot have
 // issued the cursor, as when a backup was restored without raising the incarnation.
-func (s *Outbox) ReadEvents(ctx context.Context, after event.Position, f *event.Filter, blocks int) (EventPage, error) {
+func (s *Outbox) ReadEvents(ctx context.Context, after event.Position, f *event.Filter, maxBlocks int) (EventPage, error) {
 	var page EventPage
-	blocks = min(max(blocks, 1), MaxEventBlocks)
+	maxBlocks = min(max(maxBlocks, 1), MaxEventBlocks)
 	if after.Partition >= schema.Partitions {
 		return page, badCursor(after, fmt.Sprintf("names an unknown partition (allowed: 0 to %d)", schema.Partitions-1))
 	}
 	err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		r := tx.Snapshot()
-		current, from, err := s.checkCursor(tx, r, after)
+		incarnation, from, err := s.checkCursor(tx, r, after)
 		if err != nil {
 			return err
 		}
 		page = EventPage{Next: from}
-		pointers, err := s.pointersAfter(r, &page, current, blocks)
+		pointers, err := s.pointersAfter(r, &page, incarnation, maxBlocks)
 		if err != nil {
 			return err
 		}
@@ -95,15 +96,15 @@ func badCursor(p event.Position, msg string) *ledger.Rejection {
 // checkCursor rejects a cursor that this store cannot have issued or that is before the trim point (the position up to
 // which events have been deleted). It returns the store's incarnation and the position to read from. That position is
 // p, or the trim point if p is the result of StartOfEvents.
-func (s *Outbox) checkCursor(tx kv.Tx, r kv.Reader, p event.Position) (current uint64, from event.Position, err error) {
-	mark := r.Get(s.keys.Trimmed(p.Partition))
-	if current, err = s.db.Incarnation(r); err != nil {
+func (s *Outbox) checkCursor(tx kv.Tx, r kv.Reader, p event.Position) (incarnation uint64, from event.Position, err error) {
+	trimPointRead := r.Get(s.keys.Trimmed(p.Partition))
+	if incarnation, err = s.db.Incarnation(r); err != nil {
 		return 0, p, err
 	}
-	if p.Incarnation > current {
-		return 0, p, badCursor(p, fmt.Sprintf("is from incarnation %d; the store has %d", p.Incarnation, current))
+	if p.Incarnation > incarnation {
+		return 0, p, badCursor(p, fmt.Sprintf("is from incarnation %d; the store has %d", p.Incarnation, incarnation))
 	}
-	if p.Incarnation == current {
+	if p.Incarnation == incarnation {
 		v, err := tx.ReadVersion()
 		if err != nil {
 			return 0, p, err
@@ -112,20 +113,20 @@ func (s *Outbox) checkCursor(tx kv.Tx, r kv.Reader, p event.Position) (current u
 			return 0, p, badCursor(p, "is ahead of the newest event; was an older copy restored without raising the incarnation?")
 		}
 	}
-	to, err := s.keys.AwaitPosition(mark, p.Partition)
+	trimPoint, err := s.keys.AwaitPosition(trimPointRead, p.Partition)
 	if err != nil {
 		return 0, p, err
 	}
-	if p.Incarnation > 0 && EndOfBlock(p).Before(to) {
+	if p.Incarnation > 0 && EndOfBlock(p).Before(trimPoint) {
 		return 0, p, &ledger.Rejection{
-			Code: ledger.EventsTrimmed, Field: "cursor", Value: p.String(), Limit: "after " + to.String(),
+			Code: ledger.EventsTrimmed, Field: "cursor", Value: p.String(), Limit: "after " + trimPoint.String(),
 			Message: "is before the oldest retained event",
 		}
 	}
-	if p.Incarnation == 0 && !to.IsZero() {
-		return current, to, nil
+	if p.Incarnation == 0 && !trimPoint.IsZero() {
+		return incarnation, trimPoint, nil
 	}
-	return current, p, nil
+	return incarnation, p, nil
 }
 
 // EndOfBlock returns p with its index set to the end of the block. As a cursor, it points after the block's last
@@ -139,8 +140,8 @@ func EndOfBlock(p event.Position) event.Position {
 type pointer struct {
 	at     event.Position
 	bucket ledger.BucketID
-	first  uint64
-	value  []byte // valid until the transaction ends
+	first  uint64 // the sequence number of the block's first entry
+	value  []byte // the encoded row; valid only until the transaction ends
 }
 
 // pointersAfter reads up to limit pointers that follow the page's cursor, all from one incarnation, and advances the
@@ -148,11 +149,11 @@ type pointer struct {
 // pointersAfter moves on to the next one. That is safe because commits add pointers only to the current incarnation.
 func (s *Outbox) pointersAfter(r kv.Reader, page *EventPage, current uint64, limit int) ([]pointer, error) {
 	for range maxIncarnations {
-		from := s.keys.PointersFrom(page.Next)
+		rng := s.keys.PointersFrom(page.Next)
 		if page.Next.Index == schema.WholeBlock {
-			from.Begin = append(from.Begin, 0)
+			rng.Begin = append(rng.Begin, 0)
 		}
-		rows, more, err := r.Range(from, kv.RangeOptions{Limit: limit}).Wait()
+		rows, more, err := r.Range(rng, kv.RangeOptions{Limit: limit}).Wait()
 		if err != nil {
 			return nil, err
 		}
@@ -183,12 +184,12 @@ func (s *Outbox) pointersAfter(r kv.Reader, page *EventPage, current uint64, lim
 	return nil, nil
 }
 
-// nextIncarnation returns the lowest incarnation in which the partition has pointers, starting the search at the
-// incarnation numbered from.
+// nextIncarnation returns the lowest incarnation in which the partition has pointers, ignoring incarnations below
+// the parameter from.
 func (s *Outbox) nextIncarnation(r kv.Reader, from, partition uint64) (inc uint64, ok bool, err error) {
-	all := s.keys.Table(schema.TableOutbox).All()
+	table := s.keys.Table(schema.TableOutbox).All()
 	for range maxIncarnations {
-		rng := kv.Range{Begin: s.keys.PointersOf(from, partition), End: all.End}
+		rng := kv.Range{Begin: s.keys.PointersOf(from, partition), End: table.End}
 		rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1}).Wait()
 		if err != nil || len(rows) == 0 {
 			return 0, false, err
@@ -223,17 +224,17 @@ func (s *Outbox) decodePointerRow(row kv.KeyValue) (p pointer, err error) {
 // appendEvents reads the blocks that may match f, in batches, and appends their events to page. It stops early once
 // the page has TargetPageEvents events.
 func (s *Outbox) appendEvents(r kv.Reader, pointers []pointer, after event.Position, f *event.Filter, page *EventPage) error {
-	for read, entries := 0, 0; len(pointers) > 0; {
-		n := min(len(pointers), max(BlockReadAhead, (TargetPageEvents-len(page.Events))*read/max(1, entries)))
-		read += n
-		blocks := make([]kv.Value, n)
-		for i := range blocks {
+	for blocksSeen, entries := 0, 0; len(pointers) > 0; {
+		n := min(len(pointers), max(BlockReadAhead, (TargetPageEvents-len(page.Events))*blocksSeen/max(1, entries)))
+		blocksSeen += n
+		blockReads := make([]kv.Value, n)
+		for i := range blockReads {
 			if f.WantsBucket(pointers[i].bucket) {
-				blocks[i] = r.Get(s.keys.Block(pointers[i].bucket, pointers[i].first))
+				blockReads[i] = r.Get(s.keys.Block(pointers[i].bucket, pointers[i].first))
 				s.prefetchCurrency(r, pointers[i].bucket.Budget)
 			}
 		}
-		for i, v := range blocks {
+		for i, v := range blockReads {
 			if v == nil {
 				continue
 			}
@@ -244,7 +245,7 @@ func (s *Outbox) appendEvents(r kv.Reader, pointers []pointer, after event.Posit
 			entries += len(events)
 			for _, e := range events {
 				if e.At.Stamp == after.Stamp && e.At.Incarnation == after.Incarnation && e.At.Index <= after.Index {
-					continue
+					continue // the cursor is within this block and already past this event
 				}
 				if f.Wants(e) {
 					page.Events = append(page.Events, e)
@@ -261,8 +262,8 @@ func (s *Outbox) appendEvents(r kv.Reader, pointers []pointer, after event.Posit
 }
 
 // eventsOf converts a block's entries to events.
-func (s *Outbox) eventsOf(r kv.Reader, p *pointer, v kv.Value) ([]*event.Event, error) {
-	b, err := s.awaitBlock(p, v)
+func (s *Outbox) eventsOf(r kv.Reader, p *pointer, blockRead kv.Value) ([]*event.Event, error) {
+	b, err := s.awaitBlock(p, blockRead)
 	if err != nil {
 		return nil, err
 	}
@@ -274,12 +275,12 @@ func (s *Outbox) eventsOf(r kv.Reader, p *pointer, v kv.Value) ([]*event.Event, 
 	if source == event.DefaultSource {
 		source = ""
 	}
-	all := make([]event.Event, len(b.Entries))
+	events := make([]event.Event, len(b.Entries))
 	out := make([]*event.Event, len(b.Entries))
 	for i := range b.Entries {
-		all[i] = event.Event{Source: source, At: p.at, Bucket: p.bucket, Currency: currency, Time: b.Time, Writer: b.Writer, Entry: b.Entries[i]}
-		all[i].At.Index = uint32(i)
-		out[i] = &all[i]
+		events[i] = event.Event{Source: source, At: p.at, Bucket: p.bucket, Currency: currency, Time: b.Time, Writer: b.Writer, Entry: b.Entries[i]}
+		events[i].At.Index = uint32(i)
+		out[i] = &events[i]
 	}
 	return out, nil
 }
@@ -342,18 +343,18 @@ func (s *Outbox) EndOfEvents(ctx context.Context, partition uint64) (end event.P
 
 // partitionEnd returns the end of a partition in the current incarnation.
 func (s *Outbox) partitionEnd(r kv.Reader, partition uint64) (event.Position, error) {
-	trimmed := r.Get(s.keys.Trimmed(partition))
+	trimPointRead := r.Get(s.keys.Trimmed(partition))
 	inc, err := s.db.Incarnation(r)
 	if err != nil {
 		return event.Position{}, err
 	}
 	rows, _, err := r.Range(s.keys.PointersOf(inc, partition).All(), kv.RangeOptions{Limit: 1, Reverse: true}).Wait()
 	if err != nil || len(rows) == 0 {
-		mark, merr := s.keys.AwaitPosition(trimmed, partition)
-		if err == nil && merr == nil && mark.Incarnation == inc {
-			return mark, nil
+		trimPoint, trimErr := s.keys.AwaitPosition(trimPointRead, partition)
+		if err == nil && trimErr == nil && trimPoint.Incarnation == inc {
+			return trimPoint, nil
 		}
-		return event.Position{Incarnation: inc, Partition: partition}, firstError(err, merr)
+		return event.Position{Incarnation: inc, Partition: partition}, firstError(err, trimErr)
 	}
 	at, err := s.keys.ReadPointer(rows[0].Key)
 	if err != nil {

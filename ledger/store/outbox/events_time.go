@@ -21,18 +21,18 @@ const searchProbes = 8
 // step of the search can use its own transaction.
 func (s *Outbox) EventsAt(ctx context.Context, partition uint64, t time.Time) (event.Position, error) {
 	var best event.Position
-	for from := uint64(0); ; {
+	for minIncarnation := uint64(0); ; {
 		var inc uint64
 		var ok bool
 		err := s.db.Read(ctx, func(r kv.Reader) error {
-			trimmed := r.Get(s.keys.Trimmed(partition))
+			trimPointRead := r.Get(s.keys.Trimmed(partition))
 			var err error
-			if inc, ok, err = s.nextIncarnation(r, from, partition); err != nil {
+			if inc, ok, err = s.nextIncarnation(r, minIncarnation, partition); err != nil {
 				return err
 			}
-			mark, err := s.keys.AwaitPosition(trimmed, partition)
-			if from == 0 || best.Before(mark) {
-				best, best.Partition = mark, partition
+			trimPoint, err := s.keys.AwaitPosition(trimPointRead, partition)
+			if minIncarnation == 0 || best.Before(trimPoint) {
+				best, best.Partition = trimPoint, partition
 			}
 			return err
 		})
@@ -43,7 +43,7 @@ func (s *Outbox) EventsAt(ctx context.Context, partition uint64, t time.Time) (e
 		if err != nil || !found {
 			return best, err
 		}
-		best, from = p, inc+1
+		best, minIncarnation = p, inc+1
 	}
 }
 
@@ -54,7 +54,8 @@ type probe struct {
 	found bool
 }
 
-// lastPointerBeforeTime returns the last pointer of one incarnation whose block was written before t.
+// lastPointerBeforeTime returns the last pointer whose block was written before t. It searches only the partition and
+// incarnation of start.
 func (s *Outbox) lastPointerBeforeTime(ctx context.Context, start event.Position, t time.Time) (best event.Position, found bool, err error) {
 	last, ok, err := s.lastPointerBelowVersion(ctx, start, math.MaxUint64)
 	if err != nil || !ok {
@@ -84,13 +85,15 @@ func (s *Outbox) lastPointerBeforeTime(ctx context.Context, start event.Position
 	if !found {
 		return best, false, nil
 	}
-	if last, ok, err = s.lastPointerBelowVersion(ctx, start, low); ok { // several pointers may share a version
+	// Several pointers may share a commit version, and the search found only the first of them.
+	if last, ok, err = s.lastPointerBelowVersion(ctx, start, low); ok {
 		best = EndOfBlock(last)
 	}
 	return best, err == nil, err
 }
 
-// lastPointerBelowVersion returns the last pointer of one incarnation with a lower version than the given one.
+// lastPointerBelowVersion returns the last pointer whose commit version is below version. It searches only the
+// partition and incarnation of start.
 func (s *Outbox) lastPointerBelowVersion(ctx context.Context, start event.Position, version uint64) (at event.Position, ok bool, err error) {
 	start.Stamp = stampFrom(version)
 	rng := kv.Range{Begin: s.keys.PointersOf(start.Incarnation, start.Partition), End: s.keys.PointersFrom(start).Begin}
@@ -107,6 +110,7 @@ func (s *Outbox) lastPointerBelowVersion(ctx context.Context, start event.Positi
 	return at, ok, err
 }
 
+// stampFrom returns the lowest stamp that has the given commit version.
 func stampFrom(version uint64) (st [event.StampSize]byte) {
 	for i := range 8 {
 		st[i] = byte(version >> (56 - 8*i))
@@ -118,12 +122,12 @@ func stampFrom(version uint64) (st [event.StampSize]byte) {
 // missing or corrupt.
 func (s *Outbox) firstPointerFrom(r kv.Reader, start event.Position, version uint64) (p event.Position, at time.Time, ok bool, err error) {
 	start.Stamp = stampFrom(version)
-	for from := s.keys.PointersFrom(start); ; {
-		rows, _, err := r.Range(from, kv.RangeOptions{Limit: 1}).Wait()
+	for rng := s.keys.PointersFrom(start); ; {
+		rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1}).Wait()
 		if err != nil || len(rows) == 0 {
 			return p, at, false, err
 		}
-		from.Begin = kv.After(bytes.Clone(rows[0].Key))
+		rng.Begin = kv.After(bytes.Clone(rows[0].Key))
 		ptr, err := s.decodePointerRow(rows[0])
 		if err != nil {
 			return p, at, false, err

@@ -18,7 +18,8 @@ func errNotParked(k string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.ParkedNotFound, Field: "key", Value: fmt.Sprintf("%.80q", k), Message: "is not parked"}
 }
 
-// ParkedKeys lists a sink's parked keys, ordered by partition.
+// ParkedKeys lists a sink's parked keys, ordered by partition. A key (see [event.Event.Key]) groups the events that
+// must be delivered in order. The other methods on parked events call the key "name".
 func (s *Outbox) ParkedKeys(ctx context.Context, id schema.SinkID, p db.Page) (keys []schema.ParkedKey, next string, err error) {
 	keys, next, err = db.List[schema.ParkedKey]{
 		Name: "parked/" + id.Tenant + "\x00" + id.Name, Range: s.keys.ParkedOf(id).Uint(schema.ParkedKeys).All(),
@@ -66,8 +67,8 @@ func (s *Outbox) ParkedEvents(ctx context.Context, id schema.SinkID, partition u
 	limit = min(max(limit, 1), MaxParkedPage)
 	var sink *schema.Sink
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		sinkRow := r.Get(s.keys.Sink(id))
-		retry, parked := r.Get(s.keys.Retry(id, partition, name)), r.Range(s.keys.ParkedEventsOf(id, partition, name).All(), kv.RangeOptions{Limit: limit})
+		sinkRead := r.Get(s.keys.Sink(id))
+		retryRead, eventsRead := r.Get(s.keys.Retry(id, partition, name)), r.Range(s.keys.ParkedEventsOf(id, partition, name).All(), kv.RangeOptions{Limit: limit})
 		var ok bool
 		if k, ok, err = s.awaitParkedKey(r.Get(s.keys.ParkedKeyRow(id, partition, name)), partition, name); err != nil {
 			return err
@@ -75,13 +76,13 @@ func (s *Outbox) ParkedEvents(ctx context.Context, id schema.SinkID, partition u
 		if !ok {
 			return errNotParked(name)
 		}
-		if _, k.Retrying, err = retry.Wait(); err != nil {
+		if _, k.Retrying, err = retryRead.Wait(); err != nil {
 			return err
 		}
-		if sink, err = s.awaitSink(id, sinkRow); err != nil {
+		if sink, err = s.awaitSink(id, sinkRead); err != nil {
 			return err
 		}
-		rows, _, err := parked.Wait()
+		rows, _, err := eventsRead.Wait()
 		if err == nil {
 			events, err = db.Gather(r, rows, s.parkedEvent)
 		}
@@ -103,14 +104,14 @@ func (s *Outbox) parkedEvent(r kv.Reader, row kv.KeyValue) (*event.Event, error)
 	if err != nil {
 		return nil, schema.Corrupt("parked event", err)
 	}
-	all, err := s.eventsOf(r, &pointer{at: at, bucket: bucket, first: first}, r.Get(s.keys.Block(bucket, first)))
+	blockEvents, err := s.eventsOf(r, &pointer{at: at, bucket: bucket, first: first}, r.Get(s.keys.Block(bucket, first)))
 	if err != nil {
 		return nil, err
 	}
-	if int(at.Index) >= len(all) {
-		return nil, schema.Corrupt("parked event", fmt.Errorf("its block has %d entries, but its index is %d", len(all), at.Index))
+	if int(at.Index) >= len(blockEvents) {
+		return nil, schema.Corrupt("parked event", fmt.Errorf("its block has %d entries, but its index is %d", len(blockEvents), at.Index))
 	}
-	return all[at.Index], nil
+	return blockEvents[at.Index], nil
 }
 
 // ParkedIn returns the partitions in which a sink has parked a key. There can be several if an order's attempts used
@@ -118,11 +119,11 @@ func (s *Outbox) parkedEvent(r kv.Reader, row kv.KeyValue) (*event.Event, error)
 func (s *Outbox) ParkedIn(ctx context.Context, id schema.SinkID, name string) (partitions []uint64, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		partitions = nil
-		var rows [schema.Partitions]kv.Value
-		for p := range rows {
-			rows[p] = r.Get(s.keys.ParkedKeyRow(id, uint64(p), name))
+		var reads [schema.Partitions]kv.Value
+		for p := range reads {
+			reads[p] = r.Get(s.keys.ParkedKeyRow(id, uint64(p), name))
 		}
-		for p, v := range rows {
+		for p, v := range reads {
 			_, ok, err := v.Wait()
 			if err != nil {
 				return err

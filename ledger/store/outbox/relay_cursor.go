@@ -41,7 +41,7 @@ type Park struct {
 
 // Advance describes a move of a sink's cursor in one partition.
 type Advance struct {
-	From schema.Cursor
+	From schema.Cursor // the cursor as the relay last read it
 	To   event.Position
 	// Delivered counts the events that the receiver accepted.
 	Delivered int
@@ -55,20 +55,20 @@ type Advance struct {
 // AdvanceSink moves a cursor, parks events and records the sink's error in one transaction that also verifies the
 // relay's lease. It returns ErrLeaseLost, ErrCursorMoved, ErrParkedChanged, ErrParkedFull or a store error.
 func (s *Outbox) AdvanceSink(ctx context.Context, f Fence, id schema.SinkID, a Advance) (c schema.Cursor, err error) {
-	err = s.relayTx(ctx, func(tx kv.Tx, at kv.Attempt) error {
-		cursor := tx.Get(s.keys.Cursor(id, f.Partition))
+	err = s.relayTx(ctx, func(tx kv.Tx, attempt kv.Attempt) error {
+		cursorRead := tx.Get(s.keys.Cursor(id, f.Partition))
 		s.prefetchParked(tx, id, a.Park)
 		if err := s.checkLease(tx, f); err != nil {
 			return err
 		}
 		var ok bool
-		if c, ok, err = s.awaitCursor(id, f.Partition, cursor); err != nil {
+		if c, ok, err = s.awaitCursor(id, f.Partition, cursorRead); err != nil {
 			return err
 		}
 		if !ok || c.Moves != a.From.Moves {
 			return ErrCursorMoved
 		}
-		if at.MayHaveCommitted && c.At == a.To && a.To != a.From.At {
+		if attempt.MayHaveCommitted && c.At == a.To && a.To != a.From.At {
 			return nil // an earlier attempt committed
 		}
 		if c.At != a.From.At {
@@ -129,7 +129,7 @@ func (s *Outbox) park(tx kv.Tx, id schema.SinkID, a *Advance, c *schema.Cursor) 
 		return ErrParkedFull
 	}
 	keys := map[string]*schema.ParkedKey{}
-	var order []string
+	var names []string
 	for i := range a.Park {
 		p := &a.Park[i]
 		at, name := p.Event.At, p.Event.Key()
@@ -151,20 +151,20 @@ func (s *Outbox) park(tx kv.Tx, id schema.SinkID, a *Advance, c *schema.Cursor) 
 				}
 			}
 			k = &row
-			keys[name], order = k, append(order, name)
+			keys[name], names = k, append(names, name)
 		}
-		row := s.keys.ParkedEvent(id, name, at)
-		_, exists, err := tx.Get(row).Wait()
+		eventKey := s.keys.ParkedEvent(id, name, at)
+		_, exists, err := tx.Get(eventKey).Wait()
 		if err != nil {
 			return err
 		}
 		if !exists { // a rewound sink may park the same event again
-			tx.Set(row, schema.EncodeParkedEvent(p.Event.Bucket, p.Event.Entry.Seq-uint64(at.Index)))
+			tx.Set(eventKey, schema.EncodeParkedEvent(p.Event.Bucket, p.Event.Entry.Seq-uint64(at.Index)))
 			k.Events++
 			c.Parked++
 		}
 	}
-	for _, name := range order {
+	for _, name := range names {
 		k := keys[name]
 		tx.Set(s.keys.ParkedKeyRow(id, k.Partition, name), schema.EncodeParkedKey(k))
 	}
@@ -216,13 +216,13 @@ func (s *Outbox) ReleaseParked(ctx context.Context, f Fence, id schema.SinkID, r
 			k.Reason = ledger.Truncate(rel.Reason, maxReason)
 		}
 		if rel.GiveUp && k.Events > 0 {
-			mark := s.keys.Retry(id, f.Partition, rel.Key)
-			requests, _, err := tx.Get(mark).Wait()
+			retryKey := s.keys.Retry(id, f.Partition, rel.Key)
+			requests, _, err := tx.Get(retryKey).Wait()
 			if err != nil {
 				return err
 			}
-			if uint64(schema.DecodeCount(requests)) == rel.Asked {
-				tx.Clear(mark)
+			if uint64(schema.DecodeCount(requests)) == rel.Asked { // no new retry was requested during the delivery
+				tx.Clear(retryKey)
 				if err := s.openParkedCase(tx, id); err != nil {
 					return err
 				}
@@ -234,18 +234,18 @@ func (s *Outbox) ReleaseParked(ctx context.Context, f Fence, id schema.SinkID, r
 
 // unpark removes events from a parked key and returns how many of them were still parked.
 func (s *Outbox) unpark(tx kv.Tx, id schema.SinkID, k *schema.ParkedKey, events []event.Position) (n uint64, err error) {
-	db.Prefetch(tx, s.keys.Cursor(id, k.Partition)) // for putParked
+	db.Prefetch(tx, s.keys.Cursor(id, k.Partition)) // putParked reads the cursor next
 	for _, at := range events {
 		db.Prefetch(tx, s.keys.ParkedEvent(id, k.Key, at))
 	}
 	for _, at := range events {
-		row := s.keys.ParkedEvent(id, k.Key, at)
-		_, exists, err := tx.Get(row).Wait()
+		eventKey := s.keys.ParkedEvent(id, k.Key, at)
+		_, exists, err := tx.Get(eventKey).Wait()
 		if err != nil {
 			return n, err
 		}
 		if exists {
-			tx.Clear(row)
+			tx.Clear(eventKey)
 			n++
 		}
 	}

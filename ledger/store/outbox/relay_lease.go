@@ -32,19 +32,19 @@ type RelayView struct {
 func (s *Outbox) RelayView(ctx context.Context) (v RelayView, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		v = RelayView{}
-		members := r.Range(s.keys.RelayMembersAll().All(), kv.RangeOptions{Limit: maxMembers})
-		var leases [schema.Partitions]kv.Value
-		for p := range leases {
-			leases[p] = r.Get(s.keys.RelayLease(uint64(p)))
+		membersRead := r.Range(s.keys.RelayMembersAll().All(), kv.RangeOptions{Limit: maxMembers})
+		var leaseReads [schema.Partitions]kv.Value
+		for p := range leaseReads {
+			leaseReads[p] = r.Get(s.keys.RelayLease(uint64(p)))
 		}
-		for p, value := range leases {
+		for p, value := range leaseReads {
 			l, err := s.awaitRelayLease(uint64(p), value)
 			if err != nil {
 				return err
 			}
 			v.Leases = append(v.Leases, l)
 		}
-		rows, _, err := members.Wait()
+		rows, _, err := membersRead.Wait()
 		if err != nil {
 			return err
 		}
@@ -78,6 +78,7 @@ func (s *Outbox) awaitRelayLease(partition uint64, v kv.Value) (schema.RelayLeas
 
 // RelayBeat is a relay's heartbeat, with the lease changes that it requests.
 type RelayBeat struct {
+	// Token identifies the relay, and Node is the node that it runs on.
 	Token, Node string
 	// Keep lists the partitions whose leases to renew.
 	Keep []uint64

@@ -54,9 +54,9 @@ func (s *Outbox) Restore(ctx context.Context, id ledger.BucketID, from uint64) (
 func (s *Outbox) adjacentBlocks(ctx context.Context, id ledger.BucketID, seq uint64) (prev, b *ledger.Block, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		prev, b = &ledger.Block{Bucket: id}, nil
-		all := s.keys.Table(schema.TableBlock).Bucket(id).All()
-		earlier := r.Range(kv.Range{Begin: all.Begin, End: s.keys.Block(id, seq)}, kv.RangeOptions{Limit: 1, Reverse: true})
-		later := r.Range(kv.Range{Begin: s.keys.Block(id, seq), End: all.End}, kv.RangeOptions{Limit: 1})
+		bucketBlocks := s.keys.Table(schema.TableBlock).Bucket(id).All()
+		earlier := r.Range(kv.Range{Begin: bucketBlocks.Begin, End: s.keys.Block(id, seq)}, kv.RangeOptions{Limit: 1, Reverse: true})
+		later := r.Range(kv.Range{Begin: s.keys.Block(id, seq), End: bucketBlocks.End}, kv.RangeOptions{Limit: 1})
 		for _, q := range []struct {
 			rows kv.Rows
 			to   **ledger.Block
@@ -87,7 +87,7 @@ func (s *Outbox) findPointer(ctx context.Context, b *ledger.Block) (at event.Pos
 	}
 	for {
 		var page EventPage
-		last := time.Time{}
+		lastBlockTime := time.Time{}
 		err := s.db.Read(ctx, func(r kv.Reader) error {
 			raw, _, err := r.Get(s.keys.TrimmedBlock(b.Bucket)).Wait()
 			if err != nil {
@@ -117,13 +117,13 @@ func (s *Outbox) findPointer(ctx context.Context, b *ledger.Block) (at event.Pos
 				at = pointers[i].at
 				return nil
 			}
-			last, err = s.blockTime(r, &pointers[len(pointers)-1])
+			lastBlockTime, err = s.blockTime(r, &pointers[len(pointers)-1])
 			if schema.IsCorrupt(err) {
-				err = nil // continue with the next page
+				err = nil // the block's time is unknown, so the search continues with the next page
 			}
 			return err
 		})
-		if err != nil || exists || !page.More || last.After(b.Time.Add(db.MaxClockLead)) {
+		if err != nil || exists || !page.More || lastBlockTime.After(b.Time.Add(db.MaxClockLead)) {
 			return at, exists, err
 		}
 		from = page.Next
@@ -147,7 +147,7 @@ func (s *Outbox) restorePointer(ctx context.Context, b *ledger.Block, prevPos ev
 			return err
 		}
 		if pointerTo(b, pointers) >= 0 {
-			created = created && a.MayHaveCommitted // an earlier attempt may have committed
+			created = created && a.MayHaveCommitted // stays true only if an earlier attempt of this transaction wrote it
 			return nil
 		}
 		free := nextPosition(prevPos)
@@ -158,7 +158,7 @@ func (s *Outbox) restorePointer(ctx context.Context, b *ledger.Block, prevPos ev
 			free = nextPosition(free)
 		}
 		k := s.keys.PointersFrom(free).Begin
-		_, occupied, err := tx.Get(k).Wait() // makes concurrent restores conflict
+		_, occupied, err := tx.Get(k).Wait() // this read makes concurrent restores conflict
 		if err != nil {
 			return err
 		}
@@ -207,7 +207,7 @@ func (s *Outbox) parkForPassedSinks(tx kv.Tx, tenant string, p *pointer) error {
 	if err != nil {
 		return err
 	}
-	ids, parks, cursors := make([]schema.SinkID, len(rows)), make([][]Park, len(rows)), make([]kv.Value, len(rows))
+	ids, parks, cursorReads := make([]schema.SinkID, len(rows)), make([][]Park, len(rows)), make([]kv.Value, len(rows))
 	for i, row := range rows {
 		sink, err := s.decodeSinkRow(row)
 		if err != nil {
@@ -218,11 +218,11 @@ func (s *Outbox) parkForPassedSinks(tx kv.Tx, tenant string, p *pointer) error {
 				parks[i] = append(parks[i], Park{Event: e, First: true, Reason: "the event was restored after the sink had passed it", Retry: true})
 			}
 		}
-		ids[i], cursors[i] = sink.SinkID, tx.Get(s.keys.Cursor(sink.SinkID, p.at.Partition))
+		ids[i], cursorReads[i] = sink.SinkID, tx.Get(s.keys.Cursor(sink.SinkID, p.at.Partition))
 		s.prefetchParked(tx, ids[i], parks[i])
 	}
 	for i, id := range ids {
-		c, ok, err := s.awaitCursor(id, p.at.Partition, cursors[i])
+		c, ok, err := s.awaitCursor(id, p.at.Partition, cursorReads[i])
 		if err != nil {
 			return err
 		}

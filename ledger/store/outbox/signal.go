@@ -8,10 +8,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// WaitEvents blocks until the partition's write counter differs from lastSeen or the timeout elapses. It returns the
-// counter's value, which is the lastSeen for the next call; pass 0 at first. It may return spuriously. If watch is
-// false or the engine has no watches, it does not notice a change while it waits, so the timeout acts as the polling
-// interval.
+// WaitEvents blocks until the partition's signal differs from lastSeen or the timeout elapses. The signal is a number
+// that changes whenever events are written to the partition. WaitEvents returns the signal, which is the lastSeen for
+// the next call; pass 0 at first. It may return spuriously. If watch is false or the engine has no watches, it does
+// not notice a change while it waits, so the timeout acts as the polling interval.
 func (s *Outbox) WaitEvents(ctx context.Context, partition, lastSeen uint64, timeout time.Duration, watch bool) (uint64, error) {
 	return s.waitChange(ctx, s.keys.Signal(partition), lastSeen, timeout, watch)
 }
@@ -31,8 +31,8 @@ func (s *Outbox) Quiet(ctx context.Context) (standby bool, err error) {
 	return standby, err
 }
 
-// waitChange implements WaitEvents and WaitSinks for the counter at key k. It sets the watch before it reads the
-// counter, so that it misses no change.
+// waitChange implements WaitEvents and WaitSinks for the number at key k. It sets the watch before it reads the
+// number, so that it misses no change.
 func (s *Outbox) waitChange(ctx context.Context, k schema.Key, lastSeen uint64, timeout time.Duration, watch bool) (current uint64, err error) {
 	wctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -77,8 +77,9 @@ func (s *Outbox) CreateSink(ctx context.Context, in schema.Sink, from From) (out
 		if err != nil {
 			return err
 		}
-		// The change counter exceeds the Moves of every earlier cursor. Starting Moves at that value keeps a relay
-		// that still serves a deleted sink with this name from advancing the new cursors.
+		// A relay can advance a cursor only if the cursor's Moves field is unchanged. The count of changes to sinks
+		// exceeds the Moves of every earlier cursor, so starting Moves at that count locks out any relay that still
+		// serves a deleted sink with this name.
 		err = db.Interleave(tx, schema.Partitions, func(r kv.Reader, p int) error {
 			return s.placeCursor(tx, r, in.SinkID, schema.Cursor{At: start[p], Moves: uint64(schema.DecodeCount(changes))})
 		})

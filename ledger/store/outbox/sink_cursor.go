@@ -25,11 +25,11 @@ func (s *Outbox) awaitCursor(id schema.SinkID, partition uint64, v kv.Value) (c 
 func (s *Outbox) Cursors(ctx context.Context, id schema.SinkID) (cursors []schema.Cursor, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		cursors = nil
-		var values [schema.Partitions]kv.Value
-		for p := range values {
-			values[p] = r.Get(s.keys.Cursor(id, uint64(p)))
+		var reads [schema.Partitions]kv.Value
+		for p := range reads {
+			reads[p] = r.Get(s.keys.Cursor(id, uint64(p)))
 		}
-		for p, v := range values {
+		for p, v := range reads {
 			c, ok, err := s.awaitCursor(id, uint64(p), v)
 			if err != nil {
 				return err
@@ -65,12 +65,12 @@ type SinkLag struct {
 func (s *Outbox) Lag(ctx context.Context, after event.Position, limit int) (lag SinkLag, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		lag = SinkLag{}
-		current, from, err := s.checkCursor(tx, tx.Snapshot(), after)
+		incarnation, from, err := s.checkCursor(tx, tx.Snapshot(), after)
 		if err != nil {
 			return err
 		}
 		page := EventPage{Next: from}
-		pointers, err := s.pointersAfter(tx.Snapshot(), &page, current, limit)
+		pointers, err := s.pointersAfter(tx.Snapshot(), &page, incarnation, limit)
 		if err != nil || len(pointers) == 0 {
 			return err
 		}

@@ -82,11 +82,11 @@ func (s *Outbox) trim(tx kv.Tx, pointers []pointer) {
 	end := s.keys.PointersFrom(last).Begin
 	tx.ClearRange(kv.Range{Begin: prefix.All().Begin, End: append(end, 0)})
 	tx.Set(s.keys.Trimmed(last.Partition), schema.EncodePosition(last))
-	blocks := map[ledger.BucketID]uint64{}
+	lastBlock := map[ledger.BucketID]uint64{}
 	for i := range pointers {
-		blocks[pointers[i].bucket] = pointers[i].first
+		lastBlock[pointers[i].bucket] = pointers[i].first
 	}
-	for b, first := range blocks {
+	for b, first := range lastBlock {
 		tx.Set(s.keys.TrimmedBlock(b), schema.EncodeTrimmedBlock(first))
 	}
 }
@@ -123,8 +123,8 @@ func (s *Outbox) TrimConsumed(ctx context.Context, partition uint64, before time
 		if err != nil {
 			return err
 		}
-		read := sort.Search(len(pointers), func(i int) bool { return ok && slowest.Before(EndOfBlock(pointers[i].at)) })
-		n, err := s.countBefore(tx.Snapshot(), pointers[:read], before)
+		consumed := sort.Search(len(pointers), func(i int) bool { return ok && slowest.Before(EndOfBlock(pointers[i].at)) })
+		n, err := s.countBefore(tx.Snapshot(), pointers[:consumed], before)
 		if err != nil || n == 0 {
 			return err
 		}

@@ -10,15 +10,15 @@ import (
 // cursors in one round of reads, so that callers can skip idle partitions cheaply.
 func (s *Outbox) Unread(tx kv.Tx, cursors []event.Position) ([]bool, error) {
 	r := tx.Snapshot()
-	marks, pointers := make([]kv.Value, len(cursors)), make([]kv.Rows, len(cursors))
+	trimPointReads, pointerReads := make([]kv.Value, len(cursors)), make([]kv.Rows, len(cursors))
 	for i, at := range cursors {
 		rng := s.keys.PointersFrom(at)
 		if at.Index == schema.WholeBlock {
 			rng.Begin = kv.After(rng.Begin)
 		}
-		marks[i], pointers[i] = r.Get(s.keys.Trimmed(at.Partition)), r.Range(rng, kv.RangeOptions{Limit: 1})
+		trimPointReads[i], pointerReads[i] = r.Get(s.keys.Trimmed(at.Partition)), r.Range(rng, kv.RangeOptions{Limit: 1})
 	}
-	current, err := s.db.Incarnation(r)
+	incarnation, err := s.db.Incarnation(r)
 	if err != nil {
 		return nil, err
 	}
@@ -28,12 +28,13 @@ func (s *Outbox) Unread(tx kv.Tx, cursors []event.Position) ([]bool, error) {
 	}
 	unread := make([]bool, len(cursors))
 	for i, at := range cursors {
-		rows, _, err := pointers[i].Wait()
+		rows, _, err := pointerReads[i].Wait()
 		if err != nil {
 			return nil, err
 		}
-		trimmed, err := s.keys.AwaitPosition(marks[i], at.Partition) // a corrupt trim marker counts as unread, so that ReadBlocks reports it
-		unread[i] = err != nil || len(rows) > 0 || at.Incarnation != current || kv.Stamp(at.Stamp).Version() > version || EndOfBlock(at).Before(trimmed)
+		trimPoint, err := s.keys.AwaitPosition(trimPointReads[i], at.Partition)
+		// A corrupt trim point counts as unread, so that ReadBlocks reports it.
+		unread[i] = err != nil || len(rows) > 0 || at.Incarnation != incarnation || kv.Stamp(at.Stamp).Version() > version || EndOfBlock(at).Before(trimPoint)
 	}
 	return unread, nil
 }
