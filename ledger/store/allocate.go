@@ -30,17 +30,17 @@ type allocKey struct {
 // split of the refund that is being reinstated.
 func (b *batch) loadAllocation(c *ledger.Command, v *ledger.View) error {
 	st := b.allocationState(c.Key, c.Attempt)
-	var state, split kv.Value
+	var allocRead, splitRead kv.Value
 	sp := st.splits[c.ID]
 	if st.alloc == nil {
-		state = b.tx.Get(st.key)
+		allocRead = b.tx.Get(st.key)
 	}
 	if c.Op == ledger.OpReinstate && sp == nil {
 		sp = &splitState{key: b.s.keys.Allocation(c.Key, c.Attempt, c.ID)}
-		split = b.tx.Get(sp.key)
+		splitRead = b.tx.Get(sp.key)
 	}
-	if state != nil {
-		raw, err := db.RequireRow(state, "allocation of "+c.Key.String())
+	if allocRead != nil {
+		raw, err := db.RequireRow(allocRead, "allocation of "+c.Key.String())
 		if err != nil {
 			return err
 		}
@@ -48,8 +48,8 @@ func (b *batch) loadAllocation(c *ledger.Command, v *ledger.View) error {
 			return schema.Corrupt("allocation of "+c.Key.String(), err)
 		}
 	}
-	if split != nil {
-		raw, err := db.RequireRow(split, "split of "+c.Key.String())
+	if splitRead != nil {
+		raw, err := db.RequireRow(splitRead, "split of "+c.Key.String())
 		if err != nil {
 			return err
 		}

@@ -30,9 +30,10 @@ func (b *batch) approvalRow(k []byte) kv.Value {
 }
 
 // checkApproval checks whether an otherwise acceptable command needs approval, and creates or updates its request. It
-// returns a rejection if approval is missing, or an engine error. subject is the version of the command's target,
-// amount is the amount it moves, and total is the amount compared with the policy's rules.
-func (b *batch) checkApproval(c *ledger.Command, budget *ledger.Budget, subject uint64, amount, total int64) error {
+// returns a rejection if approval is missing, or an engine error. targetVersion is the version of the budget or
+// reservation that the command changes, amount is the amount that it moves, and total is the amount compared with the
+// policy's rules.
+func (b *batch) checkApproval(c *ledger.Command, budget *ledger.Budget, targetVersion uint64, amount, total int64) error {
 	if b.dryRun {
 		return nil
 	}
@@ -40,9 +41,9 @@ func (b *batch) checkApproval(c *ledger.Command, budget *ledger.Budget, subject 
 		budget = &ledger.Budget{}
 	}
 	proposed := approval.Request{
-		Tenant: commandTenant(c), ID: approval.IDOf(c), Command: *c, Subject: subject, Budget: budget.ID, Amount: amount, Total: total, Currency: budget.Currency,
+		Tenant: commandTenant(c), ID: approval.IDOf(c), Command: *c, Subject: targetVersion, Budget: budget.ID, Amount: amount, Total: total, Currency: budget.Currency,
 	}
-	proposed.Command.Term = 0
+	proposed.Command.Term = 0 // the request may be approved and run under a later leader
 	p, err := approvals.AwaitPolicy(b.approvalRow(b.s.keys.ApprovalPolicy(proposed.Tenant)), proposed.Tenant)
 	if err != nil {
 		return err
@@ -56,7 +57,9 @@ func (b *batch) checkApproval(c *ledger.Command, budget *ledger.Budget, subject 
 		return err
 	}
 	next, rej := approval.Admit(b.now, p, cur, proposed)
-	if next != nil && c.UsesSharedPrefix() { // a 0.2.0 node would not find the request and would run the command unapproved
+	// A 0.2.0 node mistakes some idempotency keys for internal keys. It would not find the request for such a key,
+	// and would run the command unapproved.
+	if next != nil && c.UsesSharedPrefix() {
 		if err := b.s.db.RequireFormat3(b.tx, "a request for approval with this idempotency key"); err != nil {
 			return err
 		}
@@ -126,14 +129,14 @@ func (b *batch) closeApprovalRequest(c *ledger.Command, rej *ledger.Rejection, v
 // only if an approval rule applies to the total over a time window. It returns the key of the row that tracks the
 // user's movements, and the value to store there once the command takes effect. The key is nil if no such rule
 // applies.
-func (b *batch) addRecentMovements(p *approval.Policy, proposed *approval.Request) (row schema.Key, recent approval.Recent, err error) {
+func (b *batch) addRecentMovements(p *approval.Policy, proposed *approval.Request) (key schema.Key, recent approval.Recent, err error) {
 	c := &proposed.Command
 	window := p.Window(c.Op.ApprovedAs(), proposed.Currency)
 	if window == 0 {
 		return nil, nil, nil
 	}
-	row = b.s.keys.Recent(c.Op.ApprovedAs(), c.Budget, c.By.Person)
-	raw, ok, err := b.approvalRow(row).Wait()
+	key = b.s.keys.Recent(c.Op.ApprovedAs(), c.Budget, c.By.Person)
+	raw, ok, err := b.approvalRow(key).Wait()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -144,7 +147,7 @@ func (b *batch) addRecentMovements(p *approval.Policy, proposed *approval.Reques
 	}
 	since := b.now.Add(-window)
 	proposed.Total = min(proposed.Total, math.MaxInt64-recent.Since(since)) + recent.Since(since)
-	return row, recent.With(approval.Movement{At: b.now, Amount: proposed.Amount}, since), nil
+	return key, recent.With(approval.Movement{At: b.now, Amount: proposed.Amount}, since), nil
 }
 
 // approvalVersion returns the reservation version that an approval applies to. If the budget is closed and the funds
@@ -169,7 +172,7 @@ func cumulativeAmount(c *ledger.Command, row *rowState, o *ledger.Outcome) int64
 	total := o.Amount
 	for i := range row.Attempts {
 		for _, r := range row.Attempts[i].Receipts {
-			if r.Op == c.Op { // voided operations have a zero amount
+			if r.Op == c.Op { // voided receipts need no exception, because their amount is zero
 				total = min(total, math.MaxInt64-r.Outcome.Amount) + r.Outcome.Amount
 			}
 		}

@@ -23,24 +23,24 @@ func (b *batch) changeCases(row *rowState, d *ledger.Decision) error {
 // prefetchCases reads, in one round trip, all cases that the batch's commands may change. It runs when the first
 // command changes a case. Cases are rare but come in bursts, such as late payments after an outage.
 func (b *batch) prefetchCases() error {
-	var all []casefile.Case
+	var possible []casefile.Case
 	for _, c := range b.unfetched {
 		if target := resolveTarget(c); target != nil {
 			c = target
 		}
 		if c.Approvable() {
-			all = append(all, casefile.Case{Tenant: commandTenant(c), Kind: casefile.ApprovalAsked, Subject: approval.IDOf(c)})
+			possible = append(possible, casefile.Case{Tenant: commandTenant(c), Kind: casefile.ApprovalAsked, Subject: approval.IDOf(c)})
 		}
 		row := b.rows[c.Key]
 		for i := 0; row != nil && i < len(row.Attempts); i++ {
 			attempt := row.Attempts[i]
 			attempt.CaseOpened = true
 			attempt.Leg.Lapsed++ // OfAttempt omits a case with a zero amount; the amount does not affect the ID
-			all = append(all, casefile.OfAttempt(row.Key, &attempt)...)
+			possible = append(possible, casefile.OfAttempt(row.Key, &attempt)...)
 		}
 	}
 	b.unfetched = nil
-	if err := b.s.Cases.Prefetch(b.tx, nil, all); !schema.IsCorrupt(err) {
+	if err := b.s.Cases.Prefetch(b.tx, nil, possible); !schema.IsCorrupt(err) {
 		return err
 	}
 	return nil // only a command that needs the corrupt case fails

@@ -65,7 +65,7 @@ func (b *batch) addDue(a *ledger.Attempt, k ledger.OrderKey, seq uint64) {
 // that this attempt committed.
 func (b *batch) flush() attemptWrites {
 	var writes attemptWrites
-	var v []byte
+	var buf []byte
 	for _, p := range b.read {
 		r := p.row
 		if r == nil || !r.dirty {
@@ -75,11 +75,11 @@ func (b *batch) flush() attemptWrites {
 			b.tx.Clear(r.key)
 			continue
 		}
-		v = schema.AppendReservation(v[:0], &r.Reservation)
-		b.tx.Set(r.key, v)
+		buf = schema.AppendReservation(buf[:0], &r.Reservation)
+		b.tx.Set(r.key, buf)
 		if len(b.modified) == 0 {
-			writes.rows = append(writes.rows, kv.KeyValue{Key: r.key, Value: v})
-			v = nil // writes retains the buffer
+			writes.rows = append(writes.rows, kv.KeyValue{Key: r.key, Value: buf})
+			buf = nil // writes.rows keeps the buffer, so the next row needs a new one
 		}
 	}
 	if b.flushOrders() {
@@ -101,13 +101,13 @@ func (b *batch) flush() attemptWrites {
 	for _, g := range b.due {
 		b.tx.Set(b.s.keys.Expiry(g.due, g.bucket, g.seq, 0), schema.EncodeExpiry(g.items))
 	}
-	at := b.commitTimestamp()
-	signals := map[uint64]bool{}
+	commitTime := b.commitTimestamp()
+	signaled := map[uint64]bool{}
 	pointerIndex := uint16(0)
 	for _, st := range b.modified {
-		st.Time = at
+		st.Time = commitTime
 		blocks := b.seal(st)
-		if at.Before(st.last) {
+		if commitTime.Before(st.last) {
 			b.tx.Set(b.s.keys.Rewind(st.ID, blocks[0].first), nil)
 		}
 		b.tx.Set(st.key, schema.EncodeBucket(&st.Bucket))
@@ -119,8 +119,8 @@ func (b *batch) flush() attemptWrites {
 			pointerIndex++
 			writes.blocks = append(writes.blocks, blockRef{bl.key, bl.hash})
 		}
-		if !signals[partition] {
-			signals[partition] = true
+		if !signaled[partition] {
+			signaled[partition] = true
 			b.tx.Set(b.s.keys.Signal(partition), st.Hash[:8]) // a new value each time, so that watches fire
 		}
 	}

@@ -14,9 +14,9 @@ import (
 // limit.
 type guessState struct {
 	key         schema.Key
-	stored      kv.Value
+	stored      kv.Value // the pending read of the row
 	guesses     []coupon.Guess
-	read, dirty bool
+	read, dirty bool // read is set once the row is decoded, and dirty once it is modified
 }
 
 // guessesOf returns the row that holds a subject's failed guesses, issuing the read on first use.
@@ -42,7 +42,7 @@ func (st *guessState) wait() error {
 
 // checkGuesses returns TOO_MANY_GUESSES if one of the command's subjects is rate limited.
 func (b *batch) checkGuesses(c *ledger.Command) error {
-	var longest *ledger.Rejection
+	var longest *ledger.Rejection // the rejection with the longest wait
 	for _, subject := range b.s.guesses.Subjects(c) {
 		st := b.guessesOf(c.Key.Tenant, subject)
 		if err := st.wait(); err != nil {

@@ -23,7 +23,7 @@ func (b *batch) pointerTo(st *bucketState, blocks []sealedBlock, i int) []byte {
 		attributes = attributes[:len(attributes)-len(attributesFrom(attributes, blocks[i+1].first))]
 	}
 	switch {
-	case !st.Time.Equal(b.now): // the block's time is not the attempts' start time
+	case !st.Time.Equal(b.now): // use a basic pointer, because the index cannot take the block's time as the start time
 	case len(attributes) == 0:
 		return schema.EncodePlainPointer(st.ID, first)
 	case b.format3:
@@ -34,10 +34,10 @@ func (b *batch) pointerTo(st *bucketState, blocks []sealedBlock, i int) []byte {
 	return schema.EncodePointer(st.ID, first)
 }
 
-// attributesFrom returns the elements of all that belong to entry seq and later entries.
-func attributesFrom(all []schema.EntryAttributes, seq uint64) []schema.EntryAttributes {
-	if i := slices.IndexFunc(all, func(en schema.EntryAttributes) bool { return en.Seq >= seq }); i >= 0 {
-		return all[i:]
+// attributesFrom returns the attributes that belong to entry seq and later entries.
+func attributesFrom(attributes []schema.EntryAttributes, seq uint64) []schema.EntryAttributes {
+	if i := slices.IndexFunc(attributes, func(en schema.EntryAttributes) bool { return en.Seq >= seq }); i >= 0 {
+		return attributes[i:]
 	}
 	return nil
 }

@@ -115,49 +115,49 @@ func rejectOrAbort(err error, out *Applied) error {
 // returns neither if the command needs no bucket.
 func (b *batch) findBucket(c *ledger.Command, row *rowState, v *ledger.View) (st *bucketState, reroute *ledger.BucketID, err error) {
 	a := row.Attempt(c.Attempt)
-	var id ledger.BudgetID
-	var want ledger.BucketID
+	var budgetID ledger.BudgetID
+	var bucketID ledger.BucketID
 	switch {
 	case a != nil && a.State.HasLeg():
-		want = a.Leg.Bucket
-		id = want.Budget
+		bucketID = a.Leg.Bucket
+		budgetID = bucketID.Budget
 	case c.Op.Opens():
-		id = c.Budget
+		budgetID = c.Budget
 	default:
 		return nil, nil, nil
 	}
 	bs := b.routedBudget
-	if bs == nil || b.routed.ID.Budget != id {
-		if bs, err = b.budget(id); err != nil {
+	if bs == nil || b.routed.ID.Budget != budgetID {
+		if bs, err = b.budget(budgetID); err != nil {
 			return nil, nil, err
 		}
 	}
 	v.Budget = bs.budget
 	if bs.budget == nil {
 		if a != nil && a.State.HasLeg() {
-			return nil, nil, schema.Corrupt("budget "+id.String(), fmt.Errorf("row is missing, but reservation %s refers to it", c.Key))
+			return nil, nil, schema.Corrupt("budget "+budgetID.String(), fmt.Errorf("row is missing, but reservation %s refers to it", c.Key))
 		}
 		return nil, nil, nil
 	}
-	if want.Budget.IsZero() {
-		want = bs.budget.Route(c.Key)
+	if bucketID.Budget.IsZero() {
+		bucketID = bs.budget.Route(c.Key)
 	}
-	if st = b.routed; st == nil || st.ID != want {
-		st = b.buckets[want]
+	if st = b.routed; st == nil || st.ID != bucketID {
+		st = b.buckets[bucketID]
 	}
 	if st == nil || !st.inBatch {
-		target := want
+		target := bucketID
 		return nil, &target, nil
 	}
 	b.pin(st)
 	if !st.exists {
-		return nil, nil, schema.Corrupt("bucket "+want.String(), errors.New("row is missing"))
+		return nil, nil, schema.Corrupt("bucket "+bucketID.String(), errors.New("row is missing"))
 	}
 	b.routed, b.routedBudget = st, bs
 	return st, nil, nil
 }
 
-// pull moves the amount shortfall from the budget's other buckets into the bucket dst, and updates v. If the other
+// pull covers a shortfall by moving funds from the budget's other buckets into dst, and updates v. If the other
 // buckets cannot cover the amount and partial is set, it moves whatever they have.
 func (b *batch) pull(dst *bucketState, shortfall int64, partial bool, v *ledger.View) (err error) {
 	v.Pulled = true
@@ -172,13 +172,13 @@ func (b *batch) pull(dst *bucketState, shortfall int64, partial bool, v *ledger.
 // coverShortfall moves the missing amount into a bucket if the budget's other buckets can cover it. It writes one
 // MOVE_OUT and one MOVE_IN entry for each bucket that contributes, and returns the budget's total available amount.
 func (b *batch) coverShortfall(to *bucketState, missing int64, partial bool) (total int64, err error) {
-	all, err := b.allBuckets(to.ID.Budget, true)
+	buckets, err := b.allBuckets(to.ID.Budget, true)
 	if err != nil {
 		return 0, err
 	}
 	total = to.Available
-	donors := make([]ledger.Bucket, 0, len(all))
-	for _, st := range all {
+	donors := make([]ledger.Bucket, 0, len(buckets))
+	for _, st := range buckets {
 		if st != to {
 			donors = append(donors, st.Bucket)
 			total += st.Available
@@ -203,8 +203,8 @@ func (b *batch) coverShortfall(to *bucketState, missing int64, partial bool) (to
 }
 
 // sink returns the bucket of the reversal sink. This bucket receives a refund to a closed budget, and pays the amount
-// back if the refund is undone. If it has too little to pay back, sink pulls the shortfall from the other buckets of
-// the same budget.
+// back if the refund is undone. If it has too little to pay back, the shortfall is pulled from the other buckets
+// of the sink's budget.
 func (b *batch) sink(v *ledger.View, d *ledger.Decision) (*bucketState, error) {
 	if d.SinkBucket != nil {
 		st, err := b.bucket(*d.SinkBucket)
@@ -281,11 +281,11 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 		v.Receipt = rs.receipt
 	}
 	if sink := c.Policy.ReversalSink; !sink.IsZero() {
-		ss, err := b.budget(sink)
+		sinkState, err := b.budget(sink)
 		if err != nil {
 			return rejectOrAbort(err, out)
 		}
-		v.Sink = ss.budget
+		v.Sink = sinkState.budget
 	}
 	if v.Limits, err = b.limitsNamed(c.Budget.Tenant, c.Limits); err != nil {
 		return rejectOrAbort(err, out)
@@ -295,7 +295,7 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 			return rejectOrAbort(err, out)
 		}
 	}
-	grant := b.prepareWallet(c, &v)
+	grantReceipt := b.prepareWallet(c, &v)
 	d := ledger.DecideBudget(&v, c)
 	if d.Rejection != nil {
 		addCurrency(d.Rejection, st.budget)
@@ -315,7 +315,7 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 	}
 	b.applying = true
 	if d.Grant != nil {
-		grant.receipt, grant.dirty = d.Grant, true
+		grantReceipt.receipt, grantReceipt.dirty = d.Grant, true
 	}
 	if err := b.writeBudget(c, st, rs, &d, out); err != nil {
 		return err // partly applied, so the attempt must abort
@@ -339,8 +339,8 @@ func (b *batch) bucketsFor(c *ledger.Command, bg *ledger.Budget) ([]*ledger.Buck
 		}
 		return out, nil
 	}
-	all, err := b.allBuckets(bg.ID, false)
-	if (c.Op == ledger.OpFreeze || c.Op == ledger.OpNote) && (schema.IsCorrupt(err) || (err == nil && len(all) < bg.TotalBuckets())) {
+	buckets, err := b.allBuckets(bg.ID, false)
+	if (c.Op == ledger.OpFreeze || c.Op == ledger.OpNote) && (schema.IsCorrupt(err) || (err == nil && len(buckets) < bg.TotalBuckets())) {
 		// Freezing or annotating a budget must work even if its buckets are corrupt. The totals then cover only the
 		// first bucket.
 		first, err := b.bucket(ledger.BucketID{Budget: bg.ID})
@@ -352,15 +352,16 @@ func (b *batch) bucketsFor(c *ledger.Command, bg *ledger.Budget) ([]*ledger.Buck
 	if err != nil {
 		return nil, err
 	}
-	for _, k := range all {
+	for _, k := range buckets {
 		out = append(out, &k.Bucket)
 	}
-	if len(all) < bg.TotalBuckets() {
-		return nil, schema.Corrupt("budget "+bg.ID.String(), fmt.Errorf("found only %d of %d buckets", len(all), bg.TotalBuckets()))
+	if len(buckets) < bg.TotalBuckets() {
+		return nil, schema.Corrupt("budget "+bg.ID.String(), fmt.Errorf("found only %d of %d buckets", len(buckets), bg.TotalBuckets()))
 	}
 	return out, nil
 }
 
+// writeBudget applies the decision on a budget command to the batch's cached rows.
 func (b *batch) writeBudget(c *ledger.Command, st *budgetState, rs *receiptState, d *ledger.BudgetDecision, out *Applied) error {
 	if d.Budget != nil {
 		if c.Op == ledger.OpCreate {
@@ -441,7 +442,7 @@ func (b *batch) newBuckets(bg *ledger.Budget) error {
 			b.buckets[id] = st
 		}
 		st.exists = true
-		if i > 0 {
+		if i > 0 { // bucket 0 is written by flush, because it gets the CREATE entry
 			b.tx.Set(st.key, schema.EncodeBucket(&st.Bucket))
 		}
 	}

@@ -29,10 +29,10 @@ type poolState struct {
 }
 
 type shareState struct {
-	key    schema.Key
-	stored kv.Value // nil until the row is read with a read conflict
-	schema.Share
-	used *countState // nil for the pool's total
+	key          schema.Key
+	stored       kv.Value    // nil until the row is read with a read conflict
+	schema.Share             // its field Given is the amount allocated to the share
+	used         *countState // how much of the allocation is used; nil for the pool's total
 	// read is set once the row is decoded, and dirty once it is modified. snapshotOnly is set if the row was read only
 	// at snapshot isolation, without a read conflict.
 	read, snapshotOnly, dirty bool

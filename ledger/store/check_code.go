@@ -56,6 +56,7 @@ func (s *Store) CheckCode(ctx context.Context, q CodeQuery) (check CodeCheck, er
 	return check, nil
 }
 
+// checkQuery validates q. c is the trial reserve that was built from q.
 func (s *Store) checkQuery(q *CodeQuery, c *ledger.Command) *ledger.Rejection {
 	if _, r := coupon.Canonical("code", q.Code); r != nil {
 		return r
@@ -103,7 +104,7 @@ func (b *batch) checkCode(c ledger.Command) (check CodeCheck, reply ledger.Reply
 		return check, reply, err
 	}
 	if r := rejectionOf(&out.Reply); r != nil {
-		r.Attempt = 0
+		r.Attempt = 0 // the trial's attempt number means nothing to the caller
 		// Under the STRICT policy, the trial's bucket may be empty while the real order's bucket has funds. The check
 		// therefore ignores INSUFFICIENT_BUDGET under that policy as long as the budget as a whole has funds.
 		if r.Code != ledger.InsufficientBudget || before.Policy.Exhaustion != ledger.Strict || before.Total.Available <= 0 {

@@ -27,6 +27,7 @@ func (s *Store) IdentifyCode(ctx context.Context, c *ledger.Command) error {
 	return nil
 }
 
+// identify sets *id to the ID of the code in *text, and clears *text. field names the code in rejections.
 func (s *Store) identify(ctx context.Context, tenant, field string, text, id *string) (err error) {
 	if *text == "" {
 		return nil
@@ -96,12 +97,12 @@ func (s *Store) CodeBudgets(ctx context.Context, cmds []*ledger.Command) {
 		return
 	}
 	_, _ = s.db.ReadStale(ctx, func(r kv.Reader) error { // Apply reports any error
-		rows := make([]kv.Value, len(unknown))
+		reads := make([]kv.Value, len(unknown))
 		for i, field := range unknown {
-			rows[i] = r.Get(s.keys.Code(field.code.tenant, field.code.id))
+			reads[i] = r.Get(s.keys.Code(field.code.tenant, field.code.id))
 		}
 		for i, field := range unknown {
-			code, err := awaitCode(rows[i], field.code)
+			code, err := awaitCode(reads[i], field.code)
 			if err != nil {
 				return err
 			}

@@ -27,7 +27,9 @@ const (
 // remoteHints holds the latency estimate and per-budget hints with which a Store prefetches rows from a remote engine
 // and chooses read versions. Results never depend on it, and it stays empty on an embedded engine.
 type remoteHints struct {
-	roundTrip atomic.Int64 // nanoseconds; 0 until the engine has accepted a recent read version
+	// roundTrip is in nanoseconds. It is 0 until a transaction has reused a read version, which happens only on a
+	// remote engine.
+	roundTrip atomic.Int64
 
 	mu    sync.Mutex
 	hints map[ledger.BudgetID]hint
@@ -63,14 +65,15 @@ func (s *Store) MeasureRoundTrip(ctx context.Context) {
 
 // observe updates the round trip estimate with the duration of one read. The estimate falls immediately and rises
 // slowly, so that it excludes most queuing delay.
-func (d *remoteHints) observe(read time.Duration) {
-	sample := max(int64(read), 1)
+func (d *remoteHints) observe(took time.Duration) {
+	sample := max(int64(took), 1)
 	if old := d.roundTrip.Load(); old != 0 {
 		sample = min(sample, old+(sample-old)/16)
 	}
 	d.roundTrip.Store(sample)
 }
 
+// remote reports whether the engine is known to be reached over a network.
 func (d *remoteHints) remote() bool { return d.roundTrip.Load() != 0 }
 
 func (d *remoteHints) hint(id ledger.BudgetID) hint {
@@ -154,14 +157,14 @@ func (s *Store) Routes(ctx context.Context, cmds []*ledger.Command) ([]ledger.Bu
 		keys[i] = c.Key
 	}
 	read := func(r kv.Reader) error {
-		wholeOrders := s.routeOrders(r, cmds, routes)
+		awaitOrderRoutes := s.routeOrders(r, cmds, routes)
 		rows, err := s.ReservationsIn(r, keys)
 		for i, row := range rows {
 			if a := row.Attempt(cmds[i].Attempt); a != nil && a.State.HasLeg() {
 				routes[i] = a.Leg.Bucket
 			}
 		}
-		return cmp.Or(err, wholeOrders())
+		return cmp.Or(err, awaitOrderRoutes())
 	}
 	stale, err := s.db.ReadStale(ctx, read)
 	if stale && slices.Contains(routes, ledger.BucketID{}) { // another node may just have made the reservation

@@ -22,15 +22,15 @@ func (s *Store) DueBlocks(ctx context.Context, slot uint64, after schema.DueBloc
 	var blocks []schema.DueBlock
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		blocks = nil
-		from := s.keys.ExpiryDue(slot, s.db.Now())
+		rng := s.keys.ExpiryDue(slot, s.db.Now())
 		if len(after.Key) > 0 {
-			from.Begin = kv.After(after.Key)
+			rng.Begin = kv.After(after.Key)
 		}
 		for range maxDuePages {
-			if bytes.Compare(from.Begin, from.End) >= 0 { // the clock was set back
+			if bytes.Compare(rng.Begin, rng.End) >= 0 { // the range is empty, as happens if the clock was set back
 				return nil
 			}
-			rows, more, err := r.Range(from, kv.RangeOptions{Limit: limit - len(blocks)}).Wait()
+			rows, more, err := r.Range(rng, kv.RangeOptions{Limit: limit - len(blocks)}).Wait()
 			if err != nil {
 				return err
 			}
@@ -38,7 +38,7 @@ func (s *Store) DueBlocks(ctx context.Context, slot uint64, after schema.DueBloc
 				if b, err := s.keys.DecodeDue(row.Key, row.Value); err == nil {
 					blocks = append(blocks, b)
 				}
-				from.Begin = kv.After(row.Key)
+				rng.Begin = kv.After(row.Key)
 			}
 			if !more || len(blocks) >= limit {
 				return nil

@@ -19,12 +19,12 @@ func (b *batch) applyWallet(st *bucketState, grants, lapsed []ledger.Grant, stat
 	if grants == nil {
 		return
 	}
-	indexed := st.DueTimes()
+	alreadyIndexed := st.DueTimes()
 	if st.Grants, st.Lapsed = grants, lapsed; state != nil {
 		st.Wallet = state
 	}
 	for _, due := range st.DueTimes() {
-		if !slices.ContainsFunc(indexed, due.Equal) {
+		if !slices.ContainsFunc(alreadyIndexed, due.Equal) {
 			b.tx.Set(b.s.keys.Expiry(schema.DueSecond(due.At), st.ID, st.Seq, 0), schema.EncodeExpiry([]schema.DueItem{schema.DueGrants}))
 		}
 	}
@@ -56,7 +56,7 @@ func (b *batch) prepareWallet(c *ledger.Command, v *ledger.BudgetView) *receiptS
 	if c.NamedGrant() == "" {
 		return nil
 	}
-	named := b.receipts[receiptID{c.Budget.Tenant, c.NamedGrant()}]
-	v.Grant = named.receipt
-	return named
+	grantReceipt := b.receipts[receiptID{c.Budget.Tenant, c.NamedGrant()}]
+	v.Grant = grantReceipt.receipt
+	return grantReceipt
 }

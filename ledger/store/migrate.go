@@ -17,9 +17,9 @@ const migrateBatchSize = 256
 // MigrateCases creates cases for items that older releases left awaiting manual review: late commits, fact exceptions,
 // dead letters and parked events. The migration scans several tables but runs only once per store.
 func (s *Store) MigrateCases(ctx context.Context) error {
-	mark, done := s.keys.Meta(schema.MetaCases), false
+	doneKey, done := s.keys.Meta(schema.MetaCases), false
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
-		_, done, err = r.Get(mark).Wait()
+		_, done, err = r.Get(doneKey).Wait()
 		return err
 	})
 	if err != nil || done {
@@ -53,15 +53,15 @@ func (s *Store) MigrateCases(ctx context.Context) error {
 		return err
 	}
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		tx.Set(mark, schema.One)
+		tx.Set(doneKey, schema.One)
 		return nil
 	})
 }
 
 // migrateCase rewrites a legacy late-commit case in the current format. Any other case is added to its list indexes.
 func (s *Store) migrateCase(tx kv.Tx, row kv.KeyValue) error {
-	k, attempt, opened, late := s.keys.ReadLegacyCase(row.Key)
-	if !late {
+	k, attempt, opened, isLegacy := s.keys.ReadLegacyCase(row.Key)
+	if !isLegacy {
 		return s.Cases.Reindex(tx, row.Key)
 	}
 	stored, err := s.ReservationsIn(tx, []ledger.OrderKey{k})

@@ -84,6 +84,7 @@ func (s *Store) dryRun(ctx context.Context, c *ledger.Command, fn func(*batch) (
 	return reply, nil
 }
 
+// preview loads and runs c, and describes its effect.
 func (b *batch) preview(c *ledger.Command) (p Preview, err error) {
 	if err := b.load(nil, []*ledger.Command{c}); err != nil {
 		return p, err
@@ -94,7 +95,7 @@ func (b *batch) preview(c *ledger.Command) (p Preview, err error) {
 	if !c.Op.OnBudget() {
 		c = b.rows[c.Key].Retarget(c)
 	}
-	id, out := c.Budget, Applied{}
+	budgetID, out := c.Budget, Applied{}
 	if !c.Op.OnBudget() { // the batch has no buckets yet, so the first run only finds the command's bucket
 		if err := b.run(c, &out); err != nil || out.Reroute == nil {
 			return Preview{Reply: out.Reply}, err
@@ -103,20 +104,20 @@ func (b *batch) preview(c *ledger.Command) (p Preview, err error) {
 		if err != nil {
 			return p, err
 		}
-		id, bucket.inBatch, b.rerouted, out = out.Reroute.Budget, true, nil, Applied{}
+		budgetID, bucket.inBatch, b.rerouted, out = out.Reroute.Budget, true, nil, Applied{}
 	}
-	if p.Before, err = b.view(id); err != nil {
+	if p.Before, err = b.view(budgetID); err != nil {
 		return p, err
 	}
 	if err := b.run(c, &out); err != nil {
 		return p, err
 	}
 	p.Reply = out.Reply
-	if p.After, err = b.view(id); err != nil || p.After == nil {
+	if p.After, err = b.view(budgetID); err != nil || p.After == nil {
 		return p, err
 	}
 	if !c.Op.OnBudget() {
-		if p.Limits, err = b.limitChanges(id.Tenant, b.rows[c.Key].Attempt(c.Attempt)); err != nil {
+		if p.Limits, err = b.limitChanges(budgetID.Tenant, b.rows[c.Key].Attempt(c.Attempt)); err != nil {
 			return p, err
 		}
 	}
@@ -148,7 +149,8 @@ func (b *batch) limitChanges(tenant string, a *ledger.Attempt) (changes []LimitC
 			return nil, err
 		}
 		after := *before
-		after.Taken, count.change = after.Taken+count.change, 0 // if two benefits share a counter, report it only once
+		// Reset the change, so that a counter that two benefits share is reported only once.
+		after.Taken, count.change = after.Taken+count.change, 0
 		changes = append(changes, LimitChange{Before: *before, After: after, Attributes: a.Attributes})
 	}
 	return changes, nil
@@ -180,12 +182,12 @@ func (b *batch) view(id ledger.BudgetID) (*views.Budget, error) {
 	if err != nil || st.budget == nil {
 		return nil, err
 	}
-	all, err := b.allBuckets(id, true)
+	buckets, err := b.allBuckets(id, true)
 	if err != nil {
 		return nil, err
 	}
 	v := &views.Budget{Budget: *st.budget}
-	for _, k := range all {
+	for _, k := range buckets {
 		v.Total, _ = v.Total.Add(k.Current(b.now).Balances) // budget totals are bounded, so this cannot overflow
 	}
 	return v, nil

@@ -7,15 +7,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 )
 
-// setMinTimestamp sets the earliest timestamp for a bucket's next block. The bucket's budget must be loaded.
+// setMinTimestamp saves the time of a bucket's last block in st.last, and sets st.Time to the earliest timestamp that
+// the next block may have. The bucket's budget must be loaded.
 func (b *batch) setMinTimestamp(st *bucketState) {
 	st.last = st.Time
 	var created, final time.Time
 	if bs := b.budgets[st.ID.Budget]; bs != nil && bs.budget != nil {
 		created, final = bs.budget.Created, bs.budget.Final
 	}
-	// Ignore the time of a last block that is too far ahead, unless the local clock is evidently the wrong one because
-	// it shows a time before the budget's creation.
+	// If the last block is far ahead of this node's clock, assume that the node that wrote the block had a wrong clock,
+	// and ignore the block's time. The exception is when this node's clock shows a time before the budget was created,
+	// which suggests that this node's clock is the wrong one.
 	if st.Time.Sub(b.now) > db.MaxClockLead && !b.now.Before(created) {
 		st.Time = b.now
 	}
@@ -26,7 +28,7 @@ func (b *batch) setMinTimestamp(st *bucketState) {
 
 // commitTimestamp returns the timestamp for the transaction's blocks. They all share one timestamp, so that a cutoff
 // cannot split a move. The timestamp is no earlier than the last block of any modified bucket, unless that block is
-// more than MaxClockLead ahead.
+// more than db.MaxClockLead ahead of the timestamp.
 func (b *batch) commitTimestamp() time.Time {
 	at := b.now
 	for _, st := range b.modified {

@@ -61,14 +61,14 @@ var noteTypes = map[approval.Act]string{
 func (s *Approvals) Put(tx kv.Tx, now time.Time, old, r *approval.Request) error {
 	schema.Approvals.Put(s.keys, tx, old, r)
 	if !r.Budget.IsZero() {
-		last := r.Story[len(r.Story)-1]
-		tx.Set(s.keys.Note(&ledger.Noted{Budget: r.Budget, What: noteTypes[last.Act], About: r.ID, At: last.At}), nil)
+		latestAction := r.Story[len(r.Story)-1]
+		tx.Set(s.keys.Note(&ledger.Noted{Budget: r.Budget, What: noteTypes[latestAction.Act], About: r.ID, At: latestAction.At}), nil)
 	}
-	before := old.Cases()
+	oldCases := old.Cases()
 	if r.State == approval.Open {
-		before = nil // treat the case as new, so that it is reopened if Expire closed it
+		oldCases = nil // treat the case as new, so that it is reopened if Expire closed it
 	}
-	return s.cases.Change(tx, now, before, r.Cases(), "the request is "+r.State.String())
+	return s.cases.Change(tx, now, oldCases, r.Cases(), "the request is "+r.State.String())
 }
 
 // Policy returns a tenant's policy, which is empty if none was set.
@@ -86,12 +86,12 @@ func (s *Approvals) SetPolicy(ctx context.Context, p approval.Policy, by ledger.
 	now := s.db.Now()
 	var rejection *ledger.Rejection
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		cur := tx.Get(s.keys.Approval(p.Tenant, approval.PolicyID))
+		requestRead := tx.Get(s.keys.Approval(p.Tenant, approval.PolicyID))
 		active, err = AwaitPolicy(tx.Get(s.keys.ApprovalPolicy(p.Tenant)), p.Tenant)
 		if err != nil {
 			return err
 		}
-		request, err := AwaitRequest(cur, p.Tenant, approval.PolicyID)
+		request, err := AwaitRequest(requestRead, p.Tenant, approval.PolicyID)
 		if err != nil {
 			return err
 		}
@@ -104,6 +104,8 @@ func (s *Approvals) SetPolicy(ctx context.Context, p approval.Policy, by ledger.
 	return active, err
 }
 
+// setPolicy tries to replace the active policy cur with p. request is the stored request to change the policy, or nil.
+// setPolicy writes any update to that request and returns the policy that is active afterwards.
 func (s *Approvals) setPolicy(tx kv.Tx, now time.Time, cur *approval.Policy, request *approval.Request, p approval.Policy, by ledger.Caller) (active *approval.Policy, rejection *ledger.Rejection, err error) {
 	next, changed, rejection := approval.SetPolicy(now, cur, request, p, by)
 	if changed != nil {

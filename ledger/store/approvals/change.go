@@ -32,12 +32,12 @@ func (s *Approvals) Change(ctx context.Context, decide func(tx kv.Tx, a kv.Attem
 
 // checkApproval stores any update to the request and returns a rejection if the change cannot proceed yet.
 func (s *Approvals) checkApproval(tx kv.Tx, proposed *approval.Request) (*ledger.Rejection, error) {
-	now, policy, request := s.db.Now(), tx.Get(s.keys.ApprovalPolicy(proposed.Tenant)), tx.Get(s.keys.Approval(proposed.Tenant, proposed.ID))
-	p, err := AwaitPolicy(policy, proposed.Tenant)
+	now, policyRead, requestRead := s.db.Now(), tx.Get(s.keys.ApprovalPolicy(proposed.Tenant)), tx.Get(s.keys.Approval(proposed.Tenant, proposed.ID))
+	p, err := AwaitPolicy(policyRead, proposed.Tenant)
 	if err != nil {
 		return nil, err
 	}
-	cur, err := AwaitRequest(request, proposed.Tenant, proposed.ID)
+	cur, err := AwaitRequest(requestRead, proposed.Tenant, proposed.ID)
 	if err != nil {
 		return nil, err
 	}

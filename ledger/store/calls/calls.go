@@ -33,20 +33,20 @@ func New(d *db.DB) *Calls { return &Calls{db: d, keys: &d.Keys, maxBytes: genera
 // Add merges up to MaxAdded records into the log. Their keys must be distinct.
 func (c *Calls) Add(ctx context.Context, calls []schema.Calls) error {
 	return c.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		ring, err := c.ring(tx)
+		ring, err := c.writePosition(tx)
 		if err != nil {
 			return err
 		}
-		stored := make([]kv.Value, len(calls))
+		reads := make([]kv.Value, len(calls))
 		for i := range calls {
-			stored[i] = tx.Get(c.keys.Call(ring.Generation, &calls[i].CallKey))
+			reads[i] = tx.Get(c.keys.Call(ring.Generation, &calls[i].CallKey))
 		}
-		for i, v := range stored {
+		for i, v := range reads {
 			prev, _, err := v.Wait()
 			if err != nil {
 				return err
 			}
-			if !calls[i].Op.OnOrder() || c.db.KnownFormat3() {
+			if !calls[i].Op.OnOrder() || c.db.KnownFormat3() { // calls on a whole order require store format 3
 				c.put(tx, &ring, prev, &calls[i], a.MayHaveCommitted)
 			}
 		}
@@ -55,10 +55,10 @@ func (c *Calls) Add(ctx context.Context, calls []schema.Calls) error {
 	})
 }
 
-// ring returns the log's write position. The log is a ring buffer of segments called generations; if the current
-// generation is full, ring starts the next one. Every writer reads the row with the position, so two writers cannot
-// both start the same generation.
-func (c *Calls) ring(tx kv.Tx) (ring schema.CallRing, err error) {
+// writePosition returns the log's write position. The log is a ring buffer of segments called generations; if the
+// current generation is full, writePosition starts the next one. Every writer reads the row with the position, so two
+// writers cannot both start the same generation.
+func (c *Calls) writePosition(tx kv.Tx) (ring schema.CallRing, err error) {
 	v, ok, err := tx.Get(c.keys.CallRing()).Wait()
 	if err != nil || !ok {
 		return ring, err
@@ -81,15 +81,15 @@ func (c *Calls) put(tx kv.Tx, ring *schema.CallRing, prev []byte, delta *schema.
 	if isRetry && merged.Last.Equal(delta.Last) {
 		return // an earlier attempt of this transaction committed
 	}
-	ids := slices.DeleteFunc(slices.Clone(delta.Correlations), func(id string) bool { return slices.Contains(merged.Correlations, id) })
+	newIDs := slices.DeleteFunc(slices.Clone(delta.Correlations), func(id string) bool { return slices.Contains(merged.Correlations, id) })
 	k := c.keys.Call(ring.Generation, &delta.CallKey)
 	if len(prev) == 0 {
 		ring.Bytes += uint64(len(k))
 		if delta.ID != "" {
-			ids = append(ids, delta.ID)
+			newIDs = append(newIDs, delta.ID)
 		}
 	}
-	for _, id := range ids {
+	for _, id := range newIDs {
 		indexKey := c.keys.CallsWithID(ring.Generation, delta.Tenant, id).Str(delta.Order).Str(delta.Benefit)
 		tx.Set(indexKey, nil)
 		ring.Bytes += uint64(len(indexKey))

@@ -25,31 +25,31 @@ type Refusal struct {
 
 // AddRefusals merges up to MaxAdded rejections into the log. It drops counts for budgets that do not exist, and writes
 // nothing below store format 3.
-func (c *Calls) AddRefusals(ctx context.Context, all []Refusal) error {
+func (c *Calls) AddRefusals(ctx context.Context, refusals []Refusal) error {
 	return c.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		gate := c.db.Format3(tx)
-		budgets, counts := make([]kv.Value, len(all)), make([]kv.Value, len(all))
-		for i := range all {
-			if r := &all[i]; r.Customer == "" {
-				budgets[i], counts[i] = tx.Snapshot().Get(c.keys.Budget(r.Budget)), tx.Get(c.keys.RefusalCount(&r.RefusalKey))
+		isFormat3 := c.db.Format3(tx)
+		budgetReads, countReads := make([]kv.Value, len(refusals)), make([]kv.Value, len(refusals))
+		for i := range refusals {
+			if r := &refusals[i]; r.Customer == "" {
+				budgetReads[i], countReads[i] = tx.Snapshot().Get(c.keys.Budget(r.Budget)), tx.Get(c.keys.RefusalCount(&r.RefusalKey))
 			}
 		}
-		if allowed, err := gate.Wait(); err != nil || !allowed {
+		if allowed, err := isFormat3.Wait(); err != nil || !allowed {
 			return err
 		}
-		ring, err := c.ring(tx)
+		ring, err := c.writePosition(tx)
 		if err != nil {
 			return err
 		}
 		merged := map[schema.RefusalKey]*schema.Calls{} // rejections of different coupon codes can have the same key
-		for i := range all {
-			r := &all[i]
+		for i := range refusals {
+			r := &refusals[i]
 			if r.Customer != "" {
 				key, row := c.keys.Refusal(ring.Generation, &r.RefusalKey, r.Calls.First), schema.EncodeCalls(&r.Calls)
 				tx.Set(key, row)
 				ring.Bytes += uint64(len(key) + len(row))
 			} else if merged[r.RefusalKey] == nil {
-				if merged[r.RefusalKey], err = mergeCounts(all, r.RefusalKey, budgets[i], counts[i], a.MayHaveCommitted); err != nil {
+				if merged[r.RefusalKey], err = mergeCounts(refusals, r.RefusalKey, budgetReads[i], countReads[i], a.MayHaveCommitted); err != nil {
 					return err
 				}
 			}
@@ -66,11 +66,11 @@ func (c *Calls) AddRefusals(ctx context.Context, all []Refusal) error {
 
 // mergeCounts returns the stored count for key k plus the counts of the refusals with that key. It returns nil if the
 // key's budget does not exist.
-func mergeCounts(refusals []Refusal, k schema.RefusalKey, budget, stored kv.Value, isRetry bool) (*schema.Calls, error) {
-	if _, exists, err := budget.Wait(); err != nil || !exists {
+func mergeCounts(refusals []Refusal, k schema.RefusalKey, budgetRead, countRead kv.Value, isRetry bool) (*schema.Calls, error) {
+	if _, exists, err := budgetRead.Wait(); err != nil || !exists {
 		return nil, err
 	}
-	raw, _, err := stored.Wait()
+	raw, _, err := countRead.Wait()
 	if err != nil {
 		return nil, err
 	}
@@ -92,8 +92,8 @@ func mergeCounts(refusals []Refusal, k schema.RefusalKey, budget, stored kv.Valu
 
 // RefusalsOf returns a customer's latest rejections, newest first.
 func (c *Calls) RefusalsOf(ctx context.Context, tenant, customer string) ([]Refusal, error) {
-	newest := kv.RangeOptions{Limit: MaxRefusals, Reverse: true}
-	rows, err := c.read(ctx, newest, func(generation uint64) schema.Key { return c.keys.RefusalsOf(generation, tenant, customer) })
+	newestFirst := kv.RangeOptions{Limit: MaxRefusals, Reverse: true}
+	rows, err := c.read(ctx, newestFirst, func(generation uint64) schema.Key { return c.keys.RefusalsOf(generation, tenant, customer) })
 	all := decodeRefusals(rows, c.keys.ReadRefusal)
 	slices.SortStableFunc(all, func(a, b Refusal) int { return b.Calls.First.Compare(a.Calls.First) })
 	return all[:min(len(all), MaxRefusals)], err

@@ -37,6 +37,7 @@ func (s *Cases) Change(tx kv.Tx, now time.Time, oldCases, newCases []casefile.Ca
 		if err != nil {
 			return err
 		}
+		// Case.Find is not a lookup. It records that the problem was detected and returns the case to store.
 		if next, changed, opened := newCases[i].Find(now, cur); changed {
 			schema.Cases.Put(s.keys, tx, cur, &next)
 			if opened {

@@ -27,7 +27,7 @@ func (s *Cases) onlyCurrency(rows []kv.KeyValue) (currency string) {
 	for _, row := range rows {
 		res, err := s.keys.DecodeReservationRow(row)
 		if err != nil {
-			return "" // the audit reports the row; the case stays readable
+			return "" // an unreadable reservation must not hide the case; the audit reports the row
 		}
 		for i := range res.Attempts {
 			switch c := res.Attempts[i].Leg.Currency; {

@@ -16,7 +16,7 @@ import (
 // settled cannot be dismissed.
 func (s *Cases) Dismiss(ctx context.Context, tenant, id, digest, reason string) (c casefile.Case, replayed bool, err error) {
 	now := s.db.Now()
-	wrote := false
+	wrote := false // an earlier attempt of the transaction closed the case
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		cur, err := s.Find(tx, tenant, id)
 		if err != nil {
@@ -32,10 +32,10 @@ func (s *Cases) Dismiss(ctx context.Context, tenant, id, digest, reason string) 
 			}
 			return nil
 		}
-		if settle := cur.Kind.Settle(); settle != "" {
+		if settleCommand := cur.Kind.Settle(); settleCommand != "" {
 			return &ledger.Rejection{
 				Code: ledger.CaseIllegalState, State: cur.State.String(),
-				Message: fmt.Sprintf("a case of kind %s closes automatically when its subject is settled (%s)", cur.Kind, settle),
+				Message: fmt.Sprintf("a case of kind %s closes automatically when its subject is settled (%s)", cur.Kind, settleCommand),
 			}
 		}
 		if r := cur.CheckDigest(digest); r != nil {

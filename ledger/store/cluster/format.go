@@ -49,12 +49,12 @@ func (s *Cluster) FormatStatus(ctx context.Context) (st FormatStatus, err error)
 }
 
 func (s *Cluster) formatStatus(r kv.Reader) (FormatStatus, error) {
-	gate := s.db.Format3(r)
+	isFormat3 := s.db.Format3(r)
 	nodes, err := s.db.NodeFormats(r)
 	if err != nil {
 		return FormatStatus{}, err
 	}
-	if allowed, err := gate.Wait(); err != nil || allowed {
+	if allowed, err := isFormat3.Wait(); err != nil || allowed {
 		return FormatStatus{Format: schema.Format3, Nodes: nodes}, err
 	}
 	return FormatStatus{Format: schema.Format2, Nodes: nodes, Steps: s.db.UpgradeSteps(nodes)}, nil

@@ -39,7 +39,7 @@ func (s *Cluster) ClaimNext(ctx context.Context, node string) (term uint64, err 
 	return term, err
 }
 
-func (s *Cluster) claim(ctx context.Context, node string, next func(schema.Leader) (uint64, error)) error {
+func (s *Cluster) claim(ctx context.Context, node string, chooseTerm func(schema.Leader) (uint64, error)) error {
 	if node == "" || len(node) > ledger.MaxIDBytes {
 		return &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: "node", Value: fmt.Sprintf("%.40q", node),
@@ -52,7 +52,7 @@ func (s *Cluster) claim(ctx context.Context, node string, next func(schema.Leade
 		if err != nil {
 			return err
 		}
-		term, err := next(cur)
+		term, err := chooseTerm(cur)
 		if err != nil || (term == cur.Term && node == cur.Node) {
 			return err
 		}
@@ -72,11 +72,11 @@ func (s *Cluster) Beat(ctx context.Context) error {
 // Leader returns the current leader.
 func (s *Cluster) Leader(ctx context.Context) (l schema.Leader, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		row, beats := r.Get(s.keys.Leader()), r.Get(s.keys.LeaderBeat())
-		if l, err = db.AwaitLeader(row); err != nil {
+		leaderRead, beatsRead := r.Get(s.keys.Leader()), r.Get(s.keys.LeaderBeat())
+		if l, err = db.AwaitLeader(leaderRead); err != nil {
 			return err
 		}
-		raw, _, err := beats.Wait()
+		raw, _, err := beatsRead.Wait()
 		l.Beats = uint64(schema.DecodeCount(raw))
 		return err
 	})

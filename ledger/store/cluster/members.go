@@ -110,12 +110,12 @@ func (s *Cluster) MarkDrain(ctx context.Context, node string, drain bool) error 
 func (s *Cluster) Members(ctx context.Context) (members []schema.Member, drain map[string]bool, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		members, drain = nil, map[string]bool{}
-		rows := r.Range(s.keys.MembersOf(schema.MemberRows).All(), kv.RangeOptions{Limit: schema.MaxMembers})
-		marks := r.Range(s.keys.MembersOf(schema.MemberDrain).All(), kv.RangeOptions{Limit: schema.MaxMembers})
-		if members, err = db.MemberRows(s.db, rows, schema.DecodeMember); err != nil {
+		heartbeatsRead := r.Range(s.keys.MembersOf(schema.MemberRows).All(), kv.RangeOptions{Limit: schema.MaxMembers})
+		drainsRead := r.Range(s.keys.MembersOf(schema.MemberDrain).All(), kv.RangeOptions{Limit: schema.MaxMembers})
+		if members, err = db.MemberRows(s.db, heartbeatsRead, schema.DecodeMember); err != nil {
 			return err
 		}
-		draining, err := db.MemberRows(s.db, marks, func(node string, _ []byte) (string, error) { return node, nil })
+		draining, err := db.MemberRows(s.db, drainsRead, func(node string, _ []byte) (string, error) { return node, nil })
 		for _, node := range draining {
 			drain[node] = true
 		}

@@ -39,8 +39,8 @@ func (s *Cluster) Prepare(tx kv.Tx) (Info, error) {
 	return info, err
 }
 
-// readOrInitMeta reads a metadata row, writing def if the row is absent.
-func (s *Cluster) readOrInitMeta(tx kv.Tx, name string, def []byte) ([]byte, error) {
+// readOrInitMeta reads a metadata row. If the row is absent, it is created with the given initial value.
+func (s *Cluster) readOrInitMeta(tx kv.Tx, name string, initial []byte) ([]byte, error) {
 	k := s.keys.Meta(name)
 	v, ok, err := tx.Get(k).Wait()
 	if err != nil || ok {
@@ -49,8 +49,8 @@ func (s *Cluster) readOrInitMeta(tx kv.Tx, name string, def []byte) ([]byte, err
 	if s.db.ReadOnly {
 		return nil, schema.ErrNoLedger
 	}
-	tx.Set(k, def)
-	return def, nil
+	tx.Set(k, initial)
+	return initial, nil
 }
 
 // Info returns the store's metadata.
@@ -67,10 +67,10 @@ func (s *Cluster) Info(ctx context.Context) (info Info, err error) {
 
 // Probe writes a scratch row, reads it back in another transaction and returns the latency of each step.
 func (s *Cluster) Probe(ctx context.Context) (write, read time.Duration, err error) {
-	mark := binary.BigEndian.AppendUint64(nil, uint64(time.Now().UnixNano()))
+	value := binary.BigEndian.AppendUint64(nil, uint64(time.Now().UnixNano()))
 	start := time.Now()
 	err = s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		tx.Set(s.keys.Meta(schema.MetaProbe), mark)
+		tx.Set(s.keys.Meta(schema.MetaProbe), value)
 		return nil
 	})
 	if err != nil {
@@ -113,15 +113,16 @@ func (s *Cluster) NextIncarnation(ctx context.Context) (prev, cur uint64, err er
 	return s.raiseIncarnation(ctx, func(prev uint64) uint64 { return max(prev+1, uint64(max(0, s.db.Now().Unix()))) })
 }
 
-func (s *Cluster) raiseIncarnation(ctx context.Context, to func(prev uint64) uint64) (prev, cur uint64, err error) {
+func (s *Cluster) raiseIncarnation(ctx context.Context, choose func(prev uint64) uint64) (prev, cur uint64, err error) {
 	err = s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		info, err := s.Prepare(tx)
 		if err != nil {
 			return err
 		}
-		if prev, cur = info.Incarnation, to(info.Incarnation); cur < prev {
+		if prev, cur = info.Incarnation, choose(info.Incarnation); cur < prev {
 			return fmt.Errorf("incarnation is %d (allowed: more than %d, which the store has; it never decreases)", cur, prev)
 		}
+		// Record which incarnation was live, so that the new one starts in standby.
 		if _, err := s.readOrInitMeta(tx, schema.MetaLive, binary.BigEndian.AppendUint64(nil, prev)); err != nil {
 			return err
 		}

@@ -25,7 +25,7 @@ func (s *Store) Submit(ctx context.Context, spec coupon.BatchSpec, offset int64,
 			return nil, false, err
 		}
 	}
-	wrote := false
+	wrote := false // an earlier attempt of the transaction wrote the batch
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		now, budgetRow := s.db.Now(), tx.Get(s.keys.Budget(spec.Budget))
 		old, err := schema.CodeBatches.Get(s.keys, tx, s.keys.CodeBatch(spec.Budget.Tenant, spec.ID))
@@ -69,7 +69,7 @@ func (s *Store) upload(tx kv.Tx, now time.Time, secret *coupon.Secret, b *coupon
 	for i, row := range rows {
 		id := ""
 		if b.Kind == coupon.Import {
-			canonical, _ := coupon.Canonical("code", row.Text) // checked by CheckRows
+			canonical, _ := coupon.Canonical("code", row.Text) // CheckRows has already rejected invalid codes
 			id = secret.ID(b.Budget.Tenant, canonical)
 		}
 		codes[i] = b.NewCode(now, id, row)
@@ -119,8 +119,8 @@ func (s *Store) duplicateOf(r kv.Reader, c *coupon.Code) (*coupon.Code, error) {
 	if c.ID != "" {
 		return schema.Codes.Get(s.keys, r, s.keys.Code(b.Tenant, c.ID))
 	}
-	issued := schema.CodesByHolder.Prefix(s.keys, b.Tenant, c.Holder, b.Funder, b.Key, "", c.Batch)
-	entries, _, err := r.Range(issued.All(), kv.RangeOptions{Limit: 1}).Wait()
+	prefix := schema.CodesByHolder.Prefix(s.keys, b.Tenant, c.Holder, b.Funder, b.Key, "", c.Batch)
+	entries, _, err := r.Range(prefix.All(), kv.RangeOptions{Limit: 1}).Wait()
 	if err != nil || len(entries) == 0 {
 		return nil, err
 	}
@@ -132,19 +132,19 @@ func (s *Store) duplicateOf(r kv.Reader, c *coupon.Code) (*coupon.Code, error) {
 // if too few codes are left under that assumption does it scan the codes for an exact count.
 func (s *Store) checkPatternCapacity(ctx context.Context, spec *coupon.BatchSpec) error {
 	tenant, p := spec.Budget.Tenant, spec.ParsedPattern()
-	var exists bool
+	var batchExists bool
 	var sameLength, taken int64
 	err := s.db.Read(ctx, func(r kv.Reader) error {
-		row := r.Get(s.keys.CodeBatch(tenant, spec.ID))
-		due := r.Range(schema.CodeBatchesDue.Prefix(s.keys, tenant).All(), kv.RangeOptions{Limit: db.MaxPageSize})
+		batchRead := r.Get(s.keys.CodeBatch(tenant, spec.ID))
+		unfinishedRead := r.Range(schema.CodeBatchesDue.Prefix(s.keys, tenant).All(), kv.RangeOptions{Limit: db.MaxPageSize})
 		var err error
 		if sameLength, err = count(r, schema.CodesOfLength.Prefix(s.keys, tenant, uint64(p.Len()))); err != nil { //nolint:gosec // a length is never negative
 			return err
 		}
-		if _, exists, err = row.Wait(); err != nil {
+		if _, batchExists, err = batchRead.Wait(); err != nil {
 			return err
 		}
-		entries, _, err := due.Wait()
+		entries, _, err := unfinishedRead.Wait()
 		if err != nil {
 			return err
 		}
@@ -157,7 +157,7 @@ func (s *Store) checkPatternCapacity(ctx context.Context, spec *coupon.BatchSpec
 		}
 		return err
 	})
-	if err != nil || exists || p.CheckCapacity(taken+sameLength, spec.Count) == nil {
+	if err != nil || batchExists || p.CheckCapacity(taken+sameLength, spec.Count) == nil {
 		return err
 	}
 	if sameLength > 0 {
@@ -186,7 +186,7 @@ func (s *Store) Cancel(ctx context.Context, tenant, id, reason string) (b *coupo
 	if rej := coupon.CheckReason(reason); rej != nil {
 		return nil, false, rej
 	}
-	wrote := false
+	wrote := false // an earlier attempt of the transaction wrote the batch
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		if b, err = s.findBatch(tx, tenant, id); err != nil {
 			return err

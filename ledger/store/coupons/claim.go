@@ -20,8 +20,8 @@ type claimTx struct {
 	s      *Store
 	budget ledger.BudgetID
 	claims []*claim
-	cursor []byte // copied from claimQueue
-	spare  int    // copied from claimQueue
+	cursor []byte // the key in the stock index after which to start reading
+	spare  int    // the number of codes to read in addition to one per claim
 
 	// The remaining fields are reset on each transaction attempt.
 	now time.Time
@@ -50,7 +50,7 @@ func (t *claimTx) run(tx kv.Tx, a kv.Attempt) error {
 	}
 	t.now, t.stock, t.last, t.skipped, t.first = t.s.db.Now(), nil, nil, 0, nil
 	budgetRow := tx.Get(t.s.keys.Budget(t.budget))
-	customers := t.startClaimReads(tx)
+	claimReads := t.startClaimReads(tx)
 	entries, err := t.readStock(tx.Snapshot())
 	if err != nil {
 		return err
@@ -59,7 +59,7 @@ func (t *claimTx) run(tx kv.Tx, a kv.Attempt) error {
 	if err != nil {
 		return err
 	}
-	duplicates, err := t.loadClaims(customers)
+	duplicates, err := t.loadClaims(claimReads)
 	if err != nil {
 		return err
 	}
@@ -94,9 +94,9 @@ func (t *claimTx) startClaimReads(tx kv.Tx) map[string]kv.Rows {
 	reads := make(map[string]kv.Rows, len(t.claims))
 	for _, c := range t.claims {
 		if reads[c.Customer] == nil {
-			held := schema.CodesByHolder.Prefix(t.s.keys, t.budget.Tenant, c.Customer, t.budget.Funder, t.budget.Key)
-			claimed := held.All()
-			claimed.Begin = held.Str("").All().End // issued codes have no claim key
+			prefix := schema.CodesByHolder.Prefix(t.s.keys, t.budget.Tenant, c.Customer, t.budget.Funder, t.budget.Key)
+			claimed := prefix.All()
+			claimed.Begin = prefix.Str("").All().End // skip codes with an empty claim key, which were issued and not claimed
 			reads[c.Customer] = tx.Range(claimed, kv.RangeOptions{})
 		}
 	}
@@ -158,20 +158,20 @@ func (t *claimTx) readStock(r kv.Reader) ([]kv.KeyValue, error) {
 // loadStock fills t.stock from index entries. Codes that were redeemed without being claimed are removed from the
 // stock.
 func (t *claimTx) loadStock(tx kv.Tx, entries []kv.KeyValue) error {
-	codes, rows := make([]coupon.Code, len(entries)), make([]kv.Value, len(entries))
+	codes, reads := make([]coupon.Code, len(entries)), make([]kv.Value, len(entries))
 	for i, e := range entries {
 		c, err := schema.CodeStock.Parse(t.s.keys, e.Key)
 		if err != nil {
 			return schema.Corrupt("stock index key", err)
 		}
-		codes[i], rows[i] = *c, tx.Get(t.s.keys.Code(t.budget.Tenant, c.ID))
+		codes[i], reads[i] = *c, tx.Get(t.s.keys.Code(t.budget.Tenant, c.ID))
 	}
 	used, err := db.Gather(tx, codes, t.s.uses)
 	if err != nil {
 		return err
 	}
 	for i := range codes {
-		raw, err := db.RequireRow(rows[i], "code in stock")
+		raw, err := db.RequireRow(reads[i], "code in stock")
 		if err != nil {
 			return err
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 )
 
-// maxClaims is the maximum number of claims, and of extra codes read, per transaction.
+// maxClaims is the maximum number of claims per transaction. It also limits claimQueue.spare.
 const maxClaims = 256
 
 // claimQueue combines this process's concurrent claims on one budget into transactions. The queue has no goroutine of
@@ -20,7 +20,7 @@ const maxClaims = 256
 type claimQueue struct {
 	// waiting and callers are guarded by Store.mu.
 	waiting []*claim
-	callers int
+	callers int // the number of Claim calls that are using the queue
 	// runLock is held by the caller that runs a transaction. It guards cursor and spare.
 	runLock chan struct{}
 	// cursor is the key in the stock index after which the next transaction looks for codes.
@@ -44,7 +44,7 @@ type claim struct {
 	// transaction.
 	Claimed
 	done   chan struct{}
-	ctxErr func() error
+	ctxErr func() error // the Err method of the caller's context
 	// index is the position of the request in the arguments of Claim.
 	index int
 	// assigned is the code that an attempt of the current transaction gave to this claim.
@@ -73,7 +73,7 @@ func (s *Store) Claim(ctx context.Context, reqs ...coupon.ClaimRequest) []Claime
 			return nil
 		}
 		if len(byBudget) == 1 || !g.TryGo(run) {
-			_ = run() // results has the errors
+			_ = run() // run always returns nil; it stores errors in results
 		}
 	}
 	_ = g.Wait()
@@ -109,6 +109,7 @@ func (c *claim) finished() bool {
 	}
 }
 
+// join registers a caller with a budget's queue, creating the queue if needed, and appends the caller's claims.
 func (s *Store) join(b ledger.BudgetID, claims []*claim) *claimQueue {
 	s.mu.Lock()
 	defer s.mu.Unlock()

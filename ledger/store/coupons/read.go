@@ -78,18 +78,19 @@ func (s *Store) Stock(ctx context.Context, b ledger.BudgetID) (stock Stock, err 
 		schema.CodesClaimed.Key(s.keys, &coupon.Code{Budget: b}),
 	}
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		budget := r.Get(s.keys.Budget(b))
+		budgetRead := r.Get(s.keys.Budget(b))
 		n, err := db.Gather(r, keys, count)
 		if err != nil {
 			return err
 		}
 		stock = Stock{InStock: n[0], Active: n[1], Expired: n[2], Revoked: n[3], Claimed: n[4]}
-		_, err = awaitBudget(budget, b)
+		_, err = awaitBudget(budgetRead, b)
 		return err
 	})
 	return stock, err
 }
 
+// count reads a counter.
 func count(r kv.Reader, key schema.Key) (int64, error) {
 	raw, _, err := r.Get(key).Wait()
 	return schema.DecodeCount(raw), err
@@ -112,8 +113,8 @@ func (s *Store) findBatch(r kv.Reader, tenant, id string) (*coupon.Batch, error)
 	return b, err
 }
 
-// Batches returns one page of a tenant's batches, ordered by ID. If b names a budget, only that budget's batches are
-// returned.
+// Batches returns one page of the batches of budget b, ordered by ID. If b has only its Tenant set, Batches lists the
+// batches of all the tenant's budgets.
 func (s *Store) Batches(ctx context.Context, b ledger.BudgetID, p db.Page) ([]coupon.Batch, string, error) {
 	return db.List[coupon.Batch]{
 		Name: "code batches/" + b.Tenant + "/" + b.String(), Range: schema.CodeBatches.Prefix(s.keys, b.Tenant).All(),

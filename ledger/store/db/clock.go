@@ -95,13 +95,14 @@ func (c *Clock) Status() ClockStatus {
 	return s
 }
 
+// update reads the system clocks, tracks any jump of the wall clock, and returns the ledger time.
 func (c *Clock) update() (time.Time, ClockStatus) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	wall, mono := c.read()
 	epoch := wall.Add(-mono)
 	if !c.epoch.IsZero() && epoch.Sub(c.epoch) > ClockTolerance {
-		if d := c.suspendTime() - c.lastSuspendTime; d > ClockTolerance {
+		if d := c.suspendTime() - c.lastSuspendTime; d > ClockTolerance { // time spent suspended is not a jump
 			c.epoch, c.lastSuspendTime = c.epoch.Add(d), c.lastSuspendTime+d
 		}
 	}

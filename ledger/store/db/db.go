@@ -13,9 +13,9 @@ import (
 type DB struct {
 	KV       kv.Store
 	Keys     schema.Keys
-	Tx       kv.Options
-	Clock    func() time.Time
-	ReadOnly bool
+	Tx       kv.Options       // the options of every transaction
+	Clock    func() time.Time // returns the ledger time
+	ReadOnly bool             // the store was opened for reading only
 	// MaxFormat caps the store format; 0 means schema.MaxFormat.
 	MaxFormat uint64
 

@@ -125,13 +125,13 @@ func (s *DB) AllowedFormat() uint64 {
 // NodeFormats returns the formats of all nodes that have a heartbeat, ordered by ID. If a node's current process has
 // not advertised its formats, the node is assumed to run release 0.2.0 or earlier.
 func (s *DB) NodeFormats(r kv.Reader) ([]schema.NodeFormat, error) {
-	heartbeats := r.Range(s.Keys.MembersOf(schema.MemberRows).All(), kv.RangeOptions{})
-	formats := r.Range(s.Keys.MembersOf(schema.MemberFormat).All(), kv.RangeOptions{})
-	advertised, err := MemberRows(s, formats, schema.DecodeNodeFormat)
+	heartbeatsRead := r.Range(s.Keys.MembersOf(schema.MemberRows).All(), kv.RangeOptions{})
+	formatsRead := r.Range(s.Keys.MembersOf(schema.MemberFormat).All(), kv.RangeOptions{})
+	advertised, err := MemberRows(s, formatsRead, schema.DecodeNodeFormat)
 	if err != nil {
 		return nil, err
 	}
-	members, err := MemberRows(s, heartbeats, schema.DecodeMember)
+	members, err := MemberRows(s, heartbeatsRead, schema.DecodeMember)
 	if err != nil {
 		return nil, err
 	}
@@ -147,7 +147,7 @@ func (s *DB) NodeFormats(r kv.Reader) ([]schema.NodeFormat, error) {
 	return nodes, nil
 }
 
-// MemberRows decodes a sub-table that has one row for each node.
+// MemberRows waits for the read of a sub-table that has one row for each node, and decodes the rows.
 func MemberRows[T any](s *DB, pending kv.Rows, decode func(node string, v []byte) (T, error)) ([]T, error) {
 	rows, _, err := pending.Wait()
 	if err != nil {

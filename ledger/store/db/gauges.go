@@ -9,7 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Counts reads one counter for each state, starting with the state first and ending with the last valid state.
+// Counts reads one counter for each valid state. The parameter first is the lowest state, and key returns the key of a
+// state's counter.
 func Counts[S interface {
 	~uint8
 	Valid() bool

@@ -104,8 +104,8 @@ func ReadEach[T, R any](ctx context.Context, d *DB, items []T, perTx int, read f
 
 // Lookup describes the range read for each key in one table.
 type Lookup[K any] struct {
-	Limit int
-	Range func(K) kv.Range
+	Limit int              // the maximum number of rows per key, or 0 for no limit
+	Range func(K) kv.Range // returns the range to read for a key
 }
 
 // MultiTableRanges returns the result of [Ranges] for each table. The initial reads that Ranges makes for the tables
@@ -131,7 +131,7 @@ var errAbandoned = errors.New("read abandoned after another read failed")
 // interleaver is the reader of all calls of an Interleave, including nested ones.
 type interleaver struct {
 	reader kv.Reader
-	round  int
+	round  int // advances whenever every unfinished call is waiting for a read
 	// yield suspends the running call. It returns false if the call must end.
 	yield func(struct{}) bool
 }
@@ -154,26 +154,26 @@ func (in *interleaver) Range(r kv.Range, opt kv.RangeOptions) kv.Rows {
 }
 
 type interleavedValue struct {
-	in     *interleaver
-	issued int
-	value  kv.Value
+	in          *interleaver
+	issuedRound int
+	value       kv.Value
 }
 
 func (v *interleavedValue) Wait() ([]byte, bool, error) {
-	if err := v.in.await(v.issued); err != nil {
+	if err := v.in.await(v.issuedRound); err != nil {
 		return nil, false, err
 	}
 	return v.value.Wait()
 }
 
 type interleavedRows struct {
-	in     *interleaver
-	issued int
-	rows   kv.Rows
+	in          *interleaver
+	issuedRound int
+	rows        kv.Rows
 }
 
 func (r *interleavedRows) Wait() ([]kv.KeyValue, bool, error) {
-	if err := r.in.await(r.issued); err != nil {
+	if err := r.in.await(r.issuedRound); err != nil {
 		return nil, false, err
 	}
 	return r.rows.Wait()

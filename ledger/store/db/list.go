@@ -13,8 +13,8 @@ import (
 // Limits on the work for one page. If a limit is reached, the page is returned short, with a token for the next page.
 const (
 	maxPageBytes   = 1 << 20
-	maxPageScan    = 4 * MaxPageSize
-	maxPageBatches = 3
+	maxPageScan    = 4 * MaxPageSize // rows examined, including those that are filtered out
+	maxPageBatches = 3               // successive reads of the range
 	// probeRows is the number of rows in a page's first read, when the size of the items is not known yet.
 	probeRows = DefaultPageSize
 )
@@ -61,19 +61,19 @@ func Pointers[T any](items []T, next string, err error) ([]*T, string, error) {
 
 // Page reads one page in one transaction and returns the token of the next page, or "" after the last.
 func (l List[T]) Page(ctx context.Context, s *DB, p Page) (items []T, next string, err error) {
-	last, size, err := s.ParsePage(p, l.Name, l.Range)
+	lastKey, size, err := s.ParsePage(p, l.Name, l.Range)
 	if err != nil {
 		return nil, "", err
 	}
 	if l.Parts == nil {
 		l.Parts = []kv.Range{l.Range}
 	}
-	if last != nil && len(l.Parts) != 1 && l.partOf(last) < 0 {
+	if lastKey != nil && len(l.Parts) != 1 && l.partOf(lastKey) < 0 {
 		return nil, "", BadToken(p.Token)
 	}
 	err = s.Read(ctx, func(r kv.Reader) error {
 		var end []byte
-		items, end, err = l.read(r, last, size)
+		items, end, err = l.read(r, lastKey, size)
 		if next = ""; end != nil {
 			next = s.PageToken(l.Name, end)
 		}
@@ -85,9 +85,9 @@ func (l List[T]) Page(ctx context.Context, s *DB, p Page) (items []T, next strin
 	return items, next, nil
 }
 
-// read returns up to size items that follow the key last. If more rows remain, end is the key of the last row that was
+// read returns up to size items that follow lastKey. If more rows remain, end is the key of the last row that was
 // examined; otherwise end is nil.
-func (l List[T]) read(r kv.Reader, last []byte, size int) (items []T, end []byte, err error) {
+func (l List[T]) read(r kv.Reader, lastKey []byte, size int) (items []T, end []byte, err error) {
 	var scanned, scannedBytes, pageBytes int
 	for range maxPageBatches {
 		n := size - len(items)
@@ -97,7 +97,7 @@ func (l List[T]) read(r kv.Reader, last []byte, size int) (items []T, end []byte
 		if l.Weight != nil {
 			n = min(n, max(probeRows, maxPageBytes*scanned/(scannedBytes+1)))
 		}
-		rows, err := l.rowsAfter(r, last, n+1)
+		rows, err := l.rowsAfter(r, lastKey, n+1)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -115,30 +115,30 @@ func (l List[T]) read(r kv.Reader, last []byte, size int) (items []T, end []byte
 			if l.Weight != nil {
 				weight = l.Weight(&batch[i])
 			}
-			last, scanned, scannedBytes = rows[i].Key, scanned+1, scannedBytes+weight
+			lastKey, scanned, scannedBytes = rows[i].Key, scanned+1, scannedBytes+weight
 			if keep[i] {
 				items, pageBytes = append(items, batch[i]), pageBytes+weight
 			}
 			if i+1 < len(rows) && (len(items) == size || pageBytes >= maxPageBytes || scanned == maxPageScan) {
-				return items, last, nil
+				return items, lastKey, nil
 			}
 		}
 		if n == len(rows) {
 			return items, nil, nil
 		}
 	}
-	return items, last, nil
+	return items, lastKey, nil
 }
 
-// rowsAfter reads, in one round trip, the first n rows after the key last, or from the start if last is nil.
-func (l List[T]) rowsAfter(r kv.Reader, last []byte, n int) (rows []kv.KeyValue, err error) {
+// rowsAfter reads, in one round trip, the first n rows after lastKey, or from the start if lastKey is nil.
+func (l List[T]) rowsAfter(r kv.Reader, lastKey []byte, n int) (rows []kv.KeyValue, err error) {
 	parts := slices.Clone(l.Parts)
-	if last != nil {
-		// The bounds of a single part may depend on the current time, so the part may no longer contain the key last.
-		if parts = parts[max(l.partOf(last), 0):]; l.Reverse {
-			parts[0].End = slices.MinFunc([][]byte{parts[0].End, last}, bytes.Compare)
+	if lastKey != nil {
+		// The bounds of a single part may depend on the current time, so the part may no longer contain lastKey.
+		if parts = parts[max(l.partOf(lastKey), 0):]; l.Reverse {
+			parts[0].End = slices.MinFunc([][]byte{parts[0].End, lastKey}, bytes.Compare)
 		} else {
-			parts[0].Begin = slices.MaxFunc([][]byte{parts[0].Begin, kv.After(last)}, bytes.Compare)
+			parts[0].Begin = slices.MaxFunc([][]byte{parts[0].Begin, kv.After(lastKey)}, bytes.Compare)
 		}
 	}
 	pending := make([]kv.Rows, 0, len(parts))

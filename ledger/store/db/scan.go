@@ -13,7 +13,7 @@ import (
 const (
 	scanFirstRows = 64
 	scanMaxRows   = 4096
-	ScanBytes     = 256 << 10
+	ScanBytes     = 256 << 10 // the size that a page aims for
 )
 
 // Scan reads a range with one transaction per page and calls visit outside the transactions. Each row that exists
@@ -77,20 +77,20 @@ func copyRows(arena []byte, page, rows []kv.KeyValue) ([]byte, []kv.KeyValue) {
 func Ranges[K any](r kv.Reader, keys []K, opt kv.RangeOptions, rangeOf func(K) kv.Range) []kv.Rows {
 	n := len(keys)
 	ranges, out := make([]kv.Range, n), make([]kv.Rows, n)
-	var all kv.Range
+	var span kv.Range
 	for i := range ranges {
 		ranges[i] = rangeOf(keys[i])
-		if i == 0 || bytes.Compare(ranges[i].Begin, all.Begin) < 0 {
-			all.Begin = ranges[i].Begin
+		if i == 0 || bytes.Compare(ranges[i].Begin, span.Begin) < 0 {
+			span.Begin = ranges[i].Begin
 		}
-		if bytes.Compare(ranges[i].End, all.End) > 0 {
-			all.End = ranges[i].End
+		if bytes.Compare(ranges[i].End, span.End) > 0 {
+			span.End = ranges[i].End
 		}
 	}
 	if n > 1 {
-		first := r.Range(all, kv.RangeOptions{Limit: 1})
-		if rows, _, err := first.Wait(); err != nil || len(rows) == 0 {
-			return slices.Repeat([]kv.Rows{first}, n) // the error or empty result applies to every range
+		spanRead := r.Range(span, kv.RangeOptions{Limit: 1})
+		if rows, _, err := spanRead.Wait(); err != nil || len(rows) == 0 {
+			return slices.Repeat([]kv.Rows{spanRead}, n) // the error or empty result applies to every range
 		}
 	}
 	for i := range ranges {
@@ -130,7 +130,7 @@ func (s *DB) SkipScan(ctx context.Context, visit func(key []byte) (end []byte, e
 			rng.Begin, groups = end, groups+1
 		}
 		if limit = min(4*limit, skipMaxRows); groups == 1 {
-			limit = 4 * skipFirstRows
+			limit = 4 * skipFirstRows // all rows were in one group, so a larger read would be wasted
 		}
 		if !more || bytes.Compare(rng.Begin, rng.End) >= 0 {
 			ranges = ranges[1:]

@@ -9,8 +9,8 @@ import (
 // declared live. To keep two stores from doing the same pending work, a store in standby makes no outbound calls: it
 // delivers no events, queries no payment channels and runs no saga steps. Everything else works normally.
 func (s *DB) InStandby(r kv.Reader) (bool, error) {
-	incarnation, live := r.Get(s.Keys.Meta(schema.MetaIncarnation)), r.Get(s.Keys.Meta(schema.MetaLive))
-	raw, restored, err := live.Wait()
+	incarnationRead, liveRead := r.Get(s.Keys.Meta(schema.MetaIncarnation)), r.Get(s.Keys.Meta(schema.MetaLive))
+	raw, restored, err := liveRead.Wait() // the row exists only if the incarnation was ever raised
 	if err != nil || !restored {
 		return false, err
 	}
@@ -18,7 +18,7 @@ func (s *DB) InStandby(r kv.Reader) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if raw, _, err = incarnation.Wait(); err != nil {
+	if raw, _, err = incarnationRead.Wait(); err != nil {
 		return false, err
 	}
 	current, err := schema.MetaNumber(schema.MetaIncarnation, raw)

@@ -42,14 +42,14 @@ type Submitted struct {
 func (s *Store) SubmitFacts(ctx context.Context, facts []fact.Fact, schedule fact.Schedule) ([]Submitted, error) {
 	now := s.db.Now()
 	var out []Submitted
-	written := map[fact.ID]bool{}
+	written := map[fact.ID]bool{} // the facts that any attempt of the transaction has stored
 	err := s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		out = make([]Submitted, len(facts))
 		stored, counts, err := s.readSubmitted(tx, facts)
 		if err != nil {
 			return err
 		}
-		seen := map[fact.ID]*fact.Row{}
+		seen := map[fact.ID]*fact.Row{} // the new facts so far, in case the call contains a fact twice
 		for i := range facts {
 			cur := cmp.Or(seen[facts[i].ID], stored[i])
 			if err := s.submit(tx, now, cur, facts[i], schedule, counts, &out[i]); err != nil {
@@ -61,7 +61,7 @@ func (s *Store) SubmitFacts(ctx context.Context, facts []fact.Fact, schedule fac
 			case !o.Replayed:
 				seen[o.ID], written[o.ID] = &o.Row, true
 			case a.MayHaveCommitted && written[o.ID] && seen[o.ID] == nil:
-				o.Replayed = false // stored by an earlier attempt of this call
+				o.Replayed = false // not a duplicate: an earlier attempt of this transaction stored it
 				seen[o.ID] = &o.Row
 			}
 		}
@@ -72,17 +72,17 @@ func (s *Store) SubmitFacts(ctx context.Context, facts []fact.Fact, schedule fac
 
 // readSubmitted returns the stored row of each fact, or nil, and the number of facts that each order has.
 func (s *Store) readSubmitted(tx kv.Tx, facts []fact.Fact) (stored []*fact.Row, counts map[string]int, err error) {
-	pending := map[string]kv.Rows{}
+	orderReads := map[string]kv.Rows{}
 	for i := range facts {
-		if f := &facts[i]; pending[f.Order] == nil {
-			pending[f.Order] = tx.Snapshot().Range(s.keys.FactsOf(f.Tenant, f.Order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder})
+		if f := &facts[i]; orderReads[f.Order] == nil {
+			orderReads[f.Order] = tx.Snapshot().Range(s.keys.FactsOf(f.Tenant, f.Order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder})
 		}
 	}
 	if stored, err = db.Gather(tx, facts, func(r kv.Reader, f fact.Fact) (*fact.Row, error) { return s.findFact(r, f.ID) }); err != nil {
 		return nil, nil, err
 	}
 	counts = map[string]int{}
-	for order, p := range pending {
+	for order, p := range orderReads {
 		rows, _, err := p.Wait()
 		if err != nil {
 			return nil, nil, err
@@ -200,7 +200,7 @@ func (s *Store) markFacts(ctx context.Context, order string, verdicts []fact.Ver
 // ResolveFact records an operator's resolution of a fact in state EXCEPTION. It is idempotent.
 func (s *Store) ResolveFact(ctx context.Context, id fact.ID, reason string) (row fact.Row, replayed bool, err error) {
 	now := s.db.Now()
-	wrote := false
+	wrote := false // an earlier attempt of the transaction resolved the fact
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		cur, err := s.findFact(tx, id)
 		if err != nil {
@@ -232,13 +232,13 @@ func (s *Store) SubmitInternal(tx kv.Tx, now time.Time, f fact.Fact) error {
 	return s.putFact(tx, nil, &row)
 }
 
-// RepairFactDueTimes makes every fact whose due time is later than latest due immediately. Such due times are left
+// RepairFactDueTimes finds the facts that are due after latestValid and makes them due now. Such due times are left
 // behind by a clock that ran ahead.
-func (s *Store) RepairFactDueTimes(ctx context.Context, latest time.Time) error {
+func (s *Store) RepairFactDueTimes(ctx context.Context, latestValid time.Time) error {
 	return s.db.Scan(ctx, s.keys.LaneOf(schema.LaneFact).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
 			order, id, due, err := s.keys.ReadFactDue(row.Key)
-			if err != nil || !due.After(latest) {
+			if err != nil || !due.After(latestValid) {
 				continue
 			}
 			if err := s.makeDue(ctx, order, id); err != nil {

@@ -20,7 +20,7 @@ func (s *Store) MarkOrder(ctx context.Context, tenant, order string, rejected ma
 		settled = nil
 		v, err := s.orderFactsIn(tx, tenant, order)
 		if err != nil || slices.ContainsFunc(v.Reservations, func(r ledger.Reservation) bool { return r.Archive != 0 }) {
-			return err // archived reservations are in files, which a transaction cannot read
+			return err // leave an archived order to OrderFacts, because a transaction cannot read archive files
 		}
 		v.Refused = rejected
 		updated, ok := planUpdates(v, schedule)
@@ -35,7 +35,8 @@ func (s *Store) MarkOrder(ctx context.Context, tenant, order string, rejected ma
 		if err := s.putFacts(tx, old, next); err != nil {
 			return err
 		}
-		if updated, ok = planUpdates(v, schedule); ok && len(updated) == 0 { // a new state may let another fact proceed
+		// Plan again, because the new state of one fact may let another fact proceed.
+		if updated, ok = planUpdates(v, schedule); ok && len(updated) == 0 {
 			settled = v
 		}
 		return nil

@@ -25,17 +25,17 @@ func (s *Store) OrderFacts(ctx context.Context, tenant, order string) (v *fact.V
 }
 
 func (s *Store) orderFactsIn(r kv.Reader, tenant, order string) (*fact.View, error) {
-	view := s.ReadOrder(r, tenant, order)
-	cartRows := r.Range(s.keys.CartsOf(tenant, order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
+	awaitView := s.ReadOrder(r, tenant, order)
+	cartsRead := r.Range(s.keys.CartsOf(tenant, order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
 	payments, err := schema.Payments.DecodeAll(s.keys, s.keys.OrderPayments(r, tenant, order))
 	if err != nil {
 		return nil, err
 	}
-	carts, err := s.keys.DecodeCartRows(cartRows)
+	carts, err := s.keys.DecodeCartRows(cartsRead)
 	if err != nil {
 		return nil, err
 	}
-	v, err := view()
+	v, err := awaitView()
 	if err != nil {
 		return nil, err
 	}
@@ -75,15 +75,15 @@ func (s *Store) factRows(r kv.Reader, tenant, order string) kv.Rows {
 // ReadOrder starts reading an order's facts and reservations and returns a function that waits for the result.
 func (s *Store) ReadOrder(r kv.Reader, tenant, order string) func() (*fact.View, error) {
 	now := s.db.Now()
-	facts := s.factRows(r, tenant, order)
-	reservations := r.Range(s.keys.OrderPrefix(tenant, order).All(), kv.RangeOptions{Limit: fact.MaxLines + 1})
+	factsRead := s.factRows(r, tenant, order)
+	reservationsRead := r.Range(s.keys.OrderPrefix(tenant, order).All(), kv.RangeOptions{Limit: fact.MaxLines + 1})
 	return func() (*fact.View, error) {
-		all, err := schema.Facts.DecodeAll(s.keys, facts)
+		facts, err := schema.Facts.DecodeAll(s.keys, factsRead)
 		if err != nil {
 			return nil, err
 		}
-		v := &fact.View{Now: now, Facts: all}
-		rows, _, err := reservations.Wait()
+		v := &fact.View{Now: now, Facts: facts}
+		rows, _, err := reservationsRead.Wait()
 		if err != nil {
 			return nil, err
 		}
@@ -109,16 +109,16 @@ func (s *Store) LoadBudgets(r kv.Reader, v *fact.View) error {
 // loadBudgets fills v.Budgets with the budgets of the attempts for which wanted is true.
 func (s *Store) loadBudgets(r kv.Reader, v *fact.View, wanted func(*ledger.Attempt) bool) error {
 	v.Budgets = map[ledger.BudgetID]*ledger.Budget{}
-	values := map[ledger.BudgetID]kv.Value{}
+	reads := map[ledger.BudgetID]kv.Value{}
 	for i := range v.Reservations {
 		for j := range v.Reservations[i].Attempts {
 			a := &v.Reservations[i].Attempts[j]
-			if id := a.Leg.Bucket.Budget; !id.IsZero() && values[id] == nil && wanted(a) {
-				values[id] = r.Get(s.keys.Budget(id))
+			if id := a.Leg.Bucket.Budget; !id.IsZero() && reads[id] == nil && wanted(a) {
+				reads[id] = r.Get(s.keys.Budget(id))
 			}
 		}
 	}
-	for id, p := range values {
+	for id, p := range reads {
 		raw, ok, err := p.Wait()
 		if err != nil {
 			return err

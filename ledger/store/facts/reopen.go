@@ -18,13 +18,13 @@ func (s *Store) ReopenPaymentFacts(tx kv.Tx, now time.Time, tenant, order string
 		return err
 	}
 	rows = slices.DeleteFunc(rows, func(r fact.Row) bool { return r.Source != fact.SourcePayment || r.State != fact.Exception })
-	var closed []casefile.Case
+	var casesToClose []casefile.Case
 	for i := range rows {
 		next := rows[i]
 		next.State, next.Due, next.Settled, next.Stake = fact.Pending, now, time.Time{}, fact.Stake{}
 		next.Version++
 		schema.Facts.Put(s.keys, tx, &rows[i], &next)
-		closed = append(closed, rows[i].Cases()...)
+		casesToClose = append(casesToClose, rows[i].Cases()...)
 	}
-	return s.cases.Change(tx, now, closed, nil, "the payment was refunded in full")
+	return s.cases.Change(tx, now, casesToClose, nil, "the payment was refunded in full")
 }

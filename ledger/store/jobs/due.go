@@ -48,7 +48,7 @@ func (s *Jobs) DueOwners(ctx context.Context, l Lane, cursor work.Place, limit i
 	}
 	var out []Owner
 	laneRange := s.keys.LaneOf(uint64(l)).All()
-	pivot := s.keys.LanePlace(uint64(l), start).All().End
+	startKey := s.keys.LanePlace(uint64(l), start).All().End
 	err := s.db.SkipScan(ctx, func(key []byte) ([]byte, error) {
 		p, due, k := s.keys.ReadDue(uint64(l), key)
 		if k.Err != nil {
@@ -64,7 +64,7 @@ func (s *Jobs) DueOwners(ctx context.Context, l Lane, cursor work.Place, limit i
 			return nil, nil
 		}
 		return s.keys.LanePlace(uint64(l), p).All().End, nil
-	}, kv.Range{Begin: pivot, End: laneRange.End}, kv.Range{Begin: laneRange.Begin, End: pivot})
+	}, kv.Range{Begin: startKey, End: laneRange.End}, kv.Range{Begin: laneRange.Begin, End: startKey})
 	if err != nil || len(out) == 0 || l != LanePayments && l != LaneSagas {
 		return out, err
 	}

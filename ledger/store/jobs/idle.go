@@ -11,12 +11,12 @@ import (
 func (s *Jobs) OccupiedLanes(ctx context.Context, lanes []Lane) (occupied []Lane, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		occupied = nil
-		first := make([]kv.Rows, len(lanes))
+		reads := make([]kv.Rows, len(lanes))
 		for i, l := range lanes {
-			first[i] = r.Range(s.keys.LaneOf(uint64(l)).All(), kv.RangeOptions{Limit: 1})
+			reads[i] = r.Range(s.keys.LaneOf(uint64(l)).All(), kv.RangeOptions{Limit: 1})
 		}
 		for i, l := range lanes {
-			rows, _, err := first[i].Wait()
+			rows, _, err := reads[i].Wait()
 			if err != nil {
 				return err
 			}

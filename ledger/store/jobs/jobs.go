@@ -75,9 +75,9 @@ func (s *Jobs) Now() time.Time { return s.db.Now() }
 // RepairDueTimes repairs due times that were written while the clock was far ahead. Tasks are rescheduled according to
 // their policy. Facts and payments become due immediately, which is harmless.
 func (s *Jobs) RepairDueTimes(ctx context.Context) error {
-	until := s.db.Now().Add(db.MaxClockLead)
+	latestValid := s.db.Now().Add(db.MaxClockLead)
 	for _, repair := range []func(context.Context, time.Time) error{s.RepairJobDueTimes, s.RepairPaymentDueTimes, s.RepairSagaDueTimes, s.RepairFactDueTimes} {
-		if err := repair(ctx, until); err != nil {
+		if err := repair(ctx, latestValid); err != nil {
 			return err
 		}
 	}

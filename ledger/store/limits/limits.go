@@ -66,33 +66,33 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 	if r := ledger.CheckTenant("tenant", l.Tenant); r != nil {
 		return nil, false, r
 	}
-	folded := *l
-	folded.Exceptions, folded.Anchor = l.Folded(l.Exceptions), l.Anchor.Truncate(time.Millisecond)
-	l = &folded
+	normalized := *l
+	normalized.Exceptions, normalized.Anchor = l.Folded(l.Exceptions), l.Anchor.Truncate(time.Millisecond)
+	l = &normalized
 	if r := l.Check(); r != nil {
 		return nil, false, r
 	}
 	k := s.keys.Limit(l.Tenant, l.Name)
-	wrote := false
+	wrote := false // an earlier attempt of the transaction created the limit
 	err = s.approvals.Change(ctx, func(tx kv.Tx, a kv.Attempt) (*approval.Request, func() error, error) {
-		existing, deleted := tx.Get(k), tx.Get(s.keys.Deleted(l.Tenant, l.Name))
+		limitRead, deletedRead := tx.Get(k), tx.Get(s.keys.Deleted(l.Tenant, l.Name))
 		if feature := l.Format3Feature(); feature != "" {
 			if err := s.db.RequireFormat3(tx, feature); err != nil {
 				return nil, nil, err
 			}
 		}
-		raw, ok, err := existing.Wait()
+		raw, ok, err := limitRead.Wait()
 		if err != nil {
 			return nil, nil, err
 		}
-		lastDeleted, _, err := deleted.Wait()
+		deletedCreatedAt, _, err := deletedRead.Wait()
 		if err != nil {
 			return nil, nil, err
 		}
 		next := *l
 		// Counters are keyed by the limit's creation time. Make that time later than the creation time of any deleted
 		// limit with this name, so that the new limit does not inherit the old counters.
-		next.Created, next.Version = ledger.Later(s.db.Now(), time.UnixMilli(schema.DecodeCount(lastDeleted)+1)), 1
+		next.Created, next.Version = ledger.Later(s.db.Now(), time.UnixMilli(schema.DecodeCount(deletedCreatedAt)+1)), 1
 		if created, replayed = &next, ok && (!wrote || !a.MayHaveCommitted); !ok {
 			if r := checkPortableZone(l.Zone); r != nil {
 				return nil, nil, r
@@ -135,7 +135,7 @@ func (s *Limits) Update(ctx context.Context, tenant, name string, c Change, by l
 
 func (s *Limits) update(ctx context.Context, tenant, name string, by ledger.Caller, change func(*ledger.Limit) *ledger.Rejection) (l *ledger.Limit, err error) {
 	k := s.keys.Limit(tenant, name)
-	shared, err := s.sharedBudget(ctx, tenant, name)
+	sharedBudget, err := s.sharedBudget(ctx, tenant, name)
 	if err != nil {
 		return nil, err
 	}
@@ -144,7 +144,7 @@ func (s *Limits) update(ctx context.Context, tenant, name string, by ledger.Call
 		if l, err = Find(tx.Get(k), tenant, name); err != nil {
 			return nil, nil, err
 		}
-		split, err := s.combineRegions(tx, shared, l)
+		split, err := s.combineRegions(tx, sharedBudget, l)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -175,7 +175,7 @@ func (s *Limits) Redo(ctx context.Context, r *approval.Request) error {
 	next, err := schema.DecodeLimit(r.Tenant, name, r.Change)
 	switch {
 	case err != nil:
-	case r.Subject == 0:
+	case r.Subject == 0: // Subject is the version of the limit to change, and 0 for a new limit
 		_, _, err = s.Create(ctx, next, by)
 	default:
 		_, err = s.update(ctx, r.Tenant, name, by, func(l *ledger.Limit) *ledger.Rejection {
@@ -217,16 +217,16 @@ func (c *Change) apply(l *ledger.Limit) *ledger.Rejection {
 // one transaction can read, so Delete scans them first and starts over if the limit was attached to a budget in the
 // meantime.
 func (s *Limits) Delete(ctx context.Context, tenant, name string, by ledger.Caller) error {
-	k, attachments := s.keys.Limit(tenant, name), s.keys.Listed(tenant, name)
+	k, attachCountKey := s.keys.Limit(tenant, name), s.keys.Listed(tenant, name)
 	for {
 		var l *ledger.Limit
-		var before, after int64
+		var countBefore, countAfter int64
 		err := s.db.Read(ctx, func(r kv.Reader) (err error) {
 			if l, err = Find(r.Get(k), tenant, name); err != nil {
 				return err
 			}
-			v, _, err := r.Get(attachments).Wait()
-			before = schema.DecodeCount(v)
+			v, _, err := r.Get(attachCountKey).Wait()
+			countBefore = schema.DecodeCount(v)
 			return err
 		})
 		if err == nil {
@@ -236,8 +236,8 @@ func (s *Limits) Delete(ctx context.Context, tenant, name string, by ledger.Call
 			return err
 		}
 		err = s.approvals.Change(ctx, func(tx kv.Tx, a kv.Attempt) (*approval.Request, func() error, error) {
-			v, _, err := tx.Get(attachments).Wait()
-			if after = schema.DecodeCount(v); err != nil || after != before {
+			v, _, err := tx.Get(attachCountKey).Wait()
+			if countAfter = schema.DecodeCount(v); err != nil || countAfter != countBefore {
 				return nil, nil, err
 			}
 			if l, err = Find(tx.Get(k), tenant, name); err != nil {
@@ -253,7 +253,7 @@ func (s *Limits) Delete(ctx context.Context, tenant, name string, by ledger.Call
 				return nil
 			}, nil
 		})
-		if err != nil || after == before {
+		if err != nil || countAfter == countBefore {
 			return err
 		}
 	}
@@ -316,7 +316,7 @@ func (s *Limits) Usage(ctx context.Context, tenant, name string, attributes []le
 		}
 		unconditional := *l // report usage even if the limit is currently inactive
 		unconditional.Paused, unconditional.Starts, unconditional.Ends = false, time.Time{}, time.Time{}
-		unconditional.SkipMissing = false // a subject is required
+		unconditional.SkipMissing = false // reject a query that lacks the subject's attributes
 		views, rej := ledger.ViewOf([]*ledger.Limit{&unconditional}, attributes, at)
 		if rej != nil {
 			return rej

@@ -57,7 +57,7 @@ func (x *Lists) Follow(ctx context.Context) (entries int, more bool, err error) 
 	for _, at := range b.cursors {
 		n, hasMore, err := x.followPartition(ctx, at)
 		if trimmed := (*ledger.Rejection)(nil); errors.As(err, &trimmed) && trimmed.Code == ledger.EventsTrimmed {
-			return entries, true, x.Drop(ctx) // unread events were trimmed, so rebuild
+			return entries, true, x.Drop(ctx) // unread events were trimmed, so the index must be rebuilt
 		}
 		if err != nil {
 			return entries, false, err
@@ -91,27 +91,27 @@ type backlog struct {
 func (x *Lists) backlog(ctx context.Context) (b backlog, err error) {
 	err = x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		b = backlog{}
-		backfill := tx.Snapshot().Get(x.keys.IndexBackfill())
-		at, rows := make([]event.Position, schema.Partitions), make([]kv.Value, schema.Partitions)
-		for p := range rows {
-			rows[p] = tx.Snapshot().Get(x.keys.IndexCursor(uint64(p)))
+		backfillRead := tx.Snapshot().Get(x.keys.IndexBackfill())
+		positions, cursorReads := make([]event.Position, schema.Partitions), make([]kv.Value, schema.Partitions)
+		for p := range cursorReads {
+			cursorReads[p] = tx.Snapshot().Get(x.keys.IndexCursor(uint64(p)))
 		}
-		for p, v := range rows {
+		for p, v := range cursorReads {
 			if _, ok, err := v.Wait(); err != nil || !ok {
 				b.missing = true
 				return err
 			}
-			if at[p], err = x.keys.AwaitPosition(v, uint64(p)); err != nil {
+			if positions[p], err = x.keys.AwaitPosition(v, uint64(p)); err != nil {
 				return err
 			}
 		}
-		if _, b.backfill, err = backfill.Wait(); err != nil {
+		if _, b.backfill, err = backfillRead.Wait(); err != nil {
 			return err
 		}
-		unread, err := x.outbox.Unread(tx, at)
+		unread, err := x.outbox.Unread(tx, positions)
 		for p := range unread {
 			if unread[p] {
-				b.cursors = append(b.cursors, at[p])
+				b.cursors = append(b.cursors, positions[p])
 			}
 		}
 		return err
@@ -164,16 +164,16 @@ func (x *Lists) followPartition(ctx context.Context, at event.Position) (entries
 
 // advance indexes page and moves the cursor past it.
 func (x *Lists) advance(ctx context.Context, from event.Position, page *outbox.BlockPage) (entries int, err error) {
-	cursor := x.keys.IndexCursor(from.Partition)
+	cursorKey := x.keys.IndexCursor(from.Partition)
 	err = x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		stored, err := x.keys.AwaitPosition(tx.Get(cursor), from.Partition)
+		stored, err := x.keys.AwaitPosition(tx.Get(cursorKey), from.Partition)
 		if err != nil {
 			return err
 		}
 		if stored != from {
 			return errCursorMoved
 		}
-		tx.Set(cursor, schema.EncodePosition(page.Next))
+		tx.Set(cursorKey, schema.EncodePosition(page.Next))
 		// Snapshot reads suffice, because a concurrent change produces a later event.
 		entries, err = x.indexBlocks(tx, tx.Snapshot(), page.Blocks, page.Pointers)
 		return err

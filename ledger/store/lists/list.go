@@ -56,22 +56,24 @@ func (x *Lists) List(ctx context.Context, q Query, p db.Page) (page Page, err er
 	if r := q.validate(); r != nil {
 		return page, r
 	}
-	list := fmt.Sprintf("orders/%s/%s/%q/%d/%t", q.Budget.Tenant, q.Budget, q.Attributes, q.State, q.NewestFirst)
-	all := x.keys.InState(q.Budget, ledger.StateNone) // the key in a page token has this prefix, whatever state is listed
-	last, size, err := x.db.ParsePage(p, list, all.All())
+	listName := fmt.Sprintf("orders/%s/%s/%q/%d/%t", q.Budget.Tenant, q.Budget, q.Attributes, q.State, q.NewestFirst)
+	// A page token holds tokenPrefix, whatever state is listed, followed by the suffix of the page's last index key.
+	tokenPrefix := x.keys.InState(q.Budget, ledger.StateNone)
+	last, size, err := x.db.ParsePage(p, listName, tokenPrefix.All())
 	if err != nil {
 		return page, err
 	}
 	if last != nil {
-		last = last[len(all):]
+		last = last[len(tokenPrefix):]
 	}
 	err = x.db.Read(ctx, func(r kv.Reader) (err error) {
 		page.Next = ""
-		begins := x.keys.TenantBegins(q.Budget.Tenant)
+		// Only the archiver writes these rows, so finding one means that some orders are archived.
+		ledgerStarts := x.keys.TenantBegins(q.Budget.Tenant)
 		if !q.Budget.IsZero() {
-			begins = x.keys.BeginsOf(q.Budget)
+			ledgerStarts = x.keys.BeginsOf(q.Budget)
 		}
-		archived := r.Range(begins, kv.RangeOptions{Limit: 1})
+		archivedRead := r.Range(ledgerStarts, kv.RangeOptions{Limit: 1})
 		if page.Incomplete, err = x.isIncomplete(r); err != nil {
 			return err
 		}
@@ -80,19 +82,19 @@ func (x *Lists) List(ctx context.Context, q Query, p db.Page) (page Page, err er
 				return err
 			}
 		}
-		rows, err := x.mergeScan(r, &q, last, size+1)
+		suffixes, err := x.mergeScan(r, &q, last, size+1)
 		if err != nil {
 			return err
 		}
-		if len(rows) > size {
-			rows = rows[:size]
-			page.Next = x.db.PageToken(list, append(all, rows[size-1]...))
+		if len(suffixes) > size {
+			suffixes = suffixes[:size]
+			page.Next = x.db.PageToken(listName, append(tokenPrefix, suffixes[size-1]...))
 		}
-		if page.Found, err = x.resolve(r, &q, rows); err != nil {
+		if page.Found, err = x.resolve(r, &q, suffixes); err != nil {
 			return err
 		}
-		first, _, err := archived.Wait()
-		page.ArchiveOmitted = len(first) > 0
+		startRows, _, err := archivedRead.Wait()
+		page.ArchiveOmitted = len(startRows) > 0
 		return err
 	})
 	return page, err
@@ -100,12 +102,12 @@ func (x *Lists) List(ctx context.Context, q Query, p db.Page) (page Page, err er
 
 // isIncomplete reports whether the index is missing or still being backfilled.
 func (x *Lists) isIncomplete(r kv.Reader) (bool, error) {
-	cursor, backfill := r.Get(x.keys.IndexCursor(0)), r.Get(x.keys.IndexBackfill())
-	_, exists, err := cursor.Wait()
+	cursorRead, backfillRead := r.Get(x.keys.IndexCursor(0)), r.Get(x.keys.IndexBackfill())
+	_, exists, err := cursorRead.Wait()
 	if err != nil {
 		return false, err
 	}
-	_, backfilling, err := backfill.Wait()
+	_, backfilling, err := backfillRead.Wait()
 	return !exists || backfilling, err
 }
 
@@ -144,7 +146,8 @@ func (x *Lists) prefixes(q *Query) []schema.Key {
 	return all
 }
 
-// mergeScan scans each prefix of q and returns the first n key suffixes in merged order.
+// mergeScan scans each prefix of q and returns, in merged order, the first n key suffixes after the previous page.
+// The parameter last is the final suffix of that page, or nil if there is none.
 func (x *Lists) mergeScan(r kv.Reader, q *Query, last []byte, n int) ([][]byte, error) {
 	prefixes := x.prefixes(q)
 	scans := make([]kv.Rows, len(prefixes))
@@ -178,12 +181,12 @@ func (x *Lists) scanRange(q *Query, prefix schema.Key, last []byte) kv.Range {
 	if q.OlderThan > 0 {
 		span.End = slices.Clone(prefix).Since(now.Add(-q.OlderThan))
 	}
-	switch at := append(slices.Clone(prefix), last...); {
+	switch lastKey := append(slices.Clone(prefix), last...); {
 	case last == nil:
-	case q.NewestFirst && bytes.Compare(at, span.End) < 0:
-		span.End = []byte(at)
-	case !q.NewestFirst && bytes.Compare(at, span.Begin) >= 0:
-		span.Begin = kv.After(at)
+	case q.NewestFirst && bytes.Compare(lastKey, span.End) < 0:
+		span.End = []byte(lastKey)
+	case !q.NewestFirst && bytes.Compare(lastKey, span.Begin) >= 0:
+		span.Begin = kv.After(lastKey)
 	}
 	if bytes.Compare(span.Begin, span.End) > 0 {
 		span.End = span.Begin // empty range
@@ -191,21 +194,21 @@ func (x *Lists) scanRange(q *Query, prefix schema.Key, last []byte) kv.Range {
 	return span
 }
 
-// resolve reads the reservations for index rows and omits attempts that no longer match.
-func (x *Lists) resolve(r kv.Reader, q *Query, rows [][]byte) ([]Match, error) {
-	keys, attempts := make([]ledger.OrderKey, len(rows)), make([]uint32, len(rows))
-	for i, row := range rows {
+// resolve reads the reservations that the suffixes of index keys refer to, and omits attempts that no longer match.
+func (x *Lists) resolve(r kv.Reader, q *Query, suffixes [][]byte) ([]Match, error) {
+	keys, attempts := make([]ledger.OrderKey, len(suffixes)), make([]uint32, len(suffixes))
+	for i, suffix := range suffixes {
 		var err error
-		if keys[i], attempts[i], err = schema.ReadIndexed(q.Budget.Tenant, row); err != nil {
+		if keys[i], attempts[i], err = schema.ReadIndexed(q.Budget.Tenant, suffix); err != nil {
 			return nil, schema.Corrupt("index key", err)
 		}
 	}
-	all, err := x.views.ReservationsIn(r, keys)
+	reservations, err := x.views.ReservationsIn(r, keys)
 	if err != nil {
 		return nil, err
 	}
-	found := make([]Match, 0, len(rows))
-	for i, res := range all {
+	found := make([]Match, 0, len(suffixes))
+	for i, res := range reservations {
 		if a := res.Attempt(attempts[i]); a != nil && q.matches(a) {
 			found = append(found, Match{res, attempts[i]})
 		}
@@ -233,17 +236,17 @@ type Finding struct {
 // Find returns the orders associated with id, which may be an order ID or an ID from a command, such as a payment,
 // refund or correlation ID. Duplicate and rejected commands are searched too.
 func (x *Lists) Find(ctx context.Context, tenant, id string, p db.Page) (f Finding, err error) {
-	list := "find/" + tenant + "/" + id
+	listName := "find/" + tenant + "/" + id
 	prefix := x.keys.WithID(tenant, id)
-	from, size, err := x.db.OpenPage(p, list, prefix.All())
+	rng, size, err := x.db.OpenPage(p, listName, prefix.All())
 	if err != nil {
 		return f, err
 	}
 	var paidOrder string // order of the payment with this ID
 	err = x.db.Read(ctx, func(r kv.Reader) error {
 		f.Next = ""
-		archived, name := r.Range(x.keys.TenantBegins(tenant), kv.RangeOptions{Limit: 1}), r.Get(x.keys.PaymentName(tenant, id))
-		rows, more, err := r.Range(from, kv.RangeOptions{Limit: size}).Wait()
+		archivedRead, paidOrderRead := r.Range(x.keys.TenantBegins(tenant), kv.RangeOptions{Limit: 1}), r.Get(x.keys.PaymentName(tenant, id))
+		rows, more, err := r.Range(rng, kv.RangeOptions{Limit: size}).Wait()
 		if err != nil {
 			return err
 		}
@@ -254,17 +257,17 @@ func (x *Lists) Find(ctx context.Context, tenant, id string, p db.Page) (f Findi
 			}
 		}
 		if more {
-			f.Next = x.db.PageToken(list, rows[len(rows)-1].Key)
+			f.Next = x.db.PageToken(listName, rows[len(rows)-1].Key)
 		}
 		if f.Reservations, err = x.views.ReservationsIn(r, keys); err != nil {
 			return err
 		}
-		begins, _, err := archived.Wait()
+		startRows, _, err := archivedRead.Wait() // such rows exist only if a budget has been archived
 		if err != nil {
 			return err
 		}
-		f.ArchiveOmitted = len(begins) > 0
-		raw, ok, err := name.Wait()
+		f.ArchiveOmitted = len(startRows) > 0
+		raw, ok, err := paidOrderRead.Wait()
 		if ok && f.ArchiveOmitted {
 			paidOrder, err = schema.DecodeInbox(raw)
 		}

@@ -17,22 +17,25 @@ type entryGroup struct {
 	// attributes holds the attempt's attributes.
 	describedBlock *ledger.Block
 	attributes     []ledger.Attribute
-	stored         kv.Value
+	stored         kv.Value // the pending read of the reservation; nil if describedBlock is set
 }
 
 // groupEntries groups the entries of blocks by reservation. pointers[i] is the outbox pointer to blocks[i], or nil if
-// it is unknown.
+// it is unknown. entries is the total number of entries in the blocks.
 func groupEntries(blocks []*ledger.Block, pointers [][]byte, entries int) []entryGroup {
-	all, backing := make([]entryGroup, 0, entries), make([]*ledger.Entry, 0, entries) // never reallocated, so pointers stay valid
+	// Neither slice is ever reallocated, so pointers into them stay valid. firstEntries backs the entries field of
+	// each new group, which saves an allocation per group.
+	groups, firstEntries := make([]entryGroup, 0, entries), make([]*ledger.Entry, 0, entries)
 	byKey := make(map[ledger.OrderKey]*entryGroup, entries)
 	for n, b := range blocks {
-		listed, _ := schema.DecodePointerAttributes(pointers[n]) // if this fails, the reservations are read instead
-		described := len(listed) > 0 || schema.IsPlainPointer(pointers[n])
+		// If the pointer cannot be decoded, the reservations are read instead.
+		pointerAttributes, _ := schema.DecodePointerAttributes(pointers[n])
+		described := len(pointerAttributes) > 0 || schema.IsPlainPointer(pointers[n])
 		for i := range b.Entries {
 			en := &b.Entries[i]
 			var attributes []ledger.Attribute
-			if len(listed) > 0 && listed[0].Seq == en.Seq {
-				attributes, listed = listed[0].Attributes, listed[1:]
+			if len(pointerAttributes) > 0 && pointerAttributes[0].Seq == en.Seq {
+				attributes, pointerAttributes = pointerAttributes[0].Attributes, pointerAttributes[1:]
 			}
 			if en.Order == "" {
 				continue
@@ -42,16 +45,16 @@ func groupEntries(blocks []*ledger.Block, pointers [][]byte, entries int) []entr
 				group.entries, group.describedBlock = append(group.entries, en), nil
 				continue
 			}
-			backing = append(backing, en)
-			group := entryGroup{key: key, entries: slices.Clip(backing[len(backing)-1:])}
+			firstEntries = append(firstEntries, en)
+			group := entryGroup{key: key, entries: slices.Clip(firstEntries[len(firstEntries)-1:])}
 			if described && en.Type.Opens() {
 				group.describedBlock, group.attributes = b, attributes
 			}
-			all = append(all, group)
-			byKey[key] = &all[len(all)-1]
+			groups = append(groups, group)
+			byKey[key] = &groups[len(groups)-1]
 		}
 	}
-	return all
+	return groups
 }
 
 // indexBlocks writes the index rows for blocks, reading reservations with r.
@@ -59,15 +62,15 @@ func (x *Lists) indexBlocks(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, point
 	for _, b := range blocks {
 		entries += len(b.Entries)
 	}
-	all := groupEntries(blocks, pointers, entries)
-	for i := range all {
-		if group := &all[i]; group.describedBlock == nil {
+	groups := groupEntries(blocks, pointers, entries)
+	for i := range groups {
+		if group := &groups[i]; group.describedBlock == nil {
 			group.stored = r.Get(x.keys.Reservation(group.key))
 		}
 	}
 	var res ledger.Reservation // reused across rows to save allocations
 	names := schema.Names{}
-	for _, group := range all {
+	for _, group := range groups {
 		if group.describedBlock != nil {
 			x.put(tx, &ledger.Reservation{Key: group.key, Attempts: []ledger.Attempt{group.openedAttempt()}}, group.entries)
 			continue
