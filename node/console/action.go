@@ -107,6 +107,7 @@ var actions = map[string]action{
 
 // confirmation is the page that previews an action and holds its form.
 type confirmation struct {
+	// Title is the heading, Area is the navigation section, and Text explains the action.
 	Title, Area, Text string
 	// Changes lists the values that the command would change.
 	Changes []change
@@ -169,12 +170,12 @@ func (v *visit) confirm(a action) {
 
 // submit performs an action and redirects, or shows the form again with the error.
 func (v *visit) submit(a action) {
-	key, ok := formKey(v.secret, v.r.PostFormValue("form"))
+	key, tokenValid := formKey(v.secret, v.r.PostFormValue("form"))
 	problem := userError{
 		Title: "Nothing was changed", Text: "This form belongs to another session or was modified. Review it and submit it again.",
 		status: http.StatusForbidden,
 	}
-	if ok {
+	if tokenValid {
 		v.key = key
 		to, err := a.submit(v)
 		if d := detailOf(err); d.GetReason() == approvalRequired { // show the new approval request, so that the form is not resubmitted
@@ -186,6 +187,7 @@ func (v *visit) submit(a action) {
 		}
 		problem = userErrorOf(err)
 	}
+	// Use a new idempotency key for the next attempt, unless this attempt may have taken effect.
 	if !problem.outcomeUnknown {
 		v.key = newKey()
 	}
@@ -198,7 +200,7 @@ func (v *visit) submit(a action) {
 		problem.Next = "Submit the form again. It takes effect only once."
 	}
 	// An error from the preview takes precedence, unless the form token was invalid or the outcome is unknown.
-	if form.Error == nil || !ok || problem.outcomeUnknown {
+	if form.Error == nil || !tokenValid || problem.outcomeUnknown {
 		form.Error = &problem
 	}
 	v.renderConfirmation(form, problem.status)

@@ -12,7 +12,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// budgetForm returns the base confirmation page for a budget action.
+// budgetForm returns the base confirmation page for a budget action, and the budget. verb names the action in the title
+// and on the button. cli is the equivalent subcommand of "coffer budget".
 func (v *visit) budgetForm(verb, cli string) (*confirmation, *cofferv1.Budget, error) {
 	id := v.arg("id")
 	res, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: id})
@@ -109,16 +110,16 @@ func (v *visit) reshard() (string, error) {
 
 // budgetFields returns the form fields for a budget's editable settings, with their current values.
 func (v *visit) budgetFields(b *cofferv1.Budget) []field {
-	spent := ""
+	spentPercent := ""
 	if n := b.GetAlerts().GetSpentPercent(); n > 0 {
-		spent = strconv.FormatUint(uint64(n), 10)
+		spentPercent = strconv.FormatUint(uint64(n), 10)
 	}
 	return []field{
 		{Name: "name", Label: "Name", Value: b.GetDisplayName(), Max: maxIDBytes, Optional: true},
 		{Name: "from", Label: "New orders from", Hint: "Time in " + v.Zone(), Value: inputTime(b.GetStartTime(), v.zone), Kind: "datetime-local", Optional: true},
 		{Name: "until", Label: "New orders until", Hint: "Time in " + v.Zone() + ". Existing holds can still be paid afterwards", Value: inputTime(b.GetEndTime(), v.zone), Kind: "datetime-local", Optional: true},
-		{Name: "spent", Label: "Alert when this percentage is spent or held", Value: spent, Kind: "number", Optional: true},
-		{Name: "dry", Label: "Alert this long before funds run out", Hint: "Such as 2h or 90m", Value: duration(b.GetAlerts().GetDryWithin().AsDuration()), Max: 20, Optional: true},
+		{Name: "spent", Label: "Alert when this percentage is spent or held", Value: spentPercent, Kind: "number", Optional: true},
+		{Name: "dry", Label: "Alert this long before funds run out", Hint: "Such as 2h or 90m", Value: compactDuration(b.GetAlerts().GetDryWithin().AsDuration()), Max: 20, Optional: true},
 		{Name: "late", Label: "A payment after the hold expires", Options: lateCommitLabels[1:], Value: lateCommitLabels[max(1, b.GetPolicy().GetLateCommit())]},
 	}
 }
@@ -142,9 +143,9 @@ func (v *visit) confirmUpdate() (*confirmation, error) {
 // updateRequest builds the request from the form. The server rejects the request if the budget has changed since the
 // form was rendered.
 func (v *visit) updateRequest() (m *cofferv1.UpdateBudgetRequest, err error) {
-	name, late := v.arg("name"), slices.Index(lateCommitLabels, v.arg("late"))
+	name, lateCommit := v.arg("name"), slices.Index(lateCommitLabels, v.arg("late"))
 	m = &cofferv1.UpdateBudgetRequest{
-		Budget: v.arg("id"), DisplayName: &name, Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit(max(0, late))}, //nolint:gosec // an index into four labels
+		Budget: v.arg("id"), DisplayName: &name, Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit(max(0, lateCommit))}, //nolint:gosec // an index into four labels
 	}
 	if m.Version, err = v.versionArg(); err != nil {
 		return nil, err
@@ -155,7 +156,7 @@ func (v *visit) updateRequest() (m *cofferv1.UpdateBudgetRequest, err error) {
 	if m.EndTime, err = v.scheduleArg("until"); err != nil {
 		return nil, err
 	}
-	if m.Alerts, err = v.alerts(); err != nil {
+	if m.Alerts, err = v.alertsArg(); err != nil {
 		return nil, err
 	}
 	m.IdempotencyKey, err = v.attributedReason()
@@ -180,8 +181,8 @@ func (v *visit) scheduleArg(name string) (*timestamppb.Timestamp, error) {
 	return v.timeArg(name)
 }
 
-// alerts parses the form's alert settings.
-func (v *visit) alerts() (*cofferv1.BudgetAlerts, error) {
+// alertsArg parses the form's alert settings.
+func (v *visit) alertsArg() (*cofferv1.BudgetAlerts, error) {
 	a := &cofferv1.BudgetAlerts{}
 	if s := v.arg("spent"); s != "" {
 		n, err := strconv.ParseUint(s, 10, 32)

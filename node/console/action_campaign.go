@@ -18,8 +18,8 @@ const (
 	// totalSuffix and perCustomerSuffix are appended to a campaign's ID to form the names of its limits.
 	totalSuffix       = "-total"
 	perCustomerSuffix = "-per-customer"
-	// maxGenerated is the maximum number of codes per batch.
-	maxGenerated = 100_000_000
+	// maxGeneratedCodes is the maximum number of codes per batch.
+	maxGeneratedCodes = 100_000_000
 )
 
 // campaign holds the requests that launch a campaign, in the order in which they are sent. Each is idempotent, so
@@ -78,22 +78,23 @@ func (v *visit) countArg(name, label string, maximum int64) (int64, error) {
 func (v *visit) parseCampaign() (c campaign, err error) {
 	id, currency := v.arg("id"), strings.ToUpper(v.arg("currency"))
 	c.budget = &cofferv1.CreateBudgetRequest{Budget: id, Currency: currency, DisplayName: v.arg("name")}
-	c.fund = &cofferv1.FundBudgetRequest{Budget: id, Currency: currency, IdempotencyKey: "launch of " + id} // keys are unique per tenant
-	if c.fund.AmountMinor, err = v.amount(currency); err != nil {
+	// The idempotency key includes the campaign's ID, because all budgets of a tenant share one set of keys.
+	c.fund = &cofferv1.FundBudgetRequest{Budget: id, Currency: currency, IdempotencyKey: "launch of " + id}
+	if c.fund.AmountMinor, err = v.amountArg(currency); err != nil {
 		return c, err
 	}
 	total, totalErr := v.countArg("uses", "The number of uses", maxUses)
-	each, eachErr := v.countArg("each", "The number of uses per customer", maxUses)
+	perCustomer, perCustomerErr := v.countArg("each", "The number of uses per customer", maxUses)
 	from, fromErr := v.timeArg("from")
 	until, untilErr := v.timeArg("until")
-	if err := cmp.Or(totalErr, eachErr, fromErr, untilErr); err != nil {
+	if err := cmp.Or(totalErr, perCustomerErr, fromErr, untilErr); err != nil {
 		return c, err
 	}
 	if until != nil && (!until.AsTime().After(from.AsTime()) || until.AsTime().Before(v.now)) {
 		return c, formError("The campaign must end in the future, and after it starts.")
 	}
 	c.budget.StartTime, c.budget.EndTime = from, until
-	for _, l := range []*cofferv1.Limit{{Limit: id + totalSuffix, Max: total}, {Limit: id + perCustomerSuffix, Max: each, By: []string{customerAttribute}}} {
+	for _, l := range []*cofferv1.Limit{{Limit: id + totalSuffix, Max: total}, {Limit: id + perCustomerSuffix, Max: perCustomer, By: []string{customerAttribute}}} {
 		if l.GetMax() > 0 {
 			c.limits, c.budget.Limits = append(c.limits, l), append(c.budget.Limits, l.GetLimit())
 		}
@@ -119,6 +120,7 @@ func (v *visit) checkCampaign(c campaign) error {
 			return idInUseError(id)
 		}
 	}
+	// Preview the funding to validate the request. "Not found" is expected, because the budget may not exist yet.
 	if err := ignoreNotFound(v.preview(&confirmation{}, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Fund{Fund: c.fund}})); err != nil {
 		return err
 	}

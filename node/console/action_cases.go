@@ -13,7 +13,8 @@ import (
 // caseBatch is an action on several cases at once. It applies to the first page of open cases that match the filters of
 // the case list. The filters must include a kind of case.
 type caseBatch struct {
-	verb, text  string
+	verb        string // names the action in the title and on the button
+	text        string // explains the action on the confirmation page
 	needsReason bool
 	// describe says what the action would do to a case, or returns "" if it does not apply.
 	describe func(*visit, *cofferv1.Case) (string, error)
@@ -24,7 +25,7 @@ type caseBatch struct {
 var closeCases = caseBatch{
 	verb: "Close", text: "Closing a case moves no money. The same discrepancy does not reopen it.", needsReason: true,
 	describe: func(_ *visit, c *cofferv1.Case) (string, error) {
-		if c.GetSettleCommand() != "" {
+		if c.GetSettleCommand() != "" { // such a case can be closed only by running that command
 			return "", nil
 		}
 		return c.GetEvidence(), nil
@@ -125,7 +126,7 @@ func (b caseBatch) submit(v *visit) (string, error) {
 	for _, c := range reviewed {
 		res, err := v.caseService.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: c.ID})
 		switch {
-		case err != nil, res.GetCase().GetCloseTime() != nil:
+		case err != nil, res.GetCase().GetCloseTime() != nil: // skip a case that is unreadable or already closed
 		case res.GetCase().GetDigest() != c.Digest:
 			err = formError("The case has changed since you reviewed it.")
 		default:

@@ -34,12 +34,12 @@ func (v *visit) confirmGrant() (*confirmation, error) {
 	}), nil
 }
 
-// grantRequest builds a grant from m and the form's expiry, priority and kinds.
-func (v *visit) grantRequest(m *cofferv1.FundBudgetRequest) (*cofferv1.GrantRequest, error) {
-	g := &cofferv1.GrantRequest{Wallet: m.GetBudget(), AmountMinor: m.GetAmountMinor(), Currency: m.GetCurrency(), IdempotencyKey: m.GetIdempotencyKey()}
+// grantRequest builds a grant from the wallet and amount in fund, and from the form's expiry, priority and kinds.
+func (v *visit) grantRequest(fund *cofferv1.FundBudgetRequest) (*cofferv1.GrantRequest, error) {
+	g := &cofferv1.GrantRequest{Wallet: fund.GetBudget(), AmountMinor: fund.GetAmountMinor(), Currency: fund.GetCurrency(), IdempotencyKey: fund.GetIdempotencyKey()}
 	if s := v.arg("days"); s != "" {
 		days, err := strconv.ParseUint(s, 10, 16)
-		if err != nil || days == 0 { // the API would treat 0 as "never"
+		if err != nil || days == 0 { // the API would treat 0 as "never expires"
 			return nil, formError(fmt.Sprintf("The validity is %q days (allowed: 1 or more, or empty).", s))
 		}
 		g.ExpiresIn = durationpb.New(time.Duration(days) * 24 * time.Hour)

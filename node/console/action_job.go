@@ -6,7 +6,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// chargeForm returns the confirmation page, with preview, for an action on a charge attempt.
+// chargeForm returns the confirmation page, with preview, for an action on a charge attempt. verb names the action,
+// cli is the equivalent subcommand of "coffer job", and command builds the command to preview.
 func (v *visit) chargeForm(verb, cli, text string, command func(*cofferv1.Reservation) *cofferv1.Command) (*confirmation, error) {
 	r, err := v.reservation()
 	if err != nil {

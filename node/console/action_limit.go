@@ -13,7 +13,7 @@ import (
 // maxUses bounds the number of uses that a form accepts.
 const maxUses = 1_000_000_000_000
 
-// resetLabels describes the periods of limits, indexed by enum value.
+// resetLabels describes how often a limit resets. It is indexed by cofferv1.LimitPeriod.
 var resetLabels = []string{"never", "every hour", "every day", "every week", "every month", "every year"}
 
 func (v *visit) confirmCreateLimit() (*confirmation, error) {
@@ -246,6 +246,7 @@ func (v *visit) confirmDetachLimit() (*confirmation, error) {
 	return v.withLimitsPreview(form, b, false), nil
 }
 
+// withLimitsPreview adds to form a preview of attaching the form's limit to b or, if attach is false, of detaching it.
 func (v *visit) withLimitsPreview(form *confirmation, b *cofferv1.Budget, attach bool) *confirmation {
 	form.Fields = append(form.Fields, field{Name: "version", Value: strconv.FormatUint(b.GetVersion(), 10), Hidden: true})
 	return v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {
@@ -277,11 +278,11 @@ func (v *visit) limitsRequest(attach bool) (*cofferv1.UpdateBudgetRequest, error
 	return m, err
 }
 
-func (v *visit) attachLimit() (string, error) { return v.setLimits(true) }
+func (v *visit) attachLimit() (string, error) { return v.setLimitAttached(true) }
 
-func (v *visit) detachLimit() (string, error) { return v.setLimits(false) }
+func (v *visit) detachLimit() (string, error) { return v.setLimitAttached(false) }
 
-func (v *visit) setLimits(attach bool) (string, error) {
+func (v *visit) setLimitAttached(attach bool) (string, error) {
 	m, err := v.limitsRequest(attach)
 	if err != nil {
 		return "", err

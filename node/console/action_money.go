@@ -10,8 +10,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// amount parses the form's amount into minor units.
-func (v *visit) amount(currency string) (int64, error) {
+// amountArg parses the form's amount into minor units.
+func (v *visit) amountArg(currency string) (int64, error) {
 	minor, err := parseAmount("The amount", v.arg("amount"), currency)
 	if err == nil && minor == 0 {
 		err = formError("The amount is 0 (allowed: more than 0).")
@@ -46,7 +46,7 @@ func (v *visit) fundRequest() (*cofferv1.FundBudgetRequest, error) {
 		return nil, err
 	}
 	cur := res.GetBudget().GetCurrency()
-	minor, err := v.amount(cur)
+	minor, err := v.amountArg(cur)
 	if err != nil {
 		return nil, err
 	}
@@ -108,14 +108,14 @@ func (v *visit) confirmRefund() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
-	cur, left := r.GetCurrency(), r.GetCommittedMinor()-r.GetReversedMinor()
+	cur, refundable := r.GetCurrency(), r.GetCommittedMinor()-r.GetReversedMinor()
 	amount := v.amountField(cur)
-	amount.Hint = "Up to " + inputAmount(left, cur)
+	amount.Hint = "Up to " + inputAmount(refundable, cur)
 	form := v.orderForm("Refund", r)
 	form.Button, form.CLI = "Refund", "coffer order refund "+shellQuote(r.GetOrderId())+" "+shellQuote(r.GetBenefitKey())+" --refund ID --amount AMOUNT"
 	if r.GetAllocation() == nil {
 		if !v.r.Form.Has("amount") {
-			amount.Value = inputAmount(left, cur)
+			amount.Value = inputAmount(refundable, cur)
 		}
 	} else {
 		amount.Optional, amount.Hint = true, amount.Hint+", divided over all lines. Or enter the returned units:"
@@ -125,10 +125,10 @@ func (v *visit) confirmRefund() (*confirmation, error) {
 		form.CLI = strings.Replace(form.CLI, "--amount AMOUNT", "--all", 1)
 	}
 	for i, l := range r.GetAllocation().GetLines() {
-		if rest := l.GetQuantity() - l.GetRefundedQuantity(); rest > 0 {
+		if refundableUnits := l.GetQuantity() - l.GetRefundedQuantity(); refundableUnits > 0 {
 			form.Fields = append(form.Fields, field{
 				Name: unitsFieldName(i), Label: "Units of " + l.GetLineId(), Value: v.arg(unitsFieldName(i)), Kind: "number", Optional: true,
-				Hint: fmt.Sprintf("Up to %d; %s was paid for %d", rest, money.Text(l.GetPaidMinor(), cur), l.GetQuantity()),
+				Hint: fmt.Sprintf("Up to %d; %s was paid for %d", refundableUnits, money.Text(l.GetPaidMinor(), cur), l.GetQuantity()),
 			})
 		}
 	}
@@ -160,7 +160,7 @@ func (v *visit) refundRequest(r *cofferv1.Reservation) (m *cofferv1.ReverseReque
 		m.Lines = append(m.Lines, &cofferv1.RefundLine{LineId: l.GetLineId(), Quantity: n})
 	}
 	if len(m.GetLines()) == 0 && !m.GetZeroCost() || v.arg("amount") != "" {
-		if m.AmountMinor, err = v.amount(r.GetCurrency()); err != nil {
+		if m.AmountMinor, err = v.amountArg(r.GetCurrency()); err != nil {
 			return nil, err
 		}
 	}
@@ -218,7 +218,7 @@ func (v *visit) reclaimRequest(r *cofferv1.Reservation) (m *cofferv1.ReclaimRequ
 		OrderId: r.GetOrderId(), BenefitKey: r.GetBenefitKey(), Attempt: r.GetAttempt(), Budget: r.GetBudget(), OperationId: cmp.Or(v.arg("payment"), "console-"+v.key),
 	}
 	if v.arg("amount") != "" {
-		if m.AmountMinor, err = v.amount(r.GetCurrency()); err != nil {
+		if m.AmountMinor, err = v.amountArg(r.GetCurrency()); err != nil {
 			return nil, err
 		}
 	}
@@ -258,7 +258,7 @@ func (v *visit) reclaim() (string, error) {
 	return v.successURL(err, "order", "id", r.GetOrderId())
 }
 
-// resolvableOps lists the commands whose unknown outcome can be resolved.
+// resolvableOps lists the commands that the resolve action accepts.
 var resolvableOps = []string{"reserve", "commit", "release", "reverse", "reclaim", "reinstate", "extend"}
 
 // resolveRequest builds the request from the form.

@@ -45,21 +45,22 @@ func (v *visit) approvalList() (*page, error) {
 
 // approvalSummary describes what a request is for.
 func approvalSummary(r *cofferv1.Approval) string {
-	what := enumLabel(r.GetOperation())
+	operation := enumLabel(r.GetOperation())
 	switch {
 	case r.GetPolicy() != nil:
 		return "Change the approval policy"
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_SETTLE_PAYMENT, r.GetOrderId() == "":
-		return capitalize(what) + " " + cmp.Or(r.GetBudget(), r.GetId())
+		return capitalize(operation) + " " + cmp.Or(r.GetBudget(), r.GetId())
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_JOB_REFUND:
 		return "Refund charge " + r.GetOrderId()
 	}
-	return capitalize(what) + " " + r.GetBenefitKey() + " of order " + r.GetOrderId()
+	return capitalize(operation) + " " + r.GetBenefitKey() + " of order " + r.GetOrderId()
 }
 
 // approvalData is the template data of the approval page.
 type approvalData struct {
 	approvalRow
+	// Open is true if the request is open, or is approved but not yet carried out.
 	Open bool
 	// Terms lists the request's details.
 	Terms []labeledText
@@ -105,7 +106,7 @@ func ruleText(r *cofferv1.ApprovalRule) string {
 		text += " in " + r.GetCurrency()
 	}
 	return text + ": " + count(r.GetPeople(), "approval", "approvals") + " (" + cmp.Or(strings.Join(r.GetRoles(), " or "), "approver or operator") +
-		") within " + duration(r.GetValid().AsDuration())
+		") within " + compactDuration(r.GetValid().AsDuration())
 }
 
 // approvalForm returns the base confirmation page for an approval request.

@@ -51,7 +51,8 @@ func budgetListCLI(rows []budgetRow) string {
 	return "coffer budget list"
 }
 
-// periods lists the selectable time ranges of a budget's chart.
+// periods lists the selectable time ranges of a budget's chart. Key is the value of the URL parameter "over", and Name
+// is the label.
 var periods = []struct {
 	Key, Name string
 	length    time.Duration
@@ -77,8 +78,8 @@ type budgetData struct {
 	// CountsAll is set if Redemptions includes orders without a code.
 	CountsAll bool
 	Refusals  []refusalRow                // most frequent first
-	Refused   uint64                      // sum over Refusals
-	Shares    *cofferv1.GetSharesResponse // nil if the budget is not shared
+	Refused   uint64                      // total of the counts in Refusals
+	Shares    *cofferv1.GetSharesResponse // nil if the budget is not shared between regions
 	Buckets   []*cofferv1.BucketStatus    // nil if the user may not see them
 	Skew      string                      // describes an uneven distribution of funds; otherwise empty
 	Holds     []*cofferv1.Reservation     // the oldest holds
@@ -108,7 +109,7 @@ func (v *visit) budget() (*page, error) {
 
 // loadSpending adds the forecast and the chart.
 func (v *visit) loadSpending(b *cofferv1.Budget, d *budgetData) error {
-	length := periods[1].length
+	length := periods[1].length // the default
 	for _, p := range periods {
 		chosen := p.Key == v.arg("over")
 		if chosen {
@@ -185,8 +186,8 @@ func (v *visit) loadDistribution(b *cofferv1.Budget, d *budgetData) (err error) 
 // entriesData is the template data of the ledger page.
 type entriesData struct {
 	*cofferv1.Budget
-	Buckets []link
-	Bucket  string
+	Buckets []link // one tab per bucket
+	Bucket  string // number of the selected bucket
 	listPage[*cofferv1.Entry]
 }
 

@@ -22,11 +22,14 @@ var caseAges = []labeledText{{"", "any time"}, {"1h", "an hour or longer"}, {"24
 
 // casesData is the template data of the case list.
 type casesData struct {
+	// These fields hold the selected filters. Older is a minimum age, such as "24h".
 	State, Kind, Budget, Order, Severity, Older string
 
+	// These fields list the choices of the filters. OpenFor lists the choices for Older.
 	States         []link
 	Severities     []string
 	Kinds, OpenFor []labeledText
+
 	// Batches links to the actions on all listed cases.
 	Batches []link
 	listPage[*cofferv1.Case]
@@ -79,6 +82,7 @@ func (v *visit) cases() (*page, error) {
 		}
 	}
 	cli := "coffer case list"
+	// Add a flag for each filter that is set. The state "open" is the default and needs no flag.
 	for _, f := range [][2]string{
 		{"state", strings.Replace(d.State, "open", "", 1)}, {"kind", d.Kind}, {"severity", d.Severity}, {"budget", d.Budget}, {"order", d.Order}, {"older", d.Older},
 	} {

@@ -12,8 +12,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// Charts are SVG styled by the stylesheet. Amounts are converted to floating point only for drawing and rate
-// estimates.
+// Charts are SVG images, styled by the stylesheet. Amounts are converted to floating point only for drawing and
+// rate estimates.
 
 // spent returns the amount spent at p, net of refunds.
 func spent(p *cofferv1.SpendingPoint) int64 { return netSpent(p.GetBalances()) }
@@ -61,15 +61,15 @@ func (r growthRate) perMinute() int64 {
 
 // timeToExhaust estimates how long the available amount lasts at rate r. ok is false if there is too little data, or if
 // the estimate is 400 days or more.
-func (r growthRate) timeToExhaust(available int64) (in time.Duration, ok bool) {
+func (r growthRate) timeToExhaust(available int64) (d time.Duration, ok bool) {
 	if r.span < time.Minute || r.growth <= 0 || available <= 0 {
 		return 0, false
 	}
-	left := float64(r.span) * float64(available) / float64(r.growth)
-	return time.Duration(left), left < float64(400*24*time.Hour)
+	nanoseconds := float64(r.span) * float64(available) / float64(r.growth)
+	return time.Duration(nanoseconds), nanoseconds < float64(400*24*time.Hour)
 }
 
-// Chart dimensions, in SVG units.
+// The size of a chart, and the left, top and bottom edges of its plot area, in SVG units.
 const (
 	chartWidth  = 680.0
 	chartHeight = 190.0
@@ -80,8 +80,8 @@ const (
 
 // axis maps times and amounts to chart coordinates.
 type axis struct {
-	from, end time.Time
-	top       int64 // amount at the top of the chart
+	from, end time.Time // times at the left and right edges
+	top       int64     // amount at the top of the chart
 }
 
 func (a axis) x(at time.Time) float64 {
@@ -92,7 +92,8 @@ func (a axis) y(v int64) float64 {
 	return chartBottom - (chartBottom-chartTop)*float64(max(0, v))/float64(a.top)
 }
 
-// burnDown draws a budget's available funds over time, and optionally a forecast that reaches zero in runsOutIn.
+// burnDown draws a budget's available funds over time. If forecast is true, it adds a line that reaches zero after the
+// duration runsOutIn.
 func burnDown(title, currency string, points []*cofferv1.SpendingPoint, runsOutIn time.Duration, forecast bool, zone *time.Location) template.HTML {
 	if len(points) < 2 {
 		return ""
@@ -115,10 +116,11 @@ func burnDown(title, currency string, points []*cofferv1.SpendingPoint, runsOutI
 			chartLeft, a.y(v), chartWidth, chartLeft-8, a.y(v)+4, compactAmount(v, currency))
 	}
 	interval, layout := ticks(a.end.Sub(from))
-	_, seconds := from.In(zone).Zone()
-	offset := time.Duration(seconds) * time.Second // ticks fall on round local times
+	_, offsetSeconds := from.In(zone).Zone()
+	// Round in local time rather than in UTC, so that ticks fall on round local times.
+	offset := time.Duration(offsetSeconds) * time.Second
 	for at := from.Add(offset).Truncate(interval).Add(interval - offset); at.Before(a.end); at = at.Add(interval) {
-		fmt.Fprintf(&b, `<text x="%.1f" y="%g" text-anchor="middle">%s</text>`, min(a.x(at), chartWidth-16), chartHeight-6, at.In(time.FixedZone("", seconds)).Format(layout))
+		fmt.Fprintf(&b, `<text x="%.1f" y="%g" text-anchor="middle">%s</text>`, min(a.x(at), chartWidth-16), chartHeight-6, at.In(time.FixedZone("", offsetSeconds)).Format(layout))
 	}
 	for _, p := range points {
 		fmt.Fprintf(&line, "%.1f,%.1f ", a.x(p.GetTime().AsTime()), a.y(p.GetBalances().GetAvailableMinor()))
@@ -126,9 +128,9 @@ func burnDown(title, currency string, points []*cofferv1.SpendingPoint, runsOutI
 	fmt.Fprintf(&b, `<polygon class="area" points="%g,%g %s%.1f,%g"/><polyline class="line" points="%s"/>`,
 		chartLeft, chartBottom, line.String(), a.x(to), chartBottom, strings.TrimSpace(line.String()))
 	if forecast {
-		left := points[len(points)-1].GetBalances().GetAvailableMinor()
-		rest := int64(float64(left) * (1 - float64(a.end.Sub(to))/float64(runsOutIn)))
-		fmt.Fprintf(&b, `<path class="forecast" d="M%.1f %.1fL%.1f %.1f"/>`, a.x(to), a.y(left), a.x(a.end), a.y(rest))
+		availableNow := points[len(points)-1].GetBalances().GetAvailableMinor()
+		availableAtEnd := int64(float64(availableNow) * (1 - float64(a.end.Sub(to))/float64(runsOutIn)))
+		fmt.Fprintf(&b, `<path class="forecast" d="M%.1f %.1fL%.1f %.1f"/>`, a.x(to), a.y(availableNow), a.x(a.end), a.y(availableAtEnd))
 	}
 	b.WriteString("</svg>")
 	return template.HTML(b.String()) //nolint:gosec // numbers, times and an escaped title
@@ -197,8 +199,8 @@ func bars(title string, values []int64) template.HTML {
 func usageBar(b *cofferv1.Balances) template.HTML {
 	funded := max(1, float64(b.GetFundedMinor()))
 	spentPct := min(100, 100*float64(netSpent(b))/funded)
-	held := min(100-spentPct, 100*float64(b.GetReservedMinor())/funded)
+	heldPct := min(100-spentPct, 100*float64(b.GetReservedMinor())/funded)
 	return template.HTML(fmt.Sprintf(`<svg class="parts" viewBox="0 0 100 6" preserveAspectRatio="none" role="img" aria-label="%.0f %% spent, %.0f %% held">`+ //nolint:gosec // numbers
 		`<rect class="bar-total" width="100" height="6"/><rect class="bar-spent" width="%.1f" height="6"/><rect class="bar-held" x="%.1f" width="%.1f" height="6"/></svg>`,
-		spentPct, held, spentPct, spentPct, held))
+		spentPct, heldPct, spentPct, spentPct, heldPct))
 }

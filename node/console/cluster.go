@@ -16,7 +16,7 @@ type clusterData struct {
 	LastScan      string // time since the last expiry scan
 }
 
-// nodeRow is a node as seen by this node.
+// nodeRow is a member of the cluster, with its state formatted for display.
 type nodeRow struct {
 	*cofferv1.ClusterNode
 	State, LastSeen string
@@ -50,7 +50,8 @@ func (v *visit) cluster() (*page, error) {
 
 func formatSeconds(s float64) string { return formatDuration(time.Duration(s * float64(time.Second))) }
 
-// nodeForm returns the confirmation page for a node.
+// nodeForm returns the confirmation page for draining or undraining a node. flags is appended to the equivalent command
+// line.
 func (v *visit) nodeForm(verb, flags, text string) (*confirmation, error) {
 	id := v.arg("id")
 	return &confirmation{Title: verb + " " + id, Area: "Cluster", Button: verb, Text: text, Back: v.To("cluster"), CLI: "coffer cluster drain " + shellQuote(id) + flags}, nil

@@ -8,7 +8,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// topCodes is the number of codes on a campaign's page.
+// topCodes is the maximum number of codes shown on the page of a campaign or wallet.
 const topCodes = 8
 
 // campaignCodes summarizes a budget's codes.
@@ -32,18 +32,19 @@ func (v *visit) campaignCodes(budget string) (c campaignCodes, err error) {
 	if err != nil {
 		return c, err
 	}
-	all := res.GetCoupons()
-	for _, code := range all {
+	codes := res.GetCoupons()
+	for _, code := range codes {
 		c.Uses += code.GetUsed()
 	}
-	slices.SortStableFunc(all, func(a, b *cofferv1.Coupon) int { return cmp.Compare(b.GetUsed(), a.GetUsed()) })
-	c.Total = int64(len(all))
-	all = slices.DeleteFunc(all, func(c *cofferv1.Coupon) bool {
+	slices.SortStableFunc(codes, func(a, b *cofferv1.Coupon) int { return cmp.Compare(b.GetUsed(), a.GetUsed()) })
+	c.Total = int64(len(codes))
+	codes = slices.DeleteFunc(codes, func(c *cofferv1.Coupon) bool {
 		return c.GetUsed() == 0 && c.GetKind() != cofferv1.CodeKind_CODE_KIND_SHARED
 	})
-	if c.Top = all[:min(topCodes, len(all))]; res.GetNextPageToken() == "" {
+	if c.Top = codes[:min(topCodes, len(codes))]; res.GetNextPageToken() == "" {
 		return c, nil
 	}
+	// The budget has more than one page of codes, so take their number from the server's counters.
 	stock, err := v.coupons.GetCodeStock(v.ctx, &cofferv1.GetCodeStockRequest{Budget: budget})
 	c.Total, c.Uses = stock.GetInStock()+stock.GetActive()+stock.GetExpired()+stock.GetRevoked(), -1
 	return c, err
@@ -112,7 +113,7 @@ func codeFields() []field {
 
 // parseCodeRequests builds the requests from the form, and checks that no other budget has the shared code.
 func (v *visit) parseCodeRequests(budget, batch string) (c codeRequests, err error) {
-	n, err := v.countArg("codes", "The number of single-use codes", maxGenerated)
+	n, err := v.countArg("codes", "The number of single-use codes", maxGeneratedCodes)
 	if err != nil {
 		return c, err
 	}
@@ -174,7 +175,8 @@ func (v *visit) confirmIssueCode() (*confirmation, error) {
 	customer := v.arg("customer")
 	form.Area, form.Button, form.Back = "Customers", "Issue code", v.To("customer", "id", customer)
 	form.Text = "Customer " + customer + " gets a new single-use code that only they can redeem. The campaign's limits and dates still apply."
-	form.Fields, form.CLI = codeFields()[2:], "coffer code create "+shellQuote(v.arg("id"))+" --customer "+shellQuote(customer)+" --key KEY"
+	discountField := codeFields()[2:]
+	form.Fields, form.CLI = discountField, "coffer code create "+shellQuote(v.arg("id"))+" --customer "+shellQuote(customer)+" --key KEY"
 	res, err := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{Budget: v.arg("id"), PageSize: 1})
 	for _, c := range res.GetCoupons() { // suggest the discount of the campaign's other codes
 		form.Fields[0].Value = c.GetTerms().GetPayload()

@@ -114,8 +114,8 @@ var views = map[string]view{
 
 // Mount registers the pages on mux, which may also serve other paths.
 func (c *Console) Mount(mux *http.ServeMux) {
-	for route, show := range views {
-		mux.HandleFunc("GET /"+route, c.authenticated(func(v *visit) { v.show(show) }))
+	for route, build := range views {
+		mux.HandleFunc("GET /"+route, c.authenticated(func(v *visit) { v.show(build) }))
 	}
 	for route, a := range actions {
 		mux.HandleFunc("GET /"+route, c.authenticated(permitted(a, (*visit).confirm)))

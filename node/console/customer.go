@@ -35,10 +35,11 @@ type customerData struct {
 	charged []string
 }
 
-// allowance is what a customer has left of a limit.
+// allowance is a limit together with one customer's usage of it.
 type allowance struct {
 	*cofferv1.Limit
-	Usage            *cofferv1.LimitUsage
+	Usage *cofferv1.LimitUsage
+	// Text describes the limit. Used and Left are formatted amounts or numbers of uses.
 	Text, Used, Left string
 }
 
@@ -50,7 +51,8 @@ type refusalRow struct {
 	NeedsCode bool
 }
 
-// refusalLabels describes refusals by reason or, for a code, by cause.
+// refusalLabels holds the labels of refusals. It is keyed by the refusal's reason or, if a coupon code was refused, by
+// its cause.
 var refusalLabels = map[string]string{
 	"INSUFFICIENT_BUDGET": "Not enough funds", "LIMIT_REACHED": "Limit reached", "BUDGET_FROZEN": "Campaign frozen", "BUDGET_CLOSED": "Campaign closed",
 	"BUDGET_NOT_STARTED": "Campaign not started", "BUDGET_ENDED": "Campaign ended", "TOO_MANY_GUESSES": "Too many invalid codes",
@@ -61,9 +63,9 @@ var refusalLabels = map[string]string{
 // refusalLabel describes a refusal's reason or cause.
 func refusalLabel(key string) string { return cmp.Or(refusalLabels[key], capitalize(lowerWords(key))) }
 
-func refusalRows(all []*cofferv1.Refusal) []refusalRow {
-	rows := make([]refusalRow, len(all))
-	for i, r := range all {
+func refusalRows(refusals []*cofferv1.Refusal) []refusalRow {
+	rows := make([]refusalRow, len(refusals))
+	for i, r := range refusals {
 		key := r.GetReason()
 		if key == "CODE_REFUSED" {
 			key = r.GetCause()
@@ -132,23 +134,23 @@ func (v *visit) loadAllowances(d *customerData) error {
 	if err != nil {
 		return err
 	}
-	var refused, others []*cofferv1.Limit
+	var refusing, others []*cofferv1.Limit
 	for _, l := range res.GetLimits() {
 		switch {
 		case !isPerCustomer(l):
 		case slices.ContainsFunc(d.Refusals, func(r refusalRow) bool { return r.GetCause() == l.GetLimit() }):
-			refused = append(refused, l)
+			refusing = append(refusing, l)
 		default:
 			others = append(others, l)
 		}
 	}
 	slices.SortStableFunc(others, func(a, b *cofferv1.Limit) int { return b.GetCreateTime().AsTime().Compare(a.GetCreateTime().AsTime()) })
-	all := slices.Concat(refused, others)
-	allowances := make([]allowance, min(len(all), maxCustomerLimits))
-	d.MoreLimits = len(all) > maxCustomerLimits || res.GetNextPageToken() != ""
+	limits := slices.Concat(refusing, others)
+	allowances := make([]allowance, min(len(limits), maxCustomerLimits))
+	d.MoreLimits = len(limits) > maxCustomerLimits || res.GetNextPageToken() != ""
 	var g errgroup.Group
 	g.SetLimit(maxConcurrentCalls)
-	for i, l := range all[:len(allowances)] {
+	for i, l := range limits[:len(allowances)] {
 		g.Go(func() error {
 			res, err := v.limits.GetLimitUsage(v.ctx, &cofferv1.GetLimitUsageRequest{Limit: l.GetLimit(), Attributes: map[string]string{customerAttribute: d.ID}})
 			u, cur := res.GetUsage(), l.GetCurrency()
@@ -158,7 +160,7 @@ func (v *visit) loadAllowances(d *customerData) error {
 	}
 	err = g.Wait()
 	for i, a := range allowances {
-		if i < len(refused) || a.Usage.GetLeft() != a.GetMax() || a.Usage.GetMax() != a.GetMax() {
+		if i < len(refusing) || a.Usage.GetLeft() != a.GetMax() || a.Usage.GetMax() != a.GetMax() {
 			d.Limits = append(d.Limits, a)
 		} else {
 			d.Unused = append(d.Unused, a)
@@ -184,7 +186,7 @@ func (v *visit) loadWallets(d *customerData) error {
 			add(c.GetBudget())
 		}
 	}
-	for _, o := range d.Orders { // an order can pay from a wallet
+	for _, o := range d.Orders { // an order's budget may be a wallet
 		if o.GetBudget() != "" {
 			add(o.GetBudget())
 		}

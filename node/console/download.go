@@ -17,7 +17,7 @@ type option[T any] struct {
 	value     T
 }
 
-// datasets and formats list the choices of the export form. The first is the default.
+// datasets and formats list the choices of the export form. The first choice of each list is the default.
 var (
 	datasets = []option[cofferv1.ExportDataset]{
 		{"entries", "Ledger entries", cofferv1.ExportDataset_EXPORT_DATASET_ENTRIES},
@@ -77,16 +77,16 @@ func (v *visit) download() (*page, error) {
 		v.renderForbidden()
 		return nil, nil //nolint:nilnil // already rendered
 	}
-	f := &attachment{visit: v}
+	file := &attachment{visit: v}
 	send := v.sendExport
 	if v.arg("list") != "" {
 		send = v.sendList
 	}
-	switch err := send(f); {
+	switch err := send(file); {
 	case err == nil:
 		return nil, nil //nolint:nilnil // the file is the response
-	case f.started:
-		v.log.Warn().Err(err).Str("file", f.name).Msg("download aborted")
+	case file.started:
+		v.log.Warn().Err(err).Str("file", file.name).Msg("download aborted")
 		panic(http.ErrAbortHandler) // the browser must not keep a partial file
 	default:
 		return v.exportPage(new(userErrorOf(err))), nil
@@ -98,7 +98,7 @@ func (v *visit) download() (*page, error) {
 type attachment struct {
 	*visit
 	name, contentType string
-	started           bool
+	started           bool // the headers have been written
 }
 
 // Write sends the next bytes of the file.
@@ -111,7 +111,7 @@ func (a *attachment) Write(p []byte) (int, error) {
 	return a.w.Write(p)
 }
 
-func (v *visit) sendExport(f *attachment) error {
+func (v *visit) sendExport(file *attachment) error {
 	dataset, datasetErr := optionArg(v, "dataset", datasets)
 	format, formatErr := optionArg(v, "format", formats)
 	if err := cmp.Or(datasetErr, formatErr); err != nil {
@@ -129,8 +129,8 @@ func (v *visit) sendExport(f *attachment) error {
 		if err != nil {
 			return err
 		}
-		f.name, f.contentType = res.GetFileName(), res.GetContentType()
-		if _, err := f.Write(res.GetData()); err != nil || res.GetDone() {
+		file.name, file.contentType = res.GetFileName(), res.GetContentType()
+		if _, err := file.Write(res.GetData()); err != nil || res.GetDone() {
 			return err
 		}
 	}

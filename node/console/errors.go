@@ -18,7 +18,7 @@ import (
 type userError struct {
 	// Next is the suggested next step.
 	Title, Text, Next string
-	status            int
+	status            int // HTTP status
 	// outcomeUnknown is true if the command may have taken effect.
 	outcomeUnknown bool
 }
@@ -36,8 +36,8 @@ var statuses = map[connect.Code]int{
 	connect.CodeCanceled: http.StatusRequestTimeout,
 }
 
-// errorWording replaces the title and next step of errors whose wording from the server is meant for API callers rather
-// than console users. It is keyed by error code.
+// errorWording holds replacements for the title and next step of some errors, by error code. The server's own wording
+// of these errors is meant for API callers rather than console users.
 var errorWording = map[string]userError{
 	"INVALID_ARGUMENT":         {Title: "Invalid value"},
 	"INSUFFICIENT_BUDGET":      {Title: "Not enough funds"},
@@ -81,15 +81,16 @@ func userErrorOf(err error) userError {
 	}
 	problem.Text = money.Reword(problem.Text, d.GetCurrency())
 	if field, rest, ok := strings.Cut(problem.Text, " "); ok && d.GetField() != "" {
-		field = field[strings.LastIndex(field, ".")+1:] // a nested field's own name is closest to its label
+		// Keep only the last part of a path such as "policy.late_commit", since that part resembles the form's label.
+		field = field[strings.LastIndex(field, ".")+1:]
 		problem.Text = strings.ReplaceAll(field, "_", " ") + " " + rest
 	}
 	problem.Text = capitalize(problem.Text) + "."
 	if d.GetNext() != "" {
 		problem.Next = capitalize(d.GetNext()) + "."
 	}
-	if a, ok := errorWording[d.GetReason()]; ok {
-		problem.Title, problem.Next = a.Title, a.Next
+	if wording, ok := errorWording[d.GetReason()]; ok {
+		problem.Title, problem.Next = wording.Title, wording.Next
 	}
 	if code == connect.CodePermissionDenied && d.GetField() == "role" && strings.Contains(d.GetMessage(), "/coffer.v1.") {
 		problem.Text, problem.Next = "This requires one of these roles: "+d.GetLimit()+".", askOperator
@@ -149,7 +150,7 @@ func (v *visit) renderUserError(problem userError) {
 	v.render(&page{Title: problem.Title, Name: "error", Data: problem, Status: problem.status})
 }
 
-// fail renders an error page for a request without a session.
-func (c *Console) fail(w http.ResponseWriter, status int, title, text string) {
+// renderPublicError renders an error page for a request without a session.
+func (c *Console) renderPublicError(w http.ResponseWriter, status int, title, text string) {
 	c.write(w, status, "unavailable", userError{Title: title, Text: text})
 }

@@ -13,10 +13,10 @@ import (
 type sinkRow struct {
 	*cofferv1.Sink
 	Kind, Address, State string
-	Delivered, Parked    uint64
+	Delivered, Parked    uint64 // numbers of events
 	Behind               uint32 // number of ledger blocks not yet delivered, summed over all partitions
 	OldestPending        *timestamppb.Timestamp
-	Failure              string
+	Failure              string // error of the partition that has been failing longest
 	FailingSince         *timestamppb.Timestamp
 	Cursors              []*cofferv1.SinkCursor
 }
@@ -120,7 +120,7 @@ const maxParkedEvents = 10
 type parkedData struct {
 	Sink   string
 	Key    string
-	Keys   []*cofferv1.ParkedKey
+	Keys   []*cofferv1.ParkedKey // Key's records; more than one if the order's attempts used different budgets
 	Events []parkedEvent
 	More   int // number of further events
 }

@@ -26,14 +26,14 @@ var templateFuncs = template.FuncMap{
 	"case":          caseLabel,
 	"uses":          codeUses,
 	"allows":        limitText,
-	"ago":           func(t *timestamppb.Timestamp) string { return since(t, time.Now()) },
+	"ago":           func(t *timestamppb.Timestamp) string { return relativeTime(t, time.Now()) },
 	"count":         count,
 	"state":         stateBadge,
 	"label":         enumLabel,
 	"words":         lowerWords,
 	"payload":       formatPayload,
 	"nonzero":       amountOrDash,
-	"delta":         delta,
+	"delta":         signedAmount,
 	"capitalize":    capitalize,
 	"unquote":       unquoteReason,
 	"reclaimAction": reclaimAction,
@@ -44,8 +44,8 @@ var templateFuncs = template.FuncMap{
 	"reason":        displayReason,
 }
 
-// since formats t relative to now, such as "5 min ago" or "in 2 h".
-func since(t *timestamppb.Timestamp, now time.Time) string {
+// relativeTime formats t relative to now, such as "5 min ago" or "in 2 h".
+func relativeTime(t *timestamppb.Timestamp, now time.Time) string {
 	if t == nil {
 		return "–"
 	}
@@ -91,8 +91,8 @@ func amountOrDash(v int64, currency string) template.HTML {
 	return template.HTML(template.HTMLEscapeString(money.Major(v, currency))) //nolint:gosec // escaped
 }
 
-// delta formats an amount with its sign.
-func delta(v int64, currency string) template.HTML {
+// signedAmount formats an amount with its sign.
+func signedAmount(v int64, currency string) template.HTML {
 	if v > 0 {
 		return "+" + amountOrDash(v, currency)
 	}
@@ -211,7 +211,7 @@ var stateClasses = map[string]string{
 // stateBadge renders a state as a badge that does not rely on color.
 func stateBadge(v any) template.HTML {
 	word, ok := v.(string)
-	if s, enum := v.(fmt.Stringer); !ok && enum {
+	if s, isEnum := v.(fmt.Stringer); !ok && isEnum {
 		word = enumLabel(s)
 	}
 	return template.HTML(fmt.Sprintf(`<span class="state %s">%s</span>`, stateClasses[word], template.HTMLEscapeString(word))) //nolint:gosec // escaped
@@ -229,7 +229,7 @@ func reclaimAction(benefit string, s cofferv1.ReservationState) string {
 	return ""
 }
 
-// unquoteReason unquotes the response body that follows the status in a sink's error.
+// unquoteReason takes a sink's error, which consists of a status and a quoted response body, and unquotes the body.
 func unquoteReason(reason string) string {
 	status, quote, ok := strings.Cut(reason, `"`)
 	if text, err := strconv.Unquote(`"` + quote); ok && err == nil {

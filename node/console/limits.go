@@ -9,12 +9,13 @@ import (
 
 // limitRow is a limit formatted for display.
 type limitRow struct {
+	// Text describes the limit. Left is "paused", or the remainder such as "3 uses left", or empty.
 	Name, Text, Left string
 	// usage is nil if the limit is paused or counts separately by attribute.
 	usage *cofferv1.LimitUsage
 }
 
-// limitRows reads the named limits. A budget or wallet has at most 8.
+// limitRows reads the named limits. A budget or wallet has at most 8 limits.
 func (v *visit) limitRows(names []string) ([]limitRow, error) {
 	out := make([]limitRow, len(names))
 	for i, name := range names {
@@ -25,7 +26,7 @@ func (v *visit) limitRows(names []string) ([]limitRow, error) {
 		l := res.GetLimit()
 		if out[i] = (limitRow{Name: name, Text: limitText(l)}); l.GetPaused() {
 			out[i].Left = "paused"
-		} else if len(l.GetBy()) == 0 { // a limit without attributes has a single usage figure
+		} else if len(l.GetBy()) == 0 { // only a limit without attributes has an overall usage to show
 			u, err := v.limits.GetLimitUsage(v.ctx, &cofferv1.GetLimitUsageRequest{Limit: name})
 			if err != nil {
 				return nil, err
@@ -115,7 +116,7 @@ func (v *visit) limit() (*page, error) {
 			cli += " --attribute " + shellQuote(name+"="+value)
 		}
 	}
-	if len(attrs) == len(d.By) {
+	if len(attrs) == len(d.By) { // the user has entered a value for every attribute
 		u, err := v.limits.GetLimitUsage(v.ctx, &cofferv1.GetLimitUsageRequest{Limit: id, Attributes: attrs})
 		if err != nil {
 			return nil, err

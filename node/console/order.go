@@ -18,10 +18,11 @@ const chargeBenefit = "$job"
 // orderStates lists the state filters.
 var orderStates = []string{"held", "spent", "partly refunded", "refunded", "released", "expired"}
 
-// ages lists the age filters.
+// ages lists the age filters of the order list. Key is the value of the URL parameter, and Name is the label. minAge
+// and maxAge are 0 if there is no such bound.
 var ages = []struct {
-	Key, Name    string
-	older, newer time.Duration
+	Key, Name      string
+	minAge, maxAge time.Duration
 }{
 	{"", "any", 0, 0},
 	{"1h", "last hour", 0, time.Hour},
@@ -55,7 +56,7 @@ type ordersData struct {
 	Budgets                       []string
 	States                        []string
 	Ages                          any
-	Incomplete                    bool
+	Incomplete                    bool // older orders may be missing, because the index is still being built
 	listPage[orderRow]
 }
 
@@ -89,11 +90,11 @@ func (v *visit) orders() (*page, error) {
 		if a.Key != d.Age {
 			continue
 		}
-		if a.older > 0 {
-			req.OlderThan = durationpb.New(a.older)
+		if a.minAge > 0 {
+			req.OlderThan = durationpb.New(a.minAge)
 		}
-		if a.newer > 0 {
-			req.NewerThan = durationpb.New(a.newer)
+		if a.maxAge > 0 {
+			req.NewerThan = durationpb.New(a.maxAge)
 		}
 	}
 	res, err := v.reservations.ListReservations(v.ctx, req)
@@ -126,7 +127,7 @@ type orderData struct {
 	Attributes map[string]string
 	Timeline   []timelineRow
 	Budgets    []string // budgets with entries for the order
-	Entries    int
+	Entries    int      // number of ledger entries
 }
 
 func (v *visit) order() (*page, error) {
@@ -158,7 +159,7 @@ func (v *visit) order() (*page, error) {
 	return p, nil
 }
 
-// reservation returns the attempt that the request's parameters name.
+// reservation returns the reservation that the request parameters id, benefit and attempt identify.
 func (v *visit) reservation() (*cofferv1.Reservation, error) {
 	return v.reservationOf(v.arg("id"), v.arg("benefit"), v.arg("attempt"))
 }

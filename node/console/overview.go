@@ -34,10 +34,10 @@ type budgetRow struct {
 	UsageBar    template.HTML
 	PerMinute   int64  // amount consumed per minute
 	Spent       int64  // net of refunds
-	RunsOut     string // formatted time until exhaustion
-	RunsOutSoon bool   // the time until exhaustion is below exhaustionWarning
+	RunsOut     string // untilExhausted as text, such as "in 2 h"; empty without a forecast
+	RunsOutSoon bool   // untilExhausted is below exhaustionWarning
 
-	untilExhausted time.Duration // time until exhaustion
+	untilExhausted time.Duration // estimated time until the funds run out
 	history        []*cofferv1.SpendingPoint
 }
 
@@ -60,12 +60,12 @@ func (v *visit) budgetState(b *cofferv1.Budget) string {
 
 // budgetRowOf returns a budget with its display state and forecast.
 func (v *visit) budgetRowOf(b *cofferv1.Budget, history []*cofferv1.SpendingPoint) budgetRow {
-	n := b.GetBalances()
-	row := budgetRow{Budget: b, State: v.budgetState(b), Spent: netSpent(n), UsageBar: usageBar(n), history: history, untilExhausted: math.MaxInt64}
+	balances := b.GetBalances()
+	row := budgetRow{Budget: b, State: v.budgetState(b), Spent: netSpent(balances), UsageBar: usageBar(balances), history: history, untilExhausted: math.MaxInt64}
 	rate := recentGrowth(consumed, history, b.GetCreateTime().AsTime())
 	row.PerMinute = rate.perMinute()
-	if in, forecast := rate.timeToExhaust(n.GetAvailableMinor()); forecast && row.State == "open" {
-		row.RunsOut, row.RunsOutSoon, row.untilExhausted = "in "+formatDuration(in), in < exhaustionWarning, in
+	if remaining, ok := rate.timeToExhaust(balances.GetAvailableMinor()); ok && row.State == "open" {
+		row.RunsOut, row.RunsOutSoon, row.untilExhausted = "in "+formatDuration(remaining), remaining < exhaustionWarning, remaining
 	}
 	return row
 }
@@ -76,7 +76,7 @@ type currencyRow struct {
 	Spent, PerMinute int64 // spent in the period, and per minute
 	Held, Available  int64
 	Bars             template.HTML
-	budgets          int
+	budgets          int // number of budgets
 }
 
 // overviewData is the template data of the overview.
@@ -87,11 +87,11 @@ type overviewData struct {
 	More              bool // the tenant has further budgets
 	Cases             []caseSummary
 	Cluster           *cofferv1.GetClusterResponse
-	Live, Unreachable int
+	Live, Unreachable int // numbers of nodes
 }
 
 func (v *visit) overview() (*page, error) {
-	if !v.May(cofferv1connect.BudgetServiceListBudgetsProcedure) { // users such as monitors get the cluster page instead
+	if !v.May(cofferv1connect.BudgetServiceListBudgetsProcedure) { // for example, a token with only the monitor role
 		return v.cluster()
 	}
 	res, err := v.budgets.ListBudgets(v.ctx, &cofferv1.ListBudgetsRequest{PageSize: overviewBudgets})
@@ -103,12 +103,12 @@ func (v *visit) overview() (*page, error) {
 	for _, b := range res.GetBudgets() {
 		buckets += b.GetBuckets()
 	}
-	n := chartIntervals(buckets)
+	intervals := chartIntervals(buckets)
 	var g errgroup.Group
 	g.SetLimit(maxConcurrentCalls)
 	for i, b := range res.GetBudgets() {
 		g.Go(func() error {
-			h, err := v.spendingHistory(b, overviewPeriod, n)
+			h, err := v.spendingHistory(b, overviewPeriod, intervals)
 			d.Budgets[i] = v.budgetRowOf(b, h)
 			return err
 		})
@@ -120,7 +120,7 @@ func (v *visit) overview() (*page, error) {
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	d.BarInterval = formatDuration(overviewPeriod / time.Duration(n))
+	d.BarInterval = formatDuration(overviewPeriod / time.Duration(intervals))
 	d.Currencies = currencyTotals(d.Budgets, d.BarInterval)
 	slices.SortStableFunc(d.Budgets, func(a, b budgetRow) int {
 		return cmp.Or(cmp.Compare(urgency(a), urgency(b)), cmp.Compare(a.untilExhausted, b.untilExhausted), cmp.Compare(b.PerMinute, a.PerMinute))
@@ -208,17 +208,17 @@ func (v *visit) openCases() (out []caseSummary, err error) {
 	if err != nil {
 		return nil, err
 	}
-	for all := res.GetCases(); len(all) > 0; {
-		kind := all[0].GetKind()
+	for remaining := res.GetCases(); len(remaining) > 0; {
+		kind := remaining[0].GetKind()
 		n := 1
-		for n < len(all) && all[n].GetKind() == kind {
+		for n < len(remaining) && remaining[n].GetKind() == kind {
 			n++
 		}
 		text := caseLabel(kind)
 		if n > 1 {
 			text += fmt.Sprintf(" ×%d", n)
 		}
-		out, all = append(out, caseSummary{text, v.To("cases", "kind", kind)}), all[n:]
+		out, remaining = append(out, caseSummary{text, v.To("cases", "kind", kind)}), remaining[n:]
 	}
 	if res.GetNextPageToken() != "" {
 		out = append(out, caseSummary{"All cases", v.To("cases")})

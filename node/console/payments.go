@@ -50,7 +50,7 @@ func (v *visit) payment() (*page, error) {
 		return nil, err
 	}
 	d := &paymentData{GetPaymentResponse: res}
-	if a := res.GetAdvice(); a.GetCount() >= 20 {
+	if a := res.GetAdvice(); a.GetCount() >= 20 { // a smaller sample is unreliable
 		d.Forecast = fmt.Sprintf("%.0f %% of %d similar payments eventually succeeded", 100*a.GetRate(), a.GetCount())
 	}
 	return &page{Title: "Payment " + id, Area: "Payments", Name: "payment", Data: d, CLI: "coffer payment get " + shellQuote(id)}, nil

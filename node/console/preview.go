@@ -33,15 +33,15 @@ func rejectionOf(e *cofferv1.CommandError, currency string) error {
 	return r
 }
 
-// withPreview adds a preview from the ledger as the first step of form. command builds the preview request from the
-// form. r is the affected reservation, or nil for a budget command.
-func (v *visit) withPreview(form *confirmation, r *cofferv1.Reservation, command func() (*cofferv1.PreviewRequest, error)) *confirmation {
+// withPreview makes form show a preview from the ledger before it performs the action. buildRequest builds the preview
+// request from the form. r is the affected reservation, or nil for a budget command.
+func (v *visit) withPreview(form *confirmation, r *cofferv1.Reservation, buildRequest func() (*cofferv1.PreviewRequest, error)) *confirmation {
 	return v.withTwoSteps(form, func() error {
-		c, err := command()
+		req, err := buildRequest()
 		if err != nil {
 			return err
 		}
-		return v.preview(form, r, c)
+		return v.preview(form, r, req)
 	})
 }
 
@@ -49,6 +49,7 @@ func (v *visit) withPreview(form *confirmation, r *cofferv1.Reservation, command
 // validates the form and adds the preview to form.
 func (v *visit) withTwoSteps(form *confirmation, check func() error) *confirmation {
 	form.NeedsPreview = true
+	// Show the input fields if the user has come back to edit them, or has not submitted them yet.
 	if v.r.Form.Has("edit") || !slices.ContainsFunc(form.Fields, func(f field) bool { return v.r.Form.Has(f.Name) }) {
 		return form
 	}
@@ -75,9 +76,10 @@ var resolutions = map[cofferv1.Resolution]string{
 	cofferv1.Resolution_RESOLUTION_VOID:     "The request has not taken effect. Resolving voids it.",
 }
 
-// preview adds the command's effects to form. It returns an error if the command would be rejected.
-func (v *visit) preview(form *confirmation, r *cofferv1.Reservation, c *cofferv1.PreviewRequest) error {
-	res, err := v.reservations.Preview(v.ctx, c)
+// preview adds the effects of the command in req to form. r is the affected reservation, or nil for a budget command.
+// preview returns an error if the command would be rejected.
+func (v *visit) preview(form *confirmation, r *cofferv1.Reservation, req *cofferv1.PreviewRequest) error {
+	res, err := v.reservations.Preview(v.ctx, req)
 	if err != nil {
 		return err
 	}

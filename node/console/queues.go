@@ -30,7 +30,8 @@ type queueData struct {
 	listPage[*cofferv1.QueueJob]
 }
 
-// tabs returns the selected state and one link per state. The first state is the default.
+// tabs returns the state that the request selects, and one tab per state. The first state is the default. Each tab
+// links to page, with pairs as further query parameters.
 func tabs[S fmt.Stringer](v *visit, states []S, page string, pairs ...string) (chosen S, links []link) {
 	selected := max(0, slices.IndexFunc(states, func(s S) bool { return enumLabel(s) == v.arg("state") }))
 	for i, s := range states {

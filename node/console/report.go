@@ -63,13 +63,13 @@ func (v *visit) report() (*page, error) {
 	d.GetReportResponse, d.Cutoff = res, cutoff.Format(time.RFC3339Nano)
 	d.To = cutoff.In(v.zone).Format(monthLayout)
 	d.From = cmp.Or(d.From, d.To)
-	byFunder := slices.ContainsFunc(res.GetFunders(), func(r *cofferv1.ReportRow) bool { return r.GetFunder() != "" })
+	hasNamedFunder := slices.ContainsFunc(res.GetFunders(), func(r *cofferv1.ReportRow) bool { return r.GetFunder() != "" })
 	for _, t := range []reportTable{
 		{Title: "By campaign", RowLabel: "Campaign", Rows: res.GetBudgets()},
 		{Title: "Liability", RowLabel: "Kind", Rows: res.GetLiabilities()},
 		{Title: "By funder", RowLabel: "Funder", Rows: res.GetFunders()},
 	} {
-		if len(t.Rows) > 0 && (t.RowLabel != "Funder" || byFunder || len(res.GetBudgets()) > 1) {
+		if len(t.Rows) > 0 && (t.RowLabel != "Funder" || hasNamedFunder || len(res.GetBudgets()) > 1) {
 			t.Rows, t.Omitted = t.Rows[:min(len(t.Rows), maxReportRows)], max(0, len(t.Rows)-maxReportRows)
 			d.Tables = append(d.Tables, t)
 		}
@@ -81,13 +81,14 @@ func (v *visit) report() (*page, error) {
 // reportUntilNow returns a report. For the current month it sets the cutoff to the last whole second, because the
 // server would have to wait for a later cutoff to become final.
 func (v *visit) reportUntilNow(scope *cofferv1.ReportScope) (*cofferv1.GetReportResponse, error) {
-	end := scope.GetPeriodEnd()
-	if end == "" || end == v.now.In(v.zone).Format(monthLayout) {
+	requestedEnd := scope.GetPeriodEnd()
+	if requestedEnd == "" || requestedEnd == v.now.In(v.zone).Format(monthLayout) {
 		scope.PeriodEnd = v.now.Truncate(time.Second).Format(time.RFC3339)
 	}
 	res, err := v.reports.GetReport(v.ctx, &cofferv1.GetReportRequest{Scope: scope})
-	if detailOf(err).GetReason() == "CUTOFF_IN_FUTURE" && scope.GetPeriodEnd() != end { // the ledger's clock is behind this node's
-		scope.PeriodEnd = end
+	// If the ledger's clock is behind this node's, the server rejects that cutoff. Retry with the original period end.
+	if detailOf(err).GetReason() == "CUTOFF_IN_FUTURE" && scope.GetPeriodEnd() != requestedEnd {
+		scope.PeriodEnd = requestedEnd
 		return v.reports.GetReport(v.ctx, &cofferv1.GetReportRequest{Scope: scope})
 	}
 	return res, err

@@ -38,7 +38,9 @@ func (v *visit) sagaList() (*page, error) {
 // sagaData is a saga with the flags that determine its available actions.
 type sagaData struct {
 	*cofferv1.Saga
-	Open, Stopped, Undoable bool
+	Open     bool // the saga has not ended
+	Stopped  bool
+	Undoable bool // the saga is open, and its compensation has not begun
 }
 
 // DefinitionJSON returns the saga's definition.

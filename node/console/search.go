@@ -31,7 +31,7 @@ func (v *visit) search() (*page, error) {
 		return p, nil
 	}
 	finders := []func(string) ([]searchResult, error){v.findCustomer, v.findCode, v.findBudget, v.findLimit}
-	if v.arg("page") != "" {
+	if v.arg("page") != "" { // later pages list only orders and charges
 		finders = nil
 	}
 	found := make([][]searchResult, len(finders)+1)
@@ -39,11 +39,12 @@ func (v *visit) search() (*page, error) {
 	for i, find := range finders {
 		g.Go(func() (err error) {
 			found[i], err = find(q)
-			return ignoreFailedLookup(err) // q need not be a valid ID of every kind
+			return ignoreFailedLookup(err) // it is no error if q is not a valid ID for this kind of item
 		})
 	}
 	res, err := v.reservations.FindReservations(v.ctx, &cofferv1.FindReservationsRequest{Id: q, PageSize: pageSize, PageToken: v.arg("page")})
-	if findersErr := g.Wait(); err == nil || detailOf(err).GetField() == "id" { // q need not be a valid order ID either
+	// Likewise, ignore the error that q is not a valid order ID.
+	if findersErr := g.Wait(); err == nil || detailOf(err).GetField() == "id" {
 		err = findersErr
 	}
 	found[len(finders)] = v.orderResults(res)

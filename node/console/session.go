@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// cookieName is the cookie that holds the browser's secret, which is also the session secret after login.
+	// cookieName names the cookie that holds the browser's secret. Login replaces that secret with the session's.
 	cookieName = "coffer"
 	// secretLen is the length of a secret.
 	secretLen = 26
@@ -33,7 +33,7 @@ func (c *Console) public(h http.HandlerFunc) http.HandlerFunc {
 		header.Set("Cache-Control", "no-store")
 		r.Body = http.MaxBytesReader(w, r.Body, maxFormBytes)
 		if !c.server.AsksForTokens() && !isLocal(r) {
-			c.fail(w, http.StatusForbidden, "The console is available only on this machine",
+			c.renderPublicError(w, http.StatusForbidden, "The console is available only on this machine",
 				"This server requires no tokens, so anyone who opens the console has full access. Open it on the server as http://localhost, or create tokens with coffer token new and configure the tokens setting.")
 			return
 		}
@@ -67,7 +67,7 @@ func (c *Console) authenticated(h func(*visit)) http.HandlerFunc {
 		person, loggedIn, err := c.server.Person(r.Context(), secret)
 		if err != nil {
 			c.log.Error().Err(err).Msg("session cannot be read")
-			c.fail(w, http.StatusServiceUnavailable, "The store is unavailable", "Your session cannot be verified without it. Try again in a moment.")
+			c.renderPublicError(w, http.StatusServiceUnavailable, "The store is unavailable", "Your session cannot be verified without it. Try again in a moment.")
 			return
 		}
 		if !loggedIn {
@@ -122,7 +122,11 @@ func formKey(secret, token string) (string, bool) {
 }
 
 // loginData is the template data of the login page.
-type loginData struct{ Form, To, Error string }
+type loginData struct {
+	Form  string // CSRF token
+	To    string // URL to open after login
+	Error string
+}
 
 func (c *Console) loginPage(w http.ResponseWriter, r *http.Request) {
 	secret, to := secretOf(r), safeRedirect(r.FormValue("to"))
@@ -138,8 +142,8 @@ func (c *Console) loginPage(w http.ResponseWriter, r *http.Request) {
 
 func (c *Console) login(w http.ResponseWriter, r *http.Request) {
 	data := loginData{To: safeRedirect(r.FormValue("to"))}
-	old := secretOf(r)
-	if _, ok := formKey(old, r.FormValue("form")); !ok || !c.server.AsksForTokens() {
+	oldSecret := secretOf(r)
+	if _, ok := formKey(oldSecret, r.FormValue("form")); !ok || !c.server.AsksForTokens() {
 		seeOther(w, "login?to="+url.QueryEscape(data.To))
 		return
 	}
@@ -156,7 +160,7 @@ func (c *Console) login(w http.ResponseWriter, r *http.Request) {
 		seeOther(w, data.To)
 		return
 	}
-	data.Form = formToken(old, rand.Text())
+	data.Form = formToken(oldSecret, rand.Text())
 	c.write(w, status, "login", data)
 }
 
@@ -165,7 +169,7 @@ func (c *Console) logout(w http.ResponseWriter, r *http.Request) {
 	if _, ok := formKey(secret, r.FormValue("form")); ok && c.server.AsksForTokens() {
 		if err := c.server.Logout(r.Context(), secret); err != nil {
 			c.log.Error().Err(err).Msg("session cannot be closed")
-			c.fail(w, http.StatusServiceUnavailable, "The store is unavailable", "You are still logged in. Try again in a moment.")
+			c.renderPublicError(w, http.StatusServiceUnavailable, "The store is unavailable", "You are still logged in. Try again in a moment.")
 			return
 		}
 		c.setCookie(w, r, rand.Text())
@@ -180,7 +184,7 @@ func safeRedirect(target string) string {
 	if err != nil || u.IsAbs() || u.Host != "" || strings.ContainsAny(u.Path, `/\:`) {
 		return "./"
 	}
-	if _, action := actions[u.Path]; u.Path == "" || !action && views[u.Path] == nil {
+	if _, isAction := actions[u.Path]; u.Path == "" || !isAction && views[u.Path] == nil {
 		u.Path = "./"
 	}
 	return u.String()

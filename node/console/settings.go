@@ -47,15 +47,15 @@ var lateCommitLabels = []string{"", "is refused", "reclaims the funds, if availa
 // budgetSettings returns a budget's settings in a fixed order. Unset ones have empty text.
 func budgetSettings(b *cofferv1.Budget, zone *time.Location) []labeledText {
 	p, a := b.GetPolicy(), b.GetAlerts()
-	overCommit, strict, whenUnavailable, frozen := percent(p.GetOverCommit().GetPercent()), "", "", "its balances and ledger disagree"
+	overCommit, whenBucketShort, whenUnavailable, freezesWhen := percent(p.GetOverCommit().GetPercent()), "", "", "its balances and ledger disagree"
 	if p.GetRisk() == cofferv1.RiskClass_RISK_CLASS_STRICT {
-		frozen += ", or an order is held twice, or paid and not spent"
+		freezesWhen += ", or an order is held twice, or paid and not spent"
 	}
 	if v := p.GetOverCommit().GetAmountMinor(); v > 0 {
 		overCommit = strings.TrimPrefix(overCommit+" or "+money.Text(v, b.GetCurrency()), " or ")
 	}
 	if p.GetExhaustion() == cofferv1.Exhaustion_EXHAUSTION_STRICT {
-		strict = "is refused"
+		whenBucketShort = "is refused"
 	}
 	if p.GetOnUnavailable() == cofferv1.OnUnavailable_ON_UNAVAILABLE_SKIP_BENEFIT {
 		whenUnavailable = "proceed without the benefit"
@@ -64,13 +64,13 @@ func budgetSettings(b *cofferv1.Budget, zone *time.Location) []labeledText {
 		{"New orders from", displayTime(b.GetStartTime(), zone)},
 		{"New orders until", displayTime(b.GetEndTime(), zone)},
 		{"Alert when spent or held", percent(a.GetSpentPercent())},
-		{"Alert before funds run out", duration(a.GetDryWithin().AsDuration())},
+		{"Alert before funds run out", compactDuration(a.GetDryWithin().AsDuration())},
 		{"A payment after the hold expires", lateCommitLabels[max(1, p.GetLateCommit())]},
 		{"An order may exceed its hold by", overCommit},
 		{"A hold lasts at most", formatDuration(p.GetMaxLifetime().AsDuration())},
-		{"An order that its own bucket cannot pay", strict},
+		{"An order that its own bucket cannot pay", whenBucketShort},
 		{"While the store is unavailable, orders", whenUnavailable},
-		{"It freezes automatically when", frozen},
+		{"It freezes automatically when", freezesWhen},
 		{"After closing, refunds go to", p.GetReversalSink()},
 		{"Name", b.GetDisplayName()},
 	}
@@ -84,8 +84,8 @@ func percent[T int32 | uint32](n T) string {
 	return fmt.Sprintf("%d %%", n)
 }
 
-// duration formats d compactly, such as 1h30m, or returns "" for 0.
-func duration(d time.Duration) string {
+// compactDuration formats d compactly, such as 1h30m, or returns "" for 0.
+func compactDuration(d time.Duration) string {
 	if d == 0 {
 		return ""
 	}
@@ -110,9 +110,9 @@ func historyRows(changes []*cofferv1.BudgetChange, currency string) []historyRow
 		out[i].BudgetChange = c
 		for _, f := range c.GetFields() {
 			name := strings.TrimPrefix(f.GetField(), "policy.")
-			plain := strings.TrimSuffix(strings.TrimSuffix(name, "_ms"), "_minor")
+			withoutUnit := strings.TrimSuffix(strings.TrimSuffix(name, "_ms"), "_minor")
 			out[i].Fields = append(out[i].Fields, change{
-				cmp.Or(settingLabels[plain], strings.NewReplacer("_", " ", ".", " ").Replace(plain)), formatSetting(name, f.GetFrom(), currency), formatSetting(name, f.GetTo(), currency),
+				cmp.Or(settingLabels[withoutUnit], strings.NewReplacer("_", " ", ".", " ").Replace(withoutUnit)), formatSetting(name, f.GetFrom(), currency), formatSetting(name, f.GetTo(), currency),
 			})
 		}
 	}
@@ -132,7 +132,7 @@ func formatSetting(name, value, currency string) string {
 	case name == "limits":
 		return strings.ReplaceAll(value, ",", ", ")
 	case err == nil && strings.HasSuffix(name, "_ms"):
-		return duration(time.Duration(n) * time.Millisecond)
+		return compactDuration(time.Duration(n) * time.Millisecond)
 	case err == nil && strings.HasSuffix(name, "_minor"):
 		return money.Text(n, currency)
 	}

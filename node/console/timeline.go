@@ -14,8 +14,8 @@ import (
 type timelineRow struct {
 	*cofferv1.TimelineEvent
 	Text   string
-	Marker string        // CSS class: held, back, refused or quiet
-	Effect template.HTML // the amount moved, or why none was
+	Marker string        // CSS class: "held", "back" (a refund), "refused", "quiet" (a minor event), or empty
+	Effect template.HTML // the amount that the event moved, or the reason why it moved nothing
 }
 
 // timelineRows formats an order's events. Each amount has the currency of its own reservation.
@@ -45,7 +45,8 @@ func isRefusedRevision(e *cofferv1.TimelineEvent) bool {
 	return e.GetEntry() == nil && strings.HasPrefix(e.GetText(), "revision ") && strings.Contains(e.GetText(), " remains rejected: ")
 }
 
-// repeatsRefusal reports whether e is the log record of a refused cart that another event explains in more detail.
+// repeatsRefusal reports whether e is a redundant refusal: another of the events describes the same refused cart in
+// more detail.
 func repeatsRefusal(e *cofferv1.TimelineEvent, events []*cofferv1.TimelineEvent) bool {
 	return e.GetCount() == 1 && e.GetReason() != "" && e.GetBenefitKey() == "" && slices.ContainsFunc(events, func(other *cofferv1.TimelineEvent) bool {
 		return isRefusedRevision(other) && other.GetTime().AsTime().Equal(e.GetTime().AsTime())
@@ -84,11 +85,11 @@ func effectOf(e *cofferv1.TimelineEvent, currency string) (marker string, effect
 	case e.GetCount() > 0:
 		return "quiet", `<span class="dim">sent again` + repeatCount(e.GetCount()) + "</span>"
 	case d.GetReversedMinor() != 0:
-		return "back", `<span class="plus">` + delta(d.GetReversedMinor(), currency) + "</span>"
+		return "back", `<span class="plus">` + signedAmount(d.GetReversedMinor(), currency) + "</span>"
 	case d.GetCommittedMinor() != 0:
 		return "", "<b>" + amountOrDash(d.GetCommittedMinor(), currency) + "</b>"
 	case d.GetReservedMinor() > 0 && e.GetEntry().GetType() == cofferv1.EntryType_ENTRY_TYPE_ADJUST:
-		return "held", `<span class="dim">` + delta(d.GetReservedMinor(), currency) + " held</span>"
+		return "held", `<span class="dim">` + signedAmount(d.GetReservedMinor(), currency) + " held</span>"
 	case d.GetReservedMinor() > 0:
 		return "held", `<span class="dim">` + amountOrDash(d.GetReservedMinor(), currency) + " held</span>"
 	case d.GetReservedMinor() < 0:

@@ -65,9 +65,9 @@ func (v *visit) CanSee(page string) bool {
 	}[page])
 }
 
-// Download returns the hidden fields of the form that downloads a list with the page's filters, or nil if the user may
-// not export.
-func (v *visit) Download(list string) []field {
+// DownloadFields returns the hidden fields of the form that downloads a list with the page's filters, or nil if the
+// user may not export.
+func (v *visit) DownloadFields(list string) []field {
 	if !v.CanSee("export") {
 		return nil
 	}
@@ -100,7 +100,8 @@ func newKey() string { return rand.Text()[:13] }
 // FormToken returns the CSRF token of the page's form.
 func (v *visit) FormToken() string { return formToken(v.secret, v.key) }
 
-// To returns the relative URL of a page, such as To("budget", "id", "SPRING"). It omits empty values.
+// To returns the relative URL of a page. pairs alternates the names and values of query parameters, as in
+// To("budget", "id", "SPRING"). Parameters with empty values are omitted.
 func (v *visit) To(page string, pairs ...string) string {
 	q := url.Values{}
 	for i := 0; i+1 < len(pairs); i += 2 {

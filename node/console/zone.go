@@ -82,7 +82,7 @@ var zoneAction = action{confirm: (*visit).confirmZone, submit: (*visit).setZone}
 func (v *visit) confirmZone() (*confirmation, error) {
 	back := v.arg("to")
 	if from, err := url.Parse(v.r.Referer()); back == "" && err == nil {
-		_, page := path.Split(from.Path) // without a proxy's prefix
+		_, page := path.Split(from.Path) // drop any path prefix that a proxy added
 		back = (&url.URL{Path: page, RawQuery: from.RawQuery}).String()
 	}
 	back = safeRedirect(back)
@@ -159,7 +159,7 @@ func (v *visit) timeArg(name string) (*timestamppb.Timestamp, error) {
 	if err != nil || s == "" {
 		return nil, err
 	}
-	for _, layout := range []string{"2006-01-02T15:04", "2006-01-02T15:04:05"} { // browsers omit zero seconds
+	for _, layout := range []string{"2006-01-02T15:04", "2006-01-02T15:04:05"} { // browsers omit the seconds if they are 0
 		if t, err := time.ParseInLocation(layout, s, zone); err == nil {
 			return timestamppb.New(t), nil
 		}
