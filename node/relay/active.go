@@ -24,11 +24,13 @@ type activeSink struct {
 	// slots is a semaphore for events in flight. retries is a second, smaller semaphore that redeliveries of parked
 	// events must acquire as well.
 	slots, retries chan struct{}
-	events         atomic.Int64  // events in the windows of all pumps
+	events         atomic.Int64  // number of events that all pumps hold in memory
 	running        *atomic.Int64 // number of running sinks; points to Relay.running
 	inFlight       sync.Map      // eventKey to event.Position, for checkSingleInFlight
-	pause          func(ctx context.Context, cause error) bool
-	pausing        atomic.Bool // true while pause is running or once it has succeeded
+
+	// pause stores the sink as paused, and reports whether it succeeded.
+	pause   func(ctx context.Context, cause error) bool
+	pausing atomic.Bool // true while pause is running or once it has succeeded
 }
 
 func newActiveSink(s *schema.Sink, driver sink.Sink, r *Relay) *activeSink {
@@ -84,8 +86,8 @@ func (r *Relay) pauseSink(ctx context.Context, s *schema.Sink, cause error) bool
 	return true
 }
 
-// count records a delivery's outcome in the sink's counters and health.
-func (a *activeSink) count(err error) {
+// recordOutcome counts a delivery in the sink's totals. It also records a success, but not a failure, in a.health.
+func (a *activeSink) recordOutcome(err error) {
 	if err != nil {
 		a.totals.failed.Add(1)
 		return
@@ -107,7 +109,7 @@ func (a *activeSink) redeliver(ctx context.Context, e *event.Event, timeout time
 	}
 	err := a.deliver(ctx, e, timeout)
 	if ctx.Err() == nil || err == nil {
-		a.count(err)
+		a.recordOutcome(err)
 	}
 	return err
 }

@@ -26,7 +26,7 @@ func (f *flow) checkAdvance(a *outbox.Advance) {
 	}
 	invariant.Check(!a.To.Before(f.cursor.At), "the cursor moves backwards from %s to %s", f.cursor.At, a.To)
 	invariant.Check(!f.readPos.Before(a.To), "cursor advances to %s, past the read position %s", a.To, f.readPos)
-	parks := a.Park
+	toPark := a.Park
 	for _, en := range f.window {
 		if a.To.Before(en.At) {
 			break
@@ -34,10 +34,10 @@ func (f *flow) checkAdvance(a *outbox.Advance) {
 		if en.done {
 			continue
 		}
-		invariant.Check(len(parks) > 0 && parks[0].Event == en.Event, "the cursor passes event %s, which is neither delivered nor parked", en.At)
-		parks = parks[1:]
+		invariant.Check(len(toPark) > 0 && toPark[0].Event == en.Event, "the cursor passes event %s, which is neither delivered nor parked", en.At)
+		toPark = toPark[1:]
 	}
-	invariant.Check(len(parks) == 0, "%d parked events are ahead of the cursor", len(parks))
+	invariant.Check(len(toPark) == 0, "%d parked events are ahead of the cursor", len(toPark))
 }
 
 // checkCounts asserts that the flow's counters match its keys and entries.
@@ -45,10 +45,10 @@ func (f *flow) checkCounts() {
 	if !invariant.Enabled {
 		return
 	}
-	keys, delivered := 0, 0
+	keysInFlight, delivered := 0, 0
 	for _, k := range f.keys {
 		if k.inFlight() {
-			keys++
+			keysInFlight++
 		}
 	}
 	for _, en := range f.window {
@@ -56,8 +56,8 @@ func (f *flow) checkCounts() {
 			delivered++
 		}
 	}
-	invariant.Check(f.inFlight >= 0 && f.retries >= 0 && f.inFlight+f.retries == keys,
-		"counters show %d events and %d retries in flight, but %d keys are in flight", f.inFlight, f.retries, keys)
+	invariant.Check(f.inFlight >= 0 && f.retries >= 0 && f.inFlight+f.retries == keysInFlight,
+		"counters show %d events and %d retries in flight, but %d keys are in flight", f.inFlight, f.retries, keysInFlight)
 	invariant.Check(f.delivered == delivered, "counter shows %d delivered events in the window, but there are %d", f.delivered, delivered)
 }
 

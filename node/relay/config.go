@@ -38,7 +38,7 @@ type Config struct {
 	PrivateWebhooks bool `yaml:"private_webhooks"`
 }
 
-// Compile-time assertions about related constants.
+// Compile-time assertions about related constants: converting a negative difference to uint does not compile.
 const (
 	_ = uint(outbox.MaxParked - maxBatch)       // one transaction must not exceed the parked limit
 	_ = uint(maxWindow - maxBatch)              // a batch must fit in the window
@@ -71,7 +71,8 @@ func (c Config) Validate() error {
 
 const (
 	// maxBatch is the maximum number of events that one transaction may park.
-	maxBatch     = 1024
+	maxBatch = 1024
+	// firstBackoff is the initial backoff after a failure.
 	firstBackoff = 100 * time.Millisecond
 	// maxKeyBackoff caps the backoff of a parked key.
 	maxKeyBackoff = time.Hour
@@ -99,7 +100,7 @@ const (
 	// trimInterval is how often the outbox is trimmed, by at most trimPages pages per partition.
 	trimInterval = time.Minute
 	trimPages    = 64
-	// lagBlocks caps the lag that Status counts per partition.
+	// lagBlocks is the most undelivered blocks that Status counts per partition.
 	lagBlocks = 1000
 	// shutdownTimeout bounds writing the final cursors and releasing the leases.
 	shutdownTimeout = 2 * time.Second

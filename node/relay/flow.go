@@ -30,11 +30,11 @@ type flow struct {
 	failed     []*key          // keys that failed during a sink outage; sent after ready
 	held       []*key          // failed keys that triage has not yet classified
 	due        []*key          // parked keys, ordered by next retry
-	inFlight   int             // events in flight, excluding retries
-	retries    int             // parked keys being retried
-	delivered  int             // delivered events still in the window
-	unsaved    int             // events delivered since the cursor was written
-	sinkHealth healthState     // the sink's health in this iteration
+	inFlight   int             // number of events in flight, excluding retries
+	retries    int             // number of parked keys being retried
+	delivered  int             // number of delivered events still in the window
+	unsaved    int             // number of events delivered since the cursor was written
+	sinkHealth healthState     // the sink's health at the start of this iteration of the pump's loop
 
 	results      chan deliveryResult
 	retryResults chan retryResult
@@ -172,10 +172,10 @@ func (f *flow) sendNext(ctx context.Context, now time.Time) {
 func (f *flow) handleResult(ctx context.Context, res deliveryResult) {
 	k, s := res.key, f.sink
 	f.inFlight--
-	if ctx.Err() != nil && res.err != nil { // the session is ending, so the error is not the receiver's
+	if ctx.Err() != nil && res.err != nil { // the flow is stopping, so do not blame the error on the receiver
 		return
 	}
-	s.count(res.err)
+	s.recordOutcome(res.err)
 	if res.err != nil {
 		s.health.recordFailure(k.name, res.sent, res.err)
 	}
@@ -194,7 +194,7 @@ func (f *flow) handleResult(ctx context.Context, res deliveryResult) {
 	case k.state == stalled:
 		k.err = res.err
 		k.setState(parking)
-	case k.err != nil && s.health.accepted.Load() > k.acceptedAtFailure:
+	case k.err != nil && s.health.accepted.Load() > k.acceptedAtFailure: // the key failed again while others succeeded
 		f.park(k, parking, res.err)
 	default:
 		if k.err == nil {
@@ -220,7 +220,7 @@ func (f *flow) triage(now time.Time) {
 		case !f.sinkHealth.healthy: // the whole sink is failing
 			k.setState(idle)
 			f.enqueue(k)
-		case now.Sub(k.failedAt) >= failureGracePeriod: // few failures, and no other traffic
+		case now.Sub(k.failedAt) >= failureGracePeriod: // the sink still counts as healthy, so blame the key
 			f.park(k, parking, k.err)
 		default:
 			undecided = append(undecided, k)

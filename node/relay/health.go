@@ -19,15 +19,15 @@ import (
 //
 // Failures of parked keys are expected and do not count. Successes always count.
 type health struct {
-	limit      int // consecutive failed keys that start a backoff
+	limit      int // number of keys that must fail in a row to start a backoff
 	maxBackoff time.Duration
-	accepted   atomic.Uint64 // successful deliveries
+	accepted   atomic.Uint64 // number of successful deliveries
 
 	mu        sync.Mutex
 	failing   map[string]bool // keys that failed since the last success; at most h.limit of them
 	since     time.Time       // time of the first of these failures
 	lastErr   error           // the last failure
-	backoffs  int             // consecutive backoffs; 0 if healthy
+	backoffs  int             // number of consecutive backoffs; 0 if healthy
 	until     time.Time       // end of the current backoff
 	recovered chan struct{}   // closed when the sink is healthy again
 }
@@ -70,7 +70,7 @@ func (h *health) recordFailure(key string, sent time.Time, cause error) {
 	if len(h.failing) < h.limit {
 		h.failing[key] = true
 	}
-	if h.backoffs > 0 && !sent.Before(h.until) {
+	if h.backoffs > 0 && !sent.Before(h.until) { // the event was sent after the backoff, so it was a probe
 		h.backOff(now)
 	}
 }

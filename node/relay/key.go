@@ -26,8 +26,8 @@ type key struct {
 
 	// These fields apply only to parked keys.
 	retryRequest uint64    // number of the latest retry request (outbox.Retry.Asked); 0 if the key needs manual review
-	tries        int       // failed attempts in this session
-	next         time.Time // time of the next retry; zero if not in flow.due
+	tries        int       // number of failed attempts since the key was loaded or a retry was requested
+	nextRetry    time.Time // time of the next retry; zero if not in flow.due
 }
 
 // keyState is the delivery state of a key. It subdivides the three states in the package comment. FLOWING consists of
@@ -35,7 +35,7 @@ type key struct {
 type keyState uint8
 
 const (
-	idle          keyState = iota // has nothing to send
+	idle          keyState = iota // nothing queued or in flight
 	ready                         // queued in flow.ready or flow.failed
 	sending                       // first event in flight
 	held                          // first event failed; in flow.held until triage
@@ -47,8 +47,8 @@ const (
 	emptied                       // no parked events left; becomes idle when its delivery in flight ends
 )
 
-// predecessors lists the valid previous states of each state. When a session starts, keys with parked events in the
-// store are created directly in the state parked, without a transition.
+// predecessors lists the valid previous states of each state. pump.load creates the keys that have parked events in the
+// store directly as parked, without a transition.
 var predecessors = [...][]keyState{
 	idle:          {sending, held, stalled, parked, retrying, emptied},
 	ready:         {idle},

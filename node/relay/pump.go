@@ -149,6 +149,8 @@ func (f *flow) serve(ctx context.Context) error {
 
 // wait blocks until the next result, signal or timer, and handles it.
 func (f *flow) wait(ctx context.Context, now time.Time) error {
+	// A nil channel disables its select case. slots is nil if no event can be sent now, and wakeup is nil if the last
+	// sync is too recent.
 	var slots chan struct{}
 	if f.hasReady() && f.canSend(now) {
 		slots = f.sink.slots
@@ -157,11 +159,11 @@ func (f *flow) wait(ctx context.Context, now time.Time) error {
 	if now.Sub(f.synced) < syncInterval {
 		wakeup = nil
 	}
-	wake := f.wakeAt(now)
+	deadline := f.wakeAt(now)
 	if f.shouldRead() {
-		wake = now
+		deadline = now
 	}
-	t := time.NewTimer(wake.Sub(now))
+	t := time.NewTimer(deadline.Sub(now))
 	defer t.Stop()
 	select {
 	case <-ctx.Done():
@@ -188,14 +190,14 @@ func (f *flow) wait(ctx context.Context, now time.Time) error {
 
 // wakeAt returns the time of the next timed action.
 func (f *flow) wakeAt(now time.Time) time.Time {
-	at := now.Add(time.Minute)
+	earliest := now.Add(time.Minute)
 	consider := func(t time.Time) {
-		if t.Before(at) {
-			at = t
+		if t.Before(earliest) {
+			earliest = t
 		}
 	}
-	if after, ok := f.saveAfter(); ok {
-		consider(f.saved.Add(after))
+	if delay, ok := f.saveAfter(); ok {
+		consider(f.saved.Add(delay))
 	}
 	if len(f.held) > 0 {
 		consider(f.held[0].failedAt.Add(failureGracePeriod))
@@ -210,9 +212,9 @@ func (f *flow) wakeAt(now time.Time) time.Time {
 	case !f.sinkHealth.healthy && now.Before(f.sinkHealth.until):
 		consider(f.sinkHealth.until)
 	case len(f.due) > 0 && f.retries < maxConcurrentRetries:
-		consider(f.due[0].next)
+		consider(f.due[0].nextRetry)
 	}
-	return at
+	return earliest
 }
 
 // sync reads operator changes: the cursor, and retry requests for parked keys.
@@ -236,6 +238,7 @@ func (f *flow) sync(ctx context.Context) error {
 // finish ends a session. It waits for the deliveries in flight and writes the cursor, so that the next session does not
 // repeat those deliveries.
 func (f *flow) finish(ctx context.Context) {
+	// With a canceled context, handleResult records successes but ignores failures.
 	canceled, cancel := context.WithCancel(ctx)
 	cancel()
 	for f.inFlight > 0 || f.retries > 0 {

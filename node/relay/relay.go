@@ -24,7 +24,9 @@ import (
 type Store interface {
 	Waiter
 	Now() time.Time
-	WaitSinks(ctx context.Context, since uint64, limit time.Duration, watch bool) (uint64, error)
+	// WaitSinks is like WaitEvents, but waits for a change to any sink or its parked events.
+	WaitSinks(ctx context.Context, lastSeen uint64, timeout time.Duration, watch bool) (uint64, error)
+	// Sinks returns a tenant's sinks, or all sinks if tenant is empty.
 	Sinks(ctx context.Context, tenant string) ([]schema.Sink, error)
 	// Quiet reports whether the store is a restored copy in standby.
 	Quiet(ctx context.Context) (bool, error)
@@ -32,14 +34,23 @@ type Store interface {
 	RelayView(ctx context.Context) (outbox.RelayView, error)
 	// BeatRelay writes a heartbeat and returns the leases that the relay now holds.
 	BeatRelay(ctx context.Context, b outbox.RelayBeat) ([]schema.RelayLease, error)
+	// ReadEvents returns the events that follow a position and match f. It reads at most the given number of blocks.
 	ReadEvents(ctx context.Context, after event.Position, f *event.Filter, blocks int) (outbox.EventPage, error)
+	// Cursor returns a sink's cursor in a partition, or false if the sink does not exist.
 	Cursor(ctx context.Context, id schema.SinkID, partition uint64) (schema.Cursor, bool, error)
+	// AdvanceSink moves a sink's cursor and parks events, in one transaction that also checks the lease f.
 	AdvanceSink(ctx context.Context, f outbox.Fence, id schema.SinkID, a outbox.Advance) (schema.Cursor, error)
+	// ParkedNames returns the set of a sink's parked keys in a partition.
 	ParkedNames(ctx context.Context, id schema.SinkID, partition uint64) (map[string]bool, error)
+	// ParkedRetries returns up to limit parked keys that are due for redelivery.
 	ParkedRetries(ctx context.Context, id schema.SinkID, partition uint64, limit int) ([]outbox.Retry, error)
+	// ParkedEvents returns the parked key with the given name, and up to limit of its events.
 	ParkedEvents(ctx context.Context, id schema.SinkID, partition uint64, name string, limit int) (schema.ParkedKey, []*event.Event, error)
+	// ReleaseParked removes delivered events from a parked key, and unparks the key once it has none left.
 	ReleaseParked(ctx context.Context, f outbox.Fence, id schema.SinkID, rel outbox.Released) error
+	// TrimOutbox deletes one page of delivered outbox rows from before the given time, and returns their number.
 	TrimOutbox(ctx context.Context, f outbox.Fence, before time.Time) (int, error)
+	// Lag measures the backlog that follows a position, counting up to limit blocks.
 	Lag(ctx context.Context, after event.Position, limit int) (outbox.SinkLag, error)
 }
 
@@ -67,10 +78,10 @@ type Relay struct {
 
 	running atomic.Int64 // number of running sinks, which share maxEvents equally
 
-	mu      sync.Mutex // guards writes to pumps, and the fields below
-	fences  []outbox.Fence
+	mu      sync.Mutex     // guards writes to pumps, and the fields below
+	fences  []outbox.Fence // one per lease in held
 	totals  map[schema.SinkID]*totals
-	trimmed uint64
+	trimmed uint64 // number of outbox rows deleted
 }
 
 type pumpID struct {
@@ -99,7 +110,7 @@ func (r *Relay) Run(ctx context.Context) error {
 	defer stop()
 	wg.Go(func() { r.runTrimmer(tctx) })
 	defer r.leave(ctx)
-	var changes uint64
+	var lastChangeCount uint64
 	sinksLoaded := false
 	for ctx.Err() == nil {
 		if !sinksLoaded {
@@ -114,13 +125,13 @@ func (r *Relay) Run(ctx context.Context) error {
 			r.warn(ctx, err, "relay heartbeat failed")
 			pause.For(ctx, r.cfg.Lease/8)
 		}
-		n, err := r.st.WaitSinks(ctx, changes, r.nextWakeup(), r.cfg.Watch)
+		changeCount, err := r.st.WaitSinks(ctx, lastChangeCount, r.nextWakeup(), r.cfg.Watch)
 		if err != nil {
 			r.warn(ctx, err, "waiting for sink changes failed")
 			pause.For(ctx, min(r.cfg.Poll, r.cfg.Lease/4))
 			continue
 		}
-		sinksLoaded, changes = sinksLoaded && n == changes, n
+		sinksLoaded, lastChangeCount = sinksLoaded && changeCount == lastChangeCount, changeCount
 	}
 	return nil
 }
@@ -142,7 +153,7 @@ func (r *Relay) warn(ctx context.Context, err error, msg string) {
 // readSinks reloads the sinks. It stops changed and deleted sinks, and opens new ones. No sink runs while the store
 // is in standby.
 func (r *Relay) readSinks(ctx context.Context) error {
-	all, err := r.st.Sinks(ctx, "")
+	stored, err := r.st.Sinks(ctx, "")
 	if err != nil {
 		return err
 	}
@@ -151,16 +162,16 @@ func (r *Relay) readSinks(ctx context.Context) error {
 		return err
 	}
 	running, exists := map[schema.SinkID]*schema.Sink{}, map[schema.SinkID]bool{}
-	for i := range all {
-		exists[all[i].SinkID] = true
-		if all[i].State == schema.SinkRunning && !standby {
-			running[all[i].SinkID] = &all[i]
+	for i := range stored {
+		exists[stored[i].SinkID] = true
+		if stored[i].State == schema.SinkRunning && !standby {
+			running[stored[i].SinkID] = &stored[i]
 		}
 	}
 	for id, a := range r.sinks {
 		if s := running[id]; s == nil || s.Version != a.Version || !s.Created.Equal(a.Created) {
-			r.stop(func(p *pump) bool { return p.sink.SinkID == id })
-			r.close(a)
+			r.stopPumps(func(p *pump) bool { return p.sink.SinkID == id })
+			r.closeSink(a)
 			delete(r.sinks, id)
 		}
 	}
@@ -178,21 +189,21 @@ func (r *Relay) readSinks(ctx context.Context) error {
 		r.sinks[id] = newActiveSink(s, driver, r)
 	}
 	r.running.Store(int64(len(r.sinks)))
-	r.forget(exists)
+	r.dropTotals(exists)
 	for _, p := range r.pumps {
 		p.wake() // an operator may have moved a cursor or released a parked key
 	}
 	return nil
 }
 
-// forget drops the counters of deleted sinks.
-func (r *Relay) forget(exists map[schema.SinkID]bool) {
+// dropTotals drops the counters of the sinks that no longer exist.
+func (r *Relay) dropTotals(exists map[schema.SinkID]bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	maps.DeleteFunc(r.totals, func(id schema.SinkID, _ *totals) bool { return !exists[id] })
 }
 
-func (r *Relay) close(a *activeSink) {
+func (r *Relay) closeSink(a *activeSink) {
 	if err := a.driver.Close(); err != nil {
 		r.log.Warn().Err(err).Str("tenant", a.Tenant).Str("sink", a.Name).Msg("closing a sink failed")
 	}
@@ -201,7 +212,7 @@ func (r *Relay) close(a *activeSink) {
 // maintain sends a heartbeat when one is due, and keeps one pump per running sink and leased partition.
 func (r *Relay) maintain(ctx context.Context) error {
 	if len(r.sinks) == 0 {
-		r.stop(func(*pump) bool { return true })
+		r.stopPumps(func(*pump) bool { return true })
 		if r.lastHeartbeat.IsZero() {
 			return nil
 		}
@@ -212,10 +223,10 @@ func (r *Relay) maintain(ctx context.Context) error {
 		err = r.sendHeartbeat(ctx)
 	}
 	if err != nil && r.now().Sub(r.lastHeartbeat) >= r.cfg.Lease {
-		r.stop(func(*pump) bool { return true }) // other relays may have taken over
+		r.stopPumps(func(*pump) bool { return true }) // other relays may have taken over
 		r.setHeld(nil)
 	}
-	r.start(ctx)
+	r.startPumps(ctx)
 	return err
 }
 
@@ -233,7 +244,7 @@ func (r *Relay) sendHeartbeat(ctx context.Context) error {
 	for _, p := range b.Drop {
 		drop[p] = true
 	}
-	r.stop(func(p *pump) bool { return drop[p.partition] })
+	r.stopPumps(func(p *pump) bool { return drop[p.partition] })
 	held, err := r.st.BeatRelay(ctx, b)
 	if err != nil {
 		return err
@@ -250,15 +261,15 @@ func (r *Relay) setHeld(held []schema.RelayLease) {
 		epochs[l.Partition] = l.Epoch
 		fences = append(fences, outbox.Fence{Partition: l.Partition, Token: r.token, Epoch: l.Epoch})
 	}
-	r.stop(func(p *pump) bool { return epochs[p.partition] != p.fence.Epoch })
+	r.stopPumps(func(p *pump) bool { return epochs[p.partition] != p.fence.Epoch })
 	r.held = held
 	r.mu.Lock()
 	r.fences = fences
 	r.mu.Unlock()
 }
 
-// start starts missing pumps and restarts those that have exited.
-func (r *Relay) start(ctx context.Context) {
+// startPumps starts missing pumps and restarts those that have exited.
+func (r *Relay) startPumps(ctx context.Context) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, f := range r.fences {
@@ -275,8 +286,8 @@ func (r *Relay) start(ctx context.Context) {
 	}
 }
 
-// stop cancels the matching pumps and waits for them.
-func (r *Relay) stop(match func(*pump) bool) {
+// stopPumps cancels the matching pumps and waits for them.
+func (r *Relay) stopPumps(match func(*pump) bool) {
 	var stopping []*pump
 	r.mu.Lock()
 	for key, p := range r.pumps {
@@ -294,9 +305,9 @@ func (r *Relay) stop(match func(*pump) bool) {
 
 // leave stops all pumps and releases the leases, so that other relays need not wait for them to expire.
 func (r *Relay) leave(ctx context.Context) {
-	r.stop(func(*pump) bool { return true })
+	r.stopPumps(func(*pump) bool { return true })
 	for _, a := range r.sinks {
-		r.close(a)
+		r.closeSink(a)
 	}
 	if r.lastHeartbeat.IsZero() {
 		return
@@ -317,7 +328,7 @@ func (r *Relay) releaseLeases(ctx context.Context) error {
 	_, err := r.st.BeatRelay(ctx, b)
 	if err == nil {
 		r.lastHeartbeat = time.Time{}
-	} else {
+	} else { // remember the leases, so that the next call tries again to release them
 		for _, p := range b.Drop {
 			r.held = append(r.held, schema.RelayLease{Partition: p})
 		}

@@ -18,9 +18,9 @@ type retryResult struct {
 	key          *key
 	retryRequest uint64 // key.retryRequest when the retry began
 	emptied      bool   // no parked events are left
-	failed       error  // the delivery error
+	deliveryErr  error  // why a delivery failed
 	gaveUp       bool   // the failure was the last allowed attempt, so the key needs manual review
-	err          error  // a store error, or the session's context error
+	err          error  // a store error, or the context's error
 }
 
 // readRetries reads and schedules the pending retries of parked keys.
@@ -46,16 +46,16 @@ func (f *flow) readRetries(ctx context.Context) error {
 // schedule sets the time of a parked key's next retry.
 func (f *flow) schedule(k *key, at time.Time) {
 	f.unschedule(k)
-	k.next = at
-	i, _ := slices.BinarySearchFunc(f.due, at, func(k *key, at time.Time) int { return k.next.Compare(at) })
+	k.nextRetry = at
+	i, _ := slices.BinarySearchFunc(f.due, at, func(k *key, at time.Time) int { return k.nextRetry.Compare(at) })
 	f.due = slices.Insert(f.due, i, k)
 }
 
 func (f *flow) unschedule(k *key) {
-	if !k.next.IsZero() {
+	if !k.nextRetry.IsZero() {
 		i := slices.Index(f.due, k)
 		f.due = slices.Delete(f.due, i, i+1)
-		k.next = time.Time{}
+		k.nextRetry = time.Time{}
 	}
 }
 
@@ -64,7 +64,7 @@ func (f *flow) retry(ctx context.Context, now time.Time) {
 	if !f.sinkHealth.healthy && now.Before(f.sinkHealth.until) {
 		return
 	}
-	for len(f.due) > 0 && !f.due[0].next.After(now) && f.retries < maxConcurrentRetries {
+	for len(f.due) > 0 && !f.due[0].nextRetry.After(now) && f.retries < maxConcurrentRetries {
 		k := f.due[0]
 		f.unschedule(k)
 		f.startRetry(ctx, k, nil)
@@ -76,7 +76,7 @@ func (f *flow) retry(ctx context.Context, now time.Time) {
 func (f *flow) startRetry(ctx context.Context, k *key, firstResult *deliveryResult) {
 	k.setState(retrying)
 	f.retries++
-	t := retry{pump: f.pump, request: outbox.Retry{Key: k.name, Asked: k.retryRequest}, first: firstResult, acceptedAtFailure: k.acceptedAtFailure}
+	t := retry{pump: f.pump, request: outbox.Retry{Key: k.name, Asked: k.retryRequest}, firstResult: firstResult, acceptedAtFailure: k.acceptedAtFailure}
 	go func() {
 		r := t.run(ctx)
 		r.key, r.retryRequest = k, t.request.Asked
@@ -105,7 +105,7 @@ func (f *flow) handleRetry(r retryResult) error {
 	case r.gaveUp:
 		k.retryRequest = 0
 	default:
-		f.schedule(k, time.Now().Add(f.keyBackoff(k, r.failed)))
+		f.schedule(k, time.Now().Add(f.keyBackoff(k, r.deliveryErr)))
 	}
 	return nil
 }
@@ -126,14 +126,14 @@ func (f *flow) keyBackoff(k *key, err error) time.Duration {
 type retry struct {
 	pump              *pump
 	request           outbox.Retry
-	first             *deliveryResult // result of the first event, if already known
+	firstResult       *deliveryResult // result of the delivery that was in flight when the key was parked, or nil
 	acceptedAtFailure uint64          // the sink's success count at the previous failure
 }
 
 // run delivers the key's events until none is left or one fails.
 func (t *retry) run(ctx context.Context) (r retryResult) {
 	p := t.pump
-	for r.failed == nil {
+	for r.deliveryErr == nil {
 		row, events, err := p.r.st.ParkedEvents(ctx, p.sink.SinkID, p.partition, t.request.Key, min(p.r.cfg.Batch, outbox.MaxParkedPage))
 		if errors.Is(err, &ledger.Rejection{Code: ledger.ParkedNotFound}) {
 			r.emptied = true
@@ -144,13 +144,13 @@ func (t *retry) run(ctx context.Context) (r retryResult) {
 			return r
 		}
 		rel := outbox.Released{Retry: t.request}
-		rel.Delivered, r.failed = t.send(ctx, events)
+		rel.Delivered, r.deliveryErr = t.send(ctx, events)
 		if r.err = ctx.Err(); r.err != nil {
 			return r
 		}
-		if r.failed != nil && (isRefused(r.failed) || p.sink.health.accepted.Load() > t.acceptedAtFailure) {
-			rel.Failed, rel.Reason = true, reason(r.failed)
-			rel.GiveUp = int(row.Tries)+1 >= p.r.cfg.maxTries(r.failed)
+		if r.deliveryErr != nil && (isRefused(r.deliveryErr) || p.sink.health.accepted.Load() > t.acceptedAtFailure) {
+			rel.Failed, rel.Reason = true, parkReason(r.deliveryErr)
+			rel.GiveUp = int(row.Tries)+1 >= p.r.cfg.maxTries(r.deliveryErr)
 			r.gaveUp = rel.GiveUp
 		}
 		if len(rel.Delivered) > 0 || rel.Failed {
@@ -165,12 +165,12 @@ func (t *retry) run(ctx context.Context) (r retryResult) {
 // send delivers events in order, and stops at the first failure.
 func (t *retry) send(ctx context.Context, events []*event.Event) (delivered []event.Position, err error) {
 	for _, e := range events {
-		if t.first != nil && t.first.At == e.At {
-			err = t.first.err
+		if t.firstResult != nil && t.firstResult.At == e.At {
+			err = t.firstResult.err
 		} else {
 			err = t.pump.sink.redeliver(ctx, e, t.pump.r.cfg.DeliverTimeout)
 		}
-		t.first = nil
+		t.firstResult = nil
 		if err != nil {
 			return delivered, err
 		}
@@ -187,8 +187,8 @@ func (c *Config) maxTries(err error) int {
 	return c.FailingTries
 }
 
-// reason returns the operator-facing reason for parking an event.
-func reason(err error) string {
+// parkReason returns the operator-facing reason for parking an event.
+func parkReason(err error) string {
 	var refused *sink.RejectedError
 	if errors.As(err, &refused) {
 		return refused.Reason

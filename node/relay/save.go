@@ -9,9 +9,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 )
 
-// saveAfter reports whether the cursor must be saved, and how long after the last save. The cursor is saved sooner if
-// events were delivered, because a crash would cause them to be delivered again. Events that the sink's filter excluded
-// would only be read again.
+// saveAfter reports whether the cursor must be saved, and how long after the previous save. The delay is short if
+// events were delivered, because they would be delivered again after a crash. It is longer if the cursor has only
+// passed events that the sink's filter excludes, because reading those again is harmless.
 func (f *flow) saveAfter() (after time.Duration, needed bool) {
 	blockedReason := f.blockedReason()
 	switch {
@@ -59,7 +59,7 @@ func (f *flow) save(ctx context.Context, now time.Time) error {
 	if !needed || now.Sub(f.saved) < after {
 		return nil
 	}
-	if f.headMustPark() && f.parkCapacity() == 0 { // an operator may have made room
+	if f.headMustPark() && f.parkCapacity() == 0 { // reread the number of parked events, which an operator may have reduced
 		if err := f.sync(ctx); err != nil {
 			return err
 		}
@@ -116,7 +116,7 @@ func (f *flow) parkRequest(en *entry) outbox.Park {
 		return outbox.Park{Event: en.Event}
 	}
 	err := en.key.err
-	return outbox.Park{Event: en.Event, First: true, Reason: reason(err), Tries: 1, Retry: f.r.cfg.maxTries(err) > 1}
+	return outbox.Park{Event: en.Event, First: true, Reason: parkReason(err), Tries: 1, Retry: f.r.cfg.maxTries(err) > 1}
 }
 
 // markParked records that the first event in a key's queue is now stored as parked.
@@ -127,7 +127,7 @@ func (f *flow) markParked(k *key, now time.Time) {
 	}
 	canRetry := f.r.cfg.maxTries(k.err) > 1
 	if canRetry {
-		k.retryRequest = 1
+		k.retryRequest = 1 // parking a key stores its first retry request
 	}
 	if k.state == stalled {
 		k.setState(stalledParked)
@@ -156,8 +156,7 @@ func (f *flow) advance(ctx context.Context, a outbox.Advance) error {
 }
 
 // findEmptied finds keys that no longer have parked events in the store, and resumes their normal delivery. save calls
-// it after an attempt to park an event behind a key's earlier events, if the last of those had just been delivered or
-// skipped.
+// it when parking an event fails because the key's earlier parked events have all been delivered or skipped meanwhile.
 func (f *flow) findEmptied(ctx context.Context) error {
 	names, err := f.r.st.ParkedNames(ctx, f.sink.SinkID, f.partition)
 	if err != nil {

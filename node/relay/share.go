@@ -11,10 +11,10 @@ import (
 // observer tracks how long each lease and each other relay's heartbeat has been unchanged, using only the
 // local clock.
 type observer struct {
-	token  string
-	lease  time.Duration
+	token  string        // this relay's ID
+	lease  time.Duration // Config.Lease
 	leases [schema.Partitions]observed[schema.RelayLease]
-	others map[string]observed[schema.RelayMember]
+	others map[string]observed[schema.RelayMember] // by token
 }
 
 // observed is a stored row and the time of its last observed change.
@@ -33,15 +33,16 @@ func (s *observed[T]) observe(now time.Time, value T) {
 func (o *observer) plan(now time.Time, view outbox.RelayView) (b outbox.RelayBeat) {
 	b.Token = o.token
 	alive := 1 + o.countAlive(now, view.Members, &b)
-	share := (schema.Partitions + alive - 1) / alive
+	fairShare := (schema.Partitions + alive - 1) / alive
 	var free []schema.RelayLease
-	first := int(ledger.Hash64(0, o.token) % schema.Partitions) // so that relays start at different partitions
+	// Each relay starts at a different partition, so that relays rarely compete for the same free lease.
+	firstPartition := int(ledger.Hash64(0, o.token) % schema.Partitions)
 	for i := range schema.Partitions {
-		l := view.Leases[(first+i)%schema.Partitions]
+		l := view.Leases[(firstPartition+i)%schema.Partitions]
 		s := &o.leases[l.Partition]
 		s.observe(now, l)
 		switch {
-		case l.Token == o.token && len(b.Keep) < share:
+		case l.Token == o.token && len(b.Keep) < fairShare:
 			b.Keep = append(b.Keep, l.Partition)
 		case l.Token == o.token:
 			b.Drop = append(b.Drop, l.Partition)
@@ -49,15 +50,15 @@ func (o *observer) plan(now time.Time, view outbox.RelayView) (b outbox.RelayBea
 			free = append(free, l)
 		}
 	}
-	b.Take = free[:min(len(free), max(0, share-len(b.Keep)))]
+	b.Take = free[:min(len(free), max(0, fairShare-len(b.Keep)))]
 	return b
 }
 
 // countAlive counts the other live relays. It also adds to b.Forget every relay that has sent no heartbeat for ten
 // lease periods.
-func (o *observer) countAlive(now time.Time, all []schema.RelayMember, b *outbox.RelayBeat) (alive int) {
+func (o *observer) countAlive(now time.Time, members []schema.RelayMember, b *outbox.RelayBeat) (alive int) {
 	known := map[string]observed[schema.RelayMember]{}
-	for _, m := range all {
+	for _, m := range members {
 		if m.Token == o.token {
 			continue
 		}

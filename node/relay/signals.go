@@ -11,7 +11,9 @@ import (
 
 // Waiter waits for writes to a partition. *outbox.Outbox implements it.
 type Waiter interface {
-	WaitEvents(ctx context.Context, partition, since uint64, limit time.Duration, watch bool) (uint64, error)
+	// WaitEvents blocks until the partition's write counter differs from lastSeen or the timeout elapses, and returns
+	// the counter. If watch is false, it notices a change only when it is called again.
+	WaitEvents(ctx context.Context, partition, lastSeen uint64, timeout time.Duration, watch bool) (uint64, error)
 }
 
 // Signals wakes a node's event consumers, using one watch per partition. It is idle while there are no waiters.
@@ -28,10 +30,10 @@ type Signals struct {
 // maxIdlePolls is the number of polls without a change after which waiters are woken anyway.
 const maxIdlePolls = 30
 
-// NewSignals returns Signals that check for new events at the interval poll. If watch is set, they also use store
+// NewSignals returns Signals that check for new events once per pollInterval. If watch is set, they also use store
 // watches.
-func NewSignals(st Waiter, poll time.Duration, watch bool) *Signals {
-	s := &Signals{st: st, poll: poll, watch: watch}
+func NewSignals(st Waiter, pollInterval time.Duration, watch bool) *Signals {
+	s := &Signals{st: st, poll: pollInterval, watch: watch}
 	for p := range s.demand {
 		s.demand[p] = make(chan struct{}, 1)
 	}
@@ -95,7 +97,7 @@ func (s *Signals) waitForChange(ctx context.Context, partition, lastSeen uint64)
 		case ctx.Err() != nil:
 			return lastSeen
 		case err != nil:
-			pause.For(ctx, s.poll) // fall back to polling
+			pause.For(ctx, s.poll) // the wait failed, so sleep instead and then let the waiters poll
 			return lastSeen
 		case current != lastSeen:
 			return current

@@ -52,11 +52,11 @@ func (r *Relay) Status(ctx context.Context) Status {
 	}
 	r.mu.Unlock()
 	for _, p := range pumps {
-		at, s := p.position.Load(), sinks[p.sink.SinkID]
-		if at == nil || s == nil || p.caughtUp.Load() {
+		position, s := p.position.Load(), sinks[p.sink.SinkID]
+		if position == nil || s == nil || p.caughtUp.Load() {
 			continue
 		}
-		lag, err := r.st.Lag(ctx, *at, lagBlocks)
+		lag, err := r.st.Lag(ctx, *position, lagBlocks)
 		if err != nil || lag.Blocks == 0 {
 			continue
 		}

@@ -49,7 +49,7 @@ func TestAsyncAPIHeaders(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		rec, err := record(e)
+		rec, err := newRecord(e)
 		if err != nil {
 			t.Fatal(err)
 		}

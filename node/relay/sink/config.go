@@ -12,11 +12,11 @@ const (
 	KindKafka   Kind = "kafka"
 )
 
-// Limits and defaults of a Config.
+// Limits and defaults of a Config. Lengths are in bytes.
 const (
 	MaxURL             = 2048
 	MaxServers         = 16
-	MaxText            = 255 // topics, subjects and user names
+	MaxText            = 255 // length of a subject, user name or server name
 	MaxPEM             = 64 << 10
 	MaxSecret          = 4096
 	MaxConcurrency     = 64
@@ -24,9 +24,9 @@ const (
 	MinTimeout         = 100 * time.Millisecond
 	MaxTimeout         = 2 * time.Minute
 	DefaultTimeout     = 10 * time.Second
-	DefaultFailures    = 5
+	DefaultFailures    = 5 // default of Circuit.Failures
 	MaxFailures        = 1000
-	MaxOpen            = time.Hour
+	MaxOpen            = time.Hour // upper bound of Circuit.Open
 )
 
 // Config describes a sink's receiver. Set Kind and the one matching field. Encode returns the stored form.

@@ -16,18 +16,18 @@ import (
 // Validate returns all errors in the configuration, joined, or nil.
 func (c *Config) Validate() error {
 	var f fieldErrors
-	parts := map[Kind]bool{KindWebhook: c.Webhook != nil, KindNATS: c.NATS != nil, KindKafka: c.Kafka != nil}
-	if has, known := parts[c.Kind]; !known {
+	hasSettings := map[Kind]bool{KindWebhook: c.Webhook != nil, KindNATS: c.NATS != nil, KindKafka: c.Kafka != nil}
+	if present, known := hasSettings[c.Kind]; !known {
 		kind := string(c.Kind)
 		if kind == "" {
 			kind = "missing"
 		}
 		f.add("kind", kind, "webhook, nats, kafka")
-	} else if !has {
+	} else if !present {
 		f.add(string(c.Kind), "missing", "the settings of kind "+string(c.Kind))
 	}
 	for _, k := range []Kind{KindWebhook, KindNATS, KindKafka} {
-		if parts[k] && k != c.Kind && c.Kind != "" {
+		if hasSettings[k] && k != c.Kind && c.Kind != "" {
 			f.add(string(k), "set", "only the settings of kind "+string(c.Kind))
 		}
 	}

@@ -82,7 +82,7 @@ func (k *kafka) Deliver(ctx context.Context, e *event.Event) error {
 
 // produce sends one record while holding the given units of capacity.
 func (k *kafka) produce(ctx context.Context, e *event.Event, units int64) error {
-	r, err := record(e)
+	r, err := newRecord(e)
 	if err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func (k *kafka) produce(ctx context.Context, e *event.Event, units int64) error 
 	return kafkaError(k.client.ProduceSync(ctx, r).FirstErr())
 }
 
-// Limits returns the size of the client's buffer.
+// Limits allows maxPending events in flight.
 func (*kafka) Limits() Limits { return Limits{AtOnce: maxPending} }
 
 func kafkaError(err error) error {
@@ -107,7 +107,7 @@ func kafkaError(err error) error {
 	}
 }
 
-func record(e *event.Event) (*kgo.Record, error) {
+func newRecord(e *event.Event) (*kgo.Record, error) {
 	attrs, data, err := e.Attributes()
 	if err != nil {
 		return nil, err

@@ -56,7 +56,8 @@ func newNATS(n *NATS, d Deps) (*natsSink, error) {
 		nats.Name(clientName), nats.Timeout(min(s.timeout, outbound.DialTimeout)), nats.MaxReconnects(-1), nats.ReconnectWait(reconnectWait),
 		// Disable the reconnect buffer, which would send messages that were already reported as failed.
 		nats.ReconnectBufSize(-1),
-		nats.SetCustomDialer(natsDialer{s.ctx, d.Dialer()}), nats.SkipHostLookup(), // the dialer resolves names, with a timeout
+		// Leave name resolution to the dialer, which applies a timeout to it.
+		nats.SetCustomDialer(natsDialer{s.ctx, d.Dialer()}), nats.SkipHostLookup(),
 	}
 	switch {
 	case n.User != "":
