@@ -67,7 +67,7 @@ type Archive struct {
 	cfg ArchiveConfig
 	// eventRetention is how long events stay available for replay.
 	eventRetention time.Duration
-	indexers       archiver.Followers
+	indexers       archiver.Followers // selects the scanners that must have read an event before it is trimmed
 	archiver       *archiver.Archiver
 	exec           Executor
 	log            zerolog.Logger
@@ -82,8 +82,8 @@ type Archive struct {
 
 	mu        sync.Mutex
 	status    ArchiveStatus
-	repeats   [len(duplicateAges) + 1]uint64
-	warnedAge time.Duration // greatest age of a duplicate that warnLateRetries has logged
+	repeats   [len(duplicateAges) + 1]uint64 // numbers of duplicates, by range of duplicateAges
+	warnedAge time.Duration                  // greatest age of a duplicate that warnLateRetries has logged
 }
 
 // NewArchive returns an archive scanner.
@@ -112,7 +112,8 @@ func (a *Archive) Run(ctx context.Context) error {
 // Pass runs a single pass, for tests and tools.
 func (a *Archive) Pass(ctx context.Context) error { return a.loop.once(ctx) }
 
-// Observe records a duplicate or rejected command. The age of duplicates shows how long orders must be retained.
+// Observe counts a command if it is a duplicate or was rejected with GONE. The age of duplicates shows how long orders
+// must be retained.
 func (a *Archive) Observe(_ *ledger.Command, reply *ledger.Reply) {
 	gone := errors.Is(reply.Err, &ledger.Rejection{Code: ledger.Gone})
 	if !gone && (reply.Err != nil || reply.Result.Outcome.At.IsZero()) {
@@ -166,8 +167,8 @@ func (a *Archive) hasOldData(b *ledger.Budget) bool {
 	return a.archiver.Now().Sub(b.Created) > a.retention(b)
 }
 
-// pass finishes the file in progress, retries files that were parked (set aside) after a failure, and
-// starts new ones.
+// pass finishes the file in progress, retries files that were parked (set aside) after a failure, and starts new ones.
+// It does nothing while the store is a restored copy in standby.
 func (a *Archive) pass(ctx context.Context) (more bool, err error) {
 	if standby, err := a.archiver.Quiet(ctx); err != nil || standby {
 		return false, err
@@ -175,11 +176,11 @@ func (a *Archive) pass(ctx context.Context) (more bool, err error) {
 	if err := a.finishNewest(ctx); err != nil {
 		return false, ignoreTransient(err)
 	}
-	stuck, errs := a.retryParked(ctx)
-	if ctx.Err() != nil || isFenced(errs) {
-		return false, errs
+	stuck, retryErr := a.retryParked(ctx)
+	if ctx.Err() != nil || isFenced(retryErr) {
+		return false, retryErr
 	}
-	return false, errors.Join(errs, a.startFiles(ctx, stuck))
+	return false, errors.Join(retryErr, a.startFiles(ctx, stuck))
 }
 
 // finishNewest finishes the file in progress. If the file fails and is parked, finishNewest returns nil;
@@ -224,8 +225,8 @@ func (a *Archive) finishOrPark(ctx context.Context, number uint64) (parked bool,
 	return parked && opErr == nil, errors.Join(err, opErr)
 }
 
-// startFiles archives each budget that has enough old entries and is not in the set stuck.
-func (a *Archive) startFiles(ctx context.Context, stuck map[ledger.BudgetID]bool) error {
+// startFiles archives each budget that has enough old entries. It skips stuckBudgets, which have a parked file.
+func (a *Archive) startFiles(ctx context.Context, stuckBudgets map[ledger.BudgetID]bool) error {
 	if stable, err := a.clockStable(ctx); err != nil || !stable {
 		return err
 	}
@@ -234,11 +235,11 @@ func (a *Archive) startFiles(ctx context.Context, stuck map[ledger.BudgetID]bool
 	}
 	filter := func(b *ledger.Budget) bool {
 		a.minRetention = min(a.minRetention, a.retention(b))
-		return a.hasOldData(b) && !stuck[b.ID]
+		return a.hasOldData(b) && !stuckBudgets[b.ID]
 	}
 	trimmed := false
 	return a.walker.pass(ctx, filter, func(ctx context.Context, v *views.Budget) (int, error) {
-		if !trimmed { // trim once per pass, and only if there is a candidate
+		if !trimmed { // trim the outbox once per pass, and only if some budget has old data
 			trimmed = true
 			if err := a.archiver.Trim(ctx, a.archiver.Now().Add(-max(a.minRetention, a.eventRetention)), a.indexers); err != nil {
 				return 0, err

@@ -16,10 +16,11 @@ const (
 
 // batchSizer adapts a scanner's batch size to the results of its passes.
 type batchSizer struct {
-	halvings  int // see db.WithSmallerBatches
-	completed int // passes since the last change or failure
+	halvings  int // number of times that the batch is currently halved; see db.WithSmallerBatches
+	completed int // passes completed since the last failure or change of size
 }
 
+// observe adjusts the batch size after a pass that ended with err.
 func (b *batchSizer) observe(err error) {
 	switch {
 	case batchTooLarge(err):

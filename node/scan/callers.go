@@ -37,7 +37,7 @@ type callerKey struct {
 type callerStats struct {
 	count    int
 	baseline ledger.Baseline
-	budget   ledger.BudgetID // of the most recent duplicate
+	budget   ledger.BudgetID // budget of the most recent duplicate; it receives the NOTE
 	reported bool            // the current anomaly has already been reported
 }
 
@@ -53,8 +53,8 @@ type Callers struct {
 	mu      sync.Mutex
 	windows int // number of windows closed since the process started
 	stats   map[callerKey]*callerStats
-	total   map[ledger.Again]uint64
-	unusual map[ledger.Again]int
+	total   map[ledger.Again]uint64 // see CallersStatus.Total
+	unusual map[ledger.Again]int    // see CallersStatus.Unusual
 }
 
 // NewCallers returns a Callers. The function now must return the ledger's current time.
@@ -108,18 +108,18 @@ func (c *Callers) Observe(cmd *ledger.Command, r *ledger.Reply) {
 }
 
 // count records one duplicate request. c.mu must be held.
-func (c *Callers) count(s callerKey, budget ledger.BudgetID) {
-	h := c.stats[s]
-	if h == nil {
+func (c *Callers) count(key callerKey, budget ledger.BudgetID) {
+	stats := c.stats[key]
+	if stats == nil {
 		if len(c.stats) >= maxCallers {
 			return
 		}
-		h = &callerStats{baseline: ledger.Baseline{Spans: c.windows}} // all earlier windows count as zero
-		c.stats[s] = h
+		stats = &callerStats{baseline: ledger.Baseline{Spans: c.windows}} // a new caller had no duplicates in any earlier window
+		c.stats[key] = stats
 	}
-	h.count++
+	stats.count++
 	if !budget.IsZero() {
-		h.budget = budget
+		stats.budget = budget
 	}
 }
 
@@ -141,26 +141,26 @@ func (c *Callers) closeWindow() (notes []ledger.Noted) {
 	defer c.mu.Unlock()
 	c.windows++
 	clear(c.unusual)
-	for s, h := range c.stats {
-		exceeded := h.baseline.Exceeded(h.count)
+	for key, stats := range c.stats {
+		exceeded := stats.baseline.Exceeded(stats.count)
 		if exceeded {
-			c.unusual[s.kind]++
+			c.unusual[key.kind]++
 		}
-		if exceeded && !h.reported {
-			text := fmt.Sprintf("%d %s in %s, usually up to %d", h.count, s.kind, window, h.baseline.Threshold())
-			if s.customer != "" {
-				text += ": customer " + s.customer
+		if exceeded && !stats.reported {
+			text := fmt.Sprintf("%d %s in %s, usually up to %d", stats.count, key.kind, window, stats.baseline.Threshold())
+			if key.customer != "" {
+				text += ": customer " + key.customer
 			}
-			c.log.Warn().Str("tenant", s.tenant).Str("customer", s.customer).Str("kind", s.kind.String()).Int("count", h.count).Int("usual", h.baseline.Threshold()).
-				Float64("mean", h.baseline.Mean).Dur("span_ms", window).Msg("unusually high number of duplicate requests")
-			if !h.budget.IsZero() {
-				notes = append(notes, ledger.Noted{Budget: h.budget, What: noteCallers, About: text, At: now})
+			c.log.Warn().Str("tenant", key.tenant).Str("customer", key.customer).Str("kind", key.kind.String()).Int("count", stats.count).Int("usual", stats.baseline.Threshold()).
+				Float64("mean", stats.baseline.Mean).Dur("span_ms", window).Msg("unusually high number of duplicate requests")
+			if !stats.budget.IsZero() {
+				notes = append(notes, ledger.Noted{Budget: stats.budget, What: noteCallers, About: text, At: now})
 			}
 		}
-		h.reported = exceeded
-		h.baseline.Add(h.count)
-		if h.count = 0; h.baseline.Mean < idleMean {
-			delete(c.stats, s)
+		stats.reported = exceeded
+		stats.baseline.Add(stats.count)
+		if stats.count = 0; stats.baseline.Mean < idleMean {
+			delete(c.stats, key)
 		}
 	}
 	return notes

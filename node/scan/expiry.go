@@ -21,8 +21,9 @@ type Executor interface {
 type Index interface {
 	// Now returns the time against which due times are compared.
 	Now() time.Time
-	// DueBlocks returns up to limit due rows of a slot, oldest first, that follow the given row. If that row is the
-	// zero value, it starts at the beginning of the slot. Fewer than limit rows mean that there are no more.
+	// DueBlocks returns up to limit due rows of a slot (a shard of the index), oldest first. It starts after the given
+	// row or, if that is the zero value, at the beginning of the slot. Fewer than limit rows mean that there are no
+	// more.
 	DueBlocks(ctx context.Context, slot uint64, after schema.DueBlock, limit int) ([]schema.DueBlock, error)
 	// DropDue deletes rows, ignoring missing ones.
 	DropDue(ctx context.Context, blocks []schema.DueBlock) error
@@ -46,7 +47,7 @@ type Expiry struct {
 	cursors      [schema.ExpirySlots]schema.DueBlock // last row tried per slot; zero to start over
 	failed       [schema.ExpirySlots]bool            // a row before the slot's cursor has failed
 	beforeExpire func(ctx context.Context, holds []schema.DueKey) error
-	reported     time.Time     // when stuck holds were last logged
+	lastStuckLog time.Time     // when stuck holds were last logged
 	lastCall     time.Duration // duration of the last executor call
 
 	mu       sync.Mutex
@@ -92,8 +93,8 @@ func New(cfg Config, idx Index, exec Executor, log zerolog.Logger) (*Expiry, err
 }
 
 // BeforeExpire registers a callback that may extend holds just before they expire. It must be called before Run.
-func (e *Expiry) BeforeExpire(keep func(ctx context.Context, holds []schema.DueKey) error) {
-	e.beforeExpire = keep
+func (e *Expiry) BeforeExpire(extend func(ctx context.Context, holds []schema.DueKey) error) {
+	e.beforeExpire = extend
 }
 
 // Run runs passes until ctx is done and returns nil. Failed passes are logged and retried, and Ready reports them if

@@ -36,8 +36,12 @@ const (
 // Verifier replays buckets. *audit.Auditor implements it.
 type Verifier interface {
 	Budgets
-	VerifyNext(ctx context.Context, id ledger.BucketID, floor int64, round schema.Round, every time.Duration) (audit.Verification, error)
+	// VerifyNext replays the next unverified entries of a bucket. floor is the lowest legal available balance. round
+	// selects the incremental or the full replay, and a full replay starts at most once per interval.
+	VerifyNext(ctx context.Context, id ledger.BucketID, floor int64, round schema.Round, interval time.Duration) (audit.Verification, error)
+	// VerifyBucket replays a whole bucket at once, ignoring the progress that VerifyNext has saved.
 	VerifyBucket(ctx context.Context, id ledger.BucketID, floor int64) (audit.BucketReplay, error)
+	// Definition returns a budget's settings, without its balances.
 	Definition(ctx context.Context, id ledger.BudgetID) (*ledger.Budget, error)
 	// PassOver makes VerifyNext skip all existing entries of a bucket.
 	PassOver(ctx context.Context, id ledger.BucketID) error
@@ -78,14 +82,14 @@ type Integrity struct {
 	mu       sync.Mutex
 	known    map[string]difference // by tenant and location
 	counters IntegrityCounters
-	lag      uint64 // unverified entries counted so far in the current round over all budgets
+	lag      uint64 // running count of unverified entries; becomes counters.Lag once all budgets are visited
 }
 
 // sweep is a loop over all budgets that runs either the incremental or the full replay.
 type sweep struct {
 	loop
-	round schema.Round
-	next  []byte // cursor of the next pass; nil for the first budget
+	round schema.Round // RoundNew for the incremental replay, RoundAll for the full one
+	next  []byte       // cursor of the next pass; nil for the first budget
 
 	// began and entries are the start time and the cost of the current page, for rate limiting.
 	began   time.Time
@@ -104,7 +108,7 @@ type IntegrityCounters struct {
 	Frozen, FreezeFailed uint64
 	// Took is the time from the writing of a bad entry to the freezing of its budget, summed over all freezes.
 	Took time.Duration
-	// Lag is the number of unverified entries at the end of the last round.
+	// Lag is the number of unverified entries that the last incremental sweep over all budgets left behind.
 	Lag uint64
 }
 
@@ -128,7 +132,7 @@ func NewIntegrity(cfg IntegrityConfig, v Verifier, cases Cases, exec Executor, l
 		s.loop = newLoop("integrity", cfg.Interval, noStall, func(ctx context.Context) (bool, error) { return g.pass(ctx, s) }, log)
 	}
 	g.fullReplay.priority = kv.PriorityBatch
-	g.incremental.now = time.Now // run at a fixed rate, however long a pass takes
+	g.incremental.now = time.Now // with a clock, the loop starts passes at fixed times, however long each takes
 	return g, nil
 }
 
@@ -264,11 +268,11 @@ func (g *Integrity) verifyBucket(ctx context.Context, v *views.Budget, id ledger
 		if err != nil {
 			return false, fmt.Errorf("bucket %s: %w", id, err)
 		}
-		n := step.To - min(step.From, step.To)
-		s.entries += int(n) + stepCost
+		replayed := step.To - min(step.From, step.To)
+		s.entries += int(replayed) + stepCost
 		g.mu.Lock()
 		g.counters.Looks++
-		g.counters.Entries += n
+		g.counters.Entries += replayed
 		g.mu.Unlock()
 		if step.Problem != "" {
 			return false, g.confirmDifference(ctx, v, &step, s.round)
@@ -327,31 +331,31 @@ func (g *Integrity) confirmDifference(ctx context.Context, v *views.Budget, step
 	return g.verifier.PassOver(ctx, step.Bucket) // an operator accepted the difference; verify only later entries
 }
 
-func (g *Integrity) knownDifference(id ledger.BudgetID, at string) difference {
+func (g *Integrity) knownDifference(id ledger.BudgetID, location string) difference {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.known[id.Tenant+"\x00"+at]
+	return g.known[id.Tenant+"\x00"+location]
 }
 
 // markResolved forgets the difference at a location, if any, and logs its resolution.
-func (g *Integrity) markResolved(id ledger.BudgetID, at string) {
-	if g.forget(id, at) {
-		withBudget(g.log.Info(), id, nil).Str("place", at).Msg("integrity difference resolved")
+func (g *Integrity) markResolved(id ledger.BudgetID, location string) {
+	if g.forget(id, location) {
+		withBudget(g.log.Info(), id, nil).Str("place", location).Msg("integrity difference resolved")
 	}
 }
 
-func (g *Integrity) forget(id ledger.BudgetID, at string) (existed bool) {
+func (g *Integrity) forget(id ledger.BudgetID, location string) (existed bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	_, existed = g.known[id.Tenant+"\x00"+at]
-	delete(g.known, id.Tenant+"\x00"+at)
+	_, existed = g.known[id.Tenant+"\x00"+location]
+	delete(g.known, id.Tenant+"\x00"+location)
 	return existed
 }
 
-// freeze freezes an open budget. applied reports whether the FREEZE with this key has taken effect, now or earlier, and
-// frozen whether this call made it take effect. If the budget is not open, both are false, and the caller tries again
-// in later passes.
-func (g *Integrity) freeze(ctx context.Context, id ledger.BudgetID, v *views.Budget, key, problem string) (applied, frozen bool, err error) {
+// freeze freezes an open budget. applied reports whether the FREEZE with this key has taken effect, now or earlier.
+// frozeNow reports whether this call made it take effect. If the budget is not open, both are false, and the caller
+// tries again in later passes.
+func (g *Integrity) freeze(ctx context.Context, id ledger.BudgetID, v *views.Budget, key, problem string) (applied, frozeNow bool, err error) {
 	if v == nil || !g.cfg.Freeze || v.State != ledger.BudgetOpen {
 		return false, false, nil
 	}

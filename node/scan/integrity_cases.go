@@ -69,18 +69,18 @@ func (g *Integrity) reportDifference(ctx context.Context, v *views.Budget, d dif
 		}
 		d.caseOpened = err == nil
 	}
-	frozen, freezeErr := false, error(nil)
+	frozeNow, freezeErr := false, error(nil)
 	if !d.freezeApplied {
 		key := d.key
 		if d.problemCount > 1 {
 			key += fmt.Sprintf(":%d", d.problemCount)
 		}
-		d.freezeApplied, frozen, freezeErr = g.freeze(ctx, id, v, key, d.caseFile.Evidence)
+		d.freezeApplied, frozeNow, freezeErr = g.freeze(ctx, id, v, key, d.caseFile.Evidence)
 	}
 	if isFenced(freezeErr) {
 		return freezeErr
 	}
-	if frozen {
+	if frozeNow {
 		withBudget(g.log.Warn(), id, v).Msg("the budget is frozen and rejects new reservations")
 	}
 	g.mu.Lock()
@@ -89,7 +89,7 @@ func (g *Integrity) reportDifference(ctx context.Context, v *views.Budget, d dif
 		clear(g.known)
 	}
 	g.known[id.Tenant+"\x00"+d.location] = d
-	if frozen {
+	if frozeNow {
 		g.counters.Frozen++
 		if !d.since.IsZero() {
 			g.counters.Took += max(0, g.verifier.Now().Sub(d.since))
@@ -105,7 +105,7 @@ func (g *Integrity) reportDifference(ctx context.Context, v *views.Budget, d dif
 // closeCases closes the cases of buckets that are consistent again. It must run after all budgets have
 // been verified.
 func (g *Integrity) closeCases(ctx context.Context) error {
-	open, err := g.cases.BucketCases(ctx)
+	openCases, err := g.cases.BucketCases(ctx)
 	if err != nil {
 		return err
 	}
@@ -115,13 +115,13 @@ func (g *Integrity) closeCases(ctx context.Context) error {
 		unresolved[d.caseFile.Tenant+"\x00"+d.caseFile.Subject] = true
 	}
 	g.mu.Unlock()
-	for _, c := range open {
-		name := c.Tenant + "\x00" + c.Subject
-		if unresolved[name] {
-			delete(g.lastRecheck, name)
+	for _, c := range openCases {
+		caseKey := c.Tenant + "\x00" + c.Subject
+		if unresolved[caseKey] {
+			delete(g.lastRecheck, caseKey)
 			continue
 		}
-		if time.Since(g.lastRecheck[name]) < recheckInterval {
+		if time.Since(g.lastRecheck[caseKey]) < recheckInterval {
 			continue
 		}
 		if id, ok := ledger.ParseBucket(c.Budget, c.Subject); ok {
@@ -129,12 +129,12 @@ func (g *Integrity) closeCases(ctx context.Context) error {
 			if err != nil {
 				return fmt.Errorf("budget %s: %w", c.Budget, err)
 			}
-			v, err := g.verifier.VerifyBucket(ctx, id, b.Policy.Floor())
+			replay, err := g.verifier.VerifyBucket(ctx, id, b.Policy.Floor())
 			if err != nil {
 				return fmt.Errorf("bucket %s: %w", id, err)
 			}
-			if v.Problem != "" {
-				g.lastRecheck[name] = time.Now()
+			if replay.Problem != "" {
+				g.lastRecheck[caseKey] = time.Now()
 				continue
 			}
 		}

@@ -11,7 +11,8 @@ import (
 
 // pageVerifier is a Verifier that can check many unchanged buckets at once. *audit.Auditor implements it.
 type pageVerifier interface {
-	Unverified(ctx context.Context, buckets []ledger.Bucket, round schema.Round, every time.Duration) ([]bool, error)
+	// Unverified reports, for each bucket, whether VerifyNext has entries to replay or a problem to report.
+	Unverified(ctx context.Context, buckets []ledger.Bucket, round schema.Round, interval time.Duration) ([]bool, error)
 }
 
 // findVerified sets s.verified to the buckets of a page that have nothing left to replay. Each such bucket counts

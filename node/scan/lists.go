@@ -31,6 +31,7 @@ func (c ListsConfig) Validate() error {
 
 // Follower indexes a batch of new ledger entries. *lists.Lists implements it.
 type Follower interface {
+	// Follow indexes the next batch. It returns the number of entries indexed, and whether more are waiting.
 	Follow(ctx context.Context) (entries int, more bool, err error)
 }
 
@@ -41,9 +42,9 @@ type Lists struct {
 	idx  Follower
 	loop loop
 
-	mu      sync.Mutex
-	entries uint64
-	since   time.Time // when the index was last up to date, or Run began
+	mu         sync.Mutex
+	entries    uint64    // number of entries indexed
+	upToDateAt time.Time // when the index was last up to date, or Run began
 }
 
 // ListsStatus is a snapshot of the index scanner's state.
@@ -82,7 +83,7 @@ func (x *Lists) pass(ctx context.Context) (more bool, err error) {
 	defer x.mu.Unlock()
 	x.entries += uint64(n)
 	if err == nil && !more {
-		x.since = began
+		x.upToDateAt = began
 	}
 	return more, err
 }
@@ -90,7 +91,7 @@ func (x *Lists) pass(ctx context.Context) (more bool, err error) {
 func (x *Lists) markUpToDate() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.since = time.Now()
+	x.upToDateAt = time.Now()
 }
 
 // Status returns a snapshot of the scanner's state.
@@ -100,7 +101,7 @@ func (x *Lists) Status() ListsStatus {
 	defer x.mu.Unlock()
 	s := ListsStatus{Entries: x.entries, Failed: l.failed}
 	if l.running {
-		s.Behind = time.Since(x.since)
+		s.Behind = time.Since(x.upToDateAt)
 	}
 	return s
 }

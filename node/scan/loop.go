@@ -56,7 +56,7 @@ type loop struct {
 	running        bool
 	started        time.Time
 	lastPass       time.Time // start of the last completed pass
-	passes, failed uint64
+	passes, failed uint64    // numbers of completed and failed passes
 	// firstFailure and lastFailure are the times of the first and the last failed pass since the last completed pass.
 	// They are zero if no pass has failed since.
 	firstFailure, lastFailure time.Time
@@ -64,12 +64,12 @@ type loop struct {
 	reason string
 	// throttled counts the consecutive passes that the store throttled in favor of other transactions.
 	throttled int
-	size      batchSizer
+	batchSize batchSizer
 }
 
 type loopStatus struct {
 	running        bool
-	passes, failed uint64
+	passes, failed uint64 // numbers of completed and failed passes
 	// sincePass is the time since the last completed pass began, or since run began if there is none. It is zero when
 	// not running.
 	sincePass time.Duration
@@ -77,7 +77,7 @@ type loopStatus struct {
 	failing time.Duration
 	// reason describes the last failure of that streak.
 	reason   string
-	halvings int
+	halvings int // number of times that the batch size is currently halved
 }
 
 // run runs passes until ctx is done and returns nil. Failed passes are logged and retried, except that a FENCED error
@@ -161,9 +161,10 @@ func (l *loop) end() {
 	l.running = false
 }
 
+// finish records the result of the pass that began at start, and logs its error, if any.
 func (l *loop) finish(start time.Time, err error) {
 	l.mu.Lock()
-	l.size.observe(err)
+	l.batchSize.observe(err)
 	switch {
 	case err == nil:
 		l.passes++
@@ -179,12 +180,12 @@ func (l *loop) finish(start time.Time, err error) {
 			l.firstFailure = l.lastFailure
 		}
 	}
-	halvings := l.size.halvings
+	halvings := l.batchSize.halvings
 	l.mu.Unlock()
 	if err != nil {
 		level := zerolog.ErrorLevel
 		if errors.Is(err, &ledger.Rejection{Code: ledger.Unavailable}) || errors.Is(err, &ledger.Rejection{Code: ledger.OutcomeUnknown}) {
-			level = zerolog.WarnLevel // usually transient; the node reports a lasting store outage itself
+			level = zerolog.WarnLevel // only a warning: this is usually transient, and a lasting outage is logged elsewhere
 		}
 		ev := l.log.WithLevel(level).Err(err)
 		if r := (*ledger.Rejection)(nil); errors.As(err, &r) {
@@ -215,7 +216,7 @@ const otherReason = "see the log"
 func (l *loop) status() loopStatus {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	s := loopStatus{running: l.running, passes: l.passes, failed: l.failed, halvings: l.size.halvings}
+	s := loopStatus{running: l.running, passes: l.passes, failed: l.failed, halvings: l.batchSize.halvings}
 	if l.running {
 		s.failing, s.reason = l.lastFailure.Sub(l.firstFailure), l.reason
 	}
@@ -242,9 +243,9 @@ func (l *loop) ready() error {
 	return err
 }
 
-// throttle limits work to rate operations per second. Given that n operations have run since the time start, it sleeps
-// until n/rate seconds after that time.
-func throttle(ctx context.Context, start time.Time, n, rate int) error {
-	pause.For(ctx, time.Duration(n)*time.Second/time.Duration(rate)-time.Since(start))
+// throttle limits work to rate operations per second. n is the number of operations that have run since startTime.
+// throttle sleeps until n/rate seconds after startTime.
+func throttle(ctx context.Context, startTime time.Time, n, rate int) error {
+	pause.For(ctx, time.Duration(n)*time.Second/time.Duration(rate)-time.Since(startTime))
 	return ctx.Err()
 }

@@ -27,23 +27,23 @@ const stuckLogInterval = time.Minute
 // most once per stuckLogInterval; a metric tracks the oldest hold continuously.
 func (e *Expiry) logStuck(ctx context.Context, b schema.DueBlock, cause error) {
 	overdue := e.idx.Now().Sub(b.Due)
-	if overdue < e.cfg.StallAfter || time.Since(e.reported) < stuckLogInterval {
+	if overdue < e.cfg.StallAfter || time.Since(e.lastStuckLog) < stuckLogInterval {
 		return
 	}
-	e.reported = time.Now()
+	e.lastStuckLog = time.Now()
 	keys := make([]ledger.OrderKey, len(b.Keys))
 	for i := range b.Keys {
 		keys[i] = b.Keys[i].OrderKey
 	}
 	line := withBudget(e.loop.log.Warn().Err(cause), b.Bucket.Budget, nil).Dur("overdue_ms", overdue)
 	if rows, err := e.idx.Locate(ctx, keys); err == nil {
-		holds, held, currency := 0, int64(0), ""
+		holdCount, heldAmount, currency := 0, int64(0), ""
 		for i, row := range rows {
 			if a := row.Attempt(b.Keys[i].Attempt); a != nil && a.Leg.Held > 0 {
-				holds, held, currency = holds+1, held+a.Leg.Held, a.Leg.Currency
+				holdCount, heldAmount, currency = holdCount+1, heldAmount+a.Leg.Held, a.Leg.Currency
 			}
 		}
-		line = line.Int("holds", holds).Int64("held_minor", held).Str("currency", currency)
+		line = line.Int("holds", holdCount).Int64("held_minor", heldAmount).Str("currency", currency)
 	}
 	line.Msg("could not release expired holds; retrying")
 }

@@ -17,14 +17,16 @@ import (
 // ledger as NOTE entries. *jobs.Jobs implements it.
 type NoteIndex interface {
 	Now() time.Time
+	// Notes returns up to n of a tenant's queued notes, oldest first.
 	Notes(ctx context.Context, tenant string, n int) ([]ledger.Noted, error)
 	// Told dequeues notes that have been written to their ledgers.
 	Told(ctx context.Context, notes []ledger.Noted) error
 }
 
-// Notes writes NOTE entries, and freezes a budget when a case is opened whose kind calls for a freeze under the
-// budget's risk class. Commands are idempotent per note, so each opening of a case freezes the budget at most once and
-// does not undo an operator's unfreeze. Notes is safe for concurrent use.
+// Notes writes queued notes to their budgets' ledgers as NOTE entries. If a note records the opening of a case, Notes
+// may also freeze the budget, depending on the case's kind and the budget's risk class. Commands are idempotent per
+// note, so each opening of a case freezes the budget at most once and does not undo an operator's unfreeze. Notes is
+// safe for concurrent use.
 type Notes struct {
 	idx  NoteIndex
 	exec Executor

@@ -46,7 +46,7 @@ func (e *Expiry) pass(ctx context.Context) (more bool, err error) {
 		done, hasMore, err := e.expireSlot(ctx, slot, remaining)
 		remaining -= done
 		if err != nil {
-			if ctx.Err() != nil || isFenced(err) { // not caused by the slot, so resume there
+			if ctx.Err() != nil || isFenced(err) { // the slot is not at fault, so the next pass starts with it
 				e.next, e.cursors[slot] = slot, schema.DueBlock{}
 				return false, errors.Join(ctx.Err(), err)
 			}
@@ -122,7 +122,8 @@ func (e *Expiry) expire(ctx context.Context, blocks []schema.DueBlock) (done int
 	for i := range blocks {
 		holds = append(holds, blocks[i].Keys...)
 	}
-	for chunk := range slices.Chunk(holds, db.BatchSize(ctx, maxCommands)) { // a single row may exceed the batch size
+	// groupRows never splits a row, so a group can still exceed the batch size and must be split here.
+	for chunk := range slices.Chunk(holds, db.BatchSize(ctx, maxCommands)) {
 		if err := e.beforeExpire(ctx, chunk); err != nil {
 			return 0, fmt.Errorf("extend holds before expiry: %w", err)
 		}
@@ -171,15 +172,15 @@ func (e *Expiry) send(ctx context.Context, blocks []schema.DueBlock) ([]ledger.R
 	}
 	replies, queue := make([]ledger.Reply, n), make([]pendingExpiry, 0, n)
 	for _, b := range blocks {
-		for _, it := range b.Keys {
-			cmd := ledger.Command{Op: ledger.OpExpire, Key: it.OrderKey, Attempt: it.Attempt, Budget: b.Bucket.Budget}
-			if it.Grants() {
+		for _, hold := range b.Keys {
+			cmd := ledger.Command{Op: ledger.OpExpire, Key: hold.OrderKey, Attempt: hold.Attempt, Budget: b.Bucket.Budget}
+			if hold.Grants() {
 				cmd = ledger.Command{Op: ledger.OpBreakage, Budget: b.Bucket.Budget}
 			}
 			queue = append(queue, pendingExpiry{cmd: cmd, bucket: b.Bucket, reply: &replies[len(queue)]})
 		}
 	}
-	for due := time.Now(); len(queue) > 0; {
+	for nextBatchAt := time.Now(); len(queue) > 0; {
 		start, rate := time.Now(), e.rate()
 		batch := e.nextBatch(queue, rate)
 		queue = queue[len(batch):]
@@ -195,9 +196,9 @@ func (e *Expiry) send(ctx context.Context, blocks []schema.DueBlock) ([]ledger.R
 			return nil, err
 		}
 		queue = failStuck(queue, stuckBuckets(batch))
-		// Follow a schedule, so that late timers do not add up over many small batches.
-		due = due.Add(time.Duration(cost(batch)) * time.Second / time.Duration(rate))
-		if !pause.For(ctx, time.Until(due)) {
+		// Advance from the previous target time rather than from now, so that timer delays do not add up.
+		nextBatchAt = nextBatchAt.Add(time.Duration(cost(batch)) * time.Second / time.Duration(rate))
+		if !pause.For(ctx, time.Until(nextBatchAt)) {
 			return nil, ctx.Err()
 		}
 	}
@@ -209,10 +210,10 @@ func (e *Expiry) send(ctx context.Context, blocks []schema.DueBlock) ([]ledger.R
 // duration of the last call, so that the scanner still reaches its rate when the store has a high latency.
 func (e *Expiry) nextBatch(queue []pendingExpiry, rate int) []pendingExpiry {
 	batch := queue[:min(max(1, rate/batchesPerSecond), maxCommands, len(queue))]
-	buckets := baseBucketLimit + int(e.lastCall.Seconds()*float64(rate))/walletCost
+	bucketsLeft := baseBucketLimit + int(e.lastCall.Seconds()*float64(rate))/walletCost
 	for i := 1; i < len(batch); i++ {
 		if batch[i].bucket != batch[i-1].bucket {
-			if buckets--; buckets == 0 {
+			if bucketsLeft--; bucketsLeft == 0 {
 				return batch[:i]
 			}
 		}
@@ -304,8 +305,9 @@ func (e *Expiry) recordReplies(ctx context.Context, b schema.DueBlock, replies [
 	return deferred == 0, nil
 }
 
-// countExtended counts the NOT_DUE reservations that were extended and therefore have a later index row. A
-// reservation that is not due for another reason, such as a clock step, still needs this row.
+// countExtended counts the holds of row b that were rejected with NOT_DUE because they were extended, and that
+// therefore have a later index row. notDue lists the indexes in b.Keys of all NOT_DUE holds. A hold that is not due for
+// another reason, such as a clock step, still needs row b.
 func (e *Expiry) countExtended(ctx context.Context, b schema.DueBlock, notDue []int) (n uint64, err error) {
 	if len(notDue) == 0 {
 		return 0, nil
@@ -320,11 +322,11 @@ func (e *Expiry) countExtended(ctx context.Context, b schema.DueBlock, notDue []
 	}
 	for i, j := range notDue {
 		if b.Keys[j].Grants() {
-			due, err := e.idx.GrantsDue(ctx, b.Bucket.Budget, b.Due)
+			stillDue, err := e.idx.GrantsDue(ctx, b.Bucket.Budget, b.Due)
 			if err != nil {
 				return 0, err
 			}
-			if !due {
+			if !stillDue {
 				n++
 			}
 			continue

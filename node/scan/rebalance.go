@@ -125,36 +125,36 @@ func (r *Rebalance) recordPage(n int, last bool) {
 
 // rebalanceBudget reshards or rebalances one budget if needed and returns the number of commands sent.
 func (r *Rebalance) rebalanceBudget(ctx context.Context, v *views.Budget) (int, error) {
-	active := make([]int64, 0, v.Budget.Buckets())
+	activeBalances := make([]int64, 0, v.Budget.Buckets())
 	for i := range v.Buckets {
 		if int(v.Buckets[i].ID.Index) < v.Budget.Buckets() {
-			active = append(active, v.Buckets[i].Available)
+			activeBalances = append(activeBalances, v.Buckets[i].Available)
 		}
 	}
 	r.mu.Lock()
-	r.maxSkew = max(r.maxSkew, shard.Skew(active))
+	r.maxSkew = max(r.maxSkew, shard.Skew(activeBalances))
 	r.mu.Unlock()
 	if r.canReshard() {
-		rate, current := r.rate(v), v.Budget.Buckets()
+		rate, current := r.entryRate(v), v.Budget.Buckets()
 		if n := r.adapt.TargetBuckets(current, r.nodes(), rate); n != current {
 			withBudget(r.log.Info(), v.ID, v).Int("buckets", current).Int("new_buckets", n).
 				Float64("entries_per_second", rate).Msg("resharding")
-			// Resharding also rebalances the budget.
+			// Resharding also rebalances the budget, so no moves are needed.
 			return 1, r.send(ctx, []ledger.Command{shard.AdaptCommand(&v.Budget, n)}, &r.counters.Resharded)
 		}
 	}
 	if !r.cfg.Enabled {
 		return 0, nil
 	}
-	moves := shard.PlanRebalance(v, r.cfg.plan())
+	moves := shard.PlanRebalance(v, r.cfg.rebalancing())
 	if len(moves) == 0 {
 		return 0, nil
 	}
 	return len(moves), r.send(ctx, shard.MoveCommands(v, moves), &r.counters.Moves)
 }
 
-// send runs cmds and counts their outcomes. It increments *done for each command that takes effect.
-func (r *Rebalance) send(ctx context.Context, cmds []ledger.Command, done *uint64) error {
+// send runs cmds and counts their outcomes. It increments *applied for each command that takes effect.
+func (r *Rebalance) send(ctx context.Context, cmds []ledger.Command, applied *uint64) error {
 	replies := r.exec.DoAll(ctx, cmds)
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -163,7 +163,7 @@ func (r *Rebalance) send(ctx context.Context, cmds []ledger.Command, done *uint6
 		var rej *ledger.Rejection
 		switch {
 		case reply.Err == nil && !reply.Result.Replayed:
-			*done++
+			*applied++
 		case reply.Err == nil:
 			r.counters.Refused++ // another scanner already applied it
 		case isFenced(reply.Err):
@@ -188,9 +188,9 @@ func isStale(r *ledger.Rejection) bool {
 	}
 }
 
-// rate returns the budget's entries per second, across all nodes, over the window that just ended. It returns 0 while
-// a window is still open.
-func (r *Rebalance) rate(v *views.Budget) float64 {
+// entryRate returns the budget's entries per second, across all nodes, over the window that just ended. It returns 0
+// while a window is still open.
+func (r *Rebalance) entryRate(v *views.Budget) float64 {
 	sample := loadSample{epoch: v.Epoch.Number, since: time.Now()}
 	for i := range v.Buckets {
 		sample.entries += v.Buckets[i].Seq

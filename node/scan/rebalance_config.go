@@ -33,7 +33,7 @@ func DefaultRebalanceConfig() RebalanceConfig {
 	}
 }
 
-func (c RebalanceConfig) plan() shard.Rebalancing {
+func (c RebalanceConfig) rebalancing() shard.Rebalancing {
 	return shard.Rebalancing{SkewLimit: c.SkewLimit, LowWater: c.LowWater, MaxMoves: c.MaxMoves}
 }
 
@@ -43,6 +43,6 @@ func (c RebalanceConfig) Validate() error {
 		bounds.Check("interval", c.Interval, 10*time.Millisecond, time.Hour),
 		bounds.Check("pass_limit", c.PassLimit, 1, 1<<20),
 		bounds.Check("rate", c.Rate, 1, 1<<20),
-		c.plan().Validate(),
+		c.rebalancing().Validate(),
 	)
 }

@@ -46,7 +46,8 @@ func (c ReconcileConfig) Validate() error {
 // compareBatchSize is the number of orders compared at once. It is small to protect request latency.
 const compareBatchSize = 16
 
-// Orders compares orders and maintains their cases. *reconciler.Reconciler implements it.
+// Orders is the store of the Reconcile scanner. It finds the orders that have changed, reconciles them and maintains
+// their cases. *reconciler.Reconciler implements it.
 type Orders interface {
 	Now() time.Time
 	// Entries reads a partition's next ledger entries that were written before the given time, and returns the orders
@@ -54,11 +55,12 @@ type Orders interface {
 	Entries(ctx context.Context, partition uint64, before time.Time) (reconciler.Part, error)
 	// Changed returns the next orders whose payments or facts changed before the given time.
 	Changed(ctx context.Context, before time.Time) (reconciler.Part, error)
-	// Open returns a page of the orders that have open cases.
-	Open(ctx context.Context, after []byte) (orders []reconciler.Key, next []byte, err error)
-	// Orders compares orders, and opens or closes their cases.
+	// Open lists the orders that have open cases; it opens nothing. It returns one page, starting at the given cursor,
+	// and the cursor of the next page.
+	Open(ctx context.Context, cursor []byte) (orders []reconciler.Key, next []byte, err error)
+	// Orders reconciles the given orders: it compares each with its payments and facts, and opens or closes its cases.
 	Orders(ctx context.Context, orders []reconciler.Key, opts reconciler.Look) ([]reconciler.Result, time.Time, error)
-	// Done acknowledges a batch, so that it is not returned again.
+	// Done acknowledges a batch from Entries or Changed, so that it is not returned again.
 	Done(ctx context.Context, p *reconciler.Part) error
 	// Skip discards the changes before the given time without comparing their orders.
 	Skip(ctx context.Context, before time.Time) error
@@ -76,12 +78,12 @@ type Reconcile struct {
 
 	due         [schema.Partitions]time.Time // per partition, time of the first entry still in its grace period
 	caseCursor  []byte                       // where the recheck of open cases resumes
-	lastRecheck time.Time
-	newCases    []casefile.Case // opened in the current pass
+	lastRecheck time.Time                    // when open cases were last rechecked
+	newCases    []casefile.Case              // opened in the current pass
 
-	mu       sync.Mutex
-	counters ReconcileStatus
-	since    time.Time // when the scanner was last up to date, or Run began
+	mu         sync.Mutex
+	counters   ReconcileStatus
+	upToDateAt time.Time // when the scanner was last up to date, or Run began
 }
 
 // ReconcileStatus is a snapshot of the reconciliation scanner's state.
@@ -110,7 +112,7 @@ func NewReconcile(cfg ReconcileConfig, orders Orders, log zerolog.Logger) (*Reco
 // FENCED once that term is superseded. Run may be called again.
 func (x *Reconcile) Run(ctx context.Context) error {
 	x.mu.Lock()
-	x.since = time.Now()
+	x.upToDateAt = time.Now()
 	x.mu.Unlock()
 	return x.loop.run(ctx)
 }
@@ -120,9 +122,9 @@ func (x *Reconcile) Pass(ctx context.Context) error { return x.loop.once(ctx) }
 
 // pass compares one batch of due orders from each source. A failing source does not block the others.
 func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
-	began, before := time.Now(), x.orders.Now().Add(-x.cfg.Grace)
+	began, graceCutoff := time.Now(), x.orders.Now().Add(-x.cfg.Grace)
 	if !x.cfg.Enabled {
-		return false, x.orders.Skip(ctx, before)
+		return false, x.orders.Skip(ctx, graceCutoff)
 	}
 	var errs []error
 	process := func(p reconciler.Part, err error) error {
@@ -141,18 +143,18 @@ func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
 	x.newCases = nil
 	unread := x.unreadPartitions(ctx)
 	for p := range uint64(schema.Partitions) {
-		if before.Before(x.due[p]) || unread != nil && !unread[p] {
+		if graceCutoff.Before(x.due[p]) || unread != nil && !unread[p] {
 			continue
 		}
-		next, err := x.orders.Entries(ctx, p, before)
-		if err = process(next, err); ctx.Err() != nil || isFenced(err) {
+		batch, err := x.orders.Entries(ctx, p, graceCutoff)
+		if err = process(batch, err); ctx.Err() != nil || isFenced(err) {
 			return false, errors.Join(ctx.Err(), err)
 		}
 		if err == nil {
-			x.due[p] = next.Due
+			x.due[p] = batch.Due
 		}
 	}
-	_ = process(x.orders.Changed(ctx, before)) // process records the error in errs
+	_ = process(x.orders.Changed(ctx, graceCutoff)) // process records the error in errs
 	errs = append(errs, x.recheckOpenCases(ctx))
 	if len(x.newCases) > 0 {
 		c := &x.newCases[0]
@@ -162,7 +164,7 @@ func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
 	err = errors.Join(errs...)
 	if err == nil && !more {
 		x.mu.Lock()
-		x.since = began
+		x.upToDateAt = began
 		x.mu.Unlock()
 	}
 	return more, err
@@ -239,7 +241,7 @@ func (x *Reconcile) Status() ReconcileStatus {
 		s.Found[k] = n
 	}
 	if l.running && x.cfg.Enabled {
-		s.Behind = time.Since(x.since)
+		s.Behind = time.Since(x.upToDateAt)
 	}
 	return s
 }

@@ -35,7 +35,7 @@ func (c SharesConfig) Validate() error {
 }
 
 const (
-	// Maximum number of budgets per pass and per second.
+	// sharesPassLimit and sharesRate limit the budgets scanned per pass and per second.
 	sharesPassLimit, sharesRate = 4096, 1000
 	// staleAfter is the age of a region's last report beyond which the region receives no more funds.
 	staleAfter = time.Minute
@@ -56,8 +56,8 @@ type Shares struct {
 	rates       map[ledger.BudgetID]*spendRate
 	unreachable []string // regions that did not respond in this pass
 
-	mu   sync.Mutex
-	last map[ledger.BudgetID]region.Sum // each budget's totals as of the last pass
+	mu     sync.Mutex
+	totals map[ledger.BudgetID]region.Sum // each budget's totals as of the last pass
 }
 
 // NewShares returns a scanner for shared budgets.
@@ -67,7 +67,7 @@ func NewShares(cfg SharesConfig, source Budgets, store RegionStore, remote Regio
 	}
 	s := &Shares{
 		cfg: cfg, walker: budgetWalker{source: source, limit: sharesPassLimit, rate: sharesRate}, store: store, remote: remote, exec: exec, log: log,
-		rates: map[ledger.BudgetID]*spendRate{}, last: map[ledger.BudgetID]region.Sum{},
+		rates: map[ledger.BudgetID]*spendRate{}, totals: map[ledger.BudgetID]region.Sum{},
 	}
 	s.loop = newLoop("shares", cfg.Interval, noStall, s.pass, log)
 	return s, nil
@@ -77,7 +77,7 @@ func NewShares(cfg SharesConfig, source Budgets, store RegionStore, remote Regio
 // FENCED once that term is superseded. Run may be called again.
 func (s *Shares) Run(ctx context.Context) error {
 	s.mu.Lock()
-	clear(s.last) // the totals are stale if another node has been the leader since the last Run
+	clear(s.totals) // the totals are stale if another node has been the leader since the last Run
 	s.mu.Unlock()
 	return s.loop.run(ctx)
 }
@@ -92,27 +92,27 @@ func (s *Shares) Status() map[ledger.BudgetID]region.Sum {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	out := make(map[ledger.BudgetID]region.Sum, len(s.last))
-	for id, sum := range s.last {
+	out := make(map[ledger.BudgetID]region.Sum, len(s.totals))
+	for id, sum := range s.totals {
 		out[id] = sum
 	}
 	return out
 }
 
 func (s *Shares) pass(ctx context.Context) (more bool, err error) {
-	known, err := s.store.All(ctx)
-	if err != nil || len(known) == 0 {
+	otherRegions, err := s.store.All(ctx)
+	if err != nil || len(otherRegions) == 0 {
 		return false, err // no other regions, so skip reading the budgets
 	}
 	s.unreachable = nil
-	shared := func(b *ledger.Budget) bool { return b.Policy.Region != "" }
-	visit := func(ctx context.Context, v *views.Budget) (int, error) { return s.syncBudget(ctx, v, known) }
-	return false, s.walker.pass(ctx, shared, visit, func(int, bool) {})
+	isShared := func(b *ledger.Budget) bool { return b.Policy.Region != "" }
+	visit := func(ctx context.Context, v *views.Budget) (int, error) { return s.syncBudget(ctx, v, otherRegions) }
+	return false, s.walker.pass(ctx, isShared, visit, func(int, bool) {})
 }
 
 // syncBudget polls and rebalances one shared budget and returns the number of commands sent.
-func (s *Shares) syncBudget(ctx context.Context, v *views.Budget, known map[string]region.Region) (int, error) {
-	p, err := s.pollAll(ctx, v.ID, known)
+func (s *Shares) syncBudget(ctx context.Context, v *views.Budget, otherRegions map[string]region.Region) (int, error) {
+	polled, err := s.pollAll(ctx, v.ID, otherRegions)
 	if err != nil {
 		return 0, err
 	}
@@ -120,8 +120,8 @@ func (s *Shares) syncBudget(ctx context.Context, v *views.Budget, known map[stri
 	if err != nil {
 		return 0, err
 	}
-	if len(shares[0].Settings) > 0 || slices.ContainsFunc(p.responses, func(a region.Share) bool { return len(a.Settings) > 0 }) {
-		if err := s.applySettings(ctx, v.ID, p, p.complete(shares)); err != nil {
+	if len(shares[0].Settings) > 0 || slices.ContainsFunc(polled.responses, func(a region.Share) bool { return len(a.Settings) > 0 }) {
+		if err := s.applySettings(ctx, v.ID, polled, polled.complete(shares)); err != nil {
 			return 0, err
 		}
 		if shares, err = s.store.Shares(ctx, v.ID); err != nil {
@@ -136,7 +136,7 @@ func (s *Shares) syncBudget(ctx context.Context, v *views.Budget, known map[stri
 	}
 	sum := region.Add(shares)
 	s.mu.Lock()
-	s.last[v.ID] = sum
+	s.totals[v.ID] = sum
 	s.mu.Unlock()
 	if err := s.rebalanceLimits(ctx, v.ID, shares); err != nil {
 		return 0, err
@@ -163,6 +163,7 @@ func (s *Shares) runTransfers(ctx context.Context, cmds []ledger.Command) error 
 		switch {
 		case r.Err == nil:
 		case errors.As(r.Err, &rej) && isStale(rej) && cmds[i].Op == ledger.OpDefund && !isRecovery(&cmds[i]):
+			// An ordinary transfer was planned from stale balances. The next pass plans it again.
 		default:
 			errs = append(errs, r.Err)
 		}
@@ -189,7 +190,8 @@ func (s *Shares) collectInTransit(ctx context.Context, id ledger.BudgetID, share
 		return shares, nil
 	}
 	for _, r := range s.exec.DoAll(ctx, cmds) {
-		if r.Err != nil && !errors.Is(r.Err, &ledger.Rejection{Code: ledger.InsufficientBudget}) { // INSUFFICIENT_BUDGET means the funds already arrived
+		// INSUFFICIENT_BUDGET is no error here: it means that the funds have already arrived.
+		if r.Err != nil && !errors.Is(r.Err, &ledger.Rejection{Code: ledger.InsufficientBudget}) {
 			return nil, r.Err
 		}
 	}
@@ -198,19 +200,20 @@ func (s *Shares) collectInTransit(ctx context.Context, id ledger.BudgetID, share
 
 // publishRate stores this region's spend rate for other regions and for the next leader.
 func (s *Shares) publishRate(ctx context.Context, id ledger.BudgetID, local *region.Share) error {
-	p := s.rates[id]
-	if p == nil {
+	average := s.rates[id]
+	if average == nil {
 		if len(s.rates) >= maxCachedBudgets {
 			clear(s.rates)
 		}
-		p = &spendRate{}
+		average = &spendRate{}
+		// Start from the stored rate, which an earlier leader may have measured.
 		if local.Rate > 0 {
-			p.rate, p.weight = float64(local.Rate)/time.Hour.Seconds(), 1
+			average.rate, average.weight = float64(local.Rate)/time.Hour.Seconds(), 1
 		}
-		s.rates[id] = p
+		s.rates[id] = average
 	}
-	p.observe(local.At, local.Balances.Funded-local.Balances.Available)
-	rate := int64(p.perSecond() * time.Hour.Seconds())
+	average.observe(local.At, local.Balances.Funded-local.Balances.Available)
+	rate := int64(average.perSecond() * time.Hour.Seconds())
 	if rate == local.Rate {
 		return nil
 	}
@@ -244,6 +247,7 @@ func (s *Shares) planSurrender(id ledger.BudgetID, shares []region.Share) (cmds 
 	return cmds
 }
 
+// isRecovery reports whether c gives up funds that another region has taken over; see planSurrender.
 func isRecovery(c *ledger.Command) bool {
 	t, ok := ledger.TransferOf(c.ID)
 	return ok && t.Recovered()
@@ -252,12 +256,13 @@ func isRecovery(c *ledger.Command) bool {
 // planTransfers returns the commands that send funds to other regions.
 func (s *Shares) planTransfers(id ledger.BudgetID, shares []region.Share) (cmds []ledger.Command) {
 	local := &shares[0]
-	for _, w := range s.plan(shares) {
+	for _, move := range s.plan(shares) {
 		if local.Balances.Available <= 0 {
-			break // the plan includes funds still in transit to this region
+			// The plan also counts funds that are still in transit to this region. Those cannot be sent on yet.
+			break
 		}
-		t := ledger.Levelling(id, w.From, w.To, local.Sent[w.To])
-		cmds = append(cmds, ledger.Command{Op: ledger.OpDefund, Budget: id, ID: t.Key(), Amount: min(w.Amount, local.Balances.Available), Currency: local.Currency})
+		t := ledger.Levelling(id, move.From, move.To, local.Sent[move.To])
+		cmds = append(cmds, ledger.Command{Op: ledger.OpDefund, Budget: id, ID: t.Key(), Amount: min(move.Amount, local.Balances.Available), Currency: local.Currency})
 	}
 	return cmds
 }
@@ -299,8 +304,8 @@ func (s *Shares) rebalanceLimits(ctx context.Context, id ledger.BudgetID, shares
 		if changed || local.State != ledger.BudgetOpen {
 			continue // plan in the next pass, from fresh values
 		}
-		for _, w := range s.plan(limitShares) {
-			errs = append(errs, s.store.GiveLimit(ctx, id.Tenant, name, w.To, w.Amount))
+		for _, move := range s.plan(limitShares) {
+			errs = append(errs, s.store.GiveLimit(ctx, id.Tenant, name, move.To, move.Amount))
 		}
 	}
 	return errors.Join(errs...)

@@ -27,8 +27,8 @@ func (p poll) complete(shares []region.Share) bool {
 type fetchShare func(ctx context.Context, target region.Region, id ledger.BudgetID) (region.Share, error)
 
 // pollAll polls all regions except those that have already failed to respond in this pass.
-func (s *Shares) pollAll(ctx context.Context, id ledger.BudgetID, known map[string]region.Region) (poll, error) {
-	targets := maps.Clone(known)
+func (s *Shares) pollAll(ctx context.Context, id ledger.BudgetID, otherRegions map[string]region.Region) (poll, error) {
+	targets := maps.Clone(otherRegions)
 	for _, name := range s.unreachable {
 		delete(targets, name)
 	}
@@ -38,21 +38,21 @@ func (s *Shares) pollAll(ctx context.Context, id ledger.BudgetID, known map[stri
 	return p, err
 }
 
-func (s *Shares) pollOne(ctx context.Context, id ledger.BudgetID, name string) (poll, error) {
-	known, err := s.store.All(ctx)
+func (s *Shares) pollOne(ctx context.Context, id ledger.BudgetID, regionName string) (poll, error) {
+	otherRegions, err := s.store.All(ctx)
 	if err != nil {
 		return poll{}, err
 	}
-	r, ok := known[name]
+	r, ok := otherRegions[regionName]
 	if !ok {
-		return poll{}, regions.NotFound(name)
+		return poll{}, regions.NotFound(regionName)
 	}
-	return s.poll(ctx, id, map[string]region.Region{name: r}, s.remote.Share)
+	return s.poll(ctx, id, map[string]region.Region{regionName: r}, s.remote.Share)
 }
 
 // Refresh fetches and stores one region's share of a budget immediately. Any node may call it.
-func (s *Shares) Refresh(ctx context.Context, id ledger.BudgetID, name string) error {
-	_, err := s.pollOne(ctx, id, name)
+func (s *Shares) Refresh(ctx context.Context, id ledger.BudgetID, regionName string) error {
+	_, err := s.pollOne(ctx, id, regionName)
 	return err
 }
 
@@ -87,7 +87,7 @@ func (s *Shares) queryRegion(ctx context.Context, id ledger.BudgetID, r region.R
 	case err == nil:
 		share = &v
 		if err = s.store.Heard(ctx, id, v); errors.Is(err, &ledger.Rejection{Code: ledger.CurrencyMismatch}) {
-			share, err = nil, nil // an unrelated budget with the same name
+			share, err = nil, nil // ignore it: the currency shows that it is an unrelated budget with the same name
 		}
 		return share, err == nil, errors.Join(err, s.store.Answered(ctx, r.Name, ""))
 	case errors.Is(err, &ledger.Rejection{Code: ledger.BudgetNotFound}), errors.Is(err, &ledger.Rejection{Code: ledger.WrongRegion}):

@@ -18,11 +18,15 @@ const confirmTimeout = 3 * time.Second
 // settingStore is the optional part of a RegionStore that stores the settings shared between regions and records
 // takeovers of a lost region's funds. *regions.Regions implements it.
 type settingStore interface {
-	// MergeSettings merges the settings that other regions have reported into the local ones.
+	// MergeSettings merges the settings that other regions have reported into the local ones. complete is true
+	// if every region that is not drained has responded.
 	MergeSettings(ctx context.Context, id ledger.BudgetID, responses []region.Share, complete bool) error
-	// StateCommands returns the command, if any, that brings the local budget to the shared state.
+	// StateCommands returns the command, if any, that gives the local budget the state (open, frozen or closed) that
+	// its regions share.
 	StateCommands(ctx context.Context, id ledger.BudgetID) ([]ledger.Command, error)
+	// SharedBudget returns a shared budget that lists the given limit, or the zero ID if there is none.
 	SharedBudget(ctx context.Context, tenant, limit string) (ledger.BudgetID, error)
+	// ReportOverspending opens, updates or closes the budget's REGION_OVERSPENT case according to its shares.
 	ReportOverspending(ctx context.Context, id ledger.BudgetID, shares []region.Share) error
 	// CompleteByTakeover completes a transfer to a lost region whose share this region has taken over.
 	CompleteByTakeover(ctx context.Context, m region.Pending) error
@@ -56,8 +60,8 @@ func (s *Shares) applySettings(ctx context.Context, id ledger.BudgetID, p poll, 
 }
 
 // Sync polls one region and applies its changes to a budget and its limits. Any node may call it.
-func (s *Shares) Sync(ctx context.Context, id ledger.BudgetID, name string) error {
-	p, err := s.pollOne(ctx, id, name)
+func (s *Shares) Sync(ctx context.Context, id ledger.BudgetID, regionName string) error {
+	p, err := s.pollOne(ctx, id, regionName)
 	if err != nil {
 		return err
 	}
@@ -84,7 +88,8 @@ func (s *Shares) ConfirmLimit(ctx context.Context, tenant, name string) (confirm
 		return nil, nil, err
 	}
 	return s.confirm(ctx, id, func(own, other *region.Share) bool {
-		changes := own.Settings.Of(name) // stores older than format 3 record no changes
+		// A store older than format 3 records no changes. No region then counts as confirmed.
+		changes := own.Settings.Of(name)
 		return len(changes) > 0 && len(other.Settings.Missing(changes)) == 0
 	})
 }
@@ -93,14 +98,14 @@ func (s *Shares) ConfirmLimit(ctx context.Context, tenant, name string) (confirm
 // of the budget. The change has already been applied locally, so a region that cannot be polled is listed as
 // unconfirmed instead of causing an error.
 func (s *Shares) confirm(ctx context.Context, id ledger.BudgetID, applied func(own, other *region.Share) bool) (confirmed, unconfirmed []string, err error) {
-	known, err := s.store.All(ctx)
-	if err != nil || len(known) == 0 {
+	otherRegions, err := s.store.All(ctx)
+	if err != nil || len(otherRegions) == 0 {
 		return nil, nil, err
 	}
 	shares, err := s.store.Shares(ctx, id)
 	if err != nil {
 		s.log.Warn().Err(err).Str("tenant", id.Tenant).Str("budget", id.String()).Msg("cannot read the shares to confirm a change")
-		return nil, slices.Sorted(maps.Keys(known)), nil
+		return nil, slices.Sorted(maps.Keys(otherRegions)), nil
 	}
 	own, fetch := &shares[0], s.remote.Share
 	if syncer, ok := s.remote.(RegionSyncer); ok {
@@ -110,7 +115,7 @@ func (s *Shares) confirm(ctx context.Context, id ledger.BudgetID, applied func(o
 	}
 	callCtx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
-	p, _ := s.poll(callCtx, id, known, fetch) // a region whose poll failed is in p.unreachable
+	p, _ := s.poll(callCtx, id, otherRegions, fetch) // the error can be ignored: a region whose poll failed is in p.unreachable
 	if err := s.applySettings(ctx, id, p, p.complete(shares)); err != nil {
 		s.log.Warn().Err(err).Str("tenant", id.Tenant).Str("budget", id.String()).Msg("cannot apply the changes of other regions")
 	}

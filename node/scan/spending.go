@@ -52,9 +52,10 @@ const rateTimeConstant = 5 * time.Minute
 // spendRate is an exponentially weighted moving average of spending, with bias correction (Kingma and Ba, "Adam",
 // 2015).
 type spendRate struct {
-	at           time.Time
-	spent        int64
-	rate, weight float64
+	at     time.Time // time of the last observation
+	spent  int64     // total amount spent or held at that time
+	rate   float64   // moving average, in minor units per second, before bias correction
+	weight float64   // divisor that corrects the bias; grows from 0 towards 1
 }
 
 func (p *spendRate) observe(at time.Time, spent int64) {
@@ -101,7 +102,7 @@ type Spending struct {
 
 	mu      sync.Mutex
 	budgets map[ledger.BudgetID]*spendingState
-	reached uint64
+	reached uint64 // number of THRESHOLD entries written
 }
 
 // SpendingStatus is a snapshot of the spending scanner's state.
@@ -129,7 +130,7 @@ func (s *Spending) Run(ctx context.Context) error {
 		return nil
 	}
 	s.mu.Lock()
-	clear(s.budgets) // may be stale
+	clear(s.budgets) // the rates are stale if another node has been the leader since the last Run
 	s.mu.Unlock()
 	return s.loop.run(ctx)
 }
@@ -178,15 +179,16 @@ func (s *Spending) pass(ctx context.Context) (more bool, err error) {
 // again only after the budget's funded amount has changed.
 func (s *Spending) checkThresholds(ctx context.Context, v *views.Budget) (int, error) {
 	b := s.observe(v, time.Now())
-	n := 0
+	sent := 0
 	for _, threshold := range v.Reached(v.Total, b.Rate) {
 		if funds, ok := b.reported[threshold]; ok && funds == v.Total.Funded {
 			continue
 		}
-		n++
+		sent++
 		reply := s.exec.DoAll(ctx, []ledger.Command{ledger.ThresholdCommand(v.ID, threshold, v.Total.Funded)})[0]
-		if reply.Err != nil && !errors.Is(reply.Err, &ledger.Rejection{Code: ledger.BudgetIllegalState}) { // the budget may have been closed meanwhile
-			return n, reply.Err
+		// Ignore the rejection of a budget that has been closed since it was read.
+		if reply.Err != nil && !errors.Is(reply.Err, &ledger.Rejection{Code: ledger.BudgetIllegalState}) {
+			return sent, reply.Err
 		}
 		b.reported[threshold] = v.Total.Funded
 		if reply.Err == nil && !reply.Result.Replayed {
@@ -195,7 +197,7 @@ func (s *Spending) checkThresholds(ctx context.Context, v *views.Budget) (int, e
 			s.mu.Unlock()
 		}
 	}
-	return n, nil
+	return sent, nil
 }
 
 // observe updates a budget's spend rate from its current balances.

@@ -16,7 +16,8 @@ import (
 
 // RegionCaller calls the ledgers of other regions. Implementations must be safe for concurrent use.
 type RegionCaller interface {
-	// Take delivers a transfer to a region. It is idempotent, and only a nil error confirms delivery.
+	// Take sends a transfer to another region, which takes the funds into its share. It is idempotent, and only a nil
+	// error confirms delivery.
 	Take(ctx context.Context, to region.Region, m *region.Pending) error
 	// Share returns a region's share of a budget.
 	Share(ctx context.Context, target region.Region, id ledger.BudgetID) (region.Share, error)
@@ -40,9 +41,9 @@ type RegionStore interface {
 	Answered(ctx context.Context, name, reason string) error
 	// GiveLimit transfers capacity of a global limit to another region.
 	GiveLimit(ctx context.Context, tenant, name, to string, amount int64) error
-	// TakeLimit accepts capacity of a global limit from another region. The argument given is the total that the region
-	// has sent so far.
-	TakeLimit(ctx context.Context, tenant, name, from string, given int64) error
+	// TakeLimit accepts capacity of a global limit from another region. totalSent is the total that the region has
+	// sent so far.
+	TakeLimit(ctx context.Context, tenant, name, from string, totalSent int64) error
 }
 
 const (
@@ -59,14 +60,14 @@ func NewTransfers(cfg WorkConfig, idx WorkIndex, store RegionStore, remote Regio
 		if err != nil || len(due) == 0 {
 			return 0, err
 		}
-		known, err := store.All(ctx)
+		otherRegions, err := store.All(ctx)
 		if err != nil {
 			return 0, err
 		}
 		var g errgroup.Group
 		g.SetLimit(maxConcurrentSends)
-		for _, m := range due {
-			g.Go(func() error { return send(ctx, store, remote, known, m) })
+		for _, transfer := range due {
+			g.Go(func() error { return send(ctx, store, remote, otherRegions, transfer) })
 		}
 		return len(due), g.Wait()
 	}, cfg, idx, log)
@@ -75,28 +76,28 @@ func NewTransfers(cfg WorkConfig, idx WorkIndex, store RegionStore, remote Regio
 // send makes one attempt to deliver a transfer. If the attempt fails but no funds remain in transit, the transfer is
 // complete anyway. That happens in two cases: the receiver took over the funds while this region was presumed lost,
 // or the receiver is lost and its share was taken over.
-func send(ctx context.Context, store RegionStore, remote RegionCaller, known map[string]region.Region, m region.Pending) error {
-	to, ok := known[m.To]
-	err := error(regions.NotFound(m.To))
+func send(ctx context.Context, store RegionStore, remote RegionCaller, otherRegions map[string]region.Region, transfer region.Pending) error {
+	to, ok := otherRegions[transfer.To]
+	err := error(regions.NotFound(transfer.To))
 	if ok {
 		callCtx, cancel := context.WithTimeout(ctx, regionCallTimeout)
-		err = remote.Take(callCtx, to, &m)
+		err = remote.Take(callCtx, to, &transfer)
 		cancel()
 	}
 	switch {
 	case err == nil:
-		return store.Arrived(ctx, m)
+		return store.Arrived(ctx, transfer)
 	case ctx.Err() != nil:
 		return errors.Join(ctx.Err(), err)
 	}
-	shares, opErr := store.Shares(ctx, m.Budget)
-	if opErr == nil && !slices.ContainsFunc(region.Add(shares).InTransit, func(w region.Move) bool { return w.From == m.From && w.To == m.To }) {
-		if errors.Is(err, &ledger.Rejection{Code: ledger.InsufficientBudget}) {
-			return store.Arrived(ctx, m)
+	shares, sharesErr := store.Shares(ctx, transfer.Budget)
+	if sharesErr == nil && !slices.ContainsFunc(region.Add(shares).InTransit, func(w region.Move) bool { return w.From == transfer.From && w.To == transfer.To }) {
+		if errors.Is(err, &ledger.Rejection{Code: ledger.InsufficientBudget}) { // the receiver already has the funds
+			return store.Arrived(ctx, transfer)
 		}
-		if settings, ok := store.(settingStore); ok && region.Drained(shares, m.To) {
-			return settings.CompleteByTakeover(ctx, m)
+		if settings, ok := store.(settingStore); ok && region.Drained(shares, transfer.To) {
+			return settings.CompleteByTakeover(ctx, transfer)
 		}
 	}
-	return errors.Join(opErr, store.Failed(ctx, m, err.Error()))
+	return errors.Join(sharesErr, store.Failed(ctx, transfer, err.Error()))
 }

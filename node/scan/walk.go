@@ -13,7 +13,8 @@ import (
 
 // Budgets pages through all budgets. *views.Views implements it.
 type Budgets interface {
-	AllBudgets(ctx context.Context, from []byte, limit int, want func(*ledger.Budget) bool) (views.BudgetPage, error)
+	// AllBudgets scans up to limit budgets of all tenants, starting at cursor, and returns those that match filter.
+	AllBudgets(ctx context.Context, cursor []byte, limit int, filter func(*ledger.Budget) bool) (views.BudgetPage, error)
 }
 
 // budgetWalker iterates over all budgets across successive passes.
@@ -29,7 +30,8 @@ type budgetWalker struct {
 
 // pass calls visit for each budget that matches filter, starting at w.next. It stops after scanning w.limit budgets, or
 // after the last budget. visit returns the number of commands it sent. If visit fails for one budget, pass continues
-// with the next. onPage is called after each page.
+// with the next. After each page, pass calls onPage with the number of budgets scanned and whether the page was the
+// last.
 func (w *budgetWalker) pass(
 	ctx context.Context, filter func(*ledger.Budget) bool, visit func(context.Context, *views.Budget) (int, error), onPage func(n int, last bool),
 ) error {
@@ -40,10 +42,10 @@ func (w *budgetWalker) pass(
 		if err != nil {
 			return err
 		}
-		work := page.Looked
+		operations := page.Looked
 		for i := range page.Budgets {
 			n, err := visit(ctx, &page.Budgets[i])
-			work += n
+			operations += n
 			if ctx.Err() != nil || isFenced(err) {
 				return errors.Join(err, ctx.Err())
 			}
@@ -54,7 +56,7 @@ func (w *budgetWalker) pass(
 		remaining -= max(page.Looked, 1)
 		w.next = page.Next
 		onPage(page.Looked, w.next == nil)
-		if err := throttle(ctx, start, work, w.rate); err != nil {
+		if err := throttle(ctx, start, operations, w.rate); err != nil {
 			return err
 		}
 		if w.next == nil {

@@ -57,7 +57,9 @@ type WorkIndex interface {
 	LapseJobs(ctx context.Context, p work.Place, n int) (int, error)
 	// ForgetJobs deletes up to n finished tasks of a queue whose retention period has ended.
 	ForgetJobs(ctx context.Context, p work.Place, n int) (int, error)
+	// DueFacts returns the IDs of up to n orders of a tenant whose pending facts are due.
 	DueFacts(ctx context.Context, tenant string, n int) ([]string, error)
+	// FactGauges returns statistics about the pending facts, for metrics.
 	FactGauges(ctx context.Context) (jobs.FactGauges, error)
 }
 
@@ -80,7 +82,7 @@ type Work struct {
 	loop    loop
 
 	after    map[jobs.Lane]work.Place // last owner visited in each lane; the next pass resumes after it
-	rotation int                      // grows with each pass, to vary which owners get the remainder when PassLimit is divided
+	rotation int                      // counts passes; decides which owners get the remainder when PassLimit is divided
 	// handlers serve the lanes registered with Handle.
 	handlers map[jobs.Lane]Handler
 
@@ -194,14 +196,15 @@ func (w *Work) scanLane(ctx context.Context, lane jobs.Lane) (more bool, err err
 		return false, err
 	}
 	w.after[lane] = owners[len(owners)-1].Place
-	want := make([]int, len(owners)) // each owner's backlog is unknown
-	for i := range want {
-		want[i] = w.cfg.PassLimit
+	// The owners' backlogs are unknown, so assume that each could use the whole limit.
+	demands := make([]int, len(owners))
+	for i := range demands {
+		demands[i] = w.cfg.PassLimit
 	}
-	parts := work.Share(want, w.cfg.PassLimit, w.rotation)
+	quotas := work.Share(demands, w.cfg.PassLimit, w.rotation)
 	var errs []error
 	for i, o := range owners {
-		size := db.BatchSize(ctx, min(parts[i], work.MaxBatch))
+		size := db.BatchSize(ctx, min(quotas[i], work.MaxBatch))
 		n, err := w.processOwner(ctx, lane, o.Place, size)
 		if ctx.Err() != nil {
 			return false, ctx.Err()
@@ -240,7 +243,7 @@ func (w *Work) settleFacts(ctx context.Context, tenant string, n int) (done int,
 	}
 	errs := make([]error, len(orders))
 	var g errgroup.Group
-	g.SetLimit(db.MaxParallel) // each order takes several round trips
+	g.SetLimit(db.MaxParallel) // settle orders concurrently, because each takes several round trips
 	for i, o := range orders {
 		g.Go(func() error {
 			errs[i] = w.settler.Settle(ctx, tenant, o)
