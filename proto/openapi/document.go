@@ -114,15 +114,15 @@ func yamlOf(doc *openapi3.T) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("write the OpenAPI document: %w", err)
 	}
-	var all any
-	if err := yaml.Unmarshal(raw, &all); err != nil {
+	var tree any
+	if err := yaml.Unmarshal(raw, &tree); err != nil {
 		return nil, fmt.Errorf("write the OpenAPI document: %w", err)
 	}
 	var out bytes.Buffer
 	out.WriteString("# Generated from the schema by proto/generate; do not edit.\n")
 	e := yaml.NewEncoder(&out)
 	e.SetIndent(2)
-	if err := e.Encode(all); err != nil {
+	if err := e.Encode(tree); err != nil {
 		return nil, fmt.Errorf("write the OpenAPI document: %w", err)
 	}
 	return out.Bytes(), nil

@@ -87,6 +87,7 @@ func responseOf(o *openapi3.Operation) string {
 
 // field is a row of a message's table.
 type field struct {
+	// Link is the name of the message that the type refers to, if any. Text is the field's description.
 	Name, Type, Link, Text string
 	Required               bool
 }
@@ -98,7 +99,7 @@ func (p *page) fields(message string) []field {
 	if names == nil { // not defined in the protobuf schema
 		names = slices.Sorted(maps.Keys(s.Properties))
 	}
-	var all []field
+	var rows []field
 	for _, name := range names {
 		f := field{Name: name, Required: slices.Contains(s.Required, name)}
 		ref := s.Properties[name]
@@ -119,9 +120,9 @@ func (p *page) fields(message string) []field {
 		} else {
 			f.Type += typeName(ref.Value)
 		}
-		all = append(all, f)
+		rows = append(rows, f)
 	}
-	slices.SortStableFunc(all, func(a, b field) int {
+	slices.SortStableFunc(rows, func(a, b field) int {
 		switch {
 		case a.Required == b.Required:
 			return 0
@@ -130,7 +131,7 @@ func (p *page) fields(message string) []field {
 		}
 		return 1
 	})
-	return all
+	return rows
 }
 
 // typeName describes a type for the reference page.

@@ -13,7 +13,7 @@ import (
 
 const (
 	pythonHeader = "# Generated from the schema by proto/generate; do not edit.\n"
-	pythonWidth  = 116
+	pythonWidth  = 116 // maximum line length of wrapped text
 )
 
 // pythonKeywords are the reserved words that are plausible field names.
@@ -126,7 +126,7 @@ func (py *pythonModules) message(m *protogen.Message) string {
 		return name
 	}
 	py.declared[m.Desc.FullName()] = true
-	var class, literal strings.Builder
+	var classFields, dictFields strings.Builder
 	hasKeyword := false
 	for _, f := range m.Fields {
 		typ := py.fieldType(f, "")
@@ -134,23 +134,23 @@ func (py *pythonModules) message(m *protogen.Message) string {
 			typ = "NotRequired[" + typ + "]"
 		}
 		comment := wrap("    #: ", commentText(f.Comments))
-		fmt.Fprintf(&class, "%s    %s: %s\n", comment, f.Desc.Name(), typ)
-		fmt.Fprintf(&literal, "%s    %q: %q,\n", comment, f.Desc.Name(), typ)
+		fmt.Fprintf(&classFields, "%s    %s: %s\n", comment, f.Desc.Name(), typ)
+		fmt.Fprintf(&dictFields, "%s    %q: %q,\n", comment, f.Desc.Name(), typ)
 		hasKeyword = hasKeyword || slices.Contains(pythonKeywords, string(f.Desc.Name()))
 	}
-	total, doc := "", commentText(m.Comments)
+	totalArg, doc := "", commentText(m.Comments)
 	if py.inputs[m] {
-		total = ", total=False"
+		totalArg = ", total=False"
 	}
-	if hasKeyword { // the class syntax cannot declare such a key
-		fmt.Fprintf(&py.messages, "\n\n%s%s = TypedDict(%[2]q, {\n%s}%s)\n", wrap("#: ", doc), name, literal.String(), total)
+	if hasKeyword { // Python's class syntax cannot declare a key that is a keyword, so use the functional syntax
+		fmt.Fprintf(&py.messages, "\n\n%s%s = TypedDict(%[2]q, {\n%s}%s)\n", wrap("#: ", doc), name, dictFields.String(), totalArg)
 		return name
 	}
-	body := docstring("    ", doc) + class.String()
+	body := docstring("    ", doc) + classFields.String()
 	if body == "" {
 		body = "    pass\n"
 	}
-	fmt.Fprintf(&py.messages, "\n\nclass %s(TypedDict%s):\n%s", name, total, body)
+	fmt.Fprintf(&py.messages, "\n\nclass %s(TypedDict%s):\n%s", name, totalArg, body)
 	return name
 }
 
