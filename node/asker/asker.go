@@ -43,7 +43,7 @@ type Asker struct {
 	now    func() time.Time
 
 	mu       sync.Mutex
-	channels map[[2]string]*channelState
+	channels map[[2]string]*channelState // by tenant and channel name
 }
 
 // channelState holds a channel's rate limiter and backoff.
@@ -91,7 +91,8 @@ func (a *Asker) Wait(c *payment.Channel) time.Duration {
 	r := state.rate.ReserveN(now, 1)
 	if d := r.DelayFrom(now); d > 0 {
 		r.CancelAt(now)
-		return max(d, time.Second) // other queries are ahead of this one
+		// Wait at least a second, because other waiting queries compete for the next free slot.
+		return max(d, time.Second)
 	}
 	return 0
 }

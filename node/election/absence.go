@@ -19,10 +19,10 @@ const (
 type leaderlessTracker struct {
 	warnAfter time.Duration // delay before the first warning; 0 disables warnings
 
-	since       time.Time // zero while there is a leader
-	nextWarning time.Time // time of the next warning
-	backoff     time.Duration
-	warned      bool
+	since       time.Time     // start of the period; zero while there is a leader
+	nextWarning time.Time     // time of the next warning
+	backoff     time.Duration // current interval between warnings
+	warned      bool          // a warning was logged during this period
 }
 
 // observe records the current leader ("" for none) and reports whether to warn now. The first warning is due after

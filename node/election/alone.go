@@ -68,17 +68,17 @@ func (a *Alone) Run(ctx context.Context, lead Lead) error {
 // Failed reads are ignored.
 func (a *Alone) standBy(ctx context.Context) {
 	var seen schema.Leader
-	var since time.Time
+	var unchangedSince time.Time
 	for pause.For(ctx, heartbeatInterval) {
 		l, err := a.fence.Leader(ctx)
 		if err != nil {
 			continue
 		}
-		if since.IsZero() || l.Term != seen.Term || l.Beats != seen.Beats {
-			seen, since = l, time.Now()
+		if unchangedSince.IsZero() || l.Term != seen.Term || l.Beats != seen.Beats {
+			seen, unchangedSince = l, time.Now()
 			a.set(func(s *Status) { s.Term, s.Leader = l.Term, l.Node })
 		}
-		if time.Since(since) >= takeoverAfter {
+		if time.Since(unchangedSince) >= takeoverAfter {
 			a.log.Warn().Str("leader", l.Node).Uint64("term", l.Term).Msg("leader heartbeat timed out")
 			return
 		}

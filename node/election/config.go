@@ -33,7 +33,7 @@ type Peer struct {
 // ParsePeers parses a list such as "n1=host:port,n2=host:port".
 func ParsePeers(s string) ([]Peer, error) {
 	var out []Peer
-	seen := map[string]bool{}
+	seen := map[string]bool{} // IDs, and addresses prefixed with "=" so that they cannot collide with IDs
 	for part := range strings.SplitSeq(s, ",") {
 		id, addr, ok := strings.Cut(strings.TrimSpace(part), "=")
 		host, port, err := net.SplitHostPort(addr)
@@ -81,6 +81,7 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
+// self returns this node's entry in c.Peers, or the zero Peer if there is none.
 func (c Config) self() Peer {
 	for _, p := range c.Peers {
 		if p.ID == c.Node {
@@ -90,7 +91,8 @@ func (c Config) self() Peer {
 	return Peer{}
 }
 
-func (c Config) raft(log io.Writer) *raft.Config {
+// raftConfig returns the configuration for the Raft library.
+func (c Config) raftConfig(log io.Writer) *raft.Config {
 	r := raft.DefaultConfig()
 	r.LocalID = raft.ServerID(c.Node)
 	r.HeartbeatTimeout, r.ElectionTimeout, r.LeaderLeaseTimeout = c.ElectionTimeout, c.ElectionTimeout, c.ElectionTimeout/2

@@ -40,9 +40,14 @@ type Status struct {
 
 // Fence accesses the leader's row in the store. *cluster.Cluster implements it.
 type Fence interface {
+	// Claim records node as the leader in term. It fails with FENCED if another leader has claimed that term or a
+	// later one.
 	Claim(ctx context.Context, term uint64, node string) error
+	// ClaimNext records node as the leader in the term after the stored one, and returns that term.
 	ClaimNext(ctx context.Context, node string) (term uint64, err error)
+	// Beat writes a heartbeat for the leader whose term ctx carries.
 	Beat(ctx context.Context) error
+	// Leader reads the leader's row.
 	Leader(ctx context.Context) (schema.Leader, error)
 }
 

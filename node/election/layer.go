@@ -28,19 +28,19 @@ func (address) Network() string  { return "tcp" }
 func (a address) String() string { return string(a) }
 
 func (c Config) listen() (*layer, error) {
-	self := c.self().Address
-	at := c.Listen
-	if at == "" {
-		at = self
+	advertised := c.self().Address
+	listenAddr := c.Listen
+	if listenAddr == "" {
+		listenAddr = advertised
 	}
-	ln, err := net.Listen("tcp", at) //nolint:noctx // the listener lives as long as the node
+	ln, err := net.Listen("tcp", listenAddr) //nolint:noctx // the listener lives as long as the node
 	if err != nil {
-		return nil, fmt.Errorf("listen %s for raft: %w; choose another address with cluster.raft_listen", at, err)
+		return nil, fmt.Errorf("listen %s for raft: %w; choose another address with cluster.raft_listen", listenAddr, err)
 	}
 	if c.TLS != nil {
 		ln = tls.NewListener(ln, c.TLS)
 	}
-	return &layer{Listener: ln, advertise: address(self), tls: c.TLS}, nil
+	return &layer{Listener: ln, advertise: address(advertised), tls: c.TLS}, nil
 }
 
 // Addr returns the advertised address.

@@ -18,8 +18,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// raftTerm is the key under which the Raft library stores its term.
-var raftTerm = []byte("CurrentTerm")
+// raftTermKey is the key under which the Raft library stores its term.
+var raftTermKey = []byte("CurrentTerm")
 
 const (
 	// changeTimeout limits each membership change.
@@ -107,15 +107,15 @@ func (r *Raft) session(ctx context.Context, lead Lead) (err error) {
 
 // start starts Raft, bootstrapping it with the configured peers if it has no data.
 func (r *Raft) start(ctx context.Context, p Parts) (*raft.Raft, error) {
-	var cur schema.Leader
+	var storedLeader schema.Leader
 	err := retry(ctx, func(ctx context.Context) (err error) {
-		cur, err = r.fence.Leader(ctx)
+		storedLeader, err = r.fence.Leader(ctx)
 		return err
 	})
 	if err != nil {
 		return nil, fmt.Errorf("read the leader's term: %w", err)
 	}
-	conf := r.cfg.raft(logWriter{r.log})
+	conf := r.cfg.raftConfig(logWriter{r.log})
 	snaps := raft.NewDiscardSnapshotStore()
 	hasState, err := raft.HasExistingState(p.Logs, p.Stable, snaps)
 	if err != nil {
@@ -130,12 +130,12 @@ func (r *Raft) start(ctx context.Context, p Parts) (*raft.Raft, error) {
 			return nil, fmt.Errorf("bootstrap raft: %w", err)
 		}
 	}
-	term, err := p.Stable.GetUint64(raftTerm)
+	term, err := p.Stable.GetUint64(raftTermKey)
 	if err != nil {
 		return nil, fmt.Errorf("read raft term: %w", err)
 	}
-	if term < cur.Term {
-		if err := p.Stable.SetUint64(raftTerm, cur.Term); err != nil {
+	if term < storedLeader.Term {
+		if err := p.Stable.SetUint64(raftTermKey, storedLeader.Term); err != nil {
 			return nil, fmt.Errorf("raise the raft term to the store's term: %w", err)
 		}
 	}
@@ -148,8 +148,8 @@ func (r *Raft) start(ctx context.Context, p Parts) (*raft.Raft, error) {
 
 // watchLeadership runs lead whenever Raft elects this node, until ctx is done.
 func (r *Raft) watchLeadership(ctx context.Context, node *raft.Raft, t raft.Transport, lead Lead) error {
-	var cur *leaderTerm
-	defer func() { cur.end() }()
+	var leadership *leaderTerm // nil while this node does not lead
+	defer func() { leadership.end() }()
 	leaderless := leaderlessTracker{warnAfter: r.cfg.WarnAfter}
 	unreachable := make(chan []string, 1) // receives the result of probing the peers
 	var probes sync.WaitGroup
@@ -160,7 +160,7 @@ func (r *Raft) watchLeadership(ctx context.Context, node *raft.Raft, t raft.Tran
 	for {
 		select {
 		case <-ctx.Done():
-			cur.end()
+			leadership.end()
 			if node.State() == raft.Leader {
 				// Hand over so that the peers need not wait for a timeout. This fails harmlessly if there is no
 				// successor.
@@ -168,18 +168,20 @@ func (r *Raft) watchLeadership(ctx context.Context, node *raft.Raft, t raft.Tran
 			}
 			return nil
 		case leading := <-node.LeaderCh():
-			cur.end()
-			cur = nil
+			leadership.end()
+			leadership = nil
 			if leading {
-				cur = r.startTerm(ctx, node, lead)
+				leadership = r.startTerm(ctx, node, lead)
 			}
-		case err := <-cur.result():
-			term := cur.term
-			cur.end()
-			cur = nil
+		case err := <-leadership.result():
+			term := leadership.term
+			leadership.end()
+			leadership = nil
 			if !Fenced(err) && err != nil {
 				return err
 			}
+			// Being fenced is normal if Raft has elected another node. If Raft still regards this node as the leader,
+			// then a node outside the cluster has claimed a term.
 			if err != nil && isLeader(node, term) {
 				return err
 			}
@@ -233,6 +235,7 @@ type leaderTerm struct {
 	done chan error // receives the result when the term ends
 }
 
+// result returns the channel that receives the term's result. For a nil term, that channel blocks forever.
 func (g *leaderTerm) result() <-chan error {
 	if g == nil {
 		return nil

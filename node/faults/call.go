@@ -56,7 +56,7 @@ type call struct {
 	ctx         context.Context
 	faults      *Faults
 	tenant      string
-	fault       Fault
+	fault       Fault   // fault of the call as a whole
 	batchFaults []Fault // fault per command of a batch
 }
 
@@ -94,7 +94,7 @@ func (c *call) receiveBatch(batch *cofferv1.ExecuteRequest) {
 		case RequestLost, Refused:
 			batch.Commands[i] = &cofferv1.Command{}
 		case AnswerLate:
-			if fault.DelayMS > c.fault.DelayMS {
+			if fault.DelayMS > c.fault.DelayMS { // the batch has one response, which gets the longest delay
 				c.fault = fault
 			}
 		}
@@ -125,7 +125,7 @@ func (c *call) Send(msg any) error {
 
 // sendEvent sends an event once or twice, and may then drop the stream.
 func (c *call) sendEvent(e *cofferv1.Event, m *cofferv1.SubscribeResponse) error {
-	fault := c.faults.choose(c.tenant, "Subscribe", eventOf(e.GetType(), e.GetKey(), e.GetSequence()), streamKinds)
+	fault := c.faults.choose(c.tenant, "Subscribe", eventIdentity(e.GetType(), e.GetKey(), e.GetSequence()), streamKinds)
 	err := c.ServerStream.Send(m)
 	switch {
 	case err != nil:
@@ -138,7 +138,7 @@ func (c *call) sendEvent(e *cofferv1.Event, m *cofferv1.SubscribeResponse) error
 	return err
 }
 
-// delay applies an AnswerLate fault, at most once.
+// delay sleeps if the call has an AnswerLate fault. It then clears the fault, so that a call is delayed only once.
 func (c *call) delay() {
 	if c.fault.Kind == AnswerLate {
 		pause.For(c.ctx, time.Duration(c.fault.DelayMS)*time.Millisecond)

@@ -49,21 +49,21 @@ const (
 	maxFaultyAttempts = 3
 	// maxDelay is the longest response delay. A rejection's retry delay is at most a tenth of it.
 	maxDelay = 3 * time.Second
-	// oneIn sets the probability of each fault kind to 1/oneIn. With four kinds, one call in four gets
-	// a fault.
+	// oneIn is the inverse probability of each kind of fault: a kind strikes one attempt in 16. Calls have four kinds,
+	// so one call in four gets a fault.
 	oneIn = 16
 	// maxRequests limits the map of attempt counts, which is cleared when full.
 	maxRequests = 1 << 20
-	// maxListed is the number of faults that GET /faults lists. maxShown is the size of the largest request that
+	// maxListed is the number of faults that GET /faults lists. maxShownBytes is the size of the largest request that
 	// the list shows in full, in bytes.
-	maxListed = 1000
-	maxShown  = 4 << 10
+	maxListed     = 1000
+	maxShownBytes = 4 << 10
 )
 
 // decide returns the fault for the nth attempt of a request, counting from 1, and a pseudorandom number for delays.
 // It is a pure function.
-func decide(seed, request uint64, nth int, kinds []Kind) (k Kind, random uint64) {
-	h := ledger.Hash64(seed, strconv.FormatUint(request, 16), strconv.Itoa(nth))
+func decide(seed, requestHash uint64, nth int, kinds []Kind) (k Kind, random uint64) {
+	h := ledger.Hash64(seed, strconv.FormatUint(requestHash, 16), strconv.Itoa(nth))
 	if i := h % oneIn; nth <= maxFaultyAttempts && i < uint64(len(kinds)) {
 		k = kinds[i]
 	}
@@ -99,8 +99,8 @@ type Faults struct {
 
 	mu       sync.Mutex
 	attempts map[uint64]int // by request hash
-	last     []Fault        // up to maxListed, oldest first
-	counts   map[Count]int  // by call and kind
+	recent   []Fault        // up to maxListed, oldest first
+	counts   map[Count]int  // by call and kind; Times is 0 in the keys
 }
 
 // New returns a fault injector for seed that logs each fault.
@@ -122,7 +122,7 @@ func (f *Faults) choose(tenant, call string, m proto.Message, kinds []Kind) Faul
 	if kind == "" {
 		return Fault{}
 	}
-	if len(request) > maxShown {
+	if len(request) > maxShownBytes {
 		request = strconv.AppendQuote(nil, fmt.Sprint(len(request), " bytes"))
 	}
 	fault := Fault{Time: time.Now(), Call: call, Kind: kind, Nth: f.attempts[id], Request: request}
@@ -132,10 +132,10 @@ func (f *Faults) choose(tenant, call string, m proto.Message, kinds []Kind) Faul
 	case Refused:
 		fault.DelayMS = 1 + int64(random%limit)/10
 	}
-	if len(f.last) == maxListed {
-		f.last = slices.Delete(f.last, 0, 1)
+	if len(f.recent) == maxListed {
+		f.recent = slices.Delete(f.recent, 0, 1)
 	}
-	f.last = append(f.last, fault)
+	f.recent = append(f.recent, fault)
 	f.counts[Count{Call: call, Kind: kind}]++
 	line := f.log.Info().Str("fault", string(kind)).Str("call", call).Int("nth", fault.Nth).RawJSON("request", request)
 	if fault.DelayMS > 0 {
@@ -159,8 +159,9 @@ func canonicalJSON(m proto.Message) json.RawMessage {
 	}
 	raw, err := protojson.MarshalOptions{UseProtoNames: true}.Marshal(m)
 	var out bytes.Buffer
-	if err != nil || json.Compact(&out, raw) != nil { // protojson randomizes whitespace
-		return json.RawMessage("null") // an out-of-range value, which the API rejects
+	// Compact the JSON, because protojson varies its whitespace at random.
+	if err != nil || json.Compact(&out, raw) != nil {
+		return json.RawMessage("null") // the request holds a value that JSON cannot represent; the API will reject it
 	}
 	return out.Bytes()
 }
@@ -181,12 +182,12 @@ func (f *Faults) Counts() []Count {
 // ServeHTTP lists the most recent faults as JSON lines, oldest first.
 func (f *Faults) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	f.mu.Lock()
-	last := slices.Clone(f.last)
+	recent := slices.Clone(f.recent)
 	f.mu.Unlock()
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	lines := json.NewEncoder(w)
-	for i := range last {
-		if lines.Encode(&last[i]) != nil {
+	encoder := json.NewEncoder(w)
+	for i := range recent {
+		if encoder.Encode(&recent[i]) != nil {
 			return // the client disconnected
 		}
 	}

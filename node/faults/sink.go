@@ -30,14 +30,14 @@ type duplicatingSink struct {
 // Deliver delivers an event, sometimes twice. If the duplicate fails, the relay resends the event.
 func (t duplicatingSink) Deliver(ctx context.Context, e *event.Event) error {
 	err := t.Sink.Deliver(ctx, e)
-	if err == nil && t.faults.choose(t.id.Tenant, "sink "+t.id.Name, eventOf(e.Type(), e.Key(), e.Sequence()), sinkKinds).Kind == EventTwice {
+	if err == nil && t.faults.choose(t.id.Tenant, "sink "+t.id.Name, eventIdentity(e.Type(), e.Key(), e.Sequence()), sinkKinds).Kind == EventTwice {
 		return t.Sink.Deliver(ctx, e)
 	}
 	return err
 }
 
-// eventOf returns the fields that identify an event across runs. The event ID is excluded because it is a ledger
-// position.
-func eventOf(name, key string, sequence uint64) *cofferv1.Event {
-	return &cofferv1.Event{Type: name, Key: key, Sequence: sequence}
+// eventIdentity returns a message with only the fields that identify an event across runs. The event ID is excluded
+// because it is a ledger position, which can differ between runs.
+func eventIdentity(eventType, key string, sequence uint64) *cofferv1.Event {
+	return &cofferv1.Event{Type: eventType, Key: key, Sequence: sequence}
 }

@@ -58,7 +58,7 @@ func (b *bucket) temp() (*os.File, error) { return os.CreateTemp("", "coffer-arc
 
 // put uploads the file atomically, in a single request.
 func (b *bucket) put(ctx context.Context, name string, f *os.File) error {
-	if err := b.check(ctx); err != nil {
+	if err := b.checkNoOverwrite(ctx); err != nil {
 		return err
 	}
 	info, err := f.Stat()
@@ -85,9 +85,9 @@ const markerText = "Files of a coffer archive. Never change or remove them: they
 // errOverwrites rejects a server on which two nodes could overwrite each other's files.
 var errOverwrites = errors.New("the server ignores If-None-Match and could overwrite files; use a server that honors it, or a directory")
 
-// check verifies that the server refuses to overwrite objects. It uploads the marker object up to twice and expects a
-// refusal. After the first success, check does nothing.
-func (b *bucket) check(ctx context.Context) error {
+// checkNoOverwrite verifies that the server refuses to overwrite objects. It uploads the marker object up to twice and
+// expects a refusal. Once the server has passed this test, later calls do nothing.
+func (b *bucket) checkNoOverwrite(ctx context.Context) error {
 	if b.verified.Load() {
 		return nil
 	}

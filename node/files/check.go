@@ -16,7 +16,8 @@ import (
 // Checked describes a verified file.
 type Checked struct {
 	*archive.Header
-	archive.Sealed
+	archive.Sealed // the file's digest and size
+	// Blocks, Entries and Orders count the file's contents.
 	Blocks, Entries, Orders int64
 	// checkpoints maps file names to the digests found in this file's CHECKPOINT entries.
 	checkpoints map[string][32]byte
@@ -62,13 +63,13 @@ func (f *Files) Check(ctx context.Context, name string, digest [32]byte) (c Chec
 // verifier checks a file's lines in order.
 type verifier struct {
 	Checked
-	keys  schema.Keys
-	lines []line        // lines read since the last raw store row
-	want  []line        // what those lines should be, derived from the raw store row
-	cut   int           // index in Header.Cuts of the bucket range being checked
-	seq   uint64        // sequence number of the last entry
-	at    archive.Point // hash, time and balances of the chain after the last block
-	order []byte        // the key of the last order
+	keys         schema.Keys
+	lines        []line        // lines read since the previous raw store row
+	want         []line        // expected values of lines, derived from the raw store row in the last of them
+	cut          int           // index in Header.Cuts of the bucket range being checked
+	seq          uint64        // sequence number of the previous entry; 0 at the start of a range
+	chain        archive.Point // hash, time and balances after the previous block
+	prevOrderKey []byte
 }
 
 func (p *verifier) checkLine(l *line) (err error) {
@@ -102,15 +103,15 @@ func (p *verifier) checkBlock(l *line) error {
 	}
 	c := &p.Cuts[p.cut]
 	if p.seq == 0 {
-		p.seq, p.at = c.From-1, c.Before
+		p.seq, p.chain = c.From-1, c.Before
 	}
-	if b.Bucket != (ledger.BucketID{Budget: p.Budget, Index: c.Bucket}) || b.First != p.seq+1 || b.Prev != p.at.Hash || len(b.Entries) == 0 {
+	if b.Bucket != (ledger.BucketID{Budget: p.Budget, Index: c.Bucket}) || b.First != p.seq+1 || b.Prev != p.chain.Hash || len(b.Entries) == 0 {
 		return fmt.Errorf("block %d of bucket %s does not follow entry %d of bucket %d", b.First, b.Bucket, p.seq, c.Bucket)
 	}
 	for i := range b.Entries {
 		e := &b.Entries[i]
 		var ok bool
-		if p.at.Balances, ok = p.at.Balances.Add(e.Delta); !ok || p.at.Balances != e.After {
+		if p.chain.Balances, ok = p.chain.Balances.Add(e.Delta); !ok || p.chain.Balances != e.After {
 			return fmt.Errorf("the balances do not add up at entry %d of bucket %s", e.Seq, b.Bucket)
 		}
 		p.seq = e.Seq
@@ -118,14 +119,14 @@ func (p *verifier) checkBlock(l *line) error {
 			p.checkpoints[e.Correlation] = sum
 		}
 	}
-	p.at.Hash, p.at.Time = b.Hash, b.Time
+	p.chain.Hash, p.chain.Time = b.Hash, b.Time
 	p.want = linesOfBlock(p.want[:0], p.Currency, archive.Row{}, b)
 	p.Blocks++
 	p.Entries += int64(len(b.Entries))
 	if p.seq < c.To {
 		return nil
 	}
-	if p.seq > c.To || !p.at.Equal(&c.After) {
+	if p.seq > c.To || !p.chain.Equal(&c.After) {
 		return fmt.Errorf("the last block of bucket %s does not match the header", b.Bucket)
 	}
 	p.cut, p.seq = p.cut+1, 0
@@ -134,7 +135,7 @@ func (p *verifier) checkBlock(l *line) error {
 
 // checkOrder verifies the next order.
 func (p *verifier) checkOrder(l *line) error {
-	if bytes.Compare(l.Key, p.order) <= 0 {
+	if bytes.Compare(l.Key, p.prevOrderKey) <= 0 {
 		return errors.New("the orders are not sorted by key")
 	}
 	o := orderOf(&l.rawRow)
@@ -142,7 +143,7 @@ func (p *verifier) checkOrder(l *line) error {
 	if err != nil {
 		return err
 	}
-	p.order = l.Key
+	p.prevOrderKey = l.Key
 	p.want = linesOfOrder(p.want[:0], o, res)
 	p.Orders++
 	return nil

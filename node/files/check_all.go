@@ -8,7 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// CheckResult is the result of checking one file. Fault is nil if the file is valid.
+// CheckResult is the result of checking one file. Fault is the error found, or nil if the file is valid.
 type CheckResult struct {
 	Name string
 	Checked
@@ -24,9 +24,12 @@ type boundary struct {
 
 // chainIndex holds the cross-references between files.
 type chainIndex struct {
-	ends    map[boundary]bool
-	digests map[string][32]byte // by file name
-	// starts maps a boundary to the file that starts there.
+	// ends holds the boundaries at which some file ends.
+	ends map[boundary]bool
+	// digests holds the digests that CHECKPOINT entries record, by file name.
+	digests map[string][32]byte
+	// starts maps a boundary to the file that starts there. Of several such files, it holds the one with the highest
+	// incarnation.
 	starts map[boundary]*CheckResult
 }
 
@@ -37,45 +40,45 @@ func (f *Files) CheckAll(ctx context.Context, progress func(name string)) ([]Che
 	if err != nil {
 		return nil, err
 	}
-	all, k := make([]CheckResult, len(names)), chainIndex{map[boundary]bool{}, map[string][32]byte{}, map[boundary]*CheckResult{}}
+	results, index := make([]CheckResult, len(names)), chainIndex{map[boundary]bool{}, map[string][32]byte{}, map[boundary]*CheckResult{}}
 	for i, name := range names {
 		progress(name)
-		all[i].Name = name
-		if all[i].Checked, all[i].Fault = f.Check(ctx, name, [32]byte{}); ctx.Err() != nil {
+		results[i].Name = name
+		if results[i].Checked, results[i].Fault = f.Check(ctx, name, [32]byte{}); ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		if all[i].Fault != nil {
+		if results[i].Fault != nil {
 			continue
 		}
-		for _, c := range all[i].Cuts {
-			id := ledger.BucketID{Budget: all[i].Budget, Index: c.Bucket}
-			k.ends[boundary{id, c.To, c.After.Hash}] = true
+		for _, c := range results[i].Cuts {
+			id := ledger.BucketID{Budget: results[i].Budget, Index: c.Bucket}
+			index.ends[boundary{id, c.To, c.After.Hash}] = true
 			begin := boundary{id, c.From - 1, c.Before.Hash}
-			if prev := k.starts[begin]; prev == nil || prev.Incarnation < all[i].Incarnation {
-				k.starts[begin] = &all[i]
+			if prev := index.starts[begin]; prev == nil || prev.Incarnation < results[i].Incarnation {
+				index.starts[begin] = &results[i]
 			}
 		}
-		maps.Copy(k.digests, all[i].checkpoints)
+		maps.Copy(index.digests, results[i].checkpoints)
 	}
-	for i := range all {
-		if all[i].Fault == nil {
-			all[i].Fault = all[i].checkLinks(&k)
+	for i := range results {
+		if results[i].Fault == nil {
+			results[i].Fault = results[i].checkLinks(&index)
 		}
 	}
-	return all, nil
+	return results, nil
 }
 
 // checkLinks returns an error if the file is inconsistent with the others.
-func (s *CheckResult) checkLinks(k *chainIndex) error {
-	if sum, ok := k.digests[ledger.Truncate(s.Header.Name(), ledger.MaxIDBytes)]; ok && sum != s.Digest {
+func (s *CheckResult) checkLinks(index *chainIndex) error {
+	if sum, ok := index.digests[ledger.Truncate(s.Header.Name(), ledger.MaxIDBytes)]; ok && sum != s.Digest {
 		return fmt.Errorf("%s: %w: its SHA-256 is %x, but the ledger records %x", s.Name, ErrChanged, s.Digest, sum)
 	}
 	for _, c := range s.Cuts {
 		begin := boundary{ledger.BucketID{Budget: s.Budget, Index: c.Bucket}, c.From - 1, c.Before.Hash}
-		if c.From > 1 && !k.ends[begin] {
+		if c.From > 1 && !index.ends[begin] {
 			return fmt.Errorf("%s begins with entry %d of bucket %s: the file with the preceding entry is missing", s.Name, c.From, begin.bucket)
 		}
-		if other := k.starts[begin]; other != s {
+		if other := index.starts[begin]; other != s {
 			return fmt.Errorf("%s overlaps %s because a restored store archived the same entries again: move the older file out of the archive", s.Name, other.Name)
 		}
 	}

@@ -70,6 +70,7 @@ func (f *Files) Write(ctx context.Context, name string, content archive.Source) 
 		return sealed, err
 	}
 	err = f.put(ctx, name, temp)
+	// If the file already exists with the same content, the write counts as successful.
 	if errors.Is(err, fs.ErrExist) {
 		if existing, sumErr := f.Sum(ctx, name); sumErr != nil || existing == sealed {
 			return sealed, sumErr
@@ -99,7 +100,7 @@ func (f *Files) open(ctx context.Context, name string) (*reader, error) {
 	return r, nil
 }
 
-// Sum implements archive.Files.
+// Sum returns the SHA-256 digest and the size of a stored file. It implements archive.Files.
 func (f *Files) Sum(ctx context.Context, name string) (sealed archive.Sealed, err error) {
 	src, size, err := f.get(ctx, name)
 	if err != nil {
@@ -121,7 +122,8 @@ func sum(src io.ReaderAt, size int64) (archive.Sealed, error) {
 type Info struct {
 	Name string
 	*archive.Header
-	Entries, Size int64
+	Entries int64 // number of ledger entries
+	Size    int64 // in bytes
 }
 
 // List iterates over all files in name order. It stops at the first error.
@@ -133,12 +135,12 @@ func (f *Files) List(ctx context.Context) iter.Seq2[*Info, error] {
 			return
 		}
 		for _, name := range names {
-			l := &Info{Name: name}
+			info := &Info{Name: name}
 			err := f.withFile(ctx, name, func(r *reader) error {
-				l.Header, l.Entries, l.Size = r.header, int64(r.header.Entries()), r.file.Size()
+				info.Header, info.Entries, info.Size = r.header, int64(r.header.Entries()), r.file.Size()
 				return nil
 			})
-			if !yield(l, err) || err != nil {
+			if !yield(info, err) || err != nil {
 				return
 			}
 		}

@@ -327,7 +327,7 @@ func TestServerThatReplaces(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := f.backend.(*bucket).check(t.Context()); !errors.Is(err, errOverwrites) {
+	if err := f.backend.(*bucket).checkNoOverwrite(t.Context()); !errors.Is(err, errOverwrites) {
 		t.Errorf("it was taken: %v", err)
 	}
 }

@@ -25,7 +25,7 @@ func (d localDir) path(name string) string {
 	return filepath.Join(string(d), filepath.Join(segments...)+extension)
 }
 
-// temp creates a file in the directory itself, with a name that list ignores.
+// temp creates a file in d, so that put can hard-link it. The file has a name that list ignores.
 func (d localDir) temp() (*os.File, error) {
 	if err := os.MkdirAll(string(d), 0o750); err != nil {
 		return nil, err
@@ -48,11 +48,11 @@ func (d localDir) put(_ context.Context, name string, f *os.File) error {
 	}
 	// Sync every directory on the path, because each may be new. Do so even if the link already existed: the process
 	// that created it may have crashed before syncing.
-	for at := filepath.Dir(path); ; at = filepath.Dir(at) {
-		if err := syncDir(at); err != nil {
+	for dir := filepath.Dir(path); ; dir = filepath.Dir(dir) {
+		if err := syncDir(dir); err != nil {
 			return err
 		}
-		if at == filepath.Clean(string(d)) {
+		if dir == filepath.Clean(string(d)) {
 			return linkErr
 		}
 	}

@@ -16,7 +16,8 @@ const headerKey = "coffer.archive"
 // format is the version of the row schema and the header.
 const format = 1
 
-// header is the JSON form of archive.Header, which other tools also read.
+// header is the JSON form of archive.Header; see that type for the meaning of the fields. Other tools also read this
+// JSON.
 type header struct {
 	Format      int           `json:"format"`
 	Tenant      string        `json:"tenant"`

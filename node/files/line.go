@@ -101,7 +101,7 @@ func linesOfOrder(dst []line, o *archive.Order, res *ledger.Reservation) []line 
 		l := base
 		l.Budget, l.Bucket, l.Currency = a.Leg.Bucket.Budget.String(), int32(a.Leg.Bucket.Index), a.Leg.Currency
 		l.Time, l.Attempt, l.State, l.CorrelationID = millis(a.Created), int32(a.Number), a.State.String(), a.Correlation
-		l.Attributes = attributes(a.Attributes)
+		l.Attributes = attributesJSON(a.Attributes)
 		dst = append(dst, line{columns: l})
 	}
 	last := &dst[len(dst)-1]
@@ -112,13 +112,13 @@ func linesOfOrder(dst []line, o *archive.Order, res *ledger.Reservation) []line 
 	return dst
 }
 
-// attributes encodes attributes as a JSON object with sorted keys, or returns "" if there are none.
-func attributes(all []ledger.Attribute) string {
-	if len(all) == 0 {
+// attributesJSON encodes attributes as a JSON object with sorted keys, or returns "" if there are none.
+func attributesJSON(attrs []ledger.Attribute) string {
+	if len(attrs) == 0 {
 		return ""
 	}
-	m := make(map[string]string, len(all))
-	for _, a := range all {
+	m := make(map[string]string, len(attrs))
+	for _, a := range attrs {
 		m[a.Name] = a.Value
 	}
 	text, _ := json.Marshal(m) // cannot fail for strings

@@ -37,7 +37,8 @@ func (f *Files) Explain(ctx context.Context, tenant, order string) (*views.Expla
 		return nil, err
 	}
 	tenantDir, _, _ := strings.Cut((&archive.Header{Budget: ledger.BudgetID{Tenant: tenant}}).Name(), "/")
-	ex, headers, last := &views.Explanation{Order: order}, map[string]*archive.Header{}, map[string]archivedBenefit{}
+	// headers holds the header of each file, by name. newest holds the latest copy of each benefit, by store key.
+	ex, headers, newest := &views.Explanation{Order: order}, map[string]*archive.Header{}, map[string]archivedBenefit{}
 	var keys schema.Keys
 	for _, name := range names {
 		if !strings.HasPrefix(name, tenantDir+"/") {
@@ -49,8 +50,8 @@ func (f *Files) Explain(ctx context.Context, tenant, order string) (*views.Expla
 				if err != nil {
 					return err
 				}
-				if prev, ok := last[string(o.Key)]; !ok || prev.olderThan(r.header) {
-					last[string(o.Key)] = archivedBenefit{r.header, o.Clone()}
+				if prev, ok := newest[string(o.Key)]; !ok || prev.olderThan(r.header) {
+					newest[string(o.Key)] = archivedBenefit{r.header, o.Clone()}
 				}
 			}
 			return nil
@@ -59,8 +60,8 @@ func (f *Files) Explain(ctx context.Context, tenant, order string) (*views.Expla
 			return nil, err
 		}
 	}
-	for _, key := range slices.Sorted(maps.Keys(last)) {
-		if err := views.ExplainArchived(ex, last[key].Number, last[key].Order); err != nil {
+	for _, key := range slices.Sorted(maps.Keys(newest)) {
+		if err := views.ExplainArchived(ex, newest[key].Number, newest[key].Order); err != nil {
 			return nil, err
 		}
 	}

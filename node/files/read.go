@@ -55,17 +55,17 @@ func (r *reader) Header() *archive.Header { return r.header }
 
 // Blocks implements archive.File.
 func (r *reader) Blocks(ctx context.Context, bucket uint16, entry uint64) iter.Seq2[*archive.Block, error] {
-	first := int64(0)
+	firstLine := int64(0)
 	for i := range r.header.Cuts {
 		c := &r.header.Cuts[i]
 		if c.Bucket != bucket {
-			first += int64(c.To - c.From + 1)
+			firstLine += int64(c.To - c.From + 1)
 			continue
 		}
 		if entry < c.From || entry > c.To {
 			break
 		}
-		pos, end := first+int64(entry-c.From), first+int64(c.To-c.From+1)
+		pos, end := firstLine+int64(entry-c.From), firstLine+int64(c.To-c.From+1)
 		return func(yield func(*archive.Block, error) bool) {
 			for s, err := range lines[rawRow](ctx, r, pos, end) {
 				if err != nil {
@@ -86,7 +86,7 @@ func (r *reader) Blocks(ctx context.Context, bucket uint16, entry uint64) iter.S
 // Orders implements archive.File.
 func (r *reader) Orders(ctx context.Context, prefix []byte) iter.Seq2[*archive.Order, error] {
 	return func(yield func(*archive.Order, error) bool) {
-		pos, err := r.firstOrder(prefix)
+		pos, err := r.orderSearchStart(prefix)
 		if err != nil {
 			yield(nil, err)
 			return
@@ -114,18 +114,18 @@ func orderOf(s *rawRow) *archive.Order {
 	return o
 }
 
-// firstOrder returns the line number at which to start searching for orders whose keys have the given prefix. It uses
-// Parquet's page index, so the line may be somewhat before the first match.
-func (r *reader) firstOrder(prefix []byte) (pos int64, err error) {
-	key, _ := r.file.Schema().Lookup("stored_key")
-	entries := int64(r.header.Entries()) // entry lines precede the orders
+// orderSearchStart returns the line number at which to start searching for orders whose keys have the given prefix. It
+// uses Parquet's page index, so the line may be somewhat before the first match.
+func (r *reader) orderSearchStart(prefix []byte) (pos int64, err error) {
+	keyColumn, _ := r.file.Schema().Lookup("stored_key")
+	entryLines := int64(r.header.Entries()) // these lines come first and hold no orders, so they are skipped
 	for _, g := range r.file.RowGroups() {
-		if pos >= entries {
-			keys, err := g.ColumnChunks()[key.ColumnIndex].ColumnIndex()
+		if pos >= entryLines {
+			keys, err := g.ColumnChunks()[keyColumn.ColumnIndex].ColumnIndex()
 			if err != nil {
 				return 0, err
 			}
-			offsets, err := g.ColumnChunks()[key.ColumnIndex].OffsetIndex()
+			offsets, err := g.ColumnChunks()[keyColumn.ColumnIndex].OffsetIndex()
 			if err != nil {
 				return 0, err
 			}

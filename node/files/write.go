@@ -31,7 +31,7 @@ func write(ctx context.Context, out io.Writer, content archive.Source) error {
 	if err := w.writeBlocks(ctx, h, content); err != nil {
 		return err
 	}
-	if err := w.out.Flush(); err != nil { // orders start a new row group
+	if err := w.out.Flush(); err != nil { // end the row group, so that no group holds both entries and orders
 		return err
 	}
 	for o, err := range content.Orders(ctx) {
@@ -50,36 +50,37 @@ func write(ctx context.Context, out io.Writer, content archive.Source) error {
 
 type writer struct {
 	out   *parquet.GenericWriter[line]
-	lines []line
-	size  int // bytes added since the last flush
+	lines []line // reusable buffer
+	size  int    // bytes added since the last flush
 }
 
 // writeBlocks writes the entries. It checks them against the header's ranges, which readers use to
 // locate an entry.
 func (w *writer) writeBlocks(ctx context.Context, h *archive.Header, content archive.Source) error {
-	i, next := 0, uint64(0)
+	// cut is the index in h.Cuts of the current range. nextSeq is the next entry expected, or 0 at a range's start.
+	cut, nextSeq := 0, uint64(0)
 	for b, err := range content.Blocks(ctx) {
 		if err != nil {
 			return err
 		}
-		if next == 0 && i < len(h.Cuts) {
-			next = h.Cuts[i].From
+		if nextSeq == 0 && cut < len(h.Cuts) {
+			nextSeq = h.Cuts[cut].From
 		}
-		if b.Block == nil || i == len(h.Cuts) || b.Block.Bucket.Index != h.Cuts[i].Bucket || b.Block.First != next || len(b.Block.Entries) == 0 {
+		if b.Block == nil || cut == len(h.Cuts) || b.Block.Bucket.Index != h.Cuts[cut].Bucket || b.Block.First != nextSeq || len(b.Block.Entries) == 0 {
 			return fmt.Errorf("block does not belong to the file, or is out of order: %x", b.Key)
 		}
 		if err := w.add(linesOfBlock(w.lines[:0], h.Currency, b.Row, b.Block)); err != nil {
 			return err
 		}
-		switch next += uint64(len(b.Block.Entries)); {
-		case next-1 > h.Cuts[i].To:
-			return fmt.Errorf("a block of bucket %d ends at entry %d, but the file's range ends at entry %d", h.Cuts[i].Bucket, next-1, h.Cuts[i].To)
-		case next-1 == h.Cuts[i].To:
-			i, next = i+1, 0
+		switch nextSeq += uint64(len(b.Block.Entries)); {
+		case nextSeq-1 > h.Cuts[cut].To:
+			return fmt.Errorf("a block of bucket %d ends at entry %d, but the file's range ends at entry %d", h.Cuts[cut].Bucket, nextSeq-1, h.Cuts[cut].To)
+		case nextSeq-1 == h.Cuts[cut].To:
+			cut, nextSeq = cut+1, 0
 		}
 	}
-	if i < len(h.Cuts) {
-		return fmt.Errorf("the blocks of bucket %d end before entry %d", h.Cuts[i].Bucket, h.Cuts[i].To)
+	if cut < len(h.Cuts) {
+		return fmt.Errorf("the blocks of bucket %d end before entry %d", h.Cuts[cut].Bucket, h.Cuts[cut].To)
 	}
 	return nil
 }

@@ -49,7 +49,7 @@ func (m *Members) Claim(ctx context.Context, address string) error {
 	defer m.claimed.Store(true)
 	var other *claimObserver
 	for {
-		stored, err := m.claim(ctx, address, other.dead(m.cfg.DeadAfter))
+		stored, err := m.claim(ctx, address, other.staleHeartbeat(m.cfg.DeadAfter))
 		switch {
 		case err == nil && stored.Run == m.run:
 			return nil
@@ -67,7 +67,7 @@ func (m *Members) Claim(ctx context.Context, address string) error {
 			m.log.Warn().Err(err).Msg("node_id could not be claimed")
 			return nil
 		}
-		if !pause.For(ctx, other.next(m.cfg)) {
+		if !pause.For(ctx, other.pollDelay(m.cfg)) {
 			return nil
 		}
 	}
@@ -75,9 +75,9 @@ func (m *Members) Claim(ctx context.Context, address string) error {
 
 // claimObserver tracks another process's heartbeat and how long it has been unchanged.
 type claimObserver struct {
-	member  schema.Member
-	since   time.Time
-	changes int
+	member  schema.Member // latest heartbeat
+	since   time.Time     // when that heartbeat was first seen
+	changes int           // number of times the heartbeat has changed
 }
 
 // observe records the currently stored heartbeat.
@@ -88,17 +88,17 @@ func (w *claimObserver) observe(stored schema.Member) {
 	}
 }
 
-// dead returns the observed heartbeat if it has been unchanged for at least the duration deadAfter. Otherwise it
-// returns the zero value.
-func (w *claimObserver) dead(deadAfter time.Duration) schema.Member {
+// staleHeartbeat returns the observed heartbeat if it has been unchanged for at least the duration deadAfter. Otherwise
+// it returns the zero value.
+func (w *claimObserver) staleHeartbeat(deadAfter time.Duration) schema.Member {
 	if w == nil || time.Since(w.since) < deadAfter {
 		return schema.Member{}
 	}
 	return w.member
 }
 
-// next returns the delay before the next poll.
-func (w *claimObserver) next(c Config) time.Duration {
+// pollDelay returns the delay before the next poll.
+func (w *claimObserver) pollDelay(c Config) time.Duration {
 	if w == nil {
 		return c.Interval
 	}
@@ -111,14 +111,14 @@ func isRetryable(err error) bool {
 	return !errors.As(err, &r) || r.Code.Retryable()
 }
 
-// claim writes a heartbeat that reserves the node's ID but does not yet advertise the node for forwarding. It may
-// replace the heartbeat dead, and returns the heartbeat that is stored afterwards.
-func (m *Members) claim(ctx context.Context, address string, dead schema.Member) (schema.Member, error) {
+// claim writes a heartbeat that reserves the node's ID but does not yet advertise the node for forwarding. It replaces
+// another process's heartbeat only if that heartbeat equals stale. It returns the heartbeat that is stored afterwards.
+func (m *Members) claim(ctx context.Context, address string, stale schema.Member) (schema.Member, error) {
 	ctx, cancel := context.WithTimeout(ctx, m.cfg.DeadAfter)
 	defer cancel()
 	m.mu.Lock()
 	m.beat++
 	own := schema.Member{Node: m.self, Address: address, Run: m.run, Beat: m.beat}
 	m.mu.Unlock()
-	return m.table.Heartbeat(ctx, own, dead)
+	return m.table.Heartbeat(ctx, own, stale)
 }

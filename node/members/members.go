@@ -47,11 +47,14 @@ func (c Config) Validate() error {
 
 // Table stores heartbeats. *cluster.Cluster implements it.
 type Table interface {
-	// Heartbeat writes m if the stored heartbeat is absent, comes from the same process, or equals the argument dead, a
-	// heartbeat that the caller has found to be stale. It returns the heartbeat that is stored afterwards.
-	Heartbeat(ctx context.Context, m, dead schema.Member) (schema.Member, error)
+	// Heartbeat writes m if the stored heartbeat is absent, comes from the same process, or equals stale, which is a
+	// heartbeat that the caller has seen stop. It returns the heartbeat that is stored afterwards.
+	Heartbeat(ctx context.Context, m, stale schema.Member) (schema.Member, error)
+	// Leave deletes the node's heartbeat if it comes from the given run.
 	Leave(ctx context.Context, node string, run uint64) error
+	// MarkDrain sets or clears an operator's request that the node drain.
 	MarkDrain(ctx context.Context, node string, drain bool) error
+	// Members returns all heartbeats, and the set of nodes that are requested to drain.
 	Members(ctx context.Context) ([]schema.Member, map[string]bool, error)
 	// Forget deletes a node's rows unless the node has sent a newer heartbeat than m.
 	Forget(ctx context.Context, m schema.Member) error
@@ -79,19 +82,19 @@ type Members struct {
 	// localInfo returns the bucket count and term for this node's heartbeat.
 	localInfo func() (buckets int, term uint64)
 
-	run            uint64
+	run            uint64      // see RunID
 	draining       atomic.Bool // set on shutdown
 	drainRequested atomic.Bool // set by an operator
 	wakeup         chan struct{}
-	claimed        atomic.Bool // Claim has returned
-	started        atomic.Bool
+	claimed        atomic.Bool   // Claim has returned
+	started        atomic.Bool   // Run has been called
 	done           chan struct{} // closed when Run returns
 	view           atomic.Pointer[view]
 
 	mu      sync.Mutex
 	address string
-	beat    uint64
-	seen    map[string]*heartbeatState
+	beat    uint64                     // number of this process's latest heartbeat
+	seen    map[string]*heartbeatState // by node ID
 }
 
 // heartbeatState is a node's latest heartbeat and the time at which it was first seen.
@@ -175,30 +178,30 @@ func (m *Members) tick(ctx context.Context) error {
 		own.Sees = m.view.Load().nodes
 	}
 	m.mu.Unlock()
-	stored, werr := m.table.Heartbeat(ctx, own, schema.Member{})
-	if werr == nil && stored.Run != m.run {
+	stored, writeErr := m.table.Heartbeat(ctx, own, schema.Member{})
+	if writeErr == nil && stored.Run != m.run {
 		return &InUseError{Node: m.self, Address: stored.Address, Lost: true}
 	}
-	rows, drain, err := m.table.Members(ctx)
+	rows, drainRequests, err := m.table.Members(ctx)
 	m.mu.Lock()
-	var dead []schema.Member
+	var forgettable []schema.Member
 	if err == nil {
-		m.drainRequested.Store(drain[m.self])
+		m.drainRequested.Store(drainRequests[m.self])
 		m.recordHeartbeats(rows)
-		dead = m.dead()
+		forgettable = m.forgettable()
 	}
 	m.rebuildView()
 	m.mu.Unlock()
-	errs := []error{werr, err}
-	for _, d := range dead {
+	errs := []error{writeErr, err}
+	for _, d := range forgettable {
 		errs = append(errs, m.table.Forget(ctx, d))
 	}
 	return errors.Join(errs...)
 }
 
-// dead returns the nodes whose heartbeats are old enough to be deleted, so that the table does not fill up. m.mu
+// forgettable returns the heartbeats that are old enough to be deleted, so that the table does not fill up. m.mu
 // must be held.
-func (m *Members) dead() []schema.Member {
+func (m *Members) forgettable() []schema.Member {
 	var out []schema.Member
 	for n, s := range m.seen {
 		if n != m.self && time.Since(s.changed) > max(forgetAfter, 2*m.cfg.DeadAfter) {
@@ -215,7 +218,7 @@ func (m *Members) recordHeartbeats(rows []schema.Member) {
 		present[row.Node] = true
 		s := m.seen[row.Node]
 		switch {
-		case s == nil: // may be stale, so not live until it changes
+		case s == nil: // a first heartbeat may be stale, so its node counts as live only after it changes
 			m.seen[row.Node] = &heartbeatState{member: row, changed: time.Now()}
 		case s.member.Run != row.Run || s.member.Beat != row.Beat:
 			s.changed, s.alive = time.Now(), true
@@ -233,6 +236,7 @@ func (m *Members) recordHeartbeats(rows []schema.Member) {
 func (m *Members) rebuildView() {
 	v := &view{byID: map[string]schema.Member{}}
 	for n, s := range m.seen {
+		// A node whose Sees list is empty is still claiming its ID, or takes no part in forwarding.
 		if n != m.self && m.live(s) && !s.member.Draining && len(s.member.Sees) > 0 && m.call != nil {
 			v.nodes = append(v.nodes, n)
 			v.byID[n] = s.member
@@ -339,7 +343,7 @@ func (m *Members) handedOver() bool {
 	defer m.mu.Unlock()
 	own := m.seen[m.self]
 	if own == nil || !own.member.Draining {
-		return false // not written yet
+		return false // the drain has not reached the store yet
 	}
 	for n, s := range m.seen {
 		if n != m.self && m.live(s) && slices.Contains(s.member.Sees, m.self) {

@@ -85,14 +85,14 @@ func (r *Regions) clientFor(to region.Region) (*client.Client, error) {
 	return c, nil
 }
 
-// Take delivers a transfer to another region. It implements scan.RegionCaller.
-func (r *Regions) Take(ctx context.Context, to region.Region, m *region.Pending) error {
+// Take sends a transfer to another region, which takes the funds into its share. It implements scan.RegionCaller.
+func (r *Regions) Take(ctx context.Context, to region.Region, transfer *region.Pending) error {
 	c, err := r.clientFor(to)
 	if err != nil {
 		return err
 	}
-	_, err = c.ForTenant(m.Budget.Tenant).ReceiveShare(ctx, &cofferv1.ReceiveShareRequest{
-		Budget: m.Budget.String(), FromRegion: m.From, ToRegion: m.To, AmountMinor: m.Amount, Currency: m.Currency, IdempotencyKey: m.ID,
+	_, err = c.ForTenant(transfer.Budget.Tenant).ReceiveShare(ctx, &cofferv1.ReceiveShareRequest{
+		Budget: transfer.Budget.String(), FromRegion: transfer.From, ToRegion: transfer.To, AmountMinor: transfer.Amount, Currency: transfer.Currency, IdempotencyKey: transfer.ID,
 	})
 	return redact.Error(err)
 }
@@ -114,9 +114,9 @@ func (r *Regions) Sync(ctx context.Context, target region.Region, id ledger.Budg
 	if err != nil {
 		return region.Share{}, redact.Error(err)
 	}
-	v, ok := convert.OwnShare(res)
-	if !ok || v.Region != target.Name {
-		return v, fmt.Errorf("the server at %s belongs to region %.40q (allowed: %s); correct its address (coffer region add)", redact.URL(target.Address), res.GetRegion(), target.Name)
+	share, ok := convert.OwnShare(res)
+	if !ok || share.Region != target.Name {
+		return share, fmt.Errorf("the server at %s belongs to region %.40q (allowed: %s); correct its address (coffer region add)", redact.URL(target.Address), res.GetRegion(), target.Name)
 	}
-	return v, nil
+	return share, nil
 }

@@ -28,7 +28,8 @@ type (
 
 // Caller calls HTTP services. *sink.Caller implements it.
 type Caller interface {
-	Call(ctx context.Context, to string, key receiver.Key, id string, body []byte) (string, error)
+	// Call posts body to url as a message with the given ID, signed with key. It returns the response body.
+	Call(ctx context.Context, url string, key receiver.Key, id string, body []byte) (string, error)
 }
 
 // New returns a Runner that calls participants through caller.

@@ -30,21 +30,22 @@ type conn struct {
 
 	// cancel ends the context of the connection's requests.
 	cancel context.CancelFunc
-	// watchTimer calls the watch method when it fires. That method signals on the channel watched before it returns.
+	// watchTimer runs the watch method when a handler has taken longer than watchAfter.
 	watchTimer *time.Timer
-	watched    chan struct{}
+	// watchDone receives a value when the watch method has finished.
+	watchDone chan struct{}
 }
 
 // newConn returns a conn that has already received the given bytes.
 func newConn(s *Server, raw net.Conn, received ...[]byte) *conn {
 	buf := slices.Grow(slices.Concat(received...), maxHeadBytes+maxBodyBytes)
-	return &conn{Conn: raw, server: s, buf: buf, unread: buf, response: response{header: http.Header{}}, watched: make(chan struct{})}
+	return &conn{Conn: raw, server: s, buf: buf, unread: buf, response: response{header: http.Header{}}, watchDone: make(chan struct{})}
 }
 
-// serve serves the connection's requests, starting with the request first, whose head has already been read. It returns
+// serve serves the connection's requests, starting with firstRequest, whose head has already been read. It returns
 // true if net/http must serve the next request, and false if the connection must be closed.
-func (c *conn) serve(first *http.Request) (giveBack bool) {
-	ctx, cancel := context.WithCancel(first.Context())
+func (c *conn) serve(firstRequest *http.Request) (giveBack bool) {
+	ctx, cancel := context.WithCancel(firstRequest.Context())
 	defer cancel()
 	c.cancel = cancel
 	c.watchTimer = time.AfterFunc(time.Hour, c.watch)
@@ -54,10 +55,10 @@ func (c *conn) serve(first *http.Request) (giveBack bool) {
 		cancel()
 		_ = c.Close()
 	})()
-	first = first.WithContext(ctx)
+	firstRequest = firstRequest.WithContext(ctx)
 	var body bytes.Reader
 	bodyCloser := io.NopCloser(&body)
-	for r := first; r != nil; r = c.nextRequest(first) {
+	for r := firstRequest; r != nil; r = c.nextRequest(firstRequest) {
 		if !c.receive(int(r.ContentLength), c.server.cfg.BodyTimeout) {
 			return false
 		}
@@ -118,9 +119,9 @@ func (c *conn) readMore() error {
 func (c *conn) interruptRead() { _ = c.SetReadDeadline(time.Unix(1, 0)) }
 
 // nextRequest consumes the head of the next request and returns that request. The request inherits its context, remote
-// address and TLS state from the request first. If net/http must serve the request, nextRequest consumes nothing and
+// address and TLS state from firstRequest. If net/http must serve the request, nextRequest consumes nothing and
 // returns nil.
-func (c *conn) nextRequest(first *http.Request) *http.Request {
+func (c *conn) nextRequest(firstRequest *http.Request) *http.Request {
 	i := slices.IndexFunc(c.heads, func(h *head) bool {
 		_, _, ok := h.match(c.unread)
 		return ok
@@ -130,8 +131,8 @@ func (c *conn) nextRequest(first *http.Request) *http.Request {
 		if h == nil {
 			return nil
 		}
-		h.request = h.request.WithContext(first.Context())
-		h.request.RemoteAddr, h.request.TLS = first.RemoteAddr, first.TLS
+		h.request = h.request.WithContext(firstRequest.Context())
+		h.request.RemoteAddr, h.request.TLS = firstRequest.RemoteAddr, firstRequest.TLS
 		if len(c.heads) == maxHeads {
 			c.heads = slices.Delete(c.heads, 0, 1)
 		}
@@ -154,7 +155,7 @@ func (c *conn) handle(r *http.Request) {
 	defer func() {
 		if !c.watchTimer.Stop() {
 			c.interruptRead()
-			<-c.watched
+			<-c.watchDone
 		}
 	}()
 	c.server.cfg.Handler.ServeHTTP(&c.response, r)
@@ -166,5 +167,5 @@ func (c *conn) watch() {
 	if err := c.readMore(); err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
 		c.cancel()
 	}
-	c.watched <- struct{}{}
+	c.watchDone <- struct{}{}
 }

@@ -29,37 +29,39 @@ type head struct {
 
 // parseHead parses the head at the start of b. It returns nil if the head is incomplete, malformed or not simple.
 func parseHead(b []byte) *head {
-	const lastLine, lengthName = "\r\n\r\n", "\r\ncontent-length: "
-	end := bytes.Index(b[:min(len(b), maxHeadBytes)], []byte(lastLine))
+	const endOfHead, lengthPrefix = "\r\n\r\n", "\r\ncontent-length: "
+	end := bytes.Index(b[:min(len(b), maxHeadBytes)], []byte(endOfHead))
 	if end < 0 {
 		return nil
 	}
-	b = b[:end+len(lastLine)]
+	b = b[:end+len(endOfHead)]
 	in := bufio.NewReaderSize(bytes.NewReader(b), len(b))
 	r, err := http.ReadRequest(in)
 	if err != nil || in.Buffered() > 0 || !isSimple(r) || r.Host == "" || !httpguts.ValidHostHeader(r.Host) {
 		return nil
 	}
-	for name := range r.Header { // http.Server checks the names and the host, but ReadRequest does not
+	// Unlike http.Server, ReadRequest validates neither the host nor the header names, so parseHead must.
+	for name := range r.Header {
 		if !httpguts.ValidHeaderFieldName(name) {
 			return nil
 		}
 	}
 	lower := bytes.Clone(b)
-	for i, c := range lower { // not bytes.ToLower, which may change the length and so shift offsets
+	// Convert only ASCII letters. bytes.ToLower may change the length, which would shift the offsets.
+	for i, c := range lower {
 		if 'A' <= c && c <= 'Z' {
 			lower[i] += 'a' - 'A'
 		}
 	}
 	value := strconv.FormatInt(r.ContentLength, 10)
-	at := bytes.Index(lower, []byte(lengthName+value+"\r\n"))
-	if at < 0 || bytes.Count(lower, []byte("content-length")) != 1 {
+	valueStart := bytes.Index(lower, []byte(lengthPrefix+value+"\r\n"))
+	if valueStart < 0 || bytes.Count(lower, []byte("content-length")) != 1 {
 		return nil
 	}
-	at += len(lengthName)
-	b = append(lower[:0], b...)
+	valueStart += len(lengthPrefix)
+	b = append(lower[:0], b...) // copy the original bytes, reusing the memory of lower
 	delete(r.Header, "Content-Length")
-	return &head{before: b[:at], after: b[at+len(value):], request: r}
+	return &head{before: b[:valueStart], after: b[valueStart+len(value):], request: r}
 }
 
 // match reports whether h matches the request at the start of b. If so, it also returns the sizes of that request's

@@ -14,9 +14,10 @@ const maxKeptBytes = 16 << 10
 
 // response is a reusable http.ResponseWriter that buffers the whole response.
 type response struct {
-	header     http.Header
-	status     int // 0 until it is set
-	body, wire bytes.Buffer
+	header http.Header
+	status int // 0 until it is set
+	body   bytes.Buffer
+	wire   bytes.Buffer // the encoded response: status line, headers and body
 }
 
 func (r *response) Header() http.Header { return r.header }

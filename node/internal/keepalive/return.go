@@ -13,7 +13,7 @@ func (s *Server) giveBack(raw net.Conn, unread []byte) bool {
 	if t, ok := raw.(*tls.Conn); ok {
 		ln.conn = returnedTLSConn{c, t}
 	}
-	_ = s.Serve(ln) // starts serving the connection, and fails at the second Accept
+	_ = s.Serve(ln) // returns at once: the first Accept hands over the connection, and the second fails
 	return ln.conn == nil
 }
 

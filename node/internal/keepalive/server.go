@@ -38,7 +38,7 @@ type Server struct {
 	cfg       Config
 	connState func(net.Conn, http.ConnState)
 
-	// The context draining is canceled by Shutdown or Close. The context closed is canceled only by Close.
+	// Shutdown cancels s.draining. Close cancels both s.draining and s.closed.
 	draining, closed context.Context //nolint:containedctx // signals for context.AfterFunc
 	drain, close     context.CancelFunc
 	hijacked         sync.WaitGroup
@@ -83,17 +83,18 @@ func (s *Server) completesRun(r *http.Request) bool {
 
 // hijack serves r and the following requests of its connection. It reports whether it could take the connection.
 func (s *Server) hijack(w http.ResponseWriter, r *http.Request) bool {
-	s.hijacked.Add(1) // before net/http stops waiting for this connection
+	// Count the connection first: once it is hijacked, http.Server.Shutdown no longer waits for it.
+	s.hijacked.Add(1)
 	defer s.hijacked.Done()
 	hijacked, buffered, err := http.NewResponseController(w).Hijack()
 	if err != nil {
 		return false
 	}
 	raw, unread := unwrap(hijacked)
-	read, _ := buffered.Peek(buffered.Reader.Buffered()) // cannot fail
-	c := newConn(s, raw, read, unread)
+	bufferedBytes, _ := buffered.Peek(buffered.Reader.Buffered()) // cannot fail
+	c := newConn(s, raw, bufferedBytes, unread)
 	returned := false
-	defer func() { // also after a panic, which net/http logs
+	defer func() { // deferred, so that the connection is also closed if a handler panics
 		if !returned {
 			_ = raw.Close()
 			s.connState(raw, http.StateClosed)

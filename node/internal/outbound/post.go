@@ -17,12 +17,12 @@ import (
 )
 
 // Client returns an HTTP client for tenant-supplied URLs. It does not follow redirects.
-func (d Deps) Client(tlsConfig *tls.Config, idle, idlePerHost int) *http.Client {
+func (d Deps) Client(tlsConfig *tls.Config, maxIdleConns, maxIdleConnsPerHost int) *http.Client {
 	return &http.Client{
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Transport: &http.Transport{
 			DialContext: d.httpDialer(), TLSClientConfig: tlsConfig, TLSHandshakeTimeout: DialTimeout,
-			MaxIdleConns: idle, MaxIdleConnsPerHost: idlePerHost, IdleConnTimeout: keepAlive,
+			MaxIdleConns: maxIdleConns, MaxIdleConnsPerHost: maxIdleConnsPerHost, IdleConnTimeout: keepAlive,
 			MaxResponseHeaderBytes: maxResponseHeaderBytes, DisableCompression: true,
 		},
 	}
@@ -30,21 +30,22 @@ func (d Deps) Client(tlsConfig *tls.Config, idle, idlePerHost int) *http.Client 
 
 // Message is an HTTP POST request. It is signed with each of Keys, using the timestamp At.
 type Message struct {
-	To, ContentType string
-	Keys            []receiver.Key
-	ID              string
-	Body            []byte
-	At              time.Time
+	To          string // URL
+	ContentType string
+	Keys        []receiver.Key
+	ID          string
+	Body        []byte
+	At          time.Time
 }
 
 // Deliver posts m. It returns nil for a 2xx status, a *RejectedError for a permanent rejection and otherwise a
 // *TransientError.
 func Deliver(ctx context.Context, client *http.Client, m Message) error {
-	a, err := post(ctx, client, m)
+	res, err := post(ctx, client, m)
 	if err != nil {
 		return &TransientError{Err: fmt.Errorf("webhook: %w", err)}
 	}
-	return a.err()
+	return res.err()
 }
 
 func post(ctx context.Context, client *http.Client, m Message) (*response, error) {
@@ -70,7 +71,7 @@ func post(ctx context.Context, client *http.Client, m Message) (*response, error
 	// reused.
 	raw, readErr := io.ReadAll(io.LimitReader(res.Body, MaxResponseBytes))
 	_ = res.Body.Close()
-	return &response{status: res.StatusCode, after: retryAfter(res.Header.Get("Retry-After"), m.At), body: strings.TrimSpace(string(raw)), readErr: readErr}, nil
+	return &response{status: res.StatusCode, retryAfter: retryAfter(res.Header.Get("Retry-After"), m.At), body: strings.TrimSpace(string(raw)), readErr: readErr}, nil
 }
 
 // Caller posts signed messages to tenant-supplied services. It uses the webhook rules for allowed addresses,
@@ -102,8 +103,8 @@ var ErrNotSent = errors.New("not sent")
 // generate these statuses, so the rejection certainly comes from the service. ErrNotSent means that the service
 // received nothing. After any other error the outcome is unknown. Callers should wait for RetryAfter(err) before
 // retrying.
-func (c *Caller) Call(ctx context.Context, to string, key receiver.Key, id string, body []byte) (string, error) {
-	a, err := post(ctx, c.client, Message{To: to, ContentType: "application/json", Keys: []receiver.Key{key}, ID: id, Body: body, At: c.now()})
+func (c *Caller) Call(ctx context.Context, targetURL string, key receiver.Key, id string, body []byte) (string, error) {
+	res, err := post(ctx, c.client, Message{To: targetURL, ContentType: "application/json", Keys: []receiver.Key{key}, ID: id, Body: body, At: c.now()})
 	var op *net.OpError
 	switch {
 	case errors.As(err, &op) && op.Op == "dial", errors.Is(err, ErrPrivate):
@@ -111,15 +112,15 @@ func (c *Caller) Call(ctx context.Context, to string, key receiver.Key, id strin
 	case err != nil:
 		return "", err
 	}
-	err = a.err()
+	err = res.err()
 	var refused *RejectedError
 	switch {
-	case err == nil && a.readErr != nil:
-		return "", fmt.Errorf("the response was truncated: %w", a.readErr)
-	case errors.As(err, &refused) && a.status != http.StatusConflict && a.status != http.StatusUnprocessableEntity:
-		return "", &TransientError{Err: errors.New("the service returned " + refused.Reason), After: a.after}
+	case err == nil && res.readErr != nil:
+		return "", fmt.Errorf("the response was truncated: %w", res.readErr)
+	case errors.As(err, &refused) && res.status != http.StatusConflict && res.status != http.StatusUnprocessableEntity:
+		return "", &TransientError{Err: errors.New("the service returned " + refused.Reason), After: res.retryAfter}
 	}
-	return a.body, err
+	return res.body, err
 }
 
 // Close closes idle connections.

@@ -47,7 +47,7 @@ func (d Deps) httpDialer() DialFunc {
 			conn, err = d.dialThrough(ctx, proxy, address)
 		}
 		if err != nil {
-			return nil, &net.OpError{Op: "dial", Net: network, Err: err} // nothing was sent
+			return nil, &net.OpError{Op: "dial", Net: network, Err: err} // a dial error tells Caller.Call that nothing was sent
 		}
 		return conn, nil
 	}
@@ -100,7 +100,8 @@ func (d Deps) allowedTargets(ctx context.Context, address string) (targets []str
 
 // tunnel connects to a proxy and asks it for a connection to target (RFC 9110, section 9.3.6).
 func (d Deps) tunnel(ctx context.Context, proxy *url.URL, target string) (net.Conn, error) {
-	d.Private = true // the operator chose the proxy, which is usually in the node's own network
+	// The proxy itself may have a private address, because the operator chose it rather than a tenant.
+	d.Private = true
 	dial, port := d.Dialer(), "80"
 	switch proxy.Scheme {
 	case "http":

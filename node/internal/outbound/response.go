@@ -12,10 +12,11 @@ import (
 const (
 	MaxResponseBytes       = 64 << 10
 	maxResponseHeaderBytes = 16 << 10
-	userAgent              = "coffer-webhook/1"
 	// MaxRetryAfter caps the delay that a receiver may request.
 	MaxRetryAfter = time.Hour
 )
+
+const userAgent = "coffer-webhook/1"
 
 // ErrGone is wrapped in a TransientError when the receiver wants no more events. The caller should stop sending.
 var ErrGone = errors.New("the receiver is gone")
@@ -60,10 +61,10 @@ func QuoteReason(s string) string {
 
 // response is a receiver's HTTP response.
 type response struct {
-	status  int
-	after   time.Duration // delay from the Retry-After header, or 0
-	body    string
-	readErr error // set if body is incomplete
+	status     int
+	retryAfter time.Duration // delay from the Retry-After header, or 0
+	body       string
+	readErr    error // set if body is incomplete
 }
 
 // refused reports whether the status permanently rejects this message. Client errors that point to the receiver's
@@ -78,6 +79,7 @@ func (a *response) refused() bool {
 	}
 }
 
+// err converts the status to nil, a *RejectedError or a *TransientError.
 func (a *response) err() error {
 	msg := fmt.Sprintf("status %d", a.status)
 	if a.body != "" {
@@ -87,13 +89,13 @@ func (a *response) err() error {
 	case a.status >= 200 && a.status < 300:
 		return nil
 	case a.status == http.StatusGone:
-		return &TransientError{Err: fmt.Errorf("%w: %s", ErrGone, msg), After: a.after}
+		return &TransientError{Err: fmt.Errorf("%w: %s", ErrGone, msg), After: a.retryAfter}
 	case a.refused():
 		return &RejectedError{Reason: msg}
 	case a.status >= 300 && a.status < 400:
-		return &TransientError{Err: fmt.Errorf("the receiver returned a redirect (status %d), which is not followed: configure the new URL", a.status), After: a.after}
+		return &TransientError{Err: fmt.Errorf("the receiver returned a redirect (status %d), which is not followed: configure the new URL", a.status), After: a.retryAfter}
 	default:
-		return &TransientError{Err: errors.New("the receiver returned " + msg), After: a.after}
+		return &TransientError{Err: errors.New("the receiver returned " + msg), After: a.retryAfter}
 	}
 }
 
