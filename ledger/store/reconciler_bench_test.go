@@ -1,4 +1,4 @@
-package reconciler_test
+package store_test
 
 import (
 	"fmt"
@@ -11,8 +11,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// BenchmarkOrders measures comparing an order without payments or facts, on disk.
-func BenchmarkOrders(b *testing.B) {
+// BenchmarkReconcileOrders measures comparing an order without payments or facts, on disk.
+func BenchmarkReconcileOrders(b *testing.B) {
 	engine, err := embedded.Open(embedded.Options{Dir: b.TempDir()})
 	if err != nil {
 		b.Fatal(err)

@@ -1,4 +1,4 @@
-package lists_test
+package store_test
 
 import (
 	"context"
@@ -16,16 +16,16 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// BenchmarkFollow measures the cost of indexing per reserve.
-func BenchmarkFollow(b *testing.B) {
+// BenchmarkListFollow measures the cost of indexing per reserve.
+func BenchmarkListFollow(b *testing.B) {
 	s := storetest.New(b)
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 1<<40))
-	follow(s)
+	indexAll(s)
 	for n := 0; n < b.N; {
 		b.StopTimer()
 		n = reserveMany(s, n, min(b.N-n, 128*128)) // about half a second of traffic for a busy bucket
 		b.StartTimer()
-		follow(s)
+		indexAll(s)
 	}
 }
 
@@ -48,8 +48,8 @@ func reserveMany(s *storetest.Store, n, more int) int {
 	return n
 }
 
-// BenchmarkPage reads a page of fifty orders from disk. COFFER_TEST_ORDERS sets the total number.
-func BenchmarkPage(b *testing.B) {
+// BenchmarkListPage reads a page of fifty orders from disk. COFFER_TEST_ORDERS sets the total number.
+func BenchmarkListPage(b *testing.B) {
 	orders := 100_000
 	if n, err := strconv.Atoi(os.Getenv("COFFER_TEST_ORDERS")); err == nil && n > 0 {
 		orders = n
@@ -66,10 +66,10 @@ func BenchmarkPage(b *testing.B) {
 	now := storetest.Start
 	s := storetest.Open(b, engine, store.Options{Now: func() time.Time { return now }})
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 1<<40))
-	follow(s)
+	indexAll(s)
 	for n := 0; n < orders; {
 		n = reserveMany(s, n, min(orders-n, 128*128))
-		follow(s)
+		indexAll(s)
 		now = now.Add(time.Minute)
 	}
 	age, spring := now.Sub(storetest.Start), storetest.Budget("spring")

@@ -1,4 +1,4 @@
-package limits_test
+package store_test
 
 import (
 	"context"
@@ -16,9 +16,10 @@ import (
 
 // Counters, shares and grants stay consistent with the reservations under unknown commit outcomes.
 func TestLimitsAndGrantsWithUnknownOutcomes(t *testing.T) {
+	t.Parallel()
 	kinds := []embedded.FaultKind{embedded.FaultUnknownLost, embedded.FaultUnknownLanded}
 	rapid.Check(t, func(rt *rapid.T) {
-		w := open(t, ledger.Limit{Name: "all", Max: 9}, ledger.Limit{Name: "money", By: []string{"customer"}, Max: 12, Currency: "BRL"})
+		w := withLimits(t, ledger.Limit{Name: "all", Max: 9}, ledger.Limit{Name: "money", By: []string{"customer"}, Max: 12, Currency: "BRL"})
 		w.budget("spring", 3, "all", "money")
 		w.wallet("acme", "all")
 		for i := range 30 {
@@ -29,14 +30,14 @@ func TestLimitsAndGrantsWithUnknownOutcomes(t *testing.T) {
 				ledger.OpReserve, ledger.OpReserve, ledger.OpRelease, ledger.OpCommit, ledger.OpReverse, ledger.OpCharge, ledger.OpCharge, ledger.OpRefund, ledger.OpReclaimCharge, ledger.OpFund,
 			}).Draw(rt, "op"); op {
 			case ledger.OpReserve:
-				c = reserve("spring", id, fmt.Sprint("c", n%3), n)
+				c = customerReserve("spring", id, fmt.Sprint("c", n%3), n)
 			case ledger.OpFund:
 				c = storetest.OnBudget(op, "acme", fmt.Sprint("g", i), n)
 				c.TTL = time.Duration(n) * time.Hour
 			case ledger.OpCharge:
-				c = job(op, "acme", id, n)
+				c = walletJob(op, "acme", id, n)
 			case ledger.OpRefund, ledger.OpReclaimCharge:
-				c = job(op, "acme", id, 0)
+				c = walletJob(op, "acme", id, 0)
 			case ledger.OpCommit, ledger.OpReverse:
 				c = storetest.On(op, id, fmt.Sprint(i), n)
 			}
@@ -53,9 +54,10 @@ func TestLimitsAndGrantsWithUnknownOutcomes(t *testing.T) {
 }
 
 // A new limit is not reported as replayed when the response to its own commit was lost.
-func TestCreateWithUnknownOutcome(t *testing.T) {
+func TestCreateLimitWithUnknownOutcome(t *testing.T) {
+	t.Parallel()
 	for _, fault := range []embedded.FaultKind{embedded.FaultUnknownLost, embedded.FaultUnknownLanded} {
-		w := open(t)
+		w := withLimits(t)
 		w.NextCommits(fault)
 		for _, want := range []bool{false, true} {
 			_, replayed, err := w.Limits.Create(t.Context(), &ledger.Limit{Tenant: "t1", Name: "all", Max: 9}, ledger.Caller{})

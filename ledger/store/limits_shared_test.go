@@ -1,4 +1,4 @@
-package limits_test
+package store_test
 
 import (
 	"context"
@@ -16,20 +16,20 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// lists returns a command that replaces a budget's limits.
-func lists(budget, id string, names ...string) ledger.Command {
+// setLimits returns a command that replaces a budget's limits.
+func setLimits(budget, id string, names ...string) ledger.Command {
 	return ledger.Command{Op: ledger.OpUpdate, Budget: storetest.Budget(budget), ID: id, Changes: ledger.ChangeLimits, Limits: names}
 }
 
 // wallet creates a wallet that lists a limit and may go into debt.
-func (w *world) wallet(key, limit string) {
+func (w *limitsWorld) wallet(key, limit string) {
 	w.Helper()
 	c := storetest.Create(key, 1, ledger.Policy{DebtCap: 1000})
 	c.Kind, c.Limits = ledger.KindWallet, []string{limit}
 	w.Must(c, storetest.OnBudget(ledger.OpFund, key, "fund-"+key, 1000))
 }
 
-func job(op ledger.Op, wallet, id string, amount int64) ledger.Command {
+func walletJob(op ledger.Op, wallet, id string, amount int64) ledger.Command {
 	c := ledger.Command{Op: op, Key: ledger.JobKey("t1", id), Budget: storetest.Budget(wallet), Amount: amount}
 	if op == ledger.OpCharge {
 		c.Currency = "BRL"
@@ -39,9 +39,10 @@ func job(op ledger.Op, wallet, id string, amount int64) ledger.Command {
 
 // Orders batched with a change to their budget's limits are checked against the new limits.
 func TestChangedLimitsCountInTheirBatch(t *testing.T) {
-	w := open(t, ledger.Limit{Name: "many", By: []string{"customer"}, Max: 5}, ledger.Limit{Name: "once", By: []string{"customer"}, Max: 1})
+	t.Parallel()
+	w := withLimits(t, ledger.Limit{Name: "many", By: []string{"customer"}, Max: 5}, ledger.Limit{Name: "once", By: []string{"customer"}, Max: 1})
 	w.budget("spring", 1, "many")
-	got := w.Batch(ledger.BucketID{Budget: storetest.Budget("spring")}, lists("spring", "u", "once"), reserve("spring", "o1", "c1", 1), reserve("spring", "o2", "c1", 1))
+	got := w.Batch(ledger.BucketID{Budget: storetest.Budget("spring")}, setLimits("spring", "u", "once"), customerReserve("spring", "o1", "c1", 1), customerReserve("spring", "o2", "c1", 1))
 	if got[1].Err != nil || !errors.Is(got[2].Err, &ledger.Rejection{Code: ledger.LimitReachedCode}) {
 		t.Errorf("%v, then %v", got[1].Err, got[2].Err)
 	}
@@ -53,36 +54,38 @@ func TestChangedLimitsCountInTheirBatch(t *testing.T) {
 
 // Delivered work counts even above a global limit, and other shares then lose their unused capacity.
 func TestDeliveredWorkAboveTheLimit(t *testing.T) {
-	w := open(t, ledger.Limit{Name: "all", Currency: "BRL", Max: 100})
+	t.Parallel()
+	w := withLimits(t, ledger.Limit{Name: "all", Currency: "BRL", Max: 100})
 	for _, key := range []string{"w1", "w2", "w3"} {
 		w.wallet(key, "all")
 	}
 	w.Must(
-		job(ledger.OpCharge, "w1", "j1", 50), job(ledger.OpRefund, "w1", "j1", 0), job(ledger.OpCharge, "w3", "j3", 1), job(ledger.OpCharge, "w2", "j2", 89),
-		job(ledger.OpReclaimCharge, "w1", "j1", 0),
+		walletJob(ledger.OpCharge, "w1", "j1", 50), walletJob(ledger.OpRefund, "w1", "j1", 0), walletJob(ledger.OpCharge, "w3", "j3", 1), walletJob(ledger.OpCharge, "w2", "j2", 89),
+		walletJob(ledger.OpReclaimCharge, "w1", "j1", 0),
 	)
 	if n := w.taken("all", ""); n != 140 {
 		t.Errorf("%d are taken", n)
 	}
 	for _, key := range []string{"w1", "w2", "w3"} {
-		w.Refused(ledger.LimitReachedCode, job(ledger.OpCharge, key, "more-"+key, 1))
+		w.Refused(ledger.LimitReachedCode, walletJob(ledger.OpCharge, key, "more-"+key, 1))
 	}
-	w.Must(job(ledger.OpRefund, "w2", "j2", 0), job(ledger.OpCharge, "w3", "j4", 49))
-	w.Refused(ledger.LimitReachedCode, job(ledger.OpCharge, "w1", "j5", 1))
+	w.Must(walletJob(ledger.OpRefund, "w2", "j2", 0), walletJob(ledger.OpCharge, "w3", "j4", 49))
+	w.Refused(ledger.LimitReachedCode, walletJob(ledger.OpCharge, "w1", "j5", 1))
 	w.Audit()
 }
 
 // A global limit has a bounded number of shares for any number of wallets, and its last use is still available.
 func TestManyWalletsShareALimit(t *testing.T) {
+	t.Parallel()
 	wallets := testengine.Size(400, 50)
-	w := open(t, ledger.Limit{Name: "all", Max: int64(wallets)})
+	w := withLimits(t, ledger.Limit{Name: "all", Max: int64(wallets)})
 	for i := range wallets {
 		key := fmt.Sprint("w", i)
 		w.wallet(key, "all")
-		w.Must(job(ledger.OpCharge, key, "j-"+key, 1))
+		w.Must(walletJob(ledger.OpCharge, key, "j-"+key, 1))
 	}
-	w.Refused(ledger.LimitReachedCode, job(ledger.OpCharge, "w1", "more", 1))
-	w.Must(job(ledger.OpRefund, "w2", "j-w2", 0), job(ledger.OpCharge, "w3", "again", 1))
+	w.Refused(ledger.LimitReachedCode, walletJob(ledger.OpCharge, "w1", "more", 1))
+	w.Must(walletJob(ledger.OpRefund, "w2", "j-w2", 0), walletJob(ledger.OpCharge, "w3", "again", 1))
 	if n := len(w.Rows(w.Keys.Table(schema.TableShare).All())); n > schema.Shares+1 {
 		t.Errorf("the limit has %d rows", n)
 	}
@@ -91,16 +94,17 @@ func TestManyWalletsShareALimit(t *testing.T) {
 
 // Buckets in one batch see each other's usage of a global limit.
 func TestBucketsOfABatchShareALimit(t *testing.T) {
-	w := open(t, ledger.Limit{Name: "all", Max: 20})
+	t.Parallel()
+	w := withLimits(t, ledger.Limit{Name: "all", Max: 20})
 	w.budget("spring", 8, "all")
-	w.Must(reserve("spring", "first", "", 1))
+	w.Must(customerReserve("spring", "first", "", 1))
 	for batch := range 3 {
 		at, cmds := make([]ledger.BucketID, 8), make([]*ledger.Command, 16)
 		for i := range at {
 			at[i] = ledger.BucketID{Budget: storetest.Budget("spring"), Index: uint16(i)}
 		}
 		for i := range cmds {
-			c := reserve("spring", fmt.Sprint("o", batch, "-", i), "", 1).Normalize()
+			c := customerReserve("spring", fmt.Sprint("o", batch, "-", i), "", 1).Normalize()
 			cmds[i] = &c
 		}
 		got, err := w.Store.Store.Apply(t.Context(), at, cmds)
@@ -118,7 +122,8 @@ func TestBucketsOfABatchShareALimit(t *testing.T) {
 
 // Concurrent batches use exactly the maximum of a global limit.
 func TestEverybodysLimitAtOnce(t *testing.T) {
-	w := open(t, ledger.Limit{Name: "all", Max: 100})
+	t.Parallel()
+	w := withLimits(t, ledger.Limit{Name: "all", Max: 100})
 	w.budget("spring", 4, "all")
 	w.wallet("acme", "all")
 	var accepted atomic.Int64
@@ -126,9 +131,9 @@ func TestEverybodysLimitAtOnce(t *testing.T) {
 	for i := range 8 {
 		wg.Go(func() {
 			for j := range 20 {
-				c := reserve("spring", fmt.Sprint("o", i, "-", j), "", 1)
+				c := customerReserve("spring", fmt.Sprint("o", i, "-", j), "", 1)
 				if i == 0 {
-					c = job(ledger.OpCharge, "acme", fmt.Sprint("j", j), 1)
+					c = walletJob(ledger.OpCharge, "acme", fmt.Sprint("j", j), 1)
 				}
 				if r := w.Do(c); r.Err == nil {
 					accepted.Add(1)
@@ -148,28 +153,29 @@ func TestEverybodysLimitAtOnce(t *testing.T) {
 // A limit can be deleted once only closed budgets list it. A new limit with the same name starts at zero, even within
 // the same millisecond.
 func TestDeleteLimit(t *testing.T) {
+	t.Parallel()
 	ctx := t.Context()
-	w := open(t, ledger.Limit{Name: "once", Max: 1})
+	w := withLimits(t, ledger.Limit{Name: "once", Max: 1})
 	w.budget("closed", 1, "once")
 	w.budget("open", 1, "once")
-	w.Must(reserve("closed", "o1", "", 1), storetest.OnBudget(ledger.OpClose, "closed", "c", 0))
+	w.Must(customerReserve("closed", "o1", "", 1), storetest.OnBudget(ledger.OpClose, "closed", "c", 0))
 	r := storetest.WantCode(t, ledger.LimitInUse, w.Limits.Delete(ctx, "t1", "once", ledger.Caller{}))
 	if r.Message != "is listed by open" {
 		t.Errorf("%v", r)
 	}
-	w.Must(lists("open", "u1"))
+	w.Must(setLimits("open", "u1"))
 	if err := w.Limits.Delete(ctx, "t1", "once", ledger.Caller{}); err != nil {
 		t.Fatal(err)
 	}
 	storetest.WantCode(t, ledger.LimitNotFound, w.Limits.Delete(ctx, "t1", "once", ledger.Caller{}))
-	w.Refused(ledger.LimitNotFound, lists("open", "u2", "once"))
-	w.Refused(ledger.BudgetClosedCode, reserve("closed", "o2", "", 1))
+	w.Refused(ledger.LimitNotFound, setLimits("open", "u2", "once"))
+	w.Refused(ledger.BudgetClosedCode, customerReserve("closed", "o2", "", 1))
 	again := ledger.Limit{Tenant: "t1", Name: "once", Max: 1}
 	if _, replayed, err := w.Limits.Create(ctx, &again, ledger.Caller{}); err != nil || replayed {
 		t.Fatal(err, replayed)
 	}
-	w.Must(lists("open", "u3", "once"), reserve("open", "o3", "", 1), storetest.On(ledger.OpRelease, "o1", "", 0))
-	w.Refused(ledger.LimitReachedCode, reserve("open", "o4", "", 1))
+	w.Must(setLimits("open", "u3", "once"), customerReserve("open", "o3", "", 1), storetest.On(ledger.OpRelease, "o1", "", 0))
+	w.Refused(ledger.LimitReachedCode, customerReserve("open", "o4", "", 1))
 	w.Audit()
 }
 
@@ -189,13 +195,14 @@ func (m *meanwhile) Begin(ctx context.Context) (kv.Tx, error) {
 
 // A deletion detects a budget that attaches the limit concurrently, at any point.
 func TestDeleteLimitThatIsListedMeanwhile(t *testing.T) {
+	t.Parallel()
 	for at := 1; at <= 3; at++ {
-		w := open(t, ledger.Limit{Name: "once", Max: 1})
+		w := withLimits(t, ledger.Limit{Name: "once", Max: 1})
 		w.budget("spring", 1)
-		engine := &meanwhile{Store: w.Engine, do: func() { w.Must(lists("spring", "u", "once")) }}
+		engine := &meanwhile{Store: w.Engine, do: func() { w.Must(setLimits("spring", "u", "once")) }}
 		other := w.OpenPeer(engine, store.Options{})
 		engine.before = at
 		storetest.WantCode(t, ledger.LimitInUse, other.Limits.Delete(t.Context(), "t1", "once", ledger.Caller{}))
-		w.Must(reserve("spring", "o1", "", 1))
+		w.Must(customerReserve("spring", "o1", "", 1))
 	}
 }

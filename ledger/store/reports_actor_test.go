@@ -1,4 +1,4 @@
-package reports_test
+package store_test
 
 import (
 	"slices"

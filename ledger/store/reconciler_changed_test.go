@@ -1,4 +1,4 @@
-package reconciler_test
+package store_test
 
 import (
 	"fmt"
@@ -34,6 +34,7 @@ func (s *shop) occupied(ranges ...kv.Range) (n int) {
 
 // Markers keep their format 2 keys until the raise and are spread after it. One round of reads drains both forms.
 func TestChangedOrdersAreSpreadAfterTheRaise(t *testing.T) {
+	t.Parallel()
 	s := &shop{storetest.NewFormat2(t), t.Context()}
 	later := storetest.Start.Add(time.Hour)
 	old, spread := s.Keys.ChangedOrders(later), s.Keys.SpreadChangedOrders(later)
@@ -75,7 +76,8 @@ func TestChangedOrdersAreSpreadAfterTheRaise(t *testing.T) {
 }
 
 func TestAuditFindsUnreadableMarker(t *testing.T) {
-	s := open(t)
+	t.Parallel()
+	s := openShop(t)
 	key := s.Keys.SpreadChangedOrder(storetest.Start, "t1", "o1")
 	key[len(key)-2]++ // another order, which belongs in another slot
 	s.Set(key, nil)

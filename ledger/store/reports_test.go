@@ -1,4 +1,4 @@
-package reports_test
+package store_test
 
 import (
 	"fmt"
@@ -159,7 +159,7 @@ func TestRollForward(t *testing.T) {
 	storetest.WantCode(t, ledger.Gone, b.Reports().Orders(t.Context(), b.query("", ""), func(*reports.Order) error { return nil }))
 }
 
-func TestQuerySelectsBudgets(t *testing.T) {
+func TestReportQuerySelectsBudgets(t *testing.T) {
 	t.Parallel()
 	b := newBooks(t)
 	for i, id := range []ledger.BudgetID{
@@ -199,7 +199,7 @@ func TestQuerySelectsBudgets(t *testing.T) {
 }
 
 // Traffic and archiving during a read change nothing in it.
-func TestReadsAreConsistent(t *testing.T) {
+func TestReportReadsAreConsistent(t *testing.T) {
 	t.Parallel()
 	for _, dataset := range []string{"entries", "orders"} {
 		b := newBooks(t)

@@ -1,4 +1,4 @@
-package lists_test
+package store_test
 
 import (
 	"context"
@@ -20,10 +20,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-func TestMain(m *testing.M) { testengine.Main(m) }
-
-// follow indexes all pending entries and returns their number.
-func follow(s *storetest.Store) (entries int) {
+// indexAll indexes all pending entries and returns their number.
+func indexAll(s *storetest.Store) (entries int) {
 	s.Helper()
 	for {
 		n, more, err := s.Lists.Follow(context.Background())
@@ -36,8 +34,8 @@ func follow(s *storetest.Store) (entries int) {
 	}
 }
 
-// list returns the orders of all pages of a query.
-func list(s *storetest.Store, q lists.Query, size int) (orders []string) {
+// listOrders returns the orders of all pages of a query.
+func listOrders(s *storetest.Store, q lists.Query, size int) (orders []string) {
 	s.Helper()
 	if q.Budget.Key == "" {
 		q.Budget = storetest.Budget("spring")
@@ -56,7 +54,7 @@ func list(s *storetest.Store, q lists.Query, size int) (orders []string) {
 	}
 }
 
-func want(t *testing.T, what string, got []string, orders ...string) {
+func wantOrders(t *testing.T, what string, got []string, orders ...string) {
 	t.Helper()
 	if !slices.Equal(got, orders) {
 		t.Errorf("%s: %v, want %v", what, got, orders)
@@ -64,6 +62,7 @@ func want(t *testing.T, what string, got []string, orders ...string) {
 }
 
 func TestLists(t *testing.T) {
+	t.Parallel()
 	s := storetest.New(t)
 	s.Must(storetest.Create("spring", 4, ledger.Policy{}), storetest.Create("other", 1, ledger.Policy{}),
 		storetest.OnBudget(ledger.OpFund, "spring", "f", 10_000), storetest.OnBudget(ledger.OpFund, "other", "f2", 10))
@@ -72,30 +71,31 @@ func TestLists(t *testing.T) {
 		s.Clock.Advance(time.Minute)
 	}
 	s.Must(storetest.Reserve("other", "x", 1), storetest.On(ledger.OpCommit, "o1", "p-1", 0))
-	if n := follow(s); n < 9 {
+	if n := indexAll(s); n < 9 {
 		t.Errorf("%d entries were indexed", n)
 	}
 	reserved, newest := lists.Query{State: ledger.StateReserved}, lists.Query{NewestFirst: true}
-	want(t, "held", list(s, reserved, 2), "o0", "o2", "o3", "o4", "o5")
+	wantOrders(t, "held", listOrders(s, reserved, 2), "o0", "o2", "o3", "o4", "o5")
 	s.Must(storetest.On(ledger.OpRelease, "o3", "", 0), storetest.On(ledger.OpReverse, "o1", "r-1", 4))
-	want(t, "held, before the index has followed", list(s, reserved, 0), "o0", "o2", "o4", "o5")
-	if n := follow(s); n != 2 {
+	wantOrders(t, "held, before the index has followed", listOrders(s, reserved, 0), "o0", "o2", "o4", "o5")
+	if n := indexAll(s); n != 2 {
 		t.Errorf("%d new entries were indexed, want 2", n)
 	}
-	want(t, "held, after it has", list(s, reserved, 1), "o0", "o2", "o4", "o5")
-	want(t, "refunded in part", list(s, lists.Query{State: ledger.StatePartlyReversed}, 0), "o1")
-	want(t, "committed", list(s, lists.Query{State: ledger.StateCommitted}, 0))
-	want(t, "all", list(s, lists.Query{}, 2), "o0", "o1", "o2", "o3", "o4", "o5")
-	want(t, "all, newest first", list(s, newest, 4), "o5", "o4", "o3", "o2", "o1", "o0")
-	want(t, "older than 4 minutes", list(s, lists.Query{OlderThan: 4 * time.Minute}, 0), "o0", "o1")
-	want(t, "newer than 2 minutes", list(s, lists.Query{NewerThan: 2 * time.Minute, NewestFirst: true}, 1), "o5", "o4")
-	want(t, "in between", list(s, lists.Query{OlderThan: 2 * time.Minute, NewerThan: 4 * time.Minute}, 1), "o2", "o3")
-	want(t, "another budget", list(s, lists.Query{Budget: storetest.Budget("other")}, 0), "x")
+	wantOrders(t, "held, after it has", listOrders(s, reserved, 1), "o0", "o2", "o4", "o5")
+	wantOrders(t, "refunded in part", listOrders(s, lists.Query{State: ledger.StatePartlyReversed}, 0), "o1")
+	wantOrders(t, "committed", listOrders(s, lists.Query{State: ledger.StateCommitted}, 0))
+	wantOrders(t, "all", listOrders(s, lists.Query{}, 2), "o0", "o1", "o2", "o3", "o4", "o5")
+	wantOrders(t, "all, newest first", listOrders(s, newest, 4), "o5", "o4", "o3", "o2", "o1", "o0")
+	wantOrders(t, "older than 4 minutes", listOrders(s, lists.Query{OlderThan: 4 * time.Minute}, 0), "o0", "o1")
+	wantOrders(t, "newer than 2 minutes", listOrders(s, lists.Query{NewerThan: 2 * time.Minute, NewestFirst: true}, 1), "o5", "o4")
+	wantOrders(t, "in between", listOrders(s, lists.Query{OlderThan: 2 * time.Minute, NewerThan: 4 * time.Minute}, 1), "o2", "o3")
+	wantOrders(t, "another budget", listOrders(s, lists.Query{Budget: storetest.Budget("other")}, 0), "x")
 	s.Audit()
 }
 
 // A customer's orders are found across budgets.
 func TestListByAttribute(t *testing.T) {
+	t.Parallel()
 	s := storetest.New(t)
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.Create("summer", 1, ledger.Policy{}),
 		storetest.OnBudget(ledger.OpFund, "spring", "f", 100), storetest.OnBudget(ledger.OpFund, "summer", "f2", 100))
@@ -106,7 +106,7 @@ func TestListByAttribute(t *testing.T) {
 		s.Clock.Advance(time.Second)
 	}
 	s.Must(storetest.On(ledger.OpRelease, "o1", "", 0))
-	follow(s)
+	indexAll(s)
 	all, c0 := ledger.BudgetID{Tenant: "t1"}, []ledger.Attribute{{Name: "customer", Value: "c0"}}
 	for what, c := range map[string]struct {
 		q    lists.Query
@@ -134,6 +134,7 @@ func TestListByAttribute(t *testing.T) {
 
 // An order is found by its own ID and by every ID in its commands.
 func TestFind(t *testing.T) {
+	t.Parallel()
 	s := storetest.New(t)
 	s.Must(storetest.Create("spring", 1, ledger.Policy{LateCommit: ledger.LateReclaim}), storetest.OnBudget(ledger.OpFund, "spring", "f", 100))
 	held := storetest.Reserve("spring", "o1", 10)
@@ -143,7 +144,7 @@ func TestFind(t *testing.T) {
 	s.Must(held, storetest.On(ledger.OpCommit, "o1", "p-1", 0), refund, storetest.Reserve("spring", "o2", 1))
 	s.Clock.Advance(time.Hour)
 	s.Must(storetest.On(ledger.OpExpire, "o2", "", 0), storetest.On(ledger.OpCommit, "o2", "p-2", 0))
-	follow(s)
+	indexAll(s)
 	for id, order := range map[string]string{
 		"o1": "o1", "p-1": "o1", "r-1": "o1", "cart-7": "o1", "ticket-9": "o1", "o2": "o2", "p-2": "o2", "late_commit": "", "f": "", "o": "",
 	} {
@@ -161,6 +162,7 @@ func TestFind(t *testing.T) {
 }
 
 func TestListRefusals(t *testing.T) {
+	t.Parallel()
 	s := storetest.New(t)
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}))
 	spring := storetest.Budget("spring")
@@ -169,7 +171,7 @@ func TestListRefusals(t *testing.T) {
 	}
 	token := func() string {
 		s.Must(storetest.OnBudget(ledger.OpFund, "spring", "f", 100), storetest.Reserve("spring", "o1", 1), storetest.Reserve("spring", "o2", 1))
-		follow(s)
+		indexAll(s)
 		page, err := s.Lists.List(t.Context(), lists.Query{Budget: spring}, db.Page{Size: 1})
 		if err != nil || page.Next == "" || page.Incomplete {
 			t.Fatal(page, err)
@@ -199,6 +201,7 @@ func TestListRefusals(t *testing.T) {
 
 // For any sequence of commands, index passes and drops, each attempt ends up indexed under exactly its current state.
 func TestIndexFollowsEverything(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		s := storetest.New(t)
 		s.Must(storetest.Create("spring", 3, ledger.Policy{LateCommit: ledger.LateReclaim}), storetest.OnBudget(ledger.OpFund, "spring", "f", 1_000_000))
@@ -227,7 +230,7 @@ func TestIndexFollowsEverything(t *testing.T) {
 				s.Do(c)
 			}
 		}
-		follow(s)
+		indexAll(s)
 		for _, state := range lists.States {
 			var should []string
 			for i := range 5 {
@@ -243,7 +246,7 @@ func TestIndexFollowsEverything(t *testing.T) {
 					}
 				}
 			}
-			got := list(s, lists.Query{State: state}, 2)
+			got := listOrders(s, lists.Query{State: state}, 2)
 			slices.Sort(got)
 			slices.Sort(should)
 			if !slices.Equal(got, should) {
@@ -266,10 +269,11 @@ func longestAttributes() []ledger.Attribute {
 
 // Entries do not contain attributes, so a few blocks can produce more rows than fit in a transaction.
 func TestFullBlocksOfLongAttributes(t *testing.T) {
+	t.Parallel()
 	const blocks, each = 4, 500
 	s := storetest.New(t)
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", blocks*each))
-	follow(s)
+	indexAll(s)
 	attributes := longestAttributes()
 	for b := range blocks {
 		cmds := make([]ledger.Command, each)
@@ -280,8 +284,8 @@ func TestFullBlocksOfLongAttributes(t *testing.T) {
 		s.Batch(ledger.BucketID{Budget: storetest.Budget("spring")}, cmds...)
 	}
 	for _, how := range []string{"followed", "made again"} {
-		follow(s)
-		if n := len(list(s, lists.Query{Attributes: attributes[:1]}, 0)); n != blocks*each {
+		indexAll(s)
+		if n := len(listOrders(s, lists.Query{Attributes: attributes[:1]}, 0)); n != blocks*each {
 			t.Errorf("the index that was %s has %d of %d orders", how, n, blocks*each)
 		}
 		if err := s.Lists.Drop(t.Context()); err != nil {
@@ -292,6 +296,7 @@ func TestFullBlocksOfLongAttributes(t *testing.T) {
 
 // Shorter order IDs let a block hold more entries.
 func TestLargestBatchOfLongestNames(t *testing.T) {
+	t.Parallel()
 	const orders = 1024
 	long := strings.Repeat("x", ledger.MaxIDBytes)
 	budget := ledger.BudgetID{Tenant: long, Funder: long, Key: long}
@@ -300,15 +305,15 @@ func TestLargestBatchOfLongestNames(t *testing.T) {
 		create, fund := storetest.Create("", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "", "f", orders)
 		create.Budget, fund.Budget = budget, budget
 		s.Must(create, fund)
-		follow(s)
+		indexAll(s)
 		cmds := slices.Repeat([]ledger.Command{storetest.Reserve("", "", 1)}, orders)
 		for i := range cmds {
 			cmds[i].Key = ledger.OrderKey{Tenant: long, Order: fmt.Sprintf("%0*d", idBytes, i), Benefit: long}
 			cmds[i].Budget, cmds[i].Attributes, cmds[i].Correlation = budget, longestAttributes(), "c"
 		}
 		s.Batch(ledger.BucketID{Budget: budget}, cmds...)
-		follow(s)
-		if n := len(list(s, lists.Query{Budget: budget}, 0)); n != orders {
+		indexAll(s)
+		if n := len(listOrders(s, lists.Query{Budget: budget}, 0)); n != orders {
 			t.Errorf("the index has %d of %d orders with ids of %d bytes", n, orders, idBytes)
 		}
 	}
@@ -316,6 +321,7 @@ func TestLargestBatchOfLongestNames(t *testing.T) {
 
 // The rows of a multi-block page must fit in a transaction, although the page is larger than any single block.
 func TestPagesOfLongestNames(t *testing.T) {
+	t.Parallel()
 	const blocks, each = 40, 16
 	long := strings.Repeat("x", ledger.MaxIDBytes)
 	budget := ledger.BudgetID{Tenant: long, Funder: long, Key: long}
@@ -323,7 +329,7 @@ func TestPagesOfLongestNames(t *testing.T) {
 	create, fund := storetest.Create("", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "", "f", blocks*each)
 	create.Budget, fund.Budget = budget, budget
 	s.Must(create, fund)
-	follow(s)
+	indexAll(s)
 	for b := range blocks {
 		cmds := slices.Repeat([]ledger.Command{storetest.Reserve("", "", 1)}, each)
 		for i := range cmds {
@@ -333,13 +339,14 @@ func TestPagesOfLongestNames(t *testing.T) {
 		}
 		s.Batch(ledger.BucketID{Budget: budget}, cmds...)
 	}
-	follow(s)
-	if n := len(list(s, lists.Query{Budget: budget}, 0)); n != blocks*each {
+	indexAll(s)
+	if n := len(listOrders(s, lists.Query{Budget: budget}, 0)); n != blocks*each {
 		t.Errorf("the index has %d of %d orders", n, blocks*each)
 	}
 }
 
 func TestPagesOfBlocksKeepTheirLimit(t *testing.T) {
+	t.Parallel()
 	s := storetest.New(t)
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 1000))
 	bucket := ledger.BucketID{Budget: storetest.Budget("spring")}

@@ -1,4 +1,4 @@
-package cases_test
+package store_test
 
 import (
 	"context"
@@ -21,8 +21,8 @@ func newCase(kind casefile.Kind, order string, amount int64) casefile.Case {
 	return casefile.Case{Tenant: "t1", Kind: kind, Subject: order, Order: order, Budget: storetest.Budget("spring"), Amount: amount, Currency: "BRL", Evidence: "so it is"}
 }
 
-// change calls Cases.Change with a distinct timestamp.
-func change(s *storetest.Store, before, after []casefile.Case, reason string) {
+// changeCases calls Cases.Change with a distinct timestamp.
+func changeCases(s *storetest.Store, before, after []casefile.Case, reason string) {
 	s.Helper()
 	s.Clock.Advance(time.Second)
 	s.Tamper(func(tx kv.Tx) {
@@ -32,8 +32,8 @@ func change(s *storetest.Store, before, after []casefile.Case, reason string) {
 	})
 }
 
-// ids returns the IDs of the cases that match q, using the given page size.
-func ids(s *storetest.Store, q cases.Query, size int) (out []string) {
+// caseIDs returns the IDs of the cases that match q, using the given page size.
+func caseIDs(s *storetest.Store, q cases.Query, size int) (out []string) {
 	s.Helper()
 	q.Tenant = "t1"
 	for p := (db.Page{Size: size}); ; {
@@ -50,12 +50,13 @@ func ids(s *storetest.Store, q cases.Query, size int) (out []string) {
 	}
 }
 
-func TestListBeginsWithWhatIsWorst(t *testing.T) {
+func TestCaseListBeginsWithWhatIsWorst(t *testing.T) {
+	t.Parallel()
 	s := storetest.New(t)
 	for i, k := range []casefile.Kind{casefile.OrphanHold, casefile.HeldTwice, casefile.EventGap, casefile.HeldTwice, casefile.PaidAfterAll} {
-		change(s, nil, []casefile.Case{newCase(k, fmt.Sprint("o", i), 1)}, "")
+		changeCases(s, nil, []casefile.Case{newCase(k, fmt.Sprint("o", i), 1)}, "")
 	}
-	change(s, []casefile.Case{newCase(casefile.HeldTwice, "o1", 1)}, nil, "it was released")
+	changeCases(s, []casefile.Case{newCase(casefile.HeldTwice, "o1", 1)}, nil, "it was released")
 	for _, tc := range []struct {
 		q    cases.Query
 		want []string
@@ -71,7 +72,7 @@ func TestListBeginsWithWhatIsWorst(t *testing.T) {
 		{cases.Query{Order: "o2", Before: storetest.Start.Add(3 * time.Second)}, nil},
 	} {
 		for _, size := range []int{1, 2, 100} {
-			if got := ids(s, tc.q, size); !slices.Equal(got, tc.want) {
+			if got := caseIDs(s, tc.q, size); !slices.Equal(got, tc.want) {
 				t.Errorf("%+v in pages of %d: %q, want %q", tc.q, size, got, tc.want)
 			}
 		}
@@ -82,6 +83,7 @@ func TestListBeginsWithWhatIsWorst(t *testing.T) {
 }
 
 func TestTheSameDifferenceIsTheSameCase(t *testing.T) {
+	t.Parallel()
 	s := storetest.New(t)
 	held := func(amount int64) []casefile.Case { return []casefile.Case{newCase(casefile.HeldTwice, "o", amount)} }
 	state := func() casefile.Case {
@@ -92,32 +94,32 @@ func TestTheSameDifferenceIsTheSameCase(t *testing.T) {
 		}
 		return *c
 	}
-	change(s, nil, held(30), "")
+	changeCases(s, nil, held(30), "")
 	first := state()
-	change(s, nil, held(30), "")
-	change(s, held(30), held(40), "")
+	changeCases(s, nil, held(30), "")
+	changeCases(s, held(30), held(40), "")
 	if c := state(); c.Opened != first.Opened || c.Amount != 40 || c.State != casefile.Open {
 		t.Errorf("found again it is %+v", c)
 	}
-	change(s, held(40), nil, "it was released")
+	changeCases(s, held(40), nil, "it was released")
 	if c := state(); c.State != casefile.Closed || c.Resolution != "it was released" || !c.Closed.Equal(s.Now()) {
 		t.Errorf("gone it is %+v", c)
 	}
-	change(s, nil, held(40), "")
+	changeCases(s, nil, held(40), "")
 	if c := state(); c.State != casefile.Open || c.Opened != first.Opened {
 		t.Errorf("there again it is %+v", c)
 	}
 
 	s.Clock.Advance(time.Second)
 	seen := state()
-	if change(s, held(40), held(45), ""); seen.Digest() == "" {
+	if changeCases(s, held(40), held(45), ""); seen.Digest() == "" {
 		t.Error("a case has no digest")
 	}
 	_, _, err := s.Cases.Dismiss(context.Background(), "t1", "HELD_TWICE/o", seen.Digest(), "two gifts")
 	if r := storetest.WantCode(t, ledger.CaseIllegalState, err); r.Field != "digest" || state().State != casefile.Open {
 		t.Errorf("somebody closes what he has not seen: %+v", r)
 	}
-	change(s, held(45), held(40), "")
+	changeCases(s, held(45), held(40), "")
 	c, replayed, err := s.Cases.Dismiss(context.Background(), "t1", "HELD_TWICE/o", "", "two gifts")
 	if err != nil || replayed || c.State != casefile.Closed || !c.Dismissed {
 		t.Errorf("dismissed it is %+v, %t, %v", c, replayed, err)
@@ -129,10 +131,10 @@ func TestTheSameDifferenceIsTheSameCase(t *testing.T) {
 	storetest.WantCode(t, ledger.CaseIllegalState, err)
 	_, _, err = s.Cases.Dismiss(context.Background(), "t2", "HELD_TWICE/o", "", "no")
 	storetest.WantCode(t, ledger.CaseNotFound, err)
-	if change(s, nil, held(40), ""); state().State != casefile.Closed {
+	if changeCases(s, nil, held(40), ""); state().State != casefile.Closed {
 		t.Error("what a person dismissed is open again")
 	}
-	if change(s, nil, held(50), ""); state().State != casefile.Open {
+	if changeCases(s, nil, held(50), ""); state().State != casefile.Open {
 		t.Error("another amount is no new difference")
 	}
 
@@ -147,12 +149,13 @@ func TestTheSameDifferenceIsTheSameCase(t *testing.T) {
 	}
 }
 
-func TestEndingsAndWaiting(t *testing.T) {
+func TestCaseEndingsAndWaiting(t *testing.T) {
+	t.Parallel()
 	s := storetest.New(t)
 	for i, reason := range []string{"released", "paid", "released", ""} {
 		c := []casefile.Case{newCase(casefile.HeldTwice, fmt.Sprint("o", i), 1)}
-		if change(s, nil, c, ""); reason != "" {
-			change(s, c, nil, reason)
+		if changeCases(s, nil, c, ""); reason != "" {
+			changeCases(s, c, nil, reason)
 		}
 	}
 	endings, err := s.Cases.Endings(context.Background(), "t1", casefile.HeldTwice)
@@ -172,6 +175,7 @@ func TestEndingsAndWaiting(t *testing.T) {
 
 // A queue has one case for all its dead letters.
 func TestDeadLettersHaveOneCase(t *testing.T) {
+	t.Parallel()
 	s := storetest.New(t)
 	ctx := context.Background()
 	queue := work.Place{Tenant: "t1", Queue: "mail"}
@@ -191,14 +195,14 @@ func TestDeadLettersHaveOneCase(t *testing.T) {
 		}
 	}
 	for i, j := range leased {
-		if got := ids(s, cases.Query{State: casefile.Open}, 10); !slices.Equal(got, []string{"DEAD_LETTERS/mail"}) {
+		if got := caseIDs(s, cases.Query{State: casefile.Open}, 10); !slices.Equal(got, []string{"DEAD_LETTERS/mail"}) {
 			t.Errorf("with %d dead letters there is %q", 3-i, got)
 		}
 		if _, err := s.Jobs.DiscardJob(ctx, j.Key, "old"); err != nil {
 			t.Fatal(storetest.Causes(err))
 		}
 	}
-	if got := ids(s, cases.Query{State: casefile.Open}, 10); got != nil {
+	if got := caseIDs(s, cases.Query{State: casefile.Open}, 10); got != nil {
 		t.Errorf("without any there is %q", got)
 	}
 	s.Audit()

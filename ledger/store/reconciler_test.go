@@ -1,4 +1,4 @@
-package reconciler_test
+package store_test
 
 import (
 	"context"
@@ -11,7 +11,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/difference"
 	"github.com/coffer-ledger/coffer/ledger/fact"
-	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
@@ -20,16 +19,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-func TestMain(m *testing.M) { testengine.Main(m) }
-
-const grace = 10 * time.Minute
+const reconcileGrace = 10 * time.Minute
 
 type shop struct {
 	*storetest.Store
 	ctx context.Context
 }
 
-func open(t *testing.T) *shop {
+func openShop(t *testing.T) *shop {
 	s := &shop{storetest.New(t), t.Context()}
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 100_000))
 	return s
@@ -50,7 +47,7 @@ func (s *shop) pay(order string, result payment.Result) {
 // compare reconciles an order and returns its differences and the cases then open.
 func (s *shop) compare(order string, opts reconciler.Look) (found, open string) {
 	s.Helper()
-	opts.Grace = grace
+	opts.Grace = reconcileGrace
 	k := reconciler.Key{Tenant: "t1", Order: order}
 	got, _, err := s.Reconciler.Orders(s.ctx, []reconciler.Key{k}, opts)
 	if err != nil || got[0].Err != nil {
@@ -77,12 +74,13 @@ func (s *shop) wants(step, order string, opts reconciler.Look, found, open strin
 // A difference has a case from the end of the grace period until it is resolved. Results for a past cutoff do not
 // change.
 func TestCasesFollowOrders(t *testing.T) {
-	s := open(t)
+	t.Parallel()
+	s := openShop(t)
 	s.Must(storetest.Reserve("spring", "o", 30))
 	s.Clock.Advance(time.Minute)
 	s.pay("o", payment.ResultSucceeded)
 	s.wants("in motion", "o", reconciler.Look{}, "", "[]")
-	s.Clock.Advance(grace)
+	s.Clock.Advance(reconcileGrace)
 	cutoff := s.Clock.Now()
 	s.wants("at rest", "o", reconciler.Look{}, "PAID_NOT_COMMITTED 30", "[{t1 o}]")
 	s.Clock.Advance(time.Minute)
@@ -90,33 +88,35 @@ func TestCasesFollowOrders(t *testing.T) {
 	s.wants("repaired", "o", reconciler.Look{}, "", "[]")
 	s.Clock.Advance(time.Hour)
 	s.wants("as it was", "o", reconciler.Look{Cutoff: cutoff}, "PAID_NOT_COMMITTED 30", "[]")
-	s.wants("as it was before", "o", reconciler.Look{Cutoff: cutoff.Add(-grace)}, "", "[]")
+	s.wants("as it was before", "o", reconciler.Look{Cutoff: cutoff.Add(-reconcileGrace)}, "", "[]")
 	s.Audit()
 }
 
 // A dismissed case is reopened only if the difference changes.
 func TestDismissedCases(t *testing.T) {
-	s := open(t)
+	t.Parallel()
+	s := openShop(t)
 	s.Must(storetest.Reserve("spring", "o", 30), storetest.On(ledger.OpCommit, "o", "o", 0))
 	s.pay("o", payment.ResultFailed)
-	s.Clock.Advance(grace)
+	s.Clock.Advance(reconcileGrace)
 	s.wants("found", "o", reconciler.Look{}, "COMMITTED_NOT_PAID 30", "[{t1 o}]")
 	if _, _, err := s.Cases.Dismiss(s.ctx, "t1", "COMMITTED_NOT_PAID/o/coupon", "", "paid in cash"); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
 	s.wants("dismissed", "o", reconciler.Look{}, "COMMITTED_NOT_PAID 30", "[]")
 	s.Must(storetest.On(ledger.OpReverse, "o", "r", 10))
-	s.Clock.Advance(grace)
+	s.Clock.Advance(reconcileGrace)
 	s.wants("another amount", "o", reconciler.Look{}, "COMMITTED_NOT_PAID 20", "[{t1 o}]")
 }
 
 // A case based on an order file stays open until the ledger changes, even in comparisons without the file.
 func TestOrderFiles(t *testing.T) {
-	s := open(t)
+	t.Parallel()
+	s := openShop(t)
 	again := storetest.Reserve("spring", "o", 30)
 	again.Key.Benefit = "coupon-again"
 	s.Must(storetest.Reserve("spring", "o", 30), again, storetest.On(ledger.OpCommit, "o", "p", 0))
-	s.Clock.Advance(grace)
+	s.Clock.Advance(reconcileGrace)
 	s.wants("nobody speaks of it", "o", reconciler.Look{}, "", "[]")
 	file := &difference.Line{State: difference.Paid, Currency: "BRL", Benefits: []fact.Line{{Amount: 30}}}
 	opts := reconciler.Look{Files: map[reconciler.Key]*difference.Line{{Tenant: "t1", Order: "o"}: file}}
@@ -153,7 +153,8 @@ func (s *shop) follow(before time.Time, done bool) (orders []string) {
 
 // An order is returned once its entries are old enough, and repeatedly until it is acknowledged.
 func TestFollowEntries(t *testing.T) {
-	s := open(t)
+	t.Parallel()
+	s := openShop(t)
 	var want []string
 	for i := range 5 {
 		o := fmt.Sprint("o", i)
@@ -178,7 +179,8 @@ func TestFollowEntries(t *testing.T) {
 
 // Payments and facts mark their orders as changed, each once.
 func TestChangedOrders(t *testing.T) {
-	s := open(t)
+	t.Parallel()
+	s := openShop(t)
 	s.pay("o1", payment.ResultUnknown)
 	s.Clock.Advance(time.Minute)
 	f := fact.Fact{ID: fact.ID{Tenant: "t1", Source: "shop", Event: "e"}, Kind: fact.OrderCancelled, Order: "o2"}.Normalize()
@@ -201,7 +203,8 @@ func TestChangedOrders(t *testing.T) {
 
 // Paging lists each order of a tenant once.
 func TestAllOrders(t *testing.T) {
-	s := open(t)
+	t.Parallel()
+	s := openShop(t)
 	for i := range 30 {
 		for j := range 1 + i%3 {
 			c := storetest.Reserve("spring", fmt.Sprint("o", i), 1)

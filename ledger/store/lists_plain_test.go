@@ -1,4 +1,4 @@
-package lists_test
+package store_test
 
 import (
 	"fmt"
@@ -48,13 +48,14 @@ func anyCommand(rt *rapid.T, at ledger.BudgetID) ledger.Command {
 
 // Rows derived from blocks and their pointers are byte-identical to rows derived from reservations.
 func TestEntriesGiveTheRowsThatReservationsGive(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		s := storetest.New(t)
 		wallet := storetest.Create("acme", 1, ledger.Policy{})
 		wallet.Kind = ledger.KindWallet
 		s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f1", 1000),
 			wallet, storetest.OnBudget(ledger.OpFund, "acme", "f2", 1000))
-		follow(s)
+		indexAll(s)
 		for range rapid.IntRange(1, 12).Draw(rt, "batches") {
 			// A small backward clock step gives a block a later time than its attempts.
 			s.Clock.Advance(rapid.SampledFrom([]time.Duration{0, 1500 * time.Microsecond, time.Second, -20 * time.Millisecond}).Draw(rt, "passed"))
@@ -65,15 +66,15 @@ func TestEntriesGiveTheRowsThatReservationsGive(t *testing.T) {
 			}
 			s.Batch(ledger.BucketID{Budget: at}, cmds...)
 			if rapid.Bool().Draw(rt, "follows") {
-				follow(s)
+				indexAll(s)
 			}
 		}
-		follow(s)
+		indexAll(s)
 		followed := indexRows(s)
 		if err := s.Lists.Drop(t.Context()); err != nil {
 			rt.Fatal(err)
 		}
-		follow(s)
+		indexAll(s)
 		if again := indexRows(s); !slices.Equal(followed, again) {
 			rt.Errorf("the index that followed has\n%v\nand the one made from the reservations\n%v", followed, again)
 		}
@@ -85,7 +86,7 @@ func followWithoutReservations(s *storetest.Store) {
 	table := s.Keys.Table(schema.TableReservation).All()
 	rows := s.Rows(table)
 	s.Tamper(func(tx kv.Tx) { tx.ClearRange(table) })
-	follow(s)
+	indexAll(s)
 	s.Tamper(func(tx kv.Tx) {
 		for _, row := range rows {
 			tx.Set(row.Key, row.Value)
@@ -103,7 +104,7 @@ func TestNewAttemptsAreIndexedWithoutTheirReservations(t *testing.T) {
 	t.Parallel()
 	s := storetest.NewFormat2(t)
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 100))
-	follow(s)
+	indexAll(s)
 	s.Must(storetest.Reserve("spring", "plain", 1), reserveFor("format2", "c1"), storetest.Reserve("spring", "paid", 1), storetest.On(ledger.OpCommit, "paid", "p", 0))
 	for _, row := range s.Rows(s.Keys.Table(schema.TableOutbox).All()) {
 		if row.Value[0] > 2 {
@@ -113,8 +114,8 @@ func TestNewAttemptsAreIndexedWithoutTheirReservations(t *testing.T) {
 	s.RaiseFormat()
 	s.Must(reserveFor("raised", "c1"))
 	followWithoutReservations(s)
-	want(t, "indexed without a read", list(s, lists.Query{}, 0), "plain", "raised")
-	want(t, "by attribute", list(s, lists.Query{Attributes: reserveFor("", "c1").Attributes}, 0), "raised")
+	wantOrders(t, "indexed without a read", listOrders(s, lists.Query{}, 0), "plain", "raised")
+	wantOrders(t, "by attribute", listOrders(s, lists.Query{Attributes: reserveFor("", "c1").Attributes}, 0), "raised")
 }
 
 // A batch fills two blocks. The attributes of the first exceed a pointer, so its reservations are read.
@@ -122,15 +123,15 @@ func TestEachBlockOfABatchHasItsOwnAttributes(t *testing.T) {
 	t.Parallel()
 	s := storetest.New(t)
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 1000))
-	follow(s)
+	indexAll(s)
 	cmds := make([]ledger.Command, 514)
 	for i := range cmds {
 		cmds[i] = reserveFor(fmt.Sprint("o", i), fmt.Sprintf("%064d", i))
 	}
 	s.Batch(ledger.BucketID{Budget: storetest.Budget("spring")}, cmds...)
 	followWithoutReservations(s)
-	want(t, "indexed without a read", list(s, lists.Query{}, 0), "o512", "o513")
-	want(t, "by attribute", list(s, lists.Query{Attributes: cmds[513].Attributes}, 0), "o513")
+	wantOrders(t, "indexed without a read", listOrders(s, lists.Query{}, 0), "o512", "o513")
+	wantOrders(t, "by attribute", listOrders(s, lists.Query{Attributes: cmds[513].Attributes}, 0), "o513")
 }
 
 // Damaged attributes do not keep a pointer's events from their readers.
@@ -138,7 +139,7 @@ func TestDamagedAttributesAreReadFromTheReservations(t *testing.T) {
 	t.Parallel()
 	s := storetest.New(t)
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 100))
-	follow(s)
+	indexAll(s)
 	c := reserveFor("o", "c1")
 	s.Must(c)
 	pointers := s.Rows(s.Keys.Table(schema.TableOutbox).All())
@@ -148,21 +149,22 @@ func TestDamagedAttributesAreReadFromTheReservations(t *testing.T) {
 	if _, err := schema.DecodePointerAttributes(last.Value); err == nil {
 		t.Fatal("the damaged attributes are readable")
 	}
-	follow(s)
-	want(t, "by attribute", list(s, lists.Query{Attributes: c.Attributes}, 0), "o")
+	indexAll(s)
+	wantOrders(t, "by attribute", listOrders(s, lists.Query{Attributes: c.Attributes}, 0), "o")
 }
 
 // A restored event is indexed even though the index's cursor has passed it.
 func TestRestoredEventsAreIndexed(t *testing.T) {
+	t.Parallel()
 	s := storetest.New(t)
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 100))
-	follow(s)
+	indexAll(s)
 	s.Must(storetest.Reserve("spring", "paid", 1), storetest.On(ledger.OpCommit, "paid", "p", 0), storetest.Reserve("spring", "held", 1))
 	pointers := s.Rows(s.Keys.Table(schema.TableOutbox).All())
 	lost := pointers[len(pointers)-2]
 	s.Drop(lost.Key)
-	follow(s)
-	want(t, "committed while the event is lost", list(s, lists.Query{State: ledger.StateCommitted}, 0))
+	indexAll(s)
+	wantOrders(t, "committed while the event is lost", listOrders(s, lists.Query{State: ledger.StateCommitted}, 0))
 
 	bucket, first, err := schema.DecodePointer(lost.Value)
 	if err != nil {
@@ -174,7 +176,7 @@ func TestRestoredEventsAreIndexed(t *testing.T) {
 	if n, more, err := s.Lists.Follow(t.Context()); n != 0 || more || err != nil {
 		t.Errorf("the restore leaves %d entries to index again, more: %v (%v)", n, more, err)
 	}
-	want(t, "committed", list(s, lists.Query{State: ledger.StateCommitted}, 0), "paid")
+	wantOrders(t, "committed", listOrders(s, lists.Query{State: ledger.StateCommitted}, 0), "paid")
 	if rows := s.Rows(s.Keys.InState(bucket.Budget, ledger.StateReserved).All()); len(rows) != 1 {
 		t.Errorf("%d rows for one hold", len(rows))
 	}

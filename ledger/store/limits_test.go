@@ -1,4 +1,4 @@
-package limits_test
+package store_test
 
 import (
 	"context"
@@ -19,10 +19,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-func TestMain(m *testing.M) { testengine.Main(m) }
-
-// world is a store with limits and a reference model of their usage.
-type world struct {
+// limitsWorld is a store with limits and a reference model of their usage.
+type limitsWorld struct {
 	*storetest.Store
 	limits []*ledger.Limit
 	// orders holds the leg of each attempt and the limit uses recorded when it was reserved.
@@ -40,8 +38,8 @@ type use struct {
 	money   bool
 }
 
-func open(t testing.TB, all ...ledger.Limit) *world {
-	w := &world{Store: storetest.New(t), orders: map[string]*taken{}}
+func withLimits(t testing.TB, all ...ledger.Limit) *limitsWorld {
+	w := &limitsWorld{Store: storetest.New(t), orders: map[string]*taken{}}
 	for _, l := range all {
 		l.Tenant = "t1"
 		created, replayed, err := w.Limits.Create(context.Background(), &l, ledger.Caller{})
@@ -54,15 +52,15 @@ func open(t testing.TB, all ...ledger.Limit) *world {
 }
 
 // budget creates a budget that lists the named limits.
-func (w *world) budget(key string, buckets int, names ...string) {
+func (w *limitsWorld) budget(key string, buckets int, names ...string) {
 	w.Helper()
 	c := storetest.Create(key, buckets, ledger.Policy{LateCommit: ledger.LateReclaim})
 	c.Limits = names
 	w.Must(c, storetest.OnBudget(ledger.OpFund, key, "fund-"+key, 1<<40))
 }
 
-// reserve returns a reserve command for a customer's order.
-func reserve(budget, order, customer string, amount int64) ledger.Command {
+// customerReserve returns a reserve command for a customer's order.
+func customerReserve(budget, order, customer string, amount int64) ledger.Command {
 	c := storetest.Reserve(budget, order, amount)
 	if customer != "" {
 		c.Attributes = []ledger.Attribute{{Name: "customer", Value: customer}}
@@ -70,7 +68,7 @@ func reserve(budget, order, customer string, amount int64) ledger.Command {
 	return c
 }
 
-func (w *world) taken(name, customer string) int64 {
+func (w *limitsWorld) taken(name, customer string) int64 {
 	w.Helper()
 	var attributes []ledger.Attribute
 	if customer != "" {
@@ -86,14 +84,15 @@ func (w *world) taken(name, customer string) int64 {
 // A rejection lists every exceeded limit with its subject, remainder and reset time. A rejected order uses none of
 // them.
 func TestRefusalNamesEveryLimit(t *testing.T) {
-	w := open(t,
+	t.Parallel()
+	w := withLimits(t,
 		ledger.Limit{Name: "daily", By: []string{"customer"}, Max: 3, Per: ledger.PerDay, Zone: "America/Sao_Paulo"},
 		ledger.Limit{Name: "monthly", By: []string{"customer"}, Max: 100, Currency: "BRL", Per: ledger.PerMonth},
 		ledger.Limit{Name: "once", By: []string{"customer"}, Max: 1},
 	)
 	w.budget("spring", 2, "daily", "monthly", "once")
-	w.Must(reserve("spring", "o1", "c1", 60))
-	again := reserve("spring", "o2", "c1", 60)
+	w.Must(customerReserve("spring", "o1", "c1", 60))
+	again := customerReserve("spring", "o2", "c1", 60)
 	want := []ledger.LimitReached{
 		{Limit: "monthly", Left: 40, Max: 100, Currency: "BRL", Renews: time.Date(2026, 4, 1, 0, 0, 0, 0, time.UTC), Subject: again.Attributes},
 		{Limit: "once", Left: 0, Max: 1, Subject: again.Attributes},
@@ -107,26 +106,27 @@ func TestRefusalNamesEveryLimit(t *testing.T) {
 	if w.taken("daily", "c1") != 1 || w.taken("monthly", "c1") != 60 || w.taken("daily", "c2") != 0 {
 		t.Errorf("taken: %d, %d, %d", w.taken("daily", "c1"), w.taken("monthly", "c1"), w.taken("daily", "c2"))
 	}
-	if r := w.Refused(ledger.InvalidArgument, reserve("spring", "o3", "", 1)); r.Field != "attributes.customer" || !strings.Contains(r.Message, "is missing: limit daily counts by it") {
+	if r := w.Refused(ledger.InvalidArgument, customerReserve("spring", "o3", "", 1)); r.Field != "attributes.customer" || !strings.Contains(r.Message, "is missing: limit daily counts by it") {
 		t.Errorf("%+v", r)
 	}
-	w.Must(reserve("spring", "o3", "c2", 1)) // the rejection was not recorded
+	w.Must(customerReserve("spring", "o3", "c2", 1)) // the rejection was not recorded
 	w.Audit()
 }
 
 // Returned usage goes back to its original period, and retaken usage comes from that period if it has capacity.
 func TestReturnsGoWhereTheyCameFrom(t *testing.T) {
-	w := open(t, ledger.Limit{Name: "daily", By: []string{"customer"}, Max: 10, Currency: "BRL", Per: ledger.PerDay})
+	t.Parallel()
+	w := withLimits(t, ledger.Limit{Name: "daily", By: []string{"customer"}, Max: 10, Currency: "BRL", Per: ledger.PerDay})
 	w.budget("spring", 1, "daily")
-	w.Must(reserve("spring", "o1", "c1", 10), storetest.On(ledger.OpCommit, "o1", "", 4))
+	w.Must(customerReserve("spring", "o1", "c1", 10), storetest.On(ledger.OpCommit, "o1", "", 4))
 	if n := w.taken("daily", "c1"); n != 4 {
 		t.Errorf("%d taken after a part was paid", n)
 	}
 	yesterday := w.Clock.Now()
 	w.Clock.Advance(24 * time.Hour)
-	w.Must(reserve("spring", "o2", "c1", 10), storetest.On(ledger.OpReverse, "o1", "r1", 3))
+	w.Must(customerReserve("spring", "o2", "c1", 10), storetest.On(ledger.OpReverse, "o1", "r1", 3))
 	at := func(when time.Time) int64 {
-		u, err := w.Limits.Usage(t.Context(), "t1", "daily", reserve("", "", "c1", 0).Attributes, when)
+		u, err := w.Limits.Usage(t.Context(), "t1", "daily", customerReserve("", "", "c1", 0).Attributes, when)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -139,7 +139,7 @@ func TestReturnsGoWhereTheyCameFrom(t *testing.T) {
 	if at(yesterday) != 4 {
 		t.Errorf("after the refund was undone: %d", at(yesterday))
 	}
-	w.Must(storetest.On(ledger.OpRelease, "o2", "", 0), reserve("spring", "o3", "c1", 10))
+	w.Must(storetest.On(ledger.OpRelease, "o2", "", 0), customerReserve("spring", "o3", "c1", 10))
 	for _, renews := range []time.Time{time.Date(2026, 3, 3, 0, 0, 0, 0, time.UTC), {}} { // a past period has no reset time
 		r := w.Refused(ledger.LimitReachedCode, storetest.On(ledger.OpReclaim, "o2", "", 0))
 		if len(r.Limits) != 1 || r.Limits[0].Left != 0 || !r.Limits[0].Renews.Equal(renews) || !strings.HasPrefix(r.Advice(), "request less, or ") {
@@ -152,14 +152,15 @@ func TestReturnsGoWhereTheyCameFrom(t *testing.T) {
 
 // A global limit shared by many buckets and two budgets accepts exactly its maximum.
 func TestEverybodysLimitIsExact(t *testing.T) {
+	t.Parallel()
 	most := testengine.Size(1000, 100)
-	w := open(t, ledger.Limit{Name: "first", Max: int64(most)})
+	w := withLimits(t, ledger.Limit{Name: "first", Max: int64(most)})
 	w.budget("spring", 16, "first")
 	w.budget("summer", 3, "first")
 	accepted := 0
 	for i := range most * 3 / 2 {
 		budget := []string{"spring", "summer"}[i%2]
-		r := w.Do(reserve(budget, fmt.Sprint("o", i), "", 1))
+		r := w.Do(customerReserve(budget, fmt.Sprint("o", i), "", 1))
 		if r.Err == nil {
 			accepted++
 		}
@@ -168,7 +169,7 @@ func TestEverybodysLimitIsExact(t *testing.T) {
 		}
 		if i == most*2/5 { // a released use becomes available to any bucket
 			w.Must(storetest.On(ledger.OpRelease, "o7", "", 0), storetest.On(ledger.OpCommit, "o8", "", 0))
-			w.Must(reserve("summer", "instead", "", 1))
+			w.Must(customerReserve("summer", "instead", "", 1))
 		}
 	}
 	if n := w.taken("first", ""); accepted != most || n != int64(most) {
@@ -179,8 +180,8 @@ func TestEverybodysLimitIsExact(t *testing.T) {
 	if _, err := w.Limits.Update(t.Context(), "t1", "first", limits.Change{Max: &up}, ledger.Caller{}); err != nil {
 		t.Fatal(err)
 	}
-	w.Must(reserve("spring", "a", "", 1), reserve("spring", "b", "", 1))
-	w.Refused(ledger.LimitReachedCode, reserve("spring", "c", "", 1))
+	w.Must(customerReserve("spring", "a", "", 1), customerReserve("spring", "b", "", 1))
+	w.Refused(ledger.LimitReachedCode, customerReserve("spring", "c", "", 1))
 	if _, err := w.Limits.Update(t.Context(), "t1", "first", limits.Change{Max: &down}, ledger.Caller{}); err != nil {
 		t.Fatal(err)
 	}
@@ -191,21 +192,22 @@ func TestEverybodysLimitIsExact(t *testing.T) {
 			released++
 		}
 		if released == most/2+2 {
-			w.Refused(ledger.LimitReachedCode, reserve("summer", "d", "", 1))
+			w.Refused(ledger.LimitReachedCode, customerReserve("summer", "d", "", 1))
 		}
 	}
-	w.Must(reserve("summer", "e", "", 1))
-	w.Refused(ledger.LimitReachedCode, reserve("summer", "f", "", 1))
+	w.Must(customerReserve("summer", "e", "", 1))
+	w.Refused(ledger.LimitReachedCode, customerReserve("summer", "f", "", 1))
 	w.Audit()
 }
 
 // A limit's counters always match the reservations.
 func TestLimitsAgainstAModel(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
-		w := open(t,
+		w := withLimits(t,
 			ledger.Limit{Name: "all", Max: 6, Per: ledger.PerDay},
 			ledger.Limit{Name: "money", By: []string{"customer"}, Max: 25, Currency: "BRL", Per: ledger.PerDay, Zone: "Asia/Tokyo"},
-			ledger.Limit{Name: "uses", By: []string{"customer"}, Max: 3, Exceptions: []ledger.Exception{{Subject: reserve("", "", "c0", 0).Attributes, Max: 1}}},
+			ledger.Limit{Name: "uses", By: []string{"customer"}, Max: 3, Exceptions: []ledger.Exception{{Subject: customerReserve("", "", "c0", 0).Attributes, Max: 1}}},
 		)
 		w.budget("spring", 3, "all", "money", "uses")
 		w.budget("summer", 1, "money")
@@ -223,7 +225,7 @@ func TestLimitsAgainstAModel(t *testing.T) {
 				w.Clock.Advance(time.Duration(rapid.IntRange(1, 20).Draw(rt, "hours")) * time.Hour)
 			case ledger.OpReserve:
 				budget := rapid.SampledFrom([]string{"spring", "summer"}).Draw(rt, "budget")
-				w.reserves(rt, reserve(budget, order, fmt.Sprint("c", rapid.IntRange(0, 2).Draw(rt, "customer")), rapid.Int64Range(1, 12).Draw(rt, "amount")))
+				w.reserves(rt, customerReserve(budget, order, fmt.Sprint("c", rapid.IntRange(0, 2).Draw(rt, "customer")), rapid.Int64Range(1, 12).Draw(rt, "amount")))
 			default:
 				c := storetest.On(op, order, fmt.Sprint(op, i/6), rapid.Int64Range(0, 8).Draw(rt, "amount"))
 				c.Partial = op == ledger.OpCommit && c.Amount > 0 && rapid.Bool().Draw(rt, "partial")
@@ -238,10 +240,11 @@ func TestLimitsAgainstAModel(t *testing.T) {
 }
 
 // The audit detects tampered counters and shares.
-func TestAuditFindsWrongCounters(t *testing.T) {
-	w := open(t, ledger.Limit{Name: "all", Max: 9}, ledger.Limit{Name: "uses", By: []string{"customer"}, Max: 3})
+func TestAuditFindsWrongLimitCounters(t *testing.T) {
+	t.Parallel()
+	w := withLimits(t, ledger.Limit{Name: "all", Max: 9}, ledger.Limit{Name: "uses", By: []string{"customer"}, Max: 3})
 	w.budget("spring", 2, "all", "uses")
-	w.Must(reserve("spring", "o1", "c1", 1), reserve("spring", "o2", "c2", 1))
+	w.Must(customerReserve("spring", "o1", "c1", 1), customerReserve("spring", "o2", "c2", 1))
 	w.Audit()
 	use := ledger.Use{Limit: "all", Created: w.limits[0].Created}
 	spoil := map[string][]byte{
@@ -260,7 +263,7 @@ func TestAuditFindsWrongCounters(t *testing.T) {
 	w.Audit()
 }
 
-func (w *world) change(t *rapid.T) {
+func (w *limitsWorld) change(t *rapid.T) {
 	i := rapid.IntRange(0, 2).Draw(t, "limit")
 	c := limits.Change{}
 	if rapid.Bool().Draw(t, "pause") {
@@ -278,7 +281,7 @@ func (w *world) change(t *rapid.T) {
 }
 
 // count returns the usage according to the model.
-func (w *world) count(limit string, u use) (n int64) {
+func (w *limitsWorld) count(limit string, u use) (n int64) {
 	for _, o := range w.orders {
 		if o.uses[limit] == u {
 			left := o.leg.Held + o.leg.Committed - o.leg.Reversed
@@ -292,7 +295,7 @@ func (w *world) count(limit string, u use) (n int64) {
 }
 
 // reserves sends a reserve and checks the result against the model.
-func (w *world) reserves(t *rapid.T, c ledger.Command) {
+func (w *limitsWorld) reserves(t *rapid.T, c ledger.Command) {
 	if w.orders[c.Key.Order] != nil {
 		return
 	}
@@ -342,7 +345,7 @@ func (w *world) reserves(t *rapid.T, c ledger.Command) {
 }
 
 // follows sends a follow-up command and updates the model from the result.
-func (w *world) follows(t *rapid.T, c ledger.Command) {
+func (w *limitsWorld) follows(t *rapid.T, c ledger.Command) {
 	o := w.orders[c.Key.Order]
 	if o == nil || o.uses == nil {
 		return
@@ -354,7 +357,7 @@ func (w *world) follows(t *rapid.T, c ledger.Command) {
 }
 
 // compare checks all counters against the model.
-func (w *world) compare(t *rapid.T) {
+func (w *limitsWorld) compare(t *rapid.T) {
 	for _, l := range w.limits {
 		for _, o := range w.orders {
 			u, ok := o.uses[l.Name]
