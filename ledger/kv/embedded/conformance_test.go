@@ -3,6 +3,7 @@ package embedded
 import (
 	"math/rand/v2"
 	"os"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -16,6 +17,9 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(400) // test heaps are small, so the default collects too often
+	}
 	if os.Getenv(isolatedEnv) != "" { // failed stores leak goroutines
 		os.Exit(m.Run())
 	}

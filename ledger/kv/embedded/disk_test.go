@@ -70,8 +70,12 @@ func TestFaultWhileOpening(t *testing.T) {
 	for name, rows := range map[string]int{"a new store": 0, "a store with a log": 20, "a store with tables to merge": mergeable} {
 		for _, lasting := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, lasting %v", name, lasting), func(t *testing.T) {
+				disk := vfs.NewCrashableMem()
+				if rows != 0 {
+					disk = storeOf(t, rows)
+				}
 				n := 0
-				for failOpen(t, n, rows, lasting) {
+				for failOpen(t, disk.CrashClone(vfs.CrashCloneCfg{}), n, rows, lasting) {
 					n++
 				}
 				if n < 20 {
@@ -101,12 +105,8 @@ func storeOf(t *testing.T, rows int) *vfs.MemFS {
 }
 
 // failOpen fails the nth operation of Open, if there is one, and all later ones if lasting is set.
-func failOpen(t *testing.T, n, rows int, lasting bool) bool {
+func failOpen(t *testing.T, mem *vfs.MemFS, n, rows int, lasting bool) bool {
 	t.Helper()
-	mem := vfs.NewCrashableMem()
-	if rows != 0 {
-		mem = storeOf(t, rows)
-	}
 	var seen atomic.Int64
 	var what atomic.Value
 	var tabled atomic.Bool

@@ -1,4 +1,4 @@
-package folder_test
+package embedded
 
 import (
 	"errors"
@@ -6,8 +6,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"testing"
-
-	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 )
 
 // A copy is detected exactly once, and a renamed directory is not a copy.
@@ -19,7 +17,7 @@ func TestSettle(t *testing.T) {
 	at := func(name string) string { return filepath.Join(top, name) }
 	settle := func(name string, answer error) (copied bool) {
 		t.Helper()
-		s, err := embedded.Open(embedded.Options{Dir: at(name)})
+		s, err := Open(Options{Dir: at(name)})
 		if err != nil {
 			t.Fatal(err)
 		}
