@@ -9,12 +9,34 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
+	"io"
+	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
 const binding = "github.com/apple/foundationdb/bindings/go/src/fdb"
+
+// exportData returns a lookup function that reads compiled packages from the build cache, which is much faster than
+// type-checking them from source.
+func exportData() importer.Lookup {
+	files := map[string]string{}
+	return func(path string) (io.ReadCloser, error) {
+		if files[path] == "" {
+			out, err := exec.Command("go", "list", "-export", "-deps", "-f", "{{.ImportPath}}={{.Export}}", ".", path).Output()
+			if err != nil {
+				return nil, fmt.Errorf("compile %s: %w", path, err)
+			}
+			for line := range strings.Lines(string(out)) {
+				name, file, _ := strings.Cut(strings.TrimSpace(line), "=")
+				files[name] = file
+			}
+		}
+		return os.Open(files[path])
+	}
+}
 
 // cgoImporter type-checks Apple's binding from its source without the C
 // library, and takes every other package from the ordinary importer.
@@ -70,7 +92,7 @@ func check(t *testing.T, fset *token.FileSet, dir, path string, imp types.Import
 // The adapter is type-checked in every test run, even on machines without FoundationDB.
 func TestTypeChecksWithoutTheLibrary(t *testing.T) {
 	fset := token.NewFileSet()
-	imp := &cgoImporter{t: t, fset: fset, other: importer.ForCompiler(fset, "source", nil)}
+	imp := &cgoImporter{t: t, fset: fset, other: importer.ForCompiler(fset, "gc", exportData())}
 	p := check(t, fset, ".", "github.com/coffer-ledger/coffer/ledger/kv/fdbkv", imp)
 	for _, name := range []string{"Open", "Check", "Store"} {
 		if p == nil || p.Scope().Lookup(name) == nil {
