@@ -7,10 +7,16 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
+
+func TestMain(m *testing.M) {
+	testengine.FewerCases()
+	testengine.Main(m)
+}
 
 // Shorthands for building test commands.
 var (

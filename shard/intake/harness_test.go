@@ -18,7 +18,10 @@ import (
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-func TestMain(m *testing.M) { testengine.Main(m) }
+func TestMain(m *testing.M) {
+	testengine.FewerCases()
+	testengine.Main(m)
+}
 
 // bench is an Intake backed by a store with a manual clock.
 type bench struct {

@@ -33,6 +33,7 @@ func permutations(n int, each func([]int)) {
 // Every permutation of an order's events ends in a legal state or a visible exception. No money is lost, and nothing
 // is pending after the deadline.
 func TestEveryPermutation(t *testing.T) {
+	t.Parallel()
 	cfg := DefaultConfig()
 	coupon := reserve("o", "coupon", 100)
 	for _, tc := range []struct {

@@ -27,6 +27,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 )
 
+func TestMain(m *testing.M) { testengine.Main(m) }
+
 // actors start in this order, one after the other, before any fault is injected.
 var actors = []func(*agent){
 	startOperator, startRegions, startConsumer, startChannel, startShoppers, startOptionShoppers, startWallets, startSagas, startRedeemers, startClaims, startBulkLoad, startFaults,
@@ -39,8 +41,11 @@ const (
 	withoutEnv = "COFFER_TEST_WITHOUT"
 	// distanceEnv puts the stores of all seeds at the given round trip time: "30ms".
 	distanceEnv = "COFFER_TEST_DISTANCE"
-	// The number of seeds where seedsEnv is not set.
-	defaultSeeds, raceSeeds = 40, 4
+	// defaultSeeds is the number of seeds if seedsEnv is not set. .ci/run continues up to seed 40.
+	defaultSeeds = 4
+
+	// enoughSeeds is the number of seeds from which a run must increment every counter in exercised.
+	enoughSeeds = 17
 
 	// arrivalPeriod is the period in which customers arrive.
 	arrivalPeriod = 50 * time.Second
@@ -72,7 +77,7 @@ func TestSimulation(t *testing.T) {
 		}
 		t.Log("exercised:" + b.String())
 		for _, name := range exercised {
-			if total["seeds"] >= defaultSeeds && os.Getenv(withoutEnv) == "" && total[name] == 0 {
+			if total["seeds"] >= enoughSeeds && os.Getenv(withoutEnv) == "" && total[name] == 0 {
 				t.Errorf("no seed exercised %s", name)
 			}
 		}
@@ -105,10 +110,7 @@ func TestSimulation(t *testing.T) {
 
 func seeds(t *testing.T) (first, last uint64) {
 	value := os.Getenv(seedsEnv)
-	switch {
-	case value == "" && invariant.Enabled:
-		return 1, raceSeeds
-	case value == "":
+	if value == "" {
 		return 1, defaultSeeds
 	}
 	from, to, isRange := strings.Cut(value, "-")
