@@ -12,6 +12,7 @@ import (
 
 // The RPC targets run workloads with single calls and with batches.
 func TestNode(t *testing.T) {
+	t.Parallel()
 	for _, workload := range []string{"hot", "spread", "lifecycle", "batch", "exhaust"} {
 		cfg := testConfig(t, workload, "node")
 		cfg.Duplicates, cfg.Lost = 0.2, 0.2
@@ -102,8 +103,10 @@ func TestKeyValueTargets(t *testing.T) {
 
 // The PostgreSQL schema works, on a private server if PostgreSQL is installed.
 func TestPostgres(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig(t, "lifecycle", "postgres")
 	cfg.Dir = "" // the user postgres cannot access t.TempDir
+	cfg.Callers = 4 // every workload starts a server process for each caller
 	cfg.Duplicates, cfg.Lost = 0.2, 0.2
 	b, err := Open(context.Background(), cfg, Deps{})
 	if errors.Is(err, pgserver.ErrMissing) {

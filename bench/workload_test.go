@@ -77,6 +77,7 @@ func make200(t *testing.T, cfg Config, backwards bool) []task {
 
 // Each workload runs on the executor with a fake clock and passes its audit.
 func TestWorkloadsOnTheExecutor(t *testing.T) {
+	t.Parallel()
 	for _, name := range Workloads() {
 		t.Run(name, func(t *testing.T) {
 			cfg := workloadConfig(t, name, "executor")

@@ -27,7 +27,10 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-func TestMain(m *testing.M) { testengine.Main(m) }
+func TestMain(m *testing.M) {
+	testengine.MoreParallel()
+	testengine.Main(m)
+}
 
 var epoch = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 

@@ -4,13 +4,11 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"flag"
 	"io"
 	"maps"
 	"net/http"
 	"os"
 	"regexp"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -44,8 +42,7 @@ func TestMain(m *testing.M) {
 		_ = os.Unsetenv(childEnv)
 		main()
 	}
-	// Most of these tests wait for disks, timers and other processes. An explicit -parallel overrides this default.
-	_ = flag.Set("test.parallel", strconv.Itoa(max(6, runtime.GOMAXPROCS(0))))
+	testengine.MoreParallel()
 	testengine.Main(m)
 }
 
@@ -214,17 +211,15 @@ func (s *served) cli(t *testing.T, args ...string) string {
 	return must(t, append(args, "--server", s.url)...)
 }
 
-// until polls until ok returns true.
+// until polls until ok returns true. The interval grows, because most conditions run a whole command.
 func until(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	deadline := time.Now().Add(patience)
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
+	for interval := 5 * time.Millisecond; !ok(); interval = min(interval*5/4, 100*time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("waited %s for: %s", patience, what)
 		}
-		<-tick.C
+		time.Sleep(interval)
 	}
 }
 

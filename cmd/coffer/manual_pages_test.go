@@ -23,6 +23,8 @@ const repoRoot = "../.."
 var (
 	fencedBlock = regexp.MustCompile("(?ms)^```([a-z]+)\n(.*?)^```")
 	shellLine   = regexp.MustCompile(`(?m)^(coffer [^|&#\n]+)`)
+	pageHeading = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	punctuation = regexp.MustCompile(`[^\w -]`)
 	pageLink    = regexp.MustCompile(`\]\(([^)#:]*)(#[^):]*)?\)`)
 	codeFlag    = regexp.MustCompile("`(--[a-z][a-z-]*)")
 	codeSetting = regexp.MustCompile("`([a-z]+)\\.([a-z_]+)[`:]")
@@ -103,6 +105,10 @@ func TestManualNamesExistingCommands(t *testing.T) {
 func TestManualLinks(t *testing.T) {
 	t.Parallel()
 	pages, links := markdownPages(t), 0
+	anchorsOf := map[string][]string{}
+	for path, page := range pages {
+		anchorsOf[path] = anchors(page)
+	}
 	for path, page := range pages {
 		for _, m := range pageLink.FindAllStringSubmatch(page, -1) {
 			links++
@@ -110,7 +116,7 @@ func TestManualLinks(t *testing.T) {
 			if m[1] != "" {
 				to = filepath.Join(filepath.Dir(path), m[1])
 			}
-			if _, err := os.Stat(filepath.Join(repoRoot, to)); err != nil || m[2] != "" && !slices.Contains(anchors(pages[to]), m[2]) {
+			if _, err := os.Stat(filepath.Join(repoRoot, to)); err != nil || m[2] != "" && !slices.Contains(anchorsOf[to], m[2]) {
 				t.Errorf("%s has a broken link to %s%s", path, m[1], m[2])
 			}
 		}
@@ -166,8 +172,8 @@ func named(line string) error {
 
 // anchors returns the link anchors of a page's headings.
 func anchors(page string) (all []string) {
-	for _, m := range regexp.MustCompile(`(?m)^#+ (.*)$`).FindAllStringSubmatch(page, -1) {
-		name := regexp.MustCompile(`[^\w -]`).ReplaceAllString(strings.ToLower(m[1]), "")
+	for _, m := range pageHeading.FindAllStringSubmatch(page, -1) {
+		name := punctuation.ReplaceAllString(strings.ToLower(m[1]), "")
 		all = append(all, "#"+strings.ReplaceAll(name, " ", "-"))
 	}
 	return all

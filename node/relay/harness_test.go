@@ -23,7 +23,10 @@ import (
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 )
 
-func TestMain(m *testing.M) { testengine.Main(m) }
+func TestMain(m *testing.M) {
+	testengine.MoreParallel()
+	testengine.Main(m)
+}
 
 var hook = schema.SinkID{Tenant: "t1", Name: "hook"}
 

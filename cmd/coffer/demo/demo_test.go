@@ -13,10 +13,16 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/pause"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
+
+func TestMain(m *testing.M) {
+	testengine.MoreParallel()
+	testengine.Main(m)
+}
 
 // If the original response is lost, every retry gets a replay. That is not a failure, because the ledger has the
 // command once.

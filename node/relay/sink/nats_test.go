@@ -136,6 +136,7 @@ func read(t *testing.T, st jetstream.Stream, n uint64) *inbox {
 }
 
 func TestNATS(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	srv := natsServer(t, dir, server.RANDOM_PORT)
 	defer func() { stop(srv) }()
