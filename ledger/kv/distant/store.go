@@ -91,6 +91,9 @@ func (s *Store) Begin(ctx context.Context) (kv.Tx, error) {
 			t.versionAt = now
 		}
 	}
+	if s.opt.RoundTrip > 0 || !s.opt.IgnoreRecent {
+		ctx = kv.WithOverlap(ctx, nil) // a cluster does not overlap transactions
+	}
 	if t.Tx == nil {
 		var err error
 		if t.Tx, err = s.Store.Begin(ctx); err != nil {

@@ -22,6 +22,9 @@ type request struct {
 	stamp   kv.Stamp
 	err     error
 	done    chan struct{}
+	// ordered is closed when the caller may call overlap. Both are nil for an ordinary transaction.
+	ordered chan struct{}
+	overlap func()
 }
 
 // Commit implements kv.Tx.
@@ -34,7 +37,7 @@ func (t *tx) Commit(ctx context.Context) (kv.Stamp, error) {
 		return kv.Stamp{}, t.err
 	}
 	if t.writes == nil || t.writes.empty() {
-		return kv.Stamp{}, nil
+		return kv.Stamp{}, t.awaitDurable(ctx)
 	}
 	if err := t.checkSize(); err != nil {
 		return kv.Stamp{}, err
@@ -66,6 +69,9 @@ func (t *tx) checkSize() error {
 // toRequest transfers the transaction's buffers to a new request.
 func (t *tx) toRequest() *request {
 	r := &request{reads: t.reads, writes: t.writes, version: t.version, readAt: t.readAt, done: make(chan struct{})}
+	if t.overlap != nil {
+		r.ordered, r.overlap = make(chan struct{}), t.overlap
+	}
 	t.reads, t.writes, t.version = nil, nil, nil
 	return r
 }
@@ -75,6 +81,9 @@ func (s *Store) run(ctx context.Context, r *request) (kv.Stamp, error) {
 	if err := s.submit(ctx, r); err != nil {
 		s.drop(r)
 		return kv.Stamp{}, err
+	}
+	if r.overlap != nil {
+		s.awaitOrdered(ctx, r)
 	}
 	stamp, err := s.wait(ctx, r)
 	if failed := new(kv.Error); errors.As(err, &failed) && failed.Code == kv.CodeIO {

@@ -16,7 +16,7 @@
 // A group becomes visible to transactions only when it is published, after its sync. Meanwhile, the committer may
 // check and apply later groups. This is correct for four reasons:
 //
-//   - No transaction reads an unsynced write. Snapshots are taken between
+//   - No ordinary transaction reads an unsynced write. Snapshots are taken between
 //     groups, and each is published only after its group's sync.
 //   - The conflict check sees unsynced groups, because their writes enter
 //     the conflict history as soon as they are applied.
@@ -27,6 +27,18 @@
 //
 // A transaction that fails the conflict check also gets its reply only when its group is published. If it were told
 // sooner, its retry would conflict with the same unpublished write again.
+//
+// # Overlapping transactions
+//
+// A transaction that begins with [kv.WithOverlap] reads at the version of the last group that passed its conflict
+// check, even if that group is still being applied or synced (see overlap.go). The next batch of a bucket can thus be
+// decided on one processor while the previous batch is applied on another.
+//
+//   - While a group is being applied, a key that it sets is read from its write sets, and a key that it does not touch
+//     is read from the live database. Any other read waits for the group's snapshot.
+//   - The conflict check is unchanged, because the transaction has an ordinary read version.
+//   - The transaction's commit passes through the pipeline even if it wrote nothing. It is therefore acknowledged only
+//     after everything that it read is synced.
 //
 // # Bypassing the memtable
 //
@@ -39,8 +51,8 @@
 //   - A key that is not in the filter was last written at or before S, so the
 //     tables have its state at V.
 //   - The filter covers all writes up to V. The committer adds keys before their
-//     version is published, and a transaction acquires V before it loads the filter.
-//   - No unsynced data is read, because S was published no later than V.
+//     version can be acquired, and a transaction acquires V before it loads the filter.
+//   - No write after V is read, because S is no later than V.
 //   - A new filter is started before each flush and replaces the old filter only after the flush. During the flush,
 //     both filters are checked.
 //

@@ -49,6 +49,8 @@ type Faults struct {
 	OnCommit func() Fault
 	// OnRead can fail a read. op is the name of the operation.
 	OnRead func(op string) error
+	// BeforeApply is called after a group has passed its conflict check and before it is applied.
+	BeforeApply func()
 	// BeforeSync is called after a group is applied and before waiting for its sync.
 	BeforeSync func()
 
@@ -117,6 +119,12 @@ func (f *Faults) read(op string) error {
 		return nil
 	}
 	return f.OnRead(op)
+}
+
+func (f *Faults) beforeApply() {
+	if f != nil && f.BeforeApply != nil {
+		f.BeforeApply()
+	}
 }
 
 func (f *Faults) beforeSync() {

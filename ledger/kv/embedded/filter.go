@@ -11,6 +11,8 @@ import (
 type filter struct {
 	keys, prefixes bloomSet
 	ranges         atomic.Pointer[spanSet]
+	// newKeys and newPrefixes are the writer's buffers for the hashes of one write set.
+	newKeys, newPrefixes []uint64
 }
 
 // bloomSet is a blocked Bloom filter that sets two bits per key, both in the same word, so a lookup costs one memory
@@ -42,10 +44,18 @@ func (s bloomSet) at(hash uint64) (word *atomic.Uint64, bits uint64) {
 	return &s[hash>>12&uint64(len(s)-1)], 1<<(hash&63) | 1<<(hash>>6&63)
 }
 
-func (s bloomSet) add(hash uint64) {
-	word, bits := s.at(hash)
-	if old := word.Load(); old&bits != bits {
-		word.Store(old | bits)
+// add adds hashes. It loads all their words before it stores any, because an atomic store waits for its cache miss,
+// whereas the misses of loads overlap.
+func (s bloomSet) add(hashes ...uint64) {
+	for _, hash := range hashes {
+		word, _ := s.at(hash)
+		word.Load()
+	}
+	for _, hash := range hashes {
+		word, bits := s.at(hash)
+		if old := word.Load(); old&bits != bits {
+			word.Store(old | bits)
+		}
 	}
 }
 
@@ -57,11 +67,13 @@ func (s bloomSet) has(hash uint64) bool {
 // add adds the keys and ranges that w writes.
 func (f *filter) add(w *writeSet) {
 	var previous []byte
+	keys, prefixes := f.newKeys[:0], f.newPrefixes[:0]
 	w.eachPoint(func(p point) {
-		f.keys.add(p.hash)
-		f.addPrefixes(p.key, previous)
-		previous = p.key
+		keys, prefixes, previous = append(keys, p.hash), appendPrefixes(prefixes, p.key, previous), p.key
 	})
+	f.keys.add(keys...)
+	f.prefixes.add(prefixes...)
+	f.newKeys, f.newPrefixes = keys, prefixes
 	for i := range w.ops {
 		if o := &w.ops[i]; o.kind == opClearRange {
 			f.addRange(span{o.key, o.value})

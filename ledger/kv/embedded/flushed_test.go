@@ -32,7 +32,7 @@ func flushAll(t *testing.T, s *Store) {
 }
 
 func publishedVersion(s *Store) kv.Version {
-	v := s.versions.acquire()
+	v := s.versions.acquire(false)
 	defer s.versions.release(v)
 	return v.version
 }

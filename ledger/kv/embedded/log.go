@@ -17,6 +17,7 @@ type logFile struct {
 	firstErr atomic.Pointer[error]
 	// written is the offset of the next record, and size is the file size. Only one goroutine writes.
 	written, size int64
+	zeros         []byte // what one preallocation writes
 }
 
 // preallocDivisor is the memtable size divided by the number of bytes that a WAL file preallocates at a time. With the
@@ -25,7 +26,7 @@ const preallocDivisor = 256
 
 // newLog wraps a new or recycled WAL file.
 func (fs engineFS) newLog(f vfs.File) (vfs.File, error) {
-	log := &logFile{fs: fs}
+	log := &logFile{fs: fs, zeros: make([]byte, fs.s.opt.MemTableBytes/preallocDivisor)}
 	log.watchedFile = watchedFile{f, log.handleWriteErr}
 	info, err := log.Stat()
 	if err != nil {
@@ -44,7 +45,7 @@ func (f *logFile) Write(records []byte) (int, error) {
 	if f.written += int64(n); err != nil || f.written <= f.size {
 		return n, err
 	}
-	zeros, err := f.WriteAt(make([]byte, f.fs.s.opt.MemTableBytes/preallocDivisor), f.written)
+	zeros, err := f.WriteAt(f.zeros, f.written)
 	f.size = f.written + int64(zeros)
 	return n, f.handleWriteErr(err)
 }

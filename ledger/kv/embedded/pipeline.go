@@ -18,19 +18,20 @@ type group struct {
 	requests []*request // all requests, in arrival order
 	winners  []*request // requests that passed the conflict check, in commit order
 	batch    *pebble.Batch
-	snap     *pebble.Snapshot // the state after this group, before the next
+	view     *readVersion // the state after this group, before the next; nil if nothing was applied
 	bytes    int
 }
 
 // committer is the state of the goroutine that orders commits. It owns version assignment and the conflict history.
 // The package comment explains why it may apply a group before the previous one is synced.
 type committer struct {
-	s        *Store
-	recent   recentWrites
-	flusher  flusher
-	next     kv.Version // version of the next group
-	last     kv.Version // version of the last group that wrote data
-	reserved kv.Version // versions up to this one are reserved on disk
+	s          *Store
+	recent     recentWrites
+	flusher    flusher
+	next       kv.Version // version of the next group
+	last       kv.Version // version of the last group that wrote data
+	reserved   kv.Version // versions up to this one are reserved on disk
+	conflicted time.Time  // when a transaction last failed its conflict check
 }
 
 // commitLoop runs until the queue is closed and empty.
@@ -44,6 +45,10 @@ func (c *committer) commitLoop(out chan<- *group) {
 		} else if err := c.apply(g); err != nil {
 			c.s.fail(err)
 			g.unknown(c.s.Failure())
+			if g.view != nil {
+				g.view.close()
+				g.view = nil
+			}
 		}
 		c.s.stats.recent.Store(int64(len(c.recent.points)))
 		out <- g
@@ -114,6 +119,11 @@ func (c *committer) apply(g *group) (err error) {
 	}
 	g.bytes = g.batch.Len()
 	c.flusher.count(g.batch)
+	for _, r := range g.winners {
+		c.flusher.addKeys(r.writes)
+	}
+	c.announce(g)
+	c.s.faults.beforeApply()
 	if !g.batch.Empty() {
 		if err := c.s.db.ApplyNoSyncWait(g.batch, pebble.Sync); err != nil {
 			return err
@@ -122,10 +132,7 @@ func (c *committer) apply(g *group) (err error) {
 			return err
 		}
 	}
-	for _, r := range g.winners { // while the log is being synced
-		c.flusher.addKeys(r.writes)
-	}
-	g.snap = c.s.db.NewSnapshot()
+	g.view.setSnapshot(c.s.db.NewSnapshot())
 	return nil
 }
 
@@ -138,6 +145,7 @@ func (c *committer) check(r *request) error {
 		return tooOld("commit", age)
 	}
 	if r.reads != nil && c.recent.conflicts(r.reads, r.version.version) {
+		c.conflicted = c.s.clock()
 		return &kv.Error{Code: kv.CodeConflict, Op: "commit"}
 	}
 	return nil
@@ -248,7 +256,7 @@ func (s *Store) syncLoop(in <-chan *group) {
 
 // finish waits for a group's sync and publishes the group. On failure, it marks the outcome as unknown.
 func (s *Store) finish(g *group) {
-	if len(g.winners) == 0 || g.snap == nil {
+	if g.view == nil {
 		return
 	}
 	s.faults.beforeSync()
@@ -263,7 +271,7 @@ func (s *Store) finish(g *group) {
 	if err := s.Failure(); err != nil {
 		g.unknown(err)
 		if !s.isAbandoned() {
-			_ = g.snap.Close()
+			g.view.close()
 		}
 		return
 	}
@@ -271,7 +279,7 @@ func (s *Store) finish(g *group) {
 		s.mark.synced = g.version
 	}
 	s.watches.publishAndFire(g, func() {
-		s.versions.publish(&readVersion{version: g.version, snap: g.snap}, s.clock())
+		s.versions.publish(g.view, s.clock())
 	})
 }
 

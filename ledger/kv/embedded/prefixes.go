@@ -13,15 +13,15 @@ import (
 // prefixSeed seeds the hashes of key prefixes.
 var prefixSeed = maphash.MakeSeed()
 
-// addPrefixes adds to the filter each proper prefix of key that ends in a zero byte. (A zero byte terminates each
+// appendPrefixes appends the hash of each proper prefix of key that ends in a zero byte. (A zero byte terminates each
 // string in a tuple-encoded key.) To save work, it skips the prefixes that key shares with previousKey, so the caller
-// must already have called addPrefixes for previousKey.
-func (f *filter) addPrefixes(key, previousKey []byte) {
+// must already have called appendPrefixes for previousKey.
+func appendPrefixes(hashes []uint64, key, previousKey []byte) []uint64 {
 	for end := len(key) - 1; ; end-- {
 		if end = bytes.LastIndexByte(key[:max(0, end)], 0) + 1; end == 0 || len(previousKey) > end && bytes.HasPrefix(previousKey, key[:end]) {
-			return
+			return hashes
 		}
-		f.prefixes.add(maphash.Bytes(prefixSeed, key[:end]))
+		hashes = append(hashes, maphash.Bytes(prefixSeed, key[:end]))
 	}
 }
 

@@ -175,6 +175,9 @@ func (t *tx) load(hash uint64, key []byte) (b []byte, ok bool, err error) {
 			return b, ok, err
 		}
 	}
+	if b, ok, err = t.appliedValue(hash, key); ok || err != nil {
+		return b, ok, err
+	}
 	got, closer, err := v.snap.Get(key)
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, false, nil

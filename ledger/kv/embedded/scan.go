@@ -50,6 +50,9 @@ func (t *tx) scan(r kv.Range, opt kv.RangeOptions, snapshot bool, out *rows) (er
 		}
 		return nil
 	}
+	if err := t.awaitApplied("range"); err != nil {
+		return err
+	}
 	bounds := pebble.IterOptions{UpperBound: r.End}
 	if len(r.Begin) > 0 { // Pebble built with -race cannot seek to an empty key
 		bounds.LowerBound = r.Begin

@@ -14,6 +14,8 @@ type tx struct {
 	store *Store
 	ctx   context.Context
 	ended bool
+	// overlap is the function passed to kv.WithOverlap, or nil.
+	overlap func()
 
 	// version is the read version, acquired at time readAt by the first read.
 	version *readVersion
@@ -38,7 +40,7 @@ func (s *Store) Begin(ctx context.Context) (kv.Tx, error) {
 	if s.isClosed() {
 		return nil, &kv.Error{Code: kv.CodeClosed, Op: "begin"}
 	}
-	return &tx{store: s, ctx: ctx}, nil
+	return &tx{store: s, ctx: ctx, overlap: kv.OverlapOf(ctx)}, nil
 }
 
 // Get implements kv.Reader.
@@ -94,7 +96,7 @@ func (t *tx) readable(op string) error {
 		return err
 	}
 	if t.version == nil {
-		t.version = t.store.versions.acquire()
+		t.version = t.store.versions.acquire(t.overlap != nil && t.store.Failure() == nil)
 		if t.version == nil {
 			return &kv.Error{Code: kv.CodeClosed, Op: op}
 		}
@@ -118,6 +120,9 @@ func tooOld(op string, age time.Duration) error {
 func (t *tx) snapshotClosed(op string) error {
 	if t.store.isClosed() {
 		return &kv.Error{Code: kv.CodeClosed, Op: op}
+	}
+	if t.version.version > t.store.versions.latest() { // the version was never published, because the store failed
+		return t.store.rejectIfFailed()
 	}
 	return tooOld(op, t.store.clock().Sub(t.readAt))
 }

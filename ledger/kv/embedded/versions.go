@@ -18,7 +18,11 @@ type readVersion struct {
 
 	// mu is read-locked to use the snapshot and write-locked to close it.
 	mu   sync.RWMutex
-	snap *pebble.Snapshot // nil once closed
+	snap pebble.Reader // nil once closed
+	// applying holds the version's writes while the committer applies them; applied is closed afterwards. Until then,
+	// snap is the live database, which is valid only for keys that those writes do not change.
+	applying []*writeSet
+	applied  chan struct{}
 
 	// Guarded by versions.mu.
 	refs       int
@@ -29,33 +33,52 @@ type readVersion struct {
 func (v *readVersion) close() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.snap == nil {
-		return
+	if v.snap != nil && v.applying == nil {
+		_ = v.snap.Close()
 	}
-	_ = v.snap.Close()
 	v.snap = nil
+}
+
+// setSnapshot gives the version its snapshot, once its writes are applied.
+func (v *readVersion) setSnapshot(snap *pebble.Snapshot) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.snap, v.applying = snap, nil
+	close(v.applied)
 }
 
 // versions lists the readable published versions in order. The last is current.
 type versions struct {
 	mu   sync.Mutex
 	live []*readVersion
+	// newest is the version of the last group that passed its conflict check. It may not be published yet.
+	newest *readVersion
 	// frozen is set when Pebble is abandoned. Snapshots are then left open, because closing one takes Pebble's main
 	// mutex and may start a compaction.
 	frozen atomic.Bool
 }
 
 // acquire returns the current version with a reference taken, or nil when the
-// store is closed.
-func (vs *versions) acquire() *readVersion {
+// store is closed. If unpublished is set, it returns the newest version instead.
+func (vs *versions) acquire(unpublished bool) *readVersion {
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
 	if len(vs.live) == 0 {
 		return nil
 	}
 	v := vs.live[len(vs.live)-1]
+	if unpublished && vs.newest != nil {
+		v = vs.newest
+	}
 	v.refs++
 	return v
+}
+
+// announce makes v the newest version.
+func (vs *versions) announce(v *readVersion) {
+	vs.mu.Lock()
+	defer vs.mu.Unlock()
+	vs.newest = v
 }
 
 // release drops a reference and closes the version if it is unused and superseded.
