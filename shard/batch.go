@@ -18,8 +18,8 @@ import (
 const maxHops = 4
 
 // commit runs one batch, replies to its commands and advances their chains.
-func (b *batcher) commit(batch []segment) {
-	b.execute(batch)
+func (b *batcher) commit(ctx context.Context, batch []segment) {
+	b.execute(ctx, batch)
 	for _, p := range batch {
 		p.chain.advance()
 	}
@@ -27,16 +27,16 @@ func (b *batcher) commit(batch []segment) {
 
 // execute runs a batch and replies to its commands. If the batch fails and a smaller one might succeed, execute
 // retries each half separately.
-func (b *batcher) execute(batch []segment) {
+func (b *batcher) execute(ctx context.Context, batch []segment) {
 	start := time.Now()
-	out, err := b.apply(batch)
+	out, err := b.apply(ctx, batch)
 	traceBatch(batch, start, out, err)
 	if err != nil && shouldSplit(err) {
 		if first, second := splitBatch(batch); len(first) > 0 {
 			b.e.count.splits.Add(1)
-			b.execute(first)
+			b.execute(ctx, first)
 			if second[0].canRun() {
-				b.execute(second)
+				b.execute(ctx, second)
 			}
 			return
 		}
@@ -98,9 +98,9 @@ func (b *batcher) reroute(c *chain, tasks []*task, to ledger.BucketID) {
 	}
 }
 
-// apply runs the store transaction. It uses its own context because a batch serves many callers. If the store panics,
+// apply runs the store transaction. ctx is not a caller's context, because a batch serves many callers. If the store panics,
 // the transaction may already have committed, so apply reports an unknown outcome.
-func (b *batcher) apply(batch []segment) (out []store.Applied, err error) {
+func (b *batcher) apply(ctx context.Context, batch []segment) (out []store.Applied, err error) {
 	cmds := make([]*ledger.Command, 0, len(batch))
 	commands := map[ledger.BucketID]int{} // count per bucket
 	onBudget := false
@@ -118,7 +118,7 @@ func (b *batcher) apply(batch []segment) (out []store.Applied, err error) {
 		}
 	}
 	defer b.lockBudget(onBudget)()
-	ctx, cancel := context.WithTimeout(context.Background(), b.e.cfg.CommitTimeout)
+	ctx, cancel := context.WithTimeout(ctx, b.e.cfg.CommitTimeout)
 	defer cancel()
 	defer func() {
 		if p := recover(); p != nil {

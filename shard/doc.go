@@ -1,4 +1,4 @@
-// Package shard routes commands to buckets and commits them in batches, one batch at a time per bucket. It imports
+// Package shard routes commands to buckets and commits them in batches, in order for each bucket. It imports
 // ledger, ledger/store and shard/admission.
 //
 //	Do ──▶ admit ──▶ route ──▶ bucket queue ──▶ batch ──▶ store.Apply ──▶ replies
@@ -21,6 +21,9 @@
 //
 // A batch contains the commands that arrived while the previous batch was committing. A single caller is served
 // immediately, and concurrent callers share a commit.
+//
+// On the embedded engine, a large batch may begin as soon as the bucket's previous batch has passed its conflict check
+// (see kv.WithOverlap). It reads that batch's writes, and is decided while they are applied and synced.
 //
 // If store latency is high and a budget's callers send their next command as soon as they have a reply, a batch waits
 // up to one round trip for them (see gather.go). Without this delay, their commands would just miss the batch and would

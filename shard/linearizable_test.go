@@ -17,6 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
 // The size of a history, and the scarcity that makes its commands compete.
@@ -191,6 +192,21 @@ func TestLinearizableOnFoundationDB(t *testing.T) {
 				t.Error("no batch started from a recent read version")
 			}
 			a.store.Audit()
+		})
+	}
+}
+
+// With a small batch limit, every batch may overlap with its predecessor. Slow syncs make them do so.
+func TestLinearizableWithOverlap(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(10) {
+		synctest.Test(t, func(t *testing.T) {
+			cfg := DefaultConfig()
+			cfg.BatchLimit = 1
+			g := newGate(testengine.Embedded(t, vfs.NewMem(), &embedded.Faults{BeforeSync: func() { time.Sleep(time.Millisecond) }}))
+			node := execute(cfg, g, storetest.Open(t, g, store.Options{}))
+			checkHistory(t, seed, []*harness{node})
+			node.store.Audit()
 		})
 	}
 }

@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"runtime"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/invariant"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
 // minTargetSize is the batch size below which a batch keeps taking more buckets. At this size, transaction overhead is
@@ -22,6 +24,10 @@ const minTargetSize = 64
 // batch, its buckets are spread over separate batches. A single bucket may have delayed all the others, and sharing a
 // transaction saves little when commits are this slow.
 const slowBatch = 20 * time.Millisecond
+
+// minOverlap returns the smallest batch that may begin while the previous batch of its bucket is still committing.
+// Smaller batches gain more from waiting for further commands.
+func (c Config) minOverlap() int { return c.BatchLimit / 8 }
 
 // scanPerAbandoned bounds the cost of sweep: a queue is scanned only once at least 1/scanPerAbandoned of its commands
 // have been abandoned.
@@ -34,10 +40,13 @@ type queue struct {
 	commands  int  // number of queued commands
 	abandoned int  // commands abandoned since the last sweep
 	slow      bool // the last batch took longer than slowBatch
+	// claimed is set while the queue is ready or a batch has a claim on it.
+	claimed bool
+	batches int // running batches that took commands from the queue
 }
 
-// batcher forms batches from the queues of one budget. A queue is either ready or owned by one batch, so a bucket
-// never has two concurrent batches:
+// batcher forms batches from the queues of one budget. Only one batch at a time has a claim on a queue, so
+// a bucket's batches are decided in order. The claim ends on release, or earlier if the engine calls ordered:
 //
 //	enqueue ──▶ ready ──▶ take ──▶ commit ──▶ release ──▶ removed if empty
 //	              ▲                              │
@@ -101,10 +110,7 @@ func (e *Executor) enqueue(c *chain) error {
 	q := b.queues[t.bucket.Index]
 	if q == nil {
 		q = &queue{index: t.bucket.Index}
-		b.queues[q.index], b.ready = q, append(b.ready, q)
-	}
-	if b.reserveBatch() {
-		go b.run()
+		b.queues[q.index] = q
 	}
 	if q.commands >= limit {
 		return &ledger.Rejection{
@@ -117,7 +123,17 @@ func (e *Executor) enqueue(c *chain) error {
 	n := len(c.ready())
 	q.commands += n
 	b.returningCallers.arrive(n)
+	if b.offer(q); b.reserveBatch() {
+		go b.run()
+	}
 	return nil
+}
+
+// offer makes a queue ready if its next batch may begin. The caller must hold mu.
+func (b *batcher) offer(q *queue) {
+	if !q.claimed && len(q.chains) > 0 && (q.batches == 0 || q.batches == 1 && q.commands >= b.e.cfg.minOverlap()) {
+		q.claimed, b.ready = true, append(b.ready, q)
+	}
 }
 
 // describeQueue describes a queue for error messages.
@@ -148,17 +164,30 @@ func (b *batcher) run() {
 		b.gather()
 		b.e.limiter.acquire(b.budget.Tenant)
 		batch, from := b.take()
-		began := time.Now()
+		began, ctx := time.Now(), context.Background()
+		if from.overlaps {
+			ctx = kv.WithOverlap(ctx, func() { b.ordered(from) })
+		}
 		if len(batch) > 0 {
-			b.commit(batch)
+			b.commit(ctx, batch)
 		}
 		b.e.limiter.release()
 		more = b.release(from, time.Since(began) > slowBatch)
 	}
 }
 
+// claim is a batch's exclusive use of the queues that it was taken from. It is guarded by the batcher's mutex.
+type claim struct {
+	queues []*queue
+	// overlaps is set if the batch may overlap with the previous or the next batch of its queues.
+	overlaps bool
+	// ended is set once the next batches of the queues may be formed.
+	ended bool
+}
+
 // take forms a batch from the oldest ready queues. If ready queues remain, it starts another batch concurrently.
-func (b *batcher) take() (batch []segment, from []*queue) {
+func (b *batcher) take() (batch []segment, from *claim) {
+	from = new(claim)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	invariant.Check(b.forming, "budget %v forms a batch without calling reserveBatch", b.budget)
@@ -169,9 +198,11 @@ func (b *batcher) take() (batch []segment, from []*queue) {
 			break
 		}
 		commands = total
-		batch, from = q.take(batch, limit), append(from, q)
+		from.overlaps = from.overlaps || q.batches > 0 || q.commands >= b.e.cfg.minOverlap()
+		batch, from.queues = q.take(batch, limit), append(from.queues, q)
+		q.batches++
 	}
-	b.ready = slices.Delete(b.ready, 0, len(from))
+	b.ready = slices.Delete(b.ready, 0, len(from.queues))
 	b.forming = false
 	if b.reserveBatch() {
 		go b.run()
@@ -213,17 +244,38 @@ func (q *queue) take(batch []segment, limit int) []segment {
 	return batch
 }
 
-// release finishes a batch. Each of the batch's queues becomes ready again, or is removed if it is empty. It reports
-// whether the caller must run another batch.
-func (b *batcher) release(from []*queue, slow bool) (more bool) {
+// ordered lets the next batches of a batch's queues begin. The engine calls it once they can read the batch's writes.
+func (b *batcher) ordered(from *claim) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, q := range from {
+	if b.endClaim(from); b.reserveBatch() {
+		go b.run()
+	}
+}
+
+// endClaim ends a claim, unless it has already ended, and offers its queues to the next batch. The caller must hold mu.
+func (b *batcher) endClaim(from *claim) {
+	for _, q := range from.queues {
+		if !from.ended { // otherwise the next batch may have claimed the queue since
+			q.claimed = false
+		}
+		b.offer(q)
+	}
+	from.ended = true
+}
+
+// release finishes a batch. Each of the batch's queues becomes ready again, or is removed if it is unused. It reports
+// whether the caller must run another batch.
+func (b *batcher) release(from *claim, slow bool) (more bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, q := range from.queues {
 		invariant.Check(b.queues[q.index] == q, "bucket %d of budget %v has two queues", q.index, b.budget)
-		if len(q.chains) > 0 {
-			q.slow = slow
-			b.ready = append(b.ready, q)
-		} else {
+		q.batches, q.slow = q.batches-1, slow
+	}
+	b.endClaim(from)
+	for _, q := range from.queues {
+		if !q.claimed && q.batches == 0 {
 			delete(b.queues, q.index)
 		}
 	}

@@ -45,7 +45,7 @@ func atADistance(t *testing.T, load, check func(*agent)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 1, keys)
 		defer w.shutDown()
-		w.features["archive"], w.features["distant store"] = false, false
+		w.features["archive"], w.features["distant store"], w.features["overlapping batches"] = false, false, false
 		w.phase("distance", func(a *agent) {
 			w.home = w.addSite("eu")
 			a.site = w.home

@@ -20,7 +20,7 @@ func script(t *testing.T, late cofferv1.LateCommit, story func(*agent)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, 0, keys)
 		defer w.shutDown()
-		w.features["archive"] = true
+		w.features["archive"], w.features["overlapping batches"] = true, false
 		w.phase("o", func(a *agent) {
 			w.home = w.addSite("eu")
 			a.site, a.budgets[couponBudget] = w.home, &budget{}

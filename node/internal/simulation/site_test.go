@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -82,9 +83,11 @@ type site struct {
 	name, address string
 	engine        *embedded.Store
 	distance      time.Duration // the round trip between its nodes and its store
-	files         storetest.Files
-	http          *http.Client
-	clients       map[string]*api
+	// overlapping makes every batch overlap with the sync of its predecessor, as large batches do on an embedded store.
+	overlapping bool
+	files       storetest.Files
+	http        *http.Client
+	clients     map[string]*api
 	// isolated is true while its nodes cannot reach other regions.
 	isolated atomic.Bool
 	// processes are all nodes that were started, the current one last.
@@ -95,10 +98,14 @@ func (w *world) addSite(name string) *site {
 	s := &site{world: w, name: name, address: fmt.Sprint("127.0.0.1:", 2+len(w.sites)), clients: map[string]*api{}}
 	w.sites = append(w.sites, s)
 	s.distance = s.chooseDistance()
+	// The regression seeds keep their stale read versions, which rule out overlapping.
+	s.overlapping = s.distance == 0 && !slices.Contains(regressionSeeds, w.seed) && s.has("overlapping batches", 25)
+	faults := &embedded.Faults{OnCommit: s.commitFaults()}
+	if s.overlapping {
+		faults.BeforeSync = func() { time.Sleep(time.Millisecond) }
+	}
 	var err error
-	s.engine, err = embedded.Open(embedded.Options{
-		Dir: "store", FS: vfs.NewMem(), CacheBytes: 1 << 20, MemTableBytes: 4 << 20, Faults: &embedded.Faults{OnCommit: s.commitFaults()},
-	})
+	s.engine, err = embedded.Open(embedded.Options{Dir: "store", FS: vfs.NewMem(), CacheBytes: 1 << 20, MemTableBytes: 4 << 20, Faults: faults})
 	if err != nil {
 		panic(err)
 	}
@@ -162,6 +169,9 @@ func (s *site) config() node.Config {
 	c.Integrity.Interval, c.Rebalance.Interval, c.Spending.Interval = 30*time.Second, 20*time.Second, time.Minute
 	c.Reconcile.Grace, c.Facts.Deadline, c.Facts.RetryMax = reconcileGrace, factDeadline, 30*time.Second
 	c.Relay.Lease, c.Relay.Poll, c.Relay.Retention, c.Relay.PrivateWebhooks = time.Minute, time.Minute, retention, true
+	if s.overlapping {
+		c.Executor.BatchLimit = 7
+	}
 	if s.has("archive", 70) {
 		c.Archive.Files, c.Archive.Retention, c.Archive.MinEntries = "memory", retention, 4
 	}
@@ -206,6 +216,9 @@ func (p *process) crash() {
 func (s *site) boot() {
 	ctx, stop := context.WithCancel(context.Background())
 	p := &process{Store: testengine.Distant(s.t, s.engine, s.distance), stop: stop, done: make(chan struct{})}
+	if s.overlapping {
+		p.Store = distant.New(s.engine, distant.Options{IgnoreRecent: true})
+	}
 	n, err := node.New(s.config(), node.Deps{
 		StoreKind: "embedded", Version: "simulation", Log: zerolog.New(errorLog{s, p}).Level(zerolog.ErrorLevel), Clock: s.clock(),
 		OpenStore:   func(context.Context) (kv.Store, error) { return p, nil },
