@@ -136,13 +136,17 @@ func checkDistinct(t *testing.T, c *client.Client, count int) {
 	}
 }
 
+// measuredCodes is the number of codes that TestForegroundDuringGeneration generates beside orders, which slow a batch
+// down. They come last, when the store is largest.
+const measuredCodes = 500_000
+
 // This test logs the latency of reserves and code lookups before, during and after the generation of a large batch.
 func TestForegroundDuringGeneration(t *testing.T) {
 	count, err := strconv.Atoi(os.Getenv(codesEnv))
 	if err != nil {
 		t.Skip("set " + codesEnv)
 	}
-	cmd, url := child(t, t.TempDir(), quickWork)
+	cmd, url := child(t, t.ArtifactDir(), quickWork)
 	defer func() { _ = cmd.Process.Kill(); _ = cmd.Wait() }()
 	c := client.New(url, client.WithAttemptTimeout(patience))
 	defer c.Close()
@@ -162,17 +166,26 @@ func TestForegroundDuringGeneration(t *testing.T) {
 	}
 	codes := sample("few") // spread evenly over all later codes
 	quiet := func(phase string) {
-		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 		defer cancel()
 		logForeground(ctx, t, c, phase, codes)
 	}
 	quiet("before")
-	start := time.Now()
-	startGeneration(t, c, count)
+	start, measured := time.Now(), min(count, measuredCodes)
+	if count > measured {
+		if _, err := c.GenerateCodes(t.Context(), &cofferv1.GenerateCodesRequest{Budget: "B", BatchId: "most", Count: int64(count - measured)}); err != nil {
+			t.Fatal(err)
+		}
+		sample("most")
+		t.Logf("%d codes in %s, without orders", count-measured, time.Since(start))
+		quiet("settling") // the engine catches up on its compactions
+	}
+	start = time.Now()
+	startGeneration(t, c, measured)
 	running, done := context.WithCancel(t.Context())
 	go func() { defer done(); _, _ = c.WaitCodeBatch(running, "many", nil) }()
 	logForeground(running, t, c, "during", codes)
-	t.Logf("%d codes in %s", count, time.Since(start))
+	t.Logf("%d codes in %s", measured, time.Since(start))
 	quiet("after")
 	if stock, err := c.GetCodeStock(t.Context(), &cofferv1.GetCodeStockRequest{Budget: "B"}); stock.GetInStock() != int64(count)+1000 {
 		t.Errorf("stock: %v, %v", stock, err)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -37,6 +38,7 @@ type Applied struct {
 // wraps kv.ErrTxTooLarge, a smaller batch may succeed.
 func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.Command) ([]Applied, error) {
 	now := s.db.Now()
+	s.lastBatch.Store(time.Now().UnixNano())
 	var out []Applied
 	var earlier []attemptWrites
 	var codeSteps []ledger.Reply
@@ -91,6 +93,14 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 		s.codeResults.add(&codeSteps[i], false)
 	}
 	return out, nil
+}
+
+// busyFor is how long after a batch the Store counts as serving commands.
+const busyFor = 250 * time.Millisecond
+
+// currentLoad implements coupons.Load.
+func (s *Store) currentLoad() (busy bool, roundTrip time.Duration) {
+	return time.Since(time.Unix(0, s.lastBatch.Load())).Abs() < busyFor, s.RoundTrip()
 }
 
 // attemptWrites records the writes of a transaction attempt, so that a retry can detect whether the attempt committed.

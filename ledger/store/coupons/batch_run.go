@@ -7,18 +7,20 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/pause"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 const (
-	// minStepCodes and maxStepCodes bound the number of codes that one step of a batch writes. On a local store, steps
-	// are small, because other commits wait while a step commits. On a distant store, steps are larger, so that the
-	// cost of the round trips is spread over more codes.
-	minStepCodes, maxStepCodes = 40, 500
-	// codeCost is the approximate CPU time that a step spends on one code.
-	codeCost = 25 * time.Microsecond
+	// minStepCodes and maxStepCodes bound the number of codes that one step of a batch writes.
+	minStepCodes, maxStepCodes = 20, 500
+	// codeInterval is the minimum time per code while the node serves commands. At a higher rate, the engine spends so
+	// much of its time compacting that the tail latency of those commands doubles.
+	codeInterval = 250 * time.Microsecond
+	// stepRoundTrips is the approximate number of round trips that a step takes.
+	stepRoundTrips = 5
 	// dueUpdateInterval is the minimum time between updates of a batch's entry in the due index. Updating the entry
 	// at every step would leave thousands of deleted keys for each read of the index to skip.
 	dueUpdateInterval = time.Second
@@ -32,6 +34,8 @@ const (
 // A step changes the batch's row and its codes in one transaction, so it needs no lease, and a crash loses nothing.
 func (s *Store) Advance(ctx context.Context, tenant string, n int) (int, error) {
 	var before, after coupon.Batch
+	began := time.Now()
+	stepCodes, stepTime := s.pace()
 	err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		now := s.db.Now()
 		before, after = coupon.Batch{}, coupon.Batch{}
@@ -39,13 +43,10 @@ func (s *Store) Advance(ctx context.Context, tenant string, n int) (int, error) 
 		if err != nil || len(entries) == 0 {
 			return err
 		}
-		start := time.Now()
 		b, err := schema.CodeBatches.Resolve(s.keys, tx, entries[0])
 		if err != nil {
 			return err
 		}
-		// Size the step so that its CPU time is about as long as the preceding read took.
-		stepCodes := min(max(int(time.Since(start)/codeCost), minStepCodes), maxStepCodes)
 		if before = *b; now.Sub(b.Due) >= dueUpdateInterval {
 			b.Due = now
 		}
@@ -68,7 +69,22 @@ func (s *Store) Advance(ctx context.Context, tenant string, n int) (int, error) 
 	}
 	s.Totals.Created.Add(after.Done - before.Done)
 	s.Totals.Revoked.Add(after.Revoked - before.Revoked)
+	if stepTime > 0 {
+		pause.For(ctx, stepTime-time.Since(began))
+	}
 	return n, nil
+}
+
+// pace returns the size and the minimum duration of a batch's next step. An idle node runs large steps back to back.
+// A busy node writes one code per codeInterval. Its steps are small, because commands wait while a step commits, but
+// large enough to keep that rate if the store is distant.
+func (s *Store) pace() (codes int, duration time.Duration) {
+	busy, roundTrip := s.load()
+	if !busy {
+		return maxStepCodes, 0
+	}
+	codes = min(max(int(stepRoundTrips*roundTrip/codeInterval), minStepCodes), maxStepCodes)
+	return codes, time.Duration(codes) * codeInterval
 }
 
 // generate adds up to n random codes to the stock.

@@ -22,15 +22,19 @@ type Store struct {
 	db     *db.DB
 	keys   *schema.Keys
 	limits *limits.Limits
+	load   Load
 	secret atomic.Pointer[coupon.Secret] // nil until read; a stored secret never changes
 
 	mu     sync.Mutex
 	queues map[ledger.BudgetID]*claimQueue
 }
 
-// New returns a Store backed by d.
-func New(d *db.DB, l *limits.Limits) *Store {
-	return &Store{db: d, keys: &d.Keys, limits: l, queues: map[ledger.BudgetID]*claimQueue{}}
+// Load reports whether the node is serving commands, and its estimated round trip to the engine.
+type Load func() (busy bool, roundTrip time.Duration)
+
+// New returns a Store backed by d. Its batches slow down while load reports that the node is busy.
+func New(d *db.DB, l *limits.Limits, load Load) *Store {
+	return &Store{db: d, keys: &d.Keys, limits: l, load: load, queues: map[ledger.BudgetID]*claimQueue{}}
 }
 
 // Totals counts the codes that this process has changed since it started.
