@@ -120,7 +120,10 @@ func (c *Command) checkGrantCommand() *Rejection {
 	if t.Starts.IsZero() { // the anchor is set when the command runs, so validate with a placeholder
 		cycle.Anchor = time.Date(minAnchorYear, 1, 1, 0, 0, 0, 0, time.UTC)
 	}
-	return cmp.Or(checkAmount("amount_minor", c.Amount), CheckUnit("currency", c.Currency), cycle.Check(), checkGrantTime("end_time", t.Ends), c.checkTerms())
+	return cmp.Or(
+		checkAmount("amount_minor", c.Amount), CheckUnit("currency", c.Currency), cycle.Check(), CheckPortableZone(t.Zone),
+		checkGrantTime("end_time", t.Ends), c.checkTerms(),
+	)
 }
 
 // checkGrantTimes validates the start and expiry times of a Fund command.

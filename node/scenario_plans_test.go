@@ -3,6 +3,7 @@ package node_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -159,15 +160,16 @@ func TestInvalidPlansChangeNothing(t *testing.T) {
 		w.goTo("2031-01-01T00:00:00Z")
 		w.createWallet(nil)
 		for field, change := range map[string]func(*cofferv1.SetPlanRequest){
-			"anchor_time":  func(r *cofferv1.SetPlanRequest) { r.AnchorTime = timestamppb.New(instant("2999-01-01T00:00:00Z")) },
-			"time_zone":    func(r *cofferv1.SetPlanRequest) { r.TimeZone = "Asia/Nowhere" },
-			"period":       func(r *cofferv1.SetPlanRequest) { r.Period = 0 },
-			"end_time":     func(r *cofferv1.SetPlanRequest) { r.EndTime = timestamppb.New(instant("2030-12-01T00:00:00Z")) },
-			"amount_minor": func(r *cofferv1.SetPlanRequest) { r.AmountMinor = ledger.MaxSum + 1 },
+			"anchor_time":           func(r *cofferv1.SetPlanRequest) { r.AnchorTime = timestamppb.New(instant("2999-01-01T00:00:00Z")) },
+			"time_zone":             func(r *cofferv1.SetPlanRequest) { r.TimeZone = "Asia/Nowhere" },
+			"time_zone of the host": func(r *cofferv1.SetPlanRequest) { r.TimeZone = "Local" },
+			"period":                func(r *cofferv1.SetPlanRequest) { r.Period = 0 },
+			"end_time":              func(r *cofferv1.SetPlanRequest) { r.EndTime = timestamppb.New(instant("2030-12-01T00:00:00Z")) },
+			"amount_minor":          func(r *cofferv1.SetPlanRequest) { r.AmountMinor = ledger.MaxSum + 1 },
 		} {
 			request := monthly("subscribe", 100, 0, "2030-01-01T00:00:00Z", "")
 			change(request)
-			if d := w.refused(lastError(w.client.SetPlan(w.Context(), request)), ledger.InvalidArgument); d.GetField() != field {
+			if d := w.refused(lastError(w.client.SetPlan(w.Context(), request)), ledger.InvalidArgument); d.GetField() != strings.Fields(field)[0] {
 				t.Errorf("%s: %v", field, d)
 			}
 		}

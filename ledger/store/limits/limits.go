@@ -94,7 +94,7 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 		// limit with this name, so that the new limit does not inherit the old counters.
 		next.Created, next.Version = ledger.Later(s.db.Now(), time.UnixMilli(schema.DecodeCount(deletedCreatedAt)+1)), 1
 		if created, replayed = &next, ok && (!wrote || !a.MayHaveCommitted); !ok {
-			if r := checkPortableZone(l.Zone); r != nil {
+			if r := ledger.CheckPortableZone(l.Zone); r != nil {
 				return nil, nil, r
 			}
 			return changeRequest(l.Tenant, l.Name, by, nil, &next), func() error {
