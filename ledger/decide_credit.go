@@ -7,9 +7,9 @@ import (
 
 // charge opens an attempt directly in state COMMITTED. Rejections are recorded as for Reserve.
 func charge(v *View, c *Command) Decision {
-	a, done := checkOpening(v, c)
-	if done != nil {
-		return *done
+	a := v.Row.Attempt(c.Attempt)
+	if d, done := checkOpening(v, c, a); done {
+		return d
 	}
 	n := newAttempt(v, c, a)
 	n.State = StateCommitted

@@ -10,9 +10,9 @@ import (
 // reserve opens an attempt in state RESERVED, for Reserve or Hold. Rejections with [CodeInfo.Recorded] are stored as
 // state REJECTED, so that a stale duplicate cannot succeed after the caller saw a rejection.
 func reserve(v *View, c *Command) Decision {
-	a, done := checkOpening(v, c)
-	if done != nil {
-		return *done
+	a := v.Row.Attempt(c.Attempt)
+	if d, done := checkOpening(v, c, a); done {
+		return d
 	}
 	n := newAttempt(v, c, a)
 	amount := v.openingAmount(c)
@@ -34,71 +34,69 @@ func reserve(v *View, c *Command) Decision {
 	return d
 }
 
-// checkOpening runs the checks for a command that opens an attempt. It returns a decision if the command cannot
-// proceed. Otherwise it returns the stored attempt with the command's attempt number. That attempt is usually nil, but
-// exists if an earlier Resolve left a receipt on it.
-func checkOpening(v *View, c *Command) (*Attempt, *Decision) {
-	a := v.Row.Attempt(c.Attempt)
-	done := func(d Decision) (*Attempt, *Decision) { return nil, &d }
+// checkOpening runs the checks for a command that opens an attempt. If the command cannot proceed, done is true and d
+// is its decision. The argument a is the stored attempt with the command's attempt number. That attempt is usually nil,
+// but exists if an earlier Resolve left a receipt on it.
+func checkOpening(v *View, c *Command, a *Attempt) (d Decision, done bool) {
 	if rc := a.receipt(c.Op, ""); rc != nil {
-		return done(replay(c, rc))
+		return replay(c, rc), true
 	}
 	if a != nil && a.State == StateCancelled {
-		return done(reject(&Rejection{
+		return reject(&Rejection{
 			Code: CancelledBeforeReserve, State: a.State.String(), Attempt: a.Number,
 			Message: fmt.Sprintf("attempt %d was released before this %s arrived", a.Number, strings.ToLower(c.Op.String())),
-		}))
+		}), true
 	}
 	if c.Key.IsJob() {
 		if r := checkNotCharged(v.Row, c); r != nil {
-			return done(reject(r))
+			return reject(r), true
 		}
 	}
 	if r := checkAttempts(v.Row, c.Attempt); r != nil {
-		return done(reject(r))
+		return reject(r), true
 	}
-	if d := checkCode(v, c, a); d != nil {
-		return nil, d
+	if d, done := checkCode(v, c, a); done {
+		return d, true
 	}
 	b := v.Budget
 	if b == nil || v.Bucket == nil {
-		return done(reject(BudgetMissing(c.Budget)))
+		return reject(BudgetMissing(c.Budget)), true
 	}
 	if r := checkKind(b, c); r != nil {
-		return done(reject(r))
+		return reject(r), true
 	}
 	if r := b.checkHomeRegion(c.Attributes); r != nil {
-		return done(reject(r))
+		return reject(r), true
 	}
 	switch {
 	case c.Currency != b.Currency:
-		return done(reject(&Rejection{
+		return reject(&Rejection{
 			Code: CurrencyMismatch, Field: "currency", Value: c.Currency, Limit: b.Currency,
 			Message: "is not the currency of " + b.label(),
-		}))
+		}), true
 	case c.TTL > b.Policy.MaxLifetime:
-		return done(reject(ttlTooLong("ttl", c.TTL, b.Policy.MaxLifetime, "1ms")))
+		return reject(ttlTooLong("ttl", c.TTL, b.Policy.MaxLifetime, "1ms")), true
 	}
 	if r := b.checkOpen(v.Now); r != nil {
-		return done(recordRejection(v, c, a, r))
+		return recordRejection(v, c, a, r), true
 	}
 	if len(b.Limits) > 0 && v.Limits == nil {
-		return done(Decision{Need: NeedLimits})
+		return Decision{Need: NeedLimits}, true
 	}
 	amount := c.Amount
 	if c.UpTo {
 		amount = v.withinLimits(amount)
 	}
 	if r := checkLimits(v, c, amount); r != nil {
-		return done(recordRejection(v, c, a, r))
+		return recordRejection(v, c, a, r), true
 	}
 	if d := checkFunds(v, amount, c.UpTo); d != nil {
 		if d.Need != NeedNothing {
-			return nil, d
+			return *d, true
 		}
-		return done(recordRejection(v, c, a, d.Rejection))
+		return recordRejection(v, c, a, d.Rejection), true
 	}
-	return a, nil
+	return Decision{}, false
 }
 
 // checkLimits rejects a new attempt with the given amount if it would exceed any of the budget's limits.

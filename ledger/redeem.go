@@ -82,23 +82,23 @@ type CodeView struct {
 	Uses []Use
 }
 
-// checkCode returns nil if the command has no coupon code or its code can be redeemed. Otherwise it returns a
+// checkCode reports done as false if the command has no coupon code or its code can be redeemed. Otherwise d is a
 // rejection, or a request to load the code. It must run before any check of the budget, because a rejection by the
 // budget would reveal that the code exists.
-func checkCode(v *View, c *Command, a *Attempt) *Decision {
+func checkCode(v *View, c *Command, a *Attempt) (d Decision, done bool) {
 	switch {
 	case c.CodeID == "":
-		return nil
+		return Decision{}, false
 	case v.Code == nil:
-		return &Decision{Need: NeedCode}
+		return Decision{Need: NeedCode}, true
 	case v.Code.Refusal == nil:
-		return nil
+		return Decision{}, false
 	}
 	r := *v.Code.Refusal
 	r.Attempt = c.Attempt
-	d := reject(&r)
+	d = reject(&r)
 	if r.CodeReason.Recorded() && v.Bucket != nil && c.Currency == v.Budget.Currency {
 		d = recordRejection(v, c, a, &r)
 	}
-	return &d
+	return d, true
 }

@@ -29,7 +29,7 @@ func (o *Order) beginHold(c *ledger.Command, digest string) (*Change, *ledger.Re
 	default:
 		return nil, nil
 	}
-	p := &Change{Revision: revision, Phase: Raise, Before: make([]Hold, len(c.Cart.Benefits))}
+	p := o.Scratch.newChange(Change{Revision: revision, Phase: Raise, Before: make([]Hold, len(c.Cart.Benefits))})
 	var refusals []ledger.Refusal
 	for i := range c.Cart.Benefits {
 		b := &c.Cart.Benefits[i]
@@ -172,9 +172,10 @@ func (o *Order) restore(res *ledger.Reservation, a *ledger.Attempt, h Hold) ledg
 
 // increaseSteps returns the steps that open or increase holds. If swap is set, it returns the steps of the Swap phase,
 // and otherwise those of the Raise phase. An increase in a budget that one of the revision's decreases returns money to
-// belongs to both phases: it is tried in Raise and, if it is still needed, again in Swap.
-func (o *Order) increaseSteps(swap bool) (steps []ledger.Command) {
-	p, credits := o.Pending, o.credits()
+// belongs to both phases: it is tried in Raise and, if it is still needed, again in Swap. The result is valid only until
+// the next call.
+func (o *Order) increaseSteps(swap bool) []ledger.Command {
+	p, credits, steps := o.Pending, o.credits(), o.Scratch.steps[:0]
 	for i := range p.Command.Cart.Benefits {
 		b := &p.Command.Cart.Benefits[i]
 		res := o.benefit(b.Key)
@@ -201,6 +202,7 @@ func (o *Order) increaseSteps(swap bool) (steps []ledger.Command) {
 		c.Step.Credits, c.Step.Swap = credits, swap
 		steps = append(steps, c)
 	}
+	o.Scratch.steps = steps
 	return steps
 }
 
@@ -212,16 +214,18 @@ func (o *Order) decreases(visit func(res *ledger.Reservation, a, after *ledger.A
 		if a == nil || a.State != ledger.StateReserved {
 			continue
 		}
-		b, after := o.Pending.continuing(res, a), *a
+		b := o.Pending.continuing(res, a)
+		if b != nil && b.Amount >= total(a) {
+			continue
+		}
+		after := *a
 		switch {
 		case b == nil && !a.Paid():
 			after.State, after.Leg.Held = ledger.StateReleased, 0
 		case b == nil:
 			after.Leg.Held = 0
-		case b.Amount < total(a):
-			after.Leg.Amount, after.Leg.Held = b.Amount, b.Amount-a.Leg.Committed
 		default:
-			continue
+			after.Leg.Amount, after.Leg.Held = b.Amount, b.Amount-a.Leg.Committed
 		}
 		visit(res, a, &after)
 	}

@@ -82,8 +82,8 @@ type Hold struct {
 
 // Transaction runs steps in the transaction that has read an order.
 type Transaction interface {
-	// Has reports whether the transaction may write to the buckets of all the given steps.
-	Has(steps []ledger.Command) (bool, error)
+	// OwnsBuckets reports whether the transaction may write to the buckets of all the given steps.
+	OwnsBuckets(steps []ledger.Command) (bool, error)
 	// Run applies the steps, regardless of their buckets, and returns the rejections.
 	Run(steps []ledger.Command) ([]ledger.Refusal, error)
 }
@@ -95,6 +95,24 @@ type Order struct {
 	// Benefits holds the order's reservations, sorted by key, including an empty one for each new benefit of the
 	// command and of the pending change. Transaction.Run updates them.
 	Benefits []*ledger.Reservation
+	// Scratch must not be nil. The orders of one transaction can share it.
+	Scratch *Scratch
+}
+
+// Scratch holds memory that Run reuses, because a command takes most of a kilobyte. The zero value is ready to use.
+type Scratch struct {
+	completed *Change          // no order refers to it any more
+	steps     []ledger.Command // the result of the last call of increaseSteps
+}
+
+// newChange returns a pointer to a copy of c.
+func (s *Scratch) newChange(c Change) *Change {
+	p := s.completed
+	if p == nil {
+		p = new(Change)
+	}
+	*p, s.completed = c, nil
+	return p
 }
 
 // Run first completes any earlier change, and then advances the command c as far as tx allows. If there is more to do,
@@ -124,7 +142,11 @@ func (o *Order) Run(c *ledger.Command, tx Transaction) (ledger.Result, error) {
 	p.Command, p.Digest, p.Started = *c, digest, o.Now
 	o.Pending, o.Due = p, o.Now.Add(ResumeAfter)
 	o.Fence++
-	return o.runPhases(c, p, tx, true)
+	res, err := o.runPhases(c, p, tx, true)
+	if o.Pending == nil {
+		o.Scratch.completed = p
+	}
+	return res, err
 }
 
 // runPhases runs the phases of p until p is complete or needs another transaction. ownChange is set if c is the command
@@ -132,7 +154,7 @@ func (o *Order) Run(c *ledger.Command, tx Transaction) (ledger.Result, error) {
 func (o *Order) runPhases(c *ledger.Command, p *Change, tx Transaction, ownChange bool) (ledger.Result, error) {
 	for o.Pending != nil {
 		steps := o.steps()
-		local, err := tx.Has(steps)
+		local, err := tx.OwnsBuckets(steps)
 		var refusals []ledger.Refusal
 		switch {
 		case err != nil:
@@ -141,7 +163,7 @@ func (o *Order) runPhases(c *ledger.Command, p *Change, tx Transaction, ownChang
 		case p.Phase == Swap:
 			refusals, err = o.swap(steps, tx)
 		case !local:
-			return o.pending(&ledger.PendingSteps{Steps: steps, Fence: o.Fence, Own: ownChange}), nil
+			return o.pending(&ledger.PendingSteps{Steps: slices.Clone(steps), Fence: o.Fence, Own: ownChange}), nil
 		default:
 			refusals, err = tx.Run(steps)
 		}
@@ -277,7 +299,7 @@ func (o *Order) View() *ledger.Order {
 	return view
 }
 
-// current returns the attempt that holds money, or else the latest attempt that was not discarded, or nil.
+// current returns the attempt that holds or has spent money, or else the latest attempt that was not discarded, or nil.
 func current(res *ledger.Reservation) (last *ledger.Attempt) {
 	for i := range res.Attempts {
 		a := &res.Attempts[i]

@@ -16,7 +16,7 @@ func (o *Order) beginCommit(c *ledger.Command) (*Change, *ledger.Rejection) {
 	if revision := c.Cart.Revision; revision != 0 && revision != o.Accepted {
 		return nil, staleRevision(revision, fmt.Sprint(o.Accepted), "is not the revision that the order holds")
 	}
-	p := &Change{Command: *c, Revision: o.Accepted, Phase: CommitLate}
+	p := o.Scratch.newChange(Change{Command: *c, Revision: o.Accepted, Phase: CommitLate})
 	var refusals []ledger.Refusal
 	unpaid, paid := false, false
 	for _, res := range o.Benefits {
@@ -155,7 +155,7 @@ func (o *Order) beginRelease(c *ledger.Command) (*Change, *ledger.Rejection) {
 			Message: "is committed and holds nothing", Instead: "refund its benefits (coffer order refund)",
 		}
 	}
-	return &Change{Revision: max(revision, o.Revision), Phase: Release}, nil
+	return o.Scratch.newChange(Change{Revision: max(revision, o.Revision), Phase: Release}), nil
 }
 
 // releasable reports whether a release would have any effect on attempt a, which must be in the cart.

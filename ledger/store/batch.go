@@ -8,6 +8,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -55,7 +56,11 @@ type batch struct {
 	// consecutive commands usually use the same bucket.
 	routed       *bucketState
 	routedBudget *budgetState
+
+	// These fields are reused from one command to the next.
 	scratch      ledger.Scratch
+	orderScratch order.Scratch
+	stepResult   Applied
 }
 
 type budgetState struct {

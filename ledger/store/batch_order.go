@@ -31,7 +31,7 @@ func (b *batch) readOrder(k ledger.OrderKey) {
 	getOrCreate(&b.orders, k, func() *orderState {
 		key := b.s.keys.Order(k.Tenant, k.Order)
 		return &orderState{
-			Order: order.Order{Row: order.Row{Tenant: k.Tenant, ID: k.Order}, Now: b.now}, key: key, stored: b.tx.Get(key),
+			Order: order.Order{Row: order.Row{Tenant: k.Tenant, ID: k.Order}, Now: b.now, Scratch: &b.orderScratch}, key: key, stored: b.tx.Get(key),
 			reservations: b.tx.Range(b.s.keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: maxOrderRows + 1}),
 		}
 	})
@@ -159,8 +159,8 @@ func (b *batch) runWholeOrder(c *ledger.Command, out *Applied) error {
 // orderTransaction implements order.Transaction.
 type orderTransaction struct{ *batch }
 
-// Has implements order.Transaction. A preview writes nothing, so it may use any bucket.
-func (t orderTransaction) Has(steps []ledger.Command) (bool, error) {
+// OwnsBuckets implements order.Transaction. A preview writes nothing, so it may use any bucket.
+func (t orderTransaction) OwnsBuckets(steps []ledger.Command) (bool, error) {
 	for i := 0; i < len(steps) && !t.dryRun; i++ {
 		if t.budgets[steps[i].Budget] == nil {
 			return false, nil
@@ -186,6 +186,11 @@ func (b *batch) bucketOfStep(c *ledger.Command) (ledger.BucketID, bool) {
 
 // Run implements order.Transaction.
 func (t orderTransaction) Run(steps []ledger.Command) (refusals []ledger.Refusal, err error) {
+	defer func() {
+		for i := range steps {
+			delete(t.limits.views, &steps[i]) // the cache is keyed by address, and later steps reuse this memory
+		}
+	}()
 	if slices.ContainsFunc(steps, t.needsReads) {
 		if err := t.loadSteps(steps); err != nil {
 			return nil, err
@@ -193,11 +198,12 @@ func (t orderTransaction) Run(steps []ledger.Command) (refusals []ledger.Refusal
 	}
 	for i := range steps {
 		c, row := &steps[i], t.rows[steps[i].Key]
-		var out Applied
+		out := &t.stepResult
+		*out = Applied{}
 		fence, rerouted := row.Fence, t.rerouted
 		row.Fence, t.rerouted = c.Step.Fence, nil
 		t.actor = c.By.Person // the step may complete another caller's change
-		err := t.runBenefit(c, &out)
+		err := t.runBenefit(c, out)
 		row.Fence, t.rerouted = fence, rerouted
 		if c.CodeID != "" {
 			t.codes.steps = append(t.codes.steps, out.Reply)

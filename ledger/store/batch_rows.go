@@ -49,6 +49,9 @@ func (b *batch) readRows(cmds []*ledger.Command) {
 			continue
 		}
 		if c.Op.OnOrder() {
+			if b.orders == nil {
+				b.orders = make(map[ledger.OrderKey]*orderState, len(cmds)-i)
+			}
 			b.readOrder(c.Key)
 			continue
 		}

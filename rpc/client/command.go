@@ -59,8 +59,12 @@ var commandOneof = (*cofferv1.Command)(nil).ProtoReflect().Descriptor().Oneofs()
 
 // commandOf wraps a request in a Command. The Command is empty if req is nil.
 func commandOf(req proto.Message) *cofferv1.Command {
-	if r, ok := req.(*cofferv1.ReserveRequest); ok && r != nil { // the most frequent command skips reflection
+	// The most frequent commands skip reflection.
+	if r, ok := req.(*cofferv1.ReserveRequest); ok && r != nil {
 		return &cofferv1.Command{Command: &cofferv1.Command_Reserve{Reserve: r}}
+	}
+	if r, ok := req.(*cofferv1.HoldOrderRequest); ok && r != nil {
+		return &cofferv1.Command{Command: &cofferv1.Command_HoldOrder{HoldOrder: r}}
 	}
 	m, request := &cofferv1.Command{}, req.ProtoReflect()
 	for i := range commandOneof.Fields().Len() {
@@ -74,8 +78,12 @@ func commandOf(req proto.Message) *cofferv1.Command {
 // benefitOf returns the key, without tenant, of the benefit, whole order or charge that m affects. It returns the zero
 // key if m is empty.
 func benefitOf(m *cofferv1.Command) ledger.OrderKey {
-	if r := m.GetReserve(); r != nil { // the most frequent command skips reflection
+	// The most frequent commands skip reflection.
+	if r := m.GetReserve(); r != nil {
 		return ledger.OrderKey{Order: r.GetOrderId(), Benefit: r.GetBenefitKey()}
+	}
+	if r := m.GetHoldOrder(); r != nil {
+		return ledger.OrderKey{Order: r.GetOrderId()}
 	}
 	kind := m.ProtoReflect().WhichOneof(commandOneof)
 	if kind == nil {
