@@ -38,8 +38,9 @@ type raw struct {
 	filler  []byte       // incompressible bytes from which row values are cut
 	remove  func() error // deletes the store's directory
 
-	commands atomic.Uint64
-	sizes    map[int]uint64 // batch counts by size; guarded by mu
+	commands        atomic.Uint64
+	earlierCommands uint64         // the value of commands when this round began; guarded by mu
+	sizes           map[int]uint64 // batch counts by size; guarded by mu
 }
 
 // rawBucket is a bucket with at most one batch in flight.
@@ -95,14 +96,14 @@ func (nopLogger) Fatalf(format string, a ...any) { panic(fmt.Sprintf(format, a..
 func (r *raw) Make(_ context.Context, b budgetSpec) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.buckets+b.buckets > maxRawBuckets {
-		return fmt.Errorf("the raw engine supports at most %d buckets", maxRawBuckets)
-	}
-	if r.buckets > 0 && r.commands.Load() > 0 { // a new round: drop the previous round's buckets
+	if done := r.commands.Load(); done > r.earlierCommands { // a new round: drop the previous round's buckets
 		for range r.buckets {
 			<-r.free
 		}
-		r.buckets = 0
+		r.buckets, r.earlierCommands = 0, done
+	}
+	if r.buckets+b.buckets > maxRawBuckets {
+		return fmt.Errorf("the raw engine supports at most %d buckets", maxRawBuckets)
 	}
 	for i := range b.buckets {
 		r.free <- &rawBucket{name: fmt.Sprintf("%s/%d", b.id, i)}

@@ -105,7 +105,7 @@ func TestKeyValueTargets(t *testing.T) {
 func TestPostgres(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t, "lifecycle", "postgres")
-	cfg.Dir = "" // the user postgres cannot access t.TempDir
+	cfg.Dir = ""    // the user postgres cannot access t.TempDir
 	cfg.Callers = 4 // every workload starts a server process for each caller
 	cfg.Duplicates, cfg.Lost = 0.2, 0.2
 	b, err := Open(context.Background(), cfg, Deps{})
