@@ -20,8 +20,8 @@
 //	  └─── refused Reserve ─▶ REJECTED    (stays refused)
 //
 // Options of [Command] let a Reserve treat its amount as a maximum, cost nothing, or be paid by a wallet, and let a
-// Commit increase a paid benefit. These options add no states. An order that is paid by a wallet cannot use the
-// wallet's debt cap; only charges can.
+// further Commit add to the amount of a benefit that is already committed. These options add no states. An order that
+// is paid by a wallet cannot use the wallet's debt cap; only charges can.
 //
 // # Charges
 //
@@ -109,8 +109,9 @@
 //   - A benefit may be reserved with its quote. The amount is allocated to order lines and funders once. If a
 //     different amount is committed without a new quote, the allocation is scaled. Commit does not read the
 //     allocation; the first refund does the scaling.
-//   - Each refund records its breakdown, so later pricing rules never change it. A refund by amount does not count any
-//     units as returned. A returned unit is worth its original price, up to the line's refundable amount.
+//   - Each refund records its breakdown, so later pricing rules never change it. A refund that names a quantity of
+//     a quote's line returns each item at its original price, up to the line's refundable amount. A refund that names
+//     only an amount leaves the returned quantities unchanged.
 //   - A budget is never oversold. A reserve takes at most its bucket's spendable balance, and [Balances.Check]
 //     validates every change before it is written.
 //   - Every refund is divided over lines and funders by [Apportion], weighted by the amounts not yet refunded. Thus

@@ -43,8 +43,8 @@
 //
 // # Admission
 //
-//   - Each call holds one of its tenant's slots for its kind (admission.go), or is rejected before its message is
-//     read. Commands also take executor slots, one per command.
+//   - A tenant has separate slots for each kind of call (see admission.go). A call takes one, or is rejected before
+//     its message is read. Commands also take executor slots, one per command.
 //   - A message counts against its tenant's share of memory at its worst-case size before it is read, decompressed or
 //     decoded, and at its actual size afterwards. The request body's reader accounts for the worst case, and the
 //     codec for the actual size. Calls over the limit are rejected, because a queued call would cost the node more

@@ -133,7 +133,8 @@ func (v *View) apply(p *Payment, refund *Refund, e effect, r *Report) {
 	if e.standing == Applied || e.standing == Agrees {
 		t.Ref = cmp.Or(r.Ref, t.Ref)
 	}
-	unapplied := t.Doubt.Currency == p.Currency // t.Doubt holds an amount that could not be applied; see recordUnapplied
+	// Only recordUnapplied stores a Doubt in the payment's own currency, for an amount that could not be applied.
+	unapplied := t.Doubt.Currency == p.Currency
 	if fromStatement := r.Source == ByStatement && t.Doubt.Currency == ""; e.standing == Applied && !unapplied || e.standing == Agrees && fromStatement || r.Source == ByPerson {
 		t.Doubt = Doubt{}
 	}
@@ -163,8 +164,9 @@ func (v *View) apply(p *Payment, refund *Refund, e effect, r *Report) {
 	}
 }
 
-// updateFacts records in p.Told whether p publishes the order's success or failure fact. The order has succeeded once
-// all its parts are paid, and has failed once none of its payments is paid or may still be paid.
+// updateFacts decides whether the order's success or failure fact is due, and records the last fact that p has
+// published in p.Told. The order has succeeded once all its parts are paid, and has failed once none of its payments is
+// paid or may still be paid.
 func (v *View) updateFacts(p *Payment) {
 	payments, paidParts, anyActive := v.With(p), map[string]bool{}, false
 	for i := range payments {

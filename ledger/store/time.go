@@ -27,8 +27,8 @@ func (b *batch) setMinTimestamp(st *bucketState) {
 }
 
 // commitTimestamp returns the timestamp for the transaction's blocks. They all share one timestamp, so that a cutoff
-// cannot split a move. The timestamp is no earlier than the last block of any modified bucket, unless that block is
-// more than db.MaxClockLead ahead of the timestamp.
+// cannot split a move. It starts at the batch's time and moves forward to the last block of each modified bucket, in
+// steps of at most db.MaxClockLead. A block that is further ahead is ignored.
 func (b *batch) commitTimestamp() time.Time {
 	at := b.now
 	for _, st := range b.modified {

@@ -16,8 +16,8 @@ func (s *Store) notifyPayment(ctx context.Context, k Key, n payment.Notice, deci
 	d := paymentTxn{store: s, key: k, now: s.db.Now(), actor: db.Actor(ctx), notice: n, decide: decide}
 	prefetch := false
 	err := s.db.TransactRecent(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		// An attempt is stale if it reuses a recent read version to save a round trip. From then on, also prefetch the
-		// tenant's recently used channels, which saves a second round trip.
+		// a.Stale is set only on a remote engine. There, this attempt and its retries prefetch the tenant's recently
+		// used channels, which saves a round trip.
 		if prefetch = prefetch || a.Stale; prefetch {
 			for _, name := range s.channels.get(k.Tenant) {
 				tx.Get(s.keys.Channel(k.Tenant, name)) // the transaction caches the result for readChannel

@@ -139,13 +139,12 @@ func (e *eventsTail) Run(c *cli.Context) error {
 
 // Tail holds the state of "events tail" across reconnects.
 type Tail struct {
-	cmd        *eventsTail
-	c          *cli.Context
-	s          *cli.Server
-	req        *cofferv1.SubscribeRequest
-	Cursors    map[uint64]string // position to resume from, by partition
-	printed    uint64            // number of events printed
-	noProgress bool              // the last stream delivered nothing
+	cmd     *eventsTail
+	c       *cli.Context
+	s       *cli.Server
+	req     *cofferv1.SubscribeRequest
+	Cursors map[uint64]string // position to resume from, by partition
+	printed uint64            // number of events printed
 }
 
 // stream subscribes once, prints the events and records their cursors.
@@ -157,7 +156,6 @@ func (t *Tail) stream() error {
 		}
 		slices.Sort(t.req.Start.Cursors)
 	}
-	t.noProgress = true
 	return t.s.Subscribe(t.c.Ctx, t.req, func(e *cofferv1.Event) error {
 		if err := printEvent(t.c, e); err != nil {
 			return err
@@ -175,7 +173,6 @@ func (t *Tail) stream() error {
 }
 
 func (t *Tail) saveCursor(cursor string) {
-	t.noProgress = false
 	if p, err := event.ParsePosition(cursor); err == nil {
 		t.Cursors[p.Partition] = cursor
 	}
