@@ -138,7 +138,7 @@ func checkDistinct(t *testing.T, c *client.Client, count int) {
 
 // measuredCodes is the number of codes that TestForegroundDuringGeneration generates beside orders, which slow a batch
 // down. They come last, when the store is largest.
-const measuredCodes = 500_000
+const measuredCodes = 300_000
 
 // This test logs the latency of reserves and code lookups before, during and after the generation of a large batch.
 func TestForegroundDuringGeneration(t *testing.T) {
@@ -178,7 +178,9 @@ func TestForegroundDuringGeneration(t *testing.T) {
 		}
 		sample("most")
 		t.Logf("%d codes in %s, without orders", count-measured, time.Since(start))
-		quiet("settling") // the engine catches up on its compactions
+		for range 6 { // the engine catches up on its compactions
+			quiet("settling")
+		}
 	}
 	start = time.Now()
 	startGeneration(t, c, measured)

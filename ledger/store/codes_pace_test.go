@@ -34,8 +34,8 @@ func TestCodeBatchesYieldToOrders(t *testing.T) {
 			s.Must(storetest.Reserve("B", fmt.Sprint(order), 1))
 			step()
 		}
-		if got := s.Coupons.Totals.Created.Swap(0); got != 400 {
-			t.Errorf("%d codes in a tenth of a second beside orders, want 400", got)
+		if got := s.Coupons.Totals.Created.Swap(0); got != 200 {
+			t.Errorf("%d codes in a tenth of a second beside orders, want 200", got)
 		}
 		time.Sleep(time.Second)
 		step()

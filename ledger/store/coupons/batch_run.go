@@ -18,7 +18,7 @@ const (
 	minStepCodes, maxStepCodes = 20, 500
 	// codeInterval is the minimum time per code while the node serves commands. At a higher rate, the engine spends so
 	// much of its time compacting that the tail latency of those commands doubles.
-	codeInterval = 250 * time.Microsecond
+	codeInterval = 500 * time.Microsecond
 	// stepRoundTrips is the approximate number of round trips that a step takes.
 	stepRoundTrips = 5
 	// dueUpdateInterval is the minimum time between updates of a batch's entry in the due index. Updating the entry
