@@ -372,8 +372,7 @@ func (n *Node) serve(ctx context.Context, ln net.Listener, p *components) error 
 	}
 	memberCtx, stopMembers := context.WithCancel(context.WithoutCancel(ctx)) // heartbeats continue during the drain
 	defer stopMembers()
-	// The call log uses memberCtx too, so that it records the commands that complete during the drain.
-	g.Go(func() error { return p.record.Run(memberCtx) })
+	g.Go(func() error { return p.record.Run(memberCtx) }) // so that the call log records commands during the drain
 	g.Go(func() error { return p.callers.Run(gctx) })
 	url := n.url(ln)
 	if p.members != nil {
