@@ -11,15 +11,15 @@ import (
 
 // enumMap maps wire values to domain values and back. Unlisted values map to zero.
 type enumMap[W, D comparable] []struct {
-	wire   W
-	domain D
+	wire W
+	own  D // the value in Coffer's own Go type
 }
 
 // From converts a wire value to a domain value.
 func (p enumMap[W, D]) From(w W) (d D) {
 	for _, e := range p {
 		if e.wire == w {
-			return e.domain
+			return e.own
 		}
 	}
 	return d
@@ -28,7 +28,7 @@ func (p enumMap[W, D]) From(w W) (d D) {
 // To converts a domain value to a wire value.
 func (p enumMap[W, D]) To(d D) (w W) {
 	for _, e := range p {
-		if e.domain == d {
+		if e.own == d {
 			return e.wire
 		}
 	}
