@@ -33,6 +33,7 @@ func (n *Node) newScanners(p *components, exec rpc.Executor) (err error) {
 	if p.reconciler, err = scan.NewReconcile(n.cfg.Reconcile, p.ledger.Reconciler, n.log.With().Str("part", "reconcile").Logger()); err != nil {
 		return err
 	}
+	p.reconciler.RetryExceptions(p.facts.Settle)
 	if p.lists, err = scan.NewLists(n.cfg.Lists, p.ledger.Lists, n.log.With().Str("part", "lists").Logger()); err != nil {
 		return err
 	}

@@ -75,6 +75,7 @@ type Reconcile struct {
 	orders Orders
 	loop   loop
 	log    zerolog.Logger
+	settle settleFunc // see RetryExceptions
 
 	due         [schema.Partitions]time.Time // per partition, time of the first entry still in its grace period
 	caseCursor  []byte                       // where the recheck of open cases resumes
@@ -108,6 +109,16 @@ func NewReconcile(cfg ReconcileConfig, orders Orders, log zerolog.Logger) (*Reco
 	return x, nil
 }
 
+// settleFunc evaluates the open facts of an order.
+type settleFunc = func(ctx context.Context, tenant, order string) error
+
+// RetryExceptions makes the scanner call settle for each order that has a new ledger entry and a fact in state
+// EXCEPTION, which the entry may have resolved. The node that wrote the entry does the same at once, but may crash or
+// never learn that its transaction committed. Call RetryExceptions before Run.
+func (x *Reconcile) RetryExceptions(settle func(ctx context.Context, tenant, order string) error) {
+	x.settle = settle
+}
+
 // Run runs passes until ctx is done and returns nil. If ctx carries a leader term (db.WithTerm), Run fails with
 // FENCED once that term is superseded. Run may be called again.
 func (x *Reconcile) Run(ctx context.Context) error {
@@ -127,9 +138,9 @@ func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
 		return false, x.orders.Skip(ctx, graceCutoff)
 	}
 	var errs []error
-	process := func(p reconciler.Part, err error) error {
+	process := func(p reconciler.Part, err error, settle settleFunc) error {
 		if err == nil {
-			err = x.compare(ctx, p.Orders)
+			err = x.compare(ctx, p.Orders, settle)
 		}
 		if err == nil {
 			err = x.orders.Done(ctx, &p)
@@ -147,14 +158,15 @@ func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
 			continue
 		}
 		batch, err := x.orders.Entries(ctx, p, graceCutoff)
-		if err = process(batch, err); ctx.Err() != nil || isFenced(err) {
+		if err = process(batch, err, x.settle); ctx.Err() != nil || isFenced(err) {
 			return false, errors.Join(ctx.Err(), err)
 		}
 		if err == nil {
 			x.due[p] = batch.Due
 		}
 	}
-	_ = process(x.orders.Changed(ctx, graceCutoff)) // process records the error in errs
+	changed, err := x.orders.Changed(ctx, graceCutoff)
+	_ = process(changed, err, nil) // process records the error in errs
 	errs = append(errs, x.recheckOpenCases(ctx))
 	if len(x.newCases) > 0 {
 		c := &x.newCases[0]
@@ -193,11 +205,12 @@ func (x *Reconcile) recheckOpenCases(ctx context.Context) error {
 		return err
 	}
 	x.caseCursor, x.lastRecheck = next, time.Now()
-	return x.compare(ctx, orders)
+	return x.compare(ctx, orders, nil)
 }
 
-// compare reconciles orders in rate-limited batches.
-func (x *Reconcile) compare(ctx context.Context, orders []reconciler.Key) error {
+// compare reconciles orders in rate-limited batches. If settle is not nil, compare calls it for each order with a fact
+// in state EXCEPTION.
+func (x *Reconcile) compare(ctx context.Context, orders []reconciler.Key, settle settleFunc) error {
 	for len(orders) > 0 {
 		start, n := time.Now(), min(len(orders), db.BatchSize(ctx, compareBatchSize))
 		results, _, err := x.orders.Orders(ctx, orders[:n], reconciler.Look{Grace: x.cfg.Grace})
@@ -205,6 +218,13 @@ func (x *Reconcile) compare(ctx context.Context, orders []reconciler.Key) error 
 			return err
 		}
 		x.observe(results)
+		for i := range results {
+			if r := &results[i]; r.HasExceptions && settle != nil {
+				if err := settle(ctx, r.Tenant, r.Order); err != nil && !schema.IsCorrupt(err) {
+					return err
+				}
+			}
+		}
 		orders = orders[n:]
 		if err := throttle(ctx, start, n, x.cfg.Rate); err != nil {
 			return err

@@ -120,7 +120,7 @@ func (w watchingExecutor) DoAll(ctx context.Context, cmds []ledger.Command) []le
 
 // onAccepted queues the order of an accepted command if the order is watched. After a reclaim that moved funds, it
 // queues the order even if it is not watched. The reclaim may unblock facts that another process put in state
-// EXCEPTION, and the periodic scanner does not revisit such facts.
+// EXCEPTION. The fact scanner does not revisit such facts, and reconciliation does so only after its grace period.
 func (in *Intake) onAccepted(c *ledger.Command, moved int64) {
 	if c.Op.OnBudget() {
 		return

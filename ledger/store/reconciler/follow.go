@@ -48,8 +48,7 @@ func (r *Reconciler) Done(ctx context.Context, p *Part) error {
 	return r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error { return p.done(tx) })
 }
 
-// Entries reads a partition's next ledger entries, up to the given time, and returns the orders that they belong to. It
-// ignores entries that open or extend a hold: the order is compared when a later entry ends the hold.
+// Entries reads a partition's next ledger entries, up to the given time, and returns the orders that they belong to.
 func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.Time) (p Part, err error) {
 	var cursor event.Position
 	err = r.db.Read(ctx, func(tx kv.Reader) (err error) {
@@ -89,7 +88,7 @@ func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.
 		for i := range b.Entries {
 			en := &b.Entries[i]
 			k := Key{b.Bucket.Budget.Tenant, en.Order}
-			if en.Order == "" || en.Benefit == ledger.JobBenefit || en.Type.Opens() || en.Type == ledger.EntryExtend || en.Type == ledger.EntryAdjust && en.Delta.Reserved >= 0 || seen[k] {
+			if !needsComparison(en) || seen[k] {
 				continue
 			}
 			seen[k] = true
@@ -106,6 +105,17 @@ func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.
 		return r.checkSequence(tx, blocks, trimmed)
 	}
 	return p, nil
+}
+
+// needsComparison reports whether an entry makes its order due for comparison. Entries that open or extend a hold do
+// not: the order is compared when a later entry ends the hold. Of a charge's entries only a reclaim does, because it
+// may resolve a fact in state EXCEPTION.
+func needsComparison(en *ledger.Entry) bool {
+	if en.Benefit == ledger.JobBenefit {
+		return en.Type == ledger.EntryReclaim
+	}
+	keepsHolding := en.Type.Opens() || en.Type == ledger.EntryExtend || en.Type == ledger.EntryAdjust && en.Delta.Reserved >= 0
+	return en.Order != "" && !keepsHolding
 }
 
 // checkSequence records each bucket's last seen entry and opens a case for every gap. If trimmed is true, events were

@@ -10,6 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/difference"
+	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -66,6 +67,8 @@ type Result struct {
 	Differences, Opened []casefile.Case
 	// Moving reports that the order was skipped, because it changed within the grace period or has too many benefits.
 	Moving bool
+	// HasExceptions reports that one of the order's facts is in state EXCEPTION.
+	HasExceptions bool
 	// Err is set if a row of the order is unreadable.
 	Err error
 }
@@ -95,6 +98,7 @@ func (r *Reconciler) Orders(ctx context.Context, orders []Key, opts Look) (resul
 			}
 			v := o.compare(cutoff, opts, opts.Files[k])
 			results[i].Differences, results[i].Moving = v.found, v.unsettled
+			results[i].HasExceptions = slices.ContainsFunc(o.Facts, func(f fact.Row) bool { return f.State == fact.Exception })
 			closing, reopening := o.lateCommits()
 			casesChanged[i] = v.differsFrom(o.open) || len(closing)+len(reopening) > 0
 		}

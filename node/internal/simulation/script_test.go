@@ -65,3 +65,20 @@ func TestRepairAfterRestartAppliesExceptions(t *testing.T) {
 		a.expect(700, 0)
 	})
 }
+
+// The node crashes after the reclaim has committed, and before it has evaluated the order's facts again.
+func TestExceptionClosesAfterReclaimAndCrash(t *testing.T) {
+	script(t, cofferv1.LateCommit_LATE_COMMIT_REJECT, func(a *agent) {
+		a.hold("coupon", 1000, shortHold)
+		a.quiesce(time.Minute)
+		a.hear(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "p")
+		a.expect(0, 2)
+		a.sleep(time.Second / 3) // between the passes of the scanners
+		node := a.site.current()
+		node.fuse.Store(2)
+		_, _ = attempt(a, (*api).Reclaim, &cofferv1.ReclaimRequest{OrderId: "o", BenefitKey: "coupon", Budget: couponBudget, OperationId: "p"})
+		a.until("the crash", node.crashed.Load)
+		a.site.boot()
+		a.expect(1000, 0)
+	})
+}
