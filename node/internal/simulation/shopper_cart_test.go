@@ -74,6 +74,10 @@ func (o *order) revise(cart []*item) {
 		p.fuse.Store(o.between(2, 8))
 	}
 	held, refused := send(o.agent, (*api).HoldOrder, o.holdRequest(cart), cartRefusals...)
+	if refused == ledger.Gone {
+		o.forgetArchivedCart()
+		return
+	}
 	if refused != "" && !raced && o.onlyShrinks(cart) {
 		o.abort("revision %d takes nothing new, but was refused with %s", o.revision, refused)
 	}
@@ -98,6 +102,16 @@ func (o *order) revise(cart []*item) {
 	}
 	// A hold that had ended is withdrawn like a released one, so an empty cart may look like a cancelled order.
 	o.cart, o.looksCancelled, o.accepted = cart, len(cart) == 0, o.revision
+}
+
+// forgetArchivedCart follows a revision that was rejected as too old. The cart may have been emptied by a revision whose
+// response was lost, so the shopper continues without benefits. Only an order without holds may have been archived.
+func (o *order) forgetArchivedCart() {
+	o.counts["refused revisions"]++
+	if o.touch(); !o.aged || o.booksOf(o.account).held {
+		o.abort("revision %d was refused as too old, but the order is recent or holds a benefit", o.revision)
+	}
+	o.cart = nil
 }
 
 // checkOutWhole simulates a shop that commits or releases the whole order itself. It leaves late payments to the shops
