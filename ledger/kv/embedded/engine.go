@@ -83,9 +83,10 @@ func onEngineGoroutine() bool {
 	return strings.HasPrefix(outermost, enginePath)
 }
 
-// onCompactionDone records the error of a flush or compaction. Pebble then passes the same error to onBackgroundError
-// without naming the operation, and onBackgroundError uses the recorded error to recognize it.
+// onCompactionDone reports the end of a flush or compaction and records its error. Pebble then passes the same error to
+// onBackgroundError without naming the operation, and onBackgroundError uses the recorded error to recognize it.
 func (s *Store) onCompactionDone(err error) {
+	s.opt.OnBackgroundWork(false)
 	if err != nil {
 		s.compactionErr.Store(&err)
 	}

@@ -432,3 +432,22 @@ func TestCompactedTablesGo(t *testing.T) {
 		t.Fatalf("%d replaced files are kept", n)
 	}
 }
+
+func TestBackgroundWorkIsReportedInPairs(t *testing.T) {
+	t.Parallel()
+	var begun, ended atomic.Int64
+	s := mustOpen(t, Options{Dir: "store", FS: vfs.NewMem(), OnBackgroundWork: func(began bool) {
+		if began {
+			begun.Add(1)
+		} else {
+			ended.Add(1)
+		}
+	}})
+	set(t, s, "key", nil)
+	if err := errors.Join(s.db.Compact(t.Context(), []byte("a"), []byte("z"), false), s.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if begun.Load() < 2 || ended.Load() != begun.Load() {
+		t.Errorf("%d flushes and compactions began and %d ended, want at least 2 of each", begun.Load(), ended.Load())
+	}
+}

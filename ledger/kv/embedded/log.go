@@ -17,7 +17,7 @@ type logFile struct {
 	firstErr atomic.Pointer[error]
 	// written is the offset of the next record, and size is the file size. Only one goroutine writes.
 	written, size int64
-	zeros         []byte // what one preallocation writes
+	zeros         []byte // written to preallocate space
 }
 
 // preallocDivisor is the memtable size divided by the number of bytes that a WAL file preallocates at a time. With the

@@ -161,10 +161,14 @@ func (s *Store) openPebble(data string, readOnly bool) (*pebble.DB, error) {
 		EventListener: &pebble.EventListener{
 			DataCorruption:  s.onCorruption,
 			BackgroundError: s.onBackgroundError,
-			FlushBegin:      func(pebble.FlushInfo) { s.stage.CompareAndSwap(stageReading, stageCompacting) },
+			FlushBegin: func(pebble.FlushInfo) {
+				s.stage.CompareAndSwap(stageReading, stageCompacting)
+				s.opt.OnBackgroundWork(true)
+			},
 			FlushEnd:        func(f pebble.FlushInfo) { s.onCompactionDone(f.Err) },
 			WriteStallBegin: s.onStall,
 			WriteStallEnd:   func() { s.stalled.Store(false) },
+			CompactionBegin: func(pebble.CompactionInfo) { s.opt.OnBackgroundWork(true) },
 			CompactionEnd: func(c pebble.CompactionInfo) {
 				s.compacted.Store(true)
 				s.onCompactionDone(c.Err)

@@ -26,6 +26,8 @@ type Options struct {
 	ReadOnly bool
 	// MaxWatches is the maximum number of watches. Default 10,000.
 	MaxWatches int
+	// OnBackgroundWork, if set, is called when a flush or compaction begins and when it ends. It must not use the store.
+	OnBackgroundWork func(began bool)
 	// Faults injects faults, in tests only. It must not be shared by stores
 	// that are open at the same time.
 	Faults *Faults
@@ -72,6 +74,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.Clock == nil {
 		o.Clock = time.Now
+	}
+	if o.OnBackgroundWork == nil {
+		o.OnBackgroundWork = func(bool) {}
 	}
 	if o.CacheBytes == 0 {
 		o.CacheBytes = defaultCacheBytes

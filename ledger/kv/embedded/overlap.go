@@ -8,7 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// overlapPause is how long after a conflict the engine does not invite overlapping transactions. While they overlap,
+// overlapPause is how long after a conflict the engine lets no overlapping transaction begin. While they overlap,
 // their rows always have an unpublished write, so the retry of an ordinary transaction on those rows could never
 // succeed.
 const overlapPause = time.Second
