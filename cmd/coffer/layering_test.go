@@ -21,7 +21,7 @@ bench/internal/loopback:
 bench/internal/redisserver: bench/internal/loopback
 bench/pgserver: bench/internal/loopback
 bench/tigerbeetle: bench ledger
-cmd: cmd/coffer/internal/app cmd/coffer/internal/heap
+cmd: cmd/coffer/internal/app cmd/coffer/internal/heap cmd/coffer/internal/procs
 cmd/coffer/commandline:
 cmd/coffer/demo: cmd/coffer/storage cmd/coffer/terminal ledger ledger/kv ledger/payment ledger/saga ledger/store/... node proto/gen rpc rpc/client rpc/receiver
 cmd/coffer/evidence: ledger ledger/store/audit ledger/store/schema ledger/store/views proto/gen rpc/client rpc/convert
@@ -31,9 +31,10 @@ cmd/coffer/internal/app: cmd/coffer/commandline cmd/coffer/internal cmd/coffer/i
 cmd/coffer/internal/cli: cmd/coffer/commandline cmd/coffer/internal/table cmd/coffer/storage cmd/coffer/terminal ledger node node/files proto/gen rpc/access rpc/client
 cmd/coffer/internal/display: cmd/coffer/internal/cli cmd/coffer/terminal ledger proto/gen rpc/client
 cmd/coffer/internal/heap:
+cmd/coffer/internal/procs:
 cmd/coffer/internal/reference: cmd/coffer/commandline cmd/coffer/internal/app cmd/coffer/internal/cli cmd/coffer/internal/table cmd/coffer/storage ledger ledger/approval ledger/coupon ledger/event ledger/fact ledger/kv ledger/kv/fdbkv ledger/payment ledger/region ledger/saga ledger/store/... ledger/work node node/relay/sink proto/gen rpc rpc/access rpc/client rpc/convert rpc/receiver
 cmd/coffer/internal/table: ledger ledger/money
-cmd/coffer/storage: ledger ledger/kv ledger/kv/embedded ledger/kv/embedded/folder ledger/kv/fdbkv ledger/store ledger/store/schema
+cmd/coffer/storage: cmd/coffer/internal/procs ledger ledger/kv ledger/kv/embedded ledger/kv/embedded/folder ledger/kv/fdbkv ledger/store ledger/store/schema
 cmd/coffer/terminal: ledger ledger/money proto/gen rpc/client
 ledger:
 ledger/approval: ledger ledger/casefile

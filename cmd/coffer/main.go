@@ -6,17 +6,12 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"runtime"
 	"syscall"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/app"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/heap"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/procs"
 )
-
-// spareProcs is added to the default GOMAXPROCS. A goroutine blocked on disk I/O keeps its P (scheduler slot) until
-// the runtime retakes it, which can take 10 ms. WAL syncs last about 0.2 ms and run back to back, so they occupy one
-// P; flushes and compactions occupy two more. On two cores, the spare Ps add 10% throughput and halve p99 latency.
-const spareProcs = 3
 
 func main() {
 	if os.Getenv("GOGC") == "" {
@@ -24,7 +19,7 @@ func main() {
 		heap.OwnsGC = true
 	}
 	if os.Getenv("GOMAXPROCS") == "" {
-		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + spareProcs)
+		procs.Enable()
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	// Restore default signal handling after the first signal, so that a second one kills the process. The store does

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/procs"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/kv/fdbkv"
@@ -129,7 +130,7 @@ func (l Location) Open(ctx context.Context, readOnly bool) (kv.Store, error) {
 	if st, err := os.Stat(l.Path); err == nil && !st.IsDir() {
 		return nil, fmt.Errorf("store %s is a file; specify a store directory", l.Path)
 	}
-	st, err := embedded.Open(embedded.Options{Dir: l.Path, ReadOnly: readOnly})
+	st, err := embedded.Open(embedded.Options{Dir: l.Path, ReadOnly: readOnly, OnBackgroundWork: procs.Track})
 	if err != nil {
 		return nil, err // not wrapped, because the error already names the directory and the fix
 	}
