@@ -53,7 +53,7 @@ func (a *audit) visitTransferTotal(ctx context.Context, k []byte) error {
 		for _, row := range rows {
 			rc, err := schema.DecodeBudgetReceipt(id.Tenant, row.Value)
 			if err != nil {
-				return nil //nolint:nilerr // reported as an audit problem
+				return schema.Corrupt("budget receipt", err) // the check of the receipts reports it
 			}
 			if amount, ok := rc.Amount(); ok && rc.Budget == id && rc.Op == op {
 				sum += amount
