@@ -8,6 +8,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -95,12 +96,9 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 	return out, nil
 }
 
-// busyFor is how long after a batch the Store counts as serving commands.
-const busyFor = 250 * time.Millisecond
-
 // currentLoad implements coupons.Load.
 func (s *Store) currentLoad() (busy bool, roundTrip time.Duration) {
-	return time.Since(time.Unix(0, s.lastBatch.Load())).Abs() < busyFor, s.RoundTrip()
+	return time.Since(time.Unix(0, s.lastBatch.Load())).Abs() < coupons.BusyFor, s.RoundTrip()
 }
 
 // attemptWrites records the writes of a transaction attempt, so that a retry can detect whether the attempt committed.

@@ -15,7 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-func TestCodeBatchesYieldToOrders(t *testing.T) {
+func TestCodeBatchesYieldToOrdersAndClaims(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := storetest.Open(t, testengine.Embedded(t, vfs.NewMem(), nil), store.Options{})
@@ -39,8 +39,15 @@ func TestCodeBatchesYieldToOrders(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		step()
-		if got := s.Coupons.Totals.Created.Load(); got != 500 {
+		if got := s.Coupons.Totals.Created.Swap(0); got != 500 {
 			t.Errorf("%d codes in one step of an idle node, want 500", got)
+		}
+		if err := s.Coupons.Claim(t.Context(), coupon.ClaimRequest{Budget: id, Customer: "c", Claim: coupon.Claim{Key: "k"}})[0].Err; err != nil {
+			t.Fatal(err)
+		}
+		step()
+		if got := s.Coupons.Totals.Created.Load(); got != 20 {
+			t.Errorf("%d codes in one step beside claims, want 20", got)
 		}
 	})
 }

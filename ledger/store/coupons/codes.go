@@ -24,15 +24,20 @@ type Store struct {
 	limits *limits.Limits
 	load   Load
 	secret atomic.Pointer[coupon.Secret] // nil until read; a stored secret never changes
+	// lastClaim is when the latest claim began, in Unix nanoseconds.
+	lastClaim atomic.Int64
 
 	mu     sync.Mutex
 	queues map[ledger.BudgetID]*claimQueue
 }
 
+// BusyFor is how long a node counts as busy after a command or a claim.
+const BusyFor = 250 * time.Millisecond
+
 // Load reports whether the node is serving commands, and its estimated round trip to the engine.
 type Load func() (busy bool, roundTrip time.Duration)
 
-// New returns a Store backed by d. Its batches slow down while load reports that the node is busy.
+// New returns a Store backed by d. Its batches slow down beside claims, and while load reports that the node is busy.
 func New(d *db.DB, l *limits.Limits, load Load) *Store {
 	return &Store{db: d, keys: &d.Keys, limits: l, load: load, queues: map[ledger.BudgetID]*claimQueue{}}
 }
