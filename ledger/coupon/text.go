@@ -5,7 +5,9 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"hash"
 	"strings"
+	"sync"
 	"unicode"
 	"unicode/utf8"
 
@@ -75,10 +77,27 @@ type Secret [32]byte
 
 // ID returns the ID of a tenant's code, given its canonical form. The ID ends in the characters that [Mask] shows.
 func (s *Secret) ID(tenant, canonical string) string {
-	mac := hmac.New(sha256.New, s[:])
-	mac.Write([]byte(tenant + "\x00" + canonical))
-	return idPrefix + hex.EncodeToString(mac.Sum(nil)[:idBytes]) + "_" + tail(canonical)
+	m, _ := macs.Get().(*keyedMAC)
+	if m == nil || m.secret != *s {
+		m = &keyedMAC{secret: *s, mac: hmac.New(sha256.New, s[:])}
+	}
+	defer macs.Put(m)
+	m.buf = append(append(append(m.buf[:0], tenant...), 0), canonical...)
+	m.mac.Reset()
+	m.mac.Write(m.buf)
+	m.buf = m.mac.Sum(m.buf[:0])
+	return idPrefix + hex.EncodeToString(m.buf[:idBytes]) + "_" + tail(canonical)
 }
+
+// keyedMAC is an HMAC with its key and a buffer.
+type keyedMAC struct {
+	secret Secret
+	mac    hash.Hash
+	buf    []byte
+}
+
+// macs pools keyedMACs, because creating an HMAC costs several times as much as using it.
+var macs sync.Pool
 
 // IsID reports whether s has the form of a code ID.
 func IsID(s string) bool {

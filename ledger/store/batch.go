@@ -25,12 +25,15 @@ type batch struct {
 	rows     map[ledger.OrderKey]*rowState
 	receipts map[receiptID]*receiptState
 	read     []pendingRead                   // rows and receipts in key order, which is also the order in which flush writes them
+	freeRows []newRow                        // allocated but unused; see addRow
 	allocs   map[allocKey]*allocState        // allocated on first use
 	orders   map[ledger.OrderKey]*orderState // allocated on first use
-	limits   limitsState
-	codes    codesState
-	modified []*bucketState // modified buckets, in order of first modification
-	due      []dueGroup
+	// sortedOrders holds the values of orders in key order.
+	sortedOrders []*orderState
+	limits       limitsState
+	codes        codesState
+	modified     []*bucketState // modified buckets, in order of first modification
+	due          []dueGroup
 	// rerouted maps each rerouted benefit to its first rerouted command. It is allocated on first use.
 	rerouted map[ledger.OrderKey]*Applied
 	// unfetched holds the commands whose cases prefetchCases has yet to read.
@@ -99,6 +102,7 @@ type rowState struct {
 	ledger.Reservation
 	key   schema.Key
 	dirty bool
+	views cachedViews
 }
 
 // receiptID identifies the receipt of a budget command.
@@ -144,11 +148,13 @@ func (b *batch) load(bucketIDs []ledger.BucketID, cmds []*ledger.Command) error 
 		leader = b.tx.Get(b.s.keys.Leader())
 	}
 	b.readRows(cmds)
+	b.readOrders(cmds)
 	b.unfetched = cmds
 	for id := range budgets {
 		b.predictLimits(id, cmds)
 	}
-	b.predictCodes(bucketIDs, cmds)
+	withCodes := reservesWithCodes(cmds)
+	b.predictCodes(bucketIDs, withCodes)
 	if err := b.loadIncarnation(incarnation, start); err != nil {
 		return err
 	}
@@ -176,7 +182,7 @@ func (b *batch) load(bucketIDs []ledger.BucketID, cmds []*ledger.Command) error 
 	if err := b.decodeOrders(cmds); err != nil {
 		return err
 	}
-	if err := b.prefetchCodes(bucketIDs, cmds); err != nil {
+	if err := b.prefetchCodes(bucketIDs, withCodes); err != nil {
 		return err
 	}
 	return b.prefetchLimits(cmds)

@@ -1,6 +1,9 @@
 package store
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -15,7 +18,7 @@ import (
 // codesState caches the codes and failed guesses that a batch has read. It stays empty if no command has a code.
 type codesState struct {
 	rows    map[codeKey]*codeState
-	guesses map[string]*guessState // keyed by store key
+	guesses map[guessKey]*guessState
 	// evaluated is set once a decision has depended on a coupon code. The command is then subject to the rate limit on
 	// guesses.
 	evaluated bool
@@ -66,6 +69,7 @@ func awaitCode(v kv.Value, k codeKey) (*coupon.Code, error) {
 }
 
 // reservesWithCodes returns the commands that have a coupon code, plus a reserve for each cart benefit that has one.
+// They are sorted by code, because the embedded engine reads keys faster in order.
 func reservesWithCodes(cmds []*ledger.Command) (reserves []*ledger.Command) {
 	for _, c := range cmds {
 		if c.CodeID != "" {
@@ -77,16 +81,19 @@ func reservesWithCodes(cmds []*ledger.Command) (reserves []*ledger.Command) {
 			}
 		}
 	}
+	slices.SortFunc(reserves, func(x, y *ledger.Command) int { return strings.Compare(x.CodeID, y.CodeID) })
 	return reserves
 }
 
-// predictCodes prefetches the commands' codes and failed guesses in the batch's first round trip. On a remote engine
+// predictCodes takes the result of reservesWithCodes. It prefetches the codes and failed guesses in the batch's first round trip. On a remote engine
 // it also prefetches the counters that the codes will probably need, so that a command with a code takes no extra
 // round trip.
-func (b *batch) predictCodes(bucketIDs []ledger.BucketID, cmds []*ledger.Command) {
-	for _, c := range reservesWithCodes(cmds) {
+func (b *batch) predictCodes(bucketIDs []ledger.BucketID, reserves []*ledger.Command) {
+	for _, c := range reserves { // one table at a time
+		b.code(c.Key.Tenant, c.CodeID)
+	}
+	for _, c := range reserves {
 		tenant := c.Key.Tenant
-		st := b.code(tenant, c.CodeID)
 		for _, subject := range b.s.guesses.Subjects(c) {
 			b.guessesOf(tenant, subject)
 		}
@@ -96,14 +103,15 @@ func (b *batch) predictCodes(bucketIDs []ledger.BucketID, cmds []*ledger.Command
 		if u, ok := ledger.CustomerCodeUse(c.CodeID, c.Attributes); ok {
 			b.count(&u, u.Subject(c.Attributes), tenant).prefetch(b.tx, false)
 		}
+		st := b.code(tenant, c.CodeID)
 		_, shared := b.s.sharedCodes.budget(st.key)
 		b.prefetchCodeTotal(st, shared, bucketIDs)
 	}
 }
 
 // prefetchCodes issues the reads of the counters that predictCodes missed.
-func (b *batch) prefetchCodes(bucketIDs []ledger.BucketID, cmds []*ledger.Command) error {
-	for _, c := range reservesWithCodes(cmds) {
+func (b *batch) prefetchCodes(bucketIDs []ledger.BucketID, reserves []*ledger.Command) error {
+	for _, c := range reserves {
 		st := b.code(c.Key.Tenant, c.CodeID)
 		code, err := st.wait()
 		if err != nil && !schema.IsCorrupt(err) { // corruption fails only the command, when it runs

@@ -19,10 +19,18 @@ type guessState struct {
 	read, dirty bool // read is set once the row is decoded, and dirty once it is modified
 }
 
+// guessKey identifies a row of failed guesses, which several subjects may share.
+type guessKey struct {
+	tenant string
+	slot   uint64
+}
+
 // guessesOf returns the row that holds a subject's failed guesses, issuing the read on first use.
 func (b *batch) guessesOf(tenant string, subject coupon.Subject) *guessState {
-	k := b.s.keys.Guesses(tenant, subject.Hash)
-	return getOrCreate(&b.codes.guesses, string(k), func() *guessState { return &guessState{key: k, stored: b.tx.Get(k)} })
+	return getOrCreate(&b.codes.guesses, guessKey{tenant, schema.GuessSlot(subject.Hash)}, func() *guessState {
+		k := b.s.keys.Guesses(tenant, subject.Hash)
+		return &guessState{key: k, stored: b.tx.Get(k)}
+	})
 }
 
 // wait waits for the read of the row. An unreadable row is treated as empty, which is safe because it holds no money

@@ -12,10 +12,16 @@ import (
 // limitsState caches the limits used by a batch. It stays empty if no budget in the batch has limits.
 type limitsState struct {
 	defs   map[limitID]*limitState
-	active map[*ledger.Budget]ledger.ActiveLimits
-	views  map[*ledger.Command][]ledger.LimitView // per reserve, hold or charge command
+	active map[*ledger.Budget]ledger.ActiveLimits // a changed budget has a new address
 	counts map[counterID]*countState
 	pools  map[periodID]*poolState
+}
+
+// cachedViews holds the last result of [batch.limitViews] for a row, and the arguments that determined it.
+type cachedViews struct {
+	budget     *ledger.Budget
+	attributes []ledger.Attribute
+	views      []ledger.LimitView
 }
 
 type limitID struct{ tenant, name string }
@@ -108,15 +114,13 @@ func (b *batch) prefetchLimits(cmds []*ledger.Command) error {
 			last = st
 		}
 	}
-	if len(limited) > 0 && b.limits.views == nil {
-		b.limits.views = make(map[*ledger.Command][]ledger.LimitView, len(limited))
-	}
 	for _, c := range limited {
-		if a := b.rows[c.RouteKey()].Attempt(c.Attempt); a != nil && !a.Removed() {
+		row := b.rows[c.RouteKey()]
+		if a := row.Attempt(c.Attempt); a != nil && !a.Removed() {
 			continue
 		}
 		bg := b.budgets[c.Budget].budget
-		views, _, err := b.limitViews(bg, c) // a rejection is reported when the command runs
+		views, _, err := b.limitViews(bg, c, row) // a rejection is reported when the command runs
 		if err != nil {
 			return err
 		}
@@ -182,20 +186,17 @@ func (st *limitState) wait(tenant, name string) (*ledger.Limit, error) {
 	return st.limit, nil
 }
 
-// limitViews returns the budget's limits that apply to an opening command.
-func (b *batch) limitViews(bg *ledger.Budget, c *ledger.Command) ([]ledger.LimitView, *ledger.Rejection, error) {
-	if views := b.limits.views[c]; views != nil {
-		return views, nil, nil
+// limitViews returns the budget's limits that apply to a command that opens an attempt of row.
+func (b *batch) limitViews(bg *ledger.Budget, c *ledger.Command, row *rowState) ([]ledger.LimitView, *ledger.Rejection, error) {
+	if last := &row.views; last.views != nil && last.budget == bg && slices.Equal(last.attributes, c.Attributes) {
+		return last.views, nil, nil
 	}
 	active, err := b.activeLimits(bg)
 	if err != nil {
 		return nil, nil, err
 	}
 	views, r := active.Views(c.Attributes)
-	if b.limits.views == nil {
-		b.limits.views = map[*ledger.Command][]ledger.LimitView{}
-	}
-	b.limits.views[c] = views
+	row.views = cachedViews{bg, c.Attributes, views}
 	return views, r, nil
 }
 
@@ -234,22 +235,21 @@ func (b *batch) limitsNamed(tenant string, names []string) ([]*ledger.Limit, err
 }
 
 // markLimitsAttached increments a marker for each limit that a command attaches to a budget, so that a concurrent
-// deletion of the limit notices the attachment. It also invalidates the cached limit views.
+// deletion of the limit notices the attachment.
 func (b *batch) markLimitsAttached(c *ledger.Command) {
 	if c.Op == ledger.OpCreate || c.Changes&ledger.ChangeLimits != 0 {
 		for _, name := range c.Limits {
 			b.tx.Add(b.s.keys.Listed(c.Budget.Tenant, name), schema.One)
 		}
-		b.limits.views, b.limits.active = nil, nil
 	}
 }
 
 // loadLimits loads the limits that a decision needs into v.
-func (b *batch) loadLimits(c *ledger.Command, bucket *bucketState, d *ledger.Decision, v *ledger.View) error {
+func (b *batch) loadLimits(c *ledger.Command, row *rowState, bucket *bucketState, d *ledger.Decision, v *ledger.View) error {
 	if !c.Op.Opens() {
 		return b.loadReacquiredLimits(c, bucket, d, v)
 	}
-	views, r, err := b.limitViews(v.Budget, c)
+	views, r, err := b.limitViews(v.Budget, c, row)
 	if err != nil {
 		return err
 	}

@@ -20,58 +20,80 @@ type orderState struct {
 	key          schema.Key
 	stored       kv.Value
 	reservations kv.Rows
+	// firstBenefits saves an allocation for Order.Benefits.
+	firstBenefits [2]*ledger.Reservation
 	// before is the order's row as it was read from the store, or nil if there is none.
 	before *order.Row
 	// err is set if the order's rows cannot be used. All commands on the order are then rejected with it.
 	err error
 }
 
-// readOrder issues the reads of an order's row and reservations.
-func (b *batch) readOrder(k ledger.OrderKey) {
-	getOrCreate(&b.orders, k, func() *orderState {
-		key := b.s.keys.Order(k.Tenant, k.Order)
-		return &orderState{
-			Order: order.Order{Row: order.Row{Tenant: k.Tenant, ID: k.Order}, Now: b.now, Scratch: &b.orderScratch}, key: key, stored: b.tx.Get(key),
-			reservations: b.tx.Range(b.s.keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: maxOrderRows + 1}),
+// readOrders issues the reads of the row and the reservations of each order that has a whole-order command. It reads
+// one table after the other, in key order, which lets the embedded engine reuse its position.
+func (b *batch) readOrders(cmds []*ledger.Command) {
+	for i, c := range cmds {
+		if !c.Op.OnOrder() || b.orders[c.Key] != nil {
+			continue
 		}
-	})
+		if b.orders == nil {
+			b.orders, b.sortedOrders = make(map[ledger.OrderKey]*orderState, len(cmds)-i), make([]*orderState, 0, len(cmds)-i)
+		}
+		st := &orderState{key: b.s.keys.Order(c.Key.Tenant, c.Key.Order)}
+		st.Tenant, st.ID, st.Now, st.Scratch, st.Benefits = c.Key.Tenant, c.Key.Order, b.now, &b.orderScratch, st.firstBenefits[:0]
+		b.orders[c.Key], b.sortedOrders = st, append(b.sortedOrders, st)
+	}
+	slices.SortFunc(b.sortedOrders, func(x, y *orderState) int { return bytes.Compare(x.key, y.key) })
+	for _, st := range b.sortedOrders {
+		st.stored = b.tx.Get(st.key)
+	}
+	for _, st := range b.sortedOrders {
+		st.reservations = b.tx.Range(b.s.keys.OrderPrefix(st.Tenant, st.ID).All(), kv.RangeOptions{Limit: maxOrderRows + 1})
+	}
 }
 
 // maxOrderRows is the maximum number of reservations that a whole-order command reads: the order's benefits, the
 // placeholder rows of a pending revision, and one wallet charge that has the same ID as the order.
 const maxOrderRows = order.MaxBenefits + ledger.MaxCartBenefits + 1
 
-// decodeOrders waits for the reads that readOrder issued. Call it after decodeRows, so that whole-order commands and
+// decodeOrders waits for the reads that readOrders issued. Call it after decodeRows, so that whole-order commands and
 // single-benefit commands share the same cached rows.
 func (b *batch) decodeOrders(cmds []*ledger.Command) error {
 	if len(b.orders) == 0 {
 		return nil
 	}
-	for _, st := range b.orders {
+	for k, row := range b.rows {
+		if st := b.orders[ledger.OrderKey{Tenant: k.Tenant, Order: k.Order}]; st != nil {
+			st.attach(row)
+		}
+	}
+	for _, st := range b.sortedOrders {
 		if err := captureRejection(b.decodeOrder(st), &st.err); err != nil {
 			return err
 		}
 	}
 	for _, c := range cmds {
 		if c.Op.OnOrder() {
-			b.addBenefits(c)
+			b.addBenefits(b.orders[c.Key], c)
 		}
 	}
-	for k, row := range b.rows {
-		if st := b.orders[ledger.OrderKey{Tenant: k.Tenant, Order: k.Order}]; st != nil && !k.IsJob() {
-			st.Benefits = append(st.Benefits, &row.Reservation)
-		}
-	}
-	for _, st := range b.orders {
-		slices.SortFunc(st.Benefits, func(x, y *ledger.Reservation) int { return cmp.Compare(x.Key.Benefit, y.Key.Benefit) })
-	}
-	slices.SortFunc(b.read, func(x, y pendingRead) int { return bytes.Compare(x.key, y.key) }) // restore the key order that readRows established
+	b.sortReads()
 	return nil
+}
+
+// attach adds a row to the order's benefits, which stay sorted by key. It ignores a wallet charge with the order's ID.
+func (st *orderState) attach(row *rowState) {
+	if !row.Key.IsJob() {
+		i, _ := slices.BinarySearchFunc(st.Benefits, row.Key.Benefit, func(r *ledger.Reservation, key string) int { return cmp.Compare(r.Key.Benefit, key) })
+		st.Benefits = slices.Insert(st.Benefits, i, &row.Reservation)
+	}
 }
 
 // captureRejection separates rejections from other errors. If err is a rejection, it stores err in *dst and returns
 // nil. Otherwise it returns err.
 func captureRejection(err error, dst *error) error {
+	if err == nil {
+		return nil
+	}
 	var out Applied
 	err = rejectOrAbort(err, &out)
 	*dst = out.Err
@@ -98,7 +120,10 @@ func (b *batch) decodeOrder(st *orderState) error {
 		if err != nil {
 			return err
 		}
-		b.addRow(res)
+		if row := b.addRow(res.Key, len(b.orders)); row != nil {
+			row.Reservation = *res
+			st.attach(row)
+		}
 	}
 	if !ok {
 		return nil
@@ -107,23 +132,17 @@ func (b *batch) decodeOrder(st *orderState) error {
 		return err
 	}
 	if st.Row = *st.before; st.Pending != nil {
-		b.addBenefits(&st.Pending.Command)
+		b.addBenefits(st, &st.Pending.Command)
 	}
 	return nil
 }
 
-// addBenefits adds an empty row for each new benefit of a cart.
-func (b *batch) addBenefits(c *ledger.Command) {
+// addBenefits adds an empty row to an order for each new benefit of the cart of c.
+func (b *batch) addBenefits(st *orderState, c *ledger.Command) {
 	for i := range c.Cart.Benefits {
-		b.addRow(&ledger.Reservation{Key: ledger.OrderKey{Tenant: c.Key.Tenant, Order: c.Key.Order, Benefit: c.Cart.Benefits[i].Key}})
-	}
-}
-
-// addRow adds a reservation to the batch's cached rows, unless it is already there.
-func (b *batch) addRow(res *ledger.Reservation) {
-	if b.rows[res.Key] == nil {
-		row := &rowState{Reservation: *res, key: b.s.keys.Reservation(res.Key)}
-		b.rows[res.Key], b.read = row, append(b.read, pendingRead{key: row.key, row: row})
+		if row := b.addRow(ledger.OrderKey{Tenant: st.Tenant, Order: st.ID, Benefit: c.Cart.Benefits[i].Key}, len(b.orders)); row != nil {
+			st.attach(row)
+		}
 	}
 }
 
@@ -165,8 +184,10 @@ func (t orderTransaction) OwnsBuckets(steps []ledger.Command) (bool, error) {
 		if t.budgets[steps[i].Budget] == nil {
 			return false, nil
 		}
-		if id, ok := t.bucketOfStep(&steps[i]); ok && (t.buckets[id] == nil || !t.buckets[id].inBatch) {
-			return false, nil
+		if id, ok := t.bucketOfStep(&steps[i]); ok {
+			if bucket := t.buckets[id]; bucket == nil || !bucket.inBatch {
+				return false, nil
+			}
 		}
 	}
 	return true, nil
@@ -186,12 +207,7 @@ func (b *batch) bucketOfStep(c *ledger.Command) (ledger.BucketID, bool) {
 
 // Run implements order.Transaction.
 func (t orderTransaction) Run(steps []ledger.Command) (refusals []ledger.Refusal, err error) {
-	defer func() {
-		for i := range steps {
-			delete(t.limits.views, &steps[i]) // the cache is keyed by address, and later steps reuse this memory
-		}
-	}()
-	if slices.ContainsFunc(steps, t.needsReads) {
+	if t.needsReads(steps) {
 		if err := t.loadSteps(steps); err != nil {
 			return nil, err
 		}
@@ -224,13 +240,19 @@ func (t orderTransaction) Run(steps []ledger.Command) (refusals []ledger.Refusal
 
 // needsReads reports whether a step may need rows that the batch has not read: its budget, its bucket, a code or
 // limits.
-func (b *batch) needsReads(c ledger.Command) bool {
-	st := b.budgets[c.Budget]
-	if st == nil || st.budget == nil || len(st.budget.Limits) > 0 || c.CodeID != "" || c.Op == ledger.OpAdjust {
-		return true
+func (b *batch) needsReads(steps []ledger.Command) bool {
+	for i := range steps {
+		c := &steps[i]
+		st := b.budgets[c.Budget]
+		if st == nil || st.budget == nil || len(st.budget.Limits) > 0 || c.CodeID != "" || c.Op == ledger.OpAdjust {
+			return true
+		}
+		id, _ := b.bucketOfStep(c)
+		if bucket := b.buckets[id]; bucket == nil || !bucket.inBatch || bucket.snapshotOnly {
+			return true
+		}
 	}
-	id, _ := b.bucketOfStep(&c)
-	return b.buckets[id] == nil || !b.buckets[id].inBatch || b.buckets[id].snapshotOnly
+	return false
 }
 
 // loadSteps reads the budgets, buckets and limits of all steps, in one round trip per kind of row, and adds the steps'
@@ -251,8 +273,9 @@ func (b *batch) loadSteps(steps []ledger.Command) error {
 			db.Prefetch(b.tx, b.s.keys.Bucket(id))
 		}
 	}
-	b.predictCodes(nil, cmds)
-	if err := b.prefetchCodes(nil, cmds); err != nil {
+	withCodes := reservesWithCodes(cmds)
+	b.predictCodes(nil, withCodes)
+	if err := b.prefetchCodes(nil, withCodes); err != nil {
 		return err
 	}
 	if err := b.prefetchLimits(cmds); err != nil {
@@ -319,17 +342,13 @@ func (b *batch) remainingWithCredit(v *ledger.LimitView, bucket ledger.BucketID,
 // flushOrders writes the order rows that changed, and reports whether there were any. No row is written for a new order
 // whose command was rejected as invalid.
 func (b *batch) flushOrders() (wrote bool) {
-	var changed []*orderState
-	for _, st := range b.orders {
+	for _, st := range b.sortedOrders {
 		if st.before == nil && (st.Revision > 0 || st.Pending != nil || st.Commits != nil) || st.before != nil && st.Fence != st.before.Fence {
-			changed = append(changed, st)
+			schema.Orders.Put(b.s.keys, b.tx, st.before, &st.Row)
+			wrote = true
 		}
 	}
-	slices.SortFunc(changed, func(x, y *orderState) int { return bytes.Compare(x.key, y.key) })
-	for _, st := range changed {
-		schema.Orders.Put(b.s.keys, b.tx, st.before, &st.Row)
-	}
-	return len(changed) > 0
+	return wrote
 }
 
 // previewWholeOrder implements preview for a whole-order command.

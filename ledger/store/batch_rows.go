@@ -25,16 +25,15 @@ type newRow struct {
 	first [1]ledger.Attempt
 }
 
-// rowsPerAllocation is the number of rows that readRows allocates at once. It is low enough for the allocation to fit
+// rowsPerAllocation is the number of rows that addRow allocates at once. It is low enough for the allocation to fit
 // in one of the Go allocator's small size classes.
 const rowsPerAllocation = 64
 
 // readRows issues the reads of each command's reservation or receipt, and of its approval rows.
 func (b *batch) readRows(cmds []*ledger.Command) {
-	reads := make([]pendingRead, 0, len(cmds))
+	b.read = make([]pendingRead, 0, len(cmds))
 	b.rows = make(map[ledger.OrderKey]*rowState, len(cmds))
 	b.receipts = map[receiptID]*receiptState{}
-	var free []newRow
 	for i, c := range cmds {
 		if c.Approvable() {
 			b.prefetchApproval(c)
@@ -42,51 +41,54 @@ func (b *batch) readRows(cmds []*ledger.Command) {
 			b.prefetchApproval(target)
 		}
 		if c.Op.OnBudget() {
-			reads = b.appendReceipt(reads, c)
+			b.addReceipt(c)
 			if grant := c.NamedGrant(); grant != "" {
-				reads = b.appendReceipt(reads, &ledger.Command{Budget: c.Budget, ID: grant})
+				b.addReceipt(&ledger.Command{Budget: c.Budget, ID: grant})
 			}
 			continue
 		}
-		if c.Op.OnOrder() {
-			if b.orders == nil {
-				b.orders = make(map[ledger.OrderKey]*orderState, len(cmds)-i)
-			}
-			b.readOrder(c.Key)
-			continue
+		if !c.Op.OnOrder() {
+			b.addRow(c.Key, len(cmds)-i)
 		}
-		if b.rows[c.Key] != nil {
-			continue
-		}
-		if len(free) == 0 {
-			free = make([]newRow, min(len(cmds)-i, rowsPerAllocation))
-		}
-		r := &free[0].rowState
-		r.Key, r.Attempts, r.key, free = c.Key, free[0].first[:0], b.s.keys.Reservation(c.Key), free[1:]
-		b.rows[c.Key] = r
-		reads = append(reads, pendingRead{key: r.key, row: r})
 	}
-	// The embedded engine reads and writes keys faster in sorted order.
-	slices.SortFunc(reads, func(a, b pendingRead) int { return bytes.Compare(a.key, b.key) })
-	b.read = reads
-	for i := range reads {
-		reads[i].stored = b.tx.Get(reads[i].key)
+	b.sortReads()
+	for i := range b.read {
+		b.read[i].stored = b.tx.Get(b.read[i].key)
 	}
 }
 
-// appendReceipt appends the reads of a budget command's receipt, unless they were already added.
-func (b *batch) appendReceipt(reads []pendingRead, c *ledger.Command) []pendingRead {
+// sortReads sorts b.read by key, because the embedded engine reads and writes keys faster in that order.
+func (b *batch) sortReads() {
+	slices.SortFunc(b.read, func(x, y pendingRead) int { return bytes.Compare(x.key, y.key) })
+}
+
+// addRow adds an empty reservation to the batch's rows and returns it, or returns nil if the batch already has that
+// row. The argument expected estimates the number of rows that are still to be added, including this one.
+func (b *batch) addRow(k ledger.OrderKey, expected int) *rowState {
+	if b.rows[k] != nil {
+		return nil
+	}
+	if len(b.freeRows) == 0 {
+		b.freeRows = make([]newRow, min(expected, rowsPerAllocation))
+	}
+	r := &b.freeRows[0].rowState
+	r.Key, r.Attempts, r.key, b.freeRows = k, b.freeRows[0].first[:0], b.s.keys.Reservation(k), b.freeRows[1:]
+	b.rows[k], b.read = r, append(b.read, pendingRead{key: r.key, row: r})
+	return r
+}
+
+// addReceipt adds the reads of a budget command's receipt, unless they were already added.
+func (b *batch) addReceipt(c *ledger.Command) {
 	id := receiptID{c.Budget.Tenant, c.ID}
 	if c.Op == ledger.OpCreate || b.receipts[id] != nil {
-		return reads
+		return
 	}
 	r := &receiptState{id: id, key: b.s.keys.Receipt(id.tenant, id.command)}
 	b.receipts[id] = r
-	reads = append(reads, pendingRead{key: r.key, receipt: r})
+	b.read = append(b.read, pendingRead{key: r.key, receipt: r})
 	if c.CallerKey != "" {
-		reads = append(reads, pendingRead{key: b.s.keys.Receipt(id.tenant, c.CallerKey), receipt: r, legacyKey: true})
+		b.read = append(b.read, pendingRead{key: b.s.keys.Receipt(id.tenant, c.CallerKey), receipt: r, legacyKey: true})
 	}
-	return reads
 }
 
 // decodeRows waits for the reads and decodes them into the batch's state.

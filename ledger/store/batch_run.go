@@ -49,7 +49,7 @@ func (b *batch) runBenefit(c *ledger.Command, out *Applied) error {
 		case ledger.NeedCode:
 			err = b.loadCode(c, bucket, &v)
 		case ledger.NeedLimits:
-			err = b.loadLimits(c, bucket, &d, &v)
+			err = b.loadLimits(c, row, bucket, &d, &v)
 		case ledger.NeedPull:
 			err = b.pull(bucket, d.Short, c.UpTo, &v)
 		case ledger.NeedAllocation:

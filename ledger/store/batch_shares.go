@@ -178,9 +178,15 @@ func (st *shareState) setAllocated(p *poolState, given int64) {
 }
 
 func (p *poolState) flush(tx kv.Tx) {
-	for _, st := range append(p.shares[:], &p.total) {
-		if st != nil && st.dirty {
-			tx.Set(st.key, schema.EncodeShare(&st.Share))
-		}
+	for _, st := range &p.shares {
+		st.flush(tx)
+	}
+	p.total.flush(tx)
+}
+
+// flush writes the share if it was modified. The receiver may be nil.
+func (st *shareState) flush(tx kv.Tx) {
+	if st != nil && st.dirty {
+		tx.Set(st.key, schema.EncodeShare(&st.Share))
 	}
 }

@@ -32,16 +32,17 @@ func (s *Store) identify(ctx context.Context, tenant, field string, text, id *st
 	if *text == "" {
 		return nil
 	}
-	canonical, r := coupon.Canonical(field, *text)
-	if r != nil {
-		return r
+	if *id, err = s.Coupons.ID(ctx, tenant, *text); *id == "" {
+		canonical, r := coupon.Canonical(field, *text)
+		if r != nil {
+			return r
+		}
+		if err != nil {
+			return err
+		}
+		*id = new(coupon.Secret).ID(tenant, canonical) // the store has no codes; derive an ID anyway, so that the guess is counted
 	}
-	if *id, err = s.Coupons.ID(ctx, tenant, canonical); err != nil {
-		return err
-	}
-	if *text = ""; *id == "" { // the store has no codes; derive an ID anyway, so that the guess is counted
-		*id = new(coupon.Secret).ID(tenant, canonical)
-	}
+	*text = ""
 	return nil
 }
 
@@ -96,7 +97,8 @@ func (s *Store) CodeBudgets(ctx context.Context, cmds []*ledger.Command) {
 	if unknown == nil {
 		return
 	}
-	_, _ = s.db.ReadStale(ctx, func(r kv.Reader) error { // Apply reports any error
+	slices.SortFunc(unknown, func(x, y impliedBudget) int { return strings.Compare(x.code.id, y.code.id) }) // faster to read
+	_, _ = s.db.ReadStale(ctx, func(r kv.Reader) error {                                                    // Apply reports any error
 		reads := make([]kv.Value, len(unknown))
 		for i, field := range unknown {
 			reads[i] = r.Get(s.keys.Code(field.code.tenant, field.code.id))

@@ -52,6 +52,24 @@ func TestChangedLimitsCountInTheirBatch(t *testing.T) {
 	w.Audit()
 }
 
+// Two attempts of one benefit share a cached row, but their attributes select different counters.
+func TestAttemptsInOneBatchUseTheirOwnAttributes(t *testing.T) {
+	t.Parallel()
+	w := withLimits(t, ledger.Limit{Name: "once", By: []string{"customer"}, Max: 1})
+	w.budget("spring", 1, "once")
+	second := customerReserve("spring", "o", "c2", 1)
+	second.Attempt, second.Attributes = 2, append([]ledger.Attribute{{Name: "app", Value: "web"}}, second.Attributes...)
+	for _, got := range w.Batch(ledger.BucketID{Budget: storetest.Budget("spring")}, customerReserve("spring", "o", "c1", 1), storetest.On(ledger.OpRelease, "o", "", 0), second) {
+		if got.Err != nil {
+			t.Fatal(got.Err)
+		}
+	}
+	if c1, c2 := w.taken("once", "c1"), w.taken("once", "c2"); c1 != 0 || c2 != 1 {
+		t.Errorf("c1 has taken %d and c2 %d, want 0 and 1", c1, c2)
+	}
+	w.Audit()
+}
+
 // Delivered work counts even above a global limit, and other shares then lose their unused capacity.
 func TestDeliveredWorkAboveTheLimit(t *testing.T) {
 	t.Parallel()

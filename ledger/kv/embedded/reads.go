@@ -88,6 +88,9 @@ type rows struct {
 
 func (r *rows) Wait() ([]kv.KeyValue, bool, error) { return r.rows, r.more, r.err }
 
+// noRows is the shared result for an empty range.
+var noRows = &rows{}
+
 // Get implements kv.Reader.
 func (r reader) Get(key []byte) kv.Value {
 	b, ok, err := r.tx.get(key, r.snapshot)
@@ -102,12 +105,14 @@ func (r reader) Get(key []byte) kv.Value {
 
 // Range implements kv.Reader.
 func (r reader) Range(rg kv.Range, opt kv.RangeOptions) kv.Rows {
-	out := &rows{}
-	out.err = r.tx.scan(rg, opt, r.snapshot, out)
-	if out.err != nil {
-		out.rows, out.more = nil, false
+	var out rows
+	switch err := r.tx.scan(rg, opt, r.snapshot, &out); {
+	case err != nil:
+		return &rows{err: err}
+	case len(out.rows) == 0:
+		return noRows
 	}
-	return out
+	return new(out)
 }
 
 func (t *tx) get(key []byte, snapshot bool) ([]byte, bool, error) {

@@ -14,7 +14,7 @@ const guessSlots = 1 << 16
 
 // Guesses returns the key of the row that holds a subject's failed guesses.
 func (s *Keys) Guesses(tenant string, subject uint64) Key {
-	return s.Table(TableGuess).Uint(subject % guessSlots).Str(tenant)
+	return s.Table(TableGuess).Uint(GuessSlot(subject)).Str(tenant)
 }
 
 // EncodeGuesses encodes a row of failed guesses.
@@ -39,3 +39,6 @@ func DecodeGuesses(v []byte) ([]coupon.Guess, error) {
 	}
 	return guesses, d.end()
 }
+
+// GuessSlot returns the number of the row that holds a subject's failed guesses.
+func GuessSlot(subject uint64) uint64 { return subject % guessSlots }

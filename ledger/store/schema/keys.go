@@ -125,7 +125,9 @@ func (k Key) Bucket(b ledger.BucketID) Key { return k.Budget(b.Budget).Uint(uint
 
 // All returns the range of keys that extend k with further elements.
 func (k Key) All() kv.Range {
-	return kv.Range{Begin: slices.Concat(k, Key{0x00}), End: slices.Concat(k, Key{0xFF})}
+	n := len(k) + 1
+	bounds := slices.Concat(k, Key{0x00}, k, Key{0xFF})
+	return kv.Range{Begin: bounds[:n:n], End: bounds[n:]}
 }
 
 // Meta returns the key of a metadata row.
