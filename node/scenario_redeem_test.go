@@ -258,6 +258,9 @@ func TestRefundReachesTheGiftCardOnce(t *testing.T) {
 		}
 		w.checkout("", "start p; succeed p")
 		expectBalance(0)
+		if r := w.checkCode(secretCode, "c").GetRejection(); r.GetReason() != "INSUFFICIENT_BUDGET" || r.GetField() != "code" || r.GetValue() != "" {
+			w.Errorf("the empty card's check is rejected with %v, want no amount, because a check has none", r)
+		}
 		w.checkout("", "refund p 2000 coupon:A=2000")
 		w.report("p", "r-p", succeeded) // the channel repeats its report
 		w.checkout("", "reconcile")

@@ -105,9 +105,14 @@ func (b *batch) checkCode(c ledger.Command) (check CodeCheck, reply ledger.Reply
 	}
 	if r := rejectionOf(&out.Reply); r != nil {
 		r.Attempt = 0 // the trial's attempt number means nothing to the caller
+		if r.Code != ledger.InsufficientBudget {
+			return check, out.Reply, nil
+		}
 		// Under the STRICT policy, the trial's bucket may be empty while the real order's bucket has funds. The check
 		// therefore ignores INSUFFICIENT_BUDGET under that policy as long as the budget as a whole has funds.
-		if r.Code != ledger.InsufficientBudget || before.Policy.Exhaustion != ledger.Strict || before.Total.Available <= 0 {
+		if before.Policy.Exhaustion != ledger.Strict || before.Total.Available <= 0 {
+			r.Field, r.Value, r.Limit, r.Requested = "code", "", "", 0 // the caller named no amount
+			r.Message, r.Instead = "has no funds available", "continue without the code, or fund its budget or wallet"
 			return check, out.Reply, nil
 		}
 	}
