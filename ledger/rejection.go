@@ -384,6 +384,19 @@ func (r *Rejection) Reason() string {
 // Advice returns advice for the caller.
 func (r *Rejection) Advice() string { return cmp.Or(r.Instead, r.Code.Info().Next) }
 
+// ForSuccessor returns the rejection for a command that did not run, because it must follow a command that got the
+// retryable rejection r.
+func (r *Rejection) ForSuccessor() *Rejection {
+	code := r.Code
+	if code == OutcomeUnknown {
+		code = Unavailable
+	}
+	return &Rejection{
+		Code: code, RetryAfter: r.RetryAfter,
+		Message: fmt.Sprintf("did not run, because the command before it on the same benefit ended with %s", r.Code),
+	}
+}
+
 // Unwrap returns the cause.
 func (r *Rejection) Unwrap() error { return r.Cause }
 

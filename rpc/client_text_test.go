@@ -77,7 +77,8 @@ func TestNothingIsSentBehindACommandThatWasGivenUp(t *testing.T) {
 	for i := 1; i < client.MaxBatch; i++ {
 		cmds = append(cmds, reserveOn(fmt.Sprint("o", i)))
 	}
-	cmds = append(cmds, commitCommand("busy", "p"), commitCommand("o1", "p"))
+	cmds = append(cmds, commitCommand("busy", "p"), commitCommand("o1", "p"),
+		&cofferv1.Command{Command: &cofferv1.Command_CommitOrder{CommitOrder: &cofferv1.CommitOrderRequest{OrderId: "busy"}}})
 	results, err := w.client(t, client.WithMaxAttempts(2)).Execute(t.Context(), cmds)
 	if err != nil {
 		t.Fatal(err)
@@ -88,5 +89,8 @@ func TestNothingIsSentBehindACommandThatWasGivenUp(t *testing.T) {
 	}
 	if results[client.MaxBatch+1].GetOutcome() == nil {
 		t.Errorf("another order's commit ended as %v", results[client.MaxBatch+1])
+	}
+	if whole := results[client.MaxBatch+2]; whole.GetError().GetDetail().GetReason() != string(ledger.Unavailable) {
+		t.Errorf("the commit of the whole order ended as %v", whole)
 	}
 }

@@ -1,7 +1,6 @@
 package shard
 
 import (
-	"fmt"
 	"sync"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -83,7 +82,7 @@ func (c *chain) isAbandoned() bool {
 // nextErr returns the error that prevents the next command from running, or nil.
 func (c *chain) nextErr() error {
 	if c.retryErr != nil {
-		return predecessorFailed(c.retryErr)
+		return c.retryErr.ForSuccessor()
 	}
 	return c.tasks[c.done].routeErr
 }
@@ -180,17 +179,4 @@ func retryableRejection(err error) *ledger.Rejection {
 		return r
 	}
 	return nil
-}
-
-// predecessorFailed returns the rejection for a command whose predecessor was rejected with r. The command itself
-// definitely did not run.
-func predecessorFailed(r *ledger.Rejection) *ledger.Rejection {
-	code := r.Code
-	if code == ledger.OutcomeUnknown {
-		code = ledger.Unavailable
-	}
-	return &ledger.Rejection{
-		Code: code, RetryAfter: r.RetryAfter,
-		Message: fmt.Sprintf("did not run, because the command before it on the same benefit ended with %s", r.Code),
-	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -25,14 +26,14 @@ const MaxBatch = 1000
 // be encoded are reported only in their results.
 //
 // Commands for the same benefit of an order take effect in order. If Execute gives up on a command, it also gives up on
-// the later commands for that benefit.
+// the later commands for that benefit. A command on a whole order counts as a command for each of its benefits.
 func (c *Client) Execute(ctx context.Context, commands []*cofferv1.Command) ([]*cofferv1.CommandResult, error) {
 	results := make([]*cofferv1.CommandResult, len(commands))
-	abandoned := map[ledger.OrderKey]bool{}
+	abandoned := benefitSet{}
 	for first := 0; first < len(commands); first += MaxBatch {
 		indexes := make([]int, 0, min(MaxBatch, len(commands)-first))
 		for i := first; i < min(first+MaxBatch, len(commands)); i++ {
-			if len(abandoned) > 0 && abandoned[benefitOf(commands[i])] {
+			if len(abandoned) > 0 && abandoned.overlaps(benefitOf(commands[i])) {
 				results[i] = unsentResult("an earlier command for the same benefit did not complete")
 				continue
 			}
@@ -44,10 +45,20 @@ func (c *Client) Execute(ctx context.Context, commands []*cofferv1.Command) ([]*
 			return results, err
 		}
 		for _, i := range pending {
-			abandoned[benefitOf(commands[i])] = true
+			abandoned.add(benefitOf(commands[i]))
 		}
 	}
 	return results, nil
+}
+
+// benefitSet holds benefit keys by order ID. The empty key stands for the whole order.
+type benefitSet map[string][]string
+
+func (s benefitSet) add(k ledger.OrderKey) { s[k.Order] = append(s[k.Order], k.Benefit) }
+
+// overlaps reports whether k has a benefit in common with the set.
+func (s benefitSet) overlaps(k ledger.OrderKey) bool {
+	return slices.ContainsFunc(s[k.Order], func(benefit string) bool { return benefit == k.Benefit || benefit == "" || k.Benefit == "" })
 }
 
 // executeBatch sends the commands at the given indexes and retries until each has a final result, or attempts or time

@@ -56,8 +56,8 @@ type call struct {
 	started bool
 }
 
-// DoAll runs cmds and returns one final reply per command, in order.
-func (e *Executor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
+// complete runs cmds concurrently and returns one final reply per command, in order.
+func (e *Executor) complete(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
 	replies := e.next.DoAll(ctx, cmds)
 	var open []*call
 	for i := range replies {
