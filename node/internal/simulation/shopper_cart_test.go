@@ -74,16 +74,17 @@ func (o *order) revise(cart []*item) {
 		p.fuse.Store(o.between(2, 8))
 	}
 	held, refused := send(o.agent, (*api).HoldOrder, o.holdRequest(cart), cartRefusals...)
-	if refused == ledger.Gone {
-		o.forgetArchivedCart()
-		return
-	}
-	if refused != "" && !raced && o.onlyShrinks(cart) {
+	gone := refused == ledger.Gone
+	if refused != "" && !raced && o.onlyShrinks(cart) && (!gone || len(cart) > 0) {
 		o.abort("revision %d takes nothing new, but was refused with %s", o.revision, refused)
 	}
-	if refused != "" && raced { // the shop does not know whether the order has the older revision, so it starts over
+	// The shop starts over if it cannot know whether the order has the older revision, or whether an attempt whose
+	// response was lost took effect before the order was archived.
+	if refused != "" && raced || gone {
 		cart = nil
-		held, refused = send(o.agent, (*api).HoldOrder, o.holdRequest(nil), ledger.Gone)
+		if held, refused = send(o.agent, (*api).HoldOrder, o.holdRequest(nil), ledger.Gone); refused != "" {
+			o.forgetArchivedCart()
+		}
 	}
 	if o.touch(); refused != "" {
 		o.counts["refused revisions"]++
@@ -104,10 +105,9 @@ func (o *order) revise(cart []*item) {
 	o.cart, o.looksCancelled, o.accepted = cart, len(cart) == 0, o.revision
 }
 
-// forgetArchivedCart follows a revision that was rejected as too old. The cart may have been emptied by a revision whose
-// response was lost, so the shopper continues without benefits. Only an order without holds may have been archived.
+// forgetArchivedCart follows an empty revision that was rejected as too old, which requires that the whole order has
+// been archived. The shopper continues without benefits.
 func (o *order) forgetArchivedCart() {
-	o.counts["refused revisions"]++
 	if o.touch(); !o.aged || o.booksOf(o.account).held {
 		o.abort("revision %d was refused as too old, but the order is recent or holds a benefit", o.revision)
 	}
