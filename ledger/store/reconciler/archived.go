@@ -66,7 +66,7 @@ func (r *Reconciler) compareArchived(ctx context.Context, o *order, opts Look, r
 	}
 	opts.archived = archived
 	v := o.compare(r.db.Now(), opts, opts.Files[res.Key])
-	if res.Differences, res.Moving = v.found, v.unsettled; v.differsFrom(o.open) {
+	if res.Differences, res.Moving = v.found, v.unsettled; v.needsWrite(o.open) {
 		res.Opened, err = r.changeCases(ctx, res.Key, opts)
 	}
 	return err

@@ -75,7 +75,7 @@ type Result struct {
 
 // Orders reconciles the given orders: it compares each order's records, opens cases for new differences and closes the
 // cases of differences that are gone. All orders are compared as of the same time, the returned cutoff. An order that
-// changed within the grace period gets no new case.
+// changed within the grace period gets no new case; if it has a new difference, [Reconciler.Changed] returns it later.
 func (r *Reconciler) Orders(ctx context.Context, orders []Key, opts Look) (results []Result, cutoff time.Time, err error) {
 	results = make([]Result, len(orders))
 	casesChanged, archived := make([]bool, len(orders)), make([]*order, len(orders))
@@ -100,7 +100,7 @@ func (r *Reconciler) Orders(ctx context.Context, orders []Key, opts Look) (resul
 			results[i].Differences, results[i].Moving = v.found, v.unsettled
 			results[i].HasExceptions = slices.ContainsFunc(o.Facts, func(f fact.Row) bool { return f.State == fact.Exception })
 			closing, reopening := o.lateCommits()
-			casesChanged[i] = v.differsFrom(o.open) || len(closing)+len(reopening) > 0
+			casesChanged[i] = v.needsWrite(o.open) || len(closing)+len(reopening) > 0
 		}
 		return nil
 	})
@@ -144,6 +144,9 @@ func (r *Reconciler) changeCases(ctx context.Context, k Key, opts Look) (opened 
 		}
 		fileLine, now := opts.Files[k], r.db.Now()
 		v := stored.compare(now, opts, fileLine)
+		if v.postponed { // the order's last change, such as a rejected command, may have left neither an entry nor a marker
+			r.db.MarkChanged(tx, stored.Changed(), k.Tenant, k.Order)
+		}
 		switch {
 		case len(v.cases) == 0:
 			tx.Clear(r.keys.OrderFile(k.Tenant, k.Order))
@@ -212,6 +215,8 @@ type comparison struct {
 	cases []casefile.Case
 	// unsettled reports that the order changed within the grace period or is too large to compare.
 	unsettled bool
+	// postponed reports that a difference gets no case yet, because the order changed within the grace period.
+	postponed bool
 }
 
 // compare compares an order's records at the cutoff. A new difference gets a case if it exists both at the cutoff and
@@ -245,14 +250,16 @@ func (o *order) compare(now time.Time, opts Look, fileLine *difference.Line) (v 
 	for _, c := range current {
 		if containsCase(o.open, &c) || containsCase(v.found, &c) {
 			v.cases = append(v.cases, c)
+		} else if v.unsettled {
+			v.postponed = true
 		}
 	}
 	return v
 }
 
-// differsFrom reports whether v.cases differs from the cases that are open now.
-func (v *comparison) differsFrom(open []casefile.Case) bool {
-	return len(open) != len(v.cases) || slices.ContainsFunc(v.cases, func(c casefile.Case) bool {
+// needsWrite reports whether a difference was postponed, or v.cases differs from the cases that are open now.
+func (v *comparison) needsWrite(open []casefile.Case) bool {
+	return v.postponed || len(open) != len(v.cases) || slices.ContainsFunc(v.cases, func(c casefile.Case) bool {
 		return !slices.ContainsFunc(open, func(o casefile.Case) bool { return o.ID() == c.ID() && o.Amount == c.Amount })
 	})
 }

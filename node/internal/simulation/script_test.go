@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -80,5 +81,20 @@ func TestExceptionClosesAfterReclaimAndCrash(t *testing.T) {
 		a.until("the crash", node.crashed.Load)
 		a.site.boot()
 		a.expect(1000, 0)
+	})
+}
+
+// A rejected command changes the order within the grace period, but leaves no entry that would prompt a comparison.
+func TestDifferenceIsFoundAfterARejectedCommand(t *testing.T) {
+	script(t, cofferv1.LateCommit_LATE_COMMIT_REJECT, func(a *agent) {
+		a.hold("coupon", 1000, longHold)
+		must(a, (*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: "p", OrderId: "o", AmountMinor: 9000, Currency: currency, Channel: channelName})
+		must(a, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: "p", Result: succeeded})
+		must(a, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "dispute", AmountMinor: 9000, Chargeback: true})
+		a.sleep(reconcileGrace / 2)
+		tooMuch := &cofferv1.ReserveRequest{OrderId: "o", BenefitKey: "gift", Budget: couponBudget, AmountMinor: plenty, Currency: currency, Ttl: durationpb.New(longHold)}
+		send(a, (*api).Reserve, tooMuch, ledger.InsufficientBudget)
+		a.sleep(reconcileGrace)
+		a.expect(1000, 1)
 	})
 }
