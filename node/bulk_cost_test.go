@@ -21,7 +21,7 @@ func TestBulkAllocations(t *testing.T) {
 	if invariant.Enabled {
 		t.Skip("invariant checks allocate, and the race detector empties pools")
 	}
-	const rows, calls, maxAllocations, maxBytes = 500, 6, 11, 3700
+	const rows, calls, maxAllocations, maxBytes = 500, 6, 11, 5100
 	// Pools belong to a processor, and a collection empties them.
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))

@@ -3,8 +3,6 @@ package rpc
 import (
 	"context"
 	"fmt"
-	"slices"
-	"sync"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -35,23 +33,6 @@ func (k commandKey) String() string {
 	return s
 }
 
-// commandBuffer holds the commands of one batch call. A command takes most of a kilobyte, so buffers are reused.
-type commandBuffer struct{ cmds []ledger.Command }
-
-var commandBuffers = sync.Pool{New: func() any { return new(commandBuffer) }}
-
-// newCommandBuffer returns a buffer of n zero commands.
-func newCommandBuffer(n int) *commandBuffer {
-	b, _ := commandBuffers.Get().(*commandBuffer) // the pool holds only this type
-	b.cmds = slices.Grow(b.cmds[:0], n)[:n]
-	return b
-}
-
-func (b *commandBuffer) release() {
-	clear(b.cmds)
-	commandBuffers.Put(b)
-}
-
 // execute runs one command.
 func execute(ctx context.Context, e Executor, c ledger.Command) (ledger.Result, error) {
 	r := e.DoAll(ctx, []ledger.Command{c})[0]
@@ -63,13 +44,11 @@ func (s *reservationService) Execute(ctx context.Context, m *cofferv1.ExecuteReq
 	n := len(m.GetCommands())
 	s.metrics.batch.Observe(float64(n))
 	res := &cofferv1.ExecuteResponse{Results: make([]*cofferv1.CommandResult, n)}
-	buffer := newCommandBuffer(n)
-	defer buffer.release()
-	cmds, requestIndexes := buffer.cmds[:0], make([]int, 0, n)
+	cmds, requestIndexes := make([]ledger.Command, 0, n), make([]int, 0, n)
 	seen := make(map[commandKey]int, n)
 	tenant := tenantOf(ctx)
 	for i, msg := range m.GetCommands() {
-		c := &buffer.cmds[len(cmds)]
+		c := &cmds[:n][len(cmds)] // convert in place, because a command is large
 		var r *ledger.Rejection
 		if *c, r = convert.CommandOf(tenant, msg); r == nil {
 			r = checkDuplicate(seen, c, i)

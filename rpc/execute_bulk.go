@@ -24,10 +24,9 @@ func (s *reservationService) ExecuteBulk(ctx context.Context, m *cofferv1.Execut
 	}
 	rows := len(m.GetOrderIds())
 	s.metrics.batch.Observe(float64(rows))
-	buffer := newCommandBuffer(rows)
-	defer buffer.release()
-	duplicates := bulkCommands(m, &template, buffer.cmds)
-	cmds := buffer.cmds[:rows-len(duplicates)]
+	cmds := make([]ledger.Command, rows)
+	duplicates := bulkCommands(m, &template, cmds)
+	cmds = cmds[:rows-len(duplicates)]
 	replies := s.exec.DoAll(ctx, cmds)
 	if len(replies) != len(cmds) {
 		return nil, fmt.Errorf("%d commands returned %d replies", len(cmds), len(replies))

@@ -29,8 +29,7 @@ type call struct {
 func (c *call) run(ctx context.Context, cmds []ledger.Command) {
 	slots := len(cmds)
 	defer func() { c.e.releaseSlots(c.share, slots) }() // also runs after a panic
-	buffer := newTaskBuffer(len(cmds))
-	tasks := c.tasks(ctx, cmds, buffer.tasks)
+	tasks := c.tasks(ctx, cmds)
 	if len(tasks) == 0 {
 		return
 	}
@@ -43,7 +42,6 @@ func (c *call) run(ctx context.Context, cmds []ledger.Command) {
 	}
 	select {
 	case <-c.ended:
-		buffer.release()
 	case <-ctx.Done():
 		for i := range chains {
 			slots -= chains[i].abandon(context.Cause(ctx)) // a running command keeps its slot until its reply
@@ -52,11 +50,10 @@ func (c *call) run(ctx context.Context, cmds []ledger.Command) {
 	}
 }
 
-// tasks returns a task for each valid command and rejects the invalid ones. The tasks are stored in buf, which
-// must be as long as cmds.
-func (c *call) tasks(ctx context.Context, cmds []ledger.Command, buf []task) []*task {
+// tasks returns a task for each valid command and rejects the invalid ones.
+func (c *call) tasks(ctx context.Context, cmds []ledger.Command) []*task {
 	term := db.TermOf(ctx)
-	valid := make([]*task, 0, len(cmds))
+	buf, valid := make([]task, len(cmds)), make([]*task, 0, len(cmds))
 	for i := range cmds {
 		t := &buf[i]
 		t.cmd, t.index = cmds[i].Normalize(), i
