@@ -85,9 +85,9 @@ func reservesWithCodes(cmds []*ledger.Command) (reserves []*ledger.Command) {
 	return reserves
 }
 
-// predictCodes takes the result of reservesWithCodes. It prefetches the codes and failed guesses in the batch's first round trip. On a remote engine
-// it also prefetches the counters that the codes will probably need, so that a command with a code takes no extra
-// round trip.
+// predictCodes prefetches the codes and failed guesses of reserves (see reservesWithCodes) in the batch's first round
+// trip. On a remote engine it also prefetches the counters that the codes will probably need, so that a command with a
+// code takes no extra round trip.
 func (b *batch) predictCodes(bucketIDs []ledger.BucketID, reserves []*ledger.Command) {
 	for _, c := range reserves { // one table at a time
 		b.code(c.Key.Tenant, c.CodeID)

@@ -33,7 +33,7 @@ func (s *Store) identify(ctx context.Context, tenant, field string, text, id *st
 		return nil
 	}
 	if *id, err = s.Coupons.ID(ctx, tenant, *text); *id == "" {
-		canonical, r := coupon.Canonical(field, *text)
+		canonical, r := coupon.Canonical(field, *text) // unlike err, this rejection names the right field
 		if r != nil {
 			return r
 		}
@@ -97,8 +97,9 @@ func (s *Store) CodeBudgets(ctx context.Context, cmds []*ledger.Command) {
 	if unknown == nil {
 		return
 	}
-	slices.SortFunc(unknown, func(x, y impliedBudget) int { return strings.Compare(x.code.id, y.code.id) }) // faster to read
-	_, _ = s.db.ReadStale(ctx, func(r kv.Reader) error {                                                    // Apply reports any error
+	// The embedded engine reads keys faster in order.
+	slices.SortFunc(unknown, func(x, y impliedBudget) int { return strings.Compare(x.code.id, y.code.id) })
+	_, _ = s.db.ReadStale(ctx, func(r kv.Reader) error { // Apply reports any error
 		reads := make([]kv.Value, len(unknown))
 		for i, field := range unknown {
 			reads[i] = r.Get(s.keys.Code(field.code.tenant, field.code.id))

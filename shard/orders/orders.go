@@ -1,5 +1,5 @@
-// Package orders drives HoldOrder, CommitOrder and ReleaseOrder commands that need more than one transaction. It is not
-// public API.
+// Package orders drives HoldOrder, CommitOrder and ReleaseOrder commands that need more than one transaction, and keeps
+// them in sequence with the other commands of their order. It is not public API.
 //
 // The store replies to such a command with the steps of its current phase (see package ledger/order). [Executor] runs
 // the steps and resends the command until it gets a final reply:
