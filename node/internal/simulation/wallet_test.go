@@ -3,6 +3,7 @@ package simulation
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -109,6 +110,11 @@ func useExpiringGrants(w *wallet) {
 			w.counts["late successes after a grant expired"]++
 		}
 		w.sleep(max(0, expires.Sub(w.now())))
+		// A success that is still pending would be charged to the next grant.
+		w.until("the job's facts", func() bool {
+			pending := read(&operator, (*api).ListFacts, &cofferv1.ListFactsRequest{State: cofferv1.FactState_FACT_STATE_PENDING, PageSize: 1000})
+			return !slices.ContainsFunc(pending.GetFacts(), func(f *cofferv1.Fact) bool { return f.GetFact().GetOrderId() == j.id })
+		})
 	}
 }
 
