@@ -33,6 +33,7 @@ type Store struct {
 	stats  counters
 
 	versions versions
+	cache    rowCache
 	mark     *syncedMark // nil if the store is read-only
 	// flushed is nil until the first commit. compacted is set after a compaction, and stalled is set during a write
 	// stall.

@@ -121,6 +121,7 @@ func (c *committer) apply(g *group) (err error) {
 	c.flusher.count(g.batch)
 	for _, r := range g.winners {
 		c.flusher.addKeys(r.writes)
+		c.s.cache.invalidate(r.writes)
 	}
 	c.announce(g)
 	c.s.faults.beforeApply()

@@ -154,8 +154,7 @@ func (t *tx) get(key []byte, snapshot bool) ([]byte, bool, error) {
 	return base, ok, nil
 }
 
-// load copies the value of key at the read version into the transaction's arena. It reads only the tables if
-// possible, and the snapshot otherwise.
+// load copies the value of key at the read version into the transaction's arena.
 func (t *tx) load(hash uint64, key []byte) (b []byte, ok bool, err error) {
 	defer t.store.guardRead("get", &err)
 	v := t.version
@@ -164,6 +163,22 @@ func (t *tx) load(hash uint64, key []byte) (b []byte, ok bool, err error) {
 	if v.snap == nil {
 		return nil, false, t.snapshotClosed("get")
 	}
+	if b, ok = t.store.cache.get(v.version, hash, key); ok {
+		if invariant.Enabled && v.applying == nil {
+			checkSnapshot(v, key, b, true)
+		}
+		return t.values.copy(b), true, nil
+	}
+	if b, ok, err = t.search(hash, key); ok && err == nil {
+		t.store.cache.put(v.version, hash, key, b)
+	}
+	return b, ok, err
+}
+
+// search is like load, without the cache. It reads only the tables if possible, and the snapshot otherwise. The caller
+// must hold a read lock on the transaction's version.
+func (t *tx) search(hash uint64, key []byte) (b []byte, ok bool, err error) {
+	v := t.version
 	// t.store.flushed must be loaded after the read version was acquired, so that its filters include all writes up to
 	// that version.
 	if f := t.store.flushed.Load(); f != nil && f.covers(v.version, hash, key) {
@@ -175,7 +190,7 @@ func (t *tx) load(hash uint64, key []byte) (b []byte, ok bool, err error) {
 			defer f.tables.put(it)
 			b, ok, err = t.seek(it, key)
 			if invariant.Enabled && err == nil {
-				checkTables(v, key, b, ok)
+				checkSnapshot(v, key, b, ok)
 			}
 			return b, ok, err
 		}
@@ -209,15 +224,15 @@ func (t *tx) seek(it *pebble.Iterator, key []byte) (b []byte, ok bool, err error
 	return t.values.copy(got), true, nil
 }
 
-// checkTables asserts that a value read from the tables matches the snapshot.
-func checkTables(v *readVersion, key, got []byte, found bool) {
+// checkSnapshot asserts that a value read from the tables or the cache matches the snapshot.
+func checkSnapshot(v *readVersion, key, got []byte, found bool) {
 	want, closer, err := v.snap.Get(key)
 	if err != nil {
 		invariant.Check(!found || !errors.Is(err, pebble.ErrNotFound),
-			"tables contain %q, which is absent at version %d", key, v.version)
+			"a read found %q, which is absent at version %d", key, v.version)
 		return
 	}
-	invariant.Check(found && bytes.Equal(got, want), "tables and snapshot disagree on %q at version %d", key, v.version)
+	invariant.Check(found && bytes.Equal(got, want), "a read and the snapshot disagree on %q at version %d", key, v.version)
 	_ = closer.Close()
 }
 
