@@ -192,3 +192,23 @@ func memberOp(tx kv.Tx, i int) {
 		tx.Set([]byte("unique"), fmt.Append(nil, i))
 	}
 }
+
+func TestAddsToOneKeyAreCombined(t *testing.T) {
+	t.Parallel()
+	s := openWithKeys(t, nil)
+	set(t, s, "n", []byte{200, 0})
+	tx := begin(t, s)
+	for range 100 {
+		tx.Add([]byte("n"), []byte{3, 0})
+		tx.Add([]byte("other"), []byte{1})
+	}
+	tx.Add([]byte("n"), []byte{0, 0, 1}) // a different width
+	if n := len(tx.writes.ops); n != 3 {
+		t.Errorf("%d operations are buffered, want 3", n)
+	}
+	if _, err := tx.Commit(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	want(t, begin(t, s), "n", "\xf4\x01\x01") // 500 + 1<<16
+	want(t, begin(t, s), "other", "\x64")
+}

@@ -230,6 +230,13 @@ func (w *writeSet) add(hash uint64, key, operand []byte) {
 		o.state, o.value = stateSet, sum
 		w.ops = append(w.ops, op{kind: opSet, hash: hash, key: k, value: sum})
 	case stateAdds:
+		// Adds of the same width are combined, so that a counter that many rows change is stored once.
+		if n := len(o.adds); n > 0 && !w.unreadable(k) {
+			if last := w.ops[o.adds[n-1]].value; len(last) == len(v) {
+				addLittleEndian(last, v, last)
+				return
+			}
+		}
 		o.adds = append(o.adds, int32(len(w.ops)))
 		w.ops = append(w.ops, op{kind: opAdd, hash: hash, key: k, value: v})
 	case stateUnreadable:
