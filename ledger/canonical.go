@@ -105,15 +105,16 @@ var canonicalAdded = map[Op][]addedField{
 	OpFund: {{name: "expires_in_ms", def: "0"}, {name: "priority", def: "0"}, {name: "kinds"}, {name: "start_time", omitTrailing: true}, {name: "expire_time", omitTrailing: true}},
 }
 
-// addedValues returns the values of the version 2 fields, or nil if all have their defaults.
-func (c *Command) addedValues() []string {
+// addedValues returns the values of the version 2 fields, or nil if all have their defaults. The values of a reserve
+// are stored in buf, so that they need no allocation.
+func (c *Command) addedValues(buf *[8]string) []string {
 	var values []string
 	switch c.Op {
 	case OpReserve:
 		if c.Quote == nil && len(c.Attributes) == 0 && !c.UpTo && c.CodeID == "" {
 			return nil
 		}
-		values = make([]string, 4, len(canonicalAdded[OpReserve]))
+		values = buf[:4]
 		if c.Quote != nil {
 			copy(values, c.Quote.canonical())
 		}
@@ -173,7 +174,7 @@ func canonicalAttributes(attributes []Attribute) string {
 // Canonical returns the versioned canonical encoding of the command. Receipts store it, and retries are compared with
 // it.
 func (c *Command) Canonical() []byte {
-	added, size := c.addedValues(), 64
+	added, size := c.addedValues(new([8]string)), 64
 	for _, v := range added {
 		size += 1 + len(v)
 	}

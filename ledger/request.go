@@ -68,6 +68,7 @@ func (r *Receipt) ImpliedRequest(a *Attempt) []byte {
 	switch r.Op {
 	case OpReserve, OpHold, OpCharge:
 		c.Budget, c.Amount, c.Currency, c.Attributes = a.Leg.Bucket.Budget, a.Leg.Amount, a.Leg.Currency, a.Attributes
+		c.CodeID = a.CodeID()
 		c.TTL = time.Duration(r.Outcome.Expires.UnixMilli()-a.Created.UnixMilli()) * time.Millisecond
 	case OpReverse, OpSettle:
 		c.Amount = r.Outcome.Amount
