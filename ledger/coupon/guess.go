@@ -49,14 +49,19 @@ type Subject struct {
 
 // Subjects returns a subject for each of the command's attributes that the policy names. If the command has none of
 // those attributes, its order ID is the only subject.
-func (p GuessPolicy) Subjects(c *ledger.Command) (subjects []Subject) {
+func (p GuessPolicy) Subjects(c *ledger.Command) []Subject {
+	return p.subjectsIn(make([]Subject, 0, 2), c) // once inlined, the buffer can stay on the caller's stack
+}
+
+// subjectsIn is like Subjects, and stores the result in an empty buffer.
+func (p GuessPolicy) subjectsIn(subjects []Subject, c *ledger.Command) []Subject {
 	for name := range strings.SplitSeq(p.Attributes, ",") {
 		if value := ledger.AttributeValue(c.Attributes, name); value != "" {
 			subjects = append(subjects, Subject{name, ledger.Hash64(0, c.Key.Tenant, name, value)})
 		}
 	}
-	if subjects == nil && c.Key.Order != "" {
-		return []Subject{{"order", ledger.Hash64(1, c.Key.Tenant, c.Key.Order)}}
+	if len(subjects) == 0 && c.Key.Order != "" {
+		return append(subjects, Subject{"order", ledger.Hash64(1, c.Key.Tenant, c.Key.Order)})
 	}
 	return subjects
 }

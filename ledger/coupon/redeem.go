@@ -48,15 +48,17 @@ func (c *Code) limitsCustomers() bool {
 // shares into which that counter is split.
 func (c *Code) Counters(attributes []ledger.Attribute) []ledger.Use {
 	total := ledger.CodeUse(c.ID, c.Kind == Shared)
-	if customer, ok := ledger.CustomerCodeUse(c.ID, attributes); ok && c.limitsCustomers() {
-		return []ledger.Use{customer, total}
+	if c.limitsCustomers() {
+		if customer, ok := ledger.CustomerCodeUse(c.ID, attributes); ok {
+			return []ledger.Use{customer, total}
+		}
 	}
 	return []ledger.Use{total}
 }
 
 // Limit returns a limit that represents the maximum of the code's counter u.
-func (c *Code) Limit(u *ledger.Use) *ledger.Limit {
-	l := &ledger.Limit{Tenant: c.Budget.Tenant, Max: c.Uses, Version: c.Version}
+func (c *Code) Limit(u *ledger.Use) ledger.Limit {
+	l := ledger.Limit{Tenant: c.Budget.Tenant, Max: c.Uses, Version: c.Version}
 	switch {
 	case u.Of != 0: // u is a per-customer counter
 		l.Max = c.PerCustomer

@@ -27,6 +27,8 @@ type codesState struct {
 	// steps holds the replies to cart steps (the per-benefit commands of a whole-order command) that had a code, for
 	// [Store.CodeResults].
 	steps []ledger.Reply
+	// limit is reused from one check of a counter to the next.
+	limit ledger.Limit
 }
 
 type codeKey struct{ tenant, id string }
@@ -38,6 +40,9 @@ type codeState struct {
 	read   bool
 	// sharesRead is set once the reads of the code's shares have been issued for the batch's buckets.
 	sharesRead bool
+	// uses is the last result of counters, and attributes is its argument.
+	uses       []ledger.Use
+	attributes []ledger.Attribute
 }
 
 // code returns a code's state, issuing the read on first use.
@@ -47,25 +52,31 @@ func (b *batch) code(tenant, id string) *codeState {
 }
 
 // wait returns the code, or nil if it does not exist.
-func (st *codeState) wait() (code *coupon.Code, err error) {
-	if !st.read {
-		st.code, err = awaitCode(st.stored, st.key)
-		st.read = err == nil
+func (st *codeState) wait() (*coupon.Code, error) {
+	if st.read {
+		return st.code, nil
 	}
-	return st.code, err
-}
-
-// awaitCode waits for a read of a code and decodes it. It returns nil if the code does not exist.
-func awaitCode(v kv.Value, k codeKey) (*coupon.Code, error) {
-	raw, ok, err := v.Wait()
-	if err != nil || !ok {
+	raw, ok, err := st.stored.Wait()
+	if err != nil {
 		return nil, err
 	}
-	code, err := schema.DecodeCode(k.tenant, k.id, raw)
-	if err != nil {
-		return nil, schema.Corrupt("code "+k.id, err)
+	if ok {
+		code, err := schema.DecodeCode(st.key.tenant, st.key.id, raw)
+		if err != nil {
+			return nil, schema.Corrupt("code "+st.key.id, err)
+		}
+		st.code = code
 	}
-	return code, nil
+	st.read = true
+	return st.code, nil
+}
+
+// counters is like [coupon.Code.Counters]. The result depends only on the names of the attributes, so it is cached.
+func (st *codeState) counters(attributes []ledger.Attribute) []ledger.Use {
+	if st.uses == nil || !slices.EqualFunc(st.attributes, attributes, func(x, y ledger.Attribute) bool { return x.Name == y.Name }) {
+		st.uses, st.attributes = st.code.Counters(attributes), attributes
+	}
+	return st.uses
 }
 
 // reservesWithCodes returns the commands that have a coupon code, plus a reserve for each cart benefit that has one.
@@ -89,6 +100,9 @@ func reservesWithCodes(cmds []*ledger.Command) (reserves []*ledger.Command) {
 // trip. On a remote engine it also prefetches the counters that the codes will probably need, so that a command with a
 // code takes no extra round trip.
 func (b *batch) predictCodes(bucketIDs []ledger.BucketID, reserves []*ledger.Command) {
+	if n := len(reserves); n > 0 && b.codes.rows == nil && b.codes.guesses == nil {
+		b.codes.rows, b.codes.guesses = make(map[codeKey]*codeState, n), make(map[guessKey]*guessState, n)
+	}
 	for _, c := range reserves { // one table at a time
 		b.code(c.Key.Tenant, c.CodeID)
 	}
@@ -100,12 +114,13 @@ func (b *batch) predictCodes(bucketIDs []ledger.BucketID, reserves []*ledger.Com
 		if !b.s.remoteHints.remote() {
 			continue
 		}
-		if u, ok := ledger.CustomerCodeUse(c.CodeID, c.Attributes); ok {
-			b.count(&u, u.Subject(c.Attributes), tenant).prefetch(b.tx, false)
-		}
 		st := b.code(tenant, c.CodeID)
 		_, shared := b.s.sharedCodes.budget(st.key)
-		b.prefetchCodeTotal(st, shared, bucketIDs)
+		uses := []ledger.Use{ledger.CodeUse(c.CodeID, shared)}
+		if u, ok := ledger.CustomerCodeUse(c.CodeID, c.Attributes); ok {
+			uses = append(uses, u)
+		}
+		b.prefetchCodeUses(st, uses, c.Attributes, bucketIDs)
 	}
 }
 
@@ -117,32 +132,27 @@ func (b *batch) prefetchCodes(bucketIDs []ledger.BucketID, reserves []*ledger.Co
 		if err != nil && !schema.IsCorrupt(err) { // corruption fails only the command, when it runs
 			return err
 		}
-		if code == nil {
-			continue
+		if code != nil {
+			b.prefetchCodeUses(st, st.counters(c.Attributes), c.Attributes, bucketIDs)
+			b.s.sharedCodes.add(code)
 		}
-		if u := &code.Counters(c.Attributes)[0]; u.Of != 0 {
-			b.count(u, u.Subject(c.Attributes), c.Key.Tenant).prefetch(b.tx, false)
-		}
-		b.prefetchCodeTotal(st, code.Kind == coupon.Shared, bucketIDs)
-		b.s.sharedCodes.add(code)
 	}
 	return nil
 }
 
-// prefetchCodeTotal issues the read of a unique code's counter, or of a shared code's shares for the given buckets.
-func (b *batch) prefetchCodeTotal(st *codeState, shared bool, bucketIDs []ledger.BucketID) {
-	if st.sharesRead {
-		return
-	}
-	u := ledger.CodeUse(st.key.id, shared)
-	if !shared {
-		b.count(&u, "", st.key.tenant).prefetch(b.tx, false)
-		return
-	}
-	st.sharesRead = true
-	p := b.pool(&u, st.key.tenant)
-	for _, id := range bucketIDs {
-		b.share(p, schema.ShareOf(id)).prefetch(b.tx)
+// prefetchCodeUses issues the reads of a code's counters. For a shared code's total, it reads the shares of the given
+// buckets.
+func (b *batch) prefetchCodeUses(st *codeState, uses []ledger.Use, attributes []ledger.Attribute, bucketIDs []ledger.BucketID) {
+	for i := range uses {
+		switch u := &uses[i]; {
+		case !u.Pooled():
+			b.count(u, u.Subject(attributes), st.key.tenant).prefetch(b.tx, false)
+		case !st.sharesRead:
+			st.sharesRead = true
+			for _, id := range bucketIDs {
+				b.share(b.pool(u, st.key.tenant), schema.ShareOf(id)).prefetch(b.tx)
+			}
+		}
 	}
 }
 
@@ -203,13 +213,14 @@ func (b *batch) loadCode(c *ledger.Command, bucket *bucketState, v *ledger.View)
 	if err := b.checkGuesses(c); err != nil {
 		return err
 	}
-	code, err := b.code(c.Key.Tenant, c.CodeID).wait()
+	st := b.code(c.Key.Tenant, c.CodeID)
+	code, err := st.wait()
 	if err != nil {
 		return err
 	}
 	v.Code = &ledger.CodeView{}
 	if code != nil {
-		v.Code.Uses = code.Counters(c.Attributes)
+		v.Code.Uses = st.counters(c.Attributes)
 	}
 	reason := code.Refusal(c, b.now)
 	if reason == "" && bucket != nil {
@@ -233,7 +244,8 @@ func (b *batch) loadCode(c *ledger.Command, bucket *bucketState, v *ledger.View)
 // exhaustedCounter returns the rejection reason for the first of a code's counters that has no uses left, or "".
 func (b *batch) exhaustedCounter(c *ledger.Command, code *coupon.Code, uses []ledger.Use, bucket ledger.BucketID) (ledger.CodeReason, error) {
 	for _, u := range uses {
-		left, err := b.remaining(c, &ledger.LimitView{Limit: code.Limit(&u), Use: u}, c.Attributes, bucket, 1, false)
+		b.codes.limit = code.Limit(&u)
+		left, err := b.remaining(c, &ledger.LimitView{Limit: &b.codes.limit, Use: u}, c.Attributes, bucket, 1, false)
 		switch {
 		case err != nil:
 			return "", err
@@ -269,7 +281,7 @@ func (b *batch) loadReacquiredCode(c *ledger.Command, view *ledger.LimitView, a 
 	if err != nil || code == nil {
 		return err
 	}
-	view.Limit = code.Limit(&view.Use)
+	view.Limit = new(code.Limit(&view.Use))
 	view.Limit.Name = "code " + code.Masked()
 	if code.CanRedeemAgain(a) || c.Step != nil && c.Step.Undo {
 		view.Left, err = b.remaining(c, view, a.Attributes, bucket, 1, false)

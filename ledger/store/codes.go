@@ -11,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // IdentifyCode replaces the text of a command's code, or of the codes in its cart, with the code's ID. Call it on every
@@ -64,10 +65,10 @@ type impliedBudget struct {
 	budget *ledger.BudgetID
 }
 
-// impliedBudgets returns the budget fields of c that must be filled in from its codes.
-func impliedBudgets(c *ledger.Command) (all []impliedBudget) {
+// appendImpliedBudgets appends the budget fields of c that must be filled in from its codes.
+func appendImpliedBudgets(all []impliedBudget, c *ledger.Command) []impliedBudget {
 	if c.Cart == nil {
-		return []impliedBudget{{codeKey{c.Key.Tenant, c.CodeID}, &c.Budget}}
+		return append(all, impliedBudget{codeKey{c.Key.Tenant, c.CodeID}, &c.Budget})
 	}
 	for _, b := range cloneBenefits(c) {
 		if b.CodeID == "" || !b.Budget.IsZero() {
@@ -84,17 +85,19 @@ func impliedBudgets(c *ledger.Command) (all []impliedBudget) {
 // CodeBudgets fills in the budgets of commands for which [ledger.Command.LacksCodeBudget] is true, in at most one round
 // trip. The result is only a routing hint: if a code is not found, its budget stays empty and Apply looks it up again.
 func (s *Store) CodeBudgets(ctx context.Context, cmds []*ledger.Command) {
-	var unknown []impliedBudget
+	fields := make([]impliedBudget, 0, len(cmds))
 	for _, c := range cmds {
-		for _, field := range impliedBudgets(c) {
-			if budget, cached := s.sharedCodes.budget(field.code); cached {
-				*field.budget = budget
-			} else {
-				unknown = append(unknown, field)
-			}
+		fields = appendImpliedBudgets(fields, c)
+	}
+	unknown := fields[:0]
+	for _, field := range fields {
+		if budget, cached := s.sharedCodes.budget(field.code); cached {
+			*field.budget = budget
+		} else {
+			unknown = append(unknown, field)
 		}
 	}
-	if unknown == nil {
+	if len(unknown) == 0 {
 		return
 	}
 	// The embedded engine reads keys faster in order.
@@ -104,14 +107,19 @@ func (s *Store) CodeBudgets(ctx context.Context, cmds []*ledger.Command) {
 		for i, field := range unknown {
 			reads[i] = r.Get(s.keys.Code(field.code.tenant, field.code.id))
 		}
+		names := schema.Names{}
 		for i, field := range unknown {
-			code, err := awaitCode(reads[i], field.code)
+			raw, ok, err := reads[i].Wait()
 			if err != nil {
 				return err
 			}
-			if code != nil && code.State != coupon.Pending { // a pending code may be deleted and recreated in another budget
+			if !ok {
+				continue
+			}
+			// A pending code may be deleted and recreated in another budget.
+			if code, err := schema.DecodeCodeBudget(field.code.tenant, field.code.id, raw, names); err == nil && code.State != coupon.Pending {
 				*field.budget = code.Budget
-				s.sharedCodes.add(code)
+				s.sharedCodes.add(&code)
 			}
 		}
 		return nil

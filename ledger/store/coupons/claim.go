@@ -158,34 +158,38 @@ func (t *claimTx) readStock(r kv.Reader) ([]kv.KeyValue, error) {
 // loadStock fills t.stock from index entries. Codes that were redeemed without being claimed are removed from the
 // stock.
 func (t *claimTx) loadStock(tx kv.Tx, entries []kv.KeyValue) error {
-	codes, reads := make([]coupon.Code, len(entries)), make([]kv.Value, len(entries))
+	type pending struct {
+		id        string
+		row, uses kv.Value
+	}
+	reads, tenant := make([]pending, len(entries)), t.budget.Tenant
 	for i, e := range entries {
 		c, err := schema.CodeStock.Parse(t.s.keys, e.Key)
 		if err != nil {
 			return schema.Corrupt("stock index key", err)
 		}
-		codes[i], reads[i] = *c, tx.Get(t.s.keys.Code(t.budget.Tenant, c.ID))
+		reads[i] = pending{c.ID, tx.Get(t.s.keys.Code(tenant, c.ID)), tx.Get(t.s.keys.UniqueCodeUses(tenant, c.ID))}
 	}
-	used, err := db.Gather(tx, codes, t.s.uses)
-	if err != nil {
-		return err
-	}
-	for i := range codes {
-		raw, err := db.RequireRow(reads[i], "code in stock")
+	for i, p := range reads {
+		raw, err := db.RequireRow(p.row, "code in stock")
 		if err != nil {
 			return err
 		}
-		c, err := schema.DecodeCode(t.budget.Tenant, codes[i].ID, raw)
+		c, err := schema.DecodeCode(tenant, p.id, raw)
 		if err == nil && c.State != coupon.InStock {
 			err = schema.ErrValue
 		}
 		if err != nil {
-			return schema.Corrupt("code "+codes[i].ID, err)
+			return schema.Corrupt("code "+p.id, err)
+		}
+		uses, _, err := p.uses.Wait()
+		if err != nil {
+			return err
 		}
 		if i == 0 {
 			t.first = &coupon.Code{Budget: c.Budget, Terms: c.Terms}
 		}
-		if used[i] == 0 {
+		if schema.DecodeCount(uses) == 0 {
 			t.stock = append(t.stock, c)
 			continue
 		}

@@ -50,6 +50,15 @@ func EncodeCode(c *coupon.Code) []byte {
 	return e
 }
 
+// DecodeCodeBudget decodes only the budget, kind and state of a coupon code, which are enough to route a command.
+func DecodeCodeBudget(tenant, id string, v []byte, interned Names) (coupon.Code, error) {
+	d := newInterningDec(v, interned)
+	c := coupon.Code{Budget: ledger.BudgetID{Tenant: tenant, Funder: d.internedStr(), Key: d.internedStr()}, ID: id}
+	d.raw() // the code's text
+	c.Kind, c.State = coupon.Kind(d.bounded(uint64(coupon.GiftCard))), coupon.State(d.bounded(uint64(coupon.Revoked)))
+	return c, d.err
+}
+
 // DecodeCode decodes a coupon code.
 func DecodeCode(tenant, id string, v []byte) (*coupon.Code, error) {
 	d := newDec(v)

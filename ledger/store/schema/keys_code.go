@@ -104,8 +104,15 @@ func StockEnd(c *coupon.Code) uint64 {
 	return keyMillis(c.Ends)
 }
 
-// Code returns the key of a code.
-func (s *Keys) Code(tenant, id string) Key { return Codes.Prefix(s, tenant, id) }
+// Code returns the key of a code. It equals Codes.Prefix(s, tenant, id), which allocates its arguments.
+func (s *Keys) Code(tenant, id string) Key {
+	return s.Table(TableCode).Str(tenant).Uint(codeRows).Str(id)
+}
+
+// UniqueCodeUses returns the key of the counter of all uses of a unique code or gift card.
+func (s *Keys) UniqueCodeUses(tenant, id string) Key {
+	return s.Count(tenant, new(ledger.CodeUse(id, false)), "")
+}
 
 // CodesOf returns the key prefix of a budget's codes of one kind in CodesByBudget.
 func (s *Keys) CodesOf(b ledger.BudgetID, kind coupon.Kind) Key {
