@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// While a large batch waits for its sync, the bucket decides one more. That batch sees the reservations and the balance
+// While a batch waits for its sync, the bucket decides one more. That batch sees the reservations and the balance
 // of the first, and no caller gets a reply before the sync.
 func TestNextBatchIsDecidedDuringTheSync(t *testing.T) {
 	t.Parallel()

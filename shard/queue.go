@@ -27,7 +27,7 @@ const slowBatch = 20 * time.Millisecond
 
 // minOverlap returns the smallest batch that may begin while the previous batch of its bucket is still committing.
 // Smaller batches gain more from waiting for further commands.
-func (c Config) minOverlap() int { return c.BatchLimit / 8 }
+func (c Config) minOverlap() int { return c.BatchLimit / 64 }
 
 // scanPerAbandoned bounds the cost of sweep: a queue is scanned only once at least 1/scanPerAbandoned of its commands
 // have been abandoned.

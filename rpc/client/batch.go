@@ -20,6 +20,9 @@ import (
 const (
 	// maxBatches is the number of batches a client may have in flight.
 	maxBatches = 3
+	// flushDivisor sets how many commands must be queued before another batch is sent: those in flight divided by
+	// flushDivisor.
+	flushDivisor = 4
 	// maxWaiting is the maximum number of queued commands.
 	maxWaiting = 1 << 14
 	// maxSharedCommands is the maximum number of commands in a call that is combined with other calls. Larger calls get
@@ -45,10 +48,11 @@ var errNotSent = errors.New("the command was not sent")
 
 // batcher combines small concurrent calls into batches, because HTTP and framing cost many times more than a command.
 //
-// If no batch is in flight, a call is sent immediately. While batches are in flight, the next batch is sent when a
-// batch returns or when as many commands are queued as are in flight. Sending earlier would make the batches smaller
-// and smaller. A batch older than slowAfter does not count as in flight. A batch's request ends when its response
-// arrives or all its callers have stopped waiting.
+// If no batch is in flight, a call is sent immediately. Otherwise the next batch is sent once the queue holds a quarter
+// as many commands as are in flight. Sending earlier would make the batches smaller and smaller. Sending later would
+// make a smaller batch wait for a larger one, so that the client and the server take turns instead of working at the
+// same time. A batch older than slowAfter does not count as in flight. A batch's request ends when its response arrives
+// or all its callers have stopped waiting.
 //
 // With a distant server, waiting for a batch to return costs far more than another request. A batch then lingers: it
 // collects calls for a small fraction of the response time, and is then sent regardless of its size.
@@ -178,7 +182,7 @@ func (b *batcher) abandon(c *sharedCall) (sent bool) {
 
 // shouldFlush reports whether a batch should be sent now. The caller must hold mu.
 func (b *batcher) shouldFlush() bool {
-	return b.waiting > 0 && (b.waiting >= b.inFlight || b.linger > 0)
+	return b.waiting > 0 && (b.waiting*flushDivisor >= b.inFlight || b.linger > 0)
 }
 
 // start begins sending a batch in a new goroutine, if one is due. The caller must hold mu.

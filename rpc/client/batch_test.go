@@ -153,7 +153,7 @@ func TestLoneCommandGoesAtOnceAndACrowdTogether(t *testing.T) {
 	}
 }
 
-// While a batch is in flight, new commands are queued until as many are queued or the batch completes.
+// While a batch is in flight, new commands are queued until a quarter as many are queued or the batch completes.
 func TestFewDoNotFlyBesideACrowd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // with a fake clock
 		s := newStage()
@@ -164,36 +164,36 @@ func TestFewDoNotFlyBesideACrowd(t *testing.T) {
 				c.send(t.Context(), g, fmt.Sprint(i), fmt.Sprint("o", i))
 			}
 		}
-		send(0, 8)
-		waitQueued(g, 8)
+		send(0, 32)
+		waitQueued(g, 32)
 		g.mu.Lock()
 		g.batches = 1
 		g.mu.Unlock()
 		go g.run(0)
-		if batch := <-s.begun; len(batch) != 8 {
-			t.Fatalf("batch of %d, want 8", len(batch))
+		if batch := <-s.begun; len(batch) != 32 {
+			t.Fatalf("batch of %d, want 32", len(batch))
 		}
-		send(8, 15)
+		send(32, 39)
 		waitQueued(g, 7)
 		if g.mu.Lock(); g.batches != 1 {
-			t.Errorf("%d batches with 7 waiting beside 8, want 1", g.batches)
+			t.Errorf("%d batches with 7 waiting beside 32, want 1", g.batches)
 		}
 		g.mu.Unlock()
-		send(15, 16)
+		send(39, 40)
 		if batch := <-s.begun; len(batch) != 8 {
 			t.Errorf("batch of %d, want 8", len(batch))
 		}
-		send(16, 17)
+		send(40, 41)
 		waitQueued(g, 1)
-		s.end <- nil // one of two batches completes; fewer commands are queued than in flight
+		s.end <- nil // one of two batches completes; too few commands are queued beside the other
 		s.end <- nil
 		if batch := <-s.begun; len(batch) != 1 {
 			t.Errorf("batch of %d, want the one that waited", len(batch))
 		}
 		s.end <- nil
 		c.wg.Wait()
-		if len(c.got) != 17 {
-			t.Errorf("%d answers, want 17: %v", len(c.got), c.errs)
+		if len(c.got) != 41 {
+			t.Errorf("%d answers, want 41: %v", len(c.got), c.errs)
 		}
 		waitIdle(g)
 		if g.inFlight != 0 {
