@@ -384,6 +384,15 @@ func (r *Rejection) Reason() string {
 // Advice returns advice for the caller.
 func (r *Rejection) Advice() string { return cmp.Or(r.Instead, r.Code.Info().Next) }
 
+// RetryableRejection returns the error of a [Reply] if it is a rejection whose retry may have a different result, and
+// nil otherwise.
+func RetryableRejection(err error) *Rejection {
+	if r, ok := err.(*Rejection); ok && r.Code.Retryable() { //nolint:errorlint // rejections in replies are never wrapped
+		return r
+	}
+	return nil
+}
+
 // ForSuccessor returns the rejection for a command that did not run, because it must follow a command that got the
 // retryable rejection r.
 func (r *Rejection) ForSuccessor() *Rejection {

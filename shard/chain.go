@@ -64,7 +64,7 @@ func (c *chain) advance() {
 		if err == nil {
 			return
 		}
-		if r := retryableRejection(err); r != nil && r.Code == ledger.Overloaded {
+		if r := ledger.RetryableRejection(err); r != nil && r.Code == ledger.Overloaded {
 			c.call.e.count.overloaded.Add(1)
 		}
 		c.reply(ledger.Reply{Err: err})
@@ -148,7 +148,7 @@ func (c *chain) reply(r ledger.Reply) {
 	}
 	c.done++
 	c.started = max(c.started, c.done)
-	c.retryErr = retryableRejection(r.Err)
+	c.retryErr = ledger.RetryableRejection(r.Err)
 	c.mu.Unlock()
 	if abandoned {
 		c.call.e.releaseSlots(c.call.share, 1)
@@ -171,12 +171,4 @@ func (c *chain) abandon(cause error) (running int) {
 		c.call.replies[c.tasks[i].index].Err = r
 	}
 	return c.started - c.done
-}
-
-// retryableRejection returns err as a rejection if a retry may have a different result, and nil otherwise.
-func retryableRejection(err error) *ledger.Rejection {
-	if r, ok := err.(*ledger.Rejection); ok && r.Code.Retryable() { //nolint:errorlint // rejections in replies are never wrapped
-		return r
-	}
-	return nil
 }

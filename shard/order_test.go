@@ -229,7 +229,7 @@ func TestOrderHoldsWhateverFails(t *testing.T) {
 					replies := at.DoAll(context.Background(), open)
 					var again []ledger.Command
 					for i, r := range replies {
-						if retryableRejection(r.Err) != nil {
+						if ledger.RetryableRejection(r.Err) != nil {
 							again = append(again, open[i])
 						} else if r.Err != nil {
 							t.Errorf("seed %d: %s of %s: %v", seed, open[i].Op, open[i].Key, r.Err)

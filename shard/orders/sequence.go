@@ -31,7 +31,7 @@ func (e *Executor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Re
 		}
 		for n, reply := range e.complete(ctx, runnable) {
 			i := stage[n]
-			if r, ok := reply.Err.(*ledger.Rejection); ok && r.Code.Retryable() { //nolint:errorlint // rejections in replies are never wrapped
+			if r := ledger.RetryableRejection(reply.Err); r != nil {
 				failed[orderOf(&cmds[i])] = r
 			}
 			replies[i] = reply
