@@ -10503,7 +10503,7 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/Execute:
     post:
-      description: Execute runs up to 1000 commands and returns one result per command, in order. A rejected command does not affect the others. Commands on the same benefit of an order run in the order given. If one of them fails with a retryable error, the later ones do not run and must be retried with it.
+      description: Execute runs up to 1000 commands and returns one result per command, in order. A rejected command does not affect the others. Commands on the same benefit of an order run in the order given, and a command on a whole order counts for each of its benefits. If one of them fails with a retryable error, the later ones do not run and must be retried with it.
       operationId: ReservationExecute
       parameters:
         - $ref: '#/components/parameters/tenant'

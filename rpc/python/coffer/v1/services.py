@@ -2147,8 +2147,9 @@ class ReservationService(Service):
         commands: List[messages.Command],
     ) -> messages.ExecuteResponse:
         """Execute runs up to 1000 commands and returns one result per command, in order. A rejected command does
-        not affect the others. Commands on the same benefit of an order run in the order given. If one of them fails
-        with a retryable error, the later ones do not run and must be retried with it.
+        not affect the others. Commands on the same benefit of an order run in the order given, and a command on a
+        whole order counts for each of its benefits. If one of them fails with a retryable error, the later ones do
+        not run and must be retried with it.
 
         commands: The commands to run. Each is validated independently, so an invalid command does not affect the
         others. A command with the same idempotency key as an earlier one in the batch is rejected with

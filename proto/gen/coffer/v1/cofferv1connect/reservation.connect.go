@@ -244,8 +244,9 @@ type ReservationServiceClient interface {
 	// and dry runs.
 	Preview(context.Context, *v1.PreviewRequest) (*v1.PreviewResponse, error)
 	// Execute runs up to 1000 commands and returns one result per command, in order. A rejected command does not affect
-	// the others. Commands on the same benefit of an order run in the order given. If one of them fails with a retryable
-	// error, the later ones do not run and must be retried with it.
+	// the others. Commands on the same benefit of an order run in the order given, and a command on a whole order counts
+	// for each of its benefits. If one of them fails with a retryable error, the later ones do not run and must be retried
+	// with it.
 	Execute(context.Context, *v1.ExecuteRequest) (*v1.ExecuteResponse, error)
 	// ExecuteBulk is a compact form of Execute for up to 1000 reserves, commits or releases. The request has the common
 	// fields once and a column for each field that varies. The response has a status per row, and details only for
@@ -300,8 +301,9 @@ type ReservationServiceHandler interface {
 	// and dry runs.
 	Preview(context.Context, *v1.PreviewRequest) (*v1.PreviewResponse, error)
 	// Execute runs up to 1000 commands and returns one result per command, in order. A rejected command does not affect
-	// the others. Commands on the same benefit of an order run in the order given. If one of them fails with a retryable
-	// error, the later ones do not run and must be retried with it.
+	// the others. Commands on the same benefit of an order run in the order given, and a command on a whole order counts
+	// for each of its benefits. If one of them fails with a retryable error, the later ones do not run and must be retried
+	// with it.
 	Execute(context.Context, *v1.ExecuteRequest) (*v1.ExecuteResponse, error)
 	// ExecuteBulk is a compact form of Execute for up to 1000 reserves, commits or releases. The request has the common
 	// fields once and a column for each field that varies. The response has a status per row, and details only for

@@ -2231,8 +2231,9 @@ export const ReservationService: GenService<{
   },
   /**
    * Execute runs up to 1000 commands and returns one result per command, in order. A rejected command does not affect
-   * the others. Commands on the same benefit of an order run in the order given. If one of them fails with a retryable
-   * error, the later ones do not run and must be retried with it.
+   * the others. Commands on the same benefit of an order run in the order given, and a command on a whole order counts
+   * for each of its benefits. If one of them fails with a retryable error, the later ones do not run and must be retried
+   * with it.
    *
    * @generated from rpc coffer.v1.ReservationService.Execute
    */
