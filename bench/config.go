@@ -60,6 +60,9 @@ type Config struct {
 	Lost       float64 `json:"lost"`
 	// Apart sends a reserve and its commit as two calls instead of one.
 	Apart bool `json:"apart"`
+	// Customers gives each reserve a customer attribute with a new value, in the workloads "hot", "shared-code" and
+	// "unique-codes".
+	Customers bool `json:"customers,omitempty"`
 	// File is the CSV file for the "file" workload.
 	File string `json:"file,omitempty"`
 
@@ -175,6 +178,9 @@ func (c Config) combinationErrors() (errs []error) {
 	if c.Workload == "limits" && c.Target == "postgres" {
 		errs = append(errs, errors.New("workload limits does not run on postgres: its schema has no limits"))
 	}
+	if c.Customers && !slices.Contains([]string{"node", "server", "executor"}, c.Target) {
+		errs = append(errs, fmt.Errorf("target %s does not support --customers (allowed: node, server, executor)", c.Target))
+	}
 	if c.PeakShare > 0 && (c.Workload == "exhaust" || c.Workload == "expiry-storm") {
 		errs = append(errs, fmt.Errorf("workload %s does not support a percentage as its rate (allowed: max, or a number)", c.Workload))
 	}
@@ -258,7 +264,7 @@ func (c *Config) set(name, v string) (err error) {
 	intFields := map[string]*int{
 		"callers": &c.Callers, "batch": &c.Batch, "buckets": &c.Buckets, "budgets": &c.Budgets, "preload": &c.Preload, "orders": &c.Orders,
 	}
-	boolFields := map[string]*bool{"apart": &c.Apart, "pipeline": &c.Pipeline, "unary": &c.Unary}
+	boolFields := map[string]*bool{"apart": &c.Apart, "customers": &c.Customers, "pipeline": &c.Pipeline, "unary": &c.Unary}
 	stringFields := map[string]*string{"workload": &c.Workload, "target": &c.Target, "url": &c.URL, "protocol": &c.Protocol, "file": &c.File}
 	switch {
 	case intFields[name] != nil:
@@ -274,7 +280,7 @@ func (c *Config) set(name, v string) (err error) {
 	case name == "exponent":
 		c.Exponent, err = strconv.ParseFloat(v, 64)
 	default:
-		return fmt.Errorf("setting %.40q is unknown (allowed: apart, batch, buckets, budgets, callers, distance, exponent, file, orders, pipeline, preload, protocol, rate, target, unary, url, workload)", name)
+		return fmt.Errorf("setting %.40q is unknown (allowed: apart, batch, buckets, budgets, callers, customers, distance, exponent, file, orders, pipeline, preload, protocol, rate, target, unary, url, workload)", name)
 	}
 	if err != nil {
 		return fmt.Errorf("setting %s is %.40q: %w", name, v, err)

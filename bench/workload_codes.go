@@ -22,22 +22,22 @@ type codeTarget interface {
 	upload(ctx context.Context, budget ledger.BudgetID, count, offset int, texts []string) error
 }
 
-// redemptions is like the hot workload, but each reserve names a coupon code instead of a budget, and a new customer.
+// redemptions is like the hot workload, but each reserve names a coupon code instead of a budget.
 type redemptions struct {
-	baseWorkload
+	hot
 	// unique gives each order its own code. The run then ends when the Preload codes are used or its time is up.
 	unique bool
 }
 
 func newSharedCode(cfg Config, round int) (workload, error) {
-	return &redemptions{baseWorkload: newBaseWorkload(cfg, round, 1, ledger.Policy{})}, nil
+	return &redemptions{hot: hot{newBaseWorkload(cfg, round, 1, ledger.Policy{})}}, nil
 }
 
 func newUniqueCodes(cfg Config, round int) (workload, error) {
 	if cfg.Preload < 1 {
 		return nil, fmt.Errorf("workload %s requires codes: set preload to their number", cfg.Workload)
 	}
-	return &redemptions{newBaseWorkload(cfg, round, 1, ledger.Policy{}), true}, nil
+	return &redemptions{hot{newBaseWorkload(cfg, round, 1, ledger.Policy{})}, true}, nil
 }
 
 func (w *redemptions) tasks() uint64 {
@@ -59,10 +59,9 @@ func (w *redemptions) code(i uint64) string {
 }
 
 func (w *redemptions) task(i uint64) task {
-	t := w.singleReserve(i)
+	t := w.hot.task(i)
 	c := &t[0].commands[0]
 	c.Budget, c.Code = ledger.BudgetID{}, w.code(i)
-	c.Attributes = []ledger.Attribute{{Name: ledger.CustomerAttribute, Value: "c-" + strconv.FormatUint(i, 10)}}
 	return t
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"strconv"
 
 	"golang.org/x/sync/errgroup"
 
@@ -22,7 +23,11 @@ func (h *hot) task(i uint64) task {
 	if h.cfg.Target == "raw" {
 		return h.batchReserve(i)
 	}
-	return h.singleReserve(i)
+	t := h.singleReserve(i)
+	if h.cfg.Customers {
+		t[0].commands[0].Attributes = []ledger.Attribute{{Name: ledger.CustomerAttribute, Value: "c-" + strconv.FormatUint(i, 10)}}
+	}
+	return t
 }
 
 // singleReserve returns a task with one reserve.

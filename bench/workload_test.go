@@ -198,3 +198,31 @@ func TestFileFaults(t *testing.T) {
 		t.Errorf("no file: %v", err)
 	}
 }
+
+// The reserves with a code differ from those of the hot workload in nothing but the code.
+func TestCodeWorkloadsAddOnlyTheCode(t *testing.T) {
+	for _, customers := range []bool{false, true} {
+		reserve := func(name string) ledger.Command {
+			cfg := DefaultConfig()
+			cfg.Workload, cfg.Customers = name, customers
+			w, err := newWorkload(cfg, 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return w.task(7)[0].commands[0]
+		}
+		plain := reserve("hot")
+		if got := ledger.AttributeValue(plain.Attributes, ledger.CustomerAttribute); (got == "c-7") != customers {
+			t.Errorf("the customer is %q with Customers set to %t", got, customers)
+		}
+		for _, name := range []string{"shared-code", "unique-codes"} {
+			c := reserve(name)
+			if c.Code == "" || !c.Budget.IsZero() {
+				t.Errorf("%s has the code %q and the budget %v", name, c.Code, c.Budget)
+			}
+			if c.Code, c.Budget = "", plain.Budget; !reflect.DeepEqual(c, plain) {
+				t.Errorf("%s without its code is %+v, want %+v", name, c, plain)
+			}
+		}
+	}
+}

@@ -44,6 +44,7 @@ type benchLoad struct {
 	Duplicates float64       `help:"Fraction of calls sent twice concurrently in the lifecycle workload." default:"0.05"`
 	Lost       float64       `help:"Fraction of responses dropped in the lifecycle workload." default:"0.02"`
 	Apart      bool          `help:"Send each reserve and its commit as separate calls."`
+	Customers  bool          `help:"Give each reserve a customer attribute with a new value (hot, shared-code, unique-codes)."`
 	File       string        `help:"CSV input of the file workload, with columns order_id, benefit_key, amount_minor and optionally budget." placeholder:"FILE"`
 	Protocol   string        `help:"Protocol of the client: connect, grpc or grpcweb." default:"connect"`
 	Unary      bool          `help:"Send each command in its own call instead of batching concurrent commands."`
@@ -60,7 +61,7 @@ func (l *benchLoad) config(target string) (bench.Config, error) {
 	cfg := bench.Config{
 		Workload: l.Workload, Target: target, Arrivals: bench.Arrivals(l.Arrivals), Callers: l.Callers, Warmup: l.Warmup,
 		Duration: l.Duration, Seed: l.Seed, Tasks: l.Tasks, Batch: l.Batch, Buckets: l.Buckets, Budgets: l.Budgets, Exponent: l.Exponent,
-		Preload: l.Preload, Orders: l.Orders, Duplicates: l.Duplicates, Lost: l.Lost, Apart: l.Apart, File: l.File,
+		Preload: l.Preload, Orders: l.Orders, Duplicates: l.Duplicates, Lost: l.Lost, Apart: l.Apart, Customers: l.Customers, File: l.File,
 		Protocol: l.Protocol, Unary: l.Unary, Dir: l.Dir, DSN: l.PgDsn, Pipeline: l.Pipeline, URL: l.Server, Distance: l.Distance,
 	}
 	if err := cfg.ParseRate(l.Rate); err != nil {

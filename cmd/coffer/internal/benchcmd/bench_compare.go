@@ -32,8 +32,8 @@ With --against, each side runs with this binary and with the other, each as a se
 process under the same load, and the ratios compare the two. On a private FoundationDB
 cluster (--store fdb, or a distance), every run starts empty and has its own audit.
 
-Settings of a side: apart, batch, buckets, budgets, callers, distance, exponent, file, orders,
-pipeline, preload, protocol, rate, target, unary, url, workload.
+Settings of a side: apart, batch, buckets, budgets, callers, customers, distance, exponent, file,
+orders, pipeline, preload, protocol, rate, target, unary, url, workload.
 
 Examples:
   coffer bench compare --workload hot --vs postgres

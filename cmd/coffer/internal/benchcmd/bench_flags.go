@@ -28,6 +28,7 @@ var conditionalFlags = []struct {
 	{"duplicates", "with the workload lifecycle", onWorkload("lifecycle")},
 	{"lost", "with the workload lifecycle", onWorkload("lifecycle")},
 	{"apart", "with the workloads spread, grown, file", onWorkload("spread", "grown", "file")},
+	{"customers", "with the workloads hot, shared-code, unique-codes", onWorkload("hot", "shared-code", "unique-codes")},
 	{"arrivals", "with a --rate other than max", func(cfg *bench.Config) bool { return cfg.Rate > 0 || cfg.PeakShare > 0 }},
 }
 
