@@ -11,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/shard/orders"
 )
 
@@ -102,5 +103,28 @@ func TestEachCodeOfAPreviewedCartIsAGuess(t *testing.T) {
 			w.Errorf("%v, %v", res, err)
 		}
 		w.refused(w.redeem(secretCode, "next", "customer", "c"), ledger.TooManyGuesses)
+	})
+}
+
+// A code implies its budget, so a retry may name that budget or omit it, but must not name another.
+func TestRetryWithACodeAndAnotherBudgetConflicts(t *testing.T) {
+	t.Parallel()
+	onCarts(t, func(w *world) {
+		w.offerCode(&cofferv1.CreateCodeRequest{Budget: w.budget("SPRING", 4, 10_000, nil), Code: "SAVE20"})
+		w.budget("AUTUMN", 1, 10_000, nil)
+		for _, try := range []struct {
+			budget string
+			want   ledger.Code
+		}{{"SPRING", ""}, {"", ""}, {"AUTUMN", ledger.IdempotencyConflict}, {"NONE", ledger.IdempotencyConflict}, {"SPRING", ""}} {
+			reserve, benefit := withCode("SAVE20", "single", "customer", "d"), codeBenefit("a", "SAVE20", 100)
+			reserve.Budget, benefit.Budget = try.budget, try.budget
+			_, reserveErr := w.client.Reserve(w.Context(), reserve)
+			_, holdErr := w.client.HoldOrder(w.Context(), cartWithCodes(1, benefit))
+			if client.ReasonOf(reserveErr) != try.want || client.ReasonOf(holdErr) != try.want {
+				w.Errorf("with the budget %q, Reserve returns %v and HoldOrder %v, want %q", try.budget, reserveErr, holdErr, try.want)
+			}
+		}
+		w.expect("SPRING", 10_000, 9800, 200, 0, 0)
+		w.expect("AUTUMN", 10_000, 10_000, 0, 0, 0)
 	})
 }

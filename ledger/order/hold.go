@@ -17,7 +17,7 @@ func (o *Order) beginHold(c *ledger.Command, digest string) (*Change, *ledger.Re
 	case revision > o.Revision:
 	case o.Released:
 		return nil, staleRevision(revision, fmt.Sprint("above ", o.Revision), "was released")
-	case digest != o.Digest && (len(o.Refusals) == 0 || rejectedDigest(c) != o.Digest):
+	case digest != o.Digest && (len(o.Refusals) == 0 || rejectedDigest(c) != o.Digest), len(o.Refusals) == 0 && o.namesOtherBudget(c):
 		return nil, &ledger.Rejection{
 			Code: ledger.IdempotencyConflict, Field: "revision", Value: fmt.Sprint(revision), Fields: []string{"benefits"},
 			Message: "was first sent with different benefits, attributes or ttl", Instead: "send the changed cart with a higher revision",
@@ -45,6 +45,15 @@ func (o *Order) beginHold(c *ledger.Command, digest string) (*Change, *ledger.Re
 		return nil, refuse(c.Op, refusals)
 	}
 	return p, nil
+}
+
+// namesOtherBudget reports whether a benefit of c has the code of its hold, but not that hold's budget. A cart's digest
+// cannot show this, because it omits the budgets that codes imply.
+func (o *Order) namesOtherBudget(c *ledger.Command) bool {
+	return slices.ContainsFunc(c.Cart.Benefits, func(b ledger.CartBenefit) bool {
+		a := current(o.benefit(b.Key))
+		return b.CodeID != "" && a != nil && b.CodeID == a.CodeID() && b.Budget != a.Leg.Bucket.Budget
+	})
 }
 
 // rejectedDigest returns the digest to store for a rejected cart. It ignores the currency and amount of benefits with

@@ -156,15 +156,15 @@ func (b *batch) prefetchCodeUses(st *codeState, uses []ledger.Use, attributes []
 	}
 }
 
-// withCodeBudget returns c with the budget of its coupon code filled in. If the attempt already exists, c is a retry
-// and gets the attempt's budget instead, so that a retry with a different code reveals nothing about that code. A cart
-// step keeps the budget that its cart recorded.
+// withCodeBudget returns c with the budget of its coupon code filled in. A retry with a different code gets the budget
+// of the existing attempt instead, so that its rejection reveals nothing about that code. A cart step keeps the budget
+// that its cart recorded.
 func (b *batch) withCodeBudget(c *ledger.Command, row *rowState) (*ledger.Command, error) {
 	if c.CodeID == "" || c.Step != nil {
 		return c, nil
 	}
 	budget := c.Budget
-	if a := row.Attempt(c.Attempt); a != nil && a.State.HasLeg() {
+	if a := row.Attempt(c.Attempt); a != nil && a.State.HasLeg() && (budget.IsZero() || a.CodeID() != c.CodeID) {
 		budget = a.Leg.Bucket.Budget
 	} else if budget.IsZero() {
 		code, err := b.code(c.Key.Tenant, c.CodeID).wait()
