@@ -251,7 +251,7 @@ var codeTable = []CodeInfo{
 	{ParkedNotFound, ClassNotFound, false, "list the sink's parked keys again; it may have been retried or skipped"},
 	{NodeNotFound, ClassNotFound, false, "coffer cluster status lists the nodes"},
 	{UpgradeRequired, ClassState, false, "send the same request again once the store's format is raised (coffer cluster status)"},
-	{CodeNotFound, ClassNotFound, false, "check the code and the tenant (coffer code list)"},
+	{CodeNotFound, ClassNotFound, false, "check the code and the tenant (coffer code list BUDGET)"},
 	{CodeExists, ClassConflict, false, "use another code; case, spaces and dashes are ignored"},
 	{CodeIllegalState, ClassState, false, "inspect the code (coffer code get)"},
 	{OutOfStock, ClassState, false, "continue without a code, or add codes (coffer code generate, coffer code import)"},
