@@ -22,7 +22,7 @@
 // A batch contains the commands that arrived while the previous batch was committing. A single caller is served
 // immediately, and concurrent callers share a commit.
 //
-// On the embedded engine, a large batch may begin as soon as the bucket's previous batch has passed its conflict check
+// On the embedded engine, a batch may begin as soon as the bucket's previous batch has passed its conflict check
 // (see kv.WithOverlap). It reads that batch's writes, and is decided while they are applied and synced.
 //
 // If store latency is high and a budget's callers send their next command as soon as they have a reply, a batch waits

@@ -100,7 +100,7 @@ func reservesWithCodes(cmds []*ledger.Command) (reserves []*ledger.Command) {
 // trip. On a remote engine it also prefetches the counters that the codes will probably need, so that a command with a
 // code takes no extra round trip.
 func (b *batch) predictCodes(bucketIDs []ledger.BucketID, reserves []*ledger.Command) {
-	if n := len(reserves); n > 0 && b.codes.rows == nil && b.codes.guesses == nil {
+	if n := len(reserves); n > 0 && b.codes.rows == nil && b.codes.guesses == nil { // size the maps once
 		b.codes.rows, b.codes.guesses = make(map[codeKey]*codeState, n), make(map[guessKey]*guessState, n)
 	}
 	for _, c := range reserves { // one table at a time

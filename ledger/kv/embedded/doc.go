@@ -66,8 +66,8 @@
 //
 // # The row cache
 //
-// A command that names no budget reads one row twice: to find its bucket, and again in its transaction. Searching the
-// memtable or the tables twice would cost more than deciding the command, so point reads keep small rows in a cache,
+// A command that names no budget reads one row twice: to find its bucket, and again in its transaction. A search of the
+// memtable or the tables costs about as much as deciding the command, so point reads keep small rows in a cache,
 // each with the version R at which it was read. A transaction at version V may use a cached row if no version above
 // the lower of R and V has written the key. The committer records a group's writes before its version can be acquired,
 // so every write up to R and V is on record by then. Writes are recorded by hash, and a cleared range counts for all
