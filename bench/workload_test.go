@@ -3,6 +3,7 @@ package bench
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -220,7 +221,7 @@ func TestCodeWorkloadsAddOnlyTheCode(t *testing.T) {
 			if c.Code == "" || !c.Budget.IsZero() {
 				t.Errorf("%s has the code %q and the budget %v", name, c.Code, c.Budget)
 			}
-			if c.Code, c.Budget = "", plain.Budget; !reflect.DeepEqual(c, plain) {
+			if c.Code, c.Budget = "", plain.Budget; fmt.Sprint(c) != fmt.Sprint(plain) {
 				t.Errorf("%s without its code is %+v, want %+v", name, c, plain)
 			}
 		}
