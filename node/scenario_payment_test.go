@@ -14,6 +14,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -254,6 +256,34 @@ func TestHoldsLiveWhileUnknown(t *testing.T) {
 		if got := w.openCases(); len(got) != 0 {
 			t.Errorf("cases %q", got)
 		}
+	})
+}
+
+// A hold that is due must not expire between the report of its payment's success and the commit that follows.
+func TestHoldsLiveUntilASuccessIsApplied(t *testing.T) {
+	t.Parallel()
+	onEngine(t, func(w *world) {
+		b := w.budget("SPRING", 1, 1000, &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_REJECT})
+		w.ok(w.client.Reserve(w.Context(), reserve(b, "o", 100)))
+		w.pay("p", "o")
+		// The store records the success and its fact, but applies nothing, as if the node had crashed.
+		key, report := jobs.PaymentKey{Tenant: "default", ID: "p"}, payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller}
+		if _, err := w.store.Jobs.ReportPayment(w.Context(), key, report); err != nil {
+			w.Fatal(err)
+		}
+		w.expire(time.Hour)
+		w.expect(b, 1000, 900, 100, 0, 0)
+		if err := w.work.Pass(w.Context()); err != nil {
+			w.Fatal(err)
+		}
+		w.expect(b, 1000, 900, 0, 100, 0)
+
+		// Once the success is applied, the payment keeps no other hold of the order.
+		later := reserve(b, "o", 50)
+		later.BenefitKey = "shipping"
+		w.ok(w.client.Reserve(w.Context(), later))
+		w.expire(time.Hour)
+		w.expect(b, 1000, 900, 0, 100, 0)
 	})
 }
 

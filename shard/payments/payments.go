@@ -57,7 +57,8 @@ type Store interface {
 	// PostponePayment delays a payment's next poll by d.
 	PostponePayment(ctx context.Context, k jobs.PaymentKey, d time.Duration) (payment.Change, error)
 	DuePayments(ctx context.Context, tenant string, n int) ([]jobs.PaymentView, error)
-	// HoldsAsked filters holds: it returns those whose order has a payment that may still succeed.
+	// HoldsAsked filters holds: it returns those whose order has a payment that may still succeed, or whose success has
+	// yet to be applied.
 	HoldsAsked(ctx context.Context, holds []schema.DueKey) ([]jobs.Asked, error)
 
 	// BookPayment applies one booking from a channel's statement.
@@ -157,8 +158,8 @@ func (p *Payments) settleAfter(ctx context.Context) func(payment.Change, error) 
 	}
 }
 
-// ExtendHolds extends each expiring hold whose order has a payment that may still succeed, up to the budget's maximum
-// hold lifetime.
+// ExtendHolds extends each expiring hold whose order has a payment that may still succeed or has yet to commit it, up to
+// the budget's maximum hold lifetime.
 func (p *Payments) ExtendHolds(ctx context.Context, holds []schema.DueKey) error {
 	candidates, err := p.store.HoldsAsked(ctx, holds)
 	if err != nil {

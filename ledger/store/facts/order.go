@@ -67,15 +67,15 @@ func (s *Store) readArchived(ctx context.Context, v *fact.View) {
 	}
 }
 
-// factRows starts reading all facts of an order.
-func (s *Store) factRows(r kv.Reader, tenant, order string) kv.Rows {
+// ReadFacts starts reading all facts of an order.
+func (s *Store) ReadFacts(r kv.Reader, tenant, order string) kv.Rows {
 	return r.Range(s.keys.FactsOf(tenant, order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder * 2})
 }
 
 // ReadOrder starts reading an order's facts and reservations and returns a function that waits for the result.
 func (s *Store) ReadOrder(r kv.Reader, tenant, order string) func() (*fact.View, error) {
 	now := s.db.Now()
-	factsRead := s.factRows(r, tenant, order)
+	factsRead := s.ReadFacts(r, tenant, order)
 	reservationsRead := r.Range(s.keys.OrderPrefix(tenant, order).All(), kv.RangeOptions{Limit: fact.MaxLines + 1})
 	return func() (*fact.View, error) {
 		facts, err := schema.Facts.DecodeAll(s.keys, factsRead)

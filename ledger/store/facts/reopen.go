@@ -13,7 +13,7 @@ import (
 // ReopenPaymentFacts moves an order's payment facts from EXCEPTION back to PENDING and makes them due immediately, so
 // that the fact scanner retries them. Call it after the cause of the exceptions is resolved.
 func (s *Store) ReopenPaymentFacts(tx kv.Tx, now time.Time, tenant, order string) error {
-	rows, err := schema.Facts.DecodeAll(s.keys, s.factRows(tx, tenant, order))
+	rows, err := schema.Facts.DecodeAll(s.keys, s.ReadFacts(tx, tenant, order))
 	if err != nil {
 		return err
 	}
