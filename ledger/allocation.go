@@ -83,6 +83,8 @@ type Allocation struct {
 	// Earlier is set if the quote has replaced another after a refund. It holds what was refunded of each line until then.
 	// Quote then includes those units and amounts.
 	Earlier []LineAllocation
+	// Former lists the funders that have paid under earlier quotes, oldest first. It requires store format 4.
+	Former []FormerFunders
 	// legacyGrowth makes resize behave as in older releases, which spread an increase in proportion to the cells' paid
 	// amounts.
 	legacyGrowth bool
@@ -340,23 +342,4 @@ func (a *Allocation) Reversed() int64 {
 		sum += r
 	}
 	return sum
-}
-
-// FunderTotals returns what each funder has paid, before refunds, once the given amount is committed.
-func (a *Allocation) FunderTotals(committed int64) []int64 {
-	at := a.clone()
-	if committed < a.Total {
-		at = allocate(&a.Quote, a.Quote.total())
-	}
-	if at.Total == 0 { // an amount on top of a free quote has no cells to grow
-		at = allocate(&Quote{Funders: a.Quote.Funders, Lines: []QuoteLine{{Amount: committed}}}, committed)
-	}
-	at.resize(committed)
-	totals := make([]int64, max(1, len(a.Quote.Funders)))
-	for _, l := range at.Lines {
-		for f, c := range l.Cells {
-			totals[f] += c.Paid
-		}
-	}
-	return totals
 }

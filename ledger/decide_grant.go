@@ -102,14 +102,19 @@ func grant(v *BudgetView, c *Command) BudgetDecision {
 			return BudgetDecision{Rejection: r}
 		}
 	}
-	if granted := c.Amount - repayment; granted > 0 {
-		g := Grant{Seq: d.wallet[0].Seq + 1, Key: c.ID, Priority: c.Priority, Expires: expires, Kinds: c.Kinds, Amount: granted}
-		g.Free = c.terms().Free
-		if r := d.add(c, EntryFund, granted, g.Seq, c.ID); r != nil {
+	g := Grant{Seq: d.wallet[0].Seq, Key: c.ID, Priority: c.Priority, Expires: expires, Kinds: c.Kinds, Free: c.terms().Free}
+	g.Amount = c.Amount - repayment
+	if g.Amount > 0 {
+		g.Seq++
+		if r := d.add(c, EntryFund, g.Amount, g.Seq, c.ID); r != nil {
 			return BudgetDecision{Rejection: r}
 		}
 		grants = append(grants, g)
 		slices.SortFunc(grants, compareGrants)
+	}
+	d.repaid(g, repayment)
+	if d.Wallet != nil && grants == nil {
+		grants = []Grant{} // nil would leave the wallet's state unchanged
 	}
 	return d.end(v, c, grants)
 }

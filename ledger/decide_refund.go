@@ -132,7 +132,9 @@ func reinstateAmount(v *View, c *Command, a *Attempt, rc *Receipt) Decision {
 		if d := checkFunds(lapsedView, amount, false); d != nil {
 			return *d
 		}
-		return accept(lapsedView, c, ch)
+		undo := *lapsedView
+		undo.undone = rc
+		return accept(&undo, c, ch)
 	}
 	if v.Sink == nil {
 		return Decision{Need: NeedSink, SinkBucket: rc.Sink, Short: amount}

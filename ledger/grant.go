@@ -62,12 +62,13 @@ func (g *Grant) expiryMillis() int64 {
 }
 
 // unrestricted returns the part of the available balance that is in no grant. A negative value is debt.
-func (b *Bucket) unrestricted() int64 {
-	n := b.Available
-	for i := range b.Grants {
-		n -= b.Grants[i].Amount
+func (b *Bucket) unrestricted() int64 { return b.Available - sumCredits(b.Grants) }
+
+func sumCredits(grants []Grant) (sum int64) {
+	for i := range grants {
+		sum += grants[i].Amount
 	}
-	return n
+	return sum
 }
 
 // hasGrant reports whether the wallet lists the grant with the given Seq.
@@ -168,149 +169,10 @@ func (v *View) overdraftAllowance() int64 {
 	return overdraft
 }
 
-// applyToGrants distributes a change in a wallet's available balance over its grants. A decrease draws on v.prepaid,
-// then on eligible grants in spending order, then on unrestricted funds. An increase goes back to the grants that paid
-// for the attempt.
-//
-// It returns each grant's part of the change, and the wallet's updated grants and state. All are nil if the wallet
-// never had a grant.
-func (v *View) applyToGrants(a *Attempt, change int64) (moved, grants []Grant, state *WalletState) {
-	if v.Bucket.Grants == nil {
-		return nil, nil, nil
-	}
-	grants = slices.Clone(v.Bucket.Grants)
-	if change > 0 {
-		return v.returnToGrants(a, change, grants)
-	}
-	for _, g := range v.prepaid {
-		moved, change = append(moved, g), change+g.Amount
-	}
-	for i := range grants {
-		g := &grants[i]
-		if part := min(-change, g.Amount); part > 0 && g.canPay(v.kind, v.Now) {
-			g.Amount -= part
-			change += part
-			paid := *g
-			paid.Amount = part
-			moved = append(moved, paid)
-		}
-	}
-	return moved, grants, v.Bucket.Wallet
-}
-
-// returnToGrants returns an attempt's money to the grants that paid for it, starting with the grant that was drawn on
-// last. A plan's credits follow its rollovers and voids. Money that is not restricted to kinds first repays the
-// wallet's debt.
-func (v *View) returnToGrants(a *Attempt, change int64, grants []Grant) (moved, updated []Grant, state *WalletState) {
-	state = v.Bucket.Wallet.withOwnPeriods()
-	var parts []Grant
-	payers := a.payers()
-	for i := len(payers) - 1; i >= 0 && change > 0; i-- {
-		g := payers[i]
-		g.Amount = min(change, g.Amount)
-		change -= g.Amount
-		parts = append(parts, state.route(g, v.Now)...)
-	}
-	debt := max(0, -v.Bucket.unrestricted())
-	for _, g := range parts {
-		if len(g.Kinds) == 0 {
-			repayment := min(debt, g.Amount)
-			debt -= repayment
-			g.Amount -= repayment
-		}
-		if g.Seq == 0 || g.Amount == 0 {
-			continue
-		}
-		var ok bool
-		if grants, ok = v.creditGrant(grants, &g); ok {
-			g.Amount = -g.Amount
-			moved = append(moved, g)
-		}
-	}
-	slices.SortFunc(grants, compareGrants)
-	return moved, grants, state
-}
-
-// creditGrant adds g.Amount back to the grant that g identifies, and returns the updated list. If the grant has
-// expired, the returned credits are valid for the policy's refund grace period, if any.
-//
-// It returns false, and the money becomes unrestricted, in two cases: the grant was evicted and the list has no room
-// for it, or the grant was voided and its spent credits were recovered.
-func (v *View) creditGrant(grants []Grant, g *Grant) ([]Grant, bool) {
-	grace := v.Budget.Policy.RefundGrace
-	if v.Bucket.Wallet.period(g.Seq).isVoid(g) {
-		grace = 0
-	} else if a := v.Bucket.Amendment(g.Seq); a != nil {
-		if a.Collected {
-			return grants, false
-		}
-		if g.Expires = a.expiry(g); a.Voided {
-			grace = 0
-		}
-	}
-	if g.Expired(v.Now) && grace > 0 {
-		g.Expires = v.Now.Add(grace)
-	}
-	for i := range grants {
-		if existing := &grants[i]; existing.Seq == g.Seq && existing.Expired(v.Now) == g.Expired(v.Now) {
-			if g.Expires.After(existing.Expires) {
-				existing.Expires = g.Expires
-			}
-			g.Expires, g.Free = existing.Expires, existing.Free
-			existing.Amount += g.Amount
-			return grants, true
-		}
-	}
-	grants, ok := evictExhausted(grants)
-	if ok {
-		grants = append(grants, *g)
-	}
-	return grants, ok
-}
-
 // evictExhausted removes exhausted grants if the list is full, and reports whether another grant fits.
 func evictExhausted(grants []Grant) ([]Grant, bool) {
 	if len(grants) >= MaxGrants {
 		grants = slices.DeleteFunc(grants, func(g Grant) bool { return g.Amount == 0 })
 	}
 	return grants, len(grants) < MaxGrants
-}
-
-// payers returns the grants that pay for the attempt's held and spent amounts, in the order in which they were drawn
-// on. It derives them from the receipts. Unrestricted funds appear as a grant with Seq 0.
-func (a *Attempt) payers() (paid []Grant) {
-	net := int64(0) // amount that is held or spent after the receipts so far
-	for i := range a.Receipts {
-		r := &a.Receipts[i]
-		if r.Outcome.Seq == 0 {
-			continue
-		}
-		taken := r.Outcome.Held + r.Outcome.Committed - r.Outcome.Reversed - net
-		net += taken
-		// An adjustment receipt merges several changes, which cannot be replayed in order, so it stores the payers.
-		if r.Adjustment != nil {
-			if paid = slices.Clone(r.Adjustment.Payers); len(paid) == 0 && net > 0 {
-				paid = []Grant{{Amount: net}}
-			}
-			continue
-		}
-		for _, g := range r.Grants {
-			if g.Amount > 0 {
-				paid = append(paid, g)
-				taken -= g.Amount
-			}
-		}
-		if taken > 0 {
-			paid = append(paid, Grant{Amount: taken})
-		}
-		for taken < 0 && len(paid) > 0 {
-			last := &paid[len(paid)-1]
-			part := min(-taken, last.Amount)
-			taken += part
-			if last.Amount -= part; last.Amount == 0 {
-				paid = paid[:len(paid)-1]
-			}
-		}
-	}
-	return paid
 }

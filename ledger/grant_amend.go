@@ -110,6 +110,8 @@ func (v *BudgetView) findVoidable(name string) (g Grant, r *Rejection) {
 			g.Seq = rc.Grants[i].Seq
 		} else if i := findPlan(rc.Plans, name, false); i >= 0 {
 			g.Seq = rc.Plans[i].Current.Seq
+		} else {
+			g.Seq = b.repayerSeq(name)
 		}
 		g.Amount, _ = rc.Amount()
 		g.Amount -= rc.Removed

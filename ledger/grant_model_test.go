@@ -28,6 +28,41 @@ type coins struct {
 	lost     []coin
 	// grace holds the end of each grant's latest refund grace period.
 	grace map[string]time.Time
+	// repaid holds the coins that have repaid debt, grant by grant, and began the step at which each charge was made.
+	repaid []repaidCoins
+	began  map[string]int
+	step   int
+}
+
+type repaidCoins struct {
+	coin
+	count, step int
+}
+
+// repay has a coin repay debt.
+func (m *coins) repay(c coin) {
+	m.owed--
+	if c.grant == "" {
+		return
+	}
+	r := repaidCoins{c, 1, m.step}
+	for i := range m.repaid {
+		if old := &m.repaid[i]; old.grant == c.grant {
+			r.count, old.count = r.count+old.count, 0
+		}
+	}
+	m.repaid = append(m.repaid, r)
+}
+
+// repayer returns the coin that has paid for one that a charge took as debt.
+func (m *coins) repayer(job string) coin {
+	for i := range m.repaid {
+		if r := &m.repaid[i]; r.count > 0 && r.step > m.began[job] {
+			r.count--
+			return r.coin
+		}
+	}
+	return coin{order: -1}
 }
 
 func (c coin) expired(now time.Time) bool { return !c.expires.IsZero() && !now.Before(c.expires) }
@@ -103,6 +138,9 @@ func (m *coins) take(job string, n int, labels []string, now time.Time, limit in
 	if m.count(labels, now)+max(0, limit-m.owed) < n {
 		return false
 	}
+	if _, ok := m.began[job]; !ok {
+		m.began[job] = m.step
+	}
 	for range n {
 		c, ok := m.pick(labels, now)
 		if !ok {
@@ -117,12 +155,18 @@ func (m *coins) take(job string, n int, labels []string, now time.Time, limit in
 // back refunds the last n coins of a charge.
 func (m *coins) back(job string, n int, now time.Time, grace time.Duration) {
 	took := m.jobs[job]
+	for i := len(took) - 1; i >= len(took)-n; i-- {
+		if took[i].order == -1 {
+			took[i] = m.repayer(job)
+		}
+	}
+	slices.SortStableFunc(took[len(took)-n:], func(a, b coin) int { return min(len(b.grant), 1) - min(len(a.grant), 1) })
 	for range n {
 		c := took[len(took)-1]
 		took = took[:len(took)-1]
 		switch {
-		case m.owed > 0 && len(c.labels) == 0:
-			m.owed--
+		case m.owed > 0 && len(c.labels) == 0 && (grace > 0 || !c.expired(now)):
+			m.repay(c)
 		case c.order == -1:
 			m.has = append(m.has, coin{})
 		default:
@@ -154,7 +198,9 @@ func TestGrantsAgainstCoins(t *testing.T) {
 		over, debt := int(p.budget.Policy.Overdraft), int(p.budget.Policy.DebtCap)
 		delivered, held, cost, labels := map[string]bool{}, map[string]int{}, map[string]int{}, map[string][]string{}
 		d := draws(rapid.Uint64().Draw(rt, "seed"))
+		m.began = map[string]int{}
 		for step := range 120 {
+			m.step = step
 			id, n := fmt.Sprint("j", d.n(20)), 1+d.n(15)
 			gpu := [][]string{nil, {"gpu"}}[d.n(2)]
 			var op Op
@@ -175,7 +221,7 @@ func TestGrantsAgainstCoins(t *testing.T) {
 				}
 				for range n {
 					if m.owed > 0 && len(gpu) == 0 {
-						m.owed--
+						m.repay(one)
 					} else {
 						m.has = append(m.has, one)
 					}

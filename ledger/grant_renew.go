@@ -159,6 +159,7 @@ func (d *walletDecision) issue(g Grant, amount, carried int64, previousSeq uint6
 	if g.Free {
 		d.free = append(d.free, g.Seq)
 	}
+	d.repaid(g, repayment)
 	d.record(c, EntryIssue, amount-repayment, g.Seq, g.Key)
 	if carried > 0 {
 		d.record(c, EntryRollover, -carried, previousSeq, g.Key)

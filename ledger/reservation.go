@@ -63,6 +63,8 @@ type Attempt struct {
 	// CommitSeq is the Seq of the last COMMIT or RECLAIM entry, to which
 	// refunds refer.
 	CommitSeq uint64
+	// Overdrawn is the part of the held and spent amounts that took a wallet into debt. It requires store format 4.
+	Overdrawn int64
 	// CaseOpened is set once a rejected late commit or an unpaid delivered charge has opened a case.
 	CaseOpened  bool
 	Correlation string

@@ -55,12 +55,10 @@ func displacedValue(b *Bucket, d *BudgetDecision) int64 {
 func policyValue(v *BudgetView, old, next *Policy) int64 {
 	value := max(0, next.Overdraft-old.Overdraft, next.Debt()-old.Debt())
 	total := totalOf(v.Buckets)
-	// Expiring credits that repay a debt come back without an expiry when the charge behind the debt is refunded.
-	prolongs := next.RefundGrace > old.RefundGrace || old.Debt() == 0 && next.Debt() > 0
 	switch {
 	case !old.Ends.IsZero() && (next.Ends.IsZero() || next.Ends.After(old.Ends)):
 		return addCapped(value, total.Funded+old.Debt())
-	case prolongs && v.Buckets[0].Grants != nil:
+	case next.RefundGrace > old.RefundGrace && v.Buckets[0].Grants != nil:
 		graced := addCapped(value, total.Funded-max(0, v.Buckets[0].unrestricted()))
 		for _, p := range v.Buckets[0].Plans() {
 			graced = addCapped(graced, p.Amount)

@@ -77,7 +77,7 @@ func checkMerge(v *BudgetView, c *Command) *Rejection {
 // DEFUND and FUND that name each other's bucket as their peer; the decisions have no result or receipt.
 func MoveCredits(from, to *Bucket, limit int64, payee *Attempt, now time.Time) (out, in BudgetDecision, moved int64) {
 	giver, source := editWallet(&BudgetView{Budget: &Budget{}, Buckets: []*Bucket{from}})
-	taker, target := editWallet(&BudgetView{Budget: &Budget{}, Buckets: []*Bucket{to}})
+	taker, target := editWallet(&BudgetView{Budget: &Budget{}, Buckets: []*Bucket{to}, Format: 4})
 	limit = min(limit, MaxSum-to.Funded, from.Funded)
 	move := func(g, place *Grant, amount int64) {
 		amount = min(amount, g.Amount, limit-moved)
@@ -102,13 +102,15 @@ func MoveCredits(from, to *Bucket, limit int64, payee *Attempt, now time.Time) (
 		if terms.Expired(now) || payee != nil && !g.canPay(AttributeValue(payee.Attributes, KindAttribute), now) {
 			continue
 		}
-		if len(g.Kinds) == 0 || payee != nil {
-			move(g, &Grant{}, -target.unrestricted()) // repays debt
-		}
-		if g.Amount == 0 || moved == limit {
+		if g.Amount == 0 || moved >= limit {
 			continue
 		}
-		if place := target.placeFor(terms); place != nil {
+		place, repayment := target.placeFor(terms), Grant{}
+		if len(g.Kinds) == 0 || payee != nil {
+			move(g, &repayment, target.Debt())
+		}
+		if place != nil {
+			taker.repaid(*place, repayment.Amount)
 			move(g, place, g.Amount)
 		}
 	}
@@ -153,6 +155,3 @@ func (b *Bucket) placeFor(g Grant) *Grant {
 	b.Grants = append(b.Grants, g)
 	return &b.Grants[len(b.Grants)-1]
 }
-
-// Debt returns what the wallet owes.
-func (b *Bucket) Debt() int64 { return max(0, -b.unrestricted()) }

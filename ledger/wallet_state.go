@@ -21,6 +21,8 @@ type WalletState struct {
 	Periods []PlanPeriod
 	// MergedInto names the wallet that takes over all credits of this one, or is empty.
 	MergedInto string
+	// Repayments lists the grants that have repaid debt, oldest first.
+	Repayments []Repayment
 }
 
 // Amendment records that a grant's terms changed after it was created. The receipts of earlier charges still have the

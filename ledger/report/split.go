@@ -41,7 +41,7 @@ func Steps(a *ledger.Attempt) (steps []Step) {
 			continue
 		}
 		s := Step{rc, rc.Outcome.Committed - before.Committed, rc.Outcome.Reversed - before.Reversed, a, i}
-		if s.Spent != 0 || s.Refunded != 0 {
+		if s.Spent != 0 || s.Refunded != 0 || rc.Op == ledger.OpCommit { // even a commit of nothing can change the funders
 			steps = append(steps, s)
 		}
 		before = rc.Outcome
@@ -51,16 +51,29 @@ func Steps(a *ledger.Attempt) (steps []Step) {
 
 // ByFunder divides the step among the funders of the attempt's allocation, which may be nil. split is the stored
 // breakdown of the step's refund, if it has one.
-func (s Step) ByFunder(a *ledger.Allocation, split *ledger.Split) []Part {
-	if a == nil || len(a.Quote.Funders) == 0 {
-		return []Part{{Name: s.Outcome.Bucket.Budget.Funder, Spent: s.Spent, Refunded: s.Refunded}}
+func (s Step) ByFunder(a *ledger.Allocation, split *ledger.Split) (parts []Part) {
+	add := func(seq uint64, committed, sign int64) {
+		funders := a.FundersAt(seq, committed)
+		if len(funders) == 0 {
+			funders = []ledger.Funder{{ID: s.Outcome.Bucket.Budget.Funder, Weight: committed}}
+		}
+		for _, f := range funders {
+			i := slices.IndexFunc(parts, func(p Part) bool { return p.Name == f.ID })
+			if i < 0 {
+				i, parts = len(parts), append(parts, Part{Name: f.ID})
+			}
+			parts[i].Spent += sign * f.Weight
+		}
 	}
-	before, after := a.FunderTotals(s.Outcome.Committed-s.Spent), a.FunderTotals(s.Outcome.Committed)
-	parts := make([]Part, len(after))
-	for f := range parts {
-		parts[f] = Part{Name: a.Quote.Funders[f].ID, Spent: after[f] - before[f]}
-		for i := 0; s.Refunded != 0 && i < len(split.Lines); i++ {
-			parts[f].Refunded += int64(cmp.Compare(s.Refunded, 0)) * split.Lines[i].Amounts[f]
+	add(s.Outcome.Seq, s.Outcome.Committed, 1)
+	add(s.Outcome.Seq-1, s.Outcome.Committed-s.Spent, -1)
+	if split == nil {
+		parts[0].Refunded = s.Refunded
+		return slices.DeleteFunc(parts, Part.empty)
+	}
+	for _, line := range split.Lines { // the funders cannot change after a refund
+		for f, amount := range line.Amounts {
+			parts[f].Refunded += int64(cmp.Compare(s.Refunded, 0)) * amount
 		}
 	}
 	return slices.DeleteFunc(parts, Part.empty)

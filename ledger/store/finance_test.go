@@ -63,3 +63,32 @@ func TestSharesOriginsAndJournal(t *testing.T) {
 	}
 	w.Audit()
 }
+
+// A quote that changes the funders of a paid order moves their shares in its own month.
+func TestLaterQuoteLeavesEarlierShares(t *testing.T) {
+	w := newImportWorld(t)
+	w.Must(reserve("B", "o", 1000))
+	for i, funder := range []string{"", "acme", "rival", "rival"} {
+		commit := on(ledger.OpCommit, "o", fmt.Sprint("p", i), 100)
+		commit.Partial = true
+		if funder != "" {
+			commit.Quote = &ledger.Quote{
+				Lines:   []ledger.QuoteLine{{ID: "shoes", Quantity: 1, Amount: int64(i+1) * 100}},
+				Funders: []ledger.Funder{{ID: funder, Weight: 60}, {ID: "shop", Weight: 40}},
+			}
+		}
+		w.Must(commit)
+	}
+	w.Must(on(ledger.OpRelease, "o", "", 0), on(ledger.OpReverse, "o", "r", 50))
+	got := map[string]int64{}
+	w.check(w.Reports().Shares(t.Context(), w.sinceStart(), func(p *reports.Part) error {
+		got[p.Receipt.ID+"/"+p.Name] += p.Spent - p.Refunded
+		return nil
+	}))
+	const want = "map[p0/:100 p1/:-100 p1/acme:120 p1/shop:80 p2/acme:-120 p2/rival:180 p2/shop:40 " +
+		"p3/rival:60 p3/shop:40 r/rival:-30 r/shop:-20]"
+	if fmt.Sprint(got) != want {
+		t.Errorf("got  %v\nwant %s", got, want)
+	}
+	w.Audit()
+}

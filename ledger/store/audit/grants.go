@@ -59,7 +59,7 @@ func (a *audit) visitGrantEntry(k *bucketAudit, e *schema.RawEntry) {
 	if e.RefersTo != 0 && !a.exact {
 		sum := k.grantTotals(e.RefersTo)
 		sum.remaining += e.Delta.Funded
-		sum.issued = sum.issued || e.Kind == ledger.EntryIssue || isMergeMove(e) && e.RefersTo == e.Seq
+		sum.issued = sum.issued || e.Kind == ledger.EntryIssue
 		if e.Kind == ledger.EntryBreakage || e.Kind == ledger.EntryVoid {
 			sum.lost -= e.Delta.Funded
 		}
@@ -89,6 +89,9 @@ func (a *audit) visitMergeMove(k *bucketAudit, e *schema.RawEntry) {
 	n := e.Delta.Funded
 	if k.Wallet == nil || (n > 0) != (e.Kind == ledger.EntryFund) || e.Delta != (ledger.Balances{Funded: n, Available: n}) {
 		a.report(checkMoves, "entry %d of bucket %s is not a valid move between merged wallets", e.Seq, k.ID)
+	}
+	if n > 0 && !a.exact { // a merged grant has the Seq of its first entry, even if that only repays debt
+		k.grantTotals(e.Seq).issued = true
 	}
 	a.visitGrantEntry(k, e)
 	a.visitMoveEnd(&a.moves, k, e, schema.PlaceHash(a.fp.seeds[0], k.ID.Budget.Tenant, e.Place), 0, 0)

@@ -59,11 +59,14 @@ func (s *Reports) freeCredits(ctx context.Context, q Query, months []report.Peri
 		return l.Scan(func(b *ledger.Block) error {
 			for i := range b.Entries {
 				e := &b.Entries[i]
-				if !e.OfFreeCredits() || e.RefersTo == 0 {
+				if !e.OfFreeCredits() {
 					continue
 				}
 				if free[wallet] == nil {
 					free[wallet] = make([]freeMonth, len(months))
+				}
+				if e.RefersTo == 0 { // the credits repaid debt, and only a refund brings them back
+					continue
 				}
 				for m := len(months) - 1; m >= 0 && !b.Time.After(months[m].Cutoff); m-- {
 					free[wallet][m].closing += e.Delta.Funded

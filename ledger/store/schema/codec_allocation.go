@@ -9,11 +9,7 @@ func EncodeAllocation(a *ledger.Allocation) []byte {
 	q := &a.Quote
 	e.str(q.ID)
 	e.uvarint(uint64(q.Rounding))
-	e.uvarint(uint64(len(q.Funders)))
-	for i := range q.Funders {
-		e.str(q.Funders[i].ID)
-		e.svarint(q.Funders[i].Weight)
-	}
+	e.funders(q.Funders)
 	e.svarint(a.Total)
 	e.uvarint(uint64(len(q.Lines)))
 	for i := range q.Lines {
@@ -36,11 +32,36 @@ func EncodeAllocation(a *ledger.Allocation) []byte {
 			}
 		}
 	})
+	e.tagged(allocationFormer, len(a.Former) > 0, func() {
+		e.uvarint(uint64(len(a.Former)))
+		for _, f := range a.Former {
+			e.uvarint(f.Until)
+			e.funders(f.Paid)
+		}
+	})
 	return e
 }
 
-// allocationEarlier is the tag of the refunds that preceded an allocation's quote.
-const allocationEarlier tag = 1
+// Tags of an allocation.
+const (
+	allocationEarlier tag = iota + 1 // the refunds that preceded its quote
+	allocationFormer
+)
+
+func (e *enc) funders(funders []ledger.Funder) {
+	e.uvarint(uint64(len(funders)))
+	for i := range funders {
+		e.str(funders[i].ID)
+		e.svarint(funders[i].Weight)
+	}
+}
+
+func (d *dec) funders() (funders []ledger.Funder) {
+	for range d.bounded(ledger.MaxFunders) {
+		funders = append(funders, ledger.Funder{ID: d.str(), Weight: d.svarint()})
+	}
+	return funders
+}
 
 // DecodeAllocation decodes an allocation.
 func DecodeAllocation(v []byte) (*ledger.Allocation, error) {
@@ -49,9 +70,7 @@ func DecodeAllocation(v []byte) (*ledger.Allocation, error) {
 	q := &a.Quote
 	q.ID = d.str()
 	q.Rounding = ledger.Rounding(d.bounded(uint64(ledger.RoundUp)))
-	for range d.bounded(ledger.MaxFunders) {
-		q.Funders = append(q.Funders, ledger.Funder{ID: d.str(), Weight: d.svarint()})
-	}
+	q.Funders = d.funders()
 	cellsPerLine := max(1, len(q.Funders))
 	a.Total = d.svarint()
 	for range d.bounded(ledger.MaxQuoteLines) {
@@ -72,6 +91,11 @@ func DecodeAllocation(v []byte) (*ledger.Allocation, error) {
 				l.Cells[f].Reversed = d.svarint()
 			}
 			a.Earlier = append(a.Earlier, l)
+		}
+	})
+	d.tagged(allocationFormer, func() {
+		for range d.bounded(ledger.MaxFormerFunders) {
+			a.Former = append(a.Former, ledger.FormerFunders{Until: d.uvarint(), Paid: d.funders()})
 		}
 	})
 	return a, d.end()

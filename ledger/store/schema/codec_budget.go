@@ -17,6 +17,7 @@ const (
 const (
 	bucketPeriods tag = iota + 1
 	bucketMergedInto
+	bucketRepayments
 )
 
 // budgetAlert is a tag of both a budget and a budget receipt.
@@ -57,6 +58,7 @@ func EncodeBucket(b *ledger.Bucket) []byte {
 		e.walletState(b.Wallet)
 		e.tagged(bucketPeriods, len(b.Wallet.Periods) > 0, func() { e.planPeriods(b.Wallet.Periods) })
 		e.tagged(bucketMergedInto, b.Wallet.MergedInto != "", func() { e.str(b.Wallet.MergedInto) })
+		e.tagged(bucketRepayments, len(b.Wallet.Repayments) > 0, func() { e.repayments(b.Wallet.Repayments) })
 	}
 	return e
 }
@@ -75,6 +77,7 @@ func DecodeBucket(id ledger.BucketID, v []byte) (ledger.Bucket, error) {
 		b.Wallet = d.walletState()
 		d.tagged(bucketPeriods, func() { b.Wallet.Periods = d.planPeriods() })
 		d.tagged(bucketMergedInto, func() { b.Wallet.MergedInto = d.str() })
+		d.tagged(bucketRepayments, func() { b.Wallet.Repayments = d.repayments() })
 	}
 	return b, d.end()
 }

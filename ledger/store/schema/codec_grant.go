@@ -6,31 +6,77 @@ import "github.com/coffer-ledger/coffer/ledger"
 func (e *enc) grants(grants []ledger.Grant) {
 	e.uvarint(uint64(len(grants)))
 	for i := range grants {
-		g := &grants[i]
-		e.uvarint(g.Seq)
-		e.str(g.Key)
-		e.priority(g.Priority, g.Free)
-		e.time(g.Expires)
-		e.strs(g.Kinds)
-		e.svarint(g.Amount)
+		e.grant(&grants[i])
 	}
+}
+
+func (e *enc) grant(g *ledger.Grant) {
+	e.uvarint(g.Seq)
+	e.str(g.Key)
+	e.priority(g.Priority, g.Free)
+	e.time(g.Expires)
+	e.strs(g.Kinds)
+	e.svarint(g.Amount)
 }
 
 // grants reverses enc.grants. The result is never nil.
 func (d *dec) grants() []ledger.Grant {
 	// A receipt may list both expired and current grants, and the plan periods that its credits passed through.
-	n := d.bounded(2*ledger.MaxGrants + ledger.MaxPlans + ledger.MaxPlanPeriods)
+	n := d.bounded(2*ledger.MaxGrants + ledger.MaxPlans + ledger.MaxPlanPeriods + 2*ledger.MaxRepayments)
 	grants := make([]ledger.Grant, 0, n)
 	for range n {
-		g := ledger.Grant{Seq: d.uvarint(), Key: d.internedStr()}
-		g.Priority, g.Free = d.priority()
-		g.Expires, g.Kinds, g.Amount = d.time(), d.strs(ledger.MaxKinds), d.svarint()
+		g := d.grant()
 		if d.err != nil {
 			break
 		}
 		grants = append(grants, g)
 	}
 	return grants
+}
+
+func (d *dec) grant() ledger.Grant {
+	g := ledger.Grant{Seq: d.uvarint(), Key: d.internedStr()}
+	g.Priority, g.Free = d.priority()
+	g.Expires, g.Kinds, g.Amount = d.time(), d.strs(ledger.MaxKinds), d.svarint()
+	return g
+}
+
+func (e *enc) repayments(list []ledger.Repayment) {
+	e.uvarint(uint64(len(list)))
+	for i := range list {
+		e.grant(&list[i].Credits)
+		e.uvarint(list[i].Entry)
+	}
+}
+
+func (d *dec) repayments() (list []ledger.Repayment) {
+	for range d.bounded(ledger.MaxRepayments) {
+		list = append(list, ledger.Repayment{Credits: d.grant(), Entry: d.uvarint()})
+	}
+	return list
+}
+
+// reservationOverdrawn is the tag of the debt of each of a reservation's attempts.
+const reservationOverdrawn tag = 1
+
+func (e *enc) overdrawn(r *ledger.Reservation) {
+	present := false
+	for i := range r.Attempts {
+		present = present || r.Attempts[i].Overdrawn != 0
+	}
+	e.tagged(reservationOverdrawn, present, func() {
+		for i := range r.Attempts {
+			e.svarint(r.Attempts[i].Overdrawn)
+		}
+	})
+}
+
+func (d *dec) overdrawn(r *ledger.Reservation) {
+	d.tagged(reservationOverdrawn, func() {
+		for i := range r.Attempts {
+			r.Attempts[i].Overdrawn = d.svarint()
+		}
+	})
 }
 
 // freeBit marks free credits in a spare bit of their priority (format 4), since the elements of a list take no tags.

@@ -58,6 +58,7 @@ func AppendReservation(dst []byte, r *ledger.Reservation) []byte {
 	if version == reservationWithGrants {
 		e.receiptGrants(r)
 	}
+	e.overdrawn(r)
 	return e
 }
 
@@ -166,6 +167,7 @@ func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error
 	if version == reservationWithGrants {
 		d.receiptGrants(r)
 	}
+	d.overdrawn(r)
 	return d.end()
 }
 

@@ -175,11 +175,7 @@ func (e *enc) cartBenefit(b *ledger.CartBenefit) {
 func (e *enc) quote(q *ledger.Quote) {
 	e.str(q.ID)
 	e.uvarint(uint64(q.Rounding))
-	e.uvarint(uint64(len(q.Funders)))
-	for _, f := range q.Funders {
-		e.str(f.ID)
-		e.svarint(f.Weight)
-	}
+	e.funders(q.Funders)
 	e.uvarint(uint64(len(q.Lines)))
 	for _, l := range q.Lines {
 		e.str(l.ID)
@@ -205,9 +201,7 @@ func (d *dec) cartBenefit(tenant string) ledger.CartBenefit {
 
 func (d *dec) quote() *ledger.Quote {
 	q := &ledger.Quote{ID: d.str(), Rounding: ledger.Rounding(d.bounded(uint64(ledger.RoundUp)))}
-	for range d.bounded(ledger.MaxFunders) {
-		q.Funders = append(q.Funders, ledger.Funder{ID: d.str(), Weight: d.svarint()})
-	}
+	q.Funders = d.funders()
 	for range d.bounded(ledger.MaxQuoteLines) {
 		q.Lines = append(q.Lines, ledger.QuoteLine{ID: d.str(), Quantity: d.svarint(), Amount: d.svarint()})
 	}

@@ -100,6 +100,8 @@ func historyLimits(src constReader) []limitGroup {
 		{"Revisions that an order remembers beside those of known payments", count(src.constant(revisions, "Recent"))},
 		{"Expiries and defunds that a wallet remembers for voids and late successes", count(ledger.MaxLapsed)},
 		{"Voids and expiry changes that a wallet's refunds follow", count(ledger.MaxAmendments)},
+		{"Grants that a wallet remembers as having repaid debt; a refund of the smallest beyond them is permanent", count(ledger.MaxRepayments)},
+		{"Changes of a paid benefit's funders that reports remember", count(ledger.MaxFormerFunders)},
 		{"Plan periods from which a refund rolls over", count(src.constant("ledger", "keptPeriods"))},
 		{"Plan periods from which a released hold rolls over", count(ledger.MaxPlanPeriods)},
 		{"Missed periods that a plan still grants", count(src.constant("ledger", "maxCatchUp"))},

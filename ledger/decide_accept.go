@@ -1,0 +1,132 @@
+package ledger
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// change is an accepted command before it is turned into a Decision.
+type change struct {
+	attempt Attempt // new state, without the new receipt
+	entry   EntryType
+	delta   Balances  // change to the bucket's balances
+	amount  int64     // becomes Outcome.Amount
+	refers  uint64    // becomes Entry.RefersTo
+	late    bool      // becomes Outcome.Late
+	cause   string    // becomes Entry.Cause; empty means the command's ID
+	sink    *BucketID // becomes Receipt.Sink
+}
+
+// accept validates the new balances and builds the entry and the receipt. Every balance change of an order command
+// goes through it.
+func accept(v *View, c *Command, ch change) Decision {
+	scratch := v.Scratch
+	if scratch == nil {
+		scratch = new(Scratch)
+	}
+	scratch.attempt = ch.attempt
+	a := &scratch.attempt
+	if r := checkReceiptLimit(v.Row, c, a); r != nil {
+		return reject(r)
+	}
+	counts, increased := limitDeltas(v, a)
+	if increased && v.Limits == nil {
+		return Decision{Need: NeedLimits, Counts: counts}
+	}
+	// ReclaimCharge skips the check, because delivered work is charged even if a limit is exhausted.
+	if increased && !c.Op.Opens() && c.Op != OpReclaimCharge {
+		if r := checkUsage(v.Limits, counts, a.Attributes, v.Now); r != nil {
+			r.State, r.Attempt = v.Row.Attempt(a.Number).State.String(), a.Number
+			r.Instead = "request less, or retry the command once the limit has room"
+			return reject(r)
+		}
+	}
+	after, r := apply(v.Bucket, ch.delta, v.Budget.Policy.Floor())
+	if r != nil {
+		return reject(r)
+	}
+	movedGrants, grants, wallet := v.applyToGrants(a, ch.delta.Available)
+	at := Later(v.Now, v.Bucket.Time)
+	o := Outcome{
+		State: a.State, Amount: ch.amount, Held: a.Leg.Held, Committed: a.Leg.Committed, Reversed: a.Leg.Reversed,
+		Expires: a.Expires, At: at, Bucket: v.Bucket.ID, Seq: v.Bucket.Seq + 1, Late: ch.late,
+	}
+	a.Receipts = append(slices.Clip(a.Receipts), Receipt{Op: c.Op, ID: c.ID, Request: c.Canonical(), Outcome: o, Sink: ch.sink, Grants: movedGrants})
+	cause := ch.cause
+	if cause == "" {
+		cause = c.ID
+	}
+	scratch.entry = Entry{
+		Seq: o.Seq, Type: ch.entry, Order: v.Row.Key.Order, Benefit: v.Row.Key.Benefit, Attempt: a.Number,
+		EventSeq: v.Row.EventSeq + 1, Delta: ch.delta, After: after, RefersTo: ch.refers, Cause: cause, Correlation: correlation(c, a),
+		CodeID: a.RedeemedCode(),
+	}
+	return Decision{
+		Result:   resultOf(c, o, false),
+		Attempt:  a,
+		Counts:   counts,
+		Grants:   grants,
+		Lapsed:   v.Bucket.Lapsed,
+		Wallet:   wallet,
+		Restored: v.restored,
+		Entry:    &scratch.entry,
+	}
+}
+
+// limitDeltas returns the change in usage of each limit if a replaces the stored attempt, or nil if no usage changes.
+// It also reports whether any usage grows.
+func limitDeltas(v *View, a *Attempt) (counts []int64, increased bool) {
+	prev := v.Row.Attempt(a.Number)
+	for i := range a.Uses {
+		if n := a.Usage(&a.Uses[i]) - prev.Usage(&a.Uses[i]); n != 0 {
+			if counts == nil {
+				counts = make([]int64, len(a.Uses))
+			}
+			counts[i], increased = n, increased || n > 0
+		}
+	}
+	return counts, increased
+}
+
+// correlation returns the command's tracing ID, falling back to that of the reserve.
+func correlation(c *Command, a *Attempt) string { return cmp.Or(c.Correlation, a.Correlation) }
+
+// apply returns the bucket's balances plus d, or a rejection if they would overflow or break an invariant. floor is the
+// lowest allowed available balance. Callers have already checked the invariants; apply checks them again so that a bug
+// in a caller cannot write bad balances.
+func apply(b *Bucket, d Balances, floor int64) (Balances, *Rejection) {
+	after, ok := b.Balances.Add(d)
+	if !ok || max(after.Funded, after.Available, after.Reserved, after.Committed, after.Reversed) > MaxSum {
+		return after, &Rejection{
+			Code: AmountOverflow, Field: "amount_minor", Value: itoa(max(d.Funded, d.Available, d.Reserved, d.Committed, d.Reversed)),
+			Limit: itoa(MaxSum) + " minor units per bucket balance", Message: "would make a balance of bucket " + b.ID.String() + " overflow",
+		}
+	}
+	if err := after.Check(b.Floor(floor)); err != nil {
+		return after, &Rejection{Code: Corrupt, Message: "bucket " + b.ID.String() + " would break an invariant", Cause: err}
+	}
+	return after, nil
+}
+
+// checkReceiptLimit rejects a command if the attempt or its row already has too many receipts. Commands that settle or
+// undo an attempt have a higher limit, so that they are still possible when others are rejected. The argument a is the
+// attempt as the command would leave it.
+func checkReceiptLimit(row *Reservation, c *Command, a *Attempt) *Rejection {
+	limit, rowLimit := MaxReceipts, 2*MaxReceipts
+	switch {
+	case c.Op == OpExtend || ((c.Op == OpCommit || c.Op == OpSettle) && (c.Partial || c.Increase)) || (c.Op == OpReclaim && c.Amount != 0):
+		limit, rowLimit = MaxRepeats, 2*MaxReceipts-MaxRepeats
+	case c.Op != OpResolve && (c.Op != OpReverse && !c.partialRefund() || a.Leg.Reversed == a.Leg.Committed):
+		limit, rowLimit = 2*MaxReceipts, MaxRowReceipts
+	}
+	// Adjust is exempt, because consecutive adjustments share one receipt.
+	if len(a.Receipts) < limit && row.receipts() < rowLimit || c.Op == OpAdjust {
+		return nil
+	}
+	return &Rejection{
+		Code: OperationLimit, Field: "operation", Value: c.Op.String(),
+		Limit: fmt.Sprintf("%d operations per attempt, %d per benefit", limit, rowLimit), State: a.State.String(), Attempt: a.Number,
+		Message: fmt.Sprintf("exceeds the limit of operations: %d are already recorded for attempt %d", len(a.Receipts), a.Number),
+	}
+}
