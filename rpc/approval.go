@@ -30,8 +30,8 @@ type Approvals interface {
 type approvalService struct {
 	approvals Approvals
 	// exec runs approved commands on behalf of their proposers.
-	exec Executor
-	now  func() time.Time
+	exec  Executor
+	reads Reader
 	// auth is used to count possible approvers.
 	auth *authenticator
 	// nonLedgerOps applies approved changes that are not ledger commands.
@@ -104,11 +104,38 @@ func (s *approvalService) ListApprovals(ctx context.Context, m *cofferv1.ListApp
 	if err != nil {
 		return nil, err
 	}
+	visible := make([]bool, len(all))
+	err = db.Overlap(ctx, len(all), concurrentApprovalReads, func(i int) (err error) {
+		visible[i], err = s.visible(ctx, all[i])
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
 	res := &cofferv1.ListApprovalsResponse{NextPageToken: next}
-	for _, r := range all {
-		res.Approvals = append(res.Approvals, convert.ApprovalOf(s.now(), r))
+	for i, r := range all {
+		if visible[i] {
+			res.Approvals = append(res.Approvals, convert.ApprovalOf(s.reads.Now(), r))
+		}
 	}
 	return res, nil
+}
+
+// concurrentApprovalReads bounds the budgets that one list of requests reads at once.
+const concurrentApprovalReads = 32
+
+// visible reports whether the caller may see a request. Marketing sees none about an order, a payment or a wallet.
+func (s *approvalService) visible(ctx context.Context, r *approval.Request) (bool, error) {
+	switch c := &r.Command; {
+	case hasRoleOrIsOperator(ctx, readerRoles|orderStaff):
+		return true, nil
+	case c.Key.Order != "", c.Op == ledger.OpSettlePayment, c.Op == ledger.OpChannel, c.Kind == ledger.KindWallet:
+		return false, nil
+	case r.Budget.IsZero():
+		return true, nil
+	}
+	wallet, err := isWallet(ctx, s.reads, r.Budget)
+	return !wallet, err
 }
 
 func (s *approvalService) GetApproval(ctx context.Context, m *cofferv1.GetApprovalRequest) (*cofferv1.GetApprovalResponse, error) {
@@ -116,7 +143,14 @@ func (s *approvalService) GetApproval(ctx context.Context, m *cofferv1.GetApprov
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.GetApprovalResponse{Approval: convert.ApprovalOf(s.now(), r)}, nil
+	visible, err := s.visible(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	if !visible {
+		return nil, roleDenied(ctx, "may see only requests about campaigns", readerRoles|orderStaff|access.Operator)
+	}
+	return &cofferv1.GetApprovalResponse{Approval: convert.ApprovalOf(s.reads.Now(), r)}, nil
 }
 
 // vote records the caller's vote on a request.
@@ -135,7 +169,7 @@ func (s *approvalService) Approve(ctx context.Context, m *cofferv1.ApproveReques
 	}
 	res := &cofferv1.ApproveResponse{}
 	// A request to change the policy has no command to run: the vote itself applies the new policy.
-	if st := r.Status(s.now()); r.Policy == nil && (st == approval.Approved || st == approval.Done) {
+	if st := r.Status(s.reads.Now()); r.Policy == nil && (st == approval.Approved || st == approval.Done) {
 		if err = s.applyApproved(ctx, r, res); errors.Is(err, &ledger.Rejection{Code: ledger.ApprovalRequired}) {
 			return nil, approval.Moved(r) // the request's subject has changed, which voids its approvals
 		}
@@ -149,7 +183,7 @@ func (s *approvalService) Approve(ctx context.Context, m *cofferv1.ApproveReques
 			return nil, err
 		}
 	}
-	res.Approval = convert.ApprovalOf(s.now(), r)
+	res.Approval = convert.ApprovalOf(s.reads.Now(), r)
 	return res, nil
 }
 
@@ -213,5 +247,5 @@ func (s *approvalService) Reject(ctx context.Context, m *cofferv1.RejectRequest)
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.RejectResponse{Approval: convert.ApprovalOf(s.now(), r)}, nil
+	return &cofferv1.RejectResponse{Approval: convert.ApprovalOf(s.reads.Now(), r)}, nil
 }

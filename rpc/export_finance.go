@@ -24,12 +24,16 @@ type shareRow struct {
 func (s *reportService) shareRows(ctx context.Context, q reports.Query, write func(*shareRow) error) error {
 	return s.reports.Shares(ctx, q, func(p *reports.Part) error {
 		b := p.Order.Budget
-		return write(&shareRow{
+		row := shareRow{
 			Time: p.Receipt.Outcome.At.UnixMilli(), Funder: p.Name, Budget: b.ID.String(),
 			OrderID: p.Order.Key.Order, BenefitKey: p.Order.Key.Benefit, Cause: p.Receipt.ID,
 			Currency: b.Currency, Decimals: decimals(b.Currency),
 			SpentMinor: p.Spent, RefundedMinor: p.Refunded, NetMinor: p.Spent - p.Refunded,
-		})
+		}
+		if key := callerFrom(ctx).key; key.Restricted() && !key.Covers(b.ID) { // only the share is the funder's own
+			row.Budget, row.OrderID, row.BenefitKey, row.Cause = "", "", "", ""
+		}
+		return write(&row)
 	})
 }
 

@@ -119,15 +119,23 @@ func (g *requestGuard) marketingObjection(ctx context.Context, request any, only
 		return "", err
 	}
 	for _, id := range budgets {
-		b, err := g.reads.Budget(ctx, id)
-		if isFailure(err) {
+		wallet, err := isWallet(ctx, g.reads, id)
+		if err != nil {
 			return "", err
 		}
-		if err == nil && b.Kind == ledger.KindWallet {
+		if wallet {
 			return "may not use wallets or gift cards", nil
 		}
 	}
 	return "", nil
+}
+
+func isWallet(ctx context.Context, reads Reader, id ledger.BudgetID) (bool, error) {
+	b, err := reads.Budget(ctx, id)
+	if isFailure(err) {
+		return false, err
+	}
+	return err == nil && b.Kind == ledger.KindWallet, nil
 }
 
 // isFailure reports whether a lookup failed, as opposed to finding its item or finding that there is none.

@@ -215,6 +215,10 @@ func TestRestrictedKeys(t *testing.T) {
 		closes.Budget.Funder = brand
 		cart := cartOf(brand)
 		cart.Benefits[0].Budget = budget
+		cart.Benefits[0].Quote = &cofferv1.Quote{
+			Lines:   []*cofferv1.QuoteLine{{LineId: "l", Quantity: 1, AmountMinor: 100}},
+			Funders: []*cofferv1.QuoteFunder{{FunderId: "acme", Weight: 1}},
+		}
 		w.must(ops.HoldOrder(ctx, cart))
 		w.must(ops.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: brand, Revision: 1, PaymentId: brand}))
 		type object = map[string]any

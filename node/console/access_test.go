@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/access"
@@ -126,6 +127,23 @@ func TestJobRolesStayInTheirJob(t *testing.T) {
 		got := post(w.node(t), "ReservationService/Execute", w.tokens[role], tenant, batch)
 		if !regexp.MustCompile(`"order":.*` + want).MatchString(got) {
 			t.Errorf("%s: %s", role, got)
+		}
+	}
+}
+
+func TestMarketingSeesNoRequestsAboutCustomers(t *testing.T) {
+	w, ctx := newWorld(t, access.Operator, access.Marketing, access.Finance), t.Context()
+	at := serve(t, w.node(t))
+	w.must(w.client(at, "operator").CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: "c-17", Currency: "BRL"}))
+	w.Must(storetest.Create("SPRING", 1, ledger.Policy{}))
+	w.must(w.Approvals.SetPolicy(ctx, approval.Policy{Tenant: tenant, Rules: []approval.Rule{{Op: ledger.OpClose}}}, ledger.Caller{Person: "ana"}))
+	for _, budget := range []string{"SPRING", "c-17"} {
+		w.Refused(ledger.ApprovalRequired, storetest.OnBudget(ledger.OpClose, budget, "close "+budget, 0))
+	}
+	for role, wantWallet := range map[string]bool{"marketing": false, "finance": true} {
+		got := post(w.node(t), "ApprovalService/ListApprovals", w.tokens[role], tenant, "{}")
+		if !strings.Contains(got, "SPRING") || strings.Contains(got, "c-17") != wantWallet {
+			t.Errorf("%s lists %s", role, got)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package console_test
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -39,7 +40,8 @@ func liveWithCodes(u *user) {
 func TestCodesStaySecret(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, access.Operator, access.Auditor, access.Service)
-	at, ctx := serve(t, w.node(t)), t.Context()
+	server := w.node(t)
+	at, ctx := serve(t, server), t.Context()
 	ops, shop, auditor := w.client(at, "operator"), w.client(at, "service"), w.client(at, "auditor")
 	w.must(ops.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: "w", Currency: "BRL"}))
 	sale := &cofferv1.CreateCodeRequest{Budget: "w", IdempotencyKey: "k", Pattern: "############"}
@@ -58,11 +60,35 @@ func TestCodesStaySecret(t *testing.T) {
 		fmt.Sprint(ops.GetBudget(ctx, text)),
 		b.send("search", "q", "code="+text).url.String(), b.send("show?view=customer", "id", text).url.String(),
 	}
+	const reserve = `{"reserve":{"order_id":"o","benefit_key":"b","budget":"X","amount_minor":1,"currency":"BRL","ttl":"60s"}}`
+	const cart = `{"order_id":"o","revision":1,"currency":"BRL","ttl":"60s","benefits":[{"benefit_key":"b","wallet":"X","amount_minor":1}]}`
+	for call, request := range map[string]string{
+		"ReservationService/Execute":     `{"commands":[` + reserve + `,{"hold_order":` + cart + `}]}`,
+		"ReservationService/ExecuteBulk": `{"template":` + strings.Replace(reserve, `"order_id":"o",`, "", 1) + `,"order_ids":["p"]}`,
+		"ReservationService/HoldOrder":   cart,
+		"ReservationService/Preview":     `{"command":` + reserve + `}`,
+		"CouponService/ClaimCodes":       `{"claims":[{"budget":"X","customer":"c","idempotency_key":"k"}]}`,
+	} {
+		for role, code := range map[string]string{"operator": text, "service": "4H7N-2W9R-K7PA"} {
+			got := post(server, call, w.tokens[role], tenant, strings.ReplaceAll(request, "X", code))
+			if strings.Contains(got, code) || !strings.Contains(got, "…") {
+				t.Errorf("%s as %s: %s", call, role, got)
+			}
+		}
+	}
+	for _, path := range []string{"", "report", "export", "cases", "orders", "wallet?id=w"} {
+		for _, form := range regexp.MustCompile(`(?s)<form.*?</form>`).FindAllString(b.open(path).body, -1) {
+			if typed := regexp.MustCompile(`<input (id|name)=|"month"`); typed.MatchString(form) && !strings.Contains(form, `"post"`) {
+				t.Errorf("what is typed into this form reaches a URL: %s", form)
+			}
+		}
+	}
+	seen = append(seen, b.send("show", "tenant", "4H7N-2W9R-K7PA").url.String(), b.send("show?view=download", "budget", text).url.String())
 	w.must(nil, w.Reports().Activities(ctx, tenant, report.Period{Cutoff: w.Now().Add(time.Hour)}, func(a *report.Activity) error {
 		seen = append(seen, a.Subject)
 		return nil
 	}))
-	if all := strings.Join(seen, "\n"); strings.Contains(all, text) || !strings.Contains(all, "lost …") {
+	if all := strings.Join(seen, "\n"); strings.Contains(all, text) || strings.Contains(all, "4H7N") || !strings.Contains(all, "lost …") {
 		t.Errorf("%s is not masked in:\n%s", text, all)
 	}
 

@@ -2,6 +2,8 @@ package console
 
 import (
 	"net/url"
+
+	"github.com/coffer-ledger/coffer/ledger/coupon"
 )
 
 // maxTypedFields bounds the fields of a filter or preview.
@@ -16,7 +18,7 @@ func (v *visit) masked(text string) string {
 // form cannot use GET, because a code that was typed into it would reach the browser's history and the logs of proxies.
 func (v *visit) showForm() {
 	name, form := v.r.URL.Query().Get("view"), v.r.PostForm
-	if views[name] == nil && actions[name].confirm == nil || len(form) > maxTypedFields {
+	if name != "" && views[name] == nil && actions[name].confirm == nil || len(form) > maxTypedFields {
 		v.renderError(formError("The form was modified. Go back and submit it again."))
 		return
 	}
@@ -36,5 +38,6 @@ func (v *visit) showForm() {
 			values[0] = mask(values[0])
 		}
 	}
+	v.Tenant = coupon.MaskLikely(v.Tenant) // a mistyped tenant has no codes to look up
 	seeOther(v.w, v.pageURL(name, form))
 }

@@ -45,6 +45,8 @@ func (s *Store) Masker(ctx context.Context, tenant string, texts ...string) (*st
 	for _, text := range texts {
 		parts = append(parts, coupon.Candidates(text)...)
 	}
+	slices.Sort(parts)
+	parts = slices.Compact(parts)
 	slices.Reverse(parts) // a code must be replaced before a shorter one that it starts with
 	found, err := s.Lookup(ctx, tenant, parts...)
 	for i, c := range found {
