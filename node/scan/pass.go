@@ -95,6 +95,9 @@ func (e *Expiry) readExpiries(ctx context.Context, holds []schema.DueKey, expire
 		keys[i] = h.OrderKey
 	}
 	rows, err := e.idx.Locate(ctx, keys)
+	if half := len(holds) / 2; schema.IsCorrupt(err) && half > 0 {
+		return errors.Join(e.readExpiries(ctx, holds[:half], expires), e.readExpiries(ctx, holds[half:], expires))
+	}
 	if err != nil && !schema.IsCorrupt(err) {
 		return fmt.Errorf("read holds before expiry: %w", err)
 	}

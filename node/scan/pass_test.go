@@ -2,6 +2,7 @@ package scan
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -202,5 +203,29 @@ func TestBatchesHaveMoreBucketsAtADistance(t *testing.T) {
 		if len(batch) != tc.size || cost(batch) != tc.cost {
 			t.Errorf("%s: %d commands that cost %d, want %d and %d", tc.name, len(batch), cost(batch), tc.size, tc.cost)
 		}
+	}
+}
+
+// tornIndex cannot read the order "torn", and has one attempt of every other.
+type tornIndex struct{ *fakeLedger }
+
+func (tornIndex) Locate(_ context.Context, keys []ledger.OrderKey) (rows []*ledger.Reservation, _ error) {
+	for _, k := range keys {
+		if k.Order == "torn" {
+			return nil, schema.Corrupt("row", errors.New("torn"))
+		}
+		rows = append(rows, &ledger.Reservation{Attempts: []ledger.Attempt{{Number: 1}}})
+	}
+	return rows, nil
+}
+
+func TestCorruptRowHidesOnlyItsOwnExpiry(t *testing.T) {
+	var holds []schema.DueKey
+	for _, order := range []string{"a", "b", "torn", "c", "d"} {
+		holds = append(holds, schema.DueKey{OrderKey: ledger.OrderKey{Order: order, Benefit: "coupon"}, Attempt: 1})
+	}
+	expires := map[schema.DueKey]time.Time{}
+	if err := (&Expiry{idx: tornIndex{}}).readExpiries(t.Context(), holds, expires); err != nil || len(expires) != 4 {
+		t.Errorf("got %v, %v", expires, err)
 	}
 }
