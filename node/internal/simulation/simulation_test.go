@@ -12,7 +12,7 @@
 // the node's own retries, can still vary, so a rare failure may need several runs of its seed.
 //
 // The simulation does not cover Execute calls with several commands for one order, order files, final saga steps,
-// region recovery, Raft elections, or raising the store format.
+// region recovery, Raft elections, raising the store format, restores, copies between engines, or the test clock.
 package simulation
 
 import (

@@ -111,10 +111,14 @@ func (w *world) addSite(name string) *site {
 	}
 	s.http = &http.Client{Transport: &http.Transport{DialContext: w.net.dial, MaxIdleConnsPerHost: 16, DisableCompression: true}}
 	for role, token := range w.keys.tokens {
-		s.clients[role] = client.New(s.url(), client.WithHTTPClient(s.http), client.WithToken(token), client.WithMaxAttempts(1), client.WithoutBatching())
+		s.addClient(role, token)
 	}
 	s.boot()
 	return s
+}
+
+func (s *site) addClient(role, token string) {
+	s.clients[role] = client.New(s.url(), client.WithHTTPClient(s.http), client.WithToken(token), client.WithMaxAttempts(1), client.WithoutBatching())
 }
 
 // chooseDistance returns the forced round trip time or, in some seeds, one of up to 30 ms.

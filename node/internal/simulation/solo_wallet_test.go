@@ -167,3 +167,15 @@ func succeedAfterVoid(s *solo) {
 		s.expectCredits(wallet, balance, nil)
 	}
 }
+
+// refundOverdraft is refunded for work whose debt a trial has repaid, and gets the trial's credits back.
+func refundOverdraft(s *solo) {
+	wallet := s.ownWallet(&cofferv1.WalletPolicy{OverdraftMinor: 100})
+	s.give(wallet, "own", &cofferv1.GrantRequest{AmountMinor: 20})
+	must(s.agent, (*api).Charge, s.chargeRequest(wallet, "cpu", 100))
+	s.give(wallet, "trial", &cofferv1.GrantRequest{AmountMinor: 80, ExpiresIn: durationpb.New(24 * time.Hour), Free: true})
+	s.expectCredits(wallet, 0, nil)
+	must(s.agent, (*api).Refund, &cofferv1.RefundRequest{JobId: s.id, RefundId: "goodwill", AmountMinor: 90})
+	s.received[wallet] = 10
+	s.expectCredits(wallet, 90, map[string]int64{"trial": 80})
+}
