@@ -262,7 +262,28 @@ func TestImportSurvivesKills(t *testing.T) {
 	}
 	t.Logf("%d cards after %s; peak memory: node %s", count, time.Since(start), peakMemory(node))
 	contains(t, out.String(), fmt.Sprintf(`"totals_minor":{"EUR":%d}`, sum))
-	contains(t, must(t, "report", "--json", "--server", url, "--timeout", "1h"),
+	slowly := func(args ...string) string { // these take longer than patience
+		var out bytes.Buffer
+		start := time.Now()
+		if code := run(t.Context(), append(args, "--server", url, "--timeout", "1h"), &out, &out, nil); code != exitOK {
+			t.Fatalf("%s: %s", args, &out)
+		}
+		t.Logf("%s took %s; peak memory: node %s", args, time.Since(start), peakMemory(node))
+		return out.String()
+	}
+	contains(t, slowly("coffer", "report", "--json"),
 		fmt.Sprintf(`"kind":"GIFT_CARD","currency":"EUR","decimals":2,"count":"%d","opening_minor":"%d","funded_minor":"0"`, count, sum))
-	must(t, "audit", "--server", url, "--timeout", "1h")
+	slowly("coffer", "audit")
+}
+
+func TestRepeatedSaleNamesARevokedCode(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	sale := strings.Fields("card sell --wallet card --amount 50.00 --currency BRL --key sale")
+	s.cli(t, sale...)
+	if out := s.cli(t, sale...); strings.Contains(out, "revoked") {
+		t.Error(out)
+	}
+	s.cli(t, "card", "replace", "card", "--reason", "lost")
+	contains(t, s.cli(t, sale...), "has since been revoked")
 }

@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -66,8 +67,32 @@ func tableRows(t *testing.T, store string) map[string]string {
 	return all
 }
 
-// The store of the last release has every kind of row. On each engine, it has the same audit and the same rows, which
-// include the heads of the hash chains.
+// newRows returns a stopped ledger with the kinds of rows that the last release lacks.
+func newRows(t *testing.T) string {
+	t.Helper()
+	store, tokens := t.TempDir(), filepath.Join(t.TempDir(), "tokens.yaml")
+	token := strings.TrimSpace(must(t, "token", "new", "--id", "ops", "--tenant", "*", "--role", "operator", "--file", tokens))
+	s := serveEnv(t, store, []string{"COFFER_TOKENS=" + tokens})
+	for _, line := range []string{
+		"key create web --role checkout",
+		"card sell --wallet card --amount 50.00 --currency BRL",
+		"order hold cart --revision 1 --benefit b,wallet=card,amount=5.00",
+		"order commit cart --revision 1 --payment p",
+		"budget create ONE --currency BRL",
+		"code create ONE HELLO --per-customer 1",
+		"usage import " + csvFile(t, "code,customer\nHELLO,c-1\nHELLO,c-2\n"),
+		"customer erase c-1 --id ticket",
+	} {
+		if code, out, errs := cofferEnv(t, []string{"COFFER_TOKEN=" + token}, strings.Fields(line+" --server "+s.url)...); code != exitOK {
+			t.Fatalf("%s: %s%s", line, out, errs)
+		}
+	}
+	s.end(t)
+	return store
+}
+
+// The store of the last release and a new one together have rows in every table. On each engine, they have the same
+// audit and the same rows, which include the heads of the hash chains.
 func TestCopyKeepsEveryKindOfRow(t *testing.T) {
 	t.Parallel()
 	releases, _ := filepath.Glob("../../node/testdata/released/*/rows.txt")
@@ -82,8 +107,30 @@ func TestCopyKeepsEveryKindOfRow(t *testing.T) {
 		value, _ := hex.DecodeString(v)
 		released["coffer"+string(key)] = string(value)
 	}
-	from := t.TempDir()
-	put(t, from, released)
+	old := t.TempDir()
+	put(t, old, released)
+	copied := map[string]bool{"M": true, "H": true} // see tableRows
+	for _, store := range []string{old, newRows(t)} {
+		for key := range copyThroughEngines(t, store) {
+			copied[key[1:2]] = true
+		}
+	}
+	sources, _ := filepath.Glob("../../ledger/store/schema/*.go")
+	declared := map[string]bool{}
+	for _, path := range sources {
+		source, _ := os.ReadFile(path)
+		for _, m := range regexp.MustCompile(`\b[tT]able[A-Z]\w*\s+= "(.)"`).FindAllSubmatch(source, -1) {
+			declared[string(m[1])] = true
+		}
+	}
+	if !maps.Equal(copied, declared) {
+		t.Errorf("the tables %s were copied, want %s", slices.Sorted(maps.Keys(copied)), slices.Sorted(maps.Keys(declared)))
+	}
+}
+
+// copyThroughEngines moves a ledger from engine to engine, and returns its rows.
+func copyThroughEngines(t *testing.T, from string) map[string]string {
+	t.Helper()
 	audit, rows := must(t, "audit", "--store", from), tableRows(t, from)
 	checkAudit(t, audit)
 	for _, to := range engineTour(t) {
@@ -91,11 +138,12 @@ func TestCopyKeepsEveryKindOfRow(t *testing.T) {
 		if got := must(t, "audit", "--store", to); got != audit {
 			t.Errorf("the audit of %s:\n%s\nwant:\n%s", to, got, audit)
 		}
-		if got := tableRows(t, to); len(got) < 300 || !maps.Equal(got, rows) {
+		if got := tableRows(t, to); !maps.Equal(got, rows) {
 			t.Errorf("the %d rows of %s differ from the original's %d", len(got), to, len(rows))
 		}
 		from = to
 	}
+	return rows
 }
 
 // A subscriber and a webhook that are behind at each move get every event, under one ID.

@@ -40,7 +40,8 @@ in both stores. Delete it once the destination has a backup. To go back, copy th
 a new store. To rehearse, copy a restored backup, which stays in standby.
 
 Event IDs, cursors and hash chains are unchanged, and new events have a new incarnation.
-Archive files and other files of the nodes are not copied; keep their settings.
+Archive files and other files of the nodes are not copied; keep their settings. A paused
+node looks stopped, but could accept a fact into the source when it resumes.
 
 --abort --force treats the source as a restored backup: it lacks any later changes of the
 destination, and is in standby until "coffer cluster live".

@@ -61,11 +61,28 @@ func (k *cardSell) Run(c *cli.Context) error {
 		if err != nil {
 			return k.WithKeyHint(s.ExplainError(err))
 		}
-		return showCard(c, res, res.GetCode())
+		return showCard(ctx, c, s, res)
 	})
 }
 
-func showCard(c *cli.Context, res walletResponse, code string) error {
+// cardResponse is the response to a sale or a replacement.
+type cardResponse interface {
+	walletResponse
+	GetCode() string
+	GetCodeId() string
+}
+
+func showCard(ctx context.Context, c *cli.Context, s *cli.Server, res cardResponse) error {
+	code := res.GetCode()
+	if res.GetReplayed() {
+		current, err := s.GetCode(ctx, &cofferv1.GetCodeRequest{CodeId: res.GetCodeId()})
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		if current.GetCoupon().GetState() == cofferv1.CodeState_CODE_STATE_REVOKED {
+			code += ", which has since been revoked"
+		}
+	}
 	return c.Show(res, func() {
 		if res.GetReplayed() {
 			c.Printf("already done\n")
@@ -140,6 +157,6 @@ func (k *cardReplace) Run(c *cli.Context) error {
 		if err != nil {
 			return k.WithKeyHint(s.ExplainError(err))
 		}
-		return showCard(c, res, res.GetCode())
+		return showCard(ctx, c, s, res)
 	})
 }

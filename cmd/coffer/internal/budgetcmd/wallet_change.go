@@ -124,7 +124,8 @@ type walletMerge struct {
 // Help returns the extended help text.
 func (walletMerge) Help() string {
 	return `Both wallets must be open and have the same currency. The first must have no debt, running
-plan or scheduled grant. A merge cannot be undone.
+plan or scheduled grant. A merge cannot be undone, and leaves expired credits behind, so
+extend an ended gift card first.
 
 Grants keep their names and terms. Orders stay in the closed wallet's statement: their
 refunds and releases are passed on, and an undone refund or a late success is collected from

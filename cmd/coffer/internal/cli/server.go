@@ -111,6 +111,9 @@ func (s *Server) ExplainUnsent(subject string, err error) error {
 	explained := s.ExplainError(err)
 	var e *client.Error
 	var op *net.OpError
+	if client.ReasonOf(err) == ledger.PermissionDenied && strings.HasPrefix(subject, "the currency") {
+		return fmt.Errorf("state %s in the command, because it could not be read: %w", subject, explained)
+	}
 	if (errors.As(err, &e) && e.Detail != nil) || (errors.As(err, &op) && op.Op == "dial") {
 		return explained // a server error or a failed dial is already clear
 	}
