@@ -106,6 +106,7 @@ func (c *Code) succeed(old *Code) *ledger.Rejection {
 	conflict := func(message string) *ledger.Rejection {
 		return &ledger.Rejection{
 			Code: ledger.CodeIllegalState, Field: "code", Value: old.Masked(), State: old.State.String(), Message: message,
+			Instead: "remove or correct this record",
 		}
 	}
 	claimed := old.Claim.Key != ""
@@ -129,7 +130,8 @@ func (c *Code) succeed(old *Code) *ledger.Rejection {
 		c.Uses = max(0, c.Uses+old.Uses-old.Origin.Uses)
 	}
 	c.Text, c.Batch, c.Line, c.Created, c.Version = old.Text, old.Batch, old.Line, old.Created, old.Version+1
-	c.Paused, c.BatchPaused = c.Paused || old.Paused, old.BatchPaused
+	pausedHere := old.Paused && old.Changes > 0
+	c.Paused, c.BatchPaused = c.Paused || pausedHere, old.BatchPaused
 	c.Exceptions, c.Changes, c.FirstTerms = old.Exceptions, old.Changes, old.FirstTerms
 	c.Noticed = old.Noticed && c.Expires().Equal(old.Expires())
 	return nil

@@ -39,6 +39,7 @@ type balanceImport struct {
 	// last is the receipt of the latest version's grant, or nil. void removes that grant, and fund adds the next.
 	last                       *ledger.BudgetReceipt
 	create, freeze, void, fund *ledger.Command
+	voidKey                    string
 }
 
 func (o *OpeningBalance) key(version int) string {
@@ -114,7 +115,8 @@ func (m *importer) planCommands(w *balanceImport, version int) (rej *ledger.Reje
 		w.freeze = plan(ledger.Command{Op: ledger.OpFreeze, ID: ledger.OpeningKey(w.Wallet, "", "freeze")})
 	}
 	if key := w.key(version); version > 0 {
-		w.void = plan(ledger.Command{Op: ledger.OpVoidGrant, ID: key + ":void", Terms: &ledger.Terms{Name: key}})
+		w.voidKey = key + ":void"
+		w.void = plan(ledger.Command{Op: ledger.OpVoidGrant, ID: w.voidKey, Terms: &ledger.Terms{Name: key}})
 	}
 	if w.Amount == 0 {
 		return rej
@@ -155,7 +157,15 @@ func (m *importer) importBalance(w *balanceImport, out *Imported) error {
 	if w.void != nil {
 		w.void.Terms.Replaced = w.fund != nil
 	}
-	last, changed, err := m.runInTurn(w.create, w.freeze, w.void, w.fund)
+	last, changed, err := m.runInTurn(w.create, w.freeze, w.void)
+	if err == nil && last.Err == nil && w.fund != nil {
+		if m.onlyLowers(w) {
+			m.review.Exempt = w.fund
+		}
+		var funded bool
+		last, funded, err = m.runInTurn(w.fund)
+		changed = changed || funded
+	}
 	if err != nil {
 		return err
 	}
@@ -170,6 +180,17 @@ func (m *importer) importBalance(w *balanceImport, out *Imported) error {
 		m.putCode(w.code, out)
 	}
 	return last.Err
+}
+
+// onlyLowers reports whether w.fund gives back no more than the void before it took, on the same terms.
+func (m *importer) onlyLowers(w *balanceImport) bool {
+	if w.last == nil {
+		return false
+	}
+	before := *w.fund
+	before.Amount, _ = w.last.Amount()
+	void := m.rows.Receipt(m.req.Tenant, w.voidKey).Value
+	return void != nil && w.fund.Amount <= void.Removed && bytes.Equal(before.Canonical(), w.last.Request)
 }
 
 // dropNeedlessCommands clears the commands of w that must not run, and reports whether the balance has ended.

@@ -148,6 +148,18 @@ func TestImportObeysApprovalRules(t *testing.T) {
 	w.Audit()
 }
 
+func TestLoweredImportNeedsNoApproval(t *testing.T) {
+	w := newImportWorld(t)
+	ending := importedCard("extended", 250)
+	ending.Balance.Expires = w.Now().Add(time.Hour)
+	w.bring("created", false, importedCard("lowered", 250), importedCard("raised", 250), ending)
+	w.guard(approval.Rule{Above: 100})
+	w.bring("updated", true, importedCard("lowered", 240))
+	w.wantBalance("lowered", 240)
+	w.bring("APPROVAL_REQUIRED", true, importedCard("raised", 251), importedCard("extended", 240))
+	w.Audit()
+}
+
 // The buckets already have shares of the code when its past uses arrive, and must not keep them.
 func TestImportedUsesCountOnce(t *testing.T) {
 	w := newImportWorld(t)
@@ -257,4 +269,15 @@ func TestImportedUseCountsOnceWhenItsCustomerIsCorrected(t *testing.T) {
 		t.Error("the use does not count once, for ida")
 	}
 	w.Audit()
+}
+
+func TestImportLiftsItsOwnPause(t *testing.T) {
+	w := newImportWorld(t)
+	draft := importedShared("DRAFT", 0, 100)
+	draft.Code.Paused = true
+	w.bring("created", false, draft)
+	w.bring("updated", true, importedShared("DRAFT", 0, 100))
+	if !w.redeem("B", "DRAFT", "c", 1) {
+		t.Error("the published code is still paused")
+	}
 }

@@ -111,6 +111,9 @@ func (r *row) person(s string) string {
 			r.failf("customer %.60q is a list of several; keep one, or pass --keep-ids if this is one ID", s)
 			return s
 		}
+		if strings.Contains(s, "*") && strings.Contains(s, "@") {
+			r.failf("customer %.60q is a pattern; name one customer, or pass --keep-ids if this is an ID", s)
+		}
 		s = strings.TrimPrefix(s, "mailto:")
 		if strings.HasSuffix(s, ">") {
 			if address, err := mail.ParseAddress(s); err == nil {

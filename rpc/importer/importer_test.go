@@ -92,6 +92,8 @@ func TestFiles(t *testing.T) {
 		{wallets, "Code,Last Characters,Initial Balance,Current Balance,Enabled?¶A1,A1,9,5,false", "balanceMinor:500 & STATE_REVOKED"},
 		{usage, "Name,Email,Financial Status,Discount Code¶#1,a@b.c,paid,TEN¶#1,a@b.c,,¶#2,d@b.c,voided,TEN", "customer:a@b.c & !d@b.c"},
 		{codes, woo + `ten,publish,percent,10,3,0,1893456000,"7,8,7"`, "uses:-1 & used:3 & endTime:2030-01-01T00:00:00Z"},
+		{codes, woo + "soon,draft,percent,10,0,0,--,", "STATE_PAUSED & !endTime"},
+		{codes, "code,customer¶A1,*@example.com", "problem: customer & pattern"},
 		{codes, woo + "credit,publish,smart_coupon,10,0,0,,", "problem: discount_type"},
 		{usage, woo + `ten,publish,percent,10,3,0,,"7,8,7"`, "{customer:7},uses:2 & {customer:8},uses:1"},
 		{codes, "rule_id,code,usage_limit,usage_per_customer,times_used¶1,A1,NULL,2,5", "uses:-1,usesPerCustomer:2 & used:5"},

@@ -35,11 +35,11 @@ var stateWords = map[cofferv1.CodeState][]string{
 		"unredeemed", "partiallyused", "partiallyredeemed",
 	},
 	used:    {"used", "usedup", "redeemed", "fullyredeemed", "spent", "consumed", "depleted", "exhausted"},
-	paused:  {"paused"},
+	paused:  {"paused", "draft"},
 	expired: {"expired", "ended"},
 	revoked: {
 		"revoked", "disabled", "deactivated", "inactive", "invalid", "cancelled", "canceled", "void", "voided", "blocked",
-		"deleted", "archived", "trash", "draft", "frozen", "closed",
+		"deleted", "archived", "trash", "frozen", "closed",
 	},
 }
 

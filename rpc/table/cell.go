@@ -68,7 +68,7 @@ func Fold(s string) string {
 // IsNull reports whether a cell is empty, or is what a database client or a spreadsheet's user writes for no value.
 func IsNull(s string) bool {
 	switch s {
-	case "", "NULL", "null", "(null)", "(NULL)", "[NULL]", "<null>", `\N`, "None", "NaN", "nan", "NaT", "N/A", "n/a", "-", "–", "—":
+	case "", "NULL", "null", "(null)", "(NULL)", "[NULL]", "<null>", `\N`, "None", "NaN", "nan", "NaT", "N/A", "n/a", "-", "--", "–", "—":
 		return true
 	}
 	return false

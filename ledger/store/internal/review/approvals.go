@@ -70,7 +70,7 @@ func (s *Desk) AdmitBenefit(c *ledger.Command, v *ledger.View, d *ledger.Decisio
 
 // AdmitBudget is like AdmitBenefit for a budget command.
 func (s *Desk) AdmitBudget(c *ledger.Command, v *ledger.BudgetView, d *ledger.BudgetDecision) error {
-	if !c.Approvable() || d.Rejection != nil || d.Result.Replayed {
+	if !c.Approvable() || d.Rejection != nil || d.Result.Replayed || c == s.Exempt {
 		return s.closeRequest(c, d.Rejection, false)
 	}
 	p, err := s.loadPolicy(c.Budget.Tenant)

@@ -29,6 +29,8 @@ type Desk struct {
 	Missing int
 	// Applying is set while a request is being written. A panic during that time must abort the attempt.
 	Applying bool
+	// Exempt is a FUND that needs no approval, because it replaces credits that were just removed.
+	Exempt *ledger.Command
 
 	tx           kv.Tx
 	now          time.Time
