@@ -8,46 +8,71 @@ import (
 // Credits that repay a debt have paid for the charge behind it, so its refund returns them to their grant. As
 // unrestricted funds, they would lose their expiry and their origin.
 
-// MaxRepayments is the maximum length of [WalletState.Repayments].
+// MaxRepayments bounds the grants in [WalletState.Repayments], and likewise its other elements.
 const MaxRepayments = 16
 
-// Repayment is what one grant has paid toward a wallet's debt, less what has returned. It requires store format 4.
+// Repayment is what some credits have paid toward a debt, less what has returned. It requires store format 4.
 type Repayment struct {
+	// Credits has Seq 0 for unrestricted funds. A negative amount is that of spent ones, which a void has made a debt.
 	Credits Grant
-	// Entry is the Seq of the latest entry with which the grant paid.
+	// Entry is the Seq of the latest entry with which they paid.
 	Entry uint64
 }
 
 // Debt returns what the wallet owes.
 func (b *Bucket) Debt() int64 { return max(0, -b.unrestricted()) }
 
-// withRepayment returns the state after an amount of g has repaid debt. w may be nil. A full list forgets its smallest
-// element, so that small grants cannot push out a large one.
+// withRepayment returns the state after an amount of g has repaid debt. w may be nil.
 func (w *WalletState) withRepayment(g Grant, amount int64, entry uint64) *WalletState {
-	if g.Seq == 0 || amount == 0 {
+	if amount == 0 {
 		return w
 	}
 	next := *cmp.Or(w, &WalletState{})
 	list := slices.Clone(next.Repayments)
 	g.Amount = amount
-	if i := slices.IndexFunc(list, func(r Repayment) bool { return r.Credits.Seq == g.Seq }); i >= 0 {
+	if i := slices.IndexFunc(list, func(r Repayment) bool { return r.Credits.Seq == g.Seq }); i >= 0 && g.Seq != 0 {
 		g.Amount += list[i].Credits.Amount
 		list = slices.Delete(list, i, i+1)
 	}
-	if len(list) == MaxRepayments {
-		smallest := slices.MinFunc(list, func(a, b Repayment) int { return cmp.Compare(a.Credits.Amount, b.Credits.Amount) })
-		list = slices.DeleteFunc(list, func(r Repayment) bool { return r.Credits.Seq == smallest.Credits.Seq })
-	}
-	next.Repayments = append(list, Repayment{Credits: g, Entry: entry})
+	next.Repayments = append(forgetRepayment(list, g.Seq != 0), Repayment{Credits: g, Entry: entry})
 	return &next
+}
+
+// forgetRepayment makes room for a grant or for unrestricted funds. Of the latter it drops the oldest, but of grants the
+// smallest, so that small grants cannot push out a large one.
+func forgetRepayment(list []Repayment, ofGrant bool) []Repayment {
+	count, dropped := 0, 0
+	for i, r := range list {
+		if (r.Credits.Seq != 0) != ofGrant {
+			continue
+		}
+		if count == 0 || ofGrant && r.Credits.Amount < list[dropped].Credits.Amount {
+			dropped = i
+		}
+		count++
+	}
+	if count < MaxRepayments {
+		return list
+	}
+	return slices.Delete(list, dropped, dropped+1)
 }
 
 // repaid records that the decision's last entry has repaid debt with an amount of g.
 func (d *walletDecision) repaid(g Grant, amount int64) {
-	if b := d.wallet[0]; d.format4 && amount > 0 {
+	if b := d.wallet[0]; d.format4 && amount != 0 {
 		b.Wallet = b.Wallet.withRepayment(g, amount, b.Seq)
 		d.Wallet = b.Wallet
 	}
+}
+
+// topUp adds unrestricted funds to a wallet that is in debt.
+func topUp(v *BudgetView, c *Command) BudgetDecision {
+	d, _ := editWallet(v)
+	if r := d.add(c, EntryFund, c.Amount, 0, c.ID); r != nil {
+		return BudgetDecision{Rejection: r}
+	}
+	d.repaid(Grant{}, min(c.Amount, v.Buckets[0].Debt()))
+	return d.save(v, c)
 }
 
 // repayerSeq returns the Seq of a grant that went wholly to debt, and is therefore missing from its receipt, or 0.
@@ -64,17 +89,19 @@ func (b *Bucket) repayerSeq(key string) uint64 {
 	return 0
 }
 
-// returnTrace follows returning money to the grants that have borne its cost.
+// returnTrace follows returning money to the credits that have borne its cost.
 type returnTrace struct {
 	view  *View
-	state *WalletState
 	since uint64 // the attempt's first entry
-	parts []Grant
+	// state is the wallet's new state.
+	state *WalletState
+	// The money consists of debt that nothing has repaid, of unrestricted funds, and of the credits of grants.
+	unpaid, general int64
+	grants          []Grant
 }
 
-// traceReturn divides an amount that the attempt returns among grants, starting with the one that was drawn on last.
-// Unrestricted funds appear as a grant with Seq 0. It lowers a.Overdrawn, and also returns the wallet's new state.
-func (v *View) traceReturn(a *Attempt, amount int64) ([]Grant, *WalletState) {
+// traceReturn divides an amount that the attempt returns, starting with what it drew last, and lowers a.Overdrawn.
+func (v *View) traceReturn(a *Attempt, amount int64) returnTrace {
 	t := returnTrace{view: v, state: v.Bucket.Wallet.withOwnPeriods()}
 	for i := 0; i < len(a.Receipts) && t.since == 0; i++ {
 		t.since = a.Receipts[i].Outcome.Seq
@@ -82,44 +109,56 @@ func (v *View) traceReturn(a *Attempt, amount int64) ([]Grant, *WalletState) {
 	for _, g := range slices.Backward(a.payers()) {
 		g.Amount = min(amount, g.Amount)
 		amount -= g.Amount
-		if g.Seq != 0 {
-			t.followGrant(g)
-			continue
+		if g.Seq == 0 {
+			overdrawn := min(a.Overdrawn, g.Amount)
+			a.Overdrawn -= overdrawn
+			g.Amount -= overdrawn
+			t.followDebt(overdrawn)
 		}
-		overdrawn := min(a.Overdrawn, g.Amount)
-		a.Overdrawn -= overdrawn
-		t.followDebt(overdrawn)
-		t.parts = append(t.parts, Grant{Amount: g.Amount - overdrawn})
+		t.follow(g)
 	}
-	return t.parts, t.state
+	return t
 }
 
-// followGrant follows credits through rollovers and voids. Those that a void has recovered were a debt.
-func (t *returnTrace) followGrant(g Grant) {
+// follow follows credits through rollovers and voids. Those that a void has recovered were a debt.
+func (t *returnTrace) follow(g Grant) {
+	if g.Seq == 0 {
+		kept := t.take(g.Amount, -1, func(voided Grant) { t.followDebt(voided.Amount) })
+		t.general += kept
+		return
+	}
 	for _, part := range t.state.route(g, t.view.Now) {
 		if a := t.view.Bucket.Amendment(part.Seq); part.Seq == 0 || a != nil && a.Collected {
 			t.followDebt(part.Amount)
 		} else {
-			t.parts = append(t.parts, part)
+			t.grants = append(t.grants, part)
 		}
 	}
 }
 
-// followDebt follows a debt to the grants that have repaid some since the attempt began, oldest first.
+// followDebt follows a debt to the credits that have repaid it.
 func (t *returnTrace) followDebt(amount int64) {
+	unpaid := t.take(amount, 1, t.follow)
+	t.unpaid += unpaid
+}
+
+// take removes an amount from the repayments of one sign since the attempt began, oldest first. It passes each part to
+// next, and returns what is missing.
+func (t *returnTrace) take(amount, sign int64, next func(Grant)) int64 {
+	matches := func(r Repayment) bool { return r.Entry > t.since && sign*r.Credits.Amount > 0 }
 	for amount > 0 && t.state != nil {
-		i := slices.IndexFunc(t.state.Repayments, func(r Repayment) bool { return r.Entry > t.since })
+		i := slices.IndexFunc(t.state.Repayments, matches)
 		if i < 0 {
 			break
 		}
 		list := slices.Clone(t.state.Repayments)
 		g := list[i].Credits
-		g.Amount = min(amount, g.Amount)
+		g.Amount = min(amount, sign*g.Amount)
 		amount -= g.Amount
-		list[i].Credits.Amount -= g.Amount
+		list[i].Credits.Amount -= sign * g.Amount
 		t.state = new(*t.state)
 		t.state.Repayments = slices.DeleteFunc(list, func(r Repayment) bool { return r.Credits.Amount == 0 })
-		t.followGrant(g)
+		next(g)
 	}
-	t.parts = append(t.parts, Grant{Amount: amount})
+	return amount
 }

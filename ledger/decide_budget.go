@@ -238,6 +238,9 @@ func fund(v *BudgetView, c *Command) BudgetDecision {
 	if c.hasGrantTerms() {
 		return grant(v, c)
 	}
+	if v.atLeast(4) && v.Buckets[0].Debt() > 0 {
+		return topUp(v, c)
+	}
 	n := int64(v.Budget.Buckets())
 	shares := make([]int64, len(v.Buckets))
 	for i := range n {

@@ -169,7 +169,11 @@ func (d *walletDecision) voidStarted(v *BudgetView, c *Command, g Grant, keepSpe
 	}
 	switch {
 	case !keepSpent:
+		funded := b.Funded
 		d.recoverSpent(c, spent, v.Now)
+		if g.Seq == 0 {
+			d.repaid(Grant{}, b.Funded-funded)
+		}
 	case unspent > 0:
 		// Record the removed credits as lapsed, so that a refunded charge that later succeeds can use them.
 		d.lapse(&Grant{Seq: g.Seq, Expires: v.Now}, unspent)
@@ -205,10 +209,12 @@ func (d *walletDecision) recoverSpent(c *Command, spent int64, now time.Time) {
 		if part := min(spent, g.Amount); part > 0 && g.canPay("", now) {
 			g.Amount, spent = g.Amount-part, spent-part
 			d.record(c, EntryVoid, -part, g.Seq, c.ID)
+			d.repaid(*g, part)
 		}
 	}
 	if spent > 0 {
 		d.record(c, EntryVoid, -spent, 0, c.ID)
+		d.repaid(Grant{}, max(0, spent-b.Debt()))
 		b.Wallet.MaxDebt = max(b.Wallet.MaxDebt, -b.unrestricted())
 	}
 }

@@ -1,7 +1,6 @@
 package ledger
 
 import (
-	"cmp"
 	"slices"
 	"time"
 )
@@ -60,12 +59,10 @@ func (v *View) drawOnGrants(amount int64, grants []Grant) (moved []Grant) {
 // returnToGrants returns an attempt's money to the grants that paid for it. Money that is not restricted to kinds, and
 // has not expired, first repays the wallet's debt.
 func (v *View) returnToGrants(a *Attempt, change int64, grants []Grant) (moved, updated []Grant, state *WalletState) {
-	parts, state := v.traceReturn(a, change)
-	if v.atLeast(4) { // unrestricted funds repay debt before any grant does
-		slices.SortStableFunc(parts, func(a, b Grant) int { return cmp.Compare(min(a.Seq, 1), min(b.Seq, 1)) })
-	}
-	debt := v.Bucket.Debt()
-	for _, g := range parts {
+	t := v.traceReturn(a, change)
+	state = t.state
+	debt := max(0, v.Bucket.Debt()-t.unpaid)
+	for _, g := range slices.Insert(t.grants, 0, Grant{Amount: t.general}) {
 		expires := v.expiryOnReturn(g)
 		lost := v.atLeast(4) && (&Grant{Expires: expires}).Expired(v.Now)
 		if len(g.Kinds) == 0 && !lost {

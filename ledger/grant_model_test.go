@@ -42,12 +42,12 @@ type repaidCoins struct {
 // repay has a coin repay debt.
 func (m *coins) repay(c coin) {
 	m.owed--
-	if c.grant == "" {
+	if c.order == -1 { // the debt is cancelled
 		return
 	}
 	r := repaidCoins{c, 1, m.step}
 	for i := range m.repaid {
-		if old := &m.repaid[i]; old.grant == c.grant {
+		if old := &m.repaid[i]; old.grant == c.grant && c.grant != "" {
 			r.count, old.count = r.count+old.count, 0
 		}
 	}
@@ -160,7 +160,8 @@ func (m *coins) back(job string, n int, now time.Time, grace time.Duration) {
 			took[i] = m.repayer(job)
 		}
 	}
-	slices.SortStableFunc(took[len(took)-n:], func(a, b coin) int { return min(len(b.grant), 1) - min(len(a.grant), 1) })
+	rank := func(c coin) int { return min(c.order, 0) + min(len(c.grant), 1) } // debt, general funds, grants
+	slices.SortStableFunc(took[len(took)-n:], func(a, b coin) int { return rank(b) - rank(a) })
 	for range n {
 		c := took[len(took)-1]
 		took = took[:len(took)-1]

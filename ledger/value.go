@@ -21,8 +21,6 @@ func CreatedValue(v *BudgetView, c *Command, d *BudgetDecision) int64 {
 		return extensionValue(v, c, d)
 	case OpSetPlan:
 		return planValue(v, c, d)
-	case OpVoidGrant:
-		return exchangedValue(v.Buckets[0], c, d)
 	case OpClose:
 		if v.Into != nil { // the credits escape their wallet's end and limits
 			return d.Result.Outcome.Amount + v.Buckets[0].returnable()
@@ -74,18 +72,6 @@ func extensionValue(v *BudgetView, c *Command, d *BudgetDecision) int64 {
 	if v.Grant.isFundOf(v.Budget.ID) && !c.extendsCard() {
 		granted, _ := v.Grant.Amount()
 		return min(value, granted)
-	}
-	return value
-}
-
-// exchangedValue covers a void that collects from expiring grants: what then returns to the voided grant never expires.
-func exchangedValue(b *Bucket, c *Command, d *BudgetDecision) (value int64) {
-	for i := range d.Entries {
-		en := &d.Entries[i].Entry
-		collected := func(g Grant) bool { return g.Seq == en.RefersTo && g.Key != c.Terms.Name && !g.Expires.IsZero() }
-		if slices.ContainsFunc(b.Grants, collected) {
-			value -= en.Delta.Funded
-		}
 	}
 	return value
 }

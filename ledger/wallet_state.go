@@ -21,7 +21,7 @@ type WalletState struct {
 	Periods []PlanPeriod
 	// MergedInto names the wallet that takes over all credits of this one, or is empty.
 	MergedInto string
-	// Repayments lists the grants that have repaid debt, oldest first.
+	// Repayments lists the credits that have repaid debt, oldest first.
 	Repayments []Repayment
 }
 

@@ -62,7 +62,7 @@ func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Appl
 		return err
 	}
 	var sink *books.Bucket
-	for range 6 { // at most five loads (code, limits, allocation, pull, sink or merged credits), then the decision
+	for range 7 { // at most six loads (code, limits, allocation, pull, and a sink or twice merged credits), then the decision
 		d := ledger.Decide(&v, c)
 		switch d.Need {
 		case ledger.NeedCode:
@@ -80,7 +80,7 @@ func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Appl
 		case ledger.NeedSink:
 			sink, err = b.books.Sink(&v, &d, b.actor(c))
 		default:
-			if merged != nil && merged.Fetch(d.Rejection, v.Row.Attempt(c.Attempt), b.actor(c)) {
+			if merged != nil && merged.Fetch(&d, v.Row.Attempt(c.Attempt), b.actor(c)) {
 				continue
 			}
 			if err = b.finalizeDecision(c, &v, &d); err == nil {

@@ -2,6 +2,9 @@ package store_test
 
 import (
 	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -18,6 +21,7 @@ func TestRefundOfARepaidDebtKeepsTheExpiry(t *testing.T) {
 	overdraw, merge := job(ledger.OpCharge, "j", 50), onWallet(ledger.OpClose, "old", "merge", 0, ledger.Terms{Name: "acme"})
 	plan := onWallet(ledger.OpSetPlan, "acme", "p", 80, ledger.Terms{Name: "p", Per: ledger.PerDay, Ends: end, Free: true})
 	plan.Currency = "BRL"
+	void := onWallet(ledger.OpVoidGrant, "acme", "v", 0, ledger.Terms{Name: "unpaid"})
 	for name, story := range map[string]struct {
 		steps []ledger.Command
 		free  int64
@@ -31,8 +35,11 @@ func TestRefundOfARepaidDebtKeepsTheExpiry(t *testing.T) {
 		"two debts in turn": {[]ledger.Command{
 			job(ledger.OpCharge, "first", 50), trial("acme", 50), overdraw, job(ledger.OpRefund, "first", 0),
 		}, 50},
+		"a void that collects":                  {[]ledger.Command{grant("unpaid", 50, 1, 0), overdraw, trial("acme", 80), void}, 80},
+		"a void of general funds":               {[]ledger.Command{grant("unpaid", 50, 0, 0), overdraw, void, trial("acme", 80)}, 80},
+		"a void of general funds that collects": {[]ledger.Command{grant("unpaid", 50, 0, 0), overdraw, trial("acme", 80), void}, 80},
 		"the debt of a void": {[]ledger.Command{
-			grant("unpaid", 50, 1, 0), overdraw, onWallet(ledger.OpVoidGrant, "acme", "v", 0, ledger.Terms{Name: "unpaid"}), trial("acme", 80),
+			grant("unpaid", 50, 1, 0), overdraw, void, trial("acme", 80),
 		}, 80},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -93,4 +100,115 @@ func TestUndoTakesWhatItsRefundReturned(t *testing.T) {
 		on(ledger.OpReinstate, "o", "again", 0))
 	w.wantGrants("acme", "100 more=90")
 	w.Audit()
+}
+
+func TestDebtRepaidWithBoughtCreditsReturnsThem(t *testing.T) {
+	w := newImportWorld(t)
+	w.Must(wallet("acme", ledger.Policy{Overdraft: 50}), job(ledger.OpCharge, "first", 30), grant("bought", 30, 0, 0),
+		job(ledger.OpCharge, "second", 30), grant("trial", 30, 0, time.Hour), job(ledger.OpRefund, "first", 0))
+	w.wantGrants("acme", "30")
+	w.Must(job(ledger.OpRefund, "second", 0))
+	w.wantGrants("acme", "60 trial=30")
+	w.Audit()
+}
+
+// A merge does not change which credits pay for a late success or an undone refund.
+func TestMergedWalletRecallsWhatItsOrderReturned(t *testing.T) {
+	order := reserve("acme", "o", 30)
+	order.Wallet = true
+	merge, undo := onWallet(ledger.OpClose, "acme", "merge", 0, ledger.Terms{Name: "new"}), on(ledger.OpReinstate, "o", "r", 0)
+	refunded := []ledger.Command{order, on(ledger.OpCommit, "o", "", 0), on(ledger.OpReverse, "o", "r", 30)}
+	for _, writtenOff := range []bool{false, true} {
+		t.Run(fmt.Sprint("written off: ", writtenOff), func(t *testing.T) {
+			w := newImportWorld(t)
+			w.Must(wallet("acme", ledger.Policy{DebtCap: 100}), wallet("new", ledger.Policy{}), grant("trial", 60, 0, time.Hour),
+				onBudget(ledger.OpFund, "new", "bought", 50), job(ledger.OpCharge, "j", 20), job(ledger.OpRefund, "j", 0))
+			w.Must(refunded...)
+			w.Must(merge)
+			w.Clock.Advance(2 * time.Hour)
+			if writtenOff {
+				w.Must(onBudget(ledger.OpBreakage, "new", "", 0), onBudget(ledger.OpBreakage, "acme", "", 0))
+			}
+			w.Must(job(ledger.OpReclaimCharge, "j", 0), undo)
+			w.wantGrants("new", "50")
+			w.wantGrants("acme", "0")
+			w.Audit()
+		})
+	}
+	t.Run("bought credits", func(t *testing.T) {
+		w := newImportWorld(t)
+		w.Must(wallet("acme", ledger.Policy{}), wallet("new", ledger.Policy{}), grant("bought", 20, 0, 0), grant("card", 10, 5, 0),
+			onWallet(ledger.OpFund, "new", "trial", 30, ledger.Terms{Free: true}))
+		w.Must(refunded...)
+		w.Must(merge, undo)
+		w.wantGrants("new", "30 trial=30")
+		w.Audit()
+	})
+}
+
+// Once every order is refunded and every grant has expired, the customer has exactly what they bought.
+func TestOnlyBoughtCreditsOutliveTheirRefunds(t *testing.T) {
+	for seed := range uint64(60) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			w, rng := newImportWorld(t), rand.New(rand.NewPCG(seed, 0))
+			w.Must(wallet("old", ledger.Policy{Overdraft: 30}), wallet("new", ledger.Policy{Overdraft: 30}))
+			bought := map[string]int64{}
+			try := func(c ledger.Command) bool {
+				err := w.Do(c).Err
+				if err == nil {
+					t.Log(c.Op, c.Budget, c.Key.Order, c.ID, c.Amount, c.Terms)
+				}
+				return err == nil
+			}
+			paid := map[string]int64{}
+			for step := range 40 {
+				id, earlier := fmt.Sprint(step), fmt.Sprint(max(0, step-1-rng.IntN(6)))
+				name, amount := []string{"old", "old", "new"}[rng.IntN(3)], 1+rng.Int64N(20)
+				switch rng.IntN(14) {
+				case 0:
+					if try(onBudget(ledger.OpFund, name, id, amount)) {
+						bought[id] = amount
+					}
+				case 1, 2:
+					try(onWallet(ledger.OpFund, name, id, amount, ledger.Terms{Ends: w.Now().Add(time.Hour)}))
+				case 3:
+					if try(onWallet(ledger.OpVoidGrant, name, id, 0, ledger.Terms{Name: earlier})) {
+						delete(bought, earlier)
+					}
+				case 4:
+					try(onWallet(ledger.OpClose, "old", id, 0, ledger.Terms{Name: "new"}))
+				case 5:
+					w.Clock.Advance(40 * time.Minute)
+					try(onBudget(ledger.OpBreakage, name, "", 0))
+				case 6, 7, 8, 9:
+					if paid[earlier] > 0 && !try(on(ledger.OpReinstate, earlier, "r", 0)) {
+						try(on(ledger.OpReverse, earlier, "r", paid[earlier]))
+					}
+				default:
+					order := reserve(name, id, amount)
+					order.Wallet = true
+					if try(order) && try(on(ledger.OpCommit, id, "", 0)) {
+						paid[id] = amount
+					}
+				}
+			}
+			for _, id := range slices.Sorted(maps.Keys(paid)) {
+				try(on(ledger.OpReverse, id, "last", paid[id]))
+			}
+			w.Audit()
+			w.Clock.Advance(time.Hour)
+			var gained int64
+			for _, name := range []string{"old", "new"} {
+				v, err := w.Wallet(t.Context(), budgetID(name))
+				w.check(err)
+				gained += v.Total.Available
+			}
+			for _, amount := range bought {
+				gained -= amount
+			}
+			if gained != 0 {
+				t.Errorf("the customer has gained %d", gained)
+			}
+		})
+	}
 }

@@ -50,7 +50,7 @@ func (e *enc) repayments(list []ledger.Repayment) {
 }
 
 func (d *dec) repayments() (list []ledger.Repayment) {
-	for range d.bounded(ledger.MaxRepayments) {
+	for range d.bounded(2 * ledger.MaxRepayments) {
 		list = append(list, ledger.Repayment{Credits: d.grant(), Entry: d.uvarint()})
 	}
 	return list

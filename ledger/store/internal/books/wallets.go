@@ -32,6 +32,7 @@ func (b *Books) alert(k *Bucket) {
 type Merged struct {
 	books          *Books
 	old, successor *Bucket
+	recalled       bool
 }
 
 // Merged loads the successor of a loaded bucket, which may be nil. It returns nil if there is none.
@@ -56,10 +57,18 @@ func (b *Books) Merged(wallet *ledger.Bucket, format uint64) (m *Merged, err err
 	return nil, schema.Corrupt("bucket "+m.old.Value.ID.String(), errors.New("its merges lead to no wallet"))
 }
 
-// Fetch brings back the credits whose lack has made a command on the attempt a fail with r, and reports whether the
-// successor had them. r may be nil.
-func (m *Merged) Fetch(r *ledger.Rejection, a *ledger.Attempt, actor string) bool {
-	if r == nil || r.Replayed || r.Code != ledger.InsufficientBudget && r.Code != ledger.DebtCapReached {
+// Fetch brings back the credits that the decision d on the attempt a needs, and reports whether to decide again. It first
+// recalls those that the attempt has returned.
+func (m *Merged) Fetch(d *ledger.Decision, a *ledger.Attempt, actor string) bool {
+	r := d.Rejection
+	lacks := r != nil && !r.Replayed && (r.Code == ledger.InsufficientBudget || r.Code == ledger.DebtCapReached)
+	if takes := d.Entry != nil && d.Entry.Delta.Available < 0; (lacks || takes) && a != nil && !m.recalled {
+		m.recalled = true
+		out, in := ledger.RecallCredits(&m.successor.Value, &m.old.Value, a, m.books.now)
+		m.apply(m.successor, m.old, &out, &in, actor)
+		return true
+	}
+	if !lacks {
 		return false
 	}
 	missing := r.Requested - r.Available
@@ -79,14 +88,20 @@ func (m *Merged) Settle(a *ledger.Attempt, actor string) {
 
 // move moves up to most credits, unless fewer than least can move.
 func (m *Merged) move(from, to *Bucket, least, most int64, payee *ledger.Attempt, actor string) bool {
-	b := m.books
-	out, in, moved := ledger.MoveCredits(&from.Value, &to.Value, most, payee, b.now)
+	out, in, moved := ledger.MoveCredits(&from.Value, &to.Value, most, payee, m.books.now)
 	if moved < max(least, 1) {
 		return false
 	}
-	b.Applying = true
-	b.applyToWallet(from, &out, actor)
-	b.applyToWallet(to, &in, actor)
-	b.Applying = false
+	m.apply(from, to, &out, &in, actor)
 	return true
+}
+
+func (m *Merged) apply(from, to *Bucket, out, in *ledger.BudgetDecision, actor string) {
+	if len(in.Entries) == 0 {
+		return
+	}
+	m.books.Applying = true
+	m.books.applyToWallet(from, out, actor)
+	m.books.applyToWallet(to, in, actor)
+	m.books.Applying = false
 }
