@@ -139,13 +139,21 @@ func (s *reportService) orderRows(ctx context.Context, q reports.Query, write fu
 			CreateTime: a.Created.UnixMilli(), UpdateTime: ledger.Later(a.Created, state.At).UnixMilli(),
 			OrderID: o.Key.Order, BenefitKey: o.Key.Benefit, Attempt: int64(a.Number), State: state.State.String(), Rejection: string(o.Last.Rejection),
 			AmountMinor: a.AsOpened().Leg.Amount, ReservedMinor: state.Held, CommittedMinor: state.Committed, ReversedMinor: state.Reversed,
-			CorrelationID: a.Correlation, Attributes: attributesJSON(a.Attributes), CodeID: a.RedeemedCode(),
+			CorrelationID: a.Correlation, Attributes: exportedAttributes(ctx, a), CodeID: a.RedeemedCode(),
 		}
 		if b := o.Budget; b != nil {
 			row.Budget, row.Funder, row.Currency, row.Decimals = b.ID.String(), b.ID.Funder, b.Currency, decimals(b.Currency)
 		}
 		return write(&row)
 	})
+}
+
+// exportedAttributes returns the attributes of an attempt, unless the caller is a restricted key; see checkResponse.
+func exportedAttributes(ctx context.Context, a *ledger.Attempt) string {
+	if callerFrom(ctx).key.Restricted() {
+		return ""
+	}
+	return attributesJSON(a.Attributes)
 }
 
 // attributesJSON encodes attributes as a JSON object, or returns "" if there are none.

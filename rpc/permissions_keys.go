@@ -174,9 +174,13 @@ func coveredBy(k *apikeys.Key) (ids []ledger.BudgetID) {
 	return ids
 }
 
-// checkResponse withholds a response about another budget, in case a handler ignores the budget that was checked.
+// checkResponse withholds a response about another budget, in case a handler ignores the budget that was checked. It
+// removes the attributes of orders, because the customers are the tenant's and not the funder's.
 func checkResponse(k *apikeys.Key, response any) error {
 	for f, v := range setFields(response) {
+		if m := f.Message(); m != nil && m.Fields().ByName("attributes") != nil {
+			v.Message().Clear(m.Fields().ByName("attributes"))
+		}
 		namesBudget := f.Kind() == protoreflect.StringKind && (f.Name() == "budget" || f.Name() == "wallet")
 		if namesBudget && !k.Covers(ledger.ParseBudget(k.Tenant, v.String())) {
 			return keyDenied(k, "does not cover all budgets of the response")

@@ -214,7 +214,7 @@ func TestRestrictedKeys(t *testing.T) {
 		closes := storetest.OnBudget(ledger.OpClose, "SALE", brand, 0)
 		closes.Budget.Funder = brand
 		cart := cartOf(brand)
-		cart.Benefits[0].Budget = budget
+		cart.Benefits[0].Budget, cart.Attributes = budget, map[string]string{"email": "rival@example.com"}
 		cart.Benefits[0].Quote = &cofferv1.Quote{
 			Lines:   []*cofferv1.QuoteLine{{LineId: "l", Quantity: 1, AmountMinor: 100}},
 			Funders: []*cofferv1.QuoteFunder{{FunderId: "acme", Weight: 1}},
