@@ -269,7 +269,7 @@ var codeTable = []CodeInfo{
 	{CaseIllegalState, ClassState, false, "check the case's state (coffer case get)"},
 	{APIKeyNotFound, ClassNotFound, false, "check the key's name and the tenant (coffer key list)"},
 	{APIKeyExists, ClassConflict, false, "use another name or, if the token was lost, rotate the key"},
-	{Unauthenticated, ClassUnauthenticated, false, "send a token listed in the server's token file, as Authorization: Bearer TOKEN (coffer: --token-file or COFFER_TOKEN)"},
+	{Unauthenticated, ClassUnauthenticated, false, "send a token listed in the server's token file or an API key that is not revoked, as Authorization: Bearer TOKEN (coffer: --token-file or COFFER_TOKEN)"},
 	{PermissionDenied, ClassDenied, false, "use a token with that role and tenant; coffer token new creates one"},
 	{Overloaded, ClassRetry, false, "wait for the retry delay, then send the same request"},
 	{Draining, ClassRetry, false, "send the same request to another node"},

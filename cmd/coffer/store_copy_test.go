@@ -70,9 +70,8 @@ func tableRows(t *testing.T, store string) map[string]string {
 // newRows returns a stopped ledger with the kinds of rows that the last release lacks.
 func newRows(t *testing.T) string {
 	t.Helper()
-	store, tokens := t.TempDir(), filepath.Join(t.TempDir(), "tokens.yaml")
-	token := strings.TrimSpace(must(t, "token", "new", "--id", "ops", "--tenant", "*", "--role", "operator", "--file", tokens))
-	s := serveEnv(t, store, []string{"COFFER_TOKENS=" + tokens})
+	store := t.TempDir()
+	s, as := serveRoles(t, store, "operator")
 	for _, line := range []string{
 		"key create web --role checkout",
 		"card sell --wallet card --amount 50.00 --currency BRL",
@@ -83,9 +82,7 @@ func newRows(t *testing.T) string {
 		"usage import " + csvFile(t, "code,customer\nHELLO,c-1\nHELLO,c-2\n"),
 		"customer erase c-1 --id ticket",
 	} {
-		if code, out, errs := cofferEnv(t, []string{"COFFER_TOKEN=" + token}, strings.Fields(line+" --server "+s.url)...); code != exitOK {
-			t.Fatalf("%s: %s%s", line, out, errs)
-		}
+		as("operator", line)
 	}
 	s.end(t)
 	return store

@@ -38,7 +38,7 @@ func (h *History) Problem(p *Payment, benefits Benefits) *Problem {
 	case !p.Bound:
 		return &Problem{Waits: true, Reason: "the order has no revision yet"}
 	case !p.Settled && p.Revision > h.Decided:
-		return &Problem{Waits: true, Reason: name + ", which has not arrived yet"}
+		return &Problem{Waits: true, Reason: name + ", which has not arrived yet or was rejected"}
 	case !p.Settled:
 		return &Problem{Waits: true, Reason: name + ", whose other parts are not paid yet"}
 	case p.Bought:

@@ -1,6 +1,7 @@
 package ordercmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
 // A reserve request must state a currency, but the server reveals the currency of a coupon code only to an order that
@@ -121,6 +123,9 @@ func (o *orderHold) resolveCurrencies(ctx context.Context, s *cli.Server, benefi
 			return err
 		}
 		rejection, err := previewRejection(ctx, s, &cofferv1.Command{Command: &cofferv1.Command_HoldOrder{HoldOrder: req}})
+		if client.ReasonOf(err) == ledger.PermissionDenied {
+			return o.checkCurrencies(ctx, s, provisional)
+		}
 		if err != nil {
 			return err
 		}
@@ -131,6 +136,19 @@ func (o *orderHold) resolveCurrencies(ctx context.Context, s *cli.Server, benefi
 				delete(provisional, b.key)
 			}
 		}
+	}
+	return nil
+}
+
+// checkCurrencies sets the currencies of codes for the checkout role, which may not preview. The hold itself reports a
+// code that is not valid.
+func (o *orderHold) checkCurrencies(ctx context.Context, s *cli.Server, benefits map[string]*benefitFlag) error {
+	for _, b := range benefits {
+		res, err := s.CheckCode(ctx, &cofferv1.CheckCodeRequest{Code: b.options["code"], OrderId: o.Order, Attributes: o.Attribute})
+		if err != nil {
+			return s.ExplainUnsent("the currency of the code", err)
+		}
+		b.options["currency"] = cmp.Or(res.GetCurrency(), b.options["currency"])
 	}
 	return nil
 }

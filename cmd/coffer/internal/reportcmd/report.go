@@ -27,10 +27,10 @@ balance that customers can still spend. The default period is the current month.
 "coffer export report" writes the rows of all budgets and wallets to a file.
 
 --by funder adds each funder's share of the spending, by the quotes' funders or else the
-budget's. A later quote with other funders changes an order's earlier shares. --by origin
-splits wallets into bought and free credits. Both read all orders. Expired credits count
-as outstanding until they are written off. A wallet counts as a gift card, also in earlier
-months, once it has a code.
+budget's. A later quote with other funders moves an order's shares in its own month.
+--by origin splits wallets into bought and free credits, and counts an overdraft as bought.
+Both read all orders. Expired credits count as outstanding until they are written off. A
+wallet counts as a gift card, also in earlier months, once it has a code.
 
 Examples:
   coffer report --month 2026-04 --time-zone America/Sao_Paulo

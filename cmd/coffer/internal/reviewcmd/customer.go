@@ -89,7 +89,7 @@ limits start from zero.
 
 Open holds, money in the customer's wallets, and unfinished sagas, tasks and approvals delay
 the erasure. It continues by itself, also after a restart; repeat the command to have it
-check at once. Erase in each region, and again after restoring an earlier backup.
+check at once. Erase in each region, and again after restoring or importing older data.
 
 Examples:
   coffer customer erase c-17 --id ticket-4711
