@@ -39,7 +39,8 @@ type balanceImport struct {
 	// last is the receipt of the latest version's grant, or nil. void removes that grant, and fund adds the next.
 	last                       *ledger.BudgetReceipt
 	create, freeze, void, fund *ledger.Command
-	voidKey                    string
+	// voidKey and fundKey remain when their commands are not needed.
+	voidKey, fundKey string
 }
 
 func (o *OpeningBalance) key(version int) string {
@@ -118,11 +119,13 @@ func (m *importer) planCommands(w *balanceImport, version int) (rej *ledger.Reje
 		w.voidKey = key + ":void"
 		w.void = plan(ledger.Command{Op: ledger.OpVoidGrant, ID: w.voidKey, Terms: &ledger.Terms{Name: key}})
 	}
+	w.fundKey = w.key(version + 1)
 	if w.Amount == 0 {
+		m.review.PrefetchRequest(w.withKey(w.fundKey))
 		return rej
 	}
 	fund := ledger.Command{
-		Op: ledger.OpFund, ID: w.key(version + 1), Amount: w.Amount, Currency: w.Currency,
+		Op: ledger.OpFund, ID: w.fundKey, Amount: w.Amount, Currency: w.Currency,
 		Priority: w.Priority, Kinds: w.Kinds,
 	}
 	if !w.Starts.IsZero() || !w.Expires.IsZero() || w.Free {
@@ -166,6 +169,9 @@ func (m *importer) importBalance(w *balanceImport, out *Imported) error {
 		last, funded, err = m.runInTurn(w.fund)
 		changed = changed || funded
 	}
+	if err == nil && w.create == nil && last.Err == nil {
+		err = m.endRequests(w)
+	}
 	if err != nil {
 		return err
 	}
@@ -180,6 +186,21 @@ func (m *importer) importBalance(w *balanceImport, out *Imported) error {
 		m.putCode(w.code, out)
 	}
 	return last.Err
+}
+
+// withKey returns a command that identifies the approval request for one of w's keys.
+func (w *balanceImport) withKey(key string) *ledger.Command {
+	return &ledger.Command{Op: ledger.OpFund, Budget: w.Wallet, ID: key}
+}
+
+// endRequests closes what an earlier record has left waiting, so that its approval cannot overrule w.
+func (m *importer) endRequests(w *balanceImport) error {
+	const reason = "a later import has replaced it"
+	err := m.review.EndRequest(w.withKey(w.fundKey), reason)
+	if err != nil || w.last == nil {
+		return err
+	}
+	return m.review.EndRequest(w.withKey(w.voidKey), reason)
 }
 
 // onlyLowers reports whether w.fund gives back no more than the void before it took, on the same terms.

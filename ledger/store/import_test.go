@@ -281,3 +281,21 @@ func TestImportLiftsItsOwnPause(t *testing.T) {
 		t.Error("the published code is still paused")
 	}
 }
+
+func TestNewerRecordEndsTheRequestOfAnOlderOne(t *testing.T) {
+	w := newImportWorld(t)
+	w.bring("created", false, importedCard("emptied", 1000), importedCard("lowered", 1000))
+	w.guard(approval.Rule{Above: 100})
+	waiting := w.bring("APPROVAL_REQUIRED", true, importedCard("new", 500), importedCard("emptied", 1500), importedCard("lowered", 1500))
+	w.bring("unchanged", true, importedCard("new", 0), importedCard("emptied", 0))
+	w.bring("updated", true, importedCard("lowered", 800))
+	for _, result := range waiting {
+		request, err := w.Approvals.Get(t.Context(), "t1", result.Rejection.Approval)
+		w.check(err)
+		if request.State == approval.Open {
+			t.Errorf("%s can still be funded", result.Wallet)
+		}
+	}
+	w.bring("APPROVAL_REQUIRED", true, importedCard("new", 500))
+	w.Audit()
+}

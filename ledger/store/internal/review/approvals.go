@@ -3,7 +3,6 @@ package review
 import (
 	"bytes"
 	"cmp"
-	"math"
 	"strconv"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -167,6 +166,16 @@ func (s *Desk) closeRequest(c *ledger.Command, rej *ledger.Rejection, voided boo
 	if reason == "" {
 		return nil
 	}
+	return s.EndRequest(c, reason)
+}
+
+// PrefetchRequest issues the read of EndRequest.
+func (s *Desk) PrefetchRequest(c *ledger.Command) {
+	s.request(requestOf(c)).Prefetch(s.tx, cell.Serializable)
+}
+
+// EndRequest closes the open approval request with the key of c, if there is one.
+func (s *Desk) EndRequest(c *ledger.Command, reason string) error {
 	cur, err := s.loadRequest(requestOf(c))
 	if err != nil || cur == nil || cur.State != approval.Open || c.Op.OnBudget() && c.Budget != cur.Command.Budget {
 		return err
@@ -197,7 +206,7 @@ func cumulativeAmount(c *ledger.Command, res *ledger.Reservation, o *ledger.Outc
 	for i := range res.Attempts {
 		for _, r := range res.Attempts[i].Receipts {
 			if r.Op == c.Op { // voided receipts need no exception, because their amount is zero
-				total = min(total, math.MaxInt64-r.Outcome.Amount) + r.Outcome.Amount
+				total = addCapped(total, r.Outcome.Amount)
 			}
 		}
 	}
