@@ -129,11 +129,16 @@ func (v *View) prepay(g Grant, want int64, returnedAt time.Time, correlation str
 	return g.Amount, nil
 }
 
+// lapsedFrom reports whether g has expired, and may include credits that were returned to its grant.
+func (g *Grant) lapsedFrom(returned *Grant, now time.Time) bool {
+	return g.Seq == returned.Seq && g.Expired(now) && !g.Expires.Before(returned.Expires)
+}
+
 // takeLapsed takes up to the wanted amount from the expired credits of grant g. returnedAt is when the charge returned
 // those credits to the grant. It returns the amount taken in two parts: the credits that a BREAKAGE entry has already
 // written off, and the credits that are still in the balance.
 func (b *Bucket) takeLapsed(g *Grant, want int64, returnedAt, now time.Time) (restored, inBalance int64) {
-	matches := func(o Grant) bool { return o.Seq == g.Seq && o.Expired(now) && !o.Expires.Before(g.Expires) }
+	matches := func(o Grant) bool { return o.lapsedFrom(g, now) }
 	recorded := len(b.Lapsed) == MaxLapsed || slices.ContainsFunc(b.Lapsed, matches)
 	for i := range b.Grants {
 		if o := &b.Grants[i]; matches(*o) && o.Amount > 0 {

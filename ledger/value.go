@@ -35,6 +35,16 @@ func addCapped(a, b int64) int64 { return min(a, math.MaxInt64-b) + b }
 // returnable returns what releases and refunds can bring back.
 func (b Balances) returnable() int64 { return b.Reserved + b.Committed - b.Reversed }
 
+// restorable returns the written-off credits, which a late success or an undone refund can bring back.
+func (b *Bucket) restorable(now time.Time) (sum int64) {
+	for _, g := range b.Lapsed {
+		if g.Expired(now) {
+			sum = addCapped(sum, g.Amount)
+		}
+	}
+	return sum
+}
+
 // displacedValue covers a grant that fills its wallet's list. Credits that return and find no room lose their expiry.
 func displacedValue(b *Bucket, d *BudgetDecision) int64 {
 	unspent := 0
@@ -58,6 +68,7 @@ func policyValue(v *BudgetView, old, next *Policy) int64 {
 		return addCapped(value, total.Funded+old.Debt())
 	case next.RefundGrace > old.RefundGrace && v.Buckets[0].Grants != nil:
 		graced := addCapped(value, total.Funded-max(0, v.Buckets[0].unrestricted()))
+		graced = addCapped(graced, v.Buckets[0].restorable(v.Now))
 		for _, p := range v.Buckets[0].Plans() {
 			graced = addCapped(graced, p.Amount)
 		}
@@ -71,7 +82,8 @@ func extensionValue(v *BudgetView, c *Command, d *BudgetDecision) int64 {
 	value := d.Result.Outcome.Amount + v.Buckets[0].returnable()
 	if v.Grant.isFundOf(v.Budget.ID) && !c.extendsCard() {
 		granted, _ := v.Grant.Amount()
-		return min(value, granted)
+		b := v.Buckets[0]
+		return min(addCapped(value+b.ExpiredCredits(v.Now), b.restorable(v.Now)), granted)
 	}
 	return value
 }

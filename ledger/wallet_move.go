@@ -79,17 +79,17 @@ func MoveCredits(from, to *Bucket, limit int64, payee *Attempt, now time.Time) (
 // since expired in its successor. The attempt can then take them again, as it would without the merge.
 func RecallCredits(successor, merged *Bucket, a *Attempt, now time.Time) (out, in BudgetDecision) {
 	m := newCreditMove(successor, merged, MaxSum)
-	returned, _ := a.returnedToGrants()
+	returned, returnedAt := a.returnedToGrants()
 	general := a.Leg.Reversed
 	for _, g := range returned {
 		general -= max(0, g.Amount)
+		if amendment := merged.Amendment(g.Seq); amendment != nil && !returnedAt.After(amendment.At) {
+			g.Expires = amendment.expiry(&g)
+		}
 		for _, kept := range slices.Concat(merged.Grants, merged.Lapsed) {
-			if kept.Seq == g.Seq && kept.Expired(now) {
+			if kept.lapsedFrom(&g, now) {
 				g.Amount -= kept.Amount
 			}
-		}
-		if amendment := merged.Amendment(g.Seq); amendment != nil {
-			g.Expires = amendment.expiry(&g)
 		}
 		m.recall(g, now)
 	}
@@ -103,7 +103,7 @@ func (m *creditMove) recall(g Grant, now time.Time) {
 		for i := range credits {
 			own := &credits[i]
 			amount, expired := min(g.Amount, own.Amount, m.limit-m.moved), own.Expired(now)
-			if own.Key != g.Key || amount <= 0 || expired && !g.Expired(now) {
+			if own.Key != g.Key || amount <= 0 || expired && (!g.Expired(now) || own.Expires.Before(g.Expires)) {
 				continue
 			}
 			terms := *own

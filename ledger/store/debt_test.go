@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -211,4 +212,28 @@ func TestOnlyBoughtCreditsOutliveTheirRefunds(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestMergeDuringARefundsGrace(t *testing.T) {
+	w := newImportWorld(t)
+	w.Must(wallet("acme", ledger.Policy{RefundGrace: 5 * time.Hour}), wallet("new", ledger.Policy{}),
+		grant("trial", 50, 0, time.Hour), grant("bought", 50, 0, 0), job(ledger.OpCharge, "j", 30))
+	w.Clock.Advance(2 * time.Hour)
+	w.Must(job(ledger.OpRefund, "j", 0), onWallet(ledger.OpClose, "acme", "merge", 0, ledger.Terms{Name: "new"}))
+	w.Clock.Advance(6 * time.Hour)
+	w.Must(job(ledger.OpReclaimCharge, "j", 0))
+	w.wantGrants("new", "50")
+	w.Audit()
+}
+
+// A late success brings written-off credits back, and its refund would give them the grace.
+func TestLongerGraceCountsWrittenOffCredits(t *testing.T) {
+	w := newImportWorld(t)
+	w.Must(wallet("acme", ledger.Policy{}), grant("trial", 1000, 0, time.Hour), job(ledger.OpCharge, "j", 1000), job(ledger.OpRefund, "j", 0))
+	w.Clock.Advance(2 * time.Hour)
+	w.Must(onBudget(ledger.OpBreakage, "acme", "", 0))
+	w.guard(approval.Rule{Above: 50})
+	longer := onBudget(ledger.OpUpdate, "acme", "u", 0)
+	longer.Changes, longer.Policy.RefundGrace = ledger.ChangeRefundGrace, time.Hour
+	w.Refused(ledger.ApprovalRequired, longer)
 }
