@@ -45,7 +45,9 @@ func TestKilledAtEveryWrite(t *testing.T) {
 			for _, kind := range []embedded.FaultKind{embedded.FaultUnknownLost, embedded.FaultUnknownLanded} {
 				writes := 0
 				for killed := true; killed; writes++ {
-					killed = killAt(t, definition, int64(writes), kind, refused)
+					killed = false
+					// The subtest closes its store, whose connections would otherwise add up.
+					t.Run(name, func(t *testing.T) { killed = killAt(t, definition, int64(writes), kind, refused) })
 				}
 				if writes < 8 {
 					t.Errorf("only %d writes", writes)
