@@ -12,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/pause"
 	"github.com/coffer-ledger/coffer/rpc/access"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -85,7 +86,7 @@ func (p permission) check(c credential, tenant, procedure string) *ledger.Reject
 	switch roles, permitted := c.rolesIn(tenant), p.roles|access.Operator; {
 	case roles == 0:
 		return &ledger.Rejection{
-			Code: ledger.PermissionDenied, Field: client.TenantHeader, Value: fmt.Sprintf("%q", tenant),
+			Code: ledger.PermissionDenied, Field: client.TenantHeader, Value: fmt.Sprintf("%q", coupon.MaskLikely(tenant)),
 			Limit: fmt.Sprintf("%q, or no such header", c.Tenant), Message: "is not the tenant of token " + c.ID,
 		}
 	case roles&permitted == 0:
@@ -95,7 +96,7 @@ func (p permission) check(c credential, tenant, procedure string) *ledger.Reject
 		}
 	case p.allTenants && c.rolesIn(access.EveryTenant)&permitted == 0:
 		return &ledger.Rejection{
-			Code: ledger.PermissionDenied, Field: "tenant", Value: fmt.Sprintf("%q", tenant), Limit: `a token for all tenants, "*"`,
+			Code: ledger.PermissionDenied, Field: "tenant", Value: fmt.Sprintf("%q", coupon.MaskLikely(tenant)), Limit: `a token for all tenants, "*"`,
 			Message: fmt.Sprintf("of token %s is not sufficient: %s covers all tenants", c.ID, procedure),
 		}
 	}

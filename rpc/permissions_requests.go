@@ -89,7 +89,8 @@ func supportObjection(request any) string {
 			return "may change only the exceptions of a code"
 		}
 	case *cofferv1.CreateWalletRequest:
-		if proto.Size(m.GetPolicy()) > 0 {
+		spelledOut := &cofferv1.WalletPolicy{LateSettle: cofferv1.LateCommit_LATE_COMMIT_RECLAIM}
+		if proto.Size(m.GetPolicy()) > 0 && !proto.Equal(m.GetPolicy(), spelledOut) {
 			return "may create only wallets with the default policy"
 		}
 	}

@@ -34,3 +34,20 @@ func TestCheckoutRoleHoldsCodesWithoutTheirCurrency(t *testing.T) {
 		contains(t, as("checkout", "order hold o --revision 1 --attribute customer=c --benefit b,code=HELLO,amount=10"), "10.00")
 	}
 }
+
+func TestSupportCreatesAPlainWallet(t *testing.T) {
+	t.Parallel()
+	_, as := serveRoles(t, t.TempDir(), "support")
+	contains(t, as("support", "wallet create c-17 --currency BRL"), "c-17")
+}
+
+func TestLogMasksACodeInAnyField(t *testing.T) {
+	t.Parallel()
+	const code = "GIFT-3C5V-8W2Z-K7PA"
+	s := serve(t, t.TempDir())
+	coffer(t, "order", "refund", code, "--refund", "r", "--all", "--tenant", code, "--server", s.url)
+	s.end(t)
+	if log := s.log.String(); strings.Contains(log, code) || !strings.Contains(log, `"order":"…K7PA"`) {
+		t.Error(log)
+	}
+}

@@ -18,6 +18,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 	"github.com/coffer-ledger/coffer/ledger/archive"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/redact"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -163,7 +164,17 @@ func newLogger(w io.Writer, cfg node.Log) (zerolog.Logger, error) {
 	} else {
 		w = zerolog.SyncWriter(w)
 	}
-	return zerolog.New(w).Level(level).With().Timestamp().Logger(), nil
+	return zerolog.New(maskingWriter{w}).Level(level).With().Timestamp().Logger(), nil
+}
+
+// maskingWriter masks the codes that reach a log entry because they were sent as an ID.
+type maskingWriter struct{ next io.Writer }
+
+func (w maskingWriter) Write(entry []byte) (int, error) {
+	if _, err := io.WriteString(w.next, coupon.MaskLikely(string(entry))); err != nil {
+		return 0, err
+	}
+	return len(entry), nil
 }
 
 // Dev is the command "coffer dev".
