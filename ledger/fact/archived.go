@@ -1,9 +1,11 @@
 package fact
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
 // archivedRejection returns a rejection if the fact concerns an archived reservation, and nil otherwise.
@@ -50,6 +52,30 @@ func (p *planner) archiveView() *View {
 		archive.Reservations[i].Archive = 0
 	}
 	return archive
+}
+
+// withArchived returns the order's benefits, with the archived rows that were read in place of their stubs.
+func (p *planner) withArchived() revision.Benefits {
+	benefits, archive := revision.BenefitsOf(p.view.Reservations), p.archiveView()
+	for i, res := range benefits {
+		if res.Archive != 0 {
+			benefits[i] = cmp.Or(archive.reservation(res.Key.Benefit), res)
+		}
+	}
+	return benefits
+}
+
+// stakeOf returns the amount that a problem, which may be nil, has left unmoved.
+func stakeOf(problem *revision.Problem) (stake Stake) {
+	if problem == nil {
+		return stake
+	}
+	for _, m := range problem.Missing {
+		if m.Attempt != nil {
+			stake.add(m.Amount, m.Attempt.Leg.Currency)
+		}
+	}
+	return stake
 }
 
 // doneInArchive reports whether the archived rows already contain the fact's effect, as they do for a duplicate that

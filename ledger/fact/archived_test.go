@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
 // A failure that arrives after its charge was archived needs review only if it would have refunded the charge.
@@ -24,5 +25,26 @@ func TestFailureOfArchivedCharge(t *testing.T) {
 		if got := Plan(v)[0]; got.State != tc.want || len(got.Send) != 0 {
 			t.Errorf("%s: %+v, want %s", name, got, tc.want)
 		}
+	}
+}
+
+// An edit raised a benefit from 200 to 1100, and its payment arrives after that benefit was archived.
+func TestStakeOfAnArchivedBenefit(t *testing.T) {
+	t.Parallel()
+	key := ledger.OrderKey{Tenant: "t1", Order: "o", Benefit: "coupon"}
+	paid := ledger.Attempt{Number: 1, State: ledger.StateCommitted, CommitSeq: 2, Leg: ledger.Leg{Committed: 200, Currency: "BRL"}}
+	history := &revision.History{Accepted: 2, Decided: 2, Revisions: []revision.Revision{
+		{Number: 2, Lines: []revision.Line{{Benefit: "coupon", Attempt: 1, Amount: 1100, State: revision.Owed}}},
+	}}
+	history.Payments = []revision.Payment{
+		{ID: "p", Revision: 2, Outcome: revision.Succeeded, Bound: true, Tracked: true, Settled: true, Bought: true},
+	}
+	got := Plan(&View{
+		History: history, Facts: []Row{{Fact: OfPaidCommit("t1", "o", "p", 2), State: Pending}},
+		Reservations: []ledger.Reservation{{Key: key, Archive: 1}},
+		Archived:     []ledger.Reservation{{Key: key, Attempts: []ledger.Attempt{paid}}},
+	})[0]
+	if got.State != Exception || got.Stake != (Stake{Amount: 900, Currency: "BRL"}) {
+		t.Errorf("got %+v, want an exception over 900", got)
 	}
 }

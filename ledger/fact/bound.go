@@ -126,10 +126,8 @@ func (p *planner) successSteps(f *Row, binding *revision.Payment) (steps []lineS
 		if first := p.firstReport(binding); first != f {
 			st = step{reason: "fact " + excerpt(first.ID.String()) + " reports the same problem: " + problem.Reason}
 		}
-		for _, m := range problem.Missing {
-			if m.Attempt != nil && st.permanent {
-				stake.add(m.Amount, m.Attempt.Leg.Currency)
-			}
+		if st.permanent {
+			stake = stakeOf(p.view.History.Problem(binding, p.withArchived()))
 		}
 		steps = append(steps, lineStep{step: st})
 	}

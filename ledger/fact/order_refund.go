@@ -38,11 +38,7 @@ func (p *planner) planOrderRefund(f *Row, r *revision.Refund) Verdict {
 	if problem == nil || OfOrderRefund(f.Tenant, f.Order, r).ID != f.ID {
 		return v
 	}
-	for _, m := range problem.Missing {
-		if m.Attempt != nil {
-			v.Stake.add(m.Amount, m.Attempt.Leg.Currency)
-		}
-	}
+	v.Stake = stakeOf(p.view.History.RefundProblem(r, p.withArchived()))
 	st := step{wait: problem.Waits, permanent: !problem.Waits, code: problem.Code, reason: problem.Reason}
 	if ignoresDeadline(st) { // the order does not learn that an approval was denied or has expired
 		st.code = ""

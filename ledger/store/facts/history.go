@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -110,9 +111,11 @@ func (s *Store) SubmitPlanned(tx kv.Tx, v *fact.View, facts []fact.Fact) (err er
 		}
 	}
 	verdicts := fact.Plan(v)
+	// The amount at stake in an archived benefit is known only to the worker, which reads the archive.
+	archived := slices.ContainsFunc(v.Reservations, func(r ledger.Reservation) bool { return r.Archive != 0 })
 	for _, row := range v.Facts[stored:] {
 		i := slices.IndexFunc(verdicts, func(verdict fact.Verdict) bool { return verdict.ID == row.ID })
-		if bound, _ := v.Bound(&row.Fact); bound && verdicts[i].State == fact.Exception {
+		if bound, _ := v.Bound(&row.Fact); bound && !archived && verdicts[i].State == fact.Exception {
 			row, _ = fact.Mark(v.Now, row, &verdicts[i], s.internalSchedule())
 		}
 		if err := s.putFact(tx, nil, &row); err != nil {
