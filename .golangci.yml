@@ -36,9 +36,8 @@ linters:
     errcheck:
       check-type-assertions: true
     funlen:
-      lines: 70
-      statements: -1
-      ignore-comments: true
+      lines: -1
+      statements: 70
     govet:
       enable-all: true
       disable:
