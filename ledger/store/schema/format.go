@@ -14,8 +14,10 @@ const (
 	Format3 = 3
 	// Format4 is the format of release 0.4.0.
 	Format4 = 4
+	// Format5 is the format of release 0.5.0.
+	Format5 = 5
 	// MaxFormat is the highest format that this binary reads.
-	MaxFormat = Format4
+	MaxFormat = Format5
 )
 
 // FormatSealed replaces the format in the incarnation row of a store that no node of any release may use.
