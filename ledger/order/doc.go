@@ -1,5 +1,5 @@
-// Package order runs HoldOrder, CommitOrder and ReleaseOrder as steps on single benefits. It is pure. It is not
-// public API. Package revision decides what a payment buys and what the order must hold; this package moves the money.
+// Package order runs the commands on a whole order as steps on single benefits. It is pure. It is not public API.
+// Package revision decides what a payment buys and what the order must hold; this package moves the money.
 //
 // An order's benefits are in different buckets, often on different nodes. If several of those are busy, one transaction
 // over all of them would keep conflicting. A command therefore records its change in the order's [Row] and proceeds in
@@ -13,12 +13,34 @@
 //	RefundOrder   Refund
 //
 // Before and after each command, the order does the work that payments have left: Trim returns the holds that nothing
-// needs, and Retake and Spend carry out a reported success, which is never rolled back. In store format 3, CommitOrder
-// has the phases CommitLate and Commit instead.
+// needs, and Retake and Spend carry out a reported success, which is never rolled back.
 //
 // The steps of a phase are independent and run in parallel. They are derived from the row and the reservations alone
 // and are idempotent, so any node can complete a pending change at any time. [Order.Run] runs the steps whose buckets
 // its transaction owns. If one other remains, it has the command sent there; if more do, it returns them to its caller.
+//
+// Start reading at call.run, which every command passes, and at the table phases, which has each phase's steps and
+// transitions. call.place decides in which transaction the steps run. Store format 3 has no history of revisions; its
+// rules are in the files named format3, and formats.go chooses between them and today's.
+//
+// # Rules
+//
+// Those about payments are listed in package revision.
+//
+//	A revision's number is used once, and its retry gets the same answer.    checkRetry, useUp
+//	Amounts exclude refunds, and cannot fall below what was paid.            amount, checkAmount, repeatsGross
+//	A paid benefit keeps its budget and code, and stays if it is omitted.    checkSameSource, line
+//	Up-to benefits share a total in the order given.                         shareOfTotal
+//	Only an attribute that a limit or a code reads moves a hold.             findMoved
+//	An order has a coupon code once.                                         repeatsCode
+//	What a payment pins stays held, and can block a revision.                remaining, replacesPinned, blamePins
+//	A rejected revision leaves the order as it was.                          undoSteps
+//	A commit is all or nothing, unless the customer has paid.                endRetake
+//	A release ends what is unpaid, and is rejected if all is paid.           beginRelease
+//	CheckCode answers as the next revision would.                            Trial
+//	A refund fits as a whole. A provider's report waits until it does.       divide, hearRefund
+//	A zero-cost use returns with the whole order.                            addFree
+//	Of concurrent duplicates, one response is the first.                     complete
 //
 // # Fencing
 //
@@ -44,10 +66,4 @@
 // A refund is priced, checked and approved as a whole in the transaction that records its shares and fences the order,
 // so its steps cannot be rejected and need no rollback. An undo can be, because the money may be spent again by then.
 // Like a reported success, it takes what it can and leaves a case for the rest.
-//
-// # Retries
-//
-// A retried CommitOrder must not spend a benefit that was added after the original commit. The order's history prevents
-// that, because it binds the payment to its revision. Of concurrent duplicates, only the one that starts the change gets
-// a result that is not marked as replayed.
 package order

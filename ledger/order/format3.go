@@ -8,123 +8,76 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
-// This file holds the CommitOrder of store format 3, which has no history of revisions. It also completes such a commit
-// after the format is raised.
+// format3 implements the rules of store format 3, in which an order has no history. Nothing pins a hold, payments
+// leave no work for the order, and amounts include refunds.
+type format3 struct{}
 
-// beginFormat3Commit runs the checks of a CommitOrder that do not depend on a budget.
-func (o *Order) beginFormat3Commit(c *ledger.Command) (*Change, *ledger.Rejection) {
-	if o.repeatsCommit(c) {
-		return nil, nil
+func (format3) execute(c call) (ledger.Result, error) {
+	switch c.command.Op {
+	case ledger.OpRefundOrder, ledger.OpUndoRefund:
+		return ledger.Result{}, errNoRefunds
+	case ledger.OpHoldOrder:
+		return c.perform(beginFormat3Hold)
+	case ledger.OpCommitOrder:
+		return c.perform(beginFormat3Commit)
+	default:
+		return c.perform(beginRelease)
 	}
-	if number := c.Cart.Revision; number != 0 && number != o.Accepted {
-		return nil, revision.Stale(number, fmt.Sprint(o.Accepted), "is not the revision that the order holds")
+}
+
+func beginFormat3Hold(c call) (*Change, error) {
+	if !isNewRevision(c) {
+		return nil, asError(checkRetry(c))
 	}
-	p := o.Scratch.newChange(Change{Command: *c, Revision: o.Accepted, Phase: CommitLate})
-	var refusals []ledger.Refusal
-	unpaid, paid := false, false
-	for _, res := range o.Benefits {
-		a := revision.InCart(res)
-		if r := checkCommit(p, res, a); r != nil {
-			refusals = append(refusals, ledger.Refusal{Benefit: res.Key.Benefit, Rejection: r})
-		}
-		_, due := p.commitID(a)
-		unpaid, paid = unpaid || due, paid || slices.ContainsFunc(res.Attempts, func(a ledger.Attempt) bool { return a.Paid() })
+
+	next := newCart(c)
+	if r := next.checkBenefits(); r != nil {
+		return nil, r
 	}
+	return next.Change, nil
+}
+
+func (format3) checkAmount(c cart, b *ledger.CartBenefit, a *ledger.Attempt) *ledger.Rejection {
+	isRefund := func(rc ledger.Receipt) bool { return rc.Op == ledger.OpReverse && !rc.Void }
+
 	switch {
-	case refusals != nil:
-		return nil, refuse(c.Op, refusals)
-	case unpaid:
-		return p, nil
-	case o.Released && !paid:
-		return nil, &ledger.Rejection{
-			Code: ledger.IllegalState, State: ledger.StateReleased.String(), Field: "order_id", Value: ledger.Excerpt(o.ID), Message: "was released",
-			Instead: "hold it again (coffer order hold), or reclaim its benefits if it was paid (coffer order reclaim)",
-		}
-	case paid || o.Accepted > 0: // an accepted cart may be empty
-		o.recordCommit(c)
-		return nil, nil
+	case b.Amount < a.Leg.Committed:
+		r := refuseAmount(ledger.IllegalState, b, a, "is less than the committed amount")
+		r.Limit = fmt.Sprint("at least ", a.Leg.Committed)
+		r.Instead = "refund the difference (coffer order refund)"
+		return r
+
+	case b.Amount > revision.Total(a) && slices.ContainsFunc(a.Receipts, isRefund):
+		r := refuseAmount(ledger.IllegalState, b, a, "cannot be raised after a refund")
+		r.Limit = fmt.Sprint(revision.Total(a))
+		r.Instead = "commit the difference as an increase (coffer order commit --increase)"
+		return r
+
+	case b.Amount > a.Leg.Committed:
+		return c.order.benefit(b.Key).CheckEditQuote(a, b.Quote)
 	}
-	return nil, &ledger.Rejection{
-		Code: ledger.ReservationNotFound, Field: "order_id", Value: ledger.Excerpt(o.ID), Message: "holds no benefits",
-		Instead: "hold them first (coffer order hold), or check the order id and the tenant",
-	}
+	return nil
 }
 
-// repeatsCommit reports whether c is a retry of a completed CommitOrder. A retry must spend nothing, even if the order
-// now holds more.
-func (o *Order) repeatsCommit(c *ledger.Command) bool {
-	payment := ledger.Hash64(0, c.ID)
-	return identifiesCommit(c) && slices.ContainsFunc(o.Commits, func(done Committed) bool {
-		return done.Payment == payment && (c.Cart.Revision == 0 || c.Cart.Revision == done.Revision)
-	})
+func (format3) amount(_ cart, b *ledger.CartBenefit) int64 { return b.Amount }
+
+// Any changed attribute replaces a hold.
+func (format3) movedByAttributes(cart, *ledger.CartBenefit) bool { return true }
+
+// Only the reservation can keep a quote.
+func (format3) quotesAtOnce(cart, *ledger.Reservation, *ledger.Attempt, *ledger.Quote) bool {
+	return true
 }
 
-// recordCommit records that c is complete. It also increments the fence, because the store uses the fence to detect
-// that the row has changed.
-func (o *Order) recordCommit(c *ledger.Command) {
-	if identifiesCommit(c) {
-		kept := slices.Clip(o.Commits[max(0, len(o.Commits)+1-MaxCommits):])
-		o.Commits = append(kept, Committed{Payment: ledger.Hash64(0, c.ID), Revision: o.Accepted})
-		o.Fence++
-	}
-}
+func (format3) blame(_ cart, refusals []ledger.Refusal) []ledger.Refusal { return refusals }
 
-// identifiesCommit reports whether a CommitOrder names a payment or a revision. Without either, a retry of the command
-// cannot be told from a new commit.
-func identifiesCommit(c *ledger.Command) bool { return c.ID != "" || c.Cart.Revision != 0 }
+// The nodes that may share the store recognize a command only by the revision that it first named.
+func (format3) resendAs(uint64) uint64 { return 0 }
 
-// checkCommit returns a rejection if a benefit cannot be committed. a is its attempt in the cart, or nil.
-func checkCommit(p *Change, res *ledger.Reservation, a *ledger.Attempt) *ledger.Rejection {
-	b := p.requested(res.Key.Benefit)
-	_, due := p.commitID(a)
-	switch {
-	case a != nil && a.State == ledger.StateReleased:
-		return &ledger.Rejection{
-			Code: ledger.IllegalState, State: a.State.String(), Message: "its hold was released by a failed payment or a cancellation",
-			Instead: "hold the order again (coffer order hold), or reclaim the benefit if it was paid (coffer order reclaim)",
-		}
-	case b == nil || b.Quote == nil:
-		return nil
-	case a == nil && (revision.Latest(res) == nil || !revision.Latest(res).Paid()):
-		return errQuoteWithoutBenefit()
-	case !due:
-		return nil
-	}
-	return checkQuoteSum(b.Quote, revision.Total(a)+a.Leg.Lapsed)
-}
+// Without a history, there is nothing to record or to catch up with.
 
-// commitID returns the command ID under which the change commits attempt a, and whether there is anything to commit.
-// The attempt may be nil.
-//
-// The ID is normally the payment ID. If the attempt was already committed under that ID, the command is a duplicate and
-// commits nothing. The exception is a command that names a revision or has no payment ID: it pays for a later increase
-// of the hold, under an ID derived from the revision.
-func (p *Change) commitID(a *ledger.Attempt) (string, bool) {
-	if a == nil || a.State != ledger.StateReserved && a.State != ledger.StateExpired && a.Leg.Lapsed == 0 {
-		return "", false
-	}
-	c := &p.Command
-	if !slices.ContainsFunc(a.Receipts, func(r ledger.Receipt) bool { return r.Op == ledger.OpCommit && r.ID == c.ID && !r.Void }) {
-		return c.ID, true
-	}
-	return fmt.Sprint("revision ", p.Revision), c.ID == "" || c.Cart.Revision != 0
-}
-
-// commitSteps returns the steps of a commit phase. Expired holds are committed first, in CommitLate, because only their
-// commits can be rejected.
-func (o *Order) commitSteps(p *Change) (steps []ledger.Command) {
-	for _, res := range o.Benefits {
-		a := revision.InCart(res)
-		id, due := p.commitID(a)
-		if !due || (a.State == ledger.StateReserved) != (p.Phase == Commit) {
-			continue
-		}
-		c := o.step(ledger.OpCommit, res, a)
-		c.ID = id
-		if b := p.requested(res.Key.Benefit); b != nil {
-			c.Quote = b.Quote
-		}
-		steps = append(steps, c)
-	}
-	return steps
-}
+func (format3) settle(call) (*ledger.PendingSteps, error)      { return nil, nil }
+func (format3) scheduleWork(*Order)                            {}
+func (format3) recordRelease(*Order)                           {}
+func (format3) recordRevision(cart)                            {}
+func (format3) awaitsFolding(*Order, *ledger.Reservation) bool { return false }

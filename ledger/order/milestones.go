@@ -7,47 +7,48 @@ import (
 )
 
 // announce adds a milestone that c has brought about. The fence numbers it, and so must have increased since the last.
-func (o *Order) announce(c *ledger.Command, m event.Milestone) {
+func announce(o *Order, c *ledger.Command, m event.Milestone) {
 	m.Order, m.Sequence, m.Correlation = o.ID, o.Fence, c.Correlation
 	o.Milestones = append(o.Milestones, m)
 }
 
 // announcePaid announces that the commit c has bought a revision. It leaves out what could not be spent.
-func (o *Order) announcePaid(c *ledger.Command, number uint64) {
+func announcePaid(o *Order, c *ledger.Command, number uint64) {
 	spent := func(l *revision.Line, a *ledger.Attempt) int64 { return min(l.Amount, a.Leg.Committed) }
-	m := event.Milestone{Kind: event.OrderPaid, Revision: number, Payment: c.ID, Benefits: o.costs(o.History.Find(number), spent)}
+	m := event.Milestone{Kind: event.OrderPaid, Revision: number, Payment: c.ID, Benefits: costs(o, o.History.Find(number), spent)}
 	if p := o.History.Payment(c.ID); p != nil && p.Anonymous {
 		m.Payment = ""
 	}
-	o.announce(c, m)
+	announce(o, c, m)
 }
 
 // announceRelease announces the pending release if it ends an unpaid order. That of an edit leaves the order paid.
-func (o *Order) announceRelease() {
+func announceRelease(o *Order) {
 	if r := o.History.Current(); r != nil && r.End != revision.Released && !o.paid() {
 		stated := func(l *revision.Line, _ *ledger.Attempt) int64 { return l.Amount }
-		o.announce(&o.Pending.Command, event.Milestone{Kind: event.OrderReleased, Revision: r.Number, Benefits: o.costs(r, stated)})
+		announce(o, &o.Pending.Command, event.Milestone{Kind: event.OrderReleased, Revision: r.Number, Benefits: costs(o, r, stated)})
 	}
 }
 
 // announceRefund announces the pending refund or undo, which has moved the given shares. Shares that can move only later
 // get an event of their own.
-func (o *Order) announceRefund(r *revision.Refund, moved []ledger.BenefitAmount) {
+func announceRefund(o *Order, r *revision.Refund, moved []ledger.BenefitAmount) {
 	if r.Spare || r.Announced && len(moved) == 0 {
 		return
 	}
 	r.Announced = true
+
 	m := event.Milestone{
 		Kind: event.OrderRefunded, Revision: r.Revision, Payment: r.Request.Payment, Refund: r.ID, Benefits: moved,
 	}
 	if r.Undone {
 		m.Kind = event.OrderRefundUndone
 	}
-	o.announce(&o.Pending.Command, m)
+	announce(o, &o.Pending.Command, m)
 }
 
 // costs returns an amount for each line of a revision, net of the refunds before it.
-func (o *Order) costs(r *revision.Revision, gross func(*revision.Line, *ledger.Attempt) int64) (amounts []ledger.BenefitAmount) {
+func costs(o *Order, r *revision.Revision, gross func(*revision.Line, *ledger.Attempt) int64) (amounts []ledger.BenefitAmount) {
 	for i := range r.Lines {
 		l := &r.Lines[i]
 		if a := o.attempt(l); a != nil {

@@ -6,75 +6,70 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// This file decides in which transaction each step of a phase runs.
+// site is where the remaining steps of a phase run.
+type site uint8
 
-// runPhases runs the pending change until it is complete, or returns what must happen in other transactions.
-func (o *Order) runPhases(c *ledger.Command, tx Transaction) (*ledger.PendingSteps, error) {
-	for o.Pending != nil {
-		if pending, err := o.runPhase(c, tx); pending != nil || err != nil {
-			return pending, err
+const (
+	here        site = iota // all in this transaction
+	partlyHere              // some in this transaction, after which the rest is placed again
+	otherBucket             // the command moves to another bucket, and ends the phase there
+	inParallel              // the caller runs each step on its bucket, and sends the command again with the results
+)
+
+// placement is the decision of [call.place].
+type placement struct {
+	site site
+	// local lists the steps to run now, for partlyHere.
+	local []ledger.Command
+	// target is the step to whose bucket the command goes next, for otherBucket and inParallel.
+	target *ledger.Command
+}
+
+// place decides where the steps of the pending phase run. It prefers the fewest transactions. triedHere is set once this
+// transaction has run its part of them.
+func (c call) place(steps []ledger.Command, triedHere bool) (placement, error) {
+	ownsAll, err := c.tx.OwnsBuckets(steps)
+	if ownsAll || err != nil {
+		return placement{site: here}, err
+	}
+
+	// A swap must be atomic, so it runs where its first step belongs and accepts conflicts on the other buckets.
+	if c.Pending.Phase == Swap {
+		if len(steps) == 0 || steps[0].Budget == c.command.Budget {
+			return placement{site: here}, nil
 		}
+		return placement{site: otherBucket, target: &steps[0]}, nil
 	}
-	return nil, nil
-}
 
-// runPhase is like runPhases for one phase.
-func (o *Order) runPhase(c *ledger.Command, tx Transaction) (*ledger.PendingSteps, error) {
-	steps, swap := o.steps(), o.Pending.Phase == Swap
-	local, err := tx.OwnsBuckets(steps)
-	var refusals []ledger.Refusal
-	switch {
-	case err != nil:
-	case swap && len(steps) > 0 && !local && c.Budget != steps[0].Budget:
-		return moveTo(&steps[0]), nil
-	case swap:
-		refusals, err = o.swap(steps, tx)
-	case !local:
-		return o.runInParts(c, steps, tx)
-	default:
-		refusals, err = tx.Run(steps)
-	}
-	if err == nil {
-		o.advance(refusals)
-	}
-	return nil, err
-}
-
-// runInParts begins a phase of which tx cannot run all steps. If that leaves one bucket, the command moves there and
-// ends the phase itself. Otherwise the caller runs the remaining steps in parallel.
-//
-// Only the reservations record progress. A step that tx rejects therefore remains, and is decided again.
-func (o *Order) runInParts(c *ledger.Command, steps []ledger.Command, tx Transaction) (*ledger.PendingSteps, error) {
-	home, wallets, away, err := divide(c, steps, tx)
+	home, wallets, away, err := c.byOwner(steps)
 	if err != nil {
-		return nil, err
+		return placement{}, err
 	}
-	if len(home) > 0 { // wallets alone wait for the other bucket, so that the phase can still be atomic
-		if _, err := tx.Run(append(home, wallets...)); err != nil {
-			return nil, err
-		}
-		steps = o.steps()
-		if home, _, away, err = divide(c, steps, tx); err != nil || len(away) == 0 {
-			return nil, err
-		}
+
+	// Wallets alone wait for the other bucket, which takes them along, so that the phase can still be atomic.
+	if len(home) > 0 && !triedHere {
+		return placement{site: partlyHere, local: append(home, wallets...)}, nil
 	}
-	next := moveTo(&away[0])
-	sentThere := next.Budget == c.Budget && next.Via == c.Cart.Via // in vain, as after a reshard
-	if len(home) == 0 && len(away) == 1 && !sentThere && !next.Budget.IsZero() {
-		return next, nil
+
+	target := &away[0]
+	lastBucket := len(home) == 0 && len(away) == 1
+	movedInVain := target.Budget == c.command.Budget && target.Key.Benefit == c.command.Cart.Via // as after a reshard
+	if lastBucket && !movedInVain && !target.Budget.IsZero() {
+		return placement{site: otherBucket, target: target}, nil
 	}
-	next.Steps, next.Fence = slices.Clone(steps), o.Fence
-	return next, nil
+	return placement{site: inParallel, target: target}, nil
 }
 
-// divide sorts steps into those of the bucket that runs c, those of the wallets that tx has taken along, and the rest.
-func divide(c *ledger.Command, steps []ledger.Command, tx Transaction) (home, wallets, away []ledger.Command, err error) {
-	budget := c.Budget
-	if len(c.Cart.Buckets) > 0 {
-		budget = c.Cart.Buckets[0].Budget
+// byOwner sorts steps into those of the bucket that runs the command, those of the wallets that the transaction has
+// taken along, and the rest.
+func (c call) byOwner(steps []ledger.Command) (home, wallets, away []ledger.Command, err error) {
+	budget := c.command.Budget
+	if hints := c.command.Cart.Buckets; len(hints) > 0 {
+		budget = hints[0].Budget
 	}
+
 	for i := range steps {
-		owned, err := tx.OwnsBuckets(steps[i : i+1])
+		owned, err := c.tx.OwnsBuckets(steps[i : i+1])
 		switch {
 		case err != nil:
 			return nil, nil, nil, err
@@ -87,6 +82,58 @@ func divide(c *ledger.Command, steps []ledger.Command, tx Transaction) (home, wa
 		}
 	}
 	return home, wallets, away, nil
+}
+
+// runPhases runs the pending change until it is complete, or returns what must happen in other transactions.
+func (c call) runPhases() (*ledger.PendingSteps, error) {
+	triedHere := false
+	for c.Pending != nil {
+		steps := phases[c.Pending.Phase].steps(c.Order)
+		at, err := c.place(steps, triedHere)
+		if err != nil {
+			return nil, err
+		}
+
+		switch at.site {
+		case here:
+			err = c.finishPhase(steps)
+		case partlyHere:
+			// Only the reservations record progress, so a rejected step remains and is decided again.
+			_, err = c.tx.Run(at.local)
+		case otherBucket:
+			return moveTo(at.target), nil
+		case inParallel:
+			next := moveTo(at.target)
+			next.Steps, next.Fence = slices.Clone(steps), c.Fence
+			return next, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		triedHere = at.site == partlyHere
+	}
+	return nil, nil
+}
+
+// finishPhase runs the last steps of the pending phase in this transaction, and ends the phase.
+func (c call) finishPhase(steps []ledger.Command) (err error) {
+	var refusals []ledger.Refusal
+	if c.Pending.Phase == Swap {
+		refusals, err = pendingCart(c.Order).swap(steps, c.tx)
+	} else {
+		refusals, err = c.tx.Run(steps)
+	}
+	if err != nil {
+		return err
+	}
+
+	c.advance(refusals)
+	return nil
+}
+
+// bringsResults reports whether the command's sender has run the steps of the pending phase in parallel.
+func (c call) bringsResults() bool {
+	return c.command.Cart.Done == c.Fence && c.Pending.Phase != Swap
 }
 
 // moveTo returns the instruction to send a command again, to the bucket of one of its steps.

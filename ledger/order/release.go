@@ -3,76 +3,102 @@ package order
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
 // beginRelease checks a ReleaseOrder. The release also ends its revision, so that a delayed HoldOrder of that revision
-// is rejected.
-func (o *Order) beginRelease(c *ledger.Command) (*Change, *ledger.Rejection) {
-	number := cmp.Or(c.Cart.Revision, o.Revision, 1)
-	if number < o.Accepted {
-		return nil, revision.Stale(number, fmt.Sprint("at least ", o.Accepted), "is older than the revision that the order holds")
+// is rejected. An order that has nothing yet can therefore be released too.
+func beginRelease(c call) (*Change, error) {
+	number := cmp.Or(c.command.Cart.Revision, c.Revision, 1)
+	if number < c.Accepted {
+		return nil, revision.Stale(number, fmt.Sprint("at least ", c.Accepted), "is older than the revision that the order holds")
 	}
-	held, paid := false, false
-	for _, res := range o.Benefits {
-		if a := revision.InCart(res); a != nil {
-			held, paid = held || releasable(a) && o.unbought(res, a), paid || revision.IsPaid(a)
+
+	if !hasOffer(c.Order) {
+		if c.Released && number <= c.Revision {
+			return nil, nil
+		}
+		if slices.ContainsFunc(c.Benefits, paidInCart) {
+			return nil, &ledger.Rejection{
+				Code: ledger.IllegalState, State: ledger.StateCommitted.String(), Field: "order_id", Value: ledger.Excerpt(c.ID),
+				Message: "is committed and holds nothing", Instead: "refund its benefits (coffer order refund)",
+			}
 		}
 	}
-	if o.History.Started() { // an unpaid edit can end without holding anything
-		r := o.History.Current()
-		held = held || r.End != revision.Released && o.History.Unpaid(r.Number)
-	}
-	switch {
-	case !held && o.Released && number <= o.Revision:
-		return nil, nil
-	case !held && paid:
-		return nil, &ledger.Rejection{
-			Code: ledger.IllegalState, State: ledger.StateCommitted.String(), Field: "order_id", Value: ledger.Excerpt(o.ID),
-			Message: "is committed and holds nothing", Instead: "refund its benefits (coffer order refund)",
-		}
-	}
-	return o.Scratch.newChange(Change{Revision: max(number, o.Revision), Phase: Release}), nil
+
+	return c.Scratch.newChange(Change{Command: *c.command, Revision: max(number, c.Revision), Phase: Release}), nil
 }
 
-// unbought reports whether the attempt a is held, or still on offer. The ended holds of earlier revisions are not, and
-// nor is a benefit that was bought but could not be spent.
-func (o *Order) unbought(res *ledger.Reservation, a *ledger.Attempt) bool {
-	if !o.History.Started() || a.State == ledger.StateReserved {
-		return true
-	}
-	l := o.History.Current().Line(res.Key.Benefit)
-	return l != nil && l.State == revision.Open
+func paidInCart(res *ledger.Reservation) bool {
+	a := revision.InCart(res)
+	return a != nil && revision.IsPaid(a)
 }
 
-// releasable reports whether a release would have any effect on attempt a, which must be in the cart.
+// hasOffer reports whether the order has anything that a commit could still buy.
+func hasOffer(o *Order) bool {
+	current := o.History.Current()
+	if current != nil && current.End != revision.Released && o.History.Unpaid(current.Number) {
+		return true // even if it holds nothing
+	}
+
+	return slices.ContainsFunc(o.Benefits, func(res *ledger.Reservation) bool {
+		a := revision.InCart(res)
+		return releasable(a) && (isHeld(a) || offers(current, res.Key.Benefit))
+	})
+}
+
+// offers reports whether the current revision, which may be nil, still offers a benefit whose hold has ended. It does
+// not if the hold was that of an earlier revision, or was bought and could not be spent.
+func offers(current *revision.Revision, benefit string) bool {
+	l := current.Line(benefit)
+	return current == nil || l != nil && l.State == revision.Open
+}
+
+// releasable reports whether a release would have any effect on a, which is an attempt in the cart or nil.
 func releasable(a *ledger.Attempt) bool {
-	return a.State == ledger.StateReserved || a.Lapsed() || editExpired(a)
+	return a != nil && (isHeld(a) || a.Lapsed() || editExpired(a))
 }
 
-// editExpired reports whether attempt a has an expired edit, which a late commit could still spend.
-func editExpired(a *ledger.Attempt) bool { return a.Leg.Lapsed > 0 && a.Edit() != nil }
-
-// releaseSteps returns the steps of the Release phase.
-func (o *Order) releaseSteps() (steps []ledger.Command) {
+func releaseSteps(o *Order) (steps []ledger.Command) {
 	for _, res := range o.Benefits {
-		if a := revision.InCart(res); a != nil && releasable(a) {
-			steps = append(steps, o.release(res, a))
+		if a := revision.InCart(res); releasable(a) {
+			steps = append(steps, releaseStep(o, res, a))
 		}
 	}
 	return steps
 }
 
-// release returns the step that releases a hold, or removes an already ended hold from the cart.
-func (o *Order) release(res *ledger.Reservation, a *ledger.Attempt) ledger.Command {
+// releaseStep returns the step that releases a hold, or removes an already ended hold from the cart.
+func releaseStep(o *Order, res *ledger.Reservation, a *ledger.Attempt) ledger.Command {
 	if editExpired(a) {
-		return o.adjust(res, a, nil)
+		return o.step(ledger.OpAdjust, res, a)
 	}
-	c := o.step(ledger.OpRelease, res, a)
+
+	step := o.step(ledger.OpRelease, res, a)
 	if revision.IsPaid(a) { // a paid benefit can be increased and released more than once
-		c.ID = fmt.Sprint("revision ", o.Pending.Revision)
+		step.ID = revision.AnonymousID(o.Pending.Revision)
 	}
-	return c
+	return step
+}
+
+func endRelease(o *Order, refusals []ledger.Refusal) outcome {
+	// The ledger rejects the release of a hold that has already ended, but still removes the hold from the cart.
+	alreadyEnded := func(f ledger.Refusal) bool { return f.Rejection.Code == ledger.IllegalState }
+	result := endWithRefusals(o, slices.DeleteFunc(slices.Clone(refusals), alreadyEnded))
+
+	o.useUp(o.Pending.Revision, "", nil)
+	if result == passed {
+		o.Released = true
+		o.rules().recordRelease(o)
+	}
+	return result
+}
+
+// recordRelease implements orderRules.
+func (withHistory) recordRelease(o *Order) {
+	announceRelease(o)
+	o.History.Release()
 }

@@ -6,140 +6,152 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
+// call is one command on an order, within one transaction.
+type call struct {
+	*Order
+	command *ledger.Command
+	digest  string
+	tx      Transaction
+}
+
 // Run first completes any earlier change and the work that payments have left, and then advances the command c as far as
 // tx allows. If there is more to do, the result has Order.Pending set. The error is a *ledger.Rejection or an error of
 // tx. Even if c is rejected, the caller must store o.Row and o.History, and call [Order.Mark] for each reservation.
 func (o *Order) Run(c *ledger.Command, tx Transaction) (ledger.Result, error) {
-	digest := c.CartDigest()
 	o.folded = false
-	if p := o.Pending; p != nil {
-		own := p.requestedBy(c, digest)
-		if c.Cart.Done == o.Fence && p.Phase != Swap {
-			o.advance(c.Cart.Refusals)
+	return call{Order: o, command: c, digest: c.CartDigest(), tx: tx}.run()
+}
+
+func (c call) run() (ledger.Result, error) {
+	if p := c.Pending; p != nil {
+		own := p.requestedBy(c.command, c.digest)
+		if c.bringsResults() {
+			c.advance(c.command.Cart.Refusals)
 		}
 		if own {
-			return o.complete(c, p, tx, true)
-		}
-		if steps, err := o.runPhases(c, tx); steps != nil || err != nil {
-			return o.pending(steps), err
+			return c.complete(p, true)
 		}
 	}
-	if steps, err := o.settle(c, tx); steps != nil || err != nil {
-		return o.pending(steps), err
+
+	elsewhere, err := c.catchUp()
+	if elsewhere != nil || err != nil {
+		return c.pending(elsewhere), err
 	}
-	if c.Cart.Resume {
-		return o.result(false), nil
+	if c.command.Cart.Resume {
+		return c.result(false), nil
 	}
-	if r := o.checkArchived(); r != nil {
+
+	if r := checkArchived(c.Benefits); r != nil {
 		return ledger.Result{}, r
 	}
-	if c.Op.RefundsOrder() {
-		return o.runRefund(c, tx)
+	return c.rules().execute(c)
+}
+
+// execute implements orderRules.
+func (withHistory) execute(c call) (ledger.Result, error) {
+	switch op := c.command.Op; {
+	case op.RefundsOrder():
+		return runRefund(c)
+	case c.command.Cart.Paid:
+		return reportSuccess(c)
+	case op == ledger.OpHoldOrder:
+		return c.perform(beginHold)
+	case op == ledger.OpCommitOrder:
+		return c.perform(beginCommit)
+	default:
+		return c.perform(beginRelease)
 	}
-	if c.Cart.Paid && o.History != nil {
-		return o.reportSuccess(c, tx)
+}
+
+// catchUp completes the pending change, if any, and the work that is left.
+func (c call) catchUp() (*ledger.PendingSteps, error) {
+	elsewhere, err := c.runPhases()
+	if elsewhere != nil || err != nil {
+		return elsewhere, err
 	}
-	p, err := o.begin(c, digest, tx)
-	switch {
-	case err != nil:
+	return c.rules().settle(c)
+}
+
+// perform runs a command that can be rejected. begin checks it and returns its change, or nil if it has already taken
+// effect.
+func (c call) perform(begin func(call) (*Change, error)) (ledger.Result, error) {
+	p, err := begin(c)
+	if err != nil {
 		return ledger.Result{}, err
-	case p == nil: // a commit with nothing to spend can still end the pins of earlier revisions
-		if steps, err := o.settle(c, tx); steps != nil || err != nil {
-			return o.pending(steps), err
-		}
-		return o.result(true), nil
 	}
-	p.Digest = digest
-	o.start(p)
-	return o.complete(c, p, tx, false)
+	if p != nil {
+		p.Digest = c.digest
+		c.start(p)
+		return c.complete(p, false)
+	}
+
+	// A commit with nothing to spend can still end the pins of earlier revisions.
+	elsewhere, err := c.catchUp()
+	if elsewhere != nil || err != nil {
+		return c.pending(elsewhere), err
+	}
+	return c.result(true), nil
 }
 
-// requestedBy reports whether c is the command that started p, or a duplicate of it.
-func (p *Change) requestedBy(c *ledger.Command, digest string) bool {
-	sameRevision := c.Cart.Revision == p.Command.Cart.Revision || p.Recorded && c.Cart.Revision == p.Revision
-	return !c.Cart.Resume && !c.Cart.Paid && p.Digest == digest && sameRevision && p.hasBudgetsOf(c)
-}
+// complete advances the command's own change p, and then does the work that was waiting for it. replayed is set if an
+// earlier transaction has started p, so that only one of several duplicates is answered as the first.
+func (c call) complete(p *Change, replayed bool) (ledger.Result, error) {
+	elsewhere, err := c.runPhases()
+	if elsewhere != nil || err != nil {
+		return c.ownPending(elsewhere, p.Revision, replayed), err
+	}
 
-// start makes p the pending change.
-func (o *Order) start(p *Change) {
-	p.Started = o.Now
-	o.Pending, o.Due = p, o.Now.Add(ResumeAfter)
-	o.Fence++
-}
+	// The rejection of a commit is not stored, so the caller must get it from this transaction.
+	if len(p.Refusals) > 0 {
+		c.rules().scheduleWork(c.Order)
+		return ledger.Result{}, p.rejection()
+	}
 
-// complete advances p, which c has requested, and then does the work that was waiting for it. replayed is set if p was
-// started by an earlier transaction.
-func (o *Order) complete(c *ledger.Command, p *Change, tx Transaction, replayed bool) (ledger.Result, error) {
-	steps, err := o.runPhases(c, tx)
-	if steps == nil && err == nil && len(p.Refusals) > 0 {
-		o.plan() // the caller gets its rejection, and the scanner does any other work
-		return ledger.Result{}, refuse(p.Command.Op, p.Refusals)
+	elsewhere, err = c.catchUp()
+	if elsewhere != nil || err != nil {
+		return c.ownPending(elsewhere, p.Revision, replayed), err
 	}
-	if steps == nil && err == nil {
-		steps, err = o.settle(c, tx)
-	}
-	if steps != nil || err != nil {
-		return o.ownPending(steps, p.Revision, replayed), err
-	}
+
 	if !replayed {
-		o.Scratch.completed = p
+		c.Scratch.completed = p
 	}
-	return o.result(replayed), nil
+	return c.result(replayed), nil
 }
 
 // checkArchived rejects a command if the whole order is archived, including its row, because a duplicate could not be
 // told from a new command.
-func (o *Order) checkArchived() *ledger.Rejection {
-	archived := slices.IndexFunc(o.Benefits, func(r *ledger.Reservation) bool { return r.Archive != 0 })
-	if archived < 0 || slices.ContainsFunc(o.Benefits, func(r *ledger.Reservation) bool { return len(r.Attempts) > 0 }) {
+func checkArchived(benefits []*ledger.Reservation) *ledger.Rejection {
+	archived := slices.IndexFunc(benefits, isArchived)
+	if archived < 0 || slices.ContainsFunc(benefits, hasAttempts) {
 		return nil
 	}
-	return o.Benefits[archived].Archived()
-}
-
-// begin returns the change that c requests, or nil if c has already taken effect.
-func (o *Order) begin(c *ledger.Command, digest string, tx Transaction) (p *Change, err error) {
-	var r *ledger.Rejection
-	switch c.Op {
-	case ledger.OpHoldOrder:
-		o.adopt()
-		return o.beginHold(c, digest, tx)
-	case ledger.OpCommitOrder:
-		o.adopt()
-		p, r = o.beginCommit(c)
-	default:
-		p, r = o.beginRelease(c)
-	}
-	if r != nil {
-		return nil, r
-	}
-	if p != nil {
-		p.Command = *c
-	}
-	return p, nil
+	return benefits[archived].Archived()
 }
 
 // pending returns the result for a command that must be sent again after the steps of another command's change.
-func (o *Order) pending(steps *ledger.PendingSteps) ledger.Result {
+func (c call) pending(steps *ledger.PendingSteps) ledger.Result {
 	if steps == nil {
 		return ledger.Result{}
 	}
-	return ledger.Result{Key: ledger.OrderKey{Tenant: o.Tenant, Order: o.ID}, Order: &ledger.Order{Pending: steps}}
+	return ledger.Result{Key: c.key(), Order: &ledger.Order{Pending: steps}}
 }
 
-// ownPending is like pending for the command's own change. The result names the change's revision, which the command
-// must name when it is sent again, so that it cannot be taken for a new command.
-func (o *Order) ownPending(steps *ledger.PendingSteps, number uint64, replayed bool) ledger.Result {
-	res := o.pending(steps)
-	if steps != nil {
-		steps.Own, res.Replayed = true, replayed
-		if o.History != nil {
-			res.Order.Revision = number
-		}
+// ownPending is like pending for the command's own change, which is that of the given revision.
+func (c call) ownPending(steps *ledger.PendingSteps, number uint64, replayed bool) ledger.Result {
+	if steps == nil {
+		return ledger.Result{}
 	}
+	steps.Own = true
+
+	res := c.pending(steps)
+	res.Replayed = replayed
+	res.Order.Revision = c.rules().resendAs(number)
 	return res
 }
 
-func (o *Order) result(replayed bool) ledger.Result {
-	return ledger.Result{Key: ledger.OrderKey{Tenant: o.Tenant, Order: o.ID}, Order: o.View(), Replayed: replayed}
+// resendAs implements orderRules. A command that names its revision cannot be taken for a new one.
+func (withHistory) resendAs(number uint64) uint64 { return number }
+
+func (c call) result(replayed bool) ledger.Result {
+	return ledger.Result{Key: c.key(), Order: c.View(), Replayed: replayed}
 }

@@ -1,6 +1,7 @@
 package order
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -27,54 +28,60 @@ func (o *Order) Summarize() (*Summary, error) {
 		return nil, errNotFound(o.ID)
 	}
 	h := o.History
-	s := &Summary{Last: o.Revision, Changing: !o.Due.IsZero()}
+	s := &Summary{Last: o.Revision, Changing: !o.Due.IsZero(), Archived: slices.ContainsFunc(o.Benefits, isArchived)}
+
 	switch {
 	case o.Pending != nil:
 		s.Last = max(s.Last, o.Pending.Revision)
 	case h.Started():
 		h.Amend(o.Benefits)
 	case o.Accepted > 0:
-		o.adopt()
+		adopt(o)
 	}
+
 	s.Order = o.View()
-	s.State = o.state(s.Order)
+	s.State = stateOf(o, s.Order)
 	s.Paid, _ = h.Paid()
-	s.Archived = slices.ContainsFunc(o.Benefits, func(res *ledger.Reservation) bool { return res.Archive != 0 })
+
 	for i := range h.Payments {
 		p := &h.Payments[i]
-		if !p.Anonymous && (p.Bought || p.Fault == revision.PaidTwice) {
+		if !p.Anonymous && p.Pays() {
 			s.Payments = append(s.Payments, p.ID)
 		}
-		if problem := h.Problem(p, o.Benefits); problem != nil && p.Outcome == revision.Succeeded && p.Settled {
-			s.Order.Note = problem.Reason
+		if p.Outcome == revision.Succeeded && p.Settled {
+			s.Order.Note = cmp.Or(h.Problem(p, o.Benefits).Note(), s.Order.Note)
 		}
 	}
+
 	for i := range h.Refunds {
-		s.Refunds = append(s.Refunds, o.refundView(&h.Refunds[i]))
+		s.Refunds = append(s.Refunds, refundView(o, &h.Refunds[i]))
 	}
 	return s, nil
 }
 
-// state returns the state of the order that view shows.
-func (o *Order) state(view *ledger.Order) ledger.State {
+// stateOf returns the state of the order that view shows.
+func stateOf(o *Order, view *ledger.Order) ledger.State {
 	has := func(state ledger.State) bool {
 		return slices.ContainsFunc(view.Benefits, func(b ledger.OrderBenefit) bool { return b.State == state })
 	}
 	current := o.History.Current()
+	holdsNothing := current == nil && !has(ledger.StateReserved) && o.Pending == nil
+	onlySingleBenefits := o.Revision == 0
+
 	switch {
 	case o.paid():
-		return o.paidState()
+		return paidState(o)
 	case current != nil && current.End != revision.Live:
 		return ledger.StateReleased
 	case has(ledger.StateExpired):
 		return ledger.StateExpired
-	case current == nil && !has(ledger.StateReserved) && o.Pending == nil && (o.Released || o.Revision == 0):
+	case holdsNothing && (o.Released || onlySingleBenefits):
 		return ledger.StateReleased
 	}
 	return ledger.StateReserved
 }
 
-func (o *Order) paidState() ledger.State {
+func paidState(o *Order) ledger.State {
 	paid, _ := o.History.Paid()
 	whole := slices.ContainsFunc(o.History.Refunds, func(r revision.Refund) bool { return r.Whole() && r.Revision == paid })
 	refunded := slices.ContainsFunc(o.Benefits, func(res *ledger.Reservation) bool {
@@ -88,23 +95,4 @@ func (o *Order) paidState() ledger.State {
 		return ledger.StatePartlyReversed
 	}
 	return ledger.StateCommitted
-}
-
-// paid reports whether a revision was bought, or a single benefit committed.
-func (o *Order) paid() bool {
-	_, bought := o.History.Paid()
-	return bought || slices.ContainsFunc(o.Benefits, func(res *ledger.Reservation) bool { return lastPaid(res) != nil })
-}
-
-// exists reports whether the order has had a revision, or a command on a single benefit.
-func (o *Order) exists() bool {
-	used := func(res *ledger.Reservation) bool { return len(res.Attempts) > 0 }
-	return o.Revision > 0 || o.Pending != nil || slices.ContainsFunc(o.Benefits, used)
-}
-
-func errNotFound(id string) *ledger.Rejection {
-	return &ledger.Rejection{
-		Code: ledger.ReservationNotFound, Field: "order_id", Value: ledger.Excerpt(id), Message: "is not a known order",
-		Instead: "check the ID, the tenant and the region",
-	}
 }

@@ -12,25 +12,34 @@ func (o *Order) Trial(c *ledger.Command) (hold *ledger.Command, own int64) {
 	b := ledger.CartBenefit{
 		Key: c.Key.Benefit, Budget: c.Budget, Amount: c.Amount, ZeroCost: c.ZeroCost, Currency: c.Currency, CodeID: c.CodeID,
 	}
-	pins := Change{Targets: o.History.Pins(o.Benefits)}
+	pins := o.History.Pins(o.Benefits)
+
 	for _, res := range o.Benefits {
 		a := revision.Active(res)
 		if a == nil || a.Leg.Bucket.Budget != c.Budget {
 			continue
 		}
+
 		own += a.Leg.Held
 		if a.CodeID() == c.CodeID {
-			b.Key, b.Amount = res.Key.Benefit, min(c.Amount, revision.Total(a))
-			if revision.IsPaid(a) {
-				b.Amount = a.Leg.Committed - a.Leg.Reversed
-			}
+			b.Key = res.Key.Benefit
+			b.Amount = amountToKeep(a, c.Amount)
 			b.ZeroCost = b.Amount == 0
-		} else if pin := pins.pin(res, a); pin != nil {
+		} else if pin := pinOf(pins, res, a); pin != nil {
 			own -= pin.Amount - a.Leg.Committed
 		}
 	}
+
 	return &ledger.Command{
-		Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: o.Tenant, Order: o.ID}, TTL: c.TTL, Attributes: c.Attributes,
+		Op: ledger.OpHoldOrder, Key: o.key(), TTL: c.TTL, Attributes: c.Attributes,
 		Cart: &ledger.Cart{Benefits: []ledger.CartBenefit{b}, Net: true},
 	}, own
+}
+
+// amountToKeep returns an amount for a trial that neither raises an attempt nor lowers what it has paid.
+func amountToKeep(a *ledger.Attempt, tried int64) int64 {
+	if revision.IsPaid(a) {
+		return netSpent(a)
+	}
+	return min(tried, revision.Total(a))
 }

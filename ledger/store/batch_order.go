@@ -6,6 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/redeem"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -89,6 +90,11 @@ func (b *batch) reportProblems(c *ledger.Command, o *rows.Order, runErr error) e
 
 // orderTransaction implements order.Transaction.
 type orderTransaction struct{ *batch }
+
+var (
+	_ revision.AttributeReader   = orderTransaction{}
+	_ revision.RefundTransaction = orderTransaction{}
+)
 
 // OwnsBuckets implements order.Transaction. A preview writes nothing, so it may use any bucket.
 func (t orderTransaction) OwnsBuckets(steps []ledger.Command) (bool, error) {

@@ -1,9 +1,7 @@
 package revision
 
 import (
-	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
 )
@@ -16,38 +14,50 @@ func Amended(res *ledger.Reservation) bool {
 // Postpones reports whether a benefit was released while a registered payment for it is in flight. The customer pays for
 // the benefit all the same, so the release amends the revision only if the payment does not succeed.
 func (h *History) Postpones(res *ledger.Reservation) bool {
-	r, a := h.Current(), Latest(res)
+	r := h.Current()
 	l := r.Line(res.Key.Benefit)
-	if l == nil || l.State != Open || a == nil || len(a.Receipts) == 0 || a.Receipts[len(a.Receipts)-1].Op != ledger.OpRelease {
+	if l == nil || l.State != Open || !justReleased(Latest(res)) {
 		return false
 	}
-	return h.pinned(r) && h.hasPayment(r.Number, func(p *Payment) bool { return p.Parts > 0 && p.pins() })
+
+	registeredInFlight := func(p *Payment) bool { return p.Parts > 0 && p.pins() }
+	return h.pinned(r) && h.hasPayment(r.Number, registeredInFlight)
+}
+
+func justReleased(a *ledger.Attempt) bool {
+	return a != nil && len(a.Receipts) > 0 && a.Receipts[len(a.Receipts)-1].Op == ledger.OpRelease
 }
 
 // Amend folds the commands on single benefits into the current revision.
 func (h *History) Amend(benefits Benefits) {
-	changed := slices.DeleteFunc(slices.Clone(benefits), func(res *ledger.Reservation) bool { return !Amended(res) || h.Postpones(res) })
-	if len(changed) == 0 {
-		return
+	var changed Benefits
+	for _, res := range benefits {
+		if Amended(res) && !h.Postpones(res) {
+			changed = append(changed, res)
+		}
 	}
+
 	r := h.Current()
-	if slices.ContainsFunc(changed, func(res *ledger.Reservation) bool { return Active(res) != nil }) {
+	if slices.ContainsFunc(changed, isActive) {
 		r.reopen(benefits)
 	}
 	for _, res := range changed {
 		r.amend(res)
 	}
-	for _, id := range commitIDs(changed, true) {
+
+	for _, id := range changed.paymentIDs(anyCommit) {
 		h.ensureCommit(id, r, benefits)
 	}
 }
 
+func isActive(res *ledger.Reservation) bool { return Active(res) != nil }
+
 // reopen makes an ended revision live again. What the caller has released is no longer part of it.
 func (r *Revision) reopen(benefits Benefits) {
 	if r.End == Released {
-		r.Lines = slices.DeleteFunc(r.Lines, func(l Line) bool { return l.State == Open })
+		r.dropOpenLines()
 		for _, res := range benefits {
-			if a := Active(res); a != nil {
+			if isActive(res) {
 				r.amend(res)
 			}
 		}
@@ -57,67 +67,54 @@ func (r *Revision) reopen(benefits Benefits) {
 
 // amend makes the line of a benefit say what its reservation does.
 func (r *Revision) amend(res *ledger.Reservation) {
-	next := Line{Benefit: res.Key.Benefit}
-	i, found := slices.BinarySearchFunc(r.Lines, next.Benefit, func(l Line, key string) int { return cmp.Compare(l.Benefit, key) })
-	var old Line
-	if found {
-		old = r.Lines[i]
-		r.Lines = slices.Delete(r.Lines, i, i+1)
+	key := res.Key.Benefit
+
+	switch a, l := InCart(res), r.Line(key); {
+	case a == nil:
+		r.Lines = slices.DeleteFunc(r.Lines, func(l Line) bool { return l.Benefit == key })
+	case l != nil:
+		*l = l.amended(a)
+	default:
+		r.Lines = append(r.Lines, Line{Benefit: key}.amended(a))
+		r.sortLines()
 	}
-	a := InCart(res)
-	if a == nil {
-		return
-	}
-	next.Attempt, next.Amount = a.Number, Total(a)+a.Leg.Lapsed
+}
+
+// amended returns the line as it follows from the benefit's attempt.
+func (l Line) amended(a *ledger.Attempt) Line {
+	next := Line{Benefit: l.Benefit, Attempt: a.Number, Amount: Total(a) + a.Leg.Lapsed, Refunded: a.Leg.Reversed}
 	if !a.State.HoldsMoney() {
 		next.Amount = a.Leg.Amount
 	}
-	switch same := old.Attempt == a.Number; {
-	case same && old.State == Owed: // an operator may spend what is missing in several steps
-		next.Amount, next.Refunded, next.State = max(old.Amount, a.Leg.Committed), old.Refunded, Owed
+
+	switch same := l.Attempt == a.Number; {
+	case same && l.State == Owed: // an operator may spend what is missing in several steps
+		next.Amount = max(l.Amount, a.Leg.Committed)
+		next.Refunded = l.Refunded
+		next.State = Owed
+
 	case IsPaid(a) && next.Amount == a.Leg.Committed:
-		next.Refunded, next.State = a.Leg.Reversed, Spent
-	case same && old.State == Open: // the rest of the hold may belong to a pinned revision
-		next.Amount, next.Refunded = max(min(old.Amount, next.Amount), a.Leg.Committed), old.Refunded
-	default:
-		next.Refunded = a.Leg.Reversed
-	}
-	r.Lines = slices.Insert(r.Lines, i, next)
-}
+		next.State = Spent
 
-// commitIDs returns the payment IDs under which benefits were committed. The empty ID stands for commits without one.
-// Commits after a hold had ended count only if late is set.
-func commitIDs(benefits Benefits, late bool) (ids []string) {
-	for _, res := range benefits {
-		for i := range res.Attempts {
-			for j := range res.Attempts[i].Receipts {
-				rc := &res.Attempts[i].Receipts[j]
-				spends := (rc.Op == ledger.OpCommit || rc.Op == ledger.OpReclaim) && rc.Outcome.Seq != 0
-				internal := strings.HasPrefix(rc.ID, anonymousPrefix) || strings.HasPrefix(rc.ID, repairPrefix)
-				if spends && !internal && (late || !rc.Outcome.Late) && !slices.Contains(ids, rc.ID) {
-					ids = append(ids, rc.ID)
-				}
-			}
-		}
+	case same && l.State == Open: // the rest of the hold may belong to a pinned revision
+		next.Amount = max(min(l.Amount, next.Amount), a.Leg.Committed)
+		next.Refunded = l.Refunded
 	}
-	return ids
+	return next
 }
-
-// repairPrefix starts the command IDs of the repairs of cases, which are not payments.
-const repairPrefix = "case:"
 
 // ensureCommit binds a payment that has committed single benefits. It has bought r if nothing else of r is open.
 func (h *History) ensureCommit(id string, r *Revision, benefits Benefits) {
-	if id == "" && !h.Unpaid(r.Number) {
+	complete := !r.open(benefits)
+
+	// A commit without a payment ID has no later messages to bind, so it matters only as the purchase.
+	purchase := complete && h.Unpaid(r.Number)
+	if id == "" && !purchase {
 		return
 	}
-	if r.open(benefits) {
-		if id != "" {
-			h.ensure(id, r.Number)
-		}
-		return
-	}
-	if p := h.ensure(id, r.Number); !p.Bought && p.Revision == r.Number {
+
+	p := h.ensure(id, r.Number)
+	if complete && !p.Bought && p.Revision == r.Number {
 		h.buy(p, r, benefits)
 		p.Settled = true
 	}
@@ -131,47 +128,22 @@ func (h *History) Adopt(benefits Benefits, released bool) {
 	for _, res := range benefits {
 		r.amend(res)
 	}
-	if h.Accepted == 0 && len(r.Lines) == 0 {
+
+	var buyers []string
+	switch {
+	case h.Accepted > 0:
+		h.Revisions, buyers = fromFormat3(r, benefits, released)
+	case len(r.Lines) > 0:
+		h.Revisions, buyers = []Revision{r}, benefits.paymentIDs(anyCommit)
+	default:
 		return
 	}
+
 	// The rules for single benefits have dealt with the payments that are decided.
-	h.Payments = slices.DeleteFunc(h.Payments, func(p Payment) bool {
-		return !p.Bound && (p.Outcome == Succeeded || p.Outcome == Failed)
-	})
+	h.Payments = slices.DeleteFunc(h.Payments, func(p Payment) bool { return !p.Bound && p.Outcome.final() })
 	h.bindWaiting(r.Number)
-	if released && h.Accepted > 0 && !r.open(benefits) {
-		r.addReleased(benefits)
-	}
-	// A commit of an ended hold may be all that a rejected CommitOrder of format 3 left, so it proves no payment.
-	buyers := commitIDs(benefits, h.Accepted == 0 || !r.open(benefits))
-	if h.Accepted > 0 && r.open(benefits) && len(buyers) > 0 {
-		h.Revisions = append(h.Revisions, r.paidPart(benefits))
-	}
-	h.Revisions = append(h.Revisions, r)
+
 	for _, id := range buyers {
 		h.ensureCommit(id, &h.Revisions[0], benefits)
 	}
-}
-
-// addReleased adds the benefits that a ReleaseOrder has ended, so that a success can still take them.
-func (r *Revision) addReleased(benefits Benefits) {
-	for _, res := range benefits {
-		if a := Latest(res); a != nil && !a.Removed() && (a.State == ledger.StateReleased || a.State == ledger.StateExpired) {
-			r.Lines = append(r.Lines, Line{Benefit: res.Key.Benefit, Attempt: a.Number, Amount: a.Leg.Amount})
-			r.End = Released
-		}
-	}
-	slices.SortFunc(r.Lines, func(x, y Line) int { return cmp.Compare(x.Benefit, y.Benefit) })
-}
-
-// paidPart returns the revision that was paid, given the unpaid edit r that followed it.
-func (r *Revision) paidPart(benefits Benefits) Revision {
-	paid := Revision{Number: r.Number - 1}
-	for _, l := range r.Lines {
-		if a := benefits.Attempt(&l); IsPaid(a) {
-			l.Amount, l.State = a.Leg.Committed, Spent
-			paid.Lines = append(paid.Lines, l)
-		}
-	}
-	return paid
 }

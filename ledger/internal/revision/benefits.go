@@ -60,6 +60,21 @@ func (b Benefits) Lacks(l *Line) (amount int64, due bool) {
 	return amount, amount > 0 || !IsPaid(a)
 }
 
+// Covers reports whether all that a line lacks is held.
+func (b Benefits) Covers(l *Line) bool {
+	_, due := b.Lacks(l)
+	a := b.Attempt(l)
+	return !due || a != nil && a.State == ledger.StateReserved && Total(a) >= l.Amount
+}
+
+// AnySpent reports whether a benefit is paid and not refunded in full.
+func (b Benefits) AnySpent() bool {
+	return slices.ContainsFunc(b, func(res *ledger.Reservation) bool {
+		a := Active(res)
+		return a != nil && IsPaid(a)
+	})
+}
+
 // sameSource reports whether two lines of one benefit have the same budget and code.
 func (b Benefits) sameSource(x, y *Line) bool {
 	res := b.Get(x.Benefit)
@@ -108,3 +123,13 @@ func Total(a *ledger.Attempt) int64 { return a.Leg.Held + a.Leg.Committed }
 // IsPaid reports whether an attempt has had a commit. Unlike Attempt.Paid, it also holds for a free benefit while an
 // edit of it is held.
 func IsPaid(a *ledger.Attempt) bool { return a.CommitSeq != 0 }
+
+// Receipt returns the receipt of a command on a, or nil. a may be nil.
+func Receipt(a *ledger.Attempt, op ledger.Op, id string) *ledger.Receipt {
+	for i := 0; a != nil && i < len(a.Receipts); i++ {
+		if rc := &a.Receipts[i]; rc.Op == op && rc.ID == id {
+			return rc
+		}
+	}
+	return nil
+}

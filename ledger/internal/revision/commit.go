@@ -1,57 +1,118 @@
 package revision
 
 import (
+	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 )
+
+// commit is a CommitOrder that is not a reported success, and so can be rejected.
+type commit struct {
+	*History
+	benefits Benefits
+	// id and named are the command's payment and revision, and may be zero.
+	id    string
+	named uint64
+	// payment is nil if the order has not heard of it.
+	payment *Payment
+}
 
 // Commit decides a CommitOrder that is not a reported success, and so can be rejected. id and named are its payment and
 // revision, and may be zero. It returns the revision to spend, or nil if there is nothing to spend. Call
 // [History.Spent] once all of the revision is spent.
 func (h *History) Commit(id string, named uint64, benefits Benefits) (*Revision, *ledger.Rejection) {
-	p, current := h.Payment(id), h.Current()
+	p := h.Payment(id)
 	if id == "" && named != 0 {
 		p = h.Payment(AnonymousID(named))
 	}
+	c := commit{History: h, benefits: benefits, id: id, named: named, payment: p}
+
 	if p != nil && p.Bought {
 		return nil, p.checkRepeat(named)
 	}
-	number := named
-	switch {
-	case p != nil && named != 0 && named < p.Revision:
+	if p != nil && named != 0 && named < p.Revision {
 		return nil, Stale(named, fmt.Sprint(p.Revision), "is older than the revision of payment "+ledger.Excerpt(id))
-	case p != nil && p.Outcome == Succeeded:
-		number = p.Revision
-	case p != nil:
-		number = max(named, p.Revision)
-	case named == 0:
-		number = current.Number
 	}
+
+	number := c.number()
 	r := h.Find(number)
-	bound := p != nil && p.Revision == number
-	bought := h.bought(number)
+	superseded := r != h.Current()
+
 	switch {
-	case r != current && bought && (bound || id == ""):
+	case superseded && c.repeatsPurchase(number):
 		return nil, nil
-	case r != current && (r == nil || !bound || !p.pins() || !h.pinned(r) || !r.held(benefits)):
-		return nil, staleCommit(p, named, number, current.Number)
-	case r.End == Released && id == "" && named == 0 && !h.Unpaid(0):
-		return nil, nil // the paid order is as it was before its edit
+	case superseded && !c.keptByOwnPin(r):
+		return nil, c.stale(number)
 	case r.End == Released:
-		return nil, &ledger.Rejection{
-			Code: ledger.IllegalState, State: ledger.StateReleased.String(), Field: "revision", Value: fmt.Sprint(number),
-			Message: "was released", Instead: "hold the order again (coffer order hold), or report its payment (coffer order commit --paid)",
-		}
+		return nil, c.checkReleased(number)
 	case r.open(benefits) || r.owes(benefits):
 		return r, nil
-	case !bought, id != "" && !h.paidByOther(&Payment{Revision: number}): // the earlier payment may be refunded
-		h.Spent(id, number, "", benefits)
-	case id != "":
-		h.move(h.ensure(id, number), number) // so that a retry cannot spend a later edit
 	}
+
+	c.recordWithoutSpending(number)
 	return nil, nil
+}
+
+// number returns the revision that the commit is for.
+func (c commit) number() uint64 {
+	switch p := c.payment; {
+	case p == nil:
+		return cmp.Or(c.named, c.currentNumber())
+	case p.Outcome == Succeeded: // a success fixes the binding
+		return p.Revision
+	default:
+		return max(c.named, p.Revision)
+	}
+}
+
+func (c commit) boundTo(number uint64) bool { return c.payment != nil && c.payment.Revision == number }
+
+// repeatsPurchase reports whether the commit may be a retry that a later revision has overtaken.
+func (c commit) repeatsPurchase(number uint64) bool {
+	return c.bought(number) && (c.boundTo(number) || c.id == "")
+}
+
+// keptByOwnPin reports whether the commit's payment is in flight for r, which may be nil, and has kept all of it held.
+// Only then can a superseded revision be committed.
+func (c commit) keptByOwnPin(r *Revision) bool {
+	inFlight := r != nil && c.boundTo(r.Number) && c.payment.pins()
+	return inFlight && c.pinned(r) && r.held(c.benefits)
+}
+
+// stale returns the rejection for a revision that the order does not hold.
+func (c commit) stale(number uint64) *ledger.Rejection {
+	r := Stale(number, fmt.Sprint(c.currentNumber()), "is not the revision that the order holds")
+	if c.named == 0 {
+		r.Message = "is the revision of payment " + ledger.Excerpt(c.payment.ID) + ", and not the one that the order holds"
+	}
+	r.Instead = "commit the revision that the customer saw; if it is paid already, say so (coffer order commit --paid)"
+	return r
+}
+
+// checkReleased rejects the commit of a released revision. A commit that names nothing may be the retry of the one that
+// paid the order, which is as it was before its edit.
+func (c commit) checkReleased(number uint64) *ledger.Rejection {
+	if _, paid := c.Paid(); paid && c.id == "" && c.named == 0 {
+		return nil
+	}
+	return &ledger.Rejection{
+		Code: ledger.IllegalState, State: ledger.StateReleased.String(), Field: "revision", Value: fmt.Sprint(number),
+		Message: "was released",
+		Instead: "hold the order again (coffer order hold), or report its payment (coffer order commit --paid)",
+	}
+}
+
+// recordWithoutSpending records the commit of a revision that lacks nothing.
+func (c commit) recordWithoutSpending(number uint64) {
+	replacesRefunded := c.id != "" && !c.paidByOther(&Payment{Revision: number})
+
+	switch {
+	case !c.bought(number), replacesRefunded:
+		c.Spent(c.id, number, "", c.benefits)
+	case c.id != "":
+		c.move(c.ensure(c.id, number), number) // so that a retry cannot spend a later edit
+	}
 }
 
 // checkRepeat rejects the commit of a payment that has paid, if it is meant to pay for an edit as well.
@@ -63,36 +124,4 @@ func (p *Payment) checkRepeat(named uint64) *ledger.Rejection {
 		Code: ledger.IdempotencyConflict, Field: "payment_id", Value: ledger.Excerpt(p.ID), Fields: []string{"revision"},
 		Message: fmt.Sprint("has paid for revision ", p.Revision), Instead: "commit the edit with its own payment, or with none",
 	}
-}
-
-// staleCommit returns the rejection for the commit of a revision that the order does not hold.
-func staleCommit(p *Payment, named, number, current uint64) *ledger.Rejection {
-	r := Stale(number, fmt.Sprint(current), "is not the revision that the order holds")
-	if named == 0 {
-		r.Message = "is the revision of payment " + ledger.Excerpt(p.ID) + ", and not the one that the order holds"
-	}
-	r.Instead = "commit the revision that the customer saw; if it is paid already, say so (coffer order commit --paid)"
-	return r
-}
-
-// Stale returns the rejection for a revision that is not the order's current one.
-func Stale(number uint64, limit, message string) *ledger.Rejection {
-	return &ledger.Rejection{Code: ledger.StaleRevision, Field: "revision", Value: fmt.Sprint(number), Limit: limit, Message: message}
-}
-
-// held reports whether all that r has yet to spend is held. Without that, its pin has ended.
-func (r *Revision) held(benefits Benefits) bool {
-	return !slices.ContainsFunc(r.Lines, func(l Line) bool {
-		_, due := benefits.Lacks(&l)
-		a := benefits.Attempt(&l)
-		return due && (a == nil || a.State != ledger.StateReserved || Total(a) < l.Amount)
-	})
-}
-
-// owes reports whether part of r was bought and is still not spent.
-func (r *Revision) owes(benefits Benefits) bool {
-	return slices.ContainsFunc(r.Lines, func(l Line) bool {
-		_, due := benefits.Lacks(&l)
-		return l.State == Owed && due
-	})
 }

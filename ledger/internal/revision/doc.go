@@ -8,16 +8,23 @@
 //	Message ──▶ Hear ──▶ binding ──▶ Next ──▶ lower the holds that nothing needs
 //	                                     └──▶ spend a revision ──▶ Spent
 //
-// The rules:
+// # Rules
 //
-//   - A revision states what each benefit is to have cost in the end, so spending it twice spends nothing.
-//   - A payment is bound to the revision that its first message names, or else to the current one. Until it succeeds, a
-//     message that names a higher revision moves it.
-//   - A payment in flight pins its revision. The order holds, for each benefit, the most that its current revision or a
-//     pinned one needs. A pin keeps what is held and takes nothing.
-//   - A success spends its revision, and voids each later one that lowers or removes anything. It is never rejected:
-//     what it cannot spend is a [Problem].
-//   - A final failure ends its revision, unless another undecided payment is bound to it.
+//	A revision states the final cost, so spending it twice spends nothing.   Benefits.Lacks
+//	A payment is bound to the revision that it names, or the current one.    Resolve, bind
+//	Until it succeeds, a message that names a higher revision moves it.      heeds, move
+//	A success claims a commit that named no payment.                         claim
+//	A split payment buys when all its parts have succeeded.                  partsPaid
+//	A payment in flight pins its revision; one that waits does not.          pins, pinned
+//	The order holds the most that its current or a pinned revision needs.    surplus
+//	A final failure ends its revision, unless another payment may buy it.    fail
+//	A success is never rejected. What it cannot spend is a problem.          succeed, faultOf, Problem
+//	A purchase voids each later revision that lowers or removes anything.    voidLesser
+//	A plain commit needs the current revision, or one that it pins.          Commit, keptByOwnPin
+//	An unpaid revision is nobody's debt.                                     Release, Unspent
+//	The refund of a payment that the order does not need returns nothing.    IsSpare
+//	A refund waits for its payment.                                          Awaits
+//	Refunds and undos have the same outcome in any order.                    Cover, Uncover
 //
 // Commands on single benefits do not read the history, which keeps them fast. They mark their reservation instead, and
 // [History.Amend] folds them into the current revision before anything else happens to the order.

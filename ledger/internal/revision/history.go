@@ -1,10 +1,6 @@
 package revision
 
-import (
-	"slices"
-
-	"github.com/coffer-ledger/coffer/ledger"
-)
+import "slices"
 
 // Bounds of a history.
 const (
@@ -43,98 +39,6 @@ type Cause struct {
 	By, Correlation string
 }
 
-// Revision is an accepted state of the whole order.
-type Revision struct {
-	Number uint64
-	End    End
-	// Lines is sorted by benefit. It includes the paid benefits that the request omitted.
-	Lines []Line
-}
-
-// End is the reason why a revision holds nothing any more.
-type End uint8
-
-// Ends of revisions. Their numbers are stored.
-const (
-	Live     End = iota
-	Unpaid       // its payment failed; it can still be bought
-	Released     // the order was released; only a reported success can still buy it
-	Void         // an earlier revision was paid instead
-)
-
-// Line is one benefit of a revision.
-type Line struct {
-	Benefit string
-	// Attempt is the attempt that held the line, which gives its budget and code.
-	Attempt uint32
-	// Amount is what the benefit is to have committed in the end. Refunded is the part of it that had been refunded when
-	// the revision was made.
-	Amount, Refunded int64
-	// Quote takes effect when the line is spent. It may be nil.
-	Quote *ledger.Quote
-	State LineState
-}
-
-// LineState says whether a line was bought.
-type LineState uint8
-
-// States of lines. Their numbers are stored.
-const (
-	Open  LineState = iota
-	Spent           // bought and committed
-	Owed            // bought, but not all of it could be committed
-)
-
-// Payment is the binding of one payment.
-type Payment struct {
-	ID string
-	// Revision is valid if Bound is set. A payment is unbound only while the order has no revision.
-	Revision uint64
-	Bound    bool
-	// Part and Parts are those of a registered payment.
-	Part  string
-	Parts uint32
-	// Outcome is the latest word on the payment. Refunded is set while a registered payment is refunded in full.
-	Outcome  Outcome
-	Refunded bool
-	// Settled is set once the work of a success or failure is done.
-	Settled bool
-	// Bought is set if the payment paid for its revision. A settled success that did not has a Fault.
-	Bought bool
-	Fault  Fault
-	// Refusal is the reason why part of the revision could not be spent.
-	Refusal ledger.Code
-	// Anonymous is set if the caller gave no payment ID. Claimed is set once a later success has turned out to be this
-	// payment.
-	Anonymous, Claimed bool
-	// Tracked is set if the history decides the payment's facts. Reported is set once a fact or a registered payment has
-	// told of its success, and so reports its [Problem].
-	Tracked, Reported bool
-}
-
-// Outcome is the state of a payment.
-type Outcome uint8
-
-// Outcomes of payments. Their numbers are stored.
-const (
-	Waiting Outcome = iota // not sent, or declined
-	InFlight
-	Succeeded
-	Failed
-)
-
-// Fault is the reason why a success bought nothing.
-type Fault uint8
-
-// Faults of payments. Their numbers are stored.
-const (
-	NoFault Fault = iota
-	UnknownRevision
-	VoidRevision
-	EarlierRevision
-	PaidTwice
-)
-
 // Started reports whether the order has a revision. Until then, the rules for single benefits apply to it. h may be
 // nil.
 func (h *History) Started() bool { return h != nil && len(h.Revisions) > 0 }
@@ -147,14 +51,26 @@ func (h *History) Find(number uint64) *Revision {
 	return nil
 }
 
-// Current returns the last accepted revision or, if that is void, the paid one. It returns nil if there is none.
+// Current returns the last accepted revision or, if that is void, the paid one. It returns nil if there is none. h may
+// be nil.
 func (h *History) Current() *Revision {
+	if !h.Started() {
+		return nil
+	}
+
 	r := h.Find(h.Accepted)
 	if r != nil && r.End == Void {
 		paid, _ := h.Paid()
 		return h.Find(paid)
 	}
 	return r
+}
+
+func (h *History) currentNumber() uint64 {
+	if r := h.Current(); r != nil {
+		return r.Number
+	}
+	return 0
 }
 
 // Paid returns the number of the latest revision that was bought, and false if there is none.
@@ -173,54 +89,17 @@ func (h *History) Unpaid(number uint64) bool {
 	return !ok || number > paid
 }
 
-// Payment returns a payment's binding, or nil. h may be nil.
-func (h *History) Payment(id string) *Payment {
-	if h == nil {
-		return nil
-	}
-	if i := slices.IndexFunc(h.Payments, func(p Payment) bool { return p.ID == id }); i >= 0 {
-		return &h.Payments[i]
-	}
-	return nil
-}
-
-// Line returns the line of a benefit, or nil. r may be nil.
-func (r *Revision) Line(benefit string) *Line {
-	if r == nil {
-		return nil
-	}
-	if i := slices.IndexFunc(r.Lines, func(l Line) bool { return l.Benefit == benefit }); i >= 0 {
-		return &r.Lines[i]
-	}
-	return nil
-}
-
-// Accept makes r the current revision. A line without a quote keeps the one that is still to be applied.
+// Accept makes r the current revision.
 func (h *History) Accept(r Revision, benefits Benefits) {
-	previous := h.Current()
-	if previous != nil && previous.End == Released {
-		previous = nil
+	if previous := h.Current(); previous != nil && previous.End != Released {
+		r.inheritQuotes(previous, benefits)
 	}
-	for i := range r.Lines {
-		l := &r.Lines[i]
-		old := previous.Line(l.Benefit)
-		if l.Quote == nil && l.State == Open && old != nil && old.Refunded == l.Refunded && benefits.sameSource(old, l) {
-			l.Quote = old.Quote
-		}
-	}
+
 	h.Revisions = append(h.Revisions, r)
 	h.Accepted, h.Decided = r.Number, r.Number
+
 	h.bindWaiting(r.Number)
 	h.forget()
-}
-
-// bindWaiting binds the payments that came before the order's first revision.
-func (h *History) bindWaiting(number uint64) {
-	for i := range h.Payments {
-		if p := &h.Payments[i]; !p.Bound {
-			p.Revision, p.Bound = number, true
-		}
-	}
 }
 
 // Release ends every unpaid revision, and with it every pin.
@@ -228,8 +107,8 @@ func (h *History) Release() {
 	for i := range h.Revisions {
 		r := &h.Revisions[i]
 		switch {
-		case !h.Unpaid(r.Number):
-			r.Lines = slices.DeleteFunc(r.Lines, func(l Line) bool { return l.State == Open })
+		case !h.Unpaid(r.Number): // commands on single benefits may have added to a paid revision
+			r.dropOpenLines()
 		case r.End != Void:
 			r.End = Released
 		}
@@ -242,24 +121,16 @@ func (h *History) forget() {
 		return
 	}
 	paid, hasPaid := h.Paid()
+
 	var kept []Revision
 	for _, r := range slices.Backward(h.Revisions) {
 		needed := len(kept) < Recent || hasPaid && r.Number == paid || h.pinned(&r)
-		useful := h.hasPayment(r.Number, func(*Payment) bool { return true })
+		useful := h.hasPayment(r.Number, anyPayment)
 		if needed || useful && len(kept) < maxKept {
 			kept = append(kept, r)
 		}
 	}
+
 	slices.Reverse(kept)
 	h.Revisions = kept
-}
-
-// hasPayment reports whether a payment that satisfies match is bound to the given revision.
-func (h *History) hasPayment(number uint64, match func(*Payment) bool) bool {
-	for i := range h.Payments {
-		if p := &h.Payments[i]; p.Bound && p.Revision == number && match(p) {
-			return true
-		}
-	}
-	return false
 }

@@ -10,6 +10,10 @@ type Target struct {
 	Keep    bool
 }
 
+// pins reports whether the payment keeps the holds of its revision. A success does until it is spent, which for the
+// part of a split payment is when all parts have succeeded.
+func (p *Payment) pins() bool { return p.undecided() && p.Outcome != Waiting }
+
 // pinned reports whether a payment keeps the holds of r.
 func (h *History) pinned(r *Revision) bool {
 	if r.End == Released || r.End == Void {
@@ -33,6 +37,7 @@ func (h *History) Pins(benefits Benefits) (pins []Target) {
 func (h *History) surplus(benefits Benefits) (lower []Target) {
 	current := h.Current()
 	counts := func(r *Revision) bool { return r == current && r.End == Live || h.pinned(r) }
+
 	for _, res := range benefits {
 		t, held := h.needed(res, benefits, counts)
 		if held && (!t.Keep || t.Amount < Total(Active(res))) {
@@ -48,13 +53,17 @@ func (h *History) needed(res *ledger.Reservation, benefits Benefits, selected fu
 	if a == nil || a.State != ledger.StateReserved {
 		return t, false
 	}
+
 	t = Target{Benefit: res.Key.Benefit, Attempt: a.Number}
 	for i := range h.Revisions {
 		r := &h.Revisions[i]
 		l := r.Line(t.Benefit)
-		if l == nil || l.State != Open || !selected(r) || benefits.Attempt(l) != a {
+		wantsHold := l != nil && l.State == Open && benefits.Attempt(l) == a
+		if !wantsHold || !selected(r) {
 			continue
 		}
+
+		// A revision keeps what is held, and takes nothing.
 		if _, due := benefits.Lacks(l); due {
 			t.Amount, t.Keep = max(t.Amount, min(l.Amount, Total(a))), true
 		}

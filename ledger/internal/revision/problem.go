@@ -25,64 +25,88 @@ type Missing struct {
 	Amount  int64
 }
 
+// Note returns the reason of a problem, or "" if p is nil.
+func (p *Problem) Note() string {
+	if p == nil {
+		return ""
+	}
+	return p.Reason
+}
+
 // Problem returns the problem of a payment that has succeeded, or nil. It follows the reservations, so it goes away
 // when an operator spends what is missing.
 func (h *History) Problem(p *Payment, benefits Benefits) *Problem {
-	name := fmt.Sprintf("payment %s is for revision %d", ledger.Excerpt(p.ID), p.Revision)
-	partPaid := h.hasPayment(p.Revision, func(other *Payment) bool {
-		return other.Bought && !other.Refunded && p.sharesPrice(other)
-	})
+	moneyReturned := p.Refunded && !h.otherPartStands(p) || h.givenBack(p)
+
 	switch {
-	case p.Refunded && !partPaid, h.givenBack(p):
+	case moneyReturned:
 		return nil
 	case !p.Bound:
 		return &Problem{Waits: true, Reason: "the order has no revision yet"}
 	case !p.Settled && p.Revision > h.Decided:
-		return &Problem{Waits: true, Reason: name + ", which has not arrived yet or was rejected"}
+		return &Problem{Waits: true, Reason: p.describe("which has not arrived yet or was rejected")}
 	case !p.Settled:
-		return &Problem{Waits: true, Reason: name + ", whose other parts are not paid yet"}
+		return &Problem{Waits: true, Reason: p.describe("whose other parts are not paid yet")}
 	case p.Bought:
-		return h.missing(p, name, benefits)
+		return h.missing(p, benefits)
+	default:
+		return h.boughtNothing(p)
+	}
+}
+
+func (p *Payment) describe(clause string) string {
+	return fmt.Sprintf("payment %s is for revision %d, %s", ledger.Excerpt(p.ID), p.Revision, clause)
+}
+
+// boughtNothing returns the problem of a payment with a fault, or nil.
+func (h *History) boughtNothing(p *Payment) *Problem {
+	stale := func(clause string) *Problem {
+		return &Problem{Code: ledger.StaleRevision, Reason: p.describe(clause + "; nothing was spent")}
+	}
+
+	switch {
 	case p.Fault == UnknownRevision:
-		return &Problem{Code: ledger.StaleRevision, Reason: name + ", which the order has never held or no longer remembers; nothing was spent"}
+		return stale("which the order has never held or no longer remembers")
 	case p.Fault == VoidRevision:
-		return &Problem{Code: ledger.StaleRevision, Reason: name + ", which is void because an earlier one was paid; nothing was spent"}
+		return stale("which is void because an earlier one was paid")
 	case p.Fault == EarlierRevision:
-		return &Problem{Code: ledger.StaleRevision, Reason: name + ", but a later one is paid; nothing was spent"}
+		return stale("but a later one is paid")
 	case p.Fault == PaidTwice && !p.Anonymous && h.paidByOther(p):
-		return &Problem{Code: ledger.IllegalState, Reason: name + ", which another payment has paid; refund one of them"}
+		return &Problem{Code: ledger.IllegalState, Reason: p.describe("which another payment has paid; refund one of them")}
 	}
 	return nil
 }
 
 // missing returns the problem of a payment that has bought its revision, or nil if all of it is spent.
-func (h *History) missing(p *Payment, name string, benefits Benefits) *Problem {
+func (h *History) missing(p *Payment, benefits Benefits) *Problem {
 	r := h.Find(p.Revision)
-	if r == nil {
+	if r == nil || !r.owes(benefits) {
 		return nil
 	}
+
 	problem := Problem{Code: p.Refusal}
 	var texts []string
 	for i := range r.Lines {
 		l := &r.Lines[i]
-		amount, due := benefits.Lacks(l)
-		if l.State != Owed || !due {
-			continue
+		if amount, due := benefits.Lacks(l); l.State == Owed && due {
+			m := Missing{Benefit: l.Benefit, Attempt: benefits.Attempt(l), Amount: amount}
+			problem.Missing = append(problem.Missing, m)
+			texts = append(texts, m.describe())
 		}
-		m, text := Missing{Benefit: l.Benefit, Attempt: benefits.Attempt(l), Amount: amount}, ledger.Excerpt(l.Benefit)
-		if m.Attempt != nil {
-			text = money.Text(amount, m.Attempt.Leg.Currency) + " of " + text
-		}
-		problem.Missing, texts = append(problem.Missing, m), append(texts, text)
 	}
-	if texts == nil {
-		return nil
-	}
-	problem.Reason = fmt.Sprintf("%s, of which %s could not be spent", name, strings.Join(texts, ", "))
+
+	problem.Reason = p.describe("of which " + strings.Join(texts, ", ") + " could not be spent")
 	if p.Refusal != "" {
 		problem.Reason += " (" + string(p.Refusal) + ")"
 	}
 	return &problem
+}
+
+func (m Missing) describe() string {
+	if m.Attempt == nil {
+		return ledger.Excerpt(m.Benefit)
+	}
+	return money.Text(m.Amount, m.Attempt.Leg.Currency) + " of " + ledger.Excerpt(m.Benefit)
 }
 
 // Unspent returns how much of a benefit is not spent although the order is said to be paid, by a source that names no
@@ -101,21 +125,6 @@ func (h *History) Unspent(benefit string, attempt uint32, benefits Benefits) int
 	}
 	amount, _ := benefits.Lacks(l)
 	return amount
-}
-
-// Buyers returns the IDs of the payments that have paid for the order, even as the second. h may be nil.
-func (h *History) Buyers() (ids []string) {
-	for i := 0; h != nil && i < len(h.Payments); i++ {
-		if p := &h.Payments[i]; p.Bought && !p.Claimed || p.Fault == PaidTwice && !p.Anonymous {
-			ids = append(ids, p.ID)
-		}
-	}
-	return ids
-}
-
-// Commits reports whether anything was spent on the word of p, or by a commit without a payment ID for its revision.
-func (h *History) Commits(p *Payment) bool {
-	return p.Bought || h.unclaimed(func(other *Payment) bool { return other.Revision == p.Revision }) != nil
 }
 
 // Unreported returns the successes that have a problem which nothing reports yet, and marks them as reported.

@@ -1,10 +1,6 @@
 package revision
 
-import (
-	"slices"
-
-	"github.com/coffer-ledger/coffer/ledger"
-)
+import "github.com/coffer-ledger/coffer/ledger"
 
 // Work is the next thing to do for an order. At most one field is set.
 type Work struct {
@@ -17,42 +13,56 @@ type Work struct {
 // Next decides what the messages heard so far mean, and returns the next work. Holds are lowered before a revision is
 // spent, because the revision may need the funds or the limits that a void one frees.
 func (h *History) Next(benefits Benefits) Work {
-	spend := h.spending()
-	for i := 0; i < len(h.Payments) && spend == nil; i++ {
-		p := &h.Payments[i]
-		switch {
-		case p.Settled || !p.Bound || p.Revision > h.Decided:
-		case p.Outcome == Failed, p.Refunded:
-			h.fail(p)
-		case p.Outcome == Succeeded:
-			h.succeed(p, benefits)
-			spend = h.spending()
-		}
-	}
+	buyer := h.nextBuyer(benefits)
+
 	if h.Started() {
 		if lower := h.surplus(benefits); len(lower) > 0 {
 			return Work{Lower: lower}
 		}
 	}
-	if spend == nil {
+
+	if buyer == nil {
 		h.Cause = Cause{}
 	}
-	return Work{Spend: spend}
+	return Work{Spend: buyer}
 }
 
-// spending returns the payment that has bought its revision, which is not spent yet, or nil.
-func (h *History) spending() *Payment {
-	if i := slices.IndexFunc(h.Payments, func(p Payment) bool { return p.Bought && !p.Settled }); i >= 0 {
-		return &h.Payments[i]
+// nextBuyer judges the payments in their order until one has a revision to spend, and returns that one, or nil. The
+// later ones are judged by what it has spent.
+func (h *History) nextBuyer(benefits Benefits) *Payment {
+	if p := h.findPayment((*Payment).awaitsSpending); p != nil {
+		return p
+	}
+
+	for i := range h.Payments {
+		p := &h.Payments[i]
+		revisionArrived := p.Bound && p.Revision <= h.Decided
+		if p.Settled || !revisionArrived {
+			continue
+		}
+
+		switch {
+		case p.Outcome == Failed, p.Refunded:
+			h.fail(p)
+		case p.Outcome == Succeeded:
+			h.succeed(p, benefits)
+		}
+		if p.awaitsSpending() {
+			return p
+		}
 	}
 	return nil
 }
 
+func (p *Payment) awaitsSpending() bool { return p.Bought && !p.Settled }
+
 // fail ends the revision of a failed payment, unless another payment may still buy it.
 func (h *History) fail(p *Payment) {
 	p.Settled = true
+
 	r := h.Find(p.Revision)
-	if r != nil && r.End == Live && h.Unpaid(r.Number) && !h.hasPayment(r.Number, (*Payment).undecided) {
+	onOffer := r != nil && r.End == Live && h.Unpaid(r.Number)
+	if onOffer && !h.hasPayment(r.Number, (*Payment).undecided) {
 		r.End = Unpaid
 	}
 }
@@ -60,88 +70,59 @@ func (h *History) fail(p *Payment) {
 // succeed decides what a success buys. It leaves a part of a split payment undecided until all parts have succeeded.
 func (h *History) succeed(p *Payment, benefits Benefits) {
 	r := h.Find(p.Revision)
-	paid, _ := h.Paid()
-	commit := h.unclaimed(func(other *Payment) bool { return other.Revision == p.Revision })
+	commit := h.unclaimedOf(p.Revision)
+	fault := h.faultOf(p, benefits)
+
 	switch {
 	case commit != nil && !r.open(benefits):
 		p.claim(commit)
-	case h.hasPayment(p.Revision, func(other *Payment) bool { return other.Bought && p.sharesPrice(other) }):
+	case h.otherPartBought(p):
 		p.Bought, p.Settled = true, true
-	case p.Anonymous && h.bought(p.Revision) && !r.open(benefits): // it may be the same payment, by another route
-		p.Fault, p.Settled = PaidTwice, true
-	case p.Revision < paid:
-		p.Fault, p.Settled = EarlierRevision, true
-	case r == nil:
-		p.Fault, p.Settled = UnknownRevision, true
-	case r.End == Void:
-		p.Fault, p.Settled = VoidRevision, true
-	case h.paidByOther(p) && !r.open(benefits):
-		p.Fault, p.Settled = PaidTwice, true
+	case fault != NoFault:
+		p.Fault, p.Settled = fault, true
 	case h.partsPaid(p):
 		h.buy(p, r, benefits)
 	}
 }
 
-// sharesPrice reports whether two payments are different parts of a split payment.
-func (p *Payment) sharesPrice(other *Payment) bool {
-	return p.Parts > 1 && other.Parts > 1 && p.Part != other.Part
-}
+// faultOf returns the reason why a success cannot buy its revision, if there is one.
+func (h *History) faultOf(p *Payment, benefits Benefits) Fault {
+	r := h.Find(p.Revision)
+	paid, _ := h.Paid()
+	nothingToBuy := !r.open(benefits)
 
-// bought reports whether any payment has bought a revision.
-func (h *History) bought(number uint64) bool {
-	return h.hasPayment(number, func(p *Payment) bool { return p.Bought })
-}
-
-// paidByOther reports whether another payment has bought p's revision, and is not refunded.
-func (h *History) paidByOther(p *Payment) bool {
-	return h.hasPayment(p.Revision, func(other *Payment) bool {
-		return other != p && other.Bought && !other.Claimed && !other.Refunded && !h.returnedAsSpare(other)
-	})
-}
-
-// partsPaid reports whether p is the last part of its price to succeed.
-func (h *History) partsPaid(p *Payment) bool {
-	parts := map[string]bool{p.Part: true}
-	for i := 0; &h.Payments[i] != p; i++ {
-		other := &h.Payments[i]
-		if other.Revision == p.Revision && other.Outcome == Succeeded && other.undecided() && p.sharesPrice(other) {
-			parts[other.Part] = true
-		}
+	switch {
+	case p.Anonymous && h.bought(p.Revision) && nothingToBuy: // it may be the same payment, so it gets no Problem
+		return PaidTwice
+	case p.Revision < paid:
+		return EarlierRevision
+	case r == nil:
+		return UnknownRevision
+	case r.End == Void:
+		return VoidRevision
+	case h.paidByOther(p) && nothingToBuy:
+		return PaidTwice
+	default:
+		return NoFault
 	}
-	return len(parts) >= int(p.Parts)
 }
 
-// open reports whether r has anything that nobody has bought yet. r may be nil.
-func (r *Revision) open(benefits Benefits) bool {
-	return r != nil && slices.ContainsFunc(r.Lines, func(l Line) bool {
-		_, due := benefits.Lacks(&l)
-		return l.State == Open && (due || l.Quote != nil)
-	})
-}
-
-// buy records that p pays for r, and voids each later revision that gives the customer less than r does.
+// buy records that p pays for r.
 func (h *History) buy(p *Payment, r *Revision, benefits Benefits) {
-	p.Outcome, p.Bought, r.End = Succeeded, true, Live
+	p.Outcome, p.Bought = Succeeded, true
+	r.End = Live
+
+	h.voidLesser(r, benefits)
+}
+
+// voidLesser voids each later revision that lowers or removes anything of the paid one, which only a refund can do. A
+// later one that only adds remains as an unpaid edit.
+func (h *History) voidLesser(paid *Revision, benefits Benefits) {
 	for i := range h.Revisions {
-		if later := &h.Revisions[i]; later.Number > r.Number && !later.includes(r, benefits) {
+		if later := &h.Revisions[i]; later.Number > paid.Number && !later.includes(paid, benefits) {
 			later.End = Void
 		}
 	}
-}
-
-// includes reports whether r has at least what the earlier revision has yet to spend.
-func (r *Revision) includes(earlier *Revision, benefits Benefits) bool {
-	for i := range earlier.Lines {
-		old := &earlier.Lines[i]
-		if old.State != Open {
-			continue
-		}
-		l := r.Line(old.Benefit)
-		if l == nil || l.Amount < old.Amount || !benefits.sameSource(l, old) {
-			return false
-		}
-	}
-	return true
 }
 
 // Spent records that a revision was spent for a payment, as far as that was possible. id is empty for a commit without a
@@ -153,29 +134,19 @@ func (h *History) Spent(id string, number uint64, refusal ledger.Code, benefits 
 		h.buy(p, r, benefits)
 	}
 	p.Settled, p.Refusal = true, refusal
+
 	for i := range r.Lines {
 		l := &r.Lines[i]
 		if a := benefits.Attempt(l); a != nil && IsPaid(a) && l.State != Spent {
 			h.follow(*l, a.Number, benefits)
 		}
+
 		_, due := benefits.Lacks(l)
 		l.State, l.Quote = Spent, nil
 		if due {
 			l.State = Owed
 		}
 	}
-}
-
-// ensure returns the binding of a payment. If there is none, it adds one that waits for the given revision.
-func (h *History) ensure(id string, number uint64) *Payment {
-	anonymous := id == ""
-	if anonymous {
-		id = AnonymousID(number)
-	}
-	if p := h.Payment(id); p != nil {
-		return p
-	}
-	return h.add(Payment{ID: id, Revision: number, Bound: true, Anonymous: anonymous})
 }
 
 // follow points the unspent lines of all revisions to the attempt that has paid for the same benefit, so that they

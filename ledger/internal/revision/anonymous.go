@@ -1,0 +1,31 @@
+package revision
+
+import "fmt"
+
+// A shop may commit without a payment ID, and its provider then report the same payment by name. That is one purchase, so
+// the first success that fits claims the commit.
+
+// AnonymousID returns the ID of a command that only its revision identifies, such as a commit without a payment ID.
+func AnonymousID(number uint64) string { return fmt.Sprint(anonymousPrefix, number) }
+
+// unclaimed reports whether p is a commit without a payment ID that no success has claimed.
+func (p *Payment) unclaimed() bool { return p.Anonymous && p.Bought && !p.Claimed }
+
+// oldestUnclaimed returns the oldest unclaimed commit, or nil.
+func (h *History) oldestUnclaimed() *Payment { return h.findPayment((*Payment).unclaimed) }
+
+// unclaimedOf returns the unclaimed commit of a revision, or nil.
+func (h *History) unclaimedOf(number uint64) *Payment {
+	return h.findPayment(func(p *Payment) bool { return p.unclaimed() && p.Revision == number })
+}
+
+// claim records that p is the payment behind a commit without a payment ID.
+func (p *Payment) claim(commit *Payment) {
+	commit.Claimed = true
+
+	p.Bought, p.Settled = true, true
+	p.Refusal = commit.Refusal
+}
+
+// Commits reports whether anything was spent on the word of p, or by a commit without a payment ID for its revision.
+func (h *History) Commits(p *Payment) bool { return p.Bought || h.unclaimedOf(p.Revision) != nil }

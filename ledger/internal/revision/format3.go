@@ -1,0 +1,46 @@
+package revision
+
+import "github.com/coffer-ledger/coffer/ledger"
+
+// fromFormat3 reconstructs the revisions of an order from store format 3, given the one that its reservations show. It
+// also returns the payments that have bought the first of them.
+func fromFormat3(last Revision, benefits Benefits, released bool) (revisions []Revision, buyers []string) {
+	if released && !last.open(benefits) {
+		last.addReleased(benefits)
+	}
+	if !last.open(benefits) {
+		return []Revision{last}, benefits.paymentIDs(anyCommit)
+	}
+
+	// A commit of an ended hold may be all that a rejected CommitOrder left, so it proves no payment.
+	buyers = benefits.paymentIDs(func(rc *ledger.Receipt) bool { return !rc.Outcome.Late })
+	if len(buyers) == 0 {
+		return []Revision{last}, nil
+	}
+	return []Revision{last.paidPart(benefits), last}, buyers
+}
+
+// addReleased adds the benefits that a ReleaseOrder has ended, so that a success can still take them.
+func (r *Revision) addReleased(benefits Benefits) {
+	for _, res := range benefits {
+		a := Latest(res)
+		ended := a != nil && (a.State == ledger.StateReleased || a.State == ledger.StateExpired)
+		if ended && !a.Removed() {
+			r.Lines = append(r.Lines, Line{Benefit: res.Key.Benefit, Attempt: a.Number, Amount: a.Leg.Amount})
+			r.End = Released
+		}
+	}
+	r.sortLines()
+}
+
+// paidPart returns the revision that was paid, given the unpaid edit r that followed it.
+func (r *Revision) paidPart(benefits Benefits) Revision {
+	paid := Revision{Number: r.Number - 1}
+	for _, l := range r.Lines {
+		if a := benefits.Attempt(&l); IsPaid(a) {
+			l.Amount, l.State = a.Leg.Committed, Spent
+			paid.Lines = append(paid.Lines, l)
+		}
+	}
+	return paid
+}

@@ -1,0 +1,53 @@
+package revision
+
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// Cover returns the refund of the whole order that leaves r nothing to refund or to take back of a benefit, or nil.
+// Postponing that part of r until the cover is undone makes the outcome independent of the order of arrival.
+func (h *History) Cover(r *Refund, benefit *ledger.Reservation) *Refund {
+	if benefit == nil || !r.mayBePostponed() {
+		return nil
+	}
+	paid, _ := h.Paid()
+	number := h.revisionOf(r)
+
+	return h.findRefund(func(whole *Refund) bool {
+		includes := whole.Revision >= number && !slices.Contains(whole.Kept, benefit.Key.Benefit)
+		reinstated := paid == whole.Revision && Benefits{benefit}.AnySpent()
+		return whole.Whole() && includes && !reinstated
+	})
+}
+
+// mayBePostponed reports whether r is an undo, or a provider's report of a partial refund. Neither can be rejected.
+func (r *Refund) mayBePostponed() bool {
+	return r.Undone || !r.Priced && !r.Request.Everything && r.Request.Payment != ""
+}
+
+// revisionOf returns the revision whose purchase r concerns.
+func (h *History) revisionOf(r *Refund) uint64 {
+	if r.Undone {
+		return r.Revision
+	}
+	if p := h.Payment(r.Request.Payment); p != nil {
+		return p.Revision
+	}
+
+	paid, _ := h.Paid()
+	return paid
+}
+
+// Uncover takes up what was postponed, after the undo of a refund of the whole order.
+func (h *History) Uncover() {
+	for i := range h.Refunds {
+		switch r := &h.Refunds[i]; {
+		case r.Undone:
+			r.Tried = r.Tried && !slices.ContainsFunc(r.Shares, func(s Share) bool { return !s.Done })
+		case r.Postponed:
+			r.Priced, r.Tried = false, false
+		}
+	}
+}

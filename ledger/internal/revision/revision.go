@@ -1,0 +1,127 @@
+package revision
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// Revision is an accepted state of the whole order.
+type Revision struct {
+	Number uint64
+	End    End
+	// Lines is sorted by benefit. It includes the paid benefits that the request omitted.
+	Lines []Line
+}
+
+// End is the reason why a revision holds nothing any more.
+type End uint8
+
+// Ends of revisions. Their numbers are stored.
+const (
+	Live     End = iota
+	Unpaid       // its payment failed; it can still be bought
+	Released     // the order was released; only a reported success can still buy it
+	Void         // an earlier revision was paid instead
+)
+
+// Line is one benefit of a revision.
+type Line struct {
+	Benefit string
+	// Attempt is the attempt that held the line, which gives its budget and code.
+	Attempt uint32
+	// Amount is what the benefit is to have committed in the end. Refunded is the part of it that had been refunded when
+	// the revision was made.
+	Amount, Refunded int64
+	// Quote takes effect when the line is spent. It may be nil.
+	Quote *ledger.Quote
+	State LineState
+}
+
+// LineState says whether a line was bought.
+type LineState uint8
+
+// States of lines. Their numbers are stored.
+const (
+	Open  LineState = iota
+	Spent           // bought and committed
+	Owed            // bought, but not all of it could be committed
+)
+
+// Line returns the line of a benefit, or nil. r may be nil.
+func (r *Revision) Line(benefit string) *Line {
+	if r == nil {
+		return nil
+	}
+	if i := slices.IndexFunc(r.Lines, func(l Line) bool { return l.Benefit == benefit }); i >= 0 {
+		return &r.Lines[i]
+	}
+	return nil
+}
+
+// open reports whether r has anything that nobody has bought yet. r may be nil.
+func (r *Revision) open(benefits Benefits) bool {
+	return r != nil && slices.ContainsFunc(r.Lines, func(l Line) bool {
+		_, due := benefits.Lacks(&l)
+		return l.State == Open && (due || l.Quote != nil)
+	})
+}
+
+// owes reports whether part of r was bought and is still not spent.
+func (r *Revision) owes(benefits Benefits) bool {
+	return slices.ContainsFunc(r.Lines, func(l Line) bool {
+		_, due := benefits.Lacks(&l)
+		return l.State == Owed && due
+	})
+}
+
+// held reports whether all that r has yet to spend is held.
+func (r *Revision) held(benefits Benefits) bool {
+	return !slices.ContainsFunc(r.Lines, func(l Line) bool { return !benefits.Covers(&l) })
+}
+
+// includes reports whether r has at least what the earlier revision has yet to spend.
+func (r *Revision) includes(earlier *Revision, benefits Benefits) bool {
+	for i := range earlier.Lines {
+		old := &earlier.Lines[i]
+		if old.State != Open {
+			continue
+		}
+		l := r.Line(old.Benefit)
+		if l == nil || l.Amount < old.Amount || !benefits.sameSource(l, old) {
+			return false
+		}
+	}
+	return true
+}
+
+// inheritQuotes gives each line without a quote the one that the previous revision has yet to apply.
+func (r *Revision) inheritQuotes(previous *Revision, benefits Benefits) {
+	for i := range r.Lines {
+		l := &r.Lines[i]
+		old := previous.Line(l.Benefit)
+		if l.Quote != nil || l.State != Open || old == nil {
+			continue
+		}
+
+		// A quote lists the unrefunded lines, so a refund outdates it.
+		if old.Refunded == l.Refunded && benefits.sameSource(old, l) {
+			l.Quote = old.Quote
+		}
+	}
+}
+
+func (r *Revision) dropOpenLines() {
+	r.Lines = slices.DeleteFunc(r.Lines, func(l Line) bool { return l.State == Open })
+}
+
+func (r *Revision) sortLines() {
+	slices.SortFunc(r.Lines, func(x, y Line) int { return cmp.Compare(x.Benefit, y.Benefit) })
+}
+
+// Stale returns the rejection for a revision that is not the order's current one.
+func Stale(number uint64, limit, message string) *ledger.Rejection {
+	return &ledger.Rejection{Code: ledger.StaleRevision, Field: "revision", Value: fmt.Sprint(number), Limit: limit, Message: message}
+}

@@ -1,0 +1,21 @@
+package revision
+
+import "github.com/coffer-ledger/coffer/ledger"
+
+// The methods of order.Transaction are frozen, so these interfaces extend it.
+
+// AttributeReader is a transaction that knows budgets, limits and codes.
+type AttributeReader interface {
+	// AttributesRead returns, for each attempt, the names of the attributes that decide whether it can be held.
+	AttributesRead(attempts []*ledger.Attempt) ([][]string, error)
+}
+
+// RefundTransaction is a transaction that can price and approve refunds.
+type RefundTransaction interface {
+	// Allocation returns the allocation of an attempt that has a quote.
+	Allocation(key ledger.OrderKey, attempt uint32) (*ledger.Allocation, error)
+	// AreWallets reports, for each of the budgets, whether it is a wallet.
+	AreWallets(budgets []ledger.BudgetID) ([]bool, error)
+	// Admit returns a rejection if c, which moves the given shares, lacks an approval.
+	Admit(c *ledger.Command, shares []ledger.BenefitAmount) error
+}

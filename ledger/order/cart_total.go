@@ -1,0 +1,81 @@
+package order
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// sharesTotal reports whether b is one of the benefits whose sum the revision caps.
+func (c cart) sharesTotal(b *ledger.CartBenefit) bool {
+	return b.UpTo && c.Command.Cart.UpToTotal != 0
+}
+
+// shareOfTotal returns the amount of a benefit that shares the total. It gets what the earlier ones leave, judging by
+// what those hold now.
+func (c cart) shareOfTotal(b *ledger.CartBenefit) int64 {
+	left := c.Command.Cart.UpToTotal - c.paidOfTotal()
+	for i := range c.benefits() {
+		other := &c.benefits()[i]
+		if !other.UpTo {
+			continue
+		}
+
+		leg := c.standing(other)
+		more := min(other.Amount+leg.Reversed-leg.Committed, left)
+		if other.Key == b.Key {
+			return leg.Committed + more
+		}
+		left -= min(more, leg.Held)
+	}
+	return 0
+}
+
+// paidOfTotal returns how much of a shared total is paid already, less refunds.
+func (c cart) paidOfTotal() (sum int64) {
+	for i := range c.benefits() {
+		if b := &c.benefits()[i]; b.UpTo {
+			leg := c.standing(b)
+			sum += leg.Committed - leg.Reversed
+		}
+	}
+	return sum
+}
+
+// checkTotal rejects a shared total that does not fit the benefits.
+func (c cart) checkTotal() *ledger.Rejection {
+	total := c.Command.Cart.UpToTotal
+	if total == 0 {
+		return nil
+	}
+
+	currencies := map[string]bool{}
+	for _, b := range c.benefits() {
+		if b.UpTo {
+			currencies[b.Currency] = true
+		}
+	}
+	if len(currencies) > 1 {
+		return ledger.Invalid("up_to_total_minor", fmt.Sprint(total), "", "cannot be shared by benefits of different currencies")
+	}
+
+	if paid := c.paidOfTotal(); paid > total {
+		return &ledger.Rejection{
+			Code: ledger.IllegalState, Field: "up_to_total_minor", Value: fmt.Sprint(total), Limit: fmt.Sprint("at least ", paid),
+			Message: "is less than its benefits have paid", Instead: "refund the difference (coffer order refund)",
+		}
+	}
+	return nil
+}
+
+// unneeded reports whether earlier benefits cover the total that b shares.
+func (c cart) unneeded(b *ledger.CartBenefit) bool { return b.UpTo && c.amount(b) == 0 }
+
+// neededOnly drops the refusals of benefits that turned out to be unneeded, such as an empty second gift card.
+func (c cart) neededOnly(refusals []ledger.Refusal) []ledger.Refusal {
+	return slices.DeleteFunc(slices.Clone(refusals), func(f ledger.Refusal) bool {
+		b := c.requested(f.Benefit)
+		return b != nil && c.unneeded(b) && !invalidRequest(f)
+	})
+}

@@ -1,0 +1,149 @@
+package order
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+)
+
+// beginCommit checks a CommitOrder that can be rejected.
+func beginCommit(c call) (*Change, error) {
+	adopt(c.Order)
+	if followsFormat3(c) {
+		return beginFormat3Commit(c)
+	}
+
+	r, rejection := chooseRevision(c)
+	if r == nil {
+		return nil, asError(rejection)
+	}
+	if refusals := checkSpend(c, r); refusals != nil {
+		return nil, refuseCommit(refusals)
+	}
+
+	return c.Scratch.newChange(Change{
+		Command: *c.command, Revision: r.Number, Phase: Retake, Recorded: true, Targets: holdsBeforeRetake(c.Order, r),
+	}), nil
+}
+
+// chooseRevision returns the revision that a CommitOrder is to spend, or nil if there is nothing to spend.
+func chooseRevision(c call) (*revision.Revision, *ledger.Rejection) {
+	before, wasPaid := c.History.Paid()
+	r, rejection := c.History.Commit(c.command.ID, c.command.Cart.Revision, c.Benefits)
+	after, isPaid := c.History.Paid()
+
+	// A revision with nothing to spend is bought without a change.
+	if isPaid != wasPaid || after != before {
+		c.Fence++
+		announcePaid(c.Order, c.command, after)
+	}
+	return r, rejection
+}
+
+// checkSpend returns the reasons why r cannot be committed that do not depend on a budget.
+func checkSpend(c call, r *revision.Revision) (refusals refusalList) {
+	for i := range r.Lines {
+		l := &r.Lines[i]
+		refusals.add(l.Benefit, checkLine(c, l))
+	}
+
+	for _, b := range c.command.Cart.Benefits {
+		if b.Quote != nil {
+			refusals.add(b.Key, checkCommitQuote(c.Order, r, b.Key, b.Quote))
+		}
+	}
+	return refusals
+}
+
+func checkLine(c call, l *revision.Line) *ledger.Rejection {
+	if _, due := c.lacks(l); !due {
+		return nil
+	}
+
+	a := c.attempt(l)
+	if a == nil {
+		return c.benefit(l.Benefit).Archived()
+	}
+
+	voided := func(rc ledger.Receipt) bool { return rc.Op == ledger.OpCommit && rc.ID == c.command.ID && rc.Void }
+	if slices.ContainsFunc(a.Receipts, voided) {
+		return &ledger.Rejection{Code: ledger.Voided, Message: "its commit under this payment ID was voided by a resolve"}
+	}
+	return nil
+}
+
+// checkCommitQuote checks the quote that a CommitOrder brings for a benefit. That of a benefit which an earlier commit
+// has paid is ignored, so that a caller can always send all quotes.
+func checkCommitQuote(o *Order, r *revision.Revision, benefit string, q *ledger.Quote) *ledger.Rejection {
+	l := r.Line(benefit)
+	if l == nil || o.attempt(l) == nil {
+		return checkQuoteOutsideCart(o.benefit(benefit))
+	}
+	if l.State == revision.Spent {
+		return nil
+	}
+
+	if rejection := checkQuoteSum(q, l.Amount-l.Refunded); rejection != nil {
+		return rejection
+	}
+	return o.attempt(l).CheckRequote(q)
+}
+
+func checkQuoteOutsideCart(res *ledger.Reservation) *ledger.Rejection {
+	if a := revision.Latest(res); a != nil && a.Paid() {
+		return nil
+	}
+	return &ledger.Rejection{
+		Code: ledger.ReservationNotFound, Message: "it has a quote but is not in the cart",
+		Instead: "send quotes only for benefits that the order holds",
+	}
+}
+
+func checkQuoteSum(q *ledger.Quote, want int64) *ledger.Rejection {
+	sum := int64(0)
+	for _, l := range q.Lines {
+		sum += l.Amount
+	}
+	if sum == want {
+		return nil
+	}
+	return ledger.Invalid("quote.lines", fmt.Sprint(sum), fmt.Sprint(want), "is the sum of the lines, which must equal the benefit's amount")
+}
+
+// reportSuccess runs a CommitOrder that reports a successful payment. Like a fact, it only tells the history, and then
+// does the work that this leaves.
+func reportSuccess(c call) (ledger.Result, error) {
+	adopt(c.Order)
+	h := c.History
+	m := successMessage(h, c.command)
+
+	known := h.Payment(m.ID)
+	replayed := known != nil && known.Outcome == revision.Succeeded
+	heard, _ := h.Hear(m)
+	number := heard.Revision
+
+	elsewhere, err := c.catchUp()
+	if elsewhere != nil || err != nil {
+		return c.ownPending(elsewhere, number, replayed), err
+	}
+
+	res := c.result(replayed)
+	if p := h.Payment(m.ID); p != nil {
+		res.Order.Note = h.Problem(p, c.Benefits).Note()
+	}
+	return res, nil
+}
+
+func successMessage(h *revision.History, c *ledger.Command) revision.Message {
+	m := revision.Message{
+		ID: c.ID, Anonymous: c.ID == "", Revision: c.Cart.Revision, Outcome: revision.Succeeded,
+		Cause: revision.Cause{By: c.By.Person, Correlation: c.Correlation},
+	}
+	if m.Anonymous {
+		m.Revision = h.Resolve(m.Revision, 0)
+		m.ID = revision.AnonymousID(m.Revision)
+	}
+	return m
+}

@@ -1,0 +1,67 @@
+package order
+
+import (
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+)
+
+// retakeTTL is the lifetime of a hold that is taken only to be spent. It cannot expire during the change anyway.
+const retakeTTL = time.Minute
+
+// lacksHold returns the attempt of a line if it does not hold all that the line is to spend.
+func lacksHold(o *Order, l *revision.Line) *ledger.Attempt {
+	if revision.Benefits(o.Benefits).Covers(l) {
+		return nil
+	}
+	return o.attempt(l)
+}
+
+// holdsBeforeRetake returns what Untake restores if the commit of r is rejected.
+func holdsBeforeRetake(o *Order, r *revision.Revision) (targets []revision.Target) {
+	for i := range r.Lines {
+		l := &r.Lines[i]
+		if a := lacksHold(o, l); a != nil {
+			t := revision.Target{Benefit: l.Benefit, Attempt: a.Number, Amount: revision.Total(a), Keep: isHeld(a)}
+			targets = append(targets, t)
+		}
+	}
+	return targets
+}
+
+// retakeSteps returns the steps that hold again what the revision lacks. Only these steps of a commit can be rejected:
+// by the budget's late_commit, its funds, a limit or a code.
+func retakeSteps(o *Order) (steps []ledger.Command) {
+	p := o.Pending
+	r := o.History.Find(p.Revision)
+
+	for i := range r.Lines {
+		l := &r.Lines[i]
+		a := lacksHold(o, l)
+		if a == nil {
+			continue
+		}
+
+		step := o.step(ledger.OpAdjust, o.benefit(l.Benefit), a)
+		setAmount(&step, l.Amount)
+		step.Step.Retake = true
+		step.Step.Reported = p.cause() == bySuccess
+		step.Step.Expires = a.Expires
+		if !isHeld(a) {
+			step.Step.Expires = p.Started.Add(retakeTTL)
+		}
+		steps = append(steps, step)
+	}
+	return steps
+}
+
+// endRetake makes a commit all or nothing. A customer who has paid cannot be refused, so a success spends what it could
+// take.
+func endRetake(o *Order, refusals []ledger.Refusal) outcome {
+	result := endWithRefusals(o, refusals)
+	if o.Pending.cause() == bySuccess {
+		return passed
+	}
+	return result
+}

@@ -1,0 +1,115 @@
+package order
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+)
+
+// spendSteps returns the steps that commit what is held for the revision, and apply its quotes. What a later revision
+// has added stays held.
+func spendSteps(o *Order) (steps []ledger.Command) {
+	r := o.History.Find(o.Pending.Revision)
+	for i := range r.Lines {
+		if step, needed := spendStep(o, &r.Lines[i]); needed {
+			steps = append(steps, step)
+		}
+	}
+	return steps
+}
+
+func spendStep(o *Order, l *revision.Line) (step ledger.Command, needed bool) {
+	p := o.Pending
+	a := o.attempt(l)
+	if a == nil || l.State == revision.Spent {
+		return step, false
+	}
+
+	step = o.step(ledger.OpCommit, o.benefit(l.Benefit), a)
+	step.Step.Exact = true
+	step.Step.Refunded = l.Refunded
+	step.Quote = quoteToApply(p, l, a)
+
+	switch lacks, due := o.lacks(l); {
+	case due && isHeld(a):
+		step.ID = spendID(p, a)
+		step.Amount = min(lacks, a.Leg.Held)
+	case step.Quote != nil && awaitsQuote(p, l, a, step.Quote):
+		step.ID = quoteID(p.Revision)
+	default:
+		return step, false
+	}
+	step.Partial = step.Amount < a.Leg.Held
+
+	// The usual step is a plain Commit, so that a caller's Commit with the same payment ID is a replay.
+	if step.Amount > 0 && !step.Partial && step.Quote == nil {
+		step.Amount = 0
+		step.Step.Exact = false
+	}
+	return step, true
+}
+
+// quoteToApply returns the quote that the commit of a line carries, or nil. The commit's own goes before the revision's.
+func quoteToApply(p *Change, l *revision.Line, a *ledger.Attempt) *ledger.Quote {
+	q := l.Quote
+	if b := p.requested(l.Benefit); b != nil && b.Quote != nil {
+		q = b.Quote
+	}
+	if q == nil {
+		return nil
+	}
+
+	appliedWithHold := !revision.IsPaid(a) && a.HasQuote(q)
+	fixedByRefund := a.CheckRequote(q) != nil
+	if appliedWithHold || fixedByRefund {
+		return nil
+	}
+	return q
+}
+
+// awaitsQuote reports whether a line that has nothing to commit still needs the quote q.
+func awaitsQuote(p *Change, l *revision.Line, a *ledger.Attempt, q *ledger.Quote) bool {
+	paidInFull := revision.IsPaid(a) && a.State.HoldsMoney() && a.Leg.Committed == l.Amount
+	applied := a.HasQuote(q) || hasReceipt(a, ledger.OpCommit, quoteID(p.Revision))
+	return paidInFull && !applied
+}
+
+// quoteID returns the command ID of the commit that only applies a revision's quote.
+func quoteID(number uint64) string { return revision.AnonymousID(number) + " quote" }
+
+// spendID returns the command ID under which p commits attempt a: the payment's, unless a has used it before.
+func spendID(p *Change, a *ledger.Attempt) string {
+	if !hasReceipt(a, ledger.OpCommit, p.Command.ID) {
+		return p.Command.ID
+	}
+
+	base := revision.AnonymousID(p.Revision)
+	id := base
+	for n := 2; hasReceipt(a, ledger.OpCommit, id); n++ {
+		id = fmt.Sprint(base, " #", n)
+	}
+	return id
+}
+
+// endSpend records the purchase. Only a full row can cause refusals in this phase.
+func endSpend(o *Order, refusals []ledger.Refusal) outcome {
+	p := o.Pending
+	if p.cause() == byRequest && len(refusals) > 0 {
+		return endWithRefusals(o, refusals)
+	}
+
+	var shortfall ledger.Code
+	if all := slices.Concat(p.Refusals, refusals); len(all) > 0 {
+		shortfall = all[0].Rejection.Code
+	}
+
+	// A commit that only spends what a paid revision still owed is no new purchase.
+	if p.cause() == bySuccess || o.History.Unpaid(p.Revision) {
+		announcePaid(o, &p.Command, p.Revision)
+	}
+
+	o.History.Spent(p.Command.ID, p.Revision, shortfall, o.Benefits)
+	return passed
+}

@@ -1,0 +1,113 @@
+package order
+
+import (
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+)
+
+// lowerSteps returns the steps that cannot be rejected: decreases, removals, and new expiries, quotes and attributes.
+func lowerSteps(o *Order) (steps []ledger.Command) {
+	c := pendingCart(o)
+	for _, res := range o.Benefits {
+		a := revision.InCart(res)
+		if a == nil {
+			continue
+		}
+
+		switch b := c.remaining(res, a); {
+		case !a.State.HoldsMoney(): // an ended hold leaves the cart, so that no late commit takes it
+			steps = append(steps, releaseStep(o, res, a))
+		case b != nil:
+			if step, needed := c.update(res, a, b); needed {
+				steps = append(steps, step)
+			}
+		case isHeld(a) || a.Leg.Lapsed > 0:
+			steps = append(steps, c.adjust(res, a, nil))
+		}
+	}
+	return steps
+}
+
+// update returns the step that brings an attempt in line with b, and whether it would change anything.
+func (c cart) update(res *ledger.Reservation, a *ledger.Attempt, b *ledger.CartBenefit) (step ledger.Command, needed bool) {
+	step = c.adjust(res, a, b)
+	step.Amount = min(b.Amount, revision.Total(a)) // an up-to benefit may have got less
+
+	if isHeld(a) && c.rules().quotesAtOnce(c, res, a, b.Quote) {
+		step.Quote = b.Quote
+	}
+
+	listed := c.requested(b.Key)
+	relabels := listed != nil && !c.replaces(listed, a) && c.changesAttributes(a)
+	if relabels {
+		step.Attributes = c.Command.Attributes
+		step.Step.Relabel = true
+	}
+
+	lowers := step.Amount < revision.Total(a)
+	renews := a.Expires.Before(step.Step.Expires)
+	requotes := step.Quote != nil && !a.HasQuote(step.Quote)
+	dropsExpiredEdit := a.Leg.Lapsed > 0
+	return step, relabels || dropsExpiredEdit || isHeld(a) && (lowers || renews || requotes)
+}
+
+// quotesAtOnce implements cartRules. A hold gets its quote at once where it can, so that a commit of this benefit alone
+// finds it. The order's own commit applies the quote of its revision in any case.
+func (withHistory) quotesAtOnce(c cart, res *ledger.Reservation, a *ledger.Attempt, q *ledger.Quote) bool {
+	switch {
+	case c.pinned(res, a): // the payment in flight is for the old quote
+		return false
+	case !revision.IsPaid(a):
+		return true
+	default: // the reservation keeps an edit's quote aside, if it fits and needs no merging with refunds
+		return a.Edit() != nil && a.Leg.Reversed == 0 && res.CheckEditQuote(a, q) == nil
+	}
+}
+
+// acceptRevision ends the Lower phase.
+func acceptRevision(o *Order, _ []ledger.Refusal) outcome {
+	c := pendingCart(o)
+	c.rules().recordRevision(c)
+
+	o.useUp(c.Revision, c.Digest, nil)
+	o.Accepted = c.Revision
+	return passed
+}
+
+// recordRevision implements cartRules.
+func (withHistory) recordRevision(c cart) {
+	o := c.order
+	r := revision.Revision{Number: c.Revision}
+	for _, res := range o.Benefits {
+		if l, ok := c.line(res); ok {
+			r.Lines = append(r.Lines, l)
+		}
+	}
+
+	o.History.Accept(r, o.Benefits)
+	o.folded = true // the revision states all that the order holds
+}
+
+// line returns a benefit's line of the revision, if it has one. A paid benefit has one even if the cart omits it.
+func (c cart) line(res *ledger.Reservation) (revision.Line, bool) {
+	a := revision.Active(res)
+	if a == nil {
+		return revision.Line{}, false
+	}
+	l := revision.Line{Benefit: res.Key.Benefit, Attempt: a.Number, Amount: a.Leg.Committed, Refunded: a.Leg.Reversed}
+
+	b := c.wanted(res, a)
+	if b != nil {
+		l.Amount = min(b.Amount, revision.Total(a))
+		l.Quote = b.Quote
+	}
+	if !revision.IsPaid(a) {
+		return l, b != nil
+	}
+
+	sameQuote := l.Quote == nil || a.HasQuote(l.Quote)
+	if l.Amount == a.Leg.Committed && sameQuote {
+		l.State, l.Quote = revision.Spent, nil
+	}
+	return l, true
+}

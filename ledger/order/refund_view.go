@@ -1,0 +1,72 @@
+package order
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+)
+
+// refundView describes a refund to the caller.
+func refundView(o *Order, r *revision.Refund) *ledger.OrderRefund {
+	view := &ledger.OrderRefund{ID: r.ID, State: refundState(o, r), Shares: amountsOf(r.Shares), Note: refundNote(o, r)}
+	for _, l := range r.Unmatched.Of(r.Request.Lines) {
+		view.Unmatched = append(view.Unmatched, l.ID)
+	}
+	return view
+}
+
+func refundState(o *Order, r *revision.Refund) ledger.RefundState {
+	undoneOneByOne := len(r.Shares) > 0 && reinstatedShares(o, r) == len(r.Shares)
+
+	switch {
+	case r.Undone, undoneOneByOne:
+		return ledger.RefundUndone
+	case r.Waits():
+		return ledger.RefundWaiting
+	default:
+		return ledger.RefundApplied
+	}
+}
+
+// refundNote returns the foremost reason why a refund or its undo has moved less than was asked, or "".
+func refundNote(o *Order, r *revision.Refund) string {
+	if problem := o.History.RefundProblem(r, o.Benefits); problem != nil {
+		return problem.Reason
+	}
+
+	switch reinstated := reinstatedShares(o, r); {
+	case isPostponed(o, r):
+		return "another refund has refunded everything; its benefits stay as they are unless it is undone"
+	case refundState(o, r) != ledger.RefundApplied:
+		return ""
+	case reinstated > 0:
+		return fmt.Sprintf("%d of its %d shares have since been reinstated", reinstated, len(r.Shares))
+	case r.Spare:
+		return "the order does not need payment " + ledger.Excerpt(r.Request.Payment) + ", so no benefit returns"
+	default:
+		return ""
+	}
+}
+
+func reinstatedShares(o *Order, r *revision.Refund) (n int) {
+	for i := range r.Shares {
+		if r.Has(ledger.OpReinstate, &r.Shares[i], o.Benefits) {
+			n++
+		}
+	}
+	return n
+}
+
+// isPostponed reports whether part of a refund, or of its undo, waits behind a [revision.History.Cover].
+func isPostponed(o *Order, r *revision.Refund) bool {
+	if r.Postponed && !r.Undone {
+		return true
+	}
+
+	return slices.ContainsFunc(r.Shares, func(s revision.Share) bool {
+		moved := s.Done || r.Has(ledger.OpReinstate, &s, o.Benefits)
+		return !moved && o.History.Cover(r, o.benefit(s.Benefit)) != nil
+	})
+}

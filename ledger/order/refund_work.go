@@ -1,0 +1,138 @@
+package order
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+)
+
+// maxRefundReason is the maximum length in bytes of the stored reason why a refund waits.
+const maxRefundReason = 512
+
+// startRefundWork starts the next change that the order's refunds call for, if any. No change may be pending.
+func startRefundWork(c call) error {
+	if len(c.History.Refunds) == 0 {
+		return nil
+	}
+	f, err := newRefunder(c)
+	if err != nil {
+		return err
+	}
+
+	// Undos go before the refunds that wait, which may fit afterwards.
+	r := f.latestUntried()
+	if r == nil {
+		r, err = f.priceWaiting()
+	}
+
+	if r != nil {
+		f.startRefund(r)
+	}
+	return err
+}
+
+// latestUntried returns the last refund or undo whose shares are fixed and whose steps have not run, or nil.
+func (f refunder) latestUntried() *revision.Refund {
+	for i := range slices.Backward(f.History.Refunds) {
+		if r := &f.History.Refunds[i]; !r.Waits() && !r.Tried {
+			return r
+		}
+	}
+	return nil
+}
+
+// priceWaiting prices and returns the first waiting refund that fits by now, or nil. It records why earlier ones do not.
+func (f refunder) priceWaiting() (*revision.Refund, error) {
+	for i := range f.History.Refunds {
+		r := &f.History.Refunds[i]
+		if !r.Waits() {
+			continue
+		}
+
+		err := f.price(r, ledger.Caller{Person: r.By})
+		if err == nil {
+			return r, nil
+		}
+
+		var rejection *ledger.Rejection
+		if !errors.As(err, &rejection) {
+			return nil, err
+		}
+		r.Code = rejection.Code
+		r.Reason = ledger.Truncate(rejection.Reason(), maxRefundReason)
+	}
+	return nil, nil
+}
+
+// startRefund starts the steps of r. If r refunds the whole order, it first starts the release of an unpaid edit, which
+// has nothing left to add to.
+func (f refunder) startRefund(r *revision.Refund) {
+	command := f.command(r, ledger.Caller{Person: r.By})
+	command.Cart.Refund = nil // the history has it
+
+	if r.Whole() && !r.Released {
+		r.Released = true
+		release, _ := beginRelease(call{Order: f.Order, command: command}) // rejected if there is nothing to release
+		if release != nil && f.hasUnpaid() {
+			f.start(release)
+			return
+		}
+	}
+
+	f.start(&Change{Command: *command, Revision: r.Revision, Phase: Refund})
+}
+
+// hasUnpaid reports whether the order has a hold, or a revision that is not paid.
+func (f refunder) hasUnpaid() bool {
+	if r := f.History.Current(); r != nil && f.History.Unpaid(r.Number) {
+		return true
+	}
+	return slices.ContainsFunc(f.Benefits, func(res *ledger.Reservation) bool { return isHeld(revision.Active(res)) })
+}
+
+func refundSteps(o *Order) (steps []ledger.Command) {
+	r := o.History.Refund(o.Pending.Command.ID)
+	for _, s := range o.History.Outstanding(r, o.Benefits) {
+		res := o.benefit(s.Benefit)
+		a := res.Attempt(s.Attempt)
+		if a == nil { // archived
+			continue
+		}
+
+		step := o.step(r.Op(), res, a)
+		step.ID = r.ID
+		switch {
+		case r.Undone: // the refund's receipt has the amount and the lines
+		case s.Lines != 0:
+			step.Lines = s.Lines.Of(r.Request.Lines)
+		default:
+			setAmount(&step, s.Amount)
+		}
+		steps = append(steps, step)
+	}
+	return steps
+}
+
+// endRefund records which shares have moved. The others become the refund's problem, and reject nothing.
+func endRefund(o *Order, refusals []ledger.Refusal) outcome {
+	r := o.History.Refund(o.Pending.Command.ID)
+	r.Tried = true
+
+	r.Code = ledger.Gone // only an archived share is left over without a rejection
+	if len(refusals) > 0 {
+		r.Code = refusals[0].Rejection.Code
+	}
+
+	var moved []ledger.BenefitAmount
+	for i := range r.Shares {
+		if s := &r.Shares[i]; !s.Done && r.Has(r.Op(), s, o.Benefits) {
+			s.Done = true
+			moved = append(moved, s.BenefitAmount)
+		}
+	}
+
+	announceRefund(o, r, moved)
+	return passed
+}
