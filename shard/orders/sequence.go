@@ -2,7 +2,6 @@ package orders
 
 import (
 	"context"
-	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 )
@@ -15,26 +14,31 @@ func (e *Executor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Re
 	if len(stages) <= 1 {
 		return e.complete(ctx, cmds)
 	}
-	replies, failed := make([]ledger.Reply, len(cmds)), map[ledger.OrderKey]*ledger.Rejection{}
+
+	replies := make([]ledger.Reply, len(cmds))
+	failed := map[ledger.OrderKey]*ledger.Rejection{}
+
 	for _, stage := range stages {
 		var runnable []ledger.Command
-		stage = slices.DeleteFunc(stage, func(i int) bool {
+		var indexes []int
+		for _, i := range stage {
 			if r := failed[orderOf(&cmds[i])]; r != nil {
 				replies[i].Err = r.ForSuccessor()
-				return true
+				continue
 			}
 			runnable = append(runnable, cmds[i])
-			return false
-		})
-		if len(stage) == 0 {
+			indexes = append(indexes, i)
+		}
+		if len(runnable) == 0 {
 			continue
 		}
+
 		for n, reply := range e.complete(ctx, runnable) {
-			i := stage[n]
+			i := indexes[n]
+			replies[i] = reply
 			if r := ledger.RetryableRejection(reply.Err); r != nil {
 				failed[orderOf(&cmds[i])] = r
 			}
-			replies[i] = reply
 		}
 	}
 	return replies
@@ -50,19 +54,25 @@ func stagesOf(cmds []ledger.Command) (stages [][]int) {
 	if !wholeOrders || len(cmds) == 1 {
 		return nil
 	}
+
 	type position struct {
 		stage int
 		whole bool
 	}
 	last := make(map[ledger.OrderKey]position, len(cmds))
+
 	for i := range cmds {
-		order, at := orderOf(&cmds[i]), position{whole: cmds[i].Op.OnOrder()}
-		if previous, seen := last[order]; seen {
-			if at.stage = previous.stage; at.whole || previous.whole {
-				at.stage++
-			}
+		order := orderOf(&cmds[i])
+		previous, seen := last[order]
+
+		// Commands on single benefits can share a stage.
+		at := position{stage: previous.stage, whole: cmds[i].Op.OnOrder()}
+		if seen && (at.whole || previous.whole) {
+			at.stage++
 		}
-		if last[order] = at; at.stage == len(stages) {
+		last[order] = at
+
+		if at.stage == len(stages) {
 			stages = append(stages, nil)
 		}
 		stages[at.stage] = append(stages[at.stage], i)

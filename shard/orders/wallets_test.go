@@ -59,7 +59,7 @@ func TestBusyWalletCostsOnlyItsOrder(t *testing.T) {
 	racing = true
 	out := s.Batch(ledger.BucketID{Budget: storetest.Budget("sale")}, busy, quiet)
 	racing = false
-	if out[0].Attempts != 2 || pending(&out[0].Reply) == nil || pending(&out[1].Reply) != nil {
+	if out[0].Attempts != 2 || stateOf(&out[0].Reply) != hasSteps || stateOf(&out[1].Reply) == hasSteps {
 		t.Fatalf("the batch returned %+v", out)
 	}
 	s.want("b", "quiet 10, sale 5")
