@@ -23,7 +23,7 @@ func TestReleasedStoresContinue(t *testing.T) {
 	testengine.OnlyEmbedded(t, "the rows have the stamps of that engine")
 	t.Parallel()
 	releases, err := os.ReadDir(releasedStores)
-	if err != nil || len(releases) < 3 {
+	if err != nil || len(releases) < 4 {
 		t.Fatalf("%d stores: %v", len(releases), err)
 	}
 	for _, version := range releases {
@@ -61,6 +61,17 @@ func openReleased(t *testing.T, version string) release {
 	if err := os.CopyFS(dir, os.DirFS(filepath.Join(releasedStores, version))); err != nil {
 		t.Fatal(err)
 	}
+	w := storyWorld(t, loadRows(t, dir), dir)
+	w.store.Clock.Advance(storyEnd + time.Second)
+	if err := w.store.MigrateCases(t.Context()); err != nil { // as a new leader would
+		t.Fatal(err)
+	}
+	return w
+}
+
+// loadRows returns an engine with the rows that a release saved in dir.
+func loadRows(t *testing.T, dir string) kv.Store {
+	t.Helper()
 	rows, err := os.ReadFile(filepath.Join(dir, "rows.txt"))
 	if err != nil {
 		t.Fatal(err)
@@ -84,12 +95,7 @@ func openReleased(t *testing.T, version string) release {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := storyWorld(t, engine, dir)
-	w.store.Clock.Advance(storyEnd + time.Second)
-	if err := w.store.MigrateCases(t.Context()); err != nil { // as a new leader would
-		t.Fatal(err)
-	}
-	return w
+	return engine
 }
 
 // raiseFormat forgets the release's nodes, as a node does once they are dead, and raises the format.

@@ -54,14 +54,7 @@ const rowKinds = `A B C D E E1 F F0 F1 G0 G1 G2 G3 H0 H1 I J J0 K L M N O P Q0 Q
 func TestReleasedStory(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	// Event stamps come from the engine's clock. Fix it, so that stamps added by later tests are higher regardless of
-	// the date.
-	engine, err := embedded.Open(embedded.Options{Dir: "store", FS: vfs.NewMem(), Clock: func() time.Time { return time.Unix(1, 0) }})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = engine.Close() })
-	w := storyWorld(t, engine, dir)
+	w := storyWorld(t, storyEngine(t), dir)
 	w.storyOfArchive()
 	w.storyOfOrders()
 	w.storyOfCampaigns()
@@ -86,20 +79,38 @@ func TestReleasedStory(t *testing.T) {
 	}))
 	w.audit()
 
-	var text []byte
 	missing := strings.Fields(rowKinds)
 	for _, row := range rows {
 		key := w.store.Keys.Relative(row.Key)
-		text = fmt.Appendln(text, strings.TrimSpace(fmt.Sprintf("%x %x", key, row.Value)))
 		missing = slices.DeleteFunc(missing, func(kind string) bool { return isKind(key, kind) })
 	}
 	if len(missing) > 0 {
 		t.Fatalf("the story leaves no rows of the kinds %v", missing)
 	}
 	if version := os.Getenv("COFFER_TEST_SNAPSHOT"); version != "" {
-		w.must(nil, os.WriteFile(filepath.Join(dir, "rows.txt"), text, 0o600))
+		w.must(nil, os.WriteFile(filepath.Join(dir, "rows.txt"), w.formatRows(rows), 0o600))
 		w.must(nil, os.CopyFS(filepath.Join(releasedStores, version), os.DirFS(dir))) // CopyFS never overwrites
 	}
+}
+
+func storyEngine(t *testing.T) kv.Store {
+	t.Helper()
+	// Event stamps come from the engine's clock. Fix it, so that stamps added by later tests are higher regardless of
+	// the date.
+	engine, err := embedded.Open(embedded.Options{Dir: "store", FS: vfs.NewMem(), Clock: func() time.Time { return time.Unix(1, 0) }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = engine.Close() })
+	return engine
+}
+
+// formatRows returns the text that loadRows reads.
+func (w release) formatRows(rows []kv.KeyValue) (text []byte) {
+	for _, row := range rows {
+		text = fmt.Appendln(text, strings.TrimSpace(fmt.Sprintf("%x %x", w.store.Keys.Relative(row.Key), row.Value)))
+	}
+	return text
 }
 
 // isKind reports whether key belongs to kind's table and, if kind names one, its sub-table.
