@@ -95,6 +95,7 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "policy.retention_ms", def: "0", omitTrailing: true},
 		{name: "policy.region", omitTrailing: true},
 		{name: "policy.alert_below_minor", def: "0", omitTrailing: true},
+		{name: "policy.settle_into_debt", def: "false", omitTrailing: true},
 	},
 	OpUpdate: {
 		{name: "policy.risk"},
@@ -104,6 +105,7 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "policy.debt_cap_minor", omitTrailing: true},
 		{name: "policy.refund_grace_ms", omitTrailing: true},
 		{name: "policy.alert_below_minor", omitTrailing: true},
+		{name: "policy.settle_into_debt", omitTrailing: true},
 	},
 	OpFund: {
 		{name: "expires_in_ms", def: "0"},
@@ -155,7 +157,7 @@ func (c *Command) addedValues(buf *[8]string) []string {
 			c.Kind.String(), itoa(c.Policy.Overdraft), itoa(c.Policy.DebtCap), texts[createFieldsV1], itoa(c.Policy.RefundGrace.Milliseconds()),
 		}
 		values = append(values, texts[createFieldsV1+1:walletFieldsFrom]...)
-		values = append(values, itoa(c.Policy.AlertBelow))
+		values = append(values, itoa(c.Policy.AlertBelow), strconv.FormatBool(c.Policy.SettleIntoDebt))
 	case OpUpdate:
 		values = c.updateValues()[updateFieldsV1:]
 	case OpFund:

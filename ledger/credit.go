@@ -44,6 +44,14 @@ func (k OrderKey) field() string {
 // Debt returns the maximum debt that a wallet may incur for delivered work: the larger of DebtCap and Overdraft.
 func (p *Policy) Debt() int64 { return max(p.Overdraft, p.DebtCap) }
 
+// settlementDebt returns the maximum debt that a wallet may incur for a settlement above its hold.
+func (p *Policy) settlementDebt() int64 {
+	if p.SettleIntoDebt {
+		return p.Debt()
+	}
+	return p.Overdraft
+}
+
 // Floor returns the lowest allowed available balance, which is 0 except for wallets.
 func (p *Policy) Floor() int64 { return -p.Debt() }
 

@@ -16,7 +16,7 @@ func commit(v *View, c *Command, a *Attempt) Decision {
 		next.CommitSeq = v.Bucket.Seq + 1
 		return accept(v, c, change{attempt: next, entry: EntryCommit})
 	}
-	if a.State == StateExpired || (a.State.spent() && a.Leg.Lapsed > 0) {
+	if a.State == StateExpired || (a.State.spent() && a.Leg.Lapsed > 0) || settlesReleasedHold(v, c, a) {
 		return commitLate(v, c, a)
 	}
 	if a.State != StateReserved {
@@ -41,8 +41,8 @@ func commit(v *View, c *Command, a *Attempt) Decision {
 		if d := checkMore(v, a); d != nil {
 			return *d
 		}
-		if excess > v.spendable() {
-			return insufficientFunds(v, excess)
+		if d := checkExcess(v, c, a, excess); d != nil {
+			return *d
 		}
 	}
 	released := next.Leg.Held - fromHold
@@ -65,10 +65,36 @@ func commit(v *View, c *Command, a *Attempt) Decision {
 	})
 }
 
+// checkExcess returns a decision unless the budget can pay what a commit or settlement takes beyond its hold.
+func checkExcess(v *View, c *Command, a *Attempt, excess int64) *Decision {
+	if excess <= v.spendable() {
+		return nil
+	}
+	if !settlesIntoDebt(v, c) {
+		return new(insufficientFunds(v, excess))
+	}
+
+	d := checkDebtCap(v, a, excess)
+	if d != nil {
+		d.Attempt = nil // the hold stays and can be settled for less, so no case opens
+	}
+	return d
+}
+
+func settlesIntoDebt(v *View, c *Command) bool {
+	return c.Op == OpSettle && v.Budget.Policy.SettleIntoDebt
+}
+
+// settlesReleasedHold reports whether c charges for work that succeeded after its caller had given up on it. Below store
+// format 5, the audit of an older node would reject that.
+func settlesReleasedHold(v *View, c *Command, a *Attempt) bool {
+	return c.Op == OpSettle && v.atLeast(5) && a.Returned() > 0 && v.Budget.Policy.LateCommit == LateReclaim
+}
+
 // exact reports whether the amount of a Commit is literal even if it is zero.
 func (c *Command) exact() bool { return c.Step != nil && c.Step.Exact }
 
-// commitLate accepts or rejects a Commit that arrives after Expire, according to the budget's LateCommit policy.
+// commitLate accepts or rejects a commit or settlement whose hold has ended, according to the budget's LateCommit policy.
 func commitLate(v *View, c *Command, a *Attempt) Decision {
 	amount := c.Amount
 	if amount == 0 && c.Op == OpCommit {
@@ -77,14 +103,23 @@ func commitLate(v *View, c *Command, a *Attempt) Decision {
 	if v.Budget.Policy.LateCommit != LateReclaim {
 		return refuseLate(v, a, true)
 	}
-	if amount > a.Leg.Lapsed {
+
+	limit, message := a.Leg.Lapsed, "exceeds the amount that expired"
+	if limit == 0 && c.Op == OpSettle {
+		limit, message = a.Returned(), "exceeds the amount that was released"
+	}
+	if settlesIntoDebt(v, c) {
+		limit = addCapped(limit, v.Budget.Policy.OverCommit.Limit(a.Leg.Amount))
+	}
+	if amount > limit {
 		return reject(&Rejection{
-			Code: OverCommitRefused, Field: "amount_minor", Value: itoa(amount), Limit: itoa(a.Leg.Lapsed),
-			State: a.State.String(), Attempt: a.Number, Message: "exceeds the amount that expired",
+			Code: OverCommitRefused, Field: "amount_minor", Value: itoa(amount), Limit: itoa(limit),
+			State: a.State.String(), Attempt: a.Number, Message: message,
 		})
 	}
+
 	next := *a
-	next.Leg.Lapsed -= amount
+	next.Leg.Lapsed = max(0, next.Leg.Lapsed-amount)
 	if !c.Partial { // a final commit forfeits the remainder
 		next.Leg.Lapsed = 0
 	}

@@ -58,6 +58,7 @@
 //   - A charge, a hold, or a settlement above its hold may overdraw the wallet by up to Policy.Overdraft. Delivered
 //     work (Reclaim, late Settle) may overdraw the wallet by up to Policy.DebtCap, so that its cost shows as debt
 //     instead of going unpaid. Beyond the cap, the command is rejected (DEBT_CAP) and one case is opened.
+//     With Policy.SettleIntoDebt, the cap also applies to a settlement above its hold, which stays held if rejected.
 //   - A wallet has one bucket and no reversal sink. A refund to a closed wallet stays there and can be defunded.
 //
 // # Grants

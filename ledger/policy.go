@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"strconv"
 	"strings"
 	"time"
 )
@@ -41,6 +42,9 @@ type Policy struct {
 	// AlertBelow makes a wallet write a THRESHOLD entry each time that its available balance falls below this amount.
 	// Zero disables the alert.
 	AlertBelow int64
+	// SettleIntoDebt treats a settlement above its hold as delivered work, which DebtCap limits instead of Overdraft. A
+	// late settlement may then exceed its hold too. It requires store format 5.
+	SettleIntoDebt bool
 }
 
 // Changes is the set of fields that an UPDATE changes, with one bit per element of budgetFields.
@@ -68,6 +72,7 @@ const (
 	ChangeDebtCap
 	ChangeRefundGrace
 	ChangeAlertBelow
+	ChangeSettleIntoDebt
 
 	ChangeOverCommit = changeOverCommitPercent | changeOverCommitAmount
 )
@@ -108,6 +113,7 @@ var budgetFields = [...]budgetField{
 	fieldOf("policy.debt_cap_minor", func(b *Budget) *int64 { return &b.Policy.DebtCap }, itoa),
 	fieldOf("policy.refund_grace_ms", func(b *Budget) *time.Duration { return &b.Policy.RefundGrace }, milliseconds),
 	fieldOf("policy.alert_below_minor", func(b *Budget) *int64 { return &b.Policy.AlertBelow }, itoa),
+	fieldOf("policy.settle_into_debt", func(b *Budget) *bool { return &b.Policy.SettleIntoDebt }, strconv.FormatBool),
 }
 
 // The number of leading elements of budgetFields that version 1 of the canonical form includes, by command.

@@ -244,6 +244,10 @@ func (a *Attempt) Returned() int64 {
 			returned, released = r.Outcome.Amount, true
 		case released && (r.Op == OpReclaim || r.Op == OpReclaimCharge):
 			returned -= r.Outcome.Amount
+		case released && r.Op == OpSettle && r.Partial():
+			returned = max(0, returned-r.Outcome.Amount)
+		case released && r.Op == OpSettle:
+			returned = 0
 		}
 	}
 	return returned

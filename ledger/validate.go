@@ -306,6 +306,8 @@ func (c *Command) validateKind() *Rejection {
 		return Invalid("buckets", itoa(int64(c.Buckets)), "1", "is not valid for a wallet")
 	case c.Kind != KindWallet && p.RefundGrace != 0:
 		return Invalid("policy.refund_grace", p.RefundGrace.String(), "0s", "is for wallets only")
+	case c.Kind != KindWallet && p.SettleIntoDebt:
+		return Invalid("policy.settle_into_debt", "true", "false", "is for wallets only")
 	case p.RefundGrace < 0 || p.RefundGrace > MaxLifetimeLimit:
 		return Invalid("policy.refund_grace", p.RefundGrace.String(), "0s to "+MaxLifetimeLimit.String(), "is out of range")
 	case c.Kind == KindWallet && p.ReversalSink != (BudgetID{}):

@@ -61,7 +61,7 @@ func displacedValue(b *Bucket, d *BudgetDecision) int64 {
 
 // policyValue covers more debt, and settings that let funds be spent for longer.
 func policyValue(v *BudgetView, old, next *Policy) int64 {
-	value := max(0, next.Overdraft-old.Overdraft, next.Debt()-old.Debt())
+	value := max(0, next.Overdraft-old.Overdraft, next.Debt()-old.Debt(), next.settlementDebt()-old.settlementDebt())
 	total := totalOf(v.Buckets)
 	switch {
 	case !old.Ends.IsZero() && (next.Ends.IsZero() || next.Ends.After(old.Ends)):

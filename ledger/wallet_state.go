@@ -124,7 +124,7 @@ func (d *walletDecision) record(c *Command, t EntryType, amount int64, grantSeq 
 }
 
 // walletChanges are the fields that only a wallet can update.
-const walletChanges = ChangeOverdraft | ChangeDebtCap | ChangeRefundGrace | ChangeAlertBelow
+const walletChanges = ChangeOverdraft | ChangeDebtCap | ChangeRefundGrace | ChangeAlertBelow | ChangeSettleIntoDebt
 
 // updateWallet completes an UPDATE that changes wallet fields, given the budget with the new values. A lower overdraft
 // or debt cap applies to new charges; existing debt stays.

@@ -48,11 +48,12 @@ var updates = []struct {
 	{
 		"CreditService.CreateWallet", "CreditService.UpdateWallet", "CreditService.GetWallet",
 		`"limits": ["once"], "policy": {"overdraft_minor": 5, "debt_cap_minor": 50, "alert_below_minor": 7, "late_settle": 1,
-		"over_commit": {"percent": 5}, "max_lifetime": "600s", "refund_grace": "60s"}`,
+		"over_commit": {"percent": 5}, "max_lifetime": "600s", "refund_grace": "60s", "settle_into_debt": true}`,
 		[]string{
 			`"overdraft_minor": 6`, "overdraft_minor", `"debt_cap_minor": 60`, "debt_cap_minor", `"late_settle": 3`, "late_settle",
 			`"alert_below_minor": 8`, "alert_below_minor", `"over_commit": {"percent": 6}`, "over_commit.percent",
 			`"max_lifetime": "700s"`, "max_lifetime", `"refund_grace": "70s"`, "refund_grace", `"limits": {}`, "limits",
+			`"settle_into_debt": false`, "settle_into_debt",
 		},
 	},
 	{

@@ -84,7 +84,8 @@ func (s *creditService) ListWallets(ctx context.Context, m *cofferv1.ListWallets
 	return res, nil
 }
 
-func (s *creditService) Statement(ctx context.Context, m *cofferv1.StatementRequest) (*cofferv1.StatementResponse, error) {
+// statementPage returns a page of a statement's rows.
+func (s *creditService) statementPage(ctx context.Context, m *cofferv1.StatementRequest) (*cofferv1.StatementResponse, error) {
 	id := ledger.ParseBudget(tenantOf(ctx), m.GetWallet())
 	if r := checkBudget(id); r != nil {
 		return nil, r

@@ -109,6 +109,10 @@ func (g *requestGuard) checkRestriction(ctx context.Context, k *apikeys.Key, req
 		budgets = reportedBudgets(k, &m.Scope)
 	case *cofferv1.ExportRequest:
 		budgets = reportedBudgets(k, &m.Scope)
+	case *cofferv1.StatementRequest:
+		if m.GetTotalBy() != "" { // see checkResponse
+			return keyDenied(k, "may not read the attributes of charges and orders")
+		}
 	case *cofferv1.ListRefusalsRequest:
 		if m.GetCustomer() != "" {
 			return keyDenied(k, "may not list a customer's refusals")

@@ -92,8 +92,63 @@ func TestPlansAndGrantChanges(t *testing.T) {
 	s.cli(t, "job", "settle", "j", "--amount", "0")
 	contains(t, s.cli(t, "wallet", "void", "acme", "trial", "--dry-run"), "coffer.budget.grant_voided.v1")
 	contains(t, s.cli(t, "wallet", "void", "acme", "trial", "--keep-spent"), "3.00 CREDIT/2 removed")
+	s.runLine(t, "wallet update acme --settle-into-debt", "settlements may go down to the debt cap")
+	if out := s.runLine(t, "wallet update acme --settle-into-debt=false"); strings.Contains(out, "settlements may") {
+		t.Errorf("the option is still on:\n%s", out)
+	}
 	contains(t, s.cli(t, "wallet", "update", "acme", "--overdraft", "0.25", "--over-percent", "5"), "overdraft 0.25 CREDIT/2")
 	checkAudit(t, s.cli(t, "audit"))
+}
+
+func TestPlanSetWarnsOfAnotherZone(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	s.runLine(t, "wallet create acme --currency CREDIT")
+
+	for i, step := range []struct{ zone, warning string }{
+		{"Asia/Seoul", ""},
+		{"Asia/Seoul", ""},
+		{"", "time zone of plan pro from Asia/Seoul to UTC"},
+		{"UTC", ""},
+	} {
+		args := strings.Fields("wallet plan set acme pro --amount 10 --every month --server " + s.url)
+		if step.zone != "" {
+			args = append(args, "--time-zone", step.zone)
+		}
+
+		code, _, stderr := coffer(t, args...)
+		if code != 0 {
+			t.Fatalf("step %d: %s", i, stderr)
+		}
+		if warned := strings.Contains(stderr, "warning"); warned != (step.warning != "") {
+			t.Errorf("step %d printed %q, want %q", i, stderr, step.warning)
+		}
+		contains(t, stderr, step.warning)
+	}
+}
+
+func TestStatementShowsAttributesAndTotals(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	s.runLine(t, "wallet create acme --currency CREDIT")
+	s.runLine(t, "wallet grant acme --amount 30 --key trial --free")
+	s.runLine(t, "wallet grant acme --amount 500 --key pack --priority 1")
+	s.runLine(t, "order hold o-1 --revision 1 --benefit credit,wallet=acme,amount=50 --attribute model=large")
+	s.runLine(t, "order commit o-1 --revision 1")
+	for _, id := range "abcdefghijkl" {
+		s.runLine(t, "job charge "+string(id)+" --wallet acme --amount 2 --attribute model=small")
+	}
+	s.runLine(t, "job charge plain --wallet acme --amount 7")
+	s.runLine(t, "job hold running --wallet acme --amount 9 --attribute model=large")
+	s.runLine(t, "order refund o-1 --refund r-1 --benefit credit=5")
+
+	words := func(line string) string { return strings.Join(strings.Fields(s.runLine(t, line)), " ") }
+	contains(t, words("wallet statement acme"), "trial -30, pack -20 model=large", "pack 5 model=large", "pack -2 model=small")
+	contains(t, words("wallet statement acme --by-job"), "o-1 -45 485 trial -30, pack -15 model=large")
+	for _, pages := range []string{"", " --rows 1"} {
+		contains(t, words("wallet statement acme --total-by model"+pages), "(none) 1 7 large 1 45 small 12 24")
+	}
+	s.refusesLine(t, "wallet statement acme --total-by a=b", "a=b")
 }
 
 func TestRefundByLine(t *testing.T) {

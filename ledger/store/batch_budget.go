@@ -15,6 +15,11 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 			return err
 		}
 	}
+	if c.Policy.SettleIntoDebt || c.Changes&ledger.ChangeSettleIntoDebt != 0 {
+		if err := b.require(schema.Format5, "settling into debt"); err != nil {
+			return err
+		}
+	}
 	v := ledger.BudgetView{Now: b.now, Format: b.format}
 	if err := b.loadBudgetView(c, &v); err != nil {
 		return err

@@ -258,6 +258,7 @@ func TestRestrictedKeys(t *testing.T) {
 		"BudgetService/UpdateBudget":          `{"budget":"acme/SALE","idempotency_key":"u","limits":{}}`,
 		"CouponService/GetCode":               `{"code":"acme-rival"}`,
 		"CouponService/ListCodeBatches":       `{}`,
+		"CreditService/Statement":             `{"wallet":"acme/SALE","total_by":"customer"}`,
 		"LedgerService/ListRefusals":          `{"budget":"acme/SALE","customer":"c"}`,
 		"ReservationService/ListReservations": `{"attributes":{"customer":"c"}}`,
 		"ReservationService/Preview":          `{"command":{"release":{"budget":"acme/SALE","order_id":"acme-rival","benefit_key":"coupon"}}}`,

@@ -70,6 +70,7 @@ var actions = map[string]action{
 	"goodwill":     {cofferv1connect.CreditServiceCreateWalletProcedure, (*visit).confirmGoodwill, (*visit).goodwill, "The goodwill credit was given."},
 	"take-back":    {cofferv1connect.CreditServiceVoidGrantProcedure, (*visit).confirmTakeBack, (*visit).takeBack, "The credits were taken back."},
 	"merge-wallet": {cofferv1connect.CreditServiceMergeWalletsProcedure, (*visit).confirmMerge, (*visit).merge, "The wallets were merged."},
+	"wallet-debt":  {cofferv1connect.CreditServiceUpdateWalletProcedure, (*visit).confirmDebt, (*visit).setDebt, "The debt policy was saved."},
 	"wallet-alert": {cofferv1connect.CreditServiceUpdateWalletProcedure, (*visit).confirmAlert, (*visit).setAlert, "The alert was saved."},
 
 	"freeze-wallet":   {cofferv1connect.BudgetServiceFreezeBudgetProcedure, (*visit).confirmFreeze, (*visit).freeze, "The wallet is frozen."},

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -150,5 +151,49 @@ func (v *visit) setAlert() (string, error) {
 		m := &cofferv1.UpdateWalletRequest{Wallet: w.GetWallet(), IdempotencyKey: key, AlertBelowMinor: &below}
 		_, err = v.credits.UpdateWallet(v.ctx, m)
 	}
+	return v.successURL(err, "wallet", "id", v.arg("id"))
+}
+
+// What limits a settlement above its hold.
+const (
+	withinOverdraft = "the overdraft"
+	withinDebtCap   = "the debt cap"
+)
+
+func (v *visit) confirmDebt() (*confirmation, error) {
+	w, form, err := v.walletForm("Debt for delivered work", "Save", "coffer wallet update %s --debt-cap AMOUNT --settle-into-debt")
+	if err != nil {
+		return nil, err
+	}
+
+	current := withinOverdraft
+	if w.GetPolicy().GetSettleIntoDebt() {
+		current = withinDebtCap
+	}
+	settle := field{
+		Name: "settle", Label: "A cost above its hold must fit",
+		Value: cmp.Or(v.arg("settle"), current), Options: []string{withinOverdraft, withinDebtCap},
+	}
+
+	form.Text = "The amount is the debt cap: the most that this wallet may owe for delivered work. It is now " +
+		money.Text(w.GetPolicy().GetDebtCapMinor(), w.GetCurrency()) + ". New work must always fit the overdraft."
+	form.Fields = []field{v.amountField(w.GetCurrency()), settle, reasonField(v, "Recorded in the ledger")}
+	return form, nil
+}
+
+func (v *visit) setDebt() (string, error) {
+	w, err := v.namedWallet()
+	debtCap, badAmount := parseAmount("The amount", v.arg("amount"), w.GetCurrency())
+	key, badReason := v.attributedReason()
+	if err := cmp.Or(err, badAmount, badReason); err != nil {
+		return "", err
+	}
+
+	m := &cofferv1.UpdateWalletRequest{Wallet: w.GetWallet(), IdempotencyKey: key, DebtCapMinor: &debtCap}
+	// An option that stays off is left out, so that the form also works below store format 5.
+	if intoDebt := v.arg("settle") == withinDebtCap; intoDebt || w.GetPolicy().GetSettleIntoDebt() {
+		m.SettleIntoDebt = &intoDebt
+	}
+	_, err = v.credits.UpdateWallet(v.ctx, m)
 	return v.successURL(err, "wallet", "id", v.arg("id"))
 }

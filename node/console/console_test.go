@@ -137,6 +137,21 @@ func TestStuckSaga(t *testing.T) {
 	b.open("cases?state=closed").has(t, "o-9/payment", "paid back by hand")
 }
 
+func TestStatementByAttribute(t *testing.T) {
+	w := newWorld(t, access.Operator)
+	at := serve(t, w.node(t))
+	w.populate(at)
+	w.Must(ledger.Command{
+		Op: ledger.OpCharge, Key: ledger.JobKey(tenant, "tagged"), Budget: ledger.ParseBudget(tenant, "acme"), Amount: 3, Currency: "CREDIT",
+		Attributes: []ledger.Attribute{{Name: "model", Value: "large"}},
+	})
+
+	b := newBrowser(t, at)
+	b.login(w.tokens["operator"], "")
+	b.open("wallet?id=acme").has(t, "model: large")
+	b.open("wallet?id=acme&total_by=model").has(t, `large<td class="num">1<td class="num">3`, "(none)")
+}
+
 // Each action takes effect, and the ledger records the user and the reason.
 func TestActions(t *testing.T) {
 	w := newWorld(t, access.Operator)
@@ -158,6 +173,7 @@ func TestActions(t *testing.T) {
 		{"reshard?id=SPRING", []string{"buckets", "3", "reason", "a sale"}, []string{"The budget was resharded.", "3 buckets"}},
 		{"grant?id=acme", []string{"amount", "70", "reason", "sorry"}, []string{"The credits were granted.", "+70", "sorry (operator)"}},
 		{"grant?id=acme", []string{"amount", "7", "days", "30", "kinds", "gpu, night", "priority", "5", "reason", "a gift"}, []string{"The credits were granted.", "a gift (operator)", "gpu, night"}},
+		{"wallet-debt?id=acme", []string{"amount", "300", "settle", "the debt cap", "reason", "long tasks"}, []string{"The debt policy was saved.", "settlements may owe up to 300"}},
 		{"refund-job?id=j-1&benefit=$job&attempt=1", []string{"reason", "it crashed"}, []string{"The charge was refunded.", "Failed: refunded 20 CREDIT", "it crashed (operator)"}},
 		{"reclaim-job?id=j-1&benefit=$job&attempt=1", []string{"reason", "it did not"}, []string{"The amount was charged again.", "it did not (operator)"}},
 		{"release-job?id=j-2&benefit=$job&attempt=1", []string{"reason", "it never ran"}, []string{"The hold was released.", "Released 30 CREDIT", "it never ran (operator)"}},

@@ -21,6 +21,7 @@ type walletData struct {
 	*cofferv1.Wallet
 	From, To  string // dates as entered in the form
 	Statement *cofferv1.StatementResponse
+	TotalBy   string // the attribute by which the statement is totalled, if any
 	Next      string // URL of the statement's next page; empty on the last
 	Limits    []limitRow
 	Codes     []*cofferv1.Coupon // the wallet's gift card codes, up to topCodes
@@ -42,6 +43,10 @@ func (v *visit) wallet() (*page, error) {
 	}
 	d := &walletData{Wallet: res.GetWallet(), Codes: codes.GetCoupons(), From: v.arg("from"), To: v.arg("to")}
 	req := &cofferv1.StatementRequest{Wallet: id, PageSize: pageSize, PageToken: v.arg("page")}
+	d.TotalBy = v.arg("total_by")
+	if d.TotalBy != "" {
+		req = &cofferv1.StatementRequest{Wallet: id, TotalBy: d.TotalBy}
+	}
 	if d.From != "" {
 		from, err := v.parseDay(d.From)
 		if err != nil {

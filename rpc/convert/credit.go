@@ -67,7 +67,7 @@ func CreateWalletOf(tenant string, m *cofferv1.CreateWalletRequest) (ledger.Comm
 	p := m.GetPolicy()
 	c.Policy = ledger.Policy{
 		LateCommit: ledger.LateReclaim, Overdraft: p.GetOverdraftMinor(), DebtCap: p.GetDebtCapMinor(),
-		AlertBelow: p.GetAlertBelowMinor(),
+		AlertBelow: p.GetAlertBelowMinor(), SettleIntoDebt: p.GetSettleIntoDebt(),
 		OverCommit: ledger.OverCommit{Percent: p.GetOverCommit().GetPercent(), Amount: p.GetOverCommit().GetAmountMinor()},
 	}
 	if late := p.GetLateSettle(); late != cofferv1.LateCommit_LATE_COMMIT_UNSPECIFIED {
@@ -106,7 +106,7 @@ func WalletOf(b *ledger.Budget, total ledger.Balances, grants []ledger.Grant) *c
 		Policy: &cofferv1.WalletPolicy{
 			OverdraftMinor: b.Policy.Overdraft, DebtCapMinor: b.Policy.Debt(), OverCommit: policy.GetOverCommit(),
 			LateSettle: policy.GetLateCommit(), MaxLifetime: policy.GetMaxLifetime(), RefundGrace: durationpb.New(b.Policy.RefundGrace),
-			AlertBelowMinor: b.Policy.AlertBelow,
+			AlertBelowMinor: b.Policy.AlertBelow, SettleIntoDebt: b.Policy.SettleIntoDebt,
 		},
 		BalanceMinor: total.Available, DebtMinor: max(0, -unrestricted), SpendableMinor: max(0, unrestricted+b.Policy.Overdraft),
 		HeldMinor: total.Reserved, SpentMinor: total.Committed - total.Reversed, GrantedMinor: total.Funded, Limits: b.Limits,
@@ -154,6 +154,7 @@ func StatementOf(v *views.Statement, next string) *cofferv1.StatementResponse {
 		m.Rows[i] = &cofferv1.StatementRow{
 			Time: Timestamp(e.Time), Type: entryTypes.To(e.Type), JobId: e.Order, Attempt: e.Attempt, AmountMinor: e.Delta.Available,
 			BalanceMinor: e.After.Available, EntrySeq: e.Seq, RefersTo: e.RefersTo, Cause: e.Cause, Grants: grantSharesOf(v.Grants[e.Seq]),
+			Attributes: attributesMessage(v.Attributes[e.Seq]),
 		}
 	}
 	return m

@@ -88,9 +88,10 @@ func UpdateWalletOf(tenant string, m *cofferv1.UpdateWalletRequest) (ledger.Comm
 	grace, badGrace := DurationOf("refund_grace", m.GetRefundGrace())
 	c.Policy.Overdraft, c.Policy.DebtCap, c.Policy.RefundGrace = m.GetOverdraftMinor(), m.GetDebtCapMinor(), grace
 	c.Policy.AlertBelow = m.GetAlertBelowMinor()
+	c.Policy.SettleIntoDebt = m.GetSettleIntoDebt()
 	for field, isSet := range map[ledger.Changes]bool{
 		ledger.ChangeOverdraft: m.OverdraftMinor != nil, ledger.ChangeDebtCap: m.DebtCapMinor != nil, ledger.ChangeRefundGrace: m.GetRefundGrace() != nil,
-		ledger.ChangeAlertBelow: m.AlertBelowMinor != nil,
+		ledger.ChangeAlertBelow: m.AlertBelowMinor != nil, ledger.ChangeSettleIntoDebt: m.SettleIntoDebt != nil,
 	} {
 		if isSet {
 			c.Changes |= field

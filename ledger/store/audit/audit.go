@@ -169,6 +169,8 @@ type budgetAudit struct {
 	changes       []change
 	changeKeys    []string
 	maxOverCommit ledger.OverCommit
+	// settledIntoDebt is set if the policy ever had SettleIntoDebt.
+	settledIntoDebt bool
 	// commandEntries sums the fingerprints of budget command entries; commandReceipts sums those of their receipts.
 	commandEntries, commandReceipts fingerprint
 	// damaged is set if entries are known to be missing or altered, which disables the budget-wide checks.

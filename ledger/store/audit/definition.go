@@ -2,6 +2,7 @@ package audit
 
 import (
 	"context"
+	"math/bits"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -35,6 +36,7 @@ func (a *audit) checkDefinition(ctx context.Context, b *ledger.Budget) error {
 		a.report(checkDefinition, "budget %s of tenant %s has version %d but %d recorded changes", b.ID, b.ID.Tenant, b.Version, len(changes))
 	}
 	texts := b.FirstTexts() // the budget's updatable fields as strings, starting with their values at creation
+	ba.settledIntoDebt = settlesIntoDebt(texts)
 	for _, c := range slices.Backward(changes) {
 		requested, ok := c.RequestedTexts(texts)
 		texts = c.Texts()
@@ -43,12 +45,19 @@ func (a *audit) checkDefinition(ctx context.Context, b *ledger.Budget) error {
 		}
 		over := c.Policy.OverCommit
 		ba.maxOverCommit = ledger.OverCommit{Percent: max(ba.maxOverCommit.Percent, over.Percent), Amount: max(ba.maxOverCommit.Amount, over.Amount)}
+		ba.settledIntoDebt = ba.settledIntoDebt || c.Policy.SettleIntoDebt
 		ba.changeKeys = append(ba.changeKeys, c.Key)
 	}
 	if err := b.CheckDefinition(texts); err != nil {
 		a.report(checkDefinition, "in the row of budget %s of tenant %s: %v", b.ID, b.ID.Tenant, err)
 	}
 	return nil
+}
+
+// settlesIntoDebt returns Policy.SettleIntoDebt from fields in the form of [ledger.Budget.Texts].
+func settlesIntoDebt(texts []string) bool {
+	i := bits.TrailingZeros32(uint32(ledger.ChangeSettleIntoDebt))
+	return i < len(texts) && texts[i] == "true"
 }
 
 // changesOf reads the receipts of a budget's changes, newest first. Each change has an entry in the first bucket, so

@@ -157,7 +157,11 @@ func (a *audit) visitTransition(k *bucketAudit, e *schema.RawEntry) {
 // full. Reclaims for delivered work are exempt.
 func (a *audit) visitOverdraft(k *bucketAudit, e *schema.RawEntry) {
 	switch e.Kind {
-	case ledger.EntryCharge, ledger.EntryHold, ledger.EntrySettle:
+	case ledger.EntryCharge, ledger.EntryHold:
+	case ledger.EntrySettle:
+		if k.budget.settledIntoDebt {
+			return // the walker checks the debt cap
+		}
 	case ledger.EntryReserve, ledger.EntryCommit:
 		if k.budget.Kind != ledger.KindWallet {
 			return // only wallets have an overdraft; the walker checks the minimum balance of other budgets

@@ -258,13 +258,7 @@ func (t *trace) reclaim(rc *ledger.Receipt) (violation string) {
 		return violation
 	}
 	if rc.Outcome.Late {
-		if !t.mayCommitAgain() || (amount <= 0 && !settlesAtZero(rc)) || amount > t.lapsed {
-			violation = fmt.Sprintf("commits %d late, with %d expired, in state %s", amount, t.lapsed, t.state)
-		}
-		t.lapsed -= amount
-		if !rc.Partial() {
-			t.lapsed = 0
-		}
+		violation = t.commitLate(rc)
 	} else {
 		returned := t.lapsed + t.released // at most one is nonzero
 		if amount <= 0 || amount > returned || (rc.ReclaimsAll() && amount != returned) {
@@ -274,6 +268,25 @@ func (t *trace) reclaim(rc *ledger.Receipt) (violation string) {
 	}
 	t.committed += amount
 	t.refund(0) // recompute the state
+	return violation
+}
+
+// commitLate uses up what the end of a hold returned. A commit may take only what expired. A settlement may also take
+// what was released, and exceed either by the over-commit, which checkAttempt checks.
+func (t *trace) commitLate(rc *ledger.Receipt) (violation string) {
+	amount := rc.Outcome.Amount
+	allowed := t.mayCommitAgain() && amount <= t.lapsed
+	if rc.Op == ledger.OpSettle {
+		allowed = t.lapsed+t.released > 0
+	}
+	if !allowed || (amount <= 0 && !settlesAtZero(rc)) {
+		violation = fmt.Sprintf("commits %d late, with %d expired, in state %s", amount, t.lapsed, t.state)
+	}
+
+	t.lapsed, t.released = max(0, t.lapsed-amount), max(0, t.released-amount)
+	if !rc.Partial() {
+		t.lapsed, t.released = 0, 0
+	}
 	return violation
 }
 

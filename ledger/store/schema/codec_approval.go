@@ -178,6 +178,7 @@ const (
 	approvalCaps                  // the caps of a proposed policy (format 4)
 	approvalAlert                 // a wallet's alert (format 4)
 	approvalTerms                 // Terms.Free and Terms.Replaced (format 4)
+	approvalSettle                // Policy.SettleIntoDebt (format 5)
 )
 
 // EncodeApproval encodes an approval request.
@@ -241,6 +242,7 @@ func EncodeApproval(r *approval.Request) []byte {
 		e.flag(terms.Free)
 		e.flag(terms.Replaced)
 	})
+	e.mark(approvalSettle, p.SettleIntoDebt)
 	return e
 }
 
@@ -286,6 +288,7 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 	if terms := r.Command.Terms; terms != nil {
 		d.tagged(approvalTerms, func() { terms.Free, terms.Replaced = d.flag(), d.flag() })
 	}
+	r.Command.Policy.SettleIntoDebt = d.mark(approvalSettle)
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)
 	}

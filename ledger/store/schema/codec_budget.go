@@ -20,8 +20,11 @@ const (
 	bucketRepayments
 )
 
-// budgetAlert is a tag of both a budget and a budget receipt.
-const budgetAlert tag = 1
+// Tags of both a budget and a budget receipt.
+const (
+	budgetAlert tag = iota + 1
+	budgetSettleIntoDebt
+)
 
 func (e *enc) alert(t tag, p *ledger.Policy) {
 	e.tagged(t, p.AlertBelow != 0, func() { e.svarint(p.AlertBelow) })
@@ -193,6 +196,7 @@ func EncodeBudget(b *ledger.Budget) []byte {
 		e.str(p.Region)
 	}
 	e.alert(budgetAlert, p)
+	e.mark(budgetSettleIntoDebt, p.SettleIntoDebt)
 	return e
 }
 
@@ -248,6 +252,7 @@ func DecodeBudget(id ledger.BudgetID, v []byte) (*ledger.Budget, error) {
 		}
 	}
 	d.alert(budgetAlert, p)
+	p.SettleIntoDebt = d.mark(budgetSettleIntoDebt)
 	return b, d.end()
 }
 
@@ -316,6 +321,7 @@ func EncodeBudgetReceipt(r *ledger.BudgetReceipt) []byte {
 		e.str(r.Actor)
 	}
 	e.alert(budgetAlert, &r.Policy)
+	e.mark(budgetSettleIntoDebt, r.Policy.SettleIntoDebt)
 	return e
 }
 
@@ -357,6 +363,7 @@ func DecodeBudgetReceipt(tenant string, v []byte) (*ledger.BudgetReceipt, error)
 		r.Actor = d.str()
 	}
 	d.alert(budgetAlert, &r.Policy)
+	r.Policy.SettleIntoDebt = d.mark(budgetSettleIntoDebt)
 	return r, d.end()
 }
 

@@ -51,3 +51,12 @@ func (d *dec) tagged(t tag, read func()) {
 	}
 	d.b = rest
 }
+
+// mark appends an optional boolean, as a field without contents.
+func (e *enc) mark(t tag, set bool) { e.tagged(t, set, func() {}) }
+
+// mark reads an optional boolean.
+func (d *dec) mark(t tag) (set bool) {
+	d.tagged(t, func() { set = true })
+	return set
+}

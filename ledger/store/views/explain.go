@@ -323,6 +323,8 @@ func describeCommit(a *ledger.Attempt, rc *ledger.Receipt) string {
 	switch {
 	case rc.Increases():
 		return fmt.Sprintf("increased by %s%s; %s committed in total", formatMoney(o.Amount, cur), IDSuffix(rc), formatMoney(o.Committed, cur))
+	case o.Late && rc.Op == ledger.OpSettle && schema.ReceiptOf(a, ledger.OpExpire, "") == nil:
+		return fmt.Sprintf("committed %s%s after the release, taken from available again", formatMoney(o.Amount, cur), IDSuffix(rc))
 	case o.Late:
 		return fmt.Sprintf("committed %s%s after expiry: a late commit, taken from available again", formatMoney(o.Amount, cur), IDSuffix(rc))
 	case o.Held > 0:

@@ -41,35 +41,6 @@ func (s *Views) GrantsDue(ctx context.Context, wallet ledger.BudgetID, by time.T
 	return due, err
 }
 
-// loadGrants fills in Statement.Grants from the receipts of the page's charges: the amounts that each entry took from,
-// or returned to, each grant. It skips wallets that never had grants.
-func (st *statementReader) loadGrants() error {
-	if !st.hasGrants {
-		return nil
-	}
-	var rows []*Entry
-	var keys []ledger.OrderKey
-	for i := range st.view.Rows {
-		if en := &st.view.Rows[i]; en.Order != "" {
-			rows, keys = append(rows, en), append(keys, ledger.JobKey(st.view.Wallet.ID.Tenant, en.Order))
-		}
-	}
-	charges, err := st.s.ReservationsIn(st.r, keys)
-	if err != nil {
-		return err
-	}
-	for i, en := range rows {
-		if a := charges[i].Attempt(en.Attempt); a != nil {
-			for j := range a.Receipts {
-				if rc := &a.Receipts[j]; rc.Outcome.Seq == en.Seq {
-					st.view.Grants[en.Seq] = rc.Grants
-				}
-			}
-		}
-	}
-	return nil
-}
-
 // describeGrants returns text such as ": 30 CREDIT of grant g-1, 40 CREDIT of grant g-2", or "" if no grant was
 // involved.
 func describeGrants(rc *ledger.Receipt, currency string) string {

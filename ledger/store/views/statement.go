@@ -70,7 +70,7 @@ func (s *Views) statement(ctx context.Context, id ledger.BudgetID, from, cutoff 
 	var view *Statement
 	var next string
 	err = s.db.Read(ctx, func(r kv.Reader) (err error) {
-		st := &statementReader{s: s, r: r, listName: listName, size: size, byJob: byJob, view: &Statement{Grants: map[uint64][]ledger.Grant{}, From: from.UTC(), Cutoff: cutoff.UTC(), Snapshot: cutoff.IsZero()}}
+		st := &statementReader{s: s, r: r, listName: listName, size: size, byJob: byJob, view: &Statement{From: from.UTC(), Cutoff: cutoff.UTC(), Snapshot: cutoff.IsZero()}}
 		if cutoff.IsZero() {
 			st.view.Cutoff = now.Truncate(time.Millisecond)
 		}
@@ -85,10 +85,8 @@ func (s *Views) statement(ctx context.Context, id ledger.BudgetID, from, cutoff 
 			}
 		}
 		more, err := st.run(bucket, from, cutoff)
-		if err == nil && byJob {
-			err = st.groupByJob()
-		} else if err == nil {
-			err = st.loadGrants()
+		if err == nil {
+			err = st.describeRows()
 		}
 		if view, next = st.view, ""; more {
 			next = st.token(bucket)
@@ -100,14 +98,13 @@ func (s *Views) statement(ctx context.Context, id ledger.BudgetID, from, cutoff 
 
 // statementReader reads one page of a statement in one transaction. Entries are identified by their sequence numbers.
 type statementReader struct {
-	s         *Views
-	r         kv.Reader
-	listName  string // page tokens are bound to this name
-	size      int    // the page size
-	next      uint64 // the next entry to read
-	last      uint64 // the statement's last entry
-	view      *Statement
-	hasGrants bool // the wallet has or had grants
+	s        *Views
+	r        kv.Reader
+	listName string // page tokens are bound to this name
+	size     int    // the page size
+	next     uint64 // the next entry to read
+	last     uint64 // the statement's last entry
+	view     *Statement
 	// byJob selects one row per charge. The fields after it are used only in that mode.
 	byJob bool
 	first uint64 // the statement's first entry
@@ -133,7 +130,6 @@ func (st *statementReader) run(bucket ledger.BucketID, from, cutoff time.Time) (
 	if err != nil {
 		return false, schema.Corrupt("bucket "+bucket.String(), err)
 	}
-	st.hasGrants = head.Grants != nil
 	search, err := st.s.newSearch(st.r, bucket, head.Seq)
 	if err != nil {
 		return false, err
@@ -240,6 +236,67 @@ func (st *statementReader) readRows(r kv.Reader, bucket ledger.BucketID) (more b
 		}
 	}
 	return false, missingEntry(bucket, st.next)
+}
+
+// describeRows adds what only the reservations know: their attributes, and the grants that paid.
+func (st *statementReader) describeRows() error {
+	attempts, err := st.readAttempts()
+	if err != nil {
+		return err
+	}
+	if st.byJob {
+		st.groupByJob(attempts)
+	}
+
+	v := st.view
+	v.Grants, v.Attributes = map[uint64][]ledger.Grant{}, map[uint64][]ledger.Attribute{}
+	for i := range v.Rows {
+		seq := v.Rows[i].Seq
+		if a := attempts[seq]; a != nil {
+			v.Attributes[seq] = a.Attributes
+			v.Grants[seq] = st.grantsOf(a, seq)
+		}
+	}
+	return nil
+}
+
+// readAttempts returns the attempt behind each of the page's entries, by sequence number. An archived one is nil.
+func (st *statementReader) readAttempts() (map[uint64]*ledger.Attempt, error) {
+	var rows []*Entry
+	var keys []ledger.OrderKey
+	for i := range st.view.Rows {
+		if en := &st.view.Rows[i]; en.Order != "" {
+			rows = append(rows, en)
+			keys = append(keys, ledger.OrderKey{Tenant: st.view.Wallet.ID.Tenant, Order: en.Order, Benefit: en.Benefit})
+		}
+	}
+
+	reservations, err := st.s.ReservationsIn(st.r, keys)
+	if err != nil {
+		return nil, err
+	}
+
+	attempts := make(map[uint64]*ledger.Attempt, len(rows))
+	for i, en := range rows {
+		attempts[en.Seq] = reservations[i].Attempt(en.Attempt)
+	}
+	return attempts, nil
+}
+
+// grantsOf returns what the row at entry seq took from each grant, or returned to it.
+func (st *statementReader) grantsOf(a *ledger.Attempt, seq uint64) []ledger.Grant {
+	if st.byJob {
+		return netPayers(a, st.first, st.last)
+	}
+
+	for i := range a.Receipts {
+		rc := &a.Receipts[i]
+		coversSeveralEntries := rc.Adjustment != nil && rc.Adjustment.Entries > 1
+		if rc.Outcome.Seq == seq && !coversSeveralEntries {
+			return rc.Grants
+		}
+	}
+	return nil
 }
 
 func (st *statementReader) token(bucket ledger.BucketID) string {

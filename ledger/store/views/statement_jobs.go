@@ -2,9 +2,11 @@ package views
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 )
 
@@ -28,27 +30,17 @@ func (st *statementReader) startsRow(en *ledger.Entry) bool {
 // groupByJob reduces the page to one row per charge and sets the running balances. A charge's row is at its first entry
 // in the statement, so a charge that began on an earlier page gets no row on this one. The net cost comes from the
 // charge's receipts, which also cover its entries on other pages.
-func (st *statementReader) groupByJob() error {
+func (st *statementReader) groupByJob(attempts map[uint64]*ledger.Attempt) {
 	v := st.view
 	for _, b := range []*ledger.Balances{&v.Opening, &v.Closing} {
 		b.Available, b.Reserved = b.Available+b.Reserved, 0
-	}
-	var keys []ledger.OrderKey
-	for i := range v.Rows {
-		if en := &v.Rows[i]; en.Order != "" {
-			keys = append(keys, ledger.OrderKey{Tenant: v.Wallet.ID.Tenant, Order: en.Order, Benefit: en.Benefit})
-		}
-	}
-	charges, err := st.s.ReservationsIn(st.r, keys)
-	if err != nil {
-		return err
 	}
 	rows := v.Rows[:0]
 	for _, en := range v.Rows {
 		amount := en.Delta.Available
 		if en.Order != "" {
-			first, cost := netCost(charges[0].Attempt(en.Attempt), st.first, st.last)
-			if charges = charges[1:]; first == 0 { // the charge is archived and has no receipts here, so use this entry alone
+			first, cost := netCost(attempts[en.Seq], st.first, st.last)
+			if first == 0 { // the charge is archived and has no receipts here, so use this entry alone
 				first, cost = en.Seq, en.Delta.Committed-en.Delta.Reversed
 			}
 			if first != en.Seq {
@@ -64,7 +56,6 @@ func (st *statementReader) groupByJob() error {
 		rows = append(rows, en)
 	}
 	v.Rows = rows
-	return nil
 }
 
 // netCost returns the amount that an attempt spent, less refunds, in the entries with sequence numbers fromSeq through
@@ -91,4 +82,22 @@ func netCost(a *ledger.Attempt, fromSeq, toSeq uint64) (first uint64, cost int64
 		}
 	}
 	return first, cost
+}
+
+// netPayers returns each grant's part of netCost.
+func netPayers(a *ledger.Attempt, fromSeq, toSeq uint64) (payers []ledger.Grant) {
+	for _, step := range report.Steps(a) {
+		if step.Outcome.Seq < fromSeq || step.Outcome.Seq > toSeq {
+			continue
+		}
+		for _, part := range step.ByGrant() {
+			i := slices.IndexFunc(payers, func(g ledger.Grant) bool { return g.Key == part.Name })
+			if i < 0 {
+				i = len(payers)
+				payers = append(payers, ledger.Grant{Key: part.Name, Free: part.Origin == report.Free})
+			}
+			payers[i].Amount += part.Spent - part.Refunded
+		}
+	}
+	return slices.DeleteFunc(payers, func(g ledger.Grant) bool { return g.Key == "" || g.Amount == 0 })
 }

@@ -90,6 +90,8 @@ type Statement struct {
 	Rows             []Entry
 	// Grants maps the sequence number of a charge's entry to the amounts taken from or returned to each grant.
 	Grants map[uint64][]ledger.Grant
+	// Attributes maps the sequence number of an entry to the current attributes of its charge or order.
+	Attributes map[uint64][]ledger.Attribute
 }
 
 // Allocation holds the amounts paid and refunded per funder for one quoted attempt.

@@ -46,6 +46,7 @@ var solos = map[string]func(*solo){
 	"fundings in parts":      fundInParts,
 	"grants by kind":         spendByKind,
 	"held work":              holdForWork,
+	"work beyond a balance":  settleBeyondBalance,
 	"work after a void":      succeedAfterVoid,
 	"wallets moved in":       moveIn,
 	"unused plans":           leavePlansUnused,

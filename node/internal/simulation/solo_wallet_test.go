@@ -179,3 +179,26 @@ func refundOverdraft(s *solo) {
 	s.received[wallet] = 10
 	s.expectCredits(wallet, 90, map[string]int64{"trial": 80})
 }
+
+// settleBeyondBalance settles a released hold, and then work that costs more than the wallet has.
+func settleBeyondBalance(s *solo) {
+	wallet := s.ownWallet(&cofferv1.WalletPolicy{DebtCapMinor: 1000, OverCommit: &cofferv1.OverCommit{Percent: 1000}, SettleIntoDebt: true})
+	s.give(wallet, "own", &cofferv1.GrantRequest{AmountMinor: 100})
+
+	slow, large := s.another("slow"), s.another("large")
+	for _, j := range []*solo{slow, large} {
+		must(s.agent, (*api).Hold, &cofferv1.HoldRequest{JobId: j.id, Wallet: wallet, AmountMinor: 50, Currency: currency, Ttl: durationpb.New(longHold)})
+	}
+	must(s.agent, (*api).ReleaseHold, &cofferv1.ReleaseHoldRequest{JobId: slow.id})
+	must(s.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: slow.id, AmountMinor: 30})
+	must(s.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: large.id, AmountMinor: 370})
+	slow.received[wallet], large.received[wallet] = 30, 370
+
+	s.expectCredits(wallet, -300, nil)
+	mustFail(s.agent, (*api).Charge, s.chargeRequest(wallet, "cpu", 1), ledger.InsufficientBudget)
+
+	totals := read(s.agent, (*api).Statement, &cofferv1.StatementRequest{Wallet: wallet, TotalBy: "model"}).GetTotals()
+	if len(totals) != 1 || totals[0].GetSpentMinor() != 400 {
+		s.abort("the statement's totals are %v, want 400", totals)
+	}
+}

@@ -8019,6 +8019,10 @@ components:
         page_token:
           maxLength: 2048
           type: string
+        total_by:
+          description: The name of an attribute, such as "model". If set, the response has totals instead of rows, and its balances are those of by_job. One response covers up to 10 times page_size entries, by default 10,000. If it has a next_page_token, add the totals of the following pages.
+          maxLength: 128
+          type: string
         wallet:
           maxLength: 257
           type: string
@@ -8055,6 +8059,11 @@ components:
         snapshot:
           description: True if the request had no cutoff. The statement shows the ledger as it was when read, and more entries with the same timestamp may follow.
           type: boolean
+        totals:
+          description: Set if the request has total_by. Sorted by value.
+          items:
+            $ref: '#/components/schemas/StatementTotal'
+          type: array
         wallet:
           type: string
       type: object
@@ -8067,6 +8076,11 @@ components:
           type: string
         attempt:
           type: integer
+        attributes:
+          additionalProperties:
+            type: string
+          description: The current attributes of the job or order.
+          type: object
         balance_minor:
           description: The balance after this row.
           example: "1250"
@@ -8080,7 +8094,7 @@ components:
           pattern: ^[0-9]+$
           type: string
         grants:
-          description: The amounts that individual grants paid for the job or were refunded.
+          description: The amounts that individual grants paid for the job or order, or were refunded.
           items:
             $ref: '#/components/schemas/GrantShare'
           type: array
@@ -8130,6 +8144,23 @@ components:
             - ENTRY_TYPE_ROLLOVER
             - ENTRY_TYPE_VOID
             - ENTRY_TYPE_SCHEDULE
+          type: string
+      type: object
+    StatementTotal:
+      description: StatementTotal sums the jobs and orders that have the same value of an attribute.
+      properties:
+        count:
+          description: The number of rows that they have with by_job.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        spent_minor:
+          description: What they cost in the period, less refunds.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        value:
+          description: Empty for those that lack the attribute or are archived.
           type: string
       type: object
     StopSagaRequest:
@@ -8521,6 +8552,8 @@ components:
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
+        settle_into_debt:
+          type: boolean
         wallet:
           maxLength: 257
           type: string
@@ -8815,7 +8848,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         late_settle:
-          description: How a settlement is handled after the hold has expired. Defaults to RECLAIM, because the work has already been done.
+          description: How a settlement is handled after the hold has expired. Defaults to RECLAIM, because the work has already been done. RECLAIM also accepts a settlement after the hold was released.
           enum:
             - LATE_COMMIT_UNSPECIFIED
             - LATE_COMMIT_REJECT
@@ -8841,6 +8874,9 @@ components:
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
+        settle_into_debt:
+          description: If true, a settlement above its hold may take the balance down to debt_cap_minor, while new work stays within overdraft_minor. A late settlement may then exceed its hold too. over_commit limits both.
+          type: boolean
       type: object
     WebhookCircuit:
       description: WebhookCircuit configures the circuit breaker, which suspends delivery to a failing receiver.

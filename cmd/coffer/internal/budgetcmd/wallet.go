@@ -43,6 +43,8 @@ type walletCreate struct {
 	MaxLifetime time.Duration `help:"Maximum lifetime of a hold, including extensions (default 7 days)." placeholder:"168h" range:"1s to 9600h"`
 	RefundGrace time.Duration `help:"How long credits refunded to an expired grant remain spendable, anew with each such refund (default: they expire immediately)." placeholder:"72h" range:"0s to 9600h"`
 	AlertBelow  string        `help:"Emit an event each time the balance falls below this amount, in major units; 0 for none." type:"decimal" placeholder:"20" range:"0 or more"`
+
+	SettleIntoDebt bool `help:"Let a settlement above its hold go down to the debt cap, while new work stays within the overdraft."`
 }
 
 // Help returns the extended help text.
@@ -56,6 +58,7 @@ Example:
 // Run executes "coffer wallet create".
 func (w *walletCreate) Run(c *cli.Context) error {
 	p := &cofferv1.WalletPolicy{LateSettle: cofferv1.LateCommit(cofferv1.LateCommit_value["LATE_COMMIT_"+cli.EnumName(w.LateSettle)])}
+	p.SettleIntoDebt = w.SettleIntoDebt
 	over := &cofferv1.OverCommit{Percent: w.OverPercent}
 	for _, f := range []struct {
 		flag, text string
@@ -232,6 +235,9 @@ func walletPolicyText(w *cofferv1.Wallet) string {
 	if grace := p.GetRefundGrace().AsDuration(); grace > 0 {
 		text += "\nrefunds to expired grants last " + terminal.Duration(grace)
 	}
+	if p.GetSettleIntoDebt() {
+		text += "\nsettlements may go down to the debt cap"
+	}
 	if below := p.GetAlertBelowMinor(); below > 0 {
 		text += "\nalerts below " + terminal.Money(below, cur)
 	}
@@ -250,66 +256,4 @@ func walletTable(c *cli.Context, wallets ...*cofferv1.Wallet) {
 			terminal.Major(w.GetHeldMinor(), cur), terminal.Major(w.GetSpentMinor(), cur), terminal.Major(w.GetGrantedMinor(), cur), cur)
 	}
 	t.Print()
-}
-
-type walletStatement struct {
-	Wallet        string    `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
-	From          time.Time `help:"Start of the period, RFC 3339 (default: the beginning)." placeholder:"TIME"`
-	Cutoff        time.Time `help:"End of the period, RFC 3339 (default: now)." placeholder:"TIME"`
-	ByJob         bool      `help:"Show one line per job with its net cost, and no holds, as for a customer."`
-	cli.PageFlags `embed:""`
-}
-
-// Help returns the extended help text.
-func (walletStatement) Help() string {
-	return `Shows the opening balance, each change with the running balance, and the closing balance at
-the cutoff. A statement with a cutoff is final and never changes. Without --cutoff, it is a
-current snapshot.
-
-An idle wallet's renewal appears up to 15 minutes after its boundary, with the time of
-booking.
-
-Examples:
-  coffer wallet statement acme
-  coffer wallet statement acme --by-job
-  coffer wallet statement acme --from 2026-05-01T00:00:00Z --cutoff 2026-05-31T23:59:59.999Z`
-}
-
-// Run executes "coffer wallet statement".
-func (w *walletStatement) Run(c *cli.Context) error {
-	req := &cofferv1.StatementRequest{Wallet: w.Wallet, FromTime: cli.OptionalTime(w.From), CutoffTime: cli.OptionalTime(w.Cutoff), PageSize: w.Rows, PageToken: w.Page, ByJob: w.ByJob}
-	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.StatementResponse, error) {
-		return s.Statement(ctx, req)
-	})
-	if err != nil {
-		return err
-	}
-	return c.Show(res, func() {
-		cur := res.GetCurrency()
-		columns := []string{"time", "what", "job", "amount", "balance", "entry", "cause", "grants"}
-		if w.ByJob {
-			columns = columns[:5]
-		}
-		t := c.Table(columns, "amount", "balance", "entry")
-		row := func(cells ...any) { t.Row(cells[:len(columns)]...) }
-		row(terminal.Timestamp(res.GetFromTime()), "opening balance", "", "", terminal.Major(res.GetOpeningBalanceMinor(), cur), "", "", "")
-		for _, r := range res.GetRows() {
-			sign := ""
-			if r.GetAmountMinor() > 0 {
-				sign = "+"
-			}
-			row(terminal.Timestamp(r.GetTime()), terminal.Enum(r.GetType(), "ENTRY_TYPE_"), r.GetJobId(), sign+terminal.Major(r.GetAmountMinor(), cur),
-				terminal.Major(r.GetBalanceMinor(), cur), r.GetEntrySeq(), r.GetCause(), sharesText(r.GetGrants(), cur))
-		}
-		if res.GetNextPageToken() == "" {
-			closing := "closing balance"
-			if res.GetSnapshot() {
-				closing += " (snapshot)"
-			}
-			row(terminal.Timestamp(res.GetCutoffTime()), closing, "", "", terminal.Major(res.GetClosingBalanceMinor(), cur), "", "", "")
-		}
-		c.Printf("wallet %s, %s\n\n", res.GetWallet(), cur)
-		t.Print()
-		c.PrintNextPage(res.GetNextPageToken())
-	})
 }

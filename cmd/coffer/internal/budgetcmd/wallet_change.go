@@ -190,6 +190,9 @@ type walletUpdate struct {
 	MaxLifetime time.Duration  `help:"Maximum lifetime of a hold, including extensions." placeholder:"168h" range:"1s to 9600h"`
 	RefundGrace *time.Duration `help:"How long credits refunded to an expired grant remain spendable." placeholder:"72h" range:"0s to 9600h"`
 	AlertBelow  string         `help:"Emit an event each time the balance falls below this amount, in major units; 0 for none." type:"decimal" placeholder:"20" range:"0 or more"`
+
+	SettleIntoDebt *bool `help:"Let a settlement above its hold go down to the debt cap, while new work stays within the overdraft. Turn it off with --settle-into-debt=false." placeholder:"false"`
+
 	changeFlags `embed:""`
 }
 
@@ -222,6 +225,7 @@ func (w *walletUpdate) Run(c *cli.Context) error {
 func (w *walletUpdate) request(current *cofferv1.Wallet) (req *cofferv1.UpdateWalletRequest, err error) {
 	req = &cofferv1.UpdateWalletRequest{
 		Wallet: w.Wallet, IdempotencyKey: w.IdempotencyKey(), LateSettle: cofferv1.LateCommit(cofferv1.LateCommit_value["LATE_COMMIT_"+cli.EnumName(w.LateSettle)]),
+		SettleIntoDebt: w.SettleIntoDebt,
 	}
 	var overAmount *int64
 	for _, f := range []struct {

@@ -72,8 +72,20 @@ func (p *planSet) Run(c *cli.Context) error {
 		if req.RolloverCapMinor, err = terminal.ParseMajor("--rollover", cmp.Or(p.Rollover, "0"), req.Currency); err != nil {
 			return cli.Usage(err)
 		}
+		p.warnOfZoneChange(c, w)
 		return sendChange(ctx, c, s, &p.changeFlags, s.SetPlan, req, func(*cofferv1.SetPlanResponse) string { return "plan " + p.Plan + " set" })
 	})
+}
+
+// warnOfZoneChange warns if the command moves a plan to another time zone, as it does if --time-zone is forgotten.
+func (p *planSet) warnOfZoneChange(c *cli.Context, w *cofferv1.Wallet) {
+	for _, plan := range w.GetPlans() {
+		from, to := cmp.Or(plan.GetTimeZone(), "UTC"), cmp.Or(p.TimeZone, "UTC")
+		if plan.GetPlan() == p.Plan && from != to {
+			c.Notef("warning: this changes the time zone of plan %s from %s to %s, which can move its renewals; to keep it, set the plan with --time-zone %s\n",
+				p.Plan, from, to, from)
+		}
+	}
 }
 
 type planEnd struct {

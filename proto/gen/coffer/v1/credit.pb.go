@@ -170,7 +170,7 @@ type WalletPolicy struct {
 	// How far a settlement may exceed its hold.
 	OverCommit *OverCommit `protobuf:"bytes,3,opt,name=over_commit,json=overCommit,proto3" json:"over_commit,omitempty"`
 	// How a settlement is handled after the hold has expired. Defaults to RECLAIM, because the work has already been
-	// done.
+	// done. RECLAIM also accepts a settlement after the hold was released.
 	LateSettle LateCommit `protobuf:"varint,4,opt,name=late_settle,json=lateSettle,proto3,enum=coffer.v1.LateCommit" json:"late_settle,omitempty"`
 	// The maximum lifetime of a hold, including extensions. Defaults to 7 days.
 	MaxLifetime *durationpb.Duration `protobuf:"bytes,5,opt,name=max_lifetime,json=maxLifetime,proto3" json:"max_lifetime,omitempty"`
@@ -178,8 +178,11 @@ type WalletPolicy struct {
 	RefundGrace *durationpb.Duration `protobuf:"bytes,6,opt,name=refund_grace,json=refundGrace,proto3" json:"refund_grace,omitempty"`
 	// Emits budget.threshold_reached each time that the balance falls below this amount. 0 disables the alert.
 	AlertBelowMinor int64 `protobuf:"varint,7,opt,name=alert_below_minor,json=alertBelowMinor,proto3" json:"alert_below_minor,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// If true, a settlement above its hold may take the balance down to debt_cap_minor, while new work stays within
+	// overdraft_minor. A late settlement may then exceed its hold too. over_commit limits both.
+	SettleIntoDebt bool `protobuf:"varint,8,opt,name=settle_into_debt,json=settleIntoDebt,proto3" json:"settle_into_debt,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *WalletPolicy) Reset() {
@@ -259,6 +262,13 @@ func (x *WalletPolicy) GetAlertBelowMinor() int64 {
 		return x.AlertBelowMinor
 	}
 	return 0
+}
+
+func (x *WalletPolicy) GetSettleIntoDebt() bool {
+	if x != nil {
+		return x.SettleIntoDebt
+	}
+	return false
 }
 
 type Wallet struct {
@@ -1720,6 +1730,7 @@ type UpdateWalletRequest struct {
 	// Replaces the whole list of limits.
 	Limits          *BudgetLimits `protobuf:"bytes,9,opt,name=limits,proto3" json:"limits,omitempty"`
 	AlertBelowMinor *int64        `protobuf:"varint,10,opt,name=alert_below_minor,json=alertBelowMinor,proto3,oneof" json:"alert_below_minor,omitempty"`
+	SettleIntoDebt  *bool         `protobuf:"varint,11,opt,name=settle_into_debt,json=settleIntoDebt,proto3,oneof" json:"settle_into_debt,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1822,6 +1833,13 @@ func (x *UpdateWalletRequest) GetAlertBelowMinor() int64 {
 		return *x.AlertBelowMinor
 	}
 	return 0
+}
+
+func (x *UpdateWalletRequest) GetSettleIntoDebt() bool {
+	if x != nil && x.SettleIntoDebt != nil {
+		return *x.SettleIntoDebt
+	}
+	return false
 }
 
 type UpdateWalletResponse struct {
@@ -2654,7 +2672,11 @@ type StatementRequest struct {
 	PageToken string `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// If true, the statement is meant for the customer: each job or order has one row, of type CHARGE with its net cost
 	// in the period, or of type REFUND if more was refunded. Holds are left out, so the balances include held credits.
-	ByJob         bool `protobuf:"varint,6,opt,name=by_job,json=byJob,proto3" json:"by_job,omitempty"`
+	ByJob bool `protobuf:"varint,6,opt,name=by_job,json=byJob,proto3" json:"by_job,omitempty"`
+	// The name of an attribute, such as "model". If set, the response has totals instead of rows, and its balances are
+	// those of by_job. One response covers up to 10 times page_size entries, by default 10,000. If it has a
+	// next_page_token, add the totals of the following pages.
+	TotalBy       string `protobuf:"bytes,7,opt,name=total_by,json=totalBy,proto3" json:"total_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2731,6 +2753,13 @@ func (x *StatementRequest) GetByJob() bool {
 	return false
 }
 
+func (x *StatementRequest) GetTotalBy() string {
+	if x != nil {
+		return x.TotalBy
+	}
+	return ""
+}
+
 type StatementResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Wallet     string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -2744,7 +2773,9 @@ type StatementResponse struct {
 	NextPageToken       string          `protobuf:"bytes,8,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	// True if the request had no cutoff. The statement shows the ledger as it was when read, and more entries with the
 	// same timestamp may follow.
-	Snapshot      bool `protobuf:"varint,9,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
+	Snapshot bool `protobuf:"varint,9,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
+	// Set if the request has total_by. Sorted by value.
+	Totals        []*StatementTotal `protobuf:"bytes,10,rep,name=totals,proto3" json:"totals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2842,6 +2873,77 @@ func (x *StatementResponse) GetSnapshot() bool {
 	return false
 }
 
+func (x *StatementResponse) GetTotals() []*StatementTotal {
+	if x != nil {
+		return x.Totals
+	}
+	return nil
+}
+
+// StatementTotal sums the jobs and orders that have the same value of an attribute.
+type StatementTotal struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty for those that lack the attribute or are archived.
+	Value string `protobuf:"bytes,1,opt,name=value,proto3" json:"value,omitempty"`
+	// The number of rows that they have with by_job.
+	Count int64 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	// What they cost in the period, less refunds.
+	SpentMinor    int64 `protobuf:"varint,3,opt,name=spent_minor,json=spentMinor,proto3" json:"spent_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StatementTotal) Reset() {
+	*x = StatementTotal{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StatementTotal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StatementTotal) ProtoMessage() {}
+
+func (x *StatementTotal) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StatementTotal.ProtoReflect.Descriptor instead.
+func (*StatementTotal) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *StatementTotal) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+func (x *StatementTotal) GetCount() int64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *StatementTotal) GetSpentMinor() int64 {
+	if x != nil {
+		return x.SpentMinor
+	}
+	return 0
+}
+
 type StatementRow struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Time  *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
@@ -2858,15 +2960,17 @@ type StatementRow struct {
 	RefersTo uint64 `protobuf:"varint,8,opt,name=refers_to,json=refersTo,proto3" json:"refers_to,omitempty"`
 	// For a grant or its expiry, the grant's idempotency key. For an internal command, its reason.
 	Cause string `protobuf:"bytes,9,opt,name=cause,proto3" json:"cause,omitempty"`
-	// The amounts that individual grants paid for the job or were refunded.
-	Grants        []*GrantShare `protobuf:"bytes,10,rep,name=grants,proto3" json:"grants,omitempty"`
+	// The amounts that individual grants paid for the job or order, or were refunded.
+	Grants []*GrantShare `protobuf:"bytes,10,rep,name=grants,proto3" json:"grants,omitempty"`
+	// The current attributes of the job or order.
+	Attributes    map[string]string `protobuf:"bytes,11,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatementRow) Reset() {
 	*x = StatementRow{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[33]
+	mi := &file_coffer_v1_credit_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2878,7 +2982,7 @@ func (x *StatementRow) String() string {
 func (*StatementRow) ProtoMessage() {}
 
 func (x *StatementRow) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[33]
+	mi := &file_coffer_v1_credit_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2891,7 +2995,7 @@ func (x *StatementRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementRow.ProtoReflect.Descriptor instead.
 func (*StatementRow) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{33}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *StatementRow) GetTime() *timestamppb.Timestamp {
@@ -2964,6 +3068,13 @@ func (x *StatementRow) GetGrants() []*GrantShare {
 	return nil
 }
 
+func (x *StatementRow) GetAttributes() map[string]string {
+	if x != nil {
+		return x.Attributes
+	}
+	return nil
+}
+
 type ChargeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	JobId string                 `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
@@ -2985,7 +3096,7 @@ type ChargeRequest struct {
 
 func (x *ChargeRequest) Reset() {
 	*x = ChargeRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[34]
+	mi := &file_coffer_v1_credit_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2997,7 +3108,7 @@ func (x *ChargeRequest) String() string {
 func (*ChargeRequest) ProtoMessage() {}
 
 func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[34]
+	mi := &file_coffer_v1_credit_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3010,7 +3121,7 @@ func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeRequest.ProtoReflect.Descriptor instead.
 func (*ChargeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{34}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ChargeRequest) GetJobId() string {
@@ -3071,7 +3182,7 @@ type ChargeResponse struct {
 
 func (x *ChargeResponse) Reset() {
 	*x = ChargeResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[35]
+	mi := &file_coffer_v1_credit_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3083,7 +3194,7 @@ func (x *ChargeResponse) String() string {
 func (*ChargeResponse) ProtoMessage() {}
 
 func (x *ChargeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[35]
+	mi := &file_coffer_v1_credit_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3096,7 +3207,7 @@ func (x *ChargeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeResponse.ProtoReflect.Descriptor instead.
 func (*ChargeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{35}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ChargeResponse) GetOutcome() *Outcome {
@@ -3124,7 +3235,7 @@ type RefundRequest struct {
 
 func (x *RefundRequest) Reset() {
 	*x = RefundRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[36]
+	mi := &file_coffer_v1_credit_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3136,7 +3247,7 @@ func (x *RefundRequest) String() string {
 func (*RefundRequest) ProtoMessage() {}
 
 func (x *RefundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[36]
+	mi := &file_coffer_v1_credit_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3149,7 +3260,7 @@ func (x *RefundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundRequest.ProtoReflect.Descriptor instead.
 func (*RefundRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{36}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RefundRequest) GetJobId() string {
@@ -3203,7 +3314,7 @@ type RefundResponse struct {
 
 func (x *RefundResponse) Reset() {
 	*x = RefundResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[37]
+	mi := &file_coffer_v1_credit_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3215,7 +3326,7 @@ func (x *RefundResponse) String() string {
 func (*RefundResponse) ProtoMessage() {}
 
 func (x *RefundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[37]
+	mi := &file_coffer_v1_credit_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3228,7 +3339,7 @@ func (x *RefundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundResponse.ProtoReflect.Descriptor instead.
 func (*RefundResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{37}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RefundResponse) GetOutcome() *Outcome {
@@ -3252,7 +3363,7 @@ type CreditServiceReclaimRequest struct {
 
 func (x *CreditServiceReclaimRequest) Reset() {
 	*x = CreditServiceReclaimRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[38]
+	mi := &file_coffer_v1_credit_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3264,7 +3375,7 @@ func (x *CreditServiceReclaimRequest) String() string {
 func (*CreditServiceReclaimRequest) ProtoMessage() {}
 
 func (x *CreditServiceReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[38]
+	mi := &file_coffer_v1_credit_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3277,7 +3388,7 @@ func (x *CreditServiceReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditServiceReclaimRequest.ProtoReflect.Descriptor instead.
 func (*CreditServiceReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{38}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *CreditServiceReclaimRequest) GetJobId() string {
@@ -3318,7 +3429,7 @@ type CreditServiceReclaimResponse struct {
 
 func (x *CreditServiceReclaimResponse) Reset() {
 	*x = CreditServiceReclaimResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[39]
+	mi := &file_coffer_v1_credit_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3330,7 +3441,7 @@ func (x *CreditServiceReclaimResponse) String() string {
 func (*CreditServiceReclaimResponse) ProtoMessage() {}
 
 func (x *CreditServiceReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[39]
+	mi := &file_coffer_v1_credit_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3343,7 +3454,7 @@ func (x *CreditServiceReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditServiceReclaimResponse.ProtoReflect.Descriptor instead.
 func (*CreditServiceReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{39}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *CreditServiceReclaimResponse) GetOutcome() *Outcome {
@@ -3373,7 +3484,7 @@ type HoldRequest struct {
 
 func (x *HoldRequest) Reset() {
 	*x = HoldRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[40]
+	mi := &file_coffer_v1_credit_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3385,7 +3496,7 @@ func (x *HoldRequest) String() string {
 func (*HoldRequest) ProtoMessage() {}
 
 func (x *HoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[40]
+	mi := &file_coffer_v1_credit_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3398,7 +3509,7 @@ func (x *HoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldRequest.ProtoReflect.Descriptor instead.
 func (*HoldRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{40}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *HoldRequest) GetJobId() string {
@@ -3466,7 +3577,7 @@ type HoldResponse struct {
 
 func (x *HoldResponse) Reset() {
 	*x = HoldResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[41]
+	mi := &file_coffer_v1_credit_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3478,7 +3589,7 @@ func (x *HoldResponse) String() string {
 func (*HoldResponse) ProtoMessage() {}
 
 func (x *HoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[41]
+	mi := &file_coffer_v1_credit_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3491,7 +3602,7 @@ func (x *HoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldResponse.ProtoReflect.Descriptor instead.
 func (*HoldResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{41}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *HoldResponse) GetOutcome() *Outcome {
@@ -3522,7 +3633,7 @@ type SettleRequest struct {
 
 func (x *SettleRequest) Reset() {
 	*x = SettleRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[42]
+	mi := &file_coffer_v1_credit_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3534,7 +3645,7 @@ func (x *SettleRequest) String() string {
 func (*SettleRequest) ProtoMessage() {}
 
 func (x *SettleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[42]
+	mi := &file_coffer_v1_credit_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3547,7 +3658,7 @@ func (x *SettleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleRequest.ProtoReflect.Descriptor instead.
 func (*SettleRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{42}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SettleRequest) GetJobId() string {
@@ -3608,7 +3719,7 @@ type SettleResponse struct {
 
 func (x *SettleResponse) Reset() {
 	*x = SettleResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[43]
+	mi := &file_coffer_v1_credit_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3620,7 +3731,7 @@ func (x *SettleResponse) String() string {
 func (*SettleResponse) ProtoMessage() {}
 
 func (x *SettleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[43]
+	mi := &file_coffer_v1_credit_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3633,7 +3744,7 @@ func (x *SettleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleResponse.ProtoReflect.Descriptor instead.
 func (*SettleResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{43}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SettleResponse) GetOutcome() *Outcome {
@@ -3658,7 +3769,7 @@ type ReleaseHoldRequest struct {
 
 func (x *ReleaseHoldRequest) Reset() {
 	*x = ReleaseHoldRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[44]
+	mi := &file_coffer_v1_credit_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3670,7 +3781,7 @@ func (x *ReleaseHoldRequest) String() string {
 func (*ReleaseHoldRequest) ProtoMessage() {}
 
 func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[44]
+	mi := &file_coffer_v1_credit_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3683,7 +3794,7 @@ func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{44}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ReleaseHoldRequest) GetJobId() string {
@@ -3730,7 +3841,7 @@ type ReleaseHoldResponse struct {
 
 func (x *ReleaseHoldResponse) Reset() {
 	*x = ReleaseHoldResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[45]
+	mi := &file_coffer_v1_credit_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3742,7 +3853,7 @@ func (x *ReleaseHoldResponse) String() string {
 func (*ReleaseHoldResponse) ProtoMessage() {}
 
 func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[45]
+	mi := &file_coffer_v1_credit_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3755,7 +3866,7 @@ func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{45}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ReleaseHoldResponse) GetOutcome() *Outcome {
@@ -3791,7 +3902,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[46]
+	mi := &file_coffer_v1_credit_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3803,7 +3914,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[46]
+	mi := &file_coffer_v1_credit_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3816,7 +3927,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{46}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Job) GetJobId() string {
@@ -3919,7 +4030,7 @@ type GetJobRequest struct {
 
 func (x *GetJobRequest) Reset() {
 	*x = GetJobRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[47]
+	mi := &file_coffer_v1_credit_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3931,7 +4042,7 @@ func (x *GetJobRequest) String() string {
 func (*GetJobRequest) ProtoMessage() {}
 
 func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[47]
+	mi := &file_coffer_v1_credit_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3944,7 +4055,7 @@ func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobRequest.ProtoReflect.Descriptor instead.
 func (*GetJobRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{47}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GetJobRequest) GetJobId() string {
@@ -3966,7 +4077,7 @@ type GetJobResponse struct {
 
 func (x *GetJobResponse) Reset() {
 	*x = GetJobResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[48]
+	mi := &file_coffer_v1_credit_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3978,7 +4089,7 @@ func (x *GetJobResponse) String() string {
 func (*GetJobResponse) ProtoMessage() {}
 
 func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[48]
+	mi := &file_coffer_v1_credit_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3991,7 +4102,7 @@ func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobResponse.ProtoReflect.Descriptor instead.
 func (*GetJobResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{48}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *GetJobResponse) GetAttempts() []*Job {
@@ -4012,7 +4123,7 @@ var File_coffer_v1_credit_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\n" +
-	"\x16coffer/v1/credit.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xbe\x03\n" +
+	"\x16coffer/v1/credit.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe8\x03\n" +
 	"\fWalletPolicy\x120\n" +
 	"\x0foverdraft_minor\x18\x01 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x0eoverdraftMinor\x12-\n" +
 	"\x0edebt_cap_minor\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\fdebtCapMinor\x126\n" +
@@ -4022,7 +4133,8 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"lateSettle\x12O\n" +
 	"\fmax_lifetime\x18\x05 \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\xb0\xbd\x102\x02\b\x01R\vmaxLifetime\x12M\n" +
 	"\frefund_grace\x18\x06 \x01(\v2\x19.google.protobuf.DurationB\x0f\xbaH\f\xaa\x01\t\"\x05\b\x80\xb0\xbd\x102\x00R\vrefundGrace\x123\n" +
-	"\x11alert_below_minor\x18\a \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x0falertBelowMinor\"\xd5\x06\n" +
+	"\x11alert_below_minor\x18\a \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x0falertBelowMinor\x12(\n" +
+	"\x10settle_into_debt\x18\b \x01(\bR\x0esettleIntoDebt\"\xd5\x06\n" +
 	"\x06Wallet\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12,\n" +
@@ -4175,7 +4287,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x04plan\x18\x03 \x01(\tB\t\xbaH\x06r\x04\x10\x01(@R\x04plan\"X\n" +
 	"\x0fEndPlanResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\x9b\x05\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xdf\x05\n" +
 	"\x13UpdateWalletRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
@@ -4191,10 +4303,12 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\frefund_grace\x18\b \x01(\v2\x19.google.protobuf.DurationB\x0f\xbaH\f\xaa\x01\t\"\x05\b\x80\xb0\xbd\x102\x00R\vrefundGrace\x12/\n" +
 	"\x06limits\x18\t \x01(\v2\x17.coffer.v1.BudgetLimitsR\x06limits\x128\n" +
 	"\x11alert_below_minor\x18\n" +
-	" \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x02R\x0falertBelowMinor\x88\x01\x01B\x12\n" +
+	" \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x02R\x0falertBelowMinor\x88\x01\x01\x12-\n" +
+	"\x10settle_into_debt\x18\v \x01(\bH\x03R\x0esettleIntoDebt\x88\x01\x01B\x12\n" +
 	"\x10_overdraft_minorB\x11\n" +
 	"\x0f_debt_cap_minorB\x14\n" +
-	"\x12_alert_below_minor\"]\n" +
+	"\x12_alert_below_minorB\x13\n" +
+	"\x11_settle_into_debt\"]\n" +
 	"\x14UpdateWalletResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\"\x8e\x01\n" +
@@ -4262,7 +4376,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"page_token\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"j\n" +
 	"\x13ListWalletsResponse\x12+\n" +
 	"\awallets\x18\x01 \x03(\v2\x11.coffer.v1.WalletR\awallets\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x93\x02\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xb8\x02\n" +
 	"\x10StatementRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x127\n" +
@@ -4272,7 +4386,8 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\tpage_size\x18\x04 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x05 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\x12\x15\n" +
-	"\x06by_job\x18\x06 \x01(\bR\x05byJob\"\x96\x03\n" +
+	"\x06by_job\x18\x06 \x01(\bR\x05byJob\x12#\n" +
+	"\btotal_by\x18\a \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\atotalBy\"\xc9\x03\n" +
 	"\x11StatementResponse\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x127\n" +
@@ -4283,7 +4398,14 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x15closing_balance_minor\x18\x06 \x01(\x03R\x13closingBalanceMinor\x12+\n" +
 	"\x04rows\x18\a \x03(\v2\x17.coffer.v1.StatementRowR\x04rows\x12&\n" +
 	"\x0fnext_page_token\x18\b \x01(\tR\rnextPageToken\x12\x1a\n" +
-	"\bsnapshot\x18\t \x01(\bR\bsnapshot\"\xe0\x02\n" +
+	"\bsnapshot\x18\t \x01(\bR\bsnapshot\x121\n" +
+	"\x06totals\x18\n" +
+	" \x03(\v2\x19.coffer.v1.StatementTotalR\x06totals\"]\n" +
+	"\x0eStatementTotal\x12\x14\n" +
+	"\x05value\x18\x01 \x01(\tR\x05value\x12\x14\n" +
+	"\x05count\x18\x02 \x01(\x03R\x05count\x12\x1f\n" +
+	"\vspent_minor\x18\x03 \x01(\x03R\n" +
+	"spentMinor\"\xe8\x03\n" +
 	"\fStatementRow\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12(\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x14.coffer.v1.EntryTypeR\x04type\x12\x15\n" +
@@ -4295,7 +4417,13 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\trefers_to\x18\b \x01(\x04R\brefersTo\x12\x14\n" +
 	"\x05cause\x18\t \x01(\tR\x05cause\x12-\n" +
 	"\x06grants\x18\n" +
-	" \x03(\v2\x15.coffer.v1.GrantShareR\x06grants\"\x87\x03\n" +
+	" \x03(\v2\x15.coffer.v1.GrantShareR\x06grants\x12G\n" +
+	"\n" +
+	"attributes\x18\v \x03(\v2'.coffer.v1.StatementRow.AttributesEntryR\n" +
+	"attributes\x1a=\n" +
+	"\x0fAttributesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x87\x03\n" +
 	"\rChargeRequest\x12!\n" +
 	"\x06job_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05jobId\x12\x18\n" +
@@ -4449,7 +4577,7 @@ func file_coffer_v1_credit_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_credit_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_coffer_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
+var file_coffer_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
 var file_coffer_v1_credit_proto_goTypes = []any{
 	(PlanPeriod)(0),                      // 0: coffer.v1.PlanPeriod
 	(JobState)(0),                        // 1: coffer.v1.JobState
@@ -4486,154 +4614,158 @@ var file_coffer_v1_credit_proto_goTypes = []any{
 	(*ListWalletsResponse)(nil),          // 32: coffer.v1.ListWalletsResponse
 	(*StatementRequest)(nil),             // 33: coffer.v1.StatementRequest
 	(*StatementResponse)(nil),            // 34: coffer.v1.StatementResponse
-	(*StatementRow)(nil),                 // 35: coffer.v1.StatementRow
-	(*ChargeRequest)(nil),                // 36: coffer.v1.ChargeRequest
-	(*ChargeResponse)(nil),               // 37: coffer.v1.ChargeResponse
-	(*RefundRequest)(nil),                // 38: coffer.v1.RefundRequest
-	(*RefundResponse)(nil),               // 39: coffer.v1.RefundResponse
-	(*CreditServiceReclaimRequest)(nil),  // 40: coffer.v1.CreditServiceReclaimRequest
-	(*CreditServiceReclaimResponse)(nil), // 41: coffer.v1.CreditServiceReclaimResponse
-	(*HoldRequest)(nil),                  // 42: coffer.v1.HoldRequest
-	(*HoldResponse)(nil),                 // 43: coffer.v1.HoldResponse
-	(*SettleRequest)(nil),                // 44: coffer.v1.SettleRequest
-	(*SettleResponse)(nil),               // 45: coffer.v1.SettleResponse
-	(*ReleaseHoldRequest)(nil),           // 46: coffer.v1.ReleaseHoldRequest
-	(*ReleaseHoldResponse)(nil),          // 47: coffer.v1.ReleaseHoldResponse
-	(*Job)(nil),                          // 48: coffer.v1.Job
-	(*GetJobRequest)(nil),                // 49: coffer.v1.GetJobRequest
-	(*GetJobResponse)(nil),               // 50: coffer.v1.GetJobResponse
-	nil,                                  // 51: coffer.v1.ChargeRequest.AttributesEntry
-	nil,                                  // 52: coffer.v1.HoldRequest.AttributesEntry
-	(*OverCommit)(nil),                   // 53: coffer.v1.OverCommit
-	(LateCommit)(0),                      // 54: coffer.v1.LateCommit
-	(*durationpb.Duration)(nil),          // 55: google.protobuf.Duration
-	(BudgetState)(0),                     // 56: coffer.v1.BudgetState
-	(*timestamppb.Timestamp)(nil),        // 57: google.protobuf.Timestamp
-	(*BudgetLimits)(nil),                 // 58: coffer.v1.BudgetLimits
-	(EntryType)(0),                       // 59: coffer.v1.EntryType
-	(*GrantShare)(nil),                   // 60: coffer.v1.GrantShare
-	(*Outcome)(nil),                      // 61: coffer.v1.Outcome
-	(*Receipt)(nil),                      // 62: coffer.v1.Receipt
-	(*TimelineEvent)(nil),                // 63: coffer.v1.TimelineEvent
+	(*StatementTotal)(nil),               // 35: coffer.v1.StatementTotal
+	(*StatementRow)(nil),                 // 36: coffer.v1.StatementRow
+	(*ChargeRequest)(nil),                // 37: coffer.v1.ChargeRequest
+	(*ChargeResponse)(nil),               // 38: coffer.v1.ChargeResponse
+	(*RefundRequest)(nil),                // 39: coffer.v1.RefundRequest
+	(*RefundResponse)(nil),               // 40: coffer.v1.RefundResponse
+	(*CreditServiceReclaimRequest)(nil),  // 41: coffer.v1.CreditServiceReclaimRequest
+	(*CreditServiceReclaimResponse)(nil), // 42: coffer.v1.CreditServiceReclaimResponse
+	(*HoldRequest)(nil),                  // 43: coffer.v1.HoldRequest
+	(*HoldResponse)(nil),                 // 44: coffer.v1.HoldResponse
+	(*SettleRequest)(nil),                // 45: coffer.v1.SettleRequest
+	(*SettleResponse)(nil),               // 46: coffer.v1.SettleResponse
+	(*ReleaseHoldRequest)(nil),           // 47: coffer.v1.ReleaseHoldRequest
+	(*ReleaseHoldResponse)(nil),          // 48: coffer.v1.ReleaseHoldResponse
+	(*Job)(nil),                          // 49: coffer.v1.Job
+	(*GetJobRequest)(nil),                // 50: coffer.v1.GetJobRequest
+	(*GetJobResponse)(nil),               // 51: coffer.v1.GetJobResponse
+	nil,                                  // 52: coffer.v1.StatementRow.AttributesEntry
+	nil,                                  // 53: coffer.v1.ChargeRequest.AttributesEntry
+	nil,                                  // 54: coffer.v1.HoldRequest.AttributesEntry
+	(*OverCommit)(nil),                   // 55: coffer.v1.OverCommit
+	(LateCommit)(0),                      // 56: coffer.v1.LateCommit
+	(*durationpb.Duration)(nil),          // 57: google.protobuf.Duration
+	(BudgetState)(0),                     // 58: coffer.v1.BudgetState
+	(*timestamppb.Timestamp)(nil),        // 59: google.protobuf.Timestamp
+	(*BudgetLimits)(nil),                 // 60: coffer.v1.BudgetLimits
+	(EntryType)(0),                       // 61: coffer.v1.EntryType
+	(*GrantShare)(nil),                   // 62: coffer.v1.GrantShare
+	(*Outcome)(nil),                      // 63: coffer.v1.Outcome
+	(*Receipt)(nil),                      // 64: coffer.v1.Receipt
+	(*TimelineEvent)(nil),                // 65: coffer.v1.TimelineEvent
 }
 var file_coffer_v1_credit_proto_depIdxs = []int32{
-	53, // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
-	54, // 1: coffer.v1.WalletPolicy.late_settle:type_name -> coffer.v1.LateCommit
-	55, // 2: coffer.v1.WalletPolicy.max_lifetime:type_name -> google.protobuf.Duration
-	55, // 3: coffer.v1.WalletPolicy.refund_grace:type_name -> google.protobuf.Duration
-	56, // 4: coffer.v1.Wallet.state:type_name -> coffer.v1.BudgetState
+	55, // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
+	56, // 1: coffer.v1.WalletPolicy.late_settle:type_name -> coffer.v1.LateCommit
+	57, // 2: coffer.v1.WalletPolicy.max_lifetime:type_name -> google.protobuf.Duration
+	57, // 3: coffer.v1.WalletPolicy.refund_grace:type_name -> google.protobuf.Duration
+	58, // 4: coffer.v1.Wallet.state:type_name -> coffer.v1.BudgetState
 	2,  // 5: coffer.v1.Wallet.policy:type_name -> coffer.v1.WalletPolicy
-	57, // 6: coffer.v1.Wallet.create_time:type_name -> google.protobuf.Timestamp
+	59, // 6: coffer.v1.Wallet.create_time:type_name -> google.protobuf.Timestamp
 	6,  // 7: coffer.v1.Wallet.grants:type_name -> coffer.v1.WalletGrant
 	4,  // 8: coffer.v1.Wallet.plans:type_name -> coffer.v1.WalletPlan
 	5,  // 9: coffer.v1.Wallet.scheduled_grants:type_name -> coffer.v1.ScheduledGrant
-	57, // 10: coffer.v1.Wallet.expire_time:type_name -> google.protobuf.Timestamp
+	59, // 10: coffer.v1.Wallet.expire_time:type_name -> google.protobuf.Timestamp
 	0,  // 11: coffer.v1.WalletPlan.period:type_name -> coffer.v1.PlanPeriod
-	57, // 12: coffer.v1.WalletPlan.anchor_time:type_name -> google.protobuf.Timestamp
-	57, // 13: coffer.v1.WalletPlan.end_time:type_name -> google.protobuf.Timestamp
-	57, // 14: coffer.v1.WalletPlan.next_grant_time:type_name -> google.protobuf.Timestamp
-	57, // 15: coffer.v1.ScheduledGrant.start_time:type_name -> google.protobuf.Timestamp
-	57, // 16: coffer.v1.ScheduledGrant.expire_time:type_name -> google.protobuf.Timestamp
-	57, // 17: coffer.v1.WalletGrant.expire_time:type_name -> google.protobuf.Timestamp
+	59, // 12: coffer.v1.WalletPlan.anchor_time:type_name -> google.protobuf.Timestamp
+	59, // 13: coffer.v1.WalletPlan.end_time:type_name -> google.protobuf.Timestamp
+	59, // 14: coffer.v1.WalletPlan.next_grant_time:type_name -> google.protobuf.Timestamp
+	59, // 15: coffer.v1.ScheduledGrant.start_time:type_name -> google.protobuf.Timestamp
+	59, // 16: coffer.v1.ScheduledGrant.expire_time:type_name -> google.protobuf.Timestamp
+	59, // 17: coffer.v1.WalletGrant.expire_time:type_name -> google.protobuf.Timestamp
 	2,  // 18: coffer.v1.CreateWalletRequest.policy:type_name -> coffer.v1.WalletPolicy
 	3,  // 19: coffer.v1.CreateWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	55, // 20: coffer.v1.GrantRequest.expires_in:type_name -> google.protobuf.Duration
-	57, // 21: coffer.v1.GrantRequest.start_time:type_name -> google.protobuf.Timestamp
-	57, // 22: coffer.v1.GrantRequest.expire_time:type_name -> google.protobuf.Timestamp
+	57, // 20: coffer.v1.GrantRequest.expires_in:type_name -> google.protobuf.Duration
+	59, // 21: coffer.v1.GrantRequest.start_time:type_name -> google.protobuf.Timestamp
+	59, // 22: coffer.v1.GrantRequest.expire_time:type_name -> google.protobuf.Timestamp
 	3,  // 23: coffer.v1.GrantResponse.wallet:type_name -> coffer.v1.Wallet
 	3,  // 24: coffer.v1.VoidGrantResponse.wallet:type_name -> coffer.v1.Wallet
-	57, // 25: coffer.v1.UpdateGrantRequest.expire_time:type_name -> google.protobuf.Timestamp
+	59, // 25: coffer.v1.UpdateGrantRequest.expire_time:type_name -> google.protobuf.Timestamp
 	3,  // 26: coffer.v1.UpdateGrantResponse.wallet:type_name -> coffer.v1.Wallet
 	0,  // 27: coffer.v1.SetPlanRequest.period:type_name -> coffer.v1.PlanPeriod
-	57, // 28: coffer.v1.SetPlanRequest.anchor_time:type_name -> google.protobuf.Timestamp
-	57, // 29: coffer.v1.SetPlanRequest.end_time:type_name -> google.protobuf.Timestamp
+	59, // 28: coffer.v1.SetPlanRequest.anchor_time:type_name -> google.protobuf.Timestamp
+	59, // 29: coffer.v1.SetPlanRequest.end_time:type_name -> google.protobuf.Timestamp
 	3,  // 30: coffer.v1.SetPlanResponse.wallet:type_name -> coffer.v1.Wallet
 	3,  // 31: coffer.v1.EndPlanResponse.wallet:type_name -> coffer.v1.Wallet
-	53, // 32: coffer.v1.UpdateWalletRequest.over_commit:type_name -> coffer.v1.OverCommit
-	54, // 33: coffer.v1.UpdateWalletRequest.late_settle:type_name -> coffer.v1.LateCommit
-	55, // 34: coffer.v1.UpdateWalletRequest.max_lifetime:type_name -> google.protobuf.Duration
-	55, // 35: coffer.v1.UpdateWalletRequest.refund_grace:type_name -> google.protobuf.Duration
-	58, // 36: coffer.v1.UpdateWalletRequest.limits:type_name -> coffer.v1.BudgetLimits
+	55, // 32: coffer.v1.UpdateWalletRequest.over_commit:type_name -> coffer.v1.OverCommit
+	56, // 33: coffer.v1.UpdateWalletRequest.late_settle:type_name -> coffer.v1.LateCommit
+	57, // 34: coffer.v1.UpdateWalletRequest.max_lifetime:type_name -> google.protobuf.Duration
+	57, // 35: coffer.v1.UpdateWalletRequest.refund_grace:type_name -> google.protobuf.Duration
+	60, // 36: coffer.v1.UpdateWalletRequest.limits:type_name -> coffer.v1.BudgetLimits
 	3,  // 37: coffer.v1.UpdateWalletResponse.wallet:type_name -> coffer.v1.Wallet
 	3,  // 38: coffer.v1.MergeWalletsResponse.wallet:type_name -> coffer.v1.Wallet
-	57, // 39: coffer.v1.SellGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
-	55, // 40: coffer.v1.SellGiftCardRequest.expires_in:type_name -> google.protobuf.Duration
+	59, // 39: coffer.v1.SellGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
+	57, // 40: coffer.v1.SellGiftCardRequest.expires_in:type_name -> google.protobuf.Duration
 	3,  // 41: coffer.v1.SellGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	57, // 42: coffer.v1.ExtendGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
+	59, // 42: coffer.v1.ExtendGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
 	3,  // 43: coffer.v1.ExtendGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
 	3,  // 44: coffer.v1.ReplaceGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
 	3,  // 45: coffer.v1.GetWalletResponse.wallet:type_name -> coffer.v1.Wallet
 	3,  // 46: coffer.v1.ListWalletsResponse.wallets:type_name -> coffer.v1.Wallet
-	57, // 47: coffer.v1.StatementRequest.from_time:type_name -> google.protobuf.Timestamp
-	57, // 48: coffer.v1.StatementRequest.cutoff_time:type_name -> google.protobuf.Timestamp
-	57, // 49: coffer.v1.StatementResponse.from_time:type_name -> google.protobuf.Timestamp
-	57, // 50: coffer.v1.StatementResponse.cutoff_time:type_name -> google.protobuf.Timestamp
-	35, // 51: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
-	57, // 52: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
-	59, // 53: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
-	60, // 54: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
-	51, // 55: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
-	61, // 56: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
-	61, // 57: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
-	61, // 58: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	55, // 59: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
-	52, // 60: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
-	61, // 61: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
-	61, // 62: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
-	61, // 63: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
-	1,  // 64: coffer.v1.Job.state:type_name -> coffer.v1.JobState
-	57, // 65: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
-	57, // 66: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
-	62, // 67: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
-	48, // 68: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
-	63, // 69: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
-	7,  // 70: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
-	9,  // 71: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
-	11, // 72: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
-	13, // 73: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
-	15, // 74: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
-	17, // 75: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
-	19, // 76: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
-	21, // 77: coffer.v1.CreditService.MergeWallets:input_type -> coffer.v1.MergeWalletsRequest
-	23, // 78: coffer.v1.CreditService.SellGiftCard:input_type -> coffer.v1.SellGiftCardRequest
-	25, // 79: coffer.v1.CreditService.ExtendGiftCard:input_type -> coffer.v1.ExtendGiftCardRequest
-	27, // 80: coffer.v1.CreditService.ReplaceGiftCard:input_type -> coffer.v1.ReplaceGiftCardRequest
-	29, // 81: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
-	31, // 82: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
-	33, // 83: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
-	36, // 84: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
-	38, // 85: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
-	40, // 86: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
-	42, // 87: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
-	44, // 88: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
-	46, // 89: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
-	49, // 90: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
-	8,  // 91: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
-	10, // 92: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
-	12, // 93: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
-	14, // 94: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
-	16, // 95: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
-	18, // 96: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
-	20, // 97: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
-	22, // 98: coffer.v1.CreditService.MergeWallets:output_type -> coffer.v1.MergeWalletsResponse
-	24, // 99: coffer.v1.CreditService.SellGiftCard:output_type -> coffer.v1.SellGiftCardResponse
-	26, // 100: coffer.v1.CreditService.ExtendGiftCard:output_type -> coffer.v1.ExtendGiftCardResponse
-	28, // 101: coffer.v1.CreditService.ReplaceGiftCard:output_type -> coffer.v1.ReplaceGiftCardResponse
-	30, // 102: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
-	32, // 103: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
-	34, // 104: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
-	37, // 105: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
-	39, // 106: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
-	41, // 107: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
-	43, // 108: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
-	45, // 109: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
-	47, // 110: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
-	50, // 111: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
-	91, // [91:112] is the sub-list for method output_type
-	70, // [70:91] is the sub-list for method input_type
-	70, // [70:70] is the sub-list for extension type_name
-	70, // [70:70] is the sub-list for extension extendee
-	0,  // [0:70] is the sub-list for field type_name
+	59, // 47: coffer.v1.StatementRequest.from_time:type_name -> google.protobuf.Timestamp
+	59, // 48: coffer.v1.StatementRequest.cutoff_time:type_name -> google.protobuf.Timestamp
+	59, // 49: coffer.v1.StatementResponse.from_time:type_name -> google.protobuf.Timestamp
+	59, // 50: coffer.v1.StatementResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	36, // 51: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
+	35, // 52: coffer.v1.StatementResponse.totals:type_name -> coffer.v1.StatementTotal
+	59, // 53: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
+	61, // 54: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
+	62, // 55: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
+	52, // 56: coffer.v1.StatementRow.attributes:type_name -> coffer.v1.StatementRow.AttributesEntry
+	53, // 57: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
+	63, // 58: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
+	63, // 59: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
+	63, // 60: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	57, // 61: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
+	54, // 62: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
+	63, // 63: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
+	63, // 64: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
+	63, // 65: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
+	1,  // 66: coffer.v1.Job.state:type_name -> coffer.v1.JobState
+	59, // 67: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
+	59, // 68: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
+	64, // 69: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
+	49, // 70: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
+	65, // 71: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
+	7,  // 72: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
+	9,  // 73: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
+	11, // 74: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
+	13, // 75: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
+	15, // 76: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
+	17, // 77: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
+	19, // 78: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
+	21, // 79: coffer.v1.CreditService.MergeWallets:input_type -> coffer.v1.MergeWalletsRequest
+	23, // 80: coffer.v1.CreditService.SellGiftCard:input_type -> coffer.v1.SellGiftCardRequest
+	25, // 81: coffer.v1.CreditService.ExtendGiftCard:input_type -> coffer.v1.ExtendGiftCardRequest
+	27, // 82: coffer.v1.CreditService.ReplaceGiftCard:input_type -> coffer.v1.ReplaceGiftCardRequest
+	29, // 83: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
+	31, // 84: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
+	33, // 85: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
+	37, // 86: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
+	39, // 87: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
+	41, // 88: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
+	43, // 89: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
+	45, // 90: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
+	47, // 91: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
+	50, // 92: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
+	8,  // 93: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
+	10, // 94: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
+	12, // 95: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
+	14, // 96: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
+	16, // 97: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
+	18, // 98: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
+	20, // 99: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
+	22, // 100: coffer.v1.CreditService.MergeWallets:output_type -> coffer.v1.MergeWalletsResponse
+	24, // 101: coffer.v1.CreditService.SellGiftCard:output_type -> coffer.v1.SellGiftCardResponse
+	26, // 102: coffer.v1.CreditService.ExtendGiftCard:output_type -> coffer.v1.ExtendGiftCardResponse
+	28, // 103: coffer.v1.CreditService.ReplaceGiftCard:output_type -> coffer.v1.ReplaceGiftCardResponse
+	30, // 104: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
+	32, // 105: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
+	34, // 106: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
+	38, // 107: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
+	40, // 108: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
+	42, // 109: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
+	44, // 110: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
+	46, // 111: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
+	48, // 112: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
+	51, // 113: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
+	93, // [93:114] is the sub-list for method output_type
+	72, // [72:93] is the sub-list for method input_type
+	72, // [72:72] is the sub-list for extension type_name
+	72, // [72:72] is the sub-list for extension extendee
+	0,  // [0:72] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_credit_proto_init() }
@@ -4650,7 +4782,7 @@ func file_coffer_v1_credit_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_credit_proto_rawDesc), len(file_coffer_v1_credit_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   51,
+			NumMessages:   53,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

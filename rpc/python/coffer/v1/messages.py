@@ -454,7 +454,7 @@ class WalletPolicy(TypedDict, total=False):
     #: How far a settlement may exceed its hold.
     over_commit: OverCommit
     #: How a settlement is handled after the hold has expired. Defaults to RECLAIM, because the work has already
-    #: been done.
+    #: been done. RECLAIM also accepts a settlement after the hold was released.
     late_settle: LateCommit
     #: The maximum lifetime of a hold, including extensions. Defaults to 7 days.
     max_lifetime: Duration
@@ -462,6 +462,9 @@ class WalletPolicy(TypedDict, total=False):
     refund_grace: Duration
     #: Emits budget.threshold_reached each time that the balance falls below this amount. 0 disables the alert.
     alert_below_minor: int
+    #: If true, a settlement above its hold may take the balance down to debt_cap_minor, while new work stays within
+    #: overdraft_minor. A late settlement may then exceed its hold too. over_commit limits both.
+    settle_into_debt: bool
 
 
 class WalletGrant(TypedDict):
@@ -658,8 +661,21 @@ class StatementRow(TypedDict):
     refers_to: int
     #: For a grant or its expiry, the grant's idempotency key. For an internal command, its reason.
     cause: str
-    #: The amounts that individual grants paid for the job or were refunded.
+    #: The amounts that individual grants paid for the job or order, or were refunded.
     grants: List[GrantShare]
+    #: The current attributes of the job or order.
+    attributes: Dict[str, str]
+
+
+class StatementTotal(TypedDict):
+    """StatementTotal sums the jobs and orders that have the same value of an attribute.
+    """
+    #: Empty for those that lack the attribute or are archived.
+    value: str
+    #: The number of rows that they have with by_job.
+    count: int
+    #: What they cost in the period, less refunds.
+    spent_minor: int
 
 
 class StatementResponse(TypedDict):
@@ -675,6 +691,8 @@ class StatementResponse(TypedDict):
     #: True if the request had no cutoff. The statement shows the ledger as it was when read, and more entries with
     #: the same timestamp may follow.
     snapshot: bool
+    #: Set if the request has total_by. Sorted by value.
+    totals: List[StatementTotal]
 
 
 #: ReservationState is the state of one attempt of a reservation.
@@ -2119,6 +2137,7 @@ class UpdateWalletRequest(TypedDict, total=False):
     #: Replaces the whole list of limits.
     limits: BudgetLimits
     alert_below_minor: int
+    settle_into_debt: bool
 
 
 class MergeWalletsRequest(TypedDict, total=False):

@@ -728,6 +728,7 @@ class CreditService(Service):
         refund_grace: Duration | None = None,
         limits: messages.BudgetLimits | None = None,
         alert_below_minor: int | None = None,
+        settle_into_debt: bool | None = None,
     ) -> messages.UpdateWalletResponse:
         """UpdateWallet changes a wallet's policy or limits. Lowering the overdraft or debt cap does not affect
         existing debt.
@@ -749,6 +750,7 @@ class CreditService(Service):
             "refund_grace": refund_grace,
             "limits": limits,
             "alert_below_minor": alert_below_minor,
+            "settle_into_debt": settle_into_debt,
         })
 
     def merge_wallets(
@@ -894,6 +896,7 @@ class CreditService(Service):
         page_size: int | None = None,
         page_token: str | None = None,
         by_job: bool | None = None,
+        total_by: str | None = None,
     ) -> messages.StatementResponse:
         """Statement returns a page of a wallet's account statement up to a cutoff.
 
@@ -908,6 +911,10 @@ class CreditService(Service):
         by_job: If true, the statement is meant for the customer: each job or order has one row, of type CHARGE with
         its net cost in the period, or of type REFUND if more was refunded. Holds are left out, so the balances
         include held credits.
+
+        total_by: The name of an attribute, such as "model". If set, the response has totals instead of rows, and
+        its balances are those of by_job. One response covers up to 10 times page_size entries, by default 10,000.
+        If it has a next_page_token, add the totals of the following pages.
         """
         return self._unary("CreditService/Statement", messages.StatementResponse, {
             "wallet": wallet,
@@ -916,6 +923,7 @@ class CreditService(Service):
             "page_size": page_size,
             "page_token": page_token,
             "by_job": by_job,
+            "total_by": total_by,
         })
 
     def charge(
