@@ -84,9 +84,9 @@ var grantHistories = []walletHistory{
 			w.refund("a")
 		},
 		later: func(w storyWallet) {
-			w.refund("b")
-			w.shows("30, 20 until 04-22, 10 until 04-30")
 			w.reclaim("a")
+			w.shows("0")
+			w.refund("b")
 			w.shows("10, 10 until 04-30")
 		},
 		inJune: "0",
