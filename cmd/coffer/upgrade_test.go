@@ -40,6 +40,7 @@ var (
 	release010 = oldRelease{"0.1.0", 1, 1}
 	release020 = oldRelease{"0.2.0", 2, 1}
 	release030 = oldRelease{"0.3.0", 3, 3}
+	release040 = oldRelease{"0.4.0", 4, 4}
 )
 
 // drill is a cluster of three nodes whose binaries are replaced under load.
@@ -49,7 +50,8 @@ type drill struct {
 	logs         []*announced
 	// outcomes maps each order of budget P to the state that it must reach. mu guards it.
 	outcomes map[string]string
-	carts    *drillCarts // nil if the old release has no carts
+	carts    *drillCarts   // nil if the old release has no carts
+	wallets  *drillWallets // nil if the old release cannot merge wallets
 }
 
 // TestUpgradeDrill takes a cluster under load from an earlier release to this version, back, and
@@ -57,6 +59,7 @@ type drill struct {
 func TestUpgradeDrill(t *testing.T) {
 	t.Run(release020.name, func(t *testing.T) { runDrill(t, release020, release010) })
 	t.Run(release030.name, func(t *testing.T) { runDrill(t, release030) })
+	t.Run(release040.name, func(t *testing.T) { runDrill(t, release040) })
 }
 
 // runDrill upgrades from a release. That release and the earlier ones must then refuse the store.
@@ -70,6 +73,9 @@ func runDrill(t *testing.T, from oldRelease, earlier ...oldRelease) {
 	d.fund(4)
 	if from.format >= schema.Format3 {
 		d.fundCarts()
+	}
+	if from.format >= schema.Format4 {
+		d.wallets = &drillWallets{}
 	}
 	d.startLoad()
 	d.check(from.name+" on all nodes", d.old)
@@ -105,6 +111,9 @@ func runDrill(t *testing.T, from oldRelease, earlier ...oldRelease) {
 	d.startLoad()
 	d.check("format raised", d.current)
 	d.settle(d.current)
+	if d.wallets != nil {
+		d.settleWallets()
+	}
 	if d.carts != nil {
 		d.settleCarts()
 		d.healthy(d.current)
@@ -118,6 +127,9 @@ func (d *drill) startLoad() {
 	d.loadPayments(2)
 	if d.carts != nil {
 		d.loadCarts()
+	}
+	if d.wallets != nil {
+		d.loadWallets()
 	}
 }
 
@@ -211,6 +223,9 @@ func (d *drill) check(stage string, auditors ...string) {
 	until(d.T, "more payments", func() bool { return d.Failed() || d.paymentOrders() >= settled })
 	if d.carts != nil {
 		d.rotateCarts()
+	}
+	if d.wallets != nil {
+		d.rotateWallets()
 	}
 	d.healthy(auditors...)
 	leader, _ := d.leader(d.nodes[0], 0)
