@@ -8,7 +8,6 @@ import (
 
 	"connectrpc.com/connect/v2"
 
-	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/bulk"
 )
@@ -72,7 +71,7 @@ func (c *Client) retryRows(ctx context.Context, req *cofferv1.ExecuteBulkRequest
 			markFailed(results, row, ErrOutcomeUnknown)
 		}
 		results[row] = mergeResult(results[row], &cofferv1.CommandResult{Result: &cofferv1.CommandResult_Error{Error: e.GetError()}})
-		if ledger.Code(d.GetReason()).Retryable() {
+		if commandHandledAs(e.GetError()).Retryable() {
 			commands[row], retry = bulk.Command(req, row), append(retry, row)
 			if d.GetRetryAfterMs() >= longestDelayErr.Detail.GetRetryAfterMs() {
 				longestDelayErr.Detail = d

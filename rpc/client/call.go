@@ -58,7 +58,7 @@ func callWithAttempts[Req, Res any](
 		// The outcome of a lost attempt stays unknown until the server has evaluated the command's key.
 		// Errors such as "overloaded" and "permission denied" show only that the last attempt was not
 		// applied.
-		class.err.Unknown = maybeApplied && (class.retry || class.unknown || class.err.Detail == nil || class.err.Reason().Unevaluated())
+		class.err.Unknown = maybeApplied && (class.retry || class.unknown || class.err.Detail == nil || class.err.handledAs().Unevaluated())
 		if !class.retry || *attempts >= c.opt.maxAttempts || !wait(ctx, c.delay(*attempts, class.err)) {
 			return nil, class.err.Unknown, class.err
 		}

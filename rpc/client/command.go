@@ -109,9 +109,7 @@ func rejectionError(rejected *cofferv1.CommandError) error {
 		Code: ledger.Code(d.GetReason()), Field: d.GetField(), Value: d.GetValue(), Limit: d.GetLimit(), Message: d.GetMessage(),
 		Instead: d.GetNext(),
 	}
-	code := connect.CodeUnknown
-	_ = code.UnmarshalText([]byte(rejected.GetCode())) // unrecognized codes remain CodeUnknown
-	e := connect.NewError(code, r.Error())
+	e := connect.NewError(statusOf(rejected), r.Error())
 	detail, err := connectproto.NewErrorDetail(d)
 	if err != nil {
 		return e.WithCause(err)

@@ -157,14 +157,15 @@ func classify(err error, ctxLive bool) errorClass {
 
 // classifyReason classifies an error that a Coffer server returned, by the reason in its detail.
 func classifyReason(e *Error) errorClass {
-	switch e.Reason().Info().Class {
+	reason := e.handledAs()
+	switch reason.Info().Class {
 	case ledger.ClassRetry:
 		return errorClass{err: e, retry: true}
 	case ledger.ClassUnknown:
 		return errorClass{err: e, retry: true, unknown: true}
 	case ledger.ClassInternal:
 		// Corruption is detected before any write; other internal errors may occur after the commit.
-		return errorClass{err: e, unknown: e.Reason() != ledger.Corrupt}
+		return errorClass{err: e, unknown: reason != ledger.Corrupt}
 	case ledger.ClassUnauthenticated, ledger.ClassDenied:
 		return errorClass{err: e, accessErr: true}
 	default:

@@ -120,7 +120,7 @@ func retryIndexes(msgs []*cofferv1.Command, results []*cofferv1.CommandResult, i
 			continue
 		}
 		benefit := benefitOf(msgs[i])
-		if !ledger.Code(d.GetReason()).Retryable() {
+		if !commandHandledAs(r.GetError()).Retryable() {
 			if retrying[benefit] && ledger.Code(d.GetReason()) != ledger.DuplicateInBatch {
 				retry = append(retry, indexes[i])
 			}
@@ -156,7 +156,7 @@ func (c *Client) senderFor(ctx context.Context, msgs []*cofferv1.Command) func(c
 // server did not evaluate the command this time.
 func mergeResult(prev, latest *cofferv1.CommandResult) *cofferv1.CommandResult {
 	prevDetail, latestDetail := prev.GetError().GetDetail(), latest.GetError().GetDetail()
-	if ledger.Code(prevDetail.GetReason()) == ledger.OutcomeUnknown && latestDetail != nil && ledger.Code(latestDetail.GetReason()).Unevaluated() {
+	if prevDetail != nil && commandHandledAs(prev.GetError()) == ledger.OutcomeUnknown && latestDetail != nil && commandHandledAs(latest.GetError()).Unevaluated() {
 		return prev
 	}
 	return latest

@@ -125,6 +125,7 @@ class Calls(unittest.TestCase):
     def test_errors(self):
         for name, responses, sent, reason, unknown in [
             ("a rejection is not retried", [rejection(400, "failed_precondition", "INSUFFICIENT_BUDGET")], 1, "INSUFFICIENT_BUDGET", False),
+            ("an unknown reason is a plain rejection", [LOST, rejection(400, "failed_precondition", "A_NEW_REASON")], 2, "A_NEW_REASON", False),
             ("a rejection settles a lost response", [LOST, rejection(409, "already_exists", "IDEMPOTENCY_CONFLICT")], 2, "IDEMPOTENCY_CONFLICT", False),
             ("an overloaded server leaves the outcome unknown", [LOST, BUSY], 8, "OVERLOADED", True),
             ("a missing token leaves the outcome unknown", [LOST, rejection(401, "unauthenticated", "UNAUTHENTICATED")], 2, "UNAUTHENTICATED", True),

@@ -79,6 +79,7 @@ test("the retry delay is honored", async (t) => {
 
 for (const { name, replies, sent, reason, unknown } of [
   { name: "a rejection is not retried", replies: [rejection(Code.FailedPrecondition, "INSUFFICIENT_BUDGET")], sent: 1, reason: "INSUFFICIENT_BUDGET", unknown: false },
+  { name: "an unknown reason is a plain rejection", replies: ["lost", rejection(Code.FailedPrecondition, "A_NEW_REASON")], sent: 2, reason: "A_NEW_REASON", unknown: false },
   { name: "a rejection settles a lost response", replies: ["lost", rejection(Code.AlreadyExists, "IDEMPOTENCY_CONFLICT")], sent: 2, reason: "IDEMPOTENCY_CONFLICT", unknown: false },
   { name: "an overloaded server leaves the outcome unknown", replies: ["lost", rejection(Code.Unavailable, "OVERLOADED")], sent: 8, reason: "OVERLOADED", unknown: true },
   { name: "a missing token leaves the outcome unknown", replies: ["lost", rejection(Code.Unauthenticated, "UNAUTHENTICATED")], sent: 2, reason: "UNAUTHENTICATED", unknown: true },
