@@ -74,7 +74,7 @@ var inputCases = map[string]string{
 	"54": "wallet import FILE => \"created\":3, & \"totals_minor\":{\"EUR\":3240}\ncode check CARD-8T3B-6Y5C-0002 => \"balance_minor\":\"740\"\n" +
 		`code check CARD-4H7N-2W9R-0001 => "balance_minor":"2500" & 2099-07-01T00:00:00Z`,
 	"55": "wallet import FILE\nwallet import FILE\nwallet get c-17 => \"balance_minor\":\"1250\"\nwallet get c-18 => \"balance_minor\":\"300\"",
-	"56": inputBudget + "code create B HELLO10 --uses 500 --per-customer 1\nimport FILE --budget B --commit => column \"code\" would be dropped\n" +
+	"56": inputBudget + "code create B HELLO10 --uses 500 --per-customer 1\nimport FILE --budget B --commit => \"committed\":1, & warning: column \"code\" is left out\n" +
 		"usage import FILE\ncode check HELLO10 --customer c-17" + inputRefused + "\ncode check HELLO10 --customer c-18 => \"uses_left\":\"499\"",
 	"57": inputBudget + "code import B FILE => line 2 & is a list of several",
 	"59": inputBudget + "code import B FILE => \"customer\" and \"customer_id\" both fit\ncode import B FILE --column customer=customer_id\n" +

@@ -121,7 +121,8 @@ type Request struct {
 	Holder string
 	// Terms.Uses defaults to 1 for a unique code, and otherwise to Unlimited.
 	Terms Terms
-	// Creator names a caller who must not learn the codes of others. It scopes Key, and allows only a wallet's first code.
+	// Creator names a caller who must not learn the codes of others. It scopes Key, and allows a wallet's further
+	// codes only to the wallet's creator.
 	Creator string
 }
 
@@ -189,12 +190,6 @@ func Create(now time.Time, r *Request, id, text string, b *ledger.Budget, existi
 		c.ID = numberedID(ids[0], len(ids)+1)
 	default:
 		return nil, false, Exists("code", e)
-	}
-	if kind == GiftCard && (!c.Ends.IsZero() || c.ValidFor > 0) {
-		return nil, false, &ledger.Rejection{
-			Code: ledger.InvalidArgument, Field: "terms", Message: "cannot end a gift card, which ends when its grant expires",
-			Instead: "sell the card with an end (coffer card sell), or change its end (coffer card extend)",
-		}
 	}
 	if r.Holder != "" {
 		c.Assigned = now

@@ -130,7 +130,7 @@ func (s *Store) ReplaceCard(ctx context.Context, req CardRequest, reason string)
 }
 
 // CheckCardEnd rejects a wallet that is not a gift card, or whose code would stop paying before end. Only codes from
-// earlier releases and from imports of codes have an end of their own.
+// CreateCode and from imports of codes have an end of their own.
 func (s *Store) CheckCardEnd(ctx context.Context, wallet ledger.BudgetID, end time.Time) error {
 	return s.db.Read(ctx, func(r kv.Reader) error {
 		codes, err := s.cardCodes(r, wallet)

@@ -118,7 +118,8 @@ func TestCardHasOneEnd(t *testing.T) {
 	w.wantGrants("c", "5000 sale c=5000")
 
 	_, _, err = w.Coupons.Create(t.Context(), coupon.Request{Budget: budgetID("c"), Key: "k", Terms: coupon.Terms{Ends: end}})
-	wantCode(t, ledger.InvalidArgument, err)
+	w.check(err)
+	wantCode(t, ledger.CodeIllegalState, w.CheckCardEnd(t.Context(), budgetID("c"), end.Add(time.Hour)))
 	w.Must(onWallet(ledger.OpVoidGrant, "c", "cancel", 0, ledger.Terms{Name: "sale c"}))
 	w.Refused(ledger.GrantIllegalState, onWallet(ledger.OpUpdateGrant, "c", "void", 0, ledger.Terms{Name: ledger.WholeCard}))
 	w.Audit()

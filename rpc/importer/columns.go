@@ -39,6 +39,8 @@ type suspect struct {
 	rival string
 	// matters is set once a row has a value in the column, other than the one that is read for its rival.
 	matters bool
+	// label is set if the column gets only a warning.
+	label bool
 }
 
 // chooseColumns combines the default layout, a product's layout and the options.
@@ -148,7 +150,7 @@ func (f *File) suspect(i int) {
 	words := strings.ToLower(wordBreak.ReplaceAllString(name, "$1 $2"))
 	changesValue := f.opt.NoHeader || valueWords.MatchString(words) && !harmlessWords.MatchString(words)
 	if table.NamesCodes(name) || changesValue && f.opt.Kind != Customers {
-		f.suspects = append(f.suspects, suspect{index: i})
+		f.suspects = append(f.suspects, suspect{index: i, label: f.isLabelColumn(words)})
 	}
 }
 
@@ -156,7 +158,7 @@ func (f *File) suspect(i int) {
 func (f *File) columnProblems() (problems []string) {
 	for _, s := range f.suspects {
 		switch name := f.Mapping[s.index].Name; {
-		case !s.matters:
+		case !s.matters, s.label:
 		case s.rival != "":
 			problems = append(problems, fmt.Sprintf("columns %q and %q both fit the field %s; choose with --column %[3]s=NAME",
 				f.Mapping[f.fields[s.rival]].Name, name, s.rival))

@@ -80,6 +80,9 @@ type File struct {
 	seed    maphash.Seed
 	// firstBudget is the first value in the budget column.
 	firstBudget string
+	// stateLabels holds the values of the state column that are no states, and hasStates is set if others are.
+	stateLabels []string
+	hasStates   bool
 }
 
 // Open maps the columns of a file and reads it once. It fails if the file as a whole cannot be read.
@@ -99,6 +102,7 @@ func Open(ctx context.Context, opt Options) (f *File, err error) {
 	if ambiguous && err == nil { // later rows may have settled the formats
 		_, err = f.survey(ctx)
 	}
+	f.ignoreLabelledStates()
 	return f, err
 }
 

@@ -34,6 +34,9 @@ func outcome(t *testing.T, opt Options, text string) string {
 	for _, p := range report.Problems {
 		fmt.Fprintf(&out, "\nproblem: %s", p.Reason)
 	}
+	for _, warning := range report.Warnings {
+		fmt.Fprintf(&out, "\nwarning: %s", warning)
+	}
 	return out.String()
 }
 
@@ -62,7 +65,11 @@ func TestFiles(t *testing.T) {
 		{codes, "code,customer¶A1,jo\u0308rg", "customer:jörg"},
 		{codes, "code,used¶A1,n/a", `problem: used "n/a"`},
 		{usage, "code,buyer¶A1,c", "problem: it does not say who"},
-		{codes, "code,status¶A1,odd", `problem: status "odd"`},
+		{codes, "code,status¶A1,printed", `code:A1 & !STATE & warning: status "printed"`},
+		{codes, "code,status¶A1,0¶A2,No", `problem: status "0" & status "No"`},
+		{wallets, "code,balance,status¶A1,5,odd", `problem: status "odd"`},
+		{codes, "code,Campaign Code¶A1,FALL", `code:A1 & warning: column "Campaign Code"`},
+		{codes, "code,code blocked¶A1,x", `problem: column "code blocked"`},
 		{codes, "code,redeemed_at¶A1,2020-01-01", "used:1"},
 		{codes, "code,max_uses¶A1,", "problem: max_uses & --unlimited"},
 		{codes, "code,used¶A1,7", "problem: the code was used 7 times"},

@@ -98,7 +98,13 @@ func (r *row) state() (state cofferv1.CodeState) {
 			state = s
 		}
 	}
-	if state == 0 && word != "" {
+	switch {
+	case word == "":
+	case state != 0:
+		r.hasStates = true
+	case r.isStateLabel(word):
+		r.noteStateLabel(r.text("state"))
+	default:
 		r.failf("%s %.40q is not a state (allowed: active, in_stock, used, expired, revoked); "+
 			"map a column of yes and no with --column active=NAME", r.heading("state"), r.text("state"))
 	}
@@ -129,6 +135,7 @@ func (r *row) parseCustomer() {
 
 func (r *row) parseCode() {
 	if r.text("state") == "REUSED" {
+		r.hasStates = true
 		r.skipped = "a later code has the same text"
 		return
 	}

@@ -54,6 +54,8 @@ type Report struct {
 	Skipped map[string]int `json:"skipped,omitempty"`
 	// Capitals counts the rows whose customer is an e-mail address with capital letters.
 	Capitals int `json:"emails_with_capitals,omitempty"`
+	// Warnings describes what the import leaves out although it may matter.
+	Warnings []string `json:"warnings,omitempty"`
 	// Problems lists the first thousand of ProblemCount problems.
 	ProblemCount int       `json:"problem_count"`
 	Problems     []Problem `json:"problems,omitempty"`
@@ -97,7 +99,7 @@ func (r *Report) Err() error {
 func (f *File) newReport() *Report {
 	r := &Report{
 		Layout: f.opt.Layout, Columns: f.Mapping, TimeZone: f.opt.Zone.String(), Rows: f.Rows,
-		Totals: Totals{}, Ended: Totals{}, Skipped: map[string]int{},
+		Totals: Totals{}, Ended: Totals{}, Skipped: map[string]int{}, Warnings: f.warnings(),
 	}
 	for _, reason := range f.columnProblems() {
 		r.problem(0, reason)

@@ -78,6 +78,17 @@ func (s *Store) Create(ctx context.Context, req coupon.Request) (v *View, replay
 		if err != nil {
 			return err
 		}
+
+		if existing == nil && req.Creator != "" {
+			existing, err = s.admitCreator(tx, req, secret)
+			if err != nil {
+				return err
+			}
+			if existing != nil {
+				id, text = existing.ID, existing.Text
+			}
+		}
+
 		budget, err := awaitBudget(budgetRow, req.Budget)
 		if err != nil {
 			return err
@@ -90,7 +101,7 @@ func (s *Store) Create(ctx context.Context, req coupon.Request) (v *View, replay
 			v, err = s.view(tx.Snapshot(), now, c)
 			return err
 		}
-		if err := s.makeRoom(tx, &req, budget, existing, c); err != nil {
+		if err := s.makeRoom(tx, budget, existing, c); err != nil {
 			return err
 		}
 		v, wrote = &View{Code: *c}, true

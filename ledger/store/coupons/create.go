@@ -17,25 +17,15 @@ func (s *Store) checkFormat(r kv.Reader, t *coupon.Terms) error {
 	return s.db.Require(r, schema.Format4, "a code with fold or no_claims")
 }
 
-// makeRoom checks the new code c against the other codes, and retires former, which had its text and may be nil.
-func (s *Store) makeRoom(tx kv.Tx, req *coupon.Request, b *ledger.Budget, former, c *coupon.Code) error {
+// makeRoom checks that the store can hold the new code c, and retires former, which had its text and may be nil.
+func (s *Store) makeRoom(tx kv.Tx, b *ledger.Budget, former, c *coupon.Code) error {
 	if err := s.checkFormat(tx, &c.Terms); err != nil {
 		return err
 	}
 	if former != nil {
 		return s.retire(tx, b, former, c.ID)
 	}
-	if req.Creator == "" {
-		return nil
-	}
-	others, _, err := tx.Range(s.keys.CodesOf(b.ID, coupon.GiftCard).All(), kv.RangeOptions{Limit: 1}).Wait()
-	if len(others) == 0 {
-		return err
-	}
-	return &ledger.Rejection{
-		Code: ledger.CodeExists, Field: "budget", Value: b.ID.String(), Message: "already has a code",
-		Instead: "repeat the call that created it, or ask an operator to add another",
-	}
+	return nil
 }
 
 // retire hands the text of former over to a successor in budget b.

@@ -178,6 +178,9 @@ func (c *Context) NoteRows(r *importer.Report) {
 	for _, reason := range slices.Sorted(maps.Keys(r.Skipped)) {
 		c.Notef("skipped rows: %d (%s)\n", r.Skipped[reason], reason)
 	}
+	for _, warning := range r.Warnings {
+		c.Notef("warning: %s\n", warning)
+	}
 	for _, debt := range r.Overdrawn {
 		c.Notef("warning: wallet %s, because more than its new balance is held or spent here\n", debt)
 	}

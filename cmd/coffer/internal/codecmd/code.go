@@ -108,6 +108,11 @@ func (l *codeCreate) Run(c *cli.Context) error {
 	if res.GetCoupon().GetState() == cofferv1.CodeState_CODE_STATE_REVOKED {
 		c.Notef("this code was created before and stays revoked; a shared code's text can be reused with other terms\n")
 	}
+
+	hasOwnEnd := req.GetTerms().GetEndTime() != nil || req.GetTerms().GetValidFor().AsDuration() > 0
+	if hasOwnEnd && res.GetCoupon().GetKind() == cofferv1.CodeKind_CODE_KIND_GIFT_CARD {
+		c.Notef("warning: only the code ends, and its credits stay a liability; coffer card sell ends both\n")
+	}
 	return showCoupon(c, res, err)
 }
 

@@ -35,7 +35,7 @@ type Import struct {
 	Rejects      string        `help:"Write all rejected rows to this CSV file." placeholder:"FILE"`
 	AllowRejects bool          `help:"Exit with code 0 even if rows were rejected."`
 	DryRun       bool          `help:"Show the columns, the total and the invalid rows without writing anything. Funds and limits are not tried."`
-	IgnoreColumn []string      `help:"Accept that this column of coupon codes is left out; repeatable." placeholder:"NAME" sep:"none"`
+	IgnoreColumn []string      `help:"Do not warn that this column of coupon codes is left out; repeatable." placeholder:"NAME" sep:"none"`
 
 	Column      map[string]string `help:"Map a field to a column heading. Fields: order_id, benefit_key, amount_minor or amount, currency, attribute.NAME." placeholder:"order_id=NAME" mapsep:"none"`
 	formatFlags `embed:""`
@@ -100,12 +100,10 @@ func (m *Import) Run(c *cli.Context) error {
 	layout := ingest.FileLayout{Columns: m.Column}
 	m.override(&layout.Dialect, &layout.Currency, &layout.DecimalComma)
 	src, err := layout.Open(io.TeeReader(in, bar))
-	if err == nil {
-		err = m.checkColumns(c, src.Mapping())
-	}
 	if err != nil {
 		return fmt.Errorf("import %s: %w", m.File, err)
 	}
+	m.noteColumns(c, src.Mapping())
 	rejects, err := ingest.NewRejects(m.Rejects, src.Head)
 	if err != nil {
 		return err
@@ -147,16 +145,15 @@ func (m *Import) Run(c *cli.Context) error {
 	return m.report(c, sum, err)
 }
 
-// checkColumns names the ignored columns, and rejects one of coupon codes, which would stay unused.
-func (m *Import) checkColumns(c *cli.Context, columns table.Mapping) error {
+// noteColumns names the ignored columns, and warns of one of coupon codes, which stay unused.
+func (m *Import) noteColumns(c *cli.Context, columns table.Mapping) {
+	c.NoteColumns(columns, m.DryRun)
+
 	for _, name := range without(columns.Ignored(), m.IgnoreColumn) {
 		if table.NamesCodes(name) {
-			return fmt.Errorf("column %q would be dropped, so its codes could be redeemed again; "+
-				"count their uses with coffer usage import, or pass --ignore-column %[1]q; nothing was sent", name)
+			c.Notef("warning: column %q is left out, so its codes can be redeemed again; count their uses with coffer usage import\n", name)
 		}
 	}
-	c.NoteColumns(columns, m.DryRun)
-	return nil
 }
 
 // openInput opens the input and returns its size, or -1 if the size is unknown.

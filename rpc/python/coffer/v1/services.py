@@ -2760,9 +2760,9 @@ class CouponService(Service):
         terms: messages.CodeTerms | None = None,
     ) -> messages.CreateCodeResponse:
         """CreateCode creates one code. Repeating the call with the same values returns the same code. A service may
-        create only the first code of a wallet, and only a generated one. The text of a shared code that has ended
-        or is revoked can be created again with another budget or other terms, as a new code with its own ID and
-        counts.
+        create only generated codes: a wallet's first, and more for a wallet that it has created and that has no
+        revoked or paused code. The text of a shared code that has ended or is revoked can be created again with
+        another budget or other terms, as a new code with its own ID and counts.
 
         code: The code. Leave it empty to generate one.
 

@@ -219,8 +219,9 @@ var (
 // CouponServiceClient is a client for the coffer.v1.CouponService service.
 type CouponServiceClient interface {
 	// CreateCode creates one code. Repeating the call with the same values returns the same code. A service may create
-	// only the first code of a wallet, and only a generated one. The text of a shared code that has ended or is revoked can
-	// be created again with another budget or other terms, as a new code with its own ID and counts.
+	// only generated codes: a wallet's first, and more for a wallet that it has created and that has no revoked or paused
+	// code. The text of a shared code that has ended or is revoked can be created again with another budget or other
+	// terms, as a new code with its own ID and counts.
 	CreateCode(context.Context, *v1.CreateCodeRequest) (*v1.CreateCodeResponse, error)
 	// CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It writes
 	// nothing but a failed guess. It answers as the order's next revision would, so what the order holds is available.
@@ -277,8 +278,9 @@ func NewCouponServiceClient(client *connect.Client) CouponServiceClient {
 // CouponServiceHandler is an implementation of the coffer.v1.CouponService service.
 type CouponServiceHandler interface {
 	// CreateCode creates one code. Repeating the call with the same values returns the same code. A service may create
-	// only the first code of a wallet, and only a generated one. The text of a shared code that has ended or is revoked can
-	// be created again with another budget or other terms, as a new code with its own ID and counts.
+	// only generated codes: a wallet's first, and more for a wallet that it has created and that has no revoked or paused
+	// code. The text of a shared code that has ended or is revoked can be created again with another budget or other
+	// terms, as a new code with its own ID and counts.
 	CreateCode(context.Context, *v1.CreateCodeRequest) (*v1.CreateCodeResponse, error)
 	// CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It writes
 	// nothing but a failed guess. It answers as the order's next revision would, so what the order holds is available.

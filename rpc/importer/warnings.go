@@ -1,0 +1,58 @@
+package importer
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/rpc/table"
+)
+
+// A file of codes often has labels of its owner's, such as a column "campaign code" or the status "printed". They say
+// nothing about a code's worth, so the import leaves them out and warns.
+
+// maxStateLabels is the number of different labels that the warnings name.
+const maxStateLabels = 20
+
+var (
+	codeWord = regexp.MustCompile(`codes?\b`)
+	// flagWord matches a folded status that switches a code on or off, without saying which.
+	flagWord = regexp.MustCompile(`^(y|yes|n|no|t|true|f|false|on|off|\d+)$`)
+)
+
+// isLabelColumn reports whether a heading, in separate lower-case words, is suspect only for the word "code".
+func (f *File) isLabelColumn(words string) bool {
+	return f.opt.Kind == Codes && !f.opt.NoHeader && !valueWords.MatchString(codeWord.ReplaceAllString(words, ""))
+}
+
+// isStateLabel reports whether a status that names no state may be left out.
+func (f *File) isStateLabel(status string) bool {
+	return f.opt.Kind == Codes && !flagWord.MatchString(table.Fold(status))
+}
+
+func (f *File) noteStateLabel(status string) {
+	if len(f.stateLabels) < maxStateLabels && !slices.Contains(f.stateLabels, status) {
+		f.stateLabels = append(f.stateLabels, status)
+	}
+}
+
+// ignoreLabelledStates marks a status column as ignored if it holds only labels, so that the file can be a plain list.
+func (f *File) ignoreLabelledStates() {
+	if len(f.stateLabels) > 0 && !f.hasStates {
+		f.Mapping[f.fields["state"]].Key = ""
+	}
+}
+
+func (f *File) warnings() (warnings []string) {
+	for _, s := range f.suspects {
+		if s.matters && s.label {
+			warnings = append(warnings, fmt.Sprintf("column %q is left out; the codes are read from column %q",
+				f.Mapping[s.index].Name, f.Mapping[f.fields["code"]].Name))
+		}
+	}
+	for _, status := range f.stateLabels {
+		warnings = append(warnings, fmt.Sprintf("%s %.40q is not a state, so it does not keep its codes from being redeemed",
+			f.Mapping[f.fields["state"]].Name, status))
+	}
+	return warnings
+}
