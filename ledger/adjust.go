@@ -267,7 +267,7 @@ func adjust(v *View, c *Command, a *Attempt) Decision {
 	if added := next.Leg.Held - a.Leg.Held; added > 0 {
 		if c.Step.Undo { // the hold takes back the very credits that it returned, even if they have expired
 			var r *Rejection
-			if v, r = v.withLapsed(c, a, added); r != nil {
+			if v, r = v.takingBack(c, a, added); r != nil {
 				return reject(r)
 			}
 		}
@@ -371,10 +371,13 @@ func acceptAdjustment(v *View, c *Command, a, next *Attempt) Decision {
 		return d
 	}
 	adj := &Adjustment{Revision: c.Step.Revision, Entries: 1, Event: d.Entry.EventSeq, Discarded: c.Step.Discard, Quote: pendingQuote}
-	if v.Bucket.Grants != nil {
-		if adj.Payers = sumGrants(d.Attempt.payers()); len(adj.Payers) > MaxGrants+1 && added > 0 && !c.Step.Undo {
-			return reject(&Rejection{Code: OperationLimit, Message: fmt.Sprintf("the hold would draw on more than %d grants", MaxGrants)})
-		}
+	if v.payer().Grants != nil {
+		adj.Payers = sumGrants(d.Attempt.payers())
+	}
+	if v.Wallets != nil {
+		adj.Payers = abridge(adj.Payers)
+	} else if len(adj.Payers) > MaxGrants+1 && added > 0 && !c.Step.Undo {
+		return reject(&Rejection{Code: OperationLimit, Message: fmt.Sprintf("the hold would draw on more than %d grants", MaxGrants)})
 	}
 	rc := d.Attempt.lastEntry()
 	rc.Adjustment = adj
@@ -394,18 +397,4 @@ func acceptAdjustment(v *View, c *Command, a, next *Attempt) Decision {
 	}
 	d.Attempt.Receipts = slices.DeleteFunc(d.Attempt.Receipts, func(r Receipt) bool { return r.Adjustment == prev.Adjustment })
 	return d
-}
-
-// sumGrants merges the elements that belong to the same grant. Positive and negative amounts are summed separately, so
-// a grant appears at most twice in the result.
-func sumGrants(grants []Grant) (sums []Grant) {
-	for _, g := range grants {
-		i := slices.IndexFunc(sums, func(s Grant) bool { return s.Seq == g.Seq && (s.Amount > 0) == (g.Amount > 0) })
-		if i < 0 {
-			sums = append(sums, g)
-			continue
-		}
-		sums[i].Amount, sums[i].Expires = sums[i].Amount+g.Amount, Later(sums[i].Expires, g.Expires)
-	}
-	return sums
 }

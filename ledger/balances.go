@@ -3,6 +3,8 @@ package ledger
 import (
 	"fmt"
 	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 )
 
 // Balances holds the five balances of a bucket in minor units, or a change to them. A bucket's invariant is Available
@@ -25,10 +27,10 @@ func (b Balances) Add(d Balances) (Balances, bool) {
 
 // Check returns an error if a balance is negative, Reversed exceeds Committed, or the balances do not add up to Funded.
 // As an exception, Available may be as low as floor, which is negative for a wallet that allows debt; see
-// [Policy.Floor].
+// [Policy.Floor]. So may Funded, because a wallet can owe for the charges of one that was merged into it.
 func (b Balances) Check(floor int64) error {
 	switch {
-	case b.Funded < 0 || b.Reserved < 0 || b.Committed < 0 || b.Reversed < 0:
+	case b.Funded < min(0, floor) || b.Reserved < 0 || b.Committed < 0 || b.Reversed < 0:
 		return fmt.Errorf("a balance is negative: %+v", b)
 	case b.Available < floor:
 		return fmt.Errorf("available %d is below %d", b.Available, floor)
@@ -66,4 +68,7 @@ type Bucket struct {
 	Lapsed []Grant
 	// Wallet is nil unless the wallet has had a plan, an amended grant or an update of its debt limits.
 	Wallet *WalletState
+	// Lots is nil until a wallet's credits change in store format 5. From then on, Wallet is set, Grants is derived by
+	// [Bucket.SetLots], and Lapsed no longer changes.
+	Lots *lots.Wallet
 }

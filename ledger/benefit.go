@@ -116,7 +116,7 @@ func (v *View) withinLimits(amount int64) int64 {
 
 // ownFunds returns the amount that the bucket can pay without adding to a wallet's debt. Existing debt is not
 // subtracted, because grants that are restricted to kinds do not repay debt and so remain fully spendable.
-func (v *View) ownFunds() int64 { return v.available() + max(0, -v.Bucket.unrestricted()) }
+func (v *View) ownFunds() int64 { return v.available() + v.payer().Debt() }
 
 // checkFunds returns nil if the bucket can pay the amount. Otherwise it returns a rejection, or a request for funds
 // from the other buckets. If upTo is set, it is enough that the bucket can pay part of the amount without overdrawing a

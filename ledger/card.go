@@ -28,6 +28,9 @@ func (b *Bucket) End() (end time.Time) {
 	if b.unrestricted() > 0 || len(b.Plans()) > 0 || slices.ContainsFunc(b.Grants, permanent) {
 		return end
 	}
+	if b.Lots != nil {
+		end = b.Lots.LastEnd
+	}
 	for _, g := range slices.Concat(b.Grants, b.Lapsed) {
 		end = Later(end, g.Expires)
 	}
@@ -42,63 +45,24 @@ func (b *Bucket) Ended(now time.Time) bool {
 
 // extendCard gives all of a wallet's grants a new expiry, and restores those that have expired.
 func extendCard(v *BudgetView, c *Command) BudgetDecision {
-	end := c.Terms.Ends
-	if r := checkFuture("expire_time", end, v.Now); r != nil {
-		return BudgetDecision{Rejection: r}
-	}
-	refuse := func(message, advice string) BudgetDecision {
-		return BudgetDecision{Rejection: &Rejection{
-			Code: GrantIllegalState, Field: "wallet", Value: v.Budget.ID.String(), Message: message, Instead: advice,
-		}}
-	}
-	const singly = "change single grants (coffer wallet extend)"
-	d, b := editWallet(v)
+	b := v.Buckets[0]
 	switch {
-	case len(b.Wallet.Plans) > 0 || len(b.Wallet.Periods) > 0:
-		return refuse("has plans or scheduled grants", singly)
-	case b.unrestricted() > 0 && !end.IsZero():
-		return refuse("has credits that belong to no grant, and so cannot expire", singly)
+	case b.Wallet != nil && len(b.Wallet.Plans)+len(b.Wallet.Periods) > 0:
+		return refuseExtension(v, "has plans or scheduled grants", extendSingly)
+	case b.unrestricted() > 0 && !c.Terms.Ends.IsZero():
+		return refuseExtension(v, "has credits that belong to no grant, and so cannot expire", extendSingly)
 	}
-	extended := false
-	for _, g := range slices.Concat(b.Grants, d.Lapsed) {
-		if a := b.Amendment(g.Seq); g.Key != "" && (a == nil || !a.Voided) {
-			d.restore(c, g.Seq, end)
-			b.amend(Amendment{Seq: g.Seq, At: v.Now, Expires: end})
-			extended = true
-		}
-	}
-	switch {
-	case !extended:
-		return refuse("has no grant that can be extended", "grant the amount again (coffer wallet grant)")
-	case len(b.Grants) > MaxGrants || b.Funded > MaxSum:
-		return refuse("has too many expired grants to restore", singly)
-	}
-	d.record(c, EntrySchedule, 0, 0, c.ID)
-	out := d.save(v, c)
-	out.Result.Outcome.Amount = b.Available - b.unrestricted()
-	return out
+	return v.credits().extendCard(v, c)
 }
 
-// restore gathers a grant's credits, whether or not they have expired, under a new expiry. Credits that were written off
-// below store format 4 stay lost, because their terms are unknown.
-func (d *walletDecision) restore(c *Command, seq uint64, expires time.Time) {
-	b := d.wallet[0]
-	belongs := func(g Grant) bool { return g.Seq == seq && g.Key != "" }
-	var whole Grant
-	for i, g := range slices.Concat(d.Lapsed, b.Grants) {
-		if !belongs(g) {
-			continue
-		}
-		if i < len(d.Lapsed) && g.Amount > 0 {
-			d.record(c, EntryBreakage, g.Amount, seq, g.Key)
-		}
-		g.Amount += whole.Amount
-		whole = g
-	}
-	if whole.Seq == 0 {
-		return
-	}
-	whole.Expires = expires
-	d.Lapsed = slices.DeleteFunc(d.Lapsed, belongs)
-	b.Grants = append(slices.DeleteFunc(b.Grants, belongs), whole)
+const extendSingly = "change single grants (coffer wallet extend)"
+
+func refuseExtension(v *BudgetView, message, advice string) BudgetDecision {
+	return BudgetDecision{Rejection: &Rejection{
+		Code: GrantIllegalState, Field: "wallet", Value: v.Budget.ID.String(), Message: message, Instead: advice,
+	}}
+}
+
+func nothingToExtend(v *BudgetView) BudgetDecision {
+	return refuseExtension(v, "has no grant that can be extended", "grant the amount again (coffer wallet grant)")
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 )
 
 // View is the state that a decision reads. Decide modifies only Scratch.
@@ -33,6 +35,8 @@ type View struct {
 	Limits []LimitView
 	// Code is the state of the command's coupon code. It is nil until a decision returns NeedCode.
 	Code *CodeView
+	// Wallets is set if the budget is a wallet and the store has format 5 or higher. The decision then uses lots.
+	Wallets Wallets
 	// Format is the highest store format that the decision may write.
 	Format uint64
 	// Format3 allows store format 3 whatever Format is.
@@ -58,6 +62,12 @@ type View struct {
 	restored []Entry
 	// undone is the refund that the command takes back, or nil.
 	undone *Receipt
+	// owner is the wallet that has the lots of a merged wallet, or nil.
+	owner *Bucket
+	// retaken is the return that the command takes back from lots, or nil. The command may then leave the wallet with
+	// formerDebt, whatever the policy allows: that is what it owes now, or owed before that return.
+	retaken    *lots.Cause
+	formerDebt int64
 }
 
 // Scratch is memory for a decision; see [View].
@@ -116,6 +126,8 @@ type Decision struct {
 	Wallet *WalletState
 	// Restored is appended to the ledger before Entry. It adds back the expired credits that pay for Entry.
 	Restored []Entry
+	// Lots, if not nil, is applied instead of Grants, Lapsed, Wallet and Restored. Its entries include Entry.
+	Lots *WalletChanges
 	// Amends is set if writing Attempt must set [Reservation.Amended].
 	Amends bool
 }
@@ -134,7 +146,7 @@ func decide(v *View, c *Command) Decision {
 	if v.Row.Archive != 0 {
 		return reject(v.Row.Archived())
 	}
-	v = v.withEligibility(c).withCard(c)
+	v = v.withOwner().withEligibility(c).withCard(c)
 	if v.Row.InCart || c.Step != nil {
 		if d, ok := decideInCart(v, c); ok {
 			return d

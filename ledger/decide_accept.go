@@ -42,36 +42,40 @@ func accept(v *View, c *Command, ch change) Decision {
 			return reject(r)
 		}
 	}
-	after, r := apply(v.Bucket, ch.delta, v.Budget.Policy.Floor())
-	if r != nil {
+
+	scratch.entry = Entry{
+		Type: ch.entry, Order: v.Row.Key.Order, Benefit: v.Row.Key.Benefit, Attempt: a.Number, EventSeq: v.Row.EventSeq + 1,
+		Delta: ch.delta, RefersTo: ch.refers, Cause: cmp.Or(ch.cause, c.ID), Correlation: correlation(c, a), CodeID: a.RedeemedCode(),
+	}
+	rc := Receipt{Op: c.Op, ID: c.ID, Request: c.Canonical(), Sink: ch.sink, Outcome: Outcome{
+		State: a.State, Amount: ch.amount, Held: a.Leg.Held, Committed: a.Leg.Committed, Reversed: a.Leg.Reversed,
+		Expires: a.Expires, At: Later(v.Now, v.Bucket.Time), Bucket: v.Bucket.ID, Late: ch.late,
+	}}
+	d := Decision{Attempt: a, Counts: counts, Entry: &scratch.entry}
+	if r := v.pay(c, &d, &rc); r != nil {
 		return reject(r)
 	}
-	movedGrants, grants, wallet := v.applyToGrants(a, ch.delta.Available)
-	at := Later(v.Now, v.Bucket.Time)
-	o := Outcome{
-		State: a.State, Amount: ch.amount, Held: a.Leg.Held, Committed: a.Leg.Committed, Reversed: a.Leg.Reversed,
-		Expires: a.Expires, At: at, Bucket: v.Bucket.ID, Seq: v.Bucket.Seq + 1, Late: ch.late,
+
+	rc.Outcome.Seq = d.Entry.Seq
+	a.Receipts = append(slices.Clip(a.Receipts), rc)
+	d.Result = resultOf(c, rc.Outcome, false)
+	return d
+}
+
+// pay gives the entry of d its Seq and balances. For a wallet, it also decides which credits pay or return.
+func (v *View) pay(c *Command, d *Decision, rc *Receipt) (r *Rejection) {
+	en := d.Entry
+	if v.Wallets != nil && en.Delta.Available != 0 {
+		return v.payWithLots(c, d, rc)
 	}
-	a.Receipts = append(slices.Clip(a.Receipts), Receipt{Op: c.Op, ID: c.ID, Request: c.Canonical(), Outcome: o, Sink: ch.sink, Grants: movedGrants})
-	cause := ch.cause
-	if cause == "" {
-		cause = c.ID
+
+	en.Seq = v.Bucket.Seq + 1
+	en.After, r = apply(v.Bucket, en.Delta, v.Budget.Policy.Floor())
+	if r == nil && v.Wallets == nil {
+		rc.Grants, d.Grants, d.Wallet = v.applyToGrants(d.Attempt, en.Delta.Available)
+		d.Lapsed, d.Restored = v.Bucket.Lapsed, v.restored
 	}
-	scratch.entry = Entry{
-		Seq: o.Seq, Type: ch.entry, Order: v.Row.Key.Order, Benefit: v.Row.Key.Benefit, Attempt: a.Number,
-		EventSeq: v.Row.EventSeq + 1, Delta: ch.delta, After: after, RefersTo: ch.refers, Cause: cause, Correlation: correlation(c, a),
-		CodeID: a.RedeemedCode(),
-	}
-	return Decision{
-		Result:   resultOf(c, o, false),
-		Attempt:  a,
-		Counts:   counts,
-		Grants:   grants,
-		Lapsed:   v.Bucket.Lapsed,
-		Wallet:   wallet,
-		Restored: v.restored,
-		Entry:    &scratch.entry,
-	}
+	return r
 }
 
 // limitDeltas returns the change in usage of each limit if a replaces the stored attempt, or nil if no usage changes.

@@ -24,6 +24,8 @@ type BudgetView struct {
 	// Into is the wallet that [Command.MergeInto] names, and IntoBucket its bucket. Both are nil if it is absent.
 	Into       *Budget
 	IntoBucket *Bucket
+	// Wallets is set if the budget is a wallet and the store has format 5 or higher. The decision then uses lots.
+	Wallets Wallets
 	// Format is the highest store format that the decision may write.
 	Format uint64
 	// Format3 allows store format 3 whatever Format is.
@@ -85,6 +87,11 @@ type BudgetDecision struct {
 	Wallet *WalletState
 	// Grant, if not nil, replaces BudgetView.Grant.
 	Grant *BudgetReceipt
+	// Lots, if not nil, is applied instead of Entries, Grants, Lapsed and Wallet.
+	Lots *WalletChanges
+
+	// prolonged is the amount of the unspent and allocated credits whose expiry changes.
+	prolonged int64
 }
 
 // DecideBudget returns the effect of a normalized, valid budget command. It is a pure function.
@@ -138,7 +145,7 @@ func DecideBudget(v *BudgetView, c *Command) BudgetDecision {
 	case OpVoidGrant, OpUpdateGrant, OpSetPlan, OpEndPlan:
 		return decideOnGrants(v, c)
 	case OpBreakage:
-		return breakage(v, c)
+		return v.credits().expire(v, c)
 	default:
 		return BudgetDecision{Rejection: Invalid("operation", c.Op.String(), "a command on a budget", "is not a budget command")}
 	}
@@ -235,11 +242,8 @@ func fund(v *BudgetView, c *Command) BudgetDecision {
 	if _, isTransfer := TransferOf(c.ID); v.Budget.State == BudgetClosed && !isTransfer {
 		return illegalBudgetState(v.Budget, c, "OPEN or FROZEN")
 	}
-	if c.hasGrantTerms() {
+	if c.hasGrantTerms() || v.Budget.Kind == KindWallet {
 		return grant(v, c)
-	}
-	if v.atLeast(4) && v.Buckets[0].Debt() > 0 {
-		return topUp(v, c)
 	}
 	n := int64(v.Budget.Buckets())
 	shares := make([]int64, len(v.Buckets))
@@ -265,8 +269,8 @@ func defund(v *BudgetView, c *Command) BudgetDecision {
 			Requested: c.Amount, Available: total, Message: "exceeds what " + v.Budget.label() + " has available",
 		}}
 	}
-	if v.Buckets[0].Grants != nil {
-		return withdraw(v, c)
+	if v.Budget.Kind == KindWallet {
+		return v.credits().defund(v, c)
 	}
 	return applyShares(v, c, EntryDefund, Apportion(c.Amount, available), -1)
 }

@@ -104,7 +104,7 @@ func reclaimCharge(v *View, c *Command, a *Attempt) Decision {
 		return reject(holdsMoneyRejection(h))
 	}
 	amount := failure.Outcome.Amount
-	v, r := v.withLapsed(c, a, amount)
+	v, r := v.takingBack(c, a, amount)
 	if r != nil {
 		return reject(r)
 	}
@@ -137,7 +137,7 @@ func acceptWithoutEntry(v *View, c *Command, a *Attempt) Decision {
 // checkDebtCap rejects an amount that would exceed the wallet's allowed debt. The first rejection opens a case so
 // that an operator sees the unpaid work. A retry succeeds once the wallet is funded.
 func checkDebtCap(v *View, a *Attempt, amount int64) *Decision {
-	left := v.available() + v.Budget.Policy.Debt()
+	left := v.available() + max(v.Budget.Policy.Debt(), v.formerDebt)
 	if amount == 0 || amount <= left {
 		return nil
 	}

@@ -70,8 +70,7 @@ func (d *walletDecision) end(v *BudgetView, c *Command, grants []Grant) BudgetDe
 	return d.BudgetDecision
 }
 
-// grant adds a grant to a wallet. If the wallet is in debt and the grant is not restricted to kinds, the amount first
-// repays the debt. The repayment gets its own FUND entry, so that the other FUND entry has exactly the grant's amount.
+// grant adds credits to a wallet, now or at their start.
 func grant(v *BudgetView, c *Command) BudgetDecision {
 	if v.Budget.Kind != KindWallet {
 		return BudgetDecision{Rejection: &Rejection{
@@ -86,110 +85,9 @@ func grant(v *BudgetView, c *Command) BudgetDecision {
 	if c.terms().Starts.After(v.Now) {
 		return scheduleGrant(v, c, expires)
 	}
-	b := v.Buckets[0]
-	grants, ok := evictExhausted(slices.Clone(b.Grants))
-	if !ok {
-		return BudgetDecision{Rejection: &Rejection{
-			Code: GrantLimit, Field: "wallet", Value: v.Budget.ID.String(), Limit: fmt.Sprintf("%d grants at once", MaxGrants), Message: "has the maximum number of unspent grants",
-		}}
-	}
-	d, repayment := newWalletDecision(v), int64(0)
-	if len(c.Kinds) == 0 {
-		repayment = min(c.Amount, max(0, -b.unrestricted()))
-	}
-	if repayment > 0 {
-		if r := d.add(c, EntryFund, repayment, 0, c.ID); r != nil {
-			return BudgetDecision{Rejection: r}
-		}
-	}
-	g := Grant{Seq: d.wallet[0].Seq, Key: c.ID, Priority: c.Priority, Expires: expires, Kinds: c.Kinds, Free: c.terms().Free}
-	g.Amount = c.Amount - repayment
-	if g.Amount > 0 {
-		g.Seq++
-		if r := d.add(c, EntryFund, g.Amount, g.Seq, c.ID); r != nil {
-			return BudgetDecision{Rejection: r}
-		}
-		grants = append(grants, g)
-		slices.SortFunc(grants, compareGrants)
-	}
-	d.repaid(g, repayment)
-	if d.Wallet != nil && grants == nil {
-		grants = []Grant{} // nil would leave the wallet's state unchanged
-	}
-	return d.end(v, c, grants)
-}
 
-// withdraw defunds a wallet that has grants, in reverse spending order: unrestricted funds first, then the grants
-// from last to first.
-func withdraw(v *BudgetView, c *Command) BudgetDecision {
-	b, d := v.Buckets[0], newWalletDecision(v)
-	grants, rest := slices.Clone(b.Grants), c.Amount
-	take := func(part int64, grantSeq uint64) *Rejection {
-		if part <= 0 {
-			return nil
-		}
-		rest -= part
-		return d.add(c, EntryDefund, -part, grantSeq, c.ID)
-	}
-	r := take(min(rest, b.unrestricted()), 0)
-	for i := len(grants) - 1; i >= 0 && r == nil; i-- {
-		if g := &grants[i]; !g.Expired(v.Now) {
-			part := min(rest, g.Amount)
-			g.Amount -= part
-			r = take(part, g.Seq)
-			// Record the defunded part, so that voiding the grant later does not remove it again.
-			if v.atLeast(3) && part > 0 {
-				d.lapse(&Grant{Seq: g.Seq}, part)
-			}
-		}
-	}
-	if r != nil {
-		return BudgetDecision{Rejection: r}
-	}
-	return d.end(v, c, grants)
-}
-
-// breakage renews the plans that are due and writes off expired grants, with one entry per grant for its unspent
-// amount, even if that is zero. It needs no receipt because a retry finds nothing to do.
-func breakage(v *BudgetView, c *Command) BudgetDecision {
-	d := newWalletDecision(v)
-	if v.Buckets[0].RenewalDue(v.Now) {
-		d, _ = renewed(v.Buckets[0], v.Now, v.Format)
-	}
-	b := d.wallet[0]
-	var grants []Grant
-	for _, g := range b.Grants {
-		if g.Expired(v.Now) {
-			if r := d.add(c, EntryBreakage, -g.Amount, g.Seq, g.Key); r != nil {
-				return BudgetDecision{Rejection: r}
-			}
-			// An empty grant is recorded only if it is the wallet's last, so that a gift card remembers its end.
-			if v.atLeast(3) && g.Amount > 0 || v.atLeast(4) && len(b.Grants) == 1 && len(d.Lapsed) == 0 {
-				d.lapse(&g, g.Amount)
-			}
-			continue
-		}
-		grants = append(grants, g)
-	}
-	nextDue := b.imminentRenewal(v.Now)
-	for _, due := range b.DueTimes() {
-		if due.Seq != 0 && (nextDue.IsZero() || due.At.Before(nextDue)) {
-			nextDue = due.At
-		}
-	}
-	switch {
-	case len(d.Entries) > 0:
-		out := d.end(v, c, append([]Grant{}, grants...)) // never nil, which would leave the grants unchanged
-		out.Receipt = nil
-		return out
-	case !nextDue.IsZero():
-		return BudgetDecision{Rejection: &Rejection{
-			Code: NotDue, State: v.Budget.State.String(), RetryAfter: nextDue.Sub(v.Now),
-			Message: "the next grant of " + v.Budget.label() + " expires at " + formatTime(nextDue),
-		}}
-	default:
-		return BudgetDecision{Result: Result{Budget: v.Budget.ID, Definition: v.Budget, Totals: totalOf(v.Buckets), Replayed: true}}
-	}
+	g := Grant{Key: c.ID, Priority: c.Priority, Expires: expires, Kinds: c.Kinds, Free: c.terms().Free, Amount: c.Amount}
+	return v.credits().fund(v, c, g)
 }
 
 // CreatedGrant reports whether the receipt's command is the FUND that created g, by comparing their terms. Because a
@@ -200,4 +98,23 @@ func (r *BudgetReceipt) CreatedGrant(g *Grant, refundExpiry time.Time) bool {
 	return r.Op == OpFund && requestField(r.Op, r.Request, "free") == flagValue(g.Free) &&
 		(g.Expires.Equal(fundedExpiry) || (fundedExpiry.Before(g.Expires) && !g.Expires.After(refundExpiry))) &&
 		requestField(r.Op, r.Request, "priority") == itoa(int64(g.Priority)) && requestField(r.Op, r.Request, "kinds") == strings.Join(g.Kinds, ",")
+}
+
+// nothingDue answers a BREAKAGE that finds nothing to renew or write off.
+func nothingDue(v *BudgetView) BudgetDecision {
+	b := v.Buckets[0]
+	nextDue := b.imminentRenewal(v.Now)
+	for _, due := range b.DueTimes() {
+		if due.Seq != 0 && (nextDue.IsZero() || due.At.Before(nextDue)) {
+			nextDue = due.At
+		}
+	}
+
+	if nextDue.IsZero() {
+		return BudgetDecision{Result: Result{Budget: v.Budget.ID, Definition: v.Budget, Totals: totalOf(v.Buckets), Replayed: true}}
+	}
+	return BudgetDecision{Rejection: &Rejection{
+		Code: NotDue, State: v.Budget.State.String(), RetryAfter: nextDue.Sub(v.Now),
+		Message: "the next grant of " + v.Budget.label() + " expires at " + formatTime(nextDue),
+	}}
 }

@@ -125,7 +125,7 @@ func reinstateAmount(v *View, c *Command, a *Attempt, rc *Receipt) Decision {
 		delta: Balances{Available: -amount, Reversed: -amount},
 	}
 	if rc.Sink == nil {
-		lapsedView, r := v.withLapsed(c, a, amount)
+		lapsedView, r := v.takingBack(c, a, amount)
 		if r != nil {
 			return reject(r)
 		}

@@ -151,7 +151,7 @@ func commitReturned(v *View, c *Command, next *Attempt, amount int64, late bool)
 	if h := v.Row.holder(next.Number); h != nil {
 		return reject(holdsMoneyRejection(h))
 	}
-	v, r := v.withLapsed(c, next, amount)
+	v, r := v.takingBack(c, next, amount)
 	if r != nil {
 		return reject(r)
 	}

@@ -5,11 +5,13 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 )
 
 // Bounds of grants.
 const (
-	// MaxGrants is the maximum number of grants in a wallet. Exhausted grants are evicted to make room.
+	// MaxGrants is the number of grants that a receipt names. Up to store format 4, it is also the most in a wallet.
 	MaxGrants = 64
 	// MaxPriority is the largest priority value. Grants with this value are spent last.
 	MaxPriority = 1000
@@ -71,21 +73,6 @@ func sumCredits(grants []Grant) (sum int64) {
 	return sum
 }
 
-// hasGrant reports whether the wallet lists the grant with the given Seq.
-func (b *Bucket) hasGrant(seq uint64) bool {
-	return slices.ContainsFunc(b.Grants, func(g Grant) bool { return g.Seq == seq })
-}
-
-// spendableOf returns the unexpired credits of the grant with the given Seq.
-func (b *Bucket) spendableOf(seq uint64, now time.Time) (n int64) {
-	for i := range b.Grants {
-		if g := &b.Grants[i]; g.Seq == seq && !g.Expired(now) {
-			n += g.Amount
-		}
-	}
-	return n
-}
-
 // Ineligible returns the part of the available balance that cannot pay for a charge of the given kind, because it is in
 // grants that have expired or are restricted to other kinds.
 func (b *Bucket) Ineligible(kind string, now time.Time) (n int64) {
@@ -111,6 +98,9 @@ func (b *Bucket) ExpiredCredits(now time.Time) (n int64) {
 // expired grants and their credits are removed. Expired credits cannot be spent, even if the scanner has not written
 // their BREAKAGE entry yet.
 func (b *Bucket) Current(now time.Time) Bucket {
+	if b.Lots != nil {
+		return b.currentLots(now)
+	}
 	if b.RenewalDue(now) {
 		// The format affects only what is stored.
 		_, after := renewed(b, now, 0)
@@ -134,7 +124,7 @@ func (b *Bucket) Current(now time.Time) Bucket {
 // withEligibility returns a copy of v in which the fields kind and ineligible are set for the command. It returns v
 // itself if the bucket never had a grant.
 func (v *View) withEligibility(c *Command) *View {
-	if v.Bucket == nil || v.Bucket.Grants == nil {
+	if v.Bucket == nil || v.Bucket.Grants == nil && v.owner == nil {
 		return v
 	}
 	viewCopy, attributes := *v, c.Attributes
@@ -146,9 +136,13 @@ func (v *View) withEligibility(c *Command) *View {
 			viewCopy.kind = a.Value
 		}
 	}
-	viewCopy.ineligible = v.Bucket.Ineligible(viewCopy.kind, v.Now)
+	eligible := v.payer().Available - v.payer().Ineligible(viewCopy.kind, v.Now)
+	viewCopy.ineligible = v.Bucket.Available - eligible
 	return &viewCopy
 }
+
+// payer returns the bucket whose funds pay for the command.
+func (v *View) payer() *Bucket { return cmp.Or(v.owner, v.Bucket) }
 
 // available returns the part of the available balance that may pay for the command.
 func (v *View) available() int64 { return v.Bucket.Available - v.ineligible }
@@ -163,16 +157,20 @@ func (v *View) overdraftAllowance() int64 {
 	if v.byCard {
 		overdraft = 0
 	}
-	if unrestricted := v.Bucket.unrestricted(); v.atLeast(3) && v.available() > unrestricted {
+	overdraft = max(overdraft, v.formerDebt)
+	if unrestricted := v.payer().unrestricted(); v.atLeast(3) && v.available() > unrestricted {
 		return max(overdraft, -unrestricted)
 	}
 	return overdraft
 }
 
-// evictExhausted removes exhausted grants if the list is full, and reports whether another grant fits.
-func evictExhausted(grants []Grant) ([]Grant, bool) {
-	if len(grants) >= MaxGrants {
-		grants = slices.DeleteFunc(grants, func(g Grant) bool { return g.Amount == 0 })
+// Debt returns what the wallet owes.
+func (b *Bucket) Debt() int64 { return max(0, -b.unrestricted()) }
+
+// Extended reports whether the expiry of one of the wallet's Grants was changed after it was granted.
+func (b *Bucket) Extended(g *Grant) bool {
+	if b.Lots == nil {
+		return b.Amendment(g.Seq) != nil
 	}
-	return grants, len(grants) < MaxGrants
+	return slices.ContainsFunc(b.Lots.Lots, func(l lots.Lot) bool { return l.Extended && l.Listing.Entry == g.Seq })
 }

@@ -48,3 +48,56 @@ func (a *Attempt) Payers(n int) (spent, held []Grant) {
 	}
 	return spent, held
 }
+
+// payers returns the grants that pay for the attempt's held and spent amounts, in the order in which they were drawn
+// on. It derives them from the receipts. Unrestricted funds appear as a grant with Seq 0.
+func (a *Attempt) payers() (paid []Grant) {
+	net := int64(0) // amount that is held or spent after the receipts so far
+	for i := range a.Receipts {
+		r := &a.Receipts[i]
+		if r.Outcome.Seq == 0 {
+			continue
+		}
+		taken := r.Outcome.Held + r.Outcome.Committed - r.Outcome.Reversed - net
+		net += taken
+		// An adjustment receipt merges several changes, which cannot be replayed in order, so it stores the payers.
+		if r.Adjustment != nil {
+			if paid = slices.Clone(r.Adjustment.Payers); len(paid) == 0 && net > 0 {
+				paid = []Grant{{Amount: net}}
+			}
+			continue
+		}
+		for _, g := range r.Grants {
+			if g.Amount > 0 {
+				paid = append(paid, g)
+				taken -= g.Amount
+			}
+		}
+		if taken > 0 {
+			paid = append(paid, Grant{Amount: taken})
+		}
+		for taken < 0 && len(paid) > 0 {
+			last := &paid[len(paid)-1]
+			part := min(-taken, last.Amount)
+			taken += part
+			if last.Amount -= part; last.Amount == 0 {
+				paid = paid[:len(paid)-1]
+			}
+		}
+	}
+	return paid
+}
+
+// sumGrants merges the elements that belong to the same grant. Positive and negative amounts are summed separately, so
+// a grant appears at most twice in the result.
+func sumGrants(grants []Grant) (sums []Grant) {
+	for _, g := range grants {
+		i := slices.IndexFunc(sums, func(s Grant) bool { return s.Seq == g.Seq && s.Free == g.Free && (s.Amount > 0) == (g.Amount > 0) })
+		if i < 0 {
+			sums = append(sums, g)
+			continue
+		}
+		sums[i].Amount, sums[i].Expires = sums[i].Amount+g.Amount, Later(sums[i].Expires, g.Expires)
+	}
+	return sums
+}

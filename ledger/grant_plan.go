@@ -56,24 +56,42 @@ func decideOnGrants(v *BudgetView, c *Command) BudgetDecision {
 	switch {
 	case v.Budget.Kind != KindWallet:
 		return BudgetDecision{Rejection: notAWallet(v.Budget)}
-	case c.Op == OpVoidGrant && !v.Buckets[0].MergedInto().IsZero():
-		moved := "has moved to wallet " + v.Buckets[0].MergedInto().String()
-		const advice = "take an amount from that wallet (coffer wallet void --amount, or coffer budget defund)"
-		return BudgetDecision{Rejection: grantStateRejection(c.Terms.Name, moved, advice)}
-	case c.Op == OpVoidGrant && c.Amount != 0:
-		return voidPart(v, c)
 	case c.Op == OpVoidGrant:
-		return voidGrant(v, c)
+		return v.credits().void(v, c)
 	case v.Budget.State == BudgetClosed:
 		return illegalBudgetState(v.Budget, c, "OPEN or FROZEN")
-	case c.extendsCard():
-		return extendCard(v, c)
 	case c.Op == OpUpdateGrant:
 		return updateGrant(v, c)
 	case c.Op == OpEndPlan:
 		return endPlan(v, c)
 	}
-	return setPlan(v, c)
+
+	if r := cmp.Or(v.Budget.checkCurrency(c), checkFuture("end_time", c.Terms.Ends, v.Now)); r != nil {
+		return BudgetDecision{Rejection: r}
+	}
+	return v.credits().setPlan(v, c)
+}
+
+// updateGrant changes or removes the expiry of a grant or a gift card.
+func updateGrant(v *BudgetView, c *Command) BudgetDecision {
+	if r := checkFuture("expire_time", c.Terms.Ends, v.Now); r != nil {
+		return BudgetDecision{Rejection: r}
+	}
+	if c.extendsCard() {
+		return extendCard(v, c)
+	}
+	return v.credits().extend(v, c)
+}
+
+// reschedule changes the expiry of a grant that has not started.
+func (p *Plan) reschedule(c *Command) *Rejection {
+	expires := c.Terms.Ends
+	if !expires.IsZero() && !expires.After(p.Next) {
+		return Invalid("expire_time", formatTime(expires), "after "+formatTime(p.Next), "is not after the start")
+	}
+
+	p.Key, p.Ends = c.ID, expires
+	return nil
 }
 
 // addPlan adds a plan. b must be a working copy from editWallet.
@@ -103,44 +121,36 @@ func scheduleGrant(v *BudgetView, c *Command, expires time.Time) BudgetDecision 
 	return d.save(v, c)
 }
 
-// setPlan creates a plan or replaces its terms. A new plan grants the full amount for the current period, and nothing
-// for earlier periods. New terms apply from the next period. With Terms.Immediate, that period starts now.
-func setPlan(v *BudgetView, c *Command) BudgetDecision {
-	t := c.Terms
-	if r := cmp.Or(v.Budget.checkCurrency(c), checkFuture("end_time", t.Ends, v.Now)); r != nil {
-		return BudgetDecision{Rejection: r}
-	}
-	d, b := editWallet(v)
-	i := findPlan(b.Wallet.Plans, t.Name, true)
+// planNamed returns a recurring plan, which it adds if necessary. b must own its state.
+func (b *Bucket) planNamed(name string, now time.Time) (*Plan, *Rejection) {
+	i := findPlan(b.Wallet.Plans, name, true)
 	if i < 0 {
 		i = len(b.Wallet.Plans)
-		if r := b.addPlan(Plan{Name: t.Name, Cycle: Cycle{Anchor: v.Now}}); r != nil {
-			return BudgetDecision{Rejection: r}
+		if r := b.addPlan(Plan{Name: name, Cycle: Cycle{Anchor: now}}); r != nil {
+			return nil, r
 		}
 	}
-	p := &b.Wallet.Plans[i]
-	period := d.recordPeriod(p)
+	return &b.Wallet.Plans[i], nil
+}
+
+// setTerms replaces a plan's terms. A new plan grants the full amount for the current period, and nothing for earlier
+// periods. New terms apply from the next period. With Terms.Immediate, that period starts now.
+func (p *Plan) setTerms(c *Command, now time.Time) *Rejection {
+	t := c.Terms
 	p.Key, p.Amount, p.Rollover, p.Priority, p.Kinds, p.Ends = c.ID, c.Amount, t.Rollover, c.Priority, c.Kinds, t.Ends
 	p.Free = t.Free
 	p.Cycle = Cycle{Per: t.Per, Anchor: cmp.Or(t.Starts, p.Cycle.Anchor), Zone: t.Zone}
+
 	switch {
 	case p.Current.Seq == 0:
-		if p.Next = Later(v.Now, p.Cycle.Anchor); !p.Renews() {
-			return BudgetDecision{Rejection: Invalid("end_time", formatTime(p.Ends), "after "+formatTime(p.Next), "is not after the anchor")}
+		p.Next = Later(now, p.Cycle.Anchor)
+		if !p.Renews() {
+			return Invalid("end_time", formatTime(p.Ends), "after "+formatTime(p.Next), "is not after the anchor")
 		}
 	case t.Immediate:
-		p.Next = v.Now
-		if period != nil {
-			period.Ends = v.Now
-		}
-		// Expire the current grant unless it was voided. An amendment of a plan's current grant can only be a void.
-		if b.Amendment(p.Current.Seq) == nil {
-			b.setExpiry(p.Current.Seq, v.Now, v.Now)
-		}
+		p.Next = now
 	}
-	d.record(c, EntrySchedule, 0, 0, c.ID)
-	d.renew(v.Now)
-	return d.save(v, c)
+	return nil
 }
 
 // endPlan stops a plan's renewals. The credits of the current period last until it ends.

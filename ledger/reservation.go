@@ -3,6 +3,8 @@ package ledger
 import (
 	"strings"
 	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 )
 
 // State is the state of one attempt of a reservation.
@@ -65,6 +67,8 @@ type Attempt struct {
 	CommitSeq uint64
 	// Overdrawn is the part of the held and spent amounts that took a wallet into debt. It requires store format 4.
 	Overdrawn int64
+	// Charge records which of a wallet's credits pay for the attempt, or is nil. It requires store format 5.
+	Charge *lots.Charge
 	// CaseOpened is set once a rejected late commit or an unpaid delivered charge has opened a case.
 	CaseOpened  bool
 	Correlation string
@@ -117,7 +121,7 @@ func (r *Reservation) receipts() int {
 func (r *Reservation) size() (n int) {
 	for i := range r.Attempts {
 		a := &r.Attempts[i]
-		n += len(a.Correlation) + len(canonicalAttributes(a.Attributes)) + 64
+		n += len(a.Correlation) + len(canonicalAttributes(a.Attributes)) + a.Charge.Size() + 64
 		for j := range a.Uses {
 			n += len(a.Uses[j].Limit) + 16
 		}
@@ -194,6 +198,9 @@ type Outcome struct {
 	Seq    uint64
 	// Late is set for a Commit that arrived after Expire and was accepted under the RECLAIM policy.
 	Late bool
+	// Expired is the part of what returned to a wallet that had expired, and is therefore not in its balance. It requires
+	// store format 5.
+	Expired int64
 }
 
 // Overdue reports whether the hold is past its expiry time but not yet expired by the scanner. It can still be

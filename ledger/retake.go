@@ -27,7 +27,7 @@ func retake(v *View, c *Command, a *Attempt) Decision {
 	}
 	next := adjusted(v, c, a, c.Amount)
 	added := next.Leg.Held - a.Leg.Held
-	v, r := v.withLapsed(c, a, added)
+	v, r := v.takingBack(c, a, added)
 	if r != nil {
 		return reject(r)
 	}

@@ -18,7 +18,7 @@ func CreatedValue(v *BudgetView, c *Command, d *BudgetDecision) int64 {
 	case OpUpdate:
 		return policyValue(v, &v.Budget.Policy, &d.Budget.Policy)
 	case OpUpdateGrant:
-		return extensionValue(v, c, d)
+		return max(extensionValue(v, c, d), d.prolonged)
 	case OpSetPlan:
 		return planValue(v, c, d)
 	case OpClose:
@@ -37,6 +37,9 @@ func (b Balances) returnable() int64 { return b.Reserved + b.Committed - b.Rever
 
 // restorable returns the written-off credits, which a late success or an undone refund can bring back.
 func (b *Bucket) restorable(now time.Time) (sum int64) {
+	if b.Lots != nil {
+		return b.Lots.Expired
+	}
 	for _, g := range b.Lapsed {
 		if g.Expired(now) {
 			sum = addCapped(sum, g.Amount)
@@ -45,7 +48,7 @@ func (b *Bucket) restorable(now time.Time) (sum int64) {
 	return sum
 }
 
-// displacedValue covers a grant that fills its wallet's list. Credits that return and find no room lose their expiry.
+// displacedValue covers a grant that fills the list of a wallet without lots. Credits that return and find no room lose their expiry.
 func displacedValue(b *Bucket, d *BudgetDecision) int64 {
 	unspent := 0
 	for _, g := range d.Grants {
@@ -53,7 +56,7 @@ func displacedValue(b *Bucket, d *BudgetDecision) int64 {
 			unspent++
 		}
 	}
-	if unspent < MaxGrants {
+	if unspent < MaxGrants || b.Lots != nil {
 		return 0
 	}
 	return b.returnable()

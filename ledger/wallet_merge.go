@@ -4,8 +4,7 @@ import (
 	"slices"
 )
 
-// A merge is a CLOSE that names a successor. The closed wallet keeps its orders, and the store keeps it empty: it passes
-// on the credits that return to it, and fetches those that its orders need again.
+// A merge is a CLOSE that names a successor. The closed wallet keeps its orders, and the successor gets its credits.
 
 // MergeInto returns the wallet that a CLOSE merges its wallet into, or zero.
 func (c *Command) MergeInto() BudgetID {
@@ -28,12 +27,10 @@ func mergeWallet(v *BudgetView, c *Command) BudgetDecision {
 		return BudgetDecision{Rejection: r}
 	}
 	d := switchState(v, c, EntryClose, BudgetClosed, BudgetOpen)
-	edit, b := editWallet(v)
-	b.Wallet.MergedInto = v.Into.ID.String()
-	d.Wallet, d.Grants, d.Lapsed = b.Wallet, b.Grants, edit.Lapsed
+	b := v.Buckets[0]
 	d.Receipt.Removed = b.Available - b.ExpiredCredits(v.Now)
 	d.Result.Outcome.Amount = d.Receipt.Removed
-	return d
+	return v.credits().merge(v, c, d)
 }
 
 func checkMerge(v *BudgetView, c *Command) *Rejection {
@@ -63,10 +60,6 @@ func checkMerge(v *BudgetView, c *Command) *Rejection {
 		return refuse(v.Budget, " is in debt", "repay the debt, or merge the other way round")
 	case slices.ContainsFunc(from.Plans(), func(p Plan) bool { return p.Renews() }):
 		return refuse(v.Budget, " has a running plan or a scheduled grant", "end it, or merge the other way round")
-	}
-	_, _, moved := MoveCredits(from, v.IntoBucket, MaxSum, nil, v.Now)
-	if moved < from.Available-from.ExpiredCredits(v.Now) {
-		return &Rejection{Code: GrantLimit, Field: "into", Value: v.Into.ID.String(), Message: "has no room for the credits"}
 	}
 	return nil
 }

@@ -1,12 +1,6 @@
 package ledger
 
-import (
-	"slices"
-	"time"
-)
-
-// MaxAmendments is the maximum length of [WalletState.Amendments].
-const MaxAmendments = 2 * MaxGrants
+import "slices"
 
 // WalletState holds a wallet's plans, grant amendments and historical debt limits. A stored value is never modified;
 // decisions change a copy.
@@ -23,29 +17,19 @@ type WalletState struct {
 	MergedInto string
 	// Repayments lists the credits that have repaid debt, oldest first.
 	Repayments []Repayment
+	// Conversion is set once the wallet has lots. Amendments, Periods and Repayments then describe only earlier events.
+	Conversion Conversion
 }
 
-// Amendment records that a grant's terms changed after it was created. The receipts of earlier charges still have the
-// old terms, so refunds apply the amendment first.
-type Amendment struct {
-	// Seq identifies the grant.
-	Seq uint64
-	At  time.Time
-	// Expires is the new expiry, or zero for none. It is ignored for a voided grant, which ends at the time At.
-	Expires time.Time
-	// Voided is set if the grant was voided, and Collected if its spent credits were also recovered.
-	Voided, Collected bool
-}
-
-// expiry returns the amended expiry of g.
-func (a *Amendment) expiry(g *Grant) time.Time {
-	switch {
-	case !a.Voided:
-		return a.Expires
-	case g.Expired(a.At):
-		return g.Expires
+// clone returns a copy that may be modified. w may be nil.
+func (w *WalletState) clone() *WalletState {
+	if w == nil {
+		return &WalletState{}
 	}
-	return a.At
+
+	state := *w.withOwnPeriods()
+	state.Plans, state.Amendments = slices.Clone(state.Plans), slices.Clone(state.Amendments)
+	return &state
 }
 
 // Plans returns the wallet's recurring and scheduled grants. The caller must not modify them.
@@ -54,29 +38,6 @@ func (b *Bucket) Plans() []Plan {
 		return nil
 	}
 	return b.Wallet.Plans
-}
-
-// Amendment returns the amendment of the grant with the given Seq, or nil.
-func (b *Bucket) Amendment(seq uint64) *Amendment {
-	if b.Wallet != nil {
-		for i := range b.Wallet.Amendments {
-			if a := &b.Wallet.Amendments[i]; a.Seq == seq {
-				return a
-			}
-		}
-	}
-	return nil
-}
-
-// amend records an amendment. If the list is full, it evicts the oldest amendment of a grant that the wallet no longer
-// holds. b must be a working copy from editWallet.
-func (b *Bucket) amend(a Amendment) {
-	list := slices.DeleteFunc(b.Wallet.Amendments, func(o Amendment) bool { return o.Seq == a.Seq })
-	if len(list) == MaxAmendments {
-		i := max(0, slices.IndexFunc(list, func(o Amendment) bool { return !b.hasGrant(o.Seq) }))
-		list = slices.Delete(list, i, i+1)
-	}
-	b.Wallet.Amendments = append(list, a)
 }
 
 // Floor returns the lowest available balance that any policy has ever allowed for the bucket, given the floor of the
@@ -100,12 +61,9 @@ func (b *Bucket) Overdraft(currentOverdraft int64) int64 {
 // editWallet starts a decision that changes a wallet's grants and state. It returns the working copy to change.
 func editWallet(v *BudgetView) (*walletDecision, *Bucket) {
 	d := newWalletDecision(v)
-	b, state := d.wallet[0], WalletState{}
-	if b.Wallet != nil {
-		state = *b.Wallet.withOwnPeriods()
-		state.Plans, state.Amendments = slices.Clone(state.Plans), slices.Clone(state.Amendments)
-	}
-	b.Grants, b.Wallet, d.Wallet = append([]Grant{}, b.Grants...), &state, &state
+	b := d.wallet[0]
+	b.Grants, b.Wallet = append([]Grant{}, b.Grants...), b.Wallet.clone()
+	d.Wallet = b.Wallet
 	return d, b
 }
 

@@ -67,8 +67,8 @@ func TestExpiredGrantWithoutAScanner(t *testing.T) {
 		if d := w.refused(err, ledger.InsufficientBudget); d.GetAvailableMinor() != 0 {
 			t.Errorf("%v", d)
 		}
-		if n := w.entries("acme")[cofferv1.EntryType_ENTRY_TYPE_BREAKAGE]; n != 0 {
-			t.Errorf("%d BREAKAGE before the scanner runs", n)
+		if n := w.entries("acme")[cofferv1.EntryType_ENTRY_TYPE_BREAKAGE]; n != 1 {
+			t.Errorf("the charge has booked %d BREAKAGE, want 1", n)
 		}
 		for range 3 {
 			w.expire(time.Second)

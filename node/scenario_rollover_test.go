@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -56,7 +57,8 @@ func TestAbandonedCartRollsOver(t *testing.T) {
 
 func TestRefundAfterAVoidedRenewal(t *testing.T) {
 	t.Parallel()
-	for _, keepSpent := range []bool{false, true} {
+	// January's 40 roll over. They repay the 30 that were spent of February's grant, unless those are kept.
+	for keepSpent, left := range map[bool]int64{false: 10, true: 40} {
 		onEngine(t, func(w *world) {
 			ctx := w.Context()
 			w.subscribeInJanuary()
@@ -65,7 +67,7 @@ func TestRefundAfterAVoidedRenewal(t *testing.T) {
 			w.ok(w.client.Charge(ctx, charge("february", 90)))
 			w.succeeds(w.client.VoidGrant(ctx, voiding("pro/2031-02-01", keepSpent)))
 			w.ok(w.client.Refund(ctx, &cofferv1.RefundRequest{JobId: "january"}))
-			w.has(10, "pro/2031-02-01 10")
+			w.has(left, fmt.Sprint("pro/2031-02-01 ", left))
 			w.audit()
 			w.expire(time.Hour)
 			w.ok(w.client.Refund(ctx, &cofferv1.RefundRequest{JobId: "february"}))

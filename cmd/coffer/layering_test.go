@@ -36,7 +36,8 @@ cmd/coffer/internal/reference: cmd/coffer/commandline cmd/coffer/internal/app cm
 cmd/coffer/storage: cmd/coffer/internal/procs ledger ledger/kv ledger/kv/embedded ledger/kv/embedded/folder ledger/kv/fdbkv ledger/kv/pgkv ledger/store ledger/store/schema
 cmd/coffer/internal/storecopy: ledger/kv ledger/store/cluster ledger/store/db ledger/store/schema
 cmd/coffer/terminal: ledger ledger/money proto/gen rpc/client
-ledger:
+ledger: ledger/internal/lots
+ledger/internal/lots:
 ledger/approval: ledger ledger/casefile
 ledger/archive: ledger
 ledger/bounds:
@@ -69,14 +70,14 @@ ledger/saga: ledger ledger/casefile ledger/work
 ledger/store: ledger ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/store/approvals ledger/store/archiver ledger/store/audit ledger/store/calls ledger/store/cases ledger/store/cluster ledger/store/coupons ledger/store/db ledger/store/internal/books ledger/store/internal/cell ledger/store/internal/redeem ledger/store/internal/review ledger/store/internal/rows ledger/store/internal/usage ledger/store/internal/vault ledger/store/privacy ledger/store/jobs ledger/store/limits ledger/store/lists ledger/store/outbox ledger/store/reconciler ledger/store/regions ledger/store/reports ledger/store/schema ledger/store/views ledger/work ledger/internal/revision ledger/store/internal/tally
 ledger/store/archiver: ledger ledger/archive ledger/casefile ledger/difference ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/audit ledger/store/db ledger/store/jobs ledger/store/lists ledger/store/outbox ledger/store/schema ledger/store/views ledger/work
 ledger/store/approvals: ledger ledger/approval ledger/casefile ledger/kv ledger/store/cases ledger/store/db ledger/store/schema ledger/work
-ledger/store/audit: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/outbox ledger/store/schema ledger/store/views ledger/work
+ledger/store/audit: ledger ledger/internal/lots ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/outbox ledger/store/schema ledger/store/views ledger/work
 ledger/store/calls: ledger ledger/kv ledger/money ledger/store/db ledger/store/schema
 ledger/store/cases: ledger ledger/casefile ledger/kv ledger/store/db ledger/store/schema
 ledger/store/cluster: ledger ledger/kv ledger/store/db ledger/store/schema
 ledger/store/coupons: ledger ledger/coupon ledger/kv ledger/store/db ledger/store/limits ledger/store/schema ledger/work ledger/approval ledger/region ledger/report ledger/store/approvals
 ledger/store/db: ledger ledger/kv ledger/store/schema
 ledger/store/facts: ledger ledger/casefile ledger/fact ledger/kv ledger/payment ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/schema ledger/work
-ledger/store/internal/books: ledger ledger/event ledger/kv ledger/store/db ledger/store/internal/cell ledger/store/schema
+ledger/store/internal/books: ledger ledger/internal/lots ledger/event ledger/kv ledger/store/db ledger/store/internal/cell ledger/store/schema
 ledger/store/internal/cell: ledger/kv
 ledger/store/internal/history: ledger ledger/internal/revision ledger/kv ledger/order ledger/store/schema
 ledger/store/internal/redeem: ledger ledger/coupon ledger/kv ledger/store/internal/cell ledger/store/internal/usage ledger/store/schema
@@ -96,7 +97,7 @@ ledger/store/reconciler: ledger ledger/casefile ledger/difference ledger/event l
 ledger/store/regions: ledger ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/schema ledger/store/views ledger/work
 ledger/store/reports: ledger ledger/archive ledger/coupon ledger/kv ledger/report ledger/store/coupons ledger/store/db ledger/store/schema ledger/store/views
 ledger/store/sagas: ledger ledger/casefile ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/queues ledger/store/schema ledger/work
-ledger/store/schema: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/internal/revision ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/work
+ledger/store/schema: ledger ledger/internal/lots ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/internal/revision ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/work
 ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/testengine ledger/store ledger/store/...
 ledger/store/views: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/internal/rows ledger/store/jobs ledger/store/schema
 ledger/work: ledger

@@ -55,7 +55,10 @@ func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Appl
 	}
 	if bucket != nil {
 		v.Bucket = &bucket.Value
-		b.books.Renew(v.Bucket, b.format)
+		v.Wallets = b.books.WalletsFor(v.Budget, b.format)
+		if err := b.books.Refresh(v.Bucket, b.format); err != nil {
+			return err
+		}
 	}
 	merged, err := b.books.Merged(v.Bucket, b.format)
 	if err != nil {
@@ -63,7 +66,10 @@ func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Appl
 	}
 	var sink *books.Bucket
 	for range 7 { // at most six loads (code, limits, allocation, pull, and a sink or twice merged credits), then the decision
-		d := ledger.Decide(&v, c)
+		var d ledger.Decision
+		if err = b.books.WithLots(func() { d = ledger.Decide(&v, c) }); err != nil {
+			return err
+		}
 		switch d.Need {
 		case ledger.NeedCode:
 			err = b.loadCode(c, &v)

@@ -24,7 +24,10 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 	if err := b.loadBudgetView(c, &v); err != nil {
 		return err
 	}
-	d := ledger.DecideBudget(&v, c)
+	var d ledger.BudgetDecision
+	if err := b.books.WithLots(func() { d = ledger.DecideBudget(&v, c) }); err != nil {
+		return err
+	}
 	if d.Rejection == nil && !d.Result.Replayed {
 		if err := b.s.Regions.VerifyIncoming(b.tx, c); err != nil {
 			return err
@@ -76,9 +79,12 @@ func (b *batch) loadBudgetView(c *ledger.Command, v *ledger.BudgetView) (err err
 	if v.Buckets, err = b.books.BucketsFor(c, v.Budget); err != nil {
 		return err
 	}
+	v.Wallets = b.books.WalletsFor(v.Budget, b.format)
 	// BREAKAGE renews a wallet's plans itself, so that the renewal appears in the command's result.
 	if len(v.Buckets) > 0 && v.Budget.Kind == ledger.KindWallet && c.Op != ledger.OpBreakage {
-		b.books.Renew(v.Buckets[0], b.format)
+		if err := b.books.Refresh(v.Buckets[0], b.format); err != nil {
+			return err
+		}
 		if grant := c.NamedGrant(); grant != "" {
 			v.Grant = b.rows.Receipt(tenant, grant).Value
 		}
@@ -98,8 +104,7 @@ func (b *batch) loadMergeTarget(id ledger.BudgetID, v *ledger.BudgetView) error 
 	}
 	v.Into, _ = b.books.Cached(id)
 	v.IntoBucket = &bucket.Value
-	b.books.Renew(v.IntoBucket, b.format)
-	return nil
+	return b.books.Refresh(v.IntoBucket, b.format)
 }
 
 // applyBudget applies the decision on a budget command to the batch's cached rows.

@@ -53,7 +53,10 @@ func (b *batch) load(bucketIDs []ledger.BucketID, cmds []*ledger.Command) (err e
 		return err
 	}
 	b.books.Expected = b.rows.Len()
-	return b.prefetchUsage(bucketIDs, cmds, withCodes)
+	if err := b.prefetchUsage(bucketIDs, cmds, withCodes); err != nil {
+		return err
+	}
+	return b.prefetchLots(cmds)
 }
 
 // loadSteps reads the budgets, buckets and limits of all steps, in one round trip per kind of row, and adds the steps'

@@ -121,7 +121,7 @@ func TestAuditFindsPlantedGrants(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := newAcme(t)
+			b := newAcmeAt(t, schema.Format4)
 			b.Must(grant("short", 5, 0, time.Minute), grant("gpu", 50, 1, 24*time.Hour, "gpu"), grant("plan", 50, 2, 48*time.Hour))
 			b.Clock.Advance(time.Hour)
 			b.expireGrants()
@@ -182,7 +182,7 @@ func TestCostOfGrants(t *testing.T) {
 	if got := cost("plain"); got != [2]int64{4, 5} {
 		t.Errorf("a charge costs %v reads and writes", got)
 	}
-	if v := b.Rows(kv.KeyRange(b.Keys.Bucket(at)))[0].Value; v[0] != 1 {
+	if v := newAcmeAt(t, schema.Format4).Rows(kv.KeyRange(b.Keys.Bucket(at)))[0].Value; v[0] != 1 {
 		t.Errorf("the bucket has form %d", v[0])
 	}
 	b.Must(grant("g", 10, 0, time.Hour))

@@ -248,7 +248,7 @@ func (m *importer) checkExtension(w *balanceImport) error {
 		return err
 	}
 	for _, g := range bucket.Value.Grants {
-		extended := bucket.Value.Amendment(g.Seq) != nil && (g.Expires.IsZero() || g.Expires.After(w.Expires))
+		extended := bucket.Value.Extended(&g) && (g.Expires.IsZero() || g.Expires.After(w.Expires))
 		if g.Key == w.void.Terms.Name && extended {
 			return &ledger.Rejection{
 				Code: ledger.GrantIllegalState, Field: "wallet", Value: w.Wallet.String(),

@@ -123,6 +123,9 @@ func WalletOf(b *ledger.Budget, total ledger.Balances, grants []ledger.Grant) *c
 		} else {
 			m.ExpiringMinor += g.Amount
 		}
+		if g.Seq == 0 { // a sum of grants that were not read
+			continue
+		}
 		m.Grants = append(m.Grants, &cofferv1.WalletGrant{
 			Grant: g.Key, LeftMinor: g.Amount, Priority: uint32(g.Priority), ExpireTime: Timestamp(g.Expires), Kinds: g.Kinds, EntrySeq: g.Seq,
 			Free: g.Free,

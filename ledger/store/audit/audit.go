@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -194,6 +195,9 @@ type bucketAudit struct {
 	grantsUnknown bool
 	// grants holds a wallet's grant totals as of the cut, by sequence number.
 	grants map[uint64]*grantSum
+	// allocated is the tally of a wallet's lots, debts and allocations, and queued holds the lots in its queue.
+	allocated fingerprint
+	queued    []lots.Lot
 	// overdrawn holds, by sequence number, the entries that exceed the overdraft. An entry is removed if its receipt
 	// shows that grants paid for it.
 	overdrawn map[uint64]overdrawn
@@ -221,7 +225,7 @@ func (s *Auditor) Audit(ctx context.Context, progress func(phase string, done ui
 	}()
 	ctx = kv.WithPriority(ctx, kv.PriorityBatch) // set after pauseArchiver, so that renewals of the pause are not delayed
 	for _, phase := range []func(context.Context) error{
-		a.readSnapshot, a.readArchive, a.readOrphans, a.readTrimmed, a.readLedger, a.readReservations, a.checkGrants, a.readLimits, a.checkHolds, a.readReceipts, a.readOutbox, a.readCases, a.readAllocations, a.readJobs, a.readFacts, a.readPayments, a.readSagas, a.readOrders, a.readCodes, a.readApprovals, a.readRegions, a.readChanged, a.checkAbove, a.readSinks, a.compare,
+		a.readSnapshot, a.readArchive, a.readOrphans, a.readTrimmed, a.readLedger, a.readReservations, a.checkLots, a.listQueuedGrants, a.checkGrants, a.readLimits, a.checkHolds, a.readReceipts, a.readOutbox, a.readCases, a.readAllocations, a.readJobs, a.readFacts, a.readPayments, a.readSagas, a.readOrders, a.readCodes, a.readApprovals, a.readRegions, a.readChanged, a.checkAbove, a.readSinks, a.compare,
 	} {
 		if err := phase(ctx); err != nil {
 			return nil, err

@@ -82,7 +82,11 @@ func (a *audit) checkFactEffects(r kv.Reader, row *fact.Row, f *findings) error 
 		if p.res != nil {
 			at = p.res.Attempt(e.Attempt)
 		}
-		if at == nil || !slices.ContainsFunc(at.Receipts, func(rc ledger.Receipt) bool { return rc.Op == e.Op && rc.Outcome == e.Outcome }) {
+		recorded := func(rc ledger.Receipt) bool {
+			rc.Outcome.Expired = 0 // a fact does not store it
+			return rc.Op == e.Op && rc.Outcome == e.Outcome
+		}
+		if at == nil || !slices.ContainsFunc(at.Receipts, recorded) {
 			f.add(checkEffects, "fact %s of tenant %s records a %s of %s/%s, attempt %d; the ledger has no such receipt",
 				row.ID, row.Tenant, e.Op, row.Order, e.Benefit, e.Attempt)
 		}

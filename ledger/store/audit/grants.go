@@ -109,6 +109,8 @@ func validGrantEntry(e *schema.RawEntry) bool {
 		return n <= 0
 	case e.Kind == ledger.EntrySchedule:
 		return n == 0
+	case e.Kind == ledger.EntryRollover: // credits may also pass to the general balance, to repay debt
+		return e.RefersTo != 0 || n > 0
 	}
 	return e.RefersTo != 0
 }
@@ -119,6 +121,7 @@ func (k *bucketAudit) applyGrantUsage(rc *ledger.Receipt) {
 	for i := range rc.Grants {
 		g := &rc.Grants[i]
 		paid += g.Amount
+		k.grantsUnknown = k.grantsUnknown || g.Seq == 0 // the receipt is abridged
 		sum := k.grantTotals(g.Seq)
 		sum.remaining -= g.Amount
 		if g.Amount < 0 && g.Expires.After(sum.refundExpiry) {
@@ -141,6 +144,9 @@ func (a *audit) checkGrants(ctx context.Context) error {
 		if k.Grants == nil && k.grants == nil || k.begin.Seq > 0 || len(k.damaged) > 0 || k.grantsUnknown {
 			continue
 		}
+		if k.Lots != nil && !k.MergedInto().IsZero() { // its receipts name the grants of its successor
+			continue
+		}
 		a.count(uint64(len(k.grants)), checkGrants)
 		remaining, lapsed := map[uint64]int64{}, map[uint64]int64{}
 		for i := range k.Grants {
@@ -154,7 +160,7 @@ func (a *audit) checkGrants(ctx context.Context) error {
 			k.grantTotals(l.Seq)
 		}
 		for seq, sum := range k.grants {
-			if lapsed[seq] > sum.lost {
+			if lapsed[seq] > sum.lost && k.Lots == nil {
 				a.report(checkGrants, "grant %d of wallet %s of tenant %s lists %d as lapsed, but its net breakage is %d",
 					seq, k.ID.Budget, k.ID.Budget.Tenant, lapsed[seq], sum.lost)
 			}
@@ -163,8 +169,12 @@ func (a *audit) checkGrants(ctx context.Context) error {
 					seq, k.ID.Budget, k.ID.Budget.Tenant, remaining[seq], sum.remaining)
 			}
 		}
+		if k.Lots != nil {
+			liveGrants = append(liveGrants, termsOfLots(k)...)
+			continue
+		}
 		for i := range k.Grants {
-			liveGrants = append(liveGrants, walletGrant{k, &k.Grants[i]})
+			liveGrants = append(liveGrants, walletGrant{wallet: k, Grant: &k.Grants[i]})
 		}
 	}
 	if err := a.checkPlans(ctx); err != nil {
@@ -177,13 +187,15 @@ func (a *audit) checkGrants(ctx context.Context) error {
 type walletGrant struct {
 	wallet *bucketAudit
 	*ledger.Grant
+	// derived is set if no FUND of the wallet has created the grant's lot, and extended if the lot's expiry was changed.
+	derived, extended bool
 }
 
 // checkTerms compares the terms of grants with the commands that created them, and checks that their expiries are
 // indexed.
 func (a *audit) checkTerms(ctx context.Context, grants []walletGrant) error {
 	violations, err := db.ReadEach(ctx, a.s.db, grants, rowsPerTx, func(r kv.Reader, g walletGrant) (string, error) {
-		violation, err := a.validateTerms(r, g.wallet, g.Grant)
+		violation, err := a.validateTerms(r, g)
 		if schema.IsCorrupt(err) {
 			return schema.Unwrapped(err).Error(), nil
 		}
@@ -197,14 +209,18 @@ func (a *audit) checkTerms(ctx context.Context, grants []walletGrant) error {
 	return err
 }
 
-func (a *audit) validateTerms(r kv.Reader, k *bucketAudit, g *ledger.Grant) (string, error) {
+func (a *audit) validateTerms(r kv.Reader, g walletGrant) (string, error) {
+	k := g.wallet
 	walletRead, receiptRead := r.Get(a.s.keys.Bucket(k.ID)), r.Get(a.s.keys.Receipt(k.ID.Budget.Tenant, g.Key))
-	if sum := k.grants[g.Seq]; !sum.issued {
+	if sum := k.grants[g.Seq]; !sum.issued && !g.derived {
 		rc, err := awaitReceipt(receiptRead, k.ID.Budget.Tenant)
 		if err != nil || rc == nil {
 			return "has no receipt", err
 		}
-		original := *g
+		original := *g.Grant
+		if g.extended {
+			original.Expires = rc.GrantExpiry()
+		}
 		if amended := k.Amendment(g.Seq); amended != nil && (amended.Voided || amended.Expires.Equal(g.Expires) || !g.Expires.IsZero() && !g.Expires.After(sum.refundExpiry)) {
 			original.Expires = rc.GrantExpiry()
 		}

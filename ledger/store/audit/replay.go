@@ -214,17 +214,19 @@ func formatMillis(ms int64) string {
 	return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z")
 }
 
-// describeIllegal describes the first illegal balance, or returns "". Available may be as low as floor.
+// describeIllegal describes the first illegal balance, or returns "". Available and Funded may be as low as floor.
 func describeIllegal(b *ledger.Balances, floor int64) string {
 	for _, x := range [...]struct {
 		name string
 		v    int64
-	}{{"reserved", b.Reserved}, {"committed", b.Committed}, {"reversed", b.Reversed}, {"funded", b.Funded}} {
+	}{{"reserved", b.Reserved}, {"committed", b.Committed}, {"reversed", b.Reversed}} {
 		if x.v < 0 {
 			return fmt.Sprintf("%s is %d, below zero", x.name, x.v)
 		}
 	}
 	switch {
+	case b.Funded < floor:
+		return fmt.Sprintf("funded is %d, below zero", b.Funded)
 	case b.Available < floor && floor == 0:
 		return fmt.Sprintf("available is %d, below zero", b.Available)
 	case b.Available < floor:

@@ -201,6 +201,7 @@ func (a *audit) checkAttempt(res *ledger.Reservation, at *ledger.Attempt, k *buc
 	if a.exact || k == nil {
 		return
 	}
+	a.visitCharge(res, at, k)
 	l := &at.Leg
 	if limit := k.budget.maxOverCommit.Limit(l.Amount); l.Committed-l.Amount-sumIncreases(at) > limit {
 		a.report(checkLimits, "reservation %s of tenant %s, attempt %d committed %d of %d; over_commit allows %d more",

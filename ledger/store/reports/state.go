@@ -23,6 +23,12 @@ func (s *Reports) Wallets(ctx context.Context, q Query, visit func(*ledger.Budge
 			if !q.Contains(w.Created) {
 				continue
 			}
+			if w.Buckets[0].HasQueuedGrants() {
+				var err error
+				if w, err = s.views.Budget(ctx, w.ID); err != nil {
+					return err
+				}
+			}
 			if err := visit(&w.Budget, new(w.Buckets[0].Current(s.Now()))); err != nil {
 				return err
 			}

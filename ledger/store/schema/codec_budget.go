@@ -18,6 +18,7 @@ const (
 	bucketPeriods tag = iota + 1
 	bucketMergedInto
 	bucketRepayments
+	bucketLots
 )
 
 // Tags of both a budget and a budget receipt.
@@ -37,6 +38,10 @@ func (d *dec) alert(t tag, p *ledger.Policy) {
 // EncodeBucket encodes a bucket's balances.
 func EncodeBucket(b *ledger.Bucket) []byte {
 	e := enc(make([]byte, 0, 96+32*len(b.Grants)))
+	grants := b.Grants
+	if b.Lots != nil {
+		grants = nil // they are derived
+	}
 	version := uint64(CodecVersion)
 	switch {
 	case b.Wallet != nil:
@@ -52,7 +57,7 @@ func EncodeBucket(b *ledger.Bucket) []byte {
 	e = append(e, b.Hash[:]...)
 	e.time(b.Time)
 	if version >= bucketWithGrants {
-		e.grants(b.Grants)
+		e.grants(grants)
 	}
 	if version >= bucketWithLapsed {
 		e.grants(b.Lapsed)
@@ -62,6 +67,7 @@ func EncodeBucket(b *ledger.Bucket) []byte {
 		e.tagged(bucketPeriods, len(b.Wallet.Periods) > 0, func() { e.planPeriods(b.Wallet.Periods) })
 		e.tagged(bucketMergedInto, b.Wallet.MergedInto != "", func() { e.str(b.Wallet.MergedInto) })
 		e.tagged(bucketRepayments, len(b.Wallet.Repayments) > 0, func() { e.repayments(b.Wallet.Repayments) })
+		e.tagged(bucketLots, b.Lots != nil, func() { e.walletLots(b) })
 	}
 	return e
 }
@@ -81,6 +87,7 @@ func DecodeBucket(id ledger.BucketID, v []byte) (ledger.Bucket, error) {
 		d.tagged(bucketPeriods, func() { b.Wallet.Periods = d.planPeriods() })
 		d.tagged(bucketMergedInto, func() { b.Wallet.MergedInto = d.str() })
 		d.tagged(bucketRepayments, func() { b.Wallet.Repayments = d.repayments() })
+		d.tagged(bucketLots, func() { d.walletLots(&b) })
 	}
 	return b, d.end()
 }

@@ -56,8 +56,11 @@ func (d *dec) repayments() (list []ledger.Repayment) {
 	return list
 }
 
-// reservationOverdrawn is the tag of the debt of each of a reservation's attempts.
-const reservationOverdrawn tag = 1
+// Tags of a reservation. Each has a value for every attempt.
+const (
+	reservationOverdrawn tag = iota + 1
+	reservationCharges
+)
 
 func (e *enc) overdrawn(r *ledger.Reservation) {
 	present := false

@@ -59,6 +59,7 @@ func AppendReservation(dst []byte, r *ledger.Reservation) []byte {
 		e.receiptGrants(r)
 	}
 	e.overdrawn(r)
+	e.charges(r)
 	return e
 }
 
@@ -168,6 +169,7 @@ func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error
 		d.receiptGrants(r)
 	}
 	d.overdrawn(r)
+	d.charges(r)
 	return d.end()
 }
 

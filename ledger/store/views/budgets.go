@@ -45,8 +45,8 @@ func (s *Views) budgetsIn(
 			if err != nil {
 				return none, false, err
 			}
-			view.excludeExpiredGrants(s.db.Now())
-			return *view, true, nil
+			err = s.makeCurrent(r, view, nextGrants)
+			return *view, true, err
 		},
 	}.Page(ctx, s.db, p)
 }

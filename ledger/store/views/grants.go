@@ -13,14 +13,36 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// excludeExpiredGrants removes the grants that have expired by now from a wallet's balances, and adds the
-// renewals that are due.
-func (v *Budget) excludeExpiredGrants(now time.Time) {
+// grantDetail selects the grants that the view of a wallet names.
+type grantDetail bool
+
+const (
+	allGrants  grantDetail = true
+	nextGrants grantDetail = false // at least those in the wallet's row, which are spent next
+)
+
+// makeCurrent removes the grants that have expired from a wallet's balances, and adds the renewals that are due.
+func (s *Views) makeCurrent(r kv.Reader, v *Budget, detail grantDetail) error {
 	if v.Kind != ledger.KindWallet || len(v.Buckets) == 0 {
-		return
+		return nil
 	}
-	v.Buckets[0] = v.Buckets[0].Current(now)
-	v.Total, v.Grants = v.Buckets[0].Balances, v.Buckets[0].Grants
+
+	wallet, now := &v.Buckets[0], s.db.Now()
+	if wallet.HasQueuedGrants() && (detail == allGrants || wallet.Lots.QueueOverdue(now)) {
+		rows, _, err := r.Range(s.keys.QueuedLots(v.ID).All(), kv.RangeOptions{}).Wait()
+		if err != nil {
+			return err
+		}
+		queued, err := schema.DecodeLots(rows)
+		if err != nil {
+			return err
+		}
+		wallet.SetLots(wallet.Lots.WithQueue(queued))
+	}
+
+	*wallet = wallet.Current(now)
+	v.Total, v.Grants = wallet.Balances, wallet.Grants
+	return nil
 }
 
 // GrantsDue reports whether a wallet has an unprocessed grant expiry or plan renewal that was due by the given time.

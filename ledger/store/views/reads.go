@@ -25,7 +25,7 @@ func (s *Views) Budget(ctx context.Context, id ledger.BudgetID) (*Budget, error)
 			view, err = s.View(b, rows)
 		}
 		if err == nil {
-			view.excludeExpiredGrants(s.db.Now())
+			err = s.makeCurrent(r, view, allGrants)
 		}
 		return err
 	})

@@ -53,8 +53,10 @@ func (s *solo) voidGrants(wallet string) {
 		must(s.operator, (*api).VoidGrant, &cofferv1.VoidGrantRequest{Wallet: wallet, IdempotencyKey: "void " + grant, Grant: grant})
 		s.expectCredits(wallet, balance, map[string]int64{"gpu": 80})
 	}
-	void(s.key("promo"), 80) // the 50 that were paid out are not taken again
-	void(s.key("general"), -20)
+	void(s.key("promo"), 80)    // the 50 that were paid out are not taken again
+	void(s.key("general"), 80)  // nor are these 100
+	void(s.key("top-up"), -170) // it has repaid the debts of the reclaim and of the first void
+	s.give(wallet, "instalment", &cofferv1.GrantRequest{AmountMinor: 150})
 	twice := &cofferv1.VoidGrantRequest{Wallet: wallet, IdempotencyKey: s.key("twice"), Grant: s.key("general")}
 	mustFail(s.operator, (*api).VoidGrant, twice, ledger.GrantIllegalState)
 

@@ -28,6 +28,9 @@ type Books struct {
 	buckets  cell.Map[ledger.BucketID, Bucket]
 	modified []*Bucket // in order of first modification
 	due      []dueGroup
+	// wallets holds the rows of lots by tenant, and rewritten the wallets that have changed without an entry.
+	wallets   cell.Map[string, Wallets]
+	rewritten []*Bucket
 	// lastBudget and lastBucket save a lookup, because consecutive commands usually use the same bucket.
 	lastBudget *budgetRow
 	lastBucket *Bucket

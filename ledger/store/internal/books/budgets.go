@@ -59,6 +59,10 @@ func (b *Books) ApplyBudget(op ledger.Op, d *ledger.BudgetDecision, actor string
 			return err
 		}
 	}
+	if d.Lots != nil {
+		b.applyLots(d.Lots, actor)
+		return nil
+	}
 	for i := range d.Entries {
 		en := &d.Entries[i]
 		k, err := b.Bucket(en.Bucket)

@@ -36,11 +36,7 @@ func (b *Books) appendEntry(k *Bucket, en *ledger.Entry, actor string) {
 // view.
 func (b *Books) Apply(c *ledger.Command, d *ledger.Decision, bucket, sink *Bucket, actor string) {
 	if d.Entry != nil {
-		for i := range d.Restored {
-			b.appendEntry(bucket, &d.Restored[i], actor)
-		}
-		b.appendEntry(bucket, d.Entry, actor)
-		b.setGrants(bucket, d.Grants, d.Lapsed, d.Wallet)
+		b.applyEntries(d, bucket, actor)
 		if d.Entry.Type.Opens() && len(d.Attempt.Attributes) > 0 {
 			bucket.attributes = append(bucket.attributes, schema.EntryAttributes{Seq: d.Entry.Seq, Attributes: d.Attempt.Attributes})
 		}
@@ -53,6 +49,19 @@ func (b *Books) Apply(c *ledger.Command, d *ledger.Decision, bucket, sink *Bucke
 	if d.SinkEntry != nil {
 		b.appendEntry(sink, d.SinkEntry, actor)
 	}
+}
+
+func (b *Books) applyEntries(d *ledger.Decision, bucket *Bucket, actor string) {
+	if d.Lots != nil {
+		b.applyLots(d.Lots, actor)
+		return
+	}
+
+	for i := range d.Restored {
+		b.appendEntry(bucket, &d.Restored[i], actor)
+	}
+	b.appendEntry(bucket, d.Entry, actor)
+	b.setGrants(bucket, d.Grants, d.Lapsed, d.Wallet)
 }
 
 // dueGroup collects the reservations of one bucket that are due in one second.
@@ -77,9 +86,7 @@ func (b *Books) addDue(a *ledger.Attempt, k ledger.OrderKey, seq uint64) {
 }
 
 // setGrants replaces a wallet's active and lapsed grants, and its state unless the parameter state is nil. It does
-// nothing if grants is nil. For each new due time (a grant's expiry or a plan's renewal), it writes an expiry index row
-// whose key includes the bucket's last sequence number. A grant therefore has an index row until it expires, and a plan
-// has one until it ends.
+// nothing if grants is nil.
 func (b *Books) setGrants(k *Bucket, grants, lapsed []ledger.Grant, state *ledger.WalletState) {
 	if grants == nil {
 		return
@@ -90,23 +97,19 @@ func (b *Books) setGrants(k *Bucket, grants, lapsed []ledger.Grant, state *ledge
 	if state != nil {
 		wallet.Wallet = state
 	}
+	b.indexDueTimes(wallet, alreadyIndexed)
+}
+
+// indexDueTimes writes an expiry index row for each new due time of a wallet (a grant's expiry or a plan's renewal), whose
+// key includes the bucket's last sequence number. A grant therefore has an index row until it expires, and a plan has one
+// until it ends.
+func (b *Books) indexDueTimes(wallet *ledger.Bucket, alreadyIndexed []ledger.Due) {
 	for _, due := range wallet.DueTimes() {
 		if !slices.ContainsFunc(alreadyIndexed, due.Equal) {
 			key := b.keys.Expiry(schema.DueSecond(due.At), wallet.ID, wallet.Seq, 0)
 			b.tx.Set(key, schema.EncodeExpiry([]schema.DueItem{schema.DueGrants}))
 		}
 	}
-}
-
-// Renew brings a wallet's plans up to date before a command is decided. It does nothing for other buckets.
-func (b *Books) Renew(bucket *ledger.Bucket, format uint64) {
-	if !bucket.RenewalDue(b.now) {
-		return
-	}
-	k, d := b.buckets[bucket.ID], ledger.RenewAtFormat(bucket, b.now, format)
-	b.Applying = true
-	b.applyToWallet(k, &d, "") // a renewal has no actor, whichever command triggers it
-	b.Applying = false
 }
 
 // cover moves the missing amount into a bucket if the budget's other buckets can cover it. If they cannot and partial
@@ -187,4 +190,13 @@ func (b *Books) sinkOf(v *ledger.View, d *ledger.Decision) (_ ledger.BucketID, e
 		}
 	}
 	return v.Budget.SinkBucket(sink, v.Row.Key), nil
+}
+
+// alert appends a wallet's alert if the decision that was just applied calls for one.
+func (b *Books) alert(k *Bucket) {
+	before := k.checked
+	k.checked = k.Value.Available
+	if en := b.budgetRow(k.Value.ID.Budget).Value.LowBalanceAlert(&k.Value, before); en != nil {
+		b.appendEntry(k, en, "")
+	}
 }

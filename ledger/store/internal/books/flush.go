@@ -34,6 +34,7 @@ func (b *Books) Flush(incarnation, format uint64) (written []BlockRef) {
 	for _, g := range b.due {
 		b.tx.Set(b.keys.Expiry(g.due, g.bucket, g.seq, 0), schema.EncodeExpiry(g.items))
 	}
+	b.flushLots()
 	commitTime := b.commitTimestamp()
 	signaled := map[uint64]bool{}
 	for _, k := range b.modified {

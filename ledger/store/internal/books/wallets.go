@@ -1,107 +1,186 @@
 package books
 
 import (
+	"cmp"
 	"errors"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// maxMerges bounds the successive merges that credits follow, which only a damaged row could make endless.
-const maxMerges = 64
+// Wallets implements ledger.Wallets for one tenant.
+type Wallets struct {
+	lotRows
+	books *Books
+	// wanted lists the wallets that a decision has asked for in vain.
+	wanted []ledger.BucketID
+}
 
-// applyToWallet applies a decision that has no receipt.
-func (b *Books) applyToWallet(k *Bucket, d *ledger.BudgetDecision, actor string) {
-	for i := range d.Entries {
-		b.appendEntry(k, &d.Entries[i].Entry, actor)
+// WalletsFor returns the Wallets of a view of a budget, or nil unless the budget is a wallet that may have lots.
+func (b *Books) WalletsFor(budget *ledger.Budget, format uint64) ledger.Wallets {
+	if format < schema.Format5 || budget.Kind != ledger.KindWallet {
+		return nil
 	}
-	b.setGrants(k, d.Grants, d.Lapsed, d.Wallet)
-	b.alert(k)
+	return b.walletsOf(budget.ID.Tenant)
 }
 
-// alert appends a wallet's alert if the decision that was just applied calls for one.
-func (b *Books) alert(k *Bucket) {
-	before := k.checked
-	k.checked = k.Value.Available
-	if en := b.budgetRow(k.Value.ID.Budget).Value.LowBalanceAlert(&k.Value, before); en != nil {
-		b.appendEntry(k, en, "")
+func (b *Books) walletsOf(tenant string) *Wallets {
+	return b.wallets.Get(tenant, func() *Wallets {
+		return &Wallets{books: b, lotRows: lotRows{
+			tx: b.tx, keys: b.keys, tenant: tenant,
+			read: map[string][]kv.KeyValue{}, issued: map[string]func() ([]kv.KeyValue, error){}, written: map[string][]byte{},
+		}}
+	})
+}
+
+// Wallet implements ledger.Wallets.
+func (w *Wallets) Wallet(name string) (*ledger.Budget, *ledger.Bucket, bool) {
+	b, id := w.books, ledger.BucketID{Budget: w.budget(name)}
+	b.PrefetchBucket(id)
+
+	k := b.bucketRow(id)
+	budget, _ := b.Cached(id.Budget)
+	if budget != nil && k.Pinned() && k.Exists && !k.Value.RefreshDue(b.now) {
+		return budget, &k.Value, true
+	}
+
+	w.wanted = append(w.wanted, id)
+	return nil, nil, false
+}
+
+// WithLots calls decide until it has found all the wallets and lots that it has asked for. Each pass costs one round trip,
+// however many rows it lacks.
+func (b *Books) WithLots(decide func()) error {
+	for {
+		decide()
+
+		complete := true
+		for _, w := range b.wallets {
+			complete = complete && len(w.wanted) == 0 && len(w.issued) == 0
+			if err := w.load(); err != nil {
+				return err
+			}
+		}
+		if complete {
+			return nil
+		}
 	}
 }
 
-// Merged is a wallet that was merged, and the wallet that now holds its credits.
-type Merged struct {
-	books          *Books
-	old, successor *Bucket
-	recalled       bool
+// load waits for what decisions have asked for.
+func (w *Wallets) load() error {
+	wanted, unreadable := w.wanted, w.unreadable
+	w.wanted, w.unreadable = nil, nil
+	if err := cmp.Or(w.await(), unreadable); err != nil {
+		return err
+	}
+
+	for _, id := range wanted {
+		k, err := w.books.Bucket(id)
+		if err != nil {
+			return err
+		}
+		if budget, _ := w.books.Cached(id.Budget); budget == nil || !k.Exists {
+			return schema.Corrupt("bucket "+id.String(), errors.New("row is missing, but another wallet refers to it"))
+		}
+		if err := w.books.Refresh(&k.Value, schema.Format5); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-// Merged loads the successor of a loaded bucket, which may be nil. It returns nil if there is none.
-func (b *Books) Merged(wallet *ledger.Bucket, format uint64) (m *Merged, err error) {
-	if wallet == nil || wallet.MergedInto().IsZero() {
+// Refresh brings a wallet's plans and expiries up to date before a command is decided. It does nothing for other buckets.
+func (b *Books) Refresh(wallet *ledger.Bucket, format uint64) error {
+	if format < schema.Format5 {
+		b.renew(wallet, format)
+		return nil
+	}
+	if !wallet.RefreshDue(b.now) {
+		return nil
+	}
+
+	var changes *ledger.WalletChanges
+	var r *ledger.Rejection
+	budget, _ := b.Cached(wallet.ID.Budget)
+	err := b.WithLots(func() { changes, r = ledger.RefreshWallet(b.walletsOf(budget.ID.Tenant), budget, wallet, b.now) })
+	switch {
+	case err != nil:
+		return err
+	case r != nil:
+		return r
+	}
+
+	b.Applying = true
+	b.applyLots(changes, "") // a renewal has no actor, whichever command triggers it
+	b.Applying = false
+	return nil
+}
+
+func (b *Books) applyLots(c *ledger.WalletChanges, actor string) {
+	for i := range c.Entries {
+		en := &c.Entries[i]
+		b.appendEntry(b.buckets[en.Bucket], &en.Entry, actor)
+	}
+
+	for _, changed := range c.Buckets {
+		k := b.buckets[changed.ID]
+		alreadyIndexed := k.Value.DueTimes()
+		k.Value.Grants, k.Value.Wallet, k.Value.Lots = changed.Grants, changed.Wallet, changed.Lots
+		b.indexDueTimes(&k.Value, alreadyIndexed)
+
+		switch {
+		case k.Dirty:
+			b.alert(k)
+		case !slices.Contains(b.rewritten, k):
+			b.rewritten = append(b.rewritten, k)
+		}
+	}
+	b.walletsOf(c.Buckets[0].ID.Budget.Tenant).apply(&c.Rows)
+}
+
+func (b *Books) flushLots() {
+	for _, w := range b.wallets {
+		w.flush()
+	}
+
+	for _, k := range b.rewritten {
+		if !k.Dirty {
+			k.Value.Time = k.last // it has no new block
+			b.tx.Set(k.Key, schema.EncodeBucket(&k.Value))
+		}
+	}
+}
+
+// MayNeedLots reports whether WalletWithRows returns any wallet.
+func (b *Books) MayNeedLots() bool {
+	for id := range b.budgets {
+		if _, wallet := b.WalletWithRows(id); wallet != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// WalletWithRows returns a wallet whose read has been issued, if its commands may need more than its own row.
+func (b *Books) WalletWithRows(id ledger.BudgetID) (*ledger.Budget, *ledger.Bucket) {
+	row, bucket := b.budgets[id], ledger.BucketID{Budget: id}
+	if row != nil && row.all != nil {
+		if budget, _ := b.Budget(id); budget != nil {
+			_, _ = b.Peek(bucket) // the command meets any error again
+		}
+	}
+
+	k := b.buckets[bucket]
+	if k == nil || !k.Exists || row.Value == nil {
 		return nil, nil
 	}
-	m = &Merged{books: b, old: b.buckets[wallet.ID]}
-	for range maxMerges {
-		if m.successor, err = b.Bucket(ledger.BucketID{Budget: wallet.MergedInto()}); err != nil {
-			return nil, err
-		}
-		wallet = &m.successor.Value
-		if !m.successor.Exists {
-			break
-		}
-		if wallet.MergedInto().IsZero() {
-			b.Renew(wallet, format)
-			return m, nil
-		}
-	}
-	return nil, schema.Corrupt("bucket "+m.old.Value.ID.String(), errors.New("its merges lead to no wallet"))
-}
 
-// Fetch brings back the credits that the decision d on the attempt a needs, and reports whether to decide again. It first
-// recalls those that the attempt has returned.
-func (m *Merged) Fetch(d *ledger.Decision, a *ledger.Attempt, actor string) bool {
-	r := d.Rejection
-	lacks := r != nil && !r.Replayed && (r.Code == ledger.InsufficientBudget || r.Code == ledger.DebtCapReached)
-	if takes := d.Entry != nil && d.Entry.Delta.Available < 0; (lacks || takes) && a != nil && !m.recalled {
-		m.recalled = true
-		out, in := ledger.RecallCredits(&m.successor.Value, &m.old.Value, a, m.books.now)
-		m.apply(m.successor, m.old, &out, &in, actor)
-		return true
+	inRows := k.Value.Lots != nil && (k.Value.Lots.HasRows || len(k.Value.Lots.Debts) > 1)
+	if !inRows && k.Value.MergedInto().IsZero() {
+		return nil, nil
 	}
-	if !lacks {
-		return false
-	}
-	missing := r.Requested - r.Available
-	return m.move(m.successor, m.old, missing, missing, a, actor)
-}
-
-// Settle passes the old wallet's credits on, and repays the debt that the attempt a has left. m and a may be nil.
-func (m *Merged) Settle(a *ledger.Attempt, actor string) {
-	if m == nil {
-		return
-	}
-	if debt := m.old.Value.Debt(); debt > 0 && a != nil {
-		m.move(m.successor, m.old, 1, debt, a, actor)
-	}
-	m.move(m.old, m.successor, 1, ledger.MaxSum, nil, actor)
-}
-
-// move moves up to most credits, unless fewer than least can move.
-func (m *Merged) move(from, to *Bucket, least, most int64, payee *ledger.Attempt, actor string) bool {
-	out, in, moved := ledger.MoveCredits(&from.Value, &to.Value, most, payee, m.books.now)
-	if moved < max(least, 1) {
-		return false
-	}
-	m.apply(from, to, &out, &in, actor)
-	return true
-}
-
-func (m *Merged) apply(from, to *Bucket, out, in *ledger.BudgetDecision, actor string) {
-	if len(in.Entries) == 0 {
-		return
-	}
-	m.books.Applying = true
-	m.books.applyToWallet(from, out, actor)
-	m.books.applyToWallet(to, in, actor)
-	m.books.Applying = false
+	return row.Value, &k.Value
 }

@@ -59,7 +59,7 @@ func (v *View) drawOnGrants(amount int64, grants []Grant) (moved []Grant) {
 // returnToGrants returns an attempt's money to the grants that paid for it. Money that is not restricted to kinds, and
 // has not expired, first repays the wallet's debt.
 func (v *View) returnToGrants(a *Attempt, change int64, grants []Grant) (moved, updated []Grant, state *WalletState) {
-	t := v.traceReturn(a, change)
+	t := v.traceReturn(a, 0, change)
 	state = t.state
 	debt := max(0, v.Bucket.Debt()-t.unpaid)
 	for _, g := range slices.Insert(t.grants, 0, Grant{Amount: t.general}) {
@@ -118,43 +118,4 @@ func (v *View) creditGrant(grants []Grant, g *Grant) ([]Grant, bool) {
 		grants = append(grants, *g)
 	}
 	return grants, ok
-}
-
-// payers returns the grants that pay for the attempt's held and spent amounts, in the order in which they were drawn
-// on. It derives them from the receipts. Unrestricted funds appear as a grant with Seq 0.
-func (a *Attempt) payers() (paid []Grant) {
-	net := int64(0) // amount that is held or spent after the receipts so far
-	for i := range a.Receipts {
-		r := &a.Receipts[i]
-		if r.Outcome.Seq == 0 {
-			continue
-		}
-		taken := r.Outcome.Held + r.Outcome.Committed - r.Outcome.Reversed - net
-		net += taken
-		// An adjustment receipt merges several changes, which cannot be replayed in order, so it stores the payers.
-		if r.Adjustment != nil {
-			if paid = slices.Clone(r.Adjustment.Payers); len(paid) == 0 && net > 0 {
-				paid = []Grant{{Amount: net}}
-			}
-			continue
-		}
-		for _, g := range r.Grants {
-			if g.Amount > 0 {
-				paid = append(paid, g)
-				taken -= g.Amount
-			}
-		}
-		if taken > 0 {
-			paid = append(paid, Grant{Amount: taken})
-		}
-		for taken < 0 && len(paid) > 0 {
-			last := &paid[len(paid)-1]
-			part := min(-taken, last.Amount)
-			taken += part
-			if last.Amount -= part; last.Amount == 0 {
-				paid = paid[:len(paid)-1]
-			}
-		}
-	}
-	return paid
 }

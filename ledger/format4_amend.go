@@ -45,8 +45,6 @@ func voidGrant(v *BudgetView, c *Command) BudgetDecision {
 	return out
 }
 
-const takePartAdvice = "take back its unspent credits by amount (coffer wallet void --amount)"
-
 // voidPart takes back some of a grant's unspent credits. A later void does not take them again.
 func voidPart(v *BudgetView, c *Command) BudgetDecision {
 	d, b := editWallet(v)
@@ -63,11 +61,7 @@ func voidPart(v *BudgetView, c *Command) BudgetDecision {
 		}
 	}
 	if c.Amount > g.Amount {
-		return BudgetDecision{Rejection: &Rejection{
-			Code: InsufficientBudget, Field: "amount_minor", Value: itoa(c.Amount), Limit: itoa(g.Amount),
-			Requested: c.Amount, Available: g.Amount, Message: "exceeds what grant " + Excerpt(name) + " has available",
-			Instead: "take less, or void the whole grant",
-		}}
+		return BudgetDecision{Rejection: exceedsGrant(c, g.Amount)}
 	}
 	if r := d.add(c, EntryVoid, -c.Amount, g.Seq, c.ID); r != nil {
 		return BudgetDecision{Rejection: r}
@@ -106,37 +100,28 @@ func (v *BudgetView) findVoidable(name string) (g Grant, r *Rejection) {
 	var voided bool
 	b := v.Buckets[0]
 	if rc := v.Grant; rc.isFundOf(v.Budget.ID) {
-		if i := slices.IndexFunc(rc.Grants, func(g Grant) bool { return g.Key == name }); i >= 0 {
-			g.Seq = rc.Grants[i].Seq
-		} else if i := findPlan(rc.Plans, name, false); i >= 0 {
-			g.Seq = rc.Plans[i].Current.Seq
-		} else {
-			g.Seq = b.repayerSeq(name)
-		}
-		g.Amount, _ = rc.Amount()
-		g.Amount -= rc.Removed
+		g = b.fundedGrant(rc, name)
 		voided = rc.Voided
 	} else if i := slices.IndexFunc(b.Plans(), func(p Plan) bool { return p.Current.Key == name }); i >= 0 {
 		g = b.Wallet.Plans[i].Current
 		period := b.Wallet.period(g.Seq)
 		voided = b.Amendment(g.Seq) != nil || period != nil && !period.Voided.IsZero()
 	} else if b.liveGrant(name, v.Now) != nil {
-		return g, grantStateRejection(name, "cannot be voided as a whole", takePartAdvice)
+		return g, notVoidableWhole(name)
 	} else {
 		return g, grantMissing(v.Budget, name)
 	}
 	if voided {
-		return g, grantStateRejection(name, "is already void", "")
+		return g, alreadyVoid(name)
 	}
 	return g, nil
 }
 
 // voidStarted writes the entries that void the grant g, whose start time must have passed.
 func (d *walletDecision) voidStarted(v *BudgetView, c *Command, g Grant, keepSpent bool) *Rejection {
-	const advice = "take the amount with a defund (coffer budget defund)"
 	b, spent, unspent := d.wallet[0], g.Amount, int64(0)
 	if g.Seq == 0 && keepSpent {
-		return grantStateRejection(c.Terms.Name, "went to the general balance, so its unspent part is unknown", advice)
+		return unspentPartUnknown(c.Terms.Name)
 	}
 	uncertain := g.Seq != 0 && v.Grant.isFundOf(v.Budget.ID) && b.lapseMayBeEvicted(g.Seq, v.Grant, v.Now)
 	b.Grants = slices.DeleteFunc(b.Grants, func(o Grant) bool {
@@ -159,7 +144,7 @@ func (d *walletDecision) voidStarted(v *BudgetView, c *Command, g Grant, keepSpe
 		}
 	}
 	if uncertain && spent > 0 && !keepSpent {
-		return grantStateRejection(c.Terms.Name, "is too old for the wallet to know how much of it expired", advice)
+		return tooOldToVoid(c.Terms.Name)
 	}
 	if unspent > 0 {
 		d.record(c, EntryVoid, -unspent, g.Seq, c.ID)
@@ -219,26 +204,20 @@ func (d *walletDecision) recoverSpent(c *Command, spent int64, now time.Time) {
 	}
 }
 
-// updateGrant changes or removes a grant's expiry.
-func updateGrant(v *BudgetView, c *Command) BudgetDecision {
+func (format4Rules) extend(v *BudgetView, c *Command) BudgetDecision {
 	name, expires := c.Terms.Name, c.Terms.Ends
-	if r := checkFuture("expire_time", expires, v.Now); r != nil {
-		return BudgetDecision{Rejection: r}
-	}
 	d, b := editWallet(v)
 	var g Grant
 	if i := findPlan(b.Wallet.Plans, name, false); i >= 0 {
 		p := &b.Wallet.Plans[i]
-		if !expires.IsZero() && !expires.After(p.Next) {
-			return BudgetDecision{Rejection: Invalid("expire_time", formatTime(expires), "after "+formatTime(p.Next), "is not after the start")}
+		if r := p.reschedule(c); r != nil {
+			return BudgetDecision{Rejection: r}
 		}
-		p.Key, p.Ends, g = c.ID, expires, Grant{Seq: p.Current.Seq, Amount: p.Amount}
+		g = Grant{Seq: p.Current.Seq, Amount: p.Amount}
 	} else if i := slices.IndexFunc(b.Grants, func(g Grant) bool { return g.Key == name && !g.Expired(v.Now) }); i < 0 {
-		r := grantMissing(v.Budget, name)
-		r.Message += " that is still valid and has an expiry, a priority or kinds"
-		return BudgetDecision{Rejection: r}
+		return BudgetDecision{Rejection: noValidGrant(v.Budget, name)}
 	} else if g = b.Grants[i]; slices.ContainsFunc(b.Wallet.Plans, func(p Plan) bool { return p.Current.Seq == g.Seq }) {
-		return BudgetDecision{Rejection: grantStateRejection(name, "expires with its plan's period", "change the plan's rollover cap instead (coffer wallet plan set)")}
+		return BudgetDecision{Rejection: endsWithPlan(name)}
 	}
 	b.setExpiry(g.Seq, expires, v.Now)
 	d.record(c, EntrySchedule, 0, g.Seq, c.ID)
@@ -257,10 +236,51 @@ func (b *Bucket) setExpiry(seq uint64, expires, now time.Time) {
 	b.amend(Amendment{Seq: seq, At: now, Expires: expires})
 }
 
-func grantMissing(b *Budget, name string) *Rejection {
-	return &Rejection{Code: GrantNotFound, Field: "grant", Value: Excerpt(name), Message: "is not a grant of " + b.label()}
+// MaxAmendments is the maximum length of [WalletState.Amendments].
+const MaxAmendments = 2 * MaxGrants
+
+// Amendment records that a grant's terms changed after it was created. The receipts of earlier charges still have the
+// old terms, so refunds apply the amendment first.
+type Amendment struct {
+	// Seq identifies the grant.
+	Seq uint64
+	At  time.Time
+	// Expires is the new expiry, or zero for none. It is ignored for a voided grant, which ends at the time At.
+	Expires time.Time
+	// Voided is set if the grant was voided, and Collected if its spent credits were also recovered.
+	Voided, Collected bool
 }
 
-func grantStateRejection(name, message, advice string) *Rejection {
-	return &Rejection{Code: GrantIllegalState, Field: "grant", Value: Excerpt(name), Message: message, Instead: advice}
+// expiry returns the amended expiry of g.
+func (a *Amendment) expiry(g *Grant) time.Time {
+	switch {
+	case !a.Voided:
+		return a.Expires
+	case g.Expired(a.At):
+		return g.Expires
+	}
+	return a.At
+}
+
+// Amendment returns the amendment of the grant with the given Seq, or nil.
+func (b *Bucket) Amendment(seq uint64) *Amendment {
+	if b.Wallet != nil {
+		for i := range b.Wallet.Amendments {
+			if a := &b.Wallet.Amendments[i]; a.Seq == seq {
+				return a
+			}
+		}
+	}
+	return nil
+}
+
+// amend records an amendment. If the list is full, it evicts the oldest amendment of a grant that the wallet no longer
+// holds. b must be a working copy from editWallet.
+func (b *Bucket) amend(a Amendment) {
+	list := slices.DeleteFunc(b.Wallet.Amendments, func(o Amendment) bool { return o.Seq == a.Seq })
+	if len(list) == MaxAmendments {
+		i := max(0, slices.IndexFunc(list, func(o Amendment) bool { return !b.hasGrant(o.Seq) }))
+		list = slices.Delete(list, i, i+1)
+	}
+	b.Wallet.Amendments = append(list, a)
 }

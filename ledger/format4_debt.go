@@ -19,9 +19,6 @@ type Repayment struct {
 	Entry uint64
 }
 
-// Debt returns what the wallet owes.
-func (b *Bucket) Debt() int64 { return max(0, -b.unrestricted()) }
-
 // withRepayment returns the state after an amount of g has repaid debt. w may be nil.
 func (w *WalletState) withRepayment(g Grant, amount int64, entry uint64) *WalletState {
 	if amount == 0 {
@@ -100,14 +97,14 @@ type returnTrace struct {
 	grants          []Grant
 }
 
-// traceReturn divides an amount that the attempt returns, starting with what it drew last, and lowers a.Overdrawn.
-func (v *View) traceReturn(a *Attempt, amount int64) returnTrace {
-	t := returnTrace{view: v, state: v.Bucket.Wallet.withOwnPeriods()}
-	for i := 0; i < len(a.Receipts) && t.since == 0; i++ {
-		t.since = a.Receipts[i].Outcome.Seq
-	}
+// traceReturn divides an amount that the attempt returns, starting with what it drew last, and lowers a.Overdrawn. It
+// first passes over the amount skip.
+func (v *View) traceReturn(a *Attempt, skip, amount int64) returnTrace {
+	t := returnTrace{view: v, since: a.firstEntry(), state: v.Bucket.Wallet.withOwnPeriods()}
 	for _, g := range slices.Backward(a.payers()) {
-		g.Amount = min(amount, g.Amount)
+		skipped := min(skip, g.Amount)
+		skip -= skipped
+		g.Amount = min(amount, g.Amount-skipped)
 		amount -= g.Amount
 		if g.Seq == 0 {
 			overdrawn := min(a.Overdrawn, g.Amount)
@@ -161,4 +158,12 @@ func (t *returnTrace) take(amount, sign int64, next func(Grant)) int64 {
 		next(g)
 	}
 	return amount
+}
+
+// firstEntry returns the Seq of the attempt's first entry, or 0.
+func (a *Attempt) firstEntry() (seq uint64) {
+	for i := 0; i < len(a.Receipts) && seq == 0; i++ {
+		seq = a.Receipts[i].Outcome.Seq
+	}
+	return seq
 }

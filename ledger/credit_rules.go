@@ -1,0 +1,68 @@
+package ledger
+
+// creditRules decides the budget commands that change which credits a wallet has. The checks that are the same in every
+// store format have passed.
+type creditRules interface {
+	// fund adds the credits g, which start now.
+	fund(v *BudgetView, c *Command, g Grant) BudgetDecision
+	defund(v *BudgetView, c *Command) BudgetDecision
+	// expire renews the plans that are due, and writes off expired credits.
+	expire(v *BudgetView, c *Command) BudgetDecision
+	void(v *BudgetView, c *Command) BudgetDecision
+	// extend changes the expiry of one grant, and extendCard that of all, which restores those that have expired.
+	extend(v *BudgetView, c *Command) BudgetDecision
+	extendCard(v *BudgetView, c *Command) BudgetDecision
+	// setPlan creates a plan or replaces its terms.
+	setPlan(v *BudgetView, c *Command) BudgetDecision
+	// merge completes the decision that closes a wallet.
+	merge(v *BudgetView, c *Command, closed BudgetDecision) BudgetDecision
+}
+
+func (v *BudgetView) credits() creditRules {
+	if v.Wallets == nil {
+		return format4Rules{}
+	}
+	return lotRules{}
+}
+
+func alreadyVoid(name string) *Rejection { return grantStateRejection(name, "is already void", "") }
+
+func notVoidableWhole(name string) *Rejection {
+	return grantStateRejection(name, "cannot be voided as a whole", "take back its unspent credits by amount (coffer wallet void --amount)")
+}
+
+const defundAdvice = "take the amount with a defund (coffer budget defund)"
+
+func unspentPartUnknown(name string) *Rejection {
+	return grantStateRejection(name, "went to the general balance, so its unspent part is unknown", defundAdvice)
+}
+
+func tooOldToVoid(name string) *Rejection {
+	return grantStateRejection(name, "is too old for the wallet to know how much of it expired", defundAdvice)
+}
+
+func exceedsGrant(c *Command, available int64) *Rejection {
+	return &Rejection{
+		Code: InsufficientBudget, Field: "amount_minor", Value: itoa(c.Amount), Limit: itoa(available),
+		Requested: c.Amount, Available: available, Message: "exceeds what grant " + Excerpt(c.Terms.Name) + " has available",
+		Instead: "take less, or void the whole grant",
+	}
+}
+
+func noValidGrant(wallet *Budget, name string) *Rejection {
+	r := grantMissing(wallet, name)
+	r.Message += " that is still valid and has an expiry, a priority or kinds"
+	return r
+}
+
+func endsWithPlan(name string) *Rejection {
+	return grantStateRejection(name, "expires with its plan's period", "change the plan's rollover cap instead (coffer wallet plan set)")
+}
+
+func grantMissing(b *Budget, name string) *Rejection {
+	return &Rejection{Code: GrantNotFound, Field: "grant", Value: Excerpt(name), Message: "is not a grant of " + b.label()}
+}
+
+func grantStateRejection(name, message, advice string) *Rejection {
+	return &Rejection{Code: GrantIllegalState, Field: "grant", Value: Excerpt(name), Message: message, Instead: advice}
+}

@@ -1,0 +1,139 @@
+package lots
+
+import "slices"
+
+// maxPath bounds the debts and voids that a unit passes through, which only a damaged row could make endless.
+const maxPath = 1024
+
+// Return is rule 3: a refund or release cancels its charge's debt first, and then returns its allocations, the last
+// one first. It returns the record for [Charge.Remember], and how much came back expired.
+func (t *Tx) Return(wallet string, c *Charge, amount int64) (r Return, expired int64) {
+	w := t.owner(wallet)
+	r.DebtBefore = w.Debt()
+	u := unwinding{Tx: t, wallet: w, order: w.tick()}
+
+	if r.DebtBefore > 0 {
+		u.debtsOnly = true
+		amount -= u.unwind(&c.Allocations, nil, 0, amount)
+	}
+
+	u.debtsOnly = false
+	amount -= u.unwind(&c.Allocations, nil, 0, amount)
+	if amount > 0 {
+		t.damaged("nothing pays for %d of a charge of wallet %s", amount, wallet)
+	}
+
+	t.repay(w)
+	r.Parts = u.parts
+	return r, u.expired
+}
+
+// unwinding follows the units of a return to the lots and debts behind them.
+type unwinding struct {
+	*Tx
+	wallet *account
+	order  uint64
+	// debtsOnly leaves the units that lead to lots where they are.
+	debtsOnly bool
+
+	parts   []Part
+	expired int64
+}
+
+// unwind returns up to amount from the allocations in a list that were made from the Order since on, the last one first.
+// path leads to the list. It returns how much that was.
+func (u *unwinding) unwind(list *[]Allocation, path []Allocation, since uint64, amount int64) (done int64) {
+	for i := len(*list) - 1; i >= 0 && done < amount; i-- {
+		step := (*list)[i]
+		if step.Order < since || len(path) == maxPath {
+			break
+		}
+
+		wanted := min(step.Amount, amount-done)
+		step.Amount = 0
+		follow := u.followLot
+		if step.IsDebt {
+			follow = u.followDebt
+		}
+
+		part := follow(append(slices.Clip(path), step), wanted)
+		(*list)[i].Amount -= part
+		done += part
+	}
+
+	*list = withoutEmpty(*list)
+	return done
+}
+
+// followDebt cancels what is open of the debt at the end of a path, and then returns what has repaid it.
+func (u *unwinding) followDebt(path []Allocation, amount int64) int64 {
+	id := path[len(path)-1].Source
+	d := u.debt(id)
+
+	cancelled := min(amount, d.Open)
+	u.owe(id, -cancelled)
+	u.add(Part{Path: path, Amount: cancelled})
+
+	return cancelled + u.unwind(&d.Paid, path, 0, amount-cancelled)
+}
+
+// followLot returns units to the lot at the end of a path. For those that a void has taken back since, the customer
+// has paid again or owes, so they follow that debt.
+func (u *unwinding) followLot(path []Allocation, amount int64) int64 {
+	step := path[len(path)-1]
+	l := u.lot(step.Source)
+
+	voided := u.unwind(&l.Voided, path, step.Order, amount)
+	l.Allocated -= voided
+	l.Removed += voided
+	if u.debtsOnly || voided == amount {
+		return voided
+	}
+
+	u.giveBack(l, path, amount-voided)
+	return amount
+}
+
+// giveBack is rule 4: what returns to an ended lot expires, unless it rolls over or the wallet has a refund grace. A
+// unit gets grace once, or else holding and releasing it would keep it valid for ever.
+func (u *unwinding) giveBack(l *Lot, path []Allocation, amount int64) {
+	period := path[len(path)-1].Period
+	late := amount - u.surviving(l, period, amount)
+
+	getsGrace := u.wallet.Grace > 0 && !l.Graced && !l.Void
+	if late > 0 && getsGrace {
+		child := u.addChild(u.wallet, l, late)
+		child.Graced, child.Expires = true, u.now.Add(u.wallet.Grace)
+		l.Allocated -= late
+		u.credit(child, late)
+		u.add(Part{Path: path, Amount: late, Grace: child.ID})
+		amount -= late
+	}
+
+	u.expired += u.putBack(l, period, amount)
+	u.add(Part{Path: path, Amount: amount})
+}
+
+func (u *unwinding) add(p Part) {
+	if p.Amount > 0 {
+		p.Order = u.order
+		u.parts = append(u.parts, p)
+	}
+}
+
+// putBack returns allocated units to the lot that they left in a period, and returns how many of them expire.
+func (t *Tx) putBack(l *Lot, period uint32, amount int64) (expired int64) {
+	valid := t.surviving(l, period, amount)
+	expired = amount - valid
+	rollIn(t.boundaries(l, period), amount)
+	l.Allocated -= amount
+
+	t.credit(l, expired)
+	t.writeOff(l, expired)
+
+	if valid > 0 && l.OfPlan {
+		l.join(t.currentOf(l))
+	}
+	t.credit(l, valid)
+	return expired
+}

@@ -1,0 +1,135 @@
+package ledger
+
+import (
+	"fmt"
+
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
+)
+
+// maxChargeBytes bounds the allocations of an attempt, and leaves room in its row for their return.
+const maxChargeBytes = 32 << 10
+
+// withOwner returns the view of a command on a merged wallet, which pays with its successor's credits and under that
+// wallet's limits on debt. For other buckets it returns v.
+func (v *View) withOwner() *View {
+	if v.Wallets == nil || v.Bucket.MergedInto().IsZero() {
+		return v
+	}
+
+	w := v.beginWallet()
+	owner := w.wallet(w.lots.Owner(w.home.name))
+
+	merged, budget := *v, *v.Budget
+	budget.Policy.Overdraft, budget.Policy.DebtCap = owner.budget.Policy.Overdraft, owner.budget.Policy.DebtCap
+	merged.Budget, merged.owner = &budget, &owner.Bucket
+	return &merged
+}
+
+func (v *View) beginWallet() *walletTx { return beginWallet(v.Wallets, v.Budget, v.Bucket, v.Now) }
+
+// takingBack returns the view of a command that takes again an amount that the attempt has returned. Credits that have
+// expired since then count as available.
+func (v *View) takingBack(c *Command, a *Attempt, amount int64) (*View, *Rejection) {
+	if v.Wallets == nil {
+		return v.withLapsed(c, a, amount)
+	}
+
+	cause := lots.Cause{Hold: true}
+	switch {
+	case c.Op == OpReinstate:
+		cause = lots.Cause{Refund: c.ID}
+	case c.Op == OpReclaimCharge && a.State == StateReversed:
+		cause = lots.Cause{}
+	}
+
+	retaking, trial := *v, *a
+	trial.Charge = a.Charge.Clone()
+	retaking.retaken, retaking.formerDebt = &cause, v.payer().Debt()
+	if r := trial.Charge.Returned(cause); r != nil {
+		retaking.formerDebt = max(retaking.formerDebt, r.DebtBefore)
+	}
+
+	retaking.ineligible -= v.beginWallet().takeBack(&trial, cause, amount, v.kind)
+	return &retaking, nil
+}
+
+func (w *walletTx) takeBack(a *Attempt, cause lots.Cause, amount int64, kind string) (restored int64) {
+	w.mayExceedDebt = true
+	w.adoptReturn(a, cause, amount)
+	return w.lots.TakeBack(w.home.name, a.Charge, cause, amount, kind)
+}
+
+// payWithLots is [View.pay] for an entry that changes the available balance of a wallet with lots.
+func (v *View) payWithLots(c *Command, d *Decision, rc *Receipt) (r *Rejection) {
+	a, en := d.Attempt, d.Entry
+	w, change := v.beginWallet(), en.Delta.Available
+	w.correlation = en.Correlation
+	a.Charge = a.Charge.Clone()
+
+	switch {
+	case change > 0:
+		rc.Outcome.Expired = w.giveBack(c, a, en)
+	case v.retaken != nil:
+		w.takeBack(a, *v.retaken, -change, v.kind)
+	default:
+		a.Charge.Forget(lots.Cause{Hold: true}, -change) // a raised hold replaces what an earlier revision returned
+		w.lots.Spend(w.home.name, a.Charge, -change, v.kind)
+	}
+	if change < 0 && (len(a.Charge.Allocations) > MaxGrantsPerCharge || v.retaken == nil && a.Charge.Size() > maxChargeBytes) {
+		return tooManyGrants(-change)
+	}
+
+	b := w.beginBooking("")
+	rc.Grants = b.paid()
+	if a.CommitSeq == v.Bucket.Seq+1 { // other entries may precede the command's own
+		a.CommitSeq = w.home.Seq + 1
+	}
+	w.appendEntry(w.home, en)
+	b.end()
+
+	d.Lots, r = w.finish()
+	return r
+}
+
+// giveBack returns the credits of a refund, release or expiry, and how many of them have expired.
+func (w *walletTx) giveBack(c *Command, a *Attempt, en *Entry) (expired int64) {
+	amount := en.Delta.Available
+	w.adoptPayers(a, amount)
+	record, expired := w.lots.Return(w.home.name, a.Charge, amount)
+
+	// Nothing undoes a partial refund of a charge, or takes what a final commit has left of its hold.
+	final := c.partialRefund() || en.Type == EntryCommit || en.Type == EntrySettle
+	switch {
+	case final:
+	case en.Delta.Reversed > 0:
+		a.Charge.Remember(lots.Cause{Refund: c.ID}, record)
+	default:
+		a.Charge.Remember(lots.Cause{Hold: true}, record)
+	}
+	return expired
+}
+
+func tooManyGrants(amount int64) *Rejection {
+	return &Rejection{
+		Code: OperationLimit, Field: "amount_minor", Value: itoa(amount), Limit: fmt.Sprintf("%d grants", MaxGrantsPerCharge),
+		Message: "would draw on too many grants", Instead: "split it into smaller charges",
+	}
+}
+
+// TouchLots asks v.Wallets for the rows that a later command may need if it returns the attempt's credits, or takes them
+// again. A batch can thus read the rows of all its commands together.
+func TouchLots(v *View, a *Attempt) {
+	w, trial := v.beginWallet(), *a
+	trial.Charge = a.Charge.Clone()
+	w.adoptPayers(&trial, a.Leg.taken())
+	w.lots.Return(w.home.name, trial.Charge, a.Leg.taken())
+
+	w, trial.Charge = v.beginWallet(), a.Charge.Clone()
+	w.adoptReturn(&trial, lots.Cause{Hold: true}, a.Leg.Amount)
+	for _, r := range trial.Charge.Clone().Returns {
+		w.lots.TakeBack(w.home.name, trial.Charge, r.Cause, r.Amount(), "")
+	}
+}
+
+// taken returns what the leg holds or has spent.
+func (l *Leg) taken() int64 { return l.Held + l.Committed - l.Reversed }

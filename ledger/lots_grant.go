@@ -1,0 +1,156 @@
+package ledger
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
+)
+
+// lotRules implements [creditRules] from store format 5 on.
+type lotRules struct{}
+
+func (v *BudgetView) beginWallet(c *Command) *walletTx {
+	w := beginWallet(v.Wallets, v.Budget, v.Buckets[0], v.Now)
+	w.correlation = c.Correlation
+	return w
+}
+
+// decision completes a budget command that leaves the wallet's definition as it is.
+func (w *walletTx) decision(v *BudgetView, c *Command) BudgetDecision {
+	changes, r := w.finish()
+	if r != nil {
+		return BudgetDecision{Rejection: r}
+	}
+
+	after := *v
+	after.Buckets = []*Bucket{&w.home.Bucket}
+	d := BudgetDecision{Lots: changes, Entries: changes.Entries, Wallet: w.home.Wallet}
+	d.finish(&after, c, v.Budget, w.home.Balances)
+	return d
+}
+
+func (lotRules) fund(v *BudgetView, c *Command, g Grant) BudgetDecision {
+	w, arrival := v.beginWallet(c), arrivalOf(g)
+	arrival.Plain = !c.hasGrantTerms()
+	w.lots.Add(w.home.name, arrival)
+	w.book(EntryFund, c.ID)
+
+	d := w.decision(v, c)
+	if !arrival.Plain && w.home.Lots.Full() {
+		return walletFull("wallet", v.Budget)
+	}
+	return d
+}
+
+func arrivalOf(g Grant) lots.Lot {
+	return lots.Lot{
+		Grant: g.Key, Free: g.Free, Amount: g.Amount,
+		Terms: lots.Terms{Priority: g.Priority, Expires: g.Expires, Kinds: g.Kinds},
+	}
+}
+
+func walletFull(field string, wallet *Budget) BudgetDecision {
+	return BudgetDecision{Rejection: &Rejection{
+		Code: GrantLimit, Field: field, Value: wallet.ID.String(), Message: "has the maximum number of unspent grants",
+		Limit: fmt.Sprintf("%d grants at once, with about %d different lists of kinds", MaxUnspentGrants, lots.MaxGroups),
+	}}
+}
+
+func (lotRules) defund(v *BudgetView, c *Command) BudgetDecision {
+	w := v.beginWallet(c)
+	w.lots.Defund(w.home.name, c.Amount)
+	w.book(EntryDefund, c.ID)
+	return w.decision(v, c)
+}
+
+func (lotRules) expire(v *BudgetView, c *Command) BudgetDecision {
+	if !v.Buckets[0].RefreshDue(v.Now) {
+		return nothingDue(v)
+	}
+
+	w := v.beginWallet(c)
+	w.refresh()
+	d := w.decision(v, c)
+	d.Receipt = nil // a retry finds nothing to do
+	return d
+}
+
+func (lotRules) extend(v *BudgetView, c *Command) BudgetDecision {
+	w, name := v.beginWallet(c), c.Terms.Name
+	if i := findPlan(w.home.Plans(), name, false); i >= 0 {
+		p := &w.home.state().Plans[i]
+		if r := p.reschedule(c); r != nil {
+			return BudgetDecision{Rejection: r}
+		}
+		return w.extension(v, c, p.Current.Seq, p.Amount)
+	}
+
+	extended := slices.DeleteFunc(w.lots.ListedAs(w.home.name, name), func(l *lots.Lot) bool { return l.Plain })
+	ofOwnPlan := func(l *lots.Lot) bool { return l.OfPlan && l.ID.Wallet == w.home.name }
+	switch {
+	case len(extended) == 0:
+		return BudgetDecision{Rejection: noValidGrant(v.Budget, name)}
+	case slices.ContainsFunc(extended, ofOwnPlan):
+		return BudgetDecision{Rejection: endsWithPlan(name)}
+	}
+	return w.extendLots(v, c, extended, extended[0].Listing.Entry)
+}
+
+func (lotRules) extendCard(v *BudgetView, c *Command) BudgetDecision {
+	w := v.beginWallet(c)
+	fixed := func(l *lots.Lot) bool { return l.Plain || l.Void || l.OfPlan || l.Grant == "" }
+	extended := slices.DeleteFunc(w.lots.All(w.home.name), fixed)
+	if len(extended) == 0 {
+		return nothingToExtend(v)
+	}
+
+	for _, l := range extended {
+		w.lots.Restore(l)
+	}
+	return w.extendLots(v, c, extended, 0)
+}
+
+func (w *walletTx) extendLots(v *BudgetView, c *Command, extended []*lots.Lot, grantSeq uint64) BudgetDecision {
+	var unspent, allocated int64
+	for _, l := range extended {
+		unspent += l.Unspent
+		allocated += l.Allocated
+	}
+
+	w.lots.Extend(w.home.name, extended, c.Terms.Ends)
+	w.book(EntryRollover, c.ID) // restored credits may pass to the general balance, to repay debt
+
+	d := w.extension(v, c, grantSeq, unspent)
+	d.prolonged = unspent + allocated
+	return d
+}
+
+// extension completes the change of an expiry. It reports the amount, so that an approval rule can compare it.
+func (w *walletTx) extension(v *BudgetView, c *Command, grantSeq uint64, amount int64) BudgetDecision {
+	w.appendFunds(w.home, Entry{Type: EntrySchedule, RefersTo: grantSeq, Cause: c.ID}, 0, false)
+	d := w.decision(v, c)
+	d.Result.Outcome.Amount = amount
+	return d
+}
+
+func (lotRules) merge(v *BudgetView, c *Command, d BudgetDecision) BudgetDecision {
+	w := v.beginWallet(c)
+	into := w.include(v.Into, v.IntoBucket)
+	w.appendEntry(w.home, &d.Entries[0].Entry)
+
+	w.lots.Merge(w.home.name, into.name)
+	w.home.state().MergedInto = into.name
+	w.beginBooking("").end()
+
+	changes, r := w.finish()
+	switch {
+	case r != nil:
+		return BudgetDecision{Rejection: r}
+	case into.Lots.Full():
+		return walletFull("into", v.Into)
+	}
+
+	d.Lots, d.Entries = changes, changes.Entries
+	return d
+}
