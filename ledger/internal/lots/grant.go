@@ -143,9 +143,17 @@ func (t *Tx) VoidShare(l *Lot, share int64, keepSpent bool) {
 }
 
 func (t *Tx) takeAway(l *Lot, amount int64, keepSpent bool) {
-	spent := amount - t.Remove([]*Lot{l}, max(0, amount))
-	if spent > 0 && !keepSpent {
-		l.Voided = append(l.Voided, t.borrow(t.owner(l.ID.Wallet), spent))
+	w, unspent := t.owner(l.ID.Wallet), t.Remove([]*Lot{l}, max(0, amount))
+
+	switch {
+	case keepSpent:
+		// Such a void is an early expiry, so rule 5 still finds these credits. Work that the grant has paid for thus stays
+		// paid, even if a failure was reported before the void and its success only after.
+		l.Removed -= unspent
+		l.Expired += unspent
+		w.Expired += unspent
+	case amount > unspent:
+		l.Voided = append(l.Voided, t.borrow(w, amount-unspent))
 	}
 }
 
