@@ -42,7 +42,7 @@ const readFaultLogInterval = time.Minute
 // logReadFaults logs the engine's non-fatal disk read errors. Clients only see a retryable error, so a persistent
 // error would otherwise go unnoticed.
 func logReadFaults(ctx context.Context, log zerolog.Logger, engine any) {
-	e, ok := engine.(interface{ ReadFaults() <-chan error })
+	e, ok := engine.(readFaultReporter)
 	if !ok {
 		return
 	}

@@ -18,9 +18,7 @@ var errStandby = errors.New("the store is a restored copy in standby (quiet): it
 // snapshot returns a function that takes an online snapshot in the configured directory, or nil if the engine does
 // not support snapshots.
 func (n *Node) snapshot(engine kv.Store) rpc.Snapshot {
-	e, ok := engine.(interface {
-		Snapshot(ctx context.Context, dir string, progress func(done, total int64)) (path string, size int64, err error)
-	})
+	e, ok := engine.(snapshotter)
 	if !ok {
 		return nil
 	}
@@ -45,10 +43,7 @@ func (n *Node) snapshot(engine kv.Store) rpc.Snapshot {
 // reuse sequence numbers that the original has already published, so it gets a new incarnation number to keep its
 // events distinct. It also enters standby, because the original may still be live.
 func (n *Node) detectRestore(ctx context.Context, engine kv.Store, ledger *store.Store) error {
-	e, ok := engine.(interface {
-		// Settle calls onCopy if the store is a copy, such as a restored backup.
-		Settle(onCopy func() error) error
-	})
+	e, ok := engine.(copyDetector)
 	if ok {
 		err := e.Settle(func() error {
 			prev, next, err := ledger.Cluster.NextIncarnation(ctx)
@@ -72,7 +67,7 @@ func (n *Node) detectRestore(ctx context.Context, engine kv.Store, ledger *store
 
 // warnAboutEngine logs the settings with which the engine can lose commits, if it knows them.
 func (n *Node) warnAboutEngine(engine kv.Store) {
-	if e, ok := engine.(interface{ Warnings() []string }); ok {
+	if e, ok := engine.(riskReporter); ok {
 		for _, warning := range e.Warnings() {
 			n.log.Warn().Str("risk", warning).Msg("the store can lose commits")
 		}

@@ -193,16 +193,23 @@ func checkResponse(k *apikeys.Key, response any) error {
 	return nil
 }
 
+// subsetReader is a Reader that can list only some budgets.
+type subsetReader interface {
+	BudgetsAmong(context.Context, []ledger.BudgetID, ledger.BudgetKind, db.Page) ([]views.Budget, string, error)
+}
+
 // listBudgets lists the budgets or wallets that the caller may see.
 func listBudgets(ctx context.Context, reads Reader, kind ledger.BudgetKind, p db.Page) ([]views.Budget, string, error) {
 	by := callerFrom(ctx)
-	subsets, ok := reads.(interface {
-		BudgetsAmong(context.Context, []ledger.BudgetID, ledger.BudgetKind, db.Page) ([]views.Budget, string, error)
-	})
-	switch {
-	case ok && by.key.Restricted():
+	if by.key.Restricted() {
+		subsets, ok := reads.(subsetReader)
+		if !ok {
+			return nil, "", keyDenied(by.key, "is restricted to some budgets, and this server can list only all of them")
+		}
 		return subsets.BudgetsAmong(ctx, coveredBy(by.key), kind, p)
-	case kind == ledger.KindWallet:
+	}
+
+	if kind == ledger.KindWallet {
 		return reads.Wallets(ctx, by.tenant, p)
 	}
 	return reads.Budgets(ctx, by.tenant, p)

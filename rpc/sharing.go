@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"errors"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
@@ -28,6 +29,9 @@ type codeSharing interface {
 	ConfirmRevocation(ctx context.Context, id ledger.BudgetID, code string) (confirmed, unconfirmed []string, err error)
 }
 
+// errNoCodeSharing is returned instead of no confirmations, which would say that no other region has the code.
+var errNoCodeSharing = errors.New("confirm a code's change: the server cannot ask other regions")
+
 // sharing wraps a Sharing that may be nil.
 type sharing struct{ Sharing }
 
@@ -50,23 +54,31 @@ func (s sharing) confirmLimit(ctx context.Context, name string) (*cofferv1.Regio
 // confirmRevocation asks the other regions to confirm that they refuse a code. It returns nil unless both the code and
 // its budget are shared.
 func (s sharing) confirmRevocation(ctx context.Context, c *coupon.Code) (*cofferv1.RegionConfirmations, error) {
-	codes, ok := s.Sharing.(codeSharing)
-	if !ok || c.Kind != coupon.Shared {
+	if s.Sharing == nil || c.Kind != coupon.Shared {
 		return nil, nil
 	}
+	codes, ok := s.Sharing.(codeSharing)
+	if !ok {
+		return nil, errNoCodeSharing
+	}
+
 	text, _ := coupon.Canonical("", c.Text)
 	return confirmations(codes.ConfirmRevocation(ctx, c.Budget, text))
 }
 
 // confirmCode is like confirmRevocation for the updates of the code with the given ID, which may be empty.
 func (s sharing) confirmCode(ctx context.Context, codes *coupons.Store, id string) (*cofferv1.RegionConfirmations, error) {
-	regions, ok := s.Sharing.(codeSharing)
-	if !ok || id == "" {
+	if s.Sharing == nil || id == "" {
 		return nil, nil
 	}
 	v, err := codes.Get(ctx, tenantOf(ctx), id)
 	if err != nil || v.Kind != coupon.Shared {
 		return nil, err
+	}
+
+	regions, ok := s.Sharing.(codeSharing)
+	if !ok {
+		return nil, errNoCodeSharing
 	}
 	return confirmations(regions.ConfirmCode(ctx, v.Budget, region.CodeName(&v.Code)))
 }

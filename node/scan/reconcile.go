@@ -191,9 +191,7 @@ func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
 // unreadPartitions reports which partitions have new entries. It returns nil if it cannot tell, for example after a
 // store error. The caller then reads every partition, and any error surfaces there.
 func (x *Reconcile) unreadPartitions(ctx context.Context) []bool {
-	if o, ok := x.orders.(interface {
-		Unread(ctx context.Context) ([]bool, error)
-	}); ok {
+	if o, ok := x.orders.(partitionSkipper); ok {
 		if unread, err := o.Unread(ctx); err == nil {
 			return unread
 		}

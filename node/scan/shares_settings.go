@@ -15,7 +15,10 @@ import (
 // attempt.
 const confirmTimeout = 3 * time.Second
 
-// settingStore is the optional part of a RegionStore that stores the settings shared between regions and records
+// errNoSettings keeps a freeze or a lower limit from seeming to apply in all regions when it cannot.
+var errNoSettings = errors.New("the region store cannot share settings")
+
+// settingStore is the part of a RegionStore that stores the settings shared between regions and records
 // takeovers of a lost region's funds. *regions.Regions implements it.
 type settingStore interface {
 	// MergeSettings merges the settings that other regions have reported into the local ones. complete is true
@@ -44,7 +47,7 @@ type RegionSyncer interface {
 func (s *Shares) applySettings(ctx context.Context, id ledger.BudgetID, p poll, complete bool) error {
 	store, ok := s.store.(settingStore)
 	if !ok {
-		return nil
+		return errNoSettings
 	}
 	if err := store.MergeSettings(ctx, id, p.responses, complete); err != nil {
 		return err
@@ -81,7 +84,7 @@ func (s *Shares) ConfirmState(ctx context.Context, id ledger.BudgetID) (confirme
 func (s *Shares) ConfirmLimit(ctx context.Context, tenant, name string) (confirmed, unconfirmed []string, err error) {
 	store, ok := s.store.(settingStore)
 	if !ok {
-		return nil, nil, nil
+		return nil, nil, errNoSettings
 	}
 	id, err := store.SharedBudget(ctx, tenant, name)
 	if err != nil || id.IsZero() {

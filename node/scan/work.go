@@ -188,9 +188,7 @@ func (w *Work) pass(ctx context.Context) (more bool, err error) {
 // returns every lane, and any error surfaces when the lane is scanned.
 func (w *Work) lanesToScan(ctx context.Context) []jobs.Lane {
 	lanes := slices.Concat(w.lanes, slices.Sorted(maps.Keys(w.handlers)))
-	if idx, ok := w.idx.(interface {
-		OccupiedLanes(ctx context.Context, lanes []jobs.Lane) ([]jobs.Lane, error)
-	}); ok && len(lanes) > 1 {
+	if idx, ok := w.idx.(laneSkipper); ok && len(lanes) > 1 {
 		if occupied, err := idx.OccupiedLanes(ctx, lanes); err == nil {
 			return occupied
 		}

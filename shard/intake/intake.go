@@ -106,7 +106,7 @@ func New(cfg Config, st Store, exec Executor, log zerolog.Logger) (*Intake, erro
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("facts config: %w", err)
 	}
-	if scheduled, ok := st.(interface{ UseSchedule(fact.Schedule) }); ok {
+	if scheduled, ok := st.(scheduledStore); ok {
 		scheduled.UseSchedule(cfg.schedule())
 	}
 	return &Intake{

@@ -62,14 +62,23 @@ func fdbMetrics(s fdbkv.Stats) engineMetrics {
 // engineCollector reads an engine's metrics on each scrape.
 type engineCollector func() engineMetrics
 
+// The engines' sources of metrics, which are asserted at run time.
+type (
+	embeddedStats interface{ Stats() embedded.Stats }
+	fdbStats      interface{ Stats() fdbkv.Stats }
+	fdbHealth     interface{ Health() *fdbkv.Health }
+)
+
+var _ embeddedStats = (*embedded.Store)(nil)
+
 // Collector returns a collector for the engine's metrics, or nil if it has none.
 func Collector(st kv.Store) prometheus.Collector {
 	switch e := st.(type) {
-	case interface{ Stats() embedded.Stats }:
+	case embeddedStats:
 		return engineCollector(func() engineMetrics { return embeddedMetrics(e.Stats()) })
 	case *pgkv.Store:
 		return engineCollector(func() engineMetrics { return postgresMetrics(e.Stats()) })
-	case interface{ Stats() fdbkv.Stats }:
+	case fdbStats:
 		return fdbCollector{func() engineMetrics { return fdbMetrics(e.Stats()) }, st}
 	}
 	return nil
@@ -112,7 +121,7 @@ func (c fdbCollector) Describe(ch chan<- *prometheus.Desc) {
 // Collect implements prometheus.Collector.
 func (c fdbCollector) Collect(ch chan<- prometheus.Metric) {
 	c.engineCollector.Collect(ch)
-	cluster, ok := c.engine.(interface{ Health() *fdbkv.Health })
+	cluster, ok := c.engine.(fdbHealth)
 	if !ok {
 		return
 	}

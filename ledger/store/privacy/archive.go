@@ -16,6 +16,9 @@ type attributeFiles interface {
 	DropAttributes(ctx context.Context, name string, drop func(*ledger.Reservation) bool) (dropped int, err error)
 }
 
+// errKeepsAttributes stops an erasure, which must not count as complete while an archive may keep the data.
+var errKeepsAttributes = errors.New("the archive cannot remove attributes")
+
 // fileRows is the number of rows that opening a file counts as.
 const fileRows = 1000
 
@@ -104,10 +107,14 @@ func (r *run) anonymizeArchive(ctx context.Context) error {
 }
 
 func (r *run) dropAttributes(ctx context.Context, f *schema.ArchiveFile) error {
-	location, ok := r.views.Archive().(attributeFiles)
-	if !ok || r.export != nil {
+	if r.export != nil {
 		return nil
 	}
+	location, ok := r.views.Archive().(attributeFiles)
+	if !ok {
+		return errKeepsAttributes
+	}
+
 	dropped, err := location.DropAttributes(ctx, f.Name(), func(res *ledger.Reservation) bool {
 		selected, _ := r.survey(res)
 		return len(selected) > 0 || r.erases() && r.names(res)

@@ -3,6 +3,7 @@ package regions
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/region"
+	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -33,6 +35,11 @@ type codeAdopter interface {
 	AdoptRevocation(ctx context.Context, tenant, text, region string) error
 	AdoptSettings(ctx context.Context, b ledger.BudgetID, name string, others region.Settings) error
 }
+
+var _ codeAdopter = (*coupons.Store)(nil)
+
+// errNoAdopter keeps a code that another region has revoked or changed from staying usable here unnoticed.
+var errNoAdopter = errors.New("the store of codes cannot adopt the changes of other regions")
 
 // UseCodes enables sharing codes among regions: their uses, updates and revocation. It must be called before any other
 // method.
@@ -87,11 +94,11 @@ func (s *Regions) addCodes(r kv.Reader, id ledger.BudgetID, v *region.Share) err
 // adoptRevocations revokes the codes in own that one of the polled regions has revoked.
 func (s *Regions) adoptRevocations(ctx context.Context, tenant string, own *region.Codes, polled []region.Share) error {
 	revoker, ok := s.secrets.(codeAdopter)
-	if !ok {
-		return nil
-	}
 	for i := range polled {
 		for _, text := range own.RevokedIn(polled[i].Codes) {
+			if !ok {
+				return errNoAdopter
+			}
 			if err := revoker.AdoptRevocation(ctx, tenant, text, polled[i].Region); err != nil {
 				return err
 			}
@@ -105,10 +112,14 @@ func (s *Regions) adoptRevocations(ctx context.Context, tenant string, own *regi
 func (s *Regions) adoptCodeSettings(
 	ctx context.Context, id ledger.BudgetID, own *region.Share, polled []region.Share, allResponded bool,
 ) error {
-	adopter, ok := s.secrets.(codeAdopter)
-	if !ok || own.Codes == nil {
+	if own.Codes == nil {
 		return nil
 	}
+	adopter, ok := s.secrets.(codeAdopter)
+	if !ok {
+		return errNoAdopter
+	}
+
 	resize := false
 	for _, text := range slices.Concat(own.Codes.Usable, own.Codes.Expired) {
 		name := region.CodePrefix + text

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/archive"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -106,6 +107,13 @@ func (s *Files) Sum(_ context.Context, name string) (archive.Sealed, error) {
 		return archive.Sealed{}, err
 	}
 	return f.sealed, nil
+}
+
+// DropAttributes drops nothing: this archive keeps attributes inside its files, as those of format 3 do, and an erasure
+// reports them as remaining.
+func (s *Files) DropAttributes(_ context.Context, name string, _ func(*ledger.Reservation) bool) (dropped int, err error) {
+	_, err = s.find(name)
+	return 0, err
 }
 
 func (f *file) Header() *archive.Header { return &f.Head }

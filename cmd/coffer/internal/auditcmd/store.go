@@ -150,9 +150,7 @@ func (s *storeCheck) verify(c *cli.Context, loc storage.Location, rep *storeRepo
 	if err != nil {
 		return err
 	}
-	v, ok := engine.(interface {
-		Verify(ctx context.Context, progress func(done, total int64)) error
-	})
+	v, ok := engine.(checksumVerifier)
 	if !ok {
 		return engine.Close()
 	}
@@ -202,7 +200,7 @@ func inspect(c *cli.Context, l storage.Location, rep *storeReport, step func(str
 	}
 	defer func() { err = errors.Join(err, engine.Close()) }()
 	rep.Version = engineVersion(l.Kind, engine)
-	if e, ok := engine.(interface{ Warnings() []string }); ok {
+	if e, ok := engine.(riskReporter); ok {
 		rep.Warnings = e.Warnings()
 	}
 	step("read the store's metadata")
@@ -229,7 +227,7 @@ func millis(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
 // engineVersion returns the name and version of the storage engine.
 func engineVersion(kind string, engine kv.Store) string {
-	if v, ok := engine.(interface{ Version() string }); ok {
+	if v, ok := engine.(versionReporter); ok {
 		return v.Version()
 	}
 	const module = "github.com/cockroachdb/pebble/v2"

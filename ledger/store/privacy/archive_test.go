@@ -1,0 +1,24 @@
+package privacy
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/coffer-ledger/coffer/ledger/archive"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
+	"github.com/coffer-ledger/coffer/node/files"
+)
+
+// The interface is asserted at run time, so a changed signature would otherwise go unnoticed.
+var _ attributeFiles = (*files.Files)(nil)
+
+// A wrapper hides the methods that its interface lacks.
+func TestErasureStopsAtAWrappedArchive(t *testing.T) {
+	r := run{Store: &Store{views: views.New(&db.DB{}, nil, nil, nil, struct{ archive.Files }{})}}
+
+	if err := r.dropAttributes(t.Context(), &schema.ArchiveFile{}); !errors.Is(err, errKeepsAttributes) {
+		t.Errorf("got %v, want %v", err, errKeepsAttributes)
+	}
+}

@@ -1,0 +1,28 @@
+package scan
+
+import (
+	"context"
+
+	"github.com/coffer-ledger/coffer/ledger/store/audit"
+	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/reconciler"
+	"github.com/coffer-ledger/coffer/ledger/store/regions"
+)
+
+// partitionSkipper is an Orders that knows which partitions have new entries.
+type partitionSkipper interface {
+	Unread(ctx context.Context) ([]bool, error)
+}
+
+// laneSkipper is a WorkIndex that knows which lanes have work.
+type laneSkipper interface {
+	OccupiedLanes(ctx context.Context, lanes []jobs.Lane) ([]jobs.Lane, error)
+}
+
+// These interfaces are asserted at run time, so a changed signature would otherwise go unnoticed.
+var (
+	_ partitionSkipper = (*reconciler.Reconciler)(nil)
+	_ laneSkipper      = (*jobs.Jobs)(nil)
+	_ pageVerifier     = (*audit.Auditor)(nil)
+	_ settingStore     = (*regions.Regions)(nil)
+)

@@ -1,0 +1,51 @@
+package rpc
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/store/audit"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+	"github.com/coffer-ledger/coffer/node/scan"
+	"github.com/coffer-ledger/coffer/rpc/internal/apikeys"
+)
+
+// These interfaces are asserted at run time, so a changed signature would otherwise go unnoticed.
+var (
+	_ subsetReader  = (*audit.Auditor)(nil)
+	_ orderReader   = (*audit.Auditor)(nil)
+	_ jobStatements = (*audit.Auditor)(nil)
+	_ codeSharing   = (*scan.Shares)(nil)
+)
+
+// A wrapper hides the methods that its interface lacks.
+func TestRestrictedKeyListsNothingThroughAWrappedReader(t *testing.T) {
+	t.Parallel()
+	s := storetest.New(t)
+	secret := storetest.Budget("SECRET")
+	s.Must(ledger.Command{Op: ledger.OpCreate, Budget: secret, Currency: "BRL"})
+
+	key := &apikeys.Key{APIKey: &schema.APIKey{}}
+	key.Funders = []string{"brand"}
+	ctx := withCaller(t.Context(), &caller{tenant: secret.Tenant, key: key})
+
+	listed, _, err := listBudgets(ctx, struct{ Reader }{s.Auditor()}, ledger.KindPromotion, db.Page{})
+	if len(listed) != 0 {
+		t.Errorf("the key sees %d budgets, want 0", len(listed))
+	}
+	storetest.WantCode(t, ledger.PermissionDenied, err)
+}
+
+func TestRevocationIsNotConfirmedThroughAWrapper(t *testing.T) {
+	t.Parallel()
+	wrapped := sharing{struct{ Sharing }{}}
+
+	_, err := wrapped.confirmRevocation(t.Context(), &coupon.Code{Kind: coupon.Shared, Text: "SAVE20"})
+	if !errors.Is(err, errNoCodeSharing) {
+		t.Errorf("got %v, want %v", err, errNoCodeSharing)
+	}
+}
