@@ -97,7 +97,8 @@ type Order struct {
 	Revision uint64
 	// Benefits lists the order's benefits by key, except those that were removed from its cart.
 	Benefits []OrderBenefit
-	// Note says why a CommitOrder with Cart.Paid did not spend all of its revision. It is empty otherwise.
+	// Note says why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include
+	// refunds. It is empty otherwise.
 	Note string
 	// Refund is set by RefundOrder and its undo.
 	Refund *OrderRefund

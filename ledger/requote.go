@@ -9,8 +9,11 @@ import (
 // returns a rejection if the quote cannot be applied. The quote of a step is scaled to fit instead, because its payment
 // has been made.
 func requote(v *View, c *Command, a *Attempt, d Decision) Decision {
-	if c.Op != OpCommit || c.Quote == nil || d.Entry == nil {
+	if c.Op != OpCommit || d.Entry == nil {
 		return d
+	}
+	if c.Quote == nil {
+		return rescale(v, c, a, d)
 	}
 	committed := d.Attempt.Leg.Committed
 	if sum := c.Quote.total(); sum != committed && !c.exact() {
@@ -36,6 +39,9 @@ func requote(v *View, c *Command, a *Attempt, d Decision) Decision {
 		if unrefunded, r = v.Allocation.lessRefunds(unrefunded); r != nil && !c.exact() {
 			return reject(r)
 		}
+	}
+	if c.exact() && v.atLeast(5) {
+		unrefunded = withoutRefundedLines(unrefunded)
 	}
 	d.Allocation = v.Allocation.merge(c.Quote, unrefunded, committed)
 	return d
@@ -100,6 +106,11 @@ func (a *Allocation) merge(q *Quote, unrefunded []QuoteLine, committed int64) *A
 	weights := make([]int64, len(lines))
 	for i := range lines {
 		weights[i] = lines[i].Amount
+	}
+	if sumOf(weights) == 0 { // only free units remain
+		for i := range lines {
+			weights[i] = lines[i].Quantity
+		}
 	}
 	if sumOf(weights) == 0 {
 		weights[len(weights)-1] = 1

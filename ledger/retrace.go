@@ -21,6 +21,9 @@ func (a *Allocation) Retrace(attempt *Attempt, stored map[string]*Split, legacyG
 	if rc == nil || a.Earlier == nil && !rc.hasAddedValues(q.canonical()...) {
 		return nil, nil, errors.New("it was reserved or committed with another quote")
 	}
+	if a.Earlier != nil {
+		rc = attempt.mergedBy(q, rc)
+	}
 	total, quotedAt := rc.Outcome.Amount, rc.Outcome.Seq
 	switch rc.Op {
 	case OpCommit:

@@ -82,11 +82,11 @@ func TestPaymentBuysOneRevision(t *testing.T) {
 		"a repeated commit":      {steps: edited + "commit p -> #2 card=30/30/0 sale=10/0/10 replayed", books: unspent},
 		"a late paid commit":     {steps: edited + "commit p --paid -> #2 card=30/30/0 sale=10/0/10 replayed", books: unspent},
 		"a late registration":    {steps: edited + "start p; report p succeeded", books: unspent},
-		"a higher revision":      {steps: edited + "commit p #2 -> IDEMPOTENCY_CONFLICT", books: unspent},
+		"a higher revision":      {steps: edited + "commit p #2", books: "sale spent 10, card spent 30"},
 		"an edit's own payment":  {steps: edited + "start q; hold; report q succeeded", books: "sale spent 10, card spent 30"},
 		"an edit's failure":      {steps: edited + "start q; report q failed", books: "sale spent 10"},
 		"an edit that runs out":  {steps: edited + "wait 16; fact p succeeded", books: "sale spent 10"},
-		"another payment, again": {steps: edited + "fact q succeeded #1 -> EXCEPTION", books: unspent, cases: "FACT_EXCEPTION 0"},
+		"another payment, again": {steps: edited + "fact q succeeded #1 -> EXCEPTION", books: unspent, cases: "PAID_TWICE 0"},
 		"a late report": {
 			steps: `hold sale=10; start p; commit p; hold sale=10 card=30; report p succeeded; report p succeeded`,
 			books: unspent,

@@ -82,7 +82,7 @@ ledger/store/internal/cell: ledger/kv
 ledger/store/internal/history: ledger ledger/internal/revision ledger/kv ledger/order ledger/store/schema
 ledger/store/internal/redeem: ledger ledger/coupon ledger/kv ledger/store/internal/cell ledger/store/internal/usage ledger/store/schema
 ledger/store/internal/review: ledger ledger/approval ledger/casefile ledger/kv ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/internal/cell ledger/store/schema
-ledger/store/internal/rows: ledger ledger/event ledger/kv ledger/order ledger/store/internal/cell ledger/store/internal/history ledger/store/schema
+ledger/store/internal/rows: ledger ledger/event ledger/internal/revision ledger/kv ledger/order ledger/store/internal/cell ledger/store/internal/history ledger/store/schema
 ledger/store/internal/tally: ledger/kv ledger/store/schema
 ledger/store/internal/usage: ledger ledger/kv ledger/store/db ledger/store/internal/cell ledger/store/schema
 ledger/store/internal/vault: ledger/kv ledger/store/db ledger/store/schema

@@ -82,6 +82,10 @@ const RegionOverspent Kind = 96
 // StoreRestored is the kind of case in which the engine may have lost acknowledged commits. It requires store format 4.
 const StoreRestored Kind = 97
 
+// PaidTwice is the kind of case in which a second payment has paid for one cart. Its subject is a fact, like that of a
+// FactException. It requires store format 5.
+const PaidTwice Kind = 104
+
 // Severity is the urgency of a case.
 type Severity uint8
 
@@ -128,6 +132,7 @@ var kinds = map[Kind]struct {
 
 	UnpaidWork:    {"UNPAID_WORK", Warning, ""},
 	FactException: {"FACT_EXCEPTION", Warning, "coffer fact resolve"},
+	PaidTwice:     {"PAID_TWICE", Critical, "coffer fact resolve"},
 	DeadLetters:   {"DEAD_LETTERS", Notice, "coffer queue dead"},
 	EventsParked:  {"EVENTS_PARKED", Notice, "coffer events parked"},
 	ApprovalAsked: {"APPROVAL_ASKED", Notice, "coffer approval approve"},

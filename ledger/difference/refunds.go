@@ -17,6 +17,7 @@ func (f *finder) checkRefunds(b *benefit) {
 	if f.isWallet(b) { // it can be refunded alone, or stay spent
 		allRefunded, noneRefunded = false, false
 	}
+	unreturned := f.unreturned(b)
 	spent, currency := b.spent(), b.Leg.Currency
 	// A full refund is reported in two rounds. The first case covers the amounts that the refunds list for this
 	// benefit. Once that case is repaired, a second case covers whatever is still spent. An archived benefit cannot be
@@ -26,10 +27,30 @@ func (f *finder) checkRefunds(b *benefit) {
 		f.add(casefile.RefundNotReversed, b, min(refunded-b.Leg.Reversed, spent), "%s refunded %s of it to the customer, and %s", source, money.Text(refunded, currency), b.describe())
 	case allRefunded && spent > 0:
 		f.add(casefile.RefundNotReversed, b, spent, "the order was fully refunded to the customer, and %s", b.describe())
+	case unreturned > 0:
+		f.add(casefile.RefundNotReversed, b, unreturned, "the payment for %s of it was fully refunded to the customer, and %s",
+			money.Text(unreturned, currency), b.describe())
 	case noneRefunded && refunded == 0 && b.Leg.Reversed > 0:
 		f.add(casefile.ReversedNotRefunded, b, b.Leg.Reversed, "%s was returned to budget %s, but the customer was not refunded",
 			money.Text(b.Leg.Reversed, currency), b.Leg.Bucket.Budget)
 	}
+}
+
+// unreturned returns how much of b is still spent for one of an edited order's payments that has gone back in full.
+func (f *finder) unreturned(b *benefit) int64 {
+	refunded := func(p payment.Payment) bool { return p.Message().Refunded }
+	pending := func(p payment.Payment) bool { return refundPending(&p) }
+	if f.isWallet(b) || !slices.ContainsFunc(f.Payments, refunded) || slices.ContainsFunc(f.Payments, pending) {
+		return 0
+	}
+
+	payments := map[string]string{}
+	for i := range f.Payments {
+		for _, r := range f.Payments[i].Refunds {
+			payments[r.ID] = f.Payments[i].ID
+		}
+	}
+	return f.History.Unreturned(b.key, b.Attempt, payments)
 }
 
 // refunded returns the total refunded for a benefit, and the source of the last refund.

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
@@ -126,6 +127,9 @@ func (p *planner) successSteps(f *Row, binding *revision.Payment) (steps []lineS
 		if first := p.firstReport(binding); first != f {
 			st = step{reason: "fact " + excerpt(first.ID.String()) + " reports the same problem: " + problem.Reason}
 		}
+		if p.reopenedByUndo(binding) {
+			st = step{reason: "the undo of a refund reports the same problem: " + problem.Reason}
+		}
 		if st.permanent {
 			stake = stakeOf(p.view.History.Problem(binding, p.withArchived()))
 		}
@@ -143,6 +147,15 @@ func (p *planner) successSteps(f *Row, binding *revision.Payment) (steps []lineS
 		steps = append(steps, lineStep{l.Benefit, st})
 	}
 	return steps, stake
+}
+
+// reopenedByUndo reports whether a refund has closed the payment's case, and its undo has opened another.
+func (p *planner) reopenedByUndo(binding *revision.Payment) bool {
+	closed := func(f Row) bool {
+		return f.Kind == PaymentSucceeded && f.State == Applied && p.view.binding(&f.Fact) == binding
+	}
+	benefits := revision.BenefitsOf(p.view.Reservations)
+	return slices.ContainsFunc(p.facts, closed) && p.view.History.ReportedByUndo(binding, benefits)
 }
 
 // firstReport returns the fact that carries the problem of a payment, so that one problem opens one case. That is the

@@ -8,6 +8,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
 // Bounds of facts.
@@ -182,6 +183,9 @@ func (r *Row) Cases() []casefile.Case {
 		Tenant: r.Tenant, Kind: casefile.FactException, Subject: r.ID.String(), Order: r.Order,
 		Amount: r.Stake.Amount, Currency: cmp.Or(r.Stake.Currency, r.Currency),
 		Evidence: ledger.Truncate(fmt.Sprintf("%s was not applied: %s", r.Kind, r.Reason), casefile.MaxText),
+	}
+	if r.Code == revision.CodePaidTwice {
+		c.Kind, c.Evidence = casefile.PaidTwice, ledger.Truncate(r.Reason, casefile.MaxText)
 	}
 	for _, l := range r.Lines {
 		c.Amount += l.Amount

@@ -152,6 +152,9 @@ func (p *planner) plan(f *Row) Verdict {
 	if binding := p.view.binding(&f.Fact); binding != nil {
 		return p.planBound(f, binding)
 	}
+	if f.isArchivedRefund() {
+		return p.planArchivedRefund(f)
+	}
 	if r := p.view.orderRefund(&f.Fact); r != nil {
 		return p.planOrderRefund(f, r)
 	}

@@ -60,12 +60,12 @@ func (c cart) standing(b *ledger.CartBenefit) ledger.Leg {
 // amount returns how much b is to have held and committed.
 func (c cart) amount(b *ledger.CartBenefit) int64 { return c.rules().amount(c, b) }
 
-// amount implements cartRules. A request excludes refunds, whereas the ledger never lowers what was committed.
+// amount implements cartRules.
 func (withHistory) amount(c cart, b *ledger.CartBenefit) int64 {
 	if c.sharesTotal(b) {
 		return c.shareOfTotal(b)
 	}
-	return b.Amount + c.standing(b).Reversed
+	return c.gross(b)
 }
 
 // wanted returns what the cart asks of the hold a, or nil if it has no use for it.

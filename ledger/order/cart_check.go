@@ -106,7 +106,7 @@ func (withHistory) checkAmount(c cart, b *ledger.CartBenefit, a *ledger.Attempt)
 		r.Instead = fmt.Sprintf("refund the difference of %s (coffer order refund)", money.Text(paid-b.Amount, a.Leg.Currency))
 		return r
 
-	case c.repeatsGross(b, a):
+	case c.isAmbiguous(b, a):
 		r := refuseAmount(ledger.AmbiguousAmount, b, a, "is ambiguous: it is what was paid before a refund, but amounts exclude refunds")
 		r.Instead = fmt.Sprintf("send %s to keep the benefit as it is, or set net to raise it", money.Text(paid, a.Leg.Currency))
 		return r
@@ -115,12 +115,6 @@ func (withHistory) checkAmount(c cart, b *ledger.CartBenefit, a *ledger.Attempt)
 		return refuseAmount(ledger.AmountOverflow, b, a, "is out of range")
 	}
 	return a.CheckRequote(b.Quote)
-}
-
-// repeatsGross reports whether b states what was paid before a refund. A caller that was written for format 3 means
-// "no change" by that, and any other means an increase.
-func (c cart) repeatsGross(b *ledger.CartBenefit, a *ledger.Attempt) bool {
-	return a.Leg.Reversed > 0 && b.Amount == a.Leg.Committed && !c.Command.Cart.Net
 }
 
 func refuseAmount(code ledger.Code, b *ledger.CartBenefit, a *ledger.Attempt, message string) *ledger.Rejection {

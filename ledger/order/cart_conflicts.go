@@ -8,33 +8,75 @@ import (
 )
 
 // conflicts returns the benefits that the order cannot hold beside its other benefits, or beside what payments pin.
-func (c cart) conflicts() (refusals refusalList) {
+func (c cart) conflicts(tx Transaction) (refusals refusalList, err error) {
+	for i, b := range c.benefits() {
+		refusals.add(b.Key, c.codeConflict(i))
+	}
+	refusals, err = c.exceptGiftCards(refusals, tx)
+	if err != nil {
+		return nil, err
+	}
+
 	for i := range c.benefits() {
 		b := &c.benefits()[i]
-		if a := c.active(b); a != nil && revision.IsPaid(a) {
-			continue
-		}
-
-		switch {
-		case c.repeatsCode(b, c.benefits()[:i]):
-			refusals.add(b.Key, ledger.RefuseCode(ledger.CodeRepeated))
-		case c.codeIsPinned(b), c.replacesPinned(b):
+		refused := slices.ContainsFunc(refusals, func(f ledger.Refusal) bool { return f.Benefit == b.Key })
+		if !refused && c.replacesPinned(b) {
 			refusals.add(b.Key, paymentInProgress())
 		}
 	}
-	return refusals
+	return refusals, nil
 }
 
-// repeatsCode reports whether an earlier benefit of the cart, or a paid one, has the code of b. An order gets a coupon's
-// discount once.
-func (c cart) repeatsCode(b *ledger.CartBenefit, earlier []ledger.CartBenefit) bool {
-	sameCode := func(other ledger.CartBenefit) bool { return b.CodeID != "" && other.CodeID == b.CodeID }
+// codeConflict rejects the i-th benefit if another one has its code, because an order gets a coupon's discount once. A
+// cart from store format 3 may have a code twice already, and can keep or lower both.
+func (c cart) codeConflict(i int) *ledger.Rejection {
+	b := &c.benefits()[i]
+	if a := c.active(b); b.CodeID == "" || a != nil && revision.IsPaid(a) {
+		return nil
+	}
+
+	grows := c.grows(b)
+	repeats := func(earlier ledger.CartBenefit) bool {
+		return earlier.CodeID == b.CodeID && (grows || c.grows(&earlier))
+	}
 	paid := func(_ *ledger.Reservation, a *ledger.Attempt) bool { return revision.IsPaid(a) }
-	return slices.ContainsFunc(earlier, sameCode) || c.codeElsewhere(b, paid)
+
+	switch {
+	case slices.ContainsFunc(c.benefits()[:i], repeats), grows && c.codeElsewhere(b, paid):
+		return ledger.RefuseCode(ledger.CodeRepeated)
+	case grows && c.codeElsewhere(b, c.pinned):
+		return paymentInProgress()
+	default:
+		return nil
+	}
 }
 
-// codeIsPinned reports whether a payment in flight needs the code of b under another benefit key.
-func (c cart) codeIsPinned(b *ledger.CartBenefit) bool { return c.codeElsewhere(b, c.pinned) }
+// grows reports whether b asks more of its code than the benefit has.
+func (c cart) grows(b *ledger.CartBenefit) bool {
+	a := c.active(b)
+	return a == nil || !sameSource(b, a) || c.gross(b) > revision.Total(a)
+}
+
+// exceptGiftCards drops the code conflicts of wallets. A gift card is money, and may pay several benefits.
+func (c cart) exceptGiftCards(conflicts refusalList, tx Transaction) (remaining refusalList, _ error) {
+	reader, ok := tx.(revision.RefundTransaction)
+	if !ok || conflicts == nil {
+		return conflicts, nil
+	}
+
+	budgets := make([]ledger.BudgetID, len(conflicts))
+	for i, f := range conflicts {
+		budgets[i] = c.requested(f.Benefit).Budget
+	}
+
+	areWallets, err := reader.AreWallets(budgets)
+	for i, isWallet := range areWallets {
+		if !isWallet {
+			remaining = append(remaining, conflicts[i])
+		}
+	}
+	return remaining, err
+}
 
 // replacesPinned reports whether b needs the place of a hold that a payment pins. A benefit has one hold at a time.
 func (c cart) replacesPinned(b *ledger.CartBenefit) bool {
@@ -48,7 +90,7 @@ func (c cart) pinned(res *ledger.Reservation, a *ledger.Attempt) bool {
 
 // codeElsewhere reports whether another benefit that satisfies match holds or has spent the code of b.
 func (c cart) codeElsewhere(b *ledger.CartBenefit, match func(*ledger.Reservation, *ledger.Attempt) bool) bool {
-	return b.CodeID != "" && slices.ContainsFunc(c.order.Benefits, func(res *ledger.Reservation) bool {
+	return slices.ContainsFunc(c.order.Benefits, func(res *ledger.Reservation) bool {
 		a := revision.Active(res)
 		return res.Key.Benefit != b.Key && a != nil && a.CodeID() == b.CodeID && match(res, a)
 	})

@@ -23,7 +23,7 @@ func (c cart) shareOfTotal(b *ledger.CartBenefit) int64 {
 		}
 
 		leg := c.standing(other)
-		more := min(other.Amount+leg.Reversed-leg.Committed, left)
+		more := min(c.gross(other)-leg.Committed, left)
 		if other.Key == b.Key {
 			return leg.Committed + more
 		}

@@ -85,10 +85,14 @@ func checkCommitQuote(o *Order, r *revision.Revision, benefit string, q *ledger.
 		return nil
 	}
 
-	if rejection := checkQuoteSum(q, l.Amount-l.Refunded); rejection != nil {
-		return rejection
+	// The caller may not know yet that an undo has added to the edit.
+	a := o.attempt(l)
+	if checkQuoteSum(q, l.Amount-l.Refunded) != nil {
+		if rejection := checkQuoteSum(q, l.Amount-l.StillRefunded(a)); rejection != nil {
+			return rejection
+		}
 	}
-	return o.attempt(l).CheckRequote(q)
+	return a.CheckRequote(q)
 }
 
 func checkQuoteOutsideCart(res *ledger.Reservation) *ledger.Rejection {
@@ -102,14 +106,20 @@ func checkQuoteOutsideCart(res *ledger.Reservation) *ledger.Rejection {
 }
 
 func checkQuoteSum(q *ledger.Quote, want int64) *ledger.Rejection {
-	sum := int64(0)
-	for _, l := range q.Lines {
-		sum += l.Amount
-	}
-	if sum == want {
+	got := sum(amountsOfLines(*q))
+	if got == want {
 		return nil
 	}
-	return ledger.Invalid("quote.lines", fmt.Sprint(sum), fmt.Sprint(want), "is the sum of the lines, which must equal the benefit's amount")
+	return ledger.Invalid("quote.lines", fmt.Sprint(got), fmt.Sprint(want), "is the sum of the lines, which must equal the benefit's amount")
+}
+
+// secondPaymentNote tells the sender of a CommitOrder that its payment is one too many.
+func secondPaymentNote(c call) string {
+	p := c.History.Payment(c.command.ID)
+	if c.command.Op != ledger.OpCommitOrder || p == nil || p.Fault != revision.SecondPayment {
+		return ""
+	}
+	return c.History.Problem(p, c.Benefits).Note()
 }
 
 // reportSuccess runs a CommitOrder that reports a successful payment. Like a fact, it only tells the history, and then

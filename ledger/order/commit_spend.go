@@ -29,8 +29,10 @@ func spendStep(o *Order, l *revision.Line) (step ledger.Command, needed bool) {
 
 	step = o.step(ledger.OpCommit, o.benefit(l.Benefit), a)
 	step.Step.Exact = true
-	step.Step.Refunded = l.Refunded
 	step.Quote = quoteToApply(p, l, a)
+	if listsRefunded := l.Gross && step.Quote == l.Quote; !listsRefunded {
+		step.Step.Refunded = l.Refunded
+	}
 
 	switch lacks, due := o.lacks(l); {
 	case due && isHeld(a):
@@ -72,8 +74,12 @@ func quoteToApply(p *Change, l *revision.Line, a *ledger.Attempt) *ledger.Quote 
 // awaitsQuote reports whether a line that has nothing to commit still needs the quote q.
 func awaitsQuote(p *Change, l *revision.Line, a *ledger.Attempt, q *ledger.Quote) bool {
 	paidInFull := revision.IsPaid(a) && a.State.HoldsMoney() && a.Leg.Committed == l.Amount
-	applied := a.HasQuote(q) || hasReceipt(a, ledger.OpCommit, quoteID(p.Revision))
-	return paidInFull && !applied
+
+	applied := a.HasQuote(q)
+	if l.Gross {
+		applied = hasQuoteSinceRefunds(a, q)
+	}
+	return paidInFull && !applied && !hasReceipt(a, ledger.OpCommit, quoteID(p.Revision))
 }
 
 // quoteID returns the command ID of the commit that only applies a revision's quote.

@@ -28,17 +28,20 @@
 // Those about payments are listed in package revision.
 //
 //	A revision's number is used once, and its retry gets the same answer.    checkRetry, useUp
-//	Amounts exclude refunds, and cannot fall below what was paid.            amount, checkAmount, repeatsGross
+//	Amounts exclude refunds, and cannot fall below what was paid.            amount, checkAmount, isAmbiguous
 //	A paid benefit keeps its budget and code, and stays if it is omitted.    checkSameSource, line
 //	Up-to benefits share a total in the order given.                         shareOfTotal
 //	Only an attribute that a limit or a code reads moves a hold.             findMoved
-//	An order has a coupon code once.                                         repeatsCode
+//	An order has a coupon code once; a gift card may pay several benefits.   codeConflict, exceptGiftCards
 //	What a payment pins stays held, and can block a revision.                remaining, replacesPinned, blamePins
 //	A rejected revision leaves the order as it was.                          undoSteps
 //	A commit is all or nothing, unless the customer has paid.                endRetake
 //	A release ends what is unpaid, and is rejected if all is paid.           beginRelease
 //	CheckCode answers as the next revision would.                            Trial
 //	A refund fits as a whole. A provider's report waits until it does.       divide, hearRefund
+//	A refunded line takes no part in later scaling.                          withoutRefunds
+//	The shares of benefits with one total never exceed a line.               divideTogether
+//	An undo adds its amount and its lines to an unpaid edit.                 draft.record
 //	A zero-cost use returns with the whole order.                            addFree
 //	Of concurrent duplicates, one response is the first.                     complete
 //

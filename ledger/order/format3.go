@@ -2,7 +2,6 @@ package order
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
@@ -38,8 +37,6 @@ func beginFormat3Hold(c call) (*Change, error) {
 }
 
 func (format3) checkAmount(c cart, b *ledger.CartBenefit, a *ledger.Attempt) *ledger.Rejection {
-	isRefund := func(rc ledger.Receipt) bool { return rc.Op == ledger.OpReverse && !rc.Void }
-
 	switch {
 	case b.Amount < a.Leg.Committed:
 		r := refuseAmount(ledger.IllegalState, b, a, "is less than the committed amount")
@@ -47,7 +44,7 @@ func (format3) checkAmount(c cart, b *ledger.CartBenefit, a *ledger.Attempt) *le
 		r.Instead = "refund the difference (coffer order refund)"
 		return r
 
-	case b.Amount > revision.Total(a) && slices.ContainsFunc(a.Receipts, isRefund):
+	case b.Amount > revision.Total(a) && revision.HasRefunds(a):
 		r := refuseAmount(ledger.IllegalState, b, a, "cannot be raised after a refund")
 		r.Limit = fmt.Sprint(revision.Total(a))
 		r.Instead = "commit the difference as an increase (coffer order commit --increase)"

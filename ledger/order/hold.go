@@ -32,7 +32,10 @@ func beginHold(c call) (_ *Change, err error) {
 	}
 
 	// A conflict uses up the revision, as a lack of funds does. Undo has no steps yet, and only records the rejection.
-	next.Refusals = next.conflicts()
+	next.Refusals, err = next.conflicts(c.tx)
+	if err != nil {
+		return nil, err
+	}
 	if next.Refusals != nil {
 		next.Phase = Undo
 	}

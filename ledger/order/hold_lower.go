@@ -86,6 +86,10 @@ func (withHistory) recordRevision(c cart) {
 
 	o.History.Accept(r, o.Benefits)
 	o.folded = true // the revision states all that the order holds
+
+	if o.History.Format5 {
+		c.fixQuotes(o.History.Current())
+	}
 }
 
 // line returns a benefit's line of the revision, if it has one. A paid benefit has one even if the cart omits it.

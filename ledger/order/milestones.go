@@ -33,7 +33,7 @@ func announceRelease(o *Order) {
 // announceRefund announces the pending refund or undo, which has moved the given shares. Shares that can move only later
 // get an event of their own.
 func announceRefund(o *Order, r *revision.Refund, moved []ledger.BenefitAmount) {
-	if r.Spare || r.Announced && len(moved) == 0 {
+	if (r.Spare || r.Announced) && len(moved) == 0 {
 		return
 	}
 	r.Announced = true
@@ -52,7 +52,7 @@ func costs(o *Order, r *revision.Revision, gross func(*revision.Line, *ledger.At
 	for i := range r.Lines {
 		l := &r.Lines[i]
 		if a := o.attempt(l); a != nil {
-			amounts = append(amounts, shareOf(o.benefit(l.Benefit), a, gross(l, a)-l.Refunded).BenefitAmount)
+			amounts = append(amounts, shareOf(o.benefit(l.Benefit), a, gross(l, a)-l.StillRefunded(a)).BenefitAmount)
 		}
 	}
 	return amounts

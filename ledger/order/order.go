@@ -33,6 +33,8 @@ type Order struct {
 
 	// folded is set once the current Run has folded the commands on single benefits into History.
 	folded bool
+	// allocations is the result of readAllocations for the revision that is being accepted.
+	allocations map[string]*ledger.Allocation
 }
 
 // Scratch holds memory that Run reuses, because a command takes most of a kilobyte. The zero value is ready to use.

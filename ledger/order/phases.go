@@ -79,18 +79,25 @@ func (o *Order) start(p *Change) {
 }
 
 // advance ends the pending phase and starts the next, if any. refusals lists the steps that were rejected.
-func (o *Order) advance(refusals []ledger.Refusal) {
-	o.Fence++
-
-	phase := &phases[o.Pending.Phase]
-	result := phase.end(o, refusals)
-
-	next := phase.next[result]
-	if next == finished {
-		o.Pending, o.Due = nil, time.Time{}
-		return
+func (c call) advance(refusals []ledger.Refusal) (err error) {
+	p := c.Pending
+	if p.Phase == Lower { // the only phase whose end needs more than the order's rows
+		c.allocations, err = readAllocations(c)
+		if err != nil {
+			return err
+		}
 	}
-	o.Pending.Phase = next
+
+	c.Fence++
+	phase := &phases[p.Phase]
+	result := phase.end(c.Order, refusals)
+
+	if next := phase.next[result]; next != finished {
+		p.Phase = next
+	} else {
+		c.Pending, c.Due = nil, time.Time{}
+	}
+	return nil
 }
 
 // endWithRefusals ends a phase in which any rejected step rejects the command.

@@ -126,9 +126,7 @@ func (c call) finishPhase(steps []ledger.Command) (err error) {
 	if err != nil {
 		return err
 	}
-
-	c.advance(refusals)
-	return nil
+	return c.advance(refusals)
 }
 
 // bringsResults reports whether the command's sender has run the steps of the pending phase in parallel.

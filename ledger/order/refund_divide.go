@@ -13,6 +13,9 @@ import (
 type division struct {
 	refunder
 	refund *revision.Refund
+	// spare and scope are the refund's new Spare and Scope.
+	spare bool
+	scope revision.Scope
 
 	shares   []revision.Share
 	refusals refusalList
@@ -31,6 +34,12 @@ type division struct {
 func (d *division) divide() (err error) {
 	if r := d.checkRefundable(&d.refund.Request); r != nil {
 		return r
+	}
+	if d.scope == revision.OnePayment && !d.History.RemembersPurchases() {
+		return &ledger.Rejection{
+			Code: ledger.OperationLimit, Message: "the order has too many paid revisions to tell what this payment bought",
+			Instead: "refund amounts of its benefits",
+		}
 	}
 
 	// A wallet is a means of payment, so the chargeback of a bank card leaves it spent.
@@ -61,6 +70,11 @@ func (d *division) divide() (err error) {
 	return nil
 }
 
+// ofWholeOrder reports whether all that is spent comes back.
+func (d *division) ofWholeOrder() bool {
+	return d.refund.Request.Everything && !d.spare && d.scope != revision.OnePayment
+}
+
 // paidBenefits returns the benefits that can have a share: those that have cost money, and the zero-cost ones.
 func (d *division) paidBenefits() (priced, free []*ledger.Reservation) {
 	for _, res := range d.Benefits {
@@ -86,8 +100,11 @@ func (d *division) addPriced(res *ledger.Reservation, a *ledger.Attempt, allocat
 
 	amount, named := request.Amounts[res.Key.Benefit]
 	excluded := named && amount == 0
-	if request.Everything {
+	switch {
+	case d.ofWholeOrder():
 		amount = netSpent(a)
+	case request.Everything:
+		amount = d.History.BoughtBy(request.Payment, res.Key.Benefit, a)
 	}
 
 	var returned int64
@@ -143,7 +160,7 @@ func (d *division) addFree(res *ledger.Reservation, a *ledger.Attempt) {
 		// The use has already returned.
 	case named && isHeld(a):
 		d.refusals.add(res.Key.Benefit, errEditFirst("a held edit needs its use"))
-	case named, request.Everything, lastLines && !isHeld(a):
+	case named, d.ofWholeOrder(), lastLines && !isHeld(a):
 		d.add(res, shareOf(res, a, amount), nil)
 	}
 }
@@ -182,7 +199,7 @@ func (d *division) adopt(res *ledger.Reservation) {
 	switch {
 	case rc.Void || hasReceipt(a, ledger.OpReinstate, rc.ID):
 		d.refusals.add(key, &ledger.Rejection{Code: ledger.Voided, Message: "its refund under this ID was cancelled"})
-	case named && amount != rc.Outcome.Amount, request.Everything && netSpent(a) > 0:
+	case named && amount != rc.Outcome.Amount, d.ofWholeOrder() && netSpent(a) > 0:
 		d.refusals.add(key, refundConflict(rc.ID, "amounts_minor"))
 	default:
 		share := shareOf(res, a, rc.Outcome.Amount)

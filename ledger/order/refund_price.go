@@ -17,8 +17,12 @@ func (f refunder) price(r *revision.Refund, by ledger.Caller) error {
 	}
 
 	d := division{refunder: f, refund: r, returned: map[string][]ledger.QuoteLine{}}
-	spare := r.Request.Everything && f.History.IsSpare(r.Request.Payment)
-	if !spare {
+	d.spare = r.Request.Everything && f.History.IsSpare(r.Request.Payment)
+	if !d.spare {
+		d.scope, d.postponed = f.History.ScopeOf(&r.Request)
+	}
+
+	if !d.spare || f.boughtMoreThanDuplicate(r.Request.Payment) {
 		if err := d.divide(); err != nil {
 			return err
 		}
@@ -29,7 +33,7 @@ func (f refunder) price(r *revision.Refund, by ledger.Caller) error {
 	}
 
 	r.Priced = true
-	r.Spare = spare
+	r.Spare, r.Scope = d.spare, d.scope
 	r.Shares, r.Kept, r.Postponed = d.shares, d.kept, d.postponed
 	r.Revision, _ = f.History.Paid()
 	r.Unmatched = revision.AllLines(r.Request.Lines) &^ d.matched
@@ -37,6 +41,14 @@ func (f refunder) price(r *revision.Refund, by ledger.Caller) error {
 
 	f.History.DeductFromEdits(d.returned)
 	return nil
+}
+
+// boughtMoreThanDuplicate reports whether the refund of a spare payment returns anything after all.
+func (f refunder) boughtMoreThanDuplicate(payment string) bool {
+	return slices.ContainsFunc(f.Benefits, func(res *ledger.Reservation) bool {
+		a := lastPaid(res)
+		return a != nil && f.History.BoughtBy(payment, res.Key.Benefit, a) > 0
+	})
 }
 
 // checkPaymentArrived rejects a refund that has overtaken its payment. It would return what another payment bought.

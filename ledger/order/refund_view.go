@@ -3,14 +3,23 @@ package order
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
 // refundView describes a refund to the caller.
 func refundView(o *Order, r *revision.Refund) *ledger.OrderRefund {
-	view := &ledger.OrderRefund{ID: r.ID, State: refundState(o, r), Shares: amountsOf(r.Shares), Note: refundNote(o, r)}
+	view := &ledger.OrderRefund{ID: r.ID, State: refundState(o, r), Shares: amountsOf(r.Shares)}
+
+	notes := expiryNotes(o, r)
+	if note := refundNote(o, r); note != "" {
+		notes = slices.Insert(notes, 0, note)
+	}
+	view.Note = strings.Join(notes, "; ")
+
 	for _, l := range r.Unmatched.Of(r.Request.Lines) {
 		view.Unmatched = append(view.Unmatched, l.ID)
 	}
@@ -43,11 +52,28 @@ func refundNote(o *Order, r *revision.Refund) string {
 		return ""
 	case reinstated > 0:
 		return fmt.Sprintf("%d of its %d shares have since been reinstated", reinstated, len(r.Shares))
+	case r.Spare && len(r.Shares) > 0:
+		return "another payment has paid for the order, so only what that one did not buy returns"
 	case r.Spare:
 		return "the order does not need payment " + ledger.Excerpt(r.Request.Payment) + ", so no benefit returns"
 	default:
 		return ""
 	}
+}
+
+// expiryNotes names the shares that have returned to expired credits, which the customer cannot spend.
+func expiryNotes(o *Order, r *revision.Refund) (notes []string) {
+	for i := range r.Shares {
+		s := &r.Shares[i]
+		rc := revision.Receipt(o.benefit(s.Benefit).Attempt(s.Attempt), ledger.OpReverse, r.ID)
+		if rc == nil || rc.Outcome.Expired == 0 || r.Has(ledger.OpReinstate, s, o.Benefits) {
+			continue
+		}
+
+		const format = "benefit %s: %s had expired, and is not in the wallet's balance"
+		notes = append(notes, fmt.Sprintf(format, ledger.Excerpt(s.Benefit), money.Text(rc.Outcome.Expired, s.Currency)))
+	}
+	return notes
 }
 
 func reinstatedShares(o *Order, r *revision.Refund) (n int) {

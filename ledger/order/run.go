@@ -1,6 +1,7 @@
 package order
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -26,7 +27,9 @@ func (c call) run() (ledger.Result, error) {
 	if p := c.Pending; p != nil {
 		own := p.requestedBy(c.command, c.digest)
 		if c.bringsResults() {
-			c.advance(c.command.Cart.Refusals)
+			if err := c.advance(c.command.Cart.Refusals); err != nil {
+				return ledger.Result{}, err
+			}
 		}
 		if own {
 			return c.complete(p, true)
@@ -153,5 +156,7 @@ func (c call) ownPending(steps *ledger.PendingSteps, number uint64, replayed boo
 func (withHistory) resendAs(number uint64) uint64 { return number }
 
 func (c call) result(replayed bool) ledger.Result {
-	return ledger.Result{Key: c.key(), Order: c.View(), Replayed: replayed}
+	view := c.View()
+	view.Note = cmp.Or(grossNote(c), secondPaymentNote(c))
+	return ledger.Result{Key: c.key(), Order: view, Replayed: replayed}
 }

@@ -46,7 +46,7 @@ func viewOfReservations(o *Order) *ledger.Order {
 // lineView returns the state of a benefit of the current revision r.
 func lineView(r *revision.Revision, l *revision.Line, a *ledger.Attempt) ledger.OrderBenefit {
 	b := benefitView(l.Benefit, a, l.Amount)
-	b.Leg.Amount -= l.Refunded
+	b.Leg.Amount -= l.StillRefunded(a)
 
 	if a.Removed() && r.End == revision.Live && l.State == revision.Open {
 		b.State = ledger.StateExpired // a rejected commit has taken the expired hold and returned it

@@ -34,6 +34,8 @@ func (b *batch) runWholeOrder(c *ledger.Command, out *Applied) (err error) {
 	}
 	if b.format < schema.Format4 {
 		o.History = nil
+	} else {
+		o.History.Format5 = b.format >= schema.Format5
 	}
 	if !c.Budget.IsZero() {
 		if out.Budget, err = b.books.Budget(c.Budget); err != nil {
@@ -69,8 +71,11 @@ func (b *batch) reportProblems(c *ledger.Command, o *rows.Order, runErr error) e
 		return nil
 	}
 	var reports []fact.Fact
-	if c.Cart.Paid && errors.Is(runErr, &ledger.Rejection{Code: ledger.Gone}) {
+	switch archived := runErr != nil && errors.Is(runErr, &ledger.Rejection{Code: ledger.Gone}); {
+	case archived && c.Cart.Paid:
 		reports = append(reports, fact.OfPaidCommit(o.Tenant, o.ID, c.ID, 0))
+	case archived && reportsRefund(c) && o.History.Format5:
+		reports = append(reports, fact.OfArchivedRefund(o.Tenant, o.ID, c.ID, c.Op == ledger.OpUndoRefund))
 	}
 	for _, p := range o.History.Unreported(o.Benefits) {
 		reports = append(reports, fact.OfPaidCommit(o.Tenant, o.ID, p.ID, p.Revision))
@@ -86,6 +91,15 @@ func (b *batch) reportProblems(c *ledger.Command, o *rows.Order, runErr error) e
 		v.Reservations = append(v.Reservations, *res)
 	}
 	return b.s.Jobs.SubmitPlanned(b.tx, v, reports)
+}
+
+// reportsRefund reports whether c passes on a provider's word that money has moved: a refund that names its payment, a
+// chargeback, or an undo.
+func reportsRefund(c *ledger.Command) bool {
+	if c.Op == ledger.OpRefundOrder {
+		return c.Cart.Refund.Payment != "" || c.Cart.Refund.KeepWallets
+	}
+	return c.Op == ledger.OpUndoRefund
 }
 
 // orderTransaction implements order.Transaction.

@@ -123,7 +123,7 @@ func (v *visit) casePage() (*page, error) {
 		d.SubjectLink = link{To: v.To("approval", "id", c.GetSubject()), Name: "Open the request"}
 	case kind == "EVENTS_PARKED":
 		d.SubjectLink = link{To: v.To("sink", "id", c.GetSubject()), Name: "Open the sink"}
-	case kind == factException:
+	case kind == factException, kind == "PAID_TWICE":
 		d.Source, d.Event = v.factOf(c)
 	case strings.HasPrefix(c.GetSettleCommand(), "coffer payment"):
 		d.SubjectLink = link{To: v.To("payments", "order", c.GetOrderId()), Name: "Open the order's payments"}

@@ -151,6 +151,7 @@ var caseLabels = map[string]string{
 	"SAGA_STUCK": "Workflow stuck", "LATE_COMMIT": "Paid after the hold expired", "PAYMENT_DIFFERS": "Payment differs from the order", "UNPAID_WORK": "Usage not paid for",
 	factException: "Order update not applied", "DEAD_LETTERS": "Failed queue tasks", "EVENTS_PARKED": "Events not delivered", "APPROVAL_ASKED": "Approval requested",
 	"TRANSFER_LATE": "Transfer between regions overdue", "REGION_OVERSPENT": "Region overspent",
+	"PAID_TWICE":     "Cart paid twice",
 	"STORE_RESTORED": "Recent changes may be lost",
 	"WALLET_HISTORY": "Too old for the wallet's history",
 }

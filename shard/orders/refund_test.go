@@ -340,3 +340,25 @@ func TestConcurrentDuplicatesOfARefund(t *testing.T) {
 		t.Errorf("%d responses to two refunds were the first", firsts.Load())
 	}
 }
+
+func TestRefundSaysWhatReturnedExpired(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.wallet("card", 70)
+	bonus := storetest.OnBudget(ledger.OpFund, "card", "bonus", 30)
+	bonus.TTL = time.Minute
+	s.must(bonus)
+	s.must(hold("o", 1, card("card", 100)))
+	s.must(paidBy("o", "p", 1))
+	s.Clock.Advance(2 * time.Minute)
+
+	const want = `benefit "card": 0.30 BRL had expired, and is not in the wallet's balance`
+	for range 2 {
+		if r := s.wantRefund(refundOf("o", "r", everything), ledger.RefundApplied, "card 100"); r.Note != want {
+			t.Errorf("the note is %q, want %q", r.Note, want)
+		}
+	}
+	if r := s.wantRefund(undoOf("o", "r"), ledger.RefundUndone, "card 100"); r.Note != "" {
+		t.Errorf("the undo has the note %q", r.Note)
+	}
+}

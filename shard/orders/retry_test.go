@@ -56,9 +56,9 @@ func TestRepeatedCommitSpendsNothingNew(t *testing.T) {
 			t.Errorf("order %s has %q, want %q", o, got, tc.want)
 		}
 	}
-	s.refused(ledger.IdempotencyConflict, pay("added by a revision", "p", 2))
+	s.refused(ledger.StaleRevision, pay("added by a revision", "p", 3))
 	s.want("added by a revision", "A 0+10, B 20")
-	s.must(pay("added by a revision", "", 2))
+	s.must(pay("added by a revision", "p", 2))
 	s.want("added by a revision", "A 0+10, B 0+20")
 }
 

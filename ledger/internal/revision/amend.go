@@ -24,8 +24,19 @@ func (h *History) Postpones(res *ledger.Reservation) bool {
 	return h.pinned(r) && h.hasPayment(r.Number, registeredInFlight)
 }
 
+// justReleased reports whether nothing but refunds has followed a release of a, which may be nil. The repair of a
+// chargeback releases an edit in order to refund, and the edit's own payment may still succeed.
 func justReleased(a *ledger.Attempt) bool {
-	return a != nil && len(a.Receipts) > 0 && a.Receipts[len(a.Receipts)-1].Op == ledger.OpRelease
+	if a == nil {
+		return false
+	}
+
+	for i := range slices.Backward(a.Receipts) {
+		if op := a.Receipts[i].Op; op != ledger.OpReverse {
+			return op == ledger.OpRelease
+		}
+	}
+	return false
 }
 
 // Amend folds the commands on single benefits into the current revision.

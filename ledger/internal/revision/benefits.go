@@ -67,6 +67,12 @@ func (b Benefits) Covers(l *Line) bool {
 	return !due || a != nil && a.State == ledger.StateReserved && Total(a) >= l.Amount
 }
 
+// refundedInFull reports whether all of a line was spent and has come back, as that of a new quote may have.
+func (b Benefits) refundedInFull(l *Line) bool {
+	a := b.Attempt(l)
+	return a != nil && a.State == ledger.StateReversed && l.Amount <= a.Leg.Committed
+}
+
 // AnySpent reports whether a benefit is paid and not refunded in full.
 func (b Benefits) AnySpent() bool {
 	return slices.ContainsFunc(b, func(res *ledger.Reservation) bool {
@@ -132,4 +138,9 @@ func Receipt(a *ledger.Attempt, op ledger.Op, id string) *ledger.Receipt {
 		}
 	}
 	return nil
+}
+
+// HasRefunds reports whether an attempt has had a refund, even one that was undone.
+func HasRefunds(a *ledger.Attempt) bool {
+	return slices.ContainsFunc(a.Receipts, func(rc ledger.Receipt) bool { return rc.Op == ledger.OpReverse && !rc.Void })
 }

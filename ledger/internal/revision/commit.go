@@ -29,7 +29,7 @@ func (h *History) Commit(id string, named uint64, benefits Benefits) (*Revision,
 	c := commit{History: h, benefits: benefits, id: id, named: named, payment: p}
 
 	if p != nil && p.Bought {
-		return nil, p.checkRepeat(named)
+		return c.buyEdit()
 	}
 	if p != nil && named != 0 && named < p.Revision {
 		return nil, Stale(named, fmt.Sprint(p.Revision), "is older than the revision of payment "+ledger.Excerpt(id))
@@ -46,6 +46,9 @@ func (h *History) Commit(id string, named uint64, benefits Benefits) (*Revision,
 		return nil, c.stale(number)
 	case r.End == Released:
 		return nil, c.checkReleased(number)
+	case c.paysOtherVersion(r):
+		c.recordSecond(number)
+		return nil, nil
 	case r.open(benefits) || r.owes(benefits):
 		return r, nil
 	}
@@ -115,13 +118,51 @@ func (c commit) recordWithoutSpending(number uint64) {
 	}
 }
 
-// checkRepeat rejects the commit of a payment that has paid, if it is meant to pay for an edit as well.
-func (p *Payment) checkRepeat(named uint64) *ledger.Rejection {
-	if named <= p.Revision {
-		return nil
+// buyEdit decides the commit of a payment that has already paid. That is a repeat, unless it names the current, higher
+// revision, as after a raised authorization.
+func (c commit) buyEdit() (*Revision, *ledger.Rejection) {
+	p, r := c.payment, c.Current()
+
+	switch {
+	case c.named <= p.Revision:
+		return nil, nil
+	case !c.Format5:
+		return nil, &ledger.Rejection{
+			Code: ledger.IdempotencyConflict, Field: "payment_id", Value: ledger.Excerpt(p.ID), Fields: []string{"revision"},
+			Message: fmt.Sprint("has paid for revision ", p.Revision), Instead: "commit the edit with its own payment, or with none",
+		}
+	case c.bought(c.named):
+		return nil, nil
+	case c.named != r.Number:
+		return nil, c.stale(c.named)
+	case r.End == Released:
+		return nil, c.checkReleased(c.named)
+	case r.open(c.benefits):
+		return r, nil
 	}
-	return &ledger.Rejection{
-		Code: ledger.IdempotencyConflict, Field: "payment_id", Value: ledger.Excerpt(p.ID), Fields: []string{"revision"},
-		Message: fmt.Sprint("has paid for revision ", p.Revision), Instead: "commit the edit with its own payment, or with none",
+
+	c.Spent(c.id, c.named, "", c.benefits)
+	return nil, nil
+}
+
+// paysOtherVersion reports whether the commit names a second payment, for another version of a cart that is paid.
+func (c commit) paysOtherVersion(r *Revision) bool {
+	if c.id == "" || c.bought(r.Number) {
+		return false
 	}
+
+	_, paid := c.paidAlready(r.Number, c.benefits)
+	return paid || c.payment != nil && c.payment.Fault == SecondPayment
+}
+
+// recordSecond treats such a commit as that payment's success, so that it gets its case.
+func (c commit) recordSecond(number uint64) {
+	p := c.ensure(c.id, number)
+	if p.Fault == SecondPayment {
+		return
+	}
+
+	purchase, _ := c.samePurchase(number, c.benefits)
+	p.Revision = number
+	c.moveToEnd(p).markSecond(purchase)
 }

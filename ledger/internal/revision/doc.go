@@ -22,6 +22,9 @@
 //	A purchase voids each later revision that lowers or removes anything.    voidLesser
 //	A plain commit needs the current revision, or one that it pins.          Commit, keptByOwnPin
 //	An unpaid revision is nobody's debt.                                     Release, Unspent
+//	Only a plain commit that names an edit lets a payment buy it too.        buyEdit
+//	One cart is bought once, under however many revisions.                   samePurchase, isOneTooMany
+//	Reversing a payment returns what that payment bought.                    ScopeOf, BoughtBy, Unreturned
 //	The refund of a payment that the order does not need returns nothing.    IsSpare
 //	A refund waits for its payment.                                          Awaits
 //	Refunds and undos have the same outcome in any order.                    Cover, Uncover

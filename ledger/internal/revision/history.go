@@ -17,6 +17,8 @@ type History struct {
 	// Accepted is the last revision that was accepted. Decided is the last that was accepted, rejected or released. Both
 	// are copied from the order's row.
 	Accepted, Decided uint64
+	// Format5 is set if the transaction may write store format 5, and so decides by its rules. It is not stored.
+	Format5 bool
 	// Revisions is sorted by number. Revision 0 is what the order had before its first HoldOrder.
 	Revisions []Revision
 	// Refunds is in the order in which they were first heard of.
@@ -92,7 +94,7 @@ func (h *History) Unpaid(number uint64) bool {
 // Accept makes r the current revision.
 func (h *History) Accept(r Revision, benefits Benefits) {
 	if previous := h.Current(); previous != nil && previous.End != Released {
-		r.inheritQuotes(previous, benefits)
+		h.inheritQuotes(&r, previous, benefits)
 	}
 
 	h.Revisions = append(h.Revisions, r)
@@ -107,9 +109,9 @@ func (h *History) Release() {
 	for i := range h.Revisions {
 		r := &h.Revisions[i]
 		switch {
-		case !h.Unpaid(r.Number): // commands on single benefits may have added to a paid revision
+		case h.bought(r.Number): // commands on single benefits may have added to a paid revision
 			r.dropOpenLines()
-		case r.End != Void:
+		case h.Unpaid(r.Number) && r.End != Void:
 			r.End = Released
 		}
 	}

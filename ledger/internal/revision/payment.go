@@ -31,6 +31,15 @@ type Payment struct {
 	// Tracked is set if the history decides the payment's facts. Reported is set once a fact or a registered payment has
 	// told of its success, and so reports its [Problem].
 	Tracked, Reported bool
+
+	// The remaining fields require store format 5.
+
+	// LastHeld is the last revision that was accepted when the payment bought an earlier one, and otherwise 0.
+	LastHeld uint64
+	// Original is the purchase that a SecondPayment has paid for again.
+	Original uint64
+	// Payer is set if this is no payment of its own, but the purchase of an edit by the payment with that ID.
+	Payer string
 }
 
 // Outcome is the state of a payment.
@@ -53,7 +62,8 @@ const (
 	UnknownRevision
 	VoidRevision
 	EarlierRevision
-	PaidTwice
+	PaidTwice     // its own revision was paid; this has no critical case
+	SecondPayment // its purchase was paid, under this revision or another; requires store format 5
 )
 
 // final reports whether the channel has decided.
@@ -63,7 +73,7 @@ func (o Outcome) final() bool { return o == Succeeded || o == Failed }
 func (p *Payment) undecided() bool { return !p.Settled && p.Outcome != Failed && !p.Refunded }
 
 // Pays reports whether the payment has paid for the order, even as the second.
-func (p *Payment) Pays() bool { return p.Bought || p.Fault == PaidTwice }
+func (p *Payment) Pays() bool { return p.Bought || p.paysTwice() }
 
 // Payment returns a payment's binding, or nil. h may be nil.
 func (h *History) Payment(id string) *Payment {
@@ -98,7 +108,7 @@ func (h *History) bought(number uint64) bool {
 // Buyers returns the IDs of the payments that have paid for the order, even as the second. h may be nil.
 func (h *History) Buyers() (ids []string) {
 	for i := 0; h != nil && i < len(h.Payments); i++ {
-		if p := &h.Payments[i]; p.Bought && !p.Claimed || p.Fault == PaidTwice && !p.Anonymous {
+		if p := &h.Payments[i]; p.Bought && !p.Claimed || p.paysTwice() && !p.Anonymous {
 			ids = append(ids, p.ID)
 		}
 	}

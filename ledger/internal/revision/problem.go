@@ -2,6 +2,7 @@ package revision
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -17,6 +18,9 @@ type Problem struct {
 	// Missing lists what the customer received and the ledger has not spent.
 	Missing []Missing
 }
+
+// CodePaidTwice is the code of the problem of a second payment, by which its fact opens a critical case.
+const CodePaidTwice = ledger.PaymentIllegalState
 
 // Missing is the unspent part of a line that was bought. Attempt is nil if the benefit is archived.
 type Missing struct {
@@ -71,10 +75,26 @@ func (h *History) boughtNothing(p *Payment) *Problem {
 		return stale("which is void because an earlier one was paid")
 	case p.Fault == EarlierRevision:
 		return stale("but a later one is paid")
+	case p.Fault == SecondPayment && h.isOneTooMany(p):
+		return h.paidTwice(p)
 	case p.Fault == PaidTwice && !p.Anonymous && h.paidByOther(p):
 		return &Problem{Code: ledger.IllegalState, Reason: p.describe("which another payment has paid; refund one of them")}
 	}
 	return nil
+}
+
+// paidTwice returns the problem of a payment that has a duplicate.
+func (h *History) paidTwice(p *Payment) *Problem {
+	clause := "which another payment has paid"
+	if p.purchase() != p.Revision {
+		clause += fmt.Sprint(" as revision ", p.purchase())
+	}
+
+	advice := "; refund one of them"
+	if !slices.ContainsFunc(h.duplicates(p, p.purchase()), h.stands) {
+		advice = "; the refund of that one has returned the benefits, so refund this one too, or hold and commit them again"
+	}
+	return &Problem{Code: CodePaidTwice, Reason: p.describe(clause + advice)}
 }
 
 // missing returns the problem of a payment that has bought its revision, or nil if all of it is spent.

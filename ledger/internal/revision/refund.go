@@ -26,8 +26,9 @@ type Refund struct {
 	Kept []string
 	// Postponed is set if a benefit has no share because of its [History.Cover].
 	Postponed bool
-	// Spare is set if the refund returns a payment that the order does not need, and so no benefit.
+	// Spare is set if the refund returns a payment that the order does not need; see [History.IsSpare].
 	Spare  bool
+	Scope  Scope
 	Undone bool
 	// Released is set once a refund of everything has ended the unpaid edit, if there was one.
 	Released bool
@@ -98,7 +99,9 @@ func (r *Refund) Waits() bool { return !r.Priced && !r.Undone }
 func (h *History) HasWaitingRefund() bool { return h.findRefund((*Refund).Waits) != nil }
 
 // Whole reports whether r is a refund of the whole order that is in effect.
-func (r *Refund) Whole() bool { return r.Request.Everything && r.Priced && !r.Spare && !r.Undone }
+func (r *Refund) Whole() bool {
+	return r.Request.Everything && r.Priced && !r.Spare && r.Scope != OnePayment && !r.Undone
+}
 
 // Has reports whether op has taken effect on a share of r. It returns false if the benefit is archived.
 func (r *Refund) Has(op ledger.Op, s *Share, benefits Benefits) bool {

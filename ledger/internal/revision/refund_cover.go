@@ -6,20 +6,29 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Cover returns the refund of the whole order that leaves r nothing to refund or to take back of a benefit, or nil.
+// Cover returns the refund of everything that leaves r nothing to refund or to take back of a benefit, or nil.
 // Postponing that part of r until the cover is undone makes the outcome independent of the order of arrival.
 func (h *History) Cover(r *Refund, benefit *ledger.Reservation) *Refund {
 	if benefit == nil || !r.mayBePostponed() {
 		return nil
 	}
-	paid, _ := h.Paid()
-	number := h.revisionOf(r)
+	return h.findRefund(func(cover *Refund) bool { return h.covers(cover, r, benefit) })
+}
 
-	return h.findRefund(func(whole *Refund) bool {
-		includes := whole.Revision >= number && !slices.Contains(whole.Kept, benefit.Key.Benefit)
-		reinstated := paid == whole.Revision && Benefits{benefit}.AnySpent()
-		return whole.Whole() && includes && !reinstated
-	})
+func (h *History) covers(cover, r *Refund, benefit *ledger.Reservation) bool {
+	if !cover.Priced || cover.Undone || slices.Contains(cover.Kept, benefit.Key.Benefit) {
+		return false
+	}
+
+	// The reversal of one of several payments says nothing about the refunds of the others.
+	ofWholeOrder := r.Request.Everything && r.Scope == WholeOrder
+	if cover.Scope != WholeOrder && r.Request.Payment != "" && !ofWholeOrder {
+		return cover.Request.Payment == r.Request.Payment
+	}
+
+	paid, _ := h.Paid()
+	reinstated := paid == cover.Revision && Benefits{benefit}.AnySpent()
+	return cover.Whole() && cover.Revision >= h.revisionOf(r) && !reinstated
 }
 
 // mayBePostponed reports whether r is an undo, or a provider's report of a partial refund. Neither can be rejected.

@@ -33,6 +33,6 @@ func (h *History) givenBack(p *Payment) bool {
 
 // returns reports whether r, unless it is undone, returns all of p.
 func (r *Refund) returns(p *Payment) bool {
-	ofOrder := !r.Spare && p.Bought && p.Revision <= r.Revision
+	ofOrder := !r.Spare && r.Scope == WholeOrder && p.Bought && p.Revision <= r.Revision
 	return r.Priced && r.Request.Everything && (ofOrder || r.Request.Payment == p.ID)
 }

@@ -2,6 +2,7 @@ package revision
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -11,7 +12,8 @@ import (
 // RefundProblem returns the reason why a refund or its undo is not carried out, or nil.
 func (h *History) RefundProblem(r *Refund, benefits Benefits) *Problem {
 	if r.Waits() {
-		return &Problem{Waits: true, Code: r.Code, Reason: "refund " + ledger.Excerpt(r.ID) + " waits: " + r.Reason}
+		mayFit := r.Code != ledger.Gone // nothing comes back from the archive
+		return &Problem{Waits: mayFit, Code: r.Code, Reason: "refund " + ledger.Excerpt(r.ID) + " waits: " + r.Reason}
 	}
 	if shares := h.Outstanding(r, benefits); r.Tried && len(shares) > 0 {
 		return r.unmoved(shares, benefits)
@@ -42,13 +44,60 @@ func (r *Refund) unmoved(shares []Share, benefits Benefits) *Problem {
 
 // revivedProblem returns the problem of a payment whose case the undone refund r had closed, or nil.
 func (h *History) revivedProblem(r *Refund, benefits Benefits) *Problem {
+	if p := h.Payment(r.Request.Payment); r.Spare && p != nil && h.hasSecondPayment(p) {
+		return h.paidTwiceAgain(r, p)
+	}
+
 	for i := range h.Payments {
 		p := &h.Payments[i]
-		if !r.returns(p) || p.Outcome != Succeeded {
+		if p.Outcome != Succeeded || h.lastUndoOf(p) != r {
 			continue
 		}
 		if problem := h.Problem(p, benefits); problem != nil {
 			return problem
+		}
+	}
+	return nil
+}
+
+// hasSecondPayment reports whether the purchase of p has had a SecondPayment.
+func (h *History) hasSecondPayment(p *Payment) bool {
+	second := func(payer *Payment) bool { return payer.Fault == SecondPayment }
+	return p.Pays() && slices.ContainsFunc(h.payers(p.purchase()), second)
+}
+
+// paidTwiceAgain returns the problem after the refund r of one of two payments has failed, whichever of them was first.
+func (h *History) paidTwiceAgain(r *Refund, p *Payment) *Problem {
+	if h.lastSpareUndoOf(p.purchase()) != r || !h.counts(p) || len(h.duplicates(p, p.purchase())) == 0 {
+		return nil
+	}
+	return h.paidTwice(p)
+}
+
+// ReportedByUndo reports whether the fact of an undone refund has the case for the problem of p.
+func (h *History) ReportedByUndo(p *Payment, benefits Benefits) bool {
+	r := h.lastUndoOf(p)
+	if p.Fault == SecondPayment {
+		r = h.lastSpareUndoOf(p.Original)
+	}
+	return r != nil && r.Reported && h.revivedProblem(r, benefits) != nil
+}
+
+// lastUndoOf returns the last undone refund of all of p, or nil. Only that one reports the problem, in one case.
+func (h *History) lastUndoOf(p *Payment) *Refund {
+	return h.lastUndo(func(r *Refund) bool { return r.returns(p) })
+}
+
+// lastSpareUndoOf is like lastUndoOf for the duplicate payments of a purchase.
+func (h *History) lastSpareUndoOf(purchase uint64) *Refund {
+	payers := h.payers(purchase)
+	return h.lastUndo(func(r *Refund) bool { return r.Spare && slices.ContainsFunc(payers, r.returns) })
+}
+
+func (h *History) lastUndo(match func(*Refund) bool) *Refund {
+	for i := range slices.Backward(h.Refunds) {
+		if r := &h.Refunds[i]; r.Undone && match(r) {
+			return r
 		}
 	}
 	return nil

@@ -37,6 +37,9 @@ type Line struct {
 	Amount, Refunded int64
 	// Quote takes effect when the line is spent. It may be nil.
 	Quote *ledger.Quote
+	// Gross is set if Quote includes the refunded lines. Otherwise it omits what Refunded counts. It requires store
+	// format 5.
+	Gross bool
 	State LineState
 }
 
@@ -86,7 +89,7 @@ func (r *Revision) held(benefits Benefits) bool {
 func (r *Revision) includes(earlier *Revision, benefits Benefits) bool {
 	for i := range earlier.Lines {
 		old := &earlier.Lines[i]
-		if old.State != Open {
+		if old.State != Open || benefits.refundedInFull(old) {
 			continue
 		}
 		l := r.Line(old.Benefit)
@@ -97,20 +100,12 @@ func (r *Revision) includes(earlier *Revision, benefits Benefits) bool {
 	return true
 }
 
-// inheritQuotes gives each line without a quote the one that the previous revision has yet to apply.
-func (r *Revision) inheritQuotes(previous *Revision, benefits Benefits) {
-	for i := range r.Lines {
-		l := &r.Lines[i]
-		old := previous.Line(l.Benefit)
-		if l.Quote != nil || l.State != Open || old == nil {
-			continue
-		}
-
-		// A quote lists the unrefunded lines, so a refund outdates it.
-		if old.Refunded == l.Refunded && benefits.sameSource(old, l) {
-			l.Quote = old.Quote
-		}
+// StillRefunded returns how much of Refunded is not undone, given the line's attempt. An undo adds to an unpaid edit.
+func (l *Line) StillRefunded(a *ledger.Attempt) int64 {
+	if l.State != Open || a == nil {
+		return l.Refunded
 	}
+	return min(l.Refunded, a.Leg.Reversed)
 }
 
 func (r *Revision) dropOpenLines() {

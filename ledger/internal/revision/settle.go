@@ -71,6 +71,7 @@ func (h *History) fail(p *Payment) {
 func (h *History) succeed(p *Payment, benefits Benefits) {
 	r := h.Find(p.Revision)
 	commit := h.unclaimedOf(p.Revision)
+	purchase, paidAlready := h.paidAlready(p.Revision, benefits)
 	fault := h.faultOf(p, benefits)
 
 	switch {
@@ -78,6 +79,8 @@ func (h *History) succeed(p *Payment, benefits Benefits) {
 		p.claim(commit)
 	case h.otherPartBought(p):
 		p.Bought, p.Settled = true, true
+	case paidAlready && !p.Anonymous:
+		p.markSecond(purchase)
 	case fault != NoFault:
 		p.Fault, p.Settled = fault, true
 	case h.partsPaid(p):
@@ -112,6 +115,13 @@ func (h *History) buy(p *Payment, r *Revision, benefits Benefits) {
 	p.Outcome, p.Bought = Succeeded, true
 	r.End = Live
 
+	if p.Fault == SecondPayment { // a commit has made it the buyer after all
+		p.Fault, p.Original = PaidTwice, 0
+	}
+	if h.Format5 && h.Accepted > r.Number {
+		p.LastHeld = h.Accepted
+	}
+
 	h.voidLesser(r, benefits)
 }
 
@@ -128,7 +138,7 @@ func (h *History) voidLesser(paid *Revision, benefits Benefits) {
 // Spent records that a revision was spent for a payment, as far as that was possible. id is empty for a commit without a
 // payment ID. refusal is the reason for anything that is missing.
 func (h *History) Spent(id string, number uint64, refusal ledger.Code, benefits Benefits) {
-	p, r := h.ensure(id, number), h.Find(number)
+	p, r := h.buyerOf(id, number), h.Find(number)
 	if !p.Bought {
 		p.Revision = number
 		h.buy(p, r, benefits)
@@ -138,15 +148,29 @@ func (h *History) Spent(id string, number uint64, refusal ledger.Code, benefits 
 	for i := range r.Lines {
 		l := &r.Lines[i]
 		if a := benefits.Attempt(l); a != nil && IsPaid(a) && l.State != Spent {
+			l.Refunded = l.StillRefunded(a)
 			h.follow(*l, a.Number, benefits)
 		}
 
 		_, due := benefits.Lacks(l)
-		l.State, l.Quote = Spent, nil
+		l.State, l.Quote, l.Gross = Spent, nil, false
 		if due {
 			l.State = Owed
 		}
 	}
+}
+
+// buyerOf returns the binding that records a payment's purchase of a revision. The purchase of an edit gets one of its
+// own, so that the payment stays bound to its first revision and no repeated message about it spends anything.
+func (h *History) buyerOf(id string, number uint64) *Payment {
+	p := h.ensure(id, number)
+	if !p.Bought || p.Revision >= number || !h.Format5 {
+		return p
+	}
+
+	edit := h.ensure("", number)
+	edit.Payer, edit.Claimed = id, true
+	return edit
 }
 
 // follow points the unspent lines of all revisions to the attempt that has paid for the same benefit, so that they

@@ -10,7 +10,7 @@ type AttributeReader interface {
 	AttributesRead(attempts []*ledger.Attempt) ([][]string, error)
 }
 
-// RefundTransaction is a transaction that can price and approve refunds.
+// RefundTransaction is a transaction that knows allocations, wallets and approvals, as refunds require.
 type RefundTransaction interface {
 	// Allocation returns the allocation of an attempt that has a quote.
 	Allocation(key ledger.OrderKey, attempt uint32) (*ledger.Allocation, error)

@@ -1,6 +1,8 @@
 package schema
 
 import (
+	"slices"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -76,6 +78,9 @@ func (s *Keys) DecodeHistory(rows []kv.KeyValue) (*revision.History, error) {
 	return h, nil
 }
 
+// revisionGross is the tag of a revision's row that has each line's Gross (format 5).
+const revisionGross tag = 1
+
 // EncodeRevision encodes a revision.
 func EncodeRevision(r *revision.Revision) []byte {
 	e := enc(make([]byte, 0, 8+32*len(r.Lines)))
@@ -93,6 +98,11 @@ func EncodeRevision(r *revision.Revision) []byte {
 			e.quote(l.Quote)
 		}
 	}
+	e.tagged(revisionGross, slices.ContainsFunc(r.Lines, func(l revision.Line) bool { return l.Gross }), func() {
+		for i := range r.Lines {
+			e.flag(r.Lines[i].Gross)
+		}
+	})
 	return e
 }
 
@@ -108,6 +118,11 @@ func DecodeRevision(number uint64, v []byte) (revision.Revision, error) {
 		}
 		r.Lines = append(r.Lines, l)
 	}
+	d.tagged(revisionGross, func() {
+		for i := range r.Lines {
+			r.Lines[i].Gross = d.flag()
+		}
+	})
 	return r, d.end()
 }
 
@@ -115,6 +130,9 @@ func DecodeRevision(number uint64, v []byte) (revision.Revision, error) {
 func bindingFlags(p *revision.Payment) [8]*bool {
 	return [...]*bool{&p.Bound, &p.Refunded, &p.Settled, &p.Bought, &p.Anonymous, &p.Claimed, &p.Tracked, &p.Reported}
 }
+
+// bindingsPurchases is the tag of what relates payments to the purchases of other revisions (format 5).
+const bindingsPurchases tag = 1
 
 // EncodeBindings encodes the payments of an order.
 func EncodeBindings(b *revision.Bindings) []byte {
@@ -137,6 +155,15 @@ func EncodeBindings(b *revision.Bindings) []byte {
 			e.flag(*flag)
 		}
 	}
+	related := func(p revision.Payment) bool { return p.LastHeld != 0 || p.Original != 0 || p.Payer != "" }
+	e.tagged(bindingsPurchases, slices.ContainsFunc(b.Payments, related), func() {
+		for i := range b.Payments {
+			p := &b.Payments[i]
+			e.uvarint(p.LastHeld)
+			e.uvarint(p.Original)
+			e.str(p.Payer)
+		}
+	})
 	return e
 }
 
@@ -147,13 +174,19 @@ func DecodeBindings(v []byte) (revision.Bindings, error) {
 	for range d.bounded(revision.MaxPayments) {
 		p := revision.Payment{ID: d.str(), Revision: d.uvarint(), Part: d.str(), Parts: uint32(d.bounded(payment.MaxParts))}
 		p.Outcome = revision.Outcome(d.bounded(uint64(revision.Failed)))
-		p.Fault = revision.Fault(d.bounded(uint64(revision.PaidTwice)))
+		p.Fault = revision.Fault(d.bounded(uint64(revision.SecondPayment)))
 		p.Refusal = ledger.Code(d.str())
 		for _, flag := range bindingFlags(&p) {
 			*flag = d.flag()
 		}
 		b.Payments = append(b.Payments, p)
 	}
+	d.tagged(bindingsPurchases, func() {
+		for i := range b.Payments {
+			p := &b.Payments[i]
+			p.LastHeld, p.Original, p.Payer = d.uvarint(), d.uvarint(), d.str()
+		}
+	})
 	return b, d.end()
 }
 

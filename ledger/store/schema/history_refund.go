@@ -14,6 +14,9 @@ func refundFlags(r *revision.Refund) [8]*bool {
 	return [...]*bool{&r.Priced, &r.Spare, &r.Postponed, &r.Undone, &r.Released, &r.Tried, &r.Announced, &r.Reported}
 }
 
+// refundScope is the tag of a refund's Scope (format 5).
+const refundScope tag = 1
+
 // EncodeOrderRefund encodes a refund of an order.
 func EncodeOrderRefund(r *revision.Refund) []byte {
 	e := enc(make([]byte, 0, 128))
@@ -39,6 +42,7 @@ func EncodeOrderRefund(r *revision.Refund) []byte {
 		e.uvarint(uint64(s.Lines))
 		e.flag(s.Done)
 	}
+	e.tagged(refundScope, r.Scope != revision.WholeOrder, func() { e.uvarint(uint64(r.Scope)) })
 	return e
 }
 
@@ -58,6 +62,7 @@ func DecodeOrderRefund(tenant string, v []byte) (revision.Refund, error) {
 		s.Done = d.flag()
 		r.Shares = append(r.Shares, s)
 	}
+	d.tagged(refundScope, func() { r.Scope = revision.Scope(d.bounded(uint64(revision.LastPayment))) })
 	return r, d.end()
 }
 

@@ -27,7 +27,7 @@ type message struct {
 
 // hasOwnID reports whether the product recognizes a repeat of m by an ID that the model does not have.
 func (m message) hasOwnID() bool {
-	return m.Kind == model.Fact || m.Kind == model.Refund || m.Kind == model.RefundPayment || m.Kind == model.Chargeback
+	return slices.Contains([]model.Kind{model.Fact, model.Refund, model.RefundOrder, model.RefundPayment, model.Chargeback}, m.Kind)
 }
 
 // position is the model and the product after a sequence of messages.
@@ -155,6 +155,8 @@ func (o *observation) counter(kind casefile.Kind) *int8 {
 	switch kind {
 	case casefile.FactException:
 		return &o.Cases.FactException
+	case casefile.PaidTwice:
+		return &o.Cases.PaidTwice
 	case casefile.PartPaidTwice:
 		return &o.Cases.PartPaidTwice
 	case casefile.PaidAfterAll:

@@ -110,6 +110,25 @@ coffer order hold o-1 --revision 2 --attribute customer=c-0 --empty
 	}
 }
 
+// Likewise, format 4 keeps the behavior from before refunds followed payments.
+func TestFindsTheFaultsOfFormat4(t *testing.T) {
+	t.Parallel()
+	testengine.OnlyEmbedded(t, "it restores the store's rows for each transition")
+
+	for name, want := range map[string]string{
+		"one cart": "the list of cases", "reversals": "the spent amount", "lines": "the spent amount", "shared lines": "the spent amount",
+	} {
+		sc := scenarios[slices.IndexFunc(scenarios, func(sc scenario) bool { return sc.name == name })]
+		sc.depth = 3
+
+		var s search
+		s.run(newProduct(t, sc.world, schema.Format4), sc)
+		if !slices.ContainsFunc(s.differences, func(d *difference) bool { return d.what == want }) {
+			t.Errorf("%s: %s never differs; found %v", name, want, s.differences)
+		}
+	}
+}
+
 // search is a breadth-first search. It does not go beyond a difference, and keeps the first one of each sort.
 type search struct {
 	seen        map[model.State]bool
@@ -178,13 +197,14 @@ func TestWalks(t *testing.T) {
 	t.Parallel()
 	testengine.OnlyEmbedded(t, "it restores the store's rows for each walk")
 	worlds := []model.State{{}, {Perishable: true}, {}, {Split: true}, {}}
-	for i, world := range worlds {
-		t.Run(strconv.Itoa(i), func(t *testing.T) {
+
+	run := func(name string, world model.State, alphabet []model.Event, firstSeed int) {
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p := newProduct(t, world, schema.MaxFormat)
 			var found []*difference
-			for seed := i; seed < setting(t, walksEnv, defaultWalks) && len(found) < maxShown; seed += len(worlds) {
-				d := p.walk(randomWalk(world, uint64(seed)))
+			for seed := firstSeed; seed < setting(t, walksEnv, defaultWalks) && len(found) < maxShown; seed += len(worlds) {
+				d := p.walk(randomWalk(world, alphabet, uint64(seed)))
 				if d == nil {
 					continue
 				}
@@ -195,10 +215,15 @@ func TestWalks(t *testing.T) {
 			}
 		})
 	}
+
+	for i, world := range worlds {
+		run(strconv.Itoa(i), world, allEvents, i)
+	}
+	run("refunds", model.State{Extra: 1}, refundEvents, 0)
 }
 
 // randomWalk returns a walk through the model. One message in eight repeats an earlier one, with the same ID.
-func randomWalk(s model.State, seed uint64) (walk []message) {
+func randomWalk(s model.State, alphabet []model.Event, seed uint64) (walk []message) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	accepted := map[message]bool{}
 	for len(walk) < walkEvents {
@@ -208,7 +233,7 @@ func randomWalk(s model.State, seed uint64) (walk []message) {
 			m = walk[random.IntN(len(walk))]
 			possible = m.Kind <= model.Chargeback && (accepted[m] && m.hasOwnID() || s.Possible(m.Event))
 		} else {
-			m.Event, possible = resolve(&s, nearby(&s, allEvents[random.IntN(len(allEvents))], random))
+			m.Event, possible = resolve(&s, nearby(&s, alphabet[random.IntN(len(alphabet))], random))
 		}
 		if !possible {
 			continue

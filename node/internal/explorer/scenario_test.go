@@ -131,11 +131,57 @@ var scenarios = []scenario{
 		},
 	},
 	{
+		name: "one cart", depth: 4,
+		start: []model.Event{hold(card(2)), hold(card(2))},
+		alphabet: []model.Event{
+			paid(p1, 1), paid(p2, 2), succeeded(p2, 1), commit(p2, 2), refundAll(p1), refundAll(p2), undo(0),
+		},
+	},
+	{
+		name: "smaller carts", depth: 3,
+		start:    []model.Event{hold(lenient(1)), hold(lenient(2), card(1)), hold(card(1)), paid(p1, 2)},
+		alphabet: []model.Event{paid(p2, 1), paid(p2, 3), refundAll(p1), refundAll(p2), reverse(p1), undo(0)},
+	},
+	{
+		name: "reversals", depth: 4,
+		start: []model.Event{hold(lenient(1), card(1)), paid(p1, 1), hold(lenient(2), card(2))},
+		alphabet: []model.Event{
+			paid(p2, 2), commit(p1, 2), reverse(p1), reverse(p2), refundAll(p2), refundAmount(p2, couponKey), undo(0),
+		},
+	},
+	{
+		name: "registered reversals", depth: 3,
+		start: []model.Event{
+			hold(lenient(1)), start(p1, 0, 1), report(p1, model.Succeeded), hold(lenient(2)), start(p2, 0, 1),
+		},
+		alphabet: []model.Event{report(p2, model.Succeeded), chargeback(p1), chargeback(p2), repair},
+	},
+	{
+		name: "lines", depth: 4, world: model.State{Extra: 1},
+		start: []model.Event{hold(quoted(lineX | lineY)), paid(p1, 1), refundLine(lineX)},
+		alphabet: []model.Event{
+			net(hold(lenient(2))), net(hold(quoted(lineY | lineZ))), hold(lenient(2), card(1)), commit(nobody, 0), undo(0),
+			refundLine(lineX), refundLine(lineY),
+		},
+	},
+	{
+		name: "shared lines", depth: 3,
+		start:    []model.Event{take(model.Lenient, 1), sharedLines, commit(p1, 0)},
+		alphabet: []model.Event{refundLine(lineX), refundLine(lineY), undo(0), undo(1), take(model.Card, 2), giveBack(model.Card)},
+	},
+	{
 		name: "many revisions", depth: 2,
 		start:    addressChanges(18),
 		alphabet: []model.Event{succeeded(p1, 2), succeeded(p1, 12), commit(p2, 0), again(17)},
 	},
 }
+
+// sharedLines is a cart in which a budget and a gift card pay for two lines together.
+var sharedLines = func() model.Event {
+	gift := card(2)
+	gift.Lines = lineX | lineY
+	return net(total(2, hold(upTo(quoted(lineX|lineY)), upTo(gift))))
+}()
 
 // regressions are sequences beyond the scenarios' bounds that have each shown a fault.
 var regressions = [][]model.Event{
@@ -157,6 +203,10 @@ var regressions = [][]model.Event{
 		hold(strict(1)), start(p1, 0, 1), hold(card(1)), start(p2, 0, 1), report(p1, model.Succeeded),
 		report(p2, model.Succeeded), refundPayment(p1),
 	},
+	{skipping(hold(card(2))), commit(nobody, 0), paid(p1, 1), refundAll(p1), undo(0), refundAll(p1), undo(1)},
+	{hold(lenient(2)), commit(p2, 0), hold(quoted(lineY | lineZ)), refundAll(p2), hold(card(2)), paid(p1, 2)},
+	{hold(card(2)), paid(p1, 1), paid(p2, 1), refundAll(p1), refundAll(p2), undo(0)},
+	{hold(card(2)), paid(p1, 1), paid(p2, 1), refundAll(p1), undo(0), succeeded(p2, 1)},
 	slices.Concat(
 		[]model.Event{hold(strict(1)), succeeded(p1, 0), word(p1, 0, model.Failed), hold(card(1)), commit(p2, 0)},
 		addressChanges(9),
@@ -176,6 +226,8 @@ func resolve(s *model.State, e model.Event) (model.Event, bool) {
 	switch {
 	case e.Kind == model.RefundPayment:
 		e.Cart = s.Refundable()
+	case e.Kind == model.RefundOrder:
+		e.Refund = s.NextRefund()
 	case e.Kind != model.Hold:
 	case e.Revision > 0:
 		e.Cart, sent = s.Sent(e.Revision)
@@ -197,105 +249,10 @@ var allEvents = func() (all []model.Event) {
 	return all
 }()
 
-// The benefit keys, and the order lines of quotes.
-const (
-	couponKey, cardKey, extraKey = 0, 1, 2
-	lineX, lineY, lineZ          = 1, 2, 4
-)
-
-// entry is a benefit under its key.
-type entry struct {
-	key int
-	model.Item
+// refundEvents is an alphabet whose walks stay where the model follows RefundOrder.
+var refundEvents = []model.Event{
+	hold(quoted(lineX | lineY)), net(hold(quoted(lineY | lineZ))), net(hold(lenient(2))), hold(lenient(3), card(1)), hold(card(2)),
+	paid(p1, 1), paid(p2, 1), commit(p1, 1), commit(p2, 0), commit(nobody, 0), release,
+	refundLine(lineX), refundLine(lineY), refundLine(lineZ), refundAmount(p1, couponKey), refundAmount(nobody, cardKey),
+	refundAll(p1), refundAll(p2), reverse(p1), reverse(p2), undo(0), undo(1), undo(2),
 }
-
-func lenient(n int8) entry { return entry{couponKey, model.Item{Source: model.Lenient, Amount: n}} }
-func single(n int8) entry  { return entry{couponKey, model.Item{Source: model.Single, Amount: n}} }
-func strict(n int8) entry  { return entry{couponKey, model.Item{Source: model.Strict, Amount: n}} }
-func card(n int8) entry    { return entry{cardKey, model.Item{Source: model.Card, Amount: n}} }
-
-var shipping = entry{extraKey, model.Item{Source: model.Shipping, Amount: 1}}
-
-func quoted(lines uint8) entry {
-	e := lenient(int8(len(lineIDs(lines))))
-	e.Lines = lines
-	return e
-}
-
-func lineIDs(lines uint8) (ids []string) {
-	for i, id := range []string{"x", "y", "z"} {
-		if lines&(1<<i) != 0 {
-			ids = append(ids, id)
-		}
-	}
-	return ids
-}
-
-func extra(e entry) entry { e.key = extraKey; return e }
-func upTo(e entry) entry  { e.UpTo = true; return e }
-
-// hold is the next revision.
-func hold(entries ...entry) model.Event {
-	e := model.Event{Kind: model.Hold}
-	for _, b := range entries {
-		e.Cart.Items[b.key] = b.Item
-	}
-	return e
-}
-
-// again repeats the HoldOrder of a revision.
-func again(revision int8) model.Event { return model.Event{Kind: model.Hold, Revision: revision} }
-
-// skipping leaves out one revision number before a hold.
-func skipping(e model.Event) model.Event         { e.Revision = -1; return e }
-func net(e model.Event) model.Event              { e.Cart.Net = true; return e }
-func total(n int8, e model.Event) model.Event    { e.Cart.Total = n; return e }
-func address(n int8, e model.Event) model.Event  { e.Cart.Address = n; return e }
-func customer(n int8, e model.Event) model.Event { e.Cart.Customer = n; return e }
-func notSent(e model.Event) model.Event          { e.Waits = true; return e }
-
-func commit(payment, revision int8) model.Event {
-	return model.Event{Kind: model.Commit, Payment: payment, Revision: revision}
-}
-
-func paid(payment, revision int8) model.Event {
-	return model.Event{Kind: model.CommitPaid, Payment: payment, Revision: revision}
-}
-
-// word is a fact.
-func word(payment, revision int8, r model.Result) model.Event {
-	return model.Event{Kind: model.Fact, Payment: payment, Revision: revision, Result: r}
-}
-
-func succeeded(payment, revision int8) model.Event { return word(payment, revision, model.Succeeded) }
-
-func start(payment, revision, amount int8) model.Event {
-	return model.Event{Kind: model.Start, Payment: payment, Revision: revision, Amount: amount}
-}
-
-func report(payment int8, r model.Result) model.Event {
-	return model.Event{Kind: model.Report, Payment: payment, Result: r}
-}
-
-func refund(key int8, line uint8) model.Event {
-	return model.Event{Kind: model.Refund, Key: key, Line: line}
-}
-
-func refundPayment(p int8) model.Event { return model.Event{Kind: model.RefundPayment, Payment: p} }
-func chargeback(p int8) model.Event    { return model.Event{Kind: model.Chargeback, Payment: p} }
-
-func take(s model.Source, amount int8) model.Event {
-	return model.Event{Kind: model.Take, Source: s, Amount: amount}
-}
-
-func giveBack(s model.Source) model.Event { return model.Event{Kind: model.Return, Source: s} }
-func revoke(s model.Source) model.Event   { return model.Event{Kind: model.Revoke, Source: s} }
-func check(s model.Source) model.Event    { return model.Event{Kind: model.Check, Source: s} }
-
-var (
-	release     = model.Event{Kind: model.Release}
-	expire      = model.Event{Kind: model.Expire}
-	outlive     = model.Event{Kind: model.Outlive}
-	expireGrant = model.Event{Kind: model.ExpireGrant}
-	repair      = model.Event{Kind: model.Repair}
-)

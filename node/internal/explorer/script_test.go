@@ -8,9 +8,9 @@ import (
 	"github.com/coffer-ledger/coffer/node/internal/explorer/model"
 )
 
-// setup creates the model's world. The verb takes the grant's expiry.
+// setup creates the model's world. The verbs take the first budget's funds and the grant's expiry.
 const setup = `coffer limit create once --by customer --uses 1
-coffer budget create RECLAIM --currency BRL --late-commit reclaim && coffer budget fund RECLAIM --minor 2 --key a
+coffer budget create RECLAIM --currency BRL --late-commit reclaim && coffer budget fund RECLAIM --minor %d --key a
 coffer budget create REJECT --currency BRL --limit once && coffer budget fund REJECT --minor 2 --key b
 coffer budget create SHIPPING --currency BRL --late-commit reclaim --limit once && coffer code create SHIPPING FREESHIP
 coffer wallet create wallet --currency BRL && coffer wallet grant wallet --minor 2 --key c%s
@@ -22,7 +22,7 @@ func script(at *position) string {
 	if at.previous != nil {
 		return script(at.previous) + "\n" + commandLine(at.previous, at.last)
 	}
-	return fmt.Sprintf(setup, flag(at.state.Perishable, "expires-in", grantLife))
+	return fmt.Sprintf(setup, model.Funds+at.state.Extra, flag(at.state.Perishable, "expires-in", grantLife))
 }
 
 // flag returns a flag with its value, if it has one, or "" unless set.
@@ -54,6 +54,12 @@ func commandLine(at *position, m message) string {
 	case model.Refund:
 		return fmt.Sprintf("coffer order refund o-1 %s --refund %s", keyNames[m.Key], m.name("r")) +
 			flag(m.Line == 0, "minor", 1) + flag(m.Line != 0, "line", strings.Join(lineIDs(m.Line), ""))
+	case model.RefundOrder, model.Undo:
+		return "coffer order refund o-1 --refund " + orderRefundCommand(m).ID + flag(id != "", "payment", id) +
+			flag(m.Extent == model.ByLine, "item", strings.Join(lineIDs(m.Line), ""), "=1") +
+			flag(m.Extent == model.ByAmount, "benefit", keyNames[m.Key], "=0.01") +
+			flag(m.Extent >= model.Everything, "all") + flag(m.Extent == model.Reversal, "keep-wallets") +
+			flag(m.Kind == model.Undo, "undo")
 	case model.Chargeback:
 		return fmt.Sprintf("coffer payment refund %s --refund %s --chargeback", id, m.name("r"))
 	case model.RefundPayment:

@@ -45,6 +45,8 @@ func (p *product) send(at *position, m message) response {
 		return response{err: stored[0].Err}
 	case model.Refund:
 		return response{err: p.do(p.refundCommand(m)).Err}
+	case model.RefundOrder, model.Undo:
+		return response{err: p.do(orderRefundCommand(m)).Err}
 	case model.Chargeback:
 		return paymentResponse(p.payments.Refund(ctx, key, payment.Return{ID: m.name("r"), Taken: true}))
 	case model.RefundPayment:
@@ -153,6 +155,28 @@ func (p *product) refundCommand(m message) ledger.Command {
 	if c.ZeroCost = res.Attempt(c.Attempt).ZeroCost(); c.ZeroCost {
 		c.Amount = 0
 	}
+	return c
+}
+
+func orderRefundCommand(m message) ledger.Command {
+	c := ledger.Command{
+		Op: ledger.OpUndoRefund, Key: ledger.OrderKey{Tenant: tenant, Order: orderID}, ID: fmt.Sprint("re-", m.Refund), Cart: &ledger.Cart{},
+	}
+	if m.Kind == model.Undo {
+		return c
+	}
+
+	r := ledger.RefundRequest{Payment: paymentIDs[m.Payment]}
+	switch m.Extent {
+	case model.ByLine:
+		r.Lines = []ledger.RefundLine{{ID: lineIDs(m.Line)[0], Quantity: 1}}
+	case model.ByAmount:
+		r.Amounts = map[string]int64{keyNames[m.Key]: 1}
+	default:
+		r.Everything, r.KeepWallets = true, m.Extent == model.Reversal
+	}
+
+	c.Op, c.Cart.Refund = ledger.OpRefundOrder, &r
 	return c
 }
 

@@ -1638,7 +1638,7 @@ components:
           description: True if the customer has already paid, so that the command must not be rejected. It spends what is held for the revision, even an older one, and takes the rest as late_commit allows. If anything is missing, a case is opened and Order.note says why. It cannot be combined with quotes.
           type: boolean
         payment_id:
-          description: 'The payment''s id. A payment buys one revision: repeating the commit spends nothing that was added since.'
+          description: 'The payment''s id. A payment buys one revision: repeating the commit spends nothing that was added since. Only a commit without paid that names the current, higher revision lets the same payment buy an edit.'
           maxLength: 128
           type: string
         quotes:
@@ -3837,7 +3837,7 @@ components:
           maxLength: 12
           type: string
         net:
-          description: Confirms that the amounts exclude what was refunded. Without it, an amount that equals what a partly refunded benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT.
+          description: Confirms that the amounts exclude what was refunded. Without it, an amount that equals what a partly refunded benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT, unless the cart adds or raises another benefit and has no new quote for this one. The benefit then stays as it is.
           type: boolean
         order_id:
           maxLength: 128
@@ -5207,7 +5207,7 @@ components:
             $ref: '#/components/schemas/BenefitState'
           type: array
         note:
-          description: Why a CommitOrder with paid did not spend all of its revision. Empty otherwise.
+          description: Why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include refunds. Empty otherwise.
           type: string
         order_id:
           type: string
@@ -6078,7 +6078,7 @@ components:
           description: Refunds all that is still spent, returns zero-cost uses and releases an unpaid edit. Until this refund is undone, the undo or the late report of another one moves nothing. It excludes lines and amounts_minor.
           type: boolean
         keep_wallets:
-          description: With everything, leaves gift cards and store credit spent. Use it if only the bank payment has gone back, as in a chargeback.
+          description: With everything, leaves gift cards and store credit spent. Use it if only the bank payment has gone back, as in a chargeback. With payment_id, only what that payment bought returns while another payment stands.
           type: boolean
         lines:
           description: The units that come back. Each benefit returns what its quote allots to them, and one without a quote returns nothing. Zero-cost uses return once every quoted unit is back and nothing remains spent.

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/cell"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -38,6 +39,19 @@ func (s *Rows) prefetchAllocations(cmds []*ledger.Command) {
 			for _, res := range s.orders[c.Key].Benefits {
 				s.prefetchAllocationsOf(res, c)
 			}
+		case c.Op.OnOrder():
+			s.prefetchForEdit(s.orders[c.Key], c)
+		}
+	}
+}
+
+// prefetchForEdit issues the reads of the allocations that c, or the order's pending change, needs for new quotes.
+func (s *Rows) prefetchForEdit(o *Order, c *ledger.Command) {
+	for _, res := range o.Benefits {
+		a := revision.Active(res)
+		forPending := o.Pending != nil && revision.ShapesNextQuote(a, o.Pending.Command.Cart)
+		if forPending || revision.ShapesNextQuote(a, c.Cart) {
+			s.prefetchAllocationsOf(res, c)
 		}
 	}
 }

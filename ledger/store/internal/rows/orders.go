@@ -144,6 +144,9 @@ func (s *Rows) loadOrder(o *Order) error {
 	if o.History, err = o.history.Wait(o.stored.Value); err != nil || !o.stored.Exists {
 		return err
 	}
+	if p := o.stored.Value.Pending; p != nil && p.Phase < order.Raise {
+		return schema.Corrupt("order "+ledger.Excerpt(o.ID), errors.New("its pending change has no phase"))
+	}
 	o.Row = *o.stored.Value
 	if o.Pending != nil {
 		s.addBenefits(o, &o.Pending.Command)

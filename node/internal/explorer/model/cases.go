@@ -11,7 +11,7 @@ type View struct {
 
 // Cases counts the open cases of each kind.
 type Cases struct {
-	FactException, PartPaidTwice, PaidAfterAll, StateDiffers, RefundNotReversed, CommittedNotPaid int8
+	FactException, PaidTwice, PartPaidTwice, PaidAfterAll, StateDiffers, RefundNotReversed, CommittedNotPaid int8
 }
 
 // View returns the balances, the uses and the open cases.
@@ -21,18 +21,21 @@ func (s *State) View() View {
 		v.Available[Wallet] = 0
 	}
 	c := &v.Cases
+	c.FactException = s.shortUndos()
 	for n := range s.Last + 1 {
 		c.FactException += count(s.owes(n))
 	}
 	for id, p := range s.payments {
-		c.FactException += count(s.boughtNothing(int8(id)) && p.success != early && !p.silent) + p.denials
+		reported := s.boughtNothing(int8(id)) && p.success != early && !p.silent
+		c.PaidTwice += count(p.success == twice && (reported || s.returnedTooSoon(int8(id))))
+		c.FactException += count(reported && p.success != twice) + p.denials
 		c.PaidAfterAll += count(p.contradicted && p.status == NotPaid)
 		c.StateDiffers += count(p.contradicted && p.status != NotPaid)
 	}
 	first, second := s.payments[P1], s.payments[P2]
 	c.PartPaidTwice = count(!s.Split && first.status == Paid && second.status == Paid && first.round == second.round)
 	for k := range s.benefits {
-		c.RefundNotReversed += count(s.notReversed(k))
+		c.RefundNotReversed += count(s.notReversed(k) || s.unreturned(k) > 0)
 		c.CommittedNotPaid += count(s.notPaid(k))
 	}
 	return v
@@ -59,10 +62,10 @@ func (s *State) isBuyer(id, n int8) bool {
 // boughtNothing reports whether the customer is out of pocket by a payment that got no revision.
 func (s *State) boughtNothing(id int8) bool {
 	switch p := &s.payments[id]; {
-	case p.status == Refunded:
+	case p.status == Refunded, s.returned(id):
 		return false
 	case p.success == twice:
-		return s.revisions[p.revision].unclaimed || s.isBuyer(P1+P2-id, p.revision)
+		return s.paidBesides(id, p.purchase)
 	default:
 		return p.success != unheard && p.success != buys
 	}
@@ -126,6 +129,10 @@ func (s *State) repair() {
 			if s.notReversed(k) || s.notPaid(k) {
 				s.benefits[k].held = 0
 				s.refund(k, s.benefits[k].spent)
+			} else if amount := s.unreturned(k); amount > 0 {
+				s.benefits[k].held = 0
+				s.blurred = true
+				s.refund(k, amount)
 			}
 		}
 		for n := range s.Last + 1 {

@@ -15,7 +15,7 @@ func (s *State) hold(n int8, c Cart) Response {
 	case r.standing == rejected:
 		return Response{Refused: r.refused}
 	}
-	return Response{Replayed: true}
+	return Response{Replayed: true, Warned: r.keepsGross}
 }
 
 // revise handles a new revision.
@@ -37,10 +37,11 @@ func (s *State) revise(n int8, c Cart) Response {
 		s.revisions[n] = revision{standing: rejected, cart: c, refused: refused}
 		return Response{Refused: refused}
 	}
+	next.priceLines(n, s.Current)
 	*s = next
 	s.forget()
 	s.settle()
-	var r Response
+	r := Response{Warned: s.revisions[n].keepsGross}
 	for k, item := range c.Items {
 		if item.Source != None && item.Source != Shipping {
 			r.Amount[k] = s.revisions[n].wants[k].Amount
@@ -57,7 +58,7 @@ func (s *State) checkPaid(c Cart) (refused Reasons) {
 		case item.Source == None || b.spent == 0:
 		case item.Source != b.source:
 			refused |= illegal | mismatch
-		case s.refunded[k] > 0 && !c.Net && item.Amount == b.spent+s.refunded[k]:
+		case s.isGross(c, k) && (item.Lines != 0 || !s.adds(c)):
 			refused |= ambiguous
 		case item.Amount < b.spent:
 			refused |= illegal
@@ -67,6 +68,22 @@ func (s *State) checkPaid(c Cart) (refused Reasons) {
 		refused |= illegal
 	}
 	return refused
+}
+
+// isGross reports whether the cart states what benefit k cost before its refunds.
+func (s *State) isGross(c Cart, k int) bool {
+	spent := s.benefits[k].spent
+	return spent > 0 && s.refunded[k] > 0 && !c.Net && c.Items[k].Amount == spent+s.refunded[k]
+}
+
+// adds reports whether the cart clearly asks for more than is paid.
+func (s *State) adds(c Cart) bool {
+	for k, item := range c.Items {
+		if item.Amount > s.benefits[k].spent && !s.isGross(c, k) {
+			return true
+		}
+	}
+	return false
 }
 
 // spentUpTo returns what the up-to benefits among items have spent.
@@ -93,10 +110,14 @@ func (s State) with(n int8, c Cart) (State, Reasons) {
 		switch {
 		case item.Source == None:
 			item = Item{Source: b.source, Amount: b.spent}
+		case s.isGross(c, k):
+			item.Amount = b.spent
+			s.revisions[n].keepsGross = true
 		case moves && b.held > 0:
 			refused |= inProgress
 		case moves:
-			*b, s.refunded[k] = benefit{source: item.Source, customer: c.Customer}, 0
+			s.renew(k, item.Source, c.Customer)
+			s.refunded[k] = 0
 		}
 		if wants[k] = item; !item.UpTo {
 			b.held = max(b.held, item.Amount-b.spent)
@@ -108,7 +129,7 @@ func (s State) with(n int8, c Cart) (State, Reasons) {
 			refused |= s.closed(b.source, before[k])
 		}
 		for j, other := range s.benefits {
-			if j != k && other.source.HasCode() && c.Items[k].Source == other.source && other.held+other.spent > 0 {
+			if j != k && other.source.isCoupon() && c.Items[k].Source == other.source && other.held+other.spent > 0 {
 				refused |= codeRefused
 			}
 		}

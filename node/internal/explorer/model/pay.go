@@ -30,7 +30,7 @@ func (s *State) implied() int8 {
 func (s *State) commit(id, named int8) Response {
 	if p := s.payments[id]; p.success == buys {
 		if named > p.revision {
-			return Response{Refused: conflict}
+			return s.buyEdit(id, named)
 		}
 		return Response{Replayed: true}
 	}
@@ -57,19 +57,21 @@ func (s *State) commit(id, named int8) Response {
 		return Response{Replayed: true}
 	case r.standing == released:
 		return Response{Refused: illegal}
+	case id != Nobody && r.standing != bought && p.success == twice:
+		return Response{Replayed: true}
+	case id != Nobody && r.standing != bought && s.paidBesides(id, r.versionOf):
+		p.success, p.purchase, p.pins = twice, r.versionOf, false
+		*s = next
+		return Response{Replayed: true}
 	}
 	replayed := !s.lacks(n) && !s.requotes(n)
-	if replayed && r.standing == bought && (id == Nobody || r.unclaimed || s.isBuyer(P1+P2-id, n)) {
+	if replayed && r.standing == bought && (id == Nobody || r.unclaimed || s.payments[P1+P2-id].success == buys && s.paidBesides(id, n)) {
 		if id != Nobody {
 			*s = next // the payment is bound, so that its retry cannot spend a later edit
 		}
 		return Response{Replayed: true}
 	}
-	var refused Reasons
-	for k := range Keys {
-		refused |= next.retake(n, k, false)
-	}
-	if refused != 0 {
+	if refused := next.retakeAll(n); refused != 0 {
 		return Response{Refused: refused}
 	}
 	next.buy(id)
@@ -91,8 +93,7 @@ func (s *State) commitPaid(id, named int8) bool {
 	return s.boughtNothing(id)
 }
 
-// buy lets a payment pay for its revision. Later revisions that take anything away from that become void. It then
-// spends what is held or can be held again.
+// buy lets a payment pay for its revision.
 func (s *State) buy(id int8) {
 	p := &s.payments[id]
 	n := p.revision
@@ -101,10 +102,19 @@ func (s *State) buy(id int8) {
 	if id == Nobody && p.success != unheard {
 		spender = vouched
 	}
-	p.success, p.pins, r.standing, s.paid = buys, false, bought, n
+	p.success, p.pins = buys, false
 	if id == Nobody && !r.anonymous {
 		r.anonymous, r.unclaimed = !p.confirmed, true
 	}
+	s.buyRevision(n, spender)
+}
+
+// buyRevision makes revision n the paid one. Later revisions that take anything away from that become void. It then
+// spends what is held or can be held again.
+func (s *State) buyRevision(n, spender int8) {
+	r := &s.revisions[n]
+	r.standing, s.paid = bought, n
+	s.markVersions(n)
 	for later := n + 1; later <= s.Last; later++ {
 		for k, want := range r.wants {
 			other := s.revisions[later].wants[k]
@@ -123,6 +133,13 @@ func (s *State) buy(id int8) {
 	}
 }
 
+func (s *State) retakeAll(n int8) (refused Reasons) {
+	for k := range Keys {
+		refused |= s.retake(n, k, false)
+	}
+	return refused
+}
+
 // retake holds again all that revision n lacks of benefit k, or nothing. A repair overrides late_commit. Credits that
 // expired after their hold had ended can still pay.
 func (s *State) retake(n int8, k int, repair bool) Reasons {
@@ -130,9 +147,11 @@ func (s *State) retake(n int8, k int, repair bool) Reasons {
 	if s.due(n, k) == 0 || b.source == source && b.held >= s.due(n, k) {
 		return 0
 	}
-	before := *b
+	before := *s
 	if b.held+b.spent == 0 {
-		*b = benefit{source: source, customer: s.revisions[n].cart.Customer}
+		unquotable := s.emptied[k].unquotable
+		s.renew(k, source, s.revisions[n].cart.Customer)
+		b.unquotable = unquotable
 	}
 	b.held = s.due(n, k)
 	refused := s.excess()
@@ -146,7 +165,7 @@ func (s *State) retake(n int8, k int, repair bool) Reasons {
 		refused |= tooLate
 	}
 	if refused != 0 {
-		*b = before
+		*s = before
 	}
 	return refused
 }
@@ -154,21 +173,24 @@ func (s *State) retake(n int8, k int, repair bool) Reasons {
 // spend spends what benefit k holds for revision n, and applies that revision's quote.
 func (s *State) spend(n int8, k int, id int8) {
 	b, want := &s.benefits[k], &s.revisions[n].wants[k]
-	if amount := min(b.held, s.needs(n, k)); amount > 0 {
-		b.held -= amount
-		b.spent += amount
+	for range min(b.held, s.needs(n, k)) {
+		s.charge(k)
+		b.held--
+		b.spent++
 		b.spentBy |= 1 << id
 		b.paidBy |= 1 << id
 	}
 	if want.Lines != 0 && b.source == want.Source && b.spent == want.Amount {
-		b.lines = want.Lines
+		b.lines, b.worths, b.sinceQuote = want.Lines, s.revisions[n].worths[k], 0
+	} else if want.Lines != 0 {
+		s.blurred = true
 	}
 }
 
 // requotes reports whether revision n has a quote that is not applied yet.
 func (s *State) requotes(n int8) bool {
-	for k, want := range s.revisions[n].wants {
-		if want.Lines != 0 && want.Lines != s.benefits[k].lines && s.revisions[n].standing != bought {
+	for _, want := range s.revisions[n].wants {
+		if (want.Lines != 0 || s.revisions[n].inherits != 0) && s.revisions[n].standing != bought {
 			return true
 		}
 	}
@@ -262,10 +284,10 @@ func (s *State) judge(id int8) {
 		p.success, r.unclaimed = buys, id == Nobody
 	case id == Nobody && r.standing == bought:
 		p.success = twice
+	case id != Nobody && !s.Split && s.paidBesides(id, s.purchaseOf(n)):
+		p.success, p.purchase = twice, s.purchaseOf(n)
 	case n < s.paid || !r.payable() && r.standing != bought:
 		p.success = stray
-	case !s.Split && (s.isBuyer(P1, n) || s.isBuyer(P2, n)):
-		p.success = twice
 	default:
 		s.buy(id)
 	}

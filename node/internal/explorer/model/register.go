@@ -35,7 +35,7 @@ func (s *State) start(e Event) Response {
 	case s.Split || other.round != p.round || old.status != Unregistered && old.round == p.round:
 	case other.status == Paid:
 		return Response{Refused: alreadyPaid}
-	case (other.status == Waiting || other.status == InFlight) && !p.supersedes && !other.supersedes:
+	case (other.status == Waiting || other.status == InFlight) && !p.supersedes:
 		return Response{Refused: undecided}
 	}
 	p.status, p.pins = InFlight, p.success == unheard && !p.failed

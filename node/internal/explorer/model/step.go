@@ -10,6 +10,7 @@ func (s State) Step(e Event) (State, Response) {
 		r = s.hold(e.Revision, e.Cart)
 	case Commit:
 		r = s.commit(e.Payment, e.Revision)
+		r.Warned = r.Refused == 0 && s.payments[e.Payment].success == twice && s.boughtNothing(e.Payment)
 	case CommitPaid:
 		r.Warned = s.commitPaid(e.Payment, e.Revision)
 	case Release:
@@ -22,6 +23,10 @@ func (s State) Step(e Event) (State, Response) {
 		s.fact(e)
 	case Refund:
 		r.Refused = s.refundOne(e.Key, e.Line)
+	case RefundOrder:
+		r = s.refundOrder(e)
+	case Undo:
+		s.undo(e.Refund)
 	case RefundPayment, Chargeback:
 		s.refundPayment(e)
 	case Expire, Outlive:
@@ -45,10 +50,22 @@ func (s State) Step(e Event) (State, Response) {
 
 // Possible reports whether e can happen in s, and is within the model's scope.
 func (s *State) Possible(e Event) bool {
+	if s.shortUndos() > 0 { // until the rival gives way and the undo is repeated
+		return e.Kind == Return && s.rival[e.Source] > 0 || e.Kind == Undo && s.refunds[e.Refund].undone && s.undoInScope(e.Refund)
+	}
+
 	p := &s.payments[e.Payment]
 	switch e.Kind {
+	case RefundOrder:
+		return s.refundInScope(e)
+	case Undo:
+		return s.undoInScope(e.Refund)
+	case Start:
+		return s.NextRefund() == 0
 	case Hold:
-		return e.Revision > 0 && e.Revision <= MaxRevision
+		return e.Revision > 0 && e.Revision <= MaxRevision && s.mayQuote(e.Cart)
+	case Check:
+		return s.Last < MaxRevision
 	case Commit, CommitPaid, Fact:
 		// The model follows one success without a payment ID at a time, and the parts of a split only by their reports.
 		return !s.Split && (e.Payment != Nobody || p.success == unheard)
@@ -59,7 +76,8 @@ func (s *State) Possible(e Event) bool {
 		// The manual asks to commit or release an edit of the quote first.
 		b := &s.benefits[e.Key]
 		requoted := b.held == 0 && s.revisions[s.Current].standing != released && s.requotes(s.Current)
-		return b.spent > 0 && (e.Line != 0) == (b.lines != 0) && !requoted && (b.source == Card || !s.anyPayment(Paid))
+		priced := (e.Line != 0) == (b.lines != 0) && (e.Line == 0 || !s.blurred)
+		return b.spent > 0 && priced && !requoted && (b.source == Card || !s.anyPayment(Paid))
 	case RefundPayment:
 		return p.status == Paid && e.Cart == s.Refundable()
 	case Chargeback:
@@ -117,7 +135,7 @@ func (s *State) spentOn(source Source) bool {
 
 // usage adds up the order and its rival. It counts expired credits as available.
 func (s *State) usage() View {
-	v := View{Available: [Budgets]int8{Funds, Funds, Funds}}
+	v := View{Available: [Budgets]int8{Funds + s.Extra, Funds, Funds}}
 	add := func(b benefit) {
 		if b.held+b.spent == 0 {
 			return
@@ -195,9 +213,6 @@ func (s *State) expire(outlive bool) {
 	}
 }
 
-// partlyReturned marks the lines of a quote after a refund. A quote of only the remaining lines is then a new one.
-const partlyReturned = 1 << 7
-
 func (s *State) refundOne(k int8, line uint8) Reasons {
 	b := &s.benefits[k]
 	if b.held > 0 {
@@ -206,27 +221,29 @@ func (s *State) refundOne(k int8, line uint8) Reasons {
 	if b.lines&line != line {
 		return noLine | overRefund
 	}
+	amount := int8(1)
 	if line != 0 {
-		b.lines = b.lines&^line | partlyReturned
+		amount = *b.worths.of(line)
+		s.takeLine(int(k), line)
 	}
 	s.returnedAlone = s.returnedAlone || b.isPromotion()
-	for n := range s.revisions {
-		s.revisions[n].wants[k].Lines &^= line
-	}
-	s.refund(int(k), 1)
+	s.refund(int(k), amount)
 	return 0
 }
 
 func (s *State) refund(k int, amount int8) {
 	b := &s.benefits[k]
 	b.spent -= amount
+	b.sinceQuote += amount
+	b.unquotable = b.unquotable || b.lines == 0
 	s.refunded[k] += amount
 	for n := range s.revisions {
 		if want := &s.revisions[n].wants[k]; want.Source == b.source {
+			s.revisions[n].overRefunded[k] += max(0, amount-want.Amount)
 			want.Amount = max(0, want.Amount-amount)
 		}
 	}
 	if b.spent == 0 {
-		*b = benefit{}
+		*b, s.emptied[k] = benefit{}, *b
 	}
 }

@@ -39,8 +39,8 @@ func (s Source) Budget() Budget {
 	return [Sources]Budget{Strict: Rejecting, Card: Wallet, Shipping: Unfunded}[s]
 }
 
-// HasCode reports whether the source is a code.
-func (s Source) HasCode() bool { return s == Single || s == Card || s == Shipping }
+// isCoupon reports whether the source is a code that an order can have only once.
+func (s Source) isCoupon() bool { return s == Single || s == Shipping }
 
 func (s Source) limited() bool { return s == Strict || s == Shipping }
 
@@ -49,6 +49,7 @@ const (
 	Keys         = 4  // benefit keys of the order; carts leave the last to CheckCode
 	Customers    = 2  // the rival is customer 0
 	MaxRevision  = 24 // the highest revision number
+	Refunds      = 3  // the refund IDs of RefundOrder
 	keptRevision = 8  // how many revisions the order remembers besides the bound ones
 )
 
@@ -94,6 +95,8 @@ const (
 	Report                        // ReportPayment with Result
 	Fact                          // a fact with Result
 	Refund                        // a refund of 1 of benefit Key, by Line if that is not 0
+	RefundOrder                   // RefundOrder of Extent under the ID Refund, possibly naming Payment
+	Undo                          // the undo of Refund
 	RefundPayment                 // a payment is refunded in full, with a line for each item of Cart
 	Chargeback                    // a payment is charged back in full, without lines
 	Expire                        // the holds' time to live passes
@@ -128,6 +131,8 @@ type Event struct {
 	Amount, Key       int8
 	Line              uint8
 	Waits             bool
+	Extent            Extent
+	Refund            int8
 }
 
 // Reasons is a set of error codes. If several apply to one request, the product may return any of them.
@@ -164,7 +169,7 @@ type Response struct {
 	Refused Reasons
 	// Replayed is set if a HoldOrder, a plain CommitOrder or a StartPayment had no effect.
 	Replayed bool
-	// Warned is set if a CommitOrder with paid did not spend its whole revision.
+	// Warned is set if the order has a note: a payment did not spend its whole revision, or an amount was taken as gross.
 	Warned bool
 	// Amount and Held describe the benefits that a new revision lists.
 	Amount, Held [Keys]int8
@@ -187,6 +192,8 @@ const (
 type State struct {
 	// Split makes the two payments the parts of one. Perishable gives the wallet's grant an expiry. Neither changes.
 	Split, Perishable bool
+	// Extra adds to the funds of Reclaiming, and does not change either.
+	Extra int8
 
 	// Last is the highest revision number that is used up, and Current is the revision that the order holds.
 	Last, Current int8
@@ -196,6 +203,13 @@ type State struct {
 	benefits      [Keys]benefit
 	refunded      [Keys]int8 // since the benefit was last new
 	payments      [Payments]payment
+
+	refunds [Refunds]orderRefund
+	// emptied holds the benefits that are refunded in full, for an undo.
+	emptied [Keys]benefit
+	// blurred is set once the model no longer knows what each line is worth.
+	blurred       bool
+	returnedLines uint8
 
 	rival        [Sources]int8
 	revoked      [Sources]bool
@@ -209,7 +223,12 @@ type benefit struct {
 	source      Source
 	customer    int8
 	held, spent int8
-	lines       uint8
+	// lines has a bit for each unrefunded line. sinceQuote is what was refunded since they were quoted.
+	lines      uint8
+	worths     worths
+	sinceQuote int8
+	// unquotable is set by a refund without a quote.
+	unquotable bool
 	// spentBy has a bit for each payment that spent some of it, and paidBy for each registered one that it was part of.
 	spentBy, paidBy uint8
 }
@@ -231,6 +250,17 @@ type revision struct {
 	cart     Cart
 	refused  Reasons
 	wants    [Keys]Item
+	worths   [Keys]worths
+	// overRefunded is by how much refunds would have taken wants below 0.
+	overRefunded [Keys]int8
+	// inherits has a bit for each benefit that takes over the quote of the previous revision.
+	inherits uint8
+	// keepsGross is set if an amount of the cart was taken as gross.
+	keepsGross bool
+	// cost is what was spent for this revision and no earlier one.
+	cost [Keys]int8
+	// versionOf is the paid revision that is the same purchase. raisedBy is the payment that bought this one as an edit.
+	versionOf, raisedBy int8
 	// anonymous is set if a commit without a payment ID bought the revision, and unclaimed until a payment claims that.
 	anonymous, unclaimed bool
 	// confirmed is set once a fact or a report has said that the revision is paid.
@@ -250,7 +280,7 @@ const (
 	overdue         // the same, after facts.deadline
 	buys            // it paid for its revision
 	stray           // it bought nothing
-	twice           // its revision was paid already
+	twice           // its purchase was paid already
 )
 
 type payment struct {
@@ -267,6 +297,8 @@ type payment struct {
 	// failing is set until the payment's failure has been applied to its revision.
 	failed, failing bool
 	success         success
+	// purchase is the revision that the payment has paid twice.
+	purchase int8
 	// turn orders the successes that wait for a revision.
 	turn int8
 	// confirmed is set if the success came as a fact or a report. silent is set if the other registered payment had

@@ -279,7 +279,8 @@ type HoldOrderRequest struct {
 	// changes, the hold is replaced by a new one and checked again. Other changes are only recorded.
 	Attributes map[string]string `protobuf:"bytes,6,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Confirms that the amounts exclude what was refunded. Without it, an amount that equals what a partly refunded
-	// benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT.
+	// benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT, unless the cart adds or raises another benefit
+	// and has no new quote for this one. The benefit then stays as it is.
 	Net bool `protobuf:"varint,7,opt,name=net,proto3" json:"net,omitempty"`
 	// If positive, the most that the up_to benefits take together, in the order listed. One whose share is 0 is left out.
 	UpToTotalMinor int64 `protobuf:"varint,8,opt,name=up_to_total_minor,json=upToTotalMinor,proto3" json:"up_to_total_minor,omitempty"`
@@ -554,7 +555,8 @@ type CommitOrderRequest struct {
 	// The revision that was paid. 0 means the one that the payment is already bound to, or else the current one. Without
 	// paid, an older revision is rejected with STALE_REVISION, unless this payment is in flight for it.
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
-	// The payment's id. A payment buys one revision: repeating the commit spends nothing that was added since.
+	// The payment's id. A payment buys one revision: repeating the commit spends nothing that was added since. Only
+	// a commit without paid that names the current, higher revision lets the same payment buy an edit.
 	PaymentId string `protobuf:"bytes,3,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
 	// New quotes by benefit key. The lines of each must add up to the benefit's amount.
 	Quotes map[string]*Quote `protobuf:"bytes,4,rep,name=quotes,proto3" json:"quotes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
@@ -813,7 +815,7 @@ type RefundOrderRequest struct {
 	// duplicate payment returns no benefit.
 	PaymentId string `protobuf:"bytes,7,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
 	// With everything, leaves gift cards and store credit spent. Use it if only the bank payment has gone back, as in a
-	// chargeback.
+	// chargeback. With payment_id, only what that payment bought returns while another payment stands.
 	KeepWallets bool `protobuf:"varint,8,opt,name=keep_wallets,json=keepWallets,proto3" json:"keep_wallets,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
@@ -1270,7 +1272,8 @@ type Order struct {
 	// True if the command had already taken effect. The benefits are then in their current state: they may have expired
 	// since.
 	Replayed bool `protobuf:"varint,4,opt,name=replayed,proto3" json:"replayed,omitempty"`
-	// Why a CommitOrder with paid did not spend all of its revision. Empty otherwise.
+	// Why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include refunds.
+	// Empty otherwise.
 	Note string `protobuf:"bytes,5,opt,name=note,proto3" json:"note,omitempty"`
 	// The refund, in the response to RefundOrder.
 	Refund        *OrderRefund `protobuf:"bytes,6,opt,name=refund,proto3" json:"refund,omitempty"`

@@ -1365,7 +1365,8 @@ class Order(TypedDict):
     #: True if the command had already taken effect. The benefits are then in their current state: they may have
     #: expired since.
     replayed: bool
-    #: Why a CommitOrder with paid did not spend all of its revision. Empty otherwise.
+    #: Why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include
+    #: refunds. Empty otherwise.
     note: str
     #: The refund, in the response to RefundOrder.
     refund: NotRequired[OrderRefund]
@@ -1821,7 +1822,8 @@ class HoldOrderRequest(TypedDict, total=False):
     #: changes, the hold is replaced by a new one and checked again. Other changes are only recorded.
     attributes: Dict[str, str]
     #: Confirms that the amounts exclude what was refunded. Without it, an amount that equals what a partly refunded
-    #: benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT.
+    #: benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT, unless the cart adds or raises another
+    #: benefit and has no new quote for this one. The benefit then stays as it is.
     net: bool
     #: If positive, the most that the up_to benefits take together, in the order listed. One whose share is 0 is
     #: left out.
@@ -1835,7 +1837,8 @@ class CommitOrderRequest(TypedDict, total=False):
     #: The revision that was paid. 0 means the one that the payment is already bound to, or else the current one.
     #: Without paid, an older revision is rejected with STALE_REVISION, unless this payment is in flight for it.
     revision: int
-    #: The payment's id. A payment buys one revision: repeating the commit spends nothing that was added since.
+    #: The payment's id. A payment buys one revision: repeating the commit spends nothing that was added since. Only
+    #: a commit without paid that names the current, higher revision lets the same payment buy an edit.
     payment_id: str
     #: New quotes by benefit key. The lines of each must add up to the benefit's amount.
     quotes: Dict[str, Quote]
@@ -1878,7 +1881,7 @@ class RefundOrderRequest(TypedDict, total=False):
     #: everything of a duplicate payment returns no benefit.
     payment_id: str
     #: With everything, leaves gift cards and store credit spent. Use it if only the bank payment has gone back, as
-    #: in a chargeback.
+    #: in a chargeback. With payment_id, only what that payment bought returns while another payment stands.
     keep_wallets: bool
     #: An id for tracing. It does not affect the result.
     correlation_id: str

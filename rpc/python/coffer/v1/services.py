@@ -1383,7 +1383,8 @@ class ReservationService(Service):
         or code read changes, the hold is replaced by a new one and checked again. Other changes are only recorded.
 
         net: Confirms that the amounts exclude what was refunded. Without it, an amount that equals what a partly
-        refunded benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT.
+        refunded benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT, unless the cart adds or raises
+        another benefit and has no new quote for this one. The benefit then stays as it is.
 
         up_to_total_minor: If positive, the most that the up_to benefits take together, in the order listed. One
         whose share is 0 is left out.
@@ -1421,7 +1422,8 @@ class ReservationService(Service):
         flight for it.
 
         payment_id: The payment's id. A payment buys one revision: repeating the commit spends nothing that was
-        added since.
+        added since. Only a commit without paid that names the current, higher revision lets the same payment buy an
+        edit.
 
         quotes: New quotes by benefit key. The lines of each must add up to the benefit's amount.
 
@@ -1499,7 +1501,8 @@ class ReservationService(Service):
         Refunding everything of a duplicate payment returns no benefit.
 
         keep_wallets: With everything, leaves gift cards and store credit spent. Use it if only the bank payment has
-        gone back, as in a chargeback.
+        gone back, as in a chargeback. With payment_id, only what that payment bought returns while another payment
+        stands.
 
         correlation_id: An id for tracing. It does not affect the result.
         """

@@ -71,7 +71,8 @@ export type HoldOrderRequest = Message<"coffer.v1.HoldOrderRequest"> & {
 
   /**
    * Confirms that the amounts exclude what was refunded. Without it, an amount that equals what a partly refunded
-   * benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT.
+   * benefit cost before its refunds is rejected with AMBIGUOUS_AMOUNT, unless the cart adds or raises another benefit
+   * and has no new quote for this one. The benefit then stays as it is.
    *
    * @generated from field: bool net = 7;
    */
@@ -215,7 +216,8 @@ export type CommitOrderRequest = Message<"coffer.v1.CommitOrderRequest"> & {
   revision: bigint;
 
   /**
-   * The payment's id. A payment buys one revision: repeating the commit spends nothing that was added since.
+   * The payment's id. A payment buys one revision: repeating the commit spends nothing that was added since. Only
+   * a commit without paid that names the current, higher revision lets the same payment buy an edit.
    *
    * @generated from field: string payment_id = 3;
    */
@@ -377,7 +379,7 @@ export type RefundOrderRequest = Message<"coffer.v1.RefundOrderRequest"> & {
 
   /**
    * With everything, leaves gift cards and store credit spent. Use it if only the bank payment has gone back, as in a
-   * chargeback.
+   * chargeback. With payment_id, only what that payment bought returns while another payment stands.
    *
    * @generated from field: bool keep_wallets = 8;
    */
@@ -613,7 +615,8 @@ export type Order = Message<"coffer.v1.Order"> & {
   replayed: boolean;
 
   /**
-   * Why a CommitOrder with paid did not spend all of its revision. Empty otherwise.
+   * Why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include refunds.
+   * Empty otherwise.
    *
    * @generated from field: string note = 5;
    */
