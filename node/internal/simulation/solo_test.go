@@ -56,6 +56,10 @@ var solos = map[string]func(*solo){
 	"withdrawn consent":      withdrawConsent,
 	"worn-out cards":         loseAndMergeCard,
 	"written-off overdrafts": refundOverdraft,
+	"carts paid twice":       payCartTwice,
+	"edits charged back":     chargeBackEdit,
+	"edits after returns":    editAfterReturn,
+	"lines paid together":    shareLines,
 	"withdrawn keys":         checkOutWithKey,
 }
 
