@@ -73,15 +73,32 @@ func readCaptured(t *testing.T, path string) (calls []call) {
 		if c.Request == nil || unreplayable.MatchString(c.Method) {
 			continue
 		}
-		if len(calls) == maxCalls || len(toJSON(c)) > maxCallBytes {
+		if len(calls) >= maxCalls || len(toJSON(c)) > maxCallBytes {
 			break
 		}
 		if len(calls) > 0 && polls(calls[len(calls)-1], c) {
 			calls = calls[:len(calls)-1]
 		}
+		calls = append(calls, unbatched(c)...)
+	}
+
+	calls = calls[:min(len(calls), maxCalls)]
+	markIssued(calls)
+	return calls
+}
+
+// unbatched returns a call for each command of an Execute, whose commands would otherwise race for funds and uses.
+func unbatched(c call) (calls []call) {
+	request, _ := c.Request.(map[string]any)
+	commands, _ := request["commands"].([]any)
+	if len(commands) < 2 {
+		return []call{c}
+	}
+
+	for _, command := range commands {
+		c.Request, c.Response = map[string]any{"commands": []any{command}}, nil
 		calls = append(calls, c)
 	}
-	markIssued(calls)
 	return calls
 }
 
