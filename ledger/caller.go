@@ -31,7 +31,8 @@ func (o Op) Administrative() bool { return o >= OpLimit && o <= OpSettlePayment 
 // commands such as a freeze never wait for approval.
 func (o Op) Approvable() bool {
 	switch o {
-	case OpReverse, OpReinstate, OpReclaim, OpRefund, OpFund, OpDefund, OpReshard, OpUpdate, OpClose, OpUnfreeze, OpNote, OpVoidGrant, OpUpdateGrant, OpSetPlan:
+	case OpReverse, OpReinstate, OpReclaim, OpRefund, OpFund, OpDefund, OpReshard, OpUpdate, OpClose, OpUnfreeze, OpNote, OpVoidGrant, OpUpdateGrant, OpSetPlan,
+		OpTransferCredits:
 		return true
 	default:
 		return o.Administrative()

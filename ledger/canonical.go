@@ -43,10 +43,11 @@ var canonicalFields = map[Op][]string{
 	OpHold:       {"wallet", "amount_minor", "currency", "ttl_ms"},
 	OpSettle:     {"amount_minor", "partial"},
 
-	OpRefundOrder: {"lines", "amounts_minor", "everything", "keep_wallets"},
-	OpVoidGrant:   {"operation", "budget", "grant", "keep_spent"},
-	OpUpdateGrant: {"operation", "budget", "grant", "expire_time"},
-	OpEndPlan:     {"operation", "budget", "plan"},
+	OpRefundOrder:     {"lines", "amounts_minor", "everything", "keep_wallets"},
+	OpVoidGrant:       {"operation", "budget", "grant", "keep_spent"},
+	OpUpdateGrant:     {"operation", "budget", "grant", "expire_time"},
+	OpTransferCredits: {"operation", "budget", "grant", "into", "amount_minor", "currency"},
+	OpEndPlan:         {"operation", "budget", "plan"},
 	OpSetPlan: {
 		"operation", "budget", "plan", "amount_minor", "currency", "period", "anchor_time", "time_zone", "rollover_cap_minor",
 		"priority", "kinds", "end_time", "immediate",
@@ -114,6 +115,7 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "start_time", omitTrailing: true},
 		{name: "expire_time", omitTrailing: true},
 		{name: "free", omitTrailing: true},
+		{name: "notice_ms", def: "0", omitTrailing: true},
 	},
 	OpSetPlan:   {{name: "free"}},
 	OpVoidGrant: {{name: "amount_minor", def: "0"}, {name: "replaced", omitTrailing: true}},
@@ -162,7 +164,7 @@ func (c *Command) addedValues(buf *[8]string) []string {
 		values = c.updateValues()[updateFieldsV1:]
 	case OpFund:
 		values = []string{itoa(c.TTL.Milliseconds()), itoa(int64(c.Priority)), strings.Join(c.Kinds, ","), formatTime(c.terms().Starts), formatTime(c.terms().Ends)}
-		values = append(values, flagValue(c.terms().Free))
+		values = append(values, flagValue(c.terms().Free), milliseconds(c.terms().Notice))
 	case OpSetPlan:
 		values = []string{flagValue(c.terms().Free)}
 	case OpVoidGrant:
@@ -254,7 +256,7 @@ func (c *Command) Canonical() []byte {
 		b = appendInt(b, c.Amount)
 		b = appendInt(b, int64(c.From))
 		b = appendInt(b, int64(c.To))
-	case OpVoidGrant, OpUpdateGrant, OpSetPlan, OpEndPlan:
+	case OpVoidGrant, OpUpdateGrant, OpSetPlan, OpEndPlan, OpTransferCredits:
 		for _, v := range c.termValues() {
 			b = appendField(b, v)
 		}

@@ -37,6 +37,18 @@ func (b *Bucket) End() (end time.Time) {
 	return end
 }
 
+// Expiring returns the amounts of the wallet's credits by expiry, the earliest first. It omits permanent credits.
+func (b *Bucket) Expiring() (parts []Grant) {
+	for _, g := range b.Grants {
+		if g.Amount > 0 && !g.Expires.IsZero() {
+			parts = append(parts, Grant{Expires: g.Expires, Amount: g.Amount})
+		}
+	}
+
+	slices.SortFunc(parts, compareGrants)
+	return joinGrants(parts)
+}
+
 // Ended reports whether the wallet's End has passed.
 func (b *Bucket) Ended(now time.Time) bool {
 	end := b.End()

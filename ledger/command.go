@@ -48,6 +48,8 @@ const (
 	OpUpdateGrant
 	OpSetPlan
 	OpEndPlan
+
+	OpTransferCredits Op = 56
 )
 
 var opNames = [...]string{
@@ -57,7 +59,8 @@ var opNames = [...]string{
 	OpUpdate: "UPDATE", OpThreshold: "THRESHOLD", OpNote: "NOTE", OpCheckpoint: "CHECKPOINT", OpBreakage: "BREAKAGE",
 	OpCharge: "CHARGE", OpRefund: "REFUND", OpReclaimCharge: "RECLAIM_CHARGE", OpHold: "HOLD", OpSettle: "SETTLE",
 	OpVoidGrant: "VOID_GRANT", OpUpdateGrant: "UPDATE_GRANT", OpSetPlan: "SET_PLAN", OpEndPlan: "END_PLAN",
-	OpHoldOrder: "HOLD_ORDER", OpCommitOrder: "COMMIT_ORDER", OpReleaseOrder: "RELEASE_ORDER", OpAdjust: "ADJUST",
+	OpTransferCredits: "TRANSFER_CREDITS",
+	OpHoldOrder:       "HOLD_ORDER", OpCommitOrder: "COMMIT_ORDER", OpReleaseOrder: "RELEASE_ORDER", OpAdjust: "ADJUST",
 	OpRefundOrder: "REFUND_ORDER", OpUndoRefund: "UNDO_REFUND",
 	OpLimit: "LIMIT", OpChannel: "CHANNEL", OpSettlePayment: "SETTLE_PAYMENT",
 }
@@ -77,7 +80,7 @@ func (o Op) Valid() bool { return int(o) < len(opNames) && opNames[o] != "" && !
 
 // OnBudget reports whether the command acts on a budget rather than an order.
 func (o Op) OnBudget() bool {
-	return (o >= OpCreate && o <= OpCheckpoint) || o == OpBreakage || o.onGrants()
+	return (o >= OpCreate && o <= OpCheckpoint) || o == OpBreakage || o.onGrants() || o == OpTransferCredits
 }
 
 // Opens reports whether the command starts an attempt, and so determines its budget and bucket.
@@ -209,6 +212,7 @@ func (c Command) Normalize() Command {
 	if c.Terms != nil {
 		t := *c.Terms
 		t.Starts, t.Ends = t.Starts.Truncate(time.Millisecond), t.Ends.Truncate(time.Millisecond)
+		t.Notice = t.Notice.Truncate(time.Millisecond)
 		c.Terms = &t
 	}
 	if c.Attempt == 0 && !c.Op.OnBudget() {

@@ -21,7 +21,7 @@ type BudgetView struct {
 	Receipt *BudgetReceipt
 	// Grant is the receipt stored under [Command.NamedGrant], or nil.
 	Grant *BudgetReceipt
-	// Into is the wallet that [Command.MergeInto] names, and IntoBucket its bucket. Both are nil if it is absent.
+	// Into is the wallet that [Command.Recipient] names, and IntoBucket its bucket. Both are nil if it is absent.
 	Into       *Budget
 	IntoBucket *Bucket
 	// Wallets is set if the budget is a wallet and the store has format 5 or higher. The decision then uses lots.
@@ -144,6 +144,8 @@ func DecideBudget(v *BudgetView, c *Command) BudgetDecision {
 		return appendMarker(v, c, EntryCheckpoint, b)
 	case OpVoidGrant, OpUpdateGrant, OpSetPlan, OpEndPlan:
 		return decideOnGrants(v, c)
+	case OpTransferCredits:
+		return transferCredits(v, c)
 	case OpBreakage:
 		return v.credits().expire(v, c)
 	default:

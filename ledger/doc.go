@@ -1,5 +1,5 @@
 // Package ledger defines Coffer's commands, state machines and decision functions. It is pure: it has no clock, I/O
-// or randomness, and imports no other Coffer package.
+// or randomness, and imports no other Coffer package but ledger/internal/lots.
 //
 // Every change is a [Command]. [Decide] takes a command and the state it reads (a [View]) and returns its effect (a
 // [Decision]). The store writes the decision in the transaction that read the state. Budget commands use
@@ -63,31 +63,17 @@
 //
 // # Grants
 //
-// A wallet can be funded with a [Grant], which has an expiry, a priority and optionally a list of the kinds of
-// charges it pays for. Grants are part of the available balance. The rest of that balance is unrestricted.
+// Package ledger/internal/lots records which of a wallet's credits pay for which charge, and has the rules. A [Grant] is
+// how balances, receipts and entries show the lots that have an expiry, a priority or kinds. The rest of the available
+// balance is the general balance: the plain lots, less any debt.
 //
-//	FUND with terms ─▶ grant ──▶ CHARGE, HOLD, …  spends by priority, then expiry; unrestricted funds last
-//	                    ▲ │ └──▶ BREAKAGE         removes the remainder at expiry
-//	                    │ ▼
-//	                   REFUND, RELEASE, …         returns to the grant that paid, most recent first
-//
-// The rules are:
-//
-//   - A command's receipt records which grants paid, with their terms, so a refund finds its grant even after the
-//     wallet evicted it. A grant's balance can be recomputed as the amount of its FUND entry, less the amounts in
-//     receipts and in its BREAKAGE and DEFUND entries. In all of these entries, Entry.RefersTo is the FUND entry.
-//   - Expired credits are immediately invisible to decisions and readers. The expiry scanner later writes a BREAKAGE
-//     entry for accounting.
-//   - Credits refunded to an expired grant expire immediately, or after the policy's grace period. A later success of
-//     the same charge uses those credits first; see [Bucket.Lapsed].
-//   - Debt counts against the whole wallet. New funds repay it first, unless they are a grant restricted to kinds.
-//   - A wallet that never had a grant stores no grant data.
-//   - Voiding a grant or changing its expiry records an [Amendment]. Receipts keep the grant's old terms, so a refund
-//     applies the amendment to those terms. The spent part of a voided grant is its original amount less its
-//     remaining and lapsed credits.
-//   - A [Plan] grants credits each period, or once at a later start. It lives in the wallet's bucket, and [Renew] runs
-//     before any command on the wallet is decided. The expiry scanner is therefore needed only for idle wallets. It
-//     spreads their renewals over [RenewalSpread].
+//   - A grant's balance can be recomputed as the sum of the entries whose RefersTo is its Seq, less the amounts in
+//     receipts.
+//   - A [Plan] grants credits each period, or once at a later start. It lives in the wallet's bucket.
+//   - [RefreshWallet] renews plans and writes off expired credits before any command on the wallet is decided, and
+//     readers do so in memory. The expiry scanner is therefore needed only for idle wallets. It spreads their renewals
+//     over [RenewalSpread].
+//   - Up to store format 4, wallets have no lots; see format4_rules.go and format4_convert.go.
 //
 // # Design decisions
 //

@@ -31,6 +31,8 @@ type Plan struct {
 	Current Grant
 	// Free marks the plan's grants as free.
 	Free bool
+	// Notice is the Terms.Notice of a single grant. Receipts do not store it.
+	Notice time.Duration
 }
 
 // Recurring reports whether the plan repeats.
@@ -111,7 +113,7 @@ func scheduleGrant(v *BudgetView, c *Command, expires time.Time) BudgetDecision 
 	d, b := editWallet(v)
 	p := Plan{
 		Name: c.ID, Key: c.ID, Amount: c.Amount, Priority: c.Priority, Kinds: c.Kinds, Free: c.Terms.Free,
-		Next: c.Terms.Starts, Ends: expires, Current: Grant{Seq: b.Seq + 1, Key: c.ID},
+		Next: c.Terms.Starts, Ends: expires, Notice: c.Terms.Notice, Current: Grant{Seq: b.Seq + 1, Key: c.ID},
 	}
 	_, overflow := apply(b, Balances{Funded: c.Amount, Available: c.Amount}, d.floor)
 	if r := cmp.Or(overflow, b.addPlan(p)); r != nil {

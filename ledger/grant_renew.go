@@ -22,9 +22,6 @@ type Due struct {
 	At  time.Time
 }
 
-// queuedGrants is the Due.Seq of the grants that are not in the wallet's row. Entry 1 creates the wallet, and no grant.
-const queuedGrants = 1
-
 // Equal reports whether d and o have the same grant and time.
 func (d Due) Equal(o Due) bool { return d.Seq == o.Seq && d.At.Equal(o.At) }
 
@@ -38,11 +35,7 @@ func (b *Bucket) DueTimes() (due []Due) {
 			due = append(due, Due{Seq: g.Seq, At: g.Expires})
 		}
 	}
-	for i := 0; b.Lots != nil && i < len(b.Lots.Queue); i++ {
-		if at := b.Lots.Queue[i].Soonest; !at.IsZero() {
-			due = append(due, Due{Seq: queuedGrants, At: at})
-		}
-	}
+	due = append(due, b.lotsDue()...)
 	for i := range plans {
 		due = append(due, b.RenewalTime(i))
 	}

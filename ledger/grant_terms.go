@@ -32,6 +32,10 @@ type Terms struct {
 	Free bool
 	// Replaced makes a void take back the grant's expired credits too, because a new grant stands for all of it.
 	Replaced bool
+	// Into is the wallet that receives a transfer.
+	Into string
+	// Notice, if positive, is how long before a grant's expiry the note grant.expiring is published.
+	Notice time.Duration
 }
 
 // terms returns the command's terms, which are zero if it has none.
@@ -46,12 +50,12 @@ func (c *Command) terms() Terms {
 func (o Op) onGrants() bool { return o >= OpVoidGrant && o <= OpEndPlan }
 
 // ApprovedAs returns the operation whose approval rules also apply to o: FUND for commands that add or prolong credits,
-// DEFUND for voiding a grant, and those of single benefits for the refund of an order. For other commands it returns o.
+// DEFUND for a void or a transfer, and those of single benefits for the refund of an order. For other commands it returns o.
 func (o Op) ApprovedAs() Op {
 	switch o {
 	case OpSetPlan, OpUpdateGrant:
 		return OpFund
-	case OpVoidGrant:
+	case OpVoidGrant, OpTransferCredits:
 		return OpDefund
 	case OpRefundOrder:
 		return OpReverse
@@ -105,6 +109,19 @@ func (c *Command) Format4Feature() string {
 	return ""
 }
 
+// Format5Feature names an option of a budget command that requires store format 5, or returns "".
+func (c *Command) Format5Feature() string {
+	switch {
+	case c.Op == OpTransferCredits:
+		return "a transfer of credits"
+	case c.terms().Notice != 0:
+		return "a notice before a grant's expiry"
+	case c.Policy.SettleIntoDebt || c.Changes&ChangeSettleIntoDebt != 0:
+		return "settling into debt"
+	}
+	return ""
+}
+
 // termValues returns the canonical values of a command on a grant or plan, in the order of canonicalFields.
 func (c *Command) termValues() []string {
 	t := c.terms()
@@ -114,6 +131,8 @@ func (c *Command) termValues() []string {
 		return append(values, strconv.FormatBool(t.KeepSpent))
 	case OpUpdateGrant:
 		return append(values, cmp.Or(formatTime(t.Ends), "never"))
+	case OpTransferCredits:
+		return append(values, t.Into, itoa(c.Amount), c.Currency)
 	case OpSetPlan:
 		return append(values, itoa(c.Amount), c.Currency, t.Per.String(), formatTime(t.Starts), t.Zone, itoa(t.Rollover),
 			itoa(int64(c.Priority)), strings.Join(c.Kinds, ","), formatTime(t.Ends), strconv.FormatBool(t.Immediate))
@@ -161,6 +180,10 @@ func (c *Command) checkGrantTimes() *Rejection {
 	switch {
 	case c.Op != OpFund:
 		return nil
+	case t.Notice < 0 || t.Notice > MaxGrantLife:
+		return Invalid("notice", t.Notice.String(), "up to "+MaxGrantLife.String(), "is out of range")
+	case t.Notice != 0 && t.Ends.IsZero() && c.TTL == 0:
+		return Invalid("notice", t.Notice.String(), "with expire_time or expires_in", "needs an expiry")
 	case !t.Ends.IsZero() && c.TTL != 0:
 		return Invalid("expire_time", formatTime(t.Ends), "either expire_time or expires_in", "cannot be combined with expires_in")
 	case !t.Ends.IsZero() && !t.Ends.After(t.Starts):

@@ -3,6 +3,7 @@ package ledger
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 )
@@ -161,7 +162,7 @@ func (b *booking) writeExpiries(sign int64) {
 // book writes what the rules have done since the last booking, with one entry of the given type for each grant and one
 // for the general balance.
 func (w *walletTx) book(t EntryType, cause string) {
-	b := w.beginBooking(cause)
+	b := w.beginBooking(Truncate(strings.ToLower(t.String())+":"+cause, MaxIDBytes))
 
 	var grants []*grantShare
 	general := int64(0)

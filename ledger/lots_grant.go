@@ -32,7 +32,7 @@ func (w *walletTx) decision(v *BudgetView, c *Command) BudgetDecision {
 
 func (lotRules) fund(v *BudgetView, c *Command, g Grant) BudgetDecision {
 	w, arrival := v.beginWallet(c), arrivalOf(g)
-	arrival.Plain = !c.hasGrantTerms()
+	arrival.Plain, arrival.Notice = !c.hasGrantTerms(), c.terms().Notice
 	w.lots.Add(w.home.name, arrival)
 	w.book(EntryFund, c.ID)
 

@@ -50,7 +50,7 @@ func (w *walletTx) renew() {
 		switch {
 		case !p.Recurring():
 			arrival := w.arrivalOf(p, p.Name, p.Ends)
-			arrival.Listing = lots.Listing{Wallet: w.home.name, Entry: p.Current.Seq}
+			arrival.Notice, arrival.Listing = p.Notice, lots.Listing{Wallet: w.home.name, Entry: p.Current.Seq}
 			w.bookIssue(w.lots.Add(w.home.name, arrival))
 		case p.Renews():
 			w.nextPeriod(p, renewals)

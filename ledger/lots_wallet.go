@@ -92,6 +92,31 @@ func joinGrants(grants []Grant) []Grant {
 	return joined
 }
 
+// CauseGrantExpiring is the cause of the NOTE entry that announces a grant's expiry. No command writes it, so it has no
+// receipt. Its correlation is the grant's name.
+const CauseGrantExpiring = KeyNote + "grant.expiring"
+
+// lotsDue returns the due times that the wallet's Grants do not show: notices, and those of queued lots.
+func (b *Bucket) lotsDue() (due []Due) {
+	const queued = 1 // the entry that creates the wallet, and no grant
+	if b.Lots == nil {
+		return nil
+	}
+
+	for i := range b.Lots.Lots {
+		l := &b.Lots.Lots[i]
+		if at := l.NoticeDue(); !at.IsZero() {
+			due = append(due, Due{Seq: l.Listing.Entry, At: at})
+		}
+	}
+	for _, g := range b.Lots.Queue {
+		if !g.Soonest.IsZero() {
+			due = append(due, Due{Seq: queued, At: g.Soonest})
+		}
+	}
+	return due
+}
+
 // RefreshDue reports whether [RefreshWallet] has something to do.
 func (b *Bucket) RefreshDue(now time.Time) bool {
 	switch {
@@ -103,8 +128,8 @@ func (b *Bucket) RefreshDue(now time.Time) bool {
 	return slices.ContainsFunc(b.Grants, func(g Grant) bool { return g.Expired(now) })
 }
 
-// RefreshWallet renews a wallet's plans and writes off its expired credits. The store applies it before it decides any
-// command on the wallet, so no rule has to think of credits that have expired but are still in the balance.
+// RefreshWallet renews a wallet's plans, writes off its expired credits and gives its notices. The store applies it
+// before it decides any command on the wallet, so no rule meets credits that have expired but are still in the balance.
 func RefreshWallet(source Wallets, budget *Budget, b *Bucket, now time.Time) (*WalletChanges, *Rejection) {
 	w := beginWallet(source, budget, b, now)
 	w.refresh()
@@ -118,6 +143,10 @@ func (w *walletTx) refresh() {
 	w.book(EntryBreakage, "")
 	for _, l := range empty { // so that every grant's end has an event
 		w.appendFunds(w.home, Entry{Type: EntryBreakage, RefersTo: l.Listing.Entry, Cause: l.Listing.Name}, 0, l.Free)
+	}
+
+	for _, l := range w.lots.GiveNotices(w.home.name) {
+		w.appendEntry(w.home, &Entry{Type: EntryNote, RefersTo: l.Listing.Entry, Cause: CauseGrantExpiring, Correlation: l.Listing.Name})
 	}
 }
 

@@ -178,6 +178,8 @@ func (c *Command) validateBudget() *Rejection {
 		return c.checkTerms()
 	case OpVoidGrant, OpUpdateGrant, OpSetPlan, OpEndPlan:
 		return c.checkGrantCommand()
+	case OpTransferCredits:
+		return c.checkTransferCredits()
 	case OpCreate:
 		return c.validateCreate()
 	case OpClose:

@@ -21,6 +21,8 @@ func CreatedValue(v *BudgetView, c *Command, d *BudgetDecision) int64 {
 		return max(extensionValue(v, c, d), d.prolonged)
 	case OpSetPlan:
 		return planValue(v, c, d)
+	case OpTransferCredits: // as in a merge
+		return c.Amount
 	case OpClose:
 		if v.Into != nil { // the credits escape their wallet's end and limits
 			return d.Result.Outcome.Amount + v.Buckets[0].returnable()

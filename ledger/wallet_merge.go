@@ -34,32 +34,43 @@ func mergeWallet(v *BudgetView, c *Command) BudgetDecision {
 }
 
 func checkMerge(v *BudgetView, c *Command) *Rejection {
+	if r := checkBothWallets(v, c); r != nil {
+		return r
+	}
+
+	from := v.Buckets[0]
+	switch {
+	case from.Debt() > 0:
+		return refuseWallet(v.Budget, " is in debt", "repay the debt, or merge the other way round")
+	case slices.ContainsFunc(from.Plans(), func(p Plan) bool { return p.Renews() }):
+		return refuseWallet(v.Budget, " has a running plan or a scheduled grant", "end it, or merge the other way round")
+	}
+	return nil
+}
+
+// checkBothWallets requires two open wallets of one currency, for a merge or a transfer.
+func checkBothWallets(v *BudgetView, c *Command) *Rejection {
 	if v.Into == nil {
-		r := BudgetMissing(c.MergeInto())
+		r := BudgetMissing(c.Recipient())
 		r.Field = "into"
 		return r
 	}
-	refuse := func(b *Budget, message, advice string) *Rejection {
-		return &Rejection{Code: BudgetIllegalState, State: b.State.String(), Message: b.label() + message, Instead: advice}
-	}
+
 	for _, b := range []*Budget{v.Budget, v.Into} {
 		if b.Kind != KindWallet {
 			return notAWallet(b)
 		}
 		if b.State != BudgetOpen {
-			return refuse(b, " is "+b.State.String(), "merge two open wallets")
+			return refuseWallet(b, " is "+b.State.String(), "name two open wallets")
 		}
 	}
-	from := v.Buckets[0]
-	switch {
-	case v.Into.ID == v.Budget.ID:
+
+	if v.Into.ID == v.Budget.ID {
 		return Invalid("into", v.Into.ID.String(), "another wallet", "is the wallet itself")
-	case v.Into.Currency != v.Budget.Currency:
-		return v.Into.checkCurrency(&Command{Currency: v.Budget.Currency})
-	case from.unrestricted() < 0:
-		return refuse(v.Budget, " is in debt", "repay the debt, or merge the other way round")
-	case slices.ContainsFunc(from.Plans(), func(p Plan) bool { return p.Renews() }):
-		return refuse(v.Budget, " has a running plan or a scheduled grant", "end it, or merge the other way round")
 	}
-	return nil
+	return v.Into.checkCurrency(&Command{Currency: v.Budget.Currency})
+}
+
+func refuseWallet(b *Budget, message, advice string) *Rejection {
+	return &Rejection{Code: BudgetIllegalState, State: b.State.String(), Message: b.label() + message, Instead: advice}
 }

@@ -241,7 +241,9 @@ func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 		out["plan"], out["period"] = "pro", "PLAN_PERIOD_MONTH"
 	case "SellGiftCard":
 		delete(out, "wallet")
-	case "MergeWallets":
+	case "RedeemCode":
+		out["code"] = "OURS-777123"
+	case "MergeWallets", "TransferCredits":
 		out["into"] = "other"
 	case "UpdateGrant", "VoidGrant", "ExtendGiftCard":
 		out["grant"], out["never_expires"] = "Grant", true

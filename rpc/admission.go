@@ -45,6 +45,8 @@ var commandProcedures = []string{
 	cofferv1connect.CreditServiceEndPlanProcedure,
 	cofferv1connect.CreditServiceUpdateWalletProcedure,
 	cofferv1connect.CreditServiceMergeWalletsProcedure,
+	cofferv1connect.CreditServiceTransferCreditsProcedure,
+	cofferv1connect.CreditServiceRedeemCodeProcedure,
 	cofferv1connect.CreditServiceExtendGiftCardProcedure,
 	cofferv1connect.CreditServiceSellGiftCardProcedure,
 	cofferv1connect.CreditServiceReplaceGiftCardProcedure,

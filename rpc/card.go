@@ -37,7 +37,7 @@ func (s *creditService) SellGiftCard(ctx context.Context, m *cofferv1.SellGiftCa
 	}
 	fund, r := convert.GrantOf(tenantOf(ctx), &cofferv1.GrantRequest{
 		IdempotencyKey: req.Key, AmountMinor: m.GetAmountMinor(), Currency: m.GetCurrency(),
-		ExpireTime: m.GetExpireTime(), ExpiresIn: m.GetExpiresIn(), Free: m.GetFree(),
+		ExpireTime: m.GetExpireTime(), ExpiresIn: m.GetExpiresIn(), Free: m.GetFree(), Notice: m.GetNotice(),
 	})
 	if r = cmp.Or(r, fund.AcceptCallerKey()); r != nil {
 		return nil, r

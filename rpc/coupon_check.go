@@ -57,6 +57,10 @@ func (s *couponService) CheckCode(ctx context.Context, m *cofferv1.CheckCodeRequ
 	if code.Kind == coupon.GiftCard {
 		res.BalanceMinor = check.Available
 		card := coupons.View{Code: *code, CardEnds: check.CardEnds}
+		for _, part := range check.Expiring {
+			res.Expiring = append(res.Expiring, &cofferv1.ExpiringCredits{AmountMinor: part.Amount, ExpireTime: convert.Timestamp(part.Expires)})
+			card.CardEnds = ledger.Later(card.CardEnds, part.Expires) // a permanent top-up must not hide this end
+		}
 		res.ExpireTime = convert.Timestamp(card.End())
 	}
 	return res, nil

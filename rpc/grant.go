@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -21,10 +22,19 @@ func changeWallet[M any](ctx context.Context, s *creditService, m M, commandOf f
 	if r != nil {
 		return nil, ledger.Result{}, r
 	}
-	if _, err := s.reads.Wallet(ctx, c.Budget); err != nil {
+	if err := s.checkIsWallet(ctx, c.Budget); err != nil {
 		return nil, ledger.Result{}, err
 	}
 	return s.runWalletCommand(ctx, c)
+}
+
+// checkIsWallet returns the error of [Reader.Wallet], without reading all grants of a wallet.
+func (s *creditService) checkIsWallet(ctx context.Context, id ledger.BudgetID) error {
+	wallet, err := isWallet(ctx, s.reads, id)
+	if err == nil && !wallet {
+		_, err = s.reads.Wallet(ctx, id)
+	}
+	return err
 }
 
 func (s *creditService) Grant(ctx context.Context, m *cofferv1.GrantRequest) (*cofferv1.GrantResponse, error) {
@@ -85,6 +95,43 @@ func (s *creditService) MergeWallets(ctx context.Context, m *cofferv1.MergeWalle
 		return nil, err
 	}
 	return &cofferv1.MergeWalletsResponse{Wallet: w, Replayed: res.Replayed, MovedMinor: res.Outcome.Amount}, nil
+}
+
+func (s *creditService) TransferCredits(ctx context.Context, m *cofferv1.TransferCreditsRequest) (*cofferv1.TransferCreditsResponse, error) {
+	w, res, err := changeWallet(ctx, s, m, convert.TransferCreditsOf)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.TransferCreditsResponse{Wallet: w, Replayed: res.Replayed}, nil
+}
+
+func (s *creditService) RedeemCode(ctx context.Context, m *cofferv1.RedeemCodeRequest) (*cofferv1.RedeemCodeResponse, error) {
+	if s.cards == nil {
+		return nil, &ledger.Rejection{Code: ledger.InvalidArgument, Message: "redeeming into wallets is not supported by this server"}
+	}
+
+	fund, r := convert.GrantOf(tenantOf(ctx), &cofferv1.GrantRequest{
+		Wallet: m.GetWallet(), IdempotencyKey: m.GetIdempotencyKey(), AmountMinor: m.GetAmountMinor(), Currency: m.GetCurrency(),
+		ExpireTime: m.GetExpireTime(), ExpiresIn: m.GetExpiresIn(), Kinds: m.GetKinds(), Notice: m.GetNotice(), Free: true,
+	})
+	if r = cmp.Or(r, checkBudget(fund.Budget), fund.AcceptCallerKey()); r != nil {
+		return nil, r
+	}
+	if err := s.checkIsWallet(ctx, fund.Budget); err != nil {
+		return nil, err
+	}
+
+	fund.By = callerFrom(ctx).Caller
+	paid, err := s.cards.RedeemCode(ctx, m.GetCode(), convert.AttributesOf(m.GetAttributes()), fund)
+	if err != nil {
+		return nil, err
+	}
+
+	w, err := s.walletAfter(ctx, fund.Budget)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.RedeemCodeResponse{Wallet: w, Replayed: paid.Replayed, Budget: paid.Budget.String(), OrderId: paid.Key.Order}, nil
 }
 
 // walletAfter reads a wallet after a change. Its error does not claim that nothing was done.

@@ -139,7 +139,9 @@ var permissions = map[string]permission{
 	cofferv1connect.CreditServiceGetJobProcedure:       {readerRoles | orderStaff, false},
 
 	cofferv1connect.CreditServiceMergeWalletsProcedure:    {serviceRole | proposerRole, false},
+	cofferv1connect.CreditServiceTransferCreditsProcedure: {serviceRole | proposerRole, false},
 	cofferv1connect.CreditServiceSellGiftCardProcedure:    {serviceRole, false},
+	cofferv1connect.CreditServiceRedeemCodeProcedure:      {serviceRole, false},
 	cofferv1connect.CreditServiceExtendGiftCardProcedure:  {serviceRole | proposerRole, false},
 	cofferv1connect.CreditServiceReplaceGiftCardProcedure: {operatorOnly, false},
 

@@ -55,7 +55,9 @@ CreditService UpdateGrant service proposer
 CreditService SetPlan service proposer
 CreditService EndPlan service
 CreditService MergeWallets service proposer
+CreditService TransferCredits service proposer
 CreditService SellGiftCard service
+CreditService RedeemCode service
 CreditService ExtendGiftCard service proposer
 CreditService UpdateWallet service proposer
 CreditService GetWallet service auditor approver proposer

@@ -15,8 +15,8 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 			return err
 		}
 	}
-	if c.Policy.SettleIntoDebt || c.Changes&ledger.ChangeSettleIntoDebt != 0 {
-		if err := b.require(schema.Format5, "settling into debt"); err != nil {
+	if feature := c.Format5Feature(); feature != "" {
+		if err := b.require(schema.Format5, feature); err != nil {
 			return err
 		}
 	}
@@ -89,11 +89,11 @@ func (b *batch) loadBudgetView(c *ledger.Command, v *ledger.BudgetView) (err err
 			v.Grant = b.rows.Receipt(tenant, grant).Value
 		}
 	}
-	return b.loadMergeTarget(c.MergeInto(), v)
+	return b.loadRecipient(c.Recipient(), v)
 }
 
-// loadMergeTarget loads a wallet into v, unless its ID is zero.
-func (b *batch) loadMergeTarget(id ledger.BudgetID, v *ledger.BudgetView) error {
+// loadRecipient loads a wallet into v, unless its ID is zero.
+func (b *batch) loadRecipient(id ledger.BudgetID, v *ledger.BudgetView) error {
 	if id.IsZero() {
 		return nil
 	}

@@ -53,6 +53,9 @@ func (b *batch) prefetchWallet(id ledger.BudgetID) {
 // prefetchNamedWallets issues the reads of the wallets that the commands or their routing name.
 func (b *batch) prefetchNamedWallets(cmds []*ledger.Command) {
 	for _, c := range cmds {
+		if into := c.Recipient(); !into.IsZero() {
+			b.books.PrefetchAll(into)
+		}
 		if !c.Op.OnOrder() {
 			continue
 		}

@@ -36,6 +36,8 @@ type CodeCheck struct {
 	Used int64
 	// CardEnds is when the credits of a gift card expire, or zero.
 	CardEnds time.Time
+	// Expiring holds the parts of a gift card's balance that expire; see [ledger.Bucket.Expiring].
+	Expiring []ledger.Grant
 }
 
 // checkBenefit is the benefit key of CheckCode's trial reserve. It is not a valid key, so no order has it.
@@ -100,6 +102,14 @@ func (b *batch) checkCode(c ledger.Command) (check CodeCheck, reply ledger.Reply
 	if before != nil && before.Kind != ledger.KindWallet && before.Total == (ledger.Balances{}) && b.format >= schema.Format3 {
 		c.Amount, c.ZeroCost = 0, true // a budget that was never funded has only free benefits
 	}
+	if before != nil && before.Kind == ledger.KindWallet { // before the trial takes its unit
+		wallet, err := b.books.Bucket(ledger.BucketID{Budget: before.ID})
+		if err != nil {
+			return check, reply, err
+		}
+		current := wallet.Value.Current(b.now)
+		check.CardEnds, check.Expiring = current.End(), current.Expiring()
+	}
 	held := int64(0)
 	if a := b.attemptWithCode(&resume, c.CodeID); a != nil {
 		held = a.Leg.Held
@@ -120,13 +130,6 @@ func (b *batch) checkCode(c ledger.Command) (check CodeCheck, reply ledger.Reply
 			r.Message, r.Instead = "has no funds available", "continue without the code, or fund its budget or wallet"
 			return check, reply, nil
 		}
-	}
-	if before.Kind == ledger.KindWallet {
-		wallet, err := b.books.Bucket(ledger.BucketID{Budget: before.ID})
-		if err != nil {
-			return check, reply, err
-		}
-		check.CardEnds = wallet.Value.End()
 	}
 	check.Currency, check.Available = c.Currency, before.Total.Available+own
 	code := check.Code

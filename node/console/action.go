@@ -70,6 +70,8 @@ var actions = map[string]action{
 	"goodwill":     {cofferv1connect.CreditServiceCreateWalletProcedure, (*visit).confirmGoodwill, (*visit).goodwill, "The goodwill credit was given."},
 	"take-back":    {cofferv1connect.CreditServiceVoidGrantProcedure, (*visit).confirmTakeBack, (*visit).takeBack, "The credits were taken back."},
 	"merge-wallet": {cofferv1connect.CreditServiceMergeWalletsProcedure, (*visit).confirmMerge, (*visit).merge, "The wallets were merged."},
+	"move-credits": {cofferv1connect.CreditServiceTransferCreditsProcedure, (*visit).confirmTransferCredits, (*visit).transferCredits, "The credits were transferred."},
+	"redeem-code":  {cofferv1connect.CreditServiceRedeemCodeProcedure, (*visit).confirmRedeemCode, (*visit).redeemCode, "The code was redeemed."},
 	"wallet-debt":  {cofferv1connect.CreditServiceUpdateWalletProcedure, (*visit).confirmDebt, (*visit).setDebt, "The debt policy was saved."},
 	"wallet-alert": {cofferv1connect.CreditServiceUpdateWalletProcedure, (*visit).confirmAlert, (*visit).setAlert, "The alert was saved."},
 

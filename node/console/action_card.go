@@ -47,6 +47,7 @@ func creditFields(v *visit) []field {
 		{Name: "amount", Label: "Amount", Hint: "Such as 25.00", Value: v.arg("amount")},
 		{Name: "currency", Label: "Currency", Hint: "Such as USD", Value: v.arg("currency"), Max: 12},
 		lastDayField(v),
+		noticeField(v),
 	}
 }
 
@@ -55,9 +56,10 @@ func (v *visit) newCredits() (*cofferv1.GrantRequest, error) {
 	currency := strings.ToUpper(v.arg("currency"))
 	amount, badAmount := v.amountArg(currency)
 	end, badEnd := v.lastDayArg()
+	notice, badNotice := v.optionalDays("notice", "notice")
 	key, badReason := v.attributedReason()
-	g := &cofferv1.GrantRequest{AmountMinor: amount, Currency: currency, ExpireTime: end, IdempotencyKey: key}
-	return g, cmp.Or(badAmount, badEnd, badReason)
+	g := &cofferv1.GrantRequest{AmountMinor: amount, Currency: currency, ExpireTime: end, Notice: notice, IdempotencyKey: key}
+	return g, cmp.Or(badAmount, badEnd, badNotice, badReason)
 }
 
 func (v *visit) confirmSellCard() (*confirmation, error) {
@@ -84,7 +86,7 @@ func (v *visit) sellCard() (string, error) {
 	}
 	res, err := v.credits.SellGiftCard(v.ctx, &cofferv1.SellGiftCardRequest{
 		IdempotencyKey: g.GetIdempotencyKey(), AmountMinor: g.GetAmountMinor(), Currency: g.GetCurrency(),
-		ExpireTime: g.GetExpireTime(), Code: v.takeCode(), Free: v.arg("origin") == freeOrigin,
+		ExpireTime: g.GetExpireTime(), Notice: g.GetNotice(), Code: v.takeCode(), Free: v.arg("origin") == freeOrigin,
 	})
 	return v.successURL(err, "code", "id", res.GetCodeId())
 }

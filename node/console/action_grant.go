@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"time"
@@ -21,6 +22,7 @@ func (v *visit) confirmGrant() (*confirmation, error) {
 		Fields: []field{
 			originField(v),
 			{Name: "days", Label: "Valid for, in days", Hint: "Empty: no expiry", Value: v.arg("days"), Kind: "number", Optional: true},
+			noticeField(v),
 			{Name: "kinds", Label: "Only for these kinds of charges", Hint: "Up to 4, separated by commas. Empty: all charges", Value: v.arg("kinds"), Optional: true},
 			{Name: "priority", Label: "Priority", Hint: "0 to 1000; grants with lower numbers are spent first", Value: v.arg("priority"), Kind: "number", Optional: true},
 			reasonField(v, "Shown in the wallet's statement"),
@@ -35,12 +37,11 @@ func (v *visit) confirmGrant() (*confirmation, error) {
 // grantRequest builds a grant from the wallet and amount in fund, and from the form's expiry, priority and kinds.
 func (v *visit) grantRequest(fund *cofferv1.FundBudgetRequest) (*cofferv1.GrantRequest, error) {
 	g := &cofferv1.GrantRequest{Wallet: fund.GetBudget(), AmountMinor: fund.GetAmountMinor(), Currency: fund.GetCurrency(), IdempotencyKey: fund.GetIdempotencyKey()}
-	if s := v.arg("days"); s != "" {
-		days, err := strconv.ParseUint(s, 10, 16)
-		if err != nil || days == 0 { // the API would treat 0 as "never expires"
-			return nil, formError(fmt.Sprintf("The validity is %q days (allowed: 1 or more, or empty).", s))
-		}
-		g.ExpiresIn = durationpb.New(time.Duration(days) * 24 * time.Hour)
+	var badDays, badNotice error
+	g.ExpiresIn, badDays = v.optionalDays("days", "validity")
+	g.Notice, badNotice = v.optionalDays("notice", "notice")
+	if err := cmp.Or(badDays, badNotice); err != nil {
+		return nil, err
 	}
 	if s := v.arg("priority"); s != "" {
 		n, err := strconv.ParseUint(s, 10, 32)
@@ -51,6 +52,27 @@ func (v *visit) grantRequest(fund *cofferv1.FundBudgetRequest) (*cofferv1.GrantR
 	}
 	g.Kinds, g.Free = splitList(v.arg("kinds")), v.arg("origin") == freeOrigin
 	return g, nil
+}
+
+func noticeField(v *visit) field {
+	return field{
+		Name: "notice", Label: "Notice, in days before the end", Hint: "Publishes an event, for a reminder. Empty: none",
+		Value: v.arg("notice"), Kind: "number", Optional: true,
+	}
+}
+
+// optionalDays reads a number of days, or returns nil if its field is empty. meaning names it in the error.
+func (v *visit) optionalDays(name, meaning string) (*durationpb.Duration, error) {
+	s := v.arg(name)
+	if s == "" {
+		return nil, nil
+	}
+
+	days, err := strconv.ParseUint(s, 10, 16)
+	if err != nil || days == 0 { // the API would treat 0 as unset
+		return nil, formError(fmt.Sprintf("The %s is %q days (allowed: 1 or more, or empty).", meaning, s))
+	}
+	return durationpb.New(time.Duration(days) * 24 * time.Hour), nil
 }
 
 func (v *visit) grant() (string, error) {

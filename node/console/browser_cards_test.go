@@ -75,6 +75,8 @@ func cardsAndCredits(t *testing.T, ctx context.Context) { //nolint:revive // t c
 	u.looksRight("goodwill")
 	u.leave(navigate(card))
 	u.submit("Take back…", []string{"Amount in BRL", "5"}, "Preview", "Take back")
+	u.submit("Transfer…", []string{"Other wallet", "c-17", "Amount in BRL", "15"}, "Preview", "Transfer")
+	u.sees("The credits were transferred", "30.00")
 	u.submit("Merge…", []string{"Other wallet", "c-17"}, "Preview", "Merge")
 	u.submit("Alert…", []string{"Amount in BRL", "2"}, "Save")
 	u.sees("45.00 bought, 10.00 free", "alerts below 2.00")

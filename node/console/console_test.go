@@ -173,6 +173,7 @@ func TestActions(t *testing.T) {
 		{"reshard?id=SPRING", []string{"buckets", "3", "reason", "a sale"}, []string{"The budget was resharded.", "3 buckets"}},
 		{"grant?id=acme", []string{"amount", "70", "reason", "sorry"}, []string{"The credits were granted.", "+70", "sorry (operator)"}},
 		{"grant?id=acme", []string{"amount", "7", "days", "30", "kinds", "gpu, night", "priority", "5", "reason", "a gift"}, []string{"The credits were granted.", "a gift (operator)", "gpu, night"}},
+		{"grant?id=acme", []string{"amount", "3", "days", "40", "notice", "30", "reason", "a voucher"}, []string{"The credits were granted.", "a voucher (operator)"}},
 		{"wallet-debt?id=acme", []string{"amount", "300", "settle", "the debt cap", "reason", "long tasks"}, []string{"The debt policy was saved.", "settlements may owe up to 300"}},
 		{"refund-job?id=j-1&benefit=$job&attempt=1", []string{"reason", "it crashed"}, []string{"The charge was refunded.", "Failed: refunded 20 CREDIT", "it crashed (operator)"}},
 		{"reclaim-job?id=j-1&benefit=$job&attempt=1", []string{"reason", "it did not"}, []string{"The amount was charged again.", "it did not (operator)"}},

@@ -107,6 +107,16 @@ func (c *Client) MergeWallets(ctx context.Context, req *cofferv1.MergeWalletsReq
 	return call(ctx, c, kindCommand, c.credits.MergeWallets, req)
 }
 
+// TransferCredits moves unspent credits to another wallet, with their terms.
+func (c *Client) TransferCredits(ctx context.Context, req *cofferv1.TransferCreditsRequest) (*cofferv1.TransferCreditsResponse, error) {
+	return call(ctx, c, kindCommand, c.credits.TransferCredits, req)
+}
+
+// RedeemCode has a coupon code's budget pay for credits in a wallet.
+func (c *Client) RedeemCode(ctx context.Context, req *cofferv1.RedeemCodeRequest) (*cofferv1.RedeemCodeResponse, error) {
+	return call(ctx, c, kindCommand, c.credits.RedeemCode, req)
+}
+
 // SellGiftCard creates a gift card: its wallet, its grant and its code.
 func (c *Client) SellGiftCard(ctx context.Context, req *cofferv1.SellGiftCardRequest) (*cofferv1.SellGiftCardResponse, error) {
 	return call(ctx, c, kindCommand, c.credits.SellGiftCard, req)

@@ -88,12 +88,13 @@ func GrantOf(tenant string, m *cofferv1.GrantRequest) (ledger.Command, *ledger.R
 	}
 	starts, badStart := TimeOf("start_time", m.GetStartTime())
 	expires, badExpiry := TimeOf("expire_time", m.GetExpireTime())
-	if !starts.IsZero() || !expires.IsZero() || m.GetFree() {
-		c.Terms = &ledger.Terms{Starts: starts, Ends: expires, Free: m.GetFree()}
+	notice, badNotice := DurationOf("notice", m.GetNotice())
+	if !starts.IsZero() || !expires.IsZero() || m.GetFree() || notice != 0 {
+		c.Terms = &ledger.Terms{Starts: starts, Ends: expires, Free: m.GetFree(), Notice: notice}
 	}
 	var r *ledger.Rejection
 	c.TTL, r = DurationOf("expires_in", m.GetExpiresIn())
-	return c, cmp.Or(r, badStart, badExpiry)
+	return c, cmp.Or(r, badStart, badExpiry, badNotice)
 }
 
 // WalletOf converts a wallet and its balances to a message. grants must exclude expired grants.
@@ -124,6 +125,7 @@ func WalletOf(b *ledger.Budget, total ledger.Balances, grants []ledger.Grant) *c
 			m.ExpiringMinor += g.Amount
 		}
 		if g.Seq == 0 { // a sum of grants that were not read
+			m.MoreGrants = true
 			continue
 		}
 		m.Grants = append(m.Grants, &cofferv1.WalletGrant{

@@ -229,7 +229,7 @@ func readResult(tenant string, o *cofferv1.Outcome) ledger.Result {
 		Budget: optionalBudget(tenant, o.GetBudget()), Replayed: o.GetReplayed(), Skipped: o.GetSkipped(),
 		Outcome: ledger.Outcome{
 			State: states.From(o.GetState()), Amount: o.GetAmountMinor(), Held: o.GetHeldMinor(), Committed: o.GetCommittedMinor(),
-			Reversed: o.GetReversedMinor(), Seq: o.GetEntrySeq(), Late: o.GetLate(),
+			Reversed: o.GetReversedMinor(), Seq: o.GetEntrySeq(), Late: o.GetLate(), Expired: o.GetExpiredMinor(),
 		},
 	}
 	r.Outcome.Expires, _ = TimeOf("expire_time", o.GetExpireTime())

@@ -45,6 +45,13 @@ func MergeWalletsOf(tenant string, m *cofferv1.MergeWalletsRequest) (ledger.Comm
 	return walletCommand(ledger.OpClose, tenant, m, &ledger.Terms{Name: m.GetInto()}), nil
 }
 
+// TransferCreditsOf converts a TransferCredits request to a command.
+func TransferCreditsOf(tenant string, m *cofferv1.TransferCreditsRequest) (ledger.Command, *ledger.Rejection) {
+	c := walletCommand(ledger.OpTransferCredits, tenant, m, &ledger.Terms{Name: grantKey(m.GetGrant()), Into: m.GetInto()})
+	c.Amount, c.Currency = m.GetAmountMinor(), m.GetCurrency()
+	return c, nil
+}
+
 // ExtendGiftCardOf converts an ExtendGiftCard request to a command.
 func ExtendGiftCardOf(tenant string, m *cofferv1.ExtendGiftCardRequest) (ledger.Command, *ledger.Rejection) {
 	return UpdateGrantOf(tenant, &cofferv1.UpdateGrantRequest{
@@ -117,6 +124,8 @@ func nonBudgetPreviewOf(tenant string, m *cofferv1.PreviewRequest) (ledger.Comma
 		return UpdateWalletOf(tenant, of.UpdateWallet)
 	case *cofferv1.PreviewRequest_MergeWallets:
 		return MergeWalletsOf(tenant, of.MergeWallets)
+	case *cofferv1.PreviewRequest_TransferCredits:
+		return TransferCreditsOf(tenant, of.TransferCredits)
 	case *cofferv1.PreviewRequest_ExtendGiftCard:
 		return ExtendGiftCardOf(tenant, of.ExtendGiftCard)
 	default:

@@ -90,5 +90,5 @@ func (w *Wallet) CheckQueue(queued []Lot) error {
 }
 
 func (g *Group) bounds(l *Lot) bool {
-	return g.First.compare(l.rank()) <= 0 && !l.Expires.Before(g.Soonest) && !l.Expires.After(g.Latest)
+	return g.First.compare(l.rank()) <= 0 && !l.due().Before(g.Soonest) && !l.Expires.After(g.Latest)
 }

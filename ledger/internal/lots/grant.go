@@ -97,6 +97,15 @@ func (t *Tx) Expire(wallet string) (empty []*Lot) {
 	return empty
 }
 
+// GiveNotices returns the lots whose notice is due, once for each expiry. It must follow [Tx.Expire].
+func (t *Tx) GiveNotices(wallet string) []*Lot {
+	expiring := t.account(wallet).sorted(func(l *Lot) bool { return passed(l.NoticeDue(), t.now) })
+	for _, l := range expiring {
+		l.Noticed = true
+	}
+	return expiring
+}
+
 func (t *Tx) end(w *account, l *Lot) {
 	l.Ended, l.Current = true, false
 	if passed(l.Expires, t.now) && l.Expires.After(w.LastEnd) {
@@ -164,7 +173,8 @@ func (t *Tx) Restore(l *Lot) { t.writeOff(l, -l.Expired) }
 // that return later have the new expiry too.
 func (t *Tx) Extend(wallet string, extended []*Lot, expires time.Time) {
 	for _, l := range extended {
-		l.Expires, l.Ended, l.Extended = expires, false, true
+		l.Expires, l.Extended = expires, true
+		l.Ended, l.Noticed = false, false
 	}
 	t.repay(t.owner(wallet))
 }

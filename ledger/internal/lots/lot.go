@@ -30,6 +30,8 @@ type Terms struct {
 	Expires time.Time
 	// Kinds lists the kinds of charges that the credits pay for. Empty means all.
 	Kinds []string
+	// Notice, if positive, is how long before the expiry the owner is to be told of it.
+	Notice time.Duration
 }
 
 // Listing is the grant under which a wallet shows a lot. Lots that roll over share the listing of the current period.
@@ -62,6 +64,8 @@ type Lot struct {
 	Ended, Void bool
 	// Graced is set if the credits have had their grace period, and Extended if their expiry was changed.
 	Graced, Extended bool
+	// Noticed is set once the owner has been told of the current expiry.
+	Noticed bool
 	// Pooled is set if the lot's amounts are not those of one whole grant, so that a void must be told how much to take.
 	Pooled bool
 
@@ -137,6 +141,20 @@ func inSpendingOrder(a, b *Lot) int {
 
 // overdue reports whether the lot is past its expiry, but has not ended yet.
 func (l *Lot) overdue(now time.Time) bool { return !l.Ended && passed(l.Expires, now) }
+
+// NoticeDue returns when the lot's notice is to be given, or zero if there is nothing to tell.
+func (l *Lot) NoticeDue() time.Time {
+	if l.Notice == 0 || l.Noticed || l.Unspent == 0 || l.Expires.IsZero() {
+		return time.Time{}
+	}
+	if at := l.Expires.Add(-l.Notice); at.After(l.Created) {
+		return at
+	}
+	return l.Created
+}
+
+// due returns when the lot next needs attention, for its notice or its expiry, or zero if it never does.
+func (l *Lot) due() time.Time { return cmp.Or(l.NoticeDue(), l.Expires) }
 
 func passed(expiry, now time.Time) bool { return !expiry.IsZero() && !now.Before(expiry) }
 

@@ -43,7 +43,8 @@ type Group struct {
 	Plain, Free bool
 	Count       int
 	Unspent     int64
-	// No lot of the group is spent before First, or expires outside Soonest to Latest. Those are zero if none expires.
+	// No lot of the group is spent before First, is due before Soonest, or expires after Latest. The times are zero if
+	// none expires.
 	First           Rank
 	Soonest, Latest time.Time
 }
@@ -67,8 +68,8 @@ func Summarize(groups []Group, l *Lot) ([]Group, int) {
 	if l.rank().compare(g.First) < 0 {
 		g.First = l.rank()
 	}
-	if l.Expires.Before(g.Soonest) {
-		g.Soonest = l.Expires
+	if l.due().Before(g.Soonest) {
+		g.Soonest = l.due()
 	}
 	if l.Expires.After(g.Latest) {
 		g.Latest = l.Expires
@@ -122,17 +123,17 @@ func (w *Wallet) Full() bool {
 	return live > MaxLive || len(w.Queue) > MaxGroups
 }
 
-// Overdue reports whether [Tx.Expire] has something to do.
+// Overdue reports whether [Tx.Expire] or [Tx.GiveNotices] has something to do.
 func (w *Wallet) Overdue(now time.Time) bool {
 	for i := range w.Lots {
-		if w.Lots[i].overdue(now) {
+		if l := &w.Lots[i]; !l.Ended && passed(l.due(), now) {
 			return true
 		}
 	}
 	return w.QueueOverdue(now)
 }
 
-// QueueOverdue reports whether a queued lot may have expired by the given time.
+// QueueOverdue reports whether a queued lot may be due by the given time.
 func (w *Wallet) QueueOverdue(now time.Time) bool {
 	return slices.ContainsFunc(w.Queue, func(g Group) bool { return passed(g.Soonest, now) })
 }

@@ -75,12 +75,14 @@ func isAutomatic(t ledger.EntryType) bool {
 	return t == ledger.EntryBreakage || t == ledger.EntryIssue || t == ledger.EntryRollover
 }
 
-// isLowBalanceAlert reports whether e is a wallet's alert, which has no receipt.
-func isLowBalanceAlert(e *schema.RawEntry) bool {
-	return e.Kind == ledger.EntryThreshold && e.Delta == ledger.Balances{} && bytes.HasPrefix(e.Cause, []byte(ledger.CauseLowBalance))
+// isWalletAlert reports whether e tells of a low balance or of a coming expiry. Such entries have no receipt.
+func isWalletAlert(e *schema.RawEntry) bool {
+	lowBalance := e.Kind == ledger.EntryThreshold && bytes.HasPrefix(e.Cause, []byte(ledger.CauseLowBalance))
+	expiring := e.Kind == ledger.EntryNote && string(e.Cause) == ledger.CauseGrantExpiring
+	return (lowBalance || expiring) && e.Delta == ledger.Balances{}
 }
 
-// isMergeMove reports whether e moves credits between merged wallets. It matches its other end instead of a receipt.
+// isMergeMove reports whether e moves credits between wallets. It matches its other end.
 func isMergeMove(e *schema.RawEntry) bool {
 	return e.Place != nil && (e.Kind == ledger.EntryFund || e.Kind == ledger.EntryDefund)
 }
@@ -92,6 +94,9 @@ func (a *audit) visitMergeMove(k *bucketAudit, e *schema.RawEntry) {
 	}
 	if n > 0 && !a.exact { // a merged grant has the Seq of its first entry, even if that only repays debt
 		k.grantTotals(e.Seq).issued = true
+	}
+	if kind, key, weight, ofTransfer := commandOfEntry(e); ofTransfer && !a.exact {
+		k.budget.commandEntries.addTimes(a.commandFingerprint(kind, key), weight)
 	}
 	a.visitGrantEntry(k, e)
 	a.visitMoveEnd(&a.moves, k, e, schema.PlaceHash(a.fp.seeds[0], k.ID.Budget.Tenant, e.Place), 0, 0)

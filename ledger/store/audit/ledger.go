@@ -112,7 +112,7 @@ func (a *audit) visitEntry(k *bucketAudit, e *schema.RawEntry) {
 		a.visitMove(k, e)
 	case isMergeMove(e):
 		a.visitMergeMove(k, e)
-	case isLowBalanceAlert(e):
+	case isWalletAlert(e):
 	case isAutomatic(e.Kind):
 		a.visitGrantEntry(k, e)
 	case e.Kind.OfBudget():
@@ -269,7 +269,9 @@ func (a *audit) visitReshard(b *budgetAudit, e *schema.RawEntry) bool {
 // commandWeight.
 func commandOfEntry(e *schema.RawEntry) (kind ledger.EntryType, key string, weight int64, ok bool) {
 	switch {
-	case isMergeMove(e), isLowBalanceAlert(e):
+	case isMergeMove(e) && e.Kind == ledger.EntryDefund:
+		key, ok = strings.CutPrefix(string(e.Cause), ledger.CauseTransferCredits)
+	case isMergeMove(e), isWalletAlert(e):
 	case e.Kind == ledger.EntryMoveOut && len(e.Order) == 0:
 		key, ok = strings.CutPrefix(string(e.Cause), ledger.CauseMove)
 	case e.Kind.OfBudget() && e.Kind != ledger.EntryCreate && !isAutomatic(e.Kind): // CREATE and automatic entries have no receipt

@@ -25,7 +25,7 @@ func (s *Reports) Wallets(ctx context.Context, q Query, visit func(*ledger.Budge
 			}
 			if w.Buckets[0].HasQueuedGrants() {
 				var err error
-				if w, err = s.views.Budget(ctx, w.ID); err != nil {
+				if w, err = s.views.Wallet(ctx, w.ID); err != nil {
 					return err
 				}
 			}

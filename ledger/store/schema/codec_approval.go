@@ -179,6 +179,8 @@ const (
 	approvalAlert                 // a wallet's alert (format 4)
 	approvalTerms                 // Terms.Free and Terms.Replaced (format 4)
 	approvalSettle                // Policy.SettleIntoDebt (format 5)
+	approvalInto                  // Terms.Into (format 5)
+	approvalNotice                // Terms.Notice (format 5)
 )
 
 // EncodeApproval encodes an approval request.
@@ -243,6 +245,10 @@ func EncodeApproval(r *approval.Request) []byte {
 		e.flag(terms.Replaced)
 	})
 	e.mark(approvalSettle, p.SettleIntoDebt)
+	if terms != nil {
+		e.tagged(approvalInto, terms.Into != "", func() { e.str(terms.Into) })
+		e.tagged(approvalNotice, terms.Notice != 0, func() { e.duration(terms.Notice) })
+	}
 	return e
 }
 
@@ -289,6 +295,10 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 		d.tagged(approvalTerms, func() { terms.Free, terms.Replaced = d.flag(), d.flag() })
 	}
 	r.Command.Policy.SettleIntoDebt = d.mark(approvalSettle)
+	if terms := r.Command.Terms; terms != nil {
+		d.tagged(approvalInto, func() { terms.Into = d.str() })
+		d.tagged(approvalNotice, func() { terms.Notice = d.duration() })
+	}
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)
 	}

@@ -19,6 +19,7 @@ const (
 	bucketMergedInto
 	bucketRepayments
 	bucketLots
+	bucketNotices
 )
 
 // Tags of both a budget and a budget receipt.
@@ -68,6 +69,7 @@ func EncodeBucket(b *ledger.Bucket) []byte {
 		e.tagged(bucketMergedInto, b.Wallet.MergedInto != "", func() { e.str(b.Wallet.MergedInto) })
 		e.tagged(bucketRepayments, len(b.Wallet.Repayments) > 0, func() { e.repayments(b.Wallet.Repayments) })
 		e.tagged(bucketLots, b.Lots != nil, func() { e.walletLots(b) })
+		e.notices(b.Wallet.Plans)
 	}
 	return e
 }
@@ -88,6 +90,7 @@ func DecodeBucket(id ledger.BucketID, v []byte) (ledger.Bucket, error) {
 		d.tagged(bucketMergedInto, func() { b.Wallet.MergedInto = d.str() })
 		d.tagged(bucketRepayments, func() { b.Wallet.Repayments = d.repayments() })
 		d.tagged(bucketLots, func() { d.walletLots(&b) })
+		d.notices(b.Wallet.Plans)
 	}
 	return b, d.end()
 }

@@ -52,7 +52,7 @@ func (d *lotDec) period() uint32 { return uint32(d.bounded(math.MaxUint32)) }
 
 // lotFlags lists a lot's flags in the order of their stored bits. New ones go last.
 func lotFlags(l *lots.Lot) []*bool {
-	return []*bool{&l.Plain, &l.Free, &l.Ended, &l.OfPlan, &l.Current, &l.Pooled, &l.Void, &l.Graced, &l.Extended}
+	return []*bool{&l.Plain, &l.Free, &l.Ended, &l.OfPlan, &l.Current, &l.Pooled, &l.Void, &l.Graced, &l.Extended, &l.Noticed}
 }
 
 func lotAmounts(l *lots.Lot) []*int64 {
@@ -69,6 +69,7 @@ func (e *lotEnc) lot(l *lots.Lot) {
 
 	e.time(l.Created)
 	e.time(l.Expires)
+	e.duration(l.Notice)
 	e.uvarint(uint64(l.Priority))
 	e.strs(l.Kinds)
 
@@ -91,7 +92,7 @@ func (e *lotEnc) lot(l *lots.Lot) {
 func (d *lotDec) lot() lots.Lot {
 	l := lots.Lot{ID: d.id(), Root: d.id(), Grant: d.str()}
 	l.Listing = lots.Listing{Wallet: d.wallet(), Name: d.strOrRepeat(l.Grant), Entry: d.uvarint()}
-	l.Created, l.Expires = d.time(), d.time()
+	l.Created, l.Expires, l.Notice = d.time(), d.time(), d.duration()
 	l.Priority, l.Kinds = uint16(d.bounded(ledger.MaxPriority)), d.strs(ledger.MaxKinds)
 
 	flags := lotFlags(&l)

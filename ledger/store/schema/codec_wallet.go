@@ -1,6 +1,10 @@
 package schema
 
-import "github.com/coffer-ledger/coffer/ledger"
+import (
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
 
 // walletState writes a wallet's plans, its grant amendments, and the largest debt and overdraft that it was ever
 // allowed.
@@ -60,6 +64,24 @@ func (d *dec) plans() (plans []ledger.Plan) {
 		plans = append(plans, p)
 	}
 	return plans
+}
+
+// notices writes the notices of a wallet's scheduled grants (format 5).
+func (e *enc) notices(plans []ledger.Plan) {
+	present := slices.ContainsFunc(plans, func(p ledger.Plan) bool { return p.Notice != 0 })
+	e.tagged(bucketNotices, present, func() {
+		for i := range plans {
+			e.duration(plans[i].Notice)
+		}
+	})
+}
+
+func (d *dec) notices(plans []ledger.Plan) {
+	d.tagged(bucketNotices, func() {
+		for i := range plans {
+			plans[i].Notice = d.duration()
+		}
+	})
 }
 
 func (e *enc) planPeriods(periods []ledger.PlanPeriod) {

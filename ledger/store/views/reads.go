@@ -16,6 +16,10 @@ import (
 
 // Budget returns a consistent snapshot of a budget and its buckets. A wallet's balances exclude expired grants.
 func (s *Views) Budget(ctx context.Context, id ledger.BudgetID) (*Budget, error) {
+	return s.budget(ctx, id, nextGrants)
+}
+
+func (s *Views) budget(ctx context.Context, id ledger.BudgetID, detail grantDetail) (*Budget, error) {
 	var view *Budget
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		budgetRow := r.Get(s.keys.Budget(id))
@@ -25,7 +29,7 @@ func (s *Views) Budget(ctx context.Context, id ledger.BudgetID) (*Budget, error)
 			view, err = s.View(b, rows)
 		}
 		if err == nil {
-			err = s.makeCurrent(r, view, allGrants)
+			err = s.makeCurrent(r, view, detail)
 		}
 		return err
 	})

@@ -14,7 +14,7 @@ import (
 
 // Wallet returns a consistent snapshot of a wallet. It rejects other kinds of budget.
 func (s *Views) Wallet(ctx context.Context, id ledger.BudgetID) (*Budget, error) {
-	v, err := s.Budget(ctx, id)
+	v, err := s.budget(ctx, id, allGrants)
 	if err != nil {
 		return nil, err
 	}

@@ -53,8 +53,8 @@ var usedBy = map[string][]ledger.Op{
 	"Key.Benefit": ops("BENEFITS"),
 	"Attempt":     ops("BENEFITS CHARGES"),
 	"ID":          ops("COMMIT EXTEND RELEASE EXPIRE RECLAIM REVERSE REINSTATE RESOLVE SETTLE REFUND COMMIT_ORDER REFUND_ORDER UNDO_REFUND BUDGETS"),
-	"Amount":      ops("RESERVE ADJUST COMMIT RECLAIM REVERSE CHARGE HOLD SETTLE REFUND FUND DEFUND MOVE SET_PLAN VOID_GRANT"),
-	"Currency":    ops("RESERVE CHARGE HOLD CREATE FUND DEFUND SET_PLAN"),
+	"Amount":      ops("RESERVE ADJUST COMMIT RECLAIM REVERSE CHARGE HOLD SETTLE REFUND FUND DEFUND MOVE SET_PLAN VOID_GRANT TRANSFER_CREDITS"),
+	"Currency":    ops("RESERVE CHARGE HOLD CREATE FUND DEFUND SET_PLAN TRANSFER_CREDITS"),
 	"TTL":         ops("RESERVE ADJUST EXTEND HOLD HOLD_ORDER FUND"),
 	"Priority":    ops("FUND SET_PLAN"),
 	"Kinds":       ops("FUND SET_PLAN"),
@@ -82,8 +82,8 @@ var usedBy = map[string][]ledger.Op{
 
 	"BudgetGuessed": ops("RESERVE"),
 
-	"Terms":           ops("FUND VOID_GRANT UPDATE_GRANT SET_PLAN END_PLAN CLOSE"),
-	"Terms.Name":      ops("VOID_GRANT UPDATE_GRANT SET_PLAN END_PLAN CLOSE"),
+	"Terms":           ops("FUND VOID_GRANT UPDATE_GRANT SET_PLAN END_PLAN CLOSE TRANSFER_CREDITS"),
+	"Terms.Name":      ops("VOID_GRANT UPDATE_GRANT SET_PLAN END_PLAN CLOSE TRANSFER_CREDITS"),
 	"Terms.Starts":    ops("FUND SET_PLAN"),
 	"Terms.Ends":      ops("FUND UPDATE_GRANT SET_PLAN"),
 	"Terms.Per":       ops("SET_PLAN"),
@@ -92,6 +92,8 @@ var usedBy = map[string][]ledger.Op{
 	"Terms.Immediate": ops("SET_PLAN"),
 	"Terms.KeepSpent": ops("VOID_GRANT"),
 	"Terms.Replaced":  ops("VOID_GRANT"),
+	"Terms.Into":      ops("TRANSFER_CREDITS"),
+	"Terms.Notice":    ops("FUND"),
 	"Terms.Free":      ops("FUND SET_PLAN"),
 
 	"Cart":                        ops("ORDERS"),

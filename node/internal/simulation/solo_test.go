@@ -45,6 +45,7 @@ var solos = map[string]func(*solo){
 	"codes taken again":      takeCodeAgain,
 	"fundings in parts":      fundInParts,
 	"grants by kind":         spendByKind,
+	"shared credits":         redeemAndShare,
 	"held work":              holdForWork,
 	"work beyond a balance":  settleBeyondBalance,
 	"work after a void":      succeedAfterVoid,
@@ -107,7 +108,11 @@ func (s *solo) ownBudget(suffix string, funds int64, request *cofferv1.CreateBud
 
 // ownWallet creates an empty wallet.
 func (s *solo) ownWallet(policy *cofferv1.WalletPolicy) (name string) {
-	name = s.topic + "-wallet"
+	return s.ownWalletNamed("wallet", policy)
+}
+
+func (s *solo) ownWalletNamed(suffix string, policy *cofferv1.WalletPolicy) (name string) {
+	name = s.topic + "-" + suffix
 	must(s.operator, (*api).CreateWallet, &cofferv1.CreateWalletRequest{Wallet: name, Currency: currency, Policy: policy})
 	s.budgets[name] = &budget{}
 	must(s.operator, (*api).UpdateBudget, &cofferv1.UpdateBudgetRequest{

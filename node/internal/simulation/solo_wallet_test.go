@@ -204,3 +204,29 @@ func settleBeyondBalance(s *solo) {
 		s.abort("the statement's totals are %v, want 400", totals)
 	}
 }
+
+// redeemAndShare has a campaign pay for credits, part of which a team spends before the grant is voided.
+func redeemAndShare(s *solo) {
+	campaign, wallet := s.ownBudget("campaign", 1000, &cofferv1.CreateBudgetRequest{}), s.ownWallet(nil)
+	team := s.ownWalletNamed("team", nil)
+	must(s.operator, (*api).CreateCode, &cofferv1.CreateCodeRequest{Budget: campaign, Code: "SHARE-CREDITS"})
+
+	redeemed := must(s.agent, (*api).RedeemCode, &cofferv1.RedeemCodeRequest{
+		Wallet: wallet, IdempotencyKey: s.key("meetup"), Code: "SHARE-CREDITS", AmountMinor: 200, Currency: currency,
+		Attributes: map[string]string{"customer": s.id}, ExpiresIn: durationpb.New(24 * time.Hour), Notice: durationpb.New(24*time.Hour - time.Second),
+	})
+	s.openAccount(redeemed.GetOrderId()).received[campaign] = 200
+	s.expectFunds(campaign, 800, 0)
+
+	must(s.agent, (*api).TransferCredits, &cofferv1.TransferCreditsRequest{
+		Wallet: wallet, Into: team, IdempotencyKey: s.key("share"), AmountMinor: 80, Currency: currency,
+	})
+	must(s.agent, (*api).Charge, s.chargeRequest(team, "cpu", 50))
+	s.received[team] = 50
+	s.expectCredits(wallet, 120, map[string]int64{"meetup": 120})
+	s.expectCredits(team, 30, map[string]int64{"meetup": 30})
+
+	must(s.operator, (*api).VoidGrant, &cofferv1.VoidGrantRequest{Wallet: wallet, IdempotencyKey: s.key("void"), Grant: s.key("meetup")})
+	s.expectCredits(wallet, 0, nil)
+	s.expectCredits(team, -50, nil)
+}

@@ -238,6 +238,7 @@ components:
             - APPROVAL_OPERATION_UPDATE_GRANT
             - APPROVAL_OPERATION_SET_PLAN
             - APPROVAL_OPERATION_CREATE_WALLET
+            - APPROVAL_OPERATION_TRANSFER_CREDITS
           type: string
         order_id:
           type: string
@@ -363,6 +364,7 @@ components:
             - APPROVAL_OPERATION_UPDATE_GRANT
             - APPROVAL_OPERATION_SET_PLAN
             - APPROVAL_OPERATION_CREATE_WALLET
+            - APPROVAL_OPERATION_TRANSFER_CREDITS
           type: string
         people:
           description: The number of approvers required. Defaults to 1.
@@ -1218,9 +1220,15 @@ components:
           description: The decimal places of the currency's minor unit, such as 2 for BRL and 0 for JPY.
           type: integer
         expire_time:
+          description: When the code ends. If only some credits of a gift card expire, it is when the last of those do.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
+        expiring:
+          description: The parts of a gift card's balance that expire, the earliest first.
+          items:
+            $ref: '#/components/schemas/ExpiringCredits'
+          type: array
         kind:
           enum:
             - CODE_KIND_UNSPECIFIED
@@ -2680,6 +2688,17 @@ components:
             $ref: '#/components/schemas/CommandResult'
           type: array
       type: object
+    ExpiringCredits:
+      properties:
+        amount_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        expire_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+      type: object
     ExplainOrderRequest:
       properties:
         benefit_key:
@@ -3780,6 +3799,11 @@ components:
           items:
             type: string
           type: array
+        notice:
+          description: Publishes the note grant.expiring this long before the credits expire, if any are unspent. It requires an expiry.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
         priority:
           description: Grants with lower values are spent first.
           type: integer
@@ -5321,6 +5345,11 @@ components:
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
+        expired_minor:
+          description: The part of what returned to a wallet that had expired, and is therefore not in its balance.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         held_minor:
           example: "1250"
           pattern: ^-?[0-9]+$
@@ -5667,6 +5696,8 @@ components:
           $ref: '#/components/schemas/ReshardBudgetRequest'
         set_plan:
           $ref: '#/components/schemas/SetPlanRequest'
+        transfer_credits:
+          $ref: '#/components/schemas/TransferCreditsRequest'
         unfreeze:
           $ref: '#/components/schemas/UnfreezeBudgetRequest'
         update:
@@ -6047,6 +6078,71 @@ components:
           type: string
         budget:
           $ref: '#/components/schemas/Budget'
+      type: object
+    RedeemCodeRequest:
+      properties:
+        amount_minor:
+          description: What the code is worth, as your service computes it, for example from CheckCodeResponse.payload.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        attributes:
+          additionalProperties:
+            type: string
+          description: 'The attributes by which uses, limits and failed guesses are counted, such as customer: c-17.'
+          type: object
+        code:
+          description: The code as the customer typed it. It must not be a gift card.
+          maxLength: 128
+          type: string
+        currency:
+          description: Must match the currency of the wallet and of the code's budget.
+          maxLength: 12
+          type: string
+        expire_time:
+          description: The terms of the credits; see GrantRequest.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        expires_in:
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        idempotency_key:
+          description: Identifies the redemption, and names its grant. A refusal of the code, or for lack of funds, is final for the key.
+          maxLength: 128
+          type: string
+        kinds:
+          items:
+            type: string
+          type: array
+        notice:
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
+        wallet:
+          maxLength: 257
+          type: string
+      required:
+        - wallet
+        - idempotency_key
+        - code
+        - amount_minor
+        - currency
+      type: object
+    RedeemCodeResponse:
+      properties:
+        budget:
+          description: The budget that has paid, and the order under which it lists the redemption, with the benefit key "credits".
+          type: string
+        order_id:
+          type: string
+        replayed:
+          type: boolean
+        wallet:
+          allOf:
+            - $ref: '#/components/schemas/Wallet'
+          description: The current state of the wallet.
       type: object
     RefundLine:
       properties:
@@ -7315,6 +7411,11 @@ components:
           description: Identifies the sale, and names the card's grant.
           maxLength: 128
           type: string
+        notice:
+          description: See GrantRequest.notice.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
         wallet:
           description: The name of the card's new wallet. By default it is derived from idempotency_key.
           maxLength: 257
@@ -7404,7 +7505,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         anchor_time:
-          description: The start of one period. All periods start at its local time of day, and on its day, or the last day of a shorter month. A new plan with an anchor in the future starts then. Defaults to the plan's current anchor, or to now.
+          description: The start of one period. All periods start at its local time of day, and on its day, or the last day of a shorter month. A new plan with an anchor in the future starts then. Defaults to the plan's current anchor, or to now. If the period becomes longer and the anchor stays, the first longer period becomes the anchor.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -8275,6 +8376,47 @@ components:
           format: date-time
           type: string
       type: object
+    TransferCreditsRequest:
+      properties:
+        amount_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        currency:
+          maxLength: 12
+          type: string
+        grant:
+          description: If set, the credits come only from this grant. Otherwise they are taken in spending order, whatever their kinds.
+          maxLength: 128
+          type: string
+        idempotency_key:
+          description: 'Makes retries safe: requests with the same key take effect only once.'
+          maxLength: 128
+          type: string
+        into:
+          description: An open wallet of the same currency.
+          maxLength: 257
+          type: string
+        wallet:
+          description: The wallet that gives. It must be open and have no debt.
+          maxLength: 257
+          type: string
+      required:
+        - wallet
+        - idempotency_key
+        - into
+        - amount_minor
+        - currency
+      type: object
+    TransferCreditsResponse:
+      properties:
+        replayed:
+          type: boolean
+        wallet:
+          allOf:
+            - $ref: '#/components/schemas/Wallet'
+          description: The wallet that gave the credits.
+      type: object
     UnfreezeBudgetRequest:
       properties:
         budget:
@@ -8639,7 +8781,7 @@ components:
           maxLength: 128
           type: string
         keep_spent:
-          description: If true, only the unspent credits are removed. The grant must have an expiry, a start, a priority or kinds.
+          description: If true, only the unspent credits are removed, and what returns to the grant later expires.
           type: boolean
         wallet:
           maxLength: 257
@@ -8720,6 +8862,9 @@ components:
         merged_into:
           description: The wallet that this one was merged into.
           type: string
+        more_grants:
+          description: True if grants lists only those that are spent next. GetWallet always lists all.
+          type: boolean
         permanent_minor:
           description: The available credits that never expire.
           example: "1250"
@@ -10303,6 +10448,30 @@ paths:
       summary: Reclaim
       tags:
         - CreditService
+  /coffer.v1.CreditService/RedeemCode:
+    post:
+      description: RedeemCode uses a coupon code once, has its budget spend an amount, and grants that amount to a wallet as free credits, in one transaction. After APPROVAL_REQUIRED the budget has paid, and the credits follow with the approval. To take a redemption back, void its grant and refund its order.
+      operationId: CreditRedeemCode
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/RedeemCodeRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RedeemCodeResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: RedeemCode
+      tags:
+        - CreditService
   /coffer.v1.CreditService/Refund:
     post:
       description: Refund returns a job's charge to the wallet, at most once. Call it on every failure. It is rejected with JOB_DELIVERED if the job's success was reported first. With an amount and a refund_id, it is instead a partial refund, which is final and also applies to a delivered job.
@@ -10471,6 +10640,30 @@ paths:
       summary: Statement
       tags:
         - CreditService
+  /coffer.v1.CreditService/TransferCredits:
+    post:
+      description: TransferCredits moves unspent credits to another wallet. They keep their name, terms and origin, but those of a plan no longer roll over. Voiding their grant takes them back from the other wallet too.
+      operationId: CreditTransferCredits
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/TransferCreditsRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/TransferCreditsResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: TransferCredits
+      tags:
+        - CreditService
   /coffer.v1.CreditService/UpdateGrant:
     post:
       description: UpdateGrant changes the expiry of a grant that has not expired.
@@ -10521,7 +10714,7 @@ paths:
         - CreditService
   /coffer.v1.CreditService/VoidGrant:
     post:
-      description: VoidGrant takes back one grant. What was spent of it is collected from the wallet's other credits, and the rest becomes debt, even beyond the debt cap. Credits that expired or were defunded are not taken again.
+      description: VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to. What was spent of it is collected from the wallet's other credits, and the rest becomes debt, even beyond the debt cap. Credits that expired or were defunded are not taken again.
       operationId: CreditVoidGrant
       parameters:
         - $ref: '#/components/parameters/tenant'

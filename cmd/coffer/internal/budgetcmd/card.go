@@ -25,6 +25,7 @@ type cardSell struct {
 	Currency           string        `help:"ISO 4217 code, or a custom unit." required:"" placeholder:"EUR"`
 	ExpiresIn          time.Duration `help:"How long the card is valid (default: for ever)." placeholder:"8760h" range:"1ms to 87840h" xor:"expiry"`
 	Expires            time.Time     `help:"When the card ends, RFC 3339." placeholder:"TIME" xor:"expiry" aliases:"ends"`
+	Notice             time.Duration `help:"Publish the note grant.expiring this long before the card ends." placeholder:"720h" range:"1ms to 87840h"`
 	Wallet             string        `help:"Name of the card's new wallet (default: derived from --key)." placeholder:"NAME"`
 	Code               string        `help:"Text of a printed card (default: generated)." placeholder:"CODE"`
 	Customer           string        `help:"The only customer who can pay with the card (default: anyone)." placeholder:"ID"`
@@ -51,6 +52,9 @@ func (k *cardSell) Run(c *cli.Context) error {
 	req := &cofferv1.SellGiftCardRequest{
 		Wallet: k.Wallet, IdempotencyKey: k.IdempotencyKey(), AmountMinor: amount, Currency: k.Currency,
 		ExpireTime: cli.OptionalTime(k.Expires), Code: k.Code, Customer: k.Customer, Free: k.Free,
+	}
+	if k.Notice != 0 {
+		req.Notice = durationpb.New(k.Notice)
 	}
 	if k.ExpiresIn != 0 {
 		req.ExpiresIn = durationpb.New(k.ExpiresIn)

@@ -21,6 +21,7 @@ type Wallet struct {
 	Grant     walletGrant     `cmd:"" help:"Add credits to a wallet."`
 	Import    walletImport    `cmd:"" help:"Import gift cards and store credit from a CSV file."`
 	Void      walletVoid      `cmd:"" help:"Revoke one grant, or part of it."`
+	Transfer  walletTransfer  `cmd:"" help:"Move some credits to another wallet."`
 	Merge     walletMerge     `cmd:"" help:"Close a wallet and move its credits to another."`
 	Extend    walletExtend    `cmd:"" help:"Change a grant's expiry."`
 	Plan      walletPlan      `cmd:"" help:"Manage recurring grants."`

@@ -80,10 +80,8 @@ func (walletVoid) Help() string {
 	return `The spent part of the grant is taken from the wallet's other credits; any shortfall becomes
 debt, even beyond the debt cap. A grant can be voided only once.
 
---keep-spent requires a grant with an expiry, a start, a priority or kinds. A void is
-rejected if it depends on more than the wallet's last 64 expiries and defunds; use
---keep-spent and a defund. A plan's grant cannot be voided after its period; defund instead.
-Credits that expired in store format 2 count as spent, so try such a grant with --dry-run.
+A void reaches a plan's earlier periods, and credits that have rolled over or moved to another
+wallet. Grants from before store format 5 are less well known, so try those with --dry-run.
 
 Examples:
   coffer wallet void acme invoice-2026-05
@@ -124,13 +122,12 @@ type walletMerge struct {
 // Help returns the extended help text.
 func (walletMerge) Help() string {
 	return `Both wallets must be open and have the same currency. The first must have no debt, running
-plan or scheduled grant. A merge cannot be undone, and leaves expired credits behind, so
+plan or scheduled grant. A merge cannot be undone, and expired credits stay expired, so
 extend an ended gift card first.
 
 Grants keep their names and terms. Orders stay in the closed wallet's statement: their
 refunds and releases are passed on, and an undone refund or a late success is collected from
-the other wallet. A moved grant can be taken back only by amount. The closed wallet's codes
-stop working.
+the other wallet. The closed wallet's codes stop working.
 
 Example:
   coffer wallet merge guest-481 c-17`

@@ -16,6 +16,7 @@ import (
 type grantTerms struct {
 	ExpiresIn time.Duration `help:"How long the credits can be spent (default: no expiry)." placeholder:"720h" range:"1ms to 87840h" xor:"expiry"`
 	Expires   time.Time     `help:"When the credits expire, RFC 3339." placeholder:"TIME" xor:"expiry"`
+	Notice    time.Duration `help:"Publish the note grant.expiring this long before the credits expire." placeholder:"720h" range:"1ms to 87840h"`
 	Starts    time.Time     `help:"When the credits become spendable, RFC 3339 (default: now)." placeholder:"TIME"`
 	Priority  uint32        `help:"Spending order. Lower values are spent first, and all grants before the wallet's general credits." placeholder:"10" range:"0 to 1000"`
 	For       []string      `help:"Only for jobs of this kind; repeatable." placeholder:"KIND"`
@@ -26,6 +27,9 @@ type grantTerms struct {
 func (t *grantTerms) applyTo(m *cofferv1.GrantRequest) *cofferv1.GrantRequest {
 	if t.ExpiresIn != 0 {
 		m.ExpiresIn = durationpb.New(t.ExpiresIn)
+	}
+	if t.Notice != 0 {
+		m.Notice = durationpb.New(t.Notice)
 	}
 	m.Priority, m.Kinds, m.StartTime, m.ExpireTime = t.Priority, t.For, cli.OptionalTime(t.Starts), cli.OptionalTime(t.Expires)
 	m.Free = t.Free
@@ -71,7 +75,11 @@ func grantTable(c *cli.Context, w *cofferv1.Wallet) {
 		general -= g.GetLeftMinor()
 		t.Row(g.GetGrant(), terminal.Major(g.GetLeftMinor(), cur), g.GetPriority(), terminal.Timestamp(g.GetExpireTime()), strings.Join(g.GetKinds(), ", "), g.GetEntrySeq())
 	}
-	t.Row("(general)", terminal.Major(general, cur), "", "", "", "")
+	rest := "(general)"
+	if w.GetMoreGrants() {
+		rest = "(other grants and general)"
+	}
+	t.Row(rest, terminal.Major(general, cur), "", "", "", "")
 	t.Print()
 }
 

@@ -3,7 +3,6 @@ package codecmd
 import (
 	"context"
 	"fmt"
-	"maps"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
@@ -36,11 +35,7 @@ Examples:
 
 // Run executes "coffer code check".
 func (l *codeCheck) Run(c *cli.Context) error {
-	req := &cofferv1.CheckCodeRequest{Code: l.Code, OrderId: l.Order, Budget: l.Budget, Attributes: map[string]string{}}
-	maps.Copy(req.Attributes, l.Attribute)
-	if l.Customer != "" {
-		req.Attributes[ledger.CustomerAttribute] = l.Customer
-	}
+	req := &cofferv1.CheckCodeRequest{Code: l.Code, OrderId: l.Order, Budget: l.Budget, Attributes: withCustomer(l.Attribute, l.Customer)}
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.CheckCodeResponse, error) {
 		return s.CheckCode(ctx, req)
 	})
@@ -57,6 +52,26 @@ func (l *codeCheck) Run(c *cli.Context) error {
 	return c.WithFlagHint(cli.ItemError{Detail: refusal}, refusal)
 }
 
+// endsOf says when a code ends, with the amounts if a gift card's balance does not all end at once.
+func endsOf(res *cofferv1.CheckCodeResponse) (ends []string) {
+	last, explained := res.GetExpireTime(), false
+	for _, part := range res.GetExpiring() {
+		at := part.GetExpireTime().AsTime()
+		endsAll := at.Equal(last.AsTime()) && part.GetAmountMinor() == res.GetBalanceMinor()
+		if endsAll || at.After(last.AsTime()) {
+			break
+		}
+
+		ends = append(ends, terminal.Money(part.GetAmountMinor(), res.GetCurrency())+" at "+terminal.Timestamp(part.GetExpireTime()))
+		explained = at.Equal(last.AsTime())
+	}
+
+	if last != nil && !explained {
+		ends = append(ends, terminal.Timestamp(last))
+	}
+	return ends
+}
+
 func printCheck(c *cli.Context, res *cofferv1.CheckCodeResponse) {
 	t := c.Table([]string{"valid", res.GetCodeId()})
 	t.Row("budget", res.GetBudget())
@@ -66,8 +81,8 @@ func printCheck(c *cli.Context, res *cofferv1.CheckCodeResponse) {
 	if res.UsesLeft != nil {
 		t.Row("uses left", res.GetUsesLeft())
 	}
-	if res.GetExpireTime() != nil {
-		t.Row("expires", terminal.Timestamp(res.GetExpireTime()))
+	for _, end := range endsOf(res) {
+		t.Row("expires", end)
 	}
 	if res.GetPayload() != "" {
 		t.Row("payload", res.GetPayload())

@@ -24,6 +24,7 @@ type Code struct {
 	Issue    codeIssue    `cmd:"" help:"Issue a random unique code to each customer in a CSV file."`
 	Claim    codeClaim    `cmd:"" help:"Give a customer one code from a budget's stock."`
 	Check    codeCheck    `cmd:"" help:"Check whether a customer could redeem a code."`
+	Redeem   codeRedeem   `cmd:"" help:"Have a code's budget pay for credits in a wallet."`
 	Get      codeGet      `cmd:"" help:"Show a code."`
 	List     codeList     `cmd:"" help:"List the codes of a budget or a customer."`
 	Stock    codeStock    `cmd:"" help:"Count a budget's codes."`

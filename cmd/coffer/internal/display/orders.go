@@ -40,6 +40,7 @@ func JobOutcome(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.
 		if o.GetEntrySeq() > 0 {
 			entry = EntryName(o.GetBucket(), o.GetEntrySeq())
 		}
+		printExpired(c, o, cur)
 		t := c.Table([]string{"job", "attempt", "wallet", "moved", "held", "charged", "refunded", "currency", "entry"},
 			"attempt", "moved", "held", "charged", "refunded", "entry")
 		amount := AmountFormatter(o.GetState(), cur)
@@ -74,6 +75,12 @@ func ChargeTable(c *cli.Context, jobs []*cofferv1.Job) {
 	t.Print()
 }
 
+func printExpired(c *cli.Context, o *cofferv1.Outcome, currency string) {
+	if expired := o.GetExpiredMinor(); expired > 0 {
+		c.Printf("%s returned to grants that have ended, and cannot be spent\n\n", terminal.Money(expired, currency))
+	}
+}
+
 // Outcome prints the outcome of an order command.
 func Outcome(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.Outcome) error {
 	return c.Show(o, func() {
@@ -98,6 +105,7 @@ func OutcomeTable(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv
 	cur, entry, expires := "", "", ""
 	if o.GetBudget() != "" {
 		cur = s.CurrencyOf(ctx, o.GetBudget())
+		printExpired(c, o, cur)
 	}
 	if o.GetEntrySeq() > 0 {
 		entry = EntryName(o.GetBucket(), o.GetEntrySeq())

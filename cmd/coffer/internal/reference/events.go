@@ -74,6 +74,10 @@ func writeCodeNotes(p *page) {
 	p.row(code("code.claimed", "code.issued", "code.revoked"),
 		"For the held codes of a batch with `--events`, at the cost of a ledger entry each")
 	p.row(code("code_batch.completed", "code_batch.cancelled", "code_batch.failed"), "When a batch ends")
+
+	p.paragraph("## Notes of wallets")
+	p.paragraph("The note `grant.expiring` is published `--notice` before a grant or gift card ends, if it has unspent credits, " +
+		"and again after an extension. Its `correlation_id` is the grant's name.")
 }
 
 func writeFields(p *page, s schema) {

@@ -32,13 +32,13 @@ func (s *Desk) recent(op ledger.Op, budget ledger.BudgetID, c *ledger.Command) *
 
 // createdRow returns the row of the value that the sender has created in the budget that gains from c.
 func (s *Desk) createdRow(c *ledger.Command) *cell.Cell[approval.Recent] {
-	return s.recent(ledger.OpFund, cmp.Or(c.MergeInto(), c.Budget), c)
+	return s.recent(ledger.OpFund, cmp.Or(c.Recipient(), c.Budget), c)
 }
 
 // prefetchSums issues the reads of the sums that a command names. The daily sum depends on the budget's currency.
 func (s *Desk) prefetchSums(c *ledger.Command) {
 	switch c.Op {
-	case ledger.OpCreate, ledger.OpFund, ledger.OpUpdate, ledger.OpUpdateGrant, ledger.OpSetPlan, ledger.OpClose:
+	case ledger.OpCreate, ledger.OpFund, ledger.OpUpdate, ledger.OpUpdateGrant, ledger.OpSetPlan, ledger.OpClose, ledger.OpTransferCredits:
 		s.createdRow(c).Prefetch(s.tx, cell.Serializable)
 	}
 	if c.Op.ApprovedAs() == ledger.OpDefund {

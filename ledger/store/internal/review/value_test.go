@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -59,8 +60,8 @@ func (s *shop) spend(op ledger.Op, wallet string, amount int64) ledger.Command {
 	return c
 }
 
-func newShop(t *testing.T, seed uint64) *shop {
-	s := &shop{Store: storetest.New(t), t: t, rng: rand.New(rand.NewPCG(seed, 0))}
+func newShop(t *testing.T, format, seed uint64) *shop {
+	s := &shop{Store: storetest.NewAtFormat(t, format), t: t, rng: rand.New(rand.NewPCG(seed, 0))}
 	tonight := storetest.Start.Add(6 * time.Hour)
 	s.Must(s.create("own", ledger.Policy{}), s.create("expiring", ledger.Policy{}), s.create("plan", ledger.Policy{}),
 		s.create("ending", ledger.Policy{Ends: tonight}), s.command(ledger.OpFund, "ending", fortune, nil),
@@ -134,6 +135,9 @@ func (s *shop) try() {
 	case 9:
 		s.send(s.command(ledger.OpSetPlan, "plan", 1, &ledger.Terms{Name: "p", Per: ledger.PerDay, Ends: end, Rollover: fortune}))
 	case 10:
+		transfer := s.command(ledger.OpTransferCredits, "ending", amount, &ledger.Terms{Into: "own"})
+		transfer.By = insider
+		s.Do(transfer)
 		s.send(s.command(ledger.OpClose, target("ending"), 0, &ledger.Terms{Name: "own"}))
 	case 11:
 		s.send(s.command(ledger.OpVoidGrant, "expiring", 0, &ledger.Terms{Name: "a"}))
@@ -169,9 +173,9 @@ func (s *shop) drain() (total int64) {
 // The bound is checked by spending, so the test shares no arithmetic with the rule.
 func TestNobodyCreatesValueAlone(t *testing.T) {
 	most := int64(0)
-	for seed := range uint64(24) {
+	for seed := range uint64(48) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			s := newShop(t, seed)
+			s := newShop(t, schema.Format4+seed/24, seed%24)
 			for range 40 {
 				s.try()
 			}

@@ -1120,12 +1120,15 @@ type CheckCodeResponse struct {
 	// The code's data for the pricing engine.
 	Payload string `protobuf:"bytes,7,opt,name=payload,proto3" json:"payload,omitempty"`
 	// The uses left in this region. Unset if they are unlimited.
-	UsesLeft   *int64                 `protobuf:"varint,8,opt,name=uses_left,json=usesLeft,proto3,oneof" json:"uses_left,omitempty"`
+	UsesLeft *int64 `protobuf:"varint,8,opt,name=uses_left,json=usesLeft,proto3,oneof" json:"uses_left,omitempty"`
+	// When the code ends. If only some credits of a gift card expire, it is when the last of those do.
 	ExpireTime *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
 	// The available balance of a gift card.
 	BalanceMinor int64 `protobuf:"varint,10,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
 	// The decimal places of the currency's minor unit, such as 2 for BRL and 0 for JPY.
-	Decimals      uint32 `protobuf:"varint,11,opt,name=decimals,proto3" json:"decimals,omitempty"`
+	Decimals uint32 `protobuf:"varint,11,opt,name=decimals,proto3" json:"decimals,omitempty"`
+	// The parts of a gift card's balance that expire, the earliest first.
+	Expiring      []*ExpiringCredits `protobuf:"bytes,12,rep,name=expiring,proto3" json:"expiring,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1237,6 +1240,65 @@ func (x *CheckCodeResponse) GetDecimals() uint32 {
 	return 0
 }
 
+func (x *CheckCodeResponse) GetExpiring() []*ExpiringCredits {
+	if x != nil {
+		return x.Expiring
+	}
+	return nil
+}
+
+type ExpiringCredits struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	AmountMinor   int64                  `protobuf:"varint,1,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	ExpireTime    *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExpiringCredits) Reset() {
+	*x = ExpiringCredits{}
+	mi := &file_coffer_v1_coupon_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExpiringCredits) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExpiringCredits) ProtoMessage() {}
+
+func (x *ExpiringCredits) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_coupon_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExpiringCredits.ProtoReflect.Descriptor instead.
+func (*ExpiringCredits) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ExpiringCredits) GetAmountMinor() int64 {
+	if x != nil {
+		return x.AmountMinor
+	}
+	return 0
+}
+
+func (x *ExpiringCredits) GetExpireTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ExpireTime
+	}
+	return nil
+}
+
 type GetCodeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Set either code_id or code.
@@ -1250,7 +1312,7 @@ type GetCodeRequest struct {
 
 func (x *GetCodeRequest) Reset() {
 	*x = GetCodeRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[9]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1262,7 +1324,7 @@ func (x *GetCodeRequest) String() string {
 func (*GetCodeRequest) ProtoMessage() {}
 
 func (x *GetCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[9]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1275,7 +1337,7 @@ func (x *GetCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeRequest.ProtoReflect.Descriptor instead.
 func (*GetCodeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{9}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetCodeRequest) GetCodeId() string {
@@ -1310,7 +1372,7 @@ type GetCodeResponse struct {
 
 func (x *GetCodeResponse) Reset() {
 	*x = GetCodeResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[10]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1322,7 +1384,7 @@ func (x *GetCodeResponse) String() string {
 func (*GetCodeResponse) ProtoMessage() {}
 
 func (x *GetCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[10]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1335,7 +1397,7 @@ func (x *GetCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeResponse.ProtoReflect.Descriptor instead.
 func (*GetCodeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{10}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetCodeResponse) GetCoupon() *Coupon {
@@ -1368,7 +1430,7 @@ type ListCodesRequest struct {
 
 func (x *ListCodesRequest) Reset() {
 	*x = ListCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[11]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1380,7 +1442,7 @@ func (x *ListCodesRequest) String() string {
 func (*ListCodesRequest) ProtoMessage() {}
 
 func (x *ListCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[11]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1393,7 +1455,7 @@ func (x *ListCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCodesRequest.ProtoReflect.Descriptor instead.
 func (*ListCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{11}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListCodesRequest) GetBudget() string {
@@ -1442,7 +1504,7 @@ type ListCodesResponse struct {
 
 func (x *ListCodesResponse) Reset() {
 	*x = ListCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[12]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1454,7 +1516,7 @@ func (x *ListCodesResponse) String() string {
 func (*ListCodesResponse) ProtoMessage() {}
 
 func (x *ListCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[12]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1467,7 +1529,7 @@ func (x *ListCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCodesResponse.ProtoReflect.Descriptor instead.
 func (*ListCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{12}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListCodesResponse) GetCoupons() []*Coupon {
@@ -1498,7 +1560,7 @@ type ListCustomerCodesRequest struct {
 
 func (x *ListCustomerCodesRequest) Reset() {
 	*x = ListCustomerCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[13]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1510,7 +1572,7 @@ func (x *ListCustomerCodesRequest) String() string {
 func (*ListCustomerCodesRequest) ProtoMessage() {}
 
 func (x *ListCustomerCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[13]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1523,7 +1585,7 @@ func (x *ListCustomerCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCustomerCodesRequest.ProtoReflect.Descriptor instead.
 func (*ListCustomerCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{13}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ListCustomerCodesRequest) GetCustomer() string {
@@ -1565,7 +1627,7 @@ type ListCustomerCodesResponse struct {
 
 func (x *ListCustomerCodesResponse) Reset() {
 	*x = ListCustomerCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[14]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1577,7 +1639,7 @@ func (x *ListCustomerCodesResponse) String() string {
 func (*ListCustomerCodesResponse) ProtoMessage() {}
 
 func (x *ListCustomerCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[14]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1590,7 +1652,7 @@ func (x *ListCustomerCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCustomerCodesResponse.ProtoReflect.Descriptor instead.
 func (*ListCustomerCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{14}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListCustomerCodesResponse) GetCoupons() []*Coupon {
@@ -1620,7 +1682,7 @@ type ClaimCodeRequest struct {
 
 func (x *ClaimCodeRequest) Reset() {
 	*x = ClaimCodeRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[15]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1632,7 +1694,7 @@ func (x *ClaimCodeRequest) String() string {
 func (*ClaimCodeRequest) ProtoMessage() {}
 
 func (x *ClaimCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[15]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1645,7 +1707,7 @@ func (x *ClaimCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimCodeRequest.ProtoReflect.Descriptor instead.
 func (*ClaimCodeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{15}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ClaimCodeRequest) GetBudget() string {
@@ -1686,7 +1748,7 @@ type ClaimCodeResponse struct {
 
 func (x *ClaimCodeResponse) Reset() {
 	*x = ClaimCodeResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[16]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1698,7 +1760,7 @@ func (x *ClaimCodeResponse) String() string {
 func (*ClaimCodeResponse) ProtoMessage() {}
 
 func (x *ClaimCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[16]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1711,7 +1773,7 @@ func (x *ClaimCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimCodeResponse.ProtoReflect.Descriptor instead.
 func (*ClaimCodeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{16}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ClaimCodeResponse) GetCoupon() *Coupon {
@@ -1737,7 +1799,7 @@ type ClaimCodesRequest struct {
 
 func (x *ClaimCodesRequest) Reset() {
 	*x = ClaimCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[17]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1749,7 +1811,7 @@ func (x *ClaimCodesRequest) String() string {
 func (*ClaimCodesRequest) ProtoMessage() {}
 
 func (x *ClaimCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[17]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1762,7 +1824,7 @@ func (x *ClaimCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimCodesRequest.ProtoReflect.Descriptor instead.
 func (*ClaimCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{17}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ClaimCodesRequest) GetClaims() []*ClaimCodeRequest {
@@ -1785,7 +1847,7 @@ type ClaimResult struct {
 
 func (x *ClaimResult) Reset() {
 	*x = ClaimResult{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[18]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1797,7 +1859,7 @@ func (x *ClaimResult) String() string {
 func (*ClaimResult) ProtoMessage() {}
 
 func (x *ClaimResult) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[18]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1810,7 +1872,7 @@ func (x *ClaimResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimResult.ProtoReflect.Descriptor instead.
 func (*ClaimResult) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{18}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ClaimResult) GetResult() isClaimResult_Result {
@@ -1864,7 +1926,7 @@ type ClaimCodesResponse struct {
 
 func (x *ClaimCodesResponse) Reset() {
 	*x = ClaimCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[19]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1876,7 +1938,7 @@ func (x *ClaimCodesResponse) String() string {
 func (*ClaimCodesResponse) ProtoMessage() {}
 
 func (x *ClaimCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[19]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1889,7 +1951,7 @@ func (x *ClaimCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimCodesResponse.ProtoReflect.Descriptor instead.
 func (*ClaimCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{19}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ClaimCodesResponse) GetResults() []*ClaimResult {
@@ -1908,7 +1970,7 @@ type GetCodeStockRequest struct {
 
 func (x *GetCodeStockRequest) Reset() {
 	*x = GetCodeStockRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[20]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1920,7 +1982,7 @@ func (x *GetCodeStockRequest) String() string {
 func (*GetCodeStockRequest) ProtoMessage() {}
 
 func (x *GetCodeStockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[20]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1933,7 +1995,7 @@ func (x *GetCodeStockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeStockRequest.ProtoReflect.Descriptor instead.
 func (*GetCodeStockRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{20}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *GetCodeStockRequest) GetBudget() string {
@@ -1959,7 +2021,7 @@ type GetCodeStockResponse struct {
 
 func (x *GetCodeStockResponse) Reset() {
 	*x = GetCodeStockResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[21]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1971,7 +2033,7 @@ func (x *GetCodeStockResponse) String() string {
 func (*GetCodeStockResponse) ProtoMessage() {}
 
 func (x *GetCodeStockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[21]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1984,7 +2046,7 @@ func (x *GetCodeStockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeStockResponse.ProtoReflect.Descriptor instead.
 func (*GetCodeStockResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{21}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *GetCodeStockResponse) GetInStock() int64 {
@@ -2034,7 +2096,7 @@ type RevokeCodeRequest struct {
 
 func (x *RevokeCodeRequest) Reset() {
 	*x = RevokeCodeRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[22]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2046,7 +2108,7 @@ func (x *RevokeCodeRequest) String() string {
 func (*RevokeCodeRequest) ProtoMessage() {}
 
 func (x *RevokeCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[22]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2059,7 +2121,7 @@ func (x *RevokeCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCodeRequest.ProtoReflect.Descriptor instead.
 func (*RevokeCodeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{22}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RevokeCodeRequest) GetCodeId() string {
@@ -2095,7 +2157,7 @@ type RevokeCodeResponse struct {
 
 func (x *RevokeCodeResponse) Reset() {
 	*x = RevokeCodeResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[23]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2107,7 +2169,7 @@ func (x *RevokeCodeResponse) String() string {
 func (*RevokeCodeResponse) ProtoMessage() {}
 
 func (x *RevokeCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[23]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2120,7 +2182,7 @@ func (x *RevokeCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCodeResponse.ProtoReflect.Descriptor instead.
 func (*RevokeCodeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{23}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RevokeCodeResponse) GetCoupon() *Coupon {
@@ -2160,7 +2222,7 @@ type GenerateCodesRequest struct {
 
 func (x *GenerateCodesRequest) Reset() {
 	*x = GenerateCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[24]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2172,7 +2234,7 @@ func (x *GenerateCodesRequest) String() string {
 func (*GenerateCodesRequest) ProtoMessage() {}
 
 func (x *GenerateCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[24]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2185,7 +2247,7 @@ func (x *GenerateCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GenerateCodesRequest.ProtoReflect.Descriptor instead.
 func (*GenerateCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{24}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *GenerateCodesRequest) GetBudget() string {
@@ -2233,7 +2295,7 @@ type GenerateCodesResponse struct {
 
 func (x *GenerateCodesResponse) Reset() {
 	*x = GenerateCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[25]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2245,7 +2307,7 @@ func (x *GenerateCodesResponse) String() string {
 func (*GenerateCodesResponse) ProtoMessage() {}
 
 func (x *GenerateCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[25]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2258,7 +2320,7 @@ func (x *GenerateCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GenerateCodesResponse.ProtoReflect.Descriptor instead.
 func (*GenerateCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{25}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *GenerateCodesResponse) GetBatch() *CodeBatch {
@@ -2292,7 +2354,7 @@ type ImportCodesRequest struct {
 
 func (x *ImportCodesRequest) Reset() {
 	*x = ImportCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[26]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2304,7 +2366,7 @@ func (x *ImportCodesRequest) String() string {
 func (*ImportCodesRequest) ProtoMessage() {}
 
 func (x *ImportCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[26]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2317,7 +2379,7 @@ func (x *ImportCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCodesRequest.ProtoReflect.Descriptor instead.
 func (*ImportCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{26}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ImportCodesRequest) GetBudget() string {
@@ -2372,7 +2434,7 @@ type ImportCodesResponse struct {
 
 func (x *ImportCodesResponse) Reset() {
 	*x = ImportCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[27]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2384,7 +2446,7 @@ func (x *ImportCodesResponse) String() string {
 func (*ImportCodesResponse) ProtoMessage() {}
 
 func (x *ImportCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[27]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2397,7 +2459,7 @@ func (x *ImportCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCodesResponse.ProtoReflect.Descriptor instead.
 func (*ImportCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{27}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ImportCodesResponse) GetBatch() *CodeBatch {
@@ -2433,7 +2495,7 @@ type IssueCodesRequest struct {
 
 func (x *IssueCodesRequest) Reset() {
 	*x = IssueCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[28]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2445,7 +2507,7 @@ func (x *IssueCodesRequest) String() string {
 func (*IssueCodesRequest) ProtoMessage() {}
 
 func (x *IssueCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[28]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2458,7 +2520,7 @@ func (x *IssueCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueCodesRequest.ProtoReflect.Descriptor instead.
 func (*IssueCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{28}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *IssueCodesRequest) GetBudget() string {
@@ -2520,7 +2582,7 @@ type IssueCodesResponse struct {
 
 func (x *IssueCodesResponse) Reset() {
 	*x = IssueCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[29]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2532,7 +2594,7 @@ func (x *IssueCodesResponse) String() string {
 func (*IssueCodesResponse) ProtoMessage() {}
 
 func (x *IssueCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[29]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2545,7 +2607,7 @@ func (x *IssueCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueCodesResponse.ProtoReflect.Descriptor instead.
 func (*IssueCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{29}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *IssueCodesResponse) GetBatch() *CodeBatch {
@@ -2571,7 +2633,7 @@ type GetCodeBatchRequest struct {
 
 func (x *GetCodeBatchRequest) Reset() {
 	*x = GetCodeBatchRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[30]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2583,7 +2645,7 @@ func (x *GetCodeBatchRequest) String() string {
 func (*GetCodeBatchRequest) ProtoMessage() {}
 
 func (x *GetCodeBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[30]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2596,7 +2658,7 @@ func (x *GetCodeBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeBatchRequest.ProtoReflect.Descriptor instead.
 func (*GetCodeBatchRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{30}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetCodeBatchRequest) GetBatchId() string {
@@ -2615,7 +2677,7 @@ type GetCodeBatchResponse struct {
 
 func (x *GetCodeBatchResponse) Reset() {
 	*x = GetCodeBatchResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[31]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2627,7 +2689,7 @@ func (x *GetCodeBatchResponse) String() string {
 func (*GetCodeBatchResponse) ProtoMessage() {}
 
 func (x *GetCodeBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[31]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2640,7 +2702,7 @@ func (x *GetCodeBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeBatchResponse.ProtoReflect.Descriptor instead.
 func (*GetCodeBatchResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{31}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *GetCodeBatchResponse) GetBatch() *CodeBatch {
@@ -2663,7 +2725,7 @@ type ListCodeBatchesRequest struct {
 
 func (x *ListCodeBatchesRequest) Reset() {
 	*x = ListCodeBatchesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[32]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2675,7 +2737,7 @@ func (x *ListCodeBatchesRequest) String() string {
 func (*ListCodeBatchesRequest) ProtoMessage() {}
 
 func (x *ListCodeBatchesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[32]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2688,7 +2750,7 @@ func (x *ListCodeBatchesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCodeBatchesRequest.ProtoReflect.Descriptor instead.
 func (*ListCodeBatchesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{32}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListCodeBatchesRequest) GetBudget() string {
@@ -2723,7 +2785,7 @@ type ListCodeBatchesResponse struct {
 
 func (x *ListCodeBatchesResponse) Reset() {
 	*x = ListCodeBatchesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[33]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2735,7 +2797,7 @@ func (x *ListCodeBatchesResponse) String() string {
 func (*ListCodeBatchesResponse) ProtoMessage() {}
 
 func (x *ListCodeBatchesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[33]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2748,7 +2810,7 @@ func (x *ListCodeBatchesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCodeBatchesResponse.ProtoReflect.Descriptor instead.
 func (*ListCodeBatchesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{33}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListCodeBatchesResponse) GetBatches() []*CodeBatch {
@@ -2775,7 +2837,7 @@ type CancelCodeBatchRequest struct {
 
 func (x *CancelCodeBatchRequest) Reset() {
 	*x = CancelCodeBatchRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[34]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2787,7 +2849,7 @@ func (x *CancelCodeBatchRequest) String() string {
 func (*CancelCodeBatchRequest) ProtoMessage() {}
 
 func (x *CancelCodeBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[34]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2800,7 +2862,7 @@ func (x *CancelCodeBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCodeBatchRequest.ProtoReflect.Descriptor instead.
 func (*CancelCodeBatchRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{34}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CancelCodeBatchRequest) GetBatchId() string {
@@ -2827,7 +2889,7 @@ type CancelCodeBatchResponse struct {
 
 func (x *CancelCodeBatchResponse) Reset() {
 	*x = CancelCodeBatchResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[35]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2839,7 +2901,7 @@ func (x *CancelCodeBatchResponse) String() string {
 func (*CancelCodeBatchResponse) ProtoMessage() {}
 
 func (x *CancelCodeBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[35]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2852,7 +2914,7 @@ func (x *CancelCodeBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCodeBatchResponse.ProtoReflect.Descriptor instead.
 func (*CancelCodeBatchResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{35}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *CancelCodeBatchResponse) GetBatch() *CodeBatch {
@@ -2893,7 +2955,7 @@ type UpdateCodeRequest struct {
 
 func (x *UpdateCodeRequest) Reset() {
 	*x = UpdateCodeRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[36]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2905,7 +2967,7 @@ func (x *UpdateCodeRequest) String() string {
 func (*UpdateCodeRequest) ProtoMessage() {}
 
 func (x *UpdateCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[36]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2918,7 +2980,7 @@ func (x *UpdateCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateCodeRequest.ProtoReflect.Descriptor instead.
 func (*UpdateCodeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{36}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *UpdateCodeRequest) GetCodeId() string {
@@ -3002,7 +3064,7 @@ type UpdateCodeResponse struct {
 
 func (x *UpdateCodeResponse) Reset() {
 	*x = UpdateCodeResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[37]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3014,7 +3076,7 @@ func (x *UpdateCodeResponse) String() string {
 func (*UpdateCodeResponse) ProtoMessage() {}
 
 func (x *UpdateCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[37]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3027,7 +3089,7 @@ func (x *UpdateCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateCodeResponse.ProtoReflect.Descriptor instead.
 func (*UpdateCodeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{37}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *UpdateCodeResponse) GetCoupon() *Coupon {
@@ -3056,7 +3118,7 @@ type UpdateCodeBatchRequest struct {
 
 func (x *UpdateCodeBatchRequest) Reset() {
 	*x = UpdateCodeBatchRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[38]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3068,7 +3130,7 @@ func (x *UpdateCodeBatchRequest) String() string {
 func (*UpdateCodeBatchRequest) ProtoMessage() {}
 
 func (x *UpdateCodeBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[38]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3081,7 +3143,7 @@ func (x *UpdateCodeBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateCodeBatchRequest.ProtoReflect.Descriptor instead.
 func (*UpdateCodeBatchRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{38}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *UpdateCodeBatchRequest) GetBatchId() string {
@@ -3114,7 +3176,7 @@ type UpdateCodeBatchResponse struct {
 
 func (x *UpdateCodeBatchResponse) Reset() {
 	*x = UpdateCodeBatchResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[39]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3126,7 +3188,7 @@ func (x *UpdateCodeBatchResponse) String() string {
 func (*UpdateCodeBatchResponse) ProtoMessage() {}
 
 func (x *UpdateCodeBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[39]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3139,7 +3201,7 @@ func (x *UpdateCodeBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateCodeBatchResponse.ProtoReflect.Descriptor instead.
 func (*UpdateCodeBatchResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{39}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *UpdateCodeBatchResponse) GetBatch() *CodeBatch {
@@ -3162,7 +3224,7 @@ type FindGiftCardsRequest struct {
 
 func (x *FindGiftCardsRequest) Reset() {
 	*x = FindGiftCardsRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[40]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3174,7 +3236,7 @@ func (x *FindGiftCardsRequest) String() string {
 func (*FindGiftCardsRequest) ProtoMessage() {}
 
 func (x *FindGiftCardsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[40]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3187,7 +3249,7 @@ func (x *FindGiftCardsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindGiftCardsRequest.ProtoReflect.Descriptor instead.
 func (*FindGiftCardsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{40}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *FindGiftCardsRequest) GetSuffix() string {
@@ -3222,7 +3284,7 @@ type FindGiftCardsResponse struct {
 
 func (x *FindGiftCardsResponse) Reset() {
 	*x = FindGiftCardsResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[41]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3234,7 +3296,7 @@ func (x *FindGiftCardsResponse) String() string {
 func (*FindGiftCardsResponse) ProtoMessage() {}
 
 func (x *FindGiftCardsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[41]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3247,7 +3309,7 @@ func (x *FindGiftCardsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindGiftCardsResponse.ProtoReflect.Descriptor instead.
 func (*FindGiftCardsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{41}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *FindGiftCardsResponse) GetCoupons() []*Coupon {
@@ -3273,7 +3335,7 @@ type GetCodeRedemptionsRequest struct {
 
 func (x *GetCodeRedemptionsRequest) Reset() {
 	*x = GetCodeRedemptionsRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[42]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3285,7 +3347,7 @@ func (x *GetCodeRedemptionsRequest) String() string {
 func (*GetCodeRedemptionsRequest) ProtoMessage() {}
 
 func (x *GetCodeRedemptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[42]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3298,7 +3360,7 @@ func (x *GetCodeRedemptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeRedemptionsRequest.ProtoReflect.Descriptor instead.
 func (*GetCodeRedemptionsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{42}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *GetCodeRedemptionsRequest) GetBudget() string {
@@ -3322,7 +3384,7 @@ type GetCodeRedemptionsResponse struct {
 
 func (x *GetCodeRedemptionsResponse) Reset() {
 	*x = GetCodeRedemptionsResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[43]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3334,7 +3396,7 @@ func (x *GetCodeRedemptionsResponse) String() string {
 func (*GetCodeRedemptionsResponse) ProtoMessage() {}
 
 func (x *GetCodeRedemptionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[43]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3347,7 +3409,7 @@ func (x *GetCodeRedemptionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeRedemptionsResponse.ProtoReflect.Descriptor instead.
 func (*GetCodeRedemptionsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{43}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *GetCodeRedemptionsResponse) GetRedemptions() int64 {
@@ -3465,7 +3527,7 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\x06budget\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06budget\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9d\x03\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd5\x03\n" +
 	"\x11CheckCodeResponse\x12\x14\n" +
 	"\x05valid\x18\x01 \x01(\bR\x05valid\x124\n" +
 	"\trejection\x18\x02 \x01(\v2\x16.coffer.v1.ErrorDetailR\trejection\x12\x17\n" +
@@ -3479,9 +3541,14 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"expireTime\x12#\n" +
 	"\rbalance_minor\x18\n" +
 	" \x01(\x03R\fbalanceMinor\x12\x1a\n" +
-	"\bdecimals\x18\v \x01(\rR\bdecimalsB\f\n" +
+	"\bdecimals\x18\v \x01(\rR\bdecimals\x126\n" +
+	"\bexpiring\x18\f \x03(\v2\x1a.coffer.v1.ExpiringCreditsR\bexpiringB\f\n" +
 	"\n" +
-	"_uses_left\"w\n" +
+	"_uses_left\"q\n" +
+	"\x0fExpiringCredits\x12!\n" +
+	"\famount_minor\x18\x01 \x01(\x03R\vamountMinor\x12;\n" +
+	"\vexpire_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"expireTime\"w\n" +
 	"\x0eGetCodeRequest\x12!\n" +
 	"\acode_id\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x06codeId\x12\x1c\n" +
 	"\x04code\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x04code\x12$\n" +
@@ -3719,7 +3786,7 @@ func file_coffer_v1_coupon_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_coupon_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_coffer_v1_coupon_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_coffer_v1_coupon_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
 var file_coffer_v1_coupon_proto_goTypes = []any{
 	(CodeKind)(0),                      // 0: coffer.v1.CodeKind
 	(CodeState)(0),                     // 1: coffer.v1.CodeState
@@ -3734,151 +3801,154 @@ var file_coffer_v1_coupon_proto_goTypes = []any{
 	(*CreateCodeResponse)(nil),         // 10: coffer.v1.CreateCodeResponse
 	(*CheckCodeRequest)(nil),           // 11: coffer.v1.CheckCodeRequest
 	(*CheckCodeResponse)(nil),          // 12: coffer.v1.CheckCodeResponse
-	(*GetCodeRequest)(nil),             // 13: coffer.v1.GetCodeRequest
-	(*GetCodeResponse)(nil),            // 14: coffer.v1.GetCodeResponse
-	(*ListCodesRequest)(nil),           // 15: coffer.v1.ListCodesRequest
-	(*ListCodesResponse)(nil),          // 16: coffer.v1.ListCodesResponse
-	(*ListCustomerCodesRequest)(nil),   // 17: coffer.v1.ListCustomerCodesRequest
-	(*ListCustomerCodesResponse)(nil),  // 18: coffer.v1.ListCustomerCodesResponse
-	(*ClaimCodeRequest)(nil),           // 19: coffer.v1.ClaimCodeRequest
-	(*ClaimCodeResponse)(nil),          // 20: coffer.v1.ClaimCodeResponse
-	(*ClaimCodesRequest)(nil),          // 21: coffer.v1.ClaimCodesRequest
-	(*ClaimResult)(nil),                // 22: coffer.v1.ClaimResult
-	(*ClaimCodesResponse)(nil),         // 23: coffer.v1.ClaimCodesResponse
-	(*GetCodeStockRequest)(nil),        // 24: coffer.v1.GetCodeStockRequest
-	(*GetCodeStockResponse)(nil),       // 25: coffer.v1.GetCodeStockResponse
-	(*RevokeCodeRequest)(nil),          // 26: coffer.v1.RevokeCodeRequest
-	(*RevokeCodeResponse)(nil),         // 27: coffer.v1.RevokeCodeResponse
-	(*GenerateCodesRequest)(nil),       // 28: coffer.v1.GenerateCodesRequest
-	(*GenerateCodesResponse)(nil),      // 29: coffer.v1.GenerateCodesResponse
-	(*ImportCodesRequest)(nil),         // 30: coffer.v1.ImportCodesRequest
-	(*ImportCodesResponse)(nil),        // 31: coffer.v1.ImportCodesResponse
-	(*IssueCodesRequest)(nil),          // 32: coffer.v1.IssueCodesRequest
-	(*IssueCodesResponse)(nil),         // 33: coffer.v1.IssueCodesResponse
-	(*GetCodeBatchRequest)(nil),        // 34: coffer.v1.GetCodeBatchRequest
-	(*GetCodeBatchResponse)(nil),       // 35: coffer.v1.GetCodeBatchResponse
-	(*ListCodeBatchesRequest)(nil),     // 36: coffer.v1.ListCodeBatchesRequest
-	(*ListCodeBatchesResponse)(nil),    // 37: coffer.v1.ListCodeBatchesResponse
-	(*CancelCodeBatchRequest)(nil),     // 38: coffer.v1.CancelCodeBatchRequest
-	(*CancelCodeBatchResponse)(nil),    // 39: coffer.v1.CancelCodeBatchResponse
-	(*UpdateCodeRequest)(nil),          // 40: coffer.v1.UpdateCodeRequest
-	(*UpdateCodeResponse)(nil),         // 41: coffer.v1.UpdateCodeResponse
-	(*UpdateCodeBatchRequest)(nil),     // 42: coffer.v1.UpdateCodeBatchRequest
-	(*UpdateCodeBatchResponse)(nil),    // 43: coffer.v1.UpdateCodeBatchResponse
-	(*FindGiftCardsRequest)(nil),       // 44: coffer.v1.FindGiftCardsRequest
-	(*FindGiftCardsResponse)(nil),      // 45: coffer.v1.FindGiftCardsResponse
-	(*GetCodeRedemptionsRequest)(nil),  // 46: coffer.v1.GetCodeRedemptionsRequest
-	(*GetCodeRedemptionsResponse)(nil), // 47: coffer.v1.GetCodeRedemptionsResponse
-	nil,                                // 48: coffer.v1.CheckCodeRequest.AttributesEntry
-	(*timestamppb.Timestamp)(nil),      // 49: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),        // 50: google.protobuf.Duration
-	(*LimitException)(nil),             // 51: coffer.v1.LimitException
-	(*ErrorDetail)(nil),                // 52: coffer.v1.ErrorDetail
-	(*LimitUsage)(nil),                 // 53: coffer.v1.LimitUsage
-	(*CommandError)(nil),               // 54: coffer.v1.CommandError
-	(*RegionConfirmations)(nil),        // 55: coffer.v1.RegionConfirmations
+	(*ExpiringCredits)(nil),            // 13: coffer.v1.ExpiringCredits
+	(*GetCodeRequest)(nil),             // 14: coffer.v1.GetCodeRequest
+	(*GetCodeResponse)(nil),            // 15: coffer.v1.GetCodeResponse
+	(*ListCodesRequest)(nil),           // 16: coffer.v1.ListCodesRequest
+	(*ListCodesResponse)(nil),          // 17: coffer.v1.ListCodesResponse
+	(*ListCustomerCodesRequest)(nil),   // 18: coffer.v1.ListCustomerCodesRequest
+	(*ListCustomerCodesResponse)(nil),  // 19: coffer.v1.ListCustomerCodesResponse
+	(*ClaimCodeRequest)(nil),           // 20: coffer.v1.ClaimCodeRequest
+	(*ClaimCodeResponse)(nil),          // 21: coffer.v1.ClaimCodeResponse
+	(*ClaimCodesRequest)(nil),          // 22: coffer.v1.ClaimCodesRequest
+	(*ClaimResult)(nil),                // 23: coffer.v1.ClaimResult
+	(*ClaimCodesResponse)(nil),         // 24: coffer.v1.ClaimCodesResponse
+	(*GetCodeStockRequest)(nil),        // 25: coffer.v1.GetCodeStockRequest
+	(*GetCodeStockResponse)(nil),       // 26: coffer.v1.GetCodeStockResponse
+	(*RevokeCodeRequest)(nil),          // 27: coffer.v1.RevokeCodeRequest
+	(*RevokeCodeResponse)(nil),         // 28: coffer.v1.RevokeCodeResponse
+	(*GenerateCodesRequest)(nil),       // 29: coffer.v1.GenerateCodesRequest
+	(*GenerateCodesResponse)(nil),      // 30: coffer.v1.GenerateCodesResponse
+	(*ImportCodesRequest)(nil),         // 31: coffer.v1.ImportCodesRequest
+	(*ImportCodesResponse)(nil),        // 32: coffer.v1.ImportCodesResponse
+	(*IssueCodesRequest)(nil),          // 33: coffer.v1.IssueCodesRequest
+	(*IssueCodesResponse)(nil),         // 34: coffer.v1.IssueCodesResponse
+	(*GetCodeBatchRequest)(nil),        // 35: coffer.v1.GetCodeBatchRequest
+	(*GetCodeBatchResponse)(nil),       // 36: coffer.v1.GetCodeBatchResponse
+	(*ListCodeBatchesRequest)(nil),     // 37: coffer.v1.ListCodeBatchesRequest
+	(*ListCodeBatchesResponse)(nil),    // 38: coffer.v1.ListCodeBatchesResponse
+	(*CancelCodeBatchRequest)(nil),     // 39: coffer.v1.CancelCodeBatchRequest
+	(*CancelCodeBatchResponse)(nil),    // 40: coffer.v1.CancelCodeBatchResponse
+	(*UpdateCodeRequest)(nil),          // 41: coffer.v1.UpdateCodeRequest
+	(*UpdateCodeResponse)(nil),         // 42: coffer.v1.UpdateCodeResponse
+	(*UpdateCodeBatchRequest)(nil),     // 43: coffer.v1.UpdateCodeBatchRequest
+	(*UpdateCodeBatchResponse)(nil),    // 44: coffer.v1.UpdateCodeBatchResponse
+	(*FindGiftCardsRequest)(nil),       // 45: coffer.v1.FindGiftCardsRequest
+	(*FindGiftCardsResponse)(nil),      // 46: coffer.v1.FindGiftCardsResponse
+	(*GetCodeRedemptionsRequest)(nil),  // 47: coffer.v1.GetCodeRedemptionsRequest
+	(*GetCodeRedemptionsResponse)(nil), // 48: coffer.v1.GetCodeRedemptionsResponse
+	nil,                                // 49: coffer.v1.CheckCodeRequest.AttributesEntry
+	(*timestamppb.Timestamp)(nil),      // 50: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),        // 51: google.protobuf.Duration
+	(*LimitException)(nil),             // 52: coffer.v1.LimitException
+	(*ErrorDetail)(nil),                // 53: coffer.v1.ErrorDetail
+	(*LimitUsage)(nil),                 // 54: coffer.v1.LimitUsage
+	(*CommandError)(nil),               // 55: coffer.v1.CommandError
+	(*RegionConfirmations)(nil),        // 56: coffer.v1.RegionConfirmations
 }
 var file_coffer_v1_coupon_proto_depIdxs = []int32{
-	49, // 0: coffer.v1.CodeTerms.start_time:type_name -> google.protobuf.Timestamp
-	49, // 1: coffer.v1.CodeTerms.end_time:type_name -> google.protobuf.Timestamp
-	50, // 2: coffer.v1.CodeTerms.valid_for:type_name -> google.protobuf.Duration
-	50, // 3: coffer.v1.CodeTerms.notice:type_name -> google.protobuf.Duration
+	50, // 0: coffer.v1.CodeTerms.start_time:type_name -> google.protobuf.Timestamp
+	50, // 1: coffer.v1.CodeTerms.end_time:type_name -> google.protobuf.Timestamp
+	51, // 2: coffer.v1.CodeTerms.valid_for:type_name -> google.protobuf.Duration
+	51, // 3: coffer.v1.CodeTerms.notice:type_name -> google.protobuf.Duration
 	0,  // 4: coffer.v1.Coupon.kind:type_name -> coffer.v1.CodeKind
 	1,  // 5: coffer.v1.Coupon.state:type_name -> coffer.v1.CodeState
 	4,  // 6: coffer.v1.Coupon.terms:type_name -> coffer.v1.CodeTerms
-	49, // 7: coffer.v1.Coupon.assign_time:type_name -> google.protobuf.Timestamp
+	50, // 7: coffer.v1.Coupon.assign_time:type_name -> google.protobuf.Timestamp
 	5,  // 8: coffer.v1.Coupon.eligibility:type_name -> coffer.v1.Eligibility
-	49, // 9: coffer.v1.Coupon.expire_time:type_name -> google.protobuf.Timestamp
-	49, // 10: coffer.v1.Coupon.create_time:type_name -> google.protobuf.Timestamp
-	51, // 11: coffer.v1.Coupon.exceptions:type_name -> coffer.v1.LimitException
+	50, // 9: coffer.v1.Coupon.expire_time:type_name -> google.protobuf.Timestamp
+	50, // 10: coffer.v1.Coupon.create_time:type_name -> google.protobuf.Timestamp
+	52, // 11: coffer.v1.Coupon.exceptions:type_name -> coffer.v1.LimitException
 	2,  // 12: coffer.v1.CodeBatch.kind:type_name -> coffer.v1.CodeBatchKind
 	3,  // 13: coffer.v1.CodeBatch.state:type_name -> coffer.v1.CodeBatchState
 	4,  // 14: coffer.v1.CodeBatch.terms:type_name -> coffer.v1.CodeTerms
-	49, // 15: coffer.v1.CodeBatch.create_time:type_name -> google.protobuf.Timestamp
-	49, // 16: coffer.v1.CodeBatch.end_time:type_name -> google.protobuf.Timestamp
+	50, // 15: coffer.v1.CodeBatch.create_time:type_name -> google.protobuf.Timestamp
+	50, // 16: coffer.v1.CodeBatch.end_time:type_name -> google.protobuf.Timestamp
 	0,  // 17: coffer.v1.CreateCodeRequest.kind:type_name -> coffer.v1.CodeKind
 	4,  // 18: coffer.v1.CreateCodeRequest.terms:type_name -> coffer.v1.CodeTerms
 	6,  // 19: coffer.v1.CreateCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	48, // 20: coffer.v1.CheckCodeRequest.attributes:type_name -> coffer.v1.CheckCodeRequest.AttributesEntry
-	52, // 21: coffer.v1.CheckCodeResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	49, // 20: coffer.v1.CheckCodeRequest.attributes:type_name -> coffer.v1.CheckCodeRequest.AttributesEntry
+	53, // 21: coffer.v1.CheckCodeResponse.rejection:type_name -> coffer.v1.ErrorDetail
 	0,  // 22: coffer.v1.CheckCodeResponse.kind:type_name -> coffer.v1.CodeKind
-	49, // 23: coffer.v1.CheckCodeResponse.expire_time:type_name -> google.protobuf.Timestamp
-	6,  // 24: coffer.v1.GetCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	53, // 25: coffer.v1.GetCodeResponse.usage:type_name -> coffer.v1.LimitUsage
-	1,  // 26: coffer.v1.ListCodesRequest.state:type_name -> coffer.v1.CodeState
-	6,  // 27: coffer.v1.ListCodesResponse.coupons:type_name -> coffer.v1.Coupon
-	1,  // 28: coffer.v1.ListCustomerCodesRequest.state:type_name -> coffer.v1.CodeState
-	6,  // 29: coffer.v1.ListCustomerCodesResponse.coupons:type_name -> coffer.v1.Coupon
-	5,  // 30: coffer.v1.ClaimCodeRequest.eligibility:type_name -> coffer.v1.Eligibility
-	6,  // 31: coffer.v1.ClaimCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	19, // 32: coffer.v1.ClaimCodesRequest.claims:type_name -> coffer.v1.ClaimCodeRequest
-	20, // 33: coffer.v1.ClaimResult.claim:type_name -> coffer.v1.ClaimCodeResponse
-	54, // 34: coffer.v1.ClaimResult.error:type_name -> coffer.v1.CommandError
-	22, // 35: coffer.v1.ClaimCodesResponse.results:type_name -> coffer.v1.ClaimResult
-	6,  // 36: coffer.v1.RevokeCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	55, // 37: coffer.v1.RevokeCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	4,  // 38: coffer.v1.GenerateCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	7,  // 39: coffer.v1.GenerateCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	4,  // 40: coffer.v1.ImportCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	8,  // 41: coffer.v1.ImportCodesRequest.rows:type_name -> coffer.v1.CodeRow
-	7,  // 42: coffer.v1.ImportCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	4,  // 43: coffer.v1.IssueCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	8,  // 44: coffer.v1.IssueCodesRequest.rows:type_name -> coffer.v1.CodeRow
-	7,  // 45: coffer.v1.IssueCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	7,  // 46: coffer.v1.GetCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	7,  // 47: coffer.v1.ListCodeBatchesResponse.batches:type_name -> coffer.v1.CodeBatch
-	7,  // 48: coffer.v1.CancelCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	49, // 49: coffer.v1.UpdateCodeRequest.start_time:type_name -> google.protobuf.Timestamp
-	49, // 50: coffer.v1.UpdateCodeRequest.end_time:type_name -> google.protobuf.Timestamp
-	51, // 51: coffer.v1.UpdateCodeRequest.exceptions:type_name -> coffer.v1.LimitException
-	6,  // 52: coffer.v1.UpdateCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	55, // 53: coffer.v1.UpdateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	7,  // 54: coffer.v1.UpdateCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	6,  // 55: coffer.v1.FindGiftCardsResponse.coupons:type_name -> coffer.v1.Coupon
-	6,  // 56: coffer.v1.GetCodeRedemptionsResponse.top:type_name -> coffer.v1.Coupon
-	9,  // 57: coffer.v1.CouponService.CreateCode:input_type -> coffer.v1.CreateCodeRequest
-	11, // 58: coffer.v1.CouponService.CheckCode:input_type -> coffer.v1.CheckCodeRequest
-	13, // 59: coffer.v1.CouponService.GetCode:input_type -> coffer.v1.GetCodeRequest
-	15, // 60: coffer.v1.CouponService.ListCodes:input_type -> coffer.v1.ListCodesRequest
-	17, // 61: coffer.v1.CouponService.ListCustomerCodes:input_type -> coffer.v1.ListCustomerCodesRequest
-	19, // 62: coffer.v1.CouponService.ClaimCode:input_type -> coffer.v1.ClaimCodeRequest
-	21, // 63: coffer.v1.CouponService.ClaimCodes:input_type -> coffer.v1.ClaimCodesRequest
-	24, // 64: coffer.v1.CouponService.GetCodeStock:input_type -> coffer.v1.GetCodeStockRequest
-	26, // 65: coffer.v1.CouponService.RevokeCode:input_type -> coffer.v1.RevokeCodeRequest
-	40, // 66: coffer.v1.CouponService.UpdateCode:input_type -> coffer.v1.UpdateCodeRequest
-	44, // 67: coffer.v1.CouponService.FindGiftCards:input_type -> coffer.v1.FindGiftCardsRequest
-	46, // 68: coffer.v1.CouponService.GetCodeRedemptions:input_type -> coffer.v1.GetCodeRedemptionsRequest
-	28, // 69: coffer.v1.CouponService.GenerateCodes:input_type -> coffer.v1.GenerateCodesRequest
-	30, // 70: coffer.v1.CouponService.ImportCodes:input_type -> coffer.v1.ImportCodesRequest
-	32, // 71: coffer.v1.CouponService.IssueCodes:input_type -> coffer.v1.IssueCodesRequest
-	34, // 72: coffer.v1.CouponService.GetCodeBatch:input_type -> coffer.v1.GetCodeBatchRequest
-	36, // 73: coffer.v1.CouponService.ListCodeBatches:input_type -> coffer.v1.ListCodeBatchesRequest
-	42, // 74: coffer.v1.CouponService.UpdateCodeBatch:input_type -> coffer.v1.UpdateCodeBatchRequest
-	38, // 75: coffer.v1.CouponService.CancelCodeBatch:input_type -> coffer.v1.CancelCodeBatchRequest
-	10, // 76: coffer.v1.CouponService.CreateCode:output_type -> coffer.v1.CreateCodeResponse
-	12, // 77: coffer.v1.CouponService.CheckCode:output_type -> coffer.v1.CheckCodeResponse
-	14, // 78: coffer.v1.CouponService.GetCode:output_type -> coffer.v1.GetCodeResponse
-	16, // 79: coffer.v1.CouponService.ListCodes:output_type -> coffer.v1.ListCodesResponse
-	18, // 80: coffer.v1.CouponService.ListCustomerCodes:output_type -> coffer.v1.ListCustomerCodesResponse
-	20, // 81: coffer.v1.CouponService.ClaimCode:output_type -> coffer.v1.ClaimCodeResponse
-	23, // 82: coffer.v1.CouponService.ClaimCodes:output_type -> coffer.v1.ClaimCodesResponse
-	25, // 83: coffer.v1.CouponService.GetCodeStock:output_type -> coffer.v1.GetCodeStockResponse
-	27, // 84: coffer.v1.CouponService.RevokeCode:output_type -> coffer.v1.RevokeCodeResponse
-	41, // 85: coffer.v1.CouponService.UpdateCode:output_type -> coffer.v1.UpdateCodeResponse
-	45, // 86: coffer.v1.CouponService.FindGiftCards:output_type -> coffer.v1.FindGiftCardsResponse
-	47, // 87: coffer.v1.CouponService.GetCodeRedemptions:output_type -> coffer.v1.GetCodeRedemptionsResponse
-	29, // 88: coffer.v1.CouponService.GenerateCodes:output_type -> coffer.v1.GenerateCodesResponse
-	31, // 89: coffer.v1.CouponService.ImportCodes:output_type -> coffer.v1.ImportCodesResponse
-	33, // 90: coffer.v1.CouponService.IssueCodes:output_type -> coffer.v1.IssueCodesResponse
-	35, // 91: coffer.v1.CouponService.GetCodeBatch:output_type -> coffer.v1.GetCodeBatchResponse
-	37, // 92: coffer.v1.CouponService.ListCodeBatches:output_type -> coffer.v1.ListCodeBatchesResponse
-	43, // 93: coffer.v1.CouponService.UpdateCodeBatch:output_type -> coffer.v1.UpdateCodeBatchResponse
-	39, // 94: coffer.v1.CouponService.CancelCodeBatch:output_type -> coffer.v1.CancelCodeBatchResponse
-	76, // [76:95] is the sub-list for method output_type
-	57, // [57:76] is the sub-list for method input_type
-	57, // [57:57] is the sub-list for extension type_name
-	57, // [57:57] is the sub-list for extension extendee
-	0,  // [0:57] is the sub-list for field type_name
+	50, // 23: coffer.v1.CheckCodeResponse.expire_time:type_name -> google.protobuf.Timestamp
+	13, // 24: coffer.v1.CheckCodeResponse.expiring:type_name -> coffer.v1.ExpiringCredits
+	50, // 25: coffer.v1.ExpiringCredits.expire_time:type_name -> google.protobuf.Timestamp
+	6,  // 26: coffer.v1.GetCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	54, // 27: coffer.v1.GetCodeResponse.usage:type_name -> coffer.v1.LimitUsage
+	1,  // 28: coffer.v1.ListCodesRequest.state:type_name -> coffer.v1.CodeState
+	6,  // 29: coffer.v1.ListCodesResponse.coupons:type_name -> coffer.v1.Coupon
+	1,  // 30: coffer.v1.ListCustomerCodesRequest.state:type_name -> coffer.v1.CodeState
+	6,  // 31: coffer.v1.ListCustomerCodesResponse.coupons:type_name -> coffer.v1.Coupon
+	5,  // 32: coffer.v1.ClaimCodeRequest.eligibility:type_name -> coffer.v1.Eligibility
+	6,  // 33: coffer.v1.ClaimCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	20, // 34: coffer.v1.ClaimCodesRequest.claims:type_name -> coffer.v1.ClaimCodeRequest
+	21, // 35: coffer.v1.ClaimResult.claim:type_name -> coffer.v1.ClaimCodeResponse
+	55, // 36: coffer.v1.ClaimResult.error:type_name -> coffer.v1.CommandError
+	23, // 37: coffer.v1.ClaimCodesResponse.results:type_name -> coffer.v1.ClaimResult
+	6,  // 38: coffer.v1.RevokeCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	56, // 39: coffer.v1.RevokeCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	4,  // 40: coffer.v1.GenerateCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	7,  // 41: coffer.v1.GenerateCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	4,  // 42: coffer.v1.ImportCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	8,  // 43: coffer.v1.ImportCodesRequest.rows:type_name -> coffer.v1.CodeRow
+	7,  // 44: coffer.v1.ImportCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	4,  // 45: coffer.v1.IssueCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	8,  // 46: coffer.v1.IssueCodesRequest.rows:type_name -> coffer.v1.CodeRow
+	7,  // 47: coffer.v1.IssueCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	7,  // 48: coffer.v1.GetCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	7,  // 49: coffer.v1.ListCodeBatchesResponse.batches:type_name -> coffer.v1.CodeBatch
+	7,  // 50: coffer.v1.CancelCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	50, // 51: coffer.v1.UpdateCodeRequest.start_time:type_name -> google.protobuf.Timestamp
+	50, // 52: coffer.v1.UpdateCodeRequest.end_time:type_name -> google.protobuf.Timestamp
+	52, // 53: coffer.v1.UpdateCodeRequest.exceptions:type_name -> coffer.v1.LimitException
+	6,  // 54: coffer.v1.UpdateCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	56, // 55: coffer.v1.UpdateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	7,  // 56: coffer.v1.UpdateCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	6,  // 57: coffer.v1.FindGiftCardsResponse.coupons:type_name -> coffer.v1.Coupon
+	6,  // 58: coffer.v1.GetCodeRedemptionsResponse.top:type_name -> coffer.v1.Coupon
+	9,  // 59: coffer.v1.CouponService.CreateCode:input_type -> coffer.v1.CreateCodeRequest
+	11, // 60: coffer.v1.CouponService.CheckCode:input_type -> coffer.v1.CheckCodeRequest
+	14, // 61: coffer.v1.CouponService.GetCode:input_type -> coffer.v1.GetCodeRequest
+	16, // 62: coffer.v1.CouponService.ListCodes:input_type -> coffer.v1.ListCodesRequest
+	18, // 63: coffer.v1.CouponService.ListCustomerCodes:input_type -> coffer.v1.ListCustomerCodesRequest
+	20, // 64: coffer.v1.CouponService.ClaimCode:input_type -> coffer.v1.ClaimCodeRequest
+	22, // 65: coffer.v1.CouponService.ClaimCodes:input_type -> coffer.v1.ClaimCodesRequest
+	25, // 66: coffer.v1.CouponService.GetCodeStock:input_type -> coffer.v1.GetCodeStockRequest
+	27, // 67: coffer.v1.CouponService.RevokeCode:input_type -> coffer.v1.RevokeCodeRequest
+	41, // 68: coffer.v1.CouponService.UpdateCode:input_type -> coffer.v1.UpdateCodeRequest
+	45, // 69: coffer.v1.CouponService.FindGiftCards:input_type -> coffer.v1.FindGiftCardsRequest
+	47, // 70: coffer.v1.CouponService.GetCodeRedemptions:input_type -> coffer.v1.GetCodeRedemptionsRequest
+	29, // 71: coffer.v1.CouponService.GenerateCodes:input_type -> coffer.v1.GenerateCodesRequest
+	31, // 72: coffer.v1.CouponService.ImportCodes:input_type -> coffer.v1.ImportCodesRequest
+	33, // 73: coffer.v1.CouponService.IssueCodes:input_type -> coffer.v1.IssueCodesRequest
+	35, // 74: coffer.v1.CouponService.GetCodeBatch:input_type -> coffer.v1.GetCodeBatchRequest
+	37, // 75: coffer.v1.CouponService.ListCodeBatches:input_type -> coffer.v1.ListCodeBatchesRequest
+	43, // 76: coffer.v1.CouponService.UpdateCodeBatch:input_type -> coffer.v1.UpdateCodeBatchRequest
+	39, // 77: coffer.v1.CouponService.CancelCodeBatch:input_type -> coffer.v1.CancelCodeBatchRequest
+	10, // 78: coffer.v1.CouponService.CreateCode:output_type -> coffer.v1.CreateCodeResponse
+	12, // 79: coffer.v1.CouponService.CheckCode:output_type -> coffer.v1.CheckCodeResponse
+	15, // 80: coffer.v1.CouponService.GetCode:output_type -> coffer.v1.GetCodeResponse
+	17, // 81: coffer.v1.CouponService.ListCodes:output_type -> coffer.v1.ListCodesResponse
+	19, // 82: coffer.v1.CouponService.ListCustomerCodes:output_type -> coffer.v1.ListCustomerCodesResponse
+	21, // 83: coffer.v1.CouponService.ClaimCode:output_type -> coffer.v1.ClaimCodeResponse
+	24, // 84: coffer.v1.CouponService.ClaimCodes:output_type -> coffer.v1.ClaimCodesResponse
+	26, // 85: coffer.v1.CouponService.GetCodeStock:output_type -> coffer.v1.GetCodeStockResponse
+	28, // 86: coffer.v1.CouponService.RevokeCode:output_type -> coffer.v1.RevokeCodeResponse
+	42, // 87: coffer.v1.CouponService.UpdateCode:output_type -> coffer.v1.UpdateCodeResponse
+	46, // 88: coffer.v1.CouponService.FindGiftCards:output_type -> coffer.v1.FindGiftCardsResponse
+	48, // 89: coffer.v1.CouponService.GetCodeRedemptions:output_type -> coffer.v1.GetCodeRedemptionsResponse
+	30, // 90: coffer.v1.CouponService.GenerateCodes:output_type -> coffer.v1.GenerateCodesResponse
+	32, // 91: coffer.v1.CouponService.ImportCodes:output_type -> coffer.v1.ImportCodesResponse
+	34, // 92: coffer.v1.CouponService.IssueCodes:output_type -> coffer.v1.IssueCodesResponse
+	36, // 93: coffer.v1.CouponService.GetCodeBatch:output_type -> coffer.v1.GetCodeBatchResponse
+	38, // 94: coffer.v1.CouponService.ListCodeBatches:output_type -> coffer.v1.ListCodeBatchesResponse
+	44, // 95: coffer.v1.CouponService.UpdateCodeBatch:output_type -> coffer.v1.UpdateCodeBatchResponse
+	40, // 96: coffer.v1.CouponService.CancelCodeBatch:output_type -> coffer.v1.CancelCodeBatchResponse
+	78, // [78:97] is the sub-list for method output_type
+	59, // [59:78] is the sub-list for method input_type
+	59, // [59:59] is the sub-list for extension type_name
+	59, // [59:59] is the sub-list for extension extendee
+	0,  // [0:59] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_coupon_proto_init() }
@@ -3891,19 +3961,19 @@ func file_coffer_v1_coupon_proto_init() {
 	file_coffer_v1_types_proto_init()
 	file_coffer_v1_coupon_proto_msgTypes[0].OneofWrappers = []any{}
 	file_coffer_v1_coupon_proto_msgTypes[8].OneofWrappers = []any{}
-	file_coffer_v1_coupon_proto_msgTypes[18].OneofWrappers = []any{
+	file_coffer_v1_coupon_proto_msgTypes[19].OneofWrappers = []any{
 		(*ClaimResult_Claim)(nil),
 		(*ClaimResult_Error)(nil),
 	}
-	file_coffer_v1_coupon_proto_msgTypes[36].OneofWrappers = []any{}
-	file_coffer_v1_coupon_proto_msgTypes[38].OneofWrappers = []any{}
+	file_coffer_v1_coupon_proto_msgTypes[37].OneofWrappers = []any{}
+	file_coffer_v1_coupon_proto_msgTypes[39].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_coupon_proto_rawDesc), len(file_coffer_v1_coupon_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   45,
+			NumMessages:   46,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

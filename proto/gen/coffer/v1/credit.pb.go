@@ -307,7 +307,9 @@ type Wallet struct {
 	// The wallet that this one was merged into.
 	MergedInto string `protobuf:"bytes,20,opt,name=merged_into,json=mergedInto,proto3" json:"merged_into,omitempty"`
 	// When the last credits expire or have expired, which is the end of a gift card. Unset if some never do.
-	ExpireTime    *timestamppb.Timestamp `protobuf:"bytes,21,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
+	ExpireTime *timestamppb.Timestamp `protobuf:"bytes,21,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
+	// True if grants lists only those that are spent next. GetWallet always lists all.
+	MoreGrants    bool `protobuf:"varint,22,opt,name=more_grants,json=moreGrants,proto3" json:"more_grants,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -487,6 +489,13 @@ func (x *Wallet) GetExpireTime() *timestamppb.Timestamp {
 		return x.ExpireTime
 	}
 	return nil
+}
+
+func (x *Wallet) GetMoreGrants() bool {
+	if x != nil {
+		return x.MoreGrants
+	}
+	return false
 }
 
 // WalletPlan is a recurring grant. SetPlanRequest describes its terms.
@@ -960,7 +969,9 @@ type GrantRequest struct {
 	// When the credits expire. It must be in the future, and excludes expires_in.
 	ExpireTime *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
 	// Marks credits that the customer has not paid for, such as goodwill. Reports count all others as bought.
-	Free          bool `protobuf:"varint,10,opt,name=free,proto3" json:"free,omitempty"`
+	Free bool `protobuf:"varint,10,opt,name=free,proto3" json:"free,omitempty"`
+	// Publishes the note grant.expiring this long before the credits expire, if any are unspent. It requires an expiry.
+	Notice        *durationpb.Duration `protobuf:"bytes,11,opt,name=notice,proto3" json:"notice,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1065,6 +1076,13 @@ func (x *GrantRequest) GetFree() bool {
 	return false
 }
 
+func (x *GrantRequest) GetNotice() *durationpb.Duration {
+	if x != nil {
+		return x.Notice
+	}
+	return nil
+}
+
 type GrantResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Wallet        *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -1124,7 +1142,7 @@ type VoidGrantRequest struct {
 	IdempotencyKey string `protobuf:"bytes,2,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
 	// The idempotency key of the request that created the grant, or WalletPlan.grant.
 	Grant string `protobuf:"bytes,3,opt,name=grant,proto3" json:"grant,omitempty"`
-	// If true, only the unspent credits are removed. The grant must have an expiry, a start, a priority or kinds.
+	// If true, only the unspent credits are removed, and what returns to the grant later expires.
 	KeepSpent bool `protobuf:"varint,4,opt,name=keep_spent,json=keepSpent,proto3" json:"keep_spent,omitempty"`
 	// If set, takes back only this much of the unspent credits, and the grant stays valid.
 	AmountMinor   int64 `protobuf:"varint,5,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
@@ -1402,6 +1420,7 @@ type SetPlanRequest struct {
 	Period      PlanPeriod `protobuf:"varint,6,opt,name=period,proto3,enum=coffer.v1.PlanPeriod" json:"period,omitempty"`
 	// The start of one period. All periods start at its local time of day, and on its day, or the last day of a shorter
 	// month. A new plan with an anchor in the future starts then. Defaults to the plan's current anchor, or to now.
+	// If the period becomes longer and the anchor stays, the first longer period becomes the anchor.
 	AnchorTime *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=anchor_time,json=anchorTime,proto3" json:"anchor_time,omitempty"`
 	// The IANA time zone of the periods, such as Asia/Seoul. Defaults to UTC.
 	TimeZone string `protobuf:"bytes,8,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
@@ -2018,6 +2037,339 @@ func (x *MergeWalletsResponse) GetMovedMinor() int64 {
 	return 0
 }
 
+type TransferCreditsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The wallet that gives. It must be open and have no debt.
+	Wallet string `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// Makes retries safe: requests with the same key take effect only once.
+	IdempotencyKey string `protobuf:"bytes,2,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
+	// An open wallet of the same currency.
+	Into        string `protobuf:"bytes,3,opt,name=into,proto3" json:"into,omitempty"`
+	AmountMinor int64  `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	Currency    string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
+	// If set, the credits come only from this grant. Otherwise they are taken in spending order, whatever their kinds.
+	Grant         string `protobuf:"bytes,6,opt,name=grant,proto3" json:"grant,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TransferCreditsRequest) Reset() {
+	*x = TransferCreditsRequest{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TransferCreditsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TransferCreditsRequest) ProtoMessage() {}
+
+func (x *TransferCreditsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TransferCreditsRequest.ProtoReflect.Descriptor instead.
+func (*TransferCreditsRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *TransferCreditsRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *TransferCreditsRequest) GetIdempotencyKey() string {
+	if x != nil {
+		return x.IdempotencyKey
+	}
+	return ""
+}
+
+func (x *TransferCreditsRequest) GetInto() string {
+	if x != nil {
+		return x.Into
+	}
+	return ""
+}
+
+func (x *TransferCreditsRequest) GetAmountMinor() int64 {
+	if x != nil {
+		return x.AmountMinor
+	}
+	return 0
+}
+
+func (x *TransferCreditsRequest) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *TransferCreditsRequest) GetGrant() string {
+	if x != nil {
+		return x.Grant
+	}
+	return ""
+}
+
+type TransferCreditsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The wallet that gave the credits.
+	Wallet        *Wallet `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Replayed      bool    `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TransferCreditsResponse) Reset() {
+	*x = TransferCreditsResponse{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TransferCreditsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TransferCreditsResponse) ProtoMessage() {}
+
+func (x *TransferCreditsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TransferCreditsResponse.ProtoReflect.Descriptor instead.
+func (*TransferCreditsResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *TransferCreditsResponse) GetWallet() *Wallet {
+	if x != nil {
+		return x.Wallet
+	}
+	return nil
+}
+
+func (x *TransferCreditsResponse) GetReplayed() bool {
+	if x != nil {
+		return x.Replayed
+	}
+	return false
+}
+
+type RedeemCodeRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// Identifies the redemption, and names its grant. A refusal of the code, or for lack of funds, is final for the key.
+	IdempotencyKey string `protobuf:"bytes,2,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
+	// The code as the customer typed it. It must not be a gift card.
+	Code string `protobuf:"bytes,3,opt,name=code,proto3" json:"code,omitempty"`
+	// What the code is worth, as your service computes it, for example from CheckCodeResponse.payload.
+	AmountMinor int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// Must match the currency of the wallet and of the code's budget.
+	Currency string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
+	// The attributes by which uses, limits and failed guesses are counted, such as customer: c-17.
+	Attributes map[string]string `protobuf:"bytes,6,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The terms of the credits; see GrantRequest.
+	ExpireTime    *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
+	ExpiresIn     *durationpb.Duration   `protobuf:"bytes,8,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"`
+	Kinds         []string               `protobuf:"bytes,9,rep,name=kinds,proto3" json:"kinds,omitempty"`
+	Notice        *durationpb.Duration   `protobuf:"bytes,10,opt,name=notice,proto3" json:"notice,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RedeemCodeRequest) Reset() {
+	*x = RedeemCodeRequest{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RedeemCodeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RedeemCodeRequest) ProtoMessage() {}
+
+func (x *RedeemCodeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RedeemCodeRequest.ProtoReflect.Descriptor instead.
+func (*RedeemCodeRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *RedeemCodeRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *RedeemCodeRequest) GetIdempotencyKey() string {
+	if x != nil {
+		return x.IdempotencyKey
+	}
+	return ""
+}
+
+func (x *RedeemCodeRequest) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *RedeemCodeRequest) GetAmountMinor() int64 {
+	if x != nil {
+		return x.AmountMinor
+	}
+	return 0
+}
+
+func (x *RedeemCodeRequest) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *RedeemCodeRequest) GetAttributes() map[string]string {
+	if x != nil {
+		return x.Attributes
+	}
+	return nil
+}
+
+func (x *RedeemCodeRequest) GetExpireTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ExpireTime
+	}
+	return nil
+}
+
+func (x *RedeemCodeRequest) GetExpiresIn() *durationpb.Duration {
+	if x != nil {
+		return x.ExpiresIn
+	}
+	return nil
+}
+
+func (x *RedeemCodeRequest) GetKinds() []string {
+	if x != nil {
+		return x.Kinds
+	}
+	return nil
+}
+
+func (x *RedeemCodeRequest) GetNotice() *durationpb.Duration {
+	if x != nil {
+		return x.Notice
+	}
+	return nil
+}
+
+type RedeemCodeResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The current state of the wallet.
+	Wallet   *Wallet `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Replayed bool    `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	// The budget that has paid, and the order under which it lists the redemption, with the benefit key "credits".
+	Budget        string `protobuf:"bytes,3,opt,name=budget,proto3" json:"budget,omitempty"`
+	OrderId       string `protobuf:"bytes,4,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RedeemCodeResponse) Reset() {
+	*x = RedeemCodeResponse{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RedeemCodeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RedeemCodeResponse) ProtoMessage() {}
+
+func (x *RedeemCodeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RedeemCodeResponse.ProtoReflect.Descriptor instead.
+func (*RedeemCodeResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *RedeemCodeResponse) GetWallet() *Wallet {
+	if x != nil {
+		return x.Wallet
+	}
+	return nil
+}
+
+func (x *RedeemCodeResponse) GetReplayed() bool {
+	if x != nil {
+		return x.Replayed
+	}
+	return false
+}
+
+func (x *RedeemCodeResponse) GetBudget() string {
+	if x != nil {
+		return x.Budget
+	}
+	return ""
+}
+
+func (x *RedeemCodeResponse) GetOrderId() string {
+	if x != nil {
+		return x.OrderId
+	}
+	return ""
+}
+
 type SellGiftCardRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The name of the card's new wallet. By default it is derived from idempotency_key.
@@ -2034,14 +2386,16 @@ type SellGiftCardRequest struct {
 	// If set, only this customer can pay with the card.
 	Customer string `protobuf:"bytes,8,opt,name=customer,proto3" json:"customer,omitempty"`
 	// See GrantRequest.free.
-	Free          bool `protobuf:"varint,9,opt,name=free,proto3" json:"free,omitempty"`
+	Free bool `protobuf:"varint,9,opt,name=free,proto3" json:"free,omitempty"`
+	// See GrantRequest.notice.
+	Notice        *durationpb.Duration `protobuf:"bytes,10,opt,name=notice,proto3" json:"notice,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SellGiftCardRequest) Reset() {
 	*x = SellGiftCardRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[21]
+	mi := &file_coffer_v1_credit_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2053,7 +2407,7 @@ func (x *SellGiftCardRequest) String() string {
 func (*SellGiftCardRequest) ProtoMessage() {}
 
 func (x *SellGiftCardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[21]
+	mi := &file_coffer_v1_credit_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2066,7 +2420,7 @@ func (x *SellGiftCardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SellGiftCardRequest.ProtoReflect.Descriptor instead.
 func (*SellGiftCardRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{21}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SellGiftCardRequest) GetWallet() string {
@@ -2132,6 +2486,13 @@ func (x *SellGiftCardRequest) GetFree() bool {
 	return false
 }
 
+func (x *SellGiftCardRequest) GetNotice() *durationpb.Duration {
+	if x != nil {
+		return x.Notice
+	}
+	return nil
+}
+
 type SellGiftCardResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Wallet   *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -2145,7 +2506,7 @@ type SellGiftCardResponse struct {
 
 func (x *SellGiftCardResponse) Reset() {
 	*x = SellGiftCardResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[22]
+	mi := &file_coffer_v1_credit_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2157,7 +2518,7 @@ func (x *SellGiftCardResponse) String() string {
 func (*SellGiftCardResponse) ProtoMessage() {}
 
 func (x *SellGiftCardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[22]
+	mi := &file_coffer_v1_credit_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2170,7 +2531,7 @@ func (x *SellGiftCardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SellGiftCardResponse.ProtoReflect.Descriptor instead.
 func (*SellGiftCardResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{22}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SellGiftCardResponse) GetWallet() *Wallet {
@@ -2216,7 +2577,7 @@ type ExtendGiftCardRequest struct {
 
 func (x *ExtendGiftCardRequest) Reset() {
 	*x = ExtendGiftCardRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[23]
+	mi := &file_coffer_v1_credit_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2228,7 +2589,7 @@ func (x *ExtendGiftCardRequest) String() string {
 func (*ExtendGiftCardRequest) ProtoMessage() {}
 
 func (x *ExtendGiftCardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[23]
+	mi := &file_coffer_v1_credit_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2241,7 +2602,7 @@ func (x *ExtendGiftCardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendGiftCardRequest.ProtoReflect.Descriptor instead.
 func (*ExtendGiftCardRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{23}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ExtendGiftCardRequest) GetWallet() string {
@@ -2282,7 +2643,7 @@ type ExtendGiftCardResponse struct {
 
 func (x *ExtendGiftCardResponse) Reset() {
 	*x = ExtendGiftCardResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[24]
+	mi := &file_coffer_v1_credit_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2294,7 +2655,7 @@ func (x *ExtendGiftCardResponse) String() string {
 func (*ExtendGiftCardResponse) ProtoMessage() {}
 
 func (x *ExtendGiftCardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[24]
+	mi := &file_coffer_v1_credit_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2307,7 +2668,7 @@ func (x *ExtendGiftCardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendGiftCardResponse.ProtoReflect.Descriptor instead.
 func (*ExtendGiftCardResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{24}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ExtendGiftCardResponse) GetWallet() *Wallet {
@@ -2340,7 +2701,7 @@ type ReplaceGiftCardRequest struct {
 
 func (x *ReplaceGiftCardRequest) Reset() {
 	*x = ReplaceGiftCardRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[25]
+	mi := &file_coffer_v1_credit_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2352,7 +2713,7 @@ func (x *ReplaceGiftCardRequest) String() string {
 func (*ReplaceGiftCardRequest) ProtoMessage() {}
 
 func (x *ReplaceGiftCardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[25]
+	mi := &file_coffer_v1_credit_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2365,7 +2726,7 @@ func (x *ReplaceGiftCardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceGiftCardRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceGiftCardRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{25}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReplaceGiftCardRequest) GetWallet() string {
@@ -2409,7 +2770,7 @@ type ReplaceGiftCardResponse struct {
 
 func (x *ReplaceGiftCardResponse) Reset() {
 	*x = ReplaceGiftCardResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[26]
+	mi := &file_coffer_v1_credit_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2421,7 +2782,7 @@ func (x *ReplaceGiftCardResponse) String() string {
 func (*ReplaceGiftCardResponse) ProtoMessage() {}
 
 func (x *ReplaceGiftCardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[26]
+	mi := &file_coffer_v1_credit_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2434,7 +2795,7 @@ func (x *ReplaceGiftCardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceGiftCardResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceGiftCardResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{26}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReplaceGiftCardResponse) GetWallet() *Wallet {
@@ -2474,7 +2835,7 @@ type GetWalletRequest struct {
 
 func (x *GetWalletRequest) Reset() {
 	*x = GetWalletRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[27]
+	mi := &file_coffer_v1_credit_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2486,7 +2847,7 @@ func (x *GetWalletRequest) String() string {
 func (*GetWalletRequest) ProtoMessage() {}
 
 func (x *GetWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[27]
+	mi := &file_coffer_v1_credit_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2499,7 +2860,7 @@ func (x *GetWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetWalletRequest.ProtoReflect.Descriptor instead.
 func (*GetWalletRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{27}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetWalletRequest) GetWallet() string {
@@ -2518,7 +2879,7 @@ type GetWalletResponse struct {
 
 func (x *GetWalletResponse) Reset() {
 	*x = GetWalletResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[28]
+	mi := &file_coffer_v1_credit_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2530,7 +2891,7 @@ func (x *GetWalletResponse) String() string {
 func (*GetWalletResponse) ProtoMessage() {}
 
 func (x *GetWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[28]
+	mi := &file_coffer_v1_credit_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2543,7 +2904,7 @@ func (x *GetWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetWalletResponse.ProtoReflect.Descriptor instead.
 func (*GetWalletResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{28}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *GetWalletResponse) GetWallet() *Wallet {
@@ -2564,7 +2925,7 @@ type ListWalletsRequest struct {
 
 func (x *ListWalletsRequest) Reset() {
 	*x = ListWalletsRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[29]
+	mi := &file_coffer_v1_credit_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2576,7 +2937,7 @@ func (x *ListWalletsRequest) String() string {
 func (*ListWalletsRequest) ProtoMessage() {}
 
 func (x *ListWalletsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[29]
+	mi := &file_coffer_v1_credit_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2589,7 +2950,7 @@ func (x *ListWalletsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWalletsRequest.ProtoReflect.Descriptor instead.
 func (*ListWalletsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{29}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListWalletsRequest) GetPageSize() uint32 {
@@ -2616,7 +2977,7 @@ type ListWalletsResponse struct {
 
 func (x *ListWalletsResponse) Reset() {
 	*x = ListWalletsResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[30]
+	mi := &file_coffer_v1_credit_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2628,7 +2989,7 @@ func (x *ListWalletsResponse) String() string {
 func (*ListWalletsResponse) ProtoMessage() {}
 
 func (x *ListWalletsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[30]
+	mi := &file_coffer_v1_credit_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2641,7 +3002,7 @@ func (x *ListWalletsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWalletsResponse.ProtoReflect.Descriptor instead.
 func (*ListWalletsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{30}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListWalletsResponse) GetWallets() []*Wallet {
@@ -2683,7 +3044,7 @@ type StatementRequest struct {
 
 func (x *StatementRequest) Reset() {
 	*x = StatementRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[31]
+	mi := &file_coffer_v1_credit_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2695,7 +3056,7 @@ func (x *StatementRequest) String() string {
 func (*StatementRequest) ProtoMessage() {}
 
 func (x *StatementRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[31]
+	mi := &file_coffer_v1_credit_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2708,7 +3069,7 @@ func (x *StatementRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementRequest.ProtoReflect.Descriptor instead.
 func (*StatementRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{31}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *StatementRequest) GetWallet() string {
@@ -2782,7 +3143,7 @@ type StatementResponse struct {
 
 func (x *StatementResponse) Reset() {
 	*x = StatementResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[32]
+	mi := &file_coffer_v1_credit_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2794,7 +3155,7 @@ func (x *StatementResponse) String() string {
 func (*StatementResponse) ProtoMessage() {}
 
 func (x *StatementResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[32]
+	mi := &file_coffer_v1_credit_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2807,7 +3168,7 @@ func (x *StatementResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementResponse.ProtoReflect.Descriptor instead.
 func (*StatementResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{32}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *StatementResponse) GetWallet() string {
@@ -2895,7 +3256,7 @@ type StatementTotal struct {
 
 func (x *StatementTotal) Reset() {
 	*x = StatementTotal{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[33]
+	mi := &file_coffer_v1_credit_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2907,7 +3268,7 @@ func (x *StatementTotal) String() string {
 func (*StatementTotal) ProtoMessage() {}
 
 func (x *StatementTotal) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[33]
+	mi := &file_coffer_v1_credit_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2920,7 +3281,7 @@ func (x *StatementTotal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementTotal.ProtoReflect.Descriptor instead.
 func (*StatementTotal) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{33}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *StatementTotal) GetValue() string {
@@ -2970,7 +3331,7 @@ type StatementRow struct {
 
 func (x *StatementRow) Reset() {
 	*x = StatementRow{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[34]
+	mi := &file_coffer_v1_credit_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2982,7 +3343,7 @@ func (x *StatementRow) String() string {
 func (*StatementRow) ProtoMessage() {}
 
 func (x *StatementRow) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[34]
+	mi := &file_coffer_v1_credit_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2995,7 +3356,7 @@ func (x *StatementRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementRow.ProtoReflect.Descriptor instead.
 func (*StatementRow) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{34}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *StatementRow) GetTime() *timestamppb.Timestamp {
@@ -3096,7 +3457,7 @@ type ChargeRequest struct {
 
 func (x *ChargeRequest) Reset() {
 	*x = ChargeRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[35]
+	mi := &file_coffer_v1_credit_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3108,7 +3469,7 @@ func (x *ChargeRequest) String() string {
 func (*ChargeRequest) ProtoMessage() {}
 
 func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[35]
+	mi := &file_coffer_v1_credit_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3121,7 +3482,7 @@ func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeRequest.ProtoReflect.Descriptor instead.
 func (*ChargeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{35}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ChargeRequest) GetJobId() string {
@@ -3182,7 +3543,7 @@ type ChargeResponse struct {
 
 func (x *ChargeResponse) Reset() {
 	*x = ChargeResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[36]
+	mi := &file_coffer_v1_credit_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3194,7 +3555,7 @@ func (x *ChargeResponse) String() string {
 func (*ChargeResponse) ProtoMessage() {}
 
 func (x *ChargeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[36]
+	mi := &file_coffer_v1_credit_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3207,7 +3568,7 @@ func (x *ChargeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeResponse.ProtoReflect.Descriptor instead.
 func (*ChargeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{36}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ChargeResponse) GetOutcome() *Outcome {
@@ -3235,7 +3596,7 @@ type RefundRequest struct {
 
 func (x *RefundRequest) Reset() {
 	*x = RefundRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[37]
+	mi := &file_coffer_v1_credit_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3247,7 +3608,7 @@ func (x *RefundRequest) String() string {
 func (*RefundRequest) ProtoMessage() {}
 
 func (x *RefundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[37]
+	mi := &file_coffer_v1_credit_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3260,7 +3621,7 @@ func (x *RefundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundRequest.ProtoReflect.Descriptor instead.
 func (*RefundRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{37}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RefundRequest) GetJobId() string {
@@ -3314,7 +3675,7 @@ type RefundResponse struct {
 
 func (x *RefundResponse) Reset() {
 	*x = RefundResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[38]
+	mi := &file_coffer_v1_credit_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3326,7 +3687,7 @@ func (x *RefundResponse) String() string {
 func (*RefundResponse) ProtoMessage() {}
 
 func (x *RefundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[38]
+	mi := &file_coffer_v1_credit_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3339,7 +3700,7 @@ func (x *RefundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundResponse.ProtoReflect.Descriptor instead.
 func (*RefundResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{38}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RefundResponse) GetOutcome() *Outcome {
@@ -3363,7 +3724,7 @@ type CreditServiceReclaimRequest struct {
 
 func (x *CreditServiceReclaimRequest) Reset() {
 	*x = CreditServiceReclaimRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[39]
+	mi := &file_coffer_v1_credit_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3375,7 +3736,7 @@ func (x *CreditServiceReclaimRequest) String() string {
 func (*CreditServiceReclaimRequest) ProtoMessage() {}
 
 func (x *CreditServiceReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[39]
+	mi := &file_coffer_v1_credit_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3388,7 +3749,7 @@ func (x *CreditServiceReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditServiceReclaimRequest.ProtoReflect.Descriptor instead.
 func (*CreditServiceReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{39}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *CreditServiceReclaimRequest) GetJobId() string {
@@ -3429,7 +3790,7 @@ type CreditServiceReclaimResponse struct {
 
 func (x *CreditServiceReclaimResponse) Reset() {
 	*x = CreditServiceReclaimResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[40]
+	mi := &file_coffer_v1_credit_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3441,7 +3802,7 @@ func (x *CreditServiceReclaimResponse) String() string {
 func (*CreditServiceReclaimResponse) ProtoMessage() {}
 
 func (x *CreditServiceReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[40]
+	mi := &file_coffer_v1_credit_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3454,7 +3815,7 @@ func (x *CreditServiceReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditServiceReclaimResponse.ProtoReflect.Descriptor instead.
 func (*CreditServiceReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{40}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CreditServiceReclaimResponse) GetOutcome() *Outcome {
@@ -3484,7 +3845,7 @@ type HoldRequest struct {
 
 func (x *HoldRequest) Reset() {
 	*x = HoldRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[41]
+	mi := &file_coffer_v1_credit_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3496,7 +3857,7 @@ func (x *HoldRequest) String() string {
 func (*HoldRequest) ProtoMessage() {}
 
 func (x *HoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[41]
+	mi := &file_coffer_v1_credit_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3509,7 +3870,7 @@ func (x *HoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldRequest.ProtoReflect.Descriptor instead.
 func (*HoldRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{41}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *HoldRequest) GetJobId() string {
@@ -3577,7 +3938,7 @@ type HoldResponse struct {
 
 func (x *HoldResponse) Reset() {
 	*x = HoldResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[42]
+	mi := &file_coffer_v1_credit_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3589,7 +3950,7 @@ func (x *HoldResponse) String() string {
 func (*HoldResponse) ProtoMessage() {}
 
 func (x *HoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[42]
+	mi := &file_coffer_v1_credit_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3602,7 +3963,7 @@ func (x *HoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldResponse.ProtoReflect.Descriptor instead.
 func (*HoldResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{42}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *HoldResponse) GetOutcome() *Outcome {
@@ -3633,7 +3994,7 @@ type SettleRequest struct {
 
 func (x *SettleRequest) Reset() {
 	*x = SettleRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[43]
+	mi := &file_coffer_v1_credit_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3645,7 +4006,7 @@ func (x *SettleRequest) String() string {
 func (*SettleRequest) ProtoMessage() {}
 
 func (x *SettleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[43]
+	mi := &file_coffer_v1_credit_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3658,7 +4019,7 @@ func (x *SettleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleRequest.ProtoReflect.Descriptor instead.
 func (*SettleRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{43}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *SettleRequest) GetJobId() string {
@@ -3719,7 +4080,7 @@ type SettleResponse struct {
 
 func (x *SettleResponse) Reset() {
 	*x = SettleResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[44]
+	mi := &file_coffer_v1_credit_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3731,7 +4092,7 @@ func (x *SettleResponse) String() string {
 func (*SettleResponse) ProtoMessage() {}
 
 func (x *SettleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[44]
+	mi := &file_coffer_v1_credit_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3744,7 +4105,7 @@ func (x *SettleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleResponse.ProtoReflect.Descriptor instead.
 func (*SettleResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{44}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SettleResponse) GetOutcome() *Outcome {
@@ -3769,7 +4130,7 @@ type ReleaseHoldRequest struct {
 
 func (x *ReleaseHoldRequest) Reset() {
 	*x = ReleaseHoldRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[45]
+	mi := &file_coffer_v1_credit_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3781,7 +4142,7 @@ func (x *ReleaseHoldRequest) String() string {
 func (*ReleaseHoldRequest) ProtoMessage() {}
 
 func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[45]
+	mi := &file_coffer_v1_credit_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3794,7 +4155,7 @@ func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{45}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ReleaseHoldRequest) GetJobId() string {
@@ -3841,7 +4202,7 @@ type ReleaseHoldResponse struct {
 
 func (x *ReleaseHoldResponse) Reset() {
 	*x = ReleaseHoldResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[46]
+	mi := &file_coffer_v1_credit_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3853,7 +4214,7 @@ func (x *ReleaseHoldResponse) String() string {
 func (*ReleaseHoldResponse) ProtoMessage() {}
 
 func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[46]
+	mi := &file_coffer_v1_credit_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3866,7 +4227,7 @@ func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{46}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ReleaseHoldResponse) GetOutcome() *Outcome {
@@ -3902,7 +4263,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[47]
+	mi := &file_coffer_v1_credit_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3914,7 +4275,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[47]
+	mi := &file_coffer_v1_credit_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3927,7 +4288,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{47}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Job) GetJobId() string {
@@ -4030,7 +4391,7 @@ type GetJobRequest struct {
 
 func (x *GetJobRequest) Reset() {
 	*x = GetJobRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[48]
+	mi := &file_coffer_v1_credit_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4042,7 +4403,7 @@ func (x *GetJobRequest) String() string {
 func (*GetJobRequest) ProtoMessage() {}
 
 func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[48]
+	mi := &file_coffer_v1_credit_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4055,7 +4416,7 @@ func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobRequest.ProtoReflect.Descriptor instead.
 func (*GetJobRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{48}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *GetJobRequest) GetJobId() string {
@@ -4077,7 +4438,7 @@ type GetJobResponse struct {
 
 func (x *GetJobResponse) Reset() {
 	*x = GetJobResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[49]
+	mi := &file_coffer_v1_credit_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4089,7 +4450,7 @@ func (x *GetJobResponse) String() string {
 func (*GetJobResponse) ProtoMessage() {}
 
 func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[49]
+	mi := &file_coffer_v1_credit_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4102,7 +4463,7 @@ func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobResponse.ProtoReflect.Descriptor instead.
 func (*GetJobResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{49}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *GetJobResponse) GetAttempts() []*Job {
@@ -4134,7 +4495,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\fmax_lifetime\x18\x05 \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\xb0\xbd\x102\x02\b\x01R\vmaxLifetime\x12M\n" +
 	"\frefund_grace\x18\x06 \x01(\v2\x19.google.protobuf.DurationB\x0f\xbaH\f\xaa\x01\t\"\x05\b\x80\xb0\xbd\x102\x00R\vrefundGrace\x123\n" +
 	"\x11alert_below_minor\x18\a \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x0falertBelowMinor\x12(\n" +
-	"\x10settle_into_debt\x18\b \x01(\bR\x0esettleIntoDebt\"\xd5\x06\n" +
+	"\x10settle_into_debt\x18\b \x01(\bR\x0esettleIntoDebt\"\xf6\x06\n" +
 	"\x06Wallet\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12,\n" +
@@ -4164,7 +4525,9 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\vmerged_into\x18\x14 \x01(\tR\n" +
 	"mergedInto\x12;\n" +
 	"\vexpire_time\x18\x15 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"\xd1\x03\n" +
+	"expireTime\x12\x1f\n" +
+	"\vmore_grants\x18\x16 \x01(\bR\n" +
+	"moreGrants\"\xd1\x03\n" +
 	"\n" +
 	"WalletPlan\x12\x12\n" +
 	"\x04plan\x18\x01 \x01(\tR\x04plan\x12!\n" +
@@ -4209,7 +4572,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x06limits\x18\x04 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\bR\x06limits\"]\n" +
 	"\x14CreateWalletResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xc6\x03\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xf9\x03\n" +
 	"\fGrantRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x12*\n" +
@@ -4226,7 +4589,8 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\vexpire_time\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"expireTime\x12\x12\n" +
 	"\x04free\x18\n" +
-	" \x01(\bR\x04free\"V\n" +
+	" \x01(\bR\x04free\x121\n" +
+	"\x06notice\x18\v \x01(\v2\x19.google.protobuf.DurationR\x06notice\"V\n" +
 	"\rGrantResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xd8\x01\n" +
@@ -4323,7 +4687,47 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12\x1f\n" +
 	"\vmoved_minor\x18\x03 \x01(\x03R\n" +
-	"movedMinor\"\x8e\x03\n" +
+	"movedMinor\"\x84\x02\n" +
+	"\x16TransferCreditsRequest\x12\"\n" +
+	"\x06wallet\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
+	"\x0fidempotency_key\x18\x02 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\x0eidempotencyKey\x12\x1e\n" +
+	"\x04into\x18\x03 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x81\x02R\x04into\x12*\n" +
+	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02 \x00R\vamountMinor\x12%\n" +
+	"\bcurrency\x18\x05 \x01(\tB\t\xbaH\x06r\x04\x10\x03(\fR\bcurrency\x12\x1e\n" +
+	"\x05grant\x18\x06 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x05grant\"`\n" +
+	"\x17TransferCreditsResponse\x12)\n" +
+	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xc0\x04\n" +
+	"\x11RedeemCodeRequest\x12\"\n" +
+	"\x06wallet\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
+	"\x0fidempotency_key\x18\x02 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\x0eidempotencyKey\x12\x1e\n" +
+	"\x04code\x18\x03 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\x04code\x12*\n" +
+	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02 \x00R\vamountMinor\x12%\n" +
+	"\bcurrency\x18\x05 \x01(\tB\t\xbaH\x06r\x04\x10\x03(\fR\bcurrency\x12V\n" +
+	"\n" +
+	"attributes\x18\x06 \x03(\v2,.coffer.v1.RedeemCodeRequest.AttributesEntryB\b\xbaH\x05\x9a\x01\x02\x10\bR\n" +
+	"attributes\x12;\n" +
+	"\vexpire_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"expireTime\x128\n" +
+	"\n" +
+	"expires_in\x18\b \x01(\v2\x19.google.protobuf.DurationR\texpiresIn\x12\x1e\n" +
+	"\x05kinds\x18\t \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x04R\x05kinds\x121\n" +
+	"\x06notice\x18\n" +
+	" \x01(\v2\x19.google.protobuf.DurationR\x06notice\x1a=\n" +
+	"\x0fAttributesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8e\x01\n" +
+	"\x12RedeemCodeResponse\x12)\n" +
+	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\x12\x16\n" +
+	"\x06budget\x18\x03 \x01(\tR\x06budget\x12\x19\n" +
+	"\border_id\x18\x04 \x01(\tR\aorderId\"\xc1\x03\n" +
 	"\x13SellGiftCardRequest\x12 \n" +
 	"\x06wallet\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06wallet\x123\n" +
 	"\x0fidempotency_key\x18\x02 \x01(\tB\n" +
@@ -4336,7 +4740,9 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"expires_in\x18\x06 \x01(\v2\x19.google.protobuf.DurationR\texpiresIn\x12\x1c\n" +
 	"\x04code\x18\a \x01(\tB\b\xbaH\x05r\x03(\x80\x02R\x04code\x12$\n" +
 	"\bcustomer\x18\b \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\bcustomer\x12\x12\n" +
-	"\x04free\x18\t \x01(\bR\x04free\"\x8a\x01\n" +
+	"\x04free\x18\t \x01(\bR\x04free\x121\n" +
+	"\x06notice\x18\n" +
+	" \x01(\v2\x19.google.protobuf.DurationR\x06notice\"\x8a\x01\n" +
 	"\x14SellGiftCardResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12\x12\n" +
@@ -4540,7 +4946,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x12JOB_STATE_REJECTED\x10\b\x12\x17\n" +
 	"\x13JOB_STATE_CANCELLED\x10\t\x12\x12\n" +
 	"\x0eJOB_STATE_VOID\x10\n" +
-	"2\xab\f\n" +
+	"2\xd0\r\n" +
 	"\rCreditService\x12O\n" +
 	"\fCreateWallet\x12\x1e.coffer.v1.CreateWalletRequest\x1a\x1f.coffer.v1.CreateWalletResponse\x12:\n" +
 	"\x05Grant\x12\x17.coffer.v1.GrantRequest\x1a\x18.coffer.v1.GrantResponse\x12F\n" +
@@ -4549,7 +4955,10 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\aSetPlan\x12\x19.coffer.v1.SetPlanRequest\x1a\x1a.coffer.v1.SetPlanResponse\x12@\n" +
 	"\aEndPlan\x12\x19.coffer.v1.EndPlanRequest\x1a\x1a.coffer.v1.EndPlanResponse\x12O\n" +
 	"\fUpdateWallet\x12\x1e.coffer.v1.UpdateWalletRequest\x1a\x1f.coffer.v1.UpdateWalletResponse\x12O\n" +
-	"\fMergeWallets\x12\x1e.coffer.v1.MergeWalletsRequest\x1a\x1f.coffer.v1.MergeWalletsResponse\x12O\n" +
+	"\fMergeWallets\x12\x1e.coffer.v1.MergeWalletsRequest\x1a\x1f.coffer.v1.MergeWalletsResponse\x12X\n" +
+	"\x0fTransferCredits\x12!.coffer.v1.TransferCreditsRequest\x1a\".coffer.v1.TransferCreditsResponse\x12I\n" +
+	"\n" +
+	"RedeemCode\x12\x1c.coffer.v1.RedeemCodeRequest\x1a\x1d.coffer.v1.RedeemCodeResponse\x12O\n" +
 	"\fSellGiftCard\x12\x1e.coffer.v1.SellGiftCardRequest\x1a\x1f.coffer.v1.SellGiftCardResponse\x12U\n" +
 	"\x0eExtendGiftCard\x12 .coffer.v1.ExtendGiftCardRequest\x1a!.coffer.v1.ExtendGiftCardResponse\x12X\n" +
 	"\x0fReplaceGiftCard\x12!.coffer.v1.ReplaceGiftCardRequest\x1a\".coffer.v1.ReplaceGiftCardResponse\x12K\n" +
@@ -4577,7 +4986,7 @@ func file_coffer_v1_credit_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_credit_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_coffer_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
+var file_coffer_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_coffer_v1_credit_proto_goTypes = []any{
 	(PlanPeriod)(0),                      // 0: coffer.v1.PlanPeriod
 	(JobState)(0),                        // 1: coffer.v1.JobState
@@ -4602,170 +5011,187 @@ var file_coffer_v1_credit_proto_goTypes = []any{
 	(*UpdateWalletResponse)(nil),         // 20: coffer.v1.UpdateWalletResponse
 	(*MergeWalletsRequest)(nil),          // 21: coffer.v1.MergeWalletsRequest
 	(*MergeWalletsResponse)(nil),         // 22: coffer.v1.MergeWalletsResponse
-	(*SellGiftCardRequest)(nil),          // 23: coffer.v1.SellGiftCardRequest
-	(*SellGiftCardResponse)(nil),         // 24: coffer.v1.SellGiftCardResponse
-	(*ExtendGiftCardRequest)(nil),        // 25: coffer.v1.ExtendGiftCardRequest
-	(*ExtendGiftCardResponse)(nil),       // 26: coffer.v1.ExtendGiftCardResponse
-	(*ReplaceGiftCardRequest)(nil),       // 27: coffer.v1.ReplaceGiftCardRequest
-	(*ReplaceGiftCardResponse)(nil),      // 28: coffer.v1.ReplaceGiftCardResponse
-	(*GetWalletRequest)(nil),             // 29: coffer.v1.GetWalletRequest
-	(*GetWalletResponse)(nil),            // 30: coffer.v1.GetWalletResponse
-	(*ListWalletsRequest)(nil),           // 31: coffer.v1.ListWalletsRequest
-	(*ListWalletsResponse)(nil),          // 32: coffer.v1.ListWalletsResponse
-	(*StatementRequest)(nil),             // 33: coffer.v1.StatementRequest
-	(*StatementResponse)(nil),            // 34: coffer.v1.StatementResponse
-	(*StatementTotal)(nil),               // 35: coffer.v1.StatementTotal
-	(*StatementRow)(nil),                 // 36: coffer.v1.StatementRow
-	(*ChargeRequest)(nil),                // 37: coffer.v1.ChargeRequest
-	(*ChargeResponse)(nil),               // 38: coffer.v1.ChargeResponse
-	(*RefundRequest)(nil),                // 39: coffer.v1.RefundRequest
-	(*RefundResponse)(nil),               // 40: coffer.v1.RefundResponse
-	(*CreditServiceReclaimRequest)(nil),  // 41: coffer.v1.CreditServiceReclaimRequest
-	(*CreditServiceReclaimResponse)(nil), // 42: coffer.v1.CreditServiceReclaimResponse
-	(*HoldRequest)(nil),                  // 43: coffer.v1.HoldRequest
-	(*HoldResponse)(nil),                 // 44: coffer.v1.HoldResponse
-	(*SettleRequest)(nil),                // 45: coffer.v1.SettleRequest
-	(*SettleResponse)(nil),               // 46: coffer.v1.SettleResponse
-	(*ReleaseHoldRequest)(nil),           // 47: coffer.v1.ReleaseHoldRequest
-	(*ReleaseHoldResponse)(nil),          // 48: coffer.v1.ReleaseHoldResponse
-	(*Job)(nil),                          // 49: coffer.v1.Job
-	(*GetJobRequest)(nil),                // 50: coffer.v1.GetJobRequest
-	(*GetJobResponse)(nil),               // 51: coffer.v1.GetJobResponse
-	nil,                                  // 52: coffer.v1.StatementRow.AttributesEntry
-	nil,                                  // 53: coffer.v1.ChargeRequest.AttributesEntry
-	nil,                                  // 54: coffer.v1.HoldRequest.AttributesEntry
-	(*OverCommit)(nil),                   // 55: coffer.v1.OverCommit
-	(LateCommit)(0),                      // 56: coffer.v1.LateCommit
-	(*durationpb.Duration)(nil),          // 57: google.protobuf.Duration
-	(BudgetState)(0),                     // 58: coffer.v1.BudgetState
-	(*timestamppb.Timestamp)(nil),        // 59: google.protobuf.Timestamp
-	(*BudgetLimits)(nil),                 // 60: coffer.v1.BudgetLimits
-	(EntryType)(0),                       // 61: coffer.v1.EntryType
-	(*GrantShare)(nil),                   // 62: coffer.v1.GrantShare
-	(*Outcome)(nil),                      // 63: coffer.v1.Outcome
-	(*Receipt)(nil),                      // 64: coffer.v1.Receipt
-	(*TimelineEvent)(nil),                // 65: coffer.v1.TimelineEvent
+	(*TransferCreditsRequest)(nil),       // 23: coffer.v1.TransferCreditsRequest
+	(*TransferCreditsResponse)(nil),      // 24: coffer.v1.TransferCreditsResponse
+	(*RedeemCodeRequest)(nil),            // 25: coffer.v1.RedeemCodeRequest
+	(*RedeemCodeResponse)(nil),           // 26: coffer.v1.RedeemCodeResponse
+	(*SellGiftCardRequest)(nil),          // 27: coffer.v1.SellGiftCardRequest
+	(*SellGiftCardResponse)(nil),         // 28: coffer.v1.SellGiftCardResponse
+	(*ExtendGiftCardRequest)(nil),        // 29: coffer.v1.ExtendGiftCardRequest
+	(*ExtendGiftCardResponse)(nil),       // 30: coffer.v1.ExtendGiftCardResponse
+	(*ReplaceGiftCardRequest)(nil),       // 31: coffer.v1.ReplaceGiftCardRequest
+	(*ReplaceGiftCardResponse)(nil),      // 32: coffer.v1.ReplaceGiftCardResponse
+	(*GetWalletRequest)(nil),             // 33: coffer.v1.GetWalletRequest
+	(*GetWalletResponse)(nil),            // 34: coffer.v1.GetWalletResponse
+	(*ListWalletsRequest)(nil),           // 35: coffer.v1.ListWalletsRequest
+	(*ListWalletsResponse)(nil),          // 36: coffer.v1.ListWalletsResponse
+	(*StatementRequest)(nil),             // 37: coffer.v1.StatementRequest
+	(*StatementResponse)(nil),            // 38: coffer.v1.StatementResponse
+	(*StatementTotal)(nil),               // 39: coffer.v1.StatementTotal
+	(*StatementRow)(nil),                 // 40: coffer.v1.StatementRow
+	(*ChargeRequest)(nil),                // 41: coffer.v1.ChargeRequest
+	(*ChargeResponse)(nil),               // 42: coffer.v1.ChargeResponse
+	(*RefundRequest)(nil),                // 43: coffer.v1.RefundRequest
+	(*RefundResponse)(nil),               // 44: coffer.v1.RefundResponse
+	(*CreditServiceReclaimRequest)(nil),  // 45: coffer.v1.CreditServiceReclaimRequest
+	(*CreditServiceReclaimResponse)(nil), // 46: coffer.v1.CreditServiceReclaimResponse
+	(*HoldRequest)(nil),                  // 47: coffer.v1.HoldRequest
+	(*HoldResponse)(nil),                 // 48: coffer.v1.HoldResponse
+	(*SettleRequest)(nil),                // 49: coffer.v1.SettleRequest
+	(*SettleResponse)(nil),               // 50: coffer.v1.SettleResponse
+	(*ReleaseHoldRequest)(nil),           // 51: coffer.v1.ReleaseHoldRequest
+	(*ReleaseHoldResponse)(nil),          // 52: coffer.v1.ReleaseHoldResponse
+	(*Job)(nil),                          // 53: coffer.v1.Job
+	(*GetJobRequest)(nil),                // 54: coffer.v1.GetJobRequest
+	(*GetJobResponse)(nil),               // 55: coffer.v1.GetJobResponse
+	nil,                                  // 56: coffer.v1.RedeemCodeRequest.AttributesEntry
+	nil,                                  // 57: coffer.v1.StatementRow.AttributesEntry
+	nil,                                  // 58: coffer.v1.ChargeRequest.AttributesEntry
+	nil,                                  // 59: coffer.v1.HoldRequest.AttributesEntry
+	(*OverCommit)(nil),                   // 60: coffer.v1.OverCommit
+	(LateCommit)(0),                      // 61: coffer.v1.LateCommit
+	(*durationpb.Duration)(nil),          // 62: google.protobuf.Duration
+	(BudgetState)(0),                     // 63: coffer.v1.BudgetState
+	(*timestamppb.Timestamp)(nil),        // 64: google.protobuf.Timestamp
+	(*BudgetLimits)(nil),                 // 65: coffer.v1.BudgetLimits
+	(EntryType)(0),                       // 66: coffer.v1.EntryType
+	(*GrantShare)(nil),                   // 67: coffer.v1.GrantShare
+	(*Outcome)(nil),                      // 68: coffer.v1.Outcome
+	(*Receipt)(nil),                      // 69: coffer.v1.Receipt
+	(*TimelineEvent)(nil),                // 70: coffer.v1.TimelineEvent
 }
 var file_coffer_v1_credit_proto_depIdxs = []int32{
-	55, // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
-	56, // 1: coffer.v1.WalletPolicy.late_settle:type_name -> coffer.v1.LateCommit
-	57, // 2: coffer.v1.WalletPolicy.max_lifetime:type_name -> google.protobuf.Duration
-	57, // 3: coffer.v1.WalletPolicy.refund_grace:type_name -> google.protobuf.Duration
-	58, // 4: coffer.v1.Wallet.state:type_name -> coffer.v1.BudgetState
-	2,  // 5: coffer.v1.Wallet.policy:type_name -> coffer.v1.WalletPolicy
-	59, // 6: coffer.v1.Wallet.create_time:type_name -> google.protobuf.Timestamp
-	6,  // 7: coffer.v1.Wallet.grants:type_name -> coffer.v1.WalletGrant
-	4,  // 8: coffer.v1.Wallet.plans:type_name -> coffer.v1.WalletPlan
-	5,  // 9: coffer.v1.Wallet.scheduled_grants:type_name -> coffer.v1.ScheduledGrant
-	59, // 10: coffer.v1.Wallet.expire_time:type_name -> google.protobuf.Timestamp
-	0,  // 11: coffer.v1.WalletPlan.period:type_name -> coffer.v1.PlanPeriod
-	59, // 12: coffer.v1.WalletPlan.anchor_time:type_name -> google.protobuf.Timestamp
-	59, // 13: coffer.v1.WalletPlan.end_time:type_name -> google.protobuf.Timestamp
-	59, // 14: coffer.v1.WalletPlan.next_grant_time:type_name -> google.protobuf.Timestamp
-	59, // 15: coffer.v1.ScheduledGrant.start_time:type_name -> google.protobuf.Timestamp
-	59, // 16: coffer.v1.ScheduledGrant.expire_time:type_name -> google.protobuf.Timestamp
-	59, // 17: coffer.v1.WalletGrant.expire_time:type_name -> google.protobuf.Timestamp
-	2,  // 18: coffer.v1.CreateWalletRequest.policy:type_name -> coffer.v1.WalletPolicy
-	3,  // 19: coffer.v1.CreateWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	57, // 20: coffer.v1.GrantRequest.expires_in:type_name -> google.protobuf.Duration
-	59, // 21: coffer.v1.GrantRequest.start_time:type_name -> google.protobuf.Timestamp
-	59, // 22: coffer.v1.GrantRequest.expire_time:type_name -> google.protobuf.Timestamp
-	3,  // 23: coffer.v1.GrantResponse.wallet:type_name -> coffer.v1.Wallet
-	3,  // 24: coffer.v1.VoidGrantResponse.wallet:type_name -> coffer.v1.Wallet
-	59, // 25: coffer.v1.UpdateGrantRequest.expire_time:type_name -> google.protobuf.Timestamp
-	3,  // 26: coffer.v1.UpdateGrantResponse.wallet:type_name -> coffer.v1.Wallet
-	0,  // 27: coffer.v1.SetPlanRequest.period:type_name -> coffer.v1.PlanPeriod
-	59, // 28: coffer.v1.SetPlanRequest.anchor_time:type_name -> google.protobuf.Timestamp
-	59, // 29: coffer.v1.SetPlanRequest.end_time:type_name -> google.protobuf.Timestamp
-	3,  // 30: coffer.v1.SetPlanResponse.wallet:type_name -> coffer.v1.Wallet
-	3,  // 31: coffer.v1.EndPlanResponse.wallet:type_name -> coffer.v1.Wallet
-	55, // 32: coffer.v1.UpdateWalletRequest.over_commit:type_name -> coffer.v1.OverCommit
-	56, // 33: coffer.v1.UpdateWalletRequest.late_settle:type_name -> coffer.v1.LateCommit
-	57, // 34: coffer.v1.UpdateWalletRequest.max_lifetime:type_name -> google.protobuf.Duration
-	57, // 35: coffer.v1.UpdateWalletRequest.refund_grace:type_name -> google.protobuf.Duration
-	60, // 36: coffer.v1.UpdateWalletRequest.limits:type_name -> coffer.v1.BudgetLimits
-	3,  // 37: coffer.v1.UpdateWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	3,  // 38: coffer.v1.MergeWalletsResponse.wallet:type_name -> coffer.v1.Wallet
-	59, // 39: coffer.v1.SellGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
-	57, // 40: coffer.v1.SellGiftCardRequest.expires_in:type_name -> google.protobuf.Duration
-	3,  // 41: coffer.v1.SellGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	59, // 42: coffer.v1.ExtendGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
-	3,  // 43: coffer.v1.ExtendGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	3,  // 44: coffer.v1.ReplaceGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	3,  // 45: coffer.v1.GetWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	3,  // 46: coffer.v1.ListWalletsResponse.wallets:type_name -> coffer.v1.Wallet
-	59, // 47: coffer.v1.StatementRequest.from_time:type_name -> google.protobuf.Timestamp
-	59, // 48: coffer.v1.StatementRequest.cutoff_time:type_name -> google.protobuf.Timestamp
-	59, // 49: coffer.v1.StatementResponse.from_time:type_name -> google.protobuf.Timestamp
-	59, // 50: coffer.v1.StatementResponse.cutoff_time:type_name -> google.protobuf.Timestamp
-	36, // 51: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
-	35, // 52: coffer.v1.StatementResponse.totals:type_name -> coffer.v1.StatementTotal
-	59, // 53: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
-	61, // 54: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
-	62, // 55: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
-	52, // 56: coffer.v1.StatementRow.attributes:type_name -> coffer.v1.StatementRow.AttributesEntry
-	53, // 57: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
-	63, // 58: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
-	63, // 59: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
-	63, // 60: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	57, // 61: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
-	54, // 62: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
-	63, // 63: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
-	63, // 64: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
-	63, // 65: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
-	1,  // 66: coffer.v1.Job.state:type_name -> coffer.v1.JobState
-	59, // 67: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
-	59, // 68: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
-	64, // 69: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
-	49, // 70: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
-	65, // 71: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
-	7,  // 72: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
-	9,  // 73: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
-	11, // 74: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
-	13, // 75: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
-	15, // 76: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
-	17, // 77: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
-	19, // 78: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
-	21, // 79: coffer.v1.CreditService.MergeWallets:input_type -> coffer.v1.MergeWalletsRequest
-	23, // 80: coffer.v1.CreditService.SellGiftCard:input_type -> coffer.v1.SellGiftCardRequest
-	25, // 81: coffer.v1.CreditService.ExtendGiftCard:input_type -> coffer.v1.ExtendGiftCardRequest
-	27, // 82: coffer.v1.CreditService.ReplaceGiftCard:input_type -> coffer.v1.ReplaceGiftCardRequest
-	29, // 83: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
-	31, // 84: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
-	33, // 85: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
-	37, // 86: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
-	39, // 87: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
-	41, // 88: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
-	43, // 89: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
-	45, // 90: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
-	47, // 91: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
-	50, // 92: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
-	8,  // 93: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
-	10, // 94: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
-	12, // 95: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
-	14, // 96: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
-	16, // 97: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
-	18, // 98: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
-	20, // 99: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
-	22, // 100: coffer.v1.CreditService.MergeWallets:output_type -> coffer.v1.MergeWalletsResponse
-	24, // 101: coffer.v1.CreditService.SellGiftCard:output_type -> coffer.v1.SellGiftCardResponse
-	26, // 102: coffer.v1.CreditService.ExtendGiftCard:output_type -> coffer.v1.ExtendGiftCardResponse
-	28, // 103: coffer.v1.CreditService.ReplaceGiftCard:output_type -> coffer.v1.ReplaceGiftCardResponse
-	30, // 104: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
-	32, // 105: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
-	34, // 106: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
-	38, // 107: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
-	40, // 108: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
-	42, // 109: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
-	44, // 110: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
-	46, // 111: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
-	48, // 112: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
-	51, // 113: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
-	93, // [93:114] is the sub-list for method output_type
-	72, // [72:93] is the sub-list for method input_type
-	72, // [72:72] is the sub-list for extension type_name
-	72, // [72:72] is the sub-list for extension extendee
-	0,  // [0:72] is the sub-list for field type_name
+	60,  // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
+	61,  // 1: coffer.v1.WalletPolicy.late_settle:type_name -> coffer.v1.LateCommit
+	62,  // 2: coffer.v1.WalletPolicy.max_lifetime:type_name -> google.protobuf.Duration
+	62,  // 3: coffer.v1.WalletPolicy.refund_grace:type_name -> google.protobuf.Duration
+	63,  // 4: coffer.v1.Wallet.state:type_name -> coffer.v1.BudgetState
+	2,   // 5: coffer.v1.Wallet.policy:type_name -> coffer.v1.WalletPolicy
+	64,  // 6: coffer.v1.Wallet.create_time:type_name -> google.protobuf.Timestamp
+	6,   // 7: coffer.v1.Wallet.grants:type_name -> coffer.v1.WalletGrant
+	4,   // 8: coffer.v1.Wallet.plans:type_name -> coffer.v1.WalletPlan
+	5,   // 9: coffer.v1.Wallet.scheduled_grants:type_name -> coffer.v1.ScheduledGrant
+	64,  // 10: coffer.v1.Wallet.expire_time:type_name -> google.protobuf.Timestamp
+	0,   // 11: coffer.v1.WalletPlan.period:type_name -> coffer.v1.PlanPeriod
+	64,  // 12: coffer.v1.WalletPlan.anchor_time:type_name -> google.protobuf.Timestamp
+	64,  // 13: coffer.v1.WalletPlan.end_time:type_name -> google.protobuf.Timestamp
+	64,  // 14: coffer.v1.WalletPlan.next_grant_time:type_name -> google.protobuf.Timestamp
+	64,  // 15: coffer.v1.ScheduledGrant.start_time:type_name -> google.protobuf.Timestamp
+	64,  // 16: coffer.v1.ScheduledGrant.expire_time:type_name -> google.protobuf.Timestamp
+	64,  // 17: coffer.v1.WalletGrant.expire_time:type_name -> google.protobuf.Timestamp
+	2,   // 18: coffer.v1.CreateWalletRequest.policy:type_name -> coffer.v1.WalletPolicy
+	3,   // 19: coffer.v1.CreateWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	62,  // 20: coffer.v1.GrantRequest.expires_in:type_name -> google.protobuf.Duration
+	64,  // 21: coffer.v1.GrantRequest.start_time:type_name -> google.protobuf.Timestamp
+	64,  // 22: coffer.v1.GrantRequest.expire_time:type_name -> google.protobuf.Timestamp
+	62,  // 23: coffer.v1.GrantRequest.notice:type_name -> google.protobuf.Duration
+	3,   // 24: coffer.v1.GrantResponse.wallet:type_name -> coffer.v1.Wallet
+	3,   // 25: coffer.v1.VoidGrantResponse.wallet:type_name -> coffer.v1.Wallet
+	64,  // 26: coffer.v1.UpdateGrantRequest.expire_time:type_name -> google.protobuf.Timestamp
+	3,   // 27: coffer.v1.UpdateGrantResponse.wallet:type_name -> coffer.v1.Wallet
+	0,   // 28: coffer.v1.SetPlanRequest.period:type_name -> coffer.v1.PlanPeriod
+	64,  // 29: coffer.v1.SetPlanRequest.anchor_time:type_name -> google.protobuf.Timestamp
+	64,  // 30: coffer.v1.SetPlanRequest.end_time:type_name -> google.protobuf.Timestamp
+	3,   // 31: coffer.v1.SetPlanResponse.wallet:type_name -> coffer.v1.Wallet
+	3,   // 32: coffer.v1.EndPlanResponse.wallet:type_name -> coffer.v1.Wallet
+	60,  // 33: coffer.v1.UpdateWalletRequest.over_commit:type_name -> coffer.v1.OverCommit
+	61,  // 34: coffer.v1.UpdateWalletRequest.late_settle:type_name -> coffer.v1.LateCommit
+	62,  // 35: coffer.v1.UpdateWalletRequest.max_lifetime:type_name -> google.protobuf.Duration
+	62,  // 36: coffer.v1.UpdateWalletRequest.refund_grace:type_name -> google.protobuf.Duration
+	65,  // 37: coffer.v1.UpdateWalletRequest.limits:type_name -> coffer.v1.BudgetLimits
+	3,   // 38: coffer.v1.UpdateWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	3,   // 39: coffer.v1.MergeWalletsResponse.wallet:type_name -> coffer.v1.Wallet
+	3,   // 40: coffer.v1.TransferCreditsResponse.wallet:type_name -> coffer.v1.Wallet
+	56,  // 41: coffer.v1.RedeemCodeRequest.attributes:type_name -> coffer.v1.RedeemCodeRequest.AttributesEntry
+	64,  // 42: coffer.v1.RedeemCodeRequest.expire_time:type_name -> google.protobuf.Timestamp
+	62,  // 43: coffer.v1.RedeemCodeRequest.expires_in:type_name -> google.protobuf.Duration
+	62,  // 44: coffer.v1.RedeemCodeRequest.notice:type_name -> google.protobuf.Duration
+	3,   // 45: coffer.v1.RedeemCodeResponse.wallet:type_name -> coffer.v1.Wallet
+	64,  // 46: coffer.v1.SellGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
+	62,  // 47: coffer.v1.SellGiftCardRequest.expires_in:type_name -> google.protobuf.Duration
+	62,  // 48: coffer.v1.SellGiftCardRequest.notice:type_name -> google.protobuf.Duration
+	3,   // 49: coffer.v1.SellGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	64,  // 50: coffer.v1.ExtendGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
+	3,   // 51: coffer.v1.ExtendGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	3,   // 52: coffer.v1.ReplaceGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	3,   // 53: coffer.v1.GetWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	3,   // 54: coffer.v1.ListWalletsResponse.wallets:type_name -> coffer.v1.Wallet
+	64,  // 55: coffer.v1.StatementRequest.from_time:type_name -> google.protobuf.Timestamp
+	64,  // 56: coffer.v1.StatementRequest.cutoff_time:type_name -> google.protobuf.Timestamp
+	64,  // 57: coffer.v1.StatementResponse.from_time:type_name -> google.protobuf.Timestamp
+	64,  // 58: coffer.v1.StatementResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	40,  // 59: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
+	39,  // 60: coffer.v1.StatementResponse.totals:type_name -> coffer.v1.StatementTotal
+	64,  // 61: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
+	66,  // 62: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
+	67,  // 63: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
+	57,  // 64: coffer.v1.StatementRow.attributes:type_name -> coffer.v1.StatementRow.AttributesEntry
+	58,  // 65: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
+	68,  // 66: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
+	68,  // 67: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
+	68,  // 68: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	62,  // 69: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
+	59,  // 70: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
+	68,  // 71: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
+	68,  // 72: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
+	68,  // 73: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
+	1,   // 74: coffer.v1.Job.state:type_name -> coffer.v1.JobState
+	64,  // 75: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
+	64,  // 76: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
+	69,  // 77: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
+	53,  // 78: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
+	70,  // 79: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
+	7,   // 80: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
+	9,   // 81: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
+	11,  // 82: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
+	13,  // 83: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
+	15,  // 84: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
+	17,  // 85: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
+	19,  // 86: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
+	21,  // 87: coffer.v1.CreditService.MergeWallets:input_type -> coffer.v1.MergeWalletsRequest
+	23,  // 88: coffer.v1.CreditService.TransferCredits:input_type -> coffer.v1.TransferCreditsRequest
+	25,  // 89: coffer.v1.CreditService.RedeemCode:input_type -> coffer.v1.RedeemCodeRequest
+	27,  // 90: coffer.v1.CreditService.SellGiftCard:input_type -> coffer.v1.SellGiftCardRequest
+	29,  // 91: coffer.v1.CreditService.ExtendGiftCard:input_type -> coffer.v1.ExtendGiftCardRequest
+	31,  // 92: coffer.v1.CreditService.ReplaceGiftCard:input_type -> coffer.v1.ReplaceGiftCardRequest
+	33,  // 93: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
+	35,  // 94: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
+	37,  // 95: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
+	41,  // 96: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
+	43,  // 97: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
+	45,  // 98: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
+	47,  // 99: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
+	49,  // 100: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
+	51,  // 101: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
+	54,  // 102: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
+	8,   // 103: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
+	10,  // 104: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
+	12,  // 105: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
+	14,  // 106: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
+	16,  // 107: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
+	18,  // 108: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
+	20,  // 109: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
+	22,  // 110: coffer.v1.CreditService.MergeWallets:output_type -> coffer.v1.MergeWalletsResponse
+	24,  // 111: coffer.v1.CreditService.TransferCredits:output_type -> coffer.v1.TransferCreditsResponse
+	26,  // 112: coffer.v1.CreditService.RedeemCode:output_type -> coffer.v1.RedeemCodeResponse
+	28,  // 113: coffer.v1.CreditService.SellGiftCard:output_type -> coffer.v1.SellGiftCardResponse
+	30,  // 114: coffer.v1.CreditService.ExtendGiftCard:output_type -> coffer.v1.ExtendGiftCardResponse
+	32,  // 115: coffer.v1.CreditService.ReplaceGiftCard:output_type -> coffer.v1.ReplaceGiftCardResponse
+	34,  // 116: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
+	36,  // 117: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
+	38,  // 118: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
+	42,  // 119: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
+	44,  // 120: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
+	46,  // 121: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
+	48,  // 122: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
+	50,  // 123: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
+	52,  // 124: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
+	55,  // 125: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
+	103, // [103:126] is the sub-list for method output_type
+	80,  // [80:103] is the sub-list for method input_type
+	80,  // [80:80] is the sub-list for extension type_name
+	80,  // [80:80] is the sub-list for extension extendee
+	0,   // [0:80] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_credit_proto_init() }
@@ -4782,7 +5208,7 @@ func file_coffer_v1_credit_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_credit_proto_rawDesc), len(file_coffer_v1_credit_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   53,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

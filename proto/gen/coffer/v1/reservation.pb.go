@@ -4257,6 +4257,7 @@ type PreviewRequest struct {
 	//	*PreviewRequest_UpdateWallet
 	//	*PreviewRequest_MergeWallets
 	//	*PreviewRequest_ExtendGiftCard
+	//	*PreviewRequest_TransferCredits
 	//	*PreviewRequest_ApprovalId
 	Of            isPreviewRequest_Of `protobuf_oneof:"of"`
 	unknownFields protoimpl.UnknownFields
@@ -4444,6 +4445,15 @@ func (x *PreviewRequest) GetExtendGiftCard() *ExtendGiftCardRequest {
 	return nil
 }
 
+func (x *PreviewRequest) GetTransferCredits() *TransferCreditsRequest {
+	if x != nil {
+		if x, ok := x.Of.(*PreviewRequest_TransferCredits); ok {
+			return x.TransferCredits
+		}
+	}
+	return nil
+}
+
 func (x *PreviewRequest) GetApprovalId() string {
 	if x != nil {
 		if x, ok := x.Of.(*PreviewRequest_ApprovalId); ok {
@@ -4524,6 +4534,10 @@ type PreviewRequest_ExtendGiftCard struct {
 	ExtendGiftCard *ExtendGiftCardRequest `protobuf:"bytes,17,opt,name=extend_gift_card,json=extendGiftCard,proto3,oneof"`
 }
 
+type PreviewRequest_TransferCredits struct {
+	TransferCredits *TransferCreditsRequest `protobuf:"bytes,18,opt,name=transfer_credits,json=transferCredits,proto3,oneof"`
+}
+
 type PreviewRequest_ApprovalId struct {
 	// Previews the command of this approval request.
 	ApprovalId string `protobuf:"bytes,9,opt,name=approval_id,json=approvalId,proto3,oneof"`
@@ -4560,6 +4574,8 @@ func (*PreviewRequest_UpdateWallet) isPreviewRequest_Of() {}
 func (*PreviewRequest_MergeWallets) isPreviewRequest_Of() {}
 
 func (*PreviewRequest_ExtendGiftCard) isPreviewRequest_Of() {}
+
+func (*PreviewRequest_TransferCredits) isPreviewRequest_Of() {}
 
 func (*PreviewRequest_ApprovalId) isPreviewRequest_Of() {}
 
@@ -5079,7 +5095,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x13ExecuteBulkResponse\x120\n" +
 	"\bstatuses\x18\x01 \x03(\x0e2\x14.coffer.v1.RowStatusR\bstatuses\x12#\n" +
 	"\ramounts_minor\x18\x02 \x03(\x03R\famountsMinor\x12+\n" +
-	"\x06errors\x18\x03 \x03(\v2\x13.coffer.v1.RowErrorR\x06errors\"\x8e\b\n" +
+	"\x06errors\x18\x03 \x03(\v2\x13.coffer.v1.RowErrorR\x06errors\"\xde\b\n" +
 	"\x0ePreviewRequest\x12.\n" +
 	"\acommand\x18\x01 \x01(\v2\x12.coffer.v1.CommandH\x00R\acommand\x122\n" +
 	"\x04fund\x18\x02 \x01(\v2\x1c.coffer.v1.FundBudgetRequestH\x00R\x04fund\x128\n" +
@@ -5098,7 +5114,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\bend_plan\x18\x0e \x01(\v2\x19.coffer.v1.EndPlanRequestH\x00R\aendPlan\x12E\n" +
 	"\rupdate_wallet\x18\x0f \x01(\v2\x1e.coffer.v1.UpdateWalletRequestH\x00R\fupdateWallet\x12E\n" +
 	"\rmerge_wallets\x18\x10 \x01(\v2\x1e.coffer.v1.MergeWalletsRequestH\x00R\fmergeWallets\x12L\n" +
-	"\x10extend_gift_card\x18\x11 \x01(\v2 .coffer.v1.ExtendGiftCardRequestH\x00R\x0eextendGiftCard\x12*\n" +
+	"\x10extend_gift_card\x18\x11 \x01(\v2 .coffer.v1.ExtendGiftCardRequestH\x00R\x0eextendGiftCard\x12N\n" +
+	"\x10transfer_credits\x18\x12 \x01(\v2!.coffer.v1.TransferCreditsRequestH\x00R\x0ftransferCredits\x12*\n" +
 	"\vapproval_id\x18\t \x01(\tB\a\xbaH\x04r\x02(@H\x00R\n" +
 	"approvalIdB\v\n" +
 	"\x02of\x12\x05\xbaH\x02\b\x01\"\xa0\x02\n" +
@@ -5267,9 +5284,10 @@ var file_coffer_v1_reservation_proto_goTypes = []any{
 	(*UpdateWalletRequest)(nil),         // 90: coffer.v1.UpdateWalletRequest
 	(*MergeWalletsRequest)(nil),         // 91: coffer.v1.MergeWalletsRequest
 	(*ExtendGiftCardRequest)(nil),       // 92: coffer.v1.ExtendGiftCardRequest
-	(*Budget)(nil),                      // 93: coffer.v1.Budget
-	(*Event)(nil),                       // 94: coffer.v1.Event
-	(*LimitUsage)(nil),                  // 95: coffer.v1.LimitUsage
+	(*TransferCreditsRequest)(nil),      // 93: coffer.v1.TransferCreditsRequest
+	(*Budget)(nil),                      // 94: coffer.v1.Budget
+	(*Event)(nil),                       // 95: coffer.v1.Event
+	(*LimitUsage)(nil),                  // 96: coffer.v1.LimitUsage
 }
 var file_coffer_v1_reservation_proto_depIdxs = []int32{
 	5,   // 0: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
@@ -5367,60 +5385,61 @@ var file_coffer_v1_reservation_proto_depIdxs = []int32{
 	90,  // 92: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
 	91,  // 93: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
 	92,  // 94: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
-	47,  // 95: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
-	93,  // 96: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
-	93,  // 97: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
-	56,  // 98: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
-	94,  // 99: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
-	95,  // 100: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
-	95,  // 101: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
-	20,  // 102: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
-	51,  // 103: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
-	4,   // 104: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
-	7,   // 105: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
-	9,   // 106: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
-	11,  // 107: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
-	15,  // 108: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
-	19,  // 109: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
-	24,  // 110: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
-	26,  // 111: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
-	28,  // 112: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
-	30,  // 113: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
-	32,  // 114: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
-	32,  // 115: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
-	35,  // 116: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
-	37,  // 117: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
-	39,  // 118: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
-	41,  // 119: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
-	43,  // 120: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
-	54,  // 121: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
-	46,  // 122: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
-	50,  // 123: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
-	6,   // 124: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
-	8,   // 125: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
-	10,  // 126: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
-	12,  // 127: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
-	16,  // 128: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
-	23,  // 129: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
-	25,  // 130: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
-	27,  // 131: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
-	29,  // 132: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
-	31,  // 133: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
-	34,  // 134: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
-	34,  // 135: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
-	36,  // 136: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
-	38,  // 137: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
-	40,  // 138: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
-	42,  // 139: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
-	44,  // 140: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
-	55,  // 141: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
-	49,  // 142: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
-	53,  // 143: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
-	124, // [124:144] is the sub-list for method output_type
-	104, // [104:124] is the sub-list for method input_type
-	104, // [104:104] is the sub-list for extension type_name
-	104, // [104:104] is the sub-list for extension extendee
-	0,   // [0:104] is the sub-list for field type_name
+	93,  // 95: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
+	47,  // 96: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
+	94,  // 97: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
+	94,  // 98: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
+	56,  // 99: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
+	95,  // 100: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
+	96,  // 101: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
+	96,  // 102: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
+	20,  // 103: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
+	51,  // 104: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
+	4,   // 105: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
+	7,   // 106: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
+	9,   // 107: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
+	11,  // 108: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
+	15,  // 109: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
+	19,  // 110: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
+	24,  // 111: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
+	26,  // 112: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
+	28,  // 113: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
+	30,  // 114: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
+	32,  // 115: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
+	32,  // 116: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
+	35,  // 117: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
+	37,  // 118: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
+	39,  // 119: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
+	41,  // 120: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
+	43,  // 121: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
+	54,  // 122: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
+	46,  // 123: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
+	50,  // 124: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
+	6,   // 125: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
+	8,   // 126: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
+	10,  // 127: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
+	12,  // 128: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
+	16,  // 129: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
+	23,  // 130: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
+	25,  // 131: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
+	27,  // 132: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
+	29,  // 133: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
+	31,  // 134: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
+	34,  // 135: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
+	34,  // 136: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
+	36,  // 137: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
+	38,  // 138: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
+	40,  // 139: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
+	42,  // 140: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
+	44,  // 141: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
+	55,  // 142: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
+	49,  // 143: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
+	53,  // 144: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
+	125, // [125:145] is the sub-list for method output_type
+	105, // [105:125] is the sub-list for method input_type
+	105, // [105:105] is the sub-list for extension type_name
+	105, // [105:105] is the sub-list for extension extendee
+	0,   // [0:105] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_reservation_proto_init() }
@@ -5475,6 +5494,7 @@ func file_coffer_v1_reservation_proto_init() {
 		(*PreviewRequest_UpdateWallet)(nil),
 		(*PreviewRequest_MergeWallets)(nil),
 		(*PreviewRequest_ExtendGiftCard)(nil),
+		(*PreviewRequest_TransferCredits)(nil),
 		(*PreviewRequest_ApprovalId)(nil),
 	}
 	type x struct{}

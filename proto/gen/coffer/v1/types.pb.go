@@ -529,7 +529,9 @@ type Outcome struct {
 	Replayed bool `protobuf:"varint,15,opt,name=replayed,proto3" json:"replayed,omitempty"`
 	// True if Reserve was skipped under the SKIP_BENEFIT policy because the store was unavailable. Nothing was reserved;
 	// continue without the benefit.
-	Skipped       bool `protobuf:"varint,16,opt,name=skipped,proto3" json:"skipped,omitempty"`
+	Skipped bool `protobuf:"varint,16,opt,name=skipped,proto3" json:"skipped,omitempty"`
+	// The part of what returned to a wallet that had expired, and is therefore not in its balance.
+	ExpiredMinor  int64 `protobuf:"varint,17,opt,name=expired_minor,json=expiredMinor,proto3" json:"expired_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -674,6 +676,13 @@ func (x *Outcome) GetSkipped() bool {
 		return x.Skipped
 	}
 	return false
+}
+
+func (x *Outcome) GetExpiredMinor() int64 {
+	if x != nil {
+		return x.ExpiredMinor
+	}
+	return 0
 }
 
 // Reservation is the current state of one attempt to reserve a benefit.
@@ -2163,7 +2172,7 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x0favailable_minor\x18\x02 \x01(\x03R\x0eavailableMinor\x12%\n" +
 	"\x0ereserved_minor\x18\x03 \x01(\x03R\rreservedMinor\x12'\n" +
 	"\x0fcommitted_minor\x18\x04 \x01(\x03R\x0ecommittedMinor\x12%\n" +
-	"\x0ereversed_minor\x18\x05 \x01(\x03R\rreversedMinor\"\xa8\x04\n" +
+	"\x0ereversed_minor\x18\x05 \x01(\x03R\rreversedMinor\"\xcd\x04\n" +
 	"\aOutcome\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1f\n" +
 	"\vbenefit_key\x18\x02 \x01(\tR\n" +
@@ -2184,7 +2193,8 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\tentry_seq\x18\r \x01(\x04R\bentrySeq\x12\x12\n" +
 	"\x04late\x18\x0e \x01(\bR\x04late\x12\x1a\n" +
 	"\breplayed\x18\x0f \x01(\bR\breplayed\x12\x18\n" +
-	"\askipped\x18\x10 \x01(\bR\askipped\"\xb6\x06\n" +
+	"\askipped\x18\x10 \x01(\bR\askipped\x12#\n" +
+	"\rexpired_minor\x18\x11 \x01(\x03R\fexpiredMinor\"\xb6\x06\n" +
 	"\vReservation\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1f\n" +
 	"\vbenefit_key\x18\x02 \x01(\tR\n" +

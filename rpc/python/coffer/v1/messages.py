@@ -561,6 +561,8 @@ class Wallet(TypedDict):
     merged_into: str
     #: When the last credits expire or have expired, which is the end of a gift card. Unset if some never do.
     expire_time: NotRequired[str]
+    #: True if grants lists only those that are spent next. GetWallet always lists all.
+    more_grants: bool
 
 
 class CreateWalletResponse(TypedDict):
@@ -605,6 +607,21 @@ class MergeWalletsResponse(TypedDict):
     wallet: NotRequired[Wallet]
     replayed: bool
     moved_minor: int
+
+
+class TransferCreditsResponse(TypedDict):
+    #: The wallet that gave the credits.
+    wallet: NotRequired[Wallet]
+    replayed: bool
+
+
+class RedeemCodeResponse(TypedDict):
+    #: The current state of the wallet.
+    wallet: NotRequired[Wallet]
+    replayed: bool
+    #: The budget that has paid, and the order under which it lists the redemption, with the benefit key "credits".
+    budget: str
+    order_id: str
 
 
 class SellGiftCardResponse(TypedDict):
@@ -748,6 +765,8 @@ class Outcome(TypedDict):
     #: True if Reserve was skipped under the SKIP_BENEFIT policy because the store was unavailable. Nothing was
     #: reserved; continue without the benefit.
     skipped: bool
+    #: The part of what returned to a wallet that had expired, and is therefore not in its balance.
+    expired_minor: int
 
 
 class ChargeResponse(TypedDict):
@@ -2062,6 +2081,9 @@ class GrantRequest(TypedDict, total=False):
     expire_time: Timestamp
     #: Marks credits that the customer has not paid for, such as goodwill. Reports count all others as bought.
     free: bool
+    #: Publishes the note grant.expiring this long before the credits expire, if any are unspent. It requires an
+    #: expiry.
+    notice: Duration
 
 
 class VoidGrantRequest(TypedDict, total=False):
@@ -2070,7 +2092,7 @@ class VoidGrantRequest(TypedDict, total=False):
     idempotency_key: str
     #: The idempotency key of the request that created the grant, or WalletPlan.grant.
     grant: str
-    #: If true, only the unspent credits are removed. The grant must have an expiry, a start, a priority or kinds.
+    #: If true, only the unspent credits are removed, and what returns to the grant later expires.
     keep_spent: bool
     #: If set, takes back only this much of the unspent credits, and the grant stays valid.
     amount_minor: int
@@ -2099,7 +2121,7 @@ class SetPlanRequest(TypedDict, total=False):
     period: PlanPeriod
     #: The start of one period. All periods start at its local time of day, and on its day, or the last day of a
     #: shorter month. A new plan with an anchor in the future starts then. Defaults to the plan's current anchor, or
-    #: to now.
+    #: to now. If the period becomes longer and the anchor stays, the first longer period becomes the anchor.
     anchor_time: Timestamp
     #: The IANA time zone of the periods, such as Asia/Seoul. Defaults to UTC.
     time_zone: str
@@ -2160,6 +2182,20 @@ class ExtendGiftCardRequest(TypedDict, total=False):
     #: The new end, in the future. Set either this field or never_expires.
     expire_time: Timestamp
     never_expires: bool
+
+
+class TransferCreditsRequest(TypedDict, total=False):
+    #: The wallet that gives. It must be open and have no debt.
+    wallet: str
+    #: Makes retries safe: requests with the same key take effect only once.
+    idempotency_key: str
+    #: An open wallet of the same currency.
+    into: str
+    amount_minor: int
+    currency: str
+    #: If set, the credits come only from this grant. Otherwise they are taken in spending order, whatever their
+    #: kinds.
+    grant: str
 
 
 class CommandError(TypedDict):
@@ -2275,6 +2311,8 @@ ApprovalOperation = Literal[
     "APPROVAL_OPERATION_SET_PLAN",
     # Create a wallet that may go into debt. Only the rules for FUND apply.
     "APPROVAL_OPERATION_CREATE_WALLET",
+    # Move credits to another wallet. The rules for DEFUND and for FUND also apply.
+    "APPROVAL_OPERATION_TRANSFER_CREDITS",
 ]
 
 
@@ -3191,6 +3229,11 @@ class CreateCodeResponse(TypedDict):
     replayed: bool
 
 
+class ExpiringCredits(TypedDict):
+    amount_minor: int
+    expire_time: NotRequired[str]
+
+
 class CheckCodeResponse(TypedDict):
     valid: bool
     #: The rejection that a reserve would get, such as CODE_REFUSED, TOO_MANY_GUESSES or BUDGET_FROZEN. If it is
@@ -3205,11 +3248,14 @@ class CheckCodeResponse(TypedDict):
     payload: str
     #: The uses left in this region. Unset if they are unlimited.
     uses_left: NotRequired[int]
+    #: When the code ends. If only some credits of a gift card expire, it is when the last of those do.
     expire_time: NotRequired[str]
     #: The available balance of a gift card.
     balance_minor: int
     #: The decimal places of the currency's minor unit, such as 2 for BRL and 0 for JPY.
     decimals: int
+    #: The parts of a gift card's balance that expire, the earliest first.
+    expiring: List[ExpiringCredits]
 
 
 class GetCodeResponse(TypedDict):

@@ -92,13 +92,16 @@ DURATIONS: Dict[str, List[str]] = {
         "policy.max_lifetime", "policy.refund_grace",
     ],
     "CreditService/Grant": [
-        "expires_in",
+        "expires_in", "notice",
     ],
     "CreditService/UpdateWallet": [
         "max_lifetime", "refund_grace",
     ],
+    "CreditService/RedeemCode": [
+        "expires_in", "notice",
+    ],
     "CreditService/SellGiftCard": [
-        "expires_in",
+        "expires_in", "notice",
     ],
     "CreditService/Hold": [
         "ttl",
@@ -124,7 +127,7 @@ DURATIONS: Dict[str, List[str]] = {
     "ReservationService/Preview": [
         "command.reserve.ttl", "command.extend.ttl", "command.hold_order.ttl", "command.hold.ttl",
         "update.policy.max_lifetime", "update.policy.retention", "update.alerts.dry_within", "grant.expires_in",
-        "update_wallet.max_lifetime", "update_wallet.refund_grace",
+        "grant.notice", "update_wallet.max_lifetime", "update_wallet.refund_grace",
     ],
     "ReservationService/Execute": [
         "commands.reserve.ttl", "commands.extend.ttl", "commands.hold_order.ttl", "commands.hold.ttl",
@@ -546,6 +549,7 @@ class CreditService(Service):
         start_time: Timestamp | None = None,
         expire_time: Timestamp | None = None,
         free: bool | None = None,
+        notice: Duration | None = None,
     ) -> messages.GrantResponse:
         """Grant adds credits to a wallet. Credits with an expiry, a priority or kinds are tracked as a separate
         grant. Grants are spent before the wallet's general balance, by lowest priority value and then by earliest
@@ -567,6 +571,9 @@ class CreditService(Service):
 
         free: Marks credits that the customer has not paid for, such as goodwill. Reports count all others as
         bought.
+
+        notice: Publishes the note grant.expiring this long before the credits expire, if any are unspent. It
+        requires an expiry.
         """
         return self._unary("CreditService/Grant", messages.GrantResponse, {
             "wallet": wallet,
@@ -579,6 +586,7 @@ class CreditService(Service):
             "start_time": start_time,
             "expire_time": expire_time,
             "free": free,
+            "notice": notice,
         })
 
     def void_grant(
@@ -590,15 +598,15 @@ class CreditService(Service):
         keep_spent: bool | None = None,
         amount_minor: int | None = None,
     ) -> messages.VoidGrantResponse:
-        """VoidGrant takes back one grant. What was spent of it is collected from the wallet's other credits, and
-        the rest becomes debt, even beyond the debt cap. Credits that expired or were defunded are not taken again.
+        """VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to.
+        What was spent of it is collected from the wallet's other credits, and the rest becomes debt, even beyond
+        the debt cap. Credits that expired or were defunded are not taken again.
 
         idempotency_key: Makes retries safe: requests with the same key take effect only once.
 
         grant: The idempotency key of the request that created the grant, or WalletPlan.grant.
 
-        keep_spent: If true, only the unspent credits are removed. The grant must have an expiry, a start, a
-        priority or kinds.
+        keep_spent: If true, only the unspent credits are removed, and what returns to the grant later expires.
 
         amount_minor: If set, takes back only this much of the unspent credits, and the grant stays valid.
         """
@@ -664,7 +672,8 @@ class CreditService(Service):
 
         anchor_time: The start of one period. All periods start at its local time of day, and on its day, or the
         last day of a shorter month. A new plan with an anchor in the future starts then. Defaults to the plan's
-        current anchor, or to now.
+        current anchor, or to now. If the period becomes longer and the anchor stays, the first longer period
+        becomes the anchor.
 
         time_zone: The IANA time zone of the periods, such as Asia/Seoul. Defaults to UTC.
 
@@ -775,6 +784,82 @@ class CreditService(Service):
             "into": into,
         })
 
+    def transfer_credits(
+        self,
+        *,
+        wallet: str,
+        idempotency_key: str,
+        into: str,
+        amount_minor: int,
+        currency: str,
+        grant: str | None = None,
+    ) -> messages.TransferCreditsResponse:
+        """TransferCredits moves unspent credits to another wallet. They keep their name, terms and origin, but
+        those of a plan no longer roll over. Voiding their grant takes them back from the other wallet too.
+
+        wallet: The wallet that gives. It must be open and have no debt.
+
+        idempotency_key: Makes retries safe: requests with the same key take effect only once.
+
+        into: An open wallet of the same currency.
+
+        grant: If set, the credits come only from this grant. Otherwise they are taken in spending order, whatever
+        their kinds.
+        """
+        return self._unary("CreditService/TransferCredits", messages.TransferCreditsResponse, {
+            "wallet": wallet,
+            "idempotency_key": idempotency_key,
+            "into": into,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "grant": grant,
+        })
+
+    def redeem_code(
+        self,
+        *,
+        wallet: str,
+        idempotency_key: str,
+        code: str,
+        amount_minor: int,
+        currency: str,
+        attributes: Dict[str, str] | None = None,
+        expire_time: Timestamp | None = None,
+        expires_in: Duration | None = None,
+        kinds: List[str] | None = None,
+        notice: Duration | None = None,
+    ) -> messages.RedeemCodeResponse:
+        """RedeemCode uses a coupon code once, has its budget spend an amount, and grants that amount to a wallet as
+        free credits, in one transaction. After APPROVAL_REQUIRED the budget has paid, and the credits follow with
+        the approval. To take a redemption back, void its grant and refund its order.
+
+        idempotency_key: Identifies the redemption, and names its grant. A refusal of the code, or for lack of
+        funds, is final for the key.
+
+        code: The code as the customer typed it. It must not be a gift card.
+
+        amount_minor: What the code is worth, as your service computes it, for example from
+        CheckCodeResponse.payload.
+
+        currency: Must match the currency of the wallet and of the code's budget.
+
+        attributes: The attributes by which uses, limits and failed guesses are counted, such as customer: c-17.
+
+        expire_time: The terms of the credits; see GrantRequest.
+        """
+        return self._unary("CreditService/RedeemCode", messages.RedeemCodeResponse, {
+            "wallet": wallet,
+            "idempotency_key": idempotency_key,
+            "code": code,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "attributes": attributes,
+            "expire_time": expire_time,
+            "expires_in": expires_in,
+            "kinds": kinds,
+            "notice": notice,
+        })
+
     def sell_gift_card(
         self,
         *,
@@ -787,6 +872,7 @@ class CreditService(Service):
         code: str | None = None,
         customer: str | None = None,
         free: bool | None = None,
+        notice: Duration | None = None,
     ) -> messages.SellGiftCardResponse:
         """SellGiftCard creates a wallet, its grant and its code in one transaction. Repeating the call returns the
         code again, but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is
@@ -803,6 +889,8 @@ class CreditService(Service):
         customer: If set, only this customer can pay with the card.
 
         free: See GrantRequest.free.
+
+        notice: See GrantRequest.notice.
         """
         return self._unary("CreditService/SellGiftCard", messages.SellGiftCardResponse, {
             "wallet": wallet,
@@ -814,6 +902,7 @@ class CreditService(Service):
             "code": code,
             "customer": customer,
             "free": free,
+            "notice": notice,
         })
 
     def extend_gift_card(
@@ -1981,6 +2070,7 @@ class ReservationService(Service):
         update_wallet: messages.UpdateWalletRequest | None = None,
         merge_wallets: messages.MergeWalletsRequest | None = None,
         extend_gift_card: messages.ExtendGiftCardRequest | None = None,
+        transfer_credits: messages.TransferCreditsRequest | None = None,
         approval_id: str | None = None,
     ) -> messages.PreviewResponse:
         """Preview returns the result that a command would have now, without writing anything. Use it for carts,
@@ -2011,6 +2101,7 @@ class ReservationService(Service):
             "update_wallet": update_wallet,
             "merge_wallets": merge_wallets,
             "extend_gift_card": extend_gift_card,
+            "transfer_credits": transfer_credits,
             "approval_id": approval_id,
         })
 

@@ -40,6 +40,11 @@ const (
 	CreditServiceUpdateWalletProcedure = "/coffer.v1.CreditService/UpdateWallet"
 	// CreditServiceMergeWalletsProcedure is the procedure name of the CreditService's MergeWallets RPC.
 	CreditServiceMergeWalletsProcedure = "/coffer.v1.CreditService/MergeWallets"
+	// CreditServiceTransferCreditsProcedure is the procedure name of the CreditService's
+	// TransferCredits RPC.
+	CreditServiceTransferCreditsProcedure = "/coffer.v1.CreditService/TransferCredits"
+	// CreditServiceRedeemCodeProcedure is the procedure name of the CreditService's RedeemCode RPC.
+	CreditServiceRedeemCodeProcedure = "/coffer.v1.CreditService/RedeemCode"
 	// CreditServiceSellGiftCardProcedure is the procedure name of the CreditService's SellGiftCard RPC.
 	CreditServiceSellGiftCardProcedure = "/coffer.v1.CreditService/SellGiftCard"
 	// CreditServiceExtendGiftCardProcedure is the procedure name of the CreditService's ExtendGiftCard
@@ -125,6 +130,20 @@ var (
 			StreamType: connect.StreamTypeUnary,
 			Schema:     v1.File_coffer_v1_credit_proto.Services().ByName("CreditService").Methods().ByName("MergeWallets"),
 			Procedure:  CreditServiceMergeWalletsProcedure,
+		}
+	})
+	creditServiceTransferCreditsSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_coffer_v1_credit_proto.Services().ByName("CreditService").Methods().ByName("TransferCredits"),
+			Procedure:  CreditServiceTransferCreditsProcedure,
+		}
+	})
+	creditServiceRedeemCodeSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_coffer_v1_credit_proto.Services().ByName("CreditService").Methods().ByName("RedeemCode"),
+			Procedure:  CreditServiceRedeemCodeProcedure,
 		}
 	})
 	creditServiceSellGiftCardSpec = sync.OnceValue(func() connect.Spec {
@@ -233,7 +252,8 @@ type CreditServiceClient interface {
 	// are spent before the wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return
 	// to the grant that paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
 	Grant(context.Context, *v1.GrantRequest) (*v1.GrantResponse, error)
-	// VoidGrant takes back one grant. What was spent of it is collected from the wallet's other credits, and the rest
+	// VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to.
+	// What was spent of it is collected from the wallet's other credits, and the rest
 	// becomes debt, even beyond the debt cap. Credits that expired or were defunded are not taken again.
 	VoidGrant(context.Context, *v1.VoidGrantRequest) (*v1.VoidGrantResponse, error)
 	// UpdateGrant changes the expiry of a grant that has not expired.
@@ -247,6 +267,13 @@ type CreditServiceClient interface {
 	UpdateWallet(context.Context, *v1.UpdateWalletRequest) (*v1.UpdateWalletResponse, error)
 	// MergeWallets closes a wallet and moves its credits, with their terms, to another. Later refunds and releases follow.
 	MergeWallets(context.Context, *v1.MergeWalletsRequest) (*v1.MergeWalletsResponse, error)
+	// TransferCredits moves unspent credits to another wallet. They keep their name, terms and origin, but those of a plan
+	// no longer roll over. Voiding their grant takes them back from the other wallet too.
+	TransferCredits(context.Context, *v1.TransferCreditsRequest) (*v1.TransferCreditsResponse, error)
+	// RedeemCode uses a coupon code once, has its budget spend an amount, and grants that amount to a wallet as free
+	// credits, in one transaction. After APPROVAL_REQUIRED the budget has paid, and the credits follow with the approval.
+	// To take a redemption back, void its grant and refund its order.
+	RedeemCode(context.Context, *v1.RedeemCodeRequest) (*v1.RedeemCodeResponse, error)
 	// SellGiftCard creates a wallet, its grant and its code in one transaction. Repeating the call returns the code again,
 	// but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is approved.
 	SellGiftCard(context.Context, *v1.SellGiftCardRequest) (*v1.SellGiftCardResponse, error)
@@ -292,7 +319,8 @@ type CreditServiceHandler interface {
 	// are spent before the wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return
 	// to the grant that paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
 	Grant(context.Context, *v1.GrantRequest) (*v1.GrantResponse, error)
-	// VoidGrant takes back one grant. What was spent of it is collected from the wallet's other credits, and the rest
+	// VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to.
+	// What was spent of it is collected from the wallet's other credits, and the rest
 	// becomes debt, even beyond the debt cap. Credits that expired or were defunded are not taken again.
 	VoidGrant(context.Context, *v1.VoidGrantRequest) (*v1.VoidGrantResponse, error)
 	// UpdateGrant changes the expiry of a grant that has not expired.
@@ -306,6 +334,13 @@ type CreditServiceHandler interface {
 	UpdateWallet(context.Context, *v1.UpdateWalletRequest) (*v1.UpdateWalletResponse, error)
 	// MergeWallets closes a wallet and moves its credits, with their terms, to another. Later refunds and releases follow.
 	MergeWallets(context.Context, *v1.MergeWalletsRequest) (*v1.MergeWalletsResponse, error)
+	// TransferCredits moves unspent credits to another wallet. They keep their name, terms and origin, but those of a plan
+	// no longer roll over. Voiding their grant takes them back from the other wallet too.
+	TransferCredits(context.Context, *v1.TransferCreditsRequest) (*v1.TransferCreditsResponse, error)
+	// RedeemCode uses a coupon code once, has its budget spend an amount, and grants that amount to a wallet as free
+	// credits, in one transaction. After APPROVAL_REQUIRED the budget has paid, and the credits follow with the approval.
+	// To take a redemption back, void its grant and refund its order.
+	RedeemCode(context.Context, *v1.RedeemCodeRequest) (*v1.RedeemCodeResponse, error)
 	// SellGiftCard creates a wallet, its grant and its code in one transaction. Repeating the call returns the code again,
 	// but only to the same caller. After APPROVAL_REQUIRED, the card is empty until the request is approved.
 	SellGiftCard(context.Context, *v1.SellGiftCardRequest) (*v1.SellGiftCardResponse, error)
@@ -349,6 +384,8 @@ func RegisterCreditServiceHandler(server *connect.Server, svc CreditServiceHandl
 		connect.Method{Spec: creditServiceEndPlanSpec(), Handler: adapter.endPlan},
 		connect.Method{Spec: creditServiceUpdateWalletSpec(), Handler: adapter.updateWallet},
 		connect.Method{Spec: creditServiceMergeWalletsSpec(), Handler: adapter.mergeWallets},
+		connect.Method{Spec: creditServiceTransferCreditsSpec(), Handler: adapter.transferCredits},
+		connect.Method{Spec: creditServiceRedeemCodeSpec(), Handler: adapter.redeemCode},
 		connect.Method{Spec: creditServiceSellGiftCardSpec(), Handler: adapter.sellGiftCard},
 		connect.Method{Spec: creditServiceExtendGiftCardSpec(), Handler: adapter.extendGiftCard},
 		connect.Method{Spec: creditServiceReplaceGiftCardSpec(), Handler: adapter.replaceGiftCard},
@@ -398,6 +435,14 @@ func (UnimplementedCreditServiceHandler) UpdateWallet(context.Context, *v1.Updat
 
 func (UnimplementedCreditServiceHandler) MergeWallets(context.Context, *v1.MergeWalletsRequest) (*v1.MergeWalletsResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.CreditService.MergeWallets is not implemented")
+}
+
+func (UnimplementedCreditServiceHandler) TransferCredits(context.Context, *v1.TransferCreditsRequest) (*v1.TransferCreditsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.CreditService.TransferCredits is not implemented")
+}
+
+func (UnimplementedCreditServiceHandler) RedeemCode(context.Context, *v1.RedeemCodeRequest) (*v1.RedeemCodeResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.CreditService.RedeemCode is not implemented")
 }
 
 func (UnimplementedCreditServiceHandler) SellGiftCard(context.Context, *v1.SellGiftCardRequest) (*v1.SellGiftCardResponse, error) {
@@ -515,6 +560,22 @@ func (c *creditServiceClient) UpdateWallet(ctx context.Context, req *v1.UpdateWa
 func (c *creditServiceClient) MergeWallets(ctx context.Context, req *v1.MergeWalletsRequest) (*v1.MergeWalletsResponse, error) {
 	var res v1.MergeWalletsResponse
 	if err := c.client.CallUnary(ctx, creditServiceMergeWalletsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *creditServiceClient) TransferCredits(ctx context.Context, req *v1.TransferCreditsRequest) (*v1.TransferCreditsResponse, error) {
+	var res v1.TransferCreditsResponse
+	if err := c.client.CallUnary(ctx, creditServiceTransferCreditsSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *creditServiceClient) RedeemCode(ctx context.Context, req *v1.RedeemCodeRequest) (*v1.RedeemCodeResponse, error) {
+	var res v1.RedeemCodeResponse
+	if err := c.client.CallUnary(ctx, creditServiceRedeemCodeSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -716,6 +777,30 @@ func (h creditServiceHandler) mergeWallets(ctx context.Context, _ connect.Spec, 
 		return err
 	}
 	res, err := h.svc.MergeWallets(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h creditServiceHandler) transferCredits(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.TransferCreditsRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.TransferCredits(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h creditServiceHandler) redeemCode(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.RedeemCodeRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.RedeemCode(ctx, &req)
 	if err != nil {
 		return err
 	}

@@ -18,7 +18,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/coupon.proto.
  */
 export const file_coffer_v1_coupon: GenFile = /*@__PURE__*/
-  fileDesc("ChZjb2ZmZXIvdjEvY291cG9uLnByb3RvEgljb2ZmZXIudjEi2AIKCUNvZGVUZXJtcxIRCgR1c2VzGAEgASgDSACIAQESGQoRdXNlc19wZXJfY3VzdG9tZXIYAiABKAMSLgoKc3RhcnRfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASLAoIZW5kX3RpbWUYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCXZhbGlkX2ZvchgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgZub3RpY2UYBiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SGwoTY2xhaW1zX3Blcl9jdXN0b21lchgHIAEoAxIOCgZldmVudHMYCCABKAgSDwoHcGF5bG9hZBgJIAEoCRIMCgRmb2xkGAogASgIEhEKCW5vX2NsYWltcxgLIAEoCEIHCgVfdXNlcyIzCgtFbGlnaWJpbGl0eRIUCgxydWxlX3ZlcnNpb24YASABKAkSDgoGaW5wdXRzGAIgASgJIrQECgZDb3Vwb24SDwoHY29kZV9pZBgBIAEoCRIMCgRjb2RlGAIgASgJEg4KBm1hc2tlZBgDIAEoCBIOCgZidWRnZXQYBCABKAkSIQoEa2luZBgFIAEoDjITLmNvZmZlci52MS5Db2RlS2luZBIjCgVzdGF0ZRgGIAEoDjIULmNvZmZlci52MS5Db2RlU3RhdGUSIwoFdGVybXMYByABKAsyFC5jb2ZmZXIudjEuQ29kZVRlcm1zEgwKBHVzZWQYCCABKAMSEAoIY3VzdG9tZXIYCSABKAkSLwoLYXNzaWduX3RpbWUYCiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEhEKCWNsYWltX2tleRgLIAEoCRIrCgtlbGlnaWJpbGl0eRgMIAEoCzIWLmNvZmZlci52MS5FbGlnaWJpbGl0eRIvCgtleHBpcmVfdGltZRgNIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASEAoIYmF0Y2hfaWQYDiABKAkSLwoLY3JlYXRlX3RpbWUYDyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg4KBnJlYXNvbhgQIAEoCRIOCgZwYXVzZWQYFCABKAgSFAoMYmF0Y2hfcGF1c2VkGBUgASgIEi0KCmV4Y2VwdGlvbnMYFiADKAsyGS5jb2ZmZXIudjEuTGltaXRFeGNlcHRpb24SFAoMc3VjY2Vzc29yX2lkGBcgASgJIoYDCglDb2RlQmF0Y2gSEAoIYmF0Y2hfaWQYASABKAkSDgoGYnVkZ2V0GAIgASgJEiYKBGtpbmQYAyABKA4yGC5jb2ZmZXIudjEuQ29kZUJhdGNoS2luZBIoCgVzdGF0ZRgEIAEoDjIZLmNvZmZlci52MS5Db2RlQmF0Y2hTdGF0ZRINCgVjb3VudBgFIAEoAxIQCgh1cGxvYWRlZBgGIAEoAxIMCgRkb25lGAcgASgDEg8KB3Jldm9rZWQYCCABKAMSDwoHcGF0dGVybhgJIAEoCRIjCgV0ZXJtcxgKIAEoCzIULmNvZmZlci52MS5Db2RlVGVybXMSLwoLY3JlYXRlX3RpbWUYCyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCGVuZF90aW1lGAwgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIOCgZyZWFzb24YDSABKAkSDgoGcGF1c2VkGA4gASgIEhAKCHJlZGVlbWVkGA8gASgDIjcKB0NvZGVSb3cSDAoEY29kZRgBIAEoCRIQCghjdXN0b21lchgCIAEoCRIMCgRsaW5lGAMgASgNIrUBChFDcmVhdGVDb2RlUmVxdWVzdBIOCgZidWRnZXQYASABKAkSDAoEY29kZRgCIAEoCRIXCg9pZGVtcG90ZW5jeV9rZXkYAyABKAkSDwoHcGF0dGVybhgEIAEoCRIhCgRraW5kGAUgASgOMhMuY29mZmVyLnYxLkNvZGVLaW5kEhAKCGN1c3RvbWVyGAYgASgJEiMKBXRlcm1zGAcgASgLMhQuY29mZmVyLnYxLkNvZGVUZXJtcyJJChJDcmVhdGVDb2RlUmVzcG9uc2USIQoGY291cG9uGAEgASgLMhEuY29mZmVyLnYxLkNvdXBvbhIQCghyZXBsYXllZBgCIAEoCCK2AQoQQ2hlY2tDb2RlUmVxdWVzdBIMCgRjb2RlGAEgASgJEj8KCmF0dHJpYnV0ZXMYAiADKAsyKy5jb2ZmZXIudjEuQ2hlY2tDb2RlUmVxdWVzdC5BdHRyaWJ1dGVzRW50cnkSEAoIb3JkZXJfaWQYAyABKAkSDgoGYnVkZ2V0GAQgASgJGjEKD0F0dHJpYnV0ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIrQCChFDaGVja0NvZGVSZXNwb25zZRINCgV2YWxpZBgBIAEoCBIpCglyZWplY3Rpb24YAiABKAsyFi5jb2ZmZXIudjEuRXJyb3JEZXRhaWwSDwoHY29kZV9pZBgDIAEoCRIhCgRraW5kGAQgASgOMhMuY29mZmVyLnYxLkNvZGVLaW5kEg4KBmJ1ZGdldBgFIAEoCRIQCghjdXJyZW5jeRgGIAEoCRIPCgdwYXlsb2FkGAcgASgJEhYKCXVzZXNfbGVmdBgIIAEoA0gAiAEBEi8KC2V4cGlyZV90aW1lGAkgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIVCg1iYWxhbmNlX21pbm9yGAogASgDEhAKCGRlY2ltYWxzGAsgASgNQgwKCl91c2VzX2xlZnQiQQoOR2V0Q29kZVJlcXVlc3QSDwoHY29kZV9pZBgBIAEoCRIMCgRjb2RlGAIgASgJEhAKCGN1c3RvbWVyGAMgASgJIloKD0dldENvZGVSZXNwb25zZRIhCgZjb3Vwb24YASABKAsyES5jb2ZmZXIudjEuQ291cG9uEiQKBXVzYWdlGAIgASgLMhUuY29mZmVyLnYxLkxpbWl0VXNhZ2UigAEKEExpc3RDb2Rlc1JlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEhAKCGJhdGNoX2lkGAIgASgJEiMKBXN0YXRlGAMgASgOMhQuY29mZmVyLnYxLkNvZGVTdGF0ZRIRCglwYWdlX3NpemUYBCABKA0SEgoKcGFnZV90b2tlbhgFIAEoCSJQChFMaXN0Q29kZXNSZXNwb25zZRIiCgdjb3Vwb25zGAEgAygLMhEuY29mZmVyLnYxLkNvdXBvbhIXCg9uZXh0X3BhZ2VfdG9rZW4YAiABKAkieAoYTGlzdEN1c3RvbWVyQ29kZXNSZXF1ZXN0EhAKCGN1c3RvbWVyGAEgASgJEiMKBXN0YXRlGAIgASgOMhQuY29mZmVyLnYxLkNvZGVTdGF0ZRIRCglwYWdlX3NpemUYAyABKA0SEgoKcGFnZV90b2tlbhgEIAEoCSJYChlMaXN0Q3VzdG9tZXJDb2Rlc1Jlc3BvbnNlEiIKB2NvdXBvbnMYASADKAsyES5jb2ZmZXIudjEuQ291cG9uEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSJ6ChBDbGFpbUNvZGVSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIQCghjdXN0b21lchgCIAEoCRIXCg9pZGVtcG90ZW5jeV9rZXkYAyABKAkSKwoLZWxpZ2liaWxpdHkYBCABKAsyFi5jb2ZmZXIudjEuRWxpZ2liaWxpdHkiSAoRQ2xhaW1Db2RlUmVzcG9uc2USIQoGY291cG9uGAEgASgLMhEuY29mZmVyLnYxLkNvdXBvbhIQCghyZXBsYXllZBgCIAEoCCJAChFDbGFpbUNvZGVzUmVxdWVzdBIrCgZjbGFpbXMYASADKAsyGy5jb2ZmZXIudjEuQ2xhaW1Db2RlUmVxdWVzdCJwCgtDbGFpbVJlc3VsdBItCgVjbGFpbRgBIAEoCzIcLmNvZmZlci52MS5DbGFpbUNvZGVSZXNwb25zZUgAEigKBWVycm9yGAIgASgLMhcuY29mZmVyLnYxLkNvbW1hbmRFcnJvckgAQggKBnJlc3VsdCI9ChJDbGFpbUNvZGVzUmVzcG9uc2USJwoHcmVzdWx0cxgBIAMoCzIWLmNvZmZlci52MS5DbGFpbVJlc3VsdCIlChNHZXRDb2RlU3RvY2tSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCSJrChRHZXRDb2RlU3RvY2tSZXNwb25zZRIQCghpbl9zdG9jaxgBIAEoAxIOCgZhY3RpdmUYAiABKAMSDwoHZXhwaXJlZBgDIAEoAxIPCgdyZXZva2VkGAQgASgDEg8KB2NsYWltZWQYBSABKAMiQgoRUmV2b2tlQ29kZVJlcXVlc3QSDwoHY29kZV9pZBgBIAEoCRIMCgRjb2RlGAIgASgJEg4KBnJlYXNvbhgDIAEoCSJ6ChJSZXZva2VDb2RlUmVzcG9uc2USIQoGY291cG9uGAEgASgLMhEuY29mZmVyLnYxLkNvdXBvbhIQCghyZXBsYXllZBgCIAEoCBIvCgdyZWdpb25zGAMgASgLMh4uY29mZmVyLnYxLlJlZ2lvbkNvbmZpcm1hdGlvbnMifQoUR2VuZXJhdGVDb2Rlc1JlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEhAKCGJhdGNoX2lkGAIgASgJEg0KBWNvdW50GAMgASgDEiMKBXRlcm1zGAQgASgLMhQuY29mZmVyLnYxLkNvZGVUZXJtcxIPCgdwYXR0ZXJuGAUgASgJIk4KFUdlbmVyYXRlQ29kZXNSZXNwb25zZRIjCgViYXRjaBgBIAEoCzIULmNvZmZlci52MS5Db2RlQmF0Y2gSEAoIcmVwbGF5ZWQYAiABKAginAEKEkltcG9ydENvZGVzUmVxdWVzdBIOCgZidWRnZXQYASABKAkSEAoIYmF0Y2hfaWQYAiABKAkSDQoFY291bnQYAyABKAMSIwoFdGVybXMYBCABKAsyFC5jb2ZmZXIudjEuQ29kZVRlcm1zEg4KBm9mZnNldBgFIAEoAxIgCgRyb3dzGAYgAygLMhIuY29mZmVyLnYxLkNvZGVSb3ciTAoTSW1wb3J0Q29kZXNSZXNwb25zZRIjCgViYXRjaBgBIAEoCzIULmNvZmZlci52MS5Db2RlQmF0Y2gSEAoIcmVwbGF5ZWQYAiABKAgirAEKEUlzc3VlQ29kZXNSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIQCghiYXRjaF9pZBgCIAEoCRINCgVjb3VudBgDIAEoAxIjCgV0ZXJtcxgEIAEoCzIULmNvZmZlci52MS5Db2RlVGVybXMSDgoGb2Zmc2V0GAUgASgDEiAKBHJvd3MYBiADKAsyEi5jb2ZmZXIudjEuQ29kZVJvdxIPCgdwYXR0ZXJuGAcgASgJIksKEklzc3VlQ29kZXNSZXNwb25zZRIjCgViYXRjaBgBIAEoCzIULmNvZmZlci52MS5Db2RlQmF0Y2gSEAoIcmVwbGF5ZWQYAiABKAgiJwoTR2V0Q29kZUJhdGNoUmVxdWVzdBIQCghiYXRjaF9pZBgBIAEoCSI7ChRHZXRDb2RlQmF0Y2hSZXNwb25zZRIjCgViYXRjaBgBIAEoCzIULmNvZmZlci52MS5Db2RlQmF0Y2giTwoWTGlzdENvZGVCYXRjaGVzUmVxdWVzdBIOCgZidWRnZXQYASABKAkSEQoJcGFnZV9zaXplGAIgASgNEhIKCnBhZ2VfdG9rZW4YAyABKAkiWQoXTGlzdENvZGVCYXRjaGVzUmVzcG9uc2USJQoHYmF0Y2hlcxgBIAMoCzIULmNvZmZlci52MS5Db2RlQmF0Y2gSFwoPbmV4dF9wYWdlX3Rva2VuGAIgASgJIjoKFkNhbmNlbENvZGVCYXRjaFJlcXVlc3QSEAoIYmF0Y2hfaWQYASABKAkSDgoGcmVhc29uGAIgASgJIlAKF0NhbmNlbENvZGVCYXRjaFJlc3BvbnNlEiMKBWJhdGNoGAEgASgLMhQuY29mZmVyLnYxLkNvZGVCYXRjaBIQCghyZXBsYXllZBgCIAEoCCLkAgoRVXBkYXRlQ29kZVJlcXVlc3QSDwoHY29kZV9pZBgBIAEoCRIMCgRjb2RlGAIgASgJEhEKBHVzZXMYAyABKANIAIgBARIeChF1c2VzX3Blcl9jdXN0b21lchgEIAEoA0gBiAEBEi4KCnN0YXJ0X3RpbWUYBSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCGVuZF90aW1lGAYgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIPCgdmb3JldmVyGAcgASgIEhQKB3BheWxvYWQYCCABKAlIAogBARITCgZwYXVzZWQYCSABKAhIA4gBARItCgpleGNlcHRpb25zGAogAygLMhkuY29mZmVyLnYxLkxpbWl0RXhjZXB0aW9uQgcKBV91c2VzQhQKEl91c2VzX3Blcl9jdXN0b21lckIKCghfcGF5bG9hZEIJCgdfcGF1c2VkImgKElVwZGF0ZUNvZGVSZXNwb25zZRIhCgZjb3Vwb24YASABKAsyES5jb2ZmZXIudjEuQ291cG9uEi8KB3JlZ2lvbnMYAiABKAsyHi5jb2ZmZXIudjEuUmVnaW9uQ29uZmlybWF0aW9ucyJwChZVcGRhdGVDb2RlQmF0Y2hSZXF1ZXN0EhAKCGJhdGNoX2lkGAEgASgJEhMKBnBhdXNlZBgCIAEoCEgAiAEBEhYKCW5vX2NsYWltcxgDIAEoCEgBiAEBQgkKB19wYXVzZWRCDAoKX25vX2NsYWltcyI+ChdVcGRhdGVDb2RlQmF0Y2hSZXNwb25zZRIjCgViYXRjaBgBIAEoCzIULmNvZmZlci52MS5Db2RlQmF0Y2giTQoURmluZEdpZnRDYXJkc1JlcXVlc3QSDgoGc3VmZml4GAEgASgJEhEKCXBhZ2Vfc2l6ZRgCIAEoDRISCgpwYWdlX3Rva2VuGAMgASgJIlQKFUZpbmRHaWZ0Q2FyZHNSZXNwb25zZRIiCgdjb3Vwb25zGAEgAygLMhEuY29mZmVyLnYxLkNvdXBvbhIXCg9uZXh0X3BhZ2VfdG9rZW4YAiABKAkiKwoZR2V0Q29kZVJlZGVtcHRpb25zUmVxdWVzdBIOCgZidWRnZXQYASABKAkiZQoaR2V0Q29kZVJlZGVtcHRpb25zUmVzcG9uc2USEwoLcmVkZW1wdGlvbnMYASABKAMSHgoDdG9wGAIgAygLMhEuY29mZmVyLnYxLkNvdXBvbhISCgppbmNvbXBsZXRlGAMgASgIKmoKCENvZGVLaW5kEhkKFUNPREVfS0lORF9VTlNQRUNJRklFRBAAEhQKEENPREVfS0lORF9TSEFSRUQQARIUChBDT0RFX0tJTkRfVU5JUVVFEAISFwoTQ09ERV9LSU5EX0dJRlRfQ0FSRBADKrMBCglDb2RlU3RhdGUSGgoWQ09ERV9TVEFURV9VTlNQRUNJRklFRBAAEhcKE0NPREVfU1RBVEVfSU5fU1RPQ0sQARIVChFDT0RFX1NUQVRFX0FDVElWRRACEhMKD0NPREVfU1RBVEVfVVNFRBADEhYKEkNPREVfU1RBVEVfRVhQSVJFRBAEEhYKEkNPREVfU1RBVEVfUkVWT0tFRBAFEhUKEUNPREVfU1RBVEVfUEFVU0VEEAYqhQEKDUNvZGVCYXRjaEtpbmQSHwobQ09ERV9CQVRDSF9LSU5EX1VOU1BFQ0lGSUVEEAASHAoYQ09ERV9CQVRDSF9LSU5EX0dFTkVSQVRFEAESGgoWQ09ERV9CQVRDSF9LSU5EX0lNUE9SVBACEhkKFUNPREVfQkFUQ0hfS0lORF9JU1NVRRADKu4BCg5Db2RlQmF0Y2hTdGF0ZRIgChxDT0RFX0JBVENIX1NUQVRFX1VOU1BFQ0lGSUVEEAASHgoaQ09ERV9CQVRDSF9TVEFURV9VUExPQURJTkcQARIcChhDT0RFX0JBVENIX1NUQVRFX1JVTk5JTkcQAhIeChpDT0RFX0JBVENIX1NUQVRFX0NPTVBMRVRFRBADEh8KG0NPREVfQkFUQ0hfU1RBVEVfQ0FOQ0VMTElORxAEEh4KGkNPREVfQkFUQ0hfU1RBVEVfQ0FOQ0VMTEVEEAUSGwoXQ09ERV9CQVRDSF9TVEFURV9GQUlMRUQQBjK2DAoNQ291cG9uU2VydmljZRJJCgpDcmVhdGVDb2RlEhwuY29mZmVyLnYxLkNyZWF0ZUNvZGVSZXF1ZXN0Gh0uY29mZmVyLnYxLkNyZWF0ZUNvZGVSZXNwb25zZRJLCglDaGVja0NvZGUSGy5jb2ZmZXIudjEuQ2hlY2tDb2RlUmVxdWVzdBocLmNvZmZlci52MS5DaGVja0NvZGVSZXNwb25zZSIDkAICEkUKB0dldENvZGUSGS5jb2ZmZXIudjEuR2V0Q29kZVJlcXVlc3QaGi5jb2ZmZXIudjEuR2V0Q29kZVJlc3BvbnNlIgOQAgESSwoJTGlzdENvZGVzEhsuY29mZmVyLnYxLkxpc3RDb2Rlc1JlcXVlc3QaHC5jb2ZmZXIudjEuTGlzdENvZGVzUmVzcG9uc2UiA5ACARJjChFMaXN0Q3VzdG9tZXJDb2RlcxIjLmNvZmZlci52MS5MaXN0Q3VzdG9tZXJDb2Rlc1JlcXVlc3QaJC5jb2ZmZXIudjEuTGlzdEN1c3RvbWVyQ29kZXNSZXNwb25zZSIDkAIBEkYKCUNsYWltQ29kZRIbLmNvZmZlci52MS5DbGFpbUNvZGVSZXF1ZXN0GhwuY29mZmVyLnYxLkNsYWltQ29kZVJlc3BvbnNlEkkKCkNsYWltQ29kZXMSHC5jb2ZmZXIudjEuQ2xhaW1Db2Rlc1JlcXVlc3QaHS5jb2ZmZXIudjEuQ2xhaW1Db2Rlc1Jlc3BvbnNlElQKDEdldENvZGVTdG9jaxIeLmNvZmZlci52MS5HZXRDb2RlU3RvY2tSZXF1ZXN0Gh8uY29mZmVyLnYxLkdldENvZGVTdG9ja1Jlc3BvbnNlIgOQAgESSQoKUmV2b2tlQ29kZRIcLmNvZmZlci52MS5SZXZva2VDb2RlUmVxdWVzdBodLmNvZmZlci52MS5SZXZva2VDb2RlUmVzcG9uc2USSQoKVXBkYXRlQ29kZRIcLmNvZmZlci52MS5VcGRhdGVDb2RlUmVxdWVzdBodLmNvZmZlci52MS5VcGRhdGVDb2RlUmVzcG9uc2USVwoNRmluZEdpZnRDYXJkcxIfLmNvZmZlci52MS5GaW5kR2lmdENhcmRzUmVxdWVzdBogLmNvZmZlci52MS5GaW5kR2lmdENhcmRzUmVzcG9uc2UiA5ACARJmChJHZXRDb2RlUmVkZW1wdGlvbnMSJC5jb2ZmZXIudjEuR2V0Q29kZVJlZGVtcHRpb25zUmVxdWVzdBolLmNvZmZlci52MS5HZXRDb2RlUmVkZW1wdGlvbnNSZXNwb25zZSIDkAIBElIKDUdlbmVyYXRlQ29kZXMSHy5jb2ZmZXIudjEuR2VuZXJhdGVDb2Rlc1JlcXVlc3QaIC5jb2ZmZXIudjEuR2VuZXJhdGVDb2Rlc1Jlc3BvbnNlEkwKC0ltcG9ydENvZGVzEh0uY29mZmVyLnYxLkltcG9ydENvZGVzUmVxdWVzdBoeLmNvZmZlci52MS5JbXBvcnRDb2Rlc1Jlc3BvbnNlEkkKCklzc3VlQ29kZXMSHC5jb2ZmZXIudjEuSXNzdWVDb2Rlc1JlcXVlc3QaHS5jb2ZmZXIudjEuSXNzdWVDb2Rlc1Jlc3BvbnNlElQKDEdldENvZGVCYXRjaBIeLmNvZmZlci52MS5HZXRDb2RlQmF0Y2hSZXF1ZXN0Gh8uY29mZmVyLnYxLkdldENvZGVCYXRjaFJlc3BvbnNlIgOQAgESXQoPTGlzdENvZGVCYXRjaGVzEiEuY29mZmVyLnYxLkxpc3RDb2RlQmF0Y2hlc1JlcXVlc3QaIi5jb2ZmZXIudjEuTGlzdENvZGVCYXRjaGVzUmVzcG9uc2UiA5ACARJYCg9VcGRhdGVDb2RlQmF0Y2gSIS5jb2ZmZXIudjEuVXBkYXRlQ29kZUJhdGNoUmVxdWVzdBoiLmNvZmZlci52MS5VcGRhdGVDb2RlQmF0Y2hSZXNwb25zZRJYCg9DYW5jZWxDb2RlQmF0Y2gSIS5jb2ZmZXIudjEuQ2FuY2VsQ29kZUJhdGNoUmVxdWVzdBoiLmNvZmZlci52MS5DYW5jZWxDb2RlQmF0Y2hSZXNwb25zZUI+WjxnaXRodWIuY29tL2NvZmZlci1sZWRnZXIvY29mZmVyL3Byb3RvL2dlbi9jb2ZmZXIvdjE7Y29mZmVydjFiBnByb3RvMw", [file_coffer_v1_limit, file_coffer_v1_reservation, file_coffer_v1_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
+  fileDesc("ChZjb2ZmZXIvdjEvY291cG9uLnByb3RvEgljb2ZmZXIudjEi2AIKCUNvZGVUZXJtcxIRCgR1c2VzGAEgASgDSACIAQESGQoRdXNlc19wZXJfY3VzdG9tZXIYAiABKAMSLgoKc3RhcnRfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASLAoIZW5kX3RpbWUYBCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCXZhbGlkX2ZvchgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCgZub3RpY2UYBiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SGwoTY2xhaW1zX3Blcl9jdXN0b21lchgHIAEoAxIOCgZldmVudHMYCCABKAgSDwoHcGF5bG9hZBgJIAEoCRIMCgRmb2xkGAogASgIEhEKCW5vX2NsYWltcxgLIAEoCEIHCgVfdXNlcyIzCgtFbGlnaWJpbGl0eRIUCgxydWxlX3ZlcnNpb24YASABKAkSDgoGaW5wdXRzGAIgASgJIrQECgZDb3Vwb24SDwoHY29kZV9pZBgBIAEoCRIMCgRjb2RlGAIgASgJEg4KBm1hc2tlZBgDIAEoCBIOCgZidWRnZXQYBCABKAkSIQoEa2luZBgFIAEoDjITLmNvZmZlci52MS5Db2RlS2luZBIjCgVzdGF0ZRgGIAEoDjIULmNvZmZlci52MS5Db2RlU3RhdGUSIwoFdGVybXMYByABKAsyFC5jb2ZmZXIudjEuQ29kZVRlcm1zEgwKBHVzZWQYCCABKAMSEAoIY3VzdG9tZXIYCSABKAkSLwoLYXNzaWduX3RpbWUYCiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEhEKCWNsYWltX2tleRgLIAEoCRIrCgtlbGlnaWJpbGl0eRgMIAEoCzIWLmNvZmZlci52MS5FbGlnaWJpbGl0eRIvCgtleHBpcmVfdGltZRgNIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASEAoIYmF0Y2hfaWQYDiABKAkSLwoLY3JlYXRlX3RpbWUYDyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg4KBnJlYXNvbhgQIAEoCRIOCgZwYXVzZWQYFCABKAgSFAoMYmF0Y2hfcGF1c2VkGBUgASgIEi0KCmV4Y2VwdGlvbnMYFiADKAsyGS5jb2ZmZXIudjEuTGltaXRFeGNlcHRpb24SFAoMc3VjY2Vzc29yX2lkGBcgASgJIoYDCglDb2RlQmF0Y2gSEAoIYmF0Y2hfaWQYASABKAkSDgoGYnVkZ2V0GAIgASgJEiYKBGtpbmQYAyABKA4yGC5jb2ZmZXIudjEuQ29kZUJhdGNoS2luZBIoCgVzdGF0ZRgEIAEoDjIZLmNvZmZlci52MS5Db2RlQmF0Y2hTdGF0ZRINCgVjb3VudBgFIAEoAxIQCgh1cGxvYWRlZBgGIAEoAxIMCgRkb25lGAcgASgDEg8KB3Jldm9rZWQYCCABKAMSDwoHcGF0dGVybhgJIAEoCRIjCgV0ZXJtcxgKIAEoCzIULmNvZmZlci52MS5Db2RlVGVybXMSLwoLY3JlYXRlX3RpbWUYCyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCGVuZF90aW1lGAwgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIOCgZyZWFzb24YDSABKAkSDgoGcGF1c2VkGA4gASgIEhAKCHJlZGVlbWVkGA8gASgDIjcKB0NvZGVSb3cSDAoEY29kZRgBIAEoCRIQCghjdXN0b21lchgCIAEoCRIMCgRsaW5lGAMgASgNIrUBChFDcmVhdGVDb2RlUmVxdWVzdBIOCgZidWRnZXQYASABKAkSDAoEY29kZRgCIAEoCRIXCg9pZGVtcG90ZW5jeV9rZXkYAyABKAkSDwoHcGF0dGVybhgEIAEoCRIhCgRraW5kGAUgASgOMhMuY29mZmVyLnYxLkNvZGVLaW5kEhAKCGN1c3RvbWVyGAYgASgJEiMKBXRlcm1zGAcgASgLMhQuY29mZmVyLnYxLkNvZGVUZXJtcyJJChJDcmVhdGVDb2RlUmVzcG9uc2USIQoGY291cG9uGAEgASgLMhEuY29mZmVyLnYxLkNvdXBvbhIQCghyZXBsYXllZBgCIAEoCCK2AQoQQ2hlY2tDb2RlUmVxdWVzdBIMCgRjb2RlGAEgASgJEj8KCmF0dHJpYnV0ZXMYAiADKAsyKy5jb2ZmZXIudjEuQ2hlY2tDb2RlUmVxdWVzdC5BdHRyaWJ1dGVzRW50cnkSEAoIb3JkZXJfaWQYAyABKAkSDgoGYnVkZ2V0GAQgASgJGjEKD0F0dHJpYnV0ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIuICChFDaGVja0NvZGVSZXNwb25zZRINCgV2YWxpZBgBIAEoCBIpCglyZWplY3Rpb24YAiABKAsyFi5jb2ZmZXIudjEuRXJyb3JEZXRhaWwSDwoHY29kZV9pZBgDIAEoCRIhCgRraW5kGAQgASgOMhMuY29mZmVyLnYxLkNvZGVLaW5kEg4KBmJ1ZGdldBgFIAEoCRIQCghjdXJyZW5jeRgGIAEoCRIPCgdwYXlsb2FkGAcgASgJEhYKCXVzZXNfbGVmdBgIIAEoA0gAiAEBEi8KC2V4cGlyZV90aW1lGAkgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIVCg1iYWxhbmNlX21pbm9yGAogASgDEhAKCGRlY2ltYWxzGAsgASgNEiwKCGV4cGlyaW5nGAwgAygLMhouY29mZmVyLnYxLkV4cGlyaW5nQ3JlZGl0c0IMCgpfdXNlc19sZWZ0IlgKD0V4cGlyaW5nQ3JlZGl0cxIUCgxhbW91bnRfbWlub3IYASABKAMSLwoLZXhwaXJlX3RpbWUYAiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIkEKDkdldENvZGVSZXF1ZXN0Eg8KB2NvZGVfaWQYASABKAkSDAoEY29kZRgCIAEoCRIQCghjdXN0b21lchgDIAEoCSJaCg9HZXRDb2RlUmVzcG9uc2USIQoGY291cG9uGAEgASgLMhEuY29mZmVyLnYxLkNvdXBvbhIkCgV1c2FnZRgCIAEoCzIVLmNvZmZlci52MS5MaW1pdFVzYWdlIoABChBMaXN0Q29kZXNSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIQCghiYXRjaF9pZBgCIAEoCRIjCgVzdGF0ZRgDIAEoDjIULmNvZmZlci52MS5Db2RlU3RhdGUSEQoJcGFnZV9zaXplGAQgASgNEhIKCnBhZ2VfdG9rZW4YBSABKAkiUAoRTGlzdENvZGVzUmVzcG9uc2USIgoHY291cG9ucxgBIAMoCzIRLmNvZmZlci52MS5Db3Vwb24SFwoPbmV4dF9wYWdlX3Rva2VuGAIgASgJIngKGExpc3RDdXN0b21lckNvZGVzUmVxdWVzdBIQCghjdXN0b21lchgBIAEoCRIjCgVzdGF0ZRgCIAEoDjIULmNvZmZlci52MS5Db2RlU3RhdGUSEQoJcGFnZV9zaXplGAMgASgNEhIKCnBhZ2VfdG9rZW4YBCABKAkiWAoZTGlzdEN1c3RvbWVyQ29kZXNSZXNwb25zZRIiCgdjb3Vwb25zGAEgAygLMhEuY29mZmVyLnYxLkNvdXBvbhIXCg9uZXh0X3BhZ2VfdG9rZW4YAiABKAkiegoQQ2xhaW1Db2RlUmVxdWVzdBIOCgZidWRnZXQYASABKAkSEAoIY3VzdG9tZXIYAiABKAkSFwoPaWRlbXBvdGVuY3lfa2V5GAMgASgJEisKC2VsaWdpYmlsaXR5GAQgASgLMhYuY29mZmVyLnYxLkVsaWdpYmlsaXR5IkgKEUNsYWltQ29kZVJlc3BvbnNlEiEKBmNvdXBvbhgBIAEoCzIRLmNvZmZlci52MS5Db3Vwb24SEAoIcmVwbGF5ZWQYAiABKAgiQAoRQ2xhaW1Db2Rlc1JlcXVlc3QSKwoGY2xhaW1zGAEgAygLMhsuY29mZmVyLnYxLkNsYWltQ29kZVJlcXVlc3QicAoLQ2xhaW1SZXN1bHQSLQoFY2xhaW0YASABKAsyHC5jb2ZmZXIudjEuQ2xhaW1Db2RlUmVzcG9uc2VIABIoCgVlcnJvchgCIAEoCzIXLmNvZmZlci52MS5Db21tYW5kRXJyb3JIAEIICgZyZXN1bHQiPQoSQ2xhaW1Db2Rlc1Jlc3BvbnNlEicKB3Jlc3VsdHMYASADKAsyFi5jb2ZmZXIudjEuQ2xhaW1SZXN1bHQiJQoTR2V0Q29kZVN0b2NrUmVxdWVzdBIOCgZidWRnZXQYASABKAkiawoUR2V0Q29kZVN0b2NrUmVzcG9uc2USEAoIaW5fc3RvY2sYASABKAMSDgoGYWN0aXZlGAIgASgDEg8KB2V4cGlyZWQYAyABKAMSDwoHcmV2b2tlZBgEIAEoAxIPCgdjbGFpbWVkGAUgASgDIkIKEVJldm9rZUNvZGVSZXF1ZXN0Eg8KB2NvZGVfaWQYASABKAkSDAoEY29kZRgCIAEoCRIOCgZyZWFzb24YAyABKAkiegoSUmV2b2tlQ29kZVJlc3BvbnNlEiEKBmNvdXBvbhgBIAEoCzIRLmNvZmZlci52MS5Db3Vwb24SEAoIcmVwbGF5ZWQYAiABKAgSLwoHcmVnaW9ucxgDIAEoCzIeLmNvZmZlci52MS5SZWdpb25Db25maXJtYXRpb25zIn0KFEdlbmVyYXRlQ29kZXNSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIQCghiYXRjaF9pZBgCIAEoCRINCgVjb3VudBgDIAEoAxIjCgV0ZXJtcxgEIAEoCzIULmNvZmZlci52MS5Db2RlVGVybXMSDwoHcGF0dGVybhgFIAEoCSJOChVHZW5lcmF0ZUNvZGVzUmVzcG9uc2USIwoFYmF0Y2gYASABKAsyFC5jb2ZmZXIudjEuQ29kZUJhdGNoEhAKCHJlcGxheWVkGAIgASgIIpwBChJJbXBvcnRDb2Rlc1JlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEhAKCGJhdGNoX2lkGAIgASgJEg0KBWNvdW50GAMgASgDEiMKBXRlcm1zGAQgASgLMhQuY29mZmVyLnYxLkNvZGVUZXJtcxIOCgZvZmZzZXQYBSABKAMSIAoEcm93cxgGIAMoCzISLmNvZmZlci52MS5Db2RlUm93IkwKE0ltcG9ydENvZGVzUmVzcG9uc2USIwoFYmF0Y2gYASABKAsyFC5jb2ZmZXIudjEuQ29kZUJhdGNoEhAKCHJlcGxheWVkGAIgASgIIqwBChFJc3N1ZUNvZGVzUmVxdWVzdBIOCgZidWRnZXQYASABKAkSEAoIYmF0Y2hfaWQYAiABKAkSDQoFY291bnQYAyABKAMSIwoFdGVybXMYBCABKAsyFC5jb2ZmZXIudjEuQ29kZVRlcm1zEg4KBm9mZnNldBgFIAEoAxIgCgRyb3dzGAYgAygLMhIuY29mZmVyLnYxLkNvZGVSb3cSDwoHcGF0dGVybhgHIAEoCSJLChJJc3N1ZUNvZGVzUmVzcG9uc2USIwoFYmF0Y2gYASABKAsyFC5jb2ZmZXIudjEuQ29kZUJhdGNoEhAKCHJlcGxheWVkGAIgASgIIicKE0dldENvZGVCYXRjaFJlcXVlc3QSEAoIYmF0Y2hfaWQYASABKAkiOwoUR2V0Q29kZUJhdGNoUmVzcG9uc2USIwoFYmF0Y2gYASABKAsyFC5jb2ZmZXIudjEuQ29kZUJhdGNoIk8KFkxpc3RDb2RlQmF0Y2hlc1JlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEhEKCXBhZ2Vfc2l6ZRgCIAEoDRISCgpwYWdlX3Rva2VuGAMgASgJIlkKF0xpc3RDb2RlQmF0Y2hlc1Jlc3BvbnNlEiUKB2JhdGNoZXMYASADKAsyFC5jb2ZmZXIudjEuQ29kZUJhdGNoEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSI6ChZDYW5jZWxDb2RlQmF0Y2hSZXF1ZXN0EhAKCGJhdGNoX2lkGAEgASgJEg4KBnJlYXNvbhgCIAEoCSJQChdDYW5jZWxDb2RlQmF0Y2hSZXNwb25zZRIjCgViYXRjaBgBIAEoCzIULmNvZmZlci52MS5Db2RlQmF0Y2gSEAoIcmVwbGF5ZWQYAiABKAgi5AIKEVVwZGF0ZUNvZGVSZXF1ZXN0Eg8KB2NvZGVfaWQYASABKAkSDAoEY29kZRgCIAEoCRIRCgR1c2VzGAMgASgDSACIAQESHgoRdXNlc19wZXJfY3VzdG9tZXIYBCABKANIAYgBARIuCgpzdGFydF90aW1lGAUgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIsCghlbmRfdGltZRgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDwoHZm9yZXZlchgHIAEoCBIUCgdwYXlsb2FkGAggASgJSAKIAQESEwoGcGF1c2VkGAkgASgISAOIAQESLQoKZXhjZXB0aW9ucxgKIAMoCzIZLmNvZmZlci52MS5MaW1pdEV4Y2VwdGlvbkIHCgVfdXNlc0IUChJfdXNlc19wZXJfY3VzdG9tZXJCCgoIX3BheWxvYWRCCQoHX3BhdXNlZCJoChJVcGRhdGVDb2RlUmVzcG9uc2USIQoGY291cG9uGAEgASgLMhEuY29mZmVyLnYxLkNvdXBvbhIvCgdyZWdpb25zGAIgASgLMh4uY29mZmVyLnYxLlJlZ2lvbkNvbmZpcm1hdGlvbnMicAoWVXBkYXRlQ29kZUJhdGNoUmVxdWVzdBIQCghiYXRjaF9pZBgBIAEoCRITCgZwYXVzZWQYAiABKAhIAIgBARIWCglub19jbGFpbXMYAyABKAhIAYgBAUIJCgdfcGF1c2VkQgwKCl9ub19jbGFpbXMiPgoXVXBkYXRlQ29kZUJhdGNoUmVzcG9uc2USIwoFYmF0Y2gYASABKAsyFC5jb2ZmZXIudjEuQ29kZUJhdGNoIk0KFEZpbmRHaWZ0Q2FyZHNSZXF1ZXN0Eg4KBnN1ZmZpeBgBIAEoCRIRCglwYWdlX3NpemUYAiABKA0SEgoKcGFnZV90b2tlbhgDIAEoCSJUChVGaW5kR2lmdENhcmRzUmVzcG9uc2USIgoHY291cG9ucxgBIAMoCzIRLmNvZmZlci52MS5Db3Vwb24SFwoPbmV4dF9wYWdlX3Rva2VuGAIgASgJIisKGUdldENvZGVSZWRlbXB0aW9uc1JlcXVlc3QSDgoGYnVkZ2V0GAEgASgJImUKGkdldENvZGVSZWRlbXB0aW9uc1Jlc3BvbnNlEhMKC3JlZGVtcHRpb25zGAEgASgDEh4KA3RvcBgCIAMoCzIRLmNvZmZlci52MS5Db3Vwb24SEgoKaW5jb21wbGV0ZRgDIAEoCCpqCghDb2RlS2luZBIZChVDT0RFX0tJTkRfVU5TUEVDSUZJRUQQABIUChBDT0RFX0tJTkRfU0hBUkVEEAESFAoQQ09ERV9LSU5EX1VOSVFVRRACEhcKE0NPREVfS0lORF9HSUZUX0NBUkQQAyqzAQoJQ29kZVN0YXRlEhoKFkNPREVfU1RBVEVfVU5TUEVDSUZJRUQQABIXChNDT0RFX1NUQVRFX0lOX1NUT0NLEAESFQoRQ09ERV9TVEFURV9BQ1RJVkUQAhITCg9DT0RFX1NUQVRFX1VTRUQQAxIWChJDT0RFX1NUQVRFX0VYUElSRUQQBBIWChJDT0RFX1NUQVRFX1JFVk9LRUQQBRIVChFDT0RFX1NUQVRFX1BBVVNFRBAGKoUBCg1Db2RlQmF0Y2hLaW5kEh8KG0NPREVfQkFUQ0hfS0lORF9VTlNQRUNJRklFRBAAEhwKGENPREVfQkFUQ0hfS0lORF9HRU5FUkFURRABEhoKFkNPREVfQkFUQ0hfS0lORF9JTVBPUlQQAhIZChVDT0RFX0JBVENIX0tJTkRfSVNTVUUQAyruAQoOQ29kZUJhdGNoU3RhdGUSIAocQ09ERV9CQVRDSF9TVEFURV9VTlNQRUNJRklFRBAAEh4KGkNPREVfQkFUQ0hfU1RBVEVfVVBMT0FESU5HEAESHAoYQ09ERV9CQVRDSF9TVEFURV9SVU5OSU5HEAISHgoaQ09ERV9CQVRDSF9TVEFURV9DT01QTEVURUQQAxIfChtDT0RFX0JBVENIX1NUQVRFX0NBTkNFTExJTkcQBBIeChpDT0RFX0JBVENIX1NUQVRFX0NBTkNFTExFRBAFEhsKF0NPREVfQkFUQ0hfU1RBVEVfRkFJTEVEEAYytgwKDUNvdXBvblNlcnZpY2USSQoKQ3JlYXRlQ29kZRIcLmNvZmZlci52MS5DcmVhdGVDb2RlUmVxdWVzdBodLmNvZmZlci52MS5DcmVhdGVDb2RlUmVzcG9uc2USSwoJQ2hlY2tDb2RlEhsuY29mZmVyLnYxLkNoZWNrQ29kZVJlcXVlc3QaHC5jb2ZmZXIudjEuQ2hlY2tDb2RlUmVzcG9uc2UiA5ACAhJFCgdHZXRDb2RlEhkuY29mZmVyLnYxLkdldENvZGVSZXF1ZXN0GhouY29mZmVyLnYxLkdldENvZGVSZXNwb25zZSIDkAIBEksKCUxpc3RDb2RlcxIbLmNvZmZlci52MS5MaXN0Q29kZXNSZXF1ZXN0GhwuY29mZmVyLnYxLkxpc3RDb2Rlc1Jlc3BvbnNlIgOQAgESYwoRTGlzdEN1c3RvbWVyQ29kZXMSIy5jb2ZmZXIudjEuTGlzdEN1c3RvbWVyQ29kZXNSZXF1ZXN0GiQuY29mZmVyLnYxLkxpc3RDdXN0b21lckNvZGVzUmVzcG9uc2UiA5ACARJGCglDbGFpbUNvZGUSGy5jb2ZmZXIudjEuQ2xhaW1Db2RlUmVxdWVzdBocLmNvZmZlci52MS5DbGFpbUNvZGVSZXNwb25zZRJJCgpDbGFpbUNvZGVzEhwuY29mZmVyLnYxLkNsYWltQ29kZXNSZXF1ZXN0Gh0uY29mZmVyLnYxLkNsYWltQ29kZXNSZXNwb25zZRJUCgxHZXRDb2RlU3RvY2sSHi5jb2ZmZXIudjEuR2V0Q29kZVN0b2NrUmVxdWVzdBofLmNvZmZlci52MS5HZXRDb2RlU3RvY2tSZXNwb25zZSIDkAIBEkkKClJldm9rZUNvZGUSHC5jb2ZmZXIudjEuUmV2b2tlQ29kZVJlcXVlc3QaHS5jb2ZmZXIudjEuUmV2b2tlQ29kZVJlc3BvbnNlEkkKClVwZGF0ZUNvZGUSHC5jb2ZmZXIudjEuVXBkYXRlQ29kZVJlcXVlc3QaHS5jb2ZmZXIudjEuVXBkYXRlQ29kZVJlc3BvbnNlElcKDUZpbmRHaWZ0Q2FyZHMSHy5jb2ZmZXIudjEuRmluZEdpZnRDYXJkc1JlcXVlc3QaIC5jb2ZmZXIudjEuRmluZEdpZnRDYXJkc1Jlc3BvbnNlIgOQAgESZgoSR2V0Q29kZVJlZGVtcHRpb25zEiQuY29mZmVyLnYxLkdldENvZGVSZWRlbXB0aW9uc1JlcXVlc3QaJS5jb2ZmZXIudjEuR2V0Q29kZVJlZGVtcHRpb25zUmVzcG9uc2UiA5ACARJSCg1HZW5lcmF0ZUNvZGVzEh8uY29mZmVyLnYxLkdlbmVyYXRlQ29kZXNSZXF1ZXN0GiAuY29mZmVyLnYxLkdlbmVyYXRlQ29kZXNSZXNwb25zZRJMCgtJbXBvcnRDb2RlcxIdLmNvZmZlci52MS5JbXBvcnRDb2Rlc1JlcXVlc3QaHi5jb2ZmZXIudjEuSW1wb3J0Q29kZXNSZXNwb25zZRJJCgpJc3N1ZUNvZGVzEhwuY29mZmVyLnYxLklzc3VlQ29kZXNSZXF1ZXN0Gh0uY29mZmVyLnYxLklzc3VlQ29kZXNSZXNwb25zZRJUCgxHZXRDb2RlQmF0Y2gSHi5jb2ZmZXIudjEuR2V0Q29kZUJhdGNoUmVxdWVzdBofLmNvZmZlci52MS5HZXRDb2RlQmF0Y2hSZXNwb25zZSIDkAIBEl0KD0xpc3RDb2RlQmF0Y2hlcxIhLmNvZmZlci52MS5MaXN0Q29kZUJhdGNoZXNSZXF1ZXN0GiIuY29mZmVyLnYxLkxpc3RDb2RlQmF0Y2hlc1Jlc3BvbnNlIgOQAgESWAoPVXBkYXRlQ29kZUJhdGNoEiEuY29mZmVyLnYxLlVwZGF0ZUNvZGVCYXRjaFJlcXVlc3QaIi5jb2ZmZXIudjEuVXBkYXRlQ29kZUJhdGNoUmVzcG9uc2USWAoPQ2FuY2VsQ29kZUJhdGNoEiEuY29mZmVyLnYxLkNhbmNlbENvZGVCYXRjaFJlcXVlc3QaIi5jb2ZmZXIudjEuQ2FuY2VsQ29kZUJhdGNoUmVzcG9uc2VCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM", [file_coffer_v1_limit, file_coffer_v1_reservation, file_coffer_v1_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
  * CodeTerms are the conditions of a code.
@@ -577,6 +577,8 @@ export type CheckCodeResponse = Message<"coffer.v1.CheckCodeResponse"> & {
   usesLeft?: bigint | undefined;
 
   /**
+   * When the code ends. If only some credits of a gift card expire, it is when the last of those do.
+   *
    * @generated from field: google.protobuf.Timestamp expire_time = 9;
    */
   expireTime?: Timestamp | undefined;
@@ -594,6 +596,13 @@ export type CheckCodeResponse = Message<"coffer.v1.CheckCodeResponse"> & {
    * @generated from field: uint32 decimals = 11;
    */
   decimals: number;
+
+  /**
+   * The parts of a gift card's balance that expire, the earliest first.
+   *
+   * @generated from field: repeated coffer.v1.ExpiringCredits expiring = 12;
+   */
+  expiring: ExpiringCredits[];
 };
 
 /**
@@ -602,6 +611,28 @@ export type CheckCodeResponse = Message<"coffer.v1.CheckCodeResponse"> & {
  */
 export const CheckCodeResponseSchema: GenMessage<CheckCodeResponse> = /*@__PURE__*/
   messageDesc(file_coffer_v1_coupon, 8);
+
+/**
+ * @generated from message coffer.v1.ExpiringCredits
+ */
+export type ExpiringCredits = Message<"coffer.v1.ExpiringCredits"> & {
+  /**
+   * @generated from field: int64 amount_minor = 1;
+   */
+  amountMinor: bigint;
+
+  /**
+   * @generated from field: google.protobuf.Timestamp expire_time = 2;
+   */
+  expireTime?: Timestamp | undefined;
+};
+
+/**
+ * Describes the message coffer.v1.ExpiringCredits.
+ * Use `create(ExpiringCreditsSchema)` to create a new message.
+ */
+export const ExpiringCreditsSchema: GenMessage<ExpiringCredits> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_coupon, 9);
 
 /**
  * @generated from message coffer.v1.GetCodeRequest
@@ -632,7 +663,7 @@ export type GetCodeRequest = Message<"coffer.v1.GetCodeRequest"> & {
  * Use `create(GetCodeRequestSchema)` to create a new message.
  */
 export const GetCodeRequestSchema: GenMessage<GetCodeRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 9);
+  messageDesc(file_coffer_v1_coupon, 10);
 
 /**
  * @generated from message coffer.v1.GetCodeResponse
@@ -656,7 +687,7 @@ export type GetCodeResponse = Message<"coffer.v1.GetCodeResponse"> & {
  * Use `create(GetCodeResponseSchema)` to create a new message.
  */
 export const GetCodeResponseSchema: GenMessage<GetCodeResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 10);
+  messageDesc(file_coffer_v1_coupon, 11);
 
 /**
  * @generated from message coffer.v1.ListCodesRequest
@@ -699,7 +730,7 @@ export type ListCodesRequest = Message<"coffer.v1.ListCodesRequest"> & {
  * Use `create(ListCodesRequestSchema)` to create a new message.
  */
 export const ListCodesRequestSchema: GenMessage<ListCodesRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 11);
+  messageDesc(file_coffer_v1_coupon, 12);
 
 /**
  * @generated from message coffer.v1.ListCodesResponse
@@ -723,7 +754,7 @@ export type ListCodesResponse = Message<"coffer.v1.ListCodesResponse"> & {
  * Use `create(ListCodesResponseSchema)` to create a new message.
  */
 export const ListCodesResponseSchema: GenMessage<ListCodesResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 12);
+  messageDesc(file_coffer_v1_coupon, 13);
 
 /**
  * @generated from message coffer.v1.ListCustomerCodesRequest
@@ -759,7 +790,7 @@ export type ListCustomerCodesRequest = Message<"coffer.v1.ListCustomerCodesReque
  * Use `create(ListCustomerCodesRequestSchema)` to create a new message.
  */
 export const ListCustomerCodesRequestSchema: GenMessage<ListCustomerCodesRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 13);
+  messageDesc(file_coffer_v1_coupon, 14);
 
 /**
  * @generated from message coffer.v1.ListCustomerCodesResponse
@@ -783,7 +814,7 @@ export type ListCustomerCodesResponse = Message<"coffer.v1.ListCustomerCodesResp
  * Use `create(ListCustomerCodesResponseSchema)` to create a new message.
  */
 export const ListCustomerCodesResponseSchema: GenMessage<ListCustomerCodesResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 14);
+  messageDesc(file_coffer_v1_coupon, 15);
 
 /**
  * @generated from message coffer.v1.ClaimCodeRequest
@@ -817,7 +848,7 @@ export type ClaimCodeRequest = Message<"coffer.v1.ClaimCodeRequest"> & {
  * Use `create(ClaimCodeRequestSchema)` to create a new message.
  */
 export const ClaimCodeRequestSchema: GenMessage<ClaimCodeRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 15);
+  messageDesc(file_coffer_v1_coupon, 16);
 
 /**
  * @generated from message coffer.v1.ClaimCodeResponse
@@ -839,7 +870,7 @@ export type ClaimCodeResponse = Message<"coffer.v1.ClaimCodeResponse"> & {
  * Use `create(ClaimCodeResponseSchema)` to create a new message.
  */
 export const ClaimCodeResponseSchema: GenMessage<ClaimCodeResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 16);
+  messageDesc(file_coffer_v1_coupon, 17);
 
 /**
  * @generated from message coffer.v1.ClaimCodesRequest
@@ -856,7 +887,7 @@ export type ClaimCodesRequest = Message<"coffer.v1.ClaimCodesRequest"> & {
  * Use `create(ClaimCodesRequestSchema)` to create a new message.
  */
 export const ClaimCodesRequestSchema: GenMessage<ClaimCodesRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 17);
+  messageDesc(file_coffer_v1_coupon, 18);
 
 /**
  * @generated from message coffer.v1.ClaimResult
@@ -885,7 +916,7 @@ export type ClaimResult = Message<"coffer.v1.ClaimResult"> & {
  * Use `create(ClaimResultSchema)` to create a new message.
  */
 export const ClaimResultSchema: GenMessage<ClaimResult> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 18);
+  messageDesc(file_coffer_v1_coupon, 19);
 
 /**
  * @generated from message coffer.v1.ClaimCodesResponse
@@ -904,7 +935,7 @@ export type ClaimCodesResponse = Message<"coffer.v1.ClaimCodesResponse"> & {
  * Use `create(ClaimCodesResponseSchema)` to create a new message.
  */
 export const ClaimCodesResponseSchema: GenMessage<ClaimCodesResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 19);
+  messageDesc(file_coffer_v1_coupon, 20);
 
 /**
  * @generated from message coffer.v1.GetCodeStockRequest
@@ -921,7 +952,7 @@ export type GetCodeStockRequest = Message<"coffer.v1.GetCodeStockRequest"> & {
  * Use `create(GetCodeStockRequestSchema)` to create a new message.
  */
 export const GetCodeStockRequestSchema: GenMessage<GetCodeStockRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 20);
+  messageDesc(file_coffer_v1_coupon, 21);
 
 /**
  * @generated from message coffer.v1.GetCodeStockResponse
@@ -964,7 +995,7 @@ export type GetCodeStockResponse = Message<"coffer.v1.GetCodeStockResponse"> & {
  * Use `create(GetCodeStockResponseSchema)` to create a new message.
  */
 export const GetCodeStockResponseSchema: GenMessage<GetCodeStockResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 21);
+  messageDesc(file_coffer_v1_coupon, 22);
 
 /**
  * @generated from message coffer.v1.RevokeCodeRequest
@@ -993,7 +1024,7 @@ export type RevokeCodeRequest = Message<"coffer.v1.RevokeCodeRequest"> & {
  * Use `create(RevokeCodeRequestSchema)` to create a new message.
  */
 export const RevokeCodeRequestSchema: GenMessage<RevokeCodeRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 22);
+  messageDesc(file_coffer_v1_coupon, 23);
 
 /**
  * @generated from message coffer.v1.RevokeCodeResponse
@@ -1022,7 +1053,7 @@ export type RevokeCodeResponse = Message<"coffer.v1.RevokeCodeResponse"> & {
  * Use `create(RevokeCodeResponseSchema)` to create a new message.
  */
 export const RevokeCodeResponseSchema: GenMessage<RevokeCodeResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 23);
+  messageDesc(file_coffer_v1_coupon, 24);
 
 /**
  * @generated from message coffer.v1.GenerateCodesRequest
@@ -1064,7 +1095,7 @@ export type GenerateCodesRequest = Message<"coffer.v1.GenerateCodesRequest"> & {
  * Use `create(GenerateCodesRequestSchema)` to create a new message.
  */
 export const GenerateCodesRequestSchema: GenMessage<GenerateCodesRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 24);
+  messageDesc(file_coffer_v1_coupon, 25);
 
 /**
  * @generated from message coffer.v1.GenerateCodesResponse
@@ -1086,7 +1117,7 @@ export type GenerateCodesResponse = Message<"coffer.v1.GenerateCodesResponse"> &
  * Use `create(GenerateCodesResponseSchema)` to create a new message.
  */
 export const GenerateCodesResponseSchema: GenMessage<GenerateCodesResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 25);
+  messageDesc(file_coffer_v1_coupon, 26);
 
 /**
  * @generated from message coffer.v1.ImportCodesRequest
@@ -1134,7 +1165,7 @@ export type ImportCodesRequest = Message<"coffer.v1.ImportCodesRequest"> & {
  * Use `create(ImportCodesRequestSchema)` to create a new message.
  */
 export const ImportCodesRequestSchema: GenMessage<ImportCodesRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 26);
+  messageDesc(file_coffer_v1_coupon, 27);
 
 /**
  * @generated from message coffer.v1.ImportCodesResponse
@@ -1156,7 +1187,7 @@ export type ImportCodesResponse = Message<"coffer.v1.ImportCodesResponse"> & {
  * Use `create(ImportCodesResponseSchema)` to create a new message.
  */
 export const ImportCodesResponseSchema: GenMessage<ImportCodesResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 27);
+  messageDesc(file_coffer_v1_coupon, 28);
 
 /**
  * @generated from message coffer.v1.IssueCodesRequest
@@ -1211,7 +1242,7 @@ export type IssueCodesRequest = Message<"coffer.v1.IssueCodesRequest"> & {
  * Use `create(IssueCodesRequestSchema)` to create a new message.
  */
 export const IssueCodesRequestSchema: GenMessage<IssueCodesRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 28);
+  messageDesc(file_coffer_v1_coupon, 29);
 
 /**
  * @generated from message coffer.v1.IssueCodesResponse
@@ -1233,7 +1264,7 @@ export type IssueCodesResponse = Message<"coffer.v1.IssueCodesResponse"> & {
  * Use `create(IssueCodesResponseSchema)` to create a new message.
  */
 export const IssueCodesResponseSchema: GenMessage<IssueCodesResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 29);
+  messageDesc(file_coffer_v1_coupon, 30);
 
 /**
  * @generated from message coffer.v1.GetCodeBatchRequest
@@ -1250,7 +1281,7 @@ export type GetCodeBatchRequest = Message<"coffer.v1.GetCodeBatchRequest"> & {
  * Use `create(GetCodeBatchRequestSchema)` to create a new message.
  */
 export const GetCodeBatchRequestSchema: GenMessage<GetCodeBatchRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 30);
+  messageDesc(file_coffer_v1_coupon, 31);
 
 /**
  * @generated from message coffer.v1.GetCodeBatchResponse
@@ -1267,7 +1298,7 @@ export type GetCodeBatchResponse = Message<"coffer.v1.GetCodeBatchResponse"> & {
  * Use `create(GetCodeBatchResponseSchema)` to create a new message.
  */
 export const GetCodeBatchResponseSchema: GenMessage<GetCodeBatchResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 31);
+  messageDesc(file_coffer_v1_coupon, 32);
 
 /**
  * @generated from message coffer.v1.ListCodeBatchesRequest
@@ -1298,7 +1329,7 @@ export type ListCodeBatchesRequest = Message<"coffer.v1.ListCodeBatchesRequest">
  * Use `create(ListCodeBatchesRequestSchema)` to create a new message.
  */
 export const ListCodeBatchesRequestSchema: GenMessage<ListCodeBatchesRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 32);
+  messageDesc(file_coffer_v1_coupon, 33);
 
 /**
  * @generated from message coffer.v1.ListCodeBatchesResponse
@@ -1322,7 +1353,7 @@ export type ListCodeBatchesResponse = Message<"coffer.v1.ListCodeBatchesResponse
  * Use `create(ListCodeBatchesResponseSchema)` to create a new message.
  */
 export const ListCodeBatchesResponseSchema: GenMessage<ListCodeBatchesResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 33);
+  messageDesc(file_coffer_v1_coupon, 34);
 
 /**
  * @generated from message coffer.v1.CancelCodeBatchRequest
@@ -1344,7 +1375,7 @@ export type CancelCodeBatchRequest = Message<"coffer.v1.CancelCodeBatchRequest">
  * Use `create(CancelCodeBatchRequestSchema)` to create a new message.
  */
 export const CancelCodeBatchRequestSchema: GenMessage<CancelCodeBatchRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 34);
+  messageDesc(file_coffer_v1_coupon, 35);
 
 /**
  * @generated from message coffer.v1.CancelCodeBatchResponse
@@ -1366,7 +1397,7 @@ export type CancelCodeBatchResponse = Message<"coffer.v1.CancelCodeBatchResponse
  * Use `create(CancelCodeBatchResponseSchema)` to create a new message.
  */
 export const CancelCodeBatchResponseSchema: GenMessage<CancelCodeBatchResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 35);
+  messageDesc(file_coffer_v1_coupon, 36);
 
 /**
  * @generated from message coffer.v1.UpdateCodeRequest
@@ -1440,7 +1471,7 @@ export type UpdateCodeRequest = Message<"coffer.v1.UpdateCodeRequest"> & {
  * Use `create(UpdateCodeRequestSchema)` to create a new message.
  */
 export const UpdateCodeRequestSchema: GenMessage<UpdateCodeRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 36);
+  messageDesc(file_coffer_v1_coupon, 37);
 
 /**
  * @generated from message coffer.v1.UpdateCodeResponse
@@ -1464,7 +1495,7 @@ export type UpdateCodeResponse = Message<"coffer.v1.UpdateCodeResponse"> & {
  * Use `create(UpdateCodeResponseSchema)` to create a new message.
  */
 export const UpdateCodeResponseSchema: GenMessage<UpdateCodeResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 37);
+  messageDesc(file_coffer_v1_coupon, 38);
 
 /**
  * @generated from message coffer.v1.UpdateCodeBatchRequest
@@ -1493,7 +1524,7 @@ export type UpdateCodeBatchRequest = Message<"coffer.v1.UpdateCodeBatchRequest">
  * Use `create(UpdateCodeBatchRequestSchema)` to create a new message.
  */
 export const UpdateCodeBatchRequestSchema: GenMessage<UpdateCodeBatchRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 38);
+  messageDesc(file_coffer_v1_coupon, 39);
 
 /**
  * @generated from message coffer.v1.UpdateCodeBatchResponse
@@ -1510,7 +1541,7 @@ export type UpdateCodeBatchResponse = Message<"coffer.v1.UpdateCodeBatchResponse
  * Use `create(UpdateCodeBatchResponseSchema)` to create a new message.
  */
 export const UpdateCodeBatchResponseSchema: GenMessage<UpdateCodeBatchResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 39);
+  messageDesc(file_coffer_v1_coupon, 40);
 
 /**
  * @generated from message coffer.v1.FindGiftCardsRequest
@@ -1541,7 +1572,7 @@ export type FindGiftCardsRequest = Message<"coffer.v1.FindGiftCardsRequest"> & {
  * Use `create(FindGiftCardsRequestSchema)` to create a new message.
  */
 export const FindGiftCardsRequestSchema: GenMessage<FindGiftCardsRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 40);
+  messageDesc(file_coffer_v1_coupon, 41);
 
 /**
  * @generated from message coffer.v1.FindGiftCardsResponse
@@ -1565,7 +1596,7 @@ export type FindGiftCardsResponse = Message<"coffer.v1.FindGiftCardsResponse"> &
  * Use `create(FindGiftCardsResponseSchema)` to create a new message.
  */
 export const FindGiftCardsResponseSchema: GenMessage<FindGiftCardsResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 41);
+  messageDesc(file_coffer_v1_coupon, 42);
 
 /**
  * @generated from message coffer.v1.GetCodeRedemptionsRequest
@@ -1582,7 +1613,7 @@ export type GetCodeRedemptionsRequest = Message<"coffer.v1.GetCodeRedemptionsReq
  * Use `create(GetCodeRedemptionsRequestSchema)` to create a new message.
  */
 export const GetCodeRedemptionsRequestSchema: GenMessage<GetCodeRedemptionsRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 42);
+  messageDesc(file_coffer_v1_coupon, 43);
 
 /**
  * @generated from message coffer.v1.GetCodeRedemptionsResponse
@@ -1615,7 +1646,7 @@ export type GetCodeRedemptionsResponse = Message<"coffer.v1.GetCodeRedemptionsRe
  * Use `create(GetCodeRedemptionsResponseSchema)` to create a new message.
  */
 export const GetCodeRedemptionsResponseSchema: GenMessage<GetCodeRedemptionsResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_coupon, 43);
+  messageDesc(file_coffer_v1_coupon, 44);
 
 /**
  * CodeKind says who may know a code.

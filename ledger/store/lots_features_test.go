@@ -1,0 +1,153 @@
+package store_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/approval"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+)
+
+func transferToTeam(key, grant string, amount int64) ledger.Command {
+	c := onWallet(ledger.OpTransferCredits, "acme", key, amount, ledger.Terms{Name: grant, Into: "team"})
+	c.Currency = "BRL"
+	return c
+}
+
+func TestTransferKeepsTermsAndOrigin(t *testing.T) {
+	b := newWalletBench(t, ledger.Policy{Overdraft: 1000})
+	b.Must(wallet("team", ledger.Policy{Overdraft: 5}), walletJob(ledger.OpCharge, "team", "early", 5))
+	b.Must(freeGrant("trial", 20, oneDay), grant("pack", 100, 0, 0))
+
+	b.Refused(ledger.InsufficientBudget, transferToTeam("all", "", 121))
+	b.Refused(ledger.GrantNotFound, transferToTeam("unknown", "gift", 1))
+	b.Must(transferToTeam("of the pack", "pack", 2), transferToTeam("share", "", 30), transferToTeam("share", "", 30))
+	b.Refused(ledger.IdempotencyConflict, transferToTeam("share", "", 31))
+	b.has("acme", credits{bought: 88})
+	b.has("team", credits{bought: 10, free: 17})
+
+	b.Clock.Advance(oneDay)
+	b.has("team", credits{bought: 10})
+	b.Refused(ledger.GrantIllegalState, voidOf("team", "pack"))
+	b.Must(voidOf("acme", "pack"))
+	b.has("acme", credits{})
+	b.has("team", credits{debt: 2})
+}
+
+func TestTransferWaitsForApproval(t *testing.T) {
+	w := newImportWorld(t)
+	w.Must(wallet("acme", ledger.Policy{}), wallet("team", ledger.Policy{}), grant("pack", 100, 1, 0))
+	w.guard(approval.Rule{Above: 10})
+
+	transfer := transferToTeam("share", "", 30)
+	transfer.By.Person = "ana"
+	w.approve(w.Refused(ledger.ApprovalRequired, transfer))
+	w.wantGrants("team", "30 pack=30")
+	w.Audit()
+}
+
+func (w importWorld) redeemIntoAcme(code, key, customer string, amount int64) error {
+	fund := freeGrant(key, amount, 0)
+	fund.By.Person = "ana"
+	_, err := w.RedeemCode(w.t.Context(), code, []ledger.Attribute{{Name: ledger.CustomerAttribute, Value: customer}}, fund)
+	return err
+}
+
+func TestRedemptionIsAllOrNothing(t *testing.T) {
+	w := newImportWorld(t)
+	terms := coupon.Terms{Uses: 10, PerCustomer: 1}
+	_, _, err := w.Coupons.Create(t.Context(), coupon.Request{Budget: budgetID("B"), Kind: coupon.Shared, Text: "MEETUP", Terms: terms})
+	w.check(err)
+	card, err := w.sell("ana", "card", 50, 0)
+	w.check(err)
+
+	wantCode(t, ledger.BudgetNotFound, w.redeemIntoAcme("MEETUP", "first", "c-1", 20))
+	w.Must(wallet("acme", ledger.Policy{}), freeGrant("gift", 20, 0))
+	wantCode(t, ledger.IdempotencyConflict, w.redeemIntoAcme("MEETUP", "gift", "c-1", 20))
+	wantCode(t, ledger.BudgetKindMismatch, w.redeemIntoAcme(card.Code.Text, "card", "c-1", 20))
+	wantCode(t, ledger.InsufficientBudget, w.redeemIntoAcme("MEETUP", "greedy", "c-1", 100_001))
+	wantCode(t, ledger.CodeRefused, w.redeemIntoAcme("UNKNOWN", "guess", "c-1", 20))
+
+	w.check(w.redeemIntoAcme("MEETUP", "first", "c-1", 20))
+	w.check(w.redeemIntoAcme("meetup", "first", "c-1", 20))
+	wantCode(t, ledger.CodeRefused, w.redeemIntoAcme("MEETUP", "second", "c-1", 20))
+	w.wantGrants("acme", "40 gift=20 first=20")
+
+	w.guard(approval.Rule{Above: 10})
+	w.approve(storetest.WantCode(t, ledger.ApprovalRequired, w.redeemIntoAcme("MEETUP", "large", "c-2", 30)))
+	w.check(w.redeemIntoAcme("MEETUP", "large", "c-2", 30))
+	w.wantGrants("acme", "70 gift=20 first=20 large=30")
+	w.wantGrants("card", "50 sale card=50")
+	if paid := w.Totals(budgetID("B")).Committed; paid != 50 {
+		t.Errorf("the campaign has paid %d, want 50", paid)
+	}
+	w.Audit()
+}
+
+func withNotice(c ledger.Command, starts time.Time) ledger.Command {
+	c.Terms = &ledger.Terms{Notice: 30 * oneDay, Starts: starts}
+	return c
+}
+
+func TestNoticeComesOnceForEachEnd(t *testing.T) {
+	b := newWalletBench(t, ledger.Policy{})
+	after := func(days time.Duration, want string) {
+		t.Helper()
+		b.Clock.Advance(days * oneDay)
+		b.expireGrants()
+
+		got := ""
+		for _, en := range b.AllEntries(budgetID("acme")) {
+			if en.Cause == ledger.CauseGrantExpiring {
+				got += en.Correlation + " "
+			}
+		}
+		if got != want {
+			t.Errorf("the notices are %q, want %q", got, want)
+		}
+	}
+
+	b.Must(withNotice(grant("spent", 5, 0, 40*oneDay), time.Time{}), job(ledger.OpCharge, "j", 5))
+	b.each(70, func(i int) ledger.Command { return grant(fmt.Sprint("other-", i), 1, 0, 99*oneDay) })
+	b.Must(withNotice(grant("queued", 5, 1, 40*oneDay), time.Time{}), withNotice(grant("later", 5, 0, 40*oneDay), b.Now().Add(5*oneDay)))
+	after(9, "")
+	after(2, "queued ")
+	after(5, "queued later ")
+
+	b.Must(onWallet(ledger.OpUpdateGrant, "acme", "extend", 0, ledger.Terms{Name: "queued", Ends: b.Now().Add(31 * oneDay)}))
+	after(2, "queued later queued ")
+}
+
+func TestCheckShowsWhatEndsWhen(t *testing.T) {
+	w := newImportWorld(t)
+	card, err := w.sell("ana", "acme", 5000, oneDay)
+	w.check(err)
+	w.Must(grant("top-up", 1000, 0, 0))
+
+	check, err := w.CheckCode(t.Context(), store.CodeQuery{Tenant: "t1", Code: card.Code.Text, Anonymous: true})
+	w.check(err)
+	if got, want := fmt.Sprint(check.Expiring), fmt.Sprint([]ledger.Grant{{Amount: 5000, Expires: storetest.Start.Add(oneDay)}}); got != want {
+		t.Errorf("%s expire, want %s", got, want)
+	}
+}
+
+func TestLotFeaturesNeedFormat5(t *testing.T) {
+	t.Parallel()
+	w := importWorld{storetest.NewAtFormat(t, schema.Format4), t}
+	w.Must(wallet("acme", ledger.Policy{}), wallet("team", ledger.Policy{}), grant("pack", 100, 1, 0))
+	w.Refused(ledger.UpgradeRequired, transferToTeam("share", "", 30))
+	w.Refused(ledger.UpgradeRequired, withNotice(grant("card", 5, 0, oneDay), time.Time{}))
+	wantCode(t, ledger.UpgradeRequired, w.redeemIntoAcme("MEETUP", "k", "c-1", 20))
+
+	w.RaiseFormat()
+	w.Must(transferToTeam("share", "", 30))
+	w.wantGrants("team", "30 pack=30")
+	w.Must(voidOf("acme", "pack"))
+	w.wantGrants("team", "0")
+	w.Audit()
+}
