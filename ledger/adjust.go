@@ -371,7 +371,7 @@ func acceptAdjustment(v *View, c *Command, a, next *Attempt) Decision {
 		return d
 	}
 	adj := &Adjustment{Revision: c.Step.Revision, Entries: 1, Event: d.Entry.EventSeq, Discarded: c.Step.Discard, Quote: pendingQuote}
-	if v.payer().Grants != nil {
+	if v.payer().Grants != nil || v.Wallets != nil {
 		adj.Payers = sumGrants(d.Attempt.payers())
 	}
 	if v.Wallets != nil {

@@ -140,4 +140,6 @@ type Block struct {
 	Time    time.Time
 	Writer  string // id of the node that wrote it
 	Entries []Entry
+	// Wallet holds the totals after the last entry.
+	Wallet WalletTotals
 }

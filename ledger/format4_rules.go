@@ -124,6 +124,7 @@ func (format4Rules) expire(v *BudgetView, c *Command) BudgetDecision {
 	d := newWalletDecision(v)
 	if v.Buckets[0].RenewalDue(v.Now) {
 		d, _ = renewed(v.Buckets[0], v.Now, v.Format)
+		d.floor = v.Budget.Policy.Floor()
 	}
 	b := d.wallet[0]
 	var grants []Grant

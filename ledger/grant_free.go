@@ -5,7 +5,7 @@ import "slices"
 // freeMark is the correlation of the entries that add or remove free credits.
 const freeMark = "$free"
 
-// OfFreeCredits reports whether the entry grants free credits, or takes them out of the wallet unspent.
+// OfFreeCredits reports whether the entry grants free credits, voids them, or takes them out of the wallet unspent.
 func (e *Entry) OfFreeCredits() bool { return e.Order == "" && e.Correlation == freeMark }
 
 // freeGrants returns the Seq of the wallet's free grants, including lapsed ones.
@@ -29,6 +29,12 @@ func (d *walletDecision) entry(c *Command, t EntryType, amount int64, grantSeq u
 	}
 	return en
 }
+
+// overdraftKey is the key of the payer that stands for a debt.
+const overdraftKey = "$overdraft"
+
+// IsOverdraft reports whether one of [Attempt.Payers] is an amount that no credits covered when it was taken.
+func (g *Grant) IsOverdraft() bool { return g.Seq == 0 && g.Key == overdraftKey }
 
 // Payers returns the grants behind what the attempt has spent and holds after its first n receipts. The credits that
 // were drawn first count as spent first. The general balance appears as a grant with Seq 0.
@@ -73,8 +79,12 @@ func (a *Attempt) payers() (paid []Grant) {
 				taken -= g.Amount
 			}
 		}
-		if taken > 0 {
-			paid = append(paid, Grant{Amount: taken})
+		overdrawn := max(0, min(taken, r.Overdrawn))
+		if taken > overdrawn {
+			paid = append(paid, Grant{Amount: taken - overdrawn})
+		}
+		if overdrawn > 0 {
+			paid = append(paid, Grant{Key: overdraftKey, Amount: overdrawn})
 		}
 		for taken < 0 && len(paid) > 0 {
 			last := &paid[len(paid)-1]
@@ -92,7 +102,10 @@ func (a *Attempt) payers() (paid []Grant) {
 // a grant appears at most twice in the result.
 func sumGrants(grants []Grant) (sums []Grant) {
 	for _, g := range grants {
-		i := slices.IndexFunc(sums, func(s Grant) bool { return s.Seq == g.Seq && s.Free == g.Free && (s.Amount > 0) == (g.Amount > 0) })
+		i := slices.IndexFunc(sums, func(s Grant) bool {
+			sameOrigin := s.Free == g.Free && s.IsOverdraft() == g.IsOverdraft()
+			return s.Seq == g.Seq && sameOrigin && (s.Amount > 0) == (g.Amount > 0)
+		})
 		if i < 0 {
 			sums = append(sums, g)
 			continue

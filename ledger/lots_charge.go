@@ -21,6 +21,7 @@ func (v *View) withOwner() *View {
 
 	merged, budget := *v, *v.Budget
 	budget.Policy.Overdraft, budget.Policy.DebtCap = owner.budget.Policy.Overdraft, owner.budget.Policy.DebtCap
+	budget.Policy.SettleIntoDebt = owner.budget.Policy.SettleIntoDebt
 	merged.Budget, merged.owner = &budget, &owner.Bucket
 	return &merged
 }
@@ -81,6 +82,7 @@ func (v *View) payWithLots(c *Command, d *Decision, rc *Receipt) (r *Rejection) 
 
 	b := w.beginBooking("")
 	rc.Grants = b.paid()
+	rc.Overdrawn = max(0, w.lots.Debt(w.lots.Owner(w.home.name))-v.payer().Debt())
 	if a.CommitSeq == v.Bucket.Seq+1 { // other entries may precede the command's own
 		a.CommitSeq = w.home.Seq + 1
 	}

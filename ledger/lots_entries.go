@@ -178,8 +178,7 @@ func (w *walletTx) book(t EntryType, cause string) {
 
 	// The general balance is repaid and defunded first, but a void turns to it last.
 	if general != 0 && t != EntryVoid {
-		repaidByFree := general > 0 && len(grants) > 0 && grants[0].free
-		w.appendFunds(w.home, Entry{Type: t, Cause: cause}, general, repaidByFree)
+		w.bookGeneral(Entry{Type: t, Cause: cause}, general, grants)
 	}
 	for _, s := range grants {
 		if s.amount == 0 {
@@ -196,6 +195,27 @@ func (w *walletTx) book(t EntryType, cause string) {
 		w.appendFunds(w.home, Entry{Type: t, Cause: cause}, general, false)
 	}
 	b.end()
+}
+
+// bookGeneral writes a change of the general balance. Credits of the grants that repay debt there keep their origin.
+func (w *walletTx) bookGeneral(en Entry, amount int64, grants []*grantShare) {
+	free := int64(0)
+	for _, s := range grants {
+		switch {
+		case !s.free || amount < 0:
+		case en.Type == EntryRollover: // what the grants have lost
+			free -= s.amount
+		default: // the one grant that has arrived
+			free = amount
+		}
+	}
+
+	if free != 0 {
+		w.appendFunds(w.home, en, free, true)
+	}
+	if free != amount {
+		w.appendFunds(w.home, en, amount-free, false)
+	}
 }
 
 // paid returns what each grant has paid, for the receipt of a command on a charge.
@@ -218,7 +238,10 @@ func abridge(grants []Grant) []Grant {
 
 	var rest []Grant
 	for _, g := range grants[MaxGrants:] {
-		rest = append(rest, Grant{Free: g.Free, Amount: g.Amount})
+		if !g.IsOverdraft() {
+			g = Grant{Free: g.Free, Amount: g.Amount}
+		}
+		rest = append(rest, g)
 	}
 	return slices.Concat(grants[:MaxGrants], sumGrants(rest))
 }

@@ -86,7 +86,9 @@ func (lotRules) extend(v *BudgetView, c *Command) BudgetDecision {
 		return w.extension(v, c, p.Current.Seq, p.Amount)
 	}
 
-	extended := slices.DeleteFunc(w.lots.ListedAs(w.home.name, name), func(l *lots.Lot) bool { return l.Plain })
+	// After a merge, only the wallet that received a grant leads to its spent lots.
+	received := w.findGrant(v, name).wallet
+	extended := slices.DeleteFunc(w.lots.ListedAs(received.name, name), func(l *lots.Lot) bool { return l.Plain })
 	ofOwnPlan := func(l *lots.Lot) bool { return l.OfPlan && l.ID.Wallet == w.home.name }
 	switch {
 	case len(extended) == 0:

@@ -19,6 +19,9 @@ func (lotRules) void(v *BudgetView, c *Command) BudgetDecision {
 		return BudgetDecision{Rejection: r}
 	}
 	w.book(EntryVoid, c.ID)
+	if c.Amount == 0 {
+		w.markVoided(&target)
+	}
 
 	removed := int64(0)
 	for i := range w.entries {
@@ -35,6 +38,29 @@ func (lotRules) void(v *BudgetView, c *Command) BudgetDecision {
 		d.Grant, d.Receipt.Removed, d.Result.Outcome.Amount = target.receipt, removed, removed
 	}
 	return d
+}
+
+// markVoided gives a void's entries the origin of its grant, whichever credits pay for the spent part instead. The journal
+// then reverses the account that the grant was booked to.
+func (w *walletTx) markVoided(g *namedGrant) {
+	correlation := w.correlation
+	if w.isFree(g) {
+		correlation = freeMark
+	}
+
+	for i := range w.entries {
+		w.entries[i].Entry.Correlation = correlation
+	}
+}
+
+func (w *walletTx) isFree(g *namedGrant) bool {
+	switch {
+	case g.root != nil:
+		return g.root.Free
+	case g.receipt != nil:
+		return requestField(OpFund, g.receipt.Request, "free") != ""
+	}
+	return slices.ContainsFunc(w.lots.Named(g.wallet.name, g.name), func(l *lots.Lot) bool { return l.Free })
 }
 
 // namedGrant is what a wallet knows of the grant that a command names.
@@ -99,6 +125,8 @@ func (w *walletTx) voidWhole(g *namedGrant, c *Command) (r *Rejection) {
 		state := w.home.state()
 		g.seq = state.Plans[scheduled].Current.Seq
 		state.Plans = slices.Delete(state.Plans, scheduled, scheduled+1)
+	case g.root != nil && g.root.Plain && c.Terms.KeepSpent: // what returns would have to expire, which plain credits never do
+		return unspentPartUnknown(g.name)
 	case g.root != nil:
 		w.restoreReplaced(g.family, c)
 		w.lots.Void(g.family, c.Terms.KeepSpent)

@@ -180,6 +180,8 @@ type Receipt struct {
 	Sink *BucketID
 	// Grants lists the amount that each grant paid or got back.
 	Grants []Grant
+	// Overdrawn is by how much the command has raised its wallet's debt. It requires store format 5.
+	Overdrawn int64
 	// Adjustment is set on the receipt of an Adjust.
 	Adjustment *Adjustment
 }

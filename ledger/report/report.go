@@ -28,7 +28,7 @@ type Figures struct {
 	Opening, Funded, Spent, Refunded, Expired, Closing int64
 	// Reserved is the part of Closing that is in open holds.
 	Reserved int64
-	// Outstanding is the sum of the positive closing balances, and Debt is the absolute sum of the negative ones.
+	// Outstanding is what is unspent or held, and Debt is what wallets owe. Closing is their difference.
 	Outstanding, Debt int64
 	// Imported is the part of Opening that came from another system during the period.
 	Imported int64
@@ -93,7 +93,7 @@ type Group struct {
 	Budget   string
 	Kind     Kind
 	Currency string
-	// Origin is Bought or Free in a row of a split liability.
+	// Origin is Bought, Free or Overdraft in a row of a split liability.
 	Origin string
 }
 

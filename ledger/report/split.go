@@ -11,6 +11,8 @@ import (
 const (
 	Bought = "BOUGHT"
 	Free   = "FREE"
+	// Overdraft stands for spending that no credits cover.
+	Overdraft = "OVERDRAFT"
 )
 
 // Part is what one funder or grant has of the money that a command spent or refunded.
@@ -87,8 +89,11 @@ func (s Step) ByGrant() (parts []Part) {
 		payers, _ := s.attempt.Payers(receipts)
 		for _, g := range payers {
 			origin := Bought
-			if g.Free {
+			switch {
+			case g.Free:
 				origin = Free
+			case g.IsOverdraft():
+				origin, g.Key = Overdraft, ""
 			}
 			i := slices.IndexFunc(parts, func(p Part) bool { return p.Name == g.Key && p.Origin == origin })
 			if i < 0 {

@@ -49,11 +49,11 @@ func TestRefundOfARepaidDebtKeepsTheExpiry(t *testing.T) {
 			w.Must(append(story.steps, job(ledger.OpRefund, "j", 0))...)
 			origins, err := w.Reports().Origins(t.Context(), w.sinceStart())
 			w.check(err)
-			owed := map[string]int64{"BOUGHT": 0}
+			owed := map[string]int64{"BOUGHT": 0, "OVERDRAFT": 0}
 			for _, row := range origins {
 				owed[row.Origin] += row.Outstanding
 			}
-			if want := fmt.Sprintf("map[BOUGHT:0 FREE:%d]", story.free); fmt.Sprint(owed) != want {
+			if want := fmt.Sprintf("map[BOUGHT:0 FREE:%d OVERDRAFT:0]", story.free); fmt.Sprint(owed) != want {
 				t.Errorf("the report owes %v, want %s", owed, want)
 			}
 			w.Audit()

@@ -174,7 +174,11 @@ func (t *Tx) next(w *account, amount int64, eligible func(kinds []string) bool) 
 		return nil
 	}
 
-	found := w.sorted(func(l *Lot) bool { return l.Unspent > 0 && eligible(l.Kinds) })
+	found := w.sorted(func(l *Lot) bool {
+		// Renewals repay debts before Expire runs, and a pooled lot may have expired before the debt arose.
+		stale := l.Pooled && l.overdue(t.now)
+		return l.Unspent > 0 && !stale && eligible(l.Kinds)
+	})
 	needed, missing := 0, amount
 	for ; needed < len(found) && missing > 0; needed++ {
 		missing -= found[needed].Unspent

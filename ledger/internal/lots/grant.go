@@ -136,7 +136,7 @@ func (t *Tx) Defund(wallet string, amount int64) {
 func (t *Tx) Void(family []*Lot, keepSpent bool) {
 	for _, l := range family {
 		t.takeAway(l, l.Unspent+l.Allocated-Sum(l.Voided), keepSpent)
-		l.Void, l.Ended = true, true
+		l.Void, l.Ended, l.Collected = true, true, !keepSpent
 	}
 
 	// Only now, or one lot of the grant would repay the debt of another.

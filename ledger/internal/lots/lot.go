@@ -62,6 +62,8 @@ type Lot struct {
 
 	// Ended is set once the lot has expired or is void. It has no unspent credits then.
 	Ended, Void bool
+	// Collected is set if the void has also taken back what was spent, so that the lot pays for nothing.
+	Collected bool
 	// Graced is set if the credits have had their grace period, and Extended if their expiry was changed.
 	Graced, Extended bool
 	// Noticed is set once the owner has been told of the current expiry.

@@ -101,17 +101,23 @@ func (u *unwinding) giveBack(l *Lot, path []Allocation, amount int64) {
 	late := amount - u.surviving(l, period, amount)
 
 	getsGrace := u.wallet.Grace > 0 && !l.Graced && !l.Void
-	if late > 0 && getsGrace {
-		child := u.addChild(u.wallet, l, late)
-		child.Graced, child.Expires = true, u.now.Add(u.wallet.Grace)
-		l.Allocated -= late
-		u.credit(child, late)
-		u.add(Part{Path: path, Amount: late, Grace: child.ID})
-		amount -= late
+	graced := int64(0)
+	if getsGrace {
+		graced = late
 	}
 
-	u.expired += u.putBack(l, period, amount)
-	u.add(Part{Path: path, Amount: amount})
+	// What rolls over returns first, so that a late settlement for less leaves what a timely one would.
+	u.expired += u.putBack(l, period, amount-graced)
+	u.add(Part{Path: path, Amount: amount - graced})
+	if graced == 0 {
+		return
+	}
+
+	child := u.addChild(u.wallet, l, graced)
+	child.Graced, child.Expires = true, u.now.Add(u.wallet.Grace)
+	l.Allocated -= graced
+	u.credit(child, graced)
+	u.add(Part{Path: path, Amount: graced, Grace: child.ID})
 }
 
 func (u *unwinding) add(p Part) {

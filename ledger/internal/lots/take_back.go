@@ -50,11 +50,12 @@ func (t *Tx) takePart(wallet string, p Part) int64 {
 // takeFrom takes a part's units from the lot that they returned to, wherever they are now: in debts that they have
 // repaid, expired or unspent. It returns how many it found.
 func (t *Tx) takeFrom(wallet string, l *Lot, period uint32, p Part) int64 {
+	if l.Collected { // or else its expired credits would pay for work after all
+		return 0
+	}
+
 	if l.LastRepaid > p.Order && !l.Void {
-		missing := p.Amount
-		for name := wallet; name != "" && missing > 0; name = t.account(name).Successor {
-			missing = t.reopen(t.account(name), l, p.Order, missing)
-		}
+		t.reopenFrom(wallet, l, p)
 	}
 
 	expired := min(t.lost(l, period, p.Amount), l.Expired)
@@ -64,6 +65,19 @@ func (t *Tx) takeFrom(wallet string, l *Lot, period uint32, p Part) int64 {
 	t.writeOff(l, -expired)
 	t.credit(l, -taken)
 	return taken
+}
+
+// reopenFrom reopens the debts that a part has repaid in a wallet and its successors. Those of a successor are the newer
+// ones. It returns the rest of the part's amount.
+func (t *Tx) reopenFrom(wallet string, l *Lot, p Part) int64 {
+	w, missing := t.account(wallet), p.Amount
+	if w.Successor != "" {
+		missing = t.reopenFrom(w.Successor, l, p)
+	}
+	if missing == 0 {
+		return 0
+	}
+	return t.reopen(w, l, p.Order, missing)
 }
 
 // rewind puts an amount back into each allocation on a path.

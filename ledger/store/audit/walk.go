@@ -42,6 +42,8 @@ type walker struct {
 	// been missing so far; the field sum then cannot be compared with the balances in the bucket's row.
 	afterGap, hasGaps bool
 	last              uint64 // sequence number of the first entry of the last block
+	// totals is what the last block records of a wallet.
+	totals ledger.WalletTotals
 	// damaged lists the missing or altered entries.
 	damaged []span
 	digest  hash.Hash       // reused for each block
@@ -162,6 +164,7 @@ func (w *walker) replayEntries(h *schema.BlockHeader) {
 			w.onEntry(e)
 		}
 	}
+	w.totals = decoder.WalletTotals()
 	if len(decoder.B) != 0 {
 		w.report(checkReadable, "block %d of bucket %s has %d bytes after its last entry", h.First, w.bucket, len(decoder.B))
 	}
@@ -262,6 +265,10 @@ func (w *walker) finish(row *ledger.Bucket) {
 	}
 	if sum != row.Balances {
 		w.report(checkReplay, "the entries of bucket %s add up to %s, its row says %s", w.bucket, formatBalances(sum), formatBalances(row.Balances))
+	}
+	if want := row.WalletTotals(); w.blocks > 0 && w.totals != want {
+		w.report(checkReplay, "the last block of bucket %s has a debt of %d and %d free credits, its row says %d and %d",
+			w.bucket, w.totals.Debt, w.totals.Free, want.Debt, want.Free)
 	}
 	if at := schema.UnixMilli(row.Time); w.blocks > 0 && at != w.time {
 		w.report(checkTime, "the last block of bucket %s is of %s, its row says %s", w.bucket, formatMillis(w.time), formatMillis(at))

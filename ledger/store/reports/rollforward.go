@@ -16,6 +16,16 @@ import (
 // exception is a wallet with grants: all of its entries in the period are read, to find the credits that expired or
 // were imported.
 func (s *Reports) RollForward(ctx context.Context, q Query, visit func(*report.Row) error) error {
+	return s.eachRow(ctx, q, func(row *report.Row) error {
+		if row.Figures == (report.Figures{}) {
+			return nil
+		}
+		return visit(row)
+	})
+}
+
+// eachRow is like RollForward, but omits no row.
+func (s *Reports) eachRow(ctx context.Context, q Query, visit func(*report.Row) error) error {
 	months, rej := q.Months()
 	if rej != nil {
 		return rej
@@ -27,6 +37,10 @@ func (s *Reports) RollForward(ctx context.Context, q Query, visit func(*report.R
 			return err
 		}
 		credits, err := s.sumCredits(ctx, budgets, positions)
+		if err != nil {
+			return err
+		}
+		debts, err := s.closingDebts(ctx, budgets, positions)
 		if err != nil {
 			return err
 		}
@@ -46,9 +60,10 @@ func (s *Reports) RollForward(ctx context.Context, q Query, visit func(*report.R
 					Period: months[m], Count: 1,
 					Figures: report.RollForward(totals[m], totals[m+1], sums.expired).WithImported(sums.imported),
 				}
-				if row.Figures != (report.Figures{}) {
-					err = visit(&row)
+				if debt, known := debts[budgetMonth{i, m}]; known {
+					row.Debt, row.Outstanding = debt, row.Closing+debt
 				}
+				err = visit(&row)
 			}
 			if err != nil {
 				return err
@@ -99,4 +114,35 @@ func (s *Reports) sumCredits(ctx context.Context, budgets []views.Budget, positi
 			return nil
 		})
 	})
+}
+
+// closingDebts returns what wallets owed at the end of each month, where their blocks record it. A balance does not tell,
+// because restricted credits repay no debt.
+func (s *Reports) closingDebts(ctx context.Context, budgets []views.Budget, positions [][][]views.Position) (map[budgetMonth]int64, error) {
+	var spans []views.Span
+	var spanMonths []budgetMonth
+	debts := map[budgetMonth]int64{}
+	for i := range budgets {
+		b := &budgets[i].Buckets[0]
+		if neverOwed := b.Lots == nil || len(b.Lots.Debts) == 0; neverOwed {
+			continue
+		}
+
+		for m, end := range positions[i][0][1:] {
+			switch {
+			case end.Seq <= b.Wallet.Conversion.Seq: // a month that closed in an earlier store format keeps its figures
+			case end.Seq == b.Seq:
+				debts[budgetMonth{i, m}] = b.Debt()
+			default:
+				spans = append(spans, views.Span{Bucket: b.ID, To: end})
+				spanMonths = append(spanMonths, budgetMonth{i, m})
+			}
+		}
+	}
+
+	totals, err := s.views.WalletTotals(ctx, spans)
+	for i := range totals {
+		debts[spanMonths[i]] = totals[i].Debt
+	}
+	return debts, err
 }

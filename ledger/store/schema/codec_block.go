@@ -100,6 +100,27 @@ func (w *BlockWriter) Add(en *ledger.Entry) {
 	}
 }
 
+// blockWalletTotals is the tag of the field that may follow a block's entries. It requires store format 5.
+const blockWalletTotals tag = 1
+
+// AddWalletTotals appends a wallet's totals if they are known. No entry may follow.
+func (w *BlockWriter) AddWalletTotals(t ledger.WalletTotals) {
+	w.Entries.tagged(blockWalletTotals, t.Known, func() {
+		w.Entries.svarint(t.Debt)
+		w.Entries.svarint(t.Free)
+	})
+}
+
+// WalletTotals decodes what follows the last entry. It leaves invalid bytes for [Reader.End] to report.
+func (c *Reader) WalletTotals() (t ledger.WalletTotals) {
+	d := dec{b: c.B}
+	d.tagged(blockWalletTotals, func() { t = ledger.WalletTotals{Known: true, Debt: d.svarint(), Free: d.svarint()} })
+	if d.err == nil {
+		c.B = d.b
+	}
+	return t
+}
+
 // Full reports whether the next entry must start a new block.
 func (w *BlockWriter) Full() bool {
 	return len(w.Entries) >= MaxBlockBytes-2048 || w.Count >= maxWrittenEntries
@@ -171,6 +192,7 @@ func (s *Keys) ReadBlock(k, v []byte) (*ledger.Block, error) {
 		}
 		b.Entries = append(b.Entries, e.entry(b.Bucket.Budget.Tenant, actor))
 	}
+	b.Wallet = h.Entries.WalletTotals()
 	if err := h.Entries.End(); err != nil {
 		return nil, fmt.Errorf("block %d of %s: %w", first, b.Bucket, err)
 	}

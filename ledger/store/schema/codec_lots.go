@@ -52,7 +52,7 @@ func (d *lotDec) period() uint32 { return uint32(d.bounded(math.MaxUint32)) }
 
 // lotFlags lists a lot's flags in the order of their stored bits. New ones go last.
 func lotFlags(l *lots.Lot) []*bool {
-	return []*bool{&l.Plain, &l.Free, &l.Ended, &l.OfPlan, &l.Current, &l.Pooled, &l.Void, &l.Graced, &l.Extended, &l.Noticed}
+	return []*bool{&l.Plain, &l.Free, &l.Ended, &l.OfPlan, &l.Current, &l.Pooled, &l.Void, &l.Graced, &l.Extended, &l.Noticed, &l.Collected}
 }
 
 func lotAmounts(l *lots.Lot) []*int64 {
@@ -206,7 +206,8 @@ func (d *dec) walletLots(b *ledger.Bucket) {
 	b.SetLots(w)
 }
 
-// charges writes the allocations of each attempt of r, and how much each of its commands has returned expired.
+// charges writes the allocations of each attempt of r, and how much each of its commands has returned expired or
+// overdrawn.
 func (e *enc) charges(r *ledger.Reservation) {
 	present := slices.ContainsFunc(r.Attempts, func(a ledger.Attempt) bool { return a.Charge != nil })
 	e.tagged(reservationCharges, present, func() {
@@ -221,6 +222,7 @@ func (e *enc) charges(r *ledger.Reservation) {
 			named.charge(a.Charge)
 			for j := range a.Receipts {
 				e.svarint(a.Receipts[j].Outcome.Expired)
+				e.svarint(a.Receipts[j].Overdrawn)
 			}
 		}
 	})
@@ -239,6 +241,7 @@ func (d *dec) charges(r *ledger.Reservation) {
 			a.Charge = &lots.Charge{Allocations: named.allocations(), Returns: list(named, (*lotDec).returned)}
 			for j := range a.Receipts {
 				a.Receipts[j].Outcome.Expired = named.svarint()
+				a.Receipts[j].Overdrawn = named.svarint()
 			}
 		}
 		*d = *named.dec

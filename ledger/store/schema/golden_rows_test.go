@@ -215,12 +215,16 @@ func sealed(b *ledger.Block) []byte {
 	for i := range b.Entries {
 		w.Add(&b.Entries[i])
 	}
+	w.AddWalletTotals(b.Wallet)
 	return w.Seal(b.Prev, b.Time, b.Writer)
 }
 
 // withEntries numbers the entries from 1. In every other block they share a benefit and have consistent balances,
 // which triggers the compact encoding.
 func withEntries(b *ledger.Block, f filler) {
+	if !b.Wallet.Known {
+		b.Wallet = ledger.WalletTotals{}
+	}
 	var after ledger.Balances
 	for i := range b.Entries {
 		e := &b.Entries[i]

@@ -37,7 +37,8 @@ func (a *agent) checkFinance(cutoff time.Time, export func(cofferv1.ExportDatase
 	}
 	for _, r := range export(cofferv1.ExportDataset_EXPORT_DATASET_SPENDING) {
 		got["grants of "+r["wallet"]] += r.amount("net")
-		want["total of "+r["origin"]] += r.amount("net")
+		want["total of all origins"] += r.amount("net")
+		want["refunds of "+r["origin"]] += r.amount("refunded")
 	}
 	partOf := map[string]string{"granted_free": "funded", "merged": "funded", "expired_free": "expired"}
 	for _, r := range export(cofferv1.ExportDataset_EXPORT_DATASET_JOURNAL) {
@@ -45,6 +46,9 @@ func (a *agent) checkFinance(cutoff time.Time, export func(cofferv1.ExportDatase
 		debit := r.amount("debit") - r.amount("credit")
 		got[cmp.Or(partOf[account], account)+" of "+r["budget"]] += debit
 		got["imbalance of "+r["budget"]+" on "+r["date"]] += debit
+		if strings.HasSuffix(account, "_free") {
+			want["free credits"] += debit
+		}
 	}
 	report := read(a, (*api).GetReportWith, &cofferv1.GetReportRequest{
 		Scope: &cofferv1.ReportScope{PeriodEnd: cutoff.Format(time.RFC3339Nano)}, Shares: true, Origins: true,
@@ -52,8 +56,18 @@ func (a *agent) checkFinance(cutoff time.Time, export func(cofferv1.ExportDatase
 	for _, r := range report.GetShares() {
 		got["total of funder "+r.GetFunder()] += r.GetSpentMinor() - r.GetRefundedMinor()
 	}
+	for _, r := range report.GetLiabilities() {
+		want["overdrafts"] += r.GetDebtMinor()
+	}
 	for _, r := range report.GetOrigins() {
-		got["total of "+r.GetOrigin()] += r.GetSpentMinor() - r.GetRefundedMinor()
+		net := r.GetSpentMinor() - r.GetRefundedMinor()
+		got["total of all origins"] += net
+		got["refunds of "+r.GetOrigin()] += r.GetRefundedMinor()
+
+		// Repayments move spending between origins, so each must agree with the books, not with the charges.
+		if name := map[string]string{"FREE": "free credits", "OVERDRAFT": "overdrafts"}[r.GetOrigin()]; name != "" {
+			got[name] += net + r.GetOutstandingMinor()
+		}
 	}
 	if wrong := differing(got, want); len(wrong) > 0 {
 		a.fail("exports", "at %s the figures for finance differ: %v", cutoff, wrong)

@@ -6702,10 +6702,10 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         origin:
-          description: BOUGHT or FREE in a row of origins.
+          description: BOUGHT, FREE or OVERDRAFT in a row of origins. Credits that repay a debt move its spending to their own origin.
           type: string
         outstanding_minor:
-          description: The sum of the positive closing balances. For wallets and gift cards, this is the liability to customers.
+          description: What is unspent or held, without deducting debt. For wallets and gift cards, this is the liability to customers.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string

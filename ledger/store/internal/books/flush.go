@@ -67,6 +67,9 @@ func (b *Books) seal(k *Bucket) []sealedBlock {
 	blocks := make([]sealedBlock, len(k.full))
 	for i := range k.full {
 		w := &k.full[i]
+		if i == len(k.full)-1 { // no cutoff falls between the blocks of a transaction
+			w.AddWalletTotals(k.Value.WalletTotals())
+		}
 		key, first := b.keys.Block(k.Value.ID, w.First), w.First
 		value := w.Seal(k.Value.Hash, k.Value.Time, b.writer)
 		k.Value.Hash = schema.BlockHash(b.keys.Relative(key), value)

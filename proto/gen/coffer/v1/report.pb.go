@@ -357,13 +357,13 @@ type ReportRow struct {
 	ClosingMinor int64 `protobuf:"varint,15,opt,name=closing_minor,json=closingMinor,proto3" json:"closing_minor,omitempty"`
 	// The part of closing_minor that is reserved.
 	ReservedMinor int64 `protobuf:"varint,16,opt,name=reserved_minor,json=reservedMinor,proto3" json:"reserved_minor,omitempty"`
-	// The sum of the positive closing balances. For wallets and gift cards, this is the liability to customers.
+	// What is unspent or held, without deducting debt. For wallets and gift cards, this is the liability to customers.
 	OutstandingMinor int64 `protobuf:"varint,17,opt,name=outstanding_minor,json=outstandingMinor,proto3" json:"outstanding_minor,omitempty"`
 	// The amount that overdrawn wallets owe. It equals outstanding_minor - closing_minor.
 	DebtMinor int64 `protobuf:"varint,18,opt,name=debt_minor,json=debtMinor,proto3" json:"debt_minor,omitempty"`
 	// The part of opening_minor that was imported from another system during the month.
 	ImportedMinor int64 `protobuf:"varint,19,opt,name=imported_minor,json=importedMinor,proto3" json:"imported_minor,omitempty"`
-	// BOUGHT or FREE in a row of origins.
+	// BOUGHT, FREE or OVERDRAFT in a row of origins. Credits that repay a debt move its spending to their own origin.
 	Origin        string `protobuf:"bytes,20,opt,name=origin,proto3" json:"origin,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

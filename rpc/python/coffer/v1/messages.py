@@ -4173,13 +4173,15 @@ class ReportRow(TypedDict):
     closing_minor: int
     #: The part of closing_minor that is reserved.
     reserved_minor: int
-    #: The sum of the positive closing balances. For wallets and gift cards, this is the liability to customers.
+    #: What is unspent or held, without deducting debt. For wallets and gift cards, this is the liability to
+    #: customers.
     outstanding_minor: int
     #: The amount that overdrawn wallets owe. It equals outstanding_minor - closing_minor.
     debt_minor: int
     #: The part of opening_minor that was imported from another system during the month.
     imported_minor: int
-    #: BOUGHT or FREE in a row of origins.
+    #: BOUGHT, FREE or OVERDRAFT in a row of origins. Credits that repay a debt move its spending to their own
+    #: origin.
     origin: str
 
 

@@ -219,7 +219,7 @@ export type ReportRow = Message<"coffer.v1.ReportRow"> & {
   reservedMinor: bigint;
 
   /**
-   * The sum of the positive closing balances. For wallets and gift cards, this is the liability to customers.
+   * What is unspent or held, without deducting debt. For wallets and gift cards, this is the liability to customers.
    *
    * @generated from field: int64 outstanding_minor = 17;
    */
@@ -240,7 +240,7 @@ export type ReportRow = Message<"coffer.v1.ReportRow"> & {
   importedMinor: bigint;
 
   /**
-   * BOUGHT or FREE in a row of origins.
+   * BOUGHT, FREE or OVERDRAFT in a row of origins. Credits that repay a debt move its spending to their own origin.
    *
    * @generated from field: string origin = 20;
    */
