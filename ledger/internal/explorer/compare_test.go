@@ -1,0 +1,154 @@
+package explorer
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/explorer/model"
+	"github.com/coffer-ledger/coffer/ledger/report"
+	"github.com/coffer-ledger/coffer/ledger/store/reports"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+)
+
+// refusals are the rejections that stand for a rule of the model. Any other error is a fault.
+var refusals = []ledger.Code{
+	ledger.InsufficientBudget, ledger.DebtCapReached, ledger.OverCommitRefused,
+	ledger.GrantIllegalState, ledger.GrantNotFound, ledger.BudgetIllegalState,
+}
+
+func isRefusal(err error) bool {
+	var r *ledger.Rejection
+	return errors.As(err, &r) && slices.Contains(refusals, r.Code)
+}
+
+// step applies an event to both sides, and returns the model's next state and any difference.
+func (p *product) step(s *model.State, e model.Event) (*model.State, error) {
+	next, accepted := s.Apply(e)
+	switch err := p.send(s, e); {
+	case err == nil && !accepted:
+		return nil, errors.New("only the model refuses")
+	case err != nil && (accepted || !isRefusal(err)):
+		return nil, errors.New(storetest.Causes(err))
+	}
+	return next, p.compareWallets(next)
+}
+
+// holdings is what a customer sees of a wallet.
+type holdings struct {
+	credits map[model.Terms]int
+	debt    int
+}
+
+func (h holdings) equal(o holdings) bool { return h.debt == o.debt && maps.Equal(h.credits, o.credits) }
+
+func (p *product) holdings(wallet int) holdings {
+	v, err := p.Wallet(p.t.Context(), wallets[wallet])
+	if err != nil {
+		p.t.Fatal(storetest.Causes(err))
+	}
+
+	h := holdings{credits: map[model.Terms]int{}, debt: int(v.Buckets[0].Debt())}
+	plain := int(v.Total.Available) + h.debt
+	for _, g := range v.Grants {
+		terms := model.Terms{Priority: int(g.Priority), Ends: model.Never, Restricted: len(g.Kinds) > 0, Free: g.Free}
+		if !g.Expires.IsZero() {
+			terms.Ends = int(g.Expires.Sub(storetest.Start) / day)
+		}
+		h.credits[terms] += int(g.Amount)
+		plain -= int(g.Amount)
+	}
+
+	h.credits[model.Terms{Ends: model.Never}] += plain
+	maps.DeleteFunc(h.credits, func(_ model.Terms, amount int) bool { return amount == 0 })
+	return h
+}
+
+func (p *product) compareWallets(s *model.State) error {
+	for w := range wallets {
+		got, want := p.holdings(w), holdings{s.Credits(w), s.Owed(w)}
+		if !got.equal(want) {
+			return fmt.Errorf("wallet %d has %+v, want %+v", w, got, want)
+		}
+	}
+	return nil
+}
+
+// scan does what the expiry scanner would.
+func (p *product) scan() error {
+	for _, id := range wallets {
+		var r *ledger.Rejection
+		err := p.Do(ledger.Command{Op: ledger.OpBreakage, Budget: id}).Err
+		if notDue := errors.As(err, &r) && r.Code == ledger.NotDue; err != nil && !notDue {
+			return errors.New(storetest.Causes(err))
+		}
+	}
+	return nil
+}
+
+// compareJournal compares, for each origin, what the entries of both wallets have written off and left funded.
+func (p *product) compareJournal(s *model.State) error {
+	if err := p.scan(); err != nil {
+		return err
+	}
+
+	expired, funded := map[bool]int{}, map[bool]int{}
+	for _, id := range wallets {
+		for _, e := range p.AllEntries(id) {
+			expired[e.OfFreeCredits()] += int(report.Expired(&e.Entry))
+			funded[e.OfFreeCredits()] += int(e.Delta.Funded)
+		}
+	}
+
+	for free, origin := range map[bool]string{false: "bought", true: "free"} {
+		if want := s.Expired(free); expired[free] != want {
+			return fmt.Errorf("the journal writes off %d %s credits, want %d", expired[free], origin, want)
+		}
+		if want := s.Funded(free); funded[free] != want {
+			return fmt.Errorf("the journal funds %d %s credits, want %d", funded[free], origin, want)
+		}
+	}
+	return nil
+}
+
+// compareReports compares the debt, and what each origin has spent or still has. It leaves the clock a minute ahead.
+func (p *product) compareReports(s *model.State) error {
+	q := reports.Query{Tenant: wallets[0].Tenant, Period: report.Period{From: storetest.Start, Cutoff: p.Clock.Now(), Zone: time.UTC}}
+	p.Clock.Advance(time.Minute)
+	origins, err := p.Reports().Origins(p.t.Context(), q)
+	if err != nil {
+		return err
+	}
+
+	debt := s.Owed(0) + s.Owed(1)
+	want := map[string]int{report.Bought: s.Funded(false), report.Free: s.Funded(true), report.Overdraft: debt, "debt": debt}
+	got := map[string]int{report.Bought: 0, report.Free: 0, report.Overdraft: 0, "debt": 0}
+	for _, row := range origins {
+		got[row.Origin] += int(row.Spent - row.Refunded)
+		if row.Period.Contains(q.Cutoff) {
+			got[row.Origin] += int(row.Outstanding)
+		}
+	}
+
+	err = p.Reports().RollForward(p.t.Context(), q, func(row *report.Row) error {
+		if row.Period.Contains(q.Cutoff) {
+			got["debt"] += int(row.Debt)
+		}
+		return nil
+	})
+	if err == nil && !maps.Equal(got, want) {
+		return fmt.Errorf("the reports have %v, want %v", got, want)
+	}
+	return err
+}
+
+func (p *product) audit() error {
+	rep, err := p.Auditor().Audit(p.t.Context(), nil)
+	if err == nil && !rep.OK() {
+		return errors.New(storetest.Failures(rep))
+	}
+	return err
+}

@@ -1,0 +1,83 @@
+package model
+
+func (s *State) policyOf(c *Charge) Policy { return s.Wallets[s.owner(c.Wallet)].Policy }
+
+// debtLimit returns how much a charge's wallet may owe once the charge has taken something back.
+func (s *State) debtLimit(c *Charge) int {
+	if c.Order {
+		return s.policyOf(c).Overdraft
+	}
+	return max(s.policyOf(c).Overdraft, s.policyOf(c).DebtCap)
+}
+
+func (s *State) open(e Event) bool {
+	c := Charge{Wallet: e.Wallet, Phase: Charged, Order: e.Kind == Pay || e.Kind == Reserve, Special: e.Restricted}
+	if e.Kind == Hold || e.Kind == Reserve {
+		c.Phase, c.Day, c.Estimate = Held, s.Today, e.Amount
+	}
+
+	ok := s.spendWithin(&c, e.Amount, s.policyOf(&c).Overdraft)
+	s.Charges = append(s.Charges, c)
+	return ok
+}
+
+func (s *State) settle(e Event) bool {
+	c := &s.Charges[e.Charge]
+	late, excess := c.Phase == Released, e.Amount-c.Estimate
+	intoDebt := s.policyOf(c).SettleIntoDebt && !c.Order
+	c.Phase = Delivered
+
+	switch {
+	case late:
+		return (excess <= 0 || intoDebt) && s.undo(c, 0, e.Amount)
+	case excess <= 0:
+		s.giveBack(c, -excess)
+		return true
+	case intoDebt:
+		return s.spendWithin(c, excess, s.debtLimit(c))
+	default:
+		return s.spendWithin(c, excess, s.policyOf(c).Overdraft)
+	}
+}
+
+// returnAll ends a hold, or refunds work that has failed.
+func (s *State) returnAll(e Event) bool {
+	c := &s.Charges[e.Charge]
+	c.Phase, c.Lapsed = Released, e.Kind == Expire
+	if e.Kind == Fail {
+		c.Phase = Failed
+	}
+
+	c.Returns = []Return{s.giveBack(c, len(c.Units))}
+	return true
+}
+
+func (s *State) reclaim(e Event) bool {
+	c := &s.Charges[e.Charge]
+	c.Phase = Delivered
+	return s.undo(c, 0, len(c.Returns[0].Parts))
+}
+
+func (s *State) refund(e Event) bool {
+	c := &s.Charges[e.Charge]
+	r := s.giveBack(c, e.Amount)
+	c.Refunds++
+	r.Refund = c.Refunds
+
+	if c.Order { // the partial refund of a charge is final
+		c.Returns = appended(c.Returns, r)
+	}
+	return true
+}
+
+func (s *State) undoRefund(e Event) bool {
+	c := &s.Charges[e.Charge]
+	return s.undo(c, e.Return, len(c.Returns[e.Return].Parts))
+}
+
+// undo takes back an amount of the charge's return i, and forgets that return.
+func (s *State) undo(c *Charge, i, amount int) bool {
+	r := c.Returns[i]
+	c.Returns = removed(c.Returns, i)
+	return s.takeBack(c, r, amount, s.debtLimit(c))
+}

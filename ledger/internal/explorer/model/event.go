@@ -1,0 +1,133 @@
+package model
+
+import "slices"
+
+// Kind is the kind of an event.
+type Kind string
+
+// Events on a wallet.
+const (
+	Grant      Kind = "grant"
+	SetPlan    Kind = "set plan"
+	EndPlan    Kind = "end plan"
+	Defund     Kind = "defund"
+	Merge      Kind = "merge"
+	Transfer   Kind = "transfer"
+	ExtendCard Kind = "extend card"
+	Spend      Kind = "charge"
+	Hold       Kind = "hold"
+	Pay        Kind = "pay order"
+	Reserve    Kind = "hold order"
+)
+
+// Events on a lot.
+const (
+	Void        Kind = "void"
+	VoidUnspent Kind = "void unspent"
+	VoidPart    Kind = "void part"
+	Extend      Kind = "extend"
+)
+
+// Events on a charge.
+const (
+	Settle  Kind = "settle"
+	Release Kind = "release"
+	Expire  Kind = "expire"
+	Fail    Kind = "fail"
+	Reclaim Kind = "reclaim"
+	Refund  Kind = "refund"
+	Undo    Kind = "undo"
+)
+
+// PassDay is the passing of time.
+const PassDay Kind = "next day"
+
+// Opens reports whether the event starts a charge.
+func (k Kind) Opens() bool { return k == Spend || k == Hold || k == Pay || k == Reserve }
+
+// Event is a command, or the passing of time.
+type Event struct {
+	Kind Kind
+	// Wallet, Charge and Return are indexes, and Lot is a number.
+	Wallet, Lot, Charge, Return int
+	Amount, Rollover            int
+	// Terms are those of a grant, a plan or an extension. Restricted also marks a charge that such credits may pay for.
+	Terms
+}
+
+// rules change a state by an event, and report whether it is accepted.
+var rules = map[Kind]func(*State, Event) bool{
+	Grant: (*State).grant, SetPlan: (*State).setPlan, EndPlan: (*State).endPlan, PassDay: (*State).passDay,
+	Defund: (*State).defund, Merge: (*State).merge, ExtendCard: (*State).extendCard, Extend: (*State).extend,
+	Void: (*State).void, VoidUnspent: (*State).void, VoidPart: (*State).voidPart, Transfer: (*State).transfer,
+	Spend: (*State).open, Hold: (*State).open, Pay: (*State).open, Reserve: (*State).open,
+	Release: (*State).returnAll, Expire: (*State).returnAll, Fail: (*State).returnAll,
+	Settle: (*State).settle, Reclaim: (*State).reclaim, Refund: (*State).refund, Undo: (*State).undoRefund,
+}
+
+// Apply returns the state after one of the events that Targets returns, and whether the event is accepted. It does not
+// modify s.
+func (s *State) Apply(e Event) (*State, bool) {
+	next := s.clone()
+	if !rules[e.Kind](next, e) {
+		return s, false
+	}
+
+	next.repay()
+	return next, true
+}
+
+// Targets returns a copy of e for each lot, charge or return to which it applies. The rules may still refuse it.
+func (s *State) Targets(e Event) (events []Event) {
+	add := func(applies bool) {
+		if applies {
+			events = append(events, e)
+		}
+	}
+
+	w := &s.Wallets[e.Wallet]
+	switch e.Kind {
+	case Void, VoidUnspent, VoidPart, Extend:
+		for e.Lot = 1; e.Lot <= len(s.Lots); e.Lot++ {
+			// In the other two, the name of a period also stands for what has rolled over into it.
+			whole := e.Kind == Void || e.Kind == VoidUnspent
+			add(s.lot(e.Lot).Parent == 0 && (whole || !s.lot(e.Lot).OfPlan))
+		}
+	case Settle, Release, Expire, Fail, Reclaim, Refund:
+		for e.Charge = range s.Charges {
+			add(s.takes(&s.Charges[e.Charge], e))
+		}
+	case Undo:
+		for e.Charge = range s.Charges {
+			for e.Return = range s.Charges[e.Charge].Returns {
+				add(s.Charges[e.Charge].Returns[e.Return].Refund != 0)
+			}
+		}
+	case SetPlan: // a wallet has one plan in its life
+		started := slices.ContainsFunc(s.Lots, func(l Lot) bool { return l.OfPlan && l.Granted == e.Wallet })
+		add(!w.Merged && (w.Plan.Running || !started))
+	case EndPlan:
+		add(w.Plan.Running)
+	default:
+		add(e.Kind == PassDay || !w.Merged)
+	}
+	return events
+}
+
+// takes reports whether a charge is in a phase for the event.
+func (s *State) takes(c *Charge, e Event) bool {
+	switch e.Kind {
+	case Settle:
+		return c.Phase == Held || c.Phase == Released
+	case Release:
+		return c.Phase == Held
+	case Expire:
+		return c.Phase == Held && c.Day < s.Today
+	case Fail:
+		return c.Phase == Charged && !c.Order && len(c.Units) > 0
+	case Reclaim:
+		return c.Phase == Released || c.Phase == Failed
+	default:
+		return c.Phase != Held && len(c.Units) >= e.Amount
+	}
+}

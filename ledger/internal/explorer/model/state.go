@@ -1,0 +1,218 @@
+// Package model is the reference model of wallets, against which package explorer checks the product. It follows single
+// units of credit, keeps everything in memory for good, and imports nothing from the product.
+package model
+
+import (
+	"cmp"
+	"math"
+	"slices"
+)
+
+// Never is the end of credits that do not expire. Time is counted in days.
+const Never = math.MaxInt32
+
+// State is two wallets and their charges. Lots and debts are numbered from 1, in the order of their creation.
+type State struct {
+	Today   int
+	Wallets [2]Wallet
+	Lots    []Lot
+	Debts   []Debt
+	Charges []Charge
+	// Repayments counts the units of debt that were ever repaid, which orders them.
+	Repayments int
+}
+
+// Policy is the settings of a wallet.
+type Policy struct {
+	Overdraft, DebtCap int
+	// Grace is the number of days for which credits live on that return to an expired lot.
+	Grace          int
+	SettleIntoDebt bool
+}
+
+// Wallet is an owner of lots and debts.
+type Wallet struct {
+	Policy
+	// Merged is set once the other wallet has taken over.
+	Merged bool
+	Plan   Plan
+}
+
+// Plan is a daily grant.
+type Plan struct {
+	Running          bool
+	Amount, Rollover int
+	Free             bool
+	// Room has, for each period that has ended, the rollover cap less what was unspent.
+	Room []int
+}
+
+// Terms says when credits are spent, and where they came from.
+type Terms struct {
+	Priority, Ends   int
+	Restricted, Free bool
+}
+
+// Lot is one arrival of credits.
+type Lot struct {
+	Terms
+	// Name is that of the grant, and Granted the wallet that received it. A child has those of its parent.
+	Name                    string
+	Granted, Owner, Parent  int
+	Plain, OfPlan, Graced   bool
+	Unspent, Spent, Expired int
+	// Moment is the time of day at which a grace period began and ends, counted in lots. Other lots end at 0.
+	Moment int
+	// InGrace is how many units the lot has got for a grace period. It ends when undos have taken them all.
+	InGrace int
+	// Voided is set by a void. Debt is then what the lot's charges owe, or 0 if they keep what they have spent.
+	Voided bool
+	Debt   int
+	// EndedEarly is what a void of the latter kind has removed. The rules treat it as expired, and the journal as voided.
+	EndedEarly int
+}
+
+// Debt is one overdraft, or the spent part of a voided lot.
+type Debt struct {
+	Owner, Open int
+	Repaid      []Unit
+}
+
+// Unit is one unit of a cost. Either a lot pays for it, or it is part of a debt.
+type Unit struct {
+	Lot, Debt int
+	// Period is the period in which a plan's lot paid.
+	Period int
+	// Order is the unit's place among all that its charge has taken, or among all repayments.
+	Order int
+}
+
+// Phase is the state of a charge.
+type Phase int
+
+// Phases of a charge.
+const (
+	Held Phase = iota
+	Released
+	Charged
+	Failed
+	Delivered
+)
+
+// Charge is a charge, a hold or an order.
+type Charge struct {
+	Wallet, Day, Estimate int
+	Phase                 Phase
+	// Special is set if restricted credits may pay.
+	Order, Special bool
+	Units          []Unit
+	// Taken counts the units that the charge has ever taken.
+	Taken int
+	// Lapsed is set if the hold has expired.
+	Lapsed bool
+	// Returns lists the refunds and releases that can be taken back.
+	Returns []Return
+	// Refunds counts the refunds with an amount, which names them.
+	Refunds int
+}
+
+// New returns two empty wallets.
+func New(first, second Policy) *State {
+	return &State{Wallets: [2]Wallet{{Policy: first}, {Policy: second}}}
+}
+
+// clone returns a copy whose lists of units are shared, and must be replaced instead of modified.
+func (s *State) clone() *State {
+	c := *s
+	c.Lots, c.Debts, c.Charges = slices.Clone(s.Lots), slices.Clone(s.Debts), slices.Clone(s.Charges)
+	for w := range c.Wallets {
+		c.Wallets[w].Plan.Room = slices.Clone(s.Wallets[w].Plan.Room)
+	}
+	return &c
+}
+
+func appended[T any](list []T, v T) []T { return append(slices.Clip(list), v) }
+
+func removed[T any](list []T, i int) []T { return slices.Concat(list[:i], list[i+1:]) }
+
+func (s *State) lot(n int) *Lot { return &s.Lots[n-1] }
+
+func (s *State) debt(n int) *Debt { return &s.Debts[n-1] }
+
+func (s *State) addLot(l Lot) int {
+	s.Lots = append(s.Lots, l)
+	return len(s.Lots)
+}
+
+func (s *State) addDebt(wallet, amount int) int {
+	s.Debts = append(s.Debts, Debt{Owner: wallet, Open: amount})
+	return len(s.Debts)
+}
+
+// owner returns the wallet that answers for the given one.
+func (s *State) owner(wallet int) int {
+	if s.Wallets[wallet].Merged {
+		return 1 - wallet
+	}
+	return wallet
+}
+
+// spendingOrder returns a wallet's lots that have unspent credits.
+func (s *State) spendingOrder(wallet int) (order []int) {
+	for i := range s.Lots {
+		if l := &s.Lots[i]; l.Owner == wallet && l.Unspent > 0 {
+			order = append(order, i+1)
+		}
+	}
+
+	rank := func(l *Lot) int {
+		if l.Plain {
+			return math.MaxInt
+		}
+		return l.Priority
+	}
+	slices.SortStableFunc(order, func(a, b int) int {
+		x, y := s.lot(a), s.lot(b)
+		return cmp.Or(cmp.Compare(rank(x), rank(y)), cmp.Compare(x.Ends, y.Ends), cmp.Compare(x.Moment, y.Moment))
+	})
+	return order
+}
+
+// Owed returns a wallet's debt.
+func (s *State) Owed(wallet int) (sum int) {
+	for _, d := range s.Debts {
+		if d.Owner == wallet {
+			sum += d.Open
+		}
+	}
+	return sum
+}
+
+// Credits returns a wallet's unspent credits.
+func (s *State) Credits(wallet int) map[Terms]int {
+	credits := map[Terms]int{}
+	for _, n := range s.spendingOrder(wallet) {
+		credits[s.lot(n).Terms] += s.lot(n).Unspent
+	}
+	return credits
+}
+
+// Expired returns the credits of one origin that both wallets have written off.
+func (s *State) Expired(free bool) (sum int) {
+	for i := range s.Lots {
+		if s.Lots[i].Free == free {
+			sum += s.Lots[i].Expired - s.Lots[i].EndedEarly
+		}
+	}
+	return sum
+}
+
+// Funded returns the credits of one origin that are unspent or pay for something, in both wallets.
+func (s *State) Funded(free bool) (sum int) {
+	for i := range s.Lots {
+		if l := &s.Lots[i]; l.Free == free && l.Debt == 0 {
+			sum += l.Unspent + l.Spent
+		}
+	}
+	return sum
+}

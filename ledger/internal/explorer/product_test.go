@@ -1,0 +1,191 @@
+package explorer
+
+import (
+	"fmt"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/explorer/model"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+)
+
+const (
+	currency, planName, specialKind = "BRL", "plan", "gpu"
+
+	day = 24 * time.Hour
+)
+
+var wallets = [2]ledger.BudgetID{storetest.Budget("first"), storetest.Budget("second")}
+
+// product sends the model's events to a store.
+type product struct {
+	*storetest.Store
+	t *testing.T
+	// keys counts the idempotency keys.
+	keys int
+	// usesBoth is set if one wallet may get lots while the other has a plan.
+	usesBoth bool
+	// charges has the key of each of the model's charges.
+	charges []ledger.OrderKey
+}
+
+func newProduct(t *testing.T, st *storetest.Store, s *model.State) *product {
+	t.Helper()
+	for i, w := range s.Wallets {
+		create := storetest.Create(wallets[i].Key, 1, ledger.Policy{
+			Overdraft: int64(w.Overdraft), DebtCap: int64(w.DebtCap), RefundGrace: time.Duration(w.Grace) * day,
+			SettleIntoDebt: w.SettleIntoDebt, LateCommit: ledger.LateReclaim, OverCommit: ledger.OverCommit{Amount: 100},
+		})
+		create.Kind = ledger.KindWallet
+		st.Must(create)
+	}
+	return &product{Store: st, t: t}
+}
+
+func timeOf(days int) time.Time {
+	if days == model.Never {
+		return time.Time{}
+	}
+	return storetest.Start.Add(time.Duration(days) * day)
+}
+
+// setClock lets a millisecond pass with each lot, so that the lots of different wallets have an order of age too.
+func (p *product) setClock(days, lots int) {
+	p.Clock.Advance(timeOf(days).Sub(p.Clock.Now()) + time.Duration(lots)*time.Millisecond)
+}
+
+// passDay leaves expiries and renewals to the next command, unless a merge could make the time of a renewal matter.
+func (p *product) passDay(s *model.State) {
+	p.setClock(s.Today+1, len(s.Lots))
+	for i, w := range s.Wallets {
+		if p.usesBoth && w.Plan.Running && !s.Wallets[1-i].Merged {
+			p.Must(ledger.Command{Op: ledger.OpBreakage, Budget: wallets[i]})
+			p.Clock.Advance(time.Millisecond)
+		}
+	}
+}
+
+// send runs the event e of the state s, and returns its rejection.
+func (p *product) send(s *model.State, e model.Event) error {
+	p.setClock(s.Today, len(s.Lots))
+	switch e.Kind {
+	case model.PassDay:
+		p.passDay(s)
+		return nil
+	case model.Spend, model.Hold, model.Pay, model.Reserve:
+		return p.open(len(s.Charges), e)
+	case model.Settle, model.Release, model.Expire, model.Fail, model.Reclaim, model.Refund, model.Undo:
+		return p.Do(p.onCharge(&s.Charges[e.Charge], e)).Err
+	default:
+		return p.Do(p.onWallet(s, e)).Err
+	}
+}
+
+func (p *product) newKey() string {
+	p.keys++
+	return "k" + strconv.Itoa(p.keys)
+}
+
+// open starts the charge with the given index. A rejection is final for its key, so each try has its own.
+func (p *product) open(index int, e model.Event) error {
+	c := storetest.Reserve(wallets[e.Wallet].Key, p.newKey(), int64(e.Amount))
+	switch e.Kind {
+	case model.Spend:
+		c.Op, c.Key.Benefit, c.TTL = ledger.OpCharge, ledger.JobBenefit, 0
+	case model.Hold:
+		c.Op, c.Key.Benefit = ledger.OpHold, ledger.JobBenefit
+	default:
+		c.Wallet = true
+	}
+	if e.Restricted {
+		c.Attributes = []ledger.Attribute{{Name: ledger.KindAttribute, Value: specialKind}}
+	}
+
+	p.charges = append(p.charges[:index:index], c.Key)
+	if err := p.Do(c).Err; err != nil || e.Kind != model.Pay {
+		return err
+	}
+	return p.Do(ledger.Command{Op: ledger.OpCommit, Key: c.Key}).Err
+}
+
+var (
+	chargeOps = map[model.Kind]ledger.Op{
+		model.Settle: ledger.OpSettle, model.Release: ledger.OpRelease, model.Expire: ledger.OpExpire,
+		model.Fail: ledger.OpRefund, model.Reclaim: ledger.OpReclaimCharge, model.Refund: ledger.OpRefund,
+	}
+	orderOps = map[model.Kind]ledger.Op{
+		model.Settle: ledger.OpCommit, model.Release: ledger.OpRelease, model.Expire: ledger.OpExpire,
+		model.Reclaim: ledger.OpReclaim, model.Refund: ledger.OpReverse, model.Undo: ledger.OpReinstate,
+	}
+)
+
+func (p *product) onCharge(charge *model.Charge, e model.Event) ledger.Command {
+	c := ledger.Command{Op: chargeOps[e.Kind], Key: p.charges[e.Charge], Amount: int64(e.Amount)}
+	if charge.Order {
+		c.Op = orderOps[e.Kind]
+	}
+
+	switch {
+	case e.Kind == model.Refund:
+		c.ID = fmt.Sprint("r", charge.Refunds+1)
+	case e.Kind == model.Undo:
+		c.ID = fmt.Sprint("r", charge.Returns[e.Return].Refund)
+	case c.Op == ledger.OpCommit && charge.Phase == model.Released && !charge.Lapsed:
+		c.Op = ledger.OpReclaim // only an expired order takes a late commit
+	}
+	return c
+}
+
+func (p *product) onWallet(s *model.State, e model.Event) ledger.Command {
+	terms := &ledger.Terms{Free: e.Free}
+	c := ledger.Command{Budget: wallets[e.Wallet], ID: p.newKey(), Amount: int64(e.Amount), Terms: terms}
+	if e.Lot != 0 {
+		lot := &s.Lots[e.Lot-1]
+		c.Budget, terms.Name = wallets[lot.Granted], grantName(lot)
+	}
+
+	switch e.Kind {
+	case model.Grant:
+		return grant(c, len(s.Lots)+1, e)
+	case model.SetPlan:
+		c.Op, c.Currency, terms.Starts = ledger.OpSetPlan, currency, storetest.Start
+		terms.Name, terms.Per, terms.Rollover = planName, ledger.PerDay, int64(e.Rollover)
+	case model.EndPlan:
+		c.Op, terms.Name = ledger.OpEndPlan, planName
+	case model.Defund:
+		c.Op, c.Currency, c.Terms = ledger.OpDefund, currency, nil
+	case model.Transfer:
+		c.Op, c.Currency, terms.Into = ledger.OpTransferCredits, currency, wallets[1-e.Wallet].Key
+	case model.Merge:
+		c.Op, terms.Name = ledger.OpClose, wallets[1-e.Wallet].Key
+	case model.ExtendCard:
+		c.Op, terms.Name, terms.Ends = ledger.OpUpdateGrant, ledger.WholeCard, timeOf(e.Ends)
+	case model.Extend:
+		c.Op, c.Budget, terms.Ends = ledger.OpUpdateGrant, wallets[s.Lots[e.Lot-1].Owner], timeOf(e.Ends)
+	default:
+		c.Op, terms.KeepSpent = ledger.OpVoidGrant, e.Kind == model.VoidUnspent
+	}
+	return c
+}
+
+// grant completes c as the command that creates the lot with the given number.
+func grant(c ledger.Command, lot int, e model.Event) ledger.Command {
+	c.Op, c.ID, c.Currency, c.Priority = ledger.OpFund, fmt.Sprint("g", lot), currency, uint16(e.Priority)
+	c.Terms.Ends = timeOf(e.Ends)
+	if *c.Terms == (ledger.Terms{}) {
+		c.Terms = nil
+	}
+	if e.Restricted {
+		c.Kinds = []string{specialKind}
+	}
+	return c
+}
+
+func grantName(lot *model.Lot) string {
+	if days, err := strconv.Atoi(lot.Name); err == nil {
+		return planName + "/" + timeOf(days).Format(time.DateOnly)
+	}
+	return lot.Name
+}

@@ -1,0 +1,125 @@
+package explorer
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/ledger/internal/explorer/model"
+)
+
+// Bounds on what a search creates by command.
+const (
+	maxLots    = 3
+	maxCharges = 3
+)
+
+// scenario is a search over some of the events. In its events, Ends counts from the current day, and 0 means never.
+type scenario struct {
+	name          string
+	policy        model.Policy
+	setup, events []model.Event
+	depth         int
+}
+
+func event(kind model.Kind, amount int) model.Event { return model.Event{Kind: kind, Amount: amount} }
+
+func granting(amount int, terms model.Terms) model.Event {
+	return model.Event{Kind: model.Grant, Amount: amount, Terms: terms}
+}
+
+func inSecond(e model.Event) model.Event {
+	e.Wallet = 1
+	return e
+}
+
+var (
+	plain      = granting(1, model.Terms{})
+	trial      = granting(2, model.Terms{Ends: 1, Free: true})
+	pack       = granting(1, model.Terms{Ends: 2})
+	lastResort = granting(1, model.Terms{Ends: 1, Priority: 1})
+	restricted = granting(1, model.Terms{Restricted: true})
+	freePlan   = model.Event{Kind: model.SetPlan, Amount: 2, Rollover: 1, Terms: model.Terms{Free: true}}
+	paidPlan   = model.Event{Kind: model.SetPlan, Amount: 1, Rollover: 2}
+	extend     = model.Event{Kind: model.Extend, Terms: model.Terms{Ends: 3}}
+	extendCard = model.Event{Kind: model.ExtendCard, Terms: model.Terms{Ends: 2}}
+	special    = model.Event{Kind: model.Spend, Amount: 2, Terms: model.Terms{Restricted: true}}
+
+	charge1, charge2 = event(model.Spend, 1), event(model.Spend, 2)
+	hold1, hold2     = event(model.Hold, 1), event(model.Hold, 2)
+	settle1, settle2 = event(model.Settle, 1), event(model.Settle, 2)
+	pay2, reserve2   = event(model.Pay, 2), event(model.Reserve, 2)
+	refund1, undo    = event(model.Refund, 1), event(model.Undo, 0)
+	fail, reclaim    = event(model.Fail, 0), event(model.Reclaim, 0)
+	release, expire  = event(model.Release, 0), event(model.Expire, 0)
+	void, voidPart   = event(model.Void, 0), event(model.VoidPart, 1)
+	voidUnspent      = event(model.VoidUnspent, 0)
+	transfer         = event(model.Transfer, 1)
+	defund, merge    = event(model.Defund, 1), event(model.Merge, 0)
+	endPlan, nextDay = event(model.EndPlan, 0), event(model.PassDay, 0)
+
+	lenient = model.Policy{Overdraft: 3, DebtCap: 4}
+	strict  = model.Policy{DebtCap: 1, SettleIntoDebt: true}
+	graced  = model.Policy{Overdraft: 1, DebtCap: 2, Grace: 1}
+
+	everything = events{
+		plain, trial, pack, lastResort, restricted, freePlan, paidPlan, endPlan, extend, extendCard, void, voidPart, voidUnspent, defund, merge,
+		charge1, special, hold2, pay2, reserve2, settle1, settle2, refund1, undo, fail, reclaim, release, expire, nextDay, transfer,
+	}
+)
+
+type events = []model.Event
+
+var scenarios = []scenario{
+	{"order", lenient, nil, events{plain, trial, pack, lastResort, restricted, charge1, special, refund1, defund}, 4},
+	{"debts", lenient, events{charge1, charge2}, events{plain, trial, pack, charge1, fail, reclaim, refund1, nextDay}, 4},
+	{"undos", lenient, events{pack, pay2}, events{trial, plain, pay2, refund1, undo, nextDay}, 5},
+	{"holds", strict, events{pack, plain}, events{trial, hold1, hold2, reserve2, settle1, settle2, release, expire, reclaim, nextDay}, 4},
+	{"graces", graced, events{trial, pay2, nextDay}, events{charge1, fail, reclaim, refund1, undo, void, voidUnspent, extend, nextDay}, 4},
+	{"voids", lenient, events{plain, pay2}, events{trial, charge1, fail, reclaim, refund1, undo, void, voidUnspent, voidPart, nextDay}, 4},
+	{"plans", lenient, events{freePlan, charge2}, events{paidPlan, endPlan, charge1, refund1, fail, reclaim, void, nextDay}, 4},
+	{"merges", graced, events{trial, pay2}, events{inSecond(pack), inSecond(charge1), merge, refund1, undo, void, extend, nextDay}, 4},
+	{"transfers", graced, events{trial, plain, transfer}, events{transfer, inSecond(transfer), inSecond(charge2), fail, void, merge, nextDay}, 4},
+	{"cards", strict, events{trial}, events{plain, pay2, refund1, undo, extend, extendCard, voidPart, defund, nextDay}, 5},
+	{"everything", graced, events{trial, pay2}, everything, 3},
+}
+
+// targets returns the events that one of a scenario stands for in the state s.
+func targets(s *model.State, e model.Event) events {
+	if e.Ends != 0 {
+		e.Ends += s.Today
+	}
+	e.Ends = cmp.Or(e.Ends, model.Never)
+	return s.Targets(e)
+}
+
+// enabled returns the scenario's events in the state s.
+func (sc *scenario) enabled(s *model.State) (all events) {
+	for _, e := range sc.events {
+		full := e.Kind == model.Grant && len(s.Lots) >= maxLots || e.Kind.Opens() && len(s.Charges) >= maxCharges
+		if !full {
+			all = append(all, targets(s, e)...)
+		}
+	}
+	return all
+}
+
+// describe lists events without their zero fields.
+func describe(path events) string {
+	var text strings.Builder
+	for _, e := range path {
+		text.WriteString("\n\t" + string(e.Kind))
+		for _, f := range []struct {
+			name  string
+			value any
+		}{
+			{"amount", e.Amount}, {"wallet", e.Wallet}, {"lot", e.Lot}, {"charge", e.Charge}, {"return", e.Return},
+			{"rollover", e.Rollover}, {"priority", e.Priority}, {"ends", e.Ends}, {"restricted", e.Restricted}, {"free", e.Free},
+		} {
+			if f.value != 0 && f.value != false && f.value != model.Never {
+				fmt.Fprint(&text, " ", f.name, "=", f.value)
+			}
+		}
+	}
+	return text.String()
+}
