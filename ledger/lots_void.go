@@ -125,13 +125,17 @@ func (w *walletTx) voidWhole(g *namedGrant, c *Command) (r *Rejection) {
 		state := w.home.state()
 		g.seq = state.Plans[scheduled].Current.Seq
 		state.Plans = slices.Delete(state.Plans, scheduled, scheduled+1)
-	case g.root != nil && g.root.Plain && c.Terms.KeepSpent: // what returns would have to expire, which plain credits never do
-		return unspentPartUnknown(g.name)
-	case g.root != nil:
-		w.restoreReplaced(g.family, c)
-		w.lots.Void(g.family, c.Terms.KeepSpent)
-	default:
+	case g.root == nil:
 		r = w.voidPooled(g, c)
+	case c.Terms.KeepSpent && g.root.Plain: // what returns would have to expire, which the general balance cannot
+		return unspentPartUnknown(g.name)
+	case c.Terms.KeepSpent:
+		w.lots.Void(g.family, true)
+	default:
+		w.restoreReplaced(g.family, c)
+		w.lots.Remove(g.family, MaxSum)
+		w.book(EntryVoid, c.ID) // the unspent part has its own entry
+		w.lots.Void(g.family, false)
 	}
 
 	if g.receipt != nil {

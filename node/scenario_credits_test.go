@@ -30,6 +30,7 @@ func TestWithdrawnFreeGrantLeavesPaidCredits(t *testing.T) {
 		w.give("free", 100, 720*time.Hour, 0)
 		w.give("paid", 50, 0, 0)
 		w.ok(w.client.Charge(ctx, charge("j", 30)))
+		w.refused(lastError(w.client.VoidGrant(ctx, voiding("paid", true))), ledger.GrantIllegalState)
 		w.refused(lastError(w.client.VoidGrant(ctx, voiding("unknown", true))), ledger.GrantNotFound)
 		w.succeeds(w.client.VoidGrant(ctx, voiding("free", true)))
 		w.has(50, "")
@@ -39,10 +40,6 @@ func TestWithdrawnFreeGrantLeavesPaidCredits(t *testing.T) {
 		w.expire(time.Second)
 		w.ok(w.client.ReclaimCharge(ctx, &cofferv1.CreditServiceReclaimRequest{JobId: "j"}))
 		w.has(50, "")
-
-		w.ok(w.client.Charge(ctx, charge("k", 20)))
-		w.succeeds(w.client.VoidGrant(ctx, voiding("paid", true)))
-		w.has(0, "")
 	})
 }
 

@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"fmt"
 	"strconv"
 	"strings"
 
@@ -49,7 +50,12 @@ func (s *reportService) walletRows(ctx context.Context, q reports.Query, write f
 			}
 		}
 		// Empty rows are written too, so that an update learns what has been spent.
+		seen := map[string]int{}
 		for _, row := range append(rows, rest) {
+			seen[row.Grant]++
+			if n := seen[row.Grant]; n > 1 { // as after two transfers; an import takes each name once
+				row.Grant = fmt.Sprintf("%s#%d", ledger.Truncate(row.Grant, ledger.MaxIDBytes-8), n)
+			}
 			row.Wallet, row.State = w.ID.String(), w.State.String()
 			row.Currency, row.Decimals = w.Currency, decimals(w.Currency)
 			if err := write(&row); err != nil {

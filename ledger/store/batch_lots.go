@@ -8,7 +8,8 @@ import (
 // prefetchLots reads the lots, debts and successors that the batch's commands may need beyond their wallets' rows. One
 // row leads to the next, so it follows all commands together: the number of round trips is that of the slowest.
 func (b *batch) prefetchLots(cmds []*ledger.Command) error {
-	if b.format < schema.Format5 || len(cmds) < 2 || !b.books.MayNeedLots() {
+	oneStep := len(cmds) == 1 && !cmds[0].Op.OnOrder() // it reads only what it needs, in as many round trips
+	if b.format < schema.Format5 || oneStep || !b.books.MayNeedLots() {
 		return nil
 	}
 

@@ -137,6 +137,9 @@ func (t *Tx) Void(family []*Lot, keepSpent bool) {
 	for _, l := range family {
 		t.takeAway(l, l.Unspent+l.Allocated-Sum(l.Voided), keepSpent)
 		l.Void, l.Ended, l.Collected = true, true, !keepSpent
+		if l.Current {
+			t.endSpentOf(l)
+		}
 	}
 
 	// Only now, or one lot of the grant would repay the debt of another.

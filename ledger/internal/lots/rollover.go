@@ -63,6 +63,13 @@ func (t *Tx) Carry(staying []*Lot, current *Lot) {
 	t.repay(t.account(current.Listing.Wallet)) // the new terms may have lifted a restriction
 }
 
+// endSpentOf ends the spent lots of a period, so that a voided period is listed only while it has other credits.
+func (t *Tx) endSpentOf(current *Lot) {
+	for _, l := range t.owner(current.ID.Wallet).lots {
+		l.Ended = l.Ended || l.samePlan(current) && l.Unspent == 0
+	}
+}
+
 func (l *Lot) join(current *Lot) {
 	l.Terms, l.Listing, l.Period, l.Ended = current.Terms, current.Listing, current.Period, false
 }

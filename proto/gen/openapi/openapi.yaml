@@ -8781,7 +8781,7 @@ components:
           maxLength: 128
           type: string
         keep_spent:
-          description: If true, only the unspent credits are removed, and what returns to the grant later expires.
+          description: If true, only the unspent credits are removed. The grant must have an expiry, a start, a priority or kinds.
           type: boolean
         wallet:
           maxLength: 257

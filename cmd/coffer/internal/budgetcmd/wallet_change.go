@@ -82,6 +82,7 @@ debt, even beyond the debt cap. A grant can be voided only once.
 
 A void reaches a plan's earlier periods, and credits that have rolled over or moved to another
 wallet. Grants from before store format 5 are less well known, so try those with --dry-run.
+--keep-spent requires a grant with an expiry, a start, a priority or kinds.
 
 Examples:
   coffer wallet void acme invoice-2026-05

@@ -1142,7 +1142,7 @@ type VoidGrantRequest struct {
 	IdempotencyKey string `protobuf:"bytes,2,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
 	// The idempotency key of the request that created the grant, or WalletPlan.grant.
 	Grant string `protobuf:"bytes,3,opt,name=grant,proto3" json:"grant,omitempty"`
-	// If true, only the unspent credits are removed, and what returns to the grant later expires.
+	// If true, only the unspent credits are removed. The grant must have an expiry, a start, a priority or kinds.
 	KeepSpent bool `protobuf:"varint,4,opt,name=keep_spent,json=keepSpent,proto3" json:"keep_spent,omitempty"`
 	// If set, takes back only this much of the unspent credits, and the grant stays valid.
 	AmountMinor   int64 `protobuf:"varint,5,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`

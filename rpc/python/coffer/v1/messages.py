@@ -2092,7 +2092,7 @@ class VoidGrantRequest(TypedDict, total=False):
     idempotency_key: str
     #: The idempotency key of the request that created the grant, or WalletPlan.grant.
     grant: str
-    #: If true, only the unspent credits are removed, and what returns to the grant later expires.
+    #: If true, only the unspent credits are removed. The grant must have an expiry, a start, a priority or kinds.
     keep_spent: bool
     #: If set, takes back only this much of the unspent credits, and the grant stays valid.
     amount_minor: int

@@ -606,7 +606,8 @@ class CreditService(Service):
 
         grant: The idempotency key of the request that created the grant, or WalletPlan.grant.
 
-        keep_spent: If true, only the unspent credits are removed, and what returns to the grant later expires.
+        keep_spent: If true, only the unspent credits are removed. The grant must have an expiry, a start, a
+        priority or kinds.
 
         amount_minor: If set, takes back only this much of the unspent credits, and the grant stays valid.
         """

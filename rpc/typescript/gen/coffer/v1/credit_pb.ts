@@ -619,7 +619,7 @@ export type VoidGrantRequest = Message<"coffer.v1.VoidGrantRequest"> & {
   grant: string;
 
   /**
-   * If true, only the unspent credits are removed, and what returns to the grant later expires.
+   * If true, only the unspent credits are removed. The grant must have an expiry, a start, a priority or kinds.
    *
    * @generated from field: bool keep_spent = 4;
    */
