@@ -177,9 +177,8 @@ func (w *walletTx) voidPooled(named *namedGrant, c *Command) *Rejection {
 		return nil
 	}
 
-	family := w.pooledFamily(o, main)
-	w.restoreReplaced(family, c)
-	share := g.Amount - o.defunded(g.Seq) - main.Expired - main.Removed - main.Moved
+	family, given := w.prepareReplacement(w.pooledFamily(o, main), c)
+	share := g.Amount + given - o.defunded(g.Seq) - main.Expired - main.Removed - main.Moved
 	for _, l := range family[1:] {
 		if l.Pooled {
 			share -= l.Amount

@@ -132,10 +132,11 @@ func (w *walletTx) voidWhole(g *namedGrant, c *Command) (r *Rejection) {
 	case c.Terms.KeepSpent:
 		w.lots.Void(g.family, true)
 	default:
-		w.restoreReplaced(g.family, c)
-		w.lots.Remove(g.family, MaxSum)
+		family, given := w.prepareReplacement(g.family, c)
+		w.lots.Remove(family, MaxSum)
 		w.book(EntryVoid, c.ID) // the unspent part has its own entry
-		w.lots.Void(g.family, false)
+		w.lots.Void(family, false)
+		w.lots.VoidShare(g.root, given, false)
 	}
 
 	if g.receipt != nil {
@@ -144,13 +145,22 @@ func (w *walletTx) voidWhole(g *namedGrant, c *Command) (r *Rejection) {
 	return r
 }
 
-func (w *walletTx) restoreReplaced(family []*lots.Lot, c *Command) {
+// prepareReplacement returns the lots that a void takes back. If a new grant is to stand for all of this one, their
+// expired credits are restored first. Other wallets then keep what they were given, which counts as spent.
+func (w *walletTx) prepareReplacement(family []*lots.Lot, c *Command) (voided []*lots.Lot, given int64) {
 	if !c.Terms.Replaced {
-		return
+		return family, 0
 	}
+
 	for _, l := range family {
+		if l.Listing.Wallet != w.lots.Owner(w.home.name) {
+			given += l.Amount - l.Moved - l.Removed
+			continue
+		}
 		w.lots.Restore(l)
+		voided = append(voided, l)
 	}
+	return voided, given
 }
 
 // voidAmount takes back some of the unspent credits that the wallet has of a grant. A later void does not take them again.

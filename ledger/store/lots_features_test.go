@@ -39,6 +39,22 @@ func TestTransferKeepsTermsAndOrigin(t *testing.T) {
 	b.has("team", credits{debt: 2})
 }
 
+func TestSecondImportLeavesTransfers(t *testing.T) {
+	w := newImportWorld(t)
+	balance := func(amount int64) store.ImportRecord {
+		return store.ImportRecord{Balance: &store.OpeningBalance{Wallet: budgetID("acme"), Amount: amount, Currency: "BRL"}}
+	}
+	w.bring("created", false, balance(100))
+	w.Must(wallet("team", ledger.Policy{}), transferToTeam("share", "", 40))
+
+	for _, amount := range []int64{150, 30} {
+		w.bring("updated", true, balance(amount))
+		w.wantBalance("acme", amount-40)
+		w.wantBalance("team", 40)
+	}
+	w.Audit()
+}
+
 func TestTransferWaitsForApproval(t *testing.T) {
 	w := newImportWorld(t)
 	w.Must(wallet("acme", ledger.Policy{}), wallet("team", ledger.Policy{}), grant("pack", 100, 1, 0))

@@ -83,8 +83,11 @@ func (b *batch) redeemCode(reserve, fund *ledger.Command) (reply ledger.Reply, e
 
 	granted, _, err := b.runInTurn(fund)
 	switch {
-	case err != nil, awaitsApproval(granted.Err):
-		return granted.Reply, err
+	case err != nil:
+		return reply, err
+	case awaitsApproval(granted.Err):
+		rejectionOf(&granted.Reply).Message += "; the code's budget has paid with order " + reserve.Key.Order
+		return granted.Reply, nil
 	case paidNow && granted.Result.Replayed:
 		return reply, &ledger.Rejection{
 			Code: ledger.IdempotencyConflict, Field: "idempotency_key", Value: ledger.Excerpt(fund.ID), Message: "was first used for a grant",
