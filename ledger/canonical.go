@@ -116,6 +116,7 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "expire_time", omitTrailing: true},
 		{name: "free", omitTrailing: true},
 		{name: "notice_ms", def: "0", omitTrailing: true},
+		{name: "paid_by_order", omitTrailing: true},
 	},
 	OpSetPlan:   {{name: "free"}},
 	OpVoidGrant: {{name: "amount_minor", def: "0"}, {name: "replaced", omitTrailing: true}},
@@ -164,7 +165,7 @@ func (c *Command) addedValues(buf *[8]string) []string {
 		values = c.updateValues()[updateFieldsV1:]
 	case OpFund:
 		values = []string{itoa(c.TTL.Milliseconds()), itoa(int64(c.Priority)), strings.Join(c.Kinds, ","), formatTime(c.terms().Starts), formatTime(c.terms().Ends)}
-		values = append(values, flagValue(c.terms().Free), milliseconds(c.terms().Notice))
+		values = append(values, flagValue(c.terms().Free), milliseconds(c.terms().Notice), c.terms().PaidBy)
 	case OpSetPlan:
 		values = []string{flagValue(c.terms().Free)}
 	case OpVoidGrant:

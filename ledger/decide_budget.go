@@ -21,6 +21,8 @@ type BudgetView struct {
 	Receipt *BudgetReceipt
 	// Grant is the receipt stored under [Command.NamedGrant], or nil.
 	Grant *BudgetReceipt
+	// Payment is the reservation of [Command.PayingOrder], or nil.
+	Payment *Reservation
 	// Into is the wallet that [Command.Recipient] names, and IntoBucket its bucket. Both are nil if it is absent.
 	Into       *Budget
 	IntoBucket *Bucket

@@ -144,7 +144,7 @@ func checkDebtCap(v *View, a *Attempt, amount int64) *Decision {
 	d := reject(&Rejection{
 		Code: DebtCapReached, Field: "amount_minor", Value: itoa(amount), Limit: itoa(max(0, left)),
 		State: a.State.String(), Attempt: a.Number, Requested: amount, Available: left,
-		Message: fmt.Sprintf("would exceed the debt limit of wallet %s, %d minor units", v.Budget.ID, v.Budget.Policy.Debt()),
+		Message: fmt.Sprintf("would exceed the debt limit of wallet %s, %d minor units", v.payer().ID.Budget, v.Budget.Policy.Debt()),
 	})
 	if !a.CaseOpened {
 		n := *a

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -79,7 +80,7 @@ func grant(v *BudgetView, c *Command) BudgetDecision {
 		}}
 	}
 	expires := grantExpiry(c.terms(), c.TTL, v.Now)
-	if r := checkFuture("expire_time", expires, v.Now); r != nil {
+	if r := cmp.Or(checkFuture("expire_time", expires, v.Now), checkPaid(v, c)); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
 	if c.terms().Starts.After(v.Now) {
@@ -88,6 +89,18 @@ func grant(v *BudgetView, c *Command) BudgetDecision {
 
 	g := Grant{Key: c.ID, Priority: c.Priority, Expires: expires, Kinds: c.Kinds, Free: c.terms().Free, Amount: c.Amount}
 	return v.credits().fund(v, c, g)
+}
+
+// checkPaid rejects the grant of a redemption whose order was refunded while the grant waited for approval.
+func checkPaid(v *BudgetView, c *Command) *Rejection {
+	order, redeemed := c.PayingOrder()
+	if a := v.Payment.Attempt(1); !redeemed || a != nil && a.Leg.taken() >= c.Amount {
+		return nil
+	}
+	return &Rejection{
+		Code: GrantIllegalState, Field: "order_id", Value: order.Order, Message: "was to pay for these credits, and has been refunded or archived",
+		Instead: "redeem the code again with another key",
+	}
 }
 
 // CreatedGrant reports whether the receipt's command is the FUND that created g, by comparing their terms. Because a

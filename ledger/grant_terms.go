@@ -36,6 +36,8 @@ type Terms struct {
 	Into string
 	// Notice, if positive, is how long before a grant's expiry the note grant.expiring is published.
 	Notice time.Duration
+	// PaidBy is the order with which a campaign pays for a grant, or empty; see [Command.PayingOrder].
+	PaidBy string
 }
 
 // terms returns the command's terms, which are zero if it has none.
@@ -71,6 +73,12 @@ func (c *Command) NamedGrant() string {
 		return c.terms().Name
 	}
 	return ""
+}
+
+// PayingOrder returns the reservation that must have paid the amount of a FUND, or false if there is none.
+func (c *Command) PayingOrder() (OrderKey, bool) {
+	order := c.terms().PaidBy
+	return OrderKey{Tenant: c.Budget.Tenant, Order: order, Benefit: "credits"}, order != ""
 }
 
 // creditFeature is the part of [Command.Format3Feature] that covers wallets, grants and charges.

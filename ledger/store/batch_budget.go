@@ -79,6 +79,9 @@ func (b *batch) loadBudgetView(c *ledger.Command, v *ledger.BudgetView) (err err
 	if v.Buckets, err = b.books.BucketsFor(c, v.Budget); err != nil {
 		return err
 	}
+	if order, redeemed := c.PayingOrder(); redeemed {
+		v.Payment = b.rows.Reservation(order)
+	}
 	v.Wallets = b.books.WalletsFor(v.Budget, b.format)
 	// BREAKAGE renews a wallet's plans itself, so that the renewal appears in the command's result.
 	if len(v.Buckets) > 0 && v.Budget.Kind == ledger.KindWallet && c.Op != ledger.OpBreakage {

@@ -97,9 +97,18 @@ func TestRedemptionIsAllOrNothing(t *testing.T) {
 	w.guard(approval.Rule{Above: 10})
 	w.approve(storetest.WantCode(t, ledger.ApprovalRequired, w.redeemIntoAcme("MEETUP", "large", "c-2", 30)))
 	w.check(w.redeemIntoAcme("MEETUP", "large", "c-2", 30))
+
+	// A redemption whose order is refunded while it waits grants nothing.
+	waiting := storetest.WantCode(t, ledger.ApprovalRequired, w.redeemIntoAcme("MEETUP", "refunded", "c-3", 30))
+	request, err := w.Approvals.Vote(t.Context(), "t1", waiting.Approval, &approval.Vote{Person: "bo", Roles: []string{"approver"}, Version: 1})
+	w.check(err)
+	order, _ := request.Command.PayingOrder()
+	w.Must(ledger.Command{Op: ledger.OpReverse, Key: order, ID: "r", Amount: 30})
+	w.Refused(ledger.GrantIllegalState, request.Command)
+
 	w.wantGrants("acme", "70 gift=20 first=20 large=30")
 	w.wantGrants("card", "50 sale card=50")
-	if paid := w.Totals(budgetID("B")).Committed; paid != 50 {
+	if paid := 100_000 - w.Totals(budgetID("B")).Available; paid != 50 {
 		t.Errorf("the campaign has paid %d, want 50", paid)
 	}
 	w.Audit()

@@ -12,17 +12,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// redemptionBenefit is the benefit key of the order with which a campaign pays for redeemed credits.
-const redemptionBenefit = "credits"
-
 // RedeemCode uses a coupon code once, has its budget spend the amount of fund, and grants that to a wallet, in one
 // transaction. It returns the result of the budget's commit.
 //
 // After APPROVAL_REQUIRED the budget has paid, and the grant follows with the approval. A refusal of the code is recorded
 // like that of any reserve. After any other rejection nothing has changed.
 func (s *Store) RedeemCode(ctx context.Context, code string, attributes []ledger.Attribute, fund ledger.Command) (ledger.Result, error) {
-	sum := sha256.Sum256([]byte(fund.ID))
-	order := ledger.OrderKey{Tenant: fund.Budget.Tenant, Order: fmt.Sprintf("redemption-%x", sum[:12]), Benefit: redemptionBenefit}
+	sum, terms := sha256.Sum256([]byte(fund.ID)), *cmp.Or(fund.Terms, &ledger.Terms{})
+	terms.PaidBy = fmt.Sprintf("redemption-%x", sum[:12])
+	fund.Terms = &terms
+
+	order, _ := fund.PayingOrder()
 	reserve := ledger.Command{
 		Op: ledger.OpReserve, Key: order, Code: code, Amount: fund.Amount, Currency: fund.Currency, TTL: time.Second,
 		Attributes: attributes, By: fund.By,
@@ -69,7 +69,7 @@ func (b *batch) redeemCode(reserve, fund *ledger.Command) (reply ledger.Reply, e
 	}
 
 	commit := ledger.Command{Op: ledger.OpCommit, Key: reserve.Key, Attempt: reserve.Attempt, By: reserve.By}
-	paid, paidNow, err := b.runInTurn(reserve, &commit)
+	paid, _, err := b.runInTurn(reserve, &commit)
 	switch {
 	case err != nil, paid.Err != nil:
 		return paid.Reply, err
@@ -88,10 +88,6 @@ func (b *batch) redeemCode(reserve, fund *ledger.Command) (reply ledger.Reply, e
 	case awaitsApproval(granted.Err):
 		rejectionOf(&granted.Reply).Message += "; the code's budget has paid with order " + reserve.Key.Order
 		return granted.Reply, nil
-	case paidNow && granted.Result.Replayed:
-		return reply, &ledger.Rejection{
-			Code: ledger.IdempotencyConflict, Field: "idempotency_key", Value: ledger.Excerpt(fund.ID), Message: "was first used for a grant",
-		}
 	}
 	return paid.Reply, granted.Err
 }

@@ -181,6 +181,7 @@ const (
 	approvalSettle                // Policy.SettleIntoDebt (format 5)
 	approvalInto                  // Terms.Into (format 5)
 	approvalNotice                // Terms.Notice (format 5)
+	approvalPaidBy                // Terms.PaidBy (format 5)
 )
 
 // EncodeApproval encodes an approval request.
@@ -248,6 +249,7 @@ func EncodeApproval(r *approval.Request) []byte {
 	if terms != nil {
 		e.tagged(approvalInto, terms.Into != "", func() { e.str(terms.Into) })
 		e.tagged(approvalNotice, terms.Notice != 0, func() { e.duration(terms.Notice) })
+		e.tagged(approvalPaidBy, terms.PaidBy != "", func() { e.str(terms.PaidBy) })
 	}
 	return e
 }
@@ -298,6 +300,7 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 	if terms := r.Command.Terms; terms != nil {
 		d.tagged(approvalInto, func() { terms.Into = d.str() })
 		d.tagged(approvalNotice, func() { terms.Notice = d.duration() })
+		d.tagged(approvalPaidBy, func() { terms.PaidBy = d.str() })
 	}
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)

@@ -94,6 +94,7 @@ var usedBy = map[string][]ledger.Op{
 	"Terms.Replaced":  ops("VOID_GRANT"),
 	"Terms.Into":      ops("TRANSFER_CREDITS"),
 	"Terms.Notice":    ops("FUND"),
+	"Terms.PaidBy":    ops("FUND"),
 	"Terms.Free":      ops("FUND SET_PLAN"),
 
 	"Cart":                        ops("ORDERS"),

@@ -70,6 +70,9 @@ func (s *Rows) Prefetch(cmds []*ledger.Command) {
 		switch {
 		case c.Op.OnBudget():
 			s.prefetchReceipts(c)
+			if order, redeemed := c.PayingOrder(); redeemed {
+				s.add(order, 1)
+			}
 		case !c.Op.OnOrder():
 			s.add(c.Key, len(cmds)-i)
 		}
