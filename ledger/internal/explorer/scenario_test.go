@@ -113,8 +113,16 @@ func describe(path events) string {
 			name  string
 			value any
 		}{
-			{"amount", e.Amount}, {"wallet", e.Wallet}, {"lot", e.Lot}, {"charge", e.Charge}, {"return", e.Return},
-			{"rollover", e.Rollover}, {"priority", e.Priority}, {"ends", e.Ends}, {"restricted", e.Restricted}, {"free", e.Free},
+			{"amount", e.Amount},
+			{"wallet", e.Wallet},
+			{"lot", e.Lot},
+			{"charge", e.Charge},
+			{"return", e.Return},
+			{"rollover", e.Rollover},
+			{"priority", e.Priority},
+			{"ends", e.Ends},
+			{"restricted", e.Restricted},
+			{"free", e.Free},
 		} {
 			if f.value != 0 && f.value != false && f.value != model.Never {
 				fmt.Fprint(&text, " ", f.name, "=", f.value)
