@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -68,8 +69,15 @@ func TestReleasedBehavior(t *testing.T) {
 	replayed := 0
 	for _, s := range sessions {
 		t.Run(s.Name, func(t *testing.T) {
-			for i, got := range replay(t, s.Calls) {
-				reportDifferences(t, corrected, s, i, got)
+			// A claim picks its code at random, and so rarely from another batch. A change differs in every replay.
+			const tries = 3
+			changes := changesOf(t, corrected, s)
+			for try := 1; try < tries && len(changes) > 0 && slices.ContainsFunc(s.Calls, isClaim); try++ {
+				changes = changesOf(t, corrected, s)
+			}
+
+			for _, change := range changes {
+				t.Error(change)
 			}
 			replayed++
 		})
@@ -82,20 +90,26 @@ func TestReleasedBehavior(t *testing.T) {
 	}
 }
 
-func reportDifferences(t *testing.T, corrected corrections, s session, i int, got result) {
-	t.Helper()
-	c := s.Calls[i]
+func isClaim(c call) bool { return strings.Contains(c.Method, "/ClaimCode") }
 
-	var lines []string
-	for _, d := range differences(c.result, got) {
-		line := fmt.Sprintf("%s #%d %s %s", s.Name, i, filepath.Base(c.Method), d)
-		if !corrected.allow(line) {
-			lines = append(lines, line)
+// changesOf replays a session, and describes each call whose result differs without a correction.
+func changesOf(t *testing.T, corrected corrections, s session) (changes []string) {
+	t.Helper()
+	for i, got := range replay(t, s.Calls) {
+		c := s.Calls[i]
+
+		var lines []string
+		for _, d := range differences(c.result, got) {
+			line := fmt.Sprintf("%s #%d %s %s", s.Name, i, filepath.Base(c.Method), d)
+			if !corrected.allow(line) {
+				lines = append(lines, line)
+			}
+		}
+		if len(lines) > 0 {
+			changes = append(changes, fmt.Sprintf("the result of %.300s has changed:\n%s", toJSON(c.Request), strings.Join(lines, "\n")))
 		}
 	}
-	if len(lines) > 0 {
-		t.Errorf("the result of %.300s has changed:\n%s", toJSON(c.Request), strings.Join(lines, "\n"))
-	}
+	return changes
 }
 
 // readRecordings returns the sessions of all releases. Their names begin with the version.
