@@ -1,7 +1,8 @@
 package rpc
 
 import (
-	"errors"
+	"context"
+	"fmt"
 	"testing"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -42,10 +43,16 @@ func TestRestrictedKeyListsNothingThroughAWrappedReader(t *testing.T) {
 
 func TestRevocationIsNotConfirmedThroughAWrapper(t *testing.T) {
 	t.Parallel()
-	wrapped := sharing{struct{ Sharing }{}}
+	wrapped := sharing{stateOnly{}}
 
-	_, err := wrapped.confirmRevocation(t.Context(), &coupon.Code{Kind: coupon.Shared, Text: "SAVE20"})
-	if !errors.Is(err, errNoCodeSharing) {
-		t.Errorf("got %v, want %v", err, errNoCodeSharing)
+	regions, err := wrapped.confirmRevocation(t.Context(), &coupon.Code{Kind: coupon.Shared, Text: "SAVE20"})
+	if got := fmt.Sprint(regions.GetConfirmed(), regions.GetUnconfirmed(), err); got != "[] [eu us] <nil>" {
+		t.Errorf("got %s, want both regions unconfirmed", got)
 	}
+}
+
+type stateOnly struct{ Sharing }
+
+func (stateOnly) ConfirmState(context.Context, ledger.BudgetID) (confirmed, unconfirmed []string, err error) {
+	return []string{"eu"}, []string{"us"}, nil
 }

@@ -2,7 +2,7 @@ package rpc
 
 import (
 	"context"
-	"errors"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
@@ -28,9 +28,6 @@ type codeSharing interface {
 	ConfirmCode(ctx context.Context, id ledger.BudgetID, name string) (confirmed, unconfirmed []string, err error)
 	ConfirmRevocation(ctx context.Context, id ledger.BudgetID, code string) (confirmed, unconfirmed []string, err error)
 }
-
-// errNoCodeSharing is returned instead of no confirmations, which would say that no other region has the code.
-var errNoCodeSharing = errors.New("confirm a code's change: the server cannot ask other regions")
 
 // sharing wraps a Sharing that may be nil.
 type sharing struct{ Sharing }
@@ -59,7 +56,7 @@ func (s sharing) confirmRevocation(ctx context.Context, c *coupon.Code) (*coffer
 	}
 	codes, ok := s.Sharing.(codeSharing)
 	if !ok {
-		return nil, errNoCodeSharing
+		return s.noneConfirmed(ctx, c.Budget)
 	}
 
 	text, _ := coupon.Canonical("", c.Text)
@@ -78,9 +75,16 @@ func (s sharing) confirmCode(ctx context.Context, codes *coupons.Store, id strin
 
 	regions, ok := s.Sharing.(codeSharing)
 	if !ok {
-		return nil, errNoCodeSharing
+		return s.noneConfirmed(ctx, v.Budget)
 	}
 	return confirmations(regions.ConfirmCode(ctx, v.Budget, region.CodeName(&v.Code)))
+}
+
+// noneConfirmed names every other region of a budget as unconfirmed, for a Sharing that cannot ask about codes. No
+// confirmations at all would say that no other region has the code.
+func (s sharing) noneConfirmed(ctx context.Context, id ledger.BudgetID) (*cofferv1.RegionConfirmations, error) {
+	reached, silent, err := s.ConfirmState(ctx, id)
+	return confirmations(nil, slices.Concat(reached, silent), err)
 }
 
 func confirmations(confirmed, unconfirmed []string, err error) (*cofferv1.RegionConfirmations, error) {
