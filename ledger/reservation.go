@@ -59,7 +59,9 @@ type Leg struct {
 type Attempt struct {
 	Number uint32
 	State  State
-	Leg    Leg
+	// CaseOpened is set once a rejected late commit or an unpaid delivered charge has opened a case.
+	CaseOpened bool
+	Leg        Leg
 	// Created is when Reserve was accepted, and Expires is when the hold expires.
 	Created, Expires time.Time
 	// CommitSeq is the Seq of the last COMMIT or RECLAIM entry, to which
@@ -68,9 +70,7 @@ type Attempt struct {
 	// Overdrawn is the part of the held and spent amounts that took a wallet into debt. It requires store format 4.
 	Overdrawn int64
 	// Charge records which of a wallet's credits pay for the attempt, or is nil. It requires store format 5.
-	Charge *lots.Charge
-	// CaseOpened is set once a rejected late commit or an unpaid delivered charge has opened a case.
-	CaseOpened  bool
+	Charge      *lots.Charge
 	Correlation string
 	// Attributes and Uses determine how the attempt counts against limits.
 	Attributes []Attribute
@@ -160,12 +160,12 @@ func (r *Reservation) holder(n uint32) *Attempt {
 // row that the command changed.
 type Receipt struct {
 	Op Op
+	// Void is set if Resolve voided the command, so that it can never take effect. See also [Receipt.IsWithdrawal].
+	Void bool
 	// ID is the payment, refund or operation ID.
 	ID string
 	// Request is the canonical form; empty on a VOID receipt.
 	Request []byte
-	// Void is set if Resolve voided the command, so that it can never take effect. See also [Receipt.IsWithdrawal].
-	Void bool
 	// Rejection is the code of a recorded rejection, or empty if the command was accepted.
 	Rejection Code
 	// Requested and Available are the amounts of a recorded INSUFFICIENT_BUDGET.
@@ -189,6 +189,8 @@ type Receipt struct {
 // Outcome is the state of a reservation right after a command.
 type Outcome struct {
 	State State
+	// Late is set for a Commit that arrived after Expire and was accepted under the RECLAIM policy.
+	Late bool
 	// Amount is the amount that the command moved.
 	Amount int64
 	// Held, Committed and Reversed are the amounts of the attempt's Leg after the command.
@@ -198,8 +200,6 @@ type Outcome struct {
 	// Bucket and Seq identify the entry that the command wrote. Seq is 0 if there is none.
 	Bucket BucketID
 	Seq    uint64
-	// Late is set for a Commit that arrived after Expire and was accepted under the RECLAIM policy.
-	Late bool
 	// Expired is the part of what returned to a wallet that had expired, and is therefore not in its balance. It requires
 	// store format 5.
 	Expired int64

@@ -78,6 +78,7 @@ func TestDryRunDoesNothing(t *testing.T) {
 		"wallet void acme welcome":                            "50",
 		"wallet extend acme welcome --forever":                "after",
 		"wallet plan set acme extra --amount 5 --every day":   "after",
+		"wallet transfer gift acme --amount 2":                "after",
 		"wallet merge gift acme":                              "CLOSED",
 		"card extend gift --forever":                          "after",
 		"wallet plan end acme pro":                            "after",

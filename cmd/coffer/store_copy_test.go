@@ -75,6 +75,8 @@ func newRows(t *testing.T) string {
 	for _, line := range []string{
 		"key create web --role checkout",
 		"card sell --wallet card --amount 50.00 --currency BRL",
+		"wallet create friend --currency BRL",
+		"wallet transfer card friend --amount 1.00",
 		"order hold cart --revision 1 --benefit b,wallet=card,amount=5.00",
 		"order commit cart --revision 1 --payment p",
 		"budget create ONE --currency BRL",
