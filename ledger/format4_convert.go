@@ -52,6 +52,12 @@ func (o *openWallet) convert(now time.Time) {
 	}
 	o.convertPlans(now)
 	o.convertLapsed(now)
+
+	for _, g := range o.Grants {
+		if g.Expired(now) && len(o.Lapsed) < MaxLapsed { // its lot counts what lapses; see declareUnrecordedLapse
+			o.Lapsed = o.recordLapse(slices.Clone(o.Lapsed), &g, 0)
+		}
+	}
 }
 
 func (o *openWallet) convertPlans(now time.Time) {

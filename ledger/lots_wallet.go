@@ -30,7 +30,7 @@ type Wallets interface {
 type WalletChanges struct {
 	// Entries holds all entries of the decision, in order.
 	Entries []BucketEntry
-	// Buckets holds the new Grants, Wallet and Lots of each wallet. Some may have no entry.
+	// Buckets holds the new Grants, Lapsed, Wallet and Lots of each wallet. Some may have no entry.
 	Buckets []*Bucket
 	Rows    lots.Changes
 }

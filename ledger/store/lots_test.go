@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -230,4 +231,16 @@ func TestRejectionOnAMergedWalletWritesNoEntry(t *testing.T) {
 	if after := len(b.AllEntries(budgetID("account"))); after != before {
 		t.Errorf("the successor has %d entries, and had %d", after, before)
 	}
+}
+
+func TestConversionBeforeAWriteOffCreatesNoCredits(t *testing.T) {
+	t.Parallel()
+	b := onBench(t, &bench{Store: storetest.NewAtFormat(t, schema.Format4)}, ledger.Policy{DebtCap: 10})
+	b.Must(grant("trial", 2, 0, time.Hour), job(ledger.OpCharge, "a", 2), job(ledger.OpRefund, "a", 0), job(ledger.OpCharge, "b", 2))
+	b.Clock.Advance(oneDay)
+	b.Must(job(ledger.OpRefund, "b", 0))
+
+	b.RaiseFormat()
+	b.Must(job(ledger.OpReclaimCharge, "a", 0), job(ledger.OpReclaimCharge, "b", 0))
+	b.has("acme", credits{debt: 2})
 }

@@ -128,7 +128,8 @@ func (b *Books) applyLots(c *ledger.WalletChanges, actor string) {
 	for _, changed := range c.Buckets {
 		k := b.buckets[changed.ID]
 		alreadyIndexed := k.Value.DueTimes()
-		k.Value.Grants, k.Value.Wallet, k.Value.Lots = changed.Grants, changed.Wallet, changed.Lots
+		k.Value.Grants, k.Value.Lapsed = changed.Grants, changed.Lapsed
+		k.Value.Wallet, k.Value.Lots = changed.Wallet, changed.Lots
 		b.indexDueTimes(&k.Value, alreadyIndexed)
 
 		switch {
