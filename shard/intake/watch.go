@@ -119,9 +119,10 @@ func (w watchingExecutor) DoAll(ctx context.Context, cmds []ledger.Command) []le
 	return replies
 }
 
-// onAccepted queues the order of an accepted command if the order is watched. After a reclaim that moved funds, it
-// queues the order even if it is not watched. The reclaim may unblock facts that another process put in state
-// EXCEPTION. The fact scanner does not revisit such facts, and reconciliation does so only after its grace period.
+// onAccepted queues the order of an accepted command if the order is watched. After a reclaim that moved funds, or the
+// refund of a whole payment, it queues the order even if it is not watched. These may unblock facts that another process
+// put in state EXCEPTION, such as that of a second payment. The fact scanner does not revisit such facts, and
+// reconciliation does so only after its grace period.
 func (in *Intake) onAccepted(c *ledger.Command, moved int64) {
 	if c.Op.OnBudget() {
 		return
@@ -130,7 +131,10 @@ func (in *Intake) onAccepted(c *ledger.Command, moved int64) {
 	in.mu.RLock()
 	_, watched := in.watched[o]
 	in.mu.RUnlock()
-	if watched || moved > 0 && (c.Op == ledger.OpReclaim || c.Op == ledger.OpReclaimCharge) || casefile.IsRepair(c) {
+
+	reclaimed := moved > 0 && (c.Op == ledger.OpReclaim || c.Op == ledger.OpReclaimCharge)
+	returnedPayment := c.Op == ledger.OpRefundOrder && c.Cart.Refund.Everything && c.Cart.Refund.Payment != ""
+	if watched || reclaimed || returnedPayment || casefile.IsRepair(c) {
 		in.queue.add(o)
 	}
 }
