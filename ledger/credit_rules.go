@@ -28,17 +28,17 @@ func (v *BudgetView) credits() creditRules {
 func alreadyVoid(name string) *Rejection { return grantStateRejection(name, "is already void", "") }
 
 func notVoidableWhole(name string) *Rejection {
-	return grantStateRejection(name, "cannot be voided as a whole", "take back its unspent credits by amount (coffer wallet void --amount)")
+	return grantStateRejection(name, "cannot be voided as a whole", takePartAdvice)
 }
 
-const defundAdvice = "take the amount with a defund (coffer budget defund)"
+const takePartAdvice = "take back its unspent credits by amount (coffer wallet void --amount)"
 
-func unspentPartUnknown(name string) *Rejection {
-	return grantStateRejection(name, "went to the general balance, so its unspent part is unknown", defundAdvice)
+func plainCannotEnd(name string) *Rejection {
+	return grantStateRejection(name, "went to the general balance, which cannot end", takePartAdvice)
 }
 
 func tooOldToVoid(name string) *Rejection {
-	return grantStateRejection(name, "is too old for the wallet to know how much of it expired", defundAdvice)
+	return grantStateRejection(name, "is too old for the wallet to know how much of it expired", "take the amount with a defund (coffer budget defund)")
 }
 
 func exceedsGrant(c *Command, available int64) *Rejection {

@@ -165,7 +165,7 @@ func (w *walletTx) voidPooled(named *namedGrant, c *Command) *Rejection {
 	main := w.inheritedLot(o, g)
 	if g.Seq == 0 {
 		if keepSpent {
-			return unspentPartUnknown(named.name)
+			return plainCannotEnd(named.name)
 		}
 
 		// The rest was defunded, not spent.

@@ -121,7 +121,7 @@ func (v *BudgetView) findVoidable(name string) (g Grant, r *Rejection) {
 func (d *walletDecision) voidStarted(v *BudgetView, c *Command, g Grant, keepSpent bool) *Rejection {
 	b, spent, unspent := d.wallet[0], g.Amount, int64(0)
 	if g.Seq == 0 && keepSpent {
-		return unspentPartUnknown(c.Terms.Name)
+		return plainCannotEnd(c.Terms.Name)
 	}
 	uncertain := g.Seq != 0 && v.Grant.isFundOf(v.Budget.ID) && b.lapseMayBeEvicted(g.Seq, v.Grant, v.Now)
 	b.Grants = slices.DeleteFunc(b.Grants, func(o Grant) bool {

@@ -128,7 +128,7 @@ func (w *walletTx) voidWhole(g *namedGrant, c *Command) (r *Rejection) {
 	case g.root == nil:
 		r = w.voidPooled(g, c)
 	case c.Terms.KeepSpent && g.root.Plain: // what returns would have to expire, which the general balance cannot
-		return unspentPartUnknown(g.name)
+		return plainCannotEnd(g.name)
 	case c.Terms.KeepSpent:
 		w.lots.Void(g.family, true)
 	default:

@@ -78,11 +78,11 @@ type walletVoid struct {
 // Help returns the extended help text.
 func (walletVoid) Help() string {
 	return `The spent part of the grant is taken from the wallet's other credits; any shortfall becomes
-debt, even beyond the debt cap. A grant can be voided only once.
+debt, even beyond the debt cap. A grant can be voided in full only once.
 
 A void reaches a plan's earlier periods, and credits that have rolled over or moved to another
 wallet. Grants from before store format 5 are less well known, so try those with --dry-run.
---keep-spent requires a grant with an expiry, a start, a priority or kinds.
+--keep-spent requires a grant that is free or has an expiry, a start, a priority or kinds.
 
 Examples:
   coffer wallet void acme invoice-2026-05

@@ -16,7 +16,7 @@ type walletImport struct {
 // Help returns the extended help text.
 func (walletImport) Help() string {
 	return `Each row has a balance, a currency, and the code of a gift card or the name of a wallet. Further
-fields: ends, starts, state, active, disabled, expired, holder, grant, priority and kinds.
+fields: ends, starts, state, active, disabled, expired, holder, grant, priority, kinds and free.
 
 Nothing is imported if any row has a problem. Repeating the command resumes it, and changes
 nothing after a complete run. With --update, a changed row replaces its opening balance, and a

@@ -27,7 +27,7 @@ func JobOutcome(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.
 		case o.GetReplayed():
 			c.Hintf("already done at %s; this is the original response, the job may have changed since (coffer job get %s)\n\n", terminal.Timestamp(o.GetTime()), o.GetOrderId())
 		case o.GetLate():
-			c.Printf("late: the hold had expired but was still settled\n\n")
+			c.Printf("late: the hold had ended but was still settled\n\n")
 		case o.GetEntrySeq() == 0 && o.GetState() == cofferv1.ReservationState_RESERVATION_STATE_COMMITTED:
 			c.Printf("delivered: nothing had been refunded, so nothing moved\n\n")
 		case o.GetState() == cofferv1.ReservationState_RESERVATION_STATE_CANCELLED:
