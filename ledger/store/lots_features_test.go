@@ -121,9 +121,9 @@ func withNotice(c ledger.Command, starts time.Time) ledger.Command {
 
 func TestNoticeComesOnceForEachEnd(t *testing.T) {
 	b := newWalletBench(t, ledger.Policy{})
-	after := func(days time.Duration, want string) {
+	after := func(days int, want string) {
 		t.Helper()
-		b.Clock.Advance(days * oneDay)
+		b.Clock.Advance(time.Duration(days) * oneDay)
 		b.expireGrants()
 
 		got := ""
