@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -57,7 +58,7 @@ func (s *couponService) CheckCode(ctx context.Context, m *cofferv1.CheckCodeRequ
 	if code.Kind == coupon.GiftCard {
 		res.BalanceMinor = check.Available
 		card := coupons.View{Code: *code, CardEnds: check.CardEnds}
-		for _, part := range check.Expiring {
+		for _, part := range cmp.Or(check.Card, &ledger.Bucket{}).Expiring() {
 			res.Expiring = append(res.Expiring, &cofferv1.ExpiringCredits{AmountMinor: part.Amount, ExpireTime: convert.Timestamp(part.Expires)})
 			card.CardEnds = ledger.Later(card.CardEnds, part.Expires) // a permanent top-up must not hide this end
 		}

@@ -36,8 +36,8 @@ type CodeCheck struct {
 	Used int64
 	// CardEnds is when the credits of a gift card expire, or zero.
 	CardEnds time.Time
-	// Expiring holds the parts of a gift card's balance that expire; see [ledger.Bucket.Expiring].
-	Expiring []ledger.Grant
+	// Card is the wallet of a gift card as it stands, or nil.
+	Card *ledger.Bucket
 }
 
 // checkBenefit is the benefit key of CheckCode's trial reserve. It is not a valid key, so no order has it.
@@ -107,8 +107,8 @@ func (b *batch) checkCode(c ledger.Command) (check CodeCheck, reply ledger.Reply
 		if err != nil {
 			return check, reply, err
 		}
-		current := wallet.Value.Current(b.now)
-		check.CardEnds, check.Expiring = current.End(), current.Expiring()
+		check.Card = new(wallet.Value.Current(b.now))
+		check.CardEnds = check.Card.End()
 	}
 	held := int64(0)
 	if a := b.attemptWithCode(&resume, c.CodeID); a != nil {

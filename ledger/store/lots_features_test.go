@@ -156,7 +156,7 @@ func TestCheckShowsWhatEndsWhen(t *testing.T) {
 
 	check, err := w.CheckCode(t.Context(), store.CodeQuery{Tenant: "t1", Code: card.Code.Text, Anonymous: true})
 	w.check(err)
-	if got, want := fmt.Sprint(check.Expiring), fmt.Sprint([]ledger.Grant{{Amount: 5000, Expires: storetest.Start.Add(oneDay)}}); got != want {
+	if got, want := fmt.Sprint(check.Card.Expiring()), fmt.Sprint([]ledger.Grant{{Amount: 5000, Expires: storetest.Start.Add(oneDay)}}); got != want {
 		t.Errorf("%s expire, want %s", got, want)
 	}
 }
