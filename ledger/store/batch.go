@@ -51,6 +51,7 @@ type batch struct {
 	stale bool
 
 	// These fields are reused from one command to the next.
+	decideView ledger.View
 	scratch    ledger.Scratch
 	stepRow    ledger.Reservation
 	stepResult Applied

@@ -33,7 +33,8 @@ func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Appl
 	if err := b.checkFeatureFormat(c); err != nil {
 		return err
 	}
-	v := ledger.View{Now: b.now, Row: &row.Value, Format: b.format, Scratch: &b.scratch}
+	v := &b.decideView
+	*v = ledger.View{Now: b.now, Row: &row.Value, Format: b.format, Scratch: &b.scratch}
 	if fence != row.Value.Fence {
 		b.stepRow = row.Value
 		b.stepRow.Fence, v.Row = fence, &b.stepRow
@@ -45,7 +46,7 @@ func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Appl
 	} else {
 		c = c.WithoutGuesses()
 	}
-	bucket, reroute, err := b.findBucket(c, &v)
+	bucket, reroute, err := b.findBucket(c, v)
 	if err != nil {
 		return err
 	}
@@ -67,29 +68,29 @@ func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Appl
 	var sink *books.Bucket
 	for range 7 { // at most six loads (code, limits, allocation, pull, and a sink or twice merged credits), then the decision
 		var d ledger.Decision
-		if err = b.books.WithLots(func() { d = ledger.Decide(&v, c) }); err != nil {
+		if err = b.books.WithLots(func() { d = ledger.Decide(v, c) }); err != nil {
 			return err
 		}
 		switch d.Need {
 		case ledger.NeedCode:
-			err = b.loadCode(c, &v)
+			err = b.loadCode(c, v)
 		case ledger.NeedLimits:
 			if c.Op.Opens() {
-				err = b.loadLimits(c, row, &v)
+				err = b.loadLimits(c, row, v)
 			} else {
-				err = b.loadReacquiredLimits(c, d.Counts, &v)
+				err = b.loadReacquiredLimits(c, d.Counts, v)
 			}
 		case ledger.NeedPull:
-			err = b.books.Pull(&v, bucket, d.Short, c.UpTo, b.actor(c))
+			err = b.books.Pull(v, bucket, d.Short, c.UpTo, b.actor(c))
 		case ledger.NeedAllocation:
-			err = b.rows.LoadAllocation(c, &v)
+			err = b.rows.LoadAllocation(c, v)
 		case ledger.NeedSink:
-			sink, err = b.books.Sink(&v, &d, b.actor(c))
+			sink, err = b.books.Sink(v, &d, b.actor(c))
 		default:
 			if merged != nil && merged.Fetch(&d, v.Row.Attempt(c.Attempt), b.actor(c)) {
 				continue
 			}
-			if err = b.finalizeDecision(c, &v, &d); err == nil {
+			if err = b.finalizeDecision(c, v, &d); err == nil {
 				b.write(c, row, bucket, sink, &d, out)
 			}
 			merged.Settle(d.Attempt, b.actor(c))
