@@ -53,6 +53,9 @@ func (d *drill) newWallet(script int) *drillWallet {
 	return w
 }
 
+// key returns an idempotency key, which must be unique in the tenant.
+func (w *drillWallet) key(name string) string { return w.id + "-" + name }
+
 func (w *drillWallet) create() drillCall {
 	policy := &cofferv1.WalletPolicy{OverdraftMinor: 100, DebtCapMinor: 100}
 	return drillRequest((*client.Client).CreateWallet, &cofferv1.CreateWalletRequest{Wallet: w.id, Currency: "BRL", Policy: policy})
@@ -60,16 +63,16 @@ func (w *drillWallet) create() drillCall {
 
 func (w *drillWallet) grant(key string, amount int64, lifetime time.Duration) drillCall {
 	return drillRequest((*client.Client).Grant, &cofferv1.GrantRequest{
-		Wallet: w.id, IdempotencyKey: key, AmountMinor: amount, Currency: "BRL", ExpiresIn: durationpb.New(lifetime),
+		Wallet: w.id, IdempotencyKey: w.key(key), AmountMinor: amount, Currency: "BRL", ExpiresIn: durationpb.New(lifetime),
 	})
 }
 
 func (w *drillWallet) void(grant string) drillCall {
-	return drillRequest((*client.Client).VoidGrant, &cofferv1.VoidGrantRequest{Wallet: w.id, IdempotencyKey: "void", Grant: grant})
+	return drillRequest((*client.Client).VoidGrant, &cofferv1.VoidGrantRequest{Wallet: w.id, IdempotencyKey: w.key("void"), Grant: w.key(grant)})
 }
 
 func (w *drillWallet) merge(into *drillWallet) drillCall {
-	return drillRequest((*client.Client).MergeWallets, &cofferv1.MergeWalletsRequest{Wallet: w.id, IdempotencyKey: "merge", Into: into.id})
+	return drillRequest((*client.Client).MergeWallets, &cofferv1.MergeWalletsRequest{Wallet: w.id, IdempotencyKey: w.key("merge"), Into: into.id})
 }
 
 func (w *drillWallet) charge(amount int64) drillCall {
