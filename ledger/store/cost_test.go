@@ -15,7 +15,7 @@ func TestCostOfReserves(t *testing.T) {
 	for _, tc := range []struct {
 		n             int
 		reads, writes int64
-	}{{1, 4, 6}, {100, 103, 110}} { // incarnation, budget, bucket and one row per command
+	}{{1, 5, 6}, {100, 104, 110}} { // incarnation, cutoff, budget, bucket and one row per command
 		b, engine := newCounted(t)
 		b.Must(create("spring", 1, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 10_000))
 		cmds := make([]ledger.Command, tc.n)

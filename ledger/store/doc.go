@@ -74,7 +74,8 @@
 // A cutoff is a time at which balances are read. It selects all entries up to the last one whose time is not after the
 // cutoff. To make the result final, a reader first stores the cutoff in the budget row (Budget.Final), and all later
 // entries get a later time. Every batch reads that row anyway, so this adds no cost. Batches in flight conflict with
-// the write and retry. A node honors a stored cutoff that is up to a day ahead of its own clock.
+// the write and retry. A node honors a stored cutoff that is up to a day ahead of its own clock. Work on many budgets
+// stores one cutoff for their tenant instead, which each batch reads in its first round.
 //
 // Stored cutoffs are rounded up to whole seconds, so they cause at most one conflict per second, and a cutoff is
 // rejected until its second has passed. If a clock was hours ahead during a move between buckets, a cutoff within

@@ -179,14 +179,14 @@ func TestCostOfGrants(t *testing.T) {
 		b.Batch(at, job(ledger.OpCharge, name, 1))
 		return [2]int64{engine.reads.Load(), engine.writes.Load()}
 	}
-	if got := cost("plain"); got != [2]int64{4, 5} {
+	if got := cost("plain"); got != [2]int64{5, 5} {
 		t.Errorf("a charge costs %v reads and writes", got)
 	}
 	if v := newAcmeAt(t, schema.Format4).Rows(kv.KeyRange(b.Keys.Bucket(at)))[0].Value; v[0] != 1 {
 		t.Errorf("the bucket has form %d", v[0])
 	}
 	b.Must(grant("g", 10, 0, time.Hour))
-	if got := cost("by a grant"); got != [2]int64{4, 5} {
+	if got := cost("by a grant"); got != [2]int64{5, 5} {
 		t.Errorf("a charge by a grant costs %v reads and writes", got)
 	}
 	b.Audit()

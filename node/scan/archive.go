@@ -91,7 +91,7 @@ func NewArchive(cfg ArchiveConfig, eventRetention time.Duration, indexers archiv
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("archive config: %w", err)
 	}
-	a := &Archive{cfg: cfg, eventRetention: eventRetention, indexers: indexers, archiver: arch, exec: exec, log: log, walker: budgetWalker{source: arch, limit: archivePassLimit, rate: archivePassLimit, page: views.MaxBudgetPage}, minRetention: cfg.Retention}
+	a := &Archive{cfg: cfg, eventRetention: eventRetention, indexers: indexers, archiver: arch, exec: exec, log: log, walker: budgetWalker{read: arch.AllBudgets, limit: archivePassLimit, rate: archivePassLimit, page: views.MaxBudgetPage}, minRetention: cfg.Retention}
 	a.loop = newLoop("archive", cfg.Interval, noStall, a.pass, log)
 	a.loop.priority = kv.PriorityBatch
 	return a, nil

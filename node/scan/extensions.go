@@ -7,6 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 	"github.com/coffer-ledger/coffer/ledger/store/reconciler"
 	"github.com/coffer-ledger/coffer/ledger/store/regions"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
 // partitionSkipper is an Orders that knows which partitions have new entries.
@@ -24,5 +25,6 @@ var (
 	_ partitionSkipper = (*reconciler.Reconciler)(nil)
 	_ laneSkipper      = (*jobs.Jobs)(nil)
 	_ pageVerifier     = (*audit.Auditor)(nil)
+	_ indexedBudgets   = (*views.Views)(nil)
 	_ settingStore     = (*regions.Regions)(nil)
 )

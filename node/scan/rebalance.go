@@ -75,7 +75,7 @@ func NewRebalance(cfg RebalanceConfig, adapt shard.Adapting, nodes func() int, s
 	if err := adapt.Validate(); err != nil {
 		return nil, fmt.Errorf("adapt config: %w", err)
 	}
-	r := &Rebalance{cfg: cfg, adapt: adapt, nodes: nodes, walker: budgetWalker{source: source, limit: cfg.PassLimit, rate: cfg.Rate}, exec: exec, log: log}
+	r := &Rebalance{cfg: cfg, adapt: adapt, nodes: nodes, walker: budgetWalker{read: campaignsOf(source), limit: cfg.PassLimit, rate: cfg.Rate}, exec: exec, log: log}
 	r.walker.concurrent = true
 	r.loop = newLoop("rebalance", cfg.Interval, noStall, r.pass, log)
 	return r, nil

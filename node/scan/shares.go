@@ -67,7 +67,7 @@ func NewShares(cfg SharesConfig, source Budgets, store RegionStore, remote Regio
 		return nil, fmt.Errorf("regions config: %w", err)
 	}
 	s := &Shares{
-		cfg: cfg, walker: budgetWalker{source: source, limit: sharesPassLimit, rate: sharesRate}, store: store, remote: remote, exec: exec, log: log,
+		cfg: cfg, walker: budgetWalker{read: campaignsOf(source), limit: sharesPassLimit, rate: sharesRate}, store: store, remote: remote, exec: exec, log: log,
 		totals: map[ledger.BudgetID]region.Sum{},
 	}
 	s.loop = newLoop("shares", cfg.Interval, noStall, s.pass, log)

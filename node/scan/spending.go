@@ -96,10 +96,11 @@ type spendingState struct {
 // threshold. Call Run on the leader; the other methods are safe for concurrent use. Commands are idempotent, so two
 // scanners may overlap.
 type Spending struct {
-	cfg    SpendingConfig
-	walker budgetWalker
-	exec   Executor
-	loop   loop
+	cfg SpendingConfig
+	// Wallets have their own walker, so that each pass starts with the campaigns however many wallets have alerts.
+	walker, wallets budgetWalker
+	exec            Executor
+	loop            loop
 
 	mu      sync.Mutex
 	budgets capped.Map[ledger.BudgetID, *spendingState]
@@ -119,8 +120,12 @@ func NewSpending(cfg SpendingConfig, source Budgets, exec Executor, log zerolog.
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("spending config: %w", err)
 	}
-	s := &Spending{cfg: cfg, walker: budgetWalker{source: source, limit: cfg.PassLimit, rate: cfg.Rate}, exec: exec}
+	s := &Spending{cfg: cfg, walker: budgetWalker{read: campaignsOf(source), limit: cfg.PassLimit, rate: cfg.Rate}, exec: exec}
 	s.walker.concurrent = true
+	if indexed, ok := source.(indexedBudgets); ok {
+		s.wallets = s.walker
+		s.wallets.read = indexed.WatchedWallets
+	}
 	s.loop = newLoop("spending", cfg.Interval, noStall, s.pass, log)
 	return s, nil
 }
@@ -174,7 +179,11 @@ func isMonitored(b *ledger.Budget) bool {
 }
 
 func (s *Spending) pass(ctx context.Context) (more bool, err error) {
-	return false, s.walker.pass(ctx, isMonitored, s.checkThresholds, func(int, bool) {})
+	err = s.walker.pass(ctx, isMonitored, s.checkThresholds, func(int, bool) {})
+	if s.wallets.read == nil || isFenced(err) {
+		return false, err
+	}
+	return false, errors.Join(err, s.wallets.pass(ctx, isMonitored, s.checkThresholds, func(int, bool) {}))
 }
 
 // checkThresholds writes a THRESHOLD entry for each alert threshold that a budget has reached. A threshold is recorded

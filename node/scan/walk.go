@@ -19,9 +19,28 @@ type Budgets interface {
 	AllBudgets(ctx context.Context, cursor []byte, limit int, filter func(*ledger.Budget) bool) (views.BudgetPage, error)
 }
 
-// budgetWalker iterates over all budgets across successive passes.
+// indexedBudgets is a Budgets that need not read every wallet.
+type indexedBudgets interface {
+	Campaigns(ctx context.Context, cursor []byte, limit int, filter func(*ledger.Budget) bool) (views.BudgetPage, error)
+	WatchedWallets(ctx context.Context, cursor []byte, limit int, filter func(*ledger.Budget) bool) (views.BudgetPage, error)
+}
+
+// pageReader is [Budgets.AllBudgets] or one of its indexed forms.
+type pageReader func(ctx context.Context, cursor []byte, limit int, filter func(*ledger.Budget) bool) (views.BudgetPage, error)
+
+// campaignsOf returns a reader that has at least the campaigns of source.
+func campaignsOf(source Budgets) pageReader {
+	return func(ctx context.Context, cursor []byte, limit int, filter func(*ledger.Budget) bool) (views.BudgetPage, error) {
+		if indexed, ok := source.(indexedBudgets); ok {
+			return indexed.Campaigns(ctx, cursor, limit, filter)
+		}
+		return source.AllBudgets(ctx, cursor, limit, filter)
+	}
+}
+
+// budgetWalker iterates over budgets across successive passes.
 type budgetWalker struct {
-	source Budgets
+	read pageReader
 	// limit is the maximum number of budgets per pass. rate is the maximum number of operations per second, where each
 	// budget scanned and each command sent counts as one.
 	limit, rate int
@@ -46,7 +65,7 @@ func (w *budgetWalker) pass(
 	var errs []error
 	for remaining := w.limit; remaining > 0; {
 		start := time.Now()
-		page, err := w.source.AllBudgets(ctx, w.next, min(remaining, cmp.Or(w.page, views.LargeBudgetPage)), filter)
+		page, err := w.read(ctx, w.next, min(remaining, cmp.Or(w.page, views.LargeBudgetPage)), filter)
 		if err != nil {
 			return err
 		}

@@ -16,6 +16,8 @@ type DB struct {
 	Tx       kv.Options       // the options of every transaction
 	Clock    func() time.Time // returns the ledger time
 	ReadOnly bool             // the store was opened for reading only
+	// Cataloged is set once this process has seen that the indexes of budgets are complete.
+	Cataloged atomic.Bool
 	// MaxFormat caps the store format; 0 means schema.MaxFormat.
 	MaxFormat uint64
 

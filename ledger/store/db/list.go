@@ -29,6 +29,8 @@ type List[T any] struct {
 	Reverse bool
 	// Group, if not nil, is the group of a spread index that contains Range. Read and page tokens get plain keys.
 	Group schema.Key
+	// Through, if not nil, returns the Reader with which Range is read.
+	Through func(kv.Reader) kv.Reader
 	// Read returns the item for a row, or false to omit it. The reads of all calls overlap; see [Interleave].
 	Read func(r kv.Reader, row kv.KeyValue) (T, bool, error)
 	// Weight, if set, returns the size of an item in bytes, to limit the size of a page.
@@ -61,8 +63,13 @@ func Pointers[T any](items []T, next string, err error) ([]*T, string, error) {
 	return all, next, err
 }
 
-// Page reads one page in one transaction and returns the token of the next page, or "" after the last.
+// Page reads one page and returns the token of the next page, or "" after the last. Its items come from one
+// transaction. See [FirstItems] for when it is empty.
 func (l List[T]) Page(ctx context.Context, s *DB, p Page) (items []T, next string, err error) {
+	return FirstItems(ctx, p, func(p Page) ([]T, string, error) { return l.page(ctx, s, p) })
+}
+
+func (l List[T]) page(ctx context.Context, s *DB, p Page) (items []T, next string, err error) {
 	lastKey, size, err := s.ParsePage(p, l.Name, l.Range)
 	if err != nil {
 		return nil, "", err
@@ -134,6 +141,9 @@ func (l List[T]) read(r kv.Reader, lastKey []byte, size int) (items []T, end []b
 
 // rowsAfter reads, in one round trip, the first n rows after lastKey, or from the start if lastKey is nil.
 func (l List[T]) rowsAfter(r kv.Reader, lastKey []byte, n int) (rows []kv.KeyValue, err error) {
+	if l.Through != nil {
+		r = l.Through(r)
+	}
 	parts := slices.Clone(l.Parts)
 	if lastKey != nil {
 		// The bounds of a single part may depend on the current time, so the part may no longer contain lastKey.

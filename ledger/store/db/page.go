@@ -1,9 +1,11 @@
 package db
 
 import (
+	"context"
 	"encoding/base64"
 	"fmt"
 	"hash/crc32"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -76,5 +78,21 @@ func BadToken(t string) *ledger.Rejection {
 	return &ledger.Rejection{
 		Code: ledger.BadPageToken, Field: "page_token", Value: fmt.Sprintf("%.40q", t),
 		Limit: "a token from the same list", Message: "was not issued by this list",
+	}
+}
+
+// FirstItems returns the first page from p on that has an item, or else the last page, so that a filter does not answer
+// "nothing" while there is something. Rather than miss the caller's deadline, it returns an empty page with a token once
+// half of the time is used.
+func FirstItems[T any](ctx context.Context, p Page, read func(Page) ([]T, string, error)) ([]T, string, error) {
+	began := time.Now()
+	deadline, hasDeadline := ctx.Deadline()
+	for {
+		items, next, err := read(p)
+		outOfTime := hasDeadline && time.Since(began) > time.Until(deadline)
+		if err != nil || len(items) > 0 || next == "" || outOfTime {
+			return items, next, err
+		}
+		p.Token = next
 	}
 }

@@ -2,12 +2,9 @@ package limits
 
 import (
 	"context"
-	"errors"
-	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // Sharing propagates changes to a limit to all regions of a shared budget that lists it.
@@ -40,30 +37,4 @@ func (s *Limits) combineRegions(tx kv.Tx, shared ledger.BudgetID, l *ledger.Limi
 		split = func(next ledger.Limit) *ledger.Limit { return &next }
 	}
 	return split, err
-}
-
-// errFound ends a scan early.
-var errFound = errors.New("found")
-
-// ListedBy scans the tenant's budgets and wallets and returns the first one that lists the limit, is not closed, and
-// for which the function matches returns true. It returns nil if there is none.
-func (s *Limits) ListedBy(ctx context.Context, tenant, name string, matches func(*ledger.Budget) bool) (found *ledger.Budget, err error) {
-	err = s.db.Scan(ctx, s.keys.Table(schema.TableBudget).Str(tenant).All(), func(rows []kv.KeyValue) error {
-		for _, row := range rows {
-			r := s.keys.Read(row.Key, schema.TableBudget)
-			b, err := schema.DecodeBudget(r.Budget(), row.Value)
-			if err != nil {
-				return schema.Corrupt("budget", err)
-			}
-			if b.State != ledger.BudgetClosed && slices.Contains(b.Limits, name) && matches(b) {
-				found = b
-				return errFound
-			}
-		}
-		return nil
-	})
-	if found != nil {
-		return found, nil
-	}
-	return nil, err
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/calls"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/catalog"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
@@ -65,6 +66,13 @@ func (x *Lists) Follow(ctx context.Context) (entries int, more bool, err error) 
 		}
 		entries, more = entries+n, more || hasMore
 	}
+	if b.budgets {
+		hasMore, err := catalog.Backfill(ctx, x.db)
+		if err != nil {
+			return entries, false, err
+		}
+		more = more || hasMore
+	}
 	if b.codes {
 		hasMore, err := x.backfillCodes(ctx)
 		if err != nil {
@@ -93,6 +101,8 @@ type backlog struct {
 	missing, backfill bool
 	// codes is set if codes remain to be backfilled, and no node of an earlier release can add to them.
 	codes bool
+	// budgets is the same for the indexes of budgets.
+	budgets bool
 	// cursors holds the index's position in each partition that has unread events.
 	cursors []event.Position
 }
@@ -103,6 +113,7 @@ func (x *Lists) backlog(ctx context.Context) (b backlog, err error) {
 		b = backlog{}
 		backfillRead := tx.Snapshot().Get(x.keys.IndexBackfill())
 		codesRead := tx.Snapshot().Get(x.keys.CodeBackfill())
+		catalogRead := tx.Snapshot().Get(x.keys.CatalogBackfill())
 		positions, cursorReads := make([]event.Position, schema.Partitions), make([]kv.Value, schema.Partitions)
 		for p := range cursorReads {
 			cursorReads[p] = tx.Snapshot().Get(x.keys.IndexCursor(uint64(p)))
@@ -124,6 +135,11 @@ func (x *Lists) backlog(ctx context.Context) (b backlog, err error) {
 			return err
 		}
 		b.codes = (!started || len(cursor) > 0) && x.db.KnownFormat() >= schema.Format4
+		cataloged, err := catalog.AwaitComplete(x.db, catalogRead)
+		if err != nil {
+			return err
+		}
+		b.budgets = !cataloged && x.db.KnownFormat() >= schema.Format5
 		unread, err := x.outbox.Unread(tx, positions)
 		for p := range unread {
 			if unread[p] {

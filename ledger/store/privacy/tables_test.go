@@ -43,6 +43,7 @@ X  - IDs of holds
 Y* - sinks
 Z  parked events
 a  - IDs of cases
+b  - names of budgets and limits
 c  counters
 e* shared limits
 f  archive

@@ -10,6 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/region"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/catalog"
 	"github.com/coffer-ledger/coffer/ledger/store/limits"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
@@ -215,7 +216,9 @@ func (s *Regions) SharedBudget(ctx context.Context, tenant, limit string) (ledge
 	if err != nil || len(known) == 0 {
 		return ledger.BudgetID{}, err
 	}
-	b, err := s.limits.ListedBy(ctx, tenant, limit, func(b *ledger.Budget) bool { return b.Policy.Region != "" })
+	b, err := catalog.Find(ctx, s.db, s.keys.Campaigns(), tenant, func(b *ledger.Budget) bool {
+		return b.Policy.Region != "" && b.State != ledger.BudgetClosed && slices.Contains(b.Limits, limit)
+	})
 	if err != nil || b == nil {
 		return ledger.BudgetID{}, err
 	}

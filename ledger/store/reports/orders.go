@@ -53,8 +53,7 @@ func (s *Reports) Orders(ctx context.Context, q Query, visit func(*Order) error)
 
 func (o *orderReader) read(ctx context.Context) error {
 	s, q := o.Reports, o.q
-	// eachPage is called only to finalize the cutoff in every selected budget.
-	if err := s.eachPage(ctx, q, func([]views.Budget) error { return nil }); err != nil {
+	if err := s.finalize(ctx, q); err != nil {
 		return err
 	}
 	o.budgets, o.unfinished = map[ledger.BudgetID]*budgetAtCutoff{}, map[uint64]bool{}

@@ -58,8 +58,14 @@ func (q *Query) matchesKind(k ledger.BudgetKind) bool {
 // those budgets, so that no entry can be added at or before it. The buckets are read after finalization, so they
 // reflect every entry up to the cutoff.
 func (s *Reports) eachPage(ctx context.Context, q *Query, visit func([]views.Budget) error) error {
-	if err := s.CheckCutoff(q.Cutoff); err != nil {
+	final, err := s.finalizeTenant(ctx, q)
+	if err != nil {
 		return err
+	}
+
+	readPage := s.views.AllBudgets
+	if !q.matchesKind(ledger.KindWallet) {
+		readPage = s.views.Campaigns
 	}
 	prefix, limit := s.db.Keys.Table(schema.TableBudget).Str(q.Tenant), views.LargeBudgetPage
 	switch {
@@ -75,7 +81,7 @@ func (s *Reports) eachPage(ctx context.Context, q *Query, visit func([]views.Bud
 		return q.matchesID(b.ID) && q.matchesKind(b.Kind) && !b.Created.After(q.Cutoff)
 	}
 	for from := []byte(prefix); bytes.HasPrefix(from, prefix); {
-		page, err := s.views.AllBudgets(ctx, from, limit, want)
+		page, err := readPage(ctx, from, limit, want)
 		if err != nil {
 			return err
 		}
@@ -84,7 +90,10 @@ func (s *Reports) eachPage(ctx context.Context, q *Query, visit func([]views.Bud
 				return schema.Corrupt("budget "+u.ID.String(), errors.New(u.Problem))
 			}
 		}
-		stale, err := s.views.FinalizeAll(ctx, page.Budgets, q.Cutoff)
+		stale := false
+		if !final {
+			stale, err = s.views.FinalizeAll(ctx, page.Budgets, q.Cutoff)
+		}
 		if err == nil && !stale { // if the page was read before finalization, the next iteration reads it again
 			err, from = visit(page.Budgets), page.Next
 		}
@@ -93,6 +102,23 @@ func (s *Reports) eachPage(ctx context.Context, q *Query, visit func([]views.Bud
 		}
 	}
 	return nil
+}
+
+// finalizeTenant validates the cutoff, and finalizes it for the whole tenant. It returns false if each budget must be
+// finalized instead: in an earlier store format, and for a single budget, which need not disturb the others.
+func (s *Reports) finalizeTenant(ctx context.Context, q *Query) (bool, error) {
+	if !q.Budget.IsZero() {
+		return false, s.CheckCutoff(q.Cutoff)
+	}
+	return s.views.FinalizeTenant(ctx, q.Tenant, q.Cutoff)
+}
+
+// finalize finalizes the cutoff in the budgets that q selects.
+func (s *Reports) finalize(ctx context.Context, q *Query) error {
+	if final, err := s.finalizeTenant(ctx, q); err != nil || final {
+		return err
+	}
+	return s.eachPage(ctx, q, func([]views.Budget) error { return nil })
 }
 
 // checkBudget rejects the query's budget if it does not exist or is not of a selected kind.

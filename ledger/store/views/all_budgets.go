@@ -44,6 +44,13 @@ type UnreadableBudget struct {
 // the filter, with their buckets. It is meant for scanners: an unreadable budget does not fail the page. It uses one
 // transaction with two rounds of reads.
 func (s *Views) AllBudgets(ctx context.Context, from []byte, limit int, filter func(*ledger.Budget) bool) (BudgetPage, error) {
+	return s.budgetPage(ctx, nil, from, limit, filter)
+}
+
+// budgetPage implements AllBudgets. through, if not nil, restricts it to the budgets of an index.
+func (s *Views) budgetPage(
+	ctx context.Context, through func(kv.Reader) kv.Reader, from []byte, limit int, filter func(*ledger.Budget) bool,
+) (BudgetPage, error) {
 	rng := s.keys.Table(schema.TableBudget).All()
 	if from != nil {
 		rng.Begin = from
@@ -51,11 +58,18 @@ func (s *Views) AllBudgets(ctx context.Context, from []byte, limit int, filter f
 	var page BudgetPage
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		page = BudgetPage{}
-		rows, more, err := r.Range(rng, kv.RangeOptions{Limit: db.BatchSize(ctx, min(limit, LargeBudgetPage))}).Wait()
+		table := r
+		if through != nil {
+			table = through(r)
+		}
+		rows, more, err := table.Range(rng, kv.RangeOptions{Limit: db.BatchSize(ctx, min(limit, LargeBudgetPage))}).Wait()
 		if err != nil {
 			return err
 		}
 		runs := s.selectBudgets(&page, rows, db.BatchSize(ctx, pageBuckets), filter)
+		if through != nil { // any number of wallets may lie between two budgets of an index
+			runs = slices.Collect(slices.Chunk(slices.Concat(runs...), 1))
+		}
 		if page.Looked > 0 && (more || page.Looked < len(rows)) {
 			page.Next = kv.After(rows[page.Looked-1].Key)
 		}

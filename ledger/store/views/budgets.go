@@ -6,6 +6,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/catalog"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -29,8 +30,15 @@ func (s *Views) budgetsOf(ctx context.Context, listName, tenant string, kind led
 func (s *Views) budgetsIn(
 	ctx context.Context, listName string, rng kv.Range, kind ledger.BudgetKind, p db.Page,
 ) (budgets []Budget, next string, err error) {
+	var through func(kv.Reader) kv.Reader
+	if kind != ledger.KindWallet {
+		if through, err = catalog.Through(ctx, s.db, s.keys.Campaigns()); err != nil {
+			return nil, "", err
+		}
+	}
+
 	return db.List[Budget]{
-		Name: listName, Range: rng,
+		Name: listName, Range: rng, Through: through,
 		Read: func(r kv.Reader, row kv.KeyValue) (none Budget, _ bool, _ error) {
 			k := s.keys.Read(row.Key, schema.TableBudget)
 			id := k.Budget()

@@ -15,9 +15,9 @@ import (
 // row at most once per second.
 const cutoffGranularity = time.Second
 
-// isFinal reports whether no more entries of b can be written with a time at or before the cutoff.
-func isFinal(b *ledger.Budget, cutoff, now time.Time) bool {
-	return !b.Final.Before(cutoff) && b.Final.Sub(now) <= db.MaxFinalLead
+// isFinal reports whether a stored cutoff keeps entries from being written with a time at or before the given one.
+func isFinal(stored, cutoff, now time.Time) bool {
+	return !stored.Before(cutoff) && stored.Sub(now) <= db.MaxFinalLead
 }
 
 // Finalize guarantees that no entry of a budget is ever written with a time at or before cutoff, or rejects the
@@ -42,7 +42,7 @@ func (s *Views) FinalizeAll(ctx context.Context, budgets []Budget, cutoff time.T
 	var notFinal []ledger.BudgetID
 	for i := range budgets {
 		// A cutoff at or before the Unix epoch needs no write, because no entry can be that old.
-		if b := &budgets[i].Budget; final.UnixMilli() > 0 && !isFinal(b, final, now) {
+		if b := &budgets[i].Budget; final.UnixMilli() > 0 && !isFinal(b.Final, final, now) {
 			notFinal = append(notFinal, b.ID)
 		}
 	}
@@ -53,13 +53,36 @@ func (s *Views) FinalizeAll(ctx context.Context, budgets []Budget, cutoff time.T
 		return db.Interleave(tx, len(notFinal), func(r kv.Reader, i int) error {
 			key := s.keys.Budget(notFinal[i])
 			b, err := AwaitBudget(r.Get(key), notFinal[i])
-			if err == nil && !isFinal(b, final, now) {
+			if err == nil && !isFinal(b.Final, final, now) {
 				b.Final = final
 				tx.Set(key, schema.EncodeBudget(b))
 			}
 			return err
 		})
 	})
+}
+
+// FinalizeTenant is like Finalize for all of a tenant's budgets, including future ones, and writes at most one row. Below
+// store format 5 it does nothing and returns false, because nodes of earlier releases do not read that row.
+func (s *Views) FinalizeTenant(ctx context.Context, tenant string, cutoff time.Time) (done bool, err error) {
+	if err := s.CheckCutoff(cutoff); err != nil {
+		return false, err
+	}
+
+	final, key := finalTime(cutoff), s.keys.TenantCutoff(tenant)
+	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
+		gate, row := s.db.AtLeast(tx, schema.Format5), tx.Get(key)
+		if done, err = gate.Wait(); !done {
+			return err
+		}
+
+		stored, err := schema.AwaitCutoff(row)
+		if err == nil && !isFinal(stored, final, s.db.Now()) {
+			tx.Set(key, schema.Plus(final.UnixMilli()))
+		}
+		return err
+	})
+	return done, err
 }
 
 // finalTime rounds a cutoff up to a whole second.

@@ -31,6 +31,8 @@ type Books struct {
 	// wallets holds the rows of lots by tenant, and rewritten the wallets that have changed without an entry.
 	wallets   cell.Map[string, Wallets]
 	rewritten []*Bucket
+	// cutoffs holds the read of each tenant's final cutoff.
+	cutoffs []tenantCutoff
 	// lastBudget and lastBucket save a lookup, because consecutive commands usually use the same bucket.
 	lastBudget *budgetRow
 	lastBucket *Bucket
@@ -44,6 +46,9 @@ func New(tx kv.Tx, keys *schema.Keys, now time.Time, writer string) Books {
 type budgetRow struct {
 	cell.Cell[*ledger.Budget]
 	id ledger.BudgetID
+	// stored is the definition as it was read, and final the cutoff of its tenant.
+	stored *ledger.Budget
+	final  time.Time
 	// allLoaded is set once all buckets of the budget are loaded. allPinned is set once the transaction has a read
 	// conflict on the key range of those buckets, so that it also conflicts with the creation of a bucket.
 	allLoaded, allPinned bool
@@ -76,18 +81,30 @@ func (b *Books) budgetRow(id ledger.BudgetID) *budgetRow {
 }
 
 // PrefetchBudget issues the read of a budget.
-func (b *Books) PrefetchBudget(id ledger.BudgetID) { b.budgetRow(id).Prefetch(b.tx, cell.Serializable) }
+func (b *Books) PrefetchBudget(id ledger.BudgetID) {
+	b.budgetRow(id).Prefetch(b.tx, cell.Serializable)
+	b.readCutoff(id.Tenant)
+}
 
 // Budget returns a budget, or nil if it does not exist.
-func (b *Books) Budget(id ledger.BudgetID) (*ledger.Budget, error) {
+func (b *Books) Budget(id ledger.BudgetID) (_ *ledger.Budget, err error) {
 	row := b.budgetRow(id)
-	err := row.Load(b.tx, cell.Serializable, func(raw []byte) (*ledger.Budget, error) {
+	if row.Loaded() {
+		return row.Value, nil
+	}
+
+	b.PrefetchBudget(id)
+	if row.final, err = schema.AwaitCutoff(b.readCutoff(id.Tenant)); err != nil {
+		return nil, err
+	}
+	err = row.Load(b.tx, cell.Serializable, func(raw []byte) (*ledger.Budget, error) {
 		budget, err := schema.DecodeBudget(id, raw)
 		if err != nil {
 			return nil, schema.Corrupt("budget "+id.String(), err)
 		}
 		return budget, nil
 	})
+	row.stored = row.Value
 	return row.Value, err
 }
 
@@ -157,9 +174,10 @@ func (b *Books) Peek(id ledger.BucketID) (seq uint64, err error) {
 }
 
 func (b *Books) load(id ledger.BucketID, level cell.Isolation) (*Bucket, error) {
-	budget, err := b.Budget(id.Budget)
-	if row := b.budgetRow(id.Budget); err == nil && row.all != nil {
-		err = b.readBuckets(row)
+	_, err := b.Budget(id.Budget)
+	budget := b.budgetRow(id.Budget)
+	if err == nil && budget.all != nil {
+		err = b.readBuckets(budget)
 	}
 	if err != nil {
 		return nil, err
@@ -259,7 +277,7 @@ func (b *Books) readBuckets(budget *budgetRow) error {
 			return err
 		}
 		k.Fill(bucket, cell.Snapshot)
-		k.setMinTimestamp(budget.Value, b.now)
+		k.setMinTimestamp(budget, b.now)
 	}
 	budget.allLoaded = true
 	return nil

@@ -129,6 +129,7 @@ func (b *Books) newBuckets(budget *ledger.Budget) error {
 	for i := range budget.Epoch.Buckets {
 		k := b.bucketRow(ledger.BucketID{Budget: budget.ID, Index: i})
 		k.Fill(k.Value, cell.Serializable)
+		k.setMinTimestamp(row, b.now)
 		if i > 0 { // bucket 0 is written by Flush, because it gets the CREATE entry
 			b.tx.Set(k.Key, schema.EncodeBucket(&k.Value))
 		}

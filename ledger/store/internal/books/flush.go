@@ -2,11 +2,8 @@ package books
 
 import (
 	"slices"
-	"time"
 
-	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -30,6 +27,9 @@ func (b *Books) HasEntries() bool { return len(b.modified) > 0 }
 func (b *Books) Flush(incarnation, format uint64) (written []BlockRef) {
 	for _, row := range b.budgets {
 		row.Flush(b.tx, schema.EncodeBudget)
+		if row.Dirty && format >= schema.Format5 {
+			b.keys.Catalog(b.tx, row.stored, row.Value)
+		}
 	}
 	for _, g := range b.due {
 		b.tx.Set(b.keys.Expiry(g.due, g.bucket, g.seq, 0), schema.EncodeExpiry(g.items))
@@ -125,39 +125,4 @@ func (b *Books) Events() (all []event.Event, err error) {
 		}
 	}
 	return all, nil
-}
-
-// setMinTimestamp saves the time of a bucket's last block in k.last, and sets the bucket's time to the earliest
-// timestamp that the next block may have. budget may be nil.
-func (k *Bucket) setMinTimestamp(budget *ledger.Budget, now time.Time) {
-	k.last = k.Value.Time
-	var created, final time.Time
-	if budget != nil {
-		created, final = budget.Created, budget.Final
-	}
-	// If the last block is far ahead of this node's clock, assume that the node that wrote the block had a wrong clock,
-	// and ignore the block's time. The exception is when this node's clock shows a time before the budget was created,
-	// which suggests that this node's clock is the wrong one.
-	if k.last.Sub(now) > db.MaxClockLead && !now.Before(created) {
-		k.Value.Time = now
-	}
-	if !final.IsZero() && final.Sub(now) <= db.MaxFinalLead {
-		k.Value.Time = ledger.Later(k.Value.Time, final.Add(time.Millisecond))
-	}
-}
-
-// commitTimestamp returns the timestamp for the transaction's blocks. They all share one timestamp, so that a cutoff
-// cannot split a move. It starts at the batch's time and moves forward to the last block of each modified bucket, in
-// steps of at most db.MaxClockLead. A block that is further ahead is ignored.
-func (b *Books) commitTimestamp() time.Time {
-	at := b.now
-	for _, k := range b.modified {
-		at = ledger.Later(at, k.Value.Time)
-	}
-	for i := 0; i < len(b.modified); i++ {
-		if lead := b.modified[i].last.Sub(at); lead > 0 && lead <= db.MaxClockLead {
-			at, i = b.modified[i].last, -1 // restart, since other buckets may be slightly ahead of the new time
-		}
-	}
-	return at
 }
