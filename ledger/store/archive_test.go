@@ -411,7 +411,7 @@ func TestArchiveFollowsModel(t *testing.T) {
 				m.left[order] = rows[0] != nil && rows[0].Archive != 0
 			}
 			m.check(rt)
-			rep, err := s.Auditor().Audit(t.Context(), nil)
+			rep, err := auditBothWays(t, s.Auditor())
 			if err != nil || !rep.OK() {
 				rt.Fatalf("audit: %v\n%s", err, storetest.Failures(rep))
 			}

@@ -77,7 +77,7 @@ func TestAuditFindsLostTail(t *testing.T) {
 			t.Parallel()
 			b, id := tailed(t)
 			tc.plant(b, id)
-			rep, err := b.Auditor().Audit(context.Background(), nil)
+			rep, err := auditBothWays(t, b.Auditor())
 			if err != nil {
 				t.Fatal(storetest.Causes(err))
 			}

@@ -318,7 +318,7 @@ func TestAuditFindsPlantedCorruption(t *testing.T) {
 			b := newBench(t)
 			story(b)
 			tc.plant(b)
-			rep, err := b.Auditor().Audit(context.Background(), nil)
+			rep, err := auditBothWays(t, b.Auditor())
 			if err != nil {
 				t.Fatal(storetest.Causes(err))
 			}
@@ -425,11 +425,15 @@ func (b *bench) auditsWhile(audits int, round func(worker, i int)) {
 			}
 		})
 	}
-	for range audits {
+	for i := range audits {
 		for len(rounds) < cap(rounds) {
 			rounds <- struct{}{}
 		}
-		rep, err := b.Auditor().Audit(context.Background(), nil)
+		ctx := context.Background()
+		if i%3 == 1 {
+			ctx = inRoundsOf(ctx, 8)
+		}
+		rep, err := b.Auditor().Audit(ctx, nil)
 		if err != nil {
 			b.Error(storetest.Causes(err))
 			break

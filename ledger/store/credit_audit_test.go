@@ -129,7 +129,7 @@ func TestAuditFindsPlantedCreditCorruption(t *testing.T) {
 			b.Must(quoted(reserve("spring", "o", 700)), on(ledger.OpCommit, "o", "", 0), byLine("o", "r1", "A", 2), byLine("o", "r2", "B", 1), on(ledger.OpReinstate, "o", "r2", 0))
 			b.Audit()
 			tc.plant(b)
-			rep, err := b.Auditor().Audit(context.Background(), nil)
+			rep, err := auditBothWays(t, b.Auditor())
 			if err != nil {
 				t.Fatal(storetest.Causes(err))
 			}

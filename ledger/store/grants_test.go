@@ -131,7 +131,7 @@ func TestAuditFindsPlantedGrants(t *testing.T) {
 			}
 			b.Audit()
 			plant(b)
-			rep, err := b.Auditor().Audit(context.Background(), nil)
+			rep, err := auditBothWays(t, b.Auditor())
 			if err != nil {
 				t.Fatal(storetest.Causes(err))
 			}

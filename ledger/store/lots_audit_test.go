@@ -57,7 +57,7 @@ func TestAuditFindsPlantedLots(t *testing.T) {
 			b.Audit()
 
 			plant(b.bench)
-			rep, err := b.Auditor().Audit(t.Context(), nil)
+			rep, err := auditBothWays(t, b.Auditor())
 			if err != nil {
 				t.Fatal(storetest.Causes(err))
 			}

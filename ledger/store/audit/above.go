@@ -36,12 +36,12 @@ func (n *seqRefs) add(seq uint64) bool {
 
 // aboveCutOf returns a bucket's aboveCut, creating it if needed. The parameter k is nil if the bucket was created after
 // the snapshot; the bucket's cut is then 0.
-func (a *audit) aboveCutOf(id ledger.BucketID, k *bucketAudit) *aboveCut {
+func (a *audit) aboveCutOf(id ledger.BucketID, k *bucketRef) *aboveCut {
 	ab := a.above[id]
 	if ab == nil {
 		ab = &aboveCut{bucket: id}
 		if k != nil {
-			ab.cut = k.Seq
+			ab.cut = k.head
 		}
 		a.above[id] = ab
 		a.aboveList = append(a.aboveList, ab)
@@ -50,20 +50,30 @@ func (a *audit) aboveCutOf(id ledger.BucketID, k *bucketAudit) *aboveCut {
 }
 
 // pointerAbove records an outbox pointer to a block above the cut.
-func (a *audit) pointerAbove(id ledger.BucketID, k *bucketAudit, first uint64) {
+func (a *audit) pointerAbove(id ledger.BucketID, k *bucketRef, first uint64) {
 	if !a.exact {
 		a.aboveCutOf(id, k).pointers.add(first)
 	}
 }
 
 // receiptAbove records a receipt for an entry above the cut.
-func (a *audit) receiptAbove(id ledger.BucketID, k *bucketAudit, order ledger.OrderKey, en *ledger.Entry) {
+func (a *audit) receiptAbove(id ledger.BucketID, k *bucketRef, order ledger.OrderKey, en *ledger.Entry) {
 	if a.exact {
 		return
 	}
 	if ab := a.aboveCutOf(id, k); ab.receipts.add(en.Seq) {
 		ab.order, ab.attempt = order, en.Attempt
 	}
+}
+
+// maxAbove is the number of buckets whose references above the cut are collected before they are checked.
+const maxAbove = 1 << 14
+
+func (a *audit) checkAboveIfFull(ctx context.Context) error {
+	if len(a.aboveList) < maxAbove {
+		return nil
+	}
+	return a.checkAbove(ctx)
 }
 
 // checkAbove rereads each bucket that is referenced above its cut and checks that the bucket's ledger contains the
@@ -83,7 +93,7 @@ func (a *audit) checkAbove(ctx context.Context) error {
 		a.count(1, checkOutbox, checkTransition)
 		current := buckets[i]
 		if current.unreadable {
-			if a.buckets[ab.bucket] != nil { // a bucket that was already unreadable was reported by readSnapshot
+			if a.cuts[a.bucketHash(ab.bucket)] != nil { // a bucket that was already unreadable was reported with its page
 				a.report(checkReadable, "bucket %s of tenant %s became unreadable during the audit", ab.bucket, ab.bucket.Budget.Tenant)
 			}
 			continue
@@ -110,6 +120,9 @@ func (a *audit) checkAbove(ctx context.Context) error {
 			}
 		}
 	}
+
+	clear(a.above)
+	a.aboveList = nil
 	return nil
 }
 

@@ -21,16 +21,16 @@ func (a *audit) visitAdjustEntry(k *bucketAudit, e *schema.RawEntry) {
 	if e.Delta != (ledger.Balances{Available: -e.Delta.Reserved, Reserved: e.Delta.Reserved}) {
 		a.report(checkTransition, "entry %d of bucket %s is an ADJUST with a change of %s", e.Seq, k.ID, formatBalances(e.Delta))
 	}
-	a.matchAdjustment(left, k, key, e.Attempt, e.Seq, e.EventSeq)
+	a.matchAdjustment(left, &k.bucketRef, key, e.Attempt, e.Seq, e.EventSeq)
 	if e.RefersTo != 0 {
-		a.matchAdjustment(right, k, key, e.Attempt, e.RefersTo, e.EventSeq-1)
+		a.matchAdjustment(right, &k.bucketRef, key, e.Attempt, e.RefersTo, e.EventSeq-1)
 	}
-	a.sumAdjustment(k, key, e.Attempt, e.Delta.Reserved)
+	a.sumAdjustment(&k.bucketRef, key, e.Attempt, e.Delta.Reserved)
 }
 
 // matchAdjustment adds an ADJUST entry (left side), or a reference to one (right side), to the transitions matcher.
-func (a *audit) matchAdjustment(s side, k *bucketAudit, key ledger.OrderKey, attempt uint32, seq uint64, event uint32) {
-	if seq <= k.begin.Seq || len(k.damaged) > 0 {
+func (a *audit) matchAdjustment(s side, k *bucketRef, key ledger.OrderKey, attempt uint32, seq uint64, event uint32) {
+	if seq <= k.archived || len(k.damaged) > 0 {
 		return
 	}
 	fp := a.fp.start('J').num(k.hash).num(seq).str(key.Order).str(key.Benefit).num(uint64(attempt)).num(uint64(event)).sum()
@@ -39,13 +39,13 @@ func (a *audit) matchAdjustment(s side, k *bucketAudit, key ledger.OrderKey, att
 		if s == right {
 			problem = "is missing or different"
 		}
-		a.transitions.keep(s, fp, matchItem{text: fmt.Sprintf("entry %d of bucket %s (ADJUST of %s, attempt %d, event %d) %s", seq, k.ID, key, attempt, event, problem)})
+		a.transitions.keep(s, fp, matchItem{text: fmt.Sprintf("entry %d of bucket %s (ADJUST of %s, attempt %d, event %d) %s", seq, k.id, key, attempt, event, problem)})
 	}
 }
 
 // sumAdjustment adds amount times the attempt's fingerprint to k.adjusted. Entries add their amounts and receipts
 // subtract theirs, so the sum ends at zero if they agree.
-func (a *audit) sumAdjustment(k *bucketAudit, key ledger.OrderKey, attempt uint32, amount int64) {
+func (a *audit) sumAdjustment(k *bucketRef, key ledger.OrderKey, attempt uint32, amount int64) {
 	if !a.exact {
 		k.adjusted.addTimes(a.fp.start('j').str(key.Order).str(key.Benefit).num(uint64(attempt)).sum(), amount)
 	}
@@ -54,7 +54,7 @@ func (a *audit) sumAdjustment(k *bucketAudit, key ledger.OrderKey, attempt uint3
 // compareAdjustments checks that a bucket's ADJUST entries and their receipts add up to the same amounts. It skips
 // buckets with archived or damaged entries.
 func (a *audit) compareAdjustments(k *bucketAudit) {
-	if k.adjusted != (fingerprint{}) && k.begin.Seq == 0 && len(k.damaged) == 0 {
+	if k.adjusted != (fingerprint{}) && k.isComplete() {
 		a.report(checkTransition, "the ADJUST entries of bucket %s do not add up to the changes that the receipts of their reservations record", k.ID)
 	}
 }
@@ -62,15 +62,15 @@ func (a *audit) compareAdjustments(k *bucketAudit) {
 // rewindAdjustments handles a cart that changed during the audit, so that one receipt covers entries both before and
 // after the bucket's cut. It follows the chain of entries back to the cut and replaces the receipt in steps with a
 // copy that covers only the entries in the snapshot.
-func (a *audit) rewindAdjustments(ctx context.Context, k *bucketAudit, steps []step) error {
+func (a *audit) rewindAdjustments(ctx context.Context, k *bucketRef, steps []step) error {
 	for i := range steps {
 		st := &steps[i]
-		if k == nil || st.entry.Seq <= k.Seq || st.receipt.Adjustment == nil {
+		if k == nil || st.entry.Seq <= k.head || st.receipt.Adjustment == nil {
 			continue
 		}
 		rc, adj, en := *st.receipt, *st.receipt.Adjustment, st.entry
-		for en.Seq > k.Seq && adj.Entries > 1 {
-			newer := &views.Entry{Bucket: k.ID, Entry: ledger.Entry{Seq: en.Seq}}
+		for en.Seq > k.head && adj.Entries > 1 {
+			newer := &views.Entry{Bucket: k.id, Entry: ledger.Entry{Seq: en.Seq}}
 			err := a.s.db.Read(ctx, func(r kv.Reader) error { return a.s.EntriesAt(r, []*views.Entry{newer}) })
 			if schema.IsCorrupt(err) {
 				return nil // checkAbove reports the missing entry
@@ -81,7 +81,7 @@ func (a *audit) rewindAdjustments(ctx context.Context, k *bucketAudit, steps []s
 			en.Seq, en.Delta.Reserved, rc.Outcome.Held = newer.RefersTo, en.Delta.Reserved-newer.Delta.Reserved, rc.Outcome.Held-newer.Delta.Reserved
 			adj.Entries, adj.Event = adj.Entries-1, adj.Event-1
 		}
-		if en.Seq <= k.Seq {
+		if en.Seq <= k.head {
 			k.grantsUnknown = k.grantsUnknown || len(rc.Grants) > 0
 			st.later, rc.Adjustment = st.receipt.Adjustment.Entries-adj.Entries, &adj
 			st.receipt, st.entry = &rc, en
@@ -92,7 +92,7 @@ func (a *audit) rewindAdjustments(ctx context.Context, k *bucketAudit, steps []s
 
 // visitAdjustStep records a receipt for one or more ADJUST entries in the snapshot, so that it can be matched with
 // them.
-func (a *audit) visitAdjustStep(res *ledger.Reservation, k *bucketAudit, st *step, cut *rowCut) {
+func (a *audit) visitAdjustStep(res *ledger.Reservation, k *bucketRef, st *step, cut *rowCut) {
 	adj := st.receipt.Adjustment
 	cut.events, cut.newer = cut.events+st.later, cut.newer+st.later
 	cut.adjusted = append(cut.adjusted, adj)

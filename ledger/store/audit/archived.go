@@ -61,11 +61,10 @@ func (s *Auditor) pauseArchiver(ctx context.Context) (resume func() error, err e
 	}, nil
 }
 
-// decodeLedgerStarts waits for a budget's Begin rows and returns them by bucket index.
-func (s *Auditor) decodeLedgerStarts(read kv.Rows) (map[uint16]schema.Begin, error) {
-	rows, _, err := read.Wait()
-	if err != nil || len(rows) == 0 {
-		return nil, err
+// decodeLedgerStarts decodes a budget's Begin rows and returns them by bucket index.
+func (s *Auditor) decodeLedgerStarts(rows []kv.KeyValue) (map[uint16]schema.Begin, error) {
+	if len(rows) == 0 {
+		return nil, nil
 	}
 	out := make(map[uint16]schema.Begin, len(rows))
 	for _, row := range rows {
@@ -117,11 +116,23 @@ func (a *audit) readArchive(ctx context.Context) error {
 		a.report(checkReadable, "%v: %v", err, schema.Unwrapped(err))
 		return nil
 	}
-	a.count(uint64(len(a.sortedBuckets)), checkArchive)
-	for _, k := range a.sortedBuckets {
-		if c := lastCut[k.ID]; c.To != k.begin.Seq || c.After != k.begin.Point {
-			a.report(checkArchive, "the ledger of bucket %s begins after entry %d, but its last archive file ends with entry %d or has different balances or a different hash", k.ID, k.begin.Seq, c.To)
+	a.count(a.rep.Buckets, checkArchive)
+	if err != nil {
+		return err
+	}
+
+	const differs = "the ledger of bucket %s begins after entry %d, but its last archive file ends with entry %d or has different balances or a different hash"
+	err = a.scan(ctx, "archive", a.s.keys.BeginPrefix().All(), func(row kv.KeyValue) error {
+		id, _ := a.s.keys.ReadBegin(row.Key) // the budget's page has reported an unreadable row
+		begin, _ := schema.DecodeBegin(row.Value)
+		if c := lastCut[id]; c.To != begin.Seq || c.After != begin.Point {
+			a.report(checkArchive, differs, id, begin.Seq, c.To)
 		}
+		delete(lastCut, id)
+		return nil
+	})
+	for id, c := range lastCut {
+		a.report(checkArchive, differs, id, 0, c.To)
 	}
 	return err
 }

@@ -5,10 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
-	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/internal/lots"
+	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -122,10 +121,15 @@ type audit struct {
 	// during such a pass.
 	exact bool
 
-	budgets       map[ledger.BudgetID]*budgetAudit
-	buckets       map[ledger.BucketID]*bucketAudit
-	sortedBuckets []*bucketAudit // in key order
-	existsCache   map[string]bool
+	*round
+	pages    int32  // the pages of budgets read so far
+	replayed uint64 // the entries replayed in all passes
+
+	// dismissed holds the integrity cases that operators have closed, and damaged the entries that these excuse.
+	dismissed map[caseID][]casefile.Case
+	damaged   map[ledger.BucketID][]span
+
+	existsCache map[string]bool
 	// above and aboveList hold the references above each bucket's cut; aboveList is in discovery order.
 	above     map[ledger.BucketID]*aboveCut
 	aboveList []*aboveCut
@@ -136,78 +140,18 @@ type audit struct {
 	row      ledger.Reservation
 	steps    []step
 	entries  []snapshotEntry
-	// The matchers pair entries with receipts (transitions), the event numbers of entries with those of reservations
-	// (events), the two ends of each move (moves), and blocks with outbox pointers (pointers). The ledger is always
-	// the left side.
-	transitions, events, moves, pointers matcher
+	ref      bucketRef
+
+	// moves pairs the two ends of each move. crossings holds those between budgets that it has yet to get.
+	moves     matcher
+	crossings []moveEnd
 
 	open  openHolds       // holds that have yet to be looked up in the expiry index
 	cases map[caseID]bool // attempts that should have a case; true once the case is found
-	// hasArchive is set if any budget has archived entries. archived counts the archived reservations.
-	hasArchive bool
-	archived   uint64
+	// archived counts the archived reservations.
+	archived uint64
 	// limits compares limit counters with the usage of reservations.
 	limits limitSums
-}
-
-// budgetAudit holds a budget's snapshot and the state accumulated while auditing it.
-type budgetAudit struct {
-	ledger.Budget
-	// page is the number of the transaction that read the budget. Budgets with equal numbers were read together.
-	page  int
-	state ledger.BudgetState // derived from the entries
-	// until is the time before which all entries are archived, or zero if none is.
-	until          time.Time
-	created        uint64       // number of CREATE entries
-	initialBuckets int          // bucket count at creation
-	moved          int64        // sum of the moves within the budget
-	epoch          ledger.Epoch // derived from the entries
-	// resharded holds the keys of the RESHARD entries, which moves may reference.
-	resharded map[string]bool
-	// changes lists the entries that changed the budget's definition or state. changeKeys lists the idempotency keys
-	// of the same changes according to the budget's row and receipts. maxOverCommit is the largest over-commit that
-	// the policy ever allowed.
-	changes       []change
-	changeKeys    []string
-	maxOverCommit ledger.OverCommit
-	// settledIntoDebt is set if the policy ever had SettleIntoDebt.
-	settledIntoDebt bool
-	// commandEntries sums the fingerprints of budget command entries; commandReceipts sums those of their receipts.
-	commandEntries, commandReceipts fingerprint
-	// damaged is set if entries are known to be missing or altered, which disables the budget-wide checks.
-	damaged bool
-}
-
-// bucketAudit holds a bucket's snapshot and the state accumulated while auditing it. The bucket's cut is its last
-// entry in the snapshot; newer entries are not audited.
-type bucketAudit struct {
-	ledger.Bucket
-	budget    *budgetAudit
-	hash      uint64       // bucketHash of the ID
-	begin     schema.Begin // where the ledger starts in the store, after any archived entries
-	blockTime int64        // timestamp of the block being replayed
-	// legs sums the held, committed and reversed amounts of the bucket's reservations as of the snapshot.
-	legs ledger.Balances
-	// adjusted is the fingerprint sum of the ADJUST entries minus the fingerprint sum of their receipts. It must end
-	// at zero. grantsUnknown is set if the grants' totals at the cut cannot be determined, because a cart that used
-	// the grants changed during the audit.
-	adjusted      fingerprint
-	grantsUnknown bool
-	// grants holds a wallet's grant totals as of the cut, by sequence number.
-	grants map[uint64]*grantSum
-	// allocated is the tally of a wallet's lots, debts and allocations, and queued holds the lots in its queue.
-	allocated fingerprint
-	queued    []lots.Lot
-	// overdrawn holds, by sequence number, the entries that exceed the overdraft. An entry is removed if its receipt
-	// shows that grants paid for it.
-	overdrawn map[uint64]overdrawn
-	// rolledOver is the sum of the ROLLOVER entries, which come in pairs that cancel out.
-	rolledOver int64
-	// lastPointer is the block referenced by the most recent outbox pointer. trimmed is the last block whose pointer
-	// was trimmed before the audit. Both identify a block by the sequence number of its first entry.
-	lastPointer, trimmed uint64
-	// damaged lists the entries that an operator acknowledged as missing or altered.
-	damaged []span
 }
 
 // Audit checks every invariant across all tenants and budgets. The store may be in use. If progress is not nil, it
@@ -224,13 +168,15 @@ func (s *Auditor) Audit(ctx context.Context, progress func(phase string, done ui
 		}
 	}()
 	ctx = kv.WithPriority(ctx, kv.PriorityBatch) // set after pauseArchiver, so that renewals of the pause are not delayed
-	for _, phase := range []func(context.Context) error{
-		a.readSnapshot, a.readArchive, a.readOrphans, a.readTrimmed, a.readLedger, a.readReservations, a.checkLots, a.listQueuedGrants, a.checkGrants, a.readLimits, a.checkHolds, a.readReceipts, a.readOutbox, a.readCases, a.readAllocations, a.readJobs, a.readFacts, a.readPayments, a.readSagas, a.readOrders, a.readCodes, a.readApprovals, a.readRegions, a.readChanged, a.checkAbove, a.readSinks, a.compare,
-	} {
-		if err := phase(ctx); err != nil {
-			return nil, err
-		}
+
+	err = runPhases(ctx,
+		a.readDismissed, a.runRounds, a.compareMoves, a.readArchive, a.readLimits, a.checkHolds, a.readCases, a.readAllocations, a.readJobs,
+		a.readFacts, a.readPayments, a.readSagas, a.readOrders, a.readCodes, a.readApprovals, a.readRegions, a.readChanged, a.readSinks,
+	)
+	if err != nil {
+		return nil, err
 	}
+
 	a.rep.Checks = a.checks[:]
 	return &a.rep, nil
 }
@@ -238,7 +184,7 @@ func (s *Auditor) Audit(ctx context.Context, progress func(phase string, done ui
 func (s *Auditor) newAudit(progress func(string, uint64)) *audit {
 	a := &audit{
 		s: s, progress: progress,
-		budgets: map[ledger.BudgetID]*budgetAudit{}, buckets: map[ledger.BucketID]*bucketAudit{},
+		dismissed: map[caseID][]casefile.Case{}, damaged: map[ledger.BucketID][]span{},
 		interned: schema.Names{}, existsCache: map[string]bool{}, cases: map[caseID]bool{}, above: map[ledger.BucketID]*aboveCut{},
 	}
 	if a.progress == nil {
@@ -277,6 +223,22 @@ func (a *audit) count(n uint64, checks ...checkID) {
 	for _, c := range checks {
 		a.checks[c].Checked += n
 	}
+}
+
+// scan visits each row of a range outside any transaction, and reports its progress as phase.
+func (a *audit) scan(ctx context.Context, phase string, rng kv.Range, visit func(kv.KeyValue) error) error {
+	var done uint64
+	return a.s.db.Scan(ctx, rng, func(rows []kv.KeyValue) error {
+		for _, row := range rows {
+			if err := visit(row); err != nil {
+				return err
+			}
+		}
+
+		done += uint64(len(rows))
+		a.progress(phase, done)
+		return nil
+	})
 }
 
 // exists reports whether a row exists now, and caches the result. It is used for rows that are absent from the

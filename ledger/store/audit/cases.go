@@ -16,7 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// caseID identifies an attempt's case.
+// caseID identifies the subject of a case.
 type caseID struct{ tenant, subject string }
 
 // maxCases limits the number of attempts that are compared with their cases.
@@ -25,6 +25,12 @@ const maxCases = 1 << 18
 func (a *audit) expectCase(k ledger.OrderKey, attempt uint32) {
 	if len(a.cases) < maxCases {
 		a.cases[caseID{k.Tenant, casefile.SubjectOf(k, attempt)}] = false
+	}
+}
+
+func (a *audit) foundCase(id caseID) {
+	if _, expected := a.cases[id]; expected {
+		a.cases[id] = true
 	}
 }
 
@@ -53,7 +59,7 @@ func (a *audit) visitLegacyCase(_ kv.Reader, row kv.KeyValue, f *findings) (bool
 	k, attempt, _, ok := a.s.keys.ReadLegacyCase(row.Key)
 	if ok {
 		f.checked(checkReadable)
-		a.cases[caseID{k.Tenant, casefile.SubjectOf(k, attempt)}] = true
+		a.foundCase(caseID{k.Tenant, casefile.SubjectOf(k, attempt)})
 	}
 	return ok, nil
 }
@@ -61,7 +67,7 @@ func (a *audit) visitLegacyCase(_ kv.Reader, row kv.KeyValue, f *findings) (bool
 // visitCase checks that the subject of an open case exists.
 func (a *audit) visitCase(r kv.Reader, c *casefile.Case, f *findings) error {
 	if c.Kind == casefile.LateCommit || c.Kind == casefile.UnpaidWork {
-		a.cases[caseID{c.Tenant, c.Subject}] = true
+		a.foundCase(caseID{c.Tenant, c.Subject})
 	}
 	if c.State != casefile.Open {
 		return nil

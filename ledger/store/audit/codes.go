@@ -12,28 +12,30 @@ import (
 
 // readCodes checks coupon codes and their batches against their indexes, and recounts stock and claims.
 func (a *audit) readCodes(ctx context.Context) error {
-	err := tableAudit[coupon.Code]{
-		Table: schema.Codes, phase: "codes", check: checkCodes, valid: (*coupon.Code).Check, related: a.visitCode,
+	sums := &codeSums{audit: a, table: tableAudit[coupon.Code]{
+		Table: schema.Codes, keys: a.s.keys, check: checkCodes, valid: (*coupon.Code).Check, related: a.visitCode,
 		state: func(c *coupon.Code) fmt.Stringer { return c.State },
-	}.run(ctx, a)
-	if err != nil {
+	}}
+	if err := runPhases(ctx, sums.read, sums.examineCodes, sums.examineCounters); err != nil {
 		return err
 	}
-	err = tableAudit[coupon.Batch]{
+
+	return tableAudit[coupon.Batch]{
 		Table: schema.CodeBatches, phase: "codes", check: checkCodes, valid: (*coupon.Batch).Check,
 		state:   func(b *coupon.Batch) fmt.Stringer { return b.State },
 		related: func(kv.Reader, *coupon.Batch, *findings) error { return nil },
 	}.run(ctx, a)
-	if err != nil {
-		return err
-	}
+}
+
+// checkCodeCounters recounts the wanted counters of all tenants.
+func (a *audit) checkCodeCounters(ctx context.Context, wanted func(*coupon.Code) bool) error {
 	tenants, err := a.tenantsIn(ctx, schema.TableCode)
 	for i := 0; i < len(tenants) && err == nil; i++ {
 		// An update can return a code to an earlier state while another leaves it, which misleads one count.
 		differs := false
-		err = a.recountCodes(ctx, tenants[i], func(checkID, string, ...any) { differs = true })
+		err = a.recountCodes(ctx, tenants[i], wanted, func(checkID, string, ...any) { differs = true })
 		if differs && err == nil {
-			err = a.recountCodes(ctx, tenants[i], a.report)
+			err = a.recountCodes(ctx, tenants[i], wanted, a.report)
 		}
 	}
 	return err
@@ -71,15 +73,15 @@ func (a *audit) visitCode(r kv.Reader, c *coupon.Code, f *findings) error {
 
 // recountCodes compares a tenant's counters with its codes. The codes do not fit in one transaction, so it reads the
 // counters before and after the scan and skips the counters that changed in between.
-func (a *audit) recountCodes(ctx context.Context, tenant string, report func(checkID, string, ...any)) error {
+func (a *audit) recountCodes(ctx context.Context, tenant string, wanted func(*coupon.Code) bool, report func(checkID, string, ...any)) error {
 	withRows, reread := newRecount(a.s), newRecount(a.s)
 	unreadable := false
 	scan := func(c *recount, prefixes ...schema.Key) error {
 		count := rowCounterFor(c, schema.Codes)
 		for _, prefix := range prefixes {
-			err := a.s.db.Scan(ctx, prefix.All(), func(rows []kv.KeyValue) error {
-				for _, row := range rows {
-					unreadable = count(row) != nil || unreadable // tableAudit has reported the unreadable row
+			err := a.scan(ctx, "codes", prefix.All(), func(row kv.KeyValue) error {
+				if code, _ := a.s.parseCodeRow(row); code == nil || wanted(code) {
+					unreadable = count(row) != nil || unreadable // examineCodes has reported the unreadable row
 				}
 				return nil
 			})
@@ -127,7 +129,7 @@ func (a *audit) compareCodeCounters(withRows, reread *recount, report func(check
 		if x == schema.CodesInState {
 			what = c.State.String()
 		}
-		if a.count(1, checkCounters); withRows.stored[key] != withRows.actual[key] {
+		if withRows.stored[key] != withRows.actual[key] {
 			report(checkCounters, "budget %s of tenant %s counts %d codes that are %s, and has %d", c.Budget, c.Budget.Tenant, withRows.stored[key], what, withRows.actual[key])
 		}
 	}

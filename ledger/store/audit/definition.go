@@ -7,6 +7,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
@@ -17,14 +18,41 @@ type change struct {
 	key  string
 }
 
+// checkDefinitions checks the definitions of a page of budgets, which share the reads of their latest changes.
+func (a *audit) checkDefinitions(ctx context.Context, budgets []*budgetAudit) error {
+	if a.exact {
+		return nil
+	}
+
+	var changed []*budgetAudit
+	for _, b := range budgets {
+		if b.Changed != "" {
+			changed = append(changed, b)
+		} else if err := a.checkDefinition(ctx, b, nil); err != nil {
+			return err
+		}
+	}
+
+	latest, err := db.ReadEach(ctx, a.s.db, changed, rowsPerTx, func(r kv.Reader, b *budgetAudit) ([]views.Changed, error) {
+		changes, err := a.s.ChangeReceipts(r, b.ID.Tenant, b.Changed, views.ChangesPerTx)
+		if schema.IsCorrupt(err) {
+			return nil, nil // checkDefinition reads them again, and reports it
+		}
+		return changes, err
+	})
+	for i := 0; i < len(changed) && err == nil; i++ {
+		err = a.checkDefinition(ctx, changed[i], latest[i])
+	}
+	return err
+}
+
 // checkDefinition replays a budget's definition from its stored Create command through the receipts of all later
 // changes, and compares the result with the budget's row. The changes and the bucket count are compared with the
-// ledger later, by checkBudgets.
-func (a *audit) checkDefinition(ctx context.Context, b *ledger.Budget) error {
+// ledger later, by checkBudget.
+func (a *audit) checkDefinition(ctx context.Context, b *budgetAudit, latest []views.Changed) error {
 	a.count(1, checkDefinition)
-	ba := a.budgets[b.ID]
-	ba.maxOverCommit = b.FirstOverCommit()
-	changes, err := a.changesOf(ctx, b)
+	b.maxOverCommit = b.FirstOverCommit()
+	changes, err := a.changesOf(ctx, b, latest)
 	if schema.IsCorrupt(err) {
 		a.report(checkDefinition, "the change history of budget %s of tenant %s cannot be read: %v: %v", b.ID, b.ID.Tenant, err, schema.Unwrapped(err))
 		return nil
@@ -36,7 +64,7 @@ func (a *audit) checkDefinition(ctx context.Context, b *ledger.Budget) error {
 		a.report(checkDefinition, "budget %s of tenant %s has version %d but %d recorded changes", b.ID, b.ID.Tenant, b.Version, len(changes))
 	}
 	texts := b.FirstTexts() // the budget's updatable fields as strings, starting with their values at creation
-	ba.settledIntoDebt = settlesIntoDebt(texts)
+	b.settledIntoDebt = settlesIntoDebt(texts)
 	for _, c := range slices.Backward(changes) {
 		requested, ok := c.RequestedTexts(texts)
 		texts = c.Texts()
@@ -44,9 +72,9 @@ func (a *audit) checkDefinition(ctx context.Context, b *ledger.Budget) error {
 			a.report(checkDefinition, "the %s of budget %s of tenant %s with key %s resulted in %q, which does not match its request", c.Op, b.ID, b.ID.Tenant, c.Key, texts)
 		}
 		over := c.Policy.OverCommit
-		ba.maxOverCommit = ledger.OverCommit{Percent: max(ba.maxOverCommit.Percent, over.Percent), Amount: max(ba.maxOverCommit.Amount, over.Amount)}
-		ba.settledIntoDebt = ba.settledIntoDebt || c.Policy.SettleIntoDebt
-		ba.changeKeys = append(ba.changeKeys, c.Key)
+		b.maxOverCommit = ledger.OverCommit{Percent: max(b.maxOverCommit.Percent, over.Percent), Amount: max(b.maxOverCommit.Amount, over.Amount)}
+		b.settledIntoDebt = b.settledIntoDebt || c.Policy.SettleIntoDebt
+		b.changeKeys = append(b.changeKeys, c.Key)
 	}
 	if err := b.CheckDefinition(texts); err != nil {
 		a.report(checkDefinition, "in the row of budget %s of tenant %s: %v", b.ID, b.ID.Tenant, err)
@@ -60,14 +88,20 @@ func settlesIntoDebt(texts []string) bool {
 	return i < len(texts) && texts[i] == "true"
 }
 
-// changesOf reads the receipts of a budget's changes, newest first. Each change has an entry in the first bucket, so
+// changesOf completes the receipts of a budget's changes, newest first. Each change has an entry in the first bucket, so
 // that bucket's entry count bounds the loop.
-func (a *audit) changesOf(ctx context.Context, b *ledger.Budget) (all []views.Changed, err error) {
+func (a *audit) changesOf(ctx context.Context, b *budgetAudit, all []views.Changed) ([]views.Changed, error) {
 	limit := 0
-	if first := a.buckets[ledger.BucketID{Budget: b.ID}]; first != nil {
+	if first := b.bucket(0); first != nil {
 		limit = int(first.Seq)
 	}
-	for key := b.Changed; key != "" && len(all) <= limit; key = all[len(all)-1].Previous {
+
+	key := b.Changed
+	if len(all) > 0 {
+		key = all[len(all)-1].Previous
+	}
+
+	for ; key != "" && len(all) <= limit; key = all[len(all)-1].Previous {
 		var page []views.Changed
 		err := a.s.db.Read(ctx, func(r kv.Reader) (err error) {
 			page, err = a.s.ChangeReceipts(r, b.ID.Tenant, key, views.ChangesPerTx)

@@ -9,17 +9,23 @@
 //
 // # How an audit works
 //
-// An audit reads the whole store without locks while commands continue. Its results are exact because of the order in
-// which it reads:
+// An audit reads the whole store without locks while commands continue. It takes the budgets in rounds, each a key
+// range of up to cutsPerRound buckets. Its results are exact because of the order in which a round reads:
 //
-//  1. Budgets and bucket rows, a few budgets per transaction. Each bucket row defines the bucket's cut, the point up to
-//     which it is audited: its balances, last sequence number and last block hash.
-//  2. The blocks up to each cut, which are immutable.
-//  3. Reservations. Receipts are append-only, so a row has the receipt of every entry up to the cut.
+//  1. A page of budgets with their bucket rows, in one transaction. Each row defines its bucket's cut, the point up to
+//     which it is audited. The page's blocks, which are immutable, and its lots follow in key order. Only a small
+//     record of each bucket outlives the page; see cut.
+//  2. Reservations. Receipts are append-only, so a row has the receipt of every entry up to the cut.
 //     Newer receipts are recognized by their sequence numbers.
-//  4. Budget receipts, the outbox, cases, allocations and the expiry index, in the same way.
-//  5. Tasks, facts and payments, each in one transaction with its related rows.
-//  6. Buckets that are referenced above their cuts, a second time.
+//  3. Budget receipts and the outbox, in the same way.
+//  4. Buckets that are referenced above their cuts, a second time.
+//  5. Buckets whose sums have not cancelled out, a second time and in detail; see findSuspects.
+//
+// Sums alone cannot replace the cuts: only its bucket's cut tells whether a receipt counts, and only the bucket's
+// previous pointer whether the outbox is in order. Sorting those rows by bucket would need disk space, which the nodes
+// of a cluster do not have.
+//
+// After the rounds, tasks, facts, payments and the like are read in one transaction with their related rows.
 //
 // Entries and receipts, blocks and pointers, and the two ends of each move are compared as sets, using sharded sums
 // of 128-bit fingerprints, so memory use is constant. If a shard's sums differ, an exact pass rereads the same cut

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -41,7 +40,7 @@ func (a *audit) reportOverdrawn(k *bucketAudit, seq uint64, o overdrawn) {
 }
 
 // grantTotals returns a grant's totals, creating them if needed.
-func (k *bucketAudit) grantTotals(seq uint64) *grantSum {
+func (k *bucketRef) grantTotals(seq uint64) *grantSum {
 	if k.grants == nil {
 		k.grants = map[uint64]*grantSum{}
 	}
@@ -99,7 +98,7 @@ func (a *audit) visitMergeMove(k *bucketAudit, e *schema.RawEntry) {
 		k.budget.commandEntries.addTimes(a.commandFingerprint(kind, key), weight)
 	}
 	a.visitGrantEntry(k, e)
-	a.visitMoveEnd(&a.moves, k, e, schema.PlaceHash(a.fp.seeds[0], k.ID.Budget.Tenant, e.Place), 0, 0)
+	a.visitMoveEnd(k, e, schema.PlaceHash(a.fp.seeds[0], k.ID.Budget.Tenant, e.Place), 0, 0)
 }
 
 // validGrantEntry reports whether a wallet-only entry changes the balances as its type allows.
@@ -121,7 +120,7 @@ func validGrantEntry(e *schema.RawEntry) bool {
 }
 
 // applyGrantUsage records the amounts that a receipt drew from or refunded to grants.
-func (k *bucketAudit) applyGrantUsage(rc *ledger.Receipt) {
+func (k *bucketRef) applyGrantUsage(rc *ledger.Receipt) {
 	paid := int64(0)
 	for i := range rc.Grants {
 		g := &rc.Grants[i]
@@ -138,67 +137,109 @@ func (k *bucketAudit) applyGrantUsage(rc *ledger.Receipt) {
 	}
 }
 
-// checkGrants compares each wallet's grants with the amounts granted, spent, refunded and expired.
-func (a *audit) checkGrants(ctx context.Context) error {
-	var liveGrants []walletGrant
-	for _, k := range a.sortedBuckets {
+// screenGrants checks as much of a wallet's grants as is possible without its reservations, and collects their terms.
+func (p *pageAudit) screenGrants(k *bucketAudit) {
+	queueDiffers := k.Lots != nil && k.MergedInto().IsZero() && k.Lots.CheckQueue(k.queued) != nil
+	k.doubted = queueDiffers || len(k.overdrawn) > 0
+	if k.grantsUnknown {
+		return
+	}
+
+	if k.HasQueuedGrants() {
+		k.SetLots(k.Lots.WithQueue(k.queued))
+	}
+	p.count(uint64(len(k.grants)), checkGrants)
+	k.checkLapsed(func(checkID, string, ...any) { k.doubted = true })
+	p.grants = append(p.grants, k.liveGrants()...)
+}
+
+// screenTerms doubts the wallets of the collected grants whose terms seem wrong. A refund may have extended them.
+func (p *pageAudit) screenTerms(ctx context.Context) error {
+	grants := p.grants
+	p.grants = nil
+	return p.checkTerms(ctx, grants, func(g walletGrant, _ string) { g.wallet.doubted = true })
+}
+
+// checkGrants compares the grants of wallets with the amounts granted, spent, refunded and expired.
+func (a *audit) checkGrants(ctx context.Context, buckets []*bucketAudit) error {
+	var live []walletGrant
+	for _, k := range buckets {
 		for _, seq := range slices.Sorted(maps.Keys(k.overdrawn)) {
 			a.reportOverdrawn(k, seq, k.overdrawn[seq])
 		}
-		// Skip buckets without grants, and buckets whose grant totals are incomplete.
-		if k.Grants == nil && k.grants == nil || k.begin.Seq > 0 || len(k.damaged) > 0 || k.grantsUnknown {
-			continue
-		}
-		if k.Lots != nil && !k.MergedInto().IsZero() { // its receipts name the grants of its successor
-			continue
-		}
-		a.count(uint64(len(k.grants)), checkGrants)
-		remaining, lapsed := map[uint64]int64{}, map[uint64]int64{}
-		for i := range k.Grants {
-			remaining[k.Grants[i].Seq] += k.Grants[i].Amount
-			k.grantTotals(k.Grants[i].Seq)
-		}
-		for _, l := range k.Lapsed {
-			if !l.Expires.IsZero() { // a lapsed grant without an expiry was defunded, which is not breakage
-				lapsed[l.Seq] += l.Amount
-			}
-			k.grantTotals(l.Seq)
-		}
-		for seq, sum := range k.grants {
-			if lapsed[seq] > sum.lost && k.Lots == nil {
-				a.report(checkGrants, "grant %d of wallet %s of tenant %s lists %d as lapsed, but its net breakage is %d",
-					seq, k.ID.Budget, k.ID.Budget.Tenant, lapsed[seq], sum.lost)
-			}
-			if remaining[seq] != sum.remaining {
-				a.report(checkGrants, "grant %d of wallet %s of tenant %s has %d left, but its entries and receipts yield %d",
-					seq, k.ID.Budget, k.ID.Budget.Tenant, remaining[seq], sum.remaining)
-			}
-		}
-		if k.Lots != nil {
-			liveGrants = append(liveGrants, termsOfLots(k)...)
-			continue
-		}
-		for i := range k.Grants {
-			liveGrants = append(liveGrants, walletGrant{wallet: k, Grant: &k.Grants[i]})
+		if !k.grantsUnknown {
+			k.checkLapsed(a.report)
+			a.checkRemainders(k)
+			live = append(live, k.liveGrants()...)
 		}
 	}
-	if err := a.checkPlans(ctx); err != nil {
-		return err
+
+	return a.checkTerms(ctx, live, func(g walletGrant, violation string) {
+		id := g.wallet.ID.Budget
+		a.report(checkGrants, "grant %d (%s) of wallet %s of tenant %s %s", g.Seq, g.Key, id, id.Tenant, violation)
+	})
+}
+
+// checkLapsed compares the lapsed grants of a wallet without lots with its breakage.
+func (k *bucketAudit) checkLapsed(report func(checkID, string, ...any)) {
+	if k.Lots != nil || k.Grants == nil && k.grants == nil {
+		return
 	}
-	return a.checkTerms(ctx, liveGrants)
+
+	lapsed := map[uint64]int64{}
+	for _, l := range k.Lapsed {
+		if !l.Expires.IsZero() { // a lapsed grant without an expiry was defunded, which is not breakage
+			lapsed[l.Seq] += l.Amount
+		}
+		k.grantTotals(l.Seq)
+	}
+
+	for seq, sum := range k.grants {
+		if lapsed[seq] > sum.lost {
+			report(checkGrants, "grant %d of wallet %s of tenant %s lists %d as lapsed, but its net breakage is %d",
+				seq, k.ID.Budget, k.ID.Budget.Tenant, lapsed[seq], sum.lost)
+		}
+	}
+}
+
+func (a *audit) checkRemainders(k *bucketAudit) {
+	remaining := map[uint64]int64{}
+	for i := range k.Grants {
+		remaining[k.Grants[i].Seq] += k.Grants[i].Amount
+		k.grantTotals(k.Grants[i].Seq)
+	}
+
+	for seq, sum := range k.grants {
+		if remaining[seq] != sum.remaining {
+			a.report(checkGrants, "grant %d of wallet %s of tenant %s has %d left, but its entries and receipts yield %d",
+				seq, k.ID.Budget, k.ID.Budget.Tenant, remaining[seq], sum.remaining)
+		}
+	}
+}
+
+func (k *bucketAudit) liveGrants() (grants []walletGrant) {
+	if k.Lots != nil {
+		return termsOfLots(k)
+	}
+	for i := range k.Grants {
+		g := &k.Grants[i]
+		grants = append(grants, walletGrant{wallet: k, Grant: g, sum: k.grantTotals(g.Seq)})
+	}
+	return grants
 }
 
 // walletGrant is a grant in a wallet's snapshot.
 type walletGrant struct {
 	wallet *bucketAudit
 	*ledger.Grant
+	sum *grantSum
 	// derived is set if no FUND of the wallet has created the grant's lot, and extended if the lot's expiry was changed.
 	derived, extended bool
 }
 
 // checkTerms compares the terms of grants with the commands that created them, and checks that their expiries are
 // indexed.
-func (a *audit) checkTerms(ctx context.Context, grants []walletGrant) error {
+func (a *audit) checkTerms(ctx context.Context, grants []walletGrant, violated func(walletGrant, string)) error {
 	violations, err := db.ReadEach(ctx, a.s.db, grants, rowsPerTx, func(r kv.Reader, g walletGrant) (string, error) {
 		violation, err := a.validateTerms(r, g)
 		if schema.IsCorrupt(err) {
@@ -207,8 +248,8 @@ func (a *audit) checkTerms(ctx context.Context, grants []walletGrant) error {
 		return violation, err
 	})
 	for i, violation := range violations {
-		if g, id := grants[i], grants[i].wallet.ID.Budget; violation != "" {
-			a.report(checkGrants, "grant %d (%s) of wallet %s of tenant %s %s", g.Seq, g.Key, id, id.Tenant, violation)
+		if violation != "" {
+			violated(grants[i], violation)
 		}
 	}
 	return err
@@ -216,9 +257,8 @@ func (a *audit) checkTerms(ctx context.Context, grants []walletGrant) error {
 
 func (a *audit) validateTerms(r kv.Reader, g walletGrant) (string, error) {
 	k := g.wallet
-	walletRead, receiptRead := r.Get(a.s.keys.Bucket(k.ID)), r.Get(a.s.keys.Receipt(k.ID.Budget.Tenant, g.Key))
-	if sum := k.grants[g.Seq]; !sum.issued && !g.derived {
-		rc, err := awaitReceipt(receiptRead, k.ID.Budget.Tenant)
+	if sum := g.sum; !sum.issued && !g.derived {
+		rc, err := awaitReceipt(r.Get(a.s.keys.Receipt(k.ID.Budget.Tenant, g.Key)), k.ID.Budget.Tenant)
 		if err != nil || rc == nil {
 			return "has no receipt", err
 		}
@@ -236,7 +276,7 @@ func (a *audit) validateTerms(r kv.Reader, g walletGrant) (string, error) {
 	if g.Expires.IsZero() {
 		return "", nil
 	}
-	indexed, err := a.isIndexed(r, walletRead, k.ID, ledger.Due{Seq: g.Seq, At: g.Expires})
+	indexed, err := a.isIndexed(r, k.ID, ledger.Due{Seq: g.Seq, At: g.Expires})
 	if err != nil || indexed {
 		return "", err
 	}
@@ -254,47 +294,17 @@ func awaitReceipt(v kv.Value, tenant string) (*ledger.BudgetReceipt, error) {
 }
 
 // isIndexed reports whether a grant's expiry or a plan's renewal has a row in the expiry index. It also returns true
-// if the wallet's current row no longer has that due time. walletRead is the pending read of that row.
-func (a *audit) isIndexed(r kv.Reader, walletRead kv.Value, id ledger.BucketID, due ledger.Due) (bool, error) {
-	raw, err := db.RequireRow(walletRead, "bucket "+id.String())
+// if the wallet's current row no longer has that due time.
+func (a *audit) isIndexed(r kv.Reader, id ledger.BucketID, due ledger.Due) (bool, error) {
+	indexed, err := a.s.hasDueItem(r, id, schema.DueSecond(due.At), schema.DueGrants)
+	if err != nil || indexed {
+		return indexed, err
+	}
+
+	raw, err := db.RequireRow(r.Get(a.s.keys.Bucket(id)), "bucket "+id.String())
 	if err != nil {
 		return false, err
 	}
 	current, err := schema.DecodeBucket(id, raw)
-	if err != nil || !slices.ContainsFunc(current.DueTimes(), due.Equal) {
-		return true, nil //nolint:nilerr // readSnapshot reports unreadable rows
-	}
-	return a.s.hasDueItem(r, id, schema.DueSecond(due.At), schema.DueGrants)
-}
-
-// rebuildGrants writes the expiry index rows of all wallet grants and plans.
-func (s *Auditor) rebuildGrants(ctx context.Context) error {
-	runID := rand.Uint64()>>2 | 1 // a nonzero key suffix that keeps the new rows from overwriting existing ones
-	return s.db.Scan(ctx, s.keys.Table(schema.TableBucket).All(), func(rows []kv.KeyValue) error {
-		type due struct {
-			bucket ledger.BucketID
-			at     int64
-		}
-		found := map[due]uint64{}
-		for _, row := range rows {
-			k := s.keys.Read(row.Key, schema.TableBucket)
-			id := k.Bucket()
-			b, err := schema.DecodeBucket(id, row.Value)
-			if err != nil || k.End() != nil {
-				continue // skip the unreadable row; an audit reports it
-			}
-			for _, d := range b.DueTimes() {
-				found[due{id, schema.DueSecond(d.At)}] = d.Seq
-			}
-		}
-		if len(found) == 0 {
-			return nil
-		}
-		return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-			for d, seq := range found {
-				tx.Set(s.keys.Expiry(d.at, d.bucket, seq, runID), schema.EncodeExpiry([]schema.DueItem{schema.DueGrants}))
-			}
-			return nil
-		})
-	})
+	return err != nil || !slices.ContainsFunc(current.DueTimes(), due.Equal), nil
 }

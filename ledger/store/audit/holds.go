@@ -14,7 +14,7 @@ import (
 
 // maxOpenHolds is the number of holds kept in memory, at 16 bytes each. The expiry index is scanned once per batch of
 // this size.
-const maxOpenHolds = 1 << 22
+const maxOpenHolds = 1 << 21
 
 // dueSlack is the maximum delay, in seconds, between a hold's expiry and its due time in the index: the coarsest
 // granularity of schema.DueAt plus rounding.
@@ -37,9 +37,6 @@ type openHolds struct {
 // collectHolds records a reservation's open holds. The audit reads reservations before the expiry index, so it will
 // find each hold in the index unless the hold is settled or extended in between.
 func (a *audit) collectHolds(res *ledger.Reservation) {
-	if a.exact {
-		return
-	}
 	for i := range res.Attempts {
 		if at := &res.Attempts[i]; at.State == ledger.StateReserved {
 			a.count(1, checkExpiry)
@@ -50,7 +47,7 @@ func (a *audit) collectHolds(res *ledger.Reservation) {
 
 // endHoldsPage is called after each page of reservations. It scans the index once enough holds are collected.
 func (a *audit) endHoldsPage(ctx context.Context, rows []kv.KeyValue) error {
-	if a.exact {
+	if !a.firstReading() {
 		return nil
 	}
 	o := &a.open

@@ -30,9 +30,8 @@ type tableAudit[R any] struct {
 	other func(r kv.Reader, row kv.KeyValue, f *findings) (bool, error)
 }
 
-// run scans the table and its indexes.
-func (t tableAudit[R]) run(ctx context.Context, a *audit) error {
-	t.keys = a.s.keys
+// prefixes returns the key prefixes of the table and of its audited indexes.
+func (t tableAudit[R]) prefixes() []schema.Key {
 	prefixes := []schema.Key{t.Prefix(t.keys)}
 	for _, x := range t.Indexes {
 		p := x.Prefix(t.keys)
@@ -40,7 +39,13 @@ func (t tableAudit[R]) run(ctx context.Context, a *audit) error {
 			prefixes = append(prefixes, p)
 		}
 	}
-	for _, p := range prefixes {
+	return prefixes
+}
+
+// run scans the table and its indexes.
+func (t tableAudit[R]) run(ctx context.Context, a *audit) error {
+	t.keys = a.s.keys
+	for _, p := range t.prefixes() {
 		err := a.scanPages(ctx, t.phase, p.All(), func(r kv.Reader, rows []kv.KeyValue, f *findings) error {
 			return db.Interleave(r, len(rows), func(r kv.Reader, i int) error { return t.visit(r, rows[i], f) })
 		})
@@ -49,6 +54,21 @@ func (t tableAudit[R]) run(ctx context.Context, a *audit) error {
 		}
 	}
 	return nil
+}
+
+// recheck checks those of the keys that still exist, in one transaction. It does not count them.
+func (t tableAudit[R]) recheck(ctx context.Context, a *audit, keys [][]byte) error {
+	return a.inspect(ctx, func(r kv.Reader, f *findings) error {
+		defer clear(f.runs)
+
+		return db.Interleave(r, len(keys), func(r kv.Reader, i int) error {
+			value, ok, err := r.Get(keys[i]).Wait()
+			if err != nil || !ok {
+				return err
+			}
+			return t.visit(r, kv.KeyValue{Key: keys[i], Value: value}, f)
+		})
+	})
 }
 
 func (t tableAudit[R]) visit(r kv.Reader, row kv.KeyValue, f *findings) error {

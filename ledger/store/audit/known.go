@@ -7,7 +7,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -19,29 +18,28 @@ import (
 type span struct{ first, last uint64 }
 
 // isDamaged reports whether an entry is known to be missing or altered.
-func (k *bucketAudit) isDamaged(seq uint64) bool {
+func (k *bucketRef) isDamaged(seq uint64) bool {
 	return k != nil && slices.ContainsFunc(k.damaged, func(s span) bool { return s.first <= seq && seq <= s.last })
 }
 
-// dismissedCases returns the integrity cases of a bucket that an operator has closed.
-func (a *audit) dismissedCases(r kv.Reader, k *bucketAudit) ([]casefile.Case, error) {
-	found, err := db.Gather(r, []casefile.Kind{casefile.ChainBreak, casefile.BalanceDrift}, func(r kv.Reader, kind casefile.Kind) ([]casefile.Case, error) {
-		c, err := a.s.cases.Find(r, k.ID.Budget.Tenant, (&casefile.Case{Kind: kind, Subject: k.ID.String()}).ID())
-		switch {
-		case err != nil && !schema.IsCorrupt(err):
-			return nil, err
-		case c == nil || !c.Dismissed:
-			return nil, nil
+// readDismissed collects the integrity cases that an operator has closed. readCases reports unreadable ones.
+func (a *audit) readDismissed(ctx context.Context) error {
+	return a.scan(ctx, "cases", a.s.keys.Table(schema.TableCase).All(), func(row kv.KeyValue) error {
+		c, err := schema.Cases.Decode(a.s.keys, row)
+		ofIntegrity := err == nil && (c.Kind == casefile.ChainBreak || c.Kind == casefile.BalanceDrift)
+		if ofIntegrity && c.Dismissed {
+			id := caseID{c.Tenant, c.Subject}
+			a.dismissed[id] = append(a.dismissed[id], *c)
 		}
-		return []casefile.Case{*c}, nil
+		return nil
 	})
-	return slices.Concat(found...), err
 }
 
 // reporterFor returns the function that reports problems in a bucket's ledger. If one of the bucket's dismissed cases
 // acknowledges exactly the problems that the ledger has, reporterFor adds a line to Report.Known and returns a
 // function that does nothing.
-func (a *audit) reporterFor(ctx context.Context, k *bucketAudit, dismissed []casefile.Case) (func(checkID, string, ...any), error) {
+func (a *audit) reporterFor(ctx context.Context, k *bucketAudit) (func(checkID, string, ...any), error) {
+	dismissed := a.dismissed[caseID{k.ID.Budget.Tenant, k.ID.String()}]
 	if len(dismissed) == 0 || a.exact {
 		return a.report, nil
 	}
@@ -53,6 +51,7 @@ func (a *audit) reporterFor(ctx context.Context, k *bucketAudit, dismissed []cas
 	for i := range dismissed {
 		if c.ID() == dismissed[i].ID() && c.Settled(&dismissed[i]) {
 			k.damaged, k.budget.damaged = replay.damaged, k.budget.damaged || len(replay.damaged) > 0
+			a.damaged[k.ID] = k.damaged
 			a.rep.Known = append(a.rep.Known, fmt.Sprintf("%s: %s; closed at %s: %s", c.ID(), dismissed[i].Evidence, formatMillis(dismissed[i].Closed.UnixMilli()), dismissed[i].Resolution))
 			return func(checkID, string, ...any) {}, nil
 		}

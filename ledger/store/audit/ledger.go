@@ -9,49 +9,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// readLedger replays every bucket up to its cut, the last entry in the audit's snapshot.
-func (a *audit) readLedger(ctx context.Context) error {
-	var entries, blocks uint64
-	err := a.eachLedger(ctx, func(k *bucketAudit, start *ledgerStart) error {
-		report, err := a.reporterFor(ctx, k, start.dismissed)
-		if err != nil {
-			return err
-		}
-		w := a.s.newWalker(k.ID, report)
-		w.floor = k.Floor(k.budget.Policy.Floor())
-		w.begin(&k.begin)
-		w.onEntry = func(e *schema.RawEntry) {
-			if !k.isDamaged(e.Seq) {
-				a.visitEntry(k, e)
-			}
-		}
-		w.onBlock = func(h *schema.BlockHeader, first uint64) {
-			k.blockTime = h.Time
-			a.visitBlock(k, first, h.Count)
-		}
-		if err := w.walkFrom(ctx, start, func() { a.progress("ledger", entries+w.entries) }); err != nil {
-			return err
-		}
-		w.finish(&k.Bucket)
-		entries += w.entries
-		blocks += w.blocks
-		return a.checkRewinds(ctx, w)
-	})
-	if err != nil {
-		return err
-	}
-	a.progress("ledger", entries)
-	if a.exact {
-		return nil
-	}
-	a.rep.Blocks, a.rep.Entries = blocks, entries
-	a.count(uint64(len(a.sortedBuckets)), checkReplay)
-	a.count(entries, checkEntryBalances, checkLegal, checkAddUp, checkNoGaps)
-	a.count(blocks, checkChain, checkTime, checkReadable, checkOutbox)
-	a.checkBudgets()
-	return nil
-}
-
 // checkRewinds checks that each block that is older than its predecessor has a rewind marker. Finding a block by time
 // depends on these markers.
 func (a *audit) checkRewinds(ctx context.Context, w *walker) error {
@@ -67,31 +24,31 @@ func (a *audit) checkRewinds(ctx context.Context, w *walker) error {
 	return nil
 }
 
-// checkBudgets compares each budget's entries with its row.
-func (a *audit) checkBudgets() {
-	for id, b := range a.budgets {
-		if b.damaged {
-			continue
-		}
-		if b.created != 1 && b.until.IsZero() {
-			a.report(checkBudgetState, "budget %s has %d CREATE entries", id, b.created)
-		}
-		if b.state != b.State && (b.state != 0 || b.until.IsZero()) {
-			a.report(checkBudgetState, "the entries of budget %s lead to state %s, but its row has %s", id, b.state, b.State)
-		}
-		if !b.until.IsZero() && (b.epoch.Number == 0 || b.epoch.Buckets == b.Epoch.Buckets) {
-			b.epoch = b.Epoch // the effect of archived entries is unknown
-		}
-		if b.epoch != b.Epoch {
-			a.report(checkDefinition, "the entries of budget %s of tenant %s lead to routing epoch %d with %d buckets and %d retired, but its row has epoch %d with %d and %d",
-				id, id.Tenant, b.epoch.Number, b.epoch.Buckets, b.epoch.Retired, b.Epoch.Number, b.Epoch.Buckets, b.Epoch.Retired)
-		}
-		if !b.changesMatch() {
-			a.report(checkDefinition, "budget %s of tenant %s was changed by %d commands, which differ from those in its row and receipts", id, id.Tenant, len(b.changes))
-		}
-		if b.moved != 0 {
-			a.report(checkMoves, "the moves within budget %s add up to %d", id, b.moved)
-		}
+// checkBudget compares a budget's entries with its row.
+func (a *audit) checkBudget(b *budgetAudit) {
+	if b.damaged {
+		return
+	}
+
+	id := b.ID
+	if b.created != 1 && b.until.IsZero() {
+		a.report(checkBudgetState, "budget %s has %d CREATE entries", id, b.created)
+	}
+	if b.state != b.State && (b.state != 0 || b.until.IsZero()) {
+		a.report(checkBudgetState, "the entries of budget %s lead to state %s, but its row has %s", id, b.state, b.State)
+	}
+	if !b.until.IsZero() && (b.epoch.Number == 0 || b.epoch.Buckets == b.Epoch.Buckets) {
+		b.epoch = b.Epoch // the effect of archived entries is unknown
+	}
+	if b.epoch != b.Epoch {
+		a.report(checkDefinition, "the entries of budget %s of tenant %s lead to routing epoch %d with %d buckets and %d retired, but its row has epoch %d with %d and %d",
+			id, id.Tenant, b.epoch.Number, b.epoch.Buckets, b.epoch.Retired, b.Epoch.Number, b.Epoch.Buckets, b.Epoch.Retired)
+	}
+	if !b.changesMatch() {
+		a.report(checkDefinition, "budget %s of tenant %s was changed by %d commands, which differ from those in its row and receipts", id, id.Tenant, len(b.changes))
+	}
+	if b.moved != 0 {
+		a.report(checkMoves, "the moves within budget %s add up to %d", id, b.moved)
 	}
 }
 
@@ -99,9 +56,9 @@ func (a *audit) visitBlock(k *bucketAudit, first, count uint64) {
 	if first <= k.trimmed || k.isDamaged(first) {
 		return
 	}
-	fp := a.fp.start('B').num(k.hash).num(first).sum()
+	fp := a.blockFingerprint(k.hash, first)
 	if a.pointers.add(left, fp) {
-		a.pointers.keep(left, fp, matchItem{weight: count, peer: k.ID, first: first, text: fmt.Sprintf("block %d of bucket %s has no outbox pointer", first, k.ID)})
+		a.pointers.keep(left, fp, matchItem{weight: count, bucket: k.ID, first: first, text: fmt.Sprintf("block %d of bucket %s has no outbox pointer", first, k.ID)})
 	}
 }
 
@@ -150,7 +107,7 @@ func (a *audit) visitTransition(k *bucketAudit, e *schema.RawEntry) {
 		a.report(checkMoves, "entry %d of bucket %s is a %s but refers to another bucket", e.Seq, k.ID, e.Kind)
 		return
 	}
-	a.visitMoveEnd(&a.moves, k, e, peer, uint64(e.Kind), e.EventSeq+1)
+	a.visitMoveEnd(k, e, peer, uint64(e.Kind), e.EventSeq+1)
 }
 
 // visitOverdraft checks that no charge, hold, settlement or order exceeded the overdraft, unless grants paid for it in

@@ -32,9 +32,6 @@ type counterState struct {
 
 // addLimitUsage adds a reservation's limit usage.
 func (a *audit) addLimitUsage(res *ledger.Reservation) {
-	if a.exact {
-		return
-	}
 	for i := range res.Attempts {
 		at := &res.Attempts[i]
 		for j := range at.Uses {
@@ -48,7 +45,7 @@ func (a *audit) addLimitUsage(res *ledger.Reservation) {
 // side, it is the counter's stored value.
 func (l *limitSums) add(a *audit, s side, k []byte, n int64) {
 	fp := a.fp.start('l').bytes(k).sum()
-	shard := int(fp[0] % matchShards)
+	shard := fp.shard()
 	if l.picked == nil {
 		l.shards[shard][s].addTimes(fp, n)
 		return

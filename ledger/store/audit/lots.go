@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -15,12 +16,12 @@ import (
 // Lots, debts and allocations are state, not history, so they cannot be read as of the cut. A difference among them is
 // therefore reported only if no wallet involved has changed since the snapshot.
 
-func (a *audit) reportLots(k *bucketAudit, problem any) {
-	a.report(checkGrants, "wallet %s of tenant %s: %v", k.ID.Budget, k.ID.Budget.Tenant, problem)
+func (a *audit) reportLots(k *bucketRef, problem any) {
+	a.report(checkGrants, "wallet %s of tenant %s: %v", k.id.Budget, k.id.Budget.Tenant, problem)
 }
 
 // tally adds to the wallet's sum of fingerprints; see [lots.Tally].
-func (a *audit) tally(k *bucketAudit) lots.Tally {
+func (a *audit) tally(k *bucketRef) lots.Tally {
 	return func(source lots.ID, isDebt bool, amount int64) {
 		kind := byte('L')
 		if isDebt {
@@ -31,8 +32,8 @@ func (a *audit) tally(k *bucketAudit) lots.Tally {
 }
 
 // visitCharge checks that an attempt's allocations cover what it has taken from a wallet, and tallies them.
-func (a *audit) visitCharge(res *ledger.Reservation, at *ledger.Attempt, k *bucketAudit) {
-	if k.Lots == nil {
+func (a *audit) visitCharge(res *ledger.Reservation, at *ledger.Attempt, k *bucketRef) {
+	if !k.rules.Value().hasLots {
 		return
 	}
 
@@ -43,32 +44,71 @@ func (a *audit) visitCharge(res *ledger.Reservation, at *ledger.Attempt, k *buck
 	a.tally(k).Allocations(allocations)
 
 	taken, allocated := at.Leg.Held+at.Leg.Committed-at.Leg.Reversed, lots.Sum(allocations)
-	if allocated > taken || allocated < taken && !k.PrecedesLots(at) {
+	if allocated > taken || allocated < taken && !k.precedesLots(at) {
 		a.reportLots(k, fmt.Sprintf("reservation %s has taken %d, but its allocations add up to %d", res.Key, taken, allocated))
 	}
 }
 
-// checkLots checks that the lots, debts and allocations of each wallet agree with each other and with its balance.
-func (a *audit) checkLots(ctx context.Context) error {
-	if !slices.ContainsFunc(a.sortedBuckets, func(k *bucketAudit) bool { return k.Lots != nil }) {
-		return nil
+// precedesLots reports whether an attempt began before its wallet had lots.
+func (c *cut) precedesLots(at *ledger.Attempt) bool {
+	i := slices.IndexFunc(at.Receipts, func(rc ledger.Receipt) bool { return rc.Outcome.Seq != 0 })
+	return i >= 0 && at.Receipts[i].Outcome.Seq <= c.converted
+}
+
+// hasClockOf reports whether a wallet's current row has lots, and they have not changed since the cut.
+func (c *cut) hasClockOf(id ledger.BucketID, row []byte) bool {
+	current, err := schema.DecodeBucket(id, row)
+	return err == nil && current.Lots != nil && uint32(current.Lots.Clock) == c.clock
+}
+
+// joinFamilies clears the residues of lots that cancel out among merged wallets.
+func (a *audit) joinFamilies() {
+	families := map[*cut][]*cut{} // by owner
+	for merged := range a.successors {
+		owner := a.lastSuccessor(merged)
+		families[owner] = append(families[owner], merged)
 	}
 
+	for owner, merged := range families {
+		sum, unknown := owner.off.lots, owner.lotsUnknown
+		for _, c := range merged {
+			if c != owner {
+				sum += c.off.lots
+				unknown = unknown || c.lotsUnknown
+			}
+		}
+
+		if sum == 0 || unknown {
+			for _, c := range append(merged, owner) {
+				c.off.lots = 0
+			}
+		}
+	}
+}
+
+// lastSuccessor follows a wallet's merges as far as the round reaches.
+func (a *audit) lastSuccessor(c *cut) *cut {
+	for range len(a.successors) { // damaged rows may form a cycle
+		next := a.cuts[a.successors[c]]
+		if next == nil {
+			break
+		}
+		c = next
+	}
+	return c
+}
+
+// checkLots checks that the lots, debts and allocations of whole families of wallets agree with each other.
+func (a *audit) checkLots(ctx context.Context, wallets []*bucketAudit) error {
 	predecessors := map[ledger.BudgetID][]*bucketAudit{}
-	for _, k := range a.sortedBuckets {
+	for _, k := range wallets {
 		if into := k.MergedInto(); !into.IsZero() {
 			predecessors[into] = append(predecessors[into], k)
 		}
-		if k.Lots != nil {
-			a.visitWalletLots(k)
-		}
-	}
-	if err := a.readLotRows(ctx); err != nil {
-		return err
 	}
 
 	var suspects []lotSuspect
-	for _, k := range a.sortedBuckets {
+	for _, k := range wallets {
 		if k.Lots == nil || !k.MergedInto().IsZero() {
 			continue
 		}
@@ -85,7 +125,7 @@ func (a *audit) checkLots(ctx context.Context) error {
 	unchanged, err := db.ReadEach(ctx, a.s.db, suspects, rowsPerTx, a.unchangedSinceSnapshot)
 	for i, confirmed := range unchanged {
 		if confirmed {
-			a.reportLots(suspects[i].family[0], suspects[i].problem)
+			a.reportLots(&suspects[i].family[0].bucketRef, suspects[i].problem)
 		}
 	}
 	return err
@@ -99,46 +139,76 @@ type lotSuspect struct {
 
 func (a *audit) visitWalletLots(k *bucketAudit) {
 	name := k.ID.Budget.String()
-	a.tally(k).Wallet(name, k.Lots)
-	a.tally(k)(lots.ID{Wallet: name}, true, k.Wallet.Conversion.Debt)
+	a.tally(&k.bucketRef).Wallet(name, k.Lots)
+	a.tally(&k.bucketRef)(lots.ID{Wallet: name}, true, k.Wallet.Conversion.Debt)
 	for i := range k.Lots.Lots {
 		a.visitLot(k, &k.Lots.Lots[i])
 	}
 
 	if unspent, debt := k.Lots.Unspent(), k.Lots.Debt(); unspent-debt != k.Available {
-		a.reportLots(k, fmt.Sprintf("it has %d in lots and %d of debt, but %d available", unspent, debt, k.Available))
+		a.reportLots(&k.bucketRef, fmt.Sprintf("it has %d in lots and %d of debt, but %d available", unspent, debt, k.Available))
 	}
 }
 
 func (a *audit) visitLot(k *bucketAudit, l *lots.Lot) {
 	a.count(1, checkGrants)
-	a.tally(k).Lot(l)
+	a.tally(&k.bucketRef).Lot(l)
 	if err := l.Check(); err != nil {
-		a.reportLots(k, err)
+		a.reportLots(&k.bucketRef, err)
 	}
 }
 
-func (a *audit) readLotRows(ctx context.Context) error {
-	return a.s.db.Scan(ctx, a.s.keys.Table(schema.TableLot).All(), func(rows []kv.KeyValue) error {
-		for _, raw := range rows {
-			a.count(1, checkReadable)
-			row, err := a.s.keys.DecodeLotRow(raw)
-			k := a.buckets[ledger.BucketID{Budget: row.Wallet}]
-			switch {
-			case err != nil:
-				a.report(checkReadable, "lot row %q cannot be read: %v", raw.Key, err)
-			case k == nil: // created after the snapshot
-			case row.Page != nil:
-				a.tally(k).Page(row.PageID, row.Page)
-			case row.Lot != nil:
-				a.visitLot(k, row.Lot)
-				if row.Lot.Unspent > 0 {
-					k.queued = append(k.queued, *row.Lot)
-				}
+// readLots checks and tallies the lots and debts of a wallet, in its row and outside it.
+func (p *pageAudit) readLots(k *bucketAudit) error {
+	if k.Lots == nil {
+		return nil
+	}
+	p.visitWalletLots(k)
+
+	id := k.ID.Budget
+	own := p.s.keys.Table(schema.TableLot).Budget(id).All()
+	if err := p.lots.until(own.Begin, p.visitStrayLot); err != nil {
+		return err
+	}
+
+	return p.lots.until(own.End, func(raw kv.KeyValue) error {
+		switch row, ok := p.decodeLotRow(raw); {
+		case !ok:
+		case row.Page != nil:
+			p.tally(&k.bucketRef).Page(row.PageID, row.Page)
+		case row.Lot != nil:
+			p.visitLot(k, row.Lot)
+			if row.Lot.Unspent > 0 {
+				k.queued = append(k.queued, *row.Lot)
 			}
+		case bytes.HasPrefix(raw.Key, p.s.keys.LotLinks(id, lots.MergedName)):
+			link, _ := schema.DecodeLotLink(raw.Value) // decodeLotRow could read it
+			k.predecessors = append(k.predecessors, ledger.ParseBudget(id.Tenant, link.Wallet))
 		}
 		return nil
 	})
+}
+
+// visitStrayLot checks a row of a wallet that had no lots in the snapshot.
+func (a *audit) visitStrayLot(raw kv.KeyValue) error {
+	row, ok := a.decodeLotRow(raw)
+	if !ok || row.Lot == nil {
+		return nil
+	}
+
+	if problem := row.Lot.Check(); problem != nil {
+		a.reportLots(&bucketRef{id: ledger.BucketID{Budget: row.Wallet}}, problem)
+	}
+	return nil
+}
+
+func (a *audit) decodeLotRow(raw kv.KeyValue) (schema.LotRow, bool) {
+	a.count(1, checkReadable)
+	row, err := a.s.keys.DecodeLotRow(raw)
+	if err != nil {
+		a.report(checkReadable, "lot row %q cannot be read: %v", raw.Key, err)
+	}
+	return row, err == nil
 }
 
 // compareLots describes a difference within a family of merged wallets, whose owner is first, or returns "".
@@ -149,7 +219,7 @@ func compareLots(family []*bucketAudit) string {
 
 	var sum fingerprint
 	for _, k := range family {
-		if !k.budget.until.IsZero() || k.begin.Seq > 0 { // some allocations are in the archive
+		if k.lotsUnknown {
 			return ""
 		}
 		sum.addTimes(k.allocated, 1)
@@ -170,7 +240,7 @@ func (a *audit) unchangedSinceSnapshot(r kv.Reader, s lotSuspect) (bool, error) 
 
 		links, _, err := merges.Wait()
 		joinedLater := func(link kv.KeyValue) bool {
-			id, _ := schema.DecodeLotLink(link.Value) // readLotRows reports an unreadable link
+			id, _ := schema.DecodeLotLink(link.Value) // readLots reports an unreadable link
 			return !slices.ContainsFunc(s.family, func(m *bucketAudit) bool { return m.ID.Budget.String() == id.Wallet })
 		}
 		return !slices.ContainsFunc(links, joinedLater), err
@@ -192,9 +262,9 @@ func (a *audit) sameLots(r kv.Reader, k *bucketAudit) (bool, error) {
 }
 
 // listQueuedGrants completes the Grants of the wallets that have a queue, so that they can be compared with entries.
-func (a *audit) listQueuedGrants(ctx context.Context) error {
+func (a *audit) listQueuedGrants(ctx context.Context, buckets []*bucketAudit) error {
 	var wallets []*bucketAudit
-	for _, k := range a.sortedBuckets {
+	for _, k := range buckets {
 		if k.HasQueuedGrants() {
 			wallets = append(wallets, k)
 		}
@@ -219,7 +289,7 @@ func termsOfLots(k *bucketAudit) (grants []walletGrant) {
 
 		g := &ledger.Grant{Seq: l.Listing.Entry, Key: l.Listing.Name, Priority: l.Priority, Expires: l.Expires, Kinds: l.Kinds, Free: l.Free}
 		fundedHere := l.ID == l.Root && l.ID.Wallet == l.Listing.Wallet && !l.OfPlan
-		grants = append(grants, walletGrant{wallet: k, Grant: g, derived: !fundedHere, extended: l.Extended})
+		grants = append(grants, walletGrant{wallet: k, Grant: g, sum: k.grantTotals(g.Seq), derived: !fundedHere, extended: l.Extended})
 	}
 	return grants
 }

@@ -24,6 +24,12 @@ func (f *fingerprint) addTimes(g fingerprint, times int64) {
 	f[1] += g[1] * uint64(times)
 }
 
+// short returns 64 bits of a fingerprint or sum. Those of a single fingerprint are odd, so that no multiple vanishes.
+func (f fingerprint) short() uint64 { return f[1] }
+
+// shard returns the shard that a row with this fingerprint counts in.
+func (f fingerprint) shard() int { return int(f[0] % matchShards) }
+
 // fingerprinter builds hash input in a reusable buffer.
 type fingerprinter struct {
 	seeds [2]maphash.Seed
@@ -57,7 +63,7 @@ func (f *fingerprinter) str(s string) *fingerprinter {
 }
 
 func (f *fingerprinter) sum() fingerprint {
-	return fingerprint{maphash.Bytes(f.seeds[0], f.buf), maphash.Bytes(f.seeds[1], f.buf)}
+	return fingerprint{maphash.Bytes(f.seeds[0], f.buf), maphash.Bytes(f.seeds[1], f.buf) | 1}
 }
 
 // Matcher limits.
@@ -96,15 +102,15 @@ type matcher struct {
 type matchItem struct {
 	n    int    // left occurrences minus right occurrences
 	text string // the problem to report if the row stays unmatched
-	// For a move, peer is the bucket of the other end. For a block, peer is its bucket, first is its first sequence
-	// number and weight is its entry count.
-	peer          ledger.BucketID
+	// bucket has the block, or this end of the move, and peer has the move's other end. first is a block's first
+	// sequence number, and weight is its entry count.
+	bucket, peer  ledger.BucketID
 	first, weight uint64
 }
 
 // add adds a row. It returns true during an exact pass if the row's shard differs; the caller must then call keep.
 func (m *matcher) add(s side, fp fingerprint) bool {
-	shard := int(fp[0] % matchShards)
+	shard := fp.shard()
 	if m.picked != nil {
 		return m.picked[shard]
 	}
@@ -129,15 +135,6 @@ func (m *matcher) keep(s side, fp fingerprint, it matchItem) {
 		return
 	}
 	m.items[fp] = &it
-}
-
-// cancel is like keep, but ignores the row unless it matches a kept row of the other side.
-func (m *matcher) cancel(s side, fp fingerprint) {
-	it := m.items[fp]
-	if it == nil || (s == left) == (it.n > 0) {
-		return
-	}
-	m.keep(s, fp, *it)
 }
 
 // differing lists the shards whose sides differ.

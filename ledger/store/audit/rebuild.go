@@ -133,3 +133,35 @@ func holdsOf(res *ledger.Reservation) (holds []Hold) {
 	}
 	return holds
 }
+
+// rebuildGrants writes the expiry index rows of all wallet grants and plans.
+func (s *Auditor) rebuildGrants(ctx context.Context) error {
+	runID := rand.Uint64()>>2 | 1 // a nonzero key suffix that keeps the new rows from overwriting existing ones
+	return s.db.Scan(ctx, s.keys.Table(schema.TableBucket).All(), func(rows []kv.KeyValue) error {
+		type due struct {
+			bucket ledger.BucketID
+			at     int64
+		}
+		found := map[due]uint64{}
+		for _, row := range rows {
+			k := s.keys.Read(row.Key, schema.TableBucket)
+			id := k.Bucket()
+			b, err := schema.DecodeBucket(id, row.Value)
+			if err != nil || k.End() != nil {
+				continue // skip the unreadable row; an audit reports it
+			}
+			for _, d := range b.DueTimes() {
+				found[due{id, schema.DueSecond(d.At)}] = d.Seq
+			}
+		}
+		if len(found) == 0 {
+			return nil
+		}
+		return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+			for d, seq := range found {
+				tx.Set(s.keys.Expiry(d.at, d.bucket, seq, runID), schema.EncodeExpiry([]schema.DueItem{schema.DueGrants}))
+			}
+			return nil
+		})
+	})
+}

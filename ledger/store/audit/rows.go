@@ -3,6 +3,7 @@ package audit
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -13,57 +14,64 @@ import (
 // readReservations validates every reservation and matches its receipts with the entries in the snapshot.
 func (a *audit) readReservations(ctx context.Context) error {
 	var n uint64
-	err := a.s.db.Scan(ctx, a.s.keys.Table(schema.TableReservation).All(), func(rows []kv.KeyValue) error {
+	return a.s.db.Scan(ctx, a.s.keys.Table(schema.TableReservation).All(), func(rows []kv.KeyValue) error {
 		var quoted []ledger.OrderKey
 		for _, row := range rows {
 			n++
-			a.count(1, checkReadable, checkParentExists, checkState, checkOneAttemptHolds, checkUnique, checkLimits, checkEventSeq)
+			a.countRow(checkReadable, checkParentExists, checkState, checkOneAttemptHolds, checkUnique, checkLimits, checkEventSeq)
 			if err := a.s.keys.ReadReservation(row, a.interned, &a.row); err != nil {
-				a.report(checkReadable, "reservation row %q cannot be read: %v", row.Key, schema.Unwrapped(err))
+				a.reportRow(checkReadable, "reservation row %q cannot be read: %v", row.Key, schema.Unwrapped(err))
 				continue
+			}
+			if a.firstReading() {
+				a.recordReservation(&a.row)
 			}
 			if a.row.Archive != 0 {
-				a.archived++
 				continue
 			}
-			a.collectHolds(&a.row)
-			a.addLimitUsage(&a.row)
 			if err := a.visitReservation(ctx, &a.row); err != nil {
 				return err
 			}
-			if !a.exact && hasQuote(&a.row) {
+			if a.firstReading() && hasQuote(&a.row) {
 				quoted = append(quoted, a.row.Key)
 			}
 		}
 		if err := a.checkAllocations(ctx, quoted); err != nil {
 			return err
 		}
+		if err := a.checkAboveIfFull(ctx); err != nil {
+			return err
+		}
+
 		a.progress("reservations", n)
 		return a.endHoldsPage(ctx, rows)
 	})
-	if err != nil || a.exact {
-		return err
-	}
-	a.rep.Reservations = n - a.archived
-	a.compareReservationSums()
-	return nil
 }
 
-// compareReservationSums compares the sums over reservations with each bucket's balances.
-func (a *audit) compareReservationSums() {
-	for _, k := range a.sortedBuckets {
-		a.count(1, checkLegSums)
-		a.compareAdjustments(k)
-		if k.legs.Reserved != k.Reserved || k.legs.Committed != k.Committed || k.legs.Reversed != k.Reversed {
-			a.report(checkLegSums, "the reservations of bucket %s hold %d, committed %d, reversed %d, but its row has %d, %d, %d",
-				k.ID, k.legs.Reserved, k.legs.Committed, k.legs.Reversed, k.Reserved, k.Committed, k.Reversed)
-		}
+// recordReservation counts a reservation, and collects what the phases after the rounds need of it.
+func (a *audit) recordReservation(res *ledger.Reservation) {
+	if res.Archive != 0 {
+		a.archived++
+		return
+	}
+
+	a.rep.Reservations++
+	a.collectHolds(res)
+	a.addLimitUsage(res)
+}
+
+// compareReservationSums compares the sums over reservations with a bucket's balances.
+func (a *audit) compareReservationSums(k *bucketAudit) {
+	a.compareAdjustments(k)
+	if k.legs.Reserved != k.Reserved || k.legs.Committed != k.Committed || k.legs.Reversed != k.Reversed {
+		a.report(checkLegSums, "the reservations of bucket %s hold %d, committed %d, reversed %d, but its row has %d, %d, %d",
+			k.ID, k.legs.Reserved, k.legs.Committed, k.legs.Reversed, k.Reserved, k.Committed, k.Reversed)
 	}
 }
 
 // Special values of rowCut.page.
 const (
-	pageNone  = -1 // the bucket was created after the snapshot
+	pageNone  = -1 // the bucket is not in the round
 	pageUnset = -2 // no attempt has been visited yet
 )
 
@@ -71,20 +79,19 @@ const (
 type rowCut struct {
 	events    uint32               // number of entries
 	newer     uint32               // number of entries that are newer than the snapshot
-	page      int                  // budgetAudit.page of the last visited attempt's budget
+	page      int32                // cut.page of the last visited attempt's budget
 	multiPage bool                 // the reservation's budgets were read in different transactions
 	damaged   bool                 // some entries are known to be missing or altered
 	archived  uint32               // number of archived entries
 	entries   []snapshotEntry      // unarchived entries in the snapshot
+	elsewhere []snapshotEntry      // entries in the buckets of other rounds
 	adjusted  []*ledger.Adjustment // adjustments in the snapshot
 }
 
-// snapshotEntry identifies an entry in the audit's snapshot. peer is set if the entry moved funds to or from another
-// bucket.
+// snapshotEntry identifies an entry in the audit's snapshot.
 type snapshotEntry struct {
-	bucket *bucketAudit
+	bucket ledger.BucketID
 	seq    uint64
-	peer   *ledger.BucketID
 }
 
 func (a *audit) visitReservation(ctx context.Context, res *ledger.Reservation) error {
@@ -95,16 +102,16 @@ func (a *audit) visitReservation(ctx context.Context, res *ledger.Reservation) e
 		steps, problem := replayReceipts(at, a.steps[:0])
 		a.steps = steps
 		if problem != "" {
-			a.report(checkState, "reservation %s of tenant %s, attempt %d: %s", res.Key, res.Key.Tenant, at.Number, problem)
+			a.reportRow(checkState, "reservation %s of tenant %s, attempt %d: %s", res.Key, res.Key.Tenant, at.Number, problem)
 		}
 		if !at.State.HasLeg() && len(steps) == 0 {
 			continue
 		}
-		k, ok, err := a.bucketOf(ctx, at.Leg.Bucket)
+		k, where, err := a.bucketOf(ctx, at.Leg.Bucket)
 		if err != nil {
 			return err
 		}
-		if !ok {
+		if where == absent {
 			a.report(checkParentExists, "reservation %s of tenant %s, attempt %d is in bucket %s, which does not exist", res.Key, res.Key.Tenant, at.Number, at.Leg.Bucket)
 		}
 		if err := a.rewindAdjustments(ctx, k, steps); err != nil {
@@ -112,10 +119,13 @@ func (a *audit) visitReservation(ctx context.Context, res *ledger.Reservation) e
 		}
 		newerBefore := cut.newer
 		a.visitSteps(res, k, steps, &cut)
-		if ok && cut.newer > newerBefore {
+		if where == inOtherRound {
+			cut.addElsewhere(at.Leg.Bucket, steps)
+		} else if where != absent && cut.newer > newerBefore {
 			a.visitStepsAbove(res.Key, at.Leg.Bucket, k, steps)
 		}
 		a.checkAttempt(res, at, k)
+		a.fold(k)
 	}
 	a.checkRow(res, &cut)
 	return a.visitEvents(ctx, res, &cut)
@@ -123,10 +133,10 @@ func (a *audit) visitReservation(ctx context.Context, res *ledger.Reservation) e
 
 // visitSteps matches an attempt's receipts with the entries in the snapshot. It also adds the attempt's amounts, as of
 // its last receipt in the snapshot, to the bucket's sums.
-func (a *audit) visitSteps(res *ledger.Reservation, k *bucketAudit, steps []step, cut *rowCut) {
-	head, page := uint64(0), pageNone
+func (a *audit) visitSteps(res *ledger.Reservation, k *bucketRef, steps []step, cut *rowCut) {
+	head, page := uint64(0), int32(pageNone)
 	if k != nil {
-		head, page = k.Seq, k.budget.page
+		head, page = k.head, k.page
 	}
 	if cut.page != pageUnset && cut.page != page {
 		cut.multiPage = true
@@ -154,7 +164,7 @@ func (a *audit) visitSteps(res *ledger.Reservation, k *bucketAudit, steps []step
 			a.visitAdjustStep(res, k, st, cut)
 			continue
 		}
-		if st.entry.Seq <= k.begin.Seq {
+		if st.entry.Seq <= k.archived {
 			cut.archived += n
 			continue
 		}
@@ -162,7 +172,7 @@ func (a *audit) visitSteps(res *ledger.Reservation, k *bucketAudit, steps []step
 			cut.damaged = true
 			continue
 		}
-		cut.entries = append(cut.entries, snapshotEntry{k, st.entry.Seq, st.entry.Peer})
+		cut.entries = append(cut.entries, snapshotEntry{k.id, st.entry.Seq})
 		a.visitStep(res, k, st)
 	}
 	if lastOutcome != nil && !a.exact {
@@ -173,15 +183,15 @@ func (a *audit) visitSteps(res *ledger.Reservation, k *bucketAudit, steps []step
 }
 
 // visitStepsAbove records an attempt's receipts that are newer than the snapshot.
-func (a *audit) visitStepsAbove(order ledger.OrderKey, id ledger.BucketID, k *bucketAudit, steps []step) {
+func (a *audit) visitStepsAbove(order ledger.OrderKey, id ledger.BucketID, k *bucketRef, steps []step) {
 	for i := range steps {
-		if en := &steps[i].entry; k == nil || en.Seq > k.Seq {
+		if en := &steps[i].entry; k == nil || en.Seq > k.head {
 			a.receiptAbove(id, k, order, en)
 		}
 	}
 }
 
-func (a *audit) visitStep(res *ledger.Reservation, k *bucketAudit, st *step) {
+func (a *audit) visitStep(res *ledger.Reservation, k *bucketRef, st *step) {
 	var peer uint64
 	if st.entry.Peer != nil {
 		peer = a.bucketHash(*st.entry.Peer)
@@ -192,18 +202,18 @@ func (a *audit) visitStep(res *ledger.Reservation, k *bucketAudit, st *step) {
 	a.count(1, checkTransition)
 	if a.transitions.add(right, fp) {
 		a.transitions.keep(right, fp, matchItem{text: fmt.Sprintf("the receipt of %s%s of reservation %s of tenant %s, attempt %d, refers to entry %d of bucket %s (change %s), which is missing or different",
-			st.receipt.Op, views.IDSuffix(st.receipt), res.Key, res.Key.Tenant, en.Attempt, en.Seq, k.ID, formatBalances(en.Delta))})
+			st.receipt.Op, views.IDSuffix(st.receipt), res.Key, res.Key.Tenant, en.Attempt, en.Seq, k.id, formatBalances(en.Delta))})
 	}
 }
 
 // checkAttempt checks that an attempt's amounts are within their bounds and that its currency is its budget's.
-func (a *audit) checkAttempt(res *ledger.Reservation, at *ledger.Attempt, k *bucketAudit) {
+func (a *audit) checkAttempt(res *ledger.Reservation, at *ledger.Attempt, k *bucketRef) {
 	if a.exact || k == nil {
 		return
 	}
 	a.visitCharge(res, at, k)
-	l := &at.Leg
-	if limit := k.budget.maxOverCommit.Limit(l.Amount); l.Committed-l.Amount-sumIncreases(at) > limit {
+	l, rules := &at.Leg, k.rules.Value()
+	if limit := rules.maxOverCommit.Limit(l.Amount); l.Committed-l.Amount-sumIncreases(at) > limit {
 		a.report(checkLimits, "reservation %s of tenant %s, attempt %d committed %d of %d; over_commit allows %d more",
 			res.Key, res.Key.Tenant, at.Number, l.Committed, l.Amount, limit)
 	}
@@ -211,14 +221,14 @@ func (a *audit) checkAttempt(res *ledger.Reservation, at *ledger.Attempt, k *buc
 		a.report(checkLimits, "reservation %s of tenant %s, attempt %d has held %d, lapsed %d, committed %d, reversed %d",
 			res.Key, res.Key.Tenant, at.Number, l.Held, l.Lapsed, l.Committed, l.Reversed)
 	}
-	if l.Currency != k.budget.Currency {
-		a.report(checkState, "reservation %s of tenant %s, attempt %d is in %s, but its budget is in %s", res.Key, res.Key.Tenant, at.Number, l.Currency, k.budget.Currency)
+	if l.Currency != rules.currency {
+		a.report(checkState, "reservation %s of tenant %s, attempt %d is in %s, but its budget is in %s", res.Key, res.Key.Tenant, at.Number, l.Currency, rules.currency)
 	}
 }
 
 // checkRow checks the invariants that span all attempts of a reservation.
 func (a *audit) checkRow(res *ledger.Reservation, cut *rowCut) {
-	if a.exact {
+	if !a.firstReading() {
 		return
 	}
 	holder := uint32(0)
@@ -261,26 +271,63 @@ func (a *audit) visitEvents(ctx context.Context, res *ledger.Reservation, cut *r
 		}
 		return nil
 	}
-	for from := 0; from < len(cut.entries); from += views.EntriesPerTx {
-		var entries []*views.Entry
-		for _, o := range cut.entries[from:min(from+views.EntriesPerTx, len(cut.entries))] {
-			entries = append(entries, &views.Entry{Bucket: o.bucket.ID, Entry: ledger.Entry{Seq: o.seq, Peer: o.peer}})
+
+	numbers, err := a.readEventNumbers(ctx, cut.entries)
+	if err != nil || len(numbers) == 0 {
+		return err
+	}
+	others, err := a.readEventNumbers(ctx, cut.elsewhere)
+
+	taken := map[uint32]bool{}
+	for _, n := range others {
+		taken[n] = true
+	}
+	for _, n := range numbers {
+		// An entry with an impossible number stays unmatched.
+		if n >= 1 && n <= cut.events && !taken[n] && !cut.isAdjustment(n) {
+			a.visitEventNumber(res, n)
 		}
+		taken[n] = true
+	}
+	return err
+}
+
+// addElsewhere records the entries of an attempt in another round, whose event numbers no other entry may have.
+func (c *rowCut) addElsewhere(id ledger.BucketID, steps []step) {
+	for i := range steps {
+		st := &steps[i]
+		if adj := st.receipt.Adjustment; adj != nil {
+			c.adjusted = append(c.adjusted, adj)
+		} else {
+			c.elsewhere = append(c.elsewhere, snapshotEntry{id, st.entry.Seq})
+		}
+	}
+}
+
+// readEventNumbers returns the event numbers that entries take. A move to another bucket takes two.
+func (a *audit) readEventNumbers(ctx context.Context, all []snapshotEntry) (numbers []uint32, _ error) {
+	for part := range slices.Chunk(all, views.EntriesPerTx) {
+		var entries []*views.Entry
+		for _, o := range part {
+			entries = append(entries, &views.Entry{Bucket: o.bucket, Entry: ledger.Entry{Seq: o.seq}})
+		}
+
 		err := a.s.db.Read(ctx, func(r kv.Reader) error { return a.s.EntriesAt(r, entries) })
 		if schema.IsCorrupt(err) {
 			continue // other checks report the missing or unreadable entry
 		}
 		if err != nil {
-			return err
+			return nil, err
 		}
+
 		for _, en := range entries {
-			a.visitEventNumber(res, en.EventSeq)
+			numbers = append(numbers, en.EventSeq)
 			if en.Peer != nil {
-				a.visitEventNumber(res, en.EventSeq+1)
+				numbers = append(numbers, en.EventSeq+1)
 			}
 		}
 	}
-	return nil
+	return numbers, nil
 }
 
 func (a *audit) visitEventNumber(res *ledger.Reservation, n uint32) {

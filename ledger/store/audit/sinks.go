@@ -10,57 +10,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// readTrimmed reads each bucket's trim marker. Pointers trimmed during the audit appear to be missing until
-// resolveTrimmed runs.
-func (a *audit) readTrimmed(ctx context.Context) error {
-	marks, err := a.s.outbox.TrimmedBlocks(ctx)
-	if schema.IsCorrupt(err) {
-		a.report(checkReadable, "%v", schema.Unwrapped(err))
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	for id, first := range marks {
-		k := a.buckets[id]
-		switch {
-		case k != nil:
-			k.trimmed = first
-		default:
-			ok, err := a.exists(ctx, a.s.keys.Bucket(id))
-			if err != nil {
-				return err
-			}
-			if !ok {
-				a.report(checkParentExists, "a trim marker refers to bucket %s of tenant %s, which does not exist", id, id.Budget.Tenant)
-			}
-		}
-	}
-	return nil
-}
-
-// resolveTrimmed drops the unmatched blocks whose pointers were trimmed during the audit. Markers only advance, so a
-// fresh read covers every trim that the outbox scan could have observed.
-func (a *audit) resolveTrimmed(ctx context.Context) error {
-	hasUnmatched := false
-	for _, it := range a.pointers.items {
-		hasUnmatched = hasUnmatched || it.n > 0 // a block without a pointer
-	}
-	if !hasUnmatched {
-		return nil
-	}
-	marks, err := a.s.outbox.TrimmedBlocks(ctx)
-	if err != nil && !schema.IsCorrupt(err) {
-		return err
-	}
-	for fp, it := range a.pointers.items {
-		if it.n > 0 && it.first <= marks[it.peer] {
-			delete(a.pointers.items, fp)
-		}
-	}
-	return nil
-}
-
 // readSinks checks that no undelivered event was trimmed. It reads the trim markers first and the sinks' cursors
 // afterwards, so a concurrent trim cannot make a cursor appear to be behind a marker.
 func (a *audit) readSinks(ctx context.Context) error {

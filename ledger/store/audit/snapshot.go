@@ -2,270 +2,205 @@ package audit
 
 import (
 	"bytes"
-	"context"
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// budgetsPerTx is the number of budgets that one transaction of the snapshot reads. A budget has at most 257 bucket
-// rows, so the transaction reads at most a few hundred kilobytes.
-const budgetsPerTx = 8
+// bucketsPerPage limits the bucket rows that one transaction reads. It exceeds the 257 that a budget can have.
+const bucketsPerPage = 512
 
-// snapshotPage is the result of one readSnapshot transaction. The first four slices have one element per budget.
+// budgetAudit holds a budget's snapshot and the state accumulated while auditing it.
+type budgetAudit struct {
+	*ledger.Budget
+	buckets []*bucketAudit
+	state   ledger.BudgetState // derived from the entries
+	// until is the time before which all entries are archived, or zero if none is.
+	until          time.Time
+	created        uint64       // number of CREATE entries
+	initialBuckets int          // bucket count at creation
+	moved          int64        // sum of the moves within the budget
+	epoch          ledger.Epoch // derived from the entries
+	// resharded holds the keys of the RESHARD entries, which moves may reference.
+	resharded map[string]bool
+	// changes lists the entries that changed the budget's definition or state. changeKeys lists the idempotency keys
+	// of the same changes according to the budget's row and receipts. maxOverCommit is the largest over-commit that
+	// the policy ever allowed.
+	changes       []change
+	changeKeys    []string
+	maxOverCommit ledger.OverCommit
+	// settledIntoDebt is set if the policy ever had SettleIntoDebt.
+	settledIntoDebt bool
+	// commandEntries sums the fingerprints of budget command entries.
+	commandEntries fingerprint
+	// damaged is set if entries are known to be missing or altered, which disables the budget-wide checks.
+	damaged bool
+}
+
+// bucketAudit holds a bucket's snapshot and the state accumulated while replaying it.
+type bucketAudit struct {
+	ledger.Bucket
+	bucketRef
+	budget     *budgetAudit
+	begin      schema.Begin // where the ledger starts in the store, after any archived entries
+	trimMarker uint64
+	blockTime  int64 // timestamp of the block being replayed
+	// queued holds the lots in a wallet's queue, and predecessors the wallets that were merged into it.
+	queued       []lots.Lot
+	predecessors []ledger.BudgetID
+	// rolledOver is the sum of the ROLLOVER entries, which come in pairs that cancel out.
+	rolledOver int64
+}
+
+// snapshotPage holds the budgets of a key range with their buckets, as one transaction saw them.
 type snapshotPage struct {
-	budgets      []ledger.Budget
-	buckets      [][]ledger.Bucket
-	extraBlocks  [][]uint64                // see Auditor.extraBlocks
-	ledgerStarts []map[uint16]schema.Begin // by bucket index
-	problems     []string
-	more         bool   // more budgets follow
-	lastKey      []byte // the key of the page's last budget
-}
-
-// readSnapshot records each bucket's last entry (its cut), reading a budget and its buckets in one transaction.
-func (a *audit) readSnapshot(ctx context.Context) error {
-	rng := a.s.keys.Table(schema.TableBudget).All()
-	for page := 0; ; page++ {
-		var p snapshotPage
-		err := a.s.db.Read(ctx, func(r kv.Reader) (err error) {
-			p, err = a.s.readSnapshotPage(r, rng)
-			return err
-		})
-		if err != nil {
-			return err
-		}
-		for i := range p.budgets {
-			a.addBudget(&p.budgets[i], p.buckets[i], p.extraBlocks[i], p.ledgerStarts[i], page)
-			if err := a.checkDefinition(ctx, &p.budgets[i]); err != nil {
-				return err
-			}
-		}
-		for _, f := range p.problems {
-			a.report(checkReadable, "%s", f)
-		}
-		a.progress("vector", a.rep.Budgets)
-		if !p.more {
-			return nil
-		}
-		rng.Begin = kv.After(p.lastKey)
-	}
-}
-
-func (s *Auditor) readSnapshotPage(r kv.Reader, rng kv.Range) (p snapshotPage, err error) {
-	rows, more, err := r.Range(rng, kv.RangeOptions{Limit: budgetsPerTx}).Wait()
-	if err != nil || len(rows) == 0 {
-		return p, err
-	}
-	p.more, p.lastKey = more, append([]byte(nil), rows[len(rows)-1].Key...)
-	var bucketReads, startReads []kv.Rows
-	for _, row := range rows {
-		k := s.keys.Read(row.Key, schema.TableBudget)
-		id := k.Budget()
-		if k.End() != nil {
-			p.addProblem("budget key %x cannot be read", row.Key)
-			continue
-		}
-		b, err := schema.DecodeBudget(id, row.Value)
-		if err != nil {
-			p.addProblem("budget %s of tenant %s cannot be read: %v", id, id.Tenant, err)
-			continue
-		}
-		p.budgets = append(p.budgets, *b)
-		bucketReads = append(bucketReads, r.Range(s.keys.BucketsOf(id), kv.RangeOptions{}))
-		startReads = append(startReads, r.Range(s.keys.BeginsOf(id), kv.RangeOptions{}))
-	}
-	for i, q := range bucketReads {
-		rows, _, err := q.Wait()
-		if err != nil {
-			return p, err
-		}
-		p.buckets = append(p.buckets, s.decodeBuckets(rows, &p))
-		starts, err := s.decodeLedgerStarts(startReads[i])
-		if schema.IsCorrupt(err) {
-			p.addProblem("%v: %v", err, schema.Unwrapped(err))
-		} else if err != nil {
-			return p, err
-		}
-		p.ledgerStarts = append(p.ledgerStarts, starts)
-	}
-	p.extraBlocks, err = db.Gather(r, p.buckets, s.extraBlocks)
-	return p, err
+	span     kv.Range
+	budgets  []*budgetAudit
+	problems []string
 }
 
 func (p *snapshotPage) addProblem(format string, args ...any) {
 	p.problems = append(p.problems, fmt.Sprintf(format, args...))
 }
 
-func (s *Auditor) decodeBuckets(rows []kv.KeyValue, p *snapshotPage) []ledger.Bucket {
-	var out []ledger.Bucket
-	for _, row := range rows {
-		k := s.keys.Read(row.Key, schema.TableBucket)
-		id := k.Bucket()
-		if k.End() != nil {
-			p.addProblem("bucket key %x cannot be read", row.Key)
+// bucketRows holds a page of a table that has at most one row per bucket.
+type bucketRows struct {
+	prefix  schema.Key
+	pending kv.Rows
+	rows    []kv.KeyValue
+	more    bool
+}
+
+// take returns the rows of a budget, given its part of a key, and drops all before them. whole is false if the page
+// may lack some.
+func (t *bucketRows) take(budget []byte) (rows []kv.KeyValue, whole bool) {
+	if len(t.rows) == 0 {
+		return nil, !t.more
+	}
+
+	before := func(end []byte) []kv.KeyValue {
+		n := 0
+		for n < len(t.rows) && bytes.Compare(t.rows[n].Key[len(t.prefix):], end) < 0 {
+			n++
+		}
+		taken := t.rows[:n]
+		t.rows = t.rows[n:]
+		return taken
+	}
+	before(budget)
+	rows = before(schema.Key(budget).All().End)
+	return rows, len(t.rows) > 0 || !t.more
+}
+
+// readSnapshotPage reads up to limit budgets from the start of rng.
+func (s *Auditor) readSnapshotPage(r kv.Reader, rng kv.Range, limit int) (*snapshotPage, error) {
+	p := &snapshotPage{span: rng}
+	rows, _, err := r.Range(rng, kv.RangeOptions{Limit: limit + 1}).Wait()
+	if err != nil || len(rows) == 0 {
+		return p, err
+	}
+	if len(rows) > limit {
+		p.span.End = bytes.Clone(rows[limit].Key)
+		rows = rows[:limit]
+	}
+
+	read := func(prefix schema.Key) *bucketRows {
+		span := s.spanIn(prefix, kv.Range{Begin: rows[0].Key, End: p.span.End})
+		return &bucketRows{prefix: prefix, pending: r.Range(span, kv.RangeOptions{Limit: bucketsPerPage})}
+	}
+	buckets, starts, markers := read(s.keys.Table(schema.TableBucket)), read(s.keys.BeginPrefix()), read(s.keys.TrimmedBlocksAll())
+	for _, t := range []*bucketRows{buckets, starts, markers} {
+		if t.rows, t.more, err = t.pending.Wait(); err != nil {
+			return nil, err
+		}
+	}
+
+	table := s.keys.Table(schema.TableBudget)
+	for i, row := range rows {
+		key := s.keys.Read(row.Key, schema.TableBudget)
+		id := key.Budget()
+		if key.End() != nil {
+			p.addProblem("budget key %x cannot be read", row.Key)
 			continue
 		}
-		b, err := schema.DecodeBucket(id, row.Value)
+
+		name := row.Key[len(table):]
+		ownBuckets, allBuckets := buckets.take(name)
+		ownStarts, allStarts := starts.take(name)
+		ownMarkers, allMarkers := markers.take(name)
+		whole := allBuckets && allStarts && allMarkers
+		if !whole && i > 0 {
+			p.span.End = bytes.Clone(row.Key)
+			break
+		}
+
+		if b := s.decodeBudget(p, id, row.Value, ownBuckets); b != nil {
+			s.decodeStarts(p, b, ownStarts)
+			s.decodeTrimMarkers(b, ownMarkers)
+			p.budgets = append(p.budgets, b)
+		}
+	}
+	return p, nil
+}
+
+// decodeBudget returns a budget with its readable buckets, or nil if it is unreadable.
+func (s *Auditor) decodeBudget(p *snapshotPage, id ledger.BudgetID, value []byte, buckets []kv.KeyValue) *budgetAudit {
+	budget, err := schema.DecodeBudget(id, value)
+	if err != nil {
+		p.addProblem("budget %s of tenant %s cannot be read: %v", id, id.Tenant, err)
+		return nil
+	}
+
+	b := &budgetAudit{Budget: budget, initialBuckets: budget.FirstBuckets()}
+	for _, row := range buckets {
+		key := s.keys.Read(row.Key, schema.TableBucket)
+		id := key.Bucket()
+		if key.End() != nil {
+			continue // findSuspects reports it
+		}
+
+		bucket, err := schema.DecodeBucket(id, row.Value)
 		if err != nil {
 			p.addProblem("bucket %s of tenant %s cannot be read: %v", id, id.Budget.Tenant, err)
 			continue
 		}
-		out = append(out, b)
+		b.buckets = append(b.buckets, &bucketAudit{Bucket: bucket, budget: b})
 	}
-	return out
+	return b
 }
 
-// addBudget stores a budget's snapshot and runs the checks that need no other rows.
-func (a *audit) addBudget(b *ledger.Budget, buckets []ledger.Bucket, extraBlocks []uint64, ledgerStarts map[uint16]schema.Begin, page int) {
-	ba := &budgetAudit{Budget: *b, page: page, initialBuckets: b.FirstBuckets()}
-	ba.Definition = nil // unused here, and large
-	a.budgets[b.ID] = ba
-	a.rep.Budgets++
-	a.count(1, checkReadable, checkBudgetState)
-	allocated := 0
-	var total ledger.Balances
-	for i := range buckets {
-		k := &bucketAudit{Bucket: buckets[i], budget: ba, begin: ledgerStarts[buckets[i].ID.Index]}
-		k.legs, ba.until = k.begin.Gone, ledger.Later(ba.until, k.begin.Until)
-		a.hasArchive = a.hasArchive || !ba.until.IsZero()
-		k.hash = a.bucketHash(k.ID)
-		a.buckets[k.ID] = k
-		a.sortedBuckets = append(a.sortedBuckets, k)
-		a.rep.Buckets++
-		if int(k.ID.Index) < b.TotalBuckets() {
-			allocated++
-		} else if k.ID.Index != ledger.Unallocated {
-			a.report(checkParentExists, "bucket %s is not one of the budget's %d buckets", k.ID, b.TotalBuckets())
-		}
-		a.checkBalances(k)
-		w := walker{bucket: k.ID, report: a.report}
-		w.checkExtraBlock(&k.Bucket, extraBlocks[i])
-		var ok bool
-		if total, ok = total.Add(k.Balances); !ok {
-			a.report(checkAddUp, "the sum over the buckets of budget %s overflows", b.ID)
-		}
-	}
-	if allocated != b.TotalBuckets() {
-		a.report(checkParentExists, "budget %s has %d of its %d bucket rows", b.ID, allocated, b.TotalBuckets())
-	}
-	if violation := describeImbalance(&total); violation != "" {
-		a.report(checkAddUp, "over all buckets of budget %s %s", b.ID, violation)
-	}
-	a.count(1, checkAddUp)
-	sum, ok := a.rep.Totals[b.Currency].Add(total)
-	if ok {
-		a.rep.Totals[b.Currency] = sum
-	}
-}
-
-func (a *audit) checkBalances(k *bucketAudit) {
-	a.count(1, checkReadable, checkParentExists, checkLegal, checkAddUp)
-	if violation := describeIllegal(&k.Balances, k.Floor(k.budget.Policy.Floor())); violation != "" {
-		a.report(checkLegal, "in the row of bucket %s %s", k.ID, violation)
-	}
-	if violation := describeImbalance(&k.Balances); violation != "" {
-		a.report(checkAddUp, "in the row of bucket %s %s", k.ID, violation)
-	}
-}
-
-// bucketHash hashes a bucket ID consistently with schema.PlaceHash.
-func (a *audit) bucketHash(b ledger.BucketID) uint64 {
-	a.fp.buf = schema.AppendPlace(a.fp.buf[:0], b)
-	return schema.PlaceHash(a.fp.seeds[0], b.Budget.Tenant, a.fp.buf)
-}
-
-// bucketOf returns a bucket's snapshot, or nil if the bucket is not in the snapshot. ok reports whether the bucket
-// exists now; it is also true for a bucket created after the snapshot.
-func (a *audit) bucketOf(ctx context.Context, id ledger.BucketID) (b *bucketAudit, ok bool, err error) {
-	if b := a.buckets[id]; b != nil {
-		return b, true, nil
-	}
-	ok, err = a.exists(ctx, a.s.keys.Bucket(id))
-	return nil, ok, err
-}
-
-// readOrphans finds bucket rows without a budget and blocks without a bucket.
-func (a *audit) readOrphans(ctx context.Context) error {
-	err := a.s.db.Scan(ctx, a.s.keys.Table(schema.TableBucket).All(), func(rows []kv.KeyValue) error {
-		for _, row := range rows {
-			k := a.s.keys.Read(row.Key, schema.TableBucket)
-			id := k.Bucket()
-			if k.End() != nil {
-				a.report(checkReadable, "bucket key %x cannot be read", row.Key)
-				continue
-			}
-			if a.budgets[id.Budget] != nil {
-				continue // the budget is in the snapshot
-			}
-			ok, err := a.exists(ctx, a.s.keys.Budget(id.Budget))
-			if err != nil {
-				return err
-			}
-			if !ok {
-				a.report(checkParentExists, "bucket %s of tenant %s belongs to no budget", id, id.Budget.Tenant)
-			}
-		}
-		return nil
-	})
+func (s *Auditor) decodeStarts(p *snapshotPage, b *budgetAudit, rows []kv.KeyValue) {
+	starts, err := s.decodeLedgerStarts(rows)
 	if err != nil {
-		return err
+		p.addProblem("%v: %v", err, schema.Unwrapped(err))
 	}
-	table := a.s.keys.Table(schema.TableBlock).All()
-	gaps := []kv.Range{table} // the parts of the block table that belong to no bucket in the snapshot
-	for _, k := range a.sortedBuckets {
-		bucketBlocks := a.s.keys.Table(schema.TableBlock).Bucket(k.ID).All()
-		gaps[len(gaps)-1].End = bucketBlocks.Begin
-		gaps = append(gaps, kv.Range{Begin: bucketBlocks.End, End: table.End})
+
+	for _, k := range b.buckets {
+		k.begin = starts[k.ID.Index]
+		b.until = ledger.Later(b.until, k.begin.Until)
 	}
-	firstKeys, err := db.ReadEach(ctx, a.s.db, gaps, rowsPerTx, firstKey)
-	for i := 0; err == nil && i < len(gaps); i++ {
-		if firstKeys[i] != nil {
-			err = a.checkGap(ctx, gaps[i])
-		}
-	}
-	return err
 }
 
-// firstKey returns the first key in rng, or nil.
-func firstKey(r kv.Reader, rng kv.Range) ([]byte, error) {
-	rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1}).Wait()
-	if len(rows) == 0 {
-		return nil, err
+// decodeTrimMarkers skips unreadable markers, which readTrimmed reports.
+func (s *Auditor) decodeTrimMarkers(b *budgetAudit, rows []kv.KeyValue) {
+	for _, row := range rows {
+		id, block, err := s.decodeTrimMarker(row)
+		if k := b.bucket(id.Index); k != nil && err == nil {
+			k.trimMarker = block
+		}
 	}
-	return bytes.Clone(rows[0].Key), err
 }
 
-// checkGap reports the blocks in rng whose bucket does not exist. rng is a key range between the blocks of two buckets
-// in the snapshot. checkGap reads only one block per bucket.
-func (a *audit) checkGap(ctx context.Context, rng kv.Range) error {
-	for {
-		var first []byte
-		err := a.s.db.Read(ctx, func(r kv.Reader) (err error) {
-			first, err = firstKey(r, rng)
-			return err
-		})
-		if err != nil || first == nil {
-			return err
-		}
-		k := a.s.keys.Read(first, schema.TableBlock)
-		id := k.Bucket()
-		k.Uint()
-		if k.End() != nil {
-			a.report(checkReadable, "block key %x cannot be read", first)
-			rng.Begin = append(first, 0)
-			continue
-		}
-		ok, err := a.exists(ctx, a.s.keys.Bucket(id))
-		if err != nil {
-			return err
-		}
-		if !ok {
-			a.report(checkParentExists, "blocks of bucket %s of tenant %s belong to no bucket", id, id.Budget.Tenant)
-		}
-		rng.Begin = a.s.keys.Table(schema.TableBlock).Bucket(id).All().End
+// bucket returns the bucket with an index, or nil.
+func (b *budgetAudit) bucket(index uint16) *bucketAudit {
+	i := slices.IndexFunc(b.buckets, func(k *bucketAudit) bool { return k.ID.Index == index })
+	if i < 0 {
+		return nil
 	}
+	return b.buckets[i]
 }

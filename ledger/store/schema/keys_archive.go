@@ -38,6 +38,9 @@ func (s *Keys) BeginsOf(b ledger.BudgetID) kv.Range {
 	return s.Table(TableArchive).Uint(archiveBegins).Budget(b).All()
 }
 
+// BeginPrefix returns the key prefix of all [Begin] rows.
+func (s *Keys) BeginPrefix() Key { return s.Table(TableArchive).Uint(archiveBegins) }
+
 // Begin returns the key of a bucket's [Begin] row.
 func (s *Keys) Begin(b ledger.BucketID) Key {
 	return s.Table(TableArchive).Uint(archiveBegins).Bucket(b)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -13,46 +12,29 @@ import (
 
 // readReceipts matches the receipts of budget commands with their entries. These receipts have no sequence numbers, so
 // a receipt that is newer than the snapshot cannot be recognized and makes the sums differ. If they differ,
-// matchBudget compares the budget's receipts one by one.
+// matchCommands compares the budget's receipts one by one.
 func (a *audit) readReceipts(ctx context.Context) error {
-	var n uint64
-	err := a.s.db.Scan(ctx, a.s.keys.Table(schema.TableReceipt).All(), func(rows []kv.KeyValue) error {
-		for _, row := range rows {
-			n++
-			a.count(1, checkReadable, checkParentExists, checkBudgetReceipts)
-			if err := a.visitReceipt(ctx, row); err != nil {
-				return err
-			}
-		}
-		a.progress("receipts", n)
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	for id, b := range a.budgets {
-		if b.commandEntries != b.commandReceipts && !b.damaged {
-			if err := a.matchBudget(ctx, id); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	return a.scan(ctx, "receipts", a.s.keys.Table(schema.TableReceipt).All(), func(row kv.KeyValue) error { return a.visitReceipt(ctx, row) })
 }
 
 func (a *audit) visitReceipt(ctx context.Context, row kv.KeyValue) error {
+	a.countRow(checkReadable, checkParentExists, checkBudgetReceipts)
 	tenant, id, ok := a.s.parseReceiptKey(row.Key)
 	if !ok {
-		a.report(checkReadable, "receipt key %x cannot be read", row.Key)
+		a.reportRow(checkReadable, "receipt key %x cannot be read", row.Key)
 		return nil
 	}
 	rc, err := schema.DecodeBudgetReceipt(tenant, row.Value)
 	if err != nil {
-		a.report(checkReadable, "receipt %s of tenant %s cannot be read: %v", id, tenant, err)
+		a.reportRow(checkReadable, "receipt %s of tenant %s cannot be read: %v", id, tenant, err)
 		return nil
 	}
-	b := a.budgets[rc.Budget]
-	if b == nil {
+
+	first := a.firstCut(rc.Budget)
+	if first == nil && !a.covers(rc.Budget) {
+		return nil
+	}
+	if first == nil {
 		ok, err := a.exists(ctx, a.s.keys.Budget(rc.Budget))
 		if err == nil && !ok {
 			a.report(checkParentExists, "receipt %s of tenant %s belongs to budget %s, which does not exist", id, tenant, rc.Budget)
@@ -64,8 +46,8 @@ func (a *audit) visitReceipt(ctx context.Context, row kv.KeyValue) error {
 		a.report(checkReadable, "receipt %s of tenant %s: %v", id, tenant, err)
 		return nil
 	}
-	if !rc.At.Before(b.until) { // skip receipts from before the archive cutoff
-		b.commandReceipts.addTimes(a.commandFingerprint(kind, id), weight)
+	if schema.UnixMilli(rc.At) >= first.until { // skip receipts from before the archive cutoff
+		first.off.commands -= a.commandFingerprint(kind, id).short() * uint64(weight)
 	}
 	return nil
 }
@@ -128,22 +110,42 @@ type commandSummary struct {
 	weight int64
 }
 
-// matchBudget compares a budget's receipts and entries individually. It reads in an order that excludes races: first
-// the receipts; then the entries up to each bucket's current head, which include the entries of all those receipts;
-// and finally the receipt of each entry that is still unmatched.
-func (a *audit) matchBudget(ctx context.Context, id ledger.BudgetID) error {
-	receipts := map[string]commandSummary{}
-	err := a.s.db.Scan(ctx, a.s.keys.Table(schema.TableReceipt).Str(id.Tenant).All(), func(rows []kv.KeyValue) error {
-		for _, row := range rows {
-			if commandID, c, at, ok := a.receiptFor(id, row); ok && !at.Before(a.budgets[id].until) {
-				receipts[commandID] = c
-			}
+// firstCut returns the cut of a budget's first bucket, or nil.
+func (a *audit) firstCut(id ledger.BudgetID) *cut {
+	return a.cuts[a.bucketHash(ledger.BucketID{Budget: id})]
+}
+
+// matchCommands compares the receipts and entries of budgets individually. It reads in an order that excludes races:
+// first the receipts; then the entries up to each bucket's current head, which include the entries of all those
+// receipts; and finally the receipt of each entry that is still unmatched. ids is in key order.
+func (a *audit) matchCommands(ctx context.Context, ids []ledger.BudgetID) error {
+	if len(ids) == 0 {
+		return nil
+	}
+
+	receipts := map[ledger.BudgetID]map[string]commandSummary{}
+	for _, id := range ids {
+		receipts[id] = map[string]commandSummary{}
+	}
+
+	ofTenant := func(id ledger.BudgetID) kv.Range { return a.s.keys.Table(schema.TableReceipt).Str(id.Tenant).All() }
+	tenants := kv.Range{Begin: ofTenant(ids[0]).Begin, End: ofTenant(ids[len(ids)-1]).End}
+	err := a.scan(ctx, "differences", tenants, func(row kv.KeyValue) error {
+		commandID, c, rc := a.summarizeReceipt(row)
+		wanted := rc != nil && receipts[rc.Budget] != nil
+		if wanted && schema.UnixMilli(rc.At) >= a.firstCut(rc.Budget).until {
+			receipts[rc.Budget][commandID] = c
 		}
 		return nil
 	})
-	if err != nil {
-		return err
+
+	for i := 0; i < len(ids) && err == nil; i++ {
+		err = a.matchBudget(ctx, ids[i], receipts[ids[i]])
 	}
+	return err
+}
+
+func (a *audit) matchBudget(ctx context.Context, id ledger.BudgetID, receipts map[string]commandSummary) error {
 	entries, err := a.sumCommandEntries(ctx, id)
 	if err != nil {
 		return err
@@ -168,27 +170,28 @@ func (a *audit) matchBudget(ctx context.Context, id ledger.BudgetID) error {
 	return nil
 }
 
-// receiptFor decodes a receipt row. ok is false if the row is unreadable or belongs to a budget other than id.
-func (a *audit) receiptFor(id ledger.BudgetID, row kv.KeyValue) (commandID string, c commandSummary, at time.Time, ok bool) {
+// summarizeReceipt decodes a receipt row. rc is nil if the row is unreadable.
+func (a *audit) summarizeReceipt(row kv.KeyValue) (commandID string, c commandSummary, rc *ledger.BudgetReceipt) {
 	tenant, commandID, ok := a.s.parseReceiptKey(row.Key)
-	if !ok {
-		return "", c, at, false
-	}
 	rc, err := schema.DecodeBudgetReceipt(tenant, row.Value)
-	if err != nil || rc.Budget != id {
-		return "", c, at, false
+	if !ok || err != nil {
+		return "", c, nil
 	}
-	c.kind, c.weight, err = commandOfReceipt(rc)
-	return commandID, c, rc.At, err == nil
+
+	if c.kind, c.weight, err = commandOfReceipt(rc); err != nil {
+		return "", c, nil
+	}
+	return commandID, c, rc
 }
 
 // readReceipt reads the receipt of a budget command.
 func (a *audit) readReceipt(ctx context.Context, id ledger.BudgetID, commandID string) (c commandSummary, err error) {
 	k := a.s.keys.Receipt(id.Tenant, commandID)
 	err = a.s.db.Read(ctx, func(r kv.Reader) error {
-		v, ok, err := r.Get(k).Wait()
-		if ok {
-			_, c, _, _ = a.receiptFor(id, kv.KeyValue{Key: k, Value: v})
+		v, _, err := r.Get(k).Wait()
+		_, found, rc := a.summarizeReceipt(kv.KeyValue{Key: k, Value: v})
+		if rc != nil && rc.Budget == id {
+			c = found
 		}
 		return err
 	})
@@ -200,7 +203,7 @@ func (a *audit) sumCommandEntries(ctx context.Context, id ledger.BudgetID) (map[
 	out := map[string]commandSummary{}
 	view, _, err := a.s.snapshot(ctx, id)
 	if schema.IsCorrupt(err) {
-		return out, nil // reported by readSnapshot
+		return out, nil // reported with the budget's page
 	}
 	if err != nil {
 		return nil, err
@@ -222,84 +225,4 @@ func (a *audit) sumCommandEntries(ctx context.Context, id ledger.BudgetID) (map[
 		}
 	}
 	return out, nil
-}
-
-// readOutbox matches outbox pointers with the blocks in the snapshot.
-func (a *audit) readOutbox(ctx context.Context) error {
-	var n uint64
-	return a.s.db.Scan(ctx, a.s.keys.Table(schema.TableOutbox).All(), func(rows []kv.KeyValue) error {
-		for _, row := range rows {
-			n++
-			a.count(1, checkReadable, checkParentExists, checkOutboxOrder)
-			if err := a.visitPointer(ctx, row); err != nil {
-				return err
-			}
-		}
-		a.progress("outbox", n)
-		return nil
-	})
-}
-
-func (a *audit) visitPointer(ctx context.Context, row kv.KeyValue) error {
-	partition, ok := a.s.parsePointerPartition(row.Key)
-	if !ok {
-		a.report(checkReadable, "outbox key %x cannot be read", row.Key)
-		return nil
-	}
-	id, first, err := schema.DecodePointer(row.Value)
-	if err == nil && first == 0 {
-		if _, _, err = schema.DecodeMilestones(row.Value); err == nil {
-			return nil
-		}
-	}
-	if err != nil {
-		a.report(checkReadable, "outbox pointer %x cannot be read: %v", row.Key, err)
-		return nil
-	}
-	k, ok, err := a.bucketOf(ctx, id)
-	if err != nil {
-		return err
-	}
-	if !ok {
-		a.report(checkParentExists, "outbox pointer %x refers to bucket %s of tenant %s, which does not exist", row.Key, id, id.Budget.Tenant)
-	}
-	if k == nil || first > k.Seq { // newer than the snapshot
-		if ok {
-			a.pointerAbove(id, k, first)
-		}
-		return nil
-	}
-	if first <= k.trimmed {
-		if !a.exact {
-			a.report(checkOutbox, "the pointer to block %d of bucket %s still exists, although pointers up to block %d were trimmed", first, id, k.trimmed)
-		}
-		return nil
-	}
-	if k.isDamaged(first) {
-		return nil
-	}
-	fp := a.fp.start('B').num(k.hash).num(first).sum()
-	if a.pointers.add(right, fp) {
-		a.pointers.keep(right, fp, matchItem{text: fmt.Sprintf("an outbox pointer refers to block %d of bucket %s, which is missing or already has a pointer", first, id)})
-	}
-	if a.exact {
-		return nil
-	}
-	if want := schema.PartitionOf(id); partition != want {
-		a.report(checkOutboxOrder, "a pointer to block %d of bucket %s is in partition %d, not %d", first, id, partition, want)
-	}
-	if first <= k.lastPointer {
-		a.report(checkOutboxOrder, "the pointer to block %d of bucket %s comes after the pointer to block %d", first, id, k.lastPointer)
-	}
-	k.lastPointer = max(k.lastPointer, first)
-	return nil
-}
-
-// parsePointerPartition returns the partition in an outbox pointer's key.
-func (s *Auditor) parsePointerPartition(k []byte) (partition uint64, ok bool) {
-	r := s.keys.Read(k, schema.TableOutbox)
-	r.Uint() // incarnation
-	partition = r.Uint()
-	// The rest of the key must be a versionstamp, whose type code is 0x33.
-	return partition, r.Err == nil && len(r.B) == 1+kv.StampBytes && r.B[0] == 0x33
 }
