@@ -117,6 +117,7 @@ func TestErasureLeavesNoMarker(t *testing.T) {
 			if archived {
 				w.store.ArchiveBudget("SPRING", time.Hour)
 				w.expectAll("the search", w.placesWith(marker), ".attributes")
+				w.store.Clock.Advance(time.Second) // past the cutoff of the search's exports
 			}
 			w.plantOrders()
 			w.plantTheRest()

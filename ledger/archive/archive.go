@@ -14,6 +14,7 @@ import (
 
 // Header describes an archive file. It has everything that a reader needs to pick the right file.
 type Header struct {
+	// Budget is the budget whose ledger has the file's CHECKPOINT. Unless the file is shared, it holds no other.
 	Budget ledger.BudgetID
 	// Number is the file's position among all archive files of the store, starting at 1. Incarnation is the store's
 	// incarnation number, which changes on a restore, so that a restored store does not reuse the file names of the
@@ -27,10 +28,15 @@ type Header struct {
 	// Cuts holds the range of archived entries of each bucket, sorted by bucket index. Buckets without entries in the
 	// file are omitted.
 	Cuts []Cut
+	// Shared is set if the file holds many wallets of Budget's tenant. It then has no Currency and no Cuts.
+	Shared *Shared
 }
 
 // Entries returns the number of entries in the file.
 func (h *Header) Entries() (n uint64) {
+	if h.Shared != nil {
+		return h.Shared.Entries
+	}
 	for i := range h.Cuts {
 		n += h.Cuts[i].To - h.Cuts[i].From + 1
 	}
@@ -63,6 +69,8 @@ type Block struct {
 	Row
 	// Block is the decoded row, used to write human-readable columns. It is nil when read from a File.
 	Block *ledger.Block
+	// Currency is set by the Source of a shared file, whose header has none.
+	Currency string
 }
 
 // Order holds the rows of one benefit of an order.
@@ -143,6 +151,9 @@ func (h *Header) Name() string {
 	if h.Budget.Funder != "" {
 		budget = sanitize(h.Budget.Funder) + "." + budget
 	}
+	if h.Shared != nil {
+		budget = SharedDirectory
+	}
 	return fmt.Sprintf("%s/%s/%08d-%d", sanitize(h.Budget.Tenant), budget, h.Number, h.Incarnation)
 }
 
@@ -158,7 +169,7 @@ func sanitize(s string) string {
 
 // Equal reports whether two headers describe the same file.
 func (h *Header) Equal(o *Header) bool {
-	return h.Budget == o.Budget && h.Number == o.Number && h.Incarnation == o.Incarnation && h.Currency == o.Currency &&
+	return h.Shared.equal(o.Shared) && h.Budget == o.Budget && h.Number == o.Number && h.Incarnation == o.Incarnation && h.Currency == o.Currency &&
 		h.Planned.Equal(o.Planned) && h.Until.Equal(o.Until) && slices.EqualFunc(h.Cuts, o.Cuts, func(a, b Cut) bool {
 		return a.Bucket == b.Bucket && a.From == b.From && a.To == b.To && a.Before.Equal(&b.Before) && a.After.Equal(&b.After)
 	})

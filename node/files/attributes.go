@@ -43,7 +43,7 @@ func (w *attributeWriter) start() (err error) {
 	if w.temp, err = w.backend.temp(); err != nil {
 		return fmt.Errorf("create a temporary file: %w", err)
 	}
-	w.header.Cuts = nil
+	w.header.Cuts, w.header.Shared = nil, nil
 	w.out, err = newWriter(w.temp, &w.header)
 	return err
 }

@@ -21,6 +21,8 @@ type Checked struct {
 	Blocks, Entries, Orders int64
 	// checkpoints maps file names to the digests found in this file's CHECKPOINT entries.
 	checkpoints map[string][32]byte
+	// chains holds the ends of each bucket's blocks.
+	chains []chain
 }
 
 // ErrChanged means that a file was modified after it was written.
@@ -41,7 +43,7 @@ func (f *Files) Check(ctx context.Context, name string, digest [32]byte) (c Chec
 	if digest != ([32]byte{}) && c.Digest != digest {
 		return c, fmt.Errorf("%s: %w: its SHA-256 is %x, expected %x", name, ErrChanged, c.Digest, digest)
 	}
-	r, err := open(src, size)
+	r, err := open(src, size, readBytes)
 	if err != nil {
 		return c, fmt.Errorf("%s: %w: %w", name, ErrChanged, err)
 	}
@@ -57,7 +59,7 @@ func (f *Files) Check(ctx context.Context, name string, digest [32]byte) (c Chec
 			return p.Checked, fmt.Errorf("%s: %w: %w", name, ErrChanged, err)
 		}
 	}
-	if p.cut < len(r.header.Cuts) || len(p.lines) > 0 {
+	if p.expectsBlock() || len(p.lines) > 0 {
 		return p.Checked, fmt.Errorf("%s: %w: it is truncated", name, ErrChanged)
 	}
 	for _, err := range f.originals(ctx, name, nil) {
@@ -71,14 +73,14 @@ func (f *Files) Check(ctx context.Context, name string, digest [32]byte) (c Chec
 // verifier checks a file's lines in order.
 type verifier struct {
 	Checked
-	keys         schema.Keys
-	lines        []line        // lines read since the previous raw store row
-	want         []line        // expected values of lines, derived from the raw store row in the last of them
-	cut          int           // index in Header.Cuts of the bucket range being checked
-	seq          uint64        // sequence number of the previous entry; 0 at the start of a range
-	chain        archive.Point // hash, time and balances after the previous block
-	prevOrderKey []byte
-	hasAdded     bool // the file has the addedColumns
+	keys                       schema.Keys
+	lines                      []line        // lines read since the previous raw store row
+	want                       []line        // expected values of lines, derived from the raw store row in the last of them
+	cut                        int           // index in Header.Cuts of the bucket range being checked
+	seq                        uint64        // sequence number of the previous entry; 0 at the start of a range
+	chain                      archive.Point // hash, time and balances after the previous block
+	prevBlockKey, prevOrderKey []byte
+	hasAdded                   bool // the file has the addedColumns
 }
 
 func (p *verifier) sameColumns(a, b line) bool {
@@ -93,7 +95,7 @@ func (p *verifier) checkLine(l *line) (err error) {
 		}
 		return nil
 	}
-	if p.cut < len(p.Cuts) {
+	if p.expectsBlock() {
 		err = p.checkBlock(l)
 	} else {
 		err = p.checkOrder(l)
@@ -108,18 +110,61 @@ func (p *verifier) checkLine(l *line) (err error) {
 	return nil
 }
 
-// checkBlock verifies the next block of the chain.
+func (p *verifier) expectsBlock() bool { return uint64(p.Entries) < p.Header.Entries() }
+
+// checkBlock verifies the next block.
 func (p *verifier) checkBlock(l *line) error {
 	b, err := p.keys.DecodeBlock(l.Key, l.Value)
 	if err != nil {
 		return err
 	}
+	if len(b.Entries) == 0 {
+		return fmt.Errorf("block %d of bucket %s is empty", b.First, b.Bucket)
+	}
+	if p.Shared != nil {
+		return p.checkWalletBlock(l, b)
+	}
+
 	c := &p.Cuts[p.cut]
 	if p.seq == 0 {
-		p.seq, p.chain = c.From-1, c.Before
+		p.startChain(ledger.BucketID{Budget: p.Budget, Index: c.Bucket}, c.From, c.Before)
 	}
-	if b.Bucket != (ledger.BucketID{Budget: p.Budget, Index: c.Bucket}) || b.First != p.seq+1 || b.Prev != p.chain.Hash || len(b.Entries) == 0 {
-		return fmt.Errorf("block %d of bucket %s does not follow entry %d of bucket %d", b.First, b.Bucket, p.seq, c.Bucket)
+	if err := p.extendChain(b, p.Currency); err != nil || p.seq < c.To {
+		return err
+	}
+	if p.seq > c.To || !p.chain.Equal(&c.After) {
+		return fmt.Errorf("the last block of bucket %s does not match the header", b.Bucket)
+	}
+	p.cut, p.seq = p.cut+1, 0
+	return nil
+}
+
+// checkWalletBlock verifies a block of a shared file. Only the file's digest covers a wallet's currency.
+func (p *verifier) checkWalletBlock(l *line, b *ledger.Block) error {
+	if bytes.Compare(l.Key, p.prevBlockKey) <= 0 || b.Bucket.Budget.Tenant != p.Budget.Tenant {
+		return fmt.Errorf("block %d of wallet %s is out of place", b.First, b.Bucket.Budget)
+	}
+	p.prevBlockKey = l.Key
+
+	switch {
+	case b.First == 1:
+		p.startChain(b.Bucket, 1, archive.Point{})
+	case len(p.chains) == 0 || p.chains[len(p.chains)-1].bucket != b.Bucket:
+		p.startChain(b.Bucket, b.First, schema.StartOf(b))
+	}
+	return p.extendChain(b, l.Currency)
+}
+
+func (p *verifier) startChain(id ledger.BucketID, from uint64, before archive.Point) {
+	p.seq, p.chain = from-1, before
+	p.chains = append(p.chains, chain{bucket: id, from: from, start: boundaryAt(id, p.seq, before.Hash)})
+}
+
+// extendChain verifies that a block continues the current chain.
+func (p *verifier) extendChain(b *ledger.Block, currency string) error {
+	c := &p.chains[len(p.chains)-1]
+	if b.Bucket != c.bucket || b.First != p.seq+1 || b.Prev != p.chain.Hash {
+		return fmt.Errorf("block %d of bucket %s does not follow entry %d of bucket %d", b.First, b.Bucket, p.seq, c.bucket.Index)
 	}
 	for i := range b.Entries {
 		e := &b.Entries[i]
@@ -133,16 +178,10 @@ func (p *verifier) checkBlock(l *line) error {
 		}
 	}
 	p.chain.Hash, p.chain.Time = b.Hash, b.Time
-	p.want = linesOfBlock(p.want[:0], p.Currency, archive.Row{}, b)
+	p.want = linesOfBlock(p.want[:0], currency, archive.Row{}, b)
 	p.Blocks++
 	p.Entries += int64(len(b.Entries))
-	if p.seq < c.To {
-		return nil
-	}
-	if p.seq > c.To || !p.chain.Equal(&c.After) {
-		return fmt.Errorf("the last block of bucket %s does not match the header", b.Bucket)
-	}
-	p.cut, p.seq = p.cut+1, 0
+	c.end = boundaryAt(c.bucket, p.seq, b.Hash)
 	return nil
 }
 

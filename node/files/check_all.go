@@ -2,10 +2,12 @@ package files
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"maps"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // CheckResult is the result of checking one file. Fault is the error found, or nil if the file is valid.
@@ -15,11 +17,20 @@ type CheckResult struct {
 	Fault error
 }
 
-// boundary is the point in a bucket's ledger where one file ends and the next begins.
-type boundary struct {
-	bucket ledger.BucketID
-	entry  uint64
-	hash   [32]byte
+// boundary identifies the point in a bucket's ledger where one file ends and the next begins. It is a digest, because
+// an archive may have millions.
+type boundary [16]byte
+
+func boundaryAt(id ledger.BucketID, entry uint64, hash [32]byte) boundary {
+	digest := sha256.Sum256(append(new(schema.Keys).Block(id, entry), hash[:]...))
+	return boundary(digest[:])
+}
+
+// chain is a bucket's blocks in one file. from is its first entry.
+type chain struct {
+	bucket     ledger.BucketID
+	from       uint64
+	start, end boundary
 }
 
 // chainIndex holds the cross-references between files.
@@ -50,12 +61,10 @@ func (f *Files) CheckAll(ctx context.Context, progress func(name string)) ([]Che
 		if results[i].Fault != nil {
 			continue
 		}
-		for _, c := range results[i].Cuts {
-			id := ledger.BucketID{Budget: results[i].Budget, Index: c.Bucket}
-			index.ends[boundary{id, c.To, c.After.Hash}] = true
-			begin := boundary{id, c.From - 1, c.Before.Hash}
-			if prev := index.starts[begin]; prev == nil || prev.Incarnation < results[i].Incarnation {
-				index.starts[begin] = &results[i]
+		for _, c := range results[i].chains {
+			index.ends[c.end] = true
+			if prev := index.starts[c.start]; prev == nil || prev.Incarnation < results[i].Incarnation {
+				index.starts[c.start] = &results[i]
 			}
 		}
 		maps.Copy(index.digests, results[i].checkpoints)
@@ -73,12 +82,11 @@ func (s *CheckResult) checkLinks(index *chainIndex) error {
 	if sum, ok := index.digests[ledger.Truncate(s.Header.Name(), ledger.MaxIDBytes)]; ok && sum != s.Digest {
 		return fmt.Errorf("%s: %w: its SHA-256 is %x, but the ledger records %x", s.Name, ErrChanged, s.Digest, sum)
 	}
-	for _, c := range s.Cuts {
-		begin := boundary{ledger.BucketID{Budget: s.Budget, Index: c.Bucket}, c.From - 1, c.Before.Hash}
-		if c.From > 1 && !index.ends[begin] {
-			return fmt.Errorf("%s begins with entry %d of bucket %s: the file with the preceding entry is missing", s.Name, c.From, begin.bucket)
+	for _, c := range s.chains {
+		if c.from > 1 && !index.ends[c.start] {
+			return fmt.Errorf("%s begins with entry %d of bucket %s: the file with the preceding entry is missing", s.Name, c.from, c.bucket)
 		}
-		if other := index.starts[begin]; other != s {
+		if other := index.starts[c.start]; other != s {
 			return fmt.Errorf("%s overlaps %s because a restored store archived the same entries again: move the older file out of the archive", s.Name, other.Name)
 		}
 	}

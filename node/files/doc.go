@@ -9,6 +9,8 @@
 // A file has one row ([line]) per entry, bucket by bucket, followed by one row per attempt of each order. An entry's
 // row number can therefore be computed, and an order is found through Parquet's page index.
 //
+// A shared file has no ranges in its header. Its blocks are in key order, and are found through the page index too.
+//
 // A file also keeps each block and order in the store's raw encoding, in the last of the rows derived from it. The
 // first raw block that a scan finds at or after an entry's row is therefore the block that contains the entry.
 // [Files.Check] derives the columns from the raw rows again and compares them.

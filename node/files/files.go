@@ -102,7 +102,7 @@ func (f *Files) open(ctx context.Context, name string) (*reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, err := open(src, size)
+	r, err := open(src, size, bufferFor(name))
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open %s: %w", name, err), src.Close())
 	}

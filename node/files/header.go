@@ -16,6 +16,9 @@ const headerKey = "coffer.archive"
 // format is the version of the row schema and the header. Adding an optional column does not change it.
 const format = 1
 
+// sharedFormat is the version of a file that wallets share, which releases up to 0.4.0 cannot read.
+const sharedFormat = 2
+
 // header is the JSON form of archive.Header; see that type for the meaning of the fields. Other tools also read this
 // JSON.
 type header struct {
@@ -29,6 +32,14 @@ type header struct {
 	Planned     time.Time     `json:"planned"`
 	Until       time.Time     `json:"until"`
 	Cuts        []bucketRange `json:"cuts"`
+	Shared      *sharedHeader `json:"shared,omitempty"`
+}
+
+// sharedHeader is the JSON form of archive.Shared.
+type sharedHeader struct {
+	Retention time.Duration `json:"retention_ns"`
+	Wallets   uint64        `json:"wallets"`
+	Entries   uint64        `json:"entries"`
 }
 
 // bucketRange is the range of one bucket's entries in a file.
@@ -70,6 +81,9 @@ func encodeHeader(h *archive.Header) (string, error) {
 	for i, c := range h.Cuts {
 		out.Cuts[i] = bucketRange{c.Bucket, c.From, c.To, chainStateOf(c.Before), chainStateOf(c.After)}
 	}
+	if h.Shared != nil {
+		out.Format, out.Shared = sharedFormat, (*sharedHeader)(h.Shared)
+	}
 	text, err := json.Marshal(out)
 	return string(text), err
 }
@@ -85,12 +99,13 @@ func parseHeader(text string) (*archive.Header, error) {
 	if err := json.Unmarshal([]byte(text), &in); err != nil {
 		return nil, err
 	}
-	if in.Format != format {
-		return nil, fmt.Errorf("it has format %d, this version reads %d; use a newer version of coffer", in.Format, format)
+	if in.Format != format && in.Format != sharedFormat {
+		return nil, fmt.Errorf("it has format %d, this version reads %d; use a newer version of coffer", in.Format, sharedFormat)
 	}
 	h := &archive.Header{
 		Budget: ledger.BudgetID{Tenant: in.Tenant, Funder: in.Funder, Key: in.Budget}, Number: in.Number, Incarnation: in.Incarnation,
 		Currency: in.Currency, Planned: in.Planned, Until: in.Until, Cuts: make([]archive.Cut, len(in.Cuts)),
+		Shared: (*archive.Shared)(in.Shared),
 	}
 	for i, c := range in.Cuts {
 		h.Cuts[i] = archive.Cut{Bucket: c.Bucket, From: c.From, To: c.To, Before: c.Before.point(), After: c.After.point()}

@@ -83,7 +83,7 @@ func TestLargeFile(t *testing.T) {
 	if err := write(t.Context(), &out, l); err != nil {
 		t.Fatal(err)
 	}
-	r, err := open(inMemory{bytes.NewReader(out.Bytes())}, int64(out.Len()))
+	r, err := open(inMemory{bytes.NewReader(out.Bytes())}, int64(out.Len()), readBytes)
 	if err != nil {
 		t.Fatal(err)
 	}

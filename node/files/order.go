@@ -81,29 +81,53 @@ func (f *Files) Explain(ctx context.Context, tenant, order string) (*views.Expla
 // loadEntry fills in an entry from its bucket and sequence number. It leaves the entry unchanged if no file contains
 // it.
 func (f *Files) loadEntry(ctx context.Context, headers map[string]*archive.Header, en *views.Entry) error {
-	for name, h := range headers {
-		if c := h.CutOf(en.Bucket.Index); h.Budget != en.Bucket.Budget || c == nil || en.Seq < c.From || en.Seq > c.To {
+	// After a restore, two files may have different entries with one number. The later file counts.
+	newestFirst := slices.SortedFunc(maps.Keys(headers), func(x, y string) int {
+		return cmp.Or(cmp.Compare(headers[y].Incarnation, headers[x].Incarnation), cmp.Compare(headers[y].Number, headers[x].Number))
+	})
+
+	for _, name := range newestFirst {
+		if !mayContain(headers[name], en) {
 			continue
 		}
-		return f.withFile(ctx, name, func(r *reader) error {
-			var keys schema.Keys
-			for row, err := range r.Blocks(ctx, en.Bucket.Index, en.Seq) {
-				if err != nil {
-					return err
-				}
-				b, err := keys.ReadBlock(row.Key, row.Value)
-				if err == nil && en.Seq-b.First >= uint64(len(b.Entries)) {
-					err = fmt.Errorf("entry %d is missing from its block", en.Seq)
-				}
-				if err == nil {
-					en.Entry, en.Time = b.Entries[en.Seq-b.First], b.Time
-				}
-				return err
-			}
-			return nil
+
+		var found bool
+		err := f.withFile(ctx, name, func(r *reader) (err error) {
+			found, err = r.loadEntry(ctx, en)
+			return err
 		})
+		if err != nil || found {
+			return err
+		}
 	}
 	return nil
+}
+
+func mayContain(h *archive.Header, en *views.Entry) bool {
+	c := h.CutOf(en.Bucket.Index)
+	return h.Shared != nil || h.Budget == en.Bucket.Budget && c != nil && c.From <= en.Seq && en.Seq <= c.To
+}
+
+func (r *reader) loadEntry(ctx context.Context, en *views.Entry) (found bool, err error) {
+	for row, err := range schema.ArchivedBlocks(ctx, r, en.Bucket, en.Seq) {
+		if err != nil {
+			return false, err
+		}
+		b, err := new(schema.Keys).ReadBlock(row.Key, row.Value)
+		if err != nil {
+			return false, err
+		}
+
+		if i := en.Seq - b.First; i < uint64(len(b.Entries)) {
+			en.Entry, en.Time = b.Entries[i], b.Time
+			return true, nil
+		}
+	}
+
+	if r.header.Shared == nil {
+		return false, fmt.Errorf("entry %d is missing from its block", en.Seq)
+	}
+	return false, nil
 }
 
 // withFile opens a file, calls use, and closes the file.

@@ -25,6 +25,7 @@ type reader struct {
 	source
 	file   *parquet.File
 	header *archive.Header
+	blocks blockIndex
 }
 
 // source provides random access to a file's bytes.
@@ -34,8 +35,8 @@ type source interface {
 }
 
 // open reads a file's header and index.
-func open(src source, size int64) (*reader, error) {
-	f, err := parquet.OpenFile(src, size, parquet.OptimisticRead(true), parquet.ReadBufferSize(readBytes))
+func open(src source, size int64, bufferBytes int) (*reader, error) {
+	f, err := parquet.OpenFile(src, size, parquet.OptimisticRead(true), parquet.ReadBufferSize(bufferBytes))
 	if err != nil {
 		return nil, fmt.Errorf("not a Parquet file, or damaged: %w", err)
 	}
@@ -86,12 +87,17 @@ func (r *reader) Blocks(ctx context.Context, bucket uint16, entry uint64) iter.S
 // Orders implements archive.File.
 func (r *reader) Orders(ctx context.Context, prefix []byte) iter.Seq2[*archive.Order, error] {
 	return func(yield func(*archive.Order, error) bool) {
-		pos, err := r.orderSearchStart(prefix)
+		pages, err := r.keyPages(int64(r.header.Entries()), r.file.NumRows())
 		if err != nil {
 			yield(nil, err)
 			return
 		}
-		for s, err := range lines[rawRow](ctx, r, pos, r.file.NumRows()) {
+		pages = pagesUnder(pages, prefix)
+		if len(pages) == 0 {
+			return
+		}
+
+		for s, err := range lines[rawRow](ctx, r, pages[0].pos, pages[len(pages)-1].end) {
 			if err != nil {
 				yield(nil, err)
 				return
@@ -112,32 +118,6 @@ func orderOf(s *rawRow) *archive.Order {
 		o.More = append(o.More, archive.Row(m))
 	}
 	return o
-}
-
-// orderSearchStart returns the line number at which to start searching for orders whose keys have the given prefix. It
-// uses Parquet's page index, so the line may be somewhat before the first match.
-func (r *reader) orderSearchStart(prefix []byte) (pos int64, err error) {
-	keyColumn, _ := r.file.Schema().Lookup("stored_key")
-	entryLines := int64(r.header.Entries()) // these lines come first and hold no orders, so they are skipped
-	for _, g := range r.file.RowGroups() {
-		if pos >= entryLines {
-			keys, err := g.ColumnChunks()[keyColumn.ColumnIndex].ColumnIndex()
-			if err != nil {
-				return 0, err
-			}
-			offsets, err := g.ColumnChunks()[keyColumn.ColumnIndex].OffsetIndex()
-			if err != nil {
-				return 0, err
-			}
-			for p := range keys.NumPages() {
-				if !keys.NullPage(p) && bytes.Compare(keys.MaxValue(p).ByteArray(), prefix) >= 0 {
-					return pos + offsets.FirstRowIndex(p), nil
-				}
-			}
-		}
-		pos += g.NumRows()
-	}
-	return pos, nil
 }
 
 // lines iterates over the lines with numbers in [pos, end), reading only T's columns. Each value is valid until the

@@ -25,7 +25,11 @@ func write(ctx context.Context, out io.Writer, content archive.Source) error {
 	if err != nil {
 		return err
 	}
-	if err := w.writeBlocks(ctx, h, content); err != nil {
+	writeBlocks := w.writeBlocks
+	if h.Shared != nil {
+		writeBlocks = w.writeWallets
+	}
+	if err := writeBlocks(ctx, h, content); err != nil {
 		return err
 	}
 	if err := w.out.Flush(); err != nil { // end the row group, so that no group holds both entries and orders
@@ -56,7 +60,11 @@ func newWriter(out io.Writer, h *archive.Header) (*writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &writer{out: parquet.NewGenericWriter[line](out,
+	pageBytes := parquet.DefaultPageBufferSize
+	if h.Shared != nil {
+		pageBytes = sharedPageBytes
+	}
+	w := &writer{out: parquet.NewGenericWriter[line](out, parquet.PageBufferSize(pageBytes),
 		parquet.KeyValueMetadata(headerKey, text), parquet.CreatedBy("coffer", fmt.Sprint(format), "archive"), parquet.Compression(&parquet.Zstd),
 		parquet.DictionaryMaxBytes(1<<20), parquet.SkipPageBounds("stored_value"), parquet.ColumnIndexSizeLimit(func([]string) int { return maxKeyBytes }))}
 	return w, nil

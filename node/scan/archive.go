@@ -1,6 +1,7 @@
 package scan
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,7 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/archiver"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
@@ -91,7 +92,8 @@ func NewArchive(cfg ArchiveConfig, eventRetention time.Duration, indexers archiv
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("archive config: %w", err)
 	}
-	a := &Archive{cfg: cfg, eventRetention: eventRetention, indexers: indexers, archiver: arch, exec: exec, log: log, walker: budgetWalker{read: arch.AllBudgets, limit: archivePassLimit, rate: archivePassLimit, page: views.MaxBudgetPage}, minRetention: cfg.Retention}
+	a := &Archive{cfg: cfg, eventRetention: eventRetention, indexers: indexers, archiver: arch, exec: exec, log: log, minRetention: cfg.Retention}
+	a.walker = budgetWalker{read: a.unqueuedBudgets, limit: archivePassLimit, rate: archivePassLimit, page: views.MaxBudgetPage}
 	a.loop = newLoop("archive", cfg.Interval, noStall, a.pass, log)
 	a.loop.priority = kv.PriorityBatch
 	return a, nil
@@ -160,7 +162,12 @@ func (a *Archive) retention(b *ledger.Budget) time.Duration {
 // cutoff returns the time before which b's data may be archived. Blocks are not archived while their events must stay
 // available for replay.
 func (a *Archive) cutoff(b *ledger.Budget) time.Time {
-	return a.archiver.Now().Add(-max(a.retention(b), a.eventRetention))
+	return a.cutoffFor(b.Policy.Retention)
+}
+
+// cutoffFor is like cutoff, given the retention in a policy.
+func (a *Archive) cutoffFor(retention time.Duration) time.Time {
+	return a.archiver.Now().Add(-max(cmp.Or(retention, a.cfg.Retention), a.eventRetention))
 }
 
 func (a *Archive) hasOldData(b *ledger.Budget) bool {
@@ -209,7 +216,7 @@ func (a *Archive) retryParked(ctx context.Context) (stuck map[ledger.BudgetID]bo
 			return nil, errors.Join(err, ctx.Err())
 		}
 		if err != nil && f != nil {
-			stuck[f.Budget] = true
+			stuck[f.Owner()] = true
 		}
 		errs = append(errs, ignoreTransient(err))
 	}
@@ -233,21 +240,40 @@ func (a *Archive) startFiles(ctx context.Context, stuckBudgets map[ledger.Budget
 	if err := a.sweep(ctx); err != nil {
 		return err
 	}
+	if err := a.archiver.QueueWallets(ctx); err != nil {
+		return err
+	}
+	due, err := a.dueWallets(ctx)
+	if err != nil {
+		return err
+	}
+	for _, head := range due {
+		a.minRetention = min(a.minRetention, cmp.Or(head.Retention, a.cfg.Retention))
+	}
+
+	// The outbox is trimmed once per pass, and only if some budget has old data.
+	trim := sync.OnceValue(func() error { return a.archiver.Trim(ctx, a.cutoffFor(a.minRetention), a.indexers) })
 	filter := func(b *ledger.Budget) bool {
 		a.minRetention = min(a.minRetention, a.retention(b))
 		return a.hasOldData(b) && !stuckBudgets[b.ID]
 	}
-	trimmed := false
-	return a.walker.pass(ctx, filter, func(ctx context.Context, v *views.Budget) (int, error) {
-		if !trimmed { // trim the outbox once per pass, and only if some budget has old data
-			trimmed = true
-			if err := a.archiver.Trim(ctx, a.archiver.Now().Add(-max(a.minRetention, a.eventRetention)), a.indexers); err != nil {
-				return 0, err
-			}
+	err = a.walker.pass(ctx, filter, func(ctx context.Context, v *views.Budget) (int, error) {
+		if err := trim(); err != nil {
+			return 0, err
 		}
 		files, err := a.archiveBudget(ctx, &v.Budget)
 		return files, ignoreTransient(err)
 	}, func(int, bool) {})
+	if ctx.Err() != nil || isFenced(err) {
+		return err
+	}
+
+	return errors.Join(err, db.Overlap(ctx, len(due), 1, func(i int) error {
+		if err := trim(); err != nil || stuckBudgets[ledger.BudgetID{Tenant: due[i].ID.Tenant}] {
+			return err
+		}
+		return a.archiveWallets(ctx, due[i])
+	}))
 }
 
 // clockStable reports whether the clock can be trusted to compute the age of data. It logs each
@@ -297,102 +323,12 @@ func ignoreTransient(err error) error {
 func (a *Archive) archiveBudget(ctx context.Context, b *ledger.Budget) (files int, err error) {
 	for {
 		p, err := a.archiver.Plan(ctx, b.ID, a.cutoff(b), true)
-		if err != nil || p.Size() < a.cfg.MinEntries {
-			return files, err
-		}
-		if stable, err := a.clockStable(ctx); err != nil || !stable { // the clock may have jumped during planning
-			return files, err
-		}
-		a.warnLateRetries(b)
-		f, err := a.archiver.Start(ctx, p)
 		if err != nil {
 			return files, err
 		}
-		if _, err := a.finishOrPark(ctx, f.Number); err != nil {
+		if written, err := a.writeFile(ctx, p, a.retention(b)); !written {
 			return files, err
 		}
 		files++
-	}
-}
-
-// warnLateRetries logs a warning if clients retry commands after b's retention period.
-func (a *Archive) warnLateRetries(b *ledger.Budget) {
-	a.mu.Lock()
-	oldest := a.status.OldestRepeat
-	alreadyWarned := oldest <= max(a.retention(b), a.warnedAge)
-	if !alreadyWarned {
-		a.warnedAge = oldest
-	}
-	a.mu.Unlock()
-	if !alreadyWarned {
-		withBudget(a.log.Warn(), b.ID, nil).Dur("retention_ms", a.retention(b)).Dur("oldest_repeat_ms", oldest).
-			Msg("clients retry commands after the retention period; such retries will be rejected with GONE")
-	}
-}
-
-// finish runs the remaining steps of a file and returns the file's row as last read.
-func (a *Archive) finish(ctx context.Context, number uint64) (*schema.ArchiveFile, error) {
-	start, scanned := time.Now(), 0
-	pace := func(ctx context.Context, rows int) error {
-		scanned += rows
-		return throttle(ctx, start, scanned, a.cfg.Rate)
-	}
-	for {
-		f, err := a.archiver.Progress(ctx, number)
-		if err != nil || f.Step == schema.ArchiveDone {
-			return f, err
-		}
-		switch f.Step {
-		case schema.ArchivePlanned:
-			err = a.archiver.Write(ctx, f, pace)
-		case schema.ArchiveWritten:
-			if err = a.exec.DoAll(ctx, []ledger.Command{ledger.Checkpoint(f.Budget, f.Number, f.Name(), f.Digest)})[0].Err; err == nil {
-				err = a.archiver.Cut(ctx, f)
-			}
-		default:
-			if err = a.archiver.Clear(ctx, f, pace); err == nil {
-				a.recordFile(f)
-			}
-		}
-		if err != nil {
-			return f, err
-		}
-	}
-}
-
-func (a *Archive) recordFile(f *schema.ArchiveFile) {
-	entries := f.Entries()
-	withBudget(a.log.Info(), f.Budget, nil).Uint64("file", f.Number).Str("name", f.Name()).Int64("bytes", f.Size).Uint64("entries", entries).
-		Time("until", f.Until).Msg("archived old entries")
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.status.Files++
-	a.status.Entries += entries
-}
-
-// maxForecast is the maximum number of budgets in a forecast.
-const maxForecast = 1000
-
-// Forecast returns the files that would be written now. It is read-only.
-func (a *Archive) Forecast(ctx context.Context) (f archiver.Forecast, err error) {
-	f.Enabled, f.OldestRepeat = a.archiver.Archive() != nil, a.Status().OldestRepeat
-	for from := []byte(nil); ; {
-		page, err := a.archiver.AllBudgets(ctx, from, views.MaxBudgetPage, a.hasOldData)
-		if err != nil {
-			return f, err
-		}
-		for i := range page.Budgets {
-			b := &page.Budgets[i].Budget
-			p, err := a.archiver.Plan(ctx, b.ID, a.cutoff(b), false)
-			if err != nil {
-				return f, err
-			}
-			if p.Size() >= a.cfg.MinEntries {
-				f.Plans = append(f.Plans, archiver.ForecastItem{Plan: *p, Retention: a.retention(b)})
-			}
-		}
-		if from = page.Next; from == nil || len(f.Plans) >= maxForecast {
-			return f, nil
-		}
 	}
 }

@@ -13,7 +13,7 @@ func ForecastOf(f *archiver.Forecast) *cofferv1.PlanArchiveResponse {
 	for i := range f.Plans {
 		p := &f.Plans[i]
 		m.Plans = append(m.Plans, &cofferv1.ArchivePlan{
-			Tenant: p.Budget.Tenant, Budget: p.Budget.String(), Retention: durationpb.New(p.Retention), Entries: p.Entries(),
+			Tenant: p.Budget.Tenant, Budget: p.Contents(), Retention: durationpb.New(p.Retention), Entries: p.Entries(),
 			UntilTime: Timestamp(p.Until), WaitsFor: Text(p.Waits),
 		})
 	}

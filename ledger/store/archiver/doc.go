@@ -10,6 +10,13 @@
 // Write reuses an existing file, and the CHECKPOINT has a fixed key. A file that fails is set aside (parked) and
 // retried in every pass, while other budgets proceed.
 //
+// # Wallets
+//
+// From store format 5, the wallets of one tenant and retention share files, and a queue by age finds those that are due.
+// A shared file takes the same steps. Its plan stores only the cutoff: Write chooses and verifies the wallets, and the
+// later steps read them from the file. One wallet gets the CHECKPOINT, since an entry in each would be as large as what
+// leaves. A wallet that is large, or needs another cutoff, is planned like a campaign.
+//
 // # Eligibility
 //
 //   - Blocks are archived by age, with one cutoff for all buckets of a budget. All blocks of a transaction share one

@@ -45,6 +45,15 @@ type candidate struct {
 // are deleted when the order's last benefit is archived.
 func (c *candidate) sharesRows() bool { return len(c.facts) > 0 || c.Reservation != nil && c.InCart }
 
+// loadCandidates is readCandidates in a transaction of its own.
+func (a *Archiver) loadCandidates(ctx context.Context, f *fileScope, keys []ledger.OrderKey) (candidates []candidate, err error) {
+	err = a.db.Read(ctx, func(r kv.Reader) error {
+		candidates, err = a.readCandidates(r, f, keys)
+		return err
+	})
+	return candidates, err
+}
+
 // readCandidates reads reservations and decides which can be archived with f.
 func (a *Archiver) readCandidates(r kv.Reader, f *fileScope, keys []ledger.OrderKey) ([]candidate, error) {
 	reservationReads := make([]kv.Value, len(keys))
@@ -105,15 +114,49 @@ func (a *Archiver) readCandidates(r kv.Reader, f *fileScope, keys []ledger.Order
 // fileScope is an archive file together with the state needed to decide which orders belong in it.
 type fileScope struct {
 	*schema.ArchiveFile
-	// ends holds, by bucket index, the sequence number of the last entry in this file or an earlier one.
-	ends map[uint16]uint64
+	// ends holds, by bucket, the sequence number of the last entry in this file or an earlier one.
+	ends map[ledger.BucketID]uint64
+	// late holds the orders to consider besides those that the file's entries refer to.
+	late []ledger.OrderKey
 	// queued marks the charges whose task is still open or is a dead letter. collectOrders sets it.
 	queued map[ledger.OrderKey]bool
 }
 
+// budgetOf returns the budget with which the file would archive a reservation, which may be nil.
+func (f *fileScope) budgetOf(res *ledger.Reservation) ledger.BudgetID {
+	if f.Shared == nil || res == nil {
+		return f.Budget
+	}
+
+	for i := range res.Attempts {
+		for j := range res.Attempts[i].Receipts {
+			if o := &res.Attempts[i].Receipts[j].Outcome; o.Seq != 0 {
+				return o.Bucket.Budget
+			}
+		}
+	}
+	id, _ := rejectedBy(res)
+	return id
+}
+
+// awaitLate waits for rows of [schema.Keys.LateOrders].
+func (a *Archiver) awaitLate(read kv.Rows) (keys []ledger.OrderKey, err error) {
+	rows, _, err := read.Wait()
+	for _, row := range rows {
+		k, err := a.keys.ReadLateOrder(row.Key)
+		if err != nil {
+			return nil, schema.Corrupt("deferred order key", err)
+		}
+		keys = append(keys, k)
+	}
+	return keys, err
+}
+
+// loadScope returns the scope of a single budget's file.
 func (a *Archiver) loadScope(ctx context.Context, f *schema.ArchiveFile) (*fileScope, error) {
-	scope := &fileScope{ArchiveFile: f, ends: map[uint16]uint64{}}
+	scope := &fileScope{ArchiveFile: f, ends: map[ledger.BucketID]uint64{}}
 	err := a.db.Read(ctx, func(r kv.Reader) error {
+		lateRead := r.Range(a.keys.LateOrders(f.Budget).All(), kv.RangeOptions{Limit: maxDeferred})
 		rows, _, err := r.Range(a.keys.BeginsOf(f.Budget), kv.RangeOptions{}).Wait()
 		for i := 0; err == nil && i < len(rows); i++ {
 			id, keyErr := a.keys.ReadBegin(rows[i].Key)
@@ -121,12 +164,15 @@ func (a *Archiver) loadScope(ctx context.Context, f *schema.ArchiveFile) (*fileS
 			if err = errors.Join(keyErr, err); err != nil {
 				return schema.Corrupt("bucket start record", err)
 			}
-			scope.ends[id.Index] = b.Seq
+			scope.ends[id] = b.Seq
+		}
+		if err == nil {
+			scope.late, err = a.awaitLate(lateRead)
 		}
 		return err
 	})
 	for i := range f.Cuts {
-		scope.ends[f.Cuts[i].Bucket] = f.Cuts[i].To
+		scope.ends[ledger.BucketID{Budget: f.Budget, Index: f.Cuts[i].Bucket}] = f.Cuts[i].To
 	}
 	return scope, err
 }
@@ -137,7 +183,7 @@ func ledgerEligibility(f *fileScope, res *ledger.Reservation) eligibility {
 	if res.Archive != 0 {
 		return ineligible
 	}
-	result := eligible
+	result, budget := eligible, f.budgetOf(res)
 	if res.Fence != 0 { // a cart change is in progress
 		result = deferred
 	}
@@ -153,7 +199,7 @@ func ledgerEligibility(f *fileScope, res *ledger.Reservation) eligibility {
 			case o.Seq == 0 && !o.At.Before(f.Until): // the receipt has no entry and is not older than the cutoff
 				result = deferred
 			case o.Seq == 0:
-			case o.Bucket.Budget != f.Budget, rc.Sink != nil && rc.Sink.Budget != f.Budget, o.Seq > f.ends[o.Bucket.Index]:
+			case o.Bucket.Budget != budget, rc.Sink != nil && rc.Sink.Budget != budget, o.Seq > f.ends[o.Bucket]:
 				return ineligible
 			}
 		}

@@ -21,7 +21,7 @@ func (a *Archiver) Park(ctx context.Context, number uint64) (parked bool, err er
 			return err
 		}
 		if parked, err = isFormat3.Wait(); parked && f.Step != schema.ArchiveDone {
-			tx.Set(a.keys.ParkedFile(f.Budget), schema.EncodeSeen(number))
+			tx.Set(a.keys.ParkedFile(f.Owner()), schema.EncodeSeen(number))
 		}
 		return err
 	})
@@ -61,18 +61,21 @@ func (a *Archiver) file(r kv.Reader, number uint64) (*schema.ArchiveFile, error)
 	return a.keys.ReadArchiveFile(k, raw)
 }
 
-// nextNumber returns the number of a budget's next file. It returns ErrBusy if the budget has a parked file or any
-// file is in progress.
-func (a *Archiver) nextNumber(r kv.Reader, id ledger.BudgetID) (uint64, error) {
-	parkedRow := r.Get(a.keys.ParkedFile(id))
+// nextNumber returns the number of a budget's next file. It returns ErrBusy if the budget may be in a parked file or
+// any file is in progress.
+func (a *Archiver) nextNumber(r kv.Reader, b *ledger.Budget) (uint64, error) {
+	parkedRow, sharedRow := r.Get(a.keys.ParkedFile(b.ID)), r.Get(a.keys.ParkedFile(ledger.BudgetID{Tenant: b.ID.Tenant}))
 	newest, err := a.newestFile(r)
 	if err != nil {
 		return 0, err
 	}
 	_, busy, err := parkedRow.Wait()
+	if err == nil && !busy && b.Kind == ledger.KindWallet {
+		_, busy, err = sharedRow.Wait()
+	}
 	if err == nil && !busy && newest != nil && newest.Step != schema.ArchiveDone {
 		var parked bool
-		_, parked, err = r.Get(a.keys.ParkedFile(newest.Budget)).Wait()
+		_, parked, err = r.Get(a.keys.ParkedFile(newest.Owner())).Wait()
 		busy = !parked
 	}
 	switch {

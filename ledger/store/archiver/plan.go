@@ -336,12 +336,12 @@ func (a *Archiver) Start(ctx context.Context, p *Plan) (f *schema.ArchiveFile, e
 			return nil, err
 		}
 	}
-	if err := a.Finalize(ctx, p.Budget, p.Until.Add(-time.Millisecond)); err != nil {
+	if err := a.finalize(ctx, p); err != nil {
 		return nil, err
 	}
 	err = a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		f = &schema.ArchiveFile{Header: p.Header, Step: schema.ArchivePlanned}
-		if f.Number, err = a.nextNumber(tx, p.Budget); err != nil {
+		if f.Number, err = a.nextNumber(tx, budget); err != nil {
 			return err
 		}
 		if f.Incarnation, err = a.db.Incarnation(tx); err != nil {
@@ -351,6 +351,20 @@ func (a *Archiver) Start(ctx context.Context, p *Plan) (f *schema.ArchiveFile, e
 		return nil
 	})
 	return f, err
+}
+
+// finalize keeps later entries out of the period that a plan covers.
+func (a *Archiver) finalize(ctx context.Context, p *Plan) error {
+	cutoff := p.Until.Add(-time.Millisecond)
+	if p.Shared == nil {
+		return a.Finalize(ctx, p.Budget, cutoff)
+	}
+
+	done, err := a.FinalizeTenant(ctx, p.Budget.Tenant, cutoff)
+	if err == nil && !done {
+		return errors.New("a shared archive file requires store format 5")
+	}
+	return err
 }
 
 // newestFile returns the file with the highest number, or nil.

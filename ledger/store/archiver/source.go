@@ -1,16 +1,17 @@
 package archiver
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/archive"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -20,10 +21,30 @@ const maxDeferred = 1 << 15
 
 // source reads the contents of a file from the store.
 type source struct {
-	a *Archiver
-	f *fileScope
+	a       *Archiver
+	f       *fileScope
+	members []member
 	// throttle limits the rate at which orders are read, which is most of the work.
 	throttle Throttle
+}
+
+// sourceOf returns the contents of a planned file.
+func (a *Archiver) sourceOf(ctx context.Context, f *schema.ArchiveFile, throttle Throttle) (*source, error) {
+	if f.Shared != nil {
+		return a.sharedSource(ctx, f, throttle)
+	}
+
+	scope, err := a.loadScope(ctx, f)
+	s := &source{a: a, f: scope, throttle: throttle}
+	for _, c := range f.Cuts {
+		s.members = append(s.members, member{id: ledger.BucketID{Budget: f.Budget, Index: c.Bucket}, from: c.From, to: c.To})
+	}
+	return s, err
+}
+
+// blocksBetween returns the range of a bucket's blocks that start with one of the given entries.
+func (a *Archiver) blocksBetween(id ledger.BucketID, from, to uint64) kv.Range {
+	return kv.Range{Begin: a.keys.Block(id, from), End: kv.After(a.keys.Block(id, to))}
 }
 
 func (s *source) Header() *archive.Header { return &s.f.Header }
@@ -33,28 +54,28 @@ var errStopIteration = errors.New("iteration stopped")
 // Blocks iterates over the blocks that the file covers.
 func (s *source) Blocks(ctx context.Context) iter.Seq2[*archive.Block, error] {
 	return func(yield func(*archive.Block, error) bool) {
-		for _, c := range s.f.Cuts {
-			id := ledger.BucketID{Budget: s.f.Budget, Index: c.Bucket}
-			rng := kv.Range{Begin: s.a.keys.Block(id, c.From), End: kv.After(s.a.keys.Block(id, c.To))}
-			err := s.a.db.Scan(ctx, rng, func(rows []kv.KeyValue) error {
+		ranges := make([]kv.Range, len(s.members))
+		for i, m := range s.members {
+			ranges[i] = s.a.blocksBetween(m.id, m.from, m.to)
+		}
+
+		err := s.a.db.ScanEach(ctx, ranges, func(i int, scan db.Scanner) error {
+			return scan(func(rows []kv.KeyValue) error {
 				for _, row := range rows {
 					b, err := s.a.keys.DecodeBlock(row.Key, row.Value)
 					if err != nil {
 						return schema.Corrupt("ledger block", err)
 					}
-					if !yield(&archive.Block{Row: archive.Row{Key: s.a.keys.Relative(row.Key), Value: row.Value}, Block: b}, nil) {
+					stored := archive.Row{Key: s.a.keys.Relative(row.Key), Value: row.Value}
+					if !yield(&archive.Block{Row: stored, Block: b, Currency: s.members[i].currency}, nil) {
 						return errStopIteration
 					}
 				}
 				return nil
 			})
-			if errors.Is(err, errStopIteration) {
-				return
-			}
-			if err != nil {
-				yield(nil, err)
-				return
-			}
+		})
+		if err != nil && !errors.Is(err, errStopIteration) {
+			yield(nil, err)
 		}
 	}
 }
@@ -69,11 +90,7 @@ func (s *source) Orders(ctx context.Context) iter.Seq2[*archive.Order, error] {
 		}
 		apart, keep := s.a.db.KnownFormat() >= schema.Format4, strings.Fields(s.a.keep)
 		for batch := range slices.Chunk(orders.keys, orderBatchSize) {
-			var candidates []candidate
-			err := s.a.db.Read(ctx, func(r kv.Reader) (err error) {
-				candidates, err = s.a.readCandidates(r, s.f, batch)
-				return err
-			})
+			candidates, err := s.a.loadCandidates(ctx, s.f, batch)
 			if err != nil {
 				yield(nil, err)
 				return
@@ -133,36 +150,31 @@ func (a *Archiver) collectOrders(ctx context.Context, f *fileScope, blocks iter.
 			}
 		}
 	}
-	deferredOrders := map[ledger.OrderKey]bool{}
-	err := a.db.Read(ctx, func(r kv.Reader) error {
-		rows, _, err := r.Range(a.keys.LateOrders(f.Budget).All(), kv.RangeOptions{Limit: maxDeferred}).Wait()
-		for i := 0; err == nil && i < len(rows); i++ {
-			var k ledger.OrderKey
-			if k, err = a.keys.ReadLateOrder(rows[i].Key); err != nil {
-				return schema.Corrupt("deferred order key", err)
-			}
-			deferredOrders[k] = true
-			if _, ok := correlations[k]; !ok {
-				correlations[k] = nil
-			}
+
+	set := &orderSet{correlations: correlations, deferred: map[ledger.OrderKey]bool{}}
+	for _, k := range f.late {
+		set.deferred[k] = true
+		if _, ok := correlations[k]; !ok {
+			correlations[k] = nil
 		}
-		return err
-	})
-	type sortKey struct {
-		row schema.Key
-		ledger.OrderKey
 	}
-	sorted := make([]sortKey, 0, len(correlations))
-	for k := range correlations {
-		sorted = append(sorted, sortKey{unprefixed.Reservation(k), k})
-	}
-	slices.SortFunc(sorted, func(x, y sortKey) int { return bytes.Compare(x.row, y.row) })
-	set := &orderSet{keys: make([]ledger.OrderKey, len(sorted)), correlations: correlations, deferred: deferredOrders}
-	for i := range sorted {
-		set.keys[i] = sorted[i].OrderKey
-	}
-	if err == nil {
-		f.queued, err = a.queuedCharges(ctx, f.Budget.Tenant, set.keys)
-	}
+	set.keys = sortedOrders(maps.Keys(correlations))
+
+	var err error
+	f.queued, err = a.queuedCharges(ctx, f.Budget.Tenant, set.keys)
 	return set, err
+}
+
+// sortedOrders returns reservations in the order of their rows.
+func sortedOrders(keys iter.Seq[ledger.OrderKey]) []ledger.OrderKey {
+	byRow := map[string]ledger.OrderKey{}
+	for k := range keys {
+		byRow[string(new(schema.Keys).Reservation(k))] = k
+	}
+
+	sorted := make([]ledger.OrderKey, 0, len(byRow))
+	for _, row := range slices.Sorted(maps.Keys(byRow)) {
+		sorted = append(sorted, byRow[row])
+	}
+	return sorted
 }

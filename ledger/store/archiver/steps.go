@@ -1,17 +1,13 @@
 package archiver
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
-	"iter"
-	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/archive"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -48,34 +44,42 @@ func (a *Archiver) Write(ctx context.Context, f *schema.ArchiveFile, throttle Th
 	if err != nil {
 		return err
 	}
-	scope, err := a.loadScope(ctx, f)
+	content, err := a.sourceOf(ctx, f, throttle)
 	if err != nil {
 		return err
 	}
-	sealed, err := a.Archive().Write(ctx, f.Name(), &source{a, scope, throttle})
+	sealed, err := a.Archive().Write(ctx, f.Name(), content)
 	if errors.Is(err, fs.ErrExist) { // reuse a file written before a crash; Clear skips orders that have changed since
 		sealed, err = a.Archive().Sum(ctx, f.Name())
 	}
 	if err != nil {
 		return fmt.Errorf("write file %d of the archive (%s): %w", f.Number, f.Name(), err)
 	}
-	if err := a.verifyFile(ctx, f); err != nil {
+	if err := a.verifyFile(ctx, &next); err != nil {
 		return fmt.Errorf("file %d of the archive (%s): %w", f.Number, f.Name(), err)
 	}
 	next.Step, next.Sealed = schema.ArchiveWritten, sealed
 	return a.advance(ctx, f, &next, nil)
 }
 
-// verifyFile checks the hash chain of each bucket's block range in the file against the plan.
+// verifyFile checks the hash chain of each bucket's block range in the file against the plan. The plan of a shared
+// file has only estimates of its size, which verifyFile replaces.
 func (a *Archiver) verifyFile(ctx context.Context, f *schema.ArchiveFile) error {
 	file, err := a.Archive().Open(ctx, f.Name())
 	if err != nil {
 		return err
 	}
 	defer file.Close() //nolint:errcheck // read-only
+	if shared := file.Header().Shared; f.Shared != nil && shared != nil {
+		f.Shared = shared
+	}
 	if !file.Header().Equal(&f.Header) {
 		return errors.New("the file already exists and belongs to another store; give each store its own archive.files, and give a restored store a new incarnation (coffer store incarnation --next)")
 	}
+	if f.Shared != nil {
+		return a.verifyShared(ctx, file)
+	}
+
 	for i := range f.Cuts {
 		c := &f.Cuts[i]
 		hash := c.Before.Hash
@@ -104,7 +108,7 @@ func (a *Archiver) advance(ctx context.Context, f, next *schema.ArchiveFile, cha
 			return err
 		}
 		if next.Step == schema.ArchiveDone {
-			tx.Clear(a.keys.ParkedFile(f.Budget))
+			tx.Clear(a.keys.ParkedFile(f.Owner()))
 		}
 		if change != nil {
 			if err := change(tx); err != nil {
@@ -145,6 +149,8 @@ func (a *Archiver) checkNotPaused(tx kv.Tx) error {
 // Cut atomically deletes a written file's blocks from the store. The file's CHECKPOINT must already be in the ledger.
 // Cut first verifies the file's checksum again, because the file may have been written long ago. If the file is
 // missing, Cut resets its step to PLANNED and returns an error.
+//
+// The blocks of a shared file do not fit into one transaction, so Cut only commits to the file, and Clear deletes them.
 func (a *Archiver) Cut(ctx context.Context, f *schema.ArchiveFile) error {
 	sealed, err := a.Archive().Sum(ctx, f.Name())
 	if err == nil && sealed != f.Sealed {
@@ -172,6 +178,10 @@ func (a *Archiver) Cut(ctx context.Context, f *schema.ArchiveFile) error {
 		if !ok {
 			return fmt.Errorf("file %d of the archive has no CHECKPOINT yet", f.Number)
 		}
+		if f.Shared != nil {
+			return nil
+		}
+
 		buckets, _, err := tx.Snapshot().Range(a.keys.BucketsOf(f.Budget), kv.RangeOptions{}).Wait()
 		if err != nil {
 			return err
@@ -193,7 +203,7 @@ func (a *Archiver) Cut(ctx context.Context, f *schema.ArchiveFile) error {
 				}
 				begin.Seq, begin.Point = c.To, c.After
 				tx.ClearRange(a.keys.BlocksUpTo(id, c.To))
-				tx.ClearRange(kv.Range{Begin: a.keys.Rewind(id, 0), End: kv.After(a.keys.Rewind(id, c.To+1))})
+				tx.ClearRange(a.rewindsUpTo(id, c.To))
 				tx.Set(a.keys.ArchivedUpTo(id, c.To), schema.EncodeSeen(f.Number))
 			}
 			tx.Set(a.keys.Begin(id), schema.EncodeBegin(&begin))
@@ -202,161 +212,9 @@ func (a *Archiver) Cut(ctx context.Context, f *schema.ArchiveFile) error {
 	})
 }
 
-// Clear replaces the file's orders with stubs, in batches.
-func (a *Archiver) Clear(ctx context.Context, f *schema.ArchiveFile, throttle Throttle) error {
-	scope, err := a.loadScope(ctx, f)
-	if err != nil {
-		return err
-	}
-	file, err := a.Archive().Open(ctx, f.Name())
-	if err != nil {
-		return fmt.Errorf("read file %d of the archive (%s): %w", f.Number, f.Name(), err)
-	}
-	defer file.Close() //nolint:errcheck // read-only
-	orders, err := a.collectOrders(ctx, scope, blocksOf(ctx, file))
-	if err != nil {
-		return err
-	}
-	nextOrder, stop := iter.Pull2(file.Orders(ctx, nil))
-	defer stop()
-	fileOrder, err, more := nextOrder()
-	for batch := range slices.Chunk(orders.keys, orderBatchSize) {
-		fileCopies := make([]*archive.Order, len(batch))
-		for i, k := range batch {
-			key := a.keys.Relative(a.keys.Reservation(k))
-			for more && err == nil && bytes.Compare(fileOrder.Key, key) < 0 {
-				fileOrder, err, more = nextOrder()
-			}
-			if err != nil {
-				return fmt.Errorf("read file %d of the archive (%s): %w", f.Number, f.Name(), err)
-			}
-			if more && bytes.Equal(fileOrder.Key, key) {
-				fileCopies[i] = fileOrder.Clone()
-			}
-		}
-		if err := a.clearBatch(ctx, scope, orders, batch, fileCopies); err != nil {
-			return err
-		}
-		if err := throttle(ctx, len(batch)); err != nil {
-			return err
-		}
-	}
-	done := *f
-	done.Step = schema.ArchiveDone
-	return a.advance(ctx, f, &done, nil)
-}
-
-// blocksOf iterates over all blocks of a file.
-func blocksOf(ctx context.Context, file archive.File) iter.Seq2[*archive.Block, error] {
-	return func(yield func(*archive.Block, error) bool) {
-		for _, c := range file.Header().Cuts {
-			for b, err := range file.Blocks(ctx, c.Bucket, c.From) {
-				if !yield(b, err) || err != nil {
-					return
-				}
-			}
-		}
-	}
-}
-
-// clearBatch replaces each eligible order with a stub if the order still equals its copy in the file. fileCopies[i]
-// is the copy of keys[i], or nil if the file has none. Orders that have changed or have pending activity are recorded
-// as deferred.
-func (a *Archiver) clearBatch(ctx context.Context, f *fileScope, orders *orderSet, keys []ledger.OrderKey, fileCopies []*archive.Order) error {
-	return a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		if err := a.checkNotPaused(tx); err != nil {
-			return err
-		}
-		candidates, err := a.readCandidates(tx, f, keys)
-		if err != nil {
-			return err
-		}
-		archived := map[ledger.BucketID]ledger.Balances{}
-		for i := range candidates {
-			cand := &candidates[i]
-			deferredKey := a.keys.LateOrder(f.Budget, keys[i])
-			if orders.deferred[keys[i]] {
-				// The marker is set again below if the order stays deferred. An ineligible order needs no marker,
-				// because it is reconsidered when its next entry is archived.
-				tx.Clear(deferredKey)
-			}
-			switch {
-			case cand.eligibility == eligible && fileCopies[i] != nil && cand.Order.Equal(fileCopies[i]):
-				for j := range cand.Reservation.Attempts {
-					leg := &cand.Reservation.Attempts[j].Leg
-					sum := archived[leg.Bucket]
-					sum.Committed, sum.Reversed = sum.Committed+leg.Committed, sum.Reversed+leg.Reversed
-					archived[leg.Bucket] = sum
-				}
-				tx.Set(a.keys.Reservation(keys[i]), schema.EncodeArchived(f.Number))
-				for _, row := range cand.More { // clear each key, because ClearRange would slow down readers for a while
-					if k := a.keys.Absolute(row.Key); a.keys.IsAllocation(k) {
-						tx.Clear(k)
-					}
-				}
-				a.lists.Remove(tx, cand.Reservation, orders.correlations[keys[i]])
-			case cand.eligibility == ineligible:
-			default:
-				tx.Set(deferredKey, nil)
-			}
-		}
-		for id, sum := range archived {
-			if sum == (ledger.Balances{}) {
-				delete(archived, id)
-			} else {
-				db.Prefetch(tx, a.keys.Begin(id))
-			}
-		}
-		if err := a.deleteFacts(tx, candidates); err != nil {
-			return err
-		}
-		for id, sum := range archived {
-			begin, err := a.Begin(tx, id)
-			if err != nil {
-				return err
-			}
-			begin.Gone.Committed, begin.Gone.Reversed = begin.Gone.Committed+sum.Committed, begin.Gone.Reversed+sum.Reversed
-			tx.Set(a.keys.Begin(id), schema.EncodeBegin(&begin))
-		}
-		return nil
-	})
-}
-
-// deleteFacts deletes the facts and the order rows of fully archived orders.
-func (a *Archiver) deleteFacts(tx kv.Tx, candidates []candidate) error {
-	benefitReads := make([]kv.Rows, len(candidates))
-	for i := range candidates {
-		cand := &candidates[i]
-		if !cand.sharesRows() || i > 0 && candidates[i-1].sharesRows() && candidates[i-1].Reservation.Key.Order == cand.Reservation.Key.Order {
-			continue // no shared rows, or the previous candidate is a benefit of the same order
-		}
-		benefitReads[i] = tx.Range(a.keys.OrderPrefix(cand.Reservation.Key.Tenant, cand.Reservation.Key.Order).All(), kv.RangeOptions{})
-	}
-	for i := range candidates {
-		cand := &candidates[i]
-		if benefitReads[i] == nil {
-			continue
-		}
-		rows, _, err := benefitReads[i].Wait()
-		if err != nil {
-			return err
-		}
-		if slices.ContainsFunc(rows, func(row kv.KeyValue) bool {
-			res, err := a.keys.DecodeReservationRow(row)
-			return err != nil || res.Archive == 0
-		}) {
-			continue
-		}
-		k := cand.Reservation.Key
-		if cand.InCart {
-			tx.Clear(a.keys.Order(k.Tenant, k.Order)) // no change is pending, so there is no index entry to delete
-		}
-		tx.ClearRange(a.keys.HistoryOf(k.Tenant, k.Order).All())
-		for j := range cand.facts {
-			a.jobs.DeleteFact(tx, &cand.facts[j])
-		}
-	}
-	return nil
+// rewindsUpTo returns the range of the marks of clock steps that end once a bucket is archived through entry seq.
+func (a *Archiver) rewindsUpTo(id ledger.BucketID, seq uint64) kv.Range {
+	return kv.Range{Begin: a.keys.Rewind(id, 0), End: kv.After(a.keys.Rewind(id, seq+1))}
 }
 
 // Quiet reports whether the store is a restored copy in standby, which must not write archive files.

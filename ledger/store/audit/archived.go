@@ -87,7 +87,7 @@ func (w *walker) begin(b *schema.Begin) {
 // readArchive compares the archive file records with the CHECKPOINT receipts, the buckets' Begin rows and the files
 // themselves. A file that cannot be opened is listed in Report.Missing and does not fail a check.
 func (a *audit) readArchive(ctx context.Context) error {
-	lastCut := map[ledger.BucketID]archive.Cut{}
+	wallets := map[uint64]uint64{} // by finished shared file
 	var n uint64
 	err := a.s.ArchiveFiles(ctx, func(f *schema.ArchiveFile) error {
 		if n++; f.Step < schema.ArchiveCut {
@@ -102,38 +102,26 @@ func (a *audit) readArchive(ctx context.Context) error {
 		if !ok {
 			a.report(checkArchive, "budget %s of tenant %s has no CHECKPOINT with the digest of archive file %d", f.Budget, f.Budget.Tenant, f.Number)
 		}
-		for _, c := range f.Cuts {
-			id := ledger.BucketID{Budget: f.Budget, Index: c.Bucket}
-			if before := lastCut[id]; c.From != before.To+1 || c.Before != before.After {
-				a.report(checkArchive, "archive file %d covers bucket %s from entry %d, which does not continue from entry %d of the previous file", f.Number, id, c.From, before.To)
-			}
-			lastCut[id] = c
+		if err := a.checkCuts(ctx, f); err != nil {
+			return err
+		}
+		if f.Shared != nil && f.Step == schema.ArchiveDone {
+			wallets[f.Number] = f.Shared.Wallets
 		}
 		a.progress("archive", n)
 		return a.visitFile(ctx, f)
 	})
+	if err == nil && n > 0 {
+		err = a.checkWalletCounts(ctx, wallets)
+	}
+	if err == nil {
+		err = a.checkLedgerStarts(ctx)
+	}
 	if schema.IsCorrupt(err) {
 		a.report(checkReadable, "%v: %v", err, schema.Unwrapped(err))
 		return nil
 	}
 	a.count(a.rep.Buckets, checkArchive)
-	if err != nil {
-		return err
-	}
-
-	const differs = "the ledger of bucket %s begins after entry %d, but its last archive file ends with entry %d or has different balances or a different hash"
-	err = a.scan(ctx, "archive", a.s.keys.BeginPrefix().All(), func(row kv.KeyValue) error {
-		id, _ := a.s.keys.ReadBegin(row.Key) // the budget's page has reported an unreadable row
-		begin, _ := schema.DecodeBegin(row.Value)
-		if c := lastCut[id]; c.To != begin.Seq || c.After != begin.Point {
-			a.report(checkArchive, differs, id, begin.Seq, c.To)
-		}
-		delete(lastCut, id)
-		return nil
-	})
-	for id, c := range lastCut {
-		a.report(checkArchive, differs, id, 0, c.To)
-	}
 	return err
 }
 

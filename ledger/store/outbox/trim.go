@@ -161,6 +161,30 @@ func (s *Outbox) countBefore(r kv.Reader, pointers []pointer, t time.Time) (int,
 	return low, nil
 }
 
+// TrimmedBefore returns the time of the earliest block that heads a partition, or limit if that is earlier.
+func (s *Outbox) TrimmedBefore(ctx context.Context, limit time.Time) (time.Time, error) {
+	err := s.db.Read(ctx, func(r kv.Reader) error {
+		incarnation, err := s.db.Incarnation(r)
+		if err != nil {
+			return err
+		}
+
+		return db.Interleave(r, schema.Partitions, func(r kv.Reader, p int) error {
+			oldest, err := s.pointersAfter(r, &EventPage{Next: StartOfEvents(uint64(p))}, incarnation, 1)
+			if err != nil || len(oldest) == 0 {
+				return err
+			}
+
+			at, err := s.blockTime(r, &oldest[0])
+			if err == nil && at.Before(limit) {
+				limit = at
+			}
+			return err
+		})
+	})
+	return limit, err
+}
+
 // ParkedBlocks returns, per bucket, the first block with an event that one of the tenant's sinks has parked.
 func (s *Outbox) ParkedBlocks(ctx context.Context, tenant string) (map[ledger.BucketID]uint64, error) {
 	sinks, err := s.Sinks(ctx, tenant)

@@ -60,7 +60,7 @@ func (o *orderReader) read(ctx context.Context) error {
 	err := s.views.ArchiveFiles(ctx, func(f *schema.ArchiveFile) error {
 		o.lastFile = f.Number
 		switch {
-		case !q.matchesID(f.Budget) || !f.Until.After(q.From):
+		case !o.mayBeIn(f):
 		case f.Step != schema.ArchiveDone:
 			o.unfinished[f.Number] = true
 		default:
@@ -72,6 +72,12 @@ func (o *orderReader) read(ctx context.Context) error {
 		return err
 	}
 	return o.readStore(ctx)
+}
+
+// mayBeIn reports whether a file may have orders that the query selects.
+func (o *orderReader) mayBeIn(f *schema.ArchiveFile) bool {
+	sharedInTenant := f.Shared != nil && f.Budget.Tenant == o.q.Tenant
+	return (sharedInTenant || o.q.matchesID(f.Budget)) && f.Until.After(o.q.From)
 }
 
 // readStore reads the tenant's stored orders. It joins the pages of short ranges, since each batch takes round trips.

@@ -14,7 +14,7 @@ type ArchiveStep uint8
 const (
 	ArchivePlanned ArchiveStep = iota + 1 // the file's contents are chosen
 	ArchiveWritten                        // the file exists
-	ArchiveCut                            // the archived blocks are deleted from the store
+	ArchiveCut                            // the archived blocks are deleted; those of a shared file are being deleted
 	ArchiveDone                           // the archived orders are deleted too
 )
 
@@ -28,6 +28,14 @@ type ArchiveFile struct {
 	Step ArchiveStep
 	// Sealed is set once the file is written.
 	archive.Sealed
+}
+
+// Owner returns the ID under which the file is parked: its budget's, or only the tenant if the file is shared.
+func (f *ArchiveFile) Owner() ledger.BudgetID {
+	if f.Shared != nil {
+		return ledger.BudgetID{Tenant: f.Budget.Tenant}
+	}
+	return f.Budget
 }
 
 // Begin is the start of a bucket's ledger in the store. Earlier entries are archived.
@@ -73,6 +81,9 @@ func DecodeBegin(v []byte) (b Begin, err error) {
 	return b, d.end()
 }
 
+// fileShared is the tag of [archive.Shared]. It requires store format 5.
+const fileShared tag = 1
+
 // EncodeArchiveFile encodes an ArchiveFile.
 func EncodeArchiveFile(f *ArchiveFile) []byte {
 	var e enc
@@ -96,6 +107,11 @@ func EncodeArchiveFile(f *ArchiveFile) []byte {
 		e.point(&c.Before)
 		e.point(&c.After)
 	}
+	e.tagged(fileShared, f.Shared != nil, func() {
+		e.duration(f.Shared.Retention)
+		e.uvarint(f.Shared.Wallets)
+		e.uvarint(f.Shared.Entries)
+	})
 	return e
 }
 
@@ -111,6 +127,9 @@ func DecodeArchiveFile(number uint64, v []byte) (*ArchiveFile, error) {
 	for i := range f.Cuts {
 		f.Cuts[i] = archive.Cut{Bucket: uint16(d.bounded(ledger.Unallocated)), From: d.uvarint(), To: d.uvarint(), Before: d.point(), After: d.point()}
 	}
+	d.tagged(fileShared, func() {
+		f.Shared = &archive.Shared{Retention: d.duration(), Wallets: d.uvarint(), Entries: d.uvarint()}
+	})
 	return f, d.end()
 }
 

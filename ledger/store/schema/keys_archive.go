@@ -14,6 +14,7 @@ import (
 //	f, 4, token                                       deadline of a deletion pause, requested for a full scan
 //	f, 5                                              clock jump detection (Steady)
 //	f, 6, tenant, funder, key                         number of the budget's parked file (format 3)
+//	f, 7, tenant, retention, since, funder, key       wallet that waits for the archive (format 5)
 const TableArchive = "f"
 
 // Sub-tables of TableArchive.
@@ -25,6 +26,7 @@ const (
 	archivePause    = 4
 	archiveSteady   = 5
 	archiveParked   = 6
+	archiveQueue    = 7
 )
 
 // ArchiveFiles returns the key prefix of all archive file records.
@@ -53,6 +55,9 @@ func (s *Keys) ReadBegin(k []byte) (ledger.BucketID, error) {
 	b := r.Bucket()
 	return b, r.End()
 }
+
+// ArchivedRanges returns the range of all rows of [Keys.ArchivedUpTo].
+func (s *Keys) ArchivedRanges() kv.Range { return s.Table(TableArchive).Uint(archiveRanges).All() }
 
 // ArchivedUpTo returns the index key of the archive file in which bucket b's entries end with lastSeq.
 func (s *Keys) ArchivedUpTo(b ledger.BucketID, lastSeq uint64) Key {

@@ -74,6 +74,7 @@ func (s *Keys) Catalog(tx kv.Tx, old, next *ledger.Budget) {
 	for _, entry := range entries {
 		tx.Set(entry, nil)
 	}
+	s.QueueForArchive(tx, old, next)
 }
 
 // TenantCutoff returns the key of a tenant's final cutoff, which is a count of Unix milliseconds.

@@ -137,6 +137,17 @@ func (f *file) Blocks(_ context.Context, bucket uint16, entry uint64) iter.Seq2[
 	}
 }
 
+// BlocksUnder implements archive.SharedFile.
+func (f *file) BlocksUnder(_ context.Context, prefix []byte) iter.Seq2[*archive.Block, error] {
+	return func(yield func(*archive.Block, error) bool) {
+		for _, b := range f.BlockRows {
+			if bytes.HasPrefix(b.Key, prefix) && !yield(&b, nil) {
+				return
+			}
+		}
+	}
+}
+
 // Orders iterates over the orders whose keys have the given prefix.
 func (f *file) Orders(_ context.Context, prefix []byte) iter.Seq2[*archive.Order, error] {
 	return func(yield func(*archive.Order, error) bool) {

@@ -45,15 +45,23 @@ func (s *Views) ArchiveFiles(ctx context.Context, visit func(*schema.ArchiveFile
 	})
 }
 
-// A Reading is a reader of archive files. It keeps the files that it has opened until Close.
+// maxOpenFiles is the number of files that a Reading keeps open for their blocks.
+const maxOpenFiles = 32
+
+// A Reading is a reader of archive files. It keeps files open until Close, and is not safe for concurrent use.
 type Reading struct {
 	s    *Views
 	open map[uint64]archive.File
+	// evictable holds the numbers of the open files that no caller of File has seen.
+	evictable []uint64
+	// records and parts cache rows of the store; see locate.
+	records map[uint64]*schema.ArchiveFile
+	parts   map[ledger.BucketID][]part
 }
 
 // ReadArchive returns an archive reader, which the caller must close.
 func (s *Views) ReadArchive() *Reading {
-	return &Reading{s: s, open: map[uint64]archive.File{}}
+	return &Reading{s: s, open: map[uint64]archive.File{}, records: map[uint64]*schema.ArchiveFile{}}
 }
 
 // Close closes all open files.
@@ -76,21 +84,11 @@ var errNoFiles = errors.New("archive.files is not set")
 
 // File opens a file by number. The file stays open until Close.
 func (a *Reading) File(ctx context.Context, number uint64) (archive.File, error) {
+	a.evictable = slices.DeleteFunc(a.evictable, func(n uint64) bool { return n == number })
 	if f := a.open[number]; f != nil {
 		return f, nil
 	}
-	var meta *schema.ArchiveFile
-	err := a.s.db.Read(ctx, func(r kv.Reader) error {
-		k := a.s.keys.ArchiveFile(number)
-		raw, ok, err := r.Get(k).Wait()
-		if err == nil && !ok {
-			err = schema.Corrupt("archive", fmt.Errorf("the record of file %d is missing, but another row refers to it", number))
-		}
-		if err == nil {
-			meta, err = a.s.keys.ReadArchiveFile(k, raw)
-		}
-		return err
-	})
+	meta, err := a.record(ctx, number)
 	if err != nil {
 		return nil, err
 	}
@@ -164,60 +162,11 @@ func ExplainArchived(ex *Explanation, number uint64, o *archive.Order) error {
 	return nil
 }
 
-// Blocks calls visit for a bucket's archived blocks, starting with the one that contains the given entry, until visit
-// returns false.
-func (a *Reading) Blocks(ctx context.Context, id ledger.BucketID, entry uint64, visit func(*archive.Block) bool) error {
-	for {
-		var number, last uint64
-		err := a.s.db.Read(ctx, func(r kv.Reader) error {
-			number = 0
-			rows, _, err := r.Range(a.s.keys.ArchivedFrom(id, entry), kv.RangeOptions{Limit: 1}).Wait()
-			if err != nil || len(rows) == 0 {
-				return err
-			}
-			last, number, err = a.s.keys.ReadArchivedUpTo(rows[0])
-			return err
-		})
-		if err != nil || number == 0 {
-			return err
-		}
-		f, err := a.File(ctx, number)
-		if err != nil {
-			return err
-		}
-		for b, err := range f.Blocks(ctx, id.Index, entry) {
-			if err != nil {
-				return fmt.Errorf("read file %d of the archive: %w", number, err)
-			}
-			if !visit(b) {
-				return nil
-			}
-		}
-		entry = last + 1
-	}
-}
-
 // loadEntry fills in an archived entry from its bucket and sequence number.
 func (a *Reading) loadEntry(ctx context.Context, en *Entry) error {
-	var unprefixed schema.Keys
-	var decodeErr error
-	err := a.Blocks(ctx, en.Bucket, en.Seq, func(row *archive.Block) bool {
-		var b *ledger.Block
-		if b, decodeErr = unprefixed.ReadBlock(row.Key, row.Value); decodeErr != nil {
-			return false
-		}
-		if en.Seq-b.First >= uint64(len(b.Entries)) {
-			decodeErr = missingEntry(en.Bucket, en.Seq)
-			return false
-		}
-		en.Entry, en.Time = b.Entries[en.Seq-b.First], b.Time
-		return false
-	})
+	b, err := a.blockAt(ctx, place{en.Bucket, en.Seq})
 	if err == nil {
-		err = decodeErr
-	}
-	if err == nil && en.Time.IsZero() {
-		err = missingEntry(en.Bucket, en.Seq)
+		en.Entry, en.Time = b.Entries[en.Seq-b.First], b.Time
 	}
 	return err
 }

@@ -3,7 +3,6 @@ package views
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -28,9 +27,12 @@ func (s *Views) ScanSpans(ctx context.Context, spans []Span, visitSpan func(i in
 	for i := range spans {
 		ranges[i] = s.blocksOf(&spans[i], spans[i].From.Seq+1)
 	}
+
+	reader := s.ReadArchive()
+	defer reader.Close()
 	return s.db.ScanEach(ctx, ranges, func(i int, stored db.Scanner) error {
 		return visitSpan(i, func(visit func(*ledger.Block) error) error {
-			c := spanCursor{s: s, span: &spans[i], next: spans[i].From.Seq + 1, visit: visit}
+			c := spanCursor{s: s, reader: reader, span: &spans[i], later: spans[i+1:], next: spans[i].From.Seq + 1, visit: visit}
 			return c.run(ctx, stored)
 		})
 	})
@@ -46,10 +48,12 @@ var errBlockGap = errors.New("gap between blocks")
 
 // spanCursor reads one span. Its field next is the sequence number of the first entry not yet visited.
 type spanCursor struct {
-	s     *Views
-	span  *Span
-	next  uint64
-	visit func(*ledger.Block) error
+	s      *Views
+	reader *Reading
+	span   *Span
+	later  []Span
+	next   uint64
+	visit  func(*ledger.Block) error
 }
 
 // run reads from the store, and from the archive wherever the store lacks the next block.
@@ -65,7 +69,7 @@ func (c *spanCursor) run(ctx context.Context, stored db.Scanner) error {
 
 func (c *spanCursor) visitStored(rows []kv.KeyValue) error {
 	for _, row := range rows {
-		if err := c.visitBlock(c.s.keys, row); err != nil {
+		if err := c.visitRow(row); err != nil {
 			return err
 		}
 	}
@@ -74,41 +78,34 @@ func (c *spanCursor) visitStored(rows []kv.KeyValue) error {
 
 // visitArchived visits the span's blocks in the file that contains the next entry. It visits at least one, or fails.
 func (c *spanCursor) visitArchived(ctx context.Context) error {
-	var meta *schema.ArchiveFile
-	err := c.s.db.Read(ctx, func(r kv.Reader) (err error) {
-		meta, err = c.s.fileContaining(r, c.span.Bucket, c.next)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	reader := c.s.ReadArchive()
-	defer reader.Close()
-	file, err := reader.File(ctx, meta.Number)
-	if err != nil {
-		return err
-	}
-	var unprefixed schema.Keys
-	for row, err := range file.Blocks(ctx, c.span.Bucket.Index, c.next) {
-		if err != nil {
-			return fmt.Errorf("read file %d of the archive: %w", meta.Number, err)
+	at := place{c.span.Bucket, c.next}
+	if _, located := c.reader.parts[at.bucket]; !located {
+		// The next spans are probably archived too.
+		places := []place{at}
+		for _, span := range c.later[:min(len(c.later), locatedBuckets)] {
+			places = append(places, place{span.Bucket, span.From.Seq + 1})
 		}
-		if err = c.visitBlock(&unprefixed, kv.KeyValue(row.Row)); errors.Is(err, errBlockGap) {
-			break
-		}
-		if err != nil || c.next > c.span.To.Seq {
+		if err := c.reader.locate(ctx, places); err != nil {
 			return err
 		}
 	}
-	if c.next != meta.CutOf(c.span.Bucket.Index).To+1 {
-		return missingEntry(c.span.Bucket, c.next)
-	}
-	return nil
+
+	return c.reader.decodePart(ctx, at, func(b *ledger.Block) error {
+		if b.First != c.next {
+			return missingEntry(at.bucket, c.next)
+		}
+
+		c.next += uint64(len(b.Entries))
+		if err := c.visit(b); err != nil || c.next <= c.span.To.Seq {
+			return err
+		}
+		return errEnough
+	})
 }
 
-// visitBlock decodes a block and passes it to c.visit. It returns errBlockGap unless the block starts at c.next.
-func (c *spanCursor) visitBlock(keys *schema.Keys, row kv.KeyValue) error {
-	b, err := keys.ReadBlock(row.Key, row.Value)
+// visitRow decodes a stored block and passes it to c.visit. It returns errBlockGap unless the block starts at c.next.
+func (c *spanCursor) visitRow(row kv.KeyValue) error {
+	b, err := c.s.keys.ReadBlock(row.Key, row.Value)
 	if err != nil {
 		return schema.Corrupt("ledger block", err)
 	}

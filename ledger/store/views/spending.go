@@ -10,7 +10,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/archive"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -70,35 +69,47 @@ func (s *Views) Positions(ctx context.Context, buckets []ledger.Bucket, times []
 			toSearch = append(toSearch, i)
 		}
 	}
-	g, ctx := errgroup.WithContext(ctx)
+	archived := make([]int, len(buckets))
+	g, searchCtx := errgroup.WithContext(ctx)
 	g.SetLimit(db.MaxParallel)
 	for group := range slices.Chunk(toSearch, max(1, min(len(toSearch)/db.MaxParallel, searchesPerTx/max(1, len(times))))) {
-		g.Go(func() error { return s.searchPositions(ctx, buckets, group, times, byBucket) })
+		g.Go(func() error { return s.searchPositions(searchCtx, buckets, group, times, byBucket, archived) })
 	}
-	return byBucket, g.Wait()
+	if err := g.Wait(); err != nil {
+		return byBucket, err
+	}
+
+	places := map[int]place{}
+	for i, n := range archived {
+		if n > 0 {
+			places[i] = place{buckets[i].ID, 1}
+		}
+	}
+	return byBucket, s.eachArchived(ctx, places, func(a *Reading, i int) error {
+		return a.positions(ctx, buckets[i].ID, times[:archived[i]], byBucket[i])
+	})
 }
 
-// searchPositions sets byBucket[i] to the position of buckets[i] at each time, for each i in group.
-func (s *Views) searchPositions(ctx context.Context, buckets []ledger.Bucket, group []int, times []time.Time, byBucket [][]Position) error {
-	ledgerStarts := make([]schema.Begin, len(group))
-	err := s.db.Read(ctx, func(r kv.Reader) error {
+// searchPositions sets byBucket[i] to the position of buckets[i] at each time, for each i in group. It sets archived[i]
+// to the number of leading times for which only the archive knows the position.
+func (s *Views) searchPositions(
+	ctx context.Context, buckets []ledger.Bucket, group []int, times []time.Time, byBucket [][]Position, archived []int,
+) error {
+	return s.db.Read(ctx, func(r kv.Reader) error {
 		return db.Interleave(r, len(group), func(r kv.Reader, j int) error {
-			b := &buckets[group[j]]
-			search, err := s.newSearch(r, b.ID, b.Seq)
-			if err == nil {
-				ledgerStarts[j] = search.begin
-				byBucket[group[j]], err = search.positions(r, b.Balances, times)
+			i := group[j]
+			search, err := s.newSearch(r, buckets[i].ID, buckets[i].Seq)
+			if err != nil {
+				return err
 			}
+
+			if search.begin.Seq > 0 {
+				archived[i], _ = slices.BinarySearchFunc(times, search.begin.Time, time.Time.Compare)
+			}
+			byBucket[i], err = search.positions(r, buckets[i].Balances, times)
 			return err
 		})
 	})
-	for j := 0; err == nil && j < len(group); j++ {
-		if i := group[j]; ledgerStarts[j].Seq > 0 {
-			numArchived, _ := slices.BinarySearchFunc(times, ledgerStarts[j].Time, time.Time.Compare)
-			err = s.archivedPositions(ctx, buckets[i].ID, times[:numArchived], byBucket[i])
-		}
-	}
-	return err
 }
 
 // positions returns the bucket's position at each time. The argument current is the bucket's balances after its last
@@ -121,84 +132,6 @@ func (t *timeSearch) positions(r kv.Reader, current ledger.Balances, times []tim
 		}
 		return err
 	})
-}
-
-// archivedPositions fills in a bucket's positions at times before its last archived entry. It opens only the files that
-// cover one of the times.
-func (s *Views) archivedPositions(ctx context.Context, id ledger.BucketID, times []time.Time, out []Position) error {
-	for entry := uint64(1); len(times) > 0; {
-		var f *schema.ArchiveFile
-		err := s.db.Read(ctx, func(r kv.Reader) (err error) {
-			f, err = s.fileContaining(r, id, entry)
-			return err
-		})
-		if err != nil {
-			return err
-		}
-		cut := f.CutOf(id.Index)
-		n, _ := slices.BinarySearchFunc(times, cut.After.Time, time.Time.Compare)
-		if n > 0 {
-			if err := s.positionsFromFile(ctx, f.Number, cut, times[:n], out); err != nil {
-				return err
-			}
-		}
-		times, out, entry = times[n:], out[n:], cut.To+1
-	}
-	return nil
-}
-
-// fileContaining returns the archive file that contains an entry of a bucket.
-func (s *Views) fileContaining(r kv.Reader, id ledger.BucketID, entry uint64) (*schema.ArchiveFile, error) {
-	rows, _, err := r.Range(s.keys.ArchivedFrom(id, entry), kv.RangeOptions{Limit: 1}).Wait()
-	if err != nil {
-		return nil, err
-	}
-	if len(rows) == 0 {
-		return nil, missingEntry(id, entry)
-	}
-	_, number, err := s.keys.ReadArchivedUpTo(rows[0])
-	if err != nil {
-		return nil, err
-	}
-	k := s.keys.ArchiveFile(number)
-	raw, err := db.RequireRow(r.Get(k), "archive file record")
-	if err != nil {
-		return nil, err
-	}
-	f, err := s.keys.ReadArchiveFile(k, raw)
-	if err == nil && f.CutOf(id.Index) == nil {
-		err = missingEntry(id, entry)
-	}
-	return f, err
-}
-
-// positionsFromFile fills in a bucket's positions at times before the end of one file.
-func (s *Views) positionsFromFile(ctx context.Context, number uint64, cut *archive.Cut, times []time.Time, out []Position) error {
-	reader := s.ReadArchive()
-	defer reader.Close()
-	file, err := reader.File(ctx, number)
-	if err != nil {
-		return err
-	}
-	var unprefixed schema.Keys
-	balances, i := cut.Before.Balances, 0
-	for row, err := range file.Blocks(ctx, cut.Bucket, cut.From) {
-		if err != nil {
-			return fmt.Errorf("read file %d of the archive: %w", number, err)
-		}
-		b, err := unprefixed.ReadBlock(row.Key, row.Value)
-		if err != nil {
-			return schema.Corrupt("archived block", err)
-		}
-		for ; i < len(times) && times[i].Before(b.Time); i++ {
-			out[i] = Position{b.First - 1, balances}
-		}
-		if i == len(times) {
-			break
-		}
-		balances = b.Entries[len(b.Entries)-1].After
-	}
-	return nil
 }
 
 // balancesAfter returns the balances after entry seq, or the starting balances if seq precedes the stored entries.

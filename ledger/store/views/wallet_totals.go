@@ -2,7 +2,6 @@ package views
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -19,15 +18,22 @@ func (s *Views) WalletTotals(ctx context.Context, spans []Span) ([]ledger.Wallet
 	}
 
 	totals := make([]ledger.WalletTotals, len(spans))
+	archived := map[int]place{}
 	for i, b := range blocks {
 		if b == nil {
-			if b, err = s.lastArchivedBlock(ctx, &spans[i]); err != nil {
-				return nil, err
-			}
+			archived[i] = place{spans[i].Bucket, spans[i].To.Seq}
+		} else {
+			totals[i] = b.Wallet
 		}
-		totals[i] = b.Wallet
 	}
-	return totals, nil
+
+	return totals, s.eachArchived(ctx, archived, func(a *Reading, i int) error {
+		b, err := a.blockAt(ctx, archived[i])
+		if err == nil {
+			totals[i] = b.Wallet
+		}
+		return err
+	})
 }
 
 // lastStoredBlock returns the block with which a span ends, or nil if it has left the store.
@@ -42,32 +48,4 @@ func (s *Views) lastStoredBlock(r kv.Reader, span Span) (*ledger.Block, error) {
 		return nil, schema.CorruptIf("ledger block", err)
 	}
 	return b, nil
-}
-
-func (s *Views) lastArchivedBlock(ctx context.Context, span *Span) (*ledger.Block, error) {
-	var meta *schema.ArchiveFile
-	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
-		meta, err = s.fileContaining(r, span.Bucket, span.To.Seq)
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-
-	reader := s.ReadArchive()
-	defer reader.Close()
-	file, err := reader.File(ctx, meta.Number)
-	if err != nil {
-		return nil, err
-	}
-
-	var unprefixed schema.Keys
-	for row, err := range file.Blocks(ctx, span.Bucket.Index, span.To.Seq) {
-		if err != nil {
-			return nil, fmt.Errorf("read file %d of the archive: %w", meta.Number, err)
-		}
-		b, err := unprefixed.ReadBlock(row.Key, row.Value)
-		return b, schema.CorruptIf("archived block", err)
-	}
-	return nil, missingEntry(span.Bucket, span.To.Seq)
 }

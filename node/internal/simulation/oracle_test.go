@@ -127,6 +127,7 @@ func (a *agent) casesByOrder() map[string][]*cofferv1.Case {
 
 // judge compares every account with the ledger, before the operator has repaired anything.
 func (a *agent) judge() {
+	a.countSharedFiles()
 	cases := a.casesByOrder()
 	for _, acc := range a.accounts {
 		b, open := a.booksOf(acc), cases[acc.id]
@@ -241,4 +242,15 @@ func caseIDs(cases []*cofferv1.Case) (ids []string) {
 		ids = append(ids, c.GetCaseId())
 	}
 	return ids
+}
+
+func (a *agent) countSharedFiles() {
+	for _, s := range a.sites {
+		for _, name := range s.files.Names() {
+			f, err := s.files.Open(context.Background(), name)
+			if err == nil && f.Header().Shared != nil && f.Header().Shared.Wallets > 1 {
+				a.counts["files with several wallets"]++
+			}
+		}
+	}
 }

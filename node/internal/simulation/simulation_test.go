@@ -68,7 +68,7 @@ var exercised = []string{
 	"changes during a payment", "edits of several benefits", "declined cards",
 	"successes for an older revision", "successes repeated during an edit", "refunds to a gift card", "rivals for a gift card",
 	"renewals", "voided grants", "bulk commits",
-	"late successes after a grant expired", "second sagas", "redeemed codes", "refused codes", "codes of failed payments", "throttled guessers", "restarts", "leader changes", "archived orders", "cases", "repairs",
+	"late successes after a grant expired", "second sagas", "redeemed codes", "refused codes", "codes of failed payments", "throttled guessers", "restarts", "leader changes", "archived orders", "files with several wallets", "cases", "repairs",
 }
 
 func TestSimulation(t *testing.T) {

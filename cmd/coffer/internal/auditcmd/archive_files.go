@@ -38,6 +38,8 @@ type archiveFileJSON struct {
 	Digest  string    `json:"digest,omitempty"`
 	Orders  int64     `json:"orders,omitempty"`
 	Fault   string    `json:"fault,omitempty"`
+	// Checkpoint names the wallet whose ledger has the digest of a shared file.
+	Checkpoint string `json:"checkpoint,omitempty"`
 }
 
 type archiveList struct {
@@ -65,7 +67,10 @@ func (a *archiveList) Run(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		out = append(out, archiveFileJSON{Name: f.Name, Tenant: f.Budget.Tenant, Budget: f.Budget.String(), Entries: f.Entries, Until: f.Until, Bytes: f.Size})
+		out = append(out, archiveFileJSON{Name: f.Name, Tenant: f.Budget.Tenant, Budget: f.Contents(), Entries: f.Entries, Until: f.Until, Bytes: f.Size})
+		if f.Shared != nil {
+			out[len(out)-1].Checkpoint = f.Budget.String()
+		}
 	}
 	return c.Show(map[string]any{"files": out}, func() {
 		t := c.Table([]string{"file", "tenant", "budget", "entries", "created before", "size"}, "entries", "size")
@@ -142,7 +147,7 @@ func printVerified(c *cli.Context, results []files.CheckResult) error {
 		f := &results[i]
 		out[i] = archiveFileJSON{Name: f.Name, Entries: f.Entries, Orders: f.Orders, Bytes: f.Size, Digest: hex.EncodeToString(f.Digest[:])}
 		if f.Header != nil {
-			out[i].Tenant, out[i].Budget, out[i].Until = f.Budget.Tenant, f.Budget.String(), f.Until
+			out[i].Tenant, out[i].Budget, out[i].Until = f.Budget.Tenant, f.Contents(), f.Until
 		}
 		if f.Fault != nil {
 			ok, out[i].Fault = false, f.Fault.Error()

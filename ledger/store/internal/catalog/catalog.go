@@ -88,4 +88,5 @@ func add(tx kv.Tx, keys *schema.Keys, row kv.KeyValue) {
 		tx.AddReadConflict(kv.KeyRange(row.Key))
 		tx.Set(entry, nil)
 	}
+	keys.QueueForArchive(tx, nil, b)
 }

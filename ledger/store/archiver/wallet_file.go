@@ -1,0 +1,202 @@
+package archiver
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/archive"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// blocksPerCut is the number of blocks after which a transaction takes no further wallet.
+const blocksPerCut = 1024
+
+// sharedSource chooses the contents of a planned shared file. They are not stored: once the file exists, it is the record.
+func (a *Archiver) sharedSource(ctx context.Context, f *schema.ArchiveFile, throttle Throttle) (*source, error) {
+	s := a.newSelection(f.Header, writing)
+	if err := s.fill(ctx, MaxEntries, throttle); err != nil {
+		return nil, err
+	}
+
+	slices.SortFunc(s.members, func(x, y member) int {
+		return cmp.Or(strings.Compare(x.id.Budget.Funder, y.id.Budget.Funder), strings.Compare(x.id.Budget.Key, y.id.Budget.Key))
+	})
+	s.scope.late = s.late
+	return &source{a: a, f: s.scope, members: s.members, throttle: throttle}, nil
+}
+
+// chain is one wallet's blocks in a shared file.
+type chain struct {
+	id ledger.BucketID
+	archive.Cut
+	// firsts holds the first entry of each block.
+	firsts []uint64
+}
+
+// eachChain passes the wallets of a shared file to visit, a transaction's worth at a time. It checks that each block
+// continues the one before.
+func eachChain(ctx context.Context, file archive.File, visit func([]chain) error) error {
+	var batch []chain
+	blocks := 0
+	for row, err := range archive.BlocksUnder(ctx, file, nil) {
+		if err != nil {
+			return err
+		}
+		b, err := new(schema.Keys).DecodeBlock(row.Key, row.Value)
+		if err != nil || len(b.Entries) == 0 {
+			return schema.Corrupt("archived block", err)
+		}
+
+		startsChain := len(batch) == 0 || batch[len(batch)-1].id != b.Bucket
+		full := len(batch) >= db.BatchSize(ctx, walletsPerTx) || blocks >= blocksPerCut
+		if startsChain && full {
+			if err := visit(batch); err != nil {
+				return err
+			}
+			batch, blocks = batch[:0], 0
+		}
+		if startsChain {
+			start := schema.StartOf(b)
+			batch = append(batch, chain{id: b.Bucket, Cut: archive.Cut{From: b.First, To: b.First - 1, Before: start, After: start}})
+		}
+
+		blocks++
+		if err := batch[len(batch)-1].extend(b); err != nil {
+			return err
+		}
+	}
+	return visit(batch)
+}
+
+func (c *chain) extend(b *ledger.Block) error {
+	if b.First != c.To+1 || b.Prev != c.After.Hash {
+		return c.differs()
+	}
+
+	last := &b.Entries[len(b.Entries)-1]
+	c.To, c.After = last.Seq, archive.Point{Hash: b.Hash, Time: b.Time, Balances: last.After}
+	c.firsts = append(c.firsts, b.First)
+	return nil
+}
+
+func (c *chain) differs() error {
+	return fmt.Errorf("the file's blocks of wallet %s differ from those in the store", c.id.Budget)
+}
+
+// compareChains checks that each chain begins where its wallet's stored ledger does, and ends with a stored block. The
+// hashes then prove every block between. It returns where the ledgers begin, which is later for those already cut.
+func (a *Archiver) compareChains(r kv.Reader, chains []chain) ([]schema.Begin, error) {
+	return db.Gather(r, chains, func(r kv.Reader, c chain) (schema.Begin, error) {
+		key := a.keys.Block(c.id, c.firsts[len(c.firsts)-1])
+		lastRead := r.Get(key)
+		begin, err := a.Begin(r, c.id)
+		if err != nil || begin.Seq >= c.To {
+			return begin, err
+		}
+
+		last, _, err := lastRead.Wait()
+		continues := c.From == begin.Seq+1 && c.Before.Hash == begin.Hash
+		if err == nil && (!continues || schema.BlockHash(a.keys.Relative(key), last) != c.After.Hash) {
+			err = c.differs()
+		}
+		return begin, err
+	})
+}
+
+// verifyShared compares a shared file's blocks with the store.
+func (a *Archiver) verifyShared(ctx context.Context, file archive.File) error {
+	return eachChain(ctx, file, func(chains []chain) error {
+		return a.db.Read(ctx, func(r kv.Reader) error {
+			_, err := a.compareChains(r, chains)
+			return err
+		})
+	})
+}
+
+// cutWallets deletes a shared file's blocks from the store, atomically for each wallet, and returns the file's scope.
+func (a *Archiver) cutWallets(ctx context.Context, f *schema.ArchiveFile, file archive.File, throttle Throttle) (*fileScope, error) {
+	scope := &fileScope{ArchiveFile: f, ends: map[ledger.BucketID]uint64{}}
+	err := eachChain(ctx, file, func(chains []chain) error {
+		for i := range chains {
+			scope.ends[chains[i].id] = chains[i].To
+		}
+
+		err := a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error { return a.cutChains(tx, f, chains) })
+		if err != nil {
+			return err
+		}
+		return throttle(ctx, len(chains)/walletsPerOrder)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return scope, a.addFileOrders(ctx, scope, file)
+}
+
+func (a *Archiver) cutChains(tx kv.Tx, f *schema.ArchiveFile, chains []chain) error {
+	if err := a.checkNotPaused(tx); err != nil {
+		return err
+	}
+	rewinds := db.Ranges(tx, chains, kv.RangeOptions{}, func(c chain) kv.Range { return a.rewindsUpTo(c.id, c.To) })
+	begins, err := a.compareChains(tx, chains)
+	if err != nil {
+		return err
+	}
+
+	for i := range chains {
+		c, begin := &chains[i], &begins[i]
+		if begin.Seq >= c.To {
+			continue
+		}
+		marks, _, err := rewinds[i].Wait()
+		if err != nil {
+			return err
+		}
+
+		// Single keys are cleared, because a million cleared ranges would slow down readers.
+		for _, mark := range marks {
+			tx.Clear(mark.Key)
+		}
+		for _, first := range c.firsts {
+			tx.Clear(a.keys.Block(c.id, first))
+		}
+
+		begin.Seq, begin.Point, begin.Until = c.To, c.After, f.Until
+		tx.Set(a.keys.Begin(c.id), schema.EncodeBegin(begin))
+		tx.Set(a.keys.ArchivedUpTo(c.id, c.To), schema.EncodeSeen(f.Number))
+	}
+	return nil
+}
+
+// addFileOrders adds a shared file's orders to its scope. The file does not say which are late, so all count as such.
+func (a *Archiver) addFileOrders(ctx context.Context, scope *fileScope, file archive.File) error {
+	withoutEntries := map[ledger.BucketID]bool{}
+	for o, err := range file.Orders(ctx, nil) {
+		if err != nil {
+			return err
+		}
+		res, err := new(schema.Keys).DecodeReservationRow(kv.KeyValue(o.Row))
+		if err != nil {
+			return err
+		}
+
+		scope.late = append(scope.late, res.Key)
+		if id := (ledger.BucketID{Budget: scope.budgetOf(res)}); scope.ends[id] == 0 {
+			withoutEntries[id] = true
+		}
+	}
+
+	ids := slices.Collect(maps.Keys(withoutEntries))
+	begins, err := db.ReadEach(ctx, a.db, ids, walletsPerTx, a.Begin)
+	for i := range begins {
+		scope.ends[ids[i]] = begins[i].Seq
+	}
+	return err
+}

@@ -1,0 +1,253 @@
+package archiver
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/archive"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// maxSharedEntries is the number of old entries from which a wallet gets files of its own. It bounds the blocks that a
+// reader of a shared file skips to reach an entry.
+const maxSharedEntries = 1000
+
+// wallet is what a selection knows about a queued wallet.
+type wallet struct {
+	schema.QueuedWallet
+	budget *ledger.Budget
+	bucket
+	// trimmed is the first entry of the last block whose events have left the outbox.
+	trimmed uint64
+	// kept is the time of the first block that stays in the store, or zero.
+	kept time.Time
+	// late holds the orders without entries in the store, and in the end only the eligible ones.
+	late []ledger.OrderKey
+
+	// stale is set if the wallet has another retention than its row in the queue.
+	stale bool
+	// waits is set if the wallet is to be looked at again soon.
+	waits bool
+	// irregular is set if the wallet needs a plan of its own, because it is large or damaged, or cannot have the same
+	// cutoff as the others.
+	irregular bool
+}
+
+// inspect finds out what the wallets in some rows of the queue have to archive.
+func (s *selection) inspect(ctx context.Context, rows []kv.KeyValue) ([]*wallet, error) {
+	queued := make([]schema.QueuedWallet, len(rows))
+	for i, row := range rows {
+		var err error
+		if queued[i], err = s.keys.ReadQueuedWallet(row.Key); err != nil {
+			return nil, err
+		}
+	}
+
+	var wallets []*wallet
+	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
+		wallets, err = s.readWallets(r, queued)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	if err := s.findOldBlocks(ctx, wallets); err != nil {
+		return nil, err
+	}
+	return wallets, s.filterLate(ctx, wallets)
+}
+
+// walletReads holds the reads of a wallet's rows.
+type walletReads struct {
+	budget, bucket, unallocated, begin, trimmed kv.Value
+	parkedFile, late, rewinds                   kv.Rows
+}
+
+func (s *selection) readWallets(r kv.Reader, queued []schema.QueuedWallet) ([]*wallet, error) {
+	type lookup = db.Lookup[schema.QueuedWallet]
+	sparse, err := db.MultiTableRanges(r, queued,
+		lookup{Range: func(w schema.QueuedWallet) kv.Range { return kv.KeyRange(s.keys.ParkedFile(w.ID)) }},
+		lookup{Limit: maxSharedEntries, Range: func(w schema.QueuedWallet) kv.Range { return s.keys.LateOrders(w.ID).All() }},
+		lookup{Limit: 1, Range: func(w schema.QueuedWallet) kv.Range { return s.keys.Table(schema.TableRewind).Budget(w.ID).All() }},
+	)
+	if err != nil {
+		return nil, err
+	}
+
+	reads := make([]walletReads, len(queued))
+	for i, w := range queued {
+		id := ledger.BucketID{Budget: w.ID}
+		reads[i] = walletReads{
+			budget: r.Get(s.keys.Budget(w.ID)), bucket: r.Get(s.keys.Bucket(id)),
+			unallocated: r.Get(s.keys.Bucket(ledger.BucketID{Budget: w.ID, Index: ledger.Unallocated})),
+			begin:       r.Get(s.keys.Begin(id)), trimmed: r.Get(s.keys.TrimmedBlock(id)),
+			parkedFile: sparse[0][i], late: sparse[1][i], rewinds: sparse[2][i],
+		}
+	}
+
+	wallets := make([]*wallet, len(queued))
+	return wallets, db.Interleave(r, len(queued), func(r kv.Reader, i int) error {
+		wallets[i] = &wallet{QueuedWallet: queued[i]}
+		err := s.loadWallet(r, wallets[i], &reads[i])
+		if schema.IsCorrupt(err) { // the audit reports it, and the other wallets proceed
+			wallets[i] = &wallet{QueuedWallet: queued[i], waits: true}
+			return nil
+		}
+		return err
+	})
+}
+
+func (s *selection) loadWallet(r kv.Reader, w *wallet, reads *walletReads) error {
+	raw, err := db.RequireRow(reads.budget, "wallet")
+	if err != nil {
+		return err
+	}
+	if w.budget, err = schema.DecodeBudget(w.ID, raw); err != nil {
+		return schema.Corrupt("wallet", err)
+	}
+	parked, _, err := reads.parkedFile.Wait()
+	w.waits = len(parked) > 0
+	w.stale = w.budget.Policy.Retention != w.Retention
+	if err != nil || w.waits || w.stale {
+		return err
+	}
+
+	if err := w.loadLedger(reads); err != nil {
+		return err
+	}
+	if w.late, err = s.awaitLate(reads.late); err != nil {
+		return err
+	}
+	_, hasSecondBucket, err := reads.unallocated.Wait()
+	if err != nil {
+		return err
+	}
+	rewinds, _, err := reads.rewinds.Wait()
+	if err == nil && len(rewinds) > 0 {
+		err = s.readClockSteps(r, &w.bucket)
+	}
+
+	withinClockStep := cutoffBeforeClockSteps([]bucket{w.bucket}, s.scope.Until).Before(s.scope.Until)
+	w.irregular = hasSecondBucket || withinClockStep
+	return err
+}
+
+// loadLedger decodes where the wallet's ledger begins and ends in the store.
+func (w *wallet) loadLedger(reads *walletReads) error {
+	raw, err := db.RequireRow(reads.bucket, "bucket")
+	if err != nil {
+		return err
+	}
+	if w.Bucket, err = schema.DecodeBucket(ledger.BucketID{Budget: w.ID}, raw); err != nil {
+		return schema.Corrupt("bucket", err)
+	}
+
+	if raw, _, err = reads.begin.Wait(); err != nil {
+		return err
+	}
+	if w.begin, err = schema.DecodeBegin(raw); err != nil {
+		return schema.Corrupt("ledger start", err)
+	}
+	w.to = w.begin.Seq
+
+	raw, ok, err := reads.trimmed.Wait()
+	if err != nil || !ok {
+		return err
+	}
+	w.trimmed, err = schema.DecodeTrimmedBlock(raw)
+	return schema.CorruptIf("trim mark", err)
+}
+
+// findOldBlocks sets the last entry to archive of each wallet, and verifies its ledger up to there.
+func (s *selection) findOldBlocks(ctx context.Context, wallets []*wallet) error {
+	wallets = slices.DeleteFunc(slices.Clone(wallets), func(w *wallet) bool { return w.irregular || w.Seq <= w.begin.Seq })
+	ranges := make([]kv.Range, len(wallets))
+	for i, w := range wallets {
+		ranges[i] = s.blocksBetween(w.bucket.ID, w.begin.Seq+1, w.Seq)
+	}
+
+	// An event is parked before it is trimmed, so parked events must be read after the trim marks.
+	parked, err := s.outbox.ParkedBlocks(ctx, s.scope.Budget.Tenant)
+	if err != nil {
+		return err
+	}
+
+	return s.db.ScanEach(ctx, ranges, func(i int, scan db.Scanner) error {
+		w := wallets[i]
+		blocks, err := s.readOldBlocks(w, scan)
+		if err != nil || w.irregular {
+			return err
+		}
+
+		firstParked, hasParked := parked[w.bucket.ID]
+		delivered := !hasParked || firstParked > w.to
+		complete := w.to == w.Seq || !w.kept.IsZero()
+		w.irregular = !delivered || !complete || !s.audit.ValidChain(&w.Bucket, &w.begin, w.budget.Policy.Floor(), blocks)
+		return nil
+	})
+}
+
+// readOldBlocks returns the blocks before the cutoff, and the next one, which proves the last of them.
+func (s *selection) readOldBlocks(w *wallet, scan db.Scanner) (blocks []kv.KeyValue, err error) {
+	err = scan(func(rows []kv.KeyValue) error {
+		for _, row := range rows {
+			blocks = append(blocks, kv.KeyValue(archive.Row(row).Clone()))
+			h, err := schema.ReadHeader(row.Value)
+			if err == nil && !h.At().Before(s.scope.Until) {
+				w.kept = h.At()
+				return errStopIteration
+			}
+
+			w.to += h.Count
+			inOutbox := h.First > w.trimmed && s.purpose != forecasting
+			w.irregular = err != nil || inOutbox || w.to-w.begin.Seq >= maxSharedEntries
+			if w.irregular {
+				return errStopIteration
+			}
+		}
+		return nil
+	})
+	if errors.Is(err, errStopIteration) {
+		return blocks, nil
+	}
+	return blocks, err
+}
+
+// filterLate keeps those of the wallets' late orders that are eligible now.
+func (s *selection) filterLate(ctx context.Context, wallets []*wallet) (err error) {
+	scope := &fileScope{ArchiveFile: s.scope.ArchiveFile, ends: map[ledger.BucketID]uint64{}}
+	owners := map[ledger.OrderKey]*wallet{}
+	for _, w := range wallets {
+		for _, k := range w.late {
+			owners[k] = w
+			scope.ends[w.bucket.ID] = w.to
+		}
+		w.late = nil
+	}
+
+	keys := sortedOrders(maps.Keys(owners))
+	if scope.queued, err = s.queuedCharges(ctx, scope.Budget.Tenant, keys); err != nil {
+		return err
+	}
+	for batch := range slices.Chunk(keys, orderBatchSize) {
+		candidates, err := s.loadCandidates(ctx, scope, batch)
+		if err != nil {
+			return err
+		}
+
+		for i, k := range batch {
+			w := owners[k]
+			w.waits = w.waits || candidates[i].eligibility == deferred
+			if candidates[i].eligibility == eligible {
+				w.late = append(w.late, k)
+			}
+		}
+	}
+	return nil
+}

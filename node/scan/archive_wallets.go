@@ -1,0 +1,57 @@
+package scan
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
+)
+
+// unqueuedBudgets reads a page of the budgets that the archiver's queue of wallets does not cover.
+func (a *Archive) unqueuedBudgets(ctx context.Context, from []byte, limit int, filter func(*ledger.Budget) bool) (views.BudgetPage, error) {
+	shares, err := a.archiver.SharesFiles(ctx)
+	if err != nil {
+		return views.BudgetPage{}, err
+	}
+	if shares {
+		return a.archiver.Campaigns(ctx, from, limit, filter)
+	}
+	return a.archiver.AllBudgets(ctx, from, limit, filter)
+}
+
+// dueWallets returns the first wallet of each tenant and retention, if it is due.
+func (a *Archive) dueWallets(ctx context.Context) ([]schema.QueuedWallet, error) {
+	if shares, err := a.archiver.SharesFiles(ctx); !shares {
+		return nil, err
+	}
+
+	heads, err := a.archiver.QueueHeads(ctx)
+	return slices.DeleteFunc(heads, func(w schema.QueuedWallet) bool { return !w.Since.Before(a.cutoffFor(w.Retention)) }), err
+}
+
+// archiveWallets writes files for the wallets from head on, while they have at least MinEntries to archive together.
+func (a *Archive) archiveWallets(ctx context.Context, head schema.QueuedWallet) error {
+	var failures error
+	for cutoff := a.cutoffFor(head.Retention); ; {
+		p, alone, err := a.archiver.PlanWallets(ctx, head, cutoff, a.cfg.MinEntries, a.pace())
+		if err != nil {
+			return errors.Join(failures, err)
+		}
+
+		failures = errors.Join(failures, db.Overlap(ctx, len(alone), 1, func(i int) error {
+			_, err := a.archiveBudget(ctx, alone[i])
+			return ignoreTransient(err)
+		}))
+
+		// Only entries are certain to leave the store, so a plan without any ends the loop.
+		written, err := a.writeFile(ctx, p, cmp.Or(head.Retention, a.cfg.Retention))
+		if !written || p.Entries() == 0 {
+			return errors.Join(failures, ignoreTransient(err))
+		}
+	}
+}
