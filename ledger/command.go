@@ -80,7 +80,9 @@ func (o Op) Valid() bool { return int(o) < len(opNames) && opNames[o] != "" && !
 
 // OnBudget reports whether the command acts on a budget rather than an order.
 func (o Op) OnBudget() bool {
-	return (o >= OpCreate && o <= OpCheckpoint) || o == OpBreakage || o.onGrants() || o == OpTransferCredits
+	onAnyBudget := o >= OpCreate && o <= OpCheckpoint
+	onCredits := o == OpBreakage || o == OpTransferCredits || o.onGrants()
+	return onAnyBudget || onCredits
 }
 
 // Opens reports whether the command starts an attempt, and so determines its budget and bucket.

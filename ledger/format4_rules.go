@@ -134,7 +134,9 @@ func (format4Rules) expire(v *BudgetView, c *Command) BudgetDecision {
 				return BudgetDecision{Rejection: r}
 			}
 			// An empty grant is recorded only if it is the wallet's last, so that a gift card remembers its end.
-			if v.atLeast(3) && g.Amount > 0 || v.atLeast(4) && len(b.Grants) == 1 && len(d.Lapsed) == 0 {
+			hasCredits := v.atLeast(3) && g.Amount > 0
+			isLast := v.atLeast(4) && len(b.Grants) == 1 && len(d.Lapsed) == 0
+			if hasCredits || isLast {
 				d.lapse(&g, g.Amount)
 			}
 			continue

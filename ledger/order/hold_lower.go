@@ -48,7 +48,8 @@ func (c cart) update(res *ledger.Reservation, a *ledger.Attempt, b *ledger.CartB
 	renews := a.Expires.Before(step.Step.Expires)
 	requotes := step.Quote != nil && !a.HasQuote(step.Quote)
 	dropsExpiredEdit := a.Leg.Lapsed > 0
-	return step, relabels || dropsExpiredEdit || isHeld(a) && (lowers || renews || requotes)
+	changesHold := isHeld(a) && (lowers || renews || requotes)
+	return step, relabels || dropsExpiredEdit || changesHold
 }
 
 // quotesAtOnce implements cartRules. A hold gets its quote at once where it can, so that a commit of this benefit alone

@@ -11,7 +11,8 @@ import (
 func (h *History) Exchanges(benefit string, lines []ledger.RefundLine, paid *ledger.Allocation) bool {
 	r := h.Current()
 	edit := r.Line(benefit)
-	if edit == nil || edit.Quote == nil || edit.State != Open || r.End != Live {
+	hasOpenQuote := edit != nil && edit.Quote != nil && edit.State == Open
+	if !hasOpenQuote || r.End != Live {
 		return false
 	}
 
@@ -74,7 +75,9 @@ func (h *History) inheritQuotes(r, previous *Revision, benefits Benefits) {
 	for i := range r.Lines {
 		l := &r.Lines[i]
 		old := previous.Line(l.Benefit)
-		if l.Quote != nil || l.State != Open || old == nil || old.Quote == nil || !benefits.sameSource(old, l) {
+		lacksQuote := l.Quote == nil && l.State == Open
+		hadQuote := old != nil && old.Quote != nil
+		if !lacksQuote || !hadQuote || !benefits.sameSource(old, l) {
 			continue
 		}
 
@@ -92,5 +95,6 @@ func (h *History) inheritQuotes(r, previous *Revision, benefits Benefits) {
 // ShapesNextQuote reports whether a command on the order may need the allocation of a, which may be nil: to merge a
 // quote with its refunds, or to divide the lines of a shared total.
 func ShapesNextQuote(a *ledger.Attempt, cart *ledger.Cart) bool {
-	return a != nil && IsPaid(a) && (cart.UpToTotal > 0 || HasRefunds(a)) && a.Quoted()
+	hasAllocation := a != nil && IsPaid(a) && a.Quoted()
+	return hasAllocation && (cart.UpToTotal > 0 || HasRefunds(a))
 }

@@ -100,7 +100,9 @@ func (h *History) HasWaitingRefund() bool { return h.findRefund((*Refund).Waits)
 
 // Whole reports whether r is a refund of the whole order that is in effect.
 func (r *Refund) Whole() bool {
-	return r.Request.Everything && r.Priced && !r.Spare && r.Scope != OnePayment && !r.Undone
+	coversOrder := r.Request.Everything && !r.Spare && r.Scope != OnePayment
+	inEffect := r.Priced && !r.Undone
+	return coversOrder && inEffect
 }
 
 // Has reports whether op has taken effect on a share of r. It returns false if the benefit is archived.

@@ -116,7 +116,8 @@ func (s *State) merge(e Event) bool {
 func (s *State) extend(e Event) (extended bool) {
 	for _, n := range s.family(e.Lot) {
 		l := s.lot(n)
-		if l.Owner == s.lot(e.Lot).Owner && l.Ends > s.Today && !l.Plain && !l.Voided {
+		extendable := l.Ends > s.Today && !l.Plain && !l.Voided
+		if extendable && l.Owner == s.lot(e.Lot).Owner {
 			l.Ends, l.Moment, extended = e.Ends, 0, true
 		}
 	}
@@ -127,9 +128,11 @@ func (s *State) extend(e Event) (extended bool) {
 func (s *State) extendCard(e Event) (extended bool) {
 	for i := range s.Lots {
 		l := &s.Lots[i]
+		ofRunningPlan := l.OfPlan && l.Ends > s.Today && l.Granted == e.Wallet
+		wouldEndTopUp := l.Plain && l.Unspent > 0 && e.Ends != Never
 		switch {
 		case l.Owner != e.Wallet:
-		case l.OfPlan && l.Ends > s.Today && l.Granted == e.Wallet, l.Plain && l.Unspent > 0 && e.Ends != Never:
+		case ofRunningPlan, wouldEndTopUp:
 			return false
 		case !l.Plain && !l.Voided && !l.OfPlan:
 			l.Ends, l.Moment, extended = e.Ends, 0, true
