@@ -135,8 +135,12 @@ type Decision struct {
 // Decide returns the effect of a normalized, valid order command in the given view. It is a pure function.
 func Decide(v *View, c *Command) Decision {
 	d := decide(v, c)
-	if d.Allocation != nil && d.Entry != nil && v.atLeast(4) {
+	switch {
+	case d.Allocation == nil || d.Entry == nil:
+	case v.atLeast(5):
 		keepFunders(v, &d)
+	case v.atLeast(4):
+		keepFundersInFormat4(v, &d)
 	}
 	d.Amends = v.Row.InCart && d.Attempt != nil && v.atLeast(4) && c.amendsCart(&d)
 	return d

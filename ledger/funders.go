@@ -2,7 +2,8 @@ package ledger
 
 import "slices"
 
-// MaxFormerFunders is the maximum length of [Allocation.Former].
+// MaxFormerFunders is the maximum length of [Allocation.Former] in store format 4. From format 5 on, it is longer
+// if the funders take less than the largest size.
 const MaxFormerFunders = 16
 
 // FormerFunders are funders that a later quote has replaced. They keep the reports of past periods from changing.
@@ -48,25 +49,77 @@ func (a *Allocation) funderTotals(committed int64) []int64 {
 	return totals
 }
 
-// keepFunders adds the former funders to the allocation of an accepted decision, or asks for the stored allocation.
+// keepFunders adds the former funders to the allocation of an accepted decision, or asks for the stored allocation. A new
+// allocation can round earlier payments differently even with the same funders, so it records what each of them was.
 func keepFunders(v *View, d *Decision) {
 	a := v.Row.Attempt(d.Attempt.Number)
-	if a == nil || a.Leg.Committed == 0 || !a.paidByOthers(&d.Allocation.Quote) {
+	if a == nil || a.Leg.Committed == 0 {
+		return
+	}
+	if onlyTheBudgetPays := !a.NamesFunders() && len(d.Allocation.Quote.Funders) == 0; onlyTheBudgetPays {
 		return
 	}
 	if a.Quoted() && v.Allocation == nil {
 		*d = Decision{Need: NeedAllocation}
 		return
 	}
+
+	var stored *Allocation
 	var former []FormerFunders
-	var funders []Funder
 	if a.Quoted() {
-		former, funders = slices.Clip(v.Allocation.Former), v.Allocation.Quote.Funders
+		stored, former = v.Allocation, slices.Clip(v.Allocation.Former)
 	}
-	if seq := d.Entry.Seq; !slices.Equal(funders, d.Allocation.Quote.Funders) {
-		former = append(former, FormerFunders{Until: seq, Paid: v.Allocation.FundersAt(seq, a.Leg.Committed)})
+	d.Allocation.Former = former
+
+	changed := false
+	for _, p := range a.paidAmounts(d.Entry.Seq) {
+		if recorded := len(former) > 0 && p.until <= former[len(former)-1].Until; recorded {
+			continue
+		}
+		paid := stored.FundersAt(p.until-1, p.committed)
+		changed = changed || !slices.Equal(paid, d.Allocation.FundersAt(p.until-1, p.committed))
+		former = append(former, FormerFunders{Until: p.until, Paid: paid})
 	}
-	d.Allocation.Former = former[max(0, len(former)-MaxFormerFunders):]
+	if changed {
+		d.Allocation.Former = latestFunders(former)
+	}
+}
+
+// latestFunders drops the oldest elements that would take more room than MaxFormerFunders of the largest size.
+func latestFunders(former []FormerFunders) []FormerFunders {
+	const weightBytes = 10
+	room := MaxFormerFunders * MaxFunders * (MaxIDBytes + weightBytes)
+	for i := range slices.Backward(former) {
+		for _, f := range former[i].Paid {
+			room -= len(f.ID) + weightBytes
+		}
+		if room < 0 || len(former)-i > MaxRowReceipts {
+			return former[i+1:]
+		}
+	}
+	return former
+}
+
+// paidAmount is what an attempt had committed up to, but not including, the entry until.
+type paidAmount struct {
+	committed int64
+	until     uint64
+}
+
+// paidAmounts returns each amount that the attempt has had committed before the entry next.
+func (a *Attempt) paidAmounts(next uint64) (amounts []paidAmount) {
+	var committed int64
+	for i := range a.Receipts {
+		o := &a.Receipts[i].Outcome
+		if o.Seq == 0 || o.Committed == committed {
+			continue
+		}
+		if committed > 0 {
+			amounts = append(amounts, paidAmount{committed, o.Seq})
+		}
+		committed = o.Committed
+	}
+	return append(amounts, paidAmount{committed, next})
 }
 
 // paidByOthers reports whether the attempt has had a payment with other funders than those of q.
@@ -83,3 +136,6 @@ func (a *Attempt) paidByOthers(q *Quote) bool {
 	}
 	return false
 }
+
+// NamesFunders reports whether the attempt has had a payment whose quote names funders. Otherwise its budget has paid all.
+func (a *Attempt) NamesFunders() bool { return a.Quoted() && a.paidByOthers(&Quote{}) }

@@ -19,6 +19,7 @@ type WalletState struct {
 	Repayments []Repayment
 	// Conversion is set once the wallet has lots. Amendments, Periods and Repayments then describe only earlier events.
 	Conversion Conversion
+	Held       HeldCredits
 }
 
 // clone returns a copy that may be modified. w may be nil.

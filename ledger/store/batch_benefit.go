@@ -159,6 +159,9 @@ func (b *batch) findBucket(c *ledger.Command, v *ledger.View) (bucket *books.Buc
 func (b *batch) write(c *ledger.Command, row *rows.Row, bucket, sink *books.Bucket, d *ledger.Decision, out *Applied) {
 	b.applying = true
 	b.books.Apply(c, d, bucket, sink, b.actor(c))
+	if d.Entry != nil {
+		bucket.Value.CountHeld(row.Value.Attempt(d.Attempt.Number), d.Attempt)
+	}
 	b.rows.Apply(c, d, row)
 	b.usage.Add(d.Attempt, d.Counts)
 	b.applying = false

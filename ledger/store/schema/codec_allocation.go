@@ -94,7 +94,7 @@ func DecodeAllocation(v []byte) (*ledger.Allocation, error) {
 		}
 	})
 	d.tagged(allocationFormer, func() {
-		for range d.bounded(ledger.MaxFormerFunders) {
+		for range d.bounded(ledger.MaxRowReceipts) {
 			a.Former = append(a.Former, ledger.FormerFunders{Until: d.uvarint(), Paid: d.funders()})
 		}
 	})

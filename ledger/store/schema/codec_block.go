@@ -100,8 +100,11 @@ func (w *BlockWriter) Add(en *ledger.Entry) {
 	}
 }
 
-// blockWalletTotals is the tag of the field that may follow a block's entries. It requires store format 5.
-const blockWalletTotals tag = 1
+// Tags of the fields that may follow a block's entries. They require store format 5.
+const (
+	blockWalletTotals tag = iota + 1
+	blockHeld
+)
 
 // AddWalletTotals appends a wallet's totals if they are known. No entry may follow.
 func (w *BlockWriter) AddWalletTotals(t ledger.WalletTotals) {
@@ -109,12 +112,16 @@ func (w *BlockWriter) AddWalletTotals(t ledger.WalletTotals) {
 		w.Entries.svarint(t.Debt)
 		w.Entries.svarint(t.Free)
 	})
+	w.Entries.held(blockHeld, t.Held)
 }
 
 // WalletTotals decodes what follows the last entry. It leaves invalid bytes for [Reader.End] to report.
 func (c *Reader) WalletTotals() (t ledger.WalletTotals) {
 	d := dec{b: c.B}
 	d.tagged(blockWalletTotals, func() { t = ledger.WalletTotals{Known: true, Debt: d.svarint(), Free: d.svarint()} })
+	if t.Known {
+		t.Held = d.held(blockHeld)
+	}
 	if d.err == nil {
 		c.B = d.b
 	}

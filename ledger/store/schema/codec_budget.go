@@ -20,6 +20,7 @@ const (
 	bucketRepayments
 	bucketLots
 	bucketNotices
+	bucketHeld
 )
 
 // Tags of both a budget and a budget receipt.
@@ -70,6 +71,7 @@ func EncodeBucket(b *ledger.Bucket) []byte {
 		e.tagged(bucketRepayments, len(b.Wallet.Repayments) > 0, func() { e.repayments(b.Wallet.Repayments) })
 		e.tagged(bucketLots, b.Lots != nil, func() { e.walletLots(b) })
 		e.notices(b.Wallet.Plans)
+		e.held(bucketHeld, b.Wallet.Held)
 	}
 	return e
 }
@@ -91,6 +93,7 @@ func DecodeBucket(id ledger.BucketID, v []byte) (ledger.Bucket, error) {
 		d.tagged(bucketRepayments, func() { b.Wallet.Repayments = d.repayments() })
 		d.tagged(bucketLots, func() { d.walletLots(&b) })
 		d.notices(b.Wallet.Plans)
+		b.Wallet.Held = d.held(bucketHeld)
 	}
 	return b, d.end()
 }

@@ -142,3 +142,16 @@ func (d *dec) walletFields(c *ledger.Command) {
 		}
 	}
 }
+
+// held writes a wallet's held credits (format 5).
+func (e *enc) held(t tag, h ledger.HeldCredits) {
+	e.tagged(t, h != ledger.HeldCredits{}, func() {
+		e.svarint(h.Free)
+		e.svarint(h.Overdraft)
+	})
+}
+
+func (d *dec) held(t tag) (h ledger.HeldCredits) {
+	d.tagged(t, func() { h = ledger.HeldCredits{Free: d.svarint(), Overdraft: d.svarint()} })
+	return h
+}

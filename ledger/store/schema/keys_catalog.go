@@ -90,3 +90,9 @@ func AwaitCutoff(row kv.Value) (time.Time, error) {
 	}
 	return time.UnixMilli(DecodeCount(raw)).UTC(), nil
 }
+
+// indexSums is the sub-table of TableIndex that holds the sums of reports.
+const indexSums = 16
+
+// Sums returns the key prefix of the sums of reports. They are derived, and their package defines the rest of their keys.
+func (s *Keys) Sums() Key { return s.Table(TableIndex).Uint(indexSums) }

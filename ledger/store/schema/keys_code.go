@@ -67,6 +67,12 @@ var (
 		Layout: layout[coupon.Code](TableIndex, indexSuffixes, codeTenant, codeSuffix, codeID),
 		When:   func(c *coupon.Code) bool { return c.Kind == coupon.GiftCard },
 	})
+	// A code queues bucket 0 of its wallet in the first queue of [Keys.Sums], which moves the wallet to the gift cards.
+	_ = Codes.index(Index[coupon.Code]{
+		Name: "queue of report sums", AllowMissing: true, AllowStale: true,
+		Layout: layout[coupon.Code](TableIndex, indexSums, 0, codeTenant, codeFunder, codeBudget, 0),
+		When:   func(c *coupon.Code) bool { return c.Kind == coupon.GiftCard },
+	})
 	CodesInState = Codes.counter(Index[coupon.Code]{
 		Name: "state", Layout: layout[coupon.Code](TableCode, codeTenant, codeStateCounts, codeFunder, codeBudget, codeState),
 	})

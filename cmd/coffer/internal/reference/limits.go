@@ -99,7 +99,7 @@ func historyLimits(src constReader) []limitGroup {
 	return []limitGroup{{"History and background work", []limit{
 		{"Payments that an order remembers", count(src.constant(revisions, "MaxPayments"))},
 		{"Revisions that an order remembers beside those of known payments", count(src.constant(revisions, "Recent"))},
-		{"Changes of a paid benefit's funders that reports remember", count(ledger.MaxFormerFunders)},
+		{"Changes of a paid benefit's funders that reports remember, at least", count(ledger.MaxFormerFunders)},
 		{"Periods through which one refund rolls its credits over", count(src.constant("ledger/internal/lots", "MaxRollovers"))},
 		{"Unspent grants without terms that a wallet tells apart; further ones share a lot", count(src.constant("ledger/internal/lots", "MaxPlain"))},
 		{"Missed periods that a plan still grants", count(src.constant("ledger", "maxCatchUp"))},
