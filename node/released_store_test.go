@@ -33,7 +33,7 @@ func TestReleasedStoresContinue(t *testing.T) {
 				w := openReleased(t, version.Name())
 				w.audit()
 				if raise {
-					w.raiseFormat()
+					w.raiseAndBuildSums()
 				}
 				w.finishOrders()
 				w.finishFacts()

@@ -51,17 +51,11 @@ func (s *reportService) GetReport(ctx context.Context, m *cofferv1.GetReportRequ
 	if err != nil {
 		return nil, err
 	}
-	rep := report.Report{ListWallets: !q.Budget.IsZero()}
-	if err := s.reports.RollForward(ctx, q, rep.Add); err != nil {
-		return nil, err
-	}
-	rep.Sort()
-	var shares, origins []report.Row
-	if m.GetShares() {
-		shares, err = s.reports.ShareTotals(ctx, q)
-	}
-	if err == nil && m.GetOrigins() {
-		origins, err = s.reports.Origins(ctx, q)
+
+	sections := reports.Sections{Shares: m.GetShares(), Origins: m.GetOrigins()}
+	rep, err := s.reports.FromSums(ctx, q, sections)
+	if err == nil && rep == nil {
+		rep, err = s.reports.Replay(ctx, q, sections)
 	}
 	if err != nil {
 		return nil, err
@@ -69,7 +63,7 @@ func (s *reportService) GetReport(ctx context.Context, m *cofferv1.GetReportRequ
 	return &cofferv1.GetReportResponse{
 		CutoffTime: convert.Timestamp(q.Cutoff), TimeZone: q.Zone.String(),
 		Budgets: reportRows(rep.Budgets), Funders: reportRows(rep.Funders), Liabilities: reportRows(rep.Liabilities),
-		Shares: reportRows(shares), Origins: reportRows(origins),
+		Shares: reportRows(rep.Shares), Origins: reportRows(rep.Origins),
 	}, nil
 }
 

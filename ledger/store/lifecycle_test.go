@@ -70,6 +70,7 @@ func TestLifecycle(t *testing.T) {
 	if got, want := b.Totals(budgetID("sink")), (ledger.Balances{Funded: 120, Available: 120}); got != want {
 		t.Errorf("sink has %+v, want %+v", got, want)
 	}
+	indexAll(b.Store)
 	rep := b.Audit()
 	if rep.Budgets != 3 || rep.Reservations != 10 || rep.Cases != 1 || rep.Events != rep.Entries || rep.Entries == 0 {
 		t.Errorf("the audit counted %+v", rep)

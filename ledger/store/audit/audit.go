@@ -60,6 +60,7 @@ const (
 	checkRegions
 	checkCodes
 	checkOrders
+	checkDerived
 	numChecks
 )
 
@@ -102,6 +103,7 @@ var checkTable = [numChecks]struct{ name, statement string }{
 	checkRegions:         {"region_transfers", "a shared budget's totals sent to and received from each other region match its receipts (checked up to 10,000 transfers)"},
 	checkCodes:           {"coupon_codes", "each coupon code and batch has exactly the index rows that its state requires, and each claim key has one code"},
 	checkOrders:          {"orders", "each order with a pending change is indexed by due time, and no reservation waits for a change that is not pending"},
+	checkDerived:         {"report_sums", "the sums from which reports are read match the ledger, and the indexes of budgets are complete"},
 	checkLimitCounts:     {"limit_counts", "limit counters match the usage of reservations, and the shares of each global limit add up to its allotted total"},
 }
 
@@ -172,6 +174,7 @@ func (s *Auditor) Audit(ctx context.Context, progress func(phase string, done ui
 	err = runPhases(ctx,
 		a.readDismissed, a.runRounds, a.compareMoves, a.readArchive, a.readLimits, a.checkHolds, a.readCases, a.readAllocations, a.readJobs,
 		a.readFacts, a.readPayments, a.readSagas, a.readOrders, a.readCodes, a.readApprovals, a.readRegions, a.readChanged, a.readSinks,
+		a.checkDerived,
 	)
 	if err != nil {
 		return nil, err

@@ -10,20 +10,18 @@ import (
 )
 
 // Unverified reports, for each bucket row, whether VerifyNext has entries to replay or a problem to report. It checks
-// all buckets in one round trip, so unchanged buckets are cheap. buckets must be in key order. They should also be
-// adjacent, because Unverified reads the checkpoints of all buckets from the first to the last. The parameters round
-// and interval are as for VerifyNext.
+// all buckets in one round trip, so unchanged buckets are cheap. buckets must be in key order. The parameters round and
+// interval are as for VerifyNext.
 func (s *Auditor) Unverified(ctx context.Context, buckets []ledger.Bucket, round schema.Round, interval time.Duration) ([]bool, error) {
 	if len(buckets) == 0 {
 		return nil, nil
 	}
-	first, last := buckets[0].ID, buckets[len(buckets)-1].ID
 	out := make([]bool, len(buckets))
 	err := s.db.Read(ctx, func(r kv.Reader) error {
-		pending := []kv.Rows{r.Range(kv.Range{Begin: s.keys.VerifiedKey(round, first), End: kv.After(s.keys.VerifiedKey(round, last))}, kv.RangeOptions{})}
+		pending := readRuns(r, buckets, func(id ledger.BucketID) schema.Key { return s.keys.VerifiedKey(round, id) })
 		var extraBlockReads []kv.Rows // for each bucket, any block after the last entry that its row records
 		if round == schema.RoundNew {
-			pending = append(pending, r.Range(kv.Range{Begin: s.keys.Begin(first), End: kv.After(s.keys.Begin(last))}, kv.RangeOptions{}))
+			pending = append(pending, readRuns(r, buckets, s.keys.Begin)...)
 			for i := range buckets {
 				extraBlockReads = append(extraBlockReads, r.Range(s.keys.BlocksAfter(buckets[i].ID, buckets[i].Seq), kv.RangeOptions{Limit: 1}))
 			}
@@ -72,4 +70,16 @@ func valuesByKey(pending []kv.Rows) (map[string][]byte, error) {
 		}
 	}
 	return values, nil
+}
+
+// readRuns reads a row for each bucket, with one range for each budget. Any number of wallets may lie between two budgets.
+func readRuns(r kv.Reader, buckets []ledger.Bucket, key func(ledger.BucketID) schema.Key) (pending []kv.Rows) {
+	first := 0
+	for i := range buckets {
+		if lastOfBudget := i+1 == len(buckets) || buckets[i+1].ID.Budget != buckets[i].ID.Budget; lastOfBudget {
+			run := kv.Range{Begin: key(buckets[first].ID), End: kv.After(key(buckets[i].ID))}
+			pending, first = append(pending, r.Range(run, kv.RangeOptions{})), i+1
+		}
+	}
+	return pending
 }

@@ -30,10 +30,7 @@ func Counts[S interface {
 	return counts, err
 }
 
-// maxTenants limits the result of Tenants.
-const maxTenants = 256
-
-// Tenants returns up to maxTenants tenants that have keys under prefix. The tenant must be the key element that
+// Tenants returns the tenants that have keys under prefix. The tenant must be the key element that
 // follows prefix.
 func (s *DB) Tenants(ctx context.Context, prefix schema.Key) (tenants []string, err error) {
 	err = s.SkipScan(ctx, func(key []byte) ([]byte, error) {
@@ -42,9 +39,7 @@ func (s *DB) Tenants(ctx context.Context, prefix schema.Key) (tenants []string, 
 		if k.Err != nil {
 			return nil, schema.Corrupt("key", k.Err)
 		}
-		if tenants = append(tenants, name); len(tenants) == maxTenants {
-			return nil, nil
-		}
+		tenants = append(tenants, name)
 		return slices.Clone(prefix).Str(name).All().End, nil
 	}, prefix.All())
 	return tenants, err
@@ -53,26 +48,20 @@ func (s *DB) Tenants(ctx context.Context, prefix schema.Key) (tenants []string, 
 // Oldest returns the earliest time among the given tenants' entries with the given state in index x, or zero if there
 // is none. The index must be keyed by tenant, state and time. timeOf extracts the time from an entry.
 func Oldest[R any](ctx context.Context, s *DB, tenants []string, x *schema.Index[R], state uint64, timeOf func(*R) time.Time) (oldest time.Time, err error) {
-	if len(tenants) == 0 {
-		return oldest, nil
-	}
-	err = s.Read(ctx, func(r kv.Reader) error {
-		oldest = time.Time{}
-		return Interleave(r, len(tenants), func(r kv.Reader, i int) error {
-			group := x.Prefix(&s.Keys, tenants[i], state)
-			rows, err := schema.ReadSpread(r, group, group.All(), kv.RangeOptions{Limit: 1})
-			if err != nil || len(rows) == 0 {
-				return err
-			}
-			first, err := x.Parse(&s.Keys, rows[0].Key)
-			if err != nil {
-				return schema.Corrupt(x.Name+" key", err)
-			}
-			if at := timeOf(first); oldest.IsZero() || at.Before(oldest) {
-				oldest = at
-			}
-			return nil
-		})
+	const tenantsPerTx = 64
+	times, err := ReadEach(ctx, s, tenants, tenantsPerTx, func(r kv.Reader, tenant string) (time.Time, error) {
+		group := x.Prefix(&s.Keys, tenant, state)
+		rows, err := schema.ReadSpread(r, group, group.All(), kv.RangeOptions{Limit: 1})
+		if err != nil || len(rows) == 0 {
+			return time.Time{}, err
+		}
+		first, err := x.Parse(&s.Keys, rows[0].Key)
+		return timeOf(first), schema.CorruptIf(x.Name+" key", err)
 	})
-	return oldest, err
+
+	times = slices.DeleteFunc(times, time.Time.IsZero)
+	if err != nil || len(times) == 0 {
+		return oldest, err
+	}
+	return slices.MinFunc(times, time.Time.Compare), nil
 }

@@ -66,8 +66,7 @@ func (s *Store) DueFacts(ctx context.Context, tenant string, n int) (orders []st
 // Gauges holds store-wide fact statistics.
 type Gauges struct {
 	Pending, Applied, Exceptions, Resolved int64
-	// OldestPending is when the oldest pending fact was received, or zero if there is none. Only the first
-	// 256 tenants with pending facts are checked.
+	// OldestPending is when the oldest pending fact was received, or zero if there is none.
 	OldestPending time.Time
 }
 

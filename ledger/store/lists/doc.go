@@ -7,6 +7,8 @@
 // reservations and omit those that no longer match. If the index is missing or was dropped, Follow backfills it from
 // the blocks, and results are incomplete until then.
 //
+// Follow also passes each block to the sums of reports, and runs the backfills of those and of the indexes of budgets.
+//
 // Each attempt has one row, under its current state. When the state changes, Follow writes a new row and deletes the
 // rows of earlier states. An attempt that is created and settled between two Follow calls is written only once.
 //

@@ -11,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/calls"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/catalog"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/sums"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
@@ -34,11 +35,12 @@ type Lists struct {
 	views  *views.Views
 	outbox *outbox.Outbox
 	calls  *calls.Calls
+	sums   *sums.Store
 }
 
 // New returns the order index of a store, and registers it with o.
 func New(d *db.DB, v *views.Views, o *outbox.Outbox, c *calls.Calls) *Lists {
-	x := &Lists{db: d, keys: &d.Keys, views: v, outbox: o, calls: c}
+	x := &Lists{db: d, keys: &d.Keys, views: v, outbox: o, calls: c, sums: sums.New(d, v)}
 	o.UseIndexer(x)
 	return x
 }
@@ -66,6 +68,11 @@ func (x *Lists) Follow(ctx context.Context) (entries int, more bool, err error) 
 		}
 		entries, more = entries+n, more || hasMore
 	}
+	moreSums, err := x.sums.Work(ctx, b.sums)
+	if err != nil {
+		return entries, false, err
+	}
+	more = more || moreSums
 	if b.budgets {
 		hasMore, err := catalog.Backfill(ctx, x.db)
 		if err != nil {
@@ -95,6 +102,15 @@ func (x *Lists) Drop(ctx context.Context) error {
 	})
 }
 
+// DropTotals deletes the sums of reports, and starts the indexes of budgets over. Follow rebuilds both.
+func (x *Lists) DropTotals(ctx context.Context) error {
+	return x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		tx.ClearRange(x.keys.Sums().All())
+		tx.Clear(x.keys.CatalogBackfill())
+		return nil
+	})
+}
+
 // backlog is the work that Follow has to do.
 type backlog struct {
 	// missing is set if there is no index. backfill is set if blocks that predate the index remain.
@@ -103,6 +119,7 @@ type backlog struct {
 	codes bool
 	// budgets is the same for the indexes of budgets.
 	budgets bool
+	sums    sums.Backlog
 	// cursors holds the index's position in each partition that has unread events.
 	cursors []event.Position
 }
@@ -114,6 +131,7 @@ func (x *Lists) backlog(ctx context.Context) (b backlog, err error) {
 		backfillRead := tx.Snapshot().Get(x.keys.IndexBackfill())
 		codesRead := tx.Snapshot().Get(x.keys.CodeBackfill())
 		catalogRead := tx.Snapshot().Get(x.keys.CatalogBackfill())
+		awaitSums := x.sums.ReadBacklog(tx.Snapshot())
 		positions, cursorReads := make([]event.Position, schema.Partitions), make([]kv.Value, schema.Partitions)
 		for p := range cursorReads {
 			cursorReads[p] = tx.Snapshot().Get(x.keys.IndexCursor(uint64(p)))
@@ -140,6 +158,9 @@ func (x *Lists) backlog(ctx context.Context) (b backlog, err error) {
 			return err
 		}
 		b.budgets = !cataloged && x.db.KnownFormat() >= schema.Format5
+		if b.sums, err = awaitSums(); err != nil {
+			return err
+		}
 		unread, err := x.outbox.Unread(tx, positions)
 		for p := range unread {
 			if unread[p] {
@@ -164,6 +185,7 @@ func (x *Lists) initIndex(ctx context.Context) error {
 		if _, ok, err := tx.Get(x.keys.IndexCursor(0)).Wait(); err != nil || ok {
 			return err
 		}
+		tx.ClearRange(x.keys.Sums().All()) // they would miss the blocks that the cursors skip
 		for p := range ends {
 			tx.Set(x.keys.IndexCursor(uint64(p)), schema.EncodePosition(ends[p]))
 		}
@@ -221,8 +243,10 @@ func (x *Lists) advance(ctx context.Context, from event.Position, page *outbox.B
 		}
 		tx.Set(cursorKey, schema.EncodePosition(page.Next))
 		// Snapshot reads suffice, because a concurrent change produces a later event.
-		entries, err = x.indexBlocks(tx, tx.Snapshot(), page.Blocks, page.Pointers)
-		return err
+		if entries, err = x.indexBlocks(tx, tx.Snapshot(), page.Blocks, page.Pointers); err != nil {
+			return err
+		}
+		return x.sums.Follow(tx, page.Blocks)
 	})
 	return entries, err
 }
@@ -270,9 +294,12 @@ func (x *Lists) backfill(ctx context.Context, limit int) (entries int, more bool
 func (x *Lists) Reindex(ctx context.Context, b *ledger.Block) error {
 	return x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		_, exists, err := tx.Get(x.keys.IndexCursor(0)).Wait()
-		if err == nil && exists {
-			_, err = x.indexBlocks(tx, tx, []*ledger.Block{b}, [][]byte{nil})
+		if err != nil || !exists {
+			return err
 		}
-		return err
+		if _, err = x.indexBlocks(tx, tx, []*ledger.Block{b}, [][]byte{nil}); err != nil {
+			return err
+		}
+		return x.sums.Follow(tx, []*ledger.Block{b})
 	})
 }

@@ -2,14 +2,13 @@ package reports
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/archive"
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/sums"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
@@ -60,18 +59,7 @@ func (o *Order) eachPart(divide func(report.Step) ([]report.Part, error), visit 
 func byGrant(s report.Step) ([]report.Part, error) { return s.ByGrant(), nil }
 
 func (o *Order) byFunder(s report.Step) ([]report.Part, error) {
-	a := o.allocation
-	if a == nil {
-		return s.ByFunder(nil, nil), nil
-	}
-	if s.Refunded == 0 {
-		return s.ByFunder(&a.Allocation, nil), nil
-	}
-	i := slices.IndexFunc(a.Refunds, func(r views.Refund) bool { return r.ID == s.ID })
-	if i < 0 {
-		return nil, schema.Corrupt("allocation of "+o.Key.String(), errors.New("a refund has no split"))
-	}
-	return s.ByFunder(&a.Allocation, &a.Refunds[i].Split), nil
+	return sums.Shares(s, o.allocation)
 }
 
 // Spending calls visit for each grant's part of the period's payments from wallets and refunds to them, in no

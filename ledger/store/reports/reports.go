@@ -11,6 +11,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/sums"
+	"github.com/coffer-ledger/coffer/ledger/store/lists"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
@@ -21,11 +23,19 @@ type Reports struct {
 	db      *db.DB
 	views   *views.Views
 	coupons *coupons.Store
+	sums    *sums.Store
+	index   *lists.Lists
 }
 
 // New returns the reports of a store.
 func New(d *db.DB, v *views.Views, c *coupons.Store) *Reports {
-	return &Reports{db: d, views: v, coupons: c}
+	return &Reports{db: d, views: v, coupons: c, sums: sums.New(d, v)}
+}
+
+// UseIndex lets s read the order index and its sums, and returns s. Without it, every read replays the ledger.
+func (s *Reports) UseIndex(index *lists.Lists) *Reports {
+	s.index = index
+	return s
 }
 
 // Now returns the ledger's current time.

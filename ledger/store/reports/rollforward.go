@@ -16,16 +16,6 @@ import (
 // exception is a wallet with grants: all of its entries in the period are read, to find the credits that expired or
 // were imported.
 func (s *Reports) RollForward(ctx context.Context, q Query, visit func(*report.Row) error) error {
-	return s.eachRow(ctx, q, func(row *report.Row) error {
-		if row.Figures == (report.Figures{}) {
-			return nil
-		}
-		return visit(row)
-	})
-}
-
-// eachRow is like RollForward, but omits no row.
-func (s *Reports) eachRow(ctx context.Context, q Query, visit func(*report.Row) error) error {
 	months, rej := q.Months()
 	if rej != nil {
 		return rej
@@ -63,7 +53,9 @@ func (s *Reports) eachRow(ctx context.Context, q Query, visit func(*report.Row) 
 				if debt, known := debts[budgetMonth{i, m}]; known {
 					row.Debt, row.Outstanding = debt, row.Closing+debt
 				}
-				err = visit(&row)
+				if row.Figures != (report.Figures{}) {
+					err = visit(&row)
+				}
 			}
 			if err != nil {
 				return err

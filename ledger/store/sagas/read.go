@@ -81,7 +81,7 @@ type Gauges struct {
 	// Count is the number of sagas per status.
 	Count map[saga.Status]int64
 	// OldestStuck is the creation time of the oldest saga with a step that exhausted its retries, or zero if there is
-	// none. Only the first 256 tenants are checked.
+	// none.
 	OldestStuck time.Time
 }
 

@@ -27,10 +27,22 @@ func (s *Views) Finalize(ctx context.Context, id ledger.BudgetID, cutoff time.Ti
 	if err := s.CheckCutoff(cutoff); err != nil {
 		return err
 	}
-	b, err := s.Definition(ctx, id)
-	if err == nil {
-		_, err = s.FinalizeAll(ctx, []Budget{{Budget: *b}}, cutoff)
+
+	var b *ledger.Budget
+	var tenantFinal time.Time
+	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
+		tenantRow := r.Get(s.keys.TenantCutoff(id.Tenant))
+		if b, err = AwaitBudget(r.Get(s.keys.Budget(id)), id); err != nil {
+			return err
+		}
+		tenantFinal, err = schema.AwaitCutoff(tenantRow)
+		return err
+	})
+	if err != nil || isFinal(tenantFinal, finalTime(cutoff), s.db.Now()) {
+		return err
 	}
+
+	_, err = s.FinalizeAll(ctx, []Budget{{Budget: *b}}, cutoff)
 	return err
 }
 

@@ -24,6 +24,7 @@ type Store struct {
 	Copy        storeCopy        `cmd:"" help:"Move a stopped ledger to another store, on any engine."`
 	Incarnation storeIncarnation `cmd:"" help:"Show or raise a store's incarnation, for example after a restore."`
 	Recount     storeRecount     `cmd:"" help:"Recount a store's tasks and facts, and repair its counters."`
+	Reindex     storeReindex     `cmd:"" help:"Rebuild the sums of reports and the indexes of budgets."`
 	Compact     storeCompact     `cmd:"" help:"Remove overwritten and deleted rows from an embedded store's files."`
 }
 

@@ -27,7 +27,7 @@ func (b *budgetList) Run(c *cli.Context) error {
 			return s.ExplainError(err)
 		}
 		return c.Show(res, func() {
-			if len(res.Budgets) == 0 {
+			if len(res.Budgets) == 0 && res.NextPageToken == "" {
 				c.Hintf("%s has no budgets; create one with: coffer budget create NAME --currency BRL\n", c.TenantName())
 				return
 			}

@@ -63,7 +63,12 @@ func Backfill(ctx context.Context, d *db.DB) (more bool, err error) {
 		}
 
 		for _, row := range rows {
-			add(tx, keys, row)
+			b := budgetIn(keys, row)
+			keys.QueueForArchive(tx, nil, b)
+			for _, entry := range keys.CatalogEntries(b) {
+				tx.AddReadConflict(kv.KeyRange(row.Key))
+				tx.Set(entry, nil)
+			}
 		}
 		next = nil
 		if more {
@@ -75,18 +80,13 @@ func Backfill(ctx context.Context, d *db.DB) (more bool, err error) {
 	return more, err
 }
 
-// add writes the entries for a budget's row.
-func add(tx kv.Tx, keys *schema.Keys, row kv.KeyValue) {
+// budgetIn decodes a budget's row. An unreadable one counts as a campaign, so that lists and scanners see the damage.
+func budgetIn(keys *schema.Keys, row kv.KeyValue) *ledger.Budget {
 	k := keys.Read(row.Key, schema.TableBudget)
 	id := k.Budget()
 	b, err := schema.DecodeBudget(id, row.Value)
-	if err != nil { // listed as a campaign, so that the damage is seen
-		b = &ledger.Budget{ID: id, Kind: ledger.KindPromotion}
+	if err != nil {
+		return &ledger.Budget{ID: id, Kind: ledger.KindPromotion}
 	}
-
-	for _, entry := range keys.CatalogEntries(b) {
-		tx.AddReadConflict(kv.KeyRange(row.Key))
-		tx.Set(entry, nil)
-	}
-	keys.QueueForArchive(tx, nil, b)
+	return b
 }

@@ -1,0 +1,27 @@
+// Package sums keeps the totals from which a report is read without visiting each wallet or order.
+//
+//	outbox ──▶ the order index's follower ──▶ Follow ──┐
+//	                                                   ├──▶ cursor per bucket, rows per span of time ──▶ Read
+//	backfill, and buckets that are queued ──▶ Work ────┘
+//
+// Sums are derived from blocks and receipts, and cost a command nothing. They exist from store format 5 on.
+//
+// # Rows
+//
+// A row holds what the blocks of one span of time have changed in one group: a campaign, a funder's wallets or gift cards
+// in one currency, or a funder's share of their payments. Each block is added to spans of five lengths, from a millisecond
+// to 32 days, so a few hundred rows cover any period. The days of every time zone begin on a quarter of an hour, so
+// shorter spans are deleted after [FineRetention]. Rows change by atomic adds, and partitions never conflict.
+//
+// # Cursors
+//
+// A bucket's cursor records how far it has been added, and changes in the same transaction as the rows. So each block
+// counts once, whoever brings it. A block that does not continue its cursor queues the bucket for [Store.Work], which reads
+// the ledger itself, including the archive. A wallet's first code queues it too: its history then moves to the gift cards.
+//
+// # When sums cannot answer
+//
+// [Store.Read] returns nothing rather than a doubtful figure, and the caller replays the ledger: during the backfill, if a
+// bucket cannot be read, for a boundary within a deleted span or a backward step of the clock, and if a total may
+// overflow.
+package sums

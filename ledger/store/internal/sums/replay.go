@@ -1,0 +1,58 @@
+package sums
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/report"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
+)
+
+// ReplayOrigins adds a page of wallets to totals from their ledgers, for [Totals.Origins]. It reads and writes no sums.
+// positions holds each wallet's position before the first month and at each cutoff.
+func (s *Store) ReplayOrigins(
+	ctx context.Context, totals *Totals, page []views.Budget, kinds []report.Kind, positions [][][]views.Position,
+) error {
+	spans := make([]views.Span, len(page))
+	for i := range page {
+		spans[i] = views.Span{Bucket: page[i].Buckets[0].ID, To: positions[i][0][len(totals.months)]}
+	}
+
+	add := func(c *change) {
+		if c.class != walletShares {
+			total := *c
+			total.funder = "" // there may be one for each wallet
+			totals.add(&total)
+		}
+	}
+
+	pending := pipeline{s: s}
+	err := s.views.ScanSpans(ctx, spans, func(i int, scan views.BlockScanner) error {
+		c, onlyBought := newCursor(&page[i].Budget, kinds[i] == report.GiftCard), true
+
+		return scan(func(b *ledger.Block) error {
+			// After a backward step of the clock, a block's position decides its period, not its time.
+			period := slices.IndexFunc(positions[i][0], func(p views.Position) bool { return b.First <= p.Seq })
+			b.Time = time.UnixMilli(totals.ends[period] - 1)
+
+			onlyBought = onlyBought && !hasOtherOrigins(b)
+			if onlyBought { // no receipt can matter yet
+				c.advance(b, nil, add)
+				return nil
+			}
+			return pending.push(ctx, b, func(known effects) { c.advance(b, known, add) })
+		})
+	})
+	if err != nil {
+		return err
+	}
+	return pending.flush(ctx)
+}
+
+// hasOtherOrigins reports whether a block may involve anything but bought credits. A merged wallet overdraws through its peer.
+func hasOtherOrigins(b *ledger.Block) bool {
+	other := func(e ledger.Entry) bool { return e.OfFreeCredits() || e.After.Available < 0 || e.Peer != nil }
+	return b.Wallet.Debt > 0 || b.Wallet.Free > 0 || slices.ContainsFunc(b.Entries, other)
+}
