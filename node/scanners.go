@@ -31,6 +31,9 @@ func (n *Node) newScanners(p *components, exec rpc.Executor) (err error) {
 	if p.integrityScanner, err = scan.NewIntegrity(n.cfg.Integrity, p.ledger.Auditor(), p.ledger.Reconciler, exec, n.log.With().Str("part", "integrity").Logger()); err != nil {
 		return err
 	}
+	if n.cfg.Lists.Enabled {
+		p.integrityScanner.FollowWallets(p.ledger.Auditor())
+	}
 	if p.reconciler, err = scan.NewReconcile(n.cfg.Reconcile, p.ledger.Reconciler, n.log.With().Str("part", "reconcile").Logger()); err != nil {
 		return err
 	}

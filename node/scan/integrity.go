@@ -71,6 +71,7 @@ type Cases interface {
 type Integrity struct {
 	cfg      IntegrityConfig
 	verifier Verifier
+	wallets  *audit.Auditor // see FollowWallets
 	cases    Cases
 	exec     Executor
 	log      zerolog.Logger
@@ -92,6 +93,8 @@ type sweep struct {
 	loop
 	round schema.Round // RoundNew for the incremental replay, RoundAll for the full one
 	next  []byte       // cursor of the next pass; nil for the first budget
+	// lastWallet is the cursor among the changed wallets; zero for the first.
+	lastWallet ledger.BucketID
 
 	// began and entries are the start time and the cost of the current page, for rate limiting.
 	began   time.Time
@@ -170,55 +173,33 @@ func (g *Integrity) Status() IntegrityStatus {
 
 func anyBudget(*ledger.Budget) bool { return true }
 
-// pass verifies up to PassLimit budgets from the sweep's cursor. more reports whether unverified entries remain.
-func (g *Integrity) pass(ctx context.Context, s *sweep) (more bool, err error) {
+// walk verifies up to PassLimit budgets from the sweep's cursor. more reports whether unverified entries remain.
+func (g *Integrity) walk(ctx context.Context, s *sweep, read pageReader) (more bool, err error) {
 	var errs []error
 	for remaining := g.cfg.PassLimit; remaining > 0; {
 		s.began = time.Now()
 		s.entries.Store(0)
-		page, err := g.verifier.AllBudgets(ctx, s.next, min(remaining, views.LargeBudgetPage), anyBudget)
+		page, err := read(ctx, s.next, min(remaining, views.LargeBudgetPage), anyBudget)
 		if err != nil {
 			return false, err
 		}
-		recordErr := func(err error) error {
-			if ctx.Err() != nil || isFenced(err) {
-				return errors.Join(err, ctx.Err())
-			}
-			if err != nil {
-				errs = append(errs, err)
-			}
-			return nil
+
+		hasMore, err := g.verifyPage(ctx, s, &page)
+		if ctx.Err() != nil || isFenced(err) {
+			return false, errors.Join(err, ctx.Err())
 		}
-		if err := recordErr(g.findVerified(ctx, s, page.Budgets)); err != nil {
-			return false, err
-		}
-		if s.round == schema.RoundAll {
-			page.Unreadable = nil // the incremental sweep reports these
-		}
-		for i := range page.Unreadable {
-			u := &page.Unreadable[i]
-			var v *views.Budget
-			if u.Budget != nil {
-				v = &views.Budget{Budget: *u.Budget}
-			}
-			if err := recordErr(g.reportDifference(ctx, v, budgetRowDifference(u.ID, "unreadable", u.Problem))); err != nil {
-				return false, err
-			}
-		}
-		hasMore, err := g.verifyBudgets(ctx, page.Budgets, s)
-		more = more || hasMore
-		if err := recordErr(err); err != nil {
-			return false, err
-		}
+		more, errs = more || hasMore, append(errs, err)
 		remaining -= max(page.Looked, 1)
-		if s.next = page.Next; s.next == nil && s.round == schema.RoundNew {
+		s.next = page.Next
+
+		sawAll := s.next == nil && s.lastWallet == ledger.BucketID{}
+		if sawAll && s.round == schema.RoundNew {
 			g.mu.Lock()
 			g.counters.Lag, g.lag = g.lag, 0
 			g.mu.Unlock()
-			if err := recordErr(g.closeCases(ctx)); err != nil {
-				return false, err
-			}
+			errs = append(errs, g.closeCases(ctx))
 		}
+
 		if err := throttle(ctx, s.began, int(s.entries.Load()), g.cfg.Rate); err != nil {
 			return false, err
 		}
@@ -227,6 +208,24 @@ func (g *Integrity) pass(ctx context.Context, s *sweep) (more bool, err error) {
 		}
 	}
 	return more, errors.Join(errs...)
+}
+
+// countStep charges a step's entries and its overhead to the rate limit and the counters.
+func (g *Integrity) countStep(s *sweep, step *audit.Verification, overhead int64) {
+	replayed := step.To - min(step.From, step.To)
+	s.entries.Add(int64(replayed) + overhead)
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.counters.Looks++
+	g.counters.Entries += replayed
+}
+
+// addLag counts the entries that a step has left unverified.
+func (g *Integrity) addLag(step *audit.Verification) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.lag += step.Head - min(step.To, step.Head)
 }
 
 // verifyBucket runs up to maxSteps rate-limited steps. more reports whether unverified entries remain.
@@ -241,12 +240,7 @@ func (g *Integrity) verifyBucket(ctx context.Context, v *views.Budget, id ledger
 		if err != nil {
 			return false, fmt.Errorf("bucket %s: %w", id, err)
 		}
-		replayed := step.To - min(step.From, step.To)
-		s.entries.Add(int64(replayed) + stepCost)
-		g.mu.Lock()
-		g.counters.Looks++
-		g.counters.Entries += replayed
-		g.mu.Unlock()
+		g.countStep(s, &step, stepCost)
 		if step.Problem != "" {
 			return false, g.confirmDifference(ctx, v, &step, s.round)
 		}
@@ -256,9 +250,7 @@ func (g *Integrity) verifyBucket(ctx context.Context, v *views.Budget, id ledger
 		}
 	}
 	if s.round == schema.RoundNew {
-		g.mu.Lock()
-		g.lag += step.Head - min(step.To, step.Head)
-		g.mu.Unlock()
+		g.addLag(&step)
 	}
 	return true, nil
 }

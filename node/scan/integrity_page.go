@@ -2,6 +2,7 @@ package scan
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync/atomic"
 
@@ -9,6 +10,25 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
+
+// verifyPage verifies a page of budgets, and reports those that are unreadable. One failure does not stop the others.
+func (g *Integrity) verifyPage(ctx context.Context, s *sweep, page *views.BudgetPage) (more bool, err error) {
+	errs := []error{g.findVerified(ctx, s, page.Budgets)}
+	if s.round == schema.RoundAll {
+		page.Unreadable = nil // the incremental sweep reports these
+	}
+
+	for _, u := range page.Unreadable {
+		var v *views.Budget
+		if u.Budget != nil {
+			v = &views.Budget{Budget: *u.Budget}
+		}
+		errs = append(errs, g.reportDifference(ctx, v, budgetRowDifference(u.ID, "unreadable", u.Problem)))
+	}
+
+	more, err = g.verifyBudgets(ctx, page.Budgets, s)
+	return more, errors.Join(append(errs, err)...)
+}
 
 // verifyBudgets verifies each bucket of the budgets and checks that no bucket row is missing. more reports whether
 // unverified entries remain.

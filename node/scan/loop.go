@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"runtime/pprof"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -151,7 +152,11 @@ func (l *loop) safePass(ctx context.Context) (more bool, err error) {
 			err = fmt.Errorf("%s pass: panic: %v", l.name, p)
 		}
 	}()
-	return l.pass(kv.WithPriority(db.WithSmallerBatches(ctx, l.status().halvings), l.priority))
+
+	// The label attributes CPU profiles, and operations on the store, to the scanner.
+	ctx = kv.WithPriority(db.WithSmallerBatches(ctx, l.status().halvings), l.priority)
+	pprof.Do(ctx, pprof.Labels("scanner", l.name), func(ctx context.Context) { more, err = l.pass(ctx) })
+	return more, err
 }
 
 func (l *loop) begin() {

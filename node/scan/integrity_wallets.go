@@ -1,0 +1,106 @@
+package scan
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/audit"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// sharedStepCost replaces stepCost for a wallet that shares its transaction with others.
+const sharedStepCost = 4
+
+// FollowWallets makes the scanner verify only the wallets that have changed, apart from the full replay. The order index
+// marks them, so its scanner must be enabled. Call FollowWallets before Run.
+func (g *Integrity) FollowWallets(auditor *audit.Auditor) { g.wallets = auditor }
+
+// pass runs one pass of a sweep. more reports whether unverified entries remain.
+func (g *Integrity) pass(ctx context.Context, s *sweep) (more bool, err error) {
+	tracked := false
+	if g.wallets != nil {
+		if tracked, err = g.wallets.TracksWallets(ctx); err != nil {
+			return false, err
+		}
+	}
+	if !tracked {
+		return g.walk(ctx, s, g.verifier.AllBudgets)
+	}
+
+	// Wallets go first, because the walk ends by closing the cases of differences that were not seen.
+	moreWallets, walletErr := g.verifyWallets(ctx, s)
+	if ctx.Err() != nil || isFenced(walletErr) {
+		return false, errors.Join(walletErr, ctx.Err())
+	}
+	more, err = g.walk(ctx, s, g.wallets.Campaigns)
+	return more || moreWallets, errors.Join(walletErr, err)
+}
+
+// verifyWallets verifies about PassLimit wallets: those that have changed, or those whose full replay is due.
+func (g *Integrity) verifyWallets(ctx context.Context, s *sweep) (more bool, err error) {
+	var errs []error
+	for remaining := g.cfg.PassLimit; remaining > 0; {
+		s.began = time.Now()
+		s.entries.Store(0)
+		page, err := g.nextWallets(ctx, s)
+		if err != nil {
+			return false, err
+		}
+
+		for i := range page.Steps {
+			step := &page.Steps[i]
+			g.countStep(s, step, sharedStepCost)
+			if s.round == schema.RoundNew {
+				more = more || step.More && step.Problem == ""
+				errs = append(errs, g.settleWallet(ctx, s, step))
+			}
+		}
+
+		if err := throttle(ctx, s.began, int(s.entries.Load()), g.cfg.Rate); err != nil {
+			return false, err
+		}
+		if !page.More {
+			return more, errors.Join(errs...)
+		}
+		remaining -= max(len(page.Steps), 1)
+	}
+	return true, errors.Join(errs...)
+}
+
+func (g *Integrity) nextWallets(ctx context.Context, s *sweep) (audit.WalletPage, error) {
+	if s.round == schema.RoundAll {
+		return g.wallets.ReplayWallets(ctx, g.cfg.FullEvery)
+	}
+
+	page, err := g.wallets.VerifyChanged(ctx, s.lastWallet)
+	switch {
+	case err != nil:
+	case !page.More:
+		s.lastWallet = ledger.BucketID{}
+	case len(page.Steps) > 0:
+		s.lastWallet = page.Steps[len(page.Steps)-1].Bucket
+	}
+	return page, err
+}
+
+// settleWallet forgets the differences of a wallet that is consistent. One with a problem is verified again as a campaign
+// would be, which opens its case and freezes it.
+func (g *Integrity) settleWallet(ctx context.Context, s *sweep, step *audit.Verification) error {
+	id := step.Bucket.Budget
+	switch {
+	case step.Problem != "":
+		page, err := g.wallets.BudgetPage(ctx, id)
+		if err == nil {
+			_, err = g.verifyPage(ctx, s, &page)
+		}
+		return err
+	case step.More:
+		g.addLag(step)
+	default:
+		g.markResolved(id, id.String())
+		g.markResolved(id, location(step.Bucket, schema.RoundNew))
+	}
+	return nil
+}
