@@ -1,0 +1,134 @@
+package simulation
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/reports"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+	"github.com/coffer-ledger/coffer/node"
+)
+
+var defaultTenant = node.DefaultConfig().API.DefaultTenant
+
+// startSums requires that reports from sums equal those from a replay: at the end, after a rebuild that reads the archive,
+// and in a store that was restored from a backup of the busy period.
+func startSums(a *agent) {
+	began := a.now()
+	if a.has("restores", 30) {
+		a.spawn("restore", a.home, roleOperator, func(a *agent) {
+			a.pause(arrivalPeriod/4, arrivalPeriod)
+			a.checkRestore(began)
+		})
+	}
+
+	a.finalChecks = append(a.finalChecks, func(a *agent) {
+		for _, s := range a.sites {
+			a := a.at(s)
+			st := a.openBeside(s.engine)
+			a.compareSums(st, began)
+
+			if a.has("rebuilt sums", 30) {
+				a.counts["rebuilt sums"]++
+				a.onStore(st.Lists.DropTotals)
+				a.compareSums(st, began)
+			}
+		}
+	})
+}
+
+// onStore runs a step that uses a store directly.
+func (a *agent) onStore(step func(context.Context) error) {
+	var err error
+	a.wait(func() { err = step(context.Background()) })
+	if err != nil {
+		a.abort("%s", storetest.Causes(err))
+	}
+}
+
+func (a *agent) openBeside(engine kv.Store) (st *store.Store) {
+	opt := store.Options{Now: a.now, Archive: &a.site.files, KeyFile: a.site.config().Privacy.KeyFile}
+	a.onStore(func(ctx context.Context) (err error) {
+		st, err = store.Open(ctx, engine, opt)
+		return err
+	})
+	return st
+}
+
+// compareSums finishes the build of the sums, and compares the periods before and after a busy moment.
+func (a *agent) compareSums(st *store.Store, began time.Time) {
+	a.onStore(func(ctx context.Context) (err error) {
+		for more := true; more && err == nil; {
+			_, more, err = st.Lists.Follow(ctx)
+		}
+		return err
+	})
+
+	now := a.now().Add(-time.Second).Truncate(time.Millisecond)
+	middle := began.Add(time.Duration(a.between(0, int64(min(arrivalPeriod, now.Sub(began)))))).Truncate(time.Millisecond)
+	for _, period := range [][2]time.Time{{{}, middle}, {middle, now}} {
+		q := reports.Query{Tenant: defaultTenant}
+		q.From, q.Cutoff, q.Zone = period[0], period[1], time.UTC
+		a.onStore(func(ctx context.Context) error {
+			summary, err := storetest.CompareSums(ctx, st, q)
+			if err == nil && (summary == nil || len(summary.Funders) == 0) {
+				return errors.New("the sums give no report")
+			}
+			return err
+		})
+	}
+}
+
+// checkRestore copies the store at one version, and continues the copy in a new incarnation.
+func (a *agent) checkRestore(began time.Time) {
+	a.counts["restores"]++
+	restored, err := embedded.Open(embedded.Options{Dir: "store", FS: vfs.NewMem(), CacheBytes: 1 << 20, MemTableBytes: 4 << 20})
+	if err != nil {
+		panic(err)
+	}
+	defer a.onStore(func(context.Context) error { return restored.Close() })
+	a.onStore(func(ctx context.Context) error { return copyRows(ctx, a.site.engine, restored) })
+
+	st := a.openBeside(restored)
+	a.onStore(func(ctx context.Context) error {
+		if _, _, err := st.Cluster.NextIncarnation(ctx); err != nil {
+			return err
+		}
+
+		wallet := ledger.BudgetID{Tenant: defaultTenant, Key: "restored"}
+		replies, err := st.Apply(ctx, nil, []*ledger.Command{
+			new(ledger.Command{Op: ledger.OpCreate, Budget: wallet, ID: "restored", Kind: ledger.KindWallet, Currency: currency}.Normalize()),
+			new(ledger.Command{Op: ledger.OpFund, Budget: wallet, ID: "restored funds", Amount: 1}.Normalize()),
+		})
+		if err != nil {
+			return err
+		}
+		return replies[0].Err
+	})
+	a.sleep(2 * time.Second)
+	a.compareSums(st, began)
+}
+
+func copyRows(ctx context.Context, from, to kv.Store) error {
+	return kv.Read(ctx, from, kv.Options{}, func(r kv.Reader) error {
+		rows, _, err := r.Range(kv.Range{Begin: []byte{}, End: []byte{0xFF}}, kv.RangeOptions{}).Wait()
+		if err != nil {
+			return err
+		}
+
+		_, err = kv.Transact(ctx, to, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
+			for _, row := range rows {
+				tx.Set(row.Key, row.Value)
+			}
+			return nil
+		})
+		return err
+	})
+}
