@@ -335,8 +335,10 @@ func memoryGroup(t *testing.T) string {
 		case "":
 			dir, limit = filepath.Join("/sys/fs/cgroup", parts[2]), "memory.max"
 		}
-		dir = filepath.Join(dir, "coffer-test-"+strconv.Itoa(os.Getpid()))
-		if dir[0] != '/' || os.Mkdir(dir, 0o755) != nil {
+		if dir == "" {
+			continue
+		}
+		if dir, err = os.MkdirTemp(dir, "coffer-test-"); err != nil {
 			continue
 		}
 		t.Cleanup(func() { _ = os.Remove(dir) })
