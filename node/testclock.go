@@ -9,6 +9,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/pause"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -18,8 +20,8 @@ import (
 const (
 	// maxClockSteps limits the stops of one advance.
 	maxClockSteps = 400
-	// advanceTimeout limits the scans of one advance.
-	advanceTimeout = 5 * time.Minute
+	// advanceGrace is how long an advance goes on without its caller. The clock then jumps to its target.
+	advanceGrace = 5 * time.Minute
 )
 
 // testClock implements rpc.TestClock. It moves only the ledger's time: signatures, timeouts and the retention of events
@@ -38,8 +40,9 @@ func (c *testClock) Advance(ctx context.Context, d time.Duration, key string) (r
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	// The advance outlasts a caller that times out, and the caller's retry waits for it.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), advanceTimeout)
+	ctx, cancel := outlast(kv.WithPriority(ctx, kv.PriorityBatch), advanceGrace)
 	defer cancel()
+
 	target, replayed, err := c.p.ledger.RecordAdvance(ctx, d, key)
 	if err != nil {
 		return false, err
@@ -48,6 +51,20 @@ func (c *testClock) Advance(ctx context.Context, d time.Duration, key string) (r
 	c.n.log.Info().Dur("ahead_ms", target).Msg("advancing the test clock")
 	node := drainableMaintainer{drainStarted: c.n.drainStarted}
 	return replayed, node.cancelOnDrain(ctx, func(ctx context.Context) error { return c.runTo(ctx, target) })
+}
+
+// outlast returns a context that ends grace after its parent.
+func outlast(parent context.Context, grace time.Duration) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(parent))
+	stop := context.AfterFunc(parent, func() {
+		pause.For(ctx, grace)
+		cancel()
+	})
+
+	return ctx, func() {
+		stop()
+		cancel()
+	}
 }
 
 // runTo moves the clock until it is ahead by target. It stops wherever something expires or renews, so that entries

@@ -22,6 +22,7 @@ type callLimits struct {
 	others      *admission.Limit
 	byProcedure map[string]*admission.Limit
 	memory      *admission.Limit // message bytes, across all kinds of calls
+	scans       scanMemory
 }
 
 // commandProcedures lists the procedures that run on the executor.
@@ -94,6 +95,7 @@ func newCallLimits(cfg Config, reg prometheus.Registerer) *callLimits {
 	commands := newLimit("command", "calls with commands", cfg.MaxCommandCalls, shortRetry)
 	d := &callLimits{
 		memory: newMemoryLimit(f, "message", "bytes of messages", cfg.MaxMessageMemory, memoryFraction(4)),
+		scans:  newScanMemory(f, memoryFraction(2)),
 		others: newLimit("other", "calls", cfg.MaxCalls, shortRetry),
 		byProcedure: map[string]*admission.Limit{
 			cofferv1connect.EventServiceSubscribeProcedure:        events,
@@ -128,10 +130,10 @@ func newMemoryLimit(f promauto.Factory, kind, unit string, configuredSize int, d
 	p := admission.New(admission.Config{Name: "memory", Things: unit, Slots: size, Retry: 100 * time.Millisecond})
 	label := prometheus.Labels{"kind": kind}
 	f.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "coffer_rpc_memory_bytes", Help: "Memory currently accounted to request messages and event pages.", ConstLabels: label,
+		Name: "coffer_rpc_memory_bytes", Help: "Memory currently accounted to request messages, event pages and full scans.", ConstLabels: label,
 	}, func() float64 { return float64(p.InUse()) })
 	f.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "coffer_rpc_memory_limit_bytes", Help: "Memory limit for request messages and event pages.", ConstLabels: label,
+		Name: "coffer_rpc_memory_limit_bytes", Help: "Memory limit for request messages, event pages and full scans.", ConstLabels: label,
 	}, func() float64 { return float64(size) })
 	f.NewCounterFunc(prometheus.CounterOpts{
 		Name: "coffer_rpc_memory_refused_bytes_total", Help: "Memory denied because the limit or a tenant's share was exhausted.", ConstLabels: label,
@@ -164,6 +166,14 @@ func (d *callLimits) interceptor(next connect.ServerFunc) connect.ServerFunc {
 			return r
 		}
 		defer memory.End()
+
+		if bytes := scanBytes[spec.Procedure]; bytes > 0 {
+			release, err := d.scans.reserve(ctx, tenant, bytes)
+			if err != nil {
+				return err
+			}
+			defer release()
+		}
 		return next(ctx, spec, stream)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
@@ -31,6 +32,8 @@ func (s *reportService) Export(ctx context.Context, m *cofferv1.ExportRequest, s
 	if err != nil {
 		return err
 	}
+
+	ctx = kv.WithPriority(ctx, kv.PriorityBatch)
 	f := &exportFile{stream: stream, query: q, format: exportFormats[m.GetFormat()]}
 	switch m.GetDataset() {
 	case cofferv1.ExportDataset_EXPORT_DATASET_ORDERS:

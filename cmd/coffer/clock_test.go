@@ -114,3 +114,29 @@ func TestClockSurvivesARestartAndIsForDevOnly(t *testing.T) {
 	}
 	s.refusesLine(t, "clock advance 3660d", "50 years")
 }
+
+// An advance has no deadline but the one that the user sets.
+func TestClockAdvanceHasNoDefaultTimeout(t *testing.T) {
+	t.Parallel()
+	timeouts := make(chan string, 2)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		timeouts <- r.Header.Get("Connect-Timeout-Ms")
+		w.Header().Set("Content-Type", "application/proto")
+	}))
+	defer server.Close()
+
+	timeoutOf := func(flags string) string {
+		args := strings.Fields("coffer clock advance 1h --server " + server.URL + " " + flags)
+		if code := run(t.Context(), args, io.Discard, t.Output(), nil); code != exitOK {
+			t.Fatalf("exit code %d", code)
+		}
+		return <-timeouts
+	}
+
+	if got := timeoutOf(""); got != "" {
+		t.Errorf("without --timeout, the call may take %s ms", got)
+	}
+	if got, _ := time.ParseDuration(timeoutOf("--timeout 10h") + "ms"); got.Round(time.Hour) != 10*time.Hour {
+		t.Errorf("with --timeout 10h, the call may take %s", got)
+	}
+}

@@ -15,8 +15,9 @@ func (c *Client) GetClock(ctx context.Context) (*cofferv1.GetClockResponse, erro
 }
 
 // AdvanceClock moves the time of a "coffer dev" server forward by d, once for each key. It returns once holds have
-// expired and plans have renewed.
+// expired and plans have renewed. That can take minutes, so only ctx limits the time of an attempt.
 func (c *Client) AdvanceClock(ctx context.Context, d time.Duration, key string) (*cofferv1.AdvanceClockResponse, error) {
 	req := &cofferv1.AdvanceClockRequest{Duration: durationpb.New(d), IdempotencyKey: key}
-	return call(ctx, c, kindCommand, c.operator.AdvanceClock, req)
+	res, _, err := callWithAttempts(ctx, c, kindCommand, c.operator.AdvanceClock, req, new(int))
+	return res, err
 }

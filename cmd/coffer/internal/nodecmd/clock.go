@@ -55,7 +55,8 @@ type clockAdvance struct {
 func (clockAdvance) Help() string {
 	return `Returns once holds, grants and codes have expired, plans have renewed and due payments have
 been checked. Webhooks and saga steps follow in the background, and their signatures keep the
-real time. Retries that would have happened in between are skipped.
+real time. Retries that would have happened in between are skipped. --timeout has no default
+here. If you interrupt the command, the clock still reaches its new time.
 
 Only "coffer dev" with an embedded store has a test clock. All tenants share it. It keeps
 running, never goes back and survives a restart, so "coffer serve" refuses the store afterwards.
@@ -68,7 +69,12 @@ Examples:
 // Run executes "coffer clock advance".
 func (a *clockAdvance) Run(c *cli.Context) error {
 	key := cmp.Or(a.Key, "cli-"+rand.Text())
-	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.AdvanceClockResponse, error) {
+	res, err := cli.OnServer(c, func(_ context.Context, s *cli.Server) (*cofferv1.AdvanceClockResponse, error) {
+		ctx, cancel := c.LongCallContext()
+		defer cancel()
+
+		stop := c.ShowStatus(func(ctx context.Context) string { return describeAdvance(ctx, s) })
+		defer stop()
 		return s.AdvanceClock(ctx, a.Duration, key)
 	})
 	if errors.Is(err, client.ErrOutcomeUnknown) {
@@ -83,6 +89,14 @@ func (a *clockAdvance) Run(c *cli.Context) error {
 		}
 		printClock(c, res.GetLedgerTime(), res.GetAhead())
 	})
+}
+
+func describeAdvance(ctx context.Context, s *cli.Server) string {
+	clock, err := s.GetClock(ctx)
+	if err != nil {
+		return "advancing"
+	}
+	return "advancing, now at " + terminal.Timestamp(clock.GetLedgerTime())
 }
 
 func printClock(c *cli.Context, now *timestamppb.Timestamp, ahead *durationpb.Duration) {

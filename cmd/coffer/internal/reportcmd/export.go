@@ -8,11 +8,13 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -88,7 +90,13 @@ func (e *Export) Run(c *cli.Context) error {
 	return c.WithServer(func(_ context.Context, s *cli.Server) error {
 		var res *cofferv1.ExportResponse
 		write := func(w io.Writer) (err error) {
-			res, err = s.Export(c.Ctx, req, w)
+			file := &countingWriter{next: w}
+			if !terminal.IsTerminal(w) { // rows on a terminal are their own progress
+				stop := c.ShowStatus(file.status)
+				defer stop()
+			}
+
+			res, err = s.Export(c.Ctx, req, file)
 			return s.ExplainError(err)
 		}
 		if e.Output == "" {
@@ -108,6 +116,21 @@ func (e *Export) Run(c *cli.Context) error {
 			printf("exported rows: %d, cutoff %s\n", res.GetRows(), cutoff)
 		})
 	})
+}
+
+// countingWriter counts the bytes of an export.
+type countingWriter struct {
+	next  io.Writer
+	bytes atomic.Int64
+}
+
+func (w *countingWriter) Write(p []byte) (int, error) {
+	w.bytes.Add(int64(len(p)))
+	return w.next.Write(p)
+}
+
+func (w *countingWriter) status(context.Context) string {
+	return fmt.Sprintf("exporting, %.1f MiB so far", float64(w.bytes.Load())/(1<<20))
 }
 
 func (e *Export) request(c *cli.Context) (*cofferv1.ExportRequest, error) {
