@@ -1,7 +1,6 @@
 package lists
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -52,9 +51,16 @@ type Page struct {
 	ArchiveOmitted bool
 }
 
-// List returns the attempts of a budget or wallet by age. A page may be short or empty if attempts have changed since
-// they were indexed.
+// List returns the attempts of a budget or wallet by age. A page may be short; see [db.FirstItems] for when it is empty.
 func (x *Lists) List(ctx context.Context, q Query, p db.Page) (page Page, err error) {
+	_, _, err = db.FirstItems(ctx, p, func(p db.Page) ([]Match, string, error) {
+		page, err = x.listPage(ctx, q, p)
+		return page.Found, page.Next, err
+	})
+	return page, err
+}
+
+func (x *Lists) listPage(ctx context.Context, q Query, p db.Page) (page Page, err error) {
 	if r := q.validate(); r != nil {
 		return page, r
 	}
@@ -84,7 +90,7 @@ func (x *Lists) List(ctx context.Context, q Query, p db.Page) (page Page, err er
 				return err
 			}
 		}
-		suffixes, err := x.mergeScan(r, &q, last, size+1)
+		suffixes, err := x.scanSparsest(r, &q, last, size+1)
 		if err != nil {
 			return err
 		}
@@ -130,73 +136,6 @@ func (q *Query) validate() *ledger.Rejection {
 		}
 	}
 	return nil
-}
-
-// prefixes returns the key prefixes to scan for q. It prefers an attribute, which is usually more selective than
-// budget and state.
-func (x *Lists) prefixes(q *Query) []schema.Key {
-	if len(q.Attributes) > 0 {
-		return []schema.Key{x.keys.With(q.Budget.Tenant, q.Attributes[0])}
-	}
-	if q.CodeID != "" {
-		return []schema.Key{x.keys.WithCode(q.Budget.Tenant, q.CodeID)}
-	}
-	if q.State != ledger.StateNone {
-		return []schema.Key{x.keys.InState(q.Budget, q.State)}
-	}
-	all := make([]schema.Key, len(States))
-	for i, s := range States {
-		all[i] = x.keys.InState(q.Budget, s)
-	}
-	return all
-}
-
-// mergeScan scans each prefix of q and returns, in merged order, the first n key suffixes after the previous page.
-// The parameter last is the final suffix of that page, or nil if there is none.
-func (x *Lists) mergeScan(r kv.Reader, q *Query, last []byte, n int) ([][]byte, error) {
-	prefixes := x.prefixes(q)
-	scans := make([]kv.Rows, len(prefixes))
-	for i, k := range prefixes {
-		scans[i] = r.Range(x.scanRange(q, k, last), kv.RangeOptions{Limit: n, Reverse: q.NewestFirst})
-	}
-	var suffixes [][]byte
-	for i, rows := range scans {
-		kvs, _, err := rows.Wait()
-		if err != nil {
-			return nil, err
-		}
-		for _, row := range kvs {
-			suffixes = append(suffixes, row.Key[len(prefixes[i]):])
-		}
-	}
-	slices.SortFunc(suffixes, bytes.Compare)
-	suffixes = slices.CompactFunc(suffixes, bytes.Equal) // a changed attempt may briefly appear under two states
-	if q.NewestFirst {
-		slices.Reverse(suffixes)
-	}
-	return suffixes[:min(n, len(suffixes))], nil
-}
-
-// scanRange returns the range under prefix that matches q's age bounds and follows the previous page.
-func (x *Lists) scanRange(q *Query, prefix schema.Key, last []byte) kv.Range {
-	span, now := prefix.All(), x.db.Now()
-	if q.NewerThan > 0 {
-		span.Begin = slices.Clone(prefix).Since(now.Add(-q.NewerThan))
-	}
-	if q.OlderThan > 0 {
-		span.End = slices.Clone(prefix).Since(now.Add(-q.OlderThan))
-	}
-	switch lastKey := append(slices.Clone(prefix), last...); {
-	case last == nil:
-	case q.NewestFirst && bytes.Compare(lastKey, span.End) < 0:
-		span.End = []byte(lastKey)
-	case !q.NewestFirst && bytes.Compare(lastKey, span.Begin) >= 0:
-		span.Begin = kv.After(lastKey)
-	}
-	if bytes.Compare(span.Begin, span.End) > 0 {
-		span.End = span.Begin // empty range
-	}
-	return span
 }
 
 // resolve reads the reservations that the suffixes of index keys refer to, and omits attempts that no longer match.
