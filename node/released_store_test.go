@@ -49,6 +49,11 @@ func TestReleasedStoresContinue(t *testing.T) {
 					w.finishPlans()
 				}
 				w.audit()
+
+				if raise {
+					w.store.Clock.Advance(48 * time.Hour) // past the story's wrong clock
+					w.wantSums()
+				}
 			})
 		}
 	}

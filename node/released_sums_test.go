@@ -23,6 +23,7 @@ func TestReleasedWalletsReportTheSameDuringTheBuild(t *testing.T) {
 	w.goTo(noonOf(savedDay))
 
 	w.raiseAndBuildSums()
+	w.wantSums()
 	w.finishWallets()
 	w.wantSums()
 }
@@ -46,7 +47,6 @@ func (w release) raiseAndBuildSums() {
 			w.Fatalf("after step %d the report is\n%v\nwant\n%v", step, got, want)
 		}
 	}
-	w.wantSums()
 }
 
 // wantSums requires that the sums give the report of the whole year, and that it equals the replay.
