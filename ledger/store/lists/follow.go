@@ -131,6 +131,7 @@ func (x *Lists) backlog(ctx context.Context) (b backlog, err error) {
 		backfillRead := tx.Snapshot().Get(x.keys.IndexBackfill())
 		codesRead := tx.Snapshot().Get(x.keys.CodeBackfill())
 		catalogRead := tx.Snapshot().Get(x.keys.CatalogBackfill())
+		gate := x.db.AtLeast(tx.Snapshot(), schema.Format5)
 		awaitSums := x.sums.ReadBacklog(tx.Snapshot())
 		positions, cursorReads := make([]event.Position, schema.Partitions), make([]kv.Value, schema.Partitions)
 		for p := range cursorReads {
@@ -157,7 +158,11 @@ func (x *Lists) backlog(ctx context.Context) (b backlog, err error) {
 		if err != nil {
 			return err
 		}
-		b.budgets = !cataloged && x.db.KnownFormat() >= schema.Format5
+		raised, err := gate.Wait()
+		if err != nil {
+			return err
+		}
+		b.budgets = raised && !cataloged
 		if b.sums, err = awaitSums(); err != nil {
 			return err
 		}
