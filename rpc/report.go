@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -55,7 +56,7 @@ func (s *reportService) GetReport(ctx context.Context, m *cofferv1.GetReportRequ
 	sections := reports.Sections{Shares: m.GetShares(), Origins: m.GetOrigins()}
 	rep, err := s.reports.FromSums(ctx, q, sections)
 	if err == nil && rep == nil {
-		rep, err = s.reports.Replay(ctx, q, sections)
+		rep, err = s.reports.Replay(kv.WithPriority(ctx, kv.PriorityBatch), q, sections)
 	}
 	if err != nil {
 		return nil, err

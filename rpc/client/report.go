@@ -40,8 +40,8 @@ func (c *Client) Export(ctx context.Context, req *cofferv1.ExportRequest, w io.W
 	}
 }
 
-// GetReportWith is like [Client.GetReport], and can also ask for funders' shares and the origins of credits. Those read
-// every order, as an export does, so only ctx limits the time of an attempt.
+// GetReportWith is like [Client.GetReport], and can also ask for funders' shares and the origins of credits. If the server has
+// to replay the ledger, those read every order, so only ctx limits the time of an attempt.
 func (c *Client) GetReportWith(ctx context.Context, req *cofferv1.GetReportRequest) (*cofferv1.GetReportResponse, error) {
 	res, _, err := callWithAttempts(ctx, c, kindRead, c.reports.GetReport, req, new(int))
 	return res, err

@@ -2,6 +2,7 @@ package reportcmd
 
 import (
 	"cmp"
+	"context"
 	"time"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
@@ -48,9 +49,13 @@ func (r *Report) Run(c *cli.Context) error {
 		return err
 	}
 	defer s.Close()
-	ctx, cancel := c.CallContext()
+
+	// A report that the sums cannot give is a full scan.
+	ctx, cancel := c.LongCallContext()
 	defer cancel()
+	stopStatus := c.ShowStatus(func(context.Context) string { return "reading the report" })
 	res, err := s.GetReportWith(ctx, &cofferv1.GetReportRequest{Scope: scope, Shares: r.By == "funder", Origins: r.By == "origin"})
+	stopStatus()
 	if err != nil {
 		return s.ExplainError(err)
 	}
