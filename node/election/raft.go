@@ -1,6 +1,7 @@
 package election
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,6 +70,10 @@ func (r *Raft) Status() Status { return r.get() }
 func (r *Raft) Run(ctx context.Context, lead Lead) error {
 	for {
 		err := r.session(ctx, lead)
+		if errors.Is(err, errStranded) {
+			r.log.Warn().Err(err).Msg("elections start over among the configured peers")
+			continue
+		}
 		if ctx.Err() != nil || !Fenced(err) {
 			return ignoreIfDone(ctx, err)
 		}
@@ -80,7 +85,7 @@ func (r *Raft) Run(ctx context.Context, lead Lead) error {
 }
 
 // session opens Raft, takes part in elections and closes Raft. It returns FENCED if a node outside the cluster has
-// claimed the lead.
+// claimed the lead, and errStranded if it has reset the membership.
 func (r *Raft) session(ctx context.Context, lead Lead) (err error) {
 	p, err := r.open()
 	if err != nil {
@@ -97,12 +102,15 @@ func (r *Raft) session(ctx context.Context, lead Lead) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() {
-		if serr := node.Shutdown().Error(); serr != nil && err == nil {
-			err = fmt.Errorf("stop raft: %w", serr)
-		}
-	}()
-	return r.watchLeadership(ctx, node, p.Transport, lead)
+
+	err = r.watchLeadership(ctx, node, p.Transport, lead)
+	if stopErr := node.Shutdown().Error(); stopErr != nil {
+		return cmp.Or(err, fmt.Errorf("stop raft: %w", stopErr))
+	}
+	if errors.Is(err, errStranded) {
+		return cmp.Or(r.resetMembership(p.Logs), err)
+	}
+	return err
 }
 
 // start starts Raft, bootstrapping it with the configured peers if it has no data.
@@ -122,11 +130,7 @@ func (r *Raft) start(ctx context.Context, p Parts) (*raft.Raft, error) {
 		return nil, fmt.Errorf("read raft state: %w", err)
 	}
 	if !hasState {
-		servers := raft.Configuration{}
-		for _, s := range r.cfg.Peers {
-			servers.Servers = append(servers.Servers, raft.Server{ID: raft.ServerID(s.ID), Address: raft.ServerAddress(s.Address)})
-		}
-		if err := raft.BootstrapCluster(conf, p.Logs, p.Stable, snaps, p.Transport, servers); err != nil {
+		if err := raft.BootstrapCluster(conf, p.Logs, p.Stable, snaps, p.Transport, r.cfg.membership()); err != nil {
 			return nil, fmt.Errorf("bootstrap raft: %w", err)
 		}
 	}
@@ -189,6 +193,9 @@ func (r *Raft) watchLeadership(ctx context.Context, node *raft.Raft, t raft.Tran
 			probing = false
 			r.warnNoLeader(&leaderless, peers)
 		case <-tick.C:
+			if r.stranded(node) {
+				return errStranded
+			}
 			if r.refreshStatus(node, &leaderless) && !probing {
 				probing = true
 				probes.Go(func() { unreachable <- r.unreachablePeers(t) })
@@ -286,34 +293,6 @@ func (r *Raft) claimAndLead(ctx context.Context, node *raft.Raft, term uint64, l
 	err := g.Wait()
 	r.log.Info().Uint64("term", term).Bool("fenced", Fenced(err)).Msg("this node is no longer the leader")
 	return err
-}
-
-// syncPeers updates Raft's membership to match the configuration, one change at a time. Failed changes are left to
-// the next leader.
-func (r *Raft) syncPeers(node *raft.Raft) {
-	f := node.GetConfiguration()
-	if f.Error() != nil {
-		return
-	}
-	current := map[raft.ServerID]raft.ServerAddress{}
-	for _, s := range f.Configuration().Servers {
-		current[s.ID] = s.Address
-	}
-	want := map[raft.ServerID]bool{}
-	for _, p := range r.cfg.Peers {
-		id, addr := raft.ServerID(p.ID), raft.ServerAddress(p.Address)
-		want[id] = true
-		if current[id] != addr {
-			err := node.AddVoter(id, addr, 0, changeTimeout).Error()
-			r.log.Info().Err(err).Str("peer", p.ID).Msg("adding peer")
-		}
-	}
-	for id := range current {
-		if !want[id] {
-			err := node.RemoveServer(id, 0, changeTimeout).Error()
-			r.log.Info().Err(err).Str("peer", string(id)).Msg("removing peer")
-		}
-	}
 }
 
 // logWriter forwards the Raft library's log output.
