@@ -126,17 +126,28 @@ func attempt(ctx context.Context, s Store, opt Options, a Attempt, fn func(Tx, A
 		tx = validatedTx{tx}
 	}
 	if err := fn(tx, a); err != nil {
-		// Outdated reads may have caused fn's error, so replace it with a retryable error that does not wrap it.
-		if ke := (*Error)(nil); stale && !errors.As(err, &ke) {
-			err = &Error{Code: CodeTooOld, Op: "transact", Detail: "failed at a stale read version: " + err.Error()}
-		}
-		return Stamp{}, false, err
+		return Stamp{}, false, vetFailure(ctx, tx, stale, err)
 	}
 	if ctx.Err() != nil { // nothing was sent, so the transaction definitely did not commit
 		return Stamp{}, false, ContextError(ctx, "commit")
 	}
 	stamp, err = tx.Commit(ctx)
 	return stamp, err != nil, err
+}
+
+// vetFailure returns the error of an attempt's function, unless it may rest on reads that are outdated or not durable.
+// The engine error that then replaces it does not wrap it.
+func vetFailure(ctx context.Context, tx Tx, stale bool, err error) error {
+	if _, fromEngine := errors.AsType[*Error](err); fromEngine {
+		return err
+	}
+	if stale {
+		return &Error{Code: CodeTooOld, Op: "transact", Detail: "failed at a stale read version: " + err.Error()}
+	}
+	if unconfirmed := ConfirmReads(ctx, tx); unconfirmed != nil {
+		return unconfirmed
+	}
+	return err
 }
 
 // Read runs fn in a read-only snapshot transaction, with the same retries as [Transact].

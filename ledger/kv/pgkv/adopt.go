@@ -18,7 +18,7 @@ const (
 // handlingKey marks the context of Options.OnRestore.
 type handlingKey struct{}
 
-// witness returns the parameter "seen" of the routines in schema.sql.
+// witness returns the parameter "seen" of the routines in routines.sql.
 func (s *Store) witness(ctx context.Context) []byte {
 	if ctx.Value(handlingKey{}) != nil {
 		return bigint(-1)
@@ -43,8 +43,10 @@ func (s *Store) adoptAtStart(ctx context.Context) error {
 		return err
 	}
 	defer t.Cancel()
-	_, err = t.ReadVersion()
-	return err
+	if _, err := t.ReadVersion(); err != nil {
+		return err
+	}
+	return kv.ConfirmReads(ctx, t) // makes this process a witness
 }
 
 // adopt makes the database usable after its server has changed; see the package's documentation.
@@ -55,6 +57,13 @@ func (s *Store) adopt(ctx context.Context) error {
 	defer s.adopting.Release(1)
 	ctx = kv.WithPriority(ctx, kv.PriorityDefault)
 	for start := time.Now(); ; pause.For(ctx, witnessPoll) {
+		if err := s.checkWhole(ctx); err != nil {
+			return err
+		}
+		if err := s.updateRoutines(ctx); err != nil {
+			return err
+		}
+
 		row, err := s.query(ctx, "SELECT coffer.adopt($1, $2)", s.seen.Load(), time.Since(start) < witnessWait)
 		if err != nil {
 			return err
@@ -82,10 +91,14 @@ func (s *Store) handleRestore(ctx context.Context, evidence string) error {
 // error.
 func (t *tx) adoptAndRetry(ctx context.Context, op string) error {
 	t.disconnect()
-	if ctx.Value(handlingKey{}) == nil {
+	if ctx.Value(handlingKey{}) == nil && !t.s.replica {
 		if err := t.s.adopt(ctx); err != nil {
-			return failure(ctx, op, kv.CodeProcessBehind, err)
+			return t.s.failure(ctx, op, kv.CodeProcessBehind, err)
 		}
 	}
+	return serverChanged(op)
+}
+
+func serverChanged(op string) error {
 	return &kv.Error{Code: kv.CodeTooOld, Op: op, Note: "PostgreSQL has restarted or failed over"}
 }

@@ -19,9 +19,13 @@ func (t *tx) Commit(ctx context.Context) (stamp kv.Stamp, err error) {
 		return stamp, &kv.Error{Code: kv.CodeUsedTx, Op: "commit"}
 	}
 	defer t.Cancel()
-	if t.err != nil || len(t.writes)+len(t.stampedKeys)+t.writeConflicts.n == 0 {
+	if t.err != nil {
 		return stamp, t.err
 	}
+	if len(t.writes)+len(t.stampedKeys)+t.writeConflicts.n == 0 {
+		return stamp, t.ConfirmReads(ctx)
+	}
+
 	if err := t.committable(ctx); err != nil {
 		return stamp, err
 	}
@@ -39,7 +43,6 @@ func (t *tx) Commit(ctx context.Context) (stamp kv.Stamp, err error) {
 		return stamp, t.adoptAndRetry(ctx, "commit")
 	}
 	t.s.commits.Add(1)
-	t.s.observe(result)
 	copy(stamp[:], bigint(result))
 	return stamp, nil
 }
@@ -75,18 +78,26 @@ func (t *tx) send(ctx context.Context) (result int64, err error) {
 	if t.conn != nil {
 		queue(&b, "ROLLBACK")
 	} else if t.conn, err = t.s.acquire(ctx); err != nil {
-		return 0, failure(ctx, "commit", kv.CodeProcessBehind, err)
+		return 0, t.s.failure(ctx, "commit", kv.CodeProcessBehind, err)
 	}
 	queue(&b, t.s.qualify(commitSQL), t.commitParams()...)
+
+	t.s.trips.Add(1)
 	rows, err := t.conn.send(ctx, &b)
 	if sqlState(err) == stateLockTimeout {
-		return 0, failure(ctx, "commit", kv.CodeProcessBehind, err)
+		return 0, t.s.failure(ctx, "commit", kv.CodeProcessBehind, err)
 	}
 	if err != nil {
 		t.s.unknown.Add(1)
-		return 0, failure(ctx, "commit", kv.CodeCommitUnknown, err)
+		return 0, t.s.failure(ctx, "commit", kv.CodeCommitUnknown, err)
 	}
-	return parseBigint(rows[0][0]), nil
+
+	result = parseBigint(rows[0][0])
+	if result > 0 {
+		t.s.observe(result)
+		t.s.blocked.Store(false)
+	}
+	return result, nil
 }
 
 // commitParams returns the parameters of the commit procedure.

@@ -26,7 +26,7 @@ func newOptions(t *testing.T) Options {
 // execute runs statements in the store's schema, as an administrator would.
 func execute(t *testing.T, opt Options, statements ...string) {
 	t.Helper()
-	pool, err := newPool(opt.URL, 1)
+	pool, err := newPool(opt.URL, 1, false)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,17 +1,31 @@
 // Package pgkv implements [kv.Store] on PostgreSQL 14 or later. It is not public API.
 //
 // A transaction reads from a REPEATABLE READ snapshot, which holds one connection. Reads are sent when the caller first
-// waits, all in one round trip. Writes are buffered, and the commit is one call of a procedure in schema.sql. It locks
+// waits, all in one round trip. Writes are buffered, and the commit is one call of a procedure in routines.sql. It locks
 // the row with the store's version, compares the read conflicts with a log of recent writes, and applies the writes.
 // Commits therefore run one at a time: more nodes add availability, not write capacity.
 //
 // The procedure commits by itself, so the lock is never held while the server waits for a client that may be cut off.
 // Statements are unnamed and settings are local to a transaction, so a pooler in transaction mode works.
 //
+// # Replication
+//
+// PostgreSQL commits locally, and then waits for its synchronous standby. A timeout, a cancel request, a terminated
+// backend or a crash recovery ends that wait and makes the commit visible, although a failover would lose it. Only a
+// commit that returns without a warning proves that it is replicated, and with it all earlier ones. So:
+//
+//   - A commit with that warning has an unknown outcome.
+//   - A transaction that writes needs nothing more: its commit vouches for what it read.
+//   - Every read also asks the log whether its keys have changed since the last version that the process knows to be
+//     replicated. If so, and the transaction ends without a write, it waits for an empty commit.
+//
+// A caller must therefore not reveal what it read before Commit or [kv.ConfirmReads] has succeeded, nor cache it beyond
+// its [Store.Era].
+//
 // # Restores
 //
 // A failover or a restore can lose acknowledged commits, and what remains is a consistent ledger. So every transaction
-// sends the highest version that its process has seen. If the database lacks that version, or its server has restarted
+// sends the highest durable version that its process has seen. If the database lacks it, or its server has restarted
 // or changed, the transaction waits until a process has adopted the database. That moves the version far ahead, so that
 // none is used twice, and records the gap. The database counts as restored if:
 //
@@ -21,5 +35,5 @@
 //
 // No other transaction then runs until Options.OnRestore has succeeded. A loss goes unnoticed only if no running
 // process has seen a lost version, and either the disk was rolled back or the promoted standby was not the synchronous
-// one.
+// one, or the server hides its timeline. A database into which a dump is still being loaded is not adopted.
 package pgkv

@@ -20,6 +20,9 @@ var (
 	ErrUnsuitable  = errors.New("the database cannot hold a store")
 	ErrNoSchema    = errors.New("the database has no store")
 	ErrNewerLayout = errors.New("a newer version of coffer created the store's tables")
+	ErrNoStandby   = errors.New("PostgreSQL's synchronous standby does not confirm commits")
+	ErrRestoring   = errors.New("a restore of the database is unfinished")
+	ErrUnavailable = errors.New("PostgreSQL is not available")
 )
 
 // SQLSTATE codes.
@@ -29,6 +32,9 @@ const (
 	statePrivilege   = "42501"
 	stateNoDatabase  = "3D000"
 	stateNoTable     = "42P01"
+	stateNoSchema    = "3F000"
+	stateNoRow       = "P0002"
+	stateCanceled    = "57014"
 	classLogin       = "28"
 )
 
@@ -40,6 +46,19 @@ func sqlState(err error) string {
 	return ""
 }
 
+// halfRestored reports whether err means that a part of the store is missing.
+func halfRestored(err error) bool {
+	state := sqlState(err)
+	return errors.Is(err, ErrRestoring) || state == stateNoTable || state == stateNoSchema || state == stateNoRow
+}
+
+// transient reports whether a SQLSTATE code describes the server's condition, and not the database.
+func transient(state string) bool {
+	const rollback, resources, intervention = "40", "53", "57"
+	class := state[:min(2, len(state))]
+	return state == stateLockTimeout || class == rollback || class == resources || class == intervention
+}
+
 // diagnose adds the matching error of Open to err.
 func diagnose(err error) error {
 	_, connecting := errors.AsType[*pgconn.ConnectError](err)
@@ -47,6 +66,10 @@ func diagnose(err error) error {
 	switch state := sqlState(err); {
 	case state == statePrivilege, strings.HasPrefix(state, classLogin):
 		kind = ErrPermission
+	case state != "" && halfRestored(err):
+		kind = ErrRestoring
+	case transient(state) && !connecting:
+		kind = ErrUnavailable
 	case state == stateNoDatabase, state != "" && !connecting:
 		kind = ErrUnsuitable
 	case !connecting, errors.Is(err, ErrReadOnly):
@@ -60,13 +83,19 @@ func diagnose(err error) error {
 }
 
 // failure converts an error of the driver. It has the given code unless ctx is done.
-func failure(ctx context.Context, op string, code kv.Code, err error) error {
+func (s *Store) failure(ctx context.Context, op string, code kv.Code, err error) error {
+	e := &kv.Error{Code: code, Op: op, Note: ErrUnavailable.Error(), Cause: err}
 	if ctx.Err() != nil {
-		return kv.ContextError(ctx, op)
+		e = kv.ContextError(ctx, op)
 	}
-	note := "PostgreSQL is not available"
-	if state := sqlState(err); state != "" {
-		note = "PostgreSQL returned SQLSTATE " + state
+
+	switch state := sqlState(err); {
+	case halfRestored(err):
+		e.Note = ErrRestoring.Error()
+	case s.blocked.Load():
+		e.Note = ErrNoStandby.Error()
+	case state != "":
+		e.Note = "PostgreSQL returned SQLSTATE " + state
 	}
-	return &kv.Error{Code: code, Op: op, Note: note, Cause: err}
+	return e
 }

@@ -72,30 +72,74 @@ func (t *tx) fetch() error {
 	return t.lost
 }
 
-func (t *tx) roundTrip() (err error) {
+func (t *tx) roundTrip() error {
 	var b pgconn.Batch
-	if t.version == 0 {
-		if t.conn, err = t.s.acquire(t.ctx); err != nil {
-			return failure(t.ctx, "read", kv.CodeProcessBehind, err)
+	first := t.version == 0
+	if first {
+		if err := t.queueSnapshot(&b); err != nil {
+			return err
 		}
-		t.began = t.s.now()
-		queue(&b, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY")
-		queue(&b, t.s.qualify("SELECT coffer.snapshot($1)"), t.s.witness(t.ctx))
 	}
+	compared := t.queueComparison(&b)
 	t.queueReads(&b)
+
+	t.s.trips.Add(1)
 	rows, err := t.conn.send(t.ctx, &b)
 	if err != nil {
-		return failure(t.ctx, "read", kv.CodeProcessBehind, err)
+		return t.s.failure(t.ctx, "read", kv.CodeProcessBehind, err)
 	}
-	if t.version == 0 {
-		version := parseBigint(rows[0][0])
-		if version == resultAdopt {
-			return t.adoptAndRetry(t.ctx, "read")
+
+	if first {
+		if err := t.acceptSnapshot(rows[0]); err != nil {
+			return err
 		}
-		t.version, rows = version, rows[1:]
+		rows = rows[1:]
+	}
+
+	if compared {
+		t.doubtful = parseBigint(rows[0][0]) != t.version-t.base
+		rows = rows[1:]
+	} else if !t.s.replicated(t.version) {
+		t.doubtful = true
+	}
+
+	t.fill(rows)
+	return nil
+}
+
+const primarySnapshot = "SELECT coffer.snapshot($1), current_setting('synchronous_standby_names') <> ''"
+
+// queueSnapshot takes a connection, and adds the statements that begin the snapshot. They return one row.
+func (t *tx) queueSnapshot(b *pgconn.Batch) (err error) {
+	if t.conn, err = t.s.acquire(t.ctx); err != nil {
+		return t.s.failure(t.ctx, "read", kv.CodeProcessBehind, err)
+	}
+	t.began = t.s.now()
+	t.base = t.s.seen.Load()
+
+	snapshot := primarySnapshot
+	if t.s.replica {
+		snapshot = replicaSnapshot
+	}
+	queue(b, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY")
+	queue(b, t.s.qualify(snapshot), t.s.witness(t.ctx))
+	return nil
+}
+
+func (t *tx) acceptSnapshot(row [][]byte) error {
+	version, synchronous := parseBigint(row[0]), row[1][0] != 0
+	if version == resultAdopt {
+		return t.adoptAndRetry(t.ctx, "read")
+	}
+	if era := t.s.eras.advance(version); era != t.era {
+		return serverChanged("read")
+	}
+	t.version = version
+
+	t.s.synchronous.Store(synchronous)
+	if !synchronous { // a visible commit is as durable as it will ever be
 		t.s.observe(version)
 	}
-	t.fill(rows)
 	return nil
 }
 
@@ -118,6 +162,9 @@ func (t *tx) queueReads(b *pgconn.Batch) {
 
 // fill completes the pending cells and pages. The rows of pages also answer later point reads.
 func (t *tx) fill(rows [][][]byte) {
+	if len(rows) > 0 && !t.doubtful {
+		t.s.hadRows.Store(true)
+	}
 	for _, row := range rows {
 		part, key, value := parseBigint(row[0]), row[1], row[2]
 		t.cell(key).value = value

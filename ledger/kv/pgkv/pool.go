@@ -28,7 +28,7 @@ var dialer = net.Dialer{
 	KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 2 * time.Second, Interval: time.Second, Count: 3},
 }
 
-func newPool(url string, size int) (*puddle.Pool[*pgconn.PgConn], error) {
+func newPool(url string, size int, replica bool) (*puddle.Pool[*pgconn.PgConn], error) {
 	cfg, err := pgconn.ParseConfig(url)
 	if err != nil {
 		_, reason, _ := strings.Cut(err.Error(), "`: ") // the first part quotes the URL
@@ -36,12 +36,9 @@ func newPool(url string, size int) (*puddle.Pool[*pgconn.PgConn], error) {
 	}
 	cfg.ConnectTimeout = cmp.Or(cfg.ConnectTimeout, connectTimeout)
 	cfg.RuntimeParams["application_name"] = cmp.Or(cfg.RuntimeParams["application_name"], "coffer")
-	cfg.ValidateConnect = func(ctx context.Context, c *pgconn.PgConn) error {
-		results, err := c.Exec(ctx, "SHOW transaction_read_only").ReadAll()
-		if err == nil && string(results[0].Rows[0][0]) == "on" {
-			return ErrReadOnly
-		}
-		return err
+	cfg.OnNotice = noteCutShort
+	if !replica {
+		cfg.ValidateConnect = requireWritable
 	}
 	return puddle.NewPool(&puddle.Config[*pgconn.PgConn]{
 		MaxSize:     int32(size),
@@ -54,8 +51,16 @@ func newPool(url string, size int) (*puddle.Pool[*pgconn.PgConn], error) {
 	})
 }
 
+func requireWritable(ctx context.Context, c *pgconn.PgConn) error {
+	results, err := c.Exec(ctx, "SHOW transaction_read_only").ReadAll()
+	if err == nil && string(results[0].Rows[0][0]) == "on" {
+		return ErrReadOnly
+	}
+	return err
+}
+
 // connect opens a connection that cannot send cancel requests, as pgconn does after a timeout. Cancelling a commit that
-// waits for its standby makes it visible without replication, and a retry would then acknowledge it.
+// waits for its standby makes it visible without replication, which blocks the readers of its rows.
 func connect(ctx context.Context, cfg *pgconn.Config) (*pgconn.PgConn, error) {
 	var connected atomic.Bool
 	defer connected.Store(true)
@@ -97,11 +102,18 @@ func (c *conn) releaseSlot() {
 
 // send runs b in one round trip, and returns the rows of all its statements.
 func (c *conn) send(ctx context.Context, b *pgconn.Batch) (rows [][][]byte, err error) {
-	c.s.trips.Add(1)
+	marks := c.pooled.Value().CustomData()
+	delete(marks, cutShortKey)
+
 	results, err := c.pooled.Value().ExecBatch(ctx, b).ReadAll()
 	if ctx.Err() == nil && c.pooled.Value().IsClosed() || sqlState(err) == stateReadOnly {
 		c.s.pool.Reset() // the other connections lead to the same server
 	}
+	if marks[cutShortKey] != nil {
+		c.s.blocked.Store(true)
+		return nil, ErrNoStandby
+	}
+
 	for _, r := range results {
 		rows = append(rows, r.Rows...)
 	}
@@ -154,3 +166,11 @@ func (s *Store) query(ctx context.Context, sql string, args ...any) ([][]byte, e
 	}
 	return rows[0], nil
 }
+
+// holds evaluates a condition.
+func (s *Store) holds(ctx context.Context, condition string, args ...any) (bool, error) {
+	row, err := s.query(ctx, "SELECT "+condition, args...)
+	return err == nil && isTrue(row[0]), err
+}
+
+func isTrue(text []byte) bool { return string(text) == "t" }

@@ -3,7 +3,6 @@ package pgkv
 import (
 	"cmp"
 	"context"
-	_ "embed" // for the schema
 	"errors"
 	"fmt"
 	"regexp"
@@ -19,14 +18,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-//go:embed schema.sql
-var schemaSQL string
-
-const (
-	// layout is the version of schema.sql.
-	layout             = "1"
-	defaultConnections = 20
-)
+const defaultConnections = 20
 
 // namePattern matches the names that need no escaping, and that fit into an identifier.
 var namePattern = regexp.MustCompile(`^[A-Za-z0-9._/-]{1,56}$`)
@@ -39,6 +31,9 @@ type Options struct {
 	Name string
 	// MustExist makes Open fail with ErrNoSchema instead of creating the schema.
 	MustExist bool
+	// AllowReplica makes Open use a read-only server if no host is writable. Reads may then be out of date, and commits
+	// that write fail.
+	AllowReplica bool
 	// Connections is the maximum number of connections. Transactions with kv.PriorityBatch use at most half of them.
 	// The default is 20.
 	Connections int
@@ -54,8 +49,15 @@ type Store struct {
 	pool       *puddle.Pool[*pgconn.PgConn]
 	background *semaphore.Weighted // the connections of transactions with batch priority
 	adopting   *semaphore.Weighted
-	seen       atomic.Int64 // the highest version that this process has read at or committed
+	confirming *semaphore.Weighted
+	replica    bool
 	now        func() time.Time
+
+	seen        atomic.Int64 // the highest version that this process knows to be durable
+	synchronous atomic.Bool  // whether the server had a synchronous standby configured at the last snapshot
+	blocked     atomic.Bool  // see Blocked
+	eras        eras
+	hadRows     atomic.Bool // whether this process has read a durable row
 
 	version  string
 	warnings []string
@@ -71,6 +73,14 @@ type Store struct {
 
 // Open connects to the database, and creates the store's schema if it is missing.
 func Open(ctx context.Context, opt Options) (*Store, error) {
+	s, err := openServer(ctx, opt, false)
+	if opt.AllowReplica && errors.Is(err, ErrReadOnly) {
+		return openServer(ctx, opt, true)
+	}
+	return s, err
+}
+
+func openServer(ctx context.Context, opt Options, replica bool) (*Store, error) {
 	schema := "coffer"
 	if opt.Name != "" && opt.Name != schema {
 		if !namePattern.MatchString(opt.Name) {
@@ -79,22 +89,44 @@ func Open(ctx context.Context, opt Options) (*Store, error) {
 		schema += "_" + opt.Name
 	}
 	size := cmp.Or(opt.Connections, defaultConnections)
-	pool, err := newPool(opt.URL, size)
+	pool, err := newPool(opt.URL, size, replica)
 	if err != nil {
 		return nil, err
 	}
 	s := &Store{
 		opt: opt, schema: `"` + schema + `"`, pool: pool, now: time.Now, watches: map[*watch]struct{}{},
 		background: semaphore.NewWeighted(int64(max(size/2, 1))), adopting: semaphore.NewWeighted(1),
+		confirming: semaphore.NewWeighted(1), replica: replica,
 	}
 	s.life, s.stop = context.WithCancel(context.Background())
-	for _, step := range []func(context.Context) error{s.inspectServer, s.prepareSchema, s.adoptAtStart} {
-		if err := step(ctx); err != nil {
-			return nil, errors.Join(diagnose(err), s.Close())
+
+	if err := s.prepare(ctx); err != nil {
+		if s.standbyExplains(ctx, err) {
+			err = ErrNoStandby
 		}
+		return nil, errors.Join(diagnose(err), s.Close())
 	}
+
 	go s.pollWatches()
+	go s.watchStandby()
 	return s, nil
+}
+
+func (s *Store) prepare(ctx context.Context) error {
+	if err := s.inspectServer(ctx); err != nil {
+		return err
+	}
+	if err := s.prepareSchema(ctx); err != nil {
+		return err
+	}
+	if s.replica {
+		return s.checkReplica(ctx)
+	}
+
+	if err := s.adoptAtStart(ctx); err != nil {
+		return err
+	}
+	return s.inspectRoutines(ctx)
 }
 
 // qualify points the names in sql to the store's schema.
@@ -111,6 +143,7 @@ func (s *Store) inspectServer(ctx context.Context) error {
 		return fmt.Errorf("%w: PostgreSQL has version %s (allowed: 14 or later)", ErrUnsuitable, version)
 	}
 	s.version = "PostgreSQL " + version
+	s.synchronous.Store(standbys != "" && !s.replica)
 	if standbys == "" {
 		s.warnings = append(s.warnings,
 			"PostgreSQL has no synchronous standby: unless its disk is replicated, a failover loses acknowledged commands")
@@ -121,49 +154,19 @@ func (s *Store) inspectServer(ctx context.Context) error {
 	return nil
 }
 
-// createSchema needs no privilege on the database if the schema exists. The lock orders nodes that start together.
-const createSchema = `DO $create$ BEGIN
-  PERFORM pg_advisory_xact_lock(hashtext('coffer.head'));
-  IF NOT EXISTS (SELECT FROM pg_namespace WHERE '"' || nspname || '"' = '%[1]s') THEN
-    CREATE SCHEMA %[1]s;
-  END IF;
-  IF NOT EXISTS (SELECT FROM pg_tables WHERE '"' || schemaname || '"' = '%[1]s' AND tablename = 'head') THEN
-    EXECUTE $schema$ %[2]s $schema$;
-  END IF;
-END $create$`
-
-func (s *Store) prepareSchema(ctx context.Context) error {
-	c, err := s.acquire(ctx)
-	if err != nil {
-		return err
-	}
-	defer c.release()
-	var b pgconn.Batch
-	queue(&b, "BEGIN ISOLATION LEVEL READ COMMITTED")
-	if !s.opt.MustExist {
-		queue(&b, fmt.Sprintf(createSchema, s.schema, s.qualify(schemaSQL)))
-	}
-	queue(&b, s.qualify("SELECT layout::text FROM coffer.head"))
-	queue(&b, "COMMIT")
-	rows, err := c.send(ctx, &b)
-	switch {
-	case sqlState(err) == stateNoTable, err == nil && len(rows) == 0:
-		return fmt.Errorf("%w in the schema %s", ErrNoSchema, s.schema)
-	case err == nil && string(rows[0][0]) != layout:
-		return ErrNewerLayout
-	}
-	return err
-}
-
 // Begin implements kv.Store. The transaction takes a connection with its first round trip.
 func (s *Store) Begin(ctx context.Context) (kv.Tx, error) {
 	if err := s.usable(ctx, "begin"); err != nil {
 		return nil, err
 	}
 	kv.UpgradeReadVersion(ctx)
-	t := &tx{s: s, ctx: ctx, writes: map[string]write{}, cells: map[string]*cell{}, pages: map[pageID]*page{}}
+	return s.newTx(ctx), nil
+}
+
+func (s *Store) newTx(ctx context.Context) *tx {
+	t := &tx{s: s, ctx: ctx, era: s.Era(), writes: map[string]write{}, cells: map[string]*cell{}, pages: map[pageID]*page{}}
 	t.reader = reader{t: t}
-	return t, nil
+	return t
 }
 
 func (s *Store) usable(ctx context.Context, op string) error {
@@ -200,7 +203,7 @@ func (s *Store) Warnings() []string { return s.warnings }
 // Stats holds counters since the store was opened, and current gauges.
 type Stats struct {
 	Commits, Conflicts, TooOld, Unknown uint64 // write transactions by outcome
-	RoundTrips                          uint64 // those that a caller waited for
+	RoundTrips                          uint64 // those of transactions
 	InFlight, Watches                   int
 }
 

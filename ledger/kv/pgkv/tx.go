@@ -24,6 +24,10 @@ type tx struct {
 	lost    error // why the snapshot is gone; fails all further reads
 	size    int
 
+	era      uint64 // in which the transaction began
+	base     int64  // a version that was known to be durable before the snapshot
+	doubtful bool   // a read may depend on a commit after base
+
 	// cells and pages cache the snapshot. The pending ones are fetched in the next round trip.
 	cells        map[string]*cell
 	pages        map[pageID]*page

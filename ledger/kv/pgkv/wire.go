@@ -16,7 +16,7 @@ const (
 	lowerInclusive      = 0x02 // a flag of a range
 )
 
-// The negative results of the routines in schema.sql.
+// The negative results of the routines in routines.sql.
 const (
 	resultConflict = -1
 	resultTooOld   = -2

@@ -23,6 +23,9 @@ func (e engine) Begin(ctx context.Context) (kv.Tx, error) {
 	return &sealingTx{Tx: tx, vault: e.vault}, nil
 }
 
+// Era passes on kv.EraOf.
+func (e engine) Era() uint64 { return kv.EraOf(e.Store) }
+
 // sealingTx is a transaction of engine.
 type sealingTx struct {
 	kv.Tx
@@ -78,6 +81,8 @@ func (t *sealingTx) Commit(ctx context.Context) (kv.Stamp, error) {
 	}
 	return t.Tx.Commit(ctx)
 }
+
+func (t *sealingTx) ConfirmReads(ctx context.Context) error { return kv.ConfirmReads(ctx, t.Tx) }
 
 // reader decrypts the secret rows that it reads.
 type reader struct {

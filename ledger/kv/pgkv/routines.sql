@@ -1,68 +1,43 @@
--- The engine replaces the qualifier of each name with the store's schema.
-
-CREATE TYPE coffer.span AS RANGE (subtype = bytea, multirange_type_name = coffer.spans);
-
--- A key can be larger than an index entry. Its first 1,024 bytes are in k, and the rest is in tail.
-CREATE TABLE coffer.kv (
-  k bytea,
-  tail_digest bytea,
-  tail bytea NOT NULL,
-  v bytea NOT NULL,
-  PRIMARY KEY (k, tail_digest)
-) WITH (
-  fillfactor = 90,
-  -- Scanners step over deleted rows until a vacuum removes them from the index.
-  autovacuum_vacuum_scale_factor = 0.01, autovacuum_vacuum_threshold = 5000, vacuum_index_cleanup = on,
-  -- Truncation would block all reads.
-  vacuum_truncate = off
-);
-ALTER TABLE coffer.kv ALTER v SET STORAGE EXTERNAL; -- compression would run under the commit lock
-
--- The keys that recent commits wrote. No transaction outlives a crash, so neither must this table.
-CREATE UNLOGGED TABLE coffer.log (
-  version bigint PRIMARY KEY,
-  committed timestamptz NOT NULL,
-  written coffer.spans NOT NULL,
-  stamped coffer.spans
-) WITH (vacuum_truncate = off);
-ALTER TABLE coffer.log ALTER written SET STORAGE EXTERNAL;
-
--- The versions that adoptions have skipped.
-CREATE TABLE coffer.gap (versions int8range PRIMARY KEY);
-
-CREATE TABLE coffer.head (
-  one boolean PRIMARY KEY CHECK (one),
-  layout int NOT NULL,
-  version bigint NOT NULL,
-  adopted bigint NOT NULL,      -- the version of the last adoption
-  server text NOT NULL,
-  origin text NOT NULL,
-  synchronous boolean NOT NULL, -- whether the last commit waited for a standby
-  restored text                 -- the evidence of a restore, until it is handled
-) WITH (vacuum_truncate = off);
+-- Nodes of earlier releases call these routines too, so their signatures and results are fixed. Add no object: it would
+-- keep "pg_restore --clean" of an older dump from dropping the schema. After a change, raise the revision in the last
+-- line and in schema.go.
 
 -- server changes with a restart, and whenever origin does. It is cheap enough for every transaction.
-CREATE FUNCTION coffer.server() RETURNS text LANGUAGE sql STABLE RETURN
+CREATE OR REPLACE FUNCTION coffer.server() RETURNS text LANGUAGE sql STABLE RETURN
   concat_ws(' ', extract(epoch FROM pg_postmaster_start_time()), current_database(), 'coffer.head'::regclass::oid);
 
--- origin changes with a promotion, a point-in-time recovery, and the restore of a dump.
-CREATE FUNCTION coffer.origin() RETURNS text LANGUAGE sql RETURN
-  concat_ws(' ', (pg_control_system()).system_identifier, left(pg_walfile_name(pg_current_wal_lsn()), 8),
+-- origin changes with a promotion, a point-in-time recovery, and the restore of a dump. A part that the server refuses
+-- to tell is "?". Managed services refuse with various error codes.
+CREATE OR REPLACE FUNCTION coffer.origin() RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+  installation text;
+  timeline text;
+BEGIN
+  BEGIN
+    installation := (pg_control_system()).system_identifier;
+  EXCEPTION WHEN OTHERS THEN
+    installation := '?';
+  END;
+  BEGIN
+    timeline := left(pg_walfile_name(pg_current_wal_lsn()), 8);
+  EXCEPTION WHEN OTHERS THEN
+    timeline := '?';
+  END;
+  RETURN concat_ws(' ', installation, timeline,
     (SELECT oid FROM pg_database WHERE datname = current_database()), 'coffer.head'::regclass::oid);
+END $$;
 
-INSERT INTO coffer.head VALUES (true, 1, 1, 0, coffer.server(), coffer.origin(), false);
-
-CREATE FUNCTION coffer.k(key bytea) RETURNS bytea LANGUAGE sql IMMUTABLE RETURN substr(key, 1, 1024);
-CREATE FUNCTION coffer.tail(key bytea) RETURNS bytea LANGUAGE sql IMMUTABLE RETURN substr(key, 1025);
-CREATE FUNCTION coffer.tail_digest(key bytea) RETURNS bytea LANGUAGE sql IMMUTABLE RETURN
+CREATE OR REPLACE FUNCTION coffer.k(key bytea) RETURNS bytea LANGUAGE sql IMMUTABLE RETURN substr(key, 1, 1024);
+CREATE OR REPLACE FUNCTION coffer.tail(key bytea) RETURNS bytea LANGUAGE sql IMMUTABLE RETURN substr(key, 1025);
+CREATE OR REPLACE FUNCTION coffer.tail_digest(key bytea) RETURNS bytea LANGUAGE sql IMMUTABLE RETURN
   CASE WHEN length(key) > 1024 THEN sha256(coffer.tail(key)) ELSE ''::bytea END;
 
 -- stamp writes a version into a key or value, unless the offset is negative.
-CREATE FUNCTION coffer.stamp(bytes bytea, at bigint, version bigint) RETURNS bytea LANGUAGE sql IMMUTABLE RETURN
+CREATE OR REPLACE FUNCTION coffer.stamp(bytes bytea, at bigint, version bigint) RETURNS bytea LANGUAGE sql IMMUTABLE RETURN
   CASE WHEN at < 0 THEN bytes ELSE overlay(bytes PLACING int8send(version) || int2send(0::int2) FROM at::int + 1) END;
 
 -- add adds little-endian integers, at the width of the operand.
-CREATE FUNCTION coffer.add(stored bytea, operand bytea) RETURNS bytea LANGUAGE plpgsql IMMUTABLE AS $$
+CREATE OR REPLACE FUNCTION coffer.add(stored bytea, operand bytea) RETURNS bytea LANGUAGE plpgsql IMMUTABLE AS $$
 DECLARE
   carry int := 0;
 BEGIN
@@ -74,14 +49,15 @@ BEGIN
 END $$;
 
 -- configure makes the transaction use plain index scans whatever the statistics say, bounds the time for which it can
--- outlive its client, and makes it durable.
-CREATE FUNCTION coffer.configure() RETURNS void LANGUAGE plpgsql AS $$
+-- outlive its client, and makes it durable. Only a warning tells the client that a commit is not replicated.
+CREATE OR REPLACE FUNCTION coffer.configure() RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
   PERFORM set_config('plan_cache_mode', 'force_generic_plan', true), set_config('jit', 'off', true),
     set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true),
     set_config('enable_hashjoin', 'off', true), set_config('enable_mergejoin', 'off', true),
     set_config('max_parallel_workers_per_gather', '0', true),
-    set_config('lock_timeout', '3s', true), set_config('idle_in_transaction_session_timeout', '15s', true);
+    set_config('lock_timeout', '3s', true), set_config('idle_in_transaction_session_timeout', '15s', true),
+    set_config('client_min_messages', 'warning', true);
   IF current_setting('synchronous_commit') IN ('off', 'local') THEN
     SET LOCAL synchronous_commit = on;
   END IF;
@@ -89,7 +65,7 @@ END $$;
 
 -- usable reports whether a process that has seen a version may use the database without adopting it. The process that
 -- handles a restore passes -1.
-CREATE FUNCTION coffer.usable(head coffer.head, seen bigint) RETURNS boolean LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION coffer.usable(head coffer.head, seen bigint) RETURNS boolean LANGUAGE plpgsql AS $$
 BEGIN
   IF head.server <> coffer.server() OR seen > head.version OR head.restored IS NOT NULL AND seen >= 0 THEN
     RETURN false;
@@ -101,22 +77,30 @@ END $$;
 
 -- adopt returns the evidence of a restore that is yet to be handled, or ''. If only a process that has used the database
 -- before could rule out a restore, and the caller can wait for one, it returns NULL.
-CREATE FUNCTION coffer.adopt(seen bigint, can_wait boolean) RETURNS text LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION coffer.adopt(seen bigint, can_wait boolean) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
   h coffer.head;
   evidence text;
   ahead bigint;
+  moved boolean;
 BEGIN
   PERFORM coffer.configure();
   SELECT * INTO STRICT h FROM coffer.head WHERE one FOR UPDATE;
+  -- For nodes of release 0.4.0, which do not wait for the end of a restore by themselves.
+  IF NOT EXISTS (SELECT FROM pg_index WHERE indrelid = 'coffer.kv'::regclass AND indisprimary) THEN
+    RAISE no_data_found USING MESSAGE = 'a restore of the database is unfinished';
+  END IF;
+  SELECT bool_or(earlier <> latest AND '?' NOT IN (earlier, latest)) INTO moved
+  FROM unnest(string_to_array(h.origin, ' '), string_to_array(coffer.origin(), ' ')) parts(earlier, latest);
+
   DELETE FROM coffer.gap WHERE versions @> seen; -- so that one loss is reported once
   IF FOUND OR seen > h.version THEN
     evidence := 'the database lacked commits that a node had seen';
   ELSIF h.server = coffer.server() THEN
     RETURN coalesce(h.restored, '');
-  ELSIF h.origin <> coffer.origin() AND NOT h.synchronous THEN
+  ELSIF moved AND NOT h.synchronous THEN
     evidence := 'the database had been restored, or had failed over without a synchronous standby';
-  ELSIF h.origin <> coffer.origin() AND seen = 0 THEN
+  ELSIF moved AND seen = 0 THEN
     IF can_wait THEN
       RETURN NULL;
     END IF;
@@ -136,7 +120,7 @@ BEGIN
 END $$;
 
 -- snapshot returns the transaction's read version, or -3 if the database must be adopted.
-CREATE FUNCTION coffer.snapshot(seen bigint) RETURNS bigint LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION coffer.snapshot(seen bigint) RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE
   h coffer.head;
 BEGIN
@@ -147,7 +131,7 @@ END $$;
 
 -- read returns the rows of keys as part 0, and those of the nth range as part n. A negative limit reads in reverse.
 -- Keys with the same k come together and in any order, so the result may have more rows than were asked for.
-CREATE FUNCTION coffer.read(keys bytea[], begins bytea[], ends bytea[], limits bigint[])
+CREATE OR REPLACE FUNCTION coffer.read(keys bytea[], begins bytea[], ends bytea[], limits bigint[])
 RETURNS TABLE (part bigint, key bytea, value bytea) LANGUAGE plpgsql STABLE AS $$
 BEGIN
   IF cardinality(keys) > 0 THEN
@@ -172,7 +156,7 @@ END $$;
 
 -- commit returns the commit version, or -1 for a conflict, -2 if the read version is too old, and -3 if the database
 -- must be adopted. The new keys are those that the transaction has read as absent.
-CREATE PROCEDURE coffer.commit(
+CREATE OR REPLACE PROCEDURE coffer.commit(
   OUT result bigint, seen bigint, read_version bigint, reads coffer.spans, writes coffer.spans,
   clear_begins bytea[], clear_ends bytea[], new_keys bytea[], new_values bytea[], set_keys bytea[], set_values bytea[],
   stamp_keys bytea[], stamp_values bytea[], key_offsets bigint[], value_offsets bigint[],
@@ -236,3 +220,5 @@ BEGIN
   UPDATE coffer.head SET version = result, synchronous = current_setting('synchronous_standby_names') <> '' WHERE one;
   COMMIT;
 END $$;
+
+COMMENT ON FUNCTION coffer.adopt IS 'revision 002';
