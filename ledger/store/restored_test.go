@@ -5,6 +5,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -22,4 +23,19 @@ func TestRestoreFailsTheAuditUntilLive(t *testing.T) {
 		t.Errorf("going live: %t, %v", wasStandby, err)
 	}
 	s.Audit()
+}
+
+func TestLostRaiseOfTheFormatIsRepeated(t *testing.T) {
+	t.Parallel()
+	engine, prefix := testengine.Open(t)
+	storetest.Open(t, engine, store.Options{Prefix: prefix, MaxFormat: schema.Format4})
+	s := storetest.Open(t, engine, store.Options{Prefix: prefix})
+	s.DB().ObserveFormat(schema.MaxFormat) // from a commit that is lost
+
+	if _, err := s.Cluster.RaiseFormat(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if info, err := s.Cluster.Info(t.Context()); err != nil || info.Format != schema.MaxFormat {
+		t.Errorf("the stored format is %d, %v", info.Format, err)
+	}
 }

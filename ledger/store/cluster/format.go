@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -65,15 +66,24 @@ func (s *Cluster) FormatStatus(ctx context.Context) (st FormatStatus, err error)
 }
 
 func (s *Cluster) formatStatus(r kv.Reader) (FormatStatus, error) {
-	newest := s.db.AtLeast(r, schema.MaxFormat)
+	// The cached format would hide a raise that a failover or a restore has undone, and that must be repeated.
+	formatRead := r.Get(s.keys.Meta(schema.MetaFormat))
 	nodes, err := s.db.NodeFormats(r)
 	if err != nil {
 		return FormatStatus{}, err
 	}
-	if _, err := newest.Wait(); err != nil { // brings the known format up to date
+
+	raw, err := db.RequireRow(formatRead, "format")
+	if err != nil {
 		return FormatStatus{}, err
 	}
-	st := FormatStatus{Format: s.db.KnownFormat(), Nodes: nodes, Allowed: s.db.AllowedFormat()}
+	format, err := schema.DecodeFormat(raw)
+	if err != nil {
+		return FormatStatus{}, err
+	}
+	s.db.ObserveFormat(format)
+
+	st := FormatStatus{Format: format, Nodes: nodes, Allowed: s.db.AllowedFormat()}
 	for _, n := range nodes {
 		st.Allowed = min(st.Allowed, n.Reads, n.Allows)
 	}

@@ -26,7 +26,7 @@ type Store struct {
 	limits    *limits.Limits
 	load      Load
 	approvals *approvals.Approvals
-	secret    atomic.Pointer[coupon.Secret] // nil until read; a stored secret never changes
+	secret    atomic.Pointer[knownSecret] // nil until read; a stored secret never changes
 	// lastBusy is when the latest claim or batch of commands began, in Unix nanoseconds of real time.
 	lastBusy atomic.Int64
 
