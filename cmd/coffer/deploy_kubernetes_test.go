@@ -24,7 +24,13 @@ type manifest struct {
 	Kind     string
 	Metadata struct{ Name string }
 	Data     map[string]string
-	Spec     nodeSet
+	Spec     struct {
+		nodeSet `yaml:",inline"`
+		Scrapes []struct {
+			Port          string
+			Authorization struct{ Credentials struct{ Name string } }
+		} `yaml:"podMetricsEndpoints"`
+	}
 }
 
 type nodeSet struct {
@@ -102,7 +108,7 @@ func TestDeployKubernetes(t *testing.T) {
 			if len(all["StatefulSet"]) != 1 || len(all["ConfigMap"]) != 1 || len(all["Service"]) != 2 {
 				t.Fatalf("objects %v", all)
 			}
-			set, config := all["StatefulSet"][0].Spec, all["ConfigMap"][0]
+			set, config := all["StatefulSet"][0].Spec.nodeSet, all["ConfigMap"][0]
 			cfg := node.DefaultConfig()
 			cfg.NodeID = "coffer-0" // host name of the first pod
 			if err := cfg.LoadYAML([]byte(config.Data["coffer.yaml"])); err != nil {
@@ -129,6 +135,21 @@ func TestDeployKubernetes(t *testing.T) {
 			checkPorts(t, &set, &cfg)
 			checkMounts(t, &set, &cfg, config.Metadata.Name)
 		})
+	}
+}
+
+func TestDeployPodMonitorHasAToken(t *testing.T) {
+	all := rendered(t, "podMonitor.tokenSecret=scraper")
+	if len(all["PodMonitor"]) != 1 {
+		t.Fatalf("objects %v", all)
+	}
+
+	scrape := all["PodMonitor"][0].Spec.Scrapes[0]
+	if scrape.Port != "operators" || scrape.Authorization.Credentials.Name != "scraper" {
+		t.Errorf("the endpoint is %+v", scrape)
+	}
+	if got := all["StatefulSet"][0].Spec.Template.Metadata.Annotations["prometheus.io/scrape"]; got != "" {
+		t.Errorf("the pods also ask for a scrape without a token: %s", got)
 	}
 }
 

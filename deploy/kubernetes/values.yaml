@@ -5,7 +5,8 @@ engine: embedded
 image: ""
 imagePullSecrets: []
 
-# 0 selects one node for embedded, and otherwise three.
+# 0 selects one node for embedded, and otherwise three. Change it with "helm upgrade": "kubectl scale" does
+# not update the nodes' list of peers.
 replicas: 0
 # Whether nodes must be spread evenly over zones. Set it to false if machines have no zone label.
 requireZones: true
@@ -24,6 +25,16 @@ postgres:
 fdb:
   # Has the key cluster-file. FoundationDB's operator maintains it.
   configMap: coffer-fdb-config
+
+# A PodMonitor for the Prometheus Operator. It replaces the pods' prometheus.io annotations, which cannot
+# supply the token that /metrics requires.
+podMonitor:
+  # The secret whose key "token" holds a token with the role monitor. Empty creates no PodMonitor.
+  tokenSecret: ""
+  # The secret whose ca.crt verifies the nodes. Empty selects tlsSecret.
+  caSecret: ""
+  # The labels by which your Prometheus selects monitors.
+  labels: {}
 
 # Each node's volume. Without a size, it has that of base/node.yaml; 1Gi is enough for postgres and fdb.
 storage:

@@ -8,6 +8,7 @@ spec:
   serviceName: coffer-nodes
   template:
     metadata:
+      # The scrape job must add a token with the role monitor: see docs/operate/alerts.md.
       annotations:
         prometheus.io/scrape: "true"
         prometheus.io/scheme: https

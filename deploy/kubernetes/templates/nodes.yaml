@@ -15,6 +15,9 @@
 {{- $_ = set $set.spec.template.metadata "labels" $labels }}
 {{- $_ = set $pod "serviceAccountName" $name }}
 
+{{- /* Beside a PodMonitor, the annotations would add a second target that has no token. */}}
+{{- if (.Values.podMonitor).tokenSecret }}{{ $_ = set $set.spec.template.metadata "annotations" dict }}{{ end }}
+
 {{- /* A pod in a failed zone must not hold up the others. New settings restart the nodes one by one. */}}
 {{- $_ = set $set.spec "podManagementPolicy" "Parallel" }}
 {{- $_ = set $set.spec.template.metadata.annotations "checksum/config" (include "coffer.config" . | sha256sum) }}
