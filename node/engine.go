@@ -22,3 +22,8 @@ type copyDetector interface {
 type riskReporter interface {
 	Warnings() []string
 }
+
+type blockReporter interface {
+	// Blocked returns the reason why nothing can commit although reads may work, or nil.
+	Blocked() error
+}

@@ -13,5 +13,6 @@ var (
 	_ readFaultReporter = (*embedded.Store)(nil)
 	_ snapshotter       = (*embedded.Store)(nil)
 	_ copyDetector      = (*embedded.Store)(nil)
+	_ blockReporter     = (*pgkv.Store)(nil)
 	_ riskReporter      = (*pgkv.Store)(nil)
 )

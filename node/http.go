@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"io"
 	"log"
 	"math"
@@ -205,6 +206,11 @@ func (n *Node) mountDiagnostics(mux *http.ServeMux, p *components, reg *promethe
 func (n *Node) ready(ctx context.Context, p *components) error {
 	if n.draining.Load() {
 		return errors.New("the node is draining")
+	}
+	if e, ok := p.engine.(blockReporter); ok {
+		if err := e.Blocked(); err != nil {
+			return fmt.Errorf("the store accepts no writes: %w", err)
+		}
 	}
 	if err := p.scannerErr(cmp.Or(n.cfg.Scanners.FailAfter, math.MaxInt64)); err != nil {
 		return err

@@ -21,6 +21,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/fdbkv"
+	"github.com/coffer-ledger/coffer/ledger/kv/pgkv"
 )
 
 type alertRule struct {
@@ -113,6 +114,12 @@ type healthyCluster struct{ kv.Store }
 func (healthyCluster) Stats() fdbkv.Stats    { return fdbkv.Stats{} }
 func (healthyCluster) Health() *fdbkv.Health { return &fdbkv.Health{FaultTolerance: 1} }
 
+// healthyPostgres does the same for PostgreSQL.
+type healthyPostgres struct{ kv.Store }
+
+func (healthyPostgres) Stats() pgkv.Stats { return pgkv.Stats{} }
+func (healthyPostgres) Blocked() error    { return nil }
+
 // A node exports every metric and label that the alerts and the dashboard use.
 func TestDeployQueries(t *testing.T) {
 	s := serveEnv(t, t.TempDir(), []string{"COFFER_RELAY_PRIVATE_WEBHOOKS=true"})
@@ -124,12 +131,14 @@ func TestDeployQueries(t *testing.T) {
 		metrics = exposed(t, s.url)
 		return metrics["coffer_sink_lag_seconds"] != nil
 	})
-	// A node on FoundationDB also exports the cluster's health.
-	registry := prometheus.NewPedanticRegistry()
-	registry.MustRegister(storage.Collector(healthyCluster{}))
-	cluster := httptest.NewServer(promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
-	defer cluster.Close()
-	maps.Copy(metrics, exposed(t, cluster.URL))
+	// A node on FoundationDB or PostgreSQL also exports the database's health.
+	for _, engine := range []kv.Store{healthyCluster{}, healthyPostgres{}} {
+		registry := prometheus.NewPedanticRegistry()
+		registry.MustRegister(storage.Collector(engine))
+		cluster := httptest.NewServer(promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
+		t.Cleanup(cluster.Close)
+		maps.Copy(metrics, exposed(t, cluster.URL))
+	}
 	// These metrics exist only with shared budgets.
 	optional := regexp.MustCompile(`^coffer_share_(in_transit_minor|heard_timestamp_seconds)$`)
 	for page, text := range markdownPages(t) {

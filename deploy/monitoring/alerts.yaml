@@ -178,6 +178,14 @@ groups:
           summary: FoundationDB would not survive the loss of one more machine.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffernofaulttolerance
 
+      - alert: CofferStandbyBlocksCommits
+        expr: max by (job) (coffer_kv_standby_blocked) == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: No command succeeds, because PostgreSQL's synchronous standby does not confirm commits.
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferstandbyblockscommits
+
       - alert: CofferSnapshotOld
         expr: coffer_snapshot_age_seconds > 2 * (coffer_snapshot_interval_seconds > 0)
         for: 15m

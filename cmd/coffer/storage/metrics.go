@@ -39,6 +39,8 @@ var (
 	kvWatches      = kvStat(kvGauge, "watches", "Open watches.")
 	kvDiskBytes    = kvStat(kvGauge, "disk_bytes", "Size of the store's files.")
 
+	kvStandbyBlocked = kvStat(kvGauge, "standby_blocked", "1 while commits are blocked because the synchronous standby does not confirm them.")
+
 	kvFaultTolerance = kvStat(kvGauge, "fault_tolerance", "Zones that can fail without a loss of data or availability.")
 	kvBackupAge      = kvStat(kvGauge, "backup_age_seconds", "Age of the latest restorable point of a backup; +Inf if no agent reports one.")
 	kvRegionLag      = kvStat(kvGauge, "region_lag_seconds", "How far the cluster's second region is behind; +Inf while one is down.")
@@ -67,17 +69,24 @@ type (
 	embeddedStats interface{ Stats() embedded.Stats }
 	fdbStats      interface{ Stats() fdbkv.Stats }
 	fdbHealth     interface{ Health() *fdbkv.Health }
+	postgresStats interface {
+		Stats() pgkv.Stats
+		Blocked() error
+	}
 )
 
-var _ embeddedStats = (*embedded.Store)(nil)
+var (
+	_ embeddedStats = (*embedded.Store)(nil)
+	_ postgresStats = (*pgkv.Store)(nil)
+)
 
 // Collector returns a collector for the engine's metrics, or nil if it has none.
 func Collector(st kv.Store) prometheus.Collector {
 	switch e := st.(type) {
 	case embeddedStats:
 		return engineCollector(func() engineMetrics { return embeddedMetrics(e.Stats()) })
-	case *pgkv.Store:
-		return engineCollector(func() engineMetrics { return postgresMetrics(e.Stats()) })
+	case postgresStats:
+		return engineCollector(func() engineMetrics { return postgresMetrics(e) })
 	case fdbStats:
 		return fdbCollector{func() engineMetrics { return fdbMetrics(e.Stats()) }, st}
 	}

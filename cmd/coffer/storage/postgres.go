@@ -50,15 +50,15 @@ func parsePostgres(url string) (Location, error) {
 	return l, nil
 }
 
-func (l Location) openPostgres(ctx context.Context, mustExist bool) (kv.Store, error) {
+func (l Location) openPostgres(ctx context.Context, readOnly bool) (kv.Store, error) {
 	engine, err := pgkv.Open(ctx, pgkv.Options{
-		URL: l.url, Name: l.Prefix, Connections: l.connections, MustExist: mustExist,
+		URL: l.url, Name: l.Prefix, Connections: l.connections, MustExist: readOnly, AllowReplica: readOnly,
 		OnRestore: func(ctx context.Context, engine kv.Store, evidence string) error {
 			return store.MarkRestored(ctx, engine, l.KeyPrefix(), evidence)
 		},
 	})
 	if errors.Is(err, pgkv.ErrNoSchema) {
-		err = schema.ErrNoLedger
+		err = fmt.Errorf("%w: %w", schema.ErrNoLedger, err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open store %s: %w", l, err)
@@ -66,9 +66,16 @@ func (l Location) openPostgres(ctx context.Context, mustExist bool) (kv.Store, e
 	return engine, nil
 }
 
-func postgresMetrics(s pgkv.Stats) engineMetrics {
+func postgresMetrics(engine postgresStats) engineMetrics {
+	var blocked float64
+	if engine.Blocked() != nil {
+		blocked = 1
+	}
+
+	s := engine.Stats()
 	return engineMetrics{
-		kvCommits: float64(s.Commits), kvConflicts: float64(s.Conflicts), kvTooOld: float64(s.TooOld),
+		kvStandbyBlocked: blocked,
+		kvCommits:        float64(s.Commits), kvConflicts: float64(s.Conflicts), kvTooOld: float64(s.TooOld),
 		kvUnknown: float64(s.Unknown), kvInFlight: float64(s.InFlight), kvWatches: float64(s.Watches),
 	}
 }

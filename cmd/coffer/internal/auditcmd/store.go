@@ -51,7 +51,9 @@ a cluster may be in use. On success the last line is "store: ok". Otherwise the 
   PROTOCOL_VERSION  no installed client library supports the cluster's version
   UNREACHABLE       PostgreSQL, or at least half of the coordinators, do not respond
   TLS               a certificate for the cluster is missing or not accepted
-  UNAVAILABLE       the database is not configured, or in recovery
+  UNAVAILABLE       the database is not configured, overloaded, or in recovery
+  NO_STANDBY        PostgreSQL's synchronous standby does not confirm commits
+  RESTORING         a dump is only partly restored into PostgreSQL
   DATABASE_LOCKED   a restore or a switch-over has locked the database
   IN_USE            another process has the embedded store open
   NOT_A_STORE       the directory is not a store, or the database cannot hold one
@@ -62,7 +64,7 @@ a cluster may be in use. On success the last line is "store: ok". Otherwise the 
   DISK_FULL         the disk is full
   DISK              a file cannot be read from the disk
   READ_ONLY         the directory cannot be written, or the server is a standby
-  PERMISSION        this user may not read a file, log in, or use the schema
+  PERMISSION        this user may not read a file, log in, or use the schema or a function
   TIMEOUT           no response within --timeout
 
 Other errors have no code, and are reported as OTHER with --json.

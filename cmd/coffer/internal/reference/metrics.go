@@ -17,6 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/fdbkv"
+	"github.com/coffer-ledger/coffer/ledger/kv/pgkv"
 	"github.com/coffer-ledger/coffer/node"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -40,6 +41,12 @@ type stubFDB struct{ kv.Store }
 
 func (stubFDB) Stats() fdbkv.Stats { return fdbkv.Stats{} }
 
+// stubPostgres does the same for PostgreSQL.
+type stubPostgres struct{ kv.Store }
+
+func (stubPostgres) Stats() pgkv.Stats { return pgkv.Stats{} }
+func (stubPostgres) Blocked() error    { return nil }
+
 func writeMetrics(ctx context.Context, p *page, scratch string) {
 	registry, types, err := runNode(ctx, scratch)
 	if err != nil {
@@ -49,6 +56,7 @@ func writeMetrics(ctx context.Context, p *page, scratch string) {
 	embedded, fdb := declaredMetrics(p, registry), declaredMetrics(p, storage.Collector(stubFDB{}))
 	metrics := maps.Clone(embedded)
 	maps.Copy(metrics, fdb)
+	maps.Copy(metrics, declaredMetrics(p, storage.Collector(stubPostgres{})))
 	p.paragraph("# Metrics")
 	p.paragraph("Each node serves these metrics at `/metrics` in the Prometheus format, along with the standard `go_` and `process_` metrics.\n" +
 		"If the server has a tokens file, scraping requires a token for all tenants with the [role](roles.md) `monitor`, `auditor` or `operator`.\n" +
@@ -61,9 +69,14 @@ func writeMetrics(ctx context.Context, p *page, scratch string) {
 			guessedType = "counter"
 		}
 		text := p.describe(name, metrics[name].help)
-		if _, ok := embedded[name]; !ok {
+		_, onEmbedded := embedded[name]
+		_, onFDB := fdb[name]
+		switch {
+		case !onEmbedded && !onFDB:
+			text += " PostgreSQL only."
+		case !onEmbedded:
 			text += " FoundationDB only."
-		} else if _, ok := fdb[name]; !ok && strings.HasPrefix(name, "coffer_kv_") {
+		case !onFDB && strings.HasPrefix(name, "coffer_kv_"):
 			text += " Embedded engine only."
 		}
 		p.row(code(name), cmp.Or(types[name], guessedType), code(metrics[name].labels...), text)
