@@ -138,3 +138,30 @@ func (p *postgresPair) failOver() {
 	program(p.T, postgresPath, "promote", p.standby.dir)
 	p.primary, p.standby = p.standby, p.primary
 }
+
+// sql runs a statement on the primary as its administrator.
+func (p *postgresPair) sql(statement string) string {
+	p.Helper()
+	return program(p.T, postgresPath, "sql", p.primary.dir, statement)
+}
+
+func (p *postgresPair) trySQL(statement string) (string, error) {
+	out, err := exec.Command(postgresPath, "sql", p.primary.dir, statement).Output()
+	return strings.TrimSpace(string(out)), err
+}
+
+// locationOfRole creates the role coffer, which may only create schemas, and returns the location that logs in with it.
+func (p *postgresPair) locationOfRole(settings ...string) string {
+	p.sql("CREATE ROLE coffer LOGIN; GRANT CREATE ON DATABASE postgres TO coffer")
+	for _, setting := range settings {
+		p.sql("ALTER ROLE coffer SET " + setting)
+	}
+	return strings.Replace(p.location(), "postgres@", "coffer@", 1)
+}
+
+func needPostgres(t *testing.T) {
+	t.Helper()
+	if testengine.Name() != "postgres" {
+		t.Skip("only with .ci/test-postgres")
+	}
+}

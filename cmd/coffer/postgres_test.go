@@ -54,9 +54,7 @@ func TestUnusablePostgresIsExplained(t *testing.T) {
 
 // A standby that missed an acknowledged reserve is promoted, first under running nodes and then without any.
 func TestFailoverToAStaleStandby(t *testing.T) {
-	if testengine.Name() != "postgres" {
-		t.Skip("only with .ci/test-postgres")
-	}
+	needPostgres(t)
 	pair := startPostgresPair(t)
 	w := startThree(t, pair.location(), "auto")
 	w.fund(1)
@@ -95,9 +93,7 @@ func TestFailoverToAStaleStandby(t *testing.T) {
 
 // A commit that times out while it waits for the standby must not become visible, or its retry would be acknowledged.
 func TestNothingIsAcknowledgedWithoutTheStandby(t *testing.T) {
-	if testengine.Name() != "postgres" {
-		t.Skip("only with .ci/test-postgres")
-	}
+	needPostgres(t)
 	pair := startPostgresPair(t)
 	s := serve(t, pair.location())
 	s.cli(t, "budget", "create", "B", "--currency", "BRL", "--buckets", "1")

@@ -106,11 +106,12 @@ func startThree(t *testing.T, place, advertise string, machines ...machine) *thr
 	return w
 }
 
-// run starts or restarts a node.
+// run starts or restarts a node. COFFER_TEST_BINARY_N1 selects another release for the node n1.
 func (w *threeNodes) run(n *process) {
 	w.Helper()
 	listen := cmp.Or(n.machine.ip, "127.0.0.1") + ":0"
-	args := n.machine.command(os.Args[0], "serve", "--listen", listen, "--store", w.place, "--log-format", "json")
+	binary := cmp.Or(os.Getenv("COFFER_TEST_BINARY_"+strings.ToUpper(n.id)), os.Args[0])
+	args := n.machine.command(binary, "serve", "--listen", listen, "--store", w.place, "--log-format", "json")
 	n.cmd, n.url = startChild(w.T, args, n.env)
 	n.gone = false
 	n.client.Store(client.New(n.url, client.WithMaxAttempts(1), client.WithAttemptTimeout(2*time.Second)))
