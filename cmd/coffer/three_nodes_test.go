@@ -208,7 +208,7 @@ func (w *threeNodes) order(i int) {
 			w.Errorf("order %s: %v", id, err)
 			return
 		}
-		if try > i+1000 {
+		if try > i+1000 || w.Context().Err() != nil {
 			w.Errorf("order %s: no node takes it: %v", id, err)
 			return
 		}
