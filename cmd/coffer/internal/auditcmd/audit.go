@@ -9,6 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/ledger/redact"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -86,7 +87,7 @@ func auditStore(c *cli.Context, location, keyFile string) (report *cofferv1.Audi
 	r, err := st.Auditor().Audit(c.Ctx, progress)
 	progress("", 0) // clears the progress line
 	if err != nil {
-		return nil, fmt.Errorf("audit %s: %w", location, err)
+		return nil, fmt.Errorf("audit %s: %w", redact.Store(location), err)
 	}
 	return offlineReport(r), nil
 }
