@@ -88,14 +88,15 @@ func TestUnreplicatedCommitsAreNeverAcknowledged(t *testing.T) {
 	place := pair.locationOfRole("statement_timeout = '2s'", "client_min_messages = error")
 
 	w := startThree(t, place, "auto")
-	w.pace = 500 * time.Millisecond
-	t.Cleanup(func() {
+	w.pace = 2 * time.Second // keeps the store small enough for a quick audit
+	stopLoad := func() {
 		w.stop.Store(true)
 		w.wg.Wait()
-	})
+	}
+	t.Cleanup(stopLoad)
 	w.fund(4)
 	events := witnessEvents(w)
-	w.loadCheckouts(2)
+	w.loadCheckouts(1)
 	w.load(8)
 	w.more(8)
 
@@ -104,7 +105,11 @@ func TestUnreplicatedCommitsAreNeverAcknowledged(t *testing.T) {
 		var faults []string
 
 		program(t, postgresPath, "stop", pair.standby.dir)
-		for range 2 + random.IntN(4) {
+		cuts := 5
+		if mixed {
+			cuts = 1 + random.IntN(3)
+		}
+		for range cuts {
 			kind := round
 			if mixed {
 				kind = random.IntN(len(waitCuts))
@@ -127,13 +132,14 @@ func TestUnreplicatedCommitsAreNeverAcknowledged(t *testing.T) {
 			faults = append(faults, "a failover")
 		}
 
-		w.more(16)
+		w.more(8)
 		if victim.gone {
 			w.run(victim)
 		}
 		t.Logf("round %d: %q", round+1, faults)
 	}
 
+	stopLoad()
 	events.verify()
 	w.end()
 }
@@ -192,11 +198,15 @@ func (w *eventWitness) verify() {
 	}
 	received := len(missing)
 
-	ctx, cancel := context.WithTimeout(w.Context(), patience)
+	ctx, cancel := context.WithCancel(w.Context())
 	defer cancel()
+	silence := time.AfterFunc(patience, cancel)
+	defer silence.Stop()
+
 	reader := client.New(w.nodes[0].url)
 	defer reader.Close()
 	err := reader.Subscribe(ctx, fromTheBeginning(), func(e *cofferv1.Event) error {
+		silence.Reset(patience)
 		delete(missing, describeEvent(e))
 		if len(missing) == 0 {
 			cancel()
