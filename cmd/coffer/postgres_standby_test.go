@@ -80,6 +80,9 @@ func TestNoResultRestsOnAnUnreplicatedRow(t *testing.T) {
 	pair := startPostgresPair(t)
 	place := pair.locationOfRole("statement_timeout = '1s'", "client_min_messages = error")
 	writer, reader := openPostgres(t, place), openPostgres(t, place)
+	if err := errors.Join(rewriteRow(t, reader, "b"), rewriteRow(t, reader, "y")); err != nil {
+		t.Fatal(err)
+	}
 	program(t, postgresPath, "stop", pair.standby.dir)
 
 	if err := rewriteRow(t, writer, "lost"); !errors.Is(err, kv.ErrCommitUnknown) {
@@ -90,6 +93,15 @@ func TestNoResultRestsOnAnUnreplicatedRow(t *testing.T) {
 	}
 	if err := commitError(t.Context(), readRow(t, reader, "lost")); !errors.Is(err, pgkv.ErrNoStandby) {
 		t.Errorf("a read of the row: %v", err)
+	}
+
+	for _, page := range []kv.RangeOptions{{Limit: 1}, {Limit: 2}, {Limit: 1, Reverse: true}, {Limit: 2, Reverse: true}} {
+		tx := readRow(t, reader, "other")
+		tx.Range(kv.Range{Begin: []byte("a"), End: []byte("z")}, page).Wait()
+		reachesTheRow := page.Limit == 2
+		if err := commitError(t.Context(), tx); (err != nil) != reachesTheRow {
+			t.Errorf("the page %+v: %v", page, err)
+		}
 	}
 
 	err := kv.Read(t.Context(), reader, kv.Options{Timeout: patience, Retries: 1}, func(r kv.Reader) error {

@@ -37,7 +37,7 @@ func (t *tx) queueComparison(b *pgconn.Batch) bool {
 		reads.add(kv.KeyRange(c.key))
 	}
 	for _, p := range t.pendingPages {
-		reads.add(kv.Range{Begin: []byte(p.begin), End: []byte(p.end)})
+		reads.add(p.covered())
 	}
 	queue(b, t.s.qualify(unrelatedCommits), bigint(t.base), reads.encode())
 	return true
@@ -46,6 +46,9 @@ func (t *tx) queueComparison(b *pgconn.Batch) bool {
 // ConfirmReads implements the contract of kv.ConfirmReads.
 func (t *tx) ConfirmReads(ctx context.Context) error {
 	if !t.doubtful || t.s.replicated(t.version) {
+		return nil
+	}
+	if t.coveredKeysAreUnchanged(ctx) {
 		return nil
 	}
 	t.Cancel() // frees the connection
@@ -65,6 +68,29 @@ func (t *tx) ConfirmReads(ctx context.Context) error {
 		return serverChanged("read")
 	}
 	return nil
+}
+
+// coveredKeysAreUnchanged repeats the comparison if a limit has ended a page early. Otherwise, a reader that is far behind
+// the end of a growing range would wait for a commit with each page.
+func (t *tx) coveredKeysAreUnchanged(ctx context.Context) bool {
+	var reads spans
+	narrowed := false
+	for _, p := range t.pages {
+		reads.add(p.covered())
+		narrowed = narrowed || p.full()
+	}
+	if !narrowed || t.conn == nil {
+		return false
+	}
+	for _, c := range t.cells {
+		reads.add(kv.KeyRange(c.key))
+	}
+
+	var b pgconn.Batch
+	queue(&b, t.s.qualify(unrelatedCommits), bigint(t.base), reads.encode())
+	t.s.trips.Add(1)
+	rows, err := t.conn.send(ctx, &b)
+	return err == nil && parseBigint(rows[0][0]) == t.version-t.base
 }
 
 // commitNothing waits until the standby has every earlier commit. Like any commit it takes the lock, so that a stopped

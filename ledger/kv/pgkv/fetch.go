@@ -1,6 +1,9 @@
 package pgkv
 
 import (
+	"bytes"
+	"slices"
+
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -24,6 +27,24 @@ type page struct {
 	pageID
 	rows    []kv.KeyValue
 	fetched bool
+}
+
+func (p *page) full() bool { return int64(len(p.rows)) >= max(p.limit, -p.limit) }
+
+// covered returns the keys on which the page's rows depend. Before the page is fetched, that is its whole range.
+func (p *page) covered() kv.Range {
+	r := kv.Range{Begin: []byte(p.begin), End: []byte(p.end)}
+	if !p.full() {
+		return r
+	}
+
+	byKey := func(a, b kv.KeyValue) int { return bytes.Compare(a.Key, b.Key) }
+	if p.limit < 0 {
+		r.Begin = slices.MinFunc(p.rows, byKey).Key
+	} else {
+		r.End = kv.After(slices.MaxFunc(p.rows, byKey).Key)
+	}
+	return r
 }
 
 // cell returns the cell of key, which is fetched in the next round trip if it is new.
