@@ -110,8 +110,9 @@ func (w shopOfAna) expectAll(what string, got []string, want ...string) {
 // too, because only then does the audit recount the limits.
 func TestErasureLeavesNoMarker(t *testing.T) {
 	t.Parallel()
-	for _, archived := range []bool{false, true} {
-		t.Run(fmt.Sprint("archived=", archived), func(t *testing.T) {
+	for _, variant := range []string{"stored", "archived", "archived and indexed", "archived, no index", "stored, index rebuilt"} {
+		archived := strings.HasPrefix(variant, "archived")
+		t.Run(variant, func(t *testing.T) {
 			t.Parallel()
 			w := newShopOfAna(t)
 			if archived {
@@ -122,6 +123,13 @@ func TestErasureLeavesNoMarker(t *testing.T) {
 			w.plantOrders()
 			w.plantTheRest()
 			w.expectAll("the search", w.placesWith(marker), strings.Fields("C F G J O Q R Z c g i k l m o v x exports")...)
+			if strings.Contains(variant, ",") {
+				w.must(nil, w.store.Lists.Drop(t.Context()))
+			}
+			if strings.HasSuffix(variant, "indexed") || strings.HasSuffix(variant, "rebuilt") {
+				w.followIndex()
+				w.must(nil, w.store.Archiver().IndexFiles(t.Context()))
+			}
 			before := w.books()
 			records, text := w.exportOfAna()
 			w.expectAll("the export", records, "order old", "order paid", "order refused", "order cart", "order job",

@@ -100,6 +100,7 @@ func TestIdleArchiveIsFlat(t *testing.T) {
 	idle := func(wallets int) (reads []int64) {
 		m := newMall(t, storetest.New(t), 2)
 		m.openWallets(0, wallets)
+		m.checkOut(0, wallets)
 		for _, age := range []time.Duration{time.Hour, pastRetention} {
 			m.archiveAfter(age)
 			reads = append(reads, m.reads(func() {

@@ -109,6 +109,10 @@ func (b *batch) run(c *ledger.Command, out *Applied) (err error) {
 func (b *batch) flush() (writes attemptWrites) {
 	writes.rows = b.rows.Flush(!b.books.HasEntries())
 	b.usage.Flush()
+	if b.format >= schema.Format5 {
+		b.rows.FlushHints()
+		b.usage.FlushHints()
+	}
 	b.codes.Flush()
 	writes.blocks = b.books.Flush(b.incarnation, b.format)
 	b.s.keys.PutMilestones(b.tx, b.incarnation, len(writes.blocks), b.now, b.rows.Milestones())

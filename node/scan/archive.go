@@ -187,7 +187,7 @@ func (a *Archive) pass(ctx context.Context) (more bool, err error) {
 	if ctx.Err() != nil || isFenced(retryErr) {
 		return false, retryErr
 	}
-	return false, errors.Join(retryErr, a.startFiles(ctx, stuck))
+	return false, errors.Join(retryErr, a.startFiles(ctx, stuck), a.archiver.IndexFiles(ctx))
 }
 
 // finishNewest finishes the file in progress. If the file fails and is parked, finishNewest returns nil;
@@ -237,9 +237,6 @@ func (a *Archive) startFiles(ctx context.Context, stuckBudgets map[ledger.Budget
 	if stable, err := a.clockStable(ctx); err != nil || !stable {
 		return err
 	}
-	if err := a.sweep(ctx); err != nil {
-		return err
-	}
 	if err := a.archiver.QueueWallets(ctx); err != nil {
 		return err
 	}
@@ -251,14 +248,19 @@ func (a *Archive) startFiles(ctx context.Context, stuckBudgets map[ledger.Budget
 		a.minRetention = min(a.minRetention, cmp.Or(head.Retention, a.cfg.Retention))
 	}
 
-	// The outbox is trimmed once per pass, and only if some budget has old data.
-	trim := sync.OnceValue(func() error { return a.archiver.Trim(ctx, a.cutoffFor(a.minRetention), a.indexers) })
+	// This runs once per pass, and only if some budget has old data.
+	prepare := sync.OnceValue(func() error {
+		if err := a.sweep(ctx); err != nil {
+			return err
+		}
+		return a.archiver.Trim(ctx, a.cutoffFor(a.minRetention), a.indexers)
+	})
 	filter := func(b *ledger.Budget) bool {
 		a.minRetention = min(a.minRetention, a.retention(b))
 		return a.hasOldData(b) && !stuckBudgets[b.ID]
 	}
 	err = a.walker.pass(ctx, filter, func(ctx context.Context, v *views.Budget) (int, error) {
-		if err := trim(); err != nil {
+		if err := prepare(); err != nil {
 			return 0, err
 		}
 		files, err := a.archiveBudget(ctx, &v.Budget)
@@ -269,7 +271,7 @@ func (a *Archive) startFiles(ctx context.Context, stuckBudgets map[ledger.Budget
 	}
 
 	return errors.Join(err, db.Overlap(ctx, len(due), 1, func(i int) error {
-		if err := trim(); err != nil || stuckBudgets[ledger.BudgetID{Tenant: due[i].ID.Tenant}] {
+		if err := prepare(); err != nil || stuckBudgets[ledger.BudgetID{Tenant: due[i].ID.Tenant}] {
 			return err
 		}
 		return a.archiveWallets(ctx, due[i])
@@ -296,7 +298,7 @@ const sweepsPerPass = 64
 func (a *Archive) sweep(ctx context.Context) error {
 	start, scanned := time.Now(), 0
 	for range sweepsPerPass {
-		next, n, err := a.archiver.Sweep(ctx, a.sweepCursor, a.cutoff)
+		next, n, err := a.archiver.SweepBefore(ctx, a.sweepCursor, a.cutoffFor(a.minRetention), a.cutoff)
 		if err != nil {
 			return err
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/hints"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -215,6 +216,12 @@ func (a *Archiver) Cut(ctx context.Context, f *schema.ArchiveFile) error {
 // rewindsUpTo returns the range of the marks of clock steps that end once a bucket is archived through entry seq.
 func (a *Archiver) rewindsUpTo(id ledger.BucketID, seq uint64) kv.Range {
 	return kv.Range{Begin: a.keys.Rewind(id, 0), End: kv.After(a.keys.Rewind(id, seq+1))}
+}
+
+// IndexFiles adds the next finished files to the order index.
+func (a *Archiver) IndexFiles(ctx context.Context) error {
+	const filesPerCall = 256
+	return hints.IndexFiles(ctx, a.db, a.Archive(), filesPerCall)
 }
 
 // Quiet reports whether the store is a restored copy in standby, which must not write archive files.

@@ -3,10 +3,12 @@ package archiver
 import (
 	"bytes"
 	"context"
+	"errors"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/hints"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
@@ -39,7 +41,65 @@ func (a *Archiver) Sweep(ctx context.Context, from []byte, cutoffOf func(*ledger
 	if err != nil || len(markerKeys) == 0 {
 		return next, scanned, err
 	}
-	return next, scanned, a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+	return next, scanned, a.markRejections(ctx, markerKeys)
+}
+
+// SweepBefore is like Sweep, but reads only the orders that were rejected before about the given time, if the order
+// index can list them.
+func (a *Archiver) SweepBefore(
+	ctx context.Context, from []byte, before time.Time, cutoffOf func(*ledger.Budget) time.Time,
+) (next []byte, scanned int, err error) {
+	if bytes.HasPrefix(from, a.keys.Table(schema.TableReservation)) { // the cursor is from Sweep
+		return a.Sweep(ctx, from, cutoffOf)
+	}
+	rejected, next, err := a.rejectedBefore(ctx, from, before)
+	if errors.Is(err, hints.ErrUnusable) {
+		return a.Sweep(ctx, nil, cutoffOf)
+	}
+	if err != nil {
+		return nil, 0, err
+	}
+
+	return next, len(rejected), hints.Fetch(ctx, a.db, rejected, func(rows []kv.KeyValue) error {
+		var markerKeys []schema.Key
+		err := a.db.Read(ctx, func(r kv.Reader) (err error) {
+			markerKeys, err = a.oldRejections(r, rows, cutoffOf)
+			return err
+		})
+		if err != nil || len(markerKeys) == 0 {
+			return err
+		}
+		return a.markRejections(ctx, markerKeys)
+	})
+}
+
+// rejectedBefore reads a page of the hints of rejected orders.
+func (a *Archiver) rejectedBefore(ctx context.Context, from []byte, before time.Time) (rejected hints.Set, next []byte, err error) {
+	rng := kv.Range{Begin: a.keys.Hints(0), End: a.keys.Hints(schema.RejectionTerm(before) + 1)}
+	if from != nil && bytes.Compare(from, rng.End) < 0 {
+		rng.Begin = from
+	}
+
+	err = hints.Read(ctx, a.db, func(r kv.Reader) error {
+		rejected, next = hints.Set{}, nil
+		rows, more, err := r.Range(rng, kv.RangeOptions{Limit: sweepRows}).Wait()
+		for _, row := range rows {
+			key, err := a.keys.ReadHint(row.Key)
+			if err != nil {
+				return err
+			}
+			rejected[string(a.keys.Relative(key))] = true
+		}
+		if more {
+			next = kv.After(bytes.Clone(rows[len(rows)-1].Key))
+		}
+		return err
+	})
+	return rejected, next, err
+}
+
+func (a *Archiver) markRejections(ctx context.Context, markerKeys []schema.Key) error {
+	return a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		markerReads := make([]kv.Value, len(markerKeys))
 		for i, k := range markerKeys {
 			markerReads[i] = tx.Get(k)

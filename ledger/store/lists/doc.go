@@ -16,4 +16,6 @@
 // because the opening entry and the block's outbox pointer together describe the attempt. Follow must still read the
 // reservation in three cases: a clock step gave the block a later time than the attempt, the attributes in the block
 // exceed schema.MaxPointerBytes, or the block has attributes and the store has format 2.
+//
+// Package internal/hints adds what exports and erasures need beyond that: rejected and archived orders.
 package lists

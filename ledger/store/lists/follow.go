@@ -80,6 +80,13 @@ func (x *Lists) Follow(ctx context.Context) (entries int, more bool, err error) 
 		}
 		more = more || hasMore
 	}
+	if b.hints {
+		hasMore, err := x.backfillHints(ctx)
+		if err != nil {
+			return entries, false, err
+		}
+		more = more || hasMore
+	}
 	if b.codes {
 		hasMore, err := x.backfillCodes(ctx)
 		if err != nil {
@@ -115,6 +122,8 @@ func (x *Lists) DropTotals(ctx context.Context) error {
 type backlog struct {
 	// missing is set if there is no index. backfill is set if blocks that predate the index remain.
 	missing, backfill bool
+	// hints is set if rows remain that lack their hints.
+	hints bool
 	// codes is set if codes remain to be backfilled, and no node of an earlier release can add to them.
 	codes bool
 	// budgets is the same for the indexes of budgets.
@@ -128,6 +137,7 @@ type backlog struct {
 func (x *Lists) backlog(ctx context.Context) (b backlog, err error) {
 	err = x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		b = backlog{}
+		hintsRead := tx.Snapshot().Get(x.keys.HintBackfill())
 		backfillRead := tx.Snapshot().Get(x.keys.IndexBackfill())
 		codesRead := tx.Snapshot().Get(x.keys.CodeBackfill())
 		catalogRead := tx.Snapshot().Get(x.keys.CatalogBackfill())
@@ -147,6 +157,9 @@ func (x *Lists) backlog(ctx context.Context) (b backlog, err error) {
 			}
 		}
 		if _, b.backfill, err = backfillRead.Wait(); err != nil {
+			return err
+		}
+		if b.hints, err = x.lacksHints(hintsRead); err != nil {
 			return err
 		}
 		cursor, started, err := codesRead.Wait()
@@ -239,12 +252,16 @@ func (x *Lists) followPartitions(ctx context.Context, cursors []event.Position) 
 func (x *Lists) advance(ctx context.Context, from event.Position, page *outbox.BlockPage) (entries int, err error) {
 	cursorKey := x.keys.IndexCursor(from.Partition)
 	err = x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		strip := x.stripPointers(tx, page)
 		stored, err := x.keys.AwaitPosition(tx.Get(cursorKey), from.Partition)
 		if err != nil {
 			return err
 		}
 		if stored != from {
 			return errCursorMoved
+		}
+		if err := strip(); err != nil {
+			return err
 		}
 		tx.Set(cursorKey, schema.EncodePosition(page.Next))
 		// Snapshot reads suffice, because a concurrent change produces a later event.

@@ -122,6 +122,7 @@ func (x *Lists) putState(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, isNew
 	budget := a.Leg.Bucket.Budget
 	tx.Set(x.keys.InState(budget, a.State).Attempt(key, a), nil)
 	if isNew {
+		x.hintAttempt(tx, key, a)
 		for _, at := range a.Attributes {
 			tx.Set(x.keys.With(key.Tenant, at).Attempt(key, a), nil)
 		}
@@ -165,6 +166,8 @@ func (x *Lists) putIDs(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, en *led
 // Remove removes an archived order from the index. ids are additional correlation IDs that the reservation does not
 // store.
 func (x *Lists) Remove(tx kv.Tx, res *ledger.Reservation, ids []string) {
+	x.keys.Rehint(tx, x.keys.Reservation(res.Key), schema.ReservationTerms(res), nil)
+
 	ids = slices.Clone(ids)
 	for i := range res.Attempts {
 		a := &res.Attempts[i]

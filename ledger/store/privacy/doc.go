@@ -1,8 +1,10 @@
 // Package privacy exports and erases the personal data of one subject, and drops the attributes of old orders.
 //
 // All three walk a list of stages (stages.go). A stage scans a table and describes a change to each row that matches:
-// an export reports the row, and the others apply the change. So an export shows what an erasure would remove. Tables
-// are scanned whole, because the order index lags, and lacks rejected and archived orders.
+// an export reports the row, and the others apply the change. So an export shows what an erasure would remove.
+//
+// In the tables that grow with orders and wallets, a stage reads only the rows that package hints finds (find.go). It
+// scans the table whenever that package cannot answer.
 //
 // # Values
 //

@@ -83,6 +83,7 @@ func (r *run) deletePastUse(row kv.KeyValue) (*change, error) {
 	}
 	return &change{write: func(tx kv.Tx) {
 		tx.Clear(row.Key)
+		r.keys.Rehint(tx, row.Key, r.keys.CounterTerms(counter), nil)
 		tx.Add(counter, schema.Plus(-past.Count()))
 	}}, nil
 }
@@ -97,7 +98,10 @@ func (r *run) deleteCounter(row kv.KeyValue) (*change, error) {
 	c, used := &change{Record: *record}, schema.DecodeCount(row.Value)
 	c.Text += fmt.Sprint(": ", used)
 	if used == 0 || r.hasArchive {
-		c.write = func(tx kv.Tx) { tx.Clear(row.Key) }
+		c.write = func(tx kv.Tx) {
+			tx.Clear(row.Key)
+			r.keys.Rehint(tx, row.Key, r.keys.CounterTerms(row.Key), nil)
+		}
 	}
 	return c, nil
 }

@@ -21,6 +21,7 @@ func (r *run) anonymizeOrder(row kv.KeyValue) (*change, error) {
 		return nil, err
 	}
 	selected, busy := r.survey(res)
+	terms := schema.ReservationTerms(res)
 	before, changed := slices.Clone(res.Attempts), false
 	for i := range res.Attempts {
 		switch a := &res.Attempts[i]; {
@@ -40,12 +41,17 @@ func (r *run) anonymizeOrder(row kv.KeyValue) (*change, error) {
 	}
 	c.write = func(tx kv.Tx) {
 		tx.Set(row.Key, schema.AppendReservation(nil, res))
+		r.keys.Rehint(tx, row.Key, without(terms, schema.ReservationTerms(res)), nil)
 		for i := range before {
 			r.reindex(tx, res.Key, &before[i], &res.Attempts[i])
 			r.leaveUsage(tx, &before[i], &res.Attempts[i])
 		}
 	}
 	return c, nil
+}
+
+func without(all, some []schema.Term) []schema.Term {
+	return slices.DeleteFunc(slices.Clone(all), func(t schema.Term) bool { return slices.Contains(some, t) })
 }
 
 // reindex deletes the index rows of the attributes that an attempt has lost, and lists it under its erasure.
@@ -67,7 +73,11 @@ func (r *run) leaveUsage(tx kv.Tx, old, next *ledger.Attempt) {
 	for _, u := range old.Uses {
 		if used := old.Usage(&u); used != 0 && !slices.Contains(next.Uses, u) {
 			past := schema.PastUse{Stated: used, Window: u.Window, Subject: u.Subject(old.Attributes)}
-			tx.Set(r.keys.PastUse(r.task.Tenant, &u, rand.Text()), schema.EncodePastUse(past))
+			key := r.keys.PastUse(r.task.Tenant, &u, rand.Text())
+			tx.Set(key, schema.EncodePastUse(past))
+			if r.writesHints() {
+				r.keys.Rehint(tx, key, nil, r.keys.CounterTerms(r.keys.Count(r.task.Tenant, &u, past.Subject)))
+			}
 		}
 	}
 }

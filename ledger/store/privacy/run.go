@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/hints"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -32,6 +33,12 @@ type run struct {
 	exported map[Record]bool
 	// cutoff is set for a sweep, which selects by age and has no subject.
 	cutoff time.Time
+	// Earlier sweeps have dealt with the orders before swept, and this one deals with those before reached.
+	swept, reached time.Time
+	// counters holds the counters that the surveyed orders lead to; see keepCounters.
+	counters hints.Set
+	// compared marks the archive files that findShared has read whole.
+	compared map[uint64]bool
 
 	// rowsLeft is the number of rows that the current step may still read.
 	rowsLeft int
@@ -48,6 +55,8 @@ type stage struct {
 	// visit returns the change for a row in one of the ascending ranges, or nil. An error means that the row is corrupt.
 	ranges func(k *schema.Keys, tenant string) []kv.Range
 	visit  func(*run, kv.KeyValue) (*change, error)
+	// find, if set, narrows the ranges down. If it fails with hints.ErrUnusable, they are read whole.
+	find finder
 }
 
 // change is what a run would do to a row.
@@ -99,7 +108,7 @@ func (r *run) runStage(ctx context.Context, s stage) error {
 			return err
 		}
 	}
-	return r.scan(ctx, s.ranges(r.keys, r.task.Tenant), func(rows []kv.KeyValue) error {
+	return r.read(ctx, s, func(rows []kv.KeyValue) error {
 		var keys [][]byte
 		for _, row := range rows {
 			c := r.visit(s, row)
@@ -112,6 +121,9 @@ func (r *run) runStage(ctx context.Context, s stage) error {
 			if r.export == nil && c.write != nil {
 				keys = append(keys, row.Key)
 			}
+		}
+		if err := r.keepCounters(ctx); err != nil {
+			return err
 		}
 		for chunk := range slices.Chunk(keys, db.BatchSize(ctx, changesPerTx)) {
 			if err := r.apply(ctx, s, chunk); err != nil {

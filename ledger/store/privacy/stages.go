@@ -9,47 +9,52 @@ import (
 
 // Stages that both erasures and sweeps have.
 var (
-	ordersStage   = stage{name: "orders", ranges: slotted(schema.TableReservation), visit: (*run).anonymizeOrder}
+	ordersStage   = stage{name: "orders", ranges: slotted(schema.TableReservation), visit: (*run).anonymizeOrder, find: (*run).findOrders}
 	archiveStage  = stage{name: "archive", begin: (*run).anonymizeArchive}
-	cartsStage    = stage{name: "carts", ranges: slotted(schema.TableOrder), visit: (*run).anonymizeCart}
-	pastUseStage  = stage{"past usage", (*run).loadLimits, ofTenant(schema.TablePastUse), (*run).deletePastUse}
-	countersStage = stage{"counters", (*run).loadLimits, slotted(schema.TableCount), (*run).deleteCounter}
+	cartsStage    = stage{name: "carts", ranges: slotted(schema.TableOrder), visit: (*run).anonymizeCart, find: (*run).findTexts}
+	pastUseStage  = stage{"past usage", (*run).loadLimits, ofTenant(schema.TablePastUse), (*run).deletePastUse, (*run).findPastUse}
+	countersStage = stage{"counters", (*run).loadLimits, slotted(schema.TableCount), (*run).deleteCounter, (*run).findCounters}
 	callsStage    = stage{name: "calls", ranges: (*schema.Keys).TenantCalls, visit: (*run).deleteCall}
 )
 
-var sweepStages = []stage{ordersStage, cartsStage, pastUseStage, countersStage, callsStage, archiveStage}
+var sweepStages = []stage{
+	{name: "earlier sweeps", begin: (*run).loadSweep},
+	ordersStage, cartsStage, pastUseStage, countersStage, callsStage, archiveStage,
+	{name: "progress", begin: (*run).saveSweep},
+}
 
 // erasureStages lists the stages of an erasure or export. Their names are stored.
 var erasureStages = []stage{
 	// These change nothing. The first is cheap, and is all that a waiting erasure usually repeats.
 	{name: "open business", begin: (*run).findOpenBusiness},
-	{name: "survey of orders", ranges: slotted(schema.TableReservation), visit: (*run).surveyRow},
+	{name: "survey of orders", ranges: slotted(schema.TableReservation), visit: (*run).surveyRow, find: (*run).findOrders},
 	{name: "survey of the archive", begin: (*run).surveyArchive},
 	{name: "wallets", begin: (*run).checkWallets},
 
 	// The order index copies attributes from outbox pointers, so it must be past them before its rows are deleted.
-	{name: "events", ranges: allEvents, visit: (*run).anonymizePointer},
+	{name: "events", ranges: allEvents, visit: (*run).anonymizePointer, find: (*run).findPointers},
 	{name: "order index", begin: (*run).catchUpIndex},
 	ordersStage,
 	archiveStage,
+	{name: "shared values", begin: (*run).findShared},
 
 	// From here on, it is known which values other orders share.
 	cartsStage,
 	pastUseStage,
 	countersStage,
-	tableStage("codes", schema.Codes, (*run).anonymizeCode),
+	tableStage("codes", schema.Codes, (*run).anonymizeCode, (*run).findCodes),
 	{name: "limits", ranges: ofTenant(schema.TableLimit), visit: (*run).deleteExceptions},
 	{name: "shared limits", ranges: (*schema.Keys).TenantLimitSettings, visit: (*run).withdrawExceptions},
 	{name: "guesses", begin: (*run).deleteGuesses},
 	callsStage,
 	{name: "parked events", ranges: (*schema.Keys).TenantParked, visit: (*run).anonymizeParked},
-	tableStage("facts", schema.Facts, (*run).anonymizeFact),
-	tableStage("payments", schema.Payments, (*run).anonymizePayment),
-	tableStage("activity", schema.Activities, (*run).anonymizeActivity),
-	tableStage("approvals", schema.Approvals, (*run).anonymizeApproval),
-	tableStage("sagas", schema.Sagas, (*run).anonymizeSaga),
-	tableStage("tasks", schema.Jobs, (*run).anonymizeTask),
-	tableStage("cases", schema.Cases, (*run).anonymizeCase),
+	tableStage("facts", schema.Facts, (*run).anonymizeFact, (*run).findTexts),
+	tableStage("payments", schema.Payments, (*run).anonymizePayment, (*run).findTexts),
+	tableStage("activity", schema.Activities, (*run).anonymizeActivity, (*run).findTexts),
+	tableStage("approvals", schema.Approvals, (*run).anonymizeApproval, nil),
+	tableStage("sagas", schema.Sagas, (*run).anonymizeSaga, nil),
+	tableStage("tasks", schema.Jobs, (*run).anonymizeTask, nil),
+	tableStage("cases", schema.Cases, (*run).anonymizeCase, nil),
 }
 
 // slotted selects a tenant's rows of a table whose keys begin with a one-byte hash.
@@ -81,7 +86,7 @@ type finding struct {
 }
 
 // tableStage returns the stage for a declared table. edit anonymizes a row in place.
-func tableStage[R any](name string, t *schema.Table[R], edit func(*run, *R) finding) stage {
+func tableStage[R any](name string, t *schema.Table[R], edit func(*run, *R) finding, find finder) stage {
 	ranges := func(k *schema.Keys, tenant string) []kv.Range { return []kv.Range{t.Prefix(k, tenant).All()} }
 	visit := func(r *run, row kv.KeyValue) (*change, error) {
 		next, err := t.Decode(r.keys, row)
@@ -102,5 +107,5 @@ func tableStage[R any](name string, t *schema.Table[R], edit func(*run, *R) find
 		c.write = func(tx kv.Tx) { t.Put(r.keys, tx, old, next) }
 		return c, err
 	}
-	return stage{name: name, ranges: ranges, visit: visit}
+	return stage{name: name, ranges: ranges, visit: visit, find: find}
 }

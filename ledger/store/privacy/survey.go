@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/money"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -53,23 +54,14 @@ func (r *run) findOpenBusiness(ctx context.Context) error {
 // customer holds, and those that paid for an order.
 func (r *run) checkWallets(ctx context.Context) error {
 	for v := range r.own(false) {
-		if v.Name != ledger.CustomerAttribute {
-			continue
-		}
-		r.learnWallet(v.Value)
-		held := schema.CodesByHolder.Prefix(r.keys, r.task.Tenant, v.Value).All()
-		err := r.db.Scan(ctx, held, func(entries []kv.KeyValue) error {
-			for _, entry := range entries {
-				if c, err := schema.CodesByHolder.Parse(r.keys, entry.Key); err == nil {
-					r.learnWallet(c.Budget.String())
-				}
-			}
-			return nil
-		})
-		if err != nil {
-			return err
+		if v.Name == ledger.CustomerAttribute {
+			r.learnWallet(v.Value)
 		}
 	}
+	if err := r.eachHeldCode(ctx, func(c *coupon.Code) { r.learnWallet(c.Budget.String()) }); err != nil {
+		return err
+	}
+
 	wallets, err := db.ReadEach(ctx, r.db, r.task.Wallets, walletsPerTx, r.readWallet)
 	for _, w := range wallets {
 		if w == nil || err != nil {
@@ -125,7 +117,14 @@ func (r *run) survey(res *ledger.Reservation) (selected []*ledger.Attempt, busy 
 		selected = append(selected, a)
 		busy = busy || a.State == ledger.StateReserved || res.Fence != 0
 	}
+
+	if named || len(selected) > 0 {
+		r.learnCounters(res)
+	}
 	if busy {
+		for _, a := range selected {
+			r.sweepAgainFrom(a.Created)
+		}
 		r.wait("order %s has an open hold", res.Key.Order)
 	}
 	return selected, busy

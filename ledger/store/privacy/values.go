@@ -59,14 +59,9 @@ func (r *run) markShared(attributes []ledger.Attribute) {
 	for _, a := range attributes {
 		for i := range r.task.Values {
 			v := &r.task.Values[i]
-			v.Shared = v.Shared || v.Name == a.Name && fold(v.Value) == fold(a.Value)
+			v.Shared = v.Shared || v.Name == a.Name && schema.Folded(v.Value) == schema.Folded(a.Value)
 		}
 	}
-}
-
-// fold returns a value as a limit that ignores case stores it.
-func fold(value string) string {
-	return (&ledger.Use{Of: 1, Fold: true}).Subject([]ledger.Attribute{{Value: value}})
 }
 
 // own returns the values that identify only the subject, and optionally their folded forms.
@@ -79,7 +74,7 @@ func (r *run) own(folded bool) iter.Seq[ledger.Attribute] {
 			if !folded || v.Shared {
 				continue
 			}
-			if f := fold(v.Value); f != v.Value && f != "" && !yield(ledger.Attribute{Name: v.Name, Value: f}) {
+			if f := schema.Folded(v.Value); f != v.Value && f != "" && !yield(ledger.Attribute{Name: v.Name, Value: f}) {
 				return
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/hints"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
@@ -41,7 +42,8 @@ type Order struct {
 }
 
 // Orders calls visit once for each attempt that was created in the period, including rejected ones, in no particular
-// order. It reads all of the tenant's orders in the store, and the archive files that may overlap the period.
+// order. For one budget it reads the orders that the index lists. Otherwise it reads all of the tenant's orders in the
+// store, and the archive files that may overlap the period.
 //
 // Archiving an order leaves a stub in the store with the number of the archive file. Other copies of the order may
 // exist, in another file or in the store, so only the copy that the stub points to is visited. Orders first reads the
@@ -57,27 +59,19 @@ func (o *orderReader) read(ctx context.Context) error {
 		return err
 	}
 	o.budgets, o.unfinished = map[ledger.BudgetID]*budgetAtCutoff{}, map[uint64]bool{}
-	err := s.views.ArchiveFiles(ctx, func(f *schema.ArchiveFile) error {
-		o.lastFile = f.Number
-		switch {
-		case !o.mayBeIn(f):
-		case f.Step != schema.ArchiveDone:
-			o.unfinished[f.Number] = true
-		default:
-			return o.readFile(ctx, f.Number, nil, nil)
-		}
-		return nil
-	})
+
+	stored, files, err := o.lookUp(ctx)
 	if err != nil {
 		return err
 	}
-	return o.readStore(ctx)
-}
+	if err := o.readArchive(ctx, files, stored); err != nil {
+		return err
+	}
 
-// mayBeIn reports whether a file may have orders that the query selects.
-func (o *orderReader) mayBeIn(f *schema.ArchiveFile) bool {
-	sharedInTenant := f.Shared != nil && f.Budget.Tenant == o.q.Tenant
-	return (sharedInTenant || o.q.matchesID(f.Budget)) && f.Until.After(o.q.From)
+	if stored == nil {
+		return o.readStore(ctx)
+	}
+	return hints.Fetch(ctx, s.db, stored, func(rows []kv.KeyValue) error { return o.readStored(ctx, hints.Existing(rows)) })
 }
 
 // readStore reads the tenant's stored orders. It joins the pages of short ranges, since each batch takes round trips.

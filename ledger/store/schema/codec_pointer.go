@@ -77,6 +77,12 @@ func IsPlainPointer(v []byte) bool {
 	return version == pointerPlain
 }
 
+// HasAttributes reports whether v was written by EncodeAttributePointer.
+func HasAttributes(v []byte) bool {
+	_, version := newVersionedDec(v, pointerAttributes)
+	return version == pointerAttributes
+}
+
 // DecodePointer returns the block that an outbox pointer refers to. It skips any attributes. For a row of
 // milestones, first is 0 and the bucket has only its tenant.
 func DecodePointer(v []byte) (b ledger.BucketID, first uint64, err error) {

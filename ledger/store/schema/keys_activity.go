@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"strings"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -19,6 +20,7 @@ var Activities = &Table[report.Activity]{
 		func(a *report.Activity) *string { return &a.ID }),
 	Identify: func(a *report.Activity) (string, string) { return a.Tenant, a.ID },
 	Encode:   EncodeActivity,
+	hasText:  func(a *report.Activity) bool { return strings.Contains(a.Subject, `"reason"`) },
 	decode: func(_ *Keys, a *report.Activity, row kv.KeyValue) (*report.Activity, error) {
 		return DecodeActivity(*a, row.Value)
 	},

@@ -14,6 +14,7 @@ var Facts = &Table[fact.Row]{
 	Name: "fact", Layout: layout[fact.Row](TableFact, factTenant, factRows, factSlot, factOrder, factSource, factEvent),
 	Identify: func(f *fact.Row) (string, string) { return f.Tenant, f.ID.String() },
 	Encode:   EncodeFact,
+	hasText:  func(f *fact.Row) bool { return f.Reason != "" || f.Resolution != "" },
 	decode: func(_ *Keys, f *fact.Row, row kv.KeyValue) (*fact.Row, error) {
 		return pointerTo(DecodeFact(f.Order, f.ID, row.Value))
 	},

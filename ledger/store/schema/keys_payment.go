@@ -1,6 +1,8 @@
 package schema
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -34,6 +36,12 @@ var Payments = &Table[payment.Payment]{
 	Name: "payment", Layout: layout[payment.Payment](TablePayment, paymentTenant, PaymentRows, paymentSlot, paymentOrder, paymentID),
 	Identify: func(p *payment.Payment) (string, string) { return p.Tenant, p.ID },
 	Encode:   EncodePayment,
+	hasText: func(p *payment.Payment) bool {
+		return slices.ContainsFunc(p.Reports, func(r payment.Report) bool {
+			routine := r.Source == payment.ByStatement && strings.HasPrefix(r.Text, "booked ") // the ledger's own words
+			return r.Text != "" && !routine
+		})
+	},
 	decode: func(_ *Keys, p *payment.Payment, row kv.KeyValue) (*payment.Payment, error) {
 		return pointerTo(DecodePayment(p.Tenant, p.Order, p.ID, row.Value))
 	},

@@ -18,6 +18,9 @@ var Orders = &Table[order.Row]{
 	Name: "order", Layout: layout[order.Row](TableOrder, func(o *order.Row) uint64 { return orderSlot(o.Tenant, o.ID) }, orderTenant, orderID),
 	Identify: func(o *order.Row) (string, string) { return o.Tenant, o.ID },
 	Encode:   EncodeOrderRow,
+	hasText: func(o *order.Row) bool {
+		return len(o.Refusals) > 0 || o.Pending != nil && len(o.Pending.Command.Attributes) > 0
+	},
 	decode: func(_ *Keys, o *order.Row, row kv.KeyValue) (*order.Row, error) {
 		return DecodeOrderRow(o.Tenant, o.ID, row.Value)
 	},

@@ -17,7 +17,9 @@ type Table[R any] struct {
 	Identify func(*R) (tenant, id string)
 	Encode   func(*R) []byte
 	// decode decodes a row. keyFields has only the fields that were parsed from the row's key.
-	decode   func(s *Keys, keyFields *R, row kv.KeyValue) (*R, error)
+	decode func(s *Keys, keyFields *R, row kv.KeyValue) (*R, error)
+	// hasText reports whether an erasure must look at a row, whoever it is about; see [TextTerm].
+	hasText  func(*R) bool
 	Indexes  []*Index[R]
 	Counters []*Index[R]
 }
@@ -81,13 +83,14 @@ type Footprint struct {
 	row      Key
 	entries  []kv.KeyValue
 	counters []Key
+	terms    []Term
 }
 
 // Footprint returns the footprint of r, which may be nil.
 func (t *Table[R]) Footprint(s *Keys, r *R) Footprint {
 	f := Footprint{entries: make([]kv.KeyValue, len(t.Indexes)), counters: make([]Key, len(t.Counters))}
 	if r != nil {
-		f.row = t.Key(s, r)
+		f.row, f.terms = t.Key(s, r), t.TextTerms(r)
 	}
 	for i, x := range t.Indexes {
 		if f.entries[i].Key = x.Entry(s, r); f.entries[i].Key != nil && x.Value != nil {
@@ -125,6 +128,8 @@ func (t *Table[R]) Replace(s *Keys, tx kv.Tx, old Footprint, next *R, value []by
 	if clearIfChanged(old.row, current.row); next != nil {
 		tx.Set(current.row, value)
 	}
+	s.Rehint(tx, old.row, old.terms, nil)
+	s.Rehint(tx, current.row, nil, current.terms)
 	for i, e := range current.entries {
 		prev := old.entries[i]
 		if changed := clearIfChanged(prev.Key, e.Key) || !bytes.Equal(prev.Value, e.Value); e.Key != nil && (changed || t.Indexes[i].AllowMissing) {

@@ -32,6 +32,8 @@ type Rows struct {
 	orders       map[ledger.OrderKey]*Order // allocated on first use
 	sortedOrders []*Order                   // the values of orders in key order
 	orderScratch order.Scratch
+
+	hints []hint // see FlushHints
 }
 
 // New returns the Rows of tx.
@@ -154,32 +156,13 @@ func (s *Rows) Apply(c *ledger.Command, d *ledger.Decision, row *Row) {
 	if d.Attempt != nil {
 		row.Dirty, res.InCart = true, res.InCart || c.Step != nil
 		res.Amended = res.Amended || d.Amends
-		if a := res.Attempt(d.Attempt.Number); a != nil {
-			s.reindex(res.Key, a, d.Attempt)
-			*a = *d.Attempt
-		} else {
-			res.Attempts = append(res.Attempts, *d.Attempt)
-		}
+		s.putAttempt(row, d)
 	}
 	if d.Allocation != nil {
 		s.allocation(c).Set(d.Allocation)
 		if d.Split != nil {
 			s.split(c).Set(d.Split)
 		}
-	}
-}
-
-// reindex updates the order index if a revision has given an attempt new attributes. The index cannot do that later,
-// because no entry has the old ones.
-func (s *Rows) reindex(k ledger.OrderKey, old, next *ledger.Attempt) {
-	if !old.State.HasLeg() || slices.Equal(old.Attributes, next.Attributes) {
-		return
-	}
-	for _, at := range old.Attributes {
-		s.tx.Clear(s.keys.With(k.Tenant, at).Attempt(k, old))
-	}
-	for _, at := range next.Attributes {
-		s.tx.Set(s.keys.With(k.Tenant, at).Attempt(k, next), nil)
 	}
 }
 

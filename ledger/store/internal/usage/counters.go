@@ -21,11 +21,12 @@ type Counters struct {
 	keys *schema.Keys
 	now  time.Time
 
-	limits   cell.Map[limitID, cell.Cell[*ledger.Limit]]
-	active   map[*ledger.Budget]ledger.ActiveLimits // a changed budget has a new address
-	counters cell.Map[counterID, counter]
-	pools    cell.Map[periodID, pool]
-	past     cell.Map[string, cell.Cell[schema.PastUse]] // by key
+	limits      cell.Map[limitID, cell.Cell[*ledger.Limit]]
+	active      map[*ledger.Budget]ledger.ActiveLimits // a changed budget has a new address
+	counters    cell.Map[counterID, counter]
+	pools       cell.Map[periodID, pool]
+	past        cell.Map[string, cell.Cell[schema.PastUse]] // by key
+	pastChanges []pastChange
 }
 
 // New returns the Counters of tx.

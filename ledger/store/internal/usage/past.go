@@ -54,15 +54,37 @@ func (p *Past) Replace(next schema.PastUse) {
 	}
 	next.Window, next.Subject = p.use.Window, cmp.Or(p.subject, p.Value.Subject)
 	p.add(-p.Value.Count())
+	change := pastChange{row: p.Key, from: p.counter().Key}
 	p.Set(next)
 	p.add(next.Count())
+	change.to = p.counter().Key
+	p.counters.pastChanges = append(p.counters.pastChanges, change)
+}
+
+// pastChange holds the keys of a row of imported usage, and of its counter before and after a change.
+type pastChange struct{ row, from, to []byte }
+
+// FlushHints files imported usage and its counters, which no order leads to. It requires store format 5.
+func (s *Counters) FlushHints() {
+	for _, c := range s.pastChanges {
+		terms := s.keys.CounterTerms(c.to)
+		s.keys.Rehint(s.tx, c.row, s.keys.CounterTerms(c.from), terms)
+		s.keys.Rehint(s.tx, c.to, nil, terms)
+	}
+}
+
+// counter returns the counter that the row names.
+func (p *Past) counter() *counter {
+	u := p.use
+	u.Window = p.Value.Window
+	return p.counters.counter(p.tenant, &u, p.Value.Subject)
 }
 
 // add adds to the counter that the row names.
 func (p *Past) add(n int64) {
 	u := p.use
 	u.Window = p.Value.Window
-	p.counters.counter(p.tenant, &u, p.Value.Subject).change += n
+	p.counter().change += n
 	if u.Pooled() {
 		pool := p.counters.pool(p.tenant, &u)
 		pool.imported += n

@@ -1,0 +1,165 @@
+package hints
+
+import (
+	"cmp"
+	"context"
+	"maps"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/report"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/outbox"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+const (
+	// MaxMatches bounds the keys that a lookup holds in memory.
+	MaxMatches = 1 << 18
+	// maxLag is the number of entries behind the follower above which the index is unusable.
+	maxLag = 1 << 16
+)
+
+// unprefixed builds relative keys.
+var unprefixed schema.Keys
+
+// Unindexed returns the reservations of the matching budgets that were opened behind the follower. Call it before
+// reading the index, so that the follower cannot take an entry from one to the other unseen.
+func Unindexed(ctx context.Context, d *db.DB, matches func(ledger.BudgetID) bool) (Set, error) {
+	events := outbox.New(d, nil, "")
+	cursors, err := laggingCursors(ctx, d, events)
+	if err != nil {
+		return nil, err
+	}
+
+	found, lag := Set{}, 0
+	for len(cursors) > 0 {
+		pages := make([]outbox.BlockPage, len(cursors))
+		err := db.Overlap(ctx, len(pages), db.MaxParallel, func(i int) (err error) {
+			pages[i], err = events.ReadBlocks(ctx, cursors[i], rowsPerTx)
+			return err
+		})
+		if err != nil || lag > maxLag { // a scan needs no outbox, and reports a failing store itself
+			return nil, cmp.Or(ctx.Err(), ErrUnusable)
+		}
+
+		cursors = nil
+		for _, page := range pages {
+			for _, b := range page.Blocks {
+				lag += max(1, len(b.Entries))
+				if matches(b.Bucket.Budget) {
+					found.addOpened(b)
+				}
+			}
+			if page.More {
+				cursors = append(cursors, page.Next)
+			}
+		}
+	}
+	return found, nil
+}
+
+func (s Set) addOpened(b *ledger.Block) {
+	for i := range b.Entries {
+		if en := &b.Entries[i]; en.Type.Opens() {
+			s.Add(ledger.OrderKey{Tenant: b.Bucket.Budget.Tenant, Order: en.Order, Benefit: en.Benefit})
+		}
+	}
+}
+
+// Add adds a reservation.
+func (s Set) Add(k ledger.OrderKey) { s[string(unprefixed.Reservation(k))] = true }
+
+// laggingCursors returns the follower's position in each partition that has more events.
+func laggingCursors(ctx context.Context, d *db.DB, events *outbox.Outbox) (lagging []event.Position, err error) {
+	cursors := make([]event.Position, schema.Partitions)
+	err = Read(ctx, d, func(r kv.Reader) error {
+		return db.Interleave(r, len(cursors), func(r kv.Reader, p int) (err error) {
+			cursors[p], err = d.Keys.AwaitPosition(r.Get(d.Keys.IndexCursor(uint64(p))), uint64(p))
+			return err
+		})
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	var unread []bool
+	err = d.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
+		unread, err = events.Unread(tx, cursors)
+		return err
+	})
+	for p := range unread {
+		if unread[p] {
+			lagging = append(lagging, cursors[p])
+		}
+	}
+	return lagging, err
+}
+
+// OfBudget returns the stored reservations with an attempt in a budget that was created in a period, if one is given.
+func OfBudget(ctx context.Context, d *db.DB, id ledger.BudgetID, states []ledger.State, period *report.Period) (Set, error) {
+	unindexed, err := Unindexed(ctx, d, func(other ledger.BudgetID) bool { return other == id })
+	if err != nil {
+		return nil, err
+	}
+
+	q := lookup{tenant: id.Tenant, created: schema.Key(nil).All(), term: schema.BudgetTerm(id)}
+	if period != nil {
+		q.created = kv.Range{Begin: schema.Key(nil).Since(period.From), End: schema.Key(nil).Since(period.Cutoff).All().End}
+	}
+	for _, state := range states {
+		q.lists = append(q.lists, d.Keys.InState(id, state))
+	}
+
+	found, more, err := q.run(ctx, d, MaxMatches)
+	if err != nil || more {
+		return nil, cmp.Or(err, ErrUnusable)
+	}
+	maps.Copy(found, unindexed)
+	return found, nil
+}
+
+// WithAttribute returns the stored reservations that have or had an attribute in any spelling, except those of
+// [Unindexed]. If there are more than about limit, it returns some and sets more.
+func WithAttribute(ctx context.Context, d *db.DB, tenant string, a ledger.Attribute, limit int) (found Set, more bool, err error) {
+	// Every other spelling than the folded one has a hint.
+	folded := d.Keys.With(tenant, ledger.Attribute{Name: a.Name, Value: schema.Folded(a.Value)})
+	q := lookup{tenant: tenant, lists: []schema.Key{folded}, created: schema.Key(nil).All(), term: schema.AttributeTerm(tenant, a)}
+	return q.run(ctx, d, limit)
+}
+
+// lookup names lists of attempts in the index proper, and the term of the reservations that those lack.
+type lookup struct {
+	tenant  string
+	lists   []schema.Key
+	created kv.Range
+	term    schema.Term
+}
+
+// run reads the hints last, because an attempt that leaves the lists gets one.
+func (q *lookup) run(ctx context.Context, d *db.DB, limit int) (found Set, more bool, err error) {
+	attempts, moreAttempts, err := collect(ctx, d, q.lists, q.created, limit)
+	if err != nil {
+		return nil, false, err
+	}
+	found, more, err = collect(ctx, d, []schema.Key{d.Keys.Hints(q.term)}, unprefixed.Table(schema.TableReservation).All(), limit)
+	if err != nil {
+		return nil, false, err
+	}
+
+	// Another tenant's term may have the same hash.
+	maps.DeleteFunc(found, func(key string, _ bool) bool {
+		r := unprefixed.Read([]byte(key), schema.TableReservation)
+		r.Uint() // slot
+		return r.Str() != q.tenant
+	})
+	for suffix := range attempts {
+		key, _, err := schema.ReadIndexed(q.tenant, []byte(suffix))
+		if err != nil {
+			return nil, false, schema.Corrupt("index key", err)
+		}
+		found.Add(key)
+	}
+	return found, more || moreAttempts, nil
+}
