@@ -230,3 +230,14 @@ func (m *mall) bytesByTable() map[string]int {
 	}
 	return sizes
 }
+
+// queued returns the wallets in the archiver's queue, each with the retention that it is queued under.
+func (m *mall) queued() (all []string) {
+	for _, row := range m.Rows(m.Keys.ArchiveQueue().All()) {
+		w, err := m.Keys.ReadQueuedWallet(row.Key)
+		m.check(err)
+		all = append(all, fmt.Sprint(w.ID, " ", w.Retention))
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}

@@ -115,6 +115,21 @@ func TestIdleArchiveIsFlat(t *testing.T) {
 	}
 }
 
+// An archived wallet costs nothing however much time passes, until it has an entry or a rejection again.
+func TestArchivedWalletsRestAndWake(t *testing.T) {
+	t.Parallel()
+	m := newMall(t, storetest.New(t), 2)
+	m.openWallets(0, 5)
+	m.archiveAfter(pastRetention)
+	m.expect("the queued wallets", len(m.Rows(m.Keys.ArchiveQueue().All())), 1) // which has the CHECKPOINT
+
+	m.overspend(2)
+	m.checkOut(3, 4)
+	m.expect("the queued wallets after a checkout", len(m.Rows(m.Keys.ArchiveQueue().All())), 2)
+	m.archiveAfter(pastRetention)
+	m.expect("the stored orders", m.Audit().Reservations, 0)
+}
+
 // Each wallet has its own retention, and one that cannot leave does not hold the others back.
 func TestWalletsLeaveIndependently(t *testing.T) {
 	t.Parallel()
@@ -144,7 +159,7 @@ func TestWalletsLeaveIndependently(t *testing.T) {
 	m.Set(damaged.Key, damaged.Value)
 	m.archiveAfter(2 * time.Hour)
 	m.expect("the files", m.contents(), "spring 0 orders, w-0000003 0 orders, (1 wallet) 0 orders, (2 wallets) 1 orders, (1 wallet) 0 orders")
-	m.expect("the queued wallets", len(m.Rows(m.Keys.ArchiveQueue().All())), 6)
+	m.expect("the queued wallets", m.queued(), "[w-0000000 1h0m0s w-0000001 28872h0m0s w-0000002 0s w-0000003 0s w-0000005 0s]") // all with a stored entry
 	m.Audit()
 }
 

@@ -248,9 +248,10 @@ func (a *Archive) startFiles(ctx context.Context, stuckBudgets map[ledger.Budget
 		a.minRetention = min(a.minRetention, cmp.Or(head.Retention, a.cfg.Retention))
 	}
 
-	// This runs once per pass, and only if some budget has old data.
+	// The sweep waits until minRetention is known, and the outbox is trimmed only if some budget has old data.
+	sweep := sync.OnceValue(func() error { return a.sweep(ctx) })
 	prepare := sync.OnceValue(func() error {
-		if err := a.sweep(ctx); err != nil {
+		if err := sweep(); err != nil {
 			return err
 		}
 		return a.archiver.Trim(ctx, a.cutoffFor(a.minRetention), a.indexers)
@@ -270,7 +271,7 @@ func (a *Archive) startFiles(ctx context.Context, stuckBudgets map[ledger.Budget
 		return err
 	}
 
-	return errors.Join(err, db.Overlap(ctx, len(due), 1, func(i int) error {
+	return errors.Join(err, sweep(), db.Overlap(ctx, len(due), 1, func(i int) error {
 		if err := prepare(); err != nil || stuckBudgets[ledger.BudgetID{Tenant: due[i].ID.Tenant}] {
 			return err
 		}

@@ -25,9 +25,9 @@ func (a *Archiver) Sweep(ctx context.Context, from []byte, cutoffOf func(*ledger
 	if from != nil {
 		rng.Begin = from
 	}
-	var markerKeys []schema.Key
+	var markers []marker
 	err = a.db.Read(ctx, func(r kv.Reader) error {
-		next, markerKeys = nil, nil
+		next, markers = nil, nil
 		rows, more, err := r.Range(rng, kv.RangeOptions{Limit: sweepRows}).Wait()
 		if err != nil || len(rows) == 0 {
 			return err
@@ -35,13 +35,13 @@ func (a *Archiver) Sweep(ctx context.Context, from []byte, cutoffOf func(*ledger
 		if scanned = len(rows); more {
 			next = kv.After(bytes.Clone(rows[len(rows)-1].Key))
 		}
-		markerKeys, err = a.oldRejections(r, rows, cutoffOf)
+		markers, err = a.oldRejections(r, rows, cutoffOf)
 		return err
 	})
-	if err != nil || len(markerKeys) == 0 {
+	if err != nil || len(markers) == 0 {
 		return next, scanned, err
 	}
-	return next, scanned, a.markRejections(ctx, markerKeys)
+	return next, scanned, a.markRejections(ctx, markers)
 }
 
 // SweepBefore is like Sweep, but reads only the orders that were rejected before about the given time, if the order
@@ -61,15 +61,15 @@ func (a *Archiver) SweepBefore(
 	}
 
 	return next, len(rejected), hints.Fetch(ctx, a.db, rejected, func(rows []kv.KeyValue) error {
-		var markerKeys []schema.Key
+		var markers []marker
 		err := a.db.Read(ctx, func(r kv.Reader) (err error) {
-			markerKeys, err = a.oldRejections(r, rows, cutoffOf)
+			markers, err = a.oldRejections(r, rows, cutoffOf)
 			return err
 		})
-		if err != nil || len(markerKeys) == 0 {
+		if err != nil || len(markers) == 0 {
 			return err
 		}
-		return a.markRejections(ctx, markerKeys)
+		return a.markRejections(ctx, markers)
 	})
 }
 
@@ -98,26 +98,38 @@ func (a *Archiver) rejectedBefore(ctx context.Context, from []byte, before time.
 	return rejected, next, err
 }
 
-func (a *Archiver) markRejections(ctx context.Context, markerKeys []schema.Key) error {
+func (a *Archiver) markRejections(ctx context.Context, markers []marker) error {
 	return a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		markerReads := make([]kv.Value, len(markerKeys))
-		for i, k := range markerKeys {
-			markerReads[i] = tx.Get(k)
+		markerReads := make([]kv.Value, len(markers))
+		for i, m := range markers {
+			markerReads[i] = tx.Get(m.key)
 		}
-		for i, k := range markerKeys {
+		for i, m := range markers {
 			if _, ok, err := markerReads[i].Wait(); err != nil {
 				return err
 			} else if !ok { // do not overwrite a marker, which may record that the order is deferred
-				tx.Set(k, []byte{schema.CodecVersion})
+				a.mark(tx, m)
 			}
 		}
 		return nil
 	})
 }
 
-// oldRejections finds the orders in rows that were rejected earlier than cutoffOf(budget). For each, it returns the
-// key of the row that marks the order for the budget's next file.
-func (a *Archiver) oldRejections(r kv.Reader, rows []kv.KeyValue, cutoffOf func(*ledger.Budget) time.Time) (markerKeys []schema.Key, err error) {
+// marker is the row that marks a rejected order for its budget's next file.
+type marker struct {
+	key    schema.Key
+	budget *ledger.Budget
+}
+
+func (a *Archiver) mark(tx kv.Tx, m marker) {
+	tx.Set(m.key, []byte{schema.CodecVersion})
+	if a.db.KnownFormat() >= schema.Format5 { // a wallet without entries has left the queue
+		a.keys.QueueForArchive(tx, nil, m.budget)
+	}
+}
+
+// oldRejections finds the orders in rows that were rejected earlier than cutoffOf(budget).
+func (a *Archiver) oldRejections(r kv.Reader, rows []kv.KeyValue, cutoffOf func(*ledger.Budget) time.Time) (markers []marker, err error) {
 	type rejection struct {
 		order  ledger.OrderKey
 		budget ledger.BudgetID
@@ -136,7 +148,7 @@ func (a *Archiver) oldRejections(r kv.Reader, rows []kv.KeyValue, cutoffOf func(
 			}
 		}
 	}
-	cutoffs := map[ledger.BudgetID]time.Time{}
+	budgets := map[ledger.BudgetID]*ledger.Budget{}
 	for id, row := range budgetReads {
 		b, err := views.AwaitBudget(row, id)
 		if schema.IsCorrupt(err) { // the audit reports unreadable rows
@@ -145,14 +157,14 @@ func (a *Archiver) oldRejections(r kv.Reader, rows []kv.KeyValue, cutoffOf func(
 		if err != nil {
 			return nil, err
 		}
-		cutoffs[id] = cutoffOf(b)
+		budgets[id] = b
 	}
 	for _, o := range rejections {
-		if o.at.Before(cutoffs[o.budget]) {
-			markerKeys = append(markerKeys, a.keys.LateOrder(o.budget, o.order))
+		if b := budgets[o.budget]; b != nil && o.at.Before(cutoffOf(b)) {
+			markers = append(markers, marker{a.keys.LateOrder(o.budget, o.order), b})
 		}
 	}
-	return markerKeys, nil
+	return markers, nil
 }
 
 // rejectedBy returns the budget that rejected an order and the time of the order's last receipt. The ID is zero if

@@ -51,7 +51,7 @@ func (a *Archiver) QueueHeads(ctx context.Context) (heads []schema.QueuedWallet,
 // PlanWallets plans a shared file for the wallets from head on. It stops counting at minSize, because Write chooses the
 // contents. alone lists the wallets that have old entries but cannot share a file; pass them to Plan.
 //
-// Each wallet that it passes over moves back in the queue.
+// Each wallet that it passes over moves back in the queue, or leaves it.
 func (a *Archiver) PlanWallets(
 	ctx context.Context, head schema.QueuedWallet, before time.Time, minSize int, throttle Throttle,
 ) (p *Plan, alone []*ledger.Budget, err error) {
@@ -206,6 +206,10 @@ func (s *selection) requeue(ctx context.Context, wallets []*wallet) error {
 				return s.dropStale(tx, r, w.QueuedWallet)
 			}
 
+			if empty := w.kept.IsZero() && !w.waits && !w.irregular; empty {
+				return s.retire(tx, r, w)
+			}
+
 			next := w.QueuedWallet
 			next.Since = s.nextSince(w)
 			tx.Clear(s.keys.QueuedWallet(w.QueuedWallet))
@@ -226,17 +230,30 @@ func (s *selection) dropStale(tx kv.Tx, r kv.Reader, w schema.QueuedWallet) erro
 
 // nextSince returns the new place in the queue of a wallet that was passed over.
 func (s *selection) nextSince(w *wallet) time.Time {
-	// Commands do not maintain the queue. An entry that is yet to be written is no older than the plan, so looking at
-	// an idle wallet once per retention period is enough.
-	since := s.scope.Planned
-	if w.waits || w.irregular {
-		const retriesPerRetention = 16
-		delay := s.scope.Planned.Sub(s.scope.Until) / retriesPerRetention
-		since = s.scope.Until.Add(min(delay, time.Hour))
-	}
-
-	if !w.kept.IsZero() && w.kept.Before(since) {
+	if !w.waits && !w.irregular {
 		return w.kept
 	}
-	return since
+
+	const retriesPerRetention = 16
+	delay := s.scope.Planned.Sub(s.scope.Until) / retriesPerRetention
+	return s.scope.Until.Add(min(delay, time.Hour))
+}
+
+// retire takes a wallet without stored entries off the queue, unless it has just got one. It makes the wallet's last
+// block final, so that the next one queues it again; see [schema.Keys.WakeForArchive].
+func (s *selection) retire(tx kv.Tx, r kv.Reader, w *wallet) error {
+	key := s.keys.Budget(w.ID)
+	budgetRead, nextBlock := r.Get(key), r.Get(s.keys.Block(w.bucket.ID, w.Seq+1))
+	b, err := views.AwaitBudget(budgetRead, w.ID)
+	if err != nil {
+		return err
+	}
+	if _, changed, err := nextBlock.Wait(); err != nil || changed {
+		return err
+	}
+
+	b.Final = ledger.Later(b.Final, w.Time)
+	tx.Set(key, schema.EncodeBudget(b))
+	tx.Clear(s.keys.QueuedWallet(w.QueuedWallet))
+	return nil
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// QueuedWallet is a row of the archiver's queue. Every wallet has one, and sometimes a stale one too.
+// QueuedWallet is a row of the archiver's queue. Every wallet with something to archive has at least one.
 type QueuedWallet struct {
 	ID ledger.BudgetID
 	// Retention is that of the wallet's policy. Wallets with the same tenant and retention become due in key order.
@@ -42,12 +42,24 @@ func (s *Keys) ReadQueuedWallet(key []byte) (w QueuedWallet, err error) {
 
 // QueueForArchive queues a wallet that is new or has a new retention. old is nil for a new budget.
 func (s *Keys) QueueForArchive(tx kv.Tx, old, next *ledger.Budget) {
-	queued := old != nil && old.Policy.Retention == next.Policy.Retention
-	if next.Kind != ledger.KindWallet || queued {
+	if old == nil || old.Policy.Retention != next.Policy.Retention {
+		s.queueWallet(tx, next, next.Created)
+	}
+}
+
+// WakeForArchive queues a wallet again with its first block after a final cutoff. The archiver sets such a cutoff when
+// it takes a wallet off the queue. previous and at are the times of the last block and of the new one.
+func (s *Keys) WakeForArchive(tx kv.Tx, b *ledger.Budget, previous, at time.Time) {
+	if b != nil && !b.Final.IsZero() && !b.Final.Before(previous) {
+		s.queueWallet(tx, b, at)
+	}
+}
+
+func (s *Keys) queueWallet(tx kv.Tx, b *ledger.Budget, since time.Time) {
+	if b.Kind != ledger.KindWallet {
 		return
 	}
 
 	// Within an hour, wallets sort by name. That spreads the writes of an import, and puts neighbors into one file.
-	since := next.Created.Truncate(time.Hour)
-	tx.Set(s.QueuedWallet(QueuedWallet{ID: next.ID, Retention: next.Policy.Retention, Since: since}), nil)
+	tx.Set(s.QueuedWallet(QueuedWallet{ID: b.ID, Retention: b.Policy.Retention, Since: since.Truncate(time.Hour)}), nil)
 }

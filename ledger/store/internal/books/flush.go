@@ -44,6 +44,9 @@ func (b *Books) Flush(incarnation, format uint64) (written []BlockRef) {
 			b.tx.Set(b.keys.Rewind(k.Value.ID, blocks[0].first), nil)
 		}
 		b.tx.Set(k.Key, schema.EncodeBucket(&k.Value))
+		if format >= schema.Format5 {
+			b.keys.WakeForArchive(b.tx, b.budgetRow(k.Value.ID.Budget).Value, k.last, commitTime)
+		}
 		partition := schema.PartitionOf(k.Value.ID)
 		for i, block := range blocks {
 			b.tx.Set(block.Key, block.value)
